@@ -1,13 +1,13 @@
 package scheduler
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/pkg/snapshot"
@@ -28,7 +28,7 @@ func (d *decision) stopBelowMinimum(o *outcome) {
 		return
 	}
 	if victim := d.preemption.EvictGang(o.Info); victim != nil {
-		d.evictions = append(d.evictions, eviction{Victim: victim, reason: fmt.Sprintf("because it has been below its minimum for %s and cannot be completed", o.BelowMinimumGrace)})
+		d.evictions = append(d.evictions, eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
 	}
 }
 
@@ -38,9 +38,9 @@ const podReplacementTimeout = 11 * time.Minute
 
 // awaitsPodsUntil returns until when the missing pods of a gang may come by themselves; zero: capacity for them is on its way.
 func (d *decision) awaitsPodsUntil(o *outcome) time.Time {
-	unavailable := o.result.Unavailable
+	unavailable := o.Result.Unavailable
 	switch {
-	case o.result.Holds, o.result.Reason == plan.WaitingForNodes, unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit):
+	case o.Result.Holds, o.Result.Reason == plan.WaitingForNodes, unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit):
 		return time.Time{}
 	case o.WasComplete && len(o.NotCreated) > 0:
 		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, podReplacementTimeout))
@@ -76,12 +76,7 @@ func (d *decision) replace(o *outcome) {
 	for _, r := range started {
 		d.record(r.Item, r)
 	}
-	first := started[0].Item.Gang
-	reason := fmt.Sprintf("for %s (queue %s)", first.Ref(), first.Queue)
-	if len(started) > 1 {
-		reason += fmt.Sprintf(" and %s", plan.Count(len(started)-1, "other workload"))
-	}
-	d.evictions = append(d.evictions, eviction{Victim: victim, beneficiary: first, reason: reason + "; it runs below its minimum, and there is no capacity for the rest"})
+	d.evictions = append(d.evictions, eviction{Victim: victim, Beneficiary: started[0].Item.Gang, Reason: explain.ForReplacements(started)})
 }
 
 // startInPlace places the waiting gangs that can start when a victim has gone. It returns nil if they use less than the victim.
@@ -90,7 +85,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []Result) {
 	d.queues.Retry()
 	for item := d.queues.Pop(); item != nil && !d.outOfBudget(); item = d.queues.Pop() {
 		g := item.Gang
-		if o := d.outcomes[g]; o != nil && o.result.Holds || g.NeverPreempts || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
+		if o := d.outcomes[g]; o != nil && o.Result.Holds || g.NeverPreempts || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
 			continue
 		}
 		var result Result

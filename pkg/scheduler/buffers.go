@@ -20,7 +20,7 @@ func (d *decision) fillBuffers() {
 func (d *decision) fillBuffer(b *gang.Info) plan.BufferStatus {
 	s := plan.BufferStatus{Buffer: b.Ref(), Queue: b.Queue}
 	if r := d.notAdmitted(b); r != nil {
-		s.NotReady, s.Reason, s.Message = true, r.Reason, r.Message
+		s.NotReady, s.Reason, s.Message = true, r.Reason, d.explainer.Text(r)
 		return s
 	}
 	if s.Pods = b.Groups[0].Desired; s.Pods == 0 {
@@ -39,7 +39,7 @@ func (d *decision) fillBuffer(b *gang.Info) plan.BufferStatus {
 			r.Nodes, r.Err = d.nodes.Diagnose(pods[s.Free], cluster.Search{UpTo: cluster.Purchased, Gang: b})
 			d.requeueAt(why.Until())
 		}
-		s.Reason, s.Message = r.Reason, d.textOf(&r)
+		s.Reason, s.Message = r.Reason, d.explainer.Text(&r)
 	}
 	if !d.outOfBudget() {
 		d.plan.Steps = append(d.plan.Steps, purchase.Steps()...)

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -14,7 +16,7 @@ func (d *decision) buy(item *queue.Item) Result {
 		return Result{Reason: plan.WaitingForNodes, Progress: progress, ETA: progress.ETA}
 	}
 	if d.failed[item.Gang.ID] { // its back-off is in the next snapshot
-		return Result{Reason: plan.BackingOff, Message: "the purchase of nodes for it has just failed", Provisional: true}
+		return Result{Reason: plan.BackingOff, Cause: explain.PurchaseFailed, Gang: item.Gang, Provisional: true}
 	}
 	if d.outOfBudget() {
 		return Result{}
@@ -31,10 +33,10 @@ func (d *decision) addToPurchase(item *queue.Item) Result {
 	if d.market == nil {
 		return Result{}
 	}
-	if o.purchase == nil {
-		o.purchase = d.market.NewPurchase(item.Gang, d.queues.Path(item.Gang.Queue), d.homeZone(item.Gang))
+	if o.Purchase == nil {
+		o.Purchase = d.market.NewPurchase(item.Gang, d.queues.Path(item.Gang.Queue), d.homeZone(item.Gang))
 	}
-	unavailable, err := o.purchase.Add(item.Pods)
+	unavailable, err := o.Purchase.Add(item.Pods)
 	switch {
 	case err != nil:
 		return failure(err)
@@ -42,14 +44,14 @@ func (d *decision) addToPurchase(item *queue.Item) Result {
 		d.requeueAt(unavailable.Until())
 		return Result{Reason: reasonOfUnavailable(unavailable), Unavailable: unavailable, ETA: unavailable.Until()}
 	}
-	nodes, _, ready := o.purchase.Describe()
+	nodes, _, ready := o.Purchase.Describe()
 	if nodes == "" { // those that the decision buys for others have room
 		return Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
 	if retry := d.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {
 		return Result{Reason: plan.BackingOff, ETA: retry}
 	}
-	return Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: o.purchase, ETA: ready}
+	return Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: o.Purchase, ETA: ready}
 }
 
 // retryOnRejected returns when pods can be tried again on a node whose kubelet recently rejected similar ones; zero: there is
@@ -67,4 +69,21 @@ func (d *decision) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
 		}
 	}
 	return at
+}
+
+// reasonOfUnavailable returns why no nodes are bought: what will stand when everything else has passed weighs most.
+func reasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
+	switch {
+	case u.Limit != nil && u.Limit.Kind == scaling.MaxHourlyCost:
+		return plan.BudgetExceeded
+	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured:
+		return plan.PurchasesDisabled
+	case u.Limit != nil:
+		return plan.ScalingLimitReached
+	case u.Offer != nil:
+		return plan.CapacityUnavailable
+	case u.Rejected != nil || u.Failed != nil:
+		return plan.BackingOff
+	}
+	return plan.NoMatchingNodeGroup
 }

@@ -76,10 +76,10 @@ func (d *decision) notNeeded(b *snapshot.CapacityRequest, g *gang.Info) string {
 		return ""
 	}
 	if r := d.notAdmitted(g); r != nil {
-		return "the gang does not start: " + r.Message
+		return "the gang does not start: " + d.explainer.Text(r)
 	}
 	if limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
-		return "the gang does not start: " + limitText(limit, true)
+		return "the gang does not start: " + d.explainer.Text(&Result{Limit: limit})
 	}
 	return ""
 }
@@ -138,7 +138,7 @@ func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result Result) {
 		d.updateRequest(b, plan.RequestReleased, "NotNeeded", "the rest of the gang no longer fits")
 		return
 	}
-	d.updateRequest(b, plan.RequestFailed, "NodeDidNotFit", "the purchased nodes are up, but the gang still does not fit: "+d.texts.nodesText(&result))
+	d.updateRequest(b, plan.RequestFailed, "NodeDidNotFit", "the purchased nodes are up, but the gang still does not fit: "+d.explainer.NodesText(&result))
 	d.failed[b.Gang] = true
 }
 
@@ -213,18 +213,18 @@ func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*cluster.Node) {
 // take longer than the preemptionDelay of its queue, it evicts others. The delay starts with the purchase, which may be
 // much later than the gang: no pods are evicted for a gang whose nodes come in time.
 func (d *decision) startEarly(o *outcome, item *queue.Item) {
-	if o.result.Reason != plan.WaitingForNodes || o.result.Progress == nil {
+	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil {
 		return
 	}
 	checkpoint := d.journal.Checkpoint()
-	for _, c := range o.result.Placed {
+	for _, c := range o.Result.Placed {
 		if n := d.nodes.Find(c.Node); n != nil {
 			d.nodes.Unplace(c.Pod, n)
 		}
 	}
 	d.queues.Use(item.Gang, item.Request.Times(-1), snapshot.Resources{})
 	strategies := []strategy{d.useFree}
-	if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(o.result.Progress.Since.Add(delay)) {
+	if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(o.Result.Progress.Since.Add(delay)) {
 		strategies = append(strategies, d.evict)
 	}
 	if result := d.try(item, Result{}, strategies...); result.Holds {

@@ -60,7 +60,7 @@ func (d *decision) scheduleClaims() {
 	}
 	var claims [unclaimed][]*gang.Info
 	for _, g := range d.ordered {
-		if g.Settled || d.outcomes[g] != nil && d.outcomes[g].result.Holds {
+		if g.Settled || d.outcomes[g] != nil && d.outcomes[g].Result.Holds {
 			continue
 		}
 		if c := d.claimOf(g); c != unclaimed {
@@ -199,7 +199,7 @@ const claimAfter = 5 * time.Minute
 
 // claimBooting gives a gang that has waited long for nodes of others a claim to them in the next decision.
 func (d *decision) claimBooting(o *outcome) {
-	r := &o.result
+	r := &o.Result
 	if r.Holds && r.Purchase == nil && r.Progress == nil &&
 		d.hasPassed(o.WaitingSince().Add(min(claimAfter, cmp.Or(d.preemptionDelay(o.Info), claimAfter)))) {
 		d.plan.AwaitingNodes = append(d.plan.AwaitingNodes, o.ID)

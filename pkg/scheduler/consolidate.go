@@ -2,13 +2,13 @@ package scheduler
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -39,9 +39,9 @@ func (d *decision) consolidate() {
 			d.journal.Rollback(checkpoint)
 			continue
 		}
-		reason := fmt.Sprintf("to terminate node %s, which costs %s/h; its pods fit elsewhere", n.Name, d.snapshot.NodeGroup(n.Group).Price)
+		reason := explain.ToConsolidate(n, d.snapshot.NodeGroup(n.Group).Price)
 		for _, v := range victims {
-			d.evictions = append(d.evictions, eviction{Victim: v, relocates: true, reason: reason})
+			d.evictions = append(d.evictions, eviction{Victim: v, Relocates: true, Reason: reason})
 		}
 		return
 	}
@@ -53,7 +53,7 @@ func (d *decision) calm() bool {
 		return false
 	}
 	for _, o := range d.outcomes {
-		if len(o.bind) > 0 || o.planned > 0 || o.next != nil || !cannotUseFreeNodes(o.result.Reason) {
+		if len(o.Bind) > 0 || o.PlannedPods > 0 || o.Next != nil || !cannotUseFreeNodes(o.Result.Reason) {
 			return false
 		}
 	}

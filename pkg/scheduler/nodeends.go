@@ -1,6 +1,6 @@
 package scheduler
 
-import "fmt"
+import "github.com/capmgr/capmgr/pkg/scheduler/explain"
 
 // evictForCheckpoints evicts gangs that need time to save their work before their node is drained. It asks for a
 // decision when that is next so, when a node is drained, and when a capacity reservation begins.
@@ -22,8 +22,8 @@ func (d *decision) evictForCheckpoints() {
 				continue
 			}
 			if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
-				reason := fmt.Sprintf("to save its work before node %s is drained at %s", n.Name, clock(n.DrainAt))
-				d.evictions = append(d.evictions, eviction{Victim: victim, interrupted: true, reason: reason})
+				reason := explain.ToSaveWork(n)
+				d.evictions = append(d.evictions, eviction{Victim: victim, Interrupted: true, Reason: reason})
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -9,19 +8,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
-
-// eviction is pods of one gang that the decision evicts.
-type eviction struct {
-	*preempt.Victim
-	beneficiary *gang.Info // nil: none
-	relocates   bool       // they fit elsewhere
-	interrupted bool       // their instance will be interrupted
-	reason      string
-}
 
 // preemptionRetry is how long a gang for which others were evicted waits before it may evict again: if that did not
 // help, evicting more does not either.
@@ -34,7 +25,7 @@ func (d *decision) evict(item *queue.Item) Result {
 	if len(d.victims.ByGang) == 0 || g.NeverPreempts || item.Unit != nil && g.NeedsAllPodsToStart || d.outOfBudget() {
 		return Result{}
 	}
-	if retry := g.VictimsEvictedAt.Add(preemptionRetry); !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).bind) == 0 && d.now.Before(retry) {
+	if retry := g.VictimsEvictedAt.Add(preemptionRetry); !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 && d.now.Before(retry) {
 		d.requeueAt(retry)
 		return Result{}
 	}
@@ -55,12 +46,9 @@ func (d *decision) evict(item *queue.Item) Result {
 		return Result{Protected: protected}
 	}
 	clear(d.unschedulable) // the victims may leave more capacity than the preemptor needs
+	reason := explain.ForPreemptor(g, relocated)
 	for _, v := range victims {
-		reason := fmt.Sprintf("for %s (queue %s)", g.Ref(), g.Queue)
-		if relocated {
-			reason += "; its pods fit elsewhere"
-		}
-		d.evictions = append(d.evictions, eviction{Victim: v, beneficiary: g, relocates: relocated, reason: reason})
+		d.evictions = append(d.evictions, eviction{Victim: v, Beneficiary: g, Relocates: relocated, Reason: reason})
 	}
 	return Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: relocated}
 }
@@ -75,13 +63,13 @@ func (d *decision) enforceQueueLimits() {
 				if most := d.snapshot.Limits.MaxEvictions; most > 0 && d.victims.Evicted >= most {
 					return // the next decision continues
 				}
-				used := dim.Format(dim.Of(q.Allocated))
+				reason := explain.OverLimit(q, dim)
 				victim := d.preemption.EvictFrom(q, dim)
 				if victim == nil {
-					d.plan.Queues[k].OverLimit = fmt.Sprintf("it uses %s of at most %s, and the rest cannot be evicted", used, dim.Format(limit))
+					d.plan.Queues[k].OverLimit = explain.StaysOverLimit(q, dim)
 					break
 				}
-				d.evictions = append(d.evictions, eviction{Victim: victim, reason: fmt.Sprintf("because queue %s uses %s and is limited to %s", q.Name, used, dim.Format(limit))})
+				d.evictions = append(d.evictions, eviction{Victim: victim, Reason: reason})
 			}
 		}
 	}
@@ -104,19 +92,9 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 			continue
 		}
 		if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
-			d.evictions = append(d.evictions, eviction{Victim: victim, interrupted: true, reason: interruptionText(n)})
+			d.evictions = append(d.evictions, eviction{Victim: victim, Interrupted: true, Reason: explain.Interrupted(n)})
 		}
 	}
-}
-
-func interruptionText(n *snapshot.Node) string {
-	switch n.Interruption {
-	case "":
-		return "because the pod that held its shared GPU is gone"
-	case snapshot.UnhealthyGPUs:
-		return fmt.Sprintf("because node %s is replaced: %s", n.Name, n.UnhealthyText())
-	}
-	return fmt.Sprintf("because the instance of node %s will be interrupted", n.Name)
 }
 
 // evictionSteps returns one eviction for each gang, cause and beneficiary. Workloads that can be suspended are
@@ -130,11 +108,11 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	var evictions []plan.Evict
 	index := map[cause]int{}
 	for _, e := range d.evictions {
-		step := plan.Evict{Gang: e.Gang.Ref(), Queue: e.Gang.Queue, Relocates: e.relocates, Reason: e.reason}
-		if e.beneficiary != nil {
-			step.Beneficiary = e.beneficiary.Ref()
+		step := plan.Evict{Gang: e.Gang.Ref(), Queue: e.Gang.Queue, Relocates: e.Relocates, Reason: e.Reason}
+		if e.Beneficiary != nil {
+			step.Beneficiary = e.Beneficiary.Ref()
 		}
-		key := cause{e.Gang, e.beneficiary, e.relocates}
+		key := cause{e.Gang, e.Beneficiary, e.Relocates}
 		k, known := index[key]
 		if !known {
 			k = len(evictions)
@@ -148,7 +126,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			}
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
 			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked != ""
-			if e.interrupted && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
+			if e.Interrupted && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
 				evictions[k].Cluster, evictions[k].Deadline = e.Gang.RayCluster, d.now.Add(scaling.PreemptGrace)
 				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{PodRef: plan.RefOfPod(p), Bound: true, RayNode: p.RayNode.ID, Drain: plan.DrainPreempt})
 			}

@@ -14,7 +14,7 @@ import (
 // rest of the decision sees only the replacements.
 func (s *Scheduler) checkRunning() {
 	asked := s.snapshot
-	s.snapshot, s.notReadmitted = new(*asked), map[snapshot.GangID]string{}
+	s.snapshot, s.notReadmitted = new(*asked), map[snapshot.GangID]*Result{}
 	s.snapshot.Gangs = slices.Clone(asked.Gangs)
 	admissions := slices.DeleteFunc(slices.Clone(asked.Admissions), func(a snapshot.Admission) bool {
 		return asked.Gang(a.Gang) == nil // it was left out after a panic
@@ -26,7 +26,7 @@ func (s *Scheduler) checkRunning() {
 	}
 	for _, a := range admissions {
 		g := asked.Gang(a.Gang)
-		if why := s.whyNotReadmitted(g); why != "" {
+		if why := s.whyNotReadmitted(g); why != nil {
 			s.notReadmitted[g.ID] = why
 			continue
 		}
@@ -43,18 +43,18 @@ func (s *Scheduler) checkRunning() {
 	}
 }
 
-// whyNotReadmitted returns why a running gang could not have started with its new labels, "" if it could.
-func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) string {
+// whyNotReadmitted returns why a running gang could not have started with its new labels, nil if it could.
+func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *Result {
 	defer s.journal.Rollback(s.journal.Checkpoint())
 	admitted, asked := s.gangs[g.ID], gang.New(g)
 	if r := s.notAdmitted(asked); r != nil {
-		return r.Message
+		return r
 	}
 	s.queues.Use(admitted, admitted.Allocated.Times(-1), snapshot.Resources{})
 	if limit := s.queues.Exceeded(asked, asked.Allocated, queue.Allocated); limit != nil {
-		return limitText(limit, limit.Used == 0)
+		return &Result{Reason: reasonOf(limit), Limit: limit}
 	}
-	return ""
+	return nil
 }
 
 // replaceGang replaces the gang with the same ID in the model, and in the scheduler's copy of the snapshot.

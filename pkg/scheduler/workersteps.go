@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -40,13 +41,13 @@ func (d *decision) removals() map[workerGroup]*removal {
 			}
 			r := removals[key]
 			if r == nil {
-				r = &removal{reason: e.reason}
+				r = &removal{reason: e.Reason}
 				removals[key] = r
 			}
 			r.pods = append(r.pods, p.UID)
-			if e.beneficiary != nil && !slices.Contains(r.beneficiaries, e.beneficiary.Ref()) {
-				r.beneficiaries = append(r.beneficiaries, e.beneficiary.Ref())
-				r.urgent = r.urgent || e.beneficiary.NonPreemptible
+			if e.Beneficiary != nil && !slices.Contains(r.beneficiaries, e.Beneficiary.Ref()) {
+				r.beneficiaries = append(r.beneficiaries, e.Beneficiary.Ref())
+				r.urgent = r.urgent || e.Beneficiary.NonPreemptible
 			}
 		}
 	}
@@ -98,14 +99,14 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 func (d *decision) grantFor(g *gang.Info, grp *snapshot.Group, r *removal) *scaling.Grant {
 	o := d.outcomes[g]
 	if o == nil {
-		o = &outcome{Info: g, result: Result{Reason: plan.Running}}
+		o = &outcome{Info: g, Result: Result{Reason: plan.Running}}
 	}
-	if o.result.Reason != plan.Running || !g.HasMinimum && len(o.bind) == 0 || d.now.Before(g.FieldConflictUntil) {
+	if o.Result.Reason != plan.Running || !g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.FieldConflictUntil) {
 		return nil
 	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
-	if o.units == len(o.Elastic) || o.next != nil || o.complete {
-		grant.Replicas = d.remainingReplicas(o, grp) + o.replicas[grp.Name]
+	if o.Units == len(o.Elastic) || o.Next != nil || o.Complete {
+		grant.Replicas = d.remainingReplicas(o, grp) + o.Replicas[grp.Name]
 		grant.Reason = d.reasonForReplicas(o, grant.Replicas > grp.Workers.Replicas)
 		if g.ReplicasOwner == snapshot.ReplicasOwnerRay {
 			d.addPossibleReplicas(o, grp, &grant)
@@ -113,7 +114,7 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Group, r *removal) *scal
 	} else if g.ReplicasOwner == snapshot.ReplicasOwnerRay {
 		return nil
 	}
-	for _, c := range o.bind {
+	for _, c := range o.Bind {
 		grant.Bound = append(grant.Bound, c.Pod.UID)
 	}
 	if r != nil {
@@ -128,9 +129,9 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Group, r *removal) *scal
 // reasonForReplicas returns why the worker groups of a gang have the size that they have.
 func (d *decision) reasonForReplicas(o *outcome, grows bool) string {
 	switch {
-	case !grows && o.next != nil:
-		return fmt.Sprintf("%s: %s", o.next.Reason, d.textOf(o.next))
-	case !grows && o.complete:
+	case !grows && o.Next != nil:
+		return fmt.Sprintf("%s: %s", o.Next.Reason, d.explainer.Text(o.Next))
+	case !grows && o.Complete:
 		return "no more are wanted"
 	}
 	return "capacity is available"
@@ -157,7 +158,7 @@ const maxPossibleReplicas = 64
 func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Group, grant *scaling.Grant) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	possible := *o // a purchase that is tried out is not the gang's
-	possible.purchase = nil
+	possible.Purchase = nil
 	d.outcomes[o.Info] = &possible
 	defer func() { d.outcomes[o.Info] = o }()
 	for n := 0; grant.Replicas < grp.Workers.UserMaxReplicas && n < maxPossibleReplicas; n++ {
@@ -170,10 +171,9 @@ func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Group, grant *s
 			result = d.try(item, result, d.useFree, d.awaitBooting, d.buy)
 		}
 		if !result.Holds {
-			grant.Reason = fmt.Sprintf("%s: %s", result.Reason, d.textOf(&result))
+			grant.Reason = fmt.Sprintf("%s: %s", result.Reason, d.explainer.Text(&result))
 			if wanted := grp.Workers.AutoscalerWants(); wanted > grant.Replicas {
-				o.capped += fmt.Sprintf("; Ray's autoscaler wants %d replicas of group %s and gets %d: %s",
-					wanted, grp.Name, grant.Replicas, d.textOf(&result))
+				o.Capped = append(o.Capped, explain.Cap{WorkerGroup: grp.Name, Wanted: wanted, Granted: grant.Replicas, Why: d.explainer.Text(&result)})
 			}
 			return
 		}

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -180,6 +181,14 @@ func (g *Gang) RayIdleSince() (since time.Time) {
 		}
 	}
 	return since
+}
+
+// StuckPod returns a pod that should have terminated by now, nil if there is none.
+func (g *Gang) StuckPod() *Pod {
+	if k := slices.IndexFunc(g.Members, func(p *Pod) bool { return p.Overdue == Stuck }); k >= 0 {
+		return g.Members[k]
+	}
+	return nil
 }
 
 // MinMember returns how many pods the gang needs, over all groups.

@@ -17,6 +17,7 @@ var allowedImports = []struct {
 	{"pkg/model/cluster", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang"}},
 	{"pkg/scheduler/preempt", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang", "pkg/scheduler/queue", "pkg/model/cluster"}},
 	{"pkg/scaling", []string{"pkg/snapshot", "pkg/plan", "pkg/model/journal", "pkg/model/gang", "pkg/model/cluster"}},
+	{"pkg/scheduler/explain", []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/queue", "pkg/scheduler/preempt"}},
 	{"pkg/scheduler", []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
 	{"pkg/devices", []string{"pkg/snapshot", "pkg/plan"}},
 	{"pkg/gpusharing", []string{"api/..."}},

@@ -1,4 +1,4 @@
-package scheduler
+package explain
 
 import (
 	"fmt"
@@ -56,12 +56,12 @@ func fitText(r *Result) string {
 }
 
 // partlyRunningText says how many pods run of each group of which some wait: "2 of 4 workers run; the minimum is 1".
-func (o *outcome) partlyRunningText() string {
+func (o *Outcome) partlyRunningText() string {
 	var texts []string
 	least := 0
 	for _, grp := range o.Groups {
 		bound := 0
-		for _, c := range o.bind {
+		for _, c := range o.Bind {
 			if c.Pod.Group == grp.Name {
 				bound++
 			}

@@ -1,4 +1,4 @@
-package scheduler
+package explain
 
 import (
 	"cmp"
@@ -37,46 +37,46 @@ func (l *largestUsers) add(g *gang.Info, used snapshot.Resources) {
 }
 
 // usersOf returns the largest users of a queue. They are determined for all queues at once, when the first status needs them.
-func (d *decision) usersOf(q *queue.Queue) *largestUsers {
-	if d.users == nil {
-		d.users = map[*queue.Queue]*largestUsers{}
-		for _, g := range d.ordered {
-			used := d.usedBy(g)
+func (x *Explainer) usersOf(q *queue.Queue) *largestUsers {
+	if x.users == nil {
+		x.users = map[*queue.Queue]*largestUsers{}
+		for _, g := range x.Ordered {
+			used := x.usedBy(g)
 			if used.IsZero() {
 				continue
 			}
-			for a := d.queues.ByName[g.Queue]; a != nil; a = a.Parent {
-				if d.users[a] == nil {
-					d.users[a] = &largestUsers{}
+			for a := x.Queues.ByName[g.Queue]; a != nil; a = a.Parent {
+				if x.users[a] == nil {
+					x.users[a] = &largestUsers{}
 				}
-				d.users[a].add(g, used)
+				x.users[a].add(g, used)
 			}
 		}
 	}
-	if d.users[q] == nil {
+	if x.users[q] == nil {
 		return &largestUsers{}
 	}
-	return d.users[q]
+	return x.users[q]
 }
 
 // usedBy returns what a gang uses of its queue's limit when the decision is carried out, with capacity that is held for it.
-func (d *decision) usedBy(g *gang.Info) snapshot.Resources {
+func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	used := g.Allocated
-	if d.victims.OfGang[g.ID] > 0 {
+	if x.Victims.OfGang[g.ID] > 0 {
 		for _, p := range g.Running {
-			if d.victims.IsEvicted(p) {
+			if x.Victims.IsEvicted(p) {
 				used = used.Sub(p.Request)
 			}
 		}
 	}
-	o := d.outcomes[g]
+	o := x.Outcomes[g]
 	if o == nil {
 		return used
 	}
-	if o.result.Holds {
+	if o.Result.Holds {
 		used = used.Add(g.MissingRequest)
 	}
-	for k := range o.units {
+	for k := range o.Units {
 		used = used.Add(gang.Sum(g.Elastic[k].Pods))
 	}
 	return used
@@ -84,9 +84,9 @@ func (d *decision) usedBy(g *gang.Info) snapshot.Resources {
 
 // usersText names the largest users of a limit: " (raycluster/ml/train: 3, pod/ml/test: 1; same priority)". Small ones are left out:
 // they come and go, and the text would change each time.
-func (d *decision) usersText(l *queue.Exceeded, g *gang.Info) string {
+func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) string {
 	var names, protections []string
-	for _, u := range d.usersOf(l.Queue)[l.Resource] {
+	for _, u := range x.usersOf(l.Queue)[l.Resource] {
 		if u.used*10 < l.Used || l.Quota && !u.gang.NonPreemptible { // the quota limits non-preemptible work only
 			continue
 		}
@@ -97,7 +97,7 @@ func (d *decision) usersText(l *queue.Exceeded, g *gang.Info) string {
 		names = append(names, name+": "+l.Resource.FormatAmount(u.used))
 		p := ""
 		if u.gang.Queue == g.Queue || u.gang.NonPreemptible {
-			p = d.protectionFrom(u.gang, g, l.Resource)
+			p = x.protectionFrom(u.gang, g, l.Resource)
 		}
 		if !l.Quota && !slices.Contains(protections, p) {
 			protections = append(protections, p)
@@ -121,7 +121,7 @@ type limitKey struct {
 }
 
 // purchaseUsersText names who uses up a limit on purchases: " (raycluster/ml/train: 3, unused: 1)".
-func (d *decision) purchaseUsersText(l *scaling.ExceededLimit) string {
+func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) string {
 	if l.Used == 0 || l.Kind == scaling.NotConfigured {
 		return ""
 	}
@@ -129,7 +129,7 @@ func (d *decision) purchaseUsersText(l *scaling.ExceededLimit) string {
 	if l.Kind == scaling.MaxNodesOfGroup || l.Kind == scaling.MaxNodesOfQueue {
 		key.group = l.Group.Name
 	}
-	if text, known := d.limitUsers[key]; known {
+	if text, known := x.limitUsers[key]; known {
 		return text
 	}
 	var names []string
@@ -137,7 +137,7 @@ func (d *decision) purchaseUsersText(l *scaling.ExceededLimit) string {
 	if l.Kind == scaling.MaxNewNodesPerHour {
 		nobody = "kept free"
 	}
-	for _, u := range d.market.Limits.Users(l) {
+	for _, u := range x.Market.Limits.Users(l) {
 		if len(names) == maxUsers || u.Used*10 < l.Used { // see usersText
 			break
 		}
@@ -147,7 +147,7 @@ func (d *decision) purchaseUsersText(l *scaling.ExceededLimit) string {
 	if len(names) > 0 {
 		text = " (" + strings.Join(names, ", ") + ")"
 	}
-	d.limitUsers[key] = text
+	x.limitUsers[key] = text
 	return text
 }
 

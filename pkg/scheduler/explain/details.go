@@ -1,4 +1,4 @@
-package scheduler
+package explain
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
@@ -14,22 +14,22 @@ const maxDetails = 20
 // detailsOf returns the nodes and node groups that were considered for the pods of a gang that do not fit; nil if none were, or if
 // at least maxPlaces others of the queue come first. The outcome may be that of an equal gang. It looks at all nodes, and is called
 // only when a status has changed.
-func (d *decision) detailsOf(o *outcome, g *gang.Info) *plan.Details {
-	r := &o.result
-	if r.Reason == plan.Running && o.next != nil {
-		r = o.next
+func (x *Explainer) detailsOf(o *Outcome, g *gang.Info) *plan.Details {
+	r := &o.Result
+	if r.Reason == plan.Running && o.Next != nil {
+		r = o.Next
 	}
-	if r.Nodes == nil || r.Item == nil || r.Holds || r == &o.result && waitsForCapacity(r) && d.placeOf(g) > maxPlaces {
+	if r.Nodes == nil || r.Item == nil || r.Holds || r == &o.Result && r.WaitsForCapacity() && x.placeOf(g) > maxPlaces {
 		return nil
 	}
 	pod := r.Nodes.Pod
-	sets, err := d.nodes.Survey(pod, cluster.Search{Zone: d.homeZone(r.Item.Gang), Gang: r.Item.Gang})
+	sets, err := x.Nodes.Survey(pod, cluster.Search{Zone: x.HomeZone(r.Item.Gang), Gang: r.Item.Gang})
 	if err != nil { // the next decision meets it as well, and its status says so
 		return nil
 	}
-	details := &plan.Details{At: d.now, Request: pod.Request.String(), Nodes: nodeLines(sets)}
+	details := &plan.Details{At: x.Snapshot.Now, Request: pod.Request.String(), Nodes: nodeLines(sets)}
 	if r.Unavailable != nil {
-		refusals := d.refusals(r)
+		refusals := x.refusals(r)
 		for k := range refusals[:min(len(refusals), maxDetails)] {
 			details.NodeGroups = append(details.NodeGroups, nodeGroupLine(&refusals[k]))
 		}

@@ -1,4 +1,4 @@
-package scheduler
+package explain
 
 import (
 	"fmt"
@@ -16,9 +16,10 @@ import (
 // This file says what happens next to a gang that waits, when, and what its user can do.
 
 // nextSteps returns what capmgr does about a result, and what the user can do.
-func (d *decision) nextSteps(g *snapshot.Gang, r *Result) (action, advice string) {
-	if r.NextAction != "" || r.Advice != "" {
-		return r.NextAction, r.Advice
+func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice string) {
+	if r.Cause != 0 {
+		t := causeTexts(r)
+		return t.nextAction, t.advice
 	}
 	if r.MaxGPUs > 0 {
 		return "", "Request fewer GPUs, add nodes, or raise maxNodes of a node group"
@@ -28,7 +29,7 @@ func (d *decision) nextSteps(g *snapshot.Gang, r *Result) (action, advice string
 	}
 	switch r.Reason {
 	case plan.ExceedsLimit:
-		return "", d.exceedsLimitAdvice(g, r.Limit)
+		return "", x.exceedsLimitAdvice(g, r.Limit)
 	case plan.WaitingForQuota:
 		return "Starts when other work of queue " + r.Limit.Queue.Name + " ends", "The limit is " + queueSetting(r.Limit)
 	case plan.NonPreemptibleOverQuota:
@@ -47,19 +48,10 @@ func (d *decision) nextSteps(g *snapshot.Gang, r *Result) (action, advice string
 	case plan.NoNodeFits:
 		return noNodeFitsSteps(r)
 	case plan.NoMatchingNodeGroup:
-		if r.Unavailable.Outlasts {
-			return "", "Set the annotation capmgr.io/expected-runtime, or capmgr.io/checkpoint-time if it saves its work"
-		}
-		if r.Unavailable.Zone != nil {
-			return "", "Configure a node group in the same zone, or remove the annotation capmgr.io/zones"
-		}
-		if r.Unavailable.Ambiguous[0] != "" {
-			return "", "Select the labels of one node group in the pod template"
-		}
-		return "", "Change the pod template, or have a suitable node group configured for the queue"
+		return "", noMatchingGroupAdvice(r.Unavailable)
 	case plan.PurchasesDisabled:
 		action, _ = noNodeFitsSteps(r)
-		return action, d.allowPurchasesAdvice(r.Unavailable.Limit)
+		return action, x.allowPurchasesAdvice(r.Unavailable.Limit)
 	case plan.ScalingLimitReached, plan.BudgetExceeded:
 		advice = "The limit is " + r.Unavailable.Limit.Setting()
 		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count) <= l.Allowed {
@@ -75,6 +67,19 @@ func (d *decision) nextSteps(g *snapshot.Gang, r *Result) (action, advice string
 		return backOffSteps(r)
 	}
 	return "", ""
+}
+
+func noMatchingGroupAdvice(u *scaling.Unavailable) string {
+	if u.Outlasts {
+		return "Set the annotation capmgr.io/expected-runtime, or capmgr.io/checkpoint-time if it saves its work"
+	}
+	if u.Zone != nil {
+		return "Configure a node group in the same zone, or remove the annotation capmgr.io/zones"
+	}
+	if u.Ambiguous[0] != "" {
+		return "Select the labels of one node group in the pod template"
+	}
+	return "Change the pod template, or have a suitable node group configured for the queue"
 }
 
 func backOffSteps(r *Result) (action, advice string) {
@@ -109,36 +114,22 @@ func noNodeFitsSteps(r *Result) (action, advice string) {
 	return "Starts when enough other work ends", "Add nodes, or configure a node group"
 }
 
-// waitsForCapacity reports whether a gang without capacity waits for others to end, or for more nodes.
-func waitsForCapacity(r *Result) bool {
-	if r.MaxGPUs > 0 || r.Terminating {
-		return false
-	}
-	switch r.Reason {
-	case plan.NoNodeFits, plan.PurchasesDisabled: // not if the nodes do not fit even when nothing runs there
-		return r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= cluster.Unusable
-	case plan.WaitingForQuota, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable:
-		return true
-	}
-	return false
-}
-
 // maxPlaces is how many waiting gangs of a queue are told their place. The texts of the others do not change whenever one starts.
 const maxPlaces = 10
 
 // placeOf returns the place of a gang among the waiting gangs of its queue, from 1 on, or maxPlaces+1 for all others.
-func (d *decision) placeOf(g *gang.Info) int {
-	places, known := d.places[g.Queue]
+func (x *Explainer) placeOf(g *gang.Info) int {
+	places, known := x.places[g.Queue]
 	if !known {
-		for _, waiting := range d.queues.Waiting(g.Queue) {
-			if o := d.outcomes[waiting.Gang]; o == nil || !o.result.Holds && waitsForCapacity(&o.result) {
+		for _, waiting := range x.Queues.Waiting(g.Queue) {
+			if o := x.Outcomes[waiting.Gang]; o == nil || !o.Result.Holds && o.Result.WaitsForCapacity() {
 				places = append(places, waiting.Gang)
 			}
 			if len(places) == maxPlaces {
 				break
 			}
 		}
-		d.places[g.Queue] = places
+		x.places[g.Queue] = places
 	}
 	if k := slices.Index(places, g); k >= 0 {
 		return k + 1
@@ -150,38 +141,38 @@ var ordinals = [maxPlaces + 1]string{"", "First", "Second", "Third", "Fourth", "
 
 // addStart says when a gang starts as far as it is known: after others of its queue, or when work ends whose end is known. o is its
 // outcome, or that of an equal gang.
-func (d *decision) addStart(o *outcome, g *gang.Info, place int, s *plan.Status) {
-	protected := o.result.Protected
+func (x *Explainer) addStart(o *Outcome, g *gang.Info, place int, s *plan.Status) {
+	protected := o.Result.Protected
 	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // more nodes would not be needed
 		s.NextAction, s.Advice = "Tries to preempt it then", ""
 		return
 	}
-	d.addPlace(o, g, place, s)
+	x.addPlace(o, g, place, s)
 	if protected != nil && protected.LosesMore && o.Info == g {
 		s.NextAction += ". Tries to preempt at " + clock(protected.Until) + " at the latest (reclaimTimeout)"
 	}
 }
 
 // addPlace says which place a gang has in its queue, and for the first one what has to end.
-func (d *decision) addPlace(o *outcome, g *gang.Info, place int, s *plan.Status) {
-	estimated := d.addEstimate(o, g, place, s)
+func (x *Explainer) addPlace(o *Outcome, g *gang.Info, place int, s *plan.Status) {
+	estimated := x.addEstimate(o, g, place, s)
 	switch {
 	case place > maxPlaces:
 		addNext(s, "At least 10 others of queue "+o.Queue+" come first")
 	case place > 1:
 		addNext(s, ordinals[place]+" in queue "+o.Queue)
-	case o.reservation != nil && o.result.Reason != plan.WaitingForQuota:
-		d.addReservation(o, s)
+	case o.Reservation != nil && o.Result.Reason != plan.WaitingForQuota:
+		x.addReservation(o, s)
 	case estimated:
-	case o.result.Reason == plan.WaitingForQuota:
-		if g := d.quotaFreedBy(o.result.Limit); g != nil {
+	case o.Result.Reason == plan.WaitingForQuota:
+		if g := x.quotaFreedBy(o.Result.Limit); g != nil {
 			s.NextAction, s.ETA = "The limit allows it when "+plan.EndOf(g.Gang), g.ExpectedEnd
-		} else if users := d.usersOf(o.result.Limit.Queue)[o.result.Limit.Resource]; len(users) > 0 && users[0].gang.ExpectedEnd.IsZero() {
+		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 && users[0].gang.ExpectedEnd.IsZero() {
 			s.NextAction += "; the end of " + users[0].gang.Ref().String() + " is not known"
 		}
-	case o.result.Reason == plan.NoNodeFits:
-		if nearest := &o.result.Nodes.Obstacles[0]; nearest.Kind == cluster.Full {
-			if g := d.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
+	case o.Result.Reason == plan.NoNodeFits:
+		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == cluster.Full {
+			if g := x.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
 				s.NextAction += fmt.Sprintf("; the end of %s on node %s is not known", g.Ref(), nearest.Nearest)
 			}
 		}
@@ -190,12 +181,12 @@ func (d *decision) addPlace(o *outcome, g *gang.Info, place int, s *plan.Status)
 
 // addEstimate says when a gang starts by the simulation of an earlier state, or that this depends on work of which the end is not
 // known. It returns false if there is no estimate.
-func (d *decision) addEstimate(o *outcome, g *gang.Info, place int, s *plan.Status) bool {
-	e := d.snapshot.StartEstimates[g.ID]
+func (x *Explainer) addEstimate(o *Outcome, g *gang.Info, place int, s *plan.Status) bool {
+	e := x.Snapshot.StartEstimates[g.ID]
 	switch {
-	case o.result.Reason == plan.CapacityUnavailable && !o.result.Unavailable.Offer.Group.OnlyReserved():
+	case o.Result.Reason == plan.CapacityUnavailable && !o.Result.Unavailable.Offer.Group.OnlyReserved():
 		return false // the simulation does not know when the cloud has capacity
-	case e.At.After(d.now):
+	case e.At.After(x.Snapshot.Now):
 		s.ETA = e.At
 		if place <= maxPlaces && e.After != "" {
 			s.NextAction = "Starts when " + e.After
@@ -209,8 +200,8 @@ func (d *decision) addEstimate(o *outcome, g *gang.Info, place int, s *plan.Stat
 }
 
 // estimatedStart returns the estimated start of a gang that is not told its place, or else a time that is known without it.
-func (d *decision) estimatedStart(g *gang.Info, otherwise time.Time) time.Time {
-	if e := d.snapshot.StartEstimates[g.ID]; e.At.After(d.now) {
+func (x *Explainer) estimatedStart(g *gang.Info, otherwise time.Time) time.Time {
+	if e := x.Snapshot.StartEstimates[g.ID]; e.At.After(x.Snapshot.Now) {
 		return e.At
 	}
 	return otherwise
@@ -218,14 +209,14 @@ func (d *decision) estimatedStart(g *gang.Info, otherwise time.Time) time.Time {
 
 // largestOn returns the gang that uses most of the missing resource on the node that comes nearest to fitting, nil if no other
 // gang does.
-func (d *decision) largestOn(full *cluster.Obstacle, except *gang.Info) (largest *gang.Info) {
-	n, used, most, resource := d.snapshot.Node(full.Nearest), map[snapshot.GangID]int64{}, int64(0), full.Resource
+func (x *Explainer) largestOn(full *cluster.Obstacle, except *gang.Info) (largest *gang.Info) {
+	n, used, most, resource := x.Snapshot.Node(full.Nearest), map[snapshot.GangID]int64{}, int64(0), full.Resource
 	if n == nil || resource == snapshot.NumDimensions {
 		return nil
 	}
 	for _, p := range n.Pods {
-		g := d.gangs[p.Gang]
-		if g == nil || g == except || p.Terminating || d.victims.IsEvicted(p) {
+		g := x.Gangs[p.Gang]
+		if g == nil || g == except || p.Terminating || x.Victims.IsEvicted(p) {
 			continue
 		}
 		if used[g.ID] += resource.Of(p.Request); used[g.ID] > most {
@@ -244,10 +235,10 @@ func addNext(s *plan.Status, text string) {
 }
 
 // quotaFreedBy returns the running gang with whose end a queue has enough left of its limit, nil if that is not known.
-func (d *decision) quotaFreedBy(l *queue.Exceeded) *gang.Info {
+func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 	excess := l.Used + l.Requested - l.Allowed
-	for _, g := range d.endingGangs() {
-		if q := d.queues.ByName[g.Queue]; q == nil || !q.IsBelow(l.Queue) || l.Quota && !g.NonPreemptible {
+	for _, g := range x.EndingGangs() {
+		if q := x.Queues.ByName[g.Queue]; q == nil || !q.IsBelow(l.Queue) || l.Quota && !g.NonPreemptible {
 			continue
 		}
 		if excess -= l.Resource.Of(g.Allocated); excess <= 0 {
@@ -258,14 +249,14 @@ func (d *decision) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 }
 
 // addReservation says that capacity is reserved for a gang.
-func (d *decision) addReservation(o *outcome, s *plan.Status) {
-	r, nodes := o.reservation, plan.Count(len(o.reservation.Nodes), "node")
+func (x *Explainer) addReservation(o *Outcome, s *plan.Status) {
+	r, nodes := o.Reservation, plan.Count(len(o.Reservation.Nodes), "node")
 	if r.Start.IsZero() {
 		addNext(s, fmt.Sprintf("Has waited for more than %s: free capacity on %s is reserved for it until %s, or until it fits",
-			d.queues.ByName[o.Queue].ReserveAfter, nodes, clock(r.Until)))
+			x.Queues.ByName[o.Queue].ReserveAfter, nodes, clock(r.Until)))
 		return
 	}
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
-		s.NextAction, s.ETA = fmt.Sprintf("Starts when %s, on %s reserved for it", plan.EndOf(o.startsAfter.Gang), nodes), r.Start
+		s.NextAction, s.ETA = fmt.Sprintf("Starts when %s, on %s reserved for it", plan.EndOf(o.StartsAfter.Gang), nodes), r.Start
 	}
 }

@@ -1,4 +1,4 @@
-package scheduler
+package explain
 
 import (
 	"fmt"
@@ -39,20 +39,31 @@ func (t obstacleTexts) of(d *cluster.Diagnosis, free string) string {
 	return text
 }
 
-// nodesText says how many pods fit the nodes, and what keeps the others from fitting.
-func (t obstacleTexts) nodesText(r *Result) string {
+// NodesText says how many pods fit the nodes, and what keeps the others from fitting.
+func (x *Explainer) NodesText(r *Result) string {
+	key := nodesKey{r.Nodes, r.Fit}
+	if text, known := x.nodesTexts[key]; known {
+		return text
+	}
 	free := "free"
 	if r.Fit > 0 { // the pods that fit would use the rest
 		free = "left"
 	}
-	text, count := t.of(r.Nodes, free), fitText(r)
-	switch {
-	case count == "":
-		return text
-	case strings.HasPrefix(text, "needs ") && countOf(r.Item.Pods, r.Nodes.Pod.Group) > 1:
-		text = "each " + text
+	text := x.obstacleTexts.of(r.Nodes, free)
+	if count := fitText(r); count != "" {
+		if strings.HasPrefix(text, "needs ") && countOf(r.Item.Pods, r.Nodes.Pod.Group) > 1 {
+			text = "each " + text
+		}
+		text = count + ": " + text
 	}
-	return count + ": " + text
+	x.nodesTexts[key] = text
+	return text
+}
+
+// nodesKey is the same for gangs with equal pods, which share one diagnosis.
+type nodesKey struct {
+	diagnosis *cluster.Diagnosis
+	fit       int
 }
 
 // maxObstacles is how many obstacles a status names. More are a sign of as many kinds of nodes that are not meant for the pod.

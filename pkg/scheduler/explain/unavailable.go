@@ -1,4 +1,4 @@
-package scheduler
+package explain
 
 import (
 	"cmp"
@@ -11,47 +11,30 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// reasonOfUnavailable returns why no nodes are bought: what will stand when everything else has passed weighs most.
-func reasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
-	switch {
-	case u.Limit != nil && u.Limit.Kind == scaling.MaxHourlyCost:
-		return plan.BudgetExceeded
-	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured:
-		return plan.PurchasesDisabled
-	case u.Limit != nil:
-		return plan.ScalingLimitReached
-	case u.Offer != nil:
-		return plan.CapacityUnavailable
-	case u.Rejected != nil || u.Failed != nil:
-		return plan.BackingOff
-	}
-	return plan.NoMatchingNodeGroup
-}
-
 // unavailableText says why no nodes are bought, and what keeps the other node groups from helping.
-func (d *decision) unavailableText(r *Result) string {
+func (x *Explainer) unavailableText(r *Result) string {
 	u := r.Unavailable
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue): // others may help
-		return joinTexts(fitText(r), purchaseLimitText(u.Limit, d.purchaseUsersText(u.Limit)), refusalsText(d.refusals(r), u.Limit.Group))
+		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)), refusalsText(x.refusals(r), u.Limit.Group))
 	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil: // existing nodes are all that there is
-		return joinTexts(d.texts.nodesText(r), purchaseLimitText(u.Limit, d.purchaseUsersText(u.Limit)))
+		return joinTexts(x.NodesText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
 	case u.Limit != nil:
-		return joinTexts(fitText(r), purchaseLimitText(u.Limit, d.purchaseUsersText(u.Limit)))
+		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
 	case u.Offer != nil:
-		return joinTexts(fitText(r), refusalsText(d.refusals(r), nil))
+		return joinTexts(fitText(r), refusalsText(x.refusals(r), nil))
 	case u.Rejected != nil:
 		return fmt.Sprintf("kubelets of node group %s rejected similar pods (%s)", u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
 	case u.Failed != nil && u.Failed.TimedOut:
 		return "purchased nodes did not become ready in time"
 	case u.Failed != nil:
-		return "purchased nodes did not fit: " + d.texts.nodesText(r)
+		return "purchased nodes did not fit: " + x.NodesText(r)
 	case u.Zone != nil:
 		return fmt.Sprintf("its GPU pods must share a zone; node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
 	case u.Ambiguous[0] != "":
 		return fmt.Sprintf("its pods fit the node groups %s and %s, and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
 	}
-	return d.noGroupFitsText(r)
+	return x.noGroupFitsText(r)
 }
 
 // joinTexts joins the texts that are not empty.
@@ -60,8 +43,8 @@ func joinTexts(texts ...string) string {
 }
 
 // noGroupFitsText says why the nodes of no node group fit.
-func (d *decision) noGroupFitsText(r *Result) string {
-	one, refusals := "pod", d.refusals(r)
+func (x *Explainer) noGroupFitsText(r *Result) string {
+	one, refusals := "pod", x.refusals(r)
 	if r.Item != nil {
 		one, _ = nounOf(r.Item.Gang.Gang, r.Unavailable.Pod.Group)
 	}
@@ -72,8 +55,8 @@ func (d *decision) noGroupFitsText(r *Result) string {
 }
 
 // refusals returns why each node group provides no nodes for the pods that do not fit.
-func (d *decision) refusals(r *Result) []scaling.Refusal {
-	if r.Item == nil || d.outcome(r.Item.Gang).purchase == nil {
+func (x *Explainer) refusals(r *Result) []scaling.Refusal {
+	if r.Item == nil || x.Outcomes[r.Item.Gang] == nil || x.Outcomes[r.Item.Gang].Purchase == nil {
 		if u := r.Unavailable; u.Offer != nil {
 			return []scaling.Refusal{{Offer: u.Offer, Resource: snapshot.NumDimensions, Reason: u.Offer.Unavailable}}
 		}
@@ -83,7 +66,7 @@ func (d *decision) refusals(r *Result) []scaling.Refusal {
 	if len(pods) == 0 {
 		pods = []*snapshot.Pod{r.Unavailable.Pod}
 	}
-	return d.outcome(r.Item.Gang).purchase.Refusals(pods)
+	return x.Outcomes[r.Item.Gang].Purchase.Refusals(pods)
 }
 
 // maxRefusals is how many reasons a status names why node groups do not help.

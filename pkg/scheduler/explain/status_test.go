@@ -1,4 +1,4 @@
-package scheduler
+package explain
 
 import (
 	"cmp"
@@ -50,7 +50,7 @@ func TestNodesText(t *testing.T) {
 			{Kind: cluster.RejectedByKubelet, Nodes: 1, Nearest: "a", Text: "out of GPUs"}}},
 	} {
 		item := items[cmp.Or(test.item, "pod")]
-		if got := (obstacleTexts{}).nodesText(&Result{Fit: test.fit, Item: item, Nodes: &cluster.Diagnosis{Pod: pod, Obstacles: test.obstacles}}); got != want {
+		if got := New(Facts{}).NodesText(&Result{Fit: test.fit, Item: item, Nodes: &cluster.Diagnosis{Pod: pod, Obstacles: test.obstacles}}); got != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}

@@ -1,0 +1,86 @@
+// Package explain turns the facts of a decision into the sentences that users read. It decides nothing.
+package explain
+
+import (
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// Facts is what a decision knows. An Explainer only reads it.
+type Facts struct {
+	Snapshot *snapshot.Snapshot
+	Queues   *queue.Tree
+	Nodes    *cluster.Model
+	Victims  *preempt.Index
+	Market   *scaling.Market // nil if there are no node groups
+	Gangs    map[snapshot.GangID]*gang.Info
+	Ordered  []*gang.Info // the same, by ID
+
+	Outcomes       map[*gang.Info]*Outcome     // of the gangs that were tried
+	NotReadmitted  map[snapshot.GangID]*Result // why the new labels of running gangs do not count
+	UnhealthyNodes []*snapshot.Node
+
+	HomeZone    func(*gang.Info) string // of its running GPU pods
+	EndingGangs func() []*gang.Info     // those with a known end, the earliest first
+}
+
+// Explainer explains one decision. It computes what statuses share when the first one needs it.
+type Explainer struct {
+	Facts
+
+	users         map[*queue.Queue]*largestUsers
+	places        map[string][]*gang.Info // the first waiting gangs by queue
+	borrowers     [snapshot.NumDimensions][]*queue.Queue
+	limitUsers    map[limitKey]string
+	obstacleTexts obstacleTexts
+	nodesTexts    map[nodesKey]string
+}
+
+// New returns an Explainer.
+func New(facts Facts) *Explainer {
+	return &Explainer{Facts: facts, places: map[string][]*gang.Info{}, limitUsers: map[limitKey]string{},
+		obstacleTexts: obstacleTexts{}, nodesTexts: map[nodesKey]string{}}
+}
+
+// SetStatus sets the status of a gang. An unchanged status stays the same value, with the details of its time.
+func (x *Explainer) SetStatus(o *Outcome) {
+	s := x.statusOf(o, o.Info)
+	if o.Status != nil {
+		s.Details = o.Status.Details
+	}
+	if o.Status == nil || *o.Status != s {
+		s.Details = x.detailsOf(o, o.Info)
+		o.Status = new(s)
+	}
+}
+
+// SetEquivalent sets the statuses of gangs that were not tried, from the outcome of an equal one.
+func (x *Explainer) SetEquivalent(o *Outcome, items []*queue.Item) {
+	shared := plan.Status{} // by all that are not told their place
+	for _, item := range items {
+		g := item.Gang
+		if x.Outcomes[g] != nil {
+			continue
+		}
+		status := shared
+		status.ETA = x.estimatedStart(g, o.Result.ETA)
+		if shared.Reason == "" || g.PreemptedFor != "" {
+			status = x.statusOf(o, g)
+			if g.Status != nil && g.Status.SameAs(&status) {
+				status = *g.Status // the same strings are compared faster
+			}
+			if g.PreemptedFor == "" && x.placeOf(g) > maxPlaces {
+				shared = status
+			}
+		}
+		if g.Status == nil || !g.Status.SameAs(&status) {
+			g.Status = new(status.For(g.Gang))
+			g.Status.Details = x.detailsOf(o, g)
+		}
+	}
+}

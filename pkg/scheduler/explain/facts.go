@@ -1,0 +1,96 @@
+package explain
+
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// Result is what came of the attempt to schedule some pods, with the facts behind it.
+type Result struct {
+	Reason plan.Reason // Running: all pods have free capacity; "": this attempt has nothing to say
+	Holds  bool        // capacity is used, or held until it is available
+
+	Item   *queue.Item              // what was to be placed; nil if nothing was tried
+	Placed []snapshot.PlannedChange // the pods on their nodes
+	ETA    time.Time                // when the capacity is expected to be available
+
+	Limit       *queue.Exceeded      // a limit or quota of the queue that is in the way
+	Terminating bool                 // only terminating pods put Limit in the way
+	MaxGPUs     int64                // of all nodes that may exist, in thousandths, if Item needs more; otherwise 0
+	Nodes       *cluster.Diagnosis   // why the first pod that could not be placed fits no node
+	Fit         int                  // pods of Item that could be placed before it
+	Purchase    *scaling.Purchase    // nodes are bought
+	Progress    *scaling.Progress    // nodes have been bought
+	Unavailable *scaling.Unavailable // why no nodes are bought
+	Victims     []*preempt.Victim    // that are evicted
+	Relocated   bool                 // Victims fit elsewhere
+	Protected   *preempt.Protection  // of work that would be evicted otherwise
+
+	Cause Cause // why Gang is not scheduled whatever the capacity
+	Gang  *gang.Info
+	Queue *queue.Queue // that Cause is about
+
+	Err error // of the fit check
+
+	Provisional bool // likely to change within seconds
+}
+
+// WaitsForCapacity reports whether a gang without capacity waits for others to end, or for more nodes.
+func (r *Result) WaitsForCapacity() bool {
+	if r.MaxGPUs > 0 || r.Terminating {
+		return false
+	}
+	switch r.Reason {
+	case plan.NoNodeFits, plan.PurchasesDisabled: // not if the nodes do not fit even when nothing runs there
+		return r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= cluster.Unusable
+	case plan.WaitingForQuota, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable:
+		return true
+	}
+	return false
+}
+
+// Outcome is what a decision does with one gang.
+type Outcome struct {
+	*gang.Info
+	Result Result // of its minimum
+
+	Bind        []snapshot.PlannedChange // pods that are bound now
+	Units       int                      // elastic units that have capacity
+	ElasticPods int                      // pods of those units that are bound now
+	PlannedPods int                      // pods of those units that have to be created
+	Replicas    map[string]int           // of those units, by worker group
+	Next        *Result                  // of the first unit without capacity
+	Stuck       bool                     // a unit was tried and got no capacity
+	Complete    bool                     // the remaining units are not wanted
+	Capped      []Cap
+
+	Purchase    *scaling.Purchase // nil: none was considered
+	Reservation *plan.Reservation // nil: no capacity is reserved for the gang
+	StartsAfter *gang.Info        // whose end makes the reserved capacity enough; nil: unknown
+	Eviction    *Eviction         // the last one of its pods; nil: none
+
+	texts *resultTexts // of Result; nil: not needed yet
+}
+
+// Cap is a worker group that gets fewer replicas than Ray's autoscaler wants.
+type Cap struct {
+	WorkerGroup     string
+	Wanted, Granted int
+	Why             string // see Explainer.Text
+}
+
+// Eviction is pods of one gang that a decision evicts.
+type Eviction struct {
+	*preempt.Victim
+	Beneficiary *gang.Info // nil: none
+	Relocates   bool       // they fit elsewhere
+	Interrupted bool       // their instance will be interrupted
+	Reason      string     // see evictions.go
+}

@@ -1,0 +1,136 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// runningStatus says how much of a gang runs, and why the rest does not.
+func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
+	running, waiting := len(o.Running)+len(o.Bind), -o.ElasticPods
+	for k := range o.Elastic {
+		if u := &o.Elastic[k]; u.Exists() || !u.Opportunistic {
+			waiting += len(u.Pods)
+		}
+	}
+	s.Reason = plan.Running
+	switch {
+	case waiting <= 0 && running == 0:
+		s.Message = "it needs no pods"
+	case waiting <= 0 && running == 1:
+		s.Message = "its pod is scheduled"
+	case waiting <= 0:
+		s.Message = fmt.Sprintf("its %d pods are scheduled", running)
+	case waiting == o.PlannedPods:
+		s.Message = o.partlyRunningText() + "; capacity for the rest is reserved until KubeRay creates them"
+	default:
+		s.Message = o.partlyRunningText()
+	}
+	for _, c := range o.Capped {
+		if o.Next == nil {
+			s.Message += fmt.Sprintf("; Ray's autoscaler wants %d replicas of group %s and gets %d: %s", c.Wanted, c.WorkerGroup, c.Granted, c.Why)
+		}
+	}
+	if !o.Settled && !o.Leaving.Add(o.Terminating).IsZero() {
+		if g := x.preemptorOf(o.Info); g != nil {
+			s.Message += "; its terminating pods make room for " + g.Ref().String()
+		}
+	}
+	if o.AwaitedVolumes != "" {
+		s.Message += "; some are not bound yet: " + o.AwaitedVolumes
+	}
+	if o.Next != nil && waiting > o.PlannedPods {
+		message := x.Text(o.Next)
+		if o.Next.WaitsForCapacity() {
+			message = joinTexts(message, x.othersText(o.Next))
+		}
+		s.Message += fmt.Sprintf(". The next one waits: %s: %s", o.Next.Reason, message)
+		s.NextAction, s.Advice = x.nextSteps(o.Gang, o.Next)
+		s.ETA = o.Next.ETA
+	}
+	x.addRemarks(o, s)
+}
+
+// addRemarks adds what else the owner of a running gang should know.
+func (x *Explainer) addRemarks(o *Outcome, s *plan.Status) {
+	if t := o.IdleTermination; t.After > 0 && s.NextAction == "" {
+		s.NextAction = fmt.Sprintf("Ray's autoscaler suspends it after %s without a driver", t.After)
+		if t.Deletes {
+			s.NextAction = fmt.Sprintf("Ray's autoscaler deletes it after %s without a driver", t.After)
+		}
+	}
+	if !o.FieldConflictUntil.IsZero() { // see the condition FieldConflict for the fields
+		s.Message += fmt.Sprintf("; %s also resizes its worker groups", o.FieldConflictManager)
+	}
+	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.SharedGPUs > 0 }) {
+		s.Message += "; it uses parts of GPUs, and nothing keeps it from using more of their memory"
+	}
+	if len(x.UnhealthyNodes) > 0 {
+		x.warnOfGPUs(o.Info, s)
+	}
+	if o.UnmanagedPods > 0 {
+		s.Message += "; " + unmanagedText(o.UnmanagedPods)
+		s.Advice = unmanagedAdvice
+	}
+}
+
+// preemptorOf returns the gang that has evicted pods and waits for those of another one, nil if none does.
+func (x *Explainer) preemptorOf(g *gang.Info) (first *gang.Info) {
+	onNodeOfVictim := func(c snapshot.PlannedChange) bool {
+		return slices.ContainsFunc(c.Node.Pods, func(p *snapshot.Pod) bool { return p.Gang == g.ID && p.Terminating })
+	}
+	for other, o := range x.Outcomes {
+		r := cmp.Or(o.Next, &o.Result)
+		if other != g && !other.VictimsEvictedAt.IsZero() && r.Reason == plan.WaitingForPreemption &&
+			slices.ContainsFunc(r.Placed, onNodeOfVictim) && (first == nil || other.ID < first.ID) {
+			first = other
+		}
+	}
+	return first
+}
+
+// addQueueProblem says that a running gang does not have the queue or the rights that its labels state.
+func (x *Explainer) addQueueProblem(g *gang.Info, s *plan.Status) {
+	if r := x.NotReadmitted[g.ID]; r != nil {
+		s.Message += "; its new labels do not count yet: " + x.readmissionText(r)
+	}
+	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {
+		s.Message += fmt.Sprintf("; queue %s does not exist, so no more pods start", g.Queue)
+		s.NextAction = "Other queues may preempt it from " + clock(since.Add(preempt.MissingQueueGrace)) + " on"
+		s.Advice = missingQueueAdvice
+	}
+	if q := x.Queues.ByName[g.Queue].Misconfigured(); q != nil && len(g.Elastic) == 0 {
+		s.Message += fmt.Sprintf("; queue %s: %s", q.Name, q.Invalid)
+		s.Advice = invalidQueueAdvice
+	}
+}
+
+// warnOfGPUs adds to the status of a gang that a node on which it has pods with GPUs has an unhealthy one.
+func (x *Explainer) warnOfGPUs(g *gang.Info, s *plan.Status) {
+	usesGPUs := func(p *snapshot.Pod) bool { return p.Gang == g.ID && p.Request.MilliGPU > 0 }
+	for _, n := range x.UnhealthyNodes {
+		if !slices.ContainsFunc(n.Pods, usesGPUs) {
+			continue
+		}
+		its := "its node " + n.Name
+		if len(g.Running) > 1 {
+			its = "one of its nodes, " + n.Name + ","
+		}
+		s.Warning = fmt.Sprintf("%s has an unhealthy GPU: %s (%s)", its, n.UnhealthyGPUs[0].UUID, n.UnhealthyGPUs[0].Problem)
+		s.Message += "; " + s.Warning
+		return
+	}
+}
+
+func (x *Explainer) readmissionText(r *Result) string {
+	if r.Limit != nil {
+		return limitText(r.Limit, r.Limit.Used == 0)
+	}
+	return x.Text(r)
+}

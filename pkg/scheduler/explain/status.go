@@ -1,0 +1,138 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// statusOf returns the status of a gang with an outcome. It may be that of an equal gang, apart from its place in the queue.
+func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
+	s := plan.StatusOf(o.Gang)
+	if e := o.Eviction; e != nil && o.Result.Reason == plan.Running {
+		s.Reason, s.Message = plan.Preempted, "being evicted "+e.Reason
+		if evicted := x.Victims.OfGang[o.ID]; evicted < len(o.Running) {
+			s.Reason = plan.Running
+			s.Message = fmt.Sprintf("%d of its %s are %s", evicted, plan.Count(len(o.Running), "pod"), s.Message)
+		} else if e.Beneficiary != nil {
+			s.PreemptedFor = e.Beneficiary.Ref().String()
+		}
+		return s
+	}
+	r := &o.Result
+	s.Provisional, s.ETA = r.Provisional, r.ETA
+	switch {
+	case r.Reason == plan.Running && len(o.Missing) > 0 && len(o.Bind) == 0: // its pods have to be created
+		s.Reason, s.Message, s.Provisional = plan.GangIncomplete, "capacity is reserved; waiting for its pods to be created", true
+		return s
+	case r.Reason == plan.Running && o.AwaitedVolumes != "" && !minimumStarted(o.Info):
+		s.Reason, s.Message, s.NextAction = plan.WaitingForVolumes, o.AwaitedVolumes, "Starts when all of its claims have volumes"
+		if o.VolumeProblem != "" {
+			s.Message, s.Advice = s.Message+": "+o.VolumeProblem, volumeAdvice
+		}
+		return s
+	case r.Reason == plan.Running:
+		x.runningStatus(o, &s)
+		x.addQueueProblem(o.Info, &s)
+		return s
+	}
+	if o.texts == nil {
+		o.texts = x.textsOf(o.Gang, r)
+	}
+	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, o.texts.message, o.texts.nextAction, o.texts.advice
+	place := maxPlaces + 1
+	switch {
+	case !r.Holds && r.WaitsForCapacity():
+		place = x.placeOf(g)
+		x.addStart(o, g, place, &s)
+	case r.Reason == plan.WaitingForNodes: // others may end before the nodes are usable
+		if e := x.Snapshot.StartEstimates[g.ID]; e.After != "" && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
+			s.NextAction, s.ETA = "Starts when "+e.After, e.At
+		}
+	}
+	if r.Protected != nil && !r.Holds || place <= maxPlaces {
+		if o.texts.withOthers == "" {
+			o.texts.withOthers = joinTexts(o.texts.message, x.othersText(r))
+		}
+		s.Message = o.texts.withOthers
+	}
+	if s.PreemptedFor = g.PreemptedFor; s.PreemptedFor != "" {
+		s.Message += "; it was preempted for " + s.PreemptedFor
+	}
+	return s
+}
+
+const volumeAdvice = "Check the StorageClass and the events of the claim"
+
+// minimumStarted reports whether the API server has bound the minimum of a gang. Those of its pods that capmgr is binding also count as
+// running otherwise.
+func minimumStarted(g *gang.Info) bool {
+	started := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Started.IsZero() })
+	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return countOf(started, grp.Name) < grp.Min })
+}
+
+// resultTexts has the texts of a result, which are the same for all equal gangs.
+type resultTexts struct {
+	message, nextAction, advice string
+	withOthers                  string // message, and who uses what the gangs lack; "": not needed yet
+}
+
+func (x *Explainer) textsOf(g *snapshot.Gang, r *Result) *resultTexts {
+	t := &resultTexts{message: x.Text(r)}
+	t.nextAction, t.advice = x.nextSteps(g, r)
+	if r.MaxGPUs > 0 {
+		t.message = fmt.Sprintf("needs %s, and all nodes that may exist have %s; %s",
+			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs), t.message)
+	}
+	return t
+}
+
+// unmanagedAdvice is for pods that kube-scheduler schedules: the scheduler name of a pod cannot be changed.
+const unmanagedAdvice = "Delete these pods, so that KubeRay creates them again"
+
+func unmanagedText(pods int) string {
+	return fmt.Sprintf("kube-scheduler schedules %d of its pods, because capmgr's webhook was not available when they were created", pods)
+}
+
+// Text returns the facts behind the reason of a result in words.
+func (x *Explainer) Text(r *Result) string {
+	switch {
+	case r.Cause != 0:
+		return causeTexts(r).message
+	case r.Err != nil:
+		return "the fit check failed: " + r.Err.Error()
+	case r.Victims != nil && r.Relocated:
+		return fmt.Sprintf("moving %s to other nodes", victimsText(r))
+	case r.Victims != nil:
+		return fmt.Sprintf("evicting %s", victimsText(r))
+	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:
+		return fmt.Sprintf("waiting for evicted pods of queue %s to terminate (needs %s)", r.Limit.Queue.Name, r.Limit.Resource.Format(r.Limit.Requested))
+	case r.Terminating:
+		return limitText(r.Limit, false) + ", with pods that are terminating"
+	case r.Reason == plan.ExceedsLimit || r.Limit != nil && r.Item == nil:
+		return limitText(r.Limit, true)
+	case r.Limit != nil:
+		return limitText(r.Limit, false) + x.usersText(r.Limit, r.Item.Gang)
+	case r.Progress != nil && r.Progress.NotAccepted:
+		return r.Progress.String() + "; no autoscaler has accepted the request for them"
+	case r.Progress != nil:
+		return joinTexts(r.Progress.String(), r.Progress.Obstacle())
+	case r.Purchase != nil:
+		return "no free capacity"
+	case r.Reason == plan.WaitingForPreemption:
+		return x.terminatingText(r.Placed)
+	case r.Reason == plan.WaitingForNodes:
+		return "nodes that are on their way have capacity for it"
+	case r.Unavailable != nil:
+		return x.unavailableText(r)
+	case r.Nodes != nil:
+		return x.NodesText(r)
+	}
+	return "no free capacity beyond the requested replicas"
+}
+
+func clock(at time.Time) string { return at.UTC().Format("15:04") + " UTC" }
