@@ -1,0 +1,41 @@
+# Runs the targets of the Makefile that take too long, or need too much, to run for every change.
+name: weekly
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  target:
+    name: ${{ matrix.run }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - run: make bench
+          - run: make demo KEEP=1 && make demo-down
+          - run: make kind-demo && make kind-down
+          - run: make test-autoscalers
+          - run: make test-fuzz
+          - run: sudo env "PATH=$PATH" make test-kubelet
+            packages: containernetworking-plugins
+          - run: make test-moto
+          # Skips its test unless the repository variable GPU_RUNNER names a runner with an NVIDIA GPU.
+          - run: make test-nvml
+            gpu: true
+          - run: make test-oldest
+          - run: make test-properties
+          - run: make test-ray
+          - run: make test-samples
+          - run: make test-simulation
+    runs-on: ${{ matrix.gpu && vars.GPU_RUNNER || 'ubuntu-latest' }}
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0} # the upgrade tests build earlier versions
+      - uses: actions/setup-go@v5
+        with: {go-version-file: go.mod, cache-dependency-path: "**/go.sum"}
+      - if: matrix.packages
+        run: sudo apt-get update && sudo apt-get install --yes ${{ matrix.packages }}
+      - run: ${{ matrix.run }}
