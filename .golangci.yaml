@@ -19,9 +19,10 @@ linters:
   disable:
     # Done elsewhere.
     - depguard # test/architecture has the import rules, including those for indirect dependencies
+    - forbidigo # test/architecture keeps clocks and random numbers out of decisions
     - govet # make verify runs go vet itself, which shares the build cache
     - gomodguard # old name of gomodguard_v2
-    - gomoddirectives # replace lines are how the Kubernetes modules are pinned together
+    - gomoddirectives # TestGoInstall fails if go.mod has a directive that go install refuses
     - goprintffuncname # go vet finds printf-like functions by what they do
     - wsl # old name of wsl_v5
 
@@ -76,16 +77,6 @@ linters:
         - (io.Closer).Close
         - (*os.File).Close
         - (net.Listener).Close
-    forbidigo:
-      # Deciding knows no clock and no chance; see the exclusion below for where this holds.
-      analyze-types: true
-      forbid:
-        - pattern: ^time\.(Now|Since|Until|After|AfterFunc|Sleep|Tick|NewTimer|NewTicker)$
-          pkg: ^time$
-          msg: the time of a decision is Snapshot.Now
-        - pattern: ^rand\.
-          pkg: ^(math/rand|math/rand/v2|crypto/rand)$
-          msg: the same snapshot gives the same plan
     funlen:
       lines: 80
       statements: 50
@@ -115,10 +106,6 @@ linters:
     presets:
       - std-error-handling
     rules:
-      - linters: [forbidigo]
-        path-except: pkg/(snapshot|plan|scheduler|scaling)/[a-z_]*\.go$
-      - linters: [forbidigo]
-        path: _test\.go$
       # Tests may be long, use weak random numbers, and open files that the test names.
       - linters: [funlen, gocognit, gosec, dupl, musttag, forcetypeassert, errcheck, unparam]
         path: _test\.go$

@@ -12,8 +12,9 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// errorLimiter is a zapcore.Core that writes the same error about the same object at most once per repeatInterval. The next
-// line says how many were suppressed.
+// errorLimiter is a zapcore.Core that writes the same error about the same object at most once per repeatInterval. The
+// next line says how many were suppressed. zap's sampler compares only level and message, so one failing object would
+// hide the errors of all others.
 type errorLimiter struct {
 	zapcore.Core
 

@@ -24,7 +24,7 @@ import (
 func addWebhook(mgr ctrl.Manager, config *v1alpha1.Config, kube kubernetes.Interface, cache *state.Cache, log logr.Logger) (*webhook.Certificate, error) {
 	w := config.Webhook
 	if w == nil {
-		return nil, nil //nolint:nilnil // see above
+		return nil, nil
 	}
 	certificate := &webhook.Certificate{Kube: kube, Namespace: config.LeaderElection.Namespace, Log: log}
 	server := ctrlwebhook.NewServer(ctrlwebhook.Options{Port: int(w.Port), TLSOpts: []func(*tls.Config){

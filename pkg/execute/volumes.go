@@ -30,7 +30,7 @@ const (
 // bound, which must get others. It returns nil if no claim needs a volume.
 func (e *Executor) reserveVolumes(ctx context.Context, b plan.Bind) (*fit.PodVolumes, error) {
 	if e.Volumes == nil {
-		return nil, nil //nolint:nilnil // documented
+		return nil, nil
 	}
 	pods := make([]fit.PodOnNode, 0, len(b.Assignments))
 	for _, a := range b.Assignments {

@@ -106,7 +106,7 @@ func (b *VolumeBinder) Reserve(ctx context.Context, pods []PodOnNode) (*PodVolum
 		}
 	}
 	if len(v.pods) == 0 {
-		return nil, nil //nolint:nilnil // documented
+		return nil, nil
 	}
 	return v, nil
 }

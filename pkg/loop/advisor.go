@@ -75,7 +75,7 @@ func (a *Advisor) withoutLimits(ctx context.Context, s *simulate.ClusterSnapshot
 		return nil, fmt.Errorf("simulate the cluster: %w", err)
 	}
 	if t.WithoutLimits == nil {
-		return nil, nil //nolint:nilnil // see above
+		return nil, nil
 	}
 	t = t.WithoutLimits
 	c := &overview.Change{Name: "Allow more purchased nodes", Start: t.Start, Hourly: snapshot.Dollars(t.HourlyCost)}

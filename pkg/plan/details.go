@@ -47,7 +47,7 @@ func (d *Details) Text() string {
 // ParseDetails reads what Text wrote.
 func ParseDetails(text string) (*Details, error) {
 	if text == "" {
-		return nil, nil //nolint:nilnil // there are none
+		return nil, nil
 	}
 	d := &Details{}
 	if err := json.Unmarshal([]byte(text), d); err != nil {

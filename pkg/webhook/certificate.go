@@ -99,6 +99,9 @@ func (c *Certificate) load(ctx context.Context) error {
 // Renew writes a new certificate to the Secret, unless it has one that is valid for all hosts and not about to expire, and makes
 // the API server trust its CA. Hosts are the names and addresses by which the API server reaches the webhook. Secret and
 // MutatingWebhookConfiguration must exist, so that no permission to create them is needed.
+//
+// cert-controller is not used because it runs in the manager, which would then need permission to change the webhook
+// configuration, and with it could read and alter every object that is created.
 func Renew(ctx context.Context, kube kubernetes.Interface, namespace string, hosts []string, now time.Time) (renewed bool, err error) {
 	secrets := kube.CoreV1().Secrets(namespace)
 	s, err := secrets.Get(ctx, SecretName, metav1.GetOptions{})

@@ -3,6 +3,9 @@
 //	image -version VERSION -revision COMMIT -created SECONDS -oci FILE -docker FILE BINARY...
 //
 // Each binary is for another platform. It prints the digest, which only depends on the binaries and the arguments.
+//
+// ko is not used because it needs a base image from a registry or a Docker daemon, and moves the program to /ko-app,
+// which would break the commands that name its path. This program uses ko's library, go-containerregistry.
 package main
 
 import (

@@ -130,7 +130,7 @@ func (t *leaderTransport) dialers(ctx context.Context) ([]dialFunc, error) {
 func (t *leaderTransport) transport(dial dialFunc) (http.RoundTripper, error) {
 	rc := rest.CopyConfig(t.rc)
 	rc.Host, rc.Dial = "https://capmgr", dial
-	rc.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil } //nolint:nilnil // no proxy
+	rc.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil }
 	rc.Insecure, rc.CAData, rc.CAFile, rc.ServerName = true, nil, "", ""
 	out, err := rest.TransportFor(rc)
 	if err != nil {

@@ -55,7 +55,7 @@ func latestWarning(ctx context.Context, c client.Client, objects []client.Object
 		err := c.List(ctx, list, client.InNamespace(o.GetNamespace()),
 			client.MatchingFields{"involvedObject.uid": string(o.GetUID()), "type": corev1.EventTypeWarning})
 		if apierrors.IsForbidden(err) {
-			return nil, nil //nolint:nilnil // the status is useful without
+			return nil, nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("list the events of %s/%s: %w", o.GetNamespace(), o.GetName(), err)
@@ -80,12 +80,12 @@ func lastSeen(e *corev1.Event) time.Time {
 // clusterOf returns the RayCluster that KubeRay has created for a RayJob, nil if there is none.
 func clusterOf(ctx context.Context, c client.Client, j *rayv1.RayJob) (*rayv1.RayCluster, error) {
 	if j.Status.RayClusterName == "" {
-		return nil, nil //nolint:nilnil // see above
+		return nil, nil
 	}
 	rc := &rayv1.RayCluster{}
 	err := c.Get(ctx, client.ObjectKey{Namespace: j.Namespace, Name: j.Status.RayClusterName}, rc)
 	if apierrors.IsNotFound(err) {
-		return nil, nil //nolint:nilnil // see above
+		return nil, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("get raycluster %s/%s: %w", j.Namespace, j.Status.RayClusterName, err)

@@ -51,7 +51,7 @@ func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) 
 		}
 		m.change(placement, n, c)
 	}
-	return nil, nil //nolint:nilnil // no pod is left
+	return nil, nil
 }
 
 // candidate is the best node for a pod so far.

@@ -36,7 +36,7 @@ func (c limitedCodec) Unmarshal(data mem.BufferSlice, v any) error {
 			return err
 		}
 	}
-	return c.CodecV2.Unmarshal(data, v) //nolint:wrapcheck // gRPC does
+	return c.CodecV2.Unmarshal(data, v)
 }
 
 // countMessages subtracts the messages in an encoded one from left. It returns an error when none are left.

@@ -1,5 +1,5 @@
-// Command protogen compiles .proto files and runs generators over them, as protoc would, but is Go
-// all the way: its pins are in go.mod, and there is nothing to download.
+// Command protogen passes .proto files from buf's compiler library to the standard generators. It stands in for protoc,
+// which is not written in Go and so cannot be pinned in go.mod.
 //
 //	protogen -path pkg/ray/gcs/autoscalerpb -plugin bin/protoc-gen-go autoscaler.proto
 //
