@@ -117,9 +117,7 @@ func (v *validator) webhook(path *field.Path) {
 	if w == nil {
 		return
 	}
-	if len(validation.IsValidPortNum(int(w.Port))) > 0 {
-		v.invalid(path.Child("port"), w.Port, "must be from 1 to 65535; got %d", w.Port)
-	}
+	v.between(int64(w.Port), 1, 65535, path.Child("port"))
 	v.objectName(w.Service, path.Child("service"))
 	for i, host := range w.Hosts {
 		if net.ParseIP(host) == nil && len(validation.IsDNS1123Subdomain(host)) > 0 {
@@ -191,6 +189,18 @@ func (v *validator) duplicate(path *field.Path, value string, first *field.Path)
 func (v *validator) notNegative(n *int32, path *field.Path) {
 	if n != nil && *n < 0 {
 		v.invalid(path, *n, "must be 0 or more; got %d; omit it for no limit", *n)
+	}
+}
+
+func (v *validator) count(n int32, path *field.Path) {
+	if n < 0 {
+		v.invalid(path, n, "must be 0 or more; got %d", n)
+	}
+}
+
+func (v *validator) between(n, least, most int64, path *field.Path) {
+	if n < least || n > most {
+		v.invalid(path, n, "must be from %d to %d; got %d", least, most, n)
 	}
 }
 

@@ -1,10 +1,10 @@
 package v1alpha1
 
 import (
-	"maps"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
@@ -78,12 +78,8 @@ func (v *validator) capacity(c *NodeCapacity, path *field.Path) {
 	}
 	v.quantity(c.CPU, maxCPU, path.Child("cpu"))
 	v.quantity(c.Memory, maxMemory, path.Child("memory"))
-	if c.GPUs < 0 || c.GPUs > maxGPUs {
-		v.invalid(path.Child("gpus"), c.GPUs, "must be from 0 to %d; got %d", maxGPUs, c.GPUs)
-	}
-	if c.Pods < 1 || c.Pods > maxPods {
-		v.invalid(path.Child("pods"), c.Pods, "must be from 1 to %d; got %d", maxPods, c.Pods)
-	}
+	v.between(c.GPUs, 0, maxGPUs, path.Child("gpus"))
+	v.between(c.Pods, 1, maxPods, path.Child("pods"))
 }
 
 func (v *validator) quantity(q, limit resource.Quantity, path *field.Path) {
@@ -137,13 +133,5 @@ func (v *validator) nodeSelector(index int, path *field.Path) {
 
 // selects reports whether a selector matches the nodes of a group, by the labels that the configuration has for them.
 func selects(selector map[string]string, g *NodeGroup) bool {
-	labels := map[string]string{}
-	maps.Copy(labels, g.Labels)
-	maps.Copy(labels, g.NodeSelector())
-	for key, value := range selector {
-		if got, ok := labels[key]; !ok || got != value {
-			return false
-		}
-	}
-	return true
+	return labels.SelectorFromValidatedSet(selector).Matches(labels.Merge(g.Labels, g.NodeSelector()))
 }

@@ -77,9 +77,7 @@ func (v *validator) autoScalingGroup(g *AWSNodeGroup, path *field.Path, seen map
 }
 
 func (v *validator) size(g *NodeGroup, path *field.Path) {
-	if g.MinNodes < 0 {
-		v.invalid(path.Child("minNodes"), g.MinNodes, "must be 0 or more; got %d", g.MinNodes)
-	}
+	v.count(g.MinNodes, path.Child("minNodes"))
 	switch {
 	case g.MaxNodes == nil:
 		v.required(path.Child("maxNodes"), "add the maximum number of nodes")

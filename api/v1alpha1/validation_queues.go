@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
 )
 
 func (v *validator) queueDefaults(path *field.Path) {
@@ -36,9 +37,7 @@ func (v *validator) queues(path *field.Path) {
 }
 
 func (v *validator) reclaim(factor *int32, timeout *metav1.Duration, path *field.Path) {
-	if factor != nil && *factor < 0 {
-		v.invalid(path.Child("reclaimWaitFactor"), *factor, "must be 0 or more; got %d", *factor)
-	}
+	v.count(ptr.Deref(factor, 0), path.Child("reclaimWaitFactor"))
 	v.positive(timeout, path.Child("reclaimTimeout"))
 }
 
@@ -75,9 +74,7 @@ func (v *validator) scaling(s *Scaling, path *field.Path) {
 }
 
 func (v *validator) gpus(s *Scaling, path *field.Path) {
-	if s.MinGPUs < 0 {
-		v.invalid(path.Child("minGPUs"), s.MinGPUs, "must be 0 or more; got %d", s.MinGPUs)
-	}
+	v.count(s.MinGPUs, path.Child("minGPUs"))
 	v.notNegative(s.MaxGPUs, path.Child("maxGPUs"))
 	if s.MaxGPUs != nil && *s.MaxGPUs >= 0 && s.MinGPUs > *s.MaxGPUs {
 		v.invalid(path.Child("minGPUs"), s.MinGPUs, "must be at most maxGPUs, %d; got %d", *s.MaxGPUs, s.MinGPUs)
@@ -90,18 +87,10 @@ func (v *validator) gpus(s *Scaling, path *field.Path) {
 
 // allExternal reports whether external autoscalers manage all node groups of a queue. No names mean all node groups.
 func (v *validator) allExternal(names []string) bool {
-	groups, external := 0, 0
-	for i := range v.config.NodeGroups {
-		g := &v.config.NodeGroups[i]
-		if len(names) > 0 && !slices.Contains(names, g.Name) {
-			continue
-		}
-		groups++
-		if g.External() {
-			external++
-		}
-	}
-	return groups > 0 && groups == external
+	groups := slices.DeleteFunc(slices.Clone(v.config.NodeGroups), func(g NodeGroup) bool {
+		return len(names) > 0 && !slices.Contains(names, g.Name)
+	})
+	return len(groups) > 0 && !slices.ContainsFunc(groups, func(g NodeGroup) bool { return !g.External() })
 }
 
 // groupExists requires that a node group with the name is configured.

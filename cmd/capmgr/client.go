@@ -5,36 +5,25 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
-	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	"github.com/spf13/cobra"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
-	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/cmd/internal/cli"
 	"github.com/capmgr/capmgr/pkg/cloud/external"
 )
 
-// newScheme returns a scheme with every kind that capmgr reads or writes.
-func newScheme() (*runtime.Scheme, error) {
-	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{
-		clientgoscheme.AddToScheme, apiextensionsv1.AddToScheme,
-		rayv1.AddToScheme, queuev2.AddToScheme, v1alpha1.AddToScheme, external.AddToScheme,
-	} {
-		if err := add(scheme); err != nil {
-			return nil, fmt.Errorf("register API types: %w", err)
-		}
-	}
-	return scheme, nil
-}
+// apiTypes returns the scheme with every kind that capmgr reads or writes.
+var apiTypes = sync.OnceValue(func() *runtime.Scheme {
+	return cli.NewScheme(apiextensionsv1.AddToScheme, external.AddToScheme)
+})
 
 // restConfig returns the configuration for the API server of the file, of KUBECONFIG, or of the pod's service account,
 // in this order.
@@ -64,6 +53,21 @@ func configAndCluster(cmd *cobra.Command) (*v1alpha1.Config, *rest.Config, error
 	return config, tuned(rc), nil
 }
 
+// runWithCluster makes a command call run with the configuration and the cluster, and adds the flags that select them.
+func runWithCluster(cmd *cobra.Command, run func(*v1alpha1.Config, *rest.Config) error) *cobra.Command {
+	cli.AddClusterFlags(cmd)
+	cli.AddConfigFlags(cmd)
+	cmd.RunE = func(*cobra.Command, []string) error {
+		setLogger(errorsOnly)
+		config, rc, err := configAndCluster(cmd)
+		if err != nil {
+			return err
+		}
+		return run(config, rc)
+	}
+	return cmd
+}
+
 // tuned prepares a connection for reading a whole cluster.
 func tuned(config *rest.Config) *rest.Config {
 	config.QPS = -1                  // the API server limits the rate by priority and fairness
@@ -85,15 +89,15 @@ func newKubernetesClient(rc *rest.Config) (kubernetes.Interface, error) {
 
 // newClient returns a client for all kinds. It does not cache.
 func newClient(rc *rest.Config) (client.Client, error) {
-	scheme, err := newScheme()
-	if err != nil {
+	return cli.NewClient(rc, apiTypes())
+}
+
+// connect is newClient, and fails at once if the API server cannot be reached.
+func connect(rc *rest.Config) (client.Client, error) {
+	if _, err := cli.Discover(rc); err != nil {
 		return nil, err
 	}
-	c, err := client.New(rc, client.Options{Scheme: scheme})
-	if err != nil {
-		return nil, fmt.Errorf("connect to the API server at %s: %w", rc.Host, err)
-	}
-	return c, nil
+	return newClient(rc)
 }
 
 // evictOnce removes the header Retry-After from the answers to evictions. Otherwise client-go would sleep and repeat a

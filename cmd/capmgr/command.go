@@ -22,14 +22,14 @@ var version string
 // newCommand returns the root command.
 func newCommand() *cobra.Command {
 	root := cli.NewRoot(version, explainNodeGroupOf)
-	if explain, _, err := root.Find([]string{"explain"}); err == nil {
-		addSnapshotFlag(explain)
-	}
-	if plan, _, err := root.Find([]string{"plan"}); err == nil {
-		addLocalPlans(plan)
-	}
-	for _, name := range []string{"explain", "plan", "status", "ui"} {
-		if cmd, _, err := root.Find([]string{name}); err == nil {
+	for _, cmd := range root.Commands() {
+		switch cmd.Name() {
+		case "explain":
+			addSnapshotFlag(cmd)
+		case "plan":
+			addLocalPlans(cmd)
+		}
+		if cmd.Flag("kubeconfig") != nil {
 			addPlaygroundFlag(cmd)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -38,6 +40,7 @@ func newCreateCommand() *cobra.Command {
 func newCreateQueueCommand() *cobra.Command {
 	var o queueOptions
 	var dryRun, output string
+	var ifNotExists bool
 	cmd := &cobra.Command{
 		Use:   "queue NAME --gpus N",
 		Short: "Give a team GPUs and a budget",
@@ -48,12 +51,6 @@ CPU and memory are not limited. If one of the objects exists or is refused, none
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			setLogger(errorsOnly)
-			if !slices.Contains([]string{"none", "client", "server"}, dryRun) {
-				return fmt.Errorf("unknown --dry-run %q: none, client or server", dryRun)
-			}
-			if output != "" && output != "yaml" {
-				return fmt.Errorf("unknown --output %q: yaml, or none for people", output)
-			}
 			if !cmd.Flags().Changed("gpus") {
 				return errors.New("pass --gpus, the number of GPUs that are guaranteed to the queue")
 			}
@@ -65,7 +62,11 @@ CPU and memory are not limited. If one of the objects exists or is refused, none
 				return err
 			}
 			if dryRun != "client" {
-				if err := o.create(cmd, dryRun == "server"); err != nil {
+				switch err := o.create(cmd, dryRun == "server"); {
+				case ifNotExists && apierrors.IsAlreadyExists(err):
+					cmd.PrintErrf("Nothing is changed: %v\n", err)
+					return nil
+				case err != nil:
 					return err
 				}
 			}
@@ -87,9 +88,11 @@ CPU and memory are not limited. If one of the objects exists or is refused, none
 	})
 	f.StringSliceVar(&o.users, "users", nil, "names of the groups or users that may use it")
 	f.StringVar(&o.parent, "parent", "", "parent queue; workloads run only in queues without children")
-	f.StringVar(&dryRun, "dry-run", "none", "client: only print the manifests; server: also have the cluster check them")
+	f.BoolVar(&ifNotExists, "if-not-exists", false, "succeed, and change nothing, if one of the objects exists")
+	f.Var(cli.NewChoice(&dryRun, "none", "client", "server"), "dry-run",
+		"client: only print the manifests; server: also have the cluster check them")
 	f.Lookup("dry-run").NoOptDefVal = "client"
-	f.StringVarP(&output, "output", "o", "", "yaml, or none for people")
+	cli.AddOutputFlag(cmd, &output, "", "yaml")
 	return cmd
 }
 
@@ -149,10 +152,7 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	if err != nil {
 		return err
 	}
-	if err := cli.CheckServer(rc); err != nil {
-		return err
-	}
-	c, err := newClient(rc)
+	c, err := connect(rc)
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,11 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 			return fmt.Errorf("--parent: queue %s has workloads, which could not start in a queue with children", o.parent)
 		}
 	}
-	return execute.CreateAll(cmd.Context(), c, o.objects(), dryRun)
+	err = execute.CreateAll(cmd.Context(), c, o.objects(), dryRun)
+	if apimeta.IsNoMatchError(err) {
+		return fmt.Errorf("%w: install capmgr first", err)
+	}
+	return err
 }
 
 func (o queueOptions) printCreated(out io.Writer) {

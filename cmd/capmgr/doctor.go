@@ -2,9 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,33 +26,27 @@ It changes nothing. AWS permissions are checked for the credentials that it runs
 
 Exit status: 0 all checks passed, 1 something is wrong or could not be checked, 255 error.`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			setLogger(errorsOnly)
-			if output != "text" && output != "json" {
-				return fmt.Errorf("unknown --output %q: text or json", output)
-			}
-			config, rc, err := configAndCluster(cmd)
-			if err != nil {
-				return err
-			}
-			report, err := examine(cmd.Context(), config, rc)
-			if err != nil {
-				return err
-			}
-			if err := printReport(cmd.OutOrStdout(), report, output); err != nil {
-				return err
-			}
-			if !report.OK() {
-				return cli.ExitCode(1)
-			}
-			return nil
-		},
 	}
-	cli.AddClusterFlags(cmd)
-	cli.AddConfigFlags(cmd)
-	f := cmd.Flags()
-	f.StringVarP(&output, "output", "o", "text", "text or json")
-	return cmd
+	cli.AddOutputFlag(cmd, &output, "text", "json")
+	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
+		report, err := examine(cmd.Context(), config, rc)
+		if err != nil {
+			return err
+		}
+		for k := range report.Findings {
+			f := &report.Findings[k]
+			f.Message, f.Remedy = cli.WithLinks(f.Message, version), cli.WithLinks(f.Remedy, version)
+		}
+		if output == "json" {
+			err = cli.PrintJSON(cmd.OutOrStdout(), report)
+		} else {
+			doctor.Fprint(cmd.OutOrStdout(), report)
+		}
+		if err == nil && !report.OK() {
+			return cli.ExitCode(1)
+		}
+		return err
+	})
 }
 
 // examineTimeout limits the time of all checks.
@@ -65,10 +56,7 @@ const examineTimeout = 2 * time.Minute
 func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doctor.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
-	if _, err := cli.Discover(rc); err != nil {
-		return doctor.Report{}, err
-	}
-	c, err := newClient(rc)
+	c, err := connect(rc)
 	if err != nil {
 		return doctor.Report{}, err
 	}
@@ -84,14 +72,4 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 		},
 	}
 	return d.Run(ctx), nil
-}
-
-func printReport(out io.Writer, r doctor.Report, format string) error {
-	if format == "json" {
-		enc := json.NewEncoder(out)
-		enc.SetIndent("", "  ")
-		return enc.Encode(r)
-	}
-	doctor.Fprint(out, r)
-	return nil
 }

@@ -43,16 +43,12 @@ func decodeManifests(in io.Reader) ([]runtime.Object, error) {
 
 // typedObjects converts objects as the API server does when they are created: strictly, and without their status.
 func typedObjects(read []*unstructured.Unstructured) (objects []runtime.Object, err error) {
-	scheme, err := newScheme()
-	if err != nil {
-		return nil, err
-	}
-	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
+	decoder := serializer.NewCodecFactory(apiTypes(), serializer.EnableStrict).UniversalDeserializer()
 	for _, u := range read {
 		if !cli.CanSimulate(u) && u.GetKind() != "Queue" { // the quantities of other kinds are not bounded
 			return nil, fmt.Errorf("%s is neither a workload that can be simulated nor a Queue", cli.NameOf(u))
 		}
-		if !scheme.Recognizes(u.GroupVersionKind()) {
+		if !apiTypes().Recognizes(u.GroupVersionKind()) {
 			return nil, fmt.Errorf("%s: apiVersion: %s is not supported", cli.NameOf(u), u.GetAPIVersion())
 		}
 		delete(u.Object, "status")

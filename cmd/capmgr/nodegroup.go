@@ -10,6 +10,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 
+	"github.com/capmgr/capmgr/cmd/internal/cli"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -38,10 +39,7 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 		fmt.Fprintf(out, "  %-10s %s.\n", what, fmt.Sprintf(format, args...))
 	}
 	fmt.Fprintf(out, "nodegroup/%s: %s\n\n", g.Name, kindOf(g))
-	t := table.NewWriter()
-	t.SetStyle(table.StyleLight)
-	t.Style().Options = table.OptionsNoBordersAndSeparators
-	t.AppendHeader(table.Row{"Instance", "Node", "State", "Age", "Used by"})
+	t := cli.NewTable("Instance", "Node", "State", "Age", "Used by")
 	count := map[string]int{}
 	for _, i := range g.Instances {
 		state, why := memberState(s, i)

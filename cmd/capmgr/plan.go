@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"time"
@@ -62,9 +61,6 @@ Exit status without --filename: 0 the plan has no steps, 1 it has steps, 255 err
 			return askManager(cmd, args)
 		}
 		setLogger(errorsOnly)
-		if o.output != "text" && o.output != "json" {
-			return fmt.Errorf("unknown --output %q: text or json", o.output)
-		}
 		if f.Changed("filename") {
 			workloads, err := cli.ReadWorkloads(cmd)
 			if err != nil {
@@ -156,17 +152,14 @@ func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alph
 		s, err := readSnapshot(ctx, loaded, rc)
 		return s, loaded, err
 	}
-	var loaded *v1alpha1.Config
-	var err error
-	if o.config != "" {
-		if loaded, err = config.Load(o.config); err != nil {
-			return nil, nil, err
-		}
-	}
 	s, err := loadSnapshot(o.snapshot)
-	if err == nil && loaded == nil {
-		loaded = s.Config
+	if err != nil {
+		return nil, nil, err
 	}
+	if o.config == "" {
+		return s, s.Config, nil
+	}
+	loaded, err := config.Load(o.config)
 	return s, loaded, err
 }
 
@@ -187,11 +180,7 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	if err := access.CheckReader(ctx, cluster.kube); err != nil {
 		return err
 	}
-	scheme, err := newScheme()
-	if err != nil {
-		return err
-	}
-	customCache, err := cache.New(rc, customCacheOptions(scheme))
+	customCache, err := cache.New(rc, customCacheOptions(apiTypes()))
 	if err != nil {
 		return fmt.Errorf("create the cache: %w", err)
 	}
@@ -216,16 +205,10 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	return use(cluster)
 }
 
-func printJSON(out io.Writer, value any) error {
-	enc := json.NewEncoder(out)
-	enc.SetIndent("", "  ")
-	return enc.Encode(value)
-}
-
 func printPlanJSON(out io.Writer, p *plan.Plan) error {
 	fields, err := p.WithFormerFields()
 	if err != nil {
 		return err
 	}
-	return printJSON(out, fields)
+	return cli.PrintJSON(out, fields)
 }

@@ -12,7 +12,6 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-	"k8s.io/client-go/util/cert"
 
 	"github.com/capmgr/capmgr/pkg/loop"
 	"github.com/capmgr/capmgr/pkg/overview"
@@ -43,11 +42,7 @@ func (p *playground) serve(ctx context.Context) (*http.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	certificate, key, err := cert.GenerateSelfSignedCertKey("127.0.0.1", nil, nil)
-	if err != nil {
-		return nil, fmt.Errorf("make a certificate for the playground: %w", err)
-	}
-	pair, err := tls.X509KeyPair(certificate, key)
+	certificate, pair, err := localCertificate()
 	if err != nil {
 		return nil, fmt.Errorf("make a certificate for the playground: %w", err)
 	}

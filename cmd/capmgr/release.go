@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/execute"
@@ -38,28 +37,16 @@ and conditions. Then it lists what remains, and the command to remove it. It can
 
 Stop the manager first: kubectl -n capmgr-system scale deployment/capmgr --replicas=0`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			setLogger(errorsOnly)
-			config, rc, err := configAndCluster(cmd)
-			if err != nil {
-				return err
-			}
-			return release(cmd.Context(), cmd.OutOrStdout(), config, rc, dryRun, force)
-		},
 	}
-	cli.AddClusterFlags(cmd)
-	cli.AddConfigFlags(cmd)
-	f := cmd.Flags()
-	f.BoolVar(&dryRun, "dry-run", false, "only print what would be undone")
-	f.BoolVar(&force, "force", false, "run although the manager is running, which may repeat its changes")
-	return cmd
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only print what would be undone")
+	cmd.Flags().BoolVar(&force, "force", false, "run although the manager is running, which may repeat its changes")
+	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
+		return release(cmd.Context(), cmd.OutOrStdout(), config, rc, dryRun, force)
+	})
 }
 
 func release(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *rest.Config, dryRun, force bool) error {
-	if _, err := cli.Discover(rc); err != nil {
-		return err
-	}
-	c, err := newClient(rc)
+	c, err := connect(rc)
 	if err != nil {
 		return err
 	}
@@ -97,32 +84,17 @@ func printRemaining(ctx context.Context, out io.Writer, c client.Client, config 
 	if err := printInstances(ctx, line, config); err != nil {
 		line("Instances could not be listed: "+err.Error(), "aws autoscaling describe-auto-scaling-instances")
 	}
-	for _, name := range config.SchedulerNames {
-		selector := "spec.schedulerName=" + name + ",status.phase=Pending"
-		n, err := count(ctx, c, corev1.SchemeGroupVersion.WithKind("PodList"), &client.ListOptions{Raw: &metav1.ListOptions{FieldSelector: selector}})
-		if err != nil {
-			return err
+	for _, l := range leftovers(config) {
+		list := &metav1.PartialObjectMetadataList{}
+		list.SetGroupVersionKind(l.kind)
+		if err := c.List(ctx, list, &l.options); err != nil && !meta.IsNoMatchError(err) {
+			return fmt.Errorf("count objects of kind %s: %w", l.kind.Kind, err)
 		}
-		if n > 0 {
-			line(plan.Count(n, "pending pod")+" with the scheduler name "+name, "kubectl delete pods --all-namespaces --field-selector "+selector)
+		if len(list.Items) > 0 {
+			line(plan.Count(len(list.Items), l.noun)+l.detail, l.command)
 		}
 	}
 	namespace := config.LeaderElection.Namespace
-	n, err := count(ctx, c, corev1.SchemeGroupVersion.WithKind("PodList"), client.InNamespace(namespace), client.MatchingLabels(gpusharing.HolderLabels))
-	if err != nil {
-		return err
-	}
-	if n > 0 {
-		line(plan.Count(n, "pod")+" that hold shared GPUs; delete them when the pods that share the GPUs have ended",
-			"kubectl -n "+namespace+" delete pods --selector "+labels.FormatLabels(gpusharing.HolderLabels))
-	}
-	n, err = count(ctx, c, v1alpha1.GroupVersion.WithKind("CapacityRequestList"))
-	if err != nil {
-		return err
-	}
-	if n > 0 {
-		line(plan.Count(n, "CapacityRequest"), "kubectl delete capacityrequests --all --all-namespaces")
-	}
 	for _, r := range []struct {
 		object        client.Object
 		what, command string
@@ -144,14 +116,32 @@ func printRemaining(ctx context.Context, out io.Writer, c client.Client, config 
 	return nil
 }
 
-// count returns the number of objects; 0 if the API server does not know their kind.
-func count(ctx context.Context, c client.Client, kind schema.GroupVersionKind, options ...client.ListOption) (int, error) {
-	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(kind)
-	if err := c.List(ctx, list, options...); err != nil && !meta.IsNoMatchError(err) {
-		return 0, fmt.Errorf("count objects of kind %s: %w", strings.TrimSuffix(kind.Kind, "List"), err)
+// leftover selects objects that may remain, and has the command that removes them.
+type leftover struct {
+	kind                  schema.GroupVersionKind
+	options               client.ListOptions
+	noun, detail, command string
+}
+
+func leftovers(config *v1alpha1.Config) (all []leftover) {
+	pod := corev1.SchemeGroupVersion.WithKind("Pod")
+	for _, name := range config.SchedulerNames {
+		selector := "spec.schedulerName=" + name + ",status.phase=Pending"
+		all = append(all, leftover{
+			kind: pod, options: client.ListOptions{Raw: &metav1.ListOptions{FieldSelector: selector}},
+			noun: "pending pod", detail: " with the scheduler name " + name,
+			command: "kubectl delete pods --all-namespaces --field-selector " + selector,
+		})
 	}
-	return len(list.Items), nil
+	namespace, holders := config.LeaderElection.Namespace, labels.SelectorFromSet(gpusharing.HolderLabels)
+	return append(all, leftover{
+		kind: pod, options: client.ListOptions{Namespace: namespace, LabelSelector: holders},
+		noun: "pod", detail: " that hold shared GPUs; delete them when the pods that share the GPUs have ended",
+		command: "kubectl -n " + namespace + " delete pods --selector " + holders.String(),
+	}, leftover{
+		kind: v1alpha1.GroupVersion.WithKind("CapacityRequest"), noun: "CapacityRequest",
+		command: "kubectl delete capacityrequests --all --all-namespaces",
+	})
 }
 
 // printInstances prints the instances of the Auto Scaling groups.

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -14,13 +16,13 @@ import (
 	"k8s.io/client-go/tools/record"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/cmd/internal/cli"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/config"
 	"github.com/capmgr/capmgr/pkg/execute"
@@ -65,15 +67,12 @@ func newRunCommand() *cobra.Command {
 	f.StringSliceVar(&o.holders.ImagePullSecrets, "image-pull-secrets", nil, "names of the Secrets for --image")
 	f.BoolVar(&o.leaderElect, "leader-elect", true, "enable leader election")
 	f.IntVarP(&o.verbosity, "verbosity", "v", 0, "log verbosity: 0 actions, 1 scheduling cycles and retries, 2 debug")
-	f.StringVar(&o.logFormat, "log-format", "json", "log format: json or text")
+	f.Var(cli.NewChoice(&o.logFormat, "json", "text"), "log-format", "log format")
 	return cmd
 }
 
 func run(ctx context.Context, o runOptions) error {
 	encoders := map[string]zap.Opts{"json": zap.JSONEncoder(), "text": zap.ConsoleEncoder()}
-	if encoders[o.logFormat] == nil {
-		return fmt.Errorf("unknown --log-format %q: json or text", o.logFormat)
-	}
 	log := setLogger(o.verbosity, encoders[o.logFormat])
 	config, err := config.Read(o.config, func(text string) { log.Info("Check the configuration", "warning", text) })
 	if err != nil {
@@ -83,13 +82,9 @@ func run(ctx context.Context, o runOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := checkServer(rc, config); err != nil {
-		return err
-	}
-	if err := checkAddress(ctx, "--metrics-bind-address", o.metrics); err != nil {
-		return err
-	}
-	if err := checkAddress(ctx, "--ui-bind-address", o.ui); err != nil {
+	err = cmp.Or(checkServer(rc, config),
+		checkAddress(ctx, "--metrics-bind-address", o.metrics), checkAddress(ctx, "--ui-bind-address", o.ui))
+	if err != nil {
 		return err
 	}
 	options, pages := metricsOptions(o, rc), newUIServer(o.ui, rc, config)
@@ -102,7 +97,7 @@ func run(ctx context.Context, o runOptions) error {
 	}
 	mgr, err := newManager(o, options, lease, rc)
 	if err != nil {
-		return err
+		return fmt.Errorf("create the manager: %w", err)
 	}
 	if err := addRunnables(ctx, mgr, config, rc, o.holders, lease, pages); err != nil {
 		return fmt.Errorf("set up the manager: %w", err)
@@ -130,9 +125,9 @@ func addRunnables(ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config
 	if err := cluster.watchCustomResources(ctx, mgr.GetCache()); err != nil {
 		return err
 	}
-	uncached, err := client.New(rc, client.Options{Scheme: mgr.GetScheme()})
+	uncached, err := newClient(rc)
 	if err != nil {
-		return fmt.Errorf("connect to %s: %w", rc.Host, err)
+		return err
 	}
 	executor := &execute.Executor{
 		Kube: cluster.kube, Client: uncached, Cache: cluster.cache, Observe: cluster.observer.Observe, Providers: cluster.providers,
@@ -166,17 +161,12 @@ func addRunnables(ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config
 			return err
 		}
 	}
-	if err := mgr.AddHealthzCheck("scheduling", scheduling.Healthy); err != nil {
-		return err
-	}
-	if err := mgr.AddReadyzCheck("synced", cluster.ready); err != nil {
-		return err
-	}
 	certificate, err := addWebhook(mgr, config, cluster.kube, cluster.cache, log.WithName("webhook"))
 	if err != nil {
 		return err
 	}
-	return pages.add(mgr, scheduling, certificate)
+	return errors.Join(pages.add(mgr, scheduling, certificate),
+		mgr.AddHealthzCheck("scheduling", scheduling.Healthy), mgr.AddReadyzCheck("synced", cluster.ready))
 }
 
 // stateConfigMap returns the name of the ConfigMap in which the leader persists state.
@@ -194,10 +184,7 @@ func checkAddress(ctx context.Context, flag, address string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", flag, err)
 	}
-	if err := l.Close(); err != nil {
-		return fmt.Errorf("%s: %w", flag, err)
-	}
-	return nil
+	return l.Close()
 }
 
 // metricsOptions returns the options for the server of /metrics. Every replica reviews the tokens of its clients, so it needs a
@@ -216,13 +203,9 @@ func metricsOptions(o runOptions, rc *rest.Config) metricsserver.Options {
 }
 
 func newManager(o runOptions, metrics metricsserver.Options, lease *execute.LeaderLease, rc *rest.Config) (ctrl.Manager, error) {
-	scheme, err := newScheme()
-	if err != nil {
-		return nil, err
-	}
-	mgr, err := ctrl.NewManager(rc, ctrl.Options{
-		Scheme:                              scheme,
-		Cache:                               customCacheOptions(scheme),
+	return ctrl.NewManager(rc, ctrl.Options{
+		Scheme:                              apiTypes(),
+		Cache:                               customCacheOptions(apiTypes()),
 		LeaderElection:                      lease != nil,
 		LeaderElectionResourceLockInterface: lease,
 		RenewDeadline:                       ptr.To(execute.RenewDeadline),
@@ -232,10 +215,6 @@ func newManager(o runOptions, metrics metricsserver.Options, lease *execute.Lead
 		PprofBindAddress:                    o.pprof,
 		EventBroadcaster:                    newEventBroadcaster(), //nolint:staticcheck // see GetEventRecorderFor
 	})
-	if err != nil {
-		return nil, fmt.Errorf("set up the manager: %w", err)
-	}
-	return mgr, nil
 }
 
 // newEventBroadcaster limits the events of each namespace, so that a user who creates many workloads cannot keep the API server busy

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/cmd/internal/cli"
 	"github.com/capmgr/capmgr/pkg/config"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/page"
@@ -92,7 +93,7 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 		}
 	}
 	if o.output == "json" {
-		return printJSON(out, c)
+		return cli.PrintJSON(out, c)
 	}
 	printComparison(out, c)
 	return nil

@@ -19,7 +19,6 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
@@ -34,24 +33,15 @@ commands, Secrets and ConfigMaps, and only the annotations that capmgr reads. It
 		Example: `  capmgr snapshot -o cluster.json.gz
   capmgr plan --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			setLogger(errorsOnly)
-			loaded, rc, err := configAndCluster(cmd)
-			if err != nil {
-				return err
-			}
-			s, err := readSnapshot(cmd.Context(), loaded, rc)
-			if err != nil {
-				return err
-			}
-			return writeSnapshot(cmd.OutOrStdout(), output, s)
-		},
 	}
-	cli.AddClusterFlags(cmd)
-	cli.AddConfigFlags(cmd)
-	f := cmd.Flags()
-	f.StringVarP(&output, "output", "o", "-", "file to write, compressed if its name ends with .gz; - is standard output")
-	return cmd
+	cmd.Flags().StringVarP(&output, "output", "o", "-", "file to write, compressed if its name ends with .gz; - is standard output")
+	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
+		s, err := readSnapshot(cmd.Context(), config, rc)
+		if err != nil {
+			return err
+		}
+		return writeSnapshot(cmd.OutOrStdout(), output, s)
+	})
 }
 
 // readSnapshot reads cluster and cloud.
@@ -96,12 +86,8 @@ func (c *clusterState) metadataOf(resource string) (list []*metav1.PartialObject
 }
 
 func writeSnapshot(stdout io.Writer, name string, s *simulate.ClusterSnapshot) error {
-	scheme, err := newScheme()
-	if err != nil {
-		return err
-	}
 	if name == "-" {
-		return s.Write(stdout, scheme)
+		return s.Write(stdout, apiTypes())
 	}
 	file, err := os.OpenFile(name, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -109,19 +95,15 @@ func writeSnapshot(stdout io.Writer, name string, s *simulate.ClusterSnapshot) e
 	}
 	if path.Ext(name) == ".gz" {
 		compressed := gzip.NewWriter(file)
-		err = errors.Join(s.Write(compressed, scheme), compressed.Close())
+		err = errors.Join(s.Write(compressed, apiTypes()), compressed.Close())
 	} else {
-		err = s.Write(file, scheme)
+		err = s.Write(file, apiTypes())
 	}
 	return errors.Join(err, file.Close())
 }
 
 // loadSnapshot reads a file that the command snapshot has written.
 func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
-	scheme, err := newScheme()
-	if err != nil {
-		return nil, err
-	}
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("read the snapshot: %w", err)
@@ -134,7 +116,7 @@ func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 			return nil, fmt.Errorf("read the snapshot %s: %w", name, err)
 		}
 	}
-	s, err := simulate.ReadSnapshot(in, scheme)
+	s, err := simulate.ReadSnapshot(in, apiTypes())
 	if err != nil {
 		return nil, fmt.Errorf("snapshot %s: %w", name, err)
 	}

@@ -80,11 +80,7 @@ func (u *uiServer) Start(ctx context.Context) error {
 	}
 	u.reviewer, u.Viewer, u.Try = reviewer, u.viewer, u.try
 	u.access = access.New(ctx, kube, reviewer.authorizer, u.Log)
-	certificate, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
-	if err != nil {
-		return fmt.Errorf("make a certificate for /ui: %w", err)
-	}
-	pair, err := tls.X509KeyPair(certificate, key)
+	_, pair, err := localCertificate()
 	if err != nil {
 		return fmt.Errorf("make a certificate for /ui: %w", err)
 	}
@@ -98,6 +94,15 @@ func (u *uiServer) Start(ctx context.Context) error {
 		return fmt.Errorf("serve /ui: %w", err)
 	}
 	return nil
+}
+
+// localCertificate returns a self-signed certificate for this machine.
+func localCertificate() (pem []byte, pair tls.Certificate, err error) {
+	pem, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
+	if err == nil {
+		pair, err = tls.X509KeyPair(pem, key)
+	}
+	return pem, pair, err
 }
 
 // reviewer asks the API server who sends a request, and what they may see.

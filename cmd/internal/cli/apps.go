@@ -9,7 +9,6 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -21,9 +20,9 @@ import (
 
 // ofDeployment returns the status of the pods of a Deployment, with those of earlier revisions.
 func ofDeployment(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
-	d := &appsv1.Deployment{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, d); err != nil {
-		return plan.Status{}, fmt.Errorf("get deployment %s/%s: %w", namespace, name, err)
+	d, err := get(ctx, c, namespace, name, &appsv1.Deployment{})
+	if err != nil {
+		return plan.Status{}, err
 	}
 	sets := &appsv1.ReplicaSetList{}
 	if err := c.List(ctx, sets, client.InNamespace(namespace)); err != nil {
@@ -39,9 +38,9 @@ func ofDeployment(ctx context.Context, c client.Client, namespace, name string) 
 }
 
 func ofStatefulSet(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
-	s := &appsv1.StatefulSet{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, s); err != nil {
-		return plan.Status{}, fmt.Errorf("get statefulset %s/%s: %w", namespace, name, err)
+	s, err := get(ctx, c, namespace, name, &appsv1.StatefulSet{})
+	if err != nil {
+		return plan.Status{}, err
 	}
 	return ofController(ctx, c, appsv1.SchemeGroupVersion.WithKind("StatefulSet"), s, s.Spec.Selector, map[types.UID]bool{s.UID: true})
 }
@@ -91,7 +90,7 @@ func queueOf(ctx context.Context, c client.Client, pod *corev1.Pod) (string, err
 		kind, top = ref.Kind, &metav1.PartialObjectMetadata{}
 		top.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind(kind))
 		err := c.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: ref.Name}, top)
-		if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
+		if isHidden(err) {
 			return ray.Queue(pod.Labels), nil
 		}
 		if err != nil {

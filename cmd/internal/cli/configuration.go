@@ -41,7 +41,7 @@ func ConfigOf(cmd *cobra.Command) (*v1alpha1.Config, error) {
 	if _, err := Discover(rc); err != nil {
 		return nil, err
 	}
-	c, err := newClient(rc)
+	c, err := NewClient(rc, NewScheme())
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	"github.com/spf13/cobra"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -47,9 +48,6 @@ Types: ` + strings.Join(kindNames(), ", "),
   capmgr explain queue/team-a`,
 		ValidArgsFunction: completeTarget(flags),
 		Args: func(_ *cobra.Command, args []string) (err error) {
-			if output != "text" && output != "json" {
-				return fmt.Errorf("unknown --output %q: text or json", output)
-			}
 			target, err = ParseTarget(args...)
 			if target.Kind == "nodegroup" && output == "json" {
 				return errors.New("a node group is explained as text only; capmgr status -o json has all node groups")
@@ -57,7 +55,7 @@ Types: ` + strings.Join(kindNames(), ", "),
 			return err
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			silenceLibraries()
+			SilenceLibraries()
 			if target.Kind == "nodegroup" {
 				return nodeGroup(cmd, target.Name)
 			}
@@ -67,30 +65,22 @@ Types: ` + strings.Join(kindNames(), ", "),
 	flags.AddFlags(cmd.Flags())
 	AddConfigFlags(cmd)
 	cmd.Flags().BoolP("verbose", "v", false, "also print the nodes and node groups that were considered")
-	cmd.Flags().StringVarP(&output, "output", "o", "text", "text or json")
+	AddOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
 func explainInCluster(cmd *cobra.Command, flags *genericclioptions.ConfigFlags, target Target) error {
-	namespace, _, err := flags.ToRawKubeConfigLoader().Namespace()
-	if err != nil {
-		return fmt.Errorf("get kubeconfig: %w", err)
-	}
-	rc, err := userConfig(flags)
+	c, rc, err := connect(flags)
 	if err != nil {
 		return err
 	}
 	if err := CheckServer(rc); err != nil {
 		return err
 	}
-	c, err := newClient(rc)
-	if err != nil {
-		return err
-	}
 	if target.Kind == "queue" {
 		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name)
 	}
-	return explain(cmd.Context(), PrinterOf(cmd, time.Now()), c, namespace, target)
+	return explain(cmd.Context(), PrinterOf(cmd, time.Now()), c, namespaceOf(flags), target)
 }
 
 // explain prints the scheduling status of a workload, and its CapacityRequests.
@@ -119,11 +109,20 @@ func statusesOf(ctx context.Context, c client.Client, namespace string, target T
 	return []plan.Status{v}, err
 }
 
+// get reads an object into o, and returns o.
+func get[T client.Object](ctx context.Context, c client.Client, namespace, name string, o T) (T, error) {
+	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, o); err != nil {
+		kind, _ := c.GroupVersionKindFor(o)
+		return o, fmt.Errorf("get %s %s/%s: %w", strings.ToLower(kind.Kind), namespace, name, err)
+	}
+	return o, nil
+}
+
 // ofRayCluster returns the status of a RayCluster, or of the RayJob that created it.
 func ofRayCluster(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
-	rc := &rayv1.RayCluster{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, rc); err != nil {
-		return plan.Status{}, fmt.Errorf("get raycluster %s/%s: %w", namespace, name, err)
+	rc, err := get(ctx, c, namespace, name, &rayv1.RayCluster{})
+	if err != nil {
+		return plan.Status{}, err
 	}
 	if ref := metav1.GetControllerOf(rc); ref != nil && ref.Kind == "RayJob" {
 		return ofRayJob(ctx, c, namespace, ref.Name)
@@ -132,9 +131,9 @@ func ofRayCluster(ctx context.Context, c client.Client, namespace, name string) 
 }
 
 func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
-	j := &rayv1.RayJob{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, j); err != nil {
-		return plan.Status{}, fmt.Errorf("get rayjob %s/%s: %w", namespace, name, err)
+	j, err := get(ctx, c, namespace, name, &rayv1.RayJob{})
+	if err != nil {
+		return plan.Status{}, err
 	}
 	if cluster := j.Spec.ClusterSelector[ray.ClusterLabel]; cluster != "" {
 		v, err := ofRayCluster(ctx, c, namespace, cluster)
@@ -164,16 +163,12 @@ func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (pla
 
 // ofRayService returns the statuses of the RayClusters of a RayService, the pending one first.
 func ofRayService(ctx context.Context, c client.Client, namespace, name string) (all []plan.Status, _ error) {
-	s := &rayv1.RayService{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, s); err != nil {
-		return nil, fmt.Errorf("get rayservice %s/%s: %w", namespace, name, err)
+	s, err := get(ctx, c, namespace, name, &rayv1.RayService{})
+	if err != nil {
+		return nil, err
 	}
-	var clusters []string
-	for _, cluster := range []string{s.Status.PendingServiceStatus.RayClusterName, s.Status.ActiveServiceStatus.RayClusterName} {
-		if cluster != "" {
-			clusters = append(clusters, cluster)
-		}
-	}
+	clusters := strings.Fields(
+		s.Status.PendingServiceStatus.RayClusterName + " " + s.Status.ActiveServiceStatus.RayClusterName)
 	if len(clusters) == 0 {
 		v, err := withWarning(ctx, c, "RayService", s, nil)
 		if err != nil {
@@ -224,9 +219,9 @@ func refOf(kind schema.GroupVersionKind, o client.Object) snapshot.ObjectRef {
 
 // ofPod returns the status of the gang of a pod, or of the pod itself.
 func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
-	pod := &corev1.Pod{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, pod); err != nil {
-		return plan.Status{}, fmt.Errorf("get pod %s/%s: %w", namespace, name, err)
+	pod, err := get(ctx, c, namespace, name, &corev1.Pod{})
+	if err != nil {
+		return plan.Status{}, err
 	}
 	if ref := metav1.GetControllerOf(pod); ref != nil && ref.Kind == "RayCluster" {
 		return ofRayCluster(ctx, c, namespace, ref.Name)
@@ -237,9 +232,11 @@ func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.S
 		return ofPodGroup(ctx, c, namespace, podGroupOf(pod))
 	}
 	if ref := metav1.GetControllerOf(pod); ref != nil && ref.Kind == "Job" {
-		if j, err := getJob(ctx, c, namespace, ref.Name); err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		j, err := get(ctx, c, namespace, ref.Name, &batchv1.Job{})
+		if err != nil && !isHidden(err) {
 			return plan.Status{}, err
-		} else if err == nil && isGang(j) {
+		}
+		if isGang(j) {
 			return ofJob(ctx, c, namespace, ref.Name)
 		}
 	}
@@ -271,7 +268,7 @@ func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 
 // onPod returns the status in the condition PodScheduled; without a reason if there is none.
 func onPod(pod *corev1.Pod, queue string) plan.Status {
-	v := plan.Status{Queue: queue, Gang: snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}}
+	v := plan.Status{Queue: queue, Gang: refOf(corev1.SchemeGroupVersion.WithKind("Pod"), pod)}
 	if pod.Spec.NodeName != "" {
 		v.Reason, v.Message = plan.Running, "bound to "+pod.Spec.NodeName
 		return v

@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/plan"
 )
 
 func TestStateOfCapacityRequest(t *testing.T) {
@@ -24,5 +27,19 @@ func TestStateOfCapacityRequest(t *testing.T) {
 		if got := stateOf(r); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestStatusFitsTerminal(t *testing.T) {
+	var out strings.Builder
+	status := plan.Status{Reason: plan.NoNodeFits, Message: "needs 2 GPUs; pod/ml/serve is not evicted: same priority"}
+	printStatus(&out, status, time.Time{}, 50)
+	const want = `
+  NoNodeFits       needs 2 GPUs;
+                   pod/ml/serve is not evicted:
+                     same priority.
+`
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got\n%s\nwant%s", &out, want)
 	}
 }

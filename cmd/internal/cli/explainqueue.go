@@ -76,7 +76,7 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	}
 	e.addConfiguration(config, path, annotated)
 	if p.JSON {
-		return p.encode(e)
+		return PrintJSON(p.Out, e)
 	}
 	out, quota := printableWriter{p.Out}, fmt.Sprint(e.QuotaGPUs)
 	if e.QuotaGPUs == queuev2.Unlimited {
@@ -88,7 +88,7 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 		fmt.Fprintf(out, "  %s.\n", note)
 	}
 	if len(e.Limits) > 0 {
-		t := newTable("Limit", "Value", "Set in")
+		t := NewTable("Limit", "Value", "Set in")
 		for _, l := range e.Limits {
 			t.AppendRow([]any{l.Field, l.Value, l.Place})
 		}

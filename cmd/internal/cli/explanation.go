@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -51,24 +50,18 @@ func (p Printer) Statuses(statuses []plan.Status, requests []v1alpha1.CapacityRe
 		all = append(all, explanation{s, s.Details, own})
 	}
 	if p.JSON {
-		return p.encode(map[string]any{"statuses": all})
+		return PrintJSON(p.Out, map[string]any{"statuses": all})
 	}
 	out := printableWriter{p.Out}
 	for k, e := range all {
 		if k > 0 {
 			fmt.Fprintln(out)
 		}
-		printStatus(out, e.Status, p.Now)
+		printStatus(out, e.Status, p.Now, terminalWidth(p.Out))
 		if p.Verbose {
 			printDetails(out, e.Status)
 		}
 		printRequests(out, e.Requests)
 	}
 	return nil
-}
-
-func (p Printer) encode(value any) error {
-	enc := json.NewEncoder(p.Out)
-	enc.SetIndent("", "  ")
-	return enc.Encode(value)
 }

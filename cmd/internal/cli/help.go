@@ -14,7 +14,7 @@ func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
 	}
 	for _, cmd := range commands {
-		cmd.GroupID = title
+		cmd.GroupID, cmd.Long = title, WithLinks(cmd.Long, "")
 		cmd.Example = strings.ReplaceAll(cmd.Example, "  capmgr ", "  "+root.DisplayName()+" ")
 	}
 	root.AddCommand(commands...)

@@ -15,14 +15,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/plan"
 )
 
-func getJob(ctx context.Context, c client.Client, namespace, name string) (*batchv1.Job, error) {
-	j := &batchv1.Job{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, j); err != nil {
-		return nil, fmt.Errorf("get job %s/%s: %w", namespace, name, err)
-	}
-	return j, nil
-}
-
 // isGang reports whether the pods of a Job start together, so that the Job has a status. Those of other Jobs are scheduled one by
 // one.
 func isGang(j *batchv1.Job) bool {
@@ -32,7 +24,7 @@ func isGang(j *batchv1.Job) bool {
 
 // ofJob returns the status of a Job, of the RayJob that created it, or of the pods of a Job that is no gang.
 func ofJob(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
-	j, err := getJob(ctx, c, namespace, name)
+	j, err := get(ctx, c, namespace, name, &batchv1.Job{})
 	if err != nil {
 		return plan.Status{}, err
 	}

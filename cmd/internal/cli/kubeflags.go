@@ -60,3 +60,9 @@ func userConfig(flags *genericclioptions.ConfigFlags) (*rest.Config, error) {
 	}
 	return rc, nil
 }
+
+// namespaceOf returns the namespace of the user. Call userConfig first, which reports an invalid kubeconfig.
+func namespaceOf(flags *genericclioptions.ConfigFlags) string {
+	namespace, _, _ := flags.ToRawKubeConfigLoader().Namespace()
+	return namespace
+}

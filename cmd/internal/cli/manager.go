@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +19,7 @@ import (
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
@@ -25,10 +28,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// NamespaceHeader has the namespace of the user. The manager reviews their access to it, even if no RoleBinding there
+// names them.
+const NamespaceHeader = "Capmgr-Namespace"
+
 // managerFlags say where the manager runs.
-type managerFlags struct{ namespace, address string }
+type managerFlags struct {
+	kube               *genericclioptions.ConfigFlags
+	namespace, address string
+}
 
 func (f *managerFlags) add(flags *pflag.FlagSet) {
+	f.kube = genericclioptions.NewConfigFlags(true)
+	f.kube.AddFlags(flags)
 	flags.StringVar(&f.namespace, "manager-namespace", "capmgr-system", "namespace of capmgr")
 	flags.StringVar(&f.address, "manager-address", os.Getenv("CAPMGR_MANAGER_ADDRESS"),
 		"host and port of /ui of a manager that runs outside of the cluster "+
@@ -41,20 +53,22 @@ const managerPort = "8444"
 // the user. The others do not listen.
 type leaderTransport struct {
 	managerFlags
-	rc     *rest.Config
-	client client.Client
+	rc            *rest.Config
+	client        client.Client
+	userNamespace string
 
 	mu     sync.Mutex
 	leader http.RoundTripper // that answered last; nil: unknown
 }
 
-// newLeaderTransport returns a transport for a user's configuration.
-func newLeaderTransport(rc *rest.Config, f managerFlags) (*leaderTransport, error) {
-	c, err := newClient(rc)
+// transportToLeader returns a transport with the credentials of the user.
+func (f *managerFlags) transportToLeader() (*leaderTransport, error) {
+	SilenceLibraries()
+	c, rc, err := connect(f.kube)
 	if err != nil {
 		return nil, err
 	}
-	return &leaderTransport{managerFlags: f, rc: rc, client: c}, nil
+	return &leaderTransport{managerFlags: *f, rc: rc, client: c, userNamespace: namespaceOf(f.kube)}, nil
 }
 
 // RoundTrip sends a request. One with a body must have GetBody, because it may be sent to several replicas.
@@ -63,7 +77,7 @@ func (t *leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	leader := t.leader
 	t.mu.Unlock()
 	if leader != nil {
-		if response, err := leader.RoundTrip(rewound(r)); err == nil || r.Context().Err() != nil {
+		if response, err := leader.RoundTrip(t.prepare(r)); err == nil || r.Context().Err() != nil {
 			return response, err
 		}
 	}
@@ -76,7 +90,7 @@ func (t *leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		if leader, err = t.transport(dial); err != nil {
 			return nil, err
 		}
-		if response, err = leader.RoundTrip(rewound(r)); err == nil {
+		if response, err = leader.RoundTrip(t.prepare(r)); err == nil {
 			t.mu.Lock()
 			t.leader = leader
 			t.mu.Unlock()
@@ -86,13 +100,13 @@ func (t *leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, fmt.Errorf("capmgr does not answer, it may be starting: %w", err)
 }
 
-// rewound returns a request with its whole body.
-func rewound(r *http.Request) *http.Request {
-	if r.GetBody == nil {
-		return r
-	}
+// prepare returns a copy of a request with its whole body and the namespace of the user.
+func (t *leaderTransport) prepare(r *http.Request) *http.Request {
 	out := r.Clone(r.Context())
-	out.Body, _ = r.GetBody() // never fails for a buffer
+	out.Header.Set(NamespaceHeader, t.userNamespace)
+	if r.GetBody != nil {
+		out.Body, _ = r.GetBody() // never fails for a buffer
+	}
 	return out
 }
 
@@ -223,11 +237,23 @@ func (*podConn) SetDeadline(time.Time) error      { return nil } // requests end
 func (*podConn) SetReadDeadline(time.Time) error  { return nil }
 func (*podConn) SetWriteDeadline(time.Time) error { return nil }
 
-// errorOf returns the error that the manager answered with, nil for success.
-func errorOf(response *http.Response) error {
-	if response.StatusCode == http.StatusOK {
-		return nil
+// ask sends a request to the manager, and decodes its JSON answer into result.
+func (t *leaderTransport) ask(ctx context.Context, method, path string, body []byte, result any) error {
+	r, err := http.NewRequestWithContext(ctx, method, "https://capmgr"+path, bytes.NewReader(body))
+	if err != nil {
+		return err
 	}
-	text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10))
-	return fmt.Errorf("capmgr answered: %s", cmp.Or(strings.TrimSpace(string(text)), response.Status))
+	response, err := (&http.Client{Transport: t, Timeout: time.Minute}).Do(r)
+	if err != nil {
+		return errors.Unwrap(err) // without the address, which is not a real one
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10))
+		return fmt.Errorf("capmgr answered: %s", cmp.Or(strings.TrimSpace(string(text)), response.Status))
+	}
+	if err := json.NewDecoder(response.Body).Decode(result); err != nil {
+		return fmt.Errorf("read the answer of capmgr: %w", err)
+	}
+	return nil
 }

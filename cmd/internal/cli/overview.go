@@ -50,7 +50,7 @@ func (s screen) printHidden() {
 	}
 }
 
-// alert marks a text that needs somebody.
+// alert marks a text that needs attention.
 func (s screen) alert(text string) string {
 	if !s.color {
 		return text
@@ -60,17 +60,21 @@ func (s screen) alert(text string) string {
 
 // wrap prints a text with an indent, in as many lines as it needs.
 func (s screen) wrap(text string, indent int) {
-	line := ""
-	for _, word := range strings.Fields(printable(text)) {
-		if line != "" && indent+utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > screenWidth {
-			fmt.Fprintf(s, "%*s%s\n", indent, "", line)
-			line = ""
-		}
-		line = strings.TrimPrefix(line+" "+word, " ")
-	}
-	if line != "" {
+	for _, line := range wrapWords(printable(text), screenWidth-indent) {
 		fmt.Fprintf(s, "%*s%s\n", indent, "", line)
 	}
+}
+
+// wrapWords breaks a text into lines. It never breaks a word, so that names can be copied.
+func wrapWords(text string, width int) (lines []string) {
+	for _, word := range strings.Fields(text) {
+		if last := len(lines) - 1; last >= 0 && utf8.RuneCountInString(lines[last]+" "+word) <= width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
 }
 
 // cut shortens a text to a number of columns.

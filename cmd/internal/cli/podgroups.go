@@ -15,14 +15,13 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/ray"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // ofPodGroup returns the status of a PodGroup, or of the Job for which the Job controller created it.
 func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
-	g := &schedulingv1beta1.PodGroup{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, g); err != nil {
-		return plan.Status{}, fmt.Errorf("get podgroup %s/%s: %w", namespace, name, err)
+	g, err := get(ctx, c, namespace, name, &schedulingv1beta1.PodGroup{})
+	if err != nil {
+		return plan.Status{}, err
 	}
 	if ref := metav1.GetControllerOf(g); ref != nil && ref.Kind == "Job" {
 		return ofJob(ctx, c, namespace, ref.Name)
@@ -36,7 +35,7 @@ func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (p
 	}
 	queue, err := queueOfPodGroup(ctx, c, g)
 	return plan.Status{
-		Gang:  snapshot.ObjectRef{APIVersion: schedulingv1beta1.SchemeGroupVersion.String(), Kind: "PodGroup", Namespace: namespace, Name: name, UID: string(g.UID)},
+		Gang:  refOf(schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), g),
 		Queue: queue, Reason: plan.Reason(scheduled.Reason), Message: strings.TrimSuffix(scheduled.Message, "."),
 	}, err
 }
@@ -69,9 +68,6 @@ func isInGang(ctx context.Context, c client.Client, p *corev1.Pod) (bool, error)
 	if name == "" {
 		return false, nil
 	}
-	g := &schedulingv1beta1.PodGroup{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: p.Namespace, Name: name}, g); client.IgnoreNotFound(err) != nil {
-		return false, fmt.Errorf("get podgroup %s/%s: %w", p.Namespace, name, err)
-	}
-	return g.Spec.SchedulingPolicy.Gang != nil, nil
+	g, err := get(ctx, c, p.Namespace, name, &schedulingv1beta1.PodGroup{})
+	return g.Spec.SchedulingPolicy.Gang != nil, client.IgnoreNotFound(err)
 }

@@ -14,15 +14,21 @@ import (
 	"github.com/capmgr/capmgr/pkg/plan"
 )
 
-func printStatus(out io.Writer, v plan.Status, now time.Time) {
+// printStatus prints one obstacle per line. On a terminal of some width, long ones continue with an indent.
+func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	where := ""
 	if v.Queue != "" {
 		where = " in queue " + v.Queue
 	}
 	fmt.Fprintf(out, "%s%s\n\n", v.Gang, where)
+	column := max(16, len(v.Reason)+1)
+	indent := column + 5
 	row := func(heading, text string) {
 		for _, line := range clauses(text + ".") {
-			fmt.Fprintf(out, "  %-*s %s\n", max(16, len(v.Reason)+1), heading, line)
+			if width > indent {
+				line = strings.Join(wrapWords(line, width-indent), "\n"+strings.Repeat(" ", indent))
+			}
+			fmt.Fprintf(out, "  %-*s %s\n", column, heading, line)
 			heading = ""
 		}
 	}
@@ -64,7 +70,7 @@ func printDetails(out io.Writer, v plan.Status) {
 		fmt.Fprintln(out, "\nThere are no details: no nodes were considered, or at least ten other workloads of the queue come first.")
 		return
 	}
-	nodes := newTable("Nodes", "Example", "Free GPUs", "GPUs", "Obstacle")
+	nodes := NewTable("Nodes", "Example", "Free GPUs", "GPUs", "Obstacle")
 	for _, n := range d.Nodes {
 		nodes.AppendRow(table.Row{n.Count, n.Example, n.FreeGPUs, n.GPUs, n.Obstacle})
 	}
@@ -72,15 +78,15 @@ func printDetails(out io.Writer, v plan.Status) {
 	if len(d.NodeGroups) == 0 {
 		return
 	}
-	groups := newTable("Node group", "GPUs per node", "$/h", "Obstacle")
+	groups := NewTable("Node group", "GPUs per node", "$/h", "Obstacle")
 	for _, g := range d.NodeGroups {
 		groups.AppendRow(table.Row{g.Name, g.GPUs, g.Price, g.Obstacle})
 	}
 	fmt.Fprintf(out, "\nNode groups that could provide more nodes:\n%s\n", groups.Render())
 }
 
-// newTable returns a table without borders.
-func newTable(header ...any) table.Writer {
+// NewTable returns a table without borders.
+func NewTable(header ...any) table.Writer {
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.Style().Options = table.OptionsNoBordersAndSeparators
@@ -89,7 +95,7 @@ func newTable(header ...any) table.Writer {
 }
 
 func printRequests(out io.Writer, requests []v1alpha1.CapacityRequest) {
-	t := newTable("Attempt", "Node groups", "Nodes", "State", "$/h")
+	t := NewTable("Attempt", "Node groups", "Nodes", "State", "$/h")
 	for _, r := range requests {
 		t.AppendRow(table.Row{r.Spec.Attempt, r.Spec.GroupNames(), r.Spec.TotalNodes(), stateOf(&r), r.Spec.HourlyCost})
 	}
@@ -107,13 +113,10 @@ func stateOf(r *v1alpha1.CapacityRequest) string {
 		}
 		return fmt.Sprintf("Failed: %s, %d of %d launched", cond.Reason, came, r.Spec.TotalNodes())
 	}
-	for _, kind := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionProvisioned} {
+	for _, kind := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionProvisioned, v1alpha1.ConditionReleased} {
 		if cond := meta.FindStatusCondition(r.Status.Conditions, kind); cond != nil && cond.Status == metav1.ConditionTrue {
 			return kind + ": " + cond.Message
 		}
-	}
-	if cond := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased); cond != nil && cond.Status == metav1.ConditionTrue {
-		return "Released: " + cond.Message
 	}
 	for _, n := range r.Status.Nodes {
 		if n.Message != "" {

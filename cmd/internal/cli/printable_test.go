@@ -17,7 +17,7 @@ func TestPrintable(t *testing.T) {
 	const forged = "\x1b[2J\u009b1;32mAll fine.\r\b\u202eRun:\tthis"
 	const want = `\x1b[2J\u009b1;32mAll fine.\r\b\u202eRun:`
 	var explained, status strings.Builder
-	printStatus(printableWriter{&explained}, plan.Status{Gang: snapshot.ObjectRef{Kind: "Job", Namespace: "ml", Name: "x"}, Reason: "Running", Message: forged}, time.Time{})
+	printStatus(printableWriter{&explained}, plan.Status{Gang: snapshot.ObjectRef{Kind: "Job", Namespace: "ml", Name: "x"}, Reason: "Running", Message: forged}, time.Time{}, 0)
 	printOverview(&status, &overview.Overview{
 		Headline: overview.Text{{Text: forged}}, Problems: []overview.Problem{{Cause: overview.Text{{Text: forged}}, Command: overview.Text{{Text: forged}}}},
 		Queues:   []overview.Queue{{Name: forged}},

@@ -76,12 +76,8 @@ func oneLine(err error) string {
 	return printable(text)
 }
 
-// silenceLibraries discards the logs of libraries. Commands return errors.
-var silenceLibraries = sync.OnceFunc(func() {
+// SilenceLibraries discards the logs of libraries. Call it before goroutines use klog.
+var SilenceLibraries = sync.OnceFunc(func() {
 	log.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
 })
-
-// SilenceLibraries is for a command that runs one of this package beside other work: klog can be set only before
-// goroutines use it.
-func SilenceLibraries() { silenceLibraries() }

@@ -11,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/discovery"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
@@ -29,21 +31,31 @@ func ErrNoServer() error {
 	return errors.New("no API server is configured: pass --kubeconfig, set KUBECONFIG, or run in a pod with a service account")
 }
 
-// newClient returns a client for the kinds of workloads, Queues and CapacityRequests.
-func newClient(rc *rest.Config) (client.Client, error) {
-	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{
-		clientgoscheme.AddToScheme, rayv1.AddToScheme, queuev2.AddToScheme, v1alpha1.AddToScheme,
-	} {
-		if err := add(scheme); err != nil {
-			return nil, fmt.Errorf("register API types: %w", err)
-		}
-	}
+// NewScheme returns a scheme with the kinds of Kubernetes, KubeRay and capmgr, and more.
+func NewScheme(more ...func(*runtime.Scheme) error) *runtime.Scheme {
+	scheme, builder := runtime.NewScheme(), runtime.NewSchemeBuilder(more...)
+	builder.Register(clientgoscheme.AddToScheme, rayv1.AddToScheme, queuev2.AddToScheme, v1alpha1.AddToScheme)
+	utilruntime.Must(builder.AddToScheme(scheme))
+	return scheme
+}
+
+// NewClient returns a client that does not cache.
+func NewClient(rc *rest.Config, scheme *runtime.Scheme) (client.Client, error) {
 	c, err := client.New(rc, client.Options{Scheme: scheme})
 	if err != nil {
 		return nil, fmt.Errorf("connect to the API server at %s: %w", rc.Host, err)
 	}
 	return c, nil
+}
+
+// connect returns a client for the cluster that the flags select.
+func connect(flags *genericclioptions.ConfigFlags) (client.Client, *rest.Config, error) {
+	rc, err := userConfig(flags)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := NewClient(rc, NewScheme())
+	return c, rc, err
 }
 
 // Discover returns a discovery client. It fails if the API server cannot be reached.

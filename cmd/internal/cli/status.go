@@ -3,9 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"strings"
@@ -13,17 +11,17 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"github.com/capmgr/capmgr/pkg/overview"
 )
+
+const overviewPath = "/ui/overview.json"
 
 // watchInterval is the time between two updates of `capmgr status --watch`.
 const watchInterval = 2 * time.Second
 
 // NewStatusCommand returns the command that prints the state of the cluster.
 func NewStatusCommand() *cobra.Command {
-	flags := genericclioptions.NewConfigFlags(true)
 	var at managerFlags
 	var watch bool
 	var output string
@@ -37,86 +35,40 @@ It shows what the user may see. It needs the permission to connect to the pods o
   capmgr status -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			silenceLibraries()
-			if output != "" && output != "json" {
-				return fmt.Errorf("unknown --output %q: json, or none for people", output)
-			}
-			rc, err := userConfig(flags)
+			leader, err := at.transportToLeader()
 			if err != nil {
 				return err
-			}
-			transport, err := newLeaderTransport(rc, at)
-			if err != nil {
-				return err
-			}
-			client := &http.Client{Transport: withNamespace(transport, flags), Timeout: 30 * time.Second}
-			if output == "json" {
-				return copyStatus(cmd.Context(), cmd.OutOrStdout(), client)
 			}
 			out := cmd.OutOrStdout()
+			if output == "json" {
+				var all json.RawMessage // keeps the fields of a newer manager
+				if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, &all); err != nil {
+					return err
+				}
+				_, err := fmt.Fprintf(out, "%s\n", all)
+				return err
+			}
 			file, _ := out.(*os.File)
 			terminal := file != nil && term.IsTerminal(int(file.Fd()))
 			if watch && terminal {
-				return watchStatus(cmd.Context(), file, client)
+				return watchStatus(cmd.Context(), file, leader)
 			}
-			o, err := getStatus(cmd.Context(), client)
-			if err != nil {
+			o := &overview.Overview{}
+			if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, o); err != nil {
 				return err
 			}
 			printOverview(out, o, terminal && os.Getenv("NO_COLOR") == "")
 			return nil
 		},
 	}
-	flags.AddFlags(cmd.Flags())
 	at.add(cmd.Flags())
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the screen until Ctrl-C; without a terminal, print once")
-	cmd.Flags().StringVarP(&output, "output", "o", "", "json, or none for people")
+	AddOutputFlag(cmd, &output, "", "json")
 	return cmd
 }
 
-// copyStatus prints the state as the manager sends it.
-func copyStatus(ctx context.Context, out io.Writer, client *http.Client) error {
-	response, err := requestStatus(ctx, client)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if _, err := io.Copy(out, response.Body); err != nil {
-		return fmt.Errorf("read the status: %w", err)
-	}
-	return nil
-}
-
-func requestStatus(ctx context.Context, client *http.Client) (*http.Response, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://capmgr/ui/overview.json", http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	response, err := client.Do(r)
-	if err != nil {
-		return nil, errors.Unwrap(err) // without the address, which is not a real one
-	}
-	if err := errorOf(response); err != nil {
-		return nil, errors.Join(err, response.Body.Close())
-	}
-	return response, nil
-}
-
-func getStatus(ctx context.Context, client *http.Client) (*overview.Overview, error) {
-	response, err := requestStatus(ctx, client)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	o := &overview.Overview{}
-	if err := json.NewDecoder(response.Body).Decode(o); err != nil {
-		return nil, fmt.Errorf("read the status: %w", err)
-	}
-	return o, nil
-}
-
 // watchStatus updates the screen until ctx is done. Lines are overwritten in place, so that nothing flickers.
-func watchStatus(ctx context.Context, out *os.File, client *http.Client) error {
+func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) error {
 	const clearScreen, home, clearLine, clearRest = "\x1b[2J", "\x1b[H", "\x1b[K", "\x1b[J"
 	const cutLines, wrapLines = "\x1b[?7l", "\x1b[?7h"
 	fmt.Fprint(out, clearScreen+cutLines)
@@ -124,7 +76,8 @@ func watchStatus(ctx context.Context, out *os.File, client *http.Client) error {
 	ticks := time.NewTicker(watchInterval)
 	defer ticks.Stop()
 	for {
-		o, err := getStatus(ctx, client)
+		o := &overview.Overview{}
+		err := leader.ask(ctx, http.MethodGet, overviewPath, nil, o)
 		if ctx.Err() != nil {
 			return nil
 		}

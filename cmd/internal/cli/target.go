@@ -87,13 +87,9 @@ func completeTarget(flags *genericclioptions.ConfigFlags) cobra.CompletionFunc {
 
 // namesOf returns the names of a kind in the cluster. A shell has no place for errors: there are no names then.
 func namesOf(cmd *cobra.Command, flags *genericclioptions.ConfigFlags, kind string) (names []string) {
-	silenceLibraries()
+	SilenceLibraries()
 	k, err := findKind(kind)
 	if err != nil || cmd.Flags().Changed("playground") || cmd.Flags().Changed("snapshot") {
-		return nil
-	}
-	namespace, _, err := flags.ToRawKubeConfigLoader().Namespace()
-	if err != nil {
 		return nil
 	}
 	rc, err := userConfig(flags)
@@ -101,12 +97,12 @@ func namesOf(cmd *cobra.Command, flags *genericclioptions.ConfigFlags, kind stri
 		return nil
 	}
 	rc.Timeout = completionTimeout
-	c, err := newClient(rc)
+	c, err := NewClient(rc, NewScheme())
 	if err != nil {
 		return nil
 	}
 	if k.kind != "NodeGroup" {
-		return objectNames(cmd.Context(), c, k, namespace)
+		return objectNames(cmd.Context(), c, k, namespaceOf(flags))
 	}
 	if config, err := installedConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String()); err == nil {
 		for _, g := range config.NodeGroups {

@@ -13,12 +13,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 )
 
 // NewUICommand returns the command that opens the web page.
 func NewUICommand() *cobra.Command {
-	flags := genericclioptions.NewConfigFlags(true)
 	var at managerFlags
 	var port int
 	var quiet bool
@@ -29,16 +27,11 @@ func NewUICommand() *cobra.Command {
 user may see, and changes nothing. It needs the permission to connect to the pods of capmgr: see docs/ui.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			silenceLibraries()
-			rc, err := userConfig(flags)
+			leader, err := at.transportToLeader()
 			if err != nil {
 				return err
 			}
-			transport, err := newLeaderTransport(rc, at)
-			if err != nil {
-				return err
-			}
-			if _, err := transport.dialers(cmd.Context()); err != nil { // the page would only show this error
+			if _, err := leader.dialers(cmd.Context()); err != nil { // the page would only show this error
 				return err
 			}
 			listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -56,10 +49,9 @@ user may see, and changes nothing. It needs the permission to connect to the pod
 				defer os.Remove(path)
 				openBrowser(cmd.Context(), path)
 			}
-			return serveLocally(cmd.Context(), listener, key, withNamespace(transport, flags))
+			return serveLocally(cmd.Context(), listener, key, leader)
 		},
 	}
-	flags.AddFlags(cmd.Flags())
 	at.add(cmd.Flags())
 	cmd.Flags().IntVar(&port, "port", 0, "local port (default: any)")
 	cmd.Flags().BoolVar(&quiet, "no-browser", false, "do not open a browser")

@@ -23,19 +23,23 @@ func NewVersionCommand(version string) *cobra.Command {
 	}
 }
 
+// moduleVersion returns the version that the linker has set, or else the one that go install has recorded.
+func moduleVersion(version string) string {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		version = cmp.Or(version, info.Main.Version)
+	}
+	return cmp.Or(version, "(devel)")
+}
+
 func versionText(version string) string {
 	var out strings.Builder
-	v, libraries := version, map[string]string{}
+	libraries := map[string]string{}
 	if info, ok := debug.ReadBuildInfo(); ok {
-		v = cmp.Or(v, info.Main.Version)
 		for _, d := range info.Deps {
-			libraries[d.Path] = d.Version
-			if d.Replace != nil {
-				libraries[d.Path] = d.Replace.Version
-			}
+			libraries[d.Path] = cmp.Or(d.Replace, d).Version
 		}
 	}
-	fmt.Fprintf(&out, "capmgr %s (%s, %s/%s)\n", cmp.Or(v, "(devel)"), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	fmt.Fprintf(&out, "capmgr %s (%s, %s/%s)\n", moduleVersion(version), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 	for _, l := range []struct{ name, path string }{
 		{"scheduler plugins", "k8s.io/kubernetes"},
 		{"Cluster Autoscaler", "k8s.io/autoscaler/cluster-autoscaler"},

@@ -82,13 +82,9 @@ func clusterOf(ctx context.Context, c client.Client, j *rayv1.RayJob) (*rayv1.Ra
 	if j.Status.RayClusterName == "" {
 		return nil, nil
 	}
-	rc := &rayv1.RayCluster{}
-	err := c.Get(ctx, client.ObjectKey{Namespace: j.Namespace, Name: j.Status.RayClusterName}, rc)
-	if apierrors.IsNotFound(err) {
-		return nil, nil
-	}
+	rc, err := get(ctx, c, j.Namespace, j.Status.RayClusterName, &rayv1.RayCluster{})
 	if err != nil {
-		return nil, fmt.Errorf("get raycluster %s/%s: %w", j.Namespace, j.Status.RayClusterName, err)
+		return nil, client.IgnoreNotFound(err)
 	}
 	return rc, nil
 }

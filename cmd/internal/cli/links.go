@@ -1,0 +1,29 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+)
+
+const repository = "https://github.com/capmgr/capmgr"
+
+var (
+	releaseVersion = regexp.MustCompile(`^v\d+\.\d+\.\d+$`)
+	// fileToRead matches pages and IAM policies of the repository, with an optional line.
+	fileToRead = regexp.MustCompile(`(^|[\s(])((?:docs|deploy)/[\w/-]+\.(?:md|json))(?::(\d+))?`)
+)
+
+// WithLinks replaces the paths of the repository in a text by addresses, for users without a checkout. Only a release
+// has a published chart, so other versions keep its path.
+func WithLinks(text, version string) string {
+	ref := "main"
+	if version := moduleVersion(version); releaseVersion.MatchString(version) {
+		ref = version
+		text = strings.NewReplacer(
+			" deploy/chart/crds", " "+repository+"/releases/download/"+version+"/capmgr-crds.yaml",
+			" deploy/chart ", " oci://ghcr.io/capmgr/charts/capmgr --version "+version[1:]+" ").Replace(text)
+	}
+	return fileToRead.ReplaceAllStringFunc(text, func(path string) string {
+		return strings.TrimSuffix(fileToRead.ReplaceAllString(path, "${1}"+repository+"/blob/"+ref+"/${2}#L${3}"), "#L")
+	})
+}

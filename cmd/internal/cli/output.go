@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+)
+
+// Choice is the value of a flag that takes one of some words.
+type Choice struct {
+	value *string
+	words []string
+}
+
+// NewChoice sets a variable to the first word, and returns a flag value that stores another one in it.
+func NewChoice(value *string, words ...string) Choice {
+	*value = words[0]
+	return Choice{value, words}
+}
+
+func (c Choice) String() string { return *c.value }
+
+// Type is what the help prints after the name of the flag.
+func (c Choice) Type() string { return strings.Trim(strings.Join(c.words, "|"), "|") }
+
+// Set stores a word.
+func (c Choice) Set(word string) error {
+	if !slices.Contains(c.words, word) {
+		return errors.New("must be " + strings.ReplaceAll(c.Type(), "|", " or "))
+	}
+	*c.value = word
+	return nil
+}
+
+// AddOutputFlag adds the flag --output. The first format is the default.
+func AddOutputFlag(cmd *cobra.Command, output *string, formats ...string) {
+	cmd.Flags().VarP(NewChoice(output, formats...), "output", "o", "output format")
+}
+
+// PrintJSON prints a value as indented JSON.
+func PrintJSON(out io.Writer, value any) error {
+	enc := json.NewEncoder(out)
+	enc.SetIndent("", "  ")
+	return enc.Encode(value)
+}
+
+// terminalWidth returns the columns of a terminal, and 0 for a file or pipe.
+func terminalWidth(out io.Writer) (width int) {
+	if file, ok := out.(*os.File); ok {
+		width, _, _ = term.GetSize(int(file.Fd()))
+	}
+	return width
+}
