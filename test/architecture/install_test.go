@@ -11,6 +11,9 @@ import (
 // TestGoInstall installs capmgr and its kubectl plugin like a user without a checkout. go install accepts fewer modules
 // than go build: no replace lines, for example.
 func TestGoInstall(t *testing.T) {
+	if os.Getenv("CAPMGR_GO_INSTALL") == "" {
+		t.Skip("it takes minutes: make test-first-day runs it")
+	}
 	dir := t.TempDir()
 	run := func(env []string, name string, args ...string) string {
 		t.Helper()
