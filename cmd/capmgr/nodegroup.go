@@ -66,7 +66,7 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 		line("Boot", "%s expected from launch to ready; none has been observed yet", g.ExpectedBootTime)
 	}
 	switch {
-	case g.External:
+	case g.HidesInstances:
 		line("Idle", "nodes are removed by their autoscaler")
 	default:
 		line("Idle", "nodes are terminated after %s", g.ScaleDownAfterIdle)
@@ -103,7 +103,7 @@ func kindOf(g *snapshot.NodeGroup) string {
 func awaited(s *snapshot.Snapshot, g *snapshot.NodeGroup) (out []string) {
 	for _, b := range s.CapacityRequests {
 		for _, part := range b.Nodes {
-			if more := part.Count - len(part.Instances); g.External && part.Group == g.Name && more > 0 {
+			if more := part.Count - len(part.Instances); g.HidesInstances && part.Group == g.Name && more > 0 {
 				out = append(out, fmt.Sprintf("%d more requested %s ago for %s", more, s.Now.Sub(b.Created).Round(time.Second), gangName(b.Gang)))
 			}
 		}

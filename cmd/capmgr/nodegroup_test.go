@@ -41,7 +41,7 @@ func TestExplainNodeGroup(t *testing.T) {
 			"raycluster/ml/train", "reserved for raycluster/ml/next", "unused: launched for the deleted ml/gone",
 		}},
 		"external, without capacity type and zone": {func(g *snapshot.NodeGroup) {
-			g.Provider, g.External, g.CapacityType, g.InstanceType, g.Zone, g.Min = "unschedulable-pods", true, "", "", "", 0
+			g.Provider, g.HidesInstances, g.CapacityType, g.InstanceType, g.Zone, g.Min = "unschedulable-pods", true, "", "", "", 0
 		}, []string{"nodegroup/g5: unschedulable-pods\n", "nodes are removed by their autoscaler.", "2 more requested 30s ago for raycluster/ml/next"}},
 		"shared with Cluster Autoscaler": {func(g *snapshot.NodeGroup) {
 			g.ObservationError = `rejected: auto scaling group "g5" is tagged k8s.io/cluster-autoscaler/enabled: remove the tag, or allow sharing it for this group`

@@ -1,4 +1,5 @@
-// Package cloud defines how node groups are read, scaled up and scaled down. It knows nothing of pods, gangs or queues.
+// Package cloud defines how node groups are read, scaled up and scaled down. EC2 Auto Scaling, Cluster
+// Autoscaler and Karpenter are providers behind one interface. The package knows nothing of gangs or queues.
 package cloud
 
 import (
@@ -8,19 +9,25 @@ import (
 	"time"
 )
 
-// Provider scales node groups of one cloud account. Implementations are safe for concurrent use.
+// Provider scales node groups. Implementations are safe for concurrent use.
 type Provider interface {
 	// Observe reads the groups from the cloud. A group that does not exist, or that must not be used, has Group.Err.
 	Observe(ctx context.Context, groups []GroupConfig) ([]Group, error)
 
 	// Launch launches r.Count instances in a group, and returns their IDs when they exist. If it launches fewer, it returns
 	// them with an error that wraps one of the errors below, and the caller keeps or terminates them. A repeated token
-	// returns the same instances.
+	// returns the same instances. A launch that takes longer than one call returns a PendingError.
 	Launch(ctx context.Context, r LaunchRequest) ([]string, error)
 
 	// Terminate terminates instances and decrements the desired size of the group for each. Instances that do not exist are
 	// not an error.
 	Terminate(ctx context.Context, g GroupConfig, instances []string) error
+}
+
+// Withdrawer is a provider whose launches stay in effect until they are withdrawn, which is safe at any time.
+type Withdrawer interface {
+	// Withdraw ends a launch. The provider removes its nodes once they are idle. An unknown launch is not an error.
+	Withdraw(ctx context.Context, r LaunchRequest) error
 }
 
 // SizeMatcher is a provider whose groups have a desired size that may differ from the number of their instances.
@@ -50,9 +57,16 @@ type LaunchRequest struct {
 	CapacityRequest string    // namespace/name of the CapacityRequest; becomes a tag of each instance
 	Created         time.Time // of the CapacityRequest; zero: unknown
 
-	// Only for external autoscalers.
-	CapacityRequestUID string // of the CapacityRequest, which owns all objects that are created for it
-	Pods               []Pod
+	CapacityRequestUID string   // the CapacityRequest owns all objects that are created for it
+	Pods               []Pod    // that the nodes are for, if the provider needs them
+	Registered         []string // nodes that have registered for the launch, if the provider lists no instances
+	Pending            bool     // an earlier call returned a PendingError
+}
+
+// Pod is a pod that a launch is for.
+type Pod struct {
+	Namespace, Name, UID string
+	Deleted              bool
 }
 
 // Group is the state of a node group in the cloud.
@@ -140,6 +154,15 @@ var (
 	// ErrRejected: the request cannot succeed (permissions, a missing group, a reused token). A user has to act.
 	ErrRejected = errors.New("rejected")
 )
+
+// PendingError means that a launch is in progress. Repeat the call to follow it.
+type PendingError struct {
+	NotAccepted bool   // nothing works on the launch yet
+	Message     string // the provider's latest answer, if any
+}
+
+// Error returns the provider's latest answer.
+func (p PendingError) Error() string { return "launch is pending: " + p.Message }
 
 // PartialLaunchError means that fewer instances than requested were launched. It wraps the reason.
 type PartialLaunchError struct {

@@ -30,7 +30,7 @@ func (e *Executor) matchDesiredSizes(ctx context.Context) {
 	}
 	for _, observed := range e.Cache.Groups() {
 		g := e.Cache.NodeGroup(observed.Name)
-		if g == nil || g.AllowSharedASG || g.External() || buying[g.Name] || observed.Updating || !hasMismatch(observed) {
+		if g == nil || g.AllowSharedASG || buying[g.Name] || observed.Updating || !hasMismatch(observed) {
 			delete(e.mismatchSince, observed.Name)
 			continue
 		}

@@ -1,8 +1,8 @@
 // Package execute carries out plans. It is the only package that changes the cluster and the cloud.
-// Each step is checked against the current state first, and an intent is recorded before it is acted on.
+// Each step is checked against the current state first.
 //
-// Binds, evictions, launches and terminations run in the background and are never started twice. Their intent is
-// an object in the API server, or their effect is part of the next snapshot, so that a new leader
+// Binds, evictions, launches and terminations run in the background and are never started twice. Each is recorded
+// in the API server first, or its effect is part of the next snapshot, so that a new leader
 // finishes what this process leaves behind.
 package execute
 
@@ -54,10 +54,10 @@ type Executor struct {
 	started   time.Time         // when the first plan was executed
 	heldNodes map[string]string // of the last plan, see plan.Plan; nil: there was none
 
-	mu          sync.Mutex
-	running     map[string]bool                    // background work by key, such as "terminate i-0abc"
-	cancelWaits map[string]context.CancelCauseFunc // by CapacityRequest: ends the wait for external nodes
-	background  sync.WaitGroup
+	mu         sync.Mutex
+	running    map[string]bool // background work by key, such as "terminate i-0abc"
+	stopLaunch sync.Map        // by CapacityRequest: the context.CancelCauseFunc of its running launch
+	background sync.WaitGroup
 
 	bindFailures map[snapshot.GangID]*bindFailures // guarded by mu
 	failedSteps  failures                          // of those that Execute waits for
@@ -131,13 +131,10 @@ func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, all
 		}
 		_, err := e.attempt("purchase for "+s.Gang.UID, func() error { return e.createRequest(callCtx, s) })
 		all.uncounted = len(e.unconfirmed) > 0
-		return err
-	case plan.LaunchNodes:
-		// All node groups of a request are launched together. A request that could not be created
-		// is part of the next plan again.
-		if r := e.Cache.Request(s.Namespace, s.Request); r != nil {
+		if r := e.Cache.Request(s.Gang.Namespace, s.Request); r != nil {
 			e.startLaunch(ctx, r)
 		}
+		return err
 	case plan.UpdateCapacityRequest:
 		s.Message = e.readers.of(s.Namespace).Hide(s.Message)
 		return e.executeUpdate(ctx, callCtx, s, all)
@@ -179,8 +176,8 @@ func (e *Executor) executeUpdate(ctx, callCtx context.Context, s plan.UpdateCapa
 	case e.isBinding(string(r.Spec.Gang.UID)):
 		all.unfinished[r.Spec.Gang.UID] = true // the bind may fail, and the gang needs its nodes then
 		return nil
-	case s.State != plan.RequestReady && e.usesExternalAutoscaler(r):
-		e.startCloseExternalRequest(ctx, r, s)
+	case s.State != plan.RequestReady && e.needsWithdrawal(r):
+		e.startWithdrawal(ctx, r, s)
 		all.unfinished[r.Spec.Gang.UID] = true
 		return nil
 	}

@@ -146,10 +146,10 @@ func (e *Executor) startLaunch(ctx context.Context, r *v1alpha1.CapacityRequest)
 		}
 		waitCtx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
-		e.setCancelWait(r, cancel)
-		defer e.setCancelWait(r, nil)
+		e.stopLaunch.Store(keyOf(r), cancel)
+		defer e.stopLaunch.Delete(keyOf(r))
 		if !isTrue(r, v1alpha1.ConditionAccepted) { // a launch may take a minute
-			if err := e.patchStatus(ctx, r, nil, condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonRequested, "Nodes are being launched")); err != nil {
+			if err := e.patchStatus(ctx, r, nil, launchingCondition); err != nil {
 				e.Log.Error(err, "Failed to set CapacityRequest status before the launch", "request", keyOf(r))
 			}
 		}
@@ -162,29 +162,26 @@ func (e *Executor) startLaunch(ctx context.Context, r *v1alpha1.CapacityRequest)
 		switch {
 		case ctx.Err() != nil: // the next leader repeats the launch with the same client tokens
 		case errors.As(errors.Join(errs...), &closed):
-			e.closeExternalRequest(ctx, r, launches, closed.step)
+			e.withdrawAndClose(ctx, r, launches, closed.step)
 		default:
 			e.recordLaunches(ctx, r, launches)
 		}
 	})
 }
 
-// launchAll launches in all node groups of a request in parallel, and waits for the nodes of external
-// autoscalers until waitCtx is done. A failure in one group cancels that wait: a part of the nodes is useless.
+// launchAll launches in all node groups of a request in parallel. A failure in one group ends the wait for the others,
+// because a gang cannot use only some of its nodes.
 func (e *Executor) launchAll(ctx, waitCtx context.Context, cancel context.CancelCauseFunc, r *v1alpha1.CapacityRequest) []groupLaunch {
 	launches := make([]groupLaunch, len(r.Spec.Nodes))
 	var all sync.WaitGroup
 	var first firstLaunch
 	for k, n := range r.Spec.Nodes {
 		all.Go(func() {
-			external, until := e.externalAutoscaler(n.NodeGroup), ctx
-			if external != nil {
+			until := ctx // a launch that cannot be withdrawn is repeated until its outcome is known
+			if e.withdrawer(n.NodeGroup) != nil {
 				until = waitCtx
 			}
 			ids, err := e.launch(ctx, until, r, n, &first)
-			if external != nil && err == nil {
-				ids, err = e.awaitExternalNodes(waitCtx, external, r, n)
-			}
 			if err != nil {
 				cancel(errOtherGroupFailed)
 			}
@@ -195,61 +192,74 @@ func (e *Executor) launchAll(ctx, waitCtx context.Context, cancel context.Cancel
 	return launches
 }
 
+// errOtherGroupFailed ends the wait for nodes after a launch in another group of the request has failed.
+var errOtherGroupFailed = errors.New("canceled: launch in another node group of the request failed")
+
 // errGangGone ends the launch for a request that was deleted with its gang.
 var errGangGone = errors.New("gang is gone")
 
-// launch repeats a launch with the same client token until the outcome is known. ctx cancels a running
-// call, until only further ones.
-func (e *Executor) launch(ctx, until context.Context, r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest, first *firstLaunch) (ids []string, err error) {
+// pendingInterval is the time between two calls for a pending launch.
+const pendingInterval = time.Second
+
+// launch repeats a launch with the same client token until it succeeds or fails. ctx cancels a running call. When until
+// is done, one last call collects the nodes that exist by then.
+func (e *Executor) launch(ctx, until context.Context, r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest,
+	first *firstLaunch,
+) (ids []string, err error) {
 	g := e.Cache.NodeGroup(n.NodeGroup)
 	if g == nil {
 		return nil, fmt.Errorf("node group %s is not configured: %w", n.NodeGroup, cloud.ErrRejected)
 	}
-	for backoff := retryBackoff; ; {
-		if until.Err() != nil {
-			return nil, context.Cause(until)
-		}
-		mayHaveLaunched := err != nil && !errors.Is(err, cloud.ErrThrottled)
-		if !mayHaveLaunched && e.Cache.Request(r.Namespace, r.Name) == nil {
+	var progress launchProgress
+	for backoff := retryBackoff; ctx.Err() == nil; {
+		request := e.launchRequest(r, n)
+		request.Pending = progress.reason != ""
+		switch latest := e.Cache.Request(r.Namespace, r.Name); {
+		case request.Pending && (latest == nil || latest.UID != r.UID):
+			return ids, closedError{plan.UpdateCapacityRequest{State: plan.RequestReleased, Reason: v1alpha1.ReasonGangGone}}
+		case latest == nil && (err == nil || errors.Is(err, cloud.ErrThrottled)): // nothing was launched
 			return nil, errGangGone
 		}
-		if err = e.annotatePods(ctx, r, n); err == nil {
-			ids, err = e.Providers[g.Provider].Launch(ctx, e.launchRequest(r, n))
-		}
+		ids, err = e.Providers[g.Provider].Launch(ctx, request)
 		if len(ids) > 0 {
 			first.record(e.Now())
 		}
-		throttled := errors.Is(err, cloud.ErrThrottled)
-		if isFinal(err) || !throttled && !errors.Is(err, cloud.ErrUnknownOutcome) {
-			return ids, err
-		}
-		if throttled && (first.age(e.Now()) > maxPartialAge || e.Now().Sub(r.CreationTimestamp.Time) > g.ProvisionTimeout.Duration) {
-			return ids, err
-		}
-		e.Log.Error(err, "Failed to launch nodes; will retry with the same client token", "request", keyOf(r), "nodeGroup", n.NodeGroup)
-		if !sleep(until, backoff.Step()) {
+		late := first.age(e.Now()) > maxPartialAge || e.Now().Sub(r.CreationTimestamp.Time) > g.ProvisionTimeout.Duration
+		var pending cloud.PendingError
+		switch {
+		case err != nil && until.Err() != nil:
 			return ids, context.Cause(until)
+		case errors.As(err, &pending):
+			progress = e.recordProgress(until, r, n, ids, pending, progress)
+			sleep(until, pendingInterval)
+		case !isRetriable(err), errors.Is(err, cloud.ErrThrottled) && late && !request.Pending:
+			return ids, err
+		default:
+			e.Log.Error(err, "Failed to launch nodes; will retry with the same client token",
+				"request", keyOf(r), "nodeGroup", n.NodeGroup)
+			sleep(until, backoff.Step())
 		}
 	}
+	return ids, context.Cause(ctx)
 }
 
-// isFinal reports whether the same token would get the same answer.
-func isFinal(err error) bool {
+// isRetriable reports whether the same client token may get another answer.
+func isRetriable(err error) bool {
 	var partial *cloud.PartialLaunchError
-	return errors.As(err, &partial) && partial.Final
+	final := errors.As(err, &partial) && partial.Final
+	return !final && (errors.Is(err, cloud.ErrThrottled) || errors.Is(err, cloud.ErrUnknownOutcome))
 }
 
-// launchRequest is the part of a CapacityRequest for one node group, as its provider needs it.
+// launchRequest is the part of a CapacityRequest for one configured node group, as its provider needs it.
 func (e *Executor) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest) cloud.LaunchRequest {
-	out := cloud.LaunchRequest{Count: int(n.Count), Zone: n.Zone, Token: n.ClientToken, CapacityRequest: keyOf(r), Created: r.CreationTimestamp.Time}
-	if g := e.Cache.NodeGroup(n.NodeGroup); g != nil {
-		out.Group = state.GroupConfig(*g)
+	out := cloud.LaunchRequest{
+		Group: state.GroupConfig(*e.Cache.NodeGroup(n.NodeGroup)), Count: int(n.Count), Zone: n.Zone, Token: n.ClientToken,
+		CapacityRequest: keyOf(r), CapacityRequestUID: string(r.UID), Created: r.CreationTimestamp.Time,
+		Registered: e.Cache.ArrivedNodes(r, n.NodeGroup),
 	}
-	if out.Group.External != nil {
-		out.CapacityRequestUID = string(r.UID)
-		for _, p := range n.Pods {
-			out.Pods = append(out.Pods, cloud.Pod{Namespace: r.Namespace, Name: p.Name, UID: string(p.UID)})
-		}
+	for _, p := range n.Pods {
+		out.Pods = append(out.Pods,
+			cloud.Pod{Namespace: r.Namespace, Name: p.Name, UID: string(p.UID), Deleted: !e.Cache.HasPod(p.UID)})
 	}
 	return out
 }
@@ -338,13 +348,13 @@ func (e *Executor) nodeStatus(l groupLaunch) v1alpha1.NodeStatus {
 	return st
 }
 
-// releaseRequest terminates the instances of a failed request and withdraws it from external autoscalers,
-// which remove their own nodes. An instance that has become a node since is drained first.
+// releaseRequest withdraws the launches of a failed request, or else terminates their instances. An instance that has
+// become a node is drained first.
 func (e *Executor) releaseRequest(ctx context.Context, r *v1alpha1.CapacityRequest, nodes []v1alpha1.NodeStatus) {
-	e.withdrawExternalRequest(ctx, r)
+	e.withdraw(ctx, r)
 	for _, n := range nodes {
 		g := e.Cache.NodeGroup(n.NodeGroup)
-		if len(n.Instances) == 0 || g == nil || e.externalAutoscaler(n.NodeGroup) != nil {
+		if len(n.Instances) == 0 || g == nil || e.withdrawer(n.NodeGroup) != nil {
 			continue
 		}
 		if !e.retry(ctx, func() error { return e.terminateUnused(ctx, g, n.Instances) },
@@ -378,8 +388,8 @@ func (e *Executor) terminateUnused(ctx context.Context, g *v1alpha1.NodeGroup, i
 // market back off.
 func LaunchFailure(c *state.Cache, group, zone string, err error, at time.Time) *v1alpha1.LaunchFailure {
 	out := &v1alpha1.LaunchFailure{Reason: launchErrorReason(err), At: metav1.NewTime(at)}
-	if g := c.NodeGroup(group); errors.Is(err, cloud.ErrGroupFull) || g != nil && g.External() {
-		return out // other groups of the same market are not affected
+	if errors.Is(err, cloud.ErrGroupFull) || c.Traits(group).HidesInstances {
+		return out // it says nothing about other groups of the same market
 	}
 	out.InstanceType, out.Zone, out.CapacityType = c.Market(group)
 	out.Zone = cmp.Or(zone, out.Zone)

@@ -92,8 +92,7 @@ func newExecutorWithConfig(t *testing.T, config *v1alpha1.Config, provider cloud
 func purchase(owner snapshot.ObjectRef, queue string, count int) *plan.Plan {
 	p := plan.Purchase{Group: "g5-a", Count: count, Zone: "us-east-1a", Token: "token"}
 	return &plan.Plan{Steps: []plan.Step{
-		plan.CreateCapacityRequest{Gang: owner, Queue: queue, Request: "x", Attempt: 1, PodSetHash: "s", Purchases: []plan.Purchase{p}},
-		plan.LaunchNodes{Namespace: owner.Namespace, Request: "x", Purchase: p}}}
+		plan.CreateCapacityRequest{Gang: owner, Queue: queue, Request: "x", Attempt: 1, PodSetHash: "s", Purchases: []plan.Purchase{p}}}}
 }
 
 var train = snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "train", UID: "u"}

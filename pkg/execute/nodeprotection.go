@@ -24,7 +24,7 @@ func (e *Executor) protectNodes(ctx context.Context) {
 	if wanted == nil { // before the first plan, it is unknown which nodes are needed besides
 		wanted = maps.Clone(protected)
 	}
-	for _, d := range e.Cache.PendingDelegations() {
+	for _, d := range e.Cache.PendingLaunches() {
 		for _, node := range d.ArrivedNodes {
 			wanted[node] = keyOf(d.Request)
 		}

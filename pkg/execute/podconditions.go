@@ -87,13 +87,13 @@ func (e *Executor) setPodsScheduled(ctx context.Context, updates []podScheduled)
 // unschedulablePods returns the pods for which an external autoscaler has to add nodes.
 func (e *Executor) unschedulablePods() map[types.UID]podScheduled {
 	out := map[types.UID]podScheduled{}
-	delegations := e.Cache.PendingDelegations()
-	if len(delegations) == 0 {
+	launches := e.Cache.PendingLaunches()
+	if len(launches) == 0 {
 		return out
 	}
 	vacated := e.Cache.NodesWithTerminatingPods()
-	for _, d := range delegations {
-		if d.Group.Provider != v1alpha1.ProviderUnschedulablePods {
+	for _, d := range launches {
+		if !e.Cache.Traits(d.Nodes.NodeGroup).WatchesPods {
 			continue
 		}
 		for _, ref := range d.Nodes.Pods {
@@ -102,7 +102,7 @@ func (e *Executor) unschedulablePods() map[types.UID]podScheduled {
 				continue
 			}
 			s := podScheduled{pod: pod, reason: corev1.PodReasonUnschedulable,
-				message: fmt.Sprintf("%s: CapacityRequest %s requests a node of node group %s", plan.WaitingForNodes, d.Request.Name, d.Group.Name)}
+				message: fmt.Sprintf("%s: CapacityRequest %s requests a node of node group %s", plan.WaitingForNodes, d.Request.Name, d.Nodes.NodeGroup)}
 			// Autoscalers add no node for a pod with a nominated node. Without one, they place it on an idle node themselves.
 			// They have to, because Karpenter takes the capacity of nominated pods for free.
 			switch {

@@ -111,8 +111,7 @@ func TestPodsForExistingNodes(t *testing.T) {
 			{PodRef: plan.PodRef{Namespace: "default", Name: "b", UID: "uid-b"}, ExistingNode: "idle"},
 			{PodRef: plan.PodRef{Namespace: "default", Name: "c", UID: "uid-c"}, ExistingNode: "vacated"}}}
 		time.Sleep(time.Second) // nodes that are older than the request do not belong to it
-		b.runCycle(nil, plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p}},
-			plan.LaunchNodes{Namespace: "default", Request: "x", Purchase: p})
+		b.runCycle(nil, plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p}})
 		got := b.podConditions()
 		delete(got, "leaving")
 		want := map[string]string{"a": "False Unschedulable", "b": "False Unschedulable", "c": "False Unschedulable -> vacated"}
@@ -130,8 +129,7 @@ func TestUnschedulableSinglePod(t *testing.T) {
 		buys := &plan.Status{Gang: owner, Reason: plan.WaitingForNodes, Message: "its node is not usable yet"}
 		p := plan.Purchase{Group: "external", Count: 1, Token: "token", Pods: []plan.PlannedPod{{PodRef: plan.PodRef{Namespace: "default", Name: "single", UID: "uid-single"}}}}
 		b.runCycle([]*plan.Status{buys},
-			plan.CreateCapacityRequest{Gang: owner, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p}},
-			plan.LaunchNodes{Namespace: "default", Request: "x", Purchase: p})
+			plan.CreateCapacityRequest{Gang: owner, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p}})
 		if got := b.podConditions()["single"]; got != "False Unschedulable" {
 			b.t.Errorf("purchase open: got condition %q, want Unschedulable", got)
 		}

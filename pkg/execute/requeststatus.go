@@ -3,6 +3,7 @@ package execute
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -13,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
@@ -142,3 +144,53 @@ func (e *Executor) deleteExpiredRequests(ctx context.Context) {
 		})
 	}
 }
+
+// groupStatus returns the status of one node group, and adds it if it is missing.
+func groupStatus(st *v1alpha1.CapacityRequestStatus, group string) *v1alpha1.NodeStatus {
+	k := slices.IndexFunc(st.Nodes, func(n v1alpha1.NodeStatus) bool { return n.NodeGroup == group })
+	if k < 0 {
+		k = len(st.Nodes)
+		st.Nodes = append(st.Nodes, v1alpha1.NodeStatus{NodeGroup: group})
+	}
+	return &st.Nodes[k]
+}
+
+// acceptTimeout is how long a provider may take to accept a launch before the status reports it. Cluster Autoscaler
+// accepts one request every 10 seconds.
+const acceptTimeout = 2 * time.Minute
+
+// launchProgress is what the status of a request says about a pending launch.
+type launchProgress struct {
+	nodes   []string // that have registered
+	message string
+	reason  string // of the condition Ready
+}
+
+// recordProgress writes the progress of a pending launch if it differs from last, and returns what the status says now.
+func (e *Executor) recordProgress(ctx context.Context, r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest,
+	nodes []string, pending cloud.PendingError, last launchProgress,
+) launchProgress {
+	ready := launchingCondition
+	if pending.NotAccepted && e.Now().Sub(r.CreationTimestamp.Time) > acceptTimeout {
+		ready = condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonNotAccepted, pending.Message)
+	}
+	p := launchProgress{nodes, fmt.Sprintf("%d of %d nodes have registered", len(nodes), n.Count), ready.Reason}
+	if pending.Message != "" && (!pending.NotAccepted || p.reason == v1alpha1.ReasonNotAccepted) {
+		p.message += "; " + pending.Message
+	}
+	var conditions []metav1.Condition
+	if p.reason != last.reason { // the node groups of a request share the condition
+		conditions = append(conditions, ready)
+	} else if p.message == last.message && slices.Equal(nodes, last.nodes) {
+		return last
+	}
+	e.setStatus(ctx, r, func(st *v1alpha1.CapacityRequestStatus) {
+		group := groupStatus(st, n.NodeGroup)
+		// A node stays in the status after its deletion, so that the next plan finds it missing.
+		group.Instances = slices.Compact(slices.Sorted(slices.Values(slices.Concat(group.Instances, nodes))))
+		group.Message = truncate(p.message)
+	}, conditions...)
+	return p
+}
+
+var launchingCondition = condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonRequested, "Nodes are being launched")

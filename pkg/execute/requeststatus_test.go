@@ -30,8 +30,7 @@ func TestOnePurchaseAtATime(t *testing.T) {
 	next := plan.Purchase{Group: "g5-a", Count: 2, Token: "another"}
 	p := &plan.Plan{Steps: []plan.Step{
 		plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: "NodeLost", Message: "gone"},
-		plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "y", Attempt: 2, Purchases: []plan.Purchase{next}},
-		plan.LaunchNodes{Namespace: "default", Request: "y", Purchase: next}}}
+		plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "y", Attempt: 2, Purchases: []plan.Purchase{next}}}}
 	requests := func() (n int) {
 		list := &v1alpha1.CapacityRequestList{}
 		if err := c.List(t.Context(), list); err != nil {

@@ -89,7 +89,7 @@ func register[C prometheus.Collector](c C) C {
 func RecordCycle(s *snapshot.Snapshot, p *plan.Plan, planning, execution time.Duration, err error) {
 	cycleDuration.WithLabelValues("plan").Observe(planning.Seconds())
 	cycleDuration.WithLabelValues("execute").Observe(execution.Seconds())
-	for _, step := range p.Steps {
+	for _, step := range p.ReportedSteps() {
 		planSteps.WithLabelValues(step.Kind()).Inc()
 		if e, ok := step.(plan.Evict); ok {
 			evictedPods.WithLabelValues(causeOf(e)).Add(float64(len(e.Pods)))

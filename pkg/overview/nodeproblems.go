@@ -179,7 +179,7 @@ func (f *finder) checkGPUs(n *snapshot.Node, g *snapshot.NodeGroup) {
 		Help:    Text{plain("Cordon it, and drain it when its users have saved their work")},
 		Command: kubectlOnNode(n.Name, NodePermission("patch", n.Name), "cordon", n.Name),
 	}
-	if g == nil || g.External {
+	if g == nil || g.RemovesNodes {
 		p.Help = Text{plain("Cordon it, and replace it when its users have saved their work")}
 	}
 	if g != nil && g.Price > 0 {

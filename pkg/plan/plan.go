@@ -46,7 +46,7 @@ type Plan struct {
 	RequeueAt time.Time `json:"-"`
 }
 
-// Step is one change of the cluster or the cloud: CreateCapacityRequest, LaunchNodes, UpdateCapacityRequest, Evict,
+// Step is one change of the cluster or the cloud: CreateCapacityRequest, UpdateCapacityRequest, Evict,
 // Suspend, Resume, Bind, ResizeWorkerGroup, SetMaxReplicas or TerminateNode.
 type Step interface {
 	// Kind is the name of the step's type.
@@ -87,7 +87,7 @@ func (p *Plan) MarshalJSON() ([]byte, error) {
 	}
 	type plain Plan
 	steps := make([]step, 0, len(p.Steps))
-	for _, s := range p.Steps {
+	for _, s := range p.ReportedSteps() {
 		steps = append(steps, step{s.Kind(), s})
 	}
 	out, err := json.Marshal(struct {

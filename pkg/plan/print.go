@@ -14,7 +14,7 @@ func Fprint(w io.Writer, p *Plan) {
 	default:
 		fmt.Fprintln(w, "nothing to do")
 	}
-	for _, s := range p.Steps {
+	for _, s := range p.ReportedSteps() {
 		fmt.Fprintln(w, s)
 	}
 	for _, r := range p.Reservations {

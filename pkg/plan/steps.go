@@ -27,7 +27,7 @@ type PlannedPod struct {
 	ExistingNode string `json:"existingNode,omitempty"` // "" for a node of the purchase
 }
 
-// CreateCapacityRequest records which nodes are bought for which gang, before they are launched.
+// CreateCapacityRequest records which nodes are bought for which gang, and then launches them.
 // Precondition: the gang exists with this UID, and there was no such attempt.
 type CreateCapacityRequest struct {
 	Gang       snapshot.ObjectRef `json:"gang"`
@@ -54,22 +54,6 @@ func (c CreateCapacityRequest) Nodes() string {
 		nodes = append(nodes, fmt.Sprintf("%d x %s", p.Count, p.Group))
 	}
 	return fmt.Sprintf("%s (%s/h)", strings.Join(nodes, ", "), c.HourlyCost)
-}
-
-// LaunchNodes launches the nodes of one group that a CapacityRequest names.
-// Precondition: the CapacityRequest exists and is open.
-type LaunchNodes struct {
-	Namespace string   `json:"namespace"`
-	Request   string   `json:"request"`
-	Purchase  Purchase `json:"purchase"`
-}
-
-// Kind is "LaunchNodes".
-func (LaunchNodes) Kind() string { return "LaunchNodes" }
-
-// String is the step in one line.
-func (l LaunchNodes) String() string {
-	return fmt.Sprintf("launch %s of %s for %s/%s", Count(l.Purchase.Count, "node"), l.Purchase.Group, l.Namespace, l.Request)
 }
 
 // Assignment is a pod and the node to bind it to.

@@ -14,7 +14,7 @@ func DrainedNodesToTerminate(s *snapshot.Snapshot, reached []*ExceededLimit, pla
 		inTheWay := func(l *ExceededLimit) bool {
 			return l.Group == g && l.Kind != MaxNewNodesPerHour && l.Kind != NotConfigured && l.Allowed > 0
 		}
-		if g.ObservationError != "" || g.External || g.Updating || !slices.ContainsFunc(reached, inTheWay) {
+		if g.ObservationError != "" || g.RemovesNodes || g.Updating || !slices.ContainsFunc(reached, inTheWay) {
 			continue
 		}
 		left := slices.DeleteFunc(slices.Clone(g.Instances), func(i snapshot.Instance) bool {

@@ -18,7 +18,7 @@ import (
 // while the cloud updates its group: it launches new nodes, waits until they are ready, and only then drains the old ones.
 func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
 	for _, g := range s.NodeGroups {
-		if g.ObservationError != "" || g.External || g.Updating {
+		if g.ObservationError != "" || g.RemovesNodes || g.Updating {
 			continue
 		}
 		removable := -g.Min

@@ -92,7 +92,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		}},
 		"nodes of another autoscaler": {build: func(f fixture) {
 			g := f.group("g5", 0, 4)
-			g.External = true
+			g.RemovesNodes = true
 			f.node(g)
 			f.instance(g, provisionTimeout+time.Second)
 		}},

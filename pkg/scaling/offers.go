@@ -87,15 +87,10 @@ func unlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.CapacityR
 	return max(0, n)
 }
 
-// listingDelay is how long an instance may be missing from the cloud's listing after it was launched, before it counts as
-// lost. EC2's describe calls are eventually consistent within seconds.
-const listingDelay = 2 * time.Minute
-
-// mayBeUnlisted reports whether an instance of a request may exist although the cloud does not list it. An instance that
-// another autoscaler launches is known as a node only, and is gone when the node is.
+// mayBeUnlisted reports whether an instance of a request may exist although the cloud does not list it.
 func mayBeUnlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.CapacityRequest) bool {
 	return g.ObservationError != "" ||
-		!g.External && s.Now.Sub(b.BootingSince()) < max(listingDelay, 2*s.CloudPollInterval)
+		!g.HidesInstances && s.Now.Sub(b.BootingSince()) < s.ListingDelay()
 }
 
 // Upcoming returns the nodes that are on their way, as they will be: instances that boot, and requested ones that have not been

@@ -23,7 +23,7 @@ type Progress struct {
 
 	Unusable *snapshot.Node // the first node that has registered and is not usable yet; nil if there is none
 
-	NotAccepted bool // no external autoscaler has accepted the request for some minutes
+	NotAccepted bool // the provider has not accepted the request for some minutes
 }
 
 // Complete reports whether every node is usable.

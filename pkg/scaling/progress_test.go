@@ -68,7 +68,7 @@ func TestProgressOf(t *testing.T) {
 		}, scaling.Progress{Requested: 1, ETA: now.Add(bootTime - time.Second), Deadline: now.Add(provisionTimeout - time.Second)}},
 		"a missing node of another autoscaler is lost": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
-			g.External = true
+			g.HidesInstances = true
 			return f.openRequest("x", g, time.Minute, 2, "node-1")
 		}, scaling.Progress{Requested: 2, Lost: []string{"node-1"}, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute)}},
 		"nothing is lost or late while the cloud cannot be read": {func(f fixture) *snapshot.CapacityRequest {

@@ -62,7 +62,7 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 	limits := w.Snapshot.PurchaseLimits[q.Name]
 	missing := limits.MinGPUs*1000 - w.Limits.UsedMilliGPUs(q.Name) - w.milliGPUs[q.Name]
 	offers, _ := w.OffersOf(path)
-	offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool { return o.Group.External })
+	offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool { return o.Group.NeedsPods })
 	for _, n := range cheapestNodes(w.freeNodes(offers), missing) {
 		w.counted[n.Name], w.kept[n.Name] = true, true
 		missing -= n.Free().MilliGPU
@@ -191,5 +191,5 @@ func (w *Warm) purchase(owner snapshot.ObjectRef, queue string, o Offer, count i
 	part := plan.Purchase{Group: o.Group.Name, Count: count, Zone: o.Group.Zone, Token: token}
 	request := plan.CreateCapacityRequest{Gang: owner, Queue: queue, Request: "warm-" + requestName(owner.Name, token), Attempt: attempt, PodSetHash: WarmPodSet,
 		Purchases: []plan.Purchase{part}, HourlyCost: w.priceOf(o) * snapshot.Dollars(count)}
-	w.steps = append(w.steps, request, plan.LaunchNodes{Namespace: owner.Namespace, Request: request.Request, Purchase: part})
+	w.steps = append(w.steps, request)
 }

@@ -70,7 +70,7 @@ func apply(s *snapshot.Snapshot, p *plan.Plan) *snapshot.Snapshot {
 			pods[m.UID] = m
 		}
 	}
-	for _, step := range p.Steps {
+	for _, step := range p.ReportedSteps() {
 		switch st := step.(type) {
 		case plan.CreateCapacityRequest:
 			createRequest(out, st)

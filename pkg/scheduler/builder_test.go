@@ -201,7 +201,7 @@ func (c *testCluster) steps() []string { return c.stepsWith(anyNodeFits{}) }
 
 // stepsWith is steps with another Fitter.
 func (c *testCluster) stepsWith(fit cluster.Fitter) (out []string) {
-	for _, s := range scheduler.New(fit).Decide(c.Snapshot).Steps {
+	for _, s := range scheduler.New(fit).Decide(c.Snapshot).ReportedSteps() {
 		out = append(out, s.String())
 	}
 	return out
@@ -210,7 +210,7 @@ func (c *testCluster) stepsWith(fit cluster.Fitter) (out []string) {
 // shortSteps is steps without the creation of CapacityRequests, and without the hashes in their names.
 func (c *testCluster) shortSteps() []string {
 	var out []string
-	for _, s := range c.decide().Steps {
+	for _, s := range c.decide().ReportedSteps() {
 		if s.Kind() != "CreateCapacityRequest" {
 			text := s.String()
 			if s.Kind() == "LaunchNodes" {

@@ -75,7 +75,7 @@ func cannotUseFreeNodes(r plan.Reason) bool {
 // consolidationCandidates returns nodes that are worth emptying, the most expensive first, and of those the emptiest.
 func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 	for _, g := range d.snapshot.NodeGroups {
-		if g.Price < d.snapshot.Limits.MinConsolidationPrice || g.External || g.ObservationError != "" || len(g.Instances) <= g.Min {
+		if g.Price < d.snapshot.Limits.MinConsolidationPrice || g.RemovesNodes || g.ObservationError != "" || len(g.Instances) <= g.Min {
 			continue
 		}
 		for _, i := range g.Instances {

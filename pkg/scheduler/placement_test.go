@@ -197,7 +197,7 @@ func TestPlacementAgainstBruteForce(t *testing.T) {
 		}
 		best := bestInOrder(c.Gangs, capacity)
 		placed := int64(0)
-		for _, s := range c.decide().Steps {
+		for _, s := range c.decide().ReportedSteps() {
 			b, ok := s.(plan.Bind)
 			if !ok {
 				t.Fatalf("seed %d: unexpected step %s", seed, s)

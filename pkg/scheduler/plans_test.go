@@ -33,7 +33,7 @@ func TestPlansAreUnchanged(t *testing.T) {
 		steps, reasons, sched := sha256.New(), sha256.New(), scheduler.New(fit)
 		for range decisions {
 			p := sched.Decide(s)
-			for _, step := range p.Steps {
+			for _, step := range p.ReportedSteps() {
 				fmt.Fprintln(steps, digestOf(step))
 			}
 			for _, v := range p.Statuses {

@@ -272,7 +272,7 @@ func placesFor(before, s *snapshot.Snapshot, p *plan.Plan, gang snapshot.ObjectR
 			}
 		}
 	}
-	for _, step := range p.Steps {
+	for _, step := range p.ReportedSteps() {
 		if st, ok := step.(plan.TerminateNode); ok {
 			reserved[st.Instance] = true
 		}

@@ -298,14 +298,14 @@ func TestPodsOfExternalNodeGroups(t *testing.T) {
 	}{
 		"one pod per node": {
 			func(c *testCluster) {
-				c.addNodeGroup("external", "a", 1, 1_000_000).External = true
+				c.addNodeGroup("external", "a", 1, 1_000_000).ProviderTraits = autoscaler
 				c.addGang("train", "team-a", 50, 3, 3)
 			},
 			map[string][]string{"external": {"train-0 on 0", "train-1 on 1", "train-2 on 2"}},
 		},
 		"two pods per node": {
 			func(c *testCluster) {
-				c.addNodeGroup("external", "a", 2, 1_000_000).External = true
+				c.addNodeGroup("external", "a", 2, 1_000_000).ProviderTraits = autoscaler
 				c.addGang("train", "team-a", 50, 3, 3)
 			},
 			map[string][]string{"external": {"train-0 on 0", "train-1 on 0", "train-2 on 1"}},
@@ -313,15 +313,15 @@ func TestPodsOfExternalNodeGroups(t *testing.T) {
 		"one pod fits an existing node": {
 			func(c *testCluster) {
 				c.addNodes(1, 1)
-				c.addNodeGroup("external", "a", 1, 1_000_000).External = true
+				c.addNodeGroup("external", "a", 1, 1_000_000).ProviderTraits = autoscaler
 				c.addGang("train", "team-a", 50, 3, 3)
 			},
 			map[string][]string{"external": {"train-1 on 0", "train-2 on 1", "train-0 on node-00"}},
 		},
 		"head and workers in different node groups": {
 			func(c *testCluster) {
-				c.addNodeGroup("heads", "a", 0, 100_000).External = true
-				c.addNodeGroup("workers", "a", 1, 1_000_000).External = true
+				c.addNodeGroup("heads", "a", 0, 100_000).ProviderTraits = autoscaler
+				c.addNodeGroup("workers", "a", 1, 1_000_000).ProviderTraits = autoscaler
 				g := c.addGang("train", "team-a", 50, 3, 3)
 				setRequest(g, 0, "head", head)
 				c.NodeGroup("workers").Template.Allocatable.MilliCPU = 1000
@@ -330,7 +330,7 @@ func TestPodsOfExternalNodeGroups(t *testing.T) {
 		},
 		"two gangs in one node group": {
 			func(c *testCluster) {
-				c.addNodeGroup("external", "a", 1, 1_000_000).External = true
+				c.addNodeGroup("external", "a", 1, 1_000_000).ProviderTraits = autoscaler
 				c.addGang("a", "team-a", 50, 1, 1)
 				c.addGang("b", "team-a", 50, 2, 2)
 			},
@@ -374,6 +374,9 @@ func TestPodsOfExternalNodeGroups(t *testing.T) {
 	}
 }
 
+// autoscaler has the traits of Cluster Autoscaler.
+var autoscaler = snapshot.ProviderTraits{HidesInstances: true, RemovesNodes: true, NeedsPods: true}
+
 // TestHeldNodes: external autoscalers must not remove the idle node that a gang needs beside the new ones.
 func TestHeldNodes(t *testing.T) {
 	for _, external := range []bool{true, false} {
@@ -381,7 +384,7 @@ func TestHeldNodes(t *testing.T) {
 		c.addQueue("team-a", "", unlimited, unlimited)
 		c.setPurchaseLimits("team-a", nil)
 		g := c.addNodeGroup("g5", "a", 1, 1_000_000)
-		g.External = external
+		g.RemovesNodes = external
 		c.launchNodesFor(c.addGang("train", "team-a", 50, 3, 3), g, 2)
 		c.addIdleNodes(g, 1, time.Minute)
 		want := map[string]string{"node-00": "default/r-train"}
@@ -401,17 +404,17 @@ func TestPodsFitSeveralExternalGroups(t *testing.T) {
 		other func(*snapshot.NodeGroup)
 		want  plan.Reason
 	}{
-		"group of another autoscaler":  {func(g *snapshot.NodeGroup) { g.External = true }, plan.NoMatchingNodeGroup},
+		"group of another autoscaler":  {func(g *snapshot.NodeGroup) { g.ProviderTraits = autoscaler }, plan.NoMatchingNodeGroup},
 		"group of capmgr":              {func(*snapshot.NodeGroup) {}, plan.WaitingForNodes},
-		"group on which they fit not":  {func(g *snapshot.NodeGroup) { g.External, g.Template.Allocatable.MilliGPU = true, 0 }, plan.WaitingForNodes},
-		"group of an unknown capacity": {func(g *snapshot.NodeGroup) { g.External, g.Template = true, nil }, plan.WaitingForNodes},
+		"group on which they fit not":  {func(g *snapshot.NodeGroup) { g.ProviderTraits, g.Template.Allocatable.MilliGPU = autoscaler, 0 }, plan.WaitingForNodes},
+		"group of an unknown capacity": {func(g *snapshot.NodeGroup) { g.ProviderTraits, g.Template = autoscaler, nil }, plan.WaitingForNodes},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t)
 			c.addQueue("team-a", "", unlimited, unlimited)
 			c.setPurchaseLimits("team-a", nil, "karpenter")
 			g := c.addNodeGroup("karpenter", "a", 1, 1_000_000)
-			g.External, g.ForUnschedulablePods = true, true
+			g.ProviderTraits, g.WatchesPods = autoscaler, true
 			test.other(c.addNodeGroup("other", "a", 1, 1_000_000))
 			c.addGang("train", "team-a", 50, 2, 2)
 			if got := c.status("train"); got.Reason != test.want {
@@ -427,7 +430,7 @@ func TestNotAcceptedRequest(t *testing.T) {
 	c.addQueue("team-a", "", unlimited, unlimited)
 	c.setPurchaseLimits("team-a", nil)
 	g := c.addNodeGroup("g5", "a", 1, 1_000_000)
-	g.External = true
+	g.ProviderTraits = autoscaler
 	c.launchNodesFor(c.addGang("train", "team-a", 50, 2, 2), g, 2)
 	c.CapacityRequests[0].NotAccepted = true
 	got := c.status("train")
@@ -547,7 +550,7 @@ func TestWarmCapacity(t *testing.T) {
 			func(c *testCluster) {
 				c.addQueue("team-a", "", unlimited, unlimited)
 				g := c.addNodeGroup("external", "a", 1, xlarge/2)
-				g.External = true
+				g.ProviderTraits = autoscaler
 				c.addIdleNodes(g, 1, time.Hour)
 				c.addNodeGroup("g5-xlarge-a", "a", 1, xlarge)
 				c.setPurchaseLimits("team-a", warm(1), "external", "g5-xlarge-a")

@@ -404,7 +404,7 @@ func (c *planChecker) used() map[string]snapshot.Resources {
 
 // stepsOf returns the steps of one type.
 func stepsOf[T plan.Step](p *plan.Plan) (out []T) {
-	for _, step := range p.Steps {
+	for _, step := range p.ReportedSteps() {
 		if st, ok := step.(T); ok {
 			out = append(out, st)
 		}

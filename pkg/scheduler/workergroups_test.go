@@ -265,7 +265,7 @@ func TestTenThousandSuspendedRayClusters(t *testing.T) {
 	}
 	p := c.decide()
 	resumed := 0
-	for _, step := range p.Steps {
+	for _, step := range p.ReportedSteps() {
 		if _, ok := step.(plan.Resume); ok {
 			resumed++
 		}

@@ -36,7 +36,6 @@ func (w *World) Apply(p *plan.Plan) error {
 		switch s := step.(type) {
 		case plan.CreateCapacityRequest:
 			w.createRequest(s)
-		case plan.LaunchNodes:
 			errs = append(errs, w.launchNodes(s))
 		case plan.UpdateCapacityRequest:
 			w.updateRequest(s)
@@ -138,14 +137,13 @@ func (w *World) exists(o snapshot.ObjectRef) bool {
 }
 
 // launchNodes launches all nodes of a CapacityRequest. If a launch fails, it terminates the nodes of the other launches.
-func (w *World) launchNodes(s plan.LaunchNodes) error {
-	r := w.requests[types.NamespacedName{Namespace: s.Namespace, Name: s.Request}]
+func (w *World) launchNodes(s plan.CreateCapacityRequest) error {
+	r := w.requests[types.NamespacedName{Namespace: s.Gang.Namespace, Name: s.Request}]
 	switch {
 	case r == nil:
-		w.skip(s, "its CapacityRequest does not exist")
 		return nil
 	case meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned), meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionFailed):
-		return nil // launched by an earlier step of the request
+		return nil // launched by an earlier plan
 	}
 	var failure error
 	var nodes []v1alpha1.NodeStatus

@@ -113,11 +113,11 @@ func TestInvariants(t *testing.T) {
 		}, "puts queue q over its GPU limit"},
 		"maximum of the node group": {func(w *World) []plan.Step {
 			purchase := plan.Purchase{Group: "g5", Count: 1, Token: "t"}
-			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}, plan.LaunchNodes{Namespace: "ml", Request: "r", Purchase: purchase}}
+			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}}
 		}, "node group g5 has 4 instances, more than its maximum"},
 		"purchase limit of the queue": {func(w *World) []plan.Step {
 			purchase := plan.Purchase{Group: "g5", Count: 2, Token: "t"}
-			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}, plan.LaunchNodes{Namespace: "ml", Request: "r", Purchase: purchase}}
+			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}}
 		}, "queue q has 2 bought GPUs of at most 1"},
 		"minimum of the node group": {func(*World) []plan.Step {
 			return []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-g5-01"}, plan.TerminateNode{Group: "g5", Instance: "i-g5-02"}, plan.TerminateNode{Group: "g5", Instance: "i-g5-03"}}

@@ -139,7 +139,7 @@ func (c *Cache) Snapshot(now time.Time) *snapshot.Snapshot {
 	b.addNodeGroups()
 	b.chooseRepairs()
 	b.addNodes()
-	b.addExternalInstances()
+	b.addArrivedNodes()
 	b.addCapacityRequests()
 	b.addFailedPodSets()
 	c.last.clearChanges()

@@ -118,12 +118,12 @@ func (b *builder) setLaunchBackoff(g *snapshot.NodeGroup) {
 		}
 		if until := known.latest.At.Add(known.duration()); b.snapshot.Now.Before(until) && until.After(g.BackoffUntil) {
 			provider := "the cloud"
-			if g.External {
+			if g.HidesInstances {
 				provider = "its autoscaler"
 			}
 			g.BackoffUntil, g.BackoffReason = until, provider+" refused: "+known.String()
 			g.BackoffCause, g.BackoffSince = known.latest.Reason, known.first
-			if known.latest.Reason == v1alpha1.ReasonInsufficientCapacity && known.latest.InstanceType == "" && !g.External {
+			if known.latest.Reason == v1alpha1.ReasonInsufficientCapacity && known.latest.InstanceType == "" && !g.HidesInstances {
 				g.BackoffReason = "it has no room for more instances: its maximum size, the addresses of its subnet or its capacity reservation are used up"
 				g.BackoffCause = groupFull
 			}

@@ -292,11 +292,6 @@ func (c *Cache) Market(group string) (instanceType, zone, capacityType string) {
 	return g.InstanceType, c.zoneOf(group), g.CapacityType
 }
 
-// UsesUnschedulablePods reports whether an external autoscaler is configured that adds nodes for unschedulable pods.
-func (c *Cache) UsesUnschedulablePods() bool {
-	return slices.ContainsFunc(c.config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Provider == v1alpha1.ProviderUnschedulablePods })
-}
-
 // LimitsNewNodes reports whether the number of new nodes per hour is limited, for the cluster or any queue.
 func (c *Cache) LimitsNewNodes() bool {
 	limits := func(s *v1alpha1.Scaling) bool { return s != nil && s.MaxNewNodesPerHour != nil }

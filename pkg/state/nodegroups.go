@@ -126,9 +126,9 @@ func (b *builder) addNodeGroups() {
 	for k := range b.cache.config.NodeGroups {
 		config := &b.cache.config.NodeGroups[k]
 		g := &snapshot.NodeGroup{
-			Name: config.Name, Provider: string(config.Provider), Zone: config.Zone, External: config.External(), Min: int(config.MinNodes),
-			ForUnschedulablePods: config.Provider == v1alpha1.ProviderUnschedulablePods,
-			ExpectedBootTime:     config.ExpectedBootTime.Duration, ProvisionTimeout: config.ProvisionTimeout.Duration,
+			Name: config.Name, Provider: string(config.Provider), Zone: config.Zone, Min: int(config.MinNodes),
+			ProviderTraits:   providerTraits[config.Provider],
+			ExpectedBootTime: config.ExpectedBootTime.Duration, ProvisionTimeout: config.ProvisionTimeout.Duration,
 		}
 		if config.MaxNodes != nil {
 			g.Max = int(*config.MaxNodes)
@@ -171,7 +171,7 @@ func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 	for _, i := range observed.Instances {
 		g.Instances = append(g.Instances, snapshot.Instance{ID: i.ID, Zone: i.Zone, State: b.instanceState(i), Launched: i.Launched, OrphanOf: b.orphanOf(i), Queue: buyers[i.CapacityRequest]})
 	}
-	if !g.External { // the instances of external groups are their nodes: see addExternalInstances
+	if !g.HidesInstances {
 		b.addUnlistedInstances(g)
 	}
 	slices.SortFunc(g.Instances, func(x, y snapshot.Instance) int { return cmp.Compare(x.ID, y.ID) })
@@ -223,9 +223,6 @@ func (b *builder) orphanOf(i cloud.Instance) string {
 	return ""
 }
 
-// listingDelay is how long the cloud may take to list an instance that it has confirmed.
-const listingDelay = time.Minute
-
 // addUnlistedInstances adds the instances that the status of a request names and the cloud does not list yet, if no request
 // counts them. They cost from the first second on.
 func (b *builder) addUnlistedInstances(g *snapshot.NodeGroup) {
@@ -250,10 +247,10 @@ func (b *builder) unlistedState(r *v1alpha1.CapacityRequest) (launched time.Time
 		return c.LastTransitionTime.Time, snapshot.InstanceReleasing, !isTrue(r, v1alpha1.ConditionReleased)
 	}
 	c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
-	if c == nil { // closed while an external autoscaler was still adding its nodes
+	if c == nil { // closed while a launch was pending
 		c = meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)
 	}
-	if c == nil || c.Status != metav1.ConditionTrue || b.snapshot.Now.Sub(c.LastTransitionTime.Time) > listingDelay {
+	if c == nil || c.Status != metav1.ConditionTrue || b.snapshot.Now.Sub(c.LastTransitionTime.Time) > b.snapshot.ListingDelay() {
 		return launched, state, false
 	}
 	return c.LastTransitionTime.Time, snapshot.InstancePending, isClosed(r) || !b.exists(r)
@@ -268,8 +265,8 @@ func (b *builder) findReleasingInstances() {
 			continue
 		}
 		for _, n := range r.Status.Nodes {
-			if g := b.cache.NodeGroup(n.NodeGroup); g != nil && g.External() {
-				continue // its autoscaler removes them
+			if b.cache.Traits(n.NodeGroup).RemovesNodes {
+				continue
 			}
 			for _, id := range n.Instances {
 				releasing[id] = true

@@ -163,7 +163,7 @@ func (b *builder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	b.setNodeEnd(n, member)
 	n.Cordoned = object.Spec.Unschedulable || n.Interruption != ""
 	if n.Group == "" {
-		if group := b.cache.externalGroupOf(object); group != "" {
+		if group := b.cache.groupByLabels(object); group != "" {
 			n.Group, n.InstanceID = group, object.Name
 		}
 	}

@@ -27,24 +27,6 @@ type Observer struct {
 	result   error         // of the latest read
 }
 
-// GroupConfig returns what a provider needs to know of a configured group.
-func GroupConfig(g v1alpha1.NodeGroup) cloud.GroupConfig {
-	c := cloud.GroupConfig{Name: g.Name, Zone: g.Zone, AllowShared: g.AllowSharedASG,
-		PriceConfigured: g.HourlyPrice != nil}
-	if g.AWS != nil {
-		c.CloudName = g.AWS.AutoScalingGroup
-	}
-	if g.External() { // the configuration is validated: it has a capacity
-		c.External = &cloud.ExternalGroup{Selector: g.NodeSelector(), InstanceType: g.InstanceType, Zone: g.Zone,
-			Template: cloud.NodeTemplate{MilliCPU: g.Capacity.CPU.MilliValue(), Memory: g.Capacity.Memory.Value(),
-				GPUs: g.Capacity.GPUs, Pods: g.Capacity.Pods, Labels: g.NodeSelector()}}
-		if p := g.ProvisioningRequest; p != nil {
-			c.External.Class, c.External.Parameters = p.ClassName, p.Parameters
-		}
-	}
-	return c
-}
-
 // Observe returns when all groups have been read after the call. Groups whose provider fails stay as they were, and the
 // errors are returned. One read at a time runs, so that none overwrites a later one. It answers all calls from before
 // it began, also if it fails: the cloud is not asked again for each of them.

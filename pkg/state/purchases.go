@@ -17,10 +17,10 @@ import (
 // purchaseHistory has the purchases of nodes. CapacityRequests are persistent: what follows from them alone is the same
 // after a restart.
 type purchaseHistory struct {
-	requests      map[types.NamespacedName]*v1alpha1.CapacityRequest
-	deleted       map[types.UID]*v1alpha1.CapacityRequest // within requestRetention
-	recorded      []Purchase                              // by the previous leader, or before the request was created
-	externalNodes map[externalRequest][]string            // that external autoscalers added, as of the last snapshot
+	requests     map[types.NamespacedName]*v1alpha1.CapacityRequest
+	deleted      map[types.UID]*v1alpha1.CapacityRequest // within requestRetention
+	recorded     []Purchase                              // by the previous leader, or before the request was created
+	arrivedNodes map[launchKey][]string                  // that stand in for hidden instances, as of the last snapshot
 }
 
 func newPurchaseHistory() purchaseHistory {
@@ -105,14 +105,14 @@ func (c *Cache) RecordPurchase(p Purchase) {
 }
 
 // recentPurchases returns the purchases within snapshot.PurchaseWindow, oldest first. A request that is still open
-// counts in full, and one that the cloud or an external autoscaler did not fulfil with the nodes that were launched.
+// counts in full, and one that a provider did not fulfil with the nodes that were launched.
 func (b *builder) recentPurchases() []Purchase {
 	var recent []Purchase
 	isRecent := func(p Purchase) bool { return b.snapshot.Now.Sub(p.At) < snapshot.PurchaseWindow }
 	requested := map[string]bool{}
 	for _, r := range b.requests {
 		p := Purchase{Request: r.Namespace + "/" + r.Name, At: b.launchedAt(r), Nodes: int(r.Spec.TotalNodes()), Queue: r.Spec.Queue, Gang: buyerOf(r)}
-		if launchFailed(r) || isClosed(r) && b.isExternal(r) {
+		if launchFailed(r) || isClosed(r) && b.awaitsNodes(r) {
 			p.Nodes = 0
 			for _, st := range r.Status.Nodes {
 				p.Nodes += len(st.Instances)
@@ -186,8 +186,8 @@ func (b *builder) addCapacityRequests() {
 			Gang: gangOf(r), Namespace: r.Namespace, Request: r.Name, Attempt: r.Spec.Attempt, Created: r.CreationTimestamp.Time,
 			Queue: r.Spec.Queue, Warm: r.Spec.Gang.KeepsWarm(),
 		}
-		// Nodes of external autoscalers have started by the time that they count as provisioned.
-		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned); c != nil && c.Status == metav1.ConditionTrue && !b.isExternal(r) {
+		// Awaited nodes have already started by the time that they count as provisioned.
+		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned); c != nil && c.Status == metav1.ConditionTrue && !b.awaitsNodes(r) {
 			request.Launched = c.LastTransitionTime.Time
 		}
 		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); c != nil {
@@ -221,7 +221,7 @@ func buyerOf(r *v1alpha1.CapacityRequest) string {
 // requestedInstances returns the instances of a request in a group, sorted. The cloud may list an instance before the
 // request's status names it.
 func (b *builder) requestedInstances(r *v1alpha1.CapacityRequest, group string) []string {
-	instances := slices.Concat(statusInstances(r, group), b.cache.purchases.externalNodes[externalRequest{requestKey(r), group}])
+	instances := slices.Concat(statusInstances(r, group), b.cache.purchases.arrivedNodes[launchKey{requestKey(r), group}])
 	for _, i := range b.cache.groups.observed[group].Instances {
 		if i.CapacityRequest == r.Namespace+"/"+r.Name {
 			instances = append(instances, i.ID)

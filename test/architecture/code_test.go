@@ -149,10 +149,10 @@ var writeMethods = []string{
 var allowedWrites = map[string][]string{
 	"cmd/capmgr-agent":         {"Create", "Update"}, // of the GPUNode of its node
 	"pkg/cloud/aws":            {"Launch", "Terminate"},
-	"pkg/cloud/external":       {"Launch", "Terminate", "Create", "Delete"}, // of ProvisioningRequests
-	"pkg/webhook":              {"Update", "Patch"},                         // of its certificate
-	"pkg/doctor":               {"Create"},                                  // of access reviews and dry runs
-	"cmd/internal/access":      {"Create"},                                  // of an access review
+	"pkg/cloud/external":       {"Launch", "Terminate", "Create", "Delete", "Patch"}, // of ProvisioningRequests and their pods
+	"pkg/webhook":              {"Update", "Patch"},                                  // of its certificate
+	"pkg/doctor":               {"Create"},                                           // of access reviews and dry runs
+	"cmd/internal/access":      {"Create"},                                           // of an access review
 	"pkg/ray/gcs":              {"Drain", "DrainNode"},
 	"pkg/ray/gcs/autoscalerpb": {"DrainNode"},
 }

@@ -170,7 +170,7 @@ func run(s *scenario, _ []string) (string, error) {
 			b.WriteString(strings.TrimPrefix(text(p), "nothing to do\n"))
 			return b.String(), nil
 		}
-		for _, s := range p.Steps {
+		for _, s := range p.ReportedSteps() {
 			fmt.Fprintln(&b, s)
 		}
 		if err := s.world.Apply(p); err != nil {
@@ -275,7 +275,7 @@ func expectVictims(s *scenario, args []string) (string, error) {
 		return "", err
 	}
 	n := 0
-	for _, step := range s.plan.Steps {
+	for _, step := range s.plan.ReportedSteps() {
 		switch s := step.(type) {
 		case plan.Evict:
 			n += len(s.Pods)

@@ -37,14 +37,14 @@ type instance struct {
 	lastNotReady time.Time // when its node was last not Ready
 	lastLate     time.Time // when its node last lacked the label of feature discovery, or had the taint of Cilium
 
-	id, intent string
-	token      string
-	launched   time.Time
-	listedFrom time.Time // when it appears in the listing
-	registers  time.Time // when its node registers; zero: never
-	advertises time.Time // when its node advertises GPUs; zero: never
-	terminates time.Time // when it disappears after its termination; zero: it runs
-	node       string
+	id, request string
+	token       string
+	launched    time.Time
+	listedFrom  time.Time // when it appears in the listing
+	registers   time.Time // when its node registers; zero: never
+	advertises  time.Time // when its node advertises GPUs; zero: never
+	terminates  time.Time // when it disappears after its termination; zero: it runs
+	node        string
 
 	joined          time.Time
 	lastUsed        time.Time // when pods last ran on it; zero: never
@@ -87,7 +87,7 @@ func (p provider) Observe(ctx context.Context, groups []cloud.GroupConfig) (out 
 					continue
 				}
 				seen.Instances = append(seen.Instances, cloud.Instance{ID: i.id, ProviderID: "aws:///" + g.zone + "/" + i.id,
-					Zone: g.zone, InService: i.node != "", Terminating: !i.terminates.IsZero(), Launched: i.launched.Truncate(time.Second), CapacityRequest: i.intent})
+					Zone: g.zone, InService: i.node != "", Terminating: !i.terminates.IsZero(), Launched: i.launched.Truncate(time.Second), CapacityRequest: i.request})
 			}
 			out = append(out, seen)
 		}
@@ -141,9 +141,9 @@ func (p provider) Launch(ctx context.Context, r cloud.LaunchRequest) (ids []stri
 }
 
 // launchInstance adds an instance and draws when it will register and advertise GPUs, if at all.
-func (w *world) launchInstance(g *group, intent, token string) *instance {
+func (w *world) launchInstance(g *group, request, token string) *instance {
 	g.serial++
-	i := &instance{id: fmt.Sprintf("i-%s-%02d", g.name, g.serial), intent: intent, token: token, launched: time.Now()}
+	i := &instance{id: fmt.Sprintf("i-%s-%02d", g.name, g.serial), request: request, token: token, launched: time.Now()}
 	r := w.faults.random("fate " + i.id)
 	second := func(from, to int) time.Duration { return time.Duration(from+r.IntN(to-from)) * time.Second }
 	i.listedFrom, i.registers = i.launched, i.launched.Add(second(40, 90))

@@ -73,7 +73,7 @@ func (w *world) unusedInstances() string {
 	for _, name := range sorted(w.groups) {
 		g := w.groups[name]
 		for _, i := range g.instances {
-			switch r := w.requests.get(i.intent); {
+			switch r := w.requests.get(i.request); {
 			case len(w.podsOn(i.node)) > 0, r != nil && isOpen(r):
 			case g.size() <= warm[name]:
 			case g.shape.GPUs > 0 && gpus > 0:

@@ -98,11 +98,11 @@ func (w *world) checkTerminate(g *group, i *instance) {
 	if since := w.protected[i.node]; !since.IsZero() && time.Since(since) > watchLag {
 		w.violation("terminated %s, which has the do-not-disrupt annotation", i.id)
 	}
-	r := w.requests.get(i.intent)
+	r := w.requests.get(i.request)
 	if r != nil && isOpen(r) && time.Since(i.launched) < timeout {
 		w.violation("terminated %s, which %s reserves", i.id, r.Name)
 	}
-	if w.partial()[i.intent] || r != nil && launchFailed(r) || r == nil && w.neverCompleted(i.intent) {
+	if w.partial()[i.request] || r != nil && launchFailed(r) || r == nil && w.neverCompleted(i.request) {
 		return // incomplete purchases are terminated at once
 	}
 	const second = time.Second
@@ -217,7 +217,7 @@ func (w *world) checkDurations(alive time.Duration) {
 	partial, half := w.partial(), w.partlyLaunched()
 	for _, name := range sorted(w.groups) {
 		for _, i := range w.groups[name].instances {
-			if !i.terminates.IsZero() || !partial[i.intent] && !half[i.intent] || w.isOrphan(i) || w.wasUsed(i) {
+			if !i.terminates.IsZero() || !partial[i.request] && !half[i.request] || w.isOrphan(i) || w.wasUsed(i) {
 				delete(w.unusedFor, i.id)
 				continue
 			}
@@ -225,7 +225,7 @@ func (w *world) checkDurations(alive time.Duration) {
 				continue
 			}
 			if w.unusedFor[i.id] += alive; w.unusedFor[i.id] == maxPartialPurchase {
-				w.violation("%s of the incomplete purchase %s exists for %s", i.id, i.intent, maxPartialPurchase)
+				w.violation("%s of the incomplete purchase %s exists for %s", i.id, i.request, maxPartialPurchase)
 			}
 		}
 	}
@@ -262,4 +262,4 @@ func (w *world) wasUsed(i *instance) bool {
 
 // isOrphan reports whether the CapacityRequest of an instance was deleted. Such an instance is terminated when it has
 // been idle.
-func (w *world) isOrphan(i *instance) bool { return w.requests.get(i.intent) == nil }
+func (w *world) isOrphan(i *instance) bool { return w.requests.get(i.request) == nil }

@@ -1,9 +1,13 @@
 package external
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"strconv"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -12,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	v1 "k8s.io/autoscaler/cluster-autoscaler/apis/provisioningrequest/autoscaling.x-k8s.io/v1"
+	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -43,7 +48,7 @@ const (
 // ProvisioningRequest must fit into one node group.
 //
 // Cluster Autoscaler sets Provisioned when it has called its cloud provider, before any machine exists, and ignores the
-// request from then on. So callers must count the nodes that register.
+// request from then on. So a launch is pending until its nodes have registered.
 type ProvisioningRequests struct {
 	common
 
@@ -56,58 +61,100 @@ func NewProvisioningRequests(c client.Client) *ProvisioningRequests {
 	return &ProvisioningRequests{client: c}
 }
 
-// Launch creates a ProvisioningRequest, named by the token of r. The PodTemplates come first: without them, the request would
-// fail for good.
+// Launch creates a ProvisioningRequest unless it exists, and returns the nodes that have registered. Pods that are
+// deleted later do not matter, because their replacements match the same templates.
 func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest) ([]string, error) {
-	what := fmt.Sprintf("request %d nodes of %s", r.Count, r.Group.Name)
-	meta, err := metaOf(r)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", what, err)
+	if len(r.Registered) >= r.Count {
+		return r.Registered, nil
 	}
-	if exists, err := p.exists(ctx, r, meta); exists || err != nil {
-		return nil, wrap(what, err)
+	request := &v1.ProvisioningRequest{ObjectMeta: metaOf(r)}
+	key, found := client.ObjectKeyFromObject(request), &v1.ProvisioningRequest{}
+	err := p.client.Get(ctx, key, found)
+	switch {
+	case apierrors.IsNotFound(err) && r.Pending:
+		err = fmt.Errorf("ProvisioningRequest %s was deleted: %w", key, cloud.ErrRejected)
+	case apierrors.IsNotFound(err):
+		err = cmp.Or[error](p.create(ctx, r, request), answerOf(request))
+	case err != nil:
+		err = apiError(err)
+	case !isOwnedBy(found, r.CapacityRequestUID): // it is about to be garbage-collected
+		err = fmt.Errorf("ProvisioningRequest %s has another owner or is being deleted: %w", key, cloud.ErrUnknownOutcome)
+	default:
+		err = fmt.Errorf("ProvisioningRequest %s: %w", key, requestError(found))
 	}
-	pods, err := p.pods(ctx, r)
+	return r.Registered, launchError(r, err)
+}
+
+// create creates a ProvisioningRequest. Its PodTemplates come first: without them, it would fail permanently.
+func (p *ProvisioningRequests) create(ctx context.Context, r cloud.LaunchRequest, request *v1.ProvisioningRequest) error {
+	pods, err := p.annotatePods(ctx, r, request.Name)
 	if err != nil {
-		return nil, wrap(what, err)
+		return err
 	}
 	sets, err := podSets(r, pods)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", what, err)
+		return err
 	}
-	request := &v1.ProvisioningRequest{ObjectMeta: meta, Spec: v1.ProvisioningRequestSpec{
-		ProvisioningClassName: r.Group.External.Class, Parameters: map[string]v1.Parameter{}}}
+	spec := &request.Spec
+	spec.ProvisioningClassName, spec.Parameters = r.Group.External.Class, map[string]v1.Parameter{}
 	for key, value := range r.Group.External.Parameters {
-		request.Spec.Parameters[key] = v1.Parameter(value)
+		spec.Parameters[key] = v1.Parameter(value)
 	}
+	var objects []client.Object
 	for k, set := range sets {
-		template := &corev1.PodTemplate{ObjectMeta: meta, Template: set.template}
-		template.Name = templateName(meta.Name, k)
-		if err := p.client.Create(ctx, template); err != nil && !apierrors.IsAlreadyExists(err) {
-			return nil, wrap(what, err)
+		template := &corev1.PodTemplate{ObjectMeta: metaOf(r), Template: set.template}
+		template.Name = templateName(request.Name, k)
+		objects = append(objects, template)
+		spec.PodSets = append(spec.PodSets, v1.PodSet{PodTemplateRef: v1.Reference{Name: template.Name}, Count: set.count})
+	}
+	for _, o := range append(objects, request) {
+		if err := p.client.Create(ctx, o); client.IgnoreAlreadyExists(err) != nil {
+			return apiError(err)
 		}
-		request.Spec.PodSets = append(request.Spec.PodSets, v1.PodSet{PodTemplateRef: v1.Reference{Name: template.Name}, Count: set.count})
 	}
-	if err := p.client.Create(ctx, request); err != nil && !apierrors.IsAlreadyExists(err) {
-		return nil, wrap(what, err)
-	}
-	return nil, nil
+	return nil
 }
 
-// exists reports whether the ProvisioningRequest was created before. One of a deleted CapacityRequest is about to be
-// garbage-collected; until then the outcome is unknown.
-func (p *ProvisioningRequests) exists(ctx context.Context, r cloud.LaunchRequest, meta metav1.ObjectMeta) (bool, error) {
-	found := &v1.ProvisioningRequest{}
-	err := p.client.Get(ctx, client.ObjectKey{Namespace: meta.Namespace, Name: meta.Name}, found)
-	switch {
-	case apierrors.IsNotFound(err):
-		return false, nil
-	case err != nil:
-		return false, err
-	case !isOwnedBy(found, r.CapacityRequestUID):
-		return false, fmt.Errorf("ProvisioningRequest %s/%s has another owner or is being deleted: %w", meta.Namespace, meta.Name, cloud.ErrUnknownOutcome)
+// annotatePods tells Cluster Autoscaler which pods use the capacity of a request, and returns them.
+func (p *ProvisioningRequests) annotatePods(ctx context.Context, r cloud.LaunchRequest, request string) (
+	pods []*corev1.Pod, err error,
+) {
+	for _, ref := range r.Pods {
+		pod, err := p.patchPod(ctx, ref, func(pod *metav1.ObjectMeta) {
+			metav1.SetMetaDataAnnotation(pod, v1.ProvisioningRequestPodAnnotationKey, request)
+			metav1.SetMetaDataAnnotation(pod, v1.ProvisioningClassPodAnnotationKey, r.Group.External.Class)
+		})
+		if err != nil {
+			return nil, err
+		}
+		pods = append(pods, pod)
 	}
-	return true, nil
+	return pods, nil
+}
+
+// patchPod changes the annotations of a pod. It fails with ErrStale if the pod was deleted.
+func (p *ProvisioningRequests) patchPod(ctx context.Context, ref cloud.Pod, change func(*metav1.ObjectMeta)) (
+	pod *corev1.Pod, err error,
+) {
+	err = retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		pod = &corev1.Pod{}
+		if err := p.client.Get(ctx, client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}, pod); err != nil {
+			return err
+		}
+		old := pod.DeepCopy()
+		change(&pod.ObjectMeta)
+		if string(pod.UID) != ref.UID || maps.Equal(old.Annotations, pod.Annotations) {
+			return nil
+		}
+		return p.client.Patch(ctx, pod, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{}))
+	})
+	switch {
+	case client.IgnoreNotFound(err) != nil:
+		return nil, fmt.Errorf("annotate pod %s/%s: %w", ref.Namespace, ref.Name, apiError(err))
+	case err != nil || string(pod.UID) != ref.UID:
+		return nil, deletedError(ref)
+	}
+	return pod, nil
 }
 
 // isOwnedBy reports whether an object has this owner and is not being deleted.
@@ -120,92 +167,47 @@ func isOwnedBy(o metav1.Object, uid string) bool {
 	return false
 }
 
-// pods reads the pods of a request.
-func (p *ProvisioningRequests) pods(ctx context.Context, r cloud.LaunchRequest) ([]*corev1.Pod, error) {
-	var pods []*corev1.Pod
-	for _, ref := range r.Pods {
-		pod := &corev1.Pod{}
-		err := p.client.Get(ctx, client.ObjectKey{Namespace: ref.Namespace, Name: ref.Name}, pod)
-		if apierrors.IsNotFound(err) || err == nil && string(pod.UID) != ref.UID {
-			return nil, fmt.Errorf("pod %s/%s was deleted: %w", ref.Namespace, ref.Name, cloud.ErrStale)
-		}
-		if err != nil {
-			return nil, err
-		}
-		pods = append(pods, pod)
-	}
-	return pods, nil
-}
-
-// Follow reads the conditions of the ProvisioningRequest. Deleted pods do not matter, because their replacements match
-// the same templates.
-func (p *ProvisioningRequests) Follow(ctx context.Context, r cloud.LaunchRequest, _ []cloud.Pod) (cloud.Answer, error) {
-	what := fmt.Sprintf("request %d nodes of %s", r.Count, r.Group.Name)
-	meta, err := metaOf(r)
-	if err != nil {
-		return cloud.Answer{}, fmt.Errorf("%s: %w", what, err)
-	}
-	found := &v1.ProvisioningRequest{}
-	err = p.client.Get(ctx, client.ObjectKey{Namespace: meta.Namespace, Name: meta.Name}, found)
-	if apierrors.IsNotFound(err) {
-		return cloud.Answer{}, fmt.Errorf("%s: ProvisioningRequest %s/%s was deleted: %w", what, meta.Namespace, meta.Name, cloud.ErrRejected)
-	}
-	if err != nil {
-		return cloud.Answer{}, wrap(what, err)
-	}
-	if err := requestError(found); err != nil {
-		return cloud.Answer{}, fmt.Errorf("%s: ProvisioningRequest %s/%s: %w", what, meta.Namespace, meta.Name, err)
-	}
-	return answerOf(found), nil
-}
-
-// Withdraw deletes the ProvisioningRequest and its PodTemplates. Cluster Autoscaler removes the nodes when they are idle.
+// Withdraw deletes the ProvisioningRequest, its PodTemplates and the annotations of its pods.
 func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchRequest) error {
-	what := fmt.Sprintf("withdraw the request for %d nodes of %s", r.Count, r.Group.Name)
-	meta, err := metaOf(r)
-	if err != nil {
-		return fmt.Errorf("%s: %w", what, err)
-	}
-	request := &v1.ProvisioningRequest{ObjectMeta: metav1.ObjectMeta{Namespace: meta.Namespace, Name: meta.Name}}
-	if err := p.client.Delete(ctx, request); err != nil && !apierrors.IsNotFound(err) && !apimeta.IsNoMatchError(err) {
-		return fmt.Errorf("%s: %w", what, err)
+	meta := metaOf(r)
+	err := p.client.Delete(ctx, &v1.ProvisioningRequest{ObjectMeta: meta})
+	if client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
+		return fmt.Errorf("delete ProvisioningRequest %s/%s: %w", meta.Namespace, meta.Name, err)
 	}
 	for k := range maxPodSets { // created in this order
-		template := &corev1.PodTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: meta.Namespace, Name: templateName(meta.Name, k)}}
-		err := p.client.Delete(ctx, template)
+		template := metav1.ObjectMeta{Namespace: meta.Namespace, Name: templateName(meta.Name, k)}
+		err := p.client.Delete(ctx, &corev1.PodTemplate{ObjectMeta: template})
 		if apierrors.IsNotFound(err) {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", what, err)
+			return fmt.Errorf("delete PodTemplate %s/%s: %w", template.Namespace, template.Name, err)
+		}
+	}
+	for _, ref := range r.Pods {
+		_, err := p.patchPod(ctx, ref, func(pod *metav1.ObjectMeta) {
+			if pod.Annotations[v1.ProvisioningRequestPodAnnotationKey] == meta.Name { // and not a later request
+				delete(pod.Annotations, v1.ProvisioningRequestPodAnnotationKey)
+				delete(pod.Annotations, v1.ProvisioningClassPodAnnotationKey)
+			}
+		})
+		if err != nil && !errors.Is(err, cloud.ErrStale) {
+			return err
 		}
 	}
 	return nil
 }
 
-// Annotations returns the two annotations by which Cluster Autoscaler recognizes the pods that use the capacity of a
-// request.
-func (p *ProvisioningRequests) Annotations(r cloud.LaunchRequest) map[string]string {
-	meta, err := metaOf(r)
-	if err != nil { // Launch returns the error
-		return nil
-	}
-	return map[string]string{v1.ProvisioningRequestPodAnnotationKey: meta.Name, v1.ProvisioningClassPodAnnotationKey: r.Group.External.Class}
-}
-
 // metaOf returns the metadata of the ProvisioningRequest for r. The token makes its name unique for each attempt and group.
-func metaOf(r cloud.LaunchRequest) (metav1.ObjectMeta, error) {
-	namespace, name, err := splitRequest(r)
-	if err != nil {
-		return metav1.ObjectMeta{}, err
-	}
+func metaOf(r cloud.LaunchRequest) metav1.ObjectMeta {
+	namespace, name, _ := strings.Cut(r.CapacityRequest, "/")
 	const tokenLength = 8 // enough, because the name of the CapacityRequest has the attempt
 	return metav1.ObjectMeta{
 		Namespace: namespace, Name: name + "-" + r.Token[:min(len(r.Token), tokenLength)],
 		Labels: map[string]string{managedBy: manager, groupLabel: r.Group.Name},
 		OwnerReferences: []metav1.OwnerReference{{
 			APIVersion: ownerAPIVersion, Kind: ownerKind, Name: name, UID: types.UID(r.CapacityRequestUID)}},
-	}, nil
+	}
 }
 
 func templateName(request string, k int) string { return request + "-" + strconv.Itoa(k) }

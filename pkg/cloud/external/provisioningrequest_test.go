@@ -85,6 +85,17 @@ func getRequest(t *testing.T, c client.Client) *v1.ProvisioningRequest {
 	return r
 }
 
+func isPending(err error) bool { return errors.As(err, &cloud.PendingError{}) }
+
+func annotationsOf(t *testing.T, c client.Client, pod *corev1.Pod) map[string]string {
+	t.Helper()
+	latest := &corev1.Pod{}
+	if err := c.Get(t.Context(), client.ObjectKeyFromObject(pod), latest); err != nil {
+		t.Fatal(err)
+	}
+	return latest.Annotations
+}
+
 func templates(t *testing.T, c client.Client) []corev1.PodTemplate {
 	t.Helper()
 	list := &corev1.PodTemplateList{}
@@ -105,8 +116,8 @@ func TestLaunchPodTemplates(t *testing.T) {
 	c := newClient(t, interceptor.Funcs{}, pods[0], pods[1], pods[2])
 	p := external.NewProvisioningRequests(c)
 	for range 2 { // a call with the same token creates no other request
-		if ids, err := p.Launch(t.Context(), request(pods...)); err != nil || len(ids) > 0 {
-			t.Fatalf("got instances %v and error %v, want none", ids, err)
+		if ids, err := p.Launch(t.Context(), request(pods...)); !isPending(err) || len(ids) > 0 {
+			t.Fatalf("got instances %v and error %v, want a pending launch", ids, err)
 		}
 	}
 	got := getRequest(t, c)
@@ -147,7 +158,7 @@ func TestLaunchPodTemplates(t *testing.T) {
 	}
 	wantAnnotations := map[string]string{"autoscaling.x-k8s.io/consume-provisioning-request": name,
 		"autoscaling.x-k8s.io/provisioning-class-name": "best-effort-atomic-scale-up.autoscaling.x-k8s.io"}
-	if diff := cmp.Diff(wantAnnotations, p.Annotations(request())); diff != "" {
+	if diff := cmp.Diff(wantAnnotations, annotationsOf(t, c, head)); diff != "" {
 		t.Errorf("annotations of pods (-want +got):\n%s", diff)
 	}
 }
@@ -161,7 +172,7 @@ func TestLaunchPodAffinity(t *testing.T) {
 	}
 	pods := []*corev1.Pod{worker(0, antiAffinity), worker(1, antiAffinity)}
 	c := newClient(t, interceptor.Funcs{}, pods[0], pods[1])
-	if _, err := external.NewProvisioningRequests(c).Launch(t.Context(), request(pods...)); err != nil {
+	if _, err := external.NewProvisioningRequests(c).Launch(t.Context(), request(pods...)); !isPending(err) {
 		t.Fatal(err)
 	}
 	if all := templates(t, c); len(all) != 1 || all[0].Template.Labels["app"] != "train" || all[0].Template.Spec.Affinity == nil {
@@ -239,7 +250,7 @@ func TestFollowConditions(t *testing.T) {
 			pod := worker(0)
 			c := newClient(t, interceptor.Funcs{}, pod)
 			p := external.NewProvisioningRequests(c)
-			if _, err := p.Launch(t.Context(), request(pod)); err != nil {
+			if _, err := p.Launch(t.Context(), request(pod)); !isPending(err) {
 				t.Fatal(err)
 			}
 			r := getRequest(t, c)
@@ -247,7 +258,11 @@ func TestFollowConditions(t *testing.T) {
 			if err := c.Status().Update(t.Context(), r); err != nil {
 				t.Fatal(err)
 			}
-			answer, err := p.Follow(t.Context(), request(pod), nil)
+			var answer cloud.PendingError
+			_, err := p.Launch(t.Context(), request(pod))
+			if errors.As(err, &answer) {
+				err = nil
+			}
 			if !errors.Is(err, tc.want) || tc.want == nil && err != nil {
 				t.Fatalf("got error %v, want %v", err, tc.want)
 			}
@@ -262,14 +277,16 @@ func TestFollowConditions(t *testing.T) {
 }
 
 func TestFollowDeletedRequest(t *testing.T) {
+	r := request()
+	r.Pending = true
 	p := external.NewProvisioningRequests(newClient(t, interceptor.Funcs{}))
-	if _, err := p.Follow(t.Context(), request(), nil); !errors.Is(err, cloud.ErrRejected) || !strings.Contains(err.Error(), "was deleted") {
+	if _, err := p.Launch(t.Context(), r); !errors.Is(err, cloud.ErrRejected) || !strings.Contains(err.Error(), "was deleted") {
 		t.Errorf("got %v", err)
 	}
 	unavailable := interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 		return apierrors.NewServiceUnavailable("unavailable")
 	}}
-	if _, err := external.NewProvisioningRequests(newClient(t, unavailable)).Follow(t.Context(), request(), nil); !errors.Is(err, cloud.ErrUnknownOutcome) {
+	if _, err := external.NewProvisioningRequests(newClient(t, unavailable)).Launch(t.Context(), r); !errors.Is(err, cloud.ErrUnknownOutcome) {
 		t.Errorf("API server unavailable: got error %v, want ErrUnknownOutcome", err)
 	}
 }
@@ -278,7 +295,12 @@ func TestWithdraw(t *testing.T) {
 	pods := []*corev1.Pod{worker(0), worker(1, func(p *corev1.Pod) { p.Spec.NodeSelector = nil })}
 	c := newClient(t, interceptor.Funcs{}, pods[0], pods[1])
 	p := external.NewProvisioningRequests(c)
-	if _, err := p.Launch(t.Context(), request(pods...)); err != nil {
+	if _, err := p.Launch(t.Context(), request(pods...)); !isPending(err) {
+		t.Fatal(err)
+	}
+	later := request(pods[1])
+	later.CapacityRequest = "other/later"
+	if _, err := p.Launch(t.Context(), later); !isPending(err) {
 		t.Fatal(err)
 	}
 	for range 2 { // the second call finds nothing to delete
@@ -286,8 +308,11 @@ func TestWithdraw(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	if first, second := annotationsOf(t, c, pods[0]), annotationsOf(t, c, pods[1]); len(first) > 0 || len(second) != 2 {
+		t.Errorf("got annotations %v and %v, want only those of the later request", first, second)
+	}
 	left := &v1.ProvisioningRequestList{}
-	if err := c.List(t.Context(), left); err != nil || len(left.Items) > 0 || len(templates(t, c)) > 0 {
+	if err := c.List(t.Context(), left, client.InNamespace("ml")); err != nil || len(left.Items) > 0 || len(templates(t, c)) > 0 {
 		t.Errorf("got requests %v, templates %v and error %v, want none", left.Items, templates(t, c), err)
 	}
 }

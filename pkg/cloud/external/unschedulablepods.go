@@ -1,4 +1,4 @@
-// Package external launches nodes through other autoscalers. Both providers implement cloud.ExternalAutoscaler:
+// Package external launches nodes through other autoscalers. It has two providers:
 //
 //   - UnschedulablePods uses any autoscaler that adds nodes for unschedulable pods, such as Cluster Autoscaler and
 //     Karpenter.
@@ -18,24 +18,22 @@ import (
 // the reason Unschedulable. It has nothing to call: pkg/execute sets that condition on the pods of open CapacityRequests.
 type UnschedulablePods struct{ common }
 
-// Launch does nothing.
-func (UnschedulablePods) Launch(context.Context, cloud.LaunchRequest) ([]string, error) {
-	return nil, nil
-}
-
-// Follow returns ErrStale if a pod was deleted: its replacement needs a request of its own.
-func (UnschedulablePods) Follow(_ context.Context, r cloud.LaunchRequest, deleted []cloud.Pod) (cloud.Answer, error) {
-	if len(deleted) == 0 {
-		return cloud.Answer{}, nil
+// Launch returns the nodes that have registered. It fails with ErrStale if a pod was deleted before that, because the
+// replacement needs a request of its own.
+func (UnschedulablePods) Launch(_ context.Context, r cloud.LaunchRequest) ([]string, error) {
+	if len(r.Registered) >= r.Count {
+		return r.Registered, nil
 	}
-	return cloud.Answer{}, fmt.Errorf("request %d nodes of %s: pod %s/%s was deleted: %w", r.Count, r.Group.Name, deleted[0].Namespace, deleted[0].Name, cloud.ErrStale)
+	for _, pod := range r.Pods {
+		if pod.Deleted {
+			return r.Registered, launchError(r, deletedError(pod))
+		}
+	}
+	return r.Registered, cloud.PendingError{}
 }
 
 // Withdraw does nothing.
 func (UnschedulablePods) Withdraw(context.Context, cloud.LaunchRequest) error { return nil }
-
-// Annotations returns nil.
-func (UnschedulablePods) Annotations(cloud.LaunchRequest) map[string]string { return nil }
 
 // common has the methods that are the same for all external autoscalers.
 type common struct{}

@@ -18,14 +18,16 @@ func TestUnschedulablePods(t *testing.T) {
 	if err != nil || len(groups) != 1 || groups[0].InstanceType != "g5.xlarge" || groups[0].Template.GPUs != 1 || groups[0].Max < 1<<30 {
 		t.Errorf("observe: got %+v and error %v, want the configured template without a maximum", groups, err)
 	}
-	if ids, err := p.Launch(ctx, r); err != nil || len(ids) > 0 {
-		t.Errorf("launch: got instances %v and error %v, want none", ids, err)
+	if ids, err := p.Launch(ctx, r); !isPending(err) || len(ids) > 0 {
+		t.Errorf("launch: got instances %v and error %v, want a pending launch", ids, err)
 	}
-	if _, err := p.Follow(ctx, r, nil); err != nil {
-		t.Errorf("pods exist: got error %v", err)
-	}
-	if _, err := p.Follow(ctx, r, r.Pods); !errors.Is(err, cloud.ErrStale) || !strings.Contains(err.Error(), "pod ml/a was deleted") {
+	r.Pods[0].Deleted = true
+	if _, err := p.Launch(ctx, r); !errors.Is(err, cloud.ErrStale) || !strings.Contains(err.Error(), "pod ml/a was deleted") {
 		t.Errorf("pod deleted: got error %v, want ErrStale", err)
+	}
+	r.Registered = []string{"node-1"}
+	if ids, err := p.Launch(ctx, r); err != nil || len(ids) != 1 {
+		t.Errorf("node registered: got instances %v and error %v, want the node", ids, err)
 	}
 	if err := p.Withdraw(ctx, r); err != nil {
 		t.Error(err)

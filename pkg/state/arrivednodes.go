@@ -13,13 +13,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Nodes of external groups are added by another autoscaler, which has no list of instances. The labels of a node tell its
-// group, and a CapacityRequest gets the nodes that register after it was created.
+// If a provider hides its instances, nodes stand in for them. The labels of a node identify its node group, and a
+// CapacityRequest gets the nodes that register after its creation.
 
-// externalGroupOf returns the first external group whose labels a node has, "" if there is none.
-func (c *Cache) externalGroupOf(n *corev1.Node) string {
+// groupByLabels returns the first node group whose labels a node has, "" if there is none.
+func (c *Cache) groupByLabels(n *corev1.Node) string {
 	for k := range c.config.NodeGroups {
-		if g := &c.config.NodeGroups[k]; g.External() && len(g.NodeSelector()) > 0 &&
+		if g := &c.config.NodeGroups[k]; len(g.NodeSelector()) > 0 &&
 			labels.SelectorFromSet(g.NodeSelector()).Matches(labels.Set(n.Labels)) {
 			return g.Name
 		}
@@ -40,29 +40,27 @@ func removalTaint(n *corev1.Node) string {
 	return ""
 }
 
-// isExternal reports whether an external autoscaler adds nodes for a request.
-func (b *builder) isExternal(r *v1alpha1.CapacityRequest) bool {
-	return slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool {
-		g := b.cache.NodeGroup(n.NodeGroup)
-		return g != nil && g.External()
-	})
+// awaitsNodes reports whether the launch of a request lasts until its nodes have registered.
+func (b *builder) awaitsNodes(r *v1alpha1.CapacityRequest) bool {
+	hidden := func(n v1alpha1.NodeRequest) bool { return b.cache.Traits(n.NodeGroup).HidesInstances }
+	return slices.ContainsFunc(r.Spec.Nodes, hidden)
 }
 
-// externalRequest is the part of a CapacityRequest that one external group provides.
-type externalRequest struct {
+// launchKey identifies the part of a CapacityRequest that one node group provides.
+type launchKey struct {
 	request types.NamespacedName
 	group   string
 }
 
-// addExternalInstances adds the nodes of external groups as their instances, and assigns them to requests.
-func (b *builder) addExternalInstances() {
-	b.cache.purchases.externalNodes = map[externalRequest][]string{}
+// addArrivedNodes adds nodes in place of hidden instances, and assigns them to requests.
+func (b *builder) addArrivedNodes() {
+	b.cache.purchases.arrivedNodes = map[launchKey][]string{}
 	for _, g := range b.snapshot.NodeGroups {
-		if !g.External {
+		if !g.HidesInstances {
 			continue
 		}
 		nodes := slices.DeleteFunc(slices.Clone(b.snapshot.Nodes), func(n *snapshot.Node) bool { return n.Group != g.Name })
-		requested := b.assignExternalNodes(g.Name, nodes)
+		requested := b.assignNodes(g.Name, nodes)
 		for _, n := range nodes {
 			i := snapshot.Instance{ID: n.Name, Zone: n.Zone, Node: n.Name, State: snapshot.InstanceRunning, Launched: n.Object.CreationTimestamp.Time}
 			if n.Object.DeletionTimestamp != nil || removalTaint(n.Object) != "" {
@@ -76,11 +74,11 @@ func (b *builder) addExternalInstances() {
 	}
 }
 
-// assignExternalNodes assigns the nodes of an external group to the open requests for it, and returns when each node
+// assignNodes assigns the nodes of a node group to the open requests for it, and returns when each node
 // was requested. A request keeps the nodes that its status names. Each other node belongs to the oldest request that
 // was created before it and lacks one, unless pods of another gang run there. This follows from objects alone, so it is
 // the same after a restart.
-func (b *builder) assignExternalNodes(group string, nodes []*snapshot.Node) map[string]time.Time {
+func (b *builder) assignNodes(group string, nodes []*snapshot.Node) map[string]time.Time {
 	requested, recorded := map[string]time.Time{}, map[string]bool{}
 	for _, r := range b.requests {
 		for _, name := range statusInstances(r, group) {
@@ -111,9 +109,9 @@ func (b *builder) assignExternalNodes(group string, nodes []*snapshot.Node) map[
 			return true
 		})
 		slices.SortFunc(own, byAge)
-		key := externalRequest{requestKey(r), group}
+		key := launchKey{requestKey(r), group}
 		for _, n := range own {
-			b.cache.purchases.externalNodes[key] = append(b.cache.purchases.externalNodes[key], n.Name)
+			b.cache.purchases.arrivedNodes[key] = append(b.cache.purchases.arrivedNodes[key], n.Name)
 		}
 	}
 	return requested
@@ -128,35 +126,25 @@ func runsOthers(n *snapshot.Node, gang snapshot.GangID) bool {
 	return slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode && p.Gang != gang })
 }
 
-// PendingDelegation is the part of an open CapacityRequest that an external autoscaler provides.
-type PendingDelegation struct {
+// PendingLaunch is the part of an open CapacityRequest whose nodes are recognized as they register.
+type PendingLaunch struct {
 	Request      *v1alpha1.CapacityRequest
 	Nodes        v1alpha1.NodeRequest
-	Group        *v1alpha1.NodeGroup
 	ArrivedNodes []string // that were added for the request and exist, oldest first
 }
 
-// PendingDelegations returns the open requests to external autoscalers as of the last snapshot, oldest first.
-func (c *Cache) PendingDelegations() []PendingDelegation {
-	if !slices.ContainsFunc(c.config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.External() }) {
-		return nil
-	}
+// PendingLaunches returns the pending launches as of the last snapshot, oldest first.
+func (c *Cache) PendingLaunches() (pending []PendingLaunch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var pending []PendingDelegation
 	for _, r := range c.purchases.requests {
-		if isClosed(r) || r.DeletionTimestamp != nil {
-			continue
-		}
 		for _, n := range r.Spec.Nodes {
-			if g := c.NodeGroup(n.NodeGroup); g != nil && g.External() {
-				pending = append(pending, PendingDelegation{r, n, g, c.arrivedNodes(r, n.NodeGroup)})
+			if !isClosed(r) && r.DeletionTimestamp == nil && c.Traits(n.NodeGroup).HidesInstances {
+				pending = append(pending, PendingLaunch{r, n, c.arrivedNodes(r, n.NodeGroup)})
 			}
 		}
 	}
-	slices.SortFunc(pending, func(x, y PendingDelegation) int {
-		return cmp.Or(byCreation(x.Request, y.Request), cmp.Compare(x.Nodes.NodeGroup, y.Nodes.NodeGroup))
-	})
+	slices.SortStableFunc(pending, func(x, y PendingLaunch) int { return byCreation(x.Request, y.Request) })
 	return pending
 }
 
@@ -169,8 +157,8 @@ func (c *Cache) ArrivedNodes(r *v1alpha1.CapacityRequest, group string) []string
 
 // arrivedNodes returns the nodes that the status names until there is a snapshot.
 func (c *Cache) arrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
-	if c.purchases.externalNodes != nil {
-		return c.purchases.externalNodes[externalRequest{requestKey(r), group}]
+	if c.purchases.arrivedNodes != nil {
+		return c.purchases.arrivedNodes[launchKey{requestKey(r), group}]
 	}
 	return slices.DeleteFunc(slices.Clone(statusInstances(r, group)), func(name string) bool { return c.nodes.byName[name] == nil })
 }

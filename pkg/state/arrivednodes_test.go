@@ -58,7 +58,7 @@ func TestExternalGroup(t *testing.T) {
 	c.Nodes().OnAdd(externalNode("without-gpu", time.Minute, func(n *corev1.Node) { n.Status.Allocatable = nil }), true)
 	s := c.Snapshot(noon)
 	g := s.NodeGroup("external")
-	if !g.External || g.Max != 8 || g.ObservationError != "" || g.Price != 1_000_000 {
+	if !g.HidesInstances || g.Max != 8 || g.ObservationError != "" || g.Price != 1_000_000 {
 		t.Errorf("group: got %+v", g)
 	}
 	want := snapshot.Resources{MilliCPU: 4000, Memory: 16 << 30, MilliGPU: 1000}
@@ -183,10 +183,10 @@ func TestExternalBootTime(t *testing.T) {
 	if !got[0].Launched.Equal(ago(5*time.Minute)) || !got[1].Launched.Equal(ago(10*time.Second)) {
 		t.Errorf("got launched at %s and %s, want the time of the request and that of the node", got[0].Launched, got[1].Launched)
 	}
-	pending := c.PendingDelegations()
+	pending := c.PendingLaunches()
 	if len(pending) != 1 || pending[0].Request.Name != "x" || !cmp.Equal(pending[0].ArrivedNodes, []string{"requested"}) ||
 		!cmp.Equal(c.ArrivedNodes(pending[0].Request, "external"), []string{"requested"}) {
-		t.Errorf("pending delegations: got %+v", pending)
+		t.Errorf("pending launches: got %+v", pending)
 	}
 }
 
@@ -254,7 +254,7 @@ func (o *externalObjects) newCache() *state.Cache {
 func (o *externalObjects) assigned(t *rapid.T, c *state.Cache) map[string]string {
 	c.Snapshot(o.now)
 	assigned := map[string]string{}
-	for _, p := range c.PendingDelegations() {
+	for _, p := range c.PendingLaunches() {
 		if len(p.ArrivedNodes) > int(p.Nodes.Count) {
 			t.Fatalf("request %s has nodes %v, want at most %d", p.Request.Name, p.ArrivedNodes, p.Nodes.Count)
 		}

@@ -33,10 +33,9 @@ import (
 // fakeAutoscaler is the provider of an external autoscaler. It records the requests.
 type fakeAutoscaler struct {
 	cloud.Provider
-	unschedulablePods bool
 
 	mu          sync.Mutex
-	answer      cloud.Answer // of Follow
+	answer      cloud.PendingError
 	followError error
 	unavailable bool // the API does not answer
 	launches    []cloud.LaunchRequest
@@ -49,14 +48,15 @@ func (a *fakeAutoscaler) Launch(_ context.Context, r cloud.LaunchRequest) ([]str
 	if a.unavailable {
 		return nil, cloud.ErrUnknownOutcome
 	}
-	a.launches = append(a.launches, r)
-	return nil, nil
-}
-
-func (a *fakeAutoscaler) Follow(context.Context, cloud.LaunchRequest, []cloud.Pod) (cloud.Answer, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.answer, a.followError
+	switch {
+	case !r.Pending:
+		a.launches = append(a.launches, r)
+	case len(r.Registered) == r.Count:
+		return r.Registered, nil
+	case a.followError != nil:
+		return r.Registered, a.followError
+	}
+	return r.Registered, a.answer
 }
 
 func (a *fakeAutoscaler) Withdraw(context.Context, cloud.LaunchRequest) error {
@@ -66,20 +66,13 @@ func (a *fakeAutoscaler) Withdraw(context.Context, cloud.LaunchRequest) error {
 	return nil
 }
 
-func (a *fakeAutoscaler) Annotations(r cloud.LaunchRequest) map[string]string {
-	if a.unschedulablePods {
-		return nil
-	}
-	return map[string]string{"consumes/request": r.Token}
-}
-
 func (a *fakeAutoscaler) setFollowError(err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.followError = err
 }
 
-func (a *fakeAutoscaler) setAnswer(answer cloud.Answer) {
+func (a *fakeAutoscaler) setAnswer(answer cloud.PendingError) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.answer = answer
@@ -124,7 +117,7 @@ func newExternalEnv(t *testing.T, provider v1alpha1.Provider) *externalEnv {
 		o.SetCreationTimestamp(metav1.Now())
 		return c.Create(ctx, o, options...)
 	}}
-	b := &externalEnv{t: t, cloud: &fakeCloud{}, autoscaler: &fakeAutoscaler{unschedulablePods: provider == v1alpha1.ProviderUnschedulablePods}, kube: kubefake.NewClientset(), config: config,
+	b := &externalEnv{t: t, cloud: &fakeCloud{}, autoscaler: &fakeAutoscaler{}, kube: kubefake.NewClientset(), config: config,
 		objects: fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&v1alpha1.CapacityRequest{}).WithInterceptorFuncs(created).Build()}
 	b.restart()
 	return b
@@ -214,11 +207,7 @@ func (b *externalEnv) purchaseSteps(more ...plan.Purchase) []plan.Step {
 		{PodRef: plan.PodRef{Namespace: "default", Name: "b", UID: "uid-b"}, Node: 1}}
 	create := plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "x", Attempt: 1, PodSetHash: "s",
 		Purchases: append([]plan.Purchase{{Group: "external", Count: 2, Token: "token", Pods: pods}}, more...)}
-	steps := []plan.Step{create}
-	for _, p := range create.Purchases {
-		steps = append(steps, plan.LaunchNodes{Namespace: "default", Request: "x", Purchase: p})
-	}
-	return steps
+	return []plan.Step{create}
 }
 
 func (b *externalEnv) request() *v1alpha1.CapacityRequest {
@@ -247,17 +236,6 @@ func (b *externalEnv) check(what string, want []string) {
 	if diff := cmp.Diff(want, b.trueConditions()); diff != "" {
 		b.t.Errorf("%s (-want +got):\n%s", what, diff)
 	}
-}
-
-// annotatedPods returns the pods with the annotation for the external autoscaler.
-func (b *externalEnv) annotatedPods() (out []string) {
-	pods, _ := b.kube.CoreV1().Pods("default").List(b.t.Context(), metav1.ListOptions{})
-	for _, p := range pods.Items {
-		if p.Annotations["consumes/request"] == "token" {
-			out = append(out, p.Name)
-		}
-	}
-	return out
 }
 
 // protectedNodes returns by node the annotations that reserve it and protect it from the external autoscaler.
@@ -291,9 +269,6 @@ func TestExternalNodes(t *testing.T) {
 		b.check("requested", nil)
 		if requested, _ := b.autoscaler.count(); requested != 1 || len(b.autoscaler.launches[0].Pods) != 2 || b.autoscaler.launches[0].CapacityRequest != "default/x" {
 			t.Errorf("got requests %+v, want one for two pods", b.autoscaler.launches)
-		}
-		if diff := cmp.Diff([]string{"a", "b"}, b.annotatedPods()); diff != "" {
-			t.Errorf("pods that consume the request (-want +got):\n%s", diff)
 		}
 		b.node("n1", nil)
 		b.runCycle(nil)
@@ -381,7 +356,7 @@ func TestExternalRequestStatus(t *testing.T) {
 				t.Errorf("%s: message %q, want %q", when, got, message)
 			}
 		}
-		b.autoscaler.setAnswer(cloud.Answer{NotAccepted: true, Message: "no autoscaler has accepted it"})
+		b.autoscaler.setAnswer(cloud.PendingError{NotAccepted: true, Message: "no autoscaler has accepted it"})
 		b.runCycle(nil, b.purchaseSteps()...)
 		check("at first", v1alpha1.ReasonRequested, "0 of 2 nodes have registered")
 		time.Sleep(2 * time.Minute)
@@ -389,7 +364,7 @@ func TestExternalRequestStatus(t *testing.T) {
 		if s := b.Cache.Snapshot(time.Now()); len(s.CapacityRequests) != 1 || !s.CapacityRequests[0].NotAccepted {
 			t.Errorf("got requests %+v, want one that is not accepted", s.CapacityRequests)
 		}
-		b.autoscaler.setAnswer(cloud.Answer{Message: "Accepted: details"})
+		b.autoscaler.setAnswer(cloud.PendingError{Message: "Accepted: details"})
 		check("accepted", v1alpha1.ReasonRequested, "0 of 2 nodes have registered; Accepted: details")
 	})
 }
@@ -408,8 +383,8 @@ func TestExternalLaunchFailure(t *testing.T) {
 		if f := r.Status.Nodes[0].LaunchFailure; f == nil || f.Reason != v1alpha1.ReasonInsufficientCapacity || f.InstanceType != "" {
 			t.Errorf("got launch failure %+v, want insufficient capacity without an instance type", f)
 		}
-		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 || len(b.annotatedPods()) > 0 {
-			t.Errorf("requested %d times, withdrawn %d times, annotated pods %v; want 1, 1 and none", requested, withdrawn, b.annotatedPods())
+		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 {
+			t.Errorf("requested %d times, withdrawn %d times; want once", requested, withdrawn)
 		}
 		if g := b.Cache.Snapshot(time.Now()).NodeGroup("external"); g.BackoffUntil.IsZero() {
 			t.Error("the node group is not in back-off")
@@ -499,8 +474,8 @@ func TestCloseExternalRequest(t *testing.T) {
 				b.runCycle(nil, tc.update)
 				b.check("closed", tc.want)
 				b.runCycle(nil)
-				if _, withdrawn := b.autoscaler.count(); withdrawn != 1 || time.Since(began) > time.Minute || len(b.annotatedPods()) > 0 {
-					t.Errorf("withdrawn %d times after %s, annotated pods %v; want once and none", withdrawn, time.Since(began), b.annotatedPods())
+				if _, withdrawn := b.autoscaler.count(); withdrawn != 1 || time.Since(began) > time.Minute {
+					t.Errorf("withdrawn %d times after %s; want once", withdrawn, time.Since(began))
 				}
 				if got := b.protectedNodes()["n1"]; got != "|||" {
 					t.Errorf("annotations of the registered node: got %q, want none", got)
@@ -515,7 +490,7 @@ func TestClosedExternalRequest(t *testing.T) {
 	testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 		b.runCycle(nil, b.purchaseSteps()...)
 		b.runCycle(nil, plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes"})
-		b.runCycle(nil, plan.LaunchNodes{Namespace: "default", Request: "x"})
+		b.runCycle(nil, b.purchaseSteps()...)
 		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 {
 			t.Errorf("requested %d times and withdrawn %d times, want once", requested, withdrawn)
 		}

@@ -1,0 +1,49 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// This file translates the configuration of a node group. The rest of state, scaling and execute depends on the traits
+// of a provider, never on its name.
+
+// GroupConfig returns what a provider needs to know of a configured group.
+func GroupConfig(g v1alpha1.NodeGroup) cloud.GroupConfig {
+	c := cloud.GroupConfig{Name: g.Name, Zone: g.Zone, AllowShared: g.AllowSharedASG,
+		PriceConfigured: g.HourlyPrice != nil}
+	if g.AWS != nil {
+		c.CloudName = g.AWS.AutoScalingGroup
+	}
+	if g.External() { // the configuration is validated: it has a capacity
+		c.External = &cloud.ExternalGroup{Selector: g.NodeSelector(), InstanceType: g.InstanceType, Zone: g.Zone,
+			Template: cloud.NodeTemplate{MilliCPU: g.Capacity.CPU.MilliValue(), Memory: g.Capacity.Memory.Value(),
+				GPUs: g.Capacity.GPUs, Pods: g.Capacity.Pods, Labels: g.NodeSelector()}}
+		if p := g.ProvisioningRequest; p != nil {
+			c.External.Class, c.External.Parameters = p.ClassName, p.Parameters
+		}
+	}
+	return c
+}
+
+var providerTraits = map[v1alpha1.Provider]snapshot.ProviderTraits{
+	v1alpha1.ProviderProvisioningRequest: {HidesInstances: true, RemovesNodes: true, NeedsPods: true},
+	v1alpha1.ProviderUnschedulablePods:   {HidesInstances: true, RemovesNodes: true, NeedsPods: true, WatchesPods: true},
+}
+
+// Traits returns the traits of the provider of a node group.
+func (c *Cache) Traits(group string) (traits snapshot.ProviderTraits) {
+	if g := c.NodeGroup(group); g != nil {
+		traits = providerTraits[g.Provider]
+	}
+	return traits
+}
+
+// UsesUnschedulablePods reports whether any provider adds nodes for unschedulable pods.
+func (c *Cache) UsesUnschedulablePods() bool {
+	watches := func(g v1alpha1.NodeGroup) bool { return providerTraits[g.Provider].WatchesPods }
+	return slices.ContainsFunc(c.config.NodeGroups, watches)
+}
