@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/capmgr/capmgr/cmd/internal/cli"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -71,13 +72,13 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	default:
 		line("Idle", "nodes are terminated after %s", g.ScaleDownAfterIdle)
 	}
-	switch {
+	switch b := scaling.BackoffOf(g, s.Now); {
 	case g.ObservationError != "":
 		line("Not used", "%s", g.ObservationError)
-	case s.Now.Before(g.BackoffUntil):
-		line("Backoff", "%s; next try at %s, in %s", g.BackoffReason, clock(g.BackoffUntil), g.BackoffUntil.Sub(s.Now).Round(time.Second))
+	case b.Active():
+		line("Backoff", "%s; next try at %s, in %s", b.Reason, clock(b.Until), b.Until.Sub(s.Now).Round(time.Second))
 	}
-	for _, u := range g.FailedPodSets {
+	for _, u := range scaling.PodSetBackoffs(g, s.Now) {
 		why := "pods did not fit on its nodes"
 		if u.TimedOut {
 			why = "its nodes did not become ready in time"

@@ -13,7 +13,7 @@ func newNodeGroup() (*snapshot.Snapshot, *snapshot.NodeGroup) {
 	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	g := &snapshot.NodeGroup{Name: "g5", Provider: "aws", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Min: 1, Max: 16,
 		Price: 1_006_000, ScaleDownAfterIdle: 5 * time.Minute, ExpectedBootTime: 3 * time.Minute, ObservedBoots: 5,
-		BackoffUntil: noon.Add(90 * time.Second), BackoffReason: "the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a",
+		LaunchFailures: []snapshot.LaunchFailure{{Cause: snapshot.InsufficientCapacity, Last: noon.Add(-90 * time.Second)}},
 		Instances: []snapshot.Instance{
 			{ID: "i-1", Node: "n1", Launched: noon.Add(-time.Hour)},
 			{ID: "i-2", Launched: noon.Add(-time.Minute)},

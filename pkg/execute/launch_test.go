@@ -24,6 +24,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -131,7 +132,7 @@ func TestLaunchFailure(t *testing.T) {
 			if diff := cmp.Diff(tc.terminated, provider.terminated); diff != "" {
 				t.Errorf("terminated (-want +got):\n%s", diff)
 			}
-			if g := e.Cache.Snapshot(noon.Add(time.Second)).NodeGroup("g5-a"); g.BackoffUntil.IsZero() {
+			if g := e.Cache.Snapshot(noon.Add(time.Second)).NodeGroup("g5-a"); len(g.LaunchFailures) == 0 {
 				t.Error("the node group is not in back-off")
 			}
 		})
@@ -153,7 +154,7 @@ func TestLaunchFinalAnswer(t *testing.T) {
 	if failed := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); failed == nil || failed.Reason != v1alpha1.ReasonThrottled {
 		t.Errorf("conditions %+v", r.Status.Conditions)
 	}
-	if got := e.Cache.Snapshot(noon.Add(time.Second)).NodeGroup("g5-a").BackoffUntil; !got.Equal(noon.Add(time.Minute)) {
+	if got := scaling.BackoffOf(e.Cache.Snapshot(noon).NodeGroup("g5-a"), noon).Until; !got.Equal(noon.Add(time.Minute)) {
 		t.Errorf("the node group is in back-off until %s, want a minute", got)
 	}
 }

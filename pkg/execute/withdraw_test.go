@@ -386,7 +386,7 @@ func TestExternalLaunchFailure(t *testing.T) {
 		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 {
 			t.Errorf("requested %d times, withdrawn %d times; want once", requested, withdrawn)
 		}
-		if g := b.Cache.Snapshot(time.Now()).NodeGroup("external"); g.BackoffUntil.IsZero() {
+		if g := b.Cache.Snapshot(time.Now()).NodeGroup("external"); len(g.LaunchFailures) == 0 {
 			t.Error("the node group is not in back-off")
 		}
 	})
@@ -567,8 +567,8 @@ func TestExternalRequestWithReplacedPods(t *testing.T) {
 		if f := b.request().Status.Nodes[0].LaunchFailure; f != nil {
 			t.Errorf("got launch failure %+v, want none", f)
 		}
-		if g := b.Cache.Snapshot(time.Now()).NodeGroup("external"); !g.BackoffUntil.IsZero() || len(g.FailedPodSets) > 0 {
-			t.Errorf("got a back-off until %s and failed pod sets %v, want none", g.BackoffUntil, g.FailedPodSets)
+		if g := b.Cache.Snapshot(time.Now()).NodeGroup("external"); len(g.LaunchFailures) > 0 || len(g.FailedPodSets) > 0 {
+			t.Errorf("got launch failures %v and failed pod sets %v, want none", g.LaunchFailures, g.FailedPodSets)
 		}
 	})
 }

@@ -6,18 +6,11 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // This file finds out why the cloud provides no nodes for a gang, and why no node is large enough.
-
-// The causes of launch failures, as on CapacityRequests.
-const (
-	insufficientCapacity = "InsufficientCapacity"
-	quotaExceeded        = "QuotaExceeded"
-	throttled            = "Throttled"
-	groupFull            = "NodeGroupFull" // only in snapshots
-)
 
 // waitForCloud is for gangs for which the cloud refuses to launch nodes.
 func (f *finder) waitForCloud(w waiter) {
@@ -26,17 +19,18 @@ func (f *finder) waitForCloud(w waiter) {
 		f.waitForMessage(w)
 		return
 	}
-	id := "refused/" + g.BackoffCause + "/" + g.Name
+	b := scaling.BackoffOf(g, f.Snapshot.Now)
+	id := "refused/" + b.Cause + "/" + g.Name
 	problem := f.refusedRequest
-	switch g.BackoffCause {
-	case insufficientCapacity:
-		id, problem = strings.Join([]string{"refused", g.BackoffCause, g.InstanceType, g.Zone, g.CapacityType}, "/"), f.noCapacity
-	case quotaExceeded:
-		id, problem = "refused/"+g.BackoffCause+"/"+familyOf(g)+"/"+g.CapacityType, f.noQuota
+	switch b.Cause {
+	case snapshot.InsufficientCapacity:
+		id, problem = strings.Join([]string{"refused", b.Cause, g.InstanceType, g.Zone, g.CapacityType}, "/"), f.noCapacity
+	case snapshot.QuotaExceeded:
+		id, problem = "refused/"+b.Cause+"/"+familyOf(g)+"/"+g.CapacityType, f.noQuota
 	}
 	f.wait(id, w, func(all []waiter) Problem {
 		p := problem(g, all)
-		p.Since, p.Action = g.BackoffSince, Text{plain("Tries again at " + Clock(g.BackoffUntil, f.Snapshot.Now))}
+		p.Since, p.Action = b.First, Text{plain("Tries again at " + Clock(b.Until, f.Snapshot.Now))}
 		return p
 	})
 }
@@ -46,7 +40,7 @@ func (f *finder) refusedGroup(w waiter) (first *snapshot.NodeGroup) {
 	names, _ := f.nodeGroupsOf(w.Queue)
 	largest := largestPod(w.Gang)
 	for _, g := range f.Snapshot.NodeGroups {
-		if !f.Snapshot.Now.Before(g.BackoffUntil) || len(names) > 0 && !slices.Contains(names, g.Name) ||
+		if !scaling.BackoffOf(g, f.Snapshot.Now).Active() || len(names) > 0 && !slices.Contains(names, g.Name) ||
 			g.Template != nil && g.Template.Allocatable.MilliGPU < largest.MilliGPU {
 			continue
 		}
@@ -99,7 +93,7 @@ func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (help, co
 	allowed, setting := f.nodeGroupsOf(all[0].Queue)
 	for _, g := range f.Snapshot.NodeGroups {
 		if g.Template == nil || refused.Template == nil || g.Template.Allocatable.MilliGPU < refused.Template.Allocatable.MilliGPU ||
-			f.Snapshot.Now.Before(g.BackoffUntil) || g.ObservationError != "" {
+			scaling.BackoffOf(g, f.Snapshot.Now).Active() || g.ObservationError != "" {
 			continue
 		}
 		nodes := len(g.Instances) + nodesFor(all, g)
@@ -159,14 +153,15 @@ func familyOf(g *snapshot.NodeGroup) string {
 func cpusOf(g *snapshot.NodeGroup) int { return int((g.Template.Allocatable.MilliCPU + 999) / 1000) }
 
 func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) Problem {
+	b := scaling.BackoffOf(g, f.Snapshot.Now)
 	list := Permission{Verb: "list", Group: "capmgr.io", Resource: "capacityrequests", Namespace: all[0].Namespace}
-	p := Problem{Class: KeepsWaiting, Cause: Text{plain("No nodes of " + g.Name + " can be launched: " + g.BackoffReason)},
+	p := Problem{Class: KeepsWaiting, Cause: Text{plain("No nodes of " + g.Name + " can be launched: " + b.Reason)},
 		Help:    Text{plain("Fix the permission or launch template that the CapacityRequest names")},
 		Command: kubectl(list, "describe", "capacityrequests")}
-	switch g.BackoffCause {
-	case throttled:
+	switch b.Cause {
+	case snapshot.Throttled, scaling.SpotInterrupted:
 		p.Class, p.Help, p.Command = ResolvesItself, nil, nil
-	case groupFull:
+	case snapshot.NodeGroupFull:
 		p.Help = Text{plain("Raise what the CapacityRequest names as used up")}
 	}
 	return p

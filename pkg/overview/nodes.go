@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -79,8 +80,8 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 			}
 			group.Nodes = append(group.Nodes, n)
 		}
-		if s.Now.Before(g.BackoffUntil) {
-			group.RefusedUntil, group.Refusal = g.BackoffUntil, g.BackoffReason
+		if b := scaling.BackoffOf(g, s.Now); b.Active() {
+			group.RefusedUntil, group.Refusal = b.Until, b.Reason
 		}
 		group.finish()
 		out = append(out, group)

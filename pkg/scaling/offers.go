@@ -49,10 +49,9 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 		o.Unavailable = "its instance type is not known yet"
 	case g.PriceUnknown && limitsCost && !g.OnlyReserved():
 		o.Unavailable = "its price is unknown, and a limit on hourly cost is configured: set hourlyPrice of the node group"
-	case now.Before(g.BackoffUntil):
-		o.Unavailable, o.Until = g.BackoffReason, g.BackoffUntil
 	default:
 		o.addReservations(now)
+		o.backOff(now)
 	}
 	return o
 }
@@ -60,12 +59,7 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 // memberCount returns how many instances a group has: those that exist, and those that open requests are about to launch. The
 // desired size counts where it is larger: another client scales the group up.
 func memberCount(s *snapshot.Snapshot, g *snapshot.NodeGroup) int {
-	n := 0
-	for _, i := range g.Instances {
-		if i.State != snapshot.InstanceTerminating {
-			n++
-		}
-	}
+	n := liveInstances(g)
 	for _, b := range s.CapacityRequests {
 		for _, part := range b.Nodes {
 			if part.Group == g.Name {
@@ -74,6 +68,16 @@ func memberCount(s *snapshot.Snapshot, g *snapshot.NodeGroup) int {
 		}
 	}
 	return max(n, g.Desired)
+}
+
+// liveInstances returns how many instances of a group are not being terminated.
+func liveInstances(g *snapshot.NodeGroup) (n int) {
+	for _, i := range g.Instances {
+		if i.State != snapshot.InstanceTerminating {
+			n++
+		}
+	}
+	return n
 }
 
 // unlisted returns how many nodes of a request the cloud does not list yet.

@@ -21,11 +21,17 @@ func TestOffers(t *testing.T) {
 	}{
 		"available": {func(*snapshot.NodeGroup) {}, offer{}},
 		"in back-off": {func(g *snapshot.NodeGroup) {
-			g.BackoffUntil, g.BackoffReason = now.Add(time.Minute), "InsufficientInstanceCapacity"
-		}, offer{"InsufficientInstanceCapacity", now.Add(time.Minute)}},
+			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.Throttled, Last: now}}
+		}, offer{"the cloud refused: too many API calls", now.Add(time.Minute)}},
 		"back-off ends now": {func(g *snapshot.NodeGroup) {
-			g.BackoffUntil, g.BackoffReason = now, "InsufficientInstanceCapacity"
+			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.Throttled, Last: now.Add(-time.Minute)}}
 		}, offer{}},
+		"repeated partial launches": {func(g *snapshot.NodeGroup) {
+			g.External = true
+			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.InsufficientCapacity, Last: now, Count: 9, Launched: 1}}
+		}, offer{"its autoscaler refused: insufficient capacity, 9 times in a row", now.Add(12 * time.Minute)}},
+		"interrupted": {func(g *snapshot.NodeGroup) { g.InterruptedAt = now },
+			offer{"the cloud is taking back its Spot instances", now.Add(10 * time.Minute)}},
 		"not observed":     {func(g *snapshot.NodeGroup) { g.ObservationError = "access denied" }, offer{Unavailable: "access denied"}},
 		"without template": {func(g *snapshot.NodeGroup) { g.Template = nil }, offer{Unavailable: "its instance type is not known yet"}},
 	} {

@@ -50,13 +50,8 @@ func withoutPrice(g *snapshot.NodeGroup) *snapshot.NodeGroup {
 
 // withRoomFor returns a group without a price that can grow by some instances.
 func withRoomFor(g *snapshot.NodeGroup, more int) *snapshot.NodeGroup {
-	for _, i := range g.Instances {
-		if i.State != snapshot.InstanceTerminating {
-			more++
-		}
-	}
 	paid := withoutPrice(g)
-	paid.Max = min(g.Max, more)
+	paid.Max = min(g.Max, liveInstances(g)+more)
 	return paid
 }
 
@@ -95,7 +90,7 @@ func (p *Purchase) addReserved(pods []*snapshot.Pod) (bool, error) {
 		if o.reserved == nil || p.zone != "" && p.zone != o.Group.Zone {
 			continue
 		}
-		o.Group = o.reserved
+		o.Group, o.Unavailable = o.reserved, ""
 		checkpoint, zone := p.Journal.Checkpoint(), p.zone
 		if ok, err := p.fill(o, pods); ok || err != nil {
 			return ok, err

@@ -165,9 +165,7 @@ func (w *Warm) countPlaced(pathOf func(string) []string) {
 
 // take takes up to count nodes within all limits and returns how many. Fewer than all of them are useful as well.
 func (w *Warm) take(queues []string, o Offer, count int) int {
-	if o.Unavailable != "" || slices.ContainsFunc(o.Group.FailedPodSets, func(f snapshot.FailedPodSet) bool {
-		return f.PodSetHash == WarmPodSet && w.Snapshot.Now.Before(f.Until)
-	}) {
+	if o.Unavailable != "" || w.failedBefore(o.Group, WarmPodSet) != nil {
 		return 0
 	}
 	for n := range count {

@@ -117,7 +117,7 @@ func TestMinNodes(t *testing.T) {
 		"missing nodes are bought": {func(f fixture, g *snapshot.NodeGroup) { f.node(g) }, 2},
 		"requested nodes count":    {func(f fixture, g *snapshot.NodeGroup) { f.openRequest("warm", g, 0, 3).Warm = true }, 0},
 		"not after nodes that were kept warm have failed": {func(_ fixture, g *snapshot.NodeGroup) {
-			g.FailedPodSets = []snapshot.FailedPodSet{{PodSetHash: scaling.WarmPodSet, Until: now.Add(1)}}
+			g.FailedPodSets = []snapshot.FailedPodSet{{PodSetHash: scaling.WarmPodSet, Last: now}}
 		}, 0},
 		"within the limit of the cluster": {func(f fixture, _ *snapshot.NodeGroup) { f.Limits.MaxNodes = new(1) }, 1},
 	} {

@@ -229,7 +229,7 @@ func updateRequest(s *snapshot.Snapshot, st plan.UpdateCapacityRequest, gangs ma
 			for _, g := range gangs {
 				if g.ID == b.Gang && (st.Reason == "NodeDidNotFit" || st.Reason == "ProvisionTimeout") {
 					grp := s.NodeGroup(part.Group)
-					grp.FailedPodSets = append(grp.FailedPodSets, snapshot.FailedPodSet{PodSetHash: g.PodSetHash, Until: s.Now.Add(5 * time.Minute), TimedOut: st.Reason == "ProvisionTimeout"})
+					grp.FailedPodSets = append(grp.FailedPodSets, snapshot.FailedPodSet{PodSetHash: g.PodSetHash, Last: s.Now, TimedOut: st.Reason == "ProvisionTimeout"})
 				}
 			}
 		}

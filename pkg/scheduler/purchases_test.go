@@ -221,7 +221,7 @@ func TestBudgetBeforeBackoff(t *testing.T) {
 	c := newTestCluster(t)
 	c.addQueue("team-a", "", unlimited, unlimited)
 	g := c.addNodeGroup("one-a", "a", 1, 1_000_000)
-	g.BackoffUntil, g.BackoffReason = noon.Add(3*time.Minute), "the cloud refused: insufficient capacity"
+	refuseFor(g, 3*time.Minute)
 	most := snapshot.Dollars(1_500_000)
 	c.setPurchaseLimits("team-a", func(b *snapshot.PurchaseLimits) { b.MaxHourlyCost = &most })
 	c.addGang("train", "team-a", 50, 2, 2)
@@ -461,7 +461,7 @@ func TestWarmCapacity(t *testing.T) {
 			func(c *testCluster) {
 				c.addQueue("team-a", "", unlimited, unlimited)
 				g := c.addNodeGroup("g5-xlarge-a", "a", 1, xlarge)
-				g.BackoffUntil, g.BackoffReason = noon.Add(time.Minute), "the cloud refused: insufficient capacity"
+				refuseFor(g, time.Minute)
 				c.addNodeGroup("g5-12xlarge-a", "a", 4, dozen)
 				c.setPurchaseLimits("team-a", warm(2), "g5-xlarge-a", "g5-12xlarge-a")
 			},
@@ -612,7 +612,7 @@ func TestIdleNodesForPendingGangs(t *testing.T) {
 			c := newTestCluster(t)
 			c.addQueue("team-a", "", unlimited, unlimited)
 			a := c.addNodeGroup("one-a", "a", 1, 1_000_000)
-			a.BackoffUntil, a.BackoffReason = noon.Add(test.backoff), "the cloud refused: insufficient capacity"
+			refuseFor(a, test.backoff)
 			c.addIdleNodes(a, 2, time.Hour)
 			c.addIdleNodes(c.addNodeGroup("other", "a", 0, 100_000), 1, time.Hour)
 			c.setPurchaseLimits("team-a", nil, "one-a")
@@ -643,4 +643,9 @@ func TestGangsUseOwnPurchases(t *testing.T) {
 			t.Errorf("%s: %s: %s", gang, s.Reason, s.Message)
 		}
 	}
+}
+
+// refuseFor puts a node group into a back-off that lasts for some time from noon on.
+func refuseFor(g *snapshot.NodeGroup, d time.Duration) {
+	g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.InsufficientCapacity, Last: noon.Add(d - 3*time.Minute)}}
 }

@@ -107,7 +107,7 @@ func (g *generator) nodes() {
 		shape, class := g.shape(), g.class()
 		grp.Template = &snapshot.Node{Name: grp.Name + "-template", Group: grp.Name, Class: class, Allocatable: shape, MaxPods: 10}
 		if g.chance("backing off", 15) {
-			grp.BackoffUntil, grp.BackoffReason = noon.Add(time.Minute), "the cloud refused"
+			refuseFor(grp, time.Minute)
 		}
 		for n := range g.int("instances", 0, min(3, grp.Max)) {
 			i := snapshot.Instance{ID: fmt.Sprintf("i-%s-%d", grp.Name, n), State: snapshot.InstanceRunning, Launched: noon.Add(-time.Duration(g.int("age", 0, 20)) * time.Minute)}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -168,7 +169,7 @@ func (c *planChecker) purchases() {
 			}
 			tokens[pu.Token] = true
 			g := c.s.NodeGroup(pu.Group)
-			if c.s.Now.Before(g.BackoffUntil) {
+			if scaling.BackoffOf(g, c.s.Now).Active() {
 				c.errorf("%s: purchase from %s, which is backing off", b.Gang, pu.Group)
 			}
 		}

@@ -4,20 +4,34 @@ import "time"
 
 // GroupZone has the fields of a NodeGroup that differ between its zones.
 type GroupZone struct {
-	Name          string
-	Template      *Node
-	BackoffUntil  time.Time
-	BackoffReason string
-	Interrupted   bool
+	Name           string
+	Template       *Node
+	LaunchFailures []LaunchFailure
+	InterruptedAt  time.Time
 }
+
+// LaunchFailure is a series of launches that the cloud refused.
+type LaunchFailure struct {
+	Cause               string // one of the constants below, or another reason of CapacityRequests
+	First, Last         time.Time
+	Count               int
+	Requested, Launched int // instances, in the last launch
+}
+
+// Causes of a LaunchFailure.
+const (
+	InsufficientCapacity = "InsufficientCapacity"
+	NodeGroupFull        = "NodeGroupFull"
+	QuotaExceeded        = "QuotaExceeded"
+	Throttled            = "Throttled"
+)
 
 // In returns the group as it is in one of its Zones, and the group itself for any other name.
 func (g *NodeGroup) In(zone string) *NodeGroup {
 	for _, z := range g.Zones {
 		if z.Name == zone {
 			in := *g
-			in.Zone, in.Template, in.Interrupted = z.Name, z.Template, z.Interrupted
-			in.BackoffUntil, in.BackoffReason = z.BackoffUntil, z.BackoffReason
+			in.Zone, in.Template, in.LaunchFailures, in.InterruptedAt = z.Name, z.Template, z.LaunchFailures, z.InterruptedAt
 			return &in
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -225,8 +226,9 @@ func TestLaunchFailureOfExternalGroup(t *testing.T) {
 		r.Status.Nodes = []v1alpha1.NodeStatus{{NodeGroup: "external", LaunchFailure: &v1alpha1.LaunchFailure{Reason: v1alpha1.ReasonInsufficientCapacity, At: metav1.NewTime(noon)}}}
 	}, withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonInsufficientCapacity, noon)))
 	g := c.Snapshot(noon).NodeGroup("external")
-	if want := "its autoscaler refused: insufficient capacity"; !g.BackoffUntil.Equal(noon.Add(3*time.Minute)) || g.BackoffReason != want {
-		t.Errorf("got back-off until %s: %q, want 3m: %q", g.BackoffUntil, g.BackoffReason, want)
+	b := scaling.BackoffOf(g, noon)
+	if want := "its autoscaler refused: insufficient capacity"; !b.Until.Equal(noon.Add(3*time.Minute)) || b.Reason != want {
+		t.Errorf("got back-off until %s: %q, want 3m: %q", b.Until, b.Reason, want)
 	}
 }
 

@@ -131,7 +131,7 @@ func (c *Cache) Snapshot(now time.Time) *snapshot.Snapshot {
 	b.addRelocations()
 	b.findReleasingInstances()
 	b.addRecentPurchases()
-	b.findLaunchBackoffs()
+	b.findLaunchFailures()
 	b.observeBootTimes()
 	b.updateRejections()
 	b.forgetRefusedBinds()
@@ -176,7 +176,7 @@ type builder struct {
 	snapshot *snapshot.Snapshot
 
 	requests       []*v1alpha1.CapacityRequest // existing and recently deleted ones, oldest first
-	launchBackoffs map[launchScope]launchBackoff
+	launchFailures map[launchScope]snapshot.LaunchFailure
 }
 
 // isNewer reports whether one resource version is newer than another. The API server documents them as increasing integers.

@@ -144,7 +144,7 @@ func (b *builder) addNodeGroups() {
 		default:
 			b.setObserved(g, config, observed)
 		}
-		b.setLaunchBackoff(g)
+		g.LaunchFailures = b.launchFailuresOf(g)
 		b.setBootTime(g)
 		g.KubeletRejections = b.cache.rejections.current(rejectionScope{group: g.Name}, b.snapshot.Now)
 		b.snapshot.NodeGroups = append(b.snapshot.NodeGroups, g)
@@ -188,11 +188,10 @@ func (b *builder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, ob
 	for _, zone := range observed.Zones {
 		in := *g
 		in.Zone = zone
-		b.setLaunchBackoff(&in)
 		template := b.newTemplate(&in, config, observed, b.observedTemplate(g.Name, observed.LaunchVersion))
 		template.DrainAt = g.Template.DrainAt
 		g.Zones = append(g.Zones, snapshot.GroupZone{Name: zone, Template: template.Named(template.Name+"-"+zone, ""),
-			BackoffUntil: in.BackoffUntil, BackoffReason: in.BackoffReason})
+			LaunchFailures: b.launchFailuresOf(&in)})
 	}
 }
 

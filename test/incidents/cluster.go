@@ -129,10 +129,9 @@ func (c *cluster) addRequest(gang *snapshot.Gang, nodes snapshot.RequestedNodes,
 	gang.PurchaseAttempts = 1
 }
 
-// refuse makes the cloud refuse nodes of a group.
-func (c *cluster) refuse(g *snapshot.NodeGroup, cause, message string) {
-	g.BackoffCause, g.BackoffReason = cause, "the cloud refused: "+message
-	g.BackoffSince, g.BackoffUntil = Now.Add(-31*time.Minute), Now.Add(6*time.Minute)
+// refuse makes the cloud refuse nodes of a group, most recently some time ago.
+func (c *cluster) refuse(g *snapshot.NodeGroup, cause string, ago time.Duration) {
+	g.LaunchFailures = []snapshot.LaunchFailure{{Cause: cause, First: Now.Add(-31 * time.Minute), Last: Now.Add(-ago)}}
 }
 
 // decide returns what the manager knows after it has decided about the cluster.

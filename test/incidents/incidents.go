@@ -65,7 +65,7 @@ func unusedGPUs(c *cluster) {
 
 func noCapacityInZone(c *cluster) {
 	c.addGang("llama", "speech", 2, 4, 41*time.Minute)
-	c.refuse(c.NodeGroups[0], "InsufficientCapacity", "insufficient capacity for on-demand g5.12xlarge in us-east-1a")
+	c.refuse(c.NodeGroups[0], snapshot.InsufficientCapacity, 0)
 }
 
 func queueAtLimit(c *cluster) {
@@ -114,7 +114,7 @@ func stuckDrain(c *cluster) {
 
 func accountQuota(c *cluster) {
 	c.addGang("llama", "speech", 2, 4, 41*time.Minute)
-	c.refuse(c.NodeGroups[0], "QuotaExceeded", "quota exceeded for on-demand g5.12xlarge")
+	c.refuse(c.NodeGroups[0], snapshot.QuotaExceeded, 9*time.Minute)
 }
 
 func fitsNowhere(c *cluster) {

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -35,7 +35,7 @@ func TestLaunchBackoff(t *testing.T) {
 				c.AssumeRequest(request("x", "g5-a", 2, ago(5*time.Minute), withLaunchFailure("g5-a", insufficient, ago(5*time.Minute))))
 				c.AssumeRequest(request("y", "g5-a2", 2, ago(time.Minute), withLaunchFailure("g5-a2", insufficient, noon)))
 			},
-			backoffs{"g5-a": 6 * time.Minute, "g5-a2": 6 * time.Minute},
+			backoffs{"g5-a": 3 * time.Minute, "g5-a2": 3 * time.Minute},
 		},
 		"concurrent failures": {
 			func(c *state.Cache) {
@@ -93,8 +93,8 @@ func TestLaunchBackoff(t *testing.T) {
 			tc.change(c)
 			got := backoffs{}
 			for _, g := range c.Snapshot(noon).NodeGroups {
-				if !g.BackoffUntil.IsZero() {
-					got[g.Name] = g.BackoffUntil.Sub(noon)
+				if b := scaling.BackoffOf(g, noon); b.Active() {
+					got[g.Name] = b.Until.Sub(noon)
 				}
 			}
 			if diff := cmp.Diff(tc.want, got); diff != "" {
@@ -104,20 +104,20 @@ func TestLaunchBackoff(t *testing.T) {
 	}
 }
 
-func TestLaunchBackoffIsLimited(t *testing.T) {
+func TestLaunchBackoffDoesNotGrow(t *testing.T) {
 	c := newCache()
 	at := ago(2 * time.Hour)
-	var g *snapshot.NodeGroup
+	var b scaling.Backoff
 	var backoff time.Duration
 	for k := range 8 {
 		c.AssumeRequest(request(string(rune('a'+k)), "g5-a", 1, at, withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, at)))
-		g = c.Snapshot(at).NodeGroup("g5-a")
-		backoff, at = g.BackoffUntil.Sub(at), g.BackoffUntil.Add(time.Second)
+		b = scaling.BackoffOf(c.Snapshot(at).NodeGroup("g5-a"), at)
+		backoff, at = b.Until.Sub(at), b.Until.Add(time.Second)
 	}
-	if backoff != 30*time.Minute {
-		t.Errorf("after 8 failures in a row: got a back-off of %s, want 30m", backoff)
+	if backoff != 3*time.Minute {
+		t.Errorf("after 8 failures in a row: got a back-off of %s, want 3m", backoff)
 	}
-	if want := "the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row"; g.BackoffReason != want {
-		t.Errorf("reason: got %q, want %q", g.BackoffReason, want)
+	if want := "the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row"; b.Reason != want {
+		t.Errorf("reason: got %q, want %q", b.Reason, want)
 	}
 }

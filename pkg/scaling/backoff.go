@@ -1,0 +1,137 @@
+package scaling
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// Backoff is a time in which no nodes of a node group are bought. The zero value is none.
+type Backoff struct {
+	snapshot.LaunchFailure
+
+	Until  time.Time
+	Reason string
+}
+
+// SpotInterrupted is the Cause of the Backoff after the cloud has taken back a Spot instance.
+const SpotInterrupted = "SpotInterrupted"
+
+const (
+	// capacityPause follows a lack of capacity, as in Karpenter. It does not grow: capacity can return at any time, and
+	// a refused launch costs nothing.
+	capacityPause = 3 * time.Minute
+	// interruptionPause follows a Spot interruption. New instances of the same pool would be the next to go.
+	interruptionPause = 10 * time.Minute
+	// reservedPause follows a refused launch that the free reserved instances should have covered.
+	reservedPause = time.Minute
+)
+
+// BackoffOf returns the longest back-off that applies to a node group now.
+func BackoffOf(g *snapshot.NodeGroup, now time.Time) (longest Backoff) {
+	if until := g.InterruptedAt.Add(interruptionPause); !g.InterruptedAt.IsZero() && now.Before(until) {
+		longest = Backoff{snapshot.LaunchFailure{Cause: SpotInterrupted, First: g.InterruptedAt}, until,
+			"the cloud is taking back its Spot instances"}
+	}
+	for _, f := range g.LaunchFailures {
+		if until := f.Last.Add(pauseAfter(f)); now.Before(until) && until.After(longest.Until) {
+			longest = Backoff{f, until, failureText(g, f)}
+		}
+	}
+	return longest
+}
+
+// Active reports whether there is a back-off.
+func (b Backoff) Active() bool { return !b.Until.IsZero() }
+
+func pauseAfter(f snapshot.LaunchFailure) time.Duration {
+	switch f.Cause {
+	case snapshot.InsufficientCapacity, snapshot.NodeGroupFull:
+		if f.Launched > 0 { // each attempt pays for instances that are terminated again
+			return doubled(capacityPause, 4*capacityPause, f.Count)
+		}
+		return capacityPause
+	case snapshot.Throttled:
+		return doubled(time.Minute, 10*time.Minute, f.Count)
+	}
+	return doubled(15*time.Minute, time.Hour, f.Count) // quotas and permissions are changed by people
+}
+
+// doubled returns a pause that doubles with each failure after the first.
+func doubled(first, longest time.Duration, failures int) time.Duration {
+	const maxDoublings = 10
+	return min(longest, first<<min(max(0, failures-1), maxDoublings))
+}
+
+func failureText(g *snapshot.NodeGroup, f snapshot.LaunchFailure) string {
+	provider, instances, zone := "its autoscaler", "", "" // which does not say what it lacks
+	if !g.External {
+		provider, instances = "the cloud", " for "+strings.TrimSpace(g.CapacityType+" "+cmp.Or(g.InstanceType, g.Name))
+	}
+	if !g.External && g.Zone != "" {
+		zone = " in " + g.Zone
+	}
+	text := "invalid request or missing permission"
+	switch f.Cause {
+	case snapshot.NodeGroupFull:
+		return "it has no room for more instances: " +
+			"its maximum size, the addresses of its subnet or its capacity reservation are used up"
+	case snapshot.InsufficientCapacity:
+		text = "insufficient capacity" + instances + zone
+	case snapshot.QuotaExceeded:
+		text = "quota exceeded" + instances
+	case snapshot.Throttled:
+		text = "too many API calls"
+	}
+	if f.Count > 1 {
+		text += fmt.Sprintf(", %d times in a row", f.Count)
+	}
+	return provider + " refused: " + text
+}
+
+// backOff makes an offer unavailable during the back-off of its node group. Its reserved instances stay on offer if
+// the cloud only lacks capacity or quota for others.
+func (o *Offer) backOff(now time.Time) {
+	b := BackoffOf(o.Group, now)
+	if !b.Active() {
+		return
+	}
+	o.Unavailable, o.Until = b.Reason, b.Until
+	switch retry := b.Last.Add(reservedPause); {
+	case o.reserved == nil:
+	case b.Cause != snapshot.InsufficientCapacity && b.Cause != snapshot.QuotaExceeded:
+		o.reserved = nil
+	case b.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
+		o.reserved, o.Until = nil, retry
+	}
+}
+
+// PodSetBackoff is a time in which no nodes of a node group are bought for pods that its nodes did not serve.
+type PodSetBackoff struct {
+	snapshot.FailedPodSet
+
+	Until time.Time
+}
+
+// PodSetBackoffs returns those that apply to a node group now.
+func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBackoff) {
+	for _, f := range g.FailedPodSets {
+		if until := f.Last.Add(doubled(5*time.Minute, time.Hour, f.Count)); now.Before(until) {
+			backoffs = append(backoffs, PodSetBackoff{f, until})
+		}
+	}
+	return backoffs
+}
+
+// failedBefore returns the back-off of a node group for a pod set; nil if there is none.
+func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBackoff {
+	for _, b := range PodSetBackoffs(g, m.Snapshot.Now) {
+		if b.PodSetHash == podSet {
+			return &b
+		}
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+package state
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// backoff doubles from a first to a longest duration.
+type backoff struct{ first, longest time.Duration }
+
+// after returns how long to wait after a number of failures in a row.
+func (b backoff) after(failures int) time.Duration {
+	const maxDoublings = 10 // more than any backoff here needs
+	return min(b.longest, b.first<<min(failures-1, maxDoublings))
+}
+
+// launchFailureReset is how long after a failure the next one counts as the first.
+const launchFailureReset = 2 * time.Hour
+
+// launchScope is what a launch failure applies to: an instance type in a zone and of a capacity type, a quota, or a node
+// group. Node groups with the same instance type share what is known of it.
+type launchScope struct{ instanceType, zone, capacityType, quota, group string }
+
+// scopeOf returns what a launch failure applies to. A quota applies to every zone, and an invalid launch template or a
+// missing permission to the group.
+func scopeOf(f *v1alpha1.LaunchFailure, group, quota string) launchScope {
+	switch {
+	case f.InstanceType == "":
+	case f.Reason == v1alpha1.ReasonInsufficientCapacity:
+		return launchScope{instanceType: f.InstanceType, zone: f.Zone, capacityType: f.CapacityType}
+	case f.Reason == v1alpha1.ReasonQuotaExceeded:
+		return launchScope{quota: cmp.Or(quota, f.InstanceType), capacityType: f.CapacityType}
+	}
+	return launchScope{group: group}
+}
+
+// launchScopes returns the scopes that a group is in, in one of its zones; "": in its only one.
+func (b *builder) launchScopes(group, zone string) [3]launchScope {
+	g := b.cache.groups.observed[group]
+	return [3]launchScope{
+		{instanceType: g.InstanceType, zone: cmp.Or(zone, b.cache.zoneOf(group)), capacityType: g.CapacityType},
+		{quota: cmp.Or(g.Quota, g.InstanceType), capacityType: g.CapacityType},
+		{group: group},
+	}
+}
+
+// findLaunchFailures reads the launch failures from CapacityRequests. Lost nodes and interrupted spot instances are no
+// launch failures.
+func (b *builder) findLaunchFailures() {
+	b.launchFailures = map[launchScope]snapshot.LaunchFailure{}
+	for _, r := range b.requests { // oldest first
+		for _, st := range r.Status.Nodes {
+			if st.LaunchFailure != nil {
+				b.addLaunchFailure(r, st)
+			}
+		}
+	}
+	if len(b.launchFailures) == 0 {
+		return
+	}
+	for _, r := range b.requests {
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
+		if c == nil || !isTrue(r, v1alpha1.ConditionProvisioned) {
+			continue
+		}
+		for _, n := range r.Spec.Nodes {
+			for _, scope := range b.launchScopes(n.NodeGroup, n.Zone) {
+				if known, ok := b.launchFailures[scope]; ok && c.LastTransitionTime.After(known.Last) {
+					delete(b.launchFailures, scope)
+				}
+			}
+		}
+	}
+}
+
+// addLaunchFailure adds the failed launch of one node group to its series.
+func (b *builder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.NodeStatus) {
+	scope := scopeOf(st.LaunchFailure, st.NodeGroup, b.cache.groups.observed[st.NodeGroup].Quota)
+	f, at := b.launchFailures[scope], st.LaunchFailure.At.Time
+	switch {
+	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:
+		f.Count, f.First = 1, at
+	case r.CreationTimestamp.After(f.Last): // otherwise they were requested together, and count once
+		f.Count++
+	}
+	if !at.Before(f.Last) {
+		f.Cause, f.Last, f.Launched = st.LaunchFailure.Reason, at, len(st.Instances)
+		for _, n := range r.Spec.Nodes {
+			if n.NodeGroup == st.NodeGroup {
+				f.Requested = int(n.Count)
+			}
+		}
+	}
+	b.launchFailures[scope] = f
+}
+
+// launchFailuresOf returns the launch failures that apply to a node group in its Zone.
+func (b *builder) launchFailuresOf(g *snapshot.NodeGroup) (failures []snapshot.LaunchFailure) {
+	for _, scope := range b.launchScopes(g.Name, g.Zone) {
+		f, found := b.launchFailures[scope]
+		if f.Cause == snapshot.InsufficientCapacity && scope.group != "" && !g.External {
+			f.Cause = snapshot.NodeGroupFull
+		}
+		if found {
+			failures = append(failures, f)
+		}
+	}
+	return failures
+}
+
+// interruptionRetention is how long the interruption of a Spot instance is remembered.
+const interruptionRetention = time.Hour
+
+// markInterruptedGroups marks the groups and zones whose spot instances the cloud is taking back.
+func (b *builder) markInterruptedGroups(changed []*snapshot.Node) {
+	seen, now := b.cache.groups.interrupted, b.snapshot.Now
+	pool := func(group, zone string) string {
+		s := b.launchScopes(group, zone)[0]
+		return s.capacityType + "/" + s.instanceType + "/" + s.zone
+	}
+	for _, n := range changed {
+		if n.Interruption == cloud.SpotInterruption && n.Group != "" {
+			seen[pool(n.Group, n.Zone)] = now
+		}
+	}
+	maps.DeleteFunc(seen, func(_ string, at time.Time) bool { return now.Sub(at) >= interruptionRetention })
+	if len(seen) == 0 {
+		return
+	}
+	for _, g := range b.snapshot.NodeGroups {
+		g.InterruptedAt = seen[pool(g.Name, g.Zone)]
+		for k := range g.Zones {
+			g.Zones[k].InterruptedAt = seen[pool(g.Name, g.Zones[k].Name)]
+		}
+	}
+}
+
+// addFailedPodSets reads from failed CapacityRequests which pod sets the nodes of a group did not serve.
+func (b *builder) addFailedPodSets() {
+	type key struct{ group, podSet string }
+	failed := map[key]snapshot.FailedPodSet{}
+	for _, r := range b.cache.purchases.requests {
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
+		if c == nil || !slices.Contains([]string{v1alpha1.ReasonNodeDidNotFit, v1alpha1.ReasonNodeFailed, v1alpha1.ReasonProvisionTimeout}, c.Reason) {
+			continue
+		}
+		for _, n := range r.Spec.Nodes {
+			k := key{n.NodeGroup, r.Labels[v1alpha1.PodSetLabel]}
+			h := failed[k]
+			h.PodSetHash = k.podSet
+			h.Count++
+			if c.LastTransitionTime.After(h.Last) {
+				h.Last, h.TimedOut = c.LastTransitionTime.Time, c.Reason != v1alpha1.ReasonNodeDidNotFit
+			}
+			failed[k] = h
+		}
+	}
+	for k, h := range failed {
+		if g := b.snapshot.NodeGroup(k.group); g != nil {
+			g.FailedPodSets = append(g.FailedPodSets, h)
+		}
+	}
+	for _, g := range b.snapshot.NodeGroups {
+		slices.SortFunc(g.FailedPodSets, func(x, y snapshot.FailedPodSet) int { return cmp.Compare(x.PodSetHash, y.PodSetHash) })
+	}
+}
