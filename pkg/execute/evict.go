@@ -24,27 +24,10 @@ const evictionRetryInterval, rejectedEvictionBackoff = time.Second, time.Minute
 
 // startEvictions evicts pods in the background. Until that is done, plans count on their resources.
 func (e *Executor) startEvictions(ctx context.Context, steps []plan.Evict) {
-	var pods []types.UID
-	for _, s := range steps {
-		uids := make([]types.UID, 0, len(s.Pods))
-		for _, p := range s.Pods {
-			uids = append(uids, types.UID(p.UID))
-		}
-		pods = append(pods, uids...)
-		if s.Relocates {
-			e.Cache.RecordRelocation(s.Gang.GangID(), uids, e.Now())
-		}
-	}
-	preemptions := e.recordPreemptions(steps)
-	if len(pods) == 0 {
+	if len(steps) == 0 {
 		return
 	}
-	e.Cache.AssumeEvictionRequested(pods)
-	for _, s := range steps {
-		if s.Whole && s.Beneficiary.UID != "" {
-			e.Cache.RecordPreempted(s.Gang.GangID(), s.Beneficiary, e.Now())
-		}
-	}
+	preemptions := RecordEvictions(e.Cache, e.Now(), steps...)
 	e.background.Go(func() {
 		if len(preemptions) > 0 { // a new leader must not evict more pods for the same preemptor
 			if err := e.saveState(ctx); err != nil && ctx.Err() == nil {
@@ -63,22 +46,34 @@ func (e *Executor) startEvictions(ctx context.Context, steps []plan.Evict) {
 	})
 }
 
-// recordPreemptions records the gangs for which pods are evicted, and returns what was recorded of them before.
-func (e *Executor) recordPreemptions(steps []plan.Evict) map[snapshot.GangID]state.Preemption {
+// RecordEvictions tells the cache that pods are about to be evicted. It returns what was recorded before of the gangs
+// that they are evicted for.
+func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[snapshot.GangID]state.Preemption {
 	before := map[snapshot.GangID]state.Preemption{}
 	for _, s := range steps {
+		uids := make([]types.UID, 0, len(s.Pods))
+		for _, p := range s.Pods {
+			uids = append(uids, types.UID(p.UID))
+		}
+		if s.Relocates {
+			c.RecordRelocation(s.Gang.GangID(), uids, now)
+		}
+		c.AssumeEvictionRequested(uids)
 		if s.Beneficiary.UID == "" {
 			continue
 		}
-		last := e.Cache.RecordPreemption(s.Beneficiary.GangID(), e.Now())
+		last := c.RecordPreemption(s.Beneficiary.GangID(), now)
 		if _, known := before[s.Beneficiary.GangID()]; !known {
 			before[s.Beneficiary.GangID()] = last
+		}
+		if s.Whole {
+			c.RecordPreempted(s.Gang.GangID(), s.Beneficiary, now)
 		}
 	}
 	return before
 }
 
-// restorePreemptions reverts recordPreemptions for the gangs for which no pod was evicted, so that they may try again.
+// restorePreemptions reverts RecordEvictions for the gangs for which no pod was evicted, so that they may try again.
 func (e *Executor) restorePreemptions(steps []plan.Evict, failed []types.UID, before map[snapshot.GangID]state.Preemption) {
 	for _, s := range steps {
 		if slices.ContainsFunc(s.Pods, func(p plan.PodRef) bool { return !slices.Contains(failed, types.UID(p.UID)) }) {

@@ -27,7 +27,7 @@ import (
 //
 // A request that may exist although its creation was not confirmed is kept in unconfirmed.
 func (e *Executor) createRequest(ctx context.Context, s plan.CreateCapacityRequest) error {
-	r := newCapacityRequest(s)
+	r := NewCapacityRequest(s)
 	if err := e.recordPurchase(ctx, s); err != nil {
 		return fmt.Errorf("create CapacityRequest for %s: %w", s.Gang, err)
 	}
@@ -49,7 +49,8 @@ func (e *Executor) createRequest(ctx context.Context, s plan.CreateCapacityReque
 	return nil
 }
 
-func newCapacityRequest(s plan.CreateCapacityRequest) *v1alpha1.CapacityRequest {
+// NewCapacityRequest returns the object that a step creates.
+func NewCapacityRequest(s plan.CreateCapacityRequest) *v1alpha1.CapacityRequest {
 	r := &v1alpha1.CapacityRequest{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: s.Gang.Namespace, Name: s.Request,
@@ -308,17 +309,13 @@ func (e *Executor) recordLaunches(ctx context.Context, r *v1alpha1.CapacityReque
 	if failure != nil {
 		e.Log.Error(failure, "Partial launch; terminating the instances that were launched", "request", keyOf(r))
 		// Set before the next observation, which would count the instances as upcoming nodes.
-		reason := FailureReason(failure)
-		e.setStatus(ctx, r, setNodes, condition(v1alpha1.ConditionFailed, true, reason, failure.Error()),
-			condition(v1alpha1.ConditionReady, false, reason, failure.Error()))
+		e.setStatus(ctx, r, setNodes, LaunchConditions(r, failure)...)
 		e.releaseRequest(ctx, r, nodes)
 		return
 	}
 	e.observe(ctx)
 	e.Log.Info("Launched nodes", "request", keyOf(r), "nodes", r.Spec.TotalNodes())
-	e.setStatus(ctx, r, setNodes,
-		condition(v1alpha1.ConditionProvisioned, true, v1alpha1.ReasonLaunched, fmt.Sprintf("%d instances exist", r.Spec.TotalNodes())),
-		condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonLaunched, "Nodes are booting"))
+	e.setStatus(ctx, r, setNodes, LaunchConditions(r, nil)...)
 	if e.Cache.LimitsNewNodes() {
 		if err := e.saveState(ctx); err != nil && ctx.Err() == nil {
 			e.Log.Error(err, "Failed to persist the time of a purchase", "request", keyOf(r))
@@ -366,8 +363,7 @@ func (e *Executor) releaseRequest(ctx context.Context, r *v1alpha1.CapacityReque
 		return
 	}
 	e.observe(ctx) // from Released on, the instances count as the cloud lists them
-	e.setStatus(ctx, r, nil, condition(v1alpha1.ConditionReleased, true, v1alpha1.ReasonNodesReturned,
-		"The launched instances on which no pods run are terminated"))
+	e.setStatus(ctx, r, nil, NodesReturned())
 }
 
 // terminateUnused terminates instances of one group. A node on which pods run stays as an ordinary node.
@@ -396,8 +392,8 @@ func LaunchFailure(c *state.Cache, group, zone string, err error, at time.Time) 
 	return out
 }
 
-// FailureReason returns the reason of the condition Failed for the errors of a request's launches.
-func FailureReason(err error) string {
+// failureReason returns the reason of the condition Failed for the errors of a request's launches.
+func failureReason(err error) string {
 	var partial *cloud.PartialLaunchError
 	if errors.As(err, &partial) && partial.Got > 0 {
 		return v1alpha1.ReasonPartialFill

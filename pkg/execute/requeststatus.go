@@ -28,18 +28,8 @@ func (e *Executor) updateRequest(ctx context.Context, r *v1alpha1.CapacityReques
 		return false, nil
 	}
 	e.reportFailure(r, s)
-	err = e.patchStatus(ctx, r, func(st *v1alpha1.CapacityRequestStatus) {
-		if s.State == plan.RequestReady {
-			st.ReadyNodes = r.Spec.TotalNodes()
-		}
-		for _, b := range s.Boots {
-			for k := range st.Nodes {
-				if st.Nodes[k].NodeGroup == b.Group {
-					st.Nodes[k].BootTime = &metav1.Duration{Duration: b.Duration.Round(time.Second)}
-				}
-			}
-		}
-	}, closingConditions(r, s)...)
+	change, conditions := RequestUpdate(r, s)
+	err = e.patchStatus(ctx, r, change, conditions...)
 	if err != nil {
 		return false, err
 	}
@@ -111,16 +101,7 @@ func (e *Executor) patchStatus(ctx context.Context, r *v1alpha1.CapacityRequest,
 		if latest.UID != r.UID {
 			return apierrors.NewNotFound(v1alpha1.GroupVersion.WithResource("capacityrequests").GroupResource(), r.Name)
 		}
-		if change != nil {
-			change(&latest.Status)
-		}
-		latest.Status.ObservedGeneration = latest.Generation
-		latest.Status.Summary, latest.Status.TotalNodes = latest.Spec.GroupNames(), latest.Spec.TotalNodes()
-		accepted := condition(v1alpha1.ConditionAccepted, true, v1alpha1.ReasonRequested, "The request is recorded")
-		for _, c := range append([]metav1.Condition{accepted}, conditions...) {
-			c.ObservedGeneration, c.LastTransitionTime = latest.Generation, metav1.NewTime(e.Now())
-			meta.SetStatusCondition(&latest.Status.Conditions, c)
-		}
+		SetRequestStatus(latest, e.Now(), change, conditions...)
 		if err := e.Client.Status().Update(ctx, latest); err != nil {
 			return err
 		}
@@ -194,3 +175,54 @@ func (e *Executor) recordProgress(ctx context.Context, r *v1alpha1.CapacityReque
 }
 
 var launchingCondition = condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonRequested, "Nodes are being launched")
+
+// StatusChange changes fields of the status of a CapacityRequest; nil changes none.
+type StatusChange = func(*v1alpha1.CapacityRequestStatus)
+
+// SetRequestStatus changes the status of a CapacityRequest in memory.
+func SetRequestStatus(r *v1alpha1.CapacityRequest, now time.Time, change StatusChange, conditions ...metav1.Condition) {
+	if change != nil {
+		change(&r.Status)
+	}
+	r.Status.ObservedGeneration = r.Generation
+	r.Status.Summary, r.Status.TotalNodes = r.Spec.GroupNames(), r.Spec.TotalNodes()
+	accepted := condition(v1alpha1.ConditionAccepted, true, v1alpha1.ReasonRequested, "The request is recorded")
+	for _, c := range append([]metav1.Condition{accepted}, conditions...) {
+		c.ObservedGeneration, c.LastTransitionTime = r.Generation, metav1.NewTime(now)
+		meta.SetStatusCondition(&r.Status.Conditions, c)
+	}
+}
+
+// RequestUpdate returns what a step changes in the status of a CapacityRequest.
+func RequestUpdate(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) (StatusChange, []metav1.Condition) {
+	return func(st *v1alpha1.CapacityRequestStatus) {
+		if s.State == plan.RequestReady {
+			st.ReadyNodes = r.Spec.TotalNodes()
+		}
+		for _, b := range s.Boots {
+			for k := range st.Nodes {
+				if st.Nodes[k].NodeGroup == b.Group {
+					st.Nodes[k].BootTime = &metav1.Duration{Duration: b.Duration.Round(time.Second)}
+				}
+			}
+		}
+	}, closingConditions(r, s)
+}
+
+// LaunchConditions returns the conditions of a CapacityRequest after its launch. failure is nil if all instances exist.
+func LaunchConditions(r *v1alpha1.CapacityRequest, failure error) []metav1.Condition {
+	if failure != nil {
+		reason := failureReason(failure)
+		return []metav1.Condition{condition(v1alpha1.ConditionFailed, true, reason, failure.Error()),
+			condition(v1alpha1.ConditionReady, false, reason, failure.Error())}
+	}
+	exist := fmt.Sprintf("%d instances exist", r.Spec.TotalNodes())
+	return []metav1.Condition{condition(v1alpha1.ConditionProvisioned, true, v1alpha1.ReasonLaunched, exist),
+		condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonLaunched, "Nodes are booting")}
+}
+
+// NodesReturned returns the condition of a failed CapacityRequest whose instances have been terminated.
+func NodesReturned() metav1.Condition {
+	return condition(v1alpha1.ConditionReleased, true, v1alpha1.ReasonNodesReturned,
+		"The launched instances on which no pods run are terminated")
+}

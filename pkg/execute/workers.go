@@ -79,7 +79,7 @@ func (e *Executor) resize(ctx context.Context, s plan.ResizeWorkerGroup) error {
 	if err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
-	annotations, err := e.recordResize(w, s, removed)
+	annotations, err := ResizeAnnotations(w.cluster.GetAnnotations(), e.Now(), s, removed)
 	if err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
@@ -238,7 +238,7 @@ func (e *Executor) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) er
 	if current != s.From {
 		return stalef("maxReplicas is %d, not %d", current, s.From)
 	}
-	annotations, err := e.recordMaxReplicas(w, s)
+	annotations, err := MaxReplicasAnnotations(w.cluster.GetAnnotations(), e.Now(), s)
 	if err != nil {
 		return fmt.Errorf("set maxReplicas of %s of %s: %w", s.Name, s.Cluster, err)
 	}
@@ -269,10 +269,10 @@ func (e *Executor) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) er
 	return nil
 }
 
-// recordResize returns the annotations that record a resize on the RayCluster.
-func (e *Executor) recordResize(w *workerGroup, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) (map[string]string, error) {
+// ResizeAnnotations returns the annotations that record a resize on the RayCluster.
+func ResizeAnnotations(annotations map[string]string, now time.Time, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) (map[string]string, error) {
 	list := s.NewWorkersToDelete(removed)
-	return e.updateRecord(w, v1alpha1.DesiredReplicasAnnotation, s.Name, s.To, s.DesiredReplicas, func(g *ray.GroupRecord, now time.Time) {
+	return updateRecord(annotations, now, v1alpha1.DesiredReplicasAnnotation, s.Name, s.To, s.DesiredReplicas, func(g *ray.GroupRecord, now time.Time) {
 		if s.From != s.To || len(s.CompletedDeletions) == 0 { // otherwise only workersToDelete is written
 			g.Replicas = &s.To
 		}
@@ -286,9 +286,9 @@ func (e *Executor) recordResize(w *workerGroup, s plan.ResizeWorkerGroup, remove
 	})
 }
 
-// recordMaxReplicas returns the annotations that record a change of maxReplicas on the RayCluster.
-func (e *Executor) recordMaxReplicas(w *workerGroup, s plan.SetMaxReplicas) (map[string]string, error) {
-	return e.updateRecord(w, v1alpha1.DesiredMaxReplicasAnnotation, s.Name, s.To, s.UserMaxReplicas, func(g *ray.GroupRecord, now time.Time) {
+// MaxReplicasAnnotations returns the annotations that record a change of maxReplicas on the RayCluster.
+func MaxReplicasAnnotations(annotations map[string]string, now time.Time, s plan.SetMaxReplicas) (map[string]string, error) {
+	return updateRecord(annotations, now, v1alpha1.DesiredMaxReplicasAnnotation, s.Name, s.To, s.UserMaxReplicas, func(g *ray.GroupRecord, now time.Time) {
 		g.MaxReplicas, g.ScaleGate = &s.To, s.ScaleGate
 		g.RecordScaling(s.From, s.To, now)
 	})
@@ -296,8 +296,7 @@ func (e *Executor) recordMaxReplicas(w *workerGroup, s plan.SetMaxReplicas) (map
 
 // updateRecord changes the record of what capmgr wrote into one group. The user's own value is kept in
 // userValueAnnotation while the field has another one.
-func (e *Executor) updateRecord(w *workerGroup, userValueAnnotation, group string, to, userValue int, change func(*ray.GroupRecord, time.Time)) (map[string]string, error) {
-	annotations := w.cluster.GetAnnotations()
+func updateRecord(annotations map[string]string, now time.Time, userValueAnnotation, group string, to, userValue int, change func(*ray.GroupRecord, time.Time)) (map[string]string, error) {
 	record, err := ray.ReadRecord(annotations)
 	if err != nil {
 		return nil, err
@@ -311,7 +310,7 @@ func (e *Executor) updateRecord(w *workerGroup, userValueAnnotation, group strin
 		userValues[group] = userValue
 	}
 	g := record[group]
-	change(&g, e.Now().UTC().Truncate(time.Second))
+	change(&g, now.UTC().Truncate(time.Second))
 	record[group] = g
 	return map[string]string{userValueAnnotation: ray.FormatCounts(userValues), v1alpha1.WorkersAnnotation: record.String()}, nil
 }

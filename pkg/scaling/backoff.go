@@ -3,6 +3,7 @@ package scaling
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -68,10 +69,10 @@ func doubled(first, longest time.Duration, failures int) time.Duration {
 
 func failureText(g *snapshot.NodeGroup, f snapshot.LaunchFailure) string {
 	provider, instances, zone := "its autoscaler", "", "" // which does not say what it lacks
-	if !g.External {
-		provider, instances = "the cloud", " for "+strings.TrimSpace(g.CapacityType+" "+cmp.Or(g.InstanceType, g.Name))
+	if !g.HidesInstances {
+		provider, instances = "the cloud", " for "+strings.TrimSpace(g.CapacityType+" "+cmp.Or(f.InstanceType, g.InstanceType))
 	}
-	if !g.External && g.Zone != "" {
+	if !g.HidesInstances && g.Zone != "" {
 		zone = " in " + g.Zone
 	}
 	text := "invalid request or missing permission"
@@ -107,6 +108,22 @@ func (o *Offer) backOff(now time.Time) {
 	case b.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
 		o.reserved, o.Until = nil, retry
 	}
+}
+
+// addDespiteInterruptions also buys from Spot pools that are left alone. It is the last resort of a running gang that
+// would be stopped without replacements.
+func (p *Purchase) addDespiteInterruptions(pods []*snapshot.Pod) (*Unavailable, error) {
+	offers := p.offers
+	defer func() { p.offers = offers }()
+	p.offers = slices.Clone(offers)
+	for k, o := range offers {
+		if !o.Group.InterruptedAt.IsZero() {
+			g := *o.Group
+			g.InterruptedAt = time.Time{}
+			p.offers[k] = offerOf(p.Snapshot.Now, &g, p.Snapshot.LimitsCost())
+		}
+	}
+	return p.addInOneZone(pods)
 }
 
 // PodSetBackoff is a time in which no nodes of a node group are bought for pods that its nodes did not serve.

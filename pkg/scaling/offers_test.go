@@ -27,7 +27,7 @@ func TestOffers(t *testing.T) {
 			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.Throttled, Last: now.Add(-time.Minute)}}
 		}, offer{}},
 		"repeated partial launches": {func(g *snapshot.NodeGroup) {
-			g.External = true
+			g.HidesInstances = true
 			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.InsufficientCapacity, Last: now, Count: 9, Launched: 1}}
 		}, offer{"its autoscaler refused: insufficient capacity, 9 times in a row", now.Add(12 * time.Minute)}},
 		"interrupted": {func(g *snapshot.NodeGroup) { g.InterruptedAt = now },

@@ -19,66 +19,65 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// Apply carries out a plan at once, in the order of the executor: requests and launches, evictions, binds,
-// terminations, statuses. It skips steps whose objects have changed since the decision. The error lists the violated
-// invariants.
-func (w *World) Apply(p *plan.Plan) error {
-	at, known := w.planChanges[p.Rev]
-	fresh := known && at == w.changes
-	w.skipped, w.refusedEvictions = nil, nil
+// Apply carries out a plan at once. It skips steps whose objects have changed since the decision. Functions of the
+// executor say what a step writes; the World stands in for the API server and the cloud that it writes to.
+func (w *World) Apply(p *plan.Plan) error { return w.ApplyWith(p, w.ApplyStep) }
+
+// ApplyWith is Apply with a function that wraps ApplyStep.
+func (w *World) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) error) error {
+	w.skipped = nil
 	w.cache.RecordReservations(p.ReservedFor())
 	w.cache.RecordReadmitted(p.Readmitted)
 	errs := []error{w.deviceError}
-	if fresh {
-		errs = append(errs, w.check(func() error { return w.checkQueueUsage(p) }))
+	byPhase := func(a, b plan.Step) int { return cmp.Compare(phaseOf(a), phaseOf(b)) }
+	for _, step := range slices.SortedStableFunc(slices.Values(p.Steps), byPhase) {
+		errs = append(errs, apply(p, step))
 	}
-	for _, step := range p.Steps {
-		switch s := step.(type) {
-		case plan.CreateCapacityRequest:
-			w.createRequest(s)
-			errs = append(errs, w.launchNodes(s))
-		case plan.UpdateCapacityRequest:
-			w.updateRequest(s)
-		case plan.Suspend:
-			errs = append(errs, w.setSuspend(s, s.Object, true, string(s.Mode)))
-			w.recordPreemption(s.Beneficiary)
-		case plan.Resume:
-			errs = append(errs, w.setSuspend(s, s.Object, false, ""))
-		case plan.ResizeWorkerGroup:
-			errs = append(errs, w.resizeWorkerGroup(s))
-			if len(s.Beneficiaries) > 0 {
-				w.Evictions[s.Gang.String()]++
-			}
-			w.recordPreemption(s.Beneficiaries...)
-		case plan.SetMaxReplicas:
-			errs = append(errs, w.setMaxReplicas(s))
-		case plan.Evict, plan.Bind, plan.TerminateNode:
-		default:
-			errs = append(errs, fmt.Errorf("unknown step %s", s.Kind()))
-		}
-	}
-	for _, step := range p.Steps {
-		if s, ok := step.(plan.Evict); ok {
-			errs = append(errs, w.evict(s))
-		}
-	}
-	for _, step := range p.Steps {
-		if s, ok := step.(plan.Bind); ok {
-			errs = append(errs, w.bind(p, s))
-		}
-	}
-	for _, step := range p.Steps {
-		if s, ok := step.(plan.TerminateNode); ok {
-			errs = append(errs, w.terminate(s))
-		}
-	}
-	if fresh && len(w.skipped) > 0 {
-		errs = append(errs, fmt.Errorf("steps of a current plan were skipped: %v", w.skipped))
-	}
-	w.skipped = append(w.skipped, w.refusedEvictions...)
 	w.writeStatuses(p.Statuses)
-	errs = append(errs, w.check(w.Check))
 	return errors.Join(errs...)
+}
+
+// phaseOf orders steps as the executor starts them.
+func phaseOf(step plan.Step) int {
+	switch step.(type) {
+	case plan.Evict:
+		return 1
+	case plan.Bind:
+		return 2
+	case plan.TerminateNode:
+		return 3
+	}
+	return 0
+}
+
+// ApplyStep carries out one step of a plan.
+func (w *World) ApplyStep(p *plan.Plan, step plan.Step) error {
+	switch s := step.(type) {
+	case plan.CreateCapacityRequest:
+		w.createRequest(s)
+		w.launchNodes(s)
+	case plan.UpdateCapacityRequest:
+		w.updateRequest(s)
+	case plan.Suspend:
+		w.recordPreemption(s.Beneficiary)
+		return w.setSuspend(s, s.Object, true, string(s.Mode))
+	case plan.Resume:
+		return w.setSuspend(s, s.Object, false, "")
+	case plan.ResizeWorkerGroup:
+		w.recordPreemption(s.Beneficiaries...)
+		return w.resizeWorkerGroup(s)
+	case plan.SetMaxReplicas:
+		return w.setMaxReplicas(s)
+	case plan.Evict:
+		w.evict(s)
+	case plan.Bind:
+		return w.bind(p, s)
+	case plan.TerminateNode:
+		return w.terminate(s)
+	default:
+		return fmt.Errorf("unknown step %s", s.Kind())
+	}
+	return nil
 }
 
 func (w *World) skip(step plan.Step, format string, args ...any) {
@@ -94,28 +93,7 @@ func (w *World) createRequest(b plan.CreateCapacityRequest) {
 		w.skip(b, "the gang no longer exists")
 		return
 	}
-	r := &v1alpha1.CapacityRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: b.Gang.Namespace, Name: b.Request,
-			Labels: map[string]string{v1alpha1.PodSetLabel: b.PodSetHash},
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: b.Gang.APIVersion, Kind: b.Gang.Kind, Name: b.Gang.Name, UID: types.UID(b.Gang.UID)}}},
-		Spec: v1alpha1.CapacityRequestSpec{
-			Gang:  v1alpha1.GangReference{APIVersion: b.Gang.APIVersion, Kind: b.Gang.Kind, Name: b.Gang.Name, UID: types.UID(b.Gang.UID)},
-			Queue: b.Queue, Attempt: b.Attempt, HourlyCost: v1alpha1.Dollars(b.HourlyCost).String(),
-		},
-	}
-	for _, p := range b.Purchases {
-		r.Spec.Nodes = append(r.Spec.Nodes, v1alpha1.NodeRequest{
-			NodeGroup: p.Group, Count: int32(p.Count), Zone: p.Zone, ClientToken: p.Token, Pods: podReferences(p.Pods)}) //nolint:gosec // at most the maximum of the group
-	}
-	w.putRequest(r)
-}
-
-func podReferences(pods []plan.PlannedPod) (out []v1alpha1.PodReference) {
-	for _, p := range pods {
-		out = append(out, v1alpha1.PodReference{Name: p.Name, UID: types.UID(p.UID), Node: int32(p.Node), ExistingNode: p.ExistingNode}) //nolint:gosec // below the count
-	}
-	return out
+	w.putRequest(execute.NewCapacityRequest(b))
 }
 
 // exists reports whether the owner of a gang still has the same UID.
@@ -137,13 +115,13 @@ func (w *World) exists(o snapshot.ObjectRef) bool {
 }
 
 // launchNodes launches all nodes of a CapacityRequest. If a launch fails, it terminates the nodes of the other launches.
-func (w *World) launchNodes(s plan.CreateCapacityRequest) error {
+func (w *World) launchNodes(s plan.CreateCapacityRequest) {
 	r := w.requests[types.NamespacedName{Namespace: s.Gang.Namespace, Name: s.Request}]
 	switch {
 	case r == nil:
-		return nil
+		return
 	case meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned), meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionFailed):
-		return nil // launched by an earlier plan
+		return // launched by an earlier plan
 	}
 	var failure error
 	var nodes []v1alpha1.NodeStatus
@@ -158,27 +136,18 @@ func (w *World) launchNodes(s plan.CreateCapacityRequest) error {
 		}
 		nodes = append(nodes, st)
 	}
-	violation := w.check(w.checkPurchaseLimits)
-	w.refreshGroups()
-	if failure == nil && slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return w.Groups[n.NodeGroup].external != nil }) {
-		w.updateRequestStatus(r, nodes) // see updateExternalRequests
-		return violation
-	}
-	if failure == nil {
-		w.updateRequestStatus(r, nodes, condition(v1alpha1.ConditionProvisioned, true, v1alpha1.ReasonLaunched, fmt.Sprintf("%d instances launched", r.Spec.TotalNodes())),
-			condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonLaunched, "nodes are starting"))
-		return violation
-	}
-	for _, st := range nodes {
-		g := w.Groups[st.NodeGroup]
-		for _, id := range st.Instances {
-			g.removeInstance(g.Instance(id).ProviderID)
+	conditions := execute.LaunchConditions(r, failure)
+	if failure != nil {
+		for _, st := range nodes {
+			g := w.Groups[st.NodeGroup]
+			g.Instances = slices.DeleteFunc(g.Instances, func(i *Instance) bool { return slices.Contains(st.Instances, i.ID) })
 		}
+		conditions = append(conditions, execute.NodesReturned())
+	} else if slices.ContainsFunc(nodes, func(n v1alpha1.NodeStatus) bool { return w.Groups[n.NodeGroup].external != nil }) {
+		conditions = nil // see updateExternalRequests
 	}
 	w.refreshGroups()
-	w.updateRequestStatus(r, nodes, condition(v1alpha1.ConditionFailed, true, execute.FailureReason(failure), failure.Error()),
-		condition(v1alpha1.ConditionReleased, true, v1alpha1.ReasonNodesReturned, "launched nodes are terminated"))
-	return violation
+	w.updateRequestStatus(r, nodes, conditions...)
 }
 
 func (w *World) updateRequest(s plan.UpdateCapacityRequest) {
@@ -186,44 +155,17 @@ func (w *World) updateRequest(s plan.UpdateCapacityRequest) {
 	if r == nil || meta.IsStatusConditionTrue(r.Status.Conditions, string(s.State)) {
 		return
 	}
-	conditions := []metav1.Condition{condition(string(s.State), true, s.Reason, s.Message)}
-	switch s.State {
-	case plan.RequestFailed:
-		conditions = append(conditions, condition(v1alpha1.ConditionReleased, true, s.Reason, "request has ended"),
-			condition(v1alpha1.ConditionReady, false, s.Reason, s.Message))
-	case plan.RequestReleased:
-		ready := meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReady)
-		conditions = append(conditions, condition(v1alpha1.ConditionReady, ready, s.Reason, s.Message))
-	case plan.RequestReady:
-	}
-	nodes := slices.Clone(r.Status.Nodes)
-	for k := range nodes {
-		for _, b := range s.Boots {
-			if b.Group == nodes[k].NodeGroup {
-				nodes[k].BootTime = &metav1.Duration{Duration: b.Duration}
-			}
-		}
-	}
-	w.updateRequestStatus(r, nodes, conditions...)
+	r = r.DeepCopy()
+	change, conditions := execute.RequestUpdate(r, s)
+	execute.SetRequestStatus(r, w.Now, change, conditions...)
+	w.putRequest(r)
 }
 
 func (w *World) updateRequestStatus(r *v1alpha1.CapacityRequest, nodes []v1alpha1.NodeStatus, conditions ...metav1.Condition) {
 	r = r.DeepCopy()
 	r.Status.Nodes = nodes
-	r.Status.Summary, r.Status.TotalNodes = r.Spec.GroupNames(), r.Spec.TotalNodes()
-	for _, c := range append([]metav1.Condition{condition(v1alpha1.ConditionAccepted, true, v1alpha1.ReasonRequested, "request created")}, conditions...) {
-		c.LastTransitionTime = metav1.NewTime(w.Now)
-		meta.SetStatusCondition(&r.Status.Conditions, c)
-	}
+	execute.SetRequestStatus(r, w.Now, nil, conditions...)
 	w.putRequest(r)
-}
-
-func condition(kind string, is bool, reason, message string) metav1.Condition {
-	status := metav1.ConditionFalse
-	if is {
-		status = metav1.ConditionTrue
-	}
-	return metav1.Condition{Type: kind, Status: status, Reason: reason, Message: message}
 }
 
 // bind binds all pods of the step or none.
@@ -247,26 +189,18 @@ func (w *World) bind(p *plan.Plan, b plan.Bind) error {
 			metav1.SetMetaDataAnnotation(&p.ObjectMeta, v1alpha1.MinimumWhenBoundAnnotation, minimum)
 		}
 		w.shareGPUs(a, p)
-		errs = append(errs, w.check(func() error { return w.checkBind(p) }), w.allocateClaims(a, p))
-		w.putPod(p)
+		errs = append(errs, w.allocateClaims(a, p))
+		w.PutPod(p)
 	}
 	if !p.EvictsFor(b.Gang) {
 		w.cache.ForgetPreemption(b.Gang.GangID())
 	}
-	return errors.Join(append(errs, w.check(func() error { return errors.Join(w.checkGang(b), w.checkLimits(b)) }))...)
+	return errors.Join(errs...)
 }
 
 // evict deletes pods through the eviction API.
-func (w *World) evict(e plan.Evict) error {
-	violation := w.check(func() error { return w.checkEviction(e) })
-	var uids []types.UID
-	for _, ref := range e.Pods {
-		uids = append(uids, types.UID(ref.UID))
-	}
-	if e.Relocates {
-		w.cache.RecordRelocation(e.Gang.GangID(), uids, w.Now)
-	}
-	uids = nil
+func (w *World) evict(e plan.Evict) {
+	execute.RecordEvictions(w.cache, w.Now, e)
 	for _, ref := range e.Pods {
 		p := w.pods[types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name}]
 		if p == nil || string(p.UID) != ref.UID {
@@ -274,21 +208,14 @@ func (w *World) evict(e plan.Evict) error {
 			continue
 		}
 		if name := w.blockingBudget(p); name != "" && !e.IgnoresBudgets {
-			w.refusedEvictions = append(w.refusedEvictions, fmt.Sprintf("evict pod %s: the PodDisruptionBudget %s allows no disruption", ref.Name, name))
+			w.skipped = append(w.skipped,
+				fmt.Sprintf("evict pod %s: the PodDisruptionBudget %s allows no disruption", ref.Name, name))
+			w.cache.AssumeEvictionWithdrawn([]types.UID{p.UID})
 			continue
 		}
-		uids = append(uids, p.UID)
 		w.deletePod(p, w.Now)
+		w.cache.AssumeEvicted([]types.UID{p.UID})
 	}
-	if len(uids) > 0 {
-		w.Evictions[e.Gang.String()]++
-	}
-	w.cache.AssumeEvicted(uids)
-	w.recordPreemption(e.Beneficiary)
-	if e.Whole && e.Beneficiary.UID != "" {
-		w.cache.RecordPreempted(e.Gang.GangID(), e.Beneficiary, w.Now)
-	}
-	return violation
 }
 
 // recordPreemption records the gangs for which others were evicted.
@@ -312,7 +239,6 @@ func (w *World) terminate(s plan.TerminateNode) error {
 		w.skip(s, "the instance no longer exists")
 		return nil
 	}
-	violation := w.check(func() error { return w.checkTermination(s, g, i) })
 	for _, p := range w.Pods() {
 		if i.Node != "" && p.Spec.NodeName == i.Node && !terminated(p) && !w.cache.BelongsToNode(p) {
 			w.skip(s, "pod %s/%s runs there", p.Namespace, p.Name)
@@ -335,7 +261,7 @@ func (w *World) terminate(s plan.TerminateNode) error {
 		}
 	}
 	w.refreshGroups()
-	return violation
+	return nil
 }
 
 // writeStatuses writes changed statuses into the annotations of the gangs' owners.

@@ -13,7 +13,6 @@ import (
 
 // PutBudget creates or replaces a PodDisruptionBudget. The test sets its status, because no disruption controller runs.
 func (w *World) PutBudget(b *policyv1.PodDisruptionBudget) {
-	w.changes++
 	key := keyOf(b)
 	old := w.budgets[key]
 	w.setMetadata(&b.ObjectMeta, "budget")

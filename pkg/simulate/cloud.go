@@ -173,7 +173,6 @@ func (w *World) ChangeGroup(name string, change func(*Group)) error {
 	if g == nil {
 		return fmt.Errorf("change node group %s: not found", name)
 	}
-	w.changes++
 	change(g)
 	w.refreshGroups()
 	return nil
@@ -262,7 +261,7 @@ func (w *World) startDaemons(g *Group, n *corev1.Node) {
 	}
 	w.PutPod(&corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "daemon-" + n.Name,
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: daemonSet.Name, UID: daemonSet.UID, Controller: ptrTrue()}}},
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: daemonSet.Name, UID: daemonSet.UID, Controller: new(true)}}},
 		Spec: corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{
 			Name: "daemon", Resources: corev1.ResourceRequirements{Requests: g.Daemons}}}},
 	})
@@ -270,7 +269,7 @@ func (w *World) startDaemons(g *Group, n *corev1.Node) {
 
 // Advertise makes the device plugin or the DRA driver of a node announce its GPUs.
 func (w *World) Advertise(node string) error {
-	g := w.groupOf(node)
+	g := w.GroupOf(node)
 	if g == nil {
 		return fmt.Errorf("advertise GPUs of node %s: not in a node group", node)
 	}
@@ -280,7 +279,6 @@ func (w *World) Advertise(node string) error {
 
 func (w *World) advertise(g *Group, node string) {
 	if g.DRA {
-		w.changes++
 		w.announceDevices(node, g.Shape.GPUs)
 		return
 	}
@@ -298,8 +296,8 @@ func setGPUs(n *corev1.Node, gpus int64) {
 	n.Status.Allocatable[v1alpha1.GPUResource] = q
 }
 
-// groupOf returns the node group of a node, or nil.
-func (w *World) groupOf(node string) *Group {
+// GroupOf returns the node group of a node, or nil.
+func (w *World) GroupOf(node string) *Group {
 	n := w.nodes[node]
 	if n == nil {
 		return nil

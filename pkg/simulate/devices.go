@@ -40,15 +40,6 @@ func (w *World) removeDevices(node string) {
 	}
 }
 
-// withDevices returns a node with the GPUs of its ResourceSlice.
-func (w *World) withDevices(n *corev1.Node) *corev1.Node {
-	if s := w.slices[n.Name]; s != nil {
-		n = n.DeepCopy()
-		setGPUs(n, int64(len(s.Spec.Devices)))
-	}
-	return n
-}
-
 // allocateClaims stores the allocated claims of a pod. It returns an error if the pod does not get as many GPUs as it requests, or
 // another pod has one of them.
 func (w *World) allocateClaims(a plan.Assignment, p *corev1.Pod) error {

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -34,21 +35,6 @@ func (g *Group) addExternalNodes(w *World, count int) {
 	}
 }
 
-// pendingExternalNodes returns how many nodes of an external group were requested and have not registered.
-func (w *World) pendingExternalNodes(group string) (n int) {
-	if w.Groups[group].external == nil {
-		return 0
-	}
-	for _, r := range w.openRequests() {
-		for _, part := range r.Spec.Nodes {
-			if part.NodeGroup == group {
-				n += int(part.Count) - len(w.cache.ArrivedNodes(r, group))
-			}
-		}
-	}
-	return n
-}
-
 // requestedNodes are nodes that another autoscaler has been asked for, and has not added.
 type requestedNodes struct {
 	request string
@@ -71,7 +57,7 @@ func (w *World) requested() (list []requestedNodes) {
 	if !w.hasExternalGroups() {
 		return nil
 	}
-	for _, r := range w.openRequests() {
+	for _, r := range w.OpenRequests() {
 		for _, part := range r.Spec.Nodes {
 			g := w.Groups[part.NodeGroup]
 			if g == nil || g.external == nil {
@@ -87,7 +73,7 @@ func (w *World) requested() (list []requestedNodes) {
 
 // updateExternalRequests records the nodes that another autoscaler has added, as the executor does while it waits for them.
 func (w *World) updateExternalRequests() {
-	for _, r := range w.openRequests() {
+	for _, r := range w.OpenRequests() {
 		if meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned) {
 			continue
 		}
@@ -108,7 +94,7 @@ func (w *World) updateExternalRequests() {
 		switch {
 		case !external || len(nodes) == 0: // not launched
 		case all:
-			w.updateRequestStatus(r, nodes, condition(v1alpha1.ConditionProvisioned, true, v1alpha1.ReasonLaunched, fmt.Sprintf("%d instances launched", r.Spec.TotalNodes())))
+			w.updateRequestStatus(r, nodes, execute.LaunchConditions(r, nil)...)
 		case !slices.EqualFunc(nodes, r.Status.Nodes, func(x, y v1alpha1.NodeStatus) bool { return slices.Equal(x.Instances, y.Instances) }):
 			w.updateRequestStatus(r, nodes)
 		}

@@ -14,7 +14,6 @@ import (
 
 // PutJob creates a Job. The Job controller creates its pods.
 func (w *World) PutJob(j *batchv1.Job) {
-	w.changes++
 	w.setMetadata(&j.ObjectMeta, "job")
 	w.jobs[keyOf(j)] = j
 	w.cache.Jobs().OnAdd(j, false)
@@ -28,7 +27,7 @@ func (w *World) PutJob(j *batchv1.Job) {
 func (w *World) createJobPod(j *batchv1.Job) bool {
 	p := &corev1.Pod{ObjectMeta: *j.Spec.Template.ObjectMeta.DeepCopy(), Spec: *j.Spec.Template.Spec.DeepCopy()}
 	p.Namespace, p.Name = j.Namespace, fmt.Sprintf("%s-%d", j.Name, w.serial+1)
-	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: batchv1.SchemeGroupVersion.String(), Kind: "Job", Name: j.Name, UID: j.UID, Controller: ptrTrue()}}
+	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: batchv1.SchemeGroupVersion.String(), Kind: "Job", Name: j.Name, UID: j.UID, Controller: new(true)}}
 	return w.createPod(p)
 }
 
@@ -52,13 +51,12 @@ func (w *World) CompleteJob(namespace, name string) error {
 	if j == nil {
 		return fmt.Errorf("complete job %s: not found", key)
 	}
-	w.changes++
 	delete(w.jobs, key)
 	w.deleted[j.UID] = w.Now
 	for _, p := range values(w.podsOf[j.UID]) {
 		done := p.DeepCopy()
 		done.Status.Phase = corev1.PodSucceeded
-		w.putPod(done)
+		w.PutPod(done)
 		w.removePod(done)
 	}
 	w.cache.Jobs().OnDelete(j)

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/ray"
@@ -20,7 +21,6 @@ const kaiScheduler = "kai-scheduler"
 
 // PutRayCluster creates or replaces a RayCluster. KubeRay reconciles its pods.
 func (w *World) PutRayCluster(rc *rayv1.RayCluster) {
-	w.changes++
 	w.putRayCluster(rc)
 	w.Reconcile()
 }
@@ -35,18 +35,6 @@ func (w *World) putRayCluster(rc *rayv1.RayCluster) {
 	notify(w.cache.RayClusters(), old, rc)
 }
 
-// ChangeRayCluster updates a RayCluster.
-func (w *World) ChangeRayCluster(namespace, name string, change func(*rayv1.RayCluster)) error {
-	rc := w.rayClusters[types.NamespacedName{Namespace: namespace, Name: name}]
-	if rc == nil {
-		return fmt.Errorf("change raycluster %s/%s: not found", namespace, name)
-	}
-	rc = rc.DeepCopy()
-	change(rc)
-	w.PutRayCluster(rc)
-	return nil
-}
-
 // DeleteRayCluster deletes a RayCluster. The garbage collector deletes its pods and CapacityRequests later.
 func (w *World) DeleteRayCluster(namespace, name string) error {
 	key := types.NamespacedName{Namespace: namespace, Name: name}
@@ -54,7 +42,6 @@ func (w *World) DeleteRayCluster(namespace, name string) error {
 	if rc == nil {
 		return fmt.Errorf("delete raycluster %s: not found", key)
 	}
-	w.changes++
 	delete(w.rayClusters, key)
 	w.cache.RayClusters().OnDelete(rc)
 	w.deleted[rc.UID] = w.Now
@@ -87,8 +74,8 @@ func (w *World) reconcile(rc *rayv1.RayCluster) {
 	}
 	for i := range rc.Spec.WorkerGroupSpecs {
 		g := &rc.Spec.WorkerGroupSpecs[i]
-		want := int(deref(g.Replicas))
-		want = max(want, int(deref(g.MinReplicas)))
+		want := int(ptr.Deref(g.Replicas, 0))
+		want = max(want, int(ptr.Deref(g.MinReplicas, 0)))
 		if g.MaxReplicas != nil {
 			want = min(want, int(*g.MaxReplicas))
 		}
@@ -119,7 +106,7 @@ func (w *World) reconcileGroup(rc *rayv1.RayCluster, group string, template core
 		have = append(have, p)
 	}
 	slices.SortFunc(have, func(a, b *corev1.Pod) int {
-		return cmp.Or(compare(bound(a), bound(b)), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(len(a.Name), len(b.Name)), compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(bound(a), bound(b)), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
 	})
 	for len(have) > want {
 		w.deletePod(have[len(have)-1], w.Now)
@@ -164,18 +151,9 @@ func workerPod(rc *rayv1.RayCluster, group, name string, template corev1.PodTemp
 	maps.Copy(labels, p.Labels)
 	p.Labels = labels
 	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: rayv1.GroupVersion.String(), Kind: "RayCluster",
-		Name: rc.Name, UID: rc.UID, Controller: ptrTrue()}}
+		Name: rc.Name, UID: rc.UID, Controller: new(true)}}
 	if p.Spec.SchedulerName == "" {
 		p.Spec.SchedulerName = kaiScheduler
 	}
 	return p
-}
-
-func ptrTrue() *bool { t := true; return &t }
-
-func deref(p *int32) int32 {
-	if p == nil {
-		return 0
-	}
-	return *p
 }

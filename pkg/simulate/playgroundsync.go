@@ -59,7 +59,7 @@ func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (ch
 	maps.Copy(all, before)
 	p.manifests, p.world.tooLarge = manifests, nil
 	byName := func(a, b manifestKey) int {
-		return cmp.Or(compare(a.kind, b.kind), compare(a.name.String(), b.name.String()))
+		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.name.String(), b.name.String()))
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(all), byName) {
 		switch old, m := before[key], manifests[key]; {
@@ -156,7 +156,6 @@ func (w *World) replace(key manifestKey, m manifest) error {
 
 // remove deletes an object if it exists.
 func (w *World) remove(key manifestKey) error {
-	w.changes++
 	switch name := key.name; {
 	case key.kind == "Queue" && w.queues[name.Name] != nil:
 		return w.DeleteQueue(name.Name)

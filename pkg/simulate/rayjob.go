@@ -11,7 +11,6 @@ import (
 
 // PutRayJob creates or replaces a RayJob. KubeRay reconciles its RayCluster. The job runs until EndRayJob.
 func (w *World) PutRayJob(j *rayv1.RayJob) {
-	w.changes++
 	w.putRayJob(j)
 	w.reconcileRayJob(j)
 }
@@ -26,25 +25,12 @@ func (w *World) putRayJob(j *rayv1.RayJob) {
 	notify(w.cache.RayJobs(), old, j)
 }
 
-// ChangeRayJob updates a RayJob. KubeRay copies nothing of it to a RayCluster that exists.
-func (w *World) ChangeRayJob(namespace, name string, change func(*rayv1.RayJob)) error {
-	j := w.rayJobs[types.NamespacedName{Namespace: namespace, Name: name}]
-	if j == nil {
-		return fmt.Errorf("change rayjob %s/%s: not found", namespace, name)
-	}
-	j = j.DeepCopy()
-	change(j)
-	w.PutRayJob(j)
-	return nil
-}
-
 // EndRayJob ends the job. KubeRay retries a failed job on a new RayCluster.
 func (w *World) EndRayJob(namespace, name string, failed bool) error {
 	j := w.rayJobs[types.NamespacedName{Namespace: namespace, Name: name}]
 	if j == nil {
 		return fmt.Errorf("end rayjob %s/%s: not found", namespace, name)
 	}
-	w.changes++
 	j = j.DeepCopy()
 	if failed {
 		if err := w.deleteRayClusterOf(j); err != nil {
@@ -92,7 +78,7 @@ func (w *World) reconcileRayJob(j *rayv1.RayJob) {
 		j.Status.StartTime, j.Status.JobDeploymentStatus = &now, rayv1.JobDeploymentStatusInitializing
 		w.putRayJob(j)
 		rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace, Name: j.Status.RayClusterName, Labels: maps.Clone(j.Labels), Annotations: maps.Clone(j.Annotations),
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: rayv1.GroupVersion.String(), Kind: "RayJob", Name: j.Name, UID: j.UID, Controller: ptrTrue()}}},
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: rayv1.GroupVersion.String(), Kind: "RayJob", Name: j.Name, UID: j.UID, Controller: new(true)}}},
 			Spec: *j.Spec.RayClusterSpec.DeepCopy()}
 		w.putRayCluster(rc)
 		w.reconcile(rc)

@@ -30,16 +30,6 @@ func (g *Group) reservationFor(zone string, now time.Time) string {
 	return ""
 }
 
-// reserved returns how many instances were launched in a reservation for a CapacityRequest; "": for any.
-func (g *Group) reserved(request string) (n int) {
-	for _, i := range g.Instances {
-		if i.Reservation != "" && (request == "" || i.CapacityRequest == request) {
-			n++
-		}
-	}
-	return n
-}
-
 // shiftReservations moves the times of the reservations.
 func (g *Group) shiftReservations(by time.Duration) {
 	for k := range g.Reservations {

@@ -1,7 +1,6 @@
 package simulate
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -11,22 +10,10 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/ray"
-	"github.com/capmgr/capmgr/pkg/ray/gcs"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
-
-// SetHeadStatus updates what the head of a RayCluster reports.
-func (w *World) SetHeadStatus(namespace, name string, a gcs.HeadStatus) error {
-	rc := w.rayClusters[types.NamespacedName{Namespace: namespace, Name: name}]
-	if rc == nil {
-		return fmt.Errorf("set head status of raycluster %s/%s: not found", namespace, name)
-	}
-	w.changes++
-	w.cache.SetHeadStatus(string(rc.UID), a)
-	return nil
-}
 
 // resizeWorkerGroup changes the replicas of a worker group as the executor does, without draining Ray nodes.
 func (w *World) resizeWorkerGroup(s plan.ResizeWorkerGroup) error {
@@ -34,37 +21,21 @@ func (w *World) resizeWorkerGroup(s plan.ResizeWorkerGroup) error {
 	if rc == nil {
 		return nil
 	}
-	if int(deref(g.Replicas)) != s.From || !slices.Equal(g.ScaleStrategy.WorkersToDelete, s.WorkersToDelete) {
-		w.skip(s, "it has %d replicas and workersToDelete %v", deref(g.Replicas), g.ScaleStrategy.WorkersToDelete)
+	if int(ptr.Deref(g.Replicas, 0)) != s.From || !slices.Equal(g.ScaleStrategy.WorkersToDelete, s.WorkersToDelete) {
+		w.skip(s, "it has %d replicas and workersToDelete %v", ptr.Deref(g.Replicas, 0), g.ScaleStrategy.WorkersToDelete)
 		return nil
 	}
-	units := map[string]bool{}
 	for _, l := range s.RemovedWorkers {
-		p := w.pods[types.NamespacedName{Namespace: l.Namespace, Name: l.Name}]
-		switch {
-		case p == nil || string(p.UID) != l.UID:
+		if !w.exists(snapshot.ObjectRef{Kind: "Pod", Namespace: l.Namespace, Name: l.Name, UID: l.UID}) {
 			w.skip(s, "pod %s no longer exists", l.Name)
 			return nil
-		case !metav1.IsControlledBy(p, rc) || p.Labels[ray.GroupLabel] != s.Name:
-			return fmt.Errorf("%s names %s, which is not a pod of the worker group", s, l.Name)
 		}
-		units[cmp.Or(l.Replica, l.Name)] = true
-	}
-	if lowered := s.From - s.To; lowered > 0 && lowered != len(units) {
-		return fmt.Errorf("%s removes %d replicas and names %d", s, lowered, len(units))
 	}
 	g.Replicas = ptr.To(int32(s.To)) //nolint:gosec // small
 	g.ScaleStrategy.WorkersToDelete = s.NewWorkersToDelete(s.RemovedWorkers)
-	return w.putResized(rc, v1alpha1.DesiredReplicasAnnotation, s.Name, s.To, s.DesiredReplicas, func(r *ray.GroupRecord) {
-		r.Replicas = &s.To
-		if s.To > s.From || s.RemovesRunning(s.RemovedWorkers) {
-			r.RecordScaling(s.From, s.To, w.Now)
-		}
-		r.Deleted = slices.DeleteFunc(r.Deleted, func(name string) bool { return slices.Contains(s.CompletedDeletions, name) })
-		for _, l := range s.RemovedWorkers {
-			r.Deleted = append(r.Deleted, l.Name)
-		}
-	})
+	annotations, err := execute.ResizeAnnotations(rc.Annotations, w.Now, s, s.RemovedWorkers)
+	w.putResized(rc, annotations)
+	return err
 }
 
 func (w *World) setMaxReplicas(s plan.SetMaxReplicas) error {
@@ -77,10 +48,9 @@ func (w *World) setMaxReplicas(s plan.SetMaxReplicas) error {
 		return nil
 	}
 	g.MaxReplicas = ptr.To(int32(s.To)) //nolint:gosec // small
-	return w.putResized(rc, v1alpha1.DesiredMaxReplicasAnnotation, s.Name, s.To, s.UserMaxReplicas, func(r *ray.GroupRecord) {
-		r.MaxReplicas, r.ScaleGate = &s.To, s.ScaleGate
-		r.RecordScaling(s.From, s.To, w.Now)
-	})
+	annotations, err := execute.MaxReplicasAnnotations(rc.Annotations, w.Now, s)
+	w.putResized(rc, annotations)
+	return err
 }
 
 // workerGroup returns a copy of a RayCluster and its worker group, or nil if they have changed.
@@ -98,26 +68,12 @@ func (w *World) workerGroup(s plan.Step, cluster snapshot.ObjectRef, g plan.Work
 }
 
 // putResized stores a RayCluster with the annotations that the executor writes. KubeRay reconciles it.
-func (w *World) putResized(rc *rayv1.RayCluster, annotation, group string, to, own int, change func(*ray.GroupRecord)) error {
-	record, err := ray.ReadRecord(rc.Annotations)
-	if err != nil {
-		return err
+func (w *World) putResized(rc *rayv1.RayCluster, annotations map[string]string) {
+	for key, value := range annotations {
+		metav1.SetMetaDataAnnotation(&rc.ObjectMeta, key, value)
 	}
-	counts, err := ray.ParseCounts(rc.Annotations[annotation])
-	if err != nil {
-		return err
-	}
-	if delete(counts, group); to != own {
-		counts[group] = own
-	}
-	r := record[group]
-	change(&r)
-	record[group] = r
-	metav1.SetMetaDataAnnotation(&rc.ObjectMeta, annotation, ray.FormatCounts(counts))
-	metav1.SetMetaDataAnnotation(&rc.ObjectMeta, v1alpha1.WorkersAnnotation, record.String())
 	w.putRayCluster(rc)
 	w.reconcile(rc)
-	return nil
 }
 
 // setSuspend suspends or resumes a RayCluster or RayJob.

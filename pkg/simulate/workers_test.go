@@ -28,11 +28,10 @@ func workersOf(w *World, cluster string) (out []string) {
 // A grant changes the replicas of the worker group.
 func TestWorkerSteps(t *testing.T) {
 	w := newTestWorld(t)
-	if err := w.ChangeRayCluster("ml", "train", func(rc *rayv1.RayCluster) {
-		rc.Spec.WorkerGroupSpecs[0].Replicas, rc.Spec.WorkerGroupSpecs[0].MinReplicas, rc.Spec.WorkerGroupSpecs[0].MaxReplicas = ptr.To[int32](2), ptr.To[int32](1), ptr.To[int32](4)
-	}); err != nil {
-		t.Fatal(err)
-	}
+	elastic := values(w.rayClusters)[0].DeepCopy()
+	group := &elastic.Spec.WorkerGroupSpecs[0]
+	group.MinReplicas, group.MaxReplicas = ptr.To[int32](1), ptr.To[int32](4)
+	w.PutRayCluster(elastic)
 	grant := func(n int) int {
 		t.Helper()
 		s := w.Snapshot()
@@ -56,16 +55,6 @@ func TestWorkerSteps(t *testing.T) {
 	}
 	if n := grant(2); n != 0 {
 		t.Errorf("%d steps, although the replicas are as granted", n)
-	}
-}
-
-func TestResizeWithoutNames(t *testing.T) {
-	w := newTestWorld(t)
-	s := w.Snapshot()
-	g := s.Gangs[0]
-	step := plan.ResizeWorkerGroup{Gang: g.Ref(), Cluster: g.RayCluster, WorkerGroupRef: plan.WorkerGroupRef{Name: "w", Hosts: 1}, From: 2, To: 0}
-	if err := w.Apply(&plan.Plan{Rev: s.Rev, Steps: []plan.Step{step}}); err == nil {
-		t.Error("replicas were removed without names")
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -31,7 +30,6 @@ func (m *workload) controller() (*metav1.PartialObjectMetadata, string) {
 
 // PutWorkload creates a Deployment or StatefulSet. Its controller creates the pods.
 func (w *World) PutWorkload(kind string, o metav1.ObjectMeta, replicas int, pods corev1.PodTemplateSpec) {
-	w.changes++
 	m := &workload{kind: kind, owner: &metav1.PartialObjectMetadata{ObjectMeta: o}, replicas: replicas, template: pods}
 	w.setMetadata(&m.owner.ObjectMeta, kind)
 	if kind == state.Deployment {
@@ -59,7 +57,7 @@ func (m *workload) objects() []runtime.Object {
 }
 
 func controlledBy(o metav1.Object, kind string) []metav1.OwnerReference {
-	return []metav1.OwnerReference{{APIVersion: appsv1.SchemeGroupVersion.String(), Kind: kind, Name: o.GetName(), UID: o.GetUID(), Controller: ptrTrue()}}
+	return []metav1.OwnerReference{{APIVersion: appsv1.SchemeGroupVersion.String(), Kind: kind, Name: o.GetName(), UID: o.GetUID(), Controller: new(true)}}
 }
 
 // createMissingPods creates the missing pods of a workload. A StatefulSet replaces a terminating pod when its name is free.
@@ -86,19 +84,4 @@ func (w *World) createMissingPods(m *workload) {
 		}
 		have++
 	}
-}
-
-// ownerQueue returns the queue in the labels of the top owner of a pod, or "".
-func (w *World) ownerQueue(p *corev1.Pod) string {
-	for _, rc := range values(w.rayClusters) {
-		if metav1.IsControlledBy(p, rc) {
-			return ray.Queue(rc.Labels)
-		}
-	}
-	for _, m := range w.workloads {
-		if creator, _ := m.controller(); metav1.IsControlledBy(p, creator) {
-			return ray.Queue(m.owner.Labels)
-		}
-	}
-	return ""
 }

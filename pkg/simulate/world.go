@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -20,7 +22,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
-
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
@@ -37,12 +38,8 @@ type World struct {
 	Config *v1alpha1.Config
 	Groups map[string]*Group // by name in the configuration
 
-	KubeRayStopped bool           // pods of RayClusters are neither created nor deleted
-	WebhookStopped bool           // pods of RayClusters are created with the scheduler name default-scheduler
-	Evictions      map[string]int // how many steps evicted pods of a gang, by "kind/namespace/name"
-
-	// CheckInvariants lets Apply check that a plan keeps the invariants. The time for that grows with the number of pods.
-	CheckInvariants bool
+	KubeRayStopped bool // pods of RayClusters are neither created nor deleted
+	WebhookStopped bool // pods of RayClusters are created with the scheduler name default-scheduler
 
 	cache     *state.Cache
 	fit       *fit.Checker
@@ -68,17 +65,14 @@ type World struct {
 	deleted     map[types.UID]time.Time // when objects that may own others were deleted
 	hanging     map[types.UID]bool      // pods that their kubelet cannot stop
 
-	serial      uint64            // last resource version
-	changes     uint64            // counts changes, to detect outdated plans
-	planChanges map[uint64]uint64 // value of changes for each plan, by revision
-	skipped     []string          // see Skipped
+	serial  uint64   // last resource version
+	skipped []string // see Skipped
 
-	refusedEvictions []string
-	decided          *snapshot.Snapshot // see Decided
-	maxPods          int                // see createPod
-	restoredPods     int                // of the snapshot; they do not count for maxPods
-	tooLarge         error              // why a pod was not created
-	deviceError      error              // why the last plan has no devices for some claims
+	decided      *snapshot.Snapshot // see Decided
+	maxPods      int                // see createPod
+	restoredPods int                // of the snapshot; they do not count for maxPods
+	tooLarge     error              // why a pod was not created
+	deviceError  error              // why the last plan has no devices for some claims
 }
 
 // New returns an empty World. groups has every node group of the configuration.
@@ -116,7 +110,6 @@ func newWorld(config *v1alpha1.Config, groups map[string]*Group, start time.Time
 		gpuNodes:    map[string]*v1alpha1.GPUNode{},
 		deleted:     map[types.UID]time.Time{},
 		hanging:     map[types.UID]bool{},
-		planChanges: map[uint64]uint64{}, Evictions: map[string]int{},
 	}
 	for _, c := range config.NodeGroups {
 		if groups[c.Name] == nil {
@@ -135,7 +128,6 @@ func (w *World) Restart() {
 	}
 	w.cache, w.scheduler = state.New(w.Config), scheduler.New(w.fit)
 	w.cache.Restore(left)
-	w.changes++
 	w.notifyAll()
 }
 
@@ -216,7 +208,6 @@ func (w *World) Decide() *plan.Plan {
 	w.fit.Begin(s)
 	p := w.scheduler.Decide(s)
 	w.deviceError = devices.Allocate(s, p)
-	w.planChanges[p.Rev] = w.changes
 	return p
 }
 
@@ -283,7 +274,6 @@ func notify[T any](h cache.ResourceEventHandler, old, o *T) {
 
 // PutQueue creates or replaces a queue.
 func (w *World) PutQueue(q *queuev2.Queue) {
-	w.changes++
 	old := w.queues[q.Name]
 	if old != nil {
 		q.UID, q.CreationTimestamp = old.UID, old.CreationTimestamp
@@ -293,32 +283,12 @@ func (w *World) PutQueue(q *queuev2.Queue) {
 	notify(w.cache.Queues(), old, q)
 }
 
-// LimitQueue sets the limit of a queue, in GPUs or CPU cores.
-func (w *World) LimitQueue(name, what string, limit float64) error {
-	q := w.queues[name]
-	if q == nil {
-		return fmt.Errorf("limit queue %s: not found", name)
-	}
-	q = q.DeepCopy()
-	switch what {
-	case "gpus":
-		q.Spec.Resources.GPU.Limit = limit
-	case "cpus":
-		q.Spec.Resources.CPU.Limit = limit * 1000
-	default:
-		return fmt.Errorf("limit queue %s: unknown resource %q", name, what)
-	}
-	w.PutQueue(q)
-	return nil
-}
-
 // DeleteQueue deletes a queue.
 func (w *World) DeleteQueue(name string) error {
 	q := w.queues[name]
 	if q == nil {
 		return fmt.Errorf("delete queue %s: not found", name)
 	}
-	w.changes++
 	delete(w.queues, name)
 	w.cache.Queues().OnDelete(q)
 	return nil
@@ -326,7 +296,6 @@ func (w *World) DeleteQueue(name string) error {
 
 // PutNode creates or replaces a node.
 func (w *World) PutNode(n *corev1.Node) {
-	w.changes++
 	old := w.nodes[n.Name]
 	if old != nil {
 		n.UID, n.CreationTimestamp = old.UID, old.CreationTimestamp
@@ -354,7 +323,6 @@ func (w *World) DeleteNode(name string) error {
 	if n == nil {
 		return fmt.Errorf("delete node %s: not found", name)
 	}
-	w.changes++
 	delete(w.nodes, name)
 	w.removeDevices(name)
 	w.cache.Nodes().OnDelete(n)
@@ -380,7 +348,6 @@ func (w *World) ReportGPUs(node string, report v1alpha1.GPUNodeReport) error {
 	if w.nodes[node] == nil {
 		return fmt.Errorf("report the GPUs of node %s: not found", node)
 	}
-	w.changes++
 	old, n := w.gpuNodes[node], &v1alpha1.GPUNode{ObjectMeta: metav1.ObjectMeta{Name: node}, GPUNodeReport: report}
 	w.setMetadata(&n.ObjectMeta, "gpunode")
 	w.gpuNodes[node] = n
@@ -390,7 +357,6 @@ func (w *World) ReportGPUs(node string, report v1alpha1.GPUNodeReport) error {
 
 // PutPodGroup creates or replaces a PodGroup.
 func (w *World) PutPodGroup(g *schedulingv1beta1.PodGroup) {
-	w.changes++
 	old := w.podGroups[keyOf(g)]
 	if old != nil {
 		g.UID, g.CreationTimestamp = old.UID, old.CreationTimestamp
@@ -402,7 +368,6 @@ func (w *World) PutPodGroup(g *schedulingv1beta1.PodGroup) {
 
 // PutPodTemplate creates or replaces a PodTemplate.
 func (w *World) PutPodTemplate(t *corev1.PodTemplate) {
-	w.changes++
 	w.setMetadata(&t.ObjectMeta, "podtemplate")
 	w.templates[keyOf(t)] = t
 	w.cache.PodTemplates().OnAdd(t, false)
@@ -410,7 +375,6 @@ func (w *World) PutPodTemplate(t *corev1.PodTemplate) {
 
 // PutBuffer creates a CapacityBuffer.
 func (w *World) PutBuffer(u *unstructured.Unstructured) {
-	w.changes++
 	u.SetUID(types.UID("buffer-" + u.GetName()))
 	w.buffers[keyOf(u)] = u
 	w.cache.CapacityBuffers().OnAdd(u, false)
@@ -418,11 +382,6 @@ func (w *World) PutBuffer(u *unstructured.Unstructured) {
 
 // PutPod creates or replaces a pod. A pod with a node runs.
 func (w *World) PutPod(p *corev1.Pod) {
-	w.changes++
-	w.putPod(p)
-}
-
-func (w *World) putPod(p *corev1.Pod) {
 	key := keyOf(p)
 	old := w.pods[key]
 	if old != nil {
@@ -463,18 +422,6 @@ func (w *World) dropPod(p *corev1.Pod) {
 		}
 	}
 	w.cache.Pods().OnDelete(p)
-}
-
-// ChangePod updates a pod.
-func (w *World) ChangePod(namespace, name string, change func(*corev1.Pod)) error {
-	p := w.pods[types.NamespacedName{Namespace: namespace, Name: name}]
-	if p == nil {
-		return fmt.Errorf("change pod %s/%s: not found", namespace, name)
-	}
-	p = p.DeepCopy()
-	change(p)
-	w.PutPod(p)
-	return nil
 }
 
 // DeletePod deletes a pod with the grace period of its spec. Its controller creates another one.
@@ -530,7 +477,6 @@ func (w *World) terminatePod(p *corev1.Pod, at time.Time, gracePeriod time.Durat
 }
 
 func (w *World) removePod(p *corev1.Pod) {
-	w.changes++
 	w.deleted[p.UID] = w.Now
 	delete(w.hanging, p.UID)
 	w.dropPod(p)
@@ -565,7 +511,6 @@ func (w *World) collectGarbage() {
 		w.deletePod(p, at)
 	}
 	for _, r := range selected(w.requests, func(r *v1alpha1.CapacityRequest) bool { _, is := due(r); return is }) {
-		w.changes++
 		delete(w.requests, keyOf(r))
 		w.cache.CapacityRequests().OnDelete(r)
 	}
@@ -579,21 +524,8 @@ func sorted[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m))
 
 func sortedNames[V any](m map[types.NamespacedName]V) []types.NamespacedName {
 	return slices.SortedFunc(maps.Keys(m), func(a, b types.NamespacedName) int {
-		if a.Namespace != b.Namespace {
-			return compare(a.Namespace, b.Namespace)
-		}
-		return compare(a.Name, b.Name)
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
-}
-
-func compare(a, b string) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
 }
 
 // selected returns some values by namespace and name.
@@ -614,3 +546,14 @@ func values[V any](m map[types.NamespacedName]V) []V {
 	}
 	return out
 }
+
+// OpenRequests returns the CapacityRequests that are neither Failed nor Released.
+func (w *World) OpenRequests() []*v1alpha1.CapacityRequest {
+	return slices.DeleteFunc(w.Requests(), func(r *v1alpha1.CapacityRequest) bool {
+		return meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionFailed) ||
+			meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReleased)
+	})
+}
+
+// BelongsToNode reports whether a pod is part of its node.
+func (w *World) BelongsToNode(p *corev1.Pod) bool { return w.cache.BelongsToNode(p) }

@@ -1,7 +1,6 @@
 package simulate
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -20,7 +19,7 @@ import (
 
 var start = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 
-// newWorld has a queue with a limit of two GPUs, a RayCluster with a head and two GPU workers, and a node group with
+// newTestWorld has a queue with a limit of two GPUs, a RayCluster with a head and two GPU workers, and a node group with
 // two usable nodes and one instance without a node.
 func newTestWorld(t *testing.T) *World {
 	t.Helper()
@@ -36,7 +35,6 @@ func newTestWorld(t *testing.T) *World {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.CheckInvariants = true
 	free := queuev2.QueueResource{Quota: -1, Limit: -1}
 	w.PutQueue(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: queuev2.QueueSpec{
 		Resources: &queuev2.QueueResources{GPU: queuev2.QueueResource{Quota: -1, Limit: 2}, CPU: free, Memory: free}}})
@@ -85,63 +83,6 @@ func (w *World) bindPods(pairs ...string) plan.Bind {
 
 func (w *World) bindAll() plan.Bind {
 	return w.bindPods("head", "g5-01", "w-worker-1", "g5-01", "w-worker-2", "g5-02")
-}
-
-// TestInvariants has a plan that violates each invariant.
-func TestInvariants(t *testing.T) {
-	taint := func(n *corev1.Node) { n.Spec.Taints = []corev1.Taint{{Key: "x", Effect: corev1.TaintEffectNoSchedule}} }
-	cases := map[string]struct {
-		plan func(*World) []plan.Step
-		want string // part of the error, if any
-	}{
-		"complete gang": {func(w *World) []plan.Step { return []plan.Step{w.bindAll()} }, ""},
-		"partial gang":  {func(w *World) []plan.Step { return []plan.Step{w.bindPods("head", "g5-01", "w-worker-1", "g5-01")} }, "partly bound: 1 of 2 pods of group w"},
-		"more GPUs than the node has": {func(w *World) []plan.Step {
-			return []plan.Step{w.bindPods("head", "g5-01", "w-worker-1", "g5-02", "w-worker-2", "g5-02")}
-		}, "g5-02 is overcommitted"},
-		"taint not tolerated": {func(w *World) []plan.Step {
-			_ = w.ChangeNode("g5-02", taint)
-			return []plan.Step{w.bindAll()}
-		}, "has the taint x:NoSchedule"},
-		"node without its GPUs": {func(w *World) []plan.Step {
-			_, _ = w.Boot("g5", 1, nil)
-			return []plan.Step{w.bindPods("head", "g5-03", "w-worker-1", "g5-01", "w-worker-2", "g5-02")}
-		}, "advertises 0 of 1 GPUs"},
-		"limit of the queue": {func(w *World) []plan.Step {
-			_ = w.LimitQueue("q", "gpus", 1)
-			return []plan.Step{w.bindAll()}
-		}, "puts queue q over its GPU limit"},
-		"maximum of the node group": {func(w *World) []plan.Step {
-			purchase := plan.Purchase{Group: "g5", Count: 1, Token: "t"}
-			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}}
-		}, "node group g5 has 4 instances, more than its maximum"},
-		"purchase limit of the queue": {func(w *World) []plan.Step {
-			purchase := plan.Purchase{Group: "g5", Count: 2, Token: "t"}
-			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}}
-		}, "queue q has 2 bought GPUs of at most 1"},
-		"minimum of the node group": {func(*World) []plan.Step {
-			return []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-g5-01"}, plan.TerminateNode{Group: "g5", Instance: "i-g5-02"}, plan.TerminateNode{Group: "g5", Instance: "i-g5-03"}}
-		}, "below its minimum of 1"},
-		"eviction below the minimum": {func(w *World) []plan.Step {
-			if err := w.Apply(&plan.Plan{Steps: []plan.Step{w.bindAll()}}); err != nil {
-				panic(err)
-			}
-			ref := w.bindAll().Assignments[1]
-			return []plan.Step{plan.Evict{Gang: w.rayCluster(), Pods: []plan.PodRef{{Namespace: "ml", Name: ref.Pod, UID: ref.UID}}}}
-		}, "keeps 1 of 2 pods of group w"},
-	}
-	for name, c := range cases {
-		t.Run(name, func(t *testing.T) {
-			w := newTestWorld(t)
-			err := w.Apply(&plan.Plan{Steps: c.plan(w)})
-			switch {
-			case c.want == "" && err != nil:
-				t.Errorf("%v", err)
-			case c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)):
-				t.Errorf("got %v, want %q", err, c.want)
-			}
-		})
-	}
 }
 
 // TestApplySkipsOutdatedSteps replaces a pod, and binds a pod to an idle node, after the decision.

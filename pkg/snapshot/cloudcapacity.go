@@ -13,6 +13,7 @@ type GroupZone struct {
 // LaunchFailure is a series of launches that the cloud refused.
 type LaunchFailure struct {
 	Cause               string // one of the constants below, or another reason of CapacityRequests
+	InstanceType        string // that was refused last; a quota applies to several
 	First, Last         time.Time
 	Count               int
 	Requested, Launched int // instances, in the last launch

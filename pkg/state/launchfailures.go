@@ -13,15 +13,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// backoff doubles from a first to a longest duration.
-type backoff struct{ first, longest time.Duration }
-
-// after returns how long to wait after a number of failures in a row.
-func (b backoff) after(failures int) time.Duration {
-	const maxDoublings = 10 // more than any backoff here needs
-	return min(b.longest, b.first<<min(failures-1, maxDoublings))
-}
-
 // launchFailureReset is how long after a failure the next one counts as the first.
 const launchFailureReset = 2 * time.Hour
 
@@ -92,6 +83,7 @@ func (b *builder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.Node
 		f.Count++
 	}
 	if !at.Before(f.Last) {
+		f.InstanceType = st.LaunchFailure.InstanceType
 		f.Cause, f.Last, f.Launched = st.LaunchFailure.Reason, at, len(st.Instances)
 		for _, n := range r.Spec.Nodes {
 			if n.NodeGroup == st.NodeGroup {
@@ -106,7 +98,7 @@ func (b *builder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.Node
 func (b *builder) launchFailuresOf(g *snapshot.NodeGroup) (failures []snapshot.LaunchFailure) {
 	for _, scope := range b.launchScopes(g.Name, g.Zone) {
 		f, found := b.launchFailures[scope]
-		if f.Cause == snapshot.InsufficientCapacity && scope.group != "" && !g.External {
+		if f.Cause == snapshot.InsufficientCapacity && scope.group != "" && !g.HidesInstances {
 			f.Cause = snapshot.NodeGroupFull
 		}
 		if found {

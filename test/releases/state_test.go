@@ -27,6 +27,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/config"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -140,7 +141,7 @@ func TestAnnotationsAndLaunchFailuresCount(t *testing.T) {
 		if !gangs["created-suspended"].StartSuspended {
 			t.Error("the annotation for admission has no effect")
 		}
-		if g := s.NodeGroup("g5-xlarge-a"); !g.BackoffUntil.After(noon) {
+		if g := s.NodeGroup("g5-xlarge-a"); !scaling.BackoffOf(g, s.Now).Until.After(noon) {
 			t.Errorf("no back-off after the failed launch: %+v", g)
 		}
 	})

@@ -20,11 +20,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/test/invariants"
 )
 
 // scenario is the state of a running scenario.
 type scenario struct {
-	world *simulate.World
+	world *invariants.World
 	start time.Time
 	files map[string][]byte
 	plan  *plan.Plan // the last plan
@@ -441,7 +442,7 @@ func createFile(s *scenario, args []string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("the scenario has no file %s", args[0])
 	}
-	return "", create(s.world, data)
+	return "", create(s.world.World, data)
 }
 
 // parseObject splits "kind/name" or "kind/namespace/name".

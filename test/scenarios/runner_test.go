@@ -12,6 +12,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/config"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/test/invariants"
 )
 
 // Names of files in a scenario.
@@ -47,11 +48,12 @@ func newScenario(a *txtar.Archive) (*scenario, error) {
 			return nil, fmt.Errorf("%s: %w", clusterFile, err)
 		}
 	}
-	if s.world, err = simulate.New(config, groups, startTime); err != nil {
+	world, err := simulate.New(config, groups, startTime)
+	if err != nil {
 		return nil, err
 	}
-	s.world.CheckInvariants = true
-	if err := create(s.world, s.files[clusterFile]); err != nil {
+	s.world = invariants.Check(world)
+	if err := create(s.world.World, s.files[clusterFile]); err != nil {
 		return nil, fmt.Errorf("%s: %w", clusterFile, err)
 	}
 	return s, nil

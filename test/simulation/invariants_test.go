@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/test/invariants"
 )
 
 // checkBind checks the node and the queue of a pod that was just bound.
@@ -24,7 +24,7 @@ func (w *world) checkBind(p *corev1.Pod) {
 	pods := slices.DeleteFunc(w.podsOn(n.Name), func(o *corev1.Pod) bool {
 		return foreign(o) && time.Since(o.CreationTimestamp.Time) < watchLag
 	})
-	if err := simulate.CheckNode(n, pods); err != nil {
+	if err := invariants.CheckNode(n, pods); err != nil {
 		w.violation("%v", err)
 	}
 	w.checkSharedGPUs(p)

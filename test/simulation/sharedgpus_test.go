@@ -13,8 +13,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/test/invariants"
 )
 
 const systemNamespace = "capmgr-system"
@@ -82,7 +82,7 @@ func (a podAPI) Create(ctx context.Context, p *corev1.Pod, _ metav1.CreateOption
 		p.Status.Phase = corev1.PodPending
 		w.pods.put(p)
 		w.logLocked("created %s on %s", p.Name, n.Name)
-		if err := simulate.CheckNode(n, w.podsOn(n.Name)); err != nil {
+		if err := invariants.CheckNode(n, w.podsOn(n.Name)); err != nil {
 			w.violation("%s gets no GPU: %v", p.Name, err)
 		}
 		return nil

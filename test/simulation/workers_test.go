@@ -27,8 +27,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/ray/gcs"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/test/fakekuberay"
 )
 
 //go:embed testdata/worker-seeds
@@ -158,7 +158,7 @@ func (discardEvents) Event(runtime.Object, string, string, string) {}
 func newWorkersWorld(seed uint64) *workersWorld {
 	r := rand.New(rand.NewPCG(seed, 7)) //nolint:gosec // reproducible, not secret
 	w := &workersWorld{r: r, faults: &faultSource{seed: seed, count: map[string]uint64{}}, configMaps: fake.NewClientset().CoreV1(), clusters: map[string]*rayv1.RayCluster{}, nodes: map[string]*rayNode{},
-		operator: &simulate.Operator{}, headDownUntil: map[string]time.Time{}, headStatuses: map[string]gcs.HeadStatus{}, manifests: map[string]rayv1.WorkerGroupSpec{},
+		operator: &fakekuberay.Operator{}, headDownUntil: map[string]time.Time{}, headStatuses: map[string]gcs.HeadStatus{}, manifests: map[string]rayv1.WorkerGroupSpec{},
 		grants: map[string]grant{}, userReplicas: map[string]int32{}, writtenByOthers: map[string]bool{}, fieldConflicts: map[string]int{}}
 	for k := range 2 + r.IntN(2) {
 		name := fmt.Sprintf("rc%d", k)
@@ -422,7 +422,7 @@ func (w *workersWorld) runKubeRay() {
 		deleted, created := w.operator.Reconcile(rc, w.pods, func() int { w.serial++; return w.serial })
 		for _, d := range deleted {
 			k := slices.IndexFunc(w.pods, func(p *corev1.Pod) bool { return p.Name == d.Pod })
-			if d.Reason == simulate.Surplus && !w.writtenByOthers[name] && w.pods[k].DeletionTimestamp == nil {
+			if d.Reason == fakekuberay.Surplus && !w.writtenByOthers[name] && w.pods[k].DeletionTimestamp == nil {
 				w.violation("KubeRay deletes the surplus pod %s of %s after a change by capmgr", d.Pod, name)
 			}
 			w.deletePod(w.pods[k], string(d.Reason))
@@ -436,7 +436,7 @@ func (w *workersWorld) runKubeRay() {
 	}
 }
 
-func (w *workersWorld) makePod(rc *rayv1.RayCluster, c simulate.Creation) {
+func (w *workersWorld) makePod(rc *rayv1.RayCluster, c fakekuberay.Creation) {
 	w.serial++
 	kind := "worker"
 	if c.Group == ray.HeadGroup {

@@ -23,8 +23,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/ray/demand"
 	"github.com/capmgr/capmgr/pkg/ray/gcs"
-	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/test/fakekuberay"
 )
 
 // workersWorld has a few RayClusters with their pods and Ray nodes, KubeRay, Ray's autoscaler, users and GitOps tools.
@@ -38,7 +38,7 @@ type workersWorld struct {
 	clusters          map[string]*rayv1.RayCluster
 	pods              []*corev1.Pod // in the order of the API server
 	nodes             map[string]*rayNode
-	operator          *simulate.Operator
+	operator          *fakekuberay.Operator
 	operatorDownUntil time.Time            // until when KubeRay does not run
 	headDownUntil     map[string]time.Time // until when the head does not respond, by cluster
 	headStatuses      map[string]gcs.HeadStatus

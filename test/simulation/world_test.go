@@ -16,7 +16,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/test/fakekuberay"
 )
 
 // world has the objects of the API server and the state of the cloud provider.
@@ -31,7 +31,7 @@ type world struct {
 	nodes          *store[*corev1.Node]
 	queues         *store[*queuev2.Queue]
 	clusters       *store[*rayv1.RayCluster]
-	operator       simulate.Operator
+	operator       fakekuberay.Operator
 	requests       *store[*v1alpha1.CapacityRequest]
 	budgets        *store[*policyv1.PodDisruptionBudget]
 	stateConfigMap *corev1.ConfigMap // saved state of the manager

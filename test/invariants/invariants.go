@@ -1,13 +1,14 @@
-package simulate
+package invariants
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
@@ -15,23 +16,17 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/gpusharing"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // The invariants use only the objects of the cluster, and no code of the packages that make decisions.
 
-// check checks an invariant if CheckInvariants is set.
-func (w *World) check(invariant func() error) error {
-	if !w.CheckInvariants {
-		return nil
-	}
-	return invariant()
-}
-
-// Check returns an error for each node whose pods request more than its allocatable resources, and for each shared GPU with too many pods.
-func (w *World) Check() error {
+// checkNodes returns an error for each node whose pods request more than its allocatable resources, and for each shared GPU with too many pods.
+func (w *objects) checkNodes() error {
 	var errs []error
 	for _, n := range w.Nodes() {
 		n = w.withDevices(n)
@@ -61,8 +56,8 @@ func CheckNode(n *corev1.Node, pods []*corev1.Pod) error {
 }
 
 // checkBind checks that a pod may run on its node.
-func (w *World) checkBind(p *corev1.Pod) error {
-	n := w.nodes[p.Spec.NodeName]
+func (w *objects) checkBind(p *corev1.Pod) error {
+	n := w.Node(p.Spec.NodeName)
 	wrong := func(format string, args ...any) error {
 		return fmt.Errorf("pod %s/%s is bound to %s, which %s", p.Namespace, p.Name, n.Name, fmt.Sprintf(format, args...))
 	}
@@ -76,7 +71,7 @@ func (w *World) checkBind(p *corev1.Pod) error {
 	}):
 		return wrong("is not Ready")
 	}
-	if g := w.groupOf(n.Name); g != nil {
+	if g := w.GroupOf(n.Name); g != nil {
 		if has := w.withDevices(n).Status.Allocatable[v1alpha1.GPUResource]; has.Value() < g.Shape.GPUs {
 			return wrong("advertises %d of %d GPUs", has.Value(), g.Shape.GPUs)
 		}
@@ -91,7 +86,7 @@ func (w *World) checkBind(p *corev1.Pod) error {
 			return wrong("does not have the label %s=%s", key, value)
 		}
 	}
-	for _, r := range w.openRequests() {
+	for _, r := range w.OpenRequests() {
 		if !w.owns(r, p) && w.leavesTooLittle(r, n) && slices.ContainsFunc(r.Status.Nodes, func(s v1alpha1.NodeStatus) bool {
 			return slices.ContainsFunc(s.Instances, func(id string) bool { return w.nodeOf(s.NodeGroup, id) == n.Name })
 		}) {
@@ -102,10 +97,10 @@ func (w *World) checkBind(p *corev1.Pod) error {
 }
 
 // leavesTooLittle reports whether the pending pods of a CapacityRequest's gang need more than is free on a node.
-func (w *World) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) bool {
+func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) bool {
 	free, _ := fit.Allocatable(w.withDevices(n))
 	exist := false
-	for _, p := range w.Pods() {
+	for _, p := range w.pods {
 		exist = exist || w.owns(r, p)
 		if !terminated(p) && (p.Spec.NodeName == n.Name || p.Spec.NodeName == "" && w.owns(r, p)) {
 			free = free.Sub(fit.Requests(p))
@@ -116,7 +111,7 @@ func (w *World) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) boo
 
 // checkGang checks that a gang that has just started has its minimum. The minimum of a gang that runs already does not
 // change.
-func (w *World) checkGang(b plan.Bind) error {
+func (w *objects) checkGang(b plan.Bind) error {
 	rc := w.rayClusters[types.NamespacedName{Namespace: b.Gang.Namespace, Name: b.Gang.Name}]
 	if b.Gang.Kind != "RayCluster" || rc == nil {
 		return nil
@@ -125,7 +120,7 @@ func (w *World) checkGang(b plan.Bind) error {
 	for _, a := range b.Assignments {
 		started[a.UID] = true
 	}
-	for _, p := range w.Pods() {
+	for _, p := range w.pods {
 		if metav1.IsControlledBy(p, rc) && p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil && !started[string(p.UID)] {
 			return nil
 		}
@@ -137,7 +132,7 @@ func (w *World) checkGang(b plan.Bind) error {
 	var errs []error
 	for _, g := range groups {
 		have := 0
-		for _, p := range w.Pods() {
+		for _, p := range w.pods {
 			if metav1.IsControlledBy(p, rc) && p.Labels[ray.GroupLabel] == g.Name && p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil {
 				have++
 			}
@@ -149,13 +144,13 @@ func (w *World) checkGang(b plan.Bind) error {
 	return errors.Join(errs...)
 }
 
-func (w *World) isInterrupted(node string) bool {
-	n := w.nodes[node]
+func (w *objects) isInterrupted(node string) bool {
+	n := w.Node(node)
 	return n != nil && slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint })
 }
 
 // checkEviction checks that an eviction is for another gang, and that the gang keeps its minimum or is evicted completely.
-func (w *World) checkEviction(e plan.Evict) error {
+func (w *objects) checkEviction(e plan.Evict) error {
 	var errs []error
 	evicted := map[types.UID]bool{}
 	for _, ref := range e.Pods {
@@ -177,7 +172,7 @@ func (w *World) checkEviction(e plan.Evict) error {
 	}
 	for _, g := range groups {
 		left, deleted := 0, 0
-		for _, p := range w.Pods() {
+		for _, p := range w.pods {
 			if !metav1.IsControlledBy(p, rc) || p.Labels[ray.GroupLabel] != g.Name || p.Spec.NodeName == "" || terminated(p) || p.DeletionTimestamp != nil {
 				continue
 			}
@@ -199,7 +194,7 @@ func (w *World) checkEviction(e plan.Evict) error {
 }
 
 // checkLimits checks the limits of the queue and its ancestors for the resources that the bound pods request.
-func (w *World) checkLimits(b plan.Bind) error {
+func (w *objects) checkLimits(b plan.Bind) error {
 	var requested snapshot.Resources
 	for _, a := range b.Assignments {
 		requested = requested.Add(w.usageOf(w.pods[types.NamespacedName{Namespace: a.Namespace, Name: a.Pod}]))
@@ -207,7 +202,7 @@ func (w *World) checkLimits(b plan.Bind) error {
 	var errs []error
 	for _, q := range w.queueAndAncestors(b.Queue) {
 		var used snapshot.Resources
-		for _, p := range w.Pods() {
+		for _, p := range w.pods {
 			if p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil && slices.Contains(w.queueAndAncestors(w.queueOf(p)), q) {
 				used = used.Add(w.usageOf(p))
 			}
@@ -232,11 +227,11 @@ func (w *World) checkLimits(b plan.Bind) error {
 }
 
 // checkQueueUsage compares the usage of queues in a plan with the requests of their pods.
-func (w *World) checkQueueUsage(p *plan.Plan) error {
+func (w *objects) checkQueueUsage(p *plan.Plan) error {
 	var errs []error
 	for _, r := range p.Queues {
 		var used snapshot.Resources
-		for _, pod := range w.Pods() {
+		for _, pod := range w.pods {
 			if pod.Spec.NodeName != "" && !terminated(pod) && pod.DeletionTimestamp == nil && slices.Contains(w.queueAndAncestors(w.queueOf(pod)), r.Name) {
 				used = used.Add(w.usageOf(pod))
 			}
@@ -249,7 +244,7 @@ func (w *World) checkQueueUsage(p *plan.Plan) error {
 }
 
 // checkTermination checks that an instance is neither reserved nor needed for the minimum of its group.
-func (w *World) checkTermination(s plan.TerminateNode, g *Group, i *Instance) error {
+func (w *objects) checkTermination(s plan.TerminateNode, g *simulate.Group, i *simulate.Instance) error {
 	minimum := g.Min
 	for _, c := range w.Config.NodeGroups {
 		if c.Name == g.Name {
@@ -260,7 +255,7 @@ func (w *World) checkTermination(s plan.TerminateNode, g *Group, i *Instance) er
 	if len(g.Instances)-1 < minimum && !broken {
 		return fmt.Errorf("terminating %s leaves node group %s below its minimum of %d", i.ID, g.Name, minimum)
 	}
-	for _, r := range w.openRequests() {
+	for _, r := range w.OpenRequests() {
 		for _, st := range r.Status.Nodes {
 			if slices.Contains(st.Instances, i.ID) && !w.provisionTimedOut(g, i) {
 				return fmt.Errorf("terminating %s, which CapacityRequest %s/%s reserves", i.ID, r.Namespace, r.Name)
@@ -272,7 +267,7 @@ func (w *World) checkTermination(s plan.TerminateNode, g *Group, i *Instance) er
 
 // provisionTimedOut reports whether an instance is older than the provision timeout. Its CapacityRequest no longer
 // protects it then.
-func (w *World) provisionTimedOut(g *Group, i *Instance) bool {
+func (w *objects) provisionTimedOut(g *simulate.Group, i *simulate.Instance) bool {
 	for _, c := range w.Config.NodeGroups {
 		if c.Name == g.Name {
 			return w.Now.Sub(i.Launched) > c.ProvisionTimeout.Duration
@@ -282,17 +277,17 @@ func (w *World) provisionTimedOut(g *Group, i *Instance) bool {
 }
 
 // checkPurchaseLimits checks the limits on purchases of node groups, the cluster and queues.
-func (w *World) checkPurchaseLimits() error {
+func (w *objects) checkPurchaseLimits() error {
 	var errs []error
 	total, cost := 0, int64(0)
 	for _, c := range w.Config.NodeGroups {
 		g := w.Groups[c.Name]
-		n := len(g.Instances) + w.pendingExternalNodes(c.Name)
+		n := len(g.Instances) + w.requestedExternally(c.Name)
 		if n > int(*c.MaxNodes) || n > g.Max {
 			errs = append(errs, fmt.Errorf("node group %s has %d instances, more than its maximum", c.Name, n))
 		}
 		total += n
-		cost += int64(n-g.reserved("")) * w.price(c.Name)
+		cost += int64(n-reservedInstances(g, "")) * w.price(c.Name)
 	}
 	l := w.Config.Limits
 	if l.MaxNodes != nil && total > int(*l.MaxNodes) {
@@ -301,7 +296,7 @@ func (w *World) checkPurchaseLimits() error {
 	if l.MaxHourlyCost != nil && cost > l.MaxHourlyCost.Micros() {
 		errs = append(errs, fmt.Errorf("the cluster costs %d micro-dollars per hour of at most %d", cost, l.MaxHourlyCost.Micros()))
 	}
-	for _, name := range sorted(w.Config.Queues) {
+	for _, name := range slices.Sorted(maps.Keys(w.Config.Queues)) {
 		if s := w.Config.Queues[name].Scaling; s != nil {
 			errs = append(errs, w.checkQueuePurchaseLimits(name, s))
 		}
@@ -311,14 +306,14 @@ func (w *World) checkPurchaseLimits() error {
 
 // checkQueuePurchaseLimits counts the nodes of open CapacityRequests of a queue, and the GPUs that its pods use on
 // other managed nodes.
-func (w *World) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) error {
+func (w *objects) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) error {
 	gpus, cost, reserved := int64(0), int64(0), map[string]bool{}
-	for _, r := range w.openRequests() {
+	for _, r := range w.OpenRequests() {
 		mine := slices.Contains(w.queueAndAncestors(r.Spec.Queue), queue)
 		for _, n := range r.Spec.Nodes {
 			if mine {
 				gpus += int64(n.Count) * w.Groups[n.NodeGroup].Shape.GPUs
-				cost += int64(int(n.Count)-w.Groups[n.NodeGroup].reserved(r.Namespace+"/"+r.Name)) * w.price(n.NodeGroup)
+				cost += int64(int(n.Count)-reservedInstances(w.Groups[n.NodeGroup], r.Namespace+"/"+r.Name)) * w.price(n.NodeGroup)
 			}
 		}
 		for _, st := range r.Status.Nodes {
@@ -327,8 +322,8 @@ func (w *World) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) erro
 			}
 		}
 	}
-	for _, p := range w.Pods() {
-		g := w.groupOf(p.Spec.NodeName)
+	for _, p := range w.pods {
+		g := w.GroupOf(p.Spec.NodeName)
 		if g != nil && !terminated(p) && !reserved[p.Spec.NodeName] && slices.Contains(w.queueAndAncestors(w.queueOf(p)), queue) {
 			gpus += w.usageOf(p).MilliGPU / 1000
 		}
@@ -343,7 +338,7 @@ func (w *World) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) erro
 	return errors.Join(errs...)
 }
 
-func (w *World) price(group string) int64 {
+func (w *objects) price(group string) int64 {
 	for _, c := range w.Config.NodeGroups {
 		if c.Name == group && c.HourlyPrice != nil {
 			return c.HourlyPrice.Micros()
@@ -352,16 +347,8 @@ func (w *World) price(group string) int64 {
 	return int64(w.Groups[group].PricePerHour*1e6 + 0.5)
 }
 
-// openRequests returns the CapacityRequests that are neither Failed nor Released.
-func (w *World) openRequests() []*v1alpha1.CapacityRequest {
-	return slices.DeleteFunc(w.Requests(), func(r *v1alpha1.CapacityRequest) bool {
-		return meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionFailed) ||
-			meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReleased)
-	})
-}
-
 // owns reports whether a pod belongs to the gang of a CapacityRequest.
-func (w *World) owns(r *v1alpha1.CapacityRequest, p *corev1.Pod) bool {
+func (w *objects) owns(r *v1alpha1.CapacityRequest, p *corev1.Pod) bool {
 	if s := p.Spec.SchedulingGroup; s != nil && r.Spec.Gang.Kind == "PodGroup" {
 		return r.Namespace == p.Namespace && r.Spec.Gang.Name == *s.PodGroupName
 	}
@@ -377,29 +364,98 @@ func (w *World) owns(r *v1alpha1.CapacityRequest, p *corev1.Pod) bool {
 	return r.Spec.Gang.UID == p.UID || r.Spec.Gang.UID == owner.UID
 }
 
-func (w *World) nodeOf(group, instance string) string {
+func (w *objects) nodeOf(group, instance string) string {
 	if g := w.Groups[group]; g != nil && g.Instance(instance) != nil {
 		return g.Instance(instance).Node
 	}
 	return ""
 }
 
-// BelongsToNode reports whether a pod is part of its node.
-func (w *World) BelongsToNode(p *corev1.Pod) bool { return w.cache.BelongsToNode(p) }
-
 // queueOf returns the queue of a pod that capmgr schedules, or "".
-func (w *World) queueOf(p *corev1.Pod) string {
-	if !slices.Contains(w.Config.SchedulerNames, p.Spec.SchedulerName) || w.cache.BelongsToNode(p) {
+func (w *objects) queueOf(p *corev1.Pod) string {
+	if !slices.Contains(w.Config.SchedulerNames, p.Spec.SchedulerName) || w.BelongsToNode(p) {
 		return ""
 	}
 	return cmp.Or(w.ownerQueue(p), ray.Queue(p.Labels), w.Config.DefaultQueue)
 }
 
 // queueAndAncestors returns the names of a queue and its ancestors, leaf first.
-func (w *World) queueAndAncestors(queue string) []string {
+func (w *objects) queueAndAncestors(queue string) []string {
 	var names []string
 	for q := w.queues[queue]; q != nil && !slices.Contains(names, q.Name); q = w.queues[q.Spec.ParentQueue] {
 		names = append(names, q.Name)
 	}
 	return names
+}
+
+// usageOf returns what a pod uses, with its part of shared GPUs.
+func (w *objects) usageOf(p *corev1.Pod) snapshot.Resources {
+	r := fit.Requests(p)
+	if gpusharing.HeldGroup(p, w.Config.LeaderElection.Namespace) != "" {
+		r.MilliGPU = 0
+	}
+	shared, err := gpusharing.RequestOf(p)
+	if err != nil {
+		return r
+	}
+	part := shared.MilliGPU
+	if shared.Memory > 0 {
+		part = snapshot.PartOfGPU(shared.Memory, w.gpuMemory(p.Spec.NodeName))
+	}
+	r.MilliGPU += int64(shared.GPUs) * part
+	return r
+}
+
+func (w *objects) gpuMemory(node string) int64 {
+	if report := w.gpuNodes[node]; report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
+		return report.GPUs[0].Memory.Value()
+	}
+	if g := w.GroupOf(node); g != nil {
+		return g.Shape.GPUMemory
+	}
+	return 0
+}
+
+// checkSharedGPUs checks that the parts of a GPU are not more than all of it, and that it has a holder on the same node.
+func (w *objects) checkSharedGPUs() error {
+	var errs []error
+	used := map[string]int64{}
+	for _, p := range w.pods {
+		if p.Spec.NodeName == "" || terminated(p) || !gpusharing.IsRequested(p.Annotations) {
+			continue
+		}
+		groups := slices.DeleteFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","), func(group string) bool { return group == "" })
+		shared, err := gpusharing.RequestOf(p)
+		if err != nil || len(groups) != shared.GPUs {
+			errs = append(errs, fmt.Errorf("pod %s/%s runs with %d shared GPUs and requests %d: %w", p.Namespace, p.Name, len(groups), shared.GPUs, err))
+			continue
+		}
+		for _, group := range groups {
+			used[group] += w.usageOf(p).MilliGPU / int64(shared.GPUs)
+			holder := w.pods[types.NamespacedName{Namespace: w.Config.LeaderElection.Namespace, Name: gpusharing.HolderConfig{}.Holder(group, "").Name}]
+			if holder == nil || holder.Spec.NodeName != p.Spec.NodeName || holder.DeletionTimestamp != nil {
+				errs = append(errs, fmt.Errorf("pod %s/%s shares GPU %s, which no pod holds on node %s", p.Namespace, p.Name, group, p.Spec.NodeName))
+			}
+		}
+	}
+	for _, group := range slices.Sorted(maps.Keys(used)) {
+		if used[group] > 1000 {
+			errs = append(errs, fmt.Errorf("pods use %d thousandths of the shared GPU %s", used[group], group))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// reservedInstances returns how many instances were launched in a reservation for a CapacityRequest; "": for any.
+func reservedInstances(g *simulate.Group, request string) (n int) {
+	for _, i := range g.Instances {
+		if i.Reservation != "" && (request == "" || i.CapacityRequest == request) {
+			n++
+		}
+	}
+	return n
+}
+
+func terminated(p *corev1.Pod) bool {
+	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 }

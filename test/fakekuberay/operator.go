@@ -1,4 +1,5 @@
-package simulate
+// Package fakekuberay models the operator of KubeRay for tests.
+package fakekuberay
 
 import (
 	"errors"
@@ -8,11 +9,12 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/ray"
 )
 
-// Operator reconciles the pods of RayClusters as the operator of KubeRay v1.6.2 does. World.Reconcile is a simplified
+// Operator reconciles the pods of RayClusters as the operator of KubeRay v1.6.2 does. pkg/simulate has a simplified
 // version. Notable behavior:
 //
 //   - It does not reconcile a worker group until the pods that it deleted are gone, unless it restarts.
@@ -130,7 +132,7 @@ func (r *groupReconciler) delete(p *corev1.Pod, why DeletionReason) {
 
 // desiredReplicas returns the replicas within their minimum and maximum.
 func (r *groupReconciler) desiredReplicas() int {
-	n := max(int(deref(r.spec.Replicas)), int(deref(r.spec.MinReplicas)))
+	n := max(int(ptr.Deref(r.spec.Replicas, 0)), int(ptr.Deref(r.spec.MinReplicas, 0)))
 	if r.spec.MaxReplicas != nil {
 		n = min(n, int(*r.spec.MaxReplicas))
 	}
@@ -224,4 +226,8 @@ func (r *groupReconciler) reconcileMultiHost() error {
 		}
 	}
 	return nil
+}
+
+func terminated(p *corev1.Pod) bool {
+	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 }

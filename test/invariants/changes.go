@@ -1,0 +1,81 @@
+package invariants
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+)
+
+// LimitQueue sets the limit of a queue, in GPUs or CPU cores.
+func (w *World) LimitQueue(name, what string, limit float64) error {
+	if what != "gpus" && what != "cpus" {
+		return fmt.Errorf("limit queue %s: unknown resource %q", name, what)
+	}
+	return update(w, "", name, w.PutQueue, func(q *queuev2.Queue) {
+		if what == "gpus" {
+			q.Spec.Resources.GPU.Limit = limit
+		} else {
+			q.Spec.Resources.CPU.Limit = limit * 1000
+		}
+	})
+}
+
+// ChangePod updates a pod.
+func (w *World) ChangePod(namespace, name string, change func(*corev1.Pod)) error {
+	return update(w, namespace, name, w.PutPod, change)
+}
+
+// ChangeRayCluster updates a RayCluster.
+func (w *World) ChangeRayCluster(namespace, name string, change func(*rayv1.RayCluster)) error {
+	return update(w, namespace, name, w.PutRayCluster, change)
+}
+
+// ChangeRayJob updates a RayJob. KubeRay copies nothing of it to a RayCluster that exists.
+func (w *World) ChangeRayJob(namespace, name string, change func(*rayv1.RayJob)) error {
+	return update(w, namespace, name, w.PutRayJob, change)
+}
+
+func update[T metav1.Object](w *World, namespace, name string, put, change func(T)) error {
+	for _, o := range w.ClusterSnapshot().Objects {
+		if found, is := o.(T); is && found.GetNamespace() == namespace && found.GetName() == name {
+			found, _ = o.DeepCopyObject().(T)
+			change(found)
+			put(found)
+			return nil
+		}
+	}
+	return fmt.Errorf("update %s/%s: not found", namespace, name)
+}
+
+// LoseNode lets the kubelet of a node stop, as when the machine loses its power. The node lifecycle controller taints the node, and deletes
+// its pods later. They exist until the node is deleted, or its kubelet is back.
+func (w *World) LoseNode(name string) error {
+	return w.ChangeNode(name, func(n *corev1.Node) {
+		setReady(n, corev1.ConditionUnknown, w.Now)
+		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: corev1.TaintNodeUnreachable, Effect: corev1.TaintEffectNoExecute, TimeAdded: &metav1.Time{Time: w.Now}})
+	})
+}
+
+// RecoverNode makes a node Ready again.
+func (w *World) RecoverNode(name string) error {
+	return w.ChangeNode(name, func(n *corev1.Node) {
+		setReady(n, corev1.ConditionTrue, w.Now)
+		n.Spec.Taints = slices.DeleteFunc(n.Spec.Taints, func(t corev1.Taint) bool {
+			return t.Key == corev1.TaintNodeUnreachable
+		})
+	})
+}
+
+func setReady(n *corev1.Node, status corev1.ConditionStatus, at time.Time) {
+	for k := range n.Status.Conditions {
+		if c := &n.Status.Conditions[k]; c.Type == corev1.NodeReady {
+			c.Status, c.LastTransitionTime = status, metav1.NewTime(at)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package invariants
+
+import (
+	"cmp"
+	"slices"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/devices"
+	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// objects are those of the API server at one time.
+type objects struct {
+	*simulate.World
+
+	pods        map[types.NamespacedName]*corev1.Pod
+	rayClusters map[types.NamespacedName]*rayv1.RayCluster
+	queues      map[string]*queuev2.Queue
+	gpuNodes    map[string]*v1alpha1.GPUNode
+	devices     map[string]int              // that a DRA driver announces, by node
+	owners      map[types.UID]metav1.Object // whose labels name the queue of their pods
+}
+
+func (w *World) list() *objects {
+	all := &objects{w.World, map[types.NamespacedName]*corev1.Pod{}, map[types.NamespacedName]*rayv1.RayCluster{},
+		map[string]*queuev2.Queue{}, map[string]*v1alpha1.GPUNode{}, map[string]int{}, map[types.UID]metav1.Object{}}
+	for _, o := range w.ClusterSnapshot().Objects {
+		switch o := o.(type) {
+		case *corev1.Pod:
+			all.pods[types.NamespacedName{Namespace: o.Namespace, Name: o.Name}] = o
+		case *rayv1.RayCluster:
+			all.rayClusters[types.NamespacedName{Namespace: o.Namespace, Name: o.Name}], all.owners[o.UID] = o, o
+		case *queuev2.Queue:
+			all.queues[o.Name] = o
+		case *v1alpha1.GPUNode:
+			all.gpuNodes[o.Name] = o
+		case *resourcev1.ResourceSlice:
+			all.devices[ptr.Deref(o.Spec.NodeName, "")] += len(o.Spec.Devices)
+		case *appsv1.Deployment, *appsv1.ReplicaSet, *appsv1.StatefulSet:
+			owner, _ := o.(metav1.Object)
+			all.owners[owner.GetUID()] = owner
+		}
+	}
+	return all
+}
+
+// withDevices returns a node with the GPUs of its ResourceSlice.
+func (w *objects) withDevices(n *corev1.Node) *corev1.Node {
+	if gpus := w.devices[n.Name]; gpus > 0 {
+		return devices.WithGPUs(n, int64(gpus))
+	}
+	return n
+}
+
+// ownerQueue returns the queue in the labels of the top owner of an object, or "".
+func (w *objects) ownerQueue(o metav1.Object) string {
+	ref := metav1.GetControllerOf(o)
+	if ref == nil || w.owners[ref.UID] == nil {
+		return ""
+	}
+	return cmp.Or(w.ownerQueue(w.owners[ref.UID]), ray.Queue(w.owners[ref.UID].GetLabels()))
+}
+
+// requestedExternally returns how many nodes an external autoscaler was asked for and has not added.
+func (w *objects) requestedExternally(group string) (n int) {
+	if !slices.ContainsFunc(w.Config.NodeGroups, func(g v1alpha1.NodeGroup) bool {
+		return g.Name == group && g.External()
+	}) {
+		return 0
+	}
+	for _, r := range w.OpenRequests() {
+		for _, part := range r.Spec.Nodes {
+			if part.NodeGroup == group {
+				n += int(part.Count)
+			}
+		}
+		for _, st := range r.Status.Nodes {
+			if st.NodeGroup == group {
+				n -= len(st.Instances)
+			}
+		}
+	}
+	return n
+}

@@ -1,0 +1,119 @@
+// Package invariants checks what must hold after every step of a plan in a simulated cluster.
+package invariants
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// World is a simulated cluster whose Apply checks the invariants.
+type World struct {
+	*simulate.World
+
+	Evictions map[string]int // how many steps evicted pods of a gang, by "kind/namespace/name"
+
+	lastPlan  *plan.Plan
+	lastState *simulate.ClusterSnapshot // that lastPlan was made for
+}
+
+// Check returns a World that checks the plans for a simulated cluster.
+func Check(w *simulate.World) *World { return &World{World: w, Evictions: map[string]int{}} }
+
+// Decide returns the plan for the current state.
+func (w *World) Decide() *plan.Plan {
+	w.lastPlan = w.World.Decide()
+	w.lastState = w.ClusterSnapshot()
+	return w.lastPlan
+}
+
+// Apply carries out a plan. The error lists the violated invariants.
+func (w *World) Apply(p *plan.Plan) error {
+	var errs []error
+	now := w.ClusterSnapshot()
+	current := p == w.lastPlan && reflect.DeepEqual(now.Objects, w.lastState.Objects) &&
+		reflect.DeepEqual(now.NodeGroups, w.lastState.NodeGroups)
+	if current {
+		errs = append(errs, w.list().checkQueueUsage(p))
+	}
+	errs = append(errs, w.ApplyWith(p, w.applyStep), w.list().checkNodes())
+	if current && slices.ContainsFunc(w.Skipped(), func(s string) bool { return strings.HasPrefix(s, "skipped") }) {
+		errs = append(errs, fmt.Errorf("steps of a current plan were skipped: %v", w.Skipped()))
+	}
+	return errors.Join(errs...)
+}
+
+func (w *World) applyStep(p *plan.Plan, step plan.Step) error {
+	skipped := len(w.Skipped())
+	violation := w.list().checkBefore(step)
+	err := w.ApplyStep(p, step)
+	skipped = len(w.Skipped()) - skipped
+	switch s := step.(type) {
+	case plan.CreateCapacityRequest:
+		violation = w.list().checkPurchaseLimits()
+	case plan.Bind:
+		if skipped > 0 {
+			return err
+		}
+		after := w.list()
+		violation = errors.Join(violation, after.checkGang(s), after.checkLimits(s))
+	case plan.Evict:
+		if skipped < len(s.Pods) {
+			w.Evictions[s.Gang.String()]++
+		}
+	case plan.ResizeWorkerGroup:
+		if len(s.Beneficiaries) > 0 {
+			w.Evictions[s.Gang.String()]++
+		}
+	}
+	return errors.Join(violation, err)
+}
+
+// checkBefore checks a step against the state that it is applied to.
+func (w *objects) checkBefore(step plan.Step) (err error) {
+	switch s := step.(type) {
+	case plan.Evict:
+		return w.checkEviction(s)
+	case plan.ResizeWorkerGroup:
+		return w.checkResize(s)
+	case plan.TerminateNode:
+		if g := w.Groups[s.Group]; g.Instance(s.Instance) != nil {
+			return w.checkTermination(s, g, g.Instance(s.Instance))
+		}
+	case plan.Bind:
+		for _, a := range s.Assignments {
+			key := types.NamespacedName{Namespace: a.Namespace, Name: a.Pod}
+			if p := w.pods[key].DeepCopy(); p != nil {
+				p.Spec.NodeName = a.Node
+				err = errors.Join(err, w.checkBind(p))
+				w.pods[key] = p
+			}
+		}
+	}
+	return err
+}
+
+// checkResize checks that a step names exactly the replicas that it removes.
+func (w *objects) checkResize(s plan.ResizeWorkerGroup) error {
+	replicas := map[string]bool{}
+	for _, r := range s.RemovedWorkers {
+		p := w.pods[types.NamespacedName{Namespace: r.Namespace, Name: r.Name}]
+		if p != nil && (p.Labels[ray.ClusterLabel] != s.Cluster.Name || p.Labels[ray.GroupLabel] != s.Name) {
+			return fmt.Errorf("%s names %s, which is not a pod of the worker group", s, r.Name)
+		}
+		replicas[cmp.Or(r.Replica, r.Name)] = true
+	}
+	if lowered := s.From - s.To; lowered > 0 && lowered != len(replicas) {
+		return fmt.Errorf("%s removes %d replicas and names %d", s, lowered, len(replicas))
+	}
+	return nil
+}
