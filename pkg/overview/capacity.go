@@ -175,8 +175,8 @@ func (f *finder) fitsNowhere(w waiter) {
 		if first.status.Reason == plan.NoMatchingNodeGroup {
 			where = "node group of its queue"
 		}
-		p := Problem{Class: KeepsWaiting, Cause: Text{workload(first.Ref()), plain(" fits no " + where)}, Help: statusText(first.Namespace, first.status.Advice),
-			Effect: statusText(first.Namespace, first.status.Message), Command: explainCommand(first.Gang)}
+		p := Problem{Class: KeepsWaiting, Cause: Text{workload(first.Ref()), plain(" fits no " + where)}, Help: statusText(first.status, first.status.Advice),
+			Effect: statusText(first.status, first.status.Message), Command: explainCommand(first.Gang)}
 		if setting := f.fittingRequest(first.Gang); setting != "" {
 			p.Help, p.Command = Text{plain("Request what the largest node offers")}, Text{private(first.Namespace, setting)}
 		}

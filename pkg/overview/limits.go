@@ -32,11 +32,11 @@ func (f *finder) allowPurchases(all []waiter) func() (help, command Text) {
 		raises, first := f.raises(all), all[0]
 		k := slices.IndexFunc(raises, func(r scaling.Raise) bool { return r.Kind == scaling.NotConfigured })
 		if k < 0 {
-			return statusText(first.Namespace, first.status.Advice), explainCommand(first.Gang)
+			return statusText(first.status, first.status.Advice), explainCommand(first.Gang)
 		}
 		setting := fmt.Sprintf("queues: {%s: {scaling: {maxGPUs: %s}}}", first.Queue, raises[k].Value())
 		others := settingsText(first.Namespace, "Also set ", slices.Delete(raises, k, k+1))
-		return sentences(statusText(first.Namespace, first.status.Advice), others),
+		return sentences(statusText(first.status, first.status.Advice), others),
 			Text{onQueue(first.Queue, setting).needing(ListNodes)}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -19,8 +20,9 @@ type Part struct {
 	Name      string `json:"name,omitempty"`
 	Gone      bool   `json:"gone,omitempty"` // the object does not exist any more
 
-	needs   Permission // of viewers who get it; zero: none
-	capital bool       // it begins a sentence
+	needs   Permission   // of viewers who get it; zero: none
+	status  *plan.Status // whose references become links; nil: none
+	capital bool         // it begins a sentence
 }
 
 // String is the text without marks.
@@ -65,12 +67,12 @@ func (p Part) needing(needs Permission) Part {
 	return p
 }
 
-// statusText is a text from the status of a workload. What it names is marked for each viewer.
-func statusText(namespace, text string) Text {
+// statusText is a text from the status of a workload. What it refers to is marked for each viewer.
+func statusText(s *plan.Status, text string) Text {
 	if text == "" {
 		return nil
 	}
-	return Text{{Text: text, Namespace: namespace, capital: true}}
+	return Text{{Text: text, Namespace: s.Gang.Namespace, capital: true, status: s}}
 }
 
 // fullStop is between two sentences.

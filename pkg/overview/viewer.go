@@ -107,32 +107,6 @@ func (v view) appendName(t Text, p Part) Text {
 	return t
 }
 
-// mark hides the names within a part, and marks the workloads and queues that remain.
-func (v view) mark(p Part) (out Text) {
-	text, end := v.reader.Hide(p.Text), 0
-	for m := range plan.Mentions(v.reader.Snapshot, text) {
-		name := Part{Text: m.Name, Kind: m.Kind, Namespace: m.Namespace, Name: m.Name}
-		if !slices.Contains(markedKinds, m.Kind) || !v.opens(name) {
-			continue
-		}
-		if m.Start > end {
-			out = append(out, private(p.Namespace, text[end:m.Start]))
-		}
-		out, end = append(out, name), m.End
-	}
-	if end < len(text) {
-		out = append(out, private(p.Namespace, text[end:]))
-	}
-	if p.capital && len(out) > 0 && out[0].Name == "" {
-		out[0].Text = upper(out[0].Text)
-	}
-	return out
-}
-
-var markedKinds = []string{
-	plan.QueueKind, "pod", "job", "podgroup", "raycluster", "rayjob", "rayservice", "deployment", "statefulset",
-}
-
 // sentence is hide for a text that stands alone: it does not begin with the small letter of a placeholder.
 func (v view) sentence(t Text) Text {
 	out := v.hide(t)

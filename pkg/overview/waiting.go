@@ -60,8 +60,8 @@ func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempt
 func (f *finder) waitForAdvice(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
 		first := all[0]
-		return Problem{Class: KeepsWaiting, Cause: statusText(first.Namespace, first.status.Message),
-			Help: statusText(first.Namespace, first.status.Advice), Command: explainCommand(first.Gang), Action: actionOf(first)}
+		return Problem{Class: KeepsWaiting, Cause: statusText(first.status, first.status.Message),
+			Help: statusText(first.status, first.status.Advice), Command: explainCommand(first.Gang), Action: actionOf(first)}
 	})
 }
 
@@ -139,7 +139,7 @@ func (f *finder) waitForLimit(w waiter) {
 // waitForMessage is for gangs whose status says what they wait for, and that somebody need not act.
 func (f *finder) waitForMessage(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
-		return Problem{Class: ResolvesItself, Cause: statusText(all[0].Namespace, all[0].status.Message), Action: actionOf(all[0])}
+		return Problem{Class: ResolvesItself, Cause: statusText(all[0].status, all[0].status.Message), Action: actionOf(all[0])}
 	})
 }
 
@@ -269,7 +269,7 @@ func costOf(hourly snapshot.Dollars, d time.Duration) snapshot.Dollars {
 }
 
 // actionOf returns what happens next to a gang, by its status.
-func actionOf(w waiter) Text { return statusText(w.Namespace, w.status.NextAction) }
+func actionOf(w waiter) Text { return statusText(w.status, w.status.NextAction) }
 
 // upper returns a text with a capital first letter.
 func upper(text string) string {

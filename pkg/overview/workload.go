@@ -58,7 +58,7 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	}
 	g, status, v := in.Snapshot.Gangs[k], in.Plan.Statuses[k], viewer.of(in)
 	w := &WorkloadDetails{Workload: workloadOf(in, g, status), Object: g.Ref(), Groups: groupsOf(g)}
-	w.Why, w.Help = v.hide(statusText(g.Namespace, status.Message)), v.hide(statusText(g.Namespace, status.Advice))
+	w.Why, w.Help = v.hide(statusText(status, status.Message)), v.hide(statusText(status, status.Advice))
 	w.When = v.hide(in.whenOf(status, w.Workload))
 	w.Considered = v.reader.Details(status.Details)
 	w.OpensQueue = v.opensQueue(g.Queue) && in.Snapshot.Queue(g.Queue) != nil
@@ -84,7 +84,7 @@ func gangIndex(s *snapshot.Snapshot, namespace, kind, name string) int {
 
 // whenOf says when a workload starts, as far as that is known.
 func (in Input) whenOf(status *plan.Status, w Workload) Text {
-	now, next := in.Snapshot.Now, statusText(status.Gang.Namespace, status.NextAction)
+	now, next := in.Snapshot.Now, statusText(status, status.NextAction)
 	switch {
 	case w.Running && !w.Expected.IsZero():
 		return Text{plain("It runs, and ends at " + Clock(w.Expected, now) + " at the latest")}

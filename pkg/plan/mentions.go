@@ -21,10 +21,13 @@ type Mention struct {
 	Start, End            int // of the name, in bytes
 }
 
-// Mentions finds the objects that a text names. Texts of a plan have to name them in these forms, or a Reader cannot
+// mentions finds the objects that a text names. Hiding cannot rely on References, because texts also quote the API
+// server, the kubelet and the cloud.
+//
+// Texts of a plan have to name them in these forms, or a Reader cannot
 // hide them: "raycluster/ml/train", "pod ml/train-head", "queue team-a", "node gpu-1" or "gpu-1", and
 // "PodDisruptionBudget train" after the workload that it protects.
-func Mentions(s *snapshot.Snapshot, text string) iter.Seq[Mention] {
+func mentions(s *snapshot.Snapshot, text string) iter.Seq[Mention] {
 	return func(yield func(Mention) bool) {
 		at, noun, namespace := 0, "", ""
 		for field := range strings.SplitSeq(text, " ") {

@@ -115,7 +115,7 @@ func (r *Reader) hideCommand(text string) string {
 
 func (r *Reader) hideNames(text string) string {
 	out, end := "", 0
-	for m := range Mentions(r.Snapshot, text) {
+	for m := range mentions(r.Snapshot, text) {
 		if m.Start < end || r.Sees(m) {
 			continue
 		}

@@ -64,6 +64,9 @@ type Status struct {
 
 	PreemptedFor string `json:"preemptedFor,omitempty"` // the gang for which it was stopped, while it does not run again; "" for none
 
+	// References has what the texts name besides the gang, its queue and the ancestors of that; nil: nothing.
+	References *References `json:"-"`
+
 	// Details has the nodes and node groups that were considered, as they were when the status last changed; nil: none.
 	Details *Details `json:"-"`
 
@@ -74,6 +77,12 @@ type Status struct {
 
 	Provisional bool   `json:"-"` // likely to change within seconds, so that it is not written on the owner
 	LastWritten string `json:"-"` // the status as it was last written on the owner
+}
+
+// References are objects that a status refers to.
+type References struct {
+	Workloads []string // as snapshot.ObjectRef prints them
+	Queues    []string
 }
 
 // StatusOf returns a status without a reason for a gang.
@@ -103,7 +112,7 @@ func (s *Status) SameAs(o *Status) bool {
 func (s *Status) For(g *snapshot.Gang) Status {
 	out := StatusOf(g)
 	out.Reason, out.Message, out.NextAction, out.Advice, out.ETA = s.Reason, s.Message, s.NextAction, s.Advice, s.ETA
-	out.Provisional, out.PreemptedFor = s.Provisional, s.PreemptedFor
+	out.Provisional, out.PreemptedFor, out.References = s.Provisional, s.PreemptedFor, s.References
 	return out
 }
 

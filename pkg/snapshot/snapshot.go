@@ -66,6 +66,8 @@ type StartEstimate struct {
 	At    time.Time // zero: not known
 	After string    // what has to happen before, as in "starts when job/ml/sweep ends, by its deadline"; "": only the time is known
 
+	// Awaited is the workload that After names.
+	Awaited string
 	// UnknownEnd is the running workload, such as "job/ml/sweep", that has to end before, if it is not known when it does.
 	UnknownEnd string
 }

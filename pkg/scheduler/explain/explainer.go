@@ -33,17 +33,19 @@ type Facts struct {
 type Explainer struct {
 	Facts
 
+	named plan.References // by the status that is being written
+
 	users         map[*queue.Queue]*largestUsers
 	places        map[string][]*gang.Info // the first waiting gangs by queue
 	borrowers     [snapshot.NumDimensions][]*queue.Queue
-	limitUsers    map[limitKey]string
+	limitUsers    map[limitKey][]scaling.User
 	obstacleTexts obstacleTexts
 	nodesTexts    map[nodesKey]string
 }
 
 // New returns an Explainer.
 func New(facts Facts) *Explainer {
-	return &Explainer{Facts: facts, places: map[string][]*gang.Info{}, limitUsers: map[limitKey]string{},
+	return &Explainer{Facts: facts, places: map[string][]*gang.Info{}, limitUsers: map[limitKey][]scaling.User{},
 		obstacleTexts: obstacleTexts{}, nodesTexts: map[nodesKey]string{}}
 }
 
@@ -51,10 +53,10 @@ func New(facts Facts) *Explainer {
 func (x *Explainer) SetStatus(o *Outcome) {
 	s := x.statusOf(o, o.Info)
 	if o.Status != nil {
-		s.Details = o.Status.Details
+		s.Details, s.References = o.Status.Details, o.Status.References
 	}
 	if o.Status == nil || *o.Status != s {
-		s.Details = x.detailsOf(o, o.Info)
+		s.References, s.Details = x.references(), x.detailsOf(o, o.Info)
 		o.Status = new(s)
 	}
 }
@@ -71,6 +73,7 @@ func (x *Explainer) SetEquivalent(o *Outcome, items []*queue.Item) {
 		status.ETA = x.estimatedStart(g, o.Result.ETA)
 		if shared.Reason == "" || g.PreemptedFor != "" {
 			status = x.statusOf(o, g)
+			status.References = x.references()
 			if g.Status != nil && g.Status.SameAs(&status) {
 				status = *g.Status // the same strings are compared faster
 			}

@@ -76,7 +76,7 @@ type Outcome struct {
 	StartsAfter *gang.Info        // whose end makes the reserved capacity enough; nil: unknown
 	Eviction    *Eviction         // the last one of its pods; nil: none
 
-	texts *resultTexts // of Result; nil: not needed yet
+	texts *resultTexts // of Result, shared by equal gangs; nil: not needed yet
 }
 
 // Cap is a worker group that gets fewer replicas than Ray's autoscaler wants.

@@ -166,14 +166,14 @@ func (x *Explainer) addPlace(o *Outcome, g *gang.Info, place int, s *plan.Status
 	case estimated:
 	case o.Result.Reason == plan.WaitingForQuota:
 		if g := x.quotaFreedBy(o.Result.Limit); g != nil {
-			s.NextAction, s.ETA = "The limit allows it when "+plan.EndOf(g.Gang), g.ExpectedEnd
+			s.NextAction, s.ETA = "The limit allows it when "+x.endOf(g), g.ExpectedEnd
 		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 && users[0].gang.ExpectedEnd.IsZero() {
-			s.NextAction += "; the end of " + users[0].gang.Ref().String() + " is not known"
+			s.NextAction += "; the end of " + x.name(users[0].gang) + " is not known"
 		}
 	case o.Result.Reason == plan.NoNodeFits:
 		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == cluster.Full {
 			if g := x.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
-				s.NextAction += fmt.Sprintf("; the end of %s on node %s is not known", g.Ref(), nearest.Nearest)
+				s.NextAction += fmt.Sprintf("; the end of %s on node %s is not known", x.name(g), nearest.Nearest)
 			}
 		}
 	}
@@ -189,11 +189,11 @@ func (x *Explainer) addEstimate(o *Outcome, g *gang.Info, place int, s *plan.Sta
 	case e.At.After(x.Snapshot.Now):
 		s.ETA = e.At
 		if place <= maxPlaces && e.After != "" {
-			s.NextAction = "Starts when " + e.After
+			s.NextAction = x.startsWhen(e)
 		}
 		return true
 	case e.UnknownEnd != "" && place <= maxPlaces:
-		s.NextAction += "; the end of " + e.UnknownEnd + " is not known"
+		s.NextAction += "; the end of " + x.refer(e.UnknownEnd) + " is not known"
 		return true
 	}
 	return false
@@ -257,6 +257,16 @@ func (x *Explainer) addReservation(o *Outcome, s *plan.Status) {
 		return
 	}
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
-		s.NextAction, s.ETA = fmt.Sprintf("Starts when %s, on %s reserved for it", plan.EndOf(o.StartsAfter.Gang), nodes), r.Start
+		s.NextAction, s.ETA = fmt.Sprintf("Starts when %s, on %s reserved for it", x.endOf(o.StartsAfter), nodes), r.Start
 	}
+}
+
+func (x *Explainer) startsWhen(e snapshot.StartEstimate) string {
+	x.refer(e.Awaited)
+	return "Starts when " + e.After
+}
+
+func (x *Explainer) endOf(g *gang.Info) string {
+	x.name(g)
+	return plan.EndOf(g.Gang)
 }

@@ -41,6 +41,11 @@ func (t obstacleTexts) of(d *cluster.Diagnosis, free string) string {
 
 // NodesText says how many pods fit the nodes, and what keeps the others from fitting.
 func (x *Explainer) NodesText(r *Result) string {
+	for k := range r.Nodes.Obstacles {
+		if o := &r.Nodes.Obstacles[k]; o.Kind == cluster.Reserved {
+			x.refer(o.Text)
+		}
+	}
 	key := nodesKey{r.Nodes, r.Fit}
 	if text, known := x.nodesTexts[key]; known {
 		return text

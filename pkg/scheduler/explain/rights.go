@@ -19,7 +19,7 @@ import (
 // othersText names work that uses what a gang lacks, and what protects it; "" if nothing does.
 func (x *Explainer) othersText(r *Result) string {
 	if r.Protected != nil {
-		return protectedText(r.Protected)
+		return x.protectedText(r.Protected)
 	}
 	if r.Nodes == nil || len(r.Nodes.Obstacles) == 0 || r.Item == nil {
 		return ""
@@ -36,7 +36,7 @@ func (x *Explainer) othersText(r *Result) string {
 	}
 	if user := x.largestOn(full, r.Item.Gang); user != nil {
 		if protection := x.protectionFrom(user, r.Item.Gang, full.Resource); protection != "" {
-			return user.Ref().String() + " is not evicted: " + protection
+			return x.name(user) + " is not evicted: " + protection
 		}
 	}
 	return ""
@@ -56,7 +56,7 @@ func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) 
 		if quota || len(users) == 0 {
 			return ""
 		}
-		text := fmt.Sprintf("%s is not evicted, although queue %s exceeds its quota: ", users[0].gang.Ref(), theirs.Name)
+		text := fmt.Sprintf("%s is not evicted, although %s exceeds its quota: ", x.name(users[0].gang), x.queueName(theirs.Name))
 		if fair {
 			return text + "that is within its fair share"
 		}
@@ -97,7 +97,7 @@ func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimensi
 		if theirs == nil || resource.Of(theirs.Allocated) > theirs.Quota.Of(resource) {
 			return ""
 		}
-		return "queue " + theirs.Name + " does not exceed its quota"
+		return x.queueName(theirs.Name) + " does not exceed its quota"
 	case user.Priority == g.Priority:
 		return "same priority"
 	case user.Priority > g.Priority:
@@ -121,21 +121,21 @@ func (x *Explainer) overdueText(full *cluster.Obstacle) string {
 	return ""
 }
 
-func victimsText(r *Result) string {
+func (x *Explainer) victimsText(r *Result) string {
 	pods, gangs := 0, map[snapshot.GangID]bool{}
 	for _, v := range r.Victims {
 		pods += len(v.Pods)
 		gangs[v.Gang.ID] = true
 	}
 	if len(gangs) == 1 {
-		return fmt.Sprintf("%s of %s", plan.Count(pods, "pod"), r.Victims[0].Gang.Ref())
+		return fmt.Sprintf("%s of %s", plan.Count(pods, "pod"), x.name(r.Victims[0].Gang))
 	}
 	return fmt.Sprintf("%s of %s", plan.Count(pods, "pod"), plan.Count(len(gangs), "workload"))
 }
 
 // protectedText names work that would be evicted, and what protects it until when.
-func protectedText(p *preempt.Protection) string {
-	text := p.Gang.Ref().String() + " is not evicted"
+func (x *Explainer) protectedText(p *preempt.Protection) string {
+	text := x.name(p.Gang) + " is not evicted"
 	if p.LosesMore {
 		return text + " yet: it would lose more work than this wait justifies (reclaimWaitFactor)"
 	}
@@ -176,6 +176,7 @@ func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) string {
 			}
 			if !slices.Contains(gangs, name) {
 				gangs = append(gangs, name)
+				x.name(g)
 			}
 		}
 	}

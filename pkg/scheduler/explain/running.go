@@ -39,7 +39,7 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 	}
 	if !o.Settled && !o.Leaving.Add(o.Terminating).IsZero() {
 		if g := x.preemptorOf(o.Info); g != nil {
-			s.Message += "; its terminating pods make room for " + g.Ref().String()
+			s.Message += "; its terminating pods make room for " + x.name(g)
 		}
 	}
 	if o.AwaitedVolumes != "" {

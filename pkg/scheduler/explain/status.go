@@ -13,8 +13,13 @@ import (
 // statusOf returns the status of a gang with an outcome. It may be that of an equal gang, apart from its place in the queue.
 func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
 	s := plan.StatusOf(o.Gang)
+	x.named = plan.References{}
 	if e := o.Eviction; e != nil && o.Result.Reason == plan.Running {
 		s.Reason, s.Message = plan.Preempted, "being evicted "+e.Reason
+		if e.Beneficiary != nil {
+			x.name(e.Beneficiary)
+			x.queueName(e.Beneficiary.Queue)
+		}
 		if evicted := x.Victims.OfGang[o.ID]; evicted < len(o.Running) {
 			s.Reason = plan.Running
 			s.Message = fmt.Sprintf("%d of its %s are %s", evicted, plan.Count(len(o.Running), "pod"), s.Message)
@@ -43,7 +48,9 @@ func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
 	if o.texts == nil {
 		o.texts = x.textsOf(o.Gang, r)
 	}
-	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, o.texts.message, o.texts.nextAction, o.texts.advice
+	t := o.texts
+	x.named = plan.References{Workloads: slices.Clip(t.named.Workloads), Queues: slices.Clip(t.named.Queues)}
+	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, t.message, t.nextAction, t.advice
 	place := maxPlaces + 1
 	switch {
 	case !r.Holds && r.WaitsForCapacity():
@@ -51,17 +58,14 @@ func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
 		x.addStart(o, g, place, &s)
 	case r.Reason == plan.WaitingForNodes: // others may end before the nodes are usable
 		if e := x.Snapshot.StartEstimates[g.ID]; e.After != "" && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
-			s.NextAction, s.ETA = "Starts when "+e.After, e.At
+			s.NextAction, s.ETA = x.startsWhen(e), e.At
 		}
 	}
 	if r.Protected != nil && !r.Holds || place <= maxPlaces {
-		if o.texts.withOthers == "" {
-			o.texts.withOthers = joinTexts(o.texts.message, x.othersText(r))
-		}
-		s.Message = o.texts.withOthers
+		s.Message = t.withOthers
 	}
 	if s.PreemptedFor = g.PreemptedFor; s.PreemptedFor != "" {
-		s.Message += "; it was preempted for " + s.PreemptedFor
+		s.Message += "; it was preempted for " + x.refer(s.PreemptedFor)
 	}
 	return s
 }
@@ -75,10 +79,11 @@ func minimumStarted(g *gang.Info) bool {
 	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return countOf(started, grp.Name) < grp.Min })
 }
 
-// resultTexts has the texts of a result, which are the same for all equal gangs.
+// resultTexts has the texts of a result.
 type resultTexts struct {
 	message, nextAction, advice string
-	withOthers                  string // message, and who uses what the gangs lack; "": not needed yet
+	withOthers                  string // message, and who uses what the gang lacks
+	named                       plan.References
 }
 
 func (x *Explainer) textsOf(g *snapshot.Gang, r *Result) *resultTexts {
@@ -88,6 +93,10 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *Result) *resultTexts {
 		t.message = fmt.Sprintf("needs %s, and all nodes that may exist have %s; %s",
 			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs), t.message)
 	}
+	if !r.Holds && (r.Protected != nil || r.WaitsForCapacity()) {
+		t.withOthers = joinTexts(t.message, x.othersText(r))
+	}
+	t.named = x.named
 	return t
 }
 
@@ -106,9 +115,9 @@ func (x *Explainer) Text(r *Result) string {
 	case r.Err != nil:
 		return "the fit check failed: " + r.Err.Error()
 	case r.Victims != nil && r.Relocated:
-		return fmt.Sprintf("moving %s to other nodes", victimsText(r))
+		return fmt.Sprintf("moving %s to other nodes", x.victimsText(r))
 	case r.Victims != nil:
-		return fmt.Sprintf("evicting %s", victimsText(r))
+		return fmt.Sprintf("evicting %s", x.victimsText(r))
 	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:
 		return fmt.Sprintf("waiting for evicted pods of queue %s to terminate (needs %s)", r.Limit.Queue.Name, r.Limit.Resource.Format(r.Limit.Requested))
 	case r.Terminating:

@@ -92,7 +92,7 @@ func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) string {
 		}
 		name := "itself"
 		if u.gang != g {
-			name = u.gang.Ref().String()
+			name = x.name(u.gang)
 		}
 		names = append(names, name+": "+l.Resource.FormatAmount(u.used))
 		p := ""
@@ -129,26 +129,24 @@ func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) string {
 	if l.Kind == scaling.MaxNodesOfGroup || l.Kind == scaling.MaxNodesOfQueue {
 		key.group = l.Group.Name
 	}
-	if text, known := x.limitUsers[key]; known {
-		return text
+	if _, known := x.limitUsers[key]; !known {
+		x.limitUsers[key] = x.Market.Limits.Users(l)
 	}
 	var names []string
-	nobody := "unused"
+	withoutGang := "unused"
 	if l.Kind == scaling.MaxNewNodesPerHour {
-		nobody = "kept free"
+		withoutGang = "kept free"
 	}
-	for _, u := range x.Market.Limits.Users(l) {
+	for _, u := range x.limitUsers[key] {
 		if len(names) == maxUsers || u.Used*10 < l.Used { // see usersText
 			break
 		}
-		names = append(names, cmp.Or(u.Gang, nobody)+": "+usedText(l.Kind, u.Used))
+		names = append(names, cmp.Or(x.refer(u.Gang), withoutGang)+": "+usedText(l.Kind, u.Used))
 	}
-	text := ""
-	if len(names) > 0 {
-		text = " (" + strings.Join(names, ", ") + ")"
+	if len(names) == 0 {
+		return ""
 	}
-	x.limitUsers[key] = text
-	return text
+	return " (" + strings.Join(names, ", ") + ")"
 }
 
 func usedText(kind scaling.LimitKind, used int64) string {
