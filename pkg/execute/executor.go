@@ -97,6 +97,7 @@ func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	}
 	e.Cache.RecordReservations(p.ReservedFor())
 	e.Cache.RecordReadmitted(p.Readmitted)
+	e.Cache.RecordRemedies(p.Remedies)
 	e.heldNodes = map[string]string{}
 	maps.Copy(e.heldNodes, p.HeldNodes)
 	all := &planned{terminations: map[string][]plan.TerminateNode{}, unfinished: map[types.UID]bool{},

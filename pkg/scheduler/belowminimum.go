@@ -85,7 +85,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []Result) {
 	d.queues.Retry()
 	for item := d.queues.Pop(); item != nil && !d.outOfBudget(); item = d.queues.Pop() {
 		g := item.Gang
-		if o := d.outcomes[g]; o != nil && o.Result.Holds || g.NeverPreempts || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
+		if o := d.outcomes[g]; o != nil && o.Result.Holds || !mayPreempt(g) || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
 			continue
 		}
 		var result Result

@@ -14,6 +14,13 @@ import (
 // podCreationGrace is how long the pods of a new gang may take to be created before its status reports them as missing.
 const podCreationGrace = 20 * time.Second
 
+// A namespace starts at most maxShortLivedPods short-lived pods within shortLivedWindow. Creating and deleting pods in a
+// loop would otherwise keep the API server and the kubelets busy, and delay other namespaces.
+const (
+	maxShortLivedPods = 100
+	shortLivedWindow  = 10 * time.Second
+)
+
 // blocked returns why an item is not scheduled whatever the capacity, nil if it may be.
 func (d *decision) blocked(item *queue.Item) *Result {
 	g := item.Gang
@@ -43,9 +50,10 @@ func (d *decision) blocked(item *queue.Item) *Result {
 		}
 		return &Result{Reason: plan.BackingOff, Cause: explain.StartFailed, Gang: g}
 	}
-	if until := d.snapshot.DelayedNamespaces[g.Namespace]; item.Unit == nil && d.now.Before(until) {
-		d.requeueAt(until)
-		return &Result{Reason: plan.BackingOff, Cause: explain.ShortLivedPods, Gang: g, ETA: until, Provisional: true}
+	if deleted := d.snapshot.ShortLivedPods[g.Namespace]; item.Unit == nil && len(deleted) >= maxShortLivedPods {
+		if until := deleted[len(deleted)-maxShortLivedPods].Add(shortLivedWindow); !d.hasPassed(until) {
+			return &Result{Reason: plan.BackingOff, Cause: explain.ShortLivedPods, Gang: g, ETA: until, Provisional: true}
+		}
 	}
 	return nil
 }

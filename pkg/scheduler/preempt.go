@@ -18,11 +18,17 @@ import (
 // help, evicting more does not either.
 const preemptionRetry = 5 * time.Minute
 
+// maxPreemptions is how often pods are evicted for a gang that still does not start. Others took the capacity, and
+// would take it again.
+const maxPreemptions = 2
+
+func mayPreempt(g *gang.Info) bool { return !g.NeverPreempts && g.Preemptions < maxPreemptions }
+
 // evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that have to
 // give way.
 func (d *decision) evict(item *queue.Item) Result {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 || g.NeverPreempts || item.Unit != nil && g.NeedsAllPodsToStart || d.outOfBudget() {
+	if len(d.victims.ByGang) == 0 || !mayPreempt(g) || item.Unit != nil && g.NeedsAllPodsToStart || d.outOfBudget() {
 		return Result{}
 	}
 	if retry := g.VictimsEvictedAt.Add(preemptionRetry); !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 && d.now.Before(retry) {

@@ -28,6 +28,7 @@ func (w *World) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) error)
 	w.skipped = nil
 	w.cache.RecordReservations(p.ReservedFor())
 	w.cache.RecordReadmitted(p.Readmitted)
+	w.cache.RecordRemedies(p.Remedies)
 	errs := []error{w.deviceError}
 	byPhase := func(a, b plan.Step) int { return cmp.Compare(phaseOf(a), phaseOf(b)) }
 	for _, step := range slices.SortedStableFunc(slices.Values(p.Steps), byPhase) {

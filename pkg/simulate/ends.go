@@ -24,7 +24,7 @@ func (f *Forecast) scheduleEnds() {
 			if running := f.World.Snapshot().Gang(g.ID); running == nil || !running.ExpectedEnd.Equal(end) {
 				return nil // it was evicted
 			}
-			f.lastEnd = knownEnd{plan.EndOf(g), end}
+			f.lastEnd = knownEnd{plan.EndOf(g), end, g.Ref().String()}
 			return f.World.endGang(g.Ref())
 		})
 	}

@@ -39,13 +39,14 @@ type Start struct {
 	Status *plan.Status
 
 	started bool
-	after   string // what ended when it got nodes, or the capacity of terminating pods; "" if nothing did
+	after   knownEnd // what ended when it got nodes, or the capacity of terminating pods; zero if nothing did
 }
 
 // knownEnd is the end of a gang.
 type knownEnd struct {
-	text string // as in "starts when job/ml/sweep ends, by its deadline"
-	at   time.Time
+	text     string // as in "starts when job/ml/sweep ends, by its deadline"
+	at       time.Time
+	workload string
 }
 
 // horizon is how far a forecast looks ahead.
@@ -166,26 +167,28 @@ func (f *Forecast) start(id snapshot.GangID) {
 	s.At = f.World.Now
 	switch {
 	case s.Status == nil:
-	case s.Status.Reason == plan.WaitingForNodes && s.after != "":
-		s.After = s.after + ", and new nodes are usable"
+	case s.Status.Reason == plan.WaitingForNodes && s.after.text != "":
+		s.After = s.after.text + ", and new nodes are usable"
 	case s.Status.Reason == plan.WaitingForNodes:
 		s.After = "its nodes are usable"
-	case s.Status.Reason == plan.WaitingForPreemption && s.after == "":
+	case s.Status.Reason == plan.WaitingForPreemption && s.after.text == "":
 		s.After = "the evicted pods have terminated"
 	case s.Status.Reason == plan.WaitingForPreemption:
-		s.After = s.after
+		s.After = s.after.text
 	default:
-		s.After = f.justEnded()
+		s.after = f.justEnded()
+		s.After = s.after.text
 	}
+	s.Awaited = s.after.workload
 }
 
 // endDelay is how long it takes at most until the pods of a gang that has ended are gone.
 const endDelay = gcDelay + terminationGracePeriod
 
-// justEnded returns the gang whose end gives capacity to others now, "" if none does.
-func (f *Forecast) justEnded() string {
+// justEnded returns the gang whose end gives capacity to others now, zero if none does.
+func (f *Forecast) justEnded() knownEnd {
 	if f.World.Now.Sub(f.lastEnd.at) > endDelay {
-		return ""
+		return knownEnd{}
 	}
-	return f.lastEnd.text
+	return f.lastEnd
 }

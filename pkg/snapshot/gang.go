@@ -47,7 +47,7 @@ type Gang struct {
 
 	Priority       int32 // value of its priority class
 	NonPreemptible bool  // never evicted for others, and confined to its queue's quota; priority 100 and above
-	NeverPreempts  bool  // preemptionPolicy Never, or earlier evictions for it did not help
+	NeverPreempts  bool  // preemptionPolicy Never
 
 	// PodSetHash is equal for gangs with the same groups of the same pods.
 	PodSetHash string
@@ -67,6 +67,7 @@ type Gang struct {
 	UnmanagedPods   int      // Ray pods that are not in Members because kube-scheduler schedules them: no webhook assigned them
 
 	VictimsEvictedAt  time.Time     // when others were last evicted for it; zero: not recently
+	Preemptions       int           // how often others were evicted for it without effect, until an hour after the last time
 	PreemptedFor      string        // the gang for which all of its pods were evicted, while it does not run again; "" for none
 	Restarts          int           // how often it was stopped for others
 	BelowMinimumSince time.Time     // since when it runs with fewer pods than its minimum; zero: it does not

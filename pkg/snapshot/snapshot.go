@@ -42,8 +42,12 @@ type Snapshot struct {
 	Relocations     []*Relocation    // pods that were evicted because they fit elsewhere, and do not run there yet
 	RecentPurchases []RecentPurchase // within the last PurchaseWindow, oldest first
 
-	// DelayedNamespaces are those in which many pods were deleted soon after their start. None starts before the time.
-	DelayedNamespaces map[string]time.Time
+	// ShortLivedPods has, by namespace, when users recently deleted pods within seconds of their start; oldest first.
+	ShortLivedPods map[string][]time.Time
+
+	RejectedPods []RejectedPod // that no decision has seen yet
+	BrokenNodes  []string      // in node groups with autoRepair, with a GPU that needs repair; sorted
+	Remedies     Remedies      // as the last decision left them
 
 	Admissions    []Admission          // of running gangs whose labels have changed since, the oldest change first
 	MissingQueues map[string]time.Time // since when queues do not exist in which gangs run

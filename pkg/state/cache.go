@@ -67,7 +67,6 @@ func New(config *v1alpha1.Config) *Cache {
 		purchases:      newPurchaseHistory(),
 		groups:         newGroupHistory(),
 		gangs:          newGangHistory(),
-		rejections:     newRejectionHistory(),
 		shortLived:     newShortLivedPods(),
 		last:           newLastSnapshot(),
 		refusedBinds:   map[string]time.Time{},
@@ -133,11 +132,10 @@ func (c *Cache) Snapshot(now time.Time) *snapshot.Snapshot {
 	b.addRecentPurchases()
 	b.findLaunchFailures()
 	b.observeBootTimes()
-	b.updateRejections()
 	b.forgetRefusedBinds()
-	b.findDelayedNamespaces()
+	b.addShortLivedPods()
 	b.addNodeGroups()
-	b.chooseRepairs()
+	b.addFaults()
 	b.addNodes()
 	b.addArrivedNodes()
 	b.addCapacityRequests()

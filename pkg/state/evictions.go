@@ -17,7 +17,7 @@ type removal int
 
 const (
 	notRemoved   removal = iota
-	askedToLeave         // by Ray, which finishes the work first: the pod uses its queue's quota until then
+	askedToLeave         // it is being evicted or drained, and uses its queue's quota until it terminates
 	evicted
 )
 
@@ -63,14 +63,11 @@ type Preemption struct {
 const (
 	// victimsEvictedFor is how long a gang has a claim to the capacity of its victims.
 	victimsEvictedFor = 10 * time.Minute
-	// maxPreemptions is how often pods are evicted for a gang that is not scheduled. Others took the capacity, and
-	// would do so again.
-	maxPreemptions = 2
 	// preemptionWindow is the time within which evictions for a gang are one preemption. Some victims leave only when
 	// they have finished their work, or at a second attempt.
 	preemptionWindow = time.Minute
-	// preemptionPause is how long nothing is evicted for a gang after maxPreemptions.
-	preemptionPause = time.Hour
+	// preemptionsKeptFor is how long the preemptions of a gang are remembered.
+	preemptionsKeptFor = time.Hour
 )
 
 // RecordPreemption records that pods are evicted for a gang. It returns what was recorded before.
@@ -147,13 +144,13 @@ func (b *builder) setPreemption(g *snapshot.Gang) {
 	switch {
 	case !known:
 		return
-	case age >= preemptionPause:
+	case age >= preemptionsKeptFor:
 		delete(b.cache.gangs.preemptions, string(g.ID))
 		return
 	case age < victimsEvictedFor:
 		g.VictimsEvictedAt = p.At
 	}
-	g.NeverPreempts = g.NeverPreempts || p.Attempts >= maxPreemptions
+	g.Preemptions = p.Attempts
 }
 
 // relocation is pods that were evicted because they fit on other nodes.

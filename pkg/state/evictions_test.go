@@ -125,24 +125,24 @@ func TestPreemptedForAfterRestart(t *testing.T) {
 	}
 }
 
-// After two preemptions that did not help, a gang does not preempt for an hour. The next leader knows this as well.
+// Preemptions that did not help are remembered for an hour, also by the next leader.
 func TestPreemptionsWithoutEffect(t *testing.T) {
 	c, gang := newPreemptor()
 	c.RecordPreemption(gang, noon)
 	c.RecordPreemption(gang, noon.Add(10*time.Second)) // by the same decision
-	if c.Snapshot(noon.Add(5 * time.Minute)).Gangs[0].NeverPreempts {
-		t.Error("after one preemption: the gang does not preempt, want it to")
+	if c.Snapshot(noon.Add(5 * time.Minute)).Gangs[0].Preemptions != 1 {
+		t.Error("two evictions of one decision do not count as one preemption")
 	}
 	second := noon.Add(6 * time.Minute)
 	c.RecordPreemption(gang, second)
 	next, _ := newPreemptor()
 	next.Restore(saveAndParse(t, c, second))
 	for name, c := range map[string]*state.Cache{"this leader": c, "the next leader": next} {
-		if g := c.Snapshot(second.Add(59 * time.Minute)).Gangs[0]; !g.NeverPreempts || !g.VictimsEvictedAt.IsZero() {
-			t.Errorf("%s, within the hour: got never preempts %t and victims evicted at %v, want true and zero", name, g.NeverPreempts, g.VictimsEvictedAt)
+		if g := c.Snapshot(second.Add(59 * time.Minute)).Gangs[0]; g.Preemptions != 2 || !g.VictimsEvictedAt.IsZero() {
+			t.Errorf("%s, within the hour: got %d preemptions and victims evicted at %v, want 2 and zero", name, g.Preemptions, g.VictimsEvictedAt)
 		}
-		if c.Snapshot(second.Add(time.Hour)).Gangs[0].NeverPreempts {
-			t.Errorf("%s, after the hour: the gang does not preempt, want it to", name)
+		if c.Snapshot(second.Add(time.Hour)).Gangs[0].Preemptions != 0 {
+			t.Errorf("%s, after the hour: the preemptions are still remembered", name)
 		}
 	}
 	if saved := c.SavedState(second.Add(2 * time.Hour)); len(saved.Preemptions) > 0 {

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -15,12 +14,12 @@ import (
 // gpuNodeCache has what capmgr-agent reports about the GPUs of nodes. It is empty without the agent.
 type gpuNodeCache struct {
 	byName      map[string]*v1alpha1.GPUNode
-	repairs     map[string]string       // by node group: the node that is replaced because of its GPUs
+	repairs     []string                // see snapshot.Remedies
 	unusedSince map[types.UID]time.Time // when a running pod was first seen not to use its GPUs
 }
 
 func newGPUNodeCache() gpuNodeCache {
-	return gpuNodeCache{byName: map[string]*v1alpha1.GPUNode{}, repairs: map[string]string{}, unusedSince: map[types.UID]time.Time{}}
+	return gpuNodeCache{byName: map[string]*v1alpha1.GPUNode{}, unusedSince: map[types.UID]time.Time{}}
 }
 
 // GPUNodes returns the event handler for GPUNodes.
@@ -86,34 +85,19 @@ func (b *builder) findUnusedGPUs() {
 	}
 }
 
-// chooseRepairs chooses one node of each group with autoRepair that is replaced because of an unhealthy GPU. One at a time, because an
-// error that many nodes report may be that of their driver, and new nodes would have it, too.
-func (b *builder) chooseRepairs() {
-	candidates, chosen := map[string][]string{}, map[string]string{}
-	for name, report := range b.cache.gpuNodes.byName {
-		node := b.cache.nodes.byName[name]
+// brokenNodes returns the nodes in node groups with autoRepair that have a GPU which needs repair.
+func (c *Cache) brokenNodes() (names []string) {
+	for name, report := range c.gpuNodes.byName {
+		node := c.nodes.byName[name]
 		if node == nil || !slices.ContainsFunc(report.GPUs, needsRepair) {
 			continue
 		}
-		if g := b.cache.NodeGroup(b.cache.groups.memberOf(node).group); g != nil && g.AutoRepair {
-			candidates[g.Name] = append(candidates[g.Name], name)
+		if g := c.NodeGroup(c.groups.memberOf(node).group); g != nil && g.AutoRepair {
+			names = append(names, name)
 		}
 	}
-	last := b.cache.gpuNodes.repairs
-	for group, names := range candidates {
-		if chosen[group] = last[group]; !slices.Contains(names, last[group]) {
-			chosen[group] = slices.Min(names)
-		}
-	}
-	if maps.Equal(chosen, last) {
-		return
-	}
-	for _, repairs := range []map[string]string{last, chosen} {
-		for _, name := range repairs {
-			b.cache.last.changedNodes[name] = true
-		}
-	}
-	b.cache.gpuNodes.repairs = chosen
+	slices.Sort(names)
+	return names
 }
 
 // needsRepair reports whether a GPU justifies the eviction of all pods of its node: not if its programs may end first,

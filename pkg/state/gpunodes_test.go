@@ -11,6 +11,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -98,7 +99,7 @@ func TestRepairsByRecovery(t *testing.T) {
 		r := gpus("an error")
 		r.GPUs[0].Recovery = recovery
 		report(c, "n", r)
-		if n := c.Snapshot(noon).Nodes[0]; (n.Interruption != "") != want || n.Usable {
+		if n := scaling.WithRemedies(c.Snapshot(noon)).Nodes[0]; (n.Interruption != "") != want || n.Usable {
 			t.Errorf("%q: got interruption %q, usable: %v", recovery, n.Interruption, n.Usable)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -27,8 +28,15 @@ func newKubelets() *kubelets {
 		k.Nodes().OnAdd(node(name), false)
 	}
 	k.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-a1", ""), instance("i-a2", ""))})
-	k.Snapshot(k.now)
+	k.decide(k.now)
 	return k
+}
+
+// decide returns a snapshot as the decision sees it.
+func (k *kubelets) decide(now time.Time) *snapshot.Snapshot {
+	s := scaling.WithRemedies(k.Snapshot(now))
+	k.RecordRemedies(s.Remedies)
+	return s
 }
 
 // newPod returns a pod that is bound to a node and has not started.
@@ -57,12 +65,12 @@ func (k *kubelets) reject(nodes ...string) {
 	for _, n := range nodes {
 		k.fail(k.newPod(n))
 	}
-	k.Snapshot(k.now)
+	k.decide(k.now)
 }
 
 // backoffs returns for how long such pods are not bound to each node, and no nodes of g5-a are bought for them.
 func (k *kubelets) backoffs() map[string]time.Duration {
-	s := k.Snapshot(k.now)
+	s := k.decide(k.now)
 	class, _ := fit.PodClass(k.newPod(""))
 	backoffs := map[string]time.Duration{}
 	for _, n := range s.Nodes {
@@ -158,10 +166,10 @@ func TestKubeletRejections(t *testing.T) {
 
 func TestRejectionUpdate(t *testing.T) {
 	k := newKubelets()
-	before := k.Snapshot(k.now)
+	before := k.decide(k.now)
 	k.reject("b1")
-	during := k.Snapshot(k.now)
-	after := k.Snapshot(k.now.Add(15 * time.Second))
+	during := k.decide(k.now)
+	after := k.decide(k.now.Add(15 * time.Second))
 	if n := during.Node("b1"); n.Class == before.Node("b1").Class || len(n.KubeletRejections) != 1 || n.KubeletRejections[0].Reason != "OutOfcpu" {
 		t.Errorf("rejected: got class %q and rejections %v, want another class and OutOfcpu", n.Class, n.KubeletRejections)
 	}

@@ -146,7 +146,6 @@ func (b *builder) addNodeGroups() {
 		}
 		g.LaunchFailures = b.launchFailuresOf(g)
 		b.setBootTime(g)
-		g.KubeletRejections = b.cache.rejections.current(rejectionScope{group: g.Name}, b.snapshot.Now)
 		b.snapshot.NodeGroups = append(b.snapshot.NodeGroups, g)
 	}
 	slices.SortFunc(b.snapshot.NodeGroups, func(x, y *snapshot.NodeGroup) int { return cmp.Compare(x.Name, y.Name) })

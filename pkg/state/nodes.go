@@ -142,12 +142,12 @@ func (b *builder) addNodes() {
 func (b *builder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	member := b.cache.groups.memberOf(object)
 	byPlugin, _ := fit.Allocatable(object)
-	object, slices := b.withDevices(object)
+	object, resourceSlices := b.withDevices(object)
 	allocatable, maxPods := fit.Allocatable(object)
 	n := &snapshot.Node{
-		Slices: slices, GPUsByClaim: allocatable.MilliGPU > 0 && byPlugin.MilliGPU == 0,
+		Slices: resourceSlices, GPUsByClaim: allocatable.MilliGPU > 0 && byPlugin.MilliGPU == 0,
 		Name: object.Name, Group: member.group, InstanceID: member.instance, Object: object,
-		Class: fit.NodeClass(object, slices...), Zone: object.Labels[corev1.LabelTopologyZone],
+		Class: fit.NodeClass(object, resourceSlices...), Zone: object.Labels[corev1.LabelTopologyZone],
 		Allocatable: allocatable, MaxPods: maxPods,
 		Pods: b.cache.last.podsOnNode[object.Name], Interruption: interruptionOf(object),
 		Draining:       hasTaint(object, v1alpha1.DrainingTaint) || b.cache.nodes.isDraining(object),
@@ -157,7 +157,7 @@ func (b *builder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	n.Pods, n.UnheldGPUs, starting = checkHolders(n.Pods)
 	n.MaxPods -= len(starting) // for the holders
 	b.setGPUHealth(n)
-	if member.group != "" && b.cache.gpuNodes.repairs[member.group] == n.Name {
+	if slices.Contains(b.snapshot.Remedies.Repairs, n.Name) && slices.Contains(b.snapshot.BrokenNodes, n.Name) {
 		n.Interruption = snapshot.UnhealthyGPUs
 	}
 	b.setNodeEnd(n, member)
@@ -167,7 +167,6 @@ func (b *builder) snapshotNode(object *corev1.Node) *snapshot.Node {
 			n.Group, n.InstanceID = group, object.Name
 		}
 	}
-	setRejections(n, b.cache.rejections.current(rejectionScope{node: n.Name}, b.snapshot.Now))
 	n.UnusableReason = b.unusableReason(object, n)
 	if member.terminating {
 		n.UnusableReason = "its instance is terminating"

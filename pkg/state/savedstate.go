@@ -112,7 +112,7 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	b := &builder{cache: c, snapshot: &snapshot.Snapshot{Now: now}}
 	b.readRequests()
 	saved := SavedState{Purchases: b.recentPurchases(), NodeTemplates: maps.Clone(c.groups.templates), Preemptions: maps.Clone(c.gangs.preemptions), Gangs: c.savedGangs(now)}
-	maps.DeleteFunc(saved.Preemptions, func(_ string, p Preemption) bool { return now.Sub(p.At) >= preemptionPause })
+	maps.DeleteFunc(saved.Preemptions, func(_ string, p Preemption) bool { return now.Sub(p.At) >= preemptionsKeptFor })
 	saved.MissingQueues, saved.Rejections = c.queueHistory.missingSince, c.rejections.saved()
 	if len(c.groups.interrupted) > 0 {
 		saved.InterruptedPools = maps.Clone(c.groups.interrupted)

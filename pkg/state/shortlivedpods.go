@@ -1,6 +1,8 @@
 package state
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -8,15 +10,11 @@ import (
 )
 
 const (
-	// A namespace of which maxShortLivedPods pods were deleted within shortLivedWindow, each after less than shortLife, starts no
-	// more pods until the window has passed.
-	maxShortLivedPods = 100
-	shortLivedWindow  = 10 * time.Second
 	shortLife         = 10 * time.Second
+	shortLivedKeptFor = time.Minute
 )
 
-// shortLivedPods has the pods that users deleted soon after capmgr had bound them. Creating and deleting pods in a loop would
-// otherwise keep the API server and the kubelets busy, and delay the pods of other namespaces.
+// shortLivedPods has the pods that users deleted soon after capmgr had bound them.
 type shortLivedPods struct {
 	pending     []deletedPod           // since the last snapshot
 	byNamespace map[string][]time.Time // when they were deleted, oldest first
@@ -49,8 +47,8 @@ func (c *Cache) observeDeletion(deleted *corev1.Pod) {
 	c.shortLived.pending = append(c.shortLived.pending, d)
 }
 
-// findDelayedNamespaces finds the namespaces whose pods are not started for a while.
-func (b *builder) findDelayedNamespaces() {
+// addShortLivedPods adds the new deletions, and forgets old ones.
+func (b *builder) addShortLivedPods() {
 	history := &b.cache.shortLived
 	for _, p := range history.pending {
 		if p.deleted.IsZero() {
@@ -61,17 +59,12 @@ func (b *builder) findDelayedNamespaces() {
 		}
 	}
 	history.pending = nil
-	b.snapshot.DelayedNamespaces = map[string]time.Time{}
 	for namespace, deleted := range history.byNamespace {
-		deleted = deleted[max(0, len(deleted)-maxShortLivedPods):]
-		until := deleted[0].Add(shortLivedWindow)
-		switch {
-		case !b.snapshot.Now.Before(deleted[len(deleted)-1].Add(shortLivedWindow)):
+		first, _ := slices.BinarySearchFunc(deleted, b.snapshot.Now.Add(-shortLivedKeptFor), time.Time.Compare)
+		history.byNamespace[namespace] = deleted[first:]
+		if first == len(deleted) {
 			delete(history.byNamespace, namespace)
-			continue
-		case len(deleted) == maxShortLivedPods && b.snapshot.Now.Before(until):
-			b.snapshot.DelayedNamespaces[namespace] = until
 		}
-		history.byNamespace[namespace] = deleted
 	}
+	b.snapshot.ShortLivedPods = maps.Clone(history.byNamespace)
 }

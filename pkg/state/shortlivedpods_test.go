@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// A namespace whose pods are deleted in masses soon after their start is delayed, and no other one.
+// Only pods count that users delete soon after their start.
 func TestShortLivedPods(t *testing.T) {
 	bound := func(age time.Duration) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {
@@ -22,7 +22,7 @@ func TestShortLivedPods(t *testing.T) {
 		pods    int
 		pod     func(*corev1.Pod)
 		deleted func(*corev1.Pod)
-		want    bool // the namespace is delayed
+		want    bool // 100 pods count
 	}{
 		"deleted after 2 seconds":        {pods: 100, pod: bound(2 * time.Second), want: true},
 		"fewer":                          {pods: 99, pod: bound(2 * time.Second)},
@@ -49,15 +49,11 @@ func TestShortLivedPods(t *testing.T) {
 				}
 				c.Pods().OnDelete(p)
 			}
-			until, delayed := c.Snapshot(noon).DelayedNamespaces["ml"]
-			if delayed != test.want {
-				t.Fatalf("delayed: %t, want %t", delayed, test.want)
+			if got := len(c.Snapshot(noon).ShortLivedPods["ml"]); (got == 100) != test.want {
+				t.Errorf("got %d short-lived pods; want 100: %t", got, test.want)
 			}
-			if delayed && !until.Equal(noon.Add(10*time.Second)) {
-				t.Errorf("delayed until %s, want 10 seconds", until)
-			}
-			if d := c.Snapshot(noon.Add(10 * time.Second)).DelayedNamespaces; len(d) > 0 {
-				t.Errorf("after 10 seconds: got %v, want no delay", d)
+			if got := c.Snapshot(noon.Add(2 * time.Minute)).ShortLivedPods; len(got) > 0 {
+				t.Errorf("after two minutes: got %v, want none", got)
 			}
 		})
 	}
