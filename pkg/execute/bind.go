@@ -21,6 +21,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
 )
 
 // maxParallelWrites keeps an API server busy and stays within its default priority and fairness level.
@@ -187,6 +188,9 @@ func (g *gangBind) add(a plan.Assignment, err error) {
 // kubelet copies into the environment of the container.
 func (e *Executor) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) error {
 	annotations, labels := map[string]string{}, map[string]string{}
+	if rights := state.RightsOf(g.before); rights != "" {
+		annotations[v1alpha1.RightsWhenBoundAnnotation] = rights
+	}
 	if g.minimum != "" {
 		annotations[v1alpha1.MinimumWhenBoundAnnotation] = g.minimum
 	}

@@ -25,8 +25,13 @@ const (
 
 // holdGPUs creates the holders of the shared GPUs that pods get, and waits until all of them have their GPU: no pod of a gang is bound
 // before. It returns the GPUs by group, as the container runtime identifies them.
-func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (map[string]string, error) {
+func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
 	gpus := map[string]string{}
+	defer func() {
+		if err != nil {
+			e.awaitHolders(ctx, gpus)
+		}
+	}()
 	for _, a := range pods {
 		for _, group := range a.GPUGroups {
 			if _, known := gpus[group]; known {
@@ -50,6 +55,20 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (map[st
 		}
 	}
 	return gpus, nil
+}
+
+// awaitHolders waits until the cache has the holders that a failed bind has created, or may have. Until then, only the
+// bind keeps the next decision from using their capacity.
+func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) {
+	ctx, cancel := context.WithTimeout(ctx, 8*holderInterval)
+	defer cancel()
+	for group := range gpus {
+		for !e.Cache.HasGPUHolder(group) {
+			if !sleep(ctx, holderInterval) {
+				return
+			}
+		}
+	}
 }
 
 // checkNodes checks that the nodes still accept pods, and have enough capacity for them. Other schedulers may have used it while the gang

@@ -189,6 +189,9 @@ func (w *World) bind(p *plan.Plan, b plan.Bind) error {
 		if minimum := ray.FormatMinimum(w.cache.Gang(b.Gang.GangID())); minimum != "" {
 			metav1.SetMetaDataAnnotation(&p.ObjectMeta, v1alpha1.MinimumWhenBoundAnnotation, minimum)
 		}
+		if rights := state.RightsOf(w.cache.Gang(b.Gang.GangID())); rights != "" {
+			metav1.SetMetaDataAnnotation(&p.ObjectMeta, v1alpha1.RightsWhenBoundAnnotation, rights)
+		}
 		w.shareGPUs(a, p)
 		errs = append(errs, w.allocateClaims(a, p))
 		w.PutPod(p)

@@ -2,8 +2,12 @@ package state
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -14,6 +18,9 @@ func (b *builder) observeAdmission(g *snapshot.Gang) {
 	a, known := admissions[id]
 	if !known {
 		before := b.cache.last.gang(id)
+		if before == nil && !b.cache.gangs.readmitted[id] {
+			before = whenBound(g)
+		}
 		if before == nil || before.Surge || !runs(before) {
 			return
 		}
@@ -25,6 +32,34 @@ func (b *builder) observeAdmission(g *snapshot.Gang) {
 		return
 	}
 	admissions[id] = a
+}
+
+// RightsOf returns the value of RightsWhenBoundAnnotation, "" if the rights of the gang change without a check.
+func RightsOf(g *snapshot.Gang) string {
+	switch {
+	case g == nil || g.Surge:
+		return ""
+	case g.NonPreemptible:
+		return fmt.Sprintf("%s,%d,non-preemptible", g.Queue, g.Priority)
+	}
+	return fmt.Sprintf("%s,%d,preemptible", g.Queue, g.Priority)
+}
+
+// whenBound returns a gang with the rights that its first running pod was bound with, nil if they are unknown.
+func whenBound(g *snapshot.Gang) *snapshot.Gang {
+	k := slices.IndexFunc(g.Members, isBound)
+	if k < 0 {
+		return nil
+	}
+	queue, rest, _ := strings.Cut(g.Members[k].Object.Annotations[v1alpha1.RightsWhenBoundAnnotation], ",")
+	number, preemptibility, valid := strings.Cut(rest, ",")
+	if !valid {
+		return nil
+	}
+	priority, _ := strconv.ParseInt(number, 10, 32)
+	// Users can edit their pods, so the annotation gives no more than the labels do, and charges no other queue.
+	return &snapshot.Gang{Members: g.Members, Queue: g.Queue, Priority: min(int32(priority), g.Priority),
+		NonPreemptible: g.NonPreemptible && queue == g.Queue && preemptibility == "non-preemptible"}
 }
 
 // runs reports whether a gang has pods on nodes that are not terminating.
@@ -53,5 +88,6 @@ func (c *Cache) RecordReadmitted(gangs []snapshot.GangID) {
 	defer c.mu.Unlock()
 	for _, id := range gangs {
 		delete(c.gangs.admissions, string(id))
+		c.gangs.readmitted[string(id)] = true
 	}
 }

@@ -24,6 +24,7 @@ type gangHistory struct {
 	restarts          map[string]int            // see snapshot.Gang
 	stopped           map[types.UID]stoppedPods // by controller
 	admissions        map[string]snapshot.Admission
+	readmitted        map[string]bool      // running gangs whose rights differ from those on their pods
 	waitingSince      map[string]time.Time // of gangs that lost pods or asked for more: when that was
 	resumed           map[string]time.Time // when capmgr resumed it
 	minimums          map[string]minimum   // of running gangs
@@ -39,7 +40,7 @@ func newGangHistory() gangHistory {
 		preemptedFor: map[string]string{}, waitingSince: map[string]time.Time{}, resumed: map[string]time.Time{},
 		minimums: map[string]minimum{}, wasComplete: map[string]bool{}, belowMinimumSince: map[string]time.Time{},
 		finishing: map[string]bool{}, restarts: map[string]int{}, stopped: map[types.UID]stoppedPods{},
-		admissions: map[string]snapshot.Admission{}}
+		admissions: map[string]snapshot.Admission{}, readmitted: map[string]bool{}}
 }
 
 func (h *gangHistory) forget(id string) {
@@ -56,6 +57,7 @@ func (h *gangHistory) forget(id string) {
 
 // forgetRun forgets what is remembered of a gang while it runs.
 func (h *gangHistory) forgetRun(id string) {
+	delete(h.readmitted, id)
 	delete(h.minimums, id)
 	delete(h.wasComplete, id)
 	delete(h.belowMinimumSince, id)
@@ -134,7 +136,7 @@ func (b *builder) markTimeouts() {
 		}
 	}
 	for _, ids := range []iter.Seq[string]{maps.Keys(history.preemptedFor), maps.Keys(history.waitingSince),
-		maps.Keys(history.finishing), maps.Keys(history.restarts)} {
+		maps.Keys(history.finishing), maps.Keys(history.restarts), maps.Keys(history.readmitted)} {
 		for id := range ids {
 			if b.cache.last.gang(id) == nil && !b.cache.last.allChanged {
 				history.forget(id)
@@ -270,22 +272,32 @@ func (b *builder) belowMinimumSince(g *snapshot.Gang, before time.Time) time.Tim
 	return since
 }
 
-// hasLostPods reports whether a gang has run with its minimum before, if a new manager finds it below. All pods of the minimum exist
-// when a gang is bound. If they all do and none is younger, nothing was lost: the bind was not finished.
-func hasLostPods(g *snapshot.Gang) bool {
+// hasLostPods reports whether a gang that is first seen below its minimum has run with it before. Otherwise, its bind
+// was not finished. All pods of the minimum exist when a gang is bound, so only elastic ones can have waited since.
+func hasLostPods(g *snapshot.Gang) (lost bool) {
 	var bound time.Time
-	exist := map[string]int{}
 	for _, p := range g.Members {
-		if p.Terminating {
-			return true
-		}
-		exist[p.Group]++
 		if !p.Started.IsZero() && (bound.IsZero() || p.Started.Before(bound)) {
 			bound = p.Started
 		}
 	}
-	return slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return exist[grp.Name] < grp.Min }) ||
-		slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return !bound.IsZero() && p.Created.After(bound) })
+	exist, waited := map[string]int{}, map[string]int{}
+	for _, p := range g.Members {
+		exist[p.Group]++
+		switch {
+		case p.Terminating, !bound.IsZero() && p.Created.After(bound):
+			lost = true
+		case p.Object.Spec.NodeName == "":
+			waited[p.Group]++
+		}
+	}
+	for _, grp := range g.Groups {
+		if grp.Min > 0 && waited[grp.Name] > grp.Desired-grp.Min {
+			return false
+		}
+		lost = lost || exist[grp.Name] < grp.Min
+	}
+	return lost
 }
 
 // minimumWhenBound reads the minimum of a gang from the annotations of its bound pods: of each group the lowest. Pods that

@@ -32,12 +32,14 @@ type SavedGang struct {
 	Restarts          int       `json:"restarts,omitempty"`
 	Reserved          bool      `json:"reserved,omitempty"` // see snapshot.Gang.HasReservation
 
-	Admission snapshot.Admission `json:"admission,omitzero"`
+	Admission  snapshot.Admission `json:"admission,omitzero"`
+	Readmitted bool               `json:"readmitted,omitempty"` // its labels count, although it was bound with others
 }
 
 func (g SavedGang) equal(o SavedGang) bool {
 	return g.WaitingSince.Equal(o.WaitingSince) && g.BelowMinimumSince.Equal(o.BelowMinimumSince) &&
-		g.Finishing == o.Finishing && g.Restarts == o.Restarts && g.Admission == o.Admission && g.Reserved == o.Reserved
+		g.Finishing == o.Finishing && g.Restarts == o.Restarts && g.Admission == o.Admission && g.Reserved == o.Reserved &&
+		g.Readmitted == o.Readmitted
 }
 
 const (
@@ -86,6 +88,9 @@ func (c *Cache) Restore(saved SavedState) {
 			if g.Admission != (snapshot.Admission{}) {
 				c.gangs.admissions[id] = g.Admission
 			}
+			if g.Readmitted {
+				c.gangs.readmitted[id] = true
+			}
 			if g.Reserved {
 				c.gangs.reservedFor = append(c.gangs.reservedFor, snapshot.GangID(id))
 			}
@@ -124,11 +129,13 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 func (c *Cache) savedGangs(now time.Time) map[string]SavedGang {
 	saved := map[string]SavedGang{}
 	for _, id := range slices.Concat(slices.Sorted(maps.Keys(c.gangs.finishing)), slices.Sorted(maps.Keys(c.gangs.waitingSince)),
-		slices.Sorted(maps.Keys(c.gangs.admissions)), slices.Sorted(maps.Keys(c.gangs.restarts))) {
+		slices.Sorted(maps.Keys(c.gangs.admissions)), slices.Sorted(maps.Keys(c.gangs.restarts)),
+		slices.Sorted(maps.Keys(c.gangs.readmitted))) {
 		if len(saved) == maxSavedGangs {
 			break
 		}
-		g := SavedGang{Finishing: c.gangs.finishing[id], Restarts: c.gangs.restarts[id], Admission: c.gangs.admissions[id]}
+		g := SavedGang{Finishing: c.gangs.finishing[id], Restarts: c.gangs.restarts[id], Admission: c.gangs.admissions[id],
+			Readmitted: c.gangs.readmitted[id]}
 		if since := c.gangs.waitingSince[id]; !since.IsZero() && now.Sub(since) >= saveAfter {
 			g.WaitingSince, g.BelowMinimumSince = since, c.gangs.belowMinimumSince[id]
 		}

@@ -114,6 +114,18 @@ func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, star
 	return corrected, unheld, starting
 }
 
+// HasGPUHolder reports whether a pod holds a shared GPU.
+func (c *Cache) HasGPUHolder(group string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.pods.sharing {
+		if p.heldGPU == group {
+			return true
+		}
+	}
+	return false
+}
+
 // UnusedGPUHolders returns the pods that hold GPUs which no pod shares any more.
 func (c *Cache) UnusedGPUHolders() (holders []*corev1.Pod) {
 	c.mu.Lock()

@@ -169,7 +169,7 @@ func run(s *scenario, _ []string) (string, error) {
 		p := s.world.Decide()
 		if len(p.Steps) == 0 {
 			b.WriteString(strings.TrimPrefix(text(p), "nothing to do\n"))
-			return b.String(), nil
+			return b.String(), s.world.Apply(p) // the manager also executes a plan without steps
 		}
 		for _, s := range p.ReportedSteps() {
 			fmt.Fprintln(&b, s)

@@ -77,6 +77,9 @@ func (w *world) checkOverLimit() {
 // bought: pods may use idle nodes beyond them.
 func (w *world) checkPurchaseLimits(next *v1alpha1.CapacityRequest) {
 	for _, q := range w.queueAndAncestors(next.Spec.Queue) {
+		if q != next.Spec.Queue && time.Since(w.parentChanged) < watchLag {
+			continue // the manager may not know yet which queues are below it
+		}
 		if s := w.config.Queues[q].Scaling; s != nil {
 			w.checkQueuePurchaseLimits(q, s, next)
 		}

@@ -108,6 +108,7 @@ func (h *eventSource) mistypeParent() {
 	set := func(to string) {
 		w.queues.edit(w.queues.get("/"+name), func(q *queuev2.Queue) { q.Spec.ParentQueue = to })
 		w.limitsChanged[name], w.limitsChanged[parent] = time.Now(), time.Now()
+		w.parentChanged = time.Now()
 		w.logLocked("queue %s: parent %q", name, to)
 	}
 	if parent != "typo" {

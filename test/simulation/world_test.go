@@ -44,9 +44,10 @@ type world struct {
 	watchFrozen    bool            // no watch events are delivered
 	gatesPods      bool            // new pods get a scheduling gate
 
-	hanging    map[types.UID]bool // pods that do not terminate
-	gains      gains
-	labelDelay time.Duration // see labelLate; 0: nodes get no such label
+	hanging       map[types.UID]bool // pods that do not terminate
+	gains         gains
+	parentChanged time.Time     // of any queue
+	labelDelay    time.Duration // see labelLate; 0: nodes get no such label
 
 	// Until when all calls are rejected because there are too many.
 	apiThrottledUntil, cloudThrottledUntil time.Time
