@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/ray/demand"
 	"github.com/capmgr/capmgr/pkg/ray/gcs"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // RayHeads gives access to the heads of RayClusters, by the UID of the RayCluster.
@@ -40,13 +41,21 @@ func (e *Executor) awaitsRayHead(s plan.ResizeWorkerGroup) bool {
 	return false
 }
 
-// drainWorkers drains the workers that a resize removes, and returns those that may be deleted. An idle worker that
+// drain is Ray workers that a resize or an eviction removes.
+type drain struct {
+	cluster  snapshot.ObjectRef
+	workers  []plan.RemovedWorker
+	deadline time.Time
+	reason   string
+}
+
+// drainWorkers drains workers, and returns those that may be deleted. An idle worker that
 // is busy again stays. A preempted worker has until the step's deadline; it is deleted without a drain if the
 // head does not answer.
-func (e *Executor) drainWorkers(ctx context.Context, s plan.ResizeWorkerGroup) ([]plan.RemovedWorker, error) {
+func (e *Executor) drainWorkers(ctx context.Context, s drain) ([]plan.RemovedWorker, error) {
 	var finishing []plan.RemovedWorker
 	busy, accepted := map[string]bool{}, map[string]bool{} // by replica
-	for _, r := range s.RemovedWorkers {
+	for _, r := range s.workers {
 		replica := replicaOf(r)
 		if busy[replica] {
 			continue
@@ -64,21 +73,21 @@ func (e *Executor) drainWorkers(ctx context.Context, s plan.ResizeWorkerGroup) (
 	if err := e.awaitFinished(ctx, s, finishing); err != nil {
 		return nil, err
 	}
-	for _, r := range s.RemovedWorkers {
+	for _, r := range s.workers {
 		if !busy[replicaOf(r)] && !e.drainRejoined(ctx, s, r) {
 			busy[replicaOf(r)] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(s.RemovedWorkers), func(r plan.RemovedWorker) bool { return busy[replicaOf(r)] }), nil
+	return slices.DeleteFunc(slices.Clone(s.workers), func(r plan.RemovedWorker) bool { return busy[replicaOf(r)] }), nil
 }
 
 // drainRejoined drains a worker again if it has joined the Ray cluster again: a drained Ray node exits, and the kubelet may restart its
 // container before the pod is deleted. It returns false if the worker was idle and has been given work since.
-func (e *Executor) drainRejoined(ctx context.Context, s plan.ResizeWorkerGroup, r plan.RemovedWorker) bool {
+func (e *Executor) drainRejoined(ctx context.Context, s drain, r plan.RemovedWorker) bool {
 	if r.Drain == plan.DrainNone || e.Heads == nil {
 		return true
 	}
-	status, _ := e.Heads.Last(s.Cluster.UID)
+	status, _ := e.Heads.Last(s.cluster.UID)
 	n, ok := status.State.Node(r.Name)
 	if !ok || n.ID == r.RayNode {
 		return true
@@ -92,8 +101,8 @@ func (e *Executor) drainRejoined(ctx context.Context, s plan.ResizeWorkerGroup, 
 }
 
 // drainIdle drains a worker if it is still idle.
-func (e *Executor) drainIdle(ctx context.Context, s plan.ResizeWorkerGroup, r plan.RemovedWorker) bool {
-	d, err := e.drainRayNode(ctx, s, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.IdleTermination, Message: s.Reason})
+func (e *Executor) drainIdle(ctx context.Context, s drain, r plan.RemovedWorker) bool {
+	d, err := e.drainRayNode(ctx, s, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.IdleTermination, Message: s.reason})
 	switch {
 	case err != nil:
 		e.Log.Error(err, "Failed to drain idle worker; keeping it", "pod", r.Name)
@@ -104,8 +113,8 @@ func (e *Executor) drainIdle(ctx context.Context, s plan.ResizeWorkerGroup, r pl
 }
 
 // drainPreempted drains a worker, and reports whether it is draining.
-func (e *Executor) drainPreempted(ctx context.Context, s plan.ResizeWorkerGroup, r plan.RemovedWorker) bool {
-	d, err := e.drainRayNode(ctx, s, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.Preemption, Deadline: s.Deadline, Message: s.Reason})
+func (e *Executor) drainPreempted(ctx context.Context, s drain, r plan.RemovedWorker) bool {
+	d, err := e.drainRayNode(ctx, s, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.Preemption, Deadline: s.deadline, Message: s.reason})
 	if err != nil {
 		e.Log.Error(err, "Failed to drain preempted worker", "pod", r.Name)
 		return e.isDraining(s, r)
@@ -114,30 +123,30 @@ func (e *Executor) drainPreempted(ctx context.Context, s plan.ResizeWorkerGroup,
 }
 
 // isDraining reports whether a worker was draining when its head last answered.
-func (e *Executor) isDraining(s plan.ResizeWorkerGroup, r plan.RemovedWorker) bool {
+func (e *Executor) isDraining(s drain, r plan.RemovedWorker) bool {
 	if e.Heads == nil {
 		return false
 	}
-	status, _ := e.Heads.Last(s.Cluster.UID)
+	status, _ := e.Heads.Last(s.cluster.UID)
 	n, ok := status.State.Node(r.Name)
 	return ok && n.ID == r.RayNode && n.Status == demand.Draining
 }
 
 var errNoRayHeads = errors.New("polling of Ray heads is disabled")
 
-func (e *Executor) drainRayNode(ctx context.Context, s plan.ResizeWorkerGroup, r gcs.DrainRequest) (gcs.Drained, error) {
+func (e *Executor) drainRayNode(ctx context.Context, s drain, r gcs.DrainRequest) (gcs.Drained, error) {
 	if e.Heads == nil {
 		return gcs.Drained{}, errNoRayHeads
 	}
-	r.Message = e.readers.of(s.Cluster.Namespace).Hide(r.Message) // Ray shows it to the users of the cluster
-	return e.Heads.Drain(ctx, s.Cluster.UID, r)
+	r.Message = e.readers.of(s.cluster.Namespace).Hide(r.Message) // Ray shows it to the users of the cluster
+	return e.Heads.Drain(ctx, s.cluster.UID, r)
 }
 
 // awaitFinished waits until preempted workers are idle, or until the step's deadline.
-func (e *Executor) awaitFinished(ctx context.Context, s plan.ResizeWorkerGroup, workers []plan.RemovedWorker) error {
+func (e *Executor) awaitFinished(ctx context.Context, s drain, workers []plan.RemovedWorker) error {
 	drained := e.Now()
-	for len(workers) > 0 && e.Now().Before(s.Deadline) && !e.finished(s, workers, drained) {
-		if !sleep(ctx, min(drainPollInterval, s.Deadline.Sub(e.Now()))) {
+	for len(workers) > 0 && e.Now().Before(s.deadline) && !e.finished(s, workers, drained) {
+		if !sleep(ctx, min(drainPollInterval, s.deadline.Sub(e.Now()))) {
 			return ctx.Err()
 		}
 	}
@@ -145,8 +154,8 @@ func (e *Executor) awaitFinished(ctx context.Context, s plan.ResizeWorkerGroup, 
 }
 
 // finished reports whether the head has answered since the drain that the workers are gone or idle.
-func (e *Executor) finished(s plan.ResizeWorkerGroup, workers []plan.RemovedWorker, drained time.Time) bool {
-	status, ok := e.Heads.Last(s.Cluster.UID)
+func (e *Executor) finished(s drain, workers []plan.RemovedWorker, drained time.Time) bool {
+	status, ok := e.Heads.Last(s.cluster.UID)
 	if !ok || !status.Known() || !status.At.After(drained) {
 		return false
 	}

@@ -90,8 +90,7 @@ func (e *Executor) drainBeforeEviction(ctx context.Context, s plan.Evict) {
 	if len(s.Drained) == 0 {
 		return
 	}
-	removal := plan.ResizeWorkerGroup{Gang: s.Gang, Cluster: s.Cluster, RemovedWorkers: s.Drained, Deadline: s.Deadline, Reason: s.Reason}
-	if _, err := e.drainWorkers(ctx, removal); err != nil && ctx.Err() == nil {
+	if _, err := e.drainWorkers(ctx, drain{s.Cluster, s.Drained, s.Deadline, s.Reason}); err != nil && ctx.Err() == nil {
 		e.Log.Error(err, "Failed to drain workers before their eviction", "gang", s.Gang.String())
 	}
 }

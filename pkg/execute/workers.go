@@ -65,7 +65,7 @@ func (e *Executor) resize(ctx context.Context, s plan.ResizeWorkerGroup) error {
 			return stalef("pod %s is being bound", r.Name)
 		}
 	}
-	removed, err := e.drainWorkers(ctx, s)
+	removed, err := e.drainWorkers(ctx, drain{s.Cluster, s.RemovedWorkers, s.Deadline, s.Reason})
 	if err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}

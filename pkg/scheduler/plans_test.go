@@ -21,27 +21,35 @@ import (
 
 var updateDigests = flag.Bool("update", false, "write testdata/plans.txt from the plans of this version")
 
+var shown = flag.String("cluster", "", "log the steps for one cluster of TestPlansAreUnchanged, such as random-7")
+
 // TestPlansAreUnchanged compares six consecutive plans for each of 4,000 random clusters with the digests in
 // testdata/plans.txt. A commit that changes decisions updates the file with -update and says so.
 //
-// Each line has a digest of the steps and a digest of the reasons. The snapshots share no objects, because comparing them
+// Each line has digests of the steps and of the reasons, and their effect. The snapshots share no objects, because comparing them
 // takes longer than deciding; TestIncrementalDecisionMatchesFull tests that the plans are the same if they do.
 func TestPlansAreUnchanged(t *testing.T) {
 	const clusters, decisions = 2000, 6
 	var got []string
 	record := func(name string, r *rand.Rand, s *snapshot.Snapshot, fit cluster.Fitter) {
 		steps, reasons, sched := sha256.New(), sha256.New(), scheduler.New(fit)
+		var sum effect
 		for range decisions {
 			p := sched.Decide(s)
 			for _, step := range p.ReportedSteps() {
 				fmt.Fprintln(steps, digestOf(step))
+				sum.add(step)
+				if name == *shown {
+					t.Log(step)
+				}
 			}
 			for _, v := range p.Statuses {
 				fmt.Fprintln(reasons, v.Gang.UID, v.Reason)
 			}
 			s = randomChanges(r, apply(s, p))
 		}
-		got = append(got, fmt.Sprintf("%s %x %x", name, steps.Sum(nil)[:4], reasons.Sum(nil)[:4]))
+		got = append(got, fmt.Sprintf("%s %x %x %d %d %d", name, steps.Sum(nil)[:4], reasons.Sum(nil)[:4],
+			sum.bound, sum.evicted, sum.bought))
 	}
 	for seed := range uint64(clusters) {
 		r := rand.New(rand.NewPCG(seed, 9)) //nolint:gosec // repeatable, not secret
@@ -70,24 +78,51 @@ func compareDigests(t *testing.T, file string, got []string) {
 	if len(want) != len(got) {
 		t.Fatalf("%s has %d lines, want %d", file, len(want), len(got))
 	}
-	var steps, reasons []string
+	var before, after effect
+	changed := 0
 	for k := range got {
-		gotFields, wantFields := strings.Fields(got[k]), strings.Fields(want[k])
-		switch {
-		case gotFields[1] != wantFields[1]:
-			steps = append(steps, gotFields[0])
-		case gotFields[2] != wantFields[2]:
-			reasons = append(reasons, gotFields[0])
+		if got[k] == want[k] {
+			continue
+		}
+		changed++
+		was, is := before.addLine(t, want[k]), after.addLine(t, got[k])
+		switch fields := strings.Fields(got[k]); {
+		case changed > 10:
+		case fields[1] == strings.Fields(want[k])[1]:
+			t.Errorf("%s: the same steps with other reasons", fields[0])
+		default:
+			t.Errorf("%s: other steps: %+v, before %+v", fields[0], is, was)
 		}
 	}
-	if len(steps)+len(reasons) > 0 {
-		t.Errorf("%d clusters: the steps of %d changed (%s), and only the reasons of %d (%s); run with -update if that is intended",
-			len(got), len(steps), firstOf(steps), len(reasons), firstOf(reasons))
+	if changed > 0 {
+		t.Errorf("%d of %d clusters changed, in sum from %+v to %+v; -cluster NAME shows steps, and -update accepts them",
+			changed, len(got), before, after)
 	}
 }
 
-func firstOf(names []string) string {
-	return strings.Join(names[:min(3, len(names))], ", ")
+// effect counts pods and nodes. It shows whether changed plans are better or worse.
+type effect struct{ bound, evicted, bought int }
+
+func (e *effect) add(step plan.Step) {
+	switch s := step.(type) {
+	case plan.Bind:
+		e.bound += len(s.Assignments)
+	case plan.Evict:
+		e.evicted += len(s.Pods)
+	case plan.CreateCapacityRequest:
+		for _, p := range s.Purchases {
+			e.bought += p.Count
+		}
+	}
+}
+
+// addLine adds the effect in a line of plans.txt, and returns it.
+func (e *effect) addLine(t *testing.T, line string) (one effect) {
+	if _, err := fmt.Sscan(line, new(string), new(string), new(string), &one.bound, &one.evicted, &one.bought); err != nil {
+		t.Fatalf("line %q: %v", line, err)
+	}
+	*e = effect{e.bound + one.bound, e.evicted + one.evicted, e.bought + one.bought}
+	return one
 }
 
 // digestOf returns the effect of a step without its messages. The first words are part of the stored digests.

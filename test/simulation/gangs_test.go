@@ -4,12 +4,14 @@ import (
 	"slices"
 	"time"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // gang is a workload, computed for the invariants from the objects in the API server alone.
@@ -53,10 +55,13 @@ func (w *world) gangs() []*gang {
 	for _, rc := range w.clusters.list() {
 		g := &gang{uid: rc.UID, name: rc.Name, queue: queueOf(rc), nonPreemptible: nonPreemptible(rc), suspended: ray.Suspended(rc) && rc.Annotations[v1alpha1.SuspensionAnnotation] == "",
 			min: map[string]int{}, bound: map[string]int{}}
-		groups, err := ray.Groups(rc, requestsOf)
-		if err != nil {
-			w.violation("groups of %s: %v", rc.Name, err)
-		}
+		groups := w.rayGroups.of(rc, func(rc *rayv1.RayCluster) []snapshot.Group {
+			groups, err := ray.Groups(rc, requestsOf)
+			if err != nil {
+				w.violation("groups of %s: %v", rc.Name, err)
+			}
+			return groups
+		})
 		for _, grp := range groups {
 			g.min[grp.Name] = grp.Min
 			g.gpus += int64(grp.Min) * grp.Request.MilliGPU
@@ -76,7 +81,7 @@ func (w *world) gangs() []*gang {
 			g = byOwner[ref.UID]
 		} else if queueOf(p) != "" && !terminated(p) {
 			g = &gang{uid: p.UID, name: p.Name, queue: queueOf(p), nonPreemptible: nonPreemptible(p), min: map[string]int{"": 1}, bound: map[string]int{}}
-			g.gpus = gpusOf(p)
+			g.gpus = w.podGPUs.of(p, gpusOf)
 			g.desired, g.desiredPods = g.gpus, 1
 			w.cachedGangs = append(w.cachedGangs, g)
 		}
@@ -128,7 +133,7 @@ func (w *world) use(queue string, but types.UID, onlyFixed bool) (milliGPU int64
 		if onlyFixed && !nonPreemptible(p) || !w.isBelow(queueOf(p), queue) {
 			continue
 		}
-		milliGPU += gpusOf(p)
+		milliGPU += w.podGPUs.of(p, gpusOf)
 	}
 	return milliGPU
 }

@@ -68,3 +68,16 @@ func (s *store[T]) list() []T {
 	}
 	return s.order
 }
+
+// memo keeps what the invariants compute from objects in every second.
+type memo[O, V any] map[*O]V
+
+func (m *memo[O, V]) of(o *O, compute func(*O) V) V {
+	if *m == nil {
+		*m = memo[O, V]{}
+	}
+	if _, known := (*m)[o]; !known {
+		(*m)[o] = compute(o)
+	}
+	return (*m)[o]
+}

@@ -16,6 +16,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/test/fakekuberay"
 )
 
@@ -46,7 +47,9 @@ type world struct {
 
 	hanging       map[types.UID]bool // pods that do not terminate
 	gains         gains
-	parentChanged time.Time     // of any queue
+	parentChanged time.Time // of any queue
+	podGPUs       memo[corev1.Pod, int64]
+	rayGroups     memo[rayv1.RayCluster, []snapshot.Group]
 	labelDelay    time.Duration // see labelLate; 0: nodes get no such label
 
 	// Until when all calls are rejected because there are too many.
