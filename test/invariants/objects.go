@@ -46,7 +46,7 @@ func (w *World) list() *objects {
 			all.gpuNodes[o.Name] = o
 		case *resourcev1.ResourceSlice:
 			all.devices[ptr.Deref(o.Spec.NodeName, "")] += len(o.Spec.Devices)
-		case *appsv1.Deployment, *appsv1.ReplicaSet, *appsv1.StatefulSet:
+		case *appsv1.Deployment, *appsv1.ReplicaSet, *appsv1.StatefulSet, *rayv1.RayJob:
 			owner, _ := o.(metav1.Object)
 			all.owners[owner.GetUID()] = owner
 		}
