@@ -93,7 +93,10 @@ func (e *Executor) pauseWrites(ctx context.Context, w *workerGroup, gang snapsho
 }
 
 func (e *Executor) setFieldConflictCondition(ctx context.Context, cluster snapshot.ObjectRef, status metav1.ConditionStatus, reason, message string) error {
-	return e.applyConditions(ctx, cluster, fieldOwner, metav1.Condition{Type: v1alpha1.ConditionFieldConflict, Status: status, Reason: reason, Message: message})
+	current := metav1.Condition{Type: v1alpha1.ConditionFieldConflict, Status: status, Reason: reason, Message: message}
+	former := current
+	former.Type = formerConflictCondition
+	return e.applyConditions(ctx, cluster, fieldOwner, current, former)
 }
 
 // clearFieldConflicts removes the record of conflicts that have ended.

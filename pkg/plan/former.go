@@ -19,6 +19,8 @@ type formerStatus struct {
 	Doing   string             `json:"doing,omitempty"`
 	Advice  string             `json:"advice,omitempty"`
 	ETA     time.Time          `json:"eta,omitzero"`
+
+	Reserved time.Time `json:"reserved,omitzero"`
 }
 
 var formerReasons = map[Reason]Reason{
@@ -29,6 +31,7 @@ func (s Status) former() formerStatus {
 	return formerStatus{
 		Gang: s.Gang, Queue: s.Queue, Reason: cmp.Or(formerReasons[s.Reason], s.Reason), Message: s.Message,
 		Doing: s.NextAction, Advice: s.Advice, ETA: s.ETA.UTC().Truncate(time.Second),
+		Reserved: s.Reserved.UTC().Truncate(time.Second),
 	}
 }
 

@@ -62,6 +62,8 @@ type Status struct {
 
 	ETA time.Time `json:"eta,omitzero"` // when the gang is expected to start; zero: unknown
 
+	Reserved time.Time `json:"-"` // the start of its reservation, for formerStatus; zero: none
+
 	PreemptedFor string `json:"preemptedFor,omitempty"` // the gang for which it was stopped, while it does not run again; "" for none
 
 	// References has what the texts name besides the gang, its queue and the ancestors of that; nil: nothing.

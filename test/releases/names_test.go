@@ -23,9 +23,6 @@ var (
 	source   = flag.String("source", "../..", "directory with the files of the version for -record")
 )
 
-// withdrawn are the names that the changelog lists as changed.
-var withdrawn = []string{"plan json reserved"}
-
 // TestNames: the Go names and keys in api, the fields of JSON, the reasons and the metrics of each version still exist.
 func TestNames(t *testing.T) {
 	if *recorded != "" {
@@ -37,7 +34,7 @@ func TestNames(t *testing.T) {
 		for _, name := range strings.Split(strings.TrimSpace(read(t, path)), "\n") {
 			words := strings.Fields(name)
 			isAlias := words[0] == "plan" && strings.Contains(former, strconv.Quote(words[2]))
-			if !current.Has(name) && !isAlias && !slices.Contains(withdrawn, name) {
+			if !current.Has(name) && !isAlias {
 				t.Errorf("%s is gone: keep it beside its new name", name)
 			}
 		}
@@ -115,6 +112,9 @@ func TestSnapshotsAreRead(t *testing.T) {
 		check(t, err)
 		p, err := world.Plan()
 		check(t, err)
+		if text := p.Statuses[0].FormerText(); !strings.Contains(text, `"reserved":"`) {
+			t.Errorf("the former status lacks the time of the reservation: %s", text)
+		}
 		var got []string
 		for _, status := range p.Statuses {
 			got = append(got, status.Gang.Name+" "+string(status.Reason))

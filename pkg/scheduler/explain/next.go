@@ -256,6 +256,7 @@ func (x *Explainer) addReservation(o *Outcome, s *plan.Status) {
 			x.Queues.ByName[o.Queue].ReserveAfter, nodes, clock(r.Until)))
 		return
 	}
+	s.Reserved = r.Start
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
 		s.NextAction, s.ETA = fmt.Sprintf("Starts when %s, on %s reserved for it", x.endOf(o.StartsAfter), nodes), r.Start
 	}
