@@ -48,8 +48,15 @@ for platform in $platforms; do
     dir=$(mktemp -d) archive=$program-$version-$os-$arch.tar.gz
     CGO_ENABLED=0 GOOS=$os GOARCH=$arch go build -trimpath -ldflags "-s -w -X main.version=$version" -o "$dir/$program" ./cmd/$program
     cp LICENSE "$dir"
+    files=("$program" LICENSE)
+    if [[ $program == kubectl-capmgr ]]; then
+      # A script, because krew does not unpack links.
+      printf '#!/bin/sh\nexec kubectl capmgr __complete "$@" 2>/dev/null\n' >"$dir/kubectl_complete-capmgr"
+      chmod +x "$dir/kubectl_complete-capmgr"
+      files+=(kubectl_complete-capmgr)
+    fi
     # The same commit gives the same archive.
-    tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$(git log -1 --format=%ct)" -C "$dir" -cf - "$program" LICENSE |
+    tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$(git log -1 --format=%ct)" -C "$dir" -cf - "${files[@]}" |
       gzip -n >"$out/$archive"
     rm -r "$dir"
   done
