@@ -18,6 +18,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/deploy"
 	"github.com/capmgr/capmgr/pkg/config"
 	"github.com/capmgr/capmgr/pkg/webhook"
 	"github.com/capmgr/capmgr/test/fakeaws"
@@ -154,7 +155,9 @@ func TestDefaultConfiguration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	object[queuev2.Queue](t, "Queue", config.DefaultQueue)
+	if !strings.Contains(string(deploy.Manifests), fmt.Sprintf(`["create", "queue", %q,`, config.DefaultQueue)) {
+		t.Errorf("no Job creates the queue %s", config.DefaultQueue)
+	}
 	if config.Webhook == nil {
 		t.Error("nothing assigns Ray pods to capmgr")
 	}

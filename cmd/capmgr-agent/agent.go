@@ -30,7 +30,8 @@ func run(ctx context.Context) error {
 	var reporter *reporter
 	if *node != "" {
 		var err error
-		if reporter, err = newReporter(*kubeconfig, *node, log); err != nil {
+		reporter, err = newReporter(*kubeconfig, *node, log)
+		if err != nil {
 			return err
 		}
 		tasks.Go(func() error { return reporter.run(ctx) })

@@ -160,7 +160,8 @@ func holder(s *snapshot.Snapshot, i snapshot.Instance) string {
 		}
 	}
 	slices.Sort(who)
-	if who = slices.Compact(who); len(who) > 0 {
+	who = slices.Compact(who)
+	if len(who) > 0 {
 		return strings.Join(who, ", ")
 	}
 	if n.RemovalBlocked != "" {

@@ -246,3 +246,14 @@ func TestStatusNamesAllLimitsToRaise(t *testing.T) {
 	p.pass(10 * time.Minute)
 	prints(t, "status --playground", "spec.resources.gpu.limit", "maxGPUs", "capmgr.io/scaling")
 }
+
+func TestPlaygroundRunsExampleManifests(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	if err := os.CopyFS(p.dir, os.DirFS("../../examples")); err != nil {
+		t.Fatal(err)
+	}
+	p.pass(9 * time.Minute)
+	for _, workload := range []string{"raycluster/elastic", "rayjob/queued", "job/gang", "deployment/inference"} {
+		prints(t, "explain --playground "+workload, "in queue examples", "Running")
+	}
+}

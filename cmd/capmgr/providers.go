@@ -23,7 +23,8 @@ func newProviders(ctx context.Context, config *v1alpha1.Config, rc *rest.Config,
 			continue
 		}
 		var err error
-		if providers[g.Provider], err = newProvider(ctx, g.Provider, config, rc, beforeChange); err != nil {
+		providers[g.Provider], err = newProvider(ctx, g.Provider, config, rc, beforeChange)
+		if err != nil {
 			return nil, fmt.Errorf("node group %s: %w", g.Name, err)
 		}
 	}

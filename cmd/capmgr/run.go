@@ -59,10 +59,10 @@ func newRunCommand() *cobra.Command {
 	f.StringVar(&o.config, "config", "/etc/capmgr/config.yaml", "configuration file")
 	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig file (default: KUBECONFIG, or the pod's service account)")
 	f.StringVar(&o.metrics, "metrics-bind-address", ":8443", "address of /metrics; 0 disables it")
-	f.BoolVar(&o.openMetrics, "insecure-metrics", false, "serve /metrics over HTTP, to everybody; otherwise clients need a token with the permission to get /metrics")
+	f.BoolVar(&o.openMetrics, "insecure-metrics", false, "serve /metrics over HTTP without authentication; by default, clients need permission to get /metrics")
 	f.StringVar(&o.probes, "health-probe-bind-address", ":8081", "address of /healthz and /readyz; 0 disables it")
 	f.StringVar(&o.pprof, "pprof-bind-address", "0", "address of /debug/pprof; 0 disables it")
-	f.StringVar(&o.ui, "ui-bind-address", "127.0.0.1:8444", "address of /ui, which `capmgr ui` and `capmgr status` reach through the API server; 0 disables it")
+	f.StringVar(&o.ui, "ui-bind-address", "127.0.0.1:8444", "address of /ui, which the commands ui and status reach through the API server; 0 disables it")
 	f.StringVar(&o.holders.Image, "image", "", "container image of capmgr, for the pods that hold shared GPUs; required to share GPUs")
 	f.StringSliceVar(&o.holders.ImagePullSecrets, "image-pull-secrets", nil, "names of the Secrets for --image")
 	f.BoolVar(&o.leaderElect, "leader-elect", true, "enable leader election")
@@ -90,7 +90,8 @@ func run(ctx context.Context, o runOptions) error {
 	options, pages := metricsOptions(o, rc), newUIServer(o.ui, rc, config)
 	var lease *execute.LeaderLease
 	if o.leaderElect {
-		if lease, err = execute.NewLeaderLease(rc, config.LeaderElection); err != nil {
+		lease, err = execute.NewLeaderLease(rc, config.LeaderElection)
+		if err != nil {
 			return err
 		}
 		rc = lease.Restrict(rc)

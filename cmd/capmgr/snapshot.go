@@ -112,7 +112,8 @@ func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 	buffered := bufio.NewReader(file)
 	var in io.Reader = buffered
 	if magic, err := buffered.Peek(2); err == nil && string(magic) == "\x1f\x8b" {
-		if in, err = gzip.NewReader(buffered); err != nil {
+		in, err = gzip.NewReader(buffered)
+		if err != nil {
 			return nil, fmt.Errorf("read the snapshot %s: %w", name, err)
 		}
 	}

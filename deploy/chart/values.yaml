@@ -44,6 +44,8 @@ tolerations: []
 
 # Creates the Queue `default` without limits.
 defaultQueue: true
+# Creates it with a Job instead, so that kubectl can apply the output of `helm template --include-crds` in one step.
+defaultQueueJob: false
 
 # Creates the PriorityClasses of KAI Scheduler: train, build-preemptible, build and inference.
 priorityClasses: true

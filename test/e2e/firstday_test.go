@@ -67,6 +67,11 @@ func TestFirstTeam(t *testing.T) {
 	s.kubectl(t, "label", "raycluster/raycluster-kuberay", "kai.scheduler/queue=nlp")
 	shows("capmgr explain rc/raycluster-kuberay", "in queue nlp\n\n  Running")
 
+	// The recipe of the guide for EKS, with a file that has several objects.
+	shows("kubectl label --local -o json kai.scheduler/queue=nlp -f "+s.SamplePath("ray-job.sample.yaml")+
+		" | kubectl create --dry-run=server -f -", "configmap/ray-job-code-sample created")
+	s.kubectl(t, "create", "--dry-run=server", "--warnings-as-errors", "-f", filepath.Join(s.Root, "examples"))
+
 	naive := filepath.Join(t.TempDir(), "queue.yaml")
 	const text = "apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {name: a}\nspec: {resources: {gpu: {quota: 8}}}"
 	if err := os.WriteFile(naive, []byte(text), 0o600); err != nil {

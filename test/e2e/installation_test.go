@@ -110,6 +110,9 @@ func TestInstallation(t *testing.T) {
 
 // follow runs the commands of a page that install, upgrade and uninstall the chart.
 func (b *controlPlane) follow(t *testing.T, commands []docs.Command) {
+	if strings.HasPrefix(commands[0].Text, "helm upgrade capmgr ") { // the page is about an existing installation
+		b.install(t)
+	}
 	b.run(t, commands, "deploy/eks/config.yaml")
 	b.helm(t, "uninstall", "capmgr", "--ignore-not-found")
 }

@@ -153,7 +153,7 @@ func checkPermissions(allRan bool) error {
 // shippedRoles returns the roles for capmgr's service account. Those with a namespace are Roles.
 func shippedRoles() (roles []rbacv1.ClusterRole, err error) {
 	forOthers := []string{"capmgr-certificate", "capmgr-edit", "capmgr-ui", "capmgr-use-all", "capmgr-use-defaults", "capmgr-view",
-		"capmgr-view-cluster"}
+		"capmgr-view-cluster", "capmgr-default-queue"}
 	for _, doc := range strings.Split(string(deploy.Manifests), "\n---\n") {
 		var role rbacv1.ClusterRole
 		if err := yaml.Unmarshal([]byte(doc), &role); err != nil {

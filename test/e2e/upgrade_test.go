@@ -139,13 +139,27 @@ func TestUpgradeOfInstallation(t *testing.T) {
 	t.Run("without Helm", func(t *testing.T) {
 		requireKubernetes(t, 36, "MutatingAdmissionPolicies")
 		b := startControlPlane(t)
-		b.run(t, section(t, "docs/operations.md", "Without Helm"), "deploy/eks/config.yaml")
+		b.run(t, section(t, "docs/install.md", "Without Helm"), "deploy/eks/config.yaml")
+		b.runDefaultQueueJob(t)
 		b.kubectl(t, "-n=capmgr-system", "get", "queue/default", "deployment/capmgr")
 		b.checkWarningsOfRenamed(t)
 	})
 }
 
-// checkWarningsOfRenamed checks that kubectl accepts former annotations, and tells their current names.
+// runDefaultQueueJob runs the command of the Job with its permissions, as for an installation and for an upgrade.
+func (b *controlPlane) runDefaultQueueJob(t *testing.T) {
+	args := strings.Fields(b.kubectl(t, "-n=capmgr-system", "get", "jobs",
+		`-o=jsonpath={.items[*].spec.template.spec.containers[?(@.name=="create")].args[*]}`))
+	args = append(args, "--kubeconfig="+b.Kubeconfig, "--as=system:serviceaccount:capmgr-system:capmgr-default-queue")
+	for _, want := range []string{"queue/default created", "Nothing is changed"} {
+		eventually(t, time.Minute, want, func(ctx context.Context) (bool, string, error) {
+			out, err := exec.CommandContext(ctx, filepath.Join(b.bin, "capmgr"), args...).CombinedOutput()
+			return err == nil && strings.Contains(string(out), want), string(out), nil
+		})
+	}
+}
+
+// checkWarningsOfRenamed checks that kubectl accepts former and unknown annotations, and warns about them.
 func (b *controlPlane) checkWarningsOfRenamed(t *testing.T) {
 	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds", "ray.io_rayjobs.yaml")); err != nil {
 		t.Fatal(err)
@@ -154,9 +168,10 @@ func (b *controlPlane) checkWarningsOfRenamed(t *testing.T) {
 		cmd := exec.CommandContext(ctx, filepath.Join(b.bin, "kubectl"), "--kubeconfig="+b.Kubeconfig,
 			"--cache-dir="+t.TempDir(), "create", "--dry-run=server", "--validate=false", "-f", "-")
 		cmd.Stdin = strings.NewReader("apiVersion: ray.io/v1\nkind: RayJob\nspec: {}\n" +
-			"metadata: {name: old, annotations: {capmgr.io/hold: suspend, capmgr.io/idle-after: 30m}}")
+			"metadata: {name: old, annotations: {capmgr.io/hold: suspend, capmgr.io/idle-after: 30m, capmgr.io/zone: a}}")
 		out, err := cmd.CombinedOutput()
 		return err == nil && strings.Contains(string(out), "renamed to capmgr.io/admission") &&
+			strings.Contains(string(out), "ignores unknown annotations: capmgr.io/zone;") &&
 			strings.Contains(string(out), "renamed to capmgr.io/idle-timeout"), string(out), nil
 	})
 }

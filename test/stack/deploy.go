@@ -33,11 +33,21 @@ func (s *Stack) deploy(ctx context.Context, example string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.ApplyText(ctx, manifests+separator+string(queues)); err != nil {
+	if err := s.ApplyText(ctx, manifests+separator+defaultQueue+separator+string(queues)); err != nil {
 		return err
 	}
 	return s.NewToken(ctx)
 }
+
+// defaultQueue is what the Job capmgr-default-queue creates. No kubelet runs that Job here.
+const defaultQueue = `apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata: {name: default}
+spec:
+  resources:
+    gpu: {quota: 0, limit: -1, overQuotaWeight: 1}
+    cpu: {quota: -1, limit: -1, overQuotaWeight: 1}
+    memory: {quota: -1, limit: -1, overQuotaWeight: 1}`
 
 // servedKinds returns the kinds of the API. Helm leaves out what an older API server does not know; deploy/capmgr.yaml has everything.
 func (s *Stack) servedKinds() (map[string]bool, error) {

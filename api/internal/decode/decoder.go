@@ -136,7 +136,8 @@ func (d *Decoder) scalar(in any, out reflect.Value, path *field.Path) {
 	data, err := json.Marshal(in)
 	if err == nil {
 		decoded := reflect.New(out.Type())
-		if err = json.Unmarshal(data, decoded.Interface()); err == nil {
+		err = json.Unmarshal(data, decoded.Interface())
+		if err == nil {
 			out.Set(decoded.Elem())
 			return
 		}

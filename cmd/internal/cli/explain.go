@@ -260,7 +260,8 @@ func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 	if v.Reason == plan.Running {
 		return nil
 	}
-	if v.Details, err = plan.ParseDetails(pod.Annotations[v1alpha1.DetailsAnnotation]); err != nil {
+	v.Details, err = plan.ParseDetails(pod.Annotations[v1alpha1.DetailsAnnotation])
+	if err != nil {
 		return fmt.Errorf("pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
 	return nil

@@ -87,10 +87,12 @@ func (t *leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	for _, dial := range dialers {
 		var response *http.Response
-		if leader, err = t.transport(dial); err != nil {
+		leader, err = t.transport(dial)
+		if err != nil {
 			return nil, err
 		}
-		if response, err = leader.RoundTrip(t.prepare(r)); err == nil {
+		response, err = leader.RoundTrip(t.prepare(r))
+		if err == nil {
 			t.mu.Lock()
 			t.leader = leader
 			t.mu.Unlock()

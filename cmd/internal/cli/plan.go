@@ -17,9 +17,9 @@ func NewPlanCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan",
 		Short: "Show what would happen to a new workload",
-		Long: `With --filename, the manager simulates that the workload is created. This prints whether it would run at once, what would be
-stopped for it, which nodes would be launched, when it would start, and what it would cost. Nothing is created. It needs the permission
-to connect to the pods of capmgr (see docs/ui.md), and that to create the workload.
+		Long: `With --filename, the manager simulates the workload without creating it. The output says when it would start,
+what would be stopped for it, which nodes would be launched, and what it would cost. You need permission to create the
+workload and to connect to capmgr's pods: see docs/ui.md.
 
 Exit status with --filename: 0 the workload would run at once, 1 it would start later, 2 it is not known when or whether
 it would start, 255 error.`,

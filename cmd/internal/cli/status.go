@@ -28,8 +28,9 @@ func NewStatusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show what is wrong in the cluster, what it costs, and who uses it",
-		Long: `Prints the state of the cluster on one screen, the worst first: problems with what helps, money, queues, node groups, and what capmgr did.
-It shows what the user may see. It needs the permission to connect to the pods of capmgr: see docs/ui.md.`,
+		Long: `Prints the state of the cluster on one screen: problems and their remedies, costs, queues, node groups and
+recent activity. It shows only what you may see. You need permission to connect to capmgr's pods:
+see docs/ui.md.`,
 		Example: `  capmgr status
   capmgr status --watch
   capmgr status -o json`,

@@ -23,8 +23,9 @@ func NewUICommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ui",
 		Short: "Open the web page of the cluster",
-		Long: `Serves the web page of capmgr on this machine, with the credentials of the kubeconfig, and opens it in the browser. It shows what the
-user may see, and changes nothing. It needs the permission to connect to the pods of capmgr: see docs/ui.md.`,
+		Long: `Serves capmgr's read-only web page on this machine, with the credentials of your kubeconfig, and opens it
+in a browser. It shows only what you may see. You need permission to connect to capmgr's pods:
+see docs/ui.md.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			leader, err := at.transportToLeader()

@@ -30,7 +30,7 @@ subjects:
   name: {{ .Values.kuberay.serviceAccount.name }}
   namespace: {{ .Values.kuberay.serviceAccount.namespace }}
 ---
-# The default queue and the default priority class are open to everybody.
+# The default queue and the default priority class are open to all users.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

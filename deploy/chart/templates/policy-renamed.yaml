@@ -1,5 +1,5 @@
 {{- if include "capmgr.hasPolicies" . }}
-# Tells users the current names of annotations. The former ones keep working.
+# Warns about annotations of capmgr that are unknown or were renamed. Former names keep working.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -13,12 +13,26 @@ spec:
       apiVersions: [v1]
       resources: [rayclusters, rayjobs, rayservices]
       operations: [CREATE, UPDATE]
+    - {apiGroups: [batch], apiVersions: [v1], resources: [jobs], operations: [CREATE, UPDATE]}
+    - {apiGroups: [apps], apiVersions: [v1], resources: [deployments, statefulsets], operations: [CREATE, UPDATE]}
+    - {apiGroups: [scheduling.run.ai], apiVersions: [v2], resources: [queues], operations: [CREATE, UPDATE]}
+    - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}
+  matchConditions:
+  - name: names-capmgr
+    expression: object.metadata.?annotations.orValue({}).exists(key, key.startsWith('capmgr.io/'))
   variables:
   - name: added # controllers that update the object are not told
     expression: >-
-      ['capmgr.io/hold', 'capmgr.io/idle-after'].filter(key, key in object.metadata.?annotations.orValue({}) &&
+      object.metadata.annotations.filter(key, key.startsWith('capmgr.io/') &&
       (oldObject == null || !(key in oldObject.metadata.?annotations.orValue({}))))
+  - name: unknown
+    expression: >-
+      variables.added.filter(key, !(key in {{ .Files.Get "files/annotations.txt" | trim | splitList "\n" | toJson }}))
   validations:
+  - expression: size(variables.unknown) == 0
+    messageExpression: >-
+      'capmgr ignores unknown annotations: ' + variables.unknown.join(', ') +
+      '; see https://github.com/capmgr/capmgr/blob/main/docs/labels.md'
   - expression: "!('capmgr.io/hold' in variables.added)"
     message: capmgr.io/hold was renamed to capmgr.io/admission, with the values SuspendUntilAdmitted and Immediate
   - expression: "!('capmgr.io/idle-after' in variables.added)"

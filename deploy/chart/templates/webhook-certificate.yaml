@@ -1,6 +1,6 @@
 {{- if hasKey (include "capmgr.config" . | fromYaml) "webhook" }}
 # The Job makes the certificate of the webhook. It has a ServiceAccount of its own, because the permission to change a webhook
-# configuration allows to read and change all objects that are created. capmgr itself may only read the certificate.
+# configuration exposes every object that is created. capmgr itself may only read the certificate.
 apiVersion: batch/v1
 kind: Job
 metadata:

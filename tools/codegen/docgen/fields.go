@@ -97,6 +97,7 @@ func title(paths []string) string {
 var typeNames = map[string]string{
 	"int": "number", "int32": "number", "int64": "number", "float64": "number", "bool": "`true` or `false`", "string": "text", "Provider": "text",
 	"Duration": "duration", "Quantity": "quantity", "Dollars": "dollars", "Taint": "taint", "ResourceList": "map of quantity",
+	"UID": "text", "GPURecovery": "text", "Time": "time", "Condition": "condition",
 }
 
 func (s *source) typeName(e ast.Expr, paths map[string][]string) string {

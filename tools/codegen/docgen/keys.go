@@ -15,7 +15,7 @@ var on = regexp.MustCompile(`^\w+, on ([^,]+(?:, [^,]+ or [^,]+)?), (.*)$`)
 
 // keyTables returns a table for each group of constants with labels, annotations and taints.
 func (s *source) keyTables() string {
-	var out, taints strings.Builder
+	var out, written, taints strings.Builder
 	for _, f := range s.files {
 		for _, d := range f.Decls {
 			group, ok := d.(*ast.GenDecl)
@@ -29,16 +29,23 @@ func (s *source) keyTables() string {
 					rows += s.keyRow(v, docOf(v.Doc, group.Doc))
 				}
 			}
-			switch {
+			switch title := strings.TrimSuffix(docOf(group.Doc), "."); {
 			case rows == "":
 			case !group.Lparen.IsValid():
 				taints.WriteString(rows)
+			case strings.Contains(title, "users set") || strings.Contains(title, "reads"):
+				out.WriteString(keyTable(title, rows))
 			default:
-				fmt.Fprintf(&out, "\n## %s\n\n| key | on | meaning |\n|---|---|---|\n%s", strings.TrimSuffix(docOf(group.Doc), "."), rows)
+				written.WriteString(keyTable(title, rows))
 			}
 		}
 	}
-	return out.String() + "\n## Taints of nodes\n\n| key | on | meaning |\n|---|---|---|\n" + taints.String() + "\n"
+	return out.String() + "\n<details>\n<summary>What capmgr writes</summary>\n" + written.String() +
+		keyTable("Taints of nodes", taints.String()) + "\n</details>\n\n"
+}
+
+func keyTable(title, rows string) string {
+	return "\n## " + title + "\n\n| key | on | meaning |\n|---|---|---|\n" + rows
 }
 
 func (s *source) keyRow(v *ast.ValueSpec, doc string) string {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -40,9 +41,15 @@ func generate(root string) error {
 		return err
 	}
 	docs := filepath.Join(root, "docs")
+	resources := filepath.Join(docs, "resources.md")
+	annotations := strings.Join(slices.Sorted(slices.Values(configuration.annotations)), "\n") + "\n"
 	return errors.Join(
 		replace(filepath.Join(docs, "configuration.md"), "configuration", configuration.fieldTables("CapacityManagerConfiguration", "")),
-		replace(filepath.Join(docs, "configuration.md"), "queues", queues.fieldTables("QueueSpec", "spec")),
+		replace(resources, "queues", queues.fieldTables("QueueSpec", "queue.spec")),
+		replace(resources, "capacityrequests", configuration.fieldTables("CapacityRequestSpec", "capacityrequest.spec")+
+			configuration.fieldTables("CapacityRequestStatus", "capacityrequest.status")),
+		replace(resources, "gpunodes", configuration.fieldTables("GPUNodeReport", "gpunode")),
+		os.WriteFile(filepath.Join(root, "deploy", "chart", "files", "annotations.txt"), []byte(annotations), 0o644),
 		replace(filepath.Join(docs, "labels.md"), "labels", configuration.keyTables()),
 		replace(filepath.Join(docs, "metrics.md"), "metrics", metrics.metricsTable()),
 		linkPages(docs),

@@ -18,6 +18,8 @@ type source struct {
 	files     []*ast.File
 	structs   map[string]*structType
 	constants map[string]string // string constants
+
+	annotations []string // keys of capmgr, former ones included
 }
 
 type structType struct {
@@ -33,15 +35,23 @@ func readPackage(dir string) (*source, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(filepath.Base(name), "zz_generated") ||
-			filepath.Base(name) == "deprecated.go" {
+		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(filepath.Base(name), "zz_generated") {
 			continue
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
 			return nil, err
 		}
-		s.files = append(s.files, f)
+		for n := range ast.Preorder(f) {
+			if v, ok := n.(*ast.ValueSpec); ok && strings.HasSuffix(v.Names[0].Name, "Annotation") && len(v.Values) > 0 {
+				if key, _ := literal(v.Values[0]); strings.HasPrefix(key, "capmgr.io/") {
+					s.annotations = append(s.annotations, key)
+				}
+			}
+		}
+		if filepath.Base(name) != "deprecated.go" {
+			s.files = append(s.files, f)
+		}
 	}
 	s.walk(func(n ast.Node) {
 		switch n := n.(type) {
@@ -141,7 +151,9 @@ var (
 // describe turns a doc comment into the text of a table, where the name stands in another column. Names of the code become those
 // that users write.
 func (s *source) describe(name, doc string) string {
-	doc = strings.TrimPrefix(doc, name)
+	if !strings.HasPrefix(doc, name+" of ") {
+		doc = strings.TrimPrefix(doc, name)
+	}
 	for _, verb := range []string{" is ", " are ", " "} {
 		if rest, ok := strings.CutPrefix(doc, verb); ok {
 			doc = rest

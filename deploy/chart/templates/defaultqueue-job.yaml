@@ -1,0 +1,71 @@
+{{- if and .Values.defaultQueue .Values.defaultQueueJob }}
+# Creates the Queue `default`, without limits, unless it exists. kubectl cannot create a custom resource in the same
+# command as its definition.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  # A Job cannot be changed, so each version has its own.
+  name: capmgr-default-queue-{{ include "capmgr.image" . | sha256sum | trunc 8 }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "capmgr.labels" . | nindent 4 }}
+spec:
+  backoffLimit: 10
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: capmgr-default-queue
+    spec:
+      serviceAccountName: capmgr-default-queue
+      restartPolicy: OnFailure
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{- toYaml . | nindent 6 }}
+      {{- end }}
+      securityContext: {{- include "capmgr.podSecurityContext" . | nindent 8 }}
+      containers:
+      - name: create
+        image: {{ include "capmgr.image" . }}
+        imagePullPolicy: {{ .Values.image.pullPolicy }}
+        args: ["create", "queue", "default", "--gpus=0", "--gpu-limit=-1", "--if-not-exists"]
+        resources:
+          requests: {cpu: 50m, memory: 64Mi}
+          limits: {memory: 256Mi}
+        securityContext: {{- include "capmgr.securityContext" . | nindent 10 }}
+      {{- with .Values.nodeSelector }}
+      nodeSelector: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.tolerations }}
+      tolerations: {{- toYaml . | nindent 6 }}
+      {{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: capmgr-default-queue
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "capmgr.labels" . | nindent 4 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: capmgr-default-queue
+  labels: {{- include "capmgr.labels" . | nindent 4 }}
+rules:
+- apiGroups: [scheduling.run.ai]
+  resources: [queues]
+  verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: capmgr-default-queue
+  labels: {{- include "capmgr.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: capmgr-default-queue
+subjects:
+- kind: ServiceAccount
+  name: capmgr-default-queue
+  namespace: {{ .Release.Namespace }}
+{{- end }}
