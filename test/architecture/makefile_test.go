@@ -10,7 +10,7 @@ import (
 
 var (
 	makeRule    = regexp.MustCompile(`(?m)^([a-z-]+):([a-z -]*)(## .*)?\n((?:\t.*\n)*)`)
-	makeCall    = regexp.MustCompile(`(?:\bmake|\$\(MAKE\))((?: [a-z-]+)+)`)
+	makeCall    = regexp.MustCompile(`(?:\bmake|\$\(MAKE\))((?: [a-z][a-z-]*)+)`)
 	commentLine = regexp.MustCompile(`(?m)^\s*@?#.*`)
 )
 
