@@ -66,6 +66,7 @@ type LaunchRequest struct {
 // Pod is a pod that a launch is for.
 type Pod struct {
 	Namespace, Name, UID string
+	Waiting              bool // it exists and has no node
 	Deleted              bool
 }
 

@@ -259,8 +259,8 @@ func (e *Executor) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeReq
 		Registered: e.Cache.ArrivedNodes(r, n.NodeGroup),
 	}
 	for _, p := range n.Pods {
-		out.Pods = append(out.Pods,
-			cloud.Pod{Namespace: r.Namespace, Name: p.Name, UID: string(p.UID), Deleted: !e.Cache.HasPod(p.UID)})
+		out.Pods = append(out.Pods, cloud.Pod{Namespace: r.Namespace, Name: p.Name, UID: string(p.UID),
+			Waiting: e.Cache.Pod(p.UID) != nil, Deleted: !e.Cache.HasPod(p.UID)})
 	}
 	return out
 }

@@ -167,7 +167,7 @@ func isOwnedBy(o metav1.Object, uid string) bool {
 	return false
 }
 
-// Withdraw deletes the ProvisioningRequest, its PodTemplates and the annotations of its pods.
+// Withdraw deletes the ProvisioningRequest, its PodTemplates and the annotations of the pods that still wait.
 func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchRequest) error {
 	meta := metaOf(r)
 	err := p.client.Delete(ctx, &v1.ProvisioningRequest{ObjectMeta: meta})
@@ -185,6 +185,9 @@ func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchReque
 		}
 	}
 	for _, ref := range r.Pods {
+		if !ref.Waiting {
+			continue
+		}
 		_, err := p.patchPod(ctx, ref, func(pod *metav1.ObjectMeta) {
 			if pod.Annotations[v1.ProvisioningRequestPodAnnotationKey] == meta.Name { // and not a later request
 				delete(pod.Annotations, v1.ProvisioningRequestPodAnnotationKey)

@@ -36,7 +36,8 @@ func request(pods ...*corev1.Pod) cloud.LaunchRequest {
 		Count: 2, Zone: "us-east-1a", Token: "a1b2c3d4e5f6", CapacityRequest: "ml/train-0efc3058", CapacityRequestUID: "u-1",
 	}
 	for _, p := range pods {
-		r.Pods = append(r.Pods, cloud.Pod{Namespace: p.Namespace, Name: p.Name, UID: string(p.UID)})
+		r.Pods = append(r.Pods, cloud.Pod{Namespace: p.Namespace, Name: p.Name, UID: string(p.UID),
+			Waiting: p.Spec.NodeName == ""})
 	}
 	return r
 }
@@ -292,12 +293,13 @@ func TestFollowDeletedRequest(t *testing.T) {
 }
 
 func TestWithdraw(t *testing.T) {
-	pods := []*corev1.Pod{worker(0), worker(1, func(p *corev1.Pod) { p.Spec.NodeSelector = nil })}
-	c := newClient(t, interceptor.Funcs{}, pods[0], pods[1])
+	pods := []*corev1.Pod{worker(0), worker(1, func(p *corev1.Pod) { p.Spec.NodeSelector = nil }), worker(2)}
+	c := newClient(t, interceptor.Funcs{}, pods[0], pods[1], pods[2])
 	p := external.NewProvisioningRequests(c)
 	if _, err := p.Launch(t.Context(), request(pods...)); !isPending(err) {
 		t.Fatal(err)
 	}
+	pods[2].Spec.NodeName = "node-1"
 	later := request(pods[1])
 	later.CapacityRequest = "other/later"
 	if _, err := p.Launch(t.Context(), later); !isPending(err) {
@@ -308,8 +310,10 @@ func TestWithdraw(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if first, second := annotationsOf(t, c, pods[0]), annotationsOf(t, c, pods[1]); len(first) > 0 || len(second) != 2 {
-		t.Errorf("got annotations %v and %v, want only those of the later request", first, second)
+	for k, want := range []int{0, 2, 2} { // waiting, of the later request, bound
+		if got := annotationsOf(t, c, pods[k]); len(got) != want {
+			t.Errorf("pod %d has the annotations %v, want %d", k, got, want)
+		}
 	}
 	left := &v1.ProvisioningRequestList{}
 	if err := c.List(t.Context(), left, client.InNamespace("ml")); err != nil || len(left.Items) > 0 || len(templates(t, c)) > 0 {
