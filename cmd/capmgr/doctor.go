@@ -9,8 +9,6 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/doctor"
 )
 
@@ -20,9 +18,8 @@ func newDoctorCommand() *cobra.Command {
 		Use:   "doctor",
 		Short: "Check the setup of cluster and AWS account",
 		Long: `Checks whether the cluster and the AWS account are set up as the guides require, and prints what is wrong and what to do.
-It changes nothing. AWS permissions are checked for the credentials that it runs with. For those of capmgr's role:
-
-  kubectl -n capmgr-system exec deploy/capmgr -- /capmgr doctor
+It changes nothing. The running manager checks the AWS permissions with its own role, as dry runs. If it cannot be
+asked, they are checked with your AWS credentials.
 
 Exit status: 0 all checks passed, 1 something is wrong or could not be checked, 255 error.`,
 		Args: cobra.NoArgs,
@@ -62,13 +59,11 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 	}
 	d := doctor.Doctor{
 		Config: config, API: c, Now: time.Now,
-		Leader: func(ctx context.Context) (string, error) { return leader(ctx, c, config.LeaderElection, time.Now()) },
-		InspectGroups: func(ctx context.Context, groups []cloud.GroupConfig) ([]aws.GroupSettings, error) {
-			provider, err := aws.New(ctx, awsOptions(config))
-			if err != nil {
-				return nil, err
-			}
-			return provider.Inspect(ctx, groups)
+		Leader:        func(ctx context.Context) (string, error) { return leader(ctx, c, config.LeaderElection, time.Now()) },
+		InspectGroups: groupInspector(config),
+		AskManager: func(ctx context.Context) (access doctor.Access, err error) {
+			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, awsAccessPath, &access)
+			return access, err
 		},
 	}
 	return d.Run(ctx), nil

@@ -84,8 +84,11 @@ func (u *uiServer) Start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("make a certificate for /ui: %w", err)
 	}
+	mux := http.NewServeMux()
+	mux.Handle("/", u.Handler())
+	mux.HandleFunc("POST "+awsAccessPath, u.serveAWSAccess)
 	server := &http.Server{
-		Addr: u.address, Handler: u.Handler(), ReadHeaderTimeout: 10 * time.Second,
+		Addr: u.address, Handler: mux, ReadHeaderTimeout: 10 * time.Second,
 		// Clients are recognized by a certificate or a token of the API server.
 		TLSConfig: &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS13},
 	}

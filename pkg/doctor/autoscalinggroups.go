@@ -1,9 +1,7 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -99,7 +97,6 @@ func (d *Doctor) checkAutoScalingGroups(ctx context.Context) ([]Finding, error) 
 		return nil, err
 	}
 	var findings []Finding
-	var unknown []error
 	for _, g := range groups {
 		if g.Err != nil {
 			findings = append(findings, Finding{Severity: Error, Object: "nodegroup/" + g.config.Name,
@@ -107,20 +104,11 @@ func (d *Doctor) checkAutoScalingGroups(ctx context.Context) ([]Finding, error) 
 			continue
 		}
 		findings = append(findings, CheckSettings(d.Config, g.config, g.GroupSettings)...)
-		switch {
-		case errors.Is(g.LaunchError, aws.ErrDenied):
-			findings = append(findings, Finding{Severity: Error, Object: "autoscalinggroup/" + g.config.AWS.AutoScalingGroup,
-				Message: "your AWS credentials may not launch its instances: " + g.LaunchError.Error(),
-				Remedy:  cmp.Or(ExplainDenial(g.LaunchError), "Add deploy/eks/iam/launch-policy.json to the role")})
-		case g.LaunchError != nil:
-			unknown = append(unknown, fmt.Errorf("launch an instance of %s as a dry run: %w", g.config.AWS.AutoScalingGroup, g.LaunchError))
+		if _, checked := d.ofManager[g.config.AWS.AutoScalingGroup]; !checked {
+			findings = append(findings, g.checkAccess("your AWS credentials")...)
 		}
 	}
-	if k := slices.IndexFunc(groups, func(g autoScalingGroup) bool { return g.ReservationsError != nil }); k >= 0 {
-		findings = append(findings, Finding{Severity: Info, Remedy: "Add deploy/eks/iam/read-policy.json to the role",
-			Message: "reserved instances count as on-demand: " + groups[k].ReservationsError.Error()})
-	}
-	return findings, errors.Join(unknown...)
+	return findings, nil
 }
 
 // CheckSettings compares tags, protection and size of an Auto Scaling group with the configuration.

@@ -28,10 +28,13 @@ type Doctor struct {
 	API    API
 	// InspectGroups reads the settings of Auto Scaling groups.
 	InspectGroups func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error)
+	// AskManager returns the result of CheckAccess in the running manager.
+	AskManager func(context.Context) (Access, error)
 	// Leader returns the identity of the running leader, or "" if there is none.
 	Leader func(context.Context) (string, error)
 	Now    func() time.Time
 
+	ofManager Access
 	inspected *inspection // nil until the groups have been read
 }
 
@@ -97,6 +100,7 @@ func (d *Doctor) checks() []check {
 	if len(d.groupsOf(v1alpha1.ProviderAWS)) > 0 {
 		checks = append(checks,
 			check{"AWS role", (*Doctor).checkRole},
+			check{"AWS permissions", (*Doctor).checkManagerAccess},
 			check{"Auto Scaling groups", (*Doctor).checkAutoScalingGroups})
 	}
 	if len(d.groupsOf(v1alpha1.ProviderProvisioningRequest, v1alpha1.ProviderUnschedulablePods)) > 0 {

@@ -259,3 +259,9 @@ func (t *leaderTransport) ask(ctx context.Context, method, path string, body []b
 	}
 	return nil
 }
+
+// AskManager posts an empty request to the manager in a namespace, and decodes its JSON answer into result.
+func AskManager(ctx context.Context, c client.Client, rc *rest.Config, namespace, path string, result any) error {
+	at := managerFlags{namespace: namespace, address: os.Getenv("CAPMGR_MANAGER_ADDRESS")}
+	return (&leaderTransport{managerFlags: at, rc: rc, client: c}).ask(ctx, http.MethodPost, path, nil, result)
+}
