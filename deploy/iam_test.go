@@ -11,30 +11,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/capmgr/capmgr/test/fakeaws/iam"
 )
 
-// statement is one statement of an IAM policy.
-type statement struct {
-	Sid       string
-	Effect    string
-	Principal map[string]string
-	Action    oneOrMore
-	Resource  oneOrMore
-	Condition map[string]map[string]oneOrMore
-}
-
-// oneOrMore is a string or a list of strings in an IAM policy.
-type oneOrMore []string
-
-// UnmarshalJSON decodes a string or a list of strings.
-func (o *oneOrMore) UnmarshalJSON(data []byte) error {
-	var one string
-	if json.Unmarshal(data, &one) == nil {
-		*o = oneOrMore{one}
-		return nil
-	}
-	return json.Unmarshal(data, (*[]string)(o))
-}
+type statement iam.Statement
 
 func statements(t *testing.T, path string) []statement {
 	t.Helper()
@@ -60,7 +41,7 @@ func statements(t *testing.T, path string) []statement {
 // equals reports whether a statement requires that a condition key has this value. StringEqualsIfExists and
 // ForAllValues:StringEquals do not count, because they allow requests without the key.
 func (s *statement) equals(key, value string) bool {
-	return slices.Equal(s.Condition["StringEquals"][key], oneOrMore{value})
+	return slices.Equal(s.Condition["StringEquals"][key], iam.OneOrMore{value})
 }
 
 func (s *statement) mutates() bool {

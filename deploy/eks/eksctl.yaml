@@ -29,12 +29,6 @@ nodeGroups:
   tags: *tags
   labels: {k8s.amazonaws.com/accelerator: nvidia-a10g, nvidia.com/gpu.present: "true"}
   taints: [{key: nvidia.com/gpu, effect: NoSchedule}]
-  # To pull large images faster, add this to both node groups:
-  # volumeThroughput: 600
-  # overrideBootstrapCommand: |
-  #   apiVersion: node.eks.aws/v1alpha1
-  #   kind: NodeConfig
-  #   spec: {featureGates: {FastImagePull: true}}
 - name: g5-xlarge-b
   availabilityZones: [us-east-1b]
   iam: {instanceRoleName: capmgr-try-node-b}

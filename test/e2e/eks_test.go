@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,7 +79,20 @@ func (s *testEnv) waitForRunningInstances(t *testing.T, want int, timeout time.D
 // newEKSEnv starts a cluster with deploy/eks and one node without GPUs, without a manager.
 func newEKSEnv(t *testing.T) *testEnv {
 	t.Helper()
-	s, err := startEKSEnv(t.Context(), filepath.Join(t.TempDir(), "stack"))
+	return newEKSEnvWith(t, "", func(*fakeaws.Config) {})
+}
+
+// newEKSEnvWith takes the path of another configuration, and changes the fake AWS.
+func newEKSEnvWith(t *testing.T, path string, change func(*fakeaws.Config)) *testEnv {
+	t.Helper()
+	config, err := config.Load(cmp.Or(path, "../../deploy/eks/config.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	aws := awsForEKS(config)
+	change(aws)
+	s, err := startEKSEnv(t.Context(),
+		stack.Options{Dir: filepath.Join(t.TempDir(), "stack"), Example: "eks", Config: path, AWS: aws, Audit: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,12 +106,8 @@ func newEKSEnv(t *testing.T) *testEnv {
 }
 
 // startEKSEnv does not wait for startMutex, because the test takes longer than all others.
-func startEKSEnv(ctx context.Context, dir string) (*testEnv, error) {
-	config, err := config.Load(filepath.Join("..", "..", "deploy", "eks", "config.yaml"))
-	if err != nil {
-		return nil, err
-	}
-	started, err := stack.Start(ctx, stack.Options{Dir: dir, Example: "eks", AWS: awsForEKS(config), Audit: true})
+func startEKSEnv(ctx context.Context, o stack.Options) (*testEnv, error) {
+	started, err := stack.Start(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -115,9 +125,10 @@ func startEKSEnv(ctx context.Context, dir string) (*testEnv, error) {
 	return s, nil
 }
 
-// awsForEKS returns a fake AWS with the Auto Scaling groups that the guide in deploy/eks asks for.
+// awsForEKS returns a fake AWS with the Auto Scaling groups and the role that the guide in deploy/eks asks for.
 func awsForEKS(config *v1alpha1.Config) *fakeaws.Config {
-	out := &fakeaws.Config{Region: config.AWS.Region, ClusterName: config.AWS.ClusterName, Seed: 11, Delays: bootDelays()}
+	out := &fakeaws.Config{Region: config.AWS.Region, ClusterName: config.AWS.ClusterName, Seed: 11, Delays: bootDelays(),
+		ManagerKey: stack.AccessKey}
 	for _, g := range config.NodeGroups {
 		instanceType := g.Name[:strings.LastIndex(g.Name, "-")] // g5-xlarge-a has g5.xlarge
 		out.Groups = append(out.Groups, fakeaws.GroupConfig{

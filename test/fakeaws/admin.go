@@ -48,6 +48,8 @@ func (s *Server) adminHandler() http.Handler {
 	mux.HandleFunc("DELETE /admin/faults", respond(s.adminClear))
 	mux.HandleFunc("POST /admin/interrupt", respond(s.adminInterrupt))
 	mux.HandleFunc("POST /admin/fail", respond(s.adminFail))
+	mux.HandleFunc("POST /admin/rebalance", respond(s.adminRebalance))
+	mux.HandleFunc("POST /admin/reservations/{id}", respond(s.adminChangeReservation))
 	return mux
 }
 
@@ -188,6 +190,22 @@ func (s *Server) adminFail(r *http.Request) (any, error) {
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
 	return struct{}{}, s.state.fail(r.URL.Query().Get("instance"))
+}
+
+func (s *Server) adminRebalance(r *http.Request) (any, error) {
+	s.state.mu.Lock()
+	defer s.state.mu.Unlock()
+	return struct{}{}, s.state.recommendRebalance(r.URL.Query().Get("instance"))
+}
+
+func (s *Server) adminChangeReservation(r *http.Request) (any, error) {
+	var change ReservationChange
+	if err := readBody(r, &change); err != nil {
+		return nil, err
+	}
+	s.state.mu.Lock()
+	defer s.state.mu.Unlock()
+	return struct{}{}, s.state.changeReservation(r.PathValue("id"), change)
 }
 
 func readBody(r *http.Request, into any) error {

@@ -25,6 +25,7 @@ type request struct {
 	operation string
 	params    params
 	seq       int
+	accessKey string
 }
 
 func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
@@ -37,6 +38,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	}
 	service, refused := identify(r, p, s.state.cfg.Region)
 	req := request{service: service, operation: p["Action"], params: p}
+	req.accessKey, _, _ = strings.Cut(credential(r.Header.Get("Authorization")), "/")
 	if service == serviceEKS {
 		req.operation = eksOperation(r, p)
 	}
@@ -77,6 +79,9 @@ func (s *Server) carryOut(req request) (answer, error) {
 	run := operations[req.service][req.operation]
 	if run == nil {
 		return answer{}, unknownOperation(req)
+	}
+	if err := w.authorize(req); err != nil {
+		return answer{}, err
 	}
 	return run(w, req.params)
 }

@@ -77,6 +77,16 @@ func (a *Admin) ChangeGroup(ctx context.Context, name string, change GroupChange
 	return a.do(ctx, http.MethodPost, "/groups/"+url.PathEscape(name), change, nil)
 }
 
+// RecommendRebalance sends a rebalance recommendation for a spot instance.
+func (a *Admin) RecommendRebalance(ctx context.Context, instanceID string) error {
+	return a.do(ctx, http.MethodPost, "/rebalance?instance="+url.QueryEscape(instanceID), nil, nil)
+}
+
+// ChangeReservation changes the dates of a capacity reservation.
+func (a *Admin) ChangeReservation(ctx context.Context, id string, change ReservationChange) error {
+	return a.do(ctx, http.MethodPost, "/reservations/"+url.PathEscape(id), change, nil)
+}
+
 func (a *Admin) do(ctx context.Context, method, path string, body, into any) error {
 	what := method + " " + path
 	var payload []byte

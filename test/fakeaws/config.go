@@ -34,6 +34,8 @@ type Config struct {
 	Faults []Fault       `json:"faults,omitempty"`
 
 	Reservations []ReservationConfig `json:"reservations,omitempty"`
+	// ManagerKey is the ID of an access key that has only the policies of deploy/eks/iam. Other keys may do anything.
+	ManagerKey string `json:"managerKey,omitempty"`
 }
 
 // GroupConfig is one Auto Scaling group: one instance type with one capacity type.
@@ -63,11 +65,13 @@ type GroupConfig struct {
 	MoreZones []string `json:"moreZones,omitempty"`
 	// Reservation is the ID of the capacity reservation that the launch template names.
 	Reservation string `json:"reservation,omitempty"`
+	// ResourceGroup is the ARN of the group of capacity reservations that the launch template names.
+	ResourceGroup string `json:"resourceGroup,omitempty"`
 	// UntaggedTemplate leaves the launch template itself without Tags, as eksctl does.
 	UntaggedTemplate bool `json:"untaggedTemplate,omitempty"`
 	// WarmPool makes LaunchInstances fail.
 	WarmPool bool `json:"warmPool,omitempty"`
-	// CapacityRebalance is only described: no rebalance recommendations are sent.
+	// CapacityRebalance launches a replacement for a spot instance that gets a rebalance recommendation.
 	CapacityRebalance bool `json:"capacityRebalance,omitempty"`
 	// LifecycleHooks is how long instances are in Pending:Wait and in Terminating:Wait.
 	LifecycleHooks *Duration `json:"lifecycleHooks,omitempty"`

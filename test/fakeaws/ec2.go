@@ -11,15 +11,16 @@ import (
 
 // ec2Operations are the actions of EC2 that this server knows.
 var ec2Operations = map[string]operation{
-	"DescribeInstances":              ec2DescribeInstances,
-	"DescribeInstanceTypes":          describeInstanceTypes,
-	"DescribeLaunchTemplateVersions": describeLaunchTemplateVersions,
-	"DescribeSpotPriceHistory":       describeSpotPriceHistory,
-	"CreateTags":                     ec2CreateTags,
-	"CreateFleet":                    dryRun,
-	"RunInstances":                   dryRun,
-	"DescribeCapacityReservations":   describeCapacityReservations,
-	"DescribeLaunchTemplates":        describeLaunchTemplates,
+	"DescribeInstances":               ec2DescribeInstances,
+	"DescribeInstanceTypes":           describeInstanceTypes,
+	"DescribeLaunchTemplateVersions":  describeLaunchTemplateVersions,
+	"DescribeSpotPriceHistory":        describeSpotPriceHistory,
+	"CreateTags":                      ec2CreateTags,
+	"CreateFleet":                     dryRun,
+	"RunInstances":                    dryRun,
+	"DescribeCapacityReservations":    describeCapacityReservations,
+	"DescribeLaunchTemplates":         describeLaunchTemplates,
+	"GetGroupsForCapacityReservation": getGroupsForCapacityReservation,
 }
 
 // terminatedShown is how long EC2 goes on showing a terminated instance.
@@ -207,12 +208,12 @@ type xmlTemplateVersion struct {
 	DefaultVersion     bool   `xml:"defaultVersion"`
 	CreateTime         string `xml:"createTime"`
 	Data               struct {
-		ImageID      string  `xml:"imageId"`
-		InstanceType string  `xml:"instanceType"`
-		Device       string  `xml:"blockDeviceMappingSet>item>deviceName"`
-		VolumeGiB    int     `xml:"blockDeviceMappingSet>item>ebs>volumeSize"`
-		Market       *string `xml:"instanceMarketOptions>marketType"`
-		Target       *string `xml:"capacityReservationSpecification>capacityReservationTarget>capacityReservationId"`
+		ImageID      string                `xml:"imageId"`
+		InstanceType string                `xml:"instanceType"`
+		Device       string                `xml:"blockDeviceMappingSet>item>deviceName"`
+		VolumeGiB    int                   `xml:"blockDeviceMappingSet>item>ebs>volumeSize"`
+		Market       *string               `xml:"instanceMarketOptions>marketType"`
+		Target       *xmlReservationTarget `xml:"capacityReservationSpecification>capacityReservationTarget"`
 	} `xml:"launchTemplateData"`
 }
 
@@ -239,11 +240,11 @@ func describeLaunchTemplateVersions(w *state, p params) (answer, error) {
 		if g.cfg.CapacityType == Spot {
 			v.Data.Market = new(Spot)
 		}
-		if r := w.cfg.reservation(g.cfg.Reservation); r != nil {
-			v.Data.Target = &r.ID
-			if r.Block {
-				v.Data.Market = new(capacityBlock)
-			}
+		if g.cfg.Reservation+g.cfg.ResourceGroup != "" {
+			v.Data.Target = &xmlReservationTarget{g.cfg.Reservation, g.cfg.ResourceGroup}
+		}
+		if r := w.cfg.reservation(g.cfg.Reservation); r != nil && r.Block {
+			v.Data.Market = new(capacityBlock)
 		}
 		found.Items = append(found.Items, v)
 	}
@@ -261,17 +262,23 @@ type xmlTemplate struct {
 	Tags []xmlEC2Tag `xml:"tagSet>item"`
 }
 
-// describeLaunchTemplates returns the tags of templates. Those of managed node groups have only the tags of EKS.
+// templateTags returns the tags of a launch template. That of a managed node group has only the tags of EKS.
+func (w *state) templateTags(g *group) map[string]string {
+	switch {
+	case g.cfg.EKSNodegroup != "":
+		return map[string]string{"eks:cluster-name": w.cfg.ClusterName, "eks:nodegroup-name": g.cfg.EKSNodegroup}
+	case g.cfg.UntaggedTemplate:
+		return nil
+	}
+	return g.cfg.Tags
+}
+
 func describeLaunchTemplates(w *state, p params) (answer, error) {
 	var found items[xmlTemplate]
 	for _, g := range w.sortedGroups() {
-		t := xmlTemplate{ID: g.launchTemplate()}
-		if g.cfg.EKSNodegroup != "" {
-			t.Tags = []xmlEC2Tag{{"eks:cluster-name", w.cfg.ClusterName}, {"eks:nodegroup-name", g.cfg.EKSNodegroup}}
-		} else if !g.cfg.UntaggedTemplate {
-			for _, key := range slices.Sorted(maps.Keys(g.cfg.Tags)) {
-				t.Tags = append(t.Tags, xmlEC2Tag{key, g.cfg.Tags[key]})
-			}
+		t, tags := xmlTemplate{ID: g.launchTemplate()}, w.templateTags(g)
+		for _, key := range slices.Sorted(maps.Keys(tags)) {
+			t.Tags = append(t.Tags, xmlEC2Tag{key, tags[key]})
 		}
 		if ids := p.list("LaunchTemplateId"); len(ids) == 0 || slices.Contains(ids, t.ID) {
 			found.Items = append(found.Items, t)

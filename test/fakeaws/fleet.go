@@ -2,8 +2,7 @@ package fakeaws
 
 import "net/http"
 
-// dryRun answers dry runs, by which clients find out whether they may launch instances. There is no IAM here: the fault
-// Refuse with the code UnauthorizedOperation stands for a missing permission.
+// dryRun answers dry runs, by which clients find out whether they may launch instances.
 func dryRun(_ *state, p params) (answer, error) {
 	if p["DryRun"] != "true" {
 		return answer{}, refuse("UnsupportedOperation", "Only dry runs are supported")

@@ -134,6 +134,7 @@ func (w *state) launchInstances(token string, req launchRequest) (*launchRecord,
 	}
 	w.tokens[token] = record
 	g.desired += len(started)
+	w.rebalanceZones(g)
 	if why != nil && req.retry == retryWithGroup {
 		g.desired += req.capacity - len(started)
 		w.retryLater(g)

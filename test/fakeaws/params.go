@@ -158,3 +158,12 @@ func wireTime(t time.Time) string {
 	}
 	return t.UTC().Format("2006-01-02T15:04:05.000Z")
 }
+
+// tags reads a list of EC2 tags.
+func (p params) tags() map[string]string {
+	tags := map[string]string{}
+	for _, t := range p.each("Tag") {
+		tags[t["Key"]] = t["Value"]
+	}
+	return tags
+}

@@ -15,6 +15,8 @@ type ReservationConfig struct {
 	Count        int    `json:"count"`
 	// Open takes on-demand instances whose launch template names no reservation.
 	Open bool `json:"open,omitempty"`
+	// ResourceGroups are the ARNs of the groups that it belongs to.
+	ResourceGroups []string `json:"resourceGroups,omitempty"`
 	// Block makes it a Capacity Block, whose instances are terminated before it ends.
 	Block bool `json:"block,omitempty"`
 	// After is how long after the start of the server it begins.
@@ -66,7 +68,8 @@ func (w *state) available(r *ReservationConfig) int {
 func (w *state) reservationFor(g *group, zone string) *ReservationConfig {
 	for k := range w.cfg.Reservations {
 		r := &w.cfg.Reservations[k]
-		takes := r.ID == g.cfg.Reservation || r.Open && g.cfg.Reservation == "" && g.cfg.CapacityType == OnDemand
+		takes := r.ID == g.cfg.Reservation || !r.Block && slices.Contains(r.ResourceGroups, g.cfg.ResourceGroup) ||
+			r.Open && g.cfg.Reservation+g.cfg.ResourceGroup == "" && g.cfg.CapacityType == OnDemand
 		if takes && r.InstanceType == g.cfg.InstanceType && r.Zone == zone && w.available(r) > 0 {
 			return r
 		}
@@ -74,23 +77,59 @@ func (w *state) reservationFor(g *group, zone string) *ReservationConfig {
 	return nil
 }
 
-func (w *state) scheduleReservationEnds() {
-	for k := range w.cfg.Reservations {
-		r := &w.cfg.Reservations[k]
-		beforeEnd := func(d time.Duration, do func(*ReservationConfig)) {
-			w.clock.AfterFunc(r.After.of()+r.Lasts.of()-d, func() { w.locked(func() { do(r) }) })
-		}
-		if r.Block {
-			beforeEnd(blockScaleDown, w.scaleDownForEnd)
-			beforeEnd(blockReclaim, w.endReservation)
-		} else if r.Lasts != nil {
-			beforeEnd(0, w.endReservation)
-		}
+// scheduleEnd starts the timers for the end of a reservation. They do nothing if its dates change.
+func (w *state) scheduleEnd(r *ReservationConfig) {
+	lasts := r.Lasts
+	beforeEnd := func(d time.Duration, do func(*ReservationConfig)) {
+		w.clock.AfterFunc(w.endOf(r).Sub(w.clock.Now())-d, func() {
+			w.locked(func() {
+				if r.Lasts == lasts {
+					do(r)
+				}
+			})
+		})
+	}
+	if r.Block {
+		beforeEnd(blockScaleDown, w.announceEnd)
+		beforeEnd(blockReclaim, w.endReservation)
+	} else if lasts != nil {
+		beforeEnd(0, w.endReservation)
 	}
 }
 
-// scaleDownForEnd is the scheduled action of EKS. Instances with scale-in protection stay.
-func (w *state) scaleDownForEnd(r *ReservationConfig) {
+func (w *state) endOf(r *ReservationConfig) time.Time {
+	return w.started.Add(r.After.of() + r.Lasts.of())
+}
+
+// ReservationChange changes the dates of a reservation that has an end.
+type ReservationChange struct {
+	// Extend buys more time under the same ID. AWS does not document whether EKS moves its scale-down; here it does.
+	Extend *Duration `json:"extend,omitempty"`
+	// SkipTo fast-forwards to this long before its end, for tests on the wall clock.
+	SkipTo *Duration `json:"skipTo,omitempty"`
+}
+
+func (w *state) changeReservation(id string, change ReservationChange) error {
+	r := w.cfg.reservation(id)
+	if r == nil || r.Lasts == nil {
+		return invalid("no reservation %s with an end", id)
+	}
+	left := w.endOf(r).Sub(w.clock.Now())
+	if change.Extend != nil && (left <= 0 || r.Block && left < time.Hour) {
+		return invalid("it is too late to extend %s", id)
+	}
+	if change.SkipTo != nil {
+		r.After = For(r.After.of() - left + change.SkipTo.of())
+	}
+	r.Lasts = For(r.Lasts.of() + change.Extend.of())
+	w.scheduleEnd(r)
+	return nil
+}
+
+// announceEnd sends the warning of EC2, and runs the scheduled action of EKS, which spares protected instances.
+func (w *state) announceEnd(r *ReservationConfig) {
+	w.sendEvent("Capacity Block Reservation Expiration Warning", w.cfg.Region+":000000000000:capacity-reservation/"+r.ID,
+		map[string]string{"capacity-reservation-id": r.ID, "end-date": wireTime(w.endOf(r))})
 	for _, g := range w.sortedGroups() {
 		if g.cfg.Reservation == r.ID && g.cfg.EKSNodegroup != "" {
 			g.min, g.desired = 0, 0
@@ -155,4 +194,25 @@ func describeCapacityReservations(w *state, p params) (answer, error) {
 		return answer{}, err
 	}
 	return answer{body: ec2List("capacityReservationSet", items[xmlCapacityReservation]{Items: shown}, next)}, nil
+}
+
+type xmlReservationTarget struct {
+	ID    string `xml:"capacityReservationId,omitempty"`
+	Group string `xml:"capacityReservationResourceGroupArn,omitempty"`
+}
+
+type xmlResourceGroup struct {
+	ARN string `xml:"groupArn"`
+}
+
+func getGroupsForCapacityReservation(w *state, p params) (answer, error) {
+	r := w.cfg.reservation(p["CapacityReservationId"])
+	if r == nil {
+		return answer{}, refuse("InvalidCapacityReservationId.NotFound", "The capacity reservation does not exist")
+	}
+	var groups items[xmlResourceGroup]
+	for _, arn := range r.ResourceGroups {
+		groups.Items = append(groups.Items, xmlResourceGroup{arn})
+	}
+	return answer{body: ec2List("capacityReservationGroupSet", groups, "")}, nil
 }

@@ -150,16 +150,16 @@ func checksum(body string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// sendEvent puts an event about an instance into the queue, as a rule of EventBridge does.
-func (w *state) sendEvent(detailType string, i *instance) {
+// sendEvent puts an event about a resource of EC2 into the queue, as a rule of EventBridge does.
+func (w *state) sendEvent(detailType, resource string, detail map[string]string) {
 	if w.cfg.InterruptionQueue == "" {
 		return
 	}
 	body, err := json.Marshal(map[string]any{
 		"version": "0", "id": fmt.Sprintf("%08d-0000-0000-0000-000000000000", w.queue.sent), "detail-type": detailType, "source": "aws.ec2",
 		"account": "000000000000", "time": w.clock.Now().UTC().Format(time.RFC3339), "region": w.cfg.Region,
-		"resources": []string{"arn:aws:ec2:" + i.Zone + ":instance/" + i.ID},
-		"detail":    map[string]string{"instance-id": i.ID, "instance-action": "terminate"},
+		"resources": []string{"arn:aws:ec2:" + resource},
+		"detail":    detail,
 	})
 	if err != nil {
 		w.log.Error("Encode event", "error", err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand"
+	"slices"
 	"sort"
 	"sync"
 	"time"
@@ -36,6 +37,7 @@ type state struct {
 }
 
 func newState(cfg Config, nodes Nodes, clock Clock, log *slog.Logger) (*state, error) {
+	cfg.Reservations = slices.Clone(cfg.Reservations) // their dates can change
 	w := &state{
 		cfg: cfg, clock: clock, nodes: nodes, log: log, started: clock.Now(),
 		rng:       rand.New(rand.NewSource(cfg.Seed)), //nolint:gosec // jitter that can be repeated
@@ -58,7 +60,9 @@ func newState(cfg Config, nodes Nodes, clock Clock, log *slog.Logger) (*state, e
 	for _, g := range w.sortedGroups() {
 		w.reconcile(g, byGroupCreated)
 	}
-	w.scheduleReservationEnds()
+	for k := range w.cfg.Reservations {
+		w.scheduleEnd(&w.cfg.Reservations[k])
+	}
 	return w, nil
 }
 

@@ -98,7 +98,8 @@ func (w *state) interrupt(id string, notice time.Duration) error {
 	if i.CapacityType != Spot {
 		return invalid("Instance %s is %s; only spot instances are interrupted", id, i.CapacityType)
 	}
-	w.sendEvent("EC2 Spot Instance Interruption Warning", i)
+	w.sendEvent("EC2 Spot Instance Interruption Warning", i.Zone+":instance/"+i.ID,
+		map[string]string{"instance-id": i.ID, "instance-action": "terminate"})
 	w.during(i, notice, func(i *instance) { w.takeAway(i, bySpotInterruption) })
 	return nil
 }

@@ -2,10 +2,13 @@ package moto
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -21,6 +24,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/api/tags"
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -30,17 +34,19 @@ import (
 
 // supported has the operations that capmgr uses and moto implements.
 var supported = []string{
-	"DeleteMessage", "DescribeAutoScalingGroups", "DescribeInstanceTypes", "DescribeInstances", "DescribeLaunchTemplateVersions",
-	"DescribeNodegroup", "DescribeSpotPriceHistory", "GetQueueUrl", "ReceiveMessage", "TerminateInstanceInAutoScalingGroup",
+	"CreateFleet", "DeleteMessage", "DescribeAutoScalingGroups", "DescribeInstanceTypes", "DescribeInstances",
+	"DescribeLaunchTemplateVersions", "DescribeLaunchTemplates", "DescribeNodegroup", "DescribeSpotPriceHistory",
+	"GetQueueUrl", "ReceiveMessage", "RunInstances", "SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup",
 }
 
 // unsupported has the other operations that capmgr uses, with what moto 5.2.7 lacks. test/fakeaws implements them. Besides,
 // TerminateInstanceInAutoScalingGroup takes only one instance; see withBatchTermination.
 var unsupported = map[string]string{
-	"LaunchInstances":              "Auto Scaling has no such action",
-	"CreateTags":                   "capmgr uses it only after LaunchInstances",
-	"DescribeCapacityReservations": "EC2 has no such action",
-	"GetProducts":                  "there is no price list",
+	"LaunchInstances":                 "Auto Scaling has no such action",
+	"CreateTags":                      "capmgr uses it only after LaunchInstances",
+	"DescribeCapacityReservations":    "EC2 has no such action",
+	"GetGroupsForCapacityReservation": "EC2 has no such action",
+	"GetProducts":                     "there is no price list",
 }
 
 const queue = "capmgr-ray"
@@ -53,6 +59,7 @@ type account struct {
 	eks      *eks.Client
 	sqs      *sqs.Client
 
+	spotPrice float64
 	hasGroups bool // they exist already: test/fakeaws takes them from its configuration
 
 	mu     sync.Mutex
@@ -123,22 +130,34 @@ func (a *account) observe(t *testing.T, g cloud.GroupConfig) cloud.Group {
 
 func TestProvider(t *testing.T) {
 	a := newAccount(t)
+	a.spotPrice = 0.00001 // of all types in moto
+	a.run(t)
+	t.Run("Unsupported", a.checkOperations)
+}
+
+func (a *account) run(t *testing.T) {
 	t.Run("Observe", a.observes)
 	t.Run("SpotPrice", a.readsSpotPrice)
 	t.Run("ManagedNodeGroup", a.observesManagedNodeGroup)
 	t.Run("Terminate", a.terminates)
 	t.Run("FindLaunched", a.findsLaunched)
 	t.Run("Interruptions", a.receivesInterruptions)
-	t.Run("Unsupported", a.checkOperations)
+	t.Run("Inspect", a.inspects)
+	t.Run("DesiredSize", a.matchesDesiredSize)
 }
 
-// TestFakeAgrees runs the tests of groups and instances with test/fakeaws instead of moto.
+// TestFakeAgrees runs the same tests with test/fakeaws instead of moto.
 func TestFakeAgrees(t *testing.T) {
 	config, clock := fakeaws.Config{Region: "us-east-1", ClusterName: "ray"}, fakeaws.NewManualClock(time.Now())
-	for name, size := range map[string]int{"on-demand": 2, "shrinking": 3, "launched": 2} {
+	for name, size := range map[string]int{"on-demand": 2, "shrinking": 3, "launched": 2, "inspected": 1, "protected": 1} {
 		config.Groups = append(config.Groups,
 			fakeaws.GroupConfig{Name: name, InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, Desired: size})
 	}
+	config.InterruptionQueue = queue
+	config.Groups = append(config.Groups,
+		fakeaws.GroupConfig{Name: "spot", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, CapacityType: fakeaws.Spot},
+		fakeaws.GroupConfig{Name: "managed", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, EKSNodegroup: "gpus",
+			Labels: map[string]string{"pool": "gpu"}, Taints: []corev1.Taint{{Key: "nvidia.com/gpu", Effect: "NoSchedule"}}})
 	fake, err := fakeaws.New(config, fakeaws.Options{Clock: clock})
 	if err != nil {
 		t.Fatal(err)
@@ -150,10 +169,16 @@ func TestFakeAgrees(t *testing.T) {
 	}))
 	defer server.Close()
 	a := connect(t, server.URL)
-	a.hasGroups = true
-	t.Run("Observe", a.observes)
-	t.Run("Terminate", a.terminates)
-	t.Run("FindLaunched", a.findsLaunched)
+	shape, _ := fakeaws.ShapeOf("g5.xlarge")
+	a.hasGroups, a.spotPrice = true, shape.Price(fakeaws.Spot)
+	a.run(t)
+}
+
+func (a *account) inspects(t *testing.T) {
+	got, err := a.provider.Inspect(t.Context(), []cloud.GroupConfig{a.createGroup(t, "inspected", 1, nil)})
+	if err != nil || got[0].TemplateTags == nil || len(got[0].Unprotected) != 1 || got[0].LaunchError != nil {
+		t.Errorf("got %+v, %v", got, err)
+	}
 }
 
 func (a *account) observes(t *testing.T) {
@@ -180,19 +205,27 @@ func (a *account) observes(t *testing.T) {
 
 func (a *account) readsSpotPrice(t *testing.T) {
 	spot := &ec2types.LaunchTemplateInstanceMarketOptionsRequest{MarketType: ec2types.MarketTypeSpot}
-	if got := a.observe(t, a.createGroup(t, "spot", 0, spot)); got.CapacityType != "spot" || got.PricePerHour != 0.00001 { // the price of all types in moto
+	if got := a.observe(t, a.createGroup(t, "spot", 0, spot)); got.CapacityType != "spot" || math.Abs(got.PricePerHour-a.spotPrice) > 1e-6 {
 		t.Errorf("capacity type %s, price %v", got.CapacityType, got.PricePerHour)
 	}
 }
 
-func (a *account) observesManagedNodeGroup(t *testing.T) {
-	cluster, group, role := awssdk.String("ray"), awssdk.String("gpus"), awssdk.String("arn:aws:iam::123456789012:role/eks")
+func (a *account) createNodegroup(t *testing.T, cluster, group *string) {
+	t.Helper()
+	role := awssdk.String("arn:aws:iam::123456789012:role/eks")
 	if _, err := a.eks.CreateCluster(t.Context(), &eks.CreateClusterInput{Name: cluster, RoleArn: role, ResourcesVpcConfig: &ekstypes.VpcConfigRequest{}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := a.eks.CreateNodegroup(t.Context(), &eks.CreateNodegroupInput{ClusterName: cluster, NodegroupName: group, NodeRole: role, Subnets: []string{},
 		Labels: map[string]string{"pool": "gpu"}, Taints: []ekstypes.Taint{{Key: awssdk.String("nvidia.com/gpu"), Effect: ekstypes.TaintEffectNoSchedule}}}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func (a *account) observesManagedNodeGroup(t *testing.T) {
+	cluster, group := awssdk.String("ray"), awssdk.String("gpus")
+	if !a.hasGroups {
+		a.createNodegroup(t, cluster, group)
 	}
 	tag := func(key string, value *string) astypes.Tag {
 		return astypes.Tag{Key: &key, Value: value, PropagateAtLaunch: awssdk.Bool(true)}
@@ -214,6 +247,19 @@ func (a *account) terminates(t *testing.T) {
 		if got.Desired != 2 || len(got.Instances) != 2 || slices.ContainsFunc(got.Instances, func(i cloud.Instance) bool { return i.ID == id }) {
 			t.Errorf("desired %d, instances %+v", got.Desired, got.Instances)
 		}
+	}
+}
+
+// matchesDesiredSize corrects a size that another client has set below the number of protected instances.
+func (a *account) matchesDesiredSize(t *testing.T) {
+	g := a.createGroup(t, "protected", 1, nil)
+	_, protectErr := a.asg.SetInstanceProtection(t.Context(), &autoscaling.SetInstanceProtectionInput{
+		AutoScalingGroupName: &g.Name, InstanceIds: []string{a.observe(t, g).Instances[0].ID}, ProtectedFromScaleIn: new(true)})
+	_, sizeErr := a.asg.SetDesiredCapacity(t.Context(),
+		&autoscaling.SetDesiredCapacityInput{AutoScalingGroupName: &g.Name, DesiredCapacity: new(int32(0))})
+	err := errors.Join(protectErr, sizeErr, a.provider.MatchDesiredSize(t.Context(), g))
+	if got := a.observe(t, g); err != nil || got.Desired != 1 || len(got.Instances) != 1 {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }
 
@@ -239,7 +285,12 @@ func (a *account) findsLaunched(t *testing.T) {
 }
 
 func (a *account) receivesInterruptions(t *testing.T) {
-	created, err := a.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: awssdk.String(queue)})
+	if !a.hasGroups {
+		if _, err := a.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: awssdk.String(queue)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	created, err := a.sqs.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: awssdk.String(queue)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,6 +305,9 @@ func (a *account) receivesInterruptions(t *testing.T) {
 	})
 	if diff := cmp.Diff([]cloud.Interruption{{Kind: cloud.SpotInterruption, Instances: []string{"i-1"}}}, got); diff != "" || err != nil {
 		t.Errorf("%v, interruptions (-want +got):\n%s", err, diff)
+	}
+	if a.hasGroups {
+		return // test/fakeaws does not count messages
 	}
 	left, err := a.sqs.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: created.QueueUrl, AttributeNames: []sqstypes.QueueAttributeName{"All"}})
 	if err != nil || left.Attributes["ApproximateNumberOfMessages"] != "0" || left.Attributes["ApproximateNumberOfMessagesNotVisible"] != "0" {
@@ -274,7 +328,7 @@ func (a *account) checkOperations(t *testing.T) {
 		switch {
 		case isUnsupported && err == nil:
 			t.Errorf("moto implements %s now: %q is not true any more", operation, reason)
-		case !isUnsupported && err != nil:
+		case !isUnsupported && err != nil && !strings.Contains(err.Error(), "DryRunOperation"):
 			t.Errorf("%s: %v", operation, err)
 		}
 	}

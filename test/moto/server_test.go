@@ -78,7 +78,10 @@ func withBatchTermination(t *testing.T, server string) string {
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
 			body, _ := io.ReadAll(r.In.Body)
-			setBody(r.Out, bytes.ReplaceAll(body, []byte("InstanceIds.member.1="), []byte("InstanceId=")))
+			if bytes.Contains(body, []byte("Action=Terminate")) {
+				body = bytes.ReplaceAll(body, []byte("InstanceIds.member.1="), []byte("InstanceId="))
+			}
+			setBody(r.Out, body)
 		},
 		ModifyResponse: func(r *http.Response) error {
 			body, err := io.ReadAll(r.Body)

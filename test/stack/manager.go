@@ -15,11 +15,14 @@ import (
 	"github.com/capmgr/capmgr/test/localcluster"
 )
 
+// AccessKey is the ID of the key with which the manager calls the fake AWS.
+const AccessKey = "AKIAFAKE"
+
 // Environment returns the environment of the manager, with credentials for the fake AWS.
 func (s *Stack) Environment() []string {
 	env := []string{
 		"AWS_ENDPOINT_URL=" + s.awsURL, "AWS_REGION=us-east-1",
-		"AWS_ACCESS_KEY_ID=AKIAFAKE", "AWS_SECRET_ACCESS_KEY=fake", "AWS_EC2_METADATA_DISABLED=true",
+		"AWS_ACCESS_KEY_ID=" + AccessKey, "AWS_SECRET_ACCESS_KEY=fake", "AWS_EC2_METADATA_DISABLED=true",
 		"KUBECONFIG=" + s.account,
 	}
 	if s.proxy != "" {

@@ -52,6 +52,11 @@ type reservationReader interface {
 		*ec2.DescribeCapacityReservationsOutput, error)
 }
 
+type membershipReader interface {
+	GetGroupsForCapacityReservation(context.Context, *ec2.GetGroupsForCapacityReservationInput, ...func(*ec2.Options)) (
+		*ec2.GetGroupsForCapacityReservationOutput, error)
+}
+
 // tagReader is only called to inspect groups.
 type tagReader interface {
 	DescribeLaunchTemplates(context.Context, *ec2.DescribeLaunchTemplatesInput, ...func(*ec2.Options)) (
@@ -92,6 +97,7 @@ type clients struct {
 	nodegroups   nodegroupReader
 	dryRuns      dryRunner
 	reservations reservationReader
+	memberships  membershipReader
 	templateTags tagReader
 	prices       priceReader
 	spotPrices   spotPriceReader
@@ -99,41 +105,16 @@ type clients struct {
 }
 
 func connect(cfg awssdk.Config, endpoint string) clients {
-	var base *string
 	if endpoint != "" {
-		base = &endpoint
+		cfg.BaseEndpoint, cfg.ConfigSources = &endpoint, nil // which could name endpoints for single services
 	}
-	groups := autoscaling.NewFromConfig(cfg, func(o *autoscaling.Options) {
-		if base != nil {
-			o.BaseEndpoint = base
-		}
-	})
-	machines := ec2.NewFromConfig(cfg, func(o *ec2.Options) {
-		if base != nil {
-			o.BaseEndpoint = base
-		}
-	})
-	nodegroups := eks.NewFromConfig(cfg, func(o *eks.Options) {
-		if base != nil {
-			o.BaseEndpoint = base
-		}
-	})
-	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) {
-		o.Region = pricingRegion(cfg.Region)
-		if base != nil {
-			o.BaseEndpoint = base
-		}
-	})
-	queues := sqs.NewFromConfig(cfg, func(o *sqs.Options) {
-		if base != nil {
-			o.BaseEndpoint = base
-		}
-	})
+	groups, machines := autoscaling.NewFromConfig(cfg), ec2.NewFromConfig(cfg)
+	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) { o.Region = pricingRegion(cfg.Region) })
 	return clients{
 		groups: groups, launch: groups, terminate: groups, sizes: groups,
 		instances: machines, types: machines, templates: machines, tags: machines, spotPrices: machines,
-		nodegroups: nodegroups, dryRuns: machines, prices: prices, queues: queues,
-		reservations: machines, templateTags: machines,
+		nodegroups: eks.NewFromConfig(cfg), dryRuns: machines, prices: prices, queues: sqs.NewFromConfig(cfg),
+		reservations: machines, memberships: machines, templateTags: machines,
 	}
 }
 

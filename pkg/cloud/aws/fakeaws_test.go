@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http/httptest"
@@ -31,7 +32,8 @@ func newAccount(t *testing.T, groups ...fakeaws.GroupConfig) account {
 
 func newAccountWith(t *testing.T, reservations []fakeaws.ReservationConfig, groups ...fakeaws.GroupConfig) account {
 	t.Helper()
-	config := fakeaws.Config{Region: "us-east-1", ClusterName: "ray", Groups: groups, Reservations: reservations}
+	config := fakeaws.Config{Region: "us-east-1", ClusterName: "ray", Groups: groups, Reservations: reservations,
+		InterruptionQueue: "capmgr-ray", ManagerKey: "manager"}
 	clock := fakeaws.NewManualClock(time.Date(2026, 7, 20, 12, 0, 0, 0, time.UTC))
 	server, err := fakeaws.New(config, fakeaws.Options{Clock: clock})
 	if err != nil {
@@ -44,10 +46,14 @@ func newAccountWith(t *testing.T, reservations []fakeaws.ReservationConfig, grou
 }
 
 // provider returns a provider for the account, as each replica of capmgr has one.
-func (a account) provider() *Provider {
-	cfg := awssdk.Config{Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider("key", "secret", ""),
+func (a account) provider() *Provider { return a.providerAs("administrator") }
+
+// providerAs returns a provider with an access key. The key "manager" has the policies of deploy/eks/iam.
+func (a account) providerAs(key string) *Provider {
+	cfg := awssdk.Config{Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider(key, "secret", ""),
 		Retryer: func() awssdk.Retryer { return newRetryer(time.Millisecond) }}
-	return newProvider(connect(cfg, a.url), Options{Region: "us-east-1", ClusterName: "ray", Now: a.clock.Now})
+	return newProvider(connect(cfg, a.url),
+		Options{Region: "us-east-1", ClusterName: "ray", InterruptionQueue: "capmgr-ray", Now: a.clock.Now})
 }
 
 // mustLaunch launches instances, which are in service after a minute.
@@ -149,5 +155,79 @@ func TestWarmPoolIsRefused(t *testing.T) {
 	got := observeOne(t, newAccount(t, g).provider(), configOf("g"))
 	if !strings.Contains(fmt.Sprint(got.Err), "delete-warm-pool") {
 		t.Errorf("got %v", got.Err)
+	}
+}
+
+// notices returns the kinds of the messages in the queue, which must not be empty.
+func (a account) notices() (kinds []string) {
+	a.t.Helper()
+	err := a.providerAs("manager").ReceiveInterruptions(a.t.Context(), func(_ context.Context, i cloud.Interruption) error {
+		kinds = append(kinds, i.Kind)
+		return nil
+	})
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	return kinds
+}
+
+// Both kinds of rebalancing launch instances that no gang needs, so capmgr refuses or reports them.
+func TestRebalancing(t *testing.T) {
+	zones, capacity := fakeGroup("zones"), fakeGroup("capacity")
+	zones.MoreZones, capacity.CapacityType, capacity.CapacityRebalance = []string{"us-east-1b"}, fakeaws.Spot, true
+	a := newAccount(t, zones, capacity)
+	p := a.provider()
+	_, err := p.Launch(t.Context(), cloud.LaunchRequest{Group: configOf("zones"), Count: 2, Zone: zones.Zone, Token: "a"})
+	err = errors.Join(err, a.admin.RecommendRebalance(t.Context(), a.mustLaunch(p, "capacity", 1, "b")[0]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if instances, err := a.admin.Instances(t.Context()); len(instances) != 5 {
+		t.Errorf("got %d instances (%v), want 3 and one more in each group", len(instances), err)
+	}
+	if got := a.notices(); !slices.Equal(got, []string{cloud.RebalanceRecommendation}) {
+		t.Errorf("got notices %q", got)
+	}
+	got, err := p.Inspect(t.Context(), []cloud.GroupConfig{configOf("zones"), configOf("capacity")})
+	if err != nil || !strings.Contains(fmt.Sprint(got[0].Err), "AZRebalance") || !got[1].RebalancesCapacity {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+// The shipped policies allow the whole life of an instance. Where they deny a launch, they also deny its dry run.
+func TestShippedRole(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*fakeaws.GroupConfig)
+		denied bool
+	}{
+		"self-managed":      {func(*fakeaws.GroupConfig) {}, false},
+		"managed":           {func(g *fakeaws.GroupConfig) { g.EKSNodegroup = "g" }, false},
+		"spot":              {func(g *fakeaws.GroupConfig) { g.CapacityType = fakeaws.Spot }, false},
+		"reservation":       {func(g *fakeaws.GroupConfig) { g.Reservation = "cr-member" }, false},
+		"resource group":    {func(g *fakeaws.GroupConfig) { g.ResourceGroup = resourceGroup }, false},
+		"untagged template": {func(g *fakeaws.GroupConfig) { g.UntaggedTemplate = true }, true},
+		"other cluster":     {func(g *fakeaws.GroupConfig) { g.Tags["capmgr.io/cluster"] = "other" }, true},
+		"other type":        {func(g *fakeaws.GroupConfig) { g.InstanceType = "p5.48xlarge" }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := fakeGroup("g")
+			g.Tags = map[string]string{"capmgr.io/managed": "true", "capmgr.io/cluster": "ray"}
+			tc.change(&g)
+			p := newAccountWith(t, groupedReservations, g).providerAs("manager")
+			p.opts.OnTagFailure = func(_ string, _ []string, err error) { t.Error(err) }
+			p.opts.OnPriceFailure = func(err error) { t.Error(err) }
+			got, err := p.Inspect(t.Context(), []cloud.GroupConfig{configOf("g")})
+			if err != nil || errors.Join(got[0].Err, got[0].ReservationsError) != nil {
+				t.Fatalf("got %+v, %v", got, err)
+			}
+			ids, err := p.Launch(t.Context(),
+				cloud.LaunchRequest{Group: configOf("g"), Count: 1, Token: "a", CapacityRequest: "ml/train"})
+			if (err != nil) != tc.denied || errors.Is(got[0].LaunchError, ErrDenied) != tc.denied {
+				t.Errorf("launch: %v; dry run: %v", err, got[0].LaunchError)
+			}
+			if err := p.Terminate(t.Context(), configOf("g"), ids); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }

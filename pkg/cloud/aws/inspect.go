@@ -67,8 +67,7 @@ func (p *Provider) inspect(ctx context.Context, s *GroupSettings, asg *astypes.A
 		s.RepairedByEKS = err == nil && managed != nil && managed.repairs
 		s.TemplateID, _, _ = strings.Cut(s.LaunchVersion, ":")
 		s.TemplateTags = p.templateTags(ctx, s.TemplateID)
-		last, _ := p.reservations.lookup("")
-		s.ReservationsError = last.value.err
+		s.ReservationsError = p.reservationsError()
 	}
 	s.ProtectsNewInstances = value(asg.NewInstancesProtectedFromScaleIn)
 	for _, i := range asg.Instances {

@@ -61,7 +61,8 @@ type Provider struct {
 	templates    *cache[template]
 	prices       *cache[price]
 	reservations *cache[reservationList]
-	queues       *cache[string] // URLs by name
+	memberships  *cache[membership] // by reservation
+	queues       *cache[string]     // URLs by name
 }
 
 // New returns a provider, or an error if region or credentials are missing. It does not call AWS.
@@ -97,6 +98,7 @@ func newProvider(api clients, o Options) *Provider {
 		templates:    newCache[template](o.Now),
 		prices:       newCache[price](o.Now),
 		reservations: newCache[reservationList](o.Now),
+		memberships:  newCache[membership](o.Now),
 		queues:       newCache[string](o.Now),
 	}
 }

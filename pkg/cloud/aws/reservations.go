@@ -26,23 +26,25 @@ const (
 
 // reservationTarget says in which capacity reservations the instances of a group run. The zero value: in any open one.
 type reservationTarget struct {
-	ids   []string
-	only  bool // otherwise they are on-demand instances if the reservations are full
-	none  bool // in none, or in those of a resource group, which are not read
-	block bool
+	ids            []string
+	resourceGroups []string // ARNs
+	only           bool     // otherwise they are on-demand instances if the reservations are full
+	none           bool
+	block          bool
 }
 
 func targetOfTemplate(data *ec2types.ResponseLaunchTemplateData) reservationTarget {
 	spec := value(data.CapacityReservationSpecification)
 	target := value(spec.CapacityReservationTarget)
 	t := reservationTarget{
-		only: spec.CapacityReservationPreference == ec2types.CapacityReservationPreferenceCapacityReservationsOnly,
-		none: spec.CapacityReservationPreference == ec2types.CapacityReservationPreferenceNone ||
-			value(target.CapacityReservationResourceGroupArn) != "",
+		only:  spec.CapacityReservationPreference == ec2types.CapacityReservationPreferenceCapacityReservationsOnly,
+		none:  spec.CapacityReservationPreference == ec2types.CapacityReservationPreferenceNone,
 		block: value(data.InstanceMarketOptions).MarketType == ec2types.MarketTypeCapacityBlock,
 	}
 	if id := value(target.CapacityReservationId); id != "" {
 		t.ids, t.only = []string{id}, true
+	} else if arn := value(target.CapacityReservationResourceGroupArn); arn != "" {
+		t.resourceGroups = []string{arn}
 	}
 	return t
 }
@@ -60,26 +62,11 @@ func (t reservationTarget) in(asg *astypes.AutoScalingGroup) reservationTarget {
 	default:
 		return t
 	}
-	if own := value(spec.CapacityReservationTarget); len(own.CapacityReservationIds) > 0 {
-		t.ids, t.none = own.CapacityReservationIds, false
-	} else if len(own.CapacityReservationResourceGroupArns) > 0 {
-		t.ids, t.none = nil, true
+	own := value(spec.CapacityReservationTarget)
+	if len(own.CapacityReservationIds)+len(own.CapacityReservationResourceGroupArns) > 0 {
+		t.ids, t.resourceGroups, t.none = own.CapacityReservationIds, own.CapacityReservationResourceGroupArns, false
 	}
 	return t
-}
-
-// matches reports whether instances of a group run in a reservation.
-func (t reservationTarget) matches(g *cloud.Group, r *ec2types.CapacityReservation) bool {
-	zone := value(r.AvailabilityZone)
-	if value(r.InstanceType) != g.InstanceType || zone != g.Zone && !slices.Contains(g.Zones, zone) {
-		return false
-	}
-	if len(t.ids) > 0 {
-		return slices.Contains(t.ids, value(r.CapacityReservationId))
-	}
-	return r.InstanceMatchCriteria == ec2types.InstanceMatchCriteriaOpen && value(r.PlacementGroupArn) == "" &&
-		r.InstancePlatform == ec2types.CapacityReservationInstancePlatformLinuxUnix &&
-		r.Tenancy == ec2types.CapacityReservationTenancyDefault
 }
 
 // reservationList has the capacity reservations of the account.
@@ -107,6 +94,9 @@ func (p *Provider) readReservations(ctx context.Context) reservationList {
 		}
 		list.all = append(list.all, page.CapacityReservations...)
 	}
+	list.all = slices.DeleteFunc(list.all, func(r ec2types.CapacityReservation) bool {
+		return !slices.Contains(liveStates, r.State)
+	})
 	slices.SortFunc(list.all, func(a, b ec2types.CapacityReservation) int {
 		return cmp.Compare(value(a.CapacityReservationId), value(b.CapacityReservationId))
 	})
@@ -152,8 +142,8 @@ func (f *reservationFinder) addTo(ctx context.Context, g *cloud.Group, asg *asty
 		used := slices.ContainsFunc(g.Instances, func(i cloud.Instance) bool {
 			return i.Reservation == value(r.CapacityReservationId)
 		})
-		matches := target.matches(g, r)
-		if !slices.Contains(liveStates, r.State) || !matches && !used {
+		matches := f.matches(ctx, target, g, r)
+		if !matches && !used {
 			continue
 		}
 		if matches && r.ReservationType == ec2types.CapacityReservationTypeCapacityBlock && !target.block {
@@ -169,6 +159,70 @@ func (f *reservationFinder) addTo(ctx context.Context, g *cloud.Group, asg *asty
 		g.Reservations = append(g.Reservations, found)
 	}
 	return nil
+}
+
+// matches reports whether new instances of a group can run in a reservation.
+func (f *reservationFinder) matches(ctx context.Context, t reservationTarget, g *cloud.Group,
+	r *ec2types.CapacityReservation,
+) bool {
+	id, zone := value(r.CapacityReservationId), value(r.AvailabilityZone)
+	switch {
+	case value(r.InstanceType) != g.InstanceType || zone != g.Zone && !slices.Contains(g.Zones, zone):
+		return false
+	case len(t.ids) > 0:
+		return slices.Contains(t.ids, id)
+	case r.InstancePlatform != ec2types.CapacityReservationInstancePlatformLinuxUnix,
+		r.Tenancy != ec2types.CapacityReservationTenancyDefault,
+		r.ReservationType == ec2types.CapacityReservationTypeCapacityBlock, value(r.Interruptible), // other market types
+		value(r.PlacementGroupArn) != "" && !t.only: // a launch outside the placement group would be billed
+		return false
+	case len(t.resourceGroups) == 0:
+		return r.InstanceMatchCriteria == ec2types.InstanceMatchCriteriaOpen
+	}
+	m := f.provider.membershipOf(ctx, id)
+	if m.err != nil && m.groups == nil {
+		g.CapacityType = onDemand // the group stays usable, at its list price
+	}
+	return slices.ContainsFunc(m.groups, func(arn string) bool { return slices.Contains(t.resourceGroups, arn) })
+}
+
+// membership has the resource groups of a reservation.
+type membership struct {
+	groups []string // ARNs, as last read
+	err    error    // of the last read
+}
+
+// membershipOf reads the resource groups of a reservation, at most once a minute and at most 1,000 of them.
+func (p *Provider) membershipOf(ctx context.Context, id string) membership {
+	last, _ := p.memberships.lookup(id)
+	if p.opts.Now().Sub(last.at) < time.Minute {
+		return last.value
+	}
+	read := func(ctx context.Context) (*ec2.GetGroupsForCapacityReservationOutput, error) {
+		return p.api.memberships.GetGroupsForCapacityReservation(ctx,
+			&ec2.GetGroupsForCapacityReservationInput{CapacityReservationId: &id, MaxResults: new(int32(1000))})
+	}
+	var m membership
+	out, err := call(ctx, p.describes, reservationsTimeout, read)
+	if err != nil {
+		m = membership{last.value.groups, fmt.Errorf("read the resource groups of %s: %w", id, err)}
+	}
+	for _, group := range value(out).CapacityReservationGroups {
+		m.groups = append(m.groups, value(group.GroupArn))
+	}
+	p.memberships.store(id, m)
+	return m
+}
+
+// reservationsError returns why the last Observe could not read all that it needs of reservations, or nil.
+func (p *Provider) reservationsError() error {
+	list, _ := p.reservations.lookup("")
+	for _, r := range list.value.all {
+		if m, _ := p.memberships.lookup(value(r.CapacityReservationId)); m.value.err != nil {
+			return m.value.err
+		}
+	}
+	return list.value.err
 }
 
 // liveStates are those of reservations that are active or will be.

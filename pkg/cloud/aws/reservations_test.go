@@ -115,3 +115,55 @@ func TestDistributionSegmentsAreRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+const resourceGroup = "arn:aws:resource-groups:us-east-1:000000000000:group/gpus"
+
+var groupedReservations = []fakeaws.ReservationConfig{
+	{ID: "cr-open", InstanceType: "g5.xlarge", Zone: "us-east-1a", Count: 3, Open: true},
+	{ID: "cr-block", InstanceType: "g5.xlarge", Zone: "us-east-1a", Count: 3, ResourceGroups: []string{resourceGroup},
+		Block: true, Lasts: fakeaws.For(24 * time.Hour)},
+	{ID: "cr-member", InstanceType: "g5.xlarge", Zone: "us-east-1a", Count: 3, ResourceGroups: []string{resourceGroup}},
+}
+
+func TestResourceGroup(t *testing.T) {
+	g := fakeGroup("g")
+	g.ResourceGroup = resourceGroup
+	a := newAccountWith(t, groupedReservations, g)
+	p := a.provider()
+	a.mustLaunch(p, "g", 1, "a")
+	expect := func(when string, p *Provider, available int, failed bool) {
+		t.Helper()
+		got := observeOne(t, p, configOf("g"))
+		if r := got.Reservations; len(r) != 1 || r[0].ID != "cr-member" || r[0].Available != available ||
+			got.CapacityType != onDemand || (p.reservationsError() != nil) != failed {
+			t.Errorf("%s: got %+v, %v", when, got, p.reservationsError())
+		}
+	}
+	expect("at first", p, 2, false)
+	a.deny("GetGroupsForCapacityReservation")
+	a.clock.Advance(time.Minute)
+	expect("after a failed read", p, 2, true)
+	expect("with a role that never had the permission", a.provider(), 0, true)
+}
+
+// The dates of a block say when it is drained. The warning before its end changes nothing.
+func TestExtendedBlock(t *testing.T) {
+	a := newBlock(t)
+	p, extension := a.provider(), fakeaws.ReservationChange{Extend: fakeaws.For(24 * time.Hour)}
+	a.clock.Advance(time.Hour)
+	a.mustLaunch(p, "g", 1, "a")
+	reclaim := observeOne(t, p, configOf("g")).Reservations[0].ReclaimAt.Add(24 * time.Hour)
+	if err := a.admin.ChangeReservation(t.Context(), "cr-1", extension); err != nil {
+		t.Fatal(err)
+	}
+	a.clock.Advance(reclaim.Sub(a.clock.Now()))
+	if got := observeOne(t, p, configOf("g")); len(got.Instances) != 1 || !got.Reservations[0].ReclaimAt.Equal(reclaim) {
+		t.Errorf("got %+v, want the instance until %s", got, reclaim)
+	}
+	if got := a.notices(); len(got) != 1 || got[0] != "" {
+		t.Errorf("got notices %q, want one that interrupts nothing", got)
+	}
+	if a.admin.ChangeReservation(t.Context(), "cr-1", extension) == nil {
+		t.Error("the block was extended in its last hour")
+	}
+}
