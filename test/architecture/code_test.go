@@ -47,7 +47,7 @@ var codeRules = map[string]codeRule{
 			{"cmd/capmgr", "func f(ctx any, w W) { w.provider.Terminate(ctx, nil) }"},
 			{"cmd/capmgr", "func f(ctx any, w W) { w.provider.Withdraw(ctx, nil) }"},
 			{"cmd/capmgr", "func f(cmd C, k K) { k.Pods(\"a\").EvictV1(cmd.Context(), nil) }"},
-			{"pkg/cloud/external", "func f(ctx any, p P) { p.client.Patch(ctx, nil) }"},
+			{"pkg/cloud/external", "func f(ctx any, p P) { p.client.Update(ctx, nil) }"},
 			{"pkg/state", "func f(ctx any, p P) { p.Drain(ctx, \"uid\", nil) }"},
 		},
 		kept: []fixture{
