@@ -86,6 +86,9 @@ func (e *ExceededLimit) Setting() string {
 	var field string
 	switch e.Kind {
 	case MaxNodesOfGroup:
+		if e.Group.MaxIsReserved {
+			return "the size of the capacity reservation of node group " + e.Group.Name
+		}
 		if e.Group.MaxIsOfCloud {
 			return "the maximum size of the Auto Scaling group of node group " + e.Group.Name
 		}

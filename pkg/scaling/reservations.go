@@ -52,6 +52,7 @@ func withoutPrice(g *snapshot.NodeGroup) *snapshot.NodeGroup {
 func withRoomFor(g *snapshot.NodeGroup, more int) *snapshot.NodeGroup {
 	paid := withoutPrice(g)
 	paid.Max = min(g.Max, liveInstances(g)+more)
+	paid.MaxIsReserved = paid.Max < g.Max
 	return paid
 }
 
