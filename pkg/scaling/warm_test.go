@@ -128,7 +128,7 @@ func TestMinNodes(t *testing.T) {
 			warm := f.warm()
 			before := warm.Limits.Nodes("g5")
 			_, steps, _ := warm.Keep(nil, pathOf)
-			if got := warm.Limits.Nodes("g5") - before; got != test.want || len(steps) != 2*min(1, test.want) {
+			if got := warm.Limits.Nodes("g5") - before; got != test.want || len(steps) != min(1, test.want) {
 				t.Errorf("bought %d nodes in %d steps, want %d", got, len(steps), test.want)
 			}
 		})

@@ -14,12 +14,12 @@ import (
 
 // Statement is one statement of an IAM policy.
 type Statement struct {
-	Sid       string
-	Effect    string
-	Principal map[string]string
-	Action    OneOrMore
-	Resource  OneOrMore
-	Condition map[string]map[string]OneOrMore
+	Sid       string                          `json:"Sid"`
+	Effect    string                          `json:"Effect"`
+	Principal map[string]string               `json:"Principal"`
+	Action    OneOrMore                       `json:"Action"`
+	Resource  OneOrMore                       `json:"Resource"`
+	Condition map[string]map[string]OneOrMore `json:"Condition"`
 }
 
 // OneOrMore is a string or a list of strings in an IAM policy.
