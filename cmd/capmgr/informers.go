@@ -138,6 +138,14 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 			eventSource{resources.ResourceClaims().Informer(), c.cache.ResourceClaims()},
 			eventSource{resources.ResourceClaimTemplates().Informer(), c.cache.ResourceClaimTemplates()})
 	}
+	taintRules, err := cli.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceTaintRule"))
+	if err != nil {
+		return nil, err
+	}
+	if taintRules {
+		rules := c.informers.Resource().V1().DeviceTaintRules()
+		sources = append(sources, eventSource{rules.Informer(), c.cache.DeviceTaintRules()})
+	}
 	podGroups, err := cli.Serves(c.kube.Discovery(), schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"))
 	if err != nil {
 		return nil, err

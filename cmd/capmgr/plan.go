@@ -83,10 +83,7 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	w.SetStartEstimates(estimateStarts(ctx, s, loaded))
-	p, err := w.Plan()
-	if err != nil {
-		return err
-	}
+	p := w.Decide()
 	if o.output == "json" {
 		err = printPlanJSON(out, p)
 	} else {

@@ -1,7 +1,8 @@
-// Package devices handles GPUs that a DRA driver announces in ResourceSlices and pods request by ResourceClaims.
+// Package devices handles the devices that DRA drivers announce in ResourceSlices, and that pods request by
+// ResourceClaims or as extended resources.
 //
-// The rest of capmgr only counts GPUs: CountGPUs returns the number of those in the ResourceSlices of a node, and GPUs that of
-// those that a claim requests. Which device a claim gets is decided last: Allocate adds the devices to the binds of a plan.
+// Queues and purchases only count GPUs: see CountGPUs and GPUs. A decision chooses the devices of a pod when it places
+// the pod: see Request.
 package devices
 
 import (
@@ -22,7 +23,7 @@ const GPUResource = corev1.ResourceName("nvidia.com/gpu")
 const gpuDriver = "gpu.nvidia.com"
 
 // expressions has the compiled selectors of DeviceClasses and ResourceClaims.
-var expressions = cel.NewCache(256, cel.Features{})
+var expressions = cel.NewCache(256, cel.Features{EnableConsumableCapacity: true})
 
 // Classes are the DeviceClasses of a cluster, by name.
 type Classes []*resourcev1.DeviceClass
@@ -36,20 +37,6 @@ func (c Classes) Get(name string) (*resourcev1.DeviceClass, error) {
 		return c[k], nil
 	}
 	return nil, fmt.Errorf("DeviceClass %s does not exist", name)
-}
-
-// forExtendedResource returns the class that serves pods that request GPUResource, nil if there is none. As in kube-scheduler,
-// the newest one has precedence.
-func (c Classes) forExtendedResource() (newest *resourcev1.DeviceClass) {
-	for _, class := range c {
-		if ptr.Deref(class.Spec.ExtendedResourceName, "") != string(GPUResource) {
-			continue
-		}
-		if newest == nil || class.CreationTimestamp.After(newest.CreationTimestamp.Time) {
-			newest = class
-		}
-	}
-	return newest
 }
 
 // isForGPUs reports whether the devices of a class are whole GPUs.

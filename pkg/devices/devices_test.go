@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -130,51 +129,88 @@ func TestFits(t *testing.T) {
 	}
 }
 
-// TestAllocate binds pods to a node with four GPUs, of which a running pod uses one.
-func TestAllocate(t *testing.T) {
-	one, two := resource.MustParse("1"), resource.MustParse("2")
-	extended := &corev1.Pod{Spec: corev1.PodSpec{
-		InitContainers: []corev1.Container{{Name: "check", Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{GPUResource: one}}}},
-		Containers: []corev1.Container{{Name: "log"}, {Name: "train", Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
-			"cpu": one, "memory": one, GPUResource: two}}}}}}
-	pods := []*snapshot.Pod{
-		{UID: "a", Object: extended},
-		{UID: "b", Object: &corev1.Pod{}, Claims: []*resourcev1.ResourceClaim{claim("of-b", exactly("gpu.nvidia.com", 1))}},
-		{UID: "c", Object: &corev1.Pod{}, Claims: []*resourcev1.ResourceClaim{claim("of-c", exactly("gpu.nvidia.com", 1))}},
-		{UID: "d", Object: &corev1.Pod{}, Claims: []*resourcev1.ResourceClaim{{Spec: claim("", exactly("gpu.nvidia.com", 1)).Spec}}},
+func TestExtendedResources(t *testing.T) {
+	with := func(name string, kind corev1.ResourceName, count int64) corev1.Container {
+		requests := corev1.ResourceList{"cpu": resource.MustParse("1"), kind: *resource.NewQuantity(count, resource.DecimalSI)}
+		return corev1.Container{Name: name, Resources: corev1.ResourceRequirements{Requests: requests}}
 	}
-	used := claim("running", exactly("gpu.nvidia.com", 1))
-	used.Status.Allocation = &resourcev1.AllocationResult{Devices: resourcev1.DeviceAllocationResult{
-		Results: []resourcev1.DeviceRequestAllocationResult{{Driver: "gpu.nvidia.com", Pool: "n", Device: "gpu-1"}}}}
-	s := &snapshot.Snapshot{DeviceClasses: nvidia(), AllocatedClaims: []*resourcev1.ResourceClaim{used},
-		Nodes: []*snapshot.Node{node("n", device("gpu-0", "gpu"), device("gpu-1", "gpu"), device("gpu-2", "gpu"), device("gpu-3", "gpu"))}}
-	p := &plan.Plan{}
-	for _, pod := range pods {
-		ref := snapshot.ObjectRef{Kind: "Pod", Namespace: "ml", Name: pod.UID, UID: pod.UID}
-		s.Gangs = append(s.Gangs, &snapshot.Gang{ID: ref.GangID(), Members: []*snapshot.Pod{pod}})
-		p.Steps = append(p.Steps, plan.Bind{Gang: ref, Assignments: []plan.Assignment{{Pod: pod.UID, UID: pod.UID, Node: "n"}}})
-	}
-	if err := Allocate(s, p); err != nil {
-		t.Fatal(err)
-	}
-	got := map[string][]string{}
-	for _, step := range p.Steps {
-		a := step.(plan.Bind).Assignments[0]
-		for _, c := range a.Claims {
-			for _, r := range c.Allocation.Devices.Results {
-				got[a.Pod] = append(got[a.Pod], fmt.Sprintf("%s %s for %s", c.Claim, r.Device, r.Request))
-			}
+	sidecar := with("sidecar", GPUResource, 1)
+	sidecar.RestartPolicy = ptr.To(corev1.ContainerRestartPolicyAlways)
+	for name, test := range map[string]struct {
+		containers []corev1.Container // all but the last one are init containers
+		want       []string
+	}{
+		"an init container reuses devices": {
+			[]corev1.Container{with("check", GPUResource, 1), with("main", GPUResource, 2)},
+			[]string{"main: 2 of container-1-request-1", "check: 2 of container-1-request-1"}},
+		"init containers share what they need beyond that": {
+			[]corev1.Container{with("a", GPUResource, 3), with("b", GPUResource, 2), with("main", GPUResource, 1)},
+			[]string{"main: 1 of container-2-request-1", "b: 1 of container-2-request-1", "b: 2 of container-1-request-1",
+				"a: 1 of container-2-request-1", "a: 2 of container-1-request-1"}},
+		"a sidecar has its own": {
+			[]corev1.Container{sidecar, {Name: "main"}}, []string{"sidecar: 1 of container-0-request-1"}},
+		"the implicit resource of a class": {
+			[]corev1.Container{with("main", "deviceclass.resource.kubernetes.io/mig.nvidia.com", 1)},
+			[]string{"main: 1 of container-0-request-1"}},
+	} {
+		last := len(test.containers) - 1
+		pod := &corev1.Pod{Spec: corev1.PodSpec{InitContainers: test.containers[:last], Containers: test.containers[last:]}}
+		n := node("n", device("a", "gpu"), device("b", "gpu"), device("c", "gpu"), device("d", "mig"))
+		claims, err := nvidia().RequestOf(&snapshot.Pod{Object: pod}, n).Allocate(nil)
+		if err != nil || len(claims) != 1 {
+			t.Fatalf("%s: got %v, %v, want one claim", name, claims, err)
+		}
+		counts := map[string]int{}
+		for _, result := range claims[0].Allocation.Devices.Results {
+			counts[result.Request]++
+		}
+		var got []string
+		for _, m := range claims[0].Mappings {
+			got = append(got, fmt.Sprintf("%s: %d of %s", m.ContainerName, counts[m.RequestName], m.RequestName))
+		}
+		if diff := cmp.Diff(test.want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
-	// No device is left for c, and the claim of d does not exist yet.
-	want := map[string][]string{"a": {" gpu-0 for container-2-request-2", " gpu-2 for container-2-request-2"}, "b": {"of-b gpu-3 for gpus"}}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("devices by pod (-want +got):\n%s", diff)
+}
+
+func TestConsumableCapacity(t *testing.T) {
+	part := exactly("mig.nvidia.com", 1)
+	part.Exactly.Capacity = &resourcev1.CapacityRequirements{
+		Requests: map[resourcev1.QualifiedName]resource.Quantity{"memory": resource.MustParse("10Gi")}}
+	n := node("n", device("a", "mig", func(d *resourcev1.Device) { d.AllowMultipleAllocations = ptr.To(true) }))
+	var taken Taken
+	for _, uid := range []string{"a", "b", "c"} {
+		request := nvidia().RequestOf(&snapshot.Pod{UID: uid, Claims: []*resourcev1.ResourceClaim{claim(uid, part)}}, n)
+		claims, err := request.Allocate(taken)
+		if again, _ := request.Allocate(taken); err != nil || !cmp.Equal(claims, again) {
+			t.Fatalf("pod %s: got %v and then %v, error %v", uid, claims, again, err)
+		}
+		for _, c := range claims {
+			taken = append(taken, c.Allocation.Devices.Results...)
+		}
 	}
-	mappings := []corev1.ContainerExtendedResourceRequest{
-		{ContainerName: "train", ResourceName: "nvidia.com/gpu", RequestName: "container-2-request-2"},
-		{ContainerName: "check", ResourceName: "nvidia.com/gpu", RequestName: "container-2-request-2"}}
-	if diff := cmp.Diff(mappings, p.Steps[0].(plan.Bind).Assignments[0].Claims[0].Mappings); diff != "" {
-		t.Errorf("mappings of a (-want +got):\n%s", diff)
+	if len(taken) != 2 {
+		t.Errorf("%d pods got 10 of 22 GiB, want 2", len(taken))
+	}
+}
+
+// Without maxSteps, the allocator would try every subset of the devices.
+func TestClaimThatAlmostFits(t *testing.T) {
+	var all []resourcev1.Device
+	for k := range 31 {
+		all = append(all, device(fmt.Sprint("gpu-", k), "gpu"))
+	}
+	pod := &snapshot.Pod{Claims: []*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 32))}}
+	if reason, err := nvidia().Fits(pod, node("n", all...)); reason == "" || err != nil {
+		t.Errorf("got %q, %v, want a reason", reason, err)
+	}
+}
+
+func TestProductNames(t *testing.T) {
+	for model, want := range map[string]string{"T4": "Tesla T4", "A100": "NVIDIA A100-SXM4-40GB", "L4": "NVIDIA L4"} {
+		if got := *nvidia().ExpectedTemplate(model, 40<<30).Device.Attributes["productName"].StringValue; got != want {
+			t.Errorf("%s: got %q, want %q", model, got, want)
+		}
 	}
 }

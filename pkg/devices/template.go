@@ -51,7 +51,7 @@ func (c Classes) ExpectedTemplate(model string, memory int64) *Template {
 			continue
 		}
 		return &Template{Driver: gpuDriver, Device: resourcev1.Device{
-			Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{"type": {StringValue: ptr.To("gpu")}, "productName": {StringValue: ptr.To("NVIDIA " + model)}},
+			Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{"type": {StringValue: ptr.To("gpu")}, "productName": {StringValue: ptr.To(productName(model, memory))}},
 			Capacity:   map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{"memory": {Value: *resource.NewQuantity(memory, resource.BinarySI)}},
 		}}
 	}
@@ -68,4 +68,21 @@ func (t *Template) Slices(gpus int64) []*resourcev1.ResourceSlice {
 		slice.Spec.Devices = append(slice.Spec.Devices, device)
 	}
 	return []*resourcev1.ResourceSlice{slice}
+}
+
+// productName returns the name that NVML has for a GPU model of EC2.
+func productName(model string, memory int64) string {
+	switch model {
+	case "K80", "M60", "T4":
+		return "Tesla " + model
+	case "T4g":
+		return "NVIDIA T4G"
+	case "V100":
+		return fmt.Sprintf("Tesla V100-SXM2-%dGB", memory>>30)
+	case "A100":
+		return fmt.Sprintf("NVIDIA A100-SXM4-%dGB", memory>>30)
+	case "H100":
+		return "NVIDIA H100 80GB HBM3"
+	}
+	return "NVIDIA " + model
 }

@@ -1,37 +1,72 @@
 package fit
 
 import (
-	"slices"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	fwk "k8s.io/kube-scheduler/framework"
 
 	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// fitsDevices returns why other pods leave no devices for the claims of a pod, "" if they do. The scheduler counts GPUs
-// only: it does not see network adapters, or that a claim selects some GPUs of a node.
+// fitsDevices returns why other pods leave no devices for the claims of a pod, "" if they do. Devices that are about to
+// be released count as free, because it is not worth evicting or buying for them.
 func (c *Checker) fitsDevices(
 	pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange, soon bool,
 ) (string, error) {
-	others := slices.DeleteFunc(slices.Clone(node.Pods), func(p *snapshot.Pod) bool { return soon && p.GoesSoon() })
-	for _, change := range changes {
-		k, here := slices.Index(others, change.Pod), change.Node != nil && change.Node.Name == node.Name
-		switch {
-		case here && k < 0:
-			others = append(others, change.Pod)
-		case !here && k >= 0 && (soon || change.Pod.Node != node.Name): // an evicted pod keeps its devices for now
-			others = slices.Delete(others, k, k+1)
-		}
-	}
-	others = slices.DeleteFunc(others, func(p *snapshot.Pod) bool { return p == pod })
-	if len(others) == 0 {
+	request, at := c.classes.RequestOf(pod, node), devices.Released
+	if request == nil {
 		return "", nil
 	}
-	if c.usage == nil {
-		c.usage = devices.UsageOf(c.allocated)
+	if soon {
+		at = devices.Terminated
 	}
-	fits, err := c.classes.FitsBeside(pod, node, others, c.usage)
-	if fits || err != nil {
+	if claims, err := c.allocate(request, changes, at); claims != nil || err != nil {
 		return "", err
 	}
 	return "the devices for a resource claim are in use", nil
+}
+
+// ChooseDevices returns the devices of DRA drivers for a pod on a node that it fits, nil if it needs none. It prefers
+// those that are free soonest.
+func (c *Checker) ChooseDevices(
+	pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange,
+) (*snapshot.Devices, error) {
+	request := c.classes.RequestOf(pod, node)
+	if request == nil {
+		return nil, nil
+	}
+	for at := devices.Now; at <= devices.Terminated; at++ {
+		if claims, err := c.allocate(request, changes, at); claims != nil || err != nil {
+			return &snapshot.Devices{Claims: claims, Awaited: at > devices.Now}, err
+		}
+	}
+	return nil, fmt.Errorf("choose devices for pod %s/%s: node %s has too few", pod.Namespace, pod.Name, node.Name)
+}
+
+func (c *Checker) allocate(
+	request *devices.Request, changes []snapshot.PlannedChange, at devices.Stage,
+) ([]snapshot.ClaimAllocation, error) {
+	if c.usage == nil {
+		c.usage = devices.UsageOf(c.snapshot)
+	}
+	return request.Allocate(c.usage.TakenFrom(request, changes, at))
+}
+
+// extendedResources tells the plugin NodeResourcesFit which resources a node need not have, because DRA drivers provide
+// them. The plugin uses no other part of the manager.
+type extendedResources struct {
+	fwk.SharedDRAManager
+	classes devices.Classes
+}
+
+func (e *extendedResources) DeviceClassResolver() fwk.DeviceClassResolver { return e }
+
+func (e *extendedResources) GetDeviceClass(name corev1.ResourceName) *resourcev1.DeviceClass {
+	if name == gpu { // nodes have them whatever announces them
+		return nil
+	}
+	return e.classes.ForResource(name)
 }

@@ -42,11 +42,15 @@ func TestDevicesInUse(t *testing.T) {
 			if test.evicted {
 				changes = []snapshot.PlannedChange{{Pod: other}}
 			}
-			if test.placed {
-				changes = []snapshot.PlannedChange{{Pod: other, Node: node}}
-			}
 			c := newChecker(t)
 			c.Begin(s)
+			if test.placed {
+				chosen, err := c.ChooseDevices(other, node, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				changes = []snapshot.PlannedChange{{Pod: other, Node: node, Devices: chosen}}
+			}
 			now, soon := fitsAt(t, c, pod, node, changes, false), fitsAt(t, c, pod, node, changes, true)
 			if now != test.now || soon != test.soon {
 				t.Errorf("got %q now and %q soon, want %q and %q", now, soon, test.now, test.soon)

@@ -47,7 +47,11 @@ func NodeClass(node *corev1.Node, slices ...*resourcev1.ResourceSlice) string {
 		d.set("features", node.Status.DeclaredFeatures)
 	}
 	if len(slices) > 0 {
-		d.set("devices", encoded(devices.Templates(slices)))
+		counts := map[string]int{}
+		for _, device := range encoded(devices.Templates(devices.Reachable(node, slices))) {
+			counts[device]++
+		}
+		d.set("devices", encoded([]map[string]int{counts}))
 	}
 	return d.sum()
 }

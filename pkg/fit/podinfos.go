@@ -20,10 +20,12 @@ type podKind struct {
 // maxPodInfos bounds how many kinds are kept, as maxAnswers does for answers.
 const maxPodInfos = 1 << 12
 
-// get returns the PodInfo of a pod whose object is known. Preferred affinity, which no Filter plugin reads, may be
-// that of another pod.
+// get returns the PodInfo of a pod whose object is known.
 func (p podInfos) get(pod *snapshot.Pod) *framework.PodInfo {
 	kind := podKind{pod.Class, pod.Request}
+	if hasPreferredAffinity(pod.Object.Spec.Affinity) { // it is not part of the class
+		kind.class = ""
+	}
 	if first := p[kind]; first != nil {
 		info := *first
 		info.Pod = pod.Object
@@ -31,7 +33,7 @@ func (p podInfos) get(pod *snapshot.Pod) *framework.PodInfo {
 	}
 	// As in kube-scheduler, an affinity term that cannot be parsed counts for nothing.
 	info, _ := framework.NewPodInfo(pod.Object)
-	if pod.Class != "" {
+	if kind.class != "" {
 		if len(p) >= maxPodInfos {
 			clear(p)
 		}

@@ -19,7 +19,8 @@ const maxAmount = int64(1) << 50
 // init container if that is more, plus overhead. While a pod is resized in place, it is the larger of the old and the
 // new request.
 func Requests(pod *corev1.Pod) snapshot.Resources {
-	return amounts(resource.PodRequests(pod, resource.PodResourcesOptions{UseStatusResources: true}))
+	return amounts(resource.PodRequests(pod, resource.PodResourcesOptions{
+		UseStatusResources: true, InPlacePodLevelResourcesVerticalScalingEnabled: true}))
 }
 
 // Allocatable returns the resources that the node has for pods, and the maximum number of pods.

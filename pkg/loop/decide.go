@@ -9,7 +9,6 @@ import (
 
 	"github.com/go-logr/logr"
 
-	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/plan"
@@ -64,11 +63,7 @@ func (d *decider) try(s *snapshot.Snapshot) *plan.Plan {
 			"object", object, "until", until, "stack", string(debug.Stack()))
 	}()
 	d.fit.Begin(s)
-	p := d.scheduler.Decide(s)
-	if err := devices.Allocate(s, p); err != nil {
-		d.log.Error(err, "Failed to allocate devices")
-	}
-	return p
+	return d.scheduler.Decide(s)
 }
 
 // exclude leaves out the object that a decision panicked about. It returns its name, "" if none is known that was not left out

@@ -43,6 +43,9 @@ func (d *decision) blocked(item *queue.Item) *Result {
 			return &Result{Reason: plan.GangIncomplete, Cause: explain.MissingPods, Gang: g, Provisional: isNew}
 		}
 	}
+	if len(d.snapshot.DeviceClasses) > 0 && slices.ContainsFunc(item.Pods, d.hasOverdueClaim) {
+		return &Result{Reason: plan.GangIncomplete, Cause: explain.MissingClaim, Gang: g}
+	}
 	if d.now.Before(g.StartBackoffUntil) {
 		d.requeueAt(g.StartBackoffUntil)
 		if g.StartFailure.Action == snapshot.BindPod {

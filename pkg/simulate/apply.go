@@ -29,7 +29,7 @@ func (w *World) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) error)
 	w.cache.RecordReservations(p.ReservedFor())
 	w.cache.RecordReadmitted(p.Readmitted)
 	w.cache.RecordRemedies(p.Remedies)
-	errs := []error{w.deviceError}
+	var errs []error
 	byPhase := func(a, b plan.Step) int { return cmp.Compare(phaseOf(a), phaseOf(b)) }
 	for _, step := range slices.SortedStableFunc(slices.Values(p.Steps), byPhase) {
 		errs = append(errs, apply(p, step))

@@ -6,7 +6,6 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -22,12 +21,6 @@ func (s *ClusterSnapshot) EstimateStarts(ctx context.Context, config *v1alpha1.C
 		return f.Estimates(), fmt.Errorf("simulate the cluster: %w", err)
 	}
 	return f.Estimates(), nil
-}
-
-// Plan returns the plan for the current state, or why it cannot be carried out.
-func (w *World) Plan() (*plan.Plan, error) {
-	p := w.Decide()
-	return p, w.deviceError
 }
 
 // SetStartEstimates adds estimated start times to the next statuses.

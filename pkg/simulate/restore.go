@@ -226,6 +226,8 @@ func (w *World) notifyConstant(o runtime.Object) {
 		w.cache.ResourceSlices().OnAdd(o, true)
 	case *resourcev1.ResourceClaim:
 		w.cache.ResourceClaims().OnAdd(o, true)
+	case *resourcev1.DeviceTaintRule:
+		w.cache.DeviceTaintRules().OnAdd(o, true)
 	case *resourcev1.ResourceClaimTemplate:
 		w.cache.ResourceClaimTemplates().OnAdd(o, true)
 	}

@@ -23,7 +23,6 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scheduler"
@@ -72,7 +71,6 @@ type World struct {
 	maxPods      int                // see createPod
 	restoredPods int                // of the snapshot; they do not count for maxPods
 	tooLarge     error              // why a pod was not created
-	deviceError  error              // why the last plan has no devices for some claims
 }
 
 // New returns an empty World. groups has every node group of the configuration.
@@ -207,7 +205,6 @@ func (w *World) Decide() *plan.Plan {
 	w.decided = s
 	w.fit.Begin(s)
 	p := w.scheduler.Decide(s)
-	w.deviceError = devices.Allocate(s, p)
 	return p
 }
 

@@ -8,6 +8,7 @@ type PlannedChange struct {
 	Node *Node // where it is placed; nil: it is evicted
 
 	GPUGroups []string // the shared GPUs that it gets there
+	Devices   *Devices // that it gets there; nil: none
 
 	// Version identifies, within one decision, this change and all that precede it: two lists are equal if
 	// their last changes have the same version. Zero: not numbered.

@@ -35,6 +35,7 @@ type Snapshot struct {
 
 	DeviceClasses   []*resourcev1.DeviceClass   // by name
 	AllocatedClaims []*resourcev1.ResourceClaim // whose devices are in use, by namespace and name
+	UnusedClaims    []*resourcev1.ResourceClaim // that are still allocated after their pods, in the same order
 
 	// StartEstimates has the waiting gangs of which a simulation of an earlier state has found when they start, or why that is not known.
 	StartEstimates map[GangID]StartEstimate

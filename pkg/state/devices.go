@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
@@ -21,7 +22,8 @@ import (
 // deviceCache has the objects of dynamic resource allocation. It is empty where the API server does not serve them.
 type deviceCache struct {
 	classes   map[string]*resourcev1.DeviceClass
-	slices    map[string]map[string]*resourcev1.ResourceSlice // by node and name
+	slices    map[string]map[string]*resourcev1.ResourceSlice // by node, "" for none, and name
+	taints    map[string]*resourcev1.DeviceTaintRule
 	claims    map[types.NamespacedName]*resourcev1.ResourceClaim
 	templates map[types.NamespacedName]*resourcev1.ResourceClaimTemplate
 
@@ -33,7 +35,7 @@ type deviceCache struct {
 func newDeviceCache() deviceCache {
 	return deviceCache{classes: map[string]*resourcev1.DeviceClass{}, slices: map[string]map[string]*resourcev1.ResourceSlice{},
 		claims: map[types.NamespacedName]*resourcev1.ResourceClaim{}, templates: map[types.NamespacedName]*resourcev1.ResourceClaimTemplate{},
-		assumed: map[types.UID][]resourcev1.AllocationResult{}}
+		taints: map[string]*resourcev1.DeviceTaintRule{}, assumed: map[types.UID][]resourcev1.AllocationResult{}}
 }
 
 // DeviceClasses returns the event handler for DeviceClasses.
@@ -45,21 +47,29 @@ func (c *Cache) DeviceClasses() cache.ResourceEventHandler {
 	})
 }
 
-// ResourceSlices returns the event handler for ResourceSlices. Only devices that belong to one node are used.
+// DeviceTaintRules returns the event handler for DeviceTaintRules.
+func (c *Cache) DeviceTaintRules() cache.ResourceEventHandler {
+	return handler(func(rule *resourcev1.DeviceTaintRule) {
+		c.changeAll(func() { c.devices.taints[rule.Name] = rule })
+	}, func(rule *resourcev1.DeviceTaintRule) {
+		c.changeAll(func() { delete(c.devices.taints, rule.Name) })
+	})
+}
+
+// ResourceSlices returns the event handler for ResourceSlices.
 func (c *Cache) ResourceSlices() cache.ResourceEventHandler {
 	change := func(s *resourcev1.ResourceSlice, apply func(onNode map[string]*resourcev1.ResourceSlice)) {
-		if s.Spec.NodeName == nil {
-			return
-		}
-		node := *s.Spec.NodeName
+		node := ptr.Deref(s.Spec.NodeName, "")
 		c.change(func() {
 			if c.devices.slices[node] == nil {
 				c.devices.slices[node] = map[string]*resourcev1.ResourceSlice{}
 			}
-			if apply(c.devices.slices[node]); len(c.devices.slices[node]) == 0 {
+			apply(c.devices.slices[node])
+			if len(c.devices.slices[node]) == 0 {
 				delete(c.devices.slices, node)
 			}
 			c.last.changedNodes[node] = true
+			c.last.allNodesChanged = c.last.allNodesChanged || node == ""
 		})
 	}
 	return handler(func(s *resourcev1.ResourceSlice) {
@@ -74,7 +84,7 @@ func (c *Cache) ResourceClaims() cache.ResourceEventHandler {
 	return handler(func(claim *resourcev1.ResourceClaim) {
 		c.change(func() {
 			c.devices.claims[types.NamespacedName{Namespace: claim.Namespace, Name: claim.Name}] = claim
-			c.markPodsWithClaims(claim.Namespace)
+			c.markPodsOf(claim)
 			for _, consumer := range claim.Status.ReservedFor {
 				c.forgetDeliveredDevices(consumer.UID)
 			}
@@ -82,7 +92,7 @@ func (c *Cache) ResourceClaims() cache.ResourceEventHandler {
 	}, func(claim *resourcev1.ResourceClaim) {
 		c.change(func() {
 			delete(c.devices.claims, types.NamespacedName{Namespace: claim.Namespace, Name: claim.Name})
-			c.markPodsWithClaims(claim.Namespace)
+			c.markPodsOf(claim)
 		})
 	})
 }
@@ -142,13 +152,20 @@ func sameDevices(a, b *resourcev1.AllocationResult) bool {
 	})
 }
 
-// markPodsWithClaims marks the pods of a namespace that have claims as changed.
-func (c *Cache) markPodsWithClaims(namespace string) {
-	for _, p := range c.pods.byNamespace[namespace] {
-		if len(p.object.Spec.ResourceClaims) > 0 {
+// markPodsOf marks the pods that name a claim as changed.
+func (c *Cache) markPodsOf(claim *resourcev1.ResourceClaim) {
+	generated := func(s corev1.PodResourceClaimStatus) bool { return ptr.Deref(s.ResourceClaimName, "") == claim.Name }
+	for _, p := range c.pods.byNamespace[claim.Namespace] {
+		if namesClaim(p.object, claim.Name) || slices.ContainsFunc(p.object.Status.ResourceClaimStatuses, generated) {
 			c.last.markPod(p)
 		}
 	}
+}
+
+func namesClaim(pod *corev1.Pod, claim string) bool {
+	return slices.ContainsFunc(pod.Spec.ResourceClaims, func(r corev1.PodResourceClaim) bool {
+		return ptr.Deref(r.ResourceClaimName, "") == claim
+	})
 }
 
 // addDevices adds the DeviceClasses, and the claims whose devices are in use. Those of pending pods are not: capmgr allocates
@@ -158,7 +175,11 @@ func (b *builder) addDevices() {
 		b.snapshot.DeviceClasses = append(b.snapshot.DeviceClasses, b.cache.devices.classes[name])
 	}
 	for _, claim := range b.cache.devices.claims {
-		if claim.Status.Allocation != nil && !b.isForPendingPod(claim) {
+		switch {
+		case claim.Status.Allocation == nil || b.isForPendingPod(claim):
+		case b.isUnused(claim):
+			b.snapshot.UnusedClaims = append(b.snapshot.UnusedClaims, claim)
+		default:
 			b.snapshot.AllocatedClaims = append(b.snapshot.AllocatedClaims, claim)
 		}
 	}
@@ -170,9 +191,21 @@ func (b *builder) addDevices() {
 					ReservedFor: []resourcev1.ResourceClaimConsumerReference{{UID: pod}}}})
 		}
 	}
-	slices.SortFunc(b.snapshot.AllocatedClaims, func(x, y *resourcev1.ResourceClaim) int {
+	byName := func(x, y *resourcev1.ResourceClaim) int {
 		return cmp.Or(cmp.Compare(x.Namespace, y.Namespace), cmp.Compare(x.Name, y.Name))
-	})
+	}
+	slices.SortFunc(b.snapshot.AllocatedClaims, byName)
+	slices.SortFunc(b.snapshot.UnusedClaims, byName)
+}
+
+// isUnused reports whether all pods that a claim is reserved for have finished.
+func (b *builder) isUnused(claim *resourcev1.ResourceClaim) bool {
+	for _, consumer := range claim.Status.ReservedFor {
+		if consumer.Resource != "pods" || b.cache.pods.byUID[consumer.UID] != nil {
+			return false
+		}
+	}
+	return len(claim.Status.ReservedFor) > 0
 }
 
 func (b *builder) isForPendingPod(claim *resourcev1.ResourceClaim) bool {
@@ -185,17 +218,24 @@ func (b *builder) isForPendingPod(claim *resourcev1.ResourceClaim) bool {
 	return false
 }
 
-// withDevices returns a node with the GPUs that a DRA driver announces, and the ResourceSlices.
-func (b *builder) withDevices(node *corev1.Node) (*corev1.Node, []*resourcev1.ResourceSlice) {
-	onNode := b.cache.devices.slices[node.Name]
-	if len(onNode) == 0 {
+// withDevices returns a node with the GPUs that a DRA driver announces, and its ResourceSlices with those that belong
+// to no single node.
+func (b *builder) withDevices(node *corev1.Node) (_ *corev1.Node, list []*resourcev1.ResourceSlice) {
+	known := &b.cache.devices
+	if len(known.slices) == 0 {
 		return node, nil
 	}
-	list := make([]*resourcev1.ResourceSlice, 0, len(onNode))
-	for _, name := range slices.Sorted(maps.Keys(onNode)) {
-		list = append(list, onNode[name])
+	for _, owner := range []string{node.Name, ""} {
+		for _, name := range slices.Sorted(maps.Keys(known.slices[owner])) {
+			list = append(list, known.slices[owner][name])
+		}
 	}
-	if gpus := devices.Classes(b.snapshot.DeviceClasses).CountGPUs(list); gpus > 0 {
+	for _, rule := range slices.Sorted(maps.Keys(known.taints)) {
+		for k := range list {
+			list[k] = devices.WithTaint(list[k], known.taints[rule])
+		}
+	}
+	if gpus := devices.Classes(b.snapshot.DeviceClasses).CountGPUs(devices.Reachable(node, list)); gpus > 0 {
 		node = devices.WithGPUs(node, gpus)
 	}
 	return node, list
@@ -212,6 +252,7 @@ type claimedDevices struct {
 // their templates are used.
 func (b *builder) claimsOf(pod *corev1.Pod) (out claimedDevices) {
 	classes := devices.Classes(b.snapshot.DeviceClasses)
+	out.gpus = classes.ExtendedGPUs(pod)
 	for _, reference := range pod.Spec.ResourceClaims {
 		claim, err := b.claimOf(pod, reference)
 		if err != nil {
@@ -257,9 +298,7 @@ func (b *builder) claimOf(pod *corev1.Pod, reference corev1.PodResourceClaim) (*
 // isShared reports whether another pod names the same ResourceClaim.
 func (b *builder) isShared(pod *corev1.Pod, claim string) bool {
 	for uid, other := range b.cache.pods.byNamespace[pod.Namespace] {
-		if uid != pod.UID && slices.ContainsFunc(other.object.Spec.ResourceClaims, func(r corev1.PodResourceClaim) bool {
-			return r.ResourceClaimName != nil && *r.ResourceClaimName == claim
-		}) {
+		if uid != pod.UID && namesClaim(other.object, claim) {
 			return true
 		}
 	}
@@ -276,7 +315,8 @@ func (b *builder) podRequests(pod *corev1.Pod) snapshot.Resources {
 
 // setClaims adds the claims of its object to a pod.
 func (b *builder) setClaims(p *snapshot.Pod) {
-	if len(p.Object.Spec.ResourceClaims) == 0 {
+	mayHaveExtended := p.NeedsPerNodeCheck && len(b.snapshot.DeviceClasses) > 0
+	if len(p.Object.Spec.ResourceClaims) == 0 && !mayHaveExtended {
 		return
 	}
 	claimed := b.claimsOf(p.Object)

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -271,7 +272,7 @@ func (b *builder) gpuProblem(object *corev1.Node, n *snapshot.Node) string {
 		return n.UnhealthyGPUs[0].String() + ", and is still allocatable"
 	case unhealthy > 0 && announced == 0:
 		return n.UnhealthyGPUs[0].String()
-	case announced+unhealthy < promised:
+	case announced+unhealthy < promised && !devices.HasDividedGPUs(n):
 		return "its kubelet offers " + snapshot.GPU.FormatOf(announced*1000, promised*1000)
 	}
 	return ""

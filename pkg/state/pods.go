@@ -180,10 +180,13 @@ func (c *Cache) ForgetAssumedBind(uid types.UID) {
 	})
 }
 
-// snapshotPod converts a pod. It returns nil for a pending pod of another scheduler, which uses no node yet.
+// snapshotPod converts a pod. It returns nil for a pending pod of another scheduler without a nominated node.
 func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 	uid := p.object.UID
 	node, removal := cmp.Or(p.object.Spec.NodeName, b.cache.pods.assumedNodes[uid]), b.cache.pods.removals[uid]
+	if node == "" && !p.ours { // its scheduler would evict again if the place were taken
+		node = p.object.Status.NominatedNodeName
+	}
 	if node == "" && !p.ours {
 		return nil
 	}

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
+	"go/types"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -69,6 +71,19 @@ var codeRules = map[string]codeRule{
 		kept: []fixture{
 			{"pkg/scheduler", "import \"github.com/capmgr/capmgr/pkg/plan\"\nvar b = &Result{plan.NoNodeFits, \"\", \"\"}"},
 			{"pkg/execute", `var c = Condition{Reason: "Example"}`},
+		},
+	},
+	"nothing changes the steps of a plan after Decide": {
+		check: changesSteps,
+		broken: []fixture{
+			{"pkg/devices", "func f(p *P) { p.Steps = nil }"},
+			{"pkg/loop", "func f(p *P) { p.Steps[0] = nil }"},
+			{"pkg/simulate", "func f(b B) { b.Assignments[0].Claims = nil }"},
+			{"pkg/execute", "func f(p *P) { _ = slices.DeleteFunc(p.Steps, nil) }"},
+		},
+		kept: []fixture{
+			{"pkg/scheduler", "func f(p *P) { p.Steps = nil }"},
+			{"pkg/execute", "func f(p *P) { steps := p.Steps }"},
 		},
 	},
 	"main.go is short": {
@@ -190,6 +205,34 @@ func isContext(e ast.Expr) bool {
 		return s.Sel.Name == "Context" || x != nil && x.Name == "context"
 	}
 	return false
+}
+
+// stepFields matches the steps of a plan, and what a copy of a step shares with the plan.
+var stepFields = regexp.MustCompile(`\.Steps\b|\.Assignments\[`)
+
+// changesSteps finds assignments to steps, and calls that edit them in place, outside of the deciding packages.
+func changesSteps(p goPackage) (found []string) {
+	if !matches(p.Path, "pkg/...", "cmd/...") || matches(p.Path, deciding...) {
+		return nil
+	}
+	edits := regexp.MustCompile(`^slices\.(Delete|Insert|Replace|Compact|Reverse|Sort(Stable)?Func)`)
+	p.walk(func(_ *ast.File, n ast.Node) {
+		var targets []ast.Expr
+		switch n := n.(type) {
+		case *ast.AssignStmt:
+			targets = n.Lhs
+		case *ast.CallExpr:
+			if edits.MatchString(types.ExprString(n.Fun)) {
+				targets = n.Args[:1]
+			}
+		}
+		for _, target := range targets {
+			if _, copied := target.(*ast.CallExpr); !copied && stepFields.MatchString(types.ExprString(target)) {
+				found = append(found, p.position(n)+": change of a step; decide this in pkg/scheduler")
+			}
+		}
+	})
+	return found
 }
 
 const maxMainLines = 40

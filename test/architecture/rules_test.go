@@ -19,7 +19,7 @@ var allowedImports = []struct {
 	{"pkg/scaling", []string{"pkg/snapshot", "pkg/plan", "pkg/model/journal", "pkg/model/gang", "pkg/model/cluster"}},
 	{"pkg/scheduler/explain", []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/queue", "pkg/scheduler/preempt"}},
 	{"pkg/scheduler", []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
-	{"pkg/devices", []string{"pkg/snapshot", "pkg/plan"}},
+	{"pkg/devices", []string{"pkg/snapshot"}},
 	{"pkg/gpusharing", []string{"api/..."}},
 	{"pkg/fit", []string{"pkg/snapshot", "pkg/devices", "pkg/gpusharing"}},
 	{"pkg/config", []string{"api/..."}},

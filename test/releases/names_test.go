@@ -110,8 +110,7 @@ func TestSnapshotsAreRead(t *testing.T) {
 		check(t, err)
 		world, err := s.NewWorld(s.Config, nil)
 		check(t, err)
-		p, err := world.Plan()
-		check(t, err)
+		p := world.Decide()
 		if text := p.Statuses[0].FormerText(); !strings.Contains(text, `"reserved":"`) {
 			t.Errorf("the former status lacks the time of the reservation: %s", text)
 		}

@@ -113,8 +113,7 @@ func TestConfigurationsAreValid(t *testing.T) {
 func TestSuspendedJobsStart(t *testing.T) {
 	forEach(t, "state.yaml", func(t *testing.T, path string) {
 		world, e := upgrade(t, path)
-		p, err := world.Plan()
-		check(t, err)
+		p := world.Decide()
 		steps := slices.DeleteFunc(slices.Clone(p.Steps), func(s plan.Step) bool { return s.Kind() != "Resume" })
 		check(t, e.Execute(t.Context(), &plan.Plan{Steps: steps}))
 		e.Wait()

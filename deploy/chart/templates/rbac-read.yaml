@@ -31,7 +31,7 @@ rules:
   resources: [csinodes, csidrivers, csistoragecapacities, storageclasses, volumeattachments]
   verbs: [list, watch]
 - apiGroups: [resource.k8s.io]
-  resources: [deviceclasses, resourceslices, resourceclaims, resourceclaimtemplates]
+  resources: [deviceclasses, devicetaintrules, resourceslices, resourceclaims, resourceclaimtemplates]
   verbs: [list, watch]
 - apiGroups: [ray.io]
   resources: [rayclusters, rayjobs, rayservices]

@@ -44,7 +44,8 @@ type Model struct {
 
 	journal *journal.Journal
 	fit     Fitter
-	linear  bool // evaluate every node for every pod; see WithoutIndex
+	chooser Chooser // fit, if it is one
+	linear  bool    // evaluate every node for every pod; see WithoutIndex
 
 	snapshot *snapshot.Snapshot
 	buckets  map[bucketKey]*bucket
@@ -127,7 +128,8 @@ func (c *capacity) suffices(p *snapshot.Pod, request snapshot.Resources, soon bo
 
 // New returns the model of an empty cluster.
 func New(fit Fitter, j *journal.Journal) *Model {
-	return &Model{journal: j, fit: fit, snapshot: &snapshot.Snapshot{}, ByName: map[string]*Node{}, buckets: map[bucketKey]*bucket{},
+	chooser, _ := fit.(Chooser)
+	return &Model{journal: j, fit: fit, chooser: chooser, snapshot: &snapshot.Snapshot{}, ByName: map[string]*Node{}, buckets: map[bucketKey]*bucket{},
 		diagnoses: map[diagnosisKey]*Diagnosis{}, surveys: map[diagnosisKey][]NodeSet{}, runs: map[nodeRun]Obstacle{}}
 }
 

@@ -14,6 +14,8 @@ type Search struct {
 	Zone   string           // for pods that request GPUs; "": any
 	Accept func(*Node) bool // nil: every node
 	Gang   *gang.Info       // whose pods are placed: it decides about reserved capacity; nil: no such capacity
+
+	packed bool // the preferences of pods are ignored
 }
 
 // inZone reports whether a pod may be placed in a zone. A node whose zone is unknown may be in any.
@@ -35,10 +37,20 @@ func (c Confinement) excludes(p *snapshot.Pod, n *Node) bool {
 
 // PlaceAll places pods in order until one fits no node, and returns that one; nil if all are placed.
 func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) {
+	checkpoint, scattered := m.journal.Checkpoint(), false
 	for _, p := range pods {
 		n, err := m.find(p, &s)
+		if n == nil && scattered { // the preferences of earlier pods may be in the way
+			m.journal.Rollback(checkpoint)
+			s.packed = true
+			return m.PlaceAll(pods, s)
+		}
 		if err != nil || n == nil {
 			return p, err
+		}
+		if m.chooser != nil && !s.packed {
+			preferred := m.preferred(p, &s, n)
+			n, scattered = preferred, scattered || preferred != n
 		}
 		c, request := n.capacity, p.RequestOn(n.Node)
 		c.free, c.freePods = c.free.Sub(request), c.freePods-1
@@ -48,6 +60,12 @@ func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) 
 			holders := len(c.shared)
 			c.shared = withPod(c.shared, p, placement.GPUGroups, request, 1)
 			c.freePods -= len(c.shared) - holders
+		}
+		if m.chooser != nil && len(n.Slices) > 0 {
+			placement.Devices, err = m.chooser.ChooseDevices(p, n.Node, m.Changes)
+			if err != nil {
+				return p, err
+			}
 		}
 		m.change(placement, n, c)
 	}

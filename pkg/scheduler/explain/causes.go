@@ -26,6 +26,8 @@ const (
 	OtherNamespace
 	OtherScheduler
 	MissingPods
+	MissingClaim
+	UnreleasedDevices
 	StartFailed
 	ShortLivedPods
 	PurchaseFailed
@@ -70,6 +72,12 @@ func causeTexts(r *Result) resultTexts {
 		return resultTexts{message: unmanagedText(g.UnmanagedPods), advice: unmanagedAdvice}
 	case MissingPods:
 		return withStuckPod(g, missingPodsTexts(g))
+	case MissingClaim:
+		return resultTexts{message: "a ResourceClaim has not been created from its template",
+			advice: "Check the events of the pods, and the ResourceQuota of the namespace"}
+	case UnreleasedDevices:
+		return resultTexts{message: "its devices are still allocated to pods that have finished",
+			nextAction: "Starts when kube-controller-manager has released their ResourceClaims"}
 	case StartFailed:
 		return startFailedTexts(g)
 	case ShortLivedPods:

@@ -1,0 +1,74 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// Chooser is a Fitter that also chooses among what fits. With any other Fitter, pods have neither preferences nor
+// devices.
+type Chooser interface {
+	// ChooseDevices returns the devices of DRA drivers for a pod on a node that it fits, nil if it needs none.
+	ChooseDevices(pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange) (*snapshot.Devices, error)
+	// MayPreferOthers reports whether Score may rank other nodes above one that the pod fits.
+	MayPreferOthers(pod *snapshot.Pod, node *snapshot.Node) bool
+	// Score returns how much a pod prefers each of some existing nodes that it fits.
+	Score(pod *snapshot.Pod, nodes []*snapshot.Node, changes []snapshot.PlannedChange) ([]int64, error)
+}
+
+// maxScored is how many nodes of a bucket are scored for a pod. kube-scheduler scores only a sample too.
+const maxScored = 100
+
+// preferred returns the node that a pod prefers among those that pack GPUs as well as the fullest one. Preferences
+// never keep a pod from running: after an error, or when half of the work budget is spent, they are ignored.
+func (m *Model) preferred(p *snapshot.Pod, s *Search, fullest *Node) *Node {
+	switch budget := m.snapshot.WorkBudget; {
+	case s.UpTo > Free, p.SharedGPUs > 0, budget > 0 && m.Evaluated > budget/2:
+		return fullest
+	case !m.chooser.MayPreferOthers(p, fullest.Node):
+		return fullest
+	}
+	others := m.alternatives(p, s, fullest)
+	if len(others) == 0 {
+		return fullest
+	}
+	nodes := []*snapshot.Node{fullest.Node}
+	for _, n := range others {
+		nodes = append(nodes, n.Node)
+	}
+	scores, err := m.chooser.Score(p, nodes, m.Changes)
+	if err != nil {
+		return fullest
+	}
+	return m.ByName[nodes[slices.Index(scores, slices.Max(scores))].Name]
+}
+
+// alternatives returns other nodes that a pod fits and that have as many free GPUs as the fullest one, in the order of
+// packing.
+func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes []*Node) {
+	least := snapshot.Resources{MilliGPU: fullest.free.MilliGPU, MilliCPU: p.Request.MilliCPU}
+	alone := s.Gang != nil && s.Gang.Kind == "Pod" && !s.Gang.SingleZone // a zone only keeps the pods of a gang together
+	for _, b := range m.sorted {
+		hasGPUs := b.allocatable.MilliGPU > 0
+		if b.availability != Free || b.refusedBind || !alone && !s.inZone(p, b.zone) ||
+			hasGPUs != (fullest.Allocatable.MilliGPU > 0) {
+			continue
+		}
+		limit := len(nodes) + maxScored
+		for _, n := range b.nodes[b.next(0, least, false):] {
+			if n.free.MilliGPU > least.MilliGPU || len(nodes) == limit {
+				break
+			}
+			billsGPUs := hasGPUs && p.Request.MilliGPU == 0 && n.Group != "" // the pod would keep the node running
+			if n == fullest || billsGPUs || !n.suffices(p, p.Request, false) {
+				continue
+			}
+			if reason, err := m.fits(p, n, s, false); reason == "" && err == nil {
+				nodes = append(nodes, n)
+			}
+		}
+	}
+	slices.SortFunc(nodes, compareNodes)
+	return nodes
+}

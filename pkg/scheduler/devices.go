@@ -1,0 +1,28 @@
+package scheduler
+
+import (
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// awaitDevices returns the result for pods on free capacity. They hold it without being bound while
+// kube-controller-manager creates their resource claims, or releases those of the previous users of their devices.
+func awaitDevices(item *queue.Item, placed []snapshot.PlannedChange, running Result) Result {
+	for _, c := range placed {
+		switch {
+		case c.Pod.LacksClaim():
+			return Result{Reason: plan.GangIncomplete, Cause: explain.MissingClaim, Gang: item.Gang, Holds: true,
+				Provisional: true}
+		case c.Pod.Exists() && c.Devices != nil && c.Devices.Awaited:
+			return Result{Reason: plan.WaitingForPreemption, Cause: explain.UnreleasedDevices, Gang: item.Gang, Holds: true}
+		}
+	}
+	return running
+}
+
+// hasOverdueClaim reports whether a pod has waited so long for a resource claim that it no longer holds capacity.
+func (d *decision) hasOverdueClaim(p *snapshot.Pod) bool {
+	return p.LacksClaim() && d.hasPassed(p.Created.Add(podCreationGrace))
+}
