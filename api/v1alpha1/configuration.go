@@ -72,6 +72,11 @@ type CapacityManagerConfiguration struct {
 
 // Scheduling configures scheduling cycles.
 type Scheduling struct {
+	// MarkUnschedulable gives all waiting pods the condition PodScheduled with the reason Unschedulable, as kube-scheduler
+	// does. Cluster Autoscaler and Karpenter add nodes for such pods regardless of queues and limits, so set it only if
+	// neither runs in the cluster. Default: false.
+	MarkUnschedulable bool `json:"markUnschedulable,omitempty"`
+
 	// MaxEvictionsPerCycle is the number of pods that one cycle evicts at most. The evictions for one gang are not
 	// split: a cycle exceeds the limit if a single gang needs more. Default: 256.
 	MaxEvictionsPerCycle *int32 `json:"maxEvictionsPerCycle,omitempty"`

@@ -68,6 +68,10 @@ func (v *validator) schedulerNames(path *field.Path) {
 func (v *validator) scheduling(path *field.Path) {
 	s := v.config.Scheduling
 	v.positive(s.CycleTimeout, path.Child("cycleTimeout"))
+	if s.MarkUnschedulable && slices.ContainsFunc(v.config.NodeGroups, func(g NodeGroup) bool { return g.External() }) {
+		v.invalid(path.Child("markUnschedulable"), true,
+			"must be false with node groups of another autoscaler, which would add nodes for all waiting pods")
+	}
 	if c := s.Consolidation; c != nil && c.MinNodeHourlyCost <= 0 {
 		v.invalid(path.Child("consolidation", "minNodeHourlyCost"), c.MinNodeHourlyCost,
 			"must be more than 0; omit consolidation to disable it")

@@ -223,7 +223,11 @@ func (e *Executor) reportBound(b plan.Bind) {
 		pods = append(pods, a.Pod+" to "+a.Node)
 	}
 	e.Log.Info("Bound pods", "gang", b.Gang.String(), "queue", b.Queue, "pods", len(b.Assignments))
-	e.event(b.Gang, "Normal", "Scheduled", fmt.Sprintf("Bound %s: %s", countPods(len(b.Assignments)), strings.Join(pods, ", ")))
+	message := fmt.Sprintf("Bound %s: %s", countPods(len(b.Assignments)), strings.Join(pods, ", "))
+	if b.Gang.Kind == "Pod" { // as kube-scheduler words it
+		message = fmt.Sprintf("Successfully assigned %s/%s", b.Gang.Namespace, strings.Join(pods, ", "))
+	}
+	e.event(b.Gang, "Normal", "Scheduled", message)
 }
 
 // handleBindFailure deals with a gang that was bound partially. After a transient error, the next plan binds the

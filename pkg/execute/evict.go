@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -143,6 +144,7 @@ func (e *Executor) evict(ctx context.Context, p plan.PodRef, ignoresBudgets bool
 	var err error
 	options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(p.UID)}
 	if ignoresBudgets {
+		e.markDisrupted(ctx, p)
 		err = e.Kube.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, options)
 	} else {
 		err = e.Kube.CoreV1().Pods(p.Namespace).EvictV1(ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name}, DeleteOptions: &options})
@@ -151,6 +153,19 @@ func (e *Executor) evict(ctx context.Context, p plan.PodRef, ignoresBudgets bool
 		return fmt.Errorf("evict pod %s/%s: %w", p.Namespace, p.Name, err)
 	}
 	return nil
+}
+
+// markDisrupted sets the condition that the Eviction API would set, by which the podFailurePolicy of a Job tells a
+// disruption from a failure. The pod is deleted even if that fails.
+func (e *Executor) markDisrupted(ctx context.Context, p plan.PodRef) {
+	patch := fmt.Appendf(nil,
+		`{"metadata":{"uid":%q},"status":{"conditions":[{"type":%q,"status":"True","reason":%q,"lastTransitionTime":%q}]}}`,
+		p.UID, corev1.DisruptionTarget, corev1.PodReasonPreemptionByScheduler, e.Now().UTC().Format(time.RFC3339))
+	pods := e.Kube.CoreV1().Pods(p.Namespace)
+	_, err := pods.Patch(ctx, p.Name, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
+	if err != nil && !apierrors.IsNotFound(err) && ctx.Err() == nil {
+		e.Log.Error(err, "Failed to set the condition DisruptionTarget", "pod", p.Namespace+"/"+p.Name)
+	}
 }
 
 // reportBlocked tells the users of the preemptor that an eviction is blocked.

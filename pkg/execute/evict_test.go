@@ -91,12 +91,15 @@ func TestEvictionIgnoresBudgets(t *testing.T) {
 	}
 	e.Wait()
 	actions := kube.Actions()
-	if len(actions) != 1 {
-		t.Fatalf("got the calls %v, want one", actions)
+	if len(actions) != 2 {
+		t.Fatalf("got the calls %v, want two", actions)
 	}
-	deletion, ok := actions[0].(k8stesting.DeleteActionImpl)
+	if patch, _ := actions[0].(k8stesting.PatchActionImpl); !strings.Contains(string(patch.Patch), "DisruptionTarget") {
+		t.Errorf("got %+v, want the condition DisruptionTarget first", actions[0])
+	}
+	deletion, ok := actions[1].(k8stesting.DeleteActionImpl)
 	if !ok || deletion.Name != "w-0" || deletion.DeleteOptions.Preconditions == nil || *deletion.DeleteOptions.Preconditions.UID != "w-0" {
-		t.Errorf("got %+v, want the deletion of pod w-0 with its UID", actions[0])
+		t.Errorf("got %+v, want the deletion of pod w-0 with its UID", actions[1])
 	}
 }
 

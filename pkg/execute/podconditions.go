@@ -15,6 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -45,7 +46,8 @@ func (s podScheduled) isSet() bool {
 }
 
 // updatePodConditions sets PodScheduled on pending pods. Cluster Autoscaler and Karpenter add nodes for pods
-// with the reason Unschedulable, so only those get it for which a request to them is open.
+// with the reason Unschedulable, so only those get it for which a request to them is open, unless the
+// configuration says that neither runs.
 func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Status) {
 	unschedulable := e.unschedulablePods()
 	var urgent, others []podScheduled
@@ -55,6 +57,9 @@ func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Sta
 	for _, s := range e.otherPendingPods(statuses) {
 		switch c := state.PodScheduledCondition(s.pod); {
 		case unschedulable[s.pod.UID].pod != nil:
+		case e.Cache.MarksUnschedulable():
+			s.reason, s.message = corev1.PodReasonUnschedulable, s.reason+": "+s.message
+			others = append(others, s)
 		case c != nil && c.Reason == corev1.PodReasonUnschedulable: // autoscalers add nodes for it until that is replaced
 			urgent = append(urgent, s)
 		default:
@@ -125,7 +130,7 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 	for _, pod := range e.Cache.PodsForAutoscalers() {
 		replace[pod.UID] = pod
 	}
-	all := e.Cache.UsesUnschedulablePods()
+	all := e.Cache.UsesUnschedulablePods() || e.Cache.MarksUnschedulable()
 	var out []podScheduled
 	add := func(s podScheduled) {
 		out = append(out, s)
@@ -133,7 +138,7 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 	}
 	for _, st := range statuses {
 		switch {
-		case st.Provisional:
+		case st.Provisional && !e.Cache.MarksUnschedulable():
 		case st.Gang.Kind == "Pod":
 			if pod := e.Cache.Pod(types.UID(st.Gang.UID)); pod != nil && st.Pending() {
 				add(podScheduled{pod: pod, reason: string(st.Reason), message: messageWithStart(*st), details: st.Details})
@@ -188,4 +193,19 @@ func (e *Executor) setPodScheduled(ctx context.Context, s podScheduled) error {
 		return err
 	}
 	return nil
+}
+
+// maxPodEvents is how many pods of a gang get an event. The recorder drops events if there are too many at once.
+const maxPodEvents = 8
+
+// reportFailedScheduling records kube-scheduler's event on the waiting pods of a gang. Autoscalers do not act on it.
+func (e *Executor) reportFailedScheduling(s plan.Status) {
+	pods := e.Cache.PendingPods(types.UID(s.Gang.UID))
+	if single := e.Cache.Pod(types.UID(s.Gang.UID)); single != nil {
+		pods = []*corev1.Pod{single}
+	}
+	for _, p := range pods[:min(len(pods), maxPodEvents)] {
+		ref := snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: p.Namespace, Name: p.Name, UID: string(p.UID)}
+		e.event(ref, corev1.EventTypeWarning, "FailedScheduling", s.Sentence())
+	}
 }

@@ -142,6 +142,7 @@ func (e *Executor) writeStatus(ctx context.Context, s plan.Status) error {
 	for _, o := range s.Objects() {
 		e.event(o, kind, string(s.Reason), statusMessage(s))
 	}
+	e.reportFailedScheduling(s)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
+	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -194,6 +195,7 @@ var deviceCases = map[string]func(*placement){
 
 const (
 	web        = "labels: {app: web}"
+	inGroup    = "schedulingGroup: {podGroupName: g}"
 	webInZones = "topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: web}}"
 	avoidsWeb  = `affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [
 		{weight: 1, podAffinityTerm: {` + webInZones + `}}]}}`
@@ -243,6 +245,26 @@ var nodeCases = map[string]func(*placement){
 		c.pod("p", web, "", `priorityClassName: build,
 			topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: DoNotSchedule, `+webInZones+"}]")
 		c.expect("evict v1, evict v2, p WaitingForPreemption")
+	},
+	"task priority": func(c *placement) {
+		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
+			"metadata: {namespace: ml}, spec: {schedulingPolicy: {gang: {minCount: 1}}}"), true)
+		c.pod("p", "", "cpu: 4", inGroup)
+		c.pod("q", `labels: {kai.scheduler/task-priority: "0"}`, "cpu: 4", inGroup)
+		c.pod("r", `labels: {kai.scheduler/task-priority: "7"}`, "cpu: 4", inGroup)
+		c.expect("q on b, r on a")
+		c.cache.AssumeBound("q", "b")
+		c.cache.AssumeBound("r", "a")
+		c.pod("urgent", "", "cpu: 4", "priorityClassName: build")
+		c.expect("evict q, urgent WaitingForPreemption")
+	},
+	"a basic PodGroup that is disrupted as a whole": func(c *placement) {
+		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
+			"metadata: {namespace: ml}, spec: {schedulingPolicy: {basic: {}}, disruptionMode: {all: {}}}"), true)
+		c.pod("p", "", "cpu: 4", "nodeName: a, "+inGroup)
+		c.pod("q", "", "cpu: 4", "nodeName: b, "+inGroup)
+		c.pod("urgent", "", "cpu: 4", "priorityClassName: build")
+		c.expect("evict p, evict q, urgent WaitingForPreemption")
 	},
 	"nominated pods of other schedulers keep their place": func(c *placement) {
 		c.cache.Pods().OnAdd(c.decode(&corev1.Pod{}, "other",

@@ -232,6 +232,8 @@ type Pod struct {
 
 	// Replica is equal for the hosts of one multi-host replica, which come and go together; "" otherwise.
 	Replica string
+	// TaskPriority orders the pods of a group: higher ones start first and are evicted last. 0: it has none.
+	TaskPriority int
 
 	RayNode *RayNode // nil if the Ray head does not report it
 

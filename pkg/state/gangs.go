@@ -164,7 +164,7 @@ func podSetHashOf(p *snapshot.Pod, preemptibility string) string {
 // controller creates a PodGroup, which its pods name.
 func (b *builder) minMember(j *batchv1.Job, p *corev1.Pod) int {
 	if pg := b.cache.gangPodGroup(p); pg != nil {
-		return int(pg.Spec.SchedulingPolicy.Gang.MinCount)
+		return minCount(pg)
 	}
 	n, err := strconv.ParseUint(j.Annotations[v1alpha1.BatchMinMemberAnnotation], 10, 31)
 	if err != nil {

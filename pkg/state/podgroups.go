@@ -37,9 +37,9 @@ func podGroupOf(p *corev1.Pod) types.NamespacedName {
 	return types.NamespacedName{Namespace: p.Namespace, Name: *p.Spec.SchedulingGroup.PodGroupName}
 }
 
-// gangPodGroup returns the PodGroup of a pod if its policy is gang, otherwise nil.
+// gangPodGroup returns the PodGroup of a pod if it is a gang, otherwise nil.
 func (c *Cache) gangPodGroup(p *corev1.Pod) *schedulingv1beta1.PodGroup {
-	if g := c.podGroups.byName[podGroupOf(p)]; g != nil && g.Spec.SchedulingPolicy.Gang != nil {
+	if g := c.podGroups.byName[podGroupOf(p)]; g != nil && minCount(g) > 0 {
 		return g
 	}
 	return nil
@@ -127,7 +127,7 @@ func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapsh
 		Finishing:         pg.DeletionTimestamp != nil || b.cache.gangs.finishing[string(ref.GangID())],
 		BelowMinimumGrace: belowMinimumGrace(pg.Annotations), ExpectedRuntime: expectedRuntime(pg.Annotations),
 		CheckpointTime: checkpointTime(pg.Annotations)}
-	minimum := int(pg.Spec.SchedulingPolicy.Gang.MinCount)
+	minimum := minCount(pg)
 	g.Groups = []snapshot.Group{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
 	lowerMinimum(g)
 	b.setPriority(g, nil, first)
@@ -182,4 +182,16 @@ func mixedPodSetHash(g *snapshot.Gang) string {
 // oldestFirst orders pods by creation and name.
 func oldestFirst(a, b *snapshot.Pod) int {
 	return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
+}
+
+// minCount returns the minimum of a PodGroup, 0 if it is no gang. Pods that start one by one and are evicted together
+// are a gang with a minimum of one.
+func minCount(pg *schedulingv1beta1.PodGroup) int {
+	switch {
+	case pg.Spec.SchedulingPolicy.Gang != nil:
+		return int(pg.Spec.SchedulingPolicy.Gang.MinCount)
+	case pg.Spec.DisruptionMode != nil && pg.Spec.DisruptionMode.All != nil:
+		return 1
+	}
+	return 0
 }

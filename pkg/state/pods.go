@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
 	"github.com/capmgr/capmgr/pkg/ray"
@@ -198,7 +200,7 @@ func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 		EvictionRequested: p.object.DeletionTimestamp == nil && removal == askedToLeave && node != "",
 		BlocksNodeRemoval: p.blocksDrain, EvictionBlocked: p.evictionGuard.Blocked,
 		DisruptionBudget: p.evictionGuard.Budget, DisruptionsAllowed: p.evictionGuard.Allowed,
-		Object: p.object,
+		TaskPriority: taskPriority(p.object), Object: p.object,
 	}
 	if deleted := p.object.DeletionTimestamp; deleted != nil {
 		out.TerminatesBy = deleted.Time
@@ -214,6 +216,19 @@ func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 	p.class = out.Class // kubelets reject pods by it
 	return out
 }
+
+// taskPriority returns 0 for a pod without a valid label, which comes after one with the label 0.
+func taskPriority(p *corev1.Pod) int {
+	if label, found := p.Labels[v1alpha1.TaskPriorityLabel]; found {
+		if priority, err := strconv.ParseInt(label, 10, 32); err == nil {
+			return int(priority) + 1
+		}
+	}
+	return 0
+}
+
+// MarksUnschedulable reports whether all waiting pods get the reason Unschedulable.
+func (c *Cache) MarksUnschedulable() bool { return c.config.Scheduling.MarkUnschedulable }
 
 // PodScheduledCondition returns the condition PodScheduled of a pod, nil if it has none.
 func PodScheduledCondition(p *corev1.Pod) *corev1.PodCondition {

@@ -39,6 +39,8 @@ type Options struct {
 	APIs []string
 	// AdmissionPlugins are enabled besides those that are enabled by default, such as ExtendedResourceToleration.
 	AdmissionPlugins []string
+	// APIServerArgs are further arguments of the API server.
+	APIServerArgs []string
 	// Memory is where Go's garbage collector begins to keep the API server's memory small, at the cost of CPU time, such as 4GiB.
 	// Default: 1GiB.
 	Memory string
@@ -128,7 +130,7 @@ func prepare(o Options) (*Cluster, error) {
 		bin:        o.Bin,
 		share:      o.Share,
 		gates:      enabled("--feature-gates", o.FeatureGates),
-		apis:       enabled("--runtime-config", o.APIs),
+		apis:       append(enabled("--runtime-config", o.APIs), o.APIServerArgs...),
 		memory:     cmp.Or(o.Memory, "1GiB"),
 		progress:   o.Progress,
 		children:   newChildren(o.Dir, o.Detached),

@@ -43,9 +43,9 @@ type Options struct {
 	KubeRay localcluster.KubeRay
 	// CRDs are files or directories of additional CRDs.
 	CRDs []string
-	// FeatureGates, APIs, AdmissionPlugins and Memory are those of localcluster.Options.
-	FeatureGates, APIs, AdmissionPlugins []string
-	Memory                               string
+	// FeatureGates, APIs, AdmissionPlugins, APIServerArgs and Memory are those of localcluster.Options.
+	FeatureGates, APIs, AdmissionPlugins, APIServerArgs []string
+	Memory                                              string
 	// WithoutKubeRay does not start the KubeRay operator.
 	WithoutKubeRay bool
 	// WithoutKWOK does not start KWOK.
@@ -108,6 +108,7 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	s.Cluster, err = localcluster.Start(ctx, localcluster.Options{
 		Dir: o.Dir, Bin: bin, Share: share, Detached: o.Detached, Progress: progress, AuditUsers: audited,
 		FeatureGates: o.FeatureGates, APIs: o.APIs, AdmissionPlugins: o.AdmissionPlugins, Memory: o.Memory,
+		APIServerArgs: o.APIServerArgs,
 		CRDs: append([]string{
 			o.KubeRay.CRDs(share),
 			filepath.Join(s.Root, "deploy", "chart", "crds"),

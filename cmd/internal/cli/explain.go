@@ -277,9 +277,10 @@ func onPod(pod *corev1.Pod, queue string) plan.Status {
 	for _, cond := range pod.Status.Conditions {
 		if cond.Type == corev1.PodScheduled && cond.Reason != "" {
 			v.Reason, v.Message = plan.Reason(cond.Reason), strings.TrimSuffix(cond.Message, ".")
-			// For other autoscalers, the reason is Unschedulable, and the message begins with the actual one.
-			if message, ok := strings.CutPrefix(v.Message, string(plan.WaitingForNodes)+": "); ok && cond.Reason == corev1.PodReasonUnschedulable {
-				v.Reason, v.Message = plan.WaitingForNodes, message
+			// With the reason Unschedulable, the message of capmgr begins with the actual one.
+			reason, message, found := strings.Cut(v.Message, ": ")
+			if found && cond.Reason == corev1.PodReasonUnschedulable && !strings.Contains(reason, " ") {
+				v.Reason, v.Message = plan.Reason(reason), message
 			}
 			break
 		}

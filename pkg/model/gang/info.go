@@ -150,7 +150,7 @@ func (i *Info) classify(grp *snapshot.Group) {
 	}
 }
 
-// Replicas divides the selected pods of a group into replicas, in the order of their first pods.
+// Replicas divides the selected pods of a group into replicas, by task priority and in the order of their first pods.
 func Replicas(g *snapshot.Gang, group string, selected func(*snapshot.Pod) bool) (replicas [][]*snapshot.Pod) {
 	index := map[string]int{} // of multi-host replicas
 	for k, p := range g.Members {
@@ -168,6 +168,7 @@ func Replicas(g *snapshot.Gang, group string, selected func(*snapshot.Pod) bool)
 		}
 		replicas[at] = append(replicas[at], p)
 	}
+	slices.SortStableFunc(replicas, func(a, b []*snapshot.Pod) int { return b[0].TaskPriority - a[0].TaskPriority })
 	return replicas
 }
 

@@ -25,7 +25,7 @@ func (s *search) mayRelocate(v *Victim) bool {
 	return quota || exceeds(own, v.Request, own.Quota)
 }
 
-// placeVictims places all victims on other nodes.
+// placeVictims places all victims on other nodes, or on other GPUs if they share them.
 func (s *search) placeVictims() (ok bool, err error) {
 	pods := 0
 	for _, v := range s.victims {
@@ -33,7 +33,7 @@ func (s *search) placeVictims() (ok bool, err error) {
 			return false, nil
 		}
 		unplaced, err := s.Nodes.PlaceAll(v.Pods, cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool {
-			return !slices.Contains(v.nodes, n.Name)
+			return v.Pods[0].SharedGPUs > 0 || !slices.Contains(v.nodes, n.Name)
 		}})
 		if unplaced != nil || err != nil {
 			return false, err

@@ -36,12 +36,16 @@ func victimsOf(g *gang.Info) (victims []*Victim) {
 		for _, pods := range gang.Replicas(g.Gang, grp.Name, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }) {
 			replicas = append(replicas, newVictim(g, pods, false))
 		}
-		// The minimum is kept by the replicas that work, and of those by the oldest.
+		// The minimum is kept by task priority, then by the replicas that work, and of those by the oldest.
 		slices.SortStableFunc(replicas, func(a, b *Victim) int {
-			return cmp.Or(cmp.Compare(b.cost.busy, a.cost.busy), a.Started.Compare(b.Started))
+			return cmp.Or(cmp.Compare(b.Pods[0].TaskPriority, a.Pods[0].TaskPriority),
+				cmp.Compare(b.cost.busy, a.cost.busy), a.Started.Compare(b.Started))
 		})
 		kept := 0
 		for _, v := range replicas {
+			if first := replicas[0]; first.Pods[0].TaskPriority > 0 { // it decides instead of the age
+				v.cost.youngest = first.cost.youngest
+			}
 			if kept >= grp.Min {
 				victims = append(victims, v)
 			}
@@ -108,5 +112,6 @@ func (c cost) plus(o cost) cost {
 }
 
 func compareVictims(a, b *Victim) int {
-	return cmp.Or(a.cost.compare(b.cost), cmp.Compare(a.Gang.ID, b.Gang.ID), cmp.Compare(a.Pods[0].UID, b.Pods[0].UID))
+	return cmp.Or(a.cost.compare(b.cost), cmp.Compare(a.Gang.ID, b.Gang.ID),
+		cmp.Compare(a.Pods[0].TaskPriority, b.Pods[0].TaskPriority), cmp.Compare(a.Pods[0].UID, b.Pods[0].UID))
 }
