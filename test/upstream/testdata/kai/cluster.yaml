@@ -1,0 +1,42 @@
+{{template "queue"}}
+{{range 4}}
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: gpu-{{.}}
+  labels:
+    kubernetes.io/hostname: gpu-{{.}}
+    nvidia.com/gpu.deploy.device-plugin: "true"
+    nvidia.com/gpu.memory: "11441"
+status:
+  capacity: {cpu: "16", memory: 64Gi, pods: "110", ephemeral-storage: 100Gi, nvidia.com/gpu: "8"}
+{{end}}
+{{range 2}}
+---
+apiVersion: v1
+kind: Node
+metadata: {name: worker-{{.}}, labels: {kubernetes.io/hostname: worker-{{.}}}}
+status:
+  capacity: {cpu: "16", memory: 64Gi, pods: "110", ephemeral-storage: 100Gi}
+{{end}}
+---
+# The tests wait for the pods of KAI Scheduler, and look for the Deployment of KubeRay. Both run as processes here.
+apiVersion: v1
+kind: List
+items:
+- {apiVersion: v1, kind: Namespace, metadata: {name: kai-scheduler}}
+- {apiVersion: v1, kind: Namespace, metadata: {name: ray}}
+- {apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: kai-scheduler}}
+- apiVersion: v1
+  kind: Pod
+  metadata: {name: binder, namespace: kai-scheduler, labels: {app: binder}}
+  spec: &pod {nodeName: worker-0, containers: [{name: main, image: none}]}
+- apiVersion: v1
+  kind: Pod
+  metadata: {name: scheduler, namespace: kai-scheduler, labels: {app: kai-scheduler-default}}
+  spec: *pod
+- apiVersion: apps/v1
+  kind: Deployment
+  metadata: {name: kuberay-operator, namespace: ray}
+  spec: {replicas: 0, selector: {matchLabels: {app: kuberay}}, template: {metadata: {labels: {app: kuberay}}, spec: *pod}}
