@@ -229,9 +229,9 @@ var nodeCases = map[string]func(*placement){
 		c.expect("p on a, q on b")
 	},
 	"packing GPUs comes before preferences": func(c *placement) {
-		c.node("a", "topology.kubernetes.io/zone: a", "nvidia.com/gpu: 2", "")
-		c.node("a2", "topology.kubernetes.io/zone: a", "nvidia.com/gpu: 2", "")
-		c.node("b", "topology.kubernetes.io/zone: b", "nvidia.com/gpu: 2", "")
+		for _, name := range []string{"a", "a2", "b", "b2"} {
+			c.node(name, "topology.kubernetes.io/zone: "+name[:1], "nvidia.com/gpu: 2", "")
+		}
 		for _, name := range []string{"p", "q", "r"} {
 			c.pod(name, web, "nvidia.com/gpu: 1", avoidsWeb)
 		}

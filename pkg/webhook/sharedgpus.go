@@ -70,6 +70,7 @@ func hasEnv(c *corev1.Container, name string) bool {
 func (s *GPUSharer) patch(p *corev1.Pod, shared gpusharing.Request) []jsonpatch.Operation {
 	patch := []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/annotations/"+escaped(v1alpha1.VisibleGPUsAnnotation), "")}
 	for list, containers := range map[string][]corev1.Container{"containers": p.Spec.Containers, "initContainers": p.Spec.InitContainers} {
+		patch = append(patch, hideGPUs(list, containers, shared.Container)...)
 		k := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == shared.Container })
 		if k < 0 {
 			continue
@@ -90,6 +91,17 @@ func (s *GPUSharer) patch(p *corev1.Pod, shared gpusharing.Request) []jsonpatch.
 	}
 	if s.RuntimeClassName != "" && p.Spec.RuntimeClassName == nil {
 		patch = append(patch, jsonpatch.NewOperation("add", "/spec/runtimeClassName", s.RuntimeClassName))
+	}
+	return patch
+}
+
+// hideGPUs keeps all containers but one from the GPUs of the node, which CUDA images open by default.
+func hideGPUs(list string, containers []corev1.Container, except string) (patch []jsonpatch.Operation) {
+	for k := range containers {
+		if c := &containers[k]; c.Name != except {
+			env := append([]corev1.EnvVar{{Name: gpusharing.VisibleDevices, Value: "void"}}, c.Env...)
+			patch = append(patch, jsonpatch.NewOperation("add", fmt.Sprintf("/spec/%s/%d/env", list, k), env))
+		}
 	}
 	return patch
 }

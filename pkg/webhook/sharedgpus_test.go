@@ -8,6 +8,7 @@ import (
 
 func TestSharedGPUs(t *testing.T) {
 	const visible = `{"name":"NVIDIA_VISIBLE_DEVICES","valueFrom":{"fieldRef":{"fieldPath":"metadata.annotations['capmgr.io/visible-gpus']"}}}`
+	const hidden = `"env":[{"name":"NVIDIA_VISIBLE_DEVICES","value":"void"}]`
 	const tolerations = `"tolerations":[{"key":"nvidia.com/gpu","operator":"Exists"}]`
 	for name, tt := range map[string]struct {
 		runtimeClass, pod string
@@ -26,7 +27,7 @@ func TestSharedGPUs(t *testing.T) {
 		"a Ray worker that KubeRay starts without GPUs": {
 			pod: `{"metadata":{"annotations":{"gpu-fraction":"0.5","gpu-fraction-num-devices":"2"},"labels":{"ray.io/is-ray-node":"yes"}},"spec":{"schedulerName":"capmgr","containers":[{"name":"ray","args":["ray start --num-gpus=0"]},{"name":"side"}]}}`,
 			want: `{"metadata":{"annotations":{"gpu-fraction":"0.5","gpu-fraction-num-devices":"2","capmgr.io/visible-gpus":""},"labels":{"ray.io/is-ray-node":"yes"}},"spec":{"schedulerName":"capmgr",` + tolerations +
-				`,"containers":[{"name":"ray","args":["ray start --num-gpus=0"],"env":[` + visible + `,{"name":"RAY_OVERRIDE_RESOURCES","value":"{\"GPU\": 2}"}]},{"name":"side"}]}}`,
+				`,"containers":[{"name":"ray","args":["ray start --num-gpus=0"],"env":[` + visible + `,{"name":"RAY_OVERRIDE_RESOURCES","value":"{\"GPU\": 2}"}]},{"name":"side",` + hidden + `}]}}`,
 		},
 		"a Ray worker with a number of GPUs": {
 			pod:  `{"metadata":{"annotations":{"gpu-fraction":"0.5"},"labels":{"ray.io/is-ray-node":"yes"}},"spec":{"schedulerName":"capmgr","containers":[{"name":"ray","args":["ray start --num-gpus=4"]}]}}`,
@@ -35,7 +36,7 @@ func TestSharedGPUs(t *testing.T) {
 		"an init container": {
 			pod: `{"metadata":{"annotations":{"gpu-fraction":"0.5","gpu-fraction-container-name":"load"}},"spec":{"schedulerName":"capmgr","containers":[{"name":"main"}],"initContainers":[{"name":"load"}]}}`,
 			want: `{"metadata":{"annotations":{"gpu-fraction":"0.5","gpu-fraction-container-name":"load","capmgr.io/visible-gpus":""}},"spec":{"schedulerName":"capmgr",` + tolerations +
-				`,"containers":[{"name":"main"}],"initContainers":[{"name":"load","env":[` + visible + `]}]}}`,
+				`,"containers":[{"name":"main",` + hidden + `}],"initContainers":[{"name":"load","env":[` + visible + `]}]}}`,
 		},
 		"a pod of KAI Scheduler": {pod: `{"metadata":{"annotations":{"gpu-fraction":"0.5"}},"spec":{"schedulerName":"kai-scheduler","containers":` +
 			`[{"name":"main","env":[{"name":"NVIDIA_VISIBLE_DEVICES","valueFrom":{"configMapKeyRef":{"name":"main-gpus","key":"NVIDIA_VISIBLE_DEVICES"}}}]}]}}`},

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -55,6 +57,18 @@ var otherWork = []struct {
 	{"a RayCluster with four priority classes", admin, rayClusterWithClasses("train", "build-preemptible", "build", "inference"), false},
 	{"a CronJob that kustomize has labelled", admin, cronJobInQueue("team-a"), false},
 	{"the Jobs of this CronJob", cronJobs, jobOf(cronJobInQueue("team-a")), false},
+	{"a pod with a GPU that sets NVIDIA_VISIBLE_DEVICES", member, gpuPod("team", func(p *corev1.Pod) {
+		p.Spec.SchedulerName = "capmgr"
+		p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "NVIDIA_VISIBLE_DEVICES", Value: "all"}}
+	}), true},
+	{"a pod with a claim for kube-scheduler", member, gpuPod("team", func(p *corev1.Pod) {
+		p.Spec.Containers[0].Resources = corev1.ResourceRequirements{}
+		p.Spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "gpu", ResourceClaimName: ptr.To("gpu")}}
+	}), true},
+	{"a pod with the resource of a DeviceClass for kube-scheduler", member, gpuPod("team", func(p *corev1.Pod) {
+		p.Spec.Containers[0].Resources = corev1.ResourceRequirements{
+			Limits: corev1.ResourceList{"deviceclass.resource.kubernetes.io/gpu.nvidia.com": resource.MustParse("1")}}
+	}), true},
 	{"a pod on a node of its choice", member, gpuPod("team", func(p *corev1.Pod) { p.Spec.SchedulerName, p.Spec.NodeName = "capmgr", "gpu-1" }), true},
 }
 
@@ -66,10 +80,12 @@ func TestAdmissionOfOtherWork(t *testing.T) {
 	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds"), filepath.Join("testdata", "others.yaml")); err != nil {
 		t.Fatal(err)
 	}
+	b.createOtherWork(t)
 	b.install(t)
 	b.awaitAdmission(t, "default values", func(breaksRules bool, err error, warnings string) bool {
 		return err == nil && breaksRules == (warnings != "")
 	})
+	b.rollOutOtherWork(t)
 	b.checkDoctor(t)
 	b.install(t, "--set=policies.enforce=true")
 	b.awaitAdmission(t, "policies.enforce", func(breaksRules bool, err error, _ string) bool { return breaksRules == (err != nil) })
@@ -79,6 +95,47 @@ func TestAdmissionOfOtherWork(t *testing.T) {
 	}
 	if render("policies.enabled=true") != render("policies.enforce=true") {
 		t.Error("policies.enabled=true no longer does what policies.enforce=true does")
+	}
+}
+
+// createOtherWork creates NVIDIA's device plugin, the KubeRay operator and a Deployment with GPUs for kube-scheduler.
+func (b *controlPlane) createOtherWork(t *testing.T) {
+	t.Helper()
+	ctx, apps, options := t.Context(), b.kube.AppsV1(), metav1.CreateOptions{}
+	_, err := b.kube.CoreV1().Nodes().Create(ctx, &corev1.Node{ObjectMeta: objectMeta("", "gpu-1")}, options)
+	errs := []error{err}
+	plugin := devicePlugin()
+	plugin.Name, plugin.Spec.Template.Spec.Tolerations = "existing", []corev1.Toleration{{Operator: "Exists"}}
+	_, err = apps.DaemonSets(plugin.Namespace).Create(ctx, plugin, options)
+	errs = append(errs, err)
+	for namespace, gpus := range map[string]string{"ray": "", "team": "1"} {
+		d := &appsv1.Deployment{ObjectMeta: objectMeta(namespace, "existing")}
+		d.Spec.Template = container("c", "1", "1Gi", gpus)
+		d.Spec.Template.Labels, d.Spec.Selector = podLabels(d.Name), &metav1.LabelSelector{MatchLabels: podLabels(d.Name)}
+		_, err = apps.Deployments(namespace).Create(ctx, d, options)
+		errs = append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// rollOutOtherWork restarts what createOtherWork has created, waits for the new pods, and deletes it.
+func (b *controlPlane) rollOutOtherWork(t *testing.T) {
+	t.Helper()
+	for namespace, kind := range map[string]string{"nvidia-device-plugin": "ds", "ray": "deploy", "team": "deploy"} {
+		kubectl := func(args ...string) {
+			if _, err := b.Kubectl(t.Context(), nil, append(args, kind+"/existing", "-n", namespace)...); err != nil {
+				t.Fatal(err)
+			}
+		}
+		kubectl("rollout", "restart")
+		eventually(t, time.Minute, "a new pod in "+namespace, func(ctx context.Context) (bool, string, error) {
+			pods, err := b.kube.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{})
+			isNew := func(p corev1.Pod) bool { return p.Annotations["kubectl.kubernetes.io/restartedAt"] != "" }
+			return slices.ContainsFunc(pods.Items, isNew), describePods(pods.Items), err
+		})
+		kubectl("delete", "--cascade=foreground")
 	}
 }
 
