@@ -2108,8 +2108,11 @@ spec:
     expression: "variables.pod.spec.containers + variables.pod.spec.?initContainers.orValue([])"
   - name: usesGPUs
     expression: >-
-      variables.containers.exists(c,
-        c.?resources.?limits.orValue({}).exists(name, name.startsWith('nvidia.com/')))
+      variables.containers.exists(c, [c.?resources.?limits.orValue({}), c.?resources.?requests.orValue({})].exists(list,
+        list.exists(name, name.startsWith('nvidia.com/') ||
+          name.startsWith('deviceclass.resource.kubernetes.io/') && name.endsWith('.nvidia.com'))))
+  - name: isOurs
+    expression: "variables.pod.spec.?schedulerName.orValue('') in ['capmgr', 'kai-scheduler']"
   - name: opensGPUs # of other pods
     expression: >-
       variables.containers.exists(c, c.?env.orValue([]).exists(e,
@@ -2118,13 +2121,17 @@ spec:
   - name: mayBind # as schedulers and the controller of DaemonSets may, and administrators
     expression: "authorizer.group('').resource('pods').subresource('binding').namespace(request.namespace).check('create').allowed()"
   validations:
-  - expression: "!variables.usesGPUs || variables.pod.spec.?schedulerName.orValue('') in ['capmgr', 'kai-scheduler']"
+  - expression: "!variables.usesGPUs || variables.isOurs"
     reason: Forbidden
     message: "pods with GPUs are scheduled by capmgr; set schedulerName: capmgr and the label kai.scheduler/queue"
-  # NVIDIA's device plugin opens all GPUs of its node.
-  - expression: "!variables.opensGPUs || variables.usesGPUs || variables.mayBind"
+  # A policy cannot read which devices a claim requests.
+  - expression: "size(variables.pod.spec.?resourceClaims.orValue([])) == 0 || variables.isOurs || variables.mayBind"
     reason: Forbidden
-    message: NVIDIA_VISIBLE_DEVICES would open GPUs of other pods; request nvidia.com/gpu, or a part of a GPU with the annotation gpu-fraction
+    message: "resource claims may request GPUs; set schedulerName: capmgr and the label kai.scheduler/queue"
+  # NVIDIA's device plugin opens all GPUs of its node.
+  - expression: "!variables.opensGPUs || variables.mayBind"
+    reason: Forbidden
+    message: NVIDIA_VISIBLE_DEVICES would open GPUs of other pods; remove it, and request nvidia.com/gpu, or a part of a GPU with the annotation gpu-fraction
   - expression: "variables.pod.spec.?nodeName.orValue('') == '' || variables.mayBind"
     reason: Forbidden
     message: you may not set nodeName, because you may not bind pods

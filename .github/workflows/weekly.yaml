@@ -29,6 +29,7 @@ jobs:
           - run: make test-ray
           - run: make test-samples
           - run: make test-simulation
+          - run: make test-upstream
     runs-on: ${{ matrix.gpu && vars.GPU_RUNNER || 'ubuntu-latest' }}
     timeout-minutes: 360
     steps:

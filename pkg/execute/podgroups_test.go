@@ -14,12 +14,13 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
 )
 
 func TestPodGroupConditions(t *testing.T) {
 	pg := &schedulingv1beta1.PodGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}}
 	pg.Status.Conditions = []metav1.Condition{{Type: "OfAnotherClient", Status: metav1.ConditionTrue, Reason: "Kept"}}
-	e := &Executor{Events: &record.FakeRecorder{},
+	e := &Executor{Events: &record.FakeRecorder{}, Cache: state.New(&v1alpha1.Config{}),
 		Client: fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithStatusSubresource(pg).WithObjects(pg).Build()}
 	s := plan.Status{Gang: snapshot.ObjectRef{APIVersion: "scheduling.k8s.io/v1beta1", Kind: "PodGroup", Namespace: "ml", Name: "train", UID: "u"}}
 	for _, step := range []struct {

@@ -20,6 +20,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
 )
 
 // The annotation always has the latest status. A condition and an event are written only with a new reason, so the condition leaves
@@ -32,7 +33,7 @@ func TestStatusOnRayCluster(t *testing.T) {
 	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}}
 	var conditions []string
 	events := record.NewFakeRecorder(10)
-	e := &Executor{Events: events, Now: func() time.Time { return time.Unix(0, 0) }, Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).
+	e := &Executor{Events: events, Cache: state.New(&v1alpha1.Config{}), Now: func() time.Time { return time.Unix(0, 0) }, Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).
 		WithInterceptorFuncs(interceptor.Funcs{SubResourceApply: func(_ context.Context, _ client.Client, _ string, o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption) error {
 			list, _, _ := unstructured.NestedSlice(o.(interface{ UnstructuredContent() map[string]any }).UnstructuredContent(), "status", "conditions")
 			conditions = append(conditions, list[0].(map[string]any)["message"].(string))

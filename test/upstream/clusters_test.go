@@ -60,14 +60,15 @@ func start(t *testing.T, s *suite, o stack.Options) *cluster {
 	return c
 }
 
-// apply applies a template of a suite.
+// apply applies a template of a suite. Server-side apply would drop the status of nodes.
 func (c *cluster) apply(t *testing.T, s *suite, file string) {
 	t.Helper()
 	objects, err := template.ParseFiles(filepath.Join("testdata", s.Name, file), "testdata/common.yaml")
 	check(t, err)
 	var text strings.Builder
 	check(t, objects.Execute(&text, []int{0, 1, 5, 10, 50, 100, 200, 300})) // the priorities in the integration tests
-	check(t, c.ApplyText(t.Context(), text.String()))
+	_, err = c.Kubectl(t.Context(), strings.NewReader(text.String()), "apply", "-f", "-")
+	check(t, err)
 }
 
 func (c *cluster) kubectl(t *testing.T, args ...string) {

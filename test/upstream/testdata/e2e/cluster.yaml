@@ -17,7 +17,12 @@ status:
 apiVersion: v1
 kind: Pod
 metadata: {name: kube-proxy.fluentd-elasticsearch.node-problem-detector.{{.}}, namespace: kube-system}
-spec: {nodeName: node-{{.}}, containers: [{name: main, image: none}], tolerations: [{operator: Exists}]}
+spec:
+  schedulerName: capmgr
+  priorityClassName: system-node-critical
+  nodeSelector: {kubernetes.io/hostname: node-{{.}}}
+  containers: [{name: main, image: none}]
+  tolerations: [{operator: Exists}]
 {{end}}
 ---
 # A kubelet makes the extended resources in the capacity of its node allocatable.

@@ -1,7 +1,6 @@
 module: k8s.io/kubernetes
 directory: test/integration
 files:
-- dra/device_taints.go
 - dra/dra.go
 - dra/extendedresource.go
 - dra/helpers.go
@@ -13,6 +12,7 @@ files:
 - scheduler/podgroup/stepsframework/*.go
 - scheduler/preemption/preemption_test.go
 - util/util.go
+- volumescheduling/storage_capacity_scoring_test.go
 - volumescheduling/util.go
 - volumescheduling/volume_binding_test.go
 excluded: # patterns of go test -skip

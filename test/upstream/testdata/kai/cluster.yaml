@@ -27,11 +27,11 @@ kind: List
 items:
 - {apiVersion: v1, kind: Namespace, metadata: {name: kai-scheduler}}
 - {apiVersion: v1, kind: Namespace, metadata: {name: ray}}
-- {apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: kai-scheduler}}
+- {apiVersion: v1, kind: ServiceAccount, metadata: {name: kai, namespace: kai-scheduler}}
 - apiVersion: v1
   kind: Pod
   metadata: {name: binder, namespace: kai-scheduler, labels: {app: binder}}
-  spec: &pod {nodeName: worker-0, containers: [{name: main, image: none}]}
+  spec: &pod {nodeName: worker-0, serviceAccountName: kai, containers: [{name: main, image: none}]}
 - apiVersion: v1
   kind: Pod
   metadata: {name: scheduler, namespace: kai-scheduler, labels: {app: kai-scheduler-default}}

@@ -10,6 +10,7 @@ files:
 - modules/resources/rd/crd/*.go
 - modules/resources/rd/pod_group/*.go
 - modules/resources/rd/queue/*.go
+- modules/resources/rd/scheduling_shard/*.go
 - modules/testconfig/*.go
 - modules/utils/*.go
 - modules/wait/[^d]*.go

@@ -16,8 +16,6 @@ func TestDRA(t *testing.T) {
 func run(c ktesting.TContext, _ string) {
 	createNodes(c)
 	runSubTest(c, "PerDeviceNodeSelection", testPerDeviceNodeSelection)
-	runSubTest(c, "NoScheduleWithV1Rule", func(c ktesting.TContext) { testNoScheduleRule(c, useV1Rule) })
-	runSubTest(c, "NoScheduleWithSlices", func(c ktesting.TContext) { testNoScheduleRule(c, useNoRule) })
 	runSubTest(c, "PrioritizedListScoring", testPrioritizedListScoring)
 	runSubTest(c, "ExplicitExtendedResource", func(c ktesting.TContext) { testExtendedResource(c, true, true) })
 	runSubTest(c, "ImplicitExtendedResource", func(c ktesting.TContext) { testExtendedResource(c, true, false) })

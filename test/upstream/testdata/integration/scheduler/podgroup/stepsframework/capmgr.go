@@ -1,4 +1,4 @@
-package stepsframework
+package podgroup
 
 import "github.com/capmgr/capmgr/tools/upstream/integration/util"
 
