@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"hash/fnv"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,7 +28,9 @@ type simulateOptions struct {
 	trace, config, snapshot, queues, page, output string
 	types                                         map[string]string
 	bootVariation                                 int
-	expect                                        float64
+	expect, spareFactor                           float64
+	refusals                                      []string
+	spot                                          map[string]string
 }
 
 func newSimulateCommand() *cobra.Command {
@@ -56,6 +60,12 @@ cluster and no cloud. docs/simulate.md describes what is simulated, and the colu
 	f.Float64Var(&o.expect, "expected-runtime", 0, "assume that users declare this multiple of a job's duration as its expected runtime, where the trace has none; 0: they declare nothing")
 	f.StringToStringVar(&o.types, "instance-type", nil, "instance types of node groups whose name does not contain them, such as workers=g5.xlarge")
 	f.IntVar(&o.bootVariation, "boot-variation", 20, "boot times differ from expectedBootTime by up to this many percent")
+	f.StringSliceVar(&o.refusals, "refuse", nil,
+		"times since the start of the trace in which a zone or node group has no capacity, such as us-east-1a=2h-4h")
+	f.StringToStringVar(&o.spot, "spot", nil,
+		"node groups of Spot instances with the mean time until one is interrupted, such as workers=24h")
+	f.Float64Var(&o.spareFactor, "spare-factor", 0,
+		"let capmgr keep spare GPUs, as a CapacityBuffer with this "+v1alpha1.SpareFactorAnnotation+" does")
 	f.StringVar(&o.page, "page", "", "write an HTML page with pictures to this file")
 	f.StringVarP(&o.output, "output", "o", "text", "text or json")
 	if err := cmd.MarkFlagRequired("trace"); err != nil {
@@ -70,6 +80,8 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 		return fmt.Errorf("unknown --output %q: text or json", o.output)
 	case o.bootVariation < 0 || o.bootVariation > 90:
 		return fmt.Errorf("--boot-variation must be from 0 to 90; got %d", o.bootVariation)
+	case math.IsNaN(o.spareFactor) || o.spareFactor < 0 || o.spareFactor > 100:
+		return fmt.Errorf("--spare-factor must be from 0 to 100; got %g", o.spareFactor)
 	case o.expect < 0 || o.expect > 100:
 		return fmt.Errorf("--expected-runtime must be from 0 to 100; got %g", o.expect)
 	}
@@ -101,7 +113,7 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 
 // replay reads the files.
 func (o simulateOptions) replay() (*simulate.Replay, error) {
-	r := &simulate.Replay{}
+	r := &simulate.Replay{SpareFactor: o.spareFactor, SpotLifetimes: map[string]time.Duration{}}
 	var cluster *simulate.ClusterSnapshot // nil: node groups are as their names say
 	var err error
 	if o.snapshot != "" {
@@ -127,14 +139,44 @@ func (o simulateOptions) replay() (*simulate.Replay, error) {
 		groups, _ := simulate.GroupsOf(r.Config, cluster, o.types) // checked above
 		return groups
 	}
-	r.BootTime = bootTimes(r.Config, o.bootVariation)
+	r.BootTime = simulate.BootTimes(r.Config, o.bootVariation)
 	if o.queues != "" {
 		if r.Queues, err = readQueues(o.queues); err != nil {
 			return nil, err
 		}
 	}
 	r.Jobs, err = o.jobs()
-	return r, err
+	return r, cmp.Or(err, o.setCloud(r))
+}
+
+// setCloud sets the refusals and Spot interruptions.
+func (o simulateOptions) setCloud(r *simulate.Replay) error {
+	const year = 365 * 24 * time.Hour
+	groups, places := r.Groups(), []string{}
+	for name, g := range groups {
+		places = append(append(places, name, g.Zone), g.Zones...)
+	}
+	for _, text := range o.refusals {
+		where, times, _ := strings.Cut(text, "=")
+		first, second, _ := strings.Cut(times, "-")
+		from, fromErr := time.ParseDuration(first)
+		until, err := time.ParseDuration(second)
+		if fromErr != nil || err != nil || until <= from || until > year {
+			return fmt.Errorf("--refuse %q: want a start and a later end within a year, such as us-east-1a=2h-4h", text)
+		}
+		if where == "" || !slices.Contains(places, where) {
+			return fmt.Errorf("--refuse %q: no node group has this name or zone; see nodeGroups in the configuration", text)
+		}
+		r.Refusals = append(r.Refusals, simulate.Refusal{Where: where, From: from, Until: until})
+	}
+	for name, text := range o.spot {
+		mean, err := time.ParseDuration(text)
+		if err != nil || mean < time.Minute || mean > year || groups[name] == nil {
+			return fmt.Errorf("--spot %s=%s: want a configured node group and a duration from 1m to 8760h", name, text)
+		}
+		r.SpotLifetimes[name] = mean
+	}
+	return nil
 }
 
 // jobs reads the trace.
@@ -154,20 +196,6 @@ func (o simulateOptions) jobs() ([]simulate.Job, error) {
 		}
 	}
 	return jobs, nil
-}
-
-// bootTimes returns the boot times of instances: those of the configuration with a variation that depends on the name of the instance.
-func bootTimes(config *v1alpha1.Config, percent int) func(*simulate.Group, *simulate.Instance) time.Duration {
-	expected := map[string]time.Duration{}
-	for _, g := range config.NodeGroups {
-		expected[g.Name] = g.ExpectedBootTime.Duration
-	}
-	return func(g *simulate.Group, i *simulate.Instance) time.Duration {
-		h := fnv.New32a()
-		_, _ = h.Write([]byte(i.ID)) // never fails
-		deviation := (float64(h.Sum32()%2001)/1000 - 1) * float64(percent) / 100
-		return time.Duration(float64(expected[g.Name]) * (1 + deviation)).Round(time.Second)
-	}
 }
 
 func isTerminal(out io.Writer) bool {
@@ -214,6 +242,7 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 		fmt.Fprintf(out, "%s\n\n", caveat)
 	} else {
 		row("Dollars", func(s *simulate.Result) string { return "$" + page.Thousands(s.Dollars) })
+		row("  until the last submission", func(s *simulate.Result) string { return "$" + page.Thousands(s.TraceDollars) })
 	}
 	for _, part := range []struct {
 		name string
@@ -227,7 +256,9 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 		row(part.name, func(s *simulate.Result) string { return page.Thousands(part.of(s.GPUHours)) })
 	}
 	row("Jobs evicted", func(s *simulate.Result) string { return fmt.Sprint(s.Evictions) })
+	row("Jobs interrupted", func(s *simulate.Result) string { return fmt.Sprint(s.Interruptions) })
 	row("Jobs that never finished", func(s *simulate.Result) string { return fmt.Sprint(s.Unfinished) })
+	row("Mean wait", func(s *simulate.Result) string { return page.Duration(s.MeanWait) })
 	row("Median wait, 9 in 10 at most", func(*simulate.Result) string { return "" })
 	for k, w := range c.Systems[0].Waits {
 		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), page.Thousands(float64(w.Jobs))), func(s *simulate.Result) string {

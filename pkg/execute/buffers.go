@@ -2,6 +2,7 @@ package execute
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -40,6 +41,9 @@ func bufferConditions(r plan.BufferStatus) []metav1.Condition {
 	}
 	if r.Reason != "" {
 		provisioning.Status, provisioning.Reason, provisioning.Message = metav1.ConditionFalse, string(r.Reason), truncate(r.Message)
+	}
+	if r.HourlyCost > 0 {
+		provisioning.Message += fmt.Sprintf("; the nodes that run only for it cost %s/h", r.HourlyCost)
 	}
 	return []metav1.Condition{ready, provisioning}
 }

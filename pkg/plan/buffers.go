@@ -15,6 +15,8 @@ type BufferStatus struct {
 	NotReady bool               `json:"notReady,omitempty"` // no capacity is provided for it, whatever there is
 	Reason   Reason             `json:"reason,omitempty"`   // "" if there is capacity for all pods
 	Message  string             `json:"message,omitempty"`
+
+	HourlyCost snapshot.Dollars `json:"hourlyCostMicroDollars,omitempty"` // of the nodes that run only for it
 }
 
 // String is the status in one line for people.
@@ -24,6 +26,9 @@ func (s BufferStatus) String() string {
 		return text + fmt.Sprintf("%s: %s", s.Reason, s.Message)
 	}
 	text += fmt.Sprintf("capacity for %d of %s", s.Free, Count(s.Pods, "pod"))
+	if s.HourlyCost > 0 {
+		text += fmt.Sprintf(", for %s/h", s.HourlyCost)
+	}
 	if s.Reason != "" {
 		text += fmt.Sprintf("; the next one: %s: %s", s.Reason, s.Message)
 	}

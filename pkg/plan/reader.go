@@ -52,11 +52,14 @@ func (r *Reader) queues() map[string]bool {
 		return r.ownQueues
 	}
 	r.ownQueues = map[string]bool{}
-	for _, gangs := range [][]*snapshot.Gang{r.Snapshot.Gangs, r.Snapshot.Buffers} {
-		for _, g := range gangs {
-			if r.Namespaces(g.Namespace) {
-				r.AddQueue(g.Queue)
-			}
+	for _, g := range r.Snapshot.Gangs {
+		if r.Namespaces(g.Namespace) {
+			r.AddQueue(g.Queue)
+		}
+	}
+	for _, b := range r.Snapshot.Buffers {
+		if r.Namespaces(b.Namespace) {
+			r.AddQueue(b.Queue)
 		}
 	}
 	return r.ownQueues

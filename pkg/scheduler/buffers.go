@@ -12,24 +12,26 @@ import (
 // are not reserved: the next gang may use them, and others are bought then.
 func (d *decision) fillBuffers() {
 	for _, b := range d.snapshot.Buffers {
-		d.plan.Buffers = append(d.plan.Buffers, d.fillBuffer(gang.New(b)))
+		d.plan.Buffers = append(d.plan.Buffers, d.fillBuffer(b))
 	}
 }
 
 // fillBuffer returns the status of a CapacityBuffer. It buys nothing if the decision is out of budget.
-func (d *decision) fillBuffer(b *gang.Info) plan.BufferStatus {
+func (d *decision) fillBuffer(buffer snapshot.Buffer) plan.BufferStatus {
+	b := gang.New(buffer.Gang)
 	s := plan.BufferStatus{Buffer: b.Ref(), Queue: b.Queue}
 	if r := d.notAdmitted(b); r != nil {
 		s.NotReady, s.Reason, s.Message = true, r.Reason, d.explainer.Text(r)
 		return s
 	}
-	if s.Pods = b.Groups[0].Desired; s.Pods == 0 {
+	pods, changes := d.podsOfBuffer(buffer), len(d.nodes.Changes)
+	if len(pods) == 0 {
 		return s
 	}
-	pods := podsOfBuffer(b.Gang)
+	s.Pods, s.Free = len(pods), len(pods)
 	purchase := d.market.NewPurchase(b, d.queues.Path(b.Queue), "")
 	why, err := purchase.Add(pods)
-	if s.Free = len(pods); why != nil || err != nil { // capacity for some of them is useful as well
+	if why != nil || err != nil { // capacity for some of them is useful as well
 		s.Free, why, err = addEach(purchase, pods)
 	}
 	if why != nil || err != nil {
@@ -41,6 +43,7 @@ func (d *decision) fillBuffer(b *gang.Info) plan.BufferStatus {
 		}
 		s.Reason, s.Message = r.Reason, d.explainer.Text(&r)
 	}
+	s.HourlyCost = d.market.HourlyCostSince(changes)
 	if !d.outOfBudget() {
 		d.plan.Steps = append(d.plan.Steps, purchase.Steps()...)
 	}
@@ -57,8 +60,10 @@ func addEach(p *scaling.Purchase, pods []*snapshot.Pod) (added int, why *scaling
 	return added, nil, nil
 }
 
-func podsOfBuffer(b *snapshot.Gang) []*snapshot.Pod {
-	pods := make([]*snapshot.Pod, b.Groups[0].Desired)
+func (d *decision) podsOfBuffer(b snapshot.Buffer) []*snapshot.Pod {
+	size, next := d.market.BufferSize(b)
+	d.requeueAt(next)
+	pods := make([]*snapshot.Pod, size)
 	for k := range pods {
 		pods[k] = new(*b.Groups[0].Template)
 	}

@@ -227,7 +227,9 @@ func (d *decision) startEarly(o *outcome, item *queue.Item) {
 	if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(o.Result.Progress.Since.Add(delay)) {
 		strategies = append(strategies, d.evict)
 	}
-	if result := d.try(item, Result{}, strategies...); result.Holds {
+	spent := d.nodes.Spent
+	result := d.try(item, Result{}, strategies...)
+	if result.Holds && (result.Victims != nil || !d.waitsForOwnNodes(item, o.Result.Progress, d.nodes.Spent-spent)) {
 		d.record(item, result)
 		return
 	}

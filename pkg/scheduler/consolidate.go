@@ -127,7 +127,7 @@ func (d *decision) staysWarmWithout(n *snapshot.Node) bool {
 		if b.Invalid != "" {
 			continue
 		}
-		if unplaced, _ := d.nodes.PlaceAll(podsOfBuffer(b), cluster.Search{}); unplaced != nil {
+		if unplaced, _ := d.nodes.PlaceAll(d.podsOfBuffer(b), cluster.Search{}); unplaced != nil {
 			return false
 		}
 	}

@@ -35,7 +35,7 @@ const (
 
 func newAnnouncer(r *Replay) *announcer {
 	a := &announcer{told: map[*run]told{}}
-	if !r.withoutForecasts && slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Expected > 0 }) { // otherwise, no end is known
+	if !r.WithoutForecasts && slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Expected > 0 }) { // otherwise, no end is known
 		a.states, a.done, a.forecasts = make(chan *ClusterSnapshot, 2), make(chan struct{}), map[snapshot.GangID]told{}
 		go a.run()
 	}

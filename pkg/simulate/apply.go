@@ -95,6 +95,7 @@ func (w *World) createRequest(b plan.CreateCapacityRequest) {
 		return
 	}
 	w.putRequest(execute.NewCapacityRequest(b))
+	w.deleteRequests(w.cache.ExpiredRequests(w.Now))
 }
 
 // exists reports whether the owner of a gang still has the same UID.
@@ -243,8 +244,9 @@ func (w *World) terminate(s plan.TerminateNode) error {
 		w.skip(s, "the instance no longer exists")
 		return nil
 	}
-	for _, p := range w.Pods() {
-		if i.Node != "" && p.Spec.NodeName == i.Node && !terminated(p) && !w.cache.BelongsToNode(p) {
+	pods := w.podsOn(i.Node)
+	for _, p := range pods {
+		if !terminated(p) && !w.cache.BelongsToNode(p) {
 			w.skip(s, "pod %s/%s runs there", p.Namespace, p.Name)
 			return nil
 		}
@@ -258,10 +260,8 @@ func (w *World) terminate(s plan.TerminateNode) error {
 		delete(w.nodes, n.Name)
 		w.removeDevices(n.Name)
 		w.cache.Nodes().OnDelete(n)
-		for _, p := range w.Pods() {
-			if p.Spec.NodeName == n.Name {
-				w.dropPod(p)
-			}
+		for _, p := range pods {
+			w.dropPod(p)
 		}
 	}
 	w.refreshGroups()

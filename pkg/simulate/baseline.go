@@ -2,11 +2,11 @@ package simulate
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
 // The baselines run the same jobs on the same node groups, in a simpler model: a scheduler without queues, beside an autoscaler with
@@ -14,9 +14,12 @@ import (
 //
 //   - It buys the node group that is cheapest per GPU (expander priority), and removes nodes that are idle for scaleDownAfterIdle.
 //   - A scale-up does not delay the scale-down, and running jobs are not moved.
+//   - It uses reserved instances first and keeps them, and its back-off after refusals does not grow.
 const (
 	// scanInterval is the time between two looks of Cluster Autoscaler at the unschedulable pods: --scan-interval.
 	scanInterval = 10 * time.Second
+	// groupBackoff follows a refused launch: --initial-node-group-backoff-duration.
+	groupBackoff = 5 * time.Minute
 )
 
 // PodByPod runs the jobs with a scheduler that binds each pod alone, the oldest job first. A job makes progress when all of its pods
@@ -30,26 +33,27 @@ func (r *Replay) GangsOnly() *Result { return r.baseline("gang scheduler + Clust
 // baseline is one run of a baseline.
 type baseline struct {
 	*Replay
+	*ledger
 
-	gangs   bool
-	now     time.Time
-	events  events
-	groups  []*pool
-	nodes   []*machine
-	pending []*placement // the oldest first
-	scanned bool         // since something happened
-	waiting bool         // pods were pending after the last event
-	calm    time.Time    // when that was last so
-	meter   *meter
+	gangs      bool
+	now        time.Time
+	events     events
+	pools      []*pool
+	nodes      []*machine
+	pending    []*placement // the oldest first
+	running    []*placement
+	scanned    bool      // since something happened
+	wasPending bool      // pods were pending after the last event
+	calm       time.Time // when that was last so
 }
 
 // pool is a node group.
 type pool struct {
 	*Group
 
-	config *v1alpha1.NodeGroup
-	slots  int // pods of jobs that fit on a node
-	nodes  int
+	config  *v1alpha1.NodeGroup
+	slots   int       // pods of jobs that fit on a node
+	retryAt time.Time // the end of its back-off
 }
 
 func (p *pool) pricePerSlot() float64 { return p.price() / float64(p.slots) }
@@ -63,7 +67,12 @@ func (p *pool) price() float64 {
 
 // machine is a node, or an instance that boots.
 type machine struct {
+	*Instance
+
 	pool      *pool
+	price     float64
+	reserved  bool
+	held      int // slots of pods whose job does not run
 	ready     bool
 	used      int // slots
 	idleSince time.Time
@@ -84,27 +93,24 @@ type placement struct {
 }
 
 func (r *Replay) baseline(name string, gangs bool) *Result {
-	b := &baseline{Replay: r, gangs: gangs, now: traceStart, meter: newMeter(traceStart)}
-	groups := r.Groups()
+	b := &baseline{Replay: r, gangs: gangs, now: traceStart}
+	b.ledger = r.newLedger(&b.events, func(job *run) { b.pending = append(b.pending, &placement{run: job}) })
+	groups := r.groups()
 	for k := range r.Config.NodeGroups {
 		p := &pool{Group: groups[r.Config.NodeGroups[k].Name], config: &r.Config.NodeGroups[k]}
-		p.serial = firstSerial
+		for _, reservation := range p.Reservations {
+			b.at(latest(b.now, reservation.Start), func() {})
+		}
 		p.slots = int(min(p.Shape.GPUs, p.Shape.MilliCPU/podMilliCPU, p.Shape.Memory/(podMemoryMiB<<20), p.Shape.Pods))
 		if p.slots > 0 {
-			b.groups = append(b.groups, p)
+			b.pools = append(b.pools, p)
 		}
 	}
-	slices.SortStableFunc(b.groups, func(x, y *pool) int { return cmp.Compare(x.pricePerSlot(), y.pricePerSlot()) })
-	runs := make([]*run, 0, len(r.Jobs))
-	for _, j := range r.Jobs {
-		state := &run{Job: j, submitted: traceStart.Add(j.Submit)}
-		runs = append(runs, state)
-		b.at(state.submitted, func() { b.pending = append(b.pending, &placement{run: state}) })
-	}
+	slices.SortStableFunc(b.pools, func(x, y *pool) int { return cmp.Compare(x.pricePerSlot(), y.pricePerSlot()) })
 	for more := true; more; {
 		more = b.step()
 	}
-	return newResult(name, b.meter, runs, 0)
+	return b.result(name)
 }
 
 func (b *baseline) at(at time.Time, do func()) {
@@ -115,7 +121,7 @@ func (b *baseline) at(at time.Time, do func()) {
 func (b *baseline) step() bool {
 	scan, event := b.nextScan(), b.events.next()
 	next := earliest(scan, event)
-	if next.IsZero() {
+	if b.isOver(next) {
 		return false
 	}
 	b.now = next
@@ -127,7 +133,7 @@ func (b *baseline) step() bool {
 	if next.Equal(scan) {
 		b.scan()
 	}
-	b.meter.advance(b.now, b.level())
+	b.advance(b.now, b.level())
 	return true
 }
 
@@ -150,7 +156,7 @@ func (b *baseline) nextScan() (next time.Time) {
 // removedAt returns when Cluster Autoscaler may terminate a node; zero: not as it is used now. Free nodes on which pending pods fit
 // count as used. If any pods are pending, that is all of them: the pods would run otherwise.
 func (b *baseline) removedAt(m *machine) (due time.Time) {
-	if m.ready && m.used == 0 && m.pool.nodes > int(m.pool.config.MinNodes) && len(b.pending) == 0 {
+	if m.ready && m.used == 0 && !m.reserved && len(m.pool.Instances) > int(m.pool.config.MinNodes) && len(b.pending) == 0 {
 		return latest(m.idleSince, b.calm).Add(idleTime(m.pool.config))
 	}
 	return due
@@ -168,25 +174,48 @@ func (b *baseline) schedule() {
 				return false
 			}
 			m.used++
+			m.held++
 			p.pods = append(p.pods, m)
 		}
-		p.started = b.now
-		b.at(b.now.Add(p.Duration), func() { b.finish(p) })
+		for _, m := range p.pods {
+			m.held--
+		}
+		b.running = append(b.running, p)
+		b.start(p.run, b.now, &b.events, func() error { b.release(p); return nil })
 		return true
 	})
-	if b.waiting {
+	if b.wasPending {
 		b.calm = b.now
 	}
-	b.waiting = len(b.pending) > 0
+	b.wasPending = len(b.pending) > 0
 }
 
-func (b *baseline) finish(p *placement) {
-	p.finished = b.now
+// release frees the slots of a job that no longer runs.
+func (b *baseline) release(p *placement) {
+	b.running = slices.DeleteFunc(b.running, func(o *placement) bool { return o == p })
 	for _, m := range p.pods {
-		if m.used--; m.used == 0 {
-			m.idleSince = b.now
+		m.used--
+		m.idleSince = b.now
+	}
+	p.pods = nil
+}
+
+// interrupt removes a node that the cloud takes back. Its jobs wait again.
+func (b *baseline) interrupt(m *machine) {
+	isLost := func(o *machine) bool { return o == m }
+	m.pool.removeInstance(m.ProviderID)
+	b.nodes = slices.DeleteFunc(b.nodes, isLost)
+	for _, p := range b.pending {
+		p.pods = slices.DeleteFunc(p.pods, isLost)
+	}
+	for _, p := range slices.Clone(b.running) {
+		if slices.Contains(p.pods, m) {
+			b.stop(p.run, b.now, true)
+			b.release(p)
+			b.pending = append(b.pending, p)
 		}
 	}
+	slices.SortStableFunc(b.pending, func(x, y *placement) int { return x.submitted.Compare(y.submitted) })
 }
 
 func (b *baseline) free() (n int) {
@@ -210,7 +239,7 @@ func (b *baseline) choose() (best *machine) {
 }
 
 // scan is what Cluster Autoscaler does every scanInterval: it launches nodes for the unschedulable pods that fit neither on free
-// capacity nor on nodes that boot, all of one group, and terminates idle nodes.
+// capacity nor on nodes that boot, and terminates idle nodes.
 func (b *baseline) scan() {
 	b.scanned = true
 	missing := 0
@@ -222,35 +251,65 @@ func (b *baseline) scan() {
 			missing -= m.pool.slots
 		}
 	}
-	for _, g := range b.groups {
-		room := min(int(*g.config.MaxNodes), g.Max) - g.nodes
-		if l := b.Config.Limits.MaxNodes; l != nil {
-			room = min(room, int(*l)-len(b.nodes))
-		}
-		if count := min(room, (missing+g.slots-1)/g.slots); count > 0 {
-			b.launch(g, count)
-			b.scanned = count*g.slots >= missing // another group may have room for the others
-			break
+	for _, reserved := range []bool{true, false} {
+		for _, g := range b.pools {
+			missing = b.scaleUp(g, missing, reserved)
 		}
 	}
 	b.nodes = slices.DeleteFunc(b.nodes, func(m *machine) bool {
 		due := b.removedAt(m)
 		idle := !due.IsZero() && !b.now.Before(due)
 		if idle {
-			m.pool.nodes--
+			m.pool.removeInstance(m.ProviderID)
 		}
 		return idle
 	})
 }
 
-func (b *baseline) launch(g *pool, count int) {
-	for range count {
-		g.serial++
-		m := &machine{pool: g}
-		i := &Instance{ID: fmt.Sprintf("i-%s-%02d", g.Name, g.serial), Launched: b.now}
-		b.nodes = append(b.nodes, m)
-		g.nodes++
-		b.at(b.now.Add(b.BootTime(g.Group, i)), func() { m.ready, m.idleSince = true, b.now })
+// scaleUp launches nodes of a group for some pods, either reserved ones or others. It returns how many pods are left.
+func (b *baseline) scaleUp(g *pool, pods int, reserved bool) int {
+	zones := g.Zones
+	if len(zones) == 0 {
+		zones = []string{g.Zone}
+	}
+	for ; pods > 0 && b.hasRoom(g) && (reserved || !b.now.Before(g.retryAt)); pods -= g.slots {
+		k := slices.IndexFunc(zones, func(zone string) bool {
+			return g.reservationFor(zone, b.now) != "" || !reserved && g.CapacityType != cloud.Reserved && !g.refuses(zone, b.now)
+		})
+		if k >= 0 {
+			b.launch(g, zones[k])
+			continue
+		}
+		if !reserved {
+			g.retryAt = b.now.Add(groupBackoff)
+			b.at(g.retryAt, func() {})
+		}
+		break
+	}
+	return pods
+}
+
+func (b *baseline) hasRoom(g *pool) bool {
+	most := b.Config.Limits.MaxNodes
+	return len(g.Instances) < min(int(*g.config.MaxNodes), g.Max) && (most == nil || len(b.nodes) < int(*most))
+}
+
+// launch adds an instance in a zone that has capacity.
+func (b *baseline) launch(g *pool, zone string) {
+	i := &Instance{ID: g.newID(), Launched: b.now, Reservation: g.reservationFor(zone, b.now)}
+	i.ProviderID = i.ID
+	m := &machine{Instance: i, pool: g, price: g.price(), reserved: i.Reservation != ""}
+	g.Instances, b.nodes = append(g.Instances, i), append(b.nodes, m)
+	b.at(b.now.Add(b.BootTime(g.Group, i)), func() { m.ready, m.idleSince = true, b.now })
+	end := b.interruptedAt(g.Group, i)
+	for _, r := range g.Reservations {
+		if r.ID == i.Reservation && !r.End.IsZero() {
+			end = r.ReclaimAt
+			b.at(r.End, func() { m.reserved = false })
+		}
+	}
+	if !end.IsZero() {
+		b.at(latest(b.now, end), func() { b.interrupt(m) })
 	}
 }
 
@@ -263,22 +322,20 @@ func idleTime(g *v1alpha1.NodeGroup) time.Duration {
 	return 10 * time.Minute
 }
 
-func (b *baseline) level() (l level) {
-	incomplete := map[*machine]int{}
-	for _, p := range b.pending {
-		l.waiting += p.GPUs
-		for _, m := range p.pods {
-			incomplete[m]++
-		}
-	}
+func (b *baseline) level() level {
+	l := level{waiting: b.waiting}
 	for _, m := range b.nodes {
-		l.addNode(m.pool.slots, m.used-incomplete[m], incomplete[m], !m.ready, m.pool.price())
+		price := m.price
+		if m.reserved {
+			price = 0
+		}
+		l.addNode(m.pool.slots, m.used-m.held, m.held, !m.ready, price)
 	}
 	return l
 }
 
-// LowerBound returns what the GPU time of the jobs costs on the node group that is cheapest per GPU, without any waste.
-func (r *Replay) LowerBound() float64 {
+// GPUPrice returns the price of a GPU-hour on the node group that is cheapest per GPU.
+func (r *Replay) GPUPrice() float64 {
 	cheapest := 0.0
 	for name, g := range r.Groups() {
 		k := slices.IndexFunc(r.Config.NodeGroups, func(c v1alpha1.NodeGroup) bool { return c.Name == name })
@@ -290,9 +347,14 @@ func (r *Replay) LowerBound() float64 {
 			cheapest = price
 		}
 	}
+	return cheapest
+}
+
+// LowerBound returns what the GPU time of the jobs costs at the GPUPrice, without any waste.
+func (r *Replay) LowerBound() float64 {
 	hours := 0.0
 	for _, j := range r.Jobs {
 		hours += float64(j.GPUs) * j.Duration.Hours()
 	}
-	return hours * cheapest
+	return hours * r.GPUPrice()
 }

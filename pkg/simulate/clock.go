@@ -17,6 +17,8 @@ type Clock struct {
 
 	// Applied is called with each plan that has been applied; may be nil.
 	Applied func(*plan.Plan)
+	// Booted is called with each instance that has become a node; may be nil.
+	Booted func(*Group, *Instance)
 
 	events    events
 	requeueAt time.Time // by the last plan
@@ -24,9 +26,6 @@ type Clock struct {
 
 // At lets something happen at a time. Events of the same time happen in the order of the calls.
 func (c *Clock) At(at time.Time, do func() error) { c.events.add(at, do) }
-
-// HasEvents reports whether events are left.
-func (c *Clock) HasEvents() bool { return !c.events.next().IsZero() }
 
 // Next returns when something happens next; zero: never.
 func (c *Clock) Next() time.Time {
@@ -44,13 +43,17 @@ func (c *Clock) Step() (bool, error) {
 	if next.IsZero() {
 		return false, nil
 	}
+	return true, c.stepTo(next)
+}
+
+func (c *Clock) stepTo(next time.Time) error {
 	c.requeueAt = time.Time{}
 	c.World.Advance(next)
 	c.boot()
 	if err := c.events.run(next); err != nil {
-		return false, err
+		return err
 	}
-	return true, c.Schedule()
+	return c.Schedule()
 }
 
 // maxCycles is the number of scheduling cycles after which the manager should have done what there is to do after an event.
@@ -109,6 +112,9 @@ func (c *Clock) boot() {
 			if i.Node == "" && !i.Terminating && g.external == nil && !w.Now.Before(i.Launched.Add(c.BootTime(g, i))) {
 				w.advertise(g, w.register(g, i, nil))
 				booted = true
+				if c.Booted != nil {
+					c.Booted(g, i)
+				}
 			}
 		}
 	}
@@ -129,17 +135,14 @@ func (c *Clock) boot() {
 
 // nextChange returns when the garbage collector or a kubelet removes a pod next; zero: not before another event.
 func (w *World) nextChange() (next time.Time) {
-	for _, p := range w.pods {
-		if p.DeletionTimestamp != nil {
-			if w.terminates(p) {
-				next = earliest(next, p.DeletionTimestamp.Time)
-			}
-			continue
+	for _, p := range w.terminating {
+		if w.terminates(p) {
+			next = earliest(next, p.DeletionTimestamp.Time)
 		}
-		for _, ref := range p.OwnerReferences {
-			if at, deleted := w.deleted[ref.UID]; deleted {
-				next = earliest(next, at.Add(gcDelay))
-			}
+	}
+	for owner, at := range w.deleted {
+		if len(w.podsOf[owner]) > 0 {
+			next = earliest(next, at.Add(gcDelay))
 		}
 	}
 	return next

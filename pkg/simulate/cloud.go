@@ -47,6 +47,7 @@ type Group struct {
 
 	expected *corev1.Node // what new nodes are like; nil: as Shape says
 	serial   int
+	refusals []Refusal
 	bought   int // launched with a token, that is by the manager
 	tokens   map[string][]string
 	external *cloud.GroupConfig // set if another autoscaler adds the nodes
@@ -100,6 +101,10 @@ func (g *Group) launchIn(zone string, now time.Time, count int, token, request s
 			err = &cloud.PartialLaunchError{Group: g.Name, Asked: count, Got: len(ids), Err: cloud.ErrGroupFull}
 			break
 		}
+		if i.Reservation == "" && g.refuses(zone, now) {
+			err = &cloud.PartialLaunchError{Group: g.Name, Asked: count, Got: len(ids), Err: cloud.ErrInsufficientCapacity}
+			break
+		}
 		g.Instances = append(g.Instances, i)
 		ids = append(ids, i.ID)
 	}
@@ -150,6 +155,7 @@ func (g *Group) list() cloud.Group {
 		Min: g.Min, Max: g.Max, Desired: len(g.Instances), Template: g.Shape, PricePerHour: g.PricePerHour,
 		LaunchVersion: g.LaunchVersion, Zones: g.Zones, Reservations: g.withInstances(g.Reservations, -1),
 	}
+	out.Instances = slices.Grow(out.Instances, len(g.Instances))
 	for _, i := range g.Instances[:max(0, len(g.Instances)-g.Unlisted)] {
 		out.Instances = append(out.Instances, cloud.Instance{
 			ID: i.ID, ProviderID: i.ProviderID, Zone: cmp.Or(i.Zone, g.Zone), Reservation: i.Reservation,

@@ -12,10 +12,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -33,7 +35,12 @@ type Replay struct {
 	// Progress is called with the number of finished jobs from time to time; may be nil.
 	Progress func(finished int)
 
-	withoutForecasts bool // they take most of the time, and change no decision
+	Refusals      []Refusal
+	SpotLifetimes map[string]time.Duration // mean time until an instance is interrupted, by node group
+	SpareFactor   float64                  // of a CapacityBuffer for capmgr, in the queue of the first job; 0: there is none
+
+	// WithoutForecasts leaves out the forecasts of start times. They take most of the time, and change no decision.
+	WithoutForecasts bool
 }
 
 // traceStart is the time at which a trace begins.
@@ -54,72 +61,87 @@ const jobNamespace = "trace"
 // replay is one run of capmgr.
 type replay struct {
 	*Replay
+	*ledger
 
 	world *World
 	clock *Clock
-	meter *meter
 
-	runs      []*run
-	byName    map[string]*run
 	byGang    map[snapshot.GangID]*run
 	submitted time.Time // when the last job was
-	waiting   int       // GPUs of the jobs that do not run
-	finished  int
-	evictions int
-
 	announcer *announcer
 }
 
 // Capmgr runs the jobs with the decision of capmgr.
 func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
-	groups := r.Groups()
-	for _, g := range groups {
-		g.serial = firstSerial
-	}
-	w, err := New(r.Config, groups, traceStart)
+	w, err := New(r.Config, r.groups(), traceStart)
 	if err != nil {
 		return nil, Announcements{}, err
 	}
 	for _, q := range r.queues() {
-		w.PutQueue(q)
+		w.PutQueue(q.DeepCopy())
 	}
-	c := &replay{Replay: r, world: w, meter: newMeter(traceStart), byName: map[string]*run{}, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r)}
-	c.clock = &Clock{World: w, BootTime: r.BootTime, Applied: c.applied}
-	for _, j := range r.Jobs {
-		c.clock.At(traceStart.Add(j.Submit), func() error { c.submit(j); return nil })
+	c := &replay{Replay: r, world: w, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r)}
+	c.clock = &Clock{World: w, BootTime: r.BootTime, Applied: c.applied, Booted: c.booted}
+	c.ledger = r.newLedger(&c.clock.events, c.submit)
+	if r.SpareFactor > 0 {
+		c.createBuffer()
 	}
 	err = c.all(ctx)
 	announcements, forecastError := c.announcer.finish(c.runs)
-	if err = errors.Join(err, forecastError); err != nil {
-		return nil, Announcements{}, err
-	}
-	return newResult("capmgr", c.meter, c.runs, c.evictions), announcements, nil
+	return c.result("capmgr"), announcements, errors.Join(err, forecastError)
 }
-
-// stuckAfter is how long nothing may start or end until the remaining jobs count as unfinished. Limits on purchases are renewed
-// within an hour.
-const stuckAfter = 3 * time.Hour
 
 // all runs until all jobs have finished and their nodes are terminated.
 func (r *replay) all(ctx context.Context) error {
-	lastEvent := traceStart
-	for ctx.Err() == nil {
-		more, err := r.clock.Step()
-		if err != nil || !more {
+	for next := r.clock.Next(); ctx.Err() == nil && !r.isOver(next); next = r.clock.Next() {
+		if err := r.clock.stepTo(next); err != nil {
 			return err
 		}
-		r.meter.advance(r.world.Now, r.level())
+		r.advance(r.world.Now, r.level())
 		r.announcer.estimate(r.world, r.submitted, r.waiting > 0)
 		if r.Progress != nil {
 			r.Progress(r.finished)
 		}
-		if r.clock.HasEvents() { // a job will be submitted or end
-			lastEvent = r.world.Now
-		} else if r.world.Now.Sub(lastEvent) > stuckAfter {
-			return nil
-		}
 	}
 	return ctx.Err()
+}
+
+// createBuffer creates a CapacityBuffer with the spare factor, for pods like those of the jobs.
+func (r *replay) createBuffer() {
+	job := Job{Name: "spare"}.object(r.queueOf(r.Jobs[0]), r.Config.SchedulerNames[0])
+	r.world.PutPodTemplate(&corev1.PodTemplate{ObjectMeta: job.ObjectMeta, Template: job.Spec.Template})
+	buffer := &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": v1alpha1.BufferAPIVersion, "kind": v1alpha1.BufferKind,
+		"metadata": map[string]any{"namespace": job.Namespace, "name": job.Name},
+		"spec": map[string]any{
+			"provisioningStrategy": v1alpha1.BufferStrategy, "podTemplateRef": map[string]any{"name": job.Name}},
+	}}
+	buffer.SetLabels(job.Labels)
+	buffer.SetAnnotations(map[string]string{v1alpha1.SpareFactorAnnotation: fmt.Sprint(r.SpareFactor)})
+	r.world.PutBuffer(buffer)
+}
+
+// booted schedules the interruption of a Spot instance. The executor taints its node when the notice arrives.
+func (r *replay) booted(g *Group, i *Instance) {
+	at, w := r.interruptedAt(g, i), r.world
+	if at.IsZero() {
+		return
+	}
+	r.clock.At(at, func() error {
+		if w.Node(i.Node) == nil {
+			return nil
+		}
+		return w.ChangeNode(i.Node, func(n *corev1.Node) {
+			n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{
+				Key: v1alpha1.InterruptionTaint, Value: cloud.SpotInterruption, Effect: corev1.TaintEffectNoSchedule})
+		})
+	})
+	r.clock.At(at.Add(spotNotice), func() error {
+		if w.Node(i.Node) == nil {
+			return nil
+		}
+		return w.DeleteNode(i.Node)
+	})
 }
 
 // queues returns the configured queues, and one for each other name that jobs use.
@@ -155,78 +177,51 @@ func (j Job) object(queue, schedulerName string) *batchv1.Job {
 			corev1.ResourceCPU:    *resource.NewMilliQuantity(podMilliCPU, resource.DecimalSI),
 			corev1.ResourceMemory: *resource.NewQuantity(podMemoryMiB<<20, resource.BinarySI),
 			v1alpha1.GPUResource:  *resource.NewQuantity(1, resource.DecimalSI)}}}}}
+	if j.CheckpointInterval > 0 {
+		job.Annotations[v1alpha1.CheckpointIntervalAnnotation] = j.CheckpointInterval.String()
+	}
+	if j.CheckpointTime > 0 {
+		job.Annotations[v1alpha1.CheckpointTimeAnnotation] = j.CheckpointTime.String()
+		job.Spec.Template.Spec.TerminationGracePeriodSeconds = new(int64(j.CheckpointTime.Seconds()))
+	}
 	return job
 }
 
 // submit creates the Job.
-func (r *replay) submit(j Job) {
-	job := j.object(r.queueOf(j), r.Config.SchedulerNames[0])
+func (r *replay) submit(state *run) {
+	job := state.object(r.queueOf(state.Job), r.Config.SchedulerNames[0])
 	r.world.PutJob(job)
-	state := &run{Job: j, submitted: r.world.Now,
-		gang: snapshot.ObjectRef{Kind: "Job", Namespace: jobNamespace, Name: j.Name, UID: string(job.UID)}.GangID()}
-	r.runs, r.byName[j.Name], r.byGang[state.gang] = append(r.runs, state), state, state
-	r.submitted = r.world.Now
-	r.waiting += j.GPUs
+	state.gang = snapshot.ObjectRef{Kind: "Job", Namespace: jobNamespace, Name: job.Name, UID: string(job.UID)}.GangID()
+	r.byGang[state.gang], r.submitted = state, r.world.Now
 }
 
 // applied records which jobs a plan has started and stopped, and which start times it announces.
 func (r *replay) applied(p *plan.Plan) {
+	w := r.world
 	for _, step := range p.Steps {
-		if s, ok := step.(plan.Evict); ok {
-			r.stop(r.byName[s.Gang.Name])
-		}
-	}
-	for _, step := range p.Steps {
-		if s, ok := step.(plan.Bind); ok {
-			r.start(r.byName[s.Gang.Name])
+		switch s := step.(type) {
+		case plan.Evict:
+			r.stop(r.byGang[s.Gang.GangID()], w.Now, s.Beneficiary.UID == "")
+		case plan.Bind:
+			job := r.byGang[s.Gang.GangID()]
+			if job.started.IsZero() && w.boundPods(jobNamespace, job.Name) >= job.GPUs {
+				r.start(job, w.Now, &r.clock.events, func() error { return w.CompleteJob(jobNamespace, job.Name) })
+			}
 		}
 	}
 	for _, s := range p.Statuses {
-		state := r.byGang[s.Gang.GangID()]
-		if state != nil && s.Pending() && !s.ETA.IsZero() && state.first.IsZero() {
-			r.announcer.tell(state, r.world.Now, s.ETA)
+		if s.ETA.IsZero() || !s.Pending() {
+			continue
+		}
+		if job := r.byGang[s.Gang.GangID()]; job != nil && job.first.IsZero() {
+			r.announcer.tell(job, w.Now, s.ETA)
 		}
 	}
-}
-
-// start starts a job if all of its pods are bound.
-func (r *replay) start(state *run) {
-	if state == nil || !state.started.IsZero() || r.world.boundPods(jobNamespace, state.Name) < state.GPUs {
-		return
-	}
-	state.started = r.world.Now
-	state.attempt++
-	r.waiting -= state.GPUs
-	if state.first.IsZero() {
-		state.first = r.world.Now
-	}
-	attempt := state.attempt
-	r.clock.At(r.world.Now.Add(state.Duration), func() error {
-		if state.started.IsZero() || state.attempt != attempt {
-			return nil // it was evicted
-		}
-		state.started, state.finished = time.Time{}, r.world.Now
-		r.finished++
-		return r.world.CompleteJob(jobNamespace, state.Name)
-	})
-}
-
-// stop stops a job of which pods were evicted. It has no checkpoint.
-func (r *replay) stop(state *run) {
-	if state == nil || state.started.IsZero() {
-		return
-	}
-	r.meter.advance(r.world.Now, r.meter.last)
-	r.meter.lose(state.GPUs, r.world.Now.Sub(state.started))
-	state.started = time.Time{}
-	r.waiting += state.GPUs
-	r.evictions++
 }
 
 // level returns the present state of the cluster, which the last plan has not changed.
 func (r *replay) level() level {
 	s, l := r.world.Decided(), level{waiting: r.waiting}
-	registered := map[string]bool{}
 	for _, n := range s.Nodes {
 		running, incomplete := 0, 0
 		for _, p := range n.Pods {
@@ -236,17 +231,12 @@ func (r *replay) level() level {
 				incomplete += gpus
 			}
 		}
-		price := snapshot.Dollars(0)
-		if g := s.NodeGroup(n.Group); g != nil {
-			price = g.Price
-		}
-		registered[n.InstanceID] = true
-		l.addNode(int(n.Allocatable.MilliGPU/1000), running, incomplete, !n.Usable, float64(price)/1e6)
+		l.addNode(int(n.Allocatable.MilliGPU/1000), running, incomplete, !n.Usable, priceOf(s.NodeGroup(n.Group), n.InstanceID))
 	}
 	for _, g := range s.NodeGroups {
 		for _, i := range g.Instances {
-			if !registered[i.ID] && g.Template != nil {
-				l.addNode(int(g.Template.Allocatable.MilliGPU/1000), 0, 0, true, float64(g.Price)/1e6)
+			if i.Node == "" && g.Template != nil {
+				l.addNode(int(g.Template.Allocatable.MilliGPU/1000), 0, 0, true, priceOf(g, i.ID))
 			}
 		}
 	}
@@ -256,4 +246,12 @@ func (r *replay) level() level {
 func (r *replay) isRunning(p *snapshot.Pod) bool {
 	state := r.byGang[p.Gang]
 	return state != nil && !state.started.IsZero() && !p.Terminating
+}
+
+// priceOf returns the hourly price of an instance. A reserved one is paid for whatever a scheduler does.
+func priceOf(g *snapshot.NodeGroup, instance string) float64 {
+	if g == nil || g.IsReserved(instance) {
+		return 0
+	}
+	return float64(g.Price) / 1e6
 }

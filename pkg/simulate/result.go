@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // Result is how one system ran the jobs of a trace.
@@ -17,6 +15,15 @@ type Result struct {
 	Unfinished int     `json:"unfinished"` // jobs that never ran to their end
 	Waits      []Waits `json:"waits"`      // by the size of the gang
 	Hours      []Hour  `json:"hours"`      // since the first job was submitted
+
+	// Until the last job was submitted. Afterwards, long jobs keep nodes that no new job fills.
+	TraceDollars  float64 `json:"traceDollars"`
+	TraceGPUHours float64 `json:"traceGPUHours"` // of work that was not lost
+
+	Interruptions  int     `json:"interruptions"` // of jobs, by the cloud
+	MostEvictions  int     `json:"mostEvictions"` // of one job
+	MeanWait       Seconds `json:"meanWaitSeconds"`
+	WorstQueueWait Seconds `json:"worstQueueWaitSeconds"` // the longest mean wait of a queue
 }
 
 // Waits is how long jobs of similar size waited: from submission to end, without the time of the run that finished.
@@ -49,37 +56,32 @@ func (w Waits) Sizes() string {
 	return fmt.Sprintf("%d-%d GPUs", w.MinGPUs, w.MaxGPUs)
 }
 
-// run is what became of a job.
-type run struct {
-	Job
-
-	gang      snapshot.GangID // with capmgr
-	submitted time.Time
-	first     time.Time // when it started first; zero: it has not
-	started   time.Time // zero: it does not run
-	finished  time.Time // zero: it has not
-	attempt   int       // counts starts
-}
-
-func (r *run) waited() time.Duration { return r.finished.Sub(r.submitted) - r.Duration }
-
 // sizes are the largest gangs of each row of Result.Waits but the last.
 var sizes = []int{1, 4, 8, 16}
 
-// newResult returns the result of a system that has run all jobs.
-func newResult(name string, m *meter, runs []*run, evictions int) *Result {
-	out := &Result{Name: name, Dollars: m.dollars, GPUHours: m.usage, Evictions: evictions, Hours: m.hours}
-	waits := make([][]time.Duration, len(sizes)+1)
-	for _, r := range runs {
+// result returns the result of a system that has run all jobs.
+func (l *ledger) result(name string) *Result {
+	out := &Result{Name: name, Dollars: l.dollars, GPUHours: l.usage, Hours: l.hours,
+		TraceDollars: l.traceDollars, TraceGPUHours: l.traceGPUHours}
+	bySize, byQueue := make([][]time.Duration, len(sizes)+1), map[string][]time.Duration{}
+	for _, r := range l.runs {
+		out.Evictions += r.evictions
+		out.Interruptions += r.interruptions
+		out.MostEvictions = max(out.MostEvictions, r.evictions)
 		if r.finished.IsZero() {
 			out.Unfinished++
 			continue
 		}
 		k, _ := slices.BinarySearch(sizes, r.GPUs)
-		waits[k] = append(waits[k], r.waited())
+		wait := r.finished.Sub(r.submitted) - r.Duration
+		bySize[k], byQueue[r.Queue] = append(bySize[k], wait), append(byQueue[r.Queue], wait)
 	}
+	for _, waits := range byQueue {
+		out.WorstQueueWait = max(out.WorstQueueWait, mean(waits))
+	}
+	out.MeanWait = mean(slices.Concat(bySize...))
 	least := 1
-	for k, of := range waits {
+	for k, of := range bySize {
 		w := Waits{MinGPUs: least, Jobs: len(of)}
 		if k < len(sizes) {
 			w.MaxGPUs, least = sizes[k], sizes[k]+1
@@ -88,11 +90,7 @@ func newResult(name string, m *meter, runs []*run, evictions int) *Result {
 			continue
 		}
 		slices.Sort(of)
-		var sum time.Duration
-		for _, d := range of {
-			sum += d
-		}
-		w.Mean, w.Median, w.P90, w.Longest = Seconds(sum/time.Duration(len(of))), Seconds(quantile(of, 0.5)), Seconds(quantile(of, 0.9)), Seconds(of[len(of)-1])
+		w.Mean, w.Median, w.P90, w.Longest = mean(of), Seconds(quantile(of, 0.5)), Seconds(quantile(of, 0.9)), Seconds(of[len(of)-1])
 		out.Waits = append(out.Waits, w)
 	}
 	return out
@@ -102,4 +100,12 @@ func newResult(name string, m *meter, runs []*run, evictions int) *Result {
 func quantile[T any](sorted []T, part float64) T {
 	k := int(part*float64(len(sorted))+0.999999) - 1
 	return sorted[max(0, min(k, len(sorted)-1))]
+}
+
+func mean(waits []time.Duration) Seconds {
+	sum := 0.0
+	for _, d := range waits {
+		sum += float64(d)
+	}
+	return Seconds(sum / float64(max(1, len(waits))))
 }

@@ -22,6 +22,9 @@ type Job struct {
 	Submit   time.Duration // since the start of the trace
 	Duration time.Duration
 	Expected time.Duration // runtime that its user declares; 0: none
+
+	CheckpointTime     time.Duration // that it needs to save its work when it is evicted; 0: it cannot
+	CheckpointInterval time.Duration // at which it saves its work anyway; 0: it does not
 }
 
 // Limits of a trace. A year of a large cluster has some hundred thousand jobs.
@@ -33,7 +36,7 @@ const (
 
 var (
 	requiredColumns = []string{"job", "submit_s", "duration_s", "gpus"}
-	optionalColumns = []string{"queue", "vc", "expected_s"}
+	optionalColumns = []string{"queue", "vc", "expected_s", "checkpoint_s", "checkpoint_interval_s"}
 )
 
 // ReadTrace reads jobs from CSV as spreadsheets and scripts save it. The jobs are sorted by submission.
@@ -133,9 +136,14 @@ func parseJob(row *table) (j Job, err error) {
 		Name: row.cell("job"), Queue: cmp.Or(row.cell("queue"), row.cell("vc")), GPUs: number("gpus", 1, ray.MaxPods),
 		Submit: seconds("submit_s"), Duration: seconds("duration_s"),
 	}
-	if row.cell("expected_s") != "" {
-		j.Expected = seconds("expected_s")
+	optional := func(column string) time.Duration {
+		if row.cell(column) == "" {
+			return 0
+		}
+		return seconds(column)
 	}
+	j.Expected = optional("expected_s")
+	j.CheckpointTime, j.CheckpointInterval = optional("checkpoint_s"), optional("checkpoint_interval_s")
 	return j, err
 }
 

@@ -20,17 +20,25 @@ func (w *World) terminates(p *corev1.Pod) bool {
 
 // deleteFromLostNodes deletes pods as the taint eviction controller does.
 func (w *World) deleteFromLostNodes() {
-	for _, n := range w.Nodes() {
+	var lost []string
+	for name, n := range w.nodes {
+		if slices.ContainsFunc(n.Spec.Taints, isUnreachable) {
+			lost = append(lost, name)
+		}
+	}
+	slices.Sort(lost)
+	for _, name := range lost {
+		n := w.nodes[name]
 		k := slices.IndexFunc(n.Spec.Taints, isUnreachable)
-		if k < 0 || n.Spec.Taints[k].TimeAdded == nil {
+		if n.Spec.Taints[k].TimeAdded == nil {
 			continue
 		}
 		at := n.Spec.Taints[k].TimeAdded.Add(tolerationOfUnreachableNodes)
 		if w.Now.Before(at) {
 			continue
 		}
-		for _, p := range w.Pods() {
-			if p.Spec.NodeName == n.Name && !w.BelongsToNode(p) {
+		for _, p := range w.podsOn(name) {
+			if !w.BelongsToNode(p) {
 				w.deletePod(p, at)
 			}
 		}

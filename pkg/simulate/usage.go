@@ -5,7 +5,7 @@ import "time"
 // Usage is GPU time by what became of it, in GPU-hours.
 type Usage struct {
 	Running    float64 `json:"running"`    // by jobs that finished
-	Evicted    float64 `json:"evicted"`    // by jobs that were evicted later, and started again from the beginning
+	Evicted    float64 `json:"evicted"`    // by jobs that were evicted later, or interrupted, and had not saved it
 	Incomplete float64 `json:"incomplete"` // held by pods that waited for others of their gang, or terminated
 	Fragments  float64 `json:"fragments"`  // free on nodes of which other GPUs were in use
 	Idle       float64 `json:"idle"`       // of nodes without any pod that uses a GPU
@@ -50,20 +50,18 @@ type Hour struct {
 
 // meter adds up the state of a cluster over time.
 type meter struct {
-	start, at time.Time
-	last      level
-	usage     Usage
-	dollars   float64
-	hours     []Hour
+	at      time.Time
+	last    level
+	usage   Usage
+	dollars float64
+	hours   []Hour
 }
-
-func newMeter(start time.Time) *meter { return &meter{start: start, at: start} }
 
 // advance counts the time since the last call with the state that it began with. now is the state from then on.
 func (m *meter) advance(to time.Time, now level) {
 	for m.at.Before(to) {
-		hour := int(m.at.Sub(m.start) / time.Hour)
-		next := m.start.Add(time.Duration(hour+1) * time.Hour)
+		hour := int(m.at.Sub(traceStart) / time.Hour)
+		next := traceStart.Add(time.Duration(hour+1) * time.Hour)
 		if next.After(to) {
 			next = to
 		}
@@ -88,11 +86,4 @@ func (m *meter) add(hour int, hours float64) {
 	h.Running += float64(l.running) * hours
 	h.Wasted += float64(l.incomplete+l.fragments+l.idle+l.booting) * hours
 	h.Waiting += float64(l.waiting) * hours
-}
-
-// lose moves the time of a job that was evicted from Running to Evicted.
-func (m *meter) lose(gpus int, ran time.Duration) {
-	lost := float64(gpus) * ran.Hours()
-	m.usage.Running -= lost
-	m.usage.Evicted += lost
 }

@@ -45,6 +45,7 @@ type World struct {
 	scheduler *scheduler.Scheduler
 
 	pods        map[types.NamespacedName]*corev1.Pod
+	terminating map[types.NamespacedName]*corev1.Pod
 	podsOf      map[types.UID]map[types.NamespacedName]*corev1.Pod // by controller
 	nodes       map[string]*corev1.Node
 	queues      map[string]*queuev2.Queue
@@ -92,6 +93,7 @@ func newWorld(config *v1alpha1.Config, groups map[string]*Group, start time.Time
 	w := &World{
 		Now: start, Config: config, Groups: groups, fit: checker, maxPods: maxCreatedPods,
 		pods:        map[types.NamespacedName]*corev1.Pod{},
+		terminating: map[types.NamespacedName]*corev1.Pod{},
 		podsOf:      map[types.UID]map[types.NamespacedName]*corev1.Pod{},
 		nodes:       map[string]*corev1.Node{},
 		queues:      map[string]*queuev2.Queue{},
@@ -242,7 +244,7 @@ func (w *World) Advance(to time.Time) {
 	w.collectGarbage()
 	w.deleteFromLostNodes()
 	stopped := func(p *corev1.Pod) bool { return w.terminates(p) && !to.Before(p.DeletionTimestamp.Time) }
-	for _, p := range selected(w.pods, stopped) {
+	for _, p := range selected(w.terminating, stopped) {
 		w.removePod(p)
 	}
 	w.Reconcile()
@@ -402,6 +404,9 @@ func (w *World) PutPod(p *corev1.Pod) {
 func (w *World) indexPod(p *corev1.Pod) {
 	key := keyOf(p)
 	w.pods[key] = p
+	if p.DeletionTimestamp != nil {
+		w.terminating[key] = p
+	}
 	if owner := metav1.GetControllerOf(p); owner != nil {
 		if w.podsOf[owner.UID] == nil {
 			w.podsOf[owner.UID] = map[types.NamespacedName]*corev1.Pod{}
@@ -413,6 +418,7 @@ func (w *World) indexPod(p *corev1.Pod) {
 // dropPod removes a pod from the API server.
 func (w *World) dropPod(p *corev1.Pod) {
 	delete(w.pods, keyOf(p))
+	delete(w.terminating, keyOf(p))
 	if owner := metav1.GetControllerOf(p); owner != nil {
 		if delete(w.podsOf[owner.UID], keyOf(p)); len(w.podsOf[owner.UID]) == 0 {
 			delete(w.podsOf, owner.UID)
@@ -494,23 +500,31 @@ func (w *World) putRequest(r *v1alpha1.CapacityRequest) {
 
 // collectGarbage deletes the pods and CapacityRequests whose owner was deleted, as the garbage collector does.
 func (w *World) collectGarbage() {
-	due := func(o metav1.Object) (at time.Time, is bool) {
-		for _, ref := range o.GetOwnerReferences() {
-			if deleted, ok := w.deleted[ref.UID]; ok {
-				at = deleted.Add(gcDelay)
-				return at, !w.Now.Before(at)
+	gone := map[types.UID]bool{}
+	for _, owner := range slices.Sorted(maps.Keys(w.deleted)) {
+		if at := w.deleted[owner].Add(gcDelay); !w.Now.Before(at) {
+			gone[owner] = true
+			delete(w.deleted, owner)
+			for _, p := range values(w.podsOf[owner]) {
+				w.deletePod(p, at)
 			}
 		}
-		return at, false
 	}
-	for _, p := range selected(w.pods, func(p *corev1.Pod) bool { _, is := due(p); return is }) {
-		at, _ := due(p)
-		w.deletePod(p, at)
+	if len(gone) > 0 {
+		w.deleteRequests(selected(w.requests, func(r *v1alpha1.CapacityRequest) bool { return gone[r.Spec.Gang.UID] }))
 	}
-	for _, r := range selected(w.requests, func(r *v1alpha1.CapacityRequest) bool { _, is := due(r); return is }) {
+}
+
+func (w *World) deleteRequests(requests []*v1alpha1.CapacityRequest) {
+	for _, r := range requests {
 		delete(w.requests, keyOf(r))
 		w.cache.CapacityRequests().OnDelete(r)
 	}
+}
+
+// podsOn returns the pods of a node.
+func (w *World) podsOn(node string) []*corev1.Pod {
+	return selected(w.pods, func(p *corev1.Pod) bool { return node != "" && p.Spec.NodeName == node })
 }
 
 func keyOf(o metav1.Object) types.NamespacedName {

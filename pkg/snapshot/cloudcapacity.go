@@ -1,6 +1,10 @@
 package snapshot
 
-import "time"
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
 
 // GroupZone has the fields of a NodeGroup that differ between its zones.
 type GroupZone struct {
@@ -81,4 +85,12 @@ func (g *Gang) endsBy(runs, by time.Time) bool {
 		return g.ExpectedEnd.After(runs) && !g.ExpectedEnd.After(by)
 	}
 	return g.ExpectedRuntime > 0 && !runs.Add(g.ExpectedRuntime).After(by)
+}
+
+// TerminationGracePeriod returns how long the pod may run on after its eviction.
+func (p *Pod) TerminationGracePeriod() time.Duration {
+	if p.Object == nil || p.Object.Spec.TerminationGracePeriodSeconds == nil {
+		return corev1.DefaultTerminationGracePeriodSeconds * time.Second
+	}
+	return time.Duration(*p.Object.Spec.TerminationGracePeriodSeconds) * time.Second
 }

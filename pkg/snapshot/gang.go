@@ -79,6 +79,9 @@ type Gang struct {
 	CheckpointTime  time.Duration // that it needs to save its work before its node is drained; 0: it saves none
 	ExpectedEnd     time.Time     // when it ends at the latest, while it runs; zero: unknown
 
+	CheckpointInterval time.Duration // at which it saves its work anyway; 0: it does not
+	EarlierRuntimes    Runtimes      // of the same work, when the gang was created
+
 	HasReservation bool // the last decision reserved capacity for it
 
 	StartBackoffUntil time.Time    // it is not started before, because that failed; zero: it may be
@@ -286,3 +289,6 @@ func PartOfGPU(memory, ofGPU int64) int64 {
 
 // IsUnmanaged reports whether a pod uses GPUs that another scheduler has given to it.
 func (p *Pod) IsUnmanaged() bool { return p.Gang == "" && !p.BelongsToNode && p.Request.MilliGPU > 0 }
+
+// Runtimes are how long the last runs of the same work took, the latest first; 0 for those that are unknown.
+type Runtimes [3]time.Duration

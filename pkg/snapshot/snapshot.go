@@ -31,7 +31,9 @@ type Snapshot struct {
 	CapacityRequests []*CapacityRequest // by gang, then name of the CapacityRequest
 
 	// Buffers are the CapacityBuffers for capmgr: pods that do not exist and for which capacity is kept free. By ID.
-	Buffers []*Gang
+	Buffers []Buffer
+	// RecentStarts are the GPU pods that started within DemandWindow, oldest first, if a Buffer has a SpareFactor.
+	RecentStarts []Start
 
 	DeviceClasses   []*resourcev1.DeviceClass   // by name
 	AllocatedClaims []*resourcev1.ResourceClaim // whose devices are in use, by namespace and name

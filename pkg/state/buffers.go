@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
+	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,6 +24,7 @@ import (
 type bufferCache struct {
 	byUID     map[types.UID]*capacityBuffer
 	templates map[types.NamespacedName]*corev1.PodTemplate
+	starts    map[string]snapshot.Start // by UID of the pod; nil while no CapacityBuffer has a spare factor
 }
 
 func newBufferCache() bufferCache {
@@ -61,7 +64,8 @@ func (c *Cache) setBuffer(u *unstructured.Unstructured) bool {
 		return old != nil
 	}
 	c.buffers.byUID[o.UID] = o
-	return old == nil || old.Generation != o.Generation || !maps.Equal(old.Labels, o.Labels)
+	return old == nil || old.Generation != o.Generation || !maps.Equal(old.Labels, o.Labels) ||
+		old.spareFactor() != o.spareFactor()
 }
 
 // BufferConditions returns the conditions of a CapacityBuffer.
@@ -82,6 +86,10 @@ func (b *builder) addBuffers() {
 		g := &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
 			Queue: cmp.Or(ray.Queue(o.Labels), b.cache.config.DefaultQueue), PurchaseAttempts: attempts[ref.UID]}
 		template, replicas, err := b.resolveBuffer(o)
+		buffer := snapshot.Buffer{Gang: g}
+		if err == nil && o.spareFactor() != "" {
+			err = o.setSpare(&buffer, b.podRequests(template))
+		}
 		if err != nil {
 			g.Invalid = err.Error()
 		} else {
@@ -89,9 +97,9 @@ func (b *builder) addBuffers() {
 			g.Groups[0].Template.Gang = g.ID
 			g.PodSetHash = podSetHash(g)
 		}
-		b.snapshot.Buffers = append(b.snapshot.Buffers, g)
+		b.snapshot.Buffers = append(b.snapshot.Buffers, buffer)
 	}
-	slices.SortFunc(b.snapshot.Buffers, func(x, y *snapshot.Gang) int { return cmp.Compare(x.ID, y.ID) })
+	slices.SortFunc(b.snapshot.Buffers, func(x, y snapshot.Buffer) int { return cmp.Compare(x.ID, y.ID) })
 }
 
 // maxBufferPods limits what one CapacityBuffer adds to the work of every decision.
@@ -128,10 +136,11 @@ func (b *builder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, replic
 	if o.Spec.Percentage != nil {
 		replicas = max(replicas, (existing*int(*o.Spec.Percentage)+99)/100)
 	}
+	sized := o.Spec.Replicas != nil || o.Spec.Percentage != nil || o.spareFactor() != ""
 	switch {
-	case o.Spec.Replicas == nil && o.Spec.Percentage == nil && !limited:
+	case !sized && !limited:
 		return nil, 0, fmt.Errorf("spec: replicas, percentage, or limits for a resource that the pods request are required")
-	case o.Spec.Replicas == nil && o.Spec.Percentage == nil:
+	case !sized:
 		replicas = limit
 	case limited:
 		replicas = min(replicas, limit)
@@ -173,4 +182,50 @@ func podsWithin(limits corev1.ResourceList, request snapshot.Resources) (n int, 
 		}
 	}
 	return n, limited
+}
+
+func (o *capacityBuffer) spareFactor() string { return o.Annotations[v1alpha1.SpareFactorAnnotation] }
+
+// setSpare sets how a CapacityBuffer whose pods have a request grows with demand.
+func (o *capacityBuffer) setSpare(buffer *snapshot.Buffer, request snapshot.Resources) error {
+	factor, err := strconv.ParseFloat(o.spareFactor(), 64)
+	if err != nil || math.IsNaN(factor) || factor < 0 || factor > 100 {
+		return fmt.Errorf("annotation %s: must be a number from 0 to 100", v1alpha1.SpareFactorAnnotation)
+	}
+	if request.MilliGPU == 0 {
+		return fmt.Errorf("annotation %s: the pods must request GPUs", v1alpha1.SpareFactorAnnotation)
+	}
+	buffer.SpareFactor, buffer.MaxPods = factor, maxBufferPods
+	if limit, limited := podsWithin(o.Spec.Limits, request); limited {
+		buffer.MaxPods = min(limit, maxBufferPods)
+	}
+	return nil
+}
+
+// addRecentStarts adds the demand that spare capacity follows. It counts starts, because work that may not run must not
+// cost a node.
+func (b *builder) addRecentStarts(changed []*snapshot.Gang) {
+	buffers, needed := &b.cache.buffers, false
+	for _, o := range buffers.byUID {
+		needed = needed || o.spareFactor() != ""
+	}
+	if !needed {
+		buffers.starts = nil
+		return
+	}
+	if buffers.starts == nil {
+		buffers.starts, changed = map[string]snapshot.Start{}, b.snapshot.Gangs
+	}
+	for _, g := range changed {
+		for _, p := range g.Members {
+			if p.Request.MilliGPU > 0 && !p.Started.IsZero() {
+				buffers.starts[p.UID] = snapshot.Start{At: p.Started, MilliGPU: p.Request.MilliGPU}
+			}
+		}
+	}
+	since := b.snapshot.Now.Add(-snapshot.DemandWindow)
+	maps.DeleteFunc(buffers.starts, func(_ string, s snapshot.Start) bool { return s.At.Before(since) })
+	b.snapshot.RecentStarts = slices.SortedFunc(maps.Values(buffers.starts), func(x, y snapshot.Start) int {
+		return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.MilliGPU, y.MilliGPU))
+	})
 }

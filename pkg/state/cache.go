@@ -33,6 +33,7 @@ type Cache struct {
 	owners     ownerCache
 	podGroups  podGroupCache
 	buffers    bufferCache
+	runs       runHistory
 	ray        rayCache
 	queues     queueCache
 	devices    deviceCache
@@ -60,6 +61,7 @@ func New(config *v1alpha1.Config) *Cache {
 		owners:         newOwnerCache(),
 		podGroups:      newPodGroupCache(),
 		buffers:        newBufferCache(),
+		runs:           newRunHistory(),
 		ray:            newRayCache(),
 		queues:         newQueueCache(),
 		devices:        newDeviceCache(),

@@ -57,6 +57,8 @@ func (b *builder) addGangs() {
 	b.dropEmptyWorkloads(changed)
 	last.gangs = update(last.gangs, removed, added, gangName)
 	b.snapshot.Gangs = last.gangs
+	b.observeRuns(removed, added)
+	b.addRecentStarts(added)
 	b.addAdmissions()
 	b.addQueueHistory(added)
 	for _, g := range removed {

@@ -71,11 +71,9 @@ func (b *builder) setReservations(g *snapshot.NodeGroup, observed cloud.Group) {
 	}
 }
 
-// checkpointTime returns how long a gang needs to save its work by the annotations of its owner, 0 if they do not say.
-func checkpointTime(annotations map[string]string) time.Duration {
-	d, err := time.ParseDuration(annotations[v1alpha1.CheckpointTimeAnnotation])
-	if err != nil {
-		return 0
-	}
-	return max(0, d)
+// setCheckpoints sets what the annotations of its owner say about the checkpoints of a gang. Invalid values count as 0.
+func setCheckpoints(g *snapshot.Gang, annotations map[string]string) {
+	takes, _ := time.ParseDuration(annotations[v1alpha1.CheckpointTimeAnnotation])
+	every, _ := time.ParseDuration(annotations[v1alpha1.CheckpointIntervalAnnotation])
+	g.CheckpointTime, g.CheckpointInterval = max(0, takes), max(0, every)
 }

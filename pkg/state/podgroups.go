@@ -125,8 +125,8 @@ func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapsh
 	g := &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
 		Created: pg.CreationTimestamp.Time, Deleted: pg.DeletionTimestamp != nil, Queue: ray.Queue(first.Labels), Members: members,
 		Finishing:         pg.DeletionTimestamp != nil || b.cache.gangs.finishing[string(ref.GangID())],
-		BelowMinimumGrace: belowMinimumGrace(pg.Annotations), ExpectedRuntime: expectedRuntime(pg.Annotations),
-		CheckpointTime: checkpointTime(pg.Annotations)}
+		BelowMinimumGrace: belowMinimumGrace(pg.Annotations), ExpectedRuntime: expectedRuntime(pg.Annotations)}
+	setCheckpoints(g, pg.Annotations)
 	minimum := minCount(pg)
 	g.Groups = []snapshot.Group{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
 	lowerMinimum(g)

@@ -62,7 +62,7 @@ func belowMinimumGrace(annotations map[string]string) time.Duration {
 
 // setExpectedRuntime sets how long a gang is expected to run: by an annotation of its owner, or else until its deadline.
 func setExpectedRuntime[T int32 | int64](g *snapshot.Gang, annotations map[string]string, deadlineSeconds *T) {
-	g.CheckpointTime = checkpointTime(annotations)
+	setCheckpoints(g, annotations)
 	g.ExpectedRuntime = expectedRuntime(annotations)
 	if g.ExpectedRuntime == 0 && deadlineSeconds != nil {
 		g.ExpectedRuntime, g.EndsByDeadline = time.Duration(*deadlineSeconds)*time.Second, true

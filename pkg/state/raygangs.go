@@ -151,7 +151,7 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, owner 
 		g.RayCluster = rayRef("RayCluster", rc)
 	}
 	g.ReplicasOwner, g.BelowMinimumGrace = ray.ReplicasOwnerOf(rc), belowMinimumGrace(annotations)
-	g.CheckpointTime = checkpointTime(annotations)
+	setCheckpoints(g, annotations)
 	if g.ExpectedRuntime == 0 {
 		g.ExpectedRuntime = expectedRuntime(annotations)
 	}

@@ -22,6 +22,8 @@ type SavedState struct {
 
 	// InterruptedPools has when an interrupted instance was last seen, by capacity type, instance type and zone.
 	InterruptedPools map[string]time.Time `json:"interruptedPools,omitempty"`
+	// Series has the runtimes of recurring work.
+	Series map[string]Series `json:"series,omitempty"`
 }
 
 // SavedGang is what follows neither from the objects of a gang nor from its pods.
@@ -80,6 +82,7 @@ func (c *Cache) Restore(saved SavedState) {
 				c.groups.templates[g.Name] = t
 			}
 		}
+		maps.Copy(c.runs.series, saved.Series)
 		maps.Copy(c.groups.interrupted, saved.InterruptedPools)
 		maps.Copy(c.gangs.preemptions, saved.Preemptions)
 		c.queueHistory.missingSince = saved.MissingQueues
@@ -119,6 +122,9 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	saved := SavedState{Purchases: b.recentPurchases(), NodeTemplates: maps.Clone(c.groups.templates), Preemptions: maps.Clone(c.gangs.preemptions), Gangs: c.savedGangs(now)}
 	maps.DeleteFunc(saved.Preemptions, func(_ string, p Preemption) bool { return now.Sub(p.At) >= preemptionsKeptFor })
 	saved.MissingQueues, saved.Rejections = c.queueHistory.missingSince, c.rejections.saved()
+	if len(c.runs.series) > 0 {
+		saved.Series = maps.Clone(c.runs.series)
+	}
 	if len(c.groups.interrupted) > 0 {
 		saved.InterruptedPools = maps.Clone(c.groups.interrupted)
 	}
@@ -163,6 +169,7 @@ func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 		return x.equal(y) && x.ObservedAt.Equal(y.ObservedAt)
 	}) && maps.EqualFunc(c.savedGangs(now), saved.Gangs, SavedGang.equal) &&
 		maps.EqualFunc(c.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
+		c.runs.isSaved(saved.Series, now) &&
 		maps.EqualFunc(c.groups.interrupted, saved.InterruptedPools, time.Time.Equal) &&
 		slices.Equal(c.rejections.saved(), saved.Rejections)
 }

@@ -67,6 +67,10 @@ type Model struct {
 	// Ending are the nodes with a DrainAt.
 	Ending []*snapshot.Node
 
+	// Spent is what the placements of the decision cost because nodes are needed for longer, in dollars.
+	Spent   float64
+	updates uint64 // counts the calls of Update
+
 	// Evaluated counts the nodes that were considered for pods, as a measure of work.
 	Evaluated int64
 }
@@ -82,6 +86,9 @@ type Node struct {
 	bucket  *bucket
 	listed  bool // in Model.Drained
 	sharing bool // in Model.Sharing
+
+	bill     bill
+	billedIn uint64 // the update for which bill is valid
 }
 
 // capacity is what changes of a node in the course of a decision.
@@ -91,6 +98,7 @@ type capacity struct {
 	shared          []sharedGPU // never changed
 	terminating     snapshot.Resources
 	terminatingPods int
+	placedHours     float64 // the longest known runtime of the pods that were placed
 }
 
 // capacityOf returns the capacity of a node beside the pods that run there.
@@ -164,6 +172,7 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	}
 	m.snapshot, m.Evaluated = s, 0
 	m.version, m.latest = m.latest+1, m.latest+1
+	m.updates++
 	clear(m.diagnoses)
 	clear(m.surveys)
 	clear(m.runs)

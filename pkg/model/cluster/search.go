@@ -38,7 +38,8 @@ func (c Confinement) excludes(p *snapshot.Pod, n *Node) bool {
 // PlaceAll places pods in order until one fits no node, and returns that one; nil if all are placed.
 func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) {
 	checkpoint, scattered := m.journal.Checkpoint(), false
-	for _, p := range pods {
+	byEnd := s.Gang != nil && s.Gang.Runtime > 0 && len(m.snapshot.NodeGroups) > 0
+	for k, p := range pods {
 		n, err := m.find(p, &s)
 		if n == nil && scattered { // the preferences of earlier pods may be in the way
 			m.journal.Rollback(checkpoint)
@@ -48,10 +49,14 @@ func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) 
 		if err != nil || n == nil {
 			return p, err
 		}
-		if m.chooser != nil && !s.packed {
-			preferred := m.preferred(p, &s, n)
-			n, scattered = preferred, scattered || preferred != n
+		fullest := n
+		if byEnd && !s.packed {
+			n = m.cheapest(pods[k:], &s, n)
 		}
+		if m.chooser != nil && !s.packed {
+			n = m.preferred(p, &s, n)
+		}
+		scattered = scattered || n != fullest
 		c, request := n.capacity, p.RequestOn(n.Node)
 		c.free, c.freePods = c.free.Sub(request), c.freePods-1
 		placement := snapshot.PlannedChange{Pod: p, Node: n.Node}
@@ -66,6 +71,9 @@ func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) 
 			if err != nil {
 				return p, err
 			}
+		}
+		if byEnd && request.MilliGPU > 0 {
+			m.extend(n, &c, s.Gang.Runtime)
 		}
 		m.change(placement, n, c)
 	}

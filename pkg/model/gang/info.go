@@ -27,6 +27,8 @@ type Info struct {
 	// expected to create by itself.
 	NotCreated map[string]int
 
+	Runtime time.Duration // see LikelyRuntime
+
 	HasMinimum   bool // the whole minimum runs
 	Settled      bool // there is nothing to schedule
 	Started      bool // there is, and some pods run already, or capacity was vacated or reserved for the gang
@@ -79,6 +81,9 @@ func New(g *snapshot.Gang) *Info {
 		}
 	}
 	slices.SortStableFunc(i.Missing, func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) })
+	if g.ExpectedRuntime > 0 || g.EarlierRuntimes[0] > 0 {
+		i.Runtime = LikelyRuntime(g)
+	}
 	i.MissingRequest = Sum(i.Missing)
 	i.HasMinimum = len(i.Missing) == 0 && len(i.NotCreated) == 0
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""

@@ -130,6 +130,8 @@ func (x *Explainer) Text(r *Result) string {
 		return r.Progress.String() + "; no autoscaler has accepted the request for them"
 	case r.Progress != nil:
 		return joinTexts(r.Progress.String(), r.Progress.Obstacle())
+	case r.Purchase != nil && r.Purchase.OwnNodes:
+		return "nodes of its own cost less than the free GPUs of nodes that would end earlier"
 	case r.Purchase != nil:
 		return "no free capacity"
 	case r.Reason == plan.WaitingForPreemption:

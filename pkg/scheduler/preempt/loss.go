@@ -1,10 +1,13 @@
 package preempt
 
 import (
+	"cmp"
 	"math"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // A gang does not know how much longer it would wait for its fair share. So it destroys at most a part of what it has
@@ -50,24 +53,55 @@ func (s *search) waitFor(v *Victim) wait {
 		return wait{}
 	}
 	resource := v.Request.Dominant()
-	if v.Gang.Restarts > 0 || resource.Of(s.Request) == 0 { // it is young only because it has lost its work before
+	// A restarted gang without checkpoints is young only because it has lost its work before.
+	saves := v.Gang.CheckpointInterval > 0 || savesWhenEvicted(v.Gang, v.Pods[0])
+	if v.Gang.Restarts > 0 && !saves || v.Gang.Restarts >= maxRestarts || resource.Of(s.Request) == 0 {
 		return wait{seconds: math.Inf(1)}
 	}
 	var w wait
 	for _, p := range v.Pods {
-		lost := restartTime
-		if !p.Started.IsZero() {
-			lost += s.Now.Sub(p.Started)
-		}
+		lost, growth := s.lossOf(v.Gang, p)
 		weight := float64(q.ReclaimWaitFactor) * float64(resource.Of(p.Request)) / float64(resource.Of(s.Request))
-		w = w.plus(wait{weight * lost.Seconds(), weight})
+		w = w.plus(wait{weight * (restartTime + lost).Seconds(), weight * growth})
 	}
 	return w
 }
 
-// reclaimsFrom returns from when on the loss of a victim no longer counts.
+// lossOf returns the work that a pod loses if it is evicted now, and by how much that grows per second.
+func (s *search) lossOf(g *gang.Info, p *snapshot.Pod) (lost time.Duration, growth float64) {
+	ran := s.Now.Sub(cmp.Or(p.Started, s.Now))
+	switch {
+	case savesWhenEvicted(g, p):
+		return g.CheckpointTime, 0
+	case g.CheckpointInterval == 0:
+		return ran, 1
+	case ran < g.CheckpointInterval:
+		s.RequeueAt(s.Now.Add(g.CheckpointInterval - ran))
+		return ran, 1
+	}
+	return g.CheckpointInterval, 0 // it is not known when the last one was saved
+}
+
+// savesWhenEvicted reports whether the grace period of a pod is long enough for the checkpoint of its gang.
+func savesWhenEvicted(g *gang.Info, p *snapshot.Pod) bool {
+	return g.CheckpointTime > 0 && g.CheckpointTime <= p.TerminationGracePeriod()
+}
+
+// maxRestarts is how often a gang is stopped for the fair share of others within its own length.
+const maxRestarts = 2
+
+// reclaimsFrom returns from when on the loss of a victim no longer counts. After maxRestarts, it first runs to its end,
+// or for the timeout if its runtime is unknown.
 func (s *search) reclaimsFrom(v *Victim) time.Time {
-	return s.Gang.WaitingSince().Add(s.Queues.Of(v.Gang.Queue).ReclaimTimeout)
+	timeout := s.Queues.Of(v.Gang.Queue).ReclaimTimeout
+	from := s.Gang.WaitingSince().Add(timeout)
+	if v.Gang.Restarts < maxRestarts || !v.Whole {
+		return from
+	}
+	if end := cmp.Or(v.Started, s.Now).Add(cmp.Or(v.Gang.Runtime, timeout)); end.After(from) {
+		return end
+	}
+	return from
 }
 
 // isOwed reports whether the preemptor need not wait for the capacity of a victim: by its priority in their common

@@ -80,7 +80,7 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 	default:
 		v.cost.busy = 2
 	}
-	if !v.Started.IsZero() {
+	if !v.Started.IsZero() && (g.CheckpointTime == 0 || !savesWhenEvicted(g, pods[0])) { // which loses as little as a new one
 		v.cost.youngest = -v.Started.Unix()
 	}
 	return v

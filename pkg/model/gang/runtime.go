@@ -1,0 +1,32 @@
+package gang
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// LikelyRuntime returns how long a gang will probably run, 0 if that is unknown. Earlier runs count only if each would
+// have predicted the others within a factor of 1.5. Unlike ExpectedRuntime it is no promise, so it only chooses nodes.
+func LikelyRuntime(g *snapshot.Gang) time.Duration {
+	shortest, longest := slices.Min(g.EarlierRuntimes[:]), slices.Max(g.EarlierRuntimes[:])
+	if shortest <= 0 || longest > shortest+shortest/2 || g.ExpectedRuntime > 0 && !g.EndsByDeadline {
+		return g.ExpectedRuntime
+	}
+	return min(longest, cmp.Or(g.ExpectedRuntime, longest))
+}
+
+// Remaining returns how much longer a running pod of a gang will probably run. The longer work has run without a known
+// end, or beyond it, the longer it tends to go on.
+func Remaining(g *snapshot.Gang, p *snapshot.Pod, now time.Time) time.Duration {
+	runtime, ran := LikelyRuntime(g), now.Sub(cmp.Or(p.Started, now))
+	switch {
+	case runtime == 0:
+		return max(time.Hour, ran)
+	case !g.ExpectedEnd.IsZero(): // the pod may have joined the gang later
+		ran = g.ExpectedRuntime - g.ExpectedEnd.Sub(now)
+	}
+	return (runtime - ran).Abs()
+}

@@ -1,0 +1,52 @@
+package scheduler
+
+import (
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A gang that is spread over the free GPUs of many nodes keeps all of them alive until it ends. It gets nodes of its
+// own where that costs less.
+
+// maxOwnAttempts is the number of purchases after which a gang takes whatever is free.
+const maxOwnAttempts = 2
+
+// orOwnNodes returns a strategy that buys nodes for the gang alone if that costs less than what another one finds.
+func (d *decision) orOwnNodes(find strategy) strategy {
+	return func(item *queue.Item) Result {
+		checkpoint, before := d.journal.Checkpoint(), d.nodes.Spent
+		found := find(item)
+		shared := d.nodes.Spent - before
+		if !found.Holds || item.Gang.PurchaseAttempts >= maxOwnAttempts || !d.ownNodesCostLess(item, shared) {
+			return found
+		}
+		d.journal.Rollback(checkpoint)
+		o := d.outcome(item.Gang)
+		o.Purchase = d.newPurchase(item.Gang)
+		o.Purchase.OwnNodes = true
+		if own := d.buy(item); own.Holds && own.Purchase != nil && d.nodes.Spent-before < shared {
+			return own
+		}
+		d.journal.Rollback(checkpoint)
+		o.Purchase = nil
+		return find(item)
+	}
+}
+
+// ownNodesCostLess reports whether new nodes cost less than some dollars for a gang that can wait for them.
+func (d *decision) ownNodesCostLess(item *queue.Item, dollars float64) bool {
+	g := item.Gang
+	return dollars > 0 && item.Unit == nil && len(g.Running) == 0 && !g.NonPreemptible &&
+		d.newPurchase(g).CostOfOwnNodes(item.Pods) < dollars
+}
+
+// waitsForOwnNodes reports whether a gang leaves free capacity that would cost some dollars for the nodes that were
+// bought for it. It does so for at most twice their expected boot time.
+func (d *decision) waitsForOwnNodes(item *queue.Item, progress *scaling.Progress, dollars float64) bool {
+	return d.ownNodesCostLess(item, dollars) && !d.hasPassed(progress.ETA.Add(progress.ETA.Sub(progress.Since)))
+}
+
+func (d *decision) newPurchase(g *gang.Info) *scaling.Purchase {
+	return d.market.NewPurchase(g, d.queues.Path(g.Queue), d.homeZone(g))
+}

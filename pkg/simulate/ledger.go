@@ -1,0 +1,129 @@
+package simulate
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// ledger records what becomes of the jobs of a trace. All systems use it, so that they are measured alike.
+type ledger struct {
+	meter
+
+	runs     []*run
+	waiting  int // GPUs of the submitted jobs that do not run
+	finished int
+
+	traceEnd      time.Time // when the last job is submitted
+	traceDollars  float64
+	traceGPUHours float64
+
+	busyUntil time.Time     // the last event that is known to come, and may let a job start
+	patience  time.Duration // the longest idle time of a node group
+}
+
+// run is what became of a job.
+type run struct {
+	Job
+
+	gang      snapshot.GangID // with capmgr
+	submitted time.Time
+	first     time.Time     // when it started first; zero: it has not
+	started   time.Time     // zero: it does not run
+	finished  time.Time     // zero: it has not
+	saved     time.Duration // of its work, in checkpoints
+
+	evictions, interruptions int
+}
+
+const (
+	// stuckAfter is how long nothing may start or end until the remaining jobs count as unfinished. Limits on purchases
+	// are renewed within an hour.
+	stuckAfter = 3 * time.Hour
+	// maxInterruptions is how often a job is interrupted until it is given up. A long job without checkpoints may never
+	// finish on Spot instances.
+	maxInterruptions = 100
+)
+
+// newLedger returns a ledger, and adds the submissions of the jobs to some events.
+func (r *Replay) newLedger(e *events, submit func(*run)) *ledger {
+	l := &ledger{meter: meter{at: traceStart}, traceEnd: traceStart}
+	for _, j := range r.Jobs {
+		state := &run{Job: j, submitted: traceStart.Add(j.Submit)}
+		l.runs, l.traceEnd = append(l.runs, state), latest(l.traceEnd, state.submitted)
+		e.add(state.submitted, func() error {
+			l.advance(state.submitted, l.last)
+			l.waiting, l.traceDollars = l.waiting+j.GPUs, l.dollars
+			submit(state)
+			return nil
+		})
+	}
+	l.busyUntil = l.traceEnd
+	for _, refusal := range r.Refusals {
+		l.busyUntil = latest(l.busyUntil, traceStart.Add(refusal.Until))
+	}
+	for _, g := range r.Groups() {
+		for _, reservation := range g.Reservations {
+			l.busyUntil = latest(l.busyUntil, reservation.Start)
+		}
+	}
+	for _, g := range r.Config.NodeGroups {
+		l.patience = max(l.patience, idleTime(&g))
+	}
+	return l
+}
+
+// isOver reports whether the run ends before its next event, which is zero if there is none.
+func (l *ledger) isOver(next time.Time) bool {
+	return next.IsZero() || next.Sub(l.busyUntil) > stuckAfter+l.patience
+}
+
+// start starts a job, and calls finish at its end unless it is stopped before.
+func (l *ledger) start(r *run, now time.Time, e *events, finish func() error) {
+	r.started, r.first = now, cmp.Or(r.first, now)
+	end, stops := now.Add(r.Duration-r.saved), r.evictions+r.interruptions
+	l.waiting -= r.GPUs
+	if r.interruptions < maxInterruptions {
+		l.busyUntil = latest(l.busyUntil, end)
+	}
+	e.add(end, func() error {
+		if r.evictions+r.interruptions != stops {
+			return nil
+		}
+		l.keep(r, r.Duration-r.saved)
+		r.finished = end
+		l.finished++
+		return finish()
+	})
+}
+
+// stop stops a job that has lost a pod. It keeps the work up to its last checkpoint.
+func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
+	if r.started.IsZero() {
+		return
+	}
+	ran := now.Sub(r.started)
+	lost := ran
+	switch {
+	case r.CheckpointTime > 0 && (!interrupted || r.CheckpointTime <= spotNotice):
+		lost = 0
+	case r.CheckpointInterval > 0:
+		lost %= r.CheckpointInterval
+	}
+	l.keep(r, ran-lost)
+	l.usage.Running -= float64(r.GPUs) * lost.Hours()
+	l.usage.Evicted += float64(r.GPUs) * lost.Hours()
+	l.waiting += r.GPUs
+	if interrupted {
+		r.interruptions++
+	} else {
+		r.evictions++
+	}
+}
+
+// keep ends the current attempt of a job, of which some work lasts.
+func (l *ledger) keep(r *run, work time.Duration) {
+	l.traceGPUHours += float64(r.GPUs) * max(0, min(work, l.traceEnd.Sub(r.started))).Hours()
+	r.started, r.saved = time.Time{}, r.saved+work
+}
