@@ -22,7 +22,7 @@ import (
 
 // apiTypes returns the scheme with every kind that capmgr reads or writes.
 var apiTypes = sync.OnceValue(func() *runtime.Scheme {
-	return cli.NewScheme(apiextensionsv1.AddToScheme, external.AddToScheme)
+	return cli.NewScheme(apiextensionsv1.AddToScheme)
 })
 
 // restConfig returns the configuration for the API server of the file, of KUBECONFIG, or of the pod's service account,

@@ -108,7 +108,7 @@ func connect(cfg awssdk.Config, endpoint string) clients {
 	if endpoint != "" {
 		cfg.BaseEndpoint, cfg.ConfigSources = &endpoint, nil // which could name endpoints for single services
 	}
-	groups, machines := autoscaling.NewFromConfig(cfg), ec2.NewFromConfig(cfg)
+	groups, machines := autoscaling.NewFromConfig(cfg), newEC2Client(ec2.NewFromConfig(cfg))
 	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) { o.Region = pricingRegion(cfg.Region) })
 	return clients{
 		groups: groups, launch: groups, terminate: groups, sizes: groups,

@@ -6,7 +6,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	v1 "k8s.io/autoscaler/cluster-autoscaler/apis/provisioningrequest/autoscaling.x-k8s.io/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
@@ -20,9 +20,9 @@ const (
 
 // requestError returns a PendingError while a ProvisioningRequest may still succeed. Cluster Autoscaler would retry
 // after CapacityIsNotFound with increasing delays, but the gang tries another node group instead.
-func requestError(r *v1.ProvisioningRequest) error {
-	for _, kind := range []string{v1.Failed, v1.CapacityRevoked, v1.BookingExpired} {
-		c := meta.FindStatusCondition(r.Status.Conditions, kind)
+func requestError(r *unstructured.Unstructured) error {
+	for _, kind := range []string{conditionFailed, conditionCapacityRevoked, conditionBookingExpired} {
+		c := meta.FindStatusCondition(conditionsOf(r), kind)
 		if c == nil || c.Status != metav1.ConditionTrue {
 			continue
 		}
@@ -32,7 +32,7 @@ func requestError(r *v1.ProvisioningRequest) error {
 		}
 		return conditionError(c, policy)
 	}
-	c := meta.FindStatusCondition(r.Status.Conditions, v1.Provisioned)
+	c := meta.FindStatusCondition(conditionsOf(r), conditionProvisioned)
 	if c != nil && c.Status == metav1.ConditionFalse && c.Reason == capacityIsNotFound {
 		return conditionError(c, cloud.ErrInsufficientCapacity)
 	}
@@ -40,14 +40,14 @@ func requestError(r *v1.ProvisioningRequest) error {
 }
 
 // answerOf returns the latest answer of Cluster Autoscaler in its own words. It sets Accepted first.
-func answerOf(r *v1.ProvisioningRequest) cloud.PendingError {
-	for _, kind := range []string{v1.Provisioned, v1.Accepted} {
-		if c := meta.FindStatusCondition(r.Status.Conditions, kind); c != nil {
+func answerOf(r *unstructured.Unstructured) cloud.PendingError {
+	for _, kind := range []string{conditionProvisioned, conditionAccepted} {
+		if c := meta.FindStatusCondition(conditionsOf(r), kind); c != nil {
 			return cloud.PendingError{Message: c.Reason + ": " + c.Message}
 		}
 	}
 	return cloud.PendingError{NotAccepted: true, Message: fmt.Sprintf("no autoscaler has accepted ProvisioningRequest %s/%s; start Cluster Autoscaler "+
-		"with --enable-provisioning-requests=true and --kube-api-content-type=application/json", r.Namespace, r.Name)}
+		"with --enable-provisioning-requests=true and --kube-api-content-type=application/json", r.GetNamespace(), r.GetName())}
 }
 
 // conditionError wraps a policy with a condition of Cluster Autoscaler.

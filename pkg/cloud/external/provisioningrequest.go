@@ -13,20 +13,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
-	v1 "k8s.io/autoscaler/cluster-autoscaler/apis/provisioningrequest/autoscaling.x-k8s.io/v1"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
-
-// ProvisioningRequestKind is the kind that the API server must have for ProvisioningRequests.
-var ProvisioningRequestKind = v1.SchemeGroupVersion.WithKind("ProvisioningRequest")
-
-// AddToScheme registers ProvisioningRequests.
-func AddToScheme(s *runtime.Scheme) error { return v1.AddToScheme(s) }
 
 // Labels of ProvisioningRequests and PodTemplates.
 const (
@@ -55,8 +48,7 @@ type ProvisioningRequests struct {
 	client client.Client
 }
 
-// NewProvisioningRequests returns a provider. The scheme of its client needs AddToScheme, and the client must not read from
-// a cache.
+// NewProvisioningRequests returns a provider. Its client must not read from a cache.
 func NewProvisioningRequests(c client.Client) *ProvisioningRequests {
 	return &ProvisioningRequests{client: c}
 }
@@ -67,8 +59,8 @@ func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest
 	if len(r.Registered) >= r.Count {
 		return r.Registered, nil
 	}
-	request := &v1.ProvisioningRequest{ObjectMeta: metaOf(r)}
-	key, found := client.ObjectKeyFromObject(request), &v1.ProvisioningRequest{}
+	request := newRequest(metaOf(r))
+	key, found := client.ObjectKeyFromObject(request), request.DeepCopy()
 	err := p.client.Get(ctx, key, found)
 	switch {
 	case apierrors.IsNotFound(err) && r.Pending:
@@ -86,8 +78,8 @@ func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest
 }
 
 // create creates a ProvisioningRequest. Its PodTemplates come first: without them, it would fail permanently.
-func (p *ProvisioningRequests) create(ctx context.Context, r cloud.LaunchRequest, request *v1.ProvisioningRequest) error {
-	pods, err := p.annotatePods(ctx, r, request.Name)
+func (p *ProvisioningRequests) create(ctx context.Context, r cloud.LaunchRequest, request *unstructured.Unstructured) error {
+	pods, err := p.annotatePods(ctx, r, request.GetName())
 	if err != nil {
 		return err
 	}
@@ -95,17 +87,21 @@ func (p *ProvisioningRequests) create(ctx context.Context, r cloud.LaunchRequest
 	if err != nil {
 		return err
 	}
-	spec := &request.Spec
-	spec.ProvisioningClassName, spec.Parameters = r.Group.External.Class, map[string]v1.Parameter{}
+	parameters := map[string]any{}
 	for key, value := range r.Group.External.Parameters {
-		spec.Parameters[key] = v1.Parameter(value)
+		parameters[key] = value
 	}
+	var refs []any
 	var objects []client.Object
 	for k, set := range sets {
 		template := &corev1.PodTemplate{ObjectMeta: metaOf(r), Template: set.template}
-		template.Name = templateName(request.Name, k)
+		template.Name = templateName(request.GetName(), k)
 		objects = append(objects, template)
-		spec.PodSets = append(spec.PodSets, v1.PodSet{PodTemplateRef: v1.Reference{Name: template.Name}, Count: set.count})
+		ref := map[string]any{"name": template.Name}
+		refs = append(refs, map[string]any{"podTemplateRef": ref, "count": int64(set.count)})
+	}
+	request.Object["spec"] = map[string]any{
+		"provisioningClassName": r.Group.External.Class, "parameters": parameters, "podSets": refs,
 	}
 	for _, o := range append(objects, request) {
 		if err := p.client.Create(ctx, o); client.IgnoreAlreadyExists(err) != nil {
@@ -121,8 +117,8 @@ func (p *ProvisioningRequests) annotatePods(ctx context.Context, r cloud.LaunchR
 ) {
 	for _, ref := range r.Pods {
 		pod, err := p.patchPod(ctx, ref, func(pod *metav1.ObjectMeta) {
-			metav1.SetMetaDataAnnotation(pod, v1.ProvisioningRequestPodAnnotationKey, request)
-			metav1.SetMetaDataAnnotation(pod, v1.ProvisioningClassPodAnnotationKey, r.Group.External.Class)
+			metav1.SetMetaDataAnnotation(pod, consumeAnnotation, request)
+			metav1.SetMetaDataAnnotation(pod, classAnnotation, r.Group.External.Class)
 		})
 		if err != nil {
 			return nil, err
@@ -170,7 +166,7 @@ func isOwnedBy(o metav1.Object, uid string) bool {
 // Withdraw deletes the ProvisioningRequest, its PodTemplates and the annotations of the pods that still wait.
 func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchRequest) error {
 	meta := metaOf(r)
-	err := p.client.Delete(ctx, &v1.ProvisioningRequest{ObjectMeta: meta})
+	err := p.client.Delete(ctx, newRequest(meta))
 	if client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
 		return fmt.Errorf("delete ProvisioningRequest %s/%s: %w", meta.Namespace, meta.Name, err)
 	}
@@ -189,9 +185,9 @@ func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchReque
 			continue
 		}
 		_, err := p.patchPod(ctx, ref, func(pod *metav1.ObjectMeta) {
-			if pod.Annotations[v1.ProvisioningRequestPodAnnotationKey] == meta.Name { // and not a later request
-				delete(pod.Annotations, v1.ProvisioningRequestPodAnnotationKey)
-				delete(pod.Annotations, v1.ProvisioningClassPodAnnotationKey)
+			if pod.Annotations[consumeAnnotation] == meta.Name { // and not a later request
+				delete(pod.Annotations, consumeAnnotation)
+				delete(pod.Annotations, classAnnotation)
 			}
 		})
 		if err != nil && !errors.Is(err, cloud.ErrStale) {
