@@ -111,6 +111,20 @@ func TestCacheByClass(t *testing.T) {
 	}
 }
 
+func TestCacheWithDifferentMemory(t *testing.T) {
+	c, p := newChecker(t), newPod("p", withRequests("memory", "1050Ki"))
+	for kib := 1000; kib < 1100; kib++ {
+		n := newNode("n", withAllocatable("memory", strconv.Itoa(kib)+"Ki"))
+		c.Begin(snapshotOf(n))
+		if why := fits(t, c, p, n, nil); (why == "") != (kib >= 1050) {
+			t.Errorf("got reason %q for a node with %d KiB", why, kib)
+		}
+	}
+	if len(c.answers) != 2 {
+		t.Errorf("%d answers are cached, want one for nodes with enough memory and one for the others", len(c.answers))
+	}
+}
+
 func TestCacheIsLimited(t *testing.T) {
 	c := newChecker(t)
 	p, n := newPod("p"), newNode("n", withTaint("a", "", corev1.TaintEffectNoSchedule))

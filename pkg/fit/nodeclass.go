@@ -1,10 +1,12 @@
 package fit
 
 import (
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
+	"k8s.io/component-helpers/resource"
 
 	"github.com/capmgr/capmgr/pkg/devices"
 )
@@ -22,6 +24,8 @@ func isPerNodeLabel(label string) bool { return slices.Contains(perNodeLabels, l
 // NodeClass returns a hash that is equal for nodes that no Filter plugin can tell apart while they are empty. It covers
 // labels, taints, spec.unschedulable, allocatable resources, devices in ResourceSlices and declared features. No plugin reads annotations,
 // conditions, addresses or images, and taints with the effect PreferNoSchedule exclude no pod.
+//
+// Memory is the exception: instances of one type differ by some kilobytes, and would each have a class of their own.
 func NodeClass(node *corev1.Node, slices ...*resourcev1.ResourceSlice) string {
 	var d digest
 	var labels []string
@@ -42,7 +46,9 @@ func NodeClass(node *corev1.Node, slices ...*resourcev1.ResourceSlice) string {
 	if node.Spec.Unschedulable {
 		d.set("unschedulable", nil)
 	}
-	d.set("allocatable", quotedResources(node.Status.Allocatable))
+	allocatable := maps.Clone(node.Status.Allocatable)
+	delete(allocatable, corev1.ResourceMemory)
+	d.set("allocatable", quotedResources(allocatable))
 	if len(node.Status.DeclaredFeatures) > 0 {
 		d.set("features", node.Status.DeclaredFeatures)
 	}
@@ -54,4 +60,10 @@ func NodeClass(node *corev1.Node, slices ...*resourcev1.ResourceSlice) string {
 		d.set("devices", encoded([]map[string]int{counts}))
 	}
 	return d.sum()
+}
+
+// exceedsMemory reports whether the plugins find that an empty node has too little memory for a pod.
+func exceedsMemory(pod *corev1.Pod, node *corev1.Node) bool {
+	requests := resource.PodRequests(pod, resource.PodResourcesOptions{})
+	return amounts(requests).Memory > amounts(node.Status.Allocatable).Memory
 }

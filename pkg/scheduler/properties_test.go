@@ -199,9 +199,30 @@ func TestIncrementalDecisionMatchesFull(t *testing.T) {
 
 func comparePlans(t *testing.T, s *snapshot.Snapshot, fit cluster.Fitter) {
 	t.Helper()
-	if diff := cmp.Diff(planJSON(scheduler.DecideWithoutIndex(s, fit)), planJSON(scheduler.New(fit).Decide(s))); diff != "" {
+	distinct := clone(s)
+	for _, n := range distinct.Nodes {
+		n.Class += "/" + n.Name // the model skips only nodes of the same class
+	}
+	want := scheduler.New(originalClasses{fit}).Decide(distinct)
+	if diff := cmp.Diff(planJSON(want), planJSON(scheduler.New(fit).Decide(s))); diff != "" {
 		t.Fatalf("plans without (-) and with the index (+):\n%s", diff)
 	}
+}
+
+// originalClasses is a Fitter that ignores what follows a slash in the class of a node.
+type originalClasses struct{ cluster.Fitter }
+
+func (f originalClasses) Fits(p *snapshot.Pod, n *snapshot.Node, c []snapshot.PlannedChange, soon bool) (string, error) {
+	return f.Fitter.Fits(p, withOriginalClass(*n), c, soon)
+}
+
+func (f originalClasses) FitsClass(p *snapshot.Pod, n *snapshot.Node) string {
+	return f.Fitter.FitsClass(p, withOriginalClass(*n))
+}
+
+func withOriginalClass(n snapshot.Node) *snapshot.Node {
+	n.Class, _, _ = strings.Cut(n.Class, "/")
+	return &n
 }
 
 // planJSON returns all fields of a plan.

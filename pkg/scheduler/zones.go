@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -27,7 +26,7 @@ func (d *decision) zones(item *queue.Item) []string {
 	if home != "" {
 		return []string{home, ""}
 	}
-	free := d.nodes.FreeGPUs(cluster.Free)
+	free := d.nodes.FreeGPUs()
 	if single {
 		return slices.Sorted(maps.Keys(free))
 	}

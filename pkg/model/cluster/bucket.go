@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -12,16 +13,17 @@ import (
 type bucket struct {
 	bucketKey
 	nodes    []*Node
-	freeGPUs int64 // of all, in thousandths
+	freeGPUs int64              // of all, in thousandths
+	total    snapshot.Resources // allocatable
 }
 
 type bucketKey struct {
-	class, zone  string
-	name         string // of the node, where its class is unknown
-	allocatable  snapshot.Resources
-	gpuMemory    int64 // of one GPU
-	availability Availability
-	refusedBind  bool
+	class, zone        string
+	name               string // of the node, where its class is unknown
+	milliGPU, milliCPU int64  // allocatable; not the memory, in which instances of one type differ by some kilobytes
+	gpuMemory          int64  // of one GPU
+	availability       Availability
+	refusedBind        bool
 }
 
 // compareNodes orders the nodes of a bucket. It is called for each step of a binary search, so it compares names only if the
@@ -33,23 +35,32 @@ func compareNodes(a, b *Node) int {
 	if c := a.ReadyAt.Compare(b.ReadyAt); c != 0 {
 		return c
 	}
-	return cmp.Compare(a.Name, b.Name)
+	return strings.Compare(a.Name, b.Name)
 }
 
 func (b *bucket) insert(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Insert(b.nodes, at, n)
 	b.freeGPUs += n.free.MilliGPU
+	b.total = b.total.Add(n.Allocatable)
 }
 
 func (b *bucket) remove(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Delete(b.nodes, at, at+1)
 	b.freeGPUs -= n.free.MilliGPU
+	b.total = b.total.Sub(n.Allocatable)
 }
 
-// update changes the capacity of a node, and moves it to its new place. That is mostly near the old one.
-func (b *bucket) update(n *Node, c capacity) {
+// setCapacity changes the capacity of a node, and moves it to its new place. That is mostly near the old one.
+func (m *Model) setCapacity(n *Node, c capacity) {
+	m.rank(n, -1)
+	defer m.rank(n, 1)
+	if c.free == n.free { // as after an eviction
+		n.capacity = c
+		return
+	}
+	b := n.bucket
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.freeGPUs += c.free.MilliGPU - n.free.MilliGPU
 	n.capacity = c
@@ -63,10 +74,9 @@ func (b *bucket) update(n *Node, c capacity) {
 	b.nodes[at+k] = n
 }
 
-// next returns the index of the first node from k on that may have enough free GPUs and CPU for a request. Without the
-// index that is every node.
-func (b *bucket) next(k int, request snapshot.Resources, linear bool) int {
-	for k < len(b.nodes) && !linear {
+// next returns the index of the first node from k on that may have enough free GPUs and CPU for a request.
+func (b *bucket) next(k int, request snapshot.Resources) int {
+	for k < len(b.nodes) {
 		free := b.nodes[k].free
 		gpus := free.MilliGPU // may be negative, which only matters for pods that request some
 		if request.MilliGPU > 0 {

@@ -8,15 +8,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// TestBucketsOfRemovedNodes: nodes of one instance type differ by some bytes of memory. The search visits no buckets of those that
-// are gone.
-func TestBucketsOfRemovedNodes(t *testing.T) {
+// TestBuckets checks that nodes share a bucket although their memory differs, and that it is removed with them.
+func TestBuckets(t *testing.T) {
 	m := New(nil, &journal.Journal{})
-	for k := range int64(100) {
-		m.Update(&snapshot.Snapshot{Nodes: []*snapshot.Node{{Name: fmt.Sprint("n", k), Class: "g5", Usable: true, MaxPods: 10,
-			Allocatable: snapshot.Resources{MilliCPU: 4000, Memory: 16<<30 - k<<12}}}}, nil)
+	for class := range 10 {
+		s := &snapshot.Snapshot{}
+		for k := range int64(10) {
+			s.Nodes = append(s.Nodes, &snapshot.Node{Name: fmt.Sprint("n", k), Class: fmt.Sprint("class-", class),
+				Usable: true, MaxPods: 10, Allocatable: snapshot.Resources{MilliCPU: 4000, Memory: 16<<30 - k<<12}})
+		}
+		m.Update(s, nil)
 	}
 	if len(m.sorted) != 1 || len(m.buckets) != 1 {
-		t.Errorf("got %d buckets in order and %d by key for one node, want 1", len(m.sorted), len(m.buckets))
+		t.Errorf("got %d buckets in order and %d by key for one class, want 1", len(m.sorted), len(m.buckets))
 	}
 }

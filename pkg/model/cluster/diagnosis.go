@@ -108,12 +108,15 @@ func compareObstacles(a, b Obstacle) int {
 func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, freeGPUs, gpus int64)) error {
 	var mismatches []string
 	for _, b := range m.sorted {
-		if b.availability != Free || len(b.nodes) == 0 {
+		if b.availability != Free {
 			continue
 		}
-		mismatch := m.fit.FitsClass(p, b.nodes[0].Node)
+		mismatch, checked := "", false
 		for k := 0; k < len(b.nodes); {
-			n := b.nodes[k]
+			n, nodes, name := m.representative(p, b, k)
+			if !checked && p.Request.Memory <= n.Allocatable.Memory {
+				mismatch, checked = m.fit.FitsClass(p, n.Node), true
+			}
 			o, err := m.obstacle(p, n, s, mismatch)
 			if err != nil {
 				return err
@@ -121,12 +124,9 @@ func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, fr
 			if o.Kind == Mismatch && !slices.Contains(mismatches, o.Text) {
 				mismatches = append(mismatches, o.Text)
 			}
-			o.Nodes, o.Nearest = 1, n.Name
-			if gpus := p.RequestOn(n.Node).MilliGPU; gpus > 0 && gpus > n.free.MilliGPU {
-				o.Nodes, o.Nearest = m.withEqualGPUs(b, k)
-			}
+			o.Nodes, o.Nearest = nodes, name
 			add(o, max(0, n.free.MilliGPU), n.Allocatable.MilliGPU)
-			k += o.Nodes
+			k += nodes
 		}
 	}
 	for _, n := range m.unusable {
@@ -140,28 +140,55 @@ func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, fr
 	return nil
 }
 
+// representative returns a node that has the same obstacle for a pod as a number of nodes of a bucket from index k on,
+// and the name to report for them.
+func (m *Model) representative(p *snapshot.Pod, b *bucket, k int) (n *Node, nodes int, name string) {
+	n = b.nodes[k]
+	if request := p.RequestOn(n.Node); request.MilliGPU > max(0, n.free.MilliGPU) {
+		switch run := m.runAt(b, k); {
+		case request.Memory <= run.leastMemory || request.MilliGPU > b.milliGPU:
+			return n, run.nodes, run.firstName
+		case request.Memory > run.largest.Allocatable.Memory:
+			return run.largest, run.nodes, run.largest.Name
+		}
+	}
+	return n, 1, n.Name
+}
+
 // nodeRun is the nodes of a bucket with the same free GPUs.
 type nodeRun struct {
+	nodes       int
+	firstName   string
+	leastMemory int64 // allocatable
+	largest     *Node // the first by name of those with the most memory
+}
+
+type runKey struct {
 	version  uint64
 	bucket   *bucket
 	freeGPUs int64
 }
 
-// withEqualGPUs returns how many nodes from the first one of a run on have the same free GPUs, and the first of their names.
-func (m *Model) withEqualGPUs(b *bucket, first int) (nodes int, name string) {
-	run := nodeRun{m.version, b, b.nodes[first].free.MilliGPU}
-	if known, ok := m.runs[run]; ok {
-		return known.Nodes, known.Nearest
+// runAt returns the run of a node. It must be called for the first node of a run before the others.
+func (m *Model) runAt(b *bucket, k int) nodeRun {
+	first := b.nodes[k]
+	key := runKey{m.version, b, first.free.MilliGPU}
+	if known, ok := m.runs[key]; ok {
+		return known
 	}
-	name = b.nodes[first].Name
-	for _, n := range b.nodes[first:] {
-		if n.free.MilliGPU != run.freeGPUs {
+	run := nodeRun{firstName: first.Name, leastMemory: first.Allocatable.Memory, largest: first}
+	for _, n := range b.nodes[k:] {
+		if n.free.MilliGPU != key.freeGPUs {
 			break
 		}
-		nodes, name = nodes+1, min(name, n.Name)
+		run.nodes++
+		run.firstName, run.leastMemory = min(run.firstName, n.Name), min(run.leastMemory, n.Allocatable.Memory)
+		if more := n.Allocatable.Memory - run.largest.Allocatable.Memory; more > 0 || more == 0 && n.Name < run.largest.Name {
+			run.largest = n
+		}
 	}
-	m.runs[run] = Obstacle{Nodes: nodes, Nearest: name}
-	return nodes, name
+	m.runs[key] = run
+	return run
 }
 
 // obstacle returns why a pod cannot be placed on a usable node. mismatch is why it fits no node of the class, "" if it

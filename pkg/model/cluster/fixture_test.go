@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
@@ -40,7 +41,7 @@ func (f fitter) Fits(p *snapshot.Pod, n *snapshot.Node, changes []snapshot.Plann
 }
 
 func (fitter) FitsClass(p *snapshot.Pod, n *snapshot.Node) string {
-	if p.Class == "ordinary" && n.Class == "tainted" {
+	if p.Class == "ordinary" && strings.HasPrefix(n.Class, "tainted") {
 		return "taint not tolerated"
 	}
 	return ""

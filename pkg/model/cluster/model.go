@@ -2,6 +2,7 @@
 package cluster
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,8 @@ type Fitter interface {
 	// they have gone. changes are the pods that the decision has placed and evicted so far. An error says that the question
 	// could not be answered.
 	Fits(pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange, soon bool) (reason string, err error)
-	// FitsClass returns why no node of the node's class can run a pod of the pod's class, "" if one may.
+	// FitsClass returns why no node of the node's class can run a pod of the pod's class, "" if one may. The
+	// answer holds for all of them that have enough memory for the pod, if this node has.
 	FitsClass(pod *snapshot.Pod, node *snapshot.Node) (reason string)
 }
 
@@ -36,28 +38,31 @@ const (
 // indexes only nodes that have changed, and what a decision changes goes into the journal.
 type Model struct {
 	ByName   map[string]*Node         // usable nodes
-	Drained  []*Node                  // those with pods that are terminating, and some that had any
-	Sharing  []*Node                  // usable ones with shared GPUs, and some that had any
 	Upcoming []*Node                  // booting or purchased ones
 	Total    snapshot.Resources       // of both, before the decision buys any
 	Changes  []snapshot.PlannedChange // what the decision has placed and evicted so far
 
+	// Drained has the usable nodes with terminating pods, by the GPUs that are free when these are gone.
+	Drained ranking
+	// GPUsFreeSoon is how many thousandths of GPUs are free then on all usable nodes.
+	GPUsFreeSoon int64
+
 	journal *journal.Journal
 	fit     Fitter
 	chooser Chooser // fit, if it is one
-	linear  bool    // evaluate every node for every pod; see WithoutIndex
 
 	snapshot *snapshot.Snapshot
 	buckets  map[bucketKey]*bucket
 	sorted   []*bucket // in the order in which they were made
+	sharing  ranking   // usable nodes with shared GPUs, by the largest free part of one
 
 	version uint64 // of the last change, and of all before it
 	latest  uint64 // the highest version that was ever given
 
 	diagnoses map[diagnosisKey]*Diagnosis
 	surveys   map[diagnosisKey][]NodeSet
-	runs      map[nodeRun]Obstacle // with number and first name of the nodes
-	unusable  []*snapshot.Node     // that take no pods now
+	runs      map[runKey]nodeRun
+	unusable  []*snapshot.Node // that take no pods now
 
 	// Reservations is how many nodes are reserved: their capacity is open to some gangs and not to others.
 	Reservations int
@@ -83,9 +88,7 @@ type Node struct {
 	Reservation  *Reservation // nil: none
 
 	capacity
-	bucket  *bucket
-	listed  bool // in Model.Drained
-	sharing bool // in Model.Sharing
+	bucket *bucket
 
 	bill     bill
 	billedIn uint64 // the update for which bill is valid
@@ -138,11 +141,8 @@ func (c *capacity) suffices(p *snapshot.Pod, request snapshot.Resources, soon bo
 func New(fit Fitter, j *journal.Journal) *Model {
 	chooser, _ := fit.(Chooser)
 	return &Model{journal: j, fit: fit, chooser: chooser, snapshot: &snapshot.Snapshot{}, ByName: map[string]*Node{}, buckets: map[bucketKey]*bucket{},
-		diagnoses: map[diagnosisKey]*Diagnosis{}, surveys: map[diagnosisKey][]NodeSet{}, runs: map[nodeRun]Obstacle{}}
+		diagnoses: map[diagnosisKey]*Diagnosis{}, surveys: map[diagnosisKey][]NodeSet{}, runs: map[runKey]nodeRun{}}
 }
-
-// WithoutIndex makes the model evaluate every node for every pod. Tests compare the index with it.
-func (m *Model) WithoutIndex() { m.linear = true }
 
 // Upcoming is a node that is on its way.
 type Upcoming struct {
@@ -165,10 +165,11 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	for _, u := range upcoming {
 		m.Upcoming = append(m.Upcoming, m.add(&Node{Node: u.Node, Availability: Booting, ReadyAt: u.ReadyAt}))
 	}
-	m.removeEmptyBuckets()
+	maps.DeleteFunc(m.buckets, func(_ bucketKey, b *bucket) bool { return len(b.nodes) == 0 })
+	m.sorted = slices.DeleteFunc(m.sorted, func(b *bucket) bool { return len(b.nodes) == 0 })
 	m.Total = snapshot.Resources{}
 	for _, b := range m.sorted {
-		m.Total = m.Total.Add(b.allocatable.Times(int64(len(b.nodes))))
+		m.Total = m.Total.Add(b.total)
 	}
 	m.snapshot, m.Evaluated = s, 0
 	m.version, m.latest = m.latest+1, m.latest+1
@@ -187,39 +188,19 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	}
 }
 
-// removeEmptyBuckets keeps the search from visiting a bucket for each node that ever existed: instances of one type differ by
-// some bytes of memory.
-func (m *Model) removeEmptyBuckets() {
-	m.sorted = slices.DeleteFunc(m.sorted, func(b *bucket) bool {
-		if len(b.nodes) > 0 {
-			return false
-		}
-		delete(m.buckets, b.bucketKey)
-		return true
-	})
-}
-
 func (m *Model) remove(n *snapshot.Node) {
 	if node := m.ByName[n.Name]; node != nil {
 		node.bucket.remove(node)
 		delete(m.ByName, n.Name)
-		if node.listed {
-			m.Drained = slices.DeleteFunc(m.Drained, func(o *Node) bool { return o == node })
-		}
-		if node.sharing {
-			m.Sharing = slices.DeleteFunc(m.Sharing, func(o *Node) bool { return o == node })
-		}
+		m.rank(node, -1)
 	}
 }
 
 // add puts a node into its bucket.
 func (m *Model) add(n *Node) *Node {
 	n.capacity = capacityOf(n.Node)
-	if len(n.shared) > 0 && n.Availability == Free {
-		m.Sharing, n.sharing = append(m.Sharing, n), true
-	}
-	key := bucketKey{class: n.Class, zone: n.Zone, allocatable: n.Allocatable, gpuMemory: n.GPUMemory, availability: n.Availability,
-		refusedBind: n.RefusedBind}
+	key := bucketKey{class: n.Class, zone: n.Zone, milliGPU: n.Allocatable.MilliGPU, milliCPU: n.Allocatable.MilliCPU,
+		gpuMemory: n.GPUMemory, availability: n.Availability, refusedBind: n.RefusedBind}
 	if key.class == "" {
 		key.name = n.Name
 	}
@@ -230,10 +211,22 @@ func (m *Model) add(n *Node) *Node {
 		m.sorted = append(m.sorted, n.bucket)
 	}
 	n.bucket.insert(n)
-	if n.terminatingPods > 0 {
-		m.Drained, n.listed = append(m.Drained, n), true
-	}
+	m.rank(n, 1)
 	return n
+}
+
+// rank adds a usable node to the rankings that it belongs in, or removes it for sign -1.
+func (m *Model) rank(n *Node, sign int64) {
+	if n.Availability != Free {
+		return
+	}
+	m.GPUsFreeSoon += sign * n.FreeSoon().MilliGPU
+	if n.terminatingPods > 0 {
+		m.Drained.update(n, max(0, n.FreeSoon().MilliGPU), sign)
+	}
+	if len(n.shared) > 0 {
+		m.sharing.update(n, n.largestPart(), sign)
+	}
 }
 
 // AddPurchased adds a node that the decision buys.
@@ -304,8 +297,8 @@ func (m *Model) Unplace(p *snapshot.Pod, n *Node) {
 // Fill uses all free capacity of a node.
 func (m *Model) Fill(n *Node) {
 	before := n.capacity
-	n.bucket.update(n, capacity{})
-	m.journal.Record(func() { n.bucket.update(n, before) })
+	m.setCapacity(n, capacity{})
+	m.journal.Record(func() { m.setCapacity(n, before) })
 }
 
 // Evict makes the capacity of a bound pod Terminating. Sign -1 takes the eviction back.
@@ -319,9 +312,6 @@ func (m *Model) Evict(p *snapshot.Pod, sign int) {
 	if len(p.GPUGroups) > 0 {
 		c.shared = leaving(c.shared, p, sign)
 	}
-	if !n.listed {
-		m.Drained, n.listed = append(m.Drained, n), true
-	}
 	change := snapshot.PlannedChange{Pod: p}
 	if sign < 0 {
 		change.Node, change.GPUGroups = n.Node, p.GPUGroups
@@ -332,29 +322,23 @@ func (m *Model) Evict(p *snapshot.Pod, sign int) {
 // change sets the capacity of a node, and tells the Fitter where a pod is now.
 func (m *Model) change(planned snapshot.PlannedChange, n *Node, c capacity) {
 	before, changes, version := n.capacity, len(m.Changes), m.version
-	n.bucket.update(n, c)
+	m.setCapacity(n, c)
 	m.latest++
 	m.version = m.latest
 	planned.Version = m.version
 	m.Changes = append(m.Changes, planned)
 	m.journal.Record(func() {
-		n.bucket.update(n, before)
+		m.setCapacity(n, before)
 		m.Changes, m.version = m.Changes[:changes], version
 	})
 }
 
-// FreeGPUs returns how many thousandths of GPUs are free on usable nodes, or will be when the terminating pods are
-// gone, by zone.
-func (m *Model) FreeGPUs(upTo Availability) map[string]int64 {
+// FreeGPUs returns how many thousandths of GPUs are free on usable nodes, by zone.
+func (m *Model) FreeGPUs() map[string]int64 {
 	free := map[string]int64{}
 	for _, b := range m.sorted {
 		if b.availability == Free && len(b.nodes) > 0 {
 			free[b.zone] += b.freeGPUs
-		}
-	}
-	if upTo >= Terminating {
-		for _, n := range m.Drained {
-			free[n.Zone] += n.terminating.MilliGPU
 		}
 	}
 	return free

@@ -21,6 +21,7 @@ func drawNode(t *rapid.T, name string) *snapshot.Node {
 	n := newNode(name, rapid.Int64Range(0, 4).Draw(t, "GPUs"))
 	n.Class = rapid.SampledFrom([]string{"plain", "tainted", ""}).Draw(t, "class")
 	n.Zone = rapid.SampledFrom([]string{"", "z1", "z2"}).Draw(t, "zone")
+	n.Allocatable.Memory -= rapid.Int64Range(0, 2).Draw(t, "less memory")
 	n.MaxPods = rapid.IntRange(1, 6).Draw(t, "maxPods")
 	for k := range rapid.IntRange(0, 3).Draw(t, "pods") {
 		p := running(n, fmt.Sprintf("%s-%d", name, k), rapid.Int64Range(0, 2).Draw(t, "GPUs of a pod"))
@@ -32,6 +33,7 @@ func drawNode(t *rapid.T, name string) *snapshot.Node {
 func drawPod(t *rapid.T) *snapshot.Pod {
 	p := &snapshot.Pod{Class: rapid.SampledFrom([]string{"", "plain", "ordinary", "spread"}).Draw(t, "class of a pod"),
 		Request: resources(rapid.Int64Range(0, 3).Draw(t, "requested GPUs"), rapid.Int64Range(0, 6).Draw(t, "requested CPUs"))}
+	p.Request.Memory = rapid.SampledFrom([]int64{1 << 30, 2 << 30, 64<<30 - 1, 65 << 30}).Draw(t, "requested memory")
 	p.NeedsPerNodeCheck = p.Class == "spread"
 	return p
 }
@@ -51,6 +53,11 @@ func changeModel(t *rapid.T, models []*cluster.Model, nodes []*snapshot.Node) {
 		for _, m := range models[1:] {
 			if got := place(m, p, s); got != want {
 				t.Fatalf("%+v is placed on node %q with the index and on %q without", p, want, got)
+			}
+			a, _ := models[0].Diagnose(p, s)
+			b, _ := m.Diagnose(p, s)
+			if diff := cmp.Diff(a.Obstacles, b.Obstacles); diff != "" {
+				t.Fatalf("obstacles with (-) and without the index (+):\n%s", diff)
 			}
 		}
 	case change < 8:
@@ -88,7 +95,7 @@ type state struct {
 }
 
 func stateOf(m *cluster.Model, nodes []*snapshot.Node) state {
-	s := state{Free: map[string]snapshot.Resources{}, FreeSoon: map[string]snapshot.Resources{}, FreeGPUs: m.FreeGPUs(cluster.Free), Changes: slices.Clone(m.Changes), Total: m.Total}
+	s := state{Free: map[string]snapshot.Resources{}, FreeSoon: map[string]snapshot.Resources{}, FreeGPUs: m.FreeGPUs(), Changes: slices.Clone(m.Changes), Total: m.Total}
 	all := slices.Clone(m.Upcoming)
 	for _, n := range nodes {
 		all = append(all, m.ByName[n.Name])
@@ -112,8 +119,12 @@ func TestIndexAndRollback(t *testing.T) {
 		}
 		upcoming := []cluster.Upcoming{{Node: newNode("booting", 2), ReadyAt: now.Add(time.Minute)}}
 		indexed, j := newModel(nodes, upcoming...)
-		linear, k := newModel(nodes, upcoming...)
-		linear.WithoutIndex()
+		distinct := make([]*snapshot.Node, len(nodes))
+		for k, n := range nodes {
+			distinct[k] = new(*n)
+			distinct[k].Class += "/" + n.Name // the model skips only nodes of the same class
+		}
+		linear, k := newModel(distinct, upcoming...)
 		models, journals := []*cluster.Model{indexed, linear}, []*journal.Journal{j, k}
 
 		type checkpoint struct {

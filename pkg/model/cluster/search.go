@@ -100,12 +100,9 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 			continue
 		}
 		request := p.RequestOn(b.nodes[0].Node)
-		for k := b.next(0, request, m.linear); k < len(b.nodes); k = b.next(k+1, request, m.linear) {
+		for k := b.next(0, request); k < len(b.nodes); k = b.next(k+1, request) {
 			n := candidate{b.nodes[k], b.availability}
 			if best.Node != nil && !n.betterThan(&best, p) {
-				if m.linear {
-					continue
-				}
 				break // the others are worse still
 			}
 			if !n.suffices(p, request, false) {
@@ -115,18 +112,15 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 			case err != nil:
 				return nil, err
 			case reason == "":
-				best = n
-				if !m.linear {
-					k = len(b.nodes) // the others are worse
-				}
+				best, k = n, len(b.nodes) // the others are worse
 			case p.NeedsPerNodeCheck || m.fit.FitsClass(p, n.Node.Node) == "":
 				refused = append(refused, candidate{n.Node, max(n.at, Terminating)})
-			case !m.linear:
+			default:
 				k = len(b.nodes) // nor does it fit the others
 			}
 		}
 	}
-	if s.UpTo < Terminating {
+	if s.UpTo < Terminating || len(m.Drained) == 0 {
 		return best.Node, nil
 	}
 	return m.findTerminating(p, s, best, refused)
@@ -135,16 +129,9 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 // findTerminating returns a node on which a pod fits when others have terminated, if that is better than the best one so far.
 // They may run on the same node, or have kept the pod from nodes that it was refused, such as all those of a zone.
 func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refused []candidate) (*Node, error) {
-	var candidates []candidate
-	anyTerminates := false
-	for _, n := range m.Drained {
-		anyTerminates = anyTerminates || n.terminatingPods > 0
-		if n.terminatingPods > 0 && (p.Request.MilliGPU == 0 || n.free.MilliGPU+n.terminating.MilliGPU > 0) {
-			candidates = append(candidates, candidate{n, Terminating})
-		}
-	}
-	if anyTerminates {
-		candidates = append(candidates, refused...)
+	candidates := refused
+	for _, r := range m.Drained.atLeast(leastGPUs(p)) {
+		candidates = append(candidates, candidate{r.node, Terminating})
 	}
 	for _, n := range candidates {
 		if !n.suffices(p, p.RequestOn(n.Node.Node), true) || !s.inZone(p, n.Zone) || best.Node != nil && !n.betterThan(&best, p) {
@@ -197,8 +184,10 @@ func (m *Model) FitsEmpty(p *snapshot.Pod, n *snapshot.Node) (string, error) {
 
 // MayFit reports whether a pod may fit one of the nodes when nothing else runs there.
 func (m *Model) MayFit(p *snapshot.Pod) bool {
-	return slices.ContainsFunc(m.sorted, func(b *bucket) bool { return len(b.nodes) > 0 && m.Suits(p, b.nodes[0].Node) }) ||
-		slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return unusable(p, n).Kind == Unusable })
+	return slices.ContainsFunc(m.sorted, func(b *bucket) bool {
+		k := slices.IndexFunc(b.nodes, func(n *Node) bool { return p.Request.Memory <= n.Allocatable.Memory })
+		return k >= 0 && m.Suits(p, b.nodes[k].Node)
+	}) || slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return unusable(p, n).Kind == Unusable })
 }
 
 // Suits reports whether a node is of a size and a class that a pod can use.

@@ -58,6 +58,22 @@ func leaving(list []sharedGPU, p *snapshot.Pod, sign int) []sharedGPU {
 // partOf returns how many thousandths of each of its shared GPUs a pod uses, if it uses so much in all.
 func partOf(p *snapshot.Pod, milliGPU int64) int64 { return milliGPU / int64(p.SharedGPUs) }
 
+// leastGPUs returns how many thousandths of GPUs a pod uses at least, on any node.
+func leastGPUs(p *snapshot.Pod) int64 {
+	if p.GPUMemory > 0 {
+		return 1
+	}
+	return p.Request.MilliGPU
+}
+
+// largestPart returns the most thousandths that are free of one shared GPU.
+func (c *capacity) largestPart() (part int64) {
+	for _, g := range c.shared {
+		part = max(part, 1000-g.used)
+	}
+	return part
+}
+
 // wholeGPUs returns how many thousandths of GPUs are free that no pods share.
 func (c *capacity) wholeGPUs(soon bool) int64 {
 	free := c.free.MilliGPU
@@ -108,9 +124,6 @@ func (c *capacity) newHolders(p *snapshot.Pod, milliGPU int64, soon bool) int {
 
 // chooseGPUs returns the groups of the shared GPUs that a pod gets on a node: GPUs that are shared already, then others.
 func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
-	if n.Availability == Free && !n.sharing {
-		m.Sharing, n.sharing = append(m.Sharing, n), true
-	}
 	groups := n.startedGPUs(partOf(p, milliGPU), !n.hasGPUs(p, milliGPU, false))
 	groups = groups[:min(len(groups), p.SharedGPUs)]
 	for k := 0; len(groups) < p.SharedGPUs; k++ {
@@ -149,13 +162,13 @@ func gpuShortage(p *snapshot.Pod, request snapshot.Resources) string {
 // is none.
 func (m *Model) findSharing(p *snapshot.Pod, s *Search) (*Node, error) {
 	var best candidate
-	for _, node := range m.Sharing {
-		n, request := candidate{node, Free}, p.RequestOn(node.Node)
+	for _, r := range m.sharing.atLeast(max(1, partOf(p, leastGPUs(p)))) {
+		n, request := candidate{r.node, Free}, p.RequestOn(r.node.Node)
 		if !n.suffices(p, request, false) || n.newHolders(p, request.MilliGPU, false) > 0 || !s.inZone(p, n.Zone) ||
 			best.Node != nil && !n.betterThan(&best, p) {
 			continue
 		}
-		reason, err := m.fits(p, node, s, false)
+		reason, err := m.fits(p, r.node, s, false)
 		if err != nil {
 			return nil, err
 		}
