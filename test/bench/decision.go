@@ -3,59 +3,79 @@ package main
 import (
 	"context"
 	"fmt"
+	"runtime"
+	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/test/bench/decision"
 )
 
-// warmEvents is the number of events of each kind, enough to include garbage collection in the average.
-const warmEvents = 200
-
-// decide measures decisions on a generated cluster, and Cluster Autoscaler's simulation of the same pods and nodes. It needs
-// no control plane, and runs one round.
-func decide(shape decision.Shape) func(context.Context, *bench) ([]measure, error) {
-	return func(_ context.Context, b *bench) ([]measure, error) {
-		b.say("%d nodes, %d pods running, %d pending", shape.Nodes, shape.Running.Count*shape.Running.Pods, shape.Pending.Count*shape.Pending.Pods)
-		t, err := decision.Measure(shape, warmEvents)
+// cold returns the average of the first decisions of new managers, as many as take half a second. A single one may or
+// may not include a garbage collection. There is one thread, because idle ones add processor time.
+func cold(t *decision.Topology) (mean decision.Result, err error) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	objects := t.Objects()
+	runtime.GC()
+	runs := 0
+	for ; mean.Total() < time.Second/2; runs++ {
+		r, err := decision.Cold(objects)
 		if err != nil {
-			return nil, err
+			return mean, err
 		}
-		millis := func(d time.Duration) []float64 { return []float64{float64(d) / float64(time.Millisecond)} }
-		out := []measure{
-			over("first snapshot", "CPU ms", 0, millis(t.Snapshot)),
-			over("cold decision", "CPU ms", 0, millis(t.Cold)),
-			over("Cluster Autoscaler, same pods and nodes", "CPU ms", 0, millis(t.Yardstick)),
-			over("cold decision / Cluster Autoscaler", "ratio", 0.02, []float64{float64(t.Cold) / float64(t.Yardstick)}),
-			over("memory per pod", "bytes", 2048, []float64{t.BytesPerPod}),
+		if r.Work != t.Want {
+			return mean, fmt.Errorf("capmgr has decided %+v, want %+v", r.Work, t.Want)
 		}
-		for _, e := range decision.Events {
-			// Little is decided anew after an event. Most of this time is for the texts that tell gangs their place in the queue.
-			out = append(out, over("decision after "+e.Name+" / cold decision", "ratio", 0.05, []float64{float64(t.Warm[e.Name]) / float64(t.Snapshot+t.Cold)}))
-		}
-		return out, nil
+		mean.Load += r.Load
+		mean.Decide += r.Decide
 	}
+	mean.Load /= time.Duration(runs)
+	mean.Decide /= time.Duration(runs)
+	return mean, nil
 }
 
-// one measures a single decision on a new cluster in each round, and Cluster Autoscaler's simulation, which does not evict.
-func one(shape decision.Shape, evicted int) func(context.Context, *bench) ([]measure, error) {
-	return func(_ context.Context, b *bench) ([]measure, error) {
-		b.say("%d nodes, %d pods running, %d pending", shape.Nodes, shape.Running.Count*shape.Running.Pods, shape.Pending.Count*shape.Pending.Pods)
-		var capmgr, autoscaler, ratio []float64
+// growth measures how much longer ten times the nodes and pods take.
+func growth(_ context.Context, b *bench) (out []measure, err error) {
+	for _, family := range decision.Families {
+		var ratios []float64
 		for range b.rounds {
-			took, yardstick, gone, err := decision.MeasureOne(shape)
+			small, err := cold(family.Of(100))
 			if err != nil {
-				return nil, err
+				return nil, fmt.Errorf("%s: %w", family.Name, err)
 			}
-			if gone != evicted {
-				return nil, fmt.Errorf("the decision evicts %d pods, want %d", gone, evicted)
+			large, err := cold(family.Of(1000))
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", family.Name, err)
 			}
-			capmgr, autoscaler = append(capmgr, milli(took)), append(autoscaler, milli(yardstick))
-			ratio = append(ratio, took.Seconds()/yardstick.Seconds())
+			ratios = append(ratios, large.Total().Seconds()/small.Total().Seconds())
 		}
-		return []measure{
-			over("decision", "CPU ms", 0, capmgr),
-			over("Cluster Autoscaler, same pods and nodes", "CPU ms", 0, autoscaler),
-			over("decision / Cluster Autoscaler", "ratio", 0, ratio),
-		}, nil
+		out = append(out, over(family.Name+": 1,000 nodes / 100 nodes", "ratio", 0, ratios))
 	}
+	return out, nil
+}
+
+// events measures the time from an event in a full cluster to the plan.
+func events(context.Context, *bench) (out []measure, err error) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	f, err := decision.NewFull(5000)
+	if err != nil {
+		return nil, err
+	}
+	times := make([][]float64, len(decision.Events))
+	for round := range 100 {
+		for k, e := range decision.Events {
+			took, _ := f.After(e, round)
+			times[k] = append(times[k], milli(took))
+		}
+	}
+	for k, e := range decision.Events {
+		out = append(out, over(e.Name, "CPU ms", 0, times[k]))
+	}
+	all := slices.Concat(times...)
+	slices.Sort(all)
+	return append(out,
+		over("all events", "CPU ms", 20, all),
+		over("all events, 99th percentile", "CPU ms", 50, []float64{all[len(all)*99/100-1]}),
+		over("memory per pod", "bytes", 2048, []float64{f.BytesPerPod})), nil
 }

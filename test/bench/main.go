@@ -20,17 +20,14 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/spf13/cobra"
 	ctrl "sigs.k8s.io/controller-runtime"
-
-	"github.com/capmgr/capmgr/test/bench/decision"
 )
 
 // benchmarks are run in this order.
 var benchmarks = []benchmark{
-	{name: "decide-1000", about: "1,000 nodes of 4 GPUs, 2,000 pending gangs of 5 pods in 100 queues", run: decide(decision.Thousand)},
-	{name: "decide-5000", about: "5,000 nodes with running pods, 5,000 pending pods", run: decide(decision.FiveThousand)},
-	{name: "reclaim-gang", about: "a gang of 250 pods reclaims 250 GPUs on 500 full nodes", run: one(decision.ReclaimGang, 250)},
-	{name: "reclaim-singles", about: "1,000 pods reclaim GPUs, up to the eviction limit of a cycle", run: one(decision.ReclaimSingles, 256)},
-	{name: "unschedulable", about: "a gang of 512 pods that lacks 12 GPUs", run: one(decision.Unschedulable, 0)},
+	{name: "kai", about: "the first decision, beside KAI Scheduler", run: besideKAI},
+	{name: "kai-short", about: "the same on small clusters, compared with the documented ratios", run: shortRun},
+	{name: "growth", about: "the first decision on ten times the nodes and pods", run: growth},
+	{name: "events", about: "single events in a full cluster of 5,000 nodes and 50,000 pods", run: events},
 	{name: "scale-up", about: "200 pending gangs and 20 node groups", run: scaleUp},
 	{name: "scale-up-optimum", about: "small gangs, compared with the optimum", run: scaleUpOptimum},
 	{name: "bind-gang", about: "a gang of 1 head and 20 GPU workers, from the last GPU advertised to all bound", run: bindGang},

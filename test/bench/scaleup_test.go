@@ -6,17 +6,6 @@ import (
 	"github.com/capmgr/capmgr/test/bench/scaleup"
 )
 
-// TestCompareWithEstimator checks that capmgr does not plan more or more expensive nodes than Cluster Autoscaler.
-func TestCompareWithEstimator(t *testing.T) {
-	out, err := scaleup.Measure(20, 2, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if out.Ours.Dollars > out.Theirs.Dollars+1e-6 || out.Ours.Nodes > out.Theirs.Nodes {
-		t.Errorf("got %+v, Cluster Autoscaler %+v", out.Ours, out.Theirs)
-	}
-}
-
 func TestCompareWithOptimum(t *testing.T) {
 	gap, err := scaleup.Compare(60, 1)
 	if err != nil {

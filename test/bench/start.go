@@ -32,7 +32,7 @@ const (
 	startClusters, startEach = 500, 100 // RayClusters, and pods in each
 	startPods                = startClusters * startEach
 	// maxStart is the maximum time from the start of the process to the first bound pod, in seconds.
-	maxStart = 60
+	maxStart = 45
 )
 
 // start measures the first decision of a manager that is started on a large cluster, and its memory. In the same run, a process

@@ -1,6 +1,5 @@
 // Yardstick answers with Cluster Autoscaler's own simulator, for comparison with capmgr's decisions.
 //
-//	yardstick schedule <cluster.json   places pending pods on the nodes of a cluster
 //	yardstick estimate <gangs.json     finds the cheapest nodes for gangs of pods
 //
 // It is a program in a module of its own because Cluster Autoscaler 1.33 compiles only with the scheduler of Kubernetes
@@ -31,15 +30,10 @@ func main() {
 }
 
 func run(args []string) error {
-	if len(args) == 1 {
-		switch args[0] {
-		case "schedule":
-			return answer(schedule)
-		case "estimate":
-			return answer(estimate)
-		}
+	if len(args) != 1 || args[0] != "estimate" {
+		return errors.New("usage: yardstick estimate")
 	}
-	return errors.New("usage: yardstick schedule|estimate")
+	return answer(estimate)
 }
 
 // answer reads a request from standard input and writes the response to standard output.

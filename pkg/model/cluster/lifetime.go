@@ -57,7 +57,7 @@ func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
 func (b *bucket) sample(p *snapshot.Pod) iter.Seq[*Node] {
 	return func(yield func(*Node) bool) {
 		least, seen := p.Request, 0
-		for k := b.next(0, least, false); k < len(b.nodes); k = b.next(k+1, least, false) {
+		for k := b.next(0, least); k < len(b.nodes); k = b.next(k+1, least) {
 			n := b.nodes[k]
 			if n.suffices(p, p.Request, false) && !yield(n) {
 				return

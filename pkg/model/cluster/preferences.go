@@ -50,13 +50,13 @@ func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes [
 	least := snapshot.Resources{MilliGPU: fullest.free.MilliGPU, MilliCPU: p.Request.MilliCPU}
 	alone := s.Gang != nil && s.Gang.Kind == "Pod" && !s.Gang.SingleZone // a zone only keeps the pods of a gang together
 	for _, b := range m.sorted {
-		hasGPUs := b.allocatable.MilliGPU > 0
+		hasGPUs := b.milliGPU > 0
 		if b.availability != Free || b.refusedBind || !alone && !s.inZone(p, b.zone) ||
 			hasGPUs != (fullest.Allocatable.MilliGPU > 0) {
 			continue
 		}
 		limit := len(nodes) + maxScored
-		for _, n := range b.nodes[b.next(0, least, false):] {
+		for _, n := range b.nodes[b.next(0, least):] {
 			if n.free.MilliGPU > least.MilliGPU || len(nodes) == limit {
 				break
 			}

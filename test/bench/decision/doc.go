@@ -1,3 +1,2 @@
-// Package decision measures the CPU time of decisions on large generated clusters, and that of Cluster Autoscaler's
-// simulation of the same pods and nodes.
+// Package decision measures the processor time of decisions on generated clusters.
 package decision

@@ -15,21 +15,6 @@ import (
 	"github.com/capmgr/capmgr/test/localcluster"
 )
 
-// Cluster is nodes, the pods that run on them, and pods that wait for nodes.
-type Cluster struct {
-	Nodes            []*corev1.Node
-	Running, Pending []*corev1.Pod
-}
-
-// Scheduled is how many of the pending pods fit, and how long it took to find out.
-type Scheduled struct {
-	Scheduled     int
-	ProcessorTime time.Duration // without building the snapshot of the cluster
-}
-
-// Schedule places the pending pods as Cluster Autoscaler does before it considers new nodes.
-func Schedule(c Cluster) (out Scheduled, err error) { return out, ask("schedule", c, &out) }
-
 // Demand is gangs of pods, and the node groups that nodes can be added to.
 type Demand struct {
 	NodeGroups []NodeGroup

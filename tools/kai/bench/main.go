@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"flag"
 	"log"
 	"os"
 	"runtime"
@@ -22,6 +23,16 @@ type result struct {
 }
 
 func main() {
+	limit := flag.Duration("limit", time.Minute, "processor time after which to exit with status 3")
+	flag.Parse()
+	go func() {
+		for range time.Tick(time.Second) {
+			if processorTime() > *limit {
+				os.Exit(3)
+			}
+		}
+	}()
+
 	var t topology
 	if err := json.NewDecoder(os.Stdin).Decode(&t); err != nil {
 		log.Fatalf("read topology: %v", err)

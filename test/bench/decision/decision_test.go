@@ -1,0 +1,68 @@
+package decision
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestTopologies(t *testing.T) {
+	for _, family := range Families {
+		topology := family.Of(52)
+		if got, err := Cold(topology.Objects()); err != nil || got.Work != topology.Want {
+			t.Errorf("%s: got %+v and error %v, want %+v", family.Name, got.Work, err, topology.Want)
+		}
+	}
+}
+
+// TestEvents checks that the cluster is full: pods start only on the GPUs that an event adds.
+func TestEvents(t *testing.T) {
+	f, err := NewFull(250)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[string]Work{"a job ends": {Bound: gpusPerNode}, "a node joins": {Bound: gpusPerNode}}
+	for _, e := range Events {
+		if _, got := f.After(e, 0); got != want[e.Name] {
+			t.Errorf("%s: got %+v, want %+v", e.Name, got, want[e.Name])
+		}
+	}
+}
+
+func BenchmarkCold(b *testing.B) {
+	for _, family := range Families {
+		for _, nodes := range []int{100, 1000} {
+			b.Run(fmt.Sprint(family.Name, "/", nodes), func(b *testing.B) {
+				objects := family.Of(nodes).Objects()
+				var sum Result
+				for b.Loop() {
+					r, err := Cold(objects)
+					if err != nil {
+						b.Fatal(err)
+					}
+					sum.Load += r.Load
+					sum.Decide += r.Decide
+				}
+				b.ReportMetric(1000*sum.Load.Seconds()/float64(b.N), "load-ms")
+				b.ReportMetric(1000*sum.Decide.Seconds()/float64(b.N), "decide-ms")
+			})
+		}
+	}
+}
+
+func BenchmarkEvents(b *testing.B) {
+	f, err := NewFull(5000)
+	if err != nil {
+		b.Fatal(err)
+	}
+	seconds := make([]float64, len(Events))
+	for round := 0; b.Loop(); round++ {
+		for k, e := range Events {
+			took, _ := f.After(e, round)
+			seconds[k] += took.Seconds()
+		}
+	}
+	for k, e := range Events {
+		b.Logf("%s: %.1f ms", e.Name, 1000*seconds[k]/float64(b.N))
+	}
+	b.ReportMetric(f.BytesPerPod, "B/pod")
+}

@@ -1,0 +1,126 @@
+package decision
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/ray"
+)
+
+// epoch is the time of the first decision.
+var epoch = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+
+// Objects returns the API objects of a topology.
+func (t *Topology) Objects() (objects []metav1.Object) {
+	for _, q := range t.Queues {
+		objects = append(objects, q.object())
+	}
+	for k, name := range t.Nodes {
+		objects = append(objects, newNode(name, k))
+	}
+	for k, j := range t.Jobs {
+		objects = append(objects, j.objects(epoch.Add(time.Duration(k-len(t.Jobs))*time.Second))...)
+	}
+	return objects
+}
+
+func metaOf(namespace, name string, created time.Time) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID(name),
+		CreationTimestamp: metav1.NewTime(created), Labels: map[string]string{}}
+}
+
+func (q Queue) object() *queuev2.Queue {
+	free := queuev2.QueueResource{Quota: queuev2.Unlimited, Limit: queuev2.Unlimited, OverQuotaWeight: 1}
+	gpu := queuev2.QueueResource{Quota: q.Quota, Limit: queuev2.Unlimited, OverQuotaWeight: q.Weight}
+	return &queuev2.Queue{ObjectMeta: metaOf("", q.Name, epoch.AddDate(0, -1, 0)), Spec: queuev2.QueueSpec{
+		ParentQueue: q.Parent, Resources: &queuev2.QueueResources{GPU: gpu, CPU: free, Memory: free}}}
+}
+
+// newNode returns a node that lacks some pages of memory: instances of one type are not exactly equal.
+func newNode(name string, pages int) *corev1.Node {
+	resources := amounts(96, 768e9-4096*int64(pages), gpusPerNode)
+	resources[corev1.ResourcePods] = *resource.NewQuantity(110, resource.DecimalSI)
+	n := &corev1.Node{ObjectMeta: metaOf("", name, epoch.AddDate(0, -1, 0))}
+	n.Labels[corev1.LabelHostname], n.Spec.ProviderID = name, providerID(name)
+	n.Status = corev1.NodeStatus{Allocatable: resources, Capacity: resources,
+		Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}}
+	return n
+}
+
+func providerID(node string) string { return "aws:///us-east-1a/i-" + node }
+
+// objects returns the owner of a job, and then its pods. Each queue has a namespace.
+func (j Job) objects(created time.Time) []metav1.Object {
+	owner, ref := j.owner(created)
+	objects := []metav1.Object{owner}
+	for k, node := range j.Pods {
+		gpus, group := j.GPUs, "workers"
+		if j.Ray && k == 0 {
+			gpus, group = 0, ray.HeadGroup
+		}
+		t := template(gpus)
+		p := &corev1.Pod{ObjectMeta: metaOf(j.Queue, fmt.Sprint(j.Name, "-", k), created), Spec: t.Spec}
+		p.Annotations, p.OwnerReferences = t.Annotations, []metav1.OwnerReference{*ref}
+		if j.Ray {
+			p.Labels[ray.GroupLabel] = group
+		}
+		if node != "" {
+			bind(p, node, created)
+		}
+		objects = append(objects, p)
+	}
+	return objects
+}
+
+func (j Job) owner(created time.Time) (metav1.Object, *metav1.OwnerReference) {
+	meta := metaOf(j.Queue, j.Name, created)
+	meta.Labels[v1alpha1.QueueLabel] = j.Queue
+	pods, least := int32(len(j.Pods)), int32(j.Min) //nolint:gosec // a few hundred
+	if !j.Ray {
+		meta.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: strconv.Itoa(j.Min)}
+		job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Parallelism: &pods, Template: template(j.GPUs)}}
+		return job, metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))
+	}
+	cluster := &rayv1.RayCluster{ObjectMeta: meta}
+	cluster.Spec.HeadGroupSpec.Template = template(0)
+	cluster.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "workers", Template: template(j.GPUs),
+		Replicas: new(pods - 1), MinReplicas: new(least - 1), MaxReplicas: new(pods - 1)}}
+	return cluster, metav1.NewControllerRef(cluster, rayv1.GroupVersion.WithKind("RayCluster"))
+}
+
+func template(gpus float64) (t corev1.PodTemplateSpec) {
+	if gpus > 0 && gpus < 1 {
+		t.Annotations = map[string]string{v1alpha1.GPUFractionAnnotation: fmt.Sprint(gpus), v1alpha1.VisibleGPUsAnnotation: ""}
+	}
+	resources := amounts(1, 1e9, int64(gpus))
+	t.Spec = corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{
+		{Name: "main", Resources: corev1.ResourceRequirements{Requests: resources, Limits: resources}}}}
+	return t
+}
+
+func amounts(cpus, memory, gpus int64) corev1.ResourceList {
+	list := corev1.ResourceList{
+		corev1.ResourceCPU:    *resource.NewQuantity(cpus, resource.DecimalSI),
+		corev1.ResourceMemory: *resource.NewQuantity(memory, resource.DecimalSI),
+	}
+	if gpus > 0 {
+		list[v1alpha1.GPUResource] = *resource.NewQuantity(gpus, resource.DecimalSI)
+	}
+	return list
+}
+
+func bind(p *corev1.Pod, node string, at time.Time) {
+	p.Spec.NodeName, p.Status.Phase = node, corev1.PodRunning
+	p.Status.Conditions = []corev1.PodCondition{
+		{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(at)}}
+}
