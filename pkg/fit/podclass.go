@@ -26,9 +26,9 @@ func PodClass(pod *corev1.Pod, claims ...*resourcev1.ResourceClaim) (class strin
 	spec := &pod.Spec
 	var d digest
 	d.set("namespace", []string{quoted(pod.Namespace)})
-	d.set("requests", quotedResources(resource.PodRequests(pod, resource.PodResourcesOptions{SkipPodLevelResources: true})))
+	d.set("requests", quotedResources(podRequests(pod, resource.PodResourcesOptions{SkipPodLevelResources: true})))
 	if spec.Resources != nil {
-		d.set("pod requests", quotedResources(resource.PodRequests(pod, resource.PodResourcesOptions{})))
+		d.set("pod requests", quotedResources(podRequests(pod, resource.PodResourcesOptions{})))
 	}
 	d.set("node selector", quotedPairs(spec.NodeSelector))
 	if terms, required := nodeAffinity(pod); required {
@@ -101,7 +101,7 @@ func affectsScheduling(v corev1.Volume) bool {
 // usesUncountedResources reports whether the pod requests a resource that the scheduler does not account for, so that
 // the plugins have to count what other pods use.
 func usesUncountedResources(pod *corev1.Pod) bool {
-	for name, q := range resource.PodRequests(pod, resource.PodResourcesOptions{}) {
+	for name, q := range podRequests(pod, resource.PodResourcesOptions{}) {
 		switch name {
 		case corev1.ResourceCPU, corev1.ResourceMemory, gpu:
 		default:

@@ -19,7 +19,7 @@ const maxAmount = int64(1) << 50
 // init container if that is more, plus overhead. While a pod is resized in place, it is the larger of the old and the
 // new request.
 func Requests(pod *corev1.Pod) snapshot.Resources {
-	return amounts(resource.PodRequests(pod, resource.PodResourcesOptions{
+	return amounts(podRequests(pod, resource.PodResourcesOptions{
 		UseStatusResources: true, InPlacePodLevelResourcesVerticalScalingEnabled: true}))
 }
 
@@ -53,4 +53,16 @@ func wholeUnits(q *apiresource.Quantity) int64 {
 		return maxAmount
 	}
 	return max(q.Value(), 0)
+}
+
+// podRequests is resource.PodRequests without its allocations where there is nothing to add up, which are a third of
+// the time to read a cluster. The result must not be changed.
+func podRequests(pod *corev1.Pod, options resource.PodResourcesOptions) corev1.ResourceList {
+	s := &pod.Spec
+	resized := options.UseStatusResources && (len(pod.Status.ContainerStatuses) > 0 || pod.Status.Resources != nil ||
+		pod.Status.AllocatedResources != nil)
+	if len(s.Containers) == 1 && len(s.InitContainers) == 0 && s.Overhead == nil && s.Resources == nil && !resized {
+		return s.Containers[0].Resources.Requests
+	}
+	return resource.PodRequests(pod, options)
 }

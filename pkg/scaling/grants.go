@@ -40,12 +40,13 @@ const (
 // Where Ray's autoscaler owns the replicas, maxReplicas becomes what is granted. While named pods are still there, and
 // while another client writes the same fields, nothing is changed.
 func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next time.Time) {
-	granted := make(map[snapshot.GangID]map[string]*Grant, len(grants))
-	for i, g := range grants {
-		if granted[g.Gang] == nil {
-			granted[g.Gang] = map[string]*Grant{}
-		}
-		granted[g.Gang][g.Group] = &grants[i]
+	type workerGroup struct {
+		gang snapshot.GangID
+		name string
+	}
+	granted := make(map[workerGroup]*Grant, len(grants))
+	for k, g := range grants {
+		granted[workerGroup{g.Gang, g.Group}] = &grants[k]
 	}
 	for _, g := range s.Gangs {
 		if g.ReplicasOwner == snapshot.ReplicasOwnerNone || g.RayCluster.UID == "" || g.Suspended || g.Finishing || g.Invalid != "" {
@@ -63,7 +64,7 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 			if grp.Workers == nil {
 				continue
 			}
-			r := resize{now: s.Now, gang: g, group: grp, WorkerGroup: grp.Workers, grant: granted[g.ID][grp.Name]}
+			r := resize{now: s.Now, gang: g, group: grp, WorkerGroup: grp.Workers, grant: granted[workerGroup{g.ID, grp.Name}]}
 			step, due := r.step()
 			if step != nil {
 				steps = append(steps, step)

@@ -19,8 +19,11 @@ func isIdle(g *snapshot.Gang, now time.Time) bool {
 // minimum, and when the next one is due (zero: never by time alone). Their users resume them.
 func IdleClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.Time) {
 	for _, g := range s.Gangs {
+		if g.IdleTimeout <= 0 {
+			continue
+		}
 		since := g.RayIdleSince()
-		if g.IdleTimeout <= 0 || since.IsZero() || g.Suspendable.UID == "" || g.Suspended || g.Finishing {
+		if since.IsZero() || g.Suspendable.UID == "" || g.Suspended || g.Finishing {
 			continue
 		}
 		if scaleDown := since.Add(g.IdleTimeout); s.Now.Before(scaleDown) {

@@ -22,12 +22,18 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 			continue
 		}
 		removable := -g.Min
+		var candidates []snapshot.Instance
 		for _, i := range g.Instances {
-			if !i.IsGoing() && !isBroken(s, g, i) {
+			n := s.Node(i.Node)
+			works := n != nil && n.Usable && n.IdleSince.IsZero() && n.Interruption == "" && n.DriverError == ""
+			if !works {
+				candidates = append(candidates, i)
+			}
+			if !i.IsGoing() && (works || !isBroken(s, g, i)) {
 				removable++
 			}
 		}
-		for _, i := range g.Instances {
+		for _, i := range candidates {
 			broken := isBroken(s, g, i)
 			if removable <= 0 && !broken || i.IsGoing() || isRequested(s, i.ID) || inUse(i.ID) || i.Node != "" && inUse(i.Node) {
 				continue

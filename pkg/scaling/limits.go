@@ -11,9 +11,10 @@ import (
 
 // Limits checks purchases against the limits of queues, node groups and the cluster, and counts what a decision buys.
 type Limits struct {
-	snapshot *snapshot.Snapshot
-	journal  *journal.Journal
-	pathOf   func(queue string) []string // the queue and its ancestors, leaf first
+	snapshot  *snapshot.Snapshot
+	journal   *journal.Journal
+	occupancy Occupancy
+	pathOf    func(queue string) []string // the queue and its ancestors, leaf first
 
 	queues  map[string]*usage // descendants included
 	cluster usage
@@ -58,8 +59,8 @@ type ExceededLimit struct {
 // NewLimits counts what the work of every queue uses of managed nodes, and what open requests provide. Unused nodes are charged
 // to the queue that they were purchased for until they are terminated. Otherwise, a user could purchase any number of them by
 // creating and deleting workloads.
-func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string) *Limits {
-	l := &Limits{snapshot: s, journal: j, pathOf: pathOf, queues: map[string]*usage{}, cluster: usage{nodes: map[string]int{}}}
+func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o Occupancy) *Limits {
+	l := &Limits{snapshot: s, journal: j, pathOf: pathOf, occupancy: o, queues: map[string]*usage{}, cluster: usage{nodes: map[string]int{}}}
 	for _, g := range s.NodeGroups {
 		l.cluster.add(g, memberCount(s, g))
 		l.cluster.cost -= g.Price * snapshot.Dollars(reservedMembers(g))
@@ -81,7 +82,7 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 			}
 		}
 	}
-	used := map[string]bool{} // by instance
+	used := make(map[string]bool, len(s.Nodes)) // by instance
 	for _, n := range s.Nodes {
 		if g := s.NodeGroup(n.Group); g != nil {
 			used[n.InstanceID] = l.addPods(n, chargedAs(g, n.InstanceID), requested[n.InstanceID])
@@ -129,43 +130,22 @@ func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 // every queue that uses it. Queues that are charged for the whole node are left out. It returns whether any gang uses the node, or
 // GPU pods of other schedulers do: their namespace has taken it from the queue that bought it (capmgr_unmanaged_gpus).
 func (l *Limits) addPods(n *snapshot.Node, g *snapshot.NodeGroup, charged []string) (used bool) {
-	counted := slices.Clone(charged)
-	for _, p := range n.Pods {
-		owner := l.snapshot.Gang(p.Gang)
-		used = used || p.IsUnmanaged()
-		if p.Gang == "" || p.BelongsToNode || owner == nil {
-			continue
-		}
-		used = true
-		for _, q := range l.pathOf(owner.Queue) {
+	counted, all := make([]string, 0, 8), l.occupancy.of(l.snapshot, n)
+	for _, o := range all.gangs {
+		for _, q := range l.pathOf(o.queue) {
 			if slices.Contains(charged, q) {
 				continue
 			}
 			u := l.of(q)
-			u.milliGPU += p.Request.MilliGPU
-			u.cost += snapshot.Dollars(int64(g.Price) * shareOf(p.Request, n.Allocatable) / 1000)
+			u.milliGPU += o.milliGPU
+			u.cost += snapshot.Dollars(int64(g.Price) * o.share / 1000)
 			if !slices.Contains(counted, q) {
 				u.nodes[g.Name]++
 				counted = append(counted, q)
 			}
 		}
 	}
-	return used
-}
-
-// shareOf returns the share of a node that a pod uses, in thousandths: of its GPUs if it has any, otherwise of the scarcer of
-// CPU and memory.
-func shareOf(request, allocatable snapshot.Resources) int64 {
-	share := func(d snapshot.Dimension) int64 {
-		if d.Of(allocatable) <= 0 {
-			return 0
-		}
-		return min(1000, d.Of(request)*1000/d.Of(allocatable))
-	}
-	if allocatable.MilliGPU > 0 {
-		return share(snapshot.GPU)
-	}
-	return max(share(snapshot.CPU), share(snapshot.Memory))
+	return all.unmanaged || len(all.gangs) > 0
 }
 
 func (l *Limits) of(queue string) *usage {

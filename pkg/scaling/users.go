@@ -16,7 +16,7 @@ type User struct {
 // Users returns who uses a limit, the largest users first. It is for statuses, and reads all nodes. What the decision itself
 // buys is not included.
 func (l *Limits) Users(e *ExceededLimit) []User {
-	u := limitUsers{Limits: l, limit: e, used: map[snapshot.GangID]int64{}}
+	u := limitUsers{Limits: l, limit: e, used: map[*snapshot.Gang]int64{}}
 	byName := map[string]int64{}
 	if e.Kind == MaxNewNodesPerHour {
 		for _, p := range l.snapshot.RecentPurchases {
@@ -27,11 +27,11 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 	} else {
 		u.addNodes()
 	}
-	for id, used := range u.used {
-		if g := l.snapshot.Gang(id); g != nil {
-			byName[g.Ref().String()] += used
-		} else {
+	for g, used := range u.used {
+		if g == nil {
 			byName[""] += used
+		} else if used*10 >= e.Used { // a status does not name smaller users, of which there may be thousands
+			byName[g.Ref().String()] += used
 		}
 	}
 	users := make([]User, 0, len(byName))
@@ -46,7 +46,7 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 type limitUsers struct {
 	*Limits
 	limit *ExceededLimit
-	used  map[snapshot.GangID]int64
+	used  map[*snapshot.Gang]int64
 }
 
 // concerns reports whether the limit is for a queue: every one is for the cluster.
@@ -56,7 +56,7 @@ func (u *limitUsers) concerns(queue string) bool {
 
 // addNodes adds requested nodes to the gang that they are for, others to the gangs that run there, and idle ones to none.
 func (u *limitUsers) addNodes() {
-	counted := map[string]bool{} // by instance
+	counted := make(map[string]bool, len(u.snapshot.Nodes)) // by instance
 	for _, b := range u.snapshot.CapacityRequests {
 		for _, part := range b.Nodes {
 			for _, id := range part.Instances {
@@ -64,8 +64,8 @@ func (u *limitUsers) addNodes() {
 			}
 			if g := u.snapshot.NodeGroup(part.Group); g != nil && u.concerns(chargedQueue(u.snapshot, b)) {
 				reserved := reservedOf(g, part)
-				u.add(b.Owner(), g, part.Count-reserved)
-				u.add(b.Owner(), withoutPrice(g), reserved)
+				u.add(u.snapshot.Gang(b.Owner()), g, part.Count-reserved)
+				u.add(u.snapshot.Gang(b.Owner()), withoutPrice(g), reserved)
 			}
 		}
 	}
@@ -77,7 +77,7 @@ func (u *limitUsers) addNodes() {
 	for _, g := range u.snapshot.NodeGroups {
 		for _, i := range g.Instances {
 			if !counted[i.ID] && i.State != snapshot.InstanceTerminating && u.concerns(i.Queue) {
-				u.add("", chargedAs(g, i.ID), 1)
+				u.add(nil, chargedAs(g, i.ID), 1)
 			}
 		}
 	}
@@ -85,32 +85,23 @@ func (u *limitUsers) addNodes() {
 
 // addPods adds the pods of a node, and the node once to every gang. It returns whether any gang uses the node.
 func (u *limitUsers) addPods(n *snapshot.Node, g *snapshot.NodeGroup) (used bool) {
-	var gangs []snapshot.GangID
-	for _, p := range n.Pods {
-		owner := u.snapshot.Gang(p.Gang)
-		if p.BelongsToNode || owner == nil {
-			continue
-		}
-		if used = true; !u.concerns(owner.Queue) {
-			continue
-		}
-		switch u.limit.Kind {
-		case MaxGPUsOfQueue:
-			u.used[p.Gang] += p.Request.MilliGPU
-		case MaxHourlyCost:
-			u.used[p.Gang] += int64(g.Price) * shareOf(p.Request, n.Allocatable) / 1000
+	gangs := u.occupancy.of(u.snapshot, n).gangs
+	for _, o := range gangs {
+		switch {
+		case !u.concerns(o.queue):
+		case u.limit.Kind == MaxGPUsOfQueue:
+			u.used[o.gang] += o.milliGPU
+		case u.limit.Kind == MaxHourlyCost:
+			u.used[o.gang] += int64(g.Price) * o.share / 1000
 		default:
-			if !slices.Contains(gangs, p.Gang) {
-				gangs = append(gangs, p.Gang)
-				u.add(p.Gang, g, 1)
-			}
+			u.add(o.gang, g, 1)
 		}
 	}
-	return used
+	return len(gangs) > 0
 }
 
 // add adds whole nodes of a group to a gang.
-func (u *limitUsers) add(gang snapshot.GangID, g *snapshot.NodeGroup, count int) {
+func (u *limitUsers) add(gang *snapshot.Gang, g *snapshot.NodeGroup, count int) {
 	switch u.limit.Kind {
 	case MaxNodesOfGroup, MaxNodesOfQueue:
 		if g.Name == u.limit.Group.Name {

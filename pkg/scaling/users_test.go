@@ -39,7 +39,7 @@ func TestUsers(t *testing.T) {
 		"new nodes per hour of a new team": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "c"}, users{}},
 	} {
 		test.limit.Group = g5
-		if diff := cmp.Diff(test.want, scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf).Users(&test.limit)); diff != "" {
+		if diff := cmp.Diff(test.want, scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{}).Users(&test.limit)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

@@ -33,7 +33,7 @@ func (f fixture) warm(placed ...*snapshot.Pod) *scaling.Warm {
 		}
 	}
 	return &scaling.Warm{Used: func(string) bool { return false }, Market: &scaling.Market{Snapshot: f.Snapshot, Journal: j, Nodes: model,
-		Limits: scaling.NewLimits(f.Snapshot, j, pathOf), Offers: scaling.Offers(f.Snapshot)}}
+		Limits: scaling.NewLimits(f.Snapshot, j, pathOf, scaling.Occupancy{}), Offers: scaling.Offers(f.Snapshot)}}
 }
 
 // idleNode is an idle node of a node group of its own.

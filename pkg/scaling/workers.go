@@ -46,7 +46,7 @@ func (r *resize) ref() plan.WorkerGroupRef {
 
 // deletionPending reports whether a pod exists that workersToDelete names.
 func (r *resize) deletionPending() bool {
-	return slices.ContainsFunc(r.gang.Members, func(p *snapshot.Pod) bool {
+	return len(r.WorkersToDelete) > 0 && slices.ContainsFunc(r.gang.Members, func(p *snapshot.Pod) bool {
 		return p.Group == r.group.Name && slices.Contains(r.WorkersToDelete, p.Name)
 	})
 }

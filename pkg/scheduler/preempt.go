@@ -35,6 +35,9 @@ func (d *decision) evict(item *queue.Item) Result {
 		d.requeueAt(retry)
 		return Result{}
 	}
+	if item.Pods[0].DeviceError != "" { // it fits no node, whatever is evicted
+		return Result{}
+	}
 	before := d.victims.Evicted
 	p := preempt.Preemptor{Gang: g, Pods: item.Pods, Request: item.Request, Search: cluster.Search{UpTo: cluster.Terminating, Gang: g}, Relocate: true}
 	victims, _, err := d.preemption.Evict(p)

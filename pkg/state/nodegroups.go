@@ -167,6 +167,7 @@ func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 	for _, r := range b.requests {
 		buyers[r.Namespace+"/"+r.Name] = r.Spec.Queue
 	}
+	g.Instances = slices.Grow(g.Instances, len(observed.Instances))
 	for _, i := range observed.Instances {
 		g.Instances = append(g.Instances, snapshot.Instance{ID: i.ID, Zone: i.Zone, State: b.instanceState(i), Launched: i.Launched, OrphanOf: b.orphanOf(i), Queue: buyers[i.CapacityRequest]})
 	}
@@ -286,7 +287,7 @@ func (b *builder) findReleasingInstances() {
 
 // linkInstances sets the node of each instance.
 func (b *builder) linkInstances() {
-	node := map[string]string{}
+	node := make(map[string]string, len(b.snapshot.Nodes))
 	for _, n := range b.snapshot.Nodes {
 		if n.InstanceID != "" {
 			node[n.InstanceID] = n.Name

@@ -34,14 +34,15 @@ type SavedGang struct {
 	Restarts          int       `json:"restarts,omitempty"`
 	Reserved          bool      `json:"reserved,omitempty"` // see snapshot.Gang.HasReservation
 
-	Admission  snapshot.Admission `json:"admission,omitzero"`
-	Readmitted bool               `json:"readmitted,omitempty"` // its labels count, although it was bound with others
+	Admission   snapshot.Admission `json:"admission,omitzero"`
+	PartlyBound bool               `json:"partlyBound,omitempty"` // it never had its minimum
+	Readmitted  bool               `json:"readmitted,omitempty"`  // its labels count, although it was bound with others
 }
 
 func (g SavedGang) equal(o SavedGang) bool {
 	return g.WaitingSince.Equal(o.WaitingSince) && g.BelowMinimumSince.Equal(o.BelowMinimumSince) &&
 		g.Finishing == o.Finishing && g.Restarts == o.Restarts && g.Admission == o.Admission && g.Reserved == o.Reserved &&
-		g.Readmitted == o.Readmitted
+		g.Readmitted == o.Readmitted && g.PartlyBound == o.PartlyBound
 }
 
 const (
@@ -94,6 +95,9 @@ func (c *Cache) Restore(saved SavedState) {
 			if g.Readmitted {
 				c.gangs.readmitted[id] = true
 			}
+			if g.PartlyBound {
+				c.gangs.wasComplete[id] = false
+			}
 			if g.Reserved {
 				c.gangs.reservedFor = append(c.gangs.reservedFor, snapshot.GangID(id))
 			}
@@ -136,7 +140,7 @@ func (c *Cache) savedGangs(now time.Time) map[string]SavedGang {
 	saved := map[string]SavedGang{}
 	for _, id := range slices.Concat(slices.Sorted(maps.Keys(c.gangs.finishing)), slices.Sorted(maps.Keys(c.gangs.waitingSince)),
 		slices.Sorted(maps.Keys(c.gangs.admissions)), slices.Sorted(maps.Keys(c.gangs.restarts)),
-		slices.Sorted(maps.Keys(c.gangs.readmitted))) {
+		slices.Sorted(maps.Keys(c.gangs.readmitted)), slices.Sorted(maps.Keys(c.gangs.belowMinimumSince))) {
 		if len(saved) == maxSavedGangs {
 			break
 		}
@@ -145,6 +149,7 @@ func (c *Cache) savedGangs(now time.Time) map[string]SavedGang {
 		if since := c.gangs.waitingSince[id]; !since.IsZero() && now.Sub(since) >= saveAfter {
 			g.WaitingSince, g.BelowMinimumSince = since, c.gangs.belowMinimumSince[id]
 		}
+		g.PartlyBound = !c.gangs.belowMinimumSince[id].IsZero() && !c.gangs.wasComplete[id]
 		if g != (SavedGang{}) {
 			saved[id] = g
 		}

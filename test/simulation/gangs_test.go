@@ -25,6 +25,7 @@ type gang struct {
 	desired        int64          // GPUs requested by all replicas, in thousandths
 	bound          map[string]int // bound pods that are not terminating, by group
 	boundPods      int
+	pods           string // the UIDs of all its pods
 	desiredPods    int
 }
 
@@ -84,6 +85,9 @@ func (w *world) gangs() []*gang {
 			g.gpus = w.podGPUs.of(p, gpusOf)
 			g.desired, g.desiredPods = g.gpus, 1
 			w.cachedGangs = append(w.cachedGangs, g)
+		}
+		if g != nil {
+			g.pods += string(p.UID)
 		}
 		if g != nil && p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !terminated(p) {
 			g.bound[p.Labels[ray.GroupLabel]]++

@@ -196,6 +196,12 @@ func (w *world) checkDurations(alive time.Duration) {
 	for _, g := range w.gangs() {
 		// A gang that was complete may wait for the replacement of a lost node.
 		w.wasComplete[g.uid] = w.wasComplete[g.uid] || g.isComplete()
+		// If a manager dies in a bind and pods are replaced before the next one runs, nothing tells an unfinished bind
+		// from lost pods. capmgr must not stop work that may have run.
+		if alive == 0 && g.boundPods > 0 && w.partialFor[g.uid] <= time.Second && w.lastPods[g.uid] != g.pods {
+			w.wasComplete[g.uid] = true
+		}
+		w.lastPods[g.uid] = g.pods
 		if g.boundPods == 0 || w.wasComplete[g.uid] || w.hasBudget(g.name) {
 			delete(w.partialFor, g.uid)
 			continue

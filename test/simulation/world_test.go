@@ -58,6 +58,7 @@ type world struct {
 	protected                              map[string]time.Time // since when nodes have the do-not-disrupt annotation
 	uncordoned                             map[string]time.Time // when nodes were last uncordoned
 
+	lastPods     map[types.UID]string        // see gang.pods
 	partialFor   map[types.UID]time.Duration // how long gangs were partly bound
 	unusedFor    map[string]time.Duration    // how long instances of incomplete purchases exist
 	drainingFor  map[string]time.Duration    // how long nodes have the draining taint
@@ -83,7 +84,7 @@ func emptyWorld(d *faultSource) *world {
 	w := &world{faults: d, config: &v1alpha1.Config{Queues: map[string]v1alpha1.QueueConfiguration{}},
 		groups: map[string]*group{}, tokens: map[string]*launch{}, clientTokens: map[string][]string{},
 		bindsForbidden: map[string]bool{}, deletedByHand: map[string]bool{}, limitsChanged: map[string]time.Time{}, protected: map[string]time.Time{}, uncordoned: map[string]time.Time{},
-		partialFor: map[types.UID]time.Duration{}, unusedFor: map[string]time.Duration{}, drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
+		lastPods: map[types.UID]string{}, partialFor: map[types.UID]time.Duration{}, unusedFor: map[string]time.Duration{}, drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
 		lastEviction: map[string]time.Time{}, evictions: map[types.UID]int{}, calls: map[string]repeats{}}
 	w.pods, w.nodes, w.queues = newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
 	w.budgets = newStore[*policyv1.PodDisruptionBudget](w, "budget")

@@ -129,7 +129,7 @@ func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
 	for k := 0; len(groups) < p.SharedGPUs; k++ {
 		id := fmt.Sprintf("%s\n%s\n%d", n.Name, p.UID, k)
 		if !p.Exists() {
-			id = fmt.Sprintf("planned\n%d\n%d", m.latest, k)
+			id = fmt.Sprintf("planned\n%d\n%d", len(m.Changes), k)
 		}
 		sum := sha256.Sum256([]byte(id))
 		if group := hex.EncodeToString(sum[:8]); !n.isShared(group) {

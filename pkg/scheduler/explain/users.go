@@ -62,6 +62,9 @@ func (x *Explainer) usersOf(q *queue.Queue) *largestUsers {
 // usedBy returns what a gang uses of its queue's limit when the decision is carried out, with capacity that is held for it.
 func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	used := g.Allocated
+	if g.Settled && x.Victims.Evicted == 0 {
+		return used
+	}
 	if x.Victims.OfGang[g.ID] > 0 {
 		for _, p := range g.Running {
 			if x.Victims.IsEvicted(p) {

@@ -112,6 +112,11 @@ func (c cost) plus(o cost) cost {
 }
 
 func compareVictims(a, b *Victim) int {
-	return cmp.Or(a.cost.compare(b.cost), cmp.Compare(a.Gang.ID, b.Gang.ID),
-		cmp.Compare(a.Pods[0].TaskPriority, b.Pods[0].TaskPriority), cmp.Compare(a.Pods[0].UID, b.Pods[0].UID))
+	if a.cost != b.cost { // without reading gangs and pods, which are seldom in the processor's cache
+		return a.cost.compare(b.cost)
+	}
+	if a.Gang.ID != b.Gang.ID {
+		return cmp.Compare(a.Gang.ID, b.Gang.ID)
+	}
+	return cmp.Or(cmp.Compare(a.Pods[0].TaskPriority, b.Pods[0].TaskPriority), cmp.Compare(a.Pods[0].UID, b.Pods[0].UID))
 }
