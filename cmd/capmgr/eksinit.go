@@ -117,7 +117,7 @@ func (o eksInit) configure(found aws.Cluster) error {
 	}
 	o.printSkipped(skipped)
 	if len(groups) == 0 {
-		fmt.Fprintln(o.notes, "\nSee deploy/eks/README.md for what capmgr needs.")
+		fmt.Fprintln(o.notes, cli.WithLinks("\nSee deploy/eks/README.md for what capmgr needs.", version))
 		return cli.ExitCode(1)
 	}
 	fmt.Fprintf(o.notes, `

@@ -10,6 +10,9 @@ import (
 // DrainedNodesToTerminate returns the cordoned, empty nodes that count against a limit for which work waits. They go
 // before their idle time is over, so that they can be replaced. planned are the other terminations.
 func DrainedNodesToTerminate(s *snapshot.Snapshot, reached []*ExceededLimit, planned []plan.Step) (steps []plan.Step) {
+	if !slices.ContainsFunc(s.Nodes, func(n *snapshot.Node) bool { return n.Cordoned }) {
+		return nil
+	}
 	for _, g := range s.NodeGroups {
 		inTheWay := func(l *ExceededLimit) bool {
 			return l.Group == g && l.Kind != MaxNewNodesPerHour && l.Kind != NotConfigured && l.Allowed > 0

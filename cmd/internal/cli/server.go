@@ -95,7 +95,7 @@ func CheckServer(rc *rest.Config, more ...Requirement) error {
 			return err
 		}
 		if !served {
-			return fmt.Errorf("the API server has no kind %s in %s: %s", r.Kind.Kind, r.Kind.GroupVersion(), r.Remedy)
+			return fmt.Errorf("the API server has no kind %s in %s: %s", r.Kind.Kind, r.Kind.GroupVersion(), WithLinks(r.Remedy, ""))
 		}
 	}
 	return nil

@@ -45,6 +45,12 @@ func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
 		x.addQueueProblem(o.Info, &s)
 		return s
 	}
+	return x.waitingStatus(o, g, s)
+}
+
+// waitingStatus completes the status of a gang that does not run.
+func (x *Explainer) waitingStatus(o *Outcome, g *gang.Info, s plan.Status) plan.Status {
+	r := &o.Result
 	if o.texts == nil {
 		o.texts = x.textsOf(o.Gang, r)
 	}
