@@ -266,6 +266,24 @@ var nodeCases = map[string]func(*placement){
 		c.pod("urgent", "", "cpu: 4", "priorityClassName: build")
 		c.expect("evict p, evict q, urgent WaitingForPreemption")
 	},
+	"a ReadWriteOncePod claim once": func(c *placement) {
+		volume, claim := &corev1.PersistentVolume{}, &corev1.PersistentVolumeClaim{}
+		c.decode(volume, "v", "")
+		c.decode(claim, "c", `metadata: {namespace: ml, annotations: {pv.kubernetes.io/bind-completed: "yes"}},
+			spec: {volumeName: v, accessModes: [ReadWriteOncePod]}`)
+		c.objects = append(c.objects, volume, claim)
+		c.pod("p", "", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]")
+		c.pod("q", "", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]")
+		c.expect("p on a, q NoNodeFits")
+	},
+	"preferences do not keep a gang from starting": func(c *placement) {
+		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
+			"metadata: {namespace: ml}, spec: {schedulingPolicy: {gang: {minCount: 2}}}"), true)
+		c.pod("web", web, "cpu: 1", "nodeName: a")
+		c.pod("p", "", "cpu: 3", inGroup+", "+avoidsWeb)
+		c.pod("q", "", "cpu: 2", inGroup+", nodeSelector: {kubernetes.io/hostname: b}")
+		c.expect("p on a, q on b")
+	},
 	"nominated pods of other schedulers keep their place": func(c *placement) {
 		c.cache.Pods().OnAdd(c.decode(&corev1.Pod{}, "other",
 			"spec: {containers: [{resources: {requests: {cpu: 4}}}]}, status: {nominatedNodeName: a}"), true)

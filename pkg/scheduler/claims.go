@@ -139,7 +139,7 @@ func (d *decision) useElsewhere(item *queue.Item) Result {
 }
 
 func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
-	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name })
+	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.SharedGPUs == 0 })
 }
 
 // holdForRelocated holds the capacity of pods that were evicted because they fit elsewhere, until their replacements exist.

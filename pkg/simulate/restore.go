@@ -226,6 +226,9 @@ func (w *World) notifyConstant(o runtime.Object) {
 		w.cache.ResourceSlices().OnAdd(o, true)
 	case *resourcev1.ResourceClaim:
 		w.cache.ResourceClaims().OnAdd(o, true)
+		if len(o.Status.ReservedFor) == 1 { // released when the pod ends
+			w.claims[o.Status.ReservedFor[0].UID] = o
+		}
 	case *resourcev1.DeviceTaintRule:
 		w.cache.DeviceTaintRules().OnAdd(o, true)
 	case *resourcev1.ResourceClaimTemplate:

@@ -315,11 +315,13 @@ type workloadSpec struct {
 	Queue       string `json:"queue,omitempty"`
 	Priority    string `json:"priority,omitempty"` // name of the priority class
 	Replicas    int    `json:"replicas"`
+
+	Annotations map[string]string `json:"annotations,omitempty"` // of the pods
 }
 
 func (f workloadSpec) create(w *simulate.World, kind string) {
 	template := corev1.PodTemplateSpec{Spec: f.spec("main")}
-	template.Spec.SchedulerName = "capmgr"
+	template.Spec.SchedulerName, template.Annotations = "capmgr", f.Annotations
 	w.PutWorkload(kind, metav1.ObjectMeta{Namespace: namespace, Name: f.Name, Labels: queueLabels(f.Queue, f.Priority)}, f.Replicas, template)
 	w.Now = w.Now.Add(time.Second)
 }

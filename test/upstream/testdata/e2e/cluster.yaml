@@ -10,7 +10,7 @@ metadata:
     kubernetes.io/os: linux
     topology.kubernetes.io/zone: {{if lt . 2}}a{{else}}b{{end}}
 status:
-  addresses: [{type: InternalIP, address: 127.0.1.1{{.}}}]
+  addresses: [{type: InternalIP, address: 127.0.1.1{{.}}}, {type: Hostname, address: node-{{.}}}]
   capacity: {cpu: "16", memory: 64Gi, pods: "110", ephemeral-storage: 100Gi}
 ---
 # The tests wait for pods with these names on each node.

@@ -15,13 +15,16 @@ files:
 - volumescheduling/storage_capacity_scoring_test.go
 - volumescheduling/util.go
 - volumescheduling/volume_binding_test.go
+short: [/Filter$, /^Preemption$, /PodGroupSchedulingWith, /VolumeBinding$, /DRA/(Scoring|PerDevice|Extended)]
 excluded: # patterns of go test -skip
 - reason: They repeat a test with other feature gates of kube-scheduler.
   tests:
   - /InterPodAffinity$//FastPath=false
   - /NamespaceSelector//fastPathEnabled=false
   - /PodGroupScheduling$/TopologyAwareWorkloadScheduling_enabled:_true
-  - /^Preemption$/(preemption_enabled:_false|calls_enabled:_true|AfterBinding:_false)
+  - /^Preemption$/(preemption_enabled:_false|calls_enabled:_true)
+- reason: A known difference. These repetitions also expect nominatedNodeName on the preemptor.
+  tests: ["/^Preemption$/AfterBinding:_false"]
 - reason: They need feature gates or plugins in the process of the test.
   tests:
   - /TaintTolerationFilter/_(Gt|Lt)_

@@ -22,6 +22,7 @@ files:
 - suites/integrations/third_party/ray.io/*.go
 - suites/preempt/*.go
 - suites/reclaim/*.go
+short: [Affinity, Priority Preemption (High|Low|Same), Limit quota, Namespace options, Taint and toleration, N-Level]
 dra: DRA|[Dd]ynamic [Rr]esource
 excluded:
 - reason: They change the configuration of KAI Scheduler.
