@@ -52,6 +52,9 @@ type Gang struct {
 	// PodSetHash is equal for gangs with the same groups of the same pods.
 	PodSetHash string
 
+	// Topology is the root of the constraints of its pods; nil: none of them has one.
+	Topology *TopologyConstraint
+
 	SingleZone bool // its GPU pods must run in one zone; otherwise one zone is preferred
 	EqualNodes bool // its GPU pods must run on nodes of one instance type
 	Suspended  bool
@@ -237,6 +240,9 @@ type Pod struct {
 	Replica string
 	// TaskPriority orders the pods of a group: higher ones start first and are evicted last. 0: it has none.
 	TaskPriority int
+
+	// Topology is the constraint of its innermost subgroup that has one, or that of its gang; nil if the gang has none.
+	Topology *TopologyConstraint
 
 	RayNode *RayNode // nil if the Ray head does not report it
 

@@ -82,4 +82,5 @@ func expectedRuntime(annotations map[string]string) time.Duration {
 func setPlacement(g *snapshot.Gang, annotations map[string]string) {
 	g.SingleZone = annotations[v1alpha1.ZonesAnnotation] == v1alpha1.ZonesSingle
 	g.EqualNodes = annotations[v1alpha1.InstanceTypesAnnotation] == v1alpha1.InstanceTypesSingle
+	g.Topology = topologyOf("", annotations)
 }
