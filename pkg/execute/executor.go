@@ -116,7 +116,7 @@ func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	}
 	statuses := e.readers.statuses(p.Statuses)
 	e.statuses.submit(ctx, e, slices.Concat(statuses, plan.ForControllers(statuses)), waiting)
-	e.updatePodConditions(ctx, statuses)
+	e.updatePodConditions(ctx, statuses, p.Nominations)
 	e.reportQueues(ctx, p.Queues)
 	e.reportBuffers(ctx, p.Buffers)
 	return errors.Join(errs...)

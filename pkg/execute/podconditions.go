@@ -47,14 +47,15 @@ func (s podScheduled) isSet() bool {
 
 // updatePodConditions sets PodScheduled on pending pods. Cluster Autoscaler and Karpenter add nodes for pods
 // with the reason Unschedulable, so only those get it for which a request to them is open, unless the
-// configuration says that neither runs.
-func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Status) {
+// configuration says that neither runs. With the condition, a preemptor gets its nominated node.
+func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Status, nominations map[string]string) {
 	unschedulable := e.unschedulablePods()
 	var urgent, others []podScheduled
 	for _, uid := range slices.Sorted(maps.Keys(unschedulable)) {
 		urgent = append(urgent, unschedulable[uid])
 	}
 	for _, s := range e.otherPendingPods(statuses) {
+		s.nominatedNode = nominations[string(s.pod.UID)]
 		switch c := state.PodScheduledCondition(s.pod); {
 		case unschedulable[s.pod.UID].pod != nil:
 		case e.Cache.MarksUnschedulable():

@@ -32,7 +32,8 @@ func TestWaitingPod(t *testing.T) {
 			e.Cache.Pods().OnAdd(pod, true)
 			status := &plan.Status{Reason: plan.ExceedsLimit, Message: "too large",
 				Gang: snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "ml", Name: "p", UID: "p"}}
-			if err := e.Execute(t.Context(), &plan.Plan{Statuses: []*plan.Status{status}}); err != nil {
+			p := &plan.Plan{Statuses: []*plan.Status{status}, Nominations: map[string]string{"p": "a"}}
+			if err := e.Execute(t.Context(), p); err != nil {
 				t.Fatal(err)
 			}
 			e.Wait()
@@ -42,6 +43,9 @@ func TestWaitingPod(t *testing.T) {
 			}
 			if c := state.PodScheduledCondition(pod); c == nil || c.Reason+" / "+c.Message != want {
 				t.Errorf("got the condition %v, want %s", c, want)
+			}
+			if pod.Status.NominatedNodeName != "a" {
+				t.Errorf("got the nominated node %q", pod.Status.NominatedNodeName)
 			}
 			<-events.Events // with the reason of capmgr
 			if got := <-events.Events; got != "Warning FailedScheduling ExceedsLimit: too large." {

@@ -92,7 +92,7 @@ func (c *placement) allocated(device, pod string, adminAccess bool) {
 }
 
 // expect decides, and compares the evictions, the binds with their devices, and the reasons of waiting gangs.
-func (c *placement) expect(want string) {
+func (c *placement) expect(want string) *plan.Plan {
 	c.Helper()
 	checker, err := fit.NewStatic(c.objects)
 	if err != nil {
@@ -122,6 +122,7 @@ func (c *placement) expect(want string) {
 	if text := strings.Join(got, ", "); text != want {
 		c.Errorf("got %q, want %q", text, want)
 	}
+	return p
 }
 
 var deviceCases = map[string]func(*placement){
@@ -245,6 +246,15 @@ var nodeCases = map[string]func(*placement){
 		c.pod("p", web, "", `priorityClassName: build,
 			topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: DoNotSchedule, `+webInZones+"}]")
 		c.expect("evict v1, evict v2, p WaitingForPreemption")
+	},
+	"a preemptor is nominated, and its victim needs no requests": func(c *placement) {
+		c.node("a", "", "", "unschedulable: true")
+		c.pod("v", web, "", "nodeName: b")
+		c.pod("p", "", "", `priorityClassName: build, affinity: {podAntiAffinity: {
+			requiredDuringSchedulingIgnoredDuringExecution: [{`+webInZones+"}]}}")
+		if got := c.expect("evict v, p WaitingForPreemption").Nominations; len(got) != 1 || got["p"] != "b" {
+			c.Errorf("got the nominations %v", got)
+		}
 	},
 	"task priority": func(c *placement) {
 		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",

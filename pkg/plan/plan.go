@@ -28,6 +28,9 @@ type Plan struct {
 	// AwaitingNodes are gangs with a claim to nodes that are on their way and were not bought for them.
 	AwaitingNodes []snapshot.GangID `json:"-"`
 
+	// Nominations are the nodes that are held for pods until others have left them, by the UID of the pod.
+	Nominations map[string]string `json:"-"`
+
 	// Remedies for faulty nodes hold until the next plan replaces them.
 	Remedies snapshot.Remedies `json:"-"`
 	// Readmitted are running gangs whose new labels count from now on. See snapshot.Admission.
