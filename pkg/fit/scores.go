@@ -17,7 +17,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// unusedScores are the Score plugins that express no preference of a pod. capmgr packs nodes instead.
+// unusedScores are the Score plugins that express no preference of a pod. capmgr packs nodes instead. For
+// VolumeBinding, see addVolumeScores.
 var unusedScores = []config.Plugin{
 	{Name: names.NodeResourcesFit}, {Name: names.NodeResourcesBalancedAllocation},
 	{Name: names.ImageLocality}, {Name: names.VolumeBinding},
@@ -35,6 +36,7 @@ func (c *Checker) MayPreferOthers(pod *snapshot.Pod, node *snapshot.Node) bool {
 		}) ||
 		slices.ContainsFunc(node.Object.Spec.Taints, func(t corev1.Taint) bool { return !excludesPods(t) }) ||
 		slices.ContainsFunc(pod.Claims, hasAlternatives) ||
+		len(spec.Volumes) > 0 && c.plugins.hasUnboundClaim(pod.Object) ||
 		c.plugins.isReplica(pod.Object)
 }
 
@@ -87,6 +89,9 @@ func (c *Checker) Score(pod *snapshot.Pod, nodes []*snapshot.Node, changes []sna
 	highest := max(1, slices.Max(scores))
 	for k, rank := range scores {
 		scores[k] = results[k].TotalScore + deviceWeight*fwk.MaxScore*rank/highest
+	}
+	if c.plugins.hasUnboundClaim(pod.Object) {
+		c.plugins.addVolumeScores(scores, pod.Object, infos)
 	}
 	return scores, nil
 }

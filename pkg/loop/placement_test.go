@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
+	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -255,6 +256,22 @@ var nodeCases = map[string]func(*placement){
 		if got := c.expect("evict v, p WaitingForPreemption").Nominations; len(got) != 1 || got["p"] != "b" {
 			c.Errorf("got the nominations %v", got)
 		}
+	},
+	"the node with the most storage": func(c *placement) {
+		class, claim := &storagev1.StorageClass{}, &corev1.PersistentVolumeClaim{}
+		c.decode(class, "local", "volumeBindingMode: WaitForFirstConsumer")
+		c.decode(claim, "c", `metadata: {namespace: ml},
+			spec: {storageClassName: local, resources: {requests: {storage: 1Gi}}}`)
+		c.objects = append(c.objects, class, claim)
+		for node, size := range map[string]string{"a": "2Gi", "b": "9Gi"} {
+			volume := &corev1.PersistentVolume{}
+			c.decode(volume, node, fmt.Sprintf(`status: {phase: Available},
+				spec: {storageClassName: local, capacity: {storage: %s}, nodeAffinity: {required: {nodeSelectorTerms: [
+				{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}}`, size, node))
+			c.objects = append(c.objects, volume)
+		}
+		c.pod("p", "", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]")
+		c.expect("p on b")
 	},
 	"task priority": func(c *placement) {
 		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
