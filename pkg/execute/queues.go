@@ -14,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
 )
 
 // minQueueStatusInterval limits the writes of a queue's status, which changes with every bind.
@@ -24,13 +25,13 @@ func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus)
 	if e.queueReported == nil {
 		e.queueReported = map[string]time.Time{}
 	}
-	now := e.Now()
+	now, claimed := e.Now(), e.Cache.ClaimedGPUsByQueue()
 	for _, r := range reports {
 		q := e.Cache.Queue(r.Name)
 		if q == nil || now.Sub(e.queueReported[r.Name]) < minQueueStatusInterval {
 			continue
 		}
-		status := queueStatus(q.Status, r, now)
+		status := queueStatus(q.Status, r, claimed[r.Name], now)
 		if equality.Semantic.DeepEqual(status, q.Status) {
 			continue
 		}
@@ -47,12 +48,14 @@ func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus)
 }
 
 // queueStatus converts a report. Conditions with an unchanged status keep their transition time.
-func queueStatus(old queuev2.QueueStatus, r plan.QueueStatus, now time.Time) queuev2.QueueStatus {
+func queueStatus(
+	old queuev2.QueueStatus, r plan.QueueStatus, claimed state.ClaimedGPUs, now time.Time,
+) queuev2.QueueStatus {
 	s := queuev2.QueueStatus{
 		ChildQueues: r.Children, Conditions: append([]queuev2.QueueCondition(nil), old.Conditions...),
-		Allocated:               resourceList(r.Allocated),
-		AllocatedNonPreemptible: resourceList(r.NonPreemptible),
-		Requested:               resourceList(r.Requested),
+		Allocated:               resourceList(r.Allocated, claimed.Allocated),
+		AllocatedNonPreemptible: resourceList(r.NonPreemptible, claimed.NonPreemptible),
+		Requested:               resourceList(r.Requested, claimed.Requested),
 	}
 	activeReason, orphanReason := "Accepted", "ParentFound"
 	if r.OverLimit != "" {
@@ -91,9 +94,15 @@ func setQueueCondition(s *queuev2.QueueStatus, kind queuev2.QueueConditionType, 
 	s.Conditions = append(s.Conditions, c)
 }
 
-// resourceList leaves out what is zero.
-func resourceList(r snapshot.Resources) corev1.ResourceList {
+// claimedGPUResource is the name under which KAI Scheduler reports the GPUs of ResourceClaims: their DeviceClass.
+const claimedGPUResource = "gpu.nvidia.com"
+
+// resourceList leaves out what is zero. The claimed GPUs are among those of r.
+func resourceList(r snapshot.Resources, claimedGPUs int64) corev1.ResourceList {
 	out := corev1.ResourceList{}
+	if claimedGPUs != 0 {
+		out[claimedGPUResource] = *resource.NewQuantity(claimedGPUs, resource.DecimalSI)
+	}
 	if r.MilliCPU != 0 {
 		out[corev1.ResourceCPU] = *resource.NewMilliQuantity(r.MilliCPU, resource.DecimalSI)
 	}

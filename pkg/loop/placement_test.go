@@ -180,6 +180,17 @@ var deviceCases = map[string]func(*placement){
 			c.Errorf("the pod counts as %d thousandths of a GPU", got)
 		}
 	},
+	"claimed GPUs count for the queue": func(c *placement) {
+		c.device("d", "gpu", "nodeName: b")
+		c.podWithClaim("p", "exactly: {"+one("gpu")+"}")
+		c.podWithClaim("q", "exactly: {"+one("gpu")+"}")
+		c.podWithClaim("partition", "exactly: {"+one("mig")+"}")
+		c.cache.AssumeBound("p", "b")
+		c.cache.Snapshot(c.now)
+		if got := c.cache.ClaimedGPUsByQueue()["q"]; got != (state.ClaimedGPUs{Allocated: 1, Requested: 2}) {
+			c.Errorf("got %+v", got)
+		}
+	},
 	"first available": func(c *placement) {
 		c.device("d1", "slow", "nodeName: a")
 		c.device("d2", "fast", "nodeName: b")

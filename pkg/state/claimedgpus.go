@@ -1,0 +1,58 @@
+package state
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/devices"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// ClaimedGPUs are the GPUs that the pods of a queue request by ResourceClaims.
+type ClaimedGPUs struct {
+	Allocated      int64 // by bound pods that are not terminating
+	NonPreemptible int64 // the part of Allocated that may not be evicted
+	Requested      int64 // Allocated and pending
+}
+
+// ClaimedGPUsByQueue returns them as of the last snapshot. Those of a queue also count for its ancestors.
+func (c *Cache) ClaimedGPUsByQueue() map[string]ClaimedGPUs {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.devices.claims) == 0 {
+		return nil
+	}
+	byQueue, queues := map[string]ClaimedGPUs{}, c.queues.byName
+	classes := slices.Collect(maps.Values(c.devices.classes))
+	for _, g := range c.last.gangs {
+		allocated, requested := claimedBy(g, classes)
+		// The length of the path is limited, because queues may form a cycle.
+		for q, depth := queues[g.Queue], 0; requested > 0 && q != nil && depth < len(queues); depth++ {
+			sum := byQueue[q.Name]
+			sum.Allocated += allocated
+			sum.Requested += requested
+			if g.NonPreemptible {
+				sum.NonPreemptible += allocated
+			}
+			byQueue[q.Name] = sum
+			q = queues[q.Spec.ParentQueue]
+		}
+	}
+	return byQueue
+}
+
+func claimedBy(g *snapshot.Gang, classes devices.Classes) (allocated, requested int64) {
+	for _, p := range g.Members {
+		if p.Terminating {
+			continue
+		}
+		for _, claim := range p.Claims {
+			gpus, _ := classes.GPUs(&claim.Spec) // pods have only claims that are supported
+			requested += gpus
+			if p.Node != "" {
+				allocated += gpus
+			}
+		}
+	}
+	return allocated, requested
+}
