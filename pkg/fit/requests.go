@@ -1,6 +1,8 @@
 package fit
 
 import (
+	"strings"
+
 	corev1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/component-helpers/resource"
@@ -8,8 +10,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// gpu is the only resource that counts as snapshot.Resources.MilliGPU.
-const gpu = corev1.ResourceName("nvidia.com/gpu")
+// The resources that count as snapshot.Resources.MilliGPU.
+const (
+	gpu = corev1.ResourceName("nvidia.com/gpu")
+	// migPrefix is followed by a profile, such as 3g.20gb, whose first digit is its number of compute slices. Each
+	// slice counts as a GPU, as in KAI Scheduler.
+	migPrefix = "nvidia.com/mig-"
+)
 
 // maxAmount limits every amount, to a pebibyte or 10^12 cores or GPUs. Users can request any number, and sums over
 // thousands of pods must not overflow.
@@ -31,11 +38,25 @@ func Allocatable(node *corev1.Node) (snapshot.Resources, int) {
 
 func amounts(list corev1.ResourceList) snapshot.Resources {
 	devices := list[gpu]
-	return snapshot.Resources{
+	r := snapshot.Resources{
 		MilliCPU: milliUnits(list.Cpu()),
 		Memory:   wholeUnits(list.Memory()),
 		MilliGPU: milliUnits(&devices),
 	}
+	for name := range list {
+		profile, isMIG := strings.CutPrefix(string(name), migPrefix)
+		if isMIG && profile != "" && '1' <= profile[0] && profile[0] <= '9' {
+			devices = list[name]
+			r.MilliGPU = min(r.MilliGPU+int64(profile[0]-'0')*milliUnits(&devices), maxAmount)
+		}
+	}
+	return r
+}
+
+// WholeGPUs returns the part of the GPUs in a list that are no MIG devices, in thousandths.
+func WholeGPUs(list corev1.ResourceList) int64 {
+	devices := list[gpu]
+	return milliUnits(&devices)
 }
 
 // milliUnits returns the amount in thousandths, between 0 and maxAmount. It compares before it converts, because

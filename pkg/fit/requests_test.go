@@ -51,7 +51,12 @@ func TestRequests(t *testing.T) {
 			want: snapshot.Resources{MilliCPU: 1250, Memory: 128 << 20},
 		},
 		"other devices": {
-			spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: wants("amd.com/gpu", "1", "nvidia.com/mig-1g.5gb", "1")}}},
+			spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: wants("amd.com/gpu", "1", "nvidia.com/mig-x", "1")}}},
+		},
+		"MIG devices": {
+			spec: corev1.PodSpec{Containers: []corev1.Container{
+				{Resources: wants("nvidia.com/mig-1g.5gb", "2", "nvidia.com/mig-3g.20gb", "1")}}},
+			want: snapshot.Resources{MilliGPU: 5000},
 		},
 		"pod-level requests": {
 			spec: corev1.PodSpec{

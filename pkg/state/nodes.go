@@ -142,11 +142,12 @@ func (b *builder) addNodes() {
 // snapshotNode converts a node.
 func (b *builder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	member := b.cache.groups.memberOf(object)
-	byPlugin, _ := fit.Allocatable(object)
+	byPlugin := fit.WholeGPUs(object.Status.Allocatable)
 	object, resourceSlices := b.withDevices(object)
 	allocatable, maxPods := fit.Allocatable(object)
+	whole := fit.WholeGPUs(object.Status.Allocatable)
 	n := &snapshot.Node{
-		Slices: resourceSlices, GPUsByClaim: allocatable.MilliGPU > 0 && byPlugin.MilliGPU == 0,
+		Slices: resourceSlices, GPUsByClaim: whole > 0 && byPlugin == 0, HasMIG: allocatable.MilliGPU > whole,
 		Name: object.Name, Group: member.group, InstanceID: member.instance, Object: object,
 		Class: fit.NodeClass(object, resourceSlices...), Zone: object.Labels[corev1.LabelTopologyZone],
 		Allocatable: allocatable, MaxPods: maxPods,
@@ -253,7 +254,8 @@ const eksGPUsReady corev1.NodeConditionType = "AcceleratedHardwareReady"
 
 // gpuProblem returns why the GPUs of a node cannot be used, "" if they can.
 func (b *builder) gpuProblem(object *corev1.Node, n *snapshot.Node) string {
-	promised, announced, unhealthy := b.cache.groups.observed[n.Group].Template.GPUs, n.Allocatable.MilliGPU/1000, int64(len(n.UnhealthyGPUs))
+	promised, unhealthy := b.cache.groups.observed[n.Group].Template.GPUs, int64(len(n.UnhealthyGPUs))
+	announced := fit.WholeGPUs(object.Status.Allocatable) / 1000
 	if promised == 0 && hasGPULabel(object) {
 		promised = 1
 	}

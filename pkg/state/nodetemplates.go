@@ -159,6 +159,7 @@ func (b *builder) newTemplate(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 		}
 		t.DeclaredFeatures = observed.Features
 		t.Allocatable, t.MaxPods = fit.Allocatable(&corev1.Node{Status: corev1.NodeStatus{Allocatable: observed.Allocatable}})
+		t.Allocatable.MilliGPU = fit.WholeGPUs(observed.Allocatable) // MIG devices are among the others
 		maps.Copy(t.Labels, observed.Labels)
 		for _, request := range observed.DaemonPods {
 			daemonPods = append(daemonPods, &snapshot.Pod{Request: request, BelongsToNode: true})
@@ -171,12 +172,13 @@ func (b *builder) newTemplate(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 		gpu = observed.GPU
 	}
 	var slices []*resourcev1.ResourceSlice
-	if gpu != nil && allocatable.MilliGPU > 0 {
-		slices = gpu.Slices(allocatable.MilliGPU / 1000)
+	if gpu != nil && t.Allocatable.MilliGPU > 0 {
+		slices = gpu.Slices(t.Allocatable.MilliGPU / 1000)
 	}
 	return &snapshot.Node{
 		Name: object.Name, Group: g.Name, Class: fit.NodeClass(object, slices...), Zone: g.Zone,
 		Allocatable: allocatable, MaxPods: maxPods, Pods: daemonPods, Slices: slices, Object: object,
 		GPUMemory: b.cache.gpuMemoryOf(object, g.Name), GPUsByClaim: observed != nil && observed.GPU != nil,
+		HasMIG: allocatable.MilliGPU > t.Allocatable.MilliGPU,
 	}
 }
