@@ -1924,7 +1924,7 @@ webhooks:
     name: uses-a-part-of-a-gpu
     expression: >-
       object.metadata.?annotations.orValue({}).exists(key, key in ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'] ||
-      key.startsWith('nvidia.com/container.') && key.endsWith('.gpu-memory.request'))
+      key.startsWith('nvidia.com/container.') && (key.endsWith('.gpu-memory.request') || key.endsWith('.gpu-memory.limit')))
   - name: for-capmgr
     expression: >-
       object.spec.?schedulerName.orValue('') in ["capmgr"]
@@ -2322,7 +2322,7 @@ spec:
       (oldObject == null || !(key in oldObject.metadata.?annotations.orValue({}))))
   - name: unknown
     expression: >-
-      variables.added.filter(key, !(key in ["capmgr.io/added-annotations","capmgr.io/admission","capmgr.io/allowed-namespaces","capmgr.io/bound-minimum","capmgr.io/capacity-request","capmgr.io/checkpoint-interval","capmgr.io/checkpoint-time","capmgr.io/contention","capmgr.io/desired-max-replicas","capmgr.io/desired-replicas","capmgr.io/elastic","capmgr.io/expected-runtime","capmgr.io/field-conflict","capmgr.io/gpu-groups","capmgr.io/hold","capmgr.io/holds","capmgr.io/idle-after","capmgr.io/idle-timeout","capmgr.io/instance-types","capmgr.io/intent","capmgr.io/maintenance-at","capmgr.io/min-replicas","capmgr.io/minimum-when-bound","capmgr.io/ray-token","capmgr.io/rights-when-bound","capmgr.io/scaling","capmgr.io/scheduling-details","capmgr.io/scheduling-status","capmgr.io/spare-factor","capmgr.io/suspension","capmgr.io/verdict","capmgr.io/visible-gpus","capmgr.io/workers","capmgr.io/zones"]))
+      variables.added.filter(key, !(key in ["capmgr.io/added-annotations","capmgr.io/admission","capmgr.io/allowed-namespaces","capmgr.io/bound-minimum","capmgr.io/capacity-request","capmgr.io/checkpoint-interval","capmgr.io/checkpoint-time","capmgr.io/contention","capmgr.io/desired-max-replicas","capmgr.io/desired-replicas","capmgr.io/elastic","capmgr.io/expected-runtime","capmgr.io/field-conflict","capmgr.io/gpu-groups","capmgr.io/gpu-portion","capmgr.io/hold","capmgr.io/holds","capmgr.io/idle-after","capmgr.io/idle-timeout","capmgr.io/instance-types","capmgr.io/intent","capmgr.io/maintenance-at","capmgr.io/min-replicas","capmgr.io/minimum-when-bound","capmgr.io/ray-token","capmgr.io/rights-when-bound","capmgr.io/scaling","capmgr.io/scheduling-details","capmgr.io/scheduling-status","capmgr.io/spare-factor","capmgr.io/suspension","capmgr.io/verdict","capmgr.io/visible-gpus","capmgr.io/workers","capmgr.io/zones"]))
   validations:
   - expression: size(variables.unknown) == 0
     messageExpression: >-

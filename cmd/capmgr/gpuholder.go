@@ -24,9 +24,8 @@ func newGPUHolderCommand() *cobra.Command {
 		Short: "Report the GPU of this container in its termination message",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			gpu := os.Getenv(gpusharing.VisibleDevices)
-			if gpu == "" || gpu == "void" {
-				err := fmt.Errorf("%s is not set: use the device list strategy envvar of NVIDIA's device plugin, or cdi.enabled=false of the GPU Operator", gpusharing.VisibleDevices)
+			gpu, err := gpusharing.OwnGPU(os.Getenv(gpusharing.VisibleDevices), os.DirFS("/"))
+			if err != nil {
 				return writeMessage(messageFile, err.Error(), err)
 			}
 			return writeMessage(messageFile, gpu, nil)

@@ -34,7 +34,7 @@ func (d *Doctor) checkGPUs(ctx context.Context) ([]Finding, error) {
 		return nil, err
 	}
 	groups, _ := d.autoScalingGroups(ctx) // checkAutoScalingGroups reports the error
-	var findings []Finding
+	findings := d.checkSharing(plugins)
 	if dra.class != nil && len(plugins) == 0 && ptr.Deref(dra.class.Spec.ExtendedResourceName, "") == "" {
 		findings = append(findings, Finding{Severity: Warning, Object: "deviceclass/" + dra.class.Name,
 			Message: fmt.Sprintf("has no extendedResourceName: pods that request %s, as those of Ray do, get no GPU of a node with a DRA driver", v1alpha1.GPUResource),
@@ -47,9 +47,8 @@ func (d *Doctor) checkGPUs(ctx context.Context) ([]Finding, error) {
 			continue
 		}
 		gpuNodes++
-		gpus := n.Status.Allocatable[v1alpha1.GPUResource]
 		ready := d.readyFor(n)
-		if !gpus.IsZero() || dra.nodes[n.Name] || ready <= d.bootTime() {
+		if offersGPUs(n) || dra.nodes[n.Name] || ready <= d.bootTime() {
 			continue
 		}
 		findings = append(findings, lacksGPUs(n, ready.Round(time.Second).String(), plugins))

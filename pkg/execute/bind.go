@@ -197,6 +197,7 @@ func (e *Executor) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) 
 	if len(a.GPUGroups) > 0 {
 		annotations[v1alpha1.GPUGroupsAnnotation] = strings.Join(a.GPUGroups, ",")
 		annotations[v1alpha1.VisibleGPUsAnnotation] = visibleGPUs(a.GPUGroups, g.gpus)
+		annotations[v1alpha1.GPUPortionAnnotation] = e.Cache.GPUPortion(types.UID(a.UID), a.Node)
 		labels[v1alpha1.GPUGroupLabel] = a.GPUGroups[0]
 	}
 	if err := e.allocateClaims(ctx, a); err != nil {

@@ -19,6 +19,8 @@ import (
 
 // TestSharedGPUs binds two pods that share a GPU with one that does not. None is bound unless the holder gets its GPU.
 func TestSharedGPUs(t *testing.T) {
+	requests := map[string]map[string]string{"a": {"gpu-fraction": "0.5"}, "b": {"gpu-memory": "2000"}}
+	portions := map[string]string{"a": "0.50", "b": "0.25"}
 	for name, tt := range map[string]struct {
 		maxPods  string // of the node
 		exitCode int32
@@ -39,6 +41,9 @@ func TestSharedGPUs(t *testing.T) {
 					mu.Lock()
 					defer mu.Unlock()
 					bound[o.Name] = o.Annotations["capmgr.io/visible-gpus"] + " for " + o.Labels["runai-gpu-group"]
+					if got := o.Annotations["capmgr.io/gpu-portion"]; got != portions[o.Name] {
+						t.Errorf("pod %s has the portion %q, want %q", o.Name, got, portions[o.Name])
+					}
 					return true, o, nil
 				case *corev1.Pod: // its kubelet starts it at once
 					o.UID = "holder"
@@ -49,11 +54,13 @@ func TestSharedGPUs(t *testing.T) {
 			})
 			e, _ := newExecutor(t, &fakeCloud{})
 			e.Kube, e.GPUHolders = api, gpusharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
-			e.Cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n"}, Status: corev1.NodeStatus{
-				Allocatable: corev1.ResourceList{corev1.ResourcePods: resource.MustParse(tt.maxPods)}}}, true)
+			node := metav1.ObjectMeta{Name: "n", Labels: map[string]string{"nvidia.com/gpu.memory": "8000"}}
+			e.Cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: node, Status: corev1.NodeStatus{Allocatable: corev1.ResourceList{
+				corev1.ResourcePods: resource.MustParse(tt.maxPods), "nvidia.com/gpu": resource.MustParse("1")}}}, true)
 			step := plan.Bind{Gang: train}
 			for _, name := range []string{"a", "b", "head"} {
 				pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name)}, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
+				pod.Annotations, pod.Spec.Containers = requests[name], []corev1.Container{{Name: "main"}}
 				a := plan.Assignment{Namespace: "ml", Pod: name, UID: name, Node: "n"}
 				if name != "head" {
 					a.GPUGroups = []string{"g"}

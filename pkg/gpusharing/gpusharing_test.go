@@ -1,6 +1,7 @@
 package gpusharing_test
 
 import (
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -89,5 +90,48 @@ func TestHeldGroup(t *testing.T) {
 	holder.Namespace = "ml" // where users can create pods
 	if got := gpusharing.HeldGroup(holder, "capmgr-system"); got != "" {
 		t.Errorf("a pod of a user holds the GPU of group %q", got)
+	}
+}
+
+// TestAnnotationsOfContainers: err is that of RequestOf, or else of Validate.
+func TestAnnotationsOfContainers(t *testing.T) {
+	const (
+		request = "nvidia.com/container.side.gpu-memory.request"
+		limit   = "nvidia.com/container.side.gpu-memory.limit"
+		mode    = "nvidia.com/container.side.gpu-compute.mode"
+	)
+	type annotations = map[string]string
+	side := gpusharing.Request{GPUs: 1, Memory: 2 << 30, Container: "side"}
+	sharesSMs := gpusharing.Request{GPUs: 1, Memory: 2 << 30, Container: "side", SharesSMs: true}
+	half := gpusharing.Request{GPUs: 1, MilliGPU: 500, Container: "main"}
+	for name, tt := range map[string]struct {
+		annotations annotations
+		want        gpusharing.Request
+		err         string
+	}{
+		"only a limit":               {annotations{limit: "2Gi"}, side, ""},
+		"request and limit":          {annotations{request: "2Gi", limit: "4Gi"}, side, ""},
+		"request and gpu-memory":     {annotations{request: "2Gi", "gpu-memory": "1"}, side, ""},
+		"part and limit":             {annotations{"gpu-fraction": "0.5", limit: "2Gi"}, half, ""},
+		"only a mode":                {annotations{mode: "sm-sharing"}, gpusharing.Request{}, ""},
+		"sm-sharing":                 {annotations{request: "2Gi", mode: "sm-sharing"}, sharesSMs, ""},
+		"time-slicing":               {annotations{request: "2Gi", mode: "time-slicing"}, side, ""},
+		"mode of another container":  {annotations{"gpu-fraction": "0.5", mode: "sm-sharing"}, half, ""},
+		"an unknown mode":            {annotations{request: "2Gi", mode: "mps"}, side, "neither time-slicing nor sm-sharing"},
+		"a limit below the request":  {annotations{request: "2Gi", limit: "1Gi"}, side, "1Gi is less than the request"},
+		"a limit that is no amount":  {annotations{limit: "much"}, gpusharing.Request{}, "is not an amount of memory"},
+		"a second one that is wrong": {annotations{request: "2Gi", limit: "0"}, side, "is not an amount of memory"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: tt.annotations},
+				Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}, {Name: "side"}}}}
+			got, err := gpusharing.RequestOf(pod)
+			if err == nil {
+				err = got.Validate(tt.annotations)
+			}
+			if got != tt.want || (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) {
+				t.Errorf("got %+v and %v, want %+v and an error with %q", got, err, tt.want, tt.err)
+			}
+		})
 	}
 }

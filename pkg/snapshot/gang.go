@@ -75,7 +75,9 @@ type Gang struct {
 	Restarts          int           // how often it was stopped for others
 	BelowMinimumSince time.Time     // since when it runs with fewer pods than its minimum; zero: it does not
 	BelowMinimumGrace time.Duration // how long it may; negative: for ever
-	WasComplete       bool          // while it runs below its minimum: it had its minimum before; otherwise it was only bound in part
+
+	PreemptionDelay time.Duration // how long it waits before it evicts others, whatever its queue says
+	WasComplete     bool          // while it runs below its minimum: it had its minimum before; otherwise it was only bound in part
 
 	ExpectedRuntime time.Duration // the most that it runs, by its owner's spec; 0: unknown
 	EndsByDeadline  bool          // ExpectedRuntime is its deadline, at which it is stopped
@@ -264,6 +266,7 @@ type Pod struct {
 
 	SharedGPUs int      // of which it uses a part each; 0: other pods do not use its GPUs
 	GPUMemory  int64    // bytes that it requests of each shared GPU; 0: it requests the same part of every model
+	SharesSMs  bool     // its compute mode is sm-sharing: it shares GPUs only with such pods
 	GPUGroups  []string // the shared GPUs that it has; nil while it is pending
 	HeldGPU    string   // group of the shared GPU that the pod, one of capmgr, takes from the kubelet; "" for other pods
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
@@ -58,7 +59,7 @@ func (b *builder) setSharedGPUs(p *snapshot.Pod, r gpusharing.Request) {
 		}
 		part = snapshot.PartOfGPU(r.Memory, ofGPU)
 	}
-	p.SharedGPUs, p.GPUMemory = r.GPUs, r.Memory
+	p.SharedGPUs, p.GPUMemory, p.SharesSMs = r.GPUs, r.Memory, r.SharesSMs
 	p.Request.MilliGPU = int64(r.GPUs) * part
 	if !p.Exists() {
 		return
@@ -112,6 +113,21 @@ func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, star
 		}
 	}
 	return corrected, unheld, starting
+}
+
+// GPUPortion returns the part of each shared GPU that a pod gets on a node, such as "0.50".
+func (c *Cache) GPUPortion(pod types.UID, node string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p, n := c.pods.sharing[pod], c.nodes.byName[node]
+	if p == nil || n == nil {
+		return ""
+	}
+	part := p.sharedGPUs.MilliGPU
+	if p.sharedGPUs.Memory > 0 {
+		part = snapshot.PartOfGPU(p.sharedGPUs.Memory, c.gpuMemoryOf(n, c.groups.memberOf(n).group))
+	}
+	return strconv.FormatFloat(float64(max(part, 10))/1000, 'f', 2, 64) // two digits, as in KAI Scheduler
 }
 
 // HasGPUHolder reports whether a pod holds a shared GPU.

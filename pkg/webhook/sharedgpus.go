@@ -58,7 +58,19 @@ func requestOf(p *corev1.Pod) (gpusharing.Request, error) {
 				"remove the variable", c.Name, gpusharing.VisibleDevices)
 		}
 	}
-	return gpusharing.RequestOf(p)
+	shared, err := gpusharing.RequestOf(p)
+	if err != nil {
+		return shared, err
+	}
+	return shared, shared.Validate(p.Annotations)
+}
+
+// portionVariables tell programs which part of a GPU they have, as with KAI Scheduler.
+var portionVariables = []string{"GPU_PORTION", "RUNAI_NUM_OF_GPUS"}
+
+func fromAnnotation(name, key string) corev1.EnvVar {
+	field := &corev1.ObjectFieldSelector{FieldPath: "metadata.annotations['" + key + "']"}
+	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{FieldRef: field}}
 }
 
 func hasEnv(c *corev1.Container, name string) bool {
@@ -76,8 +88,12 @@ func (s *GPUSharer) patch(p *corev1.Pod, shared gpusharing.Request) []jsonpatch.
 			continue
 		}
 		c := &containers[k]
-		env := []corev1.EnvVar{{Name: gpusharing.VisibleDevices, ValueFrom: &corev1.EnvVarSource{
-			FieldRef: &corev1.ObjectFieldSelector{FieldPath: "metadata.annotations['" + v1alpha1.VisibleGPUsAnnotation + "']"}}}}
+		env := []corev1.EnvVar{fromAnnotation(gpusharing.VisibleDevices, v1alpha1.VisibleGPUsAnnotation)}
+		for _, name := range portionVariables {
+			if !hasEnv(c, name) {
+				env = append(env, fromAnnotation(name, v1alpha1.GPUPortionAnnotation))
+			}
+		}
 		if needsRayGPUs(p, c) {
 			env = append(env, corev1.EnvVar{Name: rayResources, Value: fmt.Sprintf(`{"GPU": %d}`, shared.GPUs)})
 		}

@@ -7,7 +7,10 @@ import (
 )
 
 func TestSharedGPUs(t *testing.T) {
-	const visible = `{"name":"NVIDIA_VISIBLE_DEVICES","valueFrom":{"fieldRef":{"fieldPath":"metadata.annotations['capmgr.io/visible-gpus']"}}}`
+	const portion = `"valueFrom":{"fieldRef":{"fieldPath":"metadata.annotations['capmgr.io/gpu-portion']"}}`
+	const visible = `{"name":"NVIDIA_VISIBLE_DEVICES","valueFrom":{"fieldRef":{"fieldPath":"metadata.annotations['capmgr.io/visible-gpus']"}}}` +
+		`,{"name":"GPU_PORTION",` + portion + `},{"name":"RUNAI_NUM_OF_GPUS",` + portion + `}`
+	const limit = `"nvidia.com/container.main.gpu-memory.limit":"2Gi"`
 	const hidden = `"env":[{"name":"NVIDIA_VISIBLE_DEVICES","value":"void"}]`
 	const tolerations = `"tolerations":[{"key":"nvidia.com/gpu","operator":"Exists"}]`
 	for name, tt := range map[string]struct {
@@ -32,6 +35,16 @@ func TestSharedGPUs(t *testing.T) {
 		"a Ray worker with a number of GPUs": {
 			pod:  `{"metadata":{"annotations":{"gpu-fraction":"0.5"},"labels":{"ray.io/is-ray-node":"yes"}},"spec":{"schedulerName":"capmgr","containers":[{"name":"ray","args":["ray start --num-gpus=4"]}]}}`,
 			want: `{"metadata":{"annotations":{"gpu-fraction":"0.5","capmgr.io/visible-gpus":""},"labels":{"ray.io/is-ray-node":"yes"}},"spec":{"schedulerName":"capmgr",` + tolerations + `,"containers":[{"name":"ray","args":["ray start --num-gpus=4"],"env":[` + visible + `]}]}}`,
+		},
+		"only a limit": {
+			pod: `{"metadata":{"annotations":{` + limit + `}},"spec":{"schedulerName":"capmgr","containers":[{"name":"main"}]}}`,
+			want: `{"metadata":{"annotations":{` + limit + `,"capmgr.io/visible-gpus":""}},"spec":{"schedulerName":"capmgr",` +
+				tolerations + `,"containers":[{"name":"main","env":[` + visible + `]}]}}`,
+		},
+		"an unknown compute mode": {
+			pod: `{"metadata":{"annotations":{` + limit + `,"nvidia.com/container.main.gpu-compute.mode":"mps"}},` +
+				`"spec":{"schedulerName":"capmgr","containers":[{"name":"main"}]}}`,
+			denied: `annotation nvidia.com/container.main.gpu-compute.mode: "mps" is neither time-slicing nor sm-sharing`,
 		},
 		"an init container": {
 			pod: `{"metadata":{"annotations":{"gpu-fraction":"0.5","gpu-fraction-container-name":"load"}},"spec":{"schedulerName":"capmgr","containers":[{"name":"main"}],"initContainers":[{"name":"load"}]}}`,

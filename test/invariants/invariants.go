@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -409,6 +410,11 @@ func (w *objects) usageOf(p *corev1.Pod) snapshot.Resources {
 func (w *objects) gpuMemory(node string) int64 {
 	if report := w.gpuNodes[node]; report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
 		return report.GPUs[0].Memory.Value()
+	}
+	if n := w.Node(node); n != nil {
+		if mebibytes, err := strconv.ParseInt(n.Labels["nvidia.com/gpu.memory"], 10, 64); err == nil {
+			return mebibytes << 20
+		}
 	}
 	if g := w.GroupOf(node); g != nil {
 		return g.Shape.GPUMemory

@@ -46,7 +46,7 @@ webhooks:
     name: uses-a-part-of-a-gpu
     expression: >-
       object.metadata.?annotations.orValue({}).exists(key, key in ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices'] ||
-      key.startsWith('nvidia.com/container.') && key.endsWith('.gpu-memory.request'))
+      key.startsWith('nvidia.com/container.') && (key.endsWith('.gpu-memory.request') || key.endsWith('.gpu-memory.limit')))
   - name: for-capmgr
     expression: >-
       object.spec.?schedulerName.orValue('') in {{ toJson (without $schedulers "kai-scheduler") }}

@@ -212,7 +212,7 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 		return Obstacle{Kind: Full, Resource: short, Most: max(0, short.Of(n.free))}, nil
 	}
 	if !n.hasGPUs(p, request.MilliGPU, false) {
-		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Text: gpuShortage(p, request)}, nil
+		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Text: n.gpuShortage(p, request)}, nil
 	}
 	if r := n.RejectionOf(p.Class); r != nil {
 		return Obstacle{Kind: RejectedByKubelet, Text: r.Reason, Until: r.Until}, nil

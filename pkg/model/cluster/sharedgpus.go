@@ -15,6 +15,7 @@ type sharedGPU struct {
 	group       string // its ID, see snapshot.Pod.GPUGroups
 	used        int64  // thousandths
 	terminating int64  // part of used, by terminating pods
+	sharesSMs   bool   // the compute mode of all its pods
 }
 
 // usedAt returns how many thousandths are used; soon: when the terminating pods are gone.
@@ -34,7 +35,7 @@ func withPod(list []sharedGPU, p *snapshot.Pod, groups []string, request snapsho
 		k := slices.IndexFunc(list, func(g sharedGPU) bool { return g.group == group })
 		if k < 0 {
 			k = len(list)
-			list = append(list, sharedGPU{group: group})
+			list = append(list, sharedGPU{group: group, sharesSMs: p.SharesSMs})
 		}
 		list[k].used += part
 		if p.GoesSoon() {
@@ -89,10 +90,12 @@ func (c *capacity) wholeGPUs(soon bool) int64 {
 }
 
 // startedGPUs returns the groups of GPUs that are shared already and of which enough is free for a pod, the fullest first.
-func (c *capacity) startedGPUs(part int64, soon bool) (groups []string) {
+// They have its compute mode. milliGPU is what it uses on the node.
+func (c *capacity) startedGPUs(p *snapshot.Pod, milliGPU int64, soon bool) (groups []string) {
 	var fitting []sharedGPU
+	part := partOf(p, milliGPU)
 	for _, g := range c.shared {
-		if used := g.usedAt(soon); used > 0 && used+part <= 1000 {
+		if used := g.usedAt(soon); used > 0 && used+part <= 1000 && g.sharesSMs == p.SharesSMs {
 			fitting = append(fitting, g)
 		}
 	}
@@ -119,12 +122,12 @@ func (c *capacity) newHolders(p *snapshot.Pod, milliGPU int64, soon bool) int {
 	if p.SharedGPUs == 0 {
 		return 0
 	}
-	return max(0, p.SharedGPUs-len(c.startedGPUs(partOf(p, milliGPU), soon)))
+	return max(0, p.SharedGPUs-len(c.startedGPUs(p, milliGPU, soon)))
 }
 
 // chooseGPUs returns the groups of the shared GPUs that a pod gets on a node: GPUs that are shared already, then others.
 func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
-	groups := n.startedGPUs(partOf(p, milliGPU), !n.hasGPUs(p, milliGPU, false))
+	groups := n.startedGPUs(p, milliGPU, !n.hasGPUs(p, milliGPU, false))
 	groups = groups[:min(len(groups), p.SharedGPUs)]
 	for k := 0; len(groups) < p.SharedGPUs; k++ {
 		id := fmt.Sprintf("%s\n%s\n%d", n.Name, p.UID, k)
@@ -147,9 +150,14 @@ func (n *Node) isShared(group string) bool {
 }
 
 // gpuShortage says why the free GPUs of a node are of no use for a pod, although they are as many as it requests.
-func gpuShortage(p *snapshot.Pod, request snapshot.Resources) string {
+func (c *capacity) gpuShortage(p *snapshot.Pod, request snapshot.Resources) string {
 	if p.SharedGPUs == 0 {
 		return "the free GPUs are only parts of shared ones"
+	}
+	otherMode := *p
+	otherMode.SharesSMs = !p.SharesSMs
+	if len(c.startedGPUs(&otherMode, request.MilliGPU, false)) > 0 {
+		return "pods with another compute mode share the GPUs that have room"
 	}
 	part := snapshot.FormatMilli(partOf(p, request.MilliGPU))
 	if p.SharedGPUs == 1 {

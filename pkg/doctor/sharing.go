@@ -1,0 +1,61 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+// checkSharing looks for settings of the device plugin with which pods that share a GPU would get none. They are no
+// fault of a cluster without such pods.
+func (d *Doctor) checkSharing(plugins daemonSets) (findings []Finding) {
+	for k := range plugins {
+		plugin := plugins[k : k+1]
+		strategy := cmp.Or(plugin.variable("DEVICE_LIST_STRATEGY"), "envvar")
+		f := Finding{Severity: Info, Object: "daemonset/" + plugin[0].Name}
+		switch {
+		case strings.Contains(strategy, "volume-mounts"):
+			f.Message = "has the device list strategy volume-mounts: pods that request a part of a GPU will not start"
+			f.Remedy = "To share GPUs, set DEVICE_LIST_STRATEGY of " + plugin.String() + " to envvar or cdi-cri"
+		case strings.Contains(strategy, "envvar"):
+			continue
+		case plugin.variable("DEVICE_ID_STRATEGY") == "index":
+			f.Message = "names CDI devices by their index: pods that request a part of a GPU will not start"
+			f.Remedy = "To share GPUs, set DEVICE_ID_STRATEGY of " + plugin.String() + " to uuid"
+		case d.Config.GPUSharing.RuntimeClassName == "":
+			f.Message = "uses CDI, with which NVIDIA's container runtime is usually not the default: " +
+				"pods that request a part of a GPU will run without one"
+			f.Remedy = "To share GPUs, set gpuSharing: {runtimeClassName: nvidia} in the configuration. " +
+				"The GPU Operator creates that RuntimeClass unless cdi.nriPluginEnabled is set"
+		default:
+			continue
+		}
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// variable returns the value of an environment variable of the first DaemonSet.
+func (s daemonSets) variable(name string) string {
+	for _, c := range s[0].Spec.Template.Spec.Containers {
+		if k := slices.IndexFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == name }); k >= 0 {
+			return c.Env[k].Value
+		}
+	}
+	return ""
+}
+
+// offersGPUs reports whether the device plugin announces GPUs of a node: whole, as time slices or as MIG devices.
+func offersGPUs(n *corev1.Node) bool {
+	for name, amount := range n.Status.Allocatable {
+		isGPU := strings.HasPrefix(string(name), v1alpha1.GPUResource) || strings.HasPrefix(string(name), "nvidia.com/mig-")
+		if isGPU && !amount.IsZero() {
+			return true
+		}
+	}
+	return false
+}
