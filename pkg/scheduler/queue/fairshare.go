@@ -10,30 +10,29 @@ import (
 
 // divide sets the fair share of every queue: siblings share the total, and children what their parent got. Each
 // resource is divided for itself: every sibling gets its quota first, as far as it has a use for it, and then the
-// surplus is divided by priority and over-quota weight. Quotas that exceed the total together are not reduced. See
-// "Fair share" in KAI Scheduler's documentation; unlike there, all amounts are integers, and the surplus is divided to
-// the last unit as long as there is demand.
+// surplus is divided by priority and over-quota weight. Quotas are not reduced if they exceed the total. The rules are
+// those of KAI Scheduler, in integers instead of floating point.
 func divide(siblings []*Queue, total snapshot.Resources) {
 	for d := range snapshot.NumDimensions {
-		surplus := d.Of(total)
+		v := division{resource: d, surplus: d.Of(total), unit: 1}
+		if d == snapshot.GPU {
+			v.unit = 1000
+		}
 		shares := make([]share, 0, len(siblings))
 		for _, q := range siblings {
-			demand := min(d.Of(q.Requested), q.Limit.Of(d))
-			guaranteed := min(q.Quota.Of(d), d.Of(total), demand)
+			demand, quota := min(d.Of(q.Requested), q.Limit.Of(d)), q.Quota.Of(d)
+			if d.Of(snapshot.Resources(q.Quota)) == snapshot.Unlimited {
+				quota = d.Of(total)
+			}
+			guaranteed := min(quota, demand)
 			d.Set(&q.FairShare, guaranteed)
-			surplus -= guaranteed
+			v.surplus -= guaranteed
 			if demand > guaranteed && d.Of(q.Weight) > 0 {
 				shares = append(shares, share{queue: q, unmet: demand - guaranteed, weight: d.Of(q.Weight)})
 			}
 		}
-		slices.SortStableFunc(shares, func(a, b share) int { return cmp.Compare(b.queue.Priority, a.queue.Priority) })
-		for len(shares) > 0 && surplus > 0 {
-			last := slices.IndexFunc(shares, func(s share) bool { return s.queue.Priority != shares[0].queue.Priority })
-			if last < 0 {
-				last = len(shares)
-			}
-			surplus = divideSurplus(shares[:last], d, surplus)
-			shares = shares[last:]
+		if len(shares) > 0 && v.surplus > 0 {
+			v.divideSurplus(shares)
 		}
 		for _, q := range siblings {
 			d.Set(&q.Entitled, min(q.Limit.Of(d), max(q.Quota.Of(d), d.Of(q.FairShare))))
@@ -46,51 +45,85 @@ func divide(siblings []*Queue, total snapshot.Resources) {
 	}
 }
 
-// share is a queue's part of one resource.
-type share struct {
-	queue     *Queue
-	unmet     int64  // demand beyond what it got so far
-	weight    int64  // of its part of the surplus
-	remainder uint64 // of its part, after rounding down
+// division is that of one resource among siblings.
+type division struct {
+	resource snapshot.Dimension
+	unit     int64 // a device, a thousandth of a CPU, or a byte
+	surplus  int64 // not given away yet
 }
 
-// divideSurplus divides a surplus by weight. Queues that need less than their part get what they need, and the others
-// share the rest, in whole devices, by the largest remainder. It returns what exceeds the demand.
-func divideSurplus(shares []share, d snapshot.Dimension, surplus int64) int64 {
-	weights := int64(0)
-	for _, s := range shares {
-		weights += s.weight
+// share is a queue's part of the surplus.
+type share struct {
+	queue  *Queue
+	unmet  int64 // demand beyond what it got so far
+	weight int64
+	cut    fraction // off its part, in the last round in which that was not whole; zero if its demand is met
+}
+
+// fraction is whole + numerator/denominator.
+type fraction struct{ whole, numerator, denominator int64 }
+
+// divideSurplus gives whole units to the queues of each priority, the highest first. Only then is the rest given out,
+// one unit to each queue whose part was rounded down, even if it needs less.
+func (v *division) divideSurplus(shares []share) {
+	byPriority := func(a, b share) int { return cmp.Compare(b.queue.Priority, a.queue.Priority) }
+	slices.SortStableFunc(shares, byPriority)
+	for rest := shares; len(rest) > 0 && v.surplus > 0; {
+		n := 1
+		for n < len(rest) && byPriority(rest[0], rest[n]) == 0 {
+			n++
+		}
+		if again := v.round(rest[:n]); !again {
+			rest = rest[n:]
+		}
 	}
-	give := func(s *share, amount int64) {
-		d.Set(&s.queue.FairShare, d.Of(s.queue.FairShare)+amount)
-		s.unmet -= amount
-		surplus -= amount
+	if v.surplus == 0 {
+		return
 	}
-	slices.SortStableFunc(shares, func(a, b share) int { return compareProducts(a.unmet, b.weight, b.unmet, a.weight) })
-	for len(shares) > 0 && compareProducts(shares[0].unmet, weights, surplus, shares[0].weight) <= 0 {
-		weights -= shares[0].weight
-		give(&shares[0], shares[0].unmet)
-		shares = shares[1:]
-	}
-	unit := uint64(1)
-	if d == snapshot.GPU {
-		unit = 1000
-	}
-	divided := surplus
-	for k := range shares {
-		s := &shares[k]
-		part, rest := mulDiv(divided, s.weight, weights)
-		whole := part / unit * unit
-		s.remainder, _ = bits.Div64(part-whole, rest, unit) // the fraction of a unit, in 1/2^64
-		give(s, int64(whole))                               //nolint:gosec // at most the surplus
-	}
-	slices.SortStableFunc(shares, func(a, b share) int {
-		return cmp.Or(cmp.Compare(b.remainder, a.remainder), a.queue.Created.Compare(b.queue.Created), cmp.Compare(a.queue.Name, b.queue.Name))
+	shares = slices.DeleteFunc(shares, func(s share) bool { return s.cut == fraction{} })
+	slices.SortFunc(shares, func(a, b share) int {
+		return cmp.Or(byPriority(a, b), cmp.Compare(b.cut.whole, a.cut.whole),
+			compareProducts(b.cut.numerator, a.cut.denominator, a.cut.numerator, b.cut.denominator),
+			a.queue.Created.Compare(b.queue.Created), cmp.Compare(a.queue.Name, b.queue.Name))
 	})
 	for k := range shares {
-		give(&shares[k], min(int64(unit), surplus, shares[k].unmet)) //nolint:gosec // 1 or 1000
+		v.give(&shares[k], min(v.unit, v.surplus))
 	}
-	return surplus
+}
+
+// round divides the surplus by weight among the queues with unmet demand. It reports whether one of them needed less
+// than its part, which leaves more for the others.
+func (v *division) round(shares []share) (again bool) {
+	divided, weights := v.surplus, int64(0)
+	for _, s := range shares {
+		if s.unmet > 0 {
+			weights += s.weight
+		}
+	}
+	for k := range shares {
+		s := &shares[k]
+		if s.unmet == 0 {
+			continue
+		}
+		part, rest := mulDiv(divided, s.weight, weights)
+		if s.unmet <= part {
+			again = again || s.unmet < part || rest > 0
+			s.cut = fraction{}
+			v.give(s, s.unmet)
+			continue
+		}
+		if part%v.unit > 0 || rest > 0 {
+			s.cut = fraction{part % v.unit, rest, weights}
+		}
+		v.give(s, part-part%v.unit)
+	}
+	return again
+}
+
+func (v *division) give(s *share, amount int64) {
+	v.resource.Set(&s.queue.FairShare, v.resource.Of(s.queue.FairShare)+amount)
+	s.unmet -= amount
+	v.surplus -= amount
 }
 
 // compareProducts compares a*b with c*d for non-negative factors.
@@ -100,10 +133,9 @@ func compareProducts(a, b, c, d int64) int {
 	return cmp.Or(cmp.Compare(high1, high2), cmp.Compare(low1, low2))
 }
 
-// mulDiv returns a*b/c and the fraction that was cut off, in 1/2^64. It needs b <= c.
-func mulDiv(a, b, c int64) (quotient, fraction uint64) {
-	high, low := bits.Mul64(uint64(a), uint64(b))      //nolint:gosec // not negative
-	quotient, rest := bits.Div64(high, low, uint64(c)) //nolint:gosec // positive
-	fraction, _ = bits.Div64(rest, 0, uint64(c))       //nolint:gosec // positive
-	return quotient, fraction
+// mulDiv returns a*b/c and the remainder. It needs b <= c.
+func mulDiv(a, b, c int64) (quotient, remainder int64) {
+	high, low := bits.Mul64(uint64(a), uint64(b)) //nolint:gosec // not negative
+	q, r := bits.Div64(high, low, uint64(c))      //nolint:gosec // positive
+	return int64(q), int64(r)                     //nolint:gosec // at most a and c
 }

@@ -1,8 +1,11 @@
 package queue_test
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math/big"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -73,8 +76,46 @@ func TestFairShare(t *testing.T) {
 	}
 }
 
-// TestFairShareIsExact compares the division of random trees with exact fractions. Every share is within one unit of the
-// fraction, and nothing is left over that a queue may use.
+// TestRulesOfKAI has one case for each rule in which a simpler division would differ from KAI Scheduler's.
+func TestRulesOfKAI(t *testing.T) {
+	type sibling struct {
+		priority                       int
+		quota, weight, requested, want int64 // in thousandths
+	}
+	for name, test := range map[string]struct {
+		total    int64
+		siblings []sibling
+	}{
+		"a quota beyond the total is not cut": {8000, []sibling{{0, 12_000, 1000, 16_000, 12_000}}},
+		"lower priorities get whole units before the rest is given out": {3000, []sibling{
+			{1, 0, 1000, 8000, 1000}, {1, 0, 1000, 8000, 1000}, {0, 0, 1000, 8000, 1000}}},
+		"the rest is given out in whole units": {3000, []sibling{{0, 0, 1000, 1750, 2000}, {0, 0, 1000, 8000, 1000}}},
+		"parts are rounded down in each round": {7000, []sibling{
+			{0, 0, 1000, 8000, 1000}, {0, 0, 3000, 8000, 5000}, {0, 0, 4000, 1000, 1000}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var queues []*snapshot.Queue
+			for k, s := range test.siblings {
+				q := newQueue(fmt.Sprint(k), "")
+				q.Priority, q.Quota.MilliGPU, q.Weight.MilliGPU = s.priority, s.quota, s.weight
+				queues = append(queues, q)
+			}
+			tree := queue.New(queues, &journal.Journal{})
+			for k, s := range test.siblings {
+				tree.Account(requesting(queues[k].Name, gpus(0), snapshot.Resources{MilliGPU: s.requested}), 1)
+			}
+			tree.Begin(snapshot.Resources{MilliGPU: test.total})
+			for k, s := range test.siblings {
+				if got := tree.All[k].FairShare.MilliGPU; got != s.want {
+					t.Errorf("queue %d: got %d thousandths of GPUs, want %d", k, got, s.want)
+				}
+			}
+		})
+	}
+}
+
+// TestFairShareIsExact compares the division of random trees with one in exact fractions. Nothing is left over that a
+// queue may use.
 func TestFairShareIsExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var queues []*snapshot.Queue
@@ -123,69 +164,67 @@ func checkDivision(t *rapid.T, siblings []*queue.Queue, total snapshot.Resources
 		if d == snapshot.GPU {
 			unit = 1000
 		}
-		surplus, given := d.Of(total), int64(0)
-		guaranteed := map[*queue.Queue]int64{}
+		want := exactShares(siblings, d, d.Of(total), unit)
+		left, wanted := d.Of(total), false
 		for _, q := range siblings {
-			guaranteed[q] = min(q.Quota.Of(d), d.Of(total), d.Of(q.Requested), q.Limit.Of(d))
-			surplus -= guaranteed[q]
-			given += d.Of(q.FairShare) - guaranteed[q]
-		}
-		usable := int64(0) // beyond the quotas
-		for _, priority := range []int{1, 0} {
-			unmet := map[*queue.Queue]int64{}
-			for _, q := range siblings {
-				if q.Priority == priority && d.Of(q.Weight) > 0 {
-					unmet[q] = min(d.Of(q.Requested), q.Limit.Of(d)) - guaranteed[q]
-				}
+			got := d.Of(q.FairShare)
+			if got != want[q] || got >= demandOf(q, d)+unit {
+				t.Fatalf("queue %s gets %d %s for a demand of %d, want %d", q.Name, got, d, demandOf(q, d), want[q])
 			}
-			part := exactParts(unmet, d, max(0, surplus-usable))
-			for _, q := range siblings {
-				if q.Priority != priority {
-					continue
-				}
-				usable += unmet[q]
-				got := big.NewRat(d.Of(q.FairShare)-guaranteed[q], 1)
-				want := part[q]
-				if want == nil {
-					want = new(big.Rat)
-				}
-				if off := new(big.Rat).Sub(got, want); off.Abs(off).Cmp(big.NewRat(unit, 1)) > 0 {
-					t.Fatalf("queue %s gets %s of the %s surplus, want %s", q.Name, got.RatString(), d, want.FloatString(3))
-				}
-			}
+			left -= got
+			wanted = wanted || d.Of(q.Weight) > 0 && got < demandOf(q, d)
 		}
-		if want := max(0, min(surplus, usable)); given != want {
-			t.Fatalf("%d of the %s surplus are given away, want %d", given, d, want)
+		if left > 0 && wanted {
+			t.Fatalf("%d %s are left although a queue has a use for them", left, d)
 		}
 	}
 }
 
-// exactParts divides a surplus by weight, where no queue gets more than its unmet demand.
-func exactParts(unmet map[*queue.Queue]int64, d snapshot.Dimension, surplus int64) map[*queue.Queue]*big.Rat {
-	parts, left := map[*queue.Queue]*big.Rat{}, big.NewRat(surplus, 1)
-	for len(parts) < len(unmet) {
-		weights := int64(0)
-		for q := range unmet {
-			if parts[q] == nil {
-				weights += d.Of(q.Weight)
-			}
+func demandOf(q *queue.Queue, d snapshot.Dimension) int64 {
+	return min(d.Of(q.Requested), q.Limit.Of(d))
+}
+
+// exactShares divides a total with fractions of any size. The queues have the priorities 1 and 0, and the same age.
+func exactShares(siblings []*queue.Queue, d snapshot.Dimension, total, unit int64) map[*queue.Queue]int64 {
+	shares, cut, left := map[*queue.Queue]int64{}, map[*queue.Queue]*big.Rat{}, total
+	for _, q := range siblings {
+		shares[q] = min(q.Quota.Of(d), demandOf(q, d))
+		if d.Of(snapshot.Resources(q.Quota)) == unlimited {
+			shares[q] = min(total, shares[q])
 		}
-		perWeight := new(big.Rat).Quo(left, big.NewRat(weights, 1))
-		met := false
-		for q, demand := range unmet {
-			if want := big.NewRat(demand, 1); parts[q] == nil && want.Cmp(new(big.Rat).Mul(perWeight, big.NewRat(d.Of(q.Weight), 1))) <= 0 {
-				parts[q], met = want, true
-				left.Sub(left, want)
-			}
+		left -= shares[q]
+	}
+	for priority := 1; priority >= 0 && left > 0; {
+		unmet := slices.DeleteFunc(slices.Clone(siblings), func(q *queue.Queue) bool {
+			return q.Priority != priority || d.Of(q.Weight) == 0 || shares[q] == demandOf(q, d)
+		})
+		weights, divided, again := int64(0), big.NewRat(left, 1), false
+		for _, q := range unmet {
+			weights += d.Of(q.Weight)
 		}
-		if met {
-			continue
-		}
-		for q := range unmet {
-			if parts[q] == nil {
-				parts[q] = new(big.Rat).Mul(perWeight, big.NewRat(d.Of(q.Weight), 1))
+		for _, q := range unmet {
+			part, given := new(big.Rat).Mul(divided, big.NewRat(d.Of(q.Weight), weights)), demandOf(q, d)-shares[q]
+			if spare := part.Cmp(big.NewRat(given, 1)); spare >= 0 {
+				again = again || spare > 0
+				delete(cut, q)
+			} else {
+				given = new(big.Int).Quo(part.Num(), part.Denom()).Int64() / unit * unit
+				if part.Sub(part, big.NewRat(given, 1)).Sign() > 0 {
+					cut[q] = part
+				}
 			}
+			shares[q] += given
+			left -= given
+		}
+		if !again {
+			priority--
 		}
 	}
-	return parts
+	for _, q := range slices.SortedFunc(maps.Keys(cut), func(a, b *queue.Queue) int {
+		return cmp.Or(b.Priority-a.Priority, cut[b].Cmp(cut[a]), cmp.Compare(a.Name, b.Name))
+	}) {
+		shares[q] += min(unit, left)
+		left -= min(unit, left)
+	}
+	return shares
 }
