@@ -134,7 +134,7 @@ func (d *decision) runsOn(b *snapshot.CapacityRequest, g *gang.Info) bool {
 
 // abandonPurchase ends a purchase with which the gang cannot start.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result Result) {
-	if result.Nodes == nil || d.wouldFit(b, result.Nodes.Pod) {
+	if result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
 		d.updateRequest(b, plan.RequestReleased, "NotNeeded", "the rest of the gang no longer fits")
 		return
 	}
@@ -168,11 +168,13 @@ func (d *decision) useOwn(item *queue.Item) Result {
 func (d *decision) holdForPurchase(item *queue.Item) Result {
 	progress := d.purchases[item.Gang.ID]
 	own := func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
+	// Whether the nodes share a topology domain is known only when all of them have registered.
+	bought := cluster.Search{UpTo: cluster.Booting, Accept: own, AnyDomain: true}
 	for _, p := range item.Pods {
 		one := []*snapshot.Pod{p}
 		unplaced := p
 		if p.Request.MilliGPU > 0 || item.Request.MilliGPU == 0 {
-			unplaced, _ = d.nodes.PlaceAll(one, cluster.Search{UpTo: cluster.Booting, Accept: own})
+			unplaced, _ = d.nodes.PlaceAll(one, bought)
 		}
 		if unplaced != nil {
 			unplaced, _ = d.nodes.PlaceAll(one, cluster.Search{UpTo: cluster.Booting, Gang: item.Gang})

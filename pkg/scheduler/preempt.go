@@ -40,12 +40,16 @@ func (d *decision) evict(item *queue.Item) Result {
 	}
 	before := d.victims.Evicted
 	p := preempt.Preemptor{Gang: g, Pods: item.Pods, Request: item.Request, Search: cluster.Search{UpTo: cluster.Terminating, Gang: g}, Relocate: true}
-	victims, _, err := d.preemption.Evict(p)
+	find := d.preemption.Evict
+	if g.SingleZone {
+		find = d.inOneZone(item, find)
+	}
+	victims, _, err := find(p)
 	relocated := victims != nil
 	var protected *preempt.Protection
 	if !relocated && err == nil {
 		p.Relocate = false
-		victims, protected, err = d.preemption.Evict(p)
+		victims, protected, err = find(p)
 	}
 	most := d.snapshot.Limits.MaxEvictions
 	switch {

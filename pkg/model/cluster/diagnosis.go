@@ -13,6 +13,8 @@ import (
 type Diagnosis struct {
 	Pod       *snapshot.Pod
 	Obstacles []Obstacle // one for each reason, the nodes that come nearest to fitting first
+
+	Domain *DomainShortage // nil unless a required topology level is all that is in the way
 }
 
 // Obstacle is one reason why a pod does not fit some nodes.

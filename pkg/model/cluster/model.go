@@ -69,6 +69,8 @@ type Model struct {
 
 	// Confined restricts the GPU pods of one gang to an instance type; zero: none.
 	Confined Confinement
+	// regions has the topology domains that pods are being placed in; see Confine.
+	regions map[*snapshot.TopologyConstraint]Region
 	// Ending are the nodes with a DrainAt.
 	Ending []*snapshot.Node
 
@@ -89,6 +91,7 @@ type Node struct {
 
 	capacity
 	bucket *bucket
+	path   *domainPath // in the Topology that was used last; nil: none was
 
 	bill     bill
 	billedIn uint64 // the update for which bill is valid
@@ -342,6 +345,11 @@ func (m *Model) FreeGPUs() map[string]int64 {
 		}
 	}
 	return free
+}
+
+// IsOverBudget reports whether the decision has evaluated as many nodes as it may.
+func (m *Model) IsOverBudget() bool {
+	return m.snapshot.WorkBudget > 0 && m.Evaluated >= m.snapshot.WorkBudget
 }
 
 // Free returns the capacity of a node that no pod uses. It is negative where pods were placed that wait for others to

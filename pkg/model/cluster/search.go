@@ -15,6 +15,8 @@ type Search struct {
 	Accept func(*Node) bool // nil: every node
 	Gang   *gang.Info       // whose pods are placed: it decides about reserved capacity; nil: no such capacity
 
+	AnyDomain bool // the topology constraints of pods are ignored
+
 	packed bool // the preferences of pods are ignored
 }
 
@@ -35,8 +37,16 @@ func (c Confinement) excludes(p *snapshot.Pod, n *Node) bool {
 	return c.Gang == p.Gang && p.Request.MilliGPU > 0 && n.InstanceType() != c.InstanceType
 }
 
-// PlaceAll places pods in order until one fits no node, and returns that one; nil if all are placed.
+// PlaceAll places pods in order until one fits no node, and returns that one; nil if all are placed. Of pods with
+// topology constraints, which belong to one gang, it places all or none.
 func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) {
+	if len(pods) > 0 && pods[0].Topology != nil && !s.AnyDomain && !m.isConfined(pods[0]) {
+		unmet, err := m.placeInDomains(pods, s)
+		if unmet != nil {
+			return unmet.Pods[0], err
+		}
+		return nil, err
+	}
 	checkpoint, scattered := m.journal.Checkpoint(), false
 	byEnd := s.Gang != nil && s.Gang.Runtime > 0 && len(m.snapshot.NodeGroups) > 0
 	for k, p := range pods {
@@ -153,6 +163,8 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 	m.Evaluated++
 	switch {
 	case s.Accept != nil && !s.Accept(n), !n.DrainAt.IsZero() && m.outlasts(p, n):
+		return excluded, nil
+	case p.Topology != nil && m.isOutside(p, n):
 		return excluded, nil
 	case m.Confined.Gang != "" && m.Confined.excludes(p, n):
 		return otherInstanceType, nil

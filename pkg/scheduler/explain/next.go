@@ -27,6 +27,9 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 	if r.Terminating {
 		return "Starts when they have terminated", ""
 	}
+	if g.Topology != nil && r.failsForTopology() {
+		return topologySteps(r)
+	}
 	switch r.Reason {
 	case plan.ExceedsLimit:
 		return "", x.exceedsLimitAdvice(g, r.Limit)

@@ -41,6 +41,9 @@ func (t obstacleTexts) of(d *cluster.Diagnosis, free string) string {
 
 // NodesText says how many pods fit the nodes, and what keeps the others from fitting.
 func (x *Explainer) NodesText(r *Result) string {
+	if r.Nodes.Domain != nil {
+		return shortageText(r.Nodes.Domain)
+	}
 	for k := range r.Nodes.Obstacles {
 		if o := &r.Nodes.Obstacles[k]; o.Kind == cluster.Reserved {
 			x.refer(o.Text)

@@ -57,6 +57,9 @@ type search struct {
 	spent     wait        // that the victims require
 	sets      nodeSets
 	conflicts bool // victims were evicted for something that the model does not count
+
+	confined bool      // to some nodes; see cluster.Model.Excludes
+	inRegion []*Victim // on the nodes of the topology domains that are being tried, sorted; nil: there is no such limit
 }
 
 // maxDisruption is how many times the GPUs of the preemptor are evicted at most, unless its queue is entitled to them by its
@@ -67,13 +70,19 @@ const maxDisruption = 4
 // nil, having changed nothing, if there is none. protected is work that has to give way as well, but not yet.
 func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, err error) {
 	s := &search{Cluster: c, Preemptor: p}
+	s.confined = p.Gang.Topology != nil || p.Gang.SingleZone || p.Gang.EqualNodes
 	if !s.mayEvictAny() {
 		return nil, nil, nil
 	}
 	checkpoint := c.Journal.Checkpoint()
 	ok := p.Relocate || s.evictForLimits()
-	if ok {
-		ok, err = s.evictForNodes()
+	switch {
+	case !ok:
+	case p.Gang.Topology != nil:
+		defer c.Nodes.Release(p.Pods)
+		ok, err = s.evictInDomains()
+	default:
+		ok, err = s.evictForNodes(p.Pods)
 	}
 	if ok {
 		err = s.restoreUnneeded()
@@ -133,10 +142,10 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 	return best
 }
 
-// evictForNodes places the preemptor's pods. Those for which there is no capacity get that of one victim if it is
+// evictForNodes places pods of the preemptor. Those for which there is no capacity get that of one victim if it is
 // enough, otherwise that of several on one node.
-func (s *search) evictForNodes() (ok bool, err error) {
-	for _, p := range s.Pods {
+func (s *search) evictForNodes(pods []*snapshot.Pod) (ok bool, err error) {
+	for _, p := range pods {
 		ok, err = s.try(p, nil)
 		for _, evictFor := range [...]func(*snapshot.Pod) (bool, error){s.evictOne, s.evictSet, s.evictConflicting} {
 			if !ok && err == nil {
@@ -156,7 +165,11 @@ func (s *search) evictOne(p *snapshot.Pod) (bool, error) {
 	if s.sets.pod != nil && s.sets.areFor(p) {
 		return false, nil
 	}
-	one := s.cheapest(p.Request, func(v *Victim) bool {
+	cheapest := s.cheapest
+	if s.inRegion != nil {
+		cheapest = s.cheapestInRegion
+	}
+	one := cheapest(p.Request, func(v *Victim) bool {
 		return slices.ContainsFunc(v.nodes, func(node string) bool { return s.suffices(p, s.Nodes.ByName[node], v) })
 	})
 	if one == nil {
@@ -167,7 +180,7 @@ func (s *search) evictOne(p *snapshot.Pod) (bool, error) {
 
 // suffices reports whether a pod has enough capacity on a node when some victims have gone.
 func (s *search) suffices(p *snapshot.Pod, n *cluster.Node, victims ...*Victim) bool {
-	if n == nil {
+	if n == nil || s.confined && s.Nodes.Excludes(p, n, &s.Search) {
 		return false
 	}
 	vacated := n.Vacated()

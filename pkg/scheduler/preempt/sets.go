@@ -85,7 +85,7 @@ func (s *search) updateSets(p *snapshot.Pod) {
 // setOn returns the smallest set that was found to free enough resources on a node.
 func (s *search) setOn(p *snapshot.Pod, node string) victimSet {
 	n := s.Nodes.ByName[node]
-	if n == nil || !s.Nodes.Suits(p, n.Node) {
+	if n == nil || s.confined && s.Nodes.Excludes(p, n, &s.Search) || !s.Nodes.Suits(p, n.Node) {
 		return victimSet{node: node}
 	}
 	contested := contestedOn(n, p.RequestOn(n.Node))

@@ -1,0 +1,126 @@
+package explain
+
+import (
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// This file has the texts for pods with a required topology level.
+
+const relaxAdvice = "Require a wider level, or only prefer this one"
+
+// failsForTopology reports whether a required level is all that keeps pods from the nodes that exist or can be bought.
+func (r *Result) failsForTopology() bool {
+	noNodes := r.Reason == plan.NoNodeFits || r.Reason == plan.NoMatchingNodeGroup
+	return noNodes && (r.Nodes != nil && r.Nodes.Domain != nil || r.Unavailable != nil && r.Unavailable.Domain != nil)
+}
+
+// requirementText is "the pods of subgroup gpu must share one example.com/rack".
+func requirementText(c *snapshot.TopologyConstraint) string {
+	pods := "its pods"
+	if c.Subgroup != "" {
+		pods = "the pods of subgroup " + c.Subgroup
+	}
+	return pods + " must share one " + c.RequiredLabel()
+}
+
+// domainText names a domain. A node is named so that it can be hidden from other teams.
+func domainText(c *snapshot.TopologyConstraint, name string) string {
+	if c.RequiredLabel() == corev1.LabelHostname {
+		return "node " + name
+	}
+	return name
+}
+
+// shortageText says why no domain holds some pods.
+func shortageText(s *cluster.DomainShortage) string {
+	text, need := requirementText(s.Constraint), plan.Count(s.Need, "pod")
+	switch {
+	case s.Best == "":
+		return text + "; no node has the labels down to that level"
+	case s.Joins && s.Room < s.Need:
+		return fmt.Sprintf("%s; they are in %s, which has room for %d of %d more", text, domainText(s.Constraint, s.Best),
+			s.Room, s.Need)
+	case s.Largest < s.Need:
+		return fmt.Sprintf("%s; the largest holds %d of %s even when it is empty", text, s.Largest, need)
+	case s.Room < s.Need:
+		return fmt.Sprintf("%s; the best, %s, has room for %d of %s", text, s.Best, s.Room, need)
+	}
+	return text + "; none has room for all of them together with the other constraints of the gang"
+}
+
+// topologyText says why neither existing nor new nodes provide a domain.
+func topologyText(r *Result) string {
+	var refusal *scaling.DomainRefusal
+	if r.Unavailable != nil {
+		refusal = r.Unavailable.Domain
+	}
+	switch {
+	case r.Nodes == nil || r.Nodes.Domain == nil:
+		return requirementText(refusal.Constraint) + "; " + domainRefusalText(refusal)
+	case refusal == nil:
+		return shortageText(r.Nodes.Domain)
+	}
+	return shortageText(r.Nodes.Domain) + "; " + domainRefusalText(refusal)
+}
+
+func domainRefusalText(r *scaling.DomainRefusal) string {
+	nodes := "new nodes of node group " + r.Offer.Group.Name
+	switch {
+	case r.MissingLabel != "":
+		return nodes + " would not have the label " + r.MissingLabel
+	case r.Constraint.RequiredLabel() == corev1.LabelHostname:
+		return nodes + " would not help"
+	case r.ChosenAtLaunch && r.Home != "":
+		return "the cloud cannot promise " + nodes + " in " + r.Home
+	case r.ChosenAtLaunch && r.Offer.Group.PlacementGroup == "":
+		return "the cloud cannot promise that for " + nodes + ", which has no placement group"
+	case r.Home != "":
+		return nodes + " would not be in " + r.Home
+	}
+	return nodes + " would not be in one with the other pods"
+}
+
+// topologySteps returns what helps pods that lack a domain.
+func topologySteps(r *Result) (action, advice string) {
+	if r.WaitsForCapacity() {
+		action = "Starts when enough other work ends"
+	}
+	if r.Unavailable == nil || r.Unavailable.Domain == nil {
+		if r.Nodes.Domain.Best == "" {
+			return action, "Label the nodes, or require another level"
+		}
+		return action, relaxAdvice
+	}
+	switch refusal := r.Unavailable.Domain; {
+	case refusal.MissingLabel != "":
+		return action, relaxAdvice + ". If its nodes do get the label, add it to the labels of the node group"
+	case refusal.ChosenAtLaunch && refusal.Home == "" && refusal.Offer.Group.PlacementGroup == "" &&
+		refusal.Constraint.RequiredLabel() != corev1.LabelHostname:
+		return action, relaxAdvice + ", or have a node group with a cluster placement group configured"
+	}
+	return action, relaxAdvice
+}
+
+// unpromisedText says that pods wait for several nodes whose domain is not known yet; "" if they do not.
+func (x *Explainer) unpromisedText(r *Result) string {
+	first := map[*snapshot.TopologyConstraint]*snapshot.Node{}
+	for _, placed := range r.Placed {
+		for c := placed.Pod.Topology; c != nil; c = c.Parent {
+			switch n := placed.Node; {
+			case first[c] == nil:
+				first[c] = n
+			case first[c] != n && (x.Nodes.IsChosenAtLaunch(n, c) || x.Nodes.IsChosenAtLaunch(first[c], c)):
+				return fmt.Sprintf("%s, which a placement group makes likely but the cloud does not promise",
+					requirementText(c))
+			}
+		}
+	}
+	return ""
+}
