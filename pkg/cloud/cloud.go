@@ -86,6 +86,9 @@ type Group struct {
 	Instances     []Instance
 	LaunchVersion string // launch template version; node capacity observed with another one is stale
 
+	// PlacementGroup is the name or ID of the one that keeps its instances close to each other; "" if there is none.
+	PlacementGroup string `json:",omitempty"`
+
 	Zones        []string      `json:",omitempty"` // sorted, if each launch has to name one; Zone is "" then
 	Reservations []Reservation `json:",omitempty"` // that its instances run in, now or later; by ID
 }

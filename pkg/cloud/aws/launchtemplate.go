@@ -21,7 +21,8 @@ type template struct {
 	efas         int64 // network interfaces
 	target       reservationTarget
 
-	hasInterfaces bool
+	hasInterfaces  bool
+	placementGroup string // name or ID
 }
 
 // A numbered version never changes; an alias such as $Latest does.
@@ -82,6 +83,9 @@ func readTemplate(v ec2types.LaunchTemplateVersion) template {
 		t.instanceType = string(data.InstanceType)
 		t.target = targetOfTemplate(data)
 		t.labels, t.volumeGiB, t.efas = labelsInUserData(value(data.UserData)), kubeletVolume(data), efasOf(data)
+		if p := data.Placement; p != nil {
+			t.placementGroup = cmp.Or(value(p.GroupName), value(p.GroupId))
+		}
 		if m := data.InstanceMarketOptions; m != nil && m.MarketType == ec2types.MarketTypeSpot {
 			t.capacityType = spot
 		}

@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -114,6 +115,9 @@ func (p *Provider) observeGroup(ctx context.Context, g cloud.GroupConfig, asg *a
 		Template:      shape,
 		Instances:     p.instancesOf(asg, instances),
 		LaunchVersion: spec.version,
+	}
+	if len(asg.AvailabilityZones) == 1 { // a placement group with several zones spreads its instances
+		out.PlacementGroup = cmp.Or(value(asg.PlacementGroup), spec.template.placementGroup)
 	}
 	err = reserved.addTo(ctx, &out, asg, spec.template)
 	return out, err
