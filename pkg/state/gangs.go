@@ -51,6 +51,7 @@ func (b *builder) addGangs() {
 			g.PurchaseAttempts = attempts[types.UID(g.UID)]
 			validateSharing(g)
 			removeGatedPods(g)
+			b.setTopology(g)
 			b.setHistory(g)
 		}
 	}

@@ -27,12 +27,14 @@ type nodeCache struct {
 	gpuMemoryChanged bool  // leastGPUMemory may have
 	leastGPUMemory   int64 // of a GPU of the cluster, in bytes; 0: unknown
 	complete         bool  // a snapshot has been made: a node that is new now has just registered
+
+	topologies map[string]topology // by name
 }
 
 func newNodeCache() nodeCache {
 	return nodeCache{byName: map[string]*corev1.Node{}, byInstance: map[string]string{}, capacityRequests: map[string]string{},
-		terminating: map[string]time.Time{},
-		draining:    map[string]bool{}, boots: map[string]boot{}, idleSince: map[string]time.Time{}}
+		terminating: map[string]time.Time{}, topologies: map[string]topology{},
+		draining: map[string]bool{}, boots: map[string]boot{}, idleSince: map[string]time.Time{}}
 }
 
 // InstanceID returns the last part of a provider ID.
