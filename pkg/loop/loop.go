@@ -134,6 +134,7 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 	p := l.decider.decide(s)
 	planned := l.Now()
 	l.speed.observe(p.Evaluated, planned.Sub(started))
+	l.speed.adapt(p, s.WorkBudget)
 	l.Executor.SetSnapshot(s)
 	err := l.Executor.Execute(ctx, p)
 	deciding = planned.Sub(began)

@@ -1,11 +1,16 @@
 package loop
 
-import "time"
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/plan"
+)
 
 // evaluationSpeed converts a time limit into a number of evaluations (snapshot.Snapshot.WorkBudget). The scheduler
 // itself reads no clock, so that the same snapshot always gives the same plan.
 type evaluationSpeed struct {
 	perSecond float64 // 0: not measured yet
+	doublings int     // of the time limit, see adapt
 }
 
 const (
@@ -15,6 +20,8 @@ const (
 	minEvaluations = 10_000
 	// smoothing is the inverse weight of a new measurement.
 	smoothing = 4
+	// maxDoublings bounds how long a new pod waits for the end of a cycle.
+	maxDoublings = 4
 )
 
 // evaluations returns how many fit into a time limit; 0, which means no limit, for no time limit.
@@ -26,7 +33,18 @@ func (s *evaluationSpeed) evaluations(limit time.Duration) int64 {
 	if speed == 0 {
 		speed = initialSpeed
 	}
-	return max(1, int64(speed*limit.Seconds()))
+	return max(1, int64(speed*limit.Seconds())) << s.doublings
+}
+
+// adapt doubles the time limit after a cycle that reached it without a step: the next one would stop at the same gang,
+// and nothing would ever be bought or evicted for those behind it. The limit shrinks when it is no longer needed.
+func (s *evaluationSpeed) adapt(p *plan.Plan, budget int64) {
+	switch {
+	case p.Truncated && len(p.Steps) == 0:
+		s.doublings = min(s.doublings+1, maxDoublings)
+	case p.Evaluated < budget/4:
+		s.doublings = max(s.doublings-1, 0)
+	}
 }
 
 // observe adds a measurement to the moving average.

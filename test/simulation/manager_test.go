@@ -16,6 +16,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
 	"github.com/capmgr/capmgr/pkg/loop"
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -103,6 +105,12 @@ func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker
 	go func() { _ = observer.Run(ctx) }()
 	main := &loop.Loop{
 		Cache: cache, Fit: checker, Log: logr.Discard(), Now: l.now,
+		CycleTimeout: w.config.Scheduling.CycleTimeout.Duration,
+		Observe: func(_ *snapshot.Snapshot, p *plan.Plan) {
+			if p.Truncated {
+				w.locked(func() { w.truncated++ })
+			}
+		},
 		CheckLeader: func() error {
 			if l.hasLostLease() {
 				return errUnavailable

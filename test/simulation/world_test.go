@@ -75,9 +75,14 @@ type world struct {
 	violations  []string // see violation
 	log         []string
 	starts      int
+	truncated   int      // cycles that left gangs to the next one
 	leader      *process // of the manager; nil if none runs
 	gangsAt     uint64   // value of changes for cachedGangs
 	cachedGangs []*gang  // see gangs
+
+	// What depends only on objects is computed again when they have changed. These are values of changes.
+	reconciledAt, occupiedAt, overLimitAt uint64
+	queuesOverLimit                       []string
 }
 
 func emptyWorld(d *faultSource) *world {
@@ -153,7 +158,7 @@ func (w *world) collectGarbage() {
 			w.pods.drop(p)
 			continue
 		}
-		if ref := metav1.GetControllerOf(p); ref != nil && w.clusters.get(p.Namespace+"/"+ref.Name) == nil {
+		if ref := metav1.GetControllerOfNoCopy(p); ref != nil && w.clusters.get(p.Namespace+"/"+ref.Name) == nil {
 			w.deletePod(p)
 		}
 	}
