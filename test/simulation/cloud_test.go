@@ -186,12 +186,7 @@ func (p provider) Terminate(ctx context.Context, c cloud.GroupConfig, ids []stri
 // advanceNodes registers and deletes nodes, and lets their device plugins advertise GPUs.
 func (w *world) advanceNodes() {
 	t := time.Now()
-	w.occupied = map[string]bool{}
-	for _, p := range w.pods.list() {
-		if !terminated(p) && !foreign(p) && !isHolder(p) { // pods of other schedulers may be short-lived
-			w.occupied[p.Spec.NodeName] = true
-		}
-	}
+	w.findOccupiedNodes()
 	for _, name := range sorted(w.groups) {
 		g := w.groups[name]
 		g.instances = slices.DeleteFunc(g.instances, func(i *instance) bool {
@@ -217,6 +212,18 @@ func (w *world) advanceNodes() {
 			}
 			w.discoverFeatures(g, i)
 			w.recordUsage(g, i)
+		}
+	}
+}
+
+func (w *world) findOccupiedNodes() {
+	if w.occupiedAt == w.changes {
+		return
+	}
+	w.occupiedAt, w.occupied = w.changes, map[string]bool{}
+	for _, p := range w.pods.list() {
+		if !terminated(p) && !foreign(p) && !isHolder(p) { // pods of other schedulers may be short-lived
+			w.occupied[p.Spec.NodeName] = true
 		}
 	}
 }

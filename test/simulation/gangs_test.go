@@ -78,7 +78,7 @@ func (w *world) gangs() []*gang {
 	}
 	for _, p := range w.pods.list() {
 		g := (*gang)(nil)
-		if ref := metav1.GetControllerOf(p); ref != nil {
+		if ref := metav1.GetControllerOfNoCopy(p); ref != nil {
 			g = byOwner[ref.UID]
 		} else if queueOf(p) != "" && !terminated(p) {
 			g = &gang{uid: p.UID, name: p.Name, queue: queueOf(p), nonPreemptible: nonPreemptible(p), min: map[string]int{"": 1}, bound: map[string]int{}}
@@ -131,7 +131,7 @@ func (w *world) use(queue string, but types.UID, onlyFixed bool) (milliGPU int64
 		if p.Spec.NodeName == "" || p.DeletionTimestamp != nil || terminated(p) || queueOf(p) == "" || p.UID == but {
 			continue
 		}
-		if ref := metav1.GetControllerOf(p); ref != nil && ref.UID == but {
+		if ref := metav1.GetControllerOfNoCopy(p); ref != nil && ref.UID == but {
 			continue
 		}
 		if onlyFixed && !nonPreemptible(p) || !w.isBelow(queueOf(p), queue) {

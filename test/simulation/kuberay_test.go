@@ -36,6 +36,10 @@ func podSpec(cpu, memory string, gpus int64) corev1.PodSpec {
 
 // reconcile creates and deletes the pods of RayClusters, as KubeRay does.
 func (w *world) reconcile() {
+	if w.reconciledAt == w.changes {
+		return
+	}
+	w.reconciledAt = w.changes
 	for _, rc := range w.clusters.list() {
 		deleted, created := w.operator.Reconcile(rc, w.pods.list(), func() int { return int(w.serial) }) //nolint:gosec // small
 		for _, d := range deleted {

@@ -148,11 +148,17 @@ func (w *world) observeGains() {
 			w.gains.lastWaited[g.uid] = time.Now()
 		}
 	}
-	for _, q := range w.queues.list() {
-		limit := q.Spec.Resources.GPU.Limit
-		if !w.limitsChanged[q.Name].IsZero() && float64(w.use(q.Name, "", false)) > limit*1000 {
-			w.gains.overLimit[q.Name] = time.Now()
+	if w.overLimitAt != w.changes {
+		w.overLimitAt, w.queuesOverLimit = w.changes, nil
+		for _, q := range w.queues.list() {
+			limit := q.Spec.Resources.GPU.Limit
+			if !w.limitsChanged[q.Name].IsZero() && float64(w.use(q.Name, "", false)) > limit*1000 {
+				w.queuesOverLimit = append(w.queuesOverLimit, q.Name)
+			}
 		}
+	}
+	for _, name := range w.queuesOverLimit {
+		w.gains.overLimit[name] = time.Now()
 	}
 }
 

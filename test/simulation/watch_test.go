@@ -21,14 +21,7 @@ import (
 func (l *process) watch(ctx context.Context, m *state.Cache, synced chan<- struct{}) {
 	v := newView(m)
 	for {
-		pace := 200 * time.Millisecond
-		switch r := l.w.faults.random("watch"); {
-		case l.w.faults.isOff():
-			pace = time.Second
-		case r.IntN(400) == 0:
-			pace = time.Duration(r.IntN(20000)) * time.Millisecond
-		}
-		if sleep(ctx, pace+7) != nil {
+		if sleep(ctx, l.w.faults.watchDelay()+7) != nil {
 			return
 		}
 		l.awaitContinue()
@@ -42,6 +35,17 @@ func (l *process) watch(ctx context.Context, m *state.Cache, synced chan<- struc
 			close(synced)
 		}
 	}
+}
+
+// watchDelay returns the time until the next delivery.
+func (d *faultSource) watchDelay() time.Duration {
+	if d.isOff() {
+		return time.Second
+	}
+	if r := d.random("watch"); r.IntN(400) == 0 {
+		return time.Duration(r.IntN(20000)) * time.Millisecond
+	}
+	return 200 * time.Millisecond
 }
 
 // notifier delivers watch events to a Cache.
