@@ -19,7 +19,7 @@ func (b *builder) observeAdmission(g *snapshot.Gang) {
 	if !known {
 		before := b.cache.last.gang(id)
 		if before == nil && !b.cache.gangs.readmitted[id] {
-			before = whenBound(g)
+			before = b.cache.whenBound(g)
 		}
 		if before == nil || before.Surge || !runs(before) {
 			return
@@ -46,7 +46,7 @@ func RightsOf(g *snapshot.Gang) string {
 }
 
 // whenBound returns a gang with the rights that its first running pod was bound with, nil if they are unknown.
-func whenBound(g *snapshot.Gang) *snapshot.Gang {
+func (c *Cache) whenBound(g *snapshot.Gang) *snapshot.Gang {
 	k := slices.IndexFunc(g.Members, isBound)
 	if k < 0 {
 		return nil
@@ -57,9 +57,14 @@ func whenBound(g *snapshot.Gang) *snapshot.Gang {
 		return nil
 	}
 	priority, _ := strconv.ParseInt(number, 10, 32)
-	// Users can edit their pods, so the annotation gives no more than the labels do, and charges no other queue.
-	return &snapshot.Gang{Members: g.Members, Queue: g.Queue, Priority: min(int32(priority), g.Priority),
-		NonPreemptible: g.NonPreemptible && queue == g.Queue && preemptibility == "non-preemptible"}
+	// Users can edit their pods, so the annotation gives no more than the labels do, and charges no other queue
+	// than the former default, which needed no label.
+	charged := g.Queue
+	if queue != "" && queue == c.queueHistory.formerDefault && g.Queue == c.config.DefaultQueue {
+		charged = queue
+	}
+	return &snapshot.Gang{Members: g.Members, Queue: charged, Priority: min(int32(priority), g.Priority),
+		NonPreemptible: g.NonPreemptible && queue == charged && preemptibility == "non-preemptible"}
 }
 
 // runs reports whether a gang has pods on nodes that are not terminating.

@@ -10,6 +10,8 @@ import (
 
 // queueHistory has what is remembered of queues, by name. Snapshots share the maps, which are replaced and not changed.
 type queueHistory struct {
+	formerDefault string // defaultQueue of the previous leader
+
 	missingSince map[string]time.Time
 	lastStarts   map[string]time.Time
 	seen         []*snapshot.Queue // when missingSince was last updated

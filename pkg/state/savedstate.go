@@ -24,6 +24,8 @@ type SavedState struct {
 	InterruptedPools map[string]time.Time `json:"interruptedPools,omitempty"`
 	// Series has the runtimes of recurring work.
 	Series map[string]Series `json:"series,omitempty"`
+	// DefaultQueue is where work without a queue label was admitted.
+	DefaultQueue string `json:"defaultQueue,omitempty"`
 }
 
 // SavedGang is what follows neither from the objects of a gang nor from its pods.
@@ -86,7 +88,7 @@ func (c *Cache) Restore(saved SavedState) {
 		maps.Copy(c.runs.series, saved.Series)
 		maps.Copy(c.groups.interrupted, saved.InterruptedPools)
 		maps.Copy(c.gangs.preemptions, saved.Preemptions)
-		c.queueHistory.missingSince = saved.MissingQueues
+		c.queueHistory.missingSince, c.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
 		c.rejections.restore(saved.Rejections)
 		for id, g := range saved.Gangs {
 			if g.Admission != (snapshot.Admission{}) {
@@ -126,6 +128,7 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	saved := SavedState{Purchases: b.recentPurchases(), NodeTemplates: maps.Clone(c.groups.templates), Preemptions: maps.Clone(c.gangs.preemptions), Gangs: c.savedGangs(now)}
 	maps.DeleteFunc(saved.Preemptions, func(_ string, p Preemption) bool { return now.Sub(p.At) >= preemptionsKeptFor })
 	saved.MissingQueues, saved.Rejections = c.queueHistory.missingSince, c.rejections.saved()
+	saved.DefaultQueue = c.config.DefaultQueue
 	if len(c.runs.series) > 0 {
 		saved.Series = maps.Clone(c.runs.series)
 	}
@@ -175,6 +178,7 @@ func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 	}) && maps.EqualFunc(c.savedGangs(now), saved.Gangs, SavedGang.equal) &&
 		maps.EqualFunc(c.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
 		c.runs.isSaved(saved.Series, now) &&
+		c.config.DefaultQueue == saved.DefaultQueue &&
 		maps.EqualFunc(c.groups.interrupted, saved.InterruptedPools, time.Time.Equal) &&
 		slices.Equal(c.rejections.saved(), saved.Rejections)
 }

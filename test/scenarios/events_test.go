@@ -108,7 +108,8 @@ var events = map[string]struct {
 
 	"maintenance": {2, "NODE TIME since the start: the cloud announces maintenance of its instance", maintenance},
 
-	"restart": {0, ": restart the manager", restart},
+	"restart":   {0, ": restart the manager", restart},
+	"configure": {1, "FILE: restart the manager with the configuration in another file of the scenario", configure},
 }
 
 func (s *scenario) runEvent(line string) (string, error) {
