@@ -16,6 +16,10 @@ var (
 	// onlyRayClusters matches what a scenario cannot do to the RayCluster of a RayJob, whose name is generated.
 	onlyRayClusters = regexp.MustCompile(`(?m)^(scale|suspend|resume|delete) raycluster/|^\S+ pod/\S+-(worker|head)|` +
 		`^rayJobs:|^kind: RayCluster|ray.io/cluster`)
+	queueLists = regexp.MustCompile(`(?m)^queues:\n(?:- \{.*\}\n)+`)
+	gpuGroups  = regexp.MustCompile(`(?m)^(  [\w-]+: \{type: g5\.\w+)([,}])`)
+	// onlyDevicePlugins matches what a scenario cannot do with the GPUs of a DRA driver.
+	onlyDevicePlugins = regexp.MustCompile(`dra: true|gpu-fraction|gpu-memory|\n(gpu-fails|fill-gpus)`)
 )
 
 // variants tell the story of a scenario by other means. One that does not apply returns the text unchanged.
@@ -28,6 +32,25 @@ var variants = map[string]func(scenario string) string{
 		}
 		return strings.NewReplacer("rayClusters:", "rayJobs:", "raycluster/", "rayjob/").Replace(s)
 	},
+	"below-a-parent": func(s string) string { return queueLists.ReplaceAllStringFunc(s, addRootQueue) },
+	"dra": func(s string) string {
+		if onlyDevicePlugins.MatchString(s) {
+			return s
+		}
+		return gpuGroups.ReplaceAllString(s, "$1, dra: true$2")
+	},
+}
+
+// addRootQueue puts a list of queues below one that limits nothing.
+func addRootQueue(list string) string {
+	var b strings.Builder
+	for line := range strings.Lines(list) {
+		if !strings.Contains(line, "parent:") {
+			line = strings.Replace(line, "}\n", ", parent: company}\n", 1)
+		}
+		b.WriteString(line)
+	}
+	return b.String() + "- {name: company}\n"
 }
 
 // TestVariants checks the expect lines of all scenarios, and the invariants, in each variant. The output may differ.
