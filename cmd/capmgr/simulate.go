@@ -219,7 +219,12 @@ func (o simulateOptions) writePage(c *simulate.Comparison) error {
 }
 
 func printComparison(out io.Writer, c *simulate.Comparison) {
-	fmt.Fprintf(out, "%s jobs need %s GPU-hours. Without any waste they cost $%s.\n\n", page.Thousands(float64(c.Jobs)), page.Thousands(c.GPUHours), page.Thousands(c.LowerBound))
+	need, cost := page.Thousands(float64(c.Jobs))+" jobs need", "they cost"
+	if c.Jobs == 1 {
+		need, cost = "1 job needs", "it costs"
+	}
+	fmt.Fprintf(out, "%s %s GPU-hours. Without any waste %s $%s.\n\n",
+		need, page.Thousands(c.GPUHours), cost, page.Thousands(c.LowerBound))
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.Style().Options = table.OptionsNoBordersAndSeparators

@@ -131,7 +131,14 @@ func parseJob(row *table) (j Job, err error) {
 		}
 		return n
 	}
-	seconds := func(column string) time.Duration { return time.Duration(number(column, 0, 1<<30)) * time.Second }
+	seconds := func(column string) time.Duration {
+		valid := err == nil
+		n := number(column, 0, 1<<30)
+		if valid && err != nil {
+			err = fmt.Errorf("%w; write %s", err, unitOf(column))
+		}
+		return time.Duration(n) * time.Second
+	}
 	j = Job{
 		Name: row.cell("job"), Queue: cmp.Or(row.cell("queue"), row.cell("vc")), GPUs: number("gpus", 1, ray.MaxPods),
 		Submit: seconds("submit_s"), Duration: seconds("duration_s"),
@@ -147,9 +154,23 @@ func parseJob(row *table) (j Job, err error) {
 	return j, err
 }
 
+func unitOf(column string) string {
+	if column == "submit_s" {
+		return "the seconds since the first job, not a date or Unix time"
+	}
+	return "seconds, without a unit or separators"
+}
+
+// exponent matches numbers as R and spreadsheets write them, such as 1e+05.
+var exponent = regexp.MustCompile(`^\d(\.\d+)?[eE]\+?\d\d?$`)
+
 // zeroDecimals does not match three zeros, because 1,000 and 1.000 are one or a thousand, depending on the country.
 var zeroDecimals = regexp.MustCompile(`[.,]00?$`)
 
 func parseWhole(cell string) (int, error) {
+	if exponent.MatchString(cell) {
+		number, _ := strconv.ParseFloat(cell, 64) // the pattern is valid
+		cell = strconv.FormatFloat(number, 'f', -1, 64)
+	}
 	return strconv.Atoi(zeroDecimals.ReplaceAllString(cell, ""))
 }

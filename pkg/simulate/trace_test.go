@@ -35,6 +35,7 @@ func TestReadTraceAsSaved(t *testing.T) {
 		"totals":              cleanTrace + "Total,14,780,7,\n",
 		"one total":           cleanTrace + "GRAND TOTAL,,,7,\n",
 		"decimals":            with("120", "120.0"),
+		"exponents":           with("120", "1.2E+02", "600", "6e+02"),
 		"empty expected_s":    with("queue", "queue,expected_s"),
 		"empty queue with vc": with("queue", "vc,queue"),
 	} {
@@ -54,6 +55,9 @@ func TestReadTraceErrors(t *testing.T) {
 		{"Report\n\n" + traceHeader + "\na,0,1,0\n", `line 5: gpus: must be an integer from 1 to 10000; got "0"`},
 		{cleanTrace + "a,0,1,2", "line 5: job: a is on another line, too"},
 		{cleanTrace + "d,x,1,1", `line 5: submit_s: must be an integer from 0 to 1073741824; got "x"`},
+		{cleanTrace + "d,1762387200,1,1",
+			`line 5: submit_s: must be an integer from 0 to 1073741824; got "1762387200"; write the seconds since`},
+		{cleanTrace + "d,0,1.25e+01,1", "line 5: duration_s: must be an integer"},
 		{cleanTrace + "d,0,1.000,1", "line 5: duration_s: must be an integer"},
 		{cleanTrace + "d,0,1,200,1,nlp", "line 5: has 6 cells, and the header 5"},
 		{cleanTrace + "d,0,1", `line 5: gpus: must be an integer from 1 to 10000; got ""`},
