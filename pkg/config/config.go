@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
@@ -24,9 +26,29 @@ func Read(path string, warn func(string)) (*v1alpha1.Config, error) {
 		warn(warning)
 	}
 	if err != nil {
+		if place := embeddedAt(data); place != "" {
+			return nil, fmt.Errorf("configuration %s is %s; save that text as a file of its own", path, place)
+		}
 		return nil, fmt.Errorf("configuration %s is invalid:\n%w", path, err)
 	}
 	return config, nil
+}
+
+// embeddedAt says where a file has the configuration as a text; "" if it has none.
+func embeddedAt(data []byte) string {
+	var file struct {
+		Kind   string `json:"kind"`
+		Config string `json:"config"`
+	}
+	err := yaml.Unmarshal(data, &file)
+	switch {
+	case err != nil:
+	case file.Kind == "ConfigMap":
+		return "a ConfigMap, which has the configuration below data"
+	case file.Kind == "" && file.Config != "":
+		return "a file with values of the chart, which has the configuration in config"
+	}
+	return ""
 }
 
 // Decode reads a configuration that is not the user's file, such as that of a snapshot, and so drops the warnings.
