@@ -56,6 +56,6 @@ func NewPlugin(version string) *cobra.Command {
 }
 
 func notInPlugin(command string) error {
-	return fmt.Errorf("%s is not in the kubectl plugin, but in the program capmgr: "+
-		"go install github.com/capmgr/capmgr/cmd/capmgr@latest", command)
+	return fmt.Errorf("%s is not in the kubectl plugin, but in the program capmgr: see %s#install",
+		command, WithLinks("docs/commands.md", ""))
 }
