@@ -1,6 +1,7 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,6 +92,9 @@ func (e *Executor) checkNodes(pods []plan.Assignment) error {
 }
 
 func (e *Executor) createHolder(ctx context.Context, group, node string) error {
+	if e.Cache.ReservationPod(group) != nil {
+		return nil
+	}
 	if e.GPUHolders.Image == "" {
 		return errors.New("capmgr was started without the flag --image, which the chart sets")
 	}
@@ -103,8 +107,9 @@ func (e *Executor) createHolder(ctx context.Context, group, node string) error {
 
 // heldGPU returns the GPU that the holder of a group has, "" while it is starting.
 func (e *Executor) heldGPU(ctx context.Context, group string) (string, error) {
-	name := e.GPUHolders.Holder(group, "").Name
-	pod, err := e.Kube.CoreV1().Pods(e.GPUHolders.Namespace).Get(ctx, name, metav1.GetOptions{})
+	holder := cmp.Or(e.Cache.ReservationPod(group), e.GPUHolders.Holder(group, ""))
+	name := holder.Name
+	pod, err := e.Kube.CoreV1().Pods(holder.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return "", err
 	}

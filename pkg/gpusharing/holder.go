@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -85,7 +86,8 @@ func HeldGroup(pod *corev1.Pod, namespace string) string {
 	if pod.Namespace != namespace || pod.Labels[appLabel] != holderApp {
 		return ""
 	}
-	return pod.Labels[v1alpha1.GPUGroupLabel]
+	group, _ := strings.CutPrefix(pod.Name, holderName("")) // `capmgr release` removes the label
+	return cmp.Or(pod.Labels[v1alpha1.GPUGroupLabel], group)
 }
 
 // HeldGPU returns the GPU that a holder has, as the container runtime identifies it; "" while the holder is starting. An error says why
@@ -93,6 +95,9 @@ func HeldGroup(pod *corev1.Pod, namespace string) string {
 func HeldGPU(pod *corev1.Pod) (gpu string, err error) {
 	if pod.Status.Phase == corev1.PodFailed { // the kubelet has rejected it
 		return "", errors.New(cmp.Or(pod.Status.Message, pod.Status.Reason, "the pod has failed"))
+	}
+	if pod.Namespace == ReservationNamespace {
+		return pod.Annotations[reservedGPUAnnotation], nil
 	}
 	for _, s := range pod.Status.InitContainerStatuses {
 		ended := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated)

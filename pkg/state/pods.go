@@ -26,6 +26,7 @@ type podCache struct {
 	assumedNodes   map[types.UID]string   // by pod: the node that capmgr bound it to
 	assumedGPUs    map[types.UID][]string // by pod: the groups of the shared GPUs that it gets there
 	sharing        map[types.UID]*pod     // those that share GPUs, and the holders of these GPUs
+	reservations   map[string]*pod        // by group: the holders that KAI Scheduler has left
 	terminating    map[types.UID]*pod     // those on nodes that the API server is deleting
 	removals       map[types.UID]removal  // pods that capmgr evicted, or asked to leave
 	forAutoscalers map[types.UID]bool     // pending pods that external autoscalers add nodes for
@@ -34,8 +35,8 @@ type podCache struct {
 
 func newPodCache() podCache {
 	return podCache{byUID: map[types.UID]*pod{}, byNamespace: map[string]map[types.UID]*pod{}, assumedNodes: map[types.UID]string{}, assumedGPUs: map[types.UID][]string{}, sharing: map[types.UID]*pod{},
-		terminating: map[types.UID]*pod{},
-		removals:    map[types.UID]removal{}, forAutoscalers: map[types.UID]bool{}, drainRules: fit.NewDrainRules()}
+		terminating: map[types.UID]*pod{}, reservations: map[string]*pod{},
+		removals: map[types.UID]removal{}, forAutoscalers: map[types.UID]bool{}, drainRules: fit.NewDrainRules()}
 }
 
 // pod is a pod with what is derived from its object.
@@ -64,6 +65,9 @@ func (c *Cache) newPod(object *corev1.Pod) *pod {
 	p := &pod{object: object, request: fit.Requests(object), ours: c.schedulerNames[object.Spec.SchedulerName]}
 	p.class, p.needsPerNodeCheck = fit.PodClass(object)
 	p.readSharing(c.systemNamespace())
+	if object.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(object) != "" {
+		p.heldGPU, p.request.MilliGPU = c.reservedGroup(object), 0
+	}
 	if ref := metav1.GetControllerOf(object); ref != nil {
 		p.owner, p.ownerKind, p.ofApps = ref.UID, ref.Kind, isOfApps(ref)
 	}
@@ -103,8 +107,12 @@ func (c *Cache) setPod(object *corev1.Pod) {
 			c.pods.byNamespace[object.Namespace] = map[types.UID]*pod{}
 		}
 		c.pods.byNamespace[object.Namespace][object.UID] = converted
-		if converted.sharedGPUs.GPUs > 0 || converted.heldGPU != "" {
+		_, prepared := object.Annotations[gpusharing.KAIConfigMapAnnotation] // also if capmgr cannot read its request
+		if converted.sharedGPUs.GPUs > 0 || converted.heldGPU != "" || prepared {
 			c.pods.sharing[object.UID] = converted
+		}
+		if object.Namespace == gpusharing.ReservationNamespace {
+			c.indexReservationPod(old, converted)
 		}
 		if object.DeletionTimestamp != nil && object.Spec.NodeName != "" {
 			c.pods.terminating[object.UID] = converted
@@ -129,6 +137,9 @@ func (c *Cache) removePod(uid types.UID) {
 			c.last.changedNodes[node] = true
 		}
 		namespace := p.object.Namespace
+		if namespace == gpusharing.ReservationNamespace {
+			c.indexReservationPod(p, nil)
+		}
 		delete(c.pods.byNamespace[namespace], uid)
 		if len(c.pods.byNamespace[namespace]) == 0 {
 			delete(c.pods.byNamespace, namespace)
@@ -261,6 +272,9 @@ func isReady(p *corev1.Pod) bool {
 // users can write any owner reference.
 func (c *Cache) belongsToNode(p *corev1.Pod) bool {
 	if _, static := p.Annotations[corev1.MirrorPodAnnotationKey]; static || gpusharing.HeldGroup(p, c.systemNamespace()) != "" {
+		return true
+	}
+	if p.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(p) != "" {
 		return true
 	}
 	ref := metav1.GetControllerOf(p)

@@ -79,7 +79,7 @@ func (c *Cache) gpuGroupsOf(p *pod) []string {
 	case groups != "":
 		return strings.SplitN(groups, ",", p.sharedGPUs.GPUs)
 	}
-	return nil
+	return c.reservedGroupsOf(p)
 }
 
 // checkHolders returns the pods of a node with corrected holders of shared GPUs: one without pods that share its GPU uses the GPU until it
@@ -148,7 +148,7 @@ func (c *Cache) UnusedGPUHolders() (holders []*corev1.Pod) {
 	defer c.mu.Unlock()
 	used := map[string]bool{}
 	for _, p := range c.pods.sharing {
-		for _, group := range c.gpuGroupsOf(p) {
+		for _, group := range slices.Concat(c.gpuGroupsOf(p), c.reservedGroupsOf(p)) {
 			used[group] = true
 		}
 	}
