@@ -34,7 +34,8 @@ func newCommand() *cobra.Command {
 		}
 	}
 	cli.AddGroup(root, cli.Administration,
-		newCreateCommand(), newDoctorCommand(), newSnapshotCommand(), newReleaseCommand(), newEKSCommand())
+		newCreateCommand(), newDoctorCommand(), newSnapshotCommand(), newReleaseCommand(), newEKSCommand(),
+		newMigrateCommand())
 	cli.AddGroup(root, "Try it without a cluster", newPlaygroundCommand(), newSimulateCommand())
 	cli.AddGroup(root, "Run by the chart", newRunCommand(), newCertificateCommand(), newGPUHolderCommand())
 	return root

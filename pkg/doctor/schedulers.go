@@ -38,7 +38,8 @@ func (d *Doctor) checkSchedulers(ctx context.Context) ([]Finding, error) {
 			}
 		}
 	}
-	return findings, nil
+	others, err := d.checkKAI(ctx)
+	return append(findings, others...), err
 }
 
 // checkClusterAutoscaler checks the flags that deploy/autoscaler/README.md requires.

@@ -52,9 +52,13 @@ var released = []struct {
 
 // Run releases all objects. It continues after an error, and can be repeated.
 func (r *Release) Run(ctx context.Context) error {
-	var errs []error
+	reserved, err := r.reservedGroups(ctx)
+	errs := []error{err}
 	for _, k := range released {
 		var undo []undoStep
+		if k.kind.Kind == "Pod" {
+			undo = append(undo, undoStep{removeGPUGroupLabel(reserved), r.patch})
+		}
 		if k.object != nil {
 			undo = append(undo, undoStep{k.object, r.patch})
 		}

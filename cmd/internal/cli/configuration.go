@@ -45,11 +45,11 @@ func ConfigOf(cmd *cobra.Command) (*v1alpha1.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return installedConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String())
+	return InstalledConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String())
 }
 
-// installedConfig reads the ConfigMap of the chart.
-func installedConfig(ctx context.Context, c client.Client, namespace string) (*v1alpha1.Config, error) {
+// InstalledConfig reads the ConfigMap of the chart.
+func InstalledConfig(ctx context.Context, c client.Client, namespace string) (*v1alpha1.Config, error) {
 	key, m := client.ObjectKey{Namespace: namespace, Name: "capmgr-config"}, &corev1.ConfigMap{}
 	if err := c.Get(ctx, key, m); err != nil {
 		return nil, fmt.Errorf("read the configuration in namespace %s: %w; pass --manager-namespace, or --config FILE",

@@ -104,7 +104,7 @@ func namesOf(cmd *cobra.Command, flags *genericclioptions.ConfigFlags, kind stri
 	if k.kind != "NodeGroup" {
 		return objectNames(cmd.Context(), c, k, namespaceOf(flags))
 	}
-	if config, err := installedConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String()); err == nil {
+	if config, err := InstalledConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String()); err == nil {
 		for _, g := range config.NodeGroups {
 			names = append(names, g.Name)
 		}

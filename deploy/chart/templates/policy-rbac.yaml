@@ -41,10 +41,12 @@ rules:
   resources: [priorityclasses]
   resourceNames: [train]
   verbs: [use]
-{{- if .Values.defaultQueue }}
+{{- $configured := (include "capmgr.config" . | fromYaml).defaultQueue }}
+{{- /* Workloads without a label use that of the configuration anyway. KAI Scheduler's examples name it. */}}
+{{- with list (ternary "default" "" .Values.defaultQueue) $configured | compact | uniq }}
 - apiGroups: [scheduling.run.ai]
   resources: [queues]
-  resourceNames: [default]
+  resourceNames: [{{ range $k, $name := . }}{{ if $k }}, {{ end }}{{ toYaml $name }}{{ end }}]
   verbs: [use]
 {{- end }}
 ---

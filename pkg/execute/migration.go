@@ -1,0 +1,167 @@
+package execute
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"time"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/migrate"
+)
+
+const (
+	// rolloutTimeout is how long the pods of a Deployment may take to start or to end.
+	rolloutTimeout = 5 * time.Minute
+	// replacementTimeout is how long finalizers may keep a pending pod that is deleted.
+	replacementTimeout = 30 * time.Second
+	migrationInterval  = 250 * time.Millisecond
+)
+
+// Migration takes the steps of the move from or to KAI Scheduler.
+type Migration struct {
+	Client client.Client  // must not read from a cache
+	Target migrate.Target // the same cluster, for Helm
+}
+
+// Take performs the actions of a step, and ends at the first error. A step can be repeated.
+func (m Migration) Take(ctx context.Context, step migrate.Step) error {
+	for _, a := range step.Actions {
+		if err := m.perform(ctx, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m Migration) perform(ctx context.Context, action migrate.Action) error {
+	switch a := action.(type) {
+	case migrate.Scale:
+		return m.scale(ctx, a)
+	case migrate.DeleteWebhook:
+		o := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: a.Name}}
+		o.SetGroupVersionKind(admissionregistrationv1.SchemeGroupVersion.WithKind(a.Kind))
+		if err := m.Client.Delete(ctx, o); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("delete %s %s: %w", a.Kind, a.Name, err)
+		}
+	case migrate.DeletePods:
+		for _, p := range a {
+			if _, err := m.deletePod(ctx, p); err != nil {
+				return err
+			}
+		}
+	case migrate.ReplacePod:
+		return m.replacePod(ctx, a)
+	case migrate.Helm:
+		words := m.Target.Command(a)
+		//nolint:gosec // the user has agreed to this command, and no shell reads it
+		if out, err := exec.CommandContext(ctx, words[0], words[1:]...).CombinedOutput(); err != nil {
+			return fmt.Errorf("run %s: %w\n%s", strings.Join(words[:3], " "), err, bytes.TrimSpace(out))
+		}
+	case migrate.Release:
+		return (&Release{Client: m.Client, Report: func(string, []string) {}}).Run(ctx)
+	}
+	return nil
+}
+
+func (m Migration) scale(ctx context.Context, a migrate.Scale) error {
+	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, a.Replicas))
+	var scaled []*appsv1.Deployment
+	for _, name := range a.Names {
+		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: name}}
+		if err := m.Client.Patch(ctx, d, patch, fieldOwner); err != nil {
+			return fmt.Errorf("scale deployment/%s in namespace %s: %w", name, a.Namespace, err)
+		}
+		scaled = append(scaled, d)
+	}
+	for _, d := range scaled {
+		err := wait.PollUntilContextTimeout(ctx, migrationInterval, rolloutTimeout, true,
+			func(ctx context.Context) (bool, error) { return m.isScaled(ctx, d, a.Replicas) })
+		if err != nil {
+			return fmt.Errorf("wait for %d replicas of deployment/%s: %w; see kubectl -n %s describe deployment/%s",
+				a.Replicas, d.Name, err, a.Namespace, d.Name)
+		}
+	}
+	return nil
+}
+
+// isScaled reports whether a Deployment is available, or has no pods for 0 replicas. Its status does not count pods that
+// are terminating, which can still write.
+func (m Migration) isScaled(ctx context.Context, d *appsv1.Deployment, replicas int32) (bool, error) {
+	if replicas > 0 {
+		err := m.Client.Get(ctx, client.ObjectKeyFromObject(d), d)
+		return d.Status.AvailableReplicas > 0, err
+	}
+	selector, err := metav1.LabelSelectorAsSelector(d.Spec.Selector)
+	if err != nil {
+		return false, err
+	}
+	pods := &corev1.PodList{}
+	err = m.Client.List(ctx, pods, client.InNamespace(d.Namespace), client.MatchingLabelsSelector{Selector: selector})
+	for _, p := range pods.Items {
+		if p.Status.Phase != corev1.PodSucceeded && p.Status.Phase != corev1.PodFailed {
+			return false, nil
+		}
+	}
+	return true, err
+}
+
+// deletePod deletes a pod, unless it was replaced or bound while the user read the step.
+func (m Migration) deletePod(ctx context.Context, read *corev1.Pod) (deleted bool, err error) {
+	err = retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		p := &corev1.Pod{}
+		err := m.Client.Get(ctx, client.ObjectKeyFromObject(read), p)
+		if err != nil || p.UID != read.UID || p.Spec.NodeName != read.Spec.NodeName {
+			return err
+		}
+		err = m.Client.Delete(ctx, p, client.Preconditions{UID: &p.UID, ResourceVersion: &p.ResourceVersion})
+		deleted = err == nil
+		return err
+	})
+	if client.IgnoreNotFound(err) != nil {
+		return false, fmt.Errorf("delete pod/%s/%s: %w", read.Namespace, read.Name, err)
+	}
+	return deleted, nil
+}
+
+// replacePod deletes a pod only after a dry run has shown that its copy is admitted, and prepared by the webhook.
+func (m Migration) replacePod(ctx context.Context, a migrate.ReplacePod) error {
+	name := "pod/" + a.Old.Namespace + "/" + a.Old.Name
+	trial := a.New.DeepCopy()
+	trial.Name, trial.GenerateName = "", "capmgr-migrate-"
+	if err := m.Client.Create(ctx, trial, client.DryRunAll); err != nil {
+		return fmt.Errorf("%s stays, because its copy would be refused: %w", name, err)
+	}
+	if _, prepared := trial.Annotations[v1alpha1.VisibleGPUsAnnotation]; !prepared {
+		return errors.New(name + " stays, because capmgr's webhook does not answer: run capmgr doctor")
+	}
+	ctx = context.WithoutCancel(ctx) // Ctrl-C must not lose the pod
+	deleted, err := m.deletePod(ctx, a.Old)
+	if !deleted {
+		return err
+	}
+	_ = wait.PollUntilContextTimeout(ctx, migrationInterval, replacementTimeout, true, func(context.Context) (bool, error) {
+		err = m.Client.Create(ctx, a.New.DeepCopy())
+		return !apierrors.IsAlreadyExists(err), nil
+	})
+	if err != nil {
+		a.New.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Pod"))
+		manifest, _ := yaml.Marshal(a.New) // a pod can be encoded
+		return fmt.Errorf("create %s again: %w; its manifest is:\n%s", name, err, manifest)
+	}
+	return nil
+}

@@ -1,0 +1,103 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/migrate"
+)
+
+// KAI's binder deletes the running pods of each group that has no reservation pod.
+func TestReleaseRemovesLabelOfKAI(t *testing.T) {
+	pod := func(namespace, name, group, annotation string) *corev1.Pod {
+		return &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}, ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name,
+			Labels: map[string]string{v1alpha1.GPUGroupLabel: group}, Annotations: map[string]string{annotation: group}}}
+	}
+	scheme := runtime.NewScheme()
+	if err := errors.Join(clientgoscheme.AddToScheme(scheme), rayv1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(
+		gpusharing.HolderConfig{Namespace: "capmgr-system"}.Holder("ours", "n"),
+		pod("ml", "ours", "ours", v1alpha1.GPUGroupsAnnotation),
+		pod(gpusharing.ReservationNamespace, "reservation", "kai", "other"),
+		pod("ml", "joined", "kai", v1alpha1.GPUGroupsAnnotation),
+		pod("ml", "of-kai", "elsewhere", gpusharing.KAIConfigMapAnnotation)).Build()
+	step := migrate.Step{Actions: []migrate.Action{migrate.Release{}}}
+	list := &corev1.PodList{}
+	if err := errors.Join(Migration{Client: c}.Take(t.Context(), step), c.List(t.Context(), list)); err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]string{}
+	for _, p := range list.Items {
+		got[p.Name] = p.Labels[v1alpha1.GPUGroupLabel] + "|" + gpusharing.HeldGroup(&p, "capmgr-system")
+	}
+	want := map[string]string{"gpu-holder-ours": "|ours", "ours": "|", "reservation": "kai|", "joined": "kai|",
+		"of-kai": "elsewhere|"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("label, and the group for a manager that starts again (-want +got):\n%s", diff)
+	}
+}
+
+// A pod without a controller is never lost, and never ended.
+func TestReplacePod(t *testing.T) {
+	for name, tc := range map[string]struct {
+		node                   string // that the pod has got since it was read
+		noWebhook              bool
+		refusedAt              int // the number of the request to create it
+		wantImage, wantInError string
+	}{
+		"pending":               {wantImage: "new"},
+		"bound meanwhile":       {node: "n", wantImage: "old"},
+		"no webhook":            {noWebhook: true, wantImage: "old", wantInError: "capmgr doctor"},
+		"the dry run fails":     {refusedAt: 1, wantImage: "old", wantInError: "pod/ml/p stays"},
+		"refused after it went": {refusedAt: 2, wantInError: "image: new"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pod := func(image, node string) *corev1.Pod {
+				return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "p"},
+					Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Image: image}}}}
+			}
+			requests := 0
+			create := func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.CreateOption) error {
+				requests++
+				if requests == tc.refusedAt {
+					return errors.New("refused")
+				}
+				if !tc.noWebhook {
+					o.SetAnnotations(map[string]string{v1alpha1.VisibleGPUsAnnotation: ""})
+				}
+				return c.Create(ctx, o, options...)
+			}
+			c := fake.NewClientBuilder().WithObjects(pod("old", tc.node)).
+				WithInterceptorFuncs(interceptor.Funcs{Create: create}).Build()
+			step := migrate.Step{Actions: []migrate.Action{migrate.ReplacePod{Old: pod("old", ""), New: pod("new", "")}}}
+			err := Migration{Client: c}.Take(t.Context(), step)
+			if (err != nil) != (tc.wantInError != "") || err != nil && !strings.Contains(err.Error(), tc.wantInError) {
+				t.Errorf("got %v, want an error with %q", err, tc.wantInError)
+			}
+			list, got := &corev1.PodList{}, ""
+			err = c.List(t.Context(), list)
+			for _, p := range list.Items {
+				got += p.Spec.Containers[0].Image
+			}
+			if err != nil || got != tc.wantImage {
+				t.Errorf("got the pods %q, %v; want %q", got, err, tc.wantImage)
+			}
+		})
+	}
+}

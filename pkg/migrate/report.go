@@ -1,0 +1,205 @@
+package migrate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/plan"
+)
+
+// inventory returns what the cluster has.
+func (c *Cluster) inventory() []string {
+	kai := c.kai()
+	found := []string{describe("KAI Scheduler", kai[0], slices.ContainsFunc(kai, runs))}
+	for _, d := range c.kubeRays() {
+		found = append(found, describe("KubeRay", d, runs(d)))
+	}
+	if d := c.Manager(); d != nil {
+		found = append(found, describe("capmgr", d, runs(d)))
+	}
+	pods := c.scheduledPods()
+	pending := 0
+	for _, p := range pods {
+		if p.Spec.NodeName == "" {
+			pending++
+		}
+	}
+	return append(found, fmt.Sprintf("%s with the scheduler name %s, %d of them pending",
+		plan.Count(len(pods), "pod"), c.schedulerName(), pending))
+}
+
+func describe(program string, d *appsv1.Deployment, running bool) string {
+	text := strings.TrimSpace(program+" "+versionOf(d)) + " in namespace " + d.Namespace
+	if !running {
+		text += ", stopped"
+	}
+	return text
+}
+
+func (c *Cluster) scheduledPods() []*corev1.Pod {
+	name := c.schedulerName()
+	return c.podsWith(func(p *corev1.Pod) bool { return p.Spec.SchedulerName == name })
+}
+
+// unchanged returns what capmgr takes as it is.
+func (c *Cluster) unchanged() (items []string) {
+	if len(c.Queues) > 0 {
+		items = append(items, plan.Count(len(c.Queues), "queue")+": "+some(c.Queues))
+	}
+	classes := slices.DeleteFunc(slices.Clone(c.PriorityClasses), func(name string) bool {
+		return strings.HasPrefix(name, "system-")
+	})
+	if len(classes) > 0 {
+		items = append(items, "priority classes: "+some(classes))
+	}
+	if kinds := c.workloads(); len(kinds) > 0 {
+		items = append(items, "workloads: "+strings.Join(kinds, ", "))
+	}
+	if used, _ := c.holders(gpusharing.ReservedGroup); len(used) > 0 {
+		items = append(items, plan.Count(len(used), "shared GPU")+
+			": capmgr takes over each reservation pod, and deletes it after its last pod")
+	}
+	return items
+}
+
+// workloads counts the top owners of pods by kind. They own KAI's PodGroups.
+func (c *Cluster) workloads() (counts []string) {
+	topOwners := map[string]metav1.OwnerReference{}
+	for _, g := range c.PodGroups {
+		if owners := g.GetOwnerReferences(); len(owners) > 0 {
+			topOwners[g.GetNamespace()+"/"+g.GetName()] = owners[0]
+		}
+	}
+	seen, byKind := map[string]bool{}, map[string]int{}
+	for _, p := range c.scheduledPods() {
+		owner := metav1.OwnerReference{Kind: "Pod", Name: p.Name}
+		if top, found := topOwners[p.Namespace+"/"+p.Annotations[podGroupAnnotation]]; found {
+			owner = top
+		} else if controller := metav1.GetControllerOf(p); controller != nil {
+			owner = *controller
+		}
+		if key := p.Namespace + "/" + owner.Kind + "/" + owner.Name; !seen[key] {
+			seen[key] = true
+			byKind[owner.Kind]++
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		counts = append(counts, plan.Count(byKind[kind], kind))
+	}
+	return counts
+}
+
+// shardFeatures are the fields of a SchedulingShard for which capmgr has nothing.
+var shardFeatures = []struct {
+	field           []string
+	feature, remedy string
+}{
+	{[]string{"partitionLabelValue"}, "Node pools",
+		"Give its pods a node selector for the label of the pool. Quotas count the nodes of all pools."},
+	{[]string{"usageDBConfig"}, "Time-based fair share",
+		"Shares follow present use. Set quotas for what each queue must get."},
+	{[]string{"plugins", "numa"}, "NUMA-aware placement",
+		"Set the Topology Manager of kubelets to best-effort: with stricter policies, they may reject pods."},
+	{[]string{"plugins"}, "Configured plugins", "Compare the decisions with `capmgr plan` before you move."},
+	{[]string{"actions"}, "Configured actions", "Compare the decisions with `capmgr plan` before you move."},
+	{[]string{"minRuntime"}, "Minimum runtimes for all queues",
+		"Set preemptMinRuntime and reclaimMinRuntime in the top Queues."},
+}
+
+// differences returns the features in use that capmgr lacks.
+func (c *Cluster) differences() (found []Difference) {
+	for _, shard := range c.Shards {
+		spec, _, _ := unstructured.NestedMap(shard.Object, "spec")
+		place := ", in schedulingshard/" + shard.GetName() + ": missing in capmgr."
+		for _, f := range shardFeatures {
+			value, _, _ := unstructured.NestedFieldNoCopy(spec, f.field...)
+			if fields, isObject := value.(map[string]any); value != nil && value != "" && (!isObject || len(fields) > 0) {
+				found = append(found, Difference{f.feature + place, f.remedy})
+			}
+		}
+		if strategy, _, _ := unstructured.NestedString(spec, "placementStrategy", "gpu"); strategy == "spread" {
+			found = append(found, Difference{"Spreading of pods" + place, "Give pods topologySpreadConstraints."})
+		}
+	}
+	return slices.Concat(found, c.podDifferences(), c.settingDifferences())
+}
+
+// podFeatures are what pods can use with KAI Scheduler, and not with capmgr.
+var podFeatures = []struct {
+	isUsedBy        func(*corev1.Pod) bool
+	feature, remedy string
+}{
+	{func(p *corev1.Pod) bool { return p.Annotations["mps"] == "true" }, "MPS",
+		"The annotation mps is ignored. Pods that mount the pipe of an MPS server on their node keep using it."},
+	{func(p *corev1.Pod) bool { return hasVariable(p, "CUDA_DEVICE_MEMORY_LIMIT") }, "Memory limits by HAMi-core",
+		"Let programs limit their memory, or use MIG devices."},
+	{func(p *corev1.Pod) bool {
+		return p.Labels["project"] != "" && p.Labels[v1alpha1.QueueLabel] == "" && p.Labels["runai/queue"] == ""
+	}, "Queues by the label project", "Unless their owners have the label " + v1alpha1.QueueLabel + ", add it."},
+}
+
+func (c *Cluster) podDifferences() (found []Difference) {
+	for _, f := range podFeatures {
+		pods := slices.DeleteFunc(c.scheduledPods(), func(p *corev1.Pod) bool { return !f.isUsedBy(p) })
+		if len(pods) > 0 {
+			found = append(found, Difference{f.feature + ", in " + somePods(pods) + ": missing in capmgr.", f.remedy})
+		}
+	}
+	return found
+}
+
+func (c *Cluster) settingDifferences() (found []Difference) {
+	if key := c.kaiFlag("queue-label-key"); key != "" && key != v1alpha1.QueueLabel && key != "runai/queue" {
+		found = append(found, Difference{"Queues by the label " + key + ": missing in capmgr.",
+			"Add the label " + v1alpha1.QueueLabel + " to workloads before you move."})
+	}
+	if name := c.kaiFlag("default-priorities-configmap-name"); name != "" {
+		found = append(found, Difference{"Default priority classes in configmap/" + name + ": capmgr does not read them.",
+			"Copy them to workloadKinds in the configuration."})
+	}
+	if c.Config.Webhook == nil && slices.ContainsFunc(c.scheduledPods(), func(p *corev1.Pod) bool {
+		return gpusharing.IsRequested(p.Annotations)
+	}) {
+		found = append(found, Difference{"New pods cannot share GPUs without capmgr's webhook.",
+			"Add `webhook: {}` to the configuration."})
+	}
+	if values, _ := c.overrides(); len(values) > 0 && c.Manager() != nil && releaseOf(c.Manager()) == "" {
+		found = append(found, Difference{"capmgr is not from a Helm chart, so no step changes its configuration.",
+			"Put " + c.schedulerName() + " first in schedulerNames, and set defaultQueue: " + c.defaultQueue() + "."})
+	}
+	return append(found, Difference{
+		"Users get a warning for queues and priority classes that no role lets them use. Nothing is refused.",
+		"Grant the verb `use` before you set policies.enforce: see docs/tenancy.md"})
+}
+
+func hasVariable(p *corev1.Pod, name string) bool {
+	return slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
+		return slices.ContainsFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == name && v.ValueFrom != nil })
+	})
+}
+
+func somePods(pods []*corev1.Pod) string {
+	names := make([]string, 0, len(pods))
+	for _, p := range pods {
+		names = append(names, "pod/"+p.Namespace+"/"+p.Name)
+	}
+	return some(names)
+}
+
+// some joins the first names.
+func some(names []string) string {
+	const most = 6
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}
