@@ -28,6 +28,13 @@ func DecodeService(u *unstructured.Unstructured) (*rayv1.RayService, error) {
 	return s, decode(u, s)
 }
 
+// DecodeCronJob converts the metadata of a RayCronJob. Its spec has another form in each version of KubeRay.
+func DecodeCronJob(u *unstructured.Unstructured) (*rayv1.RayCronJob, error) {
+	j := &rayv1.RayCronJob{}
+	withoutSpec := map[string]any{"apiVersion": u.GetAPIVersion(), "kind": u.GetKind(), "metadata": u.Object["metadata"]}
+	return j, decode(&unstructured.Unstructured{Object: withoutSpec}, j)
+}
+
 // Suspended reports whether a RayCluster is suspended.
 func Suspended(rc *rayv1.RayCluster) bool {
 	return ptr.Deref(rc.Spec.Suspend, false) || IdleSuspended(rc)

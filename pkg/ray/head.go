@@ -73,3 +73,9 @@ func usesTLS(rc *rayv1.RayCluster) bool {
 	}
 	return false
 }
+
+// DeniesIngress reports whether KubeRay creates a NetworkPolicy that limits who can connect to the head.
+func DeniesIngress(rc *rayv1.RayCluster) bool {
+	policy := rc.Spec.NetworkPolicy
+	return policy != nil && ptr.Deref(policy.Mode, rayv1.NetworkPolicyDenyAll) != rayv1.NetworkPolicyDenyAllEgress
+}

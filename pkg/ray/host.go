@@ -100,7 +100,7 @@ func inferred(params map[string]string, r corev1.ResourceRequirements) {
 	set("num-cpus", r.Requests[corev1.ResourceCPU])
 	set("memory", r.Limits[corev1.ResourceMemory])
 	for _, name := range slices.Sorted(maps.Keys(r.Limits)) {
-		if strings.HasSuffix(string(name), "gpu") {
+		if strings.HasSuffix(string(name), "gpu") || strings.HasPrefix(string(name), "nvidia.com/mig-") {
 			set("num-gpus", r.Limits[name])
 		}
 	}

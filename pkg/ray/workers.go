@@ -113,3 +113,8 @@ func value(p *int32, unset int) int {
 	}
 	return int(*p)
 }
+
+// HasScaleGate reports whether a worker group has the scale gate of capmgr.
+func HasScaleGate(g *rayv1.WorkerGroupSpec) bool {
+	return slices.Contains(g.ScaleStrategy.ScaleGate, rayv1.ScaleGate{Type: v1alpha1.ScaleGateType})
+}

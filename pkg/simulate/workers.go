@@ -48,6 +48,12 @@ func (w *World) setMaxReplicas(s plan.SetMaxReplicas) error {
 		return nil
 	}
 	g.MaxReplicas = ptr.To(int32(s.To)) //nolint:gosec // small
+	own := rayv1.ScaleGate{Type: v1alpha1.ScaleGateType}
+	gates := &g.ScaleStrategy.ScaleGate
+	*gates = slices.DeleteFunc(*gates, func(gate rayv1.ScaleGate) bool { return gate == own })
+	if s.ScaleGate {
+		*gates = append(*gates, own)
+	}
 	annotations, err := execute.MaxReplicasAnnotations(rc.Annotations, w.Now, s)
 	w.putResized(rc, annotations)
 	return err

@@ -73,12 +73,14 @@ type RayStatus struct {
 	HasPendingDemand bool      // the program waits for more than the cluster has
 	UnreachableSince time.Time // zero while the head answers
 	Error            string    // why it does not answer; "" while it does
+	Obstacle         string    // Error with its remedy, if a setting is the cause; otherwise ""
 }
 
 // RayNode is a pod's node in Ray.
 type RayNode struct {
 	ID        string    // in hexadecimal
 	IdleSince time.Time // zero while something runs there
+	Requested bool      // the program has asked for its resources with request_resources
 	Draining  bool      // it accepts no more work, and ends when it is idle
 }
 

@@ -49,6 +49,9 @@ func (b *builder) addGangs() {
 		added = append(added, w.gangs...)
 		for _, g := range w.gangs {
 			g.PurchaseAttempts = attempts[types.UID(g.UID)]
+			if len(g.Members) > 0 {
+				setDelays(g, g.Members[0].Object.Annotations)
+			}
 			validateSharing(g)
 			removeGatedPods(g)
 			b.setTopology(g)

@@ -9,7 +9,6 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -21,17 +20,18 @@ import (
 
 // rayClusterGang returns the gang of a RayCluster that no RayJob controls, nil if another scheduler is responsible for it.
 func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
-	queue, suspendable := ray.Queue(rc.Labels), metav1.Object(rc)
+	owners, spec := []metav1.Object{rc}, &rc.Spec
 	service := b.cache.ray.services[controllerOf(rc, "RayService")]
 	isServed := service != nil && service.Namespace == rc.Namespace
 	if isServed {
-		queue, suspendable = cmp.Or(ray.Queue(service.Labels), queue), service
+		owners, spec = []metav1.Object{service, rc}, &service.Spec.RayClusterSpec
 	}
-	if len(members) == 0 && !isSuspendedByCapmgr(suspendable) && !b.getsPods(rc, rc.Spec.ManagedBy, &rc.Spec) {
+	settings, suspendable := ray.SettingsOf(owners, ray.Templates(spec)), owners[0]
+	if len(members) == 0 && !isSuspendedByCapmgr(suspendable) && !b.getsPods(rc, settings.Queue, rc.Spec.ManagedBy, &rc.Spec) {
 		return nil
 	}
 	g := newRayGang("RayCluster", rc)
-	g.Queue, g.Suspended, g.SuspendedByRay = queue, ray.Suspended(rc), ray.IdleSuspended(rc)
+	g.Queue, g.Suspended, g.SuspendedByRay = settings.Queue, ray.Suspended(rc), ray.IdleSuspended(rc)
 	g.Deleted = rc.DeletionTimestamp != nil
 	g.Finishing = g.Deleted
 	if isServed {
@@ -41,13 +41,13 @@ func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) 
 		setIdleTimeout(g, rc)
 	}
 	g.SuspendedByCapmgr = g.Suspended && !g.SuspendedByRay && isSuspendedByCapmgr(suspendable)
-	b.describeCluster(g, rc, suspendable, members)
+	b.describeCluster(g, rc, settings, members)
 	return g
 }
 
 // getsPods reports whether capmgr will schedule the first pods of a Ray object that has none yet. The object may need
 // capmgr before: to resume it, or to say why it has no pods.
-func (b *builder) getsPods(o metav1.Object, managedBy *string, spec *rayv1.RayClusterSpec) bool {
+func (b *builder) getsPods(o metav1.Object, queue string, managedBy *string, spec *rayv1.RayClusterSpec) bool {
 	config, scheduler := b.cache.config, ""
 	if spec != nil {
 		scheduler = spec.HeadGroupSpec.Template.Spec.SchedulerName
@@ -56,7 +56,7 @@ func (b *builder) getsPods(o metav1.Object, managedBy *string, spec *rayv1.RayCl
 	switch {
 	case !named && !config.Ray.Schedules(o.GetNamespace()):
 		return false
-	case ray.Queue(o.GetLabels()) != "":
+	case queue != "":
 		return true
 	}
 	getsDefaultQueue := config.Webhook != nil && config.DefaultQueue != "" && ray.ManagedByKubeRay(managedBy)
@@ -81,14 +81,15 @@ func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 // returns nil if there is nothing to run.
 func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	finished := rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus)
-	queue := ray.Queue(j.Labels)
-	isOurs := len(members) > 0 || isSuspendedByCapmgr(j) || b.getsPods(j, j.Spec.ManagedBy, j.Spec.RayClusterSpec)
+	settings := b.cache.settingsOfJob(j, rc)
+	isOurs := len(members) > 0 || isSuspendedByCapmgr(j) ||
+		b.getsPods(j, settings.Queue, j.Spec.ManagedBy, j.Spec.RayClusterSpec)
 	if !isOurs || len(members) == 0 && finished && rc == nil || rc == nil && j.Spec.RayClusterSpec == nil {
 		return nil
 	}
 	g := newRayGang("RayJob", j)
-	g.Queue, g.RootOwner, g.ReportsForRootOwner = queue, g.Ref(), true
-	setExpectedRuntime(g, j.Annotations, j.Spec.ActiveDeadlineSeconds)
+	g.Queue, g.RootOwner, g.ReportsForRootOwner = settings.Queue, g.Ref(), true
+	setExpectedRuntime(g, settings.Annotations, j.Spec.ActiveDeadlineSeconds)
 	g.Deleted = j.DeletionTimestamp != nil
 	g.Finishing = g.Deleted || rc != nil && rc.DeletionTimestamp != nil
 	g.Suspended = j.Spec.Suspend || rc != nil && ray.Suspended(rc)
@@ -101,7 +102,7 @@ func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*s
 	switch {
 	case isSuspendable(j):
 		g.Suspendable = g.RootOwner
-		g.StartSuspended = b.cache.startsSuspended(queue, j.Annotations)
+		g.StartSuspended = b.cache.startsSuspended(settings.Queue, settings.Annotations)
 	case finished && rc != nil:
 		g.Suspendable = rayRef("RayCluster", rc)
 		setIdleTimeout(g, rc)
@@ -112,7 +113,7 @@ func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*s
 	if rc == nil {
 		rc = ray.ClusterOf(j)
 	}
-	b.describeCluster(g, rc, j, members)
+	b.describeCluster(g, rc, settings, members)
 	if template := ray.SubmitterTemplate(j); template != nil && !finished {
 		b.addSubmitter(g, template)
 		complete(g)
@@ -143,14 +144,14 @@ func newRayGang(kind string, o metav1.Object) *snapshot.Gang {
 		Created: o.GetCreationTimestamp().Time, LastStatus: o.GetAnnotations()[v1alpha1.StatusAnnotation]}
 }
 
-// describeCluster sets what a RayCluster says of its gang. The RayCluster may not have been created yet. The object that
-// the user created takes precedence: KubeRay copies its labels only once.
-func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, owner metav1.Object, members []*snapshot.Pod) {
-	annotations := labels.Merge(rc.Annotations, owner.GetAnnotations())
+// describeCluster sets what a RayCluster says of its gang. The RayCluster may not have been created yet.
+func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.Settings, members []*snapshot.Pod) {
+	annotations := s.Annotations
 	if rc.UID != "" {
 		g.RayCluster = rayRef("RayCluster", rc)
 	}
-	g.ReplicasOwner, g.BelowMinimumGrace = ray.ReplicasOwnerOf(rc), belowMinimumGrace(annotations)
+	g.ReplicasOwner = ray.ReplicasOwnerOf(rc)
+	setDelays(g, annotations)
 	setCheckpoints(g, annotations)
 	if g.ExpectedRuntime == 0 {
 		g.ExpectedRuntime = expectedRuntime(annotations)
@@ -164,11 +165,12 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, owner 
 	if err != nil {
 		g.Invalid = cmp.Or(g.Invalid, err.Error())
 	}
-	g.Groups, g.Members, g.UnmanagedPods = groups, members, b.unmanagedPods(rc)
+	g.Groups, g.Members, g.UnmanagedPods = groups, members, b.unmanagedPods(rc, s.Queue)
 	for _, p := range members {
 		p.Gang = g.ID
 	}
 	b.setRayStatus(g, rc)
+	b.checkScaleGates(g, rc)
 	for k := range g.Groups {
 		b.setTemplate(g, &g.Groups[k])
 	}
@@ -176,11 +178,11 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, owner 
 		b.addSubmitter(g, ray.SubmitterTemplate(j))
 	}
 	complete(g)
-	var first *corev1.Pod
+	first := &corev1.Pod{Spec: rc.Spec.HeadGroupSpec.Template.Spec} // so that it has the same priority without pods
 	if len(g.Members) > 0 {
 		first = g.Members[0].Object
 	}
-	b.setPriority(g, labels.Merge(rc.Labels, owner.GetLabels()), first)
+	b.setPriority(g, s.Labels, first)
 	if g.Surge { // the other cluster of the service uses the quota until it is deleted
 		g.NonPreemptible = false
 	}
@@ -191,10 +193,19 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, owner 
 	}
 }
 
+// checkScaleGates corrects capmgr's record of its scale gates: Ray's autoscaler replaces scaleStrategy as a whole.
+func (b *builder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster) {
+	for k := range g.Groups {
+		if w := g.Groups[k].Workers; w != nil && b.cache.ray.storesScaleGates {
+			w.ScaleGate = ray.HasScaleGate(&rc.Spec.WorkerGroupSpecs[w.Index])
+		}
+	}
+}
+
 // unmanagedPods counts the pods of a RayCluster that have the default scheduler name. Another name is a choice of the user.
-func (b *builder) unmanagedPods(rc *rayv1.RayCluster) (n int) {
+func (b *builder) unmanagedPods(rc *rayv1.RayCluster, queue string) (n int) {
 	w := b.cache.last.workloads[rc.UID]
-	if w == nil || ray.Queue(rc.Labels) == "" {
+	if w == nil || queue == "" {
 		return 0
 	}
 	for _, p := range w.pods {

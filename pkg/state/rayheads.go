@@ -9,6 +9,7 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/ray"
@@ -61,16 +62,27 @@ func (c *Cache) Heads() []ray.Head {
 	return heads
 }
 
-// headIP returns the IP address of the head pod of a RayCluster, "" if it has none.
-func (c *Cache) headIP(cluster types.UID) string {
-	if w := c.last.workloads[cluster]; w != nil {
-		for _, p := range w.pods {
-			if p.object.Labels[ray.GroupLabel] == ray.HeadGroup && p.object.DeletionTimestamp == nil {
-				return p.object.Status.PodIP
-			}
+// headIP returns the IP address of the head pod of a RayCluster, "" if it has none. Of an active and a passive head, it
+// prefers a ready one, and is the same each time.
+func (c *Cache) headIP(cluster types.UID) (ip string) {
+	w := c.last.workloads[cluster]
+	if w == nil {
+		return ""
+	}
+	bestIsReady := false
+	for _, p := range w.pods {
+		o := p.object
+		if o.Labels[ray.GroupLabel] != ray.HeadGroup || o.DeletionTimestamp != nil {
+			continue
+		}
+		ready := slices.ContainsFunc(o.Status.Conditions, func(c corev1.PodCondition) bool {
+			return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+		})
+		if ready && !bestIsReady || ready == bestIsReady && o.Status.PodIP > ip {
+			ip, bestIsReady = o.Status.PodIP, ready
 		}
 	}
-	return ""
+	return ip
 }
 
 // SetHeadStatus records the status of a RayCluster's head. It signals a change only if more than the time has changed. It is
@@ -111,7 +123,7 @@ const idleJitter = 5 * time.Second
 func idleSince(old *rayHead, status gcs.HeadStatus) map[string]time.Time {
 	idle := map[string]time.Time{}
 	for _, n := range status.State.Nodes {
-		if n.IdleFor <= 0 || n.Status != demand.Idle && n.Status != demand.Draining {
+		if n.IdleFor <= 0 || n.Status != demand.Idle {
 			continue
 		}
 		idle[n.ID] = status.At.Add(-n.IdleFor)
@@ -155,6 +167,7 @@ func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	g.RayStatus = &snapshot.RayStatus{Fresh: head.fresh, HasPendingDemand: head.status.State.Waiting(), UnreachableSince: head.status.Failed}
 	if head.status.Err != nil {
 		g.RayStatus.Error = gcs.Explain(head.status.Err)
+		g.RayStatus.Obstacle = gcs.Obstacle(head.status.Err, ray.DeniesIngress(rc))
 	}
 	for _, p := range g.Members {
 		if n, reported := head.status.State.Node(p.Name); reported {
@@ -166,7 +179,7 @@ func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	}
 }
 
-// setRayDemand sets how many replicas the pending demand of Ray would use.
+// setRayDemand sets how many replicas the demand of Ray would use, and which workers its program has asked for.
 func setRayDemand(g *snapshot.Gang, rc *rayv1.RayCluster, head *rayHead) {
 	nodes := head.status.State.Nodes
 	var groups []demand.Group
@@ -188,6 +201,11 @@ func setRayDemand(g *snapshot.Gang, rc *rayv1.RayCluster, head *rayHead) {
 		if w := g.Groups[k].Workers; w != nil {
 			growth := demanded[g.Groups[k].Name]
 			w.RayDemand, w.DemandBatches = &growth.Replicas, growth.Batches
+		}
+	}
+	for _, p := range g.Members {
+		if p.RayNode != nil {
+			_, p.RayNode.Requested = slices.BinarySearch(demanded[p.Group].Requested, p.Name)
 		}
 	}
 }

@@ -21,7 +21,11 @@ type rayCache struct {
 	clusters map[types.UID]*rayv1.RayCluster
 	jobs     map[types.UID]*rayv1.RayJob
 	services map[types.UID]*rayv1.RayService
+	cronJobs map[types.UID]*rayv1.RayCronJob
 	heads    map[types.UID]*rayHead // by RayCluster
+
+	// storesScaleGates says that a RayCluster had a scale gate. The API server drops them before KubeRay 1.8.
+	storesScaleGates bool
 
 	clustersByName    index[types.NamespacedName]
 	clustersByService index[types.UID]
@@ -32,7 +36,8 @@ type rayCache struct {
 func newRayCache() rayCache {
 	return rayCache{clusters: map[types.UID]*rayv1.RayCluster{}, jobs: map[types.UID]*rayv1.RayJob{}, services: map[types.UID]*rayv1.RayService{},
 		heads: map[types.UID]*rayHead{}, clustersByName: index[types.NamespacedName]{}, clustersByService: index[types.UID]{},
-		jobsBySelector: index[types.NamespacedName]{}, submittersByJob: index[types.UID]{}}
+		jobsBySelector: index[types.NamespacedName]{}, submittersByJob: index[types.UID]{},
+		cronJobs: map[types.UID]*rayv1.RayCronJob{}}
 }
 
 // index has objects by a key.
@@ -77,6 +82,11 @@ func (c *Cache) setCluster(rc *rayv1.RayCluster) bool {
 		return false
 	}
 	c.ray.clusters[rc.UID] = rc
+	for k := range rc.Spec.WorkerGroupSpecs {
+		if !c.ray.storesScaleGates && ray.HasScaleGate(&rc.Spec.WorkerGroupSpecs[k]) {
+			c.ray.storesScaleGates, c.last.allChanged = true, true
+		}
+	}
 	c.last.changedWorkloads[rc.UID] = true
 	c.ray.clustersByName.add(types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}, rc.UID)
 	if service := controllerOf(rc, "RayService"); service != "" {

@@ -7,6 +7,7 @@ package demand
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,12 +20,16 @@ type State struct {
 	Requests []Request // pending tasks and actors
 	Gangs    []Gang    // pending placement groups
 	Nodes    []Node    // alive ones, with the head
+
+	// Minimum is what a program has asked for with request_resources, as Ray Data and Ray Train do: these bundles are
+	// to fit on the nodes, whatever runs there.
+	Minimum []Request
 }
 
 // Size counts the nodes, requests and bundles, and the custom resources and selectors of each. The work for a state grows
 // with it.
 func (s *State) Size() (n int) {
-	for _, r := range s.Requests {
+	for _, r := range slices.Concat(s.Requests, s.Minimum) {
 		n += r.Shape.size()
 	}
 	for _, g := range s.Gangs {

@@ -1,6 +1,7 @@
 package demand
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -27,10 +28,13 @@ type GroupSize struct {
 	// Batches are the new replicas for each placement group, which are useless unless all of a batch run. The other
 	// new replicas are useful one by one.
 	Batches []int
+	// Requested are the pods whose nodes the minimum of the state needs, sorted. They stay even if they are idle.
+	Requested []string
 }
 
 // DesiredReplicas returns the replicas that each group needs to run all demand, never less than it has, and the demand that
-// would still be unmet. Placement groups come first, each as a whole, then tasks and actors, the largest first.
+// would still be unmet. Placement groups come first, each as a whole, then tasks and actors, the largest first,
+// then what the minimum needs beyond that.
 // Free resources, also those of pending replicas, are used before a group grows. Groups grow in the order given.
 //
 // The number of fit checks is limited, because a head may report any amount of demand. What is not reached is unmet
@@ -58,11 +62,56 @@ func DesiredReplicas(s *State, groups []Group) (map[string]GroupSize, []Unmet) {
 			unmet = append(unmet, Unmet{Request: Request{Shape: l.Shape, Count: left}})
 		}
 	}
+	requested := p.growToMinimum(s)
 	desired := make(map[string]GroupSize, len(groups))
 	for i, g := range groups {
-		desired[g.Name] = GroupSize{p.replicas[i], batches[i]}
+		desired[g.Name] = GroupSize{p.replicas[i], batches[i], requested[g.Name]}
 	}
 	return desired, unmet
+}
+
+// growToMinimum adds the replicas without which the minimum does not fit on the empty nodes, and returns the pods
+// whose nodes it needs, by group. Nodes that stay anyway are used first, so that idle ones can be removed.
+func (p *simulation) growToMinimum(s *State) map[string][]string {
+	if len(s.Minimum) == 0 {
+		return nil
+	}
+	groups, empty := slices.Clone(p.groups), State{Nodes: slices.Clone(s.Nodes)}
+	for i := range groups {
+		groups[i].Replicas = p.replicas[i]
+	}
+	for k := range empty.Nodes {
+		empty.Nodes[k].Free = empty.Nodes[k].Total
+	}
+	m := newSimulation(&empty, groups)
+	slices.SortStableFunc(m.hosts, func(a, b host) int { return cmp.Compare(m.rankOf(a), m.rankOf(b)) })
+	for _, r := range s.Minimum {
+		m.placeLoose(r)
+	}
+	p.replicas = m.replicas
+	requested := map[string][]string{}
+	for _, h := range m.hosts {
+		if h.used && h.node != nil {
+			requested[h.node.Group] = append(requested[h.node.Group], h.node.Pod)
+		}
+	}
+	for _, pods := range requested {
+		slices.Sort(pods)
+	}
+	return requested
+}
+
+// rankOf orders hosts: the head, busy workers, idle ones, and those that have not started.
+func (p *simulation) rankOf(h host) int {
+	switch {
+	case h.node == nil:
+		return 3
+	case !slices.ContainsFunc(p.groups, func(g Group) bool { return g.Name == h.node.Group }):
+		return 0
+	case h.node.Status == Idle:
+		return 2
+	}
+	return 1
 }
 
 // simulation simulates the placement of demand on the cluster.
@@ -77,11 +126,17 @@ type simulation struct {
 type host struct {
 	free   Shape
 	labels map[string]string
-	memory bool // whether it declares memory; Ray ignores memory otherwise
+	memory bool  // whether it declares memory; Ray ignores memory otherwise
+	node   *Node // nil: it has not started
+	used   bool  // something was placed on it
 }
 
-func newHost(free, total Shape, labels map[string]string) host {
-	return host{free, labels, total.Memory > 0}
+func newHost(total Shape, labels map[string]string) host {
+	return host{free: total, labels: labels, memory: total.Memory > 0}
+}
+
+func hostOf(n *Node, labels map[string]string) host {
+	return host{free: n.Free, labels: labels, memory: n.Total.Memory > 0, node: n}
 }
 
 const (
@@ -98,24 +153,24 @@ func newSimulation(s *State, groups []Group) *simulation {
 		p.groups[i].Max = min(g.Max, g.Replicas+maxNewReplicas)
 		p.replicas = append(p.replicas, g.Replicas)
 		pending := g.Replicas * g.hosts()
-		for _, n := range s.Nodes {
+		for k, n := range s.Nodes {
 			if n.Group != g.Name {
 				continue
 			}
 			pending--
 			// A draining node accepts no work, but is one of the replicas until it exits.
 			if n.Status != Draining {
-				p.hosts = append(p.hosts, newHost(n.Free, n.Total, g.Labels))
+				p.hosts = append(p.hosts, hostOf(&s.Nodes[k], g.Labels))
 			}
 		}
 		for range pending {
-			p.hosts = append(p.hosts, newHost(g.Host, g.Host, g.Labels))
+			p.hosts = append(p.hosts, newHost(g.Host, g.Labels))
 		}
 	}
-	for _, n := range s.Nodes {
+	for k, n := range s.Nodes {
 		// Nodes of the head group and of deleted groups have free resources, too.
 		if n.Status != Draining && !slices.ContainsFunc(groups, func(g Group) bool { return g.Name == n.Group }) {
-			p.hosts = append(p.hosts, newHost(n.Free, n.Total, nil))
+			p.hosts = append(p.hosts, hostOf(&s.Nodes[k], nil))
 		}
 	}
 	return p
@@ -190,7 +245,7 @@ func (p *simulation) fill(i int, s Shape, n int64) int64 {
 	if !p.hosts[i].memory {
 		s.Memory = 0
 	}
-	p.hosts[i].free = p.hosts[i].free.minus(s.times(n))
+	p.take(i, s.times(n), nil)
 	return n
 }
 
@@ -208,7 +263,7 @@ func (p *simulation) place(s Shape, used map[int]bool) bool {
 		}
 	}
 	for gi, g := range p.groups {
-		fresh := newHost(g.Host, g.Host, g.Labels)
+		fresh := newHost(g.Host, g.Labels)
 		if p.replicas[gi] >= g.Max || !fresh.fits(s) {
 			continue
 		}
@@ -229,7 +284,7 @@ func (p *simulation) place(s Shape, used map[int]bool) bool {
 // fitsWithoutGPUs reports whether a group without GPUs can grow for a request.
 func (p *simulation) fitsWithoutGPUs(s Shape) bool {
 	for gi, g := range p.groups {
-		if g.Host.MilliGPU == 0 && p.replicas[gi] < g.Max && newHost(g.Host, g.Host, g.Labels).fits(s) {
+		if g.Host.MilliGPU == 0 && p.replicas[gi] < g.Max && newHost(g.Host, g.Labels).fits(s) {
 			return true
 		}
 	}
@@ -237,7 +292,7 @@ func (p *simulation) fitsWithoutGPUs(s Shape) bool {
 }
 
 func (p *simulation) take(i int, s Shape, used map[int]bool) {
-	p.hosts[i].free = p.hosts[i].free.minus(s)
+	p.hosts[i].free, p.hosts[i].used = p.hosts[i].free.minus(s), true
 	if used != nil {
 		used[i] = true
 	}

@@ -30,10 +30,29 @@ func Explain(err error) string {
 	case Passive(err):
 		return "the Ray head is passive"
 	case errors.Is(err, context.DeadlineExceeded), answered && s.Code() == codes.DeadlineExceeded:
-		return "the Ray head does not answer in time"
+		return timedOut
 	}
-	return "the Ray head cannot be reached"
+	return unreachable
 }
+
+// Obstacle returns what Explain does, with a remedy, if a setting keeps capmgr from a head; "" if the next poll may
+// succeed. isolated says that the RayCluster has a network policy for incoming connections.
+func Obstacle(err error, isolated bool) string {
+	var missing NoCredentials
+	switch why := Explain(err); {
+	case errors.As(err, &missing), Denied(err), Unsupported(err):
+		return why
+	case isolated && (why == timedOut || why == unreachable):
+		return why + ", and spec.networkPolicy must allow capmgr's pods to connect to it"
+	}
+	return ""
+}
+
+// The messages for a head that does not answer at all.
+const (
+	timedOut    = "the Ray head does not answer in time"
+	unreachable = "the Ray head cannot be reached"
+)
 
 // NoCredentials is an error that says why the credentials that a head requires are not available.
 type NoCredentials string
