@@ -153,19 +153,17 @@ func (e *Executor) awaitFinished(ctx context.Context, s drain, workers []plan.Re
 	return nil
 }
 
-// finished reports whether the head has answered since the drain that the workers are gone or idle.
+// finished reports whether the head has answered since the drain that the workers are gone or idle. A draining Ray node
+// is never reported as idle: it exits when its work ends.
 func (e *Executor) finished(s drain, workers []plan.RemovedWorker, drained time.Time) bool {
 	status, ok := e.Heads.Last(s.cluster.UID)
 	if !ok || !status.Known() || !status.At.After(drained) {
 		return false
 	}
 	for _, r := range workers {
-		if n, ok := status.State.Node(r.Name); ok && n.ID == r.RayNode && !isIdle(n) {
+		if n, ok := status.State.Node(r.Name); ok && n.ID == r.RayNode && n.Status != demand.Idle {
 			return false
 		}
 	}
 	return true
 }
-
-// isIdle reports whether nothing runs on a Ray node. A draining node has only its idle time as a sign of that.
-func isIdle(n demand.Node) bool { return n.Status == demand.Idle || n.IdleFor > 0 }

@@ -35,9 +35,6 @@ func (e *Executor) startEvictions(ctx context.Context, steps []plan.Evict) {
 				e.Log.Error(err, "Failed to persist preemption state")
 			}
 		}
-		for _, s := range steps {
-			e.drainBeforeEviction(ctx, s)
-		}
 		failed, retry := e.evictAll(ctx, steps)
 		if len(failed) > 0 {
 			sleep(ctx, retry)
@@ -88,9 +85,6 @@ func (e *Executor) restorePreemptions(steps []plan.Evict, failed []types.UID, be
 
 // drainBeforeEviction drains the Ray workers that a step names. Their pods are evicted whatever comes of it.
 func (e *Executor) drainBeforeEviction(ctx context.Context, s plan.Evict) {
-	if len(s.Drained) == 0 {
-		return
-	}
 	if _, err := e.drainWorkers(ctx, drain{s.Cluster, s.Drained, s.Deadline, s.Reason}); err != nil && ctx.Err() == nil {
 		e.Log.Error(err, "Failed to drain workers before their eviction", "gang", s.Gang.String())
 	}
@@ -103,7 +97,7 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 	group.SetLimit(maxParallelWrites)
 	var mu sync.Mutex
 	evicted := make([][]types.UID, len(steps))
-	for k, s := range steps {
+	start := func(k int, s plan.Evict) {
 		for _, p := range s.Pods {
 			group.Go(func() error {
 				err := e.evict(ctx, p, s.IgnoresBudgets)
@@ -126,6 +120,18 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 			})
 		}
 	}
+	var drains sync.WaitGroup // each takes until its deadline, and must not delay other steps
+	for k, s := range steps {
+		if len(s.Drained) == 0 {
+			start(k, s)
+			continue
+		}
+		drains.Go(func() {
+			e.drainBeforeEviction(ctx, s)
+			start(k, s)
+		})
+	}
+	drains.Wait()
 	_ = group.Wait() // errors are handled per pod
 	for k, s := range steps {
 		e.Cache.AssumeEvicted(evicted[k])

@@ -15,6 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/ray/demand"
 	"github.com/capmgr/capmgr/pkg/ray/gcs"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -126,7 +127,7 @@ func (e *Executor) isClusterIdle(uid string) bool {
 		return false
 	}
 	for _, n := range status.State.Nodes {
-		if !isIdle(n) {
+		if n.Status != demand.Idle {
 			return false
 		}
 	}

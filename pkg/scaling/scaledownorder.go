@@ -42,6 +42,11 @@ func (r replica) idleSince() (since time.Time) {
 	return since
 }
 
+// isRequested reports whether the Ray program has asked for the resources of one of its hosts.
+func (r replica) isRequested() bool {
+	return slices.ContainsFunc(r, func(p *snapshot.Pod) bool { return p.RayNode != nil && p.RayNode.Requested })
+}
+
 // started returns when the last pod was bound; when it was created if it is pending.
 func (r replica) started() (at time.Time) {
 	for _, p := range r {
@@ -63,8 +68,9 @@ const (
 	rankPending
 	rankDraining // it accepts no more work
 	rankIdle
-	rankUnused // something runs, and does not use the GPUs
-	rankBusy   // or unknown
+	rankRequested // idle, and the program has asked for its resources
+	rankUnused    // something runs, and does not use the GPUs
+	rankBusy      // or unknown
 )
 
 // scaleDownOrder is the replicas of a group in the order in which they are removed.
@@ -79,7 +85,7 @@ func newScaleDownOrder(g *snapshot.Gang, grp *snapshot.Group, evicted, bound []s
 	slices.SortStableFunc(o.replicas, func(a, b replica) int {
 		rankA, rankB := o.rankOf(a, evicted, bound), o.rankOf(b, evicted, bound)
 		byTime := b.started().Compare(a.started()) // the youngest first
-		if rankA == rankIdle {
+		if rankA == rankIdle || rankA == rankRequested {
 			byTime = a.idleSince().Compare(b.idleSince()) // the longest idle first
 		}
 		return cmp.Or(cmp.Compare(rankA, rankB), byTime, cmp.Compare(a.name(), b.name()))
@@ -105,6 +111,8 @@ func (o *scaleDownOrder) rankOf(r replica, evicted, bound []string) rank {
 		return rankPending
 	case o.fresh && slices.ContainsFunc(r, func(p *snapshot.Pod) bool { return p.RayNode != nil && p.RayNode.Draining }):
 		return rankDraining
+	case o.fresh && !r.idleSince().IsZero() && r.isRequested():
+		return rankRequested
 	case o.fresh && !r.idleSince().IsZero():
 		return rankIdle
 	case r.all(func(p *snapshot.Pod) bool { return !p.GPUsUnusedSince.IsZero() }):
@@ -143,7 +151,8 @@ func (o *scaleDownOrder) removed(n int, grace time.Duration) (out []plan.Removed
 			if w.Bound && p.RayNode != nil {
 				w.RayNode = p.RayNode.ID
 				switch {
-				case o.ranks[k] == rankIdle || o.ranks[k] == rankEvicted && o.fresh && !r.idleSince().IsZero():
+				case o.ranks[k] == rankIdle, o.ranks[k] == rankRequested,
+					o.ranks[k] == rankEvicted && o.fresh && !r.idleSince().IsZero():
 					w.Drain = plan.DrainIdle
 				case grace > 0:
 					w.Drain = plan.DrainPreempt

@@ -118,40 +118,49 @@ func (r *resize) surplusDue() (due time.Time) {
 	return due
 }
 
-// idleTimes returns since when replicas are idle, if the group has more than the desired ones.
+// idleTimes returns since when replicas are idle that the program has not asked for, if the group has more than the desired ones.
 func (r *resize) idleTimes() (times []time.Time) {
 	status := r.gang.RayStatus
 	if !r.gang.Opportunistic || status == nil || !status.Fresh || status.HasPendingDemand || r.Replicas <= r.DesiredReplicas {
 		return nil
 	}
 	for _, replica := range replicasOf(r.gang, r.group.Name) {
-		if since := replica.idleSince(); !since.IsZero() {
+		if since := replica.idleSince(); !since.IsZero() && !replica.isRequested() {
 			times = append(times, since)
 		}
 	}
 	return times
 }
 
-// setMaxReplicas limits Ray's autoscaler to what is granted.
+// setMaxReplicas limits Ray's autoscaler to what is granted. The limit stays as high as the number of workers until
+// the evicted ones are deleted: beyond it, the autoscaler would delete workers of its own choice, without a drain.
 func (r *resize) setMaxReplicas() (plan.Step, time.Time) {
 	if r.grant == nil {
 		return nil, time.Time{}
 	}
-	to, running := max(min(r.grant.Replicas, r.UserMaxReplicas), gang.LeastReplicas(r.group)), 0
+	working := 0
 	for _, replica := range replicasOf(r.gang, r.group.Name) {
-		if replica.runs() {
-			running++
+		if slices.ContainsFunc(replica, r.works) {
+			working++
 		}
 	}
+	to := max(r.grant.Replicas, min(working, r.MaxReplicas))
+	to = max(min(to, r.UserMaxReplicas), gang.LeastReplicas(r.group))
 	gate := r.Replicas >= to && to < r.UserMaxReplicas
 	switch {
 	case to == r.MaxReplicas && gate == r.ScaleGate:
 		return nil, time.Time{}
 	case to > r.MaxReplicas && r.now.Before(r.LastScaleDown.Add(stabilization)):
 		return nil, r.LastScaleDown.Add(stabilization)
-	case to < r.MaxReplicas && to >= running && r.now.Before(r.LastScaleUp.Add(stabilization)):
+	case to < r.MaxReplicas && to >= working && r.now.Before(r.LastScaleUp.Add(stabilization)):
 		return nil, r.LastScaleUp.Add(stabilization)
 	}
 	return plan.SetMaxReplicas{Gang: r.gang.Ref(), Cluster: r.gang.RayCluster, WorkerGroupRef: r.ref(), From: r.MaxReplicas, To: to,
 		UserMaxReplicas: r.UserMaxReplicas, ScaleGate: gate, Reason: cmp.Or(r.grant.Reason, "granted by queue "+r.gang.Queue)}, time.Time{}
+}
+
+// works reports whether Ray's autoscaler counts a pod as a worker that it has not chosen for removal.
+func (r *resize) works(p *snapshot.Pod) bool {
+	isDraining := p.EvictionRequested && p.TerminatesBy.IsZero()
+	return (isRunning(p) || isDraining) && !slices.Contains(r.WorkersToDelete, p.Name)
 }

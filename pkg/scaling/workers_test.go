@@ -46,6 +46,10 @@ func (c rayCluster) pods(workers ...string) rayCluster {
 			p.RayNode.IdleSince = now.Add(-10*time.Minute + age)
 		case "draining":
 			p.RayNode.Draining = true
+		case "requested":
+			p.RayNode.IdleSince, p.RayNode.Requested = now.Add(-10*time.Minute+age), true
+		case "evicted":
+			p.Terminating, p.EvictionRequested = true, true
 		case "unknown":
 			p.RayNode = nil
 		}
@@ -252,12 +256,26 @@ func TestMaxReplicasOfRayAutoscaler(t *testing.T) {
 		"smaller than the grant again":     {cluster: autoscaled(3, 8, 1, "a", "b").with(gated), granted: 3, want: "max 3>3 of 8"},
 		"gate of a full group":             {cluster: autoscaled(2, 8, 1, "a", "b").with(gated), granted: 2},
 		"raised to the user's value":       {cluster: autoscaled(3, 8, 1, "a", "b"), granted: 20, want: "max 3>8 of 8"},
-		"not below the minimum":            {cluster: autoscaled(8, 8, 2, "a", "b"), want: "max 8>2 of 8 gate"},
+		"not below the minimum":            {cluster: autoscaled(8, 8, 2, "a"), want: "max 8>2 of 8 gate"},
 		"unchanged":                        {cluster: autoscaled(3, 8, 1, "a", "b"), granted: 3},
 		"not lowered just after a raise":   {cluster: autoscaled(8, 8, 1, "a").with(scaledUp), granted: 3, next: 29 * time.Second},
-		"lowered at once below what runs":  {cluster: autoscaled(8, 8, 1, "a", "b").with(scaledUp), granted: 1, want: "max 8>1 of 8 gate"},
+		"not lowered below what runs":      {cluster: autoscaled(8, 8, 1, "a", "b"), granted: 1, want: "max 8>2 of 8 gate"},
+		"not lowered during a drain":       {cluster: autoscaled(2, 8, 1, "a", "b evicted").with(gated), granted: 1},
+		"lowered after the eviction":       {cluster: autoscaled(2, 8, 1, "a", "b terminating"), granted: 1, want: "max 2>1 of 8 gate"},
 		"not raised just after a decrease": {cluster: autoscaled(3, 8, 1, "a").with(scaledDown), granted: 8, next: 29 * time.Second},
 		"workersToDelete does not matter":  {cluster: autoscaled(8, 8, 1, "a", "b").with(func(c rayCluster) { c.workers.WorkersToDelete = []string{"a"} }), granted: 1, want: "max 8>1 of 8 gate"},
+	})
+}
+
+func TestRequestedWorkers(t *testing.T) {
+	grown := func(pods ...string) rayCluster {
+		return desiring(3, 1).pods(pods...).with(func(c rayCluster) { c.Opportunistic, c.workers.RayDemand = true, new(3) })
+	}
+	runResizeTests(t, map[string]resizeTest{
+		"stay while idle":      {cluster: grown("a requested", "b requested", "c requested"), granted: 3},
+		"the others go":        {cluster: grown("a requested", "b requested", "c idle"), granted: 3, want: "3>2 -c(idle)"},
+		"go before busy ones":  {cluster: grown("a requested", "b", "c"), granted: 2, want: "3>2 -a(idle)"},
+		"go after the request": {cluster: grown("a idle", "b idle", "c"), granted: 3, want: "3>1 -a(idle) -b(idle)"},
 	})
 }
 

@@ -35,6 +35,9 @@ func (d *decision) evict(item *queue.Item) Result {
 		d.requeueAt(retry)
 		return Result{}
 	}
+	if g.PreemptionDelay > 0 && !d.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {
+		return Result{}
+	}
 	if item.Pods[0].DeviceError != "" { // it fits no node, whatever is evicted
 		return Result{}
 	}
@@ -133,13 +136,16 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			evictions = append(evictions, step)
 		}
 		evictions[k].Whole = evictions[k].Whole || e.Whole
+		// With Ray's autoscaler, no resize drains the workers. A non-preemptible gang does not wait for them.
+		drains := e.Interrupted || e.Gang.ReplicasOwner == snapshot.ReplicasOwnerRay && !e.Whole &&
+			(e.Beneficiary == nil || !e.Beneficiary.NonPreemptible)
 		for _, p := range e.Pods {
 			if removed[p.UID] {
 				continue
 			}
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
 			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked != ""
-			if e.Interrupted && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
+			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
 				evictions[k].Cluster, evictions[k].Deadline = e.Gang.RayCluster, d.now.Add(scaling.PreemptGrace)
 				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{PodRef: plan.RefOfPod(p), Bound: true, RayNode: p.RayNode.ID, Drain: plan.DrainPreempt})
 			}

@@ -297,6 +297,8 @@ func TestStatusNamesOtherWriters(t *testing.T) {
 			g.FieldConflictUntil, g.FieldConflictManager = noon.Add(time.Minute), "argocd-controller"
 		},
 			"Running: its pod is scheduled; argocd-controller also resizes its worker groups."},
+		"its head is not polled": {1, func(g *snapshot.Gang) { g.RayStatus = &snapshot.RayStatus{Obstacle: "no token"} },
+			"Running: its pod is scheduled; capmgr neither sees its demand nor drains its workers: no token."},
 		"is suspended": {0, func(g *snapshot.Gang) { g.Suspended, g.SuspendedByRay = true, true },
 			"Suspended: Ray's autoscaler suspended it, because it was idle. To resume it, set spec.idleSuspend to false."},
 	} {
@@ -308,6 +310,40 @@ func TestStatusNamesOtherWriters(t *testing.T) {
 			p := c.decide()
 			if len(p.Steps) > 0 || len(p.Statuses) != 1 || p.Statuses[0].Sentence() != test.want {
 				t.Errorf("got steps %v and status %+v, want %q", p.Steps, p.Statuses, test.want)
+			}
+		})
+	}
+}
+
+// Ray's autoscaler deletes workers beyond maxReplicas at once, and chooses them itself.
+func TestPreemptedWorkersOfRayAutoscaler(t *testing.T) {
+	for name, urgent := range map[string]bool{"are drained": false, "not for a non-preemptible gang": true} {
+		t.Run(name, func(t *testing.T) {
+			c := newTestCluster(t)
+			c.addQueue("q", "", unlimited, unlimited)
+			c.addNodes(2, 1)
+			g := c.addRayCluster("rc", "q", 50, 1, 2, 2, 0, 1)
+			g.ReplicasOwner, g.Groups[0].Workers.MaxReplicas = snapshot.ReplicasOwnerRay, 2
+			for _, p := range g.Members {
+				p.RayNode = &snapshot.RayNode{ID: p.Name}
+			}
+			c.addGang("new", "q", 75, 1, 1).NonPreemptible = urgent
+			evicted := 0
+			for _, step := range c.decide().Steps {
+				switch s := step.(type) {
+				case plan.Evict:
+					evicted += len(s.Pods)
+					if drained := len(s.Drained) == 1 && s.Deadline.Equal(noon.Add(30*time.Second)); drained == urgent {
+						t.Errorf("drains %v until %s", s.Drained, s.Deadline)
+					}
+				case plan.SetMaxReplicas:
+					if s.To < 2 {
+						t.Errorf("before the eviction: %s", s)
+					}
+				}
+			}
+			if evicted != 1 {
+				t.Errorf("evicts %d pods, want 1", evicted)
 			}
 		})
 	}

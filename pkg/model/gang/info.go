@@ -90,7 +90,7 @@ func New(g *snapshot.Gang) *Info {
 	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 || i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.ResumedAt.IsZero())
 	if i.Invalid == "" && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) && len(i.Running) == 0 && len(i.NotCreated) == 0 &&
 		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() && i.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
-		!slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
+		i.PreemptionDelay == 0 && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
 		i.PodSet = unique.Make(PodSet{i.PodSetHash, i.Priority, i.NonPreemptible, i.NeverPreempts, i.SingleZone,
 			i.ExpectedRuntime, i.CheckpointTime})
 	}

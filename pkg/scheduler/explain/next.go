@@ -151,6 +151,11 @@ func (x *Explainer) addStart(o *Outcome, g *gang.Info, place int, s *plan.Status
 		return
 	}
 	x.addPlace(o, g, place, s)
+	if g.PreemptionDelay > 0 {
+		if until := g.WaitingSince().Add(g.PreemptionDelay); x.Snapshot.Now.Before(until) {
+			addNext(s, "Preempts nothing before "+clock(until)+" (kai.scheduler/preemption-delay)")
+		}
+	}
 	if protected != nil && protected.LosesMore && o.Info == g {
 		s.NextAction += ". Tries to preempt at " + clock(protected.Until) + " at the latest (reclaimTimeout)"
 	}

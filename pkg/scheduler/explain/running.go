@@ -71,6 +71,9 @@ func (x *Explainer) addRemarks(o *Outcome, s *plan.Status) {
 	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.SharedGPUs > 0 }) {
 		s.Message += "; it uses parts of GPUs, and nothing keeps it from using more of their memory"
 	}
+	if o.RayStatus != nil && o.RayStatus.Obstacle != "" {
+		s.Message += "; capmgr neither sees its demand nor drains its workers: " + o.RayStatus.Obstacle
+	}
 	if len(x.UnhealthyNodes) > 0 {
 		x.warnOfGPUs(o.Info, s)
 	}
