@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,7 +46,7 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 			}
 		}
 	}
-	for group := range gpus {
+	for _, group := range slices.Sorted(maps.Keys(gpus)) {
 		for gpus[group] == "" {
 			gpu, err := e.heldGPU(ctx, group)
 			if err != nil {
@@ -63,7 +65,7 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) {
 	ctx, cancel := context.WithTimeout(ctx, 8*holderInterval)
 	defer cancel()
-	for group := range gpus {
+	for _, group := range slices.Sorted(maps.Keys(gpus)) {
 		for !e.Cache.HasGPUHolder(group) {
 			if !sleep(ctx, holderInterval) {
 				return

@@ -10,8 +10,8 @@
 //
 // TestWorkers checks the resizing of worker groups with random grants.
 //
-// A run depends only on its seed: each call has a random latency with nanoseconds, so that two goroutines hardly ever
-// wake up at the same virtual time.
+// A seed fixes the cluster and the random sources of events and faults. It does not fix the order of goroutines that
+// are ready at the same virtual time, so runs of one seed differ: keep the log of a failure, and repeat it with -count.
 //
-// Add seeds that fail to testdata/sharing-seeds or testdata/worker-seeds.
+// Add seeds that fail to testdata/trouble-seeds or testdata/worker-seeds.
 package simulation
