@@ -125,8 +125,11 @@ Save the configuration as config.yaml. Then see what to change in AWS and in the
 
   capmgr doctor --config config.yaml
   deploy/eks/role.sh %s NODE_ROLE   # the IAM role of the GPU nodes
-  helm install capmgr deploy/chart --namespace capmgr-system --create-namespace --wait --set-file config=config.yaml
-`, o.cluster)
+  helm install capmgr deploy/chart --namespace capmgr-system --create-namespace --wait --set-file config=config.yaml \
+    --set image.repository=REGISTRY/capmgr
+
+%s
+`, o.cluster, cli.WithLinks("Run the last two in a checkout. To build the image, see docs/install.md.", version))
 	return nil
 }
 
