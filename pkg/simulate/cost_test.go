@@ -84,6 +84,21 @@ func TestRestartsAreLimited(t *testing.T) {
 	checkNear(t, "evictions", float64(compare(t, r)[0].MostEvictions), 2)
 }
 
+// TestQuotaSparesRestartedJobs: a queue asks for its quota four times. The job with one GPU is the smallest victim,
+// and after two restarts the other one has to give way.
+func TestQuotaSparesRestartedJobs(t *testing.T) {
+	r := replayOf(t, "3", "job,submit_s,duration_s,gpus,queue\nsmall,0,36000,1,x\nlarge,0,36000,2,x\n"+
+		"a,5000,60,1,y\nb,10000,60,1,y\nc,15000,60,1,y\nd,20000,60,1,y")
+	r.Queues = r.queues()
+	r.Queues[1].Spec.Resources.GPU.Quota = 1
+	got := compare(t, r)[0]
+	checkNear(t, "evictions", float64(got.Evictions), 4)
+	checkNear(t, "evictions of one job", float64(got.MostEvictions), 2)
+	if median := time.Duration(got.Waits[0].Median); median > time.Minute {
+		t.Errorf("jobs within their quota waited for %s", median)
+	}
+}
+
 // TestSpareGPUs: the second job finds a spare node, and none is left when demand has ceased.
 func TestSpareGPUs(t *testing.T) {
 	r := replayOf(t, "9", "job,submit_s,duration_s,gpus\na,0,36000,1\nb,600,36000,1")

@@ -18,6 +18,7 @@ var traceFile = flag.String("simulate.trace", "", "trace for TestWeek")
 //
 //	go test ./pkg/simulate -run TestWeek -simulate.trace week.csv -v
 func TestWeek(t *testing.T) {
+	t.Parallel()
 	r := replayOf(t, "2000", "job,submit_s,duration_s,gpus\na,0,1,1\n")
 	r.Jobs = slices.DeleteFunc(readWeek(t), func(j Job) bool { return j.Submit > 48*time.Hour })
 	r.Config.Defaults.Scaling.PreemptionDelay = &metav1.Duration{Duration: 5 * time.Minute}
@@ -43,6 +44,7 @@ func TestWeek(t *testing.T) {
 
 // TestWeekWithScarceNodes runs three samples of the trace on at most 30 nodes with 8 GPUs, for which the queues compete.
 func TestWeekWithScarceNodes(t *testing.T) {
+	t.Parallel()
 	const jobs = 1200
 	week := readWeek(t)
 	if len(week) < jobs {
@@ -50,6 +52,7 @@ func TestWeekWithScarceNodes(t *testing.T) {
 	}
 	for _, first := range []int{0, (len(week) - jobs) / 6, (len(week) - jobs) / 3} {
 		t.Run(fmt.Sprint("from job ", first), func(t *testing.T) {
+			t.Parallel()
 			r := replayOf(t, "30", "job,submit_s,duration_s,gpus\na,0,1,1\n")
 			r.Config.NodeGroups[0].Name = "p4d-24xlarge"
 			r.Jobs, r.WithoutForecasts = week[first:first+jobs], true

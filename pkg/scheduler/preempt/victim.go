@@ -80,6 +80,9 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 	default:
 		v.cost.busy = 2
 	}
+	if v.cost.restarts >= maxRestarts && !idle {
+		v.cost.overRestarts = 1
+	}
 	if !v.Started.IsZero() && (g.CheckpointTime == 0 || !savesWhenEvicted(g, pods[0])) { // which loses as little as a new one
 		v.cost.youngest = -v.Started.Unix()
 	}
@@ -88,6 +91,7 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 
 // cost orders victims and sets of them by what is lost; the first difference decides.
 type cost struct {
+	overRestarts  int   // working gangs that would be restarted more than maxRestarts times
 	whole         int   // gangs that stop
 	busy          int   // 0 for victims in which nothing runs, 1 for those that do not use their GPUs, 2 for others
 	queuePriority int   // the highest
@@ -99,15 +103,16 @@ type cost struct {
 }
 
 func (c cost) compare(o cost) int {
-	return cmp.Or(cmp.Compare(c.whole, o.whole), cmp.Compare(c.busy, o.busy),
+	return cmp.Or(cmp.Compare(c.overRestarts, o.overRestarts),
+		cmp.Compare(c.whole, o.whole), cmp.Compare(c.busy, o.busy),
 		cmp.Compare(c.queuePriority, o.queuePriority), cmp.Compare(c.milliGPU, o.milliGPU),
 		cmp.Compare(c.milliCPU, o.milliCPU), cmp.Compare(c.priority, o.priority), cmp.Compare(c.restarts, o.restarts),
 		cmp.Compare(c.youngest, o.youngest))
 }
 
 func (c cost) plus(o cost) cost {
-	return cost{c.whole + o.whole, c.busy + o.busy, max(c.queuePriority, o.queuePriority),
-		c.milliGPU + o.milliGPU, c.milliCPU + o.milliCPU,
+	return cost{c.overRestarts + o.overRestarts, c.whole + o.whole, c.busy + o.busy,
+		max(c.queuePriority, o.queuePriority), c.milliGPU + o.milliGPU, c.milliCPU + o.milliCPU,
 		c.priority + o.priority, c.restarts + o.restarts, min(c.youngest, o.youngest)}
 }
 
