@@ -38,20 +38,34 @@ func (f frontier) draw(title string) []byte {
 	for system, points := range f {
 		add(`<g fill="%s"><text x="%d" y="50">● %s</text>`, colors[system], [...]int{16, 110, 380}[system], points[0].Name)
 		var line []byte
-		for _, p := range slices.SortedFunc(slices.Values(points), func(a, b point) int {
-			return cmp.Or(cmp.Compare(a.spareFactor, b.spareFactor), cmp.Compare(a.idleMinutes, b.idleMinutes))
-		}) {
-			line = fmt.Appendf(line, "%.0f,%.0f ", x(p.wait()), y(p.excess))
+		for _, p := range slices.SortedFunc(slices.Values(points), bySetting) {
 			add(`<circle cx="%.0f" cy="%.0f" r="4"/>`, x(p.wait()), y(p.excess))
+			if !p.undeclared {
+				line = fmt.Appendf(line, "%.0f,%.0f ", x(p.wait()), y(p.excess))
+			}
 			if system == 0 {
-				add(`<text x="%.0f" y="%.0f" text-anchor="middle">spare factor %g</text>`,
-					x(p.wait()), y(p.excess)+18, p.spareFactor)
+				add(`<text x="%.0f" y="%.0f" text-anchor="middle">%s</text>`, x(p.wait()), y(p.excess)+18, p.label())
 			}
 		}
 		add(`<polyline points="%s" fill="none" stroke="%s"/></g>`, line, colors[system])
 	}
 	add(`</svg>`)
 	return svg
+}
+
+func bySetting(a, b point) int {
+	return cmp.Or(cmp.Compare(a.spareFactor, b.spareFactor), cmp.Compare(a.idleMinutes, b.idleMinutes))
+}
+
+// label names a point of capmgr.
+func (s setting) label() string {
+	switch {
+	case s.undeclared:
+		return "no runtimes"
+	case s.spareFactor == 0:
+		return "no spare GPUs"
+	}
+	return fmt.Sprintf("spare factor %g", s.spareFactor)
 }
 
 // tick returns a round distance between the labels of an axis.

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
+	"runtime"
 	"slices"
 	"text/tabwriter"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/page"
@@ -28,45 +30,58 @@ func (p point) wait() float64 { return time.Duration(p.MeanWait).Seconds() }
 // frontier has the points of capmgr and of the two baselines.
 type frontier [3][]point
 
-// measure runs a workload with all systems and settings.
-func (w workload) measure(ctx context.Context, trace []simulate.Job) (f frontier, _ error) {
-	for k, s := range slices.Concat(w.settings, baselineSettings) {
-		r, err := w.replay(trace, s)
-		if err != nil {
-			return f, err
-		}
-		add := func(system int, result *simulate.Result) {
-			f[system] = append(f[system], point{result, s, result.TraceDollars - result.TraceGPUHours*r.GPUPrice()})
-		}
-		if k >= len(w.settings) {
-			add(1, r.GangsOnly())
-			add(2, r.PodByPod())
-			continue
-		}
-		result, _, err := r.Capmgr(ctx)
-		if err != nil {
-			return f, err
-		}
-		add(0, result)
+// measure runs a workload with all systems and settings, on all processors.
+func (w workload) measure(ctx context.Context, trace []simulate.Job) (frontier, error) {
+	baselines := len(baselineIdleMinutes)
+	f := frontier{make([]point, len(w.settings)), make([]point, baselines), make([]point, baselines)}
+	runs, ctx := errgroup.WithContext(ctx)
+	runs.SetLimit(runtime.GOMAXPROCS(0))
+	start := func(p *point, s setting, system func(*simulate.Replay) (*simulate.Result, error)) {
+		runs.Go(func() error {
+			r, err := w.replay(trace, s)
+			if err != nil {
+				return err
+			}
+			result, err := system(r)
+			if err != nil {
+				return fmt.Errorf("%s: %w", s, err)
+			}
+			*p = point{result, s, result.TraceDollars - result.TraceGPUHours*r.GPUPrice()}
+			return nil
+		})
 	}
-	return f, nil
+	for k, s := range w.settings {
+		start(&f[0][k], s, func(r *simulate.Replay) (*simulate.Result, error) {
+			result, _, err := r.Capmgr(ctx)
+			return result, err
+		})
+	}
+	for k, minutes := range baselineIdleMinutes {
+		s := setting{idleMinutes: minutes}
+		start(&f[1][k], s, func(r *simulate.Replay) (*simulate.Result, error) { return r.GangsOnly(), nil })
+		start(&f[2][k], s, func(r *simulate.Replay) (*simulate.Result, error) { return r.PodByPod(), nil })
+	}
+	return f, runs.Wait()
 }
 
-// ratio divides the excess of a point by that of the cheapest baseline with the same wait. The baselines get the
-// benefit of the doubt: besides their points that wait no longer, the next slower one of each counts.
-func (f frontier) ratio(p point) float64 {
-	least := math.Inf(1)
-	byWait := func(a, b point) int { return cmp.Compare(a.MeanWait, b.MeanWait) }
+// rival returns the cheapest point of the baselines with the wait of another point, or a shorter one. The baselines get
+// the benefit of the doubt: the next slower point of each counts, too.
+func (f frontier) rival(p point) point {
+	var candidates []point
 	for _, points := range f[1:] {
+		byWait := func(a, b point) int { return cmp.Compare(a.MeanWait, b.MeanWait) }
 		for _, b := range slices.SortedFunc(slices.Values(points), byWait) {
-			least = min(least, b.excess)
+			candidates = append(candidates, b)
 			if b.MeanWait >= p.MeanWait {
 				break
 			}
 		}
 	}
-	return p.excess / least
+	return slices.MinFunc(candidates, func(a, b point) int { return cmp.Compare(a.excess, b.excess) })
 }
+
+// ratio divides the excess of a point by that of its rival.
+func (f frontier) ratio(p point) float64 { return p.excess / f.rival(p).excess }
 
 // judge returns the goals that the first setting of capmgr misses.
 func (f frontier) judge(maxRatio float64) error {
@@ -93,21 +108,24 @@ func (f frontier) judge(maxRatio float64) error {
 	return errors.Join(errs...)
 }
 
+// print writes all points, and for those of capmgr the ratio and the wait of the rival.
 func (f frontier) print(out io.Writer) error {
-	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "system\tidle\tspare\tcost\tabove bound\tmean wait\tworst queue\tlongest\tevictions\tGPU-h lost\tratio\t")
+	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "system and setting\tcost\tabove bound\tmean wait\tworst queue\tevictions\tGPU-h lost\tratio")
 	for system, points := range f {
+		fmt.Fprintf(t, "%s\t\t\t\t\t\t\t\n", points[0].Name)
 		for _, p := range points {
-			ratio, longest := "", simulate.Seconds(0)
+			ratio, evictions := "", "0"
 			if system == 0 {
-				ratio = fmt.Sprintf("%.2f", f.ratio(p))
+				rival := f.rival(p)
+				ratio = fmt.Sprintf("%.2f of $%s at %.0f s", f.ratio(p), page.Thousands(rival.excess), rival.wait())
 			}
-			for _, w := range p.Waits {
-				longest = max(longest, w.Longest)
+			if p.Evictions > 0 {
+				evictions = fmt.Sprintf("%d, up to %d of a job", p.Evictions, p.MostEvictions)
 			}
-			fmt.Fprintf(t, "%s\t%dm\t%g\t$%.0f\t$%.0f\t%.0fs\t%s\t%s\t%d\t%.0f\t%s\t\n",
-				p.Name, p.idleMinutes, p.spareFactor, p.TraceDollars, p.excess, p.wait(),
-				page.Duration(p.WorstQueueWait), page.Duration(longest), p.Evictions, p.GPUHours.Evicted, ratio)
+			fmt.Fprintf(t, "  %s\t$%s\t$%s\t%.0f s\t%s\t%s\t%.0f\t%s\n",
+				p.setting, page.Thousands(p.TraceDollars), page.Thousands(p.excess), p.wait(),
+				page.Duration(p.WorstQueueWait), evictions, p.GPUHours.Evicted, ratio)
 		}
 	}
 	return t.Flush()

@@ -34,6 +34,26 @@ type group struct {
 type setting struct {
 	idleMinutes int
 	spareFactor float64
+	undeclared  bool // the jobs do not declare their runtime
+}
+
+func (s setting) String() string {
+	text := fmt.Sprintf("idle %d min", s.idleMinutes)
+	if s.spareFactor > 0 {
+		text += fmt.Sprintf(", spare factor %g", s.spareFactor)
+	}
+	if s.undeclared {
+		text += ", no runtimes"
+	}
+	return text
+}
+
+// spare returns a setting for each spare factor.
+func spare(idleMinutes int, factors ...float64) (settings []setting) {
+	for _, factor := range factors {
+		settings = append(settings, setting{idleMinutes: idleMinutes, spareFactor: factor})
+	}
+	return settings
 }
 
 const day = 24 * time.Hour
@@ -41,27 +61,28 @@ const day = 24 * time.Hour
 var (
 	large = []group{{"p4d-24xlarge", "a", 1000}}
 
-	baselineSettings = []setting{{0, 0}, {2, 0}, {5, 0}, {10, 0}, {15, 0}, {20, 0}, {30, 0}, {60, 0}}
+	baselineIdleMinutes = []int{0, 2, 5, 10, 15, 20, 30, 60, 120}
 
 	workloads = []workload{
 		{name: "8-gpu", title: "The week on nodes with 8 GPUs", groups: large,
-			length: 7 * day, short: 2 * day, maxRatio: 0.5, settings: []setting{{2, 5}, {2, 0}, {2, 2}}},
+			length: 7 * day, short: 2 * day, maxRatio: 0.5,
+			settings: append(spare(2, 5, 0, 10), setting{idleMinutes: 2, spareFactor: 5, undeclared: true})},
 		{name: "1-gpu", title: "The week on nodes with 1 GPU", groups: []group{{"g5-xlarge", "a", 1000}},
-			length: 7 * day, short: 2 * day, maxRatio: 0.5, settings: []setting{{1, 2.5}, {5, 0}}},
+			length: 7 * day, short: 2 * day, maxRatio: 0.5, settings: spare(1, 4.5, 0)},
 		{name: "gangs", title: "Large gangs", groups: large, joined: true,
-			length: 7 * day, short: 7 * day, maxRatio: 0.7, settings: []setting{{2, 8}, {2, 0}, {2, 5}}},
+			length: 7 * day, short: 7 * day, maxRatio: 0.7, settings: spare(2, 9, 0, 16)},
 		{name: "refusals", title: "Large gangs, with refusals", joined: true, refused: true,
 			groups: []group{{"p4d-24xlarge", "a", 1000}, {"p4d-24xlarge", "b", 1000}},
-			length: 7 * day, short: 7 * day, maxRatio: 0.7, settings: []setting{{2, 5}, {2, 0}, {2, 8}}},
+			length: 7 * day, short: 7 * day, maxRatio: 0.7, settings: spare(2, 5, 0, 16)},
 		{name: "types", title: "Three node types",
 			groups: []group{{"g5-xlarge", "a", 150}, {"g5-12xlarge", "a", 50}, {"g5-48xlarge", "a", 100}},
-			length: 100 * time.Hour, short: 2 * day, maxRatio: 1, settings: []setting{{2, 2}, {2, 0}}},
+			length: 100 * time.Hour, short: 2 * day, maxRatio: 1, settings: spare(2, 2, 0)},
 		{name: "limit", title: "At most 30 nodes with 8 GPUs", groups: []group{{"p4d-24xlarge", "a", 30}},
-			length: 42 * time.Hour, short: 42 * time.Hour, settings: []setting{{5, 0}}},
+			length: 42 * time.Hour, short: 42 * time.Hour, settings: spare(5, 0)},
 	}
 )
 
-// replay returns the workload with a setting. All jobs declare their runtime.
+// replay returns the workload with a setting.
 func (w workload) replay(trace []simulate.Job, s setting) (*simulate.Replay, error) {
 	text := []byte(`apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
@@ -79,7 +100,8 @@ nodeGroups:
 	for k := range c.NodeGroups {
 		c.NodeGroups[k].ScaleDownAfterIdle = &metav1.Duration{Duration: time.Duration(s.idleMinutes) * time.Minute}
 	}
-	r := &simulate.Replay{Config: c, BootTime: simulate.BootTimes(c, 20), SpareFactor: s.spareFactor, WithoutForecasts: true}
+	r := &simulate.Replay{Config: c, BootTime: simulate.BootTimes(c, 20), SpareFactor: s.spareFactor,
+		WithoutForecasts: true}
 	r.Groups = func() map[string]*simulate.Group {
 		groups, _ := simulate.GroupsOf(c, nil, nil) // Capmgr reports a missing one
 		return groups
@@ -88,8 +110,10 @@ nodeGroups:
 		trace = joinJobs(trace)
 	}
 	for _, j := range trace {
-		if j.Submit < w.length {
+		if !s.undeclared {
 			j.Expected = j.Duration
+		}
+		if j.Submit < w.length {
 			r.Jobs = append(r.Jobs, j)
 		}
 	}
@@ -102,8 +126,8 @@ nodeGroups:
 	return r, nil
 }
 
-// joinJobs joins the jobs of each queue until they have at least 8, 16, 32 or 64 GPUs, drawn with 50, 30, 15 and 5 %. The gang is
-// submitted with its last job, and needs the GPU time of all of them.
+// joinJobs joins the jobs of each queue until they have at least 8, 16, 32 or 64 GPUs, drawn with 50, 30, 15 and 5 %.
+// The gang is submitted with its last job, and needs the GPU time of all of them.
 func joinJobs(jobs []simulate.Job) (gangs []simulate.Job) {
 	type partial struct {
 		size, gpus int
