@@ -27,12 +27,13 @@ type Server struct {
 
 	mu      sync.Mutex
 	reply   *autoscalerpb.GetClusterStatusReply
+	values  map[string]string // of its key-value store
 	token   string
 	passive int           // how many more calls are refused
 	slow    bool          // calls are not answered
 	dead    bool          // connections are refused
 	busy    func() bool   // asked at the instant of an idle drain
-	calls   int           // of any kind
+	calls   int           // other than reads of the key-value store
 	dials   int           // that were accepted
 	drains  []DrainedNode // that were accepted
 }
@@ -45,10 +46,13 @@ func Start(opts ...grpc.ServerOption) *Server {
 	s := &Server{
 		listener: bufconn.Listen(1 << 20),
 		reply:    &autoscalerpb.GetClusterStatusReply{},
+		values:   map[string]string{},
 		busy:     func() bool { return false },
 	}
 	s.server = grpc.NewServer(append(opts, grpc.UnaryInterceptor(s.gate))...)
 	autoscalerpb.RegisterAutoscalerStateServiceServer(s.server, s)
+	s.server.RegisterService(&grpc.ServiceDesc{ServiceName: "ray.rpc.InternalKVGcsService",
+		Methods: []grpc.MethodDesc{{MethodName: "InternalKVGet", Handler: s.getValue}}}, nil)
 	go func() { _ = s.server.Serve(s.listener) }()
 	return s
 }
@@ -75,6 +79,9 @@ func (s *Server) Answer(state *autoscalerpb.ClusterResourceState) {
 	s.set(func() { s.reply = &autoscalerpb.GetClusterStatusReply{ClusterResourceState: state} })
 }
 
+// Store sets a value of the key-value store.
+func (s *Server) Store(key, value string) { s.set(func() { s.values[key] = value }) }
+
 // RequireToken rejects calls without a token.
 func (s *Server) RequireToken(token string) { s.set(func() { s.token = token }) }
 
@@ -90,7 +97,7 @@ func (s *Server) Die(dead bool) { s.set(func() { s.dead = dead }) }
 // BusyAtDrain sets whether idle nodes have new work when they are drained.
 func (s *Server) BusyAtDrain(busy func() bool) { s.set(func() { s.busy = busy }) }
 
-// Calls returns the number of calls.
+// Calls returns the number of polls and drains.
 func (s *Server) Calls() int { s.mu.Lock(); defer s.mu.Unlock(); return s.calls }
 
 // Dials returns the number of accepted connections.
@@ -112,7 +119,9 @@ func (s *Server) set(change func()) {
 // gate intercepts all calls.
 func (s *Server) gate(ctx context.Context, in any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	s.mu.Lock()
-	s.calls++
+	if _, readsValue := in.(*autoscalerpb.InternalKVGetRequest); !readsValue {
+		s.calls++
+	}
 	slow, token := s.slow, s.token
 	passive := s.passive > 0
 	if passive {
@@ -139,7 +148,25 @@ func (s *Server) GetClusterStatus(context.Context, *autoscalerpb.GetClusterStatu
 	return proto.CloneOf(s.reply), nil
 }
 
-// DrainNode accepts all preemptions, and idle terminations of idle nodes. Like Ray, it accepts unknown nodes.
+// getValue handles InternalKVGet.
+//
+//nolint:revive // the order of the parameters is gRPC's
+func (s *Server) getValue(
+	_ any, ctx context.Context, decode func(any) error, intercept grpc.UnaryServerInterceptor,
+) (any, error) {
+	in := &autoscalerpb.InternalKVGetRequest{}
+	if err := decode(in); err != nil {
+		return nil, err
+	}
+	return intercept(ctx, in, nil, func(context.Context, any) (any, error) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return &autoscalerpb.InternalKVGetReply{Value: []byte(s.values[string(in.GetKey())])}, nil
+	})
+}
+
+// DrainNode accepts all preemptions, and idle terminations of idle nodes. Like Ray, it accepts unknown nodes, and
+// reports no idle time for a node that is draining.
 func (s *Server) DrainNode(_ context.Context, in *autoscalerpb.DrainNodeRequest) (*autoscalerpb.DrainNodeReply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,7 +178,7 @@ func (s *Server) DrainNode(_ context.Context, in *autoscalerpb.DrainNodeRequest)
 		if in.GetReason() != autoscalerpb.DrainNodeReason_DRAIN_NODE_REASON_PREEMPTION && !idle {
 			return &autoscalerpb.DrainNodeReply{RejectionReasonMessage: "The node to be idle terminated is no longer idle."}, nil
 		}
-		n.Status = autoscalerpb.NodeStatus_DRAINING
+		n.Status, n.IdleDurationMs = autoscalerpb.NodeStatus_DRAINING, 0
 		s.drains = append(s.drains, proto.CloneOf(in))
 	}
 	return &autoscalerpb.DrainNodeReply{IsAccepted: true}, nil

@@ -137,6 +137,26 @@ func TestPoller(t *testing.T) {
 	})
 }
 
+// request_resources writes to another place if the head is set up for version 2 of the autoscaler, as KubeRay does with
+// enableInTreeAutoscaling.
+func TestRequestResources(t *testing.T) {
+	for _, v2 := range []string{"0", "1"} {
+		t.Run("autoscaler v2="+v2, func(t *testing.T) {
+			ray := startHead(t, "RAY_enable_autoscaler_v2="+v2)
+			head := ray.client(t, token)
+			stop := sync.OnceFunc(ray.run(t, "minimum.py"))
+			defer stop()
+			want := []demand.Request{
+				{Shape: demand.Shape{Resources: snapshot.Resources{MilliGPU: 1000}}, Count: 4},
+				{Shape: demand.Shape{Resources: snapshot.Resources{MilliCPU: 1000}}, Count: 3},
+			}
+			within(t, "the request", func() string { return cmp.Diff(want, status(t, head).Minimum) })
+			stop()
+			within(t, "its end", func() string { return cmp.Diff([]demand.Request(nil), status(t, head).Minimum) })
+		})
+	}
+}
+
 // A head with a token rejects all calls without it. From version 2.61 on, Ray requires a token by default.
 func TestToken(t *testing.T) {
 	const token = "another-token-of-more-than-thirty-two-characters"

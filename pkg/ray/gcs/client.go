@@ -71,11 +71,19 @@ func (c *Client) Close() error { return c.conn.Close() }
 
 // Status returns the cluster's resource demand and the state of its nodes.
 func (c *Client) Status(ctx context.Context) (demand.State, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout) // for both calls
+	defer cancel()
 	reply, err := call(ctx, c, c.api.GetClusterStatus, &autoscalerpb.GetClusterStatusRequest{})
 	if err != nil {
 		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s at %s: %w", c.target.Name, c.target.Address, err)
 	}
 	state := Read(reply)
+	if len(state.Minimum) == 0 {
+		state.Minimum, err = c.storedMinimum(ctx)
+	}
+	if err != nil {
+		return demand.State{}, fmt.Errorf("get requested resources from Ray head of %s: %w", c.target.Name, err)
+	}
 	if size := state.Size(); size > maxStateSize {
 		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s: %w", c.target.Name, ErrAnswerTooLarge)
 	}

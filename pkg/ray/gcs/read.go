@@ -18,7 +18,12 @@ import (
 // dead nodes.
 func Read(reply *autoscalerpb.GetClusterStatusReply) demand.State {
 	in := reply.GetClusterResourceState()
+	var minimum []*autoscalerpb.ResourceRequestByCount
+	for _, c := range in.GetClusterResourceConstraints() {
+		minimum = append(minimum, c.GetResourceRequests()...)
+	}
 	return demand.State{
+		Minimum:  readMinimum(minimum),
 		Session:  in.GetClusterSessionName(),
 		Requests: readRequests(in.GetPendingResourceRequests()),
 		Gangs:    readGangs(in.GetPendingGangResourceRequests()),

@@ -670,6 +670,52 @@ func (x *GangResourceRequest) GetBundleSelectors() []*BundleSelector {
 	return nil
 }
 
+// ClusterResourceConstraint is what a program has asked for with request_resources, if the head runs
+// version 2 of the autoscaler.
+type ClusterResourceConstraint struct {
+	state            protoimpl.MessageState    `protogen:"open.v1"`
+	ResourceRequests []*ResourceRequestByCount `protobuf:"bytes,1,rep,name=resource_requests,json=resourceRequests,proto3" json:"resource_requests,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ClusterResourceConstraint) Reset() {
+	*x = ClusterResourceConstraint{}
+	mi := &file_autoscaler_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterResourceConstraint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterResourceConstraint) ProtoMessage() {}
+
+func (x *ClusterResourceConstraint) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterResourceConstraint.ProtoReflect.Descriptor instead.
+func (*ClusterResourceConstraint) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ClusterResourceConstraint) GetResourceRequests() []*ResourceRequestByCount {
+	if x != nil {
+		return x.ResourceRequests
+	}
+	return nil
+}
+
 // NodeState is one raylet, dead ones included.
 type NodeState struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -688,7 +734,7 @@ type NodeState struct {
 
 func (x *NodeState) Reset() {
 	*x = NodeState{}
-	mi := &file_autoscaler_proto_msgTypes[9]
+	mi := &file_autoscaler_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +746,7 @@ func (x *NodeState) String() string {
 func (*NodeState) ProtoMessage() {}
 
 func (x *NodeState) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaler_proto_msgTypes[9]
+	mi := &file_autoscaler_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +759,7 @@ func (x *NodeState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeState.ProtoReflect.Descriptor instead.
 func (*NodeState) Descriptor() ([]byte, []int) {
-	return file_autoscaler_proto_rawDescGZIP(), []int{9}
+	return file_autoscaler_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NodeState) GetNodeId() []byte {
@@ -781,19 +827,20 @@ func (x *NodeState) GetLabels() map[string]string {
 
 // ClusterResourceState is what the cluster has and what it lacks.
 type ClusterResourceState struct {
-	state                       protoimpl.MessageState    `protogen:"open.v1"`
-	ClusterResourceStateVersion int64                     `protobuf:"varint,1,opt,name=cluster_resource_state_version,json=clusterResourceStateVersion,proto3" json:"cluster_resource_state_version,omitempty"`
-	NodeStates                  []*NodeState              `protobuf:"bytes,3,rep,name=node_states,json=nodeStates,proto3" json:"node_states,omitempty"`
-	PendingResourceRequests     []*ResourceRequestByCount `protobuf:"bytes,4,rep,name=pending_resource_requests,json=pendingResourceRequests,proto3" json:"pending_resource_requests,omitempty"`
-	PendingGangResourceRequests []*GangResourceRequest    `protobuf:"bytes,5,rep,name=pending_gang_resource_requests,json=pendingGangResourceRequests,proto3" json:"pending_gang_resource_requests,omitempty"`
-	ClusterSessionName          string                    `protobuf:"bytes,7,opt,name=cluster_session_name,json=clusterSessionName,proto3" json:"cluster_session_name,omitempty"`
+	state                       protoimpl.MessageState       `protogen:"open.v1"`
+	ClusterResourceStateVersion int64                        `protobuf:"varint,1,opt,name=cluster_resource_state_version,json=clusterResourceStateVersion,proto3" json:"cluster_resource_state_version,omitempty"`
+	NodeStates                  []*NodeState                 `protobuf:"bytes,3,rep,name=node_states,json=nodeStates,proto3" json:"node_states,omitempty"`
+	PendingResourceRequests     []*ResourceRequestByCount    `protobuf:"bytes,4,rep,name=pending_resource_requests,json=pendingResourceRequests,proto3" json:"pending_resource_requests,omitempty"`
+	PendingGangResourceRequests []*GangResourceRequest       `protobuf:"bytes,5,rep,name=pending_gang_resource_requests,json=pendingGangResourceRequests,proto3" json:"pending_gang_resource_requests,omitempty"`
+	ClusterResourceConstraints  []*ClusterResourceConstraint `protobuf:"bytes,6,rep,name=cluster_resource_constraints,json=clusterResourceConstraints,proto3" json:"cluster_resource_constraints,omitempty"`
+	ClusterSessionName          string                       `protobuf:"bytes,7,opt,name=cluster_session_name,json=clusterSessionName,proto3" json:"cluster_session_name,omitempty"`
 	unknownFields               protoimpl.UnknownFields
 	sizeCache                   protoimpl.SizeCache
 }
 
 func (x *ClusterResourceState) Reset() {
 	*x = ClusterResourceState{}
-	mi := &file_autoscaler_proto_msgTypes[10]
+	mi := &file_autoscaler_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +852,7 @@ func (x *ClusterResourceState) String() string {
 func (*ClusterResourceState) ProtoMessage() {}
 
 func (x *ClusterResourceState) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaler_proto_msgTypes[10]
+	mi := &file_autoscaler_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +865,7 @@ func (x *ClusterResourceState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterResourceState.ProtoReflect.Descriptor instead.
 func (*ClusterResourceState) Descriptor() ([]byte, []int) {
-	return file_autoscaler_proto_rawDescGZIP(), []int{10}
+	return file_autoscaler_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ClusterResourceState) GetClusterResourceStateVersion() int64 {
@@ -849,6 +896,13 @@ func (x *ClusterResourceState) GetPendingGangResourceRequests() []*GangResourceR
 	return nil
 }
 
+func (x *ClusterResourceState) GetClusterResourceConstraints() []*ClusterResourceConstraint {
+	if x != nil {
+		return x.ClusterResourceConstraints
+	}
+	return nil
+}
+
 func (x *ClusterResourceState) GetClusterSessionName() string {
 	if x != nil {
 		return x.ClusterSessionName
@@ -865,7 +919,7 @@ type GetClusterStatusRequest struct {
 
 func (x *GetClusterStatusRequest) Reset() {
 	*x = GetClusterStatusRequest{}
-	mi := &file_autoscaler_proto_msgTypes[11]
+	mi := &file_autoscaler_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -877,7 +931,7 @@ func (x *GetClusterStatusRequest) String() string {
 func (*GetClusterStatusRequest) ProtoMessage() {}
 
 func (x *GetClusterStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaler_proto_msgTypes[11]
+	mi := &file_autoscaler_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -890,7 +944,7 @@ func (x *GetClusterStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetClusterStatusRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaler_proto_rawDescGZIP(), []int{11}
+	return file_autoscaler_proto_rawDescGZIP(), []int{12}
 }
 
 // GetClusterStatusReply holds more in Ray: what its own autoscaler reports is not read.
@@ -903,7 +957,7 @@ type GetClusterStatusReply struct {
 
 func (x *GetClusterStatusReply) Reset() {
 	*x = GetClusterStatusReply{}
-	mi := &file_autoscaler_proto_msgTypes[12]
+	mi := &file_autoscaler_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +969,7 @@ func (x *GetClusterStatusReply) String() string {
 func (*GetClusterStatusReply) ProtoMessage() {}
 
 func (x *GetClusterStatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaler_proto_msgTypes[12]
+	mi := &file_autoscaler_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +982,7 @@ func (x *GetClusterStatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetClusterStatusReply.ProtoReflect.Descriptor instead.
 func (*GetClusterStatusReply) Descriptor() ([]byte, []int) {
-	return file_autoscaler_proto_rawDescGZIP(), []int{12}
+	return file_autoscaler_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetClusterStatusReply) GetClusterResourceState() *ClusterResourceState {
@@ -951,7 +1005,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_autoscaler_proto_msgTypes[13]
+	mi := &file_autoscaler_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -963,7 +1017,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaler_proto_msgTypes[13]
+	mi := &file_autoscaler_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -976,7 +1030,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_autoscaler_proto_rawDescGZIP(), []int{13}
+	return file_autoscaler_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DrainNodeRequest) GetNodeId() []byte {
@@ -1018,7 +1072,7 @@ type DrainNodeReply struct {
 
 func (x *DrainNodeReply) Reset() {
 	*x = DrainNodeReply{}
-	mi := &file_autoscaler_proto_msgTypes[14]
+	mi := &file_autoscaler_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1030,7 +1084,7 @@ func (x *DrainNodeReply) String() string {
 func (*DrainNodeReply) ProtoMessage() {}
 
 func (x *DrainNodeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_autoscaler_proto_msgTypes[14]
+	mi := &file_autoscaler_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1043,7 +1097,7 @@ func (x *DrainNodeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeReply.ProtoReflect.Descriptor instead.
 func (*DrainNodeReply) Descriptor() ([]byte, []int) {
-	return file_autoscaler_proto_rawDescGZIP(), []int{14}
+	return file_autoscaler_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DrainNodeReply) GetIsAccepted() bool {
@@ -1058,6 +1112,97 @@ func (x *DrainNodeReply) GetRejectionReasonMessage() string {
 		return x.RejectionReasonMessage
 	}
 	return ""
+}
+
+// InternalKVGetRequest asks for a value of the head's key-value store. In Ray, it is in the package
+// ray.rpc, with the service InternalKVGcsService.
+type InternalKVGetRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InternalKVGetRequest) Reset() {
+	*x = InternalKVGetRequest{}
+	mi := &file_autoscaler_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InternalKVGetRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InternalKVGetRequest) ProtoMessage() {}
+
+func (x *InternalKVGetRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InternalKVGetRequest.ProtoReflect.Descriptor instead.
+func (*InternalKVGetRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *InternalKVGetRequest) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+// InternalKVGetReply has no value if the key does not exist.
+type InternalKVGetReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Value         []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InternalKVGetReply) Reset() {
+	*x = InternalKVGetReply{}
+	mi := &file_autoscaler_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InternalKVGetReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InternalKVGetReply) ProtoMessage() {}
+
+func (x *InternalKVGetReply) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InternalKVGetReply.ProtoReflect.Descriptor instead.
+func (*InternalKVGetReply) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *InternalKVGetReply) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
 }
 
 var File_autoscaler_proto protoreflect.FileDescriptor
@@ -1099,7 +1244,9 @@ const file_autoscaler_proto_rawDesc = "" +
 	"\x13GangResourceRequest\x12?\n" +
 	"\brequests\x18\x01 \x03(\v2#.ray.rpc.autoscaler.ResourceRequestR\brequests\x12\x18\n" +
 	"\adetails\x18\x02 \x01(\tR\adetails\x12M\n" +
-	"\x10bundle_selectors\x18\x03 \x03(\v2\".ray.rpc.autoscaler.BundleSelectorR\x0fbundleSelectors\"\xc5\x05\n" +
+	"\x10bundle_selectors\x18\x03 \x03(\v2\".ray.rpc.autoscaler.BundleSelectorR\x0fbundleSelectors\"t\n" +
+	"\x19ClusterResourceConstraint\x12W\n" +
+	"\x11resource_requests\x18\x01 \x03(\v2*.ray.rpc.autoscaler.ResourceRequestByCountR\x10resourceRequests\"\xc5\x05\n" +
 	"\tNodeState\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\fR\x06nodeId\x12\x1f\n" +
 	"\vinstance_id\x18\x02 \x01(\tR\n" +
@@ -1119,13 +1266,14 @@ const file_autoscaler_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa3\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x94\x04\n" +
 	"\x14ClusterResourceState\x12C\n" +
 	"\x1ecluster_resource_state_version\x18\x01 \x01(\x03R\x1bclusterResourceStateVersion\x12>\n" +
 	"\vnode_states\x18\x03 \x03(\v2\x1d.ray.rpc.autoscaler.NodeStateR\n" +
 	"nodeStates\x12f\n" +
 	"\x19pending_resource_requests\x18\x04 \x03(\v2*.ray.rpc.autoscaler.ResourceRequestByCountR\x17pendingResourceRequests\x12l\n" +
-	"\x1epending_gang_resource_requests\x18\x05 \x03(\v2'.ray.rpc.autoscaler.GangResourceRequestR\x1bpendingGangResourceRequests\x120\n" +
+	"\x1epending_gang_resource_requests\x18\x05 \x03(\v2'.ray.rpc.autoscaler.GangResourceRequestR\x1bpendingGangResourceRequests\x12o\n" +
+	"\x1ccluster_resource_constraints\x18\x06 \x03(\v2-.ray.rpc.autoscaler.ClusterResourceConstraintR\x1aclusterResourceConstraints\x120\n" +
 	"\x14cluster_session_name\x18\a \x01(\tR\x12clusterSessionName\"\x19\n" +
 	"\x17GetClusterStatusRequest\"w\n" +
 	"\x15GetClusterStatusReply\x12^\n" +
@@ -1138,7 +1286,11 @@ const file_autoscaler_proto_rawDesc = "" +
 	"\x0eDrainNodeReply\x12\x1f\n" +
 	"\vis_accepted\x18\x01 \x01(\bR\n" +
 	"isAccepted\x128\n" +
-	"\x18rejection_reason_message\x18\x02 \x01(\tR\x16rejectionReasonMessage*i\n" +
+	"\x18rejection_reason_message\x18\x02 \x01(\tR\x16rejectionReasonMessage\"(\n" +
+	"\x14InternalKVGetRequest\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\fR\x03key\"*\n" +
+	"\x12InternalKVGetReply\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value*i\n" +
 	"\x15LabelSelectorOperator\x12\x1e\n" +
 	"\x1aLABEL_OPERATOR_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11LABEL_OPERATOR_IN\x10\x01\x12\x19\n" +
@@ -1171,61 +1323,66 @@ func file_autoscaler_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaler_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_autoscaler_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_autoscaler_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_autoscaler_proto_goTypes = []any{
-	(LabelSelectorOperator)(0),      // 0: ray.rpc.autoscaler.LabelSelectorOperator
-	(NodeStatus)(0),                 // 1: ray.rpc.autoscaler.NodeStatus
-	(DrainNodeReason)(0),            // 2: ray.rpc.autoscaler.DrainNodeReason
-	(*AntiAffinityConstraint)(nil),  // 3: ray.rpc.autoscaler.AntiAffinityConstraint
-	(*AffinityConstraint)(nil),      // 4: ray.rpc.autoscaler.AffinityConstraint
-	(*PlacementConstraint)(nil),     // 5: ray.rpc.autoscaler.PlacementConstraint
-	(*LabelSelectorConstraint)(nil), // 6: ray.rpc.autoscaler.LabelSelectorConstraint
-	(*LabelSelector)(nil),           // 7: ray.rpc.autoscaler.LabelSelector
-	(*ResourceRequest)(nil),         // 8: ray.rpc.autoscaler.ResourceRequest
-	(*ResourceRequestByCount)(nil),  // 9: ray.rpc.autoscaler.ResourceRequestByCount
-	(*BundleSelector)(nil),          // 10: ray.rpc.autoscaler.BundleSelector
-	(*GangResourceRequest)(nil),     // 11: ray.rpc.autoscaler.GangResourceRequest
-	(*NodeState)(nil),               // 12: ray.rpc.autoscaler.NodeState
-	(*ClusterResourceState)(nil),    // 13: ray.rpc.autoscaler.ClusterResourceState
-	(*GetClusterStatusRequest)(nil), // 14: ray.rpc.autoscaler.GetClusterStatusRequest
-	(*GetClusterStatusReply)(nil),   // 15: ray.rpc.autoscaler.GetClusterStatusReply
-	(*DrainNodeRequest)(nil),        // 16: ray.rpc.autoscaler.DrainNodeRequest
-	(*DrainNodeReply)(nil),          // 17: ray.rpc.autoscaler.DrainNodeReply
-	nil,                             // 18: ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
-	nil,                             // 19: ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
-	nil,                             // 20: ray.rpc.autoscaler.NodeState.TotalResourcesEntry
-	nil,                             // 21: ray.rpc.autoscaler.NodeState.LabelsEntry
+	(LabelSelectorOperator)(0),        // 0: ray.rpc.autoscaler.LabelSelectorOperator
+	(NodeStatus)(0),                   // 1: ray.rpc.autoscaler.NodeStatus
+	(DrainNodeReason)(0),              // 2: ray.rpc.autoscaler.DrainNodeReason
+	(*AntiAffinityConstraint)(nil),    // 3: ray.rpc.autoscaler.AntiAffinityConstraint
+	(*AffinityConstraint)(nil),        // 4: ray.rpc.autoscaler.AffinityConstraint
+	(*PlacementConstraint)(nil),       // 5: ray.rpc.autoscaler.PlacementConstraint
+	(*LabelSelectorConstraint)(nil),   // 6: ray.rpc.autoscaler.LabelSelectorConstraint
+	(*LabelSelector)(nil),             // 7: ray.rpc.autoscaler.LabelSelector
+	(*ResourceRequest)(nil),           // 8: ray.rpc.autoscaler.ResourceRequest
+	(*ResourceRequestByCount)(nil),    // 9: ray.rpc.autoscaler.ResourceRequestByCount
+	(*BundleSelector)(nil),            // 10: ray.rpc.autoscaler.BundleSelector
+	(*GangResourceRequest)(nil),       // 11: ray.rpc.autoscaler.GangResourceRequest
+	(*ClusterResourceConstraint)(nil), // 12: ray.rpc.autoscaler.ClusterResourceConstraint
+	(*NodeState)(nil),                 // 13: ray.rpc.autoscaler.NodeState
+	(*ClusterResourceState)(nil),      // 14: ray.rpc.autoscaler.ClusterResourceState
+	(*GetClusterStatusRequest)(nil),   // 15: ray.rpc.autoscaler.GetClusterStatusRequest
+	(*GetClusterStatusReply)(nil),     // 16: ray.rpc.autoscaler.GetClusterStatusReply
+	(*DrainNodeRequest)(nil),          // 17: ray.rpc.autoscaler.DrainNodeRequest
+	(*DrainNodeReply)(nil),            // 18: ray.rpc.autoscaler.DrainNodeReply
+	(*InternalKVGetRequest)(nil),      // 19: ray.rpc.autoscaler.InternalKVGetRequest
+	(*InternalKVGetReply)(nil),        // 20: ray.rpc.autoscaler.InternalKVGetReply
+	nil,                               // 21: ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
+	nil,                               // 22: ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
+	nil,                               // 23: ray.rpc.autoscaler.NodeState.TotalResourcesEntry
+	nil,                               // 24: ray.rpc.autoscaler.NodeState.LabelsEntry
 }
 var file_autoscaler_proto_depIdxs = []int32{
 	3,  // 0: ray.rpc.autoscaler.PlacementConstraint.anti_affinity:type_name -> ray.rpc.autoscaler.AntiAffinityConstraint
 	4,  // 1: ray.rpc.autoscaler.PlacementConstraint.affinity:type_name -> ray.rpc.autoscaler.AffinityConstraint
 	0,  // 2: ray.rpc.autoscaler.LabelSelectorConstraint.operator:type_name -> ray.rpc.autoscaler.LabelSelectorOperator
 	6,  // 3: ray.rpc.autoscaler.LabelSelector.label_constraints:type_name -> ray.rpc.autoscaler.LabelSelectorConstraint
-	18, // 4: ray.rpc.autoscaler.ResourceRequest.resources_bundle:type_name -> ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
+	21, // 4: ray.rpc.autoscaler.ResourceRequest.resources_bundle:type_name -> ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
 	5,  // 5: ray.rpc.autoscaler.ResourceRequest.placement_constraints:type_name -> ray.rpc.autoscaler.PlacementConstraint
 	7,  // 6: ray.rpc.autoscaler.ResourceRequest.label_selectors:type_name -> ray.rpc.autoscaler.LabelSelector
 	8,  // 7: ray.rpc.autoscaler.ResourceRequestByCount.request:type_name -> ray.rpc.autoscaler.ResourceRequest
 	8,  // 8: ray.rpc.autoscaler.BundleSelector.resource_requests:type_name -> ray.rpc.autoscaler.ResourceRequest
 	8,  // 9: ray.rpc.autoscaler.GangResourceRequest.requests:type_name -> ray.rpc.autoscaler.ResourceRequest
 	10, // 10: ray.rpc.autoscaler.GangResourceRequest.bundle_selectors:type_name -> ray.rpc.autoscaler.BundleSelector
-	19, // 11: ray.rpc.autoscaler.NodeState.available_resources:type_name -> ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
-	20, // 12: ray.rpc.autoscaler.NodeState.total_resources:type_name -> ray.rpc.autoscaler.NodeState.TotalResourcesEntry
-	1,  // 13: ray.rpc.autoscaler.NodeState.status:type_name -> ray.rpc.autoscaler.NodeStatus
-	21, // 14: ray.rpc.autoscaler.NodeState.labels:type_name -> ray.rpc.autoscaler.NodeState.LabelsEntry
-	12, // 15: ray.rpc.autoscaler.ClusterResourceState.node_states:type_name -> ray.rpc.autoscaler.NodeState
-	9,  // 16: ray.rpc.autoscaler.ClusterResourceState.pending_resource_requests:type_name -> ray.rpc.autoscaler.ResourceRequestByCount
-	11, // 17: ray.rpc.autoscaler.ClusterResourceState.pending_gang_resource_requests:type_name -> ray.rpc.autoscaler.GangResourceRequest
-	13, // 18: ray.rpc.autoscaler.GetClusterStatusReply.cluster_resource_state:type_name -> ray.rpc.autoscaler.ClusterResourceState
-	2,  // 19: ray.rpc.autoscaler.DrainNodeRequest.reason:type_name -> ray.rpc.autoscaler.DrainNodeReason
-	14, // 20: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:input_type -> ray.rpc.autoscaler.GetClusterStatusRequest
-	16, // 21: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:input_type -> ray.rpc.autoscaler.DrainNodeRequest
-	15, // 22: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:output_type -> ray.rpc.autoscaler.GetClusterStatusReply
-	17, // 23: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:output_type -> ray.rpc.autoscaler.DrainNodeReply
-	22, // [22:24] is the sub-list for method output_type
-	20, // [20:22] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	9,  // 11: ray.rpc.autoscaler.ClusterResourceConstraint.resource_requests:type_name -> ray.rpc.autoscaler.ResourceRequestByCount
+	22, // 12: ray.rpc.autoscaler.NodeState.available_resources:type_name -> ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
+	23, // 13: ray.rpc.autoscaler.NodeState.total_resources:type_name -> ray.rpc.autoscaler.NodeState.TotalResourcesEntry
+	1,  // 14: ray.rpc.autoscaler.NodeState.status:type_name -> ray.rpc.autoscaler.NodeStatus
+	24, // 15: ray.rpc.autoscaler.NodeState.labels:type_name -> ray.rpc.autoscaler.NodeState.LabelsEntry
+	13, // 16: ray.rpc.autoscaler.ClusterResourceState.node_states:type_name -> ray.rpc.autoscaler.NodeState
+	9,  // 17: ray.rpc.autoscaler.ClusterResourceState.pending_resource_requests:type_name -> ray.rpc.autoscaler.ResourceRequestByCount
+	11, // 18: ray.rpc.autoscaler.ClusterResourceState.pending_gang_resource_requests:type_name -> ray.rpc.autoscaler.GangResourceRequest
+	12, // 19: ray.rpc.autoscaler.ClusterResourceState.cluster_resource_constraints:type_name -> ray.rpc.autoscaler.ClusterResourceConstraint
+	14, // 20: ray.rpc.autoscaler.GetClusterStatusReply.cluster_resource_state:type_name -> ray.rpc.autoscaler.ClusterResourceState
+	2,  // 21: ray.rpc.autoscaler.DrainNodeRequest.reason:type_name -> ray.rpc.autoscaler.DrainNodeReason
+	15, // 22: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:input_type -> ray.rpc.autoscaler.GetClusterStatusRequest
+	17, // 23: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:input_type -> ray.rpc.autoscaler.DrainNodeRequest
+	16, // 24: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:output_type -> ray.rpc.autoscaler.GetClusterStatusReply
+	18, // 25: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:output_type -> ray.rpc.autoscaler.DrainNodeReply
+	24, // [24:26] is the sub-list for method output_type
+	22, // [22:24] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_autoscaler_proto_init() }
@@ -1239,7 +1396,7 @@ func file_autoscaler_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaler_proto_rawDesc), len(file_autoscaler_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   19,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
