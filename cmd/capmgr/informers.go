@@ -44,7 +44,8 @@ type clusterState struct {
 	observer      *state.Observer
 	providers     map[v1alpha1.Provider]cloud.Provider
 
-	servesBuffers bool // the API server has CapacityBuffers
+	servesBuffers    bool // the API server has CapacityBuffers
+	listsRayCronJobs bool
 
 	informers         informers.SharedInformerFactory // shared with the plugins of the fit check
 	metadataInformers metadatainformer.SharedInformerFactory
@@ -103,6 +104,10 @@ func newClusterState(ctx context.Context, config *v1alpha1.Config, rc *rest.Conf
 		{c.informers.Apps().V1().StatefulSets().Informer(), c.cache.Owners(state.StatefulSet)},
 		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("deployments")).Informer(), c.cache.Owners(state.Deployment)},
 		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("daemonsets")).Informer(), c.cache.Owners(state.DaemonSet)},
+	}
+	c.listsRayCronJobs, err = canListRayCronJobs(ctx, metadataClient)
+	if err != nil {
+		return nil, err
 	}
 	optional, err := c.optionalSources()
 	if err != nil {
@@ -164,7 +169,7 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 
 // customCacheOptions returns the options of the cache for watchCustomResources.
 func customCacheOptions(scheme *runtime.Scheme) cache.Options {
-	return cache.Options{Scheme: scheme, DefaultTransform: cache.TransformStripManagedFields(), ByObject: map[client.Object]cache.ByObject{
+	return cache.Options{Scheme: scheme, DefaultTransform: transformOptional, ByObject: map[client.Object]cache.ByObject{
 		ofRay("RayCluster"): {Transform: decodeWith(ray.DecodeCluster)},
 		ofRay("RayJob"):     {Transform: decodeWith(ray.DecodeJob)},
 		ofRay("RayService"): {Transform: decodeWith(ray.DecodeService)},
@@ -208,6 +213,9 @@ func (c *clusterState) watchCustomResources(ctx context.Context, customCache cac
 		{ofRay("RayService"), c.cache.RayServices()},
 		{&v1alpha1.CapacityRequest{}, c.cache.CapacityRequests()},
 		{&v1alpha1.GPUNode{}, c.cache.GPUNodes()},
+	}
+	if c.listsRayCronJobs {
+		sources = append(sources, source{ofRay(rayCronJob), c.cache.RayCronJobs()})
 	}
 	if c.servesBuffers {
 		buffer := &unstructured.Unstructured{}

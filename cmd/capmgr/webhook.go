@@ -6,9 +6,8 @@ import (
 	"errors"
 
 	"github.com/go-logr/logr"
-	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,6 +33,7 @@ func addWebhook(mgr ctrl.Manager, config *v1alpha1.Config, kube kubernetes.Inter
 	}
 	suspender := &webhook.JobSuspender{
 		StartsSuspended: cache.StartsSuspended, DefaultQueue: config.DefaultQueue, Ray: config.Ray,
+		GetOwner: setter.GetOwner,
 	}
 	server.Register(webhook.PodsPath, &ctrlwebhook.Admission{Handler: setter.Pods()})
 	sharer := &webhook.GPUSharer{SchedulerNames: config.SchedulerNames, RuntimeClassName: config.GPUSharing.RuntimeClassName}
@@ -47,11 +47,10 @@ func addWebhook(mgr ctrl.Manager, config *v1alpha1.Config, kube kubernetes.Inter
 // getOwner reads from the API server: KubeRay creates the first pods of a RayCluster before a watch has
 // delivered the cluster.
 func getOwner(reader client.Reader) webhook.GetOwner {
-	return func(ctx context.Context, kind, namespace, name string) (*metav1.PartialObjectMetadata, error) {
-		o := &metav1.PartialObjectMetadata{}
-		o.SetGroupVersionKind(rayv1.GroupVersion.WithKind(kind))
+	return func(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
+		o := ofRay(kind)
 		err := reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, o)
-		if apierrors.IsNotFound(err) {
+		if apierrors.IsNotFound(err) || kind == rayCronJob && apierrors.IsForbidden(err) {
 			return nil, nil
 		}
 		return o, err

@@ -3,15 +3,13 @@ package webhook
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"gomodules.xyz/jsonpatch/v2"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -19,64 +17,62 @@ import (
 type JobSuspender struct {
 	// StartsSuspended reports whether new jobs of a queue, with these annotations, are suspended.
 	StartsSuspended func(queue string, annotations map[string]string) bool
+	GetOwner        GetOwner
 	DefaultQueue    string // of jobs without a queue label; "": they are not suspended
 	Ray             v1alpha1.RayConfiguration
 }
 
-// newRayJob has what matters here of a RayJob. Its pod templates are not decoded: users can write quantities, such as 1E-2000000000,
-// with which that does not end.
-type newRayJob struct {
-	metav1.ObjectMeta `json:"metadata"`
-
-	Spec struct {
-		Suspend                  bool              `json:"suspend"`
-		ShutdownAfterJobFinishes bool              `json:"shutdownAfterJobFinishes"`
-		ClusterSelector          map[string]string `json:"clusterSelector"`
-	} `json:"spec"`
-}
-
 // RayJobs handles the creation of RayJobs.
 func (s *JobSuspender) RayJobs() admission.Handler {
-	suspend := handler(func(_ context.Context, _ string, j *newRayJob) ([]jsonpatch.Operation, error) {
-		return s.suspend(j), nil
-	})
 	return admission.HandlerFunc(func(ctx context.Context, r admission.Request) admission.Response {
 		if !s.Ray.Schedules(r.Namespace) {
 			return admission.Allowed("")
 		}
-		response := suspend.Handle(ctx, r)
-		j := &newRayJob{}
-		if json.Unmarshal(r.Object.Raw, j) == nil && s.startsSuspended(j) && !j.Spec.ShutdownAfterJobFinishes {
-			response = response.WithWarnings("capmgr does not suspend this RayJob until it is admitted: KubeRay suspends only jobs with shutdownAfterJobFinishes: true")
+		var warnings []string
+		suspend := func(ctx context.Context, namespace string, o *map[string]any) ([]jsonpatch.Operation, error) {
+			job := &unstructured.Unstructured{Object: *o}
+			job.SetKind("RayJob")
+			settings, err := s.GetOwner.settingsOf(ctx, namespace, job)
+			if err != nil {
+				return nil, err
+			}
+			var patch []jsonpatch.Operation
+			patch, warnings = s.suspend(job, cmp.Or(settings.Queue, s.DefaultQueue), settings.Annotations)
+			return patch, nil
 		}
-		switch value := v1alpha1.Annotation(j.Annotations, v1alpha1.AdmissionAnnotation); value {
-		case "", v1alpha1.AdmissionImmediate, v1alpha1.AdmissionSuspendUntilAdmitted:
-		default:
-			response = response.WithWarnings(fmt.Sprintf("capmgr ignores the annotation %s: %q is neither %s nor %s",
-				v1alpha1.KeyIn(j.Annotations, v1alpha1.AdmissionAnnotation), value,
-				v1alpha1.AdmissionImmediate, v1alpha1.AdmissionSuspendUntilAdmitted))
-		}
-		return response
+		response := handler(suspend).Handle(ctx, r)
+		return response.WithWarnings(warnings...)
 	})
-}
-
-func (s *JobSuspender) startsSuspended(j *newRayJob) bool {
-	queue := cmp.Or(ray.Queue(j.Labels), s.DefaultQueue)
-	return queue != "" && len(j.Spec.ClusterSelector) == 0 && s.StartsSuspended(queue, j.Annotations)
 }
 
 // suspend returns the patch that suspends a job. A job that its user suspended is left to the user, unless
 // its annotation asks for admission.
-func (s *JobSuspender) suspend(j *newRayJob) (patch []jsonpatch.Operation) {
-	suspendedByUser := j.Spec.Suspend &&
-		v1alpha1.Annotation(j.Annotations, v1alpha1.AdmissionAnnotation) != v1alpha1.AdmissionSuspendUntilAdmitted
-	if !s.startsSuspended(j) || !j.Spec.ShutdownAfterJobFinishes || suspendedByUser {
-		return nil
+func (s *JobSuspender) suspend(
+	job *unstructured.Unstructured, queue string, annotations map[string]string,
+) (patch []jsonpatch.Operation, warnings []string) {
+	value := v1alpha1.Annotation(annotations, v1alpha1.AdmissionAnnotation)
+	if value != "" && value != v1alpha1.AdmissionImmediate && value != v1alpha1.AdmissionSuspendUntilAdmitted {
+		warnings = append(warnings, fmt.Sprintf("capmgr ignores the annotation %s: %q is neither %s nor %s",
+			v1alpha1.KeyIn(annotations, v1alpha1.AdmissionAnnotation), value,
+			v1alpha1.AdmissionImmediate, v1alpha1.AdmissionSuspendUntilAdmitted))
 	}
-	if j.Annotations == nil {
+	spec, _ := job.Object["spec"].(map[string]any)
+	selector, _ := spec["clusterSelector"].(map[string]any)
+	suspended, _ := spec["suspend"].(bool)
+	shutsDown, _ := spec["shutdownAfterJobFinishes"].(bool)
+	switch {
+	case queue == "" || len(selector) > 0 || !s.StartsSuspended(queue, annotations):
+		return nil, warnings
+	case !shutsDown:
+		return nil, append(warnings, "capmgr does not suspend this RayJob until it is admitted: "+
+			"KubeRay suspends only jobs with shutdownAfterJobFinishes: true")
+	case suspended && value != v1alpha1.AdmissionSuspendUntilAdmitted:
+		return nil, warnings
+	}
+	if job.GetAnnotations() == nil {
 		patch = append(patch, jsonpatch.NewOperation("add", "/metadata/annotations", map[string]string{}))
 	}
 	return append(patch,
 		jsonpatch.NewOperation("add", "/metadata/annotations/capmgr.io~1suspension", string(snapshot.SuspendedUntilAdmitted)),
-		jsonpatch.NewOperation("add", "/spec/suspend", true))
+		jsonpatch.NewOperation("add", "/spec/suspend", true)), warnings
 }

@@ -1,8 +1,8 @@
 // Package webhook is capmgr's mutating admission webhook. It sets scheduler and queue on the pods that KubeRay
 // creates, and suspends RayJobs until they are admitted.
 //
-// It fails open and is not a security boundary: scheduling takes the queue of a gang from its owner,
-// whatever the label of a pod says.
+// It fails open and is not a security boundary: scheduling takes the queue of a gang from its owners and their
+// pod templates, whatever the label of a pod says.
 package webhook
 
 import (
@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/ray"
 )
 
 // Paths of the handlers.
@@ -28,9 +27,6 @@ const (
 	JobsPath    = "/jobs"
 	RayJobsPath = "/rayjobs"
 )
-
-// GetOwner gets the metadata of a Ray object by kind, namespace and name; nil if it does not exist.
-type GetOwner func(ctx context.Context, kind, namespace, name string) (*metav1.PartialObjectMetadata, error)
 
 // SchedulerSetter sets scheduler name and queue label on the pods of Ray objects in a queue.
 type SchedulerSetter struct {
@@ -62,29 +58,21 @@ func (s *SchedulerSetter) Jobs() admission.Handler {
 	})
 }
 
-// queueOf returns the queue of the object that controls o, or "" if the pods of o are not scheduled by capmgr. The
-// owner must exist with the UID of the reference, because users can write owner references.
+// queueOf returns the queue of the object that controls o, or "" if the pods of o are not scheduled by capmgr.
 func (s *SchedulerSetter) queueOf(
 	ctx context.Context, namespace string, o metav1.Object, spec *corev1.PodSpec, kind string,
 ) (string, error) {
-	ref := metav1.GetControllerOf(o)
 	isDefault := spec.SchedulerName == "" || spec.SchedulerName == corev1.DefaultSchedulerName
 	isOurs := spec.SchedulerName == s.SchedulerName || isDefault && s.Ray.Schedules(namespace)
-	if !isOurs || ref == nil || ref.Kind != kind || !isRay(ref.APIVersion) {
+	if !isOurs {
 		return "", nil
 	}
-	owner, err := s.GetOwner(ctx, kind, namespace, ref.Name)
-	if err != nil {
-		return "", fmt.Errorf("get %s %s/%s: %w", kind, namespace, ref.Name, err)
+	owner, err := s.GetOwner.controllerOf(ctx, namespace, o, kind)
+	if owner == nil {
+		return "", err
 	}
-	if owner == nil || owner.UID != ref.UID {
-		return "", nil
-	}
-	return cmp.Or(ray.Queue(owner.Labels), s.DefaultQueue), nil
-}
-
-func isRay(apiVersion string) bool {
-	return apiVersion == "ray.io/v1" || apiVersion == "ray.io/v1alpha1"
+	settings, err := s.GetOwner.settingsOf(ctx, namespace, owner)
+	return cmp.Or(settings.Queue, s.DefaultQueue), err
 }
 
 // patch returns the patch for the pod or template at a JSON pointer.

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
@@ -52,11 +53,14 @@ func compareJSON(t *testing.T, want, got string) {
 }
 
 func setter(labels map[string]string) *SchedulerSetter {
-	return &SchedulerSetter{SchedulerName: "capmgr", GetOwner: func(_ context.Context, kind, namespace, name string) (*metav1.PartialObjectMetadata, error) {
+	return &SchedulerSetter{SchedulerName: "capmgr", GetOwner: func(_ context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
 		if namespace != "ml" || name != "train" || kind != "RayCluster" && kind != "RayJob" {
 			return nil, nil
 		}
-		return &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: types.UID("u"), Labels: labels}}, nil
+		owner := &unstructured.Unstructured{}
+		owner.SetUID("u")
+		owner.SetLabels(labels)
+		return owner, nil
 	}}
 }
 
@@ -142,7 +146,7 @@ func TestDefaultQueue(t *testing.T) {
 }
 
 func TestOwnerLookupError(t *testing.T) {
-	s := &SchedulerSetter{SchedulerName: "capmgr", GetOwner: func(context.Context, string, string, string) (*metav1.PartialObjectMetadata, error) {
+	s := &SchedulerSetter{SchedulerName: "capmgr", GetOwner: func(context.Context, string, string, string) (*unstructured.Unstructured, error) {
 		return nil, errors.New("the API server is unavailable")
 	}}
 	// The API server then applies the failure policy of the webhook.

@@ -1,0 +1,36 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/metadata"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+
+	"github.com/capmgr/capmgr/pkg/ray"
+)
+
+// rayCronJob is an optional kind of KubeRay. Roles that were written for earlier versions of capmgr do not include it.
+const rayCronJob = "RayCronJob"
+
+// canListRayCronJobs reports whether an informer of RayCronJobs would sync.
+func canListRayCronJobs(ctx context.Context, client metadata.Interface) (bool, error) {
+	_, err := client.Resource(rayv1.GroupVersion.WithResource("raycronjobs")).List(ctx, metav1.ListOptions{Limit: 1})
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		return false, fmt.Errorf("list RayCronJobs: %w", err)
+	}
+	return err == nil, nil
+}
+
+// transformOptional is the transformation of the kinds that the options of the cache do not name. They cannot name a
+// kind that the API server may not serve.
+func transformOptional(o any) (any, error) {
+	if u, ok := o.(*unstructured.Unstructured); ok && u.GetKind() == rayCronJob {
+		return decodeWith(ray.DecodeCronJob)(o)
+	}
+	return cache.TransformStripManagedFields()(o)
+}
