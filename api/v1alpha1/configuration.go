@@ -51,6 +51,10 @@ type CapacityManagerConfiguration struct {
 	// Ray says which Ray workloads capmgr schedules, and configures the connection to Ray head nodes.
 	Ray RayConfiguration `json:"ray,omitempty,omitzero"`
 
+	// WorkloadKinds adds kinds whose pods are gangs, and sets the default priority of kinds. An entry for a built-in
+	// kind keeps what it leaves out.
+	WorkloadKinds []WorkloadKind `json:"workloadKinds,omitempty"`
+
 	// Webhook enables the mutating webhook. Default: disabled.
 	Webhook *WebhookConfiguration `json:"webhook,omitempty"`
 

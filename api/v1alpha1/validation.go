@@ -33,6 +33,7 @@ func Validate(c *CapacityManagerConfiguration) field.ErrorList {
 	for i, namespace := range c.Ray.Namespaces {
 		v.objectName(namespace, field.NewPath("ray", "namespaces").Index(i))
 	}
+	v.workloadKinds(field.NewPath("workloadKinds"))
 	v.rayTLS(field.NewPath("ray", "tls"))
 	v.webhook(field.NewPath("webhook"))
 	v.aws(field.NewPath("aws"))

@@ -1,0 +1,136 @@
+package kinds
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// everyEntry is the key of a path that stands for each entry of a map or list.
+const everyEntry = "*"
+
+// keysOf splits a path at the dots that have no backslash before them.
+func keysOf(path string) []string {
+	keys := strings.Split(strings.ReplaceAll(strings.TrimPrefix(path, "."), `\.`, "\x00"), ".")
+	for k, key := range keys {
+		keys[k] = strings.ReplaceAll(key, "\x00", ".")
+	}
+	return keys
+}
+
+// field is a place in an object, from which paths without a leading dot start.
+type field struct {
+	object map[string]any
+	value  any    // nil: it is not set
+	path   string // as errors name it
+	key    string // the last one of the path, or the name of an entry of a list
+}
+
+// at returns the field at the first path that is set.
+func (f field) at(paths ...string) field {
+	for _, path := range paths {
+		if path == "" {
+			continue
+		}
+		found := f
+		if strings.HasPrefix(path, ".") {
+			found = field{object: f.object, value: f.object}
+		}
+		for _, key := range keysOf(path) {
+			found = found.child(key)
+		}
+		if found.value != nil {
+			return found
+		}
+	}
+	return field{object: f.object}
+}
+
+func (f field) child(key string) field {
+	values, _ := f.value.(map[string]any)
+	return field{object: f.object, value: values[key], path: strings.TrimPrefix(f.path+"."+key, "."), key: key}
+}
+
+// all returns the fields at a path that may end with everyEntry.
+func (f field) all(path string) (found []field) {
+	path, each := strings.CutSuffix(path, "."+everyEntry)
+	f = f.at(path)
+	if !each && f.value != nil {
+		return []field{f}
+	}
+	switch entries := f.value.(type) {
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(entries)) {
+			found = append(found, f.child(key))
+		}
+	case []any:
+		for k, value := range entries {
+			entry := field{object: f.object, value: value, path: fmt.Sprintf("%s[%d]", f.path, k)}
+			entry.key = entry.child("name").text()
+			found = append(found, entry)
+		}
+	}
+	return found
+}
+
+func (f field) text() string {
+	text, _ := f.value.(string)
+	return text
+}
+
+// count returns a field that is a number, or the text of one as in annotations.
+func (f field) count(unset int) (int, error) {
+	if f.value == nil {
+		return unset, nil
+	}
+	n, err := strconv.ParseFloat(fmt.Sprint(f.value), 64)
+	if err != nil || n < 0 || n > math.MaxInt32 || n != math.Trunc(n) {
+		return 0, fmt.Errorf("%s: must be a whole number that is not negative; got %.20q", f.path, fmt.Sprint(f.value))
+	}
+	return int(n), nil
+}
+
+// holds reports whether a condition is true: a path that is set and not empty, or path=value.
+func (f field) holds(condition string) bool {
+	path, want, compares := strings.Cut(condition, "=")
+	value := f.at(path).value
+	if list, is := value.([]any); is {
+		return !compares && len(list) > 0
+	}
+	return value != nil && (!compares || fmt.Sprint(value) == want)
+}
+
+// prune returns the parts of a value that are at some paths, or on the way to them. It shares them with the value.
+func prune(value any, paths [][]string) any {
+	if slices.ContainsFunc(paths, func(keys []string) bool { return len(keys) == 0 }) {
+		return value
+	}
+	below := func(key string) (rest [][]string) {
+		for _, keys := range paths {
+			if keys[0] == key || keys[0] == everyEntry {
+				rest = append(rest, keys[1:])
+			}
+		}
+		return rest
+	}
+	switch value := value.(type) {
+	case map[string]any:
+		kept := map[string]any{}
+		for key, v := range value {
+			if rest := below(key); len(rest) > 0 {
+				kept[key] = prune(v, rest)
+			}
+		}
+		return kept
+	case []any:
+		kept := make([]any, len(value))
+		for k, v := range value {
+			kept[k] = prune(v, below(everyEntry))
+		}
+		return kept
+	}
+	return nil
+}

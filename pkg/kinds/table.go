@@ -1,0 +1,72 @@
+// Package kinds reads gangs from the objects of operators such as Kubeflow's, and from KAI Scheduler's PodGroups. It
+// has no code for a kind of the table: kinds.yaml and the configuration say where its fields are.
+package kinds
+
+import (
+	"cmp"
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/yaml"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+//go:embed kinds.yaml
+var builtInYAML []byte
+
+// Table has what is known of kinds. It must not be changed.
+type Table map[schema.GroupKind]*v1alpha1.WorkloadKind
+
+// BuiltIn returns the kinds that need no configuration.
+var BuiltIn = sync.OnceValue(func() Table {
+	var rows []v1alpha1.WorkloadKind
+	text, err := yaml.YAMLToJSON(builtInYAML)
+	if err == nil {
+		err = json.Unmarshal(text, &rows)
+	}
+	if err != nil {
+		panic(fmt.Errorf("decode kinds.yaml: %w", err))
+	}
+	return Table{}.With(rows)
+})
+
+// With returns the table with more kinds. A kind that it has already keeps what the new row leaves out.
+func (t Table) With(rows []v1alpha1.WorkloadKind) Table {
+	out := maps.Clone(t)
+	for _, row := range rows {
+		kind := schema.GroupKind{Group: row.Group, Kind: row.Kind}
+		if old := t[kind]; old != nil {
+			row.PriorityClassName = cmp.Or(row.PriorityClassName, old.PriorityClassName)
+			row.Wrapper = row.Wrapper || old.Wrapper
+			if len(row.Roles) == 0 {
+				row.Roles, row.RoleLabels = old.Roles, old.RoleLabels
+				row.MinMember, row.MinRoles = old.MinMember, old.MinRoles
+			}
+		}
+		out[kind] = &row
+	}
+	return out
+}
+
+// IsGang reports whether the objects of a kind describe gangs.
+func (t Table) IsGang(kind schema.GroupKind) bool {
+	return kind == PodGroup || t[kind] != nil && len(t[kind].Roles) > 0
+}
+
+// Gangs returns the kinds whose objects describe gangs, by name.
+func (t Table) Gangs() []schema.GroupKind {
+	all := []schema.GroupKind{PodGroup}
+	for kind := range t {
+		if t.IsGang(kind) {
+			all = append(all, kind)
+		}
+	}
+	slices.SortFunc(all, func(a, b schema.GroupKind) int { return cmp.Compare(a.String(), b.String()) })
+	return all
+}
