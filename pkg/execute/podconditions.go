@@ -141,7 +141,7 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 		switch {
 		case st.Provisional && !e.Cache.MarksUnschedulable():
 		case st.Gang.Kind == "Pod":
-			if pod := e.Cache.Pod(types.UID(st.Gang.UID)); pod != nil && st.Pending() {
+			for _, pod := range e.podsWithStatus(st) {
 				add(podScheduled{pod: pod, reason: string(st.Reason), message: messageWithStart(*st), details: st.Details})
 			}
 		case all || len(replace) > 0:
@@ -160,6 +160,29 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 		out = append(out, podScheduled{pod: replace[uid], reason: reasonWaiting, message: "No node is requested for this pod"})
 	}
 	return out
+}
+
+// podsWithStatus returns the pods that have the status of a waiting gang in their condition, because it is named after a
+// pod: that pod, and the workers of a leader.
+func (e *Executor) podsWithStatus(s *plan.Status) (pods []*corev1.Pod) {
+	if !s.Pending() {
+		return nil
+	}
+	uids := []string{s.Gang.UID}
+	if s.Controller.UID != "" && s.Controller.APIVersion != "apps/v1" {
+		if g := e.Cache.Gang(s.Gang.GangID()); g != nil {
+			uids = uids[:0]
+			for _, p := range g.Members {
+				uids = append(uids, p.UID)
+			}
+		}
+	}
+	for _, uid := range uids {
+		if pod := e.Cache.Pod(types.UID(uid)); pod != nil {
+			pods = append(pods, pod)
+		}
+	}
+	return pods
 }
 
 // messageWithStart is the message of a status with the expected start, for which a condition has no field.

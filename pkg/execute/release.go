@@ -28,6 +28,7 @@ import (
 type Release struct {
 	Client client.Client // must not read from a cache
 	DryRun bool
+	Gangs  []schema.GroupKind // of operators and KAI Scheduler, on which the status is written
 	// Report is called with each object and what was undone, or would be.
 	Report func(object string, undone []string)
 }
@@ -69,6 +70,16 @@ func (r *Release) Run(ctx context.Context) error {
 			undo = append(undo, undoStep{removeFieldOwnership, r.patch})
 		}
 		errs = append(errs, r.releaseKind(ctx, k.kind, undo))
+	}
+	for _, kind := range r.Gangs {
+		mapping, err := r.Client.RESTMapper().RESTMapping(kind)
+		if err == nil {
+			undo := []undoStep{{removeAnnotations, r.patch}, {removeFieldOwnership, r.patch}}
+			err = r.releaseKind(ctx, mapping.GroupVersionKind, undo)
+		}
+		if !meta.IsNoMatchError(err) {
+			errs = append(errs, err)
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -109,7 +109,7 @@ func (e *Executor) writeStatus(ctx context.Context, s plan.Status) error {
 		if o.Kind == "Pod" || o.APIVersion == "apps/v1" {
 			continue // see updatePodConditions
 		}
-		if o.Kind == "PodGroup" {
+		if o.Kind == "PodGroup" && strings.HasPrefix(o.APIVersion, "scheduling.k8s.io/") {
 			if err := e.setPodGroupConditions(ctx, o, s); err != nil {
 				return err
 			}

@@ -154,8 +154,8 @@ func (b *builder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, replic
 // podsOfApp returns a copy of the youngest pod of a Deployment or StatefulSet without its node, and the number of pods.
 func (b *builder) podsOfApp(namespace, kind, name string) (youngest *corev1.Pod, n int) {
 	for _, p := range b.cache.pods.byNamespace[namespace] {
-		app, _ := b.cache.rootAppOf(p)
-		if app == nil || app.ref.Kind != kind || app.ref.Name != name || p.object.DeletionTimestamp != nil {
+		owners, _ := b.cache.lineageOf(p)
+		if app := owners.app(); app.Kind != kind || app.Name != name || p.object.DeletionTimestamp != nil {
 			continue
 		}
 		n++

@@ -58,7 +58,7 @@ func New(config *v1alpha1.Config) *Cache {
 		changed:        make(chan struct{}, 1),
 		pods:           newPodCache(),
 		nodes:          newNodeCache(),
-		owners:         newOwnerCache(),
+		owners:         newOwnerCache(config),
 		podGroups:      newPodGroupCache(),
 		buffers:        newBufferCache(),
 		runs:           newRunHistory(),

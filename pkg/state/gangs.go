@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,6 +26,7 @@ func (b *builder) addGangs() {
 	last := &b.cache.last
 	b.cache.dropDeletedOwners()
 	b.cache.forgetSuccesses()
+	b.cache.regroupOwnedPods()
 	if last.allChanged {
 		last.allNodesChanged = true
 		for _, keys := range []iter.Seq[types.UID]{maps.Keys(last.workloads), maps.Keys(b.cache.ray.clusters), maps.Keys(b.cache.ray.jobs)} {
@@ -75,15 +76,16 @@ func (b *builder) addGangs() {
 // gangsOf returns the gangs of the workloads with the same root. The gang of a pod follows from the UID of its
 // controller: users can set any label, and an owner reference only to an existing object. A PodGroup replaces the controller.
 func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
-	cluster, job, podGroup := b.clusterOf(root), b.cache.owners.jobs[root], b.cache.podGroups.byUID[root]
+	cluster := b.clusterOf(root)
 	var members []*snapshot.Pod
+	owned := ownedGangs{}
 	for _, cached := range b.podsOf(root) {
 		p := b.snapshotPod(cached)
 		b.cache.last.publishPod(cached, p)
 		switch {
 		case !cached.ours:
 		case cached.lacksPodGroup:
-			gangs = append(gangs, b.incompleteGang(p))
+			gangs = append(gangs, b.incompleteGang(p, cached))
 		case cached.podGroup != "":
 			members = append(members, p)
 		case cluster != nil && cached.owner == cluster.UID && cluster.Namespace == p.Namespace:
@@ -92,10 +94,6 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		case b.isSubmitter(cached, root):
 			p.Group = ray.SubmitterGroup
 			members = append(members, p)
-		case job != nil && cached.owner == root && job.Namespace == p.Namespace && b.minMember(job, cached.object) > 0:
-			members = append(members, p)
-		case job == nil && cached.ownerKind == "Job" && b.cache.gangPodGroup(cached.object) != nil:
-			// The Job that its PodGroup belongs to is not in the cache yet.
 		case cached.ownerKind == "RayCluster", cached.owner != "" && b.cache.runsForRayJob(cached.owner):
 			// Its RayCluster is not in the cache yet, was deleted before capmgr started, or was replaced by its RayJob.
 			if p.Node != "" && ray.Queue(cached.object.Labels) != "" { // it uses the quota of its queue until it is deleted
@@ -104,14 +102,28 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 				gangs = append(gangs, g)
 			}
 		default:
-			if owner, known := b.cache.rootAppOf(cached); known {
-				gangs = append(gangs, b.podGang(p, owner))
+			if g := b.groupByOwners(p, cached, owned); g != nil {
+				gangs = append(gangs, g)
 			}
 		}
 	}
+	for _, o := range owned {
+		if job := b.cache.owners.jobs[types.UID(o.owners[0].ref.UID)]; job != nil {
+			gangs = append(gangs, b.jobGang(job, o.owners, o.members))
+		} else {
+			gangs = append(gangs, b.kindGang(o, root))
+		}
+	}
+	return append(gangs, b.gangsOfRoot(root, cluster, members)...)
+}
+
+// gangsOfRoot returns the gangs of a root that is a PodGroup or an object of Ray.
+func (b *builder) gangsOfRoot(root types.UID, cluster *rayv1.RayCluster, members []*snapshot.Pod) (gangs []*snapshot.Gang) {
 	switch {
-	case podGroup != nil && len(members) > 0:
-		gangs = append(gangs, b.podGroupGang(podGroup, members))
+	case b.cache.podGroups.byUID[root] != nil && len(members) > 0:
+		gangs = append(gangs, b.podGroupGang(b.cache.podGroups.byUID[root], members))
+	case b.cache.podGroups.kaiByUID[root] != nil:
+		gangs = b.kaiGroupGangs(b.cache.podGroups.kaiByUID[root], members)
 	case b.cache.ray.jobs[root] != nil:
 		if g := b.rayJobGang(b.cache.ray.jobs[root], cluster, members); g != nil {
 			gangs = append(gangs, g)
@@ -120,47 +132,59 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		if g := b.rayClusterGang(cluster, members); g != nil {
 			gangs = append(gangs, g)
 		}
-	case job != nil && len(members) > 0:
-		gangs = append(gangs, b.jobGang(job, members))
 	}
 	return gangs
+}
+
+// groupByOwners adds a pod to the gang that its owners describe. If they describe none, it returns the gang of the pod
+// alone. A pending pod has no gang while an owner is missing.
+func (b *builder) groupByOwners(p *snapshot.Pod, cached *pod, owned ownedGangs) *snapshot.Gang {
+	owners, complete := b.cache.lineageOf(cached)
+	job := b.cache.owners.jobs[cached.owner]
+	switch index := owners.gangOwner(); {
+	case !complete && (p.Node == "" || cached.ofApps):
+	case index >= 0 && b.cache.gangPodGroup(cached.object) == nil:
+		owned.add(p, owners, index)
+	case job != nil && len(owners) > 0 && b.minMember(job, cached.object) > 0:
+		owned.add(p, owners, 0)
+	default:
+		return b.podGang(p, owners)
+	}
+	return nil
 }
 
 func gangID(namespace, kind, name, uid string) snapshot.GangID {
 	return snapshot.ObjectRef{Namespace: namespace, Kind: kind, Name: name, UID: uid}.GangID()
 }
 
-// podGang returns the gang of a single pod. Labels of its Deployment or StatefulSet take precedence, as in KAI.
-func (b *builder) podGang(p *snapshot.Pod, owner *appOwner) *snapshot.Gang {
-	labels := p.Object.Labels
-	if owner != nil {
-		labels = owner.labels
-	}
+// podGang returns the gang of a single pod. Labels of its owners take precedence, as in KAI.
+func (b *builder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
+	labels := b.cache.labelsOf(owners, p.Object)
 	g := &snapshot.Gang{
 		ID: gangID(p.Namespace, "Pod", p.Name, p.UID), APIVersion: "v1", Kind: "Pod",
 		Namespace: p.Namespace, Name: p.Name, UID: p.UID,
-		Queue: cmp.Or(ray.Queue(labels), ray.Queue(p.Object.Labels)), Created: p.Created,
-		PodSetHash: podSetHashOf(p, cmp.Or(labels[v1alpha1.PreemptibilityLabel], p.Object.Labels[v1alpha1.PreemptibilityLabel])),
+		Created: p.Created, RootOwner: owners.app(),
+		PodSetHash: podSetHashOf(p, preemptibilityOf(labels)),
 		Groups:     []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: p.Request}},
 		Members:    []*snapshot.Pod{p},
 		LastStatus: p.Object.Annotations[v1alpha1.StatusAnnotation], Deleted: p.Object.DeletionTimestamp != nil,
 	}
 	setExpectedRuntime(g, p.Object.Annotations, p.Object.Spec.ActiveDeadlineSeconds)
-	if owner != nil {
-		g.RootOwner = owner.ref
+	for _, o := range slices.Backward(owners) {
+		setDelays(g, o.annotations)
 	}
 	if ref := metav1.GetControllerOfNoCopy(p.Object); ref != nil {
 		g.Controller = string(ref.UID)
 	}
 	p.Gang, p.Group = g.ID, "pod"
-	b.setPriority(g, labels, p.Object)
+	b.setRights(g, labels, p.Object, owners)
 	return g
 }
 
 // podSetHashOf returns the hash of a single pod. It becomes the value of a label, so it has no text that users write.
 func podSetHashOf(p *snapshot.Pod, preemptibility string) string {
 	switch preemptibility {
-	case "preemptible", "non-preemptible":
+	case v1alpha1.Preemptible, v1alpha1.NonPreemptible:
 		return p.Class + "-" + preemptibility
 	}
 	return p.Class
@@ -173,21 +197,26 @@ func (b *builder) minMember(j *batchv1.Job, p *corev1.Pod) int {
 		return minCount(pg)
 	}
 	n, err := strconv.ParseUint(j.Annotations[v1alpha1.BatchMinMemberAnnotation], 10, 31)
-	if err != nil {
-		return 0
+	switch {
+	case err == nil:
+		return int(n)
+	case j.Annotations[v1alpha1.TopologyAnnotation] != "": // its pods have to stay together
+		return 1
 	}
-	return int(n)
+	return 0
 }
 
 // jobGang returns the gang of a batch Job whose pods must start together.
-func (b *builder) jobGang(j *batchv1.Job, members []*snapshot.Pod) *snapshot.Gang {
+func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
+	annotations := b.cache.annotationsOf(owners)
 	g := &snapshot.Gang{
 		ID: gangID(j.Namespace, "Job", j.Name, string(j.UID)), APIVersion: "batch/v1", Kind: "Job",
 		Namespace: j.Namespace, Name: j.Name, UID: string(j.UID), Created: j.CreationTimestamp.Time,
-		Deleted: j.DeletionTimestamp != nil, Finishing: j.DeletionTimestamp != nil || j.Status.Succeeded > 0, BelowMinimumGrace: belowMinimumGrace(j.Annotations),
+		Deleted: j.DeletionTimestamp != nil, Finishing: j.DeletionTimestamp != nil || j.Status.Succeeded > 0,
 		Members: members, LastStatus: j.Annotations[v1alpha1.StatusAnnotation],
 	}
-	setExpectedRuntime(g, j.Annotations, j.Spec.ActiveDeadlineSeconds)
+	setDelays(g, annotations)
+	setExpectedRuntime(g, annotations, j.Spec.ActiveDeadlineSeconds)
 	desired := int(ptr.Deref(j.Spec.Parallelism, 1))
 	template := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace}, Spec: *j.Spec.Template.Spec.DeepCopy()}
 	snapshot.SetDefaultRequests(&template.Spec)
@@ -197,9 +226,8 @@ func (b *builder) jobGang(j *batchv1.Job, members []*snapshot.Pod) *snapshot.Gan
 		p.Gang, p.Group = g.ID, "job"
 	}
 	slices.SortFunc(members, oldestFirst)
-	g.Queue = cmp.Or(ray.Queue(j.Labels), ray.Queue(members[0].Object.Labels))
-	b.setPriority(g, j.Labels, members[0].Object)
-	setPlacement(g, j.Annotations)
+	b.setRights(g, b.cache.labelsOf(owners, members[0].Object), members[0].Object, owners)
+	setPlacement(g, annotations)
 	if pg := b.cache.gangPodGroup(members[0].Object); pg != nil {
 		g.PodGroup = podGroupRef(pg)
 		setConstraints(g, pg)

@@ -10,25 +10,36 @@ import (
 )
 
 // A RayJob, its RayCluster and the batch Job that submits it own pods of one gang. Their workloads have the same root, the
-// RayJob. So do the ReplicaSets of a Deployment, because the labels of the Deployment count for all pods.
+// RayJob. So do all workloads below one top owner, such as the ReplicaSets of a Deployment or the Jobs of a JobSet,
+// because its labels count for all pods.
 
 // rootOf returns the root of a workload, which may be the workload itself.
 func (c *Cache) rootOf(key types.UID) types.UID {
+	root := key
+	for range maxOwners {
+		parent := c.parentOf(root)
+		if parent == "" {
+			return root
+		}
+		root = parent
+	}
+	return key // the owner references form a circle
+}
+
+// parentOf returns the next object on the way from a workload to its root, "" if there is none.
+func (c *Cache) parentOf(key types.UID) types.UID {
 	if rc := c.ray.clusters[key]; rc != nil {
-		return cmp.Or(controllerOf(rc, "RayJob"), key)
+		return controllerOf(rc, "RayJob")
 	}
 	if job := c.owners.jobs[key]; job != nil {
 		if rayJob := controllerOf(job, "RayJob"); rayJob != "" {
 			if rc := c.clusterSelectedBy(rayJob); rc != nil {
-				return c.rootOf(rc.UID)
+				return rc.UID
 			}
 			return rayJob
 		}
 	}
-	if o := c.owners.apps[key]; o != nil && o.deployment != "" {
-		return o.deployment
-	}
-	return key
+	return c.controllerUID(key)
 }
 
 // runsForRayJob reports whether an owner of pods is a batch Job that submits a RayJob.

@@ -59,6 +59,14 @@ func (l *lastSnapshot) addPod(p *pod) {
 	}
 	w.pods = append(w.pods, p)
 	l.changedWorkloads[key] = true
+	l.markAsOwner(p)
+}
+
+// markAsOwner marks the workload of what a pod owns, whose root depends on the pod.
+func (l *lastSnapshot) markAsOwner(p *pod) {
+	if l.workloads[p.object.UID] != nil || l.byRoot[p.object.UID] != nil {
+		l.changedWorkloads[p.object.UID] = true
+	}
 }
 
 // removePod removes a pod from its workload and node; nil has no effect.
@@ -69,6 +77,7 @@ func (l *lastSnapshot) removePod(p *pod) {
 	w := l.workloads[p.workload()]
 	w.pods = slices.DeleteFunc(w.pods, func(o *pod) bool { return o == p })
 	l.markPod(p)
+	l.markAsOwner(p)
 	l.publishPod(p, nil)
 }
 

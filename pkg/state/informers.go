@@ -2,6 +2,7 @@ package state
 
 import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -22,6 +23,7 @@ func (c *Cache) Pods() cache.ResourceEventHandler {
 	return handler(c.setPod, func(p *corev1.Pod) {
 		c.change(func() {
 			c.observeDeletion(p)
+			c.forgetSuccess(p)
 			c.removePod(p.UID)
 		})
 	})
@@ -155,20 +157,10 @@ func (c *Cache) PodTemplates() cache.ResourceEventHandler {
 // Owners returns the event handler for DaemonSets, Deployments, ReplicaSets or StatefulSets. Their metadata is enough.
 func (c *Cache) Owners(kind string) cache.ResourceEventHandler {
 	return handler(func(o metav1.Object) {
-		owner := newAppOwner(kind, o)
-		c.changeIf(func() bool { return c.setAppOwner(owner) })
+		owner := newOwner(appsv1.SchemeGroupVersion.WithKind(kind), o)
+		c.changeIf(func() bool { return c.setOwner(owner) })
 	}, func(o metav1.Object) {
-		remove := func() {
-			delete(c.owners.apps, o.GetUID())
-			c.last.changedWorkloads[o.GetUID()] = true
-		}
-		c.change(func() {
-			if c.hasPods(o.GetUID()) {
-				c.owners.deleted[o.GetUID()] = remove
-				return
-			}
-			remove()
-		})
+		c.change(func() { c.deleteOwner(o.GetUID()) })
 	})
 }
 

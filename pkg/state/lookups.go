@@ -57,18 +57,28 @@ func (c *Cache) HasPod(uid types.UID) bool {
 	return c.pods.byUID[uid] != nil
 }
 
-// PendingPods returns the pods of an owner that wait to be bound, by name.
+// PendingPods returns the pods of an owner that wait to be bound, by name: also those of the Jobs of a JobSet.
 func (c *Cache) PendingPods(owner types.UID) []*corev1.Pod {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w := c.last.workloads[owner]
-	if w == nil {
-		return nil
+	keys := []types.UID{owner}
+	if o := c.owners.apps[owner]; o != nil && o.layout != nil {
+		for key := range c.last.byRoot[c.rootOf(owner)] {
+			if key != owner && c.isBelow(key, owner) {
+				keys = append(keys, key)
+			}
+		}
 	}
 	var pods []*corev1.Pod
-	for _, p := range w.pods {
-		if p.ours && isSchedulable(p.object) && c.pods.assumedNodes[p.object.UID] == "" {
-			pods = append(pods, p.object)
+	for _, key := range keys {
+		w := c.last.workloads[key]
+		if w == nil {
+			continue
+		}
+		for _, p := range w.pods {
+			if p.ours && isSchedulable(p.object) && c.pods.assumedNodes[p.object.UID] == "" {
+				pods = append(pods, p.object)
+			}
 		}
 	}
 	return sortPods(pods)

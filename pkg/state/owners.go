@@ -2,28 +2,44 @@ package state
 
 import (
 	"maps"
+	"reflect"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // ownerCache has the owners of pods other than Ray's, and the priority classes.
 type ownerCache struct {
-	jobs            map[types.UID]*batchv1.Job
-	apps            map[types.UID]*appOwner
-	deleted         map[types.UID]func() // deleted owners that still have pods, with the function that removes them
+	table           kinds.Table
+	apps            map[types.UID]*owner
+	jobs            map[types.UID]*batchv1.Job // they are in apps, too
+	deleted         map[types.UID]func()       // deleted owners that still have pods, with the function that removes them
+	changed         map[types.UID]string       // since the last snapshot, with their namespaces; see regroupOwnedPods
+	succeeded       map[types.UID]succeededPods
 	priorityClasses map[string]*schedulingv1.PriorityClass
+
+	watches
 }
 
-func newOwnerCache() ownerCache {
-	return ownerCache{jobs: map[types.UID]*batchv1.Job{}, apps: map[types.UID]*appOwner{}, deleted: map[types.UID]func(){},
-		priorityClasses: map[string]*schedulingv1.PriorityClass{}}
+func newOwnerCache(config *v1alpha1.Config) ownerCache {
+	return ownerCache{
+		table:           kinds.BuiltIn().With(config.WorkloadKinds),
+		apps:            map[types.UID]*owner{},
+		jobs:            map[types.UID]*batchv1.Job{},
+		deleted:         map[types.UID]func(){},
+		changed:         map[types.UID]string{},
+		succeeded:       map[types.UID]succeededPods{},
+		priorityClasses: map[string]*schedulingv1.PriorityClass{},
+		watches:         newWatches(),
+	}
 }
 
 // Kinds of apps/v1 whose pods are scheduled one by one, or belong to their nodes.
@@ -34,77 +50,151 @@ const (
 	StatefulSet = "StatefulSet"
 )
 
-// appOwner is the part of such an object that matters for its pods.
-type appOwner struct {
-	ref        snapshot.ObjectRef
-	labels     map[string]string // of inheritedLabels
-	deployment types.UID         // that controls a ReplicaSet; otherwise ""
+var (
+	podKind         = schema.GroupKind{Kind: "Pod"}
+	jobKind         = schema.GroupKind{Group: "batch", Kind: "Job"}
+	daemonSetKind   = schema.GroupKind{Group: "apps", Kind: DaemonSet}
+	deploymentKind  = schema.GroupKind{Group: "apps", Kind: Deployment}
+	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: ReplicaSet}
+	statefulSetKind = schema.GroupKind{Group: "apps", Kind: StatefulSet}
+)
+
+// owner is the part of an object that matters for the pods below it. It is never changed.
+type owner struct {
+	ref         snapshot.ObjectRef
+	kind        schema.GroupKind
+	controller  link
+	labels      map[string]string // of inheritedLabels
+	annotations map[string]string // of capmgr and KAI Scheduler, without the status
+	layout      *kinds.Layout     // nil if its kind describes no gang
+	created     metav1.Time
+	deleted     bool
+	lastStatus  string
 }
 
-// inheritedLabels are the labels of a Deployment or StatefulSet that count for its pods.
-var inheritedLabels = []string{v1alpha1.QueueLabel, v1alpha1.LegacyQueueLabel, v1alpha1.PriorityClassLabel, v1alpha1.PreemptibilityLabel}
+// link leads from an object to its controller. It is zero if there is none.
+type link struct {
+	uid  types.UID
+	kind schema.GroupKind
+}
 
-func newAppOwner(kind string, o metav1.Object) *appOwner {
-	owner := &appOwner{ref: snapshot.ObjectRef{APIVersion: "apps/v1", Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName(), UID: string(o.GetUID())}}
+// linkOf returns the controller of an object. Ray's objects and PodGroups are read in other ways, and ConfigMaps or
+// Secrets own objects only so that these are deleted with them.
+func linkOf(o metav1.Object) link {
+	ref := metav1.GetControllerOfNoCopy(o)
+	if ref == nil {
+		return link{}
+	}
+	group, _, hasGroup := strings.Cut(ref.APIVersion, "/")
+	switch {
+	case !hasGroup && (ref.Kind == podKind.Kind || ref.Kind == "ReplicationController"):
+		return link{ref.UID, schema.GroupKind{Kind: ref.Kind}}
+	case !hasGroup, group == "ray.io", ref.Kind == kinds.PodGroup.Kind:
+		return link{}
+	}
+	return link{ref.UID, schema.GroupKind{Group: group, Kind: ref.Kind}}
+}
+
+func (p *pod) controller() link { return linkOf(p.object) }
+
+// isOfApps reports whether an owner is of the API group apps. Other groups have a kind StatefulSet as well.
+func isOfApps(ref *metav1.OwnerReference) bool { return strings.HasPrefix(ref.APIVersion, "apps/") }
+
+// inheritedLabels are the labels of owners that count for their pods.
+var inheritedLabels = []string{
+	v1alpha1.QueueLabel, v1alpha1.LegacyQueueLabel, v1alpha1.PriorityClassLabel, v1alpha1.RayPriorityClassLabel,
+	v1alpha1.PreemptibilityLabel,
+}
+
+func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {
+	out := &owner{
+		ref: snapshot.ObjectRef{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind,
+			Namespace: o.GetNamespace(), Name: o.GetName(), UID: string(o.GetUID())},
+		kind: kind.GroupKind(), controller: linkOf(o), created: o.GetCreationTimestamp(),
+		deleted: o.GetDeletionTimestamp() != nil, annotations: kinds.OwnAnnotations(o.GetAnnotations()),
+	}
+	out.lastStatus = out.annotations[v1alpha1.StatusAnnotation]
+	for _, key := range statusAnnotations {
+		delete(out.annotations, key)
+	}
+	labels := o.GetLabels()
 	for _, key := range inheritedLabels {
-		if value := o.GetLabels()[key]; value != "" {
-			if owner.labels == nil {
-				owner.labels = map[string]string{}
+		if value := labels[key]; value != "" {
+			if out.labels == nil {
+				out.labels = map[string]string{}
 			}
-			owner.labels[key] = value
+			out.labels[key] = value
 		}
 	}
-	if ref := metav1.GetControllerOf(o); ref != nil && ref.Kind == Deployment && isOfApps(ref) {
-		owner.deployment = ref.UID
-	}
-	return owner
+	return out
 }
 
-// setAppOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of a
+// statusAnnotations are written by capmgr.
+var statusAnnotations = []string{
+	v1alpha1.StatusAnnotation, v1alpha1.DetailsAnnotation, v1alpha1.FormerKey(v1alpha1.StatusAnnotation)}
+
+// equals reports whether two versions of an owner mean the same for its pods; old may be nil.
+func (o *owner) equals(old *owner) bool {
+	return old != nil && o.ref == old.ref && o.controller == old.controller && o.deleted == old.deleted &&
+		maps.Equal(o.labels, old.labels) && maps.Equal(o.annotations, old.annotations) &&
+		reflect.DeepEqual(o.layout, old.layout)
+}
+
+// setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of a
 // Deployment changes with each of them.
-func (c *Cache) setAppOwner(owner *appOwner) bool {
-	uid := types.UID(owner.ref.UID)
-	if old := c.owners.apps[uid]; old != nil && old.deployment == owner.deployment && maps.Equal(old.labels, owner.labels) {
-		return false
+func (c *Cache) setOwner(o *owner) bool {
+	uid := types.UID(o.ref.UID)
+	changed := !o.equals(c.owners.apps[uid])
+	if changed {
+		c.markChangedOwner(o)
 	}
-	c.owners.apps[uid] = owner
-	c.last.changedWorkloads[uid] = true
-	if owner.ref.Kind == DaemonSet { // its pods may have arrived first
-		for _, p := range c.pods.byNamespace[owner.ref.Namespace] {
+	c.owners.apps[uid] = o
+	c.need(o.controller.kind)
+	if changed && o.kind == daemonSetKind { // its pods may have arrived first
+		for _, p := range c.pods.byNamespace[o.ref.Namespace] {
 			if p.owner == uid {
 				c.last.markPod(p)
 			}
 		}
 	}
-	return true
+	return changed
 }
 
-// isOfApps reports whether an owner is of the API group apps. Other groups have a kind StatefulSet as well.
-func isOfApps(ref *metav1.OwnerReference) bool { return strings.HasPrefix(ref.APIVersion, "apps/") }
+// markChangedOwner is called before an owner is changed, because its workloads may get another root.
+func (c *Cache) markChangedOwner(o *owner) {
+	uid := types.UID(o.ref.UID)
+	c.last.changedWorkloads[uid] = true
+	if old := c.owners.apps[uid]; old != nil && old.controller.uid != "" {
+		c.last.changedWorkloads[c.rootOf(uid)] = true
+	}
+	if c.podGroups.named {
+		c.owners.changed[uid] = o.ref.Namespace
+	}
+}
 
-// rootAppOf returns the Deployment or StatefulSet of a pod, nil if it has none. It is unknown while one of the pod's
-// owners is not in the cache yet, and so is the queue of the pod.
-func (c *Cache) rootAppOf(p *pod) (root *appOwner, known bool) {
-	if !p.ofApps || p.ownerKind != ReplicaSet && p.ownerKind != StatefulSet {
-		return nil, true
+func (c *Cache) removeOwner(uid types.UID) {
+	if o := c.owners.apps[uid]; o != nil {
+		c.markChangedOwner(o)
 	}
-	root = c.owners.apps[p.owner]
-	switch {
-	case root == nil || root.ref.Kind != p.ownerKind:
-		return nil, false
-	case root.ref.Kind == ReplicaSet && root.deployment == "":
-		return nil, true
-	case root.ref.Kind == ReplicaSet:
-		root = c.owners.apps[root.deployment]
+	delete(c.owners.apps, uid)
+}
+
+// deleteOwner removes an owner when it has no pods any more.
+func (c *Cache) deleteOwner(uid types.UID) {
+	o := c.owners.apps[uid]
+	if o == nil || !c.hasPods(uid) {
+		c.removeOwner(uid)
+		return
 	}
-	if root == nil || root.ref.Namespace != p.object.Namespace { // an owner is in the namespace of its pods
-		return nil, false
-	}
-	return root, true
+	deleted := *o
+	deleted.deleted = true
+	c.setOwner(&deleted)
+	c.owners.deleted[uid] = func() { c.removeOwner(uid) }
 }
 
 // setJob adds or replaces a batch Job.
 func (c *Cache) setJob(j *batchv1.Job) {
+	c.setOwner(newOwner(jobKind.WithVersion("v1"), j))
 	c.owners.jobs[j.UID] = j
 	c.last.changedWorkloads[j.UID] = true
 	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
@@ -113,6 +203,7 @@ func (c *Cache) setJob(j *batchv1.Job) {
 }
 
 func (c *Cache) removeJob(j *batchv1.Job) {
+	c.removeOwner(j.UID)
 	delete(c.owners.jobs, j.UID)
 	c.last.changedWorkloads[j.UID] = true
 	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
@@ -143,8 +234,12 @@ func (c *Cache) hasPods(owner types.UID) bool {
 	if w := c.last.workloads[owner]; w != nil && len(w.pods) > 0 {
 		return true
 	}
-	for key := range c.last.byRoot[owner] {
-		if w := c.last.workloads[key]; w != nil && len(w.pods) > 0 {
+	root := owner
+	if c.owners.apps[owner] != nil {
+		root = c.rootOf(owner)
+	}
+	for key := range c.last.byRoot[root] {
+		if w := c.last.workloads[key]; w != nil && len(w.pods) > 0 && (root == owner || c.isBelow(key, owner)) {
 			return true
 		}
 	}

@@ -115,7 +115,7 @@ func TestPodsOfOtherOwners(t *testing.T) {
 	unknown := app("unknown", nil, "")
 	c.replica("b", unknown, state.StatefulSet, func(p *corev1.Pod) { p.OwnerReferences[0].APIVersion = "apps.kruise.io/v1beta1" })
 	c.replica("c", unknown, "CloneSet")
-	c.expect("only their own labels count", "Pod/a : pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
+	c.expect("owners that are not watched do not count", "Pod/a q: pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
 
 	d := app("web", nil, "")
 	d.Namespace = "other"
@@ -123,7 +123,7 @@ func TestPodsOfOtherOwners(t *testing.T) {
 	c.Owners(state.Deployment).OnAdd(d, false)
 	c.Owners(state.ReplicaSet).OnAdd(owned, false)
 	c.replica("d", owned, state.ReplicaSet)
-	c.expect("a Deployment in another namespace is not the owner", "Pod/a : pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
+	c.expect("a Deployment in another namespace is not the owner", "Pod/a q: pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
 }
 
 // The status of a Deployment changes with each of its pods, and its queue label hardly ever.

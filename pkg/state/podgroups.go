@@ -12,21 +12,25 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// podGroupCache has the PodGroups of Kubernetes. Pods name theirs in spec.schedulingGroup.
+// podGroupCache has the PodGroups of Kubernetes, which pods name in spec.schedulingGroup, and those of KAI Scheduler.
 type podGroupCache struct {
 	served    bool // the API server has them; otherwise pods are in no PodGroup, whatever they name
 	byName    map[types.NamespacedName]*schedulingv1beta1.PodGroup
 	byUID     map[types.UID]*schedulingv1beta1.PodGroup
 	succeeded map[types.NamespacedName]bool // whether one of its pods has succeeded
+	named     bool                          // a pod has named a PodGroup
+
+	kaiByName map[types.NamespacedName]*owner
+	kaiByUID  map[types.UID]*owner
 }
 
 func newPodGroupCache() podGroupCache {
 	return podGroupCache{byName: map[types.NamespacedName]*schedulingv1beta1.PodGroup{}, byUID: map[types.UID]*schedulingv1beta1.PodGroup{},
-		succeeded: map[types.NamespacedName]bool{}}
+		succeeded: map[types.NamespacedName]bool{},
+		kaiByName: map[types.NamespacedName]*owner{}, kaiByUID: map[types.UID]*owner{}}
 }
 
 // podGroupOf returns the name of the PodGroup of a pod, zero if it has none.
@@ -70,12 +74,37 @@ func (c *Cache) removePodGroup(g *schedulingv1beta1.PodGroup) {
 // regroupPods moves the pods that name a PodGroup to the workload that they belong to now.
 func (c *Cache) regroupPods(name types.NamespacedName) {
 	for _, p := range c.pods.byNamespace[name.Namespace] {
-		if podGroupOf(p.object) == name {
-			c.last.removePod(p)
-			c.setGroup(p)
-			c.last.addPod(p)
+		if podGroupOf(p.object) == name || kaiGroupOf(p.object) == name {
+			c.regroup(p)
 		}
 	}
+}
+
+func (c *Cache) regroup(p *pod) {
+	c.last.removePod(p)
+	c.setGroup(p)
+	c.last.addPod(p)
+}
+
+// regroupOwnedPods updates the pods that name a PodGroup and whose owners have changed. They are not in the workloads
+// of these owners.
+func (c *Cache) regroupOwnedPods() {
+	hasChanged := func(uid types.UID) bool {
+		for k := 0; uid != "" && k < maxOwners; k, uid = k+1, c.controllerUID(uid) {
+			if c.owners.changed[uid] != "" {
+				return true
+			}
+		}
+		return false
+	}
+	for _, namespace := range slices.Compact(slices.Sorted(maps.Values(c.owners.changed))) {
+		for _, p := range c.pods.byNamespace[namespace] {
+			if (p.podGroup != "" || p.namesKAIGroup()) && hasChanged(p.controller().uid) {
+				c.regroup(p)
+			}
+		}
+	}
+	clear(c.owners.changed)
 }
 
 // setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods of a
@@ -83,18 +112,33 @@ func (c *Cache) regroupPods(name types.NamespacedName) {
 func (c *Cache) setGroup(p *pod) {
 	p.podGroup, p.lacksPodGroup = "", false
 	name := podGroupOf(p.object)
-	if !c.podGroups.served || !p.ours || name.Name == "" || p.ownerKind == "RayCluster" {
+	if !p.ours || p.ownerKind == "RayCluster" {
+		return
+	}
+	c.need(p.controller().kind)
+	if !c.podGroups.served || name.Name == "" {
+		if p.namesKAIGroup() {
+			c.setKAIGroupOf(p)
+		}
 		return
 	}
 	p.lacksPodGroup = c.podGroups.byName[name] == nil
+	c.podGroups.named = true
 	if g := c.gangPodGroup(p.object); g != nil && (p.owner == "" || controllerOf(g, "Job") != p.owner) {
 		p.podGroup = g.UID
 	}
 }
 
-// recordSuccess records that a pod has succeeded: its PodGroup may fall below the minimum from now on.
+// recordSuccess records that a pod has succeeded: its gang may fall below the minimum from now on.
 func (c *Cache) recordSuccess(p *corev1.Pod) {
-	name := podGroupOf(p)
+	if controller := linkOf(p); c.owners.table.IsGang(controller.kind) {
+		if c.owners.succeeded[controller.uid] == nil {
+			c.owners.succeeded[controller.uid] = succeededPods{}
+		}
+		c.owners.succeeded[controller.uid][p.UID] = p.Labels
+		c.last.changedWorkloads[controller.uid] = true
+	}
+	name := cmp.Or(podGroupOf(p), kaiGroupOf(p))
 	if name.Name == "" || c.podGroups.succeeded[name] {
 		return
 	}
@@ -102,15 +146,32 @@ func (c *Cache) recordSuccess(p *corev1.Pod) {
 	if g := c.podGroups.byName[name]; g != nil {
 		c.last.changedWorkloads[g.UID] = true
 	}
+	if g := c.podGroups.kaiByName[name]; g != nil {
+		c.last.changedWorkloads[types.UID(g.ref.UID)] = true
+	}
+}
+
+// forgetSuccess is called when a pod is deleted. Operators create one again that had succeeded.
+func (c *Cache) forgetSuccess(p *corev1.Pod) {
+	controller := linkOf(p).uid
+	if pods := c.owners.succeeded[controller]; pods != nil {
+		delete(pods, p.UID)
+		c.last.changedWorkloads[controller] = true
+		if len(pods) == 0 {
+			delete(c.owners.succeeded, controller)
+		}
+	}
 }
 
 // forgetSuccesses forgets what is recorded for PodGroups that do not exist. After a start, pods may be listed before them.
 func (c *Cache) forgetSuccesses() {
-	maps.DeleteFunc(c.podGroups.succeeded, func(name types.NamespacedName, _ bool) bool { return c.podGroups.byName[name] == nil })
+	maps.DeleteFunc(c.podGroups.succeeded, func(name types.NamespacedName, _ bool) bool {
+		return c.podGroups.byName[name] == nil && c.podGroups.kaiByName[name] == nil
+	})
 }
 
-// podGroupGang returns the gang of a PodGroup. Queue and priority are those of its oldest pod: users need no permission to
-// set labels of a PodGroup.
+// podGroupGang returns the gang of a PodGroup. Queue and priority are those of its oldest pod and that pod's owners: users
+// need no permission to set labels of a PodGroup.
 func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapshot.Pod) *snapshot.Gang {
 	ref := podGroupRef(pg)
 	if b.cache.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}] {
@@ -123,25 +184,27 @@ func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapsh
 		least = least.Min(p.Request)
 	}
 	g := &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
-		Created: pg.CreationTimestamp.Time, Deleted: pg.DeletionTimestamp != nil, Queue: ray.Queue(first.Labels), Members: members,
+		Created: pg.CreationTimestamp.Time, Deleted: pg.DeletionTimestamp != nil, Members: members,
 		Finishing:         pg.DeletionTimestamp != nil || b.cache.gangs.finishing[string(ref.GangID())],
 		BelowMinimumGrace: belowMinimumGrace(pg.Annotations), ExpectedRuntime: expectedRuntime(pg.Annotations)}
 	setCheckpoints(g, pg.Annotations)
 	minimum := minCount(pg)
 	g.Groups = []snapshot.Group{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
 	lowerMinimum(g)
-	b.setPriority(g, nil, first)
+	owners, _ := b.cache.lineageOf(b.cache.pods.byUID[first.UID])
+	b.setRights(g, b.cache.labelsOf(owners, first), first, owners)
 	setPlacement(g, pg.Annotations)
 	setConstraints(g, pg)
-	g.PodSetHash = mixedPodSetHash(g)
+	g.PodSetHash = hashOfMinimum(g)
 	return g
 }
 
 // incompleteGang returns the gang of a pod whose PodGroup does not exist. It is not scheduled before it does.
-func (b *builder) incompleteGang(p *snapshot.Pod) *snapshot.Gang {
-	g := b.podGang(p, nil)
+func (b *builder) incompleteGang(p *snapshot.Pod, cached *pod) *snapshot.Gang {
+	owners, _ := b.cache.lineageOf(cached)
+	g := b.podGang(p, owners)
 	if p.Node == "" {
-		g.Members, g.MissingPodGroup = nil, podGroupOf(p.Object).Name
+		g.Members, g.MissingPodGroup = nil, cmp.Or(podGroupOf(p.Object).Name, kaiGroupOf(p.Object).Name)
 	}
 	return g
 }
@@ -167,16 +230,21 @@ func setConstraints(g *snapshot.Gang, pg *schedulingv1beta1.PodGroup) {
 	}
 }
 
-// mixedPodSetHash returns the PodSetHash of a gang with one group of pods that may differ: that of the pods which start first.
-func mixedPodSetHash(g *snapshot.Gang) string {
-	var classes []string
+// hashOfMinimum returns the PodSetHash of a gang whose groups have pods that may differ: that of the pods which start first.
+func hashOfMinimum(g *snapshot.Gang) string {
+	classes := map[string][]string{}
 	for _, p := range g.Members {
-		if len(classes) < g.Groups[0].Min && len(p.Object.Spec.SchedulingGates) == 0 {
-			classes = append(classes, p.Class)
+		if len(p.Object.Spec.SchedulingGates) == 0 {
+			classes[p.Group] = append(classes[p.Group], p.Class)
 		}
 	}
-	slices.Sort(classes)
-	return formatPodSetHash(sha256.Sum256(fmt.Appendf(nil, "%d:%q", g.Groups[0].Min, classes)), g.SingleZone)
+	var text []byte
+	for _, grp := range g.Groups {
+		first := classes[grp.Name][:min(grp.Min, len(classes[grp.Name]))]
+		slices.Sort(first)
+		text = fmt.Appendf(text, "%d:%q", grp.Min, first)
+	}
+	return formatPodSetHash(sha256.Sum256(text), g.SingleZone)
 }
 
 // oldestFirst orders pods by creation and name.

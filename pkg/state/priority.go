@@ -2,12 +2,14 @@ package state
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -19,35 +21,79 @@ var defaultPriorities = map[string]int32{
 	v1alpha1.PriorityClassInference:        v1alpha1.PriorityInference,
 }
 
-// setPriority sets the priority of a gang by the labels of its owner, or else by one of its pods, which may be nil. The
-// default is inference for pods of a ReplicaSet, and train for all others.
-func (b *builder) setPriority(g *snapshot.Gang, labels map[string]string, pod *corev1.Pod) {
-	name := cmp.Or(labels[v1alpha1.RayPriorityClassLabel], labels[v1alpha1.PriorityClassLabel])
-	preemptibility := labels[v1alpha1.PreemptibilityLabel]
-	if pod != nil {
-		name = cmp.Or(name, pod.Labels[v1alpha1.PriorityClassLabel], pod.Spec.PriorityClassName)
-		if ref := metav1.GetControllerOf(pod); name == "" && ref != nil && ref.Kind == ReplicaSet {
-			name = v1alpha1.PriorityClassInference
-		}
-		preemptibility = cmp.Or(preemptibility, pod.Labels[v1alpha1.PreemptibilityLabel])
+// setRights sets the queue and priority of a gang by the labels of its owners and of one of its pods, in the order of
+// their precedence.
+func (b *builder) setRights(g *snapshot.Gang, labels []map[string]string, pod *corev1.Pod, owners lineage) {
+	for _, l := range labels {
+		g.Queue = cmp.Or(g.Queue, ray.Queue(l))
 	}
-	name = cmp.Or(name, v1alpha1.PriorityClassTrain)
-	value, known := defaultPriorities[name]
+	var defaults []*v1alpha1.WorkloadKind
+	for _, o := range slices.Backward(owners) {
+		if row := b.cache.owners.table[o.kind]; row != nil {
+			defaults = append(defaults, row)
+		}
+	}
+	if row := b.cache.owners.table[podKind]; row != nil && len(owners) == 0 {
+		defaults = append(defaults, row)
+	}
+	b.choosePriority(g, labels, pod, defaults)
+}
+
+// setPriority sets the priority of a Ray gang by the labels of its owner, or else by one of its pods, which may be nil.
+func (b *builder) setPriority(g *snapshot.Gang, labels map[string]string, pod *corev1.Pod) {
+	all := []map[string]string{labels}
+	if pod != nil {
+		all = append(all, pod.Labels)
+	}
+	var defaults []*v1alpha1.WorkloadKind
+	for _, kind := range []string{g.RootOwner.Kind, g.Kind} {
+		if row := b.cache.owners.table[schema.GroupKind{Group: "ray.io", Kind: kind}]; row != nil {
+			defaults = append(defaults, row)
+		}
+	}
+	b.choosePriority(g, all, pod, defaults)
+}
+
+// choosePriority takes the first priority class that exists, as KAI Scheduler does: of the labels, of the spec of the
+// pod, of the kinds of its owners, and train.
+func (b *builder) choosePriority(
+	g *snapshot.Gang, labels []map[string]string, pod *corev1.Pod, defaults []*v1alpha1.WorkloadKind,
+) {
+	name, preemptibility := "", preemptibilityOf(labels)
+	consider := func(class string) {
+		if _, builtIn := defaultPriorities[class]; name == "" && (builtIn || b.cache.owners.priorityClasses[class] != nil) {
+			name = class
+		}
+	}
+	for _, l := range labels {
+		consider(l[v1alpha1.RayPriorityClassLabel])
+		consider(l[v1alpha1.PriorityClassLabel])
+	}
+	if pod != nil {
+		consider(pod.Spec.PriorityClassName)
+	}
+	for _, row := range defaults {
+		consider(row.PriorityClassName)
+		preemptibility = cmp.Or(preemptibility, row.Preemptibility)
+	}
+	consider(v1alpha1.PriorityClassTrain)
+	g.Priority = defaultPriorities[name]
 	if class := b.cache.owners.priorityClasses[name]; class != nil {
-		value, known = class.Value, true
+		g.Priority = class.Value
 		g.NeverPreempts = class.PreemptionPolicy != nil && *class.PreemptionPolicy == corev1.PreemptNever
 	}
-	if !known && g.Invalid == "" {
-		g.Invalid = "the priority class " + name + " does not exist"
+	g.NonPreemptible = preemptibility == v1alpha1.NonPreemptible ||
+		preemptibility == "" && g.Priority >= v1alpha1.NonPreemptiblePriority
+}
+
+// preemptibilityOf returns the first valid preemptibility in some labels, "" if there is none.
+func preemptibilityOf(labels []map[string]string) string {
+	for _, l := range labels {
+		if value := l[v1alpha1.PreemptibilityLabel]; value == v1alpha1.Preemptible || value == v1alpha1.NonPreemptible {
+			return value
+		}
 	}
-	g.Priority = value
-	g.NonPreemptible = value >= v1alpha1.NonPreemptiblePriority
-	switch preemptibility {
-	case "preemptible":
-		g.NonPreemptible = false
-	case "non-preemptible":
-		g.NonPreemptible = true
-	}
+	return ""
 }
 
 // belowMinimumGrace returns how long a gang may run below its minimum by the annotations of its owner, 0 if they do not

@@ -112,7 +112,7 @@ func (b *builder) seriesOf(g *snapshot.Gang) string {
 		gpus += int64(max(1, grp.Min)) * grp.Request.MilliGPU
 	}
 	if gpus == 0 || g.ExpectedRuntime > 0 && !g.EndsByDeadline || len(b.cache.config.NodeGroups) == 0 ||
-		slices.Contains([]string{Deployment, StatefulSet, "RayService"}, g.RootOwner.Kind) {
+		slices.Contains([]string{Deployment, StatefulSet, "RayService", "LeaderWorkerSet"}, g.RootOwner.Kind) {
 		return ""
 	}
 	work := b.workOf(g)

@@ -40,6 +40,9 @@ func meta(name string, owner metav1.Object, kind string) metav1.ObjectMeta {
 	m := metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name + "-uid"), CreationTimestamp: metav1.NewTime(ago(time.Hour))}
 	if owner != nil {
 		m.OwnerReferences = []metav1.OwnerReference{{Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: ptr.To(true)}}
+		if kind == "Job" {
+			m.OwnerReferences[0].APIVersion = "batch/v1"
+		}
 	}
 	return m
 }

@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/pkg/kinds"
 )
 
 // Trim is the transform of informers: it removes what neither the Cache nor the fit check reads. Pods would take several times
@@ -22,11 +24,13 @@ func Trim(o any) (any, error) {
 	case *corev1.Node:
 		o.Status.Images = nil
 	case *appsv1.ReplicaSet:
-		o.Annotations, o.Spec, o.Status = nil, appsv1.ReplicaSetSpec{Selector: o.Spec.Selector}, appsv1.ReplicaSetStatus{}
+		o.Annotations = kinds.OwnAnnotations(o.Annotations)
+		o.Spec, o.Status = appsv1.ReplicaSetSpec{Selector: o.Spec.Selector}, appsv1.ReplicaSetStatus{}
 	case *appsv1.StatefulSet:
-		o.Annotations, o.Spec, o.Status = nil, appsv1.StatefulSetSpec{Selector: o.Spec.Selector}, appsv1.StatefulSetStatus{}
+		o.Annotations = kinds.OwnAnnotations(o.Annotations)
+		o.Spec, o.Status = appsv1.StatefulSetSpec{Selector: o.Spec.Selector}, appsv1.StatefulSetStatus{}
 	case *metav1.PartialObjectMetadata:
-		o.Annotations = nil
+		o.Annotations = kinds.OwnAnnotations(o.Annotations)
 	}
 	return o, nil
 }

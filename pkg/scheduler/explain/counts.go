@@ -10,9 +10,13 @@ import (
 // submitterGroup is the group of the pod that submits a RayJob.
 const submitterGroup = "submitter"
 
-// nounOf returns what users call the pods of a group: the head and the workers of a RayCluster, otherwise pods.
+// nounOf returns what users call the pods of a group: the head and the workers of a RayCluster, otherwise pods, with
+// their role if there are several.
 func nounOf(g *snapshot.Gang, group string) (one, several string) {
 	if g.Kind != "RayCluster" && g.Kind != "RayJob" {
+		if len(g.Groups) > 1 {
+			return group + " pod", group + " pods"
+		}
 		return "pod", "pods"
 	}
 	switch {

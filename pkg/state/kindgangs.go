@@ -1,0 +1,241 @@
+package state
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// ownedGang collects the pods of a gang that an owner describes, such as a PyTorchJob, or of a Job.
+type ownedGang struct {
+	owners  lineage // from the one that describes the gang upwards
+	leader  *owner  // the pod that the gang is named after; nil if the kind has no leaders
+	members []*snapshot.Pod
+}
+
+// ownedGangs are the gangs below one root, by the UID of their object.
+type ownedGangs map[string]*ownedGang
+
+// add adds a pod to the gang that one of its owners describes.
+func (all ownedGangs) add(p *snapshot.Pod, owners lineage, index int) {
+	key, layout := owners[index].ref.UID, owners[index].layout
+	var leader *owner
+	if layout != nil {
+		k := slices.IndexFunc(owners[:index], func(o *owner) bool { return o.kind == podKind })
+		p.Group = layout.PartName(p.Object.Labels, k < 0)
+		switch {
+		case !layout.HasLeaders:
+		case k < 0:
+			leader, key = newOwner(podKind.WithVersion("v1"), p.Object), p.UID
+		default:
+			leader, key = owners[k], owners[k].ref.UID
+		}
+	}
+	if all[key] == nil {
+		all[key] = &ownedGang{owners: owners[index:], leader: leader}
+	}
+	all[key].members = append(all[key].members, p)
+}
+
+// kindGang returns the gang of an object of a kind with roles. Its pods are evicted to stop it, as in KAI Scheduler.
+func (b *builder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang {
+	o := owned.owners[0]
+	g := newGang(cmp.Or(owned.leader, o), owned.members)
+	switch {
+	case owned.leader != nil:
+		g.RootOwner, g.Controller, g.Deleted = o.ref, string(owned.leader.controller.uid), g.Deleted || o.deleted
+	case len(owned.owners) > 1:
+		g.RootOwner = owned.owners[1].ref
+	}
+	g.Finishing = g.Deleted
+	describe(g, b.cache.annotationsOf(owned.owners))
+	first := oldest(owned.members).Object
+	setParts(g, o.layout, b.podsLeft(o, root))
+	b.setRights(g, b.cache.labelsOf(owned.owners, first), first, owned.owners)
+	return g
+}
+
+func newGang(o *owner, members []*snapshot.Pod) *snapshot.Gang {
+	return &snapshot.Gang{
+		ID: o.ref.GangID(), APIVersion: o.ref.APIVersion, Kind: o.ref.Kind,
+		Namespace: members[0].Namespace, Name: o.ref.Name, UID: o.ref.UID,
+		Created: o.created.Time, Deleted: o.deleted, LastStatus: o.lastStatus, Members: members,
+	}
+}
+
+// oldest returns the pod whose labels count for a gang.
+func oldest(pods []*snapshot.Pod) *snapshot.Pod { return slices.MinFunc(pods, oldestFirst) }
+
+// describe sets what the annotations of its owners say of a gang.
+func describe(g *snapshot.Gang, annotations map[string]string) {
+	setDelays(g, annotations)
+	setExpectedRuntime[int32](g, annotations, nil)
+	setPlacement(g, annotations)
+}
+
+// succeededPods has the labels of the pods that have succeeded and still exist, by UID.
+type succeededPods map[types.UID]map[string]string
+
+// podsLeft returns by role how many pods can still run at the same time. Roles in which none has finished are left out.
+func (b *builder) podsLeft(o *owner, root types.UID) map[string]int {
+	left, uid := map[string]int{}, types.UID(o.ref.UID)
+	subtract := func(labels map[string]string, finished int) {
+		part := o.layout.Part(o.layout.PartName(labels, false))
+		if part == nil || finished == 0 {
+			return
+		}
+		if _, known := left[part.Name]; !known {
+			left[part.Name] = part.Pods
+		}
+		left[part.Name] = max(0, left[part.Name]-finished)
+	}
+	for _, labels := range b.cache.owners.succeeded[uid] {
+		subtract(labels, 1)
+	}
+	for key := range b.cache.last.byRoot[root] {
+		if j := b.cache.owners.jobs[key]; j != nil && b.cache.controllerUID(key) == uid {
+			subtract(j.Spec.Template.Labels, unusedParallelism(j))
+		}
+	}
+	return left
+}
+
+// unusedParallelism returns how many pods less than its parallelism a Job runs from now on.
+func unusedParallelism(j *batchv1.Job) int {
+	parallelism := int(ptr.Deref(j.Spec.Parallelism, 1))
+	switch {
+	case slices.ContainsFunc(j.Status.Conditions, func(c batchv1.JobCondition) bool {
+		return c.Status == corev1.ConditionTrue && (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed)
+	}):
+		return parallelism
+	case j.Spec.Completions != nil:
+		return min(parallelism, max(0, parallelism-int(*j.Spec.Completions-j.Status.Succeeded)))
+	case j.Status.Succeeded > 0: // no pod is replaced any more
+		return max(0, parallelism-int(j.Status.Active))
+	}
+	return 0
+}
+
+// partState is what a part of a gang has.
+type partState struct {
+	pods    []*snapshot.Pod // that are not terminating
+	least   snapshot.Resources
+	min     int
+	started int64 // when its first pod was bound, in seconds; 0: none is bound
+}
+
+// rank orders the parts of which only some are required: those that have run for longest, then those with all pods.
+func (s *partState) rank() int64 {
+	switch {
+	case s.started != 0:
+		return s.started
+	case len(s.pods) >= s.min:
+		return math.MaxInt64 - 1
+	}
+	return math.MaxInt64
+}
+
+// setParts sets the groups of a gang whose members have their Group. left limits the minimum of some parts.
+//
+// A part that is not required, or that starts when the gang runs already, is not in the minimum that the gang was bound
+// with. Its pods are one replica, so that they start and leave together.
+func setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
+	g.Invalid = l.Invalid
+	states := statesOfParts(g, l, left)
+	required := l.Required(func(p *kinds.Part) int64 { return states[p.Name].rank() })
+	running, held := runs(g), map[*snapshot.Pod]bool{}
+	for k := range l.Parts {
+		part, s := &l.Parts[k], states[l.Parts[k].Name]
+		if part.HasParts {
+			continue
+		}
+		grp := snapshot.Group{Name: part.Name, Request: s.least, NotElastic: part.StartsLater && s.min == part.Pods}
+		if required[part.Name] && (!part.StartsLater || len(s.pods) > 0) {
+			grp.Min = s.min
+		}
+		grp.Desired = max(grp.Min, len(s.pods))
+		g.Groups = append(g.Groups, grp)
+		if required[part.Name] && !part.StartsLater {
+			continue
+		}
+		for _, p := range s.pods[:min(s.min, len(s.pods))] {
+			p.Replica = part.Name
+			held[p] = len(s.pods) < s.min && s.started == 0 && (running || grp.Min == 0)
+		}
+	}
+	g.Members = slices.DeleteFunc(g.Members, func(p *snapshot.Pod) bool { return held[p] })
+	for _, p := range g.Members {
+		if g.Group(p.Group) == nil {
+			g.Groups = append(g.Groups, snapshot.Group{Name: p.Group, Request: p.Request})
+		}
+	}
+	g.PodSetHash = hashOfMinimum(g)
+}
+
+// otherPods is the group of the pods that are in no part of their gang.
+const otherPods = "other"
+
+// statesOfParts divides the members of a gang among the parts. It sorts them in the order in which they start.
+func statesOfParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) map[string]*partState {
+	states, parts, order := map[string]*partState{}, map[string]*kinds.Part{}, map[string]int{}
+	for k := range l.Parts {
+		part := &l.Parts[k]
+		states[part.Name], parts[part.Name], order[part.Name] = &partState{min: part.Min}, part, k
+		if n, limited := left[part.Name]; limited {
+			states[part.Name].min = min(part.Min, n)
+		}
+	}
+	type place struct{ part, beyondMinimum, index int }
+	places, seen := make(map[*snapshot.Pod]place, len(g.Members)), map[place]int{}
+	slices.SortFunc(g.Members, oldestFirst)
+	for _, p := range g.Members {
+		p.Gang = g.ID
+		part := parts[p.Group]
+		if part == nil || part.HasParts {
+			p.Group, places[p] = otherPods, place{part: len(l.Parts)}
+			continue
+		}
+		p.Topology = l.Topology(part, p.Object.Labels)
+		at := place{part: order[p.Group], index: part.Index(p.Object.Labels)}
+		if !p.Terminating {
+			seen[at]++
+		}
+		if seen[at] > part.MinPerReplica() {
+			at.beyondMinimum = 1
+		}
+		places[p] = at
+	}
+	slices.SortStableFunc(g.Members, func(x, y *snapshot.Pod) int {
+		a, b := places[x], places[y]
+		return cmp.Or(a.part-b.part, a.beyondMinimum-b.beyondMinimum, a.index-b.index)
+	})
+	for _, p := range g.Members {
+		if s := states[p.Group]; s != nil && !p.Terminating {
+			s.add(p)
+		}
+	}
+	return states
+}
+
+func (s *partState) add(p *snapshot.Pod) {
+	if len(s.pods) == 0 {
+		s.least = p.Request
+	}
+	s.pods, s.least = append(s.pods, p), s.least.Min(p.Request)
+	if p.Node == "" {
+		return
+	}
+	started := int64(math.MaxInt64 - 2) // the API server has not recorded the binding yet
+	if !p.Started.IsZero() {
+		started = p.Started.Unix()
+	}
+	s.started = min(cmp.Or(s.started, started), started)
+}
