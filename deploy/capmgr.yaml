@@ -1161,7 +1161,7 @@ rules:
   resources: [daemonsets, deployments, replicasets, statefulsets]
   verbs: [list, watch]
 - apiGroups: [batch]
-  resources: [jobs]
+  resources: [cronjobs, jobs]
   verbs: [list, watch]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
@@ -1189,6 +1189,40 @@ rules:
   verbs: [list, watch]
 - apiGroups: [""]
   resources: [podtemplates] # of CapacityBuffers
+  verbs: [list, watch]
+# Owners of pods, and PodGroups of KAI Scheduler. capmgr watches a kind when a pod refers to it.
+- apiGroups: [kubeflow.org]
+  resources: [jaxjobs, mpijobs, pytorchjobs, tfjobs, xgboostjobs]
+  verbs: [list, watch]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets]
+  verbs: [list, watch]
+- apiGroups: [sparkoperator.k8s.io]
+  resources: [sparkapplications]
+  verbs: [list, watch]
+- apiGroups: [scheduling.run.ai]
+  resources: [podgroups]
+  verbs: [list, watch]
+- apiGroups: [leaderworkerset.x-k8s.io]
+  resources: [leaderworkersets]
+  verbs: [list, watch]
+- apiGroups: [trainer.kubeflow.org]
+  resources: [trainjobs]
+  verbs: [list, watch]
+- apiGroups: [kubeflow.org]
+  resources: [notebooks]
+  verbs: [list, watch]
+- apiGroups: [sparkoperator.k8s.io]
+  resources: [scheduledsparkapplications]
+  verbs: [list, watch]
+- apiGroups: [argoproj.io]
+  resources: [workflows]
+  verbs: [list, watch]
+- apiGroups: [tekton.dev]
+  resources: [pipelineruns, taskruns]
+  verbs: [list, watch]
+- apiGroups: [serving.knative.dev]
+  resources: [configurations, revisions, services]
   verbs: [list, watch]
 # Objects that are read again before they are changed.
 - apiGroups: [""]
@@ -1288,6 +1322,19 @@ rules:
 # Set the scheduling status of Jobs.
 - apiGroups: [batch]
   resources: [jobs]
+  verbs: [patch]
+# Set the scheduling status of other gangs.
+- apiGroups: [kubeflow.org]
+  resources: [jaxjobs, mpijobs, pytorchjobs, tfjobs, xgboostjobs]
+  verbs: [patch]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets]
+  verbs: [patch]
+- apiGroups: [sparkoperator.k8s.io]
+  resources: [sparkapplications]
+  verbs: [patch]
+- apiGroups: [scheduling.run.ai]
+  resources: [podgroups]
   verbs: [patch]
 # Set the conditions capmgr.io/Scheduled and capmgr.io/FieldConflict.
 - apiGroups: [ray.io]
@@ -2185,6 +2232,17 @@ spec:
     - {apiGroups: [batch], apiVersions: [v1], resources: [jobs, cronjobs], operations: [CREATE, UPDATE]}
     - {apiGroups: [ray.io], apiVersions: ["*"], resources: [rayclusters, rayjobs, rayservices, raycronjobs], operations: [CREATE, UPDATE]}
     - {apiGroups: [autoscaling.x-k8s.io], apiVersions: ["*"], resources: [capacitybuffers], operations: [CREATE, UPDATE]}
+    - {apiGroups: [kubeflow.org], apiVersions: ["*"], resources: [jaxjobs, mpijobs, pytorchjobs, tfjobs, xgboostjobs], operations: [CREATE, UPDATE]}
+    - {apiGroups: [jobset.x-k8s.io], apiVersions: ["*"], resources: [jobsets], operations: [CREATE, UPDATE]}
+    - {apiGroups: [sparkoperator.k8s.io], apiVersions: ["*"], resources: [sparkapplications], operations: [CREATE, UPDATE]}
+    - {apiGroups: [scheduling.run.ai], apiVersions: ["*"], resources: [podgroups], operations: [CREATE, UPDATE]}
+    - {apiGroups: [leaderworkerset.x-k8s.io], apiVersions: ["*"], resources: [leaderworkersets], operations: [CREATE, UPDATE]}
+    - {apiGroups: [trainer.kubeflow.org], apiVersions: ["*"], resources: [trainjobs], operations: [CREATE, UPDATE]}
+    - {apiGroups: [kubeflow.org], apiVersions: ["*"], resources: [notebooks], operations: [CREATE, UPDATE]}
+    - {apiGroups: [sparkoperator.k8s.io], apiVersions: ["*"], resources: [scheduledsparkapplications], operations: [CREATE, UPDATE]}
+    - {apiGroups: [argoproj.io], apiVersions: ["*"], resources: [workflows], operations: [CREATE, UPDATE]}
+    - {apiGroups: [tekton.dev], apiVersions: ["*"], resources: [pipelineruns, taskruns], operations: [CREATE, UPDATE]}
+    - {apiGroups: [serving.knative.dev], apiVersions: ["*"], resources: [configurations, revisions, services], operations: [CREATE, UPDATE]}
   variables:
   - name: versions # an update is checked only if it changes what this policy is about
     expression: "[dyn(object), request.operation == 'UPDATE' ? dyn(oldObject) : dyn({})]"
@@ -2201,7 +2259,8 @@ spec:
     expression: >-
       variables.templates.map(v,
         v.map(t, t.?metadata.?labels[?'kai.scheduler/queue'].orValue('')) +
-        v.map(t, t.?metadata.?labels[?'runai/queue'].orValue('')))
+        v.map(t, t.?metadata.?labels[?'runai/queue'].orValue('')) +
+        (request.resource.group == 'scheduling.run.ai' ? [v[0].?spec.?queue.orValue('')] : []))
   - name: priorityClasses
     expression: >-
       variables.templates.map(v,

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -57,7 +58,8 @@ func explainSnapshot(
 		return explainQueue(p, s, w.Decide(), t.Name)
 	}
 	w.SetStartEstimates(estimateStarts(ctx, s, s.Config))
-	wanted := gangOf(w.Snapshot(), t.Kind+"/"+namespace+"/"+t.Name)
+	kind, _, _ := strings.Cut(t.Kind, ".")
+	wanted := gangOf(w.Snapshot(), kind+"/"+namespace+"/"+t.Name)
 	var statuses []plan.Status
 	for _, status := range w.Decide().Statuses {
 		if concerns(status, wanted) {
@@ -92,9 +94,12 @@ func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, n
 	return fmt.Errorf("queue %s does not exist", name)
 }
 
-// gangOf returns the workload that a pod belongs to, by "kind/namespace/name". Other workloads are returned as they are.
+// gangOf returns the gang of a pod or of a TrainJob, by "kind/namespace/name". Other workloads are returned as they are.
 func gangOf(s *snapshot.Snapshot, workload string) string {
 	for _, g := range s.Gangs {
+		if g.Kind != "Pod" && g.RayCluster.UID == "" && !g.ReportsForRootOwner && g.RootOwner.String() == workload {
+			return g.Ref().String()
+		}
 		for _, p := range g.Members {
 			if "pod/"+p.Namespace+"/"+p.Name == workload {
 				return g.Ref().String()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"sync/atomic"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -49,6 +50,7 @@ type clusterState struct {
 
 	informers         informers.SharedInformerFactory // shared with the plugins of the fit check
 	metadataInformers metadatainformer.SharedInformerFactory
+	owners            *ownerInformers
 	stores            []toolscache.Store // of all informers but metadataInformers
 	hasSynced         []toolscache.InformerSynced
 	synced            atomic.Bool
@@ -81,6 +83,9 @@ func newClusterState(ctx context.Context, config *v1alpha1.Config, rc *rest.Conf
 		kube: kube, providers: providers, cache: state.New(config),
 		informers:         informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(state.Trim)),
 		metadataInformers: metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient, 0, metadatainformer.WithTransform(state.Trim)),
+	}
+	if c.owners, err = newOwnerInformers(c.cache, rc, metadataClient); err != nil {
+		return nil, err
 	}
 	if c.fit, err = fit.New(c.informers); err != nil { //nolint:contextcheck // it is used until the process ends
 		return nil, fmt.Errorf("set up the fit check: %w", err)
@@ -239,12 +244,19 @@ func (c *clusterState) watchCustomResources(ctx context.Context, customCache cac
 	return nil
 }
 
-// Start runs the informers of built-in kinds until ctx is done.
+// Start runs the informers of built-in kinds and of owners until ctx is done.
 func (c *clusterState) Start(ctx context.Context) error {
 	c.informers.Start(ctx.Done())
 	c.metadataInformers.Start(ctx.Done())
+	var owners sync.WaitGroup
+	owners.Go(func() {
+		if toolscache.WaitForCacheSync(ctx.Done(), c.hasSynced...) { // then it is known which kinds own pods
+			c.owners.run(ctx)
+		}
+	})
 	c.synced.Store(c.waitForSync(ctx))
 	<-ctx.Done()
+	owners.Wait()
 	c.informers.Shutdown()
 	c.metadataInformers.Shutdown()
 	return nil
@@ -256,7 +268,7 @@ func (c *clusterState) NeedLeaderElection() bool { return false }
 // waitForSync waits until the cache has the initial list of every informer. It returns false if ctx is done first.
 func (c *clusterState) waitForSync(ctx context.Context) bool {
 	c.informers.WaitForCacheSync(ctx.Done())
-	return toolscache.WaitForCacheSync(ctx.Done(), c.hasSynced...)
+	return toolscache.WaitForCacheSync(ctx.Done(), c.owners.synced.Load) // which waits for all others
 }
 
 // ready is a readiness check: it succeeds when this replica can take over the leadership without a delay.

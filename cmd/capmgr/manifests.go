@@ -45,6 +45,11 @@ func decodeManifests(in io.Reader) ([]runtime.Object, error) {
 func typedObjects(read []*unstructured.Unstructured) (objects []runtime.Object, err error) {
 	decoder := serializer.NewCodecFactory(apiTypes(), serializer.EnableStrict).UniversalDeserializer()
 	for _, u := range read {
+		if cli.HasNoGoType(u) {
+			delete(u.Object, "status")
+			objects = append(objects, u)
+			continue
+		}
 		if !cli.CanSimulate(u) && u.GetKind() != "Queue" { // the quantities of other kinds are not bounded
 			return nil, fmt.Errorf("%s is neither a workload that can be simulated nor a Queue", cli.NameOf(u))
 		}

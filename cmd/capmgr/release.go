@@ -23,6 +23,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -62,7 +63,8 @@ func release(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *re
 		}
 	}
 	objects := 0
-	r := execute.Release{Client: c, DryRun: dryRun, Report: func(object string, undone []string) {
+	gangs := kinds.BuiltIn().With(config.WorkloadKinds).Gangs()
+	r := execute.Release{Client: c, DryRun: dryRun, Gangs: gangs, Report: func(object string, undone []string) {
 		objects++
 		fmt.Fprintf(out, "%s: %s\n", object, strings.Join(undone, ", "))
 	}}

@@ -67,6 +67,7 @@ func (c *clusterState) snapshot(config *v1alpha1.Config, now time.Time) *simulat
 			}
 		}
 	}
+	s.Objects = append(s.Objects, c.owners.objects()...)
 	for _, m := range c.metadataOf("deployments") {
 		s.Objects = append(s.Objects, &appsv1.Deployment{ObjectMeta: m.ObjectMeta})
 	}

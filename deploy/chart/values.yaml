@@ -58,6 +58,11 @@ policies:
   # Namespaces whose pods may use any queue and scheduler, besides the one of capmgr.
   excludedNamespaces: [kube-system, gpu-operator]
 
+# Kinds that own pods, besides those in docs/workloads.md. capmgr may then read their labels, and the policies check
+# them. With `gangs: true` it may also write its status, for kinds that have roles in `workloadKinds` of `config`.
+# For example: [{apiGroup: example.com, resources: [simulations], gangs: true}]
+workloadResources: []
+
 # The ServiceAccount of the KubeRay operator, which creates pods for RayClusters in all queues.
 kuberay:
   serviceAccount: {namespace: default, name: kuberay-operator}

@@ -100,6 +100,9 @@ func (w *World) createRequest(b plan.CreateCapacityRequest) {
 
 // exists reports whether the owner of a gang still has the same UID.
 func (w *World) exists(o snapshot.ObjectRef) bool {
+	if w.owners[types.UID(o.UID)] != nil {
+		return true
+	}
 	key := types.NamespacedName{Namespace: o.Namespace, Name: o.Name}
 	switch o.Kind {
 	case v1alpha1.NodeGroupKind, v1alpha1.QueueKind, v1alpha1.BufferKind:
@@ -272,8 +275,7 @@ func (w *World) terminate(s plan.TerminateNode) error {
 func (w *World) writeStatuses(statuses []*plan.Status) {
 	for _, v := range statuses {
 		key := types.NamespacedName{Namespace: v.Gang.Namespace, Name: v.Gang.Name}
-		switch v.Gang.Kind {
-		case "Pod", "PodGroup", "Job":
+		if v.Gang.Kind != "RayJob" && v.Gang.Kind != "RayCluster" {
 			continue // no decision depends on it
 		}
 		if v.Provisional || !w.exists(v.Gang) || v.Text() == v.LastWritten {

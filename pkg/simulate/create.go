@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -13,11 +14,13 @@ import (
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -77,6 +80,8 @@ func (w *World) Create(o runtime.Object) error {
 		w.PutWorkload(state.Deployment, o.ObjectMeta, int(ptr.Deref(o.Spec.Replicas, 1)), o.Spec.Template)
 	case *appsv1.StatefulSet:
 		w.PutWorkload(state.StatefulSet, o.ObjectMeta, int(ptr.Deref(o.Spec.Replicas, 1)), o.Spec.Template)
+	case *unstructured.Unstructured:
+		return w.createOwner(o)
 	default:
 		return fmt.Errorf("%T cannot be simulated", o)
 	}
@@ -132,6 +137,11 @@ func ofOtherSchedulers(config *v1alpha1.Config, objects []runtime.Object) (names
 			add("deployment/"+o.Name, &o.Spec.Template.Spec)
 		case *appsv1.StatefulSet:
 			add("statefulset/"+o.Name, &o.Spec.Template.Spec)
+		case *unstructured.Unstructured:
+			_, sets, _ := kinds.BuiltIn().With(config.WorkloadKinds).PodSets(o) // it has been created
+			for k := range sets {
+				add("role "+sets[k].Name+" of "+strings.ToLower(o.GetKind())+"/"+o.GetName(), &sets[k].Template.Spec)
+			}
 		}
 	}
 	return names

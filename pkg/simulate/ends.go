@@ -21,11 +21,12 @@ func (f *Forecast) scheduleEnds() {
 		}
 		f.ends[g.ID] = end
 		f.Clock.At(end, func() error {
-			if running := f.World.Snapshot().Gang(g.ID); running == nil || !running.ExpectedEnd.Equal(end) {
+			running := f.World.Snapshot().Gang(g.ID)
+			if running == nil || !running.ExpectedEnd.Equal(end) {
 				return nil // it was evicted
 			}
 			f.lastEnd = knownEnd{plan.EndOf(g), end, g.Ref().String()}
-			return f.World.endGang(g.Ref())
+			return f.World.endGang(running)
 		})
 	}
 }
@@ -43,16 +44,16 @@ func (f *Forecast) endUnknown() (bool, error) {
 	}
 	f.ends[oldest.ID] = f.World.Now
 	f.unknownEnd, f.limit = oldest.Ref().String(), f.World.Now.Add(horizon)
-	if err := f.World.endGang(oldest.Ref()); err != nil {
+	if err := f.World.endGang(oldest); err != nil {
 		return false, err
 	}
 	err := f.Clock.Schedule()
 	return err == nil && f.waiting > 0, err
 }
 
-// mayEnd reports whether a gang runs and does so for a limited time. The pods of Deployments, StatefulSets and RayServices are replaced.
+// mayEnd reports whether a gang runs and does so for a limited time. The pods of services are replaced.
 func mayEnd(g *snapshot.Gang) bool {
-	return !slices.Contains([]string{"Deployment", "StatefulSet", "RayService"}, g.RootOwner.Kind) &&
+	return !slices.Contains([]string{"Deployment", "StatefulSet", "RayService", "LeaderWorkerSet"}, g.RootOwner.Kind) &&
 		slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 }
 
@@ -68,27 +69,21 @@ func endsBefore(a, b *snapshot.Gang) bool {
 }
 
 // endGang lets the work of a gang end.
-func (w *World) endGang(o snapshot.ObjectRef) error {
-	switch o.Kind {
+func (w *World) endGang(g *snapshot.Gang) error {
+	switch o := g.Ref(); o.Kind {
 	case "Job":
 		return w.CompleteJob(o.Namespace, o.Name)
 	case "RayJob":
 		return w.EndRayJob(o.Namespace, o.Name, false)
 	case "RayCluster":
 		return w.DeleteRayCluster(o.Namespace, o.Name)
-	case "Pod":
-		return w.succeed(types.NamespacedName{Namespace: o.Namespace, Name: o.Name})
-	case "PodGroup":
-		for _, p := range w.Pods() {
-			if s := p.Spec.SchedulingGroup; s != nil && s.PodGroupName != nil && *s.PodGroupName == o.Name && p.Namespace == o.Namespace {
-				if err := w.succeed(keyOf(p)); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
 	}
-	return fmt.Errorf("end %s: unknown kind", o)
+	for _, p := range g.Members {
+		if err := w.succeed(types.NamespacedName{Namespace: p.Namespace, Name: p.Name}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // succeed lets a pod finish.

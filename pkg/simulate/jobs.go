@@ -35,6 +35,10 @@ func (w *World) createJobPod(j *batchv1.Job) bool {
 // until the deleted pod is gone, unless spec.podReplacementPolicy says so.
 func (w *World) replacePod(lost *corev1.Pod) {
 	owner := metav1.GetControllerOf(lost)
+	if owner != nil && w.owners[owner.UID] != nil {
+		w.replaceOwnedPod(lost)
+		return
+	}
 	if owner == nil || owner.Kind != "Job" {
 		w.replaceAppPod(lost)
 		return

@@ -119,7 +119,7 @@ func (p *Playground) endGangs() error {
 	for _, g := range p.world.Snapshot().Gangs {
 		if end := p.endOf(g); !end.IsZero() && !end.After(p.Now()) {
 			p.ended[g.ID] = end
-			if err := p.world.endGang(g.Ref()); err != nil {
+			if err := p.world.endGang(g); err != nil {
 				return err
 			}
 		}

@@ -178,6 +178,8 @@ func (w *World) remove(key manifestKey) error {
 		return w.deleteRayClusterOf(j.DeepCopy())
 	case key.kind == "RayService":
 		return w.removeRayService(name)
+	case w.ownerNamed(key.kind, name) != nil:
+		w.removeOwner(w.ownerNamed(key.kind, name))
 	default:
 		w.removeWorkload(key)
 	}

@@ -91,6 +91,9 @@ func (w *World) ClusterSnapshot() *ClusterSnapshot {
 	for _, uid := range slices.Sorted(maps.Keys(w.claims)) {
 		s.Objects = append(s.Objects, w.claims[uid])
 	}
+	for _, u := range w.sortedOwners() {
+		s.Objects = append(s.Objects, u)
+	}
 	s.Objects = append(s.Objects, objects(w.podGroups)...)
 	s.Objects = append(s.Objects, objects(w.templates)...)
 	s.Objects = append(s.Objects, objects(w.buffers)...)
@@ -184,7 +187,11 @@ func (w *World) restore(o runtime.Object) {
 	case *corev1.PodTemplate:
 		w.templates[keyOf(o)] = o
 	case *unstructured.Unstructured:
-		w.buffers[keyOf(o)] = o
+		w.restoreUnstructured(o)
+	case *batchv1.CronJob:
+		w.restoreOwner(o, &o.ObjectMeta)
+	case *corev1.ReplicationController:
+		w.restoreOwner(o, &o.ObjectMeta)
 	case *rayv1.RayCluster:
 		readFieldAnnotations(o)
 		w.rayClusters[keyOf(o)] = o

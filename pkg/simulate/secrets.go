@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -65,7 +66,7 @@ func withoutForeign(annotations map[string]string) map[string]string {
 	maps.DeleteFunc(kept, func(key, _ string) bool {
 		domain, _, hasDomain := strings.Cut(key, "/")
 		if !hasDomain || gpusharing.IsAnnotation(key) {
-			return !gpusharing.IsAnnotation(key)
+			return !gpusharing.IsAnnotation(key) && key != v1alpha1.PodGroupAnnotation
 		}
 		for _, read := range readDomains {
 			if domain == read || strings.HasSuffix(domain, "."+read) {

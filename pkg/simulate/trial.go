@@ -26,6 +26,10 @@ func (s *ClusterSnapshot) Try(ctx context.Context, config *v1alpha1.Config, obje
 	if len(objects) > maxTriedObjects {
 		return nil, fmt.Errorf("at most %d workloads can be simulated at once; got %d", maxTriedObjects, len(objects))
 	}
+	objects, others := withoutOtherKinds(config, objects)
+	if len(objects) == 0 && len(others) > 0 {
+		return nil, fmt.Errorf("%s cannot be simulated: describe its kind in workloadKinds of the configuration", others[0])
+	}
 	t, err := s.follow(ctx, config, func(w *World) (map[snapshot.GangID]bool, error) {
 		before, gangs := map[snapshot.GangID]bool{}, map[snapshot.GangID]bool{}
 		for _, g := range w.Snapshot().Gangs {
@@ -47,7 +51,7 @@ func (s *ClusterSnapshot) Try(ctx context.Context, config *v1alpha1.Config, obje
 		return gangs, nil
 	})
 	if err == nil {
-		t.LeftOut = ofOtherSchedulers(config, objects)
+		t.LeftOut = append(ofOtherSchedulers(config, objects), others...)
 	}
 	return t, err
 }

@@ -52,6 +52,7 @@ type World struct {
 	podGroups   map[types.NamespacedName]*schedulingv1beta1.PodGroup
 	templates   map[types.NamespacedName]*corev1.PodTemplate
 	buffers     map[types.NamespacedName]*unstructured.Unstructured // CapacityBuffers
+	owners      map[types.UID]*unstructured.Unstructured            // of kinds without a Go type, and KAI's PodGroups
 	rayClusters map[types.NamespacedName]*rayv1.RayCluster
 	rayJobs     map[types.NamespacedName]*rayv1.RayJob
 	jobs        map[types.NamespacedName]*batchv1.Job
@@ -100,6 +101,7 @@ func newWorld(config *v1alpha1.Config, groups map[string]*Group, start time.Time
 		podGroups:   map[types.NamespacedName]*schedulingv1beta1.PodGroup{},
 		templates:   map[types.NamespacedName]*corev1.PodTemplate{},
 		buffers:     map[types.NamespacedName]*unstructured.Unstructured{},
+		owners:      map[types.UID]*unstructured.Unstructured{},
 		rayClusters: map[types.NamespacedName]*rayv1.RayCluster{},
 		rayJobs:     map[types.NamespacedName]*rayv1.RayJob{},
 		jobs:        map[types.NamespacedName]*batchv1.Job{},
@@ -145,6 +147,9 @@ func (w *World) notifyAll() {
 	}
 	for _, k := range sortedNames(w.buffers) {
 		w.cache.CapacityBuffers().OnAdd(w.buffers[k], true)
+	}
+	for _, u := range w.sortedOwners() {
+		w.notifyOwner(u)
 	}
 	podGroups := w.cache.PodGroups()
 	for _, k := range sortedNames(w.podGroups) {

@@ -5,8 +5,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/kinds"
 )
 
 // podSet is a template, and how many pods of it a workload needs at least.
@@ -34,8 +38,23 @@ func podSetsOf(object runtime.Object) []podSet {
 		return rayPods(o.Spec.RayClusterSpec)
 	case *rayv1.RayService:
 		return rayPods(&o.Spec.RayClusterSpec)
+	case *unstructured.Unstructured:
+		return rolePods(o)
 	}
 	return nil
+}
+
+// rolePods returns nothing for an invalid object, about which the simulation says more.
+func rolePods(u *unstructured.Unstructured) []podSet {
+	layout, roles, err := kinds.BuiltIn().PodSets(u)
+	if err != nil || layout == nil {
+		return nil
+	}
+	sets := []podSet{{&corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: layout.Labels}}, 0}}
+	for k := range roles {
+		sets = append(sets, podSet{&roles[k].Template, int64(roles[k].Min)})
+	}
+	return sets
 }
 
 func jobPods(spec *batchv1.JobSpec) []podSet {

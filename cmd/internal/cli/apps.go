@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -57,19 +56,21 @@ func ofController(ctx context.Context, c client.Client, kind schema.GroupVersion
 		return plan.Status{}, fmt.Errorf("list the pods of %s: %w", what, err)
 	}
 	var pods []*plan.Status
+	reader := newOwnerReader(c)
 	for i := range list.Items {
 		p := &list.Items[i]
 		if ref := metav1.GetControllerOf(p); ref == nil || !owners[ref.UID] || p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed {
 			continue
 		}
-		if err := checkScheduler(what, "spec.template.spec", &p.Spec); err != nil {
+		above, err := reader.ownersOf(ctx, p)
+		if err != nil {
 			return plan.Status{}, err
 		}
-		v := onPod(p, cmp.Or(ray.Queue(o.GetLabels()), ray.Queue(p.Labels)))
-		v.Provisional = v.Reason == ""
-		if err := addDetails(&v, p); err != nil {
-			return plan.Status{}, err
+		v, isGang, err := reader.statusOf(ctx, p, above, what, "spec.template.spec.schedulerName")
+		if err != nil || isGang { // such as the JobSet of a Job
+			return v, err
 		}
+		v.Queue, v.Provisional = cmp.Or(v.Queue, ray.Queue(o.GetLabels())), v.Reason == ""
 		pods = append(pods, &v)
 	}
 	if len(pods) == 0 {
@@ -80,29 +81,4 @@ func ofController(ctx context.Context, c client.Client, kind schema.GroupVersion
 		return v, fmt.Errorf("%s: %s, and the others have no scheduling status: capmgr is not running, or another scheduler is responsible", what, v.Message)
 	}
 	return v, nil
-}
-
-// queueOf returns the queue of a single pod: that of its Deployment or StatefulSet, or its own. Users without permission to
-// read these get the pod's own.
-func queueOf(ctx context.Context, c client.Client, pod *corev1.Pod) (string, error) {
-	kind, top := "", &metav1.PartialObjectMetadata{}
-	for ref := metav1.GetControllerOf(pod); ref != nil && controlsPods(ref); ref = metav1.GetControllerOf(top) {
-		kind, top = ref.Kind, &metav1.PartialObjectMetadata{}
-		top.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind(kind))
-		err := c.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: ref.Name}, top)
-		if isHidden(err) {
-			return ray.Queue(pod.Labels), nil
-		}
-		if err != nil {
-			return "", fmt.Errorf("get %s %s/%s: %w", strings.ToLower(kind), pod.Namespace, ref.Name, err)
-		}
-	}
-	if kind == "ReplicaSet" { // without a Deployment
-		return ray.Queue(pod.Labels), nil
-	}
-	return cmp.Or(ray.Queue(top.Labels), ray.Queue(pod.Labels)), nil
-}
-
-func controlsPods(ref *metav1.OwnerReference) bool {
-	return ref.APIVersion == appsv1.SchemeGroupVersion.String() && slices.Contains([]string{"Deployment", "ReplicaSet", "StatefulSet"}, ref.Kind)
 }

@@ -105,6 +105,9 @@ func statusesOf(ctx context.Context, c client.Client, namespace string, target T
 		"raycluster": ofRayCluster, "rayjob": ofRayJob, "job": ofJob, "podgroup": ofPodGroup,
 		"deployment": ofDeployment, "statefulset": ofStatefulSet, "pod": ofPod,
 	}
+	if of[target.Kind] == nil {
+		return ofOwner(ctx, c, namespace, target)
+	}
 	v, err := of[target.Kind](ctx, c, namespace, target.Name)
 	return []plan.Status{v}, err
 }
@@ -240,18 +243,15 @@ func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.S
 			return ofJob(ctx, c, namespace, ref.Name)
 		}
 	}
-	if err := checkScheduler("pod "+namespace+"/"+name, "spec", &pod.Spec); err != nil {
-		return plan.Status{}, err
-	}
-	queue, err := queueOf(ctx, c, pod)
+	reader := newOwnerReader(c)
+	owners, err := reader.ownersOf(ctx, pod)
 	if err != nil {
 		return plan.Status{}, err
 	}
-	v := onPod(pod, queue)
-	if v.Reason == "" {
+	v, _, err := reader.statusOf(ctx, pod, owners, "pod "+namespace+"/"+name, "spec.schedulerName")
+	if err == nil && v.Reason == "" {
 		return v, fmt.Errorf("pod %s/%s has no scheduling status: capmgr is not running, or another scheduler is responsible", namespace, name)
 	}
-	err = addDetails(&v, pod)
 	return v, err
 }
 

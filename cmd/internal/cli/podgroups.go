@@ -13,13 +13,23 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/ray"
 )
 
-// ofPodGroup returns the status of a PodGroup, or of the Job for which the Job controller created it.
+// ofPodGroup returns the status of a PodGroup of Kubernetes or KAI Scheduler, or of the Job for which the Job controller created it.
 func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
 	g, err := get(ctx, c, namespace, name, &schedulingv1beta1.PodGroup{})
+	if isHidden(err) || meta.IsNoMatchError(err) {
+		ofKAI, kaiErr := getMetadata(ctx, c, kinds.PodGroup, namespace, name)
+		if kaiErr == nil {
+			return stored(ofKAI.GroupVersionKind(), ofKAI)
+		}
+		if meta.IsNoMatchError(err) && !meta.IsNoMatchError(kaiErr) {
+			err = kaiErr
+		}
+	}
 	if err != nil {
 		return plan.Status{}, err
 	}

@@ -12,11 +12,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/pkg/kinds"
 )
 
 // Target is what is explained.
 type Target struct {
-	Kind string // singular, in lower case
+	Kind string // singular, in lower case; with its API group if it is not one of targetKinds
 	Name string
 }
 
@@ -26,10 +28,21 @@ type targetKind struct{ group, kind, short string }
 func (k targetKind) name() string { return strings.ToLower(k.kind) }
 
 // targetKinds lacks ReplicationControllers, so that their short name is free.
-var targetKinds = []targetKind{
+var targetKinds = append([]targetKind{
 	{"ray.io", "RayCluster", "rc"}, {"ray.io", "RayJob", ""}, {"ray.io", "RayService", ""}, {"batch", "Job", ""},
 	{"scheduling.k8s.io", "PodGroup", ""}, {"apps", "Deployment", "deploy"}, {"apps", "StatefulSet", "sts"},
 	{"", "Pod", "po"}, {"scheduling.run.ai", "Queue", ""}, {"", "NodeGroup", ""},
+}, operatorKinds()...)
+
+// operatorKinds returns the built-in kinds of operators that need no API group to be found.
+func operatorKinds() []targetKind {
+	all := []targetKind{{kinds.TrainJob.Group, kinds.TrainJob.Kind, ""}}
+	for _, kind := range kinds.BuiltIn().Gangs() {
+		if kind != kinds.PodGroup {
+			all = append(all, targetKind{kind.Group, kind.Kind, ""})
+		}
+	}
+	return all
 }
 
 func kindNames() (names []string) {
@@ -46,7 +59,8 @@ func findKind(text string) (targetKind, error) {
 			return k, nil
 		}
 	}
-	return targetKind{}, fmt.Errorf("kind %q cannot be explained, only %s", text, strings.Join(kindNames(), ", "))
+	return targetKind{}, fmt.Errorf("kind %q cannot be explained, only %s; name other owners of pods with their "+
+		"API group, such as cronjob.batch", text, strings.Join(kindNames(), ", "))
 }
 
 // ParseTarget reads the arguments TYPE/NAME or TYPE NAME.
@@ -57,6 +71,9 @@ func ParseTarget(args ...string) (Target, error) {
 			strings.Join(args, " "))
 	}
 	k, err := findKind(kind)
+	if kind = strings.ToLower(kind); strings.Contains(kind, ".") && (err != nil || !strings.HasSuffix(kind, k.group)) {
+		return Target{kind, name}, nil
+	}
 	return Target{k.name(), name}, err
 }
 

@@ -11,6 +11,12 @@ func TestParseTarget(t *testing.T) {
 			t.Errorf("%s: got %v, %v", args, got, err)
 		}
 	}
+	for args, want := range map[string]string{"PyTorchJobs/a": "pytorchjob", "CronJob.batch/a": "cronjob.batch",
+		"podgroup.scheduling.run.ai/a": "podgroup.scheduling.run.ai"} {
+		if got, err := ParseTarget(args); err != nil || got.Kind != want {
+			t.Errorf("%s: got %v, %v, want the kind %s", args, got, err, want)
+		}
+	}
 	for _, args := range []string{"", "train", "/train", "pod/", "pod/a pod/b", "pod a b", "daemonset/a"} {
 		if got, err := ParseTarget(strings.Fields(args)...); err == nil {
 			t.Errorf("%q: got %v", args, got)

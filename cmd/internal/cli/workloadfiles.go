@@ -3,11 +3,15 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/capmgr/capmgr/pkg/kinds"
 )
 
 // Workloads are what the command plan simulates of some files.
@@ -21,7 +25,26 @@ func CanSimulate(u *unstructured.Unstructured) bool {
 	return slices.Contains([]string{
 		"Pod", "Job.batch", "Deployment.apps", "StatefulSet.apps", "PodGroup.scheduling.k8s.io",
 		"RayCluster.ray.io", "RayJob.ray.io", "RayService.ray.io",
-	}, groupKindOf(u))
+	}, groupKindOf(u)) || kinds.BuiltIn().IsGang(u.GroupVersionKind().GroupKind())
+}
+
+// HasNoGoType reports whether an object is a gang of a built-in kind of an operator, or may be one by workloadKinds
+// of the configuration: a custom resource with containers.
+func HasNoGoType(u *unstructured.Unstructured) bool {
+	kind := u.GroupVersionKind().GroupKind()
+	isCustom := strings.Contains(kind.Group, ".") && !strings.HasSuffix(kind.Group, ".k8s.io") &&
+		kind.Group != "ray.io" && kind.Group != kinds.TrainJob.Group
+	return kinds.BuiltIn().IsGang(kind) || isCustom && hasContainers(u.Object["spec"])
+}
+
+func hasContainers(value any) bool {
+	switch value := value.(type) {
+	case []any:
+		return slices.ContainsFunc(value, hasContainers)
+	case map[string]any:
+		return value["containers"] != nil || slices.ContainsFunc(slices.Collect(maps.Values(value)), hasContainers)
+	}
+	return false
 }
 
 // ReadWorkloads reads the files that the flags of the command plan name.
@@ -36,10 +59,17 @@ func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
 		return w, err
 	}
 	for _, u := range objects {
+		if u.GroupVersionKind().GroupKind() == kinds.TrainJob {
+			set, err := kinds.JobSetOf(u, objects)
+			if err != nil {
+				return w, fmt.Errorf("%s: %w", NameOf(u), err)
+			}
+			u = set
+		}
 		convertToWorkload(u)
 		selector, _, _ := unstructured.NestedMap(u.Object, "spec", "clusterSelector")
 		switch {
-		case !CanSimulate(u):
+		case !CanSimulate(u) && !HasNoGoType(u):
 			w.LeftOut = append(w.LeftOut, NameOf(u))
 		case len(selector) > 0:
 			w.LeftOut = append(w.LeftOut, NameOf(u)+" (runs on the workers of an existing RayCluster)")
@@ -70,8 +100,8 @@ func convertToWorkload(u *unstructured.Unstructured) {
 	template, _, _ := unstructured.NestedMap(u.Object, "spec", "jobTemplate")
 	job := &unstructured.Unstructured{Object: template}
 	u.SetKind(kind)
-	u.SetLabels(job.GetLabels())
-	u.SetAnnotations(job.GetAnnotations())
+	u.SetLabels(labels.Merge(u.GetLabels(), job.GetLabels()))
+	u.SetAnnotations(labels.Merge(kinds.OwnAnnotations(u.GetAnnotations()), job.GetAnnotations()))
 	u.Object["spec"] = template["spec"]
 	if template["spec"] == nil { // in KubeRay 1.6, the template is the spec
 		u.Object["spec"] = template

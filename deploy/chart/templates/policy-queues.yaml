@@ -15,6 +15,9 @@ spec:
     - {apiGroups: [batch], apiVersions: [v1], resources: [jobs, cronjobs], operations: [CREATE, UPDATE]}
     - {apiGroups: [ray.io], apiVersions: ["*"], resources: [rayclusters, rayjobs, rayservices, raycronjobs], operations: [CREATE, UPDATE]}
     - {apiGroups: [autoscaling.x-k8s.io], apiVersions: ["*"], resources: [capacitybuffers], operations: [CREATE, UPDATE]}
+    {{- range include "capmgr.workloadResources" . | fromYamlArray }}
+    - {apiGroups: [{{ .apiGroup }}], apiVersions: ["*"], resources: [{{ join ", " .resources }}], operations: [CREATE, UPDATE]}
+    {{- end }}
   variables:
   - name: versions # an update is checked only if it changes what this policy is about
     expression: "[dyn(object), request.operation == 'UPDATE' ? dyn(oldObject) : dyn({})]"
@@ -31,7 +34,8 @@ spec:
     expression: >-
       variables.templates.map(v,
         v.map(t, t.?metadata.?labels[?'kai.scheduler/queue'].orValue('')) +
-        v.map(t, t.?metadata.?labels[?'runai/queue'].orValue('')))
+        v.map(t, t.?metadata.?labels[?'runai/queue'].orValue('')) +
+        (request.resource.group == 'scheduling.run.ai' ? [v[0].?spec.?queue.orValue('')] : []))
   - name: priorityClasses
     expression: >-
       variables.templates.map(v,

@@ -19,7 +19,7 @@ rules:
   resources: [daemonsets, deployments, replicasets, statefulsets]
   verbs: [list, watch]
 - apiGroups: [batch]
-  resources: [jobs]
+  resources: [cronjobs, jobs]
   verbs: [list, watch]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
@@ -48,6 +48,12 @@ rules:
 - apiGroups: [""]
   resources: [podtemplates] # of CapacityBuffers
   verbs: [list, watch]
+# Owners of pods, and PodGroups of KAI Scheduler. capmgr watches a kind when a pod refers to it.
+{{- range include "capmgr.workloadResources" . | fromYamlArray }}
+- apiGroups: [{{ .apiGroup }}]
+  resources: [{{ join ", " .resources }}]
+  verbs: [list, watch]
+{{- end }}
 # Objects that are read again before they are changed.
 - apiGroups: [""]
   resources: [pods, nodes]

@@ -40,6 +40,12 @@ rules:
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [patch]
+# Set the scheduling status of other gangs.
+{{- range include "capmgr.gangResources" . | fromYamlArray }}
+- apiGroups: [{{ .apiGroup }}]
+  resources: [{{ join ", " .resources }}]
+  verbs: [patch]
+{{- end }}
 # Set the conditions capmgr.io/Scheduled and capmgr.io/FieldConflict.
 - apiGroups: [ray.io]
   resources: [rayclusters/status, rayservices/status]
