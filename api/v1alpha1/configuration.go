@@ -89,7 +89,7 @@ type Scheduling struct {
 	MaxVictims *int32 `json:"maxVictims,omitempty" renamedTo:"maxEvictionsPerCycle"`
 
 	// CycleTimeout is the longest time that one cycle may take. The next cycle continues with the remaining gangs.
-	// Default: 1s.
+	// After a cycle that reaches it without a step, the time doubles, up to 16 times this value. Default: 1s.
 	CycleTimeout *metav1.Duration `json:"cycleTimeout,omitempty"`
 
 	// Deprecated: Use CycleTimeout.
