@@ -1176,7 +1176,7 @@ rules:
   resources: [deviceclasses, devicetaintrules, resourceslices, resourceclaims, resourceclaimtemplates]
   verbs: [list, watch]
 - apiGroups: [ray.io]
-  resources: [rayclusters, rayjobs, rayservices]
+  resources: [rayclusters, raycronjobs, rayjobs, rayservices]
   verbs: [list, watch]
 - apiGroups: [scheduling.run.ai]
   resources: [queues]
@@ -1236,7 +1236,7 @@ rules:
   resources: [resourceclaims]
   verbs: [get]
 - apiGroups: [ray.io]
-  resources: [rayclusters, rayjobs, rayservices]
+  resources: [rayclusters, raycronjobs, rayjobs, rayservices]
   verbs: [get]
 - apiGroups: [scheduling.k8s.io]
   resources: [podgroups]
@@ -2250,10 +2250,14 @@ spec:
     expression: >-
       variables.versions.map(o, [
         optional.of(o), o.?spec.?template, o.?spec.?jobTemplate, o.?spec.?jobTemplate.?spec.?template,
-        o.?spec.?headGroupSpec.?template, o.?spec.?rayClusterSpec.?headGroupSpec.?template, o.?spec.?rayClusterConfig.?headGroupSpec.?template
+        o.?spec.?headGroupSpec.?template, o.?spec.?rayClusterSpec.?headGroupSpec.?template, o.?spec.?rayClusterConfig.?headGroupSpec.?template,
+        o.?spec.?jobTemplate.?rayClusterSpec.?headGroupSpec.?template,
+        o.?spec.?jobTemplate.?spec.?rayClusterSpec.?headGroupSpec.?template
       ] + (
         o.?spec.?workerGroupSpecs.orValue([]) + o.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([]) +
-        o.?spec.?rayClusterConfig.?workerGroupSpecs.orValue([])
+        o.?spec.?rayClusterConfig.?workerGroupSpecs.orValue([]) +
+        o.?spec.?jobTemplate.?rayClusterSpec.?workerGroupSpecs.orValue([]) +
+        o.?spec.?jobTemplate.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([])
       ).map(g, g.?template))
   - name: queues
     expression: >-

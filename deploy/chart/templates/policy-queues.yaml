@@ -25,10 +25,14 @@ spec:
     expression: >-
       variables.versions.map(o, [
         optional.of(o), o.?spec.?template, o.?spec.?jobTemplate, o.?spec.?jobTemplate.?spec.?template,
-        o.?spec.?headGroupSpec.?template, o.?spec.?rayClusterSpec.?headGroupSpec.?template, o.?spec.?rayClusterConfig.?headGroupSpec.?template
+        o.?spec.?headGroupSpec.?template, o.?spec.?rayClusterSpec.?headGroupSpec.?template, o.?spec.?rayClusterConfig.?headGroupSpec.?template,
+        o.?spec.?jobTemplate.?rayClusterSpec.?headGroupSpec.?template,
+        o.?spec.?jobTemplate.?spec.?rayClusterSpec.?headGroupSpec.?template
       ] + (
         o.?spec.?workerGroupSpecs.orValue([]) + o.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([]) +
-        o.?spec.?rayClusterConfig.?workerGroupSpecs.orValue([])
+        o.?spec.?rayClusterConfig.?workerGroupSpecs.orValue([]) +
+        o.?spec.?jobTemplate.?rayClusterSpec.?workerGroupSpecs.orValue([]) +
+        o.?spec.?jobTemplate.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([])
       ).map(g, g.?template))
   - name: queues
     expression: >-
