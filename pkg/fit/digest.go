@@ -13,38 +13,47 @@ import (
 
 // digest hashes a canonical text of what a class depends on. Every value is quoted, so that different values never have
 // the same text.
-type digest struct{ text strings.Builder }
+type digest struct{ text []byte }
 
 // set adds a set of values. Their order and duplicates have no effect.
 func (d *digest) set(name string, values []string) {
-	values = slices.Clone(values)
-	slices.Sort(values)
-	d.text.WriteString(name)
-	d.text.WriteByte('\n')
-	for _, v := range slices.Compact(values) {
-		d.text.WriteByte('\t')
-		d.text.WriteString(v)
-		d.text.WriteByte('\n')
+	if !slices.IsSorted(values) {
+		values = slices.Sorted(slices.Values(values))
+	}
+	if d.text == nil {
+		d.text = make([]byte, 0, 256) // enough for most pods
+	}
+	d.text = append(append(d.text, name...), '\n')
+	for k, v := range values {
+		if k == 0 || v != values[k-1] {
+			d.text = append(append(append(d.text, '\t'), v...), '\n')
+		}
 	}
 }
 
 // sum returns half of a SHA-256 hash. It is cryptographic because users choose the values.
 func (d *digest) sum() string {
-	h := sha256.Sum256([]byte(d.text.String()))
+	h := sha256.Sum256(d.text)
 	return hex.EncodeToString(h[:16])
 }
 
 // quoted returns the quoted values, separated by spaces.
 func quoted(values ...string) string {
-	var b strings.Builder
+	text := make([]byte, 0, 128)
 	for i, v := range values {
 		if i > 0 {
-			b.WriteByte(' ')
+			text = append(text, ' ')
 		}
-		b.WriteString(strconv.Quote(v))
+		if strings.ContainsFunc(v, needsEscape) {
+			text = strconv.AppendQuote(text, v)
+		} else { // the same, several times as fast
+			text = append(append(append(text, '"'), v...), '"')
+		}
 	}
-	return b.String()
+	return string(text)
 }
+
+func needsEscape(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }
 
 // pair is an entry of a map of strings.
 type pair struct{ key, value string }
@@ -72,7 +81,7 @@ func quotedPairs(m map[string]string) []string {
 // quotedResources returns amounts in the units in which kube-scheduler compares them, for digest.set. A missing amount
 // equals zero.
 func quotedResources(list corev1.ResourceList) []string {
-	var lines []string
+	lines := make([]string, 0, len(list))
 	for name, q := range list {
 		n := q.Value()
 		if name == corev1.ResourceCPU {
@@ -82,6 +91,7 @@ func quotedResources(list corev1.ResourceList) []string {
 			lines = append(lines, quoted(string(name), strconv.FormatInt(n, 10)))
 		}
 	}
+	slices.Sort(lines)
 	return lines
 }
 

@@ -17,6 +17,12 @@ import (
 // can be used: others do not count for it, and are replaced. Nodes of other autoscalers are theirs to terminate. None is terminated
 // while the cloud updates its group: it launches new nodes, waits until they are ready, and only then drains the old ones.
 func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
+	notWorking := map[string]bool{} // the few, so that the node of each instance need not be looked up
+	for _, n := range s.Nodes {
+		if !n.Usable || !n.IdleSince.IsZero() || n.Interruption != "" || n.DriverError != "" {
+			notWorking[n.Name] = true
+		}
+	}
 	for _, g := range s.NodeGroups {
 		if g.ObservationError != "" || g.RemovesNodes || g.Updating {
 			continue
@@ -24,8 +30,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 		removable := -g.Min
 		var candidates []snapshot.Instance
 		for _, i := range g.Instances {
-			n := s.Node(i.Node)
-			works := n != nil && n.Usable && n.IdleSince.IsZero() && n.Interruption == "" && n.DriverError == ""
+			works := i.Node != "" && !notWorking[i.Node]
 			if !works {
 				candidates = append(candidates, i)
 			}

@@ -13,15 +13,17 @@ import (
 type Limits struct {
 	snapshot  *snapshot.Snapshot
 	journal   *journal.Journal
-	occupancy Occupancy
+	occupants []*occupants                // of the nodes of node groups
 	pathOf    func(queue string) []string // the queue and its ancestors, leaf first
 
-	queues  map[string]*usage // descendants included
+	queues  map[string]*usage   // descendants included
+	paths   map[string][]*usage // the same for pathOf
 	cluster usage
 }
 
 // usage is what is used of managed nodes, running and upcoming.
 type usage struct {
+	queue    string
 	milliGPU int64
 	unused   int64 // part of milliGPU: of nodes without work that are charged to the queue
 	cost     snapshot.Dollars
@@ -60,7 +62,8 @@ type ExceededLimit struct {
 // to the queue that they were purchased for until they are terminated. Otherwise, a user could purchase any number of them by
 // creating and deleting workloads.
 func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o Occupancy) *Limits {
-	l := &Limits{snapshot: s, journal: j, pathOf: pathOf, occupancy: o, queues: map[string]*usage{}, cluster: usage{nodes: map[string]int{}}}
+	l := &Limits{snapshot: s, journal: j, pathOf: pathOf, occupants: make([]*occupants, 0, len(s.Nodes)),
+		queues: map[string]*usage{}, paths: map[string][]*usage{}, cluster: usage{nodes: map[string]int{}}}
 	for _, g := range s.NodeGroups {
 		l.cluster.add(g, memberCount(s, g))
 		l.cluster.cost -= g.Price * snapshot.Dollars(reservedMembers(g))
@@ -82,19 +85,33 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 			}
 		}
 	}
-	used := make(map[string]bool, len(s.Nodes)) // by instance
+	idle := map[string]bool{} // by instance; the few, because a map of all takes longer than the rest
 	for _, n := range s.Nodes {
-		if g := s.NodeGroup(n.Group); g != nil {
-			used[n.InstanceID] = l.addPods(n, chargedAs(g, n.InstanceID), requested[n.InstanceID])
+		g := s.NodeGroup(n.Group)
+		if g == nil {
+			continue
+		}
+		all := o.of(s, n)
+		l.occupants = append(l.occupants, all)
+		l.addPods(all, chargedAs(g, n.InstanceID), requested[n.InstanceID])
+		// GPU pods of other schedulers have taken the node from the queue that bought it (capmgr_unmanaged_gpus).
+		if len(all.gangs) == 0 && !all.unmanaged {
+			idle[n.InstanceID] = true
 		}
 	}
-	for _, g := range s.NodeGroups {
+	l.addUnused(requested, idle)
+	return l
+}
+
+// addUnused charges the instances without work or a request to the queues that they were purchased for.
+func (l *Limits) addUnused(requested map[string][]string, idle map[string]bool) {
+	for _, g := range l.snapshot.NodeGroups {
 		for _, i := range g.Instances {
-			if _, isRequested := requested[i.ID]; isRequested || used[i.ID] || i.Reserved ||
+			if _, isRequested := requested[i.ID]; isRequested || i.Node != "" && !idle[i.ID] || i.Reserved ||
 				i.State == snapshot.InstanceTerminating {
 				continue
 			}
-			for _, q := range pathOf(i.Queue) {
+			for _, q := range l.pathOf(i.Queue) {
 				u := l.of(q)
 				before := u.milliGPU
 				u.add(g, 1)
@@ -102,7 +119,6 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 			}
 		}
 	}
-	return l
 }
 
 // addRecentPurchases counts the nodes that were bought within an hour.
@@ -127,31 +143,40 @@ func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 }
 
 // addPods charges the pods of a node to their queues: GPUs and price by their share of the node, and the node itself once to
-// every queue that uses it. Queues that are charged for the whole node are left out. It returns whether any gang uses the node, or
-// GPU pods of other schedulers do: their namespace has taken it from the queue that bought it (capmgr_unmanaged_gpus).
-func (l *Limits) addPods(n *snapshot.Node, g *snapshot.NodeGroup, charged []string) (used bool) {
-	counted, all := make([]string, 0, 8), l.occupancy.of(l.snapshot, n)
+// every queue that uses it. Queues that are charged for the whole node are left out.
+func (l *Limits) addPods(all *occupants, g *snapshot.NodeGroup, charged []string) {
+	counted := make([]*usage, 0, 8)
 	for _, o := range all.gangs {
-		for _, q := range l.pathOf(o.queue) {
-			if slices.Contains(charged, q) {
+		for _, u := range l.along(o.queue) {
+			if slices.Contains(charged, u.queue) {
 				continue
 			}
-			u := l.of(q)
 			u.milliGPU += o.milliGPU
 			u.cost += snapshot.Dollars(int64(g.Price) * o.share / 1000)
-			if !slices.Contains(counted, q) {
+			if !slices.Contains(counted, u) {
 				u.nodes[g.Name]++
-				counted = append(counted, q)
+				counted = append(counted, u)
 			}
 		}
 	}
-	return all.unmanaged || len(all.gangs) > 0
+}
+
+// along returns the usage of a queue and its ancestors.
+func (l *Limits) along(queue string) []*usage {
+	path, known := l.paths[queue]
+	if !known {
+		for _, q := range l.pathOf(queue) {
+			path = append(path, l.of(q))
+		}
+		l.paths[queue] = path
+	}
+	return path
 }
 
 func (l *Limits) of(queue string) *usage {
 	u := l.queues[queue]
 	if u == nil {
-		u = &usage{nodes: map[string]int{}}
+		u = &usage{queue: queue, nodes: map[string]int{}}
 		l.queues[queue] = u
 	}
 	return u

@@ -21,6 +21,8 @@ type occupant struct {
 	queue    string
 	milliGPU int64
 	share    int64 // of the node, in thousandths
+	pods     int
+	whole    bool // the gang has no other pods
 }
 
 // Forget must be called for each gang that is added or removed.
@@ -51,6 +53,8 @@ func (o Occupancy) of(s *snapshot.Snapshot, n *snapshot.Node) *occupants {
 		}
 		all.gangs[k].milliGPU += p.Request.MilliGPU
 		all.gangs[k].share += shareOf(p.Request, n.Allocatable)
+		all.gangs[k].pods++
+		all.gangs[k].whole = all.gangs[k].pods == len(g.Members)
 	}
 	o[n.Name] = all
 	return all

@@ -28,9 +28,11 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 		u.addNodes()
 	}
 	for g, used := range u.used {
-		if g == nil {
+		switch {
+		case used == 0:
+		case g == nil:
 			byName[""] += used
-		} else if used*10 >= e.Used { // a status does not name smaller users, of which there may be thousands
+		case used*10 >= e.Used: // a status does not name smaller users, of which there may be thousands
 			byName[g.Ref().String()] += used
 		}
 	}
@@ -56,11 +58,11 @@ func (u *limitUsers) concerns(queue string) bool {
 
 // addNodes adds requested nodes to the gang that they are for, others to the gangs that run there, and idle ones to none.
 func (u *limitUsers) addNodes() {
-	counted := make(map[string]bool, len(u.snapshot.Nodes)) // by instance
+	requested, idle := map[string]bool{}, map[string]bool{} // by instance
 	for _, b := range u.snapshot.CapacityRequests {
 		for _, part := range b.Nodes {
 			for _, id := range part.Instances {
-				counted[id] = true
+				requested[id] = true
 			}
 			if g := u.snapshot.NodeGroup(part.Group); g != nil && u.concerns(chargedQueue(u.snapshot, b)) {
 				reserved := reservedOf(g, part)
@@ -69,51 +71,63 @@ func (u *limitUsers) addNodes() {
 			}
 		}
 	}
-	for _, n := range u.snapshot.Nodes {
-		if g := u.snapshot.NodeGroup(n.Group); g != nil && !counted[n.InstanceID] {
-			counted[n.InstanceID] = u.addPods(n, chargedAs(g, n.InstanceID))
+	for _, all := range u.occupants {
+		switch n := all.node; {
+		case requested[n.InstanceID]:
+		case len(all.gangs) == 0:
+			idle[n.InstanceID] = true
+		default:
+			u.addPods(all.gangs, chargedAs(u.snapshot.NodeGroup(n.Group), n.InstanceID))
 		}
 	}
 	for _, g := range u.snapshot.NodeGroups {
 		for _, i := range g.Instances {
-			if !counted[i.ID] && i.State != snapshot.InstanceTerminating && u.concerns(i.Queue) {
+			unused := !requested[i.ID] && (i.Node == "" || idle[i.ID])
+			if unused && i.State != snapshot.InstanceTerminating && u.concerns(i.Queue) {
 				u.add(nil, chargedAs(g, i.ID), 1)
 			}
 		}
 	}
 }
 
-// addPods adds the pods of a node, and the node once to every gang. It returns whether any gang uses the node.
-func (u *limitUsers) addPods(n *snapshot.Node, g *snapshot.NodeGroup) (used bool) {
-	gangs := u.occupancy.of(u.snapshot, n).gangs
+// addPods adds the pods of a node, and the node once to every gang.
+func (u *limitUsers) addPods(gangs []occupant, g *snapshot.NodeGroup) {
 	for _, o := range gangs {
-		switch {
-		case !u.concerns(o.queue):
-		case u.limit.Kind == MaxGPUsOfQueue:
-			u.used[o.gang] += o.milliGPU
-		case u.limit.Kind == MaxHourlyCost:
-			u.used[o.gang] += int64(g.Price) * o.share / 1000
+		used := u.amount(g, 1)
+		switch u.limit.Kind {
+		case MaxGPUsOfQueue:
+			used = o.milliGPU
+		case MaxHourlyCost:
+			used = int64(g.Price) * o.share / 1000
 		default:
-			u.add(o.gang, g, 1)
+		}
+		small := o.whole && used*10 < u.limit.Used && u.used[o.gang] == 0 // Users leaves it out
+		if !small && u.concerns(o.queue) {
+			u.used[o.gang] += used
 		}
 	}
-	return len(gangs) > 0
 }
 
 // add adds whole nodes of a group to a gang.
 func (u *limitUsers) add(gang *snapshot.Gang, g *snapshot.NodeGroup, count int) {
+	u.used[gang] += u.amount(g, count)
+}
+
+// amount returns what whole nodes of a group use of the limit.
+func (u *limitUsers) amount(g *snapshot.NodeGroup, count int) int64 {
 	switch u.limit.Kind {
 	case MaxNodesOfGroup, MaxNodesOfQueue:
-		if g.Name == u.limit.Group.Name {
-			u.used[gang] += int64(count)
+		if g.Name != u.limit.Group.Name {
+			return 0
 		}
 	case MaxHourlyCost:
-		u.used[gang] += int64(g.Price) * int64(count)
+		return int64(g.Price) * int64(count)
 	case MaxGPUsOfQueue:
-		if g.Template != nil {
-			u.used[gang] += g.Template.Allocatable.MilliGPU * int64(count)
+		if g.Template == nil {
+			return 0
 		}
+		return g.Template.Allocatable.MilliGPU * int64(count)
 	default:
-		u.used[gang] += int64(count)
 	}
+	return int64(count)
 }

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -57,22 +58,20 @@ func (d *decision) removals() map[workerGroup]*removal {
 // resizeSteps returns the changes of worker groups, and the UIDs of the pods that they remove.
 func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 	removals := d.removals()
-	var grants []scaling.Grant
-	for _, g := range d.ordered {
-		if g.ReplicasOwner == snapshot.ReplicasOwnerNone {
-			continue
-		}
-		for k := range g.Groups {
-			if g.Groups[k].Workers == nil {
-				continue
-			}
-			if grant := d.grantFor(g, &g.Groups[k], removals[workerGroup{g.ID, g.Groups[k].Name}]); grant != nil {
-				grants = append(grants, *grant)
-			}
+	for g := range d.outcomes {
+		if g.ReplicasOwner != snapshot.ReplicasOwnerNone {
+			d.resizable[g.ID] = g
 		}
 	}
-	all, next := scaling.WorkerSteps(d.snapshot, grants)
-	d.requeueAt(next)
+	for _, e := range d.evictions {
+		if e.Gang.ReplicasOwner != snapshot.ReplicasOwnerNone {
+			d.resizable[e.Gang.ID] = e.Gang
+		}
+	}
+	var all []plan.Step
+	for _, id := range slices.Sorted(maps.Keys(d.resizable)) {
+		all = append(all, d.workerStepsOf(d.resizable[id], removals)...)
+	}
 	removed = map[string]bool{}
 	for _, step := range all {
 		r, ok := step.(plan.ResizeWorkerGroup)
@@ -92,6 +91,30 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 		steps = append(steps, r)
 	}
 	return steps, removed
+}
+
+// workerStepsOf returns the changes of the worker groups of a gang. If there are none, and neither time nor free
+// capacity can change that, later decisions skip the gang until something happens to it.
+func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal) []plan.Step {
+	var grants []scaling.Grant
+	for k := range g.Groups {
+		if g.Groups[k].Workers == nil {
+			continue
+		}
+		if grant := d.grantFor(g, &g.Groups[k], removals[workerGroup{g.ID, g.Groups[k].Name}]); grant != nil {
+			grants = append(grants, *grant)
+		}
+	}
+	alone := *d.snapshot
+	alone.Gangs = []*snapshot.Gang{g.Gang}
+	steps, next := scaling.WorkerSteps(&alone, grants)
+	d.requeueAt(next)
+	untouched := g.Settled && d.outcomes[g] == nil && d.victims.OfGang[g.ID] == 0
+	fixedSize := g.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !g.Opportunistic && g.IdleTimeout == 0
+	if len(steps) == 0 && next.IsZero() && untouched && fixedSize {
+		delete(d.resizable, g.ID)
+	}
+	return steps
 }
 
 // grantFor returns how many replicas a worker group may have: those that run, and those that got capacity. It returns

@@ -20,10 +20,11 @@ import (
 // groupHistory has the node groups as the cloud lists them, and what has been observed of their nodes.
 type groupHistory struct {
 	observed  map[string]cloud.Group
-	synced    bool              // the cloud has been read once
-	members   map[string]member // by provider ID
-	listed    recentInstances   // that the cloud has listed
-	releasing map[string]bool   // instances of failed purchases, which are about to be terminated
+	byID      map[string][]cloud.Instance // their instances, so that each snapshot finds them sorted
+	synced    bool                        // the cloud has been read once
+	members   map[string]member           // by provider ID
+	listed    recentInstances             // that the cloud has listed
+	releasing map[string]bool             // instances of failed purchases, which are about to be terminated
 	templates map[string]ObservedNodeTemplate
 	bootTimes map[string][]bootTime // oldest first
 
@@ -32,7 +33,8 @@ type groupHistory struct {
 
 func newGroupHistory() groupHistory {
 	return groupHistory{observed: map[string]cloud.Group{}, templates: map[string]ObservedNodeTemplate{}, bootTimes: map[string][]bootTime{},
-		listed: recentInstances{current: map[string]bool{}}, interrupted: map[string]time.Time{}}
+		listed: recentInstances{current: map[string]bool{}}, interrupted: map[string]time.Time{},
+		byID: map[string][]cloud.Instance{}}
 }
 
 // member is an instance of a group.
@@ -61,6 +63,8 @@ func (c *Cache) SetGroups(groups []cloud.Group) {
 				c.last.allNodesChanged, c.nodes.gpuMemoryChanged = true, true
 			}
 			c.groups.observed[g.Name] = g
+			c.groups.byID[g.Name] = slices.SortedFunc(slices.Values(g.Instances),
+				func(x, y cloud.Instance) int { return cmp.Compare(x.ID, y.ID) })
 			for _, i := range g.Instances {
 				c.groups.listed.current[i.ID] = true
 			}
@@ -168,13 +172,15 @@ func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 		buyers[r.Namespace+"/"+r.Name] = r.Spec.Queue
 	}
 	g.Instances = slices.Grow(g.Instances, len(observed.Instances))
-	for _, i := range observed.Instances {
+	for _, i := range b.cache.groups.byID[g.Name] {
 		g.Instances = append(g.Instances, snapshot.Instance{ID: i.ID, Zone: i.Zone, State: b.instanceState(i), Launched: i.Launched, OrphanOf: b.orphanOf(i), Queue: buyers[i.CapacityRequest]})
 	}
 	if !g.HidesInstances {
 		b.addUnlistedInstances(g)
 	}
-	slices.SortFunc(g.Instances, func(x, y snapshot.Instance) int { return cmp.Compare(x.ID, y.ID) })
+	if len(g.Instances) > len(observed.Instances) {
+		slices.SortFunc(g.Instances, func(x, y snapshot.Instance) int { return cmp.Compare(x.ID, y.ID) })
+	}
 	g.Template = b.newTemplate(g, config, observed, b.observedTemplate(config.Name, observed.LaunchVersion))
 	b.setReservations(g, observed)
 	b.addZones(g, config, observed)

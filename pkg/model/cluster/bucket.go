@@ -15,6 +15,7 @@ type bucket struct {
 	nodes    []*Node
 	freeGPUs int64              // of all, in thousandths
 	total    snapshot.Resources // allocatable
+	runs     map[int64]nodeRun  // by free GPUs; each is computed when needed, and deleted when a node enters or leaves
 }
 
 type bucketKey struct {
@@ -41,6 +42,7 @@ func compareNodes(a, b *Node) int {
 func (b *bucket) insert(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Insert(b.nodes, at, n)
+	delete(b.runs, n.free.MilliGPU)
 	b.freeGPUs += n.free.MilliGPU
 	b.total = b.total.Add(n.Allocatable)
 }
@@ -48,6 +50,7 @@ func (b *bucket) insert(n *Node) {
 func (b *bucket) remove(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Delete(b.nodes, at, at+1)
+	delete(b.runs, n.free.MilliGPU)
 	b.freeGPUs -= n.free.MilliGPU
 	b.total = b.total.Sub(n.Allocatable)
 }
@@ -62,6 +65,8 @@ func (m *Model) setCapacity(n *Node, c capacity) {
 	}
 	b := n.bucket
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
+	delete(b.runs, n.free.MilliGPU)
+	delete(b.runs, c.free.MilliGPU)
 	b.freeGPUs += c.free.MilliGPU - n.free.MilliGPU
 	n.capacity = c
 	if k, _ := slices.BinarySearchFunc(b.nodes[:at], n, compareNodes); k < at {

@@ -115,7 +115,7 @@ func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, fr
 		}
 		mismatch, checked := "", false
 		for k := 0; k < len(b.nodes); {
-			n, nodes, name := m.representative(p, b, k)
+			n, nodes, name := b.representative(p, k)
 			if !checked && p.Request.Memory <= n.Allocatable.Memory {
 				mismatch, checked = m.fit.FitsClass(p, n.Node), true
 			}
@@ -144,10 +144,10 @@ func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, fr
 
 // representative returns a node that has the same obstacle for a pod as a number of nodes of a bucket from index k on,
 // and the name to report for them.
-func (m *Model) representative(p *snapshot.Pod, b *bucket, k int) (n *Node, nodes int, name string) {
+func (b *bucket) representative(p *snapshot.Pod, k int) (n *Node, nodes int, name string) {
 	n = b.nodes[k]
 	if request := p.RequestOn(n.Node); request.MilliGPU > max(0, n.free.MilliGPU) {
-		switch run := m.runAt(b, k); {
+		switch run := b.runAt(k); {
 		case request.Memory <= run.leastMemory || request.MilliGPU > b.milliGPU:
 			return n, run.nodes, run.firstName
 		case request.Memory > run.largest.Allocatable.Memory:
@@ -165,22 +165,16 @@ type nodeRun struct {
 	largest     *Node // the first by name of those with the most memory
 }
 
-type runKey struct {
-	version  uint64
-	bucket   *bucket
-	freeGPUs int64
-}
-
 // runAt returns the run of a node. It must be called for the first node of a run before the others.
-func (m *Model) runAt(b *bucket, k int) nodeRun {
+func (b *bucket) runAt(k int) nodeRun {
 	first := b.nodes[k]
-	key := runKey{m.version, b, first.free.MilliGPU}
-	if known, ok := m.runs[key]; ok {
+	freeGPUs := first.free.MilliGPU
+	if known, ok := b.runs[freeGPUs]; ok {
 		return known
 	}
 	run := nodeRun{firstName: first.Name, leastMemory: first.Allocatable.Memory, largest: first}
 	for _, n := range b.nodes[k:] {
-		if n.free.MilliGPU != key.freeGPUs {
+		if n.free.MilliGPU != freeGPUs {
 			break
 		}
 		run.nodes++
@@ -189,7 +183,7 @@ func (m *Model) runAt(b *bucket, k int) nodeRun {
 			run.largest = n
 		}
 	}
-	m.runs[key] = run
+	b.runs[freeGPUs] = run
 	return run
 }
 

@@ -61,7 +61,6 @@ type Model struct {
 
 	diagnoses map[diagnosisKey]*Diagnosis
 	surveys   map[diagnosisKey][]NodeSet
-	runs      map[runKey]nodeRun
 	unusable  []*snapshot.Node // that take no pods now
 
 	// Reservations is how many nodes are reserved: their capacity is open to some gangs and not to others.
@@ -144,7 +143,7 @@ func (c *capacity) suffices(p *snapshot.Pod, request snapshot.Resources, soon bo
 func New(fit Fitter, j *journal.Journal) *Model {
 	chooser, _ := fit.(Chooser)
 	return &Model{journal: j, fit: fit, chooser: chooser, snapshot: &snapshot.Snapshot{}, ByName: map[string]*Node{}, buckets: map[bucketKey]*bucket{},
-		diagnoses: map[diagnosisKey]*Diagnosis{}, surveys: map[diagnosisKey][]NodeSet{}, runs: map[runKey]nodeRun{}}
+		diagnoses: map[diagnosisKey]*Diagnosis{}, surveys: map[diagnosisKey][]NodeSet{}}
 }
 
 // Upcoming is a node that is on its way.
@@ -179,7 +178,6 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	m.updates++
 	clear(m.diagnoses)
 	clear(m.surveys)
-	clear(m.runs)
 	m.unusable, m.Ending = m.unusable[:0], m.Ending[:0]
 	for _, n := range s.Nodes {
 		if !n.DrainAt.IsZero() {
@@ -209,7 +207,7 @@ func (m *Model) add(n *Node) *Node {
 	}
 	n.bucket = m.buckets[key]
 	if n.bucket == nil {
-		n.bucket = &bucket{bucketKey: key}
+		n.bucket = &bucket{bucketKey: key, runs: map[int64]nodeRun{}}
 		m.buckets[key] = n.bucket
 		m.sorted = append(m.sorted, n.bucket)
 	}

@@ -27,36 +27,32 @@ type largestUsers [snapshot.NumDimensions][]user
 func (l *largestUsers) add(g *gang.Info, used snapshot.Resources) {
 	for d := range snapshot.NumDimensions {
 		u := user{g, d.Of(used)}
-		if u.used <= 0 || len(l[d]) == maxUsers && u.used <= l[d][maxUsers-1].used { // gangs come in the order of their IDs
+		if u.used <= 0 || len(l[d]) == maxUsers && u.used < l[d][maxUsers-1].used {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(l[d], u, func(a, b user) int { return cmp.Or(cmp.Compare(b.used, a.used), cmp.Compare(a.gang.ID, b.gang.ID)) })
-		l[d] = slices.Insert(l[d], at, u)
-		l[d] = l[d][:min(len(l[d]), maxUsers)]
+		if at < maxUsers {
+			l[d] = slices.Insert(l[d][:min(len(l[d]), maxUsers-1)], at, u)
+		}
 	}
 }
 
-// usersOf returns the largest users of a queue. They are determined for all queues at once, when the first status needs them.
+// usersOf returns the largest users of a queue. They are determined when the first status needs them.
 func (x *Explainer) usersOf(q *queue.Queue) *largestUsers {
-	if x.users == nil {
-		x.users = map[*queue.Queue]*largestUsers{}
-		for _, g := range x.Ordered {
-			used := x.usedBy(g)
-			if used.IsZero() {
-				continue
-			}
-			for a := x.Queues.ByName[g.Queue]; a != nil; a = a.Parent {
-				if x.users[a] == nil {
-					x.users[a] = &largestUsers{}
-				}
-				x.users[a].add(g, used)
-			}
+	if known := x.users[q]; known != nil {
+		return known
+	}
+	users := &largestUsers{}
+	for below := []*queue.Queue{q}; len(below) > 0; below = append(below[1:], below[0].Children...) {
+		for g := range below[0].Gangs {
+			users.add(g, x.usedBy(g))
 		}
 	}
-	if x.users[q] == nil {
-		return &largestUsers{}
+	if x.users == nil {
+		x.users = map[*queue.Queue]*largestUsers{}
 	}
-	return x.users[q]
+	x.users[q] = users
+	return users
 }
 
 // usedBy returns what a gang uses of its queue's limit when the decision is carried out, with capacity that is held for it.

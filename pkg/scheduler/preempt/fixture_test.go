@@ -66,6 +66,7 @@ func (f fixture) cluster() preempt.Cluster {
 		info := gang.New(g)
 		c.Queues.Account(info, 1)
 		c.Victims.Add(info, 0)
+		c.Victims.Sort()
 	}
 	c.Nodes.Update(f.Snapshot, nil)
 	c.Queues.Begin(c.Nodes.Total)

@@ -15,6 +15,7 @@ type Index struct {
 
 	byQueue victimLists
 	byNode  victimLists
+	added   []*Victim // in neither of them yet
 
 	// What the decision evicts: the number of pods, and by gang.
 	Evicted int
@@ -31,15 +32,6 @@ type victimLists struct {
 	of    map[string][]*Victim
 }
 
-func (l *victimLists) insert(name string, v *Victim) {
-	if len(l.of[name]) == 0 {
-		at, _ := slices.BinarySearch(l.names, name)
-		l.names = slices.Insert(l.names, at, name)
-	}
-	at, _ := slices.BinarySearchFunc(l.of[name], v, compareVictims)
-	l.of[name] = slices.Insert(l.of[name], at, v)
-}
-
 func (l *victimLists) remove(name string, v *Victim) {
 	at, _ := slices.BinarySearchFunc(l.of[name], v, compareVictims)
 	l.of[name] = slices.Delete(l.of[name], at, at+1)
@@ -50,7 +42,7 @@ func (l *victimLists) remove(name string, v *Victim) {
 	}
 }
 
-// Add indexes the victims of a gang.
+// Add adds the victims of a gang. Sort must be called before they are searched or removed.
 func (x *Index) Add(g *gang.Info, queuePriority int) {
 	victims := victimsOf(g)
 	if len(victims) == 0 {
@@ -62,11 +54,32 @@ func (x *Index) Add(g *gang.Info, queuePriority int) {
 	x.ByGang[g.ID] = victims
 	for _, v := range victims {
 		v.cost.queuePriority = queuePriority
-		x.byQueue.insert(g.Queue, v)
+	}
+	x.added = append(x.added, victims...)
+}
+
+// Sort inserts the victims that were added. It does so in their order, so that the first decision only appends to the
+// lists, and does not move thousands of victims for each one.
+func (x *Index) Sort() {
+	insert := func(l *victimLists, name string, v *Victim) {
+		list := l.of[name]
+		at := len(list)
+		if at == 0 {
+			k, _ := slices.BinarySearch(l.names, name)
+			l.names = slices.Insert(l.names, k, name)
+		} else if compareVictims(v, list[at-1]) <= 0 {
+			at, _ = slices.BinarySearchFunc(list, v, compareVictims)
+		}
+		l.of[name] = slices.Insert(list, at, v)
+	}
+	slices.SortFunc(x.added, compareVictims)
+	for _, v := range x.added {
+		insert(&x.byQueue, v.Gang.Queue, v)
 		for _, node := range v.nodes {
-			x.byNode.insert(node, v)
+			insert(&x.byNode, node, v)
 		}
 	}
+	x.added = nil
 }
 
 // Remove takes the victims of a gang out that Add put in.

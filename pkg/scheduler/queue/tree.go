@@ -50,6 +50,8 @@ type Queue struct {
 	FairShare             snapshot.Resources // of the capacity that exists or is coming
 	Entitled              snapshot.Resources // against its siblings: its quota or its fair share, whichever is more, and at most its limit
 
+	Gangs map[*gang.Info]struct{} // its own, without those of descendants
+
 	waiting []*Item            // gangs that lack pods of their minimum, in order
 	pending []*Item            // the same in the course of a decision, with elastic units
 	next    *Item              // the first of them, or of a child's; nil: nothing is pending
@@ -65,7 +67,7 @@ func New(queues []*snapshot.Queue, j *journal.Journal) *Tree {
 	t := &Tree{journal: j, ByName: map[string]*Queue{}, changed: true}
 	t.missing = &Queue{Queue: &snapshot.Queue{DisruptionBudgetTimeout: new(time.Hour)}, Path: []string{""}}
 	for _, q := range queues {
-		t.ByName[q.Name] = &Queue{Queue: q}
+		t.ByName[q.Name] = &Queue{Queue: q, Gangs: map[*gang.Info]struct{}{}}
 		t.All = append(t.All, t.ByName[q.Name])
 	}
 	for _, q := range t.All {
@@ -134,6 +136,11 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 		}
 	}
 	t.changed = true
+	if sign > 0 {
+		leaf.Gangs[g] = struct{}{}
+	} else {
+		delete(leaf.Gangs, g)
+	}
 	if g.HasMinimum {
 		return
 	}
