@@ -2,6 +2,7 @@ package execute
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,6 +27,8 @@ func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus)
 		e.queueReported = map[string]time.Time{}
 	}
 	now, claimed := e.Now(), e.Cache.ClaimedGPUsByQueue()
+	// Otherwise, deleted queues would stay until a restart.
+	maps.DeleteFunc(e.queueReported, func(_ string, at time.Time) bool { return now.Sub(at) >= minQueueStatusInterval })
 	for _, r := range reports {
 		q := e.Cache.Queue(r.Name)
 		if q == nil || now.Sub(e.queueReported[r.Name]) < minQueueStatusInterval {

@@ -4,6 +4,7 @@ package metrics
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -98,7 +99,15 @@ func RecordCycle(s *snapshot.Snapshot, p *plan.Plan, planning, execution time.Du
 	if err != nil {
 		executionErrors.Inc()
 	}
-	lastCycle.last.Store(&cycle{s, p})
+	last := lastCycle.last.Swap(&cycle{s, p})
+	if last == nil || slices.Equal(last.snapshot.Queues, s.Queues) {
+		return
+	}
+	for _, q := range last.snapshot.Queues {
+		if s.Queue(q.Name) == nil { // its series would stay until a restart
+			schedulingDuration.DeleteLabelValues(q.Name)
+		}
+	}
 }
 
 func causeOf(e plan.Evict) string {

@@ -225,3 +225,14 @@ func namesIn(t *testing.T, path string) []string {
 	slices.Sort(names)
 	return slices.Compact(names)
 }
+
+func TestSeriesOfDeletedQueuesAreRemoved(t *testing.T) {
+	t.Cleanup(func() { lastCycle.last.Store(nil) })
+	RecordCycle(&snapshot.Snapshot{Queues: []*snapshot.Queue{{Name: "goes"}, {Name: "stays"}}}, &plan.Plan{}, 0, 0, nil)
+	RecordScheduledGang("goes", time.Second)
+	RecordScheduledGang("stays", time.Second)
+	RecordCycle(&snapshot.Snapshot{Queues: []*snapshot.Queue{{Name: "stays"}}}, &plan.Plan{}, 0, 0, nil)
+	if schedulingDuration.DeleteLabelValues("goes") || !schedulingDuration.DeleteLabelValues("stays") {
+		t.Error("want only the series of the queue that stays")
+	}
+}
