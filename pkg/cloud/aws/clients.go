@@ -108,12 +108,13 @@ func connect(cfg awssdk.Config, endpoint string) clients {
 	if endpoint != "" {
 		cfg.BaseEndpoint, cfg.ConfigSources = &endpoint, nil // which could name endpoints for single services
 	}
-	groups, machines := autoscaling.NewFromConfig(cfg), newEC2Client(ec2.NewFromConfig(cfg))
+	groups := newGroupClient(autoscaling.NewFromConfig(cfg), eks.NewFromConfig(cfg))
+	machines := newEC2Client(ec2.NewFromConfig(cfg))
 	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) { o.Region = pricingRegion(cfg.Region) })
 	return clients{
 		groups: groups, launch: groups, terminate: groups, sizes: groups,
 		instances: machines, types: machines, templates: machines, tags: machines, spotPrices: machines,
-		nodegroups: eks.NewFromConfig(cfg), dryRuns: machines, prices: prices, queues: sqs.NewFromConfig(cfg),
+		nodegroups: groups, dryRuns: machines, prices: prices, queues: sqs.NewFromConfig(cfg),
 		reservations: machines, memberships: machines, templateTags: machines,
 	}
 }
