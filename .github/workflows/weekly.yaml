@@ -14,6 +14,8 @@ jobs:
       matrix:
         include:
           - run: make bench
+          - run: make bench-short
+          - run: make bench-soak DAYS=92
           - run: make demo KEEP=1 && make demo-down
           - run: make kind-demo && make kind-down
           - run: make test-autoscalers

@@ -20,7 +20,7 @@ func cold(t *decision.Topology) (mean decision.Result, err error) {
 	runtime.GC()
 	runs := 0
 	for ; mean.Total() < time.Second/2; runs++ {
-		r, err := decision.Cold(objects)
+		r, err := decision.Cold(t, objects)
 		if err != nil {
 			return mean, err
 		}
@@ -55,10 +55,35 @@ func growth(_ context.Context, b *bench) (out []measure, err error) {
 	return out, nil
 }
 
+// runtimes compares the placement of pods whose runtimes are known with that of the same pods without.
+func runtimes(_ context.Context, b *bench) ([]measure, error) {
+	const nodes = 5000
+	var without, with, ratios []float64
+	for range b.rounds {
+		unknown, err := cold(decision.Purchased(nodes, false))
+		if err != nil {
+			return nil, err
+		}
+		known, err := cold(decision.Purchased(nodes, true))
+		if err != nil {
+			return nil, err
+		}
+		without, with = append(without, milli(unknown.Total())), append(with, milli(known.Total()))
+		ratios = append(ratios, known.Total().Seconds()/unknown.Total().Seconds())
+	}
+	return []measure{over("unknown runtimes", "CPU ms", 0, without), over("known runtimes", "CPU ms", 0, with),
+		over("known / unknown", "ratio", 1.25, ratios)}, nil
+}
+
 // events measures the time from an event in a full cluster to the plan.
-func events(context.Context, *bench) (out []measure, err error) {
+func events(context.Context, *bench) ([]measure, error) { return eventsWith(false) }
+
+// eventsWithRuntimes is events in a cluster in which capacity is reserved for the first gang of each queue.
+func eventsWithRuntimes(context.Context, *bench) ([]measure, error) { return eventsWith(true) }
+
+func eventsWith(knownRuntimes bool) (out []measure, err error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	f, err := decision.NewFull(5000)
+	f, err := decision.NewFull(5000, knownRuntimes)
 	if err != nil {
 		return nil, err
 	}

@@ -9,8 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/test/bench/decision"
@@ -24,6 +24,8 @@ const (
 	recordedPage = "docs/performance.md"
 	// shortNodes is the size of the clusters of the short run.
 	shortNodes = 48
+	// maxNodes is the most that Kubernetes supports.
+	maxNodes = 5000
 )
 
 var errTooSlow = errors.New("KAI Scheduler has reached its time limit")
@@ -36,11 +38,19 @@ func (p pair) ratio() float64 { return p.kai.Total().Seconds() / p.capmgr.Total(
 // besideKAI compares the schedulers on each topology, at the largest size that KAI Scheduler finishes in time.
 func besideKAI(ctx context.Context, b *bench) (out []measure, err error) {
 	for _, family := range decision.Families {
-		nodes, first, err := largestSize(ctx, b, family)
-		if err != nil {
-			return nil, err
+		var pairs []pair
+		nodes := b.nodes[family.Name]
+		if len(b.nodes) == 0 {
+			var first pair
+			nodes, first, err = largestSize(ctx, b, family)
+			if err != nil {
+				return nil, err
+			}
+			pairs = append(pairs, first)
 		}
-		pairs := []pair{first}
+		if nodes == 0 {
+			continue
+		}
 		for len(pairs) < b.rounds {
 			p, err := compare(ctx, b, family, nodes, 2*kaiLimit) // the first round may have been close to the limit
 			if err != nil {
@@ -63,6 +73,19 @@ func besideKAI(ctx context.Context, b *bench) (out []measure, err error) {
 	return out, nil
 }
 
+// checkSizes checks the value of --nodes.
+func checkSizes(nodes map[string]int) error {
+	for name, n := range nodes {
+		if !slices.ContainsFunc(decision.Families, func(f decision.Family) bool { return f.Name == name }) {
+			return fmt.Errorf("--nodes: there is no topology %q; %s lists them", name, recordedPage)
+		}
+		if n < shortNodes || n > maxNodes || n%4 != 0 {
+			return fmt.Errorf("--nodes: %s must be a multiple of 4 from %d to %d, not %d", name, shortNodes, maxNodes, n)
+		}
+	}
+	return nil
+}
+
 func largestSize(ctx context.Context, b *bench, family decision.Family) (nodes int, last pair, err error) {
 	for _, next := range []int{100, 200, 500, 1000} {
 		if last.kai.Total()*time.Duration(next) > kaiLimit*time.Duration(nodes) {
@@ -80,40 +103,53 @@ func largestSize(ctx context.Context, b *bench, family decision.Family) (nodes i
 	return nodes, last, nil
 }
 
-// shortRun checks on small clusters that no ratio has fallen by a third. A low one is measured again in each round, so
-// that a disturbance does not fail the run.
+// shortRun checks on small clusters that no ratio has fallen by a third. The best round counts, and a low ratio gets
+// more rounds, so that a disturbance does not fail the run.
 func shortRun(ctx context.Context, b *bench) (out []measure, err error) {
 	page, err := os.ReadFile(recordedPage)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read the documented ratios: %w", err)
 	}
-	const maxSlowdown = 1.5
+	const maxSlowdown, maxRounds = 1.5, 5
 	for _, family := range decision.Families {
 		recorded, err := recordedRatio(page, family.Name)
 		if err != nil {
 			return nil, err
 		}
-		best := 0.0
-		for round := 0; round < b.rounds && recorded > maxSlowdown*best; round++ {
+		var ratios []float64
+		for len(ratios) < b.rounds || !b.update && len(ratios) < maxRounds && recorded > maxSlowdown*slices.Max(ratios) {
 			p, err := compare(ctx, b, family, shortNodes, kaiLimit)
 			if err != nil {
 				return nil, err
 			}
-			best = max(best, p.ratio())
+			ratios = append(ratios, p.ratio())
 		}
-		out = append(out, over(family.Name+": KAI / capmgr", "ratio", 0, []float64{best}),
-			over(family.Name+": documented ratio / this one", "ratio", maxSlowdown, []float64{recorded / best}))
+		ratio := over(family.Name+": KAI / capmgr", "ratio", 0, ratios)
+		if b.update {
+			recorded = ratio.Median
+			page = rowOf(family.Name).ReplaceAll(page, fmt.Appendf(nil, "${1}%.1f |", recorded))
+		}
+		out = append(out, ratio,
+			over(family.Name+": documented / best", "ratio", maxSlowdown, []float64{recorded / ratio.Max}))
 	}
-	return out, nil
+	if b.update {
+		err = os.WriteFile(recordedPage, page, 0o600) // it exists, and keeps its mode
+	}
+	return out, err
+}
+
+// rowOf matches the row of a topology that ends with a number: what precedes the number, and the number.
+func rowOf(topology string) *regexp.Regexp {
+	return regexp.MustCompile("(?m)^(\\| `" + topology + "` .*\\| )([0-9.]+) \\|$")
 }
 
 // recordedRatio returns the number in the last column of the row of a topology.
 func recordedRatio(page []byte, topology string) (float64, error) {
-	row := regexp.MustCompile("(?m)^\\| `" + topology + "` .*\\| ([0-9.,]+) \\|$").FindSubmatch(page)
+	row := rowOf(topology).FindSubmatch(page)
 	if row == nil {
 		return 0, fmt.Errorf("%s has no row that ends with the ratio of topology %s", recordedPage, topology)
 	}
-	return strconv.ParseFloat(strings.ReplaceAll(string(row[1]), ",", ""), 64)
+	return strconv.ParseFloat(string(row[2]), 64)
 }
 
 func compare(ctx context.Context, b *bench, family decision.Family, nodes int, limit time.Duration) (p pair, err error) {
@@ -155,7 +191,8 @@ func runKAI(ctx context.Context, t *decision.Topology, limit time.Duration) (r d
 		return r, fmt.Errorf("decode the result of kai-bench: %w", err)
 	}
 	if r.Work != t.Want {
-		return r, fmt.Errorf("KAI Scheduler has decided %+v, want %+v", r.Work, t.Want)
+		return r, fmt.Errorf("KAI Scheduler has decided %+v, want %+v; it ends a search after some minutes, "+
+			"so try a machine with less load", r.Work, t.Want)
 	}
 	return r, nil
 }

@@ -27,7 +27,9 @@ var benchmarks = []benchmark{
 	{name: "kai", about: "the first decision, beside KAI Scheduler", run: besideKAI},
 	{name: "kai-short", about: "the same on small clusters, compared with the documented ratios", run: shortRun},
 	{name: "growth", about: "the first decision on ten times the nodes and pods", run: growth},
+	{name: "runtimes", about: "12,500 pods on 5,000 nodes, with and without known runtimes", run: runtimes},
 	{name: "events", about: "single events in a full cluster of 5,000 nodes and 50,000 pods", run: events},
+	{name: "events-runtimes", about: "the same where all runtimes are known", run: eventsWithRuntimes},
 	{name: "scale-up", about: "200 pending gangs and 20 node groups", run: scaleUp},
 	{name: "scale-up-optimum", about: "small gangs, compared with the optimum", run: scaleUpOptimum},
 	{name: "bind-gang", about: "a gang of 1 head and 20 GPU workers, from the last GPU advertised to all bound", run: bindGang},
@@ -46,6 +48,8 @@ type benchmark struct {
 type bench struct {
 	dir    string // of its own, and empty
 	rounds int
+	nodes  map[string]int                   // see --nodes
+	update bool                             // see --update
 	say    func(format string, args ...any) // prints progress
 }
 
@@ -92,7 +96,9 @@ type options struct {
 	output string
 	only   []string
 	rounds int
+	nodes  map[string]int
 	noFail bool
+	update bool
 }
 
 func main() {
@@ -110,6 +116,9 @@ func main() {
 	cmd.Flags().StringVar(&o.output, "output", "_output/bench.json", "file for the results as JSON")
 	cmd.Flags().StringSliceVar(&o.only, "only", nil, "run only the benchmarks of these names")
 	cmd.Flags().IntVar(&o.rounds, "rounds", 5, "rounds of each benchmark")
+	cmd.Flags().StringToIntVar(&o.nodes, "nodes", nil,
+		"topologies and their sizes for the benchmark kai, such as cycle=1000; by default all, as large as KAI allows")
+	cmd.Flags().BoolVar(&o.update, "update", false, "write the ratios of kai-short into "+recordedPage)
 	cmd.Flags().BoolVar(&o.noFail, "no-fail", false, "succeed even if a result exceeds its limit")
 	cmd.AddCommand(newInformersCommand())
 	err := cmd.ExecuteContext(ctx)
@@ -128,13 +137,16 @@ func run(ctx context.Context, o options) error {
 	if o.rounds < 1 {
 		return fmt.Errorf("--rounds must be at least 1, not %d", o.rounds)
 	}
+	if err := checkSizes(o.nodes); err != nil {
+		return err
+	}
 	chosen, err := choose(o.only)
 	if err != nil {
 		return err
 	}
 	r := report{Started: time.Now().UTC(), Go: runtime.Version(), CPUs: runtime.NumCPU()}
 	for _, b := range chosen {
-		out, err := measured(ctx, b, o.rounds)
+		out, err := measured(ctx, b, o)
 		if err != nil {
 			return fmt.Errorf("%s: %w", b.name, err)
 		}
@@ -166,16 +178,15 @@ func choose(only []string) ([]benchmark, error) {
 }
 
 // measured runs one benchmark in a temporary directory, which is kept after a failure.
-func measured(ctx context.Context, b benchmark, rounds int) (outcome, error) {
+func measured(ctx context.Context, b benchmark, o options) (outcome, error) {
 	dir, err := os.MkdirTemp("", "capmgr-bench-")
 	if err != nil {
 		return outcome{}, err
 	}
 	started := time.Now()
 	fmt.Printf("%s: %s\n", b.name, b.about)
-	measures, err := b.run(ctx, &bench{dir: dir, rounds: rounds, say: func(format string, args ...any) {
-		fmt.Printf("  "+format+"\n", args...)
-	}})
+	say := func(format string, args ...any) { fmt.Printf("  "+format+"\n", args...) }
+	measures, err := b.run(ctx, &bench{dir: dir, rounds: o.rounds, nodes: o.nodes, update: o.update, say: say})
 	if err != nil {
 		return outcome{}, fmt.Errorf("%w (its files are in %s)", err, dir)
 	}

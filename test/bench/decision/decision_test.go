@@ -2,13 +2,19 @@ package decision
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 )
 
+var purchased = []Family{
+	{"unknown-runtimes", func(nodes int) *Topology { return Purchased(nodes, false) }},
+	{"known-runtimes", func(nodes int) *Topology { return Purchased(nodes, true) }},
+}
+
 func TestTopologies(t *testing.T) {
-	for _, family := range Families {
+	for _, family := range slices.Concat(Families, purchased) {
 		topology := family.Of(52)
-		if got, err := Cold(topology.Objects()); err != nil || got.Work != topology.Want {
+		if got, err := Cold(topology, topology.Objects()); err != nil || got.Work != topology.Want {
 			t.Errorf("%s: got %+v and error %v, want %+v", family.Name, got.Work, err, topology.Want)
 		}
 	}
@@ -16,11 +22,12 @@ func TestTopologies(t *testing.T) {
 
 // TestEvents checks that the cluster is full: pods start only on the GPUs that an event adds.
 func TestEvents(t *testing.T) {
-	f, err := NewFull(250)
+	f, err := NewFull(250, false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := map[string]Work{"a job ends": {Bound: gpusPerNode}, "a node joins": {Bound: gpusPerNode}}
+	want := map[string]Work{"a job ends": {Bound: gpusPerNode}, "a node joins": {Bound: gpusPerNode},
+		"a job preempts": {Evicted: 2 * (1 + gpusPerNode)}}
 	for _, e := range Events {
 		if _, got := f.After(e, 0); got != want[e.Name] {
 			t.Errorf("%s: got %+v, want %+v", e.Name, got, want[e.Name])
@@ -29,13 +36,14 @@ func TestEvents(t *testing.T) {
 }
 
 func BenchmarkCold(b *testing.B) {
-	for _, family := range Families {
-		for _, nodes := range []int{100, 1000} {
+	for _, family := range slices.Concat(Families, purchased) {
+		for _, nodes := range []int{100, 1000, 5000} {
 			b.Run(fmt.Sprint(family.Name, "/", nodes), func(b *testing.B) {
-				objects := family.Of(nodes).Objects()
+				topology := family.Of(nodes)
+				objects := topology.Objects()
 				var sum Result
 				for b.Loop() {
-					r, err := Cold(objects)
+					r, err := Cold(topology, objects)
 					if err != nil {
 						b.Fatal(err)
 					}
@@ -50,7 +58,13 @@ func BenchmarkCold(b *testing.B) {
 }
 
 func BenchmarkEvents(b *testing.B) {
-	f, err := NewFull(5000)
+	b.Run("unknown-runtimes", func(b *testing.B) { benchmarkEvents(b, false) })
+	b.Run("known-runtimes", func(b *testing.B) { benchmarkEvents(b, true) })
+}
+
+func benchmarkEvents(b *testing.B, knownRuntimes bool) {
+	b.Helper()
+	f, err := NewFull(5000, knownRuntimes)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -9,9 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/test/bench/usage"
 )
 
 // Full is a running manager of a cluster in which all GPUs are used, and whose node group has its maximum size. Each
@@ -42,11 +41,12 @@ var Events = []Event{
 		f.store(p)
 	}},
 	{"a job arrives", func(f *Full, round int) { f.store(f.addWaiting(round).objects(f.now)...) }},
-	{"a job ends", func(f *Full, round int) {
-		for _, o := range slices.Backward(f.topology.Jobs[round].objects(f.now)) {
-			f.handlerOf(o).OnDelete(f.objects[o.GetName()])
-		}
+	{"a job preempts", func(f *Full, round int) {
+		j := f.topology.addJob(f.teams[round%len(f.teams)], gpusPerNode, "", "")
+		j.Urgent = true
+		f.store(j.objects(f.now)...)
 	}},
+	{"a job ends", func(f *Full, round int) { f.remove(f.topology.Jobs[round]) }},
 	{"a node joins", func(f *Full, round int) { f.store(newNode(fmt.Sprint("new-", round), round)) }},
 	{"a quota changes", func(f *Full, round int) {
 		q := f.topology.Queues[0]
@@ -56,33 +56,29 @@ var Events = []Event{
 }
 
 // NewFull returns a cluster with a queue for every 25 nodes after its first decision. nodes is a multiple of 250.
-func NewFull(nodes int32) (*Full, error) {
-	m, err := newManager(&v1alpha1.Config{Defaults: v1alpha1.QueueDefaults{Scaling: &v1alpha1.Scaling{}},
-		NodeGroups: []v1alpha1.NodeGroup{{Name: "gpu", Provider: v1alpha1.ProviderAWS, MaxNodes: &nodes,
-			AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: "gpu"}}}})
+func NewFull(nodes int, knownRuntimes bool) (f *Full, err error) {
+	t := newTopology(nodes, Work{})
+	t.Purchased = true
+	f = &Full{topology: t, teams: t.addTeams(nodes/250, 10), now: epoch}
+	objects := f.populate()
+	if knownRuntimes {
+		t.declareRuntimes()
+	}
+	objects = append(objects, t.Objects()...)
+	f.objects = make(map[string]metav1.Object, len(objects))
+
+	before := usage.LiveHeap()
+	f.manager, err = newManager(t)
 	if err != nil {
 		return nil, err
 	}
-	t := newTopology(int(nodes), Work{})
-	f := &Full{manager: m, topology: t, teams: t.addTeams(len(t.Nodes)/250, 10), now: epoch}
-	group := cloud.Group{Name: "gpu", Zone: "us-east-1a", Max: len(t.Nodes), Desired: len(t.Nodes), PricePerHour: 30,
-		Template: cloud.NodeTemplate{MilliCPU: 96_000, Memory: 768e9, GPUs: gpusPerNode, Pods: 110}}
-	for _, node := range t.Nodes {
-		group.Instances = append(group.Instances, cloud.Instance{ID: "i-" + node, ProviderID: providerID(node),
-			Zone: group.Zone, InService: true, Launched: epoch.AddDate(0, -1, 0)})
-	}
-	objects := f.populate()
-	f.objects = make(map[string]metav1.Object, len(objects))
-
-	before := LiveHeap()
-	f.cache.SetGroups([]cloud.Group{group})
 	f.store(objects...)
 	f.decide(f.cache.Snapshot(f.now))
-	f.BytesPerPod = (LiveHeap() - before) / float64(10*nodes)
+	f.BytesPerPod = (usage.LiveHeap() - before) / float64(10*nodes)
 	return f, nil
 }
 
-// populate adds the jobs, and returns all objects.
+// populate adds the jobs, and returns the DaemonSet with its pods.
 func (f *Full) populate() []metav1.Object {
 	t := f.topology
 	set := &metav1.PartialObjectMetadata{ObjectMeta: metaOf(metav1.NamespaceSystem, "daemon", epoch)}
@@ -108,7 +104,7 @@ func (f *Full) populate() []metav1.Object {
 	for k := range len(t.Nodes) / 5 {
 		f.addWaiting(k)
 	}
-	return append(objects, t.Objects()...)
+	return objects
 }
 
 func (f *Full) addWaiting(k int) *Job {
@@ -116,11 +112,11 @@ func (f *Full) addWaiting(k int) *Job {
 }
 
 // After lets an event happen a second after the last one. It returns the time until there is a plan, whose pods it then
-// binds.
+// binds. A job that preempts is deleted again, so that its victims stay.
 func (f *Full) After(e Event, round int) (time.Duration, Work) {
 	f.now = f.now.Add(time.Second)
 	var p *plan.Plan
-	took := Thread(func() {
+	took := usage.Thread(func() {
 		e.happen(f, round)
 		p = f.decide(f.cache.Snapshot(f.now))
 	})
@@ -133,7 +129,19 @@ func (f *Full) After(e Event, round int) (time.Duration, Work) {
 			}
 		}
 	}
+	if last := f.topology.Jobs[len(f.topology.Jobs)-1]; last.Urgent {
+		f.remove(last)
+	}
 	return took, workOf(p)
+}
+
+func (f *Full) remove(j Job) {
+	for _, o := range slices.Backward(j.objects(f.now)) {
+		if stored := f.objects[o.GetName()]; stored != nil {
+			f.handlerOf(o).OnDelete(stored)
+			delete(f.objects, o.GetName())
+		}
+	}
 }
 
 // pod returns a copy of a pod.

@@ -14,6 +14,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/ray"
 )
 
@@ -57,6 +58,17 @@ func newNode(name string, pages int) *corev1.Node {
 	return n
 }
 
+// nodeGroup returns what the cloud lists if the nodes are Purchased.
+func (t *Topology) nodeGroup() cloud.Group {
+	group := cloud.Group{Name: "gpu", Zone: "us-east-1a", Max: len(t.Nodes), Desired: len(t.Nodes), PricePerHour: 30,
+		Template: cloud.NodeTemplate{MilliCPU: 96_000, Memory: 768e9, GPUs: gpusPerNode, Pods: 110}}
+	for _, node := range t.Nodes {
+		group.Instances = append(group.Instances, cloud.Instance{ID: "i-" + node, ProviderID: providerID(node),
+			Zone: group.Zone, InService: true, Launched: epoch.AddDate(0, -1, 0)})
+	}
+	return group
+}
+
 func providerID(node string) string { return "aws:///us-east-1a/i-" + node }
 
 // objects returns the owner of a job, and then its pods. Each queue has a namespace.
@@ -85,9 +97,16 @@ func (j Job) objects(created time.Time) []metav1.Object {
 func (j Job) owner(created time.Time) (metav1.Object, *metav1.OwnerReference) {
 	meta := metaOf(j.Queue, j.Name, created)
 	meta.Labels[v1alpha1.QueueLabel] = j.Queue
+	meta.Annotations = map[string]string{}
+	if j.Runtime > 0 {
+		meta.Annotations[v1alpha1.ExpectedRuntimeAnnotation] = j.Runtime.String()
+	}
+	if j.Urgent {
+		meta.Labels[v1alpha1.PriorityClassLabel] = v1alpha1.PriorityClassBuildPreemptible
+	}
 	pods, least := int32(len(j.Pods)), int32(j.Min) //nolint:gosec // a few hundred
 	if !j.Ray {
-		meta.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: strconv.Itoa(j.Min)}
+		meta.Annotations[v1alpha1.BatchMinMemberAnnotation] = strconv.Itoa(j.Min)
 		job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Parallelism: &pods, Template: template(j.GPUs)}}
 		return job, metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))
 	}

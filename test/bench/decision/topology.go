@@ -3,6 +3,7 @@ package decision
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 const gpusPerNode = 8
@@ -15,6 +16,8 @@ type Topology struct {
 	Jobs   []Job    `json:"jobs"` // the oldest first
 	// OnlyReclaim makes KAI Scheduler skip its other actions, as its own benchmark of the topology does.
 	OnlyReclaim bool `json:"onlyReclaim"`
+	// Purchased puts the nodes into a node group that has its maximum size. KAI Scheduler has none.
+	Purchased bool `json:"-"`
 	// Want is what one decision has to do.
 	Want Work `json:"-"`
 }
@@ -35,6 +38,10 @@ type Job struct {
 	Min   int      `json:"min"`
 	Pods  []string `json:"pods"` // the node of each; "" while it is pending
 	Ray   bool     `json:"ray"`  // a RayCluster: the first pod is its head, and has no GPU
+
+	// KAI Scheduler does not get these.
+	Runtime time.Duration `json:"-"` // expected; 0: unknown
+	Urgent  bool          `json:"-"` // it has a higher priority than the others
 }
 
 // Work counts pods.
@@ -67,6 +74,23 @@ func cycle(nodes int) *Topology {
 		t.addJob(teams[k%len(teams)], 1, node)
 	}
 	return t
+}
+
+// Purchased is the topology cycle on the nodes of a node group, where pods with known runtimes are placed by their end.
+func Purchased(nodes int, knownRuntimes bool) *Topology {
+	t := cycle(nodes)
+	t.Purchased = true
+	if knownRuntimes {
+		t.declareRuntimes()
+	}
+	return t
+}
+
+// declareRuntimes lets no job end within the next hour.
+func (t *Topology) declareRuntimes() {
+	for k := range t.Jobs {
+		t.Jobs[k].Runtime = time.Duration(8+k%47) * time.Hour
+	}
 }
 
 // singles has as many pending pods of one GPU as it has GPUs, which they all reclaim.

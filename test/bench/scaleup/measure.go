@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/capmgr/capmgr/test/bench/decision"
+	"github.com/capmgr/capmgr/test/bench/usage"
 	"github.com/capmgr/capmgr/test/bench/yardstick"
 )
 
@@ -30,7 +30,7 @@ func Measure(gangs, zones int, seed uint64) (Times, error) {
 	for _, g := range s.Gangs {
 		demand.Gangs = append(demand.Gangs, w.pods[g.Name])
 	}
-	out.Capmgr = decision.Processor(func() { out.Ours = resultOf(w.decide(s)) })
+	out.Capmgr = usage.Processor(func() { out.Ours = resultOf(w.decide(s)) })
 	estimated, err := yardstick.Estimate(demand)
 	out.Estimator, out.Theirs = estimated.ProcessorTime, Result{Gangs: len(demand.Gangs), Nodes: estimated.Nodes, Dollars: estimated.Price}
 	if err == nil && out.Ours.Gangs != out.Theirs.Gangs {
