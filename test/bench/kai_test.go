@@ -13,7 +13,7 @@ func TestRatiosAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, family := range decision.Families {
-		if ratio, err := recordedRatio(page, family.Name); err != nil {
+		if ratio, err := recordedRatio(page, family.Name); err != nil || ratio <= 0 {
 			t.Errorf("%s: got ratio %v and error %v", family.Name, ratio, err)
 		}
 	}
