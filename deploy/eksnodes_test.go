@@ -27,11 +27,13 @@ func partOf(t *testing.T, path, pattern string) []byte {
 // With Kubernetes 1.34 and without feature discovery, only the instance type says that a node of EKS has GPUs.
 func TestAgentRunsOnEKS(t *testing.T) {
 	affinity := &corev1.Affinity{}
-	if err := yaml.Unmarshal(partOf(t, "chart/templates/agent.yaml", `(?s) affinity:\n(.*?) *\{\{`), affinity); err != nil {
+	text := partOf(t, "chart/templates/agent.yaml", `(?s) affinity:\n(.*?) *\{\{`)
+	if err := yaml.Unmarshal(text, affinity); err != nil {
 		t.Fatal(err)
 	}
 	for instanceType, want := range map[string]bool{"g5.xlarge": true, "g5.48xlarge": true, "m5.xlarge": false} {
-		n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{corev1.LabelInstanceTypeStable: instanceType}}}
+		n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{
+			Labels: map[string]string{corev1.LabelInstanceTypeStable: instanceType}}}
 		if got, err := nodeaffinity.NewRequiredNodeAffinity(nil, affinity).Match(n); got != want || err != nil {
 			t.Errorf("%s: the agent runs: %v, %v; want %v", instanceType, got, err, want)
 		}

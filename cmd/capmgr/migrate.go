@@ -23,8 +23,8 @@ func newMigrateCommand() *cobra.Command {
 	kai := &cobra.Command{
 		Use:   "kai",
 		Short: "Move a cluster from KAI Scheduler to capmgr, or back",
-		Long: `Shows what the cluster has, what works unchanged with capmgr and what does not, and the steps that remain, with their
-commands. With --apply, it takes the steps, and asks before each one. That needs helm in the PATH.
+		Long: `Shows what the cluster has, what works unchanged with capmgr and what does not, and the steps that
+remain, with their commands. With --apply, it takes the steps, and asks before each one. That needs helm in the PATH.
 It can be repeated, and continues with what remains.
 
 Exit status: 0 no steps remain, 1 some do, 255 error.`,
@@ -86,7 +86,8 @@ func (o *migration) complete(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	o.target = migrate.Target{Kubeconfig: cmd.Flag("kubeconfig").Value.String(), Context: cmd.Flag("context").Value.String()}
+	o.target = migrate.Target{Kubeconfig: cmd.Flag("kubeconfig").Value.String(),
+		Context: cmd.Flag("context").Value.String()}
 	o.answers, o.out = bufio.NewScanner(cmd.InOrStdin()), cmd.OutOrStdout()
 	o.client, err = connect(tuned(rc))
 	return err
@@ -137,7 +138,9 @@ func (o *migration) run(ctx context.Context) error {
 func (o *migration) takeSteps(ctx context.Context, p migrate.Plan) error {
 	var asked []string
 	for {
-		k := slices.IndexFunc(p.Remaining, func(s migrate.Step) bool { return !s.Optional || !slices.Contains(asked, s.Title) })
+		k := slices.IndexFunc(p.Remaining, func(s migrate.Step) bool {
+			return !s.Optional || !slices.Contains(asked, s.Title)
+		})
 		if k < 0 {
 			break
 		}

@@ -19,7 +19,8 @@ func TestPlanWithNodesToCome(t *testing.T) {
 	block := func(lasts time.Duration) func(*simulate.ClusterSnapshot) {
 		return func(s *simulate.ClusterSnapshot) {
 			g, start := &s.NodeGroups[0], s.Time.Add(3*time.Hour)
-			g.CapacityType, g.Reservations = cloud.Reserved, []cloud.Reservation{{ID: "cr-1", Zone: g.Zone, Available: 2,
+			g.CapacityType = cloud.Reserved
+			g.Reservations = []cloud.Reservation{{ID: "cr-1", Zone: g.Zone, Available: 2,
 				Start: start, End: start.Add(lasts), ReclaimAt: start.Add(lasts - 30*time.Minute)}}
 		}
 	}
@@ -39,12 +40,14 @@ func TestPlanWithNodesToCome(t *testing.T) {
 		}, hugePages, "It would start in about 4m"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, path := newWorld(t, "testdata/plan.yaml").ClusterSnapshot(), filepath.Join(t.TempDir(), "cluster.json.gz")
+			s := newWorld(t, "testdata/plan.yaml").ClusterSnapshot()
+			path := filepath.Join(t.TempDir(), "cluster.json.gz")
 			tc.change(s)
 			if err := writeSnapshot(nil, path, s); err != nil {
 				t.Fatal(err)
 			}
-			manifest := strings.ReplaceAll(job("train", "research", "2", "1h"), "nvidia.com/gpu", tc.requests+"nvidia.com/gpu")
+			manifest := strings.ReplaceAll(job("train", "research", "2", "1h"),
+				"nvidia.com/gpu", tc.requests+"nvidia.com/gpu")
 			var out strings.Builder
 			err := localPlan{snapshot: path, namespace: "default", output: "text"}.
 				try(t.Context(), &out, cli.Workloads{Manifests: []byte(manifest)})

@@ -20,8 +20,9 @@ func (d *Doctor) checkKAI(ctx context.Context) (findings []Finding, err error) {
 	for _, b := range binders {
 		if b.flag("resource-reservation-namespace") != "" {
 			findings = append(findings, Finding{Severity: Warning, Object: b.String(),
-				Message: "is the binder of KAI Scheduler, which deletes running pods to which capmgr gives a part of a GPU",
-				Remedy:  "capmgr migrate kai --kai-namespace " + b.deployment.Namespace})
+				Message: "is the binder of KAI Scheduler, " +
+					"which deletes running pods to which capmgr gives a part of a GPU",
+				Remedy: "capmgr migrate kai --kai-namespace " + b.deployment.Namespace})
 		}
 	}
 	if d.Config.DefaultQueue != "default" || !slices.Contains(d.Config.SchedulerNames, batchScheduler) {
@@ -33,8 +34,9 @@ func (d *Doctor) checkKAI(ctx context.Context) (findings []Finding, err error) {
 	}
 	if err == nil {
 		findings = append(findings, Finding{Severity: Info, Object: "queue/default-queue",
-			Message: "is the default queue of KAI Scheduler; its limits do not apply to workloads without a queue label",
-			Remedy:  d.upgrade() + " --set configOverrides.defaultQueue=default-queue"})
+			Message: "is the default queue of KAI Scheduler; " +
+				"its limits do not apply to workloads without a queue label",
+			Remedy: d.upgrade() + " --set configOverrides.defaultQueue=default-queue"})
 	}
 	return findings, nil
 }

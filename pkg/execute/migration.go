@@ -99,8 +99,8 @@ func (m Migration) scale(ctx context.Context, a migrate.Scale) error {
 	return nil
 }
 
-// isScaled reports whether a Deployment is available, or has no pods for 0 replicas. Its status does not count pods that
-// are terminating, which can still write.
+// isScaled reports whether a Deployment is available, or has no pods for 0 replicas. Its status does not count pods
+// that are terminating, which can still write.
 func (m Migration) isScaled(ctx context.Context, d *appsv1.Deployment, replicas int32) (bool, error) {
 	if replicas > 0 {
 		err := m.Client.Get(ctx, client.ObjectKeyFromObject(d), d)
@@ -154,10 +154,11 @@ func (m Migration) replacePod(ctx context.Context, a migrate.ReplacePod) error {
 	if !deleted {
 		return err
 	}
-	_ = wait.PollUntilContextTimeout(ctx, migrationInterval, replacementTimeout, true, func(context.Context) (bool, error) {
+	create := func(context.Context) (bool, error) {
 		err = m.Client.Create(ctx, a.New.DeepCopy())
 		return !apierrors.IsAlreadyExists(err), nil
-	})
+	}
+	_ = wait.PollUntilContextTimeout(ctx, migrationInterval, replacementTimeout, true, create) // err says more
 	if err != nil {
 		a.New.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Pod"))
 		manifest, _ := yaml.Marshal(a.New) // a pod can be encoded

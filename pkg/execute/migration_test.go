@@ -24,8 +24,9 @@ import (
 // KAI's binder deletes the running pods of each group that has no reservation pod.
 func TestReleaseRemovesLabelOfKAI(t *testing.T) {
 	pod := func(namespace, name, group, annotation string) *corev1.Pod {
-		return &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}, ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name,
-			Labels: map[string]string{v1alpha1.GPUGroupLabel: group}, Annotations: map[string]string{annotation: group}}}
+		return &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}, ObjectMeta: metav1.ObjectMeta{
+			Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.GPUGroupLabel: group},
+			Annotations: map[string]string{annotation: group}}}
 	}
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), rayv1.AddToScheme(scheme)); err != nil {
@@ -73,7 +74,7 @@ func TestReplacePod(t *testing.T) {
 					Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Image: image}}}}
 			}
 			requests := 0
-			create := func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.CreateOption) error {
+			create := func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 				requests++
 				if requests == tc.refusedAt {
 					return errors.New("refused")
@@ -81,11 +82,12 @@ func TestReplacePod(t *testing.T) {
 				if !tc.noWebhook {
 					o.SetAnnotations(map[string]string{v1alpha1.VisibleGPUsAnnotation: ""})
 				}
-				return c.Create(ctx, o, options...)
+				return c.Create(ctx, o, opts...)
 			}
 			c := fake.NewClientBuilder().WithObjects(pod("old", tc.node)).
 				WithInterceptorFuncs(interceptor.Funcs{Create: create}).Build()
-			step := migrate.Step{Actions: []migrate.Action{migrate.ReplacePod{Old: pod("old", ""), New: pod("new", "")}}}
+			replace := migrate.ReplacePod{Old: pod("old", ""), New: pod("new", "")}
+			step := migrate.Step{Actions: []migrate.Action{replace}}
 			err := Migration{Client: c}.Take(t.Context(), step)
 			if (err != nil) != (tc.wantInError != "") || err != nil && !strings.Contains(err.Error(), tc.wantInError) {
 				t.Errorf("got %v, want an error with %q", err, tc.wantInError)

@@ -25,7 +25,8 @@ func BackToKAI(c *Cluster) (Plan, error) {
 
 	controlled, bare := byController(c.podsWith(c.needsManager))
 	p.add(deletePending("Replace pending pods that only capmgr can start",
-		"Their controllers create them again for KAI Scheduler, unless a template names the scheduler capmgr.", controlled))
+		"Their controllers create them again for KAI Scheduler, unless a template names the scheduler capmgr.",
+		controlled))
 	if len(bare) > 0 {
 		p.Different = append(p.Different, Difference{"Only capmgr can start " + somePods(bare) + ".",
 			"Create them again with the scheduler name " + c.schedulerName() + " when KAI Scheduler runs."})
@@ -36,7 +37,8 @@ func BackToKAI(c *Cluster) (Plan, error) {
 		Why: []string{"Each of them keeps a GPU."}, Actions: deleteByNamespace(unused)})
 	if len(used) > 0 {
 		p.Different = append(p.Different, Difference{
-			"Running pods share " + plan.Count(len(used), "GPU") + " that capmgr holds, and KAI Scheduler does not release.",
+			"Running pods share " + plan.Count(len(used), "GPU") +
+				" that capmgr holds, and KAI Scheduler does not release.",
 			"Keep the namespace " + c.ManagerNamespace + ", and run this command again when they have ended."})
 	}
 	return p, nil
@@ -45,7 +47,8 @@ func BackToKAI(c *Cluster) (Plan, error) {
 // removeManager returns the step without which KAI Scheduler must not start.
 func (c *Cluster) removeManager() Step {
 	s := Step{Title: "Stop capmgr, and undo its changes", Why: []string{
-		"Running pods go on. They lose the label " + v1alpha1.GPUGroupLabel + ", for which KAI's binder would delete them."}}
+		"Running pods go on. They lose the label " + v1alpha1.GPUGroupLabel +
+			", for which KAI's binder would delete them."}}
 	d := c.Manager()
 	hasWebhook := slices.ContainsFunc(c.Webhooks, func(w Webhook) bool { return w.Name == manager })
 	if d != nil && runs(d) {

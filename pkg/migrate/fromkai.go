@@ -89,7 +89,8 @@ func (c *Cluster) deleteLeftovers() Step {
 	_, unused := c.holders(gpusharing.ReservedGroup)
 	scaling := c.podsWith(func(p *corev1.Pod) bool { return p.Namespace == scalingNamespace })
 	return Step{Title: "Delete the pods that KAI Scheduler has left", Optional: true,
-		Why:     []string{"Reservation pods whose GPU no pod shares keep it, and scaling pods make autoscalers add nodes."},
+		Why: []string{
+			"Reservation pods whose GPU no pod shares keep it, and scaling pods make autoscalers add nodes."},
 		Actions: deleteByNamespace(slices.Concat(unused, scaling))}
 }
 
@@ -103,7 +104,8 @@ func (c *Cluster) install(i Installation) Step {
 		if i.ConfigFile != "" {
 			helm = append(helm, "--set-file", "config="+strings.ReplaceAll(i.ConfigFile, ",", `\,`))
 		}
-		if slices.ContainsFunc(kaiPriorityClasses, func(n string) bool { return slices.Contains(c.PriorityClasses, n) }) {
+		exists := func(class string) bool { return slices.Contains(c.PriorityClasses, class) }
+		if slices.ContainsFunc(kaiPriorityClasses, exists) {
 			helm = append(helm, "--set", "priorityClasses=false")
 		}
 		if c.defaultQueue() != "default" || slices.Contains(c.Queues, "default") {
@@ -112,7 +114,8 @@ func (c *Cluster) install(i Installation) Step {
 		return Step{Title: "Install capmgr", Actions: []Action{slices.Concat(helm, values, i.Flags)},
 			Why: append([]string{"It takes the queues and priority classes that exist."}, why...)}
 	}
-	s := Step{Title: "Let capmgr take the place of KAI Scheduler", Why: append([]string{"It is installed already."}, why...)}
+	s := Step{Title: "Let capmgr take the place of KAI Scheduler",
+		Why: append([]string{"It is installed already."}, why...)}
 	s.Optional = runs(d) && slices.Contains(c.Config.SchedulerNames, c.schedulerName())
 	if release := releaseOf(d); release != "" && len(values) > 0 {
 		s.Actions = append(s.Actions, slices.Concat(Helm{"upgrade", release}, i.Chart,
@@ -128,7 +131,8 @@ func (c *Cluster) install(i Installation) Step {
 func (c *Cluster) overrides() (flags Helm, why []string) {
 	if name := c.schedulerName(); c.Config.SchedulerNames[0] != name {
 		others := slices.DeleteFunc(slices.Clone(c.Config.SchedulerNames), func(n string) bool { return n == name })
-		flags = append(flags, "--set", "configOverrides.schedulerNames={"+strings.Join(append([]string{name}, others...), ",")+"}")
+		names := strings.Join(append([]string{name}, others...), ",")
+		flags = append(flags, "--set", "configOverrides.schedulerNames={"+names+"}")
 		why = append(why, "New Ray pods keep the scheduler name "+name+", so that KAI Scheduler can take them back.")
 	}
 	if queue := c.defaultQueue(); queue != c.Config.DefaultQueue {

@@ -99,8 +99,9 @@ func TestSteps(t *testing.T) {
 		"file":              {func(cluster) {}, `--set-file 'config=a\,b.yaml'`, "priorityClasses=false"},
 		"default queue of KAI": {func(cluster) {},
 			"--set configOverrides.defaultQueue=default-queue", ""},
-		"default queue of the user": {func(c cluster) { c.Config.DefaultQueue = "team" }, "Install", "defaultQueue=default-queue"},
-		"no default queue":          {func(c cluster) { c.Queues = nil }, "Install", "defaultQueue="},
+		"default queue of the user": {func(c cluster) { c.Config.DefaultQueue = "team" },
+			"Install", "defaultQueue=default-queue"},
+		"no default queue": {func(c cluster) { c.Queues = nil }, "Install", "defaultQueue="},
 		"another scheduler name": {func(c cluster) { c.scheduler("--scheduler-name=gpus") },
 			"schedulerNames={gpus,capmgr,kai-scheduler}", ""},
 		"scheduler name that is none": {func(c cluster) { c.scheduler(`"--scheduler-name=a},b=c"`) },
@@ -113,10 +114,12 @@ func TestSteps(t *testing.T) {
 			"Put kai-scheduler first in schedulerNames", "helm "},
 		"webhooks of others": {func(c cluster) {
 			c.scheduler("")
-			c.Webhooks = []migrate.Webhook{{"Kind", "ours", []string{"kai/scheduler"}}, {"Kind", "theirs", []string{"kai/other"}}}
+			c.Webhooks = []migrate.Webhook{{"Kind", "ours", []string{"kai/scheduler"}},
+				{"Kind", "theirs", []string{"kai/other"}}}
 		}, "kubectl delete kind ours", "theirs"},
 		"KubeRay without Helm": {func(c cluster) {
-			c.deploy("namespace: ray, name: operator", "name: kuberay-operator, args: [--batch-scheduler, kai-scheduler]")
+			c.deploy("namespace: ray, name: operator",
+				"name: kuberay-operator, args: [--batch-scheduler, kai-scheduler]")
 		}, "Set the flag --batch-scheduler= of deployment/operator", "helm upgrade"},
 		"reservation pod of a pod with two GPUs": {func(c cluster) {
 			c.pod("namespace: kai-resource-reservation, name: used, labels: {runai-gpu-group: g}", "nodeName: node")
@@ -132,14 +135,21 @@ func TestDifferences(t *testing.T) {
 	fromKAI := func(c *migrate.Cluster) (migrate.Plan, error) { return migrate.FromKAI(c, migrate.Installation{}) }
 	shard := func(spec string) func(cluster) { return func(c cluster) { c.shard(spec) } }
 	checkPlans(t, fromKAI, map[string]planCase{
-		"default shard": {shard("partitionLabelValue: '', plugins: {}, placementStrategy: {gpu: binpack}"), "", "missing"},
-		"node pool":     {shard("partitionLabelValue: a"), "Node pools, in schedulingshard/s: missing", ""},
-		"history":       {shard("usageDBConfig: {clientType: prometheus}"), "Time-based fair share", ""},
-		"NUMA":          {shard("plugins: {numa: {enabled: true}}"), "NUMA-aware placement", ""},
-		"plugin":        {shard("plugins: {gpuspread: {enabled: true}}"), "Configured plugins", "NUMA"},
-		"spread":        {shard("placementStrategy: {gpu: spread}"), "topologySpreadConstraints", ""},
+		"default shard": {shard("partitionLabelValue: '', plugins: {}, placementStrategy: {gpu: binpack}"),
+			"", "missing"},
+		"node pool": {shard("partitionLabelValue: a"), "Node pools, in schedulingshard/s: missing", ""},
+		"history":   {shard("usageDBConfig: {clientType: prometheus}"), "Time-based fair share", ""},
+		"NUMA":      {shard("plugins: {numa: {enabled: true}}"), "NUMA-aware placement", ""},
+		"plugin":    {shard("plugins: {gpuspread: {enabled: true}}"), "Configured plugins", "NUMA"},
+		"spread":    {shard("placementStrategy: {gpu: spread}"), "topologySpreadConstraints", ""},
 		"MPS": {func(c cluster) { c.pod("namespace: ml, name: p, annotations: {mps: 'true'}", ofKAI) },
 			"MPS, in pod/ml/p", ""},
+		"Grove": {func(c cluster) {
+			group := decode[map[string]any](c.t,
+				"metadata: {name: g, ownerReferences: [{apiVersion: grove.io/v1, kind: PodCliqueSet}]}")
+			c.PodGroups = []unstructured.Unstructured{{Object: *group}}
+			c.pod("name: p, annotations: {pod-group-name: g}", ofKAI)
+		}, "Gangs of 1 PodCliqueSet: missing", "workloads:"},
 		"project":     {func(c cluster) { c.pod("name: p, labels: {project: a}", ofKAI) }, "label project", ""},
 		"queue label": {func(c cluster) { c.scheduler("--queue-label-key, team") }, "Queues by the label team", ""},
 		"priorities": {func(c cluster) { c.scheduler("--default-priorities-configmap-name, p") },

@@ -78,7 +78,8 @@ func asWritten(old *corev1.Pod) *corev1.Pod {
 		for k := range containers {
 			c := &containers[k]
 			c.Env = slices.DeleteFunc(c.Env, func(v corev1.EnvVar) bool {
-				return v.ValueFrom != nil && v.ValueFrom.ConfigMapKeyRef != nil && ofKAI(v.ValueFrom.ConfigMapKeyRef.Name)
+				return v.ValueFrom != nil && v.ValueFrom.ConfigMapKeyRef != nil &&
+					ofKAI(v.ValueFrom.ConfigMapKeyRef.Name)
 			})
 			c.EnvFrom = slices.DeleteFunc(c.EnvFrom, func(s corev1.EnvFromSource) bool {
 				return s.ConfigMapRef != nil && ofKAI(s.ConfigMapRef.Name)

@@ -61,7 +61,7 @@ func (c *Cluster) unchanged() (items []string) {
 	if len(classes) > 0 {
 		items = append(items, "priority classes: "+some(classes))
 	}
-	if kinds := c.workloads(); len(kinds) > 0 {
+	if kinds := c.workloads(false); len(kinds) > 0 {
 		items = append(items, "workloads: "+strings.Join(kinds, ", "))
 	}
 	if used, _ := c.holders(gpusharing.ReservedGroup); len(used) > 0 {
@@ -71,8 +71,11 @@ func (c *Cluster) unchanged() (items []string) {
 	return items
 }
 
-// workloads counts the top owners of pods by kind. They own KAI's PodGroups.
-func (c *Cluster) workloads() (counts []string) {
+// withoutGangs are the API groups of Grove, Dynamo and Knative, of whose workloads only KAI Scheduler makes gangs.
+var withoutGangs = []string{"grove.io", "nvidia.com", "serving.knative.dev"}
+
+// workloads counts by kind the top owners of pods that lose their gang, or the others. They own KAI's PodGroups.
+func (c *Cluster) workloads(loseGang bool) (counts []string) {
 	topOwners := map[string]metav1.OwnerReference{}
 	for _, g := range c.PodGroups {
 		if owners := g.GetOwnerReferences(); len(owners) > 0 {
@@ -87,7 +90,9 @@ func (c *Cluster) workloads() (counts []string) {
 		} else if controller := metav1.GetControllerOf(p); controller != nil {
 			owner = *controller
 		}
-		if key := p.Namespace + "/" + owner.Kind + "/" + owner.Name; !seen[key] {
+		group, _, _ := strings.Cut(owner.APIVersion, "/")
+		key := p.Namespace + "/" + owner.Kind + "/" + owner.Name
+		if !seen[key] && slices.Contains(withoutGangs, group) == loseGang {
 			seen[key] = true
 			byKind[owner.Kind]++
 		}
@@ -122,7 +127,8 @@ func (c *Cluster) differences() (found []Difference) {
 		place := ", in schedulingshard/" + shard.GetName() + ": missing in capmgr."
 		for _, f := range shardFeatures {
 			value, _, _ := unstructured.NestedFieldNoCopy(spec, f.field...)
-			if fields, isObject := value.(map[string]any); value != nil && value != "" && (!isObject || len(fields) > 0) {
+			fields, isObject := value.(map[string]any)
+			if value != nil && value != "" && (!isObject || len(fields) > 0) {
 				found = append(found, Difference{f.feature + place, f.remedy})
 			}
 		}
@@ -154,6 +160,10 @@ func (c *Cluster) podDifferences() (found []Difference) {
 			found = append(found, Difference{f.feature + ", in " + somePods(pods) + ": missing in capmgr.", f.remedy})
 		}
 	}
+	if kinds := c.workloads(true); len(kinds) > 0 {
+		found = append(found, Difference{"Gangs of " + strings.Join(kinds, ", ") + ": missing in capmgr.",
+			"Their pods start one by one. Give their queues a quota for all of them."})
+	}
 	return found
 }
 
@@ -163,7 +173,8 @@ func (c *Cluster) settingDifferences() (found []Difference) {
 			"Add the label " + v1alpha1.QueueLabel + " to workloads before you move."})
 	}
 	if name := c.kaiFlag("default-priorities-configmap-name"); name != "" {
-		found = append(found, Difference{"Default priority classes in configmap/" + name + ": capmgr does not read them.",
+		found = append(found, Difference{
+			"Default priority classes in configmap/" + name + ": capmgr does not read them.",
 			"Copy them to workloadKinds in the configuration."})
 	}
 	if c.Config.Webhook == nil && slices.ContainsFunc(c.scheduledPods(), func(p *corev1.Pod) bool {

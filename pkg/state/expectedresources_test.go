@@ -16,10 +16,12 @@ func TestResourcesAfterNewLaunchVersion(t *testing.T) {
 		resource     corev1.ResourceName
 		want         string
 	}{
-		"of the earlier node":    {"g5.xlarge", nil, "ephemeral-storage", "80Gi"},
-		"of the launch template": {"g5.xlarge", map[string]string{"ephemeral-storage": "177Gi"}, "ephemeral-storage", "177Gi"},
-		"new interfaces":         {"g5.xlarge", map[string]string{"vpc.amazonaws.com/efa": "1"}, "vpc.amazonaws.com/efa", "1"},
-		"another instance type":  {"g5.2xlarge", nil, "ephemeral-storage", "0"},
+		"of the earlier node": {"g5.xlarge", nil, "ephemeral-storage", "80Gi"},
+		"of the launch template": {"g5.xlarge", map[string]string{"ephemeral-storage": "177Gi"},
+			"ephemeral-storage", "177Gi"},
+		"new interfaces": {"g5.xlarge", map[string]string{"vpc.amazonaws.com/efa": "1"},
+			"vpc.amazonaws.com/efa", "1"},
+		"another instance type": {"g5.2xlarge", nil, "ephemeral-storage", "0"},
 	} {
 		c, g := newCacheAfterNode(true), group("g5-a", "us-east-1a")
 		g.LaunchVersion, g.InstanceType, g.Template.Resources = "lt:2", tc.instanceType, tc.declared

@@ -28,9 +28,11 @@ func boundByKAI(name, part string, groups ...string) *corev1.Pod {
 	p.Labels = map[string]string{v1alpha1.GPUGroupLabel: groups[0]}
 	if len(groups) == 2 {
 		p.Annotations[v1alpha1.GPUFractionDevicesAnnotation] = "2"
-		p.Labels = map[string]string{"runai-gpu-group/" + groups[0]: groups[0], "runai-gpu-group/" + groups[1]: groups[1]}
+		p.Labels = map[string]string{"runai-gpu-group/" + groups[0]: groups[0],
+			"runai-gpu-group/" + groups[1]: groups[1]}
 	}
-	p.Spec = corev1.PodSpec{NodeName: "n", SchedulerName: "kai-scheduler", Containers: []corev1.Container{{Name: "main"}}}
+	p.Spec = corev1.PodSpec{NodeName: "n", SchedulerName: "kai-scheduler",
+		Containers: []corev1.Container{{Name: "main"}}}
 	return p
 }
 
@@ -67,7 +69,8 @@ func TestReservationPodsOfKAI(t *testing.T) {
 				}
 			})
 			n := node("n")
-			n.CreationTimestamp, n.Status.Allocatable[v1alpha1.GPUResource] = metav1.NewTime(noon), resource.MustParse("4")
+			n.CreationTimestamp = metav1.NewTime(noon)
+			n.Status.Allocatable[v1alpha1.GPUResource] = resource.MustParse("4")
 			c.Nodes().OnAdd(n, false)
 			for _, p := range tc.pods {
 				c.Pods().OnAdd(p, false)
