@@ -12,7 +12,9 @@ const (
 	Cluster      Place = "TestGuides in test/e2e"                // API server, KubeRay and fake AWS
 	Installation Place = "TestInstallation in test/e2e"          // the chart
 	Upgrade      Place = "TestUpgradeOfInstallation in test/e2e" // an earlier version, or no Helm
+	Migration    Place = "TestMovingFromKAI in test/e2e"         // stand-ins for KAI Scheduler
 	Kind         Place = "make test-kind"
+	Moto         Place = "make test-moto"
 	Nowhere      Place = "no test"
 )
 
@@ -31,7 +33,11 @@ var rules = []struct {
 	{"docs/getting-started-kind.md", `export PATH=`, Nowhere, "the test has its own"},
 	{"docs/getting-started-kind.md", ``, Kind, ""},
 
-	{"", `(export AWS_REGION=.*|aws|eksctl|deploy/eks/(eksctl|role)\.sh) `, Nowhere, "needs an AWS account"},
+	{"", `capmgr migrate kai`, Migration, ""},
+
+	{"", `aws cloudformation `, Nowhere, "needs an AWS account"},
+	{"", `(aws|deploy/eks/(eksctl|role)\.sh) `, Moto, ""},
+	{"", `(export AWS_REGION=.*|eksctl) `, Nowhere, "needs an AWS account"},
 	{"", `terraform `, Nowhere, "needs an AWS account; make verify-terraform checks the module"},
 	{"", `skopeo `, Nowhere, "needs a registry"},
 	{"", `helm (repo add|install nvdp|(install|upgrade) kuberay-operator) `, Nowhere, "needs the Internet"},
