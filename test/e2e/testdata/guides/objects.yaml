@@ -23,26 +23,6 @@ kind: DeviceClass
 metadata: {name: gpu.nvidia.com}
 spec: {}
 ---
-# docs/moving-from-kai.md
-apiVersion: v1
-kind: Namespace
-metadata: {name: kai-scheduler}
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: kai-operator, namespace: kai-scheduler}
-spec:
-  replicas: 1
-  selector: {matchLabels: {app: kai-operator}}
-  template:
-    metadata: {labels: {app: kai-operator}}
-    spec:
-      containers: [{name: main, image: example}]
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingWebhookConfiguration
-metadata: {name: kai-queue-validation}
----
 # docs/moving-from-kueue.md
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
