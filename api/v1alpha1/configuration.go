@@ -81,6 +81,11 @@ type Scheduling struct {
 	// neither runs in the cluster. Default: false.
 	MarkUnschedulable bool `json:"markUnschedulable,omitempty"`
 
+	// WaitForConfigMaps keeps a pod pending until the ConfigMaps that it requires exist, as KAI Scheduler does. Otherwise
+	// the pod holds its GPUs while the kubelet waits for them. The chart then allows capmgr to list the ConfigMaps of all
+	// namespaces. Default: false.
+	WaitForConfigMaps bool `json:"waitForConfigMaps,omitempty"`
+
 	// MaxEvictionsPerCycle is the number of pods that one cycle evicts at most. The evictions for one gang are not
 	// split: a cycle exceeds the limit if a single gang needs more. Default: 256.
 	MaxEvictionsPerCycle *int32 `json:"maxEvictionsPerCycle,omitempty"`

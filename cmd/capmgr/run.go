@@ -126,6 +126,11 @@ func addRunnables(ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config
 	if err := cluster.watchCustomResources(ctx, mgr.GetCache()); err != nil {
 		return err
 	}
+	if config.Scheduling.WaitForConfigMaps {
+		if err := cluster.watchConfigMaps(); err != nil {
+			return err
+		}
+	}
 	uncached, err := newClient(rc)
 	if err != nil {
 		return err

@@ -284,6 +284,24 @@ var nodeCases = map[string]func(*placement){
 		c.pod("p", "", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]")
 		c.expect("p on b")
 	},
+	"a pod waits for its ConfigMap, and equal pods do not": func(c *placement) {
+		configMaps, settings := c.cache.ConfigMaps(), &metav1.PartialObjectMetadata{}
+		c.decode(settings, "settings", "metadata: {namespace: ml}")
+		for name, optional := range map[string]bool{"p": false, "q": true} {
+			pod, err := state.TrimKeepingConfigMaps(c.decode(&corev1.Pod{}, name, fmt.Sprintf(`metadata: {namespace: ml},
+				spec: {schedulerName: capmgr, containers: [{name: main}],
+				volumes: [{name: v, configMap: {name: settings, optional: %t}}]}`, optional)))
+			if err != nil {
+				c.Fatal(err)
+			}
+			c.cache.Pods().OnAdd(pod, true)
+		}
+		c.expect("q on a, p NoNodeFits")
+		configMaps.OnAdd(settings, false)
+		c.expect("p on a, q on a")
+		configMaps.OnDelete(settings)
+		c.expect("q on a, p NoNodeFits")
+	},
 	"task priority": func(c *placement) {
 		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
 			"metadata: {namespace: ml}, spec: {schedulingPolicy: {gang: {minCount: 1}}}"), true)

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -48,6 +50,8 @@ type Cache struct {
 
 	queueHistory queueHistory
 	refusedBinds map[string]time.Time // by node
+
+	configMaps map[types.NamespacedName]bool // nil: they are not watched
 }
 
 // New returns an empty cache.

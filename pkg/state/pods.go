@@ -225,6 +225,9 @@ func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 	b.setSharedGPUs(out, p.sharedGPUs)
 	out.GPUGroups, out.HeldGPU = b.cache.gpuGroupsOf(p), p.heldGPU
 	p.class = out.Class // kubelets reject pods by it
+	if b.cache.configMaps != nil && node == "" {
+		b.checkConfigMaps(out)
+	}
 	return out
 }
 

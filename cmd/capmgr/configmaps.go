@@ -1,0 +1,23 @@
+package main
+
+import (
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/pkg/state"
+)
+
+// watchConfigMaps lets pods wait for their ConfigMaps. It reads only metadata, and must be called before Start.
+func (c *clusterState) watchConfigMaps() error {
+	if err := c.informers.Core().V1().Pods().Informer().SetTransform(state.TrimKeepingConfigMaps); err != nil {
+		return fmt.Errorf("watch the ConfigMaps of pods: %w", err)
+	}
+	informer := c.metadataInformers.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps")).Informer()
+	registration, err := informer.AddEventHandler(c.cache.ConfigMaps())
+	if err != nil {
+		return fmt.Errorf("watch ConfigMaps: %w", err)
+	}
+	c.hasSynced = append(c.hasSynced, registration.HasSynced)
+	return nil
+}

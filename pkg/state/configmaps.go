@@ -1,0 +1,107 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// ConfigMaps returns the event handler for the metadata of ConfigMaps. From then on, a pod waits for those that it
+// requires. The informer of pods needs the transform TrimKeepingConfigMaps for that.
+func (c *Cache) ConfigMaps() cache.ResourceEventHandler {
+	c.changeAll(func() { c.configMaps = map[types.NamespacedName]bool{} })
+	set := func(m *metav1.PartialObjectMetadata, exists bool) {
+		key := types.NamespacedName{Namespace: m.Namespace, Name: m.Name}
+		c.changeIf(func() (changed bool) {
+			if c.configMaps[key] == exists {
+				return false
+			}
+			c.configMaps[key] = true
+			if !exists {
+				delete(c.configMaps, key)
+			}
+			for _, p := range c.pods.byNamespace[m.Namespace] {
+				if p.ours && p.object.Spec.NodeName == "" && slices.Contains(requiredConfigMaps(p.object), m.Name) {
+					c.last.markPod(p)
+					changed = true
+				}
+			}
+			return changed
+		})
+	}
+	return handler(
+		func(m *metav1.PartialObjectMetadata) { set(m, true) },
+		func(m *metav1.PartialObjectMetadata) { set(m, false) })
+}
+
+// TrimKeepingConfigMaps is Trim, but a pending pod keeps the names of the ConfigMaps that it requires, as sources of
+// the environment of its first container.
+func TrimKeepingConfigMaps(o any) (any, error) {
+	p, ok := o.(*corev1.Pod)
+	if !ok || p.Spec.NodeName != "" || len(p.Spec.Containers) == 0 {
+		return Trim(o)
+	}
+	var sources []corev1.EnvFromSource
+	for _, name := range requiredConfigMaps(p) {
+		source := &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}
+		sources = append(sources, corev1.EnvFromSource{ConfigMapRef: source})
+	}
+	_, err := Trim(p)
+	p.Spec.Containers[0].EnvFrom = sources
+	return p, err
+}
+
+// requiredConfigMaps returns the names of the ConfigMaps without which the kubelet does not start a pod, sorted.
+func requiredConfigMaps(p *corev1.Pod) (names []string) {
+	add := func(name string, optional *bool) {
+		if !ptr.Deref(optional, false) {
+			names = append(names, name)
+		}
+	}
+	for _, v := range p.Spec.Volumes {
+		if m := v.ConfigMap; m != nil {
+			add(m.Name, m.Optional)
+		}
+		for _, source := range ptr.Deref(v.Projected, corev1.ProjectedVolumeSource{}).Sources {
+			if m := source.ConfigMap; m != nil && m.Name != rootCAConfigMap {
+				add(m.Name, m.Optional)
+			}
+		}
+	}
+	for _, c := range slices.Concat(p.Spec.InitContainers, p.Spec.Containers) {
+		for _, source := range c.EnvFrom {
+			if m := source.ConfigMapRef; m != nil {
+				add(m.Name, m.Optional)
+			}
+		}
+		for _, variable := range c.Env {
+			if m := ptr.Deref(variable.ValueFrom, corev1.EnvVarSource{}).ConfigMapKeyRef; m != nil {
+				add(m.Name, m.Optional)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// rootCAConfigMap is part of the volume for the token of a ServiceAccount. Kubernetes creates it in every namespace.
+const rootCAConfigMap = "kube-root-ca.crt"
+
+// checkConfigMaps makes a pending pod fit no node while it lacks a ConfigMap, so that nothing is evicted or bought for it.
+func (b *builder) checkConfigMaps(p *snapshot.Pod) {
+	for _, name := range requiredConfigMaps(p.Object) {
+		if !b.cache.configMaps[types.NamespacedName{Namespace: p.Namespace, Name: name}] {
+			p.DeviceError = cmp.Or(p.DeviceError, "ConfigMap "+name+" does not exist")
+			// Decisions share the results of equal pods. This class sorts first, and so stands for the group of the pod.
+			p.Class = "-" + p.UID
+			return
+		}
+	}
+}
