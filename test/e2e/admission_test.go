@@ -35,6 +35,7 @@ const (
 	replicaSets = "system:serviceaccount:kube-system:replicaset-controller"
 	daemonSets  = "system:serviceaccount:kube-system:daemon-set-controller"
 	cronJobs    = "system:serviceaccount:kube-system:cronjob-controller"
+	workflowBot = "system:serviceaccount:team:workflows" // a controller that is bound to capmgr-use-all
 )
 
 // otherWork is what users and controllers create in a cluster in which capmgr is installed. None of its pods runs.
@@ -55,6 +56,14 @@ var otherWork = []struct {
 	{"a RayCluster that names its queue ten times", admin, rayClusterInQueue("team", "team-a", 8), false},
 	{"a RayCluster that names the default queue ten times", member, rayClusterInQueue("team", "default", 8), false},
 	{"a RayCluster with four priority classes", admin, rayClusterWithClasses("train", "build-preemptible", "build", "inference"), false},
+	{"a RayCluster with five priority classes", admin, rayClusterWithClasses("a", "b", "c", "d", "e"), true},
+	{"pods of a controller that may use all queues", workflowBot, rayPod("team-a"), false},
+	{"pods of a user who may not use their queue", member, rayPod("team-a"), true},
+	{"a pod with GPUs in an exempt namespace", admin, gpuPod("kube-system", func(*corev1.Pod) {}), false},
+	{"a pod whose variables a policy cannot see", member, gpuPod("team", func(p *corev1.Pod) {
+		source := &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "variables"}}
+		p.Spec.SchedulerName, p.Spec.Containers[0].EnvFrom = "capmgr", []corev1.EnvFromSource{{ConfigMapRef: source}}
+	}), false},
 	{"a CronJob that kustomize has labelled", admin, cronJobInQueue("team-a"), false},
 	{"the Jobs of this CronJob", cronJobs, jobOf(cronJobInQueue("team-a")), false},
 	{"a pod with a GPU that sets NVIDIA_VISIBLE_DEVICES", member, gpuPod("team", func(p *corev1.Pod) {

@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"bytes"
+	"fmt"
 	"go/ast"
 	"go/format"
 	"go/parser"
@@ -14,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/capmgr/capmgr/test/localcluster"
 )
 
 // module pins the suites.
@@ -21,12 +24,12 @@ const module = "github.com/capmgr/capmgr/tools/upstream"
 
 // build compiles a suite from our files in testdata and the files of its pinned module. It uses a temporary module,
 // because go test -overlay does not replace files in the module cache.
-func (s *suite) build(t *testing.T) (program string) {
+func (s *suite) build(t *testing.T) {
 	t.Helper()
 	root := t.TempDir()
-	dir := filepath.Join(root, s.Name)
+	dir := filepath.Join(root, s.name)
 	check(t, os.CopyFS(root, os.DirFS("../../tools/upstream")))
-	check(t, os.CopyFS(dir, os.DirFS(filepath.Join("testdata", s.Name))))
+	check(t, os.CopyFS(dir, os.DirFS(filepath.Join("testdata", s.name))))
 	goCommand(t, root, "mod", "download", s.Module)
 	s.sources = goCommand(t, root, "list", "-m", "-f", "{{.Dir}}", s.Module)
 	from := filepath.Join(s.sources, s.Directory)
@@ -40,26 +43,44 @@ func (s *suite) build(t *testing.T) (program string) {
 			s.add(t, file, dir+strings.Replace(strings.TrimPrefix(file, from), "_test.go", "_tests.go", 1))
 		}
 	}
-	program = filepath.Join(root, "suite.test")
+	bin, _, err := localcluster.Output()
+	check(t, err)
+	s.program = filepath.Join(bin, "upstream-"+s.name)
 	const version = " -X k8s.io/component-base/version.gitVersion="
 	release := goCommand(t, root, "list", "-m", "-f", "{{.Version}}", "k8s.io/kubernetes")
-	goCommand(t, dir, "test", "-c", "-vet=off", "-ldflags=-s -w"+version+release, "-o", program)
-	return program
+	goCommand(t, dir, "test", "-c", "-vet=off", "-ldflags=-s -w"+version+release, "-o", s.program)
+}
+
+// testFunction matches the declaration of a test.
+var testFunction = regexp.MustCompile(`(?m)^func (Test\w+)\(t \*testing\.T\)`)
+
+// checkListed fails if suite_test.go does not call a test of a file, so that only suite.yaml leaves tests out.
+func (s *suite) checkListed(t *testing.T, source string, text []byte) {
+	t.Helper()
+	list, err := os.ReadFile(filepath.Join("testdata", s.name, "suite_test.go"))
+	check(t, err)
+	for _, test := range testFunction.FindAllSubmatch(text, -1) {
+		if !bytes.Contains(list, fmt.Appendf(nil, ".%s)", test[1])) {
+			t.Errorf("suite_test.go of %s does not run %s of %s", s.name, test[1], source)
+		}
+	}
 }
 
 // ordered matches outermost containers of Ginkgo, which skip their remaining specs after a failure.
 var ordered = regexp.MustCompile(`(?m)^(\treturn|var _ =) Describe\(.* Ordered,`)
 
-// add copies a file without the functions that capmgr.go in the target directory declares. A file of ours with the same
-// name replaces all of it.
+// hasExpectations matches the names of functions that are tests, and no helpers.
+var hasExpectations = regexp.MustCompile(`^([Tt]est|Describe)[A-Z]`)
+
+// add copies a file without the functions that capmgr.go in the target directory declares.
 func (s *suite) add(t *testing.T, source, target string) {
 	t.Helper()
-	if _, err := os.Stat(target); err == nil {
-		return
-	}
 	text, err := os.ReadFile(source)
 	check(t, err)
-	text = bytes.ReplaceAll(text, []byte(`"`+path.Join(s.Module, s.Directory)+"/"), []byte(`"`+module+"/"+s.Name+"/"))
+	if !s.Ginkgo {
+		s.checkListed(t, source, text)
+	}
+	text = bytes.ReplaceAll(text, []byte(`"`+path.Join(s.Module, s.Directory)+"/"), []byte(`"`+module+"/"+s.name+"/"))
 	text = bytes.ReplaceAll(text, []byte("k8s.io/kubectl/pkg/util/resource"), []byte(module+"/kai/resource"))
 	text = ordered.ReplaceAll(text, []byte("$0 ContinueOnFailure,"))
 	if ours, err := os.ReadFile(filepath.Join(filepath.Dir(target), "capmgr.go")); err == nil {
@@ -78,7 +99,13 @@ func without(t *testing.T, text []byte, replaced func(name string) bool) []byte 
 	before := qualifiers(file)
 	file.Decls = slices.DeleteFunc(file.Decls, func(d ast.Decl) bool {
 		f, ok := d.(*ast.FuncDecl)
-		return ok && f.Recv == nil && replaced(f.Name.Name)
+		if !ok || f.Recv != nil || !replaced(f.Name.Name) {
+			return false
+		}
+		if hasExpectations.MatchString(f.Name.Name) {
+			t.Errorf("capmgr.go replaces the test %s; only helpers may be replaced", f.Name.Name)
+		}
+		return true
 	})
 	after := qualifiers(file)
 	for _, d := range file.Decls {
@@ -91,6 +118,9 @@ func without(t *testing.T, text []byte, replaced func(name string) bool) []byte 
 	}
 	var out bytes.Buffer
 	check(t, format.Node(&out, positions, file))
+	if bytes.Contains(text, []byte(`. "github.com/onsi/gomega"`)) { // its uses have no qualifier
+		out.WriteString("\nvar _ = Expect\n")
+	}
 	return out.Bytes()
 }
 

@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"text/template"
@@ -28,12 +30,13 @@ type cluster struct {
 }
 
 // start starts a cluster in _output/upstream with the objects in cluster.yaml of a suite. Its logs remain.
-func start(t *testing.T, s *suite, o stack.Options) *cluster {
+func start(t *testing.T, s *suite, p part, o stack.Options) *cluster {
 	t.Helper()
 	bin, _, err := localcluster.Output()
 	check(t, err)
-	o.Dir = filepath.Join(bin, "..", "upstream", fmt.Sprint(s.Name, "-", os.Getpid()))
-	o.Config = filepath.Join("testdata", "config.yaml")
+	o.Dir = filepath.Join(bin, "..", "upstream", fmt.Sprint(s.name, "-", p.Name, "-", os.Getpid()))
+	o.Config = filepath.Join("testdata", s.name, "config.yaml")
+	o.WithoutKubeRay = !p.KubeRay
 	mux := http.NewServeMux()
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
@@ -54,16 +57,37 @@ func start(t *testing.T, s *suite, o stack.Options) *cluster {
 		}
 	})
 	c.kubectl(t, "delete", "queues.scheduling.run.ai", "--all")
+	c.applyRoles(t, bin, o.Config)
 	c.apply(t, s, "cluster.yaml")
+	if p.Objects != "" {
+		c.apply(t, s, p.Objects)
+	}
 	check(t, c.StartManager(t.Context()))
 	check(t, c.AwaitWebhook(t.Context()))
 	return c
 }
 
+// applyRoles applies the roles that the chart has for a configuration.
+func (c *cluster) applyRoles(t *testing.T, bin, config string) {
+	t.Helper()
+	helm := exec.CommandContext(t.Context(), filepath.Join(bin, "helm"), "template", "capmgr",
+		filepath.Join(c.Root, "deploy", "chart"), "--namespace=capmgr-system", "--set-file=config="+config)
+	helm.Stderr = t.Output()
+	text, err := helm.Output()
+	check(t, err)
+	roles := slices.DeleteFunc(strings.Split(string(text), "\n---\n"), func(manifest string) bool {
+		return !strings.Contains(manifest, "\nkind: ClusterRole")
+	})
+	check(t, c.ApplyText(t.Context(), strings.Join(roles, "\n---\n")))
+}
+
+// log returns the file with the output of the suite.
+func (c *cluster) log() string { return filepath.Join(c.Dir, "logs", "suite.log") }
+
 // apply applies a template of a suite. Server-side apply would drop the status of nodes.
 func (c *cluster) apply(t *testing.T, s *suite, file string) {
 	t.Helper()
-	objects, err := template.ParseFiles(filepath.Join("testdata", s.Name, file), "testdata/common.yaml")
+	objects, err := template.ParseFiles(filepath.Join("testdata", s.name, file), "testdata/common.yaml")
 	check(t, err)
 	var text strings.Builder
 	check(t, objects.Execute(&text, []int{0, 1, 5, 10, 50, 100, 200, 300})) // the priorities in the integration tests
@@ -90,26 +114,26 @@ func (c *cluster) awaitPolicies(t *testing.T) {
 }
 
 // startForIntegration leaves only an API server, configured as in Kubernetes. The tests run their own controllers.
-func startForIntegration(t *testing.T, s *suite) *cluster {
+func startForIntegration(t *testing.T, s *suite, p part) *cluster {
 	t.Helper()
-	c := start(t, s, stack.Options{WithoutKubeRay: true, WithoutKWOK: true, APIServerArgs: []string{
+	c := start(t, s, p, stack.Options{WithoutKWOK: true, APIServerArgs: []string{
 		"--disable-admission-plugins=ServiceAccount,TaintNodesByCondition,Priority,StorageObjectInUseProtection"}})
 	check(t, c.Process("kube-controller-manager").Stop(t.Context()))
 	c.awaitPolicies(t)
 	return c
 }
 
-func startForE2E(t *testing.T, s *suite) *cluster {
+func startForE2E(t *testing.T, s *suite, p part) *cluster {
 	t.Helper()
-	c := start(t, s, stack.Options{WithoutKubeRay: true})
+	c := start(t, s, p, stack.Options{})
 	c.awaitPolicies(t)
 	return c
 }
 
-func startForKAI(t *testing.T, s *suite) *cluster {
+func startForKAI(t *testing.T, s *suite, p part) *cluster {
 	t.Helper()
 	crds := filepath.Join(s.sources, "deployments", "kai-scheduler", "crds")
-	c := start(t, s, stack.Options{
+	c := start(t, s, p, stack.Options{
 		CRDs: []string{
 			filepath.Join(crds, "kai.scheduler_topologies.yaml"), filepath.Join(crds, "scheduling.run.ai_podgroups.yaml")},
 	})

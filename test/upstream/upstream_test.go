@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,22 +21,40 @@ var (
 	wait  = flag.String("upstream.wait", "5m", "how long the tests of KAI Scheduler wait for pods")
 )
 
-// suite is the content of suite.yaml.
+// suite is the content of suite.yaml. Tests are named by the patterns of Ginkgo or of go test.
 type suite struct {
-	Name      string   `json:"-"`
-	Module    string   `json:"module"`
-	Directory string   `json:"directory"` // in the module
-	Files     []string `json:"files"`     // patterns in the directory
-	Ginkgo    bool     `json:"ginkgo"`
-	Args      []string `json:"args"`
-	Short     []string `json:"short"` // the tests that run with -short
-	DRA       string   `json:"dra"`   // the tests that run afterwards, with the devices in dra.yaml
-	Excluded  []struct {
-		Reason string   `json:"reason"`
-		Tests  []string `json:"tests"`
-	} `json:"excluded"`
+	Module    string      `json:"module"`
+	Directory string      `json:"directory"` // in the module
+	Files     []string    `json:"files"`     // patterns in the directory
+	Ginkgo    bool        `json:"ginkgo"`
+	Args      []string    `json:"args"`
+	Short     []string    `json:"short"` // the tests that run with -short
+	Parts     []part      `json:"parts"` // a test belongs to the first one that names it, or else to the part main
+	Excluded  []exclusion `json:"excluded"`
 
+	name    string
 	sources string // directory of the module
+	program string
+	specs   []string // of Ginkgo: the names of all tests
+}
+
+// part is some tests that have a cluster of their own.
+type part struct {
+	Name    string   `json:"name"`
+	Tests   []string `json:"tests"`   // none: all
+	Objects string   `json:"objects"` // a file that is applied after cluster.yaml
+	Wait    string   `json:"wait"`    // replaces -upstream.wait
+	KubeRay bool     `json:"kubeRay"` // the operator runs
+
+	skipped []string // the excluded tests, and those of earlier parts
+}
+
+// exclusion is some tests that cannot apply to capmgr.
+type exclusion struct {
+	Rule   string   `json:"rule"`   // of capmgr, which forbids what they expect
+	Needs  string   `json:"needs"`  // instead of a rule: the component that they test, or cannot run without
+	Reason string   `json:"reason"` // what they expect
+	Tests  []string `json:"tests"`
 }
 
 func TestSuites(t *testing.T) {
@@ -43,56 +62,90 @@ func TestSuites(t *testing.T) {
 		t.Skip("run make test-upstream")
 	}
 	log.SetLogger(logr.Discard())
-	for name, start := range map[string]func(*testing.T, *suite) *cluster{
+	for name, start := range map[string]func(*testing.T, *suite, part) *cluster{
 		"integration": startForIntegration, "e2e": startForE2E, "kai": startForKAI,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := &suite{Name: name}
-			text, err := os.ReadFile(filepath.Join("testdata", name, "suite.yaml"))
-			check(t, err)
-			check(t, yaml.UnmarshalStrict(text, s))
-			program := s.build(t)
-			c, selected := start(t, s), *focus
-			if testing.Short() {
-				selected = cmp.Or(selected, strings.Join(s.Short, "|"))
+			s := load(t, name)
+			s.build(t)
+			if s.Ginkgo {
+				s.listSpecs(t)
 			}
-			t.Run("main", func(t *testing.T) { s.run(t, program, c, selected) })
-			if s.DRA != "" && selected == "" {
-				c.apply(t, s, "dra.yaml")
-				t.Run("dra", func(t *testing.T) { s.run(t, program, c, s.DRA) })
+			for _, p := range s.parts() {
+				t.Run(p.Name, func(t *testing.T) {
+					t.Parallel()
+					if s.Ginkgo {
+						s.runSpecs(t, p, start)
+					} else {
+						s.runTests(t, p, start(t, s, p))
+					}
+				})
 			}
 		})
 	}
 }
 
-// results matches the lines of a log that say what passed and what failed.
-var results = regexp.MustCompile(`(?m)^( {4}--- PASS| *--- FAIL|  \[FAIL\]|SUCCESS!|FAIL!|panic:).*`)
-
-func (s *suite) run(t *testing.T, program string, c *cluster, selected string) {
+func load(t *testing.T, name string) *suite {
 	t.Helper()
-	var excluded []string
+	s := &suite{name: name}
+	file := filepath.Join("testdata", name, "suite.yaml")
+	text, err := os.ReadFile(file)
+	check(t, err)
+	check(t, yaml.UnmarshalStrict(text, s))
 	for _, e := range s.Excluded {
-		excluded = append(excluded, e.Tests...)
+		if e.Reason == "" || (e.Rule == "") == (e.Needs == "") {
+			t.Fatalf("%s: the exclusion of %q must have a reason, and either rule or needs", file, e.Tests)
+		}
 	}
-	skipped := strings.Join(excluded, "|")
-	args := []string{"-test.v", "-test.run=" + selected, "-test.skip=" + skipped}
-	if s.Ginkgo {
-		args = []string{"-ginkgo.v", "-ginkgo.no-color", "-ginkgo.seed=1", "-ginkgo.fail-on-empty", "-ginkgo.silence-skips",
-			"-ginkgo.timeout=2h", "-ginkgo.focus=" + selected, "-ginkgo.skip=" + skipped}
+	return s
+}
+
+// parts returns what the flags select.
+func (s *suite) parts() []part {
+	var skipped []string
+	for _, e := range s.Excluded {
+		skipped = append(skipped, e.Tests...)
 	}
-	out, err := os.Create(filepath.Join(c.Dir, "logs", filepath.Base(t.Name())+".log"))
+	switch {
+	case *focus != "" && !s.Ginkgo:
+		return []part{{Name: "focus", Tests: []string{*focus}, skipped: skipped}}
+	case testing.Short():
+		return []part{{Name: "short", Tests: s.Short, skipped: skipped}}
+	}
+	parts := append(slices.Clone(s.Parts), part{Name: "main"})
+	for k := range parts {
+		parts[k].skipped = skipped
+		skipped = slices.Concat(skipped, parts[k].Tests)
+	}
+	return parts
+}
+
+// results matches the lines in which go test says what passed, and what did not.
+var results = regexp.MustCompile(`(?m)^( {4}--- PASS| *--- (FAIL|SKIP)|panic:).*`)
+
+// runTests runs a part of a suite without Ginkgo.
+func (s *suite) runTests(t *testing.T, p part, c *cluster) {
+	t.Helper()
+	failure := s.command(t, p, c, "-test.v", "-test.timeout=1h",
+		"-test.run="+strings.Join(p.Tests, "|"), "-test.skip="+strings.Join(p.skipped, "|")).Run()
+	text, err := os.ReadFile(c.log())
 	check(t, err)
-	cmd := exec.CommandContext(t.Context(), program, append(args, s.Args...)...)
+	summary := strings.Join(results.FindAllString(string(text), -1), "\n")
+	t.Log("\n" + summary)
+	if failure != nil || summary == "" || strings.Contains(summary, "--- SKIP") {
+		t.Errorf("a test failed or skipped itself, or none ran: %v; see %s", failure, c.log())
+	}
+}
+
+// command returns the program of a suite for a cluster.
+func (s *suite) command(t *testing.T, p part, c *cluster, args ...string) *exec.Cmd {
+	t.Helper()
+	out, err := os.Create(c.log())
+	check(t, err)
+	t.Cleanup(func() { check(t, out.Close()) })
+	cmd := exec.CommandContext(t.Context(), s.program, append(args, s.Args...)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, out, out
-	cmd.Env = append(c.AdminEnvironment(), "CAPMGR_CONTROL="+c.control, "CAPMGR_WAIT="+*wait)
-	failure := cmd.Run()
-	check(t, out.Close())
-	text, err := os.ReadFile(out.Name())
-	check(t, err)
-	lines := results.FindAllString(string(text), -1)
-	t.Log("\n" + strings.Join(lines, "\n"))
-	if failure != nil || len(lines) == 0 {
-		t.Errorf("the suite failed or ran no test: %v; see %s", failure, out.Name())
-	}
+	cmd.Env = append(c.AdminEnvironment(), "CAPMGR_CONTROL="+c.control, "CAPMGR_WAIT="+cmp.Or(p.Wait, *wait))
+	return cmd
 }

@@ -40,3 +40,11 @@ metadata: {name: edit, namespace: team}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit}
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: User, name: dev}
+- {kind: ServiceAccount, name: workflows, namespace: team}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: workflows}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: capmgr-use-all}
+subjects:
+- {kind: ServiceAccount, name: workflows, namespace: team}

@@ -38,3 +38,17 @@ spec:
 {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: priority-{{.}}}, value: {{.}}}
 {{end}}
 {{end}}
+
+{{define "gpu-node"}}
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: gpu-{{.}}
+  labels:
+    kubernetes.io/hostname: gpu-{{.}}
+    nvidia.com/gpu.deploy.device-plugin: "true"
+    nvidia.com/gpu.memory: "11441"
+status:
+  capacity: {cpu: "16", memory: 64Gi, pods: "110", ephemeral-storage: 100Gi, nvidia.com/gpu: "8"}
+{{end}}

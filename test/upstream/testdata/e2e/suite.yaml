@@ -3,9 +3,14 @@ ginkgo: true
 args: [-provider=skeleton, -num-nodes=4]
 short: [SchedulerPredicates, SchedulerPriorities, Multi-AZ, GangScheduling, WorkloadAwarePreemption]
 excluded:
-- reason: They test the API server, and no scheduler.
+- needs: only the API server
+  reason: They test its validation and defaults.
   tests: ['\] LimitRange', '\] Workload ']
-- reason: "A gang is whole or absent: they want one pod evicted from a gang at its minimum."
+- rule: A gang is whole or absent.
+  reason: They want one pod evicted from a gang at its minimum.
   tests: [should preempt partial group with Single disruption mode]
-- reason: A known difference. capmgr holds the place of a preemptor without setting nominatedNodeName.
+- rule: The gang that victims leave for has a proven place.
+  reason: >-
+    It wants the capacity that was vacated for some pods given to later ones, while a kubelet runs the preStop hooks of
+    the victims.
   tests: [with the async preemption]

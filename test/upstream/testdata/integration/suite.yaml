@@ -16,20 +16,30 @@ files:
 - volumescheduling/util.go
 - volumescheduling/volume_binding_test.go
 short: [/Filter$, /^Preemption$, /PodGroupSchedulingWith, /VolumeBinding$, /DRA/(Scoring|PerDevice|Extended)]
-excluded: # patterns of go test -skip
-- reason: They repeat a test with other feature gates of kube-scheduler.
+parts:
+- {name: volumes, tests: [/Volume, /^Capacity$, /RescheduleProvisioning, /^DRA$]}
+excluded:
+- rule: One decision, with one fit check and one order of gangs.
+  reason: They repeat a test that runs, with other feature gates of kube-scheduler.
   tests:
   - /InterPodAffinity$//FastPath=false
   - /NamespaceSelector//fastPathEnabled=false
   - /PodGroupScheduling$/TopologyAwareWorkloadScheduling_enabled:_true
-  - /^Preemption$/(preemption_enabled:_false|calls_enabled:_true)
-- reason: A known difference. These repetitions also expect nominatedNodeName on the preemptor.
-  tests: ["/^Preemption$/AfterBinding:_false"]
-- reason: They need feature gates or plugins in the process of the test.
+  - /^Preemption$/(preemption_enabled:_false|calls_enabled:_true|AfterBinding:_true)
+- rule: One decision, with one fit check and one order of gangs.
+  reason: They add plugins to kube-scheduler, or run its scheduling cycles one by one.
+  tests:
+  - /^Preemption$/with_.*[fF]ilter
+  - /^(AsyncPreemption|InterPodAffinityPreemption|PreemptionRespects)
+  - /^(WorkloadAwarePreemptionInvocation|PostFilterNotCalled|PodGroupPostFilterIteration)
+- needs: an API server and a scheduler in the process of the test
+  reason: They change feature gates from their defaults while they run.
   tests:
   - /TaintTolerationFilter/_(Gt|Lt)_
-  - /PodTopologySpreadFilter/(matchLabelKeys_ignored_when_feature_gate_disabled)
+  - /PodTopologySpreadFilter/matchLabelKeys_ignored_when_feature_gate_disabled
   - /NodeDeclaredFeaturesFilter/not_schedulable_on_node_without_features
-  - /^Preemption$/(with_.*[fF]ilter|CPG)
-- reason: "Say why, and when: it compares a message with that of kube-scheduler."
+  - /PodAffinityMatchLabelKeyEnablement
+  - /^Preemption$/CPG
+- rule: Say why, and when.
+  reason: It compares a message with that of kube-scheduler.
   tests: [/PVAffinityConflict]

@@ -1,17 +1,5 @@
 {{template "queue"}}
-{{range 4}}
----
-apiVersion: v1
-kind: Node
-metadata:
-  name: gpu-{{.}}
-  labels:
-    kubernetes.io/hostname: gpu-{{.}}
-    nvidia.com/gpu.deploy.device-plugin: "true"
-    nvidia.com/gpu.memory: "11441"
-status:
-  capacity: {cpu: "16", memory: 64Gi, pods: "110", ephemeral-storage: 100Gi, nvidia.com/gpu: "8"}
-{{end}}
+{{range 4}}{{template "gpu-node" .}}{{end}}
 {{range 2}}
 ---
 apiVersion: v1

@@ -23,20 +23,30 @@ files:
 - suites/preempt/*.go
 - suites/reclaim/*.go
 short: [Affinity, Priority Preemption (High|Low|Same), Limit quota, Namespace options, Taint and toleration, N-Level]
-dra: DRA|[Dd]ynamic [Rr]esource
+parts:
+# capmgr relocates work only after it has run for ten minutes.
+- {name: node-consolidation, tests: [Node level consolidation], wait: 13m}
+- {name: gpu-consolidation, tests: [GPU device level consolidation], wait: 13m}
+- {name: dra, tests: [DRA, "[Dd]ynamic [Rr]esource"], objects: dra.yaml}
+- {name: topology, tests: [^Topology], objects: topology.yaml}
+- {name: workloads, tests: [^Ray integration, ^K8S Native], kubeRay: true}
+- {name: evictions, tests: [^Reclaim, "[Pp]reempt(ion)? (with|Distributed)", ^Priority Preemption]}
 excluded:
-- reason: They change the configuration of KAI Scheduler.
+- rule: One decision, with one fit check and one order of gangs.
+  reason: They configure other plugins, shards or actions of KAI Scheduler.
   tests: [Placement strategy Spreading, Restrict node scheduling, Hierarchy level fairness]
-- reason: They read the ConfigMaps, PodGroups or event texts that the components of KAI Scheduler write.
+- rule: A gang is found from its top owner.
+  reason: They read the PodGroup that the pod grouper of KAI Scheduler creates for a pod or a RayJob.
   tests:
-  - Doesn't leak config maps
-  - fraction pod cannot allocate
   - should allocate job in single level queue
   - Preemptability-Priority Separation
   - should not run an elastic RayJob if not all subgroups are satisfied
-- reason: "Never destroy more than is gained: capmgr relocates only work that has run for ten minutes."
-  tests: [Node level consolidation, GPU device level consolidation]
-- reason: A known difference. Like kube-scheduler, capmgr may not read the ConfigMaps of teams.
-  tests: [Not scheduling if configmap doesn't exist]
-- reason: A known difference. The status of a Queue has all GPUs under nvidia.com/gpu.
-  tests: [Should track DRA GPU resources in queue status]
+- rule: Say why, and when.
+  reason: It expects the reason and the text of an event of KAI Scheduler.
+  tests: [fraction pod cannot allocate]
+- needs: the binder of KAI Scheduler
+  reason: It counts the ConfigMaps in which the binder names shared GPUs. capmgr uses an annotation.
+  tests: [Doesn't leak config maps]
+- needs: the CSI driver of OpenEBS
+  reason: They read its capacities. The test Capacity of the integration suite has the same subject.
+  tests: [CSI storageclass]

@@ -1,0 +1,6 @@
+apiVersion: config.capmgr.io/v1alpha1
+kind: CapacityManagerConfiguration
+defaultQueue: default-queue
+defaults: {reclaimWaitFactor: 0} # reclaim at once, as KAI Scheduler does
+scheduling: {markUnschedulable: true, waitForConfigMaps: true}
+webhook: {}

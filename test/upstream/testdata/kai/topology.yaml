@@ -1,0 +1,1 @@
+{{range 4}}{{template "gpu-node" printf "extra-%d" .}}{{end}}
