@@ -93,8 +93,9 @@ func (w *World) Create(o runtime.Object) error {
 
 // suspendUntilAdmitted suspends a new RayJob as the webhook does.
 func (w *World) suspendUntilAdmitted(j *rayv1.RayJob) {
+	settings := ray.SettingsOf([]metav1.Object{j}, ray.Templates(j.Spec.RayClusterSpec))
 	if w.Config.Webhook != nil && !j.Spec.Suspend && j.Spec.ShutdownAfterJobFinishes && len(j.Spec.ClusterSelector) == 0 &&
-		w.cache.StartsSuspended(ray.Queue(j.Labels), j.Annotations) {
+		w.cache.StartsSuspended(settings.Queue, settings.Annotations) {
 		j.Spec.Suspend = true
 		metav1.SetMetaDataAnnotation(&j.ObjectMeta, v1alpha1.SuspensionAnnotation, string(snapshot.SuspendedUntilAdmitted))
 	}

@@ -227,6 +227,8 @@ func (w *World) notifyConstant(o runtime.Object) {
 		w.cache.Owners(state.StatefulSet).OnAdd(o, true)
 	case *rayv1.RayService:
 		w.cache.RayServices().OnAdd(o, true)
+	case *rayv1.RayCronJob:
+		w.cache.RayCronJobs().OnAdd(o, true)
 	case *resourcev1.DeviceClass:
 		w.cache.DeviceClasses().OnAdd(o, true)
 	case *resourcev1.ResourceSlice:
