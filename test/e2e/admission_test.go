@@ -64,6 +64,8 @@ var otherWork = []struct {
 		source := &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "variables"}}
 		p.Spec.SchedulerName, p.Spec.Containers[0].EnvFrom = "capmgr", []corev1.EnvFromSource{{ConfigMapRef: source}}
 	}), false},
+	{"a RayCronJob with a queue in a pod template", member, rayCronJobInQueue("team-a"), true},
+	{"a RayCronJob with the default queue there", member, rayCronJobInQueue("default"), false},
 	{"a CronJob that kustomize has labelled", admin, cronJobInQueue("team-a"), false},
 	{"the Jobs of this CronJob", cronJobs, jobOf(cronJobInQueue("team-a")), false},
 	{"a pod with a GPU that sets NVIDIA_VISIBLE_DEVICES", member, gpuPod("team", func(p *corev1.Pod) {
@@ -264,6 +266,14 @@ func rayClusterInQueue(namespace, queue string, groups int) *rayv1.RayCluster {
 		rc.Spec.WorkerGroupSpecs = append(rc.Spec.WorkerGroupSpecs, *group.DeepCopy())
 	}
 	return rc
+}
+
+// rayCronJobInQueue returns a RayCronJob that names its queue only in its pod templates.
+func rayCronJobInQueue(queue string) *rayv1.RayCronJob {
+	c := &rayv1.RayCronJob{ObjectMeta: objectMeta("team", "new")}
+	c.Spec.Schedule = "@hourly"
+	c.Spec.JobTemplate.Spec = rayv1.RayJobSpec{Entrypoint: "true", RayClusterSpec: &rayClusterInQueue("team", queue, 1).Spec}
+	return c
 }
 
 // rayClusterWithClasses returns a RayCluster with a worker group for each priority class.

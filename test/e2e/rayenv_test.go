@@ -51,6 +51,9 @@ var sharedRay struct {
 	err  error
 }
 
+// sharedKubeRay is the version of KubeRay in the shared cluster: "1.6", or "" for the newest.
+var sharedKubeRay = os.Getenv("CAPMGR_KUBERAY")
+
 func stopSharedRayEnv() error {
 	if s := sharedRay.env; s != nil {
 		return errors.Join(s.stopAll(), os.RemoveAll(sharedRay.dir))
@@ -71,7 +74,7 @@ func sharedRayEnv(t *testing.T, namespace string) *rayTestEnv {
 		if sharedRay.dir, sharedRay.err = os.MkdirTemp("", "capmgr-e2e-ray-"); sharedRay.err != nil {
 			return
 		}
-		sharedRay.env, sharedRay.err = startRayEnv(ctx, sharedRay.dir, "")
+		sharedRay.env, sharedRay.err = startRayEnv(ctx, sharedRay.dir, sharedKubeRay)
 	})
 	if sharedRay.err != nil {
 		t.Fatal(sharedRay.err)

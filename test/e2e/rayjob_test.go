@@ -318,7 +318,11 @@ func (s *rayTestEnv) checkPreemptedRayService(t *testing.T) {
 	active := serving()
 	s.waitForReady(t, "service", active, time.Minute)
 	s.runCapmgr(t, 0, []string{"raycluster/service/" + active + " in queue service", "Running"}, "explain", "-n", "service", "rayservice/svc")
+	services := s.servicesOf(t, service)
 	s.checkPreemption(t, "service", active, "RayService", "svc")
+	if now := s.servicesOf(t, service); !slices.Equal(now, services) {
+		t.Errorf("the Services changed to %v from %v", now, services)
+	}
 	if now := serving(); now != active {
 		t.Errorf("the RayCluster changed to %s from %s", now, active)
 	}
@@ -328,6 +332,23 @@ func (s *rayTestEnv) checkPreemptedRayService(t *testing.T) {
 		mode := now.Annotations[v1alpha1.SuspensionAnnotation]
 		return mode == "", mode, err
 	})
+}
+
+// servicesOf waits until a RayService has its Services for the head and for requests, and returns their UIDs.
+func (s *rayTestEnv) servicesOf(t *testing.T, owner *rayv1.RayService) (uids []types.UID) {
+	t.Helper()
+	eventually(t, time.Minute, "two Services", func(ctx context.Context) (bool, string, error) {
+		list := &corev1.ServiceList{}
+		err := s.Client.List(ctx, list, client.InNamespace(owner.Namespace))
+		uids = nil
+		for k := range list.Items {
+			if metav1.IsControlledBy(&list.Items[k], owner) {
+				uids = append(uids, list.Items[k].UID)
+			}
+		}
+		return len(uids) == 2, fmt.Sprint(uids), err
+	})
+	return uids
 }
 
 // checkPreemption preempts a RayCluster with work of higher priority, which then ends, and waits until the cluster runs

@@ -192,6 +192,9 @@ func TestRayAutoscalerLimit(t *testing.T) {
 	}
 	waitForGates := func(want ...string) {
 		t.Helper()
+		if sharedKubeRay != "" { // the API server drops them
+			want = nil
+		}
 		eventually(t, time.Minute, fmt.Sprintf("the scale gates %v", want), func(ctx context.Context) (bool, string, error) {
 			u := &unstructured.Unstructured{}
 			u.SetGroupVersionKind(rayv1.SchemeGroupVersion.WithKind("RayCluster"))
@@ -304,6 +307,9 @@ func TestSuspendIdleCluster(t *testing.T) {
 // TestIdleSuspend has a RayCluster that Ray's autoscaler has suspended.
 func TestIdleSuspend(t *testing.T) {
 	t.Parallel()
+	if sharedKubeRay != "" {
+		t.Skip("spec.idleSuspend requires KubeRay 1.8")
+	}
 	s := sharedRayEnv(t, "idle-suspend")
 	rc := cpuRayCluster("idle-suspend", "rc", "open", 1, 1, 1)
 	rc.Spec.IdleSuspend = ptr.To(true)

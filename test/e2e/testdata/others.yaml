@@ -32,7 +32,7 @@ metadata:
   name: raycluster-editor-role
   labels: {rbac.authorization.k8s.io/aggregate-to-edit: "true"}
 rules:
-- {apiGroups: [ray.io], resources: [rayclusters, rayjobs, rayservices], verbs: [create, delete, get, list, patch, update, watch]}
+- {apiGroups: [ray.io], resources: [rayclusters, raycronjobs, rayjobs, rayservices], verbs: [create, delete, get, list, patch, update, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
