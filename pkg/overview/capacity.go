@@ -175,6 +175,9 @@ func (f *finder) fitsNowhere(w waiter) {
 		if first.status.Reason == plan.NoMatchingNodeGroup {
 			where = "node group of its queue"
 		}
+		if first.status.Reason == plan.TopologyPlacementFailed {
+			where = "domain of its required topology level"
+		}
 		p := Problem{Class: KeepsWaiting, Cause: Text{workload(first.Ref()), plain(" fits no " + where)}, Help: statusText(first.status, first.status.Advice),
 			Effect: statusText(first.status, first.status.Message), Command: explainCommand(first.Gang)}
 		if setting := f.fittingRequest(first.Gang); setting != "" {

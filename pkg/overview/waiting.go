@@ -30,7 +30,7 @@ func (f *finder) checkGang(w waiter) {
 		f.waitForLimit(w)
 	case plan.CapacityUnavailable:
 		f.waitForCloud(w)
-	case plan.NoNodeFits, plan.PurchasesDisabled:
+	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
 		if w.status.NextAction != "" {
 			f.waitForOthers(w)
 			return

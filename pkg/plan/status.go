@@ -28,6 +28,7 @@ const (
 	NonPreemptibleOverQuota Reason = "NonPreemptibleOverQuota" // non-preemptible work is confined to the quota
 	NoNodeFits              Reason = "NoNodeFits"              // no node fits, and nothing may be bought
 	NoMatchingNodeGroup     Reason = "NoMatchingNodeGroup"     // no node group has nodes that fit
+	TopologyPlacementFailed Reason = "TopologyPlacementFailed" // no domain of a required topology level has room
 	PurchasesDisabled       Reason = "PurchasesDisabled"       // its queue is not configured to buy nodes
 	ScalingLimitReached     Reason = "ScalingLimitReached"     // a limit on nodes or GPUs of queue, group or cluster
 	BudgetExceeded          Reason = "BudgetExceeded"          // a limit on dollars per hour of queue or cluster
@@ -44,7 +45,8 @@ const (
 func Reasons() []Reason {
 	return []Reason{
 		Running, Suspended, Preempted, GangIncomplete, UnmanagedPods, QueueNotFound, NotLeafQueue, NotPermitted, Misconfigured,
-		ExceedsLimit, WaitingForQuota, NonPreemptibleOverQuota, NoNodeFits, NoMatchingNodeGroup, PurchasesDisabled,
+		ExceedsLimit, WaitingForQuota, NonPreemptibleOverQuota, NoNodeFits, NoMatchingNodeGroup,
+		TopologyPlacementFailed, PurchasesDisabled,
 		ScalingLimitReached, BudgetExceeded, WaitingForNodes, CapacityUnavailable, WaitingForPreemption, WaitingForVolumes,
 		BindRejected, BackingOff, FieldConflict,
 	}

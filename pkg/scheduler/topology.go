@@ -2,8 +2,15 @@ package scheduler
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
+
+// lacksDomain reports whether a required level is all that keeps pods from the nodes that exist or can be bought.
+func lacksDomain(r *Result) bool {
+	noNodes := r.Reason == plan.NoNodeFits || r.Reason == plan.NoMatchingNodeGroup
+	return noNodes && (r.Nodes != nil && r.Nodes.Domain != nil || r.Unavailable != nil && r.Unavailable.Domain != nil)
+}
 
 // diagnoseTopology returns why pods with topology constraints were not placed, and how many of them fit the nodes. If
 // not all do, the constraints are not what is in the way. The caller rolls back.

@@ -28,7 +28,8 @@ type Group struct {
 	Shape        cloud.NodeTemplate
 	PricePerHour float64
 
-	LaunchVersion string // of the launch template
+	LaunchVersion  string // of the launch template
+	PlacementGroup string
 
 	Zones        []string            // if it has several; Zone is "" then
 	Reservations []cloud.Reservation // whose Available includes the Instances that run in them
@@ -154,6 +155,7 @@ func (g *Group) list() cloud.Group {
 		Name: g.Name, InstanceType: g.InstanceType, Zone: g.Zone, CapacityType: g.CapacityType, Quota: g.Quota,
 		Min: g.Min, Max: g.Max, Desired: len(g.Instances), Template: g.Shape, PricePerHour: g.PricePerHour,
 		LaunchVersion: g.LaunchVersion, Zones: g.Zones, Reservations: g.withInstances(g.Reservations, -1),
+		PlacementGroup: g.PlacementGroup,
 	}
 	out.Instances = slices.Grow(out.Instances, len(g.Instances))
 	for _, i := range g.Instances[:max(0, len(g.Instances)-g.Unlisted)] {

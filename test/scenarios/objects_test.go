@@ -81,6 +81,8 @@ type nodeGroupSpec struct {
 	Resources corev1.ResourceList `json:"resources,omitempty"` // that follow from its launch template
 	Zones     []string            `json:"zones,omitempty"`     // instead of zone
 	Reserved  *reservationSpec    `json:"reserved,omitempty"`
+
+	PlacementGroup string `json:"placementGroup,omitempty"`
 }
 
 func (f nodeGroupSpec) group(name string) (*simulate.Group, error) {
@@ -97,7 +99,7 @@ func (f nodeGroupSpec) group(name string) (*simulate.Group, error) {
 	if g.Zone == "" && len(f.Zones) == 0 {
 		g.Zone = "us-east-1a"
 	}
-	g.Zones = f.Zones
+	g.Zones, g.PlacementGroup = f.Zones, f.PlacementGroup
 	f.Reserved.addTo(g)
 	if g.Max == 0 {
 		g.Max = 100
@@ -492,6 +494,12 @@ func createObject(w *simulate.World, document []byte) error {
 		}
 		u.SetNamespace(orDefault(u.GetNamespace(), namespace))
 		w.PutBuffer(u)
+	case "Topology":
+		u := &unstructured.Unstructured{}
+		if err := read(&u.Object); err != nil {
+			return err
+		}
+		w.PutTopology(u)
 	case "Node":
 		n := &corev1.Node{}
 		if err := read(n); err != nil {

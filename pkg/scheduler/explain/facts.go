@@ -48,11 +48,9 @@ func (r *Result) WaitsForCapacity() bool {
 		return false
 	}
 	switch r.Reason {
-	case plan.NoNodeFits, plan.PurchasesDisabled: // not if the nodes do not fit even when nothing runs there
+	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
+		// Not if the nodes do not fit even when nothing runs there.
 		return r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= cluster.Unusable
-	case plan.NoMatchingNodeGroup: // an existing topology domain may become free although none can be bought
-		isFull := r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind == cluster.Full
-		return isFull && r.failsForTopology()
 	case plan.WaitingForQuota, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable:
 		return true
 	}

@@ -95,8 +95,8 @@ type resultTexts struct {
 func (x *Explainer) textsOf(g *snapshot.Gang, r *Result) *resultTexts {
 	t := &resultTexts{message: x.Text(r)}
 	t.nextAction, t.advice = x.nextSteps(g, r)
-	if g.Topology != nil && r.Reason == plan.WaitingForNodes {
-		t.message = joinTexts(t.message, x.unpromisedText(r))
+	if g.Topology != nil {
+		x.addTopology(r, t)
 	}
 	if r.MaxGPUs > 0 {
 		t.message = fmt.Sprintf("needs %s, and all nodes that may exist have %s; %s",
@@ -147,7 +147,7 @@ func (x *Explainer) Text(r *Result) string {
 		return x.terminatingText(r.Placed)
 	case r.Reason == plan.WaitingForNodes:
 		return "nodes that are on their way have capacity for it"
-	case r.Item != nil && r.Item.Gang.Topology != nil && r.failsForTopology():
+	case r.Reason == plan.TopologyPlacementFailed:
 		return topologyText(r)
 	case r.Unavailable != nil:
 		return x.unavailableText(r)

@@ -15,11 +15,7 @@ import (
 
 const relaxAdvice = "Require a wider level, or only prefer this one"
 
-// failsForTopology reports whether a required level is all that keeps pods from the nodes that exist or can be bought.
-func (r *Result) failsForTopology() bool {
-	noNodes := r.Reason == plan.NoNodeFits || r.Reason == plan.NoMatchingNodeGroup
-	return noNodes && (r.Nodes != nil && r.Nodes.Domain != nil || r.Unavailable != nil && r.Unavailable.Domain != nil)
-}
+func (r *Result) failsForTopology() bool { return r.Reason == plan.TopologyPlacementFailed }
 
 // requirementText is "the pods of subgroup gpu must share one example.com/rack".
 func requirementText(c *snapshot.TopologyConstraint) string {
@@ -106,6 +102,17 @@ func topologySteps(r *Result) (action, advice string) {
 		return action, relaxAdvice + ", or have a node group with a cluster placement group configured"
 	}
 	return action, relaxAdvice
+}
+
+// addTopology says what a required level means for a purchase that is open or has failed.
+func (x *Explainer) addTopology(r *Result, t *resultTexts) {
+	switch u := r.Unavailable; {
+	case r.Reason == plan.WaitingForNodes:
+		t.message = joinTexts(t.message, x.unpromisedText(r))
+	case r.Reason == plan.BackingOff && u != nil && u.Failed != nil && !u.Failed.TimedOut && u.Pod.Requirement() != nil:
+		t.message = "purchased nodes did not fit; " + requirementText(u.Pod.Requirement())
+		t.advice = "The CapacityRequest says why. " + relaxAdvice
+	}
 }
 
 // unpromisedText says that pods wait for several nodes whose domain is not known yet; "" if they do not.
