@@ -47,6 +47,7 @@ type clusterState struct {
 
 	servesBuffers    bool // the API server has CapacityBuffers
 	listsRayCronJobs bool
+	servesTopologies bool // and the Topologies of KAI Scheduler
 
 	informers         informers.SharedInformerFactory // shared with the plugins of the fit check
 	metadataInformers metadatainformer.SharedInformerFactory
@@ -163,6 +164,10 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 	if podGroups {
 		sources = append(sources, eventSource{c.informers.Scheduling().V1beta1().PodGroups().Informer(), c.cache.PodGroups()})
 	}
+	c.servesTopologies, err = cli.Serves(c.kube.Discovery(), state.TopologyKind)
+	if err != nil {
+		return nil, err
+	}
 	if c.servesBuffers, err = cli.Serves(c.kube.Discovery(), capacityBuffers); err != nil {
 		return nil, err
 	}
@@ -226,6 +231,11 @@ func (c *clusterState) watchCustomResources(ctx context.Context, customCache cac
 		buffer := &unstructured.Unstructured{}
 		buffer.SetGroupVersionKind(capacityBuffers)
 		sources = append(sources, source{buffer, c.cache.CapacityBuffers()})
+	}
+	if c.servesTopologies {
+		topology := &unstructured.Unstructured{}
+		topology.SetGroupVersionKind(state.TopologyKind)
+		sources = append(sources, source{topology, c.cache.Topologies()})
 	}
 	for _, source := range sources {
 		informer, err := customCache.GetInformer(ctx, source.object, cache.BlockUntilSynced(false))

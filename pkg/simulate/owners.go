@@ -101,11 +101,14 @@ func (w *World) ownerNamed(kind string, name types.NamespacedName) *unstructured
 
 // restoreUnstructured adds an object of a snapshot whose kind has no Go type.
 func (w *World) restoreUnstructured(u *unstructured.Unstructured) {
-	if u.GetKind() == v1alpha1.BufferKind {
+	switch {
+	case u.GetKind() == v1alpha1.BufferKind:
 		w.buffers[keyOf(u)] = u
-		return
+	case isTopology(u):
+		w.constant = append(w.constant, u)
+	default:
+		w.owners[u.GetUID()] = u
 	}
-	w.owners[u.GetUID()] = u
 }
 
 // restoreOwner adds an owner of a snapshot file that was decoded into a Go type.

@@ -164,6 +164,7 @@ func groupOf(g cloud.Group, nodes map[string]string) *Group {
 		out.Instances = append(out.Instances, &Instance{ID: i.ID, ProviderID: i.ProviderID, CapacityRequest: i.CapacityRequest, Launched: i.Launched,
 			Node: nodes[i.ProviderID], Terminating: i.Terminating, Zone: i.Zone, Reservation: i.Reservation})
 	}
+	out.PlacementGroup = g.PlacementGroup
 	out.Zones, out.Reservations = g.Zones, out.withInstances(g.Reservations, 1)
 	return out
 }
@@ -229,6 +230,8 @@ func (w *World) notifyConstant(o runtime.Object) {
 		w.cache.RayServices().OnAdd(o, true)
 	case *rayv1.RayCronJob:
 		w.cache.RayCronJobs().OnAdd(o, true)
+	case *unstructured.Unstructured: // the only such kind
+		w.cache.Topologies().OnAdd(o, true)
 	case *resourcev1.DeviceClass:
 		w.cache.DeviceClasses().OnAdd(o, true)
 	case *resourcev1.ResourceSlice:

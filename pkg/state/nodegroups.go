@@ -159,6 +159,7 @@ func (b *builder) addNodeGroups() {
 func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.Group) {
 	g.InstanceType, g.CapacityType = observed.InstanceType, observed.CapacityType
 	g.Zone = cmp.Or(config.Zone, observed.Zone)
+	g.PlacementGroup = observed.PlacementGroup
 	g.Desired, g.Updating = observed.Desired, observed.Updating
 	g.MaxIsOfCloud = observed.Max < g.Max
 	g.Min, g.Max = max(g.Min, observed.Min), min(g.Max, observed.Max)

@@ -223,10 +223,11 @@ func setConstraints(g *snapshot.Gang, pg *schedulingv1beta1.PodGroup) {
 		return
 	}
 	for _, t := range pg.Spec.SchedulingConstraints.Topology {
-		if t.Key != corev1.LabelTopologyZone {
-			g.Invalid = fmt.Sprintf("spec.schedulingConstraints.topology: capmgr supports only the key %s, not %s", corev1.LabelTopologyZone, t.Key)
+		if t.Key == corev1.LabelTopologyZone {
+			g.SingleZone = true
+			continue
 		}
-		g.SingleZone = true
+		g.Topology = &snapshot.TopologyConstraint{Levels: []string{t.Key}, Required: 1}
 	}
 }
 

@@ -143,7 +143,7 @@ func TestConstraintsOfPodGroup(t *testing.T) {
 		check  func(*snapshot.Gang) bool
 	}{
 		"zone":    {topology(corev1.LabelTopologyZone), func(g *snapshot.Gang) bool { return g.SingleZone && g.Invalid == "" }},
-		"rack":    {topology("example.com/rack"), func(g *snapshot.Gang) bool { return g.Invalid != "" }},
+		"rack":    {topology("example.com/rack"), func(g *snapshot.Gang) bool { return g.Members[0].Requirement().RequiredLabel() == "example.com/rack" }},
 		"parent":  {func(g *schedulingv1beta1.PodGroup) { g.Spec.ParentCompositePodGroupName = ptr.To("all") }, func(g *snapshot.Gang) bool { return g.Invalid != "" }},
 		"deleted": {func(g *schedulingv1beta1.PodGroup) { g.DeletionTimestamp = &metav1.Time{Time: noon} }, func(g *snapshot.Gang) bool { return g.Deleted }},
 	} {

@@ -494,6 +494,13 @@ func createObject(w *simulate.World, document []byte) error {
 		}
 		u.SetNamespace(orDefault(u.GetNamespace(), namespace))
 		w.PutBuffer(u)
+	case "PyTorchJob":
+		u := &unstructured.Unstructured{}
+		if err := read(u); err != nil {
+			return err
+		}
+		u.SetNamespace(orDefault(u.GetNamespace(), namespace))
+		return w.Create(u)
 	case "Topology":
 		u := &unstructured.Unstructured{}
 		if err := read(&u.Object); err != nil {
