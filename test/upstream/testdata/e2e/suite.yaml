@@ -1,7 +1,13 @@
 module: k8s.io/kubernetes
 ginkgo: true
 args: [-provider=skeleton, -num-nodes=4]
-short: [SchedulerPredicates, SchedulerPriorities, Multi-AZ, GangScheduling, WorkloadAwarePreemption]
+short:
+# Without the test of a conflict between host ports, which always waits for five minutes.
+- SchedulerPredicates (PodTopologySpread|when PVC|validates (Pods|local|pod|resource|that (Node|required|taints|there is no)))
+- SchedulerPriorities
+- Multi-AZ
+- GangScheduling
+- WorkloadAwarePreemption
 excluded:
 - needs: only the API server
   reason: They test its validation and defaults.
