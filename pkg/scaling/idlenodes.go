@@ -27,17 +27,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 		if g.ObservationError != "" || g.RemovesNodes || g.Updating {
 			continue
 		}
-		removable := -g.Min
-		var candidates []snapshot.Instance
-		for _, i := range g.Instances {
-			works := i.Node != "" && !notWorking[i.Node]
-			if !works {
-				candidates = append(candidates, i)
-			}
-			if !i.IsGoing() && (works || !isBroken(s, g, i)) {
-				removable++
-			}
-		}
+		candidates, removable := candidatesOf(s, g, notWorking)
 		for _, i := range candidates {
 			broken := isBroken(s, g, i)
 			if removable <= 0 && !broken || i.IsGoing() || isRequested(s, i.ID) || inUse(i.ID) || i.Node != "" && inUse(i.Node) {
@@ -57,6 +47,22 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 		}
 	}
 	return steps, next
+}
+
+// candidatesOf returns the instances of a group that run no work, and how many instances it has above its minimum.
+func candidatesOf(
+	s *snapshot.Snapshot, g *snapshot.NodeGroup, notWorking map[string]bool,
+) (candidates []snapshot.Instance, removable int) {
+	for _, i := range g.Instances {
+		works := i.Node != "" && !notWorking[i.Node]
+		if !works {
+			candidates = append(candidates, i)
+		}
+		if !i.IsGoing() && (works || !isBroken(s, g, i)) {
+			removable++
+		}
+	}
+	return candidates, removable - g.Min
 }
 
 // isBroken reports whether an instance will not become a usable node any more.

@@ -91,32 +91,36 @@ func (c *Cache) Restore(saved SavedState) {
 		c.queueHistory.missingSince, c.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
 		c.rejections.restore(saved.Rejections)
 		for id, g := range saved.Gangs {
-			if g.Admission != (snapshot.Admission{}) {
-				c.gangs.admissions[id] = g.Admission
-			}
-			if g.Readmitted {
-				c.gangs.readmitted[id] = true
-			}
-			if g.PartlyBound {
-				c.gangs.wasComplete[id] = false
-			}
-			if g.Reserved {
-				c.gangs.reservedFor = append(c.gangs.reservedFor, snapshot.GangID(id))
-			}
-			if g.Restarts > 0 {
-				c.gangs.restarts[id] = g.Restarts
-			}
-			if g.Finishing {
-				c.gangs.finishing[id] = true
-			}
-			if !g.WaitingSince.IsZero() {
-				c.gangs.waitingSince[id] = g.WaitingSince
-			}
-			if !g.BelowMinimumSince.IsZero() {
-				c.gangs.belowMinimumSince[id] = g.BelowMinimumSince
-			}
+			c.gangs.restore(id, g)
 		}
 	})
+}
+
+func (h *gangHistory) restore(id string, g SavedGang) {
+	if g.Admission != (snapshot.Admission{}) {
+		h.admissions[id] = g.Admission
+	}
+	if g.Readmitted {
+		h.readmitted[id] = true
+	}
+	if g.PartlyBound {
+		h.wasComplete[id] = false
+	}
+	if g.Reserved {
+		h.reservedFor = append(h.reservedFor, snapshot.GangID(id))
+	}
+	if g.Restarts > 0 {
+		h.restarts[id] = g.Restarts
+	}
+	if g.Finishing {
+		h.finishing[id] = true
+	}
+	if !g.WaitingSince.IsZero() {
+		h.waitingSince[id] = g.WaitingSince
+	}
+	if !g.BelowMinimumSince.IsZero() {
+		h.belowMinimumSince[id] = g.BelowMinimumSince
+	}
 }
 
 // SavedState returns what the next leader needs to know.
