@@ -217,6 +217,9 @@ func LaunchConditions(r *v1alpha1.CapacityRequest, failure error) []metav1.Condi
 			condition(v1alpha1.ConditionReady, false, reason, failure.Error())}
 	}
 	exist := fmt.Sprintf("%d instances exist", r.Spec.TotalNodes())
+	if r.Spec.TotalNodes() == 1 {
+		exist = "1 instance exists"
+	}
 	return []metav1.Condition{condition(v1alpha1.ConditionProvisioned, true, v1alpha1.ReasonLaunched, exist),
 		condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonLaunched, "Nodes are booting")}
 }
