@@ -106,7 +106,7 @@ type AWSNodeGroup struct {
 	AutoScalingGroup string `json:"autoScalingGroup"`
 }
 
-// BestEffortAtomicClass is the provisioning class with which Cluster Autoscaler adds nodes.
+// BestEffortAtomicClass is the provisioning class that makes Cluster Autoscaler add nodes.
 const BestEffortAtomicClass = "best-effort-atomic-scale-up.autoscaling.x-k8s.io"
 
 // ProvisioningRequestNodeGroup configures a node group with the provider provisioning-request.

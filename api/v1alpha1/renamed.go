@@ -16,7 +16,7 @@ var formerKeys = map[string]string{
 	StatusAnnotation:           VerdictAnnotation,
 }
 
-// renamedValues has, for the key of an annotation, the current values by those of earlier versions.
+// renamedValues maps the former values of each annotation to the current ones.
 var renamedValues = map[string]map[string]string{
 	HoldAnnotation:       {HoldSuspend: AdmissionSuspendUntilAdmitted, HoldNever: AdmissionImmediate},
 	SuspensionAnnotation: {"until-granted": "until-admitted"},

@@ -139,7 +139,7 @@ func setNamespace(objects []runtime.Object, namespace string) {
 	}
 }
 
-// read returns the state of cluster and cloud, or that of the snapshot file, and the configuration.
+// read returns the configuration and the current state, from the cluster or from a snapshot file.
 func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alpha1.Config, error) {
 	if o.snapshot == "" {
 		loaded, rc, err := o.connect()

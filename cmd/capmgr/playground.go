@@ -154,8 +154,7 @@ func (p *playground) exampleTarget() string {
 	return target
 }
 
-// keepTime applies the files and moves the clock each second. It goes on after an error, which the next change of a
-// file may remove.
+// keepTime applies the files and moves the clock each second. It continues after an error, which the next edit of a file may fix.
 func (p *playground) keepTime(ctx context.Context) {
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()

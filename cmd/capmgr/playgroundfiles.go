@@ -63,7 +63,7 @@ func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []si
 	return start, jobs, err
 }
 
-// fill writes the first files: those of the example for all that the user has not brought.
+// fill writes the initial files. The example provides any that the user has not supplied.
 func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []simulate.Job) error {
 	files := map[string][]byte{}
 	names := []string{"config.yaml", "nodes.yaml", "queues.yaml", "workloads.yaml"}

@@ -35,8 +35,7 @@ func (p *playground) setUpPage() {
 	}
 }
 
-// serve listens on this machine as a manager does, and writes the kubeconfig with which commands connect. A token
-// keeps other users of the machine from a snapshot of a real cluster.
+// serve listens on this machine as a manager does, and writes the kubeconfig for the commands. A token keeps other users of the machine from reading a snapshot of a real cluster.
 func (p *playground) serve(ctx context.Context) (*http.Server, error) {
 	path, err := playgroundKubeconfig()
 	if err != nil {

@@ -139,7 +139,7 @@ func addRunnables(ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config
 		Kube: cluster.kube, Client: uncached, Cache: cluster.cache, Observe: cluster.observer.Observe, Providers: cluster.providers,
 		Volumes: cluster.volumes, GPUHolders: holders, StateConfigMap: stateConfigMap(config), Log: log.WithName("execute"), Now: time.Now,
 		EvictOnRebalanceRecommendation: config.AWS.EvictOnRebalanceRecommendation,
-		// The newer events API drops the message of an event if its reason is that of the previous one.
+		// The newer events API drops the message of an event if it has the same reason as the previous one.
 		Events: mgr.GetEventRecorderFor("capmgr"), //nolint:staticcheck // see above
 	}
 	scheduling := &loop.Loop{

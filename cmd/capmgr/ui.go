@@ -49,7 +49,7 @@ func newUIServer(address string, rc *rest.Config, config *v1alpha1.Config) *uiSe
 	return u
 }
 
-// add adds the server to a manager. certificate is that of the webhook, nil without one.
+// add adds the server to a manager. certificate is the webhook's certificate, or nil if there is no webhook.
 func (u *uiServer) add(mgr ctrl.Manager, scheduling *loop.Loop, certificate *webhook.Certificate) error {
 	if u.address == "0" {
 		return nil
@@ -149,7 +149,7 @@ func (a *reviewer) sender(r *http.Request) (user.Info, error) {
 	if errors.Is(err, errImpersonation) {
 		return nil, err
 	}
-	if err != nil || !ok { // an error is also that of invalid credentials
+	if err != nil || !ok { // invalid credentials also cause an error
 		return nil, ui.ErrUnauthorized
 	}
 	return client.User, nil

@@ -58,8 +58,7 @@ func (c Classes) Fits(pod *snapshot.Pod, node *snapshot.Node) (string, error) {
 	return "it has no devices for a resource claim", nil
 }
 
-// Allocate chooses devices besides those that are taken, with the allocator of kube-scheduler. It returns nil if there
-// are not enough.
+// Allocate chooses devices that are not taken, with the allocator of kube-scheduler. It returns nil if there are not enough.
 //
 //nolint:contextcheck // it only computes
 func (r *Request) Allocate(taken Taken) ([]snapshot.ClaimAllocation, error) {

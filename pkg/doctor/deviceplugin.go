@@ -22,7 +22,7 @@ const installDevicePlugin = "helm install nvdp nvidia-device-plugin --repo https
 // gpuPresentLabel is one of the labels by which the charts of NVIDIA select nodes.
 const gpuPresentLabel = "nvidia.com/gpu.present"
 
-// nodeadmSetsLabel is the version of the kubelet from which on the images of EKS set gpuPresentLabel.
+// nodeadmSetsLabel is the first kubelet version whose EKS images set gpuPresentLabel.
 var nodeadmSetsLabel = version.MustParseGeneric("1.35")
 
 // daemonSets are the DaemonSets of one program.

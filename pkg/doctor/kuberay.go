@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// batchScheduler is the value of KubeRay's flag --batch-scheduler with which it sets the scheduler name and queue of pods.
+	// batchScheduler is the value of KubeRay's flag --batch-scheduler that makes it set the scheduler name and queue of pods.
 	batchScheduler = "kai-scheduler"
 
 	installKubeRay = "helm install kuberay-operator kuberay/kuberay-operator --version 1.8.0"

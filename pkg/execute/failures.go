@@ -28,8 +28,7 @@ func backoffAfter(failures int, rejected bool) time.Duration {
 	return min(maxBackoff, failedBackoff<<min(failures-2, maxDoublings))
 }
 
-// failures has the writes that failed, by what they do to which object. Each backs off by itself: an object that an admission policy
-// protects is not patched in every cycle, and no other write waits for it.
+// failures has the writes that failed, by what they do to which object. Each has its own back-off: an object that an admission policy protects is not patched in every cycle, and no other write waits for it.
 type failures map[string]failure
 
 type failure struct {

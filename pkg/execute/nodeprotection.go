@@ -16,12 +16,10 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// protectNodes keeps external autoscalers from removing nodes that have registered for an open request, and those
-// that its gang needs besides. They are empty until the last one is ready, and Karpenter removes empty nodes within
-// seconds.
+// protectNodes keeps external autoscalers from removing nodes that have registered for an open request, and the other nodes that its gang needs. They are empty until the last one is ready, and Karpenter removes empty nodes within seconds.
 func (e *Executor) protectNodes(ctx context.Context) {
 	protected, wanted := e.Cache.ProtectedNodes(), maps.Clone(e.heldNodes)
-	if wanted == nil { // before the first plan, it is unknown which nodes are needed besides
+	if wanted == nil { // before the first plan, it is unknown which other nodes are needed
 		wanted = maps.Clone(protected)
 	}
 	for _, d := range e.Cache.PendingLaunches() {

@@ -170,7 +170,7 @@ func withFormerKeys(keys ...string) (all []string) {
 	return all
 }
 
-// What earlier versions called ConditionFieldConflict and scheduledConditionOwner.
+// The former names of ConditionFieldConflict and scheduledConditionOwner.
 const formerConflictCondition, formerConditionOwner = "FieldContention", "capmgr-verdict"
 
 func removeAnnotations(u *unstructured.Unstructured) (undone []string, err error) {

@@ -83,7 +83,7 @@ func (e *Executor) resume(ctx context.Context, s plan.Resume) error {
 
 // checkSuspendable returns a stale error if capmgr must not suspend an object.
 func (e *Executor) checkSuspendable(u *unstructured.Unstructured, mode snapshot.Suspension) error {
-	// That of a RayService does not say whether its RayClusters are suspended.
+	// A RayService does not say whether its RayClusters are suspended.
 	if isSuspended(u) && u.GetKind() != "RayService" || suspendedByRay(u) {
 		return stalef("already suspended")
 	}
@@ -150,8 +150,7 @@ func checkResumable(u *unstructured.Unstructured) error {
 	return stalef("not suspended by capmgr")
 }
 
-// suspendPath returns the path of the field that suspends an object. That of a RayService is copied to its RayClusters. Its own field
-// spec.suspend, which KubeRay has since 1.7, deletes them together with its Services.
+// suspendPath returns the path of the field that suspends an object. For a RayService, this is the field that KubeRay copies to its RayClusters. Its own field spec.suspend, which KubeRay has since 1.7, deletes them together with its Services.
 func suspendPath(kind string) []string {
 	if kind == "RayService" {
 		return []string{"spec", "rayClusterConfig", "suspend"}

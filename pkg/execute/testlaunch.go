@@ -30,7 +30,7 @@ type TestLaunch struct {
 	Report func(step string, err error)
 }
 
-// cleanupTimeout limits the calls that go on after an interrupt, so that no instance is left.
+// cleanupTimeout limits the calls that continue after an interrupt, so that no instance is left.
 const cleanupTimeout = 5 * time.Minute
 
 // Run reports each step. The instance is terminated also after a failure, and when ctx is done.

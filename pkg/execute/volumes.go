@@ -143,9 +143,7 @@ func (e *Executor) explainVolumes(ctx context.Context, g *gangBind, since time.T
 	return fmt.Errorf("%s: %w", claimsText(claims), err)
 }
 
-// volumeTimeout returns how long a gang waits for its volumes: as long as a pod of kube-scheduler, and half as long after each failure.
-// Provisioners go on when it no longer waits, and others can use its capacity meanwhile. Further pods of a running gang wait only for
-// minVolumeTimeout, because no others of the gang are bound then.
+// volumeTimeout returns how long a gang waits for its volumes: as long as a pod of kube-scheduler, and half as long after each failure. Provisioners continue after it stops waiting, and others can use its capacity meanwhile. Further pods of a running gang wait only for minVolumeTimeout, because no others of the gang are bound then.
 func (e *Executor) volumeTimeout(g *gangBind) time.Duration {
 	if g.before != nil && hasMinimum(g.before) {
 		return minVolumeTimeout
@@ -178,8 +176,7 @@ func claimsText(claims []*corev1.PersistentVolumeClaim) string {
 	return "claims " + strings.Join(names[:last], ", ") + " and " + names[last] + " have no volume"
 }
 
-// provisionerWarning returns the latest warning about claims of one namespace since a time, "" if there is none. Provisioners report by
-// events why they fail, and most of them go on trying.
+// provisionerWarning returns the latest warning about claims of one namespace since a time, "" if there is none. Provisioners report by events why they fail, and most of them keep trying.
 func (e *Executor) provisionerWarning(ctx context.Context, claims []*corev1.PersistentVolumeClaim, since time.Time) string {
 	events, err := e.Kube.CoreV1().Events(claims[0].Namespace).List(ctx, metav1.ListOptions{
 		FieldSelector: "involvedObject.kind=PersistentVolumeClaim,type=Warning", Limit: maxVolumeEvents})

@@ -14,7 +14,7 @@ import (
 // nodeInfos is a cluster as kube-scheduler's plugins read it: nodes with their pods. What changes after fork is
 // undone by revert, as in Cluster Autoscaler's ClusterSnapshot.
 type nodeInfos struct {
-	fwk.SharedLister // of pod groups, of which there are none
+	fwk.SharedLister // of pod groups; always empty
 
 	byName map[string]*framework.NodeInfo
 	forks  []map[string]*framework.NodeInfo // per fork, what it replaced; nil where there was no node

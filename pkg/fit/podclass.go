@@ -75,8 +75,7 @@ func isRequired(c corev1.TopologySpreadConstraint) bool {
 	return c.WhenUnsatisfiable != corev1.ScheduleAnyway
 }
 
-// hostPorts returns the host ports of all containers. kube-scheduler ignores those of init containers that are no
-// sidecars; counting them here costs at most an unnecessary per-node check.
+// hostPorts returns the host ports of all containers. kube-scheduler ignores those of init containers that are not sidecars; counting them here costs at most an unnecessary per-node check.
 func hostPorts(pod *corev1.Pod) []corev1.ContainerPort {
 	var ports []corev1.ContainerPort
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {

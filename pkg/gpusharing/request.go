@@ -21,7 +21,7 @@ import (
 
 // Request is what a pod requests of GPUs that it shares with other pods. The zero value requests nothing.
 type Request struct {
-	GPUs      int    // of which it uses a part
+	GPUs      int    // that it shares with other pods
 	MilliGPU  int64  // thousandths of each of them; 0 if Memory is set
 	Memory    int64  // bytes of each of them; 0 if MilliGPU is set
 	Container string // that uses them

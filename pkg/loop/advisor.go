@@ -21,7 +21,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Advisor finds changes with which a waiting workload starts sooner. It simulates the cluster with each of them, like Estimator.
+// Advisor finds changes that would start a waiting workload sooner. It simulates the cluster with each of them, like Estimator.
 type Advisor struct {
 	Config   *v1alpha1.Config
 	Snapshot func(now time.Time) *simulate.ClusterSnapshot
@@ -37,7 +37,7 @@ const (
 	minGain = time.Minute
 )
 
-// Advise returns what happens without a change, and the changes with which a gang starts sooner, the soonest first.
+// Advise returns what happens without a change, and the changes that would start a gang sooner, the soonest first.
 func (a *Advisor) Advise(in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(float64(maxAdviceTime)/advisorShare))
 	defer cancel()

@@ -50,7 +50,7 @@ const (
 	maxPause     = time.Second
 	// errorRetryInterval is the time until the next cycle after an error.
 	errorRetryInterval = time.Second
-	// maxCycleAge is the age of the last cycle from which on the loop is unhealthy.
+	// maxCycleAge is how old the last cycle may be before the loop is unhealthy.
 	maxCycleAge = 3 * time.Minute
 )
 

@@ -153,7 +153,7 @@ func RecordCloudRequest(operation string, err error) {
 	cloudRequests.WithLabelValues(operation, outcomeOf(err)).Inc()
 }
 
-// RecordInterruption records a notice of an interruption; kind is that of cloud.Interruption.
+// RecordInterruption records an interruption notice. See cloud.Interruption for the kinds.
 func RecordInterruption(kind string) {
 	interruptions.WithLabelValues(cmp.Or(kind, "unknown")).Inc()
 }

@@ -196,7 +196,7 @@ func largestPod(g *snapshot.Gang) (largest snapshot.Resources) {
 	return largest
 }
 
-// fittingRequest returns the setting with which the largest pod of a gang fits a node; "" if something else than its size is in the way.
+// fittingRequest returns the setting that makes the largest pod of a gang fit a node; "" if its size is not the obstacle.
 func (f *finder) fittingRequest(g *snapshot.Gang) string {
 	request := largestPod(g)
 	var best *snapshot.Resources // what the node offers that lacks the fewest resources

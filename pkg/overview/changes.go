@@ -10,14 +10,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Change is a change with which a waiting workload starts sooner, by a simulation.
+// Change is a change that starts a waiting workload sooner in a simulation.
 type Change struct {
 	Name    string           `json:"name"`               // as in "Begin with 2 of 4 workers"; "" for no change
 	Setting string           `json:"setting"`            // the command that makes it
 	Start   time.Time        `json:"start,omitzero"`     // zero: not known
 	Hourly  snapshot.Dollars `json:"hourlyMicroDollars"` // when it runs
 	Delayed []Delay          `json:"delayed,omitempty"`  // others that start later then, the longest delay first
-	Evicted []Text           `json:"evicted,omitempty"`  // others of which pods are evicted for it
+	Evicted []Text           `json:"evicted,omitempty"`  // other workloads that lose pods to it
 
 	Launched string `json:"launched,omitempty"` // nodes that are launched for it, as in "2 x g5-12xlarge"
 
@@ -98,8 +98,7 @@ func LimitCommand(queue, field string, milli int64) string {
 	return patchQueue(queue, fmt.Sprintf(`"gpu":{%q:%s}`, field, snapshot.FormatMilli(milli)))
 }
 
-// ExceededLimit returns the queue of whose limit a gang would use too much, and the limit with which it could start, in thousandths of a
-// GPU; nil if there is none.
+// ExceededLimit returns the queue whose limit a gang would exceed, and the limit that would let it start, in thousandths of a GPU; nil if there is none.
 func ExceededLimit(in Input, g *snapshot.Gang) (queue *snapshot.Queue, limit int64) {
 	w := waiter{Gang: g}
 	queue, used, _ := in.exceededQueue(w, false)

@@ -48,7 +48,7 @@ func (h Hidden) Sentence() string {
 	return "Hidden from you: " + strings.Join(hidden, ", ")
 }
 
-// Grant returns the command with which an administrator shows nodes and queues to a user; "" if they see both.
+// Grant returns the command that an administrator runs to show nodes and queues to a user; "" if they see both.
 func (h Hidden) Grant() string {
 	if !h.Nodes && !h.Queues {
 		return ""

@@ -42,7 +42,7 @@ type History struct {
 	started      time.Time            // of the first cycle
 	acts         []Act                // the oldest first
 	seen         map[string]time.Time // when problems were first seen, by ID
-	healthySince time.Time            // zero: somebody has to act
+	healthySince time.Time            // zero: a user has to act
 	samples      map[string][]Sample  // by queue, the oldest first
 	sampled      time.Time
 }

@@ -52,7 +52,7 @@ func settingsText(namespace, begin string, raises []scaling.Raise) Text {
 	return Text{private(namespace, begin+join(settings).String())}
 }
 
-// patchQueues returns the commands with which the queues of some gangs and all ancestors have room for them.
+// patchQueues returns the commands that make room for some gangs in their queues and all ancestors.
 func (f *finder) patchQueues(all []waiter) (commands Text) {
 	needed, nonPreemptible := map[string]snapshot.Resources{}, map[string]snapshot.Resources{}
 	for _, w := range all {
@@ -108,8 +108,7 @@ func raisedField(name string, d snapshot.Dimension, is snapshot.ResourceLimit, u
 	return []string{fmt.Sprintf("%q:%s", name, value)}
 }
 
-// raises returns the limits on purchases that the nodes for some gangs would exceed; of gangs in several queues, for
-// those of the first one. It knows the sizes of pods, and not their other constraints.
+// raises returns the limits on purchases that the nodes for some gangs would exceed. If the gangs are in several queues, only the first queue counts. It knows the sizes of pods, and not their other constraints.
 func (f *finder) raises(all []waiter) (fewest []scaling.Raise) {
 	queue := all[0].Queue
 	pods := f.withoutFreeNode(slices.DeleteFunc(slices.Clone(all), func(w waiter) bool { return w.Queue != queue }))

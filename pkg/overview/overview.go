@@ -79,8 +79,7 @@ type Usage struct {
 const (
 	// maxProblems is how many problems are listed, so that the first screen does not grow with the cluster.
 	maxProblems = 8
-	// staleAfter is the age of the last cycle from which on capmgr decides nothing. Cycles are at most ten seconds apart, and a long
-	// one may take some more.
+	// staleAfter is how old the last cycle may be before capmgr counts as stalled. Cycles are at most ten seconds apart, and a long one may take longer.
 	staleAfter = time.Minute
 )
 
@@ -170,7 +169,7 @@ func (o *Overview) summarize(problems []Problem, expected int, h *History) {
 	}
 }
 
-// moreText counts the problems besides the worst one.
+// moreText counts the problems other than the worst one.
 func moreText(needs, resolves, open int) string {
 	var texts []string
 	if needs > 0 {

@@ -15,9 +15,9 @@ type Class string
 // The classes of problems, in the order in which they are listed.
 const (
 	Broken         Class = "Broken"         // capmgr cannot do its work
-	KeepsWaiting   Class = "KeepsWaiting"   // workloads do not start until somebody acts
+	KeepsWaiting   Class = "KeepsWaiting"   // workloads do not start until a user acts
 	Wastes         Class = "Wastes"         // GPUs or money
-	ResolvesItself Class = "ResolvesItself" // nobody has to act
+	ResolvesItself Class = "ResolvesItself" // no action is needed
 )
 
 var classes = []Class{Broken, KeepsWaiting, Wastes, ResolvesItself}
@@ -29,7 +29,7 @@ type Problem struct {
 	Since   time.Time `json:"since"`
 	Cause   Text      `json:"cause"`
 	Effect  Text      `json:"effect,omitempty"`  // whom it keeps waiting, or what it costs
-	Help    Text      `json:"help,omitempty"`    // what somebody can do
+	Help    Text      `json:"help,omitempty"`    // what a user can do
 	Command Text      `json:"command,omitempty"` // a command or setting that does it
 	Action  Text      `json:"action,omitempty"`  // what capmgr does
 

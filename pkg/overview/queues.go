@@ -132,7 +132,7 @@ func lenders(queues []Queue, parent string) (names []string) {
 	return names
 }
 
-// lendingWith returns the siblings of which a queue uses the quota, or that use its quota.
+// lendingWith returns the siblings that lend quota to a queue or borrow from it.
 func lendingWith(q *Queue, queues []Queue) (out []Queue) {
 	amount := (*Queue).Lent
 	if q.Borrowed() == 0 {

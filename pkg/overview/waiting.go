@@ -136,7 +136,7 @@ func (f *finder) waitForLimit(w waiter) {
 	})
 }
 
-// waitForMessage is for gangs whose status says what they wait for, and that somebody need not act.
+// waitForMessage is for gangs whose status says what they wait for, and that no action is needed.
 func (f *finder) waitForMessage(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
 		return Problem{Class: ResolvesItself, Cause: statusText(all[0].status, all[0].status.Message), Action: actionOf(all[0])}
@@ -194,7 +194,7 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 	f.add("conflict/"+string(g.ID), p)
 }
 
-// idleClusterAfter is how long nothing has to run in a Ray cluster before it is reported. People who work interactively make breaks.
+// idleClusterAfter is how long nothing has to run in a Ray cluster before it is reported. People who work interactively take breaks.
 const idleClusterAfter = 30 * time.Minute
 
 // checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and have no idle timeout.

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// The kinds of mentions besides those of workloads, which are in lower case.
+// The kinds of mentions, other than workloads. A workload has its own kind in lower case.
 const (
 	QueueKind  = "Queue"
 	NodeKind   = "Node"

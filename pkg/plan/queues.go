@@ -10,7 +10,7 @@ type QueueStatus struct {
 	NonPreemptible snapshot.Resources `json:"allocatedNonPreemptible"` // part of Allocated that may not be evicted
 	Requested      snapshot.Resources `json:"requested"`               // Allocated and pending
 	FairShare      snapshot.Resources `json:"fairShare"`
-	OverQuota      string             `json:"overQuota,omitempty"` // the first resource of which it uses more than its quota
+	OverQuota      string             `json:"overQuota,omitempty"` // the first resource in which it exceeds its quota
 	OverLimit      string             `json:"overLimit,omitempty"` // why it stays above a limit that was lowered
 	Invalid        string             `json:"invalid,omitempty"`   // why nothing can run in it
 }

@@ -68,7 +68,7 @@ type Status struct {
 
 	PreemptedFor string `json:"preemptedFor,omitempty"` // the gang for which it was stopped, while it does not run again; "" for none
 
-	// References has what the texts name besides the gang, its queue and the ancestors of that; nil: nothing.
+	// References has what the texts name besides the gang, its queue and the queue's ancestors; nil: nothing.
 	References *References `json:"-"`
 
 	// Details has the nodes and node groups that were considered, as they were when the status last changed; nil: none.

@@ -23,7 +23,7 @@ type Head struct {
 // Authentication is what a head requires of its clients.
 type Authentication string
 
-// Values of Authentication, besides "" for nothing.
+// Values of Authentication, other than "", which means none.
 const (
 	TokenOfKubeRay  Authentication = "TokenOfKubeRay"  // KubeRay makes a token for each RayCluster
 	TokenOfUser     Authentication = "TokenOfUser"     // which is in a Secret that the RayCluster names

@@ -278,9 +278,7 @@ func (l *Limits) windowEnd(queue string, most int) time.Time {
 	return time.Time{}
 }
 
-// LimitsOf returns the limits on purchases of a queue: its own, those of its nearest ancestor that has any, or the
-// defaults; nil if nothing may be bought. Node groups and the preemption delay are inherited each by itself. path is the
-// queue and its ancestors, leaf first.
+// LimitsOf returns the limits on purchases of a queue: its own, those of its nearest ancestor that has any, or the defaults; nil if nothing may be bought. Node groups and the preemption delay are inherited separately. path is the queue and its ancestors, leaf first.
 func LimitsOf(s *snapshot.Snapshot, path []string) *snapshot.PurchaseLimits {
 	var own *snapshot.PurchaseLimits
 	for _, q := range path {

@@ -104,8 +104,7 @@ func isUsable(s *snapshot.Snapshot, i *snapshot.Instance) bool {
 	return n != nil && n.Usable
 }
 
-// Boots returns how long the nodes of a request took to become usable, for each group of which every node was observed from
-// its launch on.
+// Boots returns how long the nodes of a request took to become usable, for each node group whose nodes were all observed since their launch.
 func Boots(s *snapshot.Snapshot, b *snapshot.CapacityRequest) []plan.Boot {
 	var boots []plan.Boot
 	for _, part := range b.Nodes {

@@ -12,7 +12,7 @@ import (
 type Refusal struct {
 	Offer    *Offer
 	Limit    *ExceededLimit     // nil: none is in the way
-	Resource snapshot.Dimension // of which its nodes have too little; snapshot.NumDimensions: they are large enough
+	Resource snapshot.Dimension // that its nodes are short of; snapshot.NumDimensions: they are large enough
 	Reason   string             // another reason in words; "" if there is none
 }
 

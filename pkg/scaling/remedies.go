@@ -43,8 +43,7 @@ func copyIn[T any](list []*T, element *T) *T {
 	return list[k]
 }
 
-// chooseRepairs returns one broken node of each node group. An error that many nodes report may be that of their
-// driver, and new nodes would have it too.
+// chooseRepairs returns one broken node of each node group. If many nodes report an error, the driver may be the cause, and new nodes would have it too.
 func chooseRepairs(s *snapshot.Snapshot) (repairs []string) {
 	busy := map[string]bool{} // by node group
 	for _, name := range slices.Concat(s.Remedies.Repairs, s.BrokenNodes) {

@@ -32,7 +32,7 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 		case used == 0:
 		case g == nil:
 			byName[""] += used
-		case used*10 >= e.Used: // a status does not name smaller users, of which there may be thousands
+		case used*10 >= e.Used: // a status does not name smaller users, because there may be thousands
 			byName[g.Ref().String()] += used
 		}
 	}

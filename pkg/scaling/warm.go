@@ -145,8 +145,7 @@ func (w *Warm) freeNodes(offers []Offer) (nodes []freeNode) {
 	return nodes
 }
 
-// countPlaced counts the GPUs that the decision gives to pending pods: Limits know only what was bound before, and what
-// is requested or bought. A pod may have been placed more than once, and that of a relocation may have no gang any more.
+// countPlaced counts the GPUs that the decision gives to pending pods: Limits know only what was bound before, and what is requested or bought. A pod may have been placed more than once, and a relocated pod may no longer have a gang.
 func (w *Warm) countPlaced(pathOf func(string) []string) {
 	nodes := map[*snapshot.Pod]*snapshot.Node{}
 	for _, c := range w.Nodes.Changes {

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// buy places the pods on nodes that are bought for them, together with what is there and coming.
+// buy places the pods on nodes that are bought for them, together with existing and booting nodes.
 func (d *decision) buy(item *queue.Item) Result {
 	if progress := d.purchases[item.Gang.ID]; progress != nil { // one purchase at a time
 		return Result{Reason: plan.WaitingForNodes, Progress: progress, ETA: progress.ETA}

@@ -14,9 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// settleRequests decides about the nodes that were bought earlier. Gangs whose nodes are all usable start, before
-// other gangs can take the capacity that they need besides. Purchases that are lost, late or no longer needed end, so
-// that their nodes are free for the gangs that are scheduled afterwards.
+// settleRequests decides about the nodes that were bought earlier. Gangs whose nodes are all usable start, before other gangs can take the rest of the capacity that they need. Purchases that are lost, late or no longer needed end, so that their nodes are free for the gangs that are scheduled afterwards.
 func (d *decision) settleRequests() {
 	var complete []*snapshot.CapacityRequest
 	for _, b := range d.snapshot.CapacityRequests {
@@ -132,7 +130,7 @@ func (d *decision) runsOn(b *snapshot.CapacityRequest, g *gang.Info) bool {
 	})
 }
 
-// abandonPurchase ends a purchase with which the gang cannot start.
+// abandonPurchase ends a purchase that cannot start the gang.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result Result) {
 	if result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
 		d.updateRequest(b, plan.RequestReleased, "NotNeeded", "the rest of the gang no longer fits")
@@ -163,8 +161,7 @@ func (d *decision) useOwn(item *queue.Item) Result {
 	return Result{Reason: plan.Running, Holds: true}
 }
 
-// holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes first, then
-// what it needs besides.
+// holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes first, then other capacity.
 func (d *decision) holdForPurchase(item *queue.Item) Result {
 	progress := d.purchases[item.Gang.ID]
 	own := func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }

@@ -52,8 +52,7 @@ func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
 	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID && r.Owner != ""
 }
 
-// scheduleClaims gives gangs the capacity that they have a claim to. What they need besides, they get when it is the
-// turn of their queue. It also makes the elastic units of running gangs pending.
+// scheduleClaims gives gangs the capacity that they have a claim to. They get the rest when it is their queue's turn. It also makes the elastic units of running gangs pending.
 func (d *decision) scheduleClaims() {
 	if len(d.snapshot.Relocations) > 0 {
 		d.holdForRelocated()

@@ -24,8 +24,7 @@ const maxPreemptions = 2
 
 func mayPreempt(g *gang.Info) bool { return !g.NeverPreempts && g.Preemptions < maxPreemptions }
 
-// evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that have to
-// give way.
+// evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be preempted.
 func (d *decision) evict(item *queue.Item) Result {
 	g := item.Gang
 	if len(d.victims.ByGang) == 0 || !mayPreempt(g) || item.Unit != nil && g.NeedsAllPodsToStart || d.outOfBudget() {
@@ -113,9 +112,7 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 	}
 }
 
-// evictionSteps returns one eviction for each gang, cause and beneficiary. Workloads that can be suspended are
-// suspended first, so that their pods are not replaced. Workers that a resize removes by name, for the same reason, are
-// not evicted besides.
+// evictionSteps returns one eviction for each gang, cause and beneficiary. Workloads that can be suspended are suspended first, so that their pods are not replaced. Workers that a resize removes by name, for the same reason, are not also evicted.
 func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	type cause struct {
 		victim, beneficiary *gang.Info

@@ -89,8 +89,7 @@ func (a *announcer) forecast(s *ClusterSnapshot, checker *fit.Checker) error {
 	return nil
 }
 
-// finish compares the first announcement of each job with its start. The time in a first status, which only knows when nodes are usable,
-// is replaced by that of a forecast soon.
+// finish compares the first announcement of each job with its start. The time in a first status, which only knows when nodes are usable, is replaced by the next forecast.
 func (a *announcer) finish(runs []*run) (Announcements, error) {
 	if a.states != nil {
 		close(a.states)

@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// Refusal is a time in which the cloud has no capacity besides reserved instances.
+// Refusal is a time in which the cloud has no capacity other than reserved instances.
 type Refusal struct {
 	Where       string        // a zone or a node group
 	From, Until time.Duration // since the start of the trace

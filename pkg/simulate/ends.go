@@ -57,7 +57,7 @@ func mayEnd(g *snapshot.Gang) bool {
 		slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 }
 
-// endsBefore compares gangs of which no end is known: those without GPUs are last, because few wait for them.
+// endsBefore compares gangs without a known end: those without GPUs are last, because few wait for them.
 func endsBefore(a, b *snapshot.Gang) bool {
 	without := func(g *snapshot.Gang) int {
 		if slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && p.Request.MilliGPU > 0 }) {

@@ -11,8 +11,7 @@ import (
 // Forecast simulates a cluster until all waiting gangs have started, or nothing more can happen. Nodes take the expected time to boot,
 // gangs end when their ExpectedEnd says so, and nothing is submitted.
 //
-// When no known end is left, it lets gangs of which no end is known end one after the other, to find out which one the others wait for.
-// The time of what starts then is not known.
+// When no known end is left, it lets gangs without a known end finish one after the other, to find out which one the others wait for. The time of what starts then is not known.
 type Forecast struct {
 	World *World
 	Clock *Clock

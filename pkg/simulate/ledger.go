@@ -23,7 +23,7 @@ type ledger struct {
 	patience  time.Duration // the longest idle time of a node group
 }
 
-// run is what became of a job.
+// run is the history of a job.
 type run struct {
 	Job
 
@@ -122,7 +122,7 @@ func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
 	}
 }
 
-// keep ends the current attempt of a job, of which some work lasts.
+// keep ends the current attempt of a job and keeps the work that was saved.
 func (l *ledger) keep(r *run, work time.Duration) {
 	l.traceGPUHours += float64(r.GPUs) * max(0, min(work, l.traceEnd.Sub(r.started))).Hours()
 	r.started, r.saved = time.Time{}, r.saved+work

@@ -30,8 +30,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// NewWorld returns a World as it was when the snapshot was made, with a manager that has just started. The configuration may be another
-// one than that of the snapshot. checker is nil, or a Checker whose informers have what the snapshot has.
+// NewWorld returns a World as it was when the snapshot was made, with a manager that has just started. The configuration may differ from the snapshot's. checker is nil, or a Checker whose informers have what the snapshot has.
 func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker) (*World, error) {
 	if checker == nil {
 		var err error

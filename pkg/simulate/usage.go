@@ -2,12 +2,12 @@ package simulate
 
 import "time"
 
-// Usage is GPU time by what became of it, in GPU-hours.
+// Usage is GPU time by use, in GPU-hours.
 type Usage struct {
 	Running    float64 `json:"running"`    // by jobs that finished
 	Evicted    float64 `json:"evicted"`    // by jobs that were evicted later, or interrupted, and had not saved it
 	Incomplete float64 `json:"incomplete"` // held by pods that waited for others of their gang, or terminated
-	Fragments  float64 `json:"fragments"`  // free on nodes of which other GPUs were in use
+	Fragments  float64 `json:"fragments"`  // free on partly used nodes
 	Idle       float64 `json:"idle"`       // of nodes without any pod that uses a GPU
 	Booting    float64 `json:"booting"`    // from the launch until the GPUs were allocatable
 }

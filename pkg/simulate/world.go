@@ -441,7 +441,7 @@ func (w *World) DeletePod(namespace, name string) error {
 	return w.DeletePodWithin(namespace, name, gracePeriodOf(p))
 }
 
-// DeletePodWithin deletes a pod with another grace period than that of its spec, as kubectl delete --grace-period does.
+// DeletePodWithin deletes a pod with a grace period that differs from its spec, as kubectl delete --grace-period does.
 func (w *World) DeletePodWithin(namespace, name string, gracePeriod time.Duration) error {
 	p := w.pods[types.NamespacedName{Namespace: namespace, Name: name}]
 	if p == nil {

@@ -33,7 +33,7 @@ type Relocation struct {
 	Pods  []*Pod // as they were when they were evicted
 }
 
-// Admission is the rights with which a running gang was admitted, before its labels asked for others.
+// Admission has the rights that a running gang was admitted with, before its labels changed.
 type Admission struct {
 	Gang           GangID `json:"-"`
 	Queue          string `json:"queue"`

@@ -74,7 +74,7 @@ type Gang struct {
 	PreemptedFor      string        // the gang for which all of its pods were evicted, while it does not run again; "" for none
 	Restarts          int           // how often it was stopped for others
 	BelowMinimumSince time.Time     // since when it runs with fewer pods than its minimum; zero: it does not
-	BelowMinimumGrace time.Duration // how long it may; negative: for ever
+	BelowMinimumGrace time.Duration // how long it may; negative: forever
 
 	PreemptionDelay time.Duration // how long it waits before it evicts others, whatever its queue says
 	WasComplete     bool          // while it runs below its minimum: it had its minimum before; otherwise it was only bound in part
@@ -264,7 +264,7 @@ type Pod struct {
 	DisruptionBudget   string // the PodDisruptionBudget that allows one eviction less once it is evicted; "" for none
 	DisruptionsAllowed int    // by that budget, now
 
-	SharedGPUs int      // of which it uses a part each; 0: other pods do not use its GPUs
+	SharedGPUs int      // how many GPUs it shares with other pods
 	GPUMemory  int64    // bytes that it requests of each shared GPU; 0: it requests the same part of every model
 	SharesSMs  bool     // its compute mode is sm-sharing: it shares GPUs only with such pods
 	GPUGroups  []string // the shared GPUs that it has; nil while it is pending
@@ -288,7 +288,7 @@ func (p *Pod) RequestOn(n *Node) Resources {
 	return request
 }
 
-// PartOfGPU returns how many thousandths an amount of memory is of that of a GPU; all of it if the GPU has less, or its memory is unknown.
+// PartOfGPU returns an amount of memory in thousandths of a GPU. It returns the whole GPU if the GPU has less memory, or an unknown amount.
 func PartOfGPU(memory, ofGPU int64) int64 {
 	if memory >= ofGPU {
 		return 1000

@@ -39,7 +39,7 @@ type Snapshot struct {
 	AllocatedClaims []*resourcev1.ResourceClaim // whose devices are in use, by namespace and name
 	UnusedClaims    []*resourcev1.ResourceClaim // that are still allocated after their pods, in the same order
 
-	// StartEstimates has the waiting gangs of which a simulation of an earlier state has found when they start, or why that is not known.
+	// StartEstimates says when waiting gangs start according to the last forecast, or why that is not known.
 	StartEstimates map[GangID]StartEstimate
 
 	Relocations     []*Relocation    // pods that were evicted because they fit elsewhere, and do not run there yet
@@ -84,14 +84,13 @@ type ClusterLimits struct {
 	MaxNodes      *int     // nodes of configured groups, running and upcoming; nil: unlimited
 	MaxHourlyCost *Dollars // of configured groups, running and upcoming; nil: unlimited
 
-	// MinConsolidationPrice is the hourly price from which on a node is emptied to terminate it, where its pods
-	// fit on other nodes. Zero: consolidation is off.
+	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on other nodes. Zero: consolidation is off.
 	MinConsolidationPrice Dollars
 
 	// MaxEvictions is how many pods one decision evicts; 0: no limit. The eviction for a single gang is never split by it.
 	MaxEvictions int
 
-	MaxNewNodesPerHour *int // bought within any PurchaseWindow, whatever became of them; nil: unlimited
+	MaxNewNodesPerHour *int // bought within any PurchaseWindow, even if they are gone; nil: unlimited
 }
 
 // PurchaseLimits are what may be bought for a queue and its descendants, running and upcoming. They limit buying

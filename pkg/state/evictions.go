@@ -181,7 +181,7 @@ func (c *Cache) RecordRelocation(gang snapshot.GangID, pods []types.UID, at time
 	})
 }
 
-// addRelocations adds the relocations of which not all replacements run yet.
+// addRelocations adds the relocations whose replacements are not all running yet.
 func (b *builder) addRelocations() {
 	b.cache.gangs.relocations = slices.DeleteFunc(b.cache.gangs.relocations, func(r *relocation) bool {
 		running, pending := b.replacements(r)

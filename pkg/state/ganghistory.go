@@ -30,7 +30,7 @@ type gangHistory struct {
 	minimums          map[string]minimum   // of running gangs
 	wasComplete       map[string]bool      // of running gangs: see snapshot.Gang
 	belowMinimumSince map[string]time.Time
-	finishing         map[string]bool   // PodGroups of which a pod has succeeded
+	finishing         map[string]bool   // PodGroups that have a succeeded pod
 	reservedFor       []snapshot.GangID // gangs that the last decision reserved capacity for
 	relocations       []*relocation
 }
@@ -209,10 +209,7 @@ func setExpectedEnd(g *snapshot.Gang) {
 // minimum is how many pods of each group a gang needs.
 type minimum map[string]int
 
-// setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec
-// says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below
-// it. A gang of which only a part was bound, because the manager was stopped, is below its minimum like one that has
-// lost pods.
+// setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below it. A gang that was only partly bound, because the manager was stopped, is below its minimum like one that has lost pods.
 func (b *builder) setMinimum(g *snapshot.Gang) {
 	history, id := &b.cache.gangs, string(g.ID)
 	bound, confirmed := map[string]int{}, true

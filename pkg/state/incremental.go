@@ -112,7 +112,7 @@ func (l *lastSnapshot) gang(id string) *snapshot.Gang { return find(l.gangs, id,
 // node returns a node by name, nil if there is none.
 func (l *lastSnapshot) node(name string) *snapshot.Node { return find(l.nodes, name, nodeName) }
 
-// maxSingleUpdates is the number of changes from which on sorting the list again is cheaper than inserting one by one.
+// maxSingleUpdates limits how many changes are inserted one by one. For more, sorting the list again is cheaper.
 const maxSingleUpdates = 256
 
 // update returns a copy of a list sorted by name, without the removed elements and with the added ones.

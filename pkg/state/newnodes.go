@@ -114,7 +114,7 @@ func lateLabel(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	return ""
 }
 
-// lateResource names an expected resource that a pod requests, and of which the node has none.
+// lateResource names an expected resource that a pod requests and the node lacks.
 func lateResource(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	for _, name := range missingResources(n, expected.Status.Allocatable) {
 		requests := func(c corev1.Container) bool {

@@ -107,8 +107,7 @@ func (c *Cache) regroupOwnedPods() {
 	clear(c.owners.changed)
 }
 
-// setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods of a
-// RayCluster form its gang, and those of a Job for which the Job controller has created the PodGroup that of the Job.
+// setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods of a RayCluster form its gang. The pods of a Job form the Job's gang if the Job controller has created the PodGroup.
 func (c *Cache) setGroup(p *pod) {
 	p.podGroup, p.lacksPodGroup = "", false
 	name := podGroupOf(p.object)

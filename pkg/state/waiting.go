@@ -6,8 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// setWaitingSince sets since when a gang waits for capacity: since its creation, or since it lost pods or asked for more of them.
-// Others must not give way to a gang that has just been preempted as if it had waited all the time that it ran.
+// setWaitingSince sets since when a gang waits for capacity: since its creation, or since it lost pods or asked for more of them. Others must not be evicted for a gang that has just been preempted as if it had waited all the time that it ran.
 func (b *builder) setWaitingSince(g *snapshot.Gang) {
 	history, id := &b.cache.gangs, string(g.ID)
 	if !lacksPods(g) {

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// adviceAge is how long simulated changes are shown. They are simulated again only while somebody looks at them.
+// adviceAge is how long simulated changes are shown. They are simulated again only while a user looks at them.
 const adviceAge = time.Minute
 
 // advice has the simulated changes for the workloads whose pages are open.
@@ -25,7 +25,7 @@ type simulated struct {
 	changes []overview.Change
 }
 
-// changesFor returns the changes with which a gang would start sooner, the first one being none, and false while they are being simulated.
+// changesFor returns the changes that would start a gang sooner. The first entry is the forecast without a change. It returns false while they are being simulated.
 func (s *Server) changesFor(in overview.Input, id snapshot.GangID) (changes []overview.Change, known bool) {
 	a := &s.advice
 	a.mu.Lock()
@@ -48,7 +48,7 @@ func (s *Server) simulate(in overview.Input, id snapshot.GangID) {
 		a := &s.advice
 		a.mu.Lock()
 		for old, known := range a.changes {
-			if in.Now.Sub(known.at) > 2*adviceAge { // nobody looks at it any more
+			if in.Now.Sub(known.at) > 2*adviceAge { // no page shows it any more
 				delete(a.changes, old)
 			}
 		}

@@ -23,7 +23,7 @@ type lane struct {
 	From    float64 // of the bar
 	Solid   float64 // width of what is certain
 	Striped float64 // width of what may be
-	Fades   bool    // nobody knows until when
+	Fades   bool    // the end is unknown
 	Text    string
 	Short   string  // on a phone
 	TextAt  float64 // where the text begins, or ends if it stands before the bar

@@ -200,7 +200,7 @@ func viewOverview(_ *http.Request, viewer overview.Viewer, _ overview.Input, o *
 
 type workloadView struct {
 	*overview.WorkloadDetails
-	Changes   []overview.Change // with which it starts sooner; the first one is none
+	Changes   []overview.Change // that start it sooner; the first entry changes nothing
 	Simulated bool              // whether Changes are known; always false for a workload that runs
 }
 

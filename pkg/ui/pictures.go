@@ -15,7 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// functions are what templates call besides methods.
+// functions are the functions that templates can call.
 var functions = template.FuncMap{
 	"clock":    overview.Clock,
 	"duration": overview.Duration,
@@ -153,7 +153,7 @@ type queueRow struct {
 	overview.Queue
 	Bar    bar
 	Color  int
-	Open   []queueRow // descendants that are always shown: somebody waits there, or they use more than their share
+	Open   []queueRow // descendants that are always shown: work waits there, or they use more than their share
 	Closed []queueRow // the others
 }
 

@@ -34,8 +34,7 @@ type Server struct {
 	// valid credentials.
 	Viewer func(r *http.Request, namespaces []string) (overview.Viewer, error)
 
-	// Advise simulates changes with which a waiting gang starts sooner, the first one being none. It may take some seconds. nil: pages do
-	// not say it.
+	// Advise simulates changes that start a waiting gang sooner. The first entry changes nothing. It may take some seconds. nil: pages do not say it.
 	Advise func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
 	advice advice
 
@@ -47,7 +46,7 @@ type Server struct {
 	history overview.History
 	last    *overview.Input // of the last cycle; nil: this replica has not decided anything
 	summary *summary
-	changed chan struct{} // closed when there is something new; nil: nobody waits
+	changed chan struct{} // closed when there is something new; nil: no request waits
 }
 
 // summary is what is computed once for all viewers.
@@ -136,7 +135,7 @@ func (s *Server) Handler() http.Handler {
 	return secure(compress(mux))
 }
 
-// secure sets the headers with which a browser runs no other scripts than ours, and sends nothing elsewhere.
+// secure sets the headers that keep a browser from running other scripts than ours, and from sending anything elsewhere.
 func secure(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()

@@ -255,7 +255,7 @@ func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.S
 	return v, err
 }
 
-// addDetails adds the details of a pending pod: those of a running one are of the time before.
+// addDetails adds the details of a pending pod: the details of a running pod are out of date.
 func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 	if v.Reason == plan.Running {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// AddClusterFlags adds the flags with which kubectl selects a cluster and a user. ClusterOf reads them.
+// AddClusterFlags adds the flags that kubectl uses to select a cluster and a user. ClusterOf reads them.
 func AddClusterFlags(cmd *cobra.Command) {
 	flags := genericclioptions.NewConfigFlags(true)
 	flags.Namespace = nil

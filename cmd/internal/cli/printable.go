@@ -7,8 +7,7 @@ import (
 	"unicode"
 )
 
-// printable escapes control characters, with which a text of a user could change what the terminal of another one shows. Line breaks
-// and tabs stay. (WriteEscaped of k8s.io/cli-runtime knows only two of these characters.)
+// printable escapes control characters, which would let one user's text change what another user's terminal shows. Line breaks and tabs stay. (WriteEscaped of k8s.io/cli-runtime knows only two of these characters.)
 func printable(text string) string {
 	var out strings.Builder
 	for _, r := range text {

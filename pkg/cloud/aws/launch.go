@@ -146,7 +146,7 @@ func (p *Provider) launchPart(ctx context.Context, r cloud.LaunchRequest) ([]str
 	case len(ids) == r.Count:
 		return ids, nil
 	case len(ids) == 0 && len(out.Errors) == 0 && !p.isOld(r):
-		// After a timeout, AWS returns only the token. The launch goes on, and its result is the answer to the same token.
+		// After a timeout, AWS returns only the token. The launch continues, and its result is the answer to the same token.
 		return nil, fmt.Errorf("%w: AWS has neither launched instances nor returned an error yet", cloud.ErrUnknownOutcome)
 	}
 	return ids, whyPartial(out.Errors)

@@ -29,7 +29,7 @@ func (p *Provider) validate(g cloud.GroupConfig, asg *astypes.AutoScalingGroup) 
 	return nil
 }
 
-// zonesOf returns the zone in which a group launches, or else the zones of which each launch has to name one.
+// zonesOf returns the zone in which a group launches, or else the zones that each launch has to choose from.
 func zonesOf(g cloud.GroupConfig, asg *astypes.AutoScalingGroup, updating bool) (string, []string, error) {
 	zones := slices.Sorted(slices.Values(asg.AvailabilityZones))
 	switch {

@@ -158,7 +158,7 @@ func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refu
 	return best.Node, nil
 }
 
-// fits returns why a pod cannot be placed on a node that has enough capacity for it, "" if it can. soon is that of Fitter.
+// fits returns why a pod cannot be placed on a node that has enough capacity for it, "" if it can. See Fitter for soon.
 func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, error) {
 	m.Evaluated++
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// sharedGPU is a GPU of a node of which pods use parts.
+// sharedGPU is a GPU that pods share.
 type sharedGPU struct {
 	group       string // its ID, see snapshot.Pod.GPUGroups
 	used        int64  // thousandths

@@ -43,7 +43,7 @@ type Info struct {
 	Minimum        snapshot.Resources // by the whole minimum, according to the owner's spec
 }
 
-// PodSet is the same for pending gangs of a queue of which none can be scheduled if one cannot.
+// PodSet is the same for equivalent pending gangs of a queue: if one cannot be scheduled, none can.
 type PodSet struct {
 	Hash            string // of the pods
 	Priority        int32
@@ -132,7 +132,7 @@ func (i *Info) classify(grp *snapshot.Group) {
 		}
 	}
 	pending := Replicas(i.Gang, grp.Name, func(p *snapshot.Pod) bool { return p.Node == "" && !p.Terminating })
-	if len(pending) > 0 && pending[0][0].Replica != "" { // multi-host replicas of which some hosts run are completed first
+	if len(pending) > 0 && pending[0][0].Replica != "" { // partly running multi-host replicas are completed first
 		slices.SortStableFunc(pending, func(a, b []*snapshot.Pod) int { return cmp.Compare(i.runningPeers(b), i.runningPeers(a)) })
 	}
 	for _, replica := range pending {

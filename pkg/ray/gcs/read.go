@@ -56,8 +56,7 @@ func readGangs(in []*autoscalerpb.GangResourceRequest) []demand.Gang {
 	return gangs
 }
 
-// readGang reads the bundles of a placement group. Newer versions of Ray put them into the bundle selectors, of which all
-// but the first are fallbacks.
+// readGang reads the bundles of a placement group. Newer versions of Ray put them into the bundle selectors. All selectors but the first are fallbacks.
 func readGang(g *autoscalerpb.GangResourceRequest) demand.Gang {
 	requests := g.GetRequests()
 	if s := g.GetBundleSelectors(); len(s) > 0 && len(s[0].GetResourceRequests()) > 0 {

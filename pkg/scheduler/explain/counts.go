@@ -59,7 +59,7 @@ func fitText(r *Result) string {
 	return fmt.Sprintf("%d of %d %s fit", countOf(r.Item.Pods[:r.Fit], group), total, several)
 }
 
-// partlyRunningText says how many pods run of each group of which some wait: "2 of 4 workers run; the minimum is 1".
+// partlyRunningText says how many pods run in each group that has waiting pods: "2 of 4 workers run; the minimum is 1".
 func (o *Outcome) partlyRunningText() string {
 	var texts []string
 	least := 0

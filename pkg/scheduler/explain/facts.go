@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Result is what came of the attempt to schedule some pods, with the facts behind it.
+// Result is the result of the attempt to schedule some pods, with the facts behind it.
 type Result struct {
 	Reason plan.Reason // Running: all pods have free capacity; "": this attempt has nothing to say
 	Holds  bool        // capacity is used, or held until it is available

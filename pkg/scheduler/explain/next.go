@@ -187,8 +187,7 @@ func (x *Explainer) addPlace(o *Outcome, g *gang.Info, place int, s *plan.Status
 	}
 }
 
-// addEstimate says when a gang starts by the simulation of an earlier state, or that this depends on work of which the end is not
-// known. It returns false if there is no estimate.
+// addEstimate says when a gang starts according to the last forecast, or that this depends on work with an unknown end. It returns false if there is no estimate.
 func (x *Explainer) addEstimate(o *Outcome, g *gang.Info, place int, s *plan.Status) bool {
 	e := x.Snapshot.StartEstimates[g.ID]
 	switch {

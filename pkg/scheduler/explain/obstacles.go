@@ -13,7 +13,7 @@ import (
 // obstaclesKey has all that the text for a diagnosis depends on.
 type obstaclesKey struct {
 	obstacles [maxObstacles]cluster.Obstacle
-	needs     snapshot.Resources // of which nodes have too little
+	needs     snapshot.Resources // that nodes are short of
 	free      string
 }
 

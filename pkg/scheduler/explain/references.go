@@ -10,7 +10,7 @@ import (
 // name returns the name of a workload for a text, and adds it to the references of the status that is being written.
 func (x *Explainer) name(g *gang.Info) string { return x.refer(g.Ref().String()) }
 
-// refer is name for a workload of which the facts have only the name.
+// refer is like name, for a workload that the facts know only by its name.
 func (x *Explainer) refer(workload string) string {
 	if workload != "" {
 		x.named.Workloads = append(x.named.Workloads, workload)

@@ -78,8 +78,7 @@ func (x *Explainer) waitingStatus(o *Outcome, g *gang.Info, s plan.Status) plan.
 
 const volumeAdvice = "Check the StorageClass and the events of the claim"
 
-// minimumStarted reports whether the API server has bound the minimum of a gang. Those of its pods that capmgr is binding also count as
-// running otherwise.
+// minimumStarted reports whether the API server has bound the minimum of a gang. Elsewhere, pods that capmgr is still binding also count as running.
 func minimumStarted(g *gang.Info) bool {
 	started := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Started.IsZero() })
 	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return countOf(started, grp.Name) < grp.Min })

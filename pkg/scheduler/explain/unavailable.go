@@ -72,7 +72,7 @@ func (x *Explainer) refusals(r *Result) []scaling.Refusal {
 // maxRefusals is how many reasons a status names why node groups do not help.
 const maxRefusals = 3
 
-// refusalsText lists the reasons of node groups but one, that of most groups first: "node groups g5 (1 GPU), g6 (4 GPUs): taint a is not tolerated".
+// refusalsText lists the reasons of all node groups but one, the most common reason first: "node groups g5 (1 GPU), g6 (4 GPUs): taint a is not tolerated".
 func refusalsText(refusals []scaling.Refusal, except *snapshot.NodeGroup) string {
 	var reasons []string
 	groups := map[string][]string{}

@@ -8,8 +8,7 @@ import (
 // maxConflictChecks limits how often the predicates run to find victims for one pod. Each run may look at all pods.
 const maxConflictChecks = 500
 
-// evictConflicting places a pod that lacks something else than CPU, memory and GPUs: another resource, a host port, or a
-// node without certain pods. Only the predicates can tell which victims help.
+// evictConflicting places a pod that lacks something other than CPU, memory and GPUs: another resource, a host port, or a node without certain pods. Only the predicates can tell which victims help.
 func (s *search) evictConflicting(p *snapshot.Pod) (ok bool, err error) {
 	if s.Relocate {
 		return false, nil
@@ -21,7 +20,7 @@ func (s *search) evictConflicting(p *snapshot.Pod) (ok bool, err error) {
 		if n == nil || !dependsOnOthers(p) && !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) || !s.Nodes.Suits(p, n.Node) {
 			continue
 		}
-		// Queues have no share of these things, so that other queues give way only with what they borrow.
+		// Queues have no fair share of these, so other queues lose only what they borrow.
 		allowed := func(v *Victim) bool {
 			return v.Gang.Queue == s.Gang.Queue && s.hasRight(v, p.Request) || s.mayEvict(v, p.Request)
 		}

@@ -41,7 +41,7 @@ func (s *search) isWorth(v *Victim) bool {
 // wait is how long a preemptor must have waited to stop some victims.
 type wait struct {
 	seconds float64
-	growth  float64 // of seconds, per second: the victims go on working
+	growth  float64 // of seconds, per second: the victims keep working
 }
 
 func (w wait) plus(o wait) wait { return wait{w.seconds + o.seconds, w.growth + o.growth} }

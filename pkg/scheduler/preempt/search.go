@@ -21,7 +21,7 @@ type Cluster struct {
 
 	MissingQueues map[string]time.Time // see snapshot.Snapshot
 
-	// Scheduled has the gangs of which the decision binds pods, or for which it evicts others: they are not evicted.
+	// Scheduled has the gangs that the decision binds or evicts others for. They are not evicted.
 	Scheduled map[snapshot.GangID]bool
 	// RequeueAt is called with the time at which a victim ceases to be protected.
 	RequeueAt func(time.Time)
@@ -53,7 +53,7 @@ type search struct {
 	Cluster
 	Preemptor
 	victims   []*Victim
-	protected *Protection // of the first victim to which the preemptor has a right
+	protected *Protection // of the first victim that the preemptor may not evict yet
 	spent     wait        // that the victims require
 	sets      nodeSets
 	conflicts bool // victims were evicted for something that the model does not count

@@ -122,7 +122,7 @@ func (s *search) smallestSet(node string, allowed func(*Victim) bool, enough fun
 	return set
 }
 
-// withoutUnneeded drops victims that are not needed beside the later ones, the first of which are the smallest.
+// withoutUnneeded drops victims that the later ones make unnecessary. The smallest victims come first.
 func withoutUnneeded(victims []*Victim, enough func([]*Victim) bool) []*Victim {
 	for k := 0; k < len(victims) && len(victims) > 1; {
 		without := slices.Delete(slices.Clone(victims), k, k+1)

@@ -54,7 +54,7 @@ type Part struct {
 	Hours       float64
 }
 
-// Parts returns the bar of a system: its GPU time by what became of it, on one scale for all systems.
+// Parts returns the bar of a system: its GPU time by use, on one scale for all systems.
 func (v view) Parts(r *simulate.Result) []Part {
 	most := 0.0
 	for _, s := range v.Systems {

@@ -22,7 +22,7 @@ type Trial struct {
 	After      string    `json:"after,omitempty"`      // what has to happen before the start
 	UnknownEnd string    `json:"unknownEnd,omitempty"` // the workload that has to end before, if it is not known when it does
 
-	Stops    []Stopped  `json:"stops,omitempty"`    // workloads of which pods would be evicted for it
+	Stops    []Stopped  `json:"stops,omitempty"`    // workloads that would lose pods to it
 	Launches []NewNodes `json:"launches,omitempty"` // nodes that would be launched for it
 
 	HourlyCostOfNewNodes v1alpha1.Dollars `json:"hourlyCostOfNewNodes"`
@@ -41,7 +41,7 @@ type Workload struct {
 	Advice   string      `json:"advice,omitempty"`
 }
 
-// Stopped is a workload of which pods would be evicted.
+// Stopped is a workload that would lose pods.
 type Stopped struct {
 	Workload string `json:"workload"`
 	Whole    bool   `json:"whole"` // it stops; otherwise it continues with fewer pods
