@@ -125,7 +125,8 @@ func (o *testLaunch) choose(ctx context.Context, c *v1alpha1.Config, cache *stat
 		return nil, err
 	}
 	cache.SetGroups(observed)
-	s := cache.Snapshot(time.Now())
+	cache.Advance(time.Now())
+	s := cache.Snapshot()
 	var groups []*snapshot.NodeGroup
 	for _, offer := range scaling.Offers(s) {
 		switch g := s.NodeGroup(offer.Group.Name); {

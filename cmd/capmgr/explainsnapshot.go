@@ -97,7 +97,7 @@ func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, n
 // gangOf returns the gang of a pod or of a TrainJob, by "kind/namespace/name". Other workloads are returned as they are.
 func gangOf(s *snapshot.Snapshot, workload string) string {
 	for _, g := range s.Gangs {
-		if g.Kind != "Pod" && g.RayCluster.UID == "" && !g.ReportsForRootOwner && g.RootOwner.String() == workload {
+		if g.Kind != "Pod" && g.Ray.Cluster.UID == "" && !g.ReportsForRootOwner && g.RootOwner.String() == workload {
 			return g.Ref().String()
 		}
 		for _, p := range g.Members {

@@ -22,7 +22,8 @@ func explainNodeGroupOf(cmd *cobra.Command, name string) error {
 		return err
 	}
 	return readCluster(cmd.Context(), config, rc, func(c *clusterState) error {
-		return explainNodeGroup(cmd.OutOrStdout(), c.cache.Snapshot(time.Now()), name)
+		c.cache.Advance(time.Now())
+		return explainNodeGroup(cmd.OutOrStdout(), c.cache.Snapshot(), name)
 	})
 }
 

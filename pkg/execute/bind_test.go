@@ -132,8 +132,8 @@ func TestRejectedBind(t *testing.T) {
 			e, _ := newExecutor(t, &fakeCloud{})
 			e.Kube = c.api
 			b := gang(e, c.bound...)
-			e.Cache.Snapshot(noon.Add(-c.after))
-			e.Cache.Snapshot(noon)
+			e.Cache.Advance(noon.Add(-c.after))
+			e.Cache.Advance(noon)
 			if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
 				t.Fatal(err)
 			}
@@ -149,10 +149,10 @@ func TestRejectedBind(t *testing.T) {
 // The next cycle takes its snapshot while all pods are still assumed to be bound.
 func TestRejectedBindAfterNextSnapshot(t *testing.T) {
 	e, _ := newExecutor(t, &fakeCloud{})
-	api := &fakeAPIServer{rejects: "w-1", meanwhile: func() { e.Cache.Snapshot(noon) }}
+	api := &fakeAPIServer{rejects: "w-1", meanwhile: func() { e.Cache.Advance(noon) }}
 	e.Kube = api
 	b := gang(e)
-	e.Cache.Snapshot(noon)
+	e.Cache.Advance(noon)
 	if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
 		t.Fatal(err)
 	}
@@ -160,10 +160,12 @@ func TestRejectedBindAfterNextSnapshot(t *testing.T) {
 	if !slices.Contains(api.calls, "evicted head") || !slices.Contains(api.calls, "evicted w-0") {
 		t.Errorf("got calls %v, want the bound pods evicted", api.calls)
 	}
-	if s := e.Cache.Snapshot(noon); !s.Node("n").RefusedBind || s.Gangs[0].StartFailure.Node != "n" {
+	e.Cache.Advance(noon)
+	if s := e.Cache.Snapshot(); !s.Node("n").RefusedBind || s.Gangs[0].StartFailure.Node != "n" {
 		t.Error("the node of the refused bind is not remembered")
 	}
-	if e.Cache.Snapshot(noon.Add(time.Hour)).Node("n").RefusedBind {
+	e.Cache.Advance(noon.Add(time.Hour))
+	if e.Cache.Snapshot().Node("n").RefusedBind {
 		t.Error("the refusal is remembered after an hour")
 	}
 }
@@ -175,11 +177,11 @@ func TestRollbackOfCompletedGang(t *testing.T) {
 		api := &fakeAPIServer{rejects: "w-1", failedEvictions: 4} // two tries for each of two members
 		e.Kube = api
 		b := gang(e)
-		e.Cache.Snapshot(noon)
+		e.Cache.Advance(noon)
 		_ = e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}})
 		time.Sleep(time.Second)
 		e.Cache.AssumeBound("w-1", "n")
-		e.Cache.Snapshot(noon)
+		e.Cache.Advance(noon)
 		e.Wait()
 		if slices.ContainsFunc(api.calls, func(s string) bool { return strings.HasPrefix(s, "evicted") }) {
 			t.Errorf("got calls %v, want no eviction", api.calls)
@@ -196,14 +198,15 @@ func TestBindBackoff(t *testing.T) {
 	at := noon
 	e.Now = func() time.Time { return at }
 	for try, wait := range []time.Duration{15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 4 * time.Minute, 5 * time.Minute, 5 * time.Minute} {
-		e.Cache.Snapshot(at)
+		e.Cache.Advance(at)
 		api.calls = nil
 		_ = e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}})
 		e.Wait()
 		if try > 0 && !slices.Equal(api.calls, []string{"rejected w-1"}) {
 			t.Errorf("try %d: got calls %v, want the bind of w-1 only", try, api.calls)
 		}
-		if until := e.Cache.Snapshot(at).Gangs[0].StartBackoffUntil; until != at.Add(wait) {
+		e.Cache.Advance(at)
+		if until := e.Cache.Snapshot().Gangs[0].StartBackoffUntil; until != at.Add(wait) {
 			t.Errorf("try %d: got a back-off of %s, want %s", try, until.Sub(at), wait)
 		}
 		for _, evicted := range []types.UID{"head", "w-0"} {
@@ -212,7 +215,7 @@ func TestBindBackoff(t *testing.T) {
 		at = at.Add(wait)
 	}
 	api.rejects, api.calls = "", nil
-	e.Cache.Snapshot(at)
+	e.Cache.Advance(at)
 	if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
 		t.Fatal(err)
 	}
@@ -229,12 +232,13 @@ func TestBindConflictBackoff(t *testing.T) {
 	now := noon
 	e.Now = func() time.Time { return now }
 	for try, wait := range []time.Duration{0, time.Second, 2 * time.Second, 4 * time.Second} {
-		e.Cache.Snapshot(now)
+		e.Cache.Advance(now)
 		if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
 			t.Fatal(err)
 		}
 		e.Wait()
-		until := e.Cache.Snapshot(now).Gangs[0].StartBackoffUntil
+		e.Cache.Advance(now)
+		until := e.Cache.Snapshot().Gangs[0].StartBackoffUntil
 		if got := until.Sub(now); wait == 0 && !until.IsZero() || wait > 0 && got != wait {
 			t.Errorf("try %d: got a back-off until %s, want %s", try, until, wait)
 		}
@@ -267,7 +271,7 @@ func TestBindsRunInBackground(t *testing.T) {
 	api := &slowBinds{proceed: make(chan struct{})}
 	e.Kube = api
 	b := gang(e)
-	e.Cache.Snapshot(noon)
+	e.Cache.Advance(noon)
 	released := plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: "NodesUsable"}
 	isReleased := func() bool {
 		r := &v1alpha1.CapacityRequest{}

@@ -40,7 +40,7 @@ func TestClaimsOfRejectedBind(t *testing.T) {
 	e.Cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n"}}, true)
 
 	bind := func(device string) map[string]resourcev1.ResourceClaimStatus {
-		e.Cache.Snapshot(noon)
+		e.Cache.Advance(noon)
 		step := plan.Bind{Gang: train, Assignments: []plan.Assignment{{Namespace: "ml", Pod: "train", UID: "u", Node: "n", Claims: []snapshot.ClaimAllocation{
 			{Claim: "train-gpu", UID: "claim", Allocation: deviceOf(device)},
 			{Requests: []resourcev1.DeviceRequest{{Name: "gpu"}}, Allocation: deviceOf("second-" + device)}}}}}

@@ -132,7 +132,8 @@ func TestLaunchFailure(t *testing.T) {
 			if diff := cmp.Diff(tc.terminated, provider.terminated); diff != "" {
 				t.Errorf("terminated (-want +got):\n%s", diff)
 			}
-			if g := e.Cache.Snapshot(noon.Add(time.Second)).NodeGroup("g5-a"); len(g.LaunchFailures) == 0 {
+			e.Cache.Advance(noon.Add(time.Second))
+			if g := e.Cache.Snapshot().NodeGroup("g5-a"); len(g.LaunchFailures) == 0 {
 				t.Error("the node group is not in back-off")
 			}
 		})
@@ -154,7 +155,8 @@ func TestLaunchFinalAnswer(t *testing.T) {
 	if failed := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); failed == nil || failed.Reason != v1alpha1.ReasonThrottled {
 		t.Errorf("conditions %+v", r.Status.Conditions)
 	}
-	if got := scaling.BackoffOf(e.Cache.Snapshot(noon).NodeGroup("g5-a"), noon).Until; !got.Equal(noon.Add(time.Minute)) {
+	e.Cache.Advance(noon)
+	if got := scaling.BackoffOf(e.Cache.Snapshot().NodeGroup("g5-a"), noon).Until; !got.Equal(noon.Add(time.Minute)) {
 		t.Errorf("the node group is in back-off until %s, want a minute", got)
 	}
 }

@@ -34,7 +34,7 @@ func TestSchedulingDuration(t *testing.T) {
 	e.Kube = api
 	b := gang(e)
 	b.Queue = t.Name()
-	e.Cache.Snapshot(noon)
+	e.Cache.Advance(noon)
 	if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func TestSchedulingDuration(t *testing.T) {
 	yes := true
 	e.Cache.Pods().OnAdd(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "w-2", UID: "w-2", Labels: map[string]string{ray.GroupLabel: "w"},
 		OwnerReferences: []metav1.OwnerReference{{Kind: "RayCluster", Name: "train", UID: "u", Controller: &yes}}}, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}, true)
-	e.Cache.Snapshot(noon)
+	e.Cache.Advance(noon)
 	b.Assignments = []plan.Assignment{{Namespace: "default", Pod: "w-2", UID: "w-2", Node: "n"}}
 	if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
 		t.Fatal(err)

@@ -49,10 +49,12 @@ func TestPersistRecentPurchases(t *testing.T) {
 	if diff := cmp.Diff(want, next.Cache.SavedState(noon).Purchases); diff != "" {
 		t.Errorf("purchases after a restart (-want +got):\n%s", diff)
 	}
-	if recent := next.Cache.Snapshot(noon.Add(59 * time.Minute)).RecentPurchases; len(recent) != 1 || recent[0].Nodes != 2 {
+	next.Cache.Advance(noon.Add(59 * time.Minute))
+	if recent := next.Cache.Snapshot().RecentPurchases; len(recent) != 1 || recent[0].Nodes != 2 {
 		t.Errorf("within the hour: %+v", recent)
 	}
-	if recent := next.Cache.Snapshot(noon.Add(time.Hour + time.Second)).RecentPurchases; len(recent) != 0 {
+	next.Cache.Advance(noon.Add(time.Hour + time.Second))
+	if recent := next.Cache.Snapshot().RecentPurchases; len(recent) != 0 {
 		t.Errorf("after an hour: %+v", recent)
 	}
 }

@@ -74,7 +74,8 @@ func TestUnconfirmedRequest(t *testing.T) {
 	if err := e.Execute(t.Context(), &plan.Plan{}); err != nil {
 		t.Fatal(err)
 	}
-	if openRequests := e.Cache.Snapshot(noon).CapacityRequests; len(openRequests) != 1 {
+	e.Cache.Advance(noon)
+	if openRequests := e.Cache.Snapshot().CapacityRequests; len(openRequests) != 1 {
 		t.Errorf("got %d requests, want 1", len(openRequests))
 	}
 	e.Wait()

@@ -95,7 +95,7 @@ func TestRemoveDrainingTaint(t *testing.T) {
 					objects[k].(*corev1.Node).Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 					e.Cache.Nodes().OnAdd(objects[k], false)
 				}
-				e.Cache.Snapshot(noon)
+				e.Cache.Advance(noon)
 			}
 			e.Kube = fake.NewClientset(objects...)
 			if err := e.Execute(t.Context(), &plan.Plan{Steps: steps}); err != nil {

@@ -123,7 +123,8 @@ func (t TestLaunch) observeNode(ctx context.Context, instance string) (*snapshot
 	for k := range devices.Items {
 		cache.ResourceSlices().OnAdd(&devices.Items[k], true)
 	}
-	if n := cache.Snapshot(time.Now()).Node(node.Name); n.Group != "" { // which says how many GPUs it must offer
+	cache.Advance(time.Now())
+	if n := cache.Snapshot().Node(node.Name); n.Group != "" { // which says how many GPUs it must offer
 		return n, nil
 	}
 	return nil, groups[0].Err

@@ -141,13 +141,14 @@ func TestBindVolumes(t *testing.T) {
 				factory.WaitForCacheSync(stop)
 
 				start := time.Now()
-				e.Cache.Snapshot(start)
+				e.Cache.Advance(start)
 				if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{step}}); err != nil {
 					t.Fatal(err)
 				}
 				if tc.awaited != "" {
 					time.Sleep(time.Minute)
-					g := e.Cache.Snapshot(time.Now()).Gangs[0]
+					e.Cache.Advance(time.Now())
+					g := e.Cache.Snapshot().Gangs[0]
 					if got := strings.TrimSuffix(g.AwaitedVolumes+": "+g.VolumeProblem, ": "); got != tc.awaited || !e.Cache.IsBound("head") {
 						t.Errorf("after a minute: got %q, want %q; its capacity is held: %t", got, tc.awaited, e.Cache.IsBound("head"))
 					}
@@ -161,7 +162,8 @@ func TestBindVolumes(t *testing.T) {
 				if took := time.Since(start).Round(time.Minute); took != tc.after.Round(time.Minute) {
 					t.Errorf("it took %s, want %s", took, tc.after)
 				}
-				g := e.Cache.Snapshot(time.Now()).Gangs[0]
+				e.Cache.Advance(time.Now())
+				g := e.Cache.Snapshot().Gangs[0]
 				if g.StartFailure.Message != tc.want || g.AwaitedVolumes != "" {
 					t.Errorf("got the error %q, want %q; it awaits %q", g.StartFailure.Message, tc.want, g.AwaitedVolumes)
 				}

@@ -191,7 +191,7 @@ func (b *externalEnv) node(name string, annotations map[string]string) {
 // runCycle executes a plan and continues the open requests.
 func (b *externalEnv) runCycle(statuses []*plan.Status, steps ...plan.Step) {
 	b.t.Helper()
-	b.Cache.Snapshot(time.Now())
+	b.Cache.Advance(time.Now())
 	if err := b.Execute(b.t.Context(), &plan.Plan{Steps: steps, Statuses: statuses}); err != nil {
 		b.t.Fatal(err)
 	}
@@ -361,7 +361,8 @@ func TestExternalRequestStatus(t *testing.T) {
 		check("at first", v1alpha1.ReasonRequested, "0 of 2 nodes have registered")
 		time.Sleep(2 * time.Minute)
 		check("after two minutes", v1alpha1.ReasonNotAccepted, "0 of 2 nodes have registered; no autoscaler has accepted it")
-		if s := b.Cache.Snapshot(time.Now()); len(s.CapacityRequests) != 1 || !s.CapacityRequests[0].NotAccepted {
+		b.Cache.Advance(time.Now())
+		if s := b.Cache.Snapshot(); len(s.CapacityRequests) != 1 || !s.CapacityRequests[0].NotAccepted {
 			t.Errorf("got requests %+v, want one that is not accepted", s.CapacityRequests)
 		}
 		b.autoscaler.setAnswer(cloud.PendingError{Message: "Accepted: details"})
@@ -386,7 +387,8 @@ func TestExternalLaunchFailure(t *testing.T) {
 		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 {
 			t.Errorf("requested %d times, withdrawn %d times; want once", requested, withdrawn)
 		}
-		if g := b.Cache.Snapshot(time.Now()).NodeGroup("external"); len(g.LaunchFailures) == 0 {
+		b.Cache.Advance(time.Now())
+		if g := b.Cache.Snapshot().NodeGroup("external"); len(g.LaunchFailures) == 0 {
 			t.Error("the node group is not in back-off")
 		}
 	})
@@ -445,7 +447,8 @@ func TestMixedPurchases(t *testing.T) {
 			if len(b.cloud.terminated) > 0 {
 				t.Errorf("terminated %v, want the instance to be kept until it is idle", b.cloud.terminated)
 			}
-			s := b.Cache.Snapshot(time.Now())
+			b.Cache.Advance(time.Now())
+			s := b.Cache.Snapshot()
 			if got := s.NodeGroup("g5-a").Instances; len(got) != 1 || got[0].ID != "i-0" || len(s.CapacityRequests) > 0 {
 				t.Errorf("got instances %+v and requests %v, want the instance that is not listed yet", got, s.CapacityRequests)
 			}
@@ -524,12 +527,12 @@ func TestDeletedExternalRequest(t *testing.T) {
 func TestExternalNodesAfterRestart(t *testing.T) {
 	testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 		ctx, cancel := context.WithCancel(b.t.Context())
-		b.Cache.Snapshot(time.Now())
+		b.Cache.Advance(time.Now())
 		if err := b.Execute(ctx, &plan.Plan{Steps: b.purchaseSteps()}); err != nil {
 			t.Fatal(err)
 		}
 		b.node("n1", nil)
-		b.Cache.Snapshot(time.Now())
+		b.Cache.Advance(time.Now())
 		b.Reconcile(ctx)
 		time.Sleep(3 * time.Second)
 		cancel()
@@ -567,7 +570,8 @@ func TestExternalRequestWithReplacedPods(t *testing.T) {
 		if f := b.request().Status.Nodes[0].LaunchFailure; f != nil {
 			t.Errorf("got launch failure %+v, want none", f)
 		}
-		if g := b.Cache.Snapshot(time.Now()).NodeGroup("external"); len(g.LaunchFailures) > 0 || len(g.FailedPodSets) > 0 {
+		b.Cache.Advance(time.Now())
+		if g := b.Cache.Snapshot().NodeGroup("external"); len(g.LaunchFailures) > 0 || len(g.FailedPodSets) > 0 {
 			t.Errorf("got launch failures %v and failed pod sets %v, want none", g.LaunchFailures, g.FailedPodSets)
 		}
 	})

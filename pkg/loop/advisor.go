@@ -183,8 +183,8 @@ func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
 			}})
 	}
 	owner := g.Ref()
-	if g.RayCluster.UID != "" {
-		owner = g.RayCluster
+	if g.Ray.Cluster.UID != "" {
+		owner = g.Ray.Cluster
 	}
 	if owner.Kind != "RayCluster" && owner.Kind != "RayJob" {
 		return all

@@ -150,7 +150,8 @@ func TestTaintWithoutReport(t *testing.T) {
 	n.ResourceVersion = "2"
 	n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: v1alpha1.InterruptionTaint, Value: snapshot.UnhealthyGPUs, Effect: corev1.TaintEffectNoSchedule})
 	c.Cache.Nodes().OnUpdate(nil, n)
-	p := c.decider.decide(c.Cache.Snapshot(c.now))
+	c.Cache.Advance(c.now)
+	p := c.decider.decide(c.Cache.Snapshot())
 	if len(p.Steps) != 1 || p.Steps[0].String() != "evict 1 pod of pod/ml/p (queue q) because node n is replaced: it has the taint for unhealthy GPUs: p" {
 		t.Errorf("got steps %v", p.Steps)
 	}

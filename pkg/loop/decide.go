@@ -124,8 +124,8 @@ func unscheduled(g *snapshot.Gang) *snapshot.Gang {
 	return &snapshot.Gang{
 		ID: g.ID, APIVersion: g.APIVersion, Kind: g.Kind, Namespace: g.Namespace, Name: g.Name, UID: g.UID,
 		Queue: g.Queue, Created: g.Created, Priority: g.Priority, NonPreemptible: g.NonPreemptible,
-		Members:    slices.DeleteFunc(slices.Clone(g.Members), func(p *snapshot.Pod) bool { return p.Node == "" }),
-		RayCluster: g.RayCluster, RootOwner: g.RootOwner, ReportsForRootOwner: g.ReportsForRootOwner, LastStatus: g.LastStatus,
+		Members: slices.DeleteFunc(slices.Clone(g.Members), func(p *snapshot.Pod) bool { return p.Node == "" }),
+		Ray:     snapshot.RayWorkload{Cluster: g.Ray.Cluster}, RootOwner: g.RootOwner, ReportsForRootOwner: g.ReportsForRootOwner, LastStatus: g.LastStatus,
 		Invalid: "an internal error occurred when capmgr scheduled it; see the log of capmgr",
 	}
 }

@@ -66,7 +66,8 @@ func TestOneDeviceOnePod(t *testing.T) {
 			}
 			cache.Pods().OnAdd(pod, false)
 			now = now.Add(time.Second)
-			if err := executor.Execute(t.Context(), d.decide(cache.Snapshot(now))); err != nil {
+			cache.Advance(now)
+			if err := executor.Execute(t.Context(), d.decide(cache.Snapshot())); err != nil {
 				t.Fatal(err)
 			}
 			executor.Wait()

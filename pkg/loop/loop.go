@@ -128,7 +128,8 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 		return 0, errorRetryInterval
 	}
 	began := l.Now()
-	s := l.Cache.Snapshot(began)
+	l.Cache.Advance(began)
+	s := l.Cache.Snapshot()
 	s.WorkBudget = l.speed.evaluations(l.CycleTimeout)
 	started := l.Now()
 	p := l.decider.decide(s)

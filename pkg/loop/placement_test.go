@@ -99,7 +99,8 @@ func (c *placement) expect(want string) *plan.Plan {
 	if err != nil {
 		c.Fatal(err)
 	}
-	p := (&decider{fit: checker, log: logr.Discard()}).decide(c.cache.Snapshot(c.now))
+	c.cache.Advance(c.now)
+	p := (&decider{fit: checker, log: logr.Discard()}).decide(c.cache.Snapshot())
 	var got []string
 	for _, step := range p.Steps {
 		evict, _ := step.(plan.Evict)
@@ -176,7 +177,8 @@ var deviceCases = map[string]func(*placement){
 		c.device("d", "gpu", "nodeName: b")
 		c.pod("p", "", "deviceclass.resource.kubernetes.io/gpu.nvidia.com: 1", "")
 		c.expect("p on b with d")
-		if got := c.cache.Snapshot(c.now).Gangs[0].Members[0].Request.MilliGPU; got != 1000 {
+		c.cache.Advance(c.now)
+		if got := c.cache.Snapshot().Gangs[0].Members[0].Request.MilliGPU; got != 1000 {
 			c.Errorf("the pod counts as %d thousandths of a GPU", got)
 		}
 	},
@@ -186,7 +188,7 @@ var deviceCases = map[string]func(*placement){
 		c.podWithClaim("q", "exactly: {"+one("gpu")+"}")
 		c.podWithClaim("partition", "exactly: {"+one("mig")+"}")
 		c.cache.AssumeBound("p", "b")
-		c.cache.Snapshot(c.now)
+		c.cache.Advance(c.now)
 		if got := c.cache.ClaimedGPUsByQueue()["q"]; got != (state.ClaimedGPUs{Allocated: 1, Requested: 2}) {
 			c.Errorf("got %+v", got)
 		}

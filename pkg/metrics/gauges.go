@@ -74,8 +74,8 @@ func gaugesOf(s *snapshot.Snapshot, p *plan.Plan) []prometheus.Metric {
 func unmanagedGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 	pods := map[string]int{}
 	for _, g := range s.Gangs {
-		if g.UnmanagedPods > 0 {
-			pods[knownQueue(s, g)] += g.UnmanagedPods
+		if g.Ray.UnmanagedPods > 0 {
+			pods[knownQueue(s, g)] += g.Ray.UnmanagedPods
 		}
 	}
 	for queue, count := range pods {

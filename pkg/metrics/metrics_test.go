@@ -33,7 +33,7 @@ func exampleCycle() (*snapshot.Snapshot, *plan.Plan) {
 		Gangs: []*snapshot.Gang{
 			{ID: "a", Queue: "team", Groups: workers(2), Members: []*snapshot.Pod{
 				{Request: snapshot.Resources{MilliGPU: 1000}, GPUsUnusedSince: now.Add(-time.Hour)}, {Request: snapshot.Resources{MilliGPU: 1000}}}},
-			{ID: "b", Queue: "team", Groups: workers(4), UnmanagedPods: 2},
+			{ID: "b", Queue: "team", Groups: workers(4), Ray: snapshot.RayWorkload{UnmanagedPods: 2}},
 			{ID: "c", Queue: "typo", Groups: workers(1)},
 		},
 		Queues: []*snapshot.Queue{{Name: "team"}},

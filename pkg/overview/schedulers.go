@@ -31,7 +31,7 @@ func unmanagedPods(all []waiter) Problem {
 		Class: KeepsWaiting, Cause: Text{plain("capmgr's webhook did not answer when Ray pods were created")},
 		Effect: Text{plain("kube-scheduler schedules their pods, without regard to queues")},
 		Help:   Text{plain("When their work is saved, delete these pods: KubeRay creates them again")},
-		Command: kubectl(ListPods(first.Namespace), "get", "pods", "-l", "ray.io/cluster="+first.RayCluster.Name,
+		Command: kubectl(ListPods(first.Namespace), "get", "pods", "-l", "ray.io/cluster="+first.Ray.Cluster.Name,
 			"--field-selector", "spec.schedulerName=default-scheduler"),
 	}
 }

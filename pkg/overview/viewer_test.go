@@ -87,7 +87,7 @@ func FuzzCommandsWithGroupNames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, name string) {
 		in := incidents.Named("gitops-conflict")
 		for _, g := range in.Snapshot.Gangs {
-			g.FieldConflictManager, g.Groups[1].Name = "helm", name
+			g.Ray.FieldConflictManager, g.Groups[1].Name = "helm", name
 		}
 		command := overview.Of(in).Problems[0].Command.String()
 		if strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {

@@ -12,7 +12,7 @@ import (
 // This file finds why gangs wait, and Ray clusters that are wrong although they run.
 
 func (f *finder) checkGang(w waiter) {
-	if f.Snapshot.Now.Before(w.FieldConflictUntil) {
+	if f.Snapshot.Now.Before(w.Ray.FieldConflictUntil) {
 		f.addFieldConflict(w.Gang)
 	}
 	f.checkIdleCluster(w.Gang)
@@ -180,14 +180,14 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 	}
 	p := Problem{
 		Class:  KeepsWaiting,
-		Cause:  Text{plain(g.FieldConflictManager + " keeps overwriting the replicas of "), workload(g.Ref())},
+		Cause:  Text{plain(g.Ray.FieldConflictManager + " keeps overwriting the replicas of "), workload(g.Ref())},
 		Effect: Text{plain(fmt.Sprintf("It runs with %d of %s", running, plan.Count(wanted, "worker")))},
 		Help:   Text{plain("Remove replicas from the manifest that it applies")},
-		Command: kubectl(WorkloadPermission("patch", g.RayCluster), "annotate", "raycluster", g.RayCluster.Name,
+		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"--overwrite", "capmgr.io/desired-replicas="+strings.Join(replicas, ",")),
-		Action: Text{plain("Pauses until " + Clock(g.FieldConflictUntil, f.Snapshot.Now))},
+		Action: Text{plain("Pauses until " + Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now))},
 	}
-	if strings.Contains(strings.ToLower(g.FieldConflictManager), "argo") {
+	if strings.Contains(strings.ToLower(g.Ray.FieldConflictManager), "argo") {
 		p.Help = Text{plain("Have Argo CD ignore these fields")}
 		p.Command = Text{plain("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]")}
 	}
@@ -200,7 +200,7 @@ const idleClusterAfter = 30 * time.Minute
 // checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and have no idle timeout.
 func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 	since := g.RayIdleSince()
-	if since.IsZero() || f.Snapshot.Now.Sub(since) < idleClusterAfter || g.IdleTimeout > 0 || g.IdleTermination.After > 0 || g.ServesTraffic {
+	if since.IsZero() || f.Snapshot.Now.Sub(since) < idleClusterAfter || g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0 || g.Ray.ServesTraffic {
 		return
 	}
 	gpus, hourly := int64(0), snapshot.Dollars(0)
@@ -217,7 +217,7 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 		Class: Wastes, Since: since,
 		Cause: Text{workload(g.Ref()), plain(" holds " + snapshot.FormatGPUs(gpus) + " and runs nothing")},
 		Help:  Text{plain("Have it suspended when it is idle")},
-		Command: kubectl(WorkloadPermission("patch", g.RayCluster), "annotate", "raycluster", g.RayCluster.Name,
+		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"capmgr.io/idle-timeout=30m"),
 	}
 	if hourly > 0 {
@@ -229,7 +229,7 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 // checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. checkIdleCluster reports those in
 // which nothing runs.
 func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
-	if f.causes["idle/"+string(g.ID)] != nil || g.ServesTraffic {
+	if f.causes["idle/"+string(g.ID)] != nil || g.Ray.ServesTraffic {
 		return
 	}
 	held, unused, hourly, since := int64(0), int64(0), snapshot.Dollars(0), time.Time{}

@@ -78,7 +78,7 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 func gangIndex(s *snapshot.Snapshot, namespace, kind, name string) int {
 	is := func(o snapshot.ObjectRef) bool { return o.Name == name && strings.EqualFold(o.Kind, kind) }
 	return slices.IndexFunc(s.Gangs, func(g *snapshot.Gang) bool {
-		return g.Namespace == namespace && (is(g.Ref()) || is(g.RootOwner) || is(g.RayCluster))
+		return g.Namespace == namespace && (is(g.Ref()) || is(g.RootOwner) || is(g.Ray.Cluster))
 	})
 }
 

@@ -196,11 +196,11 @@ func TestStatusObjects(t *testing.T) {
 		gang snapshot.Gang
 		want []snapshot.ObjectRef
 	}{
-		"RayCluster":                             {snapshot.Gang{UID: "c1", RayCluster: cluster}, nil},
-		"RayJob with its RayCluster":             {snapshot.Gang{UID: "j1", RootOwner: job, ReportsForRootOwner: true, RayCluster: cluster}, []snapshot.ObjectRef{cluster}},
+		"RayCluster":                             {snapshot.Gang{UID: "c1", Ray: snapshot.RayWorkload{Cluster: cluster}}, nil},
+		"RayJob with its RayCluster":             {snapshot.Gang{UID: "j1", RootOwner: job, ReportsForRootOwner: true, Ray: snapshot.RayWorkload{Cluster: cluster}}, []snapshot.ObjectRef{cluster}},
 		"RayJob without a RayCluster":            {snapshot.Gang{UID: "j1", RootOwner: job, ReportsForRootOwner: true}, nil},
-		"RayCluster that reports for RayService": {snapshot.Gang{UID: "c1", RootOwner: service, ReportsForRootOwner: true, RayCluster: cluster}, []snapshot.ObjectRef{service}},
-		"other RayCluster of the RayService":     {snapshot.Gang{UID: "c1", RootOwner: service, RayCluster: cluster}, nil},
+		"RayCluster that reports for RayService": {snapshot.Gang{UID: "c1", RootOwner: service, ReportsForRootOwner: true, Ray: snapshot.RayWorkload{Cluster: cluster}}, []snapshot.ObjectRef{service}},
+		"other RayCluster of the RayService":     {snapshot.Gang{UID: "c1", RootOwner: service, Ray: snapshot.RayWorkload{Cluster: cluster}}, nil},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -92,8 +92,8 @@ type References struct {
 // StatusOf returns a status without a reason for a gang.
 func StatusOf(g *snapshot.Gang) Status {
 	s := Status{Gang: g.Ref(), Queue: g.Queue, LastWritten: g.LastStatus}
-	if g.RayCluster.UID != "" && g.RayCluster.UID != g.UID {
-		s.OtherObjects[0] = g.RayCluster
+	if g.Ray.Cluster.UID != "" && g.Ray.Cluster.UID != g.UID {
+		s.OtherObjects[0] = g.Ray.Cluster
 	} else if g.PodGroup.UID != "" {
 		s.OtherObjects[0] = g.PodGroup
 	}

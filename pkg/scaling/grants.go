@@ -49,15 +49,15 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 		granted[workerGroup{g.Gang, g.Group}] = &grants[k]
 	}
 	for _, g := range s.Gangs {
-		if g.ReplicasOwner == snapshot.ReplicasOwnerNone || g.RayCluster.UID == "" || g.Suspended || g.Finishing || g.Invalid != "" {
+		if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerNone || g.Ray.Cluster.UID == "" || g.Suspended || g.Finishing || g.Invalid != "" {
 			continue
 		}
-		if s.Now.Before(g.FieldConflictUntil) {
-			next = earliest(next, g.FieldConflictUntil)
+		if s.Now.Before(g.Ray.FieldConflictUntil) {
+			next = earliest(next, g.Ray.FieldConflictUntil)
 			continue
 		}
-		if g.Opportunistic && awaitsHead(g, s.Now) && !g.RayStatus.UnreachableSince.IsZero() {
-			next = earliest(next, g.RayStatus.UnreachableSince.Add(headTimeout))
+		if g.Ray.Opportunistic && awaitsHead(g, s.Now) && !g.Ray.Status.UnreachableSince.IsZero() {
+			next = earliest(next, g.Ray.Status.UnreachableSince.Add(headTimeout))
 		}
 		for k := range g.Groups {
 			grp := &g.Groups[k]
@@ -80,7 +80,7 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 // gang is idle for longer than its idle timeout.
 func WantedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
 	switch {
-	case g.ReplicasOwner == snapshot.ReplicasOwnerRay:
+	case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
 		return max(gang.LeastReplicas(grp), grp.Workers.UserMaxReplicas)
 	case isIdle(g, now):
 		return gang.LeastReplicas(grp)
@@ -92,7 +92,7 @@ func WantedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
 // neither more replicas nor fewer.
 func demandedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
 	w, most := grp.Workers, gang.MostReplicas(g, grp)
-	if g.Opportunistic && w.RayDemand == nil && awaitsHead(g, now) {
+	if g.Ray.Opportunistic && w.RayDemand == nil && awaitsHead(g, now) {
 		return max(gang.LeastReplicas(grp), min(max(w.DesiredReplicas, w.Replicas), most))
 	}
 	return most
@@ -100,5 +100,5 @@ func demandedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int 
 
 // awaitsHead reports whether a head has not answered yet, or not for a short time.
 func awaitsHead(g *snapshot.Gang, now time.Time) bool {
-	return g.RayStatus != nil && !g.RayStatus.Fresh && (g.RayStatus.UnreachableSince.IsZero() || now.Before(g.RayStatus.UnreachableSince.Add(headTimeout)))
+	return g.Ray.Status != nil && !g.Ray.Status.Fresh && (g.Ray.Status.UnreachableSince.IsZero() || now.Before(g.Ray.Status.UnreachableSince.Add(headTimeout)))
 }

@@ -12,32 +12,32 @@ import (
 // isIdle reports whether nothing has run in a gang's Ray cluster for its idle timeout.
 func isIdle(g *snapshot.Gang, now time.Time) bool {
 	since := g.RayIdleSince()
-	return g.IdleTimeout > 0 && !since.IsZero() && now.Sub(since) >= g.IdleTimeout
+	return g.Ray.IdleTimeout > 0 && !since.IsZero() && now.Sub(since) >= g.Ray.IdleTimeout
 }
 
 // IdleClustersToSuspend returns the gangs that have been idle for twice their idle timeout and are scaled down to their
 // minimum, and when the next one is due (zero: never by time alone). Their users resume them.
 func IdleClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.Time) {
 	for _, g := range s.Gangs {
-		if g.IdleTimeout <= 0 {
+		if g.Ray.IdleTimeout <= 0 {
 			continue
 		}
 		since := g.RayIdleSince()
-		if since.IsZero() || g.Suspendable.UID == "" || g.Suspended || g.Finishing {
+		if since.IsZero() || g.Ray.Suspendable.UID == "" || g.Suspended || g.Finishing {
 			continue
 		}
-		if scaleDown := since.Add(g.IdleTimeout); s.Now.Before(scaleDown) {
+		if scaleDown := since.Add(g.Ray.IdleTimeout); s.Now.Before(scaleDown) {
 			next = earliest(next, scaleDown)
 			continue
 		}
-		if due := since.Add(2 * g.IdleTimeout); s.Now.Before(due) {
+		if due := since.Add(2 * g.Ray.IdleTimeout); s.Now.Before(due) {
 			next = earliest(next, due)
 			continue
 		}
-		if s.Now.Before(g.FieldConflictUntil) || !atMinimum(g) {
+		if s.Now.Before(g.Ray.FieldConflictUntil) || !atMinimum(g) {
 			continue
 		}
-		steps = append(steps, plan.Suspend{Gang: g.Ref(), Object: g.Suspendable, Mode: snapshot.SuspendedIdle, Reason: fmt.Sprintf("idle for %s", 2*g.IdleTimeout)})
+		steps = append(steps, plan.Suspend{Gang: g.Ref(), Object: g.Ray.Suspendable, Mode: snapshot.SuspendedIdle, Reason: fmt.Sprintf("idle for %s", 2*g.Ray.IdleTimeout)})
 	}
 	return steps, next
 }
@@ -46,7 +46,7 @@ func IdleClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.T
 func atMinimum(g *snapshot.Gang) bool {
 	for k := range g.Groups {
 		w := g.Groups[k].Workers
-		if w != nil && g.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && (w.Replicas > gang.LeastReplicas(&g.Groups[k]) || len(w.DeletedByCapmgr) > 0) {
+		if w != nil && g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && (w.Replicas > gang.LeastReplicas(&g.Groups[k]) || len(w.DeletedByCapmgr) > 0) {
 			return false
 		}
 	}

@@ -81,7 +81,7 @@ type scaleDownOrder struct {
 }
 
 func newScaleDownOrder(g *snapshot.Gang, grp *snapshot.Group, evicted, bound []string) scaleDownOrder {
-	o := scaleDownOrder{fresh: g.RayStatus != nil && g.RayStatus.Fresh, replicas: replicasOf(g, grp.Name)}
+	o := scaleDownOrder{fresh: g.Ray.Status != nil && g.Ray.Status.Fresh, replicas: replicasOf(g, grp.Name)}
 	slices.SortStableFunc(o.replicas, func(a, b replica) int {
 		rankA, rankB := o.rankOf(a, evicted, bound), o.rankOf(b, evicted, bound)
 		byTime := b.started().Compare(a.started()) // the youngest first

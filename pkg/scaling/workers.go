@@ -22,13 +22,13 @@ type resize struct {
 
 // step returns the change of the group, nil if there is none, and when time alone changes the answer.
 func (r *resize) step() (plan.Step, time.Time) {
-	if r.gang.ReplicasOwner == snapshot.ReplicasOwnerRay {
+	if r.gang.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 		return r.setMaxReplicas()
 	}
 	if r.deletionPending() {
 		return nil, time.Time{} // KubeRay does nothing to the group before those pods are gone
 	}
-	step := plan.ResizeWorkerGroup{Gang: r.gang.Ref(), Cluster: r.gang.RayCluster, WorkerGroupRef: r.ref(), From: r.Replicas, To: r.Replicas,
+	step := plan.ResizeWorkerGroup{Gang: r.gang.Ref(), Cluster: r.gang.Ray.Cluster, WorkerGroupRef: r.ref(), From: r.Replicas, To: r.Replicas,
 		DesiredReplicas: r.DesiredReplicas, Min: r.group.Min, WorkersToDelete: r.WorkersToDelete, CompletedDeletions: r.DeletedByCapmgr}
 	due := earliest(r.scale(&step), r.surplusDue())
 	if step.From == step.To && len(step.CompletedDeletions) == 0 {
@@ -90,7 +90,7 @@ func (r *resize) target() (to int, reason string) {
 	}
 	to = min(to, demandedReplicas(r.gang, r.group, r.now), max(r.MaxReplicas, least))
 	if isIdle(r.gang, r.now) && to > least {
-		to, reason = least, fmt.Sprintf("the cluster has been idle for %s", r.gang.IdleTimeout)
+		to, reason = least, fmt.Sprintf("the cluster has been idle for %s", r.gang.Ray.IdleTimeout)
 	}
 	if surplus := r.idleSurplus(); surplus > 0 && to > r.Replicas-surplus {
 		to, reason = r.Replicas-surplus, fmt.Sprintf("idle for %s and above the %d desired replicas", surplusIdleTimeout, r.DesiredReplicas)
@@ -120,8 +120,8 @@ func (r *resize) surplusDue() (due time.Time) {
 
 // idleTimes returns since when replicas are idle that the program has not asked for, if the group has more than the desired ones.
 func (r *resize) idleTimes() (times []time.Time) {
-	status := r.gang.RayStatus
-	if !r.gang.Opportunistic || status == nil || !status.Fresh || status.HasPendingDemand || r.Replicas <= r.DesiredReplicas {
+	status := r.gang.Ray.Status
+	if !r.gang.Ray.Opportunistic || status == nil || !status.Fresh || status.HasPendingDemand || r.Replicas <= r.DesiredReplicas {
 		return nil
 	}
 	for _, replica := range replicasOf(r.gang, r.group.Name) {
@@ -155,7 +155,7 @@ func (r *resize) setMaxReplicas() (plan.Step, time.Time) {
 	case to < r.MaxReplicas && to >= working && r.now.Before(r.LastScaleUp.Add(stabilization)):
 		return nil, r.LastScaleUp.Add(stabilization)
 	}
-	return plan.SetMaxReplicas{Gang: r.gang.Ref(), Cluster: r.gang.RayCluster, WorkerGroupRef: r.ref(), From: r.MaxReplicas, To: to,
+	return plan.SetMaxReplicas{Gang: r.gang.Ref(), Cluster: r.gang.Ray.Cluster, WorkerGroupRef: r.ref(), From: r.MaxReplicas, To: to,
 		UserMaxReplicas: r.UserMaxReplicas, ScaleGate: gate, Reason: cmp.Or(r.grant.Reason, "granted by queue "+r.gang.Queue)}, time.Time{}
 }
 

@@ -23,20 +23,20 @@ func drawRayCluster(t *rapid.T) rayCluster {
 	c.workers.UserMaxReplicas = c.workers.MaxReplicas + number("maxReplicas lowered by", 0, 3)
 	c.workers.DesiredReplicas = min(max(number("desired", 0, 8), c.workers.MinReplicas), c.workers.UserMaxReplicas)
 	c.Groups[1].Min = number("minimum", 0, c.workers.DesiredReplicas*c.workers.Hosts)
-	c.Opportunistic, c.workers.ChangedByOthers = yes("opportunistic"), yes("changed by others")
+	c.Ray.Opportunistic, c.workers.ChangedByOthers = yes("opportunistic"), yes("changed by others")
 	if yes("Ray's autoscaler") {
-		c.ReplicasOwner = snapshot.ReplicasOwnerRay
+		c.Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 	}
 	if yes("demand is known") {
 		c.workers.RayDemand = new(c.workers.Replicas + number("demand", 0, 3))
 	}
-	c.IdleTimeout = time.Duration(number("idle timeout", 0, 5)) * time.Minute
-	c.RayStatus.Fresh, c.RayStatus.HasPendingDemand = yes("fresh"), yes("pending demand")
+	c.Ray.IdleTimeout = time.Duration(number("idle timeout", 0, 5)) * time.Minute
+	c.Ray.Status.Fresh, c.Ray.Status.HasPendingDemand = yes("fresh"), yes("pending demand")
 	for _, at := range []*time.Time{&c.workers.LastScaleUp, &c.workers.LastScaleDown} {
 		*at = now.Add(-time.Duration(number("seconds since scaling", 0, 90)) * time.Second)
 	}
 	if yes("field conflict") {
-		c.FieldConflictUntil = now.Add(time.Duration(number("minutes of conflict", -1, 1)) * time.Minute)
+		c.Ray.FieldConflictUntil = now.Add(time.Duration(number("minutes of conflict", -1, 1)) * time.Minute)
 	}
 	for k := range number("existing replicas", 0, 7) {
 		state := rapid.SampledFrom([]string{"", "pending", "idle", "terminating", "draining", "unknown"}).Draw(t, "state")
@@ -99,7 +99,7 @@ func TestWorkerStepLimits(t *testing.T) {
 			t.Fatalf("the next change is due at %s, in the past", next)
 		case len(steps) == 0:
 			return
-		case now.Before(c.FieldConflictUntil):
+		case now.Before(c.Ray.FieldConflictUntil):
 			t.Fatal("a step during a field conflict")
 		}
 		if s, ok := steps[0].(plan.SetMaxReplicas); ok {
@@ -116,7 +116,7 @@ func TestWorkerStepLimits(t *testing.T) {
 
 func checkReplicas(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, grant scaling.Grant) {
 	most := c.workers.DesiredReplicas
-	if c.Opportunistic {
+	if c.Ray.Opportunistic {
 		most = c.workers.UserMaxReplicas // or fewer, by the demand of the program
 	}
 	switch {
@@ -144,7 +144,7 @@ func checkRemovedWorkers(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, gra
 			if removed(p) {
 				gone++
 			}
-			reported := c.RayStatus.Fresh && p.RayNode != nil
+			reported := c.Ray.Status.Fresh && p.RayNode != nil
 			evicted = evicted || slices.Contains(grant.Evicted, p.UID)
 			draining = draining || reported && p.RayNode.Draining
 			spare = spare && (p.Node == "" || p.Terminating || reported && !p.RayNode.IdleSince.IsZero())
@@ -175,8 +175,8 @@ func checkRemovedWorkers(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, gra
 func TestWorkerStepsConverge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawRayCluster(t)
-		c.FieldConflictUntil, c.workers.WorkersToDelete, c.workers.DeletedByCapmgr = time.Time{}, nil, nil
-		if c.RayStatus.Fresh && c.workers.RayDemand == nil { // a head that reports idle nodes reports demand
+		c.Ray.FieldConflictUntil, c.workers.WorkersToDelete, c.workers.DeletedByCapmgr = time.Time{}, nil, nil
+		if c.Ray.Status.Fresh && c.workers.RayDemand == nil { // a head that reports idle nodes reports demand
 			c.workers.RayDemand = &c.workers.Replicas
 		}
 		grant, at := drawGrant(t, c), now

@@ -23,10 +23,8 @@ type rayCluster struct {
 // newRayCluster returns a gang without pods that has the replicas which its user desires.
 func newRayCluster(replicas, least, most int) rayCluster {
 	w := &snapshot.WorkerGroup{Hosts: 1, Replicas: replicas, MinReplicas: least, MaxReplicas: most, DesiredReplicas: replicas, UserMaxReplicas: most}
-	return rayCluster{&snapshot.Gang{ID: "g", Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u", Queue: "a", ReplicasOwner: snapshot.ReplicasOwnerCapmgr,
-		RayCluster: snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u"},
-		RayStatus:  &snapshot.RayStatus{Fresh: true},
-		Groups:     []snapshot.Group{{Name: "headgroup", Min: 1, Desired: 1}, {Name: "w", Min: least, Workers: w}}}, w}
+	return rayCluster{&snapshot.Gang{ID: "g", Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u", Queue: "a", Ray: snapshot.RayWorkload{ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Cluster: snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u"}, Status: &snapshot.RayStatus{Fresh: true}},
+		Groups: []snapshot.Group{{Name: "headgroup", Min: 1, Desired: 1}, {Name: "w", Min: least, Workers: w}}}, w}
 }
 
 // pods adds workers, each younger than the last: "name", "name state" or "name@replica state".
@@ -138,14 +136,14 @@ func TestReplicasFollowGrant(t *testing.T) {
 		"unchanged":                {cluster: newRayCluster(2, 1, 8).pods("a", "b"), granted: 2},
 		"up":                       {cluster: desiring(2, 4).pods("a", "b"), granted: 4, want: "2>4"},
 		"at most the desired ones": {cluster: desiring(2, 4).pods("a", "b"), granted: 7, want: "2>4"},
-		"up to maxReplicas if opportunistic": {cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) { c.Opportunistic = true }),
+		"up to maxReplicas if opportunistic": {cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) { c.Ray.Opportunistic = true }),
 			granted: 12, want: "2>8"},
 		"pending workers are removed":         {cluster: newRayCluster(4, 2, 8).pods("a", "b", "c pending", "d pending"), granted: 2, want: "4>2 -d -c"},
 		"not below the minimum of the gang":   {cluster: newRayCluster(4, 3, 8).pods("a", "b", "c", "d"), want: "4>3 -d(preempt)"},
 		"not below minReplicas":               {cluster: newRayCluster(3, 1, 8).pods("a", "b", "c").with(func(c rayCluster) { c.workers.MinReplicas = 2 }), granted: 1, want: "3>2 -c(preempt)"},
 		"not while suspended":                 {cluster: newRayCluster(2, 1, 8).with(func(c rayCluster) { c.Suspended = true }), granted: 1},
-		"not if another client owns replicas": {cluster: newRayCluster(2, 1, 8).pods("a", "b").with(func(c rayCluster) { c.ReplicasOwner = snapshot.ReplicasOwnerNone }), granted: 1},
-		"not during a field conflict": {cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) { c.FieldConflictUntil = now.Add(time.Minute) }),
+		"not if another client owns replicas": {cluster: newRayCluster(2, 1, 8).pods("a", "b").with(func(c rayCluster) { c.Ray.ReplicasOwner = snapshot.ReplicasOwnerNone }), granted: 1},
+		"not during a field conflict": {cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) { c.Ray.FieldConflictUntil = now.Add(time.Minute) }),
 			granted: 4, next: time.Minute},
 	})
 }
@@ -157,8 +155,8 @@ func TestOrderOfRemoval(t *testing.T) {
 			granted: 1, want: "6>1 -leaving -unbound -first(idle) -second(idle) -young(preempt)"},
 		"evicted workers first":                       {cluster: newRayCluster(3, 1, 8).pods("a", "b", "c pending"), granted: 2, evicted: []string{"uid-a"}, want: "3>2 -a(preempt)"},
 		"draining workers before idle ones":           {cluster: newRayCluster(3, 1, 8).pods("a draining", "b", "c idle"), granted: 2, want: "3>2 -a(preempt)"},
-		"what an unreachable head reported is unused": {cluster: newRayCluster(3, 1, 8).pods("a idle", "b", "c").with(func(c rayCluster) { c.RayStatus.Fresh = false }), granted: 2, want: "3>2 -c(preempt)"},
-		"workers that Ray does not know are not drained": {cluster: newRayCluster(2, 1, 8).pods("a unknown", "b unknown").with(func(c rayCluster) { c.RayStatus = nil }),
+		"what an unreachable head reported is unused": {cluster: newRayCluster(3, 1, 8).pods("a idle", "b", "c").with(func(c rayCluster) { c.Ray.Status.Fresh = false }), granted: 2, want: "3>2 -c(preempt)"},
+		"workers that Ray does not know are not drained": {cluster: newRayCluster(2, 1, 8).pods("a unknown", "b unknown").with(func(c rayCluster) { c.Ray.Status = nil }),
 			granted: 1, want: "2>1 -b"},
 		"no running worker instead of one that does not exist": {cluster: newRayCluster(3, 1, 8).pods("a", "b"), granted: 2},
 		"unless it is evicted":                                 {cluster: newRayCluster(3, 1, 8).pods("a", "b"), granted: 2, evicted: []string{"uid-b"}, want: "3>2 -b(preempt)"},
@@ -201,13 +199,13 @@ func TestStabilization(t *testing.T) {
 }
 
 func TestIdleWorkers(t *testing.T) {
-	idleAfter := func(d time.Duration) func(rayCluster) { return func(c rayCluster) { c.IdleTimeout = d } }
-	surplus := func(c rayCluster) { c.workers.DesiredReplicas, c.Opportunistic = 3, true }
+	idleAfter := func(d time.Duration) func(rayCluster) { return func(c rayCluster) { c.Ray.IdleTimeout = d } }
+	surplus := func(c rayCluster) { c.workers.DesiredReplicas, c.Ray.Opportunistic = 3, true }
 	runResizeTests(t, map[string]resizeTest{
 		"an idle cluster is scaled down to its minimum": {cluster: newRayCluster(3, 1, 8).pods("a idle", "b idle", "c idle").with(idleAfter(9 * time.Minute)), granted: 3, want: "3>1 -a(idle) -b(idle)"},
 		"not if one worker is busy":                     {cluster: newRayCluster(3, 1, 8).pods("a idle", "b idle", "c").with(idleAfter(time.Minute)), granted: 3},
-		"not if the program waits for more workers":     {cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(c rayCluster) { c.RayStatus.HasPendingDemand = true }), granted: 2},
-		"not if the head does not answer":               {cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(c rayCluster) { c.RayStatus.Fresh = false }), granted: 2},
+		"not if the program waits for more workers":     {cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(c rayCluster) { c.Ray.Status.HasPendingDemand = true }), granted: 2},
+		"not if the head does not answer":               {cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(c rayCluster) { c.Ray.Status.Fresh = false }), granted: 2},
 		"beyond the desired ones, idle for 2 minutes":   {cluster: newRayCluster(4, 1, 8).pods("a", "b idle", "c idle", "d idle").with(surplus), granted: 4, want: "4>3 -b(idle)"},
 		"beyond the desired ones, idle for a minute": {cluster: newRayCluster(4, 1, 8).pods("a", "b", "c", "d idle").with(surplus).with(func(c rayCluster) { c.Members[3].RayNode.IdleSince = now.Add(-time.Minute) }),
 			granted: 4, next: time.Minute},
@@ -244,7 +242,7 @@ func TestResizeStep(t *testing.T) {
 
 func TestMaxReplicasOfRayAutoscaler(t *testing.T) {
 	autoscaled := func(most, userMost, least int, pods ...string) rayCluster {
-		return newRayCluster(2, least, userMost).pods(pods...).with(func(c rayCluster) { c.ReplicasOwner, c.workers.MaxReplicas = snapshot.ReplicasOwnerRay, most })
+		return newRayCluster(2, least, userMost).pods(pods...).with(func(c rayCluster) { c.Ray.ReplicasOwner, c.workers.MaxReplicas = snapshot.ReplicasOwnerRay, most })
 	}
 	gated := func(c rayCluster) { c.workers.ScaleGate = true }
 	scaledUp := func(c rayCluster) { c.workers.LastScaleUp = now.Add(-time.Second) }
@@ -269,7 +267,7 @@ func TestMaxReplicasOfRayAutoscaler(t *testing.T) {
 
 func TestRequestedWorkers(t *testing.T) {
 	grown := func(pods ...string) rayCluster {
-		return desiring(3, 1).pods(pods...).with(func(c rayCluster) { c.Opportunistic, c.workers.RayDemand = true, new(3) })
+		return desiring(3, 1).pods(pods...).with(func(c rayCluster) { c.Ray.Opportunistic, c.workers.RayDemand = true, new(3) })
 	}
 	runResizeTests(t, map[string]resizeTest{
 		"stay while idle":      {cluster: grown("a requested", "b requested", "c requested"), granted: 3},
@@ -282,7 +280,7 @@ func TestRequestedWorkers(t *testing.T) {
 func TestWantedReplicas(t *testing.T) {
 	opportunistic := func(change func(rayCluster)) func(rayCluster) {
 		return func(c rayCluster) {
-			c.Opportunistic = true
+			c.Ray.Opportunistic = true
 			change(c)
 		}
 	}
@@ -291,18 +289,18 @@ func TestWantedReplicas(t *testing.T) {
 		want   int
 	}{
 		"desired":                                  {func(rayCluster) {}, 4},
-		"opportunistic, without a head to ask":     {opportunistic(func(c rayCluster) { c.RayStatus = nil }), 8},
-		"opportunistic, the head has not answered": {opportunistic(func(c rayCluster) { c.workers.DesiredReplicas, c.RayStatus = 1, &snapshot.RayStatus{} }), 2},
+		"opportunistic, without a head to ask":     {opportunistic(func(c rayCluster) { c.Ray.Status = nil }), 8},
+		"opportunistic, the head has not answered": {opportunistic(func(c rayCluster) { c.workers.DesiredReplicas, c.Ray.Status = 1, &snapshot.RayStatus{} }), 2},
 		"opportunistic, unreachable for a minute": {opportunistic(func(c rayCluster) {
-			c.workers.DesiredReplicas, c.RayStatus = 1, &snapshot.RayStatus{UnreachableSince: now.Add(-time.Minute)}
+			c.workers.DesiredReplicas, c.Ray.Status = 1, &snapshot.RayStatus{UnreachableSince: now.Add(-time.Minute)}
 		}), 2},
-		"opportunistic, unreachable for 6 minutes":  {opportunistic(func(c rayCluster) { c.RayStatus = &snapshot.RayStatus{UnreachableSince: now.Add(-6 * time.Minute)} }), 8},
+		"opportunistic, unreachable for 6 minutes":  {opportunistic(func(c rayCluster) { c.Ray.Status = &snapshot.RayStatus{UnreachableSince: now.Add(-6 * time.Minute)} }), 8},
 		"opportunistic, by demand":                  {opportunistic(func(c rayCluster) { c.workers.RayDemand = new(6) }), 6},
 		"opportunistic, not less than desired":      {opportunistic(func(c rayCluster) { c.workers.RayDemand = new(1) }), 4},
 		"opportunistic, not more than maxReplicas":  {opportunistic(func(c rayCluster) { c.workers.RayDemand = new(99) }), 8},
 		"demand does not count otherwise":           {func(c rayCluster) { c.workers.RayDemand = new(6) }, 4},
-		"the minimum while idle":                    {func(c rayCluster) { c.IdleTimeout = time.Minute }, 1},
-		"maxReplicas if Ray's autoscaler owns them": {func(c rayCluster) { c.ReplicasOwner = snapshot.ReplicasOwnerRay }, 8},
+		"the minimum while idle":                    {func(c rayCluster) { c.Ray.IdleTimeout = time.Minute }, 1},
+		"maxReplicas if Ray's autoscaler owns them": {func(c rayCluster) { c.Ray.ReplicasOwner = snapshot.ReplicasOwnerRay }, 8},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRayCluster(2, 1, 8).pods("a idle")
@@ -320,7 +318,7 @@ func TestOrderOfGrants(t *testing.T) {
 	var grants []scaling.Grant
 	for _, id := range []string{"a", "b", "c"} {
 		c := newRayCluster(2, 1, 4).pods("x", "y")
-		c.ID, c.Name, c.RayCluster.Name = snapshot.GangID(id), id, id
+		c.ID, c.Name, c.Ray.Cluster.Name = snapshot.GangID(id), id, id
 		s.Gangs = append(s.Gangs, c.Gang)
 		grants = append(grants, scaling.Grant{Gang: c.ID, Group: "w", Replicas: 1})
 	}

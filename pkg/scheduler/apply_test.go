@@ -96,7 +96,7 @@ func apply(s *snapshot.Snapshot, p *plan.Plan) *snapshot.Snapshot {
 			}
 			for _, a := range st.Assignments {
 				n := out.Node(a.Node)
-				pods[a.UID].Node, pods[a.UID].Started, pods[a.UID].GPUGroups = a.Node, out.Now, a.GPUGroups
+				pods[a.UID].Node, pods[a.UID].Started, pods[a.UID].Sharing.Groups = a.Node, out.Now, a.GPUGroups
 				n.Pods, n.IdleSince = append(n.Pods, pods[a.UID]), time.Time{}
 			}
 		case plan.Suspend:
@@ -129,7 +129,7 @@ func apply(s *snapshot.Snapshot, p *plan.Plan) *snapshot.Snapshot {
 
 // suspend deletes the pods of a gang as KubeRay does. Running pods terminate.
 func suspend(g *snapshot.Gang) {
-	g.Suspended, g.SuspendedByCapmgr = true, true
+	g.Suspended, g.Ray.SuspendedByCapmgr = true, true
 	g.Members = slices.DeleteFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node == "" })
 	for _, p := range g.Members {
 		p.Terminating = true
@@ -138,7 +138,7 @@ func suspend(g *snapshot.Gang) {
 
 // resume creates the pods of a gang as KubeRay does.
 func resume(s *snapshot.Snapshot, g *snapshot.Gang) {
-	g.Suspended, g.SuspendedByCapmgr, g.ResumedAt = false, false, s.Now
+	g.Suspended, g.Ray.SuspendedByCapmgr, g.Ray.ResumedAt = false, false, s.Now
 	for k := range g.Groups {
 		grp := &g.Groups[k]
 		n := grp.Min

@@ -36,7 +36,7 @@ func (d *decision) blocked(item *queue.Item) *Result {
 			return &Result{Reason: plan.NonPreemptibleOverQuota, Limit: limit}
 		case limit != nil:
 			return &Result{Reason: plan.ExceedsLimit, Limit: limit}
-		case len(g.NotCreated) > 0 && g.UnmanagedPods > 0:
+		case len(g.NotCreated) > 0 && g.Ray.UnmanagedPods > 0:
 			return &Result{Reason: plan.UnmanagedPods, Cause: explain.OtherScheduler, Gang: g}
 		case len(g.NotCreated) > 0:
 			isNew := g.LastStatus == "" && !d.hasPassed(g.Created.Add(podCreationGrace))
@@ -67,9 +67,9 @@ func (s *Scheduler) notAdmitted(g *gang.Info) *Result {
 	switch {
 	case g.Deleted:
 		return &Result{Reason: plan.Suspended, Cause: explain.BeingDeleted, Gang: g, Provisional: g.StuckPod() == nil}
-	case stopped && g.SuspendedByCapmgr:
+	case stopped && g.Ray.SuspendedByCapmgr:
 		return &Result{Reason: plan.Suspended, Cause: explain.OldPodsTerminating, Gang: g}
-	case g.SuspendedByRay && len(g.Running) == 0:
+	case g.Ray.SuspendedWhenIdle && len(g.Running) == 0:
 		return &Result{Reason: plan.Suspended, Cause: explain.SuspendedWhenIdle, Gang: g}
 	case stopped:
 		return &Result{Reason: plan.Suspended, Cause: explain.OwnerSuspended, Gang: g}

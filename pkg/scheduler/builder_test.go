@@ -92,8 +92,8 @@ func setRequest(g *snapshot.Gang, k int, class string, r snapshot.Resources) {
 // addRayCluster adds a RayCluster with one worker group of equal pods with one GPU each.
 func (c *testCluster) addRayCluster(name, queue string, priority int32, minimum, pods, desired int, on ...int) *snapshot.Gang {
 	g := c.addGang(name, queue, priority, minimum, pods, on...)
-	g.ReplicasOwner = snapshot.ReplicasOwnerCapmgr
-	g.RayCluster = snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: name, UID: name}
+	g.Ray.ReplicasOwner = snapshot.ReplicasOwnerCapmgr
+	g.Ray.Cluster = snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: name, UID: name}
 	grp := &g.Groups[0]
 	grp.Workers = &snapshot.WorkerGroup{Hosts: 1, Replicas: pods, MinReplicas: minimum, MaxReplicas: 16, DesiredReplicas: desired, UserMaxReplicas: 16}
 	grp.Template = &snapshot.Pod{Namespace: "default", Gang: g.ID, Group: "w", Request: grp.Request, Class: "c"}
@@ -105,7 +105,7 @@ func (c *testCluster) addEmptyRayCluster(name string) *snapshot.Gang {
 	one := snapshot.Resources{MilliCPU: 1000, Memory: 1 << 30, MilliGPU: 1000}
 	id := snapshot.GangID("default/Gang/" + name + "/" + name)
 	g := &snapshot.Gang{ID: id, Kind: "Gang", Namespace: "default", Name: name, UID: name, Queue: "q", Created: noon, Priority: 50,
-		ReplicasOwner: snapshot.ReplicasOwnerCapmgr, RayCluster: snapshot.ObjectRef{Kind: "RayCluster", UID: name}, PodSetHash: "one",
+		Ray: snapshot.RayWorkload{ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Cluster: snapshot.ObjectRef{Kind: "RayCluster", UID: name}}, PodSetHash: "one",
 		Groups: []snapshot.Group{{Name: "w", Min: 1, Desired: 1, Request: one,
 			Workers:  &snapshot.WorkerGroup{Hosts: 1, Replicas: 1, MinReplicas: 1, MaxReplicas: 1, DesiredReplicas: 1, UserMaxReplicas: 1},
 			Template: &snapshot.Pod{Namespace: "default", Gang: id, Group: "w", Request: one, Class: "c"}}}}
@@ -124,7 +124,7 @@ func useTwoHosts(g *snapshot.Gang) {
 
 // suspended marks a RayCluster as suspended by capmgr and returns it.
 func suspended(g *snapshot.Gang) *snapshot.Gang {
-	g.Suspended, g.SuspendedByCapmgr, g.Suspendable = true, true, g.RayCluster
+	g.Suspended, g.Ray.SuspendedByCapmgr, g.Ray.Suspendable = true, true, g.Ray.Cluster
 	return g
 }
 

@@ -34,7 +34,7 @@ func (d *decision) claimOf(g *gang.Info) claim {
 		return relocated
 	case !g.VictimsEvictedAt.IsZero():
 		return vacated
-	case !g.ResumedAt.IsZero() && !g.HasMinimum:
+	case !g.Ray.ResumedAt.IsZero() && !g.HasMinimum:
 		return resumed
 	case !g.HasMinimum && len(g.Running) > 0:
 		return lostMembers
@@ -138,7 +138,7 @@ func (d *decision) useElsewhere(item *queue.Item) Result {
 }
 
 func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
-	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.SharedGPUs == 0 })
+	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Sharing.Count == 0 })
 }
 
 // holdForRelocated holds the capacity of pods that were evicted because they fit elsewhere, until their replacements exist.
@@ -165,7 +165,7 @@ const podCreationTimeout = time.Minute
 // Workers that do not exist are not, while another client writes the replicas of their group, or if they should have
 // been created by now.
 func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
-	if u.Replicas == 0 || g.ReplicasOwner != snapshot.ReplicasOwnerCapmgr {
+	if u.Replicas == 0 || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr {
 		return true
 	}
 	grp := g.Group(u.Group)
@@ -174,8 +174,8 @@ func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
 		return false
 	case u.Exists():
 		return true
-	case d.now.Before(g.FieldConflictUntil):
-		d.requeueAt(g.FieldConflictUntil)
+	case d.now.Before(g.Ray.FieldConflictUntil):
+		d.requeueAt(g.Ray.FieldConflictUntil)
 		return false
 	case u.First < grp.Workers.Replicas:
 		d.requeueAt(due)

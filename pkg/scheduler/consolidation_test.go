@@ -73,7 +73,7 @@ func TestConsolidationOfSinglePods(t *testing.T) {
 				g := c.addGang(name, "q", train, 1, 1, k)
 				c.Nodes[k].IdleSince = time.Time{}
 				if head {
-					g.RayCluster = snapshot.ObjectRef{UID: name}
+					g.Ray.Cluster = snapshot.ObjectRef{UID: name}
 				}
 			}
 			want := []string{"evict all pods of gang/default/one (queue q) to terminate node node-00, which costs $4.00/h; its pods fit elsewhere: one-0"}

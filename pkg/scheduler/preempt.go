@@ -27,7 +27,7 @@ func mayPreempt(g *gang.Info) bool { return !g.NeverPreempts && g.Preemptions < 
 // evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be preempted.
 func (d *decision) evict(item *queue.Item) Result {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 || !mayPreempt(g) || item.Unit != nil && g.NeedsAllPodsToStart || d.outOfBudget() {
+	if len(d.victims.ByGang) == 0 || !mayPreempt(g) || item.Unit != nil && g.Ray.NeedsAllPodsToStart || d.outOfBudget() {
 		return Result{}
 	}
 	if retry := g.VictimsEvictedAt.Add(preemptionRetry); !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 && d.now.Before(retry) {
@@ -102,7 +102,7 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 	defer n.BlamePanic()
 	for _, p := range n.Pods {
 		g := d.gangs[p.Gang]
-		isUnheld := slices.ContainsFunc(p.GPUGroups, func(group string) bool { return slices.Contains(n.UnheldGPUs, group) })
+		isUnheld := slices.ContainsFunc(p.Sharing.Groups, func(group string) bool { return slices.Contains(n.UnheldGPUs, group) })
 		if g == nil || p.Terminating || d.victims.IsEvicted(p) || n.Interruption == "" && !isUnheld {
 			continue
 		}
@@ -134,7 +134,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 		}
 		evictions[k].Whole = evictions[k].Whole || e.Whole
 		// With Ray's autoscaler, no resize drains the workers. A non-preemptible gang does not wait for them.
-		drains := e.Interrupted || e.Gang.ReplicasOwner == snapshot.ReplicasOwnerRay && !e.Whole &&
+		drains := e.Interrupted || e.Gang.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && !e.Whole &&
 			(e.Beneficiary == nil || !e.Beneficiary.NonPreemptible)
 		for _, p := range e.Pods {
 			if removed[p.UID] {
@@ -143,13 +143,13 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
 			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked != ""
 			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
-				evictions[k].Cluster, evictions[k].Deadline = e.Gang.RayCluster, d.now.Add(scaling.PreemptGrace)
+				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, d.now.Add(scaling.PreemptGrace)
 				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{PodRef: plan.RefOfPod(p), Bound: true, RayNode: p.RayNode.ID, Drain: plan.DrainPreempt})
 			}
 		}
 	}
 	for _, e := range evictions {
-		if object := d.gangs[e.Gang.GangID()].Suspendable; e.Whole && object.UID != "" {
+		if object := d.gangs[e.Gang.GangID()].Ray.Suspendable; e.Whole && object.UID != "" {
 			steps = append(steps, plan.Suspend{Gang: e.Gang, Object: object, Mode: snapshot.SuspendedByPreemption, Beneficiary: e.Beneficiary, Reason: e.Reason})
 		}
 		if len(e.Pods) > 0 {

@@ -187,7 +187,7 @@ func TestPreemption(t *testing.T) {
 				c.addQueue("q", "", unlimited, 2)
 				c.addNodes(4, 1)
 				g := c.addGang("wide", "q", train, 1, 4, 0, 1, 2, 3)
-				g.RayStatus = &snapshot.RayStatus{Fresh: true}
+				g.Ray.Status = &snapshot.RayStatus{Fresh: true}
 				for k, p := range g.Members {
 					p.RayNode = &snapshot.RayNode{}
 					if k < 2 {

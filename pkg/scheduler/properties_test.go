@@ -238,7 +238,7 @@ func toJSON(v any) string {
 
 // resumedEarly returns whether a gang was resumed before its old pods terminated. It needs more capacity when they have.
 func resumedEarly(g *snapshot.Gang) bool {
-	return !g.ResumedAt.IsZero() && slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Terminating })
+	return !g.Ray.ResumedAt.IsZero() && slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Terminating })
 }
 
 // equalPods returns whether all pods of a gang have the same request.
@@ -315,7 +315,7 @@ func placesFor(before, s *snapshot.Snapshot, p *plan.Plan, gang snapshot.ObjectR
 			}
 			k := slices.IndexFunc(s.Nodes, func(n *snapshot.Node) bool {
 				parts, _ := partsOf(n)
-				if len(parts) > 0 && n.Allocatable.MilliGPU > 1000 || m.SharedGPUs > 1 || m.SharedGPUs == 1 && len(pending) > 1 {
+				if len(parts) > 0 && n.Allocatable.MilliGPU > 1000 || m.Sharing.Count > 1 || m.Sharing.Count == 1 && len(pending) > 1 {
 					return false // the free GPUs may be parts of several
 				}
 				return n.Usable && !reserved[n.InstanceID] && !reserved[n.Name] && m.Request.FitsIn(free[n.Name]) && freePods[n.Name] > 0 && (taintFitter{}).FitsClass(m, n) == ""

@@ -170,7 +170,7 @@ func (g *generator) gangs() {
 		}
 		for n, p := range gang.Members {
 			p.UID, p.Namespace, p.Name, p.Gang, p.Class = fmt.Sprintf("%s-%d", name, n), "ml", fmt.Sprintf("%s-%d", name, n), gang.ID, class
-			p.SharedGPUs = sharedBy(p.Request)
+			p.Sharing.Count = sharedBy(p.Request)
 		}
 		if g.chance("running", 40) {
 			g.start(gang)
@@ -184,20 +184,20 @@ func (g *generator) gangs() {
 
 // workers makes a gang a RayCluster with a resizable worker group. Some are suspended and have no pods.
 func (g *generator) workers(gang *snapshot.Gang, class string) {
-	gang.ReplicasOwner = pick(g, "replicas owner", snapshot.ReplicasOwnerCapmgr, snapshot.ReplicasOwnerCapmgr, snapshot.ReplicasOwnerRay)
-	gang.RayCluster = snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: gang.Name, UID: gang.UID}
+	gang.Ray.ReplicasOwner = pick(g, "replicas owner", snapshot.ReplicasOwnerCapmgr, snapshot.ReplicasOwnerCapmgr, snapshot.ReplicasOwnerRay)
+	gang.Ray.Cluster = snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: gang.Name, UID: gang.UID}
 	if g.chance("may be suspended", 50) {
-		gang.Suspendable = gang.RayCluster
+		gang.Ray.Suspendable = gang.Ray.Cluster
 	}
-	gang.Opportunistic = g.chance("opportunistic", 30)
-	gang.NeedsAllPodsToStart = g.chance("starting", 20)
+	gang.Ray.Opportunistic = g.chance("opportunistic", 30)
+	gang.Ray.NeedsAllPodsToStart = g.chance("starting", 20)
 	for k := range gang.Groups {
 		grp := &gang.Groups[k]
-		grp.Template = &snapshot.Pod{Namespace: "ml", Gang: gang.ID, Group: grp.Name, Request: grp.Request, Class: class, SharedGPUs: sharedBy(grp.Request)}
+		grp.Template = &snapshot.Pod{Namespace: "ml", Gang: gang.ID, Group: grp.Name, Request: grp.Request, Class: class, Sharing: snapshot.GPUSharing{Count: sharedBy(grp.Request)}}
 		if grp.Name == "w" {
 			most := grp.Desired + g.int("more replicas", 0, 3)
 			grp.Workers = &snapshot.WorkerGroup{Hosts: 1, Replicas: grp.Desired, MinReplicas: grp.Min, MaxReplicas: most, UserMaxReplicas: most, DesiredReplicas: g.int("desired replicas", grp.Min, most)}
-			if n := grp.Desired + g.int("Ray demand", 0, 3); gang.Opportunistic && g.chance("has Ray demand", 50) {
+			if n := grp.Desired + g.int("Ray demand", 0, 3); gang.Ray.Opportunistic && g.chance("has Ray demand", 50) {
 				grp.Workers.RayDemand = &n
 				if n > grp.Desired+1 {
 					grp.Workers.DemandBatches = []int{2}
@@ -205,11 +205,11 @@ func (g *generator) workers(gang *snapshot.Gang, class string) {
 			}
 		}
 	}
-	if gang.Suspendable.UID != "" && g.chance("suspended by capmgr", 20) {
+	if gang.Ray.Suspendable.UID != "" && g.chance("suspended by capmgr", 20) {
 		for _, n := range g.s.Nodes {
 			n.Pods = slices.DeleteFunc(n.Pods, func(p *snapshot.Pod) bool { return p.Gang == gang.ID })
 		}
-		gang.Members, gang.Suspended, gang.SuspendedByCapmgr = nil, true, true
+		gang.Members, gang.Suspended, gang.Ray.SuspendedByCapmgr = nil, true, true
 	}
 }
 
@@ -360,7 +360,7 @@ func randomGang(r *rand.Rand, s *snapshot.Snapshot, i int, queue string) *snapsh
 	}
 	for k := range minimum + r.IntN(3) {
 		p := &snapshot.Pod{UID: fmt.Sprintf("%s-%d", name, k), Namespace: "ns", Name: fmt.Sprintf("%s-%d", name, k), Gang: g.ID, Group: "w",
-			Request: request, Class: class, NeedsPerNodeCheck: perNode, Created: g.Created, SharedGPUs: sharedBy(request)}
+			Request: request, Class: class, NeedsPerNodeCheck: perNode, Created: g.Created, Sharing: snapshot.GPUSharing{Count: sharedBy(request)}}
 		if running && r.IntN(8) > 0 {
 			if n := s.Nodes[r.IntN(len(s.Nodes))]; request.FitsIn(n.Free()) && n.FreePods() > 0 && takeGPUs(n, p) {
 				p.EvictionBlocked = evictionBlocked

@@ -21,11 +21,11 @@ func sharedBy(request snapshot.Resources) int {
 func partsOf(n *snapshot.Node) (parts map[string]int64, whole int64) {
 	parts = map[string]int64{}
 	for _, p := range n.Pods {
-		if p.SharedGPUs == 0 {
+		if p.Sharing.Count == 0 {
 			whole += p.Request.MilliGPU / 1000
 		}
-		for _, group := range p.GPUGroups {
-			parts[group] += p.Request.MilliGPU / int64(p.SharedGPUs)
+		for _, group := range p.Sharing.Groups {
+			parts[group] += p.Request.MilliGPU / int64(p.Sharing.Count)
 		}
 	}
 	return parts, whole
@@ -33,24 +33,24 @@ func partsOf(n *snapshot.Node) (parts map[string]int64, whole int64) {
 
 // takeGPUs gives a pod the first GPUs of a node that have enough left, and reports whether there are enough.
 func takeGPUs(n *snapshot.Node, p *snapshot.Pod) bool {
-	p.SharedGPUs, p.GPUGroups = sharedBy(p.Request), nil
+	p.Sharing.Count, p.Sharing.Groups = sharedBy(p.Request), nil
 	parts, whole := partsOf(n)
 	left := n.Allocatable.MilliGPU/1000 - whole - int64(len(parts))
-	if p.SharedGPUs == 0 {
+	if p.Sharing.Count == 0 {
 		return p.Request.MilliGPU/1000 <= left
 	}
 	for _, o := range n.Pods {
-		for _, group := range o.GPUGroups {
-			if len(p.GPUGroups) < p.SharedGPUs && !slices.Contains(p.GPUGroups, group) && parts[group]+p.Request.MilliGPU/int64(p.SharedGPUs) <= 1000 {
-				p.GPUGroups = append(p.GPUGroups, group)
+		for _, group := range o.Sharing.Groups {
+			if len(p.Sharing.Groups) < p.Sharing.Count && !slices.Contains(p.Sharing.Groups, group) && parts[group]+p.Request.MilliGPU/int64(p.Sharing.Count) <= 1000 {
+				p.Sharing.Groups = append(p.Sharing.Groups, group)
 			}
 		}
 	}
-	for k := 0; len(p.GPUGroups) < p.SharedGPUs && int64(k) < left; k++ {
-		p.GPUGroups = append(p.GPUGroups, fmt.Sprintf("%s-%d", p.UID, k))
+	for k := 0; len(p.Sharing.Groups) < p.Sharing.Count && int64(k) < left; k++ {
+		p.Sharing.Groups = append(p.Sharing.Groups, fmt.Sprintf("%s-%d", p.UID, k))
 	}
-	if len(p.GPUGroups) < p.SharedGPUs {
-		p.GPUGroups = nil
+	if len(p.Sharing.Groups) < p.Sharing.Count {
+		p.Sharing.Groups = nil
 		return false
 	}
 	return true
@@ -69,8 +69,8 @@ func (c *planChecker) sharedGPUs() {
 			}
 		}
 		for _, p := range n.Pods {
-			if slices.Sort(p.GPUGroups); len(slices.Compact(slices.Clone(p.GPUGroups))) != p.SharedGPUs {
-				c.errorf("pod %s shares the GPUs %v, and requests a part of %d", p.Name, p.GPUGroups, p.SharedGPUs)
+			if slices.Sort(p.Sharing.Groups); len(slices.Compact(slices.Clone(p.Sharing.Groups))) != p.Sharing.Count {
+				c.errorf("pod %s shares the GPUs %v, and requests a part of %d", p.Name, p.Sharing.Groups, p.Sharing.Count)
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func (c *planChecker) sharedGPUs() {
 func (c *testCluster) addSharer(name string, gpus int, milliGPU int64, node int, on ...string) *snapshot.Pod {
 	g := c.addGang(name, "q", 50, 1, 1)
 	p := g.Members[0]
-	p.SharedGPUs, p.Request.MilliGPU, p.GPUGroups = gpus, int64(gpus)*milliGPU, on
+	p.Sharing.Count, p.Request.MilliGPU, p.Sharing.Groups = gpus, int64(gpus)*milliGPU, on
 	g.Groups[0].Request, p.Class = p.Request, fmt.Sprintf("%d of %d", milliGPU, gpus)
 	if len(on) > 0 {
 		n := c.Nodes[node]
@@ -136,7 +136,7 @@ func TestSharedGPUs(t *testing.T) {
 			c.Nodes[0].GPUMemory, c.Nodes[1].GPUMemory = 16<<30, 80<<30
 			c.addSharer("a", 1, 500, 0, "x")
 			c.addSharer("b", 1, 500, 1, "y")
-			c.addSharer("c", 1, 1000, 0).GPUMemory = 16 << 30
+			c.addSharer("c", 1, 1000, 0).Sharing.Memory = 16 << 30
 		}, map[string]string{"c-0": "node-01 y"}},
 	}
 	for name, test := range cases {
@@ -191,7 +191,7 @@ func TestBuyForParts(t *testing.T) {
 	c.setPurchaseLimits("q", nil)
 	g := c.addGang("g", "q", 50, 3, 3)
 	for _, p := range g.Members {
-		p.SharedGPUs, p.Request.MilliGPU = 1, 600
+		p.Sharing.Count, p.Request.MilliGPU = 1, 600
 	}
 	g.Groups[0].Request = g.Members[0].Request
 	if got := stepsOf[plan.LaunchNodes](c.decide()); len(got) != 1 || got[0].Purchase.Count != 3 {

@@ -329,7 +329,7 @@ func (c *planChecker) resizes() {
 		g := c.s.Gang(r.Gang.GangID())
 		grp := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Group) bool { return grp.Name == r.Name })]
 		w := grp.Workers
-		if g.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || r.From != w.Replicas || r.To < max(w.MinReplicas, grp.Min) || r.To > max(gang.MostReplicas(g, &grp), w.MinReplicas, grp.Min, r.From) {
+		if g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || r.From != w.Replicas || r.To < max(w.MinReplicas, grp.Min) || r.To > max(gang.MostReplicas(g, &grp), w.MinReplicas, grp.Min, r.From) {
 			c.errorf("invalid replicas: %s, worker group %+v", r, *w)
 		}
 		if r.To < r.From && len(r.RemovedWorkers) != r.From-r.To {
@@ -354,12 +354,12 @@ func (c *planChecker) resizes() {
 		}
 	}
 	for _, r := range stepsOf[plan.Resume](c.p) {
-		if g := c.s.Gang(r.Gang.GangID()); !g.Suspended || !g.SuspendedByCapmgr || len(g.Members) > 0 {
+		if g := c.s.Gang(r.Gang.GangID()); !g.Suspended || !g.Ray.SuspendedByCapmgr || len(g.Members) > 0 {
 			c.errorf("%s was not suspended by capmgr", r)
 		}
 	}
 	for _, st := range stepsOf[plan.Suspend](c.p) {
-		if g := c.s.Gang(st.Gang.GangID()); g.Suspendable.UID != st.Object.UID || g.NonPreemptible && st.Beneficiary.UID != "" {
+		if g := c.s.Gang(st.Gang.GangID()); g.Ray.Suspendable.UID != st.Object.UID || g.NonPreemptible && st.Beneficiary.UID != "" {
 			c.errorf("%s is not allowed", st)
 		}
 	}

@@ -95,7 +95,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(4, 1)
 				c.addNodeGroup("g5", "a", 1, xlarge)
 				c.setPurchaseLimits("q", nil)
-				c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1).Opportunistic = true
+				c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1).Ray.Opportunistic = true
 				c.addGang("late", "q", train, 1, 1)
 			},
 			[]string{"bind gang/default/late: late-0 to node-02",
@@ -106,7 +106,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(4, 1)
 				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
 				demand := 5
-				g.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches = true, &demand, []int{3}
+				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches = true, &demand, []int{3}
 			},
 			nil,
 		},
@@ -115,7 +115,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(5, 1)
 				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
 				demand := 5
-				g.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches = true, &demand, []int{3}
+				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches = true, &demand, []int{3}
 			},
 			[]string{"scale group w of raycluster/default/g from 2 to 5: capacity is available"},
 		},
@@ -134,7 +134,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.Queue("q").Quota.MilliGPU = 1000
 				c.addQueue("z", "", 3, unlimited)
 				c.addNodes(4, 1)
-				c.addRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3).FieldConflictUntil = noon.Add(time.Minute)
+				c.addRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3).Ray.FieldConflictUntil = noon.Add(time.Minute)
 				c.addGang("entitled", "z", train, 2, 2)
 			},
 			[]string{"evict 2 pods of gang/default/g (queue q) for gang/default/entitled (queue z): g-3, g-2"},
@@ -143,7 +143,7 @@ func TestWorkerGroups(t *testing.T) {
 			func(c *testCluster) {
 				c.addNodes(2, 1)
 				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
-				g.Suspendable = g.RayCluster
+				g.Ray.Suspendable = g.Ray.Cluster
 				c.addGang("serve", "q", inference, 1, 1)
 			},
 			[]string{"suspend raycluster/default/g: for gang/default/serve (queue q)",
@@ -174,7 +174,7 @@ func TestWorkerGroups(t *testing.T) {
 		"RayCluster suspended by its user": {
 			func(c *testCluster) {
 				c.addNodes(2, 1)
-				suspended(c.addRayCluster("g", "q", train, 2, 0, 2)).SuspendedByCapmgr = false
+				suspended(c.addRayCluster("g", "q", train, 2, 0, 2)).Ray.SuspendedByCapmgr = false
 			},
 			nil,
 		},
@@ -182,7 +182,7 @@ func TestWorkerGroups(t *testing.T) {
 			func(c *testCluster) {
 				c.addNodes(2, 1)
 				g := c.addRayCluster("g", "q", train, 2, 1, 2)
-				g.Groups[0].Workers.Replicas, g.ResumedAt = 2, noon.Add(-time.Second)
+				g.Groups[0].Workers.Replicas, g.Ray.ResumedAt = 2, noon.Add(-time.Second)
 				c.addGang("late", "q", train, 1, 1)
 			},
 			nil,
@@ -190,7 +190,7 @@ func TestWorkerGroups(t *testing.T) {
 		"maxReplicas limited by free capacity": {
 			func(c *testCluster) {
 				c.addNodes(3, 1)
-				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).ReplicasOwner = snapshot.ReplicasOwnerRay
+				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{"set maxReplicas of group w of raycluster/default/g from 16 to 3: NoNodeFits: needs 1 GPU; no node has any free"},
 		},
@@ -199,7 +199,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(2, 1)
 				c.addNodeGroup("g5", "a", 1, xlarge).Max = 2
 				c.setPurchaseLimits("q", nil)
-				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).ReplicasOwner = snapshot.ReplicasOwnerRay
+				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{"set maxReplicas of group w of raycluster/default/g from 16 to 4: ScalingLimitReached: node group g5 has 2 of at most 2 nodes; 1 more node with 1 GPU is needed"},
 		},
@@ -207,7 +207,7 @@ func TestWorkerGroups(t *testing.T) {
 			func(c *testCluster) {
 				c.Queue("q").Limit.MilliGPU = 3000
 				c.addNodes(9, 1)
-				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).ReplicasOwner = snapshot.ReplicasOwnerRay
+				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{"set maxReplicas of group w of raycluster/default/g from 16 to 3: WaitingForQuota: needs 1 GPU; queue q uses 3 of 3 GPUs (itself: 2)"},
 		},
@@ -216,9 +216,9 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(1, 1)
 				service := snapshot.ObjectRef{Kind: "RayService", UID: "s"}
 				c.addGang("old", "q", train, 1, 1, 0).RootOwner = service
-				c.Gangs[0].ServesTraffic = true
+				c.Gangs[0].Ray.ServesTraffic = true
 				surge := c.addGang("new", "q", train+1, 1, 1)
-				surge.RootOwner, surge.Surge = service, true
+				surge.RootOwner, surge.Ray.Surge = service, true
 			},
 			nil,
 		},
@@ -289,17 +289,19 @@ func TestStatusNamesOtherWriters(t *testing.T) {
 		change  func(*snapshot.Gang)
 		want    string
 	}{
-		"will be suspended": {1, func(g *snapshot.Gang) { g.IdleTermination.After = 10 * time.Minute },
+		"will be suspended": {1, func(g *snapshot.Gang) { g.Ray.IdleTermination.After = 10 * time.Minute },
 			"Running: its pod is scheduled. Ray's autoscaler suspends it after 10m0s without a driver."},
-		"will be deleted": {1, func(g *snapshot.Gang) { g.IdleTermination = snapshot.IdleTermination{After: time.Hour, Deletes: true} },
+		"will be deleted": {1, func(g *snapshot.Gang) {
+			g.Ray.IdleTermination = snapshot.IdleTermination{After: time.Hour, Deletes: true}
+		},
 			"Running: its pod is scheduled. Ray's autoscaler deletes it after 1h0m0s without a driver."},
 		"another client writes the same fields": {1, func(g *snapshot.Gang) {
-			g.FieldConflictUntil, g.FieldConflictManager = noon.Add(time.Minute), "argocd-controller"
+			g.Ray.FieldConflictUntil, g.Ray.FieldConflictManager = noon.Add(time.Minute), "argocd-controller"
 		},
 			"Running: its pod is scheduled; argocd-controller also resizes its worker groups."},
-		"its head is not polled": {1, func(g *snapshot.Gang) { g.RayStatus = &snapshot.RayStatus{Obstacle: "no token"} },
+		"its head is not polled": {1, func(g *snapshot.Gang) { g.Ray.Status = &snapshot.RayStatus{Obstacle: "no token"} },
 			"Running: its pod is scheduled; capmgr neither sees its demand nor drains its workers: no token."},
-		"is suspended": {0, func(g *snapshot.Gang) { g.Suspended, g.SuspendedByRay = true, true },
+		"is suspended": {0, func(g *snapshot.Gang) { g.Suspended, g.Ray.SuspendedWhenIdle = true, true },
 			"Suspended: Ray's autoscaler suspended it, because it was idle. To resume it, set spec.idleSuspend to false."},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -323,7 +325,7 @@ func TestPreemptedWorkersOfRayAutoscaler(t *testing.T) {
 			c.addQueue("q", "", unlimited, unlimited)
 			c.addNodes(2, 1)
 			g := c.addRayCluster("rc", "q", 50, 1, 2, 2, 0, 1)
-			g.ReplicasOwner, g.Groups[0].Workers.MaxReplicas = snapshot.ReplicasOwnerRay, 2
+			g.Ray.ReplicasOwner, g.Groups[0].Workers.MaxReplicas = snapshot.ReplicasOwnerRay, 2
 			for _, p := range g.Members {
 				p.RayNode = &snapshot.RayNode{ID: p.Name}
 			}

@@ -32,7 +32,7 @@ func (d *decision) removals() map[workerGroup]*removal {
 	removals := map[workerGroup]*removal{}
 	for _, e := range d.evictions {
 		g := e.Gang
-		if e.Whole || g.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || d.now.Before(g.FieldConflictUntil) {
+		if e.Whole || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || d.now.Before(g.Ray.FieldConflictUntil) {
 			continue
 		}
 		for _, p := range e.Pods {
@@ -59,12 +59,12 @@ func (d *decision) removals() map[workerGroup]*removal {
 func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 	removals := d.removals()
 	for g := range d.outcomes {
-		if g.ReplicasOwner != snapshot.ReplicasOwnerNone {
+		if g.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
 			d.resizable[g.ID] = g
 		}
 	}
 	for _, e := range d.evictions {
-		if e.Gang.ReplicasOwner != snapshot.ReplicasOwnerNone {
+		if e.Gang.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
 			d.resizable[e.Gang.ID] = e.Gang
 		}
 	}
@@ -110,7 +110,7 @@ func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal
 	steps, next := scaling.WorkerSteps(&alone, grants)
 	d.requeueAt(next)
 	untouched := g.Settled && d.outcomes[g] == nil && d.victims.OfGang[g.ID] == 0
-	fixedSize := g.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !g.Opportunistic && g.IdleTimeout == 0
+	fixedSize := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !g.Ray.Opportunistic && g.Ray.IdleTimeout == 0
 	if len(steps) == 0 && next.IsZero() && untouched && fixedSize {
 		delete(d.resizable, g.ID)
 	}
@@ -124,17 +124,17 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Group, r *removal) *scal
 	if o == nil {
 		o = &outcome{Info: g, Result: Result{Reason: plan.Running}}
 	}
-	if o.Result.Reason != plan.Running || !g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.FieldConflictUntil) {
+	if o.Result.Reason != plan.Running || !g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.Ray.FieldConflictUntil) {
 		return nil
 	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if o.Units == len(o.Elastic) || o.Next != nil || o.Complete {
 		grant.Replicas = d.remainingReplicas(o, grp) + o.Replicas[grp.Name]
 		grant.Reason = d.reasonForReplicas(o, grant.Replicas > grp.Workers.Replicas)
-		if g.ReplicasOwner == snapshot.ReplicasOwnerRay {
+		if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 			d.addPossibleReplicas(o, grp, &grant)
 		}
-	} else if g.ReplicasOwner == snapshot.ReplicasOwnerRay {
+	} else if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 		return nil
 	}
 	for _, c := range o.Bind {

@@ -77,7 +77,7 @@ func TestSuspendAndResumeRayJob(t *testing.T) {
 		return gangs[0]
 	}
 	g := only()
-	if !g.SuspendedByCapmgr || len(w.Pods()) > 0 {
+	if !g.Ray.SuspendedByCapmgr || len(w.Pods()) > 0 {
 		t.Fatalf("%+v, %d pods", g, len(w.Pods()))
 	}
 	apply := func(step plan.Step) {
@@ -86,8 +86,8 @@ func TestSuspendAndResumeRayJob(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	apply(plan.Resume{Gang: g.Ref(), Object: g.Suspendable})
-	if now := only(); now.ID != g.ID || now.SuspendedByCapmgr || len(now.Members) != 2 {
+	apply(plan.Resume{Gang: g.Ref(), Object: g.Ray.Suspendable})
+	if now := only(); now.ID != g.ID || now.Ray.SuspendedByCapmgr || len(now.Members) != 2 {
 		t.Errorf("resumed: %+v", now)
 	}
 	if err := w.EndRayJob("ml", "job", true); err != nil {
@@ -96,11 +96,11 @@ func TestSuspendAndResumeRayJob(t *testing.T) {
 	if now := only(); now.ID != g.ID || len(now.Members) != 2 {
 		t.Errorf("retried: %+v", now)
 	}
-	apply(plan.Suspend{Gang: g.Ref(), Object: g.Suspendable, Mode: snapshot.SuspendedByPreemption})
-	if now := only(); !now.SuspendedByCapmgr || len(w.Pods()) > 0 {
+	apply(plan.Suspend{Gang: g.Ref(), Object: g.Ray.Suspendable, Mode: snapshot.SuspendedByPreemption})
+	if now := only(); !now.Ray.SuspendedByCapmgr || len(w.Pods()) > 0 {
 		t.Errorf("preempted: %+v, %d pods", now, len(w.Pods()))
 	}
-	apply(plan.Resume{Gang: g.Ref(), Object: g.Suspendable})
+	apply(plan.Resume{Gang: g.Ref(), Object: g.Ray.Suspendable})
 	if err := w.EndRayJob("ml", "job", false); err != nil {
 		t.Fatal(err)
 	}

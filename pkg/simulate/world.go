@@ -197,7 +197,10 @@ func (w *World) notifyAll() {
 }
 
 // Snapshot returns the current snapshot of the Cache.
-func (w *World) Snapshot() *snapshot.Snapshot { return w.cache.Snapshot(w.Now) }
+func (w *World) Snapshot() *snapshot.Snapshot {
+	w.cache.Advance(w.Now)
+	return w.cache.Snapshot()
+}
 
 // Decided returns the snapshot that the last plan was made for.
 func (w *World) Decided() *snapshot.Snapshot { return w.decided }

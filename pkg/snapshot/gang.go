@@ -67,7 +67,6 @@ type Gang struct {
 
 	SchedulingGates []string // of the pods that are not in Members because of them
 	MissingPodGroup string   // the PodGroup that its pod names and that does not exist; "" if there is none
-	UnmanagedPods   int      // Ray pods that are not in Members because kube-scheduler schedules them: no webhook assigned them
 
 	VictimsEvictedAt  time.Time     // when others were last evicted for it; zero: not recently
 	Preemptions       int           // how often others were evicted for it without effect, until an hour after the last time
@@ -94,28 +93,14 @@ type Gang struct {
 	AwaitedVolumes    string       // which claims have no volume yet: its pods are being bound, and wait for that; "" if they do not
 	VolumeProblem     string       // what their provisioner reports
 
-	PodGroup             ObjectRef // that the Job controller created for the Job; zero: none
-	Controller           string    // UID of the controller of a single pod; "": it has none
-	RayCluster           ObjectRef // the RayCluster that has its worker groups; zero: there is none (yet)
-	RootOwner            ObjectRef // the RayJob, RayService, Deployment or StatefulSet above its owner; zero: there is none
-	ReportsForRootOwner  bool      // its status is also RootOwner's: of the two clusters of a RayService, one's is
-	ReplicasOwner        ReplicasOwner
-	Opportunistic        bool      // its worker groups may grow beyond the requested replicas, on capacity that is free anyway
-	FieldConflictUntil   time.Time // another client writes the same fields: capmgr does not until then; zero: no conflict
-	FieldConflictManager string    // the other client's field manager
-	StartSuspended       bool      // it waits suspended, without pods, until it is admitted
-	SuspendedByCapmgr    bool      // capmgr suspended it and will resume it; false if its user did
-	Suspendable          ObjectRef // the object to suspend in order to stop it; zero: its pods are evicted
-	ResumedAt            time.Time // when capmgr resumed it, while its pods are being created; zero: not recently
-	NeedsAllPodsToStart  bool      // its owner starts only when every existing pod runs
-	Surge                bool      // the new cluster of a RayService that is being upgraded
-	ServesTraffic        bool      // the cluster that serves the requests of a RayService
-	IdleTimeout          time.Duration
-	IdleTermination      IdleTermination
-	SuspendedByRay       bool       // Ray's autoscaler suspended it, because it was idle
-	RayStatus            *RayStatus // what the Ray head reports; nil: it is not queried
-	PurchaseAttempts     int32      // purchases made for it so far
-	LastStatus           string     // the status as it was last written on the owner; see plan.Status.Text
+	PodGroup            ObjectRef // that the Job controller created for the Job; zero: none
+	Controller          string    // UID of the controller of a single pod; "": it has none
+	RootOwner           ObjectRef // the RayJob, RayService, Deployment or StatefulSet above its owner; zero: there is none
+	ReportsForRootOwner bool      // its status is also RootOwner's: of the two clusters of a RayService, one's is
+	PurchaseAttempts    int32     // purchases made for it so far
+	LastStatus          string    // the status as it was last written on the owner; see plan.Status.Text
+
+	Ray RayWorkload // zero for other workloads
 }
 
 // StartFailure is what failed when capmgr started a gang.
@@ -135,12 +120,6 @@ const (
 	BindVolume  StartAction = "bind-volume"
 	BindPod     StartAction = "bind"
 )
-
-// IdleTermination is what Ray's autoscaler does with a RayCluster when it is idle.
-type IdleTermination struct {
-	After   time.Duration // without a driver; 0: it does nothing
-	Deletes bool          // instead of suspending it
-}
 
 // Ref returns the owner of the gang.
 func (g *Gang) Ref() ObjectRef {
@@ -172,24 +151,6 @@ func (g *Gang) Group(name string) *Group {
 		}
 	}
 	return nil
-}
-
-// RayIdleSince returns since when nothing runs in the gang's Ray cluster, the head included, by what the head reports; zero if
-// something runs, or if the head does not answer.
-func (g *Gang) RayIdleSince() (since time.Time) {
-	if g.RayStatus == nil || !g.RayStatus.Fresh || g.RayStatus.HasPendingDemand {
-		return time.Time{}
-	}
-	for _, p := range g.Members {
-		switch {
-		case p.Node == "" || p.Terminating:
-		case p.RayNode == nil || p.RayNode.IdleSince.IsZero():
-			return time.Time{}
-		case p.RayNode.IdleSince.After(since):
-			since = p.RayNode.IdleSince
-		}
-	}
-	return since
 }
 
 // StuckPod returns a pod that should have terminated by now, nil if there is none.
@@ -264,11 +225,7 @@ type Pod struct {
 	DisruptionBudget   string // the PodDisruptionBudget that allows one eviction less once it is evicted; "" for none
 	DisruptionsAllowed int    // by that budget, now
 
-	SharedGPUs int      // how many GPUs it shares with other pods
-	GPUMemory  int64    // bytes that it requests of each shared GPU; 0: it requests the same part of every model
-	SharesSMs  bool     // its compute mode is sm-sharing: it shares GPUs only with such pods
-	GPUGroups  []string // the shared GPUs that it has; nil while it is pending
-	HeldGPU    string   // group of the shared GPU that the pod, one of capmgr, takes from the kubelet; "" for other pods
+	Sharing GPUSharing // zero if it shares no GPU
 
 	Claims      []*resourcev1.ResourceClaim // of a pending pod; one that does not exist yet has no UID
 	DeviceError string                      // why it cannot get its claims or shared GPUs anywhere; "" if it can
@@ -278,23 +235,6 @@ type Pod struct {
 
 // Exists reports whether the pod has been created; a planned one has no UID.
 func (p *Pod) Exists() bool { return p.UID != "" }
-
-// RequestOn returns what the pod uses on a node: the memory that it requests of a GPU is another part of each model.
-func (p *Pod) RequestOn(n *Node) Resources {
-	request := p.Request
-	if p.GPUMemory > 0 {
-		request.MilliGPU = int64(p.SharedGPUs) * PartOfGPU(p.GPUMemory, n.GPUMemory)
-	}
-	return request
-}
-
-// PartOfGPU returns an amount of memory in thousandths of a GPU. It returns the whole GPU if the GPU has less memory, or an unknown amount.
-func PartOfGPU(memory, ofGPU int64) int64 {
-	if memory >= ofGPU {
-		return 1000
-	}
-	return (memory*1000 + ofGPU - 1) / ofGPU
-}
 
 // IsUnmanaged reports whether a pod uses GPUs that another scheduler has given to it.
 func (p *Pod) IsUnmanaged() bool { return p.Gang == "" && !p.BelongsToNode && p.Request.MilliGPU > 0 }

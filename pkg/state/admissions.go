@@ -21,7 +21,7 @@ func (b *builder) observeAdmission(g *snapshot.Gang) {
 		if before == nil && !b.cache.gangs.readmitted[id] {
 			before = b.cache.whenBound(g)
 		}
-		if before == nil || before.Surge || !runs(before) {
+		if before == nil || before.Ray.Surge || !runs(before) {
 			return
 		}
 		a = snapshot.Admission{Queue: before.Queue, Priority: before.Priority, NonPreemptible: before.NonPreemptible,
@@ -37,7 +37,7 @@ func (b *builder) observeAdmission(g *snapshot.Gang) {
 // RightsOf returns the value of RightsWhenBoundAnnotation, "" if the rights of the gang change without a check.
 func RightsOf(g *snapshot.Gang) string {
 	switch {
-	case g == nil || g.Surge:
+	case g == nil || g.Ray.Surge:
 		return ""
 	case g.NonPreemptible:
 		return fmt.Sprintf("%s,%d,non-preemptible", g.Queue, g.Priority)

@@ -57,7 +57,8 @@ func TestExternalGroup(t *testing.T) {
 	c.Nodes().OnAdd(externalNode("a", time.Minute), true)
 	c.Nodes().OnAdd(externalNode("other", time.Minute, func(n *corev1.Node) { n.Labels[poolLabel] = "other" }), true)
 	c.Nodes().OnAdd(externalNode("without-gpu", time.Minute, func(n *corev1.Node) { n.Status.Allocatable = nil }), true)
-	s := c.Snapshot(noon)
+	c.Advance(noon)
+	s := c.Snapshot()
 	g := s.NodeGroup("external")
 	if !g.HidesInstances || g.Max != 8 || g.ObservationError != "" || g.Price != 1_000_000 {
 		t.Errorf("group: got %+v", g)
@@ -88,7 +89,8 @@ func TestExternalScaleDown(t *testing.T) {
 	for _, taint := range []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted"} {
 		c := newExternalCache()
 		c.Nodes().OnAdd(externalNode("a", time.Minute, withTaint(taint)), true)
-		s := c.Snapshot(noon)
+		c.Advance(noon)
+		s := c.Snapshot()
 		if usable, instance := s.Node("a").Usable, s.NodeGroup("external").Instances[0].State; usable || instance != snapshot.InstanceTerminating {
 			t.Errorf("taint %s: got usable %t and instance %s, want false and Terminating", taint, usable, instance)
 		}
@@ -165,7 +167,8 @@ func TestExternalNodesOfRequests(t *testing.T) {
 			c := newExternalCache()
 			tc.change(c)
 			got := map[string][]string{}
-			for _, b := range c.Snapshot(noon).CapacityRequests {
+			c.Advance(noon)
+			for _, b := range c.Snapshot().CapacityRequests {
 				got[b.Request] = b.Nodes[0].Instances
 			}
 			if diff := cmp.Diff(tc.want, got); diff != "" {
@@ -180,7 +183,8 @@ func TestExternalBootTime(t *testing.T) {
 	c.AssumeRequest(request("x", "external", 1, ago(5*time.Minute)))
 	c.Nodes().OnAdd(externalNode("requested", time.Minute), true)
 	c.Nodes().OnAdd(externalNode("z-other", 10*time.Second), true)
-	got := c.Snapshot(noon).NodeGroup("external").Instances
+	c.Advance(noon)
+	got := c.Snapshot().NodeGroup("external").Instances
 	if !got[0].Launched.Equal(ago(5*time.Minute)) || !got[1].Launched.Equal(ago(10*time.Second)) {
 		t.Errorf("got launched at %s and %s, want the time of the request and that of the node", got[0].Launched, got[1].Launched)
 	}
@@ -196,7 +200,8 @@ func TestExternalNodesOfFailedRequest(t *testing.T) {
 	c.AssumeRequest(request("x", "external", 2, ago(5*time.Minute), withInstances("external", "a"),
 		withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonProvisionTimeout, noon)))
 	c.Nodes().OnAdd(externalNode("a", time.Minute), true)
-	s := c.Snapshot(noon)
+	c.Advance(noon)
+	s := c.Snapshot()
 	if usable, instance := s.Node("a").Usable, s.NodeGroup("external").Instances[0].State; !usable || instance != snapshot.InstanceRunning {
 		t.Errorf("got usable %t and instance %s, want true and Running: capmgr does not terminate it", usable, instance)
 	}
@@ -211,7 +216,8 @@ func TestOwnScaleDownAnnotations(t *testing.T) {
 	c.Nodes().OnAdd(externalNode("capmgr", time.Minute, annotated(map[string]string{
 		v1alpha1.DoNotDisruptAnnotation: "true", v1alpha1.AddedAnnotationsAnnotation: v1alpha1.DoNotDisruptAnnotation, v1alpha1.CapacityRequestAnnotation: "ml/x"})), true)
 	c.Nodes().OnAdd(externalNode("user", time.Minute, annotated(map[string]string{v1alpha1.DoNotDisruptAnnotation: "true"})), true)
-	s := c.Snapshot(noon)
+	c.Advance(noon)
+	s := c.Snapshot()
 	if capmgr, user := s.Node("capmgr").RemovalBlocked, s.Node("user").RemovalBlocked; capmgr != "" || user == "" {
 		t.Errorf("removal blocked: got %q for capmgr's annotation and %q for a user's", capmgr, user)
 	}
@@ -225,7 +231,8 @@ func TestLaunchFailureOfExternalGroup(t *testing.T) {
 	c.AssumeRequest(request("x", "external", 1, ago(time.Minute), func(r *v1alpha1.CapacityRequest) {
 		r.Status.Nodes = []v1alpha1.NodeStatus{{NodeGroup: "external", LaunchFailure: &v1alpha1.LaunchFailure{Reason: v1alpha1.ReasonInsufficientCapacity, At: metav1.NewTime(noon)}}}
 	}, withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonInsufficientCapacity, noon)))
-	g := c.Snapshot(noon).NodeGroup("external")
+	c.Advance(noon)
+	g := c.Snapshot().NodeGroup("external")
 	b := scaling.BackoffOf(g, noon)
 	if want := "its autoscaler refused: insufficient capacity"; !b.Until.Equal(noon.Add(3*time.Minute)) || b.Reason != want {
 		t.Errorf("got back-off until %s: %q, want 3m: %q", b.Until, b.Reason, want)
@@ -254,7 +261,7 @@ func (o *externalObjects) newCache() *state.Cache {
 
 // assigned returns the open request of each node. No node may have two, and no request more nodes than it requested.
 func (o *externalObjects) assigned(t *rapid.T, c *state.Cache) map[string]string {
-	c.Snapshot(o.now)
+	c.Advance(o.now)
 	assigned := map[string]string{}
 	for _, p := range c.PendingLaunches() {
 		if len(p.ArrivedNodes) > int(p.Nodes.Count) {
@@ -303,7 +310,7 @@ func (o *externalObjects) change(t *rapid.T, c *state.Cache) {
 		}
 	case "update status": // as the executor does after a decision
 		if name := pick(requests); name != "" {
-			c.Snapshot(o.now)
+			c.Advance(o.now)
 			arrived := c.ArrivedNodes(o.requests[name], "external")
 			update(o.requests[name], func(r *v1alpha1.CapacityRequest) {
 				for _, st := range r.Status.Nodes {
@@ -361,7 +368,8 @@ func TestRecentExternalPurchases(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newExternalCache()
 			c.AssumeRequest(request("x", "external", 3, ago(time.Minute), tc.change...))
-			if diff := cmp.Diff(tc.want, c.Snapshot(noon).RecentPurchases); diff != "" {
+			c.Advance(noon)
+			if diff := cmp.Diff(tc.want, c.Snapshot().RecentPurchases); diff != "" {
 				t.Errorf("recent purchases (-want +got):\n%s", diff)
 			}
 		})

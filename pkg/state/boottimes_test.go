@@ -50,9 +50,9 @@ func TestBootTimes(t *testing.T) {
 		"requests deleted": {
 			func(c *state.Cache) {
 				r := add(c, "x", 5*time.Hour, 2*time.Minute)
-				c.Snapshot(ago(time.Hour))
+				c.Advance(ago(time.Hour))
 				c.CapacityRequests().OnDelete(r)
-				c.Snapshot(ago(time.Minute))
+				c.Advance(ago(time.Minute))
 			},
 			2 * time.Minute, 1,
 		},
@@ -61,10 +61,12 @@ func TestBootTimes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCache()
 			tc.change(c)
-			if g := c.Snapshot(noon).NodeGroup("g5-a"); g.ExpectedBootTime != tc.want || g.ObservedBoots != tc.boots {
+			c.Advance(noon)
+			if g := c.Snapshot().NodeGroup("g5-a"); g.ExpectedBootTime != tc.want || g.ObservedBoots != tc.boots {
 				t.Errorf("got %s from %d boots, want %s from %d", g.ExpectedBootTime, g.ObservedBoots, tc.want, tc.boots)
 			}
-			if g := c.Snapshot(noon).NodeGroup("g5-b"); g.ObservedBoots != 0 {
+			c.Advance(noon)
+			if g := c.Snapshot().NodeGroup("g5-b"); g.ObservedBoots != 0 {
 				t.Errorf("got %d boots of another group, want 0", g.ObservedBoots)
 			}
 		})
@@ -78,7 +80,8 @@ func TestUsableSince(t *testing.T) {
 	delete(withoutGPU.Status.Allocatable, v1alpha1.GPUResource)
 	snapshotAt := func(d time.Duration, n *corev1.Node) *snapshot.Node {
 		c.Nodes().OnAdd(n, false)
-		return c.Snapshot(noon.Add(d)).Node("a")
+		c.Advance(noon.Add(d))
+		return c.Snapshot().Node("a")
 	}
 	if n := snapshotAt(2*time.Minute, withoutGPU); !n.UsableSince.IsZero() {
 		t.Errorf("incident gpu-late-advertise: a Ready node without its GPU is usable since %s", n.UsableSince)
@@ -97,7 +100,8 @@ func TestUsableBeforeStart(t *testing.T) {
 	c := newCache()
 	c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-a", ""))})
 	c.Nodes().OnAdd(node("a"), true)
-	if n := c.Snapshot(noon).Node("a"); !n.UsableSince.IsZero() {
+	c.Advance(noon)
+	if n := c.Snapshot().Node("a"); !n.UsableSince.IsZero() {
 		t.Errorf("got usable since %s, want zero: the transition was not observed", n.UsableSince)
 	}
 }

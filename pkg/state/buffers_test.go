@@ -51,7 +51,8 @@ func TestCapacityBuffers(t *testing.T) {
 				c.replica(pod, db, state.StatefulSet)
 			}
 			c.buffer(test.spec)
-			buffers := c.Snapshot(c.now).Buffers
+			c.Advance(c.now)
+			buffers := c.Snapshot().Buffers
 			if test.pods < 0 {
 				if len(buffers) != 0 {
 					t.Errorf("got %+v, want none", buffers[0])

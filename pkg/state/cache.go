@@ -7,7 +7,7 @@
 //
 // The Cache is divided by what changes together: pods, nodes, owners of pods, Ray's objects, queues, purchases, and
 // what is remembered of gangs and node groups. Informers change it by the handlers in informers.go, the executor by
-// the methods Assume…, Record… and Forget…, and Snapshot reads it.
+// the methods Assume…, Record… and Forget…, and Advance by the passing of time. Snapshot reads it.
 package state
 
 import (
@@ -46,6 +46,7 @@ type Cache struct {
 	rejections rejectionHistory
 	shortLived shortLivedPods
 	last       lastSnapshot
+	current    *snapshot.Snapshot
 	estimates  map[snapshot.GangID]snapshot.StartEstimate
 
 	queueHistory queueHistory
@@ -119,35 +120,54 @@ func (c *Cache) changeAll(apply func()) {
 	})
 }
 
-// Snapshot returns the state of the cluster at a time. It must not be changed: what has not changed is shared with
-// later snapshots.
-func (c *Cache) Snapshot(now time.Time) *snapshot.Snapshot {
+// Advance brings the cache to a time: it converts the objects that have changed, starts and ends timers, and forgets
+// what has expired.
+func (c *Cache) Advance(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b := &builder{cache: c, snapshot: &snapshot.Snapshot{Rev: c.revision, Now: now, StartEstimates: c.estimates}}
+
+	// What gangs depend on.
 	b.readRequests()
 	b.addLimits()
 	b.addQueues()
 	b.addDevices()
 	b.findUnusedGPUs()
 	c.updateLeastGPUMemory()
+
+	// Gangs. This also converts the changed pods, and marks their nodes as changed.
 	b.addGangs()
 	b.addBuffers()
 	b.addRelocations()
+	b.addShortLivedPods()
+
+	// Node groups, with the history of their purchases.
 	b.findReleasingInstances()
 	b.addRecentPurchases()
 	b.findLaunchFailures()
 	b.observeBootTimes()
-	b.forgetRefusedBinds()
-	b.addShortLivedPods()
 	b.addNodeGroups()
+
+	// Nodes, which need their pods and their node groups.
+	b.forgetRefusedBinds()
 	b.addFaults()
 	b.addNodes()
 	b.addArrivedNodes()
+
+	// Purchases, which need their nodes.
 	b.addCapacityRequests()
 	b.addFailedPodSets()
+
 	c.last.clearChanges()
-	return b.snapshot
+	c.current = b.snapshot
+}
+
+// Snapshot returns the cluster as of the last Advance, nil before the first one. It only reads. The result must not be
+// changed: what has not changed is shared with later snapshots.
+func (c *Cache) Snapshot() *snapshot.Snapshot {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.current
 }
 
 // SetStartEstimates replaces the estimated start times of waiting gangs. It does not signal a change: the next decision reports them,
@@ -170,7 +190,7 @@ func (c *Cache) HasWaitingGangs() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.ContainsFunc(c.last.gangs, func(g *snapshot.Gang) bool {
-		return g.SuspendedByCapmgr || slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node == "" })
+		return g.Ray.SuspendedByCapmgr || slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node == "" })
 	})
 }
 

@@ -73,18 +73,21 @@ func TestRemovedPods(t *testing.T) {
 func newPreemptor() (*state.Cache, snapshot.GangID) {
 	c := newCache()
 	c.Pods().OnAdd(pendingPod("serve"), true)
-	return c, c.Snapshot(noon).Gangs[0].ID
+	c.Advance(noon)
+	return c, c.Snapshot().Gangs[0].ID
 }
 
 func TestPreemptionOfBoundGang(t *testing.T) {
 	c, gang := newPreemptor()
 	c.RecordPreemption(gang, noon)
-	if g := c.Snapshot(noon.Add(time.Minute)).Gangs[0]; !g.VictimsEvictedAt.Equal(noon) {
+	c.Advance(noon.Add(time.Minute))
+	if g := c.Snapshot().Gangs[0]; !g.VictimsEvictedAt.Equal(noon) {
 		t.Errorf("pending: victims evicted at %v, want %v", g.VictimsEvictedAt, noon)
 	}
 	c.AssumeBound("serve", "node-1")
 	c.ForgetPreemption(gang)
-	if g := c.Snapshot(noon.Add(2 * time.Minute)).Gangs[0]; !g.VictimsEvictedAt.IsZero() {
+	c.Advance(noon.Add(2 * time.Minute))
+	if g := c.Snapshot().Gangs[0]; !g.VictimsEvictedAt.IsZero() {
 		t.Errorf("bound: victims evicted at %v, want zero", g.VictimsEvictedAt)
 	}
 }
@@ -94,11 +97,13 @@ func TestPreemptedFor(t *testing.T) {
 	c, gang := newPreemptor()
 	c.RecordPreempted(gang, snapshot.ObjectRef{Kind: "Job", Namespace: "ml", Name: "urgent"}, noon)
 	c.Pods().OnUpdate(nil, pendingPod("serve"))
-	if got := c.Snapshot(noon.Add(time.Minute)).Gangs[0].PreemptedFor; got != "job/ml/urgent" {
+	c.Advance(noon.Add(time.Minute))
+	if got := c.Snapshot().Gangs[0].PreemptedFor; got != "job/ml/urgent" {
 		t.Errorf("pending: got %q", got)
 	}
 	c.AssumeBound("serve", "node-1")
-	if got := c.Snapshot(noon.Add(2 * time.Minute)).Gangs[0].PreemptedFor; got != "" {
+	c.Advance(noon.Add(2 * time.Minute))
+	if got := c.Snapshot().Gangs[0].PreemptedFor; got != "" {
 		t.Errorf("bound: got %q", got)
 	}
 }
@@ -115,11 +120,13 @@ func TestPreemptedForAfterRestart(t *testing.T) {
 		c, pod := newCache(), pendingPod("train")
 		pod.Annotations = map[string]string{v1alpha1.StatusAnnotation: text}
 		c.Pods().OnAdd(pod, true)
-		if got := c.Snapshot(noon).Gangs[0].PreemptedFor; got != want {
+		c.Advance(noon)
+		if got := c.Snapshot().Gangs[0].PreemptedFor; got != want {
 			t.Errorf("pending with status %s: got %q, want %q", text, got, want)
 		}
 		c.AssumeBound("train", "node-1")
-		if got := c.Snapshot(noon).Gangs[0].PreemptedFor; got != "" {
+		c.Advance(noon)
+		if got := c.Snapshot().Gangs[0].PreemptedFor; got != "" {
 			t.Errorf("bound with status %s: got %q", text, got)
 		}
 	}
@@ -130,7 +137,8 @@ func TestPreemptionsWithoutEffect(t *testing.T) {
 	c, gang := newPreemptor()
 	c.RecordPreemption(gang, noon)
 	c.RecordPreemption(gang, noon.Add(10*time.Second)) // by the same decision
-	if c.Snapshot(noon.Add(5 * time.Minute)).Gangs[0].Preemptions != 1 {
+	c.Advance(noon.Add(5 * time.Minute))
+	if c.Snapshot().Gangs[0].Preemptions != 1 {
 		t.Error("two evictions of one decision do not count as one preemption")
 	}
 	second := noon.Add(6 * time.Minute)
@@ -138,10 +146,12 @@ func TestPreemptionsWithoutEffect(t *testing.T) {
 	next, _ := newPreemptor()
 	next.Restore(saveAndParse(t, c, second))
 	for name, c := range map[string]*state.Cache{"this leader": c, "the next leader": next} {
-		if g := c.Snapshot(second.Add(59 * time.Minute)).Gangs[0]; g.Preemptions != 2 || !g.VictimsEvictedAt.IsZero() {
+		c.Advance(second.Add(59 * time.Minute))
+		if g := c.Snapshot().Gangs[0]; g.Preemptions != 2 || !g.VictimsEvictedAt.IsZero() {
 			t.Errorf("%s, within the hour: got %d preemptions and victims evicted at %v, want 2 and zero", name, g.Preemptions, g.VictimsEvictedAt)
 		}
-		if c.Snapshot(second.Add(time.Hour)).Gangs[0].Preemptions != 0 {
+		c.Advance(second.Add(time.Hour))
+		if c.Snapshot().Gangs[0].Preemptions != 0 {
 			t.Errorf("%s, after the hour: the preemptions are still remembered", name)
 		}
 	}

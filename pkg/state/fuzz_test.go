@@ -56,7 +56,8 @@ func FuzzUserInput(f *testing.F) {
 		}
 		c.Pods().OnAdd(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "single", UID: "single", Labels: labels}, Spec: spec}, true)
 
-		s := c.Snapshot(time.Unix(1_700_000_000, 0))
+		c.Advance(time.Unix(1_700_000_000, 0))
+		s := c.Snapshot()
 		p := scheduler.New(anyNodeFits{}).Decide(s)
 		if len(p.Statuses) != len(s.Gangs) {
 			t.Errorf("got %d statuses for %d gangs", len(p.Statuses), len(s.Gangs))
@@ -97,7 +98,8 @@ func TestPodSetHashIsValidLabel(t *testing.T) {
 			p := pendingPod("p")
 			p.Labels = map[string]string{v1alpha1.PreemptibilityLabel: preemptibility}
 			c.Pods().OnAdd(p, false)
-			hash := c.Snapshot(noon).Gangs[0].PodSetHash
+			c.Advance(noon)
+			hash := c.Snapshot().Gangs[0].PodSetHash
 			if errs := validation.IsValidLabelValue(hash); hash == "" || len(errs) > 0 {
 				t.Errorf("got %q, want a valid label: %v", hash, errs)
 			}

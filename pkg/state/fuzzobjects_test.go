@@ -116,7 +116,8 @@ func FuzzObjects(f *testing.F) {
 			c.Pods().OnAdd(p, true)
 		}
 
-		s := c.Snapshot(noon)
+		c.Advance(noon)
+		s := c.Snapshot()
 		checker.Begin(s)
 		p := scheduler.New(checker).Decide(s)
 		if len(p.Statuses) != len(s.Gangs) {

@@ -173,7 +173,7 @@ func (b *builder) setHistory(g *snapshot.Gang) {
 		g.AwaitedVolumes, g.VolumeProblem = awaited.claims, awaited.problem
 	}
 	if at, ok := history.resumed[id]; ok && b.snapshot.Now.Sub(at) < resumeTimeout {
-		g.ResumedAt = at
+		g.Ray.ResumedAt = at
 	}
 	g.HasReservation = slices.Contains(history.reservedFor, g.ID)
 	b.setPreemption(g)

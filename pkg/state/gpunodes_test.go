@@ -51,9 +51,10 @@ func TestGPUHealth(t *testing.T) {
 			n := node("n")
 			n.Status.Allocatable[v1alpha1.GPUResource] = resource.MustParse(tt.allocatable)
 			c.Nodes().OnAdd(n, false)
-			c.Snapshot(ago(time.Minute))
+			c.Advance(ago(time.Minute))
 			report(c, "n", tt.report)
-			if got := c.Snapshot(noon).Nodes[0]; got.UnusableReason != tt.want || got.Usable != (tt.want == "") {
+			c.Advance(noon)
+			if got := c.Snapshot().Nodes[0]; got.UnusableReason != tt.want || got.Usable != (tt.want == "") {
 				t.Errorf("usable: %v, reason %q; want %q", got.Usable, got.UnusableReason, tt.want)
 			}
 		})
@@ -69,7 +70,8 @@ func TestUnusedGPUs(t *testing.T) {
 	c.Pods().OnAdd(p, false)
 	expect := func(when string, now, want time.Time) {
 		t.Helper()
-		if got := c.Snapshot(now).Nodes[0].Pods[0].GPUsUnusedSince; !got.Equal(want) {
+		c.Advance(now)
+		if got := c.Snapshot().Nodes[0].Pods[0].GPUsUnusedSince; !got.Equal(want) {
 			t.Errorf("%s: unused since %s, want %s", when, got, want)
 		}
 	}
@@ -99,7 +101,8 @@ func TestRepairsByRecovery(t *testing.T) {
 		r := gpus("an error")
 		r.GPUs[0].Recovery = recovery
 		report(c, "n", r)
-		if n := scaling.WithRemedies(c.Snapshot(noon)).Nodes[0]; (n.Interruption != "") != want || n.Usable {
+		c.Advance(noon)
+		if n := scaling.WithRemedies(c.Snapshot()).Nodes[0]; (n.Interruption != "") != want || n.Usable {
 			t.Errorf("%q: got interruption %q, usable: %v", recovery, n.Interruption, n.Usable)
 		}
 	}

@@ -36,9 +36,11 @@ func TestIncrementalSnapshot(t *testing.T) {
 		for step := range 100 {
 			event := e.next()
 			e.now = e.now.Add(time.Second)
-			got := e.cache.Snapshot(e.now)
+			e.cache.Advance(e.now)
+			got := e.cache.Snapshot()
 			e.cache.last.allChanged = true
-			want := e.cache.Snapshot(e.now)
+			e.cache.Advance(e.now)
+			want := e.cache.Snapshot()
 			if !reflect.DeepEqual(want, got) { // much faster than cmp
 				diff := cmp.Diff(want, got)
 				t.Fatalf("seed %d, step %d, %s: incremental snapshot differs (-want +got):\n%s", seed, step, event, diff)
@@ -341,7 +343,8 @@ func TestShareUnchangedObjects(t *testing.T) {
 	terminating.Instances = []cloud.Instance{g.Instances[0], g.Instances[1]}
 	terminating.Instances[1].Terminating = true
 
-	before := c.Snapshot(e.now)
+	c.Advance(e.now)
+	before := c.Snapshot()
 	for _, step := range []struct {
 		name         string
 		apply        func()
@@ -356,7 +359,8 @@ func TestShareUnchangedObjects(t *testing.T) {
 		{name: "an instance is terminating", apply: func() { c.SetGroups([]cloud.Group{terminating}) }, nodes: []string{"b"}},
 	} {
 		step.apply()
-		after := c.Snapshot(e.now)
+		c.Advance(e.now)
+		after := c.Snapshot()
 		var gangs, nodes []string
 		for k, g := range after.Gangs {
 			if g != before.Gangs[k] {
@@ -384,7 +388,7 @@ func TestForgetTerminatedInstances(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for hour := range 1000 {
 		c.SetGroups([]cloud.Group{{Name: "g", Instances: []cloud.Instance{{ID: fmt.Sprint("i-", hour)}, {ID: "i-permanent"}}}})
-		c.Snapshot(now.Add(time.Duration(hour) * time.Hour))
+		c.Advance(now.Add(time.Duration(hour) * time.Hour))
 		if !c.groups.listed.has("i-permanent") || !c.groups.listed.has(fmt.Sprint("i-", max(0, hour-1))) {
 			t.Fatalf("hour %d: an instance that was listed within the last hour is forgotten", hour)
 		}

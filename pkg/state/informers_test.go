@@ -66,11 +66,13 @@ func TestMissedDeletions(t *testing.T) {
 				c.Nodes().OnAdd(node("n"), true)
 				h := o.handler(c)
 				h.OnAdd(o.object("1"), true)
-				if diff := cmp.Diff([]string{"1"}, o.uids(c.Snapshot(noon))); diff != "" {
+				c.Advance(noon)
+				if diff := cmp.Diff([]string{"1"}, o.uids(c.Snapshot())); diff != "" {
 					t.Fatalf("UIDs before the deletion (-want +got):\n%s", diff)
 				}
 				d.deliver(h)
-				if diff := cmp.Diff(d.want, o.uids(c.Snapshot(noon))); diff != "" {
+				c.Advance(noon)
+				if diff := cmp.Diff(d.want, o.uids(c.Snapshot())); diff != "" {
 					t.Errorf("UIDs after the deletion (-want +got):\n%s", diff)
 				}
 			})

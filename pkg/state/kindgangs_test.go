@@ -93,7 +93,8 @@ func (c *testCluster) run(pods ...*unstructured.Unstructured) {
 
 // minimums returns the gangs such as "JobSet/train q 50: driver=1[a] workers=0[b* c*]". Pods with * are one replica.
 func (c *testCluster) minimums() (gangs []string) {
-	for _, g := range c.Snapshot(c.now).Gangs {
+	c.Advance(c.now)
+	for _, g := range c.Snapshot().Gangs {
 		text := fmt.Sprintf("%s/%s %s %d:", g.Kind, g.Name, g.Queue, g.Priority)
 		for _, grp := range g.Groups {
 			var names []string
@@ -138,13 +139,15 @@ func TestPyTorchJob(t *testing.T) {
 	c.SetWatchState(schema.ParseGroupKind(pytorchJob), state.Watched)
 	c.expectMinimums("with the job", "PyTorchJob/train q 50: master=1[m] worker=2[w0]")
 
-	before := c.Snapshot(c.now)
+	c.Advance(c.now)
+	before := c.Snapshot()
 	c.deliver(annotate(job.DeepCopy(), v1alpha1.StatusAnnotation, "Running"))
-	if c.Snapshot(c.now).Rev != before.Rev {
+	c.Advance(c.now)
+	if c.Snapshot().Rev != before.Rev {
 		t.Error("the status that capmgr has written made a new revision")
 	}
 	c.run(master, workers[0], workers[1])
-	c.Snapshot(c.now)
+	c.Advance(c.now)
 	c.Pods().OnAdd(asPod(workers[0], "n", corev1.PodSucceeded), false)
 	c.expectMinimums("a worker has succeeded", "PyTorchJob/train q 50: master=1[m] worker=1[w1]")
 	c.Objects().OnDelete(job)
@@ -178,7 +181,7 @@ func TestTrainJobWithStages(t *testing.T) {
 	}
 
 	c.run(pods["n0"], pods["n1"])
-	c.Snapshot(c.now)
+	c.Advance(c.now)
 	c.Jobs().OnAdd(asJob(jobs["launcher"], 2, 2, 0), false)
 	c.deliver(pods["l0"])
 	c.expectMinimums("a part of the third stage", "JobSet/t q 75: init=0[] node=2[n0* n1*] launcher=0[]")
@@ -212,7 +215,8 @@ func TestLeaderWorkerSet(t *testing.T) {
 	c, objects := newWatchingCluster(t), leaderWorkerObjects()
 	c.deliver(objects[:len(objects)-2]...)
 	c.expectMinimums("a worker is missing", "Pod/s-0 q 50: leader=1[s-0] worker=1[s-0-1]", "Pod/s-1 q 50: leader=1[s-1] worker=1[]")
-	if owner := c.Snapshot(c.now).Gangs[0].RootOwner.String(); owner != "leaderworkerset/ml/s" {
+	c.Advance(c.now)
+	if owner := c.Snapshot().Gangs[0].RootOwner.String(); owner != "leaderworkerset/ml/s" {
 		t.Errorf("got the root owner %s", owner)
 	}
 	c.Pods().OnDelete(asPod(objects[2], "", ""))
@@ -315,7 +319,7 @@ func TestDeliveryOrderOfOwners(t *testing.T) {
 		for _, u := range rapid.Permutation(objects).Draw(r, "order") {
 			c.deliver(u)
 			if rapid.Bool().Draw(r, "snapshot") {
-				c.Snapshot(c.now)
+				c.Advance(c.now)
 			}
 		}
 		if diff := cmp.Diff(want, c.minimums()); diff != "" {

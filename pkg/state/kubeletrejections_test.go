@@ -34,7 +34,8 @@ func newKubelets() *kubelets {
 
 // decide returns a snapshot as the decision sees it.
 func (k *kubelets) decide(now time.Time) *snapshot.Snapshot {
-	s := scaling.WithRemedies(k.Snapshot(now))
+	k.Advance(now)
+	s := scaling.WithRemedies(k.Snapshot())
 	k.RecordRemedies(s.Remedies)
 	return s
 }

@@ -92,7 +92,8 @@ func TestLaunchBackoff(t *testing.T) {
 			c := newCache()
 			tc.change(c)
 			got := backoffs{}
-			for _, g := range c.Snapshot(noon).NodeGroups {
+			c.Advance(noon)
+			for _, g := range c.Snapshot().NodeGroups {
 				if b := scaling.BackoffOf(g, noon); b.Active() {
 					got[g.Name] = b.Until.Sub(noon)
 				}
@@ -111,7 +112,8 @@ func TestLaunchBackoffDoesNotGrow(t *testing.T) {
 	var backoff time.Duration
 	for k := range 8 {
 		c.AssumeRequest(request(string(rune('a'+k)), "g5-a", 1, at, withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, at)))
-		b = scaling.BackoffOf(c.Snapshot(at).NodeGroup("g5-a"), at)
+		c.Advance(at)
+		b = scaling.BackoffOf(c.Snapshot().NodeGroup("g5-a"), at)
 		backoff, at = b.Until.Sub(at), b.Until.Add(time.Second)
 	}
 	if backoff != 3*time.Minute {

@@ -21,8 +21,10 @@ func TestExpiredHistoryCostsNothing(t *testing.T) {
 	id := c.only().ID
 	c.RecordResume(id, noon)
 	c.BackOffStart(id, noon.Add(time.Minute), snapshot.StartFailure{})
-	first := c.Snapshot(noon.Add(time.Hour)).Gang(id)
-	if c.Snapshot(noon.Add(2*time.Hour)).Gang(id) != first {
+	c.Advance(noon.Add(time.Hour))
+	first := c.Snapshot().Gang(id)
+	c.Advance(noon.Add(2 * time.Hour))
+	if c.Snapshot().Gang(id) != first {
 		t.Error("the gang is converted again")
 	}
 }
@@ -39,7 +41,8 @@ func TestNodeNameIsReused(t *testing.T) {
 	c := newTestCluster(t)
 	c.AssumeDraining("deleted", true)
 	c.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "deleted"}}, false)
-	if c.Snapshot(noon).Node("deleted").Draining {
+	c.Advance(noon)
+	if c.Snapshot().Node("deleted").Draining {
 		t.Error("the new node is draining")
 	}
 }
@@ -49,11 +52,13 @@ func TestNodeRegistersWhileItIsTerminated(t *testing.T) {
 	c.AssumeTerminating("i-1", noon)
 	c.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "late"},
 		Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-1"}}, false)
-	if !c.Snapshot(noon).Node("late").Draining || c.NodeObstacle("late") == "" {
+	c.Advance(noon)
+	if !c.Snapshot().Node("late").Draining || c.NodeObstacle("late") == "" {
 		t.Error("pods can be bound to the node")
 	}
 	c.ForgetTerminating("i-1")
-	if c.Snapshot(noon).Node("late").Draining {
+	c.Advance(noon)
+	if c.Snapshot().Node("late").Draining {
 		t.Error("the node is draining, although it stays")
 	}
 }

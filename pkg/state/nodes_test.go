@@ -16,7 +16,7 @@ func TestIdleTimeAfterShortPod(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCache()
 			c.Nodes().OnAdd(node("a"), true)
-			c.Snapshot(ago(time.Hour))
+			c.Advance(ago(time.Hour))
 			p := pendingPod("p")
 			c.Pods().OnAdd(p, false)
 			c.AssumeBound(p.UID, "a")
@@ -26,7 +26,8 @@ func TestIdleTimeAfterShortPod(t *testing.T) {
 				c.Pods().OnUpdate(nil, p)
 			}
 			c.Pods().OnDelete(p)
-			if s := c.Snapshot(noon); !s.Nodes[0].IdleSince.Equal(noon) {
+			c.Advance(noon)
+			if s := c.Snapshot(); !s.Nodes[0].IdleSince.Equal(noon) {
 				t.Errorf("idle since %s, want %s", s.Nodes[0].IdleSince, noon)
 			}
 		})
@@ -36,19 +37,21 @@ func TestIdleTimeAfterShortPod(t *testing.T) {
 // Whether a node has to advertise GPUs follows from its group, which is unknown while the cloud does not answer.
 func TestNodeOfUnlistedInstance(t *testing.T) {
 	c := newCache()
-	c.Snapshot(ago(time.Hour))
+	c.Advance(ago(time.Hour))
 	n := node("a")
 	delete(n.Status.Allocatable, v1alpha1.GPUResource)
 	c.Nodes().OnAdd(n, false)
-	c.Snapshot(ago(3 * time.Minute))
+	c.Advance(ago(3 * time.Minute))
 	c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-a", ""))})
-	if s := c.Snapshot(ago(2 * time.Minute)); s.Nodes[0].Usable || !s.Nodes[0].IdleSince.IsZero() {
+	c.Advance(ago(2 * time.Minute))
+	if s := c.Snapshot(); s.Nodes[0].Usable || !s.Nodes[0].IdleSince.IsZero() {
 		t.Errorf("without GPUs: usable %v, idle since %s", s.Nodes[0].Usable, s.Nodes[0].IdleSince)
 	}
 	n = n.DeepCopy()
 	n.Status.Allocatable = corev1.ResourceList{corev1.ResourcePods: resource.MustParse("110"), v1alpha1.GPUResource: resource.MustParse("1")}
 	c.Nodes().OnUpdate(nil, n)
-	if s := c.Snapshot(noon); !s.Nodes[0].IdleSince.Equal(noon) {
+	c.Advance(noon)
+	if s := c.Snapshot(); !s.Nodes[0].IdleSince.Equal(noon) {
 		t.Errorf("with GPUs: idle since %s, want %s", s.Nodes[0].IdleSince, noon)
 	}
 }
@@ -62,7 +65,8 @@ func TestNodeThatEKSRepairs(t *testing.T) {
 		n := node("a")
 		n.Status.Conditions = append(n.Status.Conditions, corev1.NodeCondition{Type: "AcceleratedHardwareReady", Status: status, Reason: "NvidiaXID79Error"})
 		c.Nodes().OnAdd(n, true)
-		if got := c.Snapshot(noon).Nodes[0]; got.UnusableReason != want || got.Usable != (want == "") {
+		c.Advance(noon)
+		if got := c.Snapshot().Nodes[0]; got.UnusableReason != want || got.Usable != (want == "") {
 			t.Errorf("condition %s: usable %v, reason %q; want %q", status, got.Usable, got.UnusableReason, want)
 		}
 	}
@@ -74,7 +78,8 @@ func TestNodeOutsideGroupsWaitsForGPUs(t *testing.T) {
 	n.Labels = map[string]string{"nvidia.com/gpu.present": "true"}
 	delete(n.Status.Allocatable, v1alpha1.GPUResource)
 	c.Nodes().OnAdd(n, true)
-	if c.Snapshot(noon).Nodes[0].Usable {
+	c.Advance(noon)
+	if c.Snapshot().Nodes[0].Usable {
 		t.Error("it is usable before it offers GPUs")
 	}
 }

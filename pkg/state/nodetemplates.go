@@ -64,7 +64,7 @@ func (b *builder) observeNodeTemplates() {
 			t.GPU = devices.Classes(b.snapshot.DeviceClasses).TemplateOf(n.Slices)
 		}
 		for _, p := range n.Pods {
-			if p.BelongsToNode && p.HeldGPU == "" {
+			if p.BelongsToNode && p.Sharing.HeldGroup == "" {
 				t.DaemonPods = append(t.DaemonPods, p.Request)
 			}
 		}

@@ -36,9 +36,9 @@ func newCacheAfterNode(ready bool) *state.Cache {
 		Spec: corev1.PodSpec{NodeName: "n", Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{
 			Requests: corev1.ResourceList{"cpu": resource.MustParse("400m")}}}}}}
 	c.Pods().OnAdd(daemon, false)
-	c.Snapshot(noon)
+	c.Advance(noon)
 	c.Owners(state.DaemonSet).OnAdd(set, false) // informers deliver in any order
-	c.Snapshot(noon)
+	c.Advance(noon)
 	c.Pods().OnDelete(daemon)
 	c.Nodes().OnDelete(n)
 	g.Instances = nil
@@ -71,7 +71,8 @@ func TestObservedNodeTemplate(t *testing.T) {
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			g := tc.cache.Snapshot(tc.at).NodeGroup("g5-a")
+			tc.cache.Advance(tc.at)
+			g := tc.cache.Snapshot().NodeGroup("g5-a")
 			if got := g.Template.Free(); got != tc.want {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
@@ -92,8 +93,9 @@ func TestGPULabelsOfOtherGroup(t *testing.T) {
 		c.SetGroups([]cloud.Group{used, empty})
 		n.Labels = map[string]string{"nvidia.com/gpu.product": "NVIDIA-A10G", "nvidia.com/gpu.count": "1"}
 		c.Nodes().OnAdd(n, false)
-		c.Snapshot(noon)
-		got := c.Snapshot(noon).NodeGroup("g5-a2").Template.Object.Labels
+		c.Advance(noon)
+		c.Advance(noon)
+		got := c.Snapshot().NodeGroup("g5-a2").Template.Object.Labels
 		if got["nvidia.com/gpu.product"] != want || got["nvidia.com/gpu.count"] != "" {
 			t.Errorf("%s: got labels %v, want the product %q and no count", model, got, want)
 		}

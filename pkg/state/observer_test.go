@@ -69,7 +69,8 @@ func TestConcurrentReads(t *testing.T) {
 		synctest.Wait()
 		close(provider.respond)
 		callers.Wait()
-		if got := c.Snapshot(noon).NodeGroup("g5-a").Instances; len(got) != 0 {
+		c.Advance(noon)
+		if got := c.Snapshot().NodeGroup("g5-a").Instances; len(got) != 0 {
 			t.Errorf("got instances %v, want none: a later read did not list them", got)
 		}
 		if provider.calls != 2 {
@@ -133,7 +134,8 @@ func TestFailedProvider(t *testing.T) {
 	if err := o.Observe(t.Context()); !errors.Is(err, failing.err) {
 		t.Errorf("got error %v, want %v", err, failing.err)
 	}
-	if got := c.Snapshot(noon).NodeGroup("g5-b").Instances; len(got) != 1 {
+	c.Advance(noon)
+	if got := c.Snapshot().NodeGroup("g5-b").Instances; len(got) != 1 {
 		t.Errorf("got instances %v of the working provider, want one", got)
 	}
 }

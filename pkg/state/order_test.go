@@ -60,7 +60,8 @@ func TestDeliveryOrder(t *testing.T) {
 		for _, deliver := range order {
 			deliver(c)
 		}
-		p := scheduler.New(anyNodeFits{}).Decide(c.Snapshot(noon))
+		c.Advance(noon)
+		p := scheduler.New(anyNodeFits{}).Decide(c.Snapshot())
 		for _, s := range p.Steps {
 			decisions = append(decisions, s.String())
 		}

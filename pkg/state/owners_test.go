@@ -45,7 +45,8 @@ func TestDeployment(t *testing.T) {
 	c.Owners(state.Deployment).OnAdd(d, false)
 	c.replica("b", set, state.ReplicaSet)
 	c.expect("with both", "Pod/a q: pod[a]", "Pod/b q: pod[b]")
-	g := c.Snapshot(c.now).Gangs[0]
+	c.Advance(c.now)
+	g := c.Snapshot().Gangs[0]
 	if want := (snapshot.ObjectRef{APIVersion: "apps/v1", Kind: "Deployment", Namespace: "ml", Name: "web", UID: "web-uid"}); g.RootOwner != want || g.ReportsForRootOwner {
 		t.Errorf("got root owner %+v, reports for it %t, want %+v and false", g.RootOwner, g.ReportsForRootOwner, want)
 	}
@@ -56,7 +57,8 @@ func TestDeployment(t *testing.T) {
 	relabelled := app("web", nil, "", v1alpha1.QueueLabel, "r", v1alpha1.PriorityClassLabel, "train", v1alpha1.PreemptibilityLabel, "non-preemptible")
 	c.Owners(state.Deployment).OnUpdate(d, relabelled)
 	c.expect("other queue", "Pod/a r: pod[a]", "Pod/b r: pod[b]")
-	if g := c.Snapshot(c.now).Gangs[0]; g.Priority != v1alpha1.PriorityTrain || !g.NonPreemptible {
+	c.Advance(c.now)
+	if g := c.Snapshot().Gangs[0]; g.Priority != v1alpha1.PriorityTrain || !g.NonPreemptible {
 		t.Errorf("other priority: got priority %d, non-preemptible %t, want train and true", g.Priority, g.NonPreemptible)
 	}
 	c.Owners(state.Deployment).OnDelete(relabelled)
@@ -138,15 +140,18 @@ func TestDeploymentUpdate(t *testing.T) {
 		c.replica(name+"-pod", set, state.ReplicaSet)
 		sets = append(sets, set)
 	}
-	before := c.Snapshot(c.now)
+	c.Advance(c.now)
+	before := c.Snapshot()
 	updated := sets[0].DeepCopy()
 	updated.ResourceVersion, updated.Labels["app"] = "7", "one"
 	c.Owners(state.ReplicaSet).OnUpdate(sets[0], updated)
-	if s := c.Snapshot(c.now); s.Rev != before.Rev {
+	c.Advance(c.now)
+	if s := c.Snapshot(); s.Rev != before.Rev {
 		t.Error("a change that does not concern the pods made a new revision")
 	}
 	c.Owners(state.Deployment).OnAdd(app("one", nil, "", v1alpha1.QueueLabel, "r"), false)
-	s := c.Snapshot(c.now)
+	c.Advance(c.now)
+	s := c.Snapshot()
 	if s.Gangs[0].Queue != "r" || s.Gangs[0] == before.Gangs[0] || s.Gangs[1] != before.Gangs[1] {
 		t.Errorf("new queue of one Deployment: got gangs %v, want only its own converted again", c.gangs())
 	}

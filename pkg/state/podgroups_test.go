@@ -73,11 +73,13 @@ func TestPodGroup(t *testing.T) {
 		t.Errorf("got status of %s, want that of the PodGroup", v.Gang)
 	}
 
-	before := c.Snapshot(c.now)
+	c.Advance(c.now)
+	before := c.Snapshot()
 	scheduled := group.DeepCopy()
 	scheduled.Status.Conditions = []metav1.Condition{{Type: schedulingv1beta1.PodGroupInitiallyScheduled, Status: metav1.ConditionTrue}}
 	c.PodGroups().OnUpdate(group, scheduled)
-	if after := c.Snapshot(c.now); after.Gangs[0] != before.Gangs[0] {
+	c.Advance(c.now)
+	if after := c.Snapshot(); after.Gangs[0] != before.Gangs[0] {
 		t.Error("a new status of the PodGroup changes the gang")
 	}
 	lowered := scheduled.DeepCopy()
@@ -171,7 +173,8 @@ func TestMixedPodGroup(t *testing.T) {
 		}
 		c.grouped(name+"2", name, large)
 	}
-	gangs := c.Snapshot(c.now).Gangs
+	c.Advance(c.now)
+	gangs := c.Snapshot().Gangs
 	if got := gangs[0].Groups[0].Request.MilliCPU; got != 2000 {
 		t.Errorf("got a request of %d for each pod, want that of the smallest, 2000", got)
 	}

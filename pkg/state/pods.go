@@ -223,7 +223,7 @@ func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 	}
 	b.setClaims(out)
 	b.setSharedGPUs(out, p.sharedGPUs)
-	out.GPUGroups, out.HeldGPU = b.cache.gpuGroupsOf(p), p.heldGPU
+	out.Sharing.Groups, out.Sharing.HeldGroup = b.cache.gpuGroupsOf(p), p.heldGPU
 	p.class = out.Class // kubelets reject pods by it
 	if b.cache.configMaps != nil && node == "" {
 		b.checkConfigMaps(out)

@@ -33,7 +33,8 @@ func TestPodDisruptionBudgets(t *testing.T) {
 	expect := func(when string, want ...string) {
 		t.Helper()
 		var got []string
-		for _, p := range c.Snapshot(noon).Node("n").Pods {
+		c.Advance(noon)
+		for _, p := range c.Snapshot().Node("n").Pods {
 			if p.BlocksNodeRemoval != "" {
 				got = append(got, p.Name)
 			}
@@ -81,7 +82,8 @@ func TestSchedulingGates(t *testing.T) {
 	}
 
 	w.queue("q")
-	p := scheduler.New(anyNodeFits{}).Decide(w.Snapshot(w.now))
+	w.Advance(w.now)
+	p := scheduler.New(anyNodeFits{}).Decide(w.Snapshot())
 	if len(p.Steps) != 0 {
 		t.Errorf("steps for a gang whose minimum has a gated pod: got %v, want none", p.Steps)
 	}
@@ -113,11 +115,11 @@ func TestUnmanagedPods(t *testing.T) {
 	unmanaged := foreign("a", corev1.DefaultSchedulerName)
 	foreign("b", "chosen-by-the-user")
 	w.expect("pods of other schedulers are not members", "RayCluster/rc q: headgroup[head] w[]")
-	if got := w.only().UnmanagedPods; got != 1 {
+	if got := w.only().Ray.UnmanagedPods; got != 1 {
 		t.Errorf("got %d unmanaged pods, want 1", got)
 	}
 	w.Pods().OnDelete(unmanaged)
-	if got := w.only().UnmanagedPods; got != 0 {
+	if got := w.only().Ray.UnmanagedPods; got != 0 {
 		t.Errorf("the pod is deleted: got %d unmanaged pods", got)
 	}
 }
@@ -131,13 +133,15 @@ func TestSchedulingGatesOfSinglePod(t *testing.T) {
 	p.Labels = map[string]string{"kai.scheduler/queue": "q"}
 	p.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/quota"}}
 	w.Pods().OnAdd(p, false)
-	if d := scheduler.New(anyNodeFits{}).Decide(w.Snapshot(w.now)); len(d.Steps) != 0 || len(d.Statuses) != 1 || d.Statuses[0].Reason != plan.GangIncomplete {
+	w.Advance(w.now)
+	if d := scheduler.New(anyNodeFits{}).Decide(w.Snapshot()); len(d.Steps) != 0 || len(d.Statuses) != 1 || d.Statuses[0].Reason != plan.GangIncomplete {
 		t.Errorf("got steps %v and statuses %v, want no steps and GangIncomplete", d.Steps, d.Statuses)
 	}
 	ungated := p.DeepCopy()
 	ungated.Spec.SchedulingGates = nil
 	w.Pods().OnUpdate(p, ungated)
-	if d := scheduler.New(anyNodeFits{}).Decide(w.Snapshot(w.now)); len(d.Steps) != 1 {
+	w.Advance(w.now)
+	if d := scheduler.New(anyNodeFits{}).Decide(w.Snapshot()); len(d.Steps) != 1 {
 		t.Errorf("the gate is removed: got steps %v, want one bind", d.Steps)
 	}
 }

@@ -78,7 +78,8 @@ func TestRecentPurchases(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCache()
 			tc.change(c)
-			if diff := cmp.Diff(tc.want, c.Snapshot(noon).RecentPurchases); diff != "" {
+			c.Advance(noon)
+			if diff := cmp.Diff(tc.want, c.Snapshot().RecentPurchases); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 		})
@@ -103,7 +104,8 @@ func TestRequestedInstances(t *testing.T) {
 			c := newCache()
 			c.CapacityRequests().OnAdd(tc.request, true)
 			c.SetGroups([]cloud.Group{tc.cloud})
-			s := c.Snapshot(noon)
+			c.Advance(noon)
+			s := c.Snapshot()
 			if len(s.CapacityRequests) != 1 {
 				t.Fatalf("got %d requests, want 1", len(s.CapacityRequests))
 			}
@@ -124,7 +126,8 @@ func TestClosedRequestsAreLeftOut(t *testing.T) {
 		c.CapacityRequests().OnAdd(r, true)
 	}
 	var got []string
-	for _, b := range c.Snapshot(noon).CapacityRequests {
+	c.Advance(noon)
+	for _, b := range c.Snapshot().CapacityRequests {
 		got = append(got, b.Request)
 	}
 	if diff := cmp.Diff([]string{"ready"}, got); diff != "" {

@@ -31,16 +31,16 @@ func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) 
 		return nil
 	}
 	g := newRayGang("RayCluster", rc)
-	g.Queue, g.Suspended, g.SuspendedByRay = settings.Queue, ray.Suspended(rc), ray.IdleSuspended(rc)
+	g.Queue, g.Suspended, g.Ray.SuspendedWhenIdle = settings.Queue, ray.Suspended(rc), ray.IdleSuspended(rc)
 	g.Deleted = rc.DeletionTimestamp != nil
 	g.Finishing = g.Deleted
 	if isServed {
 		setService(g, rc, service)
 	} else {
-		g.Suspendable = g.Ref()
+		g.Ray.Suspendable = g.Ref()
 		setIdleTimeout(g, rc)
 	}
-	g.SuspendedByCapmgr = g.Suspended && !g.SuspendedByRay && isSuspendedByCapmgr(suspendable)
+	g.Ray.SuspendedByCapmgr = g.Suspended && !g.Ray.SuspendedWhenIdle && isSuspendedByCapmgr(suspendable)
 	b.describeCluster(g, rc, settings, members)
 	return g
 }
@@ -69,11 +69,11 @@ func (b *builder) getsPods(o metav1.Object, queue string, managedBy *string, spe
 func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 	g.RootOwner = rayRef("RayService", s)
 	active, pending := s.Status.ActiveServiceStatus.RayClusterName, s.Status.PendingServiceStatus.RayClusterName
-	g.ServesTraffic = rc.Name == active
-	g.Surge = rc.Name == pending && active != ""
+	g.Ray.ServesTraffic = rc.Name == active
+	g.Ray.Surge = rc.Name == pending && active != ""
 	g.ReportsForRootOwner = rc.Name == cmp.Or(pending, active)
-	if !g.Surge || g.Suspended { // a new cluster that KubeRay created suspended must be resumed, too
-		g.Suspendable = g.RootOwner
+	if !g.Ray.Surge || g.Suspended { // a new cluster that KubeRay created suspended must be resumed, too
+		g.Ray.Suspendable = g.RootOwner
 	}
 }
 
@@ -93,18 +93,18 @@ func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*s
 	g.Deleted = j.DeletionTimestamp != nil
 	g.Finishing = g.Deleted || rc != nil && rc.DeletionTimestamp != nil
 	g.Suspended = j.Spec.Suspend || rc != nil && ray.Suspended(rc)
-	g.NeedsAllPodsToStart = slices.Contains(startingPhases, j.Status.JobDeploymentStatus)
+	g.Ray.NeedsAllPodsToStart = slices.Contains(startingPhases, j.Status.JobDeploymentStatus)
 	// A job that was created suspended, to wait for its admission, has no annotation of capmgr if the webhook was
 	// unavailable.
 	createdSuspended := j.Status.StartTime == nil &&
 		v1alpha1.Annotation(j.Annotations, v1alpha1.AdmissionAnnotation) == v1alpha1.AdmissionSuspendUntilAdmitted
-	g.SuspendedByCapmgr = j.Spec.Suspend && (isSuspendedByCapmgr(j) || createdSuspended)
+	g.Ray.SuspendedByCapmgr = j.Spec.Suspend && (isSuspendedByCapmgr(j) || createdSuspended)
 	switch {
 	case isSuspendable(j):
-		g.Suspendable = g.RootOwner
-		g.StartSuspended = b.cache.startsSuspended(settings.Queue, settings.Annotations)
+		g.Ray.Suspendable = g.RootOwner
+		g.Ray.StartSuspended = b.cache.startsSuspended(settings.Queue, settings.Annotations)
 	case finished && rc != nil:
-		g.Suspendable = rayRef("RayCluster", rc)
+		g.Ray.Suspendable = rayRef("RayCluster", rc)
 		setIdleTimeout(g, rc)
 	}
 	if j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusValidationFailed {
@@ -148,24 +148,24 @@ func newRayGang(kind string, o metav1.Object) *snapshot.Gang {
 func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.Settings, members []*snapshot.Pod) {
 	annotations := s.Annotations
 	if rc.UID != "" {
-		g.RayCluster = rayRef("RayCluster", rc)
+		g.Ray.Cluster = rayRef("RayCluster", rc)
 	}
-	g.ReplicasOwner = ray.ReplicasOwnerOf(rc)
+	g.Ray.ReplicasOwner = ray.ReplicasOwnerOf(rc)
 	setDelays(g, annotations)
 	setCheckpoints(g, annotations)
 	if g.ExpectedRuntime == 0 {
 		g.ExpectedRuntime = expectedRuntime(annotations)
 	}
-	g.Opportunistic = annotations[v1alpha1.ElasticAnnotation] == v1alpha1.ElasticOpportunistic
+	g.Ray.Opportunistic = annotations[v1alpha1.ElasticAnnotation] == v1alpha1.ElasticOpportunistic
 	setPlacement(g, annotations)
 	if conflict := ray.ReadFieldConflict(rc.Annotations); conflict.Paused(b.snapshot.Now) {
-		g.FieldConflictUntil, g.FieldConflictManager = conflict.Until, conflict.Manager
+		g.Ray.FieldConflictUntil, g.Ray.FieldConflictManager = conflict.Until, conflict.Manager
 	}
 	groups, err := ray.Groups(rc, b.podRequests)
 	if err != nil {
 		g.Invalid = cmp.Or(g.Invalid, err.Error())
 	}
-	g.Groups, g.Members, g.UnmanagedPods = groups, members, b.unmanagedPods(rc, s.Queue)
+	g.Groups, g.Members, g.Ray.UnmanagedPods = groups, members, b.unmanagedPods(rc, s.Queue)
 	for _, p := range members {
 		p.Gang = g.ID
 	}
@@ -183,7 +183,7 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.
 		first = g.Members[0].Object
 	}
 	b.setPriority(g, s.Labels, first)
-	if g.Surge { // the other cluster of the service uses the quota until it is deleted
+	if g.Ray.Surge { // the other cluster of the service uses the quota until it is deleted
 		g.NonPreemptible = false
 	}
 	for _, p := range g.Members {
@@ -296,9 +296,9 @@ func complete(g *snapshot.Gang) {
 
 // setIdleTimeout reads how long a cluster may be idle before it is suspended, by Ray's autoscaler or by capmgr.
 func setIdleTimeout(g *snapshot.Gang, rc *rayv1.RayCluster) {
-	g.IdleTermination = ray.IdleTerminationOf(rc)
+	g.Ray.IdleTermination = ray.IdleTerminationOf(rc)
 	text := v1alpha1.Annotation(rc.Annotations, v1alpha1.IdleTimeoutAnnotation)
-	if text == "" || g.IdleTermination.After > 0 {
+	if text == "" || g.Ray.IdleTermination.After > 0 {
 		return
 	}
 	d, err := time.ParseDuration(text)
@@ -307,5 +307,5 @@ func setIdleTimeout(g *snapshot.Gang, rc *rayv1.RayCluster) {
 			v1alpha1.KeyIn(rc.Annotations, v1alpha1.IdleTimeoutAnnotation), text)
 		return
 	}
-	g.IdleTimeout = d
+	g.Ray.IdleTimeout = d
 }

@@ -35,8 +35,8 @@ func TestRayJobIsOneGang(t *testing.T) {
 	c.Jobs().OnAdd(submitter, false)
 	c.expect("with a submitter whose pod was delivered first", "RayJob/job q: headgroup[h] w[a] submitter[s]")
 	g := c.only()
-	if g.RayCluster.Name != "job-1" || g.RootOwner.Kind != "RayJob" || !g.Created.Equal(ago(time.Hour)) {
-		t.Errorf("got RayCluster %s, root owner %s, created %s, want job-1, a RayJob, and the creation of the job", g.RayCluster, g.RootOwner, g.Created)
+	if g.Ray.Cluster.Name != "job-1" || g.RootOwner.Kind != "RayJob" || !g.Created.Equal(ago(time.Hour)) {
+		t.Errorf("got RayCluster %s, root owner %s, created %s, want job-1, a RayJob, and the creation of the job", g.Ray.Cluster, g.RootOwner, g.Created)
 	}
 	if grp := g.Groups[2]; grp.Min != 0 || grp.Desired != 1 || !grp.NotElastic || grp.Request.MilliCPU != 500 || grp.Template == nil {
 		t.Errorf("submitter: got %+v, want one pod outside the minimum", grp)
@@ -140,7 +140,7 @@ func TestRayJobSuspension(t *testing.T) {
 			c := newTestCluster(t, tc.config...)
 			c.job("job", tc.job...)
 			g := c.only()
-			if diff := cmp.Diff(tc.want, want{g.StartSuspended, g.SuspendedByCapmgr, g.Suspended, g.Suspendable.Kind}); diff != "" {
+			if diff := cmp.Diff(tc.want, want{g.Ray.StartSuspended, g.Ray.SuspendedByCapmgr, g.Suspended, g.Ray.Suspendable.Kind}); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			for _, grp := range g.Groups[:2] {
@@ -158,11 +158,11 @@ func TestStartSuspendedOfParentQueue(t *testing.T) {
 		c.Queues["parent"] = v1alpha1.QueueConfiguration{Admission: v1alpha1.AdmissionSuspendUntilAdmitted}
 	})
 	c.job("job")
-	if c.only().StartSuspended {
+	if c.only().Ray.StartSuspended {
 		t.Error("without the queue: the job starts suspended")
 	}
 	c.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: queuev2.QueueSpec{ParentQueue: "parent"}}, false)
-	if !c.only().StartSuspended {
+	if !c.only().Ray.StartSuspended {
 		t.Error("with the queue: the job does not start suspended, as its parent queue says")
 	}
 }
@@ -174,8 +174,8 @@ func TestFinishedRayJob(t *testing.T) {
 	rc := c.cluster("job-1", j, "RayJob", withIdleTimeout("30m"))
 	c.pod("h", rc, "RayCluster", "headgroup")
 	c.expect("the RayCluster still runs", "RayJob/job q: headgroup[h] w[]")
-	if g := c.only(); g.IdleTimeout != 30*time.Minute || g.Suspendable.Kind != "RayCluster" {
-		t.Errorf("got idle timeout %s and suspendable %s, want 30m and the RayCluster", g.IdleTimeout, g.Suspendable)
+	if g := c.only(); g.Ray.IdleTimeout != 30*time.Minute || g.Ray.Suspendable.Kind != "RayCluster" {
+		t.Errorf("got idle timeout %s and suspendable %s, want 30m and the RayCluster", g.Ray.IdleTimeout, g.Ray.Suspendable)
 	}
 }
 
@@ -189,8 +189,8 @@ func TestIdleTimeoutOfRunningRayJob(t *testing.T) {
 	c := newTestCluster(t)
 	j := c.job("job", func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusRunning })
 	c.cluster("job-1", j, "RayJob", withIdleTimeout("30m"))
-	if g := c.only(); g.IdleTimeout != 0 {
-		t.Errorf("got idle timeout %s, want none: the driver may be waiting", g.IdleTimeout)
+	if g := c.only(); g.Ray.IdleTimeout != 0 {
+		t.Errorf("got idle timeout %s, want none: the driver may be waiting", g.Ray.IdleTimeout)
 	}
 }
 
@@ -216,11 +216,12 @@ func TestRayServiceUpgrade(t *testing.T) {
 	expect := func(when string, want ...gang) {
 		t.Helper()
 		var got []gang
-		for _, g := range c.Snapshot(c.now).Gangs {
+		c.Advance(c.now)
+		for _, g := range c.Snapshot().Gangs {
 			if g.RootOwner.Kind != "RayService" || g.Kind != "RayCluster" {
 				t.Errorf("%s: got gang of a %s and a %s, want RayCluster and RayService", when, g.Kind, g.RootOwner.Kind)
 			}
-			got = append(got, gang{g.Name, g.ServesTraffic, g.Surge, g.ReportsForRootOwner, g.Suspendable.Kind})
+			got = append(got, gang{g.Name, g.Ray.ServesTraffic, g.Ray.Surge, g.ReportsForRootOwner, g.Ray.Suspendable.Kind})
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", when, diff)
@@ -319,13 +320,15 @@ func TestRayJobUpdate(t *testing.T) {
 			j.Annotations = map[string]string{v1alpha1.SuspensionAnnotation: "until-admitted"}
 		})
 	}
-	before := c.Snapshot(c.now)
+	c.Advance(c.now)
+	before := c.Snapshot()
 	if len(before.Gangs) != 10_000 {
 		t.Fatalf("got %d gangs, want 10,000", len(before.Gangs))
 	}
 	c.job("job-00000")
 	converted := 0
-	for k, g := range c.Snapshot(c.now).Gangs {
+	c.Advance(c.now)
+	for k, g := range c.Snapshot().Gangs {
 		if g != before.Gangs[k] {
 			converted++
 		}
@@ -373,7 +376,7 @@ func TestIdleTermination(t *testing.T) {
 			c := newTestCluster(t)
 			c.RayClusters().OnAdd(decoded, false)
 			g := c.only()
-			if diff := cmp.Diff(test.want, want{g.Suspended, g.SuspendedByRay, g.SuspendedByCapmgr, g.IdleTermination, g.IdleTimeout}); diff != "" {
+			if diff := cmp.Diff(test.want, want{g.Suspended, g.Ray.SuspendedWhenIdle, g.Ray.SuspendedByCapmgr, g.Ray.IdleTermination, g.Ray.IdleTimeout}); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 		})

@@ -158,16 +158,16 @@ func (h *rayHead) timeless() demand.State {
 func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	head := b.cache.ray.heads[rc.UID]
 	if head == nil {
-		if query := b.cache.config.Ray.QueryHeads; query != nil && *query && g.ReplicasOwner != snapshot.ReplicasOwnerNone {
-			g.RayStatus = &snapshot.RayStatus{} // no report yet
+		if query := b.cache.config.Ray.QueryHeads; query != nil && *query && g.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
+			g.Ray.Status = &snapshot.RayStatus{} // no report yet
 		}
 		return
 	}
 	head.fresh = head.status.Fresh(b.snapshot.Now, gcs.FreshWithin)
-	g.RayStatus = &snapshot.RayStatus{Fresh: head.fresh, HasPendingDemand: head.status.State.Waiting(), UnreachableSince: head.status.Failed}
+	g.Ray.Status = &snapshot.RayStatus{Fresh: head.fresh, HasPendingDemand: head.status.State.Waiting(), UnreachableSince: head.status.Failed}
 	if head.status.Err != nil {
-		g.RayStatus.Error = gcs.Explain(head.status.Err)
-		g.RayStatus.Obstacle = gcs.Obstacle(head.status.Err, ray.DeniesIngress(rc))
+		g.Ray.Status.Error = gcs.Explain(head.status.Err)
+		g.Ray.Status.Obstacle = gcs.Obstacle(head.status.Err, ray.DeniesIngress(rc))
 	}
 	for _, p := range g.Members {
 		if n, reported := head.status.State.Node(p.Name); reported {

@@ -23,8 +23,8 @@ func TestHeadStatus(t *testing.T) {
 	rc := c.cluster("rc", nil, "")
 	c.pod("a", rc, "RayCluster", "w")
 	c.pod("b", rc, "RayCluster", "w")
-	if g := c.only(); g.RayStatus != nil || g.Members[0].RayNode != nil || g.Groups[1].Workers.RayDemand != nil {
-		t.Fatalf("not queried: got status %+v", g.RayStatus)
+	if g := c.only(); g.Ray.Status != nil || g.Members[0].RayNode != nil || g.Groups[1].Workers.RayDemand != nil {
+		t.Fatalf("not queried: got status %+v", g.Ray.Status)
 	}
 	twoCPUs := demand.Shape{Resources: snapshot.Resources{MilliCPU: 2000}}
 	status := gcs.HeadStatus{At: c.now}
@@ -36,8 +36,8 @@ func TestHeadStatus(t *testing.T) {
 	status.State.Requests = []demand.Request{{Shape: twoCPUs, Count: 3}}
 	c.SetHeadStatus("rc-uid", status)
 	first := c.only()
-	if demanded := *first.Groups[1].Workers.RayDemand; !first.RayStatus.Fresh || !first.RayStatus.HasPendingDemand || demanded != 5 {
-		t.Errorf("three pending tasks and two full workers: got status %+v and demand for %d replicas, want 5", first.RayStatus, demanded)
+	if demanded := *first.Groups[1].Workers.RayDemand; !first.Ray.Status.Fresh || !first.Ray.Status.HasPendingDemand || demanded != 5 {
+		t.Errorf("three pending tasks and two full workers: got status %+v and demand for %d replicas, want 5", first.Ray.Status, demanded)
 	}
 	if n := first.Members[0].RayNode; n.ID != "id-a" || !n.IdleSince.Equal(c.now.Add(-time.Minute)) {
 		t.Errorf("idle node: got %+v, want id-a, idle for a minute", n)
@@ -47,34 +47,36 @@ func TestHeadStatus(t *testing.T) {
 	}
 
 	// The same status four seconds later is no change.
-	revision := c.Snapshot(c.now).Rev
+	c.Advance(c.now)
+	revision := c.Snapshot().Rev
 	c.now = c.now.Add(4 * time.Second)
 	status.At, status.State.Nodes = c.now, slices.Clone(status.State.Nodes)
 	status.State.Nodes[0].IdleFor += 4*time.Second + 300*time.Millisecond
 	c.SetHeadStatus("rc-uid", status)
-	if s := c.Snapshot(c.now); s.Rev != revision || s.Gangs[0] != first {
+	c.Advance(c.now)
+	if s := c.Snapshot(); s.Rev != revision || s.Gangs[0] != first {
 		t.Error("the same status made a new revision or gang")
 	}
 
 	c.now = c.now.Add(20 * time.Second)
-	if g := c.only(); g.RayStatus.Fresh || g.Groups[1].Workers.RayDemand != nil {
-		t.Errorf("20 seconds old: got status %+v, want one that is not fresh, and no demand", g.RayStatus)
+	if g := c.only(); g.Ray.Status.Fresh || g.Groups[1].Workers.RayDemand != nil {
+		t.Errorf("20 seconds old: got status %+v, want one that is not fresh, and no demand", g.Ray.Status)
 	}
 	status.Failed, status.Err = c.now, errors.New("dial tcp 10.0.0.1:6379: connection refused")
 	c.SetHeadStatus("rc-uid", status)
-	if g := c.only(); g.RayStatus.UnreachableSince.IsZero() || g.RayStatus.Error != "the Ray head cannot be reached" {
-		t.Errorf("unreachable: got status %+v", g.RayStatus)
+	if g := c.only(); g.Ray.Status.UnreachableSince.IsZero() || g.Ray.Status.Error != "the Ray head cannot be reached" {
+		t.Errorf("unreachable: got status %+v", g.Ray.Status)
 	}
 	status.Failed, status.Err, status.At = time.Time{}, nil, c.now
 	c.SetHeadStatus("rc-uid", status)
-	if g := c.only(); !g.RayStatus.Fresh {
-		t.Errorf("reachable again: got status %+v, want a fresh one", g.RayStatus)
+	if g := c.only(); !g.Ray.Status.Fresh {
+		t.Errorf("reachable again: got status %+v, want a fresh one", g.Ray.Status)
 	}
 	c.RayClusters().OnDelete(rc)
 	c.Heads()
 	c.cluster("rc", nil, "")
-	if g := c.only(); g.RayStatus != nil {
-		t.Errorf("recreated cluster: got status %+v, want none", g.RayStatus)
+	if g := c.only(); g.Ray.Status != nil {
+		t.Errorf("recreated cluster: got status %+v, want none", g.Ray.Status)
 	}
 }
 
@@ -82,8 +84,8 @@ func TestHeadStatus(t *testing.T) {
 func TestHeadWithoutReport(t *testing.T) {
 	c := newTestCluster(t, func(c *v1alpha1.Config) { c.Ray.QueryHeads = ptr.To(true) })
 	c.pod("a", c.cluster("rc", nil, ""), "RayCluster", "w")
-	if g := c.only(); g.RayStatus == nil || g.RayStatus.Fresh || g.RayStatus.Error != "" {
-		t.Errorf("got status %+v, want one that is not fresh, without error", g.RayStatus)
+	if g := c.only(); g.Ray.Status == nil || g.Ray.Status.Fresh || g.Ray.Status.Error != "" {
+		t.Errorf("got status %+v, want one that is not fresh, without error", g.Ray.Status)
 	}
 }
 
@@ -112,7 +114,7 @@ func TestHeads(t *testing.T) {
 	c.cluster("suspended", nil, "", running, func(rc *rayv1.RayCluster) { rc.Spec.Suspend = ptr.To(true) })
 	c.cluster("without-queue", nil, "", func(rc *rayv1.RayCluster) { rc.Labels = nil })
 	c.cluster("multikueue", nil, "", running, func(rc *rayv1.RayCluster) { rc.Spec.ManagedBy = ptr.To("kueue.x-k8s.io/multikueue") })
-	c.Snapshot(c.now)
+	c.Advance(c.now)
 	want := []ray.Head{
 		{UID: "a-uid", Namespace: "ml", Name: "a", Address: "10.0.0.7:6379"},
 		{UID: "b-uid", Namespace: "ml", Name: "b", Address: "10.0.0.7:6379", Authentication: ray.TokenOfKubeRay},

@@ -127,7 +127,7 @@ func TestObstaclesToHeads(t *testing.T) {
 			c := newTestCluster(t)
 			c.cluster("rc", nil, "", func(rc *rayv1.RayCluster) { rc.Spec.NetworkPolicy = tt.policy })
 			c.SetHeadStatus("rc-uid", gcs.HeadStatus{Err: tt.err})
-			if got := c.only().RayStatus.Obstacle; !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
+			if got := c.only().Ray.Status.Obstacle; !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})

@@ -74,15 +74,16 @@ func TestReservationPodsOfKAI(t *testing.T) {
 			c.Nodes().OnAdd(n, false)
 			for _, p := range tc.pods {
 				c.Pods().OnAdd(p, false)
-				c.Snapshot(noon)
+				c.Advance(noon)
 			}
 			for _, p := range tc.removed {
 				c.Pods().OnDelete(p)
 			}
-			has := c.Snapshot(noon).Nodes[0]
+			c.Advance(noon)
+			has := c.Snapshot().Nodes[0]
 			got := result{Free: has.Free().MilliGPU, Unused: len(c.UnusedGPUHolders()), Idle: !has.IdleSince.IsZero()}
 			for _, p := range has.Pods {
-				got.Groups += len(p.GPUGroups)
+				got.Groups += len(p.Sharing.Groups)
 			}
 			if diff := cmp.Diff(tc.want, got); diff != "" || len(has.UnheldGPUs) > 0 {
 				t.Errorf("GPUs without a holder: %v (-want +got):\n%s", has.UnheldGPUs, diff)

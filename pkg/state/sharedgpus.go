@@ -59,7 +59,7 @@ func (b *builder) setSharedGPUs(p *snapshot.Pod, r gpusharing.Request) {
 		}
 		part = snapshot.PartOfGPU(r.Memory, ofGPU)
 	}
-	p.SharedGPUs, p.GPUMemory, p.SharesSMs = r.GPUs, r.Memory, r.SharesSMs
+	p.Sharing.Count, p.Sharing.Memory, p.Sharing.SharesSMs = r.GPUs, r.Memory, r.SharesSMs
 	p.Request.MilliGPU = int64(r.GPUs) * part
 	if !p.Exists() {
 		return
@@ -85,24 +85,24 @@ func (c *Cache) gpuGroupsOf(p *pod) []string {
 // checkHolders returns the pods of a node with corrected holders of shared GPUs: one without pods that share its GPU uses the GPU until it
 // is deleted. It also returns the groups of GPUs that have lost their holder, and those whose holder is being created.
 func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, starting []string) {
-	if !slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return len(p.GPUGroups) > 0 || p.HeldGPU != "" }) {
+	if !slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return len(p.Sharing.Groups) > 0 || p.Sharing.HeldGroup != "" }) {
 		return pods, nil, nil
 	}
 	used, held := map[string]bool{}, map[string]bool{}
 	for _, p := range pods {
-		for _, group := range p.GPUGroups {
+		for _, group := range p.Sharing.Groups {
 			used[group] = true
 		}
-		held[p.HeldGPU] = true
+		held[p.Sharing.HeldGroup] = true
 	}
 	corrected = slices.Clone(pods)
 	for k, p := range pods {
-		if p.HeldGPU != "" && !used[p.HeldGPU] {
+		if p.Sharing.HeldGroup != "" && !used[p.Sharing.HeldGroup] {
 			unused := *p
 			unused.Request.MilliGPU, unused.Terminating = 1000, true
 			corrected[k] = &unused
 		}
-		for _, group := range p.GPUGroups {
+		for _, group := range p.Sharing.Groups {
 			switch {
 			case held[group] || slices.Contains(unheld, group) || slices.Contains(starting, group):
 			case p.Object.Spec.NodeName == "":

@@ -21,8 +21,8 @@ func TestSharedGPURequests(t *testing.T) {
 		rc.Spec.WorkerGroupSpecs[0].Template.Annotations = map[string]string{"gpu-fraction": "0.5", "gpu-fraction-num-devices": "2"}
 	})
 	group := c.only().Groups[1]
-	if group.Request.MilliGPU != 1000 || group.Template.SharedGPUs != 2 {
-		t.Errorf("the group requests %s of %d GPUs", group.Request, group.Template.SharedGPUs)
+	if group.Request.MilliGPU != 1000 || group.Template.Sharing.Count != 2 {
+		t.Errorf("the group requests %s of %d GPUs", group.Request, group.Template.Sharing.Count)
 	}
 	rc = rc.DeepCopy()
 	rc.ResourceVersion = "2"
@@ -52,7 +52,8 @@ func TestGPUMemoryRequests(t *testing.T) {
 	}
 	p := sharer("p", v1alpha1.GPUMemoryAnnotation, "8192")
 	c.Pods().OnAdd(p, false)
-	if got := c.only().Members[0]; got.Request.MilliGPU != 500 || got.RequestOn(c.Snapshot(noon).Node("large")).MilliGPU != 100 {
+	c.Advance(noon)
+	if got := c.only().Members[0]; got.Request.MilliGPU != 500 || got.RequestOn(c.Snapshot().Node("large")).MilliGPU != 100 {
 		t.Errorf("pending, the pod requests %s", got.Request)
 	}
 	p = p.DeepCopy()
@@ -78,7 +79,8 @@ func TestGPUHolders(t *testing.T) {
 	}
 	expect := func(when string, want state) {
 		t.Helper()
-		n := c.Snapshot(noon).Nodes[0]
+		c.Advance(noon)
+		n := c.Snapshot().Nodes[0]
 		got := state{Free: n.Free().MilliGPU, Unheld: n.UnheldGPUs, Unused: len(c.UnusedGPUHolders())}
 		for _, p := range n.Pods {
 			if p.Terminating {

@@ -49,10 +49,12 @@ func TestShortLivedPods(t *testing.T) {
 				}
 				c.Pods().OnDelete(p)
 			}
-			if got := len(c.Snapshot(noon).ShortLivedPods["ml"]); (got == 100) != test.want {
+			c.Advance(noon)
+			if got := len(c.Snapshot().ShortLivedPods["ml"]); (got == 100) != test.want {
 				t.Errorf("got %d short-lived pods; want 100: %t", got, test.want)
 			}
-			if got := c.Snapshot(noon.Add(2 * time.Minute)).ShortLivedPods; len(got) > 0 {
+			c.Advance(noon.Add(2 * time.Minute))
+			if got := c.Snapshot().ShortLivedPods; len(got) > 0 {
 				t.Errorf("after two minutes: got %v, want none", got)
 			}
 		})

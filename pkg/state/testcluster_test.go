@@ -111,7 +111,8 @@ func (c *testCluster) deletePod(name string) {
 
 // gangs returns the gangs with their queue, groups and members, such as "RayJob/job q: headgroup[h] w[a b]".
 func (c *testCluster) gangs() (gangs []string) {
-	for _, g := range c.Snapshot(c.now).Gangs {
+	c.Advance(c.now)
+	for _, g := range c.Snapshot().Gangs {
 		text := fmt.Sprintf("%s/%s %s:", g.Kind, g.Name, g.Queue)
 		for _, grp := range g.Groups {
 			names := []string{}
@@ -130,7 +131,8 @@ func (c *testCluster) gangs() (gangs []string) {
 // only returns the only gang.
 func (c *testCluster) only() *snapshot.Gang {
 	c.t.Helper()
-	gangs := c.Snapshot(c.now).Gangs
+	c.Advance(c.now)
+	gangs := c.Snapshot().Gangs
 	if len(gangs) != 1 {
 		c.t.Fatalf("got gangs %v, want one", c.gangs())
 	}

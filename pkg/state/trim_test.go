@@ -58,7 +58,8 @@ func TestTrimmedSnapshot(t *testing.T) {
 	snapshotOf := func(p *corev1.Pod) *snapshot.Snapshot {
 		c := state.New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}})
 		c.Pods().OnAdd(p, true)
-		s := c.Snapshot(time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC))
+		c.Advance(time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC))
+		s := c.Snapshot()
 		if len(s.Gangs) != 1 {
 			t.Fatalf("%d gangs", len(s.Gangs))
 		}

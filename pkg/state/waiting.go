@@ -28,7 +28,7 @@ func (b *builder) setWaitingSince(g *snapshot.Gang) {
 
 // lacksPods reports whether a gang has fewer pods on nodes than it wants.
 func lacksPods(g *snapshot.Gang) bool {
-	if g.Suspended && !g.SuspendedByCapmgr {
+	if g.Suspended && !g.Ray.SuspendedByCapmgr {
 		return false
 	}
 	bound := map[string]int{}
@@ -42,7 +42,7 @@ func lacksPods(g *snapshot.Gang) bool {
 	for k := range g.Groups {
 		grp := &g.Groups[k]
 		wanted := grp.Min
-		if grp.Workers != nil && g.ReplicasOwner == snapshot.ReplicasOwnerCapmgr { // capmgr removes pending workers
+		if grp.Workers != nil && g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr { // capmgr removes pending workers
 			wanted = max(wanted, grp.Workers.DesiredReplicas*grp.Workers.Hosts)
 		}
 		if bound[grp.Name] < wanted {

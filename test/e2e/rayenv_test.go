@@ -185,7 +185,8 @@ func (s *rayTestEnv) gang(t *testing.T, namespace, name string) *snapshot.Gang {
 	t.Helper()
 	var found *snapshot.Gang
 	eventually(t, 30*time.Second, "the gang "+name, func(context.Context) (bool, string, error) {
-		for _, g := range s.cache.Snapshot(time.Now()).Gangs {
+		s.cache.Advance(time.Now())
+		for _, g := range s.cache.Snapshot().Gangs {
 			if g.Namespace == namespace && g.Name == name {
 				found = g
 			}

@@ -200,7 +200,7 @@ func TestSuspendedRayJob(t *testing.T) {
 		t.Fatalf("not suspended by the webhook: suspend %v, %v, %v", j.Spec.Suspend, j.Annotations, err)
 	}
 	g := s.gang(t, "admission", "suspended")
-	if !g.SuspendedByCapmgr || !g.StartSuspended || g.RayCluster.UID != "" || len(g.Groups) != 3 || g.Groups[1].Template == nil {
+	if !g.Ray.SuspendedByCapmgr || !g.Ray.StartSuspended || g.Ray.Cluster.UID != "" || len(g.Groups) != 3 || g.Groups[1].Template == nil {
 		t.Errorf("unexpected gang: %+v", g)
 	}
 	s.waitForJobReason(t, "admission", "suspended", plan.WaitingForQuota)
@@ -228,7 +228,7 @@ func TestSuspendedRayJob(t *testing.T) {
 			t.Errorf("pod %s still runs", p.Name)
 		}
 	}
-	if !s.gang(t, "admission", "suspended").SuspendedByCapmgr {
+	if !s.gang(t, "admission", "suspended").Ray.SuspendedByCapmgr {
 		t.Error("the preempted job is not suspended by capmgr")
 	}
 	if err := s.Client.Delete(t.Context(), s.getRayCluster(t, "admission", "serve")); err != nil {
@@ -258,8 +258,8 @@ func TestRayJobRetry(t *testing.T) {
 		return j.Status.RayClusterName != "" && j.Status.RayClusterName != first.Status.RayClusterName && j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusRunning, fmt.Sprintf("%+v", j.Status), err
 	})
 	after := s.gang(t, "retries", "again")
-	if after.ID != before.ID || !after.Created.Equal(before.Created) || after.RayCluster.UID == before.RayCluster.UID {
-		t.Errorf("before %s of %s on %s, after %s of %s on %s", before.ID, before.Created, before.RayCluster.Name, after.ID, after.Created, after.RayCluster.Name)
+	if after.ID != before.ID || !after.Created.Equal(before.Created) || after.Ray.Cluster.UID == before.Ray.Cluster.UID {
+		t.Errorf("before %s of %s on %s, after %s of %s on %s", before.ID, before.Created, before.Ray.Cluster.Name, after.ID, after.Created, after.Ray.Cluster.Name)
 	}
 }
 
@@ -363,12 +363,12 @@ func (s *rayTestEnv) checkPreemption(t *testing.T, namespace, cluster, kind, nam
 				return false, "", err
 			}
 			pods, err := s.workers(ctx, namespace, cluster)
-			held := s.gang(t, namespace, cluster).SuspendedByCapmgr
+			held := s.gang(t, namespace, cluster).Ray.SuspendedByCapmgr
 			return (rc.Spec.Suspend != nil && *rc.Spec.Suspend) == on && (len(pods) == 0) == on && held == on, fmt.Sprintf("suspend %v, %d workers, held %v", rc.Spec.Suspend, len(pods), held), err
 		})
 	}
-	if g := s.gang(t, namespace, cluster); g.Suspendable.Kind != kind || g.Suspendable.Name != name {
-		t.Errorf("%s is suspended through %s %s", cluster, g.Suspendable.Kind, g.Suspendable.Name)
+	if g := s.gang(t, namespace, cluster); g.Ray.Suspendable.Kind != kind || g.Ray.Suspendable.Name != name {
+		t.Errorf("%s is suspended through %s %s", cluster, g.Ray.Suspendable.Kind, g.Ray.Suspendable.Name)
 	}
 	s.create(t, inferenceRayCluster(namespace, "serve", namespace, 1))
 	suspended(true)

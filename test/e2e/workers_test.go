@@ -156,7 +156,7 @@ func TestFieldConflictWithGitOps(t *testing.T) {
 		rc, err := s.rayCluster(ctx, "gitops", "rc")
 		return meta.FindStatusCondition(rc.Status.Conditions, "HeadPodReady") != nil, fmt.Sprintf("%+v", rc.Status.Conditions), err
 	})
-	if g := s.gang(t, "gitops", "rc"); g.FieldConflictManager != "argocd-controller" || g.FieldConflictUntil.IsZero() {
+	if g := s.gang(t, "gitops", "rc"); g.Ray.FieldConflictManager != "argocd-controller" || g.Ray.FieldConflictUntil.IsZero() {
 		t.Errorf("unexpected gang: %+v", g)
 	}
 }
@@ -299,7 +299,7 @@ func TestSuspendIdleCluster(t *testing.T) {
 		n := len(s.podsIn(t, "idle"))
 		return n == 0, fmt.Sprint(n), nil
 	})
-	if g := s.gang(t, "idle", "rc"); g.SuspendedByCapmgr {
+	if g := s.gang(t, "idle", "rc"); g.Ray.SuspendedByCapmgr {
 		t.Error("capmgr would resume the idle cluster")
 	}
 }

@@ -88,8 +88,7 @@ var headRequest = snapshot.Resources{MilliCPU: 1000, Memory: 4 << 30}
 func (c *cluster) addGang(name, queue string, workers int, gpus int64, age time.Duration, on ...*snapshot.Node) *snapshot.Gang {
 	ref := snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: queue, Name: name, UID: "uid-" + name}
 	request := snapshot.Resources{MilliCPU: gpus * 8000, Memory: gpus * 32 << 30, MilliGPU: gpus * 1000}
-	g := &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: name, UID: ref.UID, RayCluster: ref,
-		Suspendable: ref, Queue: queue, Created: Now.Add(-age), Priority: 50, PodSetHash: fmt.Sprint(workers, gpus), ReplicasOwner: snapshot.ReplicasOwnerCapmgr,
+	g := &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: name, UID: ref.UID, Ray: snapshot.RayWorkload{Cluster: ref, Suspendable: ref, ReplicasOwner: snapshot.ReplicasOwnerCapmgr}, Queue: queue, Created: Now.Add(-age), Priority: 50, PodSetHash: fmt.Sprint(workers, gpus),
 		Groups: []snapshot.Group{{Name: "headgroup", Min: 1, Desired: 1, Request: headRequest}, {Name: "gpu", Min: workers, Desired: workers, Request: request,
 			Workers: &snapshot.WorkerGroup{Hosts: 1, Replicas: workers, MinReplicas: workers, MaxReplicas: workers, DesiredReplicas: workers, UserMaxReplicas: workers}}}}
 	head := &snapshot.Pod{UID: "uid-" + name + "-head", Namespace: queue, Name: name + "-head", Gang: g.ID, Group: "headgroup", Request: headRequest, Class: "head",

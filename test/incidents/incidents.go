@@ -91,7 +91,7 @@ func startupTaint(c *cluster) {
 func webhookWithoutCertificate(c *cluster) {
 	c.webhookError = `get Secret capmgr-system/capmgr-webhook: secrets "capmgr-webhook" not found`
 	gang := c.addGang("sweep", "speech", 2, 4, 12*time.Minute)
-	gang.UnmanagedPods, gang.Members = 2, nil
+	gang.Ray.UnmanagedPods, gang.Members = 2, nil
 }
 
 func twoSchedulers(c *cluster) {
@@ -100,7 +100,7 @@ func twoSchedulers(c *cluster) {
 
 func idleCluster(c *cluster) {
 	gang := c.addGang("notebook", "speech", 2, 4, 40*time.Hour, c.addNodes(c.NodeGroups[0], 2)...)
-	gang.RayStatus = &snapshot.RayStatus{Fresh: true}
+	gang.Ray.Status = &snapshot.RayStatus{Fresh: true}
 	for _, p := range gang.Members {
 		p.RayNode = &snapshot.RayNode{ID: p.UID, IdleSince: Now.Add(-33 * time.Hour)}
 	}
@@ -124,7 +124,7 @@ func fitsNowhere(c *cluster) {
 func gitOpsConflict(c *cluster) {
 	gang := c.addGang("bidder", "speech", 2, 4, 3*time.Hour, c.addNodes(c.NodeGroups[0], 2)...)
 	gang.Groups[1].Workers.DesiredReplicas, gang.Groups[1].Workers.UserMaxReplicas = 6, 6
-	gang.FieldConflictManager, gang.FieldConflictUntil = "argocd-controller", Now.Add(2*time.Minute)
+	gang.Ray.FieldConflictManager, gang.Ray.FieldConflictUntil = "argocd-controller", Now.Add(2*time.Minute)
 }
 
 // Large is a cluster with 1,000 nodes, 200 queues and several incidents.

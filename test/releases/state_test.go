@@ -134,10 +134,10 @@ func TestAnnotationsAndLaunchFailuresCount(t *testing.T) {
 		for _, g := range s.Gangs {
 			gangs[g.Name] = g
 		}
-		if g := gangs["notebook"]; g.IdleTimeout != 30*time.Minute || g.FieldConflictManager != "argocd" {
-			t.Errorf("got the idle timeout %s, and a conflict with %q", g.IdleTimeout, g.FieldConflictManager)
+		if g := gangs["notebook"]; g.Ray.IdleTimeout != 30*time.Minute || g.Ray.FieldConflictManager != "argocd" {
+			t.Errorf("got the idle timeout %s, and a conflict with %q", g.Ray.IdleTimeout, g.Ray.FieldConflictManager)
 		}
-		if !gangs["created-suspended"].StartSuspended {
+		if !gangs["created-suspended"].Ray.StartSuspended {
 			t.Error("the annotation for admission has no effect")
 		}
 		if g := s.NodeGroup("g5-xlarge-a"); !scaling.BackoffOf(g, s.Now).Until.After(noon) {

@@ -32,7 +32,8 @@ func (w *world) unfinished(t *testing.T) string {
 		m.Restore(state.SavedState{Gangs: saved.Gangs})
 	}
 	newView(m).update(w)
-	s := m.Snapshot(time.Now())
+	m.Advance(time.Now())
+	s := m.Snapshot()
 	c := checkers[2]
 	c.Begin(s)
 	p := scheduler.New(c).Decide(s)

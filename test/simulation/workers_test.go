@@ -127,7 +127,8 @@ func (w *workersWorld) runManager(ctx context.Context) {
 		api := workersClient{w: w, ctx: living}
 		e := &execute.Executor{Kube: api, Client: api, Cache: m, Heads: workersHeads{w}, Events: discardEvents{}, Log: logr.Discard(), Now: time.Now}
 		for living.Err() == nil {
-			s := m.Snapshot(time.Now())
+			m.Advance(time.Now())
+			s := m.Snapshot()
 			var grants []scaling.Grant
 			w.locked(func() {
 				for _, g := range s.Gangs {

@@ -189,7 +189,7 @@ func (d *Demand) need() (need amount) {
 		if isLike(p, d.Pods[0]) {
 			need.slots++
 		}
-		if p.GPUMemory == 0 { // otherwise its request depends on the node
+		if p.Sharing.Memory == 0 { // otherwise its request depends on the node
 			need.resources = need.resources.Add(p.Request)
 		}
 	}

@@ -29,7 +29,7 @@ type pricedNode struct {
 // fullest one.
 func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
 	p, runtime := pods[0], s.Gang.Runtime
-	if p.Request.MilliGPU == 0 || p.SharedGPUs > 0 || !fullest.suffices(p, p.Request, false) {
+	if p.Request.MilliGPU == 0 || p.Sharing.Count > 0 || !fullest.suffices(p, p.Request, false) {
 		return fullest
 	}
 	best := m.priced(fullest, pods, runtime)

@@ -114,8 +114,8 @@ func capacityOf(n *snapshot.Node) capacity {
 			c.terminating = c.terminating.Add(p.Request)
 			c.terminatingPods++
 		}
-		if len(p.GPUGroups) > 0 {
-			c.shared = withPod(c.shared, p, p.GPUGroups, p.Request, 1)
+		if len(p.Sharing.Groups) > 0 {
+			c.shared = withPod(c.shared, p, p.Sharing.Groups, p.Request, 1)
 		}
 	}
 	return c
@@ -136,7 +136,7 @@ func (c *capacity) suffices(p *snapshot.Pod, request snapshot.Resources, soon bo
 	if freePods <= 0 || !request.FitsIn(free) {
 		return false
 	}
-	return p.SharedGPUs == 0 && len(c.shared) == 0 || c.hasGPUs(p, request.MilliGPU, soon) && freePods > c.newHolders(p, request.MilliGPU, soon)
+	return p.Sharing.Count == 0 && len(c.shared) == 0 || c.hasGPUs(p, request.MilliGPU, soon) && freePods > c.newHolders(p, request.MilliGPU, soon)
 }
 
 // New returns the model of an empty cluster.
@@ -287,7 +287,7 @@ func (m *Model) placementOf(p *snapshot.Pod) (last snapshot.PlannedChange) {
 func (m *Model) Unplace(p *snapshot.Pod, n *Node) {
 	c, request := n.capacity, p.RequestOn(n.Node)
 	c.free, c.freePods = c.free.Add(request), c.freePods+1
-	if p.SharedGPUs > 0 {
+	if p.Sharing.Count > 0 {
 		holders := len(c.shared)
 		c.shared = withPod(c.shared, p, m.placementOf(p).GPUGroups, request, -1)
 		c.freePods += holders - len(c.shared)
@@ -310,12 +310,12 @@ func (m *Model) Evict(p *snapshot.Pod, sign int) {
 	}
 	c := n.capacity
 	c.terminating, c.terminatingPods = c.terminating.Add(p.Request.Times(int64(sign))), c.terminatingPods+sign
-	if len(p.GPUGroups) > 0 {
+	if len(p.Sharing.Groups) > 0 {
 		c.shared = leaving(c.shared, p, sign)
 	}
 	change := snapshot.PlannedChange{Pod: p}
 	if sign < 0 {
-		change.Node, change.GPUGroups = n.Node, p.GPUGroups
+		change.Node, change.GPUGroups = n.Node, p.Sharing.Groups
 	}
 	m.change(change, n, c)
 }

@@ -24,7 +24,7 @@ const maxScored = 100
 // never keep a pod from running: after an error, or when half of the work budget is spent, they are ignored.
 func (m *Model) preferred(p *snapshot.Pod, s *Search, fullest *Node) *Node {
 	switch budget := m.snapshot.WorkBudget; {
-	case s.UpTo > Free, p.SharedGPUs > 0, budget > 0 && m.Evaluated > budget/2:
+	case s.UpTo > Free, p.Sharing.Count > 0, budget > 0 && m.Evaluated > budget/2:
 		return fullest
 	case !m.chooser.MayPreferOthers(p, fullest.Node):
 		return fullest

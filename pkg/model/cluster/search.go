@@ -70,7 +70,7 @@ func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) 
 		c, request := n.capacity, p.RequestOn(n.Node)
 		c.free, c.freePods = c.free.Sub(request), c.freePods-1
 		placement := snapshot.PlannedChange{Pod: p, Node: n.Node}
-		if p.SharedGPUs > 0 {
+		if p.Sharing.Count > 0 {
 			placement.GPUGroups = m.chooseGPUs(p, n, request.MilliGPU)
 			holders := len(c.shared)
 			c.shared = withPod(c.shared, p, placement.GPUGroups, request, 1)
@@ -98,7 +98,7 @@ type candidate struct {
 
 // find returns the best node for a pod, nil if it fits none.
 func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
-	if p.SharedGPUs > 0 {
+	if p.Sharing.Count > 0 {
 		if n, err := m.findSharing(p, s); n != nil || err != nil {
 			return n, err
 		}

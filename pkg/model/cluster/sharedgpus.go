@@ -35,7 +35,7 @@ func withPod(list []sharedGPU, p *snapshot.Pod, groups []string, request snapsho
 		k := slices.IndexFunc(list, func(g sharedGPU) bool { return g.group == group })
 		if k < 0 {
 			k = len(list)
-			list = append(list, sharedGPU{group: group, sharesSMs: p.SharesSMs})
+			list = append(list, sharedGPU{group: group, sharesSMs: p.Sharing.SharesSMs})
 		}
 		list[k].used += part
 		if p.GoesSoon() {
@@ -49,7 +49,7 @@ func withPod(list []sharedGPU, p *snapshot.Pod, groups []string, request snapsho
 func leaving(list []sharedGPU, p *snapshot.Pod, sign int) []sharedGPU {
 	list = slices.Clone(list)
 	for k := range list {
-		if slices.Contains(p.GPUGroups, list[k].group) {
+		if slices.Contains(p.Sharing.Groups, list[k].group) {
 			list[k].terminating += int64(sign) * partOf(p, p.Request.MilliGPU)
 		}
 	}
@@ -57,11 +57,11 @@ func leaving(list []sharedGPU, p *snapshot.Pod, sign int) []sharedGPU {
 }
 
 // partOf returns how many thousandths of each of its shared GPUs a pod uses, if it uses so much in all.
-func partOf(p *snapshot.Pod, milliGPU int64) int64 { return milliGPU / int64(p.SharedGPUs) }
+func partOf(p *snapshot.Pod, milliGPU int64) int64 { return milliGPU / int64(p.Sharing.Count) }
 
 // leastGPUs returns how many thousandths of GPUs a pod uses at least, on any node.
 func leastGPUs(p *snapshot.Pod) int64 {
-	if p.GPUMemory > 0 {
+	if p.Sharing.Memory > 0 {
 		return 1
 	}
 	return p.Request.MilliGPU
@@ -95,7 +95,7 @@ func (c *capacity) startedGPUs(p *snapshot.Pod, milliGPU int64, soon bool) (grou
 	var fitting []sharedGPU
 	part := partOf(p, milliGPU)
 	for _, g := range c.shared {
-		if used := g.usedAt(soon); used > 0 && used+part <= 1000 && g.sharesSMs == p.SharesSMs {
+		if used := g.usedAt(soon); used > 0 && used+part <= 1000 && g.sharesSMs == p.Sharing.SharesSMs {
 			fitting = append(fitting, g)
 		}
 	}
@@ -110,7 +110,7 @@ func (c *capacity) startedGPUs(p *snapshot.Pod, milliGPU int64, soon bool) (grou
 
 // hasGPUs reports whether the free GPUs are of use for a pod that requests no more than their sum: whole ones, or enough of single ones.
 func (c *capacity) hasGPUs(p *snapshot.Pod, milliGPU int64, soon bool) bool {
-	if p.SharedGPUs == 0 {
+	if p.Sharing.Count == 0 {
 		return milliGPU == 0 || milliGPU <= c.wholeGPUs(soon)
 	}
 	missing := c.newHolders(p, milliGPU, soon)
@@ -119,17 +119,17 @@ func (c *capacity) hasGPUs(p *snapshot.Pod, milliGPU int64, soon bool) bool {
 
 // newHolders returns how many more GPUs are shared if a pod runs on the node. For each, a pod of capmgr runs there too.
 func (c *capacity) newHolders(p *snapshot.Pod, milliGPU int64, soon bool) int {
-	if p.SharedGPUs == 0 {
+	if p.Sharing.Count == 0 {
 		return 0
 	}
-	return max(0, p.SharedGPUs-len(c.startedGPUs(p, milliGPU, soon)))
+	return max(0, p.Sharing.Count-len(c.startedGPUs(p, milliGPU, soon)))
 }
 
 // chooseGPUs returns the groups of the shared GPUs that a pod gets on a node: GPUs that are shared already, then others.
 func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
 	groups := n.startedGPUs(p, milliGPU, !n.hasGPUs(p, milliGPU, false))
-	groups = groups[:min(len(groups), p.SharedGPUs)]
-	for k := 0; len(groups) < p.SharedGPUs; k++ {
+	groups = groups[:min(len(groups), p.Sharing.Count)]
+	for k := 0; len(groups) < p.Sharing.Count; k++ {
 		id := fmt.Sprintf("%s\n%s\n%d", n.Name, p.UID, k)
 		if !p.Exists() {
 			id = fmt.Sprintf("planned\n%d\n%d", len(m.Changes), k)
@@ -146,24 +146,24 @@ func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
 // about to be released.
 func (n *Node) isShared(group string) bool {
 	return slices.ContainsFunc(n.shared, func(g sharedGPU) bool { return g.group == group }) ||
-		slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.HeldGPU == group })
+		slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.Sharing.HeldGroup == group })
 }
 
 // gpuShortage says why the free GPUs of a node are of no use for a pod, although they are as many as it requests.
 func (c *capacity) gpuShortage(p *snapshot.Pod, request snapshot.Resources) string {
-	if p.SharedGPUs == 0 {
+	if p.Sharing.Count == 0 {
 		return "the free GPUs are only parts of shared ones"
 	}
 	otherMode := *p
-	otherMode.SharesSMs = !p.SharesSMs
+	otherMode.Sharing.SharesSMs = !p.Sharing.SharesSMs
 	if len(c.startedGPUs(&otherMode, request.MilliGPU, false)) > 0 {
 		return "pods with another compute mode share the GPUs that have room"
 	}
 	part := snapshot.FormatMilli(partOf(p, request.MilliGPU))
-	if p.SharedGPUs == 1 {
+	if p.Sharing.Count == 1 {
 		return "no GPU has " + part + " of it free"
 	}
-	return fmt.Sprintf("fewer than %d GPUs have %s of each free", p.SharedGPUs, part)
+	return fmt.Sprintf("fewer than %d GPUs have %s of each free", p.Sharing.Count, part)
 }
 
 // findSharing returns the best node on which a pod can use GPUs that others share already, so that whole GPUs stay free; nil if there
@@ -200,7 +200,7 @@ func (n *Node) Vacated() Vacated { return Vacated{n.Node, n.capacity} }
 func (v *Vacated) Leave(p *snapshot.Pod) {
 	v.capacity.terminating = v.capacity.terminating.Add(p.Request)
 	v.capacity.terminatingPods++
-	if len(p.GPUGroups) > 0 {
+	if len(p.Sharing.Groups) > 0 {
 		v.capacity.shared = leaving(v.capacity.shared, p, 1)
 	}
 }

@@ -11,14 +11,14 @@ const maxNewPods = 64
 func (i *Info) unitOf(grp *snapshot.Group, pods []*snapshot.Pod) Unit {
 	u := Unit{Group: grp.Name, Pods: pods}
 	w := grp.Workers
-	if w == nil || i.ReplicasOwner == snapshot.ReplicasOwnerNone {
+	if w == nil || i.Ray.ReplicasOwner == snapshot.ReplicasOwnerNone {
 		return u
 	}
 	peers := i.runningPeers(pods)
 	u.Incomplete = peers+len(pods) < w.Hosts
 	if peers == 0 { // otherwise its replica counts already
 		u.Replicas, u.First = 1, i.replicas(grp)
-		u.Opportunistic = i.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && u.First >= max(w.DesiredReplicas, w.MinReplicas, w.ReplicasFor(grp.Min))
+		u.Opportunistic = i.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && u.First >= max(w.DesiredReplicas, w.MinReplicas, w.ReplicasFor(grp.Min))
 	}
 	return u
 }
@@ -46,7 +46,7 @@ func (i *Info) replicas(grp *snapshot.Group) (n int) {
 // beyond them for gangs that use free capacity opportunistically, as many as their Ray program has a use for.
 func (i *Info) planReplicas(grp *snapshot.Group) {
 	w := grp.Workers
-	if grp.Template == nil || i.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
+	if grp.Template == nil || i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
 		return
 	}
 	first, desired := i.replicas(grp), max(w.DesiredReplicas, w.MinReplicas)
@@ -83,7 +83,7 @@ func MostReplicas(g *snapshot.Gang, grp *snapshot.Group) int {
 	w := grp.Workers
 	least := LeastReplicas(grp)
 	switch {
-	case !g.Opportunistic:
+	case !g.Ray.Opportunistic:
 		return max(least, w.DesiredReplicas)
 	case w.RayDemand == nil:
 		return max(least, w.UserMaxReplicas)

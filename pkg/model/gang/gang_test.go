@@ -55,7 +55,7 @@ func namesOf(pods []*snapshot.Pod) string {
 func TestNew(t *testing.T) {
 	workers := func(w snapshot.WorkerGroup) func(*snapshot.Gang) {
 		return func(g *snapshot.Gang) {
-			g.Groups[0].Workers, g.ReplicasOwner = &w, snapshot.ReplicasOwnerCapmgr
+			g.Groups[0].Workers, g.Ray.ReplicasOwner = &w, snapshot.ReplicasOwnerCapmgr
 		}
 	}
 	type info struct {
@@ -72,12 +72,12 @@ func TestNew(t *testing.T) {
 		"terminating pods are missing":   {newGang(2, "a running", "b terminating", "c"), info{Running: "a", Missing: "c"}},
 		"pods have not been created":     {newGang(3, "a"), info{Missing: "a", NotCreated: 2}},
 		"incomplete replicas come first": {newGang(3, "a0@a", "b0@b running", "a1@a", "b1@b"), info{Running: "b0", Missing: "b1 a0 a1"}},
-		"before a suspended gang is resumed": {with(newGang(2), func(g *snapshot.Gang) { g.Suspended, g.SuspendedByCapmgr = true, true }),
+		"before a suspended gang is resumed": {with(newGang(2), func(g *snapshot.Gang) { g.Suspended, g.Ray.SuspendedByCapmgr = true, true }),
 			info{Missing: "+ +"}},
 		"replicas up to the desired ones": {with(newGang(1, "a running"), workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 1, DesiredReplicas: 3, UserMaxReplicas: 8})),
 			info{Running: "a", Elastic: []string{"+", "+"}}},
 		"beyond them by demand, placement groups together": {with(with(newGang(1, "a running"), workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 1, DesiredReplicas: 1, UserMaxReplicas: 8, RayDemand: new(4), DemandBatches: []int{2}})),
-			func(g *snapshot.Gang) { g.Opportunistic = true }), info{Running: "a", Elastic: []string{"+ + (opportunistic)", "+ (opportunistic)"}}},
+			func(g *snapshot.Gang) { g.Ray.Opportunistic = true }), info{Running: "a", Elastic: []string{"+ + (opportunistic)", "+ (opportunistic)"}}},
 		"whole replicas": {with(newGang(2, "a0@a running", "a1@a running"), workers(snapshot.WorkerGroup{Hosts: 2, Replicas: 1, DesiredReplicas: 2, UserMaxReplicas: 8})),
 			info{Running: "a0 a1", Elastic: []string{"+ +"}}},
 		"no replicas while pods of the minimum are not created": {with(newGang(2, "a running"), workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 2, DesiredReplicas: 4, UserMaxReplicas: 8})),
@@ -175,7 +175,7 @@ func TestReplicaLimits(t *testing.T) {
 	} {
 		w := &snapshot.WorkerGroup{Hosts: test.hosts, MinReplicas: test.minReplicas, DesiredReplicas: test.desired, UserMaxReplicas: test.userMost, RayDemand: test.demand}
 		grp := &snapshot.Group{Min: test.minPods, Workers: w}
-		least, most := gang.LeastReplicas(grp), gang.MostReplicas(&snapshot.Gang{Opportunistic: test.opportunistic}, grp)
+		least, most := gang.LeastReplicas(grp), gang.MostReplicas(&snapshot.Gang{Ray: snapshot.RayWorkload{Opportunistic: test.opportunistic}}, grp)
 		if least != test.wantLeast || most != test.wantMost {
 			t.Errorf("%+v: got %d to %d replicas", test, least, most)
 		}

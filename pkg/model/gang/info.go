@@ -70,7 +70,7 @@ func (u *Unit) Exists() bool { return u.Pods[0].Exists() }
 
 // New derives the Info of a gang.
 func New(g *snapshot.Gang) *Info {
-	i := &Info{Gang: g, AwaitsResume: g.Suspended && g.SuspendedByCapmgr && len(g.Members) == 0}
+	i := &Info{Gang: g, AwaitsResume: g.Suspended && g.Ray.SuspendedByCapmgr && len(g.Members) == 0}
 	for k := range g.Groups {
 		i.classify(&g.Groups[k])
 		i.Minimum = i.Minimum.Add(g.Groups[k].Request.Times(int64(g.Groups[k].Min)))
@@ -87,9 +87,9 @@ func New(g *snapshot.Gang) *Info {
 	i.MissingRequest = Sum(i.Missing)
 	i.HasMinimum = len(i.Missing) == 0 && len(i.NotCreated) == 0
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""
-	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 || i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.ResumedAt.IsZero())
+	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 || i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero())
 	if i.Invalid == "" && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) && len(i.Running) == 0 && len(i.NotCreated) == 0 &&
-		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() && i.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
+		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() && i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
 		i.PreemptionDelay == 0 && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
 		i.PodSet = unique.Make(PodSet{i.PodSetHash, i.Priority, i.NonPreemptible, i.NeverPreempts, i.SingleZone,
 			i.ExpectedRuntime, i.CheckpointTime})
@@ -145,7 +145,7 @@ func (i *Info) classify(grp *snapshot.Group) {
 	}
 	switch {
 	case missing <= 0:
-	case grp.Template != nil && (i.AwaitsResume || !i.Suspended && !i.ResumedAt.IsZero()): // scheduled before they are created
+	case grp.Template != nil && (i.AwaitsResume || !i.Suspended && !i.Ray.ResumedAt.IsZero()): // scheduled before they are created
 		i.Missing = append(i.Missing, planned(grp, missing)...)
 	default:
 		if i.NotCreated == nil {

@@ -69,7 +69,7 @@ func causeTexts(r *Result) resultTexts {
 		return resultTexts{message: "namespace " + g.Namespace + " may not use queue " + q.Name,
 			advice: "Use another queue, or ask the queue's administrator to allow the namespace"}
 	case OtherScheduler:
-		return resultTexts{message: unmanagedText(g.UnmanagedPods), advice: unmanagedAdvice}
+		return resultTexts{message: unmanagedText(g.Ray.UnmanagedPods), advice: unmanagedAdvice}
 	case MissingPods:
 		return withStuckPod(g, missingPodsTexts(g))
 	case MissingClaim:

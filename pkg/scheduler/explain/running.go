@@ -59,26 +59,26 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 
 // addRemarks adds what else the owner of a running gang should know.
 func (x *Explainer) addRemarks(o *Outcome, s *plan.Status) {
-	if t := o.IdleTermination; t.After > 0 && s.NextAction == "" {
+	if t := o.Ray.IdleTermination; t.After > 0 && s.NextAction == "" {
 		s.NextAction = fmt.Sprintf("Ray's autoscaler suspends it after %s without a driver", t.After)
 		if t.Deletes {
 			s.NextAction = fmt.Sprintf("Ray's autoscaler deletes it after %s without a driver", t.After)
 		}
 	}
-	if !o.FieldConflictUntil.IsZero() { // see the condition FieldConflict for the fields
-		s.Message += fmt.Sprintf("; %s also resizes its worker groups", o.FieldConflictManager)
+	if !o.Ray.FieldConflictUntil.IsZero() { // see the condition FieldConflict for the fields
+		s.Message += fmt.Sprintf("; %s also resizes its worker groups", o.Ray.FieldConflictManager)
 	}
-	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.SharedGPUs > 0 }) {
+	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.Sharing.Count > 0 }) {
 		s.Message += "; it uses parts of GPUs, and nothing keeps it from using more of their memory"
 	}
-	if o.RayStatus != nil && o.RayStatus.Obstacle != "" {
-		s.Message += "; capmgr neither sees its demand nor drains its workers: " + o.RayStatus.Obstacle
+	if o.Ray.Status != nil && o.Ray.Status.Obstacle != "" {
+		s.Message += "; capmgr neither sees its demand nor drains its workers: " + o.Ray.Status.Obstacle
 	}
 	if len(x.UnhealthyNodes) > 0 {
 		x.warnOfGPUs(o.Info, s)
 	}
-	if o.UnmanagedPods > 0 {
-		s.Message += "; " + unmanagedText(o.UnmanagedPods)
+	if o.Ray.UnmanagedPods > 0 {
+		s.Message += "; " + unmanagedText(o.Ray.UnmanagedPods)
 		s.Advice = unmanagedAdvice
 	}
 }

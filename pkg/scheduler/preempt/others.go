@@ -59,7 +59,7 @@ func (c Cluster) VictimsOn(n *snapshot.Node) (victims []*Victim) {
 			continue
 		}
 		k := slices.IndexFunc(c.Victims.byNode.of[n.Name], func(v *Victim) bool {
-			return slices.Contains(v.Pods, p) && len(v.nodes) == 1 && (!v.Whole || len(v.Pods) == 1 && v.Gang.RayCluster.UID == "")
+			return slices.Contains(v.Pods, p) && len(v.nodes) == 1 && (!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
 		})
 		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" {
 			return nil

@@ -33,7 +33,7 @@ func (s *search) placeVictims() (ok bool, err error) {
 			return false, nil
 		}
 		unplaced, err := s.Nodes.PlaceAll(v.Pods, cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool {
-			return v.Pods[0].SharedGPUs > 0 || !slices.Contains(v.nodes, n.Name)
+			return v.Pods[0].Sharing.Count > 0 || !slices.Contains(v.nodes, n.Name)
 		}})
 		if unplaced != nil || err != nil {
 			return false, err

@@ -57,8 +57,8 @@ func victimsOf(g *gang.Info) (victims []*Victim) {
 
 func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 	v := &Victim{Gang: g, Pods: pods, Whole: whole, Request: gang.Sum(pods)}
-	idle := g.RayStatus != nil && g.RayStatus.Fresh // as the Ray head reports
-	unused := true                                  // as capmgr-agent reports
+	idle := g.Ray.Status != nil && g.Ray.Status.Fresh // as the Ray head reports
+	unused := true                                    // as capmgr-agent reports
 	for _, p := range pods {
 		if !slices.Contains(v.nodes, p.Node) {
 			v.nodes = append(v.nodes, p.Node)

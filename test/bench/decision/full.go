@@ -73,7 +73,8 @@ func NewFull(nodes int, knownRuntimes bool) (f *Full, err error) {
 		return nil, err
 	}
 	f.store(objects...)
-	f.decide(f.cache.Snapshot(f.now))
+	f.cache.Advance(f.now)
+	f.decide(f.cache.Snapshot())
 	f.BytesPerPod = (usage.LiveHeap() - before) / float64(10*nodes)
 	return f, nil
 }
@@ -118,7 +119,8 @@ func (f *Full) After(e Event, round int) (time.Duration, Work) {
 	var p *plan.Plan
 	took := usage.Thread(func() {
 		e.happen(f, round)
-		p = f.decide(f.cache.Snapshot(f.now))
+		f.cache.Advance(f.now)
+		p = f.decide(f.cache.Snapshot())
 	})
 	for _, step := range p.Steps {
 		if b, ok := step.(plan.Bind); ok {

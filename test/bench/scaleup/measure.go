@@ -22,7 +22,8 @@ func Measure(gangs, zones int, seed uint64) (Times, error) {
 	if err != nil {
 		return out, err
 	}
-	s := w.cache.Snapshot(epoch)
+	w.cache.Advance(epoch)
+	s := w.cache.Snapshot()
 	var demand yardstick.Demand
 	for _, g := range s.NodeGroups {
 		demand.NodeGroups = append(demand.NodeGroups, yardstick.NodeGroup{Template: g.Template.Object, Price: float64(g.Price) / 1e6})
@@ -61,7 +62,8 @@ func Compare(cases int, seed uint64) (Gap, error) {
 		if err != nil {
 			return Gap{}, err
 		}
-		s := w.cache.Snapshot(epoch)
+		w.cache.Advance(epoch)
+		s := w.cache.Snapshot()
 		got, want := resultOf(w.decide(s)), optimum(w, s, s.Gangs[0])
 		if (got.Gangs == 0) != (want.Gangs == 0) {
 			return Gap{}, fmt.Errorf("gang %+v over %d groups: planned %+v, the optimum is %+v", g, len(offered), got, want)
