@@ -20,7 +20,8 @@ type cluster struct {
 	dashboards *fakedashboard.Server // of the Ray heads
 }
 
-func startCluster(t *testing.T) *cluster {
+// startCluster starts a cluster. Some manifests are applied before the manager starts.
+func startCluster(t *testing.T, manifests ...string) *cluster {
 	t.Helper()
 	dashboards, err := fakedashboard.Start(t.Context())
 	if err != nil {
@@ -43,6 +44,9 @@ func startCluster(t *testing.T) *cluster {
 		}
 	})
 	c := &cluster{s, dashboards}
+	if len(manifests) > 0 {
+		check(t, c.Apply(t.Context(), manifests...))
+	}
 	for _, do := range []func(context.Context) error{
 		c.keepSubmitters,
 		c.addNodes,

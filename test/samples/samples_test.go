@@ -1,4 +1,4 @@
-// Package samples applies the samples of KubeRay, and compares what becomes of them with docs/samples.md.
+// Package samples applies the samples of KubeRay, KAI Scheduler and other operators, and compares what becomes of them with docs/samples.md.
 package samples
 
 import (
@@ -59,24 +59,32 @@ func TestSamples(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := filepath.Join(c.Root, "docs", "samples.md")
-	document, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	head, rest, _ := strings.Cut(string(document), begin)
-	documented, tail, found := strings.Cut(rest, end)
-	if !found {
-		t.Fatalf("%s has no generated section", path)
-	}
-
+	_, documented, _ := readSection(t, path, begin)
 	c.apply(t, samples)
 	c.awaitRunning(t, samples, documented)
 	c.explain(t, samples, documented)
-	table := tableOf(samples)
+	compareSection(t, path, begin, tableOf(samples))
+}
+
+// readSection returns a generated section of a page, and the text around it with the markers.
+func readSection(t *testing.T, path, marker string) (head, section, tail string) {
+	t.Helper()
+	document, err := os.ReadFile(path)
+	check(t, err)
+	head, rest, _ := strings.Cut(string(document), marker)
+	section, tail, found := strings.Cut(rest, end)
+	if !found {
+		t.Fatalf("%s has no section %s", path, marker)
+	}
+	return head + marker, section, end + tail
+}
+
+// compareSection compares a generated section of a page with a table, or updates it.
+func compareSection(t *testing.T, path, marker, table string) {
+	t.Helper()
+	head, documented, tail := readSection(t, path, marker)
 	if *update {
-		if err := os.WriteFile(path, []byte(head+begin+table+end+tail), 0o644); err != nil { //nolint:gosec // documentation
-			t.Fatal(err)
-		}
+		check(t, os.WriteFile(path, []byte(head+table+tail), 0o644)) //nolint:gosec // documentation
 		return
 	}
 	if diff := cmp.Diff(table, documented); diff != "" {
