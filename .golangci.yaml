@@ -35,7 +35,7 @@ linters:
     - gocyclo
     - maintidx
     - nestif
-    - lll # tables, messages and flag lists read better whole
+    - lll # TestStyle in test/architecture does, and knows raw strings
 
     # Taste that is not ours.
     - embeddedstructfieldcheck # an embedded field stands where it is read

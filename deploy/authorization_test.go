@@ -13,7 +13,8 @@ import (
 const testCluster = "ray-prod"
 
 // placeholders has the values that role.sh and the Terraform module insert.
-var placeholders = strings.NewReplacer("REGION", "us-east-1", "ACCOUNT_ID", "111122223333", "CLUSTER_NAME", testCluster, "NODE_ROLE_NAME", "ray-node")
+var placeholders = strings.NewReplacer("REGION", "us-east-1", "ACCOUNT_ID", "111122223333", "CLUSTER_NAME", testCluster,
+	"NODE_ROLE_NAME", "ray-node")
 
 // permissions returns the role of capmgr.
 func permissions(t *testing.T) iam.Role {
@@ -50,17 +51,19 @@ func TestRoleLaunches(t *testing.T) {
 	shared := own.With("capacity-reservation")
 	shared.Shared = []string{"capacity-reservation", "subnet"}
 	for name, l := range map[string]iam.Resources{
-		"reservation and subnet of another account":    shared,
-		"Terraform module and eksctl":                  own,
-		"self-managed, no tag specifications":          iam.NewLaunch(ourTags, ourTags, nil),
-		"managed node group":                           managed,
-		"managed node group with own launch template":  iam.NewLaunch(ourTags, eksTags, map[string]string{"eks:cluster-name": testCluster, "team": "a"}),
-		"capacity reservation":                         own.With("capacity-reservation"),
-		"group of capacity reservations":               managed.With("group"),
-		"placement group":                              own.With("placement-group"),
-		"key pair":                                     managed.With("key-pair"),
-		"additional volume from a snapshot of Amazon":  own.With("snapshot"),
-		"managed node group, key pair and reservation": managed.With("key-pair", "capacity-reservation", "placement-group"),
+		"reservation and subnet of another account": shared,
+		"Terraform module and eksctl":               own,
+		"self-managed, no tag specifications":       iam.NewLaunch(ourTags, ourTags, nil),
+		"managed node group":                        managed,
+		"managed node group with own launch template": iam.NewLaunch(ourTags,
+			eksTags, map[string]string{"eks:cluster-name": testCluster, "team": "a"}),
+		"capacity reservation":                        own.With("capacity-reservation"),
+		"group of capacity reservations":              managed.With("group"),
+		"placement group":                             own.With("placement-group"),
+		"key pair":                                    managed.With("key-pair"),
+		"additional volume from a snapshot of Amazon": own.With("snapshot"),
+		"managed node group, key pair and reservation": managed.With("key-pair",
+			"capacity-reservation", "placement-group"),
 	} {
 		if denied := deniedOf(t, l, iam.LaunchActions...); len(denied) > 0 {
 			t.Errorf("%s: the role may not %s", name, strings.Join(denied, ", "))
@@ -75,12 +78,20 @@ func TestRoleIsRestricted(t *testing.T) {
 		change func(*iam.Resources)
 		want   string
 	}{
-		"group of another cluster":    {func(l *iam.Resources) { l.Existing["autoScalingGroup"] = other }, "autoscaling:LaunchInstances autoScalingGroup"},
-		"template of another cluster": {func(l *iam.Resources) { l.Existing["launch-template"] = other }, "ec2:CreateFleet launch-template"},
-		"other instance type":         {func(l *iam.Resources) { l.InstanceType = "p5.48xlarge" }, "ec2:RunInstances instance"},
-		"instance without tags":       {func(l *iam.Resources) { l.Requested["instance"] = nil }, "ec2:RunInstances instance"},
-		"image of another account":    {func(l *iam.Resources) { l.Owner = "444455556666" }, "ec2:RunInstances image"},
-		"other role":                  {func(l *iam.Resources) { l.NodeRole = "admin" }, "iam:PassRole role"},
+		"group of another cluster": {func(l *iam.Resources) {
+			l.Existing["autoScalingGroup"] = other
+		}, "autoscaling:LaunchInstances autoScalingGroup"},
+		"template of another cluster": {func(l *iam.Resources) {
+			l.Existing["launch-template"] = other
+		}, "ec2:CreateFleet launch-template"},
+		"other instance type": {func(l *iam.Resources) {
+			l.InstanceType = "p5.48xlarge"
+		}, "ec2:RunInstances instance"},
+		"instance without tags": {func(l *iam.Resources) {
+			l.Requested["instance"] = nil
+		}, "ec2:RunInstances instance"},
+		"image of another account": {func(l *iam.Resources) { l.Owner = "444455556666" }, "ec2:RunInstances image"},
+		"other role":               {func(l *iam.Resources) { l.NodeRole = "admin" }, "iam:PassRole role"},
 	} {
 		l := iam.NewLaunch(ourTags, ourTags, ourTags)
 		c.change(&l)
@@ -93,7 +104,8 @@ func TestRoleIsRestricted(t *testing.T) {
 // TestRoleChangesOnlyItsOwn checks the permissions for existing groups and instances.
 func TestRoleChangesOnlyItsOwn(t *testing.T) {
 	for _, c := range []struct{ action, kind string }{
-		{"autoscaling:TerminateInstanceInAutoScalingGroup", "autoScalingGroup"}, {"autoscaling:SetDesiredCapacity", "autoScalingGroup"},
+		{"autoscaling:TerminateInstanceInAutoScalingGroup", "autoScalingGroup"},
+		{"autoscaling:SetDesiredCapacity", "autoScalingGroup"},
 		{"ec2:CreateTags", "instance"},
 	} {
 		for cluster, want := range map[string]bool{testCluster: true, "other": false} {
@@ -110,7 +122,9 @@ func TestRoleChangesOnlyItsOwn(t *testing.T) {
 
 // The reference omits this resource, which EC2 authorizes if a launch template tags Spot requests.
 func TestRoleRequestsSpotInstances(t *testing.T) {
-	r := iam.Request{Action: "ec2:RunInstances", ARN: "arn:aws:ec2:us-east-1:" + iam.Account + ":spot-instances-request/*"}
+	r := iam.Request{
+		Action: "ec2:RunInstances", ARN: "arn:aws:ec2:us-east-1:" + iam.Account + ":spot-instances-request/*",
+	}
 	if denied := permissions(t).Denied(r); len(denied) > 0 {
 		t.Errorf("denied: %v", denied)
 	}

@@ -11,17 +11,37 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-// devicePluginNodes is the node affinity of the device plugin in NVIDIA's chart nvidia-device-plugin 0.20.0. Node Feature Discovery sets
-// the first two labels, and does not tolerate the taint of our nodes.
-var devicePluginNodes = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{
-	NodeSelectorTerms: []corev1.NodeSelectorTerm{
-		{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "feature.node.kubernetes.io/pci-10de.present", Operator: corev1.NodeSelectorOpIn, Values: []string{"true"}}}},
-		{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "feature.node.kubernetes.io/cpu-model.vendor_id", Operator: corev1.NodeSelectorOpIn, Values: []string{"NVIDIA"}}}},
-		{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "nvidia.com/gpu.present", Operator: corev1.NodeSelectorOpIn, Values: []string{"true"}}}},
-	}}}}
+// devicePluginNodes is the node affinity of the device plugin in NVIDIA's chart nvidia-device-plugin 0.20.0. Node
+// Feature Discovery sets the first two labels, and does not tolerate the taint of our nodes.
+var devicePluginNodes = &corev1.Affinity{
+	NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{
+		NodeSelectorTerms: []corev1.NodeSelectorTerm{
+			{
+				MatchExpressions: []corev1.NodeSelectorRequirement{
+					{
+						Key:      "feature.node.kubernetes.io/pci-10de.present",
+						Operator: corev1.NodeSelectorOpIn, Values: []string{"true"},
+					},
+				},
+			},
+			{
+				MatchExpressions: []corev1.NodeSelectorRequirement{
+					{
+						Key:      "feature.node.kubernetes.io/cpu-model.vendor_id",
+						Operator: corev1.NodeSelectorOpIn, Values: []string{"NVIDIA"},
+					},
+				},
+			},
+			{
+				MatchExpressions: []corev1.NodeSelectorRequirement{
+					{Key: "nvidia.com/gpu.present", Operator: corev1.NodeSelectorOpIn, Values: []string{"true"}},
+				},
+			},
+		}}},
+}
 
-// TestDevicePluginRuns checks that the device plugin runs on the nodes of the guides with Kubernetes 1.34, whose images set no label of
-// NVIDIA. Otherwise, capmgr would launch nodes that never offer GPUs.
+// TestDevicePluginRuns checks that the device plugin runs on the nodes of the guides with Kubernetes 1.34, whose images
+// set no label of NVIDIA. Otherwise, capmgr would launch nodes that never offer GPUs.
 func TestDevicePluginRuns(t *testing.T) {
 	terraform, err := os.ReadFile("eks/terraform/main.tf")
 	if err != nil {

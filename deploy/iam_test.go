@@ -54,8 +54,10 @@ func (s *statement) mutates() bool {
 // Only the launch policy allows to launch instances.
 func TestActionsByPolicy(t *testing.T) {
 	want := map[string][]string{
-		"eks/iam/scale-policy.json":  {"autoscaling:SetDesiredCapacity", "autoscaling:TerminateInstanceInAutoScalingGroup", "ec2:CreateTags"},
-		"eks/iam/launch-policy.json": {"autoscaling:LaunchInstances", "ec2:CreateFleet", "ec2:CreateTags", "ec2:RunInstances", "iam:PassRole"},
+		"eks/iam/scale-policy.json": {"autoscaling:SetDesiredCapacity",
+			"autoscaling:TerminateInstanceInAutoScalingGroup", "ec2:CreateTags"},
+		"eks/iam/launch-policy.json": {"autoscaling:LaunchInstances",
+			"ec2:CreateFleet", "ec2:CreateTags", "ec2:RunInstances", "iam:PassRole"},
 	}
 	for path, actions := range want {
 		var got []string
@@ -103,7 +105,8 @@ func awsCalls(t *testing.T) (calls []string) {
 			return true
 		}
 		for _, m := range methods.Methods.List {
-			input := m.Type.(*ast.FuncType).Params.List[1].Type.(*ast.StarExpr).X.(*ast.SelectorExpr) // such as ec2.CreateTagsInput
+			// such as ec2.CreateTagsInput
+			input := m.Type.(*ast.FuncType).Params.List[1].Type.(*ast.StarExpr).X.(*ast.SelectorExpr)
 			calls = append(calls, input.X.(*ast.Ident).Name+":"+m.Names[0].Name)
 		}
 		return false
@@ -126,13 +129,15 @@ func TestPoliciesDenyTaggingGroups(t *testing.T) {
 
 func TestTrustPolicy(t *testing.T) {
 	for _, s := range statements(t, "eks/iam/trust-policy.json") {
-		if !s.equals("OIDC_PROVIDER:sub", "system:serviceaccount:capmgr-system:capmgr") || !s.equals("OIDC_PROVIDER:aud", "sts.amazonaws.com") {
+		if !s.equals("OIDC_PROVIDER:sub", "system:serviceaccount:capmgr-system:capmgr") ||
+			!s.equals("OIDC_PROVIDER:aud", "sts.amazonaws.com") {
 			t.Errorf("%s is trusted under %v", s.Sid, s.Condition)
 		}
 	}
 	for _, s := range statements(t, "eks/iam/pod-identity-trust-policy.json") {
 		const tag = "aws:RequestTag/"
-		if !s.equals(tag+"eks-cluster-name", "CLUSTER_NAME") || !s.equals(tag+"kubernetes-namespace", "capmgr-system") || !s.equals(tag+"kubernetes-service-account", "capmgr") {
+		if !s.equals(tag+"eks-cluster-name", "CLUSTER_NAME") || !s.equals(tag+"kubernetes-namespace",
+			"capmgr-system") || !s.equals(tag+"kubernetes-service-account", "capmgr") {
 			t.Errorf("%s is trusted under %v with Pod Identity", s.Sid, s.Condition)
 		}
 	}

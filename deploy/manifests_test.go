@@ -105,7 +105,8 @@ func TestPriorityClasses(t *testing.T) {
 	for name, value := range want {
 		class := object[schedulingv1.PriorityClass](t, "PriorityClass", name)
 		if class.Value != value || class.GlobalDefault {
-			t.Errorf("PriorityClass %s has the value %d, want %d; global default: %t", name, class.Value, value, class.GlobalDefault)
+			t.Errorf("PriorityClass %s has the value %d, want %d; global default: %t",
+				name, class.Value, value, class.GlobalDefault)
 		}
 	}
 }
@@ -139,7 +140,8 @@ func TestDeployment(t *testing.T) {
 	if s := pod.SecurityContext; !*s.RunAsNonRoot || s.SeccompProfile.Type != "RuntimeDefault" {
 		t.Error("the pod violates the Pod Security Standard restricted")
 	}
-	if s := c.SecurityContext; *s.AllowPrivilegeEscalation || !*s.ReadOnlyRootFilesystem || s.Capabilities.Drop[0] != "ALL" {
+	s := c.SecurityContext
+	if *s.AllowPrivilegeEscalation || !*s.ReadOnlyRootFilesystem || s.Capabilities.Drop[0] != "ALL" {
 		t.Error("the container violates the Pod Security Standard restricted")
 	}
 }
@@ -182,7 +184,9 @@ func TestAutoscalerConfiguration(t *testing.T) {
 }
 
 func TestProvisioningRequestPermissions(t *testing.T) {
-	want := map[string][]string{"provisioningrequests": {"get", "create", "delete"}, "podtemplates": {"create", "delete"}, "pods": {"patch"}}
+	want := map[string][]string{
+		"provisioningrequests": {"get", "create", "delete"}, "podtemplates": {"create", "delete"}, "pods": {"patch"},
+	}
 	for _, rule := range object[rbacv1.ClusterRole](t, "ClusterRole", "capmgr-provisioning-requests").Rules {
 		for _, r := range rule.Resources {
 			if !slices.Equal(rule.Verbs, want[r]) {
@@ -200,11 +204,14 @@ func TestProvisioningRequestPermissions(t *testing.T) {
 func TestManagerPermissions(t *testing.T) {
 	write := map[string][]string{
 		"pods": {"delete"}, "pods/binding": {"create"}, "pods/eviction": {"create"}, "pods/status": {"patch"},
-		"rayclusters": {"patch"}, "rayclusters/status": {"patch"}, "rayservices/status": {"patch"}, "rayjobs": {"patch"}, "jobs": {"patch"}, "rayservices": {"patch"}, "nodes": {"patch"}, "events": {"create", "patch"},
+		"rayclusters": {"patch"}, "rayclusters/status": {"patch"}, "rayservices/status": {"patch"},
+		"rayjobs": {"patch"}, "jobs": {"patch"}, "rayservices": {"patch"},
+		"nodes": {"patch"}, "events": {"create", "patch"},
 		"capacityrequests": {"create", "delete"}, "capacityrequests/status": {"update"}, "queues/status": {"update"},
 		"persistentvolumes": {"update"}, "persistentvolumeclaims": {"update"},
 		"podgroups/status": {"patch"}, "capacitybuffers/status": {"patch"},
-		"resourceclaims": {"create", "update"}, "resourceclaims/status": {"update"}, "resourceclaims/binding": {"update"},
+		"resourceclaims": {"create", "update"}, "resourceclaims/status": {"update"},
+		"resourceclaims/binding": {"update"},
 	}
 	role := object[rbacv1.ClusterRole](t, "ClusterRole", "capmgr-manager-write")
 	for _, rule := range role.Rules {
@@ -221,7 +228,8 @@ func TestManagerPermissions(t *testing.T) {
 
 	role = object[rbacv1.ClusterRole](t, "ClusterRole", "capmgr-manager-read")
 	for _, rule := range role.Rules {
-		if !slices.Equal(rule.Verbs, []string{"list", "watch"}) && len(rule.Verbs) != 1 || !slices.Contains([]string{"list", "get"}, rule.Verbs[0]) {
+		if !slices.Equal(rule.Verbs, []string{"list", "watch"}) && len(rule.Verbs) != 1 ||
+			!slices.Contains([]string{"list", "get"}, rule.Verbs[0]) {
 			t.Errorf("%v: verbs %v, want list and watch, or one of list and get", rule.Resources, rule.Verbs)
 		}
 		for _, r := range rule.Resources {
@@ -245,42 +253,50 @@ func TestManagerPermissions(t *testing.T) {
 
 // The API server creates objects even if the webhook is not available, except for pods that share GPUs and name capmgr.
 func TestWebhookFailurePolicy(t *testing.T) {
-	c := object[admissionregistrationv1.MutatingWebhookConfiguration](t, "MutatingWebhookConfiguration", webhook.ConfigurationName)
+	c := object[admissionregistrationv1.MutatingWebhookConfiguration](t, "MutatingWebhookConfiguration",
+		webhook.ConfigurationName)
 	var paths []string
 	for _, w := range c.Webhooks {
 		policy := admissionregistrationv1.Ignore
 		if w.Name == "shared-gpus.capmgr.io" {
 			policy = admissionregistrationv1.Fail
 		}
-		if *w.FailurePolicy != policy || *w.TimeoutSeconds > 5 || *w.SideEffects != admissionregistrationv1.SideEffectClassNone {
+		if *w.FailurePolicy != policy || *w.TimeoutSeconds > 5 ||
+			*w.SideEffects != admissionregistrationv1.SideEffectClassNone {
 			t.Errorf("%s can block requests: %+v", w.Name, w)
 		}
 		except := w.NamespaceSelector.MatchExpressions[0]
 		for _, namespace := range []string{"capmgr-system", "kube-system"} {
-			if except.Key != "kubernetes.io/metadata.name" || except.Operator != metav1.LabelSelectorOpNotIn || !slices.Contains(except.Values, namespace) {
+			if except.Key != "kubernetes.io/metadata.name" ||
+				except.Operator != metav1.LabelSelectorOpNotIn || !slices.Contains(except.Values, namespace) {
 				t.Errorf("%s does not exclude the namespace %s", w.Name, namespace)
 			}
 		}
 		for _, r := range w.Rules {
-			if !slices.Equal(r.Operations, []admissionregistrationv1.OperationType{admissionregistrationv1.Create}) || slices.Contains(r.Resources, "*") {
+			if !slices.Equal(r.Operations, []admissionregistrationv1.OperationType{admissionregistrationv1.Create}) ||
+				slices.Contains(r.Resources, "*") {
 				t.Errorf("%s has the rule %+v", w.Name, r)
 			}
 		}
-		if s := w.ClientConfig.Service; s.Name != v1alpha1.DefaultWebhookService || s.Namespace != v1alpha1.DefaultLeaderElectionNamespace {
+		s := w.ClientConfig.Service
+		if s.Name != v1alpha1.DefaultWebhookService || s.Namespace != v1alpha1.DefaultLeaderElectionNamespace {
 			t.Errorf("%s has the service %+v", w.Name, s)
 		}
 		paths = append(paths, *w.ClientConfig.Service.Path)
 	}
-	want := []string{webhook.PodsPath, webhook.SharedGPUsPath, webhook.SharedGPUsPath, webhook.JobsPath, webhook.RayJobsPath}
+	want := []string{
+		webhook.PodsPath, webhook.SharedGPUsPath, webhook.SharedGPUsPath, webhook.JobsPath, webhook.RayJobsPath,
+	}
 	if !slices.Equal(paths, want) {
 		t.Errorf("paths %v", paths)
 	}
 }
 
-// TestCertificatePermissions: only the Job that makes the certificate may change the webhook configuration, and only that of
-// capmgr.
+// TestCertificatePermissions: only the Job that makes the certificate may change the webhook configuration, and only
+// that of capmgr.
 func TestCertificatePermissions(t *testing.T) {
-	rules := slices.Concat(object[rbacv1.Role](t, "Role", "capmgr-certificate").Rules, object[rbacv1.ClusterRole](t, "ClusterRole", "capmgr-certificate").Rules)
+	rules := slices.Concat(object[rbacv1.Role](t, "Role", "capmgr-certificate").Rules,
+		object[rbacv1.ClusterRole](t, "ClusterRole", "capmgr-certificate").Rules)
 	for _, rule := range rules {
 		if len(rule.ResourceNames) != 1 || slices.Contains(rule.Verbs, "create") {
 			t.Errorf("rule for more than one object: %+v", rule)
@@ -290,7 +306,8 @@ func TestCertificatePermissions(t *testing.T) {
 	if len(binding.Subjects) != 1 || binding.Subjects[0].Name != "capmgr-certificate" {
 		t.Errorf("the role capmgr-certificate is bound to %+v", binding.Subjects)
 	}
-	if manager := object[rbacv1.Role](t, "Role", webhook.SecretName); !slices.Equal(manager.Rules[0].Verbs, []string{"get"}) {
+	manager := object[rbacv1.Role](t, "Role", webhook.SecretName)
+	if !slices.Equal(manager.Rules[0].Verbs, []string{"get"}) {
 		t.Errorf("the manager may %v the certificate", manager.Rules[0].Verbs)
 	}
 }
@@ -318,16 +335,19 @@ func TestKindCloud(t *testing.T) {
 		t.Fatal(err)
 	}
 	if aws.ClusterName != config.AWS.ClusterName || len(aws.Groups) != len(config.NodeGroups) {
-		t.Fatalf("cluster %s with %d groups, want %s with %d", aws.ClusterName, len(aws.Groups), config.AWS.ClusterName, len(config.NodeGroups))
+		t.Fatalf("cluster %s with %d groups, want %s with %d",
+			aws.ClusterName, len(aws.Groups), config.AWS.ClusterName, len(config.NodeGroups))
 	}
 	for i, g := range config.NodeGroups {
 		if aws.Groups[i].Name != g.AWS.AutoScalingGroup || aws.Groups[i].Max != int(*g.MaxNodes) {
-			t.Errorf("group %s has a maximum of %d, want %s with %d", aws.Groups[i].Name, aws.Groups[i].Max, g.AWS.AutoScalingGroup, *g.MaxNodes)
+			t.Errorf("group %s has a maximum of %d, want %s with %d",
+				aws.Groups[i].Name, aws.Groups[i].Max, g.AWS.AutoScalingGroup, *g.MaxNodes)
 		}
 	}
 }
 
-// The webhook sets the scheduler name in all examples. With KubeRay's batch scheduler besides, KubeRay rejects RayJobs in K8sJobMode.
+// The webhook sets the scheduler name in all examples. With KubeRay's batch scheduler besides, KubeRay rejects RayJobs
+// in K8sJobMode.
 func TestWebhookSetsSchedulerName(t *testing.T) {
 	for _, path := range files(t, "config.yaml") {
 		config, err := config.Load(path)

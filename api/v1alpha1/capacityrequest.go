@@ -112,7 +112,8 @@ const (
 	BufferAPIVersion    = "autoscaling.x-k8s.io/v1beta1"
 )
 
-// KeepsWarm reports whether the nodes are minimum capacity of a queue or node group, or for a CapacityBuffer, and not for a gang.
+// KeepsWarm reports whether the nodes are minimum capacity of a queue or node group, or for a CapacityBuffer, and not
+// for a gang.
 func (g *GangReference) KeepsWarm() bool {
 	return g.Kind == QueueKind && g.APIVersion == QueueAPIVersion ||
 		g.Kind == NodeGroupKind && g.APIVersion == NodeGroupAPIVersion ||
@@ -254,8 +255,8 @@ type NodeStatus struct {
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
 
-	// LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance type
-	// in the same zone until a back-off ends, for any queue.
+	// LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance
+	// type in the same zone until a back-off ends, for any queue.
 	LaunchFailure *LaunchFailure `json:"launchFailure,omitempty"`
 
 	// Deprecated: Use launchFailure, which has the same value.

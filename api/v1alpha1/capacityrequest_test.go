@@ -41,7 +41,8 @@ func TestCapacityRequestRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, _, err := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer().Decode(data, nil, nil)
+	got, _, err := serializer.NewCodecFactory(scheme,
+		serializer.EnableStrict).UniversalDeserializer().Decode(data, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,9 +60,11 @@ func TestNodeTotals(t *testing.T) {
 		total int32
 		names string
 	}{
-		"None":   {},
-		"One":    {nodes: []NodeRequest{{NodeGroup: "a", Count: 3}}, total: 3, names: "a"},
-		"Sorted": {nodes: []NodeRequest{{NodeGroup: "b", Count: 1}, {NodeGroup: "a", Count: 2}}, total: 3, names: "a,b"},
+		"None": {},
+		"One":  {nodes: []NodeRequest{{NodeGroup: "a", Count: 3}}, total: 3, names: "a"},
+		"Sorted": {
+			nodes: []NodeRequest{{NodeGroup: "b", Count: 1}, {NodeGroup: "a", Count: 2}}, total: 3, names: "a,b",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := CapacityRequestSpec{Nodes: tc.nodes}

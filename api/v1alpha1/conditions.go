@@ -1,7 +1,7 @@
 package v1alpha1
 
-// Condition types of a CapacityRequest. Accepted, Provisioned and Ready become True in this order. Failed and Released are
-// final.
+// Condition types of a CapacityRequest. Accepted, Provisioned and Ready become True in this order. Failed and Released
+// are final.
 const (
 	// ConditionAccepted is True when the request is within all scaling limits.
 	ConditionAccepted = "Accepted"
@@ -18,11 +18,11 @@ const (
 
 // Condition types of Ray resources and PodGroups.
 const (
-	// ConditionScheduled, on a RayCluster, RayService or PodGroup, is True while the minimum number of pods of the gang is bound.
-	// Otherwise its reason and message say why not. StatusAnnotation has the details, except for PodGroups.
+	// ConditionScheduled, on a RayCluster, RayService or PodGroup, is True while the minimum number of pods of the gang
+	// is bound. Otherwise its reason and message say why not. StatusAnnotation has the details, except for PodGroups.
 	ConditionScheduled = "capmgr.io/Scheduled"
-	// ConditionFieldConflict, on a RayCluster, is True while another client writes the same fields as capmgr. capmgr does
-	// not write them in the meantime.
+	// ConditionFieldConflict, on a RayCluster, is True while another client writes the same fields as capmgr. capmgr
+	// does not write them in the meantime.
 	ConditionFieldConflict = "capmgr.io/FieldConflict"
 )
 

@@ -76,14 +76,14 @@ type CapacityManagerConfiguration struct {
 
 // Scheduling configures scheduling cycles.
 type Scheduling struct {
-	// MarkUnschedulable gives all waiting pods the condition PodScheduled with the reason Unschedulable, as kube-scheduler
-	// does. Cluster Autoscaler and Karpenter add nodes for such pods regardless of queues and limits, so set it only if
-	// neither runs in the cluster. Default: false.
+	// MarkUnschedulable gives all waiting pods the condition PodScheduled with the reason Unschedulable, as
+	// kube-scheduler does. Cluster Autoscaler and Karpenter add nodes for such pods regardless of queues and limits, so
+	// set it only if neither runs in the cluster. Default: false.
 	MarkUnschedulable bool `json:"markUnschedulable,omitempty"`
 
-	// WaitForConfigMaps keeps a pod pending until the ConfigMaps that it requires exist, as KAI Scheduler does. Otherwise
-	// the pod holds its GPUs while the kubelet waits for them. The chart then allows capmgr to list the ConfigMaps of all
-	// namespaces. Default: false.
+	// WaitForConfigMaps keeps a pod pending until the ConfigMaps that it requires exist, as KAI Scheduler does.
+	// Otherwise the pod holds its GPUs while the kubelet waits for them. The chart then allows capmgr to list the
+	// ConfigMaps of all namespaces. Default: false.
 	WaitForConfigMaps bool `json:"waitForConfigMaps,omitempty"`
 
 	// MaxEvictionsPerCycle is the number of pods that one cycle evicts at most. The evictions for one gang are not
@@ -176,8 +176,8 @@ type WebhookConfiguration struct {
 
 // GPUSharing configures pods that use a part of a GPU.
 type GPUSharing struct {
-	// RuntimeClassName is the RuntimeClass of NVIDIA's container runtime, such as nvidia. Pods that share a GPU get it if they have
-	// none. Default: none, for nodes on which this runtime is the default, such as those of EKS.
+	// RuntimeClassName is the RuntimeClass of NVIDIA's container runtime, such as nvidia. Pods that share a GPU get it
+	// if they have none. Default: none, for nodes on which this runtime is the default, such as those of EKS.
 	RuntimeClassName string `json:"runtimeClassName,omitempty"`
 }
 
@@ -195,16 +195,16 @@ type AWSConfiguration struct {
 	// Region is the AWS region, such as us-east-1. Default: AWS_REGION.
 	Region string `json:"region,omitempty"`
 
-	// Endpoint replaces the endpoints of all AWS services by one, for tests. VPC endpoints with private DNS names need no
-	// setting. Default: AWS_ENDPOINT_URL, or the public endpoints.
+	// Endpoint replaces the endpoints of all AWS services by one, for tests. VPC endpoints with private DNS names need
+	// no setting. Default: AWS_ENDPOINT_URL, or the public endpoints.
 	Endpoint string `json:"endpoint,omitempty"`
 
 	// ClusterName is the value of the tag capmgr.io/cluster on launched instances. The IAM policies in deploy/eks
 	// require it.
 	ClusterName string `json:"clusterName,omitempty"`
 
-	// InterruptionQueue is the name of the SQS queue to which EventBridge sends notices of interrupted instances. capmgr
-	// moves the pods of these instances to other nodes. Default: none.
+	// InterruptionQueue is the name of the SQS queue to which EventBridge sends notices of interrupted instances.
+	// capmgr moves the pods of these instances to other nodes. Default: none.
 	InterruptionQueue string `json:"interruptionQueue,omitempty"`
 
 	// EvictOnRebalanceRecommendation also moves the pods of spot instances that AWS only considers more likely to be

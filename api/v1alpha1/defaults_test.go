@@ -17,7 +17,10 @@ func TestSetDefaults(t *testing.T) {
 		Webhook: &v1alpha1.WebhookConfiguration{},
 		NodeGroups: []v1alpha1.NodeGroup{
 			{Provider: v1alpha1.ProviderAWS},
-			{Provider: v1alpha1.ProviderProvisioningRequest, ProvisioningRequest: &v1alpha1.ProvisioningRequestNodeGroup{}},
+			{
+				Provider:            v1alpha1.ProviderProvisioningRequest,
+				ProvisioningRequest: &v1alpha1.ProvisioningRequestNodeGroup{},
+			},
 		},
 		Queues: map[string]v1alpha1.QueueConfiguration{"team-a": {}},
 	}
@@ -25,9 +28,11 @@ func TestSetDefaults(t *testing.T) {
 		SchedulerNames:    []string{"capmgr", "kai-scheduler"},
 		LeaderElection:    v1alpha1.LeaderElection{Namespace: "capmgr-system", Name: "capmgr"},
 		CloudPollInterval: duration(10 * time.Second),
-		Scheduling:        v1alpha1.Scheduling{MaxEvictionsPerCycle: ptr.To[int32](256), CycleTimeout: duration(time.Second)},
-		Ray:               v1alpha1.RayConfiguration{QueryHeads: ptr.To(true)},
-		Webhook:           &v1alpha1.WebhookConfiguration{Port: 9443, Service: "capmgr-webhook"},
+		Scheduling: v1alpha1.Scheduling{
+			MaxEvictionsPerCycle: ptr.To[int32](256), CycleTimeout: duration(time.Second),
+		},
+		Ray:     v1alpha1.RayConfiguration{QueryHeads: ptr.To(true)},
+		Webhook: &v1alpha1.WebhookConfiguration{Port: 9443, Service: "capmgr-webhook"},
 		NodeGroups: []v1alpha1.NodeGroup{
 			{
 				Provider: v1alpha1.ProviderAWS, ScaleDownAfterIdle: duration(5 * time.Minute),

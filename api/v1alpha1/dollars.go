@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Dollars is an amount of US dollars, or a price in dollars per hour, in millionths of a dollar. Unlike a float64, it is
-// exact: the sum of prices does not depend on their order.
+// Dollars is an amount of US dollars, or a price in dollars per hour, in millionths of a dollar. Unlike a float64, it
+// is exact: the sum of prices does not depend on their order.
 //
 // In YAML and JSON it is a string or a number with at most six decimals, such as "12.50".
 type Dollars int64

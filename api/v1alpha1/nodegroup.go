@@ -30,9 +30,9 @@ type NodeGroup struct {
 	// the group is ready. The provider aws reads it from EC2.
 	Capacity *NodeCapacity `json:"capacity,omitempty"`
 
-	// Resources are the allocatable resources of one node beside CPU, memory, GPUs and pods, such as hugepages-2Mi. Used
-	// until a node of the group offers them. Default: with the provider aws, ephemeral-storage and vpc.amazonaws.com/efa
-	// as the launch template says.
+	// Resources are the allocatable resources of one node beside CPU, memory, GPUs and pods, such as hugepages-2Mi.
+	// Used until a node of the group offers them. Default: with the provider aws, ephemeral-storage and
+	// vpc.amazonaws.com/efa as the launch template says.
 	Resources corev1.ResourceList `json:"resources,omitempty"`
 
 	// InstanceType is the label node.kubernetes.io/instance-type of the nodes, such as g5.xlarge. Only with an external
@@ -78,8 +78,8 @@ type NodeGroup struct {
 	// 15m.
 	ProvisionTimeout *metav1.Duration `json:"provisionTimeout,omitempty"`
 
-	// AutoRepair replaces nodes on which capmgr-agent finds an unhealthy GPU, one of the node group at a time. Their pods are evicted.
-	// Only with the provider aws. Default: false; such a node is terminated when it is idle.
+	// AutoRepair replaces nodes on which capmgr-agent finds an unhealthy GPU, one of the node group at a time. Their
+	// pods are evicted. Only with the provider aws. Default: false; such a node is terminated when it is idle.
 	AutoRepair bool `json:"autoRepair,omitempty"`
 
 	// AllowSharedASG allows an Auto Scaling group that Cluster Autoscaler manages too. Both write the desired capacity
@@ -115,8 +115,8 @@ type ProvisioningRequestNodeGroup struct {
 	// best-effort-atomic-scale-up.autoscaling.x-k8s.io.
 	ClassName string `json:"className,omitempty"`
 
-	// NodeSelector selects the nodes of the group, and is the node selector of the ProvisioningRequest. Use a label that
-	// the kubelet cannot set, such as one with the prefix node-restriction.kubernetes.io/.
+	// NodeSelector selects the nodes of the group, and is the node selector of the ProvisioningRequest. Use a label
+	// that the kubelet cannot set, such as one with the prefix node-restriction.kubernetes.io/.
 	NodeSelector map[string]string `json:"nodeSelector"`
 
 	// Parameters are spec.parameters of the ProvisioningRequest: at most 100, with at most 255 characters each.
@@ -146,7 +146,8 @@ func (g *NodeGroup) External() bool {
 	return g.Provider == ProviderProvisioningRequest || g.Provider == ProviderUnschedulablePods
 }
 
-// NodeSelector returns the labels that select the nodes of a group with an external autoscaler, and nil for other groups.
+// NodeSelector returns the labels that select the nodes of a group with an external autoscaler, and nil for other
+// groups.
 func (g *NodeGroup) NodeSelector() map[string]string {
 	switch {
 	case g.Provider == ProviderProvisioningRequest && g.ProvisioningRequest != nil:

@@ -18,7 +18,8 @@ func ParseConfig(data []byte) (config *Config, warnings []string, err error) {
 	if err := d.Document(data, config); err != nil {
 		detail := err.Error()
 		if errors.Is(err, decode.ErrNoFields) {
-			detail += fmt.Sprintf("; start with apiVersion: %s and kind: %s", ConfigurationAPIVersion, ConfigurationKind)
+			detail += fmt.Sprintf("; start with apiVersion: %s and kind: %s",
+				ConfigurationAPIVersion, ConfigurationKind)
 		}
 		return nil, nil, &InvalidError{field.ErrorList{{Type: field.ErrorTypeInvalid, Detail: detail}}}
 	}

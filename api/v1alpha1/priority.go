@@ -1,7 +1,7 @@
 package v1alpha1
 
-// Names and values of the PriorityClasses in deploy/chart. They are those of KAI Scheduler, so that manifests written for
-// it keep their priority.
+// Names and values of the PriorityClasses in deploy/chart. They are those of KAI Scheduler, so that manifests written
+// for it keep their priority.
 const (
 	// PriorityClassTrain is for training, and the default for Ray workloads.
 	PriorityClassTrain = "train"

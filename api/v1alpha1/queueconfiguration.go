@@ -35,11 +35,12 @@ type QueueConfiguration struct {
 	DisruptionBudgetTimeout *metav1.Duration `json:"disruptionBudgetTimeout,omitempty"`
 
 	// ReclaimWaitFactor protects workloads of the queue from gangs that are owed a fair share and not a quota. Such a
-	// gang stops them only after it has lost this many times as much GPU time by waiting as they lose by starting again.
-	// With 0, it does so at once, as in KAI Scheduler. Default: inherited.
+	// gang stops them only after it has lost this many times as much GPU time by waiting as they lose by starting
+	// again. With 0, it does so at once, as in KAI Scheduler. Default: inherited.
 	ReclaimWaitFactor *int32 `json:"reclaimWaitFactor,omitempty"`
 
-	// ReclaimTimeout is how long a gang waits at most because of the reclaimWaitFactor of this queue. Default: inherited.
+	// ReclaimTimeout is how long a gang waits at most because of the reclaimWaitFactor of this queue. Default:
+	// inherited.
 	ReclaimTimeout *metav1.Duration `json:"reclaimTimeout,omitempty"`
 
 	// ReserveAfter is how long the first gang of the queue waits before capmgr reserves free capacity for it.
@@ -74,15 +75,15 @@ type Scaling struct {
 	// limit.
 	MaxNewNodesPerHour *int32 `json:"maxNewNodesPerHour,omitempty"`
 
-	// NodeGroups are the node groups that may be scaled up for the queue, in order of preference. Those of its ancestors
-	// restrict them. Default: inherited, or all node groups by price per GPU.
+	// NodeGroups are the node groups that may be scaled up for the queue, in order of preference. Those of its
+	// ancestors restrict them. Default: inherited, or all node groups by price per GPU.
 	NodeGroups []string `json:"nodeGroups,omitempty"`
 
 	// Deprecated: Use NodeGroups.
 	Ladder []string `json:"ladder,omitempty" renamedTo:"nodeGroups"`
 
-	// PreemptionDelay is how long preemptible workloads wait for new nodes before they preempt or reclaim. It starts again when
-	// nodes are launched for them. Default: inherited, or 0s.
+	// PreemptionDelay is how long preemptible workloads wait for new nodes before they preempt or reclaim. It starts
+	// again when nodes are launched for them. Default: inherited, or 0s.
 	PreemptionDelay *metav1.Duration `json:"preemptionDelay,omitempty"`
 
 	// Deprecated: Use PreemptionDelay.

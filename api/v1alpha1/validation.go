@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// Validate returns all errors of a configuration with defaults. The Detail of each error says what is wrong and how to fix
-// it.
+// Validate returns all errors of a configuration with defaults. The Detail of each error says what is wrong and how to
+// fix it.
 func Validate(c *CapacityManagerConfiguration) field.ErrorList {
 	v := &validator{config: c}
 	v.constant(field.NewPath("apiVersion"), c.APIVersion, ConfigurationAPIVersion)
@@ -110,7 +110,11 @@ func (v *validator) rayTLS(path *field.Path) {
 	if t == nil {
 		return
 	}
-	for _, f := range []struct{ name, file string }{{"caFile", t.CAFile}, {"certFile", t.CertFile}, {"keyFile", t.KeyFile}} {
+	for _, f := range []struct{ name, file string }{
+		{"caFile", t.CAFile},
+		{"certFile", t.CertFile},
+		{"keyFile", t.KeyFile},
+	} {
 		if f.file == "" {
 			v.required(path.Child(f.name), "add the path of a PEM file")
 		}
@@ -138,10 +142,13 @@ func (v *validator) aws(path *field.Path) {
 	aws := v.config.AWS
 	if aws.InterruptionQueue != "" && !queueName.MatchString(aws.InterruptionQueue) {
 		v.invalid(path.Child("interruptionQueue"), aws.InterruptionQueue,
-			"must be the name of an SQS queue, not its URL or ARN: at most 80 letters, digits, '-' and '_'; got %q", aws.InterruptionQueue)
+			"must be the name of an SQS queue, not its URL or ARN: at most 80 letters, digits, '-' and '_'; got %q",
+			aws.InterruptionQueue)
 	}
-	if aws.InterruptionQueue != "" && !slices.ContainsFunc(v.config.NodeGroups, func(g NodeGroup) bool { return g.Provider == ProviderAWS }) {
-		v.invalid(path.Child("interruptionQueue"), aws.InterruptionQueue, "needs a node group with the provider aws; remove it, or add one")
+	if aws.InterruptionQueue != "" &&
+		!slices.ContainsFunc(v.config.NodeGroups, func(g NodeGroup) bool { return g.Provider == ProviderAWS }) {
+		v.invalid(path.Child("interruptionQueue"), aws.InterruptionQueue,
+			"needs a node group with the provider aws; remove it, or add one")
 	}
 	if aws.Endpoint == "" {
 		return
@@ -174,7 +181,8 @@ func (v *validator) constant(path *field.Path, got, want string) {
 // objectName requires a valid name of a Kubernetes object.
 func (v *validator) objectName(name string, path *field.Path) {
 	if len(validation.IsDNS1123Subdomain(name)) > 0 {
-		v.invalid(path, name, "must be a name of lower case letters, digits, '-' and '.', with at most 253 characters; got %q", name)
+		v.invalid(path, name, "must be a name of lower case letters, digits, '-' and '.', "+
+			"with at most 253 characters; got %q", name)
 	}
 }
 

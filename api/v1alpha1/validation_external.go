@@ -66,14 +66,16 @@ func (v *validator) externalGroup(index int, path *field.Path) {
 func (v *validator) unsupported(g *NodeGroup, path *field.Path, set map[string]bool) {
 	for _, name := range sortedKeys(set) {
 		if set[name] {
-			v.errs = append(v.errs, field.Forbidden(path.Child(name), "not supported by the provider "+string(g.Provider)+"; remove it"))
+			v.errs = append(v.errs,
+				field.Forbidden(path.Child(name), "not supported by the provider "+string(g.Provider)+"; remove it"))
 		}
 	}
 }
 
 func (v *validator) capacity(c *NodeCapacity, path *field.Path) {
 	if c == nil {
-		v.required(path, "add the allocatable capacity of one node, such as {cpu: 3920m, memory: 14162Mi, gpus: 1, pods: 58}")
+		v.required(path, "add the allocatable capacity of one node, such as {cpu: 3920m, memory: 14162Mi, gpus: "+
+			"1, pods: 58}")
 		return
 	}
 	v.quantity(c.CPU, maxCPU, path.Child("cpu"))
@@ -90,13 +92,15 @@ func (v *validator) quantity(q, limit resource.Quantity, path *field.Path) {
 
 func (v *validator) provisioningRequest(p *ProvisioningRequestNodeGroup, path *field.Path) {
 	if strings.HasPrefix(p.ClassName, checkCapacity) {
-		v.invalid(path.Child("className"), p.ClassName, "%s does not add nodes; use %s", p.ClassName, BestEffortAtomicClass)
+		v.invalid(path.Child("className"), p.ClassName, "%s does not add nodes; use %s",
+			p.ClassName, BestEffortAtomicClass)
 	} else {
 		v.objectName(p.ClassName, path.Child("className"))
 	}
 	parameters := path.Child("parameters")
 	if len(p.Parameters) > maxParameters {
-		v.invalid(parameters, len(p.Parameters), "must have at most %d entries; got %d", maxParameters, len(p.Parameters))
+		v.invalid(parameters, len(p.Parameters), "must have at most %d entries; got %d",
+			maxParameters, len(p.Parameters))
 	}
 	for _, key := range sortedKeys(p.Parameters) {
 		if n := len(p.Parameters[key]); n > maxParameter {
@@ -127,7 +131,8 @@ func (v *validator) nodeSelector(index int, path *field.Path) {
 		if i > index && selects(other.NodeSelector(), g) {
 			continue // both select the same nodes, which is reported once, for the second group
 		}
-		v.invalid(path, selector, "also selects the nodes of the node group %s; add a label that those do not have", other.Name)
+		v.invalid(path, selector, "also selects the nodes of the node group %s; add a label that those do not have",
+			other.Name)
 	}
 }
 

@@ -51,7 +51,8 @@ func (v *validator) groupName(name string, path *field.Path, seen map[string]*fi
 		return
 	}
 	if len(name) > maxGroupName || len(validation.IsDNS1123Subdomain(name)) > 0 {
-		v.invalid(path, name, "must be a name of lower case letters, digits, '-' and '.', with at most %d characters; got %q", maxGroupName, name)
+		v.invalid(path, name, "must be a name of lower case letters, digits, '-' and '.', "+
+			"with at most %d characters; got %q", maxGroupName, name)
 	}
 	v.first(path, name, seen)
 }
@@ -70,7 +71,8 @@ func (v *validator) autoScalingGroup(g *AWSNodeGroup, path *field.Path, seen map
 	case g == nil || g.AutoScalingGroup == "":
 		v.required(path, "add the name of the EC2 Auto Scaling group")
 	case len(g.AutoScalingGroup) > maxASGName:
-		v.invalid(path, g.AutoScalingGroup, "must have at most %d characters; got %d", maxASGName, len(g.AutoScalingGroup))
+		v.invalid(path, g.AutoScalingGroup, "must have at most %d characters; got %d",
+			maxASGName, len(g.AutoScalingGroup))
 	default:
 		v.first(path, g.AutoScalingGroup, seen)
 	}
@@ -95,7 +97,8 @@ func (v *validator) bootTimes(g *NodeGroup, path *field.Path) {
 		return
 	}
 	if boot, timeout := g.ExpectedBootTime.Duration, g.ProvisionTimeout.Duration; 0 < timeout && timeout <= boot {
-		v.invalid(path.Child("provisionTimeout"), timeout.String(), "must be longer than expectedBootTime, %s; got %s", boot, timeout)
+		v.invalid(path.Child("provisionTimeout"), timeout.String(), "must be longer than expectedBootTime, %s; got %s",
+			boot, timeout)
 	}
 }
 
@@ -117,7 +120,8 @@ func (v *validator) nodeResources(resources corev1.ResourceList, path *field.Pat
 	for _, name := range slices.Sorted(maps.Keys(resources)) {
 		amount, at := resources[name], path.Key(string(name))
 		switch {
-		case name == corev1.ResourceCPU, name == corev1.ResourceMemory, name == corev1.ResourcePods, name == GPUResource:
+		case name == corev1.ResourceCPU, name == corev1.ResourceMemory,
+			name == corev1.ResourcePods, name == GPUResource:
 			v.invalid(at, name, "follows from the instance type or from capacity: remove it")
 		case len(validation.IsQualifiedName(string(name))) > 0:
 			v.invalid(at, name, "must be the name of a resource, such as hugepages-2Mi; got %q", name)
@@ -128,12 +132,14 @@ func (v *validator) nodeResources(resources corev1.ResourceList, path *field.Pat
 }
 
 var taintEffects = []string{
-	string(corev1.TaintEffectNoSchedule), string(corev1.TaintEffectPreferNoSchedule), string(corev1.TaintEffectNoExecute),
+	string(corev1.TaintEffectNoSchedule), string(corev1.TaintEffectPreferNoSchedule),
+	string(corev1.TaintEffectNoExecute),
 }
 
 func (v *validator) taint(taint corev1.Taint, path *field.Path) {
 	v.label(taint.Key, taint.Value, path)
 	if !slices.Contains(taintEffects, string(taint.Effect)) {
-		v.invalid(path.Child("effect"), taint.Effect, "must be one of %s; got %q", strings.Join(taintEffects, ", "), taint.Effect)
+		v.invalid(path.Child("effect"), taint.Effect, "must be one of %s; got %q",
+			strings.Join(taintEffects, ", "), taint.Effect)
 	}
 }

@@ -15,7 +15,8 @@ func (v *validator) queueDefaults(path *field.Path) {
 	v.scaling(s, path)
 	v.reclaim(v.config.Defaults.ReclaimWaitFactor, v.config.Defaults.ReclaimTimeout, path.Root())
 	if s != nil && s.MinGPUs > 0 {
-		v.invalid(path.Child("minGPUs"), s.MinGPUs, "not allowed in defaults, because it would apply to every queue; set it in queues")
+		v.invalid(path.Child("minGPUs"), s.MinGPUs,
+			"not allowed in defaults, because it would apply to every queue; set it in queues")
 	}
 }
 

@@ -50,13 +50,19 @@ func TestValidate(t *testing.T) {
 			"apiVersion: config.capmgr.io/v2\nkind: CapacityManagerConfiguration\n",
 			`apiVersion: must be config.capmgr.io/v1alpha1; got "config.capmgr.io/v2"`,
 		},
-		"NoEvictions":   {header + "scheduling: {maxEvictionsPerCycle: 0}\n", "scheduling.maxEvictionsPerCycle: must be at least 1; got 0"},
-		"Consolidation": {header + "scheduling: {consolidation: {}}\n", "scheduling.consolidation.minNodeHourlyCost: must be more than 0; omit consolidation to disable it"},
-		"CycleTimeout":  {header + "scheduling: {cycleTimeout: 0s}\n", "scheduling.cycleTimeout: must be longer than 0s; got 0s; omit it for the default"},
-		"PollInterval":  {header + "cloudPollInterval: 0s\n", "cloudPollInterval: must be longer than 0s; got 0s; omit it for the default"},
-		"RayTLS":        {header + "ray: {tls: {caFile: /ca.pem, certFile: /cert.pem}}\n", "ray.tls.keyFile: required; add the path of a PEM file"},
-		"WebhookPort":   {header + "webhook: {port: 70000}\n", "webhook.port: must be from 1 to 65535; got 70000"},
-		"WebhookHost":   {header + "webhook: {hosts: [\"https://x\"]}\n", `webhook.hosts[0]: must be a DNS name or an IP address; got "https://x"`},
+		"NoEvictions": {header + "scheduling: {maxEvictionsPerCycle: 0}\n",
+			"scheduling.maxEvictionsPerCycle: must be at least 1; got 0"},
+		"Consolidation": {header + "scheduling: {consolidation: {}}\n",
+			"scheduling.consolidation.minNodeHourlyCost: must be more than 0; omit consolidation to disable it"},
+		"CycleTimeout": {header + "scheduling: {cycleTimeout: 0s}\n",
+			"scheduling.cycleTimeout: must be longer than 0s; got 0s; omit it for the default"},
+		"PollInterval": {header + "cloudPollInterval: 0s\n",
+			"cloudPollInterval: must be longer than 0s; got 0s; omit it for the default"},
+		"RayTLS": {header + "ray: {tls: {caFile: /ca.pem, certFile: /cert.pem}}\n",
+			"ray.tls.keyFile: required; add the path of a PEM file"},
+		"WebhookPort": {header + "webhook: {port: 70000}\n", "webhook.port: must be from 1 to 65535; got 70000"},
+		"WebhookHost": {header + "webhook: {hosts: [\"https://x\"]}\n",
+			`webhook.hosts[0]: must be a DNS name or an IP address; got "https://x"`},
 		"NodeResources": {
 			group + "  resources: {cpu: 1, hugepages-2Mi: -1}\n",
 			"nodeGroups[0].resources[cpu]: follows from the instance type or from capacity: remove it\n" +
@@ -70,9 +76,12 @@ func TestValidate(t *testing.T) {
 			group + "aws: {interruptionQueue: \"https://sqs.us-east-1.amazonaws.com/1/capmgr\"}\n",
 			`aws.interruptionQueue: must be the name of an SQS queue, not its URL or ARN: at most 80 letters, digits, '-' and '_'; got "https://sqs.us-east-1.amazonaws.com/1/capmgr"`,
 		},
-		"QueueWithoutNodeGroup": {header + "aws: {interruptionQueue: capmgr}\n", "aws.interruptionQueue: needs a node group with the provider aws; remove it, or add one"},
-		"KubeScheduler":         {header + "schedulerNames: [default-scheduler]\n", "schedulerNames[0]: default-scheduler is kube-scheduler; use another name"},
-		"NoSchedulerName":       {header + "schedulerNames: []\n", "schedulerNames: required; add at least one name, or omit the field for capmgr and kai-scheduler"},
+		"QueueWithoutNodeGroup": {header + "aws: {interruptionQueue: capmgr}\n",
+			"aws.interruptionQueue: needs a node group with the provider aws; remove it, or add one"},
+		"KubeScheduler": {header + "schedulerNames: [default-scheduler]\n",
+			"schedulerNames[0]: default-scheduler is kube-scheduler; use another name"},
+		"NoSchedulerName": {header + "schedulerNames: []\n",
+			"schedulerNames: required; add at least one name, or omit the field for capmgr and kai-scheduler"},
 		"LimitBelowMinNodes": {
 			group + "  minNodes: 3\nlimits: {maxNodes: 2}\n",
 			"limits.maxNodes: must be at least the sum of minNodes of all node groups, 3; got 2",
@@ -82,8 +91,10 @@ func TestValidate(t *testing.T) {
 			"limits.maxHourlyCost: must be at least the cost of minNodes of all node groups, 3.018; got 3.00",
 		},
 
-		"ScaleDownAfterIdle": {group + "  scaleDownAfterIdle: 0s\n", "nodeGroups[0].scaleDownAfterIdle: must be longer than 0s; got 0s; omit it for the default"},
-		"ProvisionTimeout":   {group + "  provisionTimeout: 3m\n", "nodeGroups[0].provisionTimeout: must be longer than expectedBootTime, 4m0s; got 3m0s"},
+		"ScaleDownAfterIdle": {group + "  scaleDownAfterIdle: 0s\n",
+			"nodeGroups[0].scaleDownAfterIdle: must be longer than 0s; got 0s; omit it for the default"},
+		"ProvisionTimeout": {group + "  provisionTimeout: 3m\n",
+			"nodeGroups[0].provisionTimeout: must be longer than expectedBootTime, 4m0s; got 3m0s"},
 		"UnknownProvider": {
 			strings.Replace(group, "provider: aws", "provider: gcp", 1),
 			`nodeGroups[0].provider: must be one of aws, provisioning-request, unschedulable-pods; got "gcp"`,
@@ -97,10 +108,13 @@ func TestValidate(t *testing.T) {
 			header + "nodeGroups: [{name: a, provider: aws, maxNodes: 1}]\n",
 			"nodeGroups[0].aws.autoScalingGroup: required; add the name of the EC2 Auto Scaling group",
 		},
-		"MinAboveMax":      {group + "  minNodes: 17\n", "nodeGroups[0].minNodes: must be at most maxNodes, 16; got 17"},
-		"NegativeMaxNodes": {strings.Replace(group, "16", "-1", 1), "nodeGroups[0].maxNodes: must be from 0 to 100000; got -1"},
+		"MinAboveMax": {group + "  minNodes: 17\n",
+			"nodeGroups[0].minNodes: must be at most maxNodes, 16; got 17"},
+		"NegativeMaxNodes": {strings.Replace(group, "16", "-1", 1),
+			"nodeGroups[0].maxNodes: must be from 0 to 100000; got -1"},
 		"DuplicateGroup": {
-			group + "- {name: g5-xlarge-a, provider: aws, aws: {autoScalingGroup: ray-g5-xlarge-us-east-1a}, maxNodes: 1}\n",
+			group + "- {name: g5-xlarge-a, provider: aws, aws: {autoScalingGroup: " +
+				"ray-g5-xlarge-us-east-1a}, maxNodes: 1}\n",
 			`nodeGroups[1].name: duplicate of nodeGroups[0].name, "g5-xlarge-a"; remove one of them` + "\n" +
 				`nodeGroups[1].aws.autoScalingGroup: duplicate of nodeGroups[0].aws.autoScalingGroup, "ray-g5-xlarge-us-east-1a"; remove one of them`,
 		},
@@ -109,7 +123,8 @@ func TestValidate(t *testing.T) {
 			`nodeGroups[0].taints[0].effect: must be one of NoSchedule, PreferNoSchedule, NoExecute; got ""`,
 		},
 		"ExternalFields": {
-			group + "  capacity: {cpu: 4, memory: 16Gi, pods: 58}\n  instanceType: g5.xlarge\n  unschedulablePods: {nodeSelector: {a: b}}\n",
+			group + "  capacity: {cpu: 4, memory: 16Gi, pods: 58}\n  instanceType: g5.xlarge\n" +
+				"  unschedulablePods: {nodeSelector: {a: b}}\n",
 			"nodeGroups[0].capacity: not supported by the provider aws; remove it\n" +
 				"nodeGroups[0].instanceType: not supported by the provider aws; remove it\n" +
 				"nodeGroups[0].unschedulablePods: not supported by the provider aws; remove it",
@@ -119,9 +134,12 @@ func TestValidate(t *testing.T) {
 			header + "queues: {Team_A: {}}\n",
 			`queues.Team_A: must be a name of lower case letters, digits, '-' and '.', with at most 253 characters; got "Team_A"`,
 		},
-		"Admission":           {queue("admission: Later"), `queues.team-a.admission: must be SuspendUntilAdmitted or Immediate; got "Later"`},
-		"ReserveWithoutFor":   {queue("reserveAfter: 1h"), "queues.team-a.reserveFor: required; add how long to reserve capacity, or omit reserveAfter"},
-		"ReserveWithoutAfter": {queue("reserveFor: 15m"), "queues.team-a.reserveAfter: required; add how long the gang waits before capacity is reserved, or omit reserveFor"},
+		"Admission": {queue("admission: Later"),
+			`queues.team-a.admission: must be SuspendUntilAdmitted or Immediate; got "Later"`},
+		"ReserveWithoutFor": {queue("reserveAfter: 1h"),
+			"queues.team-a.reserveFor: required; add how long to reserve capacity, or omit reserveAfter"},
+		"ReserveWithoutAfter": {queue("reserveFor: 15m"), "queues.team-a.reserveAfter: required; " +
+			"add how long the gang waits before capacity is reserved, or omit reserveFor"},
 		"ReserveZero": {
 			queue("reserveAfter: 0s, reserveFor: -1m"),
 			"queues.team-a.reserveAfter: must be longer than 0s; got 0s; omit it for the default\n" +
@@ -144,13 +162,17 @@ func TestValidate(t *testing.T) {
 			"queues.team-a.scaling.minGPUs: must be 0 or more; got -1\n" +
 				"queues.team-a.scaling.maxGPUs: must be 0 or more; got -1; omit it for no limit",
 		},
-		"MinGPUsAboveMax": {queue("scaling: {minGPUs: 1, maxGPUs: 0}"), "queues.team-a.scaling.minGPUs: must be at most maxGPUs, 0; got 1"},
+		"MinGPUsAboveMax": {queue("scaling: {minGPUs: 1, maxGPUs: 0}"),
+			"queues.team-a.scaling.minGPUs: must be at most maxGPUs, 0; got 1"},
 		"DefaultMinGPUs": {
 			header + "defaults: {scaling: {minGPUs: 1}}\n",
-			"defaults.scaling.minGPUs: not allowed in defaults, because it would apply to every queue; set it in queues",
+			"defaults.scaling.minGPUs: not allowed in defaults, because it would apply to every queue; " +
+				"set it in queues",
 		},
-		"PreemptionDelay":   {queue("scaling: {preemptionDelay: -1s}"), "queues.team-a.scaling.preemptionDelay: must be 0s or longer; got -1s"},
-		"ReclaimWaitFactor": {queue("reclaimWaitFactor: -1"), "queues.team-a.reclaimWaitFactor: must be 0 or more; got -1"},
+		"PreemptionDelay": {queue("scaling: {preemptionDelay: -1s}"),
+			"queues.team-a.scaling.preemptionDelay: must be 0s or longer; got -1s"},
+		"ReclaimWaitFactor": {queue("reclaimWaitFactor: -1"),
+			"queues.team-a.reclaimWaitFactor: must be 0 or more; got -1"},
 	} {
 		t.Run(name, func(t *testing.T) { wantError(t, tc.in, tc.want) })
 	}
@@ -174,7 +196,8 @@ func TestValidateExternalNodeGroups(t *testing.T) {
 		},
 		"NoCapacity": {
 			replace("  capacity: {cpu: 3920m, memory: 14162Mi, gpus: 1, pods: 58}\n", ""),
-			"nodeGroups[0].capacity: required; add the allocatable capacity of one node, such as {cpu: 3920m, memory: 14162Mi, gpus: 1, pods: 58}",
+			"nodeGroups[0].capacity: required; add the allocatable capacity of one node, such as {cpu: " +
+				"3920m, memory: 14162Mi, gpus: 1, pods: 58}",
 		},
 		"CapacityOutOfRange": {
 			replace("cpu: 3920m, memory: 14162Mi, gpus: 1, pods: 58", "cpu: 0, memory: 2Pi, gpus: -1"),
@@ -183,7 +206,8 @@ func TestValidateExternalNodeGroups(t *testing.T) {
 				"nodeGroups[0].capacity.gpus: must be from 0 to 1024; got -1\n" +
 				"nodeGroups[0].capacity.pods: must be from 1 to 10000; got 0",
 		},
-		"NoPrice": {replace("  hourlyPrice: \"1.006\"\n", ""), `nodeGroups[0].hourlyPrice: required; add the price of one node, such as "1.006"`},
+		"NoPrice": {replace("  hourlyPrice: \"1.006\"\n", ""),
+			`nodeGroups[0].hourlyPrice: required; add the price of one node, such as "1.006"`},
 		"CheckCapacity": {
 			replace("provisioningRequest: {", "provisioningRequest: {className: check-capacity.autoscaling.x-k8s.io, "),
 			"nodeGroups[0].provisioningRequest.className: check-capacity.autoscaling.x-k8s.io does not add nodes; " +
@@ -195,11 +219,13 @@ func TestValidateExternalNodeGroups(t *testing.T) {
 				`with at most 253 characters; got "Queued"`,
 		},
 		"LongParameter": {
-			replace("provisioningRequest: {", "provisioningRequest: {parameters: {note: "+strings.Repeat("x", 256)+"}, "),
+			replace("provisioningRequest: {",
+				"provisioningRequest: {parameters: {note: "+strings.Repeat("x", 256)+"}, "),
 			"nodeGroups[0].provisioningRequest.parameters[note]: must have at most 255 characters; got 256",
 		},
 		"AWSFields": {
-			external + "  minNodes: 1\n  scaleDownAfterIdle: 5m\n  allowSharedASG: true\n  aws: {autoScalingGroup: a}\n",
+			external + "  minNodes: 1\n  scaleDownAfterIdle: 5m\n  allowSharedASG: true\n" +
+				"  aws: {autoScalingGroup: a}\n",
 			"nodeGroups[1].allowSharedASG: not supported by the provider unschedulable-pods; remove it\n" +
 				"nodeGroups[1].aws: not supported by the provider unschedulable-pods; remove it\n" +
 				"nodeGroups[1].minNodes: not supported by the provider unschedulable-pods; remove it\n" +
@@ -221,7 +247,8 @@ func TestValidateExternalNodeGroups(t *testing.T) {
 		},
 		"MinGPUs": {
 			external + "queues: {team-a: {scaling: {minGPUs: 1}}}\n",
-			"queues.team-a.scaling.minGPUs: requires a node group with the provider aws, because external autoscalers remove idle nodes",
+			"queues.team-a.scaling.minGPUs: " +
+				"requires a node group with the provider aws, because external autoscalers remove idle nodes",
 		},
 	} {
 		t.Run(name, func(t *testing.T) { wantError(t, tc.in, tc.want) })

@@ -16,11 +16,15 @@ import (
 // run runs the agent with the flags of the command line until the context ends.
 func run(ctx context.Context) error {
 	var gpus fakeGPUs
-	flag.IntVar(&gpus.count, "fake-gpus", 0, "number of GPUs that do not exist to announce to the kubelet; 0 reports the real ones")
+	flag.IntVar(&gpus.count, "fake-gpus", 0,
+		"number of GPUs that do not exist to announce to the kubelet; 0 reports the real ones")
 	flag.StringVar(&gpus.product, "fake-product", "NVIDIA-A10G", "model of the fake GPUs, which is part of their UUIDs")
-	flag.StringVar(&gpus.healthFile, "fake-health", "", "file with the UUIDs of unhealthy fake GPUs, one per line; it may be created and changed later")
-	dir := flag.String("device-plugin-dir", api.DevicePluginPath, "directory with the sockets of the kubelet and its device plugins, for fake GPUs")
-	node := flag.String("node-name", os.Getenv("NODE_NAME"), "name of the node, on whose GPUNode the GPUs are reported; fake ones are not if it is empty")
+	flag.StringVar(&gpus.healthFile, "fake-health", "",
+		"file with the UUIDs of unhealthy fake GPUs, one per line; it may be created and changed later")
+	dir := flag.String("device-plugin-dir", api.DevicePluginPath,
+		"directory with the sockets of the kubelet and its device plugins, for fake GPUs")
+	node := flag.String("node-name", os.Getenv("NODE_NAME"),
+		"name of the node, on whose GPUNode the GPUs are reported; fake ones are not if it is empty")
 	kubeconfig := flag.String("kubeconfig", "", "kubeconfig file (default: KUBECONFIG, or the pod's service account)")
 	proc := flag.String("proc", "/proc", "directory with the processes of the node")
 	flag.Parse()

@@ -70,7 +70,11 @@ func (f *fakeGPUs) list(unhealthy []string) (gpus []deviceplugin.GPU) {
 	for k := range f.count {
 		uuid := fmt.Sprintf("GPU-%s-%d", f.product, k)
 		gpus = append(gpus, deviceplugin.GPU{
-			UUID: uuid, Healthy: !slices.Contains(unhealthy, uuid), HostPath: "/dev/null", ContainerPath: fmt.Sprintf("/dev/nvidia%d", k)})
+			UUID:          uuid,
+			Healthy:       !slices.Contains(unhealthy, uuid),
+			HostPath:      "/dev/null",
+			ContainerPath: fmt.Sprintf("/dev/nvidia%d", k),
+		})
 	}
 	return gpus
 }
@@ -78,7 +82,11 @@ func (f *fakeGPUs) list(unhealthy []string) (gpus []deviceplugin.GPU) {
 // reportOf returns the report about the GPUs.
 func (f *fakeGPUs) reportOf(list []deviceplugin.GPU) (report v1alpha1.GPUNodeReport) {
 	for _, g := range list {
-		gpu := v1alpha1.GPU{UUID: g.UUID, Model: f.product, Memory: *resource.NewQuantity(fakeMemory, resource.BinarySI)}
+		gpu := v1alpha1.GPU{
+			UUID:   g.UUID,
+			Model:  f.product,
+			Memory: *resource.NewQuantity(fakeMemory, resource.BinarySI),
+		}
 		if !g.Healthy {
 			gpu.Problem = "listed in " + f.healthFile
 			report.Problem = cmp.Or(report.Problem, gpu.Problem)

@@ -1,5 +1,5 @@
-// Command capmgr-agent runs on GPU nodes. It reports their GPUs on a GPUNode: which there are, which are unhealthy, and which pods use
-// them.
+// Command capmgr-agent runs on GPU nodes. It reports their GPUs on a GPUNode: which there are, which are unhealthy, and
+// which pods use them.
 //
 // On nodes without GPUs, it can announce GPUs that do not exist, so that pods which request them run there:
 //

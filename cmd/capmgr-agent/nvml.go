@@ -34,8 +34,8 @@ func watchGPUs(ctx context.Context, proc string, r *reporter, log *slog.Logger) 
 	return nil
 }
 
-// last returns the last report, nil if there is none. It waits for the API server, and fails only if the context ends. It must be
-// called before the first report.
+// last returns the last report, nil if there is none. It waits for the API server, and fails only if the context ends.
+// It must be called before the first report.
 func (r *reporter) last(ctx context.Context) (*v1alpha1.GPUNodeReport, error) {
 	for {
 		object := &v1alpha1.GPUNode{}

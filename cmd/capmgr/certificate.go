@@ -37,7 +37,8 @@ Job of its own, so that the manager needs no permission to change the webhook co
 			if err != nil {
 				return err
 			}
-			renewed, err := webhook.Renew(cmd.Context(), kube, namespace, append([]string{w.Service + "." + namespace + ".svc"}, w.Hosts...), time.Now())
+			renewed, err := webhook.Renew(cmd.Context(), kube, namespace,
+				append([]string{w.Service + "." + namespace + ".svc"}, w.Hosts...), time.Now())
 			if err != nil {
 				return err
 			}

@@ -116,9 +116,13 @@ func (t evictOnce) RoundTrip(r *http.Request) (*http.Response, error) {
 // checkServer returns an error if the API server cannot be reached, or misses a kind that the configuration requires.
 func checkServer(rc *rest.Config, config *v1alpha1.Config) error {
 	required := []cli.Requirement{{Kind: v1alpha1.GroupVersion.WithKind("GPUNode"), Remedy: "apply deploy/chart/crds"}}
-	if slices.ContainsFunc(config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Provider == v1alpha1.ProviderProvisioningRequest }) {
-		required = append(required, cli.Requirement{Kind: external.ProvisioningRequestKind,
-			Remedy: "apply Cluster Autoscaler's CRD, and run Cluster Autoscaler 1.31 or newer with --enable-provisioning-requests"})
+	if slices.ContainsFunc(config.NodeGroups,
+		func(g v1alpha1.NodeGroup) bool { return g.Provider == v1alpha1.ProviderProvisioningRequest }) {
+		required = append(required, cli.Requirement{
+			Kind: external.ProvisioningRequestKind,
+			Remedy: "apply Cluster Autoscaler's CRD, " +
+				"and run Cluster Autoscaler 1.31 or newer with --enable-provisioning-requests",
+		})
 	}
 	return cli.CheckServer(rc, required...)
 }

@@ -55,7 +55,9 @@ func TestBlockedEvictionIsNotRetried(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(status)
 	})
 	started := time.Now()
-	err := client.CoreV1().Pods("ml").EvictV1(t.Context(), &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "a"}})
+	err := client.CoreV1().Pods("ml").EvictV1(t.Context(), &policyv1.Eviction{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "a"},
+	})
 	if !apierrors.HasStatusCause(err, policyv1.DisruptionBudgetCause) {
 		t.Errorf("got %v", err)
 	}

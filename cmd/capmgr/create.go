@@ -31,8 +31,12 @@ type queueOptions struct {
 }
 
 func newCreateCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "create", Short: "Create a queue for a team", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	cmd := &cobra.Command{
+		Use:   "create",
+		Short: "Create a queue for a team",
+		Args:  cobra.NoArgs,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
 	cmd.AddCommand(newCreateQueueCommand())
 	return cmd
 }
@@ -117,8 +121,11 @@ func (o queueOptions) queue() *queuev2.Queue {
 	q := &queuev2.Queue{
 		TypeMeta:   metav1.TypeMeta{APIVersion: queuev2.GroupVersion.String(), Kind: "Queue"},
 		ObjectMeta: metav1.ObjectMeta{Name: o.name},
-		Spec: queuev2.QueueSpec{ParentQueue: o.parent, Resources: &queuev2.QueueResources{CPU: free, Memory: free,
-			GPU: queuev2.QueueResource{Quota: float64(o.gpus), Limit: float64(o.limit), OverQuotaWeight: 1}}},
+		Spec: queuev2.QueueSpec{ParentQueue: o.parent, Resources: &queuev2.QueueResources{
+			CPU:    free,
+			Memory: free,
+			GPU:    queuev2.QueueResource{Quota: float64(o.gpus), Limit: float64(o.limit), OverQuotaWeight: 1},
+		}},
 	}
 	if o.cost != nil {
 		q.Annotations = map[string]string{v1alpha1.ScalingAnnotation: fmt.Sprintf("{maxHourlyCost: %s}", o.cost)}
@@ -131,11 +138,17 @@ func (o queueOptions) objects() []client.Object {
 		return []client.Object{o.queue()}
 	}
 	meta := metav1.ObjectMeta{Name: "capmgr-queue-" + o.name}
-	role := &rbacv1.ClusterRole{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{{Verbs: []string{"use", "get"},
-		APIGroups: []string{queuev2.GroupVersion.Group}, Resources: []string{"queues"}, ResourceNames: []string{o.name}}}}
+	role := &rbacv1.ClusterRole{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{{
+		Verbs:         []string{"use", "get"},
+		APIGroups:     []string{queuev2.GroupVersion.Group},
+		Resources:     []string{"queues"},
+		ResourceNames: []string{o.name},
+	}}}
 	role.SetGroupVersionKind(rbacv1.SchemeGroupVersion.WithKind("ClusterRole"))
-	binding := &rbacv1.ClusterRoleBinding{ObjectMeta: meta,
-		RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: role.Kind, Name: role.Name}}
+	binding := &rbacv1.ClusterRoleBinding{
+		ObjectMeta: meta,
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: role.Kind, Name: role.Name},
+	}
 	binding.SetGroupVersionKind(rbacv1.SchemeGroupVersion.WithKind("ClusterRoleBinding"))
 	for _, name := range o.users {
 		// Kubernetes has no objects for users and groups, from which to tell what a name is.
@@ -162,7 +175,8 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 			return fmt.Errorf("--parent: %w", err)
 		}
 		if len(parent.Status.ChildQueues) == 0 && len(parent.Status.Requested) > 0 {
-			return fmt.Errorf("--parent: queue %s has workloads, which could not start in a queue with children", o.parent)
+			return fmt.Errorf("--parent: queue %s has workloads, which could not start in a queue with children",
+				o.parent)
 		}
 	}
 	err = execute.CreateAll(cmd.Context(), c, o.objects(), dryRun)
@@ -174,11 +188,13 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 
 func (o queueOptions) printCreated(out io.Writer) {
 	for _, object := range o.objects() {
-		fmt.Fprintf(out, "%s/%s created\n", strings.ToLower(object.GetObjectKind().GroupVersionKind().Kind), object.GetName())
+		fmt.Fprintf(out, "%s/%s created\n", strings.ToLower(object.GetObjectKind().GroupVersionKind().Kind),
+			object.GetName())
 	}
 	fmt.Fprintf(out, "\nWorkloads use it with the label %s=%s.\n", v1alpha1.QueueLabel, o.name)
 	if o.cost == nil {
-		fmt.Fprintln(out, "It has no budget of its own: nodes are bought only if its parent or the configuration allows it.")
+		fmt.Fprintln(out, "It has no budget of its own: "+
+			"nodes are bought only if its parent or the configuration allows it.")
 	}
 	fmt.Fprintf(out, "To see all limits that apply: capmgr explain queue/%s\n", o.name)
 }

@@ -17,7 +17,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestDocumentedCommands runs the commands of the documentation that need no cluster. config.yaml is that of deploy/eks.
+// TestDocumentedCommands runs the commands of the documentation that need no cluster. config.yaml is that of
+// deploy/eks.
 func TestDocumentedCommands(t *testing.T) {
 	dir := t.TempDir()
 	program, err := os.Executable()

@@ -58,8 +58,12 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 		return doctor.Report{}, err
 	}
 	d := doctor.Doctor{
-		Config: config, API: c, Now: time.Now,
-		Leader:        func(ctx context.Context) (string, error) { return leader(ctx, c, config.LeaderElection, time.Now()) },
+		Config: config,
+		API:    c,
+		Now:    time.Now,
+		Leader: func(ctx context.Context) (string, error) {
+			return leader(ctx, c, config.LeaderElection, time.Now())
+		},
 		InspectGroups: groupInspector(config),
 		AskManager: func(ctx context.Context) (access doctor.Access, err error) {
 			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, awsAccessPath, &access)

@@ -86,7 +86,9 @@ func (o eksInit) run(ctx context.Context) error {
 		return err
 	}
 	if len(found.Groups) == 0 {
-		o.proposeNodeGroups(found, func(instanceType string) float64 { return provider.OnDemandPrice(ctx, instanceType) })
+		o.proposeNodeGroups(found, func(instanceType string) float64 {
+			return provider.OnDemandPrice(ctx, instanceType)
+		})
 		return cli.ExitCode(1)
 	}
 	return o.configure(found)
@@ -166,12 +168,14 @@ func (o eksInit) printChanges(config *v1alpha1.Config, groups []aws.GroupSetting
 		g := &config.NodeGroups[i]
 		var changes []string
 		if s.ClusterAutoscaler {
-			changes = append(changes, "has the tag "+tags.ClusterAutoscaler+": capmgr does not use it until you remove the tag"+
-				"\n  aws autoscaling delete-tags --tags ResourceId="+s.Name+",ResourceType=auto-scaling-group,Key="+
-				tags.ClusterAutoscaler)
+			changes = append(changes,
+				"has the tag "+tags.ClusterAutoscaler+": capmgr does not use it until you remove the tag"+
+					"\n  aws autoscaling delete-tags --tags ResourceId="+s.Name+",ResourceType=auto-scaling-group,Key="+
+					tags.ClusterAutoscaler)
 		}
 		if !strings.HasPrefix(s.InstanceType, "g5.") {
-			changes = append(changes, "has the instance type "+s.InstanceType+": add it to deploy/eks/iam/launch-policy.json, which allows only g5")
+			changes = append(changes, "has the instance type "+s.InstanceType+
+				": add it to deploy/eks/iam/launch-policy.json, which allows only g5")
 		}
 		for _, f := range doctor.CheckSettings(config, g, s) {
 			changes = append(changes, f.Message+"\n  "+f.Remedy)
@@ -184,8 +188,11 @@ func (o eksInit) printChanges(config *v1alpha1.Config, groups []aws.GroupSetting
 
 // proposeConfig returns a configuration for some groups, in their order.
 func proposeConfig(cluster, region string, groups []aws.GroupSettings) *v1alpha1.Config {
-	c := &v1alpha1.Config{DefaultQueue: "default", Webhook: &v1alpha1.WebhookConfiguration{},
-		AWS: v1alpha1.AWSConfiguration{Region: region, ClusterName: cluster}}
+	c := &v1alpha1.Config{
+		DefaultQueue: "default",
+		Webhook:      &v1alpha1.WebhookConfiguration{},
+		AWS:          v1alpha1.AWSConfiguration{Region: region, ClusterName: cluster},
+	}
 	var nodes, gpus int32
 	var cost v1alpha1.Dollars
 	used := map[string]int{}
@@ -214,8 +221,14 @@ func nodeGroupOf(s aws.GroupSettings) v1alpha1.NodeGroup {
 		words = slices.Insert(words, 1, s.CapacityType)
 	}
 	most := int32(s.Max) //nolint:gosec // AWS has an int32, too
-	g := v1alpha1.NodeGroup{Name: strings.TrimSuffix(strings.Join(words, "-"), "-"), Provider: v1alpha1.ProviderAWS,
-		AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: s.Name}, Zone: s.Zone, MinNodes: int32(s.Min), MaxNodes: &most} //nolint:gosec // likewise
+	g := v1alpha1.NodeGroup{
+		Name:     strings.TrimSuffix(strings.Join(words, "-"), "-"),
+		Provider: v1alpha1.ProviderAWS,
+		AWS:      &v1alpha1.AWSNodeGroup{AutoScalingGroup: s.Name},
+		Zone:     s.Zone,
+		MinNodes: int32(s.Min),
+		MaxNodes: &most,
+	} //nolint:gosec // likewise
 	for _, t := range s.Template.Taints {
 		g.Taints = append(g.Taints, corev1.Taint{Key: t.Key, Value: t.Value, Effect: corev1.TaintEffect(t.Effect)})
 	}
@@ -240,7 +253,8 @@ func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) 
 	for _, s := range groups {
 		all += priceOf(s) * v1alpha1.Dollars(s.Max)
 	}
-	fmt.Fprintf(out, "# GPU node groups of the EKS cluster %s. `capmgr check` checks this file after changes.\napiVersion: %s\nkind: %s\n",
+	fmt.Fprintf(out, "# GPU node groups of the EKS cluster %s. "+
+		"`capmgr check` checks this file after changes.\napiVersion: %s\nkind: %s\n",
 		c.AWS.ClusterName, v1alpha1.ConfigurationAPIVersion, v1alpha1.ConfigurationKind)
 	for _, part := range []struct {
 		comment string
@@ -250,8 +264,10 @@ func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) 
 		{"Sets scheduler and queue of the pods that KubeRay creates.", v1alpha1.Config{Webhook: c.Webhook}},
 		{"The IAM policies require the cluster name in the tag capmgr.io/cluster.", v1alpha1.Config{AWS: c.AWS}},
 		{"The nodes that run now, and a quarter of those that each node group can add. The cost is rounded up.\n" +
-			"# With the maximum number of nodes in all node groups, it would be " + perHour(all) + ".", v1alpha1.Config{Limits: c.Limits}},
-		{"For each queue without scaling limits of its own: the GPUs of these nodes.", v1alpha1.Config{Defaults: c.Defaults}},
+			"# With the maximum number of nodes in all node groups, it would be " + perHour(all) + ".",
+			v1alpha1.Config{Limits: c.Limits}},
+		{"For each queue without scaling limits of its own: the GPUs of these nodes.",
+			v1alpha1.Config{Defaults: c.Defaults}},
 	} {
 		text, err := toYAML(part.fields, 1)
 		if err != nil {
@@ -268,7 +284,8 @@ func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) 
 		fmt.Fprintf(out, "# %s %s with %s (%s), %s\n", s.CapacityType, s.InstanceType,
 			plan.Count(int(s.Template.GPUs), "GPU"), s.Template.GPUModel, perHour(priceOf(s)))
 		if priceOf(s) == 0 {
-			fmt.Fprintln(out, "# Add hourlyPrice, and raise limits.maxHourlyCost: capmgr launches no nodes whose price it does not know.")
+			fmt.Fprintln(out, "# Add hourlyPrice, and raise limits.maxHourlyCost: "+
+				"capmgr launches no nodes whose price it does not know.")
 		}
 		if s.Template.Labels["eks.amazonaws.com/nodegroup"] == "" && len(s.Template.Taints) == 0 {
 			fmt.Fprintln(out, "# If the user data of the launch template sets taints, add them here.")
@@ -309,10 +326,12 @@ func removeStyle(n *yaml.Node, levels int) {
 // proposeNodeGroups prints how to create node groups in a cluster without GPUs.
 func (o eksInit) proposeNodeGroups(c aws.Cluster, price func(instanceType string) float64) {
 	if len(c.WithoutGPUs) == 0 {
-		fmt.Fprintf(o.notes, "No Auto Scaling group in %s has a tag of the cluster %s. Check the name and the region.\n", c.Region, o.cluster)
+		fmt.Fprintf(o.notes, "No Auto Scaling group in %s has a tag of the cluster %s. "+
+			"Check the name and the region.\n", c.Region, o.cluster)
 		c.Subnets = map[string]string{c.Region + "a": ""}
 	} else {
-		fmt.Fprintf(o.notes, "The node groups of cluster %s in %s have no GPUs: %s.\n", o.cluster, c.Region, strings.Join(c.WithoutGPUs, ", "))
+		fmt.Fprintf(o.notes, "The node groups of cluster %s in %s have no GPUs: %s.\n",
+			o.cluster, c.Region, strings.Join(c.WithoutGPUs, ", "))
 	}
 	var subnets []string
 	for _, zone := range slices.Sorted(maps.Keys(c.Subnets)) {

@@ -27,7 +27,8 @@ func useAccount(t *testing.T, c fakeaws.Config) *fakeaws.Admin {
 	t.Cleanup(server.Close)
 	absent := filepath.Join(t.TempDir(), "absent")
 	for name, value := range map[string]string{
-		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b", "AWS_SESSION_TOKEN": "", "AWS_PROFILE": "",
+		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "a",
+		"AWS_SECRET_ACCESS_KEY": "b", "AWS_SESSION_TOKEN": "", "AWS_PROFILE": "",
 		"AWS_CONFIG_FILE": absent, "AWS_SHARED_CREDENTIALS_FILE": absent, "KUBECONFIG": absent,
 		"AWS_EC2_METADATA_DISABLED": "true",
 	} {
@@ -36,7 +37,8 @@ func useAccount(t *testing.T, c fakeaws.Config) *fakeaws.Admin {
 	return fakeaws.NewAdmin(server.URL)
 }
 
-// runEKSInit runs `capmgr eks init` for the cluster ray-prod in an account with some groups. It fails if the command changes something.
+// runEKSInit runs `capmgr eks init` for the cluster ray-prod in an account with some groups. It fails if the command
+// changes something.
 func runEKSInit(t *testing.T, groups []fakeaws.GroupConfig, flags ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	account := useAccount(t, fakeaws.Config{Region: "us-east-1", ClusterName: "ray-prod", Groups: groups})
@@ -62,13 +64,21 @@ func TestEKSInit(t *testing.T) {
 	inCluster := map[string]string{"kubernetes.io/cluster/ray-prod": "owned"}
 	prepared := map[string]string{"capmgr.io/cluster": "ray-prod", "capmgr.io/managed": "true"}
 	groups := []fakeaws.GroupConfig{
-		{Name: "eks-gpu-a", EKSNodegroup: "gpu", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 16, Desired: 2, Tags: prepared,
-			Taints:              []corev1.Taint{{Key: "nvidia.com/gpu", Value: "true", Effect: corev1.TaintEffectNoSchedule}},
-			ProtectNewInstances: true, SuspendedProcesses: []string{"AZRebalance"}},
+		{
+			Name: "eks-gpu-a", EKSNodegroup: "gpu", InstanceType: "g5.xlarge",
+			Zone: "us-east-1a", Max: 16, Desired: 2, Tags: prepared,
+			Taints: []corev1.Taint{
+				{Key: "nvidia.com/gpu", Value: "true", Effect: corev1.TaintEffectNoSchedule},
+			},
+			ProtectNewInstances: true, SuspendedProcesses: []string{"AZRebalance"},
+		},
 		{Name: "ray-12xlarge", InstanceType: "g5.12xlarge", Zone: "us-east-1b", Min: 1, Max: 2, Tags: inCluster},
 		{Name: "ray-12xlarge-2", InstanceType: "g5.12xlarge", Zone: "us-east-1b", Max: 1, Tags: inCluster},
-		{Name: "ray-spot", InstanceType: "g5.xlarge", Zone: "us-east-1b", Max: 4, CapacityType: fakeaws.Spot, EKSNodegroup: "spot",
-			Tags: map[string]string{"k8s.io/cluster-autoscaler/enabled": "true"}},
+		{
+			Name: "ray-spot", InstanceType: "g5.xlarge", Zone: "us-east-1b",
+			Max: 4, CapacityType: fakeaws.Spot, EKSNodegroup: "spot",
+			Tags: map[string]string{"k8s.io/cluster-autoscaler/enabled": "true"},
+		},
 		{Name: "system", InstanceType: "m5.large", Zone: "us-east-1a", Max: 3, Desired: 1, Tags: inCluster},
 		{Name: "unrelated", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 3},
 	}
@@ -76,7 +86,8 @@ func TestEKSInit(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, stderr)
 	}
-	const want = `# GPU node groups of the EKS cluster ray-prod. ` + "`capmgr check`" + ` checks this file after changes.
+	const want = `# GPU node groups of the EKS cluster ray-prod. ` +
+		"`capmgr check`" + ` checks this file after changes.
 apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 # For workloads without a queue label.
@@ -136,23 +147,32 @@ nodeGroups:
 	}
 
 	stdout, stderr, err = runEKSInit(t, groups, "--from-cluster-autoscaler")
-	if err != nil || !strings.Contains(stdout, "- name: g5-xlarge-spot-us-east-1b\n") || !strings.Contains(stderr, "until you remove the tag") {
+	if err != nil || !strings.Contains(stdout, "- name: g5-xlarge-spot-us-east-1b\n") ||
+		!strings.Contains(stderr, "until you remove the tag") {
 		t.Errorf("%v\n%s%s", err, stdout, stderr)
 	}
 }
 
 func TestEKSInitWithoutNodeGroups(t *testing.T) {
-	system := fakeaws.GroupConfig{Name: "system", EKSNodegroup: "system", InstanceType: "m5.large", Zone: "us-east-1b", Max: 3, Desired: 1}
-	tagged := fakeaws.GroupConfig{Name: "gpu", EKSNodegroup: "gpu", InstanceType: "g5.xlarge", Zone: "us-east-1b", Max: 3,
-		Tags: map[string]string{"k8s.io/cluster-autoscaler/enabled": "true"}}
+	system := fakeaws.GroupConfig{
+		Name: "system", EKSNodegroup: "system", InstanceType: "m5.large", Zone: "us-east-1b", Max: 3, Desired: 1,
+	}
+	tagged := fakeaws.GroupConfig{
+		Name: "gpu", EKSNodegroup: "gpu", InstanceType: "g5.xlarge", Zone: "us-east-1b", Max: 3,
+		Tags: map[string]string{"k8s.io/cluster-autoscaler/enabled": "true"},
+	}
 	for name, tc := range map[string]struct {
 		groups []fakeaws.GroupConfig
 		want   []string
 	}{
 		"without GPUs": {[]fakeaws.GroupConfig{system}, []string{
-			"have no GPUs: system.", `{ us-east-1b = "subnet-us-east-1b" }`, `"g5.xlarge"   = 4 # 1 GPU (A10G), $1.006 per hour`, "deploy/eks/README.md"}},
-		"unknown cluster": {nil, []string{"No Auto Scaling group in us-east-1 has a tag of the cluster ray-prod.", `{ us-east-1a = "SUBNET_ID" }`}},
-		"all skipped":     {[]fakeaws.GroupConfig{tagged}, []string{"- gpu has the tag", "The configuration has 0 of them."}},
+			"have no GPUs: system.", `{ us-east-1b = "subnet-us-east-1b" }`,
+			`"g5.xlarge"   = 4 # 1 GPU (A10G), $1.006 per hour`, "deploy/eks/README.md"}},
+		"unknown cluster": {nil, []string{
+			"No Auto Scaling group in us-east-1 has a tag of the cluster ray-prod.", `{ us-east-1a = "SUBNET_ID" }`,
+		}},
+		"all skipped": {[]fakeaws.GroupConfig{tagged},
+			[]string{"- gpu has the tag", "The configuration has 0 of them."}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stdout, stderr, err := runEKSInit(t, tc.groups)

@@ -99,8 +99,14 @@ func (o *testLaunch) run(ctx context.Context, c *v1alpha1.Config, kube kubernete
 		return cli.ExitCode(1)
 	}
 	o.stepBegan = time.Now()
-	execute.TestLaunch{Config: c, Group: cache.NodeGroup(offer.Name), Zone: offer.Zone, Provider: provider, Kube: kube,
-		Report: o.report}.Run(ctx, rand.Text())
+	execute.TestLaunch{
+		Config:   c,
+		Group:    cache.NodeGroup(offer.Name),
+		Zone:     offer.Zone,
+		Provider: provider,
+		Kube:     kube,
+		Report:   o.report,
+	}.Run(ctx, rand.Text())
 	if o.failed {
 		return cli.ExitCode(1)
 	}

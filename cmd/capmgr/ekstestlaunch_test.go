@@ -57,10 +57,14 @@ func TestEKSTestLaunch(t *testing.T) {
 		launched, left            int
 		succeeds                  bool
 	}{
-		"usable":    {answer: "y\n", objects: []runtime.Object{node}, want: "new is usable", launched: 1, succeeds: true},
+		"usable": {
+			answer: "y\n", objects: []runtime.Object{node}, want: "new is usable", launched: 1, succeeds: true,
+		},
 		"no answer": {want: "One g5.xlarge of node group small in us-east-1a costs $1.006/h: about $0.07"},
 		"denied":    {answer: "y", faults: []fakeaws.Fault{denied}, want: "(PassNodeRoleToEC2)"},
-		"in use":    {answer: "y", objects: []runtime.Object{node, pod}, want: "pod ml/a runs on", launched: 1, left: 1},
+		"in use": {
+			answer: "y", objects: []runtime.Object{node, pod}, want: "pod ml/a runs on", launched: 1, left: 1,
+		},
 		"lost answer": {answer: "y", objects: []runtime.Object{node}, want: "terminate", launched: 1, succeeds: true,
 			faults: []fakeaws.Fault{{Kind: fakeaws.LostResponse, Operation: "LaunchInstances", Times: 1}}},
 		"interrupted": {answer: "y", objects: []runtime.Object{withoutGPUs}, interruptAt: "joins the cluster",
@@ -89,7 +93,8 @@ func TestEKSTestLaunch(t *testing.T) {
 			launched := len(instances)
 			left := len(slices.DeleteFunc(instances, func(i fakeaws.Instance) bool { return !i.Alive() }))
 			if err != nil || launched != tc.launched || left != tc.left {
-				t.Errorf("%d instances were launched and %d left, want %d and %d: %v", launched, left, tc.launched, tc.left, err)
+				t.Errorf("%d instances were launched and %d left, want %d and %d: %v",
+					launched, left, tc.launched, tc.left, err)
 			}
 		})
 	}

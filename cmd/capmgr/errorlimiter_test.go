@@ -18,12 +18,15 @@ func TestErrorLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		out := &bytes.Buffer{}
 		log := newLogger(0, zap.WriteTo(out), zap.JSONEncoder(func(c *zapcore.EncoderConfig) {
-			c.EncodeTime = func(at time.Time, e zapcore.PrimitiveArrayEncoder) { e.AppendString(at.UTC().Format("04:05")) }
+			c.EncodeTime = func(at time.Time, e zapcore.PrimitiveArrayEncoder) {
+				e.AppendString(at.UTC().Format("04:05"))
+			}
 		}))
 		forbidden := errors.New("forbidden")
 		for k := range 150 { // seconds
 			log.Error(forbidden, "Failed to bind", "pod", "a")
-			log.WithName("aws").Error(fmt.Errorf("throttled, RequestID: 8f7a6b5c-0000-4000-8000-%012d", k), "Failed to list")
+			log.WithName("aws").Error(fmt.Errorf("throttled, RequestID: 8f7a6b5c-0000-4000-8000-%012d", k),
+				"Failed to list")
 			if k == 10 {
 				log.WithValues("pod", "b").Error(forbidden, "Failed to bind")
 				log.Error(errors.New("timeout"), "Failed to bind", "pod", "a")

@@ -95,7 +95,8 @@ func exampleSnapshot(t *testing.T) {
 	t.Helper()
 	const file = "../../docs/simulate/cluster.json"
 	w := newWorld(t, "../../docs/simulate/config.yaml",
-		job("sweep-7", "research", "8", "5h"), job("notebook", "research", "4", ""), job("report", "serving", "4", "2h"), job("finetune", "research", "8", "3h"))
+		job("sweep-7", "research", "8", "5h"), job("notebook", "research", "4", ""),
+		job("report", "serving", "4", "2h"), job("finetune", "research", "8", "3h"))
 	fresh := filepath.Join(t.TempDir(), "cluster.json")
 	if err := writeSnapshot(nil, fresh, w.ClusterSnapshot()); err != nil {
 		t.Fatal(err)
@@ -127,12 +128,17 @@ func checkPage(t *testing.T, name string) {
 		t.Fatal(err)
 	}
 	text := string(data)
-	for _, part := range []string{"<h2>Cost and waits</h2>", "<h2>What became of the GPU time</h2>", "<h2>GPUs over time</h2>", "<h2>Announced start times</h2>", "40 jobs of trace.csv", "light-dark("} {
+	for _, part := range []string{
+		"<h2>Cost and waits</h2>", "<h2>What became of the GPU time</h2>", "<h2>GPUs over time</h2>",
+		"<h2>Announced start times</h2>", "40 jobs of trace.csv", "light-dark(",
+	} {
 		if !strings.Contains(text, part) {
 			t.Errorf("the page lacks %s", part)
 		}
 	}
-	for _, request := range []string{"http:", "https:", "src=", "url(", "@import", "<script", "<no value>", "NaN", "ZgotmplZ"} {
+	for _, request := range []string{
+		"http:", "https:", "src=", "url(", "@import", "<script", "<no value>", "NaN", "ZgotmplZ",
+	} {
 		if strings.Contains(strings.ReplaceAll(text, "url(#plot)", ""), request) {
 			t.Errorf("the page has %q", request)
 		}
@@ -145,7 +151,13 @@ func TestDocumentedFields(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, output := range []any{trial.Trial{}, simulate.Comparison{}, plan.Status{}, plan.QueueStatus{}, plan.Reservation{}} {
+	for _, output := range []any{
+		trial.Trial{},
+		simulate.Comparison{},
+		plan.Status{},
+		plan.QueueStatus{},
+		plan.Reservation{},
+	} {
 		for _, name := range fieldNames(reflect.TypeOf(output)) {
 			if !regexp.MustCompile("[`.]" + name + "[`\\[]").Match(page) {
 				t.Errorf("the field %s of %T is not documented", name, output)

@@ -20,7 +20,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// addSnapshotFlag lets the command explain read a snapshot file. It is added here because the kubectl plugin has no scheduler.
+// addSnapshotFlag lets the command explain read a snapshot file. It is added here because the kubectl plugin has no
+// scheduler.
 func addSnapshotFlag(explain *cobra.Command) {
 	var file string
 	explain.Flags().StringVar(&file, "snapshot", "", "file of the command snapshot, instead of the cluster")
@@ -94,7 +95,8 @@ func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, n
 	return fmt.Errorf("queue %s does not exist", name)
 }
 
-// gangOf returns the gang of a pod or of a TrainJob, by "kind/namespace/name". Other workloads are returned as they are.
+// gangOf returns the gang of a pod or of a TrainJob, by "kind/namespace/name". Other workloads are returned as they
+// are.
 func gangOf(s *snapshot.Snapshot, workload string) string {
 	for _, g := range s.Gangs {
 		if g.Kind != "Pod" && g.Ray.Cluster.UID == "" && !g.ReportsForRootOwner && g.RootOwner.String() == workload {
@@ -111,5 +113,7 @@ func gangOf(s *snapshot.Snapshot, workload string) string {
 
 // concerns reports whether a status is one of a workload, by "kind/namespace/name".
 func concerns(s *plan.Status, workload string) bool {
-	return slices.ContainsFunc(append(s.Objects(), s.Controller), func(o snapshot.ObjectRef) bool { return o.String() == workload })
+	return slices.ContainsFunc(append(s.Objects(), s.Controller), func(o snapshot.ObjectRef) bool {
+		return o.String() == workload
+	})
 }

@@ -16,7 +16,9 @@ func TestImpersonation(t *testing.T) {
 		authenticator.RequestFunc(func(*http.Request) (*authenticator.Response, bool, error) {
 			return &authenticator.Response{User: &user.DefaultInfo{Name: "lead"}}, true, nil
 		}),
-		authorizer.AuthorizerFunc(func(_ context.Context, a authorizer.Attributes) (authorizer.Decision, string, error) {
+		authorizer.AuthorizerFunc(func(
+			_ context.Context, a authorizer.Attributes,
+		) (authorizer.Decision, string, error) {
 			if a.GetUser().GetName() == "lead" && a.GetVerb() == "impersonate" && a.GetName() == "alice" {
 				return authorizer.DecisionAllow, "", nil
 			}

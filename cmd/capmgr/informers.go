@@ -33,8 +33,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// clusterState is the cache that snapshots are made of, with everything that updates it. It runs on every replica, so that
-// a new leader can start at once.
+// clusterState is the cache that snapshots are made of, with everything that updates it. It runs on every replica, so
+// that a new leader can start at once.
 type clusterState struct {
 	kube  kubernetes.Interface
 	cache *state.Cache
@@ -66,8 +66,11 @@ type eventSource struct {
 // capacityBuffers is an optional kind of Cluster Autoscaler.
 var capacityBuffers = schema.FromAPIVersionAndKind(v1alpha1.BufferAPIVersion, v1alpha1.BufferKind)
 
-// newClusterState creates the informers of built-in kinds, and the clients of the cloud. For beforeChange, see newProviders.
-func newClusterState(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error) (*clusterState, error) {
+// newClusterState creates the informers of built-in kinds, and the clients of the cloud. For beforeChange, see
+// newProviders.
+func newClusterState(
+	ctx context.Context, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error,
+) (*clusterState, error) {
 	kube, err := newKubernetesClient(rc)
 	if err != nil {
 		return nil, err
@@ -81,9 +84,12 @@ func newClusterState(ctx context.Context, config *v1alpha1.Config, rc *rest.Conf
 		return nil, err
 	}
 	c := &clusterState{
-		kube: kube, providers: providers, cache: state.New(config),
-		informers:         informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(state.Trim)),
-		metadataInformers: metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient, 0, metadatainformer.WithTransform(state.Trim)),
+		kube:      kube,
+		providers: providers,
+		cache:     state.New(config),
+		informers: informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(state.Trim)),
+		metadataInformers: metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient,
+			0, metadatainformer.WithTransform(state.Trim)),
 	}
 	if c.owners, err = newOwnerInformers(c.cache, rc, metadataClient); err != nil {
 		return nil, err
@@ -98,7 +104,11 @@ func newClusterState(ctx context.Context, config *v1alpha1.Config, rc *rest.Conf
 		return nil, fmt.Errorf("set up the binding of volumes: %w", err)
 	}
 	c.observer = &state.Observer{
-		Cache: c.cache, Providers: providers, Groups: config.NodeGroups, Interval: config.CloudPollInterval.Duration}
+		Cache:     c.cache,
+		Providers: providers,
+		Groups:    config.NodeGroups,
+		Interval:  config.CloudPollInterval.Duration,
+	}
 	sources := []eventSource{
 		{c.informers.Core().V1().Pods().Informer(), c.cache.Pods()},
 		{c.informers.Core().V1().Nodes().Informer(), c.cache.Nodes()},
@@ -108,8 +118,10 @@ func newClusterState(ctx context.Context, config *v1alpha1.Config, rc *rest.Conf
 		{c.informers.Scheduling().V1().PriorityClasses().Informer(), c.cache.PriorityClasses()},
 		{c.informers.Apps().V1().ReplicaSets().Informer(), c.cache.Owners(state.ReplicaSet)},
 		{c.informers.Apps().V1().StatefulSets().Informer(), c.cache.Owners(state.StatefulSet)},
-		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("deployments")).Informer(), c.cache.Owners(state.Deployment)},
-		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("daemonsets")).Informer(), c.cache.Owners(state.DaemonSet)},
+		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("deployments")).Informer(),
+			c.cache.Owners(state.Deployment)},
+		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("daemonsets")).Informer(),
+			c.cache.Owners(state.DaemonSet)},
 	}
 	c.listsRayCronJobs, err = canListRayCronJobs(ctx, metadataClient)
 	if err != nil {
@@ -135,10 +147,11 @@ func newClusterState(ctx context.Context, config *v1alpha1.Config, rc *rest.Conf
 	return c, nil
 }
 
-// optionalSources returns the informers of built-in kinds that not every API server serves. An informer of a kind that is not served
-// would never sync.
+// optionalSources returns the informers of built-in kinds that not every API server serves. An informer of a kind that
+// is not served would never sync.
 func (c *clusterState) optionalSources() (sources []eventSource, err error) {
-	devices, err := cli.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceClass")) // since Kubernetes 1.34
+	// since Kubernetes 1.34
+	devices, err := cli.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceClass"))
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +175,9 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 		return nil, err
 	}
 	if podGroups {
-		sources = append(sources, eventSource{c.informers.Scheduling().V1beta1().PodGroups().Informer(), c.cache.PodGroups()})
+		sources = append(sources, eventSource{
+			c.informers.Scheduling().V1beta1().PodGroups().Informer(), c.cache.PodGroups(),
+		})
 	}
 	c.servesTopologies, err = cli.Serves(c.kube.Discovery(), state.TopologyKind)
 	if err != nil {
@@ -172,18 +187,24 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 		return nil, err
 	}
 	if c.servesBuffers {
-		sources = append(sources, eventSource{c.informers.Core().V1().PodTemplates().Informer(), c.cache.PodTemplates()})
+		sources = append(sources, eventSource{
+			c.informers.Core().V1().PodTemplates().Informer(), c.cache.PodTemplates(),
+		})
 	}
 	return sources, nil
 }
 
 // customCacheOptions returns the options of the cache for watchCustomResources.
 func customCacheOptions(scheme *runtime.Scheme) cache.Options {
-	return cache.Options{Scheme: scheme, DefaultTransform: transformOptional, ByObject: map[client.Object]cache.ByObject{
-		ofRay("RayCluster"): {Transform: decodeWith(ray.DecodeCluster)},
-		ofRay("RayJob"):     {Transform: decodeWith(ray.DecodeJob)},
-		ofRay("RayService"): {Transform: decodeWith(ray.DecodeService)},
-	}}
+	return cache.Options{
+		Scheme:           scheme,
+		DefaultTransform: transformOptional,
+		ByObject: map[client.Object]cache.ByObject{
+			ofRay("RayCluster"): {Transform: decodeWith(ray.DecodeCluster)},
+			ofRay("RayJob"):     {Transform: decodeWith(ray.DecodeJob)},
+			ofRay("RayService"): {Transform: decodeWith(ray.DecodeService)},
+		},
+	}
 }
 
 // decodeWith returns a transformation of unstructured objects.
@@ -202,8 +223,8 @@ func decodeWith[T client.Object](decode func(*unstructured.Unstructured) (T, err
 	}
 }
 
-// ofRay selects a kind of KubeRay as unstructured data, because objects may have fields that the Go type lacks, and quantities that
-// the decoder of Kubernetes does not end with.
+// ofRay selects a kind of KubeRay as unstructured data, because objects may have fields that the Go type lacks, and
+// quantities that the decoder of Kubernetes does not end with.
 func ofRay(kind string) *unstructured.Unstructured {
 	u := &unstructured.Unstructured{}
 	u.SetGroupVersionKind(rayv1.SchemeGroupVersion.WithKind(kind))

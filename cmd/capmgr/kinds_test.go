@@ -22,7 +22,8 @@ func gangsOfTwoGPUs(name string) map[string]string {
 			"annotations: {capmgr.io/expected-runtime: 1h}}, spec: %s}\n---\n", apiVersion, kind, name, spec)
 	}
 	member := func(k int) string {
-		return fmt.Sprintf("{apiVersion: v1, kind: Pod, metadata: {name: %s-%d, annotations: {pod-group-name: %[1]s}}, spec: %[3]s}\n---\n", name, k, spec)
+		return fmt.Sprintf("{apiVersion: v1, kind: Pod, metadata: {name: %s-%d, annotations: {pod-group-name: "+
+			"%[1]s}}, spec: %[3]s}\n---\n", name, k, spec)
 	}
 	return map[string]string{
 		"pytorchjob": object("kubeflow.org/v1", "PyTorchJob",
@@ -31,9 +32,12 @@ func gangsOfTwoGPUs(name string) map[string]string {
 			`{replicatedJobs: [{name: a, replicas: 2, template: {spec: {template: `+template+`}}}]}`),
 		"leaderworkerset": object("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet",
 			`{leaderWorkerTemplate: {size: 2, workerTemplate: `+template+`}}`),
-		"sparkapplication": object("sparkoperator.k8s.io/v1beta2", "SparkApplication", `{driver: `+gpu+`, executor: `+gpu+`}`),
-		"podgroup":         object("scheduling.run.ai/v2alpha2", "PodGroup", `{minMember: 2, queue: research}`) + member(0) + member(1),
-		"trainjob": object("trainer.kubeflow.org/v1alpha1", "TrainJob", `{runtimeRef: {name: `+name+`}, trainer: {numNodes: 2}}`) +
+		"sparkapplication": object("sparkoperator.k8s.io/v1beta2",
+			"SparkApplication", `{driver: `+gpu+`, executor: `+gpu+`}`),
+		"podgroup": object("scheduling.run.ai/v2alpha2", "PodGroup", `{minMember: 2, queue: research}`) +
+			member(0) + member(1),
+		"trainjob": object("trainer.kubeflow.org/v1alpha1",
+			"TrainJob", `{runtimeRef: {name: `+name+`}, trainer: {numNodes: 2}}`) +
 			object("trainer.kubeflow.org/v1alpha1", "ClusterTrainingRuntime",
 				`{template: {spec: {replicatedJobs: [{name: node, template: {spec: {template: `+template+`}}}]}}}`),
 		"simulation.example.com": object("example.com/v1", "Simulation", `{solver: {count: 2, pod: `+template+`}}`),
@@ -67,7 +71,8 @@ func TestPlanOfOtherKinds(t *testing.T) {
 			t.Errorf("%s: got\n%s\nwant a start time and %q", kind, got, want)
 		}
 	}
-	got := answerOf(t, "plan", emptyCluster(t), "--filename="+writeFile(t, gangsOfTwoGPUs("train")["simulation.example.com"]))
+	got := answerOf(t, "plan", emptyCluster(t),
+		"--filename="+writeFile(t, gangsOfTwoGPUs("train")["simulation.example.com"]))
 	if want := "describe its kind in workloadKinds"; !strings.Contains(got, want) {
 		t.Errorf("a kind that is not configured: got %s, want %q", got, want)
 	}
@@ -76,7 +81,8 @@ func TestPlanOfOtherKinds(t *testing.T) {
 // A gang waits for a PyTorchJob and a JobSet, which use all nodes that may be bought.
 func TestStartTimesOfOtherKinds(t *testing.T) {
 	for _, kind := range []string{"pytorchjob", "jobset", "leaderworkerset", "podgroup"} {
-		w := newWorld(t, "testdata/plan.yaml", gangsOfTwoGPUs("first")["pytorchjob"], gangsOfTwoGPUs("second")["jobset"])
+		w := newWorld(t, "testdata/plan.yaml", gangsOfTwoGPUs("first")["pytorchjob"],
+			gangsOfTwoGPUs("second")["jobset"])
 		objects, err := decodeManifests(strings.NewReader(gangsOfTwoGPUs("train")[kind]))
 		for k := 0; err == nil && k < len(objects); k++ {
 			err = w.Create(objects[k])

@@ -28,8 +28,12 @@ func TestLeader(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			builder := fake.NewClientBuilder()
 			if c.renewed >= 0 {
-				builder.WithObjects(&coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "capmgr-system", Name: "capmgr"}, Spec: coordinationv1.LeaseSpec{
-					HolderIdentity: &c.holder, LeaseDurationSeconds: ptr.To[int32](15), RenewTime: &metav1.MicroTime{Time: now.Add(-c.renewed)}}})
+				builder.WithObjects(&coordinationv1.Lease{
+					ObjectMeta: metav1.ObjectMeta{Namespace: "capmgr-system", Name: "capmgr"},
+					Spec: coordinationv1.LeaseSpec{
+						HolderIdentity: &c.holder, LeaseDurationSeconds: ptr.To[int32](15),
+						RenewTime: &metav1.MicroTime{Time: now.Add(-c.renewed)}},
+				})
 			}
 			if got, err := leader(t.Context(), builder.Build(), election, now); got != c.want || err != nil {
 				t.Errorf("got %q, %v, want %q", got, err, c.want)

@@ -1,5 +1,5 @@
-// Command capmgr is a gang scheduler and GPU node autoscaler for Ray on Kubernetes. Installed as kubectl-capmgr, it is a
-// kubectl plugin.
+// Command capmgr is a gang scheduler and GPU node autoscaler for Ray on Kubernetes. Installed as kubectl-capmgr, it is
+// a kubectl plugin.
 package main
 
 import "github.com/capmgr/capmgr/cmd/internal/cli"

@@ -50,8 +50,12 @@ Exit status: 0 no steps remain, 1 some do, 255 error.`,
 	f.StringArrayVar(&o.values, "values", nil, "file with values for the chart, as for Helm")
 	f.StringArrayVar(&o.settings, "set", nil, "value for the chart, as for Helm")
 	cli.AddClusterFlags(kai)
-	cmd := &cobra.Command{Use: "migrate", Short: "Move a cluster from another scheduler, or back", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	cmd := &cobra.Command{
+		Use:   "migrate",
+		Short: "Move a cluster from another scheduler, or back",
+		Args:  cobra.NoArgs,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
 	cmd.AddCommand(kai)
 	return cmd
 }
@@ -86,8 +90,10 @@ func (o *migration) complete(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	o.target = migrate.Target{Kubeconfig: cmd.Flag("kubeconfig").Value.String(),
-		Context: cmd.Flag("context").Value.String()}
+	o.target = migrate.Target{
+		Kubeconfig: cmd.Flag("kubeconfig").Value.String(),
+		Context:    cmd.Flag("context").Value.String(),
+	}
 	o.answers, o.out = bufio.NewScanner(cmd.InOrStdin()), cmd.OutOrStdout()
 	o.client, err = connect(tuned(rc))
 	return err

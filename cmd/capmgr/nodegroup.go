@@ -48,7 +48,8 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 		count[state]++
 		t.AppendRow(table.Row{i.ID, i.Node, state + why, s.Now.Sub(i.Launched).Round(time.Second), holder(s, i)})
 	}
-	line("Nodes", "%d ready, %d upcoming, %d terminating; minimum %d, maximum %d", count[ready], count[upcoming], count[terminating], g.Min, g.Max)
+	line("Nodes", "%d ready, %d upcoming, %d terminating; minimum %d, maximum %d",
+		count[ready], count[upcoming], count[terminating], g.Min, g.Max)
 	if n := count[ready] + count[upcoming]; g.Desired > n {
 		line("", "The desired size is %d: %d more are expected", g.Desired, g.Desired-n)
 	}
@@ -106,7 +107,8 @@ func awaited(s *snapshot.Snapshot, g *snapshot.NodeGroup) (out []string) {
 	for _, b := range s.CapacityRequests {
 		for _, part := range b.Nodes {
 			if more := part.Count - len(part.Instances); g.HidesInstances && part.Group == g.Name && more > 0 {
-				out = append(out, fmt.Sprintf("%d more requested %s ago for %s", more, s.Now.Sub(b.Created).Round(time.Second), gangName(b.Gang)))
+				out = append(out, fmt.Sprintf("%d more requested %s ago for %s",
+					more, s.Now.Sub(b.Created).Round(time.Second), gangName(b.Gang)))
 			}
 		}
 	}

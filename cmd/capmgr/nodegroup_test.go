@@ -11,20 +11,28 @@ import (
 // newNodeGroup returns a snapshot with a node group that is in back-off and has an instance in each state.
 func newNodeGroup() (*snapshot.Snapshot, *snapshot.NodeGroup) {
 	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	g := &snapshot.NodeGroup{Name: "g5", Provider: "aws", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Min: 1, Max: 16,
+	g := &snapshot.NodeGroup{
+		Name: "g5", Provider: "aws", InstanceType: "g5.xlarge",
+		Zone: "us-east-1a", CapacityType: "on-demand", Min: 1, Max: 16,
 		Price: 1_006_000, ScaleDownAfterIdle: 5 * time.Minute, ExpectedBootTime: 3 * time.Minute, ObservedBoots: 5,
-		LaunchFailures: []snapshot.LaunchFailure{{Cause: snapshot.InsufficientCapacity, Last: noon.Add(-90 * time.Second)}},
+		LaunchFailures: []snapshot.LaunchFailure{
+			{Cause: snapshot.InsufficientCapacity, Last: noon.Add(-90 * time.Second)},
+		},
 		Instances: []snapshot.Instance{
 			{ID: "i-1", Node: "n1", Launched: noon.Add(-time.Hour)},
 			{ID: "i-2", Launched: noon.Add(-time.Minute)},
 			{ID: "i-3", State: snapshot.InstanceTerminating, Launched: noon.Add(-time.Hour)},
 			{ID: "i-4", Launched: noon.Add(-time.Minute), OrphanOf: "ml/gone"},
-		}}
+		},
+	}
 	return &snapshot.Snapshot{Now: noon, NodeGroups: []*snapshot.NodeGroup{g},
 		Nodes: []*snapshot.Node{{Name: "n1", Usable: true, Pods: []*snapshot.Pod{
-			{Gang: "ml/RayCluster/train/u"}, {Gang: "ml/RayCluster/train/u"}, {BelongsToNode: true, Namespace: "kube-system", Name: "proxy"}}}},
-		CapacityRequests: []*snapshot.CapacityRequest{{Gang: "ml/RayCluster/next/v", Created: noon.Add(-30 * time.Second),
-			Nodes: []snapshot.RequestedNodes{{Group: "g5", Count: 3, Instances: []string{"i-2"}}}}}}, g
+			{Gang: "ml/RayCluster/train/u"}, {Gang: "ml/RayCluster/train/u"},
+			{BelongsToNode: true, Namespace: "kube-system", Name: "proxy"}}}},
+		CapacityRequests: []*snapshot.CapacityRequest{
+			{Gang: "ml/RayCluster/next/v", Created: noon.Add(-30 * time.Second),
+				Nodes: []snapshot.RequestedNodes{{Group: "g5", Count: 3, Instances: []string{"i-2"}}}},
+		}}, g
 }
 
 func TestExplainNodeGroup(t *testing.T) {
@@ -41,8 +49,16 @@ func TestExplainNodeGroup(t *testing.T) {
 			"raycluster/ml/train", "reserved for raycluster/ml/next", "unused: launched for the deleted ml/gone",
 		}},
 		"external, without capacity type and zone": {func(g *snapshot.NodeGroup) {
-			g.Provider, g.HidesInstances, g.CapacityType, g.InstanceType, g.Zone, g.Min = "unschedulable-pods", true, "", "", "", 0
-		}, []string{"nodegroup/g5: unschedulable-pods\n", "nodes are removed by their autoscaler.", "2 more requested 30s ago for raycluster/ml/next"}},
+			g.Provider = "unschedulable-pods"
+			g.HidesInstances = true
+			g.CapacityType = ""
+			g.InstanceType = ""
+			g.Zone = ""
+			g.Min = 0
+		}, []string{
+			"nodegroup/g5: unschedulable-pods\n", "nodes are removed by their autoscaler.",
+			"2 more requested 30s ago for raycluster/ml/next",
+		}},
 		"shared with Cluster Autoscaler": {func(g *snapshot.NodeGroup) {
 			g.ObservationError = `rejected: auto scaling group "g5" is tagged k8s.io/cluster-autoscaler/enabled: remove the tag, or allow sharing it for this group`
 		}, []string{"Not used", "is tagged k8s.io/cluster-autoscaler/enabled"}},
@@ -66,7 +82,8 @@ func TestExplainNodeGroup(t *testing.T) {
 
 func TestExplainUnknownNodeGroup(t *testing.T) {
 	s, _ := newNodeGroup()
-	if err := explainNodeGroup(&strings.Builder{}, s, "g6"); err == nil || !strings.Contains(err.Error(), "there is g5") {
+	err := explainNodeGroup(&strings.Builder{}, s, "g6")
+	if err == nil || !strings.Contains(err.Error(), "there is g5") {
 		t.Errorf("got error %v, want one with the known node groups", err)
 	}
 }

@@ -63,9 +63,14 @@ func newOwnerInformers(c *state.Cache, rc *rest.Config, metadataClient metadata.
 		return nil, fmt.Errorf("connect to %s: %w", rc.Host, err)
 	}
 	return &ownerInformers{
-		cache: c, needed: c.NeededKinds(), discovery: discoveryClient, dynamic: dynamicClient, metadata: metadataClient,
-		log: ctrl.Log.WithName("owners"), problems: map[schema.GroupKind]string{},
-		stores: map[schema.GroupKind]toolscache.Store{},
+		cache:     c,
+		needed:    c.NeededKinds(),
+		discovery: discoveryClient,
+		dynamic:   dynamicClient,
+		metadata:  metadataClient,
+		log:       ctrl.Log.WithName("owners"),
+		problems:  map[schema.GroupKind]string{},
+		stores:    map[schema.GroupKind]toolscache.Store{},
 	}, nil
 }
 

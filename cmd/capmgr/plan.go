@@ -34,8 +34,8 @@ type localPlan struct {
 	namespace, output string // see cli.NewPlanCommand
 }
 
-// addLocalPlans lets the command plan work without the manager: with a configuration or a snapshot, and for the next plan. It is added
-// here because the kubectl plugin has no scheduler.
+// addLocalPlans lets the command plan work without the manager: with a configuration or a snapshot, and for the next
+// plan. It is added here because the kubectl plugin has no scheduler.
 func addLocalPlans(cmd *cobra.Command) {
 	o := localPlan{connect: func() (*v1alpha1.Config, *rest.Config, error) { return configAndCluster(cmd) }}
 	cmd.Short = "Show the next plan, or what would happen to a new workload, without executing it"
@@ -99,7 +99,9 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 const simulationTimeout = 20 * time.Second
 
 // estimateStarts returns when waiting gangs start, as far as the simulation finds out.
-func estimateStarts(ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config) map[snapshot.GangID]snapshot.StartEstimate {
+func estimateStarts(
+	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config,
+) map[snapshot.GangID]snapshot.StartEstimate {
 	ctx, cancel := context.WithTimeout(ctx, simulationTimeout)
 	defer cancel()
 	estimates, err := s.EstimateStarts(ctx, config, nil)
@@ -197,7 +199,8 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 		return err
 	}
 	if !cluster.waitForSync(ctx) {
-		return fmt.Errorf("list the objects of the cluster: not finished after %s; the log has the errors, if any", readTimeout)
+		return fmt.Errorf("list the objects of the cluster: not finished after %s; the log has the errors, if any",
+			readTimeout)
 	}
 	return use(cluster)
 }

@@ -38,8 +38,8 @@ spec:
 `
 }
 
-// newWorld returns a cluster with the queues research and serving, for which workloads were created, ten minutes after one another.
-// "finish NAME" ends a Job instead, a minute ago.
+// newWorld returns a cluster with the queues research and serving, for which workloads were created, ten minutes after
+// one another. "finish NAME" ends a Job instead, a minute ago.
 func newWorld(t *testing.T, configuration string, workloads ...string) *simulate.World {
 	t.Helper()
 	loaded, err := config.Load(configuration)
@@ -59,10 +59,15 @@ func newWorld(t *testing.T, configuration string, workloads ...string) *simulate
 	}
 	free := queuev2.QueueResource{Quota: queuev2.Unlimited, Limit: queuev2.Unlimited}
 	for _, name := range []string{"research", "serving"} {
-		w.PutQueue(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{
-			GPU: queuev2.QueueResource{Quota: 2, Limit: queuev2.Unlimited, OverQuotaWeight: 1}, CPU: free, Memory: free}}})
+		w.PutQueue(&queuev2.Queue{
+			ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{
+				GPU: queuev2.QueueResource{Quota: 2, Limit: queuev2.Unlimited, OverQuotaWeight: 1},
+				CPU: free, Memory: free}},
+		})
 	}
-	clock := &simulate.Clock{World: w, BootTime: func(*simulate.Group, *simulate.Instance) time.Duration { return 4 * time.Minute }}
+	clock := &simulate.Clock{
+		World: w, BootTime: func(*simulate.Group, *simulate.Instance) time.Duration { return 4 * time.Minute },
+	}
 	for _, workload := range workloads {
 		clock.At(w.Now, func() error {
 			if name, finished := strings.CutPrefix(workload, "finish "); finished {
@@ -159,7 +164,8 @@ It would run at once.
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
 			snapshot := filepath.Join(t.TempDir(), "cluster.json.gz")
-			if err := writeSnapshot(nil, snapshot, newWorld(t, "testdata/plan.yaml", c.running...).ClusterSnapshot()); err != nil {
+			if err := writeSnapshot(nil, snapshot,
+				newWorld(t, "testdata/plan.yaml", c.running...).ClusterSnapshot()); err != nil {
 				t.Fatal(err)
 			}
 			err := localPlan{snapshot: snapshot, namespace: "default", output: "text"}.

@@ -154,7 +154,8 @@ func (p *playground) exampleTarget() string {
 	return target
 }
 
-// keepTime applies the files and moves the clock each second. It continues after an error, which the next edit of a file may fix.
+// keepTime applies the files and moves the clock each second. It continues after an error, which the next edit of a
+// file may fix.
 func (p *playground) keepTime(ctx context.Context) {
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()

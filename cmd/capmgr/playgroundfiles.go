@@ -177,7 +177,8 @@ func playgroundObjects(text string) (objects []runtime.Object, leftOut []string,
 		switch {
 		case u.GetKind() == "Node": // unlike the others, it needs its status
 			n := &corev1.Node{}
-			if err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, n, true); err != nil {
+			err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, n, true)
+			if err != nil {
 				return nil, nil, fmt.Errorf("%s: %w", cli.NameOf(u), err)
 			}
 			objects = append(objects, n)

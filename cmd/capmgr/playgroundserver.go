@@ -29,13 +29,17 @@ func (p *playground) setUpPage() {
 	}
 	p.page.Advise = func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error) {
 		s := p.state()
-		advisor := loop.Advisor{Config: s.Config, Now: time.Now,
-			Snapshot: func(time.Time) *simulate.ClusterSnapshot { return s }}
+		advisor := loop.Advisor{
+			Config:   s.Config,
+			Now:      time.Now,
+			Snapshot: func(time.Time) *simulate.ClusterSnapshot { return s },
+		}
 		return advisor.Advise(in, gang)
 	}
 }
 
-// serve listens on this machine as a manager does, and writes the kubeconfig for the commands. A token keeps other users of the machine from reading a snapshot of a real cluster.
+// serve listens on this machine as a manager does, and writes the kubeconfig for the commands. A token keeps other
+// users of the machine from reading a snapshot of a real cluster.
 func (p *playground) serve(ctx context.Context) (*http.Server, error) {
 	path, err := playgroundKubeconfig()
 	if err != nil {
@@ -51,16 +55,21 @@ func (p *playground) serve(ctx context.Context) (*http.Server, error) {
 	}
 	const name = "playground"
 	token, c := rand.Text(), clientcmdapi.NewConfig()
-	c.Clusters[name] = &clientcmdapi.Cluster{Server: "https://" + listener.Addr().String(),
-		CertificateAuthorityData: certificate}
+	c.Clusters[name] = &clientcmdapi.Cluster{
+		Server:                   "https://" + listener.Addr().String(),
+		CertificateAuthorityData: certificate,
+	}
 	c.AuthInfos[name] = &clientcmdapi.AuthInfo{Token: token}
 	c.CurrentContext, c.Contexts[name] = name, &clientcmdapi.Context{Cluster: name, AuthInfo: name}
 	if err := clientcmd.WriteToFile(*c, path); err != nil {
 		_ = listener.Close()
 		return nil, fmt.Errorf("save the address of the playground: %w", err)
 	}
-	server := &http.Server{Handler: p.handler(token), ReadHeaderTimeout: 10 * time.Second,
-		TLSConfig: &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS13}}
+	server := &http.Server{
+		Handler:           p.handler(token),
+		ReadHeaderTimeout: 10 * time.Second,
+		TLSConfig:         &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS13},
+	}
 	go func() { _ = server.ServeTLS(listener, "", "") }() // until it is closed
 	return server, nil
 }

@@ -14,9 +14,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/metrics"
 )
 
-// newProviders returns the providers that the configured node groups need. If beforeChange is not nil, it can refuse changes in the
-// cloud.
-func newProviders(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error) (map[v1alpha1.Provider]cloud.Provider, error) {
+// newProviders returns the providers that the configured node groups need. If beforeChange is not nil, it can refuse
+// changes in the cloud.
+func newProviders(
+	ctx context.Context, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error,
+) (map[v1alpha1.Provider]cloud.Provider, error) {
 	providers := map[v1alpha1.Provider]cloud.Provider{}
 	for _, g := range config.NodeGroups {
 		if providers[g.Provider] != nil {
@@ -31,7 +33,9 @@ func newProviders(ctx context.Context, config *v1alpha1.Config, rc *rest.Config,
 	return providers, nil
 }
 
-func newProvider(ctx context.Context, name v1alpha1.Provider, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error) (cloud.Provider, error) {
+func newProvider(
+	ctx context.Context, name v1alpha1.Provider, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error,
+) (cloud.Provider, error) {
 	switch name {
 	case v1alpha1.ProviderAWS:
 		options := awsOptions(config)
@@ -40,7 +44,8 @@ func newProvider(ctx context.Context, name v1alpha1.Provider, config *v1alpha1.C
 			ctrl.Log.WithName("aws").Error(err, "Failed to read prices; using the last known ones")
 		}
 		options.OnTagFailure = func(group string, instances []string, err error) {
-			ctrl.Log.WithName("aws").Error(err, "Failed to tag instances; check the permission ec2:CreateTags", "nodeGroup", group, "instances", instances)
+			ctrl.Log.WithName("aws").Error(err, "Failed to tag instances; check the permission ec2:CreateTags",
+				"nodeGroup", group, "instances", instances)
 		}
 		return aws.New(ctx, options)
 	case v1alpha1.ProviderUnschedulablePods:
@@ -56,6 +61,10 @@ func newProvider(ctx context.Context, name v1alpha1.Provider, config *v1alpha1.C
 }
 
 func awsOptions(config *v1alpha1.Config) aws.Options {
-	return aws.Options{Region: config.AWS.Region, Endpoint: config.AWS.Endpoint, ClusterName: config.AWS.ClusterName,
-		InterruptionQueue: config.AWS.InterruptionQueue}
+	return aws.Options{
+		Region:            config.AWS.Region,
+		Endpoint:          config.AWS.Endpoint,
+		ClusterName:       config.AWS.ClusterName,
+		InterruptionQueue: config.AWS.InterruptionQueue,
+	}
 }

@@ -58,7 +58,8 @@ func release(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *re
 			return err
 		}
 		if holder != "" {
-			return fmt.Errorf("the manager %s is running and would repeat its changes: stop it with kubectl -n %s scale deployment/capmgr --replicas=0, "+
+			return fmt.Errorf("the manager %s is running and would repeat its changes: "+
+				"stop it with kubectl -n %s scale deployment/capmgr --replicas=0, "+
 				"or pass --force", holder, election.Namespace)
 		}
 	}
@@ -101,7 +102,8 @@ func printRemaining(ctx context.Context, out io.Writer, c client.Client, config 
 		object        client.Object
 		what, command string
 	}{
-		{&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}, "The manager with its permissions, webhook, policies and PriorityClasses",
+		{&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}},
+			"The manager with its permissions, webhook, policies and PriorityClasses",
 			"helm uninstall capmgr --namespace " + namespace + " && kubectl delete namespace " + namespace},
 		{&apiextensionsv1.CustomResourceDefinition{ObjectMeta: metav1.ObjectMeta{Name: "queues.scheduling.run.ai"}},
 			"CustomResourceDefinitions with all Queues, which KAI Scheduler uses too",
@@ -130,25 +132,31 @@ func leftovers(config *v1alpha1.Config) (all []leftover) {
 	for _, name := range config.SchedulerNames {
 		selector := "spec.schedulerName=" + name + ",status.phase=Pending"
 		all = append(all, leftover{
-			kind: pod, options: client.ListOptions{Raw: &metav1.ListOptions{FieldSelector: selector}},
-			noun: "pending pod", detail: " with the scheduler name " + name,
+			kind:    pod,
+			options: client.ListOptions{Raw: &metav1.ListOptions{FieldSelector: selector}},
+			noun:    "pending pod",
+			detail:  " with the scheduler name " + name,
 			command: "kubectl delete pods --all-namespaces --field-selector " + selector,
 		})
 	}
 	namespace, holders := config.LeaderElection.Namespace, labels.SelectorFromSet(gpusharing.HolderLabels)
 	return append(all, leftover{
-		kind: pod, options: client.ListOptions{Namespace: namespace, LabelSelector: holders},
-		noun: "pod", detail: " that hold shared GPUs; delete them when the pods that share the GPUs have ended",
+		kind:    pod,
+		options: client.ListOptions{Namespace: namespace, LabelSelector: holders},
+		noun:    "pod",
+		detail:  " that hold shared GPUs; delete them when the pods that share the GPUs have ended",
 		command: "kubectl -n " + namespace + " delete pods --selector " + holders.String(),
 	}, leftover{
-		kind: v1alpha1.GroupVersion.WithKind("CapacityRequest"), noun: "CapacityRequest",
+		kind:    v1alpha1.GroupVersion.WithKind("CapacityRequest"),
+		noun:    "CapacityRequest",
 		command: "kubectl delete capacityrequests --all --all-namespaces",
 	})
 }
 
 // printInstances prints the instances of the Auto Scaling groups.
 func printInstances(ctx context.Context, line func(what, command string), config *v1alpha1.Config) error {
-	groups := slices.DeleteFunc(slices.Clone(config.NodeGroups), func(g v1alpha1.NodeGroup) bool { return g.External() })
+	groups := slices.DeleteFunc(slices.Clone(config.NodeGroups),
+		func(g v1alpha1.NodeGroup) bool { return g.External() })
 	if len(groups) == 0 {
 		return nil
 	}
@@ -173,7 +181,8 @@ func printInstances(ctx context.Context, line func(what, command string), config
 		}
 		if len(ids) > 0 {
 			line(plan.Count(len(ids), "instance")+" of node group "+g.Name, fmt.Sprintf(
-				"for i in %s; do aws autoscaling terminate-instance-in-auto-scaling-group --should-decrement-desired-capacity --instance-id $i; done", strings.Join(ids, " ")))
+				"for i in %s; do aws autoscaling terminate-instance-in-auto-scaling-group "+
+					"--should-decrement-desired-capacity --instance-id $i; done", strings.Join(ids, " ")))
 		}
 	}
 	return nil

@@ -20,7 +20,8 @@ func TestReleasedFlags(t *testing.T) {
 	current := commandsAndFlags(newCommand())
 	if *recordedVersion != "" {
 		text := strings.Join(current, "\n") + "\n"
-		if err := os.WriteFile(filepath.Join(releases, *recordedVersion, "flags.txt"), []byte(text), 0o600); err != nil {
+		err := os.WriteFile(filepath.Join(releases, *recordedVersion, "flags.txt"), []byte(text), 0o600)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -59,11 +59,14 @@ func newRunCommand() *cobra.Command {
 	f.StringVar(&o.config, "config", "/etc/capmgr/config.yaml", "configuration file")
 	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig file (default: KUBECONFIG, or the pod's service account)")
 	f.StringVar(&o.metrics, "metrics-bind-address", ":8443", "address of /metrics; 0 disables it")
-	f.BoolVar(&o.openMetrics, "insecure-metrics", false, "serve /metrics over HTTP without authentication; by default, clients need permission to get /metrics")
+	f.BoolVar(&o.openMetrics, "insecure-metrics", false,
+		"serve /metrics over HTTP without authentication; by default, clients need permission to get /metrics")
 	f.StringVar(&o.probes, "health-probe-bind-address", ":8081", "address of /healthz and /readyz; 0 disables it")
 	f.StringVar(&o.pprof, "pprof-bind-address", "0", "address of /debug/pprof; 0 disables it")
-	f.StringVar(&o.ui, "ui-bind-address", "127.0.0.1:8444", "address of /ui, which the commands ui and status reach through the API server; 0 disables it")
-	f.StringVar(&o.holders.Image, "image", "", "container image of capmgr, for the pods that hold shared GPUs; required to share GPUs")
+	f.StringVar(&o.ui, "ui-bind-address", "127.0.0.1:8444",
+		"address of /ui, which the commands ui and status reach through the API server; 0 disables it")
+	f.StringVar(&o.holders.Image,
+		"image", "", "container image of capmgr, for the pods that hold shared GPUs; required to share GPUs")
 	f.StringSliceVar(&o.holders.ImagePullSecrets, "image-pull-secrets", nil, "names of the Secrets for --image")
 	f.BoolVar(&o.leaderElect, "leader-elect", true, "enable leader election")
 	f.IntVarP(&o.verbosity, "verbosity", "v", 0, "log verbosity: 0 actions, 1 scheduling cycles and retries, 2 debug")
@@ -111,7 +114,10 @@ func run(ctx context.Context, o runOptions) error {
 }
 
 // addRunnables adds everything that the manager runs, with its health checks. lease is nil without leader election.
-func addRunnables(ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config, rc *rest.Config, holders gpusharing.HolderConfig, lease *execute.LeaderLease, pages *uiServer) error {
+func addRunnables(
+	ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config, rc *rest.Config,
+	holders gpusharing.HolderConfig, lease *execute.LeaderLease, pages *uiServer,
+) error {
 	log := mgr.GetLogger()
 	holders.Namespace, holders.RuntimeClassName = config.LeaderElection.Namespace, config.GPUSharing.RuntimeClassName
 	var checkLeader func() error
@@ -136,32 +142,45 @@ func addRunnables(ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config
 		return err
 	}
 	executor := &execute.Executor{
-		Kube: cluster.kube, Client: uncached, Cache: cluster.cache, Observe: cluster.observer.Observe, Providers: cluster.providers,
-		Volumes: cluster.volumes, GPUHolders: holders, StateConfigMap: stateConfigMap(config), Log: log.WithName("execute"), Now: time.Now,
+		Kube:                           cluster.kube,
+		Client:                         uncached,
+		Cache:                          cluster.cache,
+		Observe:                        cluster.observer.Observe,
+		Providers:                      cluster.providers,
+		Volumes:                        cluster.volumes,
+		GPUHolders:                     holders,
+		StateConfigMap:                 stateConfigMap(config),
+		Log:                            log.WithName("execute"),
+		Now:                            time.Now,
 		EvictOnRebalanceRecommendation: config.AWS.EvictOnRebalanceRecommendation,
 		// The newer events API drops the message of an event if it has the same reason as the previous one.
 		Events: mgr.GetEventRecorderFor("capmgr"), //nolint:staticcheck // see above
 	}
 	scheduling := &loop.Loop{
-		Cache: cluster.cache, Fit: cluster.fit, Executor: executor, Log: log.WithName("loop"), Now: time.Now,
-		Synced: cluster.waitForSync, CheckLeader: checkLeader, CycleTimeout: config.Scheduling.CycleTimeout.Duration,
+		Cache:        cluster.cache,
+		Fit:          cluster.fit,
+		Executor:     executor,
+		Log:          log.WithName("loop"),
+		Now:          time.Now,
+		Synced:       cluster.waitForSync,
+		CheckLeader:  checkLeader,
+		CycleTimeout: config.Scheduling.CycleTimeout.Duration,
 	}
-	estimator := &loop.Estimator{Config: config, Cache: cluster.cache, Fit: cluster.simulationFit, Log: log.WithName("estimate"), Now: time.Now,
-		Snapshot: func(now time.Time) *simulate.ClusterSnapshot { return cluster.snapshot(config, now) }}
+	estimator := &loop.Estimator{
+		Config:   config,
+		Cache:    cluster.cache,
+		Fit:      cluster.simulationFit,
+		Log:      log.WithName("estimate"),
+		Now:      time.Now,
+		Snapshot: func(now time.Time) *simulate.ClusterSnapshot { return cluster.snapshot(config, now) },
+	}
 	pages.snapshot = func() *simulate.ClusterSnapshot { return cluster.snapshot(config, time.Now()) }
 	pages.Advise = (&loop.Advisor{Config: config, Snapshot: estimator.Snapshot, Now: time.Now}).Advise
-	runnables := []manager.Runnable{cluster, everyReplica(cluster.observer.Run), scheduling, estimator}
-	if *config.Ray.QueryHeads {
-		heads, err := gcs.NewMonitor(cluster.cache, executor.RayToken, config.Ray.TLS, metrics.RecordRayHeadPoll)
-		if err != nil {
-			return err
-		}
-		executor.Heads = heads
-		runnables = append(runnables, heads)
+	runnables, err := optionalRunnables(config, cluster, executor)
+	if err != nil {
+		return err
 	}
-	if source, ok := cluster.providers[v1alpha1.ProviderAWS].(cloud.InterruptionSource); ok && config.AWS.InterruptionQueue != "" {
-		runnables = append(runnables, manager.RunnableFunc(func(ctx context.Context) error { return executor.WatchInterruptions(ctx, source) }))
-	}
+	runnables = append(runnables, cluster, everyReplica(cluster.observer.Run), scheduling, estimator)
 	for _, r := range runnables {
 		if err := mgr.Add(r); err != nil {
 			return err
@@ -173,6 +192,26 @@ func addRunnables(ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config
 	}
 	return errors.Join(pages.add(mgr, scheduling, certificate),
 		mgr.AddHealthzCheck("scheduling", scheduling.Healthy), mgr.AddReadyzCheck("synced", cluster.ready))
+}
+
+// optionalRunnables returns what polls Ray heads and receives interruption notices, if these are configured.
+func optionalRunnables(
+	config *v1alpha1.Config, cluster *clusterState, executor *execute.Executor,
+) (runnables []manager.Runnable, err error) {
+	if *config.Ray.QueryHeads {
+		heads, err := gcs.NewMonitor(cluster.cache, executor.RayToken, config.Ray.TLS, metrics.RecordRayHeadPoll)
+		if err != nil {
+			return nil, err
+		}
+		executor.Heads = heads
+		runnables = append(runnables, heads)
+	}
+	source, ok := cluster.providers[v1alpha1.ProviderAWS].(cloud.InterruptionSource)
+	if ok && config.AWS.InterruptionQueue != "" {
+		runnables = append(runnables,
+			manager.RunnableFunc(func(ctx context.Context) error { return executor.WatchInterruptions(ctx, source) }))
+	}
+	return runnables, nil
 }
 
 // stateConfigMap returns the name of the ConfigMap in which the leader persists state.
@@ -193,22 +232,28 @@ func checkAddress(ctx context.Context, flag, address string) error {
 	return l.Close()
 }
 
-// metricsOptions returns the options for the server of /metrics. Every replica reviews the tokens of its clients, so it needs a
-// client that works without the leadership.
+// metricsOptions returns the options for the server of /metrics. Every replica reviews the tokens of its clients, so it
+// needs a client that works without the leadership.
 func metricsOptions(o runOptions, rc *rest.Config) metricsserver.Options {
 	if o.openMetrics {
 		return metricsserver.Options{BindAddress: o.metrics}
 	}
-	return metricsserver.Options{BindAddress: o.metrics, SecureServing: true, FilterProvider: func(*rest.Config, *http.Client) (metricsserver.Filter, error) {
-		httpClient, err := rest.HTTPClientFor(rc)
-		if err != nil {
-			return nil, fmt.Errorf("connect to %s: %w", rc.Host, err)
-		}
-		return filters.WithAuthenticationAndAuthorization(rc, httpClient)
-	}}
+	return metricsserver.Options{
+		BindAddress:   o.metrics,
+		SecureServing: true,
+		FilterProvider: func(*rest.Config, *http.Client) (metricsserver.Filter, error) {
+			httpClient, err := rest.HTTPClientFor(rc)
+			if err != nil {
+				return nil, fmt.Errorf("connect to %s: %w", rc.Host, err)
+			}
+			return filters.WithAuthenticationAndAuthorization(rc, httpClient)
+		},
+	}
 }
 
-func newManager(o runOptions, metrics metricsserver.Options, lease *execute.LeaderLease, rc *rest.Config) (ctrl.Manager, error) {
+func newManager(
+	o runOptions, metrics metricsserver.Options, lease *execute.LeaderLease, rc *rest.Config,
+) (ctrl.Manager, error) {
 	return ctrl.NewManager(rc, ctrl.Options{
 		Scheme:                              apiTypes(),
 		Cache:                               customCacheOptions(apiTypes()),
@@ -223,12 +268,14 @@ func newManager(o runOptions, metrics metricsserver.Options, lease *execute.Lead
 	})
 }
 
-// newEventBroadcaster limits the events of each namespace, so that a user who creates many workloads cannot keep the API server busy
-// with their events. Statuses are written nevertheless.
+// newEventBroadcaster limits the events of each namespace, so that a user who creates many workloads cannot keep the
+// API server busy with their events. Statuses are written nevertheless.
 func newEventBroadcaster() record.EventBroadcaster {
 	const burst, perSecond = 200, 5
 	return record.NewBroadcasterWithCorrelatorOptions(record.CorrelatorOptions{
-		BurstSize: burst, QPS: perSecond, SpamKeyFunc: func(e *corev1.Event) string { return e.InvolvedObject.Namespace },
+		BurstSize:   burst,
+		QPS:         perSecond,
+		SpamKeyFunc: func(e *corev1.Event) string { return e.InvolvedObject.Namespace },
 	})
 }
 

@@ -54,12 +54,18 @@ cluster and no cloud. docs/simulate.md describes what is simulated, and the colu
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.trace, "trace", "", "CSV file with the jobs")
-	f.StringVar(&o.config, "config", "/etc/capmgr/config.yaml", "configuration file (default with --snapshot: the configuration in the snapshot)")
-	f.StringVar(&o.snapshot, "snapshot", "", "file of the command snapshot, for configuration, Queues, instance types and prices")
-	f.StringVar(&o.queues, "queues", "", "YAML file with Queues (default: one for each name in the trace, with equal weights and no limits)")
-	f.Float64Var(&o.expect, "expected-runtime", 0, "assume that users declare this multiple of a job's duration as its expected runtime, where the trace has none; 0: they declare nothing")
-	f.StringToStringVar(&o.types, "instance-type", nil, "instance types of node groups whose name does not contain them, such as workers=g5.xlarge")
-	f.IntVar(&o.bootVariation, "boot-variation", 20, "boot times differ from expectedBootTime by up to this many percent")
+	f.StringVar(&o.config, "config", "/etc/capmgr/config.yaml",
+		"configuration file (default with --snapshot: the configuration in the snapshot)")
+	f.StringVar(&o.snapshot,
+		"snapshot", "", "file of the command snapshot, for configuration, Queues, instance types and prices")
+	f.StringVar(&o.queues, "queues", "",
+		"YAML file with Queues (default: one for each name in the trace, with equal weights and no limits)")
+	f.Float64Var(&o.expect, "expected-runtime", 0, "assume that users declare this multiple of a job's duration as "+
+		"its expected runtime, where the trace has none; 0: they declare nothing")
+	f.StringToStringVar(&o.types, "instance-type", nil,
+		"instance types of node groups whose name does not contain them, such as workers=g5.xlarge")
+	f.IntVar(&o.bootVariation, "boot-variation", 20,
+		"boot times differ from expectedBootTime by up to this many percent")
 	f.StringSliceVar(&o.refusals, "refuse", nil,
 		"times since the start of the trace in which a zone or node group has no capacity, such as us-east-1a=2h-4h")
 	f.StringToStringVar(&o.spot, "spot", nil,
@@ -90,7 +96,9 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 		return err
 	}
 	if isTerminal(progress) {
-		replay.Progress = func(finished int) { fmt.Fprintf(progress, "\r%d of %d jobs have finished", finished, len(replay.Jobs)) }
+		replay.Progress = func(finished int) {
+			fmt.Fprintf(progress, "\r%d of %d jobs have finished", finished, len(replay.Jobs))
+		}
 	}
 	c, err := replay.Compare(ctx)
 	if replay.Progress != nil {
@@ -129,7 +137,8 @@ func (o simulateOptions) replay() (*simulate.Replay, error) {
 	}
 	for _, g := range r.Config.NodeGroups {
 		if g.External() {
-			return nil, fmt.Errorf("node group %s: nodes of external autoscalers are not simulated; use the provider aws", g.Name)
+			return nil, fmt.Errorf(
+				"node group %s: nodes of external autoscalers are not simulated; use the provider aws", g.Name)
 		}
 	}
 	if _, err := simulate.GroupsOf(r.Config, cluster, o.types); err != nil {
@@ -165,7 +174,8 @@ func (o simulateOptions) setCloud(r *simulate.Replay) error {
 			return fmt.Errorf("--refuse %q: want a start and a later end within a year, such as us-east-1a=2h-4h", text)
 		}
 		if where == "" || !slices.Contains(places, where) {
-			return fmt.Errorf("--refuse %q: no node group has this name or zone; see nodeGroups in the configuration", text)
+			return fmt.Errorf("--refuse %q: no node group has this name or zone; see nodeGroups in the configuration",
+				text)
 		}
 		r.Refusals = append(r.Refusals, simulate.Refusal{Where: where, From: from, Until: until})
 	}
@@ -209,7 +219,12 @@ func (o simulateOptions) writePage(c *simulate.Comparison) error {
 		return fmt.Errorf("write the page: %w", err)
 	}
 	setting := fmt.Sprintf("Nodes boot in the expected time, give or take %d %%.", o.bootVariation)
-	if err := page.Write(file, page.Input{Comparison: c, Trace: filepath.Base(o.trace), Config: filepath.Base(o.config), Setting: setting}); err != nil {
+	if err := page.Write(file, page.Input{
+		Comparison: c,
+		Trace:      filepath.Base(o.trace),
+		Config:     filepath.Base(o.config),
+		Setting:    setting,
+	}); err != nil {
 		return err
 	}
 	if err := file.Close(); err != nil {
@@ -239,7 +254,11 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 	header, columns := table.Row{""}, []table.ColumnConfig{}
 	for k, s := range c.Systems {
 		header = append(header, strings.ReplaceAll(s.Name, " + ", " +\n"))
-		columns = append(columns, table.ColumnConfig{Number: k + 2, Align: text.AlignRight, AlignHeader: text.AlignRight})
+		columns = append(columns, table.ColumnConfig{
+			Number:      k + 2,
+			Align:       text.AlignRight,
+			AlignHeader: text.AlignRight,
+		})
 	}
 	t.AppendHeader(header)
 	t.SetColumnConfigs(columns)
@@ -247,15 +266,19 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 		fmt.Fprintf(out, "%s\n\n", caveat)
 	} else {
 		row("Dollars", func(s *simulate.Result) string { return "$" + page.Thousands(s.Dollars) })
-		row("  until the last submission", func(s *simulate.Result) string { return "$" + page.Thousands(s.TraceDollars) })
+		row("  until the last submission", func(s *simulate.Result) string {
+			return "$" + page.Thousands(s.TraceDollars)
+		})
 	}
 	for _, part := range []struct {
 		name string
 		of   func(simulate.Usage) float64
 	}{
 		{"GPU-hours paid for", simulate.Usage.Total}, {"  wasted", simulate.Usage.Wasted},
-		{"    booting", func(u simulate.Usage) float64 { return u.Booting }}, {"    idle nodes", func(u simulate.Usage) float64 { return u.Idle }},
-		{"    fragments", func(u simulate.Usage) float64 { return u.Fragments }}, {"    incomplete gangs", func(u simulate.Usage) float64 { return u.Incomplete }},
+		{"    booting", func(u simulate.Usage) float64 { return u.Booting }},
+		{"    idle nodes", func(u simulate.Usage) float64 { return u.Idle }},
+		{"    fragments", func(u simulate.Usage) float64 { return u.Fragments }},
+		{"    incomplete gangs", func(u simulate.Usage) float64 { return u.Incomplete }},
 		{"    lost by evictions", func(u simulate.Usage) float64 { return u.Evicted }},
 	} {
 		row(part.name, func(s *simulate.Result) string { return page.Thousands(part.of(s.GPUHours)) })
@@ -281,7 +304,8 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 
 func printAnnouncements(out io.Writer, a simulate.Announcements) {
 	if a.Jobs > 0 {
-		fmt.Fprintf(out, "\ncapmgr announced a start time to %s waiting jobs. %.0f %% of them waited as long as announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",
+		fmt.Fprintf(out, "\ncapmgr announced a start time to %s waiting jobs. %.0f %% of them waited as long as "+
+			"announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",
 			page.Thousands(float64(a.Jobs)), a.Within20*100, a.WithinTwice*100)
 	}
 	if a.Unknown > 0 {

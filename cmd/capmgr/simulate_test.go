@@ -21,7 +21,8 @@ func TestSimulatedCloudFlags(t *testing.T) {
 		cmd.SetOut(io.Discard)
 		cmd.SetErr(io.Discard)
 		cmd.SetArgs([]string{"--trace=../../docs/simulate/trace.csv", "--config=../../docs/simulate/week.yaml", flag})
-		if err := cmd.ExecuteContext(t.Context()); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+		err := cmd.ExecuteContext(t.Context())
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", flag, err, want)
 		}
 	}

@@ -34,7 +34,8 @@ commands, Secrets and ConfigMaps, and only the annotations that capmgr reads. It
   capmgr plan --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,
 	}
-	cmd.Flags().StringVarP(&output, "output", "o", "-", "file to write, compressed if its name ends with .gz; - is standard output")
+	cmd.Flags().StringVarP(&output,
+		"output", "o", "-", "file to write, compressed if its name ends with .gz; - is standard output")
 	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
 		s, err := readSnapshot(cmd.Context(), config, rc)
 		if err != nil {
@@ -45,7 +46,9 @@ commands, Secrets and ConfigMaps, and only the annotations that capmgr reads. It
 }
 
 // readSnapshot reads cluster and cloud.
-func readSnapshot(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (s *simulate.ClusterSnapshot, err error) {
+func readSnapshot(
+	ctx context.Context, config *v1alpha1.Config, rc *rest.Config,
+) (s *simulate.ClusterSnapshot, err error) {
 	err = readCluster(ctx, config, rc, func(c *clusterState) error {
 		s = c.snapshot(config, time.Now())
 		return nil
@@ -55,7 +58,13 @@ func readSnapshot(ctx context.Context, config *v1alpha1.Config, rc *rest.Config)
 
 // snapshot returns what a manager that starts now would know. The objects are those of the informers.
 func (c *clusterState) snapshot(config *v1alpha1.Config, now time.Time) *simulate.ClusterSnapshot {
-	s := &simulate.ClusterSnapshot{Time: now, Version: version, Config: config, NodeGroups: c.cache.Groups(), SavedState: c.cache.SavedState(now)}
+	s := &simulate.ClusterSnapshot{
+		Time:       now,
+		Version:    version,
+		Config:     config,
+		NodeGroups: c.cache.Groups(),
+		SavedState: c.cache.SavedState(now),
+	}
 	known := map[types.UID]bool{} // some kinds have two informers
 	for _, store := range c.stores {
 		for _, item := range store.List() {
@@ -78,7 +87,8 @@ func (c *clusterState) snapshot(config *v1alpha1.Config, now time.Time) *simulat
 }
 
 func (c *clusterState) metadataOf(resource string) (list []*metav1.PartialObjectMetadata) {
-	for _, item := range c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource(resource)).Informer().GetStore().List() {
+	for _, item := range c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource(resource)).
+		Informer().GetStore().List() {
 		if m, is := item.(*metav1.PartialObjectMetadata); is {
 			list = append(list, m)
 		}

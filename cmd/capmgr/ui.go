@@ -88,9 +88,15 @@ func (u *uiServer) Start(ctx context.Context) error {
 	mux.Handle("/", u.Handler())
 	mux.HandleFunc("POST "+awsAccessPath, u.serveAWSAccess)
 	server := &http.Server{
-		Addr: u.address, Handler: mux, ReadHeaderTimeout: 10 * time.Second,
+		Addr:              u.address,
+		Handler:           mux,
+		ReadHeaderTimeout: 10 * time.Second,
 		// Clients are recognized by a certificate or a token of the API server.
-		TLSConfig: &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS13},
+		TLSConfig: &tls.Config{
+			Certificates: []tls.Certificate{pair},
+			ClientAuth:   tls.RequestClientCert,
+			MinVersion:   tls.VersionTLS13,
+		},
 	}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })() // pages wait for events: nothing would end by itself
 	if err := server.ListenAndServeTLS("", ""); !errors.Is(err, http.ErrServerClosed) {
@@ -116,21 +122,28 @@ type reviewer struct {
 
 func newReviewer(ctx context.Context, kube kubernetes.Interface) (*reviewer, error) {
 	// The API server publishes the CA of client certificates there, for programs that authenticate as it does.
-	ca, err := dynamiccertificates.NewDynamicCAFromConfigMapController("client-ca", "kube-system", "extension-apiserver-authentication", "client-ca-file", kube)
+	ca, err := dynamiccertificates.NewDynamicCAFromConfigMapController("client-ca",
+		"kube-system", "extension-apiserver-authentication", "client-ca-file", kube)
 	if err != nil {
 		return nil, fmt.Errorf("read the CA of clients: %w", err)
 	}
 	go ca.Run(ctx, 1)
 	retry := &wait.Backoff{Duration: 500 * time.Millisecond, Factor: 1.5, Jitter: 0.2, Steps: 5}
 	authentication, _, err := authenticatorfactory.DelegatingAuthenticatorConfig{
-		TokenAccessReviewClient: kube.AuthenticationV1(), TokenAccessReviewTimeout: 10 * time.Second, WebhookRetryBackoff: retry, CacheTTL: reviewTTL,
+		TokenAccessReviewClient:            kube.AuthenticationV1(),
+		TokenAccessReviewTimeout:           10 * time.Second,
+		WebhookRetryBackoff:                retry,
+		CacheTTL:                           reviewTTL,
 		ClientCertificateCAContentProvider: ca,
 	}.New()
 	if err != nil {
 		return nil, fmt.Errorf("set up authentication: %w", err)
 	}
 	authorization, err := authorizerfactory.DelegatingAuthorizerConfig{
-		SubjectAccessReviewClient: kube.AuthorizationV1(), AllowCacheTTL: reviewTTL, DenyCacheTTL: reviewTTL, WebhookRetryBackoff: retry,
+		SubjectAccessReviewClient: kube.AuthorizationV1(),
+		AllowCacheTTL:             reviewTTL,
+		DenyCacheTTL:              reviewTTL,
+		WebhookRetryBackoff:       retry,
 	}.New()
 	if err != nil {
 		return nil, fmt.Errorf("set up authorization: %w", err)

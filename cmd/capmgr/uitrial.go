@@ -13,8 +13,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/ui"
 )
 
-// try simulates that the sender of a request creates workloads. They learn as much of other workloads as if they created them, so they
-// need the permission to do that.
+// try simulates that the sender of a request creates workloads. They learn as much of other workloads as if they
+// created them, so they need the permission to do that.
 func (u *uiServer) try(r *http.Request, manifests []byte) (*trial.Trial, error) {
 	objects, err := decodeManifests(bytes.NewReader(manifests))
 	if err != nil {

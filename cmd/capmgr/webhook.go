@@ -20,7 +20,9 @@ import (
 
 // addWebhook adds the admission webhook to a manager, if it is configured. Every replica serves it, and is ready
 // only when it does. It returns the certificate, nil without a webhook.
-func addWebhook(mgr ctrl.Manager, config *v1alpha1.Config, kube kubernetes.Interface, cache *state.Cache, log logr.Logger) (*webhook.Certificate, error) {
+func addWebhook(
+	mgr ctrl.Manager, config *v1alpha1.Config, kube kubernetes.Interface, cache *state.Cache, log logr.Logger,
+) (*webhook.Certificate, error) {
 	w := config.Webhook
 	if w == nil {
 		return nil, nil
@@ -29,14 +31,22 @@ func addWebhook(mgr ctrl.Manager, config *v1alpha1.Config, kube kubernetes.Inter
 	server := ctrlwebhook.NewServer(ctrlwebhook.Options{Port: int(w.Port), TLSOpts: []func(*tls.Config){
 		func(c *tls.Config) { c.GetCertificate = certificate.Get }}})
 	setter := &webhook.SchedulerSetter{
-		SchedulerName: config.SchedulerNames[0], DefaultQueue: config.DefaultQueue, Ray: config.Ray, GetOwner: getOwner(mgr.GetAPIReader()),
+		SchedulerName: config.SchedulerNames[0],
+		DefaultQueue:  config.DefaultQueue,
+		Ray:           config.Ray,
+		GetOwner:      getOwner(mgr.GetAPIReader()),
 	}
 	suspender := &webhook.JobSuspender{
-		StartsSuspended: cache.StartsSuspended, DefaultQueue: config.DefaultQueue, Ray: config.Ray,
-		GetOwner: setter.GetOwner,
+		StartsSuspended: cache.StartsSuspended,
+		DefaultQueue:    config.DefaultQueue,
+		Ray:             config.Ray,
+		GetOwner:        setter.GetOwner,
 	}
 	server.Register(webhook.PodsPath, &ctrlwebhook.Admission{Handler: setter.Pods()})
-	sharer := &webhook.GPUSharer{SchedulerNames: config.SchedulerNames, RuntimeClassName: config.GPUSharing.RuntimeClassName}
+	sharer := &webhook.GPUSharer{
+		SchedulerNames:   config.SchedulerNames,
+		RuntimeClassName: config.GPUSharing.RuntimeClassName,
+	}
 	server.Register(webhook.SharedGPUsPath, &ctrlwebhook.Admission{Handler: sharer.Pods()})
 	server.Register(webhook.JobsPath, &ctrlwebhook.Admission{Handler: setter.Jobs()})
 	server.Register(webhook.RayJobsPath, &ctrlwebhook.Admission{Handler: suspender.RayJobs()})

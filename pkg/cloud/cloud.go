@@ -14,13 +14,13 @@ type Provider interface {
 	// Observe reads the groups from the cloud. A group that does not exist, or that must not be used, has Group.Err.
 	Observe(ctx context.Context, groups []GroupConfig) ([]Group, error)
 
-	// Launch launches r.Count instances in a group, and returns their IDs when they exist. If it launches fewer, it returns
-	// them with an error that wraps one of the errors below, and the caller keeps or terminates them. A repeated token
-	// returns the same instances. A launch that takes longer than one call returns a PendingError.
+	// Launch launches r.Count instances in a group, and returns their IDs when they exist. If it launches fewer, it
+	// returns them with an error that wraps one of the errors below, and the caller keeps or terminates them. A
+	// repeated token returns the same instances. A launch that takes longer than one call returns a PendingError.
 	Launch(ctx context.Context, r LaunchRequest) ([]string, error)
 
-	// Terminate terminates instances and decrements the desired size of the group for each. Instances that do not exist are
-	// not an error.
+	// Terminate terminates instances and decrements the desired size of the group for each. Instances that do not exist
+	// are not an error.
 	Terminate(ctx context.Context, g GroupConfig, instances []string) error
 }
 
@@ -32,7 +32,8 @@ type Withdrawer interface {
 
 // SizeMatcher is a provider whose groups have a desired size that may differ from the number of their instances.
 type SizeMatcher interface {
-	// MatchDesiredSize sets the desired size of a group to the number of its instances. It fails if that could terminate one.
+	// MatchDesiredSize sets the desired size of a group to the number of its instances. It fails if that could
+	// terminate one.
 	MatchDesiredSize(ctx context.Context, g GroupConfig) error
 }
 
@@ -141,11 +142,11 @@ type Instance struct {
 
 // Errors of providers. What to do next follows from the error alone; test with errors.Is.
 var (
-	// ErrInsufficientCapacity: the cloud has no capacity of this instance type, zone and capacity type. Use another group
-	// for some minutes.
+	// ErrInsufficientCapacity: the cloud has no capacity of this instance type, zone and capacity type. Use another
+	// group for some minutes.
 	ErrInsufficientCapacity = errors.New("insufficient capacity")
-	// ErrGroupFull: the group has no room for more instances: its maximum size, the addresses of its subnet or its capacity
-	// reservation are used up. Other groups are not affected.
+	// ErrGroupFull: the group has no room for more instances: its maximum size, the addresses of its subnet or its
+	// capacity reservation are used up. Other groups are not affected.
 	ErrGroupFull = errors.New("node group is full")
 	// ErrQuota: the account's quota is reached. Other zones do not help.
 	ErrQuota = errors.New("quota exceeded")

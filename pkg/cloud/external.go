@@ -20,7 +20,13 @@ func GroupsFromConfig(groups []GroupConfig) []Group {
 	out := make([]Group, 0, len(groups))
 	for _, g := range groups {
 		d := g.External
-		out = append(out, Group{Name: g.Name, InstanceType: d.InstanceType, Zone: d.Zone, Max: math.MaxInt, Template: d.Template})
+		out = append(out, Group{
+			Name:         g.Name,
+			InstanceType: d.InstanceType,
+			Zone:         d.Zone,
+			Max:          math.MaxInt,
+			Template:     d.Template,
+		})
 	}
 	return out
 }

@@ -26,7 +26,7 @@ var ErrNotYet = errors.New("the instance has no node yet")
 
 // InterruptionSource receives notices of interruptions.
 type InterruptionSource interface {
-	// ReceiveInterruptions waits for messages, for some seconds, and calls handle for each. A message for which handle returns
-	// an error is received again later.
+	// ReceiveInterruptions waits for messages, for some seconds, and calls handle for each. A message for which handle
+	// returns an error is received again later.
 	ReceiveInterruptions(ctx context.Context, handle func(context.Context, Interruption) error) error
 }

@@ -15,7 +15,11 @@ import (
 
 // features are those that kube-scheduler enables by default, except for binding conditions.
 var features = structured.Features{
-	AdminAccess: true, PrioritizedList: true, PartitionableDevices: true, DeviceTaints: true, ConsumableCapacity: true,
+	AdminAccess:          true,
+	PrioritizedList:      true,
+	PartitionableDevices: true,
+	DeviceTaints:         true,
+	ConsumableCapacity:   true,
 }
 
 // Request is what a pod needs of DRA drivers on one node.
@@ -58,7 +62,8 @@ func (c Classes) Fits(pod *snapshot.Pod, node *snapshot.Node) (string, error) {
 	return "it has no devices for a resource claim", nil
 }
 
-// Allocate chooses devices that are not taken, with the allocator of kube-scheduler. It returns nil if there are not enough.
+// Allocate chooses devices that are not taken, with the allocator of kube-scheduler. It returns nil if there are not
+// enough.
 //
 //nolint:contextcheck // it only computes
 func (r *Request) Allocate(taken Taken) ([]snapshot.ClaimAllocation, error) {

@@ -13,7 +13,8 @@ import (
 func (c Classes) GPUs(spec *resourcev1.ResourceClaimSpec) (n int64, err error) {
 	for _, r := range spec.Devices.Requests {
 		if r.Exactly != nil {
-			gpus, err := c.gpusOf(r.Name, r.Exactly.DeviceClassName, r.Exactly.AllocationMode, r.Exactly.Count, ptr.Deref(r.Exactly.AdminAccess, false))
+			gpus, err := c.gpusOf(r.Name, r.Exactly.DeviceClassName, r.Exactly.AllocationMode,
+				r.Exactly.Count, ptr.Deref(r.Exactly.AdminAccess, false))
 			if err != nil {
 				return 0, err
 			}
@@ -33,7 +34,9 @@ func (c Classes) GPUs(spec *resourcev1.ResourceClaimSpec) (n int64, err error) {
 	return n, nil
 }
 
-func (c Classes) gpusOf(request, class string, mode resourcev1.DeviceAllocationMode, count int64, adminAccess bool) (int64, error) {
+func (c Classes) gpusOf(
+	request, class string, mode resourcev1.DeviceAllocationMode, count int64, adminAccess bool,
+) (int64, error) {
 	switch {
 	case !c.isForGPUs(class) || adminAccess:
 		return 0, nil
@@ -43,16 +46,16 @@ func (c Classes) gpusOf(request, class string, mode resourcev1.DeviceAllocationM
 	return max(count, 1), nil
 }
 
-// WithGPUs returns a copy of a node that has a number of GPUs in its allocatable resources, so that nodes with a DRA driver
-// look like those with a device plugin.
+// WithGPUs returns a copy of a node that has a number of GPUs in its allocatable resources, so that nodes with a DRA
+// driver look like those with a device plugin.
 func WithGPUs(node *corev1.Node, gpus int64) *corev1.Node {
 	out := *node
 	out.Status.Allocatable = withGPUs(node.Status.Allocatable, gpus)
 	return &out
 }
 
-// WithClaimedGPUs returns a copy of a pod that also requests the GPUs of its claims as a resource. They are added to the
-// overhead of the pod, because no container requests them.
+// WithClaimedGPUs returns a copy of a pod that also requests the GPUs of its claims as a resource. They are added to
+// the overhead of the pod, because no container requests them.
 func WithClaimedGPUs(pod *corev1.Pod, gpus int64) *corev1.Pod {
 	if gpus == 0 {
 		return pod

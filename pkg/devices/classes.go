@@ -45,8 +45,8 @@ func (c Classes) isForGPUs(name string) bool {
 	return err == nil && (name == gpuDriver || ptr.Deref(class.Spec.ExtendedResourceName, "") == string(GPUResource))
 }
 
-// CountGPUs returns how many of the devices in ResourceSlices are whole GPUs that pods can get. Partitions of GPUs, and devices
-// with a taint, do not count.
+// CountGPUs returns how many of the devices in ResourceSlices are whole GPUs that pods can get. Partitions of GPUs, and
+// devices with a taint, do not count.
 func (c Classes) CountGPUs(list []*resourcev1.ResourceSlice) (n int64) {
 	for _, slice := range current(list) {
 		for k := range slice.Spec.Devices {
@@ -59,7 +59,8 @@ func (c Classes) CountGPUs(list []*resourcev1.ResourceSlice) (n int64) {
 }
 
 func (c Classes) isGPU(driver string, device *resourcev1.Device) bool {
-	if slices.ContainsFunc(device.Taints, func(t resourcev1.DeviceTaint) bool { return t.Effect != resourcev1.DeviceTaintEffectNone }) {
+	if slices.ContainsFunc(device.Taints,
+		func(t resourcev1.DeviceTaint) bool { return t.Effect != resourcev1.DeviceTaintEffectNone }) {
 		return false
 	}
 	return slices.ContainsFunc(c, func(class *resourcev1.DeviceClass) bool {
@@ -67,8 +68,8 @@ func (c Classes) isGPU(driver string, device *resourcev1.Device) bool {
 	})
 }
 
-// selects reports whether all selectors match a device. A selector that fails, because the device has no such attribute, does
-// not match.
+// selects reports whether all selectors match a device. A selector that fails, because the device has no such
+// attribute, does not match.
 //
 //nolint:contextcheck // it only computes
 func selects(selectors []resourcev1.DeviceSelector, driver string, device *resourcev1.Device) bool {
@@ -80,7 +81,11 @@ func selects(selectors []resourcev1.DeviceSelector, driver string, device *resou
 		if compiled.Error != nil {
 			return false
 		}
-		matches, _, err := compiled.DeviceMatches(context.Background(), cel.Device{Driver: driver, Attributes: device.Attributes, Capacity: device.Capacity})
+		matches, _, err := compiled.DeviceMatches(context.Background(), cel.Device{
+			Driver:     driver,
+			Attributes: device.Attributes,
+			Capacity:   device.Capacity,
+		})
 		if err != nil || !matches {
 			return false
 		}
@@ -88,7 +93,8 @@ func selects(selectors []resourcev1.DeviceSelector, driver string, device *resou
 	return true
 }
 
-// current returns the slices of the latest generation of each pool. Drivers write the new ones before they delete the old ones.
+// current returns the slices of the latest generation of each pool. Drivers write the new ones before they delete the
+// old ones.
 func current(list []*resourcev1.ResourceSlice) []*resourcev1.ResourceSlice {
 	latest := map[string]int64{}
 	for _, s := range list {

@@ -23,7 +23,8 @@ func selector(expression string) []resourcev1.DeviceSelector {
 func nvidia() Classes {
 	class := func(name, kind string) *resourcev1.DeviceClass {
 		return &resourcev1.DeviceClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: resourcev1.DeviceClassSpec{
-			Selectors: selector(fmt.Sprintf(`device.driver == "gpu.nvidia.com" && device.attributes["gpu.nvidia.com"].type == %q`, kind))}}
+			Selectors: selector(fmt.Sprintf(
+				`device.driver == "gpu.nvidia.com" && device.attributes["gpu.nvidia.com"].type == %q`, kind))}}
 	}
 	gpu := class("gpu.nvidia.com", "gpu")
 	gpu.Spec.ExtendedResourceName = ptr.To("nvidia.com/gpu")
@@ -32,8 +33,11 @@ func nvidia() Classes {
 
 func device(name, kind string, change ...func(*resourcev1.Device)) resourcev1.Device {
 	d := resourcev1.Device{Name: name, Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{
-		"type": {StringValue: &kind}, "uuid": {StringValue: ptr.To("GPU-" + name)}, "productName": {StringValue: ptr.To("NVIDIA A10G")},
-	}, Capacity: map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{"memory": {Value: resource.MustParse("23028Mi")}}}
+		"type": {StringValue: &kind}, "uuid": {StringValue: ptr.To("GPU-" + name)},
+		"productName": {StringValue: ptr.To("NVIDIA A10G")},
+	}, Capacity: map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{
+		"memory": {Value: resource.MustParse("23028Mi")},
+	}}
 	for _, f := range change {
 		f(&d)
 	}
@@ -41,12 +45,16 @@ func device(name, kind string, change ...func(*resourcev1.Device)) resourcev1.De
 }
 
 func tainted(d *resourcev1.Device) {
-	d.Taints = []resourcev1.DeviceTaint{{Key: "gpu.nvidia.com/unhealthy", Effect: resourcev1.DeviceTaintEffectNoSchedule}}
+	d.Taints = []resourcev1.DeviceTaint{
+		{Key: "gpu.nvidia.com/unhealthy", Effect: resourcev1.DeviceTaintEffectNoSchedule},
+	}
 }
 
 func sliceOf(node string, generation int64, devices ...resourcev1.Device) *resourcev1.ResourceSlice {
-	return &resourcev1.ResourceSlice{Spec: resourcev1.ResourceSliceSpec{Driver: "gpu.nvidia.com", NodeName: &node, Devices: devices,
-		Pool: resourcev1.ResourcePool{Name: node, Generation: generation, ResourceSliceCount: 1}}}
+	return &resourcev1.ResourceSlice{
+		Spec: resourcev1.ResourceSliceSpec{Driver: "gpu.nvidia.com", NodeName: &node, Devices: devices,
+			Pool: resourcev1.ResourcePool{Name: node, Generation: generation, ResourceSliceCount: 1}},
+	}
 }
 
 func TestCountGPUs(t *testing.T) {
@@ -55,11 +63,21 @@ func TestCountGPUs(t *testing.T) {
 		slices []*resourcev1.ResourceSlice
 		want   int64
 	}{
-		"two GPUs":                   {[]*resourcev1.ResourceSlice{sliceOf("n", 1, device("gpu-0", "gpu"), device("gpu-1", "gpu"))}, 2},
-		"a partition":                {[]*resourcev1.ResourceSlice{sliceOf("n", 1, device("gpu-0", "gpu"), device("gpu-0-mig-1", "mig"))}, 1},
-		"an unhealthy GPU":           {[]*resourcev1.ResourceSlice{sliceOf("n", 1, device("gpu-0", "gpu"), device("gpu-1", "gpu", tainted))}, 1},
+		"two GPUs": {
+			[]*resourcev1.ResourceSlice{sliceOf("n", 1, device("gpu-0", "gpu"), device("gpu-1", "gpu"))}, 2,
+		},
+		"a partition": {
+			[]*resourcev1.ResourceSlice{sliceOf("n", 1, device("gpu-0", "gpu"), device("gpu-0-mig-1", "mig"))}, 1,
+		},
+		"an unhealthy GPU": {
+			[]*resourcev1.ResourceSlice{sliceOf("n", 1, device("gpu-0", "gpu"), device("gpu-1", "gpu", tainted))}, 1,
+		},
 		"a device without attribute": {[]*resourcev1.ResourceSlice{sliceOf("n", 1, withoutType)}, 0},
-		"an old generation":          {[]*resourcev1.ResourceSlice{sliceOf("n", 1, device("gpu-0", "gpu")), sliceOf("n", 2, device("gpu-0", "gpu"))}, 1},
+		"an old generation": {
+			[]*resourcev1.ResourceSlice{
+				sliceOf("n", 1, device("gpu-0", "gpu")), sliceOf("n", 2, device("gpu-0", "gpu")),
+			}, 1,
+		},
 	} {
 		if got := nvidia().CountGPUs(test.slices); got != test.want {
 			t.Errorf("%s: got %d GPUs, want %d", name, got, test.want)
@@ -74,7 +92,8 @@ func claim(name string, requests ...resourcev1.DeviceRequest) *resourcev1.Resour
 
 func exactly(class string, count int64, selectors ...resourcev1.DeviceSelector) resourcev1.DeviceRequest {
 	return resourcev1.DeviceRequest{Name: "gpus", Exactly: &resourcev1.ExactDeviceRequest{
-		DeviceClassName: class, Count: count, AllocationMode: resourcev1.DeviceAllocationModeExactCount, Selectors: selectors}}
+		DeviceClassName: class, Count: count,
+		AllocationMode: resourcev1.DeviceAllocationModeExactCount, Selectors: selectors}}
 }
 
 func TestGPUsOfClaim(t *testing.T) {
@@ -83,27 +102,33 @@ func TestGPUsOfClaim(t *testing.T) {
 	admin := exactly("gpu.nvidia.com", 4)
 	admin.Exactly.AdminAccess = ptr.To(true)
 	alternatives := resourcev1.DeviceRequest{Name: "any", FirstAvailable: []resourcev1.DeviceSubRequest{
-		{Name: "one", DeviceClassName: "gpu.nvidia.com", Count: 1}, {Name: "two", DeviceClassName: "gpu.nvidia.com", Count: 2}}}
+		{Name: "one", DeviceClassName: "gpu.nvidia.com", Count: 1},
+		{Name: "two", DeviceClassName: "gpu.nvidia.com", Count: 2}}}
 	for name, test := range map[string]struct {
 		claim *resourcev1.ResourceClaim
 		want  int64
 		err   string
 	}{
-		"two requests":     {claim("c", exactly("gpu.nvidia.com", 2), exactly("gpu.nvidia.com", 1)), 3, ""},
-		"other devices":    {claim("c", exactly("mig.nvidia.com", 2), exactly("nic.example.com", 1)), 0, ""},
-		"monitoring":       {claim("c", admin), 0, ""},
-		"the largest of":   {claim("c", alternatives), 2, ""},
-		"an unknown count": {claim("c", all), 0, "request gpus of a ResourceClaim has the allocation mode All; set a count"},
+		"two requests":   {claim("c", exactly("gpu.nvidia.com", 2), exactly("gpu.nvidia.com", 1)), 3, ""},
+		"other devices":  {claim("c", exactly("mig.nvidia.com", 2), exactly("nic.example.com", 1)), 0, ""},
+		"monitoring":     {claim("c", admin), 0, ""},
+		"the largest of": {claim("c", alternatives), 2, ""},
+		"an unknown count": {claim("c", all), 0,
+			"request gpus of a ResourceClaim has the allocation mode All; set a count"},
 	} {
 		got, err := nvidia().GPUs(&test.claim.Spec)
-		if text := fmt.Sprint(err); got != test.want || err == nil != (test.err == "") || err != nil && text != test.err {
+		text := fmt.Sprint(err)
+		if got != test.want || err == nil != (test.err == "") || err != nil && text != test.err {
 			t.Errorf("%s: got %d GPUs and %v, want %d and %q", name, got, err, test.want, test.err)
 		}
 	}
 }
 
 func node(name string, devices ...resourcev1.Device) *snapshot.Node {
-	return &snapshot.Node{Name: name, Object: &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}, Slices: []*resourcev1.ResourceSlice{sliceOf(name, 1, devices...)}, GPUsByClaim: true}
+	return &snapshot.Node{
+		Name: name, Object: &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}},
+		Slices: []*resourcev1.ResourceSlice{sliceOf(name, 1, devices...)}, GPUsByClaim: true,
+	}
 }
 
 func TestFits(t *testing.T) {
@@ -115,11 +140,21 @@ func TestFits(t *testing.T) {
 		node   *snapshot.Node
 		want   string
 	}{
-		"one GPU":              {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 1))}, node("n", device("gpu-0", "gpu")), ""},
-		"two of one":           {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 2))}, node("n", device("gpu-0", "gpu")), "it has no devices for a resource claim"},
-		"a larger GPU":         {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 1, large...))}, node("n", device("gpu-0", "gpu")), "it has no devices for a resource claim"},
-		"a node to buy":        {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 2, selector(`device.attributes["gpu.nvidia.com"].productName == "NVIDIA A10G" && device.capacity["gpu.nvidia.com"].memory.isGreaterThan(quantity("20Gi"))`)...))}, &template, ""},
-		"no device at all":     {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 1))}, node("n"), "it has no devices for a resource claim"},
+		"one GPU": {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 1))},
+			node("n", device("gpu-0", "gpu")), ""},
+		"two of one": {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 2))},
+			node("n", device("gpu-0", "gpu")), "it has no devices for a resource claim"},
+		"a larger GPU": {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 1, large...))},
+			node("n", device("gpu-0", "gpu")), "it has no devices for a resource claim"},
+		"a node to buy": {
+			[]*resourcev1.ResourceClaim{
+				claim("a", exactly("gpu.nvidia.com", 2,
+					selector(
+						`device.attributes["gpu.nvidia.com"].productName == "NVIDIA A10G" && device.capacity["gpu.nvidia.com"].memory.isGreaterThan(quantity("20Gi"))`)...)),
+			}, &template, "",
+		},
+		"no device at all": {[]*resourcev1.ResourceClaim{claim("a", exactly("gpu.nvidia.com", 1))},
+			node("n"), "it has no devices for a resource claim"},
 		"a pod without claims": {nil, node("n"), ""},
 	} {
 		got, err := nvidia().Fits(&snapshot.Pod{Claims: test.claims}, test.node)
@@ -131,7 +166,9 @@ func TestFits(t *testing.T) {
 
 func TestExtendedResources(t *testing.T) {
 	with := func(name string, kind corev1.ResourceName, count int64) corev1.Container {
-		requests := corev1.ResourceList{"cpu": resource.MustParse("1"), kind: *resource.NewQuantity(count, resource.DecimalSI)}
+		requests := corev1.ResourceList{
+			"cpu": resource.MustParse("1"), kind: *resource.NewQuantity(count, resource.DecimalSI),
+		}
 		return corev1.Container{Name: name, Resources: corev1.ResourceRequirements{Requests: requests}}
 	}
 	sidecar := with("sidecar", GPUResource, 1)
@@ -145,8 +182,10 @@ func TestExtendedResources(t *testing.T) {
 			[]string{"main: 2 of container-1-request-1", "check: 2 of container-1-request-1"}},
 		"init containers share what they need beyond that": {
 			[]corev1.Container{with("a", GPUResource, 3), with("b", GPUResource, 2), with("main", GPUResource, 1)},
-			[]string{"main: 1 of container-2-request-1", "b: 1 of container-2-request-1", "b: 2 of container-1-request-1",
-				"a: 1 of container-2-request-1", "a: 2 of container-1-request-1"}},
+			[]string{
+				"main: 1 of container-2-request-1", "b: 1 of container-2-request-1", "b: 2 of container-1-request-1",
+				"a: 1 of container-2-request-1", "a: 2 of container-1-request-1",
+			}},
 		"a sidecar has its own": {
 			[]corev1.Container{sidecar, {Name: "main"}}, []string{"sidecar: 1 of container-0-request-1"}},
 		"the implicit resource of a class": {
@@ -154,7 +193,9 @@ func TestExtendedResources(t *testing.T) {
 			[]string{"main: 1 of container-0-request-1"}},
 	} {
 		last := len(test.containers) - 1
-		pod := &corev1.Pod{Spec: corev1.PodSpec{InitContainers: test.containers[:last], Containers: test.containers[last:]}}
+		pod := &corev1.Pod{
+			Spec: corev1.PodSpec{InitContainers: test.containers[:last], Containers: test.containers[last:]},
+		}
 		n := node("n", device("a", "gpu"), device("b", "gpu"), device("c", "gpu"), device("d", "mig"))
 		claims, err := nvidia().RequestOf(&snapshot.Pod{Object: pod}, n).Allocate(nil)
 		if err != nil || len(claims) != 1 {

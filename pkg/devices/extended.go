@@ -88,9 +88,13 @@ func addRequests(claim *snapshot.ClaimAllocation, pod *corev1.PodSpec, name core
 		use := func(r resourcev1.DeviceRequest) {
 			missing -= r.Exactly.Count
 			claim.Mappings = append(claim.Mappings, corev1.ContainerExtendedResourceRequest{
-				ContainerName: container.Name, ResourceName: string(name), RequestName: r.Name})
+				ContainerName: container.Name,
+				ResourceName:  string(name),
+				RequestName:   r.Name,
+			})
 		}
-		isInit := k < len(pod.InitContainers) && ptr.Deref(container.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
+		isInit := k < len(pod.InitContainers) &&
+			ptr.Deref(container.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
 		for i := len(later) - 1; isInit && i >= 0 && missing > 0; i-- {
 			use(later[i])
 		}
@@ -106,7 +110,10 @@ func addRequests(claim *snapshot.ClaimAllocation, pod *corev1.PodSpec, name core
 		r := resourcev1.DeviceRequest{
 			Name: fmt.Sprintf("container-%d-request-%d", k, index), // as in kube-scheduler
 			Exactly: &resourcev1.ExactDeviceRequest{
-				DeviceClassName: class, AllocationMode: resourcev1.DeviceAllocationModeExactCount, Count: missing},
+				DeviceClassName: class,
+				AllocationMode:  resourcev1.DeviceAllocationModeExactCount,
+				Count:           missing,
+			},
 		}
 		claim.Requests = append(claim.Requests, r)
 		use(r)

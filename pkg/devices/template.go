@@ -16,7 +16,10 @@ type Template struct {
 }
 
 // perDevice are the attributes that have another value on each device.
-var perDevice = []resourcev1.QualifiedName{"uuid", "minor", "index", "pcieBusID", "pciBusID", "resource.kubernetes.io/pcieRoot", "resource.kubernetes.io/pciBusID", "numa"}
+var perDevice = []resourcev1.QualifiedName{
+	"uuid", "minor", "index", "pcieBusID", "pciBusID",
+	"resource.kubernetes.io/pcieRoot", "resource.kubernetes.io/pciBusID", "numa",
+}
 
 // Templates returns the devices of ResourceSlices as templates.
 func Templates(list []*resourcev1.ResourceSlice) (out []Template) {
@@ -43,16 +46,21 @@ func (c Classes) TemplateOf(list []*resourcev1.ResourceSlice) *Template {
 	return nil
 }
 
-// ExpectedTemplate returns a GPU of a model, such as "A10G", as NVIDIA's driver will describe it; memory is in bytes. It returns nil
-// if the cluster has no DeviceClass for GPUs: then no DRA driver announces them.
+// ExpectedTemplate returns a GPU of a model, such as "A10G", as NVIDIA's driver will describe it; memory is in bytes.
+// It returns nil if the cluster has no DeviceClass for GPUs: then no DRA driver announces them.
 func (c Classes) ExpectedTemplate(model string, memory int64) *Template {
 	for _, class := range c {
 		if !c.isForGPUs(class.Name) {
 			continue
 		}
 		return &Template{Driver: gpuDriver, Device: resourcev1.Device{
-			Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{"type": {StringValue: ptr.To("gpu")}, "productName": {StringValue: ptr.To(productName(model, memory))}},
-			Capacity:   map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{"memory": {Value: *resource.NewQuantity(memory, resource.BinarySI)}},
+			Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{
+				"type":        {StringValue: ptr.To("gpu")},
+				"productName": {StringValue: ptr.To(productName(model, memory))},
+			},
+			Capacity: map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{
+				"memory": {Value: *resource.NewQuantity(memory, resource.BinarySI)},
+			},
 		}}
 	}
 	return nil
@@ -60,8 +68,11 @@ func (c Classes) ExpectedTemplate(model string, memory int64) *Template {
 
 // Slices returns the ResourceSlices of a node with a number of such GPUs.
 func (t *Template) Slices(gpus int64) []*resourcev1.ResourceSlice {
-	slice := &resourcev1.ResourceSlice{Spec: resourcev1.ResourceSliceSpec{Driver: t.Driver, NodeName: ptr.To(""),
-		Pool: resourcev1.ResourcePool{Name: "template", Generation: 1, ResourceSliceCount: 1}}}
+	slice := &resourcev1.ResourceSlice{Spec: resourcev1.ResourceSliceSpec{
+		Driver:   t.Driver,
+		NodeName: ptr.To(""),
+		Pool:     resourcev1.ResourcePool{Name: "template", Generation: 1, ResourceSliceCount: 1},
+	}}
 	for k := range gpus {
 		device := t.Device
 		device.Name = fmt.Sprintf("gpu-%d", k)

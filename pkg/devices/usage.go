@@ -93,7 +93,9 @@ func (u Usage) TakenFrom(r *Request, changes []snapshot.PlannedChange, at Stage)
 
 // planned returns the devices that the decision has chosen for other pods, as far as the node can reach them.
 func planned(r *Request, changes []snapshot.PlannedChange) (taken Taken) {
-	attached := slices.ContainsFunc(r.node.Slices, func(s *resourcev1.ResourceSlice) bool { return s.Spec.NodeName == nil })
+	attached := slices.ContainsFunc(r.node.Slices, func(s *resourcev1.ResourceSlice) bool {
+		return s.Spec.NodeName == nil
+	})
 	chosen := map[*snapshot.Pod]*snapshot.Devices{}
 	for k := range changes {
 		switch c := &changes[k]; {

@@ -36,7 +36,8 @@ func (d *Doctor) checkRole(ctx context.Context) ([]Finding, error) {
 		return nil, fmt.Errorf("get ServiceAccount %s: %w", serviceAccount, err)
 	case strings.Contains(account.Annotations[roleAnnotation], exampleAccount):
 		f.Message = fmt.Sprintf("its annotation %s names the account %s of the example", roleAnnotation, exampleAccount)
-		f.Remedy = "Set the ARN of your role in deploy/eks/values.yaml, and run: " + d.upgrade() + " --values deploy/eks/values.yaml"
+		f.Remedy = "Set the ARN of your role in deploy/eks/values.yaml, and run: " +
+			d.upgrade() + " --values deploy/eks/values.yaml"
 	default:
 		return nil, nil
 	}
@@ -76,8 +77,12 @@ func (d *Doctor) inspectGroups(ctx context.Context) ([]autoScalingGroup, error) 
 	}
 	var names []cloud.GroupConfig
 	for _, g := range configured {
-		names = append(names, cloud.GroupConfig{Name: g.Name, CloudName: g.AWS.AutoScalingGroup, Zone: g.Zone,
-			AllowShared: g.AllowSharedASG})
+		names = append(names, cloud.GroupConfig{
+			Name:        g.Name,
+			CloudName:   g.AWS.AutoScalingGroup,
+			Zone:        g.Zone,
+			AllowShared: g.AllowSharedASG,
+		})
 	}
 	settings, err := d.InspectGroups(ctx, names)
 	if err != nil {
@@ -99,8 +104,12 @@ func (d *Doctor) checkAutoScalingGroups(ctx context.Context) ([]Finding, error) 
 	var findings []Finding
 	for _, g := range groups {
 		if g.Err != nil {
-			findings = append(findings, Finding{Severity: Error, Object: "nodegroup/" + g.config.Name,
-				Message: "capmgr does not use it: " + g.Err.Error(), Remedy: "Correct the Auto Scaling group, or nodeGroups in the configuration"})
+			findings = append(findings, Finding{
+				Severity: Error,
+				Object:   "nodegroup/" + g.config.Name,
+				Message:  "capmgr does not use it: " + g.Err.Error(),
+				Remedy:   "Correct the Auto Scaling group, or nodeGroups in the configuration",
+			})
 			continue
 		}
 		findings = append(findings, CheckSettings(d.Config, g.config, g.GroupSettings)...)
@@ -118,11 +127,16 @@ func CheckSettings(config *v1alpha1.Config, group *v1alpha1.NodeGroup, settings 
 		checkProtection(g), checkSize(g), checkReservations(g))
 }
 
-// finding returns a finding about a group. The remedy is a command of `aws autoscaling`; %s in it is the name of the group.
+// finding returns a finding about a group. The remedy is a command of `aws autoscaling`; %s in it is the name of the
+// group.
 func (g autoScalingGroup) finding(severity Severity, message, remedy string) Finding {
 	name := g.config.AWS.AutoScalingGroup
-	return Finding{Severity: severity, Object: "autoscalinggroup/" + name, Message: message,
-		Remedy: "aws autoscaling " + strings.ReplaceAll(remedy, "%s", name)}
+	return Finding{
+		Severity: severity,
+		Object:   "autoscalinggroup/" + name,
+		Message:  message,
+		Remedy:   "aws autoscaling " + strings.ReplaceAll(remedy, "%s", name),
+	}
 }
 
 // checkTags looks for the tags that the IAM policies require.
@@ -135,14 +149,19 @@ func checkTags(g autoScalingGroup, cluster string) []Finding {
 	for _, key := range slices.Sorted(maps.Keys(required)) {
 		if g.Tags[key] != required[key] {
 			missing = append(missing, key+"="+required[key])
-			arguments = append(arguments, fmt.Sprintf("ResourceId=%%s,ResourceType=auto-scaling-group,Key=%s,Value=%s,PropagateAtLaunch=true", key, required[key]))
+			arguments = append(arguments,
+				fmt.Sprintf("ResourceId=%%s,ResourceType=auto-scaling-group,Key=%s,Value=%s,PropagateAtLaunch=true",
+					key, required[key]))
 		}
 	}
 	if len(missing) == 0 {
 		return nil
 	}
-	return []Finding{g.finding(Error, "does not propagate the tags "+strings.Join(missing, ", ")+" to instances, which the IAM policies require",
-		"create-or-update-tags --tags "+strings.Join(arguments, " "))}
+	return []Finding{
+		g.finding(Error, "does not propagate the tags "+strings.Join(missing, ", ")+
+			" to instances, which the IAM policies require",
+			"create-or-update-tags --tags "+strings.Join(arguments, " ")),
+	}
 }
 
 // checkTemplate looks for the tags that the launch policy requires of the launch template. A dry run with the
@@ -153,10 +172,13 @@ func checkTemplate(g autoScalingGroup, cluster string) []Finding {
 		has[tags.Managed] == "true" && has[tags.Cluster] == cluster {
 		return nil
 	}
-	return []Finding{{Severity: Error, Object: "autoscalinggroup/" + g.config.AWS.AutoScalingGroup,
-		Message: "its launch template lacks the tags that the IAM policies require",
+	return []Finding{{
+		Severity: Error,
+		Object:   "autoscalinggroup/" + g.config.AWS.AutoScalingGroup,
+		Message:  "its launch template lacks the tags that the IAM policies require",
 		Remedy: fmt.Sprintf("aws ec2 create-tags --resources %s --tags Key=%s,Value=true Key=%s,Value=%s",
-			g.TemplateID, tags.Managed, tags.Cluster, cluster)}}
+			g.TemplateID, tags.Managed, tags.Cluster, cluster),
+	}}
 }
 
 // checkReservations looks for groups that cannot launch in their capacity reservation, or whose price is not known.
@@ -179,20 +201,28 @@ func checkReservations(g autoScalingGroup) []Finding {
 // checkProtection looks for settings by which Auto Scaling terminates nodes in use.
 func checkProtection(g autoScalingGroup) (findings []Finding) {
 	if g.RebalancesCapacity {
-		findings = append(findings, g.finding(Warning, "has Capacity Rebalancing: it launches instances that no gang needs",
-			"update-auto-scaling-group --auto-scaling-group-name %s --no-capacity-rebalance"))
+		findings = append(findings,
+			g.finding(Warning, "has Capacity Rebalancing: it launches instances that no gang needs",
+				"update-auto-scaling-group --auto-scaling-group-name %s --no-capacity-rebalance"))
 	}
 	if g.RepairedByEKS && g.config.AutoRepair {
-		findings = append(findings, Finding{Severity: Warning, Object: "nodegroup/" + g.config.Name,
-			Message: "both EKS and capmgr replace its unhealthy nodes", Remedy: "Remove autoRepair from the node group"})
+		findings = append(findings, Finding{
+			Severity: Warning,
+			Object:   "nodegroup/" + g.config.Name,
+			Message:  "both EKS and capmgr replace its unhealthy nodes",
+			Remedy:   "Remove autoRepair from the node group",
+		})
 	}
 	if !g.ProtectsNewInstances {
-		findings = append(findings, g.finding(Warning, "new instances have no scale-in protection: Auto Scaling may terminate nodes in use",
-			"update-auto-scaling-group --auto-scaling-group-name %s --new-instances-protected-from-scale-in"))
+		findings = append(findings,
+			g.finding(Warning, "new instances have no scale-in protection: Auto Scaling may terminate nodes in use",
+				"update-auto-scaling-group --auto-scaling-group-name %s --new-instances-protected-from-scale-in"))
 	}
 	if len(g.Unprotected) > 0 {
-		findings = append(findings, g.finding(Warning, fmt.Sprintf("%d of its instances have no scale-in protection", len(g.Unprotected)),
-			"set-instance-protection --auto-scaling-group-name %s --protected-from-scale-in --instance-ids "+strings.Join(g.Unprotected, " ")))
+		findings = append(findings,
+			g.finding(Warning, fmt.Sprintf("%d of its instances have no scale-in protection", len(g.Unprotected)),
+				"set-instance-protection --auto-scaling-group-name %s --protected-from-scale-in --instance-ids "+
+					strings.Join(g.Unprotected, " ")))
 	}
 	return findings
 }
@@ -200,11 +230,13 @@ func checkProtection(g autoScalingGroup) (findings []Finding) {
 // checkSize compares the size limits of a group with the configuration.
 func checkSize(g autoScalingGroup) (findings []Finding) {
 	if most := int(*g.config.MaxNodes); g.Max < most {
-		findings = append(findings, g.finding(Warning, fmt.Sprintf("its maximum size is %d, and maxNodes is %d", g.Max, most),
-			fmt.Sprintf("update-auto-scaling-group --auto-scaling-group-name %%s --max-size %d", most)))
+		findings = append(findings,
+			g.finding(Warning, fmt.Sprintf("its maximum size is %d, and maxNodes is %d", g.Max, most),
+				fmt.Sprintf("update-auto-scaling-group --auto-scaling-group-name %%s --max-size %d", most)))
 	}
 	if least := int(g.config.MinNodes); g.Min > least {
-		findings = append(findings, g.finding(Warning, fmt.Sprintf("its minimum size is %d, and minNodes is %d: capmgr cannot terminate idle nodes", g.Min, least),
+		findings = append(findings, g.finding(Warning,
+			fmt.Sprintf("its minimum size is %d, and minNodes is %d: capmgr cannot terminate idle nodes", g.Min, least),
 			fmt.Sprintf("update-auto-scaling-group --auto-scaling-group-name %%s --min-size %d", least)))
 	}
 	return findings

@@ -19,7 +19,9 @@ type Access map[string][]Finding
 func (d *Doctor) CheckAccess(ctx context.Context) Access {
 	groups, err := d.inspectGroups(ctx)
 	if err != nil {
-		return Access{"": {denied(Error, "serviceaccount/"+serviceAccount, "capmgr's role cannot read AWS", "read", err)}}
+		return Access{
+			"": {denied(Error, "serviceaccount/"+serviceAccount, "capmgr's role cannot read AWS", "read", err)},
+		}
 	}
 	access := Access{}
 	for _, g := range groups {
@@ -32,9 +34,11 @@ func (d *Doctor) CheckAccess(ctx context.Context) Access {
 func (d *Doctor) checkManagerAccess(ctx context.Context) (findings []Finding, err error) {
 	d.ofManager, err = d.AskManager(ctx)
 	if err != nil {
-		findings = append(findings, Finding{Severity: Info,
-			Message: "checked with your AWS credentials because capmgr cannot be asked: " + err.Error(),
-			Remedy:  "Run this again as an administrator when capmgr is running"})
+		findings = append(findings, Finding{
+			Severity: Info,
+			Message:  "checked with your AWS credentials because capmgr cannot be asked: " + err.Error(),
+			Remedy:   "Run this again as an administrator when capmgr is running",
+		})
 	}
 	for _, group := range slices.Sorted(maps.Keys(d.ofManager)) {
 		findings = append(findings, d.ofManager[group]...)
@@ -47,13 +51,18 @@ func (g autoScalingGroup) checkAccess(who string) (findings []Finding) {
 	object := "autoscalinggroup/" + g.config.AWS.AutoScalingGroup
 	switch {
 	case g.Err != nil:
-		return []Finding{{Severity: Error, Object: object, Message: who + " cannot use it: " + g.Err.Error(),
-			Remedy: ExplainDenial(g.Err)}}
+		return []Finding{{
+			Severity: Error,
+			Object:   object,
+			Message:  who + " cannot use it: " + g.Err.Error(),
+			Remedy:   ExplainDenial(g.Err),
+		}}
 	case errors.Is(g.LaunchError, aws.ErrDenied):
 		findings = append(findings, denied(Error, object, who+" may not launch its instances", "launch", g.LaunchError))
 	case g.LaunchError != nil:
 		findings = append(findings, Finding{Severity: Unknown, Message: fmt.Sprintf(
-			"could not check: launch an instance of %s as a dry run: %v", g.config.AWS.AutoScalingGroup, g.LaunchError)})
+			"could not check: launch an instance of %s as a dry run: %v",
+			g.config.AWS.AutoScalingGroup, g.LaunchError)})
 	}
 	if err := g.ReservationsError; err != nil {
 		findings = append(findings, denied(Info, object, "reserved instances count as on-demand", "read", err))
@@ -62,6 +71,10 @@ func (g autoScalingGroup) checkAccess(who string) (findings []Finding) {
 }
 
 func denied(severity Severity, object, message, policy string, err error) Finding {
-	return Finding{Severity: severity, Object: object, Message: message + ": " + err.Error(),
-		Remedy: cmp.Or(ExplainDenial(err), "Add deploy/eks/iam/"+policy+"-policy.json to the role")}
+	return Finding{
+		Severity: severity,
+		Object:   object,
+		Message:  message + ": " + err.Error(),
+		Remedy:   cmp.Or(ExplainDenial(err), "Add deploy/eks/iam/"+policy+"-policy.json to the role"),
+	}
 }

@@ -20,15 +20,19 @@ func TestAccessOfManager(t *testing.T) {
 		settings := []aws.GroupSettings{
 			{LaunchError: launch, ProtectsNewInstances: true, Tags: map[string]string{"capmgr.io/managed": "true"}}}
 		return &Doctor{Config: config,
-			InspectGroups: func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error) { return settings, read }}
+			InspectGroups: func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error) {
+				return settings, read
+			}}
 	}
 	for name, tc := range map[string]struct {
 		user, manager *Doctor
 		want          []string
 	}{
-		"user may only read":  {doctor(aws.ErrDenied, nil), doctor(nil, nil), nil},
-		"role may not launch": {doctor(nil, nil), doctor(aws.ErrDenied, nil), []string{"error capmgr's role may not launch"}},
-		"role may not read":   {doctor(nil, nil), doctor(nil, aws.ErrDenied), []string{"error capmgr's role cannot read"}},
+		"user may only read": {doctor(aws.ErrDenied, nil), doctor(nil, nil), nil},
+		"role may not launch": {doctor(nil, nil), doctor(aws.ErrDenied, nil),
+			[]string{"error capmgr's role may not launch"}},
+		"role may not read": {doctor(nil, nil), doctor(nil, aws.ErrDenied),
+			[]string{"error capmgr's role cannot read"}},
 		"no manager": {doctor(aws.ErrDenied, nil), nil,
 			[]string{"info checked with your AWS credentials", "error your AWS credentials may not launch"}},
 	} {

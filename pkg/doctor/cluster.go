@@ -21,7 +21,8 @@ import (
 const (
 	applyCRDs          = "kubectl apply --server-side -f deploy/chart/crds --force-conflicts"
 	applyKubeRayCRDs   = `kubectl apply --server-side -k "github.com/ray-project/kuberay/ray-operator/config/crd?ref=v1.8.0"`
-	applyAutoscalerCRD = "kubectl apply --server-side -f https://raw.githubusercontent.com/kubernetes/autoscaler/cluster-autoscaler-1.33.0/" +
+	applyAutoscalerCRD = "kubectl apply --server-side -f " +
+		"https://raw.githubusercontent.com/kubernetes/autoscaler/cluster-autoscaler-1.33.0/" +
 		"cluster-autoscaler/apis/config/crd/autoscaling.x-k8s.io_provisioningrequests.yaml"
 )
 
@@ -44,7 +45,9 @@ func (d *Doctor) checkCustomResources(ctx context.Context) ([]Finding, error) {
 		{"rayservices.ray.io", "v1", [][]string{status}, applyKubeRayCRDs},
 	}
 	if len(d.groupsOf(v1alpha1.ProviderProvisioningRequest)) > 0 {
-		required = append(required, customResource{"provisioningrequests.autoscaling.x-k8s.io", "v1", nil, applyAutoscalerCRD})
+		required = append(required, customResource{
+			"provisioningrequests.autoscaling.x-k8s.io", "v1", nil, applyAutoscalerCRD,
+		})
 	}
 	var findings []Finding
 	for _, r := range required {
@@ -58,7 +61,12 @@ func (d *Doctor) checkCustomResources(ctx context.Context) ([]Finding, error) {
 			return findings, err
 		}
 		if message != "" {
-			findings = append(findings, Finding{Severity: Error, Object: "crd/" + r.name, Message: message, Remedy: r.remedy})
+			findings = append(findings, Finding{
+				Severity: Error,
+				Object:   "crd/" + r.name,
+				Message:  message,
+				Remedy:   r.remedy,
+			})
 		}
 	}
 	return findings, nil
@@ -131,7 +139,11 @@ func (d *Doctor) checkPriorityClasses(ctx context.Context) ([]Finding, error) {
 	for _, w := range want {
 		got := &schedulingv1.PriorityClass{}
 		err := d.API.Get(ctx, client.ObjectKey{Name: w.Name}, got)
-		f := Finding{Severity: Error, Object: "priorityclass/" + w.Name, Remedy: d.upgrade() + " --set priorityClasses=true"}
+		f := Finding{
+			Severity: Error,
+			Object:   "priorityclass/" + w.Name,
+			Remedy:   d.upgrade() + " --set priorityClasses=true",
+		}
 		switch {
 		case apierrors.IsNotFound(err):
 			f.Message = "does not exist: the API server rejects pods that name it"
@@ -162,27 +174,40 @@ func (d *Doctor) checkQueues(ctx context.Context) ([]Finding, error) {
 		exists[q.Name] = true
 	}
 	if len(exists) == 0 {
-		return []Finding{{Severity: Error, Message: "there are no Queues: nothing is scheduled",
-			Remedy: "For each team, run: capmgr create queue NAME --gpus N"}}, nil
+		return []Finding{{
+			Severity: Error,
+			Message:  "there are no Queues: nothing is scheduled",
+			Remedy:   "For each team, run: capmgr create queue NAME --gpus N",
+		}}, nil
 	}
 	var findings []Finding
 	if name := d.Config.DefaultQueue; name != "" && !exists[name] {
-		findings = append(findings, Finding{Severity: Error, Object: "queue/" + name,
-			Message: "is the defaultQueue of the configuration and does not exist: workloads without a queue label stay pending",
-			Remedy:  "Create the Queue, or correct defaultQueue"})
+		findings = append(findings, Finding{
+			Severity: Error,
+			Object:   "queue/" + name,
+			Message: "is the defaultQueue of the configuration and does not exist: " +
+				"workloads without a queue label stay pending",
+			Remedy: "Create the Queue, or correct defaultQueue",
+		})
 	}
 	for _, q := range list.Items {
 		if parent := q.Spec.ParentQueue; parent != "" && !exists[parent] {
-			findings = append(findings, Finding{Severity: Error, Object: "queue/" + q.Name,
-				Message: fmt.Sprintf("its parent %s does not exist: its workloads stay pending", parent),
-				Remedy:  "Create the Queue " + parent + ", or correct spec.parentQueue"})
+			findings = append(findings, Finding{
+				Severity: Error,
+				Object:   "queue/" + q.Name,
+				Message:  fmt.Sprintf("its parent %s does not exist: its workloads stay pending", parent),
+				Remedy:   "Create the Queue " + parent + ", or correct spec.parentQueue",
+			})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Config.Queues)) {
 		if !exists[name] {
-			findings = append(findings, Finding{Severity: Warning, Object: "queue/" + name,
-				Message: "is in the configuration and does not exist: its limits apply to nothing",
-				Remedy:  "Create the Queue, or correct queues." + name})
+			findings = append(findings, Finding{
+				Severity: Warning,
+				Object:   "queue/" + name,
+				Message:  "is in the configuration and does not exist: its limits apply to nothing",
+				Remedy:   "Create the Queue, or correct queues." + name,
+			})
 		}
 	}
 	return findings, nil
@@ -195,6 +220,11 @@ func (d *Doctor) checkManager(ctx context.Context) ([]Finding, error) {
 		return nil, err
 	}
 	namespace := d.Config.LeaderElection.Namespace
-	return []Finding{{Severity: Error, Object: "lease/" + d.Config.LeaderElection.Name, Message: "no manager is running: the Lease is not renewed",
-		Remedy: fmt.Sprintf("kubectl -n %s describe deployment/capmgr; kubectl -n %s logs deployment/capmgr", namespace, namespace)}}, nil
+	return []Finding{{
+		Severity: Error,
+		Object:   "lease/" + d.Config.LeaderElection.Name,
+		Message:  "no manager is running: the Lease is not renewed",
+		Remedy: fmt.Sprintf("kubectl -n %s describe deployment/capmgr; kubectl -n %s logs deployment/capmgr",
+			namespace, namespace),
+	}}, nil
 }

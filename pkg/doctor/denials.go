@@ -10,7 +10,8 @@ import (
 
 var (
 	// denial finds the action and the type of the resource in a message of AWS.
-	denial      = regexp.MustCompile(`not authorized to perform:? (\w+:\w+)(?: on resource: arn:(?:[^:\s]*:){4}([\w-]+))?`)
+	denial = regexp.MustCompile(
+		`not authorized to perform:? (\w+:\w+)(?: on resource: arn:(?:[^:\s]*:){4}([\w-]+))?`)
 	statementID = regexp.MustCompile(`"Sid": "(\w+)"`)
 )
 

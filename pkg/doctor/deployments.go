@@ -20,8 +20,8 @@ type program struct {
 	container  *corev1.Container
 }
 
-// programs returns the containers of Deployments whose image name contains a word. Deployments that are scaled to zero are
-// left out.
+// programs returns the containers of Deployments whose image name contains a word. Deployments that are scaled to zero
+// are left out.
 func (d *Doctor) programs(ctx context.Context, word string) (found []program, err error) {
 	list := &appsv1.DeploymentList{}
 	if err := d.API.List(ctx, list); err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-const installDevicePlugin = "helm install nvdp nvidia-device-plugin --repo https://nvidia.github.io/k8s-device-plugin --namespace kube-system --set gfd.enabled=true"
+const installDevicePlugin = "helm install nvdp nvidia-device-plugin --repo " +
+	"https://nvidia.github.io/k8s-device-plugin --namespace kube-system --set gfd.enabled=true"
 
 // gpuPresentLabel is one of the labels by which the charts of NVIDIA select nodes.
 const gpuPresentLabel = "nvidia.com/gpu.present"
@@ -28,7 +29,8 @@ var nodeadmSetsLabel = version.MustParseGeneric("1.35")
 // daemonSets are the DaemonSets of one program.
 type daemonSets []appsv1.DaemonSet
 
-// gpuDaemons returns the DaemonSets of the NVIDIA device plugin, and those of Node Feature Discovery, whose labels the former needs.
+// gpuDaemons returns the DaemonSets of the NVIDIA device plugin, and those of Node Feature Discovery, whose labels the
+// former needs.
 func (d *Doctor) gpuDaemons(ctx context.Context) (plugins, discovery daemonSets, err error) {
 	list := &appsv1.DaemonSetList{}
 	if err := d.API.List(ctx, list); err != nil {
@@ -37,7 +39,8 @@ func (d *Doctor) gpuDaemons(ctx context.Context) (plugins, discovery daemonSets,
 	for _, daemon := range list.Items {
 		for _, c := range daemon.Spec.Template.Spec.Containers {
 			switch image := imageName(c.Image); {
-			case strings.Contains(c.Name, "feature-discovery"), strings.Contains(c.Name, "mps-control"): // of the same image
+			case strings.Contains(c.Name, "feature-discovery"), strings.Contains(c.Name, "mps-control"):
+				// of the same image
 			case strings.Contains(c.Name, "nvidia-device-plugin"), image == "k8s-device-plugin":
 				plugins = append(plugins, daemon)
 			case image == "node-feature-discovery":
@@ -56,11 +59,13 @@ func (s daemonSets) String() string {
 func (s daemonSets) obstacle(n *corev1.Node) (why, remedy string) {
 	for _, daemon := range s {
 		pod := daemon.Spec.Template.Spec
-		if matches, err := nodeaffinity.NewRequiredNodeAffinity(pod.NodeSelector, pod.Affinity).Match(n); err != nil || !matches {
+		matches, err := nodeaffinity.NewRequiredNodeAffinity(pod.NodeSelector, pod.Affinity).Match(n)
+		if err != nil || !matches {
 			why, remedy = "its node selector or affinity excludes the node", "Correct the affinity of "+s.String()
 			if labeled := n.DeepCopy(); n.Labels[gpuPresentLabel] != "true" {
 				metav1.SetMetaDataLabel(&labeled.ObjectMeta, gpuPresentLabel, "true")
-				if matches, err := nodeaffinity.NewRequiredNodeAffinity(pod.NodeSelector, pod.Affinity).Match(labeled); err == nil && matches {
+				matches, err := nodeaffinity.NewRequiredNodeAffinity(pod.NodeSelector, pod.Affinity).Match(labeled)
+				if err == nil && matches {
 					why, remedy = "the node lacks the label "+gpuPresentLabel+"=true", addGPULabel(n)
 				}
 			}
@@ -75,14 +80,15 @@ func (s daemonSets) obstacle(n *corev1.Node) (why, remedy string) {
 	return why, remedy
 }
 
-// untolerated returns the key of the first taint that keeps a pod of a DaemonSet away; "" if there is none. The DaemonSet controller
-// adds tolerations for the taints of Kubernetes.
+// untolerated returns the key of the first taint that keeps a pod of a DaemonSet away; "" if there is none. The
+// DaemonSet controller adds tolerations for the taints of Kubernetes.
 func untolerated(tolerations []corev1.Toleration, taints []corev1.Taint) string {
 	for _, taint := range taints {
 		if taint.Effect == corev1.TaintEffectPreferNoSchedule || strings.HasPrefix(taint.Key, "node.kubernetes.io/") {
 			continue
 		}
-		if !slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return t.ToleratesTaint(klog.Background(), &taint, true) }) {
+		if !slices.ContainsFunc(tolerations,
+			func(t corev1.Toleration) bool { return t.ToleratesTaint(klog.Background(), &taint, true) }) {
 			return taint.Key
 		}
 	}
@@ -92,13 +98,16 @@ func untolerated(tolerations []corev1.Toleration, taints []corev1.Taint) string 
 // addGPULabel says how nodes of the same group get gpuPresentLabel.
 func addGPULabel(n *corev1.Node) string {
 	if group := n.Labels["eks.amazonaws.com/nodegroup"]; group != "" {
-		return fmt.Sprintf("aws eks update-nodegroup-config --cluster-name CLUSTER --nodegroup-name %s --labels addOrUpdateLabels={%s=true}", group, gpuPresentLabel)
+		return fmt.Sprintf("aws eks update-nodegroup-config --cluster-name CLUSTER --nodegroup-name %s --labels "+
+			"addOrUpdateLabels={%s=true}", group, gpuPresentLabel)
 	}
 	return "Add --node-labels=" + gpuPresentLabel + "=true to the flags of the kubelet in the launch template"
 }
 
 // checkNewNodes looks for node groups on whose nodes the device plugin would not run, before a node is bought.
-func (d *Doctor) checkNewNodes(groups []autoScalingGroup, nodes []corev1.Node, plugins, discovery daemonSets) (findings []Finding) {
+func (d *Doctor) checkNewNodes(
+	groups []autoScalingGroup, nodes []corev1.Node, plugins, discovery daemonSets,
+) (findings []Finding) {
 	labeled := setsGPULabel(nodes)
 	for _, g := range groups {
 		if g.Err != nil || g.Template.GPUs == 0 || len(g.Instances) > 0 {
@@ -118,17 +127,22 @@ func (d *Doctor) checkNewNodes(groups []autoScalingGroup, nodes []corev1.Node, p
 		if unseen, _ := discovery.obstacle(n); len(discovery) > 0 && unseen == "" {
 			continue // which adds the missing label
 		}
-		findings = append(findings, Finding{Severity: Error, Object: "nodegroup/" + g.config.Name, Remedy: remedy,
-			Message: fmt.Sprintf("its nodes will offer no GPUs: %s will not run on them: %s", plugins, why)})
+		findings = append(findings, Finding{
+			Severity: Error,
+			Object:   "nodegroup/" + g.config.Name,
+			Remedy:   remedy,
+			Message:  fmt.Sprintf("its nodes will offer no GPUs: %s will not run on them: %s", plugins, why),
+		})
 	}
 	return findings
 }
 
-// setsGPULabel reports whether new nodes get gpuPresentLabel from their image, or that is unknown. They have the version of the oldest
-// kubelet, or a later one.
+// setsGPULabel reports whether new nodes get gpuPresentLabel from their image, or that is unknown. They have the
+// version of the oldest kubelet, or a later one.
 func setsGPULabel(nodes []corev1.Node) bool {
 	for _, n := range nodes {
-		if v, err := version.ParseGeneric(n.Status.NodeInfo.KubeletVersion); err == nil && v.LessThan(nodeadmSetsLabel) {
+		v, err := version.ParseGeneric(n.Status.NodeInfo.KubeletVersion)
+		if err == nil && v.LessThan(nodeadmSetsLabel) {
 			return false
 		}
 	}
@@ -137,7 +151,8 @@ func setsGPULabel(nodes []corev1.Node) bool {
 
 // hasGPUs reports whether a node has GPUs: by its labels, or because its node group does.
 func hasGPUs(n *corev1.Node, groups []autoScalingGroup) bool {
-	if n.Labels["k8s.amazonaws.com/accelerator"] != "" || n.Labels["nvidia.com/gpu.product"] != "" || n.Labels[gpuPresentLabel] == "true" {
+	if n.Labels["k8s.amazonaws.com/accelerator"] != "" ||
+		n.Labels["nvidia.com/gpu.product"] != "" || n.Labels[gpuPresentLabel] == "true" {
 		return true
 	}
 	return slices.ContainsFunc(groups, func(g autoScalingGroup) bool { return g.Template.GPUs > 0 && g.has(n) })
@@ -154,8 +169,13 @@ func (g autoScalingGroup) expectedTaints() []corev1.Taint {
 
 // lacksGPUs returns what is wrong with a node that has been ready for long and offers no GPUs.
 func lacksGPUs(n *corev1.Node, ready string, plugins daemonSets) Finding {
-	f := Finding{Severity: Error, Object: "node/" + n.Name, Remedy: installDevicePlugin,
-		Message: fmt.Sprintf("has been ready for %s and has neither allocatable %s nor a ResourceSlice of a DRA driver", ready, v1alpha1.GPUResource)}
+	f := Finding{
+		Severity: Error,
+		Object:   "node/" + n.Name,
+		Remedy:   installDevicePlugin,
+		Message: fmt.Sprintf("has been ready for %s and has neither allocatable %s nor a ResourceSlice of a "+
+			"DRA driver", ready, v1alpha1.GPUResource),
+	}
 	if len(plugins) == 0 {
 		return f
 	}

@@ -1,5 +1,5 @@
-// Package doctor checks whether a cluster and an AWS account are set up as the guides in deploy/ and docs/ require. It changes
-// nothing: what it creates are access reviews and dry runs.
+// Package doctor checks whether a cluster and an AWS account are set up as the guides in deploy/ and docs/ require. It
+// changes nothing: what it creates are access reviews and dry runs.
 package doctor
 
 import (

@@ -19,10 +19,13 @@ func (d *Doctor) checkKAI(ctx context.Context) (findings []Finding, err error) {
 	}
 	for _, b := range binders {
 		if b.flag("resource-reservation-namespace") != "" {
-			findings = append(findings, Finding{Severity: Warning, Object: b.String(),
+			findings = append(findings, Finding{
+				Severity: Warning,
+				Object:   b.String(),
 				Message: "is the binder of KAI Scheduler, " +
 					"which deletes running pods to which capmgr gives a part of a GPU",
-				Remedy: "capmgr migrate kai --kai-namespace " + b.deployment.Namespace})
+				Remedy: "capmgr migrate kai --kai-namespace " + b.deployment.Namespace,
+			})
 		}
 	}
 	if d.Config.DefaultQueue != "default" || !slices.Contains(d.Config.SchedulerNames, batchScheduler) {
@@ -33,10 +36,13 @@ func (d *Doctor) checkKAI(ctx context.Context) (findings []Finding, err error) {
 		return findings, fmt.Errorf("get Queue default-queue: %w", err)
 	}
 	if err == nil {
-		findings = append(findings, Finding{Severity: Info, Object: "queue/default-queue",
+		findings = append(findings, Finding{
+			Severity: Info,
+			Object:   "queue/default-queue",
 			Message: "is the default queue of KAI Scheduler; " +
 				"its limits do not apply to workloads without a queue label",
-			Remedy: d.upgrade() + " --set configOverrides.defaultQueue=default-queue"})
+			Remedy: d.upgrade() + " --set configOverrides.defaultQueue=default-queue",
+		})
 	}
 	return findings, nil
 }

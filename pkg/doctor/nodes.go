@@ -19,7 +19,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// checkGPUs looks for ready GPU nodes that do not advertise GPUs. Without GPU nodes, it looks for a device plugin or DRA driver.
+// checkGPUs looks for ready GPU nodes that do not advertise GPUs. Without GPU nodes, it looks for a device plugin or
+// DRA driver.
 func (d *Doctor) checkGPUs(ctx context.Context) ([]Finding, error) {
 	nodes := &corev1.NodeList{}
 	if err := d.API.List(ctx, nodes); err != nil {
@@ -36,9 +37,16 @@ func (d *Doctor) checkGPUs(ctx context.Context) ([]Finding, error) {
 	groups, _ := d.autoScalingGroups(ctx) // checkAutoScalingGroups reports the error
 	findings := d.checkSharing(plugins)
 	if dra.class != nil && len(plugins) == 0 && ptr.Deref(dra.class.Spec.ExtendedResourceName, "") == "" {
-		findings = append(findings, Finding{Severity: Warning, Object: "deviceclass/" + dra.class.Name,
-			Message: fmt.Sprintf("has no extendedResourceName: pods that request %s, as those of Ray do, get no GPU of a node with a DRA driver", v1alpha1.GPUResource),
-			Remedy:  fmt.Sprintf(`kubectl patch deviceclass %s --type=merge -p '{"spec":{"extendedResourceName":"%s"}}'`, dra.class.Name, v1alpha1.GPUResource)})
+		findings = append(findings, Finding{
+			Severity: Warning,
+			Object:   "deviceclass/" + dra.class.Name,
+			Message: fmt.Sprintf("has no extendedResourceName: "+
+				"pods that request %s, as those of Ray do, get no GPU of a node with a DRA driver",
+				v1alpha1.GPUResource),
+			Remedy: fmt.Sprintf(
+				`kubectl patch deviceclass %s --type=merge -p '{"spec":{"extendedResourceName":"%s"}}'`,
+				dra.class.Name, v1alpha1.GPUResource),
+		})
 	}
 	gpuNodes := 0
 	for k := range nodes.Items {
@@ -57,9 +65,13 @@ func (d *Doctor) checkGPUs(ctx context.Context) ([]Finding, error) {
 		findings = append(findings, d.checkNewNodes(groups, nodes.Items, plugins, discovery)...)
 	}
 	if gpuNodes == 0 && len(plugins) == 0 && dra.class == nil && len(d.Config.NodeGroups) > 0 {
-		findings = append(findings, Finding{Severity: Warning, Remedy: installDevicePlugin,
-			Message: "there is neither a DaemonSet of the NVIDIA device plugin nor a DeviceClass of its DRA driver: new nodes advertise no GPUs, " +
-				"unless their image includes the plugin"})
+		findings = append(findings, Finding{
+			Severity: Warning,
+			Remedy:   installDevicePlugin,
+			Message: "there is neither a DaemonSet of the NVIDIA device plugin nor a DeviceClass of its DRA driver: " +
+				"new nodes advertise no GPUs, " +
+				"unless their image includes the plugin",
+		})
 	}
 	return findings, nil
 }
@@ -103,14 +115,15 @@ func (d *Doctor) readyFor(n *corev1.Node) time.Duration {
 	return 0
 }
 
-// expectedTaints are prefixes of taints that other components remove again, or that mean that the node is about to be removed.
+// expectedTaints are prefixes of taints that other components remove again, or that mean that the node is about to be
+// removed.
 var expectedTaints = []string{
 	"node.kubernetes.io/", "node.cloudprovider.kubernetes.io/", v1alpha1.DrainingTaint, v1alpha1.InterruptionTaint,
 	"ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler", "karpenter.sh/disrupted",
 }
 
-// checkTaints looks for taints that are not in the configuration, on nodes of node groups that have been ready for long.
-// capmgr launches nodes for pods that do not tolerate them, and then cannot use the nodes.
+// checkTaints looks for taints that are not in the configuration, on nodes of node groups that have been ready for
+// long. capmgr launches nodes for pods that do not tolerate them, and then cannot use the nodes.
 func (d *Doctor) checkTaints(ctx context.Context) ([]Finding, error) {
 	nodes := &corev1.NodeList{}
 	if err := d.API.List(ctx, nodes); err != nil {
@@ -135,12 +148,18 @@ func (d *Doctor) checkTaints(ctx context.Context) ([]Finding, error) {
 		}
 	}
 	var findings []Finding
-	for _, k := range slices.SortedFunc(maps.Keys(tainted), func(a, b key) int { return strings.Compare(a.group+" "+a.taint, b.group+" "+b.taint) }) {
+	for _, k := range slices.SortedFunc(maps.Keys(tainted),
+		func(a, b key) int { return strings.Compare(a.group+" "+a.taint, b.group+" "+b.taint) }) {
 		names := tainted[k]
-		findings = append(findings, Finding{Severity: Error, Object: "nodegroup/" + k.group,
-			Message: fmt.Sprintf("%d ready nodes, such as %s, have the taint %s, which no component removes and the configuration does not have", len(names), names[0], k.taint),
-			Remedy: fmt.Sprintf("Remove the taint from the launch template and run: kubectl taint nodes %s %s-; or add it to taints of the node group and to the tolerations of your pods",
-				strings.Join(names, " "), k.taint)})
+		findings = append(findings, Finding{
+			Severity: Error,
+			Object:   "nodegroup/" + k.group,
+			Message: fmt.Sprintf("%d ready nodes, such as %s, have the taint %s, "+
+				"which no component removes and the configuration does not have", len(names), names[0], k.taint),
+			Remedy: fmt.Sprintf("Remove the taint from the launch template and run: kubectl taint nodes %s %s-; "+
+				"or add it to taints of the node group and to the tolerations of your pods",
+				strings.Join(names, " "), k.taint),
+		})
 	}
 	return findings, nil
 }
@@ -172,7 +191,8 @@ func (d *Doctor) expectedTaintsOf(n *corev1.Node, groups []autoScalingGroup) (gr
 		}
 	}
 	for _, g := range d.Config.NodeGroups {
-		if selector := g.NodeSelector(); len(selector) > 0 && labels.SelectorFromSet(selector).Matches(labels.Set(n.Labels)) {
+		selector := g.NodeSelector()
+		if len(selector) > 0 && labels.SelectorFromSet(selector).Matches(labels.Set(n.Labels)) {
 			return g.Name, g.Taints
 		}
 	}

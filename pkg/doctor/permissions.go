@@ -61,8 +61,12 @@ func (d *Doctor) checkPermissions(ctx context.Context) ([]Finding, error) {
 	}
 	var findings []Finding
 	for _, resource := range slices.Sorted(maps.Keys(denied)) {
-		findings = append(findings, Finding{Severity: Error, Object: "serviceaccount/" + serviceAccount,
-			Message: fmt.Sprintf("may not %s %s", strings.Join(denied[resource], ", "), resource), Remedy: d.upgrade()})
+		findings = append(findings, Finding{
+			Severity: Error,
+			Object:   "serviceaccount/" + serviceAccount,
+			Message:  fmt.Sprintf("may not %s %s", strings.Join(denied[resource], ", "), resource),
+			Remedy:   d.upgrade(),
+		})
 	}
 	return findings, nil
 }
@@ -73,7 +77,8 @@ func (d *Doctor) upgrade() string {
 	if len(d.groupsOf(v1alpha1.ProviderProvisioningRequest)) > 0 {
 		values = " --set provisioningRequests=true"
 	}
-	return fmt.Sprintf("helm upgrade --install capmgr deploy/chart --namespace %s --reset-then-reuse-values --wait%s", d.Config.LeaderElection.Namespace, values)
+	return fmt.Sprintf("helm upgrade --install capmgr deploy/chart --namespace %s --reset-then-reuse-values --wait%s",
+		d.Config.LeaderElection.Namespace, values)
 }
 
 // permissions returns what the shipped roles grant to capmgr's ServiceAccount, as far as the configuration needs it.
@@ -120,7 +125,9 @@ func (d *Doctor) permissions() (granted []authorizationv1.ResourceAttributes, er
 	return granted, nil
 }
 
-func appendPermissions(granted []authorizationv1.ResourceAttributes, namespace string, rules []rbacv1.PolicyRule) []authorizationv1.ResourceAttributes {
+func appendPermissions(
+	granted []authorizationv1.ResourceAttributes, namespace string, rules []rbacv1.PolicyRule,
+) []authorizationv1.ResourceAttributes {
 	for _, rule := range rules {
 		names := rule.ResourceNames
 		if len(names) == 0 {
@@ -132,7 +139,13 @@ func appendPermissions(granted []authorizationv1.ResourceAttributes, namespace s
 				for _, name := range names {
 					for _, verb := range rule.Verbs {
 						granted = append(granted, authorizationv1.ResourceAttributes{
-							Namespace: namespace, Verb: verb, Group: group, Resource: resource, Subresource: subresource, Name: name})
+							Namespace:   namespace,
+							Verb:        verb,
+							Group:       group,
+							Resource:    resource,
+							Subresource: subresource,
+							Name:        name,
+						})
 					}
 				}
 			}
@@ -141,9 +154,11 @@ func appendPermissions(granted []authorizationv1.ResourceAttributes, namespace s
 	return granted
 }
 
-// accessReview returns a function that asks whether capmgr's ServiceAccount has a permission. Only administrators may ask for
-// others, but everybody for themselves, such as capmgr's own pod.
-func (d *Doctor) accessReview(ctx context.Context) (func(context.Context, authorizationv1.ResourceAttributes) (bool, error), error) {
+// accessReview returns a function that asks whether capmgr's ServiceAccount has a permission. Only administrators may
+// ask for others, but everybody for themselves, such as capmgr's own pod.
+func (d *Doctor) accessReview(
+	ctx context.Context,
+) (func(context.Context, authorizationv1.ResourceAttributes) (bool, error), error) {
 	namespace := d.Config.LeaderElection.Namespace
 	user := "system:serviceaccount:" + namespace + ":" + serviceAccount
 	self := &authenticationv1.SelfSubjectReview{}
@@ -152,14 +167,18 @@ func (d *Doctor) accessReview(ctx context.Context) (func(context.Context, author
 	}
 	if self.Status.UserInfo.Username == user {
 		return func(ctx context.Context, a authorizationv1.ResourceAttributes) (bool, error) {
-			review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &a}}
+			review := &authorizationv1.SelfSubjectAccessReview{
+				Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &a},
+			}
 			err := d.API.Create(ctx, review)
 			return review.Status.Allowed, err
 		}, nil
 	}
 	groups := []string{"system:serviceaccounts", "system:serviceaccounts:" + namespace, "system:authenticated"}
 	return func(ctx context.Context, a authorizationv1.ResourceAttributes) (bool, error) {
-		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: user, Groups: groups, ResourceAttributes: &a}}
+		review := &authorizationv1.SubjectAccessReview{
+			Spec: authorizationv1.SubjectAccessReviewSpec{User: user, Groups: groups, ResourceAttributes: &a},
+		}
 		err := d.API.Create(ctx, review)
 		return review.Status.Allowed, err
 	}, nil

@@ -47,10 +47,13 @@ func (d *Doctor) checkPolicies(ctx context.Context) ([]Finding, error) {
 	}
 	var findings []Finding
 	if len(missing) > 0 {
-		findings = append(findings, Finding{Severity: Warning,
-			Object:  "validatingadmissionpolicybinding/" + strings.Join(missing, ","),
-			Message: "does not exist: users can use the queues, priority classes and nodes of others, as docs/tenancy.md describes",
-			Remedy:  "If several teams use the cluster, run: " + d.enforcePolicies()})
+		findings = append(findings, Finding{
+			Severity: Warning,
+			Object:   "validatingadmissionpolicybinding/" + strings.Join(missing, ","),
+			Message: "does not exist: users can use the queues, priority classes and nodes of others, " +
+				"as docs/tenancy.md describes",
+			Remedy: "If several teams use the cluster, run: " + d.enforcePolicies(),
+		})
 	}
 	if installed == nil || slices.Contains(installed.Spec.ValidationActions, admissionregistrationv1.Deny) {
 		return findings, nil
@@ -60,14 +63,21 @@ func (d *Doctor) checkPolicies(ctx context.Context) ([]Finding, error) {
 		return findings, err
 	}
 	if len(granted) > 0 {
-		findings = append(findings, Finding{Severity: Warning, Object: "validatingadmissionpolicybinding/" + podPolicy,
-			Message: fmt.Sprintf("only warns: roles say who may use the queues %s, and all others can use them as well", joinSome(granted)),
-			Remedy:  d.enforcePolicies()})
+		findings = append(findings, Finding{
+			Severity: Warning,
+			Object:   "validatingadmissionpolicybinding/" + podPolicy,
+			Message: fmt.Sprintf("only warns: roles say who may use the queues %s, "+
+				"and all others can use them as well", joinSome(granted)),
+			Remedy: d.enforcePolicies(),
+		})
 	}
 	violations, err := d.violations(ctx, installed)
 	for _, v := range violations {
 		findings = append(findings, Finding{
-			Severity: Info, Message: "policies.enforce=true would deny " + v, Remedy: "See docs/tenancy.md"})
+			Severity: Info,
+			Message:  "policies.enforce=true would deny " + v,
+			Remedy:   "See docs/tenancy.md",
+		})
 	}
 	return findings, err
 }
@@ -141,10 +151,12 @@ func (d *Doctor) violations(
 		}
 	}
 	if len(rules.unmanaged) > 0 {
-		found = append(found, "pods with GPUs that capmgr does not schedule: those of "+joinSome(sets.List(rules.unmanaged)))
+		found = append(found, "pods with GPUs that capmgr does not schedule: those of "+
+			joinSome(sets.List(rules.unmanaged)))
 	}
 	if len(rules.opening) > 0 {
-		found = append(found, "pods that open GPUs by NVIDIA_VISIBLE_DEVICES: those of "+joinSome(sets.List(rules.opening)))
+		found = append(found, "pods that open GPUs by NVIDIA_VISIBLE_DEVICES: those of "+
+			joinSome(sets.List(rules.opening)))
 	}
 	users, err := d.usersWithoutQueue(ctx, rules.queues)
 	if len(users) > 0 {
@@ -199,7 +211,9 @@ const maxReviews = 500
 
 // usersWithoutQueue returns users that have a role in a namespace, may create pods there, and may not use the queue of
 // pods that are there.
-func (d *Doctor) usersWithoutQueue(ctx context.Context, queues map[string]sets.Set[string]) (found []string, err error) {
+func (d *Doctor) usersWithoutQueue(
+	ctx context.Context, queues map[string]sets.Set[string],
+) (found []string, err error) {
 	reviews := 0
 	for _, namespace := range slices.Sorted(maps.Keys(queues)) {
 		subjects, err := d.subjectsIn(ctx, namespace)
@@ -207,7 +221,11 @@ func (d *Doctor) usersWithoutQueue(ctx context.Context, queues map[string]sets.S
 			return found, err
 		}
 		for _, s := range subjects {
-			creates, err := d.may(ctx, s, authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Resource: "pods"})
+			creates, err := d.may(ctx, s, authorizationv1.ResourceAttributes{
+				Namespace: namespace,
+				Verb:      "create",
+				Resource:  "pods",
+			})
 			if err != nil {
 				return found, err
 			}
@@ -216,7 +234,11 @@ func (d *Doctor) usersWithoutQueue(ctx context.Context, queues map[string]sets.S
 			}
 			for _, queue := range sets.List(queues[namespace]) {
 				uses, err := d.may(ctx, s, authorizationv1.ResourceAttributes{
-					Verb: "use", Group: queuev2.GroupVersion.Group, Resource: "queues", Name: queue})
+					Verb:     "use",
+					Group:    queuev2.GroupVersion.Group,
+					Resource: "queues",
+					Name:     queue,
+				})
 				if err != nil {
 					return found, err
 				}

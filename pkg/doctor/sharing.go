@@ -52,7 +52,8 @@ func (s daemonSets) variable(name string) string {
 // offersGPUs reports whether the device plugin announces GPUs of a node: whole, as time slices or as MIG devices.
 func offersGPUs(n *corev1.Node) bool {
 	for name, amount := range n.Status.Allocatable {
-		isGPU := strings.HasPrefix(string(name), v1alpha1.GPUResource) || strings.HasPrefix(string(name), "nvidia.com/mig-")
+		isGPU := strings.HasPrefix(string(name), v1alpha1.GPUResource) ||
+			strings.HasPrefix(string(name), "nvidia.com/mig-")
 		if isGPU && !amount.IsZero() {
 			return true
 		}

@@ -21,7 +21,8 @@ func TestSharing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newSetup(t)
 			s.config.GPUSharing.RuntimeClassName = tt.runtimeClass
-			s.objects["daemonset/device-plugin"].(*appsv1.DaemonSet).Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{
+			plugin := s.objects["daemonset/device-plugin"].(*appsv1.DaemonSet)
+			plugin.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{
 				{Name: "DEVICE_LIST_STRATEGY", Value: tt.list}, {Name: "DEVICE_ID_STRATEGY", Value: tt.ids}}
 			report, remedies := s.run(t), ""
 			for _, f := range report.Findings {

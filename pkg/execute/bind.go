@@ -53,9 +53,10 @@ type bindFailures struct {
 	rejected map[string]bool // pods whose bind was rejected, by UID
 }
 
-// startBinds binds gangs in the background, so that the next cycle does not wait for the API server. The cache assumes all
-// pods of a gang to be bound from now on. A gang with a stale assignment is skipped, and one that is being bound already waits
-// for a later plan. It returns the gangs that do not run yet, as their status in the plan says: they wait for volumes first.
+// startBinds binds gangs in the background, so that the next cycle does not wait for the API server. The cache assumes
+// all pods of a gang to be bound from now on. A gang with a stale assignment is skipped, and one that is being bound
+// already waits for a later plan. It returns the gangs that do not run yet, as their status in the plan says: they wait
+// for volumes first.
 func (e *Executor) startBinds(ctx context.Context, binds []plan.Bind, p *plan.Plan) (waiting map[string]bool) {
 	waiting = map[string]bool{}
 	for _, b := range binds {
@@ -80,8 +81,8 @@ func (e *Executor) isBinding(gangUID string) bool {
 	return e.running[bindKey(gangUID)]
 }
 
-// bindGang binds the pods of a gang, and reports it or handles its failure. Pods that were rejected before are bound first, so
-// that another rejection leaves nothing to roll back.
+// bindGang binds the pods of a gang, and reports it or handles its failure. Pods that were rejected before are bound
+// first, so that another rejection leaves nothing to roll back.
 func (e *Executor) bindGang(ctx context.Context, g *gangBind) {
 	if err := e.prepareBind(ctx, g); err != nil {
 		g.errs = []error{err}
@@ -117,8 +118,8 @@ func (e *Executor) bindGang(ctx context.Context, g *gangBind) {
 	e.reportBound(g.Bind)
 }
 
-// prepareBind gives a gang the volumes and shared GPUs that it needs. No pod of it is bound before, so that it starts as a whole or not at
-// all.
+// prepareBind gives a gang the volumes and shared GPUs that it needs. No pod of it is bound before, so that it starts
+// as a whole or not at all.
 func (e *Executor) prepareBind(ctx context.Context, g *gangBind) error {
 	if err := e.bindVolumes(ctx, g); err != nil {
 		return err
@@ -183,9 +184,9 @@ func (g *gangBind) add(a plan.Assignment, err error) {
 	g.bound = append(g.bound, a)
 }
 
-// bindPod gives a pod its devices and binds it. The API server rejects the UID of a deleted pod, and a pod that is bound. The
-// minimum of the gang is written with the bind, for a manager that finds the gang partially bound, and so are shared GPUs, which the
-// kubelet copies into the environment of the container.
+// bindPod gives a pod its devices and binds it. The API server rejects the UID of a deleted pod, and a pod that is
+// bound. The minimum of the gang is written with the bind, for a manager that finds the gang partially bound, and so
+// are shared GPUs, which the kubelet copies into the environment of the container.
 func (e *Executor) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) error {
 	annotations, labels := map[string]string{}, map[string]string{}
 	if rights := state.RightsOf(g.before); rights != "" {
@@ -204,8 +205,14 @@ func (e *Executor) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) 
 		return err
 	}
 	err := e.Kube.CoreV1().Pods(a.Namespace).Bind(ctx, &corev1.Binding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: a.Pod, UID: types.UID(a.UID), Annotations: annotations, Labels: labels},
-		Target:     corev1.ObjectReference{Kind: "Node", Name: a.Node},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:   a.Namespace,
+			Name:        a.Pod,
+			UID:         types.UID(a.UID),
+			Annotations: annotations,
+			Labels:      labels,
+		},
+		Target: corev1.ObjectReference{Kind: "Node", Name: a.Node},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		return fmt.Errorf("bind %s/%s to %s: %w", a.Namespace, a.Pod, a.Node, err)
@@ -284,7 +291,9 @@ func (e *Executor) forgetBind(ctx context.Context, a plan.Assignment) {
 		return
 	}
 	e.startUnlessRunning("release claims of "+a.UID, func() {
-		e.retry(ctx, func() error { return e.releaseClaims(ctx, a) }, "Failed to release resource claims; will retry", "pod", a.Namespace+"/"+a.Pod)
+		e.retry(ctx, func() error {
+			return e.releaseClaims(ctx, a)
+		}, "Failed to release resource claims; will retry", "pod", a.Namespace+"/"+a.Pod)
 		e.Cache.ForgetAssumedBind(types.UID(a.UID)) // not before, because the next bind allocates them again
 	})
 }
@@ -306,7 +315,8 @@ func (e *Executor) confirmBind(ctx context.Context, a plan.Assignment) {
 // timeout or an internal error it may have been made.
 func isDefinite(err error) bool {
 	switch apierrors.ReasonForError(err) {
-	case metav1.StatusReasonNotFound, metav1.StatusReasonConflict, metav1.StatusReasonForbidden, metav1.StatusReasonInvalid,
+	case metav1.StatusReasonNotFound, metav1.StatusReasonConflict,
+		metav1.StatusReasonForbidden, metav1.StatusReasonInvalid,
 		metav1.StatusReasonBadRequest, metav1.StatusReasonUnauthorized, metav1.StatusReasonTooManyRequests:
 		return true
 	default:
@@ -320,8 +330,8 @@ func isRejected(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 }
 
-// rollBack evicts the pods that were bound of a gang whose bind was rejected. A gang that was running keeps its pods. One that
-// has never had its minimum loses all of them after its grace period.
+// rollBack evicts the pods that were bound of a gang whose bind was rejected. A gang that was running keeps its pods.
+// One that has never had its minimum loses all of them after its grace period.
 func (e *Executor) rollBack(ctx context.Context, g *gangBind) {
 	id := g.Gang.GangID()
 	running, expired := e.runningPods(g.before)
@@ -377,12 +387,15 @@ func (e *Executor) runningPods(g *snapshot.Gang) (pods []plan.Assignment, expire
 			pods = append(pods, plan.Assignment{Namespace: p.Namespace, Pod: p.Name, UID: p.UID, Node: p.Node})
 		}
 	}
-	return pods, !g.BelowMinimumSince.IsZero() && !g.WasComplete && g.BelowMinimumGrace >= 0 && e.Now().Sub(g.BelowMinimumSince) >= g.BelowMinimumGrace
+	return pods, !g.BelowMinimumSince.IsZero() && !g.WasComplete &&
+		g.BelowMinimumGrace >= 0 && e.Now().Sub(g.BelowMinimumSince) >= g.BelowMinimumGrace
 }
 
 // evictUnlessComplete evicts a pod, and retries until that succeeds or its gang has reached its minimum: a
 // PodDisruptionBudget may block the eviction for that long.
-func (e *Executor) evictUnlessComplete(ctx context.Context, gang snapshot.GangID, p plan.PodRef, failed []plan.Assignment) {
+func (e *Executor) evictUnlessComplete(
+	ctx context.Context, gang snapshot.GangID, p plan.PodRef, failed []plan.Assignment,
+) {
 	e.retry(ctx, func() error {
 		if g := e.Cache.Gang(gang); g != nil && hasMinimum(e.withoutFailedBinds(g, failed)) {
 			return nil

@@ -77,7 +77,8 @@ func (p *fakeAPIServer) EvictV1(_ context.Context, e *policyv1.Eviction) error {
 	})
 }
 
-// gang adds a RayCluster with a head and two workers to the cache. It returns the step that binds those that are not in bound.
+// gang adds a RayCluster with a head and two workers to the cache. It returns the step that binds those that are not in
+// bound.
 func gang(e *execute.Executor, bound ...string) plan.Bind {
 	two, yes := int32(2), true
 	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "train", UID: "u"}}
@@ -86,9 +87,15 @@ func gang(e *execute.Executor, bound ...string) plan.Bind {
 	e.Cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n"}}, true)
 	b := plan.Bind{Gang: train}
 	for _, name := range []string{"head", "w-0", "w-1"} {
-		p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: types.UID(name), Labels: map[string]string{ray.GroupLabel: "w"},
-			CreationTimestamp: metav1.NewTime(noon.Add(-time.Minute)),
-			OwnerReferences:   []metav1.OwnerReference{{Kind: "RayCluster", Name: "train", UID: "u", Controller: &yes}}}, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
+		p := &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "default", Name: name, UID: types.UID(name), Labels: map[string]string{ray.GroupLabel: "w"},
+				CreationTimestamp: metav1.NewTime(noon.Add(-time.Minute)),
+				OwnerReferences: []metav1.OwnerReference{
+					{Kind: "RayCluster", Name: "train", UID: "u", Controller: &yes},
+				},
+			}, Spec: corev1.PodSpec{SchedulerName: "capmgr"},
+		}
 		if name == "head" {
 			p.Labels[ray.GroupLabel] = ray.HeadGroup
 		}
@@ -96,7 +103,9 @@ func gang(e *execute.Executor, bound ...string) plan.Bind {
 			p.Spec.NodeName = "n"
 			p.Annotations = map[string]string{v1alpha1.MinimumWhenBoundAnnotation: "headgroup=1,w=2"}
 		} else {
-			b.Assignments = append(b.Assignments, plan.Assignment{Namespace: "default", Pod: name, UID: name, Node: "n"})
+			b.Assignments = append(b.Assignments, plan.Assignment{
+				Namespace: "default", Pod: name, UID: name, Node: "n",
+			})
 		}
 		e.Cache.Pods().OnAdd(p, true)
 	}
@@ -112,11 +121,17 @@ func TestRejectedBind(t *testing.T) {
 	}{
 		"first bind": {
 			&fakeAPIServer{rejects: "w-1"}, nil, 0,
-			[]string{"bound head with headgroup=1,w=2", "bound w-0 with headgroup=1,w=2", "evicted head", "evicted w-0", "rejected w-1"},
+			[]string{
+				"bound head with headgroup=1,w=2", "bound w-0 with headgroup=1,w=2",
+				"evicted head", "evicted w-0", "rejected w-1",
+			},
 		},
 		"eviction retried": {
 			&fakeAPIServer{rejects: "w-1", failedEvictions: 1}, nil, 0,
-			[]string{"bound head with headgroup=1,w=2", "bound w-0 with headgroup=1,w=2", "evicted head", "evicted w-0", "rejected w-1"},
+			[]string{
+				"bound head with headgroup=1,w=2", "bound w-0 with headgroup=1,w=2",
+				"evicted head", "evicted w-0", "rejected w-1",
+			},
 		},
 		"within the grace period": {
 			&fakeAPIServer{rejects: "w-1"}, []string{"head", "w-0"}, time.Second,
@@ -197,7 +212,10 @@ func TestBindBackoff(t *testing.T) {
 	b := gang(e)
 	at := noon
 	e.Now = func() time.Time { return at }
-	for try, wait := range []time.Duration{15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 4 * time.Minute, 5 * time.Minute, 5 * time.Minute} {
+	for try, wait := range []time.Duration{
+		15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute,
+		4 * time.Minute, 5 * time.Minute, 5 * time.Minute,
+	} {
 		e.Cache.Advance(at)
 		api.calls = nil
 		_ = e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}})
@@ -260,8 +278,8 @@ func (s *slowBinds) Bind(ctx context.Context, b *corev1.Binding, o metav1.Create
 	return s.fakeAPIServer.Bind(ctx, b, o)
 }
 
-// TestBindsRunInBackground: the next cycle does not wait for binds. It does not bind the pods again, and the nodes that were
-// purchased for the gang are not released before they are bound.
+// TestBindsRunInBackground: the next cycle does not wait for binds. It does not bind the pods again, and the nodes that
+// were purchased for the gang are not released before they are bound.
 func TestBindsRunInBackground(t *testing.T) {
 	e, c := newExecutor(t, &fakeCloud{launches: 1})
 	if err := e.Execute(t.Context(), purchase(train, "team-a", 1)); err != nil {
@@ -272,13 +290,17 @@ func TestBindsRunInBackground(t *testing.T) {
 	e.Kube = api
 	b := gang(e)
 	e.Cache.Advance(noon)
-	released := plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: "NodesUsable"}
+	released := plan.UpdateCapacityRequest{
+		Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: "NodesUsable",
+	}
 	isReleased := func() bool {
 		r := &v1alpha1.CapacityRequest{}
 		if err := c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "x"}, r); err != nil {
 			t.Fatal(err)
 		}
-		return slices.ContainsFunc(r.Status.Conditions, func(c metav1.Condition) bool { return c.Type == v1alpha1.ConditionReleased })
+		return slices.ContainsFunc(r.Status.Conditions, func(c metav1.Condition) bool {
+			return c.Type == v1alpha1.ConditionReleased
+		})
 	}
 	for _, steps := range [][]plan.Step{{b}, {released, b}} {
 		if err := e.Execute(t.Context(), &plan.Plan{Steps: steps}); err != nil {
@@ -286,7 +308,8 @@ func TestBindsRunInBackground(t *testing.T) {
 		}
 	}
 	if !e.Cache.IsBound("w-0") || isReleased() {
-		t.Errorf("while the pods are being bound: pod assumed to be bound: %t, nodes released: %t", e.Cache.IsBound("w-0"), isReleased())
+		t.Errorf("while the pods are being bound: pod assumed to be bound: %t, nodes released: %t",
+			e.Cache.IsBound("w-0"), isReleased())
 	}
 	close(api.proceed)
 	e.Wait()

@@ -34,13 +34,25 @@ func (e *Executor) reportBuffers(ctx context.Context, reports []plan.BufferStatu
 
 // bufferConditions returns the conditions that Cluster Autoscaler sets on its CapacityBuffers.
 func bufferConditions(r plan.BufferStatus) []metav1.Condition {
-	ready := metav1.Condition{Type: "ReadyForProvisioning", Status: metav1.ConditionTrue, Reason: "Accepted", Message: "capmgr provides capacity for it"}
-	provisioning := metav1.Condition{Type: "Provisioning", Status: metav1.ConditionTrue, Reason: "CapacityProvided", Message: "There is capacity for all pods, or nodes are booting for them"}
+	ready := metav1.Condition{
+		Type:    "ReadyForProvisioning",
+		Status:  metav1.ConditionTrue,
+		Reason:  "Accepted",
+		Message: "capmgr provides capacity for it",
+	}
+	provisioning := metav1.Condition{
+		Type:    "Provisioning",
+		Status:  metav1.ConditionTrue,
+		Reason:  "CapacityProvided",
+		Message: "There is capacity for all pods, or nodes are booting for them",
+	}
 	if r.NotReady {
 		ready.Status, ready.Reason, ready.Message = metav1.ConditionFalse, string(r.Reason), truncate(r.Message)
 	}
 	if r.Reason != "" {
-		provisioning.Status, provisioning.Reason, provisioning.Message = metav1.ConditionFalse, string(r.Reason), truncate(r.Message)
+		provisioning.Status = metav1.ConditionFalse
+		provisioning.Reason = string(r.Reason)
+		provisioning.Message = truncate(r.Message)
 	}
 	if r.HourlyCost > 0 {
 		provisioning.Message += fmt.Sprintf("; the nodes that run only for it cost %s/h", r.HourlyCost)

@@ -19,8 +19,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// allocateClaims gives devices to the resource claims of a pod and reserves the claims for it, as kube-scheduler does before it
-// binds a pod. Without that, the kubelet does not start the pod.
+// allocateClaims gives devices to the resource claims of a pod and reserves the claims for it, as kube-scheduler does
+// before it binds a pod. Without that, the kubelet does not start the pod.
 func (e *Executor) allocateClaims(ctx context.Context, a plan.Assignment) error {
 	for _, allocation := range a.Claims {
 		extended := allocation.Claim == ""
@@ -38,30 +38,41 @@ func (e *Executor) allocateClaims(ctx context.Context, a plan.Assignment) error 
 			continue
 		}
 		patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"uid": a.UID}, "status": map[string]any{
-			"extendedResourceClaimStatus": corev1.PodExtendedResourceClaimStatus{ResourceClaimName: allocation.Claim, RequestMappings: allocation.Mappings}}})
+			"extendedResourceClaimStatus": corev1.PodExtendedResourceClaimStatus{
+				ResourceClaimName: allocation.Claim,
+				RequestMappings:   allocation.Mappings,
+			},
+		}})
 		if err != nil {
 			return err
 		}
-		if _, err := e.Kube.CoreV1().Pods(a.Namespace).Patch(ctx, a.Pod, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil {
-			return fmt.Errorf("name ResourceClaim %s in the status of pod %s/%s: %w", allocation.Claim, a.Namespace, a.Pod, err)
+		if _, err := e.Kube.CoreV1().Pods(a.Namespace).Patch(ctx, a.Pod,
+			types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil {
+			return fmt.Errorf("name ResourceClaim %s in the status of pod %s/%s: %w",
+				allocation.Claim, a.Namespace, a.Pod, err)
 		}
 	}
 	return nil
 }
 
-// extendedClaimName returns the name of the claim for the GPUs that the containers of a pod request as a resource. It is always the
-// same for a pod, so that a repeated bind finds the claim of the first one.
+// extendedClaimName returns the name of the claim for the GPUs that the containers of a pod request as a resource. It
+// is always the same for a pod, so that a repeated bind finds the claim of the first one.
 func extendedClaimName(a plan.Assignment) string {
 	const longest = 253 - len("-gpus-") - 8
 	return a.Pod[:min(len(a.Pod), longest)] + "-gpus-" + a.UID[:min(len(a.UID), 8)]
 }
 
-func (e *Executor) createExtendedClaim(ctx context.Context, a plan.Assignment, allocation snapshot.ClaimAllocation) (*resourcev1.ResourceClaim, error) {
+func (e *Executor) createExtendedClaim(
+	ctx context.Context, a plan.Assignment, allocation snapshot.ClaimAllocation,
+) (*resourcev1.ResourceClaim, error) {
 	claims := e.Kube.ResourceV1().ResourceClaims(a.Namespace)
 	claim, err := claims.Create(ctx, &resourcev1.ResourceClaim{
 		ObjectMeta: metav1.ObjectMeta{
-			Name: extendedClaimName(a), Annotations: map[string]string{resourcev1.ExtendedResourceClaimAnnotation: "true"},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: a.Pod, UID: types.UID(a.UID), Controller: ptr.To(true)}},
+			Name:        extendedClaimName(a),
+			Annotations: map[string]string{resourcev1.ExtendedResourceClaimAnnotation: "true"},
+			OwnerReferences: []metav1.OwnerReference{
+				{APIVersion: "v1", Kind: "Pod", Name: a.Pod, UID: types.UID(a.UID), Controller: ptr.To(true)},
+			},
 		},
 		Spec: resourcev1.ResourceClaimSpec{Devices: resourcev1.DeviceClaim{Requests: allocation.Requests}},
 	}, metav1.CreateOptions{})
@@ -71,10 +82,12 @@ func (e *Executor) createExtendedClaim(ctx context.Context, a plan.Assignment, a
 	return claim, err
 }
 
-// allocateClaim writes the allocation and the reservation. An allocation that is left from a bind that failed is removed first,
-// because it cannot be changed.
+// allocateClaim writes the allocation and the reservation. An allocation that is left from a bind that failed is
+// removed first, because it cannot be changed.
 func (e *Executor) allocateClaim(ctx context.Context, a plan.Assignment, allocation snapshot.ClaimAllocation) error {
-	return e.updateClaim(ctx, a.Namespace, allocation, func(claim *resourcev1.ResourceClaim) (*resourcev1.ResourceClaim, error) {
+	return e.updateClaim(ctx, a.Namespace, allocation, func(
+		claim *resourcev1.ResourceClaim,
+	) (*resourcev1.ResourceClaim, error) {
 		claims := e.Kube.ResourceV1().ResourceClaims(a.Namespace)
 		var err error
 		if claim.Status.Allocation != nil {
@@ -86,20 +99,26 @@ func (e *Executor) allocateClaim(ctx context.Context, a plan.Assignment, allocat
 				return nil, err
 			}
 		}
-		if !slices.Contains(claim.Finalizers, resourcev1.Finalizer) { // kube-controller-manager removes it with the allocation
+		// kube-controller-manager removes it with the allocation
+		if !slices.Contains(claim.Finalizers, resourcev1.Finalizer) {
 			claim.Finalizers = append(claim.Finalizers, resourcev1.Finalizer)
 			if claim, err = claims.Update(ctx, claim, metav1.UpdateOptions{}); err != nil {
 				return nil, err
 			}
 		}
 		claim.Status.Allocation = &allocation.Allocation
-		claim.Status.ReservedFor = []resourcev1.ResourceClaimConsumerReference{{Resource: "pods", Name: a.Pod, UID: types.UID(a.UID)}}
+		claim.Status.ReservedFor = []resourcev1.ResourceClaimConsumerReference{
+			{Resource: "pods", Name: a.Pod, UID: types.UID(a.UID)},
+		}
 		return claims.UpdateStatus(ctx, claim, metav1.UpdateOptions{})
 	})
 }
 
 // updateClaim calls change with the latest version of a claim, and again after a conflict.
-func (e *Executor) updateClaim(ctx context.Context, namespace string, allocation snapshot.ClaimAllocation, change func(*resourcev1.ResourceClaim) (*resourcev1.ResourceClaim, error)) error {
+func (e *Executor) updateClaim(
+	ctx context.Context, namespace string, allocation snapshot.ClaimAllocation,
+	change func(*resourcev1.ResourceClaim) (*resourcev1.ResourceClaim, error),
+) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		claim, err := e.Kube.ResourceV1().ResourceClaims(namespace).Get(ctx, allocation.Claim, metav1.GetOptions{})
 		switch {
@@ -114,16 +133,21 @@ func (e *Executor) updateClaim(ctx context.Context, namespace string, allocation
 }
 
 func isUsedByOthers(claim *resourcev1.ResourceClaim, podUID string) bool {
-	return slices.ContainsFunc(claim.Status.ReservedFor, func(r resourcev1.ResourceClaimConsumerReference) bool { return string(r.UID) != podUID })
+	return slices.ContainsFunc(claim.Status.ReservedFor, func(r resourcev1.ResourceClaimConsumerReference) bool {
+		return string(r.UID) != podUID
+	})
 }
 
-// releaseClaims gives back the devices of a pod that was not bound. When a pod is deleted, kube-controller-manager does that.
+// releaseClaims gives back the devices of a pod that was not bound. When a pod is deleted, kube-controller-manager does
+// that.
 func (e *Executor) releaseClaims(ctx context.Context, a plan.Assignment) error {
 	for _, allocation := range a.Claims {
 		if allocation.Claim == "" {
 			allocation.Claim = extendedClaimName(a)
 		}
-		err := e.updateClaim(ctx, a.Namespace, allocation, func(claim *resourcev1.ResourceClaim) (*resourcev1.ResourceClaim, error) {
+		err := e.updateClaim(ctx, a.Namespace, allocation, func(
+			claim *resourcev1.ResourceClaim,
+		) (*resourcev1.ResourceClaim, error) {
 			if claim.Status.Allocation == nil || isUsedByOthers(claim, a.UID) {
 				return claim, nil
 			}

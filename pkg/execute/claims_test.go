@@ -18,14 +18,21 @@ import (
 
 func deviceOf(name string) resourcev1.AllocationResult {
 	return resourcev1.AllocationResult{Devices: resourcev1.DeviceAllocationResult{
-		Results: []resourcev1.DeviceRequestAllocationResult{{Request: "gpu", Driver: "gpu.nvidia.com", Pool: "n", Device: name}}}}
+		Results: []resourcev1.DeviceRequestAllocationResult{
+			{Request: "gpu", Driver: "gpu.nvidia.com", Pool: "n", Device: name},
+		}}}
 }
 
-// TestClaimsOfRejectedBind binds a pod whose claims get devices first. When the API server rejects the bind, the devices are given
-// back; when it accepts the next one, the claims have the devices of that.
+// TestClaimsOfRejectedBind binds a pod whose claims get devices first. When the API server rejects the bind, the
+// devices are given back; when it accepts the next one, the claims have the devices of that.
 func TestClaimsOfRejectedBind(t *testing.T) {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
-	template := &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train-gpu", UID: "claim"}}
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"},
+		Spec:       corev1.PodSpec{SchedulerName: "capmgr"},
+	}
+	template := &resourcev1.ResourceClaim{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train-gpu", UID: "claim"},
+	}
 	api := fake.NewClientset(pod, template)
 	reject := true
 	api.PrependReactor("create", "pods", func(action ktesting.Action) (bool, runtime.Object, error) {
@@ -41,9 +48,13 @@ func TestClaimsOfRejectedBind(t *testing.T) {
 
 	bind := func(device string) map[string]resourcev1.ResourceClaimStatus {
 		e.Cache.Advance(noon)
-		step := plan.Bind{Gang: train, Assignments: []plan.Assignment{{Namespace: "ml", Pod: "train", UID: "u", Node: "n", Claims: []snapshot.ClaimAllocation{
-			{Claim: "train-gpu", UID: "claim", Allocation: deviceOf(device)},
-			{Requests: []resourcev1.DeviceRequest{{Name: "gpu"}}, Allocation: deviceOf("second-" + device)}}}}}
+		step := plan.Bind{
+			Gang: train, Assignments: []plan.Assignment{
+				{Namespace: "ml", Pod: "train", UID: "u", Node: "n", Claims: []snapshot.ClaimAllocation{
+					{Claim: "train-gpu", UID: "claim", Allocation: deviceOf(device)},
+					{Requests: []resourcev1.DeviceRequest{{Name: "gpu"}}, Allocation: deviceOf("second-" + device)}}},
+			},
+		}
 		if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{step}}); err != nil {
 			t.Fatal(err)
 		}
@@ -68,7 +79,8 @@ func TestClaimsOfRejectedBind(t *testing.T) {
 	statuses := bind("gpu-1")
 	for name, device := range map[string]string{"train-gpu": "gpu-1", "train-gpus-u": "second-gpu-1"} {
 		status := statuses[name]
-		if status.Allocation == nil || status.Allocation.Devices.Results[0].Device != device || len(status.ReservedFor) != 1 || status.ReservedFor[0].UID != "u" {
+		if status.Allocation == nil || status.Allocation.Devices.Results[0].Device != device ||
+			len(status.ReservedFor) != 1 || status.ReservedFor[0].UID != "u" {
 			t.Errorf("claim %s has %+v, want device %s for the pod", name, status, device)
 		}
 	}

@@ -9,12 +9,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// mismatchTimeout is how long the desired size of a node group may differ from the number of its instances. The cloud replaces an
-// instance within a few minutes if it has the capacity.
+// mismatchTimeout is how long the desired size of a node group may differ from the number of its instances. The cloud
+// replaces an instance within a few minutes if it has the capacity.
 const mismatchTimeout = 5 * time.Minute
 
-// matchDesiredSizes corrects the desired size of node groups whose instances died or were interrupted. Until then, the missing instances
-// count against the scaling limits, and the cloud launches them when it has the capacity again, which may be hours later.
+// matchDesiredSizes corrects the desired size of node groups whose instances died or were interrupted. Until then, the
+// missing instances count against the scaling limits, and the cloud launches them when it has the capacity again, which
+// may be hours later.
 func (e *Executor) matchDesiredSizes(ctx context.Context) {
 	if e.hasOrphanLaunch() {
 		return

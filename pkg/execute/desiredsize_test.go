@@ -23,12 +23,14 @@ func (s *sizes) MatchDesiredSize(context.Context, cloud.GroupConfig) error {
 	return nil
 }
 
-// TestMatchDesiredSizes checks that a desired size without instances is corrected after some minutes, and only if nothing else could be
-// the reason for it.
+// TestMatchDesiredSizes checks that a desired size without instances is corrected after some minutes, and only if
+// nothing else could be the reason for it.
 func TestMatchDesiredSizes(t *testing.T) {
 	phantom := cloud.Group{Name: "g5-a", InstanceType: "g5.xlarge", Max: 16, Desired: 1}
-	purchased := &v1alpha1.CapacityRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "x", CreationTimestamp: metav1.NewTime(noon)},
-		Spec: v1alpha1.CapacityRequestSpec{Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g5-a", Count: 1}}}}
+	purchased := &v1alpha1.CapacityRequest{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "x", CreationTimestamp: metav1.NewTime(noon)},
+		Spec:       v1alpha1.CapacityRequestSpec{Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g5-a", Count: 1}}},
+	}
 	for name, tc := range map[string]struct {
 		config func(*v1alpha1.NodeGroup)
 		change func(*execute.Executor)

@@ -78,11 +78,14 @@ func (e *Executor) drainWorkers(ctx context.Context, s drain) ([]plan.RemovedWor
 			busy[replicaOf(r)] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(s.workers), func(r plan.RemovedWorker) bool { return busy[replicaOf(r)] }), nil
+	return slices.DeleteFunc(slices.Clone(s.workers), func(r plan.RemovedWorker) bool {
+		return busy[replicaOf(r)]
+	}), nil
 }
 
-// drainRejoined drains a worker again if it has joined the Ray cluster again: a drained Ray node exits, and the kubelet may restart its
-// container before the pod is deleted. It returns false if the worker was idle and has been given work since.
+// drainRejoined drains a worker again if it has joined the Ray cluster again: a drained Ray node exits, and the kubelet
+// may restart its container before the pod is deleted. It returns false if the worker was idle and has been given work
+// since.
 func (e *Executor) drainRejoined(ctx context.Context, s drain, r plan.RemovedWorker) bool {
 	if r.Drain == plan.DrainNone || e.Heads == nil {
 		return true
@@ -114,7 +117,12 @@ func (e *Executor) drainIdle(ctx context.Context, s drain, r plan.RemovedWorker)
 
 // drainPreempted drains a worker, and reports whether it is draining.
 func (e *Executor) drainPreempted(ctx context.Context, s drain, r plan.RemovedWorker) bool {
-	d, err := e.drainRayNode(ctx, s, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.Preemption, Deadline: s.deadline, Message: s.reason})
+	d, err := e.drainRayNode(ctx, s, gcs.DrainRequest{
+		Node:     r.RayNode,
+		Reason:   gcs.Preemption,
+		Deadline: s.deadline,
+		Message:  s.reason,
+	})
 	if err != nil {
 		e.Log.Error(err, "Failed to drain preempted worker", "pod", r.Name)
 		return e.isDraining(s, r)

@@ -72,7 +72,9 @@ func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[sna
 }
 
 // restorePreemptions reverts RecordEvictions for the gangs for which no pod was evicted, so that they may try again.
-func (e *Executor) restorePreemptions(steps []plan.Evict, failed []types.UID, before map[snapshot.GangID]state.Preemption) {
+func (e *Executor) restorePreemptions(
+	steps []plan.Evict, failed []types.UID, before map[snapshot.GangID]state.Preemption,
+) {
 	for _, s := range steps {
 		if slices.ContainsFunc(s.Pods, func(p plan.PodRef) bool { return !slices.Contains(failed, types.UID(p.UID)) }) {
 			delete(before, s.Beneficiary.GangID())
@@ -85,7 +87,8 @@ func (e *Executor) restorePreemptions(steps []plan.Evict, failed []types.UID, be
 
 // drainBeforeEviction drains the Ray workers that a step names. Their pods are evicted whatever comes of it.
 func (e *Executor) drainBeforeEviction(ctx context.Context, s plan.Evict) {
-	if _, err := e.drainWorkers(ctx, drain{s.Cluster, s.Drained, s.Deadline, s.Reason}); err != nil && ctx.Err() == nil {
+	_, err := e.drainWorkers(ctx, drain{s.Cluster, s.Drained, s.Deadline, s.Reason})
+	if err != nil && ctx.Err() == nil {
 		e.Log.Error(err, "Failed to drain workers before their eviction", "gang", s.Gang.String())
 	}
 }
@@ -138,14 +141,15 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 		if len(evicted[k]) == 0 {
 			continue
 		}
-		e.Log.Info("Evicted pods", "gang", s.Gang.String(), "queue", s.Queue, "pods", len(evicted[k]), "wholeGang", s.Whole, "reason", s.Reason)
+		e.Log.Info("Evicted pods", "gang", s.Gang.String(), "queue", s.Queue,
+			"pods", len(evicted[k]), "wholeGang", s.Whole, "reason", s.Reason)
 		e.event(s.Gang, "Warning", "Preempted", fmt.Sprintf("Evicted %s %s", countPods(len(evicted[k])), s.Reason))
 	}
 	return failed, retry
 }
 
-// evict evicts one pod through the Eviction API, which respects PodDisruptionBudgets, or deletes it. A pod that is gone or was
-// replaced is not an error.
+// evict evicts one pod through the Eviction API, which respects PodDisruptionBudgets, or deletes it. A pod that is gone
+// or was replaced is not an error.
 func (e *Executor) evict(ctx context.Context, p plan.PodRef, ignoresBudgets bool) error {
 	var err error
 	options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(p.UID)}
@@ -153,7 +157,10 @@ func (e *Executor) evict(ctx context.Context, p plan.PodRef, ignoresBudgets bool
 		e.markDisrupted(ctx, p)
 		err = e.Kube.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, options)
 	} else {
-		err = e.Kube.CoreV1().Pods(p.Namespace).EvictV1(ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name}, DeleteOptions: &options})
+		err = e.Kube.CoreV1().Pods(p.Namespace).EvictV1(ctx, &policyv1.Eviction{
+			ObjectMeta:    metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name},
+			DeleteOptions: &options,
+		})
 	}
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 		return fmt.Errorf("evict pod %s/%s: %w", p.Namespace, p.Name, err)
@@ -180,8 +187,10 @@ func (e *Executor) reportBlocked(s plan.Evict, p plan.PodRef, err error) {
 	if preemptor.UID == "" {
 		preemptor = s.Gang
 	}
-	e.Log.Info("Eviction blocked by PodDisruptionBudget", "pod", p.Namespace+"/"+p.Name, "gang", s.Gang.String(), "preemptor", preemptor.String(), "err", err)
-	e.event(preemptor, "Warning", "EvictionBlocked", fmt.Sprintf("A PodDisruptionBudget blocks the eviction of pod %s/%s of %s", p.Namespace, p.Name, s.Gang))
+	e.Log.Info("Eviction blocked by PodDisruptionBudget", "pod", p.Namespace+"/"+p.Name,
+		"gang", s.Gang.String(), "preemptor", preemptor.String(), "err", err)
+	e.event(preemptor, "Warning", "EvictionBlocked",
+		fmt.Sprintf("A PodDisruptionBudget blocks the eviction of pod %s/%s of %s", p.Namespace, p.Name, s.Gang))
 }
 
 func countPods(n int) string {

@@ -33,7 +33,8 @@ import (
 // blockedByBudget is the answer of the API server if a PodDisruptionBudget allows no eviction.
 func blockedByBudget() error {
 	err := apierrors.NewTooManyRequests("Cannot evict pod as it would violate the pod's disruption budget.", 0)
-	err.ErrStatus.Details.Causes = append(err.ErrStatus.Details.Causes, metav1.StatusCause{Type: policyv1.DisruptionBudgetCause})
+	err.ErrStatus.Details.Causes = append(err.ErrStatus.Details.Causes,
+		metav1.StatusCause{Type: policyv1.DisruptionBudgetCause})
 	return err
 }
 
@@ -42,10 +43,12 @@ func TestEvictionEvents(t *testing.T) {
 		answer error
 		event  string
 	}{
-		"blocked by a PodDisruptionBudget": {blockedByBudget(), "Warning EvictionBlocked A PodDisruptionBudget blocks the eviction of pod default/w-0 of raycluster/default/train"},
-		"API server overloaded":            {apierrors.NewTooManyRequests("too many", 1), ""},
-		"pod deleted":                      {apierrors.NewNotFound(corev1.Resource("pods"), "w-0"), "Warning Preempted Evicted 1 pod for pod/default/serve"},
-		"connection reset":                 {errors.New("connection reset"), ""},
+		"blocked by a PodDisruptionBudget": {blockedByBudget(), "Warning EvictionBlocked A PodDisruptionBudget " +
+			"blocks the eviction of pod default/w-0 of raycluster/default/train"},
+		"API server overloaded": {apierrors.NewTooManyRequests("too many", 1), ""},
+		"pod deleted": {apierrors.NewNotFound(corev1.Resource("pods"), "w-0"),
+			"Warning Preempted Evicted 1 pod for pod/default/serve"},
+		"connection reset": {errors.New("connection reset"), ""},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -58,9 +61,13 @@ func TestEvictionEvents(t *testing.T) {
 				return a.GetSubresource() == "eviction", nil, c.answer
 			})
 			e.Kube = kube
-			serve := snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "serve", UID: "serve"}
-			if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{plan.Evict{Gang: train, Beneficiary: serve, Reason: "for pod/default/serve",
-				Pods: []plan.PodRef{{Namespace: "default", Name: "w-0", UID: "w-0"}}}}}); err != nil {
+			serve := snapshot.ObjectRef{
+				APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "serve", UID: "serve",
+			}
+			if err := e.Execute(t.Context(), &plan.Plan{
+				Steps: []plan.Step{plan.Evict{Gang: train, Beneficiary: serve, Reason: "for pod/default/serve",
+					Pods: []plan.PodRef{{Namespace: "default", Name: "w-0", UID: "w-0"}}}},
+			}); err != nil {
 				t.Fatal(err)
 			}
 			e.Wait()
@@ -73,14 +80,16 @@ func TestEvictionEvents(t *testing.T) {
 				t.Errorf("got events %q, want %q", got, c.event)
 			}
 			// A failed eviction does not count, so that the gang may try again soon.
-			if attempts := e.Cache.RecordPreemption(serve.GangID(), noon).Attempts; (attempts > 0) != strings.Contains(c.event, "Preempted") {
+			attempts := e.Cache.RecordPreemption(serve.GangID(), noon).Attempts
+			if (attempts > 0) != strings.Contains(c.event, "Preempted") {
 				t.Errorf("%d preemptions were recorded before this one", attempts)
 			}
 		})
 	}
 }
 
-// TestEvictionIgnoresBudgets: a pod that PodDisruptionBudgets no longer protect is deleted, and no other pod of the same name.
+// TestEvictionIgnoresBudgets: a pod that PodDisruptionBudgets no longer protect is deleted, and no other pod of the
+// same name.
 func TestEvictionIgnoresBudgets(t *testing.T) {
 	e, _ := newExecutor(t, &fakeCloud{})
 	kube := fake.NewClientset(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "w-0", UID: "w-0"}})
@@ -98,7 +107,8 @@ func TestEvictionIgnoresBudgets(t *testing.T) {
 		t.Errorf("got %+v, want the condition DisruptionTarget first", actions[0])
 	}
 	deletion, ok := actions[1].(k8stesting.DeleteActionImpl)
-	if !ok || deletion.Name != "w-0" || deletion.DeleteOptions.Preconditions == nil || *deletion.DeleteOptions.Preconditions.UID != "w-0" {
+	if !ok || deletion.Name != "w-0" || deletion.DeleteOptions.Preconditions == nil ||
+		*deletion.DeleteOptions.Preconditions.UID != "w-0" {
 		t.Errorf("got %+v, want the deletion of pod w-0 with its UID", actions[1])
 	}
 }
@@ -129,7 +139,8 @@ func TestEvictPersistsPreemptor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(map[string]state.Preemption{"default/Pod/serve/serve": {At: noon, Attempts: 1}}, saved.Preemptions); diff != "" {
+	diff := cmp.Diff(map[string]state.Preemption{"default/Pod/serve/serve": {At: noon, Attempts: 1}}, saved.Preemptions)
+	if diff != "" {
 		t.Errorf("saved preemptions (-want +got):\n%s", diff)
 	}
 }
@@ -174,7 +185,13 @@ func TestBindDuringEvictions(t *testing.T) {
 		b := gang(e)
 		ctx, cancel := context.WithCancel(t.Context())
 		started := time.Now()
-		if err := e.Execute(ctx, &plan.Plan{Steps: []plan.Step{plan.Evict{Gang: train, Pods: []plan.PodRef{{Namespace: "default", Name: "x", UID: "x"}}}, b}}); err != nil {
+		err := e.Execute(ctx, &plan.Plan{
+			Steps: []plan.Step{
+				plan.Evict{Gang: train, Pods: []plan.PodRef{{Namespace: "default", Name: "x", UID: "x"}}},
+				b,
+			},
+		})
+		if err != nil {
 			t.Error(err)
 		}
 		synctest.Wait()
@@ -202,7 +219,8 @@ func TestExecuteTimeout(t *testing.T) {
 	})
 }
 
-// TestUnansweredBind: a bind without an answer may have been made, so that its capacity stays reserved until that is known.
+// TestUnansweredBind: a bind without an answer may have been made, so that its capacity stays reserved until that is
+// known.
 func TestUnansweredBind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, _ := newExecutor(t, &fakeCloud{})

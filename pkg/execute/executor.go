@@ -70,7 +70,9 @@ type Executor struct {
 	statuses      statusWriter
 	readers       readers
 	queueReported map[string]time.Time // by queue: when its status was last written
-	mismatchSince map[string]time.Time // by node group: since when its desired size differs from the number of its instances
+
+	// by node group: since when its desired size differs from the number of its instances
+	mismatchSince map[string]time.Time
 }
 
 // executeTimeout limits the calls that Execute waits for, so that an API server that does not answer cannot block the
@@ -84,7 +86,9 @@ type planned struct {
 	terminations map[string][]plan.TerminateNode // by node group
 
 	unfinished map[types.UID]bool // gangs whose previous CapacityRequest is still open
-	uncounted  bool               // the plan did not count some purchases: until the next one does, nothing more is bought
+
+	// the plan did not count some purchases: until the next one does, nothing more is bought
+	uncounted bool
 }
 
 // Execute carries out the steps of a plan in order. Stale steps are skipped; the error joins those that
@@ -100,8 +104,11 @@ func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	e.Cache.RecordRemedies(p.Remedies)
 	e.heldNodes = map[string]string{}
 	maps.Copy(e.heldNodes, p.HeldNodes)
-	all := &planned{terminations: map[string][]plan.TerminateNode{}, unfinished: map[types.UID]bool{},
-		uncounted: len(e.unconfirmed) > 0 || e.hasOrphanLaunch()}
+	all := &planned{
+		terminations: map[string][]plan.TerminateNode{},
+		unfinished:   map[types.UID]bool{},
+		uncounted:    len(e.unconfirmed) > 0 || e.hasOrphanLaunch(),
+	}
 	errs := []error{e.confirmRequests(callCtx)}
 	for _, step := range p.Steps {
 		if callCtx.Err() != nil {
@@ -145,7 +152,10 @@ func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, all
 	case plan.Resume:
 		wait, err := e.attempt("resume "+s.Object.UID, func() error { return e.resume(callCtx, s) })
 		if wait > 0 { // others get its capacity meanwhile
-			e.Cache.BackOffStart(s.Gang.GangID(), e.Now().Add(wait), snapshot.StartFailure{Action: snapshot.ResumeOwner, Message: messageOf(err)})
+			e.Cache.BackOffStart(s.Gang.GangID(), e.Now().Add(wait), snapshot.StartFailure{
+				Action:  snapshot.ResumeOwner,
+				Message: messageOf(err),
+			})
 		}
 		return err
 	case plan.ResizeWorkerGroup:
@@ -236,7 +246,13 @@ func (e *Executor) startUnlessRunning(key string, work func()) {
 func (e *Executor) Wait() { e.background.Wait() }
 
 // retryBackoff is for calls that have to succeed eventually.
-var retryBackoff = wait.Backoff{Duration: 500 * time.Millisecond, Factor: 2, Jitter: 0.2, Steps: 1 << 30, Cap: 20 * time.Second}
+var retryBackoff = wait.Backoff{
+	Duration: 500 * time.Millisecond,
+	Factor:   2,
+	Jitter:   0.2,
+	Steps:    1 << 30,
+	Cap:      20 * time.Second,
+}
 
 // retry calls f until it succeeds, and logs each error with message. It returns false if ctx is done first.
 func (e *Executor) retry(ctx context.Context, f func() error, message string, keysAndValues ...any) bool {
@@ -269,6 +285,11 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // event records an event on an object; kind is Normal or Warning.
 func (e *Executor) event(o snapshot.ObjectRef, kind, reason, message string) {
 	e.Events.Event(&corev1.ObjectReference{
-		APIVersion: o.APIVersion, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, UID: types.UID(o.UID)},
+		APIVersion: o.APIVersion,
+		Kind:       o.Kind,
+		Namespace:  o.Namespace,
+		Name:       o.Name,
+		UID:        types.UID(o.UID),
+	},
 		kind, reason, e.readers.event(o, reason, message))
 }

@@ -10,8 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// Writes that were rejected wait for rejectedBackoff. After other errors, such as a conflict, the first retry is immediate, and
-// the second one waits for failedBackoff. Both double with each failure in a row.
+// Writes that were rejected wait for rejectedBackoff. After other errors, such as a conflict, the first retry is
+// immediate, and the second one waits for failedBackoff. Both double with each failure in a row.
 const (
 	rejectedBackoff, failedBackoff, maxBackoff = 15 * time.Second, time.Second, 5 * time.Minute
 	maxDoublings                               = 10 // reaches maxBackoff
@@ -28,7 +28,8 @@ func backoffAfter(failures int, rejected bool) time.Duration {
 	return min(maxBackoff, failedBackoff<<min(failures-2, maxDoublings))
 }
 
-// failures has the writes that failed, by what they do to which object. Each has its own back-off: an object that an admission policy protects is not patched in every cycle, and no other write waits for it.
+// failures has the writes that failed, by what they do to which object. Each has its own back-off: an object that an
+// admission policy protects is not patched in every cycle, and no other write waits for it.
 type failures map[string]failure
 
 type failure struct {

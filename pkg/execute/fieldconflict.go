@@ -19,7 +19,10 @@ import (
 // checkFieldConflict checks whether another client has changed a field since capmgr wrote it. The first such
 // change may be overwritten, and is recorded in annotations. After the second one, capmgr pauses its
 // writes: two controllers would overwrite each other forever.
-func (e *Executor) checkFieldConflict(ctx context.Context, w *workerGroup, gang snapshot.ObjectRef, g plan.WorkerGroupRef, field string, value int, annotations map[string]string) (paused bool, err error) {
+func (e *Executor) checkFieldConflict(
+	ctx context.Context, w *workerGroup, gang snapshot.ObjectRef,
+	g plan.WorkerGroupRef, field string, value int, annotations map[string]string,
+) (paused bool, err error) {
 	current := w.cluster.GetAnnotations()
 	c := ray.ReadFieldConflict(current)
 	if c.Paused(e.Now()) {
@@ -70,10 +73,14 @@ func lastWriter(u *unstructured.Unstructured) string {
 
 // pauseWrites records that capmgr does not write a cluster's worker groups for a while, as condition,
 // annotation and event.
-func (e *Executor) pauseWrites(ctx context.Context, w *workerGroup, gang snapshot.ObjectRef, c ray.FieldConflict) error {
+func (e *Executor) pauseWrites(
+	ctx context.Context, w *workerGroup, gang snapshot.ObjectRef, c ray.FieldConflict,
+) error {
 	cluster := refOf(w.cluster)
 	// The condition comes first: without it, users could not see why nothing is written.
-	if err := e.setFieldConflictCondition(ctx, cluster, metav1.ConditionTrue, "AnotherWriter", fmt.Sprintf("%s also writes %s", c.Manager, c.Field)); err != nil {
+	err := e.setFieldConflictCondition(ctx, cluster, metav1.ConditionTrue,
+		"AnotherWriter", fmt.Sprintf("%s also writes %s", c.Manager, c.Field))
+	if err != nil {
 		return err
 	}
 	var p jsonPatch
@@ -82,9 +89,11 @@ func (e *Executor) pauseWrites(ctx context.Context, w *workerGroup, gang snapsho
 	if err := e.patchWorkerGroup(ctx, w, p); err != nil {
 		return fmt.Errorf("record field conflict of %s with %s: %w", cluster, c.Manager, err)
 	}
-	message := fmt.Sprintf("%s overwrites %s; capmgr does not write the worker groups until %s. Let only one of the two own the field: see \"GitOps\" in capmgr's documentation",
+	message := fmt.Sprintf("%s overwrites %s; capmgr does not write the worker groups until %s. "+
+		"Let only one of the two own the field: see \"GitOps\" in capmgr's documentation",
 		c.Manager, c.Field, c.Until.UTC().Format("15:04:05 UTC"))
-	e.Log.Info("Pausing writes: another field manager owns worker groups", "cluster", cluster.String(), "fieldManager", c.Manager, "field", c.Field, "until", c.Until)
+	e.Log.Info("Pausing writes: another field manager owns worker groups",
+		"cluster", cluster.String(), "fieldManager", c.Manager, "field", c.Field, "until", c.Until)
 	e.event(cluster, "Warning", "FieldConflict", message)
 	if gang.UID != cluster.UID {
 		e.event(gang, "Warning", "FieldConflict", message)
@@ -92,7 +101,9 @@ func (e *Executor) pauseWrites(ctx context.Context, w *workerGroup, gang snapsho
 	return nil
 }
 
-func (e *Executor) setFieldConflictCondition(ctx context.Context, cluster snapshot.ObjectRef, status metav1.ConditionStatus, reason, message string) error {
+func (e *Executor) setFieldConflictCondition(
+	ctx context.Context, cluster snapshot.ObjectRef, status metav1.ConditionStatus, reason, message string,
+) error {
 	current := metav1.Condition{Type: v1alpha1.ConditionFieldConflict, Status: status, Reason: reason, Message: message}
 	former := current
 	former.Type = formerConflictCondition
@@ -121,14 +132,17 @@ func (e *Executor) clearFieldConflict(ctx context.Context, cluster snapshot.Obje
 		return nil
 	}
 	if c.Pauses > 0 || hasFieldConflict(u) {
-		if err := e.setFieldConflictCondition(ctx, cluster, metav1.ConditionFalse, "Quiet", "No other client has written the worker groups lately"); err != nil {
+		err := e.setFieldConflictCondition(ctx, cluster, metav1.ConditionFalse,
+			"Quiet", "No other client has written the worker groups lately")
+		if err != nil {
 			return err
 		}
 	}
 	var p jsonPatch
 	p.test("/metadata/uid", cluster.UID)
 	p.annotate(annotations, map[string]string{
-		v1alpha1.FieldConflictAnnotation: "", v1alpha1.FormerKey(v1alpha1.FieldConflictAnnotation): "",
+		v1alpha1.FieldConflictAnnotation:                     "",
+		v1alpha1.FormerKey(v1alpha1.FieldConflictAnnotation): "",
 	})
 	return e.patchWorkerGroup(ctx, &workerGroup{cluster: u}, p)
 }
@@ -143,5 +157,11 @@ func hasFieldConflict(u *unstructured.Unstructured) bool {
 }
 
 func refOf(u *unstructured.Unstructured) snapshot.ObjectRef {
-	return snapshot.ObjectRef{APIVersion: u.GetAPIVersion(), Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName(), UID: string(u.GetUID())}
+	return snapshot.ObjectRef{
+		APIVersion: u.GetAPIVersion(),
+		Kind:       u.GetKind(),
+		Namespace:  u.GetNamespace(),
+		Name:       u.GetName(),
+		UID:        string(u.GetUID()),
+	}
 }

@@ -16,11 +16,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// WatchInterruptions taints the nodes of instances that the cloud is going to terminate, until ctx is done. The next plan
-// evicts their pods. Unlike the other methods, it runs beside the execution of plans.
+// WatchInterruptions taints the nodes of instances that the cloud is going to terminate, until ctx is done. The next
+// plan evicts their pods. Unlike the other methods, it runs beside the execution of plans.
 func (e *Executor) WatchInterruptions(ctx context.Context, source cloud.InterruptionSource) error {
 	for ctx.Err() == nil {
-		e.retry(ctx, func() error { return source.ReceiveInterruptions(ctx, e.handleInterruption) }, "Failed to receive interruption notices; will retry")
+		e.retry(ctx, func() error {
+			return source.ReceiveInterruptions(ctx, e.handleInterruption)
+		}, "Failed to receive interruption notices; will retry")
 	}
 	return nil
 }
@@ -37,7 +39,8 @@ func (e *Executor) handleInterruption(ctx context.Context, i cloud.Interruption)
 			continue
 		}
 		if i.Kind == cloud.RebalanceRecommendation && !e.EvictOnRebalanceRecommendation {
-			e.event(nodeRef(node), "Normal", "RebalanceRecommendation", "The cloud may interrupt instance "+instance+"; its pods keep running")
+			e.event(nodeRef(node), "Normal", "RebalanceRecommendation",
+				"The cloud may interrupt instance "+instance+"; its pods keep running")
 			continue
 		}
 		if i.At.After(e.Now()) {
@@ -46,7 +49,12 @@ func (e *Executor) handleInterruption(ctx context.Context, i cloud.Interruption)
 			}
 			continue
 		}
-		if err := e.setTaint(ctx, node, corev1.Taint{Key: v1alpha1.InterruptionTaint, Value: i.Kind, Effect: corev1.TaintEffectNoSchedule}, true); err != nil {
+		err := e.setTaint(ctx, node, corev1.Taint{
+			Key:    v1alpha1.InterruptionTaint,
+			Value:  i.Kind,
+			Effect: corev1.TaintEffectNoSchedule,
+		}, true)
+		if err != nil {
 			return err
 		}
 		e.Log.Info("Instance will be interrupted", "node", node, "instance", instance, "notice", i.Kind)

@@ -25,7 +25,9 @@ type notices struct {
 	empty func() // called when all have been handled
 }
 
-func (n *notices) ReceiveInterruptions(ctx context.Context, handle func(context.Context, cloud.Interruption) error) error {
+func (n *notices) ReceiveInterruptions(
+	ctx context.Context, handle func(context.Context, cloud.Interruption) error,
+) error {
 	if len(n.queue) == 0 {
 		n.empty()
 		return nil
@@ -42,7 +44,10 @@ func TestTaintInterruptedNodes(t *testing.T) {
 	var objects []runtime.Object
 	e, _ := newExecutor(t, nil)
 	for _, name := range []string{"a", "b"} {
-		n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-" + name, Taints: []corev1.Taint{gpuTaint}}}
+		n := &corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: name},
+			Spec:       corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-" + name, Taints: []corev1.Taint{gpuTaint}},
+		}
 		objects = append(objects, n)
 		e.Cache.Nodes().OnAdd(n, true)
 	}
@@ -54,13 +59,20 @@ func TestTaintInterruptedNodes(t *testing.T) {
 	})
 	e.Kube = kube
 	ctx, cancel := context.WithCancel(t.Context())
-	source := &notices{queue: []cloud.Interruption{{}, {Kind: cloud.SpotInterruption, Instances: []string{"i-of-another-cluster", "i-b"}}}, empty: cancel}
+	source := &notices{
+		queue: []cloud.Interruption{
+			{},
+			{Kind: cloud.SpotInterruption, Instances: []string{"i-of-another-cluster", "i-b"}},
+		}, empty: cancel,
+	}
 	if err := e.WatchInterruptions(ctx, source); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string][]corev1.Taint{
 		"a": {gpuTaint},
-		"b": {gpuTaint, {Key: v1alpha1.InterruptionTaint, Value: cloud.SpotInterruption, Effect: corev1.TaintEffectNoSchedule}},
+		"b": {gpuTaint, {
+			Key: v1alpha1.InterruptionTaint, Value: cloud.SpotInterruption, Effect: corev1.TaintEffectNoSchedule,
+		}},
 	} {
 		n, err := kube.CoreV1().Nodes().Get(t.Context(), name, metav1.GetOptions{})
 		if err != nil {
@@ -72,18 +84,23 @@ func TestTaintInterruptedNodes(t *testing.T) {
 	}
 }
 
-// TestRebalanceRecommendation checks that the pods of an instance keep running after a rebalance recommendation, unless the
-// configuration says otherwise. Many of these instances are not interrupted.
+// TestRebalanceRecommendation checks that the pods of an instance keep running after a rebalance recommendation, unless
+// the configuration says otherwise. Many of these instances are not interrupted.
 func TestRebalanceRecommendation(t *testing.T) {
 	for name, evict := range map[string]bool{"default": false, "evict": true} {
 		t.Run(name, func(t *testing.T) {
-			n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-a"}}
+			n := &corev1.Node{
+				ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-a"},
+			}
 			e, _ := newExecutor(t, nil)
 			e.Cache.Nodes().OnAdd(n, true)
 			kube := kubefake.NewClientset(n)
 			e.Kube, e.EvictOnRebalanceRecommendation = kube, evict
 			ctx, cancel := context.WithCancel(t.Context())
-			source := &notices{queue: []cloud.Interruption{{Kind: cloud.RebalanceRecommendation, Instances: []string{"i-a"}}}, empty: cancel}
+			source := &notices{
+				queue: []cloud.Interruption{{Kind: cloud.RebalanceRecommendation, Instances: []string{"i-a"}}},
+				empty: cancel,
+			}
 			if err := e.WatchInterruptions(ctx, source); err != nil {
 				t.Fatal(err)
 			}
@@ -109,8 +126,12 @@ func TestEvictDrainsWorkers(t *testing.T) {
 				drainedFirst = a.GetSubresource() == "eviction" && slices.Equal(s.drained, []string{"a Preemption"})
 				return true, nil, nil
 			})
-			step := plan.Evict{Gang: owner, Queue: "q", Pods: []plan.PodRef{{Namespace: "ml", Name: "a", UID: "uid-a"}}, Cluster: owner,
-				Drained: []plan.RemovedWorker{removedWorker("a", plan.DrainPreempt)}, Deadline: noon.Add(30 * time.Second), Reason: "test"}
+			step := plan.Evict{
+				Gang: owner, Queue: "q",
+				Pods: []plan.PodRef{{Namespace: "ml", Name: "a", UID: "uid-a"}}, Cluster: owner,
+				Drained:  []plan.RemovedWorker{removedWorker("a", plan.DrainPreempt)},
+				Deadline: noon.Add(30 * time.Second), Reason: "test",
+			}
 			if err := s.run(t, step); err != nil {
 				t.Fatal(err)
 			}
@@ -134,11 +155,15 @@ func (f sourceFunc) ReceiveInterruptions(_ context.Context, h func(context.Conte
 
 // A notice is kept until its instance has a node. Maintenance in three days does not taint it.
 func TestMaintenanceOfBootingInstance(t *testing.T) {
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-a"}}
+	n := &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: "a"}, Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-a"},
+	}
 	e, _ := newExecutor(t, nil)
 	e.Kube = kubefake.NewClientset(n)
 	e.Cache.SetGroups([]cloud.Group{{Name: "g", Instances: []cloud.Instance{{ID: "i-a"}}}})
-	notice := cloud.Interruption{Kind: cloud.ScheduledChange, Instances: []string{"i-a"}, At: e.Now().Add(72 * time.Hour)}
+	notice := cloud.Interruption{
+		Kind: cloud.ScheduledChange, Instances: []string{"i-a"}, At: e.Now().Add(72 * time.Hour),
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var before, after error

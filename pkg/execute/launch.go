@@ -53,22 +53,40 @@ func (e *Executor) createRequest(ctx context.Context, s plan.CreateCapacityReque
 func NewCapacityRequest(s plan.CreateCapacityRequest) *v1alpha1.CapacityRequest {
 	r := &v1alpha1.CapacityRequest{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: s.Gang.Namespace, Name: s.Request,
-			Labels: map[string]string{v1alpha1.PodSetLabel: s.PodSetHash},
+			Namespace: s.Gang.Namespace,
+			Name:      s.Request,
+			Labels:    map[string]string{v1alpha1.PodSetLabel: s.PodSetHash},
 		},
 		Spec: v1alpha1.CapacityRequestSpec{
-			Gang:  v1alpha1.GangReference{APIVersion: s.Gang.APIVersion, Kind: s.Gang.Kind, Name: s.Gang.Name, UID: types.UID(s.Gang.UID)},
-			Queue: s.Queue, Attempt: s.Attempt, HourlyCost: v1alpha1.Dollars(s.HourlyCost).String(),
+			Gang: v1alpha1.GangReference{
+				APIVersion: s.Gang.APIVersion,
+				Kind:       s.Gang.Kind,
+				Name:       s.Gang.Name,
+				UID:        types.UID(s.Gang.UID),
+			},
+			Queue:      s.Queue,
+			Attempt:    s.Attempt,
+			HourlyCost: v1alpha1.Dollars(s.HourlyCost).String(),
 		},
 	}
 	if s.Gang.Kind != v1alpha1.NodeGroupKind { // a node group is part of the configuration, not an object
 		r.OwnerReferences = []metav1.OwnerReference{{
-			APIVersion: s.Gang.APIVersion, Kind: s.Gang.Kind, Name: s.Gang.Name, UID: types.UID(s.Gang.UID)}}
+			APIVersion: s.Gang.APIVersion,
+			Kind:       s.Gang.Kind,
+			Name:       s.Gang.Name,
+			UID:        types.UID(s.Gang.UID),
+		}}
 	}
 	for _, p := range s.Purchases {
 		n := v1alpha1.NodeRequest{NodeGroup: p.Group, Count: int32(p.Count), Zone: p.Zone, ClientToken: p.Token} //nolint:gosec // limited by the group's maximum
 		for _, pod := range p.Pods {
-			n.Pods = append(n.Pods, v1alpha1.PodReference{Name: pod.Name, UID: types.UID(pod.UID), Node: int32(pod.Node), ExistingNode: pod.ExistingNode}) //nolint:gosec // less than the count
+			//nolint:gosec // less than the count
+			n.Pods = append(n.Pods, v1alpha1.PodReference{
+				Name:         pod.Name,
+				UID:          types.UID(pod.UID),
+				Node:         int32(pod.Node),
+				ExistingNode: pod.ExistingNode,
+			})
 		}
 		r.Spec.Nodes = append(r.Spec.Nodes, n)
 	}
@@ -99,7 +117,11 @@ func (e *Executor) recordPurchase(ctx context.Context, s plan.CreateCapacityRequ
 	if !e.Cache.LimitsNewNodes() {
 		return nil
 	}
-	purchase := state.Purchase{Request: s.Gang.Namespace + "/" + s.Request, At: e.Now().Add(assumedLaunchTime), Queue: s.Queue}
+	purchase := state.Purchase{
+		Request: s.Gang.Namespace + "/" + s.Request,
+		At:      e.Now().Add(assumedLaunchTime),
+		Queue:   s.Queue,
+	}
 	if owner := (v1alpha1.GangReference{APIVersion: s.Gang.APIVersion, Kind: s.Gang.Kind}); !owner.KeepsWarm() {
 		purchase.Gang = s.Gang.String()
 	}
@@ -172,7 +194,9 @@ func (e *Executor) startLaunch(ctx context.Context, r *v1alpha1.CapacityRequest)
 
 // launchAll launches in all node groups of a request in parallel. A failure in one group ends the wait for the others,
 // because a gang cannot use only some of its nodes.
-func (e *Executor) launchAll(ctx, waitCtx context.Context, cancel context.CancelCauseFunc, r *v1alpha1.CapacityRequest) []groupLaunch {
+func (e *Executor) launchAll(
+	ctx, waitCtx context.Context, cancel context.CancelCauseFunc, r *v1alpha1.CapacityRequest,
+) []groupLaunch {
 	launches := make([]groupLaunch, len(r.Spec.Nodes))
 	var all sync.WaitGroup
 	var first firstLaunch
@@ -217,7 +241,9 @@ func (e *Executor) launch(ctx, until context.Context, r *v1alpha1.CapacityReques
 		request.Pending = progress.reason != ""
 		switch latest := e.Cache.Request(r.Namespace, r.Name); {
 		case request.Pending && (latest == nil || latest.UID != r.UID):
-			return ids, closedError{plan.UpdateCapacityRequest{State: plan.RequestReleased, Reason: v1alpha1.ReasonGangGone}}
+			return ids, closedError{
+				plan.UpdateCapacityRequest{State: plan.RequestReleased, Reason: v1alpha1.ReasonGangGone},
+			}
 		case latest == nil && (err == nil || errors.Is(err, cloud.ErrThrottled)): // nothing was launched
 			return nil, errGangGone
 		}
@@ -225,7 +251,8 @@ func (e *Executor) launch(ctx, until context.Context, r *v1alpha1.CapacityReques
 		if len(ids) > 0 {
 			first.record(e.Now())
 		}
-		late := first.age(e.Now()) > maxPartialAge || e.Now().Sub(r.CreationTimestamp.Time) > g.ProvisionTimeout.Duration
+		late := first.age(e.Now()) > maxPartialAge ||
+			e.Now().Sub(r.CreationTimestamp.Time) > g.ProvisionTimeout.Duration
 		var pending cloud.PendingError
 		switch {
 		case err != nil && until.Err() != nil:
@@ -254,13 +281,23 @@ func isRetriable(err error) bool {
 // launchRequest is the part of a CapacityRequest for one configured node group, as its provider needs it.
 func (e *Executor) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest) cloud.LaunchRequest {
 	out := cloud.LaunchRequest{
-		Group: state.GroupConfig(*e.Cache.NodeGroup(n.NodeGroup)), Count: int(n.Count), Zone: n.Zone, Token: n.ClientToken,
-		CapacityRequest: keyOf(r), CapacityRequestUID: string(r.UID), Created: r.CreationTimestamp.Time,
-		Registered: e.Cache.ArrivedNodes(r, n.NodeGroup),
+		Group:              state.GroupConfig(*e.Cache.NodeGroup(n.NodeGroup)),
+		Count:              int(n.Count),
+		Zone:               n.Zone,
+		Token:              n.ClientToken,
+		CapacityRequest:    keyOf(r),
+		CapacityRequestUID: string(r.UID),
+		Created:            r.CreationTimestamp.Time,
+		Registered:         e.Cache.ArrivedNodes(r, n.NodeGroup),
 	}
 	for _, p := range n.Pods {
-		out.Pods = append(out.Pods, cloud.Pod{Namespace: r.Namespace, Name: p.Name, UID: string(p.UID),
-			Waiting: e.Cache.Pod(p.UID) != nil, Deleted: !e.Cache.HasPod(p.UID)})
+		out.Pods = append(out.Pods, cloud.Pod{
+			Namespace: r.Namespace,
+			Name:      p.Name,
+			UID:       string(p.UID),
+			Waiting:   e.Cache.Pod(p.UID) != nil,
+			Deleted:   !e.Cache.HasPod(p.UID),
+		})
 	}
 	return out
 }

@@ -45,7 +45,9 @@ func (s *fakeCloud) Launch(_ context.Context, r cloud.LaunchRequest) (ids []stri
 		ids = append(ids, fmt.Sprintf("i-%d", k))
 	}
 	if s.launchError != nil {
-		return ids, &cloud.PartialLaunchError{Group: r.Group.Name, Asked: r.Count, Got: s.launches, Err: s.launchError, Final: s.final}
+		return ids, &cloud.PartialLaunchError{
+			Group: r.Group.Name, Asked: r.Count, Got: s.launches, Err: s.launchError, Final: s.final,
+		}
 	}
 	return ids, nil
 }
@@ -70,22 +72,31 @@ func newExecutor(t *testing.T, provider cloud.Provider, objects ...client.Object
 	return newExecutorWithConfig(t, configuration(), provider, objects...)
 }
 
-func newExecutorWithConfig(t *testing.T, config *v1alpha1.Config, provider cloud.Provider, objects ...client.Object) (*execute.Executor, client.Client) {
+func newExecutorWithConfig(
+	t *testing.T, config *v1alpha1.Config, provider cloud.Provider, objects ...client.Object,
+) (*execute.Executor, client.Client) {
 	t.Helper()
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
 	cache := state.New(config)
-	cache.SetGroups([]cloud.Group{{Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Max: 16}})
-	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1alpha1.CapacityRequest{}).
-		WithInterceptorFuncs(interceptor.Funcs{Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
-			o.SetCreationTimestamp(metav1.Now())
-			return c.Create(ctx, o, opts...)
-		}}).Build()
-	e := &execute.Executor{Kube: kubefake.NewClientset(), Client: c, Cache: cache, Observe: func(context.Context) error { return nil },
+	cache.SetGroups([]cloud.Group{
+		{Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Max: 16},
+	})
+	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).
+		WithStatusSubresource(&v1alpha1.CapacityRequest{}).
+		WithInterceptorFuncs(interceptor.Funcs{
+			Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+				o.SetCreationTimestamp(metav1.Now())
+				return c.Create(ctx, o, opts...)
+			},
+		}).Build()
+	e := &execute.Executor{
+		Kube: kubefake.NewClientset(), Client: c, Cache: cache, Observe: func(context.Context) error { return nil },
 		Providers: map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider},
-		Events:    record.NewFakeRecorder(100), Log: logr.Discard(), Now: func() time.Time { return noon }}
+		Events:    record.NewFakeRecorder(100), Log: logr.Discard(), Now: func() time.Time { return noon },
+	}
 	return e, c
 }
 
@@ -93,10 +104,14 @@ func newExecutorWithConfig(t *testing.T, config *v1alpha1.Config, provider cloud
 func purchase(owner snapshot.ObjectRef, queue string, count int) *plan.Plan {
 	p := plan.Purchase{Group: "g5-a", Count: count, Zone: "us-east-1a", Token: "token"}
 	return &plan.Plan{Steps: []plan.Step{
-		plan.CreateCapacityRequest{Gang: owner, Queue: queue, Request: "x", Attempt: 1, PodSetHash: "s", Purchases: []plan.Purchase{p}}}}
+		plan.CreateCapacityRequest{
+			Gang: owner, Queue: queue, Request: "x", Attempt: 1, PodSetHash: "s", Purchases: []plan.Purchase{p},
+		}}}
 }
 
-var train = snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "train", UID: "u"}
+var train = snapshot.ObjectRef{
+	APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "train", UID: "u",
+}
 
 func TestLaunchFailure(t *testing.T) {
 	cases := map[string]struct {
@@ -106,9 +121,10 @@ func TestLaunchFailure(t *testing.T) {
 		terminated  []string
 	}{
 		"insufficient capacity": {cloud.ErrInsufficientCapacity, 0, v1alpha1.ReasonInsufficientCapacity, nil},
-		"partial launch":        {cloud.ErrInsufficientCapacity, 1, v1alpha1.ReasonInsufficientCapacity, []string{"i-0"}},
-		"vCPU quota exceeded":   {cloud.ErrQuota, 0, v1alpha1.ReasonQuotaExceeded, nil},
-		"rejected":              {cloud.ErrRejected, 0, v1alpha1.ReasonProviderRefused, nil},
+		"partial launch": {cloud.ErrInsufficientCapacity, 1,
+			v1alpha1.ReasonInsufficientCapacity, []string{"i-0"}},
+		"vCPU quota exceeded": {cloud.ErrQuota, 0, v1alpha1.ReasonQuotaExceeded, nil},
+		"rejected":            {cloud.ErrRejected, 0, v1alpha1.ReasonProviderRefused, nil},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -122,7 +138,10 @@ func TestLaunchFailure(t *testing.T) {
 			if err := c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "x"}, r); err != nil {
 				t.Fatal(err)
 			}
-			want := &v1alpha1.LaunchFailure{Reason: tc.want, InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", At: metav1.NewTime(noon)}
+			want := &v1alpha1.LaunchFailure{
+				Reason: tc.want, InstanceType: "g5.xlarge", Zone: "us-east-1a",
+				CapacityType: "on-demand", At: metav1.NewTime(noon),
+			}
 			if len(r.Status.Nodes) != 1 {
 				t.Fatalf("got status %+v, want one node group", r.Status)
 			}
@@ -140,8 +159,8 @@ func TestLaunchFailure(t *testing.T) {
 	}
 }
 
-// TestLaunchFinalAnswer checks that a launch is not repeated with the same token if the cloud would repeat its answer. The gang can get
-// other nodes at once, and these after a minute.
+// TestLaunchFinalAnswer checks that a launch is not repeated with the same token if the cloud would repeat its answer.
+// The gang can get other nodes at once, and these after a minute.
 func TestLaunchFinalAnswer(t *testing.T) {
 	e, c := newExecutor(t, &fakeCloud{launchError: cloud.ErrThrottled, final: true})
 	if err := e.Execute(t.Context(), purchase(train, "team-a", 2)); err != nil {
@@ -152,7 +171,8 @@ func TestLaunchFinalAnswer(t *testing.T) {
 	if err := c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "x"}, r); err != nil {
 		t.Fatal(err)
 	}
-	if failed := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); failed == nil || failed.Reason != v1alpha1.ReasonThrottled {
+	failed := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
+	if failed == nil || failed.Reason != v1alpha1.ReasonThrottled {
 		t.Errorf("conditions %+v", r.Status.Conditions)
 	}
 	e.Cache.Advance(noon)
@@ -217,7 +237,8 @@ func TestPartialLaunch(t *testing.T) {
 		if err := c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "x"}, r); err != nil {
 			t.Fatal(err)
 		}
-		if failed := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); failed == nil || failed.Reason != v1alpha1.ReasonThrottled {
+		failed := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
+		if failed == nil || failed.Reason != v1alpha1.ReasonThrottled {
 			t.Errorf("conditions %+v", r.Status.Conditions)
 		}
 	})
@@ -229,12 +250,20 @@ func TestOwnerOfWarmRequests(t *testing.T) {
 		want  []metav1.OwnerReference
 	}{
 		"queue": {
-			snapshot.ObjectRef{APIVersion: v1alpha1.QueueAPIVersion, Kind: v1alpha1.QueueKind, Namespace: "capmgr-system", Name: "team-a", UID: "q"},
-			[]metav1.OwnerReference{{APIVersion: v1alpha1.QueueAPIVersion, Kind: v1alpha1.QueueKind, Name: "team-a", UID: "q"}},
+			snapshot.ObjectRef{
+				APIVersion: v1alpha1.QueueAPIVersion, Kind: v1alpha1.QueueKind,
+				Namespace: "capmgr-system", Name: "team-a", UID: "q",
+			},
+			[]metav1.OwnerReference{
+				{APIVersion: v1alpha1.QueueAPIVersion, Kind: v1alpha1.QueueKind, Name: "team-a", UID: "q"},
+			},
 		},
 		// A node group is not an object. With a reference to it, the garbage collector would delete the request.
 		"node group": {
-			snapshot.ObjectRef{APIVersion: v1alpha1.NodeGroupAPIVersion, Kind: v1alpha1.NodeGroupKind, Namespace: "capmgr-system", Name: "g5-a", UID: "g5-a"},
+			snapshot.ObjectRef{
+				APIVersion: v1alpha1.NodeGroupAPIVersion, Kind: v1alpha1.NodeGroupKind,
+				Namespace: "capmgr-system", Name: "g5-a", UID: "g5-a",
+			},
 			nil,
 		},
 	}
@@ -262,9 +291,14 @@ func TestOwnerOfWarmRequests(t *testing.T) {
 func TestDeleteExpiredRequests(t *testing.T) {
 	newRequest := func(attempt int32, age time.Duration, kind string, released bool) *v1alpha1.CapacityRequest {
 		r := &v1alpha1.CapacityRequest{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "capmgr-system", Name: fmt.Sprintf("r-%d", attempt), UID: "u", CreationTimestamp: metav1.NewTime(noon.Add(-age))},
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "capmgr-system", Name: fmt.Sprintf("r-%d", attempt),
+				UID: "u", CreationTimestamp: metav1.NewTime(noon.Add(-age)),
+			},
 			Spec: v1alpha1.CapacityRequestSpec{Attempt: attempt,
-				Gang: v1alpha1.GangReference{APIVersion: v1alpha1.QueueAPIVersion, Kind: kind, Name: "team-a", UID: "q"}}}
+				Gang: v1alpha1.GangReference{
+					APIVersion: v1alpha1.QueueAPIVersion, Kind: kind, Name: "team-a", UID: "q",
+				}}}
 		if released {
 			r.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReleased, Status: metav1.ConditionTrue}}
 		}
@@ -357,7 +391,8 @@ func TestNoLaunchForDeletedGang(t *testing.T) {
 				if err := e.Execute(ctx, next); err != nil {
 					t.Fatal(err)
 				}
-				if err := api.Get(ctx, client.ObjectKey{Namespace: "default", Name: "y"}, &v1alpha1.CapacityRequest{}); !apierrors.IsNotFound(err) {
+				if err := api.Get(ctx, client.ObjectKey{Namespace: "default", Name: "y"},
+					&v1alpha1.CapacityRequest{}); !apierrors.IsNotFound(err) {
 					t.Errorf("got error %v for the other CapacityRequest, want NotFound", err)
 				}
 				before := provider.calls.Load()
@@ -370,7 +405,8 @@ func TestNoLaunchForDeletedGang(t *testing.T) {
 				}
 				err := api.Get(ctx, client.ObjectKey{Namespace: "default", Name: "y"}, &v1alpha1.CapacityRequest{})
 				if created := err == nil; created == c.retried {
-					t.Errorf("got error %v for the other CapacityRequest after a minute, want it to exist: %t", err, !c.retried)
+					t.Errorf("got error %v for the other CapacityRequest after a minute, want it to exist: %t",
+						err, !c.retried)
 				}
 				stop()
 				e.Wait()

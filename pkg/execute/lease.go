@@ -17,7 +17,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// RenewDeadline is how long a leader works without renewing its Lease. Others wait for 15 seconds before they take over.
+// RenewDeadline is how long a leader works without renewing its Lease. Others wait for 15 seconds before they take
+// over.
 const RenewDeadline = 10 * time.Second
 
 var errNotLeader = errors.New("this process is not the leader, or was paused for longer than its Lease lasts")

@@ -32,7 +32,9 @@ func TestLeaderLease(t *testing.T) {
 		ctx := t.Context()
 		lock := &lastWrite{}
 		lease := &LeaderLease{Interface: lock}
-		transport := leaderTransport{roundTripper(func(*http.Request) (*http.Response, error) { return &http.Response{}, nil }), lease}
+		transport := leaderTransport{
+			roundTripper(func(*http.Request) (*http.Response, error) { return &http.Response{}, nil }), lease,
+		}
 		send := func(method, query string) error {
 			r, err := http.NewRequestWithContext(ctx, method, "https://example.com/"+query, http.NoBody)
 			if err != nil {

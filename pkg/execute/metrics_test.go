@@ -44,8 +44,12 @@ func TestSchedulingDuration(t *testing.T) {
 	}
 
 	yes := true
-	e.Cache.Pods().OnAdd(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "w-2", UID: "w-2", Labels: map[string]string{ray.GroupLabel: "w"},
-		OwnerReferences: []metav1.OwnerReference{{Kind: "RayCluster", Name: "train", UID: "u", Controller: &yes}}}, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}, true)
+	e.Cache.Pods().OnAdd(&corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "default", Name: "w-2", UID: "w-2", Labels: map[string]string{ray.GroupLabel: "w"},
+			OwnerReferences: []metav1.OwnerReference{{Kind: "RayCluster", Name: "train", UID: "u", Controller: &yes}},
+		}, Spec: corev1.PodSpec{SchedulerName: "capmgr"},
+	}, true)
 	e.Cache.Advance(noon)
 	b.Assignments = []plan.Assignment{{Namespace: "default", Pod: "w-2", UID: "w-2", Node: "n"}}
 	if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
@@ -53,6 +57,7 @@ func TestSchedulingDuration(t *testing.T) {
 	}
 	e.Wait()
 	if count, _ := schedulingDurations(t, b.Queue); count != 1 || len(api.calls) != 4 {
-		t.Errorf("%d gangs scheduled after a gang with its minimum got another pod, want 1; calls: %v", count, api.calls)
+		t.Errorf("%d gangs scheduled after a gang with its minimum got another pod, want 1; calls: %v",
+			count, api.calls)
 	}
 }

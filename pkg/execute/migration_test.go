@@ -74,7 +74,9 @@ func TestReplacePod(t *testing.T) {
 					Spec: corev1.PodSpec{NodeName: node, Containers: []corev1.Container{{Image: image}}}}
 			}
 			requests := 0
-			create := func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
+			create := func(
+				ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption,
+			) error {
 				requests++
 				if requests == tc.refusedAt {
 					return errors.New("refused")

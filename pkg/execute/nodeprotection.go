@@ -16,7 +16,9 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// protectNodes keeps external autoscalers from removing nodes that have registered for an open request, and the other nodes that its gang needs. They are empty until the last one is ready, and Karpenter removes empty nodes within seconds.
+// protectNodes keeps external autoscalers from removing nodes that have registered for an open request, and the other
+// nodes that its gang needs. They are empty until the last one is ready, and Karpenter removes empty nodes within
+// seconds.
 func (e *Executor) protectNodes(ctx context.Context) {
 	protected, wanted := e.Cache.ProtectedNodes(), maps.Clone(e.heldNodes)
 	if wanted == nil { // before the first plan, it is unknown which other nodes are needed
@@ -54,7 +56,9 @@ func (e *Executor) setNodeProtection(ctx context.Context, name, request string) 
 		return fmt.Errorf("get node %s: %w", name, err)
 	}
 	data, err := json.Marshal(map[string]any{"metadata": map[string]any{
-		"resourceVersion": n.ResourceVersion, "annotations": protectionAnnotations(n, request)}})
+		"resourceVersion": n.ResourceVersion,
+		"annotations":     protectionAnnotations(n, request),
+	}})
 	if err != nil {
 		return fmt.Errorf("encode annotations of node %s: %w", name, err)
 	}

@@ -60,7 +60,9 @@ func (e *Executor) RestoreState(ctx context.Context) error {
 
 // ReadSavedState reads the state that a leader has persisted. A missing ConfigMap and invalid content are an
 // empty state: an edit by hand must not keep the manager from starting.
-func ReadSavedState(ctx context.Context, kube kubernetes.Interface, name types.NamespacedName) (saved state.SavedState, err error) {
+func ReadSavedState(
+	ctx context.Context, kube kubernetes.Interface, name types.NamespacedName,
+) (saved state.SavedState, err error) {
 	object, err := kube.CoreV1().ConfigMaps(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return readFormerState(ctx, kube, name)
@@ -108,8 +110,10 @@ func (e *Executor) saveState(ctx context.Context) error {
 			return err
 		}
 		if missing {
-			_, err = configMaps.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: e.StateConfigMap.Namespace, Name: e.StateConfigMap.Name},
-				Data: map[string]string{savedStateKey: text}}, metav1.CreateOptions{})
+			_, err = configMaps.Create(ctx, &corev1.ConfigMap{
+				ObjectMeta: metav1.ObjectMeta{Namespace: e.StateConfigMap.Namespace, Name: e.StateConfigMap.Name},
+				Data:       map[string]string{savedStateKey: text},
+			}, metav1.CreateOptions{})
 		} else {
 			object = object.DeepCopy()
 			object.Data = map[string]string{savedStateKey: text}

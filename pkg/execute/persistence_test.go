@@ -45,7 +45,9 @@ func TestPersistRecentPurchases(t *testing.T) {
 	if err := next.RestoreState(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	want := []state.Purchase{{Request: "default/x", At: noon.Add(time.Second), Nodes: 2, Queue: "team-a", Gang: "raycluster/default/train"}}
+	want := []state.Purchase{
+		{Request: "default/x", At: noon.Add(time.Second), Nodes: 2, Queue: "team-a", Gang: "raycluster/default/train"},
+	}
 	if diff := cmp.Diff(want, next.Cache.SavedState(noon).Purchases); diff != "" {
 		t.Errorf("purchases after a restart (-want +got):\n%s", diff)
 	}
@@ -62,7 +64,8 @@ func TestPersistRecentPurchases(t *testing.T) {
 // What is known of gangs is persisted although nothing is purchased.
 func TestPersistGangs(t *testing.T) {
 	kube := fake.NewClientset()
-	e, want := newLimitedExecutor(t, kube), map[string]state.SavedGang{"default/RayCluster/train/u": {WaitingSince: noon.Add(-time.Hour)}}
+	e := newLimitedExecutor(t, kube)
+	want := map[string]state.SavedGang{"default/RayCluster/train/u": {WaitingSince: noon.Add(-time.Hour)}}
 	e.Cache.Restore(state.SavedState{Gangs: want})
 	e.Reconcile(t.Context())
 	e.Wait()
@@ -83,10 +86,12 @@ func TestNoPurchaseWithoutSavedState(t *testing.T) {
 	})
 	e := newLimitedExecutor(t, kube)
 	created := false
-	e.Client = interceptor.NewClient(e.Client.(client.WithWatch), interceptor.Funcs{Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error {
-		created = true
-		return nil
-	}})
+	e.Client = interceptor.NewClient(e.Client.(client.WithWatch), interceptor.Funcs{
+		Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error {
+			created = true
+			return nil
+		},
+	})
 	if err := e.Execute(t.Context(), purchase(train, "team-a", 2)); err == nil || created {
 		t.Errorf("got error %v and created %t, want an error and no CapacityRequest", err, created)
 	}
@@ -94,14 +99,17 @@ func TestNoPurchaseWithoutSavedState(t *testing.T) {
 
 // Invalid state is ignored. A manager that may not read the state does not start.
 func TestRestoreState(t *testing.T) {
-	invalid := fake.NewClientset(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: stateConfigMap.Namespace, Name: stateConfigMap.Name},
-		Data: map[string]string{"state.json": "{"}})
+	invalid := fake.NewClientset(&corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: stateConfigMap.Namespace, Name: stateConfigMap.Name},
+		Data:       map[string]string{"state.json": "{"},
+	})
 	if err := newLimitedExecutor(t, invalid).RestoreState(t.Context()); err != nil {
 		t.Errorf("invalid state: got error %v", err)
 	}
 	forbidden := fake.NewClientset()
 	forbidden.PrependReactor("get", "configmaps", func(clienttesting.Action) (bool, runtime.Object, error) {
-		return true, nil, apierrors.NewForbidden(v1alpha1.GroupVersion.WithResource("configmaps").GroupResource(), stateConfigMap.Name, nil)
+		return true, nil, apierrors.NewForbidden(v1alpha1.GroupVersion.WithResource("configmaps").GroupResource(),
+			stateConfigMap.Name, nil)
 	})
 	if err := newLimitedExecutor(t, forbidden).RestoreState(t.Context()); !apierrors.IsForbidden(err) {
 		t.Errorf("no permission: got error %v, want Forbidden", err)

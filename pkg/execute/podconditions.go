@@ -25,8 +25,8 @@ const (
 	// maxConditionUpdates limits the updates between two plans, so that pods that need nodes never wait
 	// behind a thousand others.
 	maxConditionUpdates = 256
-	// conditionDelay is how long it takes until a pod gets a condition that no autoscaler waits for. Many pods are bound or deleted
-	// before, and need no write.
+	// conditionDelay is how long it takes until a pod gets a condition that no autoscaler waits for. Many pods are
+	// bound or deleted before, and need no write.
 	conditionDelay = time.Second
 )
 
@@ -61,7 +61,8 @@ func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Sta
 		case e.Cache.MarksUnschedulable():
 			s.reason, s.message = corev1.PodReasonUnschedulable, s.reason+": "+s.message
 			others = append(others, s)
-		case c != nil && c.Reason == corev1.PodReasonUnschedulable: // autoscalers add nodes for it until that is replaced
+		case c != nil && c.Reason == corev1.PodReasonUnschedulable:
+			// autoscalers add nodes for it until that is replaced
 			urgent = append(urgent, s)
 		default:
 			others = append(others, s)
@@ -76,7 +77,9 @@ func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Sta
 		e.startUnlessRunning("pod conditions", func() {
 			if sleep(ctx, conditionDelay) {
 				latest := *e.delayedConditions.Load()
-				e.setPodsScheduled(ctx, slices.DeleteFunc(slices.Clone(latest), func(s podScheduled) bool { return e.Cache.Pod(s.pod.UID) == nil }))
+				e.setPodsScheduled(ctx, slices.DeleteFunc(slices.Clone(latest), func(s podScheduled) bool {
+					return e.Cache.Pod(s.pod.UID) == nil
+				}))
 			}
 		})
 	}
@@ -107,10 +110,14 @@ func (e *Executor) unschedulablePods() map[types.UID]podScheduled {
 			if pod == nil {
 				continue
 			}
-			s := podScheduled{pod: pod, reason: corev1.PodReasonUnschedulable,
-				message: fmt.Sprintf("%s: CapacityRequest %s requests a node of node group %s", plan.WaitingForNodes, d.Request.Name, d.Nodes.NodeGroup)}
-			// Autoscalers add no node for a pod with a nominated node. Without one, they place it on an idle node themselves.
-			// They have to, because Karpenter takes the capacity of nominated pods for free.
+			s := podScheduled{
+				pod:    pod,
+				reason: corev1.PodReasonUnschedulable,
+				message: fmt.Sprintf("%s: CapacityRequest %s requests a node of node group %s",
+					plan.WaitingForNodes, d.Request.Name, d.Nodes.NodeGroup),
+			}
+			// Autoscalers add no node for a pod with a nominated node. Without one, they place it on an idle node
+			// themselves. They have to, because Karpenter takes the capacity of nominated pods for free.
 			switch {
 			case vacated[ref.ExistingNode]:
 				s.nominatedNode = ref.ExistingNode
@@ -142,10 +149,18 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 		case st.Provisional && !e.Cache.MarksUnschedulable():
 		case st.Gang.Kind == "Pod":
 			for _, pod := range e.podsWithStatus(st) {
-				add(podScheduled{pod: pod, reason: string(st.Reason), message: messageWithStart(*st), details: st.Details})
+				add(podScheduled{
+					pod:     pod,
+					reason:  string(st.Reason),
+					message: messageWithStart(*st),
+					details: st.Details,
+				})
 			}
 		case all || len(replace) > 0:
-			s := podScheduled{reason: string(st.Reason), message: fmt.Sprintf("%s is waiting: %s; see capmgr explain", st.Gang, st.Reason)}
+			s := podScheduled{
+				reason:  string(st.Reason),
+				message: fmt.Sprintf("%s is waiting: %s; see capmgr explain", st.Gang, st.Reason),
+			}
 			if st.Reason == plan.Running {
 				s.reason, s.message = reasonWaiting, fmt.Sprintf("%s is running without this pod", st.Gang)
 			}
@@ -157,13 +172,17 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 		}
 	}
 	for _, uid := range slices.Sorted(maps.Keys(replace)) {
-		out = append(out, podScheduled{pod: replace[uid], reason: reasonWaiting, message: "No node is requested for this pod"})
+		out = append(out, podScheduled{
+			pod:     replace[uid],
+			reason:  reasonWaiting,
+			message: "No node is requested for this pod",
+		})
 	}
 	return out
 }
 
-// podsWithStatus returns the pods that have the status of a waiting gang in their condition, because it is named after a
-// pod: that pod, and the workers of a leader.
+// podsWithStatus returns the pods that have the status of a waiting gang in their condition, because it is named after
+// a pod: that pod, and the workers of a leader.
 func (e *Executor) podsWithStatus(s *plan.Status) (pods []*corev1.Pod) {
 	if !s.Pending() {
 		return nil
@@ -200,19 +219,25 @@ func (e *Executor) setPodScheduled(ctx context.Context, s podScheduled) error {
 		nominatedNode = s.nominatedNode
 	}
 	metadata := map[string]any{"uid": s.pod.UID, "resourceVersion": s.pod.ResourceVersion}
-	if s.details != nil || s.pod.Annotations[v1alpha1.DetailsAnnotation] != "" { // the API server also takes annotations with a status
+	// the API server also takes annotations with a status
+	if s.details != nil || s.pod.Annotations[v1alpha1.DetailsAnnotation] != "" {
 		metadata["annotations"] = map[string]any{v1alpha1.DetailsAnnotation: detailsValue(s.details)}
 	}
 	data, err := json.Marshal(map[string]any{
 		"metadata": metadata,
 		"status": map[string]any{"nominatedNodeName": nominatedNode, "conditions": []corev1.PodCondition{{
-			Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: s.reason, Message: s.message,
-			LastTransitionTime: metav1.NewTime(e.Now())}}},
+			Type:               corev1.PodScheduled,
+			Status:             corev1.ConditionFalse,
+			Reason:             s.reason,
+			Message:            s.message,
+			LastTransitionTime: metav1.NewTime(e.Now()),
+		}}},
 	})
 	if err != nil {
 		return fmt.Errorf("encode condition: %w", err)
 	}
-	_, err = e.Kube.CoreV1().Pods(s.pod.Namespace).Patch(ctx, s.pod.Name, types.StrategicMergePatchType, data, metav1.PatchOptions{}, "status")
+	_, err = e.Kube.CoreV1().Pods(s.pod.Namespace).Patch(ctx, s.pod.Name,
+		types.StrategicMergePatchType, data, metav1.PatchOptions{}, "status")
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 		return err
 	}
@@ -229,7 +254,13 @@ func (e *Executor) reportFailedScheduling(s plan.Status) {
 		pods = []*corev1.Pod{single}
 	}
 	for _, p := range pods[:min(len(pods), maxPodEvents)] {
-		ref := snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: p.Namespace, Name: p.Name, UID: string(p.UID)}
+		ref := snapshot.ObjectRef{
+			APIVersion: "v1",
+			Kind:       "Pod",
+			Namespace:  p.Namespace,
+			Name:       p.Name,
+			UID:        string(p.UID),
+		}
 		e.event(ref, corev1.EventTypeWarning, "FailedScheduling", s.Sentence())
 	}
 }

@@ -19,7 +19,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// podConditions returns by pod the status and reason of its condition PodScheduled, and after an arrow its nominated node.
+// podConditions returns by pod the status and reason of its condition PodScheduled, and after an arrow its nominated
+// node.
 func (b *externalEnv) podConditions() map[string]string {
 	b.t.Helper()
 	out := map[string]string{}
@@ -51,13 +52,19 @@ func ownedBy(owner string) func(*corev1.Pod) {
 }
 
 func unschedulable(p *corev1.Pod) {
-	p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable}}
+	p.Status.Conditions = []corev1.PodCondition{
+		{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable},
+	}
 }
 
 // Pods are Unschedulable while nodes are being purchased for them, so that the external autoscaler adds these nodes.
 func TestUnschedulablePods(t *testing.T) {
-	waits := &plan.Status{Gang: snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "other", UID: "uid-u"},
-		Reason: plan.WaitingForQuota, Message: "quota exceeded"}
+	waits := &plan.Status{
+		Gang: snapshot.ObjectRef{
+			APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "other", UID: "uid-u",
+		},
+		Reason: plan.WaitingForQuota, Message: "quota exceeded",
+	}
 	buys := &plan.Status{Gang: train, Reason: plan.WaitingForNodes, Message: "0 of 2 nodes are usable"}
 	statuses := []*plan.Status{waits, buys}
 	testExternal(t, v1alpha1.ProviderUnschedulablePods, func(b *externalEnv) {
@@ -69,35 +76,50 @@ func TestUnschedulablePods(t *testing.T) {
 				b.t.Errorf("%s (-want +got):\n%s", what, diff)
 			}
 		}
-		check("pods of the purchase", map[string]string{"a": "False Unschedulable", "b": "False Unschedulable", "c": "False WaitingForQuota"})
+		check("pods of the purchase", map[string]string{
+			"a": "False Unschedulable", "b": "False Unschedulable", "c": "False WaitingForQuota",
+		})
 
 		// Another client writes the condition.
 		p, _ := b.kube.CoreV1().Pods("default").Get(b.t.Context(), "a", metav1.GetOptions{})
 		p.Status.Conditions = nil
-		if _, err := b.kube.CoreV1().Pods("default").UpdateStatus(b.t.Context(), p, metav1.UpdateOptions{}); err != nil {
+		_, err := b.kube.CoreV1().Pods("default").UpdateStatus(b.t.Context(), p, metav1.UpdateOptions{})
+		if err != nil {
 			b.t.Fatal(err)
 		}
 		b.syncCache(b.t.Context())
 		b.runCycle(statuses)
-		check("condition removed by another client", map[string]string{"a": "False Unschedulable", "b": "False Unschedulable", "c": "False WaitingForQuota"})
+		check("condition removed by another client", map[string]string{
+			"a": "False Unschedulable", "b": "False Unschedulable", "c": "False WaitingForQuota",
+		})
 
 		b.node("n1", nil)
 		b.runCycle(statuses)
-		check("node of pod a registered", map[string]string{"a": "False Unschedulable -> n1", "b": "False Unschedulable", "c": "False WaitingForQuota"})
+		check("node of pod a registered", map[string]string{
+			"a": "False Unschedulable -> n1", "b": "False Unschedulable", "c": "False WaitingForQuota",
+		})
 
-		b.runCycle(statuses, plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: v1alpha1.ReasonProvisionTimeout, Message: "late"})
+		b.runCycle(statuses, plan.UpdateCapacityRequest{
+			Namespace: "default", Request: "x", State: plan.RequestFailed,
+			Reason: v1alpha1.ReasonProvisionTimeout, Message: "late",
+		})
 		buys.Reason, buys.Message = plan.BackingOff, "nodes were bought for it and did not become usable in time"
 		b.runCycle([]*plan.Status{waits, buys})
-		check("purchase failed", map[string]string{"a": "False BackingOff", "b": "False BackingOff", "c": "False WaitingForQuota"})
+		check("purchase failed", map[string]string{
+			"a": "False BackingOff", "b": "False BackingOff", "c": "False WaitingForQuota",
+		})
 
 		buys.Reason, buys.Message = plan.Running, "2 of 3 pods are bound"
 		b.runCycle([]*plan.Status{waits, buys})
-		check("pods above the minimum of a running gang", map[string]string{"a": "False Waiting", "b": "False Waiting", "c": "False WaitingForQuota"})
+		check("pods above the minimum of a running gang", map[string]string{
+			"a": "False Waiting", "b": "False Waiting", "c": "False WaitingForQuota",
+		})
 	})
 }
 
-// Karpenter ignores nominated pods and considers the capacity of their nodes free. So that it adds enough nodes, a pod is
-// nominated for an existing node only while other pods terminate there, because Karpenter does not use that capacity.
+// Karpenter ignores nominated pods and considers the capacity of their nodes free. So that it adds enough nodes, a pod
+// is nominated for an existing node only while other pods terminate there, because Karpenter does not use that
+// capacity.
 func TestPodsForExistingNodes(t *testing.T) {
 	testExternal(t, v1alpha1.ProviderUnschedulablePods, func(b *externalEnv) {
 		b.node("idle", nil)
@@ -111,10 +133,14 @@ func TestPodsForExistingNodes(t *testing.T) {
 			{PodRef: plan.PodRef{Namespace: "default", Name: "b", UID: "uid-b"}, ExistingNode: "idle"},
 			{PodRef: plan.PodRef{Namespace: "default", Name: "c", UID: "uid-c"}, ExistingNode: "vacated"}}}
 		time.Sleep(time.Second) // nodes that are older than the request do not belong to it
-		b.runCycle(nil, plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p}})
+		b.runCycle(nil, plan.CreateCapacityRequest{
+			Gang: train, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p},
+		})
 		got := b.podConditions()
 		delete(got, "leaving")
-		want := map[string]string{"a": "False Unschedulable", "b": "False Unschedulable", "c": "False Unschedulable -> vacated"}
+		want := map[string]string{
+			"a": "False Unschedulable", "b": "False Unschedulable", "c": "False Unschedulable -> vacated",
+		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			b.t.Errorf("-want +got:\n%s", diff)
 		}
@@ -125,15 +151,25 @@ func TestPodsForExistingNodes(t *testing.T) {
 func TestUnschedulableSinglePod(t *testing.T) {
 	testExternal(t, v1alpha1.ProviderUnschedulablePods, func(b *externalEnv) {
 		b.pod("single", ownedBy(""))
-		owner := snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "single", UID: "uid-single"}
+		owner := snapshot.ObjectRef{
+			APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "single", UID: "uid-single",
+		}
 		buys := &plan.Status{Gang: owner, Reason: plan.WaitingForNodes, Message: "its node is not usable yet"}
-		p := plan.Purchase{Group: "external", Count: 1, Token: "token", Pods: []plan.PlannedPod{{PodRef: plan.PodRef{Namespace: "default", Name: "single", UID: "uid-single"}}}}
+		p := plan.Purchase{
+			Group: "external", Count: 1, Token: "token",
+			Pods: []plan.PlannedPod{{PodRef: plan.PodRef{Namespace: "default", Name: "single", UID: "uid-single"}}},
+		}
 		b.runCycle([]*plan.Status{buys},
-			plan.CreateCapacityRequest{Gang: owner, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p}})
+			plan.CreateCapacityRequest{
+				Gang: owner, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p},
+			})
 		if got := b.podConditions()["single"]; got != "False Unschedulable" {
 			b.t.Errorf("purchase open: got condition %q, want Unschedulable", got)
 		}
-		b.runCycle([]*plan.Status{buys}, plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes"})
+		b.runCycle([]*plan.Status{buys}, plan.UpdateCapacityRequest{
+			Namespace: "default", Request: "x", State: plan.RequestReleased,
+			Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+		})
 		b.runCycle([]*plan.Status{buys})
 		if got := b.podConditions()["single"]; got != "False WaitingForNodes" {
 			b.t.Errorf("purchase released: got condition %q, want WaitingForNodes", got)
@@ -150,8 +186,10 @@ func TestPodConditionsWithoutExternalAutoscaler(t *testing.T) {
 		b.pod("bound", unschedulable, func(p *corev1.Pod) { p.Spec.NodeName = "n" })
 		b.pod("foreign", unschedulable, func(p *corev1.Pod) { p.Spec.SchedulerName = "default-scheduler" })
 		b.runCycle([]*plan.Status{waits})
-		want := map[string]string{"a": "", "b": "", "unschedulable": "False WaitingForQuota", "unowned": "False Waiting",
-			"bound": "False Unschedulable", "foreign": "False Unschedulable"}
+		want := map[string]string{
+			"a": "", "b": "", "unschedulable": "False WaitingForQuota", "unowned": "False Waiting",
+			"bound": "False Unschedulable", "foreign": "False Unschedulable",
+		}
 		if diff := cmp.Diff(want, b.podConditions()); diff != "" {
 			b.t.Errorf("-want +got:\n%s", diff)
 		}
@@ -160,8 +198,12 @@ func TestPodConditionsWithoutExternalAutoscaler(t *testing.T) {
 
 // Many pods with other conditions do not delay those that need nodes.
 func TestUnschedulablePodsFirst(t *testing.T) {
-	waits := &plan.Status{Gang: snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "other", UID: "uid-u"},
-		Reason: plan.WaitingForQuota, Message: "quota exceeded"}
+	waits := &plan.Status{
+		Gang: snapshot.ObjectRef{
+			APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "other", UID: "uid-u",
+		},
+		Reason: plan.WaitingForQuota, Message: "quota exceeded",
+	}
 	testExternal(t, v1alpha1.ProviderUnschedulablePods, func(b *externalEnv) {
 		for k := range 300 {
 			b.pod("z"+time.Duration(k).String(), ownedBy("other"))
@@ -183,8 +225,10 @@ func TestUnschedulablePodsFirst(t *testing.T) {
 // A condition that was decided before the pod was bound must not replace PodScheduled=True.
 func TestPodConditionAfterBind(t *testing.T) {
 	e, _ := newExecutor(t, &fakeCloud{})
-	pending := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "single", UID: "single", ResourceVersion: "1"},
-		Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
+	pending := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "single", UID: "single", ResourceVersion: "1"},
+		Spec:       corev1.PodSpec{SchedulerName: "capmgr"},
+	}
 	e.Cache.Pods().OnAdd(pending, false)
 	bound := pending.DeepCopy()
 	bound.ResourceVersion, bound.Spec.NodeName = "2", "n"
@@ -198,13 +242,16 @@ func TestPodConditionAfterBind(t *testing.T) {
 			return true, nil, err
 		}
 		if patch.ResourceVersion != "" && patch.ResourceVersion != bound.ResourceVersion {
-			return true, nil, apierrors.NewConflict(corev1.Resource("pods"), "single", errors.New("the object has been modified"))
+			return true, nil, apierrors.NewConflict(corev1.Resource("pods"),
+				"single", errors.New("the object has been modified"))
 		}
 		return false, nil, nil
 	})
 	e.Kube = kube
-	waits := &plan.Status{Gang: snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "single", UID: "single"},
-		Reason: plan.WaitingForQuota, Message: "quota exceeded"}
+	waits := &plan.Status{
+		Gang:   snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "single", UID: "single"},
+		Reason: plan.WaitingForQuota, Message: "quota exceeded",
+	}
 	if err := e.Execute(t.Context(), &plan.Plan{Statuses: []*plan.Status{waits}}); err != nil {
 		t.Fatal(err)
 	}

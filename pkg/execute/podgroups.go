@@ -15,18 +15,31 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// setPodGroupConditions writes a status to the conditions of a PodGroup. An annotation would require the permission to change
-// PodGroups. PodGroupInitiallyScheduled is what kube-scheduler sets: once it is True, it remains so.
+// setPodGroupConditions writes a status to the conditions of a PodGroup. An annotation would require the permission to
+// change PodGroups. PodGroupInitiallyScheduled is what kube-scheduler sets: once it is True, it remains so.
 func (e *Executor) setPodGroupConditions(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
-	scheduled := metav1.Condition{Type: v1alpha1.ConditionScheduled, Status: metav1.ConditionFalse, Reason: string(s.Reason), Message: truncate(statusMessage(s))}
-	initially := metav1.Condition{Type: schedulingv1beta1.PodGroupInitiallyScheduled, Status: metav1.ConditionFalse,
-		Reason: schedulingv1beta1.PodGroupReasonUnschedulable, Message: truncate(s.Sentence())}
+	scheduled := metav1.Condition{
+		Type:    v1alpha1.ConditionScheduled,
+		Status:  metav1.ConditionFalse,
+		Reason:  string(s.Reason),
+		Message: truncate(statusMessage(s)),
+	}
+	initially := metav1.Condition{
+		Type:    schedulingv1beta1.PodGroupInitiallyScheduled,
+		Status:  metav1.ConditionFalse,
+		Reason:  schedulingv1beta1.PodGroupReasonUnschedulable,
+		Message: truncate(s.Sentence()),
+	}
 	if s.Reason == plan.Running {
-		scheduled.Status, initially.Status, initially.Reason, initially.Message = metav1.ConditionTrue, metav1.ConditionTrue, "Scheduled", ""
+		scheduled.Status = metav1.ConditionTrue
+		initially.Status = metav1.ConditionTrue
+		initially.Reason = "Scheduled"
+		initially.Message = ""
 	}
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		pg := &schedulingv1beta1.PodGroup{}
-		if err := e.Client.Get(ctx, client.ObjectKey{Namespace: o.Namespace, Name: o.Name}, pg); err != nil || string(pg.UID) != o.UID {
+		err := e.Client.Get(ctx, client.ObjectKey{Namespace: o.Namespace, Name: o.Name}, pg)
+		if err != nil || string(pg.UID) != o.UID {
 			return err
 		}
 		before := pg.DeepCopy()
@@ -36,7 +49,8 @@ func (e *Executor) setPodGroupConditions(ctx context.Context, o snapshot.ObjectR
 			meta.SetStatusCondition(&pg.Status.Conditions, initially)
 		}
 		// The patch replaces the list of conditions, which others change as well.
-		return e.Client.Status().Patch(ctx, pg, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+		return e.Client.Status().Patch(ctx, pg,
+			client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 	})
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("set the conditions of %s: %w", o, err)

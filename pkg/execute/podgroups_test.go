@@ -21,8 +21,13 @@ func TestPodGroupConditions(t *testing.T) {
 	pg := &schedulingv1beta1.PodGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}}
 	pg.Status.Conditions = []metav1.Condition{{Type: "OfAnotherClient", Status: metav1.ConditionTrue, Reason: "Kept"}}
 	e := &Executor{Events: &record.FakeRecorder{}, Cache: state.New(&v1alpha1.Config{}),
-		Client: fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithStatusSubresource(pg).WithObjects(pg).Build()}
-	s := plan.Status{Gang: snapshot.ObjectRef{APIVersion: "scheduling.k8s.io/v1beta1", Kind: "PodGroup", Namespace: "ml", Name: "train", UID: "u"}}
+		Client: fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).
+			WithStatusSubresource(pg).WithObjects(pg).Build()}
+	s := plan.Status{
+		Gang: snapshot.ObjectRef{
+			APIVersion: "scheduling.k8s.io/v1beta1", Kind: "PodGroup", Namespace: "ml", Name: "train", UID: "u",
+		},
+	}
 	for _, step := range []struct {
 		reason                     plan.Reason
 		scheduled, initiallyReason string
@@ -40,7 +45,8 @@ func TestPodGroupConditions(t *testing.T) {
 		}
 		scheduled := meta.FindStatusCondition(pg.Status.Conditions, v1alpha1.ConditionScheduled)
 		initially := meta.FindStatusCondition(pg.Status.Conditions, schedulingv1beta1.PodGroupInitiallyScheduled)
-		if len(pg.Status.Conditions) != 3 || string(scheduled.Status) != step.scheduled || scheduled.Reason != string(step.reason) || initially.Reason != step.initiallyReason {
+		if len(pg.Status.Conditions) != 3 || string(scheduled.Status) != step.scheduled ||
+			scheduled.Reason != string(step.reason) || initially.Reason != step.initiallyReason {
 			t.Errorf("%s: got conditions %+v", step.reason, pg.Status.Conditions)
 		}
 	}
@@ -51,7 +57,8 @@ func TestPodGroupConditions(t *testing.T) {
 	if err := e.Client.Get(t.Context(), client.ObjectKeyFromObject(pg), pg); err != nil {
 		t.Fatal(err)
 	}
-	if c := meta.FindStatusCondition(pg.Status.Conditions, v1alpha1.ConditionScheduled); c.Reason != string(plan.WaitingForQuota) {
+	c := meta.FindStatusCondition(pg.Status.Conditions, v1alpha1.ConditionScheduled)
+	if c.Reason != string(plan.WaitingForQuota) {
 		t.Errorf("got reason %s, which is that of a deleted PodGroup with the same name", c.Reason)
 	}
 }

@@ -43,7 +43,8 @@ func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus)
 			// An update, because a merge patch would keep resources that are no longer in the status.
 			updated := q.DeepCopy()
 			updated.Status = status
-			if err := e.Client.Status().Update(ctx, updated); err != nil && !apierrors.IsConflict(err) && ctx.Err() == nil {
+			err := e.Client.Status().Update(ctx, updated)
+			if err != nil && !apierrors.IsConflict(err) && ctx.Err() == nil {
 				e.Log.Error(err, "Failed to update queue status", "queue", q.Name)
 			}
 		})
@@ -55,7 +56,8 @@ func queueStatus(
 	old queuev2.QueueStatus, r plan.QueueStatus, claimed state.ClaimedGPUs, now time.Time,
 ) queuev2.QueueStatus {
 	s := queuev2.QueueStatus{
-		ChildQueues: r.Children, Conditions: append([]queuev2.QueueCondition(nil), old.Conditions...),
+		ChildQueues:             r.Children,
+		Conditions:              append([]queuev2.QueueCondition(nil), old.Conditions...),
 		Allocated:               resourceList(r.Allocated, claimed.Allocated),
 		AllocatedNonPreemptible: resourceList(r.NonPreemptible, claimed.NonPreemptible),
 		Requested:               resourceList(r.Requested, claimed.Requested),
@@ -77,13 +79,20 @@ func queueStatus(
 	return s
 }
 
-func setQueueCondition(s *queuev2.QueueStatus, kind queuev2.QueueConditionType, is bool, reason, message string, now time.Time) {
+func setQueueCondition(
+	s *queuev2.QueueStatus, kind queuev2.QueueConditionType, is bool, reason, message string, now time.Time,
+) {
 	status := corev1.ConditionFalse
 	if is {
 		status = corev1.ConditionTrue
 	}
-	c := queuev2.QueueCondition{Type: kind, Status: status, Reason: reason, Message: message,
-		LastTransitionTime: metav1.NewTime(now.Truncate(time.Second))}
+	c := queuev2.QueueCondition{
+		Type:               kind,
+		Status:             status,
+		Reason:             reason,
+		Message:            message,
+		LastTransitionTime: metav1.NewTime(now.Truncate(time.Second)),
+	}
 	for k, old := range s.Conditions {
 		if old.Type != kind {
 			continue

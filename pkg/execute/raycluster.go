@@ -66,7 +66,9 @@ type workerGroup struct {
 }
 
 // readWorkerGroup gets a worker group and checks that it is the one of the plan.
-func (e *Executor) readWorkerGroup(ctx context.Context, cluster snapshot.ObjectRef, g plan.WorkerGroupRef) (*workerGroup, error) {
+func (e *Executor) readWorkerGroup(
+	ctx context.Context, cluster snapshot.ObjectRef, g plan.WorkerGroupRef,
+) (*workerGroup, error) {
 	u, err := e.readObject(ctx, cluster)
 	if err != nil {
 		return nil, err
@@ -163,13 +165,16 @@ func withoutOwnGate(gates []any) []any {
 }
 
 // patchWorkerGroup patches a RayCluster and puts the result into the cache.
-func (e *Executor) patchWorkerGroup(ctx context.Context, w *workerGroup, p jsonPatch, options ...client.PatchOption) error {
+func (e *Executor) patchWorkerGroup(
+	ctx context.Context, w *workerGroup, p jsonPatch, options ...client.PatchOption,
+) error {
 	data, err := p.encode()
 	if err != nil {
 		return err
 	}
 	u := w.cluster.DeepCopy()
-	if err := e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), append(options, fieldOwner)...); err != nil {
+	if err := e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data),
+		append(options, fieldOwner)...); err != nil {
 		return err
 	}
 	e.Cache.AssumeCluster(u)
@@ -180,7 +185,8 @@ func (e *Executor) patchWorkerGroup(ctx context.Context, w *workerGroup, p jsonP
 // can write them.
 func (e *Executor) listClusterPods(ctx context.Context, cluster snapshot.ObjectRef) (map[string]*corev1.Pod, error) {
 	list, err := e.Kube.CoreV1().Pods(cluster.Namespace).List(ctx, metav1.ListOptions{
-		LabelSelector: labels.Set{ray.ClusterLabel: cluster.Name}.String()})
+		LabelSelector: labels.Set{ray.ClusterLabel: cluster.Name}.String(),
+	})
 	if err != nil {
 		return nil, fmt.Errorf("list pods of %s: %w", cluster, err)
 	}
@@ -215,7 +221,9 @@ func (p *jsonPatch) set(path string, value any) {
 // annotate changes annotations from current to wanted; "" removes one. Each changed annotation must still have its
 // current value.
 func (p *jsonPatch) annotate(current, wanted map[string]string) {
-	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool { return current[key] == wanted[key] })
+	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
+		return current[key] == wanted[key]
+	})
 	if len(changed) == 0 {
 		return
 	}

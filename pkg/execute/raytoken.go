@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/ray/gcs"
 )
 
-// RayToken returns the token that KubeRay made for the head of a RayCluster. capmgr may not read Secrets. It sends an empty patch
-// of the RayCluster as a dry run, and the admission policy capmgr-ray-tokens adds the token to the answer.
+// RayToken returns the token that KubeRay made for the head of a RayCluster. capmgr may not read Secrets. It sends an
+// empty patch of the RayCluster as a dry run, and the admission policy capmgr-ray-tokens adds the token to the answer.
 func (e *Executor) RayToken(ctx context.Context, head ray.Head) (string, error) {
 	rc := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: head.Namespace, Name: head.Name}}
 	rc.SetGroupVersionKind(rayv1.SchemeGroupVersion.WithKind("RayCluster"))
@@ -26,7 +26,8 @@ func (e *Executor) RayToken(ctx context.Context, head ray.Head) (string, error) 
 	}
 	encoded, ok := rc.Annotations[v1alpha1.RayTokenAnnotation]
 	if !ok {
-		return "", gcs.NoCredentials("KubeRay has not created the token, or the admission policy capmgr-ray-tokens is missing, which requires Kubernetes 1.36")
+		return "", gcs.NoCredentials("KubeRay has not created the token, " +
+			"or the admission policy capmgr-ray-tokens is missing, which requires Kubernetes 1.36")
 	}
 	token, err := base64.StdEncoding.DecodeString(encoded)
 	if err != nil {

@@ -22,7 +22,8 @@ type patcher struct {
 
 func (p patcher) Patch(_ context.Context, o client.Object, patch client.Patch, options ...client.PatchOption) error {
 	applied := (&client.PatchOptions{}).ApplyOptions(options)
-	if data, err := patch.Data(o); err != nil || string(data) != `{"metadata":{"uid":"train-uid"}}` || len(applied.DryRun) != 1 {
+	data, err := patch.Data(o)
+	if err != nil || string(data) != `{"metadata":{"uid":"train-uid"}}` || len(applied.DryRun) != 1 {
 		return errors.New("not an empty dry run")
 	}
 	return p.answer(o.(*metav1.PartialObjectMetadata))
@@ -43,12 +44,17 @@ func TestRayToken(t *testing.T) {
 		"token":     {annotated("c2VjcmV0"), "secret", ""},
 		"no token":  {func(*metav1.PartialObjectMetadata) error { return nil }, "", "capmgr-ray-tokens is missing"},
 		"not valid": {annotated("%"), "", "not valid base64"},
-		"API server fails": {func(*metav1.PartialObjectMetadata) error { return errors.New("dial tcp 10.0.0.1:443: timeout") }, "",
-			"no credentials for the Ray head: the API server does not return the token"},
+		"API server fails": {
+			func(*metav1.PartialObjectMetadata) error { return errors.New("dial tcp 10.0.0.1:443: timeout") }, "",
+			"no credentials for the Ray head: the API server does not return the token",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := (&Executor{Client: patcher{answer: tc.answer}}).RayToken(t.Context(), ray.Head{UID: "train-uid", Namespace: "ml", Name: "train"})
-			if message := gcs.Explain(err); got != tc.want || (err != nil) != (tc.wantErr != "") || !strings.Contains(message, tc.wantErr) || strings.Contains(message, "10.0.0.1") {
+			got, err := (&Executor{Client: patcher{answer: tc.answer}}).RayToken(t.Context(),
+				ray.Head{UID: "train-uid", Namespace: "ml", Name: "train"})
+			message := gcs.Explain(err)
+			if got != tc.want || (err != nil) != (tc.wantErr != "") ||
+				!strings.Contains(message, tc.wantErr) || strings.Contains(message, "10.0.0.1") {
 				t.Errorf("got %q, %v; want %q, %q", got, err, tc.want, tc.wantErr)
 			}
 		})

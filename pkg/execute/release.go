@@ -24,7 +24,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/ray"
 )
 
-// Release undoes what capmgr has written to objects of users, so that it can be uninstalled. It must not run beside a manager.
+// Release undoes what capmgr has written to objects of users, so that it can be uninstalled. It must not run beside a
+// manager.
 type Release struct {
 	Client client.Client // must not read from a cache
 	DryRun bool
@@ -36,7 +37,8 @@ type Release struct {
 // undoFunc undoes a part of what capmgr has written to an object, and returns what that was.
 type undoFunc func(*unstructured.Unstructured) ([]string, error)
 
-// released has for each kind what is undone. The first function changes the object itself, and the second one its status.
+// released has for each kind what is undone. The first function changes the object itself, and the second one its
+// status.
 var released = []struct {
 	kind           schema.GroupVersionKind
 	object, status undoFunc
@@ -155,8 +157,10 @@ func (r *Release) releaseObject(ctx context.Context, u *unstructured.Unstructure
 
 // ownAnnotations are the annotations that only capmgr sets.
 var ownAnnotations = withFormerKeys(
-	v1alpha1.StatusAnnotation, v1alpha1.DetailsAnnotation, v1alpha1.MinimumWhenBoundAnnotation, v1alpha1.DesiredReplicasAnnotation,
-	v1alpha1.DesiredMaxReplicasAnnotation, v1alpha1.WorkersAnnotation, v1alpha1.FieldConflictAnnotation, v1alpha1.SuspensionAnnotation,
+	v1alpha1.StatusAnnotation, v1alpha1.DetailsAnnotation,
+	v1alpha1.MinimumWhenBoundAnnotation, v1alpha1.DesiredReplicasAnnotation,
+	v1alpha1.DesiredMaxReplicasAnnotation, v1alpha1.WorkersAnnotation,
+	v1alpha1.FieldConflictAnnotation, v1alpha1.SuspensionAnnotation,
 )
 
 // withFormerKeys returns the keys of annotations, and those that they had in earlier versions.
@@ -254,7 +258,8 @@ func undoRayCluster(u *unstructured.Unstructured) ([]string, error) {
 	return append(undone, others...), err
 }
 
-// undoScaleStrategy removes capmgr's scale gate and the pods that it named in workersToDelete, and the fields that are empty then.
+// undoScaleStrategy removes capmgr's scale gate and the pods that it named in workersToDelete, and the fields that are
+// empty then.
 func undoScaleStrategy(fields map[string]any, group string, deleted []string) (undone []string) {
 	strategy, _, _ := unstructured.NestedMap(fields, "scaleStrategy")
 	names, _, _ := unstructured.NestedStringSlice(strategy, "workersToDelete")
@@ -317,7 +322,8 @@ func removeFieldOwnership(u *unstructured.Unstructured) (undone []string, err er
 	return []string{"ownership of fields"}, nil
 }
 
-// undoNode removes the taints of terminations and interruptions that have not happened, and the annotations for external autoscalers.
+// undoNode removes the taints of terminations and interruptions that have not happened, and the annotations for
+// external autoscalers.
 func undoNode(u *unstructured.Unstructured) (undone []string, err error) {
 	taints, _, err := unstructured.NestedSlice(u.Object, "spec", "taints")
 	if err != nil {

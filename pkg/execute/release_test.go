@@ -112,13 +112,18 @@ func TestRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	cluster := object(t, `{apiVersion: ray.io/v1, kind: RayCluster, metadata: {namespace: ml, name: train, annotations: {
+	cluster := object(t,
+		`{apiVersion: ray.io/v1, kind: RayCluster, metadata: {namespace: ml, name: train, annotations: {
 capmgr.io/desired-replicas: a=4, capmgr.io/workers: '{"a":{"replicas":2}}', capmgr.io/suspension: preempted}},
 spec: {suspend: true, workerGroupSpecs: [{groupName: a, replicas: 2}]}, status: {conditions: [{type: capmgr.io/Scheduled, status: "False"}]}}`)
-	node := object(t, `{apiVersion: v1, kind: Node, metadata: {name: gpu-1}, spec: {taints: [{key: capmgr.io/draining, effect: NoSchedule}]}}`)
+	node := object(t,
+		`{apiVersion: v1, kind: Node, metadata: {name: gpu-1}, spec: {taints: [{key: capmgr.io/draining, effect: NoSchedule}]}}`)
 	patches := 0
-	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(cluster, node).WithStatusSubresource(cluster).WithInterceptorFuncs(interceptor.Funcs{
-		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, options ...client.PatchOption) error {
+	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(cluster,
+		node).WithStatusSubresource(cluster).WithInterceptorFuncs(interceptor.Funcs{
+		Patch: func(
+			ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, options ...client.PatchOption,
+		) error {
 			if patches++; patches == 1 {
 				return apierrors.NewConflict(schema.GroupResource{}, o.GetName(), nil)
 			}
@@ -136,7 +141,8 @@ spec: {suspend: true, workerGroupSpecs: [{groupName: a, replicas: 2}]}, status: 
 		return reported
 	}
 	want := []string{
-		"raycluster/ml/train: replicas of a from 2 to 4, suspension (preempted), annotation capmgr.io/desired-replicas, " +
+		"raycluster/ml/train: replicas of a from 2 to 4, suspension (preempted), " +
+			"annotation capmgr.io/desired-replicas, " +
 			"annotation capmgr.io/workers, annotation capmgr.io/suspension, condition capmgr.io/Scheduled",
 		"node/gpu-1: taint capmgr.io/draining",
 	}
@@ -150,7 +156,8 @@ spec: {suspend: true, workerGroupSpecs: [{groupName: a, replicas: 2}]}, status: 
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(cluster), got); err != nil {
 		t.Fatal(err)
 	}
-	if *got.Spec.WorkerGroupSpecs[0].Replicas != 4 || got.Spec.Suspend != nil || len(got.Annotations) > 0 || len(got.Status.Conditions) > 0 {
+	if *got.Spec.WorkerGroupSpecs[0].Replicas != 4 || got.Spec.Suspend != nil ||
+		len(got.Annotations) > 0 || len(got.Status.Conditions) > 0 {
 		t.Errorf("released: %+v", got)
 	}
 	if again := run(false); len(again) > 0 {

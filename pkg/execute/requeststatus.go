@@ -21,8 +21,11 @@ import (
 )
 
 // updateRequest sets the state that a plan decided on. It returns false if the request is not in that state yet.
-func (e *Executor) updateRequest(ctx context.Context, r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) (done bool, err error) {
-	if s.State != plan.RequestReady && !isTrue(r, v1alpha1.ConditionProvisioned) && !isTrue(r, v1alpha1.ConditionFailed) {
+func (e *Executor) updateRequest(
+	ctx context.Context, r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest,
+) (done bool, err error) {
+	if s.State != plan.RequestReady && !isTrue(r, v1alpha1.ConditionProvisioned) &&
+		!isTrue(r, v1alpha1.ConditionFailed) {
 		// The outcome of the launch is not recorded. A new leader ignores a closed request, and would not terminate the
 		// instances of a partial launch.
 		return false, nil
@@ -39,7 +42,13 @@ func (e *Executor) updateRequest(ctx context.Context, r *v1alpha1.CapacityReques
 
 func (e *Executor) reportFailure(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) {
 	if s.State == plan.RequestFailed {
-		e.event(snapshot.ObjectRef{APIVersion: v1alpha1.GroupVersion.String(), Kind: "CapacityRequest", Namespace: r.Namespace, Name: r.Name, UID: string(r.UID)},
+		e.event(snapshot.ObjectRef{
+			APIVersion: v1alpha1.GroupVersion.String(),
+			Kind:       "CapacityRequest",
+			Namespace:  r.Namespace,
+			Name:       r.Name,
+			UID:        string(r.UID),
+		},
 			"Warning", s.Reason, s.Message)
 	}
 }
@@ -51,11 +60,13 @@ func closingConditions(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest
 	case plan.RequestReady:
 	case plan.RequestFailed:
 		// The nodes stay in their group, for other pods or for scale-down.
-		conditions = append(conditions, condition(v1alpha1.ConditionReleased, true, s.Reason, "The nodes are not reserved"),
+		conditions = append(conditions,
+			condition(v1alpha1.ConditionReleased, true, s.Reason, "The nodes are not reserved"),
 			condition(v1alpha1.ConditionReady, false, s.Reason, s.Message))
 	case plan.RequestReleased:
 		// Keeps whether the nodes became ready, with the latest reason.
-		conditions = append(conditions, condition(v1alpha1.ConditionReady, isTrue(r, v1alpha1.ConditionReady), s.Reason, s.Message))
+		conditions = append(conditions,
+			condition(v1alpha1.ConditionReady, isTrue(r, v1alpha1.ConditionReady), s.Reason, s.Message))
 	}
 	return conditions
 }
@@ -86,13 +97,19 @@ func isTrue(r *v1alpha1.CapacityRequest, condition string) bool {
 }
 
 // setStatus changes a request's status, and retries until that succeeds.
-func (e *Executor) setStatus(ctx context.Context, r *v1alpha1.CapacityRequest, change func(*v1alpha1.CapacityRequestStatus), conditions ...metav1.Condition) {
+func (e *Executor) setStatus(
+	ctx context.Context, r *v1alpha1.CapacityRequest,
+	change func(*v1alpha1.CapacityRequestStatus), conditions ...metav1.Condition,
+) {
 	e.retry(ctx, func() error { return e.patchStatus(ctx, r, change, conditions...) },
 		"Failed to update CapacityRequest status; will retry", "request", keyOf(r))
 }
 
 // patchStatus changes the latest version of a request's status. A deleted request is not an error.
-func (e *Executor) patchStatus(ctx context.Context, r *v1alpha1.CapacityRequest, change func(*v1alpha1.CapacityRequestStatus), conditions ...metav1.Condition) error {
+func (e *Executor) patchStatus(
+	ctx context.Context, r *v1alpha1.CapacityRequest,
+	change func(*v1alpha1.CapacityRequestStatus), conditions ...metav1.Condition,
+) error {
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		latest := &v1alpha1.CapacityRequest{}
 		if err := e.Client.Get(ctx, client.ObjectKeyFromObject(r), latest); err != nil {

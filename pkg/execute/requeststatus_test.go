@@ -21,7 +21,9 @@ func TestOnePurchaseAtATime(t *testing.T) {
 	e.Wait()
 	unavailable := true
 	e.Client = interceptor.NewClient(c.(client.WithWatch), interceptor.Funcs{
-		SubResourceUpdate: func(ctx context.Context, c client.Client, sub string, o client.Object, opts ...client.SubResourceUpdateOption) error {
+		SubResourceUpdate: func(
+			ctx context.Context, c client.Client, sub string, o client.Object, opts ...client.SubResourceUpdateOption,
+		) error {
 			if unavailable {
 				return apierrors.NewServiceUnavailable("unavailable")
 			}
@@ -29,8 +31,12 @@ func TestOnePurchaseAtATime(t *testing.T) {
 		}})
 	next := plan.Purchase{Group: "g5-a", Count: 2, Token: "another"}
 	p := &plan.Plan{Steps: []plan.Step{
-		plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: "NodeLost", Message: "gone"},
-		plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "y", Attempt: 2, Purchases: []plan.Purchase{next}}}}
+		plan.UpdateCapacityRequest{
+			Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: "NodeLost", Message: "gone",
+		},
+		plan.CreateCapacityRequest{
+			Gang: train, Queue: "team-a", Request: "y", Attempt: 2, Purchases: []plan.Purchase{next},
+		}}}
 	requests := func() (n int) {
 		list := &v1alpha1.CapacityRequestList{}
 		if err := c.List(t.Context(), list); err != nil {
@@ -61,12 +67,16 @@ func TestUnconfirmedRequest(t *testing.T) {
 	other := train
 	other.Name, other.UID = "other", "v"
 	p := purchase(train, "team-a", 2)
-	p.Steps = append(p.Steps, plan.CreateCapacityRequest{Gang: other, Queue: "team-a", Request: "y", Attempt: 1, Purchases: []plan.Purchase{{Group: "g5-a", Count: 2, Token: "t"}}})
+	p.Steps = append(p.Steps, plan.CreateCapacityRequest{
+		Gang: other, Queue: "team-a", Request: "y", Attempt: 1,
+		Purchases: []plan.Purchase{{Group: "g5-a", Count: 2, Token: "t"}},
+	})
 	if err := e.Execute(t.Context(), p); err == nil {
 		t.Error("got no error for the lost response")
 	}
 	written := func(name string) bool {
-		return c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, &v1alpha1.CapacityRequest{}) == nil
+		return c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name},
+			&v1alpha1.CapacityRequest{}) == nil
 	}
 	if !written("x") || written("y") {
 		t.Errorf("got first request %t, second request %t, want only the first", written("x"), written("y"))

@@ -26,8 +26,8 @@ const (
 	holderInterval = 250 * time.Millisecond
 )
 
-// holdGPUs creates the holders of the shared GPUs that pods get, and waits until all of them have their GPU: no pod of a gang is bound
-// before. It returns the GPUs by group, as the container runtime identifies them.
+// holdGPUs creates the holders of the shared GPUs that pods get, and waits until all of them have their GPU: no pod of
+// a gang is bound before. It returns the GPUs by group, as the container runtime identifies them.
 func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
 	gpus := map[string]string{}
 	defer func() {
@@ -74,8 +74,8 @@ func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) {
 	}
 }
 
-// checkNodes checks that the nodes still accept pods, and have enough capacity for them. Other schedulers may have used it while the gang
-// waited for shared GPUs or volumes.
+// checkNodes checks that the nodes still accept pods, and have enough capacity for them. Other schedulers may have used
+// it while the gang waited for shared GPUs or volumes.
 func (e *Executor) checkNodes(pods []plan.Assignment) error {
 	checked := map[string]bool{}
 	for _, a := range pods {
@@ -100,7 +100,8 @@ func (e *Executor) createHolder(ctx context.Context, group, node string) error {
 	if e.GPUHolders.Image == "" {
 		return errors.New("capmgr was started without the flag --image, which the chart sets")
 	}
-	_, err := e.Kube.CoreV1().Pods(e.GPUHolders.Namespace).Create(ctx, e.GPUHolders.Holder(group, node), metav1.CreateOptions{})
+	_, err := e.Kube.CoreV1().Pods(e.GPUHolders.Namespace).Create(ctx,
+		e.GPUHolders.Holder(group, node), metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("create the pod that holds a shared GPU of node %s: %w", node, err)
 	}
@@ -138,18 +139,22 @@ func visibleGPUs(groups []string, gpus map[string]string) string {
 	return strings.Join(list, ",")
 }
 
-// deleteUnusedHolders deletes the holders of GPUs that no pod shares any more. The kubelet gives these GPUs to other pods when they are
-// gone.
+// deleteUnusedHolders deletes the holders of GPUs that no pod shares any more. The kubelet gives these GPUs to other
+// pods when they are gone.
 func (e *Executor) deleteUnusedHolders(ctx context.Context) {
 	for _, holder := range e.Cache.UnusedGPUHolders() {
 		e.startUnlessRunning("delete "+string(holder.UID), func() {
-			e.retry(ctx, func() error { return e.deleteHolder(ctx, holder) }, "Failed to delete the holder of a GPU that is no longer shared; will retry", "pod", holder.Name)
+			e.retry(ctx, func() error {
+				return e.deleteHolder(ctx, holder)
+			}, "Failed to delete the holder of a GPU that is no longer shared; will retry", "pod", holder.Name)
 		})
 	}
 }
 
 func (e *Executor) deleteHolder(ctx context.Context, holder *corev1.Pod) error {
-	err := e.Kube.CoreV1().Pods(holder.Namespace).Delete(ctx, holder.Name, metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(holder.UID))})
+	err := e.Kube.CoreV1().Pods(holder.Namespace).Delete(ctx, holder.Name, metav1.DeleteOptions{
+		Preconditions: metav1.NewUIDPreconditions(string(holder.UID)),
+	})
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 		return err
 	}

@@ -27,7 +27,8 @@ func TestSharedGPUs(t *testing.T) {
 		message  string // of the holder
 		want     map[string]string
 	}{
-		"the holder has a GPU":        {"3", 0, "GPU-7", map[string]string{"a": "GPU-7 for g", "b": "GPU-7 for g", "head": " for "}},
+		"the holder has a GPU": {"3", 0, "GPU-7",
+			map[string]string{"a": "GPU-7 for g", "b": "GPU-7 for g", "head": " for "}},
 		"the holder gets no GPU":      {"3", 1, "it is not set", map[string]string{}},
 		"the node accepts fewer pods": {"2", 0, "GPU-7", map[string]string{}},
 	} {
@@ -48,18 +49,26 @@ func TestSharedGPUs(t *testing.T) {
 				case *corev1.Pod: // its kubelet starts it at once
 					o.UID = "holder"
 					o.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: o.Spec.InitContainers[0].Name,
-						State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: tt.exitCode, Message: tt.message}}}}
+						State: corev1.ContainerState{
+							Terminated: &corev1.ContainerStateTerminated{ExitCode: tt.exitCode, Message: tt.message},
+						}}}
 				}
 				return false, nil, nil
 			})
 			e, _ := newExecutor(t, &fakeCloud{})
-			e.Kube, e.GPUHolders = api, gpusharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
+			e.Kube = api
+			e.GPUHolders = gpusharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
 			node := metav1.ObjectMeta{Name: "n", Labels: map[string]string{"nvidia.com/gpu.memory": "8000"}}
-			e.Cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: node, Status: corev1.NodeStatus{Allocatable: corev1.ResourceList{
-				corev1.ResourcePods: resource.MustParse(tt.maxPods), "nvidia.com/gpu": resource.MustParse("1")}}}, true)
+			e.Cache.Nodes().OnAdd(&corev1.Node{
+				ObjectMeta: node, Status: corev1.NodeStatus{Allocatable: corev1.ResourceList{
+					corev1.ResourcePods: resource.MustParse(tt.maxPods), "nvidia.com/gpu": resource.MustParse("1")}},
+			}, true)
 			step := plan.Bind{Gang: train}
 			for _, name := range []string{"a", "b", "head"} {
-				pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name)}, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
+				pod := &corev1.Pod{
+					ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name)},
+					Spec:       corev1.PodSpec{SchedulerName: "capmgr"},
+				}
 				pod.Annotations, pod.Spec.Containers = requests[name], []corev1.Container{{Name: "main"}}
 				a := plan.Assignment{Namespace: "ml", Pod: name, UID: name, Node: "n"}
 				if name != "head" {
@@ -67,7 +76,10 @@ func TestSharedGPUs(t *testing.T) {
 				}
 				step.Assignments = append(step.Assignments, a)
 				e.Cache.Pods().OnAdd(pod, true)
-				if _, err := api.CoreV1().Pods("ml").Create(t.Context(), &corev1.Pod{ObjectMeta: pod.ObjectMeta, Spec: corev1.PodSpec{InitContainers: []corev1.Container{{}}}}, metav1.CreateOptions{}); err != nil {
+				_, err := api.CoreV1().Pods("ml").Create(t.Context(), &corev1.Pod{
+					ObjectMeta: pod.ObjectMeta, Spec: corev1.PodSpec{InitContainers: []corev1.Container{{}}},
+				}, metav1.CreateOptions{})
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

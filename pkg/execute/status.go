@@ -22,13 +22,16 @@ import (
 // statusWriter writes the scheduling statuses of gangs to their owners in the background. Only the latest
 // status of each is written.
 type statusWriter struct {
-	mu        sync.Mutex
-	queue     []string                // owner UIDs
-	latest    map[string]plan.Status  // by owner UID, to be written
-	written   map[string]string       // text by owner UID
-	submitted map[string]*plan.Status // by owner UID, since the last write: an unchanged status is the same pointer in the next plan
-	failed    failures                // by owner UID
-	running   bool
+	mu      sync.Mutex
+	queue   []string               // owner UIDs
+	latest  map[string]plan.Status // by owner UID, to be written
+	written map[string]string      // text by owner UID
+
+	// by owner UID, since the last write: an unchanged status is the same pointer in the next plan
+	submitted map[string]*plan.Status
+
+	failed  failures // by owner UID
+	running bool
 }
 
 // submit queues the statuses of a plan that differ from what was written, without those of the gangs in outdated.
@@ -36,7 +39,10 @@ func (w *statusWriter) submit(ctx context.Context, e *Executor, statuses []*plan
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.latest == nil {
-		w.latest, w.written, w.submitted, w.failed = map[string]plan.Status{}, map[string]string{}, map[string]*plan.Status{}, failures{}
+		w.latest = map[string]plan.Status{}
+		w.written = map[string]string{}
+		w.submitted = map[string]*plan.Status{}
+		w.failed = failures{}
 	}
 	known := make(map[string]bool, len(statuses))
 	for _, s := range statuses {
@@ -136,7 +142,8 @@ func (e *Executor) writeStatus(ctx context.Context, s plan.Status) error {
 		return nil
 	}
 	kind := "Warning"
-	if s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption || s.Reason == plan.WaitingForVolumes || s.Reason == plan.Suspended {
+	if s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption ||
+		s.Reason == plan.WaitingForVolumes || s.Reason == plan.Suspended {
 		kind = "Normal"
 	}
 	for _, o := range s.Objects() {
@@ -155,7 +162,8 @@ func (e *Executor) setStatusAnnotations(ctx context.Context, o snapshot.ObjectRe
 	data, err := json.Marshal(map[string]any{"metadata": map[string]any{
 		"uid": o.UID, // the patch fails for a new object of the same name
 		"annotations": map[string]any{
-			v1alpha1.StatusAnnotation: s.Text(), v1alpha1.DetailsAnnotation: detailsValue(s.Details),
+			v1alpha1.StatusAnnotation:                     s.Text(),
+			v1alpha1.DetailsAnnotation:                    detailsValue(s.Details),
 			v1alpha1.FormerKey(v1alpha1.StatusAnnotation): s.FormerText(),
 		},
 	}})
@@ -173,8 +181,8 @@ func detailsValue(d *plan.Details) any {
 	return d.Text()
 }
 
-// conditionMessage is a status without what happens next, such as the place in the queue: that changes often, and a condition is
-// written only with a new reason.
+// conditionMessage is a status without what happens next, such as the place in the queue: that changes often, and a
+// condition is written only with a new reason.
 func conditionMessage(s plan.Status) string {
 	s.NextAction = ""
 	return statusMessage(s)
@@ -189,21 +197,31 @@ func (e *Executor) setScheduledCondition(ctx context.Context, o snapshot.ObjectR
 	if o.Kind != "RayCluster" && o.Kind != "RayService" {
 		return nil
 	}
-	c := metav1.Condition{Type: v1alpha1.ConditionScheduled, Status: metav1.ConditionFalse, Reason: string(s.Reason), Message: conditionMessage(s)}
+	c := metav1.Condition{
+		Type:    v1alpha1.ConditionScheduled,
+		Status:  metav1.ConditionFalse,
+		Reason:  string(s.Reason),
+		Message: conditionMessage(s),
+	}
 	if s.Reason == plan.Running {
 		c.Status = metav1.ConditionTrue
 	}
 	return e.applyConditions(ctx, o, scheduledConditionOwner, c)
 }
 
-// applyConditions sets conditions by server-side apply, which leaves those of others as they are. Conditions that are set
-// separately need field managers of their own: an apply removes what it omits.
-func (e *Executor) applyConditions(ctx context.Context, o snapshot.ObjectRef, owner client.FieldOwner, conditions ...metav1.Condition) error {
+// applyConditions sets conditions by server-side apply, which leaves those of others as they are. Conditions that are
+// set separately need field managers of their own: an apply removes what it omits.
+func (e *Executor) applyConditions(
+	ctx context.Context, o snapshot.ObjectRef, owner client.FieldOwner, conditions ...metav1.Condition,
+) error {
 	u := unstructuredRef(o)
 	list := make([]any, 0, len(conditions))
 	for _, c := range conditions {
 		list = append(list, map[string]any{
-			"type": c.Type, "status": string(c.Status), "reason": c.Reason, "message": truncate(c.Message),
+			"type":               c.Type,
+			"status":             string(c.Status),
+			"reason":             c.Reason,
+			"message":            truncate(c.Message),
 			"lastTransitionTime": e.Now().UTC().Format("2006-01-02T15:04:05Z"),
 		})
 	}

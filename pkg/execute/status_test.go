@@ -23,8 +23,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// The annotation always has the latest status. A condition and an event are written only with a new reason, so the condition leaves
-// out the place in the queue.
+// The annotation always has the latest status. A condition and an event are written only with a new reason, so the
+// condition leaves out the place in the queue.
 func TestStatusOnRayCluster(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := rayv1.AddToScheme(scheme); err != nil {
@@ -33,14 +33,29 @@ func TestStatusOnRayCluster(t *testing.T) {
 	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}}
 	var conditions []string
 	events := record.NewFakeRecorder(10)
-	e := &Executor{Events: events, Cache: state.New(&v1alpha1.Config{}), Now: func() time.Time { return time.Unix(0, 0) }, Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).
-		WithInterceptorFuncs(interceptor.Funcs{SubResourceApply: func(_ context.Context, _ client.Client, _ string, o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption) error {
-			list, _, _ := unstructured.NestedSlice(o.(interface{ UnstructuredContent() map[string]any }).UnstructuredContent(), "status", "conditions")
-			conditions = append(conditions, list[0].(map[string]any)["message"].(string))
-			return nil
-		}}).Build()}
-	s := plan.Status{Gang: snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: "u"}, Queue: "team-a",
-		Reason: plan.WaitingForQuota, Message: "needs 1 GPU", Details: &plan.Details{Request: "1 GPU"}}
+	e := &Executor{
+		Events: events, Cache: state.New(&v1alpha1.Config{}), Now: func() time.Time { return time.Unix(0, 0) },
+		Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).
+			WithInterceptorFuncs(interceptor.Funcs{
+				SubResourceApply: func(
+					_ context.Context, _ client.Client, _ string,
+					o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption,
+				) error {
+					list, _, _ := unstructured.NestedSlice(
+						o.(interface{ UnstructuredContent() map[string]any }).UnstructuredContent(),
+						"status", "conditions")
+					conditions = append(conditions, list[0].(map[string]any)["message"].(string))
+					return nil
+				},
+			}).Build(),
+	}
+	s := plan.Status{
+		Gang: snapshot.ObjectRef{
+			APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: "u",
+		},
+		Queue:  "team-a",
+		Reason: plan.WaitingForQuota, Message: "needs 1 GPU", Details: &plan.Details{Request: "1 GPU"},
+	}
 	for _, place := range []string{"Third in queue team-a", "Second in queue team-a"} {
 		s.NextAction = place
 		if err := e.writeStatus(t.Context(), s); err != nil {
@@ -49,7 +64,8 @@ func TestStatusOnRayCluster(t *testing.T) {
 		if err := e.Client.Get(t.Context(), client.ObjectKeyFromObject(rc), rc); err != nil {
 			t.Fatal(err)
 		}
-		if got := rc.Annotations; got[v1alpha1.StatusAnnotation] != s.Text() || got[v1alpha1.DetailsAnnotation] != s.Details.Text() {
+		got := rc.Annotations
+		if got[v1alpha1.StatusAnnotation] != s.Text() || got[v1alpha1.DetailsAnnotation] != s.Details.Text() {
 			t.Errorf("%s: got annotations %v", place, got)
 		}
 		s.LastWritten = s.Text()
@@ -57,7 +73,8 @@ func TestStatusOnRayCluster(t *testing.T) {
 	if got := strings.Join(conditions, "|"); got != "needs 1 GPU." {
 		t.Errorf("got conditions %q", got)
 	}
-	if first := <-events.Events; first != "Warning WaitingForQuota needs 1 GPU. Third in queue team-a." || len(events.Events) > 0 {
+	first := <-events.Events
+	if first != "Warning WaitingForQuota needs 1 GPU. Third in queue team-a." || len(events.Events) > 0 {
 		t.Errorf("got event %q and %d more", first, len(events.Events))
 	}
 	s.Reason, s.Message, s.NextAction, s.Details = plan.Running, "its pod is scheduled", "", nil
@@ -68,23 +85,30 @@ func TestStatusOnRayCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := rc.Annotations[v1alpha1.DetailsAnnotation]; ok || len(conditions) != 2 {
-		t.Errorf("running: got annotations %v and conditions %q, want no details and a second condition", rc.Annotations, conditions)
+		t.Errorf("running: got annotations %v and conditions %q, want no details and a second condition",
+			rc.Annotations, conditions)
 	}
 }
 
 // The status of a single pod is its condition PodScheduled, which is written together with the details.
 func TestDetailsOnPod(t *testing.T) {
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "test", UID: "u", Annotations: map[string]string{"theirs": "kept"}}}
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "test", UID: "u", Annotations: map[string]string{"theirs": "kept"},
+		},
+	}
 	e := &Executor{Kube: kubefake.NewClientset(pod), Now: time.Now}
 	for _, details := range []*plan.Details{{Request: "1 GPU"}, nil} {
-		if err := e.setPodScheduled(t.Context(), podScheduled{pod: pod, reason: "NoNodeFits", message: "needs 1 GPU", details: details}); err != nil {
+		if err := e.setPodScheduled(t.Context(),
+			podScheduled{pod: pod, reason: "NoNodeFits", message: "needs 1 GPU", details: details}); err != nil {
 			t.Fatal(err)
 		}
 		var err error
 		if pod, err = e.Kube.CoreV1().Pods("ml").Get(t.Context(), "test", metav1.GetOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		if pod.Annotations["theirs"] != "kept" || pod.Annotations[v1alpha1.DetailsAnnotation] != details.Text() || len(pod.Status.Conditions) != 1 {
+		if pod.Annotations["theirs"] != "kept" ||
+			pod.Annotations[v1alpha1.DetailsAnnotation] != details.Text() || len(pod.Status.Conditions) != 1 {
 			t.Errorf("got annotations %v and conditions %v", pod.Annotations, pod.Status.Conditions)
 		}
 	}

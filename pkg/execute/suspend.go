@@ -39,7 +39,8 @@ func (e *Executor) suspend(ctx context.Context, s plan.Suspend) error {
 	if err != nil {
 		return fmt.Errorf("suspend %s: %w", s.Object, err)
 	}
-	e.Log.Info("Suspended workload", "gang", s.Gang.String(), "object", s.Object.String(), "mode", string(s.Mode), "reason", s.Reason)
+	e.Log.Info("Suspended workload", "gang", s.Gang.String(),
+		"object", s.Object.String(), "mode", string(s.Mode), "reason", s.Reason)
 	kind, reason := "Normal", "Suspended"
 	if s.Mode == snapshot.SuspendedByPreemption {
 		kind, reason = "Warning", "Preempted"
@@ -60,7 +61,8 @@ func (e *Executor) resume(ctx context.Context, s plan.Resume) error {
 	switch {
 	case err != nil:
 	case s.Object.Kind == "RayService":
-		// The annotation stays until all its RayClusters are resumed, so that an attempt that fails in between is repeated.
+		// The annotation stays until all its RayClusters are resumed, so that an attempt that fails in between is
+		// repeated.
 		err = e.patchSuspended(ctx, u, false, u.GetAnnotations()[v1alpha1.SuspensionAnnotation])
 		if err == nil {
 			err = e.setServedSuspended(ctx, s.Gang, false, "")
@@ -150,7 +152,9 @@ func checkResumable(u *unstructured.Unstructured) error {
 	return stalef("not suspended by capmgr")
 }
 
-// suspendPath returns the path of the field that suspends an object. For a RayService, this is the field that KubeRay copies to its RayClusters. Its own field spec.suspend, which KubeRay has since 1.7, deletes them together with its Services.
+// suspendPath returns the path of the field that suspends an object. For a RayService, this is the field that KubeRay
+// copies to its RayClusters. Its own field spec.suspend, which KubeRay has since 1.7, deletes them together with its
+// Services.
 func suspendPath(kind string) []string {
 	if kind == "RayService" {
 		return []string{"spec", "rayClusterConfig", "suspend"}
@@ -169,9 +173,12 @@ func suspendedByRay(u *unstructured.Unstructured) bool {
 	return idle
 }
 
-// setServedSuspended suspends or resumes a RayCluster of a RayService whose field has been changed before. Until KubeRay 1.6 the operator
-// copies the field, and would undo a change of the RayCluster alone. Since 1.7 it copies the field only to new RayClusters.
-func (e *Executor) setServedSuspended(ctx context.Context, cluster snapshot.ObjectRef, suspended bool, mode string) error {
+// setServedSuspended suspends or resumes a RayCluster of a RayService whose field has been changed before. Until
+// KubeRay 1.6 the operator copies the field, and would undo a change of the RayCluster alone. Since 1.7 it copies the
+// field only to new RayClusters.
+func (e *Executor) setServedSuspended(
+	ctx context.Context, cluster snapshot.ObjectRef, suspended bool, mode string,
+) error {
 	return retry.OnError(retry.DefaultRetry, apierrors.IsInvalid, func() error { // Invalid: the operator was faster
 		u, err := e.readObject(ctx, cluster)
 		if err != nil || isSuspended(u) == suspended {
@@ -182,7 +189,9 @@ func (e *Executor) setServedSuspended(ctx context.Context, cluster snapshot.Obje
 }
 
 // patchSuspended changes the suspend field, and records the mode as annotation.
-func (e *Executor) patchSuspended(ctx context.Context, u *unstructured.Unstructured, suspended bool, mode string) error {
+func (e *Executor) patchSuspended(
+	ctx context.Context, u *unstructured.Unstructured, suspended bool, mode string,
+) error {
 	path := suspendPath(u.GetKind())
 	pointer := "/" + strings.Join(path, "/")
 	var p jsonPatch
@@ -208,8 +217,8 @@ func (e *Executor) patchSuspended(ctx context.Context, u *unstructured.Unstructu
 	return nil
 }
 
-// clearSuspensionAnnotations removes the suspension annotation from objects that have been resumed. Otherwise capmgr would take
-// the user's next suspension for its own.
+// clearSuspensionAnnotations removes the suspension annotation from objects that have been resumed. Otherwise capmgr
+// would take the user's next suspension for its own.
 func (e *Executor) clearSuspensionAnnotations(ctx context.Context) {
 	for _, o := range e.Cache.Resumed() {
 		e.startUnlessRunning("suspension annotation "+o.UID, func() {
@@ -242,13 +251,15 @@ func (e *Executor) clearSuspensionAnnotation(ctx context.Context, o snapshot.Obj
 	return e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), fieldOwner)
 }
 
-// recreateDeletedClusters makes KubeRay create the RayClusters of preempted RayServices again, suspended, so that they can be resumed like
-// all others. Earlier versions of capmgr preempted RayServices by spec.suspend, which deletes the RayClusters since KubeRay 1.7.
+// recreateDeletedClusters makes KubeRay create the RayClusters of preempted RayServices again, suspended, so that they
+// can be resumed like all others. Earlier versions of capmgr preempted RayServices by spec.suspend, which deletes the
+// RayClusters since KubeRay 1.7.
 func (e *Executor) recreateDeletedClusters(ctx context.Context) {
 	for _, o := range e.Cache.ServicesWithDeletedClusters() {
 		e.startUnlessRunning("deleted clusters "+o.UID, func() {
 			if err := e.recreateDeletedClustersOf(ctx, o); err != nil && !isStale(err) && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to have the RayClusters of a preempted RayService created again", "object", o.String())
+				e.Log.Error(err, "Failed to have the RayClusters of a preempted RayService created again",
+					"object", o.String())
 			}
 		})
 	}

@@ -39,16 +39,28 @@ func TestSuspendRayJob(t *testing.T) {
 		want bool
 		mode string
 	}{
-		"suspend running job":                   {rayJob(), suspend, true, "preempted"},
-		"suspend new job":                       {rayJob(func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = "" }), suspend, true, "preempted"},
-		"suspend complete job":                  {rayJob(func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusComplete }), suspend, false, ""},
-		"suspend waiting job":                   {rayJob(func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusWaiting }), suspend, false, ""},
-		"suspend job that keeps its RayCluster": {rayJob(func(j *rayv1.RayJob) { j.Spec.ShutdownAfterJobFinishes = false }), suspend, false, ""},
-		"suspend job with clusterSelector":      {rayJob(func(j *rayv1.RayJob) { j.Spec.ClusterSelector = map[string]string{"ray.io/cluster": "x"} }), suspend, false, ""},
-		"suspend job that its user suspended":   {rayJob(suspended), suspend, true, ""},
-		"resume admitted job":                   {rayJob(suspended, suspendedAs("until-admitted")), resume, false, ""},
-		"resume preempted job":                  {rayJob(suspended, suspendedAs("preempted")), resume, false, ""},
-		"resume job that its user suspended":    {rayJob(suspended), resume, true, ""},
+		"suspend running job": {rayJob(), suspend, true, "preempted"},
+		"suspend new job": {rayJob(func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = "" }),
+			suspend, true, "preempted"},
+		"suspend complete job": {
+			rayJob(func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusComplete }),
+			suspend, false, "",
+		},
+		"suspend waiting job": {
+			rayJob(func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusWaiting }),
+			suspend, false, "",
+		},
+		"suspend job that keeps its RayCluster": {
+			rayJob(func(j *rayv1.RayJob) { j.Spec.ShutdownAfterJobFinishes = false }), suspend, false, "",
+		},
+		"suspend job with clusterSelector": {
+			rayJob(func(j *rayv1.RayJob) { j.Spec.ClusterSelector = map[string]string{"ray.io/cluster": "x"} }),
+			suspend, false, "",
+		},
+		"suspend job that its user suspended": {rayJob(suspended), suspend, true, ""},
+		"resume admitted job":                 {rayJob(suspended, suspendedAs("until-admitted")), resume, false, ""},
+		"resume preempted job":                {rayJob(suspended, suspendedAs("preempted")), resume, false, ""},
+		"resume job that its user suspended":  {rayJob(suspended), resume, true, ""},
 		"resume job that was created suspended": {rayJob(suspended, func(j *rayv1.RayJob) {
 			j.Annotations = map[string]string{v1alpha1.AdmissionAnnotation: v1alpha1.AdmissionSuspendUntilAdmitted}
 		}), resume, false, ""},
@@ -81,7 +93,9 @@ func TestSuspendRayJob(t *testing.T) {
 func TestSuspendRayCluster(t *testing.T) {
 	of := func(kind string) func(*rayv1.RayCluster) {
 		return func(rc *rayv1.RayCluster) {
-			rc.OwnerReferences = []metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: kind, Name: "x", UID: "x", Controller: ptr.To(true)}}
+			rc.OwnerReferences = []metav1.OwnerReference{
+				{APIVersion: "ray.io/v1", Kind: kind, Name: "x", UID: "x", Controller: ptr.To(true)},
+			}
 		}
 	}
 	cases := map[string]struct {
@@ -90,10 +104,13 @@ func TestSuspendRayCluster(t *testing.T) {
 		change func(*rayEnv)
 		want   bool
 	}{
-		"preempted":             {rayCluster(1), snapshot.SuspendedByPreemption, nil, true},
-		"idle":                  {rayCluster(1), snapshot.SuspendedIdle, nil, true},
-		"busy again":            {rayCluster(1), snapshot.SuspendedIdle, func(s *rayEnv) { s.finish = func(pod string) bool { return pod != "b" } }, false},
-		"head unavailable":      {rayCluster(1), snapshot.SuspendedIdle, func(s *rayEnv) { s.unavailable = true }, false},
+		"preempted": {rayCluster(1), snapshot.SuspendedByPreemption, nil, true},
+		"idle":      {rayCluster(1), snapshot.SuspendedIdle, nil, true},
+		"busy again": {rayCluster(1), snapshot.SuspendedIdle, func(s *rayEnv) {
+			s.finish = func(pod string) bool { return pod != "b" }
+		}, false},
+		"head unavailable": {rayCluster(1), snapshot.SuspendedIdle,
+			func(s *rayEnv) { s.unavailable = true }, false},
 		"head not queried":      {rayCluster(1), snapshot.SuspendedIdle, func(s *rayEnv) { s.Heads = nil }, false},
 		"owned by a RayService": {rayCluster(1, of("RayService")), snapshot.SuspendedByPreemption, nil, false},
 	}
@@ -116,7 +133,9 @@ func TestSuspendRayCluster(t *testing.T) {
 
 // Until KubeRay 1.6, RayClusters follow a field of their RayService. Since 1.7 they have to be changed themselves.
 func TestSuspendRayService(t *testing.T) {
-	object := snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayService", Namespace: "ml", Name: "svc", UID: "svc-uid"}
+	object := snapshot.ObjectRef{
+		APIVersion: "ray.io/v1", Kind: "RayService", Namespace: "ml", Name: "svc", UID: "svc-uid",
+	}
 	suspend := plan.Suspend{Gang: owner, Object: object, Mode: snapshot.SuspendedByPreemption, Reason: "test"}
 	resume := plan.Resume{Gang: owner, Object: object, Reason: "test"}
 	type state struct {
@@ -129,20 +148,30 @@ func TestSuspendRayService(t *testing.T) {
 		step   plan.Step // nil: none but Reconcile
 		want   state     // after the step and Reconcile
 	}{
-		"suspend":                        {state{}, suspend, state{Service: true, Cluster: true, Mode: "preempted"}},
-		"suspend, continued":             {state{Service: true, Mode: "preempted"}, suspend, state{Service: true, Cluster: true, Mode: "preempted"}},
-		"resume":                         {state{Service: true, Cluster: true, Mode: "preempted"}, resume, state{}},
-		"resume, continued":              {state{Cluster: true, Mode: "preempted"}, resume, state{}},
-		"resume what the user suspended": {state{Service: true, Cluster: true}, resume, state{Service: true, Cluster: true}},
-		"preempted by an earlier version of capmgr, which had the cluster deleted": {state{Deleted: true, Mode: "preempted"}, nil, state{Service: true, Mode: "preempted"}},
-		"preempted, and then suspended by the user":                                {state{Deleted: true, Service: true, Mode: "preempted"}, nil, state{Deleted: true, Service: true, Mode: "preempted"}},
-		"suspended by the user":                                                    {state{Deleted: true}, nil, state{Deleted: true}},
+		"suspend": {state{}, suspend, state{Service: true, Cluster: true, Mode: "preempted"}},
+		"suspend, continued": {state{Service: true, Mode: "preempted"},
+			suspend, state{Service: true, Cluster: true, Mode: "preempted"}},
+		"resume":            {state{Service: true, Cluster: true, Mode: "preempted"}, resume, state{}},
+		"resume, continued": {state{Cluster: true, Mode: "preempted"}, resume, state{}},
+		"resume what the user suspended": {state{Service: true, Cluster: true},
+			resume, state{Service: true, Cluster: true}},
+		"preempted by an earlier version of capmgr, which had the cluster deleted": {
+			state{Deleted: true, Mode: "preempted"}, nil, state{Service: true, Mode: "preempted"},
+		},
+		"preempted, and then suspended by the user": {
+			state{Deleted: true, Service: true, Mode: "preempted"}, nil,
+			state{Deleted: true, Service: true, Mode: "preempted"},
+		},
+		"suspended by the user": {state{Deleted: true},
+			nil, state{Deleted: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			service := &rayv1.RayService{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "svc", UID: "svc-uid"}}
 			service.Spec.Suspend, service.Spec.RayClusterSpec.Suspend = tc.before.Deleted, &tc.before.Service
 			rc := rayCluster(1)
-			rc.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(service, rayv1.GroupVersion.WithKind("RayService"))}
+			rc.OwnerReferences = []metav1.OwnerReference{
+				*metav1.NewControllerRef(service, rayv1.GroupVersion.WithKind("RayService")),
+			}
 			rc.Spec.Suspend = &tc.before.Cluster
 			if tc.before.Mode != "" {
 				service.Annotations = map[string]string{v1alpha1.SuspensionAnnotation: tc.before.Mode}
@@ -168,7 +197,10 @@ func TestSuspendRayService(t *testing.T) {
 			s.Reconcile(t.Context())
 			s.Wait()
 			read()
-			now := state{ptr.Deref(got.Spec.RayClusterSpec.Suspend, false), ptr.Deref(s.cluster(t).Spec.Suspend, false), got.Spec.Suspend, got.Annotations[v1alpha1.SuspensionAnnotation]}
+			now := state{
+				ptr.Deref(got.Spec.RayClusterSpec.Suspend, false), ptr.Deref(s.cluster(t).Spec.Suspend, false),
+				got.Spec.Suspend, got.Annotations[v1alpha1.SuspensionAnnotation],
+			}
 			if now != tc.want {
 				t.Errorf("got %+v, want %+v", now, tc.want)
 			}

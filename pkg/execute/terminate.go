@@ -61,9 +61,15 @@ func (e *Executor) terminate(ctx context.Context, group string, steps []plan.Ter
 	})
 	terminated, err := e.drainAndTerminate(ctx, g, steps)
 	for _, s := range terminated {
-		e.Log.Info("Terminated instance", "node", s.Node, "instance", s.Instance, "nodeGroup", group, "reason", s.Reason)
+		e.Log.Info("Terminated instance", "node", s.Node,
+			"instance", s.Instance, "nodeGroup", group, "reason", s.Reason)
 		if s.Node != "" {
-			e.event(snapshot.ObjectRef{APIVersion: "v1", Kind: "Node", Name: s.Node, UID: s.Node}, "Normal", "ScaleDown",
+			e.event(snapshot.ObjectRef{
+				APIVersion: "v1",
+				Kind:       "Node",
+				Name:       s.Node,
+				UID:        s.Node,
+			}, "Normal", "ScaleDown",
 				fmt.Sprintf("Terminated instance %s: %s", s.Instance, s.Reason))
 		}
 	}
@@ -73,8 +79,8 @@ func (e *Executor) terminate(ctx context.Context, group string, steps []plan.Ter
 	return err
 }
 
-// nodesOf returns the nodes that instances have registered as, by instance ID. It looks for those that the cache does not have in the
-// API server, because informers may be late, and pods may already run there.
+// nodesOf returns the nodes that instances have registered as, by instance ID. It looks for those that the cache does
+// not have in the API server, because informers may be late, and pods may already run there.
 func (e *Executor) nodesOf(ctx context.Context, instances []string) (map[string]string, error) {
 	nodes := map[string]string{}
 	for _, id := range instances {
@@ -97,9 +103,11 @@ func (e *Executor) nodesOf(ctx context.Context, instances []string) (map[string]
 	return nodes, nil
 }
 
-// drainAndTerminate drains the nodes of one group in parallel, and terminates the instances of those that are unused. It
-// returns the steps whose instances are terminated.
-func (e *Executor) drainAndTerminate(ctx context.Context, g *v1alpha1.NodeGroup, steps []plan.TerminateNode) (terminated []plan.TerminateNode, err error) {
+// drainAndTerminate drains the nodes of one group in parallel, and terminates the instances of those that are unused.
+// It returns the steps whose instances are terminated.
+func (e *Executor) drainAndTerminate(
+	ctx context.Context, g *v1alpha1.NodeGroup, steps []plan.TerminateNode,
+) (terminated []plan.TerminateNode, err error) {
 	for _, s := range steps {
 		if e.Cache.NodeOf(s.Instance) == "" {
 			e.Cache.AssumeTerminating(s.Instance, e.Now())
@@ -155,8 +163,8 @@ func (e *Executor) drainAndTerminate(ctx context.Context, g *v1alpha1.NodeGroup,
 // drainTimeout limits the calls that drain a node. The rest of its batch waits for them with the draining taint.
 const drainTimeout = 20 * time.Second
 
-// drain taints the node of a step, and checks that its reason still holds. It returns false, without the taint, if the node
-// is in use, or can be used by now.
+// drain taints the node of a step, and checks that its reason still holds. It returns false, without the taint, if the
+// node is in use, or can be used by now.
 func (e *Executor) drain(ctx context.Context, s plan.TerminateNode) (bool, error) {
 	callCtx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
@@ -198,7 +206,8 @@ func (e *Executor) nodeInUse(ctx context.Context, node string) (string, error) {
 		return state.ScaleDownDisabledBy(n), nil
 	}
 	pods, err := e.Kube.CoreV1().Pods("").List(ctx, metav1.ListOptions{
-		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", node).String()})
+		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", node).String(),
+	})
 	if err != nil {
 		return "", fmt.Errorf("list pods of node %s: %w", node, err)
 	}
@@ -214,7 +223,8 @@ func (e *Executor) nodeInUse(ctx context.Context, node string) (string, error) {
 
 // removeDrainingTaint makes a node schedulable again, and retries until that succeeds.
 func (e *Executor) removeDrainingTaint(ctx context.Context, node string) {
-	if e.retry(ctx, func() error { return e.setDrainingTaint(ctx, node, false) }, "Failed to remove draining taint; will retry", "node", node) {
+	if e.retry(ctx, func() error { return e.setDrainingTaint(ctx, node, false) },
+		"Failed to remove draining taint; will retry", "node", node) {
 		e.Cache.AssumeDraining(node, false)
 	}
 }
@@ -231,11 +241,14 @@ func (e *Executor) RemoveDrainingTaints(ctx context.Context) error {
 }
 
 func (e *Executor) setDrainingTaint(ctx context.Context, node string, draining bool) error {
-	return e.setTaint(ctx, node, corev1.Taint{Key: v1alpha1.DrainingTaint, Effect: corev1.TaintEffectNoSchedule}, draining)
+	return e.setTaint(ctx, node, corev1.Taint{
+		Key:    v1alpha1.DrainingTaint,
+		Effect: corev1.TaintEffectNoSchedule,
+	}, draining)
 }
 
-// setTaint adds or removes a taint of capmgr. The patch replaces the whole list of taints and is guarded by the resource
-// version, because other controllers write the list as well.
+// setTaint adds or removes a taint of capmgr. The patch replaces the whole list of taints and is guarded by the
+// resource version, because other controllers write the list as well.
 func (e *Executor) setTaint(ctx context.Context, node string, taint corev1.Taint, present bool) error {
 	const maxConflicts = 5
 	nodes := e.Kube.CoreV1().Nodes()
@@ -247,7 +260,9 @@ func (e *Executor) setTaint(ctx context.Context, node string, taint corev1.Taint
 		if err != nil {
 			return fmt.Errorf("get node %s: %w", node, err)
 		}
-		taints := slices.DeleteFunc(slices.Clone(n.Spec.Taints), func(t corev1.Taint) bool { return t.Key == taint.Key })
+		taints := slices.DeleteFunc(slices.Clone(n.Spec.Taints), func(t corev1.Taint) bool {
+			return t.Key == taint.Key
+		})
 		if present {
 			taints = append(taints, taint)
 		}

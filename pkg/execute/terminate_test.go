@@ -44,7 +44,9 @@ func idleNodes(n int) (objects []runtime.Object, steps []plan.Step) {
 	for k := range n {
 		name := fmt.Sprintf("node-%d", k)
 		objects = append(objects, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}})
-		steps = append(steps, plan.TerminateNode{Group: "g5-a", Node: name, Instance: fmt.Sprintf("i-%d", k), Reason: "idle"})
+		steps = append(steps, plan.TerminateNode{
+			Group: "g5-a", Node: name, Instance: fmt.Sprintf("i-%d", k), Reason: "idle",
+		})
 	}
 	return objects, steps
 }
@@ -54,7 +56,9 @@ func TestTerminateBatches(t *testing.T) {
 	e, _ := newExecutor(t, provider)
 	var steps []plan.Step
 	for k := range 150 {
-		steps = append(steps, plan.TerminateNode{Group: "g5-a", Instance: fmt.Sprintf("i-%d", k), Reason: "never registered"})
+		steps = append(steps, plan.TerminateNode{
+			Group: "g5-a", Instance: fmt.Sprintf("i-%d", k), Reason: "never registered",
+		})
 	}
 	for _, remaining := range [][]plan.Step{steps, steps[100:]} {
 		if err := e.Execute(t.Context(), &plan.Plan{Steps: remaining}); err != nil {
@@ -92,7 +96,9 @@ func TestRemoveDrainingTaint(t *testing.T) {
 					late := s.(plan.TerminateNode)
 					late.Unusable = true
 					steps[k] = late
-					objects[k].(*corev1.Node).Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
+					objects[k].(*corev1.Node).Status.Conditions = []corev1.NodeCondition{
+						{Type: corev1.NodeReady, Status: corev1.ConditionTrue},
+					}
 					e.Cache.Nodes().OnAdd(objects[k], false)
 				}
 				e.Cache.Advance(noon)
@@ -121,7 +127,8 @@ func TestRemoveDrainingTaint(t *testing.T) {
 	}
 }
 
-// An instance that has registered as a node is not terminated as unregistered, even if the informer has not delivered the node.
+// An instance that has registered as a node is not terminated as unregistered, even if the informer has not delivered
+// the node.
 func TestTerminateUnregistered(t *testing.T) {
 	provider := &batches{}
 	e, _ := newExecutor(t, provider)

@@ -46,7 +46,8 @@ func (t TestLaunch) Run(ctx context.Context, token string) {
 	err = t.terminate(ctx, ids[0])
 	if err != nil {
 		err = fmt.Errorf("%w. The instance is billed until capmgr finds it idle, or you run: aws autoscaling "+
-			"terminate-instance-in-auto-scaling-group --should-decrement-desired-capacity --instance-id %s", err, ids[0])
+			"terminate-instance-in-auto-scaling-group --should-decrement-desired-capacity --instance-id %s",
+			err, ids[0])
 	}
 	t.Report("terminate the instance", err)
 }

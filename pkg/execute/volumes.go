@@ -20,21 +20,26 @@ import (
 const (
 	// minVolumeTimeout is the shortest time that a gang waits for its volumes, with its capacity; see volumeTimeout.
 	minVolumeTimeout = time.Minute
-	// volumeInterval is the time until the first look at what the provisioners report. It doubles, because a new status is written then.
+	// volumeInterval is the time until the first look at what the provisioners report. It doubles, because a new status
+	// is written then.
 	volumeInterval = 5 * time.Second
 	// maxVolumeEvents limits the events that are read to find out why a claim has no volume.
 	maxVolumeEvents = 500
 )
 
-// reserveVolumes chooses volumes for the claims of a gang that wait for their first consumer. It runs before the next gang of the plan is
-// bound, which must get others. It returns nil if no claim needs a volume.
+// reserveVolumes chooses volumes for the claims of a gang that wait for their first consumer. It runs before the next
+// gang of the plan is bound, which must get others. It returns nil if no claim needs a volume.
 func (e *Executor) reserveVolumes(ctx context.Context, b plan.Bind) (*fit.PodVolumes, error) {
 	if e.Volumes == nil {
 		return nil, nil
 	}
 	pods := make([]fit.PodOnNode, 0, len(b.Assignments))
 	for _, a := range b.Assignments {
-		pods = append(pods, fit.PodOnNode{Pod: types.NamespacedName{Namespace: a.Namespace, Name: a.Pod}, UID: types.UID(a.UID), Node: a.Node})
+		pods = append(pods, fit.PodOnNode{
+			Pod:  types.NamespacedName{Namespace: a.Namespace, Name: a.Pod},
+			UID:  types.UID(a.UID),
+			Node: a.Node,
+		})
 	}
 	volumes, err := e.Volumes.Reserve(ctx, pods)
 	if volumes != nil {
@@ -43,8 +48,8 @@ func (e *Executor) reserveVolumes(ctx context.Context, b plan.Bind) (*fit.PodVol
 	return volumes, err
 }
 
-// bindVolumes waits until all claims of a gang have volumes. Meanwhile, the cache assumes that its pods are bound, which holds their
-// capacity. Pods beyond the minimum do not keep the others waiting for longer than minVolumeTimeout.
+// bindVolumes waits until all claims of a gang have volumes. Meanwhile, the cache assumes that its pods are bound,
+// which holds their capacity. Pods beyond the minimum do not keep the others waiting for longer than minVolumeTimeout.
 func (e *Executor) bindVolumes(ctx context.Context, g *gangBind) error {
 	if g.volumes == nil {
 		return g.volumeError
@@ -81,8 +86,8 @@ func (e *Executor) bindVolumes(ctx context.Context, g *gangBind) error {
 	}
 }
 
-// withVolumes returns the pods of a bind that have their volumes, without incomplete replicas. It returns nil if they are not enough for the
-// minimum of the gang.
+// withVolumes returns the pods of a bind that have their volumes, without incomplete replicas. It returns nil if they
+// are not enough for the minimum of the gang.
 func (g *gangBind) withVolumes(ctx context.Context) map[string]bool {
 	if g.before == nil {
 		return nil
@@ -112,7 +117,8 @@ func (g *gangBind) withVolumes(ctx context.Context) map[string]bool {
 	return ready
 }
 
-// leaveWithoutVolumes leaves the pods without volumes to a later bind. It returns false if the gang cannot run without them.
+// leaveWithoutVolumes leaves the pods without volumes to a later bind. It returns false if the gang cannot run without
+// them.
 func (e *Executor) leaveWithoutVolumes(ctx context.Context, g *gangBind) bool {
 	ready := g.withVolumes(ctx)
 	if ready == nil {
@@ -131,7 +137,8 @@ func (e *Executor) leaveWithoutVolumes(ctx context.Context, g *gangBind) bool {
 	return true
 }
 
-// explainVolumes returns an error that names the claims without a volume, and what their provisioner reports or else err.
+// explainVolumes returns an error that names the claims without a volume, and what their provisioner reports or else
+// err.
 func (e *Executor) explainVolumes(ctx context.Context, g *gangBind, since time.Time, err error) error {
 	claims := g.volumes.UnboundClaims()
 	if len(claims) == 0 {
@@ -143,7 +150,9 @@ func (e *Executor) explainVolumes(ctx context.Context, g *gangBind, since time.T
 	return fmt.Errorf("%s: %w", claimsText(claims), err)
 }
 
-// volumeTimeout returns how long a gang waits for its volumes: as long as a pod of kube-scheduler, and half as long after each failure. Provisioners continue after it stops waiting, and others can use its capacity meanwhile. Further pods of a running gang wait only for minVolumeTimeout, because no others of the gang are bound then.
+// volumeTimeout returns how long a gang waits for its volumes: as long as a pod of kube-scheduler, and half as long
+// after each failure. Provisioners continue after it stops waiting, and others can use its capacity meanwhile. Further
+// pods of a running gang wait only for minVolumeTimeout, because no others of the gang are bound then.
 func (e *Executor) volumeTimeout(g *gangBind) time.Duration {
 	if g.before != nil && hasMinimum(g.before) {
 		return minVolumeTimeout
@@ -176,10 +185,15 @@ func claimsText(claims []*corev1.PersistentVolumeClaim) string {
 	return "claims " + strings.Join(names[:last], ", ") + " and " + names[last] + " have no volume"
 }
 
-// provisionerWarning returns the latest warning about claims of one namespace since a time, "" if there is none. Provisioners report by events why they fail, and most of them keep trying.
-func (e *Executor) provisionerWarning(ctx context.Context, claims []*corev1.PersistentVolumeClaim, since time.Time) string {
+// provisionerWarning returns the latest warning about claims of one namespace since a time, "" if there is none.
+// Provisioners report by events why they fail, and most of them keep trying.
+func (e *Executor) provisionerWarning(
+	ctx context.Context, claims []*corev1.PersistentVolumeClaim, since time.Time,
+) string {
 	events, err := e.Kube.CoreV1().Events(claims[0].Namespace).List(ctx, metav1.ListOptions{
-		FieldSelector: "involvedObject.kind=PersistentVolumeClaim,type=Warning", Limit: maxVolumeEvents})
+		FieldSelector: "involvedObject.kind=PersistentVolumeClaim,type=Warning",
+		Limit:         maxVolumeEvents,
+	})
 	if err != nil {
 		e.Log.Error(err, "Failed to read the events of claims", "namespace", claims[0].Namespace)
 		return ""
@@ -187,8 +201,11 @@ func (e *Executor) provisionerWarning(ctx context.Context, claims []*corev1.Pers
 	var latest *corev1.Event
 	for k := range events.Items {
 		event := &events.Items[k]
-		concerns := slices.ContainsFunc(claims, func(c *corev1.PersistentVolumeClaim) bool { return c.UID == event.InvolvedObject.UID })
-		if concerns && !lastSeen(event).Before(since.Truncate(time.Second)) && (latest == nil || lastSeen(event).After(lastSeen(latest))) {
+		concerns := slices.ContainsFunc(claims, func(c *corev1.PersistentVolumeClaim) bool {
+			return c.UID == event.InvolvedObject.UID
+		})
+		if concerns && !lastSeen(event).Before(since.Truncate(time.Second)) &&
+			(latest == nil || lastSeen(event).After(lastSeen(latest))) {
 			latest = event
 		}
 	}

@@ -56,8 +56,8 @@ func newVolumesAPI(objects ...runtime.Object) *volumesAPI {
 	return api
 }
 
-// TestBindVolumes binds a gang of three pods, each with a claim that waits for its first consumer. The provisioner does something else
-// for the last claim when it has a selected node.
+// TestBindVolumes binds a gang of three pods, each with a claim that waits for its first consumer. The provisioner does
+// something else for the last claim when it has a selected node.
 func TestBindVolumes(t *testing.T) {
 	refused := func(t *testing.T, api *volumesAPI, claim *corev1.PersistentVolumeClaim) {
 		t.Helper()
@@ -92,7 +92,9 @@ func TestBindVolumes(t *testing.T) {
 			want:      "claim w-1 has no volume: ProvisioningFailed: refused",
 			after:     10 * time.Minute,
 		},
-		"a pod beyond the minimum gets none": {provision: reportFailure, minimum: "w=1", bound: 2, after: 75 * time.Second},
+		"a pod beyond the minimum gets none": {
+			provision: reportFailure, minimum: "w=1", bound: 2, after: 75 * time.Second,
+		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -101,19 +103,44 @@ func TestBindVolumes(t *testing.T) {
 				e.Now = time.Now
 				step := gang(e)
 				if tc.minimum != "" {
-					rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "train", UID: "u", Annotations: map[string]string{v1alpha1.MinReplicasAnnotation: tc.minimum}}}
+					rc := &rayv1.RayCluster{
+						ObjectMeta: metav1.ObjectMeta{
+							Namespace: "default", Name: "train", UID: "u",
+							Annotations: map[string]string{v1alpha1.MinReplicasAnnotation: tc.minimum},
+						},
+					}
 					rc.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: ptr.To[int32](2)}}
 					e.Cache.RayClusters().OnAdd(rc, false)
 				}
-				node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n"}, Status: corev1.NodeStatus{Allocatable: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("3")}}}
+				node := &corev1.Node{
+					ObjectMeta: metav1.ObjectMeta{Name: "n"}, Status: corev1.NodeStatus{
+						Allocatable: corev1.ResourceList{corev1.ResourcePods: resource.MustParse("3")},
+					},
+				}
 				e.Cache.Nodes().OnAdd(node, true)
-				objects := []runtime.Object{node, &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "new"}, Provisioner: "ebs.csi.aws.com",
-					VolumeBindingMode: ptr.To(storagev1.VolumeBindingWaitForFirstConsumer)}}
+				objects := []runtime.Object{
+					node, &storagev1.StorageClass{
+						ObjectMeta: metav1.ObjectMeta{Name: "new"}, Provisioner: "ebs.csi.aws.com",
+						VolumeBindingMode: ptr.To(storagev1.VolumeBindingWaitForFirstConsumer),
+					},
+				}
 				for _, a := range step.Assignments {
-					objects = append(objects, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: a.Pod, UID: types.UID(a.UID)}, Spec: corev1.PodSpec{Volumes: []corev1.Volume{
-						{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: a.Pod}}}}}},
-						&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: a.Pod, UID: types.UID("claim-" + a.UID), ResourceVersion: "1"},
-							Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: ptr.To("new")}})
+					objects = append(objects, &corev1.Pod{
+						ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: a.Pod, UID: types.UID(a.UID)},
+						Spec: corev1.PodSpec{Volumes: []corev1.Volume{
+							{
+								VolumeSource: corev1.VolumeSource{
+									PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: a.Pod},
+								},
+							}}},
+					},
+						&corev1.PersistentVolumeClaim{
+							ObjectMeta: metav1.ObjectMeta{
+								Namespace: a.Namespace, Name: a.Pod,
+								UID: types.UID("claim-" + a.UID), ResourceVersion: "1",
+							},
+							Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: ptr.To("new")},
+						})
 				}
 				api := newVolumesAPI(objects...)
 				e.Kube = api
@@ -122,16 +149,19 @@ func TestBindVolumes(t *testing.T) {
 				if e.Volumes, err = fit.NewVolumeBinder(factory, api); err != nil {
 					t.Fatal(err)
 				}
-				_, err = factory.Core().V1().PersistentVolumeClaims().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{UpdateFunc: func(old, o any) {
-					before, claim := old.(*corev1.PersistentVolumeClaim), o.(*corev1.PersistentVolumeClaim).DeepCopy()
-					switch {
-					case before.Annotations[volume.AnnSelectedNode] != "" || claim.Annotations[volume.AnnSelectedNode] != "n":
-					case claim.Name != "w-1":
-						createVolume(t, api, claim)
-					default:
-						tc.provision(t, api, claim)
-					}
-				}})
+				_, err = factory.Core().V1().PersistentVolumeClaims().Informer().AddEventHandler(
+					cache.ResourceEventHandlerFuncs{UpdateFunc: func(old, o any) {
+						before := old.(*corev1.PersistentVolumeClaim)
+						claim := o.(*corev1.PersistentVolumeClaim).DeepCopy()
+						switch {
+						case before.Annotations[volume.AnnSelectedNode] != "" ||
+							claim.Annotations[volume.AnnSelectedNode] != "n":
+						case claim.Name != "w-1":
+							createVolume(t, api, claim)
+						default:
+							tc.provision(t, api, claim)
+						}
+					}})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -149,8 +179,10 @@ func TestBindVolumes(t *testing.T) {
 					time.Sleep(time.Minute)
 					e.Cache.Advance(time.Now())
 					g := e.Cache.Snapshot().Gangs[0]
-					if got := strings.TrimSuffix(g.AwaitedVolumes+": "+g.VolumeProblem, ": "); got != tc.awaited || !e.Cache.IsBound("head") {
-						t.Errorf("after a minute: got %q, want %q; its capacity is held: %t", got, tc.awaited, e.Cache.IsBound("head"))
+					got := strings.TrimSuffix(g.AwaitedVolumes+": "+g.VolumeProblem, ": ")
+					if got != tc.awaited || !e.Cache.IsBound("head") {
+						t.Errorf("after a minute: got %q, want %q; its capacity is held: %t",
+							got, tc.awaited, e.Cache.IsBound("head"))
 					}
 					for _, action := range api.Actions() { // unlike api.bound, it may be read while the bind runs
 						if action.GetSubresource() == "binding" {
@@ -165,16 +197,20 @@ func TestBindVolumes(t *testing.T) {
 				e.Cache.Advance(time.Now())
 				g := e.Cache.Snapshot().Gangs[0]
 				if g.StartFailure.Message != tc.want || g.AwaitedVolumes != "" {
-					t.Errorf("got the error %q, want %q; it awaits %q", g.StartFailure.Message, tc.want, g.AwaitedVolumes)
+					t.Errorf("got the error %q, want %q; it awaits %q",
+						g.StartFailure.Message, tc.want, g.AwaitedVolumes)
 				}
 				if tc.bound > 0 {
 					if len(api.bound) != tc.bound || e.Cache.IsBound("w-1") {
-						t.Errorf("pods %v are bound, want %d; the cache assumes it of w-1: %t", api.bound, tc.bound, e.Cache.IsBound("w-1"))
+						t.Errorf("pods %v are bound, want %d; the cache assumes it of w-1: %t",
+							api.bound, tc.bound, e.Cache.IsBound("w-1"))
 					}
 					return
 				}
 				slices.Sort(api.bound)
-				if want := tc.want == ""; slices.Equal(api.bound, []string{"head", "w-0", "w-1"}) != want || e.Cache.IsBound("head") != want || !want && len(api.bound) > 0 {
+				want := tc.want == ""
+				if slices.Equal(api.bound, []string{"head", "w-0", "w-1"}) != want ||
+					e.Cache.IsBound("head") != want || !want && len(api.bound) > 0 {
 					t.Errorf("pods %v are bound; the cache assumes it: %t", api.bound, e.Cache.IsBound("head"))
 				}
 			})
@@ -184,7 +220,8 @@ func TestBindVolumes(t *testing.T) {
 
 func updateClaim(t *testing.T, api *volumesAPI, claim *corev1.PersistentVolumeClaim) {
 	t.Helper()
-	if _, err := api.CoreV1().PersistentVolumeClaims(claim.Namespace).Update(t.Context(), claim, metav1.UpdateOptions{}); err != nil {
+	_, err := api.CoreV1().PersistentVolumeClaims(claim.Namespace).Update(t.Context(), claim, metav1.UpdateOptions{})
+	if err != nil {
 		t.Error(err)
 	}
 }
@@ -192,8 +229,11 @@ func updateClaim(t *testing.T, api *volumesAPI, claim *corev1.PersistentVolumeCl
 // createVolume does what external-provisioner and the PersistentVolume controller do.
 func createVolume(t *testing.T, api *volumesAPI, claim *corev1.PersistentVolumeClaim) {
 	t.Helper()
-	v := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pvc-" + claim.Name, ResourceVersion: "1"}, Spec: corev1.PersistentVolumeSpec{StorageClassName: "new",
-		ClaimRef: &corev1.ObjectReference{Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID}}}
+	v := &corev1.PersistentVolume{
+		ObjectMeta: metav1.ObjectMeta{Name: "pvc-" + claim.Name, ResourceVersion: "1"},
+		Spec: corev1.PersistentVolumeSpec{StorageClassName: "new",
+			ClaimRef: &corev1.ObjectReference{Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID}},
+	}
 	if _, err := api.CoreV1().PersistentVolumes().Create(t.Context(), v, metav1.CreateOptions{}); err != nil {
 		t.Error(err)
 	}
@@ -204,9 +244,12 @@ func createVolume(t *testing.T, api *volumesAPI, claim *corev1.PersistentVolumeC
 // reportFailure records the event of external-provisioner for an error after which it tries again.
 func reportFailure(t *testing.T, api *volumesAPI, claim *corev1.PersistentVolumeClaim) {
 	t.Helper()
-	_, err := api.CoreV1().Events(claim.Namespace).Create(t.Context(), &corev1.Event{ObjectMeta: metav1.ObjectMeta{Name: "failed", Namespace: claim.Namespace},
-		InvolvedObject: corev1.ObjectReference{Kind: "PersistentVolumeClaim", Name: claim.Name, UID: claim.UID}, Type: corev1.EventTypeWarning,
-		Reason: "ProvisioningFailed", Message: "refused", LastTimestamp: metav1.Now()}, metav1.CreateOptions{})
+	_, err := api.CoreV1().Events(claim.Namespace).Create(t.Context(), &corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{Name: "failed", Namespace: claim.Namespace},
+		InvolvedObject: corev1.ObjectReference{Kind: "PersistentVolumeClaim", Name: claim.Name, UID: claim.UID},
+		Type:           corev1.EventTypeWarning,
+		Reason:         "ProvisioningFailed", Message: "refused", LastTimestamp: metav1.Now(),
+	}, metav1.CreateOptions{})
 	if err != nil {
 		t.Error(err)
 	}

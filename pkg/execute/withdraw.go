@@ -18,7 +18,9 @@ func (e *Executor) withdrawer(group string) (w cloud.Withdrawer) {
 }
 
 func (e *Executor) needsWithdrawal(r *v1alpha1.CapacityRequest) bool {
-	return slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return e.withdrawer(n.NodeGroup) != nil })
+	return slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool {
+		return e.withdrawer(n.NodeGroup) != nil
+	})
 }
 
 // closedError ends the wait for nodes of a request that a plan has closed.

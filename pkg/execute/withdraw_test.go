@@ -107,18 +107,26 @@ func newExternalEnv(t *testing.T, provider v1alpha1.Provider) *externalEnv {
 		delegated.ProvisioningRequest = &v1alpha1.ProvisioningRequestNodeGroup{NodeSelector: selector}
 	}
 	config := &v1alpha1.Config{SchedulerNames: []string{"capmgr"}, NodeGroups: []v1alpha1.NodeGroup{delegated,
-		{Name: "g5-a", Provider: v1alpha1.ProviderAWS, AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: "g5-a"}, MaxNodes: &sixteen}}}
+		{
+			Name: "g5-a", Provider: v1alpha1.ProviderAWS,
+			AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: "g5-a"}, MaxNodes: &sixteen,
+		}}}
 	v1alpha1.SetDefaults(config)
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
-	created := interceptor.Funcs{Create: func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.CreateOption) error {
-		o.SetCreationTimestamp(metav1.Now())
-		return c.Create(ctx, o, options...)
-	}}
-	b := &externalEnv{t: t, cloud: &fakeCloud{}, autoscaler: &fakeAutoscaler{}, kube: kubefake.NewClientset(), config: config,
-		objects: fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&v1alpha1.CapacityRequest{}).WithInterceptorFuncs(created).Build()}
+	created := interceptor.Funcs{
+		Create: func(ctx context.Context, c client.WithWatch, o client.Object, options ...client.CreateOption) error {
+			o.SetCreationTimestamp(metav1.Now())
+			return c.Create(ctx, o, options...)
+		},
+	}
+	b := &externalEnv{
+		t: t, cloud: &fakeCloud{}, autoscaler: &fakeAutoscaler{}, kube: kubefake.NewClientset(), config: config,
+		objects: fake.NewClientBuilder().WithScheme(scheme).
+			WithStatusSubresource(&v1alpha1.CapacityRequest{}).WithInterceptorFuncs(created).Build(),
+	}
 	b.restart()
 	return b
 }
@@ -129,9 +137,13 @@ func (b *externalEnv) restart() {
 	cache := state.New(b.config)
 	cache.SetGroups(append(cloud.GroupsFromConfig([]cloud.GroupConfig{state.GroupConfig(b.config.NodeGroups[0])}),
 		cloud.Group{Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Max: 16}))
-	b.Executor = &execute.Executor{Kube: b.kube, Client: b.objects, Cache: cache, Observe: func(context.Context) error { return nil },
-		Providers: map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: b.cloud, b.config.NodeGroups[0].Provider: b.autoscaler},
-		Events:    record.NewFakeRecorder(1000), Log: logr.Discard(), Now: time.Now}
+	b.Executor = &execute.Executor{
+		Kube: b.kube, Client: b.objects, Cache: cache, Observe: func(context.Context) error { return nil },
+		Providers: map[v1alpha1.Provider]cloud.Provider{
+			v1alpha1.ProviderAWS: b.cloud, b.config.NodeGroups[0].Provider: b.autoscaler,
+		},
+		Events: record.NewFakeRecorder(1000), Log: logr.Discard(), Now: time.Now,
+	}
 	b.syncCache(ctx)
 	list := &v1alpha1.CapacityRequestList{}
 	if err := b.objects.List(ctx, list); err != nil {
@@ -164,7 +176,9 @@ func (b *externalEnv) syncCache(ctx context.Context) {
 func (b *externalEnv) pod(name string, change ...func(*corev1.Pod)) {
 	b.t.Helper()
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: types.UID("uid-" + name),
-		OwnerReferences: []metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "train", UID: "u", Controller: yes()}}},
+		OwnerReferences: []metav1.OwnerReference{
+			{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "train", UID: "u", Controller: yes()},
+		}},
 		Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
 	for _, f := range change {
 		f(p)
@@ -180,8 +194,12 @@ func yes() *bool { is := true; return &is }
 // node creates a node as the external autoscaler does.
 func (b *externalEnv) node(name string, annotations map[string]string) {
 	b.t.Helper()
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"pool": "external"}, Annotations: annotations,
-		CreationTimestamp: metav1.NewTime(time.Now())}}
+	n := &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: name, Labels: map[string]string{"pool": "external"}, Annotations: annotations,
+			CreationTimestamp: metav1.NewTime(time.Now()),
+		},
+	}
 	if _, err := b.kube.CoreV1().Nodes().Create(b.t.Context(), n, metav1.CreateOptions{}); err != nil {
 		b.t.Fatal(err)
 	}
@@ -244,7 +262,9 @@ func (b *externalEnv) protectedNodes() map[string]string {
 	nodes, _ := b.kube.CoreV1().Nodes().List(b.t.Context(), metav1.ListOptions{})
 	for _, n := range nodes.Items {
 		text := ""
-		for _, key := range []string{v1alpha1.CapacityRequestAnnotation, v1alpha1.ScaleDownDisabledAnnotation, v1alpha1.DoNotDisruptAnnotation} {
+		for _, key := range []string{
+			v1alpha1.CapacityRequestAnnotation, v1alpha1.ScaleDownDisabledAnnotation, v1alpha1.DoNotDisruptAnnotation,
+		} {
 			text += n.Annotations[key] + "|"
 		}
 		out[n.Name] = text
@@ -267,14 +287,18 @@ func TestExternalNodes(t *testing.T) {
 	testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 		b.runCycle(nil, b.purchaseSteps()...)
 		b.check("requested", nil)
-		if requested, _ := b.autoscaler.count(); requested != 1 || len(b.autoscaler.launches[0].Pods) != 2 || b.autoscaler.launches[0].CapacityRequest != "default/x" {
+		requested, _ := b.autoscaler.count()
+		if requested != 1 || len(b.autoscaler.launches[0].Pods) != 2 ||
+			b.autoscaler.launches[0].CapacityRequest != "default/x" {
 			t.Errorf("got requests %+v, want one for two pods", b.autoscaler.launches)
 		}
 		b.node("n1", nil)
 		b.runCycle(nil)
 		b.runCycle(nil)
 		b.check("one of two nodes registered", nil)
-		if got := b.request().Status.Nodes; len(got) != 1 || !cmp.Equal(got[0].Instances, []string{"n1"}) || got[0].Message != "1 of 2 nodes have registered" {
+		got := b.request().Status.Nodes
+		if len(got) != 1 || !cmp.Equal(got[0].Instances, []string{"n1"}) ||
+			got[0].Message != "1 of 2 nodes have registered" {
 			t.Errorf("got status %+v, want the registered node", got)
 		}
 		b.node("n2", map[string]string{v1alpha1.DoNotDisruptAnnotation: "true"})
@@ -284,10 +308,16 @@ func TestExternalNodes(t *testing.T) {
 		if got := b.request().Status.Nodes[0].Instances; !cmp.Equal(got, []string{"n1", "n2"}) {
 			t.Errorf("instances %v", got)
 		}
-		if diff := cmp.Diff(map[string]string{"n1": "default/x|true|true|", "n2": "default/x|true|true|"}, b.protectedNodes()); diff != "" {
+		diff := cmp.Diff(map[string]string{
+			"n1": "default/x|true|true|", "n2": "default/x|true|true|",
+		}, b.protectedNodes())
+		if diff != "" {
 			t.Errorf("annotations of nodes (-want +got):\n%s", diff)
 		}
-		done := plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: v1alpha1.ReasonGangPlaced, Message: "the gang runs"}
+		done := plan.UpdateCapacityRequest{
+			Namespace: "default", Request: "x", State: plan.RequestReleased,
+			Reason: v1alpha1.ReasonGangPlaced, Message: "the gang runs",
+		}
 		b.runCycle(nil, done)
 		b.runCycle(nil)
 		b.check("released", []string{"Provisioned Launched", "Released GangPlaced"})
@@ -307,7 +337,10 @@ func TestNodesUsedAtOnce(t *testing.T) {
 		b.runCycle(nil, b.purchaseSteps()...)
 		b.node("n1", nil)
 		b.node("n2", nil)
-		done := plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: v1alpha1.ReasonGangPlaced, Message: "the gang runs"}
+		done := plan.UpdateCapacityRequest{
+			Namespace: "default", Request: "x", State: plan.RequestReleased,
+			Reason: v1alpha1.ReasonGangPlaced, Message: "the gang runs",
+		}
 		b.runCycle(nil, done)
 		b.runCycle(nil, done)
 		b.check("released", []string{"Provisioned Launched", "Released GangPlaced"})
@@ -360,7 +393,8 @@ func TestExternalRequestStatus(t *testing.T) {
 		b.runCycle(nil, b.purchaseSteps()...)
 		check("at first", v1alpha1.ReasonRequested, "0 of 2 nodes have registered")
 		time.Sleep(2 * time.Minute)
-		check("after two minutes", v1alpha1.ReasonNotAccepted, "0 of 2 nodes have registered; no autoscaler has accepted it")
+		check("after two minutes", v1alpha1.ReasonNotAccepted,
+			"0 of 2 nodes have registered; no autoscaler has accepted it")
 		b.Cache.Advance(time.Now())
 		if s := b.Cache.Snapshot(); len(s.CapacityRequests) != 1 || !s.CapacityRequests[0].NotAccepted {
 			t.Errorf("got requests %+v, want one that is not accepted", s.CapacityRequests)
@@ -378,10 +412,12 @@ func TestExternalLaunchFailure(t *testing.T) {
 		b.runCycle(nil)
 		b.check("launch failed", []string{"Failed InsufficientCapacity", "Released NodesReturned"})
 		r := b.request()
-		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased); c.LastTransitionTime.Sub(failed) > time.Minute {
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)
+		if c.LastTransitionTime.Sub(failed) > time.Minute {
 			t.Errorf("withdrawn after %s", c.LastTransitionTime.Sub(failed))
 		}
-		if f := r.Status.Nodes[0].LaunchFailure; f == nil || f.Reason != v1alpha1.ReasonInsufficientCapacity || f.InstanceType != "" {
+		f := r.Status.Nodes[0].LaunchFailure
+		if f == nil || f.Reason != v1alpha1.ReasonInsufficientCapacity || f.InstanceType != "" {
 			t.Errorf("got launch failure %+v, want insufficient capacity without an instance type", f)
 		}
 		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 {
@@ -442,15 +478,20 @@ func TestMixedPurchases(t *testing.T) {
 		testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 			b.cloud.launches = 1
 			b.runCycle(nil, b.purchaseSteps(own)...)
-			b.runCycle(nil, plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes"})
+			b.runCycle(nil, plan.UpdateCapacityRequest{
+				Namespace: "default", Request: "x", State: plan.RequestReleased,
+				Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+			})
 			b.check("released", []string{"Released NotNeeded"})
 			if len(b.cloud.terminated) > 0 {
 				t.Errorf("terminated %v, want the instance to be kept until it is idle", b.cloud.terminated)
 			}
 			b.Cache.Advance(time.Now())
 			s := b.Cache.Snapshot()
-			if got := s.NodeGroup("g5-a").Instances; len(got) != 1 || got[0].ID != "i-0" || len(s.CapacityRequests) > 0 {
-				t.Errorf("got instances %+v and requests %v, want the instance that is not listed yet", got, s.CapacityRequests)
+			got := s.NodeGroup("g5-a").Instances
+			if len(got) != 1 || got[0].ID != "i-0" || len(s.CapacityRequests) > 0 {
+				t.Errorf("got instances %+v and requests %v, want the instance that is not listed yet",
+					got, s.CapacityRequests)
 			}
 		})
 	})
@@ -462,9 +503,17 @@ func TestCloseExternalRequest(t *testing.T) {
 		update plan.UpdateCapacityRequest
 		want   []string
 	}{
-		"provision timeout": {plan.UpdateCapacityRequest{State: plan.RequestFailed, Reason: v1alpha1.ReasonProvisionTimeout, Message: "late"},
-			[]string{"Failed ProvisionTimeout", "Released ProvisionTimeout"}},
-		"not needed": {plan.UpdateCapacityRequest{State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes"}, []string{"Released NotNeeded"}},
+		"provision timeout": {
+			plan.UpdateCapacityRequest{
+				State: plan.RequestFailed, Reason: v1alpha1.ReasonProvisionTimeout, Message: "late",
+			},
+			[]string{"Failed ProvisionTimeout", "Released ProvisionTimeout"},
+		},
+		"not needed": {
+			plan.UpdateCapacityRequest{
+				State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+			}, []string{"Released NotNeeded"},
+		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -492,7 +541,10 @@ func TestCloseExternalRequest(t *testing.T) {
 func TestClosedExternalRequest(t *testing.T) {
 	testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 		b.runCycle(nil, b.purchaseSteps()...)
-		b.runCycle(nil, plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes"})
+		b.runCycle(nil, plan.UpdateCapacityRequest{
+			Namespace: "default", Request: "x", State: plan.RequestReleased,
+			Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+		})
 		b.runCycle(nil, b.purchaseSteps()...)
 		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 {
 			t.Errorf("requested %d times and withdrawn %d times, want once", requested, withdrawn)
@@ -582,7 +634,10 @@ func TestExternalRequestTimeout(t *testing.T) {
 	testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 		b.autoscaler.unavailable = true
 		b.runCycle(nil, b.purchaseSteps()...)
-		b.runCycle(nil, plan.UpdateCapacityRequest{Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: v1alpha1.ReasonProvisionTimeout, Message: "late"})
+		b.runCycle(nil, plan.UpdateCapacityRequest{
+			Namespace: "default", Request: "x", State: plan.RequestFailed,
+			Reason: v1alpha1.ReasonProvisionTimeout, Message: "late",
+		})
 		b.check("failed", []string{"Failed ProvisionTimeout", "Released ProvisionTimeout"})
 	})
 }

@@ -35,12 +35,15 @@ func (e *Executor) startSetMaxReplicas(ctx context.Context, s plan.SetMaxReplica
 
 // startWorkerGroupChange runs one change of a worker group at a time. A stale change is skipped: the next plan
 // is based on the current state.
-func (e *Executor) startWorkerGroupChange(ctx context.Context, cluster snapshot.ObjectRef, group string, change func() error) {
+func (e *Executor) startWorkerGroupChange(
+	ctx context.Context, cluster snapshot.ObjectRef, group string, change func() error,
+) {
 	e.startUnlessRunning("worker group "+cluster.UID+"/"+group, func() {
 		switch err := change(); {
 		case err == nil || ctx.Err() != nil:
 		case isStale(err):
-			e.Log.V(1).Info("Skipped stale change of a worker group", "cluster", cluster.String(), "group", group, "err", err)
+			e.Log.V(1).Info("Skipped stale change of a worker group",
+				"cluster", cluster.String(), "group", group, "err", err)
 		default:
 			e.Log.Error(err, "Failed to change worker group", "cluster", cluster.String(), "group", group)
 			sleep(ctx, workerGroupRetryInterval)
@@ -71,7 +74,8 @@ func (e *Executor) resize(ctx context.Context, s plan.ResizeWorkerGroup) error {
 	}
 	if s.To < s.From {
 		if s.To = s.From - countReplicas(removed); s.To == s.From && len(s.CompletedDeletions) == 0 {
-			e.Log.V(1).Info("Canceled resize: the workers are busy again", "cluster", s.Cluster.String(), "group", s.Name)
+			e.Log.V(1).Info("Canceled resize: the workers are busy again",
+				"cluster", s.Cluster.String(), "group", s.Name)
 			return nil
 		}
 	}
@@ -130,12 +134,15 @@ func (e *Executor) reportResize(s plan.ResizeWorkerGroup, removed []plan.Removed
 	if len(names) > 0 {
 		message += "; removed: " + strings.Join(names, ", ")
 	}
-	e.Log.Info("Resized worker group", "cluster", s.Cluster.String(), "group", s.Name, "from", s.From, "to", s.To, "removed", names, "reason", s.Reason)
+	e.Log.Info("Resized worker group", "cluster", s.Cluster.String(), "group", s.Name,
+		"from", s.From, "to", s.To, "removed", names, "reason", s.Reason)
 	e.event(s.Cluster, "Normal", "WorkerGroupResized", message)
 }
 
 // readForResize reads the group and its pods, and checks everything that the step assumes.
-func (e *Executor) readForResize(ctx context.Context, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) (*workerGroup, error) {
+func (e *Executor) readForResize(
+	ctx context.Context, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker,
+) (*workerGroup, error) {
 	w, err := e.readWorkerGroup(ctx, s.Cluster, s.WorkerGroupRef)
 	if err != nil {
 		return nil, err
@@ -179,7 +186,8 @@ func checkRemovedWorkers(s plan.ResizeWorkerGroup, removed []plan.RemovedWorker,
 	}
 	remaining, running, removedRunning := 0, 0, 0
 	for _, p := range pods {
-		if p.Labels[ray.GroupLabel] != s.Name || p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded {
+		if p.Labels[ray.GroupLabel] != s.Name || p.Status.Phase == corev1.PodFailed ||
+			p.Status.Phase == corev1.PodSucceeded {
 			continue
 		}
 		runs := p.Spec.NodeName != "" && p.DeletionTimestamp == nil
@@ -260,19 +268,25 @@ func (e *Executor) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) er
 		return fmt.Errorf("set maxReplicas of %s of %s: %w", s.Name, s.Cluster, err)
 	}
 	if s.To == s.From {
-		e.Log.V(1).Info("Changed scale gate of worker group", "cluster", s.Cluster.String(), "group", s.Name, "gate", s.ScaleGate, "reason", s.Reason)
+		e.Log.V(1).Info("Changed scale gate of worker group",
+			"cluster", s.Cluster.String(), "group", s.Name, "gate", s.ScaleGate, "reason", s.Reason)
 		return nil
 	}
-	e.Log.Info("Changed maxReplicas of worker group", "cluster", s.Cluster.String(), "group", s.Name, "from", s.From, "to", s.To, "reason", s.Reason)
+	e.Log.Info("Changed maxReplicas of worker group",
+		"cluster", s.Cluster.String(), "group", s.Name, "from", s.From, "to", s.To, "reason", s.Reason)
 	e.event(s.Cluster, "Normal", "MaxReplicasChanged",
 		fmt.Sprintf("Changed maxReplicas of worker group %s from %d to %d: %s", s.Name, s.From, s.To, s.Reason))
 	return nil
 }
 
 // ResizeAnnotations returns the annotations that record a resize on the RayCluster.
-func ResizeAnnotations(annotations map[string]string, now time.Time, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) (map[string]string, error) {
+func ResizeAnnotations(
+	annotations map[string]string, now time.Time, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker,
+) (map[string]string, error) {
 	list := s.NewWorkersToDelete(removed)
-	return updateRecord(annotations, now, v1alpha1.DesiredReplicasAnnotation, s.Name, s.To, s.DesiredReplicas, func(g *ray.GroupRecord, now time.Time) {
+	return updateRecord(annotations, now, v1alpha1.DesiredReplicasAnnotation, s.Name, s.To, s.DesiredReplicas, func(
+		g *ray.GroupRecord, now time.Time,
+	) {
 		if s.From != s.To || len(s.CompletedDeletions) == 0 { // otherwise only workersToDelete is written
 			g.Replicas = &s.To
 		}
@@ -287,8 +301,12 @@ func ResizeAnnotations(annotations map[string]string, now time.Time, s plan.Resi
 }
 
 // MaxReplicasAnnotations returns the annotations that record a change of maxReplicas on the RayCluster.
-func MaxReplicasAnnotations(annotations map[string]string, now time.Time, s plan.SetMaxReplicas) (map[string]string, error) {
-	return updateRecord(annotations, now, v1alpha1.DesiredMaxReplicasAnnotation, s.Name, s.To, s.UserMaxReplicas, func(g *ray.GroupRecord, now time.Time) {
+func MaxReplicasAnnotations(
+	annotations map[string]string, now time.Time, s plan.SetMaxReplicas,
+) (map[string]string, error) {
+	return updateRecord(annotations, now, v1alpha1.DesiredMaxReplicasAnnotation, s.Name, s.To, s.UserMaxReplicas, func(
+		g *ray.GroupRecord, now time.Time,
+	) {
 		g.MaxReplicas, g.ScaleGate = &s.To, s.ScaleGate
 		g.RecordScaling(s.From, s.To, now)
 	})
@@ -296,7 +314,10 @@ func MaxReplicasAnnotations(annotations map[string]string, now time.Time, s plan
 
 // updateRecord changes the record of what capmgr wrote into one group. The user's own value is kept in
 // userValueAnnotation while the field has another one.
-func updateRecord(annotations map[string]string, now time.Time, userValueAnnotation, group string, to, userValue int, change func(*ray.GroupRecord, time.Time)) (map[string]string, error) {
+func updateRecord(
+	annotations map[string]string, now time.Time, userValueAnnotation, group string,
+	to, userValue int, change func(*ray.GroupRecord, time.Time),
+) (map[string]string, error) {
 	record, err := ray.ReadRecord(annotations)
 	if err != nil {
 		return nil, err
@@ -312,5 +333,8 @@ func updateRecord(annotations map[string]string, now time.Time, userValueAnnotat
 	g := record[group]
 	change(&g, now.UTC().Truncate(time.Second))
 	record[group] = g
-	return map[string]string{userValueAnnotation: ray.FormatCounts(userValues), v1alpha1.WorkersAnnotation: record.String()}, nil
+	return map[string]string{
+		userValueAnnotation:        ray.FormatCounts(userValues),
+		v1alpha1.WorkersAnnotation: record.String(),
+	}, nil
 }

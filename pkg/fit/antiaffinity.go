@@ -29,7 +29,11 @@ type antiAffinityIndex struct {
 }
 
 func newAntiAffinityIndex() *antiAffinityIndex {
-	return &antiAffinityIndex{byName: map[string]*snapshot.Node{}, byNode: map[string][]fwk.AffinityTerm{}, selected: map[*corev1.Pod]bool{}}
+	return &antiAffinityIndex{
+		byName:   map[string]*snapshot.Node{},
+		byNode:   map[string][]fwk.AffinityTerm{},
+		selected: map[*corev1.Pod]bool{},
+	}
 }
 
 // beginDecision makes the next check update the nodes.
@@ -39,7 +43,9 @@ func (x *antiAffinityIndex) beginDecision() { x.current = false }
 // that the decision has placed, or that belongs to a node which does not exist yet. It may be wrong in one direction,
 // which costs only time: a namespace selector counts as selecting all namespaces, and pods that the decision has
 // removed still count.
-func (x *antiAffinityIndex) mayExclude(nodes []*snapshot.Node, pod *corev1.Pod, node *snapshot.Node, changes []snapshot.PlannedChange) bool {
+func (x *antiAffinityIndex) mayExclude(
+	nodes []*snapshot.Node, pod *corev1.Pod, node *snapshot.Node, changes []snapshot.PlannedChange,
+) bool {
 	if !x.current {
 		x.updateNodes(nodes)
 	}
@@ -136,14 +142,16 @@ func (x *antiAffinityIndex) revertChanges() {
 
 // addsTerms reports whether a change adds terms: of the pod, or of pods that belong to a new node.
 func (x *antiAffinityIndex) addsTerms(change snapshot.PlannedChange) bool {
-	return change.Node != nil && (hasTerms(change.Pod) || !x.hasNode(change.Node) && slices.ContainsFunc(change.Node.Pods, hasTerms))
+	return change.Node != nil &&
+		(hasTerms(change.Pod) || !x.hasNode(change.Node) && slices.ContainsFunc(change.Node.Pods, hasTerms))
 }
 
 // hasNode reports whether the terms of the node's pods are among the bound ones.
 func (x *antiAffinityIndex) hasNode(n *snapshot.Node) bool { return x.byName[n.Name] == n }
 
 func hasTerms(p *snapshot.Pod) bool {
-	return p.Object != nil && p.Object.Spec.Affinity != nil && len(fwk.GetPodAntiAffinityTerms(p.Object.Spec.Affinity)) > 0
+	return p.Object != nil && p.Object.Spec.Affinity != nil &&
+		len(fwk.GetPodAntiAffinityTerms(p.Object.Spec.Affinity)) > 0
 }
 
 func termsOn(n *snapshot.Node) (terms []fwk.AffinityTerm) {

@@ -20,34 +20,41 @@ func TestFitsByClass(t *testing.T) {
 			pod: newPod("p"), node: newNode("n"),
 		},
 		"resources used by other pods are ignored": {
-			pod: newPod("p", withRequests("cpu", "8")), node: with(newNode("n"), newPod("other", withRequests("cpu", "8"))),
+			pod:  newPod("p", withRequests("cpu", "8")),
+			node: with(newNode("n"), newPod("other", withRequests("cpu", "8"))),
 		},
 		"taint": {
 			pod: newPod("p"), node: newNode("n", gpuTaint),
 			want: "taint nvidia.com/gpu=present:NoSchedule is not tolerated",
 		},
 		"first of two taints in alphabetical order": {
-			pod: newPod("p"), node: newNode("n", withTaint("b", "", corev1.TaintEffectNoExecute), withTaint("a", "1", corev1.TaintEffectNoSchedule)),
+			pod: newPod("p"), node: newNode("n", withTaint("b", "", corev1.TaintEffectNoExecute),
+				withTaint("a", "1", corev1.TaintEffectNoSchedule)),
 			want: "taint a=1:NoSchedule is not tolerated",
 		},
 		"one of two taints tolerated": {
-			pod:  newPod("p", withToleration(corev1.Toleration{Key: "a", Operator: corev1.TolerationOpExists})),
-			node: newNode("n", withTaint("b", "", corev1.TaintEffectNoExecute), withTaint("a", "1", corev1.TaintEffectNoSchedule)),
+			pod: newPod("p", withToleration(corev1.Toleration{Key: "a", Operator: corev1.TolerationOpExists})),
+			node: newNode("n", withTaint("b", "", corev1.TaintEffectNoExecute),
+				withTaint("a", "1", corev1.TaintEffectNoSchedule)),
 			want: "taint b:NoExecute is not tolerated",
 		},
 		"taint tolerated": {
-			pod:  newPod("p", withToleration(corev1.Toleration{Key: "nvidia.com/gpu", Operator: corev1.TolerationOpExists})),
+			pod: newPod("p", withToleration(corev1.Toleration{
+				Key: "nvidia.com/gpu", Operator: corev1.TolerationOpExists,
+			})),
 			node: newNode("n", gpuTaint),
 		},
 		"PreferNoSchedule taint": {
 			pod: newPod("p"), node: newNode("n", withTaint("a", "1", corev1.TaintEffectPreferNoSchedule)),
 		},
 		"node selector": {
-			pod: newPod("p", withNodeSelector("disk", "ssd"), withNodeSelector("arch", "arm")), node: newNode("n", withNodeLabel("arch", "arm")),
+			pod:  newPod("p", withNodeSelector("disk", "ssd"), withNodeSelector("arch", "arm")),
+			node: newNode("n", withNodeLabel("arch", "arm")),
 			want: "node selector disk=ssd does not match",
 		},
 		"node affinity": {
-			pod:  newPod("p", withNodeAffinity(term("zone", corev1.NodeSelectorOpIn, "x"), term("zone", corev1.NodeSelectorOpIn, "y"))),
+			pod: newPod("p", withNodeAffinity(term("zone", corev1.NodeSelectorOpIn, "x"),
+				term("zone", corev1.NodeSelectorOpIn, "y"))),
 			node: newNode("n", withNodeLabel("zone", "z")),
 			want: "node affinity does not match",
 		},
@@ -79,7 +86,8 @@ func TestFitsByClass(t *testing.T) {
 			want: "the node does not declare a feature that the pod needs",
 		},
 		"declared node feature": {
-			pod: newPod("p", withHostNetworkUserNamespace), node: newNode("n", withFeatures("UserNamespacesHostNetworkSupport")),
+			pod:  newPod("p", withHostNetworkUserNamespace),
+			node: newNode("n", withFeatures("UserNamespacesHostNetworkSupport")),
 		},
 	}
 	c := newChecker(t)
@@ -176,7 +184,8 @@ func TestKubeletRejections(t *testing.T) {
 	}
 }
 
-// A full node is not examined further, so that the class has to say that the pod would not fit there either if the node were empty.
+// A full node is not examined further, so that the class has to say that the pod would not fit there either if the node
+// were empty.
 func TestFitsClassOfPerNodePods(t *testing.T) {
 	c := newChecker(t)
 	n := newNode("n")

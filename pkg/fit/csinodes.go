@@ -14,8 +14,9 @@ import (
 // driverGrace is how long the CSI drivers of a new node may take to register. Their pods start when the node is Ready.
 const driverGrace = 5 * time.Minute
 
-// csiNodes lists the CSI drivers of nodes. A node that does not exist yet, or is younger than driverGrace, has all drivers: no node would be
-// bought otherwise for pods that need one, or it would be returned because they do not fit it at once.
+// csiNodes lists the CSI drivers of nodes. A node that does not exist yet, or is younger than driverGrace, has all
+// drivers: no node would be bought otherwise for pods that need one, or it would be returned because they do not fit it
+// at once.
 type csiNodes struct {
 	storagelisters.CSINodeLister
 
@@ -31,7 +32,8 @@ func (c *csiNodes) Get(name string) (*storagev1.CSINode, error) {
 		return nil, err
 	}
 	node, nodeErr := c.nodes.NodeInfos().Get(name)
-	if nodeErr != nil || c.now.Sub(node.Node().CreationTimestamp.Time) > driverGrace && !node.Node().CreationTimestamp.IsZero() {
+	if nodeErr != nil || c.now.Sub(node.Node().CreationTimestamp.Time) > driverGrace &&
+		!node.Node().CreationTimestamp.IsZero() {
 		return registered, err
 	}
 	drivers, err := c.drivers.List(labels.Everything())
@@ -43,7 +45,8 @@ func (c *csiNodes) Get(name string) (*storagev1.CSINode, error) {
 		expected = registered.DeepCopy()
 	}
 	for _, d := range drivers {
-		if !slices.ContainsFunc(expected.Spec.Drivers, func(r storagev1.CSINodeDriver) bool { return r.Name == d.Name }) {
+		if !slices.ContainsFunc(expected.Spec.Drivers,
+			func(r storagev1.CSINodeDriver) bool { return r.Name == d.Name }) {
 			expected.Spec.Drivers = append(expected.Spec.Drivers, storagev1.CSINodeDriver{Name: d.Name, NodeID: name})
 		}
 	}

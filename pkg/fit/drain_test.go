@@ -13,8 +13,12 @@ import (
 func TestBlocksDrain(t *testing.T) {
 	yes := true
 	owned := func(kind string, change ...func(*corev1.Pod)) *corev1.Pod {
-		p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "p", Labels: map[string]string{"app": "x"},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: kind, Name: "owner", Controller: &yes}}}}
+		p := &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "p", Labels: map[string]string{"app": "x"},
+				OwnerReferences: []metav1.OwnerReference{
+					{APIVersion: "apps/v1", Kind: kind, Name: "owner", Controller: &yes},
+				}},
+		}
 		for _, f := range change {
 			f(p)
 		}
@@ -33,20 +37,44 @@ func TestBlocksDrain(t *testing.T) {
 		pod  *corev1.Pod
 		want string
 	}{
-		"Ray worker":                            {owned("RayCluster"), ""},
-		"volume in memory":                      {owned("RayCluster", volume(corev1.VolumeSource{EmptyDir: memory})), ""},
-		"pod without controller":                {owned("", func(p *corev1.Pod) { p.OwnerReferences = nil }), "no controller would recreate it"},
-		"pod without controller, safe to evict": {owned("", func(p *corev1.Pod) { p.OwnerReferences = nil }, annotated("cluster-autoscaler.kubernetes.io/safe-to-evict", "true")), ""},
-		"emptyDir volume":                       {owned("ReplicaSet", volume(corev1.VolumeSource{EmptyDir: disk})), "it uses local storage"},
-		"hostPath volume":                       {owned("ReplicaSet", volume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{}})), "it uses local storage"},
-		"not safe to evict":                     {owned("ReplicaSet", annotated("cluster-autoscaler.kubernetes.io/safe-to-evict", "false")), "annotation cluster-autoscaler.kubernetes.io/safe-to-evict=false"},
-		"do-not-disrupt":                        {owned("ReplicaSet", annotated("karpenter.sh/do-not-disrupt", "true")), "annotation karpenter.sh/do-not-disrupt"},
-		"DaemonSet":                             {owned("DaemonSet"), ""},
-		"DaemonSet with do-not-disrupt":         {owned("DaemonSet", annotated("karpenter.sh/do-not-disrupt", "true")), "annotation karpenter.sh/do-not-disrupt"},
-		"system pod":                            {owned("ReplicaSet", func(p *corev1.Pod) { p.Namespace = "kube-system" }), "it is a system pod without a PodDisruptionBudget"},
-		"budget allows no eviction":             {owned("ReplicaSet", func(p *corev1.Pod) { p.Labels["app"] = "spent" }), "a PodDisruptionBudget allows no eviction"},
-		"budget allows one eviction":            {owned("ReplicaSet", func(p *corev1.Pod) { p.Labels["app"] = "left" }), ""},
-		"budget in another namespace":           {owned("ReplicaSet", func(p *corev1.Pod) { p.Namespace, p.Labels["app"] = "other", "spent" }), ""},
+		"Ray worker": {owned("RayCluster"), ""},
+		"volume in memory": {owned("RayCluster", volume(corev1.VolumeSource{EmptyDir: memory})),
+			""},
+		"pod without controller": {owned("", func(p *corev1.Pod) { p.OwnerReferences = nil }),
+			"no controller would recreate it"},
+		"pod without controller, safe to evict": {
+			owned("", func(p *corev1.Pod) {
+				p.OwnerReferences = nil
+			}, annotated("cluster-autoscaler.kubernetes.io/safe-to-evict", "true")), "",
+		},
+		"emptyDir volume": {owned("ReplicaSet", volume(corev1.VolumeSource{EmptyDir: disk})),
+			"it uses local storage"},
+		"hostPath volume": {
+			owned("ReplicaSet", volume(corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{}})),
+			"it uses local storage",
+		},
+		"not safe to evict": {
+			owned("ReplicaSet", annotated("cluster-autoscaler.kubernetes.io/safe-to-evict", "false")),
+			"annotation cluster-autoscaler.kubernetes.io/safe-to-evict=false",
+		},
+		"do-not-disrupt": {owned("ReplicaSet", annotated("karpenter.sh/do-not-disrupt", "true")),
+			"annotation karpenter.sh/do-not-disrupt"},
+		"DaemonSet": {owned("DaemonSet"), ""},
+		"DaemonSet with do-not-disrupt": {owned("DaemonSet", annotated("karpenter.sh/do-not-disrupt", "true")),
+			"annotation karpenter.sh/do-not-disrupt"},
+		"system pod": {
+			owned("ReplicaSet", func(p *corev1.Pod) { p.Namespace = "kube-system" }),
+			"it is a system pod without a PodDisruptionBudget",
+		},
+		"budget allows no eviction": {
+			owned("ReplicaSet", func(p *corev1.Pod) { p.Labels["app"] = "spent" }),
+			"a PodDisruptionBudget allows no eviction",
+		},
+		"budget allows one eviction": {owned("ReplicaSet", func(p *corev1.Pod) { p.Labels["app"] = "left" }),
+			""},
+		"budget in another namespace": {
+			owned("ReplicaSet", func(p *corev1.Pod) { p.Namespace, p.Labels["app"] = "other", "spent" }), "",
+		},
 		"finished pod": {owned("ReplicaSet", func(p *corev1.Pod) {
 			p.Status.Phase, p.Spec.RestartPolicy = corev1.PodSucceeded, corev1.RestartPolicyNever
 		}), ""},
@@ -54,7 +82,9 @@ func TestBlocksDrain(t *testing.T) {
 	d := fit.NewDrainRules()
 	budget := func(name string, allowed int32) *policyv1.PodDisruptionBudget {
 		return &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name},
-			Spec:   policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": name}}},
+			Spec: policyv1.PodDisruptionBudgetSpec{
+				Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": name}},
+			},
 			Status: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: allowed}}
 	}
 	d.SetBudget(budget("spent", 0))
@@ -82,27 +112,45 @@ func TestEvictionGuard(t *testing.T) {
 		second bool // another budget selects the pod, and allows the eviction
 		want   fit.EvictionGuard
 	}{
-		"budget allows no eviction":         {pod: running(true), want: fit.EvictionGuard{Blocked: "PodDisruptionBudget b allows no eviction"}},
-		"budget allows one eviction":        {pod: running(true), budget: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: 1}, want: fit.EvictionGuard{Budget: "b", Allowed: 1}},
-		"pending pod":                       {pod: corev1.PodStatus{Phase: corev1.PodPending}},
-		"unready pod, enough healthy pods":  {pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 2, DesiredHealthy: 2}},
-		"unready pod, too few healthy pods": {pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 1, DesiredHealthy: 2}, want: fit.EvictionGuard{Blocked: "PodDisruptionBudget b allows no eviction"}},
-		"unready pod, policy AlwaysAllow":   {pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 1, DesiredHealthy: 2}, policy: &always},
-		"two budgets": {pod: running(true), budget: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: 1}, second: true,
-			want: fit.EvictionGuard{Blocked: "more than one PodDisruptionBudget selects it"}},
+		"budget allows no eviction": {
+			pod: running(true), want: fit.EvictionGuard{Blocked: "PodDisruptionBudget b allows no eviction"},
+		},
+		"budget allows one eviction": {
+			pod: running(true), budget: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: 1},
+			want: fit.EvictionGuard{Budget: "b", Allowed: 1},
+		},
+		"pending pod": {pod: corev1.PodStatus{Phase: corev1.PodPending}},
+		"unready pod, enough healthy pods": {
+			pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 2, DesiredHealthy: 2},
+		},
+		"unready pod, too few healthy pods": {
+			pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 1, DesiredHealthy: 2},
+			want: fit.EvictionGuard{Blocked: "PodDisruptionBudget b allows no eviction"},
+		},
+		"unready pod, policy AlwaysAllow": {
+			pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 1, DesiredHealthy: 2},
+			policy: &always,
+		},
+		"two budgets": {
+			pod: running(true), budget: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: 1}, second: true,
+			want: fit.EvictionGuard{Blocked: "more than one PodDisruptionBudget selects it"},
+		},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			d := fit.NewDrainRules()
 			b := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "b"},
-				Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}, UnhealthyPodEvictionPolicy: c.policy}, Status: c.budget}
+				Spec: policyv1.PodDisruptionBudgetSpec{
+					Selector: &metav1.LabelSelector{}, UnhealthyPodEvictionPolicy: c.policy,
+				}, Status: c.budget}
 			d.SetBudget(b)
 			if c.second {
 				b = b.DeepCopy()
 				b.Name = "a"
 				d.SetBudget(b)
 			}
-			if got := d.EvictionGuard(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml"}, Status: c.pod}); got != c.want {
+			got := d.EvictionGuard(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml"}, Status: c.pod})
+			if got != c.want {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 		})
@@ -114,5 +162,7 @@ func running(ready bool) corev1.PodStatus {
 	if ready {
 		status = corev1.ConditionTrue
 	}
-	return corev1.PodStatus{Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: status}}}
+	return corev1.PodStatus{
+		Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: status}},
+	}
 }

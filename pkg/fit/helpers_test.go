@@ -39,7 +39,9 @@ func fits(tb testing.TB, c *Checker, pod *snapshot.Pod, node *snapshot.Node, cha
 }
 
 // fitsAt returns why a pod does not fit a node now, or soon.
-func fitsAt(tb testing.TB, c *Checker, pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange, soon bool) string {
+func fitsAt(
+	tb testing.TB, c *Checker, pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange, soon bool,
+) string {
 	tb.Helper()
 	reason, err := c.Fits(pod, node, changes, soon)
 	if err != nil {
@@ -62,7 +64,9 @@ func newPod(name string, options ...podOption) *snapshot.Pod {
 	for _, o := range options {
 		o(object)
 	}
-	p := &snapshot.Pod{UID: string(object.UID), Namespace: object.Namespace, Name: name, Request: Requests(object), Object: object}
+	p := &snapshot.Pod{
+		UID: string(object.UID), Namespace: object.Namespace, Name: name, Request: Requests(object), Object: object,
+	}
 	p.Class, p.NeedsPerNodeCheck = PodClass(object)
 	return p
 }
@@ -99,23 +103,31 @@ func withNodeAffinity(terms ...corev1.NodeSelectorTerm) podOption {
 }
 
 func term(key string, op corev1.NodeSelectorOperator, values ...string) corev1.NodeSelectorTerm {
-	return corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: key, Operator: op, Values: values}}}
+	return corev1.NodeSelectorTerm{
+		MatchExpressions: []corev1.NodeSelectorRequirement{{Key: key, Operator: op, Values: values}},
+	}
 }
 
 func withAntiAffinity(key, value, topology string) podOption {
 	return func(p *corev1.Pod) {
-		affinity(p).PodAntiAffinity = &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{podTerm(key, value, topology)}}
+		affinity(p).PodAntiAffinity = &corev1.PodAntiAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{podTerm(key, value, topology)},
+		}
 	}
 }
 
 func withAffinity(key, value, topology string) podOption {
 	return func(p *corev1.Pod) {
-		affinity(p).PodAffinity = &corev1.PodAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{podTerm(key, value, topology)}}
+		affinity(p).PodAffinity = &corev1.PodAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{podTerm(key, value, topology)},
+		}
 	}
 }
 
 func podTerm(key, value, topology string) corev1.PodAffinityTerm {
-	return corev1.PodAffinityTerm{LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{key: value}}, TopologyKey: topology}
+	return corev1.PodAffinityTerm{
+		LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{key: value}}, TopologyKey: topology,
+	}
 }
 
 func withSpread(key, value, topology string, when corev1.UnsatisfiableConstraintAction) podOption {
@@ -129,18 +141,24 @@ func withSpread(key, value, topology string, when corev1.UnsatisfiableConstraint
 
 func withHostPort(port int32) podOption {
 	return func(p *corev1.Pod) {
-		p.Spec.Containers[0].Ports = append(p.Spec.Containers[0].Ports, corev1.ContainerPort{HostPort: port, ContainerPort: port, Protocol: corev1.ProtocolTCP})
+		p.Spec.Containers[0].Ports = append(p.Spec.Containers[0].Ports, corev1.ContainerPort{
+			HostPort: port, ContainerPort: port, Protocol: corev1.ProtocolTCP,
+		})
 	}
 }
 
 func withVolume(v corev1.VolumeSource) podOption {
 	return func(p *corev1.Pod) {
-		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: fmt.Sprint("v", len(p.Spec.Volumes)), VolumeSource: v})
+		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{
+			Name: fmt.Sprint("v", len(p.Spec.Volumes)), VolumeSource: v,
+		})
 	}
 }
 
 func withClaim(name string) podOption {
-	return withVolume(corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name}})
+	return withVolume(corev1.VolumeSource{
+		PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name},
+	})
 }
 
 func affinity(p *corev1.Pod) *corev1.Affinity {
@@ -175,7 +193,9 @@ func newNode(name string, options ...nodeOption) *snapshot.Node {
 }
 
 func asNode(object *corev1.Node) *snapshot.Node {
-	n := &snapshot.Node{Name: object.Name, Class: NodeClass(object), Zone: object.Labels[corev1.LabelTopologyZone], Object: object}
+	n := &snapshot.Node{
+		Name: object.Name, Class: NodeClass(object), Zone: object.Labels[corev1.LabelTopologyZone], Object: object,
+	}
 	n.Allocatable, n.MaxPods = Allocatable(object)
 	return n
 }

@@ -9,9 +9,9 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 )
 
-// TestInformers lists the kinds that kube-scheduler's plugins watch. An informer of a kind that a cluster does not serve
-// never syncs, and the manager waits for it before its first decision. All of these are served since Kubernetes 1.24;
-// resource.k8s.io/v1, which is served since 1.34, must not come in with a new release of kube-scheduler.
+// TestInformers lists the kinds that kube-scheduler's plugins watch. An informer of a kind that a cluster does not
+// serve never syncs, and the manager waits for it before its first decision. All of these are served since Kubernetes
+// 1.24; resource.k8s.io/v1, which is served since 1.34, must not come in with a new release of kube-scheduler.
 func TestInformers(t *testing.T) {
 	client := fake.NewClientset()
 	factory := informers.NewSharedInformerFactory(client, 0)

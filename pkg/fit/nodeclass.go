@@ -22,8 +22,8 @@ var perNodeLabels = []string{
 func isPerNodeLabel(label string) bool { return slices.Contains(perNodeLabels, label) }
 
 // NodeClass returns a hash that is equal for nodes that no Filter plugin can tell apart while they are empty. It covers
-// labels, taints, spec.unschedulable, allocatable resources, devices in ResourceSlices and declared features. No plugin reads annotations,
-// conditions, addresses or images, and taints with the effect PreferNoSchedule exclude no pod.
+// labels, taints, spec.unschedulable, allocatable resources, devices in ResourceSlices and declared features. No plugin
+// reads annotations, conditions, addresses or images, and taints with the effect PreferNoSchedule exclude no pod.
 //
 // Memory is the exception: instances of one type differ by some kilobytes, and would each have a class of their own.
 func NodeClass(node *corev1.Node, slices ...*resourcev1.ResourceSlice) string {

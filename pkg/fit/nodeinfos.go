@@ -145,7 +145,9 @@ func (n *nodeInfos) HavePodsWithRequiredAntiAffinityList() ([]fwk.NodeInfo, erro
 
 // HavePodsWithRequiredNonHostScopedAntiAffinityList implements fwk.NodeInfoLister.
 func (n *nodeInfos) HavePodsWithRequiredNonHostScopedAntiAffinityList() ([]fwk.NodeInfo, error) {
-	return n.where(func(info *framework.NodeInfo) bool { return len(info.PodsWithRequiredNonHostScopedAntiAffinity) > 0 }), nil
+	return n.where(func(info *framework.NodeInfo) bool {
+		return len(info.PodsWithRequiredNonHostScopedAntiAffinity) > 0
+	}), nil
 }
 
 func (n *nodeInfos) where(include func(*framework.NodeInfo) bool) []fwk.NodeInfo {

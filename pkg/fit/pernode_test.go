@@ -43,33 +43,50 @@ func TestPerNodeChecks(t *testing.T) {
 	}{
 		"anti-affinity": {
 			make: func() question {
-				return question{pod: newPod("p", web, apart), nodes: []*snapshot.Node{with(newNode("a"), newPod("w", web)), newNode("b")}}
+				return question{
+					pod:   newPod("p", web, apart),
+					nodes: []*snapshot.Node{with(newNode("a"), newPod("w", web)), newNode("b")},
+				}
 			},
 			want: []string{antiAffinity, ""},
 		},
 		"anti-affinity to a planned pod": {
 			make: func() question {
 				a, b := newNode("a"), newNode("b")
-				return question{pod: newPod("p", web, apart), nodes: []*snapshot.Node{a, b}, changes: []snapshot.PlannedChange{{Pod: newPod("q", web, apart), Node: b}}}
+				return question{
+					pod: newPod("p", web, apart), nodes: []*snapshot.Node{a, b},
+					changes: []snapshot.PlannedChange{{Pod: newPod("q", web, apart), Node: b}},
+				}
 			},
 			want: []string{"", antiAffinity},
 		},
 		"anti-affinity in a zone": {
 			make: func() question {
-				return question{pod: newPod("p", withAntiAffinity("app", "web", zone)), nodes: []*snapshot.Node{with(newNode("a"), newPod("w", web)), newNode("b"), newNode("c", withZone("b"))}}
+				return question{
+					pod: newPod("p", withAntiAffinity("app", "web", zone)), nodes: []*snapshot.Node{
+						with(newNode("a"), newPod("w", web)), newNode("b"), newNode("c", withZone("b")),
+					},
+				}
 			},
 			want: []string{antiAffinity, antiAffinity, ""},
 		},
 		"affinity in a zone": {
 			make: func() question {
-				return question{pod: newPod("p", withAffinity("app", "web", zone)), nodes: []*snapshot.Node{with(newNode("a"), newPod("w", web)), newNode("b"), newNode("c", withZone("b"))}}
+				return question{
+					pod: newPod("p", withAffinity("app", "web", zone)), nodes: []*snapshot.Node{
+						with(newNode("a"), newPod("w", web)), newNode("b"), newNode("c", withZone("b")),
+					},
+				}
 			},
 			want: []string{"", "", noAffinity},
 		},
 		"affinity to a planned pod": {
 			make: func() question {
 				a, b := newNode("a"), newNode("b", withZone("b"))
-				return question{pod: newPod("p", withAffinity("app", "web", zone)), nodes: []*snapshot.Node{a, b}, changes: []snapshot.PlannedChange{{Pod: newPod("w", web), Node: b}}}
+				return question{
+					pod: newPod("p", withAffinity("app", "web", zone)), nodes: []*snapshot.Node{a, b},
+					changes: []snapshot.PlannedChange{{Pod: newPod("w", web), Node: b}},
+				}
 			},
 			want: []string{noAffinity, ""},
 		},
@@ -86,8 +103,12 @@ func TestPerNodeChecks(t *testing.T) {
 			make: func() question {
 				a, b := with(newNode("a"), newPod("w", web)), newNode("b", withZone("b"))
 				return question{
-					pod: newPod("p", web, withSpread("app", "web", zone, corev1.DoNotSchedule)), nodes: []*snapshot.Node{a, b},
-					changes: []snapshot.PlannedChange{{Pod: newPod("x", web), Node: b}, {Pod: newPod("y", web), Node: b}},
+					pod:   newPod("p", web, withSpread("app", "web", zone, corev1.DoNotSchedule)),
+					nodes: []*snapshot.Node{a, b},
+					changes: []snapshot.PlannedChange{
+						{Pod: newPod("x", web), Node: b},
+						{Pod: newPod("y", web), Node: b},
+					},
 				}
 			},
 			want: []string{"", spreadExceeded},
@@ -103,21 +124,30 @@ func TestPerNodeChecks(t *testing.T) {
 		},
 		"host port": {
 			make: func() question {
-				return question{pod: newPod("p", withHostPort(9000), withHostPort(8080)), nodes: []*snapshot.Node{with(newNode("a"), newPod("w", withHostPort(8080))), newNode("b")}}
+				return question{
+					pod:   newPod("p", withHostPort(9000), withHostPort(8080)),
+					nodes: []*snapshot.Node{with(newNode("a"), newPod("w", withHostPort(8080))), newNode("b")},
+				}
 			},
 			want: []string{"host port 8080 is in use", ""},
 		},
 		"host port of a planned pod": {
 			make: func() question {
 				a := newNode("a")
-				return question{pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{a}, changes: []snapshot.PlannedChange{{Pod: newPod("q", withHostPort(8080)), Node: a}}}
+				return question{
+					pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{a},
+					changes: []snapshot.PlannedChange{{Pod: newPod("q", withHostPort(8080)), Node: a}},
+				}
 			},
 			want: []string{"host port 8080 is in use"},
 		},
 		"host port of an evicted pod": {
 			make: func() question {
 				w := newPod("w", withHostPort(8080))
-				return question{pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(newNode("a"), w)}, changes: []snapshot.PlannedChange{{Pod: w}}}
+				return question{
+					pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(newNode("a"), w)},
+					changes: []snapshot.PlannedChange{{Pod: w}},
+				}
 			},
 			want: []string{"host port 8080 is in use"},
 			soon: []string{""},
@@ -125,21 +155,30 @@ func TestPerNodeChecks(t *testing.T) {
 		"host port of a pod that is not evicted after all": {
 			make: func() question {
 				a, w := newNode("a"), newPod("w", withHostPort(8080))
-				return question{pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(a, w)}, changes: []snapshot.PlannedChange{{Pod: w}, {Pod: w, Node: a}}}
+				return question{
+					pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(a, w)},
+					changes: []snapshot.PlannedChange{{Pod: w}, {Pod: w, Node: a}},
+				}
 			},
 			want: []string{"host port 8080 is in use"},
 		},
 		"host port of a moved pod": {
 			make: func() question {
 				a, b, w := newNode("a"), newNode("b"), newPod("w", withHostPort(8080))
-				return question{pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(a, w), b}, changes: []snapshot.PlannedChange{{Pod: w}, {Pod: w, Node: b}}}
+				return question{
+					pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(a, w), b},
+					changes: []snapshot.PlannedChange{{Pod: w}, {Pod: w, Node: b}},
+				}
 			},
 			want: []string{"host port 8080 is in use", "host port 8080 is in use"},
 			soon: []string{"", "host port 8080 is in use"},
 		},
 		"host port of a terminating pod": {
 			make: func() question {
-				return question{pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(newNode("a"), terminating(newPod("w", withHostPort(8080))))}}
+				return question{
+					pod:   newPod("p", withHostPort(8080)),
+					nodes: []*snapshot.Node{with(newNode("a"), terminating(newPod("w", withHostPort(8080))))},
+				}
 			},
 			want: []string{"host port 8080 is in use"},
 			soon: []string{""},
@@ -147,7 +186,10 @@ func TestPerNodeChecks(t *testing.T) {
 		"a place in which another pod will run": {
 			make: func() question {
 				a := with(newNode("a"), terminating(newPod("w", withHostPort(8080))))
-				return question{pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{a}, changes: []snapshot.PlannedChange{{Pod: newPod("q", withHostPort(8080)), Node: a}}}
+				return question{
+					pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{a},
+					changes: []snapshot.PlannedChange{{Pod: newPod("q", withHostPort(8080)), Node: a}},
+				}
 			},
 			want: []string{"host port 8080 is in use"},
 		},
@@ -160,9 +202,12 @@ func TestPerNodeChecks(t *testing.T) {
 		},
 		"resources": {
 			make: func() question {
-				return question{pod: newPod("p", withHostPort(80), withRequests("cpu", "4", "nvidia.com/gpu", "1")), nodes: []*snapshot.Node{
-					with(newNode("a"), newPod("w", withRequests("cpu", "6", "nvidia.com/gpu", "1"))), newNode("b"),
-				}}
+				return question{
+					pod: newPod("p", withHostPort(80), withRequests("cpu", "4", "nvidia.com/gpu", "1")),
+					nodes: []*snapshot.Node{
+						with(newNode("a"), newPod("w", withRequests("cpu", "6", "nvidia.com/gpu", "1"))), newNode("b"),
+					},
+				}
 			},
 			want: []string{"not enough cpu and not enough gpu", ""},
 		},
@@ -178,50 +223,79 @@ func TestPerNodeChecks(t *testing.T) {
 		"network adapters of a terminating pod": {
 			make: func() question {
 				efa := withRequests("vpc.amazonaws.com/efa", "1")
-				return question{pod: newPod("p", efa), nodes: []*snapshot.Node{with(newNode("a", withAllocatable("vpc.amazonaws.com/efa", "1")), terminating(newPod("w", efa)))}}
+				return question{
+					pod: newPod("p", efa), nodes: []*snapshot.Node{
+						with(newNode("a", withAllocatable("vpc.amazonaws.com/efa", "1")),
+							terminating(newPod("w", efa))),
+					},
+				}
 			},
 			want: []string{"not enough vpc.amazonaws.com/efa"},
 			soon: []string{""},
 		},
 		"anti-affinity of another pod": {
 			make: func() question {
-				return question{pod: newPod("p", withLabel("noisy", "yes")), nodes: []*snapshot.Node{with(newNode("a"), newPod("quiet", withAntiAffinity("noisy", "yes", hostname))), newNode("b")}}
+				return question{
+					pod: newPod("p", withLabel("noisy", "yes")), nodes: []*snapshot.Node{
+						with(newNode("a"), newPod("quiet", withAntiAffinity("noisy", "yes", hostname))), newNode("b"),
+					},
+				}
 			},
 			want: []string{excluded, ""},
 		},
 		"anti-affinity of a planned pod": {
 			make: func() question {
 				a, b := newNode("a"), newNode("b")
-				return question{pod: newPod("p", withLabel("noisy", "yes")), nodes: []*snapshot.Node{a, b}, changes: []snapshot.PlannedChange{{Pod: newPod("quiet", withAntiAffinity("noisy", "yes", hostname)), Node: b}}}
+				return question{
+					pod: newPod("p", withLabel("noisy", "yes")), nodes: []*snapshot.Node{a, b},
+					changes: []snapshot.PlannedChange{
+						{Pod: newPod("quiet", withAntiAffinity("noisy", "yes", hostname)), Node: b},
+					},
+				}
 			},
 			want: []string{"", excluded},
 		},
 		"anti-affinity of an evicted pod": {
 			make: func() question {
 				q := newPod("quiet", withAntiAffinity("noisy", "yes", hostname))
-				return question{pod: newPod("p", withLabel("noisy", "yes")), nodes: []*snapshot.Node{with(newNode("a"), q)}, changes: []snapshot.PlannedChange{{Pod: q}}}
+				return question{
+					pod: newPod("p", withLabel("noisy", "yes")), nodes: []*snapshot.Node{with(newNode("a"), q)},
+					changes: []snapshot.PlannedChange{{Pod: q}},
+				}
 			},
 			want: []string{excluded},
 			soon: []string{""},
 		},
 		"anti-affinity in another namespace": {
 			make: func() question {
-				return question{pod: newPod("p", withLabel("noisy", "yes"), withNamespace("other")), nodes: []*snapshot.Node{with(newNode("a"), newPod("quiet", withAntiAffinity("noisy", "yes", hostname)))}}
+				return question{
+					pod: newPod("p", withLabel("noisy", "yes"), withNamespace("other")), nodes: []*snapshot.Node{
+						with(newNode("a"), newPod("quiet", withAntiAffinity("noisy", "yes", hostname))),
+					},
+				}
 			},
 			want: []string{""},
 		},
 		"anti-affinity in all namespaces": {
 			make: func() question {
 				q := newPod("quiet", withAntiAffinity("noisy", "yes", hostname), func(p *corev1.Pod) {
-					p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].NamespaceSelector = &metav1.LabelSelector{}
+					terms := p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+					terms[0].NamespaceSelector = &metav1.LabelSelector{}
 				})
-				return question{pod: newPod("p", withLabel("noisy", "yes"), withNamespace("other")), nodes: []*snapshot.Node{with(newNode("a"), q)}}
+				return question{
+					pod:   newPod("p", withLabel("noisy", "yes"), withNamespace("other")),
+					nodes: []*snapshot.Node{with(newNode("a"), q)},
+				}
 			},
 			want: []string{excluded},
 		},
 		"anti-affinity of a DaemonSet on a new node": {
 			make: func() question {
-				return question{pod: newPod("p", withLabel("noisy", "yes")), check: []*snapshot.Node{with(newNode("new"), newPod("quiet", withAntiAffinity("noisy", "yes", hostname)))}}
+				return question{
+					pod: newPod("p", withLabel("noisy", "yes")), check: []*snapshot.Node{
+						with(newNode("new"), newPod("quiet", withAntiAffinity("noisy", "yes", hostname))),
+					},
+				}
 			},
 			want: []string{excluded},
 		},
@@ -230,7 +304,9 @@ func TestPerNodeChecks(t *testing.T) {
 				return question{
 					pod:   newPod("p", web, apart),
 					nodes: []*snapshot.Node{with(newNode("a"), newPod("w", web))},
-					check: []*snapshot.Node{newNode("new-1"), newNode("new-2", withTaint("t", "", corev1.TaintEffectNoSchedule))},
+					check: []*snapshot.Node{
+						newNode("new-1"), newNode("new-2", withTaint("t", "", corev1.TaintEffectNoSchedule)),
+					},
 				}
 			},
 			want: []string{"", "taint t:NoSchedule is not tolerated"},
@@ -260,30 +336,48 @@ func TestPerNodeChecks(t *testing.T) {
 				a, template := newNode("a"), newPod("", withRequests("cpu", "3"), withHostPort(80))
 				template.Object.Spec.Containers[0].Ports = nil
 				q, r := *template, *template
-				return question{pod: newPod("p", withHostPort(80), withRequests("cpu", "3")), nodes: []*snapshot.Node{a}, changes: []snapshot.PlannedChange{{Pod: &q, Node: a}, {Pod: &r, Node: a}}}
+				return question{
+					pod: newPod("p", withHostPort(80), withRequests("cpu", "3")), nodes: []*snapshot.Node{a},
+					changes: []snapshot.PlannedChange{{Pod: &q, Node: a}, {Pod: &r, Node: a}},
+				}
 			},
 			want: []string{"not enough cpu"},
 		},
 		"starting node": {
 			make: func() question {
-				starting := with(newNode("a", withTaint("node.kubernetes.io/not-ready", "", corev1.TaintEffectNoSchedule)), newPod("w", withHostPort(8080)))
+				starting := with(newNode("a", withTaint("node.kubernetes.io/not-ready",
+					"", corev1.TaintEffectNoSchedule)), newPod("w", withHostPort(8080)))
 				ready := *starting
 				ready.Object = starting.Object.DeepCopy()
 				ready.Object.Spec.Taints = nil
-				return question{pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{starting}, check: []*snapshot.Node{starting, &ready}}
+				return question{
+					pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{starting},
+					check: []*snapshot.Node{starting, &ready},
+				}
 			},
-			want: []string{"taint node.kubernetes.io/not-ready:NoSchedule is not tolerated", "host port 8080 is in use"},
+			want: []string{
+				"taint node.kubernetes.io/not-ready:NoSchedule is not tolerated", "host port 8080 is in use",
+			},
 		},
 		"hostname": {
 			make: func() question {
-				return question{pod: newPod("p", withNodeSelector(hostname, "b")), nodes: []*snapshot.Node{newNode("a"), newNode("b")}}
+				return question{
+					pod:   newPod("p", withNodeSelector(hostname, "b")),
+					nodes: []*snapshot.Node{newNode("a"), newNode("b")},
+				}
 			},
 			want: []string{"node selector kubernetes.io/hostname does not match", ""},
 		},
 		"node name": {
 			make: func() question {
-				named := corev1.NodeSelectorTerm{MatchFields: []corev1.NodeSelectorRequirement{{Key: "metadata.name", Operator: corev1.NodeSelectorOpIn, Values: []string{"b"}}}}
-				return question{pod: newPod("p", withNodeAffinity(named)), nodes: []*snapshot.Node{newNode("a"), newNode("b")}}
+				named := corev1.NodeSelectorTerm{
+					MatchFields: []corev1.NodeSelectorRequirement{
+						{Key: "metadata.name", Operator: corev1.NodeSelectorOpIn, Values: []string{"b"}},
+					},
+				}
+				return question{
+					pod: newPod("p", withNodeAffinity(named)), nodes: []*snapshot.Node{newNode("a"), newNode("b")},
+				}
 			},
 			want: []string{"only certain nodes are possible", ""},
 		},
@@ -316,11 +410,15 @@ func TestPerNodeChecks(t *testing.T) {
 	}
 }
 
-func checkAll(t *testing.T, c *Checker, pod *snapshot.Pod, nodes []*snapshot.Node, changes []snapshot.PlannedChange) []string {
+func checkAll(
+	t *testing.T, c *Checker, pod *snapshot.Pod, nodes []*snapshot.Node, changes []snapshot.PlannedChange,
+) []string {
 	return checkAllAt(t, c, pod, nodes, changes, false)
 }
 
-func checkAllAt(t *testing.T, c *Checker, pod *snapshot.Pod, nodes []*snapshot.Node, changes []snapshot.PlannedChange, soon bool) []string {
+func checkAllAt(
+	t *testing.T, c *Checker, pod *snapshot.Pod, nodes []*snapshot.Node, changes []snapshot.PlannedChange, soon bool,
+) []string {
 	out := make([]string, 0, len(nodes))
 	for _, n := range nodes {
 		out = append(out, fitsAt(t, c, pod, n, changes, soon))
@@ -354,7 +452,10 @@ func TestClusterIsUpdated(t *testing.T) {
 	ask("the node is deleted, and a new one has its name", snapshotOf(b), "a", "")
 	ask("the other pod is deleted", free, "a", "")
 
-	b2 := asNode(Template("b", NodeTemplate{Allocatable: b.Allocatable, MaxPods: 20, Taints: []corev1.Taint{{Key: "t", Effect: corev1.TaintEffectNoSchedule}}}))
+	b2 := asNode(Template("b", NodeTemplate{
+		Allocatable: b.Allocatable, MaxPods: 20,
+		Taints: []corev1.Taint{{Key: "t", Effect: corev1.TaintEffectNoSchedule}},
+	}))
 	ask("the node changed", snapshotOf(a, b2), "b", "taint t:NoSchedule is not tolerated")
 	ask("node without an object", snapshotOf(a, &snapshot.Node{Name: "b"}), "a", "")
 }
@@ -379,7 +480,9 @@ func TestAntiAffinityIndex(t *testing.T) {
 func TestVolumes(t *testing.T) {
 	immediate, wait := storagev1.VolumeBindingImmediate, storagev1.VolumeBindingWaitForFirstConsumer
 	class := func(name string, mode *storagev1.VolumeBindingMode, provisioner string) *storagev1.StorageClass {
-		return &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: name}, VolumeBindingMode: mode, Provisioner: provisioner}
+		return &storagev1.StorageClass{
+			ObjectMeta: metav1.ObjectMeta{Name: name}, VolumeBindingMode: mode, Provisioner: provisioner,
+		}
 	}
 	pvc := func(name, class, volume string) *corev1.PersistentVolumeClaim {
 		c := &corev1.PersistentVolumeClaim{
@@ -395,8 +498,12 @@ func TestVolumes(t *testing.T) {
 	inA := &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{Name: "vol-a"},
 		Spec: corev1.PersistentVolumeSpec{
-			ClaimRef:     &corev1.ObjectReference{Namespace: "ns", Name: "in-a"},
-			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term(zone, corev1.NodeSelectorOpIn, "a")}}},
+			ClaimRef: &corev1.ObjectReference{Namespace: "ns", Name: "in-a"},
+			NodeAffinity: &corev1.VolumeNodeAffinity{
+				Required: &corev1.NodeSelector{
+					NodeSelectorTerms: []corev1.NodeSelectorTerm{term(zone, corev1.NodeSelectorOpIn, "a")},
+				},
+			},
 		},
 	}
 	c := newChecker(t,
@@ -409,14 +516,22 @@ func TestVolumes(t *testing.T) {
 		claim string
 		want  []string // on a and b
 	}{
-		"claim bound in a zone":           {claim: "in-a", want: []string{"", "a volume cannot be used there"}},
-		"unbound claim":                   {claim: "unbound", want: []string{"a volume claim is not bound yet", "a volume claim is not bound yet"}},
+		"claim bound in a zone": {claim: "in-a", want: []string{"", "a volume cannot be used there"}},
+		"unbound claim": {
+			claim: "unbound", want: []string{"a volume claim is not bound yet", "a volume claim is not bound yet"},
+		},
 		"claim with WaitForFirstConsumer": {claim: "wait", want: []string{"", ""}},
-		"missing claim":                   {claim: "none", want: []string{`persistentvolumeclaim "none" not found`, `persistentvolumeclaim "none" not found`}},
+		"missing claim": {
+			claim: "none", want: []string{
+				`persistentvolumeclaim "none" not found`, `persistentvolumeclaim "none" not found`,
+			},
+		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			for kind, nodes := range map[string][]*snapshot.Node{"existing": {a, b}, "purchased": {newNode("new-a"), newNode("new-b", withZone("b"))}} {
+			for kind, nodes := range map[string][]*snapshot.Node{
+				"existing": {a, b}, "purchased": {newNode("new-a"), newNode("new-b", withZone("b"))},
+			} {
 				got := checkAll(t, c, newPod("p-"+tc.claim, withClaim(tc.claim)), nodes, nil)
 				if strings.Join(got, "\n") != strings.Join(tc.want, "\n") {
 					t.Errorf("%s nodes\ngot:  %q\nwant: %q", kind, got, tc.want)
@@ -440,7 +555,8 @@ func TestErrors(t *testing.T) {
 		}
 	}
 	// An invalid change does not affect later checks.
-	if _, err := c.Fits(p, n, []snapshot.PlannedChange{{Pod: &snapshot.Pod{Name: "q"}, Node: n}}, false); err == nil || err.Error() != "apply a planned change: the pod's object is unknown" {
+	_, err := c.Fits(p, n, []snapshot.PlannedChange{{Pod: &snapshot.Pod{Name: "q"}, Node: n}}, false)
+	if err == nil || err.Error() != "apply a planned change: the pod's object is unknown" {
 		t.Errorf("got error %v", err)
 	}
 	if got := fits(t, c, p, n, nil); got != "" {
@@ -450,7 +566,9 @@ func TestErrors(t *testing.T) {
 	bad := newPod("bad", func(p *corev1.Pod) {
 		p.Spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{{
 			MaxSkew: 1, TopologyKey: zone, WhenUnsatisfiable: corev1.DoNotSchedule,
-			LabelSelector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "a", Operator: "Nonsense"}}},
+			LabelSelector: &metav1.LabelSelector{
+				MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "a", Operator: "Nonsense"}},
+			},
 		}}
 	})
 	if _, err := c.Fits(bad, n, nil, false); err == nil {

@@ -10,20 +10,23 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// plannedVolumes are the existing volumes for the claims of pods that a decision has placed. Its other pods do not get them.
+// plannedVolumes are the existing volumes for the claims of pods that a decision has placed. Its other pods do not get
+// them.
 type plannedVolumes struct {
 	binder  volumebinding.SchedulerVolumeBinder // of the plugin that filters
 	applied []snapshot.PlannedChange
 	taken   []*volumebinding.PodVolumes
 }
 
-// update applies the changes that the decision has planned since the last update. It returns whether other volumes are taken now.
+// update applies the changes that the decision has planned since the last update. It returns whether other volumes are
+// taken now.
 func (v *plannedVolumes) update(changes []snapshot.PlannedChange) (changed bool) {
 	if !startsWith(changes, v.applied) {
 		changed = v.release()
 	}
 	for _, change := range changes[len(v.applied):] {
-		if change.Node != nil && change.Pod.Object != nil && change.Node.Object != nil && v.take(change.Pod.Object, change.Node.Object) {
+		if change.Node != nil && change.Pod.Object != nil &&
+			change.Node.Object != nil && v.take(change.Pod.Object, change.Node.Object) {
 			changed = true
 		}
 	}
@@ -41,8 +44,8 @@ func (v *plannedVolumes) release() bool {
 	return len(taken) > 0
 }
 
-// take chooses existing volumes for the claims of a pod on a node. It returns false if the pod gets none. Claims and volumes may change
-// while it does: VolumeBinder finds what is missed here.
+// take chooses existing volumes for the claims of a pod on a node. It returns false if the pod gets none. Claims and
+// volumes may change while it does: VolumeBinder finds what is missed here.
 func (v *plannedVolumes) take(pod *corev1.Pod, node *corev1.Node) bool {
 	if !usesClaims(pod) {
 		return false

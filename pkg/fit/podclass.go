@@ -12,9 +12,9 @@ import (
 )
 
 // PodClass returns a hash that is equal for pods of a namespace that no Filter plugin can tell apart. It covers
-// requests, node selector, required node affinity, tolerations, resource claims, shared GPUs and the features that the node must declare. Labels are
-// not part of it, because only the anti-affinity of other pods reads them, which Checker looks at separately. Preferred
-// affinity and spread with ScheduleAnyway exclude no node.
+// requests, node selector, required node affinity, tolerations, resource claims, shared GPUs and the features that the
+// node must declare. Labels are not part of it, because only the anti-affinity of other pods reads them, which Checker
+// looks at separately. Preferred affinity and spread with ScheduleAnyway exclude no node.
 //
 // Pods of different namespaces have different classes, because what is learned from pods, such as that kubelets reject
 // them, must not affect other tenants.
@@ -75,7 +75,8 @@ func isRequired(c corev1.TopologySpreadConstraint) bool {
 	return c.WhenUnsatisfiable != corev1.ScheduleAnyway
 }
 
-// hostPorts returns the host ports of all containers. kube-scheduler ignores those of init containers that are not sidecars; counting them here costs at most an unnecessary per-node check.
+// hostPorts returns the host ports of all containers. kube-scheduler ignores those of init containers that are not
+// sidecars; counting them here costs at most an unnecessary per-node check.
 func hostPorts(pod *corev1.Pod) []corev1.ContainerPort {
 	var ports []corev1.ContainerPort
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
@@ -90,7 +91,8 @@ func hostPorts(pod *corev1.Pod) []corev1.ContainerPort {
 	return ports
 }
 
-// affectsScheduling reports whether Filter plugins may read a volume. It is true for types that this version does not know.
+// affectsScheduling reports whether Filter plugins may read a volume. It is true for types that this version does not
+// know.
 func affectsScheduling(v corev1.Volume) bool {
 	ignored := v.EmptyDir != nil || v.HostPath != nil || v.Secret != nil || v.ConfigMap != nil ||
 		v.DownwardAPI != nil || v.Projected != nil || v.NFS != nil || v.GitRepo != nil || v.Image != nil
@@ -121,7 +123,11 @@ func selectsPerNodeLabel(pod *corev1.Pod) bool {
 	}
 	terms, _ := nodeAffinity(pod)
 	for _, t := range terms {
-		if len(t.MatchFields) > 0 || slices.ContainsFunc(t.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return isPerNodeLabel(r.Key) }) {
+		if len(t.MatchFields) > 0 || slices.ContainsFunc(t.MatchExpressions, func(
+			r corev1.NodeSelectorRequirement,
+		) bool {
+			return isPerNodeLabel(r.Key)
+		}) {
 			return true
 		}
 	}
@@ -140,7 +146,8 @@ func nodeAffinity(pod *corev1.Pod) (terms []corev1.NodeSelectorTerm, required bo
 func quotedTerms(terms []corev1.NodeSelectorTerm) []string {
 	lines := make([]string, 0, len(terms))
 	for _, t := range terms {
-		lines = append(lines, strings.Join(quotedRequirements(t.MatchExpressions), " and ")+" fields "+strings.Join(quotedRequirements(t.MatchFields), " and "))
+		lines = append(lines, strings.Join(quotedRequirements(t.MatchExpressions), " and ")+
+			" fields "+strings.Join(quotedRequirements(t.MatchFields), " and "))
 	}
 	return lines
 }
@@ -177,7 +184,9 @@ func addPerNodeInputs(d *digest, pod *corev1.Pod) {
 	}
 	d.set("spread", encoded(pod.Spec.TopologySpreadConstraints))
 	d.set("ports", encoded(hostPorts(pod)))
-	d.set("volumes", encoded(slices.DeleteFunc(slices.Clone(pod.Spec.Volumes), func(v corev1.Volume) bool { return !affectsScheduling(v) })))
+	d.set("volumes", encoded(slices.DeleteFunc(slices.Clone(pod.Spec.Volumes), func(v corev1.Volume) bool {
+		return !affectsScheduling(v)
+	})))
 	if slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Ephemeral != nil }) {
 		d.set("name", []string{quoted(pod.Name)}) // the claims of such volumes are named after the pod
 	}

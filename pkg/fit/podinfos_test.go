@@ -14,14 +14,18 @@ import (
 // What the PodInfo of a pod copies from another one of the same class must equal what kube-scheduler computes.
 func TestPodInfosEqualKubeScheduler(t *testing.T) {
 	resized := func(p *corev1.Pod) {
-		p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "c", AllocatedResources: resourceList("cpu", "3", "memory", "1Gi")}}
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{
+			{Name: "c", AllocatedResources: resourceList("cpu", "3", "memory", "1Gi")},
+		}
 	}
 	apart := []podOption{withLabel("app", "web"), withAntiAffinity("app", "web", hostname)}
 	infos := podInfos{}
 	for _, pod := range []*snapshot.Pod{
 		newPod("a"), newPod("b"), newPod("resized", resized),
-		newPod("disk", withRequests("cpu", "1", "ephemeral-storage", "1Gi")), newPod("same-disk", withRequests("cpu", "1", "ephemeral-storage", "1Gi")),
-		newPod("web-1", apart...), newPod("web-2", apart...), newPod("elsewhere", append(apart, withNamespace("other"))...),
+		newPod("disk", withRequests("cpu", "1", "ephemeral-storage", "1Gi")),
+		newPod("same-disk", withRequests("cpu", "1", "ephemeral-storage", "1Gi")),
+		newPod("web-1", apart...), newPod("web-2", apart...),
+		newPod("elsewhere", append(apart, withNamespace("other"))...),
 	} {
 		got, want := infos.get(pod), kubeSchedulerPodInfo(t, pod.Object)
 		if got.Pod != pod.Object {

@@ -27,7 +27,9 @@ const maxAmount = int64(1) << 50
 // new request.
 func Requests(pod *corev1.Pod) snapshot.Resources {
 	return amounts(podRequests(pod, resource.PodResourcesOptions{
-		UseStatusResources: true, InPlacePodLevelResourcesVerticalScalingEnabled: true}))
+		UseStatusResources: true,
+		InPlacePodLevelResourcesVerticalScalingEnabled: true,
+	}))
 }
 
 // Allocatable returns the resources that the node has for pods, and the maximum number of pods.

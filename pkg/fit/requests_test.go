@@ -21,14 +21,19 @@ func TestRequests(t *testing.T) {
 		"no requests": {spec: corev1.PodSpec{Containers: []corev1.Container{{}}}},
 		"sum of containers": {
 			spec: corev1.PodSpec{Containers: []corev1.Container{
-				{Resources: wants("cpu", "1500m", "memory", "1Gi", "nvidia.com/gpu", "2")}, {Resources: wants("cpu", "1")},
+				{Resources: wants("cpu", "1500m", "memory", "1Gi", "nvidia.com/gpu", "2")},
+				{Resources: wants("cpu", "1")},
 			}},
 			want: snapshot.Resources{MilliCPU: 2500, Memory: 1 << 30, MilliGPU: 2000},
 		},
 		"small init container": {
 			spec: corev1.PodSpec{
-				InitContainers: []corev1.Container{{Name: "wait-gcs-ready", Resources: wants("cpu", "200m", "memory", "256Mi")}},
-				Containers:     []corev1.Container{{Resources: wants("cpu", "4", "memory", "16Gi", "nvidia.com/gpu", "1")}},
+				InitContainers: []corev1.Container{
+					{Name: "wait-gcs-ready", Resources: wants("cpu", "200m", "memory", "256Mi")},
+				},
+				Containers: []corev1.Container{
+					{Resources: wants("cpu", "4", "memory", "16Gi", "nvidia.com/gpu", "1")},
+				},
 			},
 			want: snapshot.Resources{MilliCPU: 4000, Memory: 16 << 30, MilliGPU: 1000},
 		},
@@ -41,17 +46,25 @@ func TestRequests(t *testing.T) {
 		},
 		"sidecar": {
 			spec: corev1.PodSpec{
-				InitContainers: []corev1.Container{{RestartPolicy: &always, Resources: wants("cpu", "1")}, {Resources: wants("cpu", "2")}},
-				Containers:     []corev1.Container{{Resources: wants("cpu", "1")}},
+				InitContainers: []corev1.Container{
+					{RestartPolicy: &always, Resources: wants("cpu", "1")},
+					{Resources: wants("cpu", "2")},
+				},
+				Containers: []corev1.Container{{Resources: wants("cpu", "1")}},
 			},
 			want: snapshot.Resources{MilliCPU: 3000},
 		},
 		"overhead": {
-			spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: wants("cpu", "1")}}, Overhead: resourceList("cpu", "250m", "memory", "128Mi")},
+			spec: corev1.PodSpec{
+				Containers: []corev1.Container{{Resources: wants("cpu", "1")}},
+				Overhead:   resourceList("cpu", "250m", "memory", "128Mi"),
+			},
 			want: snapshot.Resources{MilliCPU: 1250, Memory: 128 << 20},
 		},
 		"other devices": {
-			spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: wants("amd.com/gpu", "1", "nvidia.com/mig-x", "1")}}},
+			spec: corev1.PodSpec{
+				Containers: []corev1.Container{{Resources: wants("amd.com/gpu", "1", "nvidia.com/mig-x", "1")}},
+			},
 		},
 		"MIG devices": {
 			spec: corev1.PodSpec{Containers: []corev1.Container{
@@ -68,12 +81,18 @@ func TestRequests(t *testing.T) {
 		"resize in progress": {
 			spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Resources: wants("cpu", "1")}}},
 			status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
-				Name: "c", Resources: &corev1.ResourceRequirements{Requests: resourceList("cpu", "3")}, AllocatedResources: resourceList("cpu", "3"),
+				Name: "c", Resources: &corev1.ResourceRequirements{Requests: resourceList("cpu", "3")},
+				AllocatedResources: resourceList("cpu", "3"),
 			}}},
 			want: snapshot.Resources{MilliCPU: 3000},
 		},
 		"large request does not overflow": {
-			spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: wants("cpu", "9E", "memory", "9E", "nvidia.com/gpu", "9E")}, {Resources: wants("cpu", "9E", "memory", "9E")}}},
+			spec: corev1.PodSpec{
+				Containers: []corev1.Container{
+					{Resources: wants("cpu", "9E", "memory", "9E", "nvidia.com/gpu", "9E")},
+					{Resources: wants("cpu", "9E", "memory", "9E")},
+				},
+			},
 			want: snapshot.Resources{MilliCPU: maxAmount, Memory: maxAmount, MilliGPU: maxAmount},
 		},
 		"negative request": {

@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// Informers returns the informers of the kinds that kube-scheduler's plugins read besides pods and nodes, which they get from
-// decisions.
+// Informers returns the informers of the kinds that kube-scheduler's plugins read besides pods and nodes, which they
+// get from decisions.
 func Informers(factory informers.SharedInformerFactory) []cache.SharedIndexInformer {
 	var list []cache.SharedIndexInformer
 	for _, kind := range pluginKinds {
@@ -65,7 +65,8 @@ var pluginKinds = []struct {
 	}},
 }
 
-// NewStatic returns a Checker for a cluster that does not change. Objects of kinds that plugins do not read are ignored.
+// NewStatic returns a Checker for a cluster that does not change. Objects of kinds that plugins do not read are
+// ignored.
 //
 //nolint:contextcheck // the plugins do not stop with a request
 func NewStatic(objects []runtime.Object) (*Checker, error) {

@@ -23,9 +23,9 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding"
 )
 
-// VolumeBinder gives volumes to the claims of pods that wait for their first consumer, with kube-scheduler's VolumeBinding plugin.
-// It remembers which volumes it has given away until the informers know. The plugins of a Checker do so only for the pods of its
-// decision.
+// VolumeBinder gives volumes to the claims of pods that wait for their first consumer, with kube-scheduler's
+// VolumeBinding plugin. It remembers which volumes it has given away until the informers know. The plugins of a Checker
+// do so only for the pods of its decision.
 type VolumeBinder struct {
 	// Timeout is how long kube-scheduler waits for the volumes of a pod.
 	Timeout time.Duration
@@ -34,14 +34,17 @@ type VolumeBinder struct {
 	informers informers.SharedInformerFactory
 }
 
-// NewVolumeBinder returns a VolumeBinder that writes claims and volumes with client. It must be called before the factory is started.
+// NewVolumeBinder returns a VolumeBinder that writes claims and volumes with client. It must be called before the
+// factory is started.
 func NewVolumeBinder(factory informers.SharedInformerFactory, client kubernetes.Interface) (*VolumeBinder, error) {
 	initMetrics()
 	profile, err := defaultProfile()
 	if err != nil {
 		return nil, err
 	}
-	k := slices.IndexFunc(profile.PluginConfig, func(c config.PluginConfig) bool { return c.Name == names.VolumeBinding })
+	k := slices.IndexFunc(profile.PluginConfig, func(c config.PluginConfig) bool {
+		return c.Name == names.VolumeBinding
+	})
 	if k < 0 {
 		return nil, errors.New("kube-scheduler's default configuration has none for the plugin VolumeBinding")
 	}
@@ -58,7 +61,11 @@ func NewVolumeBinder(factory informers.SharedInformerFactory, client kubernetes.
 	if !ok {
 		return nil, fmt.Errorf("the plugin VolumeBinding is a %T", plugin)
 	}
-	return &VolumeBinder{Timeout: time.Duration(arguments.BindTimeoutSeconds) * time.Second, plugin: binding, informers: factory}, nil
+	return &VolumeBinder{
+		Timeout:   time.Duration(arguments.BindTimeoutSeconds) * time.Second,
+		plugin:    binding,
+		informers: factory,
+	}, nil
 }
 
 // volumeBindingHandle is the part of a framework that the VolumeBinding plugin uses.
@@ -94,8 +101,8 @@ type volumeChoice struct {
 	state fwk.CycleState
 }
 
-// Reserve chooses an existing volume, or the node of a new one, for each claim of the pods that has none. Nothing is written yet. It
-// returns nil if no claim needs a volume.
+// Reserve chooses an existing volume, or the node of a new one, for each claim of the pods that has none. Nothing is
+// written yet. It returns nil if no claim needs a volume.
 func (b *VolumeBinder) Reserve(ctx context.Context, pods []PodOnNode) (*PodVolumes, error) {
 	v := &PodVolumes{binder: b}
 	chosen := map[types.UID]bool{}
@@ -111,8 +118,8 @@ func (b *VolumeBinder) Reserve(ctx context.Context, pods []PodOnNode) (*PodVolum
 	return v, nil
 }
 
-// reserve chooses volumes for the claims of a pod that are not in chosen, and adds them. The plugin would require that pods which share a
-// claim run on the node of the first one, until it has a volume; see Bind.
+// reserve chooses volumes for the claims of a pod that are not in chosen, and adds them. The plugin would require that
+// pods which share a claim run on the node of the first one, until it has a volume; see Bind.
 func (v *PodVolumes) reserve(ctx context.Context, p PodOnNode, chosen map[types.UID]bool) error {
 	object, err := v.binder.informers.Core().V1().Pods().Lister().Pods(p.Pod.Namespace).Get(p.Pod.Name)
 	switch {
@@ -131,7 +138,9 @@ func (v *PodVolumes) reserve(ctx context.Context, p PodOnNode, chosen map[types.
 	rest := pod
 	rest.Spec.Volumes = slices.DeleteFunc(slices.Clone(pod.Spec.Volumes), func(of corev1.Volume) bool {
 		name := claimName(&pod, &of)
-		return slices.ContainsFunc(unbound, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == name && chosen[c.UID] })
+		return slices.ContainsFunc(unbound, func(c *corev1.PersistentVolumeClaim) bool {
+			return c.Name == name && chosen[c.UID]
+		})
 	})
 	state, err := v.binder.filter(ctx, &rest)
 	if err != nil {
@@ -167,8 +176,9 @@ func (b *VolumeBinder) filter(ctx context.Context, pod *corev1.Pod) (fwk.CycleSt
 	return state, nil
 }
 
-// Bind writes what Reserve has chosen, and waits until all claims have their volumes. After an error, the claims that have none yet may
-// still get theirs: the annotation volume.kubernetes.io/selected-node stays until the provisioner succeeds or removes it.
+// Bind writes what Reserve has chosen, and waits until all claims have their volumes. After an error, the claims that
+// have none yet may still get theirs: the annotation volume.kubernetes.io/selected-node stays until the provisioner
+// succeeds or removes it.
 func (v *PodVolumes) Bind(ctx context.Context) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	for _, c := range v.choice {
@@ -230,7 +240,8 @@ func (b *VolumeBinder) unboundClaims(pod *corev1.Pod) (unbound []*corev1.Persist
 		if name == "" {
 			continue
 		}
-		claim, err := b.informers.Core().V1().PersistentVolumeClaims().Lister().PersistentVolumeClaims(pod.Namespace).Get(name)
+		claim, err := b.informers.Core().V1().PersistentVolumeClaims().Lister().PersistentVolumeClaims(pod.Namespace).
+			Get(name)
 		if err != nil {
 			return nil, err
 		}

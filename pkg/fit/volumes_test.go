@@ -34,8 +34,10 @@ func waitingClass(name, provisioner string) *storagev1.StorageClass {
 func newClaim(name, class string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name), ResourceVersion: "1"},
-		Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: &class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			Resources: corev1.VolumeResourceRequirements{Requests: resourceList("storage", "1Gi")}},
+		Spec: corev1.PersistentVolumeClaimSpec{
+			StorageClassName: &class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			Resources: corev1.VolumeResourceRequirements{Requests: resourceList("storage", "1Gi")},
+		},
 	}
 }
 
@@ -43,9 +45,15 @@ func newClaim(name, class string) *corev1.PersistentVolumeClaim {
 func newLocalVolume(name, class, node string) *corev1.PersistentVolume {
 	return &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{Name: name, ResourceVersion: "1"},
-		Spec: corev1.PersistentVolumeSpec{StorageClassName: class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			Capacity:     corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")},
-			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term(hostname, corev1.NodeSelectorOpIn, node)}}}},
+		Spec: corev1.PersistentVolumeSpec{
+			StorageClassName: class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			Capacity: corev1.ResourceList{corev1.ResourceStorage: apiresource.MustParse("1Gi")},
+			NodeAffinity: &corev1.VolumeNodeAffinity{
+				Required: &corev1.NodeSelector{
+					NodeSelectorTerms: []corev1.NodeSelectorTerm{term(hostname, corev1.NodeSelectorOpIn, node)},
+				},
+			},
+		},
 		Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeAvailable},
 	}
 }
@@ -63,7 +71,9 @@ func TestVolumesOfOneDecision(t *testing.T) {
 	a, b := newNode("a"), newNode("b")
 	c.Begin(snapshotOf(a, b))
 	const taken = "no volume is available for a claim"
-	first, second, third := newPod("first", withClaim("first")), newPod("second", withClaim("second")), newPod("third", withClaim("third"))
+	first := newPod("first", withClaim("first"))
+	second := newPod("second", withClaim("second"))
+	third := newPod("third", withClaim("third"))
 	if got := checkAll(t, c, second, []*snapshot.Node{a, b}, nil); !slices.Equal(got, []string{"", ""}) {
 		t.Errorf("before the first pod: got %q", got)
 	}
@@ -71,7 +81,8 @@ func TestVolumesOfOneDecision(t *testing.T) {
 	if got := checkAll(t, c, second, []*snapshot.Node{a, b}, changes); !slices.Equal(got, []string{taken, ""}) {
 		t.Errorf("after the first pod: got %q", got)
 	}
-	if got := checkAll(t, c, newPod("sharing", withClaim("first")), []*snapshot.Node{a, b}, changes); !slices.Equal(got, []string{"", taken}) {
+	got := checkAll(t, c, newPod("sharing", withClaim("first")), []*snapshot.Node{a, b}, changes)
+	if !slices.Equal(got, []string{"", taken}) {
 		t.Errorf("pod with the claim of the first one: got %q", got)
 	}
 	changes = append(changes, snapshot.PlannedChange{Pod: second, Node: b})
@@ -87,24 +98,34 @@ func TestVolumesOfOneDecision(t *testing.T) {
 	}
 }
 
-// TestMissingDriver: the CSI drivers of a node need some time to register. A node that has none after that can run no pod with a volume of
-// the driver, if the driver says so.
+// TestMissingDriver: the CSI drivers of a node need some time to register. A node that has none after that can run no
+// pod with a volume of the driver, if the driver says so.
 func TestMissingDriver(t *testing.T) {
 	const driver = "ebs.csi.aws.com"
 	v, claim := newLocalVolume("disk", "new", "a"), newClaim("data", "new")
-	v.Spec.NodeAffinity, v.Spec.ClaimRef = nil, &corev1.ObjectReference{Namespace: "ns", Name: claim.Name, UID: claim.UID}
+	v.Spec.NodeAffinity = nil
+	v.Spec.ClaimRef = &corev1.ObjectReference{Namespace: "ns", Name: claim.Name, UID: claim.UID}
 	v.Spec.CSI = &corev1.CSIPersistentVolumeSource{Driver: driver, VolumeHandle: "vol-1"}
 	claim.Spec.VolumeName, claim.Annotations = v.Name, map[string]string{volume.AnnBindCompleted: "yes"}
 	c := newChecker(t, waitingClass("new", driver), v, claim,
-		&storagev1.CSIDriver{ObjectMeta: metav1.ObjectMeta{Name: driver}, Spec: storagev1.CSIDriverSpec{PreventPodSchedulingIfMissing: ptr.To(true)}},
-		&storagev1.CSINode{ObjectMeta: metav1.ObjectMeta{Name: "old"}, Spec: storagev1.CSINodeSpec{Drivers: []storagev1.CSINodeDriver{{Name: driver, NodeID: "i-1"}}}})
+		&storagev1.CSIDriver{
+			ObjectMeta: metav1.ObjectMeta{Name: driver},
+			Spec:       storagev1.CSIDriverSpec{PreventPodSchedulingIfMissing: ptr.To(true)},
+		},
+		&storagev1.CSINode{
+			ObjectMeta: metav1.ObjectMeta{Name: "old"},
+			Spec:       storagev1.CSINodeSpec{Drivers: []storagev1.CSINodeDriver{{Name: driver, NodeID: "i-1"}}},
+		})
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	aged := func(age time.Duration) nodeOption {
 		return func(n *corev1.Node) { n.CreationTimestamp = metav1.NewTime(now.Add(-age)) }
 	}
-	old, young, without := newNode("old", aged(time.Hour)), newNode("young", aged(time.Minute)), newNode("without", aged(time.Hour))
+	old := newNode("old", aged(time.Hour))
+	young := newNode("young", aged(time.Minute))
+	without := newNode("without", aged(time.Hour))
 	c.Begin(&snapshot.Snapshot{Now: now, Nodes: []*snapshot.Node{old, young, without}})
-	got := checkAll(t, c, newPod("p", withClaim("data")), []*snapshot.Node{old, young, newNode("purchased"), without}, nil)
+	got := checkAll(t, c, newPod("p", withClaim("data")),
+		[]*snapshot.Node{old, young, newNode("purchased"), without}, nil)
 	if want := []string{"", "", "", driver + " CSI driver is not installed on the node"}; !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
@@ -118,7 +139,8 @@ type volumeCluster struct {
 	writes atomic.Int64
 }
 
-// newVolumeCluster starts the informers of a fake API server that has the objects. It counts versions as the real one does.
+// newVolumeCluster starts the informers of a fake API server that has the objects. It counts versions as the real one
+// does.
 func newVolumeCluster(t *testing.T, objects ...runtime.Object) *volumeCluster {
 	t.Helper()
 	c := &volumeCluster{client: fake.NewClientset(objects...)}
@@ -165,7 +187,9 @@ func (c *volumeCluster) bind(t *testing.T, v *corev1.PersistentVolume) {
 }
 
 func on(pod *snapshot.Pod, node string) PodOnNode {
-	return PodOnNode{Pod: types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}, UID: types.UID(pod.UID), Node: node}
+	return PodOnNode{
+		Pod: types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}, UID: types.UID(pod.UID), Node: node,
+	}
 }
 
 func TestVolumeBinder(t *testing.T) {
@@ -177,17 +201,28 @@ func TestVolumeBinder(t *testing.T) {
 		reserve string   // error of Reserve
 		want    string   // error of Bind
 	}{
-		"existing volumes":                      {claims: []string{"x", "y", "z"}, volumes: []string{"a", "a", "b"}},
-		"too few existing volumes on the node":  {claims: []string{"x", "y", "z"}, volumes: []string{"a", "b", "b"}, reserve: "choose volumes for pod ns/p-1 on node a: no volume is available for a claim"},
-		"new volumes":                           {claims: []string{"new-x", "new-y"}, create: "a"},
-		"provisioning fails":                    {claims: []string{"new-x", "new-y"}, want: `binding volumes: provisioning failed for PVC "new-`},
-		"a new volume for pods on two nodes":    {claims: []string{"new-x", "new-x", "new-x"}, create: "anywhere"},
-		"a new volume that one node cannot use": {claims: []string{"new-x", "new-x", "new-x"}, create: "a", want: "pod ns/p-2 on node b: a volume cannot be used there"},
+		"existing volumes": {claims: []string{"x", "y", "z"}, volumes: []string{"a", "a", "b"}},
+		"too few existing volumes on the node": {
+			claims: []string{"x", "y", "z"}, volumes: []string{"a", "b", "b"},
+			reserve: "choose volumes for pod ns/p-1 on node a: no volume is available for a claim",
+		},
+		"new volumes": {claims: []string{"new-x", "new-y"}, create: "a"},
+		"provisioning fails": {
+			claims: []string{"new-x", "new-y"}, want: `binding volumes: provisioning failed for PVC "new-`,
+		},
+		"a new volume for pods on two nodes": {claims: []string{"new-x", "new-x", "new-x"}, create: "anywhere"},
+		"a new volume that one node cannot use": {
+			claims: []string{"new-x", "new-x", "new-x"}, create: "a",
+			want: "pod ns/p-2 on node b: a volume cannot be used there",
+		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			objects := []runtime.Object{waitingClass("local", volume.NotSupportedProvisioner), waitingClass("new", provisioner), newNode("a").Object, newNode("b").Object}
+			objects := []runtime.Object{
+				waitingClass("local", volume.NotSupportedProvisioner),
+				waitingClass("new", provisioner), newNode("a").Object, newNode("b").Object,
+			}
 			var pods []PodOnNode
 			for k, claim := range tc.claims {
 				p := newPod("p-"+strconv.Itoa(k), withClaim(claim))
@@ -204,15 +239,19 @@ func TestVolumeBinder(t *testing.T) {
 				objects = append(objects, newLocalVolume("v-"+strconv.Itoa(k), "local", node))
 			}
 			c := newVolumeCluster(t, objects...)
-			onUpdate(t, c.informers.Core().V1().PersistentVolumes().Informer(), func(v *corev1.PersistentVolume) { c.bind(t, v) })
-			onUpdate(t, c.informers.Core().V1().PersistentVolumeClaims().Informer(), func(claim *corev1.PersistentVolumeClaim) {
+			onUpdate(t, c.informers.Core().V1().PersistentVolumes().Informer(),
+				func(v *corev1.PersistentVolume) { c.bind(t, v) })
+			onUpdate(t, c.informers.Core().V1().PersistentVolumeClaims().Informer(), func(
+				claim *corev1.PersistentVolumeClaim,
+			) {
 				if claim.Annotations[volume.AnnSelectedNode] == "" || claim.Spec.VolumeName != "" {
 					return
 				}
 				if tc.create == "" { // as external-provisioner does when a node has no storage left
 					claim = claim.DeepCopy()
 					delete(claim.Annotations, volume.AnnSelectedNode)
-					_, _ = c.client.CoreV1().PersistentVolumeClaims("ns").Update(t.Context(), claim, metav1.UpdateOptions{})
+					_, _ = c.client.CoreV1().PersistentVolumeClaims("ns").
+						Update(t.Context(), claim, metav1.UpdateOptions{})
 					return
 				}
 				v := newLocalVolume("for-"+claim.Name, "new", tc.create)

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// VisibleDevices is the environment variable that tells NVIDIA's container runtime, and programs, which GPUs a container has.
+	// VisibleDevices is the environment variable that tells NVIDIA's container runtime, and programs, which GPUs a
+	// container has.
 	VisibleDevices = "NVIDIA_VISIBLE_DEVICES"
 
 	appLabel  = "app.kubernetes.io/name"
@@ -34,26 +35,39 @@ type HolderConfig struct {
 	RuntimeClassName string // of NVIDIA's container runtime; "" if that is the default
 }
 
-// Holder returns the pod that holds a GPU of a node for the pods of a group. The admission policy capmgr-gpu-holders allows capmgr to create
-// only such pods. The kubelet gives a GPU to its init container, which reports
-// the UUID, and keeps the GPU for its container, which only waits.
+// Holder returns the pod that holds a GPU of a node for the pods of a group. The admission policy capmgr-gpu-holders
+// allows capmgr to create only such pods. The kubelet gives a GPU to its init container, which reports the UUID, and
+// keeps the GPU for its container, which only waits.
 func (c HolderConfig) Holder(group, node string) *corev1.Pod {
 	container := func(name, command string) corev1.Container {
 		return corev1.Container{
-			Name: name, Image: c.Image, Args: []string{"gpu-holder", command},
+			Name:  name,
+			Image: c.Image,
+			Args:  []string{"gpu-holder", command},
 			Resources: corev1.ResourceRequirements{
 				// Nothing but the GPU, so that the pods that share it find all that the scheduler has counted on.
-				Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("0"), corev1.ResourceMemory: resource.MustParse("0")},
-				Limits:   corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("64Mi"), v1alpha1.GPUResource: resource.MustParse("1")},
+				Requests: corev1.ResourceList{
+					corev1.ResourceCPU:    resource.MustParse("0"),
+					corev1.ResourceMemory: resource.MustParse("0"),
+				},
+				Limits: corev1.ResourceList{
+					corev1.ResourceMemory: resource.MustParse("64Mi"),
+					v1alpha1.GPUResource:  resource.MustParse("1"),
+				},
 			},
 			SecurityContext: &corev1.SecurityContext{
-				AllowPrivilegeEscalation: ptr.To(false), ReadOnlyRootFilesystem: ptr.To(true),
-				Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+				AllowPrivilegeEscalation: ptr.To(false),
+				ReadOnlyRootFilesystem:   ptr.To(true),
+				Capabilities:             &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 			},
 		}
 	}
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: holderName(group), Labels: map[string]string{appLabel: holderApp, v1alpha1.GPUGroupLabel: group}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: c.Namespace,
+			Name:      holderName(group),
+			Labels:    map[string]string{appLabel: holderApp, v1alpha1.GPUGroupLabel: group},
+		},
 		Spec: corev1.PodSpec{
 			NodeName:       node,
 			InitContainers: []corev1.Container{container(reporter, "report")},
@@ -65,7 +79,9 @@ func (c HolderConfig) Holder(group, node string) *corev1.Pod {
 			EnableServiceLinks:            ptr.To(false),
 			TerminationGracePeriodSeconds: ptr.To(int64(1)),
 			SecurityContext: &corev1.PodSecurityContext{
-				RunAsNonRoot: ptr.To(true), RunAsUser: ptr.To(int64(65532)), RunAsGroup: ptr.To(int64(65532)),
+				RunAsNonRoot:   ptr.To(true),
+				RunAsUser:      ptr.To(int64(65532)),
+				RunAsGroup:     ptr.To(int64(65532)),
 				SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 			},
 		},
@@ -90,8 +106,8 @@ func HeldGroup(pod *corev1.Pod, namespace string) string {
 	return cmp.Or(pod.Labels[v1alpha1.GPUGroupLabel], group)
 }
 
-// HeldGPU returns the GPU that a holder has, as the container runtime identifies it; "" while the holder is starting. An error says why
-// it does not get one.
+// HeldGPU returns the GPU that a holder has, as the container runtime identifies it; "" while the holder is starting.
+// An error says why it does not get one.
 func HeldGPU(pod *corev1.Pod) (gpu string, err error) {
 	if pod.Status.Phase == corev1.PodFailed { // the kubelet has rejected it
 		return "", errors.New(cmp.Or(pod.Status.Message, pod.Status.Reason, "the pod has failed"))

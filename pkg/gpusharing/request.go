@@ -1,8 +1,9 @@
 // Package gpusharing has the conventions for pods that share GPUs.
 //
-// Annotations of KAI Scheduler request a part of a GPU. The pod itself requests no GPU of the kubelet. Instead, a pod of capmgr, the
-// holder, takes the whole GPU, so that the kubelet gives it to no other pod, and reports its UUID. The pods that share the GPU get the
-// UUID in the environment variable NVIDIA_VISIBLE_DEVICES, by which NVIDIA's container runtime adds the GPU to a container.
+// Annotations of KAI Scheduler request a part of a GPU. The pod itself requests no GPU of the kubelet. Instead, a pod
+// of capmgr, the holder, takes the whole GPU, so that the kubelet gives it to no other pod, and reports its UUID. The
+// pods that share the GPU get the UUID in the environment variable NVIDIA_VISIBLE_DEVICES, by which NVIDIA's container
+// runtime adds the GPU to a container.
 package gpusharing
 
 import (
@@ -101,7 +102,8 @@ func RequestOf(pod *corev1.Pod) (Request, error) {
 	if text, ok := pod.Annotations[v1alpha1.GPUFractionDevicesAnnotation]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 || n > maxGPUs {
-			return Request{}, fmt.Errorf("annotation %s: %q is not a number from 1 to %d", v1alpha1.GPUFractionDevicesAnnotation, text, maxGPUs)
+			return Request{}, fmt.Errorf("annotation %s: %q is not a number from 1 to %d",
+				v1alpha1.GPUFractionDevicesAnnotation, text, maxGPUs)
 		}
 		r.GPUs = n
 	}
@@ -115,7 +117,8 @@ func RequestOf(pod *corev1.Pod) (Request, error) {
 	for _, c := range containers {
 		for _, list := range []corev1.ResourceList{c.Resources.Requests, c.Resources.Limits} {
 			if gpus := list[v1alpha1.GPUResource]; !gpus.IsZero() {
-				return Request{}, fmt.Errorf("the container %s requests whole GPUs, and annotations a part of one; remove either", c.Name)
+				return Request{}, fmt.Errorf(
+					"the container %s requests whole GPUs, and annotations a part of one; remove either", c.Name)
 			}
 		}
 	}
@@ -137,7 +140,8 @@ func (r Request) Validate(annotations map[string]string) error {
 			return notMemory(key, text)
 		}
 		if limit < r.Memory {
-			return fmt.Errorf("annotation %s: %s is less than the request; raise the limit or lower the request", key, text)
+			return fmt.Errorf("annotation %s: %s is less than the request; raise the limit or lower the request",
+				key, text)
 		}
 	}
 	return nil
@@ -171,7 +175,8 @@ func amountKeys(annotations map[string]string) []string {
 func (r *Request) readAmount(annotations map[string]string) error {
 	keys := amountKeys(annotations)
 	if len(keys) == 0 {
-		return fmt.Errorf("annotation %s requires %s or %s", v1alpha1.GPUFractionDevicesAnnotation, v1alpha1.GPUFractionAnnotation, v1alpha1.GPUMemoryAnnotation)
+		return fmt.Errorf("annotation %s requires %s or %s",
+			v1alpha1.GPUFractionDevicesAnnotation, v1alpha1.GPUFractionAnnotation, v1alpha1.GPUMemoryAnnotation)
 	}
 	if len(keys) > 1 {
 		return errors.New("only one of these annotations can be set: " + strings.Join(keys, ", "))
@@ -181,7 +186,8 @@ func (r *Request) readAmount(annotations map[string]string) error {
 	case v1alpha1.GPUFractionAnnotation:
 		fraction, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(fraction > 0 && fraction < 1) {
-			return fmt.Errorf("annotation %s: %q is not a number between 0 and 1; for whole GPUs, request %s", key, text, v1alpha1.GPUResource)
+			return fmt.Errorf("annotation %s: %q is not a number between 0 and 1; for whole GPUs, request %s",
+				key, text, v1alpha1.GPUResource)
 		}
 		r.MilliGPU = min(max(int64(math.Round(fraction*1000)), 1), 999)
 	case v1alpha1.GPUMemoryAnnotation:

@@ -42,7 +42,8 @@ func OwnGPU(visible string, root fs.FS) (string, error) {
 		return "", fmt.Errorf("%s is not set, and the container has the device files of %d GPUs instead of one: "+
 			"check NVIDIA's device plugin and the container runtime of the node", VisibleDevices, len(uuids))
 	case !strings.HasPrefix(uuids[0], "GPU-") || strings.Contains(uuids[0], "?"):
-		return "", fmt.Errorf("NVIDIA's driver reports %q as the UUID of the GPU: enable its persistence mode", uuids[0])
+		return "", fmt.Errorf("NVIDIA's driver reports %q as the UUID of the GPU: enable its persistence mode",
+			uuids[0])
 	}
 	return cdiKind + "=" + uuids[0], nil
 }

@@ -30,13 +30,15 @@ func TestOwnGPU(t *testing.T) {
 			minors := []int{1, 0, 2}
 			for bus, uuid := range []string{"GPU-a", "GPU-b", "GPU-????????-????"} {
 				text := fmt.Sprintf("Model: \t\t NVIDIA L4\nGPU UUID: \t %s\nDevice Minor: \t %d\n", uuid, minors[bus])
-				root[fmt.Sprintf("proc/driver/nvidia/gpus/0000:0%d:00.0/information", bus)] = &fstest.MapFile{Data: []byte(text)}
+				root[fmt.Sprintf("proc/driver/nvidia/gpus/0000:0%d:00.0/information",
+					bus)] = &fstest.MapFile{Data: []byte(text)}
 			}
 			for _, device := range tt.devices {
 				root["dev/"+device] = &fstest.MapFile{}
 			}
 			got, err := gpusharing.OwnGPU(tt.visible, root)
-			if got != tt.want || (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) {
+			if got != tt.want || (err == nil) != (tt.err == "") ||
+				err != nil && !strings.Contains(err.Error(), tt.err) {
 				t.Errorf("got %q and %v, want %q and an error with %q", got, err, tt.want, tt.err)
 			}
 		})

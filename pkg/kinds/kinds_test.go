@@ -60,19 +60,25 @@ func TestRead(t *testing.T) {
 	for _, test := range []struct{ kind, spec, want string }{
 		{pytorch, `{` + masterAndWorkers + `}`, "master 1/1, worker 4/4"},
 		{pytorch, `{elasticPolicy: {minReplicas: 2}, ` + masterAndWorkers + `}`, "master 1/1, worker 1/4"},
-		{pytorch, `{elasticPolicy: {minReplicas: 2}, runPolicy: {schedulingPolicy: {minAvailable: 3}}, ` + masterAndWorkers + `}`,
+		{pytorch, `{elasticPolicy: {minReplicas: 2}, runPolicy: {schedulingPolicy: {minAvailable: 3}}, ` +
+			masterAndWorkers + `}`,
 			"master 1/1, worker 2/4"},
-		{pytorch, `{runPolicy: {schedulingPolicy: {minAvailable: 9}}, ` + masterAndWorkers + `}`, "master 1/1, worker 4/4"},
+		{pytorch, `{runPolicy: {schedulingPolicy: {minAvailable: 9}}, ` + masterAndWorkers + `}`,
+			"master 1/1, worker 4/4"},
 		{pytorch, `{pytorchReplicaSpecs: {Master: {}, Worker: {replicas: 0}}}`, "master 1/1, worker 0/0"},
 		{"TFJob.kubeflow.org", `{tfReplicaSpecs: {PS: {replicas: 2}, Chief: {}}}`, "chief 1/1, ps 2/2"},
 		{"JAXJob.kubeflow.org", `{jaxReplicaSpecs: {Worker: {replicas: 2}}}`, "worker 2/2"},
 		{"XGBoostJob.kubeflow.org", `{xgbReplicaSpecs: {Master: {}}}`, "master 1/1"},
 		{"MPIJob.kubeflow.org", `{mpiReplicaSpecs: {Launcher: {}, Worker: {replicas: 2}}}`, "worker 2/2, launcher 1/1"},
-		{"MPIJob.kubeflow.org", `{launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: {Launcher: {}, Worker: {}}}`,
+		{"MPIJob.kubeflow.org",
+			`{launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: {Launcher: {}, Worker: {}}}`,
 			"worker 1/1, launcher 1/1 later"},
-		{jobSet, `{replicatedJobs: [{name: a, dependsOn: []}, {name: b, replicas: 2, template: {spec: {parallelism: 3}}}]}`, "a 1/1, b 6/6"},
+		{jobSet,
+			`{replicatedJobs: [{name: a, dependsOn: []}, {name: b, replicas: 2, template: {spec: {parallelism: 3}}}]}`,
+			"a 1/1, b 6/6"},
 		{jobSet, `{replicatedJobs: [{name: a}, {name: b, dependsOn: [{name: a}]}]}`, "a 1/1, b 1/1 later"},
-		{jobSet, `{startupPolicy: {startupPolicyOrder: InOrder}, replicatedJobs: [{name: a}, {name: b}]}`, "a 1/1, b 1/1 later"},
+		{jobSet, `{startupPolicy: {startupPolicyOrder: InOrder}, replicatedJobs: [{name: a}, {name: b}]}`,
+			"a 1/1, b 1/1 later"},
 		{jobSet, `{replicatedJobs: [{name: a, replicas: 2, template: {spec: {parallelism: 3},
 			metadata: {annotations: {kai.scheduler/batch-min-member: "2"}}}}]}`, "a 4/6"},
 		{lws, `{replicas: 3, leaderWorkerTemplate: {size: 4, workerTemplate: TEMPLATE}}`, "leader 1/1, worker 3/3"},
@@ -87,7 +93,8 @@ func TestRead(t *testing.T) {
 			`spec.pytorchReplicaSpecs.Worker.replicas: must be a whole number that is not negative; got "-1"`},
 		{jobSet, `{replicatedJobs: [{name: a, replicas: 2000000000, template: {spec: {parallelism: 2000000000}}}]}`,
 			"spec.replicatedJobs[0]: a workload may have at most 10000 pods; got 4000000000000000000"},
-		{jobSet, `{replicatedJobs: [{name: a}, {name: A}]}`, "spec.replicatedJobs[1]: each role needs a name of its own"},
+		{jobSet, `{replicatedJobs: [{name: a}, {name: A}]}`,
+			"spec.replicatedJobs[1]: each role needs a name of its own"},
 		{podGroup, `{subGroups: [{name: a, parent: b}, {name: b, parent: a}]}`,
 			"spec.subGroups[0].parent: must lead to a subgroup without a parent, through at most 16 others"},
 	} {
@@ -124,7 +131,8 @@ func TestBuiltInKindsAreValid(t *testing.T) {
 	for _, err := range v1alpha1.Validate(config) {
 		got = append(got, strings.TrimPrefix(err.Field, "workloadKinds"))
 	}
-	if want := "[0].group [0].roles[0].path [1].kind [1].preemptibility [1].roleLabels"; strings.Join(got, " ") != want {
+	want := "[0].group [0].roles[0].path [1].kind [1].preemptibility [1].roleLabels"
+	if strings.Join(got, " ") != want {
 		t.Errorf("got errors of %s, want %s", got, want)
 	}
 }
@@ -162,12 +170,15 @@ func TestTopology(t *testing.T) {
 			spec: {containers: [{name: main}]}}`
 	)
 	for _, test := range []struct{ kind, spec, want string }{
-		{pytorch, `{pytorchReplicaSpecs: {Master: {template: TEMPLATE}, Worker: {replicas: 3, template: ` + segments + `}}}`,
+		{pytorch, `{pytorchReplicaSpecs: {Master: {template: TEMPLATE}, Worker: {replicas: 3, template: ` +
+			segments + `}}}`,
 			"- worker-segment-0 worker-segment-0 worker-segment-1"},
-		{jobSet, `{replicatedJobs: [{name: a, replicas: 2, template: ` + rack + `}]}`, "a-replica-0 a-replica-0 a-replica-1 a-replica-1"},
+		{jobSet, `{replicatedJobs: [{name: a, replicas: 2, template: ` + rack + `}]}`,
+			"a-replica-0 a-replica-0 a-replica-1 a-replica-1"},
 		{lws, `{leaderWorkerTemplate: {size: 4, workerTemplate: ` + segments + `}}`,
 			"worker-segment-0 worker-segment-0 worker-segment-1 worker-segment-1"},
-		{lws, `{leaderWorkerTemplate: {size: 4, subGroupPolicy: {subGroupSize: 3, subGroupPolicyType: LeaderExcluded}, workerTemplate: ` + segments + `}}`,
+		{lws,
+			`{leaderWorkerTemplate: {size: 4, subGroupPolicy: {subGroupSize: 3, subGroupPolicyType: LeaderExcluded}, workerTemplate: ` + segments + `}}`,
 			"- worker-segment-0 worker-segment-0 worker-segment-0"},
 	} {
 		l, sets, err := kinds.BuiltIn().PodSets(object(t, test.kind, test.spec))
@@ -191,15 +202,18 @@ func TestTopology(t *testing.T) {
 			t.Errorf("%s:\ngot  %s\nwant %s", test.spec, got, test.want)
 		}
 	}
-	l := kinds.BuiltIn().Read(object(t, podGroup, `{subGroups: [{name: a, topologyConstraint: {topology: t, requiredTopologyLevel: zone}},
+	l := kinds.BuiltIn().Read(
+		object(t, podGroup, `{subGroups: [{name: a, topologyConstraint: {topology: t, requiredTopologyLevel: zone}},
 		{name: b, parent: a, topologyConstraint: {preferredTopologyLevel: rack}}]}`))
-	if c := l.Topology(l.Part("b"), nil); c.PreferredLevel != "rack" || c.Parent.RequiredLevel != "zone" || c.Parent.Topology != "t" {
+	c := l.Topology(l.Part("b"), nil)
+	if c.PreferredLevel != "rack" || c.Parent.RequiredLevel != "zone" || c.Parent.Topology != "t" {
 		t.Errorf("got %+v below %+v, want a preferred rack within a required zone", c, c.Parent)
 	}
 }
 
 func TestSparkPods(t *testing.T) {
-	_, sets, err := kinds.BuiltIn().PodSets(object(t, spark, `{type: Python, driver: {memory: 512m, schedulerName: capmgr},
+	_, sets, err := kinds.BuiltIn().PodSets(
+		object(t, spark, `{type: Python, driver: {memory: 512m, schedulerName: capmgr},
 		executor: {instances: 2, cores: 4, memory: 10g, gpu: {name: nvidia.com/gpu, quantity: 1}}}`))
 	if err != nil {
 		t.Fatal(err)
@@ -207,7 +221,8 @@ func TestSparkPods(t *testing.T) {
 	for k, want := range []string{"driver capmgr 1 896Mi 0", "executor  4 14Gi 1"} {
 		p := sets[k].Pod(0)
 		r := p.Spec.Containers[0].Resources.Requests
-		got := fmt.Sprintf("%s %s %s %s %s", p.Labels["spark-role"], p.Spec.SchedulerName, r.Cpu(), r.Memory(), r.Name("nvidia.com/gpu", ""))
+		got := fmt.Sprintf("%s %s %s %s %s", p.Labels["spark-role"],
+			p.Spec.SchedulerName, r.Cpu(), r.Memory(), r.Name("nvidia.com/gpu", ""))
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -224,11 +239,14 @@ func TestJobSetOf(t *testing.T) {
 		trainer: {numNodes: 4, resourcesPerNode: {limits: {nvidia.com/gpu: 8}}},
 		runtimePatches: [{trainingRuntimeSpec: {template: {spec: {replicatedJobs: [
 			{name: node, template: {spec: {template: {spec: {schedulerName: capmgr}}}}}]}}}}]}`)
-	if _, err := kinds.JobSetOf(trainJob, nil); err == nil || !strings.Contains(err.Error(), "kubectl get clustertrainingruntime w") {
+	if _, err := kinds.JobSetOf(trainJob, nil); err == nil ||
+		!strings.Contains(err.Error(), "kubectl get clustertrainingruntime w") {
 		t.Errorf("without its runtime: got %v, want how to pass it", err)
 	}
-	runtime := object(t, "ClusterTrainingRuntime.trainer.kubeflow.org", `{mlPolicy: {mpi: {runLauncherAsNode: true}}, template: {spec: {
-		replicatedJobs: [{name: node, template: `+job+`}, {name: launcher, dependsOn: [{name: node}], template: `+job+`}]}}}`)
+	runtime := object(t, "ClusterTrainingRuntime.trainer.kubeflow.org",
+		`{mlPolicy: {mpi: {runLauncherAsNode: true}}, template: {spec: {
+		replicatedJobs: [{name: node, template: `+job+
+			`}, {name: launcher, dependsOn: [{name: node}], template: `+job+`}]}}}`)
 	set, err := kinds.JobSetOf(trainJob, []*unstructured.Unstructured{runtime})
 	if err != nil {
 		t.Fatal(err)
@@ -238,7 +256,8 @@ func TestJobSetOf(t *testing.T) {
 		t.Fatal(err)
 	}
 	spec := sets[0].Template.Spec
-	got := fmt.Sprintf("%s; %s %d %s", describe(l), spec.SchedulerName, len(spec.Containers), spec.Containers[0].Resources.Limits.Name("nvidia.com/gpu", ""))
+	got := fmt.Sprintf("%s; %s %d %s", describe(l), spec.SchedulerName,
+		len(spec.Containers), spec.Containers[0].Resources.Limits.Name("nvidia.com/gpu", ""))
 	if want := "node 3/3, launcher 1/1 later; capmgr 1 8"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -116,7 +116,12 @@ func (l levels) below(parent *snapshot.TopologyConstraint, subgroup string) *sna
 		return parent
 	}
 	return &snapshot.TopologyConstraint{
-		Subgroup: subgroup, Parent: parent, Topology: l.topology, RequiredLevel: l.required, PreferredLevel: l.preferred}
+		Subgroup:       subgroup,
+		Parent:         parent,
+		Topology:       l.topology,
+		RequiredLevel:  l.required,
+		PreferredLevel: l.preferred,
+	}
 }
 
 // Required returns the names of the parts that make up the minimum. Where the layout leaves a choice, those with the

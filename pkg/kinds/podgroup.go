@@ -46,8 +46,11 @@ func (r *reader) podGroup() *Layout {
 func (r *reader) subGroups(l *Layout, subGroups []field) {
 	for _, f := range subGroups {
 		p := Part{
-			Name: strings.ToLower(f.key), Parent: strings.ToLower(f.child("parent").text()),
-			Min: r.minMember(f), MinParts: r.count(f.child("minSubGroup"), maxParts), levels: levelsOf(f),
+			Name:     strings.ToLower(f.key),
+			Parent:   strings.ToLower(f.child("parent").text()),
+			Min:      r.minMember(f),
+			MinParts: r.count(f.child("minSubGroup"), maxParts),
+			levels:   levelsOf(f),
 		}
 		if p.Name == "" || l.Part(p.Name) != nil {
 			r.fail("%s.name: each subgroup needs a name of its own", f.path)
@@ -59,7 +62,8 @@ func (r *reader) subGroups(l *Layout, subGroups []field) {
 		for p, depth := &l.Parts[k], 0; p.Parent != ""; depth++ {
 			parent := l.Part(p.Parent)
 			if parent == nil || depth == maxDepth {
-				r.fail("%s.parent: must lead to a subgroup without a parent, through at most %d others", f.path, maxDepth)
+				r.fail("%s.parent: must lead to a subgroup without a parent, through at most %d others",
+					f.path, maxDepth)
 				return
 			}
 			parent.HasParts, p = true, parent

@@ -121,8 +121,10 @@ func (r *reader) part(role role) Part {
 	}
 	if role.IndexLabel != "" {
 		p.segments = segments{
-			levels: levels{topology, text(v1alpha1.SegmentRequiredAnnotation), text(v1alpha1.SegmentPreferredAnnotation)},
-			size:   r.count(role.at(role.SegmentSize), r.count(annotations.child(v1alpha1.SegmentSizeAnnotation), 0)),
+			levels: levels{
+				topology, text(v1alpha1.SegmentRequiredAnnotation), text(v1alpha1.SegmentPreferredAnnotation),
+			},
+			size: r.count(role.at(role.SegmentSize), r.count(annotations.child(v1alpha1.SegmentSizeAnnotation), 0)),
 		}
 	}
 	if role.Elastic {

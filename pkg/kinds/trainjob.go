@@ -20,7 +20,9 @@ const trainerNode = "node"
 
 // JobSetOf returns the JobSet that Kubeflow Trainer would create for a TrainJob, as far as it matters for scheduling.
 // The training runtime has to be among some objects.
-func JobSetOf(job *unstructured.Unstructured, objects []*unstructured.Unstructured) (*unstructured.Unstructured, error) {
+func JobSetOf(
+	job *unstructured.Unstructured, objects []*unstructured.Unstructured,
+) (*unstructured.Unstructured, error) {
 	top := field{object: job.Object, value: runtime.DeepCopyJSON(job.Object)}
 	kind := cmp.Or(top.at("spec.runtimeRef.kind").text(), "ClusterTrainingRuntime")
 	name := top.at("spec.runtimeRef.name").text()
@@ -44,7 +46,9 @@ func JobSetOf(job *unstructured.Unstructured, objects []*unstructured.Unstructur
 	if base.holds("spec.mlPolicy.mpi.runLauncherAsNode=true") {
 		resized = []any{trainerJob(trainerNode, max(1, nodes-1), top), trainerJob("launcher", 1, top)}
 	}
-	set.Object, _ = merge(set.Object, map[string]any{"spec": map[string]any{"replicatedJobs": resized}}).(map[string]any)
+	set.Object, _ = merge(set.Object, map[string]any{
+		"spec": map[string]any{"replicatedJobs": resized},
+	}).(map[string]any)
 	set.SetAPIVersion("jobset.x-k8s.io/v1alpha2")
 	set.SetKind("JobSet")
 	set.SetNamespace(job.GetNamespace())
@@ -65,7 +69,8 @@ func trainerJob(name string, pods int, job field) map[string]any {
 	}}}
 }
 
-// merge applies a patch to a value, which it changes. Entries of lists are matched by name, and added if they have none.
+// merge applies a patch to a value, which it changes. Entries of lists are matched by name, and added if they have
+// none.
 func merge(value, patch any) any {
 	switch patch := patch.(type) {
 	case nil:

@@ -21,7 +21,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Advisor finds changes that would start a waiting workload sooner. It simulates the cluster with each of them, like Estimator.
+// Advisor finds changes that would start a waiting workload sooner. It simulates the cluster with each of them, like
+// Estimator.
 type Advisor struct {
 	Config   *v1alpha1.Config
 	Snapshot func(now time.Time) *simulate.ClusterSnapshot
@@ -53,8 +54,15 @@ func (a *Advisor) Advise(in overview.Input, id snapshot.GangID) ([]overview.Chan
 		if err != nil {
 			return nil, err
 		}
-		change := overview.Change{Name: c.name, Setting: c.setting, Start: after.starts[id].At, Hourly: after.hourly, Evicted: after.evicted,
-			Delayed: delays(in.Snapshot, id, before.starts, after.starts), Needs: c.needs}
+		change := overview.Change{
+			Name:    c.name,
+			Setting: c.setting,
+			Start:   after.starts[id].At,
+			Hourly:  after.hourly,
+			Evicted: after.evicted,
+			Delayed: delays(in.Snapshot, id, before.starts, after.starts),
+			Needs:   c.needs,
+		}
 		if !change.Start.IsZero() && (none.Start.IsZero() || none.Start.Sub(change.Start) >= minGain) {
 			changes = append(changes, change)
 		}
@@ -69,7 +77,9 @@ func (a *Advisor) Advise(in overview.Input, id snapshot.GangID) ([]overview.Chan
 }
 
 // withoutLimits returns what happens if more nodes may be purchased, nil if that does not help.
-func (a *Advisor) withoutLimits(ctx context.Context, s *simulate.ClusterSnapshot, id snapshot.GangID) (*overview.Change, error) {
+func (a *Advisor) withoutLimits(
+	ctx context.Context, s *simulate.ClusterSnapshot, id snapshot.GangID,
+) (*overview.Change, error) {
 	t, err := s.Follow(ctx, a.Config, id)
 	if err != nil {
 		return nil, fmt.Errorf("simulate the cluster: %w", err)
@@ -95,7 +105,9 @@ type outcome struct {
 }
 
 // simulate simulates a cluster until nothing more is known to happen, or ctx is done.
-func (a *Advisor) simulate(ctx context.Context, s *simulate.ClusterSnapshot, id snapshot.GangID) (out outcome, err error) {
+func (a *Advisor) simulate(
+	ctx context.Context, s *simulate.ClusterSnapshot, id snapshot.GangID,
+) (out outcome, err error) {
 	began := a.Now()
 	w, err := s.NewWorld(a.Config, nil)
 	if err != nil {
@@ -130,7 +142,9 @@ func (a *Advisor) simulate(ctx context.Context, s *simulate.ClusterSnapshot, id 
 }
 
 // delays returns the other gangs that start later after a change, the longest delay first.
-func delays(s *snapshot.Snapshot, id snapshot.GangID, before, after map[snapshot.GangID]snapshot.StartEstimate) (delayed []overview.Delay) {
+func delays(
+	s *snapshot.Snapshot, id snapshot.GangID, before, after map[snapshot.GangID]snapshot.StartEstimate,
+) (delayed []overview.Delay) {
 	for _, g := range s.Gangs {
 		was, is := before[g.ID].At, after[g.ID].At
 		switch {
@@ -173,14 +187,17 @@ func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
 		return nil
 	}
 	if queue, limit := overview.ExceededLimit(in, g); queue != nil {
-		all = append(all, candidate{name: fmt.Sprintf("Raise the limit of queue %s to %s", queue.Name, snapshot.FormatGPUs(limit)),
-			setting: overview.LimitCommand(queue.Name, "limit", limit), uid: queue.UID,
-			needs: []overview.Permission{overview.QueuePermission("patch", queue.Name)},
+		all = append(all, candidate{
+			name:    fmt.Sprintf("Raise the limit of queue %s to %s", queue.Name, snapshot.FormatGPUs(limit)),
+			setting: overview.LimitCommand(queue.Name, "limit", limit),
+			uid:     queue.UID,
+			needs:   []overview.Permission{overview.QueuePermission("patch", queue.Name)},
 			change: func(o runtime.Object) {
 				if q, is := o.(*queuev2.Queue); is {
 					q.Spec.Resources.GPU.Limit = float64(limit) / 1000
 				}
-			}})
+			},
+		})
 	}
 	owner := g.Ref()
 	if g.Ray.Cluster.UID != "" {
@@ -190,31 +207,45 @@ func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
 		return all
 	}
 	command := func(setting string, verb ...string) string {
-		return overview.Command(slices.Concat([]string{"kubectl", "-n", owner.Namespace}, verb, []string{strings.ToLower(owner.Kind), owner.Name, setting})...)
+		return overview.Command(slices.Concat([]string{"kubectl", "-n", owner.Namespace},
+			verb, []string{strings.ToLower(owner.Kind), owner.Name, setting})...)
 	}
 	patch := overview.WorkloadPermission("patch", owner)
 	for _, group := range g.Groups {
 		// The annotation cannot name a group that has one of its separators.
-		if group.Workers == nil || group.Min < 2 || group.Request.MilliGPU == 0 || strings.ContainsAny(group.Name, ",=") {
+		if group.Workers == nil || group.Min < 2 || group.Request.MilliGPU == 0 ||
+			strings.ContainsAny(group.Name, ",=") {
 			continue
 		}
 		for _, workers := range slices.Compact([]int{group.Min / 2, 1}) {
 			value := fmt.Sprintf("%s=%d", group.Name, workers)
-			all = append(all, candidate{name: fmt.Sprintf("Begin with %s, and grow to %d", plan.Count(workers, "worker"), group.Desired),
+			all = append(all, candidate{
+				name:    fmt.Sprintf("Begin with %s, and grow to %d", plan.Count(workers, "worker"), group.Desired),
 				needs:   []overview.Permission{patch},
-				setting: command(v1alpha1.MinReplicasAnnotation+"="+value, "annotate"), uid: owner.UID, change: annotate(v1alpha1.MinReplicasAnnotation, value)})
+				setting: command(v1alpha1.MinReplicasAnnotation+"="+value, "annotate"),
+				uid:     owner.UID,
+				change:  annotate(v1alpha1.MinReplicasAnnotation, value),
+			})
 		}
 	}
 	if g.Priority < v1alpha1.PriorityBuildPreemptible {
-		all = append(all, candidate{name: "Give it the priority class " + v1alpha1.PriorityClassBuildPreemptible,
-			setting: command(v1alpha1.RayPriorityClassLabel+"="+v1alpha1.PriorityClassBuildPreemptible, "label", "--overwrite"), uid: owner.UID,
+		all = append(all, candidate{
+			name: "Give it the priority class " + v1alpha1.PriorityClassBuildPreemptible,
+			setting: command(v1alpha1.RayPriorityClassLabel+"="+v1alpha1.PriorityClassBuildPreemptible,
+				"label", "--overwrite"),
+			uid:    owner.UID,
 			needs:  []overview.Permission{patch, overview.UsePriorityClass(v1alpha1.PriorityClassBuildPreemptible)},
-			change: label(v1alpha1.RayPriorityClassLabel, v1alpha1.PriorityClassBuildPreemptible)})
+			change: label(v1alpha1.RayPriorityClassLabel, v1alpha1.PriorityClassBuildPreemptible),
+		})
 	}
 	for _, queue := range overview.OtherQueues(in, g) {
-		all = append(all, candidate{name: "Move it to queue " + queue, setting: command(v1alpha1.QueueLabel+"="+queue, "label", "--overwrite"), uid: owner.UID,
-			needs:  []overview.Permission{patch, overview.QueuePermission(overview.UseVerb, queue)},
-			change: label(v1alpha1.QueueLabel, queue)})
+		all = append(all, candidate{
+			name:    "Move it to queue " + queue,
+			setting: command(v1alpha1.QueueLabel+"="+queue, "label", "--overwrite"),
+			uid:     owner.UID,
+			needs:   []overview.Permission{patch, overview.QueuePermission(overview.UseVerb, queue)},
+			change:  label(v1alpha1.QueueLabel, queue),
+		})
 	}
 	return all
 }

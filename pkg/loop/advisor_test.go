@@ -19,8 +19,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// TestAdvise: a RayCluster with two workers does not start on the only node that may be purchased. With one worker, it starts when the job
-// that has the node ends; with more nodes, it starts before that.
+// TestAdvise: a RayCluster with two workers does not start on the only node that may be purchased. With one worker, it
+// starts when the job that has the node ends; with more nodes, it starts before that.
 func TestAdvise(t *testing.T) {
 	e := newEstimator(t, 1)
 	w, err := e.Snapshot(e.Now()).NewWorld(e.Config, nil)
@@ -28,13 +28,26 @@ func TestAdvise(t *testing.T) {
 		t.Fatal(err)
 	}
 	pod := func(gpus string) corev1.PodTemplateSpec {
-		return corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "ray",
-			Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), v1alpha1.GPUResource: resource.MustParse(gpus)}}}}}}
+		return corev1.PodTemplateSpec{
+			Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "ray",
+				Resources: corev1.ResourceRequirements{
+					Requests: corev1.ResourceList{
+						corev1.ResourceCPU: resource.MustParse("1"), v1alpha1.GPUResource: resource.MustParse(gpus),
+					},
+				}}}},
+		}
 	}
-	w.PutRayCluster(&rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train"}, Spec: rayv1.RayClusterSpec{
-		HeadGroupSpec: rayv1.HeadGroupSpec{Template: pod("0")},
-		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "gpu", Replicas: ptr.To(int32(2)), MinReplicas: ptr.To(int32(2)), MaxReplicas: ptr.To(int32(2)),
-			NumOfHosts: 1, Template: pod("1")}}}})
+	w.PutRayCluster(&rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train"}, Spec: rayv1.RayClusterSpec{
+			HeadGroupSpec: rayv1.HeadGroupSpec{Template: pod("0")},
+			WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
+				{
+					GroupName: "gpu", Replicas: ptr.To(int32(2)),
+					MinReplicas: ptr.To(int32(2)), MaxReplicas: ptr.To(int32(2)),
+					NumOfHosts: 1, Template: pod("1"),
+				},
+			}},
+	})
 	w.Reconcile()
 	state := w.ClusterSnapshot()
 	a := &Advisor{Config: e.Config, Now: time.Now, Snapshot: func(time.Time) *simulate.ClusterSnapshot { return state }}
@@ -60,7 +73,8 @@ func TestAdvise(t *testing.T) {
 	want := []string{
 		": not known, $0.00/h. No other workload waits longer. ",
 		"Allow more purchased nodes: 09:04, $2.012/h. Launches 2 x g5-xlarge. ",
-		"Begin with 1 worker, and grow to 2: 10:04, $1.006/h. No other workload waits longer. kubectl -n ml annotate raycluster train capmgr.io/min-replicas=gpu=1",
+		"Begin with 1 worker, and grow to 2: 10:04, $1.006/h. No other workload waits longer. " +
+			"kubectl -n ml annotate raycluster train capmgr.io/min-replicas=gpu=1",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

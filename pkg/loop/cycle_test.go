@@ -64,16 +64,22 @@ func newCycleTest(t *testing.T, funcs interceptor.Funcs, objects ...client.Objec
 	cache.Nodes().OnAdd(testNode(), false)
 	executor := &execute.Executor{
 		Kube: c.kube, Cache: cache, Events: record.NewFakeRecorder(1000), Log: logr.Discard(), Now: clock,
-		Client:  interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(), funcs),
+		Client: interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(),
+			funcs),
 		Observe: func(context.Context) error { return nil },
 	}
-	c.Loop = &Loop{Cache: cache, Fit: checker, Executor: executor, Log: logr.Discard(), Now: clock, decider: decider{fit: checker, log: logr.Discard()},
-		Observe: func(_ *snapshot.Snapshot, p *plan.Plan) { c.plans = append(c.plans, p) }}
+	c.Loop = &Loop{
+		Cache: cache, Fit: checker, Executor: executor, Log: logr.Discard(),
+		Now: clock, decider: decider{fit: checker, log: logr.Discard()},
+		Observe: func(_ *snapshot.Snapshot, p *plan.Plan) { c.plans = append(c.plans, p) },
+	}
 	return c
 }
 
 func testNode() *corev1.Node {
-	return fit.Template("n", fit.NodeTemplate{InstanceType: "x", Zone: "z", Allocatable: snapshot.Resources{MilliCPU: 8000, Memory: 32 << 30}, MaxPods: 50})
+	return fit.Template("n", fit.NodeTemplate{
+		InstanceType: "x", Zone: "z", Allocatable: snapshot.Resources{MilliCPU: 8000, Memory: 32 << 30}, MaxPods: 50,
+	})
 }
 
 // cycle runs one cycle and its background work, and lets a second pass.
@@ -84,30 +90,41 @@ func (c *cycleTest) cycle(t *testing.T) {
 	c.now = c.now.Add(time.Second)
 }
 
-// TestOneRefusedWrite: an admission policy forbids to resume a RayJob. It is tried less and less often, its status says why it does not
-// start, and the holder of a GPU that no pod shares any more is deleted meanwhile.
+// TestOneRefusedWrite: an admission policy forbids to resume a RayJob. It is tried less and less often, its status says
+// why it does not start, and the holder of a GPU that no pod shares any more is deleted meanwhile.
 func TestOneRefusedWrite(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	one := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceMemory: resource.MustParse("1Gi")}
+	one := corev1.ResourceList{
+		corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceMemory: resource.MustParse("1Gi"),
+	}
 	head := corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr",
-		Containers: []corev1.Container{{Name: "ray", Resources: corev1.ResourceRequirements{Requests: one, Limits: one}}}}}
+		Containers: []corev1.Container{
+			{Name: "ray", Resources: corev1.ResourceRequirements{Requests: one, Limits: one}},
+		}}}
 	job := &rayv1.RayJob{
 		TypeMeta: metav1.TypeMeta{APIVersion: "ray.io/v1", Kind: "RayJob"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "job", UID: "job-uid", CreationTimestamp: metav1.NewTime(now.Add(-time.Minute)),
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "job", UID: "job-uid", CreationTimestamp: metav1.NewTime(now.Add(-time.Minute)),
 			Labels:      map[string]string{v1alpha1.QueueLabel: "q"},
-			Annotations: map[string]string{v1alpha1.SuspensionAnnotation: string(snapshot.SuspendedUntilAdmitted)}},
+			Annotations: map[string]string{v1alpha1.SuspensionAnnotation: string(snapshot.SuspendedUntilAdmitted)},
+		},
 		Spec: rayv1.RayJobSpec{Suspend: true, ShutdownAfterJobFinishes: true, SubmissionMode: rayv1.HTTPMode,
 			RayClusterSpec: &rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: head}}},
 		Status: rayv1.RayJobStatus{JobDeploymentStatus: rayv1.JobDeploymentStatusSuspended},
 	}
 	var mu sync.Mutex
 	patches := map[string]int{}
-	c := newCycleTest(t, interceptor.Funcs{Patch: func(_ context.Context, _ client.WithWatch, o client.Object, p client.Patch, _ ...client.PatchOption) error {
-		mu.Lock()
-		defer mu.Unlock()
-		patches[string(p.Type())]++
-		return apierrors.NewForbidden(schema.GroupResource{Group: "ray.io", Resource: "rayjobs"}, o.GetName(), errNotOnFriday)
-	}}, job.DeepCopy())
+	c := newCycleTest(t, interceptor.Funcs{
+		Patch: func(
+			_ context.Context, _ client.WithWatch, o client.Object, p client.Patch, _ ...client.PatchOption,
+		) error {
+			mu.Lock()
+			defer mu.Unlock()
+			patches[string(p.Type())]++
+			return apierrors.NewForbidden(schema.GroupResource{Group: "ray.io", Resource: "rayjobs"},
+				o.GetName(), errNotOnFriday)
+		},
+	}, job.DeepCopy())
 	c.Cache.RayJobs().OnAdd(job, false)
 	holder := gpusharing.HolderConfig{Namespace: "capmgr-system", Image: "x"}.Holder("group", "n")
 	holder.UID = "holder"
@@ -120,11 +137,13 @@ func TestOneRefusedWrite(t *testing.T) {
 	for range cycles {
 		c.cycle(t)
 	}
-	if pods, err := c.kube.CoreV1().Pods("").List(t.Context(), metav1.ListOptions{}); err != nil || len(pods.Items) > 0 {
+	pods, err := c.kube.CoreV1().Pods("").List(t.Context(), metav1.ListOptions{})
+	if err != nil || len(pods.Items) > 0 {
 		t.Errorf("the unused holder exists after %d cycles (error %v)", cycles, err)
 	}
 	// Both are tried at once and after 15 s. The status has changed then, which is written a cycle later.
-	if diff := cmp.Diff(map[string]int{string(types.JSONPatchType): 2, string(types.MergePatchType): 2}, patches); diff != "" {
+	diff := cmp.Diff(map[string]int{string(types.JSONPatchType): 2, string(types.MergePatchType): 2}, patches)
+	if diff != "" {
 		t.Errorf("patches that resume the RayJob and that write its status, in %d s (-want +got):\n%s", cycles, diff)
 	}
 	status := c.plans[len(c.plans)-1].Statuses[0]
@@ -143,16 +162,23 @@ const errNotOnFriday = policyError("no changes on Friday")
 // TestTaintWithoutReport: a node has the taint for unhealthy GPUs, and no agent has reported any.
 func TestTaintWithoutReport(t *testing.T) {
 	c := newCycleTest(t, interceptor.Funcs{})
-	c.Cache.Pods().OnAdd(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "p", UID: "p", Labels: map[string]string{v1alpha1.QueueLabel: "q"}},
+	c.Cache.Pods().OnAdd(&corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "p", UID: "p", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+		},
 		Spec:   corev1.PodSpec{SchedulerName: "capmgr", NodeName: "n", Containers: []corev1.Container{{Name: "c"}}},
-		Status: corev1.PodStatus{Phase: corev1.PodRunning}}, false)
+		Status: corev1.PodStatus{Phase: corev1.PodRunning},
+	}, false)
 	n := testNode()
 	n.ResourceVersion = "2"
-	n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: v1alpha1.InterruptionTaint, Value: snapshot.UnhealthyGPUs, Effect: corev1.TaintEffectNoSchedule})
+	n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{
+		Key: v1alpha1.InterruptionTaint, Value: snapshot.UnhealthyGPUs, Effect: corev1.TaintEffectNoSchedule,
+	})
 	c.Cache.Nodes().OnUpdate(nil, n)
 	c.Cache.Advance(c.now)
 	p := c.decider.decide(c.Cache.Snapshot())
-	if len(p.Steps) != 1 || p.Steps[0].String() != "evict 1 pod of pod/ml/p (queue q) because node n is replaced: it has the taint for unhealthy GPUs: p" {
+	if len(p.Steps) != 1 || p.Steps[0].String() != "evict 1 pod of pod/ml/p (queue q) because node n is replaced: "+
+		"it has the taint for unhealthy GPUs: p" {
 		t.Errorf("got steps %v", p.Steps)
 	}
 }

@@ -19,8 +19,8 @@ import (
 // exclusionTime is how long a gang or a node is left out after a decision about it panicked.
 const exclusionTime = 10 * time.Minute
 
-// decider makes plans. If a decision panics, it leaves out the gang that was being scheduled, or the node that it looked at, so
-// that no object can stop the scheduling of all others.
+// decider makes plans. If a decision panics, it leaves out the gang that was being scheduled, or the node that it
+// looked at, so that no object can stop the scheduling of all others.
 type decider struct {
 	fit interface {
 		cluster.Fitter
@@ -59,15 +59,16 @@ func (d *decider) try(s *snapshot.Snapshot) *plan.Plan {
 		}
 		d.scheduler = nil // its model may be inconsistent
 		metrics.RecordSchedulingPanic()
-		d.log.Error(fmt.Errorf("panic: %v", cause), "A decision about an object failed; leaving the object out for some time",
+		d.log.Error(fmt.Errorf("panic: %v", cause),
+			"A decision about an object failed; leaving the object out for some time",
 			"object", object, "until", until, "stack", string(debug.Stack()))
 	}()
 	d.fit.Begin(s)
 	return d.scheduler.Decide(s)
 }
 
-// exclude leaves out the object that a decision panicked about. It returns its name, "" if none is known that was not left out
-// already.
+// exclude leaves out the object that a decision panicked about. It returns its name, "" if none is known that was not
+// left out already.
 func (d *decider) exclude(cause any, until time.Time) string {
 	if p, is := cause.(snapshot.NodePanic); is && d.excludedNodes[p.Node].IsZero() {
 		if d.excludedNodes == nil {
@@ -87,7 +88,8 @@ func (d *decider) exclude(cause any, until time.Time) string {
 	return g.Ref().String()
 }
 
-// withoutExcluded returns a snapshot in which nothing of the excluded gangs is pending, and excluded nodes take no pods.
+// withoutExcluded returns a snapshot in which nothing of the excluded gangs is pending, and excluded nodes take no
+// pods.
 func (d *decider) withoutExcluded(s *snapshot.Snapshot) *snapshot.Snapshot {
 	maps.DeleteFunc(d.excluded, func(_ snapshot.GangID, until time.Time) bool { return !s.Now.Before(until) })
 	maps.DeleteFunc(d.excludedNodes, func(_ string, until time.Time) bool { return !s.Now.Before(until) })
@@ -113,19 +115,39 @@ func (d *decider) withoutExcluded(s *snapshot.Snapshot) *snapshot.Snapshot {
 func leftAlone(n *snapshot.Node) *snapshot.Node {
 	const reason = "an internal error occurred when capmgr looked at it; see the log of capmgr"
 	return &snapshot.Node{
-		Name: n.Name, Group: n.Group, InstanceID: n.InstanceID, Class: n.Class, Zone: n.Zone,
-		Allocatable: n.Allocatable, MaxPods: n.MaxPods, Pods: n.Pods, Object: n.Object,
-		UnusableReason: reason, RemovalBlocked: reason,
+		Name:           n.Name,
+		Group:          n.Group,
+		InstanceID:     n.InstanceID,
+		Class:          n.Class,
+		Zone:           n.Zone,
+		Allocatable:    n.Allocatable,
+		MaxPods:        n.MaxPods,
+		Pods:           n.Pods,
+		Object:         n.Object,
+		UnusableReason: reason,
+		RemovalBlocked: reason,
 	}
 }
 
 // unscheduled returns a gang without pending pods. The bound ones still count against the quota of its queue.
 func unscheduled(g *snapshot.Gang) *snapshot.Gang {
 	return &snapshot.Gang{
-		ID: g.ID, APIVersion: g.APIVersion, Kind: g.Kind, Namespace: g.Namespace, Name: g.Name, UID: g.UID,
-		Queue: g.Queue, Created: g.Created, Priority: g.Priority, NonPreemptible: g.NonPreemptible,
-		Members: slices.DeleteFunc(slices.Clone(g.Members), func(p *snapshot.Pod) bool { return p.Node == "" }),
-		Ray:     snapshot.RayWorkload{Cluster: g.Ray.Cluster}, RootOwner: g.RootOwner, ReportsForRootOwner: g.ReportsForRootOwner, LastStatus: g.LastStatus,
-		Invalid: "an internal error occurred when capmgr scheduled it; see the log of capmgr",
+		ID:             g.ID,
+		APIVersion:     g.APIVersion,
+		Kind:           g.Kind,
+		Namespace:      g.Namespace,
+		Name:           g.Name,
+		UID:            g.UID,
+		Queue:          g.Queue,
+		Created:        g.Created,
+		Priority:       g.Priority,
+		NonPreemptible: g.NonPreemptible,
+		Members: slices.DeleteFunc(slices.Clone(g.Members),
+			func(p *snapshot.Pod) bool { return p.Node == "" }),
+		Ray:                 snapshot.RayWorkload{Cluster: g.Ray.Cluster},
+		RootOwner:           g.RootOwner,
+		ReportsForRootOwner: g.ReportsForRootOwner,
+		LastStatus:          g.LastStatus,
+		Invalid:             "an internal error occurred when capmgr scheduled it; see the log of capmgr",
 	}
 }

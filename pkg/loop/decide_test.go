@@ -38,16 +38,24 @@ func (panickingFit) FitsClass(*snapshot.Pod, *snapshot.Node) string { return "" 
 func TestPanic(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	request := snapshot.Resources{MilliGPU: 1000}
-	unlimited := snapshot.ResourceLimit{MilliGPU: snapshot.Unlimited, MilliCPU: snapshot.Unlimited, Memory: snapshot.Unlimited}
+	unlimited := snapshot.ResourceLimit{
+		MilliGPU: snapshot.Unlimited, MilliCPU: snapshot.Unlimited, Memory: snapshot.Unlimited,
+	}
 	s := &snapshot.Snapshot{
 		Now:    now,
 		Queues: []*snapshot.Queue{{Name: "q", Quota: unlimited, Limit: unlimited}},
-		Nodes:  []*snapshot.Node{{Name: "n", Usable: true, Allocatable: snapshot.Resources{MilliGPU: 2000}, MaxPods: 10}},
+		Nodes: []*snapshot.Node{
+			{Name: "n", Usable: true, Allocatable: snapshot.Resources{MilliGPU: 2000}, MaxPods: 10},
+		},
 	}
 	for _, name := range []string{"bad", "good"} {
-		p := &snapshot.Pod{Namespace: "ns", Name: name, UID: name, Gang: snapshot.GangID(name), Group: "pod", Request: request}
-		s.Gangs = append(s.Gangs, &snapshot.Gang{ID: p.Gang, Kind: "Pod", Namespace: "ns", Name: name, UID: name, Queue: "q",
-			Groups: []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: request}}, Members: []*snapshot.Pod{p}})
+		p := &snapshot.Pod{
+			Namespace: "ns", Name: name, UID: name, Gang: snapshot.GangID(name), Group: "pod", Request: request,
+		}
+		s.Gangs = append(s.Gangs, &snapshot.Gang{
+			ID: p.Gang, Kind: "Pod", Namespace: "ns", Name: name, UID: name, Queue: "q",
+			Groups: []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: request}}, Members: []*snapshot.Pod{p},
+		})
 	}
 	var logged []string
 	log := funcr.New(func(_, text string) { logged = append(logged, text) }, funcr.Options{})
@@ -65,7 +73,8 @@ func TestPanic(t *testing.T) {
 			t.Errorf("got reasons %v", got)
 		}
 	}
-	if len(logged) != 1 || !strings.Contains(logged[0], "pod/ns/bad") || !strings.Contains(logged[0], "cannot read the pod") {
+	if len(logged) != 1 || !strings.Contains(logged[0], "pod/ns/bad") ||
+		!strings.Contains(logged[0], "cannot read the pod") {
 		t.Errorf("got log %q, want one entry with the gang and the cause", logged)
 	}
 
@@ -77,17 +86,24 @@ func TestPanic(t *testing.T) {
 	}
 }
 
-// TestPanicAboutNode: a node that a decision cannot deal with gets no pods and is not terminated, and the other one is used.
+// TestPanicAboutNode: a node that a decision cannot deal with gets no pods and is not terminated, and the other one is
+// used.
 func TestPanicAboutNode(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	unlimited := snapshot.ResourceLimit{MilliGPU: snapshot.Unlimited, MilliCPU: snapshot.Unlimited, Memory: snapshot.Unlimited}
+	unlimited := snapshot.ResourceLimit{
+		MilliGPU: snapshot.Unlimited, MilliCPU: snapshot.Unlimited, Memory: snapshot.Unlimited,
+	}
 	request := snapshot.Resources{MilliGPU: 1000}
 	p := &snapshot.Pod{Namespace: "ns", Name: "p", UID: "p", Gang: "g", Group: "pod", Request: request}
 	s := &snapshot.Snapshot{
 		Now: now, Queues: []*snapshot.Queue{{Name: "q", Quota: unlimited, Limit: unlimited}},
-		Nodes: []*snapshot.Node{{Name: "bad", Usable: true, Allocatable: snapshot.Resources{MilliGPU: 1000}, MaxPods: 10}, {Name: "good", Usable: true, Allocatable: snapshot.Resources{MilliGPU: 2000}, MaxPods: 10}},
+		Nodes: []*snapshot.Node{
+			{Name: "bad", Usable: true, Allocatable: snapshot.Resources{MilliGPU: 1000}, MaxPods: 10},
+			{Name: "good", Usable: true, Allocatable: snapshot.Resources{MilliGPU: 2000}, MaxPods: 10},
+		},
 		Gangs: []*snapshot.Gang{{ID: "g", Kind: "Pod", Namespace: "ns", Name: "p", UID: "p", Queue: "q",
-			Groups: []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: request}}, Members: []*snapshot.Pod{p}}},
+			Groups:  []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: request}},
+			Members: []*snapshot.Pod{p}}},
 	}
 	d := &decider{fit: panickingFit{node: "bad"}, log: logr.Discard()}
 	steps := d.decide(s).Steps

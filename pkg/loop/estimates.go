@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// Estimator estimates in the background when waiting gangs start. It simulates the cluster with the decision of the manager, and gives
-// the result to the next decision. It must run on the leader only.
+// Estimator estimates in the background when waiting gangs start. It simulates the cluster with the decision of the
+// manager, and gives the result to the next decision. It must run on the leader only.
 type Estimator struct {
 	Config   *v1alpha1.Config
 	Cache    *state.Cache
@@ -53,8 +53,8 @@ func (e *Estimator) Start(ctx context.Context) error {
 	return nil
 }
 
-// estimate runs one simulation, in steps with a pause after each. With an error, it returns the estimates until then: no failure of the
-// simulation may stop the manager.
+// estimate runs one simulation, in steps with a pause after each. With an error, it returns the estimates until then:
+// no failure of the simulation may stop the manager.
 func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID]snapshot.StartEstimate, err error) {
 	var forecast *simulate.Forecast
 	defer func() {
@@ -87,16 +87,19 @@ func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID
 	return nil, nil
 }
 
-// stable returns new estimates in whole minutes. Those that differ little from the last ones stay the same, because each change of a
-// status is written to the API server.
-func stable(last, estimates map[snapshot.GangID]snapshot.StartEstimate, now time.Time) map[snapshot.GangID]snapshot.StartEstimate {
+// stable returns new estimates in whole minutes. Those that differ little from the last ones stay the same, because
+// each change of a status is written to the API server.
+func stable(
+	last, estimates map[snapshot.GangID]snapshot.StartEstimate, now time.Time,
+) map[snapshot.GangID]snapshot.StartEstimate {
 	out := make(map[snapshot.GangID]snapshot.StartEstimate, len(estimates))
 	for id, e := range estimates {
 		if !e.At.IsZero() {
 			e.At = e.At.Truncate(time.Minute).Add(time.Minute)
 		}
 		before, known := last[id]
-		if known && before.After == e.After && !before.At.IsZero() && before.At.Sub(e.At).Abs() <= max(time.Minute, e.At.Sub(now)/5) {
+		if known && before.After == e.After && !before.At.IsZero() &&
+			before.At.Sub(e.At).Abs() <= max(time.Minute, e.At.Sub(now)/5) {
 			e = before
 		}
 		out[id] = e

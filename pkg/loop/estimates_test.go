@@ -22,7 +22,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// newEstimator returns an Estimator for a cluster that may have one node, and for which some jobs wait that run for an hour.
+// newEstimator returns an Estimator for a cluster that may have one node, and for which some jobs wait that run for an
+// hour.
 func newEstimator(t *testing.T, jobs int) *Estimator {
 	t.Helper()
 	loaded, err := config.Decode([]byte(`apiVersion: config.capmgr.io/v1alpha1
@@ -43,12 +44,28 @@ nodeGroups: [{name: g5-xlarge, provider: aws, aws: {autoScalingGroup: g5}, maxNo
 		t.Fatal(err)
 	}
 	free := queuev2.QueueResource{Quota: queuev2.Unlimited, Limit: queuev2.Unlimited}
-	w.PutQueue(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "default"}, Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: free, CPU: free, Memory: free}}})
+	w.PutQueue(&queuev2.Queue{
+		ObjectMeta: metav1.ObjectMeta{Name: "default"},
+		Spec:       queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: free, CPU: free, Memory: free}},
+	})
 	for k := range jobs {
-		w.PutJob(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: fmt.Sprintf("job-%03d", k), Annotations: map[string]string{
-			v1alpha1.BatchMinMemberAnnotation: "1", v1alpha1.ExpectedRuntimeAnnotation: "1h"}},
-			Spec: batchv1.JobSpec{Parallelism: ptr.To(int32(1)), Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr",
-				Containers: []corev1.Container{{Name: "main", Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}}}}}}}})
+		w.PutJob(&batchv1.Job{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "ml", Name: fmt.Sprintf("job-%03d", k), Annotations: map[string]string{
+					v1alpha1.BatchMinMemberAnnotation: "1", v1alpha1.ExpectedRuntimeAnnotation: "1h"},
+			},
+			Spec: batchv1.JobSpec{
+				Parallelism: ptr.To(int32(1)),
+				Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr",
+					Containers: []corev1.Container{
+						{
+							Name: "main", Resources: corev1.ResourceRequirements{
+								Requests: corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")},
+							},
+						},
+					}}},
+			},
+		})
 	}
 	checker, err := fit.NewStatic(nil)
 	if err != nil {
@@ -65,7 +82,10 @@ func TestEstimate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for k, want := range []string{"09:04 its nodes are usable", "10:04 job/ml/job-000 ends, by its expected runtime", "11:04 job/ml/job-001 ends, by its expected runtime"} {
+	for k, want := range []string{
+		"09:04 its nodes are usable", "10:04 job/ml/job-000 ends, by its expected runtime",
+		"11:04 job/ml/job-001 ends, by its expected runtime",
+	} {
 		found := false
 		for id, s := range estimates {
 			if strings.Contains(string(id), fmt.Sprintf("job-%03d", k)) {
@@ -81,8 +101,8 @@ func TestEstimate(t *testing.T) {
 	}
 }
 
-// TestEstimatorShare: whatever a step of the simulation costs, it is followed by a pause of nine times as long, and the simulation ends
-// after some seconds of work.
+// TestEstimatorShare: whatever a step of the simulation costs, it is followed by a pause of nine times as long, and the
+// simulation ends after some seconds of work.
 func TestEstimatorShare(t *testing.T) {
 	e := newEstimator(t, 40)
 	synctest.Test(t, func(t *testing.T) {
@@ -128,7 +148,9 @@ func TestStableEstimates(t *testing.T) {
 			t.Errorf("%s: got a start in %s, want %s", name, got, c.want)
 		}
 	}
-	if got := stable(in(time.Hour, "x"), map[snapshot.GangID]snapshot.StartEstimate{"a": {UnknownEnd: "job/ml/b"}}, now)["a"]; !got.At.IsZero() || got.UnknownEnd != "job/ml/b" {
+	got := stable(in(time.Hour, "x"),
+		map[snapshot.GangID]snapshot.StartEstimate{"a": {UnknownEnd: "job/ml/b"}}, now)["a"]
+	if !got.At.IsZero() || got.UnknownEnd != "job/ml/b" {
 		t.Errorf("got %+v for a start that is no longer known", got)
 	}
 }

@@ -27,7 +27,8 @@ type Loop struct {
 	Now      func() time.Time
 	Synced   func(ctx context.Context) bool // waits until the cache has the initial list of every informer
 
-	// CheckLeader returns an error if another process may be the leader, as after a pause. nil: there is no leader election.
+	// CheckLeader returns an error if another process may be the leader, as after a pause. nil: there is no leader
+	// election.
 	CheckLeader func() error
 
 	// Observe is called after each cycle, and must not change what it gets; nil: nobody observes.
@@ -44,8 +45,8 @@ type Loop struct {
 const (
 	// maxInterval is the time between two cycles without a change.
 	maxInterval = 10 * time.Second
-	// minIdleRatio is the pause after a cycle relative to the time that its decision took, up to maxPause. It leaves processor
-	// time to the informers.
+	// minIdleRatio is the pause after a cycle relative to the time that its decision took, up to maxPause. It leaves
+	// processor time to the informers.
 	minIdleRatio = 1
 	maxPause     = time.Second
 	// errorRetryInterval is the time until the next cycle after an error.
@@ -122,7 +123,8 @@ func (l *Loop) restore(ctx context.Context) error {
 	return nil
 }
 
-// runCycle runs one cycle. It returns how long snapshot and decision took, and the time until the next cycle if nothing changes.
+// runCycle runs one cycle. It returns how long snapshot and decision took, and the time until the next cycle if nothing
+// changes.
 func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 	if l.CheckLeader != nil && l.CheckLeader() != nil {
 		return 0, errorRetryInterval
@@ -145,7 +147,8 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 		l.Observe(s, p)
 	}
 	if len(p.Steps) > 0 || p.Truncated {
-		l.Log.V(1).Info("Scheduling cycle", "plan", p.Rev, "gangs", len(p.Statuses), "steps", len(p.Steps), "truncated", p.Truncated,
+		l.Log.V(1).Info("Scheduling cycle", "plan", p.Rev, "gangs", len(p.Statuses),
+			"steps", len(p.Steps), "truncated", p.Truncated,
 			"planning", planning.String(), "execution", execution.String())
 	}
 	l.Executor.Reconcile(ctx)

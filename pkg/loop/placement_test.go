@@ -158,7 +158,8 @@ var deviceCases = map[string]func(*placement){
 	"a missing claim holds capacity for a short time": func(c *placement) {
 		c.device("d", "gpu", "nodeName: a")
 		c.cache.ResourceClaimTemplates().OnAdd(c.decode(&resourcev1.ResourceClaimTemplate{}, "t",
-			`metadata: {namespace: ml}, spec: {spec: {devices: {requests: [{name: r, exactly: {`+one("gpu")+`}}]}}}`), true)
+			`metadata: {namespace: ml}, spec: {spec: {devices: {requests: [{name: r, exactly: {`+one("gpu")+`}}]}}}`),
+			true)
 		c.pod("p", "", "", "resourceClaims: [{name: c, resourceClaimTemplateName: t}]")
 		c.podWithClaim("q", "exactly: {"+one("gpu")+"}")
 		c.expect("p GangIncomplete, q NoNodeFits")
@@ -225,7 +226,8 @@ var nodeCases = map[string]func(*placement){
 	},
 	"ScheduleAnyway": func(c *placement) {
 		c.pod("p", web, "cpu: 1", "nodeName: a")
-		c.pod("q", web, "cpu: 1", "topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, "+webInZones+"}]")
+		c.pod("q", web, "cpu: 1",
+			"topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, "+webInZones+"}]")
 		c.expect("q on b")
 	},
 	"PreferNoSchedule": func(c *placement) {
@@ -238,7 +240,8 @@ var nodeCases = map[string]func(*placement){
 		c.cache.Owners(state.ReplicaSet).OnAdd(c.decode(set, "web",
 			"metadata: {namespace: ml}, spec: {selector: {matchLabels: {app: web}}}"), true)
 		c.objects = append(c.objects, set)
-		const owned = web + ", ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: web, controller: true}]"
+		const owned = web + ", ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: " +
+			"web, controller: true}]"
 		c.pod("p", owned, "cpu: 1", "")
 		c.pod("q", owned, "cpu: 1", "")
 		c.expect("p on a, q on b")
@@ -290,7 +293,8 @@ var nodeCases = map[string]func(*placement){
 		configMaps, settings := c.cache.ConfigMaps(), &metav1.PartialObjectMetadata{}
 		c.decode(settings, "settings", "metadata: {namespace: ml}")
 		for name, optional := range map[string]bool{"p": false, "q": true} {
-			pod, err := state.TrimKeepingConfigMaps(c.decode(&corev1.Pod{}, name, fmt.Sprintf(`metadata: {namespace: ml},
+			pod, err := state.TrimKeepingConfigMaps(
+				c.decode(&corev1.Pod{}, name, fmt.Sprintf(`metadata: {namespace: ml},
 				spec: {schedulerName: capmgr, containers: [{name: main}],
 				volumes: [{name: v, configMap: {name: settings, optional: %t}}]}`, optional)))
 			if err != nil {

@@ -40,7 +40,8 @@ func TestTimeLimitAdapts(t *testing.T) {
 		plan    *plan.Plan
 		seconds int64
 	}{
-		{small, 1}, {progress, 1}, {stuck, 2}, {stuck, 4}, {stuck, 8}, {stuck, 16}, {stuck, 16}, {enough, 16}, {small, 8},
+		{small, 1}, {progress, 1}, {stuck, 2}, {stuck, 4}, {stuck, 8},
+		{stuck, 16}, {stuck, 16}, {enough, 16}, {small, 8},
 	} {
 		s.adapt(cycle.plan, s.evaluations(time.Second))
 		if got := s.evaluations(time.Second); got != cycle.seconds*initialSpeed {

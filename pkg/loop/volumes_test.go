@@ -27,8 +27,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 )
 
-// TestCrashWhileVolumesAreBound runs a gang of two pods: one gets a new volume, and one an existing volume of node m. The manager crashes
-// at each of its writes, before it or after it. The next one must finish the work.
+// TestCrashWhileVolumesAreBound runs a gang of two pods: one gets a new volume, and one an existing volume of node m.
+// The manager crashes at each of its writes, before it or after it. The next one must finish the work.
 func TestCrashWhileVolumesAreBound(t *testing.T) {
 	const writes = 4 // the claim and the volume, and then both pods
 	for at := range writes + 1 {
@@ -49,7 +49,8 @@ func TestCrashWhileVolumesAreBound(t *testing.T) {
 	}
 }
 
-// TestSelectedNodeOfCrashedManager: the annotation that a manager has left on a claim does not keep the pod from running elsewhere.
+// TestSelectedNodeOfCrashedManager: the annotation that a manager has left on a claim does not keep the pod from
+// running elsewhere.
 func TestSelectedNodeOfCrashedManager(t *testing.T) {
 	for name, node := range map[string]string{"the node is full": "full", "the node no longer exists": "gone"} {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +81,10 @@ var errCrashed = errors.New("the manager has crashed")
 func newVolumeWorld(t *testing.T) *volumeWorld {
 	t.Helper()
 	class := func(name, provisioner string) *storagev1.StorageClass {
-		return &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Provisioner: provisioner, VolumeBindingMode: ptr.To(storagev1.VolumeBindingWaitForFirstConsumer)}
+		return &storagev1.StorageClass{
+			ObjectMeta: metav1.ObjectMeta{Name: name}, Provisioner: provisioner,
+			VolumeBindingMode: ptr.To(storagev1.VolumeBindingWaitForFirstConsumer),
+		}
 	}
 	node := func(name string) *corev1.Node {
 		n := testNode()
@@ -89,18 +93,36 @@ func newVolumeWorld(t *testing.T) *volumeWorld {
 	}
 	full := node("full")
 	full.Spec.Unschedulable = true
-	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "train", UID: "train", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
-		Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"}}, Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](2), Completions: ptr.To[int32](2)}}
-	objects := []runtime.Object{node("n"), node("m"), full, job, class("new", "ebs.csi.aws.com"), class("local", volume.NotSupportedProvisioner), newVolume("disk", "local", "m")}
+	job := &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "default", Name: "train", UID: "train", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+			Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"},
+		}, Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](2), Completions: ptr.To[int32](2)},
+	}
+	objects := []runtime.Object{
+		node("n"), node("m"), full, job, class("new", "ebs.csi.aws.com"),
+		class("local", volume.NotSupportedProvisioner), newVolume("disk", "local", "m"),
+	}
 	for _, name := range []string{"new", "local"} {
 		objects = append(objects,
-			&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: types.UID("claim-" + name), ResourceVersion: "1"}, Spec: corev1.PersistentVolumeClaimSpec{
-				StorageClassName: &name, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-				Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}}}},
+			&corev1.PersistentVolumeClaim{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: types.UID("claim-" + name),
+					ResourceVersion: "1"}, Spec: corev1.PersistentVolumeClaimSpec{
+					StorageClassName: &name, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+					Resources: corev1.VolumeResourceRequirements{
+						Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
+					}},
+			},
 			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: types.UID(name),
-				OwnerReferences: []metav1.OwnerReference{{APIVersion: "batch/v1", Kind: "Job", Name: job.Name, UID: job.UID, Controller: ptr.To(true)}}},
-				Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main"}}, Volumes: []corev1.Volume{{
-					VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name}}}}}})
+				OwnerReferences: []metav1.OwnerReference{
+					{APIVersion: "batch/v1", Kind: "Job", Name: job.Name, UID: job.UID, Controller: ptr.To(true)},
+				}},
+				Spec: corev1.PodSpec{
+					SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main"}}, Volumes: []corev1.Volume{{
+						VolumeSource: corev1.VolumeSource{
+							PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name},
+						}}},
+				}})
 	}
 	w := &volumeWorld{Clientset: kubefake.NewClientset(objects...)}
 	w.PrependReactor("update", "*", w.write)
@@ -110,12 +132,19 @@ func newVolumeWorld(t *testing.T) *volumeWorld {
 
 // newVolume returns a volume that one node can use; any if it is "".
 func newVolume(name, class, node string) *corev1.PersistentVolume {
-	v := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name, ResourceVersion: "1"}, Spec: corev1.PersistentVolumeSpec{
-		StorageClassName: class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-		Capacity: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}}, Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeAvailable}}
+	v := &corev1.PersistentVolume{
+		ObjectMeta: metav1.ObjectMeta{Name: name, ResourceVersion: "1"}, Spec: corev1.PersistentVolumeSpec{
+			StorageClassName: class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			Capacity: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},
+		Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeAvailable},
+	}
 	if node != "" {
-		v.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-			MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}}}}}}
+		v.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{
+			Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+				MatchExpressions: []corev1.NodeSelectorRequirement{
+					{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}},
+				}}}},
+		}
 	}
 	return v
 }
@@ -163,7 +192,8 @@ func (w *volumeWorld) update(t *testing.T, resources string, o runtime.Object) {
 	defer w.mu.Unlock()
 	w.version++
 	o.(metav1.Object).SetResourceVersion(strconv.Itoa(100 + w.version))
-	if err := w.Tracker().Update(corev1.SchemeGroupVersion.WithResource(resources), o, o.(metav1.Object).GetNamespace()); err != nil {
+	err := w.Tracker().Update(corev1.SchemeGroupVersion.WithResource(resources), o, o.(metav1.Object).GetNamespace())
+	if err != nil {
 		t.Error(err)
 	}
 }

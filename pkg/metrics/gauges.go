@@ -14,27 +14,32 @@ var (
 	lastCycleTimestamp = prometheus.NewDesc("capmgr_last_scheduling_cycle_timestamp_seconds",
 		"Unix time at which the last completed scheduling cycle started.", nil, nil)
 	pendingGangs = prometheus.NewDesc("capmgr_pending_gangs",
-		"Gangs that wait to be scheduled, by reason. The queue is empty if it does not exist.", []string{"queue", "reason"}, nil)
+		"Gangs that wait to be scheduled, by reason. The queue is empty if it does not exist.",
+		[]string{"queue", "reason"}, nil)
 	pendingGPUs = prometheus.NewDesc("capmgr_pending_gpus",
 		"GPUs that pending gangs need to start, by reason.", []string{"queue", "reason"}, nil)
 	unmanagedPods = prometheus.NewDesc("capmgr_unmanaged_pods",
-		"Ray pods with a queue that kube-scheduler schedules, because the webhook was not available when they were created.", []string{"queue"}, nil)
+		"Ray pods with a queue that kube-scheduler schedules, "+
+			"because the webhook was not available when they were created.", []string{"queue"}, nil)
 	unmanagedGPUs = prometheus.NewDesc("capmgr_unmanaged_gpus",
 		"GPUs that are used by pods of other schedulers.", []string{"namespace"}, nil)
 	unusedGPUs = prometheus.NewDesc("capmgr_unused_gpus",
-		"GPUs of running pods that have not used them for ten minutes, as capmgr-agent reports.", []string{"queue"}, nil)
+		"GPUs of running pods that have not used them for ten minutes, as capmgr-agent reports.",
+		[]string{"queue"}, nil)
 	unhealthyGPUs = prometheus.NewDesc("capmgr_unhealthy_gpus",
 		"Unhealthy GPUs of a node group, as capmgr-agent reports.", []string{"node_group"}, nil)
 	queueGPUs = prometheus.NewDesc("capmgr_queue_gpus",
-		"GPUs of a queue and its descendants by kind: allocated, requested (allocated and pending) or fair_share.", []string{"queue", "kind"}, nil)
+		"GPUs of a queue and its descendants by kind: allocated, requested (allocated and pending) or fair_share.",
+		[]string{"queue", "kind"}, nil)
 	nodes = prometheus.NewDesc("capmgr_nodes",
-		"Nodes of a node group by state: booting, usable or unusable. A node that is not usable by the provision timeout is unusable.", []string{"node_group", "state"}, nil)
+		"Nodes of a node group by state: booting, usable or unusable. "+
+			"A node that is not usable by the provision timeout is unusable.", []string{"node_group", "state"}, nil)
 	nodesCost = prometheus.NewDesc("capmgr_nodes_cost_dollars_per_hour",
 		"Price of the nodes of a node group. Missing if it is unknown.", []string{"node_group"}, nil)
 )
 
-// cycleGauges exports the gauges of the last scheduling cycle. Before the first cycle, and so on replicas that are not the leader,
-// there are none.
+// cycleGauges exports the gauges of the last scheduling cycle. Before the first cycle, and so on replicas that are not
+// the leader, there are none.
 type cycleGauges struct {
 	last atomic.Pointer[cycle]
 }
@@ -46,7 +51,10 @@ type cycle struct {
 
 // Describe implements prometheus.Collector.
 func (*cycleGauges) Describe(descs chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{lastCycleTimestamp, pendingGangs, pendingGPUs, unmanagedPods, unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, nodes, nodesCost} {
+	for _, d := range []*prometheus.Desc{
+		lastCycleTimestamp, pendingGangs, pendingGPUs, unmanagedPods,
+		unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, nodes, nodesCost,
+	} {
 		descs <- d
 	}
 }
@@ -67,7 +75,8 @@ func gauge(d *prometheus.Desc, value float64, labels ...string) prometheus.Metri
 // gaugesOf returns the gauges for a snapshot and its plan.
 func gaugesOf(s *snapshot.Snapshot, p *plan.Plan) []prometheus.Metric {
 	timestamp := gauge(lastCycleTimestamp, float64(s.Now.UnixMilli())/1000)
-	return slices.Concat([]prometheus.Metric{timestamp}, pendingGauges(s, p), unmanagedGauges(s), deviceGauges(s), queueGauges(p.Queues), nodeGauges(s))
+	return slices.Concat([]prometheus.Metric{timestamp}, pendingGauges(s, p),
+		unmanagedGauges(s), deviceGauges(s), queueGauges(p.Queues), nodeGauges(s))
 }
 
 // unmanagedGauges returns what capmgr does not schedule, although it could.
@@ -190,7 +199,8 @@ func stateOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) s
 	switch {
 	case n != nil && n.Usable:
 		return "usable"
-	case i.IsGoing(), n != nil && (n.Cordoned || n.Draining), !i.Launched.IsZero() && s.Now.Sub(i.Launched) > g.ProvisionTimeout:
+	case i.IsGoing(), n != nil && (n.Cordoned || n.Draining),
+		!i.Launched.IsZero() && s.Now.Sub(i.Launched) > g.ProvisionTimeout:
 		return "unusable"
 	}
 	return "booting"

@@ -25,13 +25,16 @@ var (
 
 	planSteps = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_plan_steps_total",
-		Help: "Steps of plans by kind, such as Bind, Evict or LaunchNodes. A step that is not finished may be planned again.",
+		Help: "Steps of plans by kind, such as Bind, Evict or LaunchNodes. " +
+			"A step that is not finished may be planned again.",
 	}, []string{"kind"}))
 
 	evictedPods = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_evicted_pods_total",
-		Help: "Pods that plans evict by cause: preemption for another gang, relocation if they fit on another node, or other if their queue " +
-			"exceeds its limit or their gang is below its minimum. Ray workers that are removed by a resize are not included.",
+		Help: "Pods that plans evict by cause: " +
+			"preemption for another gang, relocation if they fit on another node, or other if their queue " +
+			"exceeds its limit or their gang is below its minimum. " +
+			"Ray workers that are removed by a resize are not included.",
 	}, []string{"cause"}))
 
 	executionErrors = register(prometheus.NewCounter(prometheus.CounterOpts{
@@ -41,18 +44,21 @@ var (
 
 	schedulingPanics = register(prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "capmgr_scheduling_panics_total",
-		Help: "Decisions that failed with an internal error. The gang that was being scheduled is left out for some time.",
+		Help: "Decisions that failed with an internal error. " +
+			"The gang that was being scheduled is left out for some time.",
 	}))
 
 	nodeLaunches = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_node_launches_total",
-		Help: "Launches of nodes, one for each node group of a CapacityRequest, by outcome: Launched, InsufficientCapacity, QuotaExceeded, " +
+		Help: "Launches of nodes, one for each node group of a CapacityRequest, by outcome: " +
+			"Launched, InsufficientCapacity, QuotaExceeded, " +
 			"Throttled or ProviderRefused.",
 	}, []string{"node_group", "outcome"}))
 
 	schedulingDuration = register(prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name:    "capmgr_gang_scheduling_duration_seconds",
-		Help:    "Time from the creation of the pods of a gang until its minimum is bound, without the time in which a RayJob is suspended.",
+		Name: "capmgr_gang_scheduling_duration_seconds",
+		Help: "Time from the creation of the pods of a gang until its minimum is bound, " +
+			"without the time in which a RayJob is suspended.",
 		Buckets: prometheus.ExponentialBuckets(1, 2, 16), // 1 s to 9 h
 	}, []string{"queue"}))
 
@@ -69,7 +75,8 @@ var (
 
 	interruptions = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_interruption_notices_total",
-		Help: "Handled notices of interrupted instances by kind: spot-interruption, rebalance-recommendation, scheduled-change or unknown.",
+		Help: "Handled notices of interrupted instances by kind: " +
+			"spot-interruption, rebalance-recommendation, scheduled-change or unknown.",
 	}, []string{"kind"}))
 
 	rayHeadPolls = register(prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -85,8 +92,8 @@ func register[C prometheus.Collector](c C) C {
 	return c
 }
 
-// RecordCycle records a scheduling cycle: its snapshot and plan, how long it took to make and to execute the plan, and the
-// error of the execution.
+// RecordCycle records a scheduling cycle: its snapshot and plan, how long it took to make and to execute the plan, and
+// the error of the execution.
 func RecordCycle(s *snapshot.Snapshot, p *plan.Plan, planning, execution time.Duration, err error) {
 	cycleDuration.WithLabelValues("plan").Observe(planning.Seconds())
 	cycleDuration.WithLabelValues("execute").Observe(execution.Seconds())
@@ -123,8 +130,8 @@ func causeOf(e plan.Evict) string {
 // RecordSchedulingPanic records that a decision failed with an internal error.
 func RecordSchedulingPanic() { schedulingPanics.Inc() }
 
-// RecordLaunches records the outcome of the launches for a CapacityRequest. Canceled launches are not counted: they have a
-// message and no failure.
+// RecordLaunches records the outcome of the launches for a CapacityRequest. Canceled launches are not counted: they
+// have a message and no failure.
 func RecordLaunches(nodes []v1alpha1.NodeStatus) {
 	for _, n := range nodes {
 		switch {

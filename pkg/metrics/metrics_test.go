@@ -26,13 +26,17 @@ var now = time.Unix(1_800_000_000, 0)
 // exampleCycle returns the snapshot and the plan of a cycle in which one of three gangs runs.
 func exampleCycle() (*snapshot.Snapshot, *plan.Plan) {
 	workers := func(count int) []snapshot.Group {
-		return []snapshot.Group{{Name: "head", Min: 1}, {Name: "workers", Min: count, Request: snapshot.Resources{MilliGPU: 1000}}}
+		return []snapshot.Group{
+			{Name: "head", Min: 1},
+			{Name: "workers", Min: count, Request: snapshot.Resources{MilliGPU: 1000}},
+		}
 	}
 	s := &snapshot.Snapshot{
 		Now: now,
 		Gangs: []*snapshot.Gang{
 			{ID: "a", Queue: "team", Groups: workers(2), Members: []*snapshot.Pod{
-				{Request: snapshot.Resources{MilliGPU: 1000}, GPUsUnusedSince: now.Add(-time.Hour)}, {Request: snapshot.Resources{MilliGPU: 1000}}}},
+				{Request: snapshot.Resources{MilliGPU: 1000}, GPUsUnusedSince: now.Add(-time.Hour)},
+				{Request: snapshot.Resources{MilliGPU: 1000}}}},
 			{ID: "b", Queue: "team", Groups: workers(4), Ray: snapshot.RayWorkload{UnmanagedPods: 2}},
 			{ID: "c", Queue: "typo", Groups: workers(1)},
 		},
@@ -157,7 +161,10 @@ func TestCounters(t *testing.T) {
 	RecordCycle(s, p, time.Second, time.Second, errors.New("example"))
 	RecordLaunches([]v1alpha1.NodeStatus{
 		{NodeGroup: "g5"},
-		{NodeGroup: "g5", Message: "quota", LaunchFailure: &v1alpha1.LaunchFailure{Reason: v1alpha1.ReasonQuotaExceeded}},
+		{
+			NodeGroup: "g5", Message: "quota",
+			LaunchFailure: &v1alpha1.LaunchFailure{Reason: v1alpha1.ReasonQuotaExceeded},
+		},
 		{NodeGroup: "g5", Message: "canceled"},
 	})
 	RecordCloudRequest("LaunchInstances", nil)

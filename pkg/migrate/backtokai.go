@@ -33,8 +33,12 @@ func BackToKAI(c *Cluster) (Plan, error) {
 	}
 
 	used, unused := c.holders(func(p *corev1.Pod) string { return gpusharing.HeldGroup(p, c.ManagerNamespace) })
-	p.add(Step{Title: "Delete the holders of GPUs that no pod shares", Optional: true,
-		Why: []string{"Each of them keeps a GPU."}, Actions: deleteByNamespace(unused)})
+	p.add(Step{
+		Title:    "Delete the holders of GPUs that no pod shares",
+		Optional: true,
+		Why:      []string{"Each of them keeps a GPU."},
+		Actions:  deleteByNamespace(unused),
+	})
 	if len(used) > 0 {
 		p.Different = append(p.Different, Difference{
 			"Running pods share " + plan.Count(len(used), "GPU") +
@@ -77,8 +81,11 @@ func (c *Cluster) hasLabeledPods() bool {
 
 func (c *Cluster) startKAI() Step {
 	operator, others := c.scaleKAI(1)
-	s := Step{Title: "Start KAI Scheduler", Actions: slices.Concat(operator, others),
-		Why: []string{"Its operator restores the replicas and the webhook configurations."}}
+	s := Step{
+		Title:   "Start KAI Scheduler",
+		Actions: slices.Concat(operator, others),
+		Why:     []string{"Its operator restores the replicas and the webhook configurations."},
+	}
 	if mixed := c.podsOfMixedGangs(); len(mixed) > 0 {
 		s.Why = append(s.Why, "It does not count "+somePods(mixed)+" with another scheduler name,",
 			"and may evict the other pods of their gangs as incomplete. Wait until these gangs have ended.")

@@ -88,10 +88,13 @@ func (c *Cluster) scaleKAI(replicas int32) (operator, others []Action) {
 func (c *Cluster) deleteLeftovers() Step {
 	_, unused := c.holders(gpusharing.ReservedGroup)
 	scaling := c.podsWith(func(p *corev1.Pod) bool { return p.Namespace == scalingNamespace })
-	return Step{Title: "Delete the pods that KAI Scheduler has left", Optional: true,
+	return Step{
+		Title:    "Delete the pods that KAI Scheduler has left",
+		Optional: true,
 		Why: []string{
 			"Reservation pods whose GPU no pod shares keep it, and scaling pods make autoscalers add nodes."},
-		Actions: deleteByNamespace(slices.Concat(unused, scaling))}
+		Actions: deleteByNamespace(slices.Concat(unused, scaling)),
+	}
 }
 
 // install returns the step after which capmgr runs in the place of KAI Scheduler.
@@ -111,11 +114,16 @@ func (c *Cluster) install(i Installation) Step {
 		if c.defaultQueue() != "default" || slices.Contains(c.Queues, "default") {
 			helm = append(helm, "--set", "defaultQueue=false")
 		}
-		return Step{Title: "Install capmgr", Actions: []Action{slices.Concat(helm, values, i.Flags)},
-			Why: append([]string{"It takes the queues and priority classes that exist."}, why...)}
+		return Step{
+			Title:   "Install capmgr",
+			Actions: []Action{slices.Concat(helm, values, i.Flags)},
+			Why:     append([]string{"It takes the queues and priority classes that exist."}, why...),
+		}
 	}
-	s := Step{Title: "Let capmgr take the place of KAI Scheduler",
-		Why: append([]string{"It is installed already."}, why...)}
+	s := Step{
+		Title: "Let capmgr take the place of KAI Scheduler",
+		Why:   append([]string{"It is installed already."}, why...),
+	}
 	s.Optional = runs(d) && slices.Contains(c.Config.SchedulerNames, c.schedulerName())
 	if release := releaseOf(d); release != "" && len(values) > 0 {
 		s.Actions = append(s.Actions, slices.Concat(Helm{"upgrade", release}, i.Chart,

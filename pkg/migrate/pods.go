@@ -62,8 +62,12 @@ func deleteByNamespace(pods []*corev1.Pod) (actions []Action) {
 // asWritten returns a pod without what KAI Scheduler and the API server have added to it.
 func asWritten(old *corev1.Pod) *corev1.Pod {
 	p := &corev1.Pod{Spec: *old.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
-		Namespace: old.Namespace, Name: old.Name, OwnerReferences: old.OwnerReferences,
-		Labels: maps.Clone(old.Labels), Annotations: maps.Clone(old.Annotations)}}
+		Namespace:       old.Namespace,
+		Name:            old.Name,
+		OwnerReferences: old.OwnerReferences,
+		Labels:          maps.Clone(old.Labels),
+		Annotations:     maps.Clone(old.Annotations),
+	}}
 	maps.DeleteFunc(p.Labels, func(key, _ string) bool { return strings.HasPrefix(key, v1alpha1.GPUGroupLabel) })
 	if strings.HasSuffix(p.Annotations[podGroupAnnotation], "-"+string(old.UID)) { // it is deleted with the pod
 		delete(p.Annotations, podGroupAnnotation)

@@ -24,7 +24,8 @@ func (f *finder) waitForCloud(w waiter) {
 	problem := f.refusedRequest
 	switch b.Cause {
 	case snapshot.InsufficientCapacity:
-		id, problem = strings.Join([]string{"refused", b.Cause, g.InstanceType, g.Zone, g.CapacityType}, "/"), f.noCapacity
+		id = strings.Join([]string{"refused", b.Cause, g.InstanceType, g.Zone, g.CapacityType}, "/")
+		problem = f.noCapacity
 	case snapshot.QuotaExceeded:
 		id, problem = "refused/"+b.Cause+"/"+familyOf(g)+"/"+g.CapacityType, f.noQuota
 	}
@@ -51,8 +52,8 @@ func (f *finder) refusedGroup(w waiter) (first *snapshot.NodeGroup) {
 	return first
 }
 
-// nodeGroupsOf returns the node groups that are configured for a queue, nil for all, and the setting of the configuration that has them,
-// which may name a queue.
+// nodeGroupsOf returns the node groups that are configured for a queue, nil for all, and the setting of the
+// configuration that has them, which may name a queue.
 func (f *finder) nodeGroupsOf(queue string) (names []string, setting Part) {
 	for q := range withAncestors(f.Snapshot, queue) {
 		if limits, ok := f.Snapshot.PurchaseLimits[q.Name]; ok {
@@ -92,7 +93,8 @@ func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) Problem {
 func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (help, command Text) {
 	allowed, setting := f.nodeGroupsOf(all[0].Queue)
 	for _, g := range f.Snapshot.NodeGroups {
-		if g.Template == nil || refused.Template == nil || g.Template.Allocatable.MilliGPU < refused.Template.Allocatable.MilliGPU ||
+		if g.Template == nil || refused.Template == nil ||
+			g.Template.Allocatable.MilliGPU < refused.Template.Allocatable.MilliGPU ||
 			scaling.BackoffOf(g, f.Snapshot.Now).Active() || g.ObservationError != "" {
 			continue
 		}
@@ -107,16 +109,22 @@ func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (help, co
 		}
 		if nodes > g.Max {
 			return Text{forOperators("Allow " + plan.Count(nodes-g.Max, "more node") + " of " + where)},
-				Text{forOperators(fmt.Sprintf("nodeGroups: [{name: %s, maxNodes: %d}]   # now %d", g.Name, nodes, g.Max))}
+				Text{
+					forOperators(fmt.Sprintf("nodeGroups: [{name: %s, maxNodes: %d}]   # now %d",
+						g.Name, nodes, g.Max)),
+				}
 		}
 	}
 	return Text{plain("Configure a node group in another zone")}, f.initCommand()
 }
 
-// ec2Quotas has the codes of the quotas on vCPUs by capacity type and the first letter of the instance type. Source: "Amazon EC2
-// instance type quotas" in the Amazon EC2 User Guide.
+// ec2Quotas has the codes of the quotas on vCPUs by capacity type and the first letter of the instance type. Source:
+// "Amazon EC2 instance type quotas" in the Amazon EC2 User Guide.
 var ec2Quotas = map[string]string{
-	"on-demand/g": "L-DB2E81BA", "spot/g": "L-3819A6DF", "on-demand/p": "L-417A185B", "spot/p": "L-7212CCBC",
+	"on-demand/g": "L-DB2E81BA",
+	"spot/g":      "L-3819A6DF",
+	"on-demand/p": "L-417A185B",
+	"spot/p":      "L-7212CCBC",
 }
 
 func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) Problem {
@@ -124,8 +132,12 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) Problem {
 	if g.CapacityType == "spot" {
 		kind = "spot"
 	}
-	p := Problem{Class: KeepsWaiting, Cause: Text{plain(fmt.Sprintf("The account's quota for %s %s instances is used up", kind, family))},
-		Help: Text{plain("Have the quota raised")}, Command: explainCommand(all[0].Gang)}
+	p := Problem{
+		Class:   KeepsWaiting,
+		Cause:   Text{plain(fmt.Sprintf("The account's quota for %s %s instances is used up", kind, family))},
+		Help:    Text{plain("Have the quota raised")},
+		Command: explainCommand(all[0].Gang),
+	}
 	code := ec2Quotas[kind+"/"+familyOf(g)]
 	if code == "" || g.Provider != "aws" || g.Template == nil {
 		return p
@@ -137,7 +149,10 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) Problem {
 		}
 	}
 	p.Help = Text{plain("Have the quota raised"), forOperators(fmt.Sprintf(" to %d vCPUs", cpus))}
-	p.Command = Text{forOperators(fmt.Sprintf("aws service-quotas request-service-quota-increase --service-code ec2 --quota-code %s --desired-value %d", code, cpus))}
+	p.Command = Text{
+		forOperators(fmt.Sprintf("aws service-quotas request-service-quota-increase --service-code ec2 --quota-code "+
+			"%s --desired-value %d", code, cpus)),
+	}
 	return p
 }
 
@@ -155,9 +170,12 @@ func cpusOf(g *snapshot.NodeGroup) int { return int((g.Template.Allocatable.Mill
 func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) Problem {
 	b := scaling.BackoffOf(g, f.Snapshot.Now)
 	list := Permission{Verb: "list", Group: "capmgr.io", Resource: "capacityrequests", Namespace: all[0].Namespace}
-	p := Problem{Class: KeepsWaiting, Cause: Text{plain("No nodes of " + g.Name + " can be launched: " + b.Reason)},
+	p := Problem{
+		Class:   KeepsWaiting,
+		Cause:   Text{plain("No nodes of " + g.Name + " can be launched: " + b.Reason)},
 		Help:    Text{plain("Fix the permission or launch template that the CapacityRequest names")},
-		Command: kubectl(list, "describe", "capacityrequests")}
+		Command: kubectl(list, "describe", "capacityrequests"),
+	}
 	switch b.Cause {
 	case snapshot.Throttled, scaling.SpotInterrupted:
 		p.Class, p.Help, p.Command = ResolvesItself, nil, nil
@@ -178,10 +196,16 @@ func (f *finder) fitsNowhere(w waiter) {
 		if first.status.Reason == plan.TopologyPlacementFailed {
 			where = "domain of its required topology level"
 		}
-		p := Problem{Class: KeepsWaiting, Cause: Text{workload(first.Ref()), plain(" fits no " + where)}, Help: statusText(first.status, first.status.Advice),
-			Effect: statusText(first.status, first.status.Message), Command: explainCommand(first.Gang)}
+		p := Problem{
+			Class:   KeepsWaiting,
+			Cause:   Text{workload(first.Ref()), plain(" fits no " + where)},
+			Help:    statusText(first.status, first.status.Advice),
+			Effect:  statusText(first.status, first.status.Message),
+			Command: explainCommand(first.Gang),
+		}
 		if setting := f.fittingRequest(first.Gang); setting != "" {
-			p.Help, p.Command = Text{plain("Request what the largest node offers")}, Text{private(first.Namespace, setting)}
+			p.Help = Text{plain("Request what the largest node offers")}
+			p.Command = Text{private(first.Namespace, setting)}
 		}
 		return p
 	})
@@ -189,14 +213,16 @@ func (f *finder) fitsNowhere(w waiter) {
 
 func largestPod(g *snapshot.Gang) (largest snapshot.Resources) {
 	for _, group := range g.Groups {
-		if group.Request.MilliGPU >= largest.MilliGPU && (group.Request.MilliGPU > largest.MilliGPU || group.Request.MilliCPU > largest.MilliCPU) {
+		if group.Request.MilliGPU >= largest.MilliGPU &&
+			(group.Request.MilliGPU > largest.MilliGPU || group.Request.MilliCPU > largest.MilliCPU) {
 			largest = group.Request
 		}
 	}
 	return largest
 }
 
-// fittingRequest returns the setting that makes the largest pod of a gang fit a node; "" if its size is not the obstacle.
+// fittingRequest returns the setting that makes the largest pod of a gang fit a node; "" if its size is not the
+// obstacle.
 func (f *finder) fittingRequest(g *snapshot.Gang) string {
 	request := largestPod(g)
 	var best *snapshot.Resources // what the node offers that lacks the fewest resources
@@ -225,13 +251,16 @@ func (f *finder) fittingRequest(g *snapshot.Gang) string {
 	}
 	var fields, now []string
 	if request.MilliGPU > best.MilliGPU {
-		fields, now = append(fields, "nvidia.com/gpu: "+snapshot.FormatMilli(best.MilliGPU)), append(now, snapshot.FormatMilli(request.MilliGPU))
+		fields = append(fields, "nvidia.com/gpu: "+snapshot.FormatMilli(best.MilliGPU))
+		now = append(now, snapshot.FormatMilli(request.MilliGPU))
 	}
 	if request.MilliCPU > best.MilliCPU {
-		fields, now = append(fields, fmt.Sprintf("cpu: %dm", best.MilliCPU)), append(now, fmt.Sprintf("%dm", request.MilliCPU))
+		fields = append(fields, fmt.Sprintf("cpu: %dm", best.MilliCPU))
+		now = append(now, fmt.Sprintf("%dm", request.MilliCPU))
 	}
 	if request.Memory > best.Memory {
-		fields, now = append(fields, fmt.Sprintf("memory: %dMi", best.Memory>>20)), append(now, fmt.Sprintf("%dMi", request.Memory>>20))
+		fields = append(fields, fmt.Sprintf("memory: %dMi", best.Memory>>20))
+		now = append(now, fmt.Sprintf("%dMi", request.Memory>>20))
 	}
 	return "requests: {" + strings.Join(fields, ", ") + "}   # now " + strings.Join(now, ", ")
 }

@@ -33,7 +33,8 @@ type Delay struct {
 // Others says what the change does to other workloads.
 func (c *Change) Others() (out Text) {
 	if len(c.Evicted) > 0 {
-		out = append(append(out, join(c.Evicted[:min(len(c.Evicted), maxNames)])...), plain(" "+verb(len(c.Evicted), "is", "are")+" evicted"))
+		out = append(append(out, join(c.Evicted[:min(len(c.Evicted), maxNames)])...),
+			plain(" "+verb(len(c.Evicted), "is", "are")+" evicted"))
 		if more := len(c.Evicted) - maxNames; more > 0 {
 			out = append(out, plain(fmt.Sprintf(", and %d more", more)))
 		}
@@ -66,7 +67,8 @@ func ChangesFor(in Input, viewer Viewer, changes []Change) []Change {
 	v := viewer.of(in)
 	out := slices.DeleteFunc(slices.Clone(changes), func(c Change) bool { return v.reader.Hide(c.Name) != c.Name })
 	for k := range out {
-		if !canBePasted(out[k].Setting) || slices.ContainsFunc(out[k].Needs, func(p Permission) bool { return !v.may(p) }) {
+		if !canBePasted(out[k].Setting) ||
+			slices.ContainsFunc(out[k].Needs, func(p Permission) bool { return !v.may(p) }) {
 			out[k].Setting = ""
 		}
 		out[k].Evicted, out[k].Delayed = slices.Clone(out[k].Evicted), slices.Clone(out[k].Delayed)
@@ -98,15 +100,16 @@ func LimitCommand(queue, field string, milli int64) string {
 	return patchQueue(queue, fmt.Sprintf(`"gpu":{%q:%s}`, field, snapshot.FormatMilli(milli)))
 }
 
-// ExceededLimit returns the queue whose limit a gang would exceed, and the limit that would let it start, in thousandths of a GPU; nil if there is none.
+// ExceededLimit returns the queue whose limit a gang would exceed, and the limit that would let it start, in
+// thousandths of a GPU; nil if there is none.
 func ExceededLimit(in Input, g *snapshot.Gang) (queue *snapshot.Queue, limit int64) {
 	w := waiter{Gang: g}
 	queue, used, _ := in.exceededQueue(w, false)
 	return queue, used + w.gpus()
 }
 
-// OtherQueues returns the leaf queues that a gang may use instead of its own, and that have room for it: at most two, the one with the most
-// unused fair share first.
+// OtherQueues returns the leaf queues that a gang may use instead of its own, and that have room for it: at most two,
+// the one with the most unused fair share first.
 func OtherQueues(in Input, g *snapshot.Gang) (names []string) {
 	const atMost = 2
 	parents := map[string]bool{}
@@ -123,7 +126,8 @@ func OtherQueues(in Input, g *snapshot.Gang) (names []string) {
 		other := *g
 		other.Queue = q.Name
 		exceeded, _ := ExceededLimit(in, &other)
-		if q.Name != g.Queue && !parents[q.Name] && q.Invalid == "" && exceeded == nil && unused(q.Name) > 0 && mayUse(in.Snapshot, g.Namespace, q.Name) {
+		if q.Name != g.Queue && !parents[q.Name] && q.Invalid == "" && exceeded == nil &&
+			unused(q.Name) > 0 && mayUse(in.Snapshot, g.Namespace, q.Name) {
 			names = append(names, q.Name)
 		}
 	}

@@ -16,11 +16,13 @@ func TestCommand(t *testing.T) {
 		t.Skip("there is no sh")
 	}
 	passed := func(t rapid.TB, args ...string) {
-		out, err := exec.CommandContext(context.Background(), shell, "-c", Command(append([]string{"printf", `%s\0`}, args...)...)).Output()
+		out, err := exec.CommandContext(context.Background(), shell,
+			"-c", Command(append([]string{"printf", `%s\0`}, args...)...)).Output()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00"); strings.Join(got, "\x00") != strings.Join(args, "\x00") {
+		got := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00")
+		if strings.Join(got, "\x00") != strings.Join(args, "\x00") {
 			t.Errorf("got %q, want %q", got, args)
 		}
 	}

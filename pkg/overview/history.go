@@ -36,8 +36,9 @@ const (
 	samplePeriod   = 24 * time.Hour  // that samples are kept
 )
 
-// History is what a single cycle does not tell: what capmgr did, since when problems last, and what queues used over the last day. It
-// starts with what the objects of the cluster tell, so that a restart of the manager loses only what has ended.
+// History is what a single cycle does not tell: what capmgr did, since when problems last, and what queues used over
+// the last day. It starts with what the objects of the cluster tell, so that a restart of the manager loses only what
+// has ended.
 type History struct {
 	started      time.Time            // of the first cycle
 	acts         []Act                // the oldest first
@@ -136,13 +137,19 @@ func actOf(s *snapshot.Snapshot, step plan.Step) Act {
 	switch step := step.(type) {
 	case plan.CreateCapacityRequest:
 		nodes, _, _ := strings.Cut(step.Nodes(), " (") // without the price
-		return Act{key: "launch/" + step.Request, Hourly: step.HourlyCost,
-			Text: Text{plain("Requested " + nodes + " for "), workload(step.Gang)}}
+		return Act{
+			key:    "launch/" + step.Request,
+			Hourly: step.HourlyCost,
+			Text:   Text{plain("Requested " + nodes + " for "), workload(step.Gang)},
+		}
 	case plan.UpdateCapacityRequest:
 		if step.State != plan.RequestFailed {
 			return Act{}
 		}
-		return Act{key: "failed/" + step.Request, Text: Text{plain("A purchase failed"), private(step.Namespace, " ("+step.Request+"): "+step.Message)}}
+		return Act{
+			key:  "failed/" + step.Request,
+			Text: Text{plain("A purchase failed"), private(step.Namespace, " ("+step.Request+"): "+step.Message)},
+		}
 	case plan.Bind:
 		return bindAct(s, step)
 	case plan.Evict:
@@ -151,24 +158,47 @@ func actOf(s *snapshot.Snapshot, step plan.Step) Act {
 			text = Text{plain("Evicted " + plan.Count(len(step.Pods), "pod") + " of "), workload(step.Gang)}
 		}
 		if step.Beneficiary.UID != "" {
-			return Act{key: "evict/" + string(step.Gang.GangID()) + step.Pods[0].UID, Text: append(text, plain(" for "), workload(step.Beneficiary))}
+			return Act{
+				key:  "evict/" + string(step.Gang.GangID()) + step.Pods[0].UID,
+				Text: append(text, plain(" for "), workload(step.Beneficiary)),
+			}
 		}
-		return Act{key: "evict/" + string(step.Gang.GangID()) + step.Pods[0].UID, Text: append(text, private(step.Gang.Namespace, ": "+step.Reason))}
+		return Act{
+			key:  "evict/" + string(step.Gang.GangID()) + step.Pods[0].UID,
+			Text: append(text, private(step.Gang.Namespace, ": "+step.Reason)),
+		}
 	case plan.Suspend:
 		if step.Beneficiary.UID != "" { // its pods are evicted as well
 			return Act{}
 		}
-		return Act{key: "suspend/" + step.Object.UID, Text: Text{plain("Suspended "), workload(step.Object), private(step.Object.Namespace, ": "+step.Reason)}}
+		return Act{
+			key:  "suspend/" + step.Object.UID,
+			Text: Text{plain("Suspended "), workload(step.Object), private(step.Object.Namespace, ": "+step.Reason)},
+		}
 	case plan.Resume:
-		return Act{key: "resume/" + step.Object.UID + s.Now.Truncate(time.Minute).String(), Text: Text{plain("Resumed "), workload(step.Object)}}
+		return Act{
+			key:  "resume/" + step.Object.UID + s.Now.Truncate(time.Minute).String(),
+			Text: Text{plain("Resumed "), workload(step.Object)},
+		}
 	case plan.ResizeWorkerGroup:
 		if step.From == step.To {
 			return Act{}
 		}
-		return Act{key: fmt.Sprintf("resize/%s/%s/%d/%d", step.Cluster.UID, step.Name, step.From, step.To),
-			Text: Text{plain("Scaled "), workload(step.Cluster), plain(fmt.Sprintf(" from %d to %s", step.From, plan.Count(step.To, "worker")))}}
+		return Act{
+			key: fmt.Sprintf("resize/%s/%s/%d/%d", step.Cluster.UID, step.Name, step.From, step.To),
+			Text: Text{
+				plain("Scaled "), workload(step.Cluster),
+				plain(fmt.Sprintf(" from %d to %s", step.From, plan.Count(step.To, "worker"))),
+			},
+		}
 	case plan.TerminateNode:
-		act := Act{key: "terminate/" + step.Instance, terminated: 1, Text: Text{plain("Terminated "), nodeName(cmp.Or(step.Node, step.Instance)), plain(": " + step.Reason)}}
+		act := Act{
+			key:        "terminate/" + step.Instance,
+			terminated: 1,
+			Text: Text{
+				plain("Terminated "), nodeName(cmp.Or(step.Node, step.Instance)), plain(": " + step.Reason),
+			},
+		}
 		if g := s.NodeGroup(step.Group); g != nil {
 			act.Hourly = -g.Price
 		}
@@ -208,12 +238,17 @@ func (h *History) restoreLaunches(g *snapshot.NodeGroup) {
 		}
 	}
 	for at, nodes := range launched {
-		h.acts = append(h.acts, Act{Time: at, key: "launched/" + g.Name + at.String(), Hourly: g.Price * snapshot.Dollars(nodes),
-			Text: Text{plain(fmt.Sprintf("Launched %d x %s", nodes, g.Name))}})
+		h.acts = append(h.acts, Act{
+			Time:   at,
+			key:    "launched/" + g.Name + at.String(),
+			Hourly: g.Price * snapshot.Dollars(nodes),
+			Text:   Text{plain(fmt.Sprintf("Launched %d x %s", nodes, g.Name))},
+		})
 	}
 }
 
-// restore adds the launches of nodes that still exist, the starts of workloads that still run, and what queues used since then.
+// restore adds the launches of nodes that still exist, the starts of workloads that still run, and what queues used
+// since then.
 func (h *History) restore(in Input) {
 	for _, g := range in.Snapshot.Gangs {
 		started, gpus := time.Time{}, int64(0)
@@ -227,7 +262,11 @@ func (h *History) restore(in Input) {
 			}
 		}
 		if gpus > 0 {
-			h.acts = append(h.acts, Act{Time: started, key: "start/" + string(g.ID), Text: Text{plain("Started "), workload(g.Ref()), plain(" on " + snapshot.FormatGPUs(gpus))}})
+			h.acts = append(h.acts, Act{
+				Time: started,
+				key:  "start/" + string(g.ID),
+				Text: Text{plain("Started "), workload(g.Ref()), plain(" on " + snapshot.FormatGPUs(gpus))},
+			})
 		}
 	}
 	for _, g := range in.Snapshot.NodeGroups {

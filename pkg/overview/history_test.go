@@ -12,12 +12,14 @@ import (
 	"github.com/capmgr/capmgr/test/incidents"
 )
 
-// TestHistory: a step that is planned again is one act, a problem keeps the time at which it was first seen, and the queue has a day of
-// samples from the start.
+// TestHistory: a step that is planned again is one act, a problem keeps the time at which it was first seen, and the
+// queue has a day of samples from the start.
 func TestHistory(t *testing.T) {
 	in := incidents.Named("stuck-drain") // no object has the time at which it began
 	in.Plan = &plan.Plan{Statuses: in.Plan.Statuses, Queues: in.Plan.Queues,
-		Steps: []plan.Step{plan.TerminateNode{Group: "g5-12xlarge-a", Instance: "i-1", Node: "old", Reason: "idle for 5m0s"}}}
+		Steps: []plan.Step{
+			plan.TerminateNode{Group: "g5-12xlarge-a", Instance: "i-1", Node: "old", Reason: "idle for 5m0s"},
+		}}
 	for minute := range 12 {
 		s := *in.Snapshot
 		s.Now = incidents.Now.Add(time.Duration(minute) * time.Minute)
@@ -40,7 +42,8 @@ func TestHistory(t *testing.T) {
 	all := overview.Viewer{Namespaces: func(string) bool { return true }, Nodes: true, Queues: true}
 	q := overview.QueueOf(in, all, "vision")
 	first, last := q.Samples[0], q.Samples[len(q.Samples)-1]
-	if day := last.Time.Sub(first.Time); day < 23*time.Hour || day > 24*time.Hour || first.Used != 0 || last.Used != 8000 {
+	day := last.Time.Sub(first.Time)
+	if day < 23*time.Hour || day > 24*time.Hour || first.Used != 0 || last.Used != 8000 {
 		t.Errorf("got samples over %s from %d to %d thousandths of a GPU", day, first.Used, last.Used)
 	}
 }

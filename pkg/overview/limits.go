@@ -108,7 +108,8 @@ func raisedField(name string, d snapshot.Dimension, is snapshot.ResourceLimit, u
 	return []string{fmt.Sprintf("%q:%s", name, value)}
 }
 
-// raises returns the limits on purchases that the nodes for some gangs would exceed. If the gangs are in several queues, only the first queue counts. It knows the sizes of pods, and not their other constraints.
+// raises returns the limits on purchases that the nodes for some gangs would exceed. If the gangs are in several
+// queues, only the first queue counts. It knows the sizes of pods, and not their other constraints.
 func (f *finder) raises(all []waiter) (fewest []scaling.Raise) {
 	queue := all[0].Queue
 	pods := f.withoutFreeNode(slices.DeleteFunc(slices.Clone(all), func(w waiter) bool { return w.Queue != queue }))

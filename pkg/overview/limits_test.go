@@ -18,7 +18,9 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 	}{
 		"limits of queue, parent and purchases": {
 			before: func(s *snapshot.Snapshot) {
-				s.Queue("research").Limit.MilliGPU, s.Queue("speech").Limit.MilliCPU, s.NodeGroups[0].Max = 16_000, 70_000, 4
+				s.Queue("research").Limit.MilliGPU = 16_000
+				s.Queue("speech").Limit.MilliCPU = 70_000
+				s.NodeGroups[0].Max = 4
 				s.PurchaseLimits["research"] = snapshot.PurchaseLimits{NodeGroups: []string{"g5-12xlarge-a"},
 					MaxGPUs: new(int64(16)), MaxHourlyCost: new(snapshot.Dollars(25e6))}
 			},

@@ -30,9 +30,12 @@ func NodeOf(in Input, viewer Viewer, name string) *NodeDetails {
 		return nil
 	}
 	g, gangs, v := s.NodeGroup(n.Group), gangsByID(s), viewer.of(in)
-	out := &NodeDetails{Node: v.node(nodeOf(in, n, g, gangs, comingFor(in, gangs))), Group: n.Group,
+	out := &NodeDetails{
+		Node:      v.node(nodeOf(in, n, g, gangs, comingFor(in, gangs))),
+		Group:     n.Group,
 		Workloads: workloadsOn(in, v, n, gangs),
-		Command:   v.command(kubectlOnNode(name, NodePermission("get", name), "describe", "node", name))}
+		Command:   v.command(kubectlOnNode(name, NodePermission("get", name), "describe", "node", name)),
+	}
 	out.Headline = out.sentence()
 	if g != nil {
 		if i := g.Instance(n.InstanceID); i != nil && !i.Launched.IsZero() {
@@ -40,11 +43,16 @@ func NodeOf(in Input, viewer Viewer, name string) *NodeDetails {
 			out.History = append(out.History, Act{Time: i.Launched, Text: Text{plain("Launched")}})
 		}
 		if !n.IdleSince.IsZero() && n.RemovalBlocked == "" && len(g.Instances) > g.Min {
-			out.Expected = []Act{{Time: n.IdleSince.Add(g.ScaleDownAfterIdle), Text: Text{plain("Terminated, if it stays idle")}}}
+			out.Expected = []Act{
+				{Time: n.IdleSince.Add(g.ScaleDownAfterIdle), Text: Text{plain("Terminated, if it stays idle")}},
+			}
 		}
 	}
-	for _, act := range []Act{{Time: n.UsableSince, Text: Text{plain("Usable")}}, {Time: n.NotReadySince, Text: Text{plain("Not ready any more")}},
-		{Time: n.IdleSince, Text: Text{plain("Idle")}}} {
+	for _, act := range []Act{
+		{Time: n.UsableSince, Text: Text{plain("Usable")}},
+		{Time: n.NotReadySince, Text: Text{plain("Not ready any more")}},
+		{Time: n.IdleSince, Text: Text{plain("Idle")}},
+	} {
 		if !act.Time.IsZero() {
 			out.History = append(out.History, act)
 		}
@@ -66,7 +74,9 @@ func (n *NodeDetails) sentence() Text {
 	case n.GPUs == 0:
 		return append(Text{plain("It has no GPUs, and runs ")}, n.Note...)
 	}
-	return append(Text{plain("It uses " + snapshot.GPU.FormatOf(int64(n.Used)*1000, int64(n.GPUs)*1000) + " for ")}, n.Note...)
+	return append(Text{
+		plain("It uses " + snapshot.GPU.FormatOf(int64(n.Used)*1000, int64(n.GPUs)*1000) + " for "),
+	}, n.Note...)
 }
 
 // workloadsOn returns the workloads with pods on a node, with what they use of it.

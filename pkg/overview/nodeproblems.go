@@ -24,7 +24,8 @@ func (f *finder) findUnreadableGroups() {
 	}
 	for message, names := range groups {
 		f.add("unreadable/"+message, Problem{
-			Class: Broken, Cause: Text{plain("The cloud cannot be read"), forOperators(": " + message)},
+			Class:   Broken,
+			Cause:   Text{plain("The cloud cannot be read"), forOperators(": " + message)},
 			Effect:  Text{forOperators("No nodes are launched or terminated in " + someOf(names, "node group"))},
 			Help:    Text{plain("Check the permissions and the network of capmgr")},
 			Command: Text{forOperators("capmgr doctor")},
@@ -77,7 +78,10 @@ func (f *finder) findNodeProblems() {
 		for _, w := range waiting {
 			delete(f.expected, w.Gang)
 		}
-		f.causes["unusable/"+reason] = &cause{waiters: waiting, problem: func([]waiter) Problem { return f.unusableNodes(reason, set, len(waiting)) }}
+		f.causes["unusable/"+reason] = &cause{
+			waiters: waiting,
+			problem: func([]waiter) Problem { return f.unusableNodes(reason, set, len(waiting)) },
+		}
 	}
 }
 
@@ -94,8 +98,8 @@ func (s *nodeSet) add(n *snapshot.Node, g *snapshot.NodeGroup, since time.Time) 
 	}
 }
 
-// unusableSince returns since when a node should be usable and is not, and when capmgr replaces it. Booting nodes have half as long
-// again as usual. Cordoned and terminating nodes are not meant to be usable.
+// unusableSince returns since when a node should be usable and is not, and when capmgr replaces it. Booting nodes have
+// half as long again as usual. Cordoned and terminating nodes are not meant to be usable.
 func (f *finder) unusableSince(n *snapshot.Node, g *snapshot.NodeGroup, i snapshot.Instance) (since, until time.Time) {
 	const grace = time.Minute
 	now := f.Snapshot.Now
@@ -122,8 +126,10 @@ func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) Problem
 		names = append(names, n.Name)
 	}
 	p := Problem{
-		Class: Wastes, Since: set.since, Cause: append(Text{}, nodesText(set.nodes)...),
-		Help: Text{plain("See which of its own pods does not run")},
+		Class: Wastes,
+		Since: set.since,
+		Cause: append(Text{}, nodesText(set.nodes)...),
+		Help:  Text{plain("See which of its own pods does not run")},
 		Command: kubectlOnNode(names[0], ListPods(""), "get", "pods", "-A", "-o", "wide",
 			"--field-selector", "spec.nodeName="+names[0]),
 	}
@@ -132,14 +138,22 @@ func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) Problem
 		p.Cause = append(p.Cause, plain(" "+verb(len(names), "keeps", "keep")+" the start-up taint "+taint))
 		p.Help = Text{plain("See why the program that removes it does not run")}
 	case reason == neverJoined:
-		p.Cause = Text{plain(plan.Count(len(names), "new instance") + " of " + set.nodes[0].Group + " " + verb(len(names), "has", "have") + " not joined the cluster")}
+		p.Cause = Text{
+			plain(plan.Count(len(names), "new instance") + " of " + set.nodes[0].Group +
+				" " + verb(len(names), "has", "have") + " not joined the cluster"),
+		}
 		p.Help = Text{plain("See why the kubelet does not start")}
-		p.Command = Text{onNode(names[0], Command("aws", "ec2", "get-console-output", "--latest", "--output", "text", "--instance-id", names[0]))}
+		p.Command = Text{
+			onNode(names[0], Command("aws", "ec2", "get-console-output",
+				"--latest", "--output", "text", "--instance-id", names[0])),
+		}
 	default:
 		p.Cause = append(p.Cause, plain(" cannot be used: "+reason))
 	}
 	if set.hourly > 0 {
-		p.Effect = Text{forOperators(verb(len(names), "The node costs ", "The nodes cost ") + Hourly(set.hourly) + "/h")}
+		p.Effect = Text{
+			forOperators(verb(len(names), "The node costs ", "The nodes cost ") + Hourly(set.hourly) + "/h"),
+		}
 	}
 	if waiting > 0 {
 		p.Class = KeepsWaiting
@@ -155,7 +169,8 @@ func (f *finder) waitingFor(nodes []*snapshot.Node) (waiting []waiter) {
 	gangs := map[snapshot.GangID]bool{}
 	for _, b := range f.Snapshot.CapacityRequests {
 		for _, requested := range b.Nodes {
-			if slices.ContainsFunc(nodes, func(n *snapshot.Node) bool { return slices.Contains(requested.Instances, n.InstanceID) }) {
+			if slices.ContainsFunc(nodes,
+				func(n *snapshot.Node) bool { return slices.Contains(requested.Instances, n.InstanceID) }) {
 				gangs[b.Gang] = true
 			}
 		}
@@ -175,7 +190,9 @@ func (f *finder) checkGPUs(n *snapshot.Node, g *snapshot.NodeGroup) {
 		return
 	}
 	p := Problem{
-		Class: Wastes, Since: n.DriverErrorSince, Cause: Text{plain("Node "), nodeName(n.Name), plain(" " + problem)},
+		Class:   Wastes,
+		Since:   n.DriverErrorSince,
+		Cause:   Text{plain("Node "), nodeName(n.Name), plain(" " + problem)},
 		Help:    Text{plain("Cordon it, and drain it when its users have saved their work")},
 		Command: kubectlOnNode(n.Name, NodePermission("patch", n.Name), "cordon", n.Name),
 	}
@@ -211,16 +228,22 @@ func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 	if !n.Cordoned && !n.Draining {
 		return
 	}
-	k := slices.IndexFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode && !p.Terminating && p.EvictionBlocked != "" })
+	k := slices.IndexFunc(n.Pods, func(p *snapshot.Pod) bool {
+		return !p.BelongsToNode && !p.Terminating && p.EvictionBlocked != ""
+	})
 	if k < 0 {
 		return
 	}
 	blocked := n.Pods[k]
 	p := Problem{
-		Class: Wastes, Cause: Text{plain("Node "), nodeName(n.Name), plain(" cannot be drained")},
-		Effect: Text{private(blocked.Namespace, fmt.Sprintf("%s, for pod %s", upper(blocked.EvictionBlocked), blocked.Name))},
+		Class: Wastes,
+		Cause: Text{plain("Node "), nodeName(n.Name), plain(" cannot be drained")},
+		Effect: Text{
+			private(blocked.Namespace, fmt.Sprintf("%s, for pod %s", upper(blocked.EvictionBlocked), blocked.Name)),
+		},
 		Help:   Text{plain("Ask the users of the pod to run one more replica for a while, or to allow a disruption")},
-		Action: Text{plain("Waits for its pods")}, Since: cordonedSince(n),
+		Action: Text{plain("Waits for its pods")},
+		Since:  cordonedSince(n),
 	}
 	if budget := budgetOf(blocked); budget != "" {
 		get := Permission{Verb: "get", Group: "policy", Resource: "poddisruptionbudgets", Namespace: blocked.Namespace}
@@ -257,12 +280,15 @@ func budgetOf(p *snapshot.Pod) string {
 
 // checkKeptNode finds idle nodes that an annotation keeps from being terminated.
 func (f *finder) checkKeptNode(n *snapshot.Node, g *snapshot.NodeGroup) {
-	if g == nil || n.IdleSince.IsZero() || n.RemovalBlocked == "" || f.Snapshot.Now.Sub(n.IdleSince) <= g.ScaleDownAfterIdle {
+	if g == nil || n.IdleSince.IsZero() || n.RemovalBlocked == "" ||
+		f.Snapshot.Now.Sub(n.IdleSince) <= g.ScaleDownAfterIdle {
 		return
 	}
 	key := strings.TrimPrefix(n.RemovalBlocked, "annotation ")
 	f.add("kept/"+n.Name, Problem{
-		Class: Wastes, Since: n.IdleSince, Cause: Text{plain("Node "), nodeName(n.Name), plain(" is idle and may not be terminated")},
+		Class:   Wastes,
+		Since:   n.IdleSince,
+		Cause:   Text{plain("Node "), nodeName(n.Name), plain(" is idle and may not be terminated")},
 		Effect:  Text{plain(fmt.Sprintf("It has the annotation %s, and costs %s/h", key, Hourly(g.Price)))},
 		Help:    Text{plain("Remove the annotation")},
 		Command: kubectlOnNode(n.Name, NodePermission("patch", n.Name), "annotate", "node", n.Name, key+"-"),

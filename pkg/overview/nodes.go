@@ -74,7 +74,13 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 			if i.Node != "" || i.IsGoing() {
 				continue
 			}
-			n := Node{State: NodeComing, GPUs: gpusOfNode(g), Hourly: g.Price, Note: coming[i.ID].note, UsableAt: coming[i.ID].at}
+			n := Node{
+				State:    NodeComing,
+				GPUs:     gpusOfNode(g),
+				Hourly:   g.Price,
+				Note:     coming[i.ID].note,
+				UsableAt: coming[i.ID].at,
+			}
 			if n.Note == nil {
 				n.State, n.Note = NodeUnusable, Text{plain(neverJoined)}
 			}
@@ -97,7 +103,8 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 // finish sorts and counts the nodes.
 func (g *NodeGroup) finish() {
 	slices.SortStableFunc(g.Nodes, func(a, b Node) int {
-		return cmp.Or(cmp.Compare(slices.Index(nodeStates, a.State), slices.Index(nodeStates, b.State)), cmp.Compare(a.Queue, b.Queue))
+		return cmp.Or(cmp.Compare(slices.Index(nodeStates, a.State), slices.Index(nodeStates, b.State)),
+			cmp.Compare(a.Queue, b.Queue))
 	})
 	for _, n := range g.Nodes {
 		g.Hourly += n.Hourly
@@ -127,7 +134,10 @@ func gpusOfNode(g *snapshot.NodeGroup) int {
 	return int(g.Template.Allocatable.MilliGPU / 1000)
 }
 
-func nodeOf(in Input, n *snapshot.Node, g *snapshot.NodeGroup, gangs map[snapshot.GangID]*snapshot.Gang, coming map[string]arrival) Node {
+func nodeOf(
+	in Input, n *snapshot.Node, g *snapshot.NodeGroup,
+	gangs map[snapshot.GangID]*snapshot.Gang, coming map[string]arrival,
+) Node {
 	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000)}
 	used, byQueue := int64(0), map[string]int64{}
 	var users []Text
@@ -144,7 +154,8 @@ func nodeOf(in Input, n *snapshot.Node, g *snapshot.NodeGroup, gangs map[snapsho
 			continue
 		}
 		byQueue[gang.Queue] += 1 + p.Request.MilliGPU
-		if user := (Text{workload(gang.Ref())}); !slices.ContainsFunc(users, func(t Text) bool { return t[0] == user[0] }) {
+		user := (Text{workload(gang.Ref())})
+		if !slices.ContainsFunc(users, func(t Text) bool { return t[0] == user[0] }) {
 			users = append(users, user)
 		}
 	}
@@ -160,14 +171,17 @@ func nodeOf(in Input, n *snapshot.Node, g *snapshot.NodeGroup, gangs map[snapsho
 	}
 	out.Note = join(users)
 	switch {
-	case !n.Usable && n.UsableSince.IsZero() && n.NotReadySince.IsZero() && !n.Cordoned && !n.Draining && coming[n.InstanceID].note != nil:
+	case !n.Usable && n.UsableSince.IsZero() && n.NotReadySince.IsZero() &&
+		!n.Cordoned && !n.Draining && coming[n.InstanceID].note != nil:
 		out.State, out.Note, out.UsableAt = NodeComing, coming[n.InstanceID].note, coming[n.InstanceID].at
 	case !n.Usable:
 		out.State, out.Note = NodeUnusable, append(Text{plain(n.UnusableReason)}, after("; runs ", out.Note)...)
 	case !n.IdleSince.IsZero():
 		out.State, out.Note = NodeIdle, Text{plain("idle since " + Clock(n.IdleSince, in.Snapshot.Now))}
 		if g != nil && n.RemovalBlocked == "" && len(g.Instances) > g.Min && !g.IsReserved(n.InstanceID) {
-			out.Note = Text{plain("idle, to be terminated at " + Clock(n.IdleSince.Add(g.ScaleDownAfterIdle), in.Snapshot.Now))}
+			out.Note = Text{
+				plain("idle, to be terminated at " + Clock(n.IdleSince.Add(g.ScaleDownAfterIdle), in.Snapshot.Now)),
+			}
 		}
 	}
 	return out
@@ -269,7 +283,9 @@ func priceOfPod(s *snapshot.Snapshot, p *snapshot.Pod) snapshot.Dollars {
 
 // queueStatus returns what a queue uses, nil for an unknown queue.
 func queueStatus(p *plan.Plan, name string) *plan.QueueStatus {
-	k, found := slices.BinarySearchFunc(p.Queues, name, func(q plan.QueueStatus, name string) int { return cmp.Compare(q.Name, name) })
+	k, found := slices.BinarySearchFunc(p.Queues, name, func(q plan.QueueStatus, name string) int {
+		return cmp.Compare(q.Name, name)
+	})
 	if !found {
 		return nil
 	}

@@ -1,5 +1,5 @@
-// Package overview sums up a cluster for people: what is wrong and what helps, what it costs, who uses it, and what capmgr did.
-// `capmgr status` and the web page show the same values.
+// Package overview sums up a cluster for people: what is wrong and what helps, what it costs, who uses it, and what
+// capmgr did. `capmgr status` and the web page show the same values.
 //
 // It derives everything from the last scheduling cycle and a History, and reads no clock.
 package overview
@@ -79,16 +79,24 @@ type Usage struct {
 const (
 	// maxProblems is how many problems are listed, so that the first screen does not grow with the cluster.
 	maxProblems = 8
-	// staleAfter is how old the last cycle may be before capmgr counts as stalled. Cycles are at most ten seconds apart, and a long one may take longer.
+	// staleAfter is how old the last cycle may be before capmgr counts as stalled. Cycles are at most ten seconds
+	// apart, and a long one may take longer.
 	staleAfter = time.Minute
 )
 
 // Of returns the overview of a cluster for an administrator. It keeps the input.
 func Of(in Input) *Overview {
 	f := findProblems(in)
-	c := &cluster{finder: f, problems: f.sorted(), namespaces: namespacesOf(in.Snapshot), money: moneyOf(in),
-		gpus: gpusOf(in.Snapshot), queues: queuesOf(in, f.waiting), nodeGroups: nodeGroupsOf(in),
-		acts: in.History.latest(maxHistory)}
+	c := &cluster{
+		finder:     f,
+		problems:   f.sorted(),
+		namespaces: namespacesOf(in.Snapshot),
+		money:      moneyOf(in),
+		gpus:       gpusOf(in.Snapshot),
+		queues:     queuesOf(in, f.waiting),
+		nodeGroups: nodeGroupsOf(in),
+		acts:       in.History.latest(maxHistory),
+	}
 	for k := range min(len(c.problems), maxProblems) { // once for all who see them
 		c.problems[k].findRemedy()
 	}
@@ -99,8 +107,15 @@ func Of(in Input) *Overview {
 func (o *Overview) For(viewer Viewer) *Overview {
 	c := o.all
 	v := viewer.of(c.Input)
-	out := &Overview{Time: c.Snapshot.Now, Cluster: c.Cluster, NotDeciding: c.Now.Sub(c.Snapshot.Now) > staleAfter,
-		Queues: v.queues(c.queues), Activity: v.acts(c.acts, maxActs), Hidden: o.HiddenFrom(viewer), all: c}
+	out := &Overview{
+		Time:        c.Snapshot.Now,
+		Cluster:     c.Cluster,
+		NotDeciding: c.Now.Sub(c.Snapshot.Now) > staleAfter,
+		Queues:      v.queues(c.queues),
+		Activity:    v.acts(c.acts, maxActs),
+		Hidden:      o.HiddenFrom(viewer),
+		all:         c,
+	}
 	if v.Nodes {
 		out.Money, out.GPUs, out.NodeGroups = c.money, c.gpus, v.nodeGroups(c.nodeGroups)
 	}

@@ -26,7 +26,8 @@ func TestIncidents(t *testing.T) {
 			if p.Since.IsZero() || p.Since.After(incidents.Now) {
 				t.Errorf("since %s", p.Since)
 			}
-			if needs := p.Class != overview.ResolvesItself; needs != o.NeedsYou || needs != strings.Contains(o.Headline.String(), p.Cause.String()) {
+			needs := p.Class != overview.ResolvesItself
+			if needs != o.NeedsYou || needs != strings.Contains(o.Headline.String(), p.Cause.String()) {
 				t.Errorf("got class %s and headline %q", p.Class, o.Headline)
 			}
 			t.Logf("%s\n%s\n%s\n%s\n%s\n%s", o.Headline, o.Detail, p.Effect, p.Help, p.Command, p.Action)

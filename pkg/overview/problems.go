@@ -63,7 +63,9 @@ func (p *Problem) headline(now time.Time) Text {
 
 // namesWaiter reports whether the cause names the only workload that waits.
 func (p *Problem) namesWaiter() bool {
-	return p.Waiting == 1 && slices.ContainsFunc(p.Cause, func(part Part) bool { return part.Namespace != "" && part.Name != "" })
+	return p.Waiting == 1 && slices.ContainsFunc(p.Cause, func(part Part) bool {
+		return part.Namespace != "" && part.Name != ""
+	})
 }
 
 // waiter is a gang that does not start because of a problem.
@@ -98,8 +100,12 @@ type finder struct {
 }
 
 func findProblems(in Input) *finder {
-	f := &finder{Input: in, causes: map[string]*cause{}, waiting: map[string]int{},
-		expected: map[*snapshot.Gang]bool{}}
+	f := &finder{
+		Input:    in,
+		causes:   map[string]*cause{},
+		waiting:  map[string]int{},
+		expected: map[*snapshot.Gang]bool{},
+	}
 	f.findWebhookError()
 	for k, g := range in.Snapshot.Gangs {
 		f.checkGang(waiter{g, in.Plan.Statuses[k]}) // both lists are sorted by gang ID
@@ -116,7 +122,8 @@ func (f *finder) add(id string, p Problem) {
 	f.causes[id] = &cause{problem: func([]waiter) Problem { return p }}
 }
 
-// wait adds a gang that waits because of a problem. The gangs are known when problem is called, the longest waiting first.
+// wait adds a gang that waits because of a problem. The gangs are known when problem is called, the longest waiting
+// first.
 func (f *finder) wait(id string, w waiter, problem func([]waiter) Problem) {
 	c := f.causes[id]
 	if c == nil {
@@ -136,7 +143,8 @@ func (f *finder) sorted() []Problem {
 		out = append(out, f.problem(id, c.waiters))
 	}
 	slices.SortFunc(out, func(a, b Problem) int {
-		return cmp.Or(cmp.Compare(slices.Index(classes, a.Class), slices.Index(classes, b.Class)), a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(slices.Index(classes, a.Class), slices.Index(classes, b.Class)),
+			a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
 	})
 	return out
 }
@@ -172,7 +180,8 @@ func (f *finder) expectedOf(v Viewer) (n int) {
 // maxNames is how many workloads a problem names.
 const maxNames = 3
 
-// waitersText says who waits for how many GPUs, the largest first: "a waits for 32 GPUs, b for 8". The cause may name a single one.
+// waitersText says who waits for how many GPUs, the largest first: "a waits for 32 GPUs, b for 8". The cause may name a
+// single one.
 func waitersText(waiters []waiter, cause Text) (out Text) {
 	if len(waiters) == 1 && slices.Contains(cause, workload(waiters[0].Ref())) {
 		if gpus := waiters[0].gpus(); gpus > 0 {

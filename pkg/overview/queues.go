@@ -64,8 +64,8 @@ type tree struct {
 	queues   []Queue
 }
 
-// addChildren adds the descendants of a queue, and returns how many gangs wait there. Queues in a cycle have no ancestor at the top and
-// are left out: their workloads say so.
+// addChildren adds the descendants of a queue, and returns how many gangs wait there. Queues in a cycle have no
+// ancestor at the top and are left out: their workloads say so.
 func (t *tree) addChildren(parent string, depth int) (waiting int) {
 	siblings := t.children[parent]
 	slices.SortFunc(siblings, func(a, b *snapshot.Queue) int { // an order that does not change with use
@@ -76,7 +76,14 @@ func (t *tree) addChildren(parent string, depth int) (waiting int) {
 	for _, q := range siblings {
 		at := len(t.queues)
 		positions = append(positions, at)
-		out := Queue{Name: q.Name, Parent: parent, Depth: depth, Children: len(t.children[q.Name]), Quota: q.Quota.MilliGPU, Limit: q.Limit.MilliGPU}
+		out := Queue{
+			Name:     q.Name,
+			Parent:   parent,
+			Depth:    depth,
+			Children: len(t.children[q.Name]),
+			Quota:    q.Quota.MilliGPU,
+			Limit:    q.Limit.MilliGPU,
+		}
 		if status := queueStatus(t.Plan, q.Name); status != nil {
 			out.Used, out.FairShare = status.Allocated.MilliGPU, status.FairShare.MilliGPU
 		}

@@ -14,9 +14,12 @@ func (f *finder) findUnusedReservations() {
 			continue
 		}
 		gpus := unused * gpusOfNode(g)
-		p := Problem{Class: Wastes,
-			Cause: Text{plain(plan.Count(gpus, "reserved GPU") + " of " + g.Name + verb(gpus, " is", " are") + " unused")},
-			Help:  Text{plain("Let more queues use the node group, or reduce the reservation")},
+		p := Problem{
+			Class: Wastes,
+			Cause: Text{
+				plain(plan.Count(gpus, "reserved GPU") + " of " + g.Name + verb(gpus, " is", " are") + " unused"),
+			},
+			Help: Text{plain("Let more queues use the node group, or reduce the reservation")},
 			Command: Text{plain(Command("aws", "ec2", "describe-capacity-reservations",
 				"--capacity-reservation-ids", g.Reservations[0].ID))},
 		}
@@ -24,7 +27,9 @@ func (f *finder) findUnusedReservations() {
 			p.Effect = Text{plain("That costs " + Hourly(g.Price*snapshot.Dollars(unused)) + "/h")}
 		}
 		if ends {
-			p.Help = Text{plain("Submit work with the annotation capmgr.io/expected-runtime or capmgr.io/checkpoint-time")}
+			p.Help = Text{
+				plain("Submit work with the annotation capmgr.io/expected-runtime or capmgr.io/checkpoint-time"),
+			}
 		}
 		f.add("reserved/"+g.Name, p)
 	}
@@ -43,7 +48,8 @@ func (f *finder) unusedReserved(g *snapshot.NodeGroup, counted map[string]bool) 
 		if !i.Reserved {
 			continue
 		}
-		if n := f.Snapshot.Node(i.Node); n != nil && !n.IdleSince.IsZero() && now.Sub(n.IdleSince) > g.ScaleDownAfterIdle {
+		n := f.Snapshot.Node(i.Node)
+		if n != nil && !n.IdleSince.IsZero() && now.Sub(n.IdleSince) > g.ScaleDownAfterIdle {
 			unused++
 		}
 	}

@@ -16,7 +16,8 @@ func (f *finder) findWebhookError() {
 		return
 	}
 	f.add(webhookID, Problem{
-		Class: Broken, Cause: Text{plain("capmgr's webhook has no certificate")},
+		Class:   Broken,
+		Cause:   Text{plain("capmgr's webhook has no certificate")},
 		Effect:  Text{plain("kube-scheduler gets the pods of new Ray clusters, without regard to queues")},
 		Help:    Text{plain("Make the certificate again")},
 		Command: Text{forOperators("capmgr certificate --config config.yaml")},
@@ -28,7 +29,8 @@ func (f *finder) findWebhookError() {
 func unmanagedPods(all []waiter) Problem {
 	first := all[0]
 	return Problem{
-		Class: KeepsWaiting, Cause: Text{plain("capmgr's webhook did not answer when Ray pods were created")},
+		Class:  KeepsWaiting,
+		Cause:  Text{plain("capmgr's webhook did not answer when Ray pods were created")},
 		Effect: Text{plain("kube-scheduler schedules their pods, without regard to queues")},
 		Help:   Text{plain("When their work is saved, delete these pods: KubeRay creates them again")},
 		Command: kubectl(ListPods(first.Namespace), "get", "pods", "-l", "ray.io/cluster="+first.Ray.Cluster.Name,
@@ -70,11 +72,15 @@ func (f *finder) findOtherSchedulers() {
 	for name, u := range schedulers {
 		slices.Sort(u.namespaces)
 		f.add("scheduler/"+name, Problem{
-			Class: Wastes, Since: u.since, Cause: Text{plain("Two schedulers: " + name + " also gives away GPUs")},
+			Class: Wastes,
+			Since: u.since,
+			Cause: Text{plain("Two schedulers: " + name + " also gives away GPUs")},
 			Effect: Text{plain("Its pods use " + snapshot.FormatGPUs(u.gpus) + " that count against no queue"),
 				private(u.namespaces[0], ", in "+someOf(u.namespaces, "namespace"))},
-			Help:    Text{plain("Have capmgr schedule these pods")},
-			Command: Text{plain("spec: {schedulerName: capmgr}   # in the pod template, with the label kai.scheduler/queue")},
+			Help: Text{plain("Have capmgr schedule these pods")},
+			Command: Text{
+				plain("spec: {schedulerName: capmgr}   # in the pod template, with the label kai.scheduler/queue"),
+			},
 		})
 	}
 }

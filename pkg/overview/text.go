@@ -8,8 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Text is a text in which workloads, queues and nodes are marked, so that a page can link them, and hide those that the viewer may
-// not see.
+// Text is a text in which workloads, queues and nodes are marked, so that a page can link them, and hide those that the
+// viewer may not see.
 type Text []Part
 
 // Part is a piece of a Text. Kind, Namespace and Name are those of the object that it names.

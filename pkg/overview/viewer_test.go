@@ -12,7 +12,8 @@ import (
 	"github.com/capmgr/capmgr/test/incidents"
 )
 
-// TestHiddenNames: for a viewer who may list nothing, no text and no command of the overview names a queue, a node or a workload.
+// TestHiddenNames: for a viewer who may list nothing, no text and no command of the overview names a queue, a node or a
+// workload.
 func TestHiddenNames(t *testing.T) {
 	nothing := overview.Viewer{Namespaces: func(string) bool { return false }}
 	for _, incident := range incidents.All() {
@@ -32,8 +33,10 @@ func TestHiddenNames(t *testing.T) {
 			names = append(names, g.Name)
 		}
 		for _, name := range names {
-			if at := regexp.MustCompile(`[^a-z0-9.-]` + regexp.QuoteMeta(name) + `[^a-z0-9.-]`).FindIndex(text); at != nil {
-				t.Errorf("%s: the overview names %s: %s", incident.Name, name, text[max(0, at[0]-100):min(len(text), at[1]+60)])
+			at := regexp.MustCompile(`[^a-z0-9.-]` + regexp.QuoteMeta(name) + `[^a-z0-9.-]`).FindIndex(text)
+			if at != nil {
+				t.Errorf("%s: the overview names %s: %s",
+					incident.Name, name, text[max(0, at[0]-100):min(len(text), at[1]+60)])
 			}
 		}
 	}
@@ -43,7 +46,8 @@ func TestHiddenNames(t *testing.T) {
 func TestTextsOfTeams(t *testing.T) {
 	team := overview.Viewer{Namespaces: func(namespace string) bool { return namespace == "speech" },
 		May: func(overview.Permission) bool { return false }}
-	wrong := regexp.MustCompile(`^a |^\.|\. ?$|\. \.|[Qq]ueue another|[Nn]ode a node|vision|detector|12xlarge-b|kubectl`)
+	wrong := regexp.MustCompile(
+		`^a |^\.|\. ?$|\. \.|[Qq]ueue another|[Nn]ode a node|vision|detector|12xlarge-b|kubectl`)
 	for _, incident := range append(incidents.All(), incidents.Incident{Name: "large", Stage: incidents.Large}) {
 		o := overview.Of(incident.Stage()).For(team)
 		texts := []overview.Text{o.Headline, o.Detail}

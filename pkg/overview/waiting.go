@@ -60,8 +60,13 @@ func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempt
 func (f *finder) waitForAdvice(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
 		first := all[0]
-		return Problem{Class: KeepsWaiting, Cause: statusText(first.status, first.status.Message),
-			Help: statusText(first.status, first.status.Advice), Command: explainCommand(first.Gang), Action: actionOf(first)}
+		return Problem{
+			Class:   KeepsWaiting,
+			Cause:   statusText(first.status, first.status.Message),
+			Help:    statusText(first.status, first.status.Advice),
+			Command: explainCommand(first.Gang),
+			Action:  actionOf(first),
+		}
 	})
 }
 
@@ -69,14 +74,23 @@ func (f *finder) waitForAdvice(w waiter) {
 func (f *finder) waitForOthers(w waiter) {
 	if w.status.Reason == plan.PurchasesDisabled {
 		f.wait("full/"+w.Queue, w, func(all []waiter) Problem {
-			return Problem{Class: ResolvesItself, Cause: Text{plain("No capacity is free, and no nodes are bought for queue "), queueName(w.Queue)},
-				remedy: f.allowPurchases(all), Action: actionOf(all[0])}
+			return Problem{
+				Class:  ResolvesItself,
+				Cause:  Text{plain("No capacity is free, and no nodes are bought for queue "), queueName(w.Queue)},
+				remedy: f.allowPurchases(all),
+				Action: actionOf(all[0]),
+			}
 		})
 		return
 	}
 	f.wait("full", w, func(all []waiter) Problem {
-		return Problem{Class: ResolvesItself, Cause: Text{plain("No capacity is free, and no node group is configured")},
-			Help: Text{plain("Add nodes, or have capmgr buy them")}, Command: f.initCommand(), Action: actionOf(all[0])}
+		return Problem{
+			Class:   ResolvesItself,
+			Cause:   Text{plain("No capacity is free, and no node group is configured")},
+			Help:    Text{plain("Add nodes, or have capmgr buy them")},
+			Command: f.initCommand(),
+			Action:  actionOf(all[0]),
+		}
 	})
 }
 
@@ -108,7 +122,8 @@ func (f *finder) exceedsLimit(w waiter) {
 			who = Text{workload(all[0].Ref()), plain(" exceeds")}
 		}
 		return Problem{
-			Class: KeepsWaiting, Cause: append(who, plain(" the limit of queue "), queueName(q.Name)),
+			Class:  KeepsWaiting,
+			Cause:  append(who, plain(" the limit of queue "), queueName(q.Name)),
 			Effect: Text{plain("The limit is " + snapshot.FormatGPUs(q.Limit.MilliGPU))},
 			remedy: f.raiseLimits("Request less, or raise spec.resources.gpu.limit", all),
 		}
@@ -129,9 +144,13 @@ func (f *finder) waitForLimit(w waiter) {
 	}
 	f.wait(field+"/"+q.Name, w, func(all []waiter) Problem {
 		return Problem{
-			Class:  ResolvesItself,
-			Cause:  Text{plain("Queue "), queueName(q.Name), plain(" " + of + snapshot.GPU.FormatOf(used, allowed) + " of its " + field)},
-			remedy: f.raiseLimits("Raise the "+field+", if they should run now", all), Action: actionOf(all[0]),
+			Class: ResolvesItself,
+			Cause: Text{
+				plain("Queue "), queueName(q.Name),
+				plain(" " + of + snapshot.GPU.FormatOf(used, allowed) + " of its " + field),
+			},
+			remedy: f.raiseLimits("Raise the "+field+", if they should run now", all),
+			Action: actionOf(all[0]),
 		}
 	})
 }
@@ -139,12 +158,16 @@ func (f *finder) waitForLimit(w waiter) {
 // waitForMessage is for gangs whose status says what they wait for, and that no action is needed.
 func (f *finder) waitForMessage(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
-		return Problem{Class: ResolvesItself, Cause: statusText(all[0].status, all[0].status.Message), Action: actionOf(all[0])}
+		return Problem{
+			Class:  ResolvesItself,
+			Cause:  statusText(all[0].status, all[0].status.Message),
+			Action: actionOf(all[0]),
+		}
 	})
 }
 
-// exceededQueue returns the first queue, from the gang's upwards, of whose GPUs the gang would exceed the limit or quota, and what the
-// queue uses of it; nil if there is none.
+// exceededQueue returns the first queue, from the gang's upwards, of whose GPUs the gang would exceed the limit or
+// quota, and what the queue uses of it; nil if there is none.
 func (in Input) exceededQueue(w waiter, quota bool) (exceeded *snapshot.Queue, used, allowed int64) {
 	need := w.gpus()
 	for q := range withAncestors(in.Snapshot, w.Queue) {
@@ -189,18 +212,22 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 	}
 	if strings.Contains(strings.ToLower(g.Ray.FieldConflictManager), "argo") {
 		p.Help = Text{plain("Have Argo CD ignore these fields")}
-		p.Command = Text{plain("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]")}
+		p.Command = Text{
+			plain("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]"),
+		}
 	}
 	f.add("conflict/"+string(g.ID), p)
 }
 
-// idleClusterAfter is how long nothing has to run in a Ray cluster before it is reported. People who work interactively take breaks.
+// idleClusterAfter is how long nothing has to run in a Ray cluster before it is reported. People who work interactively
+// take breaks.
 const idleClusterAfter = 30 * time.Minute
 
 // checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and have no idle timeout.
 func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 	since := g.RayIdleSince()
-	if since.IsZero() || f.Snapshot.Now.Sub(since) < idleClusterAfter || g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0 || g.Ray.ServesTraffic {
+	if since.IsZero() || f.Snapshot.Now.Sub(since) < idleClusterAfter ||
+		g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0 || g.Ray.ServesTraffic {
 		return
 	}
 	gpus, hourly := int64(0), snapshot.Dollars(0)
@@ -214,20 +241,24 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 		return
 	}
 	p := Problem{
-		Class: Wastes, Since: since,
+		Class: Wastes,
+		Since: since,
 		Cause: Text{workload(g.Ref()), plain(" holds " + snapshot.FormatGPUs(gpus) + " and runs nothing")},
 		Help:  Text{plain("Have it suspended when it is idle")},
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"capmgr.io/idle-timeout=30m"),
 	}
 	if hourly > 0 {
-		p.Effect = Text{plain(fmt.Sprintf("It costs %s/h, %s since then", Hourly(hourly), Hourly(costOf(hourly, f.Snapshot.Now.Sub(since)))))}
+		p.Effect = Text{
+			plain(fmt.Sprintf("It costs %s/h, %s since then",
+				Hourly(hourly), Hourly(costOf(hourly, f.Snapshot.Now.Sub(since))))),
+		}
 	}
 	f.add("idle/"+string(g.ID), p)
 }
 
-// checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. checkIdleCluster reports those in
-// which nothing runs.
+// checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. checkIdleCluster reports
+// those in which nothing runs.
 func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
 	if f.causes["idle/"+string(g.ID)] != nil || g.Ray.ServesTraffic {
 		return
@@ -251,12 +282,16 @@ func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
 		return
 	}
 	p := Problem{
-		Class: Wastes, Since: since, Cause: Text{workload(g.Ref()), plain(" does not use " + snapshot.GPU.FormatOf(unused, held))},
+		Class:   Wastes,
+		Since:   since,
+		Cause:   Text{workload(g.Ref()), plain(" does not use " + snapshot.GPU.FormatOf(unused, held))},
 		Help:    Text{plain("Ask its users in namespace " + g.Namespace + " whether they still need it")},
 		Command: explainCommand(g),
 	}
 	if unused < held {
-		p.Help = Text{plain("Ask its users in namespace " + g.Namespace + " to request " + snapshot.FormatGPUs(held-unused))}
+		p.Help = Text{
+			plain("Ask its users in namespace " + g.Namespace + " to request " + snapshot.FormatGPUs(held-unused)),
+		}
 	}
 	if hourly > 0 {
 		p.Effect = Text{plain("They cost " + Hourly(hourly) + "/h")}

@@ -13,15 +13,18 @@ import (
 
 // Workload is a workload in one line.
 type Workload struct {
-	Name     Text             `json:"name"`
-	Queue    string           `json:"queue"`
-	Reason   plan.Reason      `json:"reason"`
-	GPUs     int64            `json:"milliGPU"`          // that it uses, or needs to start
-	Since    time.Time        `json:"since"`             // since when it runs or waits
-	Expected time.Time        `json:"expected,omitzero"` // when it ends at the latest, or is expected to start; zero: unknown
-	Hourly   snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
-	Running  bool             `json:"running"`
-	Runtime  time.Duration    `json:"runtimeNanoseconds,omitempty"` // at most, by its spec; 0: unknown
+	Name   Text        `json:"name"`
+	Queue  string      `json:"queue"`
+	Reason plan.Reason `json:"reason"`
+	GPUs   int64       `json:"milliGPU"` // that it uses, or needs to start
+	Since  time.Time   `json:"since"`    // since when it runs or waits
+
+	// when it ends at the latest, or is expected to start; zero: unknown
+	Expected time.Time `json:"expected,omitzero"`
+
+	Hourly  snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
+	Running bool             `json:"running"`
+	Runtime time.Duration    `json:"runtimeNanoseconds,omitempty"` // at most, by its spec; 0: unknown
 }
 
 // Group is a group of pods of a workload.
@@ -47,7 +50,8 @@ type WorkloadDetails struct {
 
 	OpensQueue bool `json:"-"` // the viewer may open the page of its queue
 
-	Considered *plan.Details `json:"considered,omitempty"` // nodes and node groups for the pods that wait; nil: there are none
+	// nodes and node groups for the pods that wait; nil: there are none
+	Considered *plan.Details `json:"considered,omitempty"`
 }
 
 // WorkloadOf returns the details of a workload; nil if it does not exist, or if the viewer may not see it.
@@ -124,8 +128,8 @@ func historyOf(in Input, v view, g *snapshot.Gang) []Act {
 	return out
 }
 
-// workloadsOf returns the workloads for which include is true: first those that run, the largest first, then those that wait, the
-// longest waiting first.
+// workloadsOf returns the workloads for which include is true: first those that run, the largest first, then those that
+// wait, the longest waiting first.
 func workloadsOf(in Input, v view, include func(*snapshot.Gang) bool) (out []Workload) {
 	for k, g := range in.Snapshot.Gangs {
 		status := in.Plan.Statuses[k]
@@ -154,7 +158,14 @@ func workloadsOf(in Input, v view, include func(*snapshot.Gang) bool) (out []Wor
 }
 
 func workloadOf(in Input, g *snapshot.Gang, status *plan.Status) Workload {
-	w := Workload{Name: Text{workload(g.Ref())}, Queue: g.Queue, Reason: status.Reason, Since: g.WaitingSince(), Expected: status.ETA, Runtime: g.ExpectedRuntime}
+	w := Workload{
+		Name:     Text{workload(g.Ref())},
+		Queue:    g.Queue,
+		Reason:   status.Reason,
+		Since:    g.WaitingSince(),
+		Expected: status.ETA,
+		Runtime:  g.ExpectedRuntime,
+	}
 	started := time.Time{}
 	for _, p := range g.Members {
 		if p.Node == "" || status.Reason == plan.WaitingForVolumes { // its capacity is held
@@ -182,8 +193,10 @@ func workloadOf(in Input, g *snapshot.Gang, status *plan.Status) Workload {
 type QueueDetails struct {
 	Queue
 
-	Budget  snapshot.Dollars `json:"budgetMicroDollars,omitempty"` // per hour, of purchased nodes; 0: unlimited
-	Lending []Queue          `json:"lending,omitempty"`            // siblings that lend to it, or borrow from it, the largest amount first
+	Budget snapshot.Dollars `json:"budgetMicroDollars,omitempty"` // per hour, of purchased nodes; 0: unlimited
+
+	// siblings that lend to it, or borrow from it, the largest amount first
+	Lending []Queue `json:"lending,omitempty"`
 
 	MoneyHidden bool `json:"moneyHidden,omitempty"`
 
@@ -277,6 +290,6 @@ func (q *Queue) sentence() string {
 	return text + "; nothing waits"
 }
 
-// Workloads returns all workloads that a viewer may see: first those that run, the largest first, then those that wait, the longest
-// waiting first.
+// Workloads returns all workloads that a viewer may see: first those that run, the largest first, then those that wait,
+// the longest waiting first.
 func Workloads(in Input, v Viewer) []Workload { return workloadsOf(in, v.of(in), v.sees) }

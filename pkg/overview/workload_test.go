@@ -22,7 +22,10 @@ func TestWorkload(t *testing.T) {
 	if w == nil || w.Running || !strings.Contains(w.Why.String(), "whisper") {
 		t.Fatalf("got %+v", w)
 	}
-	for _, want := range []overview.Part{{Text: "speech", Kind: "Queue", Name: "speech"}, {Text: "whisper", Kind: "raycluster", Namespace: "speech", Name: "whisper"}} {
+	for _, want := range []overview.Part{
+		{Text: "speech", Kind: "Queue", Name: "speech"},
+		{Text: "whisper", Kind: "raycluster", Namespace: "speech", Name: "whisper"},
+	} {
 		if !slices.Contains(w.Why, want) {
 			t.Errorf("%v does not name %+v", w.Why, want)
 		}

@@ -6,7 +6,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// BufferStatus says for how many pods of a CapacityBuffer capacity is free, booting or being bought, and why not for all.
+// BufferStatus says for how many pods of a CapacityBuffer capacity is free, booting or being bought, and why not for
+// all.
 type BufferStatus struct {
 	Buffer   snapshot.ObjectRef `json:"buffer"`
 	Queue    string             `json:"queue"`

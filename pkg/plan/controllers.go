@@ -44,13 +44,20 @@ func ForController(controller snapshot.ObjectRef, pods []*Status) Status {
 	}
 	var waiting []*Status
 	for _, group := range byReason {
-		if waiting == nil || cmp.Or(cmp.Compare(len(waiting), len(group)), cmp.Compare(group[0].Reason, waiting[0].Reason)) < 0 {
+		if waiting == nil || cmp.Or(cmp.Compare(len(waiting), len(group)),
+			cmp.Compare(group[0].Reason, waiting[0].Reason)) < 0 {
 			waiting = group
 		}
 	}
 	count := fmt.Sprintf("%d of %s run", running, Count(len(pods), "pod"))
 	if len(waiting) == 0 {
-		return Status{Gang: controller, Queue: pods[0].Queue, Reason: Running, Message: count, Provisional: running < len(pods)}
+		return Status{
+			Gang:        controller,
+			Queue:       pods[0].Queue,
+			Reason:      Running,
+			Message:     count,
+			Provisional: running < len(pods),
+		}
 	}
 	first := slices.MinFunc(waiting, func(x, y *Status) int { return strings.Compare(x.Gang.Name, y.Gang.Name) })
 	s := *first

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Details is the table behind a status: the nodes and node groups that were considered for a pod, and what keeps it from each of
-// them. Equal nodes are one line, and the number of lines is limited, so that it fits into an annotation.
+// Details is the table behind a status: the nodes and node groups that were considered for a pod, and what keeps it
+// from each of them. Equal nodes are one line, and the number of lines is limited, so that it fits into an annotation.
 type Details struct {
 	At         time.Time       `json:"at"`
 	Request    string          `json:"request"` // of one pod

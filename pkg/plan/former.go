@@ -24,13 +24,20 @@ type formerStatus struct {
 }
 
 var formerReasons = map[Reason]Reason{
-	ScalingLimitReached: "BoundReached", PurchasesDisabled: "BoundReached", FieldConflict: "FieldContention",
+	ScalingLimitReached: "BoundReached",
+	PurchasesDisabled:   "BoundReached",
+	FieldConflict:       "FieldContention",
 }
 
 func (s Status) former() formerStatus {
 	return formerStatus{
-		Gang: s.Gang, Queue: s.Queue, Reason: cmp.Or(formerReasons[s.Reason], s.Reason), Message: s.Message,
-		Doing: s.NextAction, Advice: s.Advice, ETA: s.ETA.UTC().Truncate(time.Second),
+		Gang:     s.Gang,
+		Queue:    s.Queue,
+		Reason:   cmp.Or(formerReasons[s.Reason], s.Reason),
+		Message:  s.Message,
+		Doing:    s.NextAction,
+		Advice:   s.Advice,
+		ETA:      s.ETA.UTC().Truncate(time.Second),
 		Reserved: s.Reserved.UTC().Truncate(time.Second),
 	}
 }
@@ -47,9 +54,18 @@ func (s Status) FormerText() string {
 
 // formerFields has the former names of the JSON fields of steps and reservations.
 var formerFields = map[string]string{
-	"beneficiaries": "for", "beneficiary": "for", "completedDeletions": "gone", "desiredReplicas": "wish",
-	"durationNanoseconds": "tookNanoseconds", "podSetHash": "shape", "reason": "because", "removedWorkers": "leavers",
-	"replica": "unit", "start": "at", "userMaxReplicas": "own", "workersToDelete": "oldList",
+	"beneficiaries":       "for",
+	"beneficiary":         "for",
+	"completedDeletions":  "gone",
+	"desiredReplicas":     "wish",
+	"durationNanoseconds": "tookNanoseconds",
+	"podSetHash":          "shape",
+	"reason":              "because",
+	"removedWorkers":      "leavers",
+	"replica":             "unit",
+	"start":               "at",
+	"userMaxReplicas":     "own",
+	"workersToDelete":     "oldList",
 }
 
 // WithFormerFields returns the plan as a value for encoding/json in which renamed fields have both names.

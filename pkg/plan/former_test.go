@@ -15,7 +15,9 @@ func TestFormerNames(t *testing.T) {
 		t.Errorf("got the annotation %s, want %s", got, former)
 	}
 	p := &plan.Plan{Statuses: []*plan.Status{status}, Truncated: true, Steps: []plan.Step{
-		plan.ResizeWorkerGroup{DesiredReplicas: 7, Reason: "quota", RemovedWorkers: []plan.RemovedWorker{{Replica: "r"}}},
+		plan.ResizeWorkerGroup{
+			DesiredReplicas: 7, Reason: "quota", RemovedWorkers: []plan.RemovedWorker{{Replica: "r"}},
+		},
 	}}
 	fields, err := p.WithFormerFields()
 	if err != nil {

@@ -36,8 +36,8 @@ type Plan struct {
 	// Readmitted are running gangs whose new labels count from now on. See snapshot.Admission.
 	Readmitted []snapshot.GangID `json:"-"`
 
-	// HeldNodes are existing nodes of external autoscalers that gangs need while they wait for the rest of their nodes: by
-	// name, the CapacityRequest (namespace/name) for the rest.
+	// HeldNodes are existing nodes of external autoscalers that gangs need while they wait for the rest of their nodes:
+	// by name, the CapacityRequest (namespace/name) for the rest.
 	HeldNodes map[string]string `json:"heldNodes,omitempty"`
 
 	// Evaluated is how many nodes and victims the decision looked at.

@@ -142,7 +142,9 @@ func (r *Reader) hideNames(text string) string {
 
 // placeholders stand for hidden objects, by kind.
 var placeholders = map[string]string{
-	QueueKind: "another queue", NodeKind: "a node", PodKind: "a pod of another namespace",
+	QueueKind:  "another queue",
+	NodeKind:   "a node",
+	PodKind:    "a pod of another namespace",
 	BudgetKind: "its PodDisruptionBudget",
 }
 

@@ -24,7 +24,8 @@ func TestHide(t *testing.T) {
 	const other = "a workload of another namespace"
 	for _, c := range []struct{ text, want string }{ // want "": the same
 		{"queue fleet uses 12 of 16 GPUs (raycluster/red/x: 8, job/blue/y: 3, pod/red/z: 1; same priority)",
-			"queue fleet uses 12 of 16 GPUs (" + other + ": 8 GPUs, job/blue/y: 3, " + other + ": 1 GPU; same priority)"},
+			"queue fleet uses 12 of 16 GPUs (" + other +
+				": 8 GPUs, job/blue/y: 3, " + other + ": 1 GPU; same priority)"},
 		{"needs 1 GPU; it has 2 nodes (job/red/x: 2)", "needs 1 GPU; it has 2 nodes (" + other + ": 2)"},
 		{"(job/red/x: $4.024/h, job/blue/y: $1/h)", "(" + other + ", job/blue/y: $1/h)"},
 		{"evicted for newkind/red/x.y (queue deleted).", "evicted for " + other + "."},
@@ -47,7 +48,9 @@ func TestHide(t *testing.T) {
 		if got := plan.ReaderOf(twoTeams(), "blue").Hide(c.text); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
-		all := plan.Reader{Snapshot: twoTeams(), Namespaces: func(string) bool { return true }, Queues: true, Nodes: true}
+		all := plan.Reader{
+			Snapshot: twoTeams(), Namespaces: func(string) bool { return true }, Queues: true, Nodes: true,
+		}
 		if got := all.Hide(c.text); got != c.text {
 			t.Errorf("an administrator gets %q for %q", got, c.text)
 		}

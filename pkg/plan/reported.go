@@ -29,5 +29,6 @@ func (LaunchNodes) Kind() string { return "LaunchNodes" }
 
 // String is the step in one line.
 func (l LaunchNodes) String() string {
-	return fmt.Sprintf("launch %s of %s for %s/%s", Count(l.Purchase.Count, "node"), l.Purchase.Group, l.Namespace, l.Request)
+	return fmt.Sprintf("launch %s of %s for %s/%s",
+		Count(l.Purchase.Count, "node"), l.Purchase.Group, l.Namespace, l.Request)
 }

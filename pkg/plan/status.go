@@ -14,8 +14,9 @@ type Reason string
 
 // Reasons. Every one but Running says why a gang does not run.
 const (
-	Running                 Reason = "Running"
-	Suspended               Reason = "Suspended"               // by its user, because it was idle, or it is being deleted
+	Running Reason = "Running"
+	// by its user, because it was idle, or it is being deleted
+	Suspended               Reason = "Suspended"
 	Preempted               Reason = "Preempted"               // it is being evicted
 	GangIncomplete          Reason = "GangIncomplete"          // not all of its pods exist yet
 	UnmanagedPods           Reason = "UnmanagedPods"           // kube-scheduler schedules some of its pods
@@ -44,10 +45,12 @@ const (
 // Reasons returns the closed list.
 func Reasons() []Reason {
 	return []Reason{
-		Running, Suspended, Preempted, GangIncomplete, UnmanagedPods, QueueNotFound, NotLeafQueue, NotPermitted, Misconfigured,
+		Running, Suspended, Preempted, GangIncomplete, UnmanagedPods,
+		QueueNotFound, NotLeafQueue, NotPermitted, Misconfigured,
 		ExceedsLimit, WaitingForQuota, NonPreemptibleOverQuota, NoNodeFits, NoMatchingNodeGroup,
 		TopologyPlacementFailed, PurchasesDisabled,
-		ScalingLimitReached, BudgetExceeded, WaitingForNodes, CapacityUnavailable, WaitingForPreemption, WaitingForVolumes,
+		ScalingLimitReached, BudgetExceeded, WaitingForNodes,
+		CapacityUnavailable, WaitingForPreemption, WaitingForVolumes,
 		BindRejected, BackingOff, FieldConflict,
 	}
 }
@@ -66,7 +69,8 @@ type Status struct {
 
 	Reserved time.Time `json:"-"` // the start of its reservation, for formerStatus; zero: none
 
-	PreemptedFor string `json:"preemptedFor,omitempty"` // the gang for which it was stopped, while it does not run again; "" for none
+	// the gang for which it was stopped, while it does not run again; "" for none
+	PreemptedFor string `json:"preemptedFor,omitempty"`
 
 	// References has what the texts name besides the gang, its queue and the queue's ancestors; nil: nothing.
 	References *References `json:"-"`
@@ -108,7 +112,8 @@ func StatusOf(g *snapshot.Gang) Status {
 
 // SameAs reports whether two statuses say the same, of whatever gangs.
 func (s *Status) SameAs(o *Status) bool {
-	return s.Reason == o.Reason && s.Message == o.Message && s.NextAction == o.NextAction && s.Advice == o.Advice && s.ETA.Equal(o.ETA) &&
+	return s.Reason == o.Reason && s.Message == o.Message &&
+		s.NextAction == o.NextAction && s.Advice == o.Advice && s.ETA.Equal(o.ETA) &&
 		s.Provisional == o.Provisional && s.PreemptedFor == o.PreemptedFor
 }
 
@@ -169,7 +174,14 @@ type stored struct {
 
 // Text is the status as it is written on the owner.
 func (s Status) Text() string {
-	out := stored{Queue: s.Queue, Reason: s.Reason, Message: s.Message, NextAction: s.NextAction, Advice: s.Advice, PreemptedFor: s.PreemptedFor}
+	out := stored{
+		Queue:        s.Queue,
+		Reason:       s.Reason,
+		Message:      s.Message,
+		NextAction:   s.NextAction,
+		Advice:       s.Advice,
+		PreemptedFor: s.PreemptedFor,
+	}
 	if !s.ETA.IsZero() {
 		out.ETA = s.ETA.UTC().Format(time.RFC3339)
 	}
@@ -186,7 +198,14 @@ func ParseStatus(text string) (Status, error) {
 	if err := json.Unmarshal([]byte(text), &in); err != nil {
 		return Status{}, fmt.Errorf("parse status: %w", err)
 	}
-	s := Status{Queue: in.Queue, Reason: in.Reason, Message: in.Message, NextAction: in.NextAction, Advice: in.Advice, PreemptedFor: in.PreemptedFor}
+	s := Status{
+		Queue:        in.Queue,
+		Reason:       in.Reason,
+		Message:      in.Message,
+		NextAction:   in.NextAction,
+		Advice:       in.Advice,
+		PreemptedFor: in.PreemptedFor,
+	}
 	if in.ETA != "" {
 		var err error
 		if s.ETA, err = time.Parse(time.RFC3339, in.ETA); err != nil {

@@ -81,11 +81,16 @@ func RefOfPod(p *snapshot.Pod) PodRef { return PodRef{p.Namespace, p.Name, p.UID
 // Evict evicts pods of one gang, for another gang or because it cannot continue.
 // Precondition: every pod exists with this UID.
 type Evict struct {
-	Gang        snapshot.ObjectRef `json:"gang"`
-	Queue       string             `json:"queue"`
-	Pods        []PodRef           `json:"pods"`
-	Whole       bool               `json:"whole"`                // the gang stops; otherwise it continues with fewer pods
-	Relocates   bool               `json:"relocates,omitempty"`  // the pods fit elsewhere, and that capacity is kept for them
+	Gang  snapshot.ObjectRef `json:"gang"`
+	Queue string             `json:"queue"`
+	Pods  []PodRef           `json:"pods"`
+
+	// the gang stops; otherwise it continues with fewer pods
+	Whole bool `json:"whole"`
+
+	// the pods fit elsewhere, and that capacity is kept for them
+	Relocates bool `json:"relocates,omitempty"`
+
 	Beneficiary snapshot.ObjectRef `json:"beneficiary,omitzero"` // the gang that they are evicted for; zero: none
 	Reason      string             `json:"reason"`               // for people, as in "evicted <reason>"
 
@@ -179,7 +184,9 @@ type TerminateNode struct {
 	Reason   string `json:"reason"`
 
 	Interrupted bool `json:"interrupted,omitempty"` // the cloud would have terminated it: it was not too many
-	Unusable    bool `json:"unusable,omitempty"`    // no pods can be bound to the node; if that has changed since, it stays
+
+	// no pods can be bound to the node; if that has changed since, it stays
+	Unusable bool `json:"unusable,omitempty"`
 }
 
 // Kind is "TerminateNode".

@@ -80,7 +80,8 @@ func (r ResizeWorkerGroup) String() string {
 		return fmt.Sprintf("accept %d as the desired replicas of group %s of %s: %s", r.To, r.Name, r.Cluster, r.Reason)
 	}
 	if r.From == r.To {
-		return fmt.Sprintf("clear deleted workers of group %s of %s: %s", r.Name, r.Cluster, strings.Join(r.CompletedDeletions, ", "))
+		return fmt.Sprintf("clear deleted workers of group %s of %s: %s",
+			r.Name, r.Cluster, strings.Join(r.CompletedDeletions, ", "))
 	}
 	text := fmt.Sprintf("scale group %s of %s from %d to %d", r.Name, r.Cluster, r.From, r.To)
 	if len(r.RemovedWorkers) > 0 {
@@ -110,19 +111,21 @@ func (r ResizeWorkerGroup) NewWorkersToDelete(removed []RemovedWorker) []string 
 	return list
 }
 
-// SetMaxReplicas sets maxReplicas and the scale gate of a worker group whose replicas Ray's autoscaler writes. From equal to To
-// only sets the gate.
-// Precondition: at Index the RayCluster has this group, with maxReplicas From.
+// SetMaxReplicas sets maxReplicas and the scale gate of a worker group whose replicas Ray's autoscaler writes. From
+// equal to To only sets the gate. Precondition: at Index the RayCluster has this group, with maxReplicas From.
 type SetMaxReplicas struct {
 	Gang    snapshot.ObjectRef `json:"gang"`
 	Cluster snapshot.ObjectRef `json:"cluster"`
 	WorkerGroupRef
 
-	From            int    `json:"from"`
-	To              int    `json:"to"`
-	UserMaxReplicas int    `json:"userMaxReplicas"` // the user's own maxReplicas, recorded while To is lower
-	ScaleGate       bool   `json:"scaleGate"`       // the group has all replicas that it may have, and the user allows more
-	Reason          string `json:"reason"`
+	From            int `json:"from"`
+	To              int `json:"to"`
+	UserMaxReplicas int `json:"userMaxReplicas"` // the user's own maxReplicas, recorded while To is lower
+
+	// the group has all replicas that it may have, and the user allows more
+	ScaleGate bool `json:"scaleGate"`
+
+	Reason string `json:"reason"`
 }
 
 // Kind is "SetMaxReplicas".

@@ -39,8 +39,8 @@ func FormatCounts(counts map[string]int) string {
 	return strings.Join(parts, ",")
 }
 
-// FormatMinimum returns the value of MinimumWhenBoundAnnotation: the minimum of each group. It is "" for single pods and
-// for nil.
+// FormatMinimum returns the value of MinimumWhenBoundAnnotation: the minimum of each group. It is "" for single pods
+// and for nil.
 func FormatMinimum(g *snapshot.Gang) string {
 	if g == nil || g.Kind == "Pod" {
 		return ""

@@ -31,7 +31,11 @@ func DecodeService(u *unstructured.Unstructured) (*rayv1.RayService, error) {
 // DecodeCronJob converts the metadata of a RayCronJob. Its spec has another form in each version of KubeRay.
 func DecodeCronJob(u *unstructured.Unstructured) (*rayv1.RayCronJob, error) {
 	j := &rayv1.RayCronJob{}
-	withoutSpec := map[string]any{"apiVersion": u.GetAPIVersion(), "kind": u.GetKind(), "metadata": u.Object["metadata"]}
+	withoutSpec := map[string]any{
+		"apiVersion": u.GetAPIVersion(),
+		"kind":       u.GetKind(),
+		"metadata":   u.Object["metadata"],
+	}
 	return j, decode(&unstructured.Unstructured{Object: withoutSpec}, j)
 }
 
@@ -49,6 +53,7 @@ func IdleTerminationOf(rc *rayv1.RayCluster) snapshot.IdleTermination {
 	if o == nil || o.TimeoutSeconds == nil || !autoscaled(&rc.Spec) {
 		return snapshot.IdleTermination{}
 	}
-	after := max(time.Duration(*o.TimeoutSeconds)*time.Second, time.Second) // with 0 seconds, it is not idle for longer either
+	// with 0 seconds, it is not idle for longer either
+	after := max(time.Duration(*o.TimeoutSeconds)*time.Second, time.Second)
 	return snapshot.IdleTermination{After: after, Deletes: ptr.Deref(o.Policy, "") == rayv1.IdleTerminationPolicyDelete}
 }

@@ -26,11 +26,11 @@ const (
 // SubmitterGroup is the group of the pod that submits a RayJob.
 const SubmitterGroup = "submitter"
 
-// Groups returns the groups of a RayCluster's gang, the head first. The error names the invalid field. requests computes
-// the resource requests of a pod.
+// Groups returns the groups of a RayCluster's gang, the head first. The error names the invalid field. requests
+// computes the resource requests of a pod.
 //
-// The minimum of a worker group is the first of these: the annotation capmgr.io/min-replicas; minReplicas, if set; 0, if
-// Ray's autoscaler is enabled; all replicas that the user wants.
+// The minimum of a worker group is the first of these: the annotation capmgr.io/min-replicas; minReplicas, if set; 0,
+// if Ray's autoscaler is enabled; all replicas that the user wants.
 func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources) ([]snapshot.Group, error) {
 	override, err := ParseCounts(rc.Annotations[v1alpha1.MinReplicasAnnotation])
 	if err != nil {
@@ -41,7 +41,9 @@ func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources)
 		return nil, err
 	}
 	head := HeadTemplate(rc)
-	groups := []snapshot.Group{{Name: HeadGroup, Min: 1, Desired: 1, Request: requests(head), Template: &snapshot.Pod{Object: head}}}
+	groups := []snapshot.Group{
+		{Name: HeadGroup, Min: 1, Desired: 1, Request: requests(head), Template: &snapshot.Pod{Object: head}},
+	}
 	for i := range rc.Spec.WorkerGroupSpecs {
 		name := rc.Spec.WorkerGroupSpecs[i].GroupName
 		template := WorkerTemplate(rc, i)
@@ -63,7 +65,8 @@ func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources)
 		groups = append(groups, g)
 	}
 	if unknown := slices.Sorted(maps.Keys(override)); len(unknown) > 0 {
-		return nil, fmt.Errorf("annotation %s: the RayCluster has no worker group %q", v1alpha1.MinReplicasAnnotation, unknown[0])
+		return nil, fmt.Errorf("annotation %s: the RayCluster has no worker group %q",
+			v1alpha1.MinReplicasAnnotation, unknown[0])
 	}
 	return groups, nil
 }

@@ -28,7 +28,9 @@ func cluster(annotation string, autoscaled bool, groups ...rayv1.WorkerGroupSpec
 }
 
 func group(replicas, minimum, maximum *int32, hosts int32) rayv1.WorkerGroupSpec {
-	return rayv1.WorkerGroupSpec{GroupName: "w", Replicas: replicas, MinReplicas: minimum, MaxReplicas: maximum, NumOfHosts: hosts}
+	return rayv1.WorkerGroupSpec{
+		GroupName: "w", Replicas: replicas, MinReplicas: minimum, MaxReplicas: maximum, NumOfHosts: hosts,
+	}
 }
 
 func TestGroups(t *testing.T) {
@@ -69,13 +71,16 @@ func TestGroups(t *testing.T) {
 func TestGroupsLimitsOnly(t *testing.T) {
 	w := group(ptr.To[int32](4), nil, nil, 1)
 	w.Template.Spec.Containers = []corev1.Container{{Resources: corev1.ResourceRequirements{
-		Limits:   corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("8"), v1alpha1.GPUResource: resource.MustParse("2")},
+		Limits: corev1.ResourceList{
+			corev1.ResourceCPU: resource.MustParse("8"), v1alpha1.GPUResource: resource.MustParse("2"),
+		},
 		Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4")},
 	}}}
 	groups, err := Groups(cluster("", false, w), func(p *corev1.Pod) (r snapshot.Resources) {
 		if len(p.Spec.Containers) > 0 {
 			requests := p.Spec.Containers[0].Resources.Requests
-			r.MilliCPU, r.MilliGPU = requests.Cpu().MilliValue(), requests.Name(v1alpha1.GPUResource, resource.DecimalSI).MilliValue()
+			r.MilliCPU = requests.Cpu().MilliValue()
+			r.MilliGPU = requests.Name(v1alpha1.GPUResource, resource.DecimalSI).MilliValue()
 		}
 		return r
 	})
@@ -99,7 +104,11 @@ func TestGroupsSuspendedGroup(t *testing.T) {
 
 func TestGroupsInvalidAnnotation(t *testing.T) {
 	for _, text := range []string{"w", "w=", "=1", "w=-1", "w=1,w=2", "other=1", "w=1,"} {
-		_, err := Groups(cluster(text, false, group(ptr.To[int32](4), nil, nil, 1)), func(*corev1.Pod) snapshot.Resources { return snapshot.Resources{} })
+		_, err := Groups(cluster(text, false, group(ptr.To[int32](4), nil, nil, 1)), func(
+			*corev1.Pod,
+		) snapshot.Resources {
+			return snapshot.Resources{}
+		})
 		if err == nil || !strings.Contains(err.Error(), v1alpha1.MinReplicasAnnotation) {
 			t.Errorf("%q: got error %v, want one with the annotation", text, err)
 		}
@@ -126,20 +135,30 @@ func TestAddedContainers(t *testing.T) {
 		change       func(*rayv1.RayJobSpec)
 		head, worker string
 	}{
-		"none":       {func(*rayv1.RayJobSpec) {}, "1", "1"},
-		"autoscaler": {func(j *rayv1.RayJobSpec) { j.RayClusterSpec.EnableInTreeAutoscaling = ptr.To(true) }, "1500m", "1"},
-		"submitter":  {func(j *rayv1.RayJobSpec) { j.SubmissionMode = rayv1.SidecarMode }, "1500m", "1"},
+		"none": {func(*rayv1.RayJobSpec) {}, "1", "1"},
+		"autoscaler": {func(j *rayv1.RayJobSpec) {
+			j.RayClusterSpec.EnableInTreeAutoscaling = ptr.To(true)
+		}, "1500m", "1"},
+		"submitter": {func(j *rayv1.RayJobSpec) { j.SubmissionMode = rayv1.SidecarMode }, "1500m", "1"},
 		"history collector": {func(j *rayv1.RayJobSpec) {
-			j.RayClusterSpec.HistoryServerOptions = &rayv1.HistoryServerOptions{CollectorOptions: &rayv1.CollectorOptions{}}
+			j.RayClusterSpec.HistoryServerOptions = &rayv1.HistoryServerOptions{
+				CollectorOptions: &rayv1.CollectorOptions{},
+			}
 		}, "1050m", "1050m"},
 		"resources of a user": {func(j *rayv1.RayJobSpec) {
-			j.RayClusterSpec.HistoryServerOptions = &rayv1.HistoryServerOptions{CollectorOptions: &rayv1.CollectorOptions{Resources: &corev1.ResourceRequirements{
-				Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2")}}}}
+			j.RayClusterSpec.HistoryServerOptions = &rayv1.HistoryServerOptions{
+				CollectorOptions: &rayv1.CollectorOptions{Resources: &corev1.ResourceRequirements{
+					Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2")}}},
+			}
 		}, "3", "3"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			job := &rayv1.RayJob{Spec: rayv1.RayJobSpec{RayClusterSpec: &rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: main},
-				WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Template: main}}}}}
+			job := &rayv1.RayJob{
+				Spec: rayv1.RayJobSpec{
+					RayClusterSpec: &rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: main},
+						WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Template: main}}},
+				},
+			}
 			test.change(&job.Spec)
 			rc := ClusterOf(job)
 			for _, pod := range []struct {

@@ -29,7 +29,8 @@ const (
 	TokenOfUser     Authentication = "TokenOfUser"     // which is in a Secret that the RayCluster names
 	KubernetesToken Authentication = "KubernetesToken" //nolint:gosec // not a token, but the kind of one, with access to the RayCluster
 
-	CertificateOfKubeRay Authentication = "CertificateOfKubeRay" // of an authority that KubeRay makes for each RayCluster
+	// of an authority that KubeRay makes for each RayCluster
+	CertificateOfKubeRay Authentication = "CertificateOfKubeRay"
 )
 
 // gcsPort is the default port of the GCS.
@@ -38,14 +39,22 @@ const gcsPort = "6379"
 // HeadOf returns the head of a RayCluster, whose pod has an IP address; false if it cannot be polled. The status of the
 // RayCluster has an address as well, but tenants may be able to write it.
 func HeadOf(rc *rayv1.RayCluster, ip string) (Head, bool) {
-	if a, err := netip.ParseAddr(ip); err != nil || a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsUnspecified() || rc.DeletionTimestamp != nil || Suspended(rc) || ReplicasOwnerOf(rc) == "" {
+	a, err := netip.ParseAddr(ip)
+	if err != nil || a.IsLoopback() || a.IsLinkLocalUnicast() || a.IsUnspecified() ||
+		rc.DeletionTimestamp != nil || Suspended(rc) || ReplicasOwnerOf(rc) == "" {
 		return Head{}, false
 	}
 	port := rc.Spec.HeadGroupSpec.RayStartParams["port"]
 	if port == "" {
 		port = gcsPort
 	}
-	h := Head{UID: string(rc.UID), Namespace: rc.Namespace, Name: rc.Name, Address: net.JoinHostPort(ip, port), TLS: usesTLS(rc)}
+	h := Head{
+		UID:       string(rc.UID),
+		Namespace: rc.Namespace,
+		Name:      rc.Name,
+		Address:   net.JoinHostPort(ip, port),
+		TLS:       usesTLS(rc),
+	}
 	if o := rc.Spec.AuthOptions; o != nil && o.Mode == rayv1.AuthModeToken {
 		switch {
 		case ptr.Deref(o.EnableK8sTokenAuth, false):

@@ -45,7 +45,10 @@ func HostOf(rc *rayv1.RayCluster, i int) (demand.Shape, map[string]string) {
 			shape.Accelerator = model
 			continue
 		}
-		shape.Custom = append(shape.Custom, demand.Custom{Name: name, Milli: int64(math.Round(min(custom[name], maxAmount) * 1000))})
+		shape.Custom = append(shape.Custom, demand.Custom{
+			Name:  name,
+			Milli: int64(math.Round(min(custom[name], maxAmount) * 1000)),
+		})
 	}
 	return shape, g.Labels
 }

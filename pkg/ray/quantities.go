@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// hugeExponent matches quantities such as 1E2000000000 and 1e-999. The schema of KubeRay's kinds allows them, and Kubernetes' library
-// calculates with them for hours.
+// hugeExponent matches quantities such as 1E2000000000 and 1e-999. The schema of KubeRay's kinds allows them, and
+// Kubernetes' library calculates with them for hours.
 var hugeExponent = regexp.MustCompile(`^[+-]?[0-9.]+[eE]([+-]?)[0-9.]{3,}$`)
 
 // boundQuantity returns a quantity to calculate with: instead of an absurd one, more than any node has, or nothing.

@@ -17,7 +17,9 @@ func TestAbsurdQuantities(t *testing.T) {
 		container := map[string]any{"name": "ray", "resources": map[string]any{"limits": list}}
 		template := map[string]any{"spec": map[string]any{"containers": []any{container}}}
 		cluster := map[string]any{"headGroupSpec": map[string]any{"template": template}}
-		for kind, spec := range map[string]map[string]any{"RayCluster": cluster, "RayJob": {"rayClusterSpec": cluster}, "RayService": {"rayClusterConfig": cluster}} {
+		for kind, spec := range map[string]map[string]any{
+			"RayCluster": cluster, "RayJob": {"rayClusterSpec": cluster}, "RayService": {"rayClusterConfig": cluster},
+		} {
 			list["cpu"] = text
 			u := &unstructured.Unstructured{Object: map[string]any{"kind": kind, "spec": spec}}
 			if got := headOf(t, kind, u).Template.Spec.Containers[0].Resources.Limits.Cpu().String(); got != want {

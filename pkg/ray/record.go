@@ -38,7 +38,8 @@ func ReadRecord(annotations map[string]string) (Record, error) {
 	r := Record{}
 	if text := annotations[v1alpha1.WorkersAnnotation]; text != "" {
 		if err := json.Unmarshal([]byte(text), &r); err != nil {
-			return nil, fmt.Errorf("parse annotation %s; remove it to reset the record: %w", v1alpha1.WorkersAnnotation, err)
+			return nil, fmt.Errorf("parse annotation %s; remove it to reset the record: %w",
+				v1alpha1.WorkersAnnotation, err)
 		}
 	}
 	return r, nil
@@ -90,8 +91,8 @@ const (
 	maxPause = time.Hour
 )
 
-// RecordWrite returns the record after another write by another client. The first one may be a user's change, and capmgr
-// overwrites it. The second one pauses capmgr's writes.
+// RecordWrite returns the record after another write by another client. The first one may be a user's change, and
+// capmgr overwrites it. The second one pauses capmgr's writes.
 func (c FieldConflict) RecordWrite(by, field string, now time.Time) FieldConflict {
 	if c.Ended(now) {
 		c = FieldConflict{}

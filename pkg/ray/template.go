@@ -28,7 +28,9 @@ var (
 
 func container(name, cpu, memory string) corev1.Container {
 	return corev1.Container{Name: name, Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
-		corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory)}}}
+		corev1.ResourceCPU:    resource.MustParse(cpu),
+		corev1.ResourceMemory: resource.MustParse(memory),
+	}}}
 }
 
 // HeadTemplate returns the pod that KubeRay creates for the head, as far as it matters for scheduling.
@@ -71,7 +73,10 @@ func addCollector(rc *rayv1.RayCluster, p *corev1.Pod) {
 
 // ClusterOf returns the RayCluster that KubeRay creates for a RayJob, as far as it matters for scheduling.
 func ClusterOf(j *rayv1.RayJob) *rayv1.RayCluster {
-	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace, Labels: j.Labels, Annotations: j.Annotations}, Spec: *j.Spec.RayClusterSpec}
+	rc := &rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace, Labels: j.Labels, Annotations: j.Annotations},
+		Spec:       *j.Spec.RayClusterSpec,
+	}
 	if j.Spec.SubmissionMode == rayv1.SidecarMode {
 		head := &rc.Spec.HeadGroupSpec.Template.Spec
 		head.Containers = append(slices.Clip(head.Containers), submitter)

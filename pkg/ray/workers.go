@@ -14,7 +14,8 @@ import (
 // operator is the value of managedBy for objects that KubeRay's operator reconciles.
 const operator = "ray.io/kuberay-operator"
 
-// ManagedByKubeRay reports whether KubeRay's operator reconciles an object with this spec.managedBy, and no other controller.
+// ManagedByKubeRay reports whether KubeRay's operator reconciles an object with this spec.managedBy, and no other
+// controller.
 func ManagedByKubeRay(managedBy *string) bool { return managedBy == nil || *managedBy == operator }
 
 // ReplicasOwnerOf returns which controller writes the replicas of a RayCluster's worker groups.
@@ -44,15 +45,16 @@ func checkSize(rc *rayv1.RayCluster, workers []*snapshot.WorkerGroup) error {
 		}
 		replicas := max(1, w.Replicas, w.MinReplicas, w.DesiredReplicas)
 		if pods += min(replicas*w.Hosts, MaxPods+1); pods > MaxPods {
-			return fmt.Errorf("a RayCluster may have at most %d worker pods; worker group %s has replicas: %d and numOfHosts: %d",
+			return fmt.Errorf("a RayCluster may have at most %d worker pods; "+
+				"worker group %s has replicas: %d and numOfHosts: %d",
 				MaxPods, rc.Spec.WorkerGroupSpecs[i].GroupName, replicas, w.Hosts)
 		}
 	}
 	return nil
 }
 
-// WorkersOf returns the worker groups of a RayCluster in the order of its spec; nil for a suspended group. The error names
-// the invalid annotation, or the worker group that has too many pods.
+// WorkersOf returns the worker groups of a RayCluster in the order of its spec; nil for a suspended group. The error
+// names the invalid annotation, or the worker group that has too many pods.
 func WorkersOf(rc *rayv1.RayCluster) ([]*snapshot.WorkerGroup, error) {
 	record, err := ReadRecord(rc.Annotations)
 	if err != nil {
@@ -74,9 +76,15 @@ func WorkersOf(rc *rayv1.RayCluster) ([]*snapshot.WorkerGroup, error) {
 		}
 		wrote := record[g.GroupName]
 		w := &snapshot.WorkerGroup{
-			Index: i, Hosts: max(1, int(g.NumOfHosts)),
-			Replicas: value(g.Replicas, 0), MinReplicas: value(g.MinReplicas, 0), MaxReplicas: value(g.MaxReplicas, math.MaxInt32),
-			ScaleGate: wrote.ScaleGate, WorkersToDelete: g.ScaleStrategy.WorkersToDelete, LastScaleUp: wrote.LastScaleUp, LastScaleDown: wrote.LastScaleDown,
+			Index:           i,
+			Hosts:           max(1, int(g.NumOfHosts)),
+			Replicas:        value(g.Replicas, 0),
+			MinReplicas:     value(g.MinReplicas, 0),
+			MaxReplicas:     value(g.MaxReplicas, math.MaxInt32),
+			ScaleGate:       wrote.ScaleGate,
+			WorkersToDelete: g.ScaleStrategy.WorkersToDelete,
+			LastScaleUp:     wrote.LastScaleUp,
+			LastScaleDown:   wrote.LastScaleDown,
 		}
 		for _, name := range wrote.Deleted {
 			if slices.Contains(w.WorkersToDelete, name) {
@@ -85,7 +93,8 @@ func WorkersOf(rc *rayv1.RayCluster) ([]*snapshot.WorkerGroup, error) {
 		}
 		w.ChangedByOthers = wrote.Replicas != nil && *wrote.Replicas != w.Replicas
 		w.UserMaxReplicas = UserValue(w.MaxReplicas, wrote.MaxReplicas, maxima, g.GroupName)
-		w.DesiredReplicas = min(max(UserValue(w.Replicas, wrote.Replicas, desired, g.GroupName), w.MinReplicas), w.UserMaxReplicas)
+		w.DesiredReplicas = min(max(UserValue(w.Replicas, wrote.Replicas, desired, g.GroupName), w.MinReplicas),
+			w.UserMaxReplicas)
 		out[i] = w
 	}
 	return out, checkSize(rc, out)

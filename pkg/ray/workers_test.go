@@ -26,14 +26,23 @@ func TestWorkersOf(t *testing.T) {
 		annotations map[string]string
 		want        limits
 	}{
-		"unchanged":                                 {group(n(4), n(1), n(8), 1), nil, limits{4, 4, 8, 8}},
-		"replicas lowered by capmgr":                {group(n(2), n(1), n(8), 1), map[string]string{v1alpha1.WorkersAnnotation: `{"w":{"replicas":2}}`, v1alpha1.DesiredReplicasAnnotation: "w=4"}, limits{2, 4, 8, 8}},
-		"replicas changed by the user after capmgr": {group(n(6), n(1), n(8), 1), map[string]string{v1alpha1.WorkersAnnotation: `{"w":{"replicas":2}}`, v1alpha1.DesiredReplicasAnnotation: "w=4"}, limits{6, 6, 8, 8}},
-		"replicas restored by capmgr":               {group(n(4), n(1), n(8), 1), map[string]string{v1alpha1.WorkersAnnotation: `{"w":{"replicas":4}}`}, limits{4, 4, 8, 8}},
-		"annotation without a change by capmgr":     {group(n(2), n(1), n(8), 1), map[string]string{v1alpha1.DesiredReplicasAnnotation: "w=4"}, limits{2, 2, 8, 8}},
-		"maxReplicas lowered by capmgr":             {group(n(2), n(1), n(3), 1), map[string]string{v1alpha1.WorkersAnnotation: `{"w":{"maxReplicas":3}}`, v1alpha1.DesiredMaxReplicasAnnotation: "w=8"}, limits{2, 2, 3, 8}},
-		"replicas above maxReplicas":                {group(n(9), n(1), n(5), 1), nil, limits{9, 5, 5, 5}},
-		"defaults of the CRD":                       {group(n(1), nil, nil, 0), nil, limits{1, 1, math.MaxInt32, math.MaxInt32}},
+		"unchanged": {group(n(4), n(1), n(8), 1), nil, limits{4, 4, 8, 8}},
+		"replicas lowered by capmgr": {group(n(2), n(1), n(8), 1), map[string]string{
+			v1alpha1.WorkersAnnotation: `{"w":{"replicas":2}}`, v1alpha1.DesiredReplicasAnnotation: "w=4",
+		}, limits{2, 4, 8, 8}},
+		"replicas changed by the user after capmgr": {group(n(6), n(1), n(8), 1), map[string]string{
+			v1alpha1.WorkersAnnotation: `{"w":{"replicas":2}}`, v1alpha1.DesiredReplicasAnnotation: "w=4",
+		}, limits{6, 6, 8, 8}},
+		"replicas restored by capmgr": {group(n(4), n(1), n(8), 1),
+			map[string]string{v1alpha1.WorkersAnnotation: `{"w":{"replicas":4}}`}, limits{4, 4, 8, 8}},
+		"annotation without a change by capmgr": {group(n(2), n(1), n(8), 1),
+			map[string]string{v1alpha1.DesiredReplicasAnnotation: "w=4"}, limits{2, 2, 8, 8}},
+		"maxReplicas lowered by capmgr": {group(n(2), n(1), n(3), 1), map[string]string{
+			v1alpha1.WorkersAnnotation: `{"w":{"maxReplicas":3}}`, v1alpha1.DesiredMaxReplicasAnnotation: "w=8",
+		}, limits{2, 2, 3, 8}},
+		"replicas above maxReplicas": {group(n(9), n(1), n(5), 1), nil, limits{9, 5, 5, 5}},
+		"defaults of the CRD": {group(n(1), nil, nil, 0),
+			nil, limits{1, 1, math.MaxInt32, math.MaxInt32}},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +52,10 @@ func TestWorkersOf(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(tc.want, limits{got[0].Replicas, got[0].DesiredReplicas, got[0].MaxReplicas, got[0].UserMaxReplicas}); diff != "" {
+			diff := cmp.Diff(tc.want, limits{
+				got[0].Replicas, got[0].DesiredReplicas, got[0].MaxReplicas, got[0].UserMaxReplicas,
+			})
+			if diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 		})
@@ -52,7 +64,9 @@ func TestWorkersOf(t *testing.T) {
 
 func TestMinimumOfScaledDownCluster(t *testing.T) {
 	rc := cluster("", false, group(ptr.To[int32](2), ptr.To[int32](0), ptr.To[int32](8), 1))
-	rc.Annotations = map[string]string{v1alpha1.WorkersAnnotation: `{"w":{"replicas":2}}`, v1alpha1.DesiredReplicasAnnotation: "w=4"}
+	rc.Annotations = map[string]string{
+		v1alpha1.WorkersAnnotation: `{"w":{"replicas":2}}`, v1alpha1.DesiredReplicasAnnotation: "w=4",
+	}
 	groups, err := Groups(rc, fit.Requests)
 	if err != nil || groups[1].Min != 4 {
 		t.Errorf("got groups %+v and error %v, want the minimum of 4 desired workers", groups, err)
@@ -61,7 +75,8 @@ func TestMinimumOfScaledDownCluster(t *testing.T) {
 
 func TestInvalidAnnotations(t *testing.T) {
 	for annotation, text := range map[string]string{
-		v1alpha1.WorkersAnnotation: "{", v1alpha1.DesiredReplicasAnnotation: "w", v1alpha1.DesiredMaxReplicasAnnotation: "=1",
+		v1alpha1.WorkersAnnotation: "{", v1alpha1.DesiredReplicasAnnotation: "w",
+		v1alpha1.DesiredMaxReplicasAnnotation: "=1",
 	} {
 		rc := cluster("", false, group(ptr.To[int32](4), nil, nil, 1))
 		rc.Annotations = map[string]string{annotation: text}
@@ -74,7 +89,9 @@ func TestInvalidAnnotations(t *testing.T) {
 func TestDeletedByCapmgr(t *testing.T) {
 	rc := cluster("", false, group(ptr.To[int32](1), nil, nil, 1))
 	rc.Spec.WorkerGroupSpecs[0].ScaleStrategy.WorkersToDelete = []string{"theirs", "ours"}
-	rc.Annotations = map[string]string{v1alpha1.WorkersAnnotation: Record{"w": {Deleted: []string{"gone", "ours"}}}.String()}
+	rc.Annotations = map[string]string{
+		v1alpha1.WorkersAnnotation: Record{"w": {Deleted: []string{"gone", "ours"}}}.String(),
+	}
 	got, err := WorkersOf(rc)
 	if err != nil || !cmp.Equal(got[0].DeletedByCapmgr, []string{"ours"}) || len(got[0].WorkersToDelete) != 2 {
 		t.Errorf("got %+v, %v", got, err)
@@ -112,7 +129,10 @@ func TestFieldConflict(t *testing.T) {
 }
 
 func TestHosts(t *testing.T) {
-	limits := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("8Gi"), "nvidia.com/gpu": resource.MustParse("2")}
+	limits := corev1.ResourceList{
+		corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("8Gi"),
+		"nvidia.com/gpu": resource.MustParse("2"),
+	}
 	shape := func(cpus, gpus, memory int64) demand.Shape {
 		return demand.Shape{Resources: snapshot.Resources{MilliCPU: 1000 * cpus, MilliGPU: 1000 * gpus, Memory: memory}}
 	}
@@ -128,7 +148,10 @@ func TestHosts(t *testing.T) {
 			r := &g.Template.Spec.Containers[0].Resources
 			r.Requests, r.Limits = limits, nil
 		}, shape(4, 0, 0)},
-		"rayStartParams": {func(g *rayv1.WorkerGroupSpec) { g.RayStartParams = map[string]string{"num-cpus": "1", "num-gpus": "0"} }, shape(1, 0, 8<<30)},
+		"rayStartParams": {
+			func(g *rayv1.WorkerGroupSpec) { g.RayStartParams = map[string]string{"num-cpus": "1", "num-gpus": "0"} },
+			shape(1, 0, 8<<30),
+		},
 		"custom resources": {func(g *rayv1.WorkerGroupSpec) {
 			g.RayStartParams = map[string]string{"resources": `'"{\"license\": 1.5, \"accelerator_type:A10G\": 1}"'`}
 		}, custom},
@@ -168,7 +191,8 @@ func TestContainersOfKubeRay(t *testing.T) {
 	if got := groups[1].Request; got.MilliCPU != 200 || got.Memory != 256<<20 {
 		t.Errorf("got request %s for a worker, want that of the init container", got)
 	}
-	if l := groups[1].Template.Object.Labels; l[GroupLabel] != "w" || l[NodeTypeLabel] != "worker" || l[ClusterLabel] != "c" {
+	l := groups[1].Template.Object.Labels
+	if l[GroupLabel] != "w" || l[NodeTypeLabel] != "worker" || l[ClusterLabel] != "c" {
 		t.Errorf("labels %v", l)
 	}
 }

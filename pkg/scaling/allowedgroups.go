@@ -11,7 +11,9 @@ func (m *Market) OffersOf(path []string) (offers []Offer, ranked bool) {
 	offers, ranked = m.OffersFor(LimitsOf(m.Snapshot, path))
 	for _, q := range path {
 		if allowed := m.Snapshot.PurchaseLimits[q].NodeGroups; len(allowed) > 0 {
-			offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool { return !slices.Contains(allowed, o.Group.Name) })
+			offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool {
+				return !slices.Contains(allowed, o.Group.Name)
+			})
 		}
 	}
 	return offers, ranked

@@ -70,7 +70,8 @@ func doubled(first, longest time.Duration, failures int) time.Duration {
 func failureText(g *snapshot.NodeGroup, f snapshot.LaunchFailure) string {
 	provider, instances, zone := "its autoscaler", "", "" // which does not say what it lacks
 	if !g.HidesInstances {
-		provider, instances = "the cloud", " for "+strings.TrimSpace(g.CapacityType+" "+cmp.Or(f.InstanceType, g.InstanceType))
+		provider = "the cloud"
+		instances = " for " + strings.TrimSpace(g.CapacityType+" "+cmp.Or(f.InstanceType, g.InstanceType))
 	}
 	if !g.HidesInstances && g.Zone != "" {
 		zone = " in " + g.Zone

@@ -31,8 +31,13 @@ func DrainedNodesToTerminate(s *snapshot.Snapshot, reached []*ExceededLimit, pla
 			n := s.Node(i.Node)
 			if removable > 0 && n != nil && n.Cordoned && removalBlocker(n) == "" && !isRequested(s, i.ID) {
 				removable--
-				steps = append(steps, plan.TerminateNode{Group: g.Name, Instance: i.ID, Node: i.Node, Unusable: true,
-					Reason: "cordoned and empty, and work waits for its replacement"})
+				steps = append(steps, plan.TerminateNode{
+					Group:    g.Name,
+					Instance: i.ID,
+					Node:     i.Node,
+					Unusable: true,
+					Reason:   "cordoned and empty, and work waits for its replacement",
+				})
 			}
 		}
 	}

@@ -28,15 +28,21 @@ func newFixture() fixture {
 
 // group adds a node group whose nodes have one GPU.
 func (f fixture) group(name string, least, most int) *snapshot.NodeGroup {
-	g := &snapshot.NodeGroup{Name: name, Min: least, Max: most, Price: price, ScaleDownAfterIdle: idleTimeout, ExpectedBootTime: bootTime, ProvisionTimeout: provisionTimeout,
-		Template: &snapshot.Node{Name: name + "-template", Group: name, Usable: true, MaxPods: 58, Allocatable: oneGPU}}
+	g := &snapshot.NodeGroup{
+		Name: name, Min: least, Max: most, Price: price, ScaleDownAfterIdle: idleTimeout,
+		ExpectedBootTime: bootTime, ProvisionTimeout: provisionTimeout,
+		Template: &snapshot.Node{Name: name + "-template", Group: name, Usable: true, MaxPods: 58, Allocatable: oneGPU},
+	}
 	f.NodeGroups = append(f.NodeGroups, g)
 	return g
 }
 
 // instance adds a booting instance that was launched some time ago.
 func (f fixture) instance(g *snapshot.NodeGroup, age time.Duration) *snapshot.Instance {
-	g.Instances = append(g.Instances, snapshot.Instance{ID: fmt.Sprintf("i-%s-%d", g.Name, len(g.Instances)), State: snapshot.InstancePending, Launched: f.Now.Add(-age)})
+	g.Instances = append(g.Instances, snapshot.Instance{
+		ID:    fmt.Sprintf("i-%s-%d", g.Name, len(g.Instances)),
+		State: snapshot.InstancePending, Launched: f.Now.Add(-age),
+	})
 	return &g.Instances[len(g.Instances)-1]
 }
 
@@ -44,15 +50,22 @@ func (f fixture) instance(g *snapshot.NodeGroup, age time.Duration) *snapshot.In
 func (f fixture) node(g *snapshot.NodeGroup) *snapshot.Node {
 	i := f.instance(g, time.Hour)
 	i.State, i.Node = snapshot.InstanceRunning, fmt.Sprintf("%s-%d", g.Name, len(g.Instances)-1)
-	n := &snapshot.Node{Name: i.Node, Group: g.Name, InstanceID: i.ID, Usable: true, Allocatable: oneGPU, MaxPods: 58, IdleSince: f.Now.Add(-time.Hour)}
+	n := &snapshot.Node{
+		Name: i.Node, Group: g.Name, InstanceID: i.ID, Usable: true,
+		Allocatable: oneGPU, MaxPods: 58, IdleSince: f.Now.Add(-time.Hour),
+	}
 	f.Nodes = append(f.Nodes, n)
 	return n
 }
 
 // openRequest requests nodes of a group for a gang. Instances that are not given have not been launched.
-func (f fixture) openRequest(gang string, g *snapshot.NodeGroup, age time.Duration, count int, instances ...string) *snapshot.CapacityRequest {
-	b := &snapshot.CapacityRequest{Gang: snapshot.GangID(gang), Namespace: "ml", Request: gang + "-1", Created: f.Now.Add(-age),
-		Nodes: []snapshot.RequestedNodes{{Group: g.Name, Count: count, Instances: instances}}}
+func (f fixture) openRequest(
+	gang string, g *snapshot.NodeGroup, age time.Duration, count int, instances ...string,
+) *snapshot.CapacityRequest {
+	b := &snapshot.CapacityRequest{
+		Gang: snapshot.GangID(gang), Namespace: "ml", Request: gang + "-1", Created: f.Now.Add(-age),
+		Nodes: []snapshot.RequestedNodes{{Group: g.Name, Count: count, Instances: instances}},
+	}
 	f.CapacityRequests = append(f.CapacityRequests, b)
 	return b
 }

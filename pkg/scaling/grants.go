@@ -22,18 +22,18 @@ type Grant struct {
 const (
 	// PreemptGrace is how long what runs on a worker may continue after the worker was preempted.
 	PreemptGrace = 30 * time.Second
-	// stabilization is the least time between scaling a group up and down, as in the Horizontal Pod Autoscaler. Removing
-	// workers whose capacity others are entitled to does not wait.
+	// stabilization is the least time between scaling a group up and down, as in the Horizontal Pod Autoscaler.
+	// Removing workers whose capacity others are entitled to does not wait.
 	stabilization = 30 * time.Second
 	// surplusIdleTimeout is how long a worker beyond the desired replicas may be idle before it is removed.
 	surplusIdleTimeout = 2 * time.Minute
-	// headTimeout is how long the answer of an unreachable head is waited for, before the demand of its cluster counts as
-	// unknown.
+	// headTimeout is how long the answer of an unreachable head is waited for, before the demand of its cluster counts
+	// as unknown.
 	headTimeout = 5 * time.Minute
 )
 
-// WorkerSteps turns grants into changes of worker groups, at most one for each group, and returns when time alone changes the
-// answer (zero: never).
+// WorkerSteps turns grants into changes of worker groups, at most one for each group, and returns when time alone
+// changes the answer (zero: never).
 //
 // Where capmgr owns the replicas, they become what is granted, within the gang's minimum and what is wanted. Workers
 // are removed by name, in whole replicas: evicted ones first, then pending ones, then idle ones, then the youngest.
@@ -49,7 +49,8 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 		granted[workerGroup{g.Gang, g.Group}] = &grants[k]
 	}
 	for _, g := range s.Gangs {
-		if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerNone || g.Ray.Cluster.UID == "" || g.Suspended || g.Finishing || g.Invalid != "" {
+		if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerNone ||
+			g.Ray.Cluster.UID == "" || g.Suspended || g.Finishing || g.Invalid != "" {
 			continue
 		}
 		if s.Now.Before(g.Ray.FieldConflictUntil) {
@@ -64,7 +65,13 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 			if grp.Workers == nil {
 				continue
 			}
-			r := resize{now: s.Now, gang: g, group: grp, WorkerGroup: grp.Workers, grant: granted[workerGroup{g.ID, grp.Name}]}
+			r := resize{
+				now:         s.Now,
+				gang:        g,
+				group:       grp,
+				WorkerGroup: grp.Workers,
+				grant:       granted[workerGroup{g.ID, grp.Name}],
+			}
 			step, due := r.step()
 			if step != nil {
 				steps = append(steps, step)
@@ -88,8 +95,8 @@ func WantedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
 	return demandedReplicas(g, grp, now)
 }
 
-// demandedReplicas is WantedReplicas without the idle timeout. Until a head has answered, a gang that follows its demand gets
-// neither more replicas nor fewer.
+// demandedReplicas is WantedReplicas without the idle timeout. Until a head has answered, a gang that follows its
+// demand gets neither more replicas nor fewer.
 func demandedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
 	w, most := grp.Workers, gang.MostReplicas(g, grp)
 	if g.Ray.Opportunistic && w.RayDemand == nil && awaitsHead(g, now) {
@@ -100,5 +107,6 @@ func demandedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int 
 
 // awaitsHead reports whether a head has not answered yet, or not for a short time.
 func awaitsHead(g *snapshot.Gang, now time.Time) bool {
-	return g.Ray.Status != nil && !g.Ray.Status.Fresh && (g.Ray.Status.UnreachableSince.IsZero() || now.Before(g.Ray.Status.UnreachableSince.Add(headTimeout)))
+	return g.Ray.Status != nil && !g.Ray.Status.Fresh &&
+		(g.Ray.Status.UnreachableSince.IsZero() || now.Before(g.Ray.Status.UnreachableSince.Add(headTimeout)))
 }

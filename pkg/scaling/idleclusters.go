@@ -37,16 +37,23 @@ func IdleClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.T
 		if s.Now.Before(g.Ray.FieldConflictUntil) || !atMinimum(g) {
 			continue
 		}
-		steps = append(steps, plan.Suspend{Gang: g.Ref(), Object: g.Ray.Suspendable, Mode: snapshot.SuspendedIdle, Reason: fmt.Sprintf("idle for %s", 2*g.Ray.IdleTimeout)})
+		steps = append(steps, plan.Suspend{
+			Gang:   g.Ref(),
+			Object: g.Ray.Suspendable,
+			Mode:   snapshot.SuspendedIdle,
+			Reason: fmt.Sprintf("idle for %s", 2*g.Ray.IdleTimeout),
+		})
 	}
 	return steps, next
 }
 
-// atMinimum reports whether every worker group that capmgr resizes has its least replicas, and no worker is being deleted.
+// atMinimum reports whether every worker group that capmgr resizes has its least replicas, and no worker is being
+// deleted.
 func atMinimum(g *snapshot.Gang) bool {
 	for k := range g.Groups {
 		w := g.Groups[k].Workers
-		if w != nil && g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && (w.Replicas > gang.LeastReplicas(&g.Groups[k]) || len(w.DeletedByCapmgr) > 0) {
+		if w != nil && g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr &&
+			(w.Replicas > gang.LeastReplicas(&g.Groups[k]) || len(w.DeletedByCapmgr) > 0) {
 			return false
 		}
 	}

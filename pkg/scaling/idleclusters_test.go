@@ -16,17 +16,27 @@ func TestIdleClustersToSuspend(t *testing.T) {
 		want   string
 		next   time.Duration // from now; 0: never by time alone
 	}{
-		"idle for twice the timeout":       {change: func(rayCluster) {}, want: "suspend raycluster/ml/rc: idle for 8m0s"},
-		"idle for the timeout":             {change: func(c rayCluster) { c.Ray.IdleTimeout = 6 * time.Minute }, next: 2*time.Minute + time.Second},
-		"idle for less than the timeout":   {change: func(c rayCluster) { c.Ray.IdleTimeout = 15 * time.Minute }, next: 5*time.Minute + time.Second},
-		"without timeout":                  {change: func(c rayCluster) { c.Ray.IdleTimeout = 0 }},
-		"the head is busy":                 {change: func(c rayCluster) { c.Members[0].RayNode.IdleSince = time.Time{} }},
-		"not scaled down yet":              {change: func(c rayCluster) { c.workers.Replicas = 2 }},
-		"workers are being deleted":        {change: func(c rayCluster) { c.workers.DeletedByCapmgr = []string{"b"} }},
-		"the head does not answer":         {change: func(c rayCluster) { c.Ray.Status.Fresh = false }},
-		"the head is not queried":          {change: func(c rayCluster) { c.Ray.Status = nil }},
-		"there is no object to suspend":    {change: func(c rayCluster) { c.Ray.Suspendable = snapshot.ObjectRef{} }},
-		"another client writes its fields": {change: func(c rayCluster) { c.Ray.FieldConflictUntil = now.Add(time.Hour) }},
+		"idle for twice the timeout": {
+			change: func(rayCluster) {}, want: "suspend raycluster/ml/rc: idle for 8m0s",
+		},
+		"idle for the timeout": {
+			change: func(c rayCluster) { c.Ray.IdleTimeout = 6 * time.Minute }, next: 2*time.Minute + time.Second,
+		},
+		"idle for less than the timeout": {
+			change: func(c rayCluster) { c.Ray.IdleTimeout = 15 * time.Minute }, next: 5*time.Minute + time.Second,
+		},
+		"without timeout": {change: func(c rayCluster) { c.Ray.IdleTimeout = 0 }},
+		"the head is busy": {
+			change: func(c rayCluster) { c.Members[0].RayNode.IdleSince = time.Time{} },
+		},
+		"not scaled down yet":           {change: func(c rayCluster) { c.workers.Replicas = 2 }},
+		"workers are being deleted":     {change: func(c rayCluster) { c.workers.DeletedByCapmgr = []string{"b"} }},
+		"the head does not answer":      {change: func(c rayCluster) { c.Ray.Status.Fresh = false }},
+		"the head is not queried":       {change: func(c rayCluster) { c.Ray.Status = nil }},
+		"there is no object to suspend": {change: func(c rayCluster) { c.Ray.Suspendable = snapshot.ObjectRef{} }},
+		"another client writes its fields": {
+			change: func(c rayCluster) { c.Ray.FieldConflictUntil = now.Add(time.Hour) },
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRayCluster(1, 1, 8).pods("head idle", "a idle") // for 10 minutes

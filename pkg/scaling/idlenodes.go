@@ -9,13 +9,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// IdleNodesToTerminate returns the instances to terminate, and when the next one is due (zero: never by time alone). inUse
-// reports whether the decision uses a node, by node name or instance ID.
+// IdleNodesToTerminate returns the instances to terminate, and when the next one is due (zero: never by time alone).
+// inUse reports whether the decision uses a node, by node name or instance ID.
 //
-// A node is terminated when it has been idle for its group's scaleDownAfterIdle. An instance that is not a usable node is not
-// terminated before the provision timeout, and one that the cloud will interrupt at once. The group keeps its minimum of nodes that
-// can be used: others do not count for it, and are replaced. Nodes of other autoscalers are theirs to terminate. None is terminated
-// while the cloud updates its group: it launches new nodes, waits until they are ready, and only then drains the old ones.
+// A node is terminated when it has been idle for its group's scaleDownAfterIdle. An instance that is not a usable node
+// is not terminated before the provision timeout, and one that the cloud will interrupt at once. The group keeps its
+// minimum of nodes that can be used: others do not count for it, and are replaced. Nodes of other autoscalers are
+// theirs to terminate. None is terminated while the cloud updates its group: it launches new nodes, waits until they
+// are ready, and only then drains the old ones.
 func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
 	notWorking := map[string]bool{} // the few, so that the node of each instance need not be looked up
 	for _, n := range s.Nodes {
@@ -30,7 +31,8 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 		candidates, removable := candidatesOf(s, g, notWorking)
 		for _, i := range candidates {
 			broken := isBroken(s, g, i)
-			if removable <= 0 && !broken || i.IsGoing() || isRequested(s, i.ID) || inUse(i.ID) || i.Node != "" && inUse(i.Node) {
+			if removable <= 0 && !broken || i.IsGoing() || isRequested(s, i.ID) ||
+				inUse(i.ID) || i.Node != "" && inUse(i.Node) {
 				continue
 			}
 			reason, due := removalOf(s, g, i)
@@ -39,8 +41,14 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 				continue
 			}
 			n := s.Node(i.Node)
-			steps = append(steps, plan.TerminateNode{Group: g.Name, Instance: i.ID, Node: i.Node, Reason: reason,
-				Interrupted: n != nil && n.Interruption != "", Unusable: n != nil && !n.Usable})
+			steps = append(steps, plan.TerminateNode{
+				Group:       g.Name,
+				Instance:    i.ID,
+				Node:        i.Node,
+				Reason:      reason,
+				Interrupted: n != nil && n.Interruption != "",
+				Unusable:    n != nil && !n.Usable,
+			})
 			if !broken {
 				removable--
 			}
@@ -68,7 +76,8 @@ func candidatesOf(
 // isBroken reports whether an instance will not become a usable node any more.
 func isBroken(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) bool {
 	n := s.Node(i.Node)
-	return n != nil && (n.Interruption != "" || DriverFailed(n, s.Now)) || (n == nil || !n.Usable && !n.Cordoned && !n.Draining) && isOverdue(s, g, i)
+	return n != nil && (n.Interruption != "" || DriverFailed(n, s.Now)) ||
+		(n == nil || !n.Usable && !n.Cordoned && !n.Draining) && isOverdue(s, g, i)
 }
 
 // orphanTimeout is how long an instance whose purchase is gone may take to register as a node. No gang waits for it,
@@ -86,7 +95,8 @@ func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 	case n == nil && i.Launched.IsZero():
 		return "", time.Time{}
 	case n == nil && i.OrphanOf != "" && orphanTimeout < g.ProvisionTimeout:
-		return fmt.Sprintf("launched for %s, which no longer exists; not registered after %s", i.OrphanOf, orphanTimeout), i.Launched.Add(orphanTimeout)
+		return fmt.Sprintf("launched for %s, which no longer exists; not registered after %s",
+			i.OrphanOf, orphanTimeout), i.Launched.Add(orphanTimeout)
 	case n == nil:
 		return fmt.Sprintf("not registered within %s of its launch", g.ProvisionTimeout), timeout
 	case removalBlocker(n) != "":

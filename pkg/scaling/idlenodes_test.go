@@ -22,9 +22,16 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		want  []string
 		next  time.Duration // from now; 0: never by time alone
 	}{
-		"idle for long enough":                             {build: func(f fixture) { f.node(f.group("g5", 0, 4)) }, want: []string{idleNode}},
-		"idle for a minute":                                {build: func(f fixture) { f.node(f.group("g5", 0, 4)).IdleSince = now.Add(-time.Minute) }, next: 4 * time.Minute},
-		"not known to be idle (kubernetes/autoscaler#446)": {build: func(f fixture) { f.node(f.group("g5", 0, 4)).IdleSince = time.Time{} }},
+		"idle for long enough": {
+			build: func(f fixture) { f.node(f.group("g5", 0, 4)) }, want: []string{idleNode},
+		},
+		"idle for a minute": {
+			build: func(f fixture) { f.node(f.group("g5", 0, 4)).IdleSince = now.Add(-time.Minute) },
+			next:  4 * time.Minute,
+		},
+		"not known to be idle (kubernetes/autoscaler#446)": {
+			build: func(f fixture) { f.node(f.group("g5", 0, 4)).IdleSince = time.Time{} },
+		},
 		"a pod runs there": {build: func(f fixture) {
 			n := f.node(f.group("g5", 0, 4))
 			f.gang("x", "a", n)
@@ -34,7 +41,9 @@ func TestIdleNodesToTerminate(t *testing.T) {
 			n := f.node(f.group("g5", 0, 4))
 			n.Pods = append(n.Pods, &snapshot.Pod{BelongsToNode: true})
 		}, want: []string{idleNode}},
-		"an annotation of the node forbids it": {build: func(f fixture) { f.node(f.group("g5", 0, 4)).RemovalBlocked = "annotation" }},
+		"an annotation of the node forbids it": {
+			build: func(f fixture) { f.node(f.group("g5", 0, 4)).RemovalBlocked = "annotation" },
+		},
 		"an annotation of a DaemonSet's pod forbids it": {build: func(f fixture) {
 			n := f.node(f.group("g5", 0, 4))
 			n.Pods = append(n.Pods, &snapshot.Pod{BelongsToNode: true, BlocksNodeRemoval: "annotation"})
@@ -54,10 +63,16 @@ func TestIdleNodesToTerminate(t *testing.T) {
 			f.instance(g, 0).State = snapshot.InstanceTerminating
 			f.node(g)
 		}},
-		"booting": {build: func(f fixture) { f.instance(f.group("g5", 0, 4), time.Minute) }, next: 14*time.Minute + time.Second},
-		"not registered at the provision timeout": {build: func(f fixture) { f.instance(f.group("g5", 0, 4), provisionTimeout+time.Second) },
-			want: []string{"terminate i-g5-0 (no node) of g5: not registered within 15m0s of its launch"}},
-		"launched at an unknown time": {build: func(f fixture) { f.instance(f.group("g5", 0, 4), 0).Launched = time.Time{} }},
+		"booting": {
+			build: func(f fixture) { f.instance(f.group("g5", 0, 4), time.Minute) }, next: 14*time.Minute + time.Second,
+		},
+		"not registered at the provision timeout": {
+			build: func(f fixture) { f.instance(f.group("g5", 0, 4), provisionTimeout+time.Second) },
+			want:  []string{"terminate i-g5-0 (no node) of g5: not registered within 15m0s of its launch"},
+		},
+		"launched at an unknown time": {
+			build: func(f fixture) { f.instance(f.group("g5", 0, 4), 0).Launched = time.Time{} },
+		},
 		"never became usable": {build: func(f fixture) {
 			n := f.node(f.group("g5", 0, 4))
 			n.Usable, n.UnusableReason, n.IdleSince = false, "advertises no GPUs", time.Time{}
@@ -96,9 +111,17 @@ func TestIdleNodesToTerminate(t *testing.T) {
 			f.node(g)
 			f.instance(g, provisionTimeout+time.Second)
 		}},
-		"without its CapacityRequest, booting": {build: func(f fixture) { f.instance(f.group("g5", 0, 9), 4*time.Minute).OrphanOf = "ml/x" }, next: time.Minute},
-		"without its CapacityRequest, not registered after 5 minutes": {build: func(f fixture) { f.instance(f.group("g5", 0, 9), 5*time.Minute).OrphanOf = "ml/x" },
-			want: []string{"terminate i-g5-0 (no node) of g5: launched for ml/x, which no longer exists; not registered after 5m0s"}},
+		"without its CapacityRequest, booting": {
+			build: func(f fixture) { f.instance(f.group("g5", 0, 9), 4*time.Minute).OrphanOf = "ml/x" },
+			next:  time.Minute,
+		},
+		"without its CapacityRequest, not registered after 5 minutes": {
+			build: func(f fixture) { f.instance(f.group("g5", 0, 9), 5*time.Minute).OrphanOf = "ml/x" },
+			want: []string{
+				"terminate i-g5-0 (no node) of g5: launched for ml/x, which no longer exists; " +
+					"not registered after 5m0s",
+			},
+		},
 		"without its CapacityRequest, with pods": {build: func(f fixture) {
 			f.gang("x", "a", f.node(f.group("g5", 0, 9)))
 			f.NodeGroups[0].Instances[0].OrphanOf = "ml/x"
@@ -111,7 +134,9 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture()
 			test.build(f)
-			steps, next := scaling.IdleNodesToTerminate(f.Snapshot, func(name string) bool { return test.inUse != "" && name == test.inUse })
+			steps, next := scaling.IdleNodesToTerminate(f.Snapshot, func(name string) bool {
+				return test.inUse != "" && name == test.inUse
+			})
 			var got []string
 			for _, s := range steps {
 				got = append(got, s.String())
@@ -138,7 +163,9 @@ func TestTerminationsAreSafe(t *testing.T) {
 		for k := range rapid.IntRange(0, 3).Draw(t, "groups") {
 			g := f.group(fmt.Sprintf("g%d", k), rapid.IntRange(0, 3).Draw(t, "minimum"), 8)
 			for range rapid.IntRange(0, 5).Draw(t, "instances") {
-				switch rapid.SampledFrom([]string{"idle", "with pods", "requested", "protected", "booting", "late", "terminating", "in use"}).Draw(t, "kind") {
+				switch rapid.SampledFrom([]string{
+					"idle", "with pods", "requested", "protected", "booting", "late", "terminating", "in use",
+				}).Draw(t, "kind") {
 				case "idle":
 					f.node(g)
 				case "with pods":
@@ -168,11 +195,14 @@ func TestTerminationsAreSafe(t *testing.T) {
 		for _, g := range f.NodeGroups {
 			before, after := 0, 0
 			for _, i := range g.Instances {
-				terminated := slices.ContainsFunc(steps, func(s plan.Step) bool { return s.(plan.TerminateNode).Instance == i.ID })
+				terminated := slices.ContainsFunc(steps, func(s plan.Step) bool {
+					return s.(plan.TerminateNode).Instance == i.ID
+				})
 				if terminated && (keep[i.ID] || i.IsGoing()) {
 					t.Fatalf("instance %s must not be terminated", i.ID)
 				}
-				if late := now.Sub(i.Launched) > provisionTimeout && i.Node == ""; !i.IsGoing() && !late { // which does not count for the minimum
+				// which does not count for the minimum
+				if late := now.Sub(i.Launched) > provisionTimeout && i.Node == ""; !i.IsGoing() && !late {
 					before++
 					if !terminated {
 						after++
@@ -180,7 +210,8 @@ func TestTerminationsAreSafe(t *testing.T) {
 				}
 			}
 			if after < min(g.Min, before) {
-				t.Fatalf("node group %s has %d of %d instances left, below its minimum of %d", g.Name, after, before, g.Min)
+				t.Fatalf("node group %s has %d of %d instances left, below its minimum of %d",
+					g.Name, after, before, g.Min)
 			}
 		}
 	})

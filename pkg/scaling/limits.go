@@ -58,12 +58,19 @@ type ExceededLimit struct {
 	Until   time.Time // when time alone lifts it; zero: it does not
 }
 
-// NewLimits counts what the work of every queue uses of managed nodes, and what open requests provide. Unused nodes are charged
-// to the queue that they were purchased for until they are terminated. Otherwise, a user could purchase any number of them by
-// creating and deleting workloads.
+// NewLimits counts what the work of every queue uses of managed nodes, and what open requests provide. Unused nodes are
+// charged to the queue that they were purchased for until they are terminated. Otherwise, a user could purchase any
+// number of them by creating and deleting workloads.
 func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o Occupancy) *Limits {
-	l := &Limits{snapshot: s, journal: j, pathOf: pathOf, occupants: make([]*occupants, 0, len(s.Nodes)),
-		queues: map[string]*usage{}, paths: map[string][]*usage{}, cluster: usage{nodes: map[string]int{}}}
+	l := &Limits{
+		snapshot:  s,
+		journal:   j,
+		pathOf:    pathOf,
+		occupants: make([]*occupants, 0, len(s.Nodes)),
+		queues:    map[string]*usage{},
+		paths:     map[string][]*usage{},
+		cluster:   usage{nodes: map[string]int{}},
+	}
 	for _, g := range s.NodeGroups {
 		l.cluster.add(g, memberCount(s, g))
 		l.cluster.cost -= g.Price * snapshot.Dollars(reservedMembers(g))
@@ -142,8 +149,8 @@ func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 	return b.Queue
 }
 
-// addPods charges the pods of a node to their queues: GPUs and price by their share of the node, and the node itself once to
-// every queue that uses it. Queues that are charged for the whole node are left out.
+// addPods charges the pods of a node to their queues: GPUs and price by their share of the node, and the node itself
+// once to every queue that uses it. Queues that are charged for the whole node are left out.
 func (l *Limits) addPods(all *occupants, g *snapshot.NodeGroup, charged []string) {
 	counted := make([]*usage, 0, 8)
 	for _, o := range all.gangs {
@@ -232,7 +239,10 @@ func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) *ExceededLi
 		e.Kind, e.Used, e.Allowed = MaxHourlyCost, int64(l.cluster.cost), int64(*limits.MaxHourlyCost)
 		return e
 	case limits.MaxNewNodesPerHour != nil && l.cluster.recent+count > *limits.MaxNewNodesPerHour:
-		e.Kind, e.Used, e.Allowed, e.Until = MaxNewNodesPerHour, int64(l.cluster.recent), int64(*limits.MaxNewNodesPerHour), l.windowEnd("", *limits.MaxNewNodesPerHour-count)
+		e.Kind = MaxNewNodesPerHour
+		e.Used = int64(l.cluster.recent)
+		e.Allowed = int64(*limits.MaxNewNodesPerHour)
+		e.Until = l.windowEnd("", *limits.MaxNewNodesPerHour-count)
 		return e
 	}
 	return nil
@@ -253,7 +263,10 @@ func (l *Limits) exceedsQueue(e *ExceededLimit, queue string, limits snapshot.Pu
 	case limits.MaxHourlyCost != nil && used.cost+price > *limits.MaxHourlyCost:
 		e.Kind, e.Used, e.Allowed = MaxHourlyCost, int64(used.cost), int64(*limits.MaxHourlyCost)
 	case limits.MaxNewNodesPerHour != nil && used.recent+e.Count > *limits.MaxNewNodesPerHour:
-		e.Kind, e.Used, e.Allowed, e.Until = MaxNewNodesPerHour, int64(used.recent), int64(*limits.MaxNewNodesPerHour), l.windowEnd(queue, *limits.MaxNewNodesPerHour-e.Count)
+		e.Kind = MaxNewNodesPerHour
+		e.Used = int64(used.recent)
+		e.Allowed = int64(*limits.MaxNewNodesPerHour)
+		e.Until = l.windowEnd(queue, *limits.MaxNewNodesPerHour-e.Count)
 	default:
 		e.Queue = ""
 		return false
@@ -268,7 +281,8 @@ func (l *Limits) windowEnd(queue string, most int) time.Time {
 		recent = l.of(queue).recent
 	}
 	for _, p := range l.snapshot.RecentPurchases {
-		if l.snapshot.Now.Sub(p.At) >= snapshot.PurchaseWindow || queue != "" && !slices.Contains(l.pathOf(p.Queue), queue) {
+		if l.snapshot.Now.Sub(p.At) >= snapshot.PurchaseWindow ||
+			queue != "" && !slices.Contains(l.pathOf(p.Queue), queue) {
 			continue
 		}
 		if recent -= p.Nodes; recent <= most {
@@ -278,7 +292,9 @@ func (l *Limits) windowEnd(queue string, most int) time.Time {
 	return time.Time{}
 }
 
-// LimitsOf returns the limits on purchases of a queue: its own, those of its nearest ancestor that has any, or the defaults; nil if nothing may be bought. Node groups and the preemption delay are inherited separately. path is the queue and its ancestors, leaf first.
+// LimitsOf returns the limits on purchases of a queue: its own, those of its nearest ancestor that has any, or the
+// defaults; nil if nothing may be bought. Node groups and the preemption delay are inherited separately. path is the
+// queue and its ancestors, leaf first.
 func LimitsOf(s *snapshot.Snapshot, path []string) *snapshot.PurchaseLimits {
 	var own *snapshot.PurchaseLimits
 	for _, q := range path {

@@ -24,7 +24,9 @@ func TestTake(t *testing.T) {
 			f.PurchaseLimits = unlimited
 			return f.group("g5", 0, 4)
 		}, "a", 4, nil},
-		"maximum of the node group: running, booting and requested nodes count, terminating ones do not": {func(f fixture) *snapshot.NodeGroup {
+		"maximum of the node group: running, booting and requested nodes count, terminating ones do not": {func(
+			f fixture,
+		) *snapshot.NodeGroup {
 			f.PurchaseLimits = unlimited
 			g := f.group("g5", 0, 4)
 			f.node(g)
@@ -33,13 +35,17 @@ func TestTake(t *testing.T) {
 			f.openRequest("x", g, 0, 1)
 			return g
 		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup, Used: 3, Allowed: 4}},
-		"maximum of the node group: launched instances count before they are listed": {func(f fixture) *snapshot.NodeGroup {
+		"maximum of the node group: launched instances count before they are listed": {func(
+			f fixture,
+		) *snapshot.NodeGroup {
 			f.PurchaseLimits = unlimited
 			g := f.group("g5", 0, 2)
 			f.openRequest("x", g, 0, 2, "i-new-1", "i-new-2")
 			return g
 		}, "a", 1, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup, Used: 2, Allowed: 2}},
-		"maximum of the node group: the desired size counts if another client has raised it": {func(f fixture) *snapshot.NodeGroup {
+		"maximum of the node group: the desired size counts if another client has raised it": {func(
+			f fixture,
+		) *snapshot.NodeGroup {
 			f.PurchaseLimits = unlimited
 			g := f.group("g5", 0, 4)
 			f.instance(g, time.Minute)
@@ -63,8 +69,11 @@ func TestTake(t *testing.T) {
 			f.gang("x", "a", f.node(g))
 			return g
 		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "a", Used: 1000, Allowed: 2000}},
-		"GPUs of the queue: pods on nodes that are kept warm for another queue count": {func(f fixture) *snapshot.NodeGroup {
-			f.PurchaseLimits["a"], f.PurchaseLimits["b"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(1))}, snapshot.PurchaseLimits{}
+		"GPUs of the queue: pods on nodes that are kept warm for another queue count": {func(
+			f fixture,
+		) *snapshot.NodeGroup {
+			f.PurchaseLimits["a"], f.PurchaseLimits["b"] =
+				snapshot.PurchaseLimits{MaxGPUs: new(int64(1))}, snapshot.PurchaseLimits{}
 			g := f.group("g5", 0, 4)
 			n := f.node(g)
 			f.gang("x", "a", n)
@@ -130,7 +139,9 @@ func TestTake(t *testing.T) {
 		"default limits": {func(f fixture) *snapshot.NodeGroup {
 			f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{MaxGPUs: new(int64(1))}
 			return f.group("g5", 0, 4)
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "a", Source: scaling.InDefaults, Allowed: 1000}},
+		}, "a", 2, &scaling.ExceededLimit{
+			Kind: scaling.MaxGPUsOfQueue, Queue: "a", Source: scaling.InDefaults, Allowed: 1000,
+		}},
 		"limits of an ancestor replace the default ones": {func(f fixture) *snapshot.NodeGroup {
 			f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{MaxGPUs: new(int64(0))}
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(4))}
@@ -143,7 +154,8 @@ func TestTake(t *testing.T) {
 			if test.want != nil {
 				test.want.Group, test.want.Count = g, test.count
 			}
-			got := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{}).Take(pathOf(test.queue), g, test.count)
+			got := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf,
+				scaling.Occupancy{}).Take(pathOf(test.queue), g, test.count)
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
@@ -161,12 +173,21 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 		until   time.Time
 		ok      bool
 	}{
-		"below the limit": {allowed: 10, recent: []snapshot.RecentPurchase{{At: ago(time.Minute), Nodes: 7}}, taken: 2, ok: true},
-		"at the limit until the oldest purchase is an hour old": {allowed: 10, recent: []snapshot.RecentPurchase{{At: ago(50 * time.Minute), Nodes: 4}, {At: ago(time.Minute), Nodes: 6}},
-			used: 10, until: now.Add(10 * time.Minute)},
-		"nodes of the same decision count":         {allowed: 2, taken: 2, used: 2},
-		"purchases of an hour ago no longer count": {allowed: 2, recent: []snapshot.RecentPurchase{{At: ago(time.Hour), Nodes: 2}}, taken: 1, ok: true},
-		"zero allows nothing":                      {allowed: 0},
+		"below the limit": {
+			allowed: 10, recent: []snapshot.RecentPurchase{{At: ago(time.Minute), Nodes: 7}}, taken: 2, ok: true,
+		},
+		"at the limit until the oldest purchase is an hour old": {
+			allowed: 10, recent: []snapshot.RecentPurchase{
+				{At: ago(50 * time.Minute), Nodes: 4},
+				{At: ago(time.Minute), Nodes: 6},
+			},
+			used: 10, until: now.Add(10 * time.Minute),
+		},
+		"nodes of the same decision count": {allowed: 2, taken: 2, used: 2},
+		"purchases of an hour ago no longer count": {
+			allowed: 2, recent: []snapshot.RecentPurchase{{At: ago(time.Hour), Nodes: 2}}, taken: 1, ok: true,
+		},
+		"zero allows nothing": {allowed: 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture()
@@ -176,7 +197,10 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 			if e := l.Take(nil, g, test.taken); e != nil {
 				t.Fatalf("take the first %d nodes: %+v", test.taken, e)
 			}
-			want := &scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Group: g, Count: 1, Used: test.used, Allowed: int64(test.allowed), Until: test.until}
+			want := &scaling.ExceededLimit{
+				Kind: scaling.MaxNewNodesPerHour, Group: g, Count: 1,
+				Used: test.used, Allowed: int64(test.allowed), Until: test.until,
+			}
 			if test.ok {
 				want = nil
 			}
@@ -205,7 +229,10 @@ func TestMaxNewNodesPerHourOfQueue(t *testing.T) {
 	if e := l.Take(pathOf("a/c"), g, 1); e != nil {
 		t.Errorf("buy within the limit: %+v", e)
 	}
-	want := &scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "a", Group: g, Count: 1, Used: 5, Allowed: 5, Until: now.Add(20 * time.Minute)}
+	want := &scaling.ExceededLimit{
+		Kind: scaling.MaxNewNodesPerHour, Queue: "a", Group: g, Count: 1,
+		Used: 5, Allowed: 5, Until: now.Add(20 * time.Minute),
+	}
 	if diff := cmp.Diff(want, l.Take(pathOf("a/b"), g, 1)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
@@ -219,32 +246,44 @@ func TestLimitsOf(t *testing.T) {
 		t.Errorf("queue x has no limits, got %v", got)
 	}
 	f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{NodeGroups: []string{"default"}}
-	for queue, want := range map[string]string{"a": "a", "a/b": "a", "a/b/c": "a/b/c", "a/b/c/d": "a/b/c", "x": "default"} {
+	for queue, want := range map[string]string{
+		"a": "a", "a/b": "a", "a/b/c": "a/b/c", "a/b/c/d": "a/b/c", "x": "default",
+	} {
 		if got := scaling.LimitsOf(f.Snapshot, pathOf(queue)).NodeGroups; len(got) != 1 || got[0] != want {
 			t.Errorf("queue %s: got the limits of %v, want those of %s", queue, got, want)
 		}
 	}
 }
 
-// TestLimitsAreKept takes nodes at random and rolls some back. Limits that never saw those answer the same, and no limit is
-// exceeded.
+// TestLimitsAreKept takes nodes at random and rolls some back. Limits that never saw those answer the same, and no
+// limit is exceeded.
 func TestLimitsAreKept(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture()
 		queues := []string{"a", "a/b", "a/c", "d"}
-		groups := []*snapshot.NodeGroup{f.group("g", 0, rapid.IntRange(0, 6).Draw(t, "maximum of g")), f.group("h", 0, rapid.IntRange(0, 6).Draw(t, "maximum of h"))}
+		groups := []*snapshot.NodeGroup{
+			f.group("g", 0, rapid.IntRange(0, 6).Draw(t, "maximum of g")),
+			f.group("h", 0, rapid.IntRange(0, 6).Draw(t, "maximum of h")),
+		}
 		f.Limits.MaxNodes = new(rapid.IntRange(0, 8).Draw(t, "maxNodes"))
 		for _, q := range queues {
 			if rapid.Bool().Draw(t, "queue "+q+" has limits") {
-				f.PurchaseLimits[q] = snapshot.PurchaseLimits{MaxGPUs: new(rapid.Int64Range(0, 6).Draw(t, "maxGPUs of "+q))}
+				f.PurchaseLimits[q] = snapshot.PurchaseLimits{
+					MaxGPUs: new(rapid.Int64Range(0, 6).Draw(t, "maxGPUs of "+q)),
+				}
 			}
 		}
-		f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{MaxHourlyCost: new(snapshot.Dollars(rapid.Int64Range(0, 6_000_000).Draw(t, "default maxHourlyCost")))}
+		f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{
+			MaxHourlyCost: new(snapshot.Dollars(rapid.Int64Range(0, 6_000_000).Draw(t, "default maxHourlyCost"))),
+		}
 		undone := &journal.Journal{}
-		expected, tested := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{}), scaling.NewLimits(f.Snapshot, undone, pathOf, scaling.Occupancy{})
+		expected := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{})
+		tested := scaling.NewLimits(f.Snapshot, undone, pathOf, scaling.Occupancy{})
 		nodes, total, gpus := map[string]int{}, 0, map[string]int64{}
 		for range rapid.IntRange(0, 20).Draw(t, "purchases") {
-			path, g, n := pathOf(rapid.SampledFrom(queues).Draw(t, "queue")), rapid.SampledFrom(groups).Draw(t, "group"), rapid.IntRange(1, 3).Draw(t, "count")
+			path := pathOf(rapid.SampledFrom(queues).Draw(t, "queue"))
+			g := rapid.SampledFrom(groups).Draw(t, "group")
+			n := rapid.IntRange(1, 3).Draw(t, "count")
 			checkpoint := undone.Checkpoint()
 			exceeded := tested.Take(path, g, n)
 			if exceeded == nil && rapid.Bool().Draw(t, "roll back") {

@@ -60,8 +60,8 @@ func (o Occupancy) of(s *snapshot.Snapshot, n *snapshot.Node) *occupants {
 	return all
 }
 
-// shareOf returns the share of a node that a pod uses, in thousandths: of its GPUs if it has any, otherwise of the scarcer of
-// CPU and memory.
+// shareOf returns the share of a node that a pod uses, in thousandths: of its GPUs if it has any, otherwise of the
+// scarcer of CPU and memory.
 func shareOf(request, allocatable snapshot.Resources) int64 {
 	share := func(d snapshot.Dimension) int64 {
 		if d.Of(allocatable) <= 0 {

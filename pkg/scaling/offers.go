@@ -48,7 +48,8 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 	case o.Template == nil:
 		o.Unavailable = "its instance type is not known yet"
 	case g.PriceUnknown && limitsCost && !g.OnlyReserved():
-		o.Unavailable = "its price is unknown, and a limit on hourly cost is configured: set hourlyPrice of the node group"
+		o.Unavailable = "its price is unknown, and a limit on hourly cost is configured: " +
+			"set hourlyPrice of the node group"
 	default:
 		o.addReservations(now)
 		o.backOff(now)
@@ -56,8 +57,8 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 	return o
 }
 
-// memberCount returns how many instances a group has: those that exist, and those that open requests are about to launch. The
-// desired size counts where it is larger: another client scales the group up.
+// memberCount returns how many instances a group has: those that exist, and those that open requests are about to
+// launch. The desired size counts where it is larger: another client scales the group up.
 func memberCount(s *snapshot.Snapshot, g *snapshot.NodeGroup) int {
 	n := liveInstances(g)
 	for _, b := range s.CapacityRequests {
@@ -81,7 +82,9 @@ func liveInstances(g *snapshot.NodeGroup) (n int) {
 }
 
 // unlisted returns how many nodes of a request the cloud does not list yet.
-func unlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.CapacityRequest, part snapshot.RequestedNodes) int {
+func unlisted(
+	s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.CapacityRequest, part snapshot.RequestedNodes,
+) int {
 	n := part.Count
 	for _, id := range part.Instances {
 		if g.Instance(id) != nil || !mayBeUnlisted(s, g, b) {
@@ -97,8 +100,8 @@ func mayBeUnlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.Capa
 		!g.HidesInstances && s.Now.Sub(b.BootingSince()) < s.ListingDelay()
 }
 
-// Upcoming returns the nodes that are on their way, as they will be: instances that boot, and requested ones that have not been
-// launched yet.
+// Upcoming returns the nodes that are on their way, as they will be: instances that boot, and requested ones that have
+// not been launched yet.
 func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
 	var upcoming []cluster.Upcoming
 	for _, g := range s.NodeGroups {
@@ -106,7 +109,10 @@ func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
 			continue
 		}
 		add := func(name, instance, zone string, ready time.Time) {
-			upcoming = append(upcoming, cluster.Upcoming{Node: g.In(zone).Template.Named(name, instance), ReadyAt: ready})
+			upcoming = append(upcoming, cluster.Upcoming{
+				Node:    g.In(zone).Template.Named(name, instance),
+				ReadyAt: ready,
+			})
 		}
 		for _, i := range g.Instances {
 			if isBooting(s, g, i) {
@@ -123,7 +129,8 @@ func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
 					continue
 				}
 				for k := range unlisted(s, g, b, part) {
-					add(fmt.Sprintf("%s/%s/%d", b.Request, g.Name, k), "", part.Zone, b.BootingSince().Add(g.ExpectedBootTime))
+					add(fmt.Sprintf("%s/%s/%d", b.Request, g.Name, k),
+						"", part.Zone, b.BootingSince().Add(g.ExpectedBootTime))
 				}
 			}
 		}
@@ -150,10 +157,14 @@ func isOverdue(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 
 // isRequested reports whether an instance belongs to an open request.
 func isRequested(s *snapshot.Snapshot, instance string) bool {
-	return slices.ContainsFunc(s.CapacityRequests, func(b *snapshot.CapacityRequest) bool { return HasInstance(b, instance) })
+	return slices.ContainsFunc(s.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
+		return HasInstance(b, instance)
+	})
 }
 
 // HasInstance reports whether an instance belongs to a request.
 func HasInstance(b *snapshot.CapacityRequest, instance string) bool {
-	return instance != "" && slices.ContainsFunc(b.Nodes, func(part snapshot.RequestedNodes) bool { return slices.Contains(part.Instances, instance) })
+	return instance != "" && slices.ContainsFunc(b.Nodes, func(part snapshot.RequestedNodes) bool {
+		return slices.Contains(part.Instances, instance)
+	})
 }

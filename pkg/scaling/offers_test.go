@@ -28,12 +28,17 @@ func TestOffers(t *testing.T) {
 		}, offer{}},
 		"repeated partial launches": {func(g *snapshot.NodeGroup) {
 			g.HidesInstances = true
-			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.InsufficientCapacity, Last: now, Count: 9, Launched: 1}}
+			g.LaunchFailures = []snapshot.LaunchFailure{
+				{Cause: snapshot.InsufficientCapacity, Last: now, Count: 9, Launched: 1},
+			}
 		}, offer{"its autoscaler refused: insufficient capacity, 9 times in a row", now.Add(12 * time.Minute)}},
 		"interrupted": {func(g *snapshot.NodeGroup) { g.InterruptedAt = now },
 			offer{"the cloud is taking back its Spot instances", now.Add(10 * time.Minute)}},
-		"not observed":     {func(g *snapshot.NodeGroup) { g.ObservationError = "access denied" }, offer{Unavailable: "access denied"}},
-		"without template": {func(g *snapshot.NodeGroup) { g.Template = nil }, offer{Unavailable: "its instance type is not known yet"}},
+		"not observed": {func(g *snapshot.NodeGroup) {
+			g.ObservationError = "access denied"
+		}, offer{Unavailable: "access denied"}},
+		"without template": {func(g *snapshot.NodeGroup) { g.Template = nil },
+			offer{Unavailable: "its instance type is not known yet"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture()

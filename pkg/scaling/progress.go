@@ -47,7 +47,8 @@ func (p Progress) Obstacle() string {
 	if n.DriverError != "" {
 		until = earliest(until, n.DriverErrorSince.Add(DriverGrace))
 	}
-	return fmt.Sprintf("waiting until %s UTC for node %s: %s", until.UTC().Format(time.TimeOnly), n.Name, n.UnusableReason)
+	return fmt.Sprintf("waiting until %s UTC for node %s: %s",
+		until.UTC().Format(time.TimeOnly), n.Name, n.UnusableReason)
 }
 
 // ProgressOf returns how far a request has come.
@@ -69,7 +70,8 @@ func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 			case isUsable(s, i):
 				p.Usable++
 			case DriverFailed(s.Node(i.Node), s.Now):
-				p.Failed = fmt.Sprintf("NVIDIA's driver does not work on node %s: %s", i.Node, s.Node(i.Node).DriverError)
+				p.Failed = fmt.Sprintf("NVIDIA's driver does not work on node %s: %s",
+					i.Node, s.Node(i.Node).DriverError)
 			default:
 				p.Unusable = cmp.Or(p.Unusable, s.Node(i.Node))
 				eta = latest(eta, i.Launched.Add(g.ExpectedBootTime))
@@ -77,7 +79,8 @@ func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 		}
 		p.ETA = latest(p.ETA, eta)
 		p.Deadline = latest(p.Deadline, b.BootingSince().Add(g.ProvisionTimeout))
-		if p.Usable-before < part.Count && p.TimedOut == "" && g.ObservationError == "" && s.Now.Sub(b.BootingSince()) > g.ProvisionTimeout {
+		if p.Usable-before < part.Count && p.TimedOut == "" && g.ObservationError == "" &&
+			s.Now.Sub(b.BootingSince()) > g.ProvisionTimeout {
 			p.TimedOut = g.Name
 		}
 	}
@@ -85,8 +88,8 @@ func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 	return p
 }
 
-// DriverGrace is how long NVIDIA's driver may fail on a node. It is installed after the node has joined in some clusters, and replaced
-// at times.
+// DriverGrace is how long NVIDIA's driver may fail on a node. It is installed after the node has joined in some
+// clusters, and replaced at times.
 const DriverGrace = 2 * time.Minute
 
 // DriverFailed reports whether the GPUs of a node cannot be used, and will not soon.
@@ -104,7 +107,8 @@ func isUsable(s *snapshot.Snapshot, i *snapshot.Instance) bool {
 	return n != nil && n.Usable
 }
 
-// Boots returns how long the nodes of a request took to become usable, for each node group whose nodes were all observed since their launch.
+// Boots returns how long the nodes of a request took to become usable, for each node group whose nodes were all
+// observed since their launch.
 func Boots(s *snapshot.Snapshot, b *snapshot.CapacityRequest) []plan.Boot {
 	var boots []plan.Boot
 	for _, part := range b.Nodes {

@@ -27,11 +27,15 @@ func TestProgressOf(t *testing.T) {
 		"one of two nodes is usable": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			return f.openRequest("x", g, time.Minute, 2, f.node(g).InstanceID, f.instance(g, time.Minute).ID)
-		}, scaling.Progress{Requested: 2, Usable: 1, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute)}},
+		}, scaling.Progress{
+			Requested: 2, Usable: 1, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute),
+		}},
 		"complete": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			return f.openRequest("x", g, time.Minute, 1, f.node(g).InstanceID)
-		}, scaling.Progress{Requested: 1, Usable: 1, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute)}},
+		}, scaling.Progress{
+			Requested: 1, Usable: 1, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute),
+		}},
 		"complete requests do not time out": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			return f.openRequest("x", g, late, 1, f.node(g).InstanceID)
@@ -39,25 +43,36 @@ func TestProgressOf(t *testing.T) {
 		"the provision timeout has passed": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			return f.openRequest("x", g, late, 1, f.instance(g, late).ID)
-		}, scaling.Progress{Requested: 1, TimedOut: "g5", ETA: now.Add(bootTime - late), Deadline: now.Add(-time.Minute)}},
+		}, scaling.Progress{
+			Requested: 1, TimedOut: "g5", ETA: now.Add(bootTime - late), Deadline: now.Add(-time.Minute),
+		}},
 		"each node group has its own timeout": {func(f fixture) *snapshot.CapacityRequest {
 			g, slow := f.group("g5", 0, 4), f.group("slow", 0, 4)
 			slow.ProvisionTimeout = time.Hour
 			b := f.openRequest("x", g, late, 1, f.node(g).InstanceID)
-			b.Nodes = append(b.Nodes, snapshot.RequestedNodes{Group: "slow", Count: 1, Instances: []string{f.instance(slow, late).ID}})
+			b.Nodes = append(b.Nodes, snapshot.RequestedNodes{
+				Group: "slow", Count: 1, Instances: []string{f.instance(slow, late).ID},
+			})
 			return b
-		}, scaling.Progress{Requested: 2, Usable: 1, ETA: now.Add(bootTime - late), Deadline: now.Add(time.Hour - late)}},
+		}, scaling.Progress{
+			Requested: 2, Usable: 1, ETA: now.Add(bootTime - late), Deadline: now.Add(time.Hour - late),
+		}},
 		"terminating and missing instances are lost": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			f.instance(g, time.Minute).State = snapshot.InstanceTerminating
 			return f.openRequest("x", g, 3*time.Minute, 2, "i-gone", "i-g5-0")
-		}, scaling.Progress{Requested: 2, Lost: []string{"i-g5-0", "i-gone"}, ETA: now.Add(time.Minute), Deadline: now.Add(12 * time.Minute)}},
+		}, scaling.Progress{
+			Requested: 2, Lost: []string{"i-g5-0", "i-gone"},
+			ETA: now.Add(time.Minute), Deadline: now.Add(12 * time.Minute),
+		}},
 		"an instance that will be interrupted is lost": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			n := f.node(g)
 			n.Interruption, n.Usable = snapshot.UnhealthyGPUs, false
 			return f.openRequest("x", g, 3*time.Minute, 1, n.InstanceID)
-		}, scaling.Progress{Requested: 1, Lost: []string{"i-g5-0"}, ETA: now.Add(time.Minute), Deadline: now.Add(12 * time.Minute)}},
+		}, scaling.Progress{
+			Requested: 1, Lost: []string{"i-g5-0"}, ETA: now.Add(time.Minute), Deadline: now.Add(12 * time.Minute),
+		}},
 		"a new instance may be missing from the listing": {func(f fixture) *snapshot.CapacityRequest {
 			return f.openRequest("x", f.group("g5", 0, 4), time.Minute, 1, "i-new")
 		}, scaling.Progress{Requested: 1, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute)}},
@@ -65,12 +80,16 @@ func TestProgressOf(t *testing.T) {
 			b := f.openRequest("x", f.group("g5", 0, 4), late, 1, "i-new")
 			b.Launched = now.Add(-time.Second)
 			return b
-		}, scaling.Progress{Requested: 1, ETA: now.Add(bootTime - time.Second), Deadline: now.Add(provisionTimeout - time.Second)}},
+		}, scaling.Progress{
+			Requested: 1, ETA: now.Add(bootTime - time.Second), Deadline: now.Add(provisionTimeout - time.Second),
+		}},
 		"a missing node of another autoscaler is lost": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			g.HidesInstances = true
 			return f.openRequest("x", g, time.Minute, 2, "node-1")
-		}, scaling.Progress{Requested: 2, Lost: []string{"node-1"}, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute)}},
+		}, scaling.Progress{
+			Requested: 2, Lost: []string{"node-1"}, ETA: now.Add(3 * time.Minute), Deadline: now.Add(14 * time.Minute),
+		}},
 		"nothing is lost or late while the cloud cannot be read": {func(f fixture) *snapshot.CapacityRequest {
 			g := f.group("g5", 0, 4)
 			g.ObservationError = "access denied"
@@ -110,7 +129,8 @@ func TestBoots(t *testing.T) {
 		usable []time.Duration // from the launch; 0: not observed
 		want   []plan.Boot
 	}{
-		"the slowest node counts":       {[]time.Duration{3 * time.Minute, 5 * time.Minute}, []plan.Boot{{Group: "g5", Duration: 5 * time.Minute}}},
+		"the slowest node counts": {[]time.Duration{3 * time.Minute, 5 * time.Minute},
+			[]plan.Boot{{Group: "g5", Duration: 5 * time.Minute}}},
 		"one node was not observed":     {[]time.Duration{3 * time.Minute, 0}, nil},
 		"no instance has been launched": {nil, nil},
 	} {

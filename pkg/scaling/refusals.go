@@ -16,8 +16,8 @@ type Refusal struct {
 	Reason   string             // another reason in words; "" if there is none
 }
 
-// Refusals returns why each node group that the queue may use provides no nodes for some equal pods, in the order in which the
-// groups are tried. It is for the status of a gang: to decide, the first reason is enough.
+// Refusals returns why each node group that the queue may use provides no nodes for some equal pods, in the order in
+// which the groups are tried. It is for the status of a gang: to decide, the first reason is enough.
 func (p *Purchase) Refusals(pods []*snapshot.Pod) (refusals []Refusal) {
 	for k := range p.offers {
 		o := &p.offers[k]

@@ -13,7 +13,8 @@ import (
 // WithRemedies decides which broken nodes are replaced, and which pods are kept from nodes whose kubelets reject them.
 // It returns a copy of the snapshot in which both hold, or the snapshot itself if no node is faulty.
 func WithRemedies(before *snapshot.Snapshot) *snapshot.Snapshot {
-	if len(before.BrokenNodes)+len(before.RejectedPods)+len(before.Remedies.Backoffs)+len(before.Remedies.Repairs) == 0 {
+	if len(before.BrokenNodes)+len(before.RejectedPods)+
+		len(before.Remedies.Backoffs)+len(before.Remedies.Repairs) == 0 {
 		return before
 	}
 	s := new(*before)
@@ -43,7 +44,8 @@ func copyIn[T any](list []*T, element *T) *T {
 	return list[k]
 }
 
-// chooseRepairs returns one broken node of each node group. If many nodes report an error, the driver may be the cause, and new nodes would have it too.
+// chooseRepairs returns one broken node of each node group. If many nodes report an error, the driver may be the cause,
+// and new nodes would have it too.
 func chooseRepairs(s *snapshot.Snapshot) (repairs []string) {
 	busy := map[string]bool{} // by node group
 	for _, name := range slices.Concat(s.Remedies.Repairs, s.BrokenNodes) {

@@ -109,7 +109,9 @@ func (o *scaleDownOrder) rankOf(r replica, evicted, bound []string) rank {
 		return rankTerminating
 	case !r.runs():
 		return rankPending
-	case o.fresh && slices.ContainsFunc(r, func(p *snapshot.Pod) bool { return p.RayNode != nil && p.RayNode.Draining }):
+	case o.fresh && slices.ContainsFunc(r, func(p *snapshot.Pod) bool {
+		return p.RayNode != nil && p.RayNode.Draining
+	}):
 		return rankDraining
 	case o.fresh && !r.idleSince().IsZero() && r.isRequested():
 		return rankRequested
@@ -121,8 +123,8 @@ func (o *scaleDownOrder) rankOf(r replica, evicted, bound []string) rank {
 	return rankBusy
 }
 
-// first returns how many replicas to remove if n fewer are wanted of the number that the spec has: replicas that do not exist
-// yet are the better ones to do without, so that running ones are removed instead only if they are evicted.
+// first returns how many replicas to remove if n fewer are wanted of the number that the spec has: replicas that do not
+// exist yet are the better ones to do without, so that running ones are removed instead only if they are evicted.
 func (o *scaleDownOrder) first(n, replicas int) int {
 	for k := range min(n, len(o.replicas)) {
 		if replicas > len(o.replicas) && o.ranks[k] > rankPending {
@@ -132,7 +134,8 @@ func (o *scaleDownOrder) first(n, replicas int) int {
 	return min(n, len(o.replicas))
 }
 
-// removesRunning reports whether removing the first n replicas, or the number of replicas that remain, stops any that run.
+// removesRunning reports whether removing the first n replicas, or the number of replicas that remain, stops any that
+// run.
 func (o *scaleDownOrder) removesRunning(n, remaining int) bool {
 	running := 0
 	for _, r := range o.replicas {
@@ -143,7 +146,8 @@ func (o *scaleDownOrder) removesRunning(n, remaining int) bool {
 	return running > remaining || slices.Contains(o.ranks[:n], rankEvicted)
 }
 
-// removed returns the pods of the first n replicas and how each is drained. Without a grace period, preempted ones are not.
+// removed returns the pods of the first n replicas and how each is drained. Without a grace period, preempted ones are
+// not.
 func (o *scaleDownOrder) removed(n int, grace time.Duration) (out []plan.RemovedWorker) {
 	for k, r := range o.replicas[:n] {
 		for _, p := range r {

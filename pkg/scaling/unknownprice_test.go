@@ -20,11 +20,15 @@ func TestUnknownPrice(t *testing.T) {
 		"limit of the queue": {true, func(s *snapshot.Snapshot) {
 			s.PurchaseLimits = map[string]snapshot.PurchaseLimits{"q": {MaxHourlyCost: &limit}}
 		}, false},
-		"default limit of queues": {true, func(s *snapshot.Snapshot) { s.DefaultPurchaseLimits = &snapshot.PurchaseLimits{MaxHourlyCost: &limit} }, false},
+		"default limit of queues": {true, func(s *snapshot.Snapshot) {
+			s.DefaultPurchaseLimits = &snapshot.PurchaseLimits{MaxHourlyCost: &limit}
+		}, false},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
-			s := &snapshot.Snapshot{NodeGroups: []*snapshot.NodeGroup{{Name: "g", Template: &snapshot.Node{}, PriceUnknown: tc.unknown}}}
+			s := &snapshot.Snapshot{
+				NodeGroups: []*snapshot.NodeGroup{{Name: "g", Template: &snapshot.Node{}, PriceUnknown: tc.unknown}},
+			}
 			tc.limit(s)
 			if got := Offers(s)[0].Unavailable; (got == "") != tc.want {
 				t.Errorf("got unavailable %q, want available: %t", got, tc.want)

@@ -13,8 +13,8 @@ type User struct {
 	Used int64  // in the unit of ExceededLimit.Used
 }
 
-// Users returns who uses a limit, the largest users first. It is for statuses, and reads all nodes. What the decision itself
-// buys is not included.
+// Users returns who uses a limit, the largest users first. It is for statuses, and reads all nodes. What the decision
+// itself buys is not included.
 func (l *Limits) Users(e *ExceededLimit) []User {
 	u := limitUsers{Limits: l, limit: e, used: map[*snapshot.Gang]int64{}}
 	byName := map[string]int64{}
@@ -40,7 +40,9 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 	for gang, used := range byName {
 		users = append(users, User{gang, used})
 	}
-	slices.SortFunc(users, func(a, b User) int { return cmp.Or(cmp.Compare(b.Used, a.Used), cmp.Compare(a.Gang, b.Gang)) })
+	slices.SortFunc(users, func(a, b User) int {
+		return cmp.Or(cmp.Compare(b.Used, a.Used), cmp.Compare(a.Gang, b.Gang))
+	})
 	return users
 }
 
@@ -56,7 +58,8 @@ func (u *limitUsers) concerns(queue string) bool {
 	return u.limit.Queue == "" || slices.Contains(u.pathOf(queue), u.limit.Queue)
 }
 
-// addNodes adds requested nodes to the gang that they are for, others to the gangs that run there, and idle ones to none.
+// addNodes adds requested nodes to the gang that they are for, others to the gangs that run there, and idle ones to
+// none.
 func (u *limitUsers) addNodes() {
 	requested, idle := map[string]bool{}, map[string]bool{} // by instance
 	for _, b := range u.snapshot.CapacityRequests {

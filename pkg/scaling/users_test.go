@@ -22,24 +22,37 @@ func TestUsers(t *testing.T) {
 	name(f.gang("large", "a", f.node(g5), f.node(g5)))
 	name(f.gang("small", "b", f.node(g5), f.node(other)))
 	f.node(g5) // idle
-	f.RecentPurchases = []snapshot.RecentPurchase{{At: now.Add(-2 * time.Hour), Nodes: 9, Queue: "a", Gang: "job/ml/old"},
-		{At: now.Add(-time.Minute), Nodes: 2, Queue: "a", Gang: "job/ml/large"}, {At: now.Add(-time.Minute), Nodes: 1, Queue: "b", Gang: "job/ml/small"}}
+	f.RecentPurchases = []snapshot.RecentPurchase{
+		{At: now.Add(-2 * time.Hour), Nodes: 9, Queue: "a", Gang: "job/ml/old"},
+		{At: now.Add(-time.Minute), Nodes: 2, Queue: "a", Gang: "job/ml/large"},
+		{At: now.Add(-time.Minute), Nodes: 1, Queue: "b", Gang: "job/ml/small"},
+	}
 	type users = []scaling.User
 	for name, test := range map[string]struct {
 		limit scaling.ExceededLimit
 		want  users
 	}{
-		"nodes of a node group":            {scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup}, users{{"job/ml/large", 2}, {"", 1}, {"job/ml/booting", 1}, {"job/ml/small", 1}}},
-		"nodes of the cluster":             {scaling.ExceededLimit{Kind: scaling.MaxNodesOfCluster}, users{{"job/ml/large", 2}, {"job/ml/small", 2}, {"", 1}, {"job/ml/booting", 1}}},
-		"nodes of a queue":                 {scaling.ExceededLimit{Kind: scaling.MaxNodesOfQueue, Queue: "a"}, users{{"job/ml/large", 2}, {"job/ml/booting", 1}}},
-		"GPUs of a queue":                  {scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "b"}, users{{"job/ml/small", 2000}}},
-		"cost of a queue":                  {scaling.ExceededLimit{Kind: scaling.MaxHourlyCost, Queue: "a"}, users{{"job/ml/large", 2 * int64(price)}, {"job/ml/booting", int64(price)}}},
-		"new nodes per hour":               {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour}, users{{"job/ml/large", 2}, {"job/ml/small", 1}}},
-		"new nodes per hour of one queue":  {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "b"}, users{{"job/ml/small", 1}}},
-		"new nodes per hour of a new team": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "c"}, users{}},
+		"nodes of a node group": {scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup},
+			users{{"job/ml/large", 2}, {"", 1}, {"job/ml/booting", 1}, {"job/ml/small", 1}}},
+		"nodes of the cluster": {scaling.ExceededLimit{Kind: scaling.MaxNodesOfCluster},
+			users{{"job/ml/large", 2}, {"job/ml/small", 2}, {"", 1}, {"job/ml/booting", 1}}},
+		"nodes of a queue": {scaling.ExceededLimit{Kind: scaling.MaxNodesOfQueue, Queue: "a"},
+			users{{"job/ml/large", 2}, {"job/ml/booting", 1}}},
+		"GPUs of a queue": {scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "b"},
+			users{{"job/ml/small", 2000}}},
+		"cost of a queue": {scaling.ExceededLimit{Kind: scaling.MaxHourlyCost, Queue: "a"},
+			users{{"job/ml/large", 2 * int64(price)}, {"job/ml/booting", int64(price)}}},
+		"new nodes per hour": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour},
+			users{{"job/ml/large", 2}, {"job/ml/small", 1}}},
+		"new nodes per hour of one queue": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "b"},
+			users{{"job/ml/small", 1}}},
+		"new nodes per hour of a new team": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "c"},
+			users{}},
 	} {
 		test.limit.Group = g5
-		if diff := cmp.Diff(test.want, scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{}).Users(&test.limit)); diff != "" {
+		diff := cmp.Diff(test.want,
+			scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{}).Users(&test.limit))
+		if diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}

@@ -35,18 +35,28 @@ type Warm struct {
 	requeueAt time.Time
 }
 
-// Keep returns the idle nodes that are kept, by name, the purchases that are needed, and when another one may be possible.
-func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kept map[string]bool, steps []plan.Step, requeueAt time.Time) {
+// Keep returns the idle nodes that are kept, by name, the purchases that are needed, and when another one may be
+// possible.
+func (w *Warm) Keep(
+	queues []*snapshot.Queue, pathOf func(string) []string,
+) (kept map[string]bool, steps []plan.Step, requeueAt time.Time) {
 	w.kept, w.counted, w.milliGPUs = map[string]bool{}, map[string]bool{}, map[string]int64{}
 	for _, o := range w.Offers {
 		count := w.take(nil, o, o.Group.Min-w.Limits.Nodes(o.Group.Name))
-		w.purchase(snapshot.ObjectRef{APIVersion: nodeGroupVersion, Kind: "NodeGroup", Name: o.Group.Name, UID: o.Group.Name}, "", o, count)
+		w.purchase(snapshot.ObjectRef{
+			APIVersion: nodeGroupVersion,
+			Kind:       "NodeGroup",
+			Name:       o.Group.Name,
+			UID:        o.Group.Name,
+		}, "", o, count)
 	}
 	queues = slices.DeleteFunc(slices.Clone(queues), func(q *snapshot.Queue) bool {
 		return q.Invalid != "" || w.Snapshot.PurchaseLimits[q.Name].MinGPUs <= 0
 	})
 	// Queues further down first: what they have counts for their ancestors as well.
-	slices.SortStableFunc(queues, func(a, b *snapshot.Queue) int { return cmp.Compare(len(pathOf(b.Name)), len(pathOf(a.Name))) })
+	slices.SortStableFunc(queues, func(a, b *snapshot.Queue) int {
+		return cmp.Compare(len(pathOf(b.Name)), len(pathOf(a.Name)))
+	})
 	if len(queues) > 0 {
 		w.countPlaced(pathOf)
 	}
@@ -77,7 +87,12 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 		}
 		each := o.Template.Allocatable.MilliGPU
 		if count := w.take(path, o, int((missing+each-1)/each)); count > 0 {
-			w.purchase(snapshot.ObjectRef{APIVersion: queueVersion, Kind: "Queue", Name: q.Name, UID: q.UID}, q.Name, o, count)
+			w.purchase(snapshot.ObjectRef{
+				APIVersion: queueVersion,
+				Kind:       "Queue",
+				Name:       q.Name,
+				UID:        q.UID,
+			}, q.Name, o, count)
 			return // one purchase at a time
 		}
 	}
@@ -126,7 +141,8 @@ func (w *Warm) freeNodes(offers []Offer) (nodes []freeNode) {
 	add := func(n *cluster.Node) {
 		each, offered := price[n.Group]
 		// Limits count what is requested or bought.
-		if !offered || n.InstanceID == "" || isRequested(w.Snapshot, n.InstanceID) || n.Free().MilliGPU <= 0 || w.counted[n.Name] {
+		if !offered || n.InstanceID == "" || isRequested(w.Snapshot, n.InstanceID) ||
+			n.Free().MilliGPU <= 0 || w.counted[n.Name] {
 			return
 		}
 		if n.IdleSince.IsZero() || w.Used(n.Name) {
@@ -145,7 +161,8 @@ func (w *Warm) freeNodes(offers []Offer) (nodes []freeNode) {
 	return nodes
 }
 
-// countPlaced counts the GPUs that the decision gives to pending pods: Limits know only what was bound before, and what is requested or bought. A pod may have been placed more than once, and a relocated pod may no longer have a gang.
+// countPlaced counts the GPUs that the decision gives to pending pods: Limits know only what was bound before, and what
+// is requested or bought. A pod may have been placed more than once, and a relocated pod may no longer have a gang.
 func (w *Warm) countPlaced(pathOf func(string) []string) {
 	nodes := map[*snapshot.Pod]*snapshot.Node{}
 	for _, c := range w.Nodes.Changes {
@@ -153,7 +170,8 @@ func (w *Warm) countPlaced(pathOf func(string) []string) {
 	}
 	for p, n := range nodes {
 		g := w.Snapshot.Gang(p.Gang)
-		if n == nil || g == nil || p.Node != "" || n.Group == "" || n.InstanceID == "" || isRequested(w.Snapshot, n.InstanceID) {
+		if n == nil || g == nil || p.Node != "" || n.Group == "" ||
+			n.InstanceID == "" || isRequested(w.Snapshot, n.InstanceID) {
 			continue
 		}
 		for _, q := range pathOf(g.Queue) {
@@ -186,7 +204,14 @@ func (w *Warm) purchase(owner snapshot.ObjectRef, queue string, o Offer, count i
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s\n%d\n%s", owner, owner.UID, attempt, o.Group.Name))
 	token := hex.EncodeToString(sum[:])[:48]
 	part := plan.Purchase{Group: o.Group.Name, Count: count, Zone: o.Group.Zone, Token: token}
-	request := plan.CreateCapacityRequest{Gang: owner, Queue: queue, Request: "warm-" + requestName(owner.Name, token), Attempt: attempt, PodSetHash: WarmPodSet,
-		Purchases: []plan.Purchase{part}, HourlyCost: w.priceOf(o) * snapshot.Dollars(count)}
+	request := plan.CreateCapacityRequest{
+		Gang:       owner,
+		Queue:      queue,
+		Request:    "warm-" + requestName(owner.Name, token),
+		Attempt:    attempt,
+		PodSetHash: WarmPodSet,
+		Purchases:  []plan.Purchase{part},
+		HourlyCost: w.priceOf(o) * snapshot.Dollars(count),
+	}
 	w.steps = append(w.steps, request)
 }

@@ -32,8 +32,11 @@ func (f fixture) warm(placed ...*snapshot.Pod) *scaling.Warm {
 			panic("no capacity for pod " + p.Name)
 		}
 	}
-	return &scaling.Warm{Used: func(string) bool { return false }, Market: &scaling.Market{Snapshot: f.Snapshot, Journal: j, Nodes: model,
-		Limits: scaling.NewLimits(f.Snapshot, j, pathOf, scaling.Occupancy{}), Offers: scaling.Offers(f.Snapshot)}}
+	return &scaling.Warm{
+		Used: func(string) bool { return false },
+		Market: &scaling.Market{Snapshot: f.Snapshot, Journal: j, Nodes: model,
+			Limits: scaling.NewLimits(f.Snapshot, j, pathOf, scaling.Occupancy{}), Offers: scaling.Offers(f.Snapshot)},
+	}
 }
 
 // idleNode is an idle node of a node group of its own.
@@ -86,7 +89,9 @@ func TestKeptNodes(t *testing.T) {
 func TestKeptNodesAreNeeded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) idleNode {
-			return idleNode{rapid.Int64Range(1, 8).Draw(t, "GPUs"), snapshot.Dollars(rapid.IntRange(1, 10).Draw(t, "price"))}
+			return idleNode{
+				rapid.Int64Range(1, 8).Draw(t, "GPUs"), snapshot.Dollars(rapid.IntRange(1, 10).Draw(t, "price")),
+			}
 		}), 1, 7).Draw(t, "nodes")
 		all := int64(0)
 		for _, n := range nodes {
@@ -115,7 +120,9 @@ func TestMinNodes(t *testing.T) {
 		want  int
 	}{
 		"missing nodes are bought": {func(f fixture, g *snapshot.NodeGroup) { f.node(g) }, 2},
-		"requested nodes count":    {func(f fixture, g *snapshot.NodeGroup) { f.openRequest("warm", g, 0, 3).Warm = true }, 0},
+		"requested nodes count": {
+			func(f fixture, g *snapshot.NodeGroup) { f.openRequest("warm", g, 0, 3).Warm = true }, 0,
+		},
 		"not after nodes that were kept warm have failed": {func(_ fixture, g *snapshot.NodeGroup) {
 			g.FailedPodSets = []snapshot.FailedPodSet{{PodSetHash: scaling.WarmPodSet, Last: now}}
 		}, 0},

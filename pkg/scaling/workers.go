@@ -28,8 +28,17 @@ func (r *resize) step() (plan.Step, time.Time) {
 	if r.deletionPending() {
 		return nil, time.Time{} // KubeRay does nothing to the group before those pods are gone
 	}
-	step := plan.ResizeWorkerGroup{Gang: r.gang.Ref(), Cluster: r.gang.Ray.Cluster, WorkerGroupRef: r.ref(), From: r.Replicas, To: r.Replicas,
-		DesiredReplicas: r.DesiredReplicas, Min: r.group.Min, WorkersToDelete: r.WorkersToDelete, CompletedDeletions: r.DeletedByCapmgr}
+	step := plan.ResizeWorkerGroup{
+		Gang:               r.gang.Ref(),
+		Cluster:            r.gang.Ray.Cluster,
+		WorkerGroupRef:     r.ref(),
+		From:               r.Replicas,
+		To:                 r.Replicas,
+		DesiredReplicas:    r.DesiredReplicas,
+		Min:                r.group.Min,
+		WorkersToDelete:    r.WorkersToDelete,
+		CompletedDeletions: r.DeletedByCapmgr,
+	}
 	due := earliest(r.scale(&step), r.surplusDue())
 	if step.From == step.To && len(step.CompletedDeletions) == 0 {
 		if to, _ := r.target(); !r.ChangedByOthers || r.grant == nil || to != r.Replicas {
@@ -74,7 +83,8 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 			return due
 		}
 		step.To, step.Reason, step.RemovedWorkers = r.Replicas-n, reason, order.removed(n, grant.Grace)
-		if slices.ContainsFunc(step.RemovedWorkers, func(w plan.RemovedWorker) bool { return w.Drain == plan.DrainPreempt }) {
+		if slices.ContainsFunc(step.RemovedWorkers,
+			func(w plan.RemovedWorker) bool { return w.Drain == plan.DrainPreempt }) {
 			step.Deadline = r.now.Add(grant.Grace)
 		}
 	}
@@ -93,7 +103,8 @@ func (r *resize) target() (to int, reason string) {
 		to, reason = least, fmt.Sprintf("the cluster has been idle for %s", r.gang.Ray.IdleTimeout)
 	}
 	if surplus := r.idleSurplus(); surplus > 0 && to > r.Replicas-surplus {
-		to, reason = r.Replicas-surplus, fmt.Sprintf("idle for %s and above the %d desired replicas", surplusIdleTimeout, r.DesiredReplicas)
+		to = r.Replicas - surplus
+		reason = fmt.Sprintf("idle for %s and above the %d desired replicas", surplusIdleTimeout, r.DesiredReplicas)
 	}
 	return max(to, least), reason
 }
@@ -118,10 +129,12 @@ func (r *resize) surplusDue() (due time.Time) {
 	return due
 }
 
-// idleTimes returns since when replicas are idle that the program has not asked for, if the group has more than the desired ones.
+// idleTimes returns since when replicas are idle that the program has not asked for, if the group has more than the
+// desired ones.
 func (r *resize) idleTimes() (times []time.Time) {
 	status := r.gang.Ray.Status
-	if !r.gang.Ray.Opportunistic || status == nil || !status.Fresh || status.HasPendingDemand || r.Replicas <= r.DesiredReplicas {
+	if !r.gang.Ray.Opportunistic || status == nil || !status.Fresh ||
+		status.HasPendingDemand || r.Replicas <= r.DesiredReplicas {
 		return nil
 	}
 	for _, replica := range replicasOf(r.gang, r.group.Name) {
@@ -155,8 +168,16 @@ func (r *resize) setMaxReplicas() (plan.Step, time.Time) {
 	case to < r.MaxReplicas && to >= working && r.now.Before(r.LastScaleUp.Add(stabilization)):
 		return nil, r.LastScaleUp.Add(stabilization)
 	}
-	return plan.SetMaxReplicas{Gang: r.gang.Ref(), Cluster: r.gang.Ray.Cluster, WorkerGroupRef: r.ref(), From: r.MaxReplicas, To: to,
-		UserMaxReplicas: r.UserMaxReplicas, ScaleGate: gate, Reason: cmp.Or(r.grant.Reason, "granted by queue "+r.gang.Queue)}, time.Time{}
+	return plan.SetMaxReplicas{
+		Gang:            r.gang.Ref(),
+		Cluster:         r.gang.Ray.Cluster,
+		WorkerGroupRef:  r.ref(),
+		From:            r.MaxReplicas,
+		To:              to,
+		UserMaxReplicas: r.UserMaxReplicas,
+		ScaleGate:       gate,
+		Reason:          cmp.Or(r.grant.Reason, "granted by queue "+r.gang.Queue),
+	}, time.Time{}
 }
 
 // works reports whether Ray's autoscaler counts a pod as a worker that it has not chosen for removal.

@@ -39,7 +39,9 @@ func drawRayCluster(t *rapid.T) rayCluster {
 		c.Ray.FieldConflictUntil = now.Add(time.Duration(number("minutes of conflict", -1, 1)) * time.Minute)
 	}
 	for k := range number("existing replicas", 0, 7) {
-		state := rapid.SampledFrom([]string{"", "pending", "idle", "terminating", "draining", "unknown"}).Draw(t, "state")
+		state := rapid.SampledFrom([]string{
+			"", "pending", "idle", "terminating", "draining", "unknown",
+		}).Draw(t, "state")
 		for h := range c.workers.Hosts {
 			name := fmt.Sprintf("p%d-%d", k, h)
 			if c.workers.Hosts > 1 {
@@ -52,7 +54,8 @@ func drawRayCluster(t *rapid.T) rayCluster {
 	c.Members[len(c.Members)-1].Group = "headgroup"
 	if yes("workersToDelete") {
 		c.workers.WorkersToDelete = []string{"other", "p0-0", "gone"}
-		c.workers.DeletedByCapmgr = rapid.SampledFrom([][]string{nil, {"gone"}, {"p0-0", "gone"}}).Draw(t, "deleted by capmgr")
+		c.workers.DeletedByCapmgr = rapid.SampledFrom([][]string{nil, {"gone"}, {"p0-0", "gone"}}).Draw(t,
+			"deleted by capmgr")
 	}
 	return c
 }
@@ -91,7 +94,8 @@ func TestWorkerStepLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawRayCluster(t)
 		grant := drawGrant(t, c)
-		steps, next := scaling.WorkerSteps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}}, []scaling.Grant{grant})
+		steps, next := scaling.WorkerSteps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
+			[]scaling.Grant{grant})
 		switch {
 		case len(steps) > 1:
 			t.Fatalf("%d steps for one group", len(steps))
@@ -103,7 +107,8 @@ func TestWorkerStepLimits(t *testing.T) {
 			t.Fatal("a step during a field conflict")
 		}
 		if s, ok := steps[0].(plan.SetMaxReplicas); ok {
-			if s.To < c.least() || s.To > max(c.workers.UserMaxReplicas, c.least()) || s.From != c.workers.MaxReplicas || s.To == s.From && s.ScaleGate == c.workers.ScaleGate {
+			if s.To < c.least() || s.To > max(c.workers.UserMaxReplicas, c.least()) ||
+				s.From != c.workers.MaxReplicas || s.To == s.From && s.ScaleGate == c.workers.ScaleGate {
 				t.Fatalf("wrong maxReplicas for %+v: %s", *c.workers, s)
 			}
 			return
@@ -182,7 +187,8 @@ func TestWorkerStepsConverge(t *testing.T) {
 		grant, at := drawGrant(t, c), now
 		grant.Evicted = nil
 		for round := range 12 {
-			steps, next := scaling.WorkerSteps(&snapshot.Snapshot{Now: at, Gangs: []*snapshot.Gang{c.Gang}}, []scaling.Grant{grant})
+			steps, next := scaling.WorkerSteps(&snapshot.Snapshot{Now: at, Gangs: []*snapshot.Gang{c.Gang}},
+				[]scaling.Grant{grant})
 			switch {
 			case len(steps) > 0:
 				at = at.Add(time.Second)
@@ -213,7 +219,9 @@ func (c rayCluster) apply(step plan.Step, at time.Time, round int) {
 			c.workers.WorkersToDelete = append(c.workers.WorkersToDelete, w.Name)
 		}
 		c.workers.DeletedByCapmgr = c.workers.WorkersToDelete
-		c.Members = slices.DeleteFunc(c.Members, func(p *snapshot.Pod) bool { return slices.Contains(c.workers.WorkersToDelete, p.Name) })
+		c.Members = slices.DeleteFunc(c.Members, func(p *snapshot.Pod) bool {
+			return slices.Contains(c.workers.WorkersToDelete, p.Name)
+		})
 		c.createWorkers(at, round)
 	}
 	switch {

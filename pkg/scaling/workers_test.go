@@ -22,9 +22,20 @@ type rayCluster struct {
 
 // newRayCluster returns a gang without pods that has the replicas which its user desires.
 func newRayCluster(replicas, least, most int) rayCluster {
-	w := &snapshot.WorkerGroup{Hosts: 1, Replicas: replicas, MinReplicas: least, MaxReplicas: most, DesiredReplicas: replicas, UserMaxReplicas: most}
-	return rayCluster{&snapshot.Gang{ID: "g", Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u", Queue: "a", Ray: snapshot.RayWorkload{ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Cluster: snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u"}, Status: &snapshot.RayStatus{Fresh: true}},
-		Groups: []snapshot.Group{{Name: "headgroup", Min: 1, Desired: 1}, {Name: "w", Min: least, Workers: w}}}, w}
+	w := &snapshot.WorkerGroup{
+		Hosts: 1, Replicas: replicas, MinReplicas: least, MaxReplicas: most,
+		DesiredReplicas: replicas, UserMaxReplicas: most,
+	}
+	return rayCluster{
+		&snapshot.Gang{
+			ID: "g", Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u", Queue: "a", Ray: snapshot.RayWorkload{
+				ReplicasOwner: snapshot.ReplicasOwnerCapmgr,
+				Cluster:       snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u"},
+				Status:        &snapshot.RayStatus{Fresh: true},
+			},
+			Groups: []snapshot.Group{{Name: "headgroup", Min: 1, Desired: 1}, {Name: "w", Min: least, Workers: w}},
+		}, w,
+	}
 }
 
 // pods adds workers, each younger than the last: "name", "name state" or "name@replica state".
@@ -33,8 +44,11 @@ func (c rayCluster) pods(workers ...string) rayCluster {
 		name, state, _ := strings.Cut(worker, " ")
 		name, replica, _ := strings.Cut(name, "@")
 		age := time.Duration(len(c.Members)) * time.Second
-		p := &snapshot.Pod{UID: "uid-" + name, Namespace: "ml", Name: name, Group: "w", Replica: replica, Node: "n", Created: now.Add(-time.Hour + age), Started: now.Add(-time.Hour + age),
-			RayNode: &snapshot.RayNode{ID: "id-" + name}}
+		p := &snapshot.Pod{
+			UID: "uid-" + name, Namespace: "ml", Name: name, Group: "w", Replica: replica,
+			Node: "n", Created: now.Add(-time.Hour + age), Started: now.Add(-time.Hour + age),
+			RayNode: &snapshot.RayNode{ID: "id-" + name},
+		}
 		switch state {
 		case "pending":
 			p.Node, p.Started, p.RayNode = "", time.Time{}, nil
@@ -65,7 +79,9 @@ func (c rayCluster) with(change func(rayCluster)) rayCluster {
 // workerSteps returns the steps for a granted number of replicas.
 func (c rayCluster) workerSteps(replicas int, evicted ...string) ([]plan.Step, time.Time) {
 	return scaling.WorkerSteps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
-		[]scaling.Grant{{Gang: "g", Group: "w", Replicas: replicas, Evicted: evicted, Grace: scaling.PreemptGrace, Reason: "test"}})
+		[]scaling.Grant{
+			{Gang: "g", Group: "w", Replicas: replicas, Evicted: evicted, Grace: scaling.PreemptGrace, Reason: "test"},
+		})
 }
 
 // summary returns steps in short: "4>2 -a(idle) -b cleared:c".
@@ -136,34 +152,78 @@ func TestReplicasFollowGrant(t *testing.T) {
 		"unchanged":                {cluster: newRayCluster(2, 1, 8).pods("a", "b"), granted: 2},
 		"up":                       {cluster: desiring(2, 4).pods("a", "b"), granted: 4, want: "2>4"},
 		"at most the desired ones": {cluster: desiring(2, 4).pods("a", "b"), granted: 7, want: "2>4"},
-		"up to maxReplicas if opportunistic": {cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) { c.Ray.Opportunistic = true }),
-			granted: 12, want: "2>8"},
-		"pending workers are removed":         {cluster: newRayCluster(4, 2, 8).pods("a", "b", "c pending", "d pending"), granted: 2, want: "4>2 -d -c"},
-		"not below the minimum of the gang":   {cluster: newRayCluster(4, 3, 8).pods("a", "b", "c", "d"), want: "4>3 -d(preempt)"},
-		"not below minReplicas":               {cluster: newRayCluster(3, 1, 8).pods("a", "b", "c").with(func(c rayCluster) { c.workers.MinReplicas = 2 }), granted: 1, want: "3>2 -c(preempt)"},
-		"not while suspended":                 {cluster: newRayCluster(2, 1, 8).with(func(c rayCluster) { c.Suspended = true }), granted: 1},
-		"not if another client owns replicas": {cluster: newRayCluster(2, 1, 8).pods("a", "b").with(func(c rayCluster) { c.Ray.ReplicasOwner = snapshot.ReplicasOwnerNone }), granted: 1},
-		"not during a field conflict": {cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) { c.Ray.FieldConflictUntil = now.Add(time.Minute) }),
-			granted: 4, next: time.Minute},
+		"up to maxReplicas if opportunistic": {
+			cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) { c.Ray.Opportunistic = true }),
+			granted: 12, want: "2>8",
+		},
+		"pending workers are removed": {
+			cluster: newRayCluster(4, 2, 8).pods("a", "b", "c pending", "d pending"), granted: 2, want: "4>2 -d -c",
+		},
+		"not below the minimum of the gang": {
+			cluster: newRayCluster(4, 3, 8).pods("a", "b", "c", "d"), want: "4>3 -d(preempt)",
+		},
+		"not below minReplicas": {
+			cluster: newRayCluster(3, 1, 8).pods("a", "b", "c").with(func(c rayCluster) { c.workers.MinReplicas = 2 }),
+			granted: 1, want: "3>2 -c(preempt)",
+		},
+		"not while suspended": {
+			cluster: newRayCluster(2, 1, 8).with(func(c rayCluster) { c.Suspended = true }), granted: 1,
+		},
+		"not if another client owns replicas": {
+			cluster: newRayCluster(2, 1, 8).pods("a", "b").with(func(c rayCluster) {
+				c.Ray.ReplicasOwner = snapshot.ReplicasOwnerNone
+			}), granted: 1,
+		},
+		"not during a field conflict": {
+			cluster: desiring(2, 4).pods("a", "b").with(func(c rayCluster) {
+				c.Ray.FieldConflictUntil = now.Add(time.Minute)
+			}),
+			granted: 4, next: time.Minute,
+		},
 	})
 }
 
 func TestOrderOfRemoval(t *testing.T) {
 	twoHosts := func(c rayCluster) { c.workers.Hosts = 2 }
 	runResizeTests(t, map[string]resizeTest{
-		"terminating, pending, longest idle, youngest": {cluster: newRayCluster(6, 1, 8).pods("old", "young", "first idle", "second idle", "unbound pending", "leaving terminating"),
-			granted: 1, want: "6>1 -leaving -unbound -first(idle) -second(idle) -young(preempt)"},
-		"evicted workers first":                       {cluster: newRayCluster(3, 1, 8).pods("a", "b", "c pending"), granted: 2, evicted: []string{"uid-a"}, want: "3>2 -a(preempt)"},
-		"draining workers before idle ones":           {cluster: newRayCluster(3, 1, 8).pods("a draining", "b", "c idle"), granted: 2, want: "3>2 -a(preempt)"},
-		"what an unreachable head reported is unused": {cluster: newRayCluster(3, 1, 8).pods("a idle", "b", "c").with(func(c rayCluster) { c.Ray.Status.Fresh = false }), granted: 2, want: "3>2 -c(preempt)"},
-		"workers that Ray does not know are not drained": {cluster: newRayCluster(2, 1, 8).pods("a unknown", "b unknown").with(func(c rayCluster) { c.Ray.Status = nil }),
-			granted: 1, want: "2>1 -b"},
-		"no running worker instead of one that does not exist": {cluster: newRayCluster(3, 1, 8).pods("a", "b"), granted: 2},
-		"unless it is evicted":                                 {cluster: newRayCluster(3, 1, 8).pods("a", "b"), granted: 2, evicted: []string{"uid-b"}, want: "3>2 -b(preempt)"},
-		"whole replicas: one busy host makes a replica busy": {cluster: newRayCluster(2, 1, 4).pods("a0@a idle", "b0@b", "a1@a idle", "b1@b idle").with(twoHosts),
-			granted: 1, want: "2>1 -a0(idle) -a1(idle)"},
-		"whole replicas: the minimum is in pods": {cluster: newRayCluster(3, 1, 4).pods("a0@a", "a1@a", "b0@b", "b1@b", "c0@c", "c1@c").with(twoHosts).with(func(c rayCluster) { c.Groups[1].Min = 3 }),
-			want: "3>2 -c0(preempt) -c1(preempt)"},
+		"terminating, pending, longest idle, youngest": {
+			cluster: newRayCluster(6, 1,
+				8).pods("old", "young", "first idle", "second idle", "unbound pending", "leaving terminating"),
+			granted: 1, want: "6>1 -leaving -unbound -first(idle) -second(idle) -young(preempt)",
+		},
+		"evicted workers first": {
+			cluster: newRayCluster(3, 1, 8).pods("a", "b", "c pending"),
+			granted: 2, evicted: []string{"uid-a"}, want: "3>2 -a(preempt)",
+		},
+		"draining workers before idle ones": {
+			cluster: newRayCluster(3, 1, 8).pods("a draining", "b", "c idle"), granted: 2, want: "3>2 -a(preempt)",
+		},
+		"what an unreachable head reported is unused": {
+			cluster: newRayCluster(3, 1, 8).pods("a idle", "b", "c").with(func(c rayCluster) {
+				c.Ray.Status.Fresh = false
+			}), granted: 2, want: "3>2 -c(preempt)",
+		},
+		"workers that Ray does not know are not drained": {
+			cluster: newRayCluster(2, 1, 8).pods("a unknown",
+				"b unknown").with(func(c rayCluster) { c.Ray.Status = nil }),
+			granted: 1, want: "2>1 -b",
+		},
+		"no running worker instead of one that does not exist": {
+			cluster: newRayCluster(3, 1, 8).pods("a", "b"), granted: 2,
+		},
+		"unless it is evicted": {
+			cluster: newRayCluster(3, 1, 8).pods("a", "b"), granted: 2,
+			evicted: []string{"uid-b"}, want: "3>2 -b(preempt)",
+		},
+		"whole replicas: one busy host makes a replica busy": {
+			cluster: newRayCluster(2, 1, 4).pods("a0@a idle", "b0@b", "a1@a idle", "b1@b idle").with(twoHosts),
+			granted: 1, want: "2>1 -a0(idle) -a1(idle)",
+		},
+		"whole replicas: the minimum is in pods": {
+			cluster: newRayCluster(3, 1, 4).pods("a0@a", "a1@a", "b0@b", "b1@b", "c0@c", "c1@c").
+				with(twoHosts).with(func(c rayCluster) { c.Groups[1].Min = 3 }),
+			want: "3>2 -c0(preempt) -c1(preempt)",
+		},
 	})
 }
 
@@ -172,19 +232,34 @@ func TestWorkersToDelete(t *testing.T) {
 		return func(c rayCluster) { c.workers.WorkersToDelete, c.workers.DeletedByCapmgr = all, own }
 	}
 	runResizeTests(t, map[string]resizeTest{
-		"no change before the named pods are gone":     {cluster: newRayCluster(2, 1, 8).pods("a", "b", "c terminating").with(names([]string{"c"}, []string{"c"})), granted: 1},
-		"no change before those of another client are": {cluster: newRayCluster(2, 1, 8).pods("a", "b", "c").with(names([]string{"c"}, nil)), granted: 1},
-		"own names are cleared":                        {cluster: newRayCluster(2, 1, 8).pods("a", "b").with(names([]string{"c", "d"}, []string{"c"})), granted: 2, want: "2>2 cleared:c"},
-		"together with the next change":                {cluster: desiring(2, 4).pods("a", "b").with(names([]string{"c"}, []string{"c"})), granted: 4, want: "2>4 cleared:c"},
+		"no change before the named pods are gone": {
+			cluster: newRayCluster(2, 1, 8).pods("a", "b", "c terminating").with(names([]string{"c"}, []string{"c"})),
+			granted: 1,
+		},
+		"no change before those of another client are": {
+			cluster: newRayCluster(2, 1, 8).pods("a", "b", "c").with(names([]string{"c"}, nil)), granted: 1,
+		},
+		"own names are cleared": {
+			cluster: newRayCluster(2, 1, 8).pods("a", "b").with(names([]string{"c", "d"}, []string{"c"})),
+			granted: 2, want: "2>2 cleared:c",
+		},
+		"together with the next change": {
+			cluster: desiring(2, 4).pods("a", "b").with(names([]string{"c"}, []string{"c"})),
+			granted: 4, want: "2>4 cleared:c",
+		},
 	})
 }
 
 func TestReplicasChangedByOthers(t *testing.T) {
 	changed := func(c rayCluster) { c.workers.ChangedByOthers = true }
 	runResizeTests(t, map[string]resizeTest{
-		"accepted if they are granted":    {cluster: newRayCluster(2, 1, 8).pods("a", "b").with(changed), granted: 4, want: "2>2"},
-		"not accepted if fewer are":       {cluster: newRayCluster(3, 1, 8).pods("a", "b").with(changed), granted: 2},
-		"overwritten if a worker pending": {cluster: newRayCluster(3, 1, 8).pods("a", "b", "c pending").with(changed), granted: 2, want: "3>2 -c"},
+		"accepted if they are granted": {
+			cluster: newRayCluster(2, 1, 8).pods("a", "b").with(changed), granted: 4, want: "2>2",
+		},
+		"not accepted if fewer are": {cluster: newRayCluster(3, 1, 8).pods("a", "b").with(changed), granted: 2},
+		"overwritten if a worker pending": {
+			cluster: newRayCluster(3, 1, 8).pods("a", "b", "c pending").with(changed), granted: 2, want: "3>2 -c",
+		},
 	})
 }
 
@@ -192,9 +267,16 @@ func TestStabilization(t *testing.T) {
 	scaledUp := func(c rayCluster) { c.workers.LastScaleUp = now.Add(-10 * time.Second) }
 	scaledDown := func(c rayCluster) { c.workers.LastScaleDown = now.Add(-10 * time.Second) }
 	runResizeTests(t, map[string]resizeTest{
-		"pending workers stay for 30 seconds":           {cluster: newRayCluster(4, 1, 8).pods("a", "b pending", "c pending", "d pending").with(scaledUp), granted: 1, next: 20 * time.Second},
-		"running workers are removed at once":           {cluster: newRayCluster(2, 1, 8).pods("a", "b").with(scaledUp), granted: 1, want: "2>1 -b(preempt)"},
-		"no scale-up for 30 seconds after a scale-down": {cluster: desiring(2, 4).pods("a", "b").with(scaledDown), granted: 4, next: 20 * time.Second},
+		"pending workers stay for 30 seconds": {
+			cluster: newRayCluster(4, 1, 8).pods("a", "b pending", "c pending", "d pending").with(scaledUp),
+			granted: 1, next: 20 * time.Second,
+		},
+		"running workers are removed at once": {
+			cluster: newRayCluster(2, 1, 8).pods("a", "b").with(scaledUp), granted: 1, want: "2>1 -b(preempt)",
+		},
+		"no scale-up for 30 seconds after a scale-down": {
+			cluster: desiring(2, 4).pods("a", "b").with(scaledDown), granted: 4, next: 20 * time.Second,
+		},
 	})
 }
 
@@ -202,13 +284,37 @@ func TestIdleWorkers(t *testing.T) {
 	idleAfter := func(d time.Duration) func(rayCluster) { return func(c rayCluster) { c.Ray.IdleTimeout = d } }
 	surplus := func(c rayCluster) { c.workers.DesiredReplicas, c.Ray.Opportunistic = 3, true }
 	runResizeTests(t, map[string]resizeTest{
-		"an idle cluster is scaled down to its minimum": {cluster: newRayCluster(3, 1, 8).pods("a idle", "b idle", "c idle").with(idleAfter(9 * time.Minute)), granted: 3, want: "3>1 -a(idle) -b(idle)"},
-		"not if one worker is busy":                     {cluster: newRayCluster(3, 1, 8).pods("a idle", "b idle", "c").with(idleAfter(time.Minute)), granted: 3},
-		"not if the program waits for more workers":     {cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(c rayCluster) { c.Ray.Status.HasPendingDemand = true }), granted: 2},
-		"not if the head does not answer":               {cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(c rayCluster) { c.Ray.Status.Fresh = false }), granted: 2},
-		"beyond the desired ones, idle for 2 minutes":   {cluster: newRayCluster(4, 1, 8).pods("a", "b idle", "c idle", "d idle").with(surplus), granted: 4, want: "4>3 -b(idle)"},
-		"beyond the desired ones, idle for a minute": {cluster: newRayCluster(4, 1, 8).pods("a", "b", "c", "d idle").with(surplus).with(func(c rayCluster) { c.Members[3].RayNode.IdleSince = now.Add(-time.Minute) }),
-			granted: 4, next: time.Minute},
+		"an idle cluster is scaled down to its minimum": {
+			cluster: newRayCluster(3, 1, 8).pods("a idle", "b idle", "c idle").with(idleAfter(9 * time.Minute)),
+			granted: 3, want: "3>1 -a(idle) -b(idle)",
+		},
+		"not if one worker is busy": {
+			cluster: newRayCluster(3, 1, 8).pods("a idle", "b idle", "c").with(idleAfter(time.Minute)), granted: 3,
+		},
+		"not if the program waits for more workers": {
+			cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(
+				c rayCluster,
+			) {
+				c.Ray.Status.HasPendingDemand = true
+			}), granted: 2,
+		},
+		"not if the head does not answer": {
+			cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").with(idleAfter(time.Minute)).with(func(
+				c rayCluster,
+			) {
+				c.Ray.Status.Fresh = false
+			}), granted: 2,
+		},
+		"beyond the desired ones, idle for 2 minutes": {
+			cluster: newRayCluster(4, 1, 8).pods("a", "b idle", "c idle", "d idle").with(surplus),
+			granted: 4, want: "4>3 -b(idle)",
+		},
+		"beyond the desired ones, idle for a minute": {
+			cluster: newRayCluster(4, 1, 8).pods("a", "b", "c", "d idle").with(surplus).with(func(c rayCluster) {
+				c.Members[3].RayNode.IdleSince = now.Add(-time.Minute)
+			}),
+			granted: 4, next: time.Minute,
+		},
 	})
 }
 
@@ -229,12 +335,21 @@ func TestEvictionWithoutGrace(t *testing.T) {
 // TestResizeStep compares all fields: the executor checks them before it writes.
 func TestResizeStep(t *testing.T) {
 	c := newRayCluster(3, 1, 8).pods("a", "b")
-	c.workers.Index, c.workers.DesiredReplicas, c.workers.WorkersToDelete, c.workers.DeletedByCapmgr = 2, 5, []string{"other", "gone"}, []string{"gone"}
+	c.workers.Index = 2
+	c.workers.DesiredReplicas = 5
+	c.workers.WorkersToDelete = []string{"other", "gone"}
+	c.workers.DeletedByCapmgr = []string{"gone"}
 	c.Members = append(c.Members, &snapshot.Pod{UID: "uid-c", Namespace: "ml", Name: "c", Group: "w"})
 	steps, _ := c.workerSteps(2)
 	owner := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u"}
-	want := []plan.Step{plan.ResizeWorkerGroup{Gang: owner, Cluster: owner, WorkerGroupRef: plan.WorkerGroupRef{Name: "w", Index: 2, Hosts: 1}, From: 3, To: 2, DesiredReplicas: 5, Min: 1,
-		RemovedWorkers: []plan.RemovedWorker{{PodRef: plan.PodRef{Namespace: "ml", Name: "c", UID: "uid-c"}}}, WorkersToDelete: []string{"other", "gone"}, CompletedDeletions: []string{"gone"}, Reason: "test"}}
+	want := []plan.Step{
+		plan.ResizeWorkerGroup{
+			Gang: owner, Cluster: owner, WorkerGroupRef: plan.WorkerGroupRef{Name: "w", Index: 2, Hosts: 1},
+			From: 3, To: 2, DesiredReplicas: 5, Min: 1,
+			RemovedWorkers:  []plan.RemovedWorker{{PodRef: plan.PodRef{Namespace: "ml", Name: "c", UID: "uid-c"}}},
+			WorkersToDelete: []string{"other", "gone"}, CompletedDeletions: []string{"gone"}, Reason: "test",
+		},
+	}
 	if diff := cmp.Diff(want, steps); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
@@ -242,36 +357,60 @@ func TestResizeStep(t *testing.T) {
 
 func TestMaxReplicasOfRayAutoscaler(t *testing.T) {
 	autoscaled := func(most, userMost, least int, pods ...string) rayCluster {
-		return newRayCluster(2, least, userMost).pods(pods...).with(func(c rayCluster) { c.Ray.ReplicasOwner, c.workers.MaxReplicas = snapshot.ReplicasOwnerRay, most })
+		return newRayCluster(2, least, userMost).pods(pods...).with(func(c rayCluster) {
+			c.Ray.ReplicasOwner, c.workers.MaxReplicas = snapshot.ReplicasOwnerRay, most
+		})
 	}
 	gated := func(c rayCluster) { c.workers.ScaleGate = true }
 	scaledUp := func(c rayCluster) { c.workers.LastScaleUp = now.Add(-time.Second) }
 	scaledDown := func(c rayCluster) { c.workers.LastScaleDown = now.Add(-time.Second) }
 	runResizeTests(t, map[string]resizeTest{
-		"lowered to the grant":             {cluster: autoscaled(8, 8, 1, "a", "b"), granted: 3, want: "max 8>3 of 8"},
-		"lowered to what the group has":    {cluster: autoscaled(8, 8, 1, "a", "b"), granted: 2, want: "max 8>2 of 8 gate"},
-		"grown to the grant":               {cluster: autoscaled(2, 8, 1, "a", "b"), granted: 2, want: "max 2>2 of 8 gate"},
-		"smaller than the grant again":     {cluster: autoscaled(3, 8, 1, "a", "b").with(gated), granted: 3, want: "max 3>3 of 8"},
-		"gate of a full group":             {cluster: autoscaled(2, 8, 1, "a", "b").with(gated), granted: 2},
-		"raised to the user's value":       {cluster: autoscaled(3, 8, 1, "a", "b"), granted: 20, want: "max 3>8 of 8"},
-		"not below the minimum":            {cluster: autoscaled(8, 8, 2, "a"), want: "max 8>2 of 8 gate"},
-		"unchanged":                        {cluster: autoscaled(3, 8, 1, "a", "b"), granted: 3},
-		"not lowered just after a raise":   {cluster: autoscaled(8, 8, 1, "a").with(scaledUp), granted: 3, next: 29 * time.Second},
-		"not lowered below what runs":      {cluster: autoscaled(8, 8, 1, "a", "b"), granted: 1, want: "max 8>2 of 8 gate"},
-		"not lowered during a drain":       {cluster: autoscaled(2, 8, 1, "a", "b evicted").with(gated), granted: 1},
-		"lowered after the eviction":       {cluster: autoscaled(2, 8, 1, "a", "b terminating"), granted: 1, want: "max 2>1 of 8 gate"},
-		"not raised just after a decrease": {cluster: autoscaled(3, 8, 1, "a").with(scaledDown), granted: 8, next: 29 * time.Second},
-		"workersToDelete does not matter":  {cluster: autoscaled(8, 8, 1, "a", "b").with(func(c rayCluster) { c.workers.WorkersToDelete = []string{"a"} }), granted: 1, want: "max 8>1 of 8 gate"},
+		"lowered to the grant": {cluster: autoscaled(8, 8, 1, "a", "b"), granted: 3, want: "max 8>3 of 8"},
+		"lowered to what the group has": {
+			cluster: autoscaled(8, 8, 1, "a", "b"), granted: 2, want: "max 8>2 of 8 gate",
+		},
+		"grown to the grant": {
+			cluster: autoscaled(2, 8, 1, "a", "b"), granted: 2, want: "max 2>2 of 8 gate",
+		},
+		"smaller than the grant again": {
+			cluster: autoscaled(3, 8, 1, "a", "b").with(gated), granted: 3, want: "max 3>3 of 8",
+		},
+		"gate of a full group":       {cluster: autoscaled(2, 8, 1, "a", "b").with(gated), granted: 2},
+		"raised to the user's value": {cluster: autoscaled(3, 8, 1, "a", "b"), granted: 20, want: "max 3>8 of 8"},
+		"not below the minimum":      {cluster: autoscaled(8, 8, 2, "a"), want: "max 8>2 of 8 gate"},
+		"unchanged":                  {cluster: autoscaled(3, 8, 1, "a", "b"), granted: 3},
+		"not lowered just after a raise": {
+			cluster: autoscaled(8, 8, 1, "a").with(scaledUp), granted: 3, next: 29 * time.Second,
+		},
+		"not lowered below what runs": {
+			cluster: autoscaled(8, 8, 1, "a", "b"), granted: 1, want: "max 8>2 of 8 gate",
+		},
+		"not lowered during a drain": {cluster: autoscaled(2, 8, 1, "a", "b evicted").with(gated), granted: 1},
+		"lowered after the eviction": {
+			cluster: autoscaled(2, 8, 1, "a", "b terminating"), granted: 1, want: "max 2>1 of 8 gate",
+		},
+		"not raised just after a decrease": {
+			cluster: autoscaled(3, 8, 1, "a").with(scaledDown), granted: 8, next: 29 * time.Second,
+		},
+		"workersToDelete does not matter": {
+			cluster: autoscaled(8, 8, 1, "a", "b").with(func(c rayCluster) {
+				c.workers.WorkersToDelete = []string{"a"}
+			}), granted: 1, want: "max 8>1 of 8 gate",
+		},
 	})
 }
 
 func TestRequestedWorkers(t *testing.T) {
 	grown := func(pods ...string) rayCluster {
-		return desiring(3, 1).pods(pods...).with(func(c rayCluster) { c.Ray.Opportunistic, c.workers.RayDemand = true, new(3) })
+		return desiring(3, 1).pods(pods...).with(func(c rayCluster) {
+			c.Ray.Opportunistic, c.workers.RayDemand = true, new(3)
+		})
 	}
 	runResizeTests(t, map[string]resizeTest{
-		"stay while idle":      {cluster: grown("a requested", "b requested", "c requested"), granted: 3},
-		"the others go":        {cluster: grown("a requested", "b requested", "c idle"), granted: 3, want: "3>2 -c(idle)"},
+		"stay while idle": {cluster: grown("a requested", "b requested", "c requested"), granted: 3},
+		"the others go": {
+			cluster: grown("a requested", "b requested", "c idle"), granted: 3, want: "3>2 -c(idle)",
+		},
 		"go before busy ones":  {cluster: grown("a requested", "b", "c"), granted: 2, want: "3>2 -a(idle)"},
 		"go after the request": {cluster: grown("a idle", "b idle", "c"), granted: 3, want: "3>1 -a(idle) -b(idle)"},
 	})
@@ -288,19 +427,33 @@ func TestWantedReplicas(t *testing.T) {
 		change func(rayCluster)
 		want   int
 	}{
-		"desired":                                  {func(rayCluster) {}, 4},
-		"opportunistic, without a head to ask":     {opportunistic(func(c rayCluster) { c.Ray.Status = nil }), 8},
-		"opportunistic, the head has not answered": {opportunistic(func(c rayCluster) { c.workers.DesiredReplicas, c.Ray.Status = 1, &snapshot.RayStatus{} }), 2},
+		"desired":                              {func(rayCluster) {}, 4},
+		"opportunistic, without a head to ask": {opportunistic(func(c rayCluster) { c.Ray.Status = nil }), 8},
+		"opportunistic, the head has not answered": {
+			opportunistic(func(c rayCluster) { c.workers.DesiredReplicas, c.Ray.Status = 1, &snapshot.RayStatus{} }), 2,
+		},
 		"opportunistic, unreachable for a minute": {opportunistic(func(c rayCluster) {
 			c.workers.DesiredReplicas, c.Ray.Status = 1, &snapshot.RayStatus{UnreachableSince: now.Add(-time.Minute)}
 		}), 2},
-		"opportunistic, unreachable for 6 minutes":  {opportunistic(func(c rayCluster) { c.Ray.Status = &snapshot.RayStatus{UnreachableSince: now.Add(-6 * time.Minute)} }), 8},
-		"opportunistic, by demand":                  {opportunistic(func(c rayCluster) { c.workers.RayDemand = new(6) }), 6},
-		"opportunistic, not less than desired":      {opportunistic(func(c rayCluster) { c.workers.RayDemand = new(1) }), 4},
-		"opportunistic, not more than maxReplicas":  {opportunistic(func(c rayCluster) { c.workers.RayDemand = new(99) }), 8},
-		"demand does not count otherwise":           {func(c rayCluster) { c.workers.RayDemand = new(6) }, 4},
-		"the minimum while idle":                    {func(c rayCluster) { c.Ray.IdleTimeout = time.Minute }, 1},
-		"maxReplicas if Ray's autoscaler owns them": {func(c rayCluster) { c.Ray.ReplicasOwner = snapshot.ReplicasOwnerRay }, 8},
+		"opportunistic, unreachable for 6 minutes": {
+			opportunistic(func(c rayCluster) {
+				c.Ray.Status = &snapshot.RayStatus{UnreachableSince: now.Add(-6 * time.Minute)}
+			}), 8,
+		},
+		"opportunistic, by demand": {
+			opportunistic(func(c rayCluster) { c.workers.RayDemand = new(6) }), 6,
+		},
+		"opportunistic, not less than desired": {
+			opportunistic(func(c rayCluster) { c.workers.RayDemand = new(1) }), 4,
+		},
+		"opportunistic, not more than maxReplicas": {
+			opportunistic(func(c rayCluster) { c.workers.RayDemand = new(99) }), 8,
+		},
+		"demand does not count otherwise": {func(c rayCluster) { c.workers.RayDemand = new(6) }, 4},
+		"the minimum while idle":          {func(c rayCluster) { c.Ray.IdleTimeout = time.Minute }, 1},
+		"maxReplicas if Ray's autoscaler owns them": {
+			func(c rayCluster) { c.Ray.ReplicasOwner = snapshot.ReplicasOwnerRay }, 8,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRayCluster(2, 1, 8).pods("a idle")

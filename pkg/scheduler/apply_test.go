@@ -110,7 +110,9 @@ func apply(s *snapshot.Snapshot, p *plan.Plan) *snapshot.Snapshot {
 			resize(out, st, gangs)
 		case plan.SetMaxReplicas:
 			g := gangs[st.Gang.UID]
-			w := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Group) bool { return grp.Name == st.Name })].Workers
+			w := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Group) bool {
+				return grp.Name == st.Name
+			})].Workers
 			w.MaxReplicas, w.ScaleGate = st.To, st.ScaleGate
 			switch {
 			case st.To > st.From:
@@ -189,9 +191,11 @@ func resize(s *snapshot.Snapshot, st plan.ResizeWorkerGroup, gangs map[string]*s
 }
 
 func createRequest(s *snapshot.Snapshot, b plan.CreateCapacityRequest) {
-	openRequest := &snapshot.CapacityRequest{Gang: snapshot.GangID(b.Gang.Namespace + "/" + b.Gang.Kind + "/" + b.Gang.Name + "/" + b.Gang.UID),
+	openRequest := &snapshot.CapacityRequest{
+		Gang:      snapshot.GangID(b.Gang.Namespace + "/" + b.Gang.Kind + "/" + b.Gang.Name + "/" + b.Gang.UID),
 		Namespace: b.Gang.Namespace, Request: b.Request, Attempt: b.Attempt, Created: s.Now,
-		Queue: b.Queue, Warm: b.PodSetHash == "warm"}
+		Queue: b.Queue, Warm: b.PodSetHash == "warm",
+	}
 	for _, p := range b.Purchases {
 		openRequest.Nodes = append(openRequest.Nodes, snapshot.RequestedNodes{Group: p.Group, Count: p.Count})
 	}
@@ -211,7 +215,9 @@ func launch(s *snapshot.Snapshot, st plan.LaunchNodes) {
 			for range st.Purchase.Count {
 				id := fmt.Sprintf("i-%s-%s-%d", g.Name, st.Request, len(b.Nodes[k].Instances))
 				b.Nodes[k].Instances = append(b.Nodes[k].Instances, id)
-				g.Instances = append(g.Instances, snapshot.Instance{ID: id, State: snapshot.InstancePending, Launched: s.Now})
+				g.Instances = append(g.Instances, snapshot.Instance{
+					ID: id, State: snapshot.InstancePending, Launched: s.Now,
+				})
 			}
 		}
 	}
@@ -229,7 +235,9 @@ func updateRequest(s *snapshot.Snapshot, st plan.UpdateCapacityRequest, gangs ma
 			for _, g := range gangs {
 				if g.ID == b.Gang && (st.Reason == "NodeDidNotFit" || st.Reason == "ProvisionTimeout") {
 					grp := s.NodeGroup(part.Group)
-					grp.FailedPodSets = append(grp.FailedPodSets, snapshot.FailedPodSet{PodSetHash: g.PodSetHash, Last: s.Now, TimedOut: st.Reason == "ProvisionTimeout"})
+					grp.FailedPodSets = append(grp.FailedPodSets, snapshot.FailedPodSet{
+						PodSetHash: g.PodSetHash, Last: s.Now, TimedOut: st.Reason == "ProvisionTimeout",
+					})
 				}
 			}
 		}

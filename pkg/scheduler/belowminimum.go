@@ -13,8 +13,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// stopBelowMinimum decides about a gang that runs with fewer pods than its minimum, and for whose missing pods nothing is free. If it
-// never had its minimum, it does no work, and is stopped. Otherwise it continues, unless others can use its capacity better.
+// stopBelowMinimum decides about a gang that runs with fewer pods than its minimum, and for whose missing pods nothing
+// is free. If it never had its minimum, it does no work, and is stopped. Otherwise it continues, unless others can use
+// its capacity better.
 func (d *decision) stopBelowMinimum(o *outcome) {
 	if o.BelowMinimumGrace < 0 || o.Finishing || len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
 		return
@@ -32,15 +33,17 @@ func (d *decision) stopBelowMinimum(o *outcome) {
 	}
 }
 
-// podReplacementTimeout is how long a controller may take to replace a pod. The Job controller waits for up to ten minutes after
-// repeated failures.
+// podReplacementTimeout is how long a controller may take to replace a pod. The Job controller waits for up to ten
+// minutes after repeated failures.
 const podReplacementTimeout = 11 * time.Minute
 
-// awaitsPodsUntil returns until when the missing pods of a gang may come by themselves; zero: capacity for them is on its way.
+// awaitsPodsUntil returns until when the missing pods of a gang may come by themselves; zero: capacity for them is on
+// its way.
 func (d *decision) awaitsPodsUntil(o *outcome) time.Time {
 	unavailable := o.Result.Unavailable
 	switch {
-	case o.Result.Holds, o.Result.Reason == plan.WaitingForNodes, unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit):
+	case o.Result.Holds, o.Result.Reason == plan.WaitingForNodes,
+		unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit):
 		return time.Time{}
 	case o.WasComplete && len(o.NotCreated) > 0:
 		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, podReplacementTimeout))
@@ -56,7 +59,8 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 	})
 }
 
-// replace stops a gang if waiting gangs can start on its capacity that use at least as much. They get it in the order of their queues.
+// replace stops a gang if waiting gangs can start on its capacity that use at least as much. They get it in the order
+// of their queues.
 func (d *decision) replace(o *outcome) {
 	if o.NonPreemptible || d.outOfBudget() {
 		return
@@ -76,21 +80,29 @@ func (d *decision) replace(o *outcome) {
 	for _, r := range started {
 		d.record(r.Item, r)
 	}
-	d.evictions = append(d.evictions, eviction{Victim: victim, Beneficiary: started[0].Item.Gang, Reason: explain.ForReplacements(started)})
+	d.evictions = append(d.evictions, eviction{
+		Victim:      victim,
+		Beneficiary: started[0].Item.Gang,
+		Reason:      explain.ForReplacements(started),
+	})
 }
 
-// startInPlace places the waiting gangs that can start when a victim has gone. It returns nil if they use less than the victim.
+// startInPlace places the waiting gangs that can start when a victim has gone. It returns nil if they use less than the
+// victim.
 func (d *decision) startInPlace(victim *preempt.Victim) (started []Result) {
 	var gained snapshot.Resources
 	d.queues.Retry()
 	for item := d.queues.Pop(); item != nil && !d.outOfBudget(); item = d.queues.Pop() {
 		g := item.Gang
-		if o := d.outcomes[g]; o != nil && o.Result.Holds || !mayPreempt(g) || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
+		o := d.outcomes[g]
+		if o != nil && o.Result.Holds || !mayPreempt(g) || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
 			continue
 		}
 		var result Result
 		if d.queues.Exceeded(g, item.Request, queue.Allocated) == nil {
-			result = d.try(item, Result{}, func(item *queue.Item) Result { return d.await(item, cluster.Terminating, plan.WaitingForPreemption) })
+			result = d.try(item, Result{}, func(item *queue.Item) Result {
+				return d.await(item, cluster.Terminating, plan.WaitingForPreemption)
+			})
 		}
 		if !result.Holds {
 			d.queues.PopEquivalent(item)

@@ -14,8 +14,8 @@ import (
 // podCreationGrace is how long the pods of a new gang may take to be created before its status reports them as missing.
 const podCreationGrace = 20 * time.Second
 
-// A namespace starts at most maxShortLivedPods short-lived pods within shortLivedWindow. Creating and deleting pods in a
-// loop would otherwise keep the API server and the kubelets busy, and delay other namespaces.
+// A namespace starts at most maxShortLivedPods short-lived pods within shortLivedWindow. Creating and deleting pods in
+// a loop would otherwise keep the API server and the kubelets busy, and delay other namespaces.
 const (
 	maxShortLivedPods = 100
 	shortLivedWindow  = 10 * time.Second
@@ -55,7 +55,13 @@ func (d *decision) blocked(item *queue.Item) *Result {
 	}
 	if deleted := d.snapshot.ShortLivedPods[g.Namespace]; item.Unit == nil && len(deleted) >= maxShortLivedPods {
 		if until := deleted[len(deleted)-maxShortLivedPods].Add(shortLivedWindow); !d.hasPassed(until) {
-			return &Result{Reason: plan.BackingOff, Cause: explain.ShortLivedPods, Gang: g, ETA: until, Provisional: true}
+			return &Result{
+				Reason:      plan.BackingOff,
+				Cause:       explain.ShortLivedPods,
+				Gang:        g,
+				ETA:         until,
+				Provisional: true,
+			}
 		}
 	}
 	return nil

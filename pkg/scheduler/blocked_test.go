@@ -7,7 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// TestBindBackoff: after a rejected bind, neither the minimum of a gang nor further replicas are bound until the back-off ends.
+// TestBindBackoff: after a rejected bind, neither the minimum of a gang nor further replicas are bound until the
+// back-off ends.
 func TestBindBackoff(t *testing.T) {
 	for _, running := range [][]int{nil, {0}} {
 		c := newTestCluster(t)
@@ -28,14 +29,17 @@ func TestBindBackoff(t *testing.T) {
 // TestStartFailure: the status has the words of the component that refused the start.
 func TestStartFailure(t *testing.T) {
 	for action, want := range map[snapshot.StartAction]string{
-		snapshot.BindPod:     "BindRejected: the API server refused to bind one of its pods: denied. Retrying with back-off. Check the admission policies for pods/binding.",
-		snapshot.ResumeOwner: "BackingOff: the API server refused to resume its owner: denied. Retrying with back-off. Check the admission policies for Gang.",
+		snapshot.BindPod: "BindRejected: the API server refused to bind one of its pods: denied. " +
+			"Retrying with back-off. Check the admission policies for pods/binding.",
+		snapshot.ResumeOwner: "BackingOff: the API server refused to resume its owner: denied. " +
+			"Retrying with back-off. Check the admission policies for Gang.",
 	} {
 		c := newTestCluster(t)
 		c.addQueue("q", "", unlimited, unlimited)
 		c.addNodes(1, 1)
 		g := c.addGang("train", "q", 50, 1, 1)
-		g.StartBackoffUntil, g.StartFailure = noon.Add(time.Minute), snapshot.StartFailure{Action: action, Message: "denied"}
+		g.StartBackoffUntil = noon.Add(time.Minute)
+		g.StartFailure = snapshot.StartFailure{Action: action, Message: "denied"}
 		if got := c.status("train").Sentence(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

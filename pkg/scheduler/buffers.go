@@ -8,8 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// fillBuffers places the pods that CapacityBuffers stand for on capacity that is left, and buys nodes for the others. The nodes
-// are not reserved: the next gang may use them, and others are bought then.
+// fillBuffers places the pods that CapacityBuffers stand for on capacity that is left, and buys nodes for the others.
+// The nodes are not reserved: the next gang may use them, and others are bought then.
 func (d *decision) fillBuffers() {
 	for _, b := range d.snapshot.Buffers {
 		d.plan.Buffers = append(d.plan.Buffers, d.fillBuffer(b))
@@ -50,7 +50,8 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) plan.BufferStatus {
 	return s
 }
 
-// addEach adds one pod after the other until one cannot be added. It returns how many were, and why the next one was not.
+// addEach adds one pod after the other until one cannot be added. It returns how many were, and why the next one was
+// not.
 func addEach(p *scaling.Purchase, pods []*snapshot.Pod) (added int, why *scaling.Unavailable, err error) {
 	for ; added < len(pods); added++ {
 		if why, err = p.Add(pods[added : added+1]); why != nil || err != nil {

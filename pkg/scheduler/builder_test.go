@@ -66,12 +66,19 @@ func (c *testCluster) addZone(name string, n int, gpus int64) {
 // are pending.
 func (c *testCluster) addGang(name, queue string, priority int32, minimum, pods int, on ...int) *snapshot.Gang {
 	age := time.Duration(len(c.Gangs)) * time.Minute
-	g := &snapshot.Gang{ID: snapshot.GangID("default/Gang/" + name + "/" + name), Kind: "Gang", Namespace: "default", Name: name, UID: name,
-		Queue: queue, Created: noon.Add(age - time.Hour), Priority: priority, NonPreemptible: priority >= 100, PodSetHash: fmt.Sprint(minimum, pods)}
+	g := &snapshot.Gang{
+		ID:   snapshot.GangID("default/Gang/" + name + "/" + name),
+		Kind: "Gang", Namespace: "default", Name: name, UID: name,
+		Queue: queue, Created: noon.Add(age - time.Hour), Priority: priority,
+		NonPreemptible: priority >= 100, PodSetHash: fmt.Sprint(minimum, pods),
+	}
 	one := snapshot.Resources{MilliCPU: 1000, Memory: 1 << 30, MilliGPU: 1000}
 	g.Groups = []snapshot.Group{{Name: "w", Min: minimum, Desired: pods, Request: one}}
 	for k := range pods {
-		p := &snapshot.Pod{UID: fmt.Sprintf("%s-%d", name, k), Namespace: "default", Name: fmt.Sprintf("%s-%d", name, k), Gang: g.ID, Group: "w", Request: one, Class: "c"}
+		p := &snapshot.Pod{
+			UID: fmt.Sprintf("%s-%d", name, k), Namespace: "default",
+			Name: fmt.Sprintf("%s-%d", name, k), Gang: g.ID, Group: "w", Request: one, Class: "c",
+		}
 		if k < len(on) {
 			n := c.Nodes[on[k]]
 			p.Node, p.Started = n.Name, noon.Add(age-30*time.Minute+time.Duration(k)*time.Second)
@@ -90,25 +97,38 @@ func setRequest(g *snapshot.Gang, k int, class string, r snapshot.Resources) {
 }
 
 // addRayCluster adds a RayCluster with one worker group of equal pods with one GPU each.
-func (c *testCluster) addRayCluster(name, queue string, priority int32, minimum, pods, desired int, on ...int) *snapshot.Gang {
+func (c *testCluster) addRayCluster(
+	name, queue string, priority int32, minimum, pods, desired int, on ...int,
+) *snapshot.Gang {
 	g := c.addGang(name, queue, priority, minimum, pods, on...)
 	g.Ray.ReplicasOwner = snapshot.ReplicasOwnerCapmgr
-	g.Ray.Cluster = snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: name, UID: name}
+	g.Ray.Cluster = snapshot.ObjectRef{
+		APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: name, UID: name,
+	}
 	grp := &g.Groups[0]
-	grp.Workers = &snapshot.WorkerGroup{Hosts: 1, Replicas: pods, MinReplicas: minimum, MaxReplicas: 16, DesiredReplicas: desired, UserMaxReplicas: 16}
+	grp.Workers = &snapshot.WorkerGroup{
+		Hosts: 1, Replicas: pods, MinReplicas: minimum, MaxReplicas: 16, DesiredReplicas: desired, UserMaxReplicas: 16,
+	}
 	grp.Template = &snapshot.Pod{Namespace: "default", Gang: g.ID, Group: "w", Request: grp.Request, Class: "c"}
 	return g
 }
 
-// addEmptyRayCluster adds a RayCluster of one worker that has no pods yet. Unlike addRayCluster, it does not sort the gangs.
+// addEmptyRayCluster adds a RayCluster of one worker that has no pods yet. Unlike addRayCluster, it does not sort the
+// gangs.
 func (c *testCluster) addEmptyRayCluster(name string) *snapshot.Gang {
 	one := snapshot.Resources{MilliCPU: 1000, Memory: 1 << 30, MilliGPU: 1000}
 	id := snapshot.GangID("default/Gang/" + name + "/" + name)
-	g := &snapshot.Gang{ID: id, Kind: "Gang", Namespace: "default", Name: name, UID: name, Queue: "q", Created: noon, Priority: 50,
-		Ray: snapshot.RayWorkload{ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Cluster: snapshot.ObjectRef{Kind: "RayCluster", UID: name}}, PodSetHash: "one",
+	g := &snapshot.Gang{
+		ID: id, Kind: "Gang", Namespace: "default", Name: name, UID: name, Queue: "q", Created: noon, Priority: 50,
+		Ray: snapshot.RayWorkload{
+			ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Cluster: snapshot.ObjectRef{Kind: "RayCluster", UID: name},
+		}, PodSetHash: "one",
 		Groups: []snapshot.Group{{Name: "w", Min: 1, Desired: 1, Request: one,
-			Workers:  &snapshot.WorkerGroup{Hosts: 1, Replicas: 1, MinReplicas: 1, MaxReplicas: 1, DesiredReplicas: 1, UserMaxReplicas: 1},
-			Template: &snapshot.Pod{Namespace: "default", Gang: id, Group: "w", Request: one, Class: "c"}}}}
+			Workers: &snapshot.WorkerGroup{
+				Hosts: 1, Replicas: 1, MinReplicas: 1, MaxReplicas: 1, DesiredReplicas: 1, UserMaxReplicas: 1,
+			},
+			Template: &snapshot.Pod{Namespace: "default", Gang: id, Group: "w", Request: one, Class: "c"}}},
+	}
 	c.Gangs = append(c.Gangs, g)
 	return g
 }
@@ -131,7 +151,8 @@ func suspended(g *snapshot.Gang) *snapshot.Gang {
 // addNodeGroup adds an empty node group. The price is per node and hour.
 func (c *testCluster) addNodeGroup(name, zone string, gpus int64, price snapshot.Dollars) *snapshot.NodeGroup {
 	g := &snapshot.NodeGroup{Name: name, Provider: "aws", InstanceType: name, Zone: zone, CapacityType: "on-demand",
-		Max: 16, Price: price, ScaleDownAfterIdle: 5 * time.Minute, ExpectedBootTime: 4 * time.Minute, ProvisionTimeout: 15 * time.Minute,
+		Max: 16, Price: price, ScaleDownAfterIdle: 5 * time.Minute,
+		ExpectedBootTime: 4 * time.Minute, ProvisionTimeout: 15 * time.Minute,
 		Template: &snapshot.Node{Name: name + "-template", Group: name, Class: name, Zone: zone, MaxPods: 110,
 			Allocatable: snapshot.Resources{MilliCPU: 64000, Memory: 1 << 38, MilliGPU: gpus * 1000}}}
 	c.NodeGroups = append(c.NodeGroups, g)
@@ -143,8 +164,10 @@ func (c *testCluster) addNodeGroup(name, zone string, gpus int64, price snapshot
 func (c *testCluster) addIdleNodes(g *snapshot.NodeGroup, n int, idle time.Duration) {
 	for range n {
 		name := fmt.Sprintf("node-%02d", len(c.Nodes))
-		g.Instances = append(g.Instances, snapshot.Instance{ID: "i-" + name, Zone: g.Zone, State: snapshot.InstanceRunning,
-			Launched: noon.Add(-time.Hour), Node: name})
+		g.Instances = append(g.Instances, snapshot.Instance{
+			ID: "i-" + name, Zone: g.Zone, State: snapshot.InstanceRunning,
+			Launched: noon.Add(-time.Hour), Node: name,
+		})
 		node := *g.Template
 		node.Name, node.InstanceID, node.Usable, node.IdleSince = name, "i-"+name, true, noon.Add(-idle)
 		c.Nodes = append(c.Nodes, &node)
@@ -167,10 +190,14 @@ func (c *testCluster) launchNodesFor(gang *snapshot.Gang, g *snapshot.NodeGroup,
 	for k := range n {
 		id := fmt.Sprintf("i-%s-%d", gang.Name, k)
 		part.Instances = append(part.Instances, id)
-		g.Instances = append(g.Instances, snapshot.Instance{ID: id, Zone: g.Zone, State: snapshot.InstancePending, Launched: noon.Add(-time.Minute)})
+		g.Instances = append(g.Instances, snapshot.Instance{
+			ID: id, Zone: g.Zone, State: snapshot.InstancePending, Launched: noon.Add(-time.Minute),
+		})
 	}
-	c.CapacityRequests = append(c.CapacityRequests, &snapshot.CapacityRequest{Gang: gang.ID, Namespace: "default", Request: "r-" + gang.Name, Attempt: 1,
-		Created: noon.Add(-time.Minute), Queue: gang.Queue, Nodes: []snapshot.RequestedNodes{part}})
+	c.CapacityRequests = append(c.CapacityRequests, &snapshot.CapacityRequest{
+		Gang: gang.ID, Namespace: "default", Request: "r-" + gang.Name, Attempt: 1,
+		Created: noon.Add(-time.Minute), Queue: gang.Queue, Nodes: []snapshot.RequestedNodes{part},
+	})
 	gang.PurchaseAttempts = 1
 }
 

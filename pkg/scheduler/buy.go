@@ -54,8 +54,8 @@ func (d *decision) addToPurchase(item *queue.Item) Result {
 	return Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: o.Purchase, ETA: ready}
 }
 
-// retryOnRejected returns when pods can be tried again on a node whose kubelet recently rejected similar ones; zero: there is
-// no such node.
+// retryOnRejected returns when pods can be tried again on a node whose kubelet recently rejected similar ones; zero:
+// there is no such node.
 func (d *decision) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
 	for _, n := range d.snapshot.Nodes {
 		node := d.nodes.ByName[n.Name]
@@ -63,7 +63,8 @@ func (d *decision) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
 			continue
 		}
 		for _, p := range pods {
-			if r := n.RejectionOf(p.Class); r != nil && p.RequestOn(n).FitsIn(node.FreeSoon()) && (at.IsZero() || r.Until.Before(at)) {
+			r := n.RejectionOf(p.Class)
+			if r != nil && p.RequestOn(n).FitsIn(node.FreeSoon()) && (at.IsZero() || r.Until.Before(at)) {
 				at = r.Until
 			}
 		}

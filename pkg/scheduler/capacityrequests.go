@@ -14,7 +14,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// settleRequests decides about the nodes that were bought earlier. Gangs whose nodes are all usable start, before other gangs can take the rest of the capacity that they need. Purchases that are lost, late or no longer needed end, so that their nodes are free for the gangs that are scheduled afterwards.
+// settleRequests decides about the nodes that were bought earlier. Gangs whose nodes are all usable start, before other
+// gangs can take the rest of the capacity that they need. Purchases that are lost, late or no longer needed end, so
+// that their nodes are free for the gangs that are scheduled afterwards.
 func (d *decision) settleRequests() {
 	var complete []*snapshot.CapacityRequest
 	for _, b := range d.snapshot.CapacityRequests {
@@ -26,14 +28,16 @@ func (d *decision) settleRequests() {
 		case g != nil && g.HasMinimum && len(g.Elastic) == 0:
 			d.updateRequest(b, plan.RequestReleased, "GangPlaced", "the gang runs")
 		case len(progress.Lost) > 0:
-			d.updateRequest(b, plan.RequestFailed, "NodeLost", fmt.Sprintf("lost %d of %s", len(progress.Lost), plan.Count(progress.Requested, "instance")))
+			d.updateRequest(b, plan.RequestFailed, "NodeLost",
+				fmt.Sprintf("lost %d of %s", len(progress.Lost), plan.Count(progress.Requested, "instance")))
 		case progress.Complete():
 			complete = append(complete, b)
 		case progress.Failed != "":
 			d.updateRequest(b, plan.RequestFailed, "NodeFailed", progress.Failed)
 			d.failed[b.Gang] = true
 		case progress.TimedOut != "":
-			d.updateRequest(b, plan.RequestFailed, "ProvisionTimeout", fmt.Sprintf("%s at the end of the provision timeout of %s", progress, progress.TimedOut))
+			d.updateRequest(b, plan.RequestFailed, "ProvisionTimeout",
+				fmt.Sprintf("%s at the end of the provision timeout of %s", progress, progress.TimedOut))
 			d.failed[b.Gang] = true
 		case !b.Warm:
 			d.purchases[b.Gang] = &progress
@@ -42,7 +46,8 @@ func (d *decision) settleRequests() {
 	slices.SortStableFunc(complete, func(a, b *snapshot.CapacityRequest) int {
 		return cmp.Compare(priorityOf(d.gangs[b.Gang]), priorityOf(d.gangs[a.Gang]))
 	})
-	reserved := map[*snapshot.CapacityRequest][]*cluster.Node{} // so that none of the gangs takes the nodes of the others
+	// so that none of the gangs takes the nodes of the others
+	reserved := map[*snapshot.CapacityRequest][]*cluster.Node{}
 	for _, b := range complete {
 		if g := d.gangs[b.Gang]; g != nil && !b.Warm {
 			reserved[b] = d.reserveBoughtNodes(g)
@@ -113,7 +118,8 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		}
 		return
 	}
-	for item = d.nextItem(g); item != nil && d.queues.Exceeded(g, item.Request, queue.Allocated) == nil; item = d.nextItem(g) {
+	for item = d.nextItem(g); item != nil &&
+		d.queues.Exceeded(g, item.Request, queue.Allocated) == nil; item = d.nextItem(g) {
 		result := d.try(item, Result{}, d.useOwn)
 		if !result.Holds {
 			return
@@ -136,7 +142,8 @@ func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result Result) {
 		d.updateRequest(b, plan.RequestReleased, "NotNeeded", "the rest of the gang no longer fits")
 		return
 	}
-	d.updateRequest(b, plan.RequestFailed, "NodeDidNotFit", "the purchased nodes are up, but the gang still does not fit: "+d.explainer.NodesText(&result))
+	d.updateRequest(b, plan.RequestFailed,
+		"NodeDidNotFit", "the purchased nodes are up, but the gang still does not fit: "+d.explainer.NodesText(&result))
 	d.failed[b.Gang] = true
 }
 
@@ -161,7 +168,8 @@ func (d *decision) useOwn(item *queue.Item) Result {
 	return Result{Reason: plan.Running, Holds: true}
 }
 
-// holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes first, then other capacity.
+// holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes first, then
+// other capacity.
 func (d *decision) holdForPurchase(item *queue.Item) Result {
 	progress := d.purchases[item.Gang.ID]
 	own := func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
@@ -240,7 +248,13 @@ func (d *decision) updateRequest(b *snapshot.CapacityRequest, state plan.Request
 	if state != plan.RequestReady {
 		d.nodes.RemoveUpcoming(b.Request + "/") // what has not been launched will not be
 	}
-	step := plan.UpdateCapacityRequest{Namespace: b.Namespace, Request: b.Request, State: state, Reason: reason, Message: message}
+	step := plan.UpdateCapacityRequest{
+		Namespace: b.Namespace,
+		Request:   b.Request,
+		State:     state,
+		Reason:    reason,
+		Message:   message,
+	}
 	if state == plan.RequestReady {
 		step.Boots = scaling.Boots(d.snapshot, b)
 	}

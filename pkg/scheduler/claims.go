@@ -52,7 +52,8 @@ func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
 	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID && r.Owner != ""
 }
 
-// scheduleClaims gives gangs the capacity that they have a claim to. They get the rest when it is their queue's turn. It also makes the elastic units of running gangs pending.
+// scheduleClaims gives gangs the capacity that they have a claim to. They get the rest when it is their queue's turn.
+// It also makes the elastic units of running gangs pending.
 func (d *decision) scheduleClaims() {
 	if len(d.snapshot.Relocations) > 0 {
 		d.holdForRelocated()
@@ -82,7 +83,8 @@ func (d *decision) scheduleClaims() {
 
 // satisfy gives a gang what it has a claim to.
 func (d *decision) satisfy(c claim, g *gang.Info) {
-	if item := d.nextItem(g); c == purchased && item != nil && (d.blocked(item) != nil || d.queues.Exceeded(g, item.Request, queue.Allocated) != nil) {
+	if item := d.nextItem(g); c == purchased && item != nil &&
+		(d.blocked(item) != nil || d.queues.Exceeded(g, item.Request, queue.Allocated) != nil) {
 		d.reserveBoughtNodes(g)
 		return
 	}
@@ -121,7 +123,10 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 // awaitOwn places elastic pods on nodes that were bought for their gang and are booting.
 func (d *decision) awaitOwn(item *queue.Item) Result {
 	progress := d.purchases[item.Gang.ID]
-	unplaced, err := d.nodes.PlaceAll(item.Pods, cluster.Search{UpTo: cluster.Booting, Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }})
+	unplaced, err := d.nodes.PlaceAll(item.Pods, cluster.Search{
+		UpTo:   cluster.Booting,
+		Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) },
+	})
 	if unplaced != nil || err != nil {
 		return Result{}
 	}
@@ -141,13 +146,18 @@ func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
 	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Sharing.Count == 0 })
 }
 
-// holdForRelocated holds the capacity of pods that were evicted because they fit elsewhere, until their replacements exist.
+// holdForRelocated holds the capacity of pods that were evicted because they fit elsewhere, until their replacements
+// exist.
 func (d *decision) holdForRelocated() {
 	for _, r := range d.snapshot.Relocations {
-		if slices.ContainsFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted }) {
+		if slices.ContainsFunc(d.ordered,
+			func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted }) {
 			continue
 		}
-		elsewhere := cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool { return !leaves(r, n) }}
+		elsewhere := cluster.Search{
+			UpTo:   cluster.Terminating,
+			Accept: func(n *cluster.Node) bool { return !leaves(r, n) },
+		}
 		for _, p := range r.Pods {
 			replacement := *p
 			replacement.Node, replacement.Terminating = "", false

@@ -113,7 +113,8 @@ func checkFunctionLengths(t *testing.T, dir string) {
 				continue
 			}
 			if lines := files.Position(f.End()).Line - files.Position(f.Pos()).Line + 1; lines > maxFunctionLines {
-				t.Errorf("%s: %s has %d lines, more than %d", files.Position(f.Pos()), f.Name.Name, lines, maxFunctionLines)
+				t.Errorf("%s: %s has %d lines, more than %d",
+					files.Position(f.Pos()), f.Name.Name, lines, maxFunctionLines)
 			}
 		}
 		return nil

@@ -49,7 +49,8 @@ func (d *decision) consolidate() {
 
 // calm reports whether no gang could use free capacity, and nothing is on its way.
 func (d *decision) calm() bool {
-	if len(d.evictions) > 0 || len(d.snapshot.CapacityRequests) > 0 || len(d.snapshot.Relocations) > 0 || len(d.plan.Reservations) > 0 {
+	if len(d.evictions) > 0 || len(d.snapshot.CapacityRequests) > 0 ||
+		len(d.snapshot.Relocations) > 0 || len(d.plan.Reservations) > 0 {
 		return false
 	}
 	for _, o := range d.outcomes {
@@ -65,7 +66,8 @@ func (d *decision) calm() bool {
 // cannotUseFreeNodes reports whether more free nodes would not help a gang.
 func cannotUseFreeNodes(r plan.Reason) bool {
 	switch r {
-	case plan.Running, plan.ExceedsLimit, plan.WaitingForQuota, plan.NonPreemptibleOverQuota, plan.QueueNotFound, plan.NotLeafQueue,
+	case plan.Running, plan.ExceedsLimit, plan.WaitingForQuota,
+		plan.NonPreemptibleOverQuota, plan.QueueNotFound, plan.NotLeafQueue,
 		plan.Misconfigured, plan.NotPermitted, plan.Suspended:
 		return true
 	}
@@ -75,20 +77,23 @@ func cannotUseFreeNodes(r plan.Reason) bool {
 // consolidationCandidates returns nodes that are worth emptying, the most expensive first, and of those the emptiest.
 func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 	for _, g := range d.snapshot.NodeGroups {
-		if g.Price < d.snapshot.Limits.MinConsolidationPrice || g.RemovesNodes || g.ObservationError != "" || len(g.Instances) <= g.Min {
+		if g.Price < d.snapshot.Limits.MinConsolidationPrice || g.RemovesNodes ||
+			g.ObservationError != "" || len(g.Instances) <= g.Min {
 			continue
 		}
 		for _, i := range g.Instances {
 			if i.Reserved {
 				continue
 			}
-			if n := d.snapshot.Node(i.Node); n != nil && n.Usable && !n.Draining && n.RemovalBlocked == "" && n.IdleSince.IsZero() {
+			n := d.snapshot.Node(i.Node)
+			if n != nil && n.Usable && !n.Draining && n.RemovalBlocked == "" && n.IdleSince.IsZero() {
 				nodes = append(nodes, n)
 			}
 		}
 	}
 	slices.SortFunc(nodes, func(a, b *snapshot.Node) int {
-		return cmp.Or(cmp.Compare(d.snapshot.NodeGroup(b.Group).Price, d.snapshot.NodeGroup(a.Group).Price), cmp.Compare(len(a.Pods), len(b.Pods)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(d.snapshot.NodeGroup(b.Group).Price, d.snapshot.NodeGroup(a.Group).Price),
+			cmp.Compare(len(a.Pods), len(b.Pods)), cmp.Compare(a.Name, b.Name))
 	})
 	return nodes[:min(len(nodes), maxConsolidationCandidates)]
 }
@@ -98,7 +103,8 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 	pods := 0
 	for _, v := range victims {
 		pods += len(v.Pods)
-		least := max(minConsolidationAge, d.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle, d.queues.Of(v.Gang.Queue).MinRuntime)
+		least := max(minConsolidationAge, d.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle,
+			d.queues.Of(v.Gang.Queue).MinRuntime)
 		if v.Started.IsZero() || d.now.Sub(v.Started) < least {
 			d.requeueAt(v.Started.Add(least))
 			return false
@@ -110,7 +116,9 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 // fitElsewhere places all victims on other nodes of the same zone.
 func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
 	for _, v := range victims {
-		unplaced, err := d.nodes.PlaceAll(v.Pods, cluster.Search{Accept: func(o *cluster.Node) bool { return o.Name != n.Name && o.Zone == n.Zone }})
+		unplaced, err := d.nodes.PlaceAll(v.Pods, cluster.Search{
+			Accept: func(o *cluster.Node) bool { return o.Name != n.Name && o.Zone == n.Zone },
+		})
 		if unplaced != nil || err != nil {
 			return false
 		}

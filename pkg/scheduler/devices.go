@@ -13,10 +13,20 @@ func awaitDevices(item *queue.Item, placed []snapshot.PlannedChange, running Res
 	for _, c := range placed {
 		switch {
 		case c.Pod.LacksClaim():
-			return Result{Reason: plan.GangIncomplete, Cause: explain.MissingClaim, Gang: item.Gang, Holds: true,
-				Provisional: true}
+			return Result{
+				Reason:      plan.GangIncomplete,
+				Cause:       explain.MissingClaim,
+				Gang:        item.Gang,
+				Holds:       true,
+				Provisional: true,
+			}
 		case c.Pod.Exists() && c.Devices != nil && c.Devices.Awaited:
-			return Result{Reason: plan.WaitingForPreemption, Cause: explain.UnreleasedDevices, Gang: item.Gang, Holds: true}
+			return Result{
+				Reason: plan.WaitingForPreemption,
+				Cause:  explain.UnreleasedDevices,
+				Gang:   item.Gang,
+				Holds:  true,
+			}
 		}
 	}
 	return running

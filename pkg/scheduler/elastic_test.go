@@ -62,8 +62,15 @@ func TestPodsAboveMinimum(t *testing.T) {
 				gang := c.addGang("g", "q", train, 1, 2, 0)
 				c.addGang("first", "q", 75, 1, 1)
 				c.addIdleNodes(g, 1, time.Minute)
-				c.CapacityRequests = []*snapshot.CapacityRequest{{Gang: gang.ID, Namespace: "default", Request: "g-1", Attempt: 1, Created: noon.Add(-5 * time.Minute),
-					Queue: "q", Nodes: []snapshot.RequestedNodes{{Group: "g5", Count: 1, Instances: []string{"i-node-01"}}}}}
+				c.CapacityRequests = []*snapshot.CapacityRequest{
+					{
+						Gang: gang.ID, Namespace: "default", Request: "g-1",
+						Attempt: 1, Created: noon.Add(-5 * time.Minute),
+						Queue: "q", Nodes: []snapshot.RequestedNodes{
+							{Group: "g5", Count: 1, Instances: []string{"i-node-01"}},
+						},
+					},
+				}
 			},
 			[]string{
 				"set capacity request default/g-1 to Ready, NodesUsable: its node is usable",
@@ -81,7 +88,8 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("wide", "b", train, 1, 3, 1, 2, 3)
 			},
 			[]string{"evict 1 pod of gang/default/wide (queue b) for gang/default/g (queue a): wide-2"},
-			"1 of 3 pods run; the minimum is 1. The next one waits: WaitingForPreemption: evicting 1 pod of gang/default/wide",
+			"1 of 3 pods run; the minimum is 1. " +
+				"The next one waits: WaitingForPreemption: evicting 1 pod of gang/default/wide",
 		},
 		"preemption of a lower priority": {
 			func(c *testCluster) {
@@ -91,7 +99,8 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("train", "q", train, 1, 1, 1)
 			},
 			[]string{"evict all pods of gang/default/train (queue q) for gang/default/g (queue q): train-0"},
-			"1 of 2 pods run; the minimum is 1. The next one waits: WaitingForPreemption: evicting 1 pod of gang/default/train",
+			"1 of 2 pods run; the minimum is 1. " +
+				"The next one waits: WaitingForPreemption: evicting 1 pod of gang/default/train",
 		},
 		"no reclaim above the fair share": {
 			func(c *testCluster) {
@@ -123,7 +132,8 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("g", "q", train, 1, 2, 0)
 			},
 			nil,
-			"1 of 2 pods run; the minimum is 1. The next one waits: ScalingLimitReached: queue q uses 1 of 1 GPU of purchased nodes (gang/default/g: 1); 1 more node with 1 GPU is needed",
+			"1 of 2 pods run; the minimum is 1. The next one waits: ScalingLimitReached: queue q uses 1 of 1 GPU of " +
+				"purchased nodes (gang/default/g: 1); 1 more node with 1 GPU is needed",
 		},
 	}
 	for name, test := range cases {

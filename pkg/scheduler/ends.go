@@ -63,7 +63,9 @@ func (d *decision) endingGangs() []*gang.Info {
 			gangs = gangs[1:]
 		}
 		if d.victims.Evicted > 0 {
-			gangs = slices.DeleteFunc(slices.Clone(gangs), func(g *gang.Info) bool { return d.victims.OfGang[g.ID] > 0 })
+			gangs = slices.DeleteFunc(slices.Clone(gangs), func(g *gang.Info) bool {
+				return d.victims.OfGang[g.ID] > 0
+			})
 		}
 		d.toEnd, d.toEndEvicted = gangs, d.victims.Evicted
 	}

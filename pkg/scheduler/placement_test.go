@@ -77,11 +77,17 @@ func TestReplaceLostPod(t *testing.T) {
 	}
 }
 
-// TestGangsBelowMinimum: a gang that was bound in part and cannot be completed is evicted after its grace period. One that has run with
-// its minimum is only evicted for others that can use its GPUs.
+// TestGangsBelowMinimum: a gang that was bound in part and cannot be completed is evicted after its grace period. One
+// that has run with its minimum is only evicted for others that can use its GPUs.
 func TestGangsBelowMinimum(t *testing.T) {
-	rolledBack := []string{"evict all pods of gang/default/g (queue q) because it has been below its minimum for 1m0s and cannot be completed: g-0"}
-	replaced := []string{"evict all pods of gang/default/g (queue q) for gang/default/other (queue q); it runs below its minimum, and there is no capacity for the rest: g-0"}
+	rolledBack := []string{
+		"evict all pods of gang/default/g (queue q) because it has been below its minimum for 1m0s and cannot be " +
+			"completed: g-0",
+	}
+	replaced := []string{
+		"evict all pods of gang/default/g (queue q) for gang/default/other (queue q); " +
+			"it runs below its minimum, and there is no capacity for the rest: g-0",
+	}
 	wasComplete := func(change func(*testCluster, *snapshot.Gang)) func(*testCluster, *snapshot.Gang) {
 		return func(c *testCluster, g *snapshot.Gang) {
 			g.WasComplete = true
@@ -93,27 +99,37 @@ func TestGangsBelowMinimum(t *testing.T) {
 		change func(*testCluster, *snapshot.Gang)
 		want   []string
 	}{
-		"grace period over":       {func(*testCluster, *snapshot.Gang) {}, rolledBack},
-		"within the grace period": {func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumSince = noon.Add(-30 * time.Second) }, nil},
-		"minimum never reached":   {func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumSince = time.Time{} }, nil},
-		"negative grace period":   {func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumGrace = -1 }, nil},
-		"non-preemptible":         {func(_ *testCluster, g *snapshot.Gang) { g.NonPreemptible = true }, rolledBack},
-		"finishing":               {func(_ *testCluster, g *snapshot.Gang) { g.Finishing = true }, nil},
+		"grace period over": {func(*testCluster, *snapshot.Gang) {}, rolledBack},
+		"within the grace period": {
+			func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumSince = noon.Add(-30 * time.Second) }, nil,
+		},
+		"minimum never reached": {func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumSince = time.Time{} }, nil},
+		"negative grace period": {func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumGrace = -1 }, nil},
+		"non-preemptible":       {func(_ *testCluster, g *snapshot.Gang) { g.NonPreemptible = true }, rolledBack},
+		"finishing":             {func(_ *testCluster, g *snapshot.Gang) { g.Finishing = true }, nil},
 		"capacity free again": {func(c *testCluster, _ *snapshot.Gang) { c.addNodes(1, 1) },
 			[]string{"bind gang/default/g: g-1 to node-01"}},
 		"lost a pod":                  {wasComplete(func(*testCluster, *snapshot.Gang) {}), nil},
 		"lost a pod, and others wait": {wasComplete(addOther), replaced},
-		"lost a pod just now":         {wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.BelowMinimumSince = noon }), nil},
-		"others cannot start either":  {wasComplete(func(c *testCluster, _ *snapshot.Gang) { c.addGang("other", "q", 50, 2, 2) }), nil},
+		"lost a pod just now": {
+			wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.BelowMinimumSince = noon }), nil,
+		},
+		"others cannot start either": {
+			wasComplete(func(c *testCluster, _ *snapshot.Gang) { c.addGang("other", "q", 50, 2, 2) }), nil,
+		},
 		"others would use less": {wasComplete(func(c *testCluster, _ *snapshot.Gang) {
 			c.addGang("other", "q", 50, 1, 1).Groups[0].Request.MilliGPU = 500
 		}), nil},
-		"its controller may replace the pod": {wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.Members = g.Members[:1] }), nil},
+		"its controller may replace the pod": {
+			wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.Members = g.Members[:1] }), nil,
+		},
 		"no pod replaces the lost one": {wasComplete(func(c *testCluster, g *snapshot.Gang) {
 			addOther(c, g)
 			g.Members, g.BelowMinimumSince = g.Members[:1], noon.Add(-time.Hour)
 		}), replaced},
-		"non-preemptible, and others wait": {wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.NonPreemptible = true }), nil},
+		"non-preemptible, and others wait": {
+			wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.NonPreemptible = true }), nil,
+		},
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {

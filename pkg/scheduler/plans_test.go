@@ -26,8 +26,9 @@ var shown = flag.String("cluster", "", "log the steps for one cluster of TestPla
 // TestPlansAreUnchanged compares six consecutive plans for each of 4,000 random clusters with the digests in
 // testdata/plans.txt. A commit that changes decisions updates the file with -update and says so.
 //
-// Each line has digests of the steps and of the reasons, and their effect. The snapshots share no objects, because comparing them
-// takes longer than deciding; TestIncrementalDecisionMatchesFull tests that the plans are the same if they do.
+// Each line has digests of the steps and of the reasons, and their effect. The snapshots share no objects, because
+// comparing them takes longer than deciding; TestIncrementalDecisionMatchesFull tests that the plans are the same if
+// they do.
 func TestPlansAreUnchanged(t *testing.T) {
 	const clusters, decisions = 2000, 6
 	var got []string
@@ -57,7 +58,9 @@ func TestPlansAreUnchanged(t *testing.T) {
 	}
 	drawn := rapid.Custom(drawSnapshot)
 	for seed := range clusters {
-		record(fmt.Sprintf("drawn-%d", seed), rand.New(rand.NewPCG(uint64(seed), 10)), drawn.Example(seed), taintFitter{}) //nolint:gosec // as above
+		//nolint:gosec // as above
+		record(fmt.Sprintf("drawn-%d", seed), rand.New(rand.NewPCG(uint64(seed), 10)),
+			drawn.Example(seed), taintFitter{})
 	}
 	compareDigests(t, filepath.Join("testdata", "plans.txt"), got)
 }
@@ -95,7 +98,8 @@ func compareDigests(t *testing.T, file string, got []string) {
 		}
 	}
 	if changed > 0 {
-		t.Errorf("%d of %d clusters changed, in sum from %+v to %+v; -cluster NAME shows steps, and -update accepts them",
+		t.Errorf("%d of %d clusters changed, in sum from %+v to %+v; "+
+			"-cluster NAME shows steps, and -update accepts them",
 			changed, len(got), before, after)
 	}
 }
@@ -118,7 +122,8 @@ func (e *effect) add(step plan.Step) {
 
 // addLine adds the effect in a line of plans.txt, and returns it.
 func (e *effect) addLine(t *testing.T, line string) (one effect) {
-	if _, err := fmt.Sscan(line, new(string), new(string), new(string), &one.bound, &one.evicted, &one.bought); err != nil {
+	_, err := fmt.Sscan(line, new(string), new(string), new(string), &one.bound, &one.evicted, &one.bought)
+	if err != nil {
 		t.Fatalf("line %q: %v", line, err)
 	}
 	*e = effect{e.bound + one.bound, e.evicted + one.evicted, e.bought + one.bought}

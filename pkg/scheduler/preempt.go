@@ -24,13 +24,16 @@ const maxPreemptions = 2
 
 func mayPreempt(g *gang.Info) bool { return !g.NeverPreempts && g.Preemptions < maxPreemptions }
 
-// evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be preempted.
+// evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be
+// preempted.
 func (d *decision) evict(item *queue.Item) Result {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 || !mayPreempt(g) || item.Unit != nil && g.Ray.NeedsAllPodsToStart || d.outOfBudget() {
+	if len(d.victims.ByGang) == 0 || !mayPreempt(g) ||
+		item.Unit != nil && g.Ray.NeedsAllPodsToStart || d.outOfBudget() {
 		return Result{}
 	}
-	if retry := g.VictimsEvictedAt.Add(preemptionRetry); !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 && d.now.Before(retry) {
+	retry := g.VictimsEvictedAt.Add(preemptionRetry)
+	if !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 && d.now.Before(retry) {
 		d.requeueAt(retry)
 		return Result{}
 	}
@@ -41,7 +44,13 @@ func (d *decision) evict(item *queue.Item) Result {
 		return Result{}
 	}
 	before := d.victims.Evicted
-	p := preempt.Preemptor{Gang: g, Pods: item.Pods, Request: item.Request, Search: cluster.Search{UpTo: cluster.Terminating, Gang: g}, Relocate: true}
+	p := preempt.Preemptor{
+		Gang:     g,
+		Pods:     item.Pods,
+		Request:  item.Request,
+		Search:   cluster.Search{UpTo: cluster.Terminating, Gang: g},
+		Relocate: true,
+	}
 	find := d.preemption.Evict
 	if g.SingleZone {
 		find = d.inOneZone(item, find)
@@ -90,8 +99,9 @@ func (d *decision) enforceQueueLimits() {
 	}
 }
 
-// evictInterrupted evicts the pods of nodes whose instance will be interrupted, so that their gangs get other capacity while
-// the work can still be saved, and of shared GPUs that the kubelet may give to others. Pods of other schedulers stay.
+// evictInterrupted evicts the pods of nodes whose instance will be interrupted, so that their gangs get other capacity
+// while the work can still be saved, and of shared GPUs that the kubelet may give to others. Pods of other schedulers
+// stay.
 func (d *decision) evictInterrupted() {
 	for _, n := range d.snapshot.Nodes {
 		d.evictInterruptedFrom(n)
@@ -102,17 +112,25 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 	defer n.BlamePanic()
 	for _, p := range n.Pods {
 		g := d.gangs[p.Gang]
-		isUnheld := slices.ContainsFunc(p.Sharing.Groups, func(group string) bool { return slices.Contains(n.UnheldGPUs, group) })
+		isUnheld := slices.ContainsFunc(p.Sharing.Groups, func(group string) bool {
+			return slices.Contains(n.UnheldGPUs, group)
+		})
 		if g == nil || p.Terminating || d.victims.IsEvicted(p) || n.Interruption == "" && !isUnheld {
 			continue
 		}
 		if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
-			d.evictions = append(d.evictions, eviction{Victim: victim, Interrupted: true, Reason: explain.Interrupted(n)})
+			d.evictions = append(d.evictions, eviction{
+				Victim:      victim,
+				Interrupted: true,
+				Reason:      explain.Interrupted(n),
+			})
 		}
 	}
 }
 
-// evictionSteps returns one eviction for each gang, cause and beneficiary. Workloads that can be suspended are suspended first, so that their pods are not replaced. Workers that a resize removes by name, for the same reason, are not also evicted.
+// evictionSteps returns one eviction for each gang, cause and beneficiary. Workloads that can be suspended are
+// suspended first, so that their pods are not replaced. Workers that a resize removes by name, for the same reason, are
+// not also evicted.
 func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	type cause struct {
 		victim, beneficiary *gang.Info
@@ -144,13 +162,24 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked != ""
 			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
 				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, d.now.Add(scaling.PreemptGrace)
-				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{PodRef: plan.RefOfPod(p), Bound: true, RayNode: p.RayNode.ID, Drain: plan.DrainPreempt})
+				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{
+					PodRef:  plan.RefOfPod(p),
+					Bound:   true,
+					RayNode: p.RayNode.ID,
+					Drain:   plan.DrainPreempt,
+				})
 			}
 		}
 	}
 	for _, e := range evictions {
 		if object := d.gangs[e.Gang.GangID()].Ray.Suspendable; e.Whole && object.UID != "" {
-			steps = append(steps, plan.Suspend{Gang: e.Gang, Object: object, Mode: snapshot.SuspendedByPreemption, Beneficiary: e.Beneficiary, Reason: e.Reason})
+			steps = append(steps, plan.Suspend{
+				Gang:        e.Gang,
+				Object:      object,
+				Mode:        snapshot.SuspendedByPreemption,
+				Beneficiary: e.Beneficiary,
+				Reason:      e.Reason,
+			})
 		}
 		if len(e.Pods) > 0 {
 			steps = append(steps, e)
@@ -179,9 +208,10 @@ func (d *decision) evictsFirst(g *gang.Info) bool {
 	if !d.hasPassed(g.WaitingSince().Add(delay)) {
 		return false
 	}
-	return g.PurchaseAttempts > 0 || g.HasReservation && slices.ContainsFunc(d.nodes.Upcoming, func(n *cluster.Node) bool {
-		return d.isLate(n, delay)
-	})
+	return g.PurchaseAttempts > 0 ||
+		g.HasReservation && slices.ContainsFunc(d.nodes.Upcoming, func(n *cluster.Node) bool {
+			return d.isLate(n, delay)
+		})
 }
 
 // isLate reports whether a node has been booting for longer than a delay.

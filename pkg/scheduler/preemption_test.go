@@ -35,7 +35,10 @@ func TestPreemption(t *testing.T) {
 				c.addGang("train", "team-a", train, 2, 2, 0, 1)
 				c.addGang("serve", "team-a", inference, 1, 1)
 			},
-			[]string{"evict all pods of gang/default/train (queue team-a) for gang/default/serve (queue team-a): train-0, train-1"},
+			[]string{
+				"evict all pods of gang/default/train (queue team-a) for gang/default/serve (queue team-a): " +
+					"train-0, train-1",
+			},
 		},
 		"pod above the minimum evicted before a whole gang": {
 			func(c *testCluster) {
@@ -133,7 +136,10 @@ func TestPreemption(t *testing.T) {
 				pair := c.addGang("pair", "q", train, 1, 1)
 				pair.Members[0].Request.MilliGPU = 2000
 			},
-			[]string{"evict all pods of gang/default/y (queue q) for gang/default/pair (queue q); its pods fit elsewhere: y-0"},
+			[]string{
+				"evict all pods of gang/default/y (queue q) for gang/default/pair (queue q); " +
+					"its pods fit elsewhere: y-0",
+			},
 		},
 		"pod within its quota not relocated for a queue beyond its own": {
 			func(c *testCluster) {
@@ -178,8 +184,10 @@ func TestPreemption(t *testing.T) {
 				c.addGang("serve", "q", inference, 1, 1, 4)
 			},
 			[]string{
-				"evict 2 pods of gang/default/wide (queue q) because queue q uses 5 GPUs and is limited to 2 GPUs: wide-2, wide-1",
-				"evict all pods of gang/default/one (queue q) because queue q uses 3 GPUs and is limited to 2 GPUs: one-0",
+				"evict 2 pods of gang/default/wide (queue q) because queue q uses 5 GPUs and is limited to 2 GPUs: " +
+					"wide-2, wide-1",
+				"evict all pods of gang/default/one (queue q) because queue q uses 3 GPUs and is limited to 2 " +
+					"GPUs: one-0",
 			},
 		},
 		"idle Ray workers evicted before busy ones": {
@@ -195,7 +203,10 @@ func TestPreemption(t *testing.T) {
 					}
 				}
 			},
-			[]string{"evict 2 pods of gang/default/wide (queue q) because queue q uses 4 GPUs and is limited to 2 GPUs: wide-1, wide-0"},
+			[]string{
+				"evict 2 pods of gang/default/wide (queue q) because queue q uses 4 GPUs and is limited to 2 GPUs: " +
+					"wide-1, wide-0",
+			},
 		},
 		"disruption budget for part of a gang": {
 			func(c *testCluster) {
@@ -209,7 +220,9 @@ func TestPreemption(t *testing.T) {
 				}
 				c.addGang("serve", "q", inference, 2, 2)
 			},
-			[]string{"evict all pods of gang/default/older (queue q) for gang/default/serve (queue q): older-0, older-1"},
+			[]string{
+				"evict all pods of gang/default/older (queue q) for gang/default/serve (queue q): older-0, older-1",
+			},
 		},
 		"preemptionPolicy Never": {
 			func(c *testCluster) {
@@ -291,7 +304,9 @@ func TestNoPurchaseOnQuotaOfVictims(t *testing.T) {
 	c.addGang("serve", "q", 125, 1, 1)
 	other := c.addGang("other", "q", 50, 1, 1)
 	other.Members[0].Class = "other" // does not fit the existing nodes
-	want := []string{"evict all pods of gang/default/train (queue q) for gang/default/serve (queue q): train-0, train-1, train-2"}
+	want := []string{
+		"evict all pods of gang/default/train (queue q) for gang/default/serve (queue q): train-0, train-1, train-2",
+	}
 	if diff := cmp.Diff(want, c.stepsWith(refuseClass{"other", "n"})); diff != "" {
 		t.Errorf("unexpected steps (-want +got):\n%s", diff)
 	}
@@ -319,7 +334,9 @@ func TestNoPurchaseWhileVictimsTerminate(t *testing.T) {
 	c.addGang("early", "a", 50, 1, 1).NeverPreempts = true
 	c.addGang("serve", "b", 50, 1, 1)
 	c.addGang("late", "c", 50, 1, 1).NeverPreempts = true
-	want := []string{"evict all pods of gang/default/victim (queue v) for gang/default/serve (queue b): victim-0, victim-1"}
+	want := []string{
+		"evict all pods of gang/default/victim (queue v) for gang/default/serve (queue b): victim-0, victim-1",
+	}
 	if diff := cmp.Diff(want, c.steps()); diff != "" {
 		t.Errorf("unexpected steps (-want +got):\n%s", diff)
 	}

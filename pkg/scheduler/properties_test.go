@@ -108,18 +108,21 @@ func TestDecisionBindsGangsThatFit(t *testing.T) {
 		s := drawSnapshot(t)
 		p := scheduler.New(taintFitter{}).Decide(s)
 		for _, v := range p.Statuses {
-			if v.Reason == plan.WaitingForNodes || v.Reason == plan.WaitingForPreemption || strings.Contains(v.Message, "created") ||
+			if v.Reason == plan.WaitingForNodes || v.Reason == plan.WaitingForPreemption ||
+				strings.Contains(v.Message, "created") ||
 				strings.Contains(v.Message, "with pods that are terminating") {
 				return // capacity may be reserved for them
 			}
 		}
-		if slices.ContainsFunc(stepsOf[plan.ResizeWorkerGroup](p), func(r plan.ResizeWorkerGroup) bool { return r.To > r.From }) {
+		if slices.ContainsFunc(stepsOf[plan.ResizeWorkerGroup](p),
+			func(r plan.ResizeWorkerGroup) bool { return r.To > r.From }) {
 			return // capacity is reserved for the new pods
 		}
 		after := apply(s, p)
 		for _, v := range p.Statuses {
 			switch v.Reason {
-			case plan.NoNodeFits, plan.NoMatchingNodeGroup, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable, plan.BackingOff:
+			case plan.NoNodeFits, plan.NoMatchingNodeGroup, plan.ScalingLimitReached,
+				plan.BudgetExceeded, plan.CapacityUnavailable, plan.BackingOff:
 				if places := placesFor(s, after, p, v.Gang); places != nil {
 					t.Fatalf("%s is pending (%s), but fits: %v\n%s", v.Gang, v.Reason, places, planText(p))
 				}
@@ -155,7 +158,8 @@ func TestDecisionSchedulesPreemptors(t *testing.T) {
 			if !equalPods(s.Gang(gang.GangID())) {
 				continue
 			}
-			t.Fatalf("pods were evicted for %s, but it is not scheduled:\n%s\nnext plan:\n%s", gang, planText(p), planText(next))
+			t.Fatalf("pods were evicted for %s, but it is not scheduled:\n%s\nnext plan:\n%s",
+				gang, planText(p), planText(next))
 		}
 	})
 }
@@ -180,7 +184,8 @@ func TestIncrementalDecisionMatchesFull(t *testing.T) {
 		for round := range rounds {
 			p := sched.Decide(s)
 			want := scheduler.New(fit).Decide(clone(s))
-			if !reflect.DeepEqual(want, p) && planJSON(want) != planJSON(p) { // JSON is much slower, and does not tell apart nil and empty
+			// JSON is much slower, and does not tell apart nil and empty
+			if !reflect.DeepEqual(want, p) && planJSON(want) != planJSON(p) {
 				diff := cmp.Diff(planJSON(want), planJSON(p))
 				t.Fatalf("decision %d: plans of a new scheduler (-) and of the same one (+):\n%s", round, diff)
 			}
@@ -212,7 +217,9 @@ func comparePlans(t *testing.T, s *snapshot.Snapshot, fit cluster.Fitter) {
 // originalClasses is a Fitter that ignores what follows a slash in the class of a node.
 type originalClasses struct{ cluster.Fitter }
 
-func (f originalClasses) Fits(p *snapshot.Pod, n *snapshot.Node, c []snapshot.PlannedChange, soon bool) (string, error) {
+func (f originalClasses) Fits(
+	p *snapshot.Pod, n *snapshot.Node, c []snapshot.PlannedChange, soon bool,
+) (string, error) {
 	return f.Fitter.Fits(p, withOriginalClass(*n), c, soon)
 }
 
@@ -236,9 +243,11 @@ func toJSON(v any) string {
 	return string(out)
 }
 
-// resumedEarly returns whether a gang was resumed before its old pods terminated. It needs more capacity when they have.
+// resumedEarly returns whether a gang was resumed before its old pods terminated. It needs more capacity when they
+// have.
 func resumedEarly(g *snapshot.Gang) bool {
-	return !g.Ray.ResumedAt.IsZero() && slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Terminating })
+	return !g.Ray.ResumedAt.IsZero() &&
+		slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Terminating })
 }
 
 // equalPods returns whether all pods of a gang have the same request.
@@ -315,10 +324,12 @@ func placesFor(before, s *snapshot.Snapshot, p *plan.Plan, gang snapshot.ObjectR
 			}
 			k := slices.IndexFunc(s.Nodes, func(n *snapshot.Node) bool {
 				parts, _ := partsOf(n)
-				if len(parts) > 0 && n.Allocatable.MilliGPU > 1000 || m.Sharing.Count > 1 || m.Sharing.Count == 1 && len(pending) > 1 {
+				if len(parts) > 0 && n.Allocatable.MilliGPU > 1000 ||
+					m.Sharing.Count > 1 || m.Sharing.Count == 1 && len(pending) > 1 {
 					return false // the free GPUs may be parts of several
 				}
-				return n.Usable && !reserved[n.InstanceID] && !reserved[n.Name] && m.Request.FitsIn(free[n.Name]) && freePods[n.Name] > 0 && (taintFitter{}).FitsClass(m, n) == ""
+				return n.Usable && !reserved[n.InstanceID] && !reserved[n.Name] &&
+					m.Request.FitsIn(free[n.Name]) && freePods[n.Name] > 0 && (taintFitter{}).FitsClass(m, n) == ""
 			})
 			if k < 0 {
 				return nil

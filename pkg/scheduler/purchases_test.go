@@ -25,8 +25,8 @@ func (failingFit) Fits(_ *snapshot.Pod, n *snapshot.Node, _ []snapshot.PlannedCh
 	return "", errors.New("volume not found")
 }
 
-// TestNoPurchaseAfterFitError: an error of the fit check does not mean that a pod does not fit, so that nothing is purchased
-// for it or evicted.
+// TestNoPurchaseAfterFitError: an error of the fit check does not mean that a pod does not fit, so that nothing is
+// purchased for it or evicted.
 func TestNoPurchaseAfterFitError(t *testing.T) {
 	c := newTestCluster(t)
 	c.addQueue("team-a", "", unlimited, unlimited)
@@ -190,7 +190,8 @@ func TestPurchaseInSeveralZones(t *testing.T) {
 	}
 	g.SingleZone = true
 	v := c.status("train")
-	if v.Reason != plan.NoMatchingNodeGroup || !strings.Contains(v.Message, "its GPU pods must share a zone; node group one-a would fit, but is in zone a") {
+	if v.Reason != plan.NoMatchingNodeGroup ||
+		!strings.Contains(v.Message, "its GPU pods must share a zone; node group one-a would fit, but is in zone a") {
 		t.Errorf("got %s: %s. %s", v.Reason, v.Message, v.Advice)
 	}
 }
@@ -204,9 +205,13 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 	c.addGang("train", "team-a", 50, 2, 2)
 	most := 4
 	c.Limits.MaxNewNodesPerHour = &most
-	c.RecentPurchases = []snapshot.RecentPurchase{{At: noon.Add(-50 * time.Minute), Nodes: 1}, {At: noon.Add(-time.Minute), Nodes: 2, Gang: "job/ml/other"}}
+	c.RecentPurchases = []snapshot.RecentPurchase{
+		{At: noon.Add(-50 * time.Minute), Nodes: 1},
+		{At: noon.Add(-time.Minute), Nodes: 2, Gang: "job/ml/other"},
+	}
 	v := c.status("train")
-	want := "0 of 2 pods fit; 3 of at most 4 nodes were purchased for the cluster within an hour (job/ml/other: 2, kept free: 1); 2 more nodes with 1 GPU each are needed"
+	want := "0 of 2 pods fit; 3 of at most 4 nodes were purchased for the cluster within an hour (job/ml/other: " +
+		"2, kept free: 1); 2 more nodes with 1 GPU each are needed"
 	if v.Reason != plan.ScalingLimitReached || v.Message != want || !v.ETA.Equal(noon.Add(10*time.Minute)) {
 		t.Errorf("got %s: %s (%s)", v.Reason, v.Message, v.ETA)
 	}
@@ -289,7 +294,8 @@ func TestPurchasedNodesAreShared(t *testing.T) {
 	}
 }
 
-// TestPodsOfExternalNodeGroups: a purchase lists the pods for each node if another autoscaler adds the nodes, and only then.
+// TestPodsOfExternalNodeGroups: a purchase lists the pods for each node if another autoscaler adds the nodes, and only
+// then.
 func TestPodsOfExternalNodeGroups(t *testing.T) {
 	head := snapshot.Resources{MilliCPU: 2000, Memory: 1 << 30}
 	cases := map[string]struct {
@@ -397,17 +403,24 @@ func TestHeldNodes(t *testing.T) {
 	}
 }
 
-// TestPodsFitSeveralExternalGroups: autoscalers that add nodes for unschedulable pods choose the node group themselves. If the
-// pods fit several groups, each of their autoscalers could add all nodes.
+// TestPodsFitSeveralExternalGroups: autoscalers that add nodes for unschedulable pods choose the node group themselves.
+// If the pods fit several groups, each of their autoscalers could add all nodes.
 func TestPodsFitSeveralExternalGroups(t *testing.T) {
 	for name, test := range map[string]struct {
 		other func(*snapshot.NodeGroup)
 		want  plan.Reason
 	}{
-		"group of another autoscaler":  {func(g *snapshot.NodeGroup) { g.ProviderTraits = autoscaler }, plan.NoMatchingNodeGroup},
-		"group of capmgr":              {func(*snapshot.NodeGroup) {}, plan.WaitingForNodes},
-		"group on which they fit not":  {func(g *snapshot.NodeGroup) { g.ProviderTraits, g.Template.Allocatable.MilliGPU = autoscaler, 0 }, plan.WaitingForNodes},
-		"group of an unknown capacity": {func(g *snapshot.NodeGroup) { g.ProviderTraits, g.Template = autoscaler, nil }, plan.WaitingForNodes},
+		"group of another autoscaler": {func(g *snapshot.NodeGroup) {
+			g.ProviderTraits = autoscaler
+		}, plan.NoMatchingNodeGroup},
+		"group of capmgr": {func(*snapshot.NodeGroup) {}, plan.WaitingForNodes},
+		"group on which they fit not": {
+			func(g *snapshot.NodeGroup) { g.ProviderTraits, g.Template.Allocatable.MilliGPU = autoscaler, 0 },
+			plan.WaitingForNodes,
+		},
+		"group of an unknown capacity": {func(g *snapshot.NodeGroup) {
+			g.ProviderTraits, g.Template = autoscaler, nil
+		}, plan.WaitingForNodes},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t)
@@ -434,7 +447,8 @@ func TestNotAcceptedRequest(t *testing.T) {
 	c.launchNodesFor(c.addGang("train", "team-a", 50, 2, 2), g, 2)
 	c.CapacityRequests[0].NotAccepted = true
 	got := c.status("train")
-	if got.Reason != plan.WaitingForNodes || got.Message != "0 of 2 nodes are usable; no autoscaler has accepted the request for them" || got.Advice == "" {
+	if got.Reason != plan.WaitingForNodes ||
+		got.Message != "0 of 2 nodes are usable; no autoscaler has accepted the request for them" || got.Advice == "" {
 		t.Errorf("got %s", got.Sentence())
 	}
 }
@@ -482,8 +496,13 @@ func TestWarmCapacity(t *testing.T) {
 				c.addQueue("team-a", "", unlimited, unlimited)
 				c.addNodeGroup("g5-xlarge-a", "a", 1, xlarge)
 				c.setPurchaseLimits("team-a", warm(2), "g5-xlarge-a")
-				c.CapacityRequests = []*snapshot.CapacityRequest{{Gang: "capmgr-system/Queue/team-a/u", Namespace: "capmgr-system", Request: "warm-team-a-1", Created: noon.Add(-time.Minute),
-					Queue: "team-a", Warm: true, Nodes: []snapshot.RequestedNodes{{Group: "g5-xlarge-a", Count: 2}}}}
+				c.CapacityRequests = []*snapshot.CapacityRequest{
+					{
+						Gang: "capmgr-system/Queue/team-a/u", Namespace: "capmgr-system",
+						Request: "warm-team-a-1", Created: noon.Add(-time.Minute),
+						Queue: "team-a", Warm: true, Nodes: []snapshot.RequestedNodes{{Group: "g5-xlarge-a", Count: 2}},
+					},
+				}
 			},
 			nil,
 		},
@@ -493,12 +512,20 @@ func TestWarmCapacity(t *testing.T) {
 				g := c.addNodeGroup("g5-xlarge-a", "a", 1, xlarge)
 				c.addIdleNodes(g, 2, time.Second)
 				c.setPurchaseLimits("team-a", warm(2), "g5-xlarge-a")
-				c.CapacityRequests = []*snapshot.CapacityRequest{{Gang: "capmgr-system/Queue/team-a/u", Namespace: "capmgr-system", Request: "warm-team-a-1", Created: noon.Add(-time.Minute),
-					Queue: "team-a", Warm: true, Nodes: []snapshot.RequestedNodes{{Group: "g5-xlarge-a", Count: 2, Instances: []string{"i-node-00", "i-node-01"}}}}}
+				c.CapacityRequests = []*snapshot.CapacityRequest{
+					{
+						Gang: "capmgr-system/Queue/team-a/u", Namespace: "capmgr-system",
+						Request: "warm-team-a-1", Created: noon.Add(-time.Minute),
+						Queue: "team-a", Warm: true, Nodes: []snapshot.RequestedNodes{
+							{Group: "g5-xlarge-a", Count: 2, Instances: []string{"i-node-00", "i-node-01"}},
+						},
+					},
+				}
 			},
 			[]string{
 				"set capacity request capmgr-system/warm-team-a-1 to Ready, NodesUsable: 2 of 2 nodes are usable",
-				"set capacity request capmgr-system/warm-team-a-1 to Released, NodesUsable: 2 of 2 nodes are usable, and kept warm",
+				"set capacity request capmgr-system/warm-team-a-1 to Released, NodesUsable: " +
+					"2 of 2 nodes are usable, and kept warm",
 			},
 		},
 		"idle nodes above the minimum": {
@@ -544,7 +571,10 @@ func TestWarmCapacity(t *testing.T) {
 				c.setPurchaseLimits("org", warm(3), "g5-xlarge-a")
 				c.setPurchaseLimits("team-a", warm(2), "g5-xlarge-a")
 			},
-			[]string{"launch 2 nodes of g5-xlarge-a for capmgr-system/warm-team-a", "launch 1 node of g5-xlarge-a for capmgr-system/warm-org"},
+			[]string{
+				"launch 2 nodes of g5-xlarge-a for capmgr-system/warm-team-a",
+				"launch 1 node of g5-xlarge-a for capmgr-system/warm-org",
+			},
 		},
 		"external node group": {
 			func(c *testCluster) {
@@ -624,8 +654,8 @@ func TestIdleNodesForPendingGangs(t *testing.T) {
 	}
 }
 
-// TestGangsUseOwnPurchases: the nodes of two gangs become usable at the same time. The first gang needs a GPU besides its own, and
-// prefers nodes in one zone, but does not take those of the other gang.
+// TestGangsUseOwnPurchases: the nodes of two gangs become usable at the same time. The first gang needs a GPU besides
+// its own, and prefers nodes in one zone, but does not take those of the other gang.
 func TestGangsUseOwnPurchases(t *testing.T) {
 	c := newTestCluster(t)
 	c.addQueue("team-a", "", 8, 8)
@@ -647,5 +677,7 @@ func TestGangsUseOwnPurchases(t *testing.T) {
 
 // refuseFor puts a node group into a back-off that lasts for some time from noon on.
 func refuseFor(g *snapshot.NodeGroup, d time.Duration) {
-	g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.InsufficientCapacity, Last: noon.Add(d - 3*time.Minute)}}
+	g.LaunchFailures = []snapshot.LaunchFailure{
+		{Cause: snapshot.InsufficientCapacity, Last: noon.Add(d - 3*time.Minute)},
+	}
 }

@@ -59,7 +59,8 @@ func TestAllowedNamespaces(t *testing.T) {
 		"removed from the list while running": {func(c *testCluster) {
 			c.Queue("q").Namespaces = []string{"ml"}
 			c.addGang("g", "q", 50, 1, 2, 0)
-		}, plan.Running, "1 of 2 pods run; the minimum is 1. The next one waits: NotPermitted: namespace default may not use queue q"},
+		}, plan.Running, "1 of 2 pods run; the minimum is 1. " +
+			"The next one waits: NotPermitted: namespace default may not use queue q"},
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {

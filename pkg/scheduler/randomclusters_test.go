@@ -17,7 +17,9 @@ import (
 // drawSnapshot draws a small cluster with queues, nodes inside and outside of node groups, reserved nodes, and gangs in
 // all states.
 func drawSnapshot(t *rapid.T) *snapshot.Snapshot {
-	g := &generator{T: t, s: &snapshot.Snapshot{Rev: 1, Now: noon, PurchaseLimits: map[string]snapshot.PurchaseLimits{}}}
+	g := &generator{
+		T: t, s: &snapshot.Snapshot{Rev: 1, Now: noon, PurchaseLimits: map[string]snapshot.PurchaseLimits{}},
+	}
 	g.queues()
 	g.nodes()
 	g.gangs()
@@ -48,10 +50,18 @@ func pick[T any](g *generator, label string, from ...T) T {
 func (g *generator) queues() {
 	parents := map[string]bool{}
 	for k := range g.int("queues", 1, 5) {
-		q := &snapshot.Queue{Name: fmt.Sprintf("q%d", k), Created: noon.Add(-time.Hour), Priority: pick(g, "queue priority", 100, 100, 200),
-			Quota:  snapshot.ResourceLimit{MilliGPU: pick(g, "quota", unlimited, 0, 1000, 2000, 4000), MilliCPU: unlimited, Memory: unlimited},
-			Limit:  snapshot.ResourceLimit{MilliGPU: pick(g, "gpu limit", unlimited, unlimited, 0, 1000, 2000, 4000), MilliCPU: pick(g, "cpu limit", unlimited, unlimited, 4000, 16000), Memory: unlimited},
-			Weight: snapshot.Resources{MilliGPU: 1000, MilliCPU: 1000, Memory: 1000}}
+		q := &snapshot.Queue{
+			Name: fmt.Sprintf("q%d", k), Created: noon.Add(-time.Hour),
+			Priority: pick(g, "queue priority", 100, 100, 200),
+			Quota: snapshot.ResourceLimit{
+				MilliGPU: pick(g, "quota", unlimited, 0, 1000, 2000, 4000), MilliCPU: unlimited, Memory: unlimited,
+			},
+			Limit: snapshot.ResourceLimit{
+				MilliGPU: pick(g, "gpu limit", unlimited, unlimited, 0, 1000, 2000, 4000),
+				MilliCPU: pick(g, "cpu limit", unlimited, unlimited, 4000, 16000), Memory: unlimited,
+			},
+			Weight: snapshot.Resources{MilliGPU: 1000, MilliCPU: 1000, Memory: 1000},
+		}
 		if k > 0 && g.chance("has parent", 60) {
 			q.Parent = fmt.Sprintf("q%d", g.int("parent", 0, k-1))
 			parents[q.Parent] = true
@@ -79,7 +89,10 @@ func (g *generator) queues() {
 		}
 	}
 	if g.chance("cluster limits", 30) {
-		g.s.Limits = snapshot.ClusterLimits{MaxNodes: new(g.int("max nodes", 1, 6)), MaxHourlyCost: new(snapshot.Dollars(g.int("max cost", 1, 20)) * 1_000_000)}
+		g.s.Limits = snapshot.ClusterLimits{
+			MaxNodes:      new(g.int("max nodes", 1, 6)),
+			MaxHourlyCost: new(snapshot.Dollars(g.int("max cost", 1, 20)) * 1_000_000),
+		}
 	}
 	if g.chance("consolidates", 30) {
 		g.s.Limits.MinConsolidationPrice = 400_000
@@ -97,24 +110,36 @@ func (g *generator) class() string { return pick(g, "class", "plain", "plain", "
 
 func (g *generator) nodes() {
 	for k := range g.int("nodes", 0, 3) {
-		g.s.Nodes = append(g.s.Nodes, &snapshot.Node{Name: fmt.Sprintf("n%d", k), Class: g.class(), Usable: g.chance("usable", 90),
-			Allocatable: g.shape(), MaxPods: pick(g, "max pods", 3, 110)})
+		g.s.Nodes = append(g.s.Nodes, &snapshot.Node{
+			Name: fmt.Sprintf("n%d", k), Class: g.class(), Usable: g.chance("usable", 90),
+			Allocatable: g.shape(), MaxPods: pick(g, "max pods", 3, 110),
+		})
 	}
 	for k := range g.int("groups", 0, 3) {
-		grp := &snapshot.NodeGroup{Name: fmt.Sprintf("g%d", k), Max: g.int("max", 0, 5), Price: snapshot.Dollars(g.int("price", 1, 4)) * 500_000,
-			ScaleDownAfterIdle: 5 * time.Minute, ExpectedBootTime: 4 * time.Minute, ProvisionTimeout: 15 * time.Minute}
+		grp := &snapshot.NodeGroup{
+			Name: fmt.Sprintf("g%d", k), Max: g.int("max", 0, 5),
+			Price:              snapshot.Dollars(g.int("price", 1, 4)) * 500_000,
+			ScaleDownAfterIdle: 5 * time.Minute, ExpectedBootTime: 4 * time.Minute, ProvisionTimeout: 15 * time.Minute,
+		}
 		grp.Min = g.int("min", 0, min(1, grp.Max))
 		shape, class := g.shape(), g.class()
-		grp.Template = &snapshot.Node{Name: grp.Name + "-template", Group: grp.Name, Class: class, Allocatable: shape, MaxPods: 10}
+		grp.Template = &snapshot.Node{
+			Name: grp.Name + "-template", Group: grp.Name, Class: class, Allocatable: shape, MaxPods: 10,
+		}
 		if g.chance("backing off", 15) {
 			refuseFor(grp, time.Minute)
 		}
 		for n := range g.int("instances", 0, min(3, grp.Max)) {
-			i := snapshot.Instance{ID: fmt.Sprintf("i-%s-%d", grp.Name, n), State: snapshot.InstanceRunning, Launched: noon.Add(-time.Duration(g.int("age", 0, 20)) * time.Minute)}
+			i := snapshot.Instance{
+				ID: fmt.Sprintf("i-%s-%d", grp.Name, n), State: snapshot.InstanceRunning,
+				Launched: noon.Add(-time.Duration(g.int("age", 0, 20)) * time.Minute),
+			}
 			if g.chance("has node", 85) {
 				i.Node = fmt.Sprintf("%s-%d", grp.Name, n)
-				node := &snapshot.Node{Name: i.Node, Group: grp.Name, InstanceID: i.ID, Class: class, Allocatable: shape, MaxPods: 10,
-					Usable: g.chance("usable", 80), Cordoned: false}
+				node := &snapshot.Node{
+					Name: i.Node, Group: grp.Name, InstanceID: i.ID, Class: class, Allocatable: shape, MaxPods: 10,
+					Usable: g.chance("usable", 80), Cordoned: false,
+				}
 				if g.chance("less memory than the template", 15) {
 					node.Allocatable.Memory /= 4
 				}
@@ -135,8 +160,12 @@ func (g *generator) nodes() {
 func (g *generator) gangs() {
 	for k := range g.int("gangs", 0, 6) {
 		name := fmt.Sprintf("w%d", k)
-		gang := &snapshot.Gang{ID: snapshot.GangID("ml/RayCluster/" + name + "/" + name), Kind: "RayCluster", Namespace: "ml", Name: name, UID: name,
-			Created: noon.Add(-time.Duration(g.int("age", 1, 60)) * time.Minute), Queue: pick(g, "queue", g.leaves...), Priority: pick[int32](g, "priority", 50, 50, 75, 125)}
+		gang := &snapshot.Gang{
+			ID:   snapshot.GangID("ml/RayCluster/" + name + "/" + name),
+			Kind: "RayCluster", Namespace: "ml", Name: name, UID: name,
+			Created: noon.Add(-time.Duration(g.int("age", 1, 60)) * time.Minute),
+			Queue:   pick(g, "queue", g.leaves...), Priority: pick[int32](g, "priority", 50, 50, 75, 125),
+		}
 		gang.NonPreemptible = gang.Priority >= 100
 		if g.chance("wrong queue", 5) {
 			gang.Queue = pick(g, "name of the wrong queue", "", "nowhere", "q0")
@@ -150,12 +179,17 @@ func (g *generator) gangs() {
 		gang.Suspended = g.chance("suspended", 5)
 		class := pick(g, "pod class", "intolerant", "tolerant")
 		head := snapshot.Resources{MilliCPU: 1000, Memory: 2 << 30}
-		worker := pick(g, "worker", snapshot.Resources{MilliCPU: 1000, Memory: 8 << 30, MilliGPU: 1000}, snapshot.Resources{MilliCPU: 2000, Memory: 4 << 30, MilliGPU: 2000},
-			snapshot.Resources{MilliCPU: 2000, Memory: 4 << 30}, snapshot.Resources{MilliCPU: 1000, Memory: 4 << 30, MilliGPU: 500},
+		worker := pick(g, "worker", snapshot.Resources{MilliCPU: 1000, Memory: 8 << 30, MilliGPU: 1000},
+			snapshot.Resources{MilliCPU: 2000, Memory: 4 << 30, MilliGPU: 2000},
+			snapshot.Resources{MilliCPU: 2000, Memory: 4 << 30},
+			snapshot.Resources{MilliCPU: 1000, Memory: 4 << 30, MilliGPU: 500},
 			snapshot.Resources{MilliCPU: 1000, Memory: 4 << 30, MilliGPU: 600})
 		want := g.int("workers", 0, 4)
 		minimum := g.int("minimum", 0, want)
-		gang.Groups = []snapshot.Group{{Name: "head", Min: 1, Desired: 1, Request: head}, {Name: "w", Min: minimum, Desired: want, Request: worker}}
+		gang.Groups = []snapshot.Group{
+			{Name: "head", Min: 1, Desired: 1, Request: head},
+			{Name: "w", Min: minimum, Desired: want, Request: worker},
+		}
 		gang.PodSetHash = fmt.Sprintf("%v/%d/%s", worker, minimum, class)
 		gang.Members = append(gang.Members, &snapshot.Pod{Group: "head", Request: head})
 		for range want {
@@ -169,7 +203,11 @@ func (g *generator) gangs() {
 			gang.Members = gang.Members[:len(gang.Members)-1]
 		}
 		for n, p := range gang.Members {
-			p.UID, p.Namespace, p.Name, p.Gang, p.Class = fmt.Sprintf("%s-%d", name, n), "ml", fmt.Sprintf("%s-%d", name, n), gang.ID, class
+			p.UID = fmt.Sprintf("%s-%d", name, n)
+			p.Namespace = "ml"
+			p.Name = fmt.Sprintf("%s-%d", name, n)
+			p.Gang = gang.ID
+			p.Class = class
 			p.Sharing.Count = sharedBy(p.Request)
 		}
 		if g.chance("running", 40) {
@@ -184,7 +222,8 @@ func (g *generator) gangs() {
 
 // workers makes a gang a RayCluster with a resizable worker group. Some are suspended and have no pods.
 func (g *generator) workers(gang *snapshot.Gang, class string) {
-	gang.Ray.ReplicasOwner = pick(g, "replicas owner", snapshot.ReplicasOwnerCapmgr, snapshot.ReplicasOwnerCapmgr, snapshot.ReplicasOwnerRay)
+	gang.Ray.ReplicasOwner = pick(g, "replicas owner", snapshot.ReplicasOwnerCapmgr,
+		snapshot.ReplicasOwnerCapmgr, snapshot.ReplicasOwnerRay)
 	gang.Ray.Cluster = snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: gang.Name, UID: gang.UID}
 	if g.chance("may be suspended", 50) {
 		gang.Ray.Suspendable = gang.Ray.Cluster
@@ -193,10 +232,16 @@ func (g *generator) workers(gang *snapshot.Gang, class string) {
 	gang.Ray.NeedsAllPodsToStart = g.chance("starting", 20)
 	for k := range gang.Groups {
 		grp := &gang.Groups[k]
-		grp.Template = &snapshot.Pod{Namespace: "ml", Gang: gang.ID, Group: grp.Name, Request: grp.Request, Class: class, Sharing: snapshot.GPUSharing{Count: sharedBy(grp.Request)}}
+		grp.Template = &snapshot.Pod{
+			Namespace: "ml", Gang: gang.ID, Group: grp.Name, Request: grp.Request,
+			Class: class, Sharing: snapshot.GPUSharing{Count: sharedBy(grp.Request)},
+		}
 		if grp.Name == "w" {
 			most := grp.Desired + g.int("more replicas", 0, 3)
-			grp.Workers = &snapshot.WorkerGroup{Hosts: 1, Replicas: grp.Desired, MinReplicas: grp.Min, MaxReplicas: most, UserMaxReplicas: most, DesiredReplicas: g.int("desired replicas", grp.Min, most)}
+			grp.Workers = &snapshot.WorkerGroup{
+				Hosts: 1, Replicas: grp.Desired, MinReplicas: grp.Min, MaxReplicas: most,
+				UserMaxReplicas: most, DesiredReplicas: g.int("desired replicas", grp.Min, most),
+			}
 			if n := grp.Desired + g.int("Ray demand", 0, 3); gang.Ray.Opportunistic && g.chance("has Ray demand", 50) {
 				grp.Workers.RayDemand = &n
 				if n > grp.Desired+1 {
@@ -221,7 +266,8 @@ func (g *generator) start(gang *snapshot.Gang) {
 			continue
 		}
 		for _, n := range g.s.Nodes {
-			if !n.Usable || !p.Request.FitsIn(n.Free()) || n.FreePods() <= 0 || (taintFitter{}).FitsClass(p, n) != "" || !takeGPUs(n, p) {
+			if !n.Usable || !p.Request.FitsIn(n.Free()) || n.FreePods() <= 0 ||
+				(taintFitter{}).FitsClass(p, n) != "" || !takeGPUs(n, p) {
 				continue
 			}
 			p.Node, p.Started = n.Name, noon.Add(-time.Duration(g.int("expected runtime", 0, 30))*time.Minute)
@@ -243,7 +289,10 @@ func (g *generator) openRequests() {
 			continue
 		}
 		grp := pick(g, "node group", g.s.NodeGroups...)
-		b := &snapshot.CapacityRequest{Gang: gang.ID, Namespace: "ml", Request: fmt.Sprintf("r%d", k), Attempt: 1, Created: noon.Add(-time.Duration(g.int("purchase age", 0, 20)) * time.Minute)}
+		b := &snapshot.CapacityRequest{
+			Gang: gang.ID, Namespace: "ml", Request: fmt.Sprintf("r%d", k), Attempt: 1,
+			Created: noon.Add(-time.Duration(g.int("purchase age", 0, 20)) * time.Minute),
+		}
 		gang.PurchaseAttempts = 1
 		if g.chance("deleted gang", 10) {
 			b.Gang += "-gone"
@@ -286,11 +335,19 @@ func randomCluster(r *rand.Rand) *snapshot.Snapshot {
 	var leaves []string
 	for d := range 1 + r.IntN(3) {
 		dept := fmt.Sprintf("d%d", d)
-		s.Queues = append(s.Queues, &snapshot.Queue{Name: dept, Quota: snapshot.ResourceLimit{MilliGPU: int64(r.IntN(16)) * 1000, MilliCPU: unlimited, Memory: unlimited},
-			Limit: noLimit, Weight: snapshot.Resources{MilliGPU: 1000, MilliCPU: 1000, Memory: 1000}, Priority: 100})
+		s.Queues = append(s.Queues, &snapshot.Queue{
+			Name: dept, Quota: snapshot.ResourceLimit{
+				MilliGPU: int64(r.IntN(16)) * 1000, MilliCPU: unlimited, Memory: unlimited,
+			},
+			Limit: noLimit, Weight: snapshot.Resources{MilliGPU: 1000, MilliCPU: 1000, Memory: 1000}, Priority: 100,
+		})
 		for l := range 1 + r.IntN(3) {
-			q := &snapshot.Queue{Name: fmt.Sprintf("%s-%d", dept, l), Parent: dept, Priority: 100 - r.IntN(2), Limit: noLimit,
-				Quota: snapshot.ResourceLimit{MilliGPU: int64(r.IntN(8)) * 1000, MilliCPU: unlimited, Memory: unlimited}, Weight: snapshot.Resources{MilliGPU: 1000, MilliCPU: 1000, Memory: 1000}}
+			q := &snapshot.Queue{
+				Name: fmt.Sprintf("%s-%d", dept, l), Parent: dept, Priority: 100 - r.IntN(2), Limit: noLimit,
+				Quota: snapshot.ResourceLimit{
+					MilliGPU: int64(r.IntN(8)) * 1000, MilliCPU: unlimited, Memory: unlimited,
+				}, Weight: snapshot.Resources{MilliGPU: 1000, MilliCPU: 1000, Memory: 1000},
+			}
 			if r.IntN(4) == 0 {
 				q.Limit.MilliGPU = int64(r.IntN(12)) * 1000
 			}
@@ -299,7 +356,9 @@ func randomCluster(r *rand.Rand) *snapshot.Snapshot {
 				*q.ReclaimMinRuntime = time.Duration(r.IntN(4)) * time.Hour
 			}
 			if r.IntN(2) == 0 {
-				s.PurchaseLimits[q.Name] = snapshot.PurchaseLimits{PreemptionDelay: time.Duration(r.IntN(3)) * 3 * time.Minute}
+				s.PurchaseLimits[q.Name] = snapshot.PurchaseLimits{
+					PreemptionDelay: time.Duration(r.IntN(3)) * 3 * time.Minute,
+				}
 			}
 			s.Queues = append(s.Queues, q)
 			leaves = append(leaves, q.Name)
@@ -308,7 +367,10 @@ func randomCluster(r *rand.Rand) *snapshot.Snapshot {
 	slices.SortFunc(s.Queues, func(a, b *snapshot.Queue) int { return cmp.Compare(a.Name, b.Name) })
 	shape := func(class string) snapshot.Node {
 		gpus := int64(r.IntN(5))
-		return snapshot.Node{Class: class, Usable: true, Allocatable: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 16000, Memory: 64 << 30}, MaxPods: 6}
+		return snapshot.Node{
+			Class: class, Usable: true,
+			Allocatable: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 16000, Memory: 64 << 30}, MaxPods: 6,
+		}
 	}
 	kinds := []snapshot.Node{shape("x"), shape("y"), shape("")}
 	for i := range 1 + r.IntN(10) {
@@ -319,9 +381,14 @@ func randomCluster(r *rand.Rand) *snapshot.Snapshot {
 	if r.IntN(2) == 0 {
 		t := kinds[r.IntN(2)]
 		t.Name = "template"
-		g := &snapshot.NodeGroup{Name: "g", Max: r.IntN(6), Price: 1e6, ExpectedBootTime: 4 * time.Minute, ProvisionTimeout: 15 * time.Minute, Template: &t}
+		g := &snapshot.NodeGroup{
+			Name: "g", Max: r.IntN(6), Price: 1e6, ExpectedBootTime: 4 * time.Minute,
+			ProvisionTimeout: 15 * time.Minute, Template: &t,
+		}
 		for i := range r.IntN(3) {
-			g.Instances = append(g.Instances, snapshot.Instance{ID: fmt.Sprint("i", i), State: snapshot.InstancePending, Launched: noon.Add(-time.Minute)})
+			g.Instances = append(g.Instances, snapshot.Instance{
+				ID: fmt.Sprint("i", i), State: snapshot.InstancePending, Launched: noon.Add(-time.Minute),
+			})
 		}
 		g.Max = max(g.Max, len(g.Instances))
 		s.NodeGroups = append(s.NodeGroups, g)
@@ -331,8 +398,10 @@ func randomCluster(r *rand.Rand) *snapshot.Snapshot {
 	}
 	slices.SortFunc(s.Gangs, func(a, b *snapshot.Gang) int { return cmp.Compare(a.ID, b.ID) })
 	if g := s.Gangs[0]; len(s.NodeGroups) > 0 && len(s.NodeGroups[0].Instances) > 0 {
-		s.CapacityRequests = append(s.CapacityRequests, &snapshot.CapacityRequest{Gang: g.ID, Request: "r", Created: noon.Add(-time.Minute),
-			Nodes: []snapshot.RequestedNodes{{Group: "g", Count: 1, Instances: []string{"i0"}}}})
+		s.CapacityRequests = append(s.CapacityRequests, &snapshot.CapacityRequest{
+			Gang: g.ID, Request: "r", Created: noon.Add(-time.Minute),
+			Nodes: []snapshot.RequestedNodes{{Group: "g", Count: 1, Instances: []string{"i0"}}},
+		})
 	}
 	return s
 }
@@ -340,12 +409,19 @@ func randomCluster(r *rand.Rand) *snapshot.Snapshot {
 // randomGang returns a gang. Some of its pods run on nodes of the snapshot.
 func randomGang(r *rand.Rand, s *snapshot.Snapshot, i int, queue string) *snapshot.Gang {
 	name := fmt.Sprintf("g%02d", i)
-	request := snapshot.Resources{MilliGPU: []int64{0, 500, 600, 1000, 2000}[r.IntN(5)], MilliCPU: int64(1+r.IntN(6)) * 1000, Memory: int64(r.IntN(4)) * 8 << 30}
+	request := snapshot.Resources{
+		MilliGPU: []int64{0, 500, 600, 1000, 2000}[r.IntN(5)],
+		MilliCPU: int64(1+r.IntN(6)) * 1000, Memory: int64(r.IntN(4)) * 8 << 30,
+	}
 	class := []string{"a", "b", ""}[r.IntN(3)]
 	minimum := 1 + r.IntN(4)
-	g := &snapshot.Gang{ID: snapshot.GangID("ns/Job/" + name + "/" + name), Kind: "Job", Namespace: "ns", Name: name, UID: name, Queue: queue,
+	g := &snapshot.Gang{
+		ID: snapshot.GangID("ns/Job/" + name + "/" + name), Kind: "Job",
+		Namespace: "ns", Name: name, UID: name, Queue: queue,
 		Created: noon.Add(-time.Duration(i) * time.Hour), Priority: int32(50 + 50*r.IntN(2)),
-		PodSetHash: fmt.Sprint(class, request, minimum), Groups: []snapshot.Group{{Name: "w", Min: minimum, Desired: minimum, Request: request}}}
+		PodSetHash: fmt.Sprint(class, request, minimum),
+		Groups:     []snapshot.Group{{Name: "w", Min: minimum, Desired: minimum, Request: request}},
+	}
 	g.NonPreemptible = g.Priority >= 100 && r.IntN(2) == 0
 	if r.IntN(3) == 0 {
 		g.ExpectedEnd = noon.Add(time.Duration(r.IntN(90)) * time.Minute)
@@ -359,8 +435,12 @@ func randomGang(r *rand.Rand, s *snapshot.Snapshot, i int, queue string) *snapsh
 		evictionBlocked = "disruption budget b allows no eviction of it"
 	}
 	for k := range minimum + r.IntN(3) {
-		p := &snapshot.Pod{UID: fmt.Sprintf("%s-%d", name, k), Namespace: "ns", Name: fmt.Sprintf("%s-%d", name, k), Gang: g.ID, Group: "w",
-			Request: request, Class: class, NeedsPerNodeCheck: perNode, Created: g.Created, Sharing: snapshot.GPUSharing{Count: sharedBy(request)}}
+		p := &snapshot.Pod{
+			UID: fmt.Sprintf("%s-%d", name, k), Namespace: "ns",
+			Name: fmt.Sprintf("%s-%d", name, k), Gang: g.ID, Group: "w",
+			Request: request, Class: class, NeedsPerNodeCheck: perNode,
+			Created: g.Created, Sharing: snapshot.GPUSharing{Count: sharedBy(request)},
+		}
 		if running && r.IntN(8) > 0 {
 			if n := s.Nodes[r.IntN(len(s.Nodes))]; request.FitsIn(n.Free()) && n.FreePods() > 0 && takeGPUs(n, p) {
 				p.EvictionBlocked = evictionBlocked
@@ -375,11 +455,13 @@ func randomGang(r *rand.Rand, s *snapshot.Snapshot, i int, queue string) *snapsh
 	return g
 }
 
-// classFitter is a Fitter that refuses pods of class "b" on nodes of class "x". Pods that need a check per node have anti-affinity to
-// their class, and for them it counts resources as kube-scheduler's plugins do.
+// classFitter is a Fitter that refuses pods of class "b" on nodes of class "x". Pods that need a check per node have
+// anti-affinity to their class, and for them it counts resources as kube-scheduler's plugins do.
 type classFitter struct{}
 
-func (f classFitter) Fits(p *snapshot.Pod, n *snapshot.Node, changes []snapshot.PlannedChange, soon bool) (string, error) {
+func (f classFitter) Fits(
+	p *snapshot.Pod, n *snapshot.Node, changes []snapshot.PlannedChange, soon bool,
+) (string, error) {
 	if reason := f.FitsClass(p, n); reason != "" {
 		return reason, nil
 	}
@@ -466,7 +548,9 @@ func randomChanges(r *rand.Rand, s *snapshot.Snapshot) *snapshot.Snapshot {
 			}
 		case 5: // a gang is created
 			if len(s.Nodes) > 0 {
-				g := randomGang(r, &snapshot.Snapshot{Nodes: s.Nodes}, 100+int(s.Rev), s.Queues[r.IntN(len(s.Queues))].Name) //nolint:gosec // small
+				//nolint:gosec // small
+				g := randomGang(r, &snapshot.Snapshot{Nodes: s.Nodes}, 100+int(s.Rev),
+					s.Queues[r.IntN(len(s.Queues))].Name)
 				if !slices.ContainsFunc(s.Gangs, func(o *snapshot.Gang) bool { return o.ID == g.ID }) {
 					s.Gangs = append(s.Gangs, g)
 					slices.SortFunc(s.Gangs, func(a, b *snapshot.Gang) int { return cmp.Compare(a.ID, b.ID) })

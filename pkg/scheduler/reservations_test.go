@@ -131,18 +131,22 @@ func TestBackfill(t *testing.T) {
 		reservations []string
 	}{
 		"end unknown, not preemptible": {
-			func(*backfill) {}, nil, []string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
+			func(*backfill) {}, nil,
+			[]string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
 		"ends before the reserved start": {
 			func(c *backfill) { c.late.ExpectedRuntime = 59 * time.Minute },
-			[]string{"bind gang/default/late: late-0 to node-01"}, []string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
+			[]string{"bind gang/default/late: late-0 to node-01"},
+			[]string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
 		"ends after the reserved start": {
-			func(c *backfill) { c.late.ExpectedRuntime = 61 * time.Minute }, nil, []string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
+			func(c *backfill) { c.late.ExpectedRuntime = 61 * time.Minute }, nil,
+			[]string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
 		"preemptible": {
 			func(c *backfill) { c.late.Priority, c.late.NonPreemptible = train, false },
-			[]string{"bind gang/default/late: late-0 to node-01"}, []string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
+			[]string{"bind gang/default/late: late-0 to node-01"},
+			[]string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
 		"protected by preemptMinRuntime": {
 			func(c *backfill) {
@@ -159,7 +163,8 @@ func TestBackfill(t *testing.T) {
 		},
 		"enough nodes for both": {
 			func(c *backfill) { c.addNodes(1, 1) },
-			[]string{"bind gang/default/pair: pair-0 to node-01, pair-1 to node-02"}, []string{"reserve node-00 for gang/default/late, which starts at 13:00:00 UTC"},
+			[]string{"bind gang/default/pair: pair-0 to node-01, pair-1 to node-02"},
+			[]string{"reserve node-00 for gang/default/late, which starts at 13:00:00 UTC"},
 		},
 		"capacity that the reservation does not need": {
 			func(c *backfill) {
@@ -170,7 +175,8 @@ func TestBackfill(t *testing.T) {
 				}
 				c.run.Members[0].Request.MilliCPU = 34000
 			},
-			[]string{"bind gang/default/late: late-0 to node-00"}, []string{"reserve node-00 for gang/default/pair, which starts at 13:00:00 UTC"},
+			[]string{"bind gang/default/late: late-0 to node-00"},
+			[]string{"reserve node-00 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
 		"start of the first gang unknown": {
 			func(c *backfill) {
@@ -238,10 +244,13 @@ func TestReservationStatus(t *testing.T) {
 	c.addGang("run", "q", 100, 1, 1, 0).ExpectedEnd = noon.Add(time.Hour)
 	c.addGang("pair", "q", 100, 2, 2)
 	c.addGang("next", "q", 100, 2, 2)
-	if v := c.status("pair"); v.Reason != plan.NoNodeFits || v.NextAction != "Starts when gang/default/run ends, by its expected runtime, on 2 nodes reserved for it" || !v.ETA.Equal(noon.Add(time.Hour)) {
+	if v := c.status("pair"); v.Reason != plan.NoNodeFits ||
+		v.NextAction != "Starts when gang/default/run ends, by its expected runtime, on 2 nodes reserved for it" ||
+		!v.ETA.Equal(noon.Add(time.Hour)) {
 		t.Errorf("unexpected status of the gang with a reservation: %+v", v)
 	}
-	if v := c.status("next"); !v.ETA.IsZero() || v.NextAction != "Second in queue q. Starts when enough other work ends" {
+	v := c.status("next")
+	if !v.ETA.IsZero() || v.NextAction != "Second in queue q. Starts when enough other work ends" {
 		t.Errorf("unexpected status of the gang without a reservation: %+v", v)
 	}
 }

@@ -17,7 +17,8 @@ func sharedBy(request snapshot.Resources) int {
 	return map[int64]int{500: 1, 600: 2}[request.MilliGPU]
 }
 
-// partsOf returns how many thousandths of each shared GPU the pods of a node use, and how many whole GPUs the others have.
+// partsOf returns how many thousandths of each shared GPU the pods of a node use, and how many whole GPUs the others
+// have.
 func partsOf(n *snapshot.Node) (parts map[string]int64, whole int64) {
 	parts = map[string]int64{}
 	for _, p := range n.Pods {
@@ -41,7 +42,8 @@ func takeGPUs(n *snapshot.Node, p *snapshot.Pod) bool {
 	}
 	for _, o := range n.Pods {
 		for _, group := range o.Sharing.Groups {
-			if len(p.Sharing.Groups) < p.Sharing.Count && !slices.Contains(p.Sharing.Groups, group) && parts[group]+p.Request.MilliGPU/int64(p.Sharing.Count) <= 1000 {
+			if len(p.Sharing.Groups) < p.Sharing.Count && !slices.Contains(p.Sharing.Groups, group) &&
+				parts[group]+p.Request.MilliGPU/int64(p.Sharing.Count) <= 1000 {
 				p.Sharing.Groups = append(p.Sharing.Groups, group)
 			}
 		}
@@ -70,7 +72,8 @@ func (c *planChecker) sharedGPUs() {
 		}
 		for _, p := range n.Pods {
 			if slices.Sort(p.Sharing.Groups); len(slices.Compact(slices.Clone(p.Sharing.Groups))) != p.Sharing.Count {
-				c.errorf("pod %s shares the GPUs %v, and requests a part of %d", p.Name, p.Sharing.Groups, p.Sharing.Count)
+				c.errorf("pod %s shares the GPUs %v, and requests a part of %d",
+					p.Name, p.Sharing.Groups, p.Sharing.Count)
 			}
 		}
 	}
@@ -223,7 +226,9 @@ func TestSharedGPUStatus(t *testing.T) {
 	c.addSharer("full", 1, 500, 0)
 	c.addSharer("failed", 1, 300, 0)
 	c.Gang("default/Gang/failed/failed").StartBackoffUntil = noon.Add(time.Minute)
-	c.Gang("default/Gang/failed/failed").StartFailure = snapshot.StartFailure{Action: snapshot.ShareGPU, Message: "the device plugin does not answer"}
+	c.Gang("default/Gang/failed/failed").StartFailure = snapshot.StartFailure{
+		Action: snapshot.ShareGPU, Message: "the device plugin does not answer",
+	}
 	for name, want := range map[string]string{
 		"runs":   "its pod is scheduled; it uses parts of GPUs, and nothing keeps it from using more of their memory",
 		"full":   "no GPU has 0.5 of it free (1 node)",

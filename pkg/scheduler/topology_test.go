@@ -51,7 +51,9 @@ func constrain(g *snapshot.Gang, required, preferred int) *snapshot.Gang {
 
 // addSubgroup moves pods to a new subgroup below the one that they are in.
 func addSubgroup(name string, required int, pods []*snapshot.Pod) {
-	sub := &snapshot.TopologyConstraint{Subgroup: name, Parent: pods[0].Topology, Levels: testLevels, Required: required}
+	sub := &snapshot.TopologyConstraint{
+		Subgroup: name, Parent: pods[0].Topology, Levels: testLevels, Required: required,
+	}
 	for _, p := range pods {
 		p.Topology = sub
 	}
@@ -132,7 +134,8 @@ func TestTopologyPlacement(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newRackCluster(t, test.racks)
 			c.addNodes(test.unlabeled, 8)
-			g := constrain(c.addGang("new", "q", 50, test.minimum, test.pods, test.on...), test.required, test.preferred)
+			g := constrain(c.addGang("new", "q", 50, test.minimum, test.pods, test.on...),
+				test.required, test.preferred)
 			if got := c.racksOf(g); got != test.want {
 				t.Errorf("got racks %q, want %q", got, test.want)
 			}
@@ -196,10 +199,11 @@ func TestTopologyPurchase(t *testing.T) {
 		launch, status string
 	}{
 		"the rest of a rack whose label is known": {"rack", "", 3, "launch 2 nodes of dear", "no free capacity"},
-		"a placement group":                       {layer, "pg", 3, "launch 3 nodes of dear", "the cloud does not promise"},
-		"no placement group":                      {layer, "", 3, "", "which has no placement group"},
-		"one node needs no promise":               {layer, "", 1, "launch 1 node of cheap", "no free capacity"},
-		"a label that new nodes lack":             {"row", "pg", 3, "", "would not have the label row"},
+		"a placement group": {layer, "pg", 3,
+			"launch 3 nodes of dear", "the cloud does not promise"},
+		"no placement group":          {layer, "", 3, "", "which has no placement group"},
+		"one node needs no promise":   {layer, "", 1, "launch 1 node of cheap", "no free capacity"},
+		"a label that new nodes lack": {"row", "pg", 3, "", "would not have the label row"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRackCluster(t, map[string][]int64{"a1": {1}, "a2": {2}})

@@ -8,7 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// A gang is told that a GPU of its node becomes unhealthy, and recovers, although nothing about the gang itself changes.
+// A gang is told that a GPU of its node becomes unhealthy, and recovers, although nothing about the gang itself
+// changes.
 func TestUnhealthyGPUInStatus(t *testing.T) {
 	c := newTestCluster(t)
 	c.addQueue("q", "", 4, unlimited)

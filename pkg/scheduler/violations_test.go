@@ -58,7 +58,8 @@ func (c *planChecker) nodes() {
 			case pod.Node != "" || pod.Terminating || seen[a.UID]:
 				c.errorf("%s is bound twice", a.Pod)
 			case owner[n.InstanceID] != "" && owner[n.InstanceID] != pod.Gang && c.takesFrom(owner[n.InstanceID]):
-				c.errorf("%s is bound to %s, which was purchased for %s, which no longer fits", a.Pod, a.Node, owner[n.InstanceID])
+				c.errorf("%s is bound to %s, which was purchased for %s, which no longer fits",
+					a.Pod, a.Node, owner[n.InstanceID])
 			case (taintFitter{}).FitsClass(pod, n) != "":
 				c.errorf("%s is bound to %s, whose taint it does not tolerate", a.Pod, a.Node)
 			}
@@ -223,7 +224,8 @@ func (c *planChecker) queueLimits(requests []plan.CreateCapacityRequest) {
 			}
 		}
 		for _, b := range c.after.CapacityRequests {
-			if slices.ContainsFunc(requests, func(n plan.CreateCapacityRequest) bool { return n.Request == b.Request }) {
+			if slices.ContainsFunc(requests,
+				func(n plan.CreateCapacityRequest) bool { return n.Request == b.Request }) {
 				continue
 			}
 			for _, g := range c.s.Gangs {
@@ -235,8 +237,10 @@ func (c *planChecker) queueLimits(requests []plan.CreateCapacityRequest) {
 			}
 		}
 		// Older purchases may exceed a limit that was lowered later.
-		if limits.MaxGPUs != nil && moreGPUs && gpus > *limits.MaxGPUs*1000 || limits.MaxHourlyCost != nil && moreCost && cost > *limits.MaxHourlyCost {
-			c.errorf("queue %s has %s reserved for %s/h, above its limits %s", q.Name, snapshot.FormatGPUs(gpus), cost, toJSON(limits))
+		if limits.MaxGPUs != nil && moreGPUs && gpus > *limits.MaxGPUs*1000 ||
+			limits.MaxHourlyCost != nil && moreCost && cost > *limits.MaxHourlyCost {
+			c.errorf("queue %s has %s reserved for %s/h, above its limits %s",
+				q.Name, snapshot.FormatGPUs(gpus), cost, toJSON(limits))
 			for _, b := range c.after.CapacityRequests {
 				c.errorf("request %s of %s: %+v", b.Request, b.Gang, b.Nodes)
 			}
@@ -307,9 +311,12 @@ func (c *planChecker) evictions() {
 			}
 			for _, grp := range g.Groups {
 				n := runningPods(g, grp.Name)
-				lost := slices.ContainsFunc(e.Pods, func(ref plan.PodRef) bool { return c.pod(c.s, ref.UID).Group == grp.Name })
+				lost := slices.ContainsFunc(e.Pods, func(ref plan.PodRef) bool {
+					return c.pod(c.s, ref.UID).Group == grp.Name
+				})
 				if whole[g.UID] && n > 0 || !whole[g.UID] && lost && n < grp.Min {
-					c.errorf("%s keeps %d pods of group %s (minimum %d, whole: %t)", e.Gang, n, grp.Name, grp.Min, e.Whole)
+					c.errorf("%s keeps %d pods of group %s (minimum %d, whole: %t)",
+						e.Gang, n, grp.Name, grp.Min, e.Whole)
 				}
 			}
 		}
@@ -329,7 +336,9 @@ func (c *planChecker) resizes() {
 		g := c.s.Gang(r.Gang.GangID())
 		grp := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Group) bool { return grp.Name == r.Name })]
 		w := grp.Workers
-		if g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || r.From != w.Replicas || r.To < max(w.MinReplicas, grp.Min) || r.To > max(gang.MostReplicas(g, &grp), w.MinReplicas, grp.Min, r.From) {
+		if g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || r.From != w.Replicas ||
+			r.To < max(w.MinReplicas, grp.Min) ||
+			r.To > max(gang.MostReplicas(g, &grp), w.MinReplicas, grp.Min, r.From) {
 			c.errorf("invalid replicas: %s, worker group %+v", r, *w)
 		}
 		if r.To < r.From && len(r.RemovedWorkers) != r.From-r.To {
@@ -359,7 +368,8 @@ func (c *planChecker) resizes() {
 		}
 	}
 	for _, st := range stepsOf[plan.Suspend](c.p) {
-		if g := c.s.Gang(st.Gang.GangID()); g.Ray.Suspendable.UID != st.Object.UID || g.NonPreemptible && st.Beneficiary.UID != "" {
+		g := c.s.Gang(st.Gang.GangID())
+		if g.Ray.Suspendable.UID != st.Object.UID || g.NonPreemptible && st.Beneficiary.UID != "" {
 			c.errorf("%s is not allowed", st)
 		}
 	}
@@ -378,10 +388,13 @@ func (c *planChecker) statuses() {
 			if g.UID != v.Gang.UID || v.Reason != plan.Running {
 				continue
 			}
-			evicted := slices.ContainsFunc(stepsOf[plan.Evict](c.p), func(e plan.Evict) bool { return e.Gang.UID == g.UID })
+			evicted := slices.ContainsFunc(stepsOf[plan.Evict](c.p), func(e plan.Evict) bool {
+				return e.Gang.UID == g.UID
+			})
 			for _, grp := range g.Groups {
 				if runningPods(g, grp.Name) < grp.Min && !evicted {
-					c.errorf("%s has the reason Running, but %d of %d pods of group %s", v.Gang, runningPods(g, grp.Name), grp.Min, grp.Name)
+					c.errorf("%s has the reason Running, but %d of %d pods of group %s",
+						v.Gang, runningPods(g, grp.Name), grp.Min, grp.Name)
 				}
 			}
 		}

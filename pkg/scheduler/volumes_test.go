@@ -33,7 +33,8 @@ func TestVolumeStatus(t *testing.T) {
 		},
 		"back-off": {
 			func(g *snapshot.Gang) {
-				g.StartBackoffUntil, g.StartFailure = noon.Add(time.Minute), snapshot.StartFailure{Action: snapshot.BindVolume, Message: failed}
+				g.StartBackoffUntil = noon.Add(time.Minute)
+				g.StartFailure = snapshot.StartFailure{Action: snapshot.BindVolume, Message: failed}
 				g.Members[0].Node, g.Members[1].Node = "", ""
 			},
 			"BackingOff: " + failed + ". Retrying with back-off. Check the StorageClass and the events of the claim.",

@@ -24,7 +24,8 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 2, 4, 4)
 			},
 			[]string{"bind gang/default/g: g-0 to node-00, g-1 to node-01",
-				"scale group w of raycluster/default/g from 4 to 2, removing g-2, g-3: NoNodeFits: needs 1 GPU; no node has any free"},
+				"scale group w of raycluster/default/g from 4 to 2, removing g-2, g-3: NoNodeFits: needs 1 GPU; " +
+					"no node has any free"},
 		},
 		"scale up to the desired replicas": {
 			func(c *testCluster) {
@@ -106,7 +107,8 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(4, 1)
 				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
 				demand := 5
-				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches = true, &demand, []int{3}
+				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches =
+					true, &demand, []int{3}
 			},
 			nil,
 		},
@@ -115,7 +117,8 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(5, 1)
 				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
 				demand := 5
-				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches = true, &demand, []int{3}
+				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches =
+					true, &demand, []int{3}
 			},
 			[]string{"scale group w of raycluster/default/g from 2 to 5: capacity is available"},
 		},
@@ -127,7 +130,10 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3)
 				c.addGang("entitled", "z", train, 2, 2)
 			},
-			[]string{"scale group w of raycluster/default/g from 4 to 2, removing g-3, g-2: for gang/default/entitled (queue z)"},
+			[]string{
+				"scale group w of raycluster/default/g from 4 to 2, removing g-3, g-2: " +
+					"for gang/default/entitled (queue z)",
+			},
 		},
 		"replicas managed by another client": {
 			func(c *testCluster) {
@@ -192,7 +198,10 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(3, 1)
 				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
-			[]string{"set maxReplicas of group w of raycluster/default/g from 16 to 3: NoNodeFits: needs 1 GPU; no node has any free"},
+			[]string{
+				"set maxReplicas of group w of raycluster/default/g from 16 to 3: NoNodeFits: needs 1 GPU; " +
+					"no node has any free",
+			},
 		},
 		"maxReplicas limited by the node group": {
 			func(c *testCluster) {
@@ -201,7 +210,10 @@ func TestWorkerGroups(t *testing.T) {
 				c.setPurchaseLimits("q", nil)
 				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
-			[]string{"set maxReplicas of group w of raycluster/default/g from 16 to 4: ScalingLimitReached: node group g5 has 2 of at most 2 nodes; 1 more node with 1 GPU is needed"},
+			[]string{
+				"set maxReplicas of group w of raycluster/default/g from 16 to 4: ScalingLimitReached: " +
+					"node group g5 has 2 of at most 2 nodes; 1 more node with 1 GPU is needed",
+			},
 		},
 		"maxReplicas limited by the queue": {
 			func(c *testCluster) {
@@ -209,7 +221,10 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(9, 1)
 				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
-			[]string{"set maxReplicas of group w of raycluster/default/g from 16 to 3: WaitingForQuota: needs 1 GPU; queue q uses 3 of 3 GPUs (itself: 2)"},
+			[]string{
+				"set maxReplicas of group w of raycluster/default/g from 16 to 3: WaitingForQuota: needs 1 GPU; " +
+					"queue q uses 3 of 3 GPUs (itself: 2)",
+			},
 		},
 		"upgrade of a RayService does not preempt the active RayCluster": {
 			func(c *testCluster) {
@@ -281,8 +296,8 @@ func TestTenThousandSuspendedRayClusters(t *testing.T) {
 	}
 }
 
-// The status names others that change a RayCluster: Ray's autoscaler, which suspends and deletes idle ones, and clients that write
-// the same fields as capmgr.
+// The status names others that change a RayCluster: Ray's autoscaler, which suspends and deletes idle ones, and clients
+// that write the same fields as capmgr.
 func TestStatusNamesOtherWriters(t *testing.T) {
 	for name, test := range map[string]struct {
 		running int
@@ -299,10 +314,13 @@ func TestStatusNamesOtherWriters(t *testing.T) {
 			g.Ray.FieldConflictUntil, g.Ray.FieldConflictManager = noon.Add(time.Minute), "argocd-controller"
 		},
 			"Running: its pod is scheduled; argocd-controller also resizes its worker groups."},
-		"its head is not polled": {1, func(g *snapshot.Gang) { g.Ray.Status = &snapshot.RayStatus{Obstacle: "no token"} },
+		"its head is not polled": {1, func(g *snapshot.Gang) {
+			g.Ray.Status = &snapshot.RayStatus{Obstacle: "no token"}
+		},
 			"Running: its pod is scheduled; capmgr neither sees its demand nor drains its workers: no token."},
 		"is suspended": {0, func(g *snapshot.Gang) { g.Suspended, g.Ray.SuspendedWhenIdle = true, true },
-			"Suspended: Ray's autoscaler suspended it, because it was idle. To resume it, set spec.idleSuspend to false."},
+			"Suspended: Ray's autoscaler suspended it, because it was idle. " +
+				"To resume it, set spec.idleSuspend to false."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t)

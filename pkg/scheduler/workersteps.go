@@ -186,7 +186,12 @@ func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Group, grant *s
 	defer func() { d.outcomes[o.Info] = o }()
 	for n := 0; grant.Replicas < grp.Workers.UserMaxReplicas && n < maxPossibleReplicas; n++ {
 		pods := gang.PlannedReplica(grp)
-		item := &queue.Item{Gang: o.Info, Pods: pods, Request: gang.Sum(pods), Unit: &gang.Unit{Group: grp.Name, Pods: pods}}
+		item := &queue.Item{
+			Gang:    o.Info,
+			Pods:    pods,
+			Request: gang.Sum(pods),
+			Unit:    &gang.Unit{Group: grp.Name, Pods: pods},
+		}
 		result := Result{}
 		if limit := d.queues.Exceeded(o.Info, item.Request, queue.Allocated); limit != nil {
 			result = Result{Reason: reasonOf(limit), Limit: limit, Item: item}
@@ -196,7 +201,12 @@ func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Group, grant *s
 		if !result.Holds {
 			grant.Reason = fmt.Sprintf("%s: %s", result.Reason, d.explainer.Text(&result))
 			if wanted := grp.Workers.AutoscalerWants(); wanted > grant.Replicas {
-				o.Capped = append(o.Capped, explain.Cap{WorkerGroup: grp.Name, Wanted: wanted, Granted: grant.Replicas, Why: d.explainer.Text(&result)})
+				o.Capped = append(o.Capped, explain.Cap{
+					WorkerGroup: grp.Name,
+					Wanted:      wanted,
+					Granted:     grant.Replicas,
+					Why:         d.explainer.Text(&result),
+				})
 			}
 			return
 		}

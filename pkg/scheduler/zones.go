@@ -31,8 +31,12 @@ func (d *decision) zones(item *queue.Item) []string {
 	if single {
 		return slices.Sorted(maps.Keys(free))
 	}
-	zones := slices.SortedFunc(maps.Keys(free), func(a, b string) int { return cmp.Or(cmp.Compare(free[a], free[b]), cmp.Compare(a, b)) })
-	zones = slices.DeleteFunc(zones, func(zone string) bool { return zone == "" || len(free) == 1 || free[zone] < item.Request.MilliGPU })
+	zones := slices.SortedFunc(maps.Keys(free), func(a, b string) int {
+		return cmp.Or(cmp.Compare(free[a], free[b]), cmp.Compare(a, b))
+	})
+	zones = slices.DeleteFunc(zones, func(zone string) bool {
+		return zone == "" || len(free) == 1 || free[zone] < item.Request.MilliGPU
+	})
 	return append(zones, "")
 }
 

@@ -9,9 +9,12 @@ type Announcement struct {
 
 // Announcements compares the announced start times with what happened.
 type Announcements struct {
-	Jobs        int            `json:"jobs"`              // that waited and were told a time
-	Unknown     int            `json:"unknown"`           // that waited and were told that it is not known
-	Within20    float64        `json:"within20Percent"`   // part of the jobs that waited as long as announced, give or take 20 %
+	Jobs    int `json:"jobs"`    // that waited and were told a time
+	Unknown int `json:"unknown"` // that waited and were told that it is not known
+
+	// part of the jobs that waited as long as announced, give or take 20 %
+	Within20 float64 `json:"within20Percent"`
+
 	WithinTwice float64        `json:"withinFactorOfTwo"` // part of the jobs that waited between half and twice as long
 	All         []Announcement `json:"all"`               // in the order of the starts
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// announcer collects the start times that the jobs of a trace are told: those of statuses, and those of forecasts, which the manager makes
-// in the background. A forecast only changes texts, so the replay does not wait for it.
+// announcer collects the start times that the jobs of a trace are told: those of statuses, and those of forecasts,
+// which the manager makes in the background. A forecast only changes texts, so the replay does not wait for it.
 type announcer struct {
 	told map[*run]told // the first announcement in a status
 
@@ -35,7 +35,8 @@ const (
 
 func newAnnouncer(r *Replay) *announcer {
 	a := &announcer{told: map[*run]told{}}
-	if !r.WithoutForecasts && slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Expected > 0 }) { // otherwise, no end is known
+	// otherwise, no end is known
+	if !r.WithoutForecasts && slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Expected > 0 }) {
 		a.states, a.done, a.forecasts = make(chan *ClusterSnapshot, 2), make(chan struct{}), map[snapshot.GangID]told{}
 		go a.run()
 	}
@@ -89,7 +90,8 @@ func (a *announcer) forecast(s *ClusterSnapshot, checker *fit.Checker) error {
 	return nil
 }
 
-// finish compares the first announcement of each job with its start. The time in a first status, which only knows when nodes are usable, is replaced by the next forecast.
+// finish compares the first announcement of each job with its start. The time in a first status, which only knows when
+// nodes are usable, is replaced by the next forecast.
 func (a *announcer) finish(runs []*run) (Announcements, error) {
 	if a.states != nil {
 		close(a.states)

@@ -119,13 +119,15 @@ func (w *World) exists(o snapshot.ObjectRef) bool {
 	return w.rayClusters[key] != nil && string(w.rayClusters[key].UID) == o.UID
 }
 
-// launchNodes launches all nodes of a CapacityRequest. If a launch fails, it terminates the nodes of the other launches.
+// launchNodes launches all nodes of a CapacityRequest. If a launch fails, it terminates the nodes of the other
+// launches.
 func (w *World) launchNodes(s plan.CreateCapacityRequest) {
 	r := w.requests[types.NamespacedName{Namespace: s.Gang.Namespace, Name: s.Request}]
 	switch {
 	case r == nil:
 		return
-	case meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned), meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionFailed):
+	case meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned),
+		meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionFailed):
 		return // launched by an earlier plan
 	}
 	var failure error
@@ -145,10 +147,13 @@ func (w *World) launchNodes(s plan.CreateCapacityRequest) {
 	if failure != nil {
 		for _, st := range nodes {
 			g := w.Groups[st.NodeGroup]
-			g.Instances = slices.DeleteFunc(g.Instances, func(i *Instance) bool { return slices.Contains(st.Instances, i.ID) })
+			g.Instances = slices.DeleteFunc(g.Instances, func(i *Instance) bool {
+				return slices.Contains(st.Instances, i.ID)
+			})
 		}
 		conditions = append(conditions, execute.NodesReturned())
-	} else if slices.ContainsFunc(nodes, func(n v1alpha1.NodeStatus) bool { return w.Groups[n.NodeGroup].external != nil }) {
+	} else if slices.ContainsFunc(nodes,
+		func(n v1alpha1.NodeStatus) bool { return w.Groups[n.NodeGroup].external != nil }) {
 		conditions = nil // see updateExternalRequests
 	}
 	w.refreshGroups()
@@ -166,7 +171,9 @@ func (w *World) updateRequest(s plan.UpdateCapacityRequest) {
 	w.putRequest(r)
 }
 
-func (w *World) updateRequestStatus(r *v1alpha1.CapacityRequest, nodes []v1alpha1.NodeStatus, conditions ...metav1.Condition) {
+func (w *World) updateRequestStatus(
+	r *v1alpha1.CapacityRequest, nodes []v1alpha1.NodeStatus, conditions ...metav1.Condition,
+) {
 	r = r.DeepCopy()
 	r.Status.Nodes = nodes
 	execute.SetRequestStatus(r, w.Now, nil, conditions...)
@@ -235,8 +242,8 @@ func (w *World) recordPreemption(owners ...snapshot.ObjectRef) {
 	}
 }
 
-// terminate terminates an instance. The cloud controller manager deletes its node. Nodes with pods that were bound since the
-// decision are skipped.
+// terminate terminates an instance. The cloud controller manager deletes its node. Nodes with pods that were bound
+// since the decision are skipped.
 func (w *World) terminate(s plan.TerminateNode) error {
 	g := w.Groups[s.Group]
 	if g.external != nil {

@@ -9,10 +9,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// The baselines run the same jobs on the same node groups, in a simpler model: a scheduler without queues, beside an autoscaler with
-// the rules of Cluster Autoscaler. Where these depend on settings, the baseline gets those that cost it least:
+// The baselines run the same jobs on the same node groups, in a simpler model: a scheduler without queues, beside an
+// autoscaler with the rules of Cluster Autoscaler. Where these depend on settings, the baseline gets those that cost it
+// least:
 //
-//   - It buys the node group that is cheapest per GPU (expander priority), and removes nodes that are idle for scaleDownAfterIdle.
+//   - It buys the node group that is cheapest per GPU (expander priority), and removes nodes that are idle for
+//     scaleDownAfterIdle.
 //   - A scale-up does not delay the scale-down, and running jobs are not moved.
 //   - It uses reserved instances first and keeps them, and its back-off after refusals does not grow.
 const (
@@ -22,12 +24,12 @@ const (
 	groupBackoff = 5 * time.Minute
 )
 
-// PodByPod runs the jobs with a scheduler that binds each pod alone, the oldest job first. A job makes progress when all of its pods
-// run, and its pods keep their GPUs until then.
+// PodByPod runs the jobs with a scheduler that binds each pod alone, the oldest job first. A job makes progress when
+// all of its pods run, and its pods keep their GPUs until then.
 func (r *Replay) PodByPod() *Result { return r.baseline("kube-scheduler + Cluster Autoscaler", false) }
 
-// GangsOnly runs the jobs with a scheduler that binds all pods of a job or none, and does not know for whom nodes are bought: each new
-// node goes to the first job that fits.
+// GangsOnly runs the jobs with a scheduler that binds all pods of a job or none, and does not know for whom nodes are
+// bought: each new node goes to the first job that fits.
 func (r *Replay) GangsOnly() *Result { return r.baseline("gang scheduler + Cluster Autoscaler", true) }
 
 // baseline is one run of a baseline.
@@ -153,10 +155,11 @@ func (b *baseline) nextScan() (next time.Time) {
 	return next.Truncate(scanInterval).Add(scanInterval)
 }
 
-// removedAt returns when Cluster Autoscaler may terminate a node; zero: not as it is used now. Free nodes on which pending pods fit
-// count as used. If any pods are pending, that is all of them: the pods would run otherwise.
+// removedAt returns when Cluster Autoscaler may terminate a node; zero: not as it is used now. Free nodes on which
+// pending pods fit count as used. If any pods are pending, that is all of them: the pods would run otherwise.
 func (b *baseline) removedAt(m *machine) (due time.Time) {
-	if m.ready && m.used == 0 && !m.reserved && len(m.pool.Instances) > int(m.pool.config.MinNodes) && len(b.pending) == 0 {
+	if m.ready && m.used == 0 && !m.reserved &&
+		len(m.pool.Instances) > int(m.pool.config.MinNodes) && len(b.pending) == 0 {
 		return latest(m.idleSince, b.calm).Add(idleTime(m.pool.config))
 	}
 	return due
@@ -225,8 +228,8 @@ func (b *baseline) free() (n int) {
 	return n
 }
 
-// choose returns the node for the next pod, nil if none is free: kube-scheduler prefers the emptiest one, and gang schedulers the
-// fullest.
+// choose returns the node for the next pod, nil if none is free: kube-scheduler prefers the emptiest one, and gang
+// schedulers the fullest.
 func (b *baseline) choose() (best *machine) {
 	for _, m := range b.nodes {
 		switch {
@@ -238,8 +241,8 @@ func (b *baseline) choose() (best *machine) {
 	return best
 }
 
-// scan is what Cluster Autoscaler does every scanInterval: it launches nodes for the unschedulable pods that fit neither on free
-// capacity nor on nodes that boot, and terminates idle nodes.
+// scan is what Cluster Autoscaler does every scanInterval: it launches nodes for the unschedulable pods that fit
+// neither on free capacity nor on nodes that boot, and terminates idle nodes.
 func (b *baseline) scan() {
 	b.scanned = true
 	missing := 0
@@ -274,7 +277,8 @@ func (b *baseline) scaleUp(g *pool, pods int, reserved bool) int {
 	}
 	for ; pods > 0 && b.hasRoom(g) && (reserved || !b.now.Before(g.retryAt)); pods -= g.slots {
 		k := slices.IndexFunc(zones, func(zone string) bool {
-			return g.reservationFor(zone, b.now) != "" || !reserved && g.CapacityType != cloud.Reserved && !g.refuses(zone, b.now)
+			return g.reservationFor(zone, b.now) != "" ||
+				!reserved && g.CapacityType != cloud.Reserved && !g.refuses(zone, b.now)
 		})
 		if k >= 0 {
 			b.launch(g, zones[k])

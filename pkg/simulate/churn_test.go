@@ -194,7 +194,9 @@ func (c *churn) submit() {
 	case 0:
 		meta.Annotations[v1alpha1.BatchMinMemberAnnotation] = fmt.Sprint(pods)
 		meta.Annotations[v1alpha1.ExpectedRuntimeAnnotation] = runtime.String()
-		c.PutJob(&batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Parallelism: &pods, Template: c.template(500, 1)}})
+		c.PutJob(&batchv1.Job{
+			ObjectMeta: meta, Spec: batchv1.JobSpec{Parallelism: &pods, Template: c.template(500, 1)},
+		})
 		end = func() error { return c.CompleteJob(meta.Namespace, meta.Name) }
 	case 1:
 		c.PutRayCluster(&rayv1.RayCluster{ObjectMeta: meta, Spec: *c.rayCluster(pods, 1)})

@@ -7,8 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/plan"
 )
 
-// Clock moves a World from one event to the next, and runs scheduling cycles as the manager does: after each event, and when a
-// plan asks for it.
+// Clock moves a World from one event to the next, and runs scheduling cycles as the manager does: after each event, and
+// when a plan asks for it.
 type Clock struct {
 	World *World
 
@@ -36,8 +36,8 @@ func (c *Clock) Next() time.Time {
 	return next
 }
 
-// Step moves the clock to the next event, and runs scheduling cycles until a plan has no steps. It returns false if nothing
-// happens any more.
+// Step moves the clock to the next event, and runs scheduling cycles until a plan has no steps. It returns false if
+// nothing happens any more.
 func (c *Clock) Step() (bool, error) {
 	next := c.Next()
 	if next.IsZero() {
@@ -56,7 +56,8 @@ func (c *Clock) stepTo(next time.Time) error {
 	return c.Schedule()
 }
 
-// maxCycles is the number of scheduling cycles after which the manager should have done what there is to do after an event.
+// maxCycles is the number of scheduling cycles after which the manager should have done what there is to do after an
+// event.
 const maxCycles = 20
 
 // Schedule runs scheduling cycles until a plan has no steps.

@@ -81,12 +81,23 @@ func (g *Group) launchIn(zone string, now time.Time, count int, token, request s
 		if g.LaunchError == nil {
 			return nil, nil
 		}
-		return nil, &cloud.PartialLaunchError{Group: g.Name, Asked: count, Detail: g.LaunchErrorDetail, Err: g.LaunchError}
+		return nil, &cloud.PartialLaunchError{
+			Group:  g.Name,
+			Asked:  count,
+			Detail: g.LaunchErrorDetail,
+			Err:    g.LaunchError,
+		}
 	}
 	got, err := count, error(nil)
 	if g.LaunchError != nil && count > g.Available {
 		got = g.Available
-		err = &cloud.PartialLaunchError{Group: g.Name, Asked: count, Got: got, Detail: g.LaunchErrorDetail, Err: g.LaunchError}
+		err = &cloud.PartialLaunchError{
+			Group:  g.Name,
+			Asked:  count,
+			Got:    got,
+			Detail: g.LaunchErrorDetail,
+			Err:    g.LaunchError,
+		}
 	}
 	if g.LaunchError != nil {
 		g.Available -= got
@@ -103,7 +114,12 @@ func (g *Group) launchIn(zone string, now time.Time, count int, token, request s
 			break
 		}
 		if i.Reservation == "" && g.refuses(zone, now) {
-			err = &cloud.PartialLaunchError{Group: g.Name, Asked: count, Got: len(ids), Err: cloud.ErrInsufficientCapacity}
+			err = &cloud.PartialLaunchError{
+				Group: g.Name,
+				Asked: count,
+				Got:   len(ids),
+				Err:   cloud.ErrInsufficientCapacity,
+			}
 			break
 		}
 		g.Instances = append(g.Instances, i)
@@ -152,16 +168,33 @@ func (g *Group) list() cloud.Group {
 		return cloud.GroupsFromConfig([]cloud.GroupConfig{*g.external})[0]
 	}
 	out := cloud.Group{
-		Name: g.Name, InstanceType: g.InstanceType, Zone: g.Zone, CapacityType: g.CapacityType, Quota: g.Quota,
-		Min: g.Min, Max: g.Max, Desired: len(g.Instances), Template: g.Shape, PricePerHour: g.PricePerHour,
-		LaunchVersion: g.LaunchVersion, Zones: g.Zones, Reservations: g.withInstances(g.Reservations, -1),
+		Name:           g.Name,
+		InstanceType:   g.InstanceType,
+		Zone:           g.Zone,
+		CapacityType:   g.CapacityType,
+		Quota:          g.Quota,
+		Min:            g.Min,
+		Max:            g.Max,
+		Desired:        len(g.Instances),
+		Template:       g.Shape,
+		PricePerHour:   g.PricePerHour,
+		LaunchVersion:  g.LaunchVersion,
+		Zones:          g.Zones,
+		Reservations:   g.withInstances(g.Reservations, -1),
 		PlacementGroup: g.PlacementGroup,
 	}
 	out.Instances = slices.Grow(out.Instances, len(g.Instances))
 	for _, i := range g.Instances[:max(0, len(g.Instances)-g.Unlisted)] {
 		out.Instances = append(out.Instances, cloud.Instance{
-			ID: i.ID, ProviderID: i.ProviderID, Zone: cmp.Or(i.Zone, g.Zone), Reservation: i.Reservation,
-			InService: i.Node != "", Terminating: i.Terminating, Launched: i.Launched, CapacityRequest: i.CapacityRequest})
+			ID:              i.ID,
+			ProviderID:      i.ProviderID,
+			Zone:            cmp.Or(i.Zone, g.Zone),
+			Reservation:     i.Reservation,
+			InService:       i.Node != "",
+			Terminating:     i.Terminating,
+			Launched:        i.Launched,
+			CapacityRequest: i.CapacityRequest,
+		})
 	}
 	return out
 }
@@ -225,7 +258,8 @@ func (w *World) register(g *Group, i *Instance, adjust func(*corev1.Node)) strin
 	return n.Name
 }
 
-// expectNodes lets new nodes be like a template, which capmgr has from the configuration and from earlier nodes of the group.
+// expectNodes lets new nodes be like a template, which capmgr has from the configuration and from earlier nodes of the
+// group.
 func (g *Group) expectNodes(template *snapshot.Node) {
 	if template == nil {
 		return
@@ -247,9 +281,12 @@ func (g *Group) node(i *Instance) *corev1.Node {
 		taints = append(taints, corev1.Taint{Key: t.Key, Value: t.Value, Effect: corev1.TaintEffect(t.Effect)})
 	}
 	n := fit.Template(i.Node, fit.NodeTemplate{
-		InstanceType: g.InstanceType, Zone: g.Zone, Labels: g.Shape.Labels, Taints: taints,
-		Allocatable: snapshot.Resources{MilliCPU: g.Shape.MilliCPU, Memory: g.Shape.Memory},
-		MaxPods:     int(g.Shape.Pods),
+		InstanceType: g.InstanceType,
+		Zone:         g.Zone,
+		Labels:       g.Shape.Labels,
+		Taints:       taints,
+		Allocatable:  snapshot.Resources{MilliCPU: g.Shape.MilliCPU, Memory: g.Shape.Memory},
+		MaxPods:      int(g.Shape.Pods),
 	})
 	storage, err := resource.ParseQuantity(g.Shape.Resources[string(corev1.ResourceEphemeralStorage)])
 	if err == nil { // others need a device plugin
@@ -261,17 +298,32 @@ func (g *Group) node(i *Instance) *corev1.Node {
 }
 
 // daemonSet is the only DaemonSet. It runs where Group.Daemons is set.
-var daemonSet = &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "daemon", UID: "daemonset"}}
+var daemonSet = &metav1.PartialObjectMetadata{
+	ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "daemon", UID: "daemonset"},
+}
 
 func (w *World) startDaemons(g *Group, n *corev1.Node) {
 	if g.Daemons == nil {
 		return
 	}
 	w.PutPod(&corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "daemon-" + n.Name,
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: daemonSet.Name, UID: daemonSet.UID, Controller: new(true)}}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "kube-system",
+			Name:      "daemon-" + n.Name,
+			OwnerReferences: []metav1.OwnerReference{
+				{
+					APIVersion: "apps/v1",
+					Kind:       "DaemonSet",
+					Name:       daemonSet.Name,
+					UID:        daemonSet.UID,
+					Controller: new(true),
+				},
+			},
+		},
 		Spec: corev1.PodSpec{NodeName: n.Name, Containers: []corev1.Container{{
-			Name: "daemon", Resources: corev1.ResourceRequirements{Requests: g.Daemons}}}},
+			Name:      "daemon",
+			Resources: corev1.ResourceRequirements{Requests: g.Daemons},
+		}}},
 	})
 }
 

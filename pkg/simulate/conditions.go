@@ -52,7 +52,8 @@ func (r *Replay) groups() map[string]*Group {
 	return groups
 }
 
-// BootTimes returns the boot times of instances: those of the configuration with a variation that depends on the name of the instance.
+// BootTimes returns the boot times of instances: those of the configuration with a variation that depends on the name
+// of the instance.
 func BootTimes(config *v1alpha1.Config, percent int) func(*Group, *Instance) time.Duration {
 	expected := map[string]time.Duration{}
 	for _, g := range config.NodeGroups {

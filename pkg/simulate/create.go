@@ -94,10 +94,12 @@ func (w *World) Create(o runtime.Object) error {
 // suspendUntilAdmitted suspends a new RayJob as the webhook does.
 func (w *World) suspendUntilAdmitted(j *rayv1.RayJob) {
 	settings := ray.SettingsOf([]metav1.Object{j}, ray.Templates(j.Spec.RayClusterSpec))
-	if w.Config.Webhook != nil && !j.Spec.Suspend && j.Spec.ShutdownAfterJobFinishes && len(j.Spec.ClusterSelector) == 0 &&
+	if w.Config.Webhook != nil && !j.Spec.Suspend &&
+		j.Spec.ShutdownAfterJobFinishes && len(j.Spec.ClusterSelector) == 0 &&
 		w.cache.StartsSuspended(settings.Queue, settings.Annotations) {
 		j.Spec.Suspend = true
-		metav1.SetMetaDataAnnotation(&j.ObjectMeta, v1alpha1.SuspensionAnnotation, string(snapshot.SuspendedUntilAdmitted))
+		metav1.SetMetaDataAnnotation(&j.ObjectMeta, v1alpha1.SuspensionAnnotation,
+			string(snapshot.SuspendedUntilAdmitted))
 	}
 }
 
@@ -112,8 +114,13 @@ func (w *World) hasRayService(name types.NamespacedName) bool {
 func (w *World) createRayService(s *rayv1.RayService) {
 	w.setMetadata(&s.ObjectMeta, "rayservice")
 	rc := &rayv1.RayCluster{Spec: *s.Spec.RayClusterSpec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
-		Namespace: s.Namespace, Name: s.Name + "-new", Labels: maps.Clone(s.Labels), Annotations: maps.Clone(s.Annotations),
-		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(s, rayv1.GroupVersion.WithKind("RayService"))},
+		Namespace:   s.Namespace,
+		Name:        s.Name + "-new",
+		Labels:      maps.Clone(s.Labels),
+		Annotations: maps.Clone(s.Annotations),
+		OwnerReferences: []metav1.OwnerReference{
+			*metav1.NewControllerRef(s, rayv1.GroupVersion.WithKind("RayService")),
+		},
 	}}
 	s.Status.PendingServiceStatus.RayClusterName = rc.Name
 	w.constant = append(w.constant, s)

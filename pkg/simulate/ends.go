@@ -31,7 +31,8 @@ func (f *Forecast) scheduleEnds() {
 	}
 }
 
-// endUnknown lets the running gang end that has existed for longest, of those whose end is not known. It returns false if there is none.
+// endUnknown lets the running gang end that has existed for longest, of those whose end is not known. It returns false
+// if there is none.
 func (f *Forecast) endUnknown() (bool, error) {
 	var oldest *snapshot.Gang
 	for _, g := range f.World.Snapshot().Gangs {
@@ -60,7 +61,8 @@ func mayEnd(g *snapshot.Gang) bool {
 // endsBefore compares gangs without a known end: those without GPUs are last, because few wait for them.
 func endsBefore(a, b *snapshot.Gang) bool {
 	without := func(g *snapshot.Gang) int {
-		if slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && p.Request.MilliGPU > 0 }) {
+		if slices.ContainsFunc(g.Members,
+			func(p *snapshot.Pod) bool { return p.Node != "" && p.Request.MilliGPU > 0 }) {
 			return 0
 		}
 		return 1

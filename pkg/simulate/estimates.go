@@ -9,9 +9,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// EstimateStarts simulates the cluster until all waiting gangs have started, or ctx is done. It returns when they start and what has to
-// happen before, as far as that is known, also together with an error. For checker, see NewWorld.
-func (s *ClusterSnapshot) EstimateStarts(ctx context.Context, config *v1alpha1.Config, checker *fit.Checker) (map[snapshot.GangID]snapshot.StartEstimate, error) {
+// EstimateStarts simulates the cluster until all waiting gangs have started, or ctx is done. It returns when they start
+// and what has to happen before, as far as that is known, also together with an error. For checker, see NewWorld.
+func (s *ClusterSnapshot) EstimateStarts(
+	ctx context.Context, config *v1alpha1.Config, checker *fit.Checker,
+) (map[snapshot.GangID]snapshot.StartEstimate, error) {
 	w, err := s.NewWorld(config, checker)
 	if err != nil {
 		return nil, err

@@ -31,7 +31,11 @@ func (g *Group) addExternalNodes(w *World, count int) {
 	for range count {
 		g.serial++
 		name := fmt.Sprintf("%s-%02d", g.Name, g.serial)
-		g.Instances = append(g.Instances, &Instance{ID: name, ProviderID: "other:///" + g.Zone + "/" + name, Launched: w.Now})
+		g.Instances = append(g.Instances, &Instance{
+			ID:         name,
+			ProviderID: "other:///" + g.Zone + "/" + name,
+			Launched:   w.Now,
+		})
 	}
 }
 
@@ -71,7 +75,8 @@ func (w *World) requested() (list []requestedNodes) {
 	return list
 }
 
-// updateExternalRequests records the nodes that another autoscaler has added, as the executor does while it waits for them.
+// updateExternalRequests records the nodes that another autoscaler has added, as the executor does while it waits for
+// them.
 func (w *World) updateExternalRequests() {
 	for _, r := range w.OpenRequests() {
 		if meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned) {
@@ -87,7 +92,8 @@ func (w *World) updateExternalRequests() {
 			all, external = all && len(came) >= int(part.Count), true
 			for k := range nodes {
 				if nodes[k].NodeGroup == part.NodeGroup {
-					nodes[k].Instances = slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(nodes[k].Instances), came...))))
+					nodes[k].Instances = slices.Compact(
+						slices.Sorted(slices.Values(append(slices.Clone(nodes[k].Instances), came...))))
 				}
 			}
 		}
@@ -95,7 +101,9 @@ func (w *World) updateExternalRequests() {
 		case !external || len(nodes) == 0: // not launched
 		case all:
 			w.updateRequestStatus(r, nodes, execute.LaunchConditions(r, nil)...)
-		case !slices.EqualFunc(nodes, r.Status.Nodes, func(x, y v1alpha1.NodeStatus) bool { return slices.Equal(x.Instances, y.Instances) }):
+		case !slices.EqualFunc(nodes, r.Status.Nodes, func(x, y v1alpha1.NodeStatus) bool {
+			return slices.Equal(x.Instances, y.Instances)
+		}):
 			w.updateRequestStatus(r, nodes)
 		}
 	}

@@ -8,10 +8,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Forecast simulates a cluster until all waiting gangs have started, or nothing more can happen. Nodes take the expected time to boot,
-// gangs end when their ExpectedEnd says so, and nothing is submitted.
+// Forecast simulates a cluster until all waiting gangs have started, or nothing more can happen. Nodes take the
+// expected time to boot, gangs end when their ExpectedEnd says so, and nothing is submitted.
 //
-// When no known end is left, it lets gangs without a known end finish one after the other, to find out which one the others wait for. The time of what starts then is not known.
+// When no known end is left, it lets gangs without a known end finish one after the other, to find out which one the
+// others wait for. The time of what starts then is not known.
 type Forecast struct {
 	World *World
 	Clock *Clock
@@ -53,7 +54,12 @@ const horizon = 7 * 24 * time.Hour
 
 // NewForecast returns a forecast for a World, which it changes.
 func NewForecast(w *World) *Forecast {
-	f := &Forecast{World: w, Starts: map[snapshot.GangID]*Start{}, ends: map[snapshot.GangID]time.Time{}, limit: w.Now.Add(horizon)}
+	f := &Forecast{
+		World:  w,
+		Starts: map[snapshot.GangID]*Start{},
+		ends:   map[snapshot.GangID]time.Time{},
+		limit:  w.Now.Add(horizon),
+	}
 	began, expected := w.Now, map[string]time.Duration{}
 	for _, g := range w.Snapshot().NodeGroups {
 		expected[g.Name] = g.ExpectedBootTime
@@ -79,7 +85,8 @@ func (f *Forecast) Run(ctx context.Context) error {
 	return nil
 }
 
-// Step runs the first scheduling cycles, or moves the clock to the next event. It returns false at the end of the forecast.
+// Step runs the first scheduling cycles, or moves the clock to the next event. It returns false at the end of the
+// forecast.
 func (f *Forecast) Step() (bool, error) {
 	var err error
 	more := true

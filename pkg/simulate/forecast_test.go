@@ -36,7 +36,9 @@ func TestForecast(t *testing.T) {
 		"c": {At: began.Add(44 * time.Minute), After: "job/trace/b ends, by its expected runtime"},
 		"d": {UnknownEnd: "job/trace/c"},
 	} {
-		if s := got[name]; s == nil || s.At.Sub(want.At).Abs() > time.Second || s.After != want.After || s.UnknownEnd != want.UnknownEnd {
+		s := got[name]
+		if s == nil || s.At.Sub(want.At).Abs() > time.Second ||
+			s.After != want.After || s.UnknownEnd != want.UnknownEnd {
 			t.Errorf("job %s: got %+v, want %+v", name, s, want)
 		}
 	}

@@ -60,13 +60,14 @@ var instanceTypes = map[string]instanceType{
 	"p5.48xlarge":   {191450, 1938410, 8, 100, 55.04},
 }
 
-// GroupsOf returns the configured node groups without instances. Their nodes are like those of a cluster, which may be nil. For other
-// node groups, the instance type is in types, by the name of the node group, or else in the name of the node group or the Auto Scaling
-// group: "g5-xlarge-a" has g5.xlarge.
+// GroupsOf returns the configured node groups without instances. Their nodes are like those of a cluster, which may be
+// nil. For other node groups, the instance type is in types, by the name of the node group, or else in the name of the
+// node group or the Auto Scaling group: "g5-xlarge-a" has g5.xlarge.
 func GroupsOf(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[string]string) (map[string]*Group, error) {
 	for name := range types {
 		if !slices.ContainsFunc(config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Name == name }) {
-			return nil, fmt.Errorf("node group %s, for which an instance type is given, is not in the configuration", name)
+			return nil, fmt.Errorf("node group %s, for which an instance type is given, is not in the configuration",
+				name)
 		}
 	}
 	groups := map[string]*Group{}
@@ -81,7 +82,8 @@ func GroupsOf(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[strin
 		g := &Group{Name: c.Name, InstanceType: c.InstanceType, Zone: c.Zone, Max: int(*c.MaxNodes)}
 		if external := state.GroupConfig(*c).External; external != nil {
 			g.Shape = external.Template
-		} else if err := g.setInstanceType(cmp.Or(types[c.Name], instanceTypeIn(c.Name), instanceTypeIn(c.AWS.AutoScalingGroup))); err != nil {
+		} else if err := g.setInstanceType(
+			cmp.Or(types[c.Name], instanceTypeIn(c.Name), instanceTypeIn(c.AWS.AutoScalingGroup))); err != nil {
 			return nil, err
 		}
 		groups[c.Name] = g
@@ -94,16 +96,19 @@ func (g *Group) setInstanceType(name string) error {
 	t, known := instanceTypes[name]
 	switch {
 	case name == "":
-		return fmt.Errorf("node group %s: its instance type is not known, because neither its name nor that of its Auto Scaling group contains one, such as g5-xlarge", g.Name)
+		return fmt.Errorf("node group %s: its instance type is not known, "+
+			"because neither its name nor that of its Auto Scaling group contains one, such as g5-xlarge", g.Name)
 	case !known:
-		return fmt.Errorf("node group %s: instance type %s is not known; known are %s", g.Name, name, strings.Join(slices.Sorted(maps.Keys(instanceTypes)), ", "))
+		return fmt.Errorf("node group %s: instance type %s is not known; known are %s",
+			g.Name, name, strings.Join(slices.Sorted(maps.Keys(instanceTypes)), ", "))
 	}
 	g.InstanceType, g.PricePerHour = name, t.price
 	g.Shape = cloud.NodeTemplate{MilliCPU: t.milliCPU, Memory: t.memoryMiB << 20, GPUs: t.gpus, Pods: t.pods}
 	return nil
 }
 
-// instanceTypeIn returns the longest instance type that a name contains, with a hyphen instead of the dot; "" if it contains none.
+// instanceTypeIn returns the longest instance type that a name contains, with a hyphen instead of the dot; "" if it
+// contains none.
 func instanceTypeIn(name string) (found string) {
 	for t := range instanceTypes {
 		if strings.Contains("-"+name+"-", "-"+strings.Replace(t, ".", "-", 1)+"-") && len(t) > len(found) {

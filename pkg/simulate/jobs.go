@@ -27,12 +27,14 @@ func (w *World) PutJob(j *batchv1.Job) {
 func (w *World) createJobPod(j *batchv1.Job) bool {
 	p := &corev1.Pod{ObjectMeta: *j.Spec.Template.ObjectMeta.DeepCopy(), Spec: *j.Spec.Template.Spec.DeepCopy()}
 	p.Namespace, p.Name = j.Namespace, fmt.Sprintf("%s-%d", j.Name, w.serial+1)
-	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: batchv1.SchemeGroupVersion.String(), Kind: "Job", Name: j.Name, UID: j.UID, Controller: new(true)}}
+	p.OwnerReferences = []metav1.OwnerReference{
+		{APIVersion: batchv1.SchemeGroupVersion.String(), Kind: "Job", Name: j.Name, UID: j.UID, Controller: new(true)},
+	}
 	return w.createPod(p)
 }
 
-// replacePod creates another pod if a Job has lost one, or an owner that is only known from a snapshot. The Job controller does not wait
-// until the deleted pod is gone, unless spec.podReplacementPolicy says so.
+// replacePod creates another pod if a Job has lost one, or an owner that is only known from a snapshot. The Job
+// controller does not wait until the deleted pod is gone, unless spec.podReplacementPolicy says so.
 func (w *World) replacePod(lost *corev1.Pod) {
 	owner := metav1.GetControllerOf(lost)
 	if owner != nil && w.owners[owner.UID] != nil {
@@ -48,7 +50,8 @@ func (w *World) replacePod(lost *corev1.Pod) {
 	}
 }
 
-// CompleteJob lets all pods of a Job succeed. The TTL controller deletes the Job at once, as with ttlSecondsAfterFinished 0.
+// CompleteJob lets all pods of a Job succeed. The TTL controller deletes the Job at once, as with
+// ttlSecondsAfterFinished 0.
 func (w *World) CompleteJob(namespace, name string) error {
 	key := types.NamespacedName{Namespace: namespace, Name: name}
 	j := w.jobs[key]

@@ -48,7 +48,8 @@ func (w *World) DeleteRayCluster(namespace, name string) error {
 	return nil
 }
 
-// Reconcile lets KubeRay and the controllers of other workloads create and delete pods, and capmgr the holders of shared GPUs.
+// Reconcile lets KubeRay and the controllers of other workloads create and delete pods, and capmgr the holders of
+// shared GPUs.
 func (w *World) Reconcile() {
 	w.deleteUnusedHolders()
 	for _, m := range w.workloads {
@@ -89,7 +90,9 @@ func (w *World) reconcile(rc *rayv1.RayCluster) {
 
 // reconcileGroup deletes the pods in workersToDelete, then creates or deletes pods until their number is right. It
 // deletes pending pods first, then the youngest.
-func (w *World) reconcileGroup(rc *rayv1.RayCluster, group string, template corev1.PodTemplateSpec, want int, named []string) {
+func (w *World) reconcileGroup(
+	rc *rayv1.RayCluster, group string, template corev1.PodTemplateSpec, want int, named []string,
+) {
 	var have []*corev1.Pod
 	for _, p := range values(w.podsOf[rc.UID]) {
 		if p.Labels[ray.GroupLabel] != group {
@@ -106,7 +109,8 @@ func (w *World) reconcileGroup(rc *rayv1.RayCluster, group string, template core
 		have = append(have, p)
 	}
 	slices.SortFunc(have, func(a, b *corev1.Pod) int {
-		return cmp.Or(cmp.Compare(bound(a), bound(b)), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(bound(a), bound(b)), a.CreationTimestamp.Compare(b.CreationTimestamp.Time),
+			cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
 	})
 	for len(have) > want {
 		w.deletePod(have[len(have)-1], w.Now)
@@ -150,8 +154,13 @@ func workerPod(rc *rayv1.RayCluster, group, name string, template corev1.PodTemp
 	}
 	maps.Copy(labels, p.Labels)
 	p.Labels = labels
-	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: rayv1.GroupVersion.String(), Kind: "RayCluster",
-		Name: rc.Name, UID: rc.UID, Controller: new(true)}}
+	p.OwnerReferences = []metav1.OwnerReference{{
+		APIVersion: rayv1.GroupVersion.String(),
+		Kind:       "RayCluster",
+		Name:       rc.Name,
+		UID:        rc.UID,
+		Controller: new(true),
+	}}
 	if p.Spec.SchedulerName == "" {
 		p.Spec.SchedulerName = kaiScheduler
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// createOwner creates a PodGroup of KAI Scheduler, or a workload of a kind with roles. Its operator is assumed to create
-// all pods at once, also those that start later, and to replace those that are deleted.
+// createOwner creates a PodGroup of KAI Scheduler, or a workload of a kind with roles. Its operator is assumed to
+// create all pods at once, also those that start later, and to replace those that are deleted.
 func (w *World) createOwner(u *unstructured.Unstructured) error {
 	what := strings.ToLower(u.GetKind()) + "/" + u.GetName()
 	layout, sets, err := w.cache.Kinds().PodSets(u)
@@ -29,7 +29,8 @@ func (w *World) createOwner(u *unstructured.Unstructured) error {
 	case layout == nil:
 		return fmt.Errorf("%s cannot be simulated: its kind has no roles in workloadKinds of the configuration", what)
 	case layout.Gangs*podsIn(sets) > ray.MaxPods:
-		return fmt.Errorf("%s: a workload may have at most %d pods; got %d", what, ray.MaxPods, layout.Gangs*podsIn(sets))
+		return fmt.Errorf("%s: a workload may have at most %d pods; got %d",
+			what, ray.MaxPods, layout.Gangs*podsIn(sets))
 	case w.ownerNamed(u.GetKind(), keyOf(u)) != nil:
 		return fmt.Errorf("%s exists already; change metadata.name to simulate another one like it", keyOf(u))
 	}
@@ -142,8 +143,12 @@ func (w *World) replaceOwnedPod(lost *corev1.Pod) {
 		m := p.ObjectMeta.DeepCopy()
 		delete(m.Annotations, v1alpha1.GPUGroupsAnnotation)
 		out := &corev1.Pod{Spec: *p.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
-			Namespace: m.Namespace, Name: fmt.Sprintf("%s-%d", m.Name, w.serial+1),
-			Labels: m.Labels, Annotations: m.Annotations, OwnerReferences: m.OwnerReferences}}
+			Namespace:       m.Namespace,
+			Name:            fmt.Sprintf("%s-%d", m.Name, w.serial+1),
+			Labels:          m.Labels,
+			Annotations:     m.Annotations,
+			OwnerReferences: m.OwnerReferences,
+		}}
 		out.Spec.NodeName = ""
 		return out
 	}
@@ -151,7 +156,9 @@ func (w *World) replaceOwnedPod(lost *corev1.Pod) {
 	w.PutPod(p)
 	for _, old := range values(w.podsOf[lost.UID]) {
 		worker := like(old)
-		worker.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(p, corev1.SchemeGroupVersion.WithKind("Pod"))}
+		worker.OwnerReferences = []metav1.OwnerReference{
+			*metav1.NewControllerRef(p, corev1.SchemeGroupVersion.WithKind("Pod")),
+		}
 		w.PutPod(worker)
 	}
 }

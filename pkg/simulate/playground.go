@@ -10,7 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Playground is a World that runs indefinitely while a person changes it. Nodes take the expected time to boot, and gangs end when they are expected to. It is not safe for concurrent use.
+// Playground is a World that runs indefinitely while a person changes it. Nodes take the expected time to boot, and
+// gangs end when they are expected to. It is not safe for concurrent use.
 type Playground struct {
 	world *World
 	clock *Clock

@@ -37,7 +37,9 @@ func (k manifestKey) String() string { return strings.ToLower(k.kind) + "/" + k.
 
 func keyOfManifest(m manifest) manifestKey {
 	return manifestKey{m.GetObjectKind().GroupVersionKind().Kind, types.NamespacedName{
-		Namespace: cmp.Or(m.GetNamespace(), corev1.NamespaceDefault), Name: cmp.Or(m.GetName(), m.GetGenerateName()+"new")}}
+		Namespace: cmp.Or(m.GetNamespace(), corev1.NamespaceDefault),
+		Name:      cmp.Or(m.GetName(), m.GetGenerateName()+"new"),
+	}}
 }
 
 // Sync applies the differences to the last call, as kubectl apply --prune does, and returns them. If anything is
@@ -188,7 +190,9 @@ func (w *World) remove(key manifestKey) error {
 
 // removeWorkload deletes a Deployment or StatefulSet. Its pods go at once, because a successor needs their names.
 func (w *World) removeWorkload(key manifestKey) {
-	k := slices.IndexFunc(w.workloads, func(m *workload) bool { return m.kind == key.kind && keyOf(m.owner) == key.name })
+	k := slices.IndexFunc(w.workloads, func(m *workload) bool {
+		return m.kind == key.kind && keyOf(m.owner) == key.name
+	})
 	if k < 0 {
 		return
 	}
@@ -213,7 +217,8 @@ func (w *World) removeRayService(name types.NamespacedName) (err error) {
 		}
 		w.constant = slices.Delete(w.constant, k, k+1)
 		w.cache.RayServices().OnDelete(s)
-		for _, rc := range selected(w.rayClusters, func(rc *rayv1.RayCluster) bool { return metav1.IsControlledBy(rc, s) }) {
+		for _, rc := range selected(w.rayClusters,
+			func(rc *rayv1.RayCluster) bool { return metav1.IsControlledBy(rc, s) }) {
 			err = errors.Join(err, w.DeleteRayCluster(rc.Namespace, rc.Name))
 		}
 		break

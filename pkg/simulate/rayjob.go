@@ -77,9 +77,24 @@ func (w *World) reconcileRayJob(j *rayv1.RayJob) {
 		j.Status.RayClusterName = fmt.Sprintf("%s-%d", j.Name, w.serial)
 		j.Status.StartTime, j.Status.JobDeploymentStatus = &now, rayv1.JobDeploymentStatusInitializing
 		w.putRayJob(j)
-		rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace, Name: j.Status.RayClusterName, Labels: maps.Clone(j.Labels), Annotations: maps.Clone(j.Annotations),
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: rayv1.GroupVersion.String(), Kind: "RayJob", Name: j.Name, UID: j.UID, Controller: new(true)}}},
-			Spec: *j.Spec.RayClusterSpec.DeepCopy()}
+		rc := &rayv1.RayCluster{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace:   j.Namespace,
+				Name:        j.Status.RayClusterName,
+				Labels:      maps.Clone(j.Labels),
+				Annotations: maps.Clone(j.Annotations),
+				OwnerReferences: []metav1.OwnerReference{
+					{
+						APIVersion: rayv1.GroupVersion.String(),
+						Kind:       "RayJob",
+						Name:       j.Name,
+						UID:        j.UID,
+						Controller: new(true),
+					},
+				},
+			},
+			Spec: *j.Spec.RayClusterSpec.DeepCopy(),
+		}
 		w.putRayCluster(rc)
 		w.reconcile(rc)
 	}

@@ -26,8 +26,11 @@ import (
 type Replay struct {
 	Config *v1alpha1.Config
 	Groups func() map[string]*Group // without instances, for each system anew
-	Queues []*queuev2.Queue         // those that jobs name and that are missing here have no quota, no limit and equal weights
-	Jobs   []Job
+
+	// those that jobs name and that are missing here have no quota, no limit and equal weights
+	Queues []*queuev2.Queue
+
+	Jobs []Job
 
 	// BootTime is for all systems the same; see Clock.
 	BootTime func(g *Group, i *Instance) time.Duration
@@ -37,7 +40,9 @@ type Replay struct {
 
 	Refusals      []Refusal
 	SpotLifetimes map[string]time.Duration // mean time until an instance is interrupted, by node group
-	SpareFactor   float64                  // of a CapacityBuffer for capmgr, in the queue of the first job; 0: there is none
+
+	// of a CapacityBuffer for capmgr, in the queue of the first job; 0: there is none
+	SpareFactor float64
 
 	// WithoutForecasts leaves out the forecasts of start times. They take most of the time, and change no decision.
 	WithoutForecasts bool
@@ -46,7 +51,8 @@ type Replay struct {
 // traceStart is the time at which a trace begins.
 var traceStart = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 
-// What each pod of a job requests besides one GPU. It fits a GPU's part of the usual instance types with one to eight GPUs.
+// What each pod of a job requests besides one GPU. It fits a GPU's part of the usual instance types with one to eight
+// GPUs.
 const (
 	podMilliCPU  = 3000
 	podMemoryMiB = 12 << 10
@@ -111,10 +117,13 @@ func (r *replay) createBuffer() {
 	job := Job{Name: "spare"}.object(r.queueOf(r.Jobs[0]), r.Config.SchedulerNames[0])
 	r.world.PutPodTemplate(&corev1.PodTemplate{ObjectMeta: job.ObjectMeta, Template: job.Spec.Template})
 	buffer := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": v1alpha1.BufferAPIVersion, "kind": v1alpha1.BufferKind,
-		"metadata": map[string]any{"namespace": job.Namespace, "name": job.Name},
+		"apiVersion": v1alpha1.BufferAPIVersion,
+		"kind":       v1alpha1.BufferKind,
+		"metadata":   map[string]any{"namespace": job.Namespace, "name": job.Name},
 		"spec": map[string]any{
-			"provisioningStrategy": v1alpha1.BufferStrategy, "podTemplateRef": map[string]any{"name": job.Name}},
+			"provisioningStrategy": v1alpha1.BufferStrategy,
+			"podTemplateRef":       map[string]any{"name": job.Name},
+		},
 	}}
 	buffer.SetLabels(job.Labels)
 	buffer.SetAnnotations(map[string]string{v1alpha1.SpareFactorAnnotation: fmt.Sprint(r.SpareFactor)})
@@ -133,7 +142,10 @@ func (r *replay) booted(g *Group, i *Instance) {
 		}
 		return w.ChangeNode(i.Node, func(n *corev1.Node) {
 			n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{
-				Key: v1alpha1.InterruptionTaint, Value: cloud.SpotInterruption, Effect: corev1.TaintEffectNoSchedule})
+				Key:    v1alpha1.InterruptionTaint,
+				Value:  cloud.SpotInterruption,
+				Effect: corev1.TaintEffectNoSchedule,
+			})
 		})
 	})
 	r.clock.At(at.Add(spotNotice), func() error {
@@ -154,8 +166,14 @@ func (r *Replay) queues() []*queuev2.Queue {
 	for _, j := range r.Jobs {
 		if name := r.queueOf(j); !known[name] {
 			known[name] = true
-			queues = append(queues, &queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{
-				GPU: queuev2.QueueResource{Limit: queuev2.Unlimited, OverQuotaWeight: 1}, CPU: free, Memory: free}}})
+			queues = append(queues, &queuev2.Queue{
+				ObjectMeta: metav1.ObjectMeta{Name: name},
+				Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{
+					GPU:    queuev2.QueueResource{Limit: queuev2.Unlimited, OverQuotaWeight: 1},
+					CPU:    free,
+					Memory: free,
+				}},
+			})
 		}
 	}
 	return queues
@@ -165,18 +183,27 @@ func (r *Replay) queueOf(j Job) string { return cmp.Or(j.Queue, r.Config.Default
 
 // object returns a Job whose pods start together.
 func (j Job) object(queue, schedulerName string) *batchv1.Job {
-	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: jobNamespace, Name: j.Name,
-		Labels: map[string]string{v1alpha1.QueueLabel: queue}, Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: fmt.Sprint(j.GPUs)}}}
+	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+		Namespace:   jobNamespace,
+		Name:        j.Name,
+		Labels:      map[string]string{v1alpha1.QueueLabel: queue},
+		Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: fmt.Sprint(j.GPUs)},
+	}}
 	if j.Expected > 0 {
 		job.Annotations[v1alpha1.ExpectedRuntimeAnnotation] = j.Expected.String()
 	}
 	job.Spec.Parallelism = ptr.To(int32(j.GPUs)) //nolint:gosec // ReadTrace limits it
-	job.Spec.Template.Spec = corev1.PodSpec{SchedulerName: schedulerName,
-		Tolerations: []corev1.Toleration{{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists}},
-		Containers: []corev1.Container{{Name: "main", Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
-			corev1.ResourceCPU:    *resource.NewMilliQuantity(podMilliCPU, resource.DecimalSI),
-			corev1.ResourceMemory: *resource.NewQuantity(podMemoryMiB<<20, resource.BinarySI),
-			v1alpha1.GPUResource:  *resource.NewQuantity(1, resource.DecimalSI)}}}}}
+	job.Spec.Template.Spec = corev1.PodSpec{
+		SchedulerName: schedulerName,
+		Tolerations:   []corev1.Toleration{{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists}},
+		Containers: []corev1.Container{
+			{Name: "main", Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
+				corev1.ResourceCPU:    *resource.NewMilliQuantity(podMilliCPU, resource.DecimalSI),
+				corev1.ResourceMemory: *resource.NewQuantity(podMemoryMiB<<20, resource.BinarySI),
+				v1alpha1.GPUResource:  *resource.NewQuantity(1, resource.DecimalSI),
+			}}},
+		},
+	}
 	if j.CheckpointInterval > 0 {
 		job.Annotations[v1alpha1.CheckpointIntervalAnnotation] = j.CheckpointInterval.String()
 	}
@@ -231,7 +258,8 @@ func (r *replay) level() level {
 				incomplete += gpus
 			}
 		}
-		l.addNode(int(n.Allocatable.MilliGPU/1000), running, incomplete, !n.Usable, priceOf(s.NodeGroup(n.Group), n.InstanceID))
+		l.addNode(int(n.Allocatable.MilliGPU/1000), running, incomplete,
+			!n.Usable, priceOf(s.NodeGroup(n.Group), n.InstanceID))
 	}
 	for _, g := range s.NodeGroups {
 		for _, i := range g.Instances {

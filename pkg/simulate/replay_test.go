@@ -9,7 +9,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/config"
 )
 
-// replayOf returns jobs on nodes with one GPU for one dollar per hour, which boot within 4 minutes and are terminated after 5 idle ones.
+// replayOf returns jobs on nodes with one GPU for one dollar per hour, which boot within 4 minutes and are terminated
+// after 5 idle ones.
 func replayOf(t *testing.T, maxNodes, trace string) *Replay {
 	t.Helper()
 	loaded, err := config.Decode([]byte(`apiVersion: config.capmgr.io/v1alpha1
@@ -28,14 +29,16 @@ nodeGroups:
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Replay{Config: loaded, Jobs: jobs, BootTime: func(*Group, *Instance) time.Duration { return 4 * time.Minute },
+	return &Replay{
+		Config: loaded, Jobs: jobs, BootTime: func(*Group, *Instance) time.Duration { return 4 * time.Minute },
 		Groups: func() map[string]*Group {
 			groups, err := GroupsOf(loaded, nil, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			return groups
-		}}
+		},
+	}
 }
 
 // TestReplay has traces of which the result can be computed by hand.
@@ -50,10 +53,13 @@ func TestReplay(t *testing.T) {
 		// Cluster Autoscaler looks every 10 seconds.
 		"one job": {
 			"10", "job,submit_s,duration_s,gpus\na,0,3600,1\n",
-			Usage{Running: 1, Booting: hour(4, 0), Idle: hour(5, 0)}, Usage{Running: 1, Booting: hour(4, 0), Idle: hour(5, 10)}, Usage{Running: 1, Booting: hour(4, 0), Idle: hour(5, 10)},
+			Usage{Running: 1, Booting: hour(4, 0), Idle: hour(5, 0)},
+			Usage{Running: 1, Booting: hour(4, 0), Idle: hour(5, 10)},
+			Usage{Running: 1, Booting: hour(4, 0), Idle: hour(5, 10)},
 			[3]time.Duration{4 * time.Minute, 250 * time.Second, 250 * time.Second},
 		},
-		// The second job fits when the first has ended. Only capmgr does not launch the fourth node, which cannot help before.
+		// The second job fits when the first has ended. Only capmgr does not launch the fourth node, which cannot help
+		// before.
 		"one gang at a time": {
 			"4", "job,submit_s,duration_s,gpus\na,0,3600,3\nb,60,3600,3\n",
 			Usage{Running: 6, Booting: 3 * hour(4, 0), Idle: 3 * hour(5, 0)},
@@ -85,7 +91,8 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// checkUsage compares GPU-hours, and with them dollars: each costs one. The manager needs some milliseconds for its cycles.
+// checkUsage compares GPU-hours, and with them dollars: each costs one. The manager needs some milliseconds for its
+// cycles.
 func checkUsage(t *testing.T, r *Result, want Usage) {
 	t.Helper()
 	for _, part := range []struct {
@@ -93,8 +100,10 @@ func checkUsage(t *testing.T, r *Result, want Usage) {
 		got, want float64
 	}{
 		{"running", r.GPUHours.Running, want.Running}, {"evicted", r.GPUHours.Evicted, want.Evicted},
-		{"incomplete gangs", r.GPUHours.Incomplete, want.Incomplete}, {"fragments", r.GPUHours.Fragments, want.Fragments},
-		{"idle nodes", r.GPUHours.Idle, want.Idle}, {"booting", r.GPUHours.Booting, want.Booting}, {"dollars", r.Dollars, want.Total()},
+		{"incomplete gangs", r.GPUHours.Incomplete, want.Incomplete},
+		{"fragments", r.GPUHours.Fragments, want.Fragments},
+		{"idle nodes", r.GPUHours.Idle, want.Idle},
+		{"booting", r.GPUHours.Booting, want.Booting}, {"dollars", r.Dollars, want.Total()},
 	} {
 		if math.Abs(part.got-part.want) > 1e-4 {
 			t.Errorf("%s: %s: got %.4f, want %.4f", r.Name, part.name, part.got, part.want)
@@ -109,7 +118,8 @@ func TestAnnouncements(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if announced.Jobs != 1 || announced.Unknown != 1 || announced.Within20 != 1 || time.Duration(announced.All[0].Announced) != 4*time.Minute {
+	if announced.Jobs != 1 || announced.Unknown != 1 || announced.Within20 != 1 ||
+		time.Duration(announced.All[0].Announced) != 4*time.Minute {
 		t.Errorf("got %+v; want a start in 4 minutes for the first job, and none for the second", announced)
 	}
 }

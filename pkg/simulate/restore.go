@@ -30,7 +30,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// NewWorld returns a World as it was when the snapshot was made, with a manager that has just started. The configuration may differ from the snapshot's. checker is nil, or a Checker whose informers have what the snapshot has.
+// NewWorld returns a World as it was when the snapshot was made, with a manager that has just started. The
+// configuration may differ from the snapshot's. checker is nil, or a Checker whose informers have what the snapshot
+// has.
 func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker) (*World, error) {
 	if checker == nil {
 		var err error
@@ -71,7 +73,13 @@ func (s *ClusterSnapshot) observed(w *World) (all []cloud.Group) {
 
 // ClusterSnapshot returns what a manager that starts now would know of the World.
 func (w *World) ClusterSnapshot() *ClusterSnapshot {
-	s := &ClusterSnapshot{Time: w.Now, Config: w.Config, NodeGroups: w.cache.Groups(), SavedState: w.cache.SavedState(w.Now), Objects: slices.Clone(w.constant)}
+	s := &ClusterSnapshot{
+		Time:       w.Now,
+		Config:     w.Config,
+		NodeGroups: w.cache.Groups(),
+		SavedState: w.cache.SavedState(w.Now),
+		Objects:    slices.Clone(w.constant),
+	}
 	for _, name := range sorted(w.queues) {
 		s.Objects = append(s.Objects, w.queues[name])
 	}
@@ -121,7 +129,9 @@ func (s *ClusterSnapshot) groups(config *v1alpha1.Config) (map[string]*Group, er
 		}
 	}
 	added := *config
-	added.NodeGroups = slices.DeleteFunc(slices.Clone(config.NodeGroups), func(c v1alpha1.NodeGroup) bool { return s.group(c.Name) != nil })
+	added.NodeGroups = slices.DeleteFunc(slices.Clone(config.NodeGroups), func(c v1alpha1.NodeGroup) bool {
+		return s.group(c.Name) != nil
+	})
 	groups, err := GroupsOf(&added, nil, nil)
 	if err != nil {
 		return nil, err
@@ -157,11 +167,30 @@ func (s *ClusterSnapshot) Queues() (queues []*queuev2.Queue) {
 }
 
 func groupOf(g cloud.Group, nodes map[string]string) *Group {
-	out := &Group{Name: g.Name, InstanceType: g.InstanceType, Zone: g.Zone, CapacityType: g.CapacityType, Quota: g.Quota, Min: g.Min, Max: g.Max,
-		Shape: g.Template, PricePerHour: g.PricePerHour, LaunchVersion: g.LaunchVersion, ListError: g.Err}
+	out := &Group{
+		Name:          g.Name,
+		InstanceType:  g.InstanceType,
+		Zone:          g.Zone,
+		CapacityType:  g.CapacityType,
+		Quota:         g.Quota,
+		Min:           g.Min,
+		Max:           g.Max,
+		Shape:         g.Template,
+		PricePerHour:  g.PricePerHour,
+		LaunchVersion: g.LaunchVersion,
+		ListError:     g.Err,
+	}
 	for _, i := range g.Instances {
-		out.Instances = append(out.Instances, &Instance{ID: i.ID, ProviderID: i.ProviderID, CapacityRequest: i.CapacityRequest, Launched: i.Launched,
-			Node: nodes[i.ProviderID], Terminating: i.Terminating, Zone: i.Zone, Reservation: i.Reservation})
+		out.Instances = append(out.Instances, &Instance{
+			ID:              i.ID,
+			ProviderID:      i.ProviderID,
+			CapacityRequest: i.CapacityRequest,
+			Launched:        i.Launched,
+			Node:            nodes[i.ProviderID],
+			Terminating:     i.Terminating,
+			Zone:            i.Zone,
+			Reservation:     i.Reservation,
+		})
 	}
 	out.PlacementGroup = g.PlacementGroup
 	out.Zones, out.Reservations = g.Zones, out.withInstances(g.Reservations, 1)
@@ -247,7 +276,8 @@ func (w *World) notifyConstant(o runtime.Object) {
 	}
 }
 
-// ownsPods reports whether an object of the snapshot that nothing changes replaces its pods: a ReplicaSet or StatefulSet.
+// ownsPods reports whether an object of the snapshot that nothing changes replaces its pods: a ReplicaSet or
+// StatefulSet.
 func (w *World) ownsPods(owner types.UID) bool {
 	return slices.ContainsFunc(w.constant, func(o runtime.Object) bool {
 		switch o := o.(type) {
@@ -265,8 +295,15 @@ func (w *World) replaceAppPod(lost *corev1.Pod) {
 	if owner := metav1.GetControllerOf(lost); owner == nil || !w.ownsPods(owner.UID) {
 		return
 	}
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: lost.Namespace, Name: fmt.Sprintf("%s-%d", lost.Name, w.serial+1),
-		Labels: lost.Labels, OwnerReferences: lost.OwnerReferences}, Spec: *lost.Spec.DeepCopy()}
+	p := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:       lost.Namespace,
+			Name:            fmt.Sprintf("%s-%d", lost.Name, w.serial+1),
+			Labels:          lost.Labels,
+			OwnerReferences: lost.OwnerReferences,
+		},
+		Spec: *lost.Spec.DeepCopy(),
+	}
 	p.Spec.NodeName = ""
 	w.PutPod(p)
 }
@@ -277,7 +314,9 @@ func readFieldAnnotations(rc *rayv1.RayCluster) {
 		rc.Spec.IdleSuspend = ptr.To(true)
 	}
 	if after, err := time.ParseDuration(rc.Annotations["spec.idleTerminationOptions.timeoutSeconds"]); err == nil {
-		rc.Spec.IdleTerminationOptions = &rayv1.IdleTerminationOptions{TimeoutSeconds: ptr.To(int32(after.Seconds())),
-			Policy: ptr.To(rayv1.IdleTerminationPolicy(rc.Annotations["spec.idleTerminationOptions.policy"]))}
+		rc.Spec.IdleTerminationOptions = &rayv1.IdleTerminationOptions{
+			TimeoutSeconds: ptr.To(int32(after.Seconds())),
+			Policy:         ptr.To(rayv1.IdleTerminationPolicy(rc.Annotations["spec.idleTerminationOptions.policy"])),
+		}
 	}
 }

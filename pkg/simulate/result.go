@@ -61,8 +61,14 @@ var sizes = []int{1, 4, 8, 16}
 
 // result returns the result of a system that has run all jobs.
 func (l *ledger) result(name string) *Result {
-	out := &Result{Name: name, Dollars: l.dollars, GPUHours: l.usage, Hours: l.hours,
-		TraceDollars: l.traceDollars, TraceGPUHours: l.traceGPUHours}
+	out := &Result{
+		Name:          name,
+		Dollars:       l.dollars,
+		GPUHours:      l.usage,
+		Hours:         l.hours,
+		TraceDollars:  l.traceDollars,
+		TraceGPUHours: l.traceGPUHours,
+	}
 	bySize, byQueue := make([][]time.Duration, len(sizes)+1), map[string][]time.Duration{}
 	for _, r := range l.runs {
 		out.Evictions += r.evictions
@@ -90,7 +96,10 @@ func (l *ledger) result(name string) *Result {
 			continue
 		}
 		slices.Sort(of)
-		w.Mean, w.Median, w.P90, w.Longest = mean(of), Seconds(quantile(of, 0.5)), Seconds(quantile(of, 0.9)), Seconds(of[len(of)-1])
+		w.Mean = mean(of)
+		w.Median = Seconds(quantile(of, 0.5))
+		w.P90 = Seconds(quantile(of, 0.9))
+		w.Longest = Seconds(of[len(of)-1])
 		out.Waits = append(out.Waits, w)
 	}
 	return out

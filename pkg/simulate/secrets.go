@@ -16,8 +16,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// withoutSecrets returns a copy of an object without the fields in which users write secrets: environment, commands, Ray's runtime
-// environments, and annotations that capmgr does not read.
+// withoutSecrets returns a copy of an object without the fields in which users write secrets: environment, commands,
+// Ray's runtime environments, and annotations that capmgr does not read.
 func withoutSecrets(o runtime.Object) runtime.Object {
 	o = o.DeepCopyObject()
 	if accessor, err := meta.Accessor(o); err == nil {

@@ -16,7 +16,10 @@ import (
 func (w *World) admitSharing(p *corev1.Pod) {
 	if !w.WebhookStopped && gpusharing.IsRequested(p.Annotations) {
 		metav1.SetMetaDataAnnotation(&p.ObjectMeta, v1alpha1.VisibleGPUsAnnotation, "")
-		p.Spec.Tolerations = append(slices.Clip(p.Spec.Tolerations), corev1.Toleration{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists})
+		p.Spec.Tolerations = append(slices.Clip(p.Spec.Tolerations), corev1.Toleration{
+			Key:      v1alpha1.GPUResource,
+			Operator: corev1.TolerationOpExists,
+		})
 	}
 }
 

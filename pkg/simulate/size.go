@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// maxCreatedPods limits the pods that exist at once in a simulation, beside those of its snapshot. Each of them needs about 12 KB of
-// memory, and the manager simulates beside its other work.
+// maxCreatedPods limits the pods that exist at once in a simulation, beside those of its snapshot. Each of them needs
+// about 12 KB of memory, and the manager simulates beside its other work.
 const maxCreatedPods = 2 * ray.MaxPods
 
 // maxCreatedMiB limits the size of these pods together, because a template of one megabyte is copied for each pod.
@@ -48,13 +48,15 @@ func checkSize(o runtime.Object) error {
 }
 
 func checkWorkers(rc *rayv1.RayCluster) error {
-	if workers, err := ray.WorkersOf(rc); workers != nil { // otherwise an annotation is invalid, which the scheduling status says
+	// otherwise an annotation is invalid, which the scheduling status says
+	if workers, err := ray.WorkersOf(rc); workers != nil {
 		return err
 	}
 	return nil
 }
 
-// createPod creates a pod for a controller. It returns false if the simulation has too many: the clock then stops with an error.
+// createPod creates a pod for a controller. It returns false if the simulation has too many: the clock then stops with
+// an error.
 func (w *World) createPod(p *corev1.Pod) bool {
 	const perItem = 400 // bytes in memory of a container or volume, however short its encoding is
 	state.TrimPodSpec(&p.Spec)
@@ -62,7 +64,8 @@ func (w *World) createPod(p *corev1.Pod) bool {
 	switch created := len(w.pods) - w.restoredPods; {
 	case w.tooLarge != nil:
 	case created >= w.maxPods:
-		w.tooLarge = fmt.Errorf("workloads create more than %d pods, which is too many for a simulation", maxCreatedPods)
+		w.tooLarge = fmt.Errorf("workloads create more than %d pods, which is too many for a simulation",
+			maxCreatedPods)
 	case created*size > maxCreatedMiB<<20:
 		w.tooLarge = fmt.Errorf("workloads create more than %d MiB of pods, which is too much for a simulation",
 			maxCreatedMiB)

@@ -17,14 +17,21 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// TestTooManyPods: a typing error in the size of a workload is refused before a pod is created. A workload that exists has no pods in a
-// simulation, and many large ones together end it.
+// TestTooManyPods: a typing error in the size of a workload is refused before a pod is created. A workload that exists
+// has no pods in a simulation, and many large ones together end it.
 func TestTooManyPods(t *testing.T) {
 	const million = 1_000_000
 	named := metav1.ObjectMeta{Namespace: "ml", Name: "typo"}
-	template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main"}}}}
+	template := corev1.PodTemplateSpec{
+		Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main"}}},
+	}
 	ray := rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: template},
-		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "gpu", Replicas: ptr.To[int32](million), MaxReplicas: ptr.To[int32](million), NumOfHosts: 1, Template: template}}}
+		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
+			{
+				GroupName: "gpu", Replicas: ptr.To[int32](million),
+				MaxReplicas: ptr.To[int32](million), NumOfHosts: 1, Template: template,
+			},
+		}}
 	create := func(o apiruntime.Object) func(*World) error {
 		return func(w *World) error { return w.Create(o) }
 	}
@@ -32,18 +39,33 @@ func TestTooManyPods(t *testing.T) {
 		do   func(*World) error
 		want string
 	}{
-		"Job": {create(&batchv1.Job{ObjectMeta: named, Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](million), Template: template}}),
-			"typo: spec.parallelism: a workload may have at most 10000 pods; got 1000000"},
-		"Deployment": {create(&appsv1.Deployment{ObjectMeta: named, Spec: appsv1.DeploymentSpec{Replicas: ptr.To[int32](million), Template: template}}),
-			"typo: spec.replicas: a workload may have at most 10000 pods; got 1000000"},
-		"StatefulSet": {create(&appsv1.StatefulSet{ObjectMeta: named, Spec: appsv1.StatefulSetSpec{Replicas: ptr.To[int32](million), Template: template}}),
-			"typo: spec.replicas: a workload may have at most 10000 pods; got 1000000"},
+		"Job": {
+			create(&batchv1.Job{
+				ObjectMeta: named, Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](million), Template: template},
+			}),
+			"typo: spec.parallelism: a workload may have at most 10000 pods; got 1000000",
+		},
+		"Deployment": {
+			create(&appsv1.Deployment{
+				ObjectMeta: named, Spec: appsv1.DeploymentSpec{Replicas: ptr.To[int32](million), Template: template},
+			}),
+			"typo: spec.replicas: a workload may have at most 10000 pods; got 1000000",
+		},
+		"StatefulSet": {
+			create(&appsv1.StatefulSet{
+				ObjectMeta: named, Spec: appsv1.StatefulSetSpec{Replicas: ptr.To[int32](million), Template: template},
+			}),
+			"typo: spec.replicas: a workload may have at most 10000 pods; got 1000000",
+		},
 		"RayCluster": {create(&rayv1.RayCluster{ObjectMeta: named, Spec: ray}),
-			"typo: a RayCluster may have at most 10000 worker pods; worker group gpu has replicas: 1000000 and numOfHosts: 1"},
+			"typo: a RayCluster may have at most 10000 worker pods; " +
+				"worker group gpu has replicas: 1000000 and numOfHosts: 1"},
 		"RayJob": {create(&rayv1.RayJob{ObjectMeta: named, Spec: rayv1.RayJobSpec{RayClusterSpec: &ray}}),
-			"typo: a RayCluster may have at most 10000 worker pods; worker group gpu has replicas: 1000000 and numOfHosts: 1"},
+			"typo: a RayCluster may have at most 10000 worker pods; " +
+				"worker group gpu has replicas: 1000000 and numOfHosts: 1"},
 		"RayService": {create(&rayv1.RayService{ObjectMeta: named, Spec: rayv1.RayServiceSpec{RayClusterSpec: ray}}),
-			"typo: a RayCluster may have at most 10000 worker pods; worker group gpu has replicas: 1000000 and numOfHosts: 1"},
+			"typo: a RayCluster may have at most 10000 worker pods; " +
+				"worker group gpu has replicas: 1000000 and numOfHosts: 1"},
 		"existing RayCluster": {func(w *World) error {
 			w.PutRayCluster(&rayv1.RayCluster{ObjectMeta: named, Spec: ray})
 			return NewForecast(w).Run(t.Context())
@@ -57,7 +79,10 @@ func TestTooManyPods(t *testing.T) {
 			for _, name := range []string{"a", "b"} {
 				o := named
 				o.Name = name
-				if err := w.Create(&batchv1.Job{ObjectMeta: o, Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](60), Template: template}}); err != nil {
+				err := w.Create(&batchv1.Job{
+					ObjectMeta: o, Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](60), Template: template},
+				})
+				if err != nil {
 					return err
 				}
 			}

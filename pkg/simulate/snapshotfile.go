@@ -19,8 +19,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// ClusterSnapshot has what a manager that starts at a time knows: configuration, objects of the cluster, node groups, and the saved
-// state of the previous manager.
+// ClusterSnapshot has what a manager that starts at a time knows: configuration, objects of the cluster, node groups,
+// and the saved state of the previous manager.
 type ClusterSnapshot struct {
 	Time    time.Time
 	Version string // of the capmgr that made it
@@ -59,7 +59,14 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 	if err != nil {
 		return fmt.Errorf("encode the configuration: %w", err)
 	}
-	file := snapshotFile{APIVersion: v1alpha1.ConfigurationAPIVersion, Kind: SnapshotKind, Time: s.Time, Version: s.Version, Config: configuration, SavedState: s.SavedState}
+	file := snapshotFile{
+		APIVersion: v1alpha1.ConfigurationAPIVersion,
+		Kind:       SnapshotKind,
+		Time:       s.Time,
+		Version:    s.Version,
+		Config:     configuration,
+		SavedState: s.SavedState,
+	}
 	for _, g := range s.NodeGroups {
 		f := nodeGroupFile{Group: g}
 		if g.Err != nil {

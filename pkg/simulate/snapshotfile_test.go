@@ -26,7 +26,9 @@ import (
 func testScheme(t *testing.T) *runtime.Scheme {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, rayv1.AddToScheme, queuev2.AddToScheme, v1alpha1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{
+		clientgoscheme.AddToScheme, rayv1.AddToScheme, queuev2.AddToScheme, v1alpha1.AddToScheme,
+	} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
 		}
@@ -37,8 +39,12 @@ func testScheme(t *testing.T) *runtime.Scheme {
 // TestSnapshotFile: a manager that starts decides the same for a cluster and for the file of it.
 func TestSnapshotFile(t *testing.T) {
 	w := newTestWorld(t)
-	w.PutPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "other", Labels: map[string]string{v1alpha1.QueueLabel: "q"}},
-		Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main"}}}})
+	w.PutPod(&corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "other", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+		},
+		Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main"}}},
+	})
 	var file bytes.Buffer
 	if err := w.ClusterSnapshot().Write(&file, testScheme(t)); err != nil {
 		t.Fatal(err)
@@ -52,7 +58,8 @@ func TestSnapshotFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Restart()
-	if got, want := planText(restored), planText(w); got != want || !strings.Contains(want, "bind raycluster/ml/train") {
+	got, want := planText(restored), planText(w)
+	if got != want || !strings.Contains(want, "bind raycluster/ml/train") {
 		t.Errorf("got the plan\n%s\nfor the file, and for the cluster\n%s", got, want)
 	}
 }
@@ -66,23 +73,55 @@ func planText(w *World) string {
 // TestSnapshotHasNoSecrets writes a word wherever users write secrets.
 func TestSnapshotHasNoSecrets(t *testing.T) {
 	const secret = "hunter2"
-	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"example.com/token": secret}},
-		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main", Command: []string{secret}, Args: []string{secret}, Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}},
-			LivenessProbe: &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{secret}}}}}}}}
-	named := metav1.ObjectMeta{Name: "o", Namespace: "ml", Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: secret, "password": secret}}
-	cluster := rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: template, RayStartParams: map[string]string{"redis-password": secret}},
-		WorkerGroupSpecs:         []rayv1.WorkerGroupSpec{{GroupName: "w", Template: template, RayStartParams: map[string]string{"redis-password": secret}}},
+	template := corev1.PodTemplateSpec{
+		ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"example.com/token": secret}},
+		Spec: corev1.PodSpec{
+			Containers: []corev1.Container{
+				{
+					Name: "main", Command: []string{secret}, Args: []string{secret},
+					Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}},
+					LivenessProbe: &corev1.Probe{
+						ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{secret}}},
+					},
+				},
+			},
+		},
+	}
+	named := metav1.ObjectMeta{
+		Name: "o", Namespace: "ml",
+		Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: secret, "password": secret},
+	}
+	cluster := rayv1.RayClusterSpec{
+		HeadGroupSpec: rayv1.HeadGroupSpec{
+			Template: template, RayStartParams: map[string]string{"redis-password": secret},
+		},
+		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
+			{GroupName: "w", Template: template, RayStartParams: map[string]string{"redis-password": secret}},
+		},
 		GcsFaultToleranceOptions: &rayv1.GcsFaultToleranceOptions{RedisPassword: &rayv1.RedisCredential{Value: secret}},
-		AutoscalerOptions:        &rayv1.AutoscalerOptions{Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}}, Command: []string{secret}, Args: []string{secret}},
-		HistoryServerOptions:     &rayv1.HistoryServerOptions{CollectorOptions: &rayv1.CollectorOptions{Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}}}}}
+		AutoscalerOptions: &rayv1.AutoscalerOptions{
+			Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}}, Command: []string{secret}, Args: []string{secret},
+		},
+		HistoryServerOptions: &rayv1.HistoryServerOptions{
+			CollectorOptions: &rayv1.CollectorOptions{Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}}},
+		},
+	}
 	w := newTestWorld(t)
 	s := w.ClusterSnapshot()
 	s.Objects = []runtime.Object{
 		&corev1.Pod{ObjectMeta: named, Spec: template.Spec}, &corev1.PodTemplate{ObjectMeta: named, Template: template},
-		&batchv1.Job{ObjectMeta: named, Spec: batchv1.JobSpec{Template: template}}, &appsv1.Deployment{ObjectMeta: named},
+		&batchv1.Job{ObjectMeta: named, Spec: batchv1.JobSpec{Template: template}},
+		&appsv1.Deployment{ObjectMeta: named},
 		&rayv1.RayCluster{ObjectMeta: named, Spec: cluster},
-		&rayv1.RayJob{ObjectMeta: named, Spec: rayv1.RayJobSpec{Entrypoint: secret, RuntimeEnvYAML: secret, Metadata: map[string]string{"a": secret}, RayClusterSpec: &cluster, SubmitterPodTemplate: &template}},
-		&rayv1.RayService{ObjectMeta: named, Spec: rayv1.RayServiceSpec{ServeConfigV2: secret, RayClusterSpec: cluster}},
+		&rayv1.RayJob{
+			ObjectMeta: named, Spec: rayv1.RayJobSpec{
+				Entrypoint: secret, RuntimeEnvYAML: secret, Metadata: map[string]string{"a": secret},
+				RayClusterSpec: &cluster, SubmitterPodTemplate: &template,
+			},
+		},
+		&rayv1.RayService{
+			ObjectMeta: named, Spec: rayv1.RayServiceSpec{ServeConfigV2: secret, RayClusterSpec: cluster},
+		},
 	}
 	var file bytes.Buffer
 	if err := s.Write(&file, testScheme(t)); err != nil {
@@ -101,11 +140,16 @@ func TestSnapshotHasNoSecrets(t *testing.T) {
 // Earlier versions of capmgr had no types for these fields.
 func TestSnapshotWithFieldAnnotations(t *testing.T) {
 	w := newTestWorld(t)
-	w.restore(&rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "rc", Annotations: map[string]string{"spec.idleSuspend": "true",
-		"spec.idleTerminationOptions.timeoutSeconds": "10m0s", "spec.idleTerminationOptions.policy": "Delete"}}})
+	w.restore(&rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "rc", Annotations: map[string]string{"spec.idleSuspend": "true",
+				"spec.idleTerminationOptions.timeoutSeconds": "10m0s", "spec.idleTerminationOptions.policy": "Delete"},
+		},
+	})
 	rc := w.rayClusters[types.NamespacedName{Namespace: "ml", Name: "rc"}]
 	rc.Spec.EnableInTreeAutoscaling = ptr.To(true)
-	if want := (snapshot.IdleTermination{After: 10 * time.Minute, Deletes: true}); !ray.IdleSuspended(rc) || ray.IdleTerminationOf(rc) != want {
+	want := (snapshot.IdleTermination{After: 10 * time.Minute, Deletes: true})
+	if !ray.IdleSuspended(rc) || ray.IdleTerminationOf(rc) != want {
 		t.Errorf("suspended %t, and %+v", ray.IdleSuspended(rc), ray.IdleTerminationOf(rc))
 	}
 }

@@ -140,8 +140,11 @@ func parseJob(row *table) (j Job, err error) {
 		return time.Duration(n) * time.Second
 	}
 	j = Job{
-		Name: row.cell("job"), Queue: cmp.Or(row.cell("queue"), row.cell("vc")), GPUs: number("gpus", 1, ray.MaxPods),
-		Submit: seconds("submit_s"), Duration: seconds("duration_s"),
+		Name:     row.cell("job"),
+		Queue:    cmp.Or(row.cell("queue"), row.cell("vc")),
+		GPUs:     number("gpus", 1, ray.MaxPods),
+		Submit:   seconds("submit_s"),
+		Duration: seconds("duration_s"),
 	}
 	optional := func(column string) time.Duration {
 		if row.cell(column) == "" {

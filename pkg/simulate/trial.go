@@ -22,13 +22,16 @@ import (
 const maxTriedObjects = 1000
 
 // Try creates workloads, and simulates until they run, nothing more can happen, or ctx is done.
-func (s *ClusterSnapshot) Try(ctx context.Context, config *v1alpha1.Config, objects []runtime.Object) (*trial.Trial, error) {
+func (s *ClusterSnapshot) Try(
+	ctx context.Context, config *v1alpha1.Config, objects []runtime.Object,
+) (*trial.Trial, error) {
 	if len(objects) > maxTriedObjects {
 		return nil, fmt.Errorf("at most %d workloads can be simulated at once; got %d", maxTriedObjects, len(objects))
 	}
 	objects, others := withoutOtherKinds(config, objects)
 	if len(objects) == 0 && len(others) > 0 {
-		return nil, fmt.Errorf("%s cannot be simulated: describe its kind in workloadKinds of the configuration", others[0])
+		return nil, fmt.Errorf("%s cannot be simulated: describe its kind in workloadKinds of the configuration",
+			others[0])
 	}
 	t, err := s.follow(ctx, config, func(w *World) (map[snapshot.GangID]bool, error) {
 		before, gangs := map[snapshot.GangID]bool{}, map[snapshot.GangID]bool{}
@@ -46,7 +49,8 @@ func (s *ClusterSnapshot) Try(ctx context.Context, config *v1alpha1.Config, obje
 			}
 		}
 		if len(gangs) == 0 {
-			return nil, fmt.Errorf("capmgr does not schedule these pods: set spec.schedulerName of the pods to %s", config.SchedulerNames[0])
+			return nil, fmt.Errorf("capmgr does not schedule these pods: set spec.schedulerName of the pods to %s",
+				config.SchedulerNames[0])
 		}
 		return gangs, nil
 	})
@@ -57,12 +61,19 @@ func (s *ClusterSnapshot) Try(ctx context.Context, config *v1alpha1.Config, obje
 }
 
 // Follow is like Try, for a workload that waits already.
-func (s *ClusterSnapshot) Follow(ctx context.Context, config *v1alpha1.Config, gang snapshot.GangID) (*trial.Trial, error) {
-	return s.follow(ctx, config, func(*World) (map[snapshot.GangID]bool, error) { return map[snapshot.GangID]bool{gang: true}, nil })
+func (s *ClusterSnapshot) Follow(
+	ctx context.Context, config *v1alpha1.Config, gang snapshot.GangID,
+) (*trial.Trial, error) {
+	return s.follow(ctx, config, func(*World) (map[snapshot.GangID]bool, error) {
+		return map[snapshot.GangID]bool{gang: true}, nil
+	})
 }
 
-// follow simulates until the gangs that prepare returns run. If limits on purchases delay them, it does so without them, too.
-func (s *ClusterSnapshot) follow(ctx context.Context, config *v1alpha1.Config, prepare func(*World) (map[snapshot.GangID]bool, error)) (*trial.Trial, error) {
+// follow simulates until the gangs that prepare returns run. If limits on purchases delay them, it does so without
+// them, too.
+func (s *ClusterSnapshot) follow(
+	ctx context.Context, config *v1alpha1.Config, prepare func(*World) (map[snapshot.GangID]bool, error),
+) (*trial.Trial, error) {
 	run := func(s *ClusterSnapshot, config *v1alpha1.Config) (*trial.Trial, error) {
 		w, err := s.NewWorld(config, nil)
 		if err != nil {
@@ -181,7 +192,8 @@ func (t *observed) applied(p *plan.Plan) {
 	}
 }
 
-// addWorkload adds the status of a gang. The pods of a Deployment or StatefulSet are gangs of their own, and most have the same.
+// addWorkload adds the status of a gang. The pods of a Deployment or StatefulSet are gangs of their own, and most have
+// the same.
 func (t *observed) addWorkload(s *plan.Status) {
 	workload := s.Gang
 	if s.Controller.UID != "" {
@@ -190,7 +202,13 @@ func (t *observed) addWorkload(s *plan.Status) {
 	if owner := s.OtherObjects[1]; owner.Kind == "RayService" {
 		workload = owner
 	}
-	added := trial.Workload{Workload: workload.String(), Queue: s.Queue, Reason: s.Reason, Message: s.Message, Advice: s.Advice}
+	added := trial.Workload{
+		Workload: workload.String(),
+		Queue:    s.Queue,
+		Reason:   s.Reason,
+		Message:  s.Message,
+		Advice:   s.Advice,
+	}
 	if !slices.Contains(t.out.Workloads, added) {
 		t.out.Workloads = append(t.out.Workloads, added)
 	}

@@ -7,7 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// tolerationOfUnreachableNodes is how long a pod tolerates that its node is unreachable, by the admission plugin DefaultTolerationSeconds.
+// tolerationOfUnreachableNodes is how long a pod tolerates that its node is unreachable, by the admission plugin
+// DefaultTolerationSeconds.
 const tolerationOfUnreachableNodes = 5 * time.Minute
 
 func isUnreachable(t corev1.Taint) bool { return t.Key == corev1.TaintNodeUnreachable }
@@ -15,7 +16,8 @@ func isUnreachable(t corev1.Taint) bool { return t.Key == corev1.TaintNodeUnreac
 // terminates reports whether a deleted pod will be gone at the end of its grace period.
 func (w *World) terminates(p *corev1.Pod) bool {
 	n := w.nodes[p.Spec.NodeName]
-	return p.DeletionTimestamp != nil && !w.hanging[p.UID] && (n == nil || !slices.ContainsFunc(n.Spec.Taints, isUnreachable))
+	return p.DeletionTimestamp != nil && !w.hanging[p.UID] &&
+		(n == nil || !slices.ContainsFunc(n.Spec.Taints, isUnreachable))
 }
 
 // deleteFromLostNodes deletes pods as the taint eviction controller does.

@@ -30,9 +30,11 @@ func TestWeek(t *testing.T) {
 		t.Logf("%s: $%.0f, %+v, %d evictions, waits %+v", s.Name, s.Dollars, s.GPUHours, s.Evictions, s.Waits)
 	}
 	t.Logf("%d jobs; lower bound $%.0f; announced %d, %.2f within 20 %%, %.2f within a factor of two, %d unknown",
-		c.Jobs, c.LowerBound, c.Announcements.Jobs, c.Announcements.Within20, c.Announcements.WithinTwice, c.Announcements.Unknown)
+		c.Jobs, c.LowerBound, c.Announcements.Jobs, c.Announcements.Within20,
+		c.Announcements.WithinTwice, c.Announcements.Unknown)
 	if capmgr := c.Systems[0]; capmgr.Unfinished > 0 || capmgr.Dollars > 1.1*c.LowerBound {
-		t.Errorf("%d jobs did not finish, and it cost $%.0f of at least $%.0f", capmgr.Unfinished, capmgr.Dollars, c.LowerBound)
+		t.Errorf("%d jobs did not finish, and it cost $%.0f of at least $%.0f",
+			capmgr.Unfinished, capmgr.Dollars, c.LowerBound)
 	}
 	if lost := c.Systems[0].GPUHours; lost.Evicted > lost.Running/1000 {
 		t.Errorf("evictions lost %.0f GPU-hours, although nodes could be launched", lost.Evicted)
@@ -42,7 +44,8 @@ func TestWeek(t *testing.T) {
 	}
 }
 
-// TestWeekWithScarceNodes runs three samples of the trace on at most 30 nodes with 8 GPUs, for which the queues compete.
+// TestWeekWithScarceNodes runs three samples of the trace on at most 30 nodes with 8 GPUs, for which the queues
+// compete.
 func TestWeekWithScarceNodes(t *testing.T) {
 	t.Parallel()
 	const jobs = 1200
@@ -69,7 +72,8 @@ func TestWeekWithScarceNodes(t *testing.T) {
 				t.Errorf("a job was evicted %d times, want at most twice", got.MostEvictions)
 			}
 			if got.Unfinished > 0 || got.GPUHours.Evicted > c.GPUHours/100 {
-				t.Errorf("%d jobs did not finish, and evictions lost %.0f of %.0f GPU-hours; want none, and at most 1 %%",
+				t.Errorf("%d jobs did not finish, and evictions lost %.0f of %.0f GPU-hours; "+
+					"want none, and at most 1 %%",
 					got.Unfinished, got.GPUHours.Evicted, c.GPUHours)
 			}
 		})

@@ -22,7 +22,8 @@ func (w *World) resizeWorkerGroup(s plan.ResizeWorkerGroup) error {
 		return nil
 	}
 	if int(ptr.Deref(g.Replicas, 0)) != s.From || !slices.Equal(g.ScaleStrategy.WorkersToDelete, s.WorkersToDelete) {
-		w.skip(s, "it has %d replicas and workersToDelete %v", ptr.Deref(g.Replicas, 0), g.ScaleStrategy.WorkersToDelete)
+		w.skip(s, "it has %d replicas and workersToDelete %v",
+			ptr.Deref(g.Replicas, 0), g.ScaleStrategy.WorkersToDelete)
 		return nil
 	}
 	for _, l := range s.RemovedWorkers {
@@ -60,7 +61,9 @@ func (w *World) setMaxReplicas(s plan.SetMaxReplicas) error {
 }
 
 // workerGroup returns a copy of a RayCluster and its worker group, or nil if they have changed.
-func (w *World) workerGroup(s plan.Step, cluster snapshot.ObjectRef, g plan.WorkerGroupRef) (*rayv1.RayCluster, *rayv1.WorkerGroupSpec) {
+func (w *World) workerGroup(
+	s plan.Step, cluster snapshot.ObjectRef, g plan.WorkerGroupRef,
+) (*rayv1.RayCluster, *rayv1.WorkerGroupSpec) {
 	if !w.exists(cluster) {
 		w.skip(s, "the RayCluster no longer exists")
 		return nil, nil

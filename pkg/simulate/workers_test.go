@@ -43,14 +43,16 @@ func TestWorkerSteps(t *testing.T) {
 	}
 	grant(1)
 	rc := w.rayClusters[types.NamespacedName{Namespace: "ml", Name: "train"}]
-	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 1 || len(workersOf(w, "train")) != 1 || rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "w=2" {
+	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 1 || len(workersOf(w, "train")) != 1 ||
+		rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "w=2" {
 		t.Errorf("%+v, %v, %v", rc.Spec.WorkerGroupSpecs[0], workersOf(w, "train"), rc.Annotations)
 	}
 	w.Restart()
 	w.Now = w.Now.Add(time.Minute)
 	grant(2)
 	rc = w.rayClusters[types.NamespacedName{Namespace: "ml", Name: "train"}]
-	if g := rc.Spec.WorkerGroupSpecs[0]; *g.Replicas != 2 || len(g.ScaleStrategy.WorkersToDelete) > 0 || len(workersOf(w, "train")) != 2 {
+	g := rc.Spec.WorkerGroupSpecs[0]
+	if *g.Replicas != 2 || len(g.ScaleStrategy.WorkersToDelete) > 0 || len(workersOf(w, "train")) != 2 {
 		t.Errorf("%+v, %v", g, workersOf(w, "train"))
 	}
 	if n := grant(2); n != 0 {
@@ -63,10 +65,14 @@ func TestSuspendAndResumeRayJob(t *testing.T) {
 	if err := w.DeleteRayCluster("ml", "train"); err != nil {
 		t.Fatal(err)
 	}
-	spec := rayv1.RayClusterSpec{WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: ptr.To[int32](1)}}}
-	w.PutRayJob(&rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "job", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
-		Annotations: map[string]string{v1alpha1.SuspensionAnnotation: string(snapshot.SuspendedUntilAdmitted)}},
-		Spec: rayv1.RayJobSpec{Suspend: true, ShutdownAfterJobFinishes: true, RayClusterSpec: &spec}})
+	spec := rayv1.RayClusterSpec{
+		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: ptr.To[int32](1)}},
+	}
+	w.PutRayJob(&rayv1.RayJob{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "job", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+			Annotations: map[string]string{v1alpha1.SuspensionAnnotation: string(snapshot.SuspendedUntilAdmitted)}},
+		Spec: rayv1.RayJobSpec{Suspend: true, ShutdownAfterJobFinishes: true, RayClusterSpec: &spec},
+	})
 	only := func() *snapshot.Gang {
 		t.Helper()
 		w.Advance(w.Now.Add(time.Minute)) // the pods of deleted RayClusters are gone

@@ -33,7 +33,13 @@ func (w *World) PutWorkload(kind string, o metav1.ObjectMeta, replicas int, pods
 	m := &workload{kind: kind, owner: &metav1.PartialObjectMetadata{ObjectMeta: o}, replicas: replicas, template: pods}
 	w.setMetadata(&m.owner.ObjectMeta, kind)
 	if kind == state.Deployment {
-		m.replicaSet = &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.Namespace, Name: o.Name + "-1", OwnerReferences: controlledBy(m.owner, kind)}}
+		m.replicaSet = &metav1.PartialObjectMetadata{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace:       o.Namespace,
+				Name:            o.Name + "-1",
+				OwnerReferences: controlledBy(m.owner, kind),
+			},
+		}
 		w.setMetadata(&m.replicaSet.ObjectMeta, state.ReplicaSet)
 	}
 	w.workloads = append(w.workloads, m)
@@ -51,16 +57,27 @@ func (w *World) notifyWorkload(m *workload) {
 // objects returns what the API server has of a workload.
 func (m *workload) objects() []runtime.Object {
 	if m.replicaSet != nil {
-		return []runtime.Object{&appsv1.Deployment{ObjectMeta: m.owner.ObjectMeta}, &appsv1.ReplicaSet{ObjectMeta: m.replicaSet.ObjectMeta}}
+		return []runtime.Object{
+			&appsv1.Deployment{ObjectMeta: m.owner.ObjectMeta}, &appsv1.ReplicaSet{ObjectMeta: m.replicaSet.ObjectMeta},
+		}
 	}
 	return []runtime.Object{&appsv1.StatefulSet{ObjectMeta: m.owner.ObjectMeta}}
 }
 
 func controlledBy(o metav1.Object, kind string) []metav1.OwnerReference {
-	return []metav1.OwnerReference{{APIVersion: appsv1.SchemeGroupVersion.String(), Kind: kind, Name: o.GetName(), UID: o.GetUID(), Controller: new(true)}}
+	return []metav1.OwnerReference{
+		{
+			APIVersion: appsv1.SchemeGroupVersion.String(),
+			Kind:       kind,
+			Name:       o.GetName(),
+			UID:        o.GetUID(),
+			Controller: new(true),
+		},
+	}
 }
 
-// createMissingPods creates the missing pods of a workload. A StatefulSet replaces a terminating pod when its name is free.
+// createMissingPods creates the missing pods of a workload. A StatefulSet replaces a terminating pod when its name is
+// free.
 func (w *World) createMissingPods(m *workload) {
 	creator, kind := m.controller()
 	have, names := 0, map[string]bool{}

@@ -90,9 +90,15 @@ func New(config *v1alpha1.Config, groups map[string]*Group, start time.Time) (*W
 }
 
 // newWorld returns a World without a manager. Restart starts one.
-func newWorld(config *v1alpha1.Config, groups map[string]*Group, start time.Time, checker *fit.Checker) (*World, error) {
+func newWorld(
+	config *v1alpha1.Config, groups map[string]*Group, start time.Time, checker *fit.Checker,
+) (*World, error) {
 	w := &World{
-		Now: start, Config: config, Groups: groups, fit: checker, maxPods: maxCreatedPods,
+		Now:         start,
+		Config:      config,
+		Groups:      groups,
+		fit:         checker,
+		maxPods:     maxCreatedPods,
 		pods:        map[types.NamespacedName]*corev1.Pod{},
 		terminating: map[types.NamespacedName]*corev1.Pod{},
 		podsOf:      map[types.UID]map[types.NamespacedName]*corev1.Pod{},
@@ -240,9 +246,11 @@ func (w *World) Nodes() []*corev1.Node {
 }
 
 const (
-	// gcDelay is the time from the deletion of an owner to the moment at which the garbage collector deletes its dependents.
+	// gcDelay is the time from the deletion of an owner to the moment at which the garbage collector deletes its
+	// dependents.
 	gcDelay = 2 * time.Second
-	// terminationGracePeriod is the time that a deleted pod has to stop, if its spec has no other one. Pods need all of it.
+	// terminationGracePeriod is the time that a deleted pod has to stop, if its spec has no other one. Pods need all of
+	// it.
 	terminationGracePeriod = 30 * time.Second
 )
 
@@ -399,7 +407,8 @@ func (w *World) PutPod(p *corev1.Pod) {
 		w.admitSharing(p)
 		snapshot.SetDefaultRequests(&p.Spec)
 	}
-	if p.Spec.NodeName != "" && (p.Status.Phase == "" || p.Status.Phase == corev1.PodPending && old != nil && old.Spec.NodeName == "") {
+	if p.Spec.NodeName != "" &&
+		(p.Status.Phase == "" || p.Status.Phase == corev1.PodPending && old != nil && old.Spec.NodeName == "") {
 		p.Status.Phase = corev1.PodRunning
 		p.Status.Conditions = []corev1.PodCondition{
 			{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(w.Now)},
@@ -481,7 +490,8 @@ func (w *World) terminatePod(p *corev1.Pod, at time.Time, gracePeriod time.Durat
 		w.removePod(p)
 	case p.DeletionTimestamp == nil:
 		p = p.DeepCopy()
-		p.DeletionTimestamp, p.DeletionGracePeriodSeconds = &metav1.Time{Time: at.Add(gracePeriod)}, ptr.To(int64(gracePeriod/time.Second))
+		p.DeletionTimestamp = &metav1.Time{Time: at.Add(gracePeriod)}
+		p.DeletionGracePeriodSeconds = ptr.To(int64(gracePeriod / time.Second))
 		w.PutPod(p)
 		w.replacePod(p)
 	}

@@ -19,14 +19,21 @@ import (
 
 var start = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 
-// newTestWorld has a queue with a limit of two GPUs, a RayCluster with a head and two GPU workers, and a node group with
-// two usable nodes and one instance without a node.
+// newTestWorld has a queue with a limit of two GPUs, a RayCluster with a head and two GPU workers, and a node group
+// with two usable nodes and one instance without a node.
 func newTestWorld(t *testing.T) *World {
 	t.Helper()
 	config := &v1alpha1.Config{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.ConfigurationAPIVersion, Kind: v1alpha1.ConfigurationKind},
-		NodeGroups: []v1alpha1.NodeGroup{{Name: "g5", Provider: v1alpha1.ProviderAWS, AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: "g5"}, MaxNodes: ptr.To[int32](3), MinNodes: 1}},
-		Queues:     map[string]v1alpha1.QueueConfiguration{"q": {Scaling: &v1alpha1.Scaling{MaxGPUs: ptr.To[int32](1), NodeGroups: []string{"g5"}}}},
+		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.ConfigurationAPIVersion, Kind: v1alpha1.ConfigurationKind},
+		NodeGroups: []v1alpha1.NodeGroup{
+			{
+				Name: "g5", Provider: v1alpha1.ProviderAWS, AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: "g5"},
+				MaxNodes: ptr.To[int32](3), MinNodes: 1,
+			},
+		},
+		Queues: map[string]v1alpha1.QueueConfiguration{
+			"q": {Scaling: &v1alpha1.Scaling{MaxGPUs: ptr.To[int32](1), NodeGroups: []string{"g5"}}},
+		},
 	}
 	v1alpha1.SetDefaults(config)
 	group := &Group{Name: "g5", InstanceType: "g5.xlarge", Zone: "a", Max: 3, PricePerHour: 1,
@@ -51,10 +58,18 @@ func newTestWorld(t *testing.T) *World {
 		}
 	}
 	pod := func(gpus string) corev1.PodTemplateSpec {
-		return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{
-			Requests: corev1.ResourceList{"cpu": resource.MustParse("1"), v1alpha1.GPUResource: resource.MustParse(gpus)}}}}}}
+		return corev1.PodTemplateSpec{
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{
+				Requests: corev1.ResourceList{
+					"cpu": resource.MustParse("1"), v1alpha1.GPUResource: resource.MustParse(gpus),
+				}}}}},
+		}
 	}
-	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", Labels: map[string]string{v1alpha1.QueueLabel: "q"}}}
+	rc := &rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "train", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+		},
+	}
 	rc.Spec.HeadGroupSpec.Template = pod("0")
 	rc.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: ptr.To[int32](2), Template: pod("1")}}
 	w.PutRayCluster(rc)
@@ -63,7 +78,9 @@ func newTestWorld(t *testing.T) *World {
 
 func (w *World) rayCluster() snapshot.ObjectRef {
 	rc := values(w.rayClusters)[0]
-	return snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: string(rc.UID)}
+	return snapshot.ObjectRef{
+		APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: string(rc.UID),
+	}
 }
 
 // bindPods returns a step that binds pods of the RayCluster to nodes. pairs alternates names such as "w-worker-1" and
@@ -74,7 +91,9 @@ func (w *World) bindPods(pairs ...string) plan.Bind {
 		name := "train-" + pairs[k]
 		for _, p := range w.Pods() {
 			if p.Name == name {
-				b.Assignments = append(b.Assignments, plan.Assignment{Namespace: "ml", Pod: name, UID: string(p.UID), Node: pairs[k+1]})
+				b.Assignments = append(b.Assignments, plan.Assignment{
+					Namespace: "ml", Pod: name, UID: string(p.UID), Node: pairs[k+1],
+				})
 			}
 		}
 	}
@@ -98,7 +117,8 @@ func TestApplySkipsOutdatedSteps(t *testing.T) {
 	if err := w.Apply(&plan.Plan{Steps: []plan.Step{w.bindAll()}}); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.Apply(&plan.Plan{Steps: []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-g5-02", Node: "g5-02"}}}); err != nil || len(w.Skipped()) != 1 || w.Node("g5-02") == nil {
+	err := w.Apply(&plan.Plan{Steps: []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-g5-02", Node: "g5-02"}}})
+	if err != nil || len(w.Skipped()) != 1 || w.Node("g5-02") == nil {
 		t.Errorf("a worker runs on the node: %v, %v", err, w.Skipped())
 	}
 }
@@ -136,7 +156,8 @@ func TestDeleteRayCluster(t *testing.T) {
 			}
 		}
 		if len(w.Pods()) != step.pods || terminating != step.terminating {
-			t.Errorf("%s after the deletion: %d pods, %d terminating; want %d and %d", w.Now.Sub(start), len(w.Pods()), terminating, step.pods, step.terminating)
+			t.Errorf("%s after the deletion: %d pods, %d terminating; want %d and %d",
+				w.Now.Sub(start), len(w.Pods()), terminating, step.pods, step.terminating)
 		}
 	}
 }

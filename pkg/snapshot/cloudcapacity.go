@@ -36,7 +36,10 @@ func (g *NodeGroup) In(zone string) *NodeGroup {
 	for _, z := range g.Zones {
 		if z.Name == zone {
 			in := *g
-			in.Zone, in.Template, in.LaunchFailures, in.InterruptedAt = z.Name, z.Template, z.LaunchFailures, z.InterruptedAt
+			in.Zone = z.Name
+			in.Template = z.Template
+			in.LaunchFailures = z.LaunchFailures
+			in.InterruptedAt = z.InterruptedAt
 			return &in
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 )
 
-// ClaimAllocation gives devices to a ResourceClaim of a pod. The claim for the GPUs that containers request as a resource does not
-// exist yet: it has no name, and Requests and Mappings describe it.
+// ClaimAllocation gives devices to a ResourceClaim of a pod. The claim for the GPUs that containers request as a
+// resource does not exist yet: it has no name, and Requests and Mappings describe it.
 type ClaimAllocation struct {
 	Claim      string                                    `json:"claim,omitempty"`
 	UID        string                                    `json:"uid,omitempty"`

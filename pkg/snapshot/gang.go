@@ -62,21 +62,30 @@ type Gang struct {
 	Finishing  bool   // it is being deleted, or its first pods have finished
 	Invalid    string // why the owner's spec makes no gang; "" if it does
 
-	Groups  []Group // the head first, then in the owner's order
-	Members []*Pod  // existing pods that have not finished, by group, creation and name; without pending pods with scheduling gates
+	Groups []Group // the head first, then in the owner's order
+
+	// existing pods that have not finished, by group, creation and name; without pending pods with scheduling gates
+	Members []*Pod
 
 	SchedulingGates []string // of the pods that are not in Members because of them
 	MissingPodGroup string   // the PodGroup that its pod names and that does not exist; "" if there is none
 
-	VictimsEvictedAt  time.Time     // when others were last evicted for it; zero: not recently
-	Preemptions       int           // how often others were evicted for it without effect, until an hour after the last time
-	PreemptedFor      string        // the gang for which all of its pods were evicted, while it does not run again; "" for none
+	VictimsEvictedAt time.Time // when others were last evicted for it; zero: not recently
+
+	// how often others were evicted for it without effect, until an hour after the last time
+	Preemptions int
+
+	// the gang for which all of its pods were evicted, while it does not run again; "" for none
+	PreemptedFor string
+
 	Restarts          int           // how often it was stopped for others
 	BelowMinimumSince time.Time     // since when it runs with fewer pods than its minimum; zero: it does not
 	BelowMinimumGrace time.Duration // how long it may; negative: forever
 
 	PreemptionDelay time.Duration // how long it waits before it evicts others, whatever its queue says
-	WasComplete     bool          // while it runs below its minimum: it had its minimum before; otherwise it was only bound in part
+
+	// while it runs below its minimum: it had its minimum before; otherwise it was only bound in part
+	WasComplete bool
 
 	ExpectedRuntime time.Duration // the most that it runs, by its owner's spec; 0: unknown
 	EndsByDeadline  bool          // ExpectedRuntime is its deadline, at which it is stopped
@@ -90,15 +99,21 @@ type Gang struct {
 
 	StartBackoffUntil time.Time    // it is not started before, because that failed; zero: it may be
 	StartFailure      StartFailure // what failed
-	AwaitedVolumes    string       // which claims have no volume yet: its pods are being bound, and wait for that; "" if they do not
-	VolumeProblem     string       // what their provisioner reports
 
-	PodGroup            ObjectRef // that the Job controller created for the Job; zero: none
-	Controller          string    // UID of the controller of a single pod; "": it has none
-	RootOwner           ObjectRef // the RayJob, RayService, Deployment or StatefulSet above its owner; zero: there is none
-	ReportsForRootOwner bool      // its status is also RootOwner's: of the two clusters of a RayService, one's is
-	PurchaseAttempts    int32     // purchases made for it so far
-	LastStatus          string    // the status as it was last written on the owner; see plan.Status.Text
+	// which claims have no volume yet: its pods are being bound, and wait for that; "" if they do not
+	AwaitedVolumes string
+
+	VolumeProblem string // what their provisioner reports
+
+	PodGroup   ObjectRef // that the Job controller created for the Job; zero: none
+	Controller string    // UID of the controller of a single pod; "": it has none
+
+	// the RayJob, RayService, Deployment or StatefulSet above its owner; zero: there is none
+	RootOwner ObjectRef
+
+	ReportsForRootOwner bool   // its status is also RootOwner's: of the two clusters of a RayService, one's is
+	PurchaseAttempts    int32  // purchases made for it so far
+	LastStatus          string // the status as it was last written on the owner; see plan.Status.Text
 
 	Ray RayWorkload // zero for other workloads
 }
@@ -209,10 +224,15 @@ type Pod struct {
 
 	RayNode *RayNode // nil if the Ray head does not report it
 
-	Node              string        // where it is bound; "" while it is pending
-	Started           time.Time     // when it was bound or began to run; zero while it is pending
-	GPUsUnusedSince   time.Time     // since when its processes have not used its GPUs; zero: they do, or that is unknown
-	Terminating       bool          // deleted and still there: it uses its node and its queue's limit, and no longer its quota
+	Node    string    // where it is bound; "" while it is pending
+	Started time.Time // when it was bound or began to run; zero while it is pending
+
+	// since when its processes have not used its GPUs; zero: they do, or that is unknown
+	GPUsUnusedSince time.Time
+
+	// deleted and still there: it uses its node and its queue's limit, and no longer its quota
+	Terminating bool
+
 	EvictionRequested bool          // Terminating, and only asked to leave: it still works
 	TerminatesBy      time.Time     // the end of its grace period; zero: the API server has not begun to delete it
 	GracePeriod       time.Duration // of that deletion

@@ -18,7 +18,8 @@ func (p *Pod) RequestOn(n *Node) Resources {
 	return request
 }
 
-// PartOfGPU returns an amount of memory in thousandths of a GPU. It returns the whole GPU if the GPU has less memory, or an unknown amount.
+// PartOfGPU returns an amount of memory in thousandths of a GPU. It returns the whole GPU if the GPU has less memory,
+// or an unknown amount.
 func PartOfGPU(memory, ofGPU int64) int64 {
 	if memory >= ofGPU {
 		return 1000

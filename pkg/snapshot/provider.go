@@ -11,6 +11,6 @@ type ProviderTraits struct {
 	WatchesPods    bool // it adds nodes for unschedulable pods, in any of its groups that fits them
 }
 
-// ListingDelay is how long a provider may take to list an instance that it has launched. After that, the instance counts
-// as lost. The describe calls of EC2 are eventually consistent, usually within seconds.
+// ListingDelay is how long a provider may take to list an instance that it has launched. After that, the instance
+// counts as lost. The describe calls of EC2 are eventually consistent, usually within seconds.
 func (s *Snapshot) ListingDelay() time.Duration { return max(2*time.Minute, 2*s.CloudPollInterval) }

@@ -4,12 +4,20 @@ import "time"
 
 // RayWorkload is what only the gangs of RayClusters, RayJobs and RayServices have.
 type RayWorkload struct {
-	Cluster              ObjectRef  // the RayCluster that has its worker groups; zero: there is none (yet)
-	Status               *RayStatus // what the Ray head reports; nil: it is not queried
-	UnmanagedPods        int        // Ray pods that are not in Members because kube-scheduler schedules them: no webhook assigned them
-	ReplicasOwner        ReplicasOwner
-	Opportunistic        bool      // its worker groups may grow beyond the requested replicas, on capacity that is free anyway
-	FieldConflictUntil   time.Time // another client writes the same fields: capmgr does not until then; zero: no conflict
+	Cluster ObjectRef  // the RayCluster that has its worker groups; zero: there is none (yet)
+	Status  *RayStatus // what the Ray head reports; nil: it is not queried
+
+	// Ray pods that are not in Members because kube-scheduler schedules them: no webhook assigned them
+	UnmanagedPods int
+
+	ReplicasOwner ReplicasOwner
+
+	// its worker groups may grow beyond the requested replicas, on capacity that is free anyway
+	Opportunistic bool
+
+	// another client writes the same fields: capmgr does not until then; zero: no conflict
+	FieldConflictUntil time.Time
+
 	FieldConflictManager string    // the other client's field manager
 	StartSuspended       bool      // it waits suspended, without pods, until it is admitted
 	SuspendedByCapmgr    bool      // capmgr suspended it and will resume it; false if its user did
@@ -29,8 +37,8 @@ type IdleTermination struct {
 	Deletes bool          // instead of suspending it
 }
 
-// RayIdleSince returns since when nothing runs in the gang's Ray cluster, the head included, by what the head reports; zero if
-// something runs, or if the head does not answer.
+// RayIdleSince returns since when nothing runs in the gang's Ray cluster, the head included, by what the head reports;
+// zero if something runs, or if the head does not answer.
 func (g *Gang) RayIdleSince() (since time.Time) {
 	if g.Ray.Status == nil || !g.Ray.Status.Fresh || g.Ray.Status.HasPendingDemand {
 		return time.Time{}

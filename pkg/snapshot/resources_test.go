@@ -45,16 +45,19 @@ func TestShortage(t *testing.T) {
 		request, free snapshot.Resources
 		want          snapshot.Dimension
 	}{
-		"exactly enough":               {full, full, snapshot.NumDimensions},
-		"GPU before memory and CPU":    {full, snapshot.Resources{}, snapshot.GPU},
-		"memory before CPU":            {full, snapshot.Resources{MilliGPU: 1000}, snapshot.Memory},
-		"CPU":                          {full, snapshot.Resources{MilliGPU: 1000, Memory: 1 << 30}, snapshot.CPU},
-		"overcommitted, no request":    {snapshot.Resources{MilliCPU: 1}, snapshot.Resources{MilliCPU: 1, Memory: -1}, snapshot.NumDimensions},
-		"overcommitted, empty request": {snapshot.Resources{}, snapshot.Resources{MilliCPU: -1, Memory: -1, MilliGPU: -1}, snapshot.NumDimensions},
+		"exactly enough":            {full, full, snapshot.NumDimensions},
+		"GPU before memory and CPU": {full, snapshot.Resources{}, snapshot.GPU},
+		"memory before CPU":         {full, snapshot.Resources{MilliGPU: 1000}, snapshot.Memory},
+		"CPU":                       {full, snapshot.Resources{MilliGPU: 1000, Memory: 1 << 30}, snapshot.CPU},
+		"overcommitted, no request": {snapshot.Resources{MilliCPU: 1},
+			snapshot.Resources{MilliCPU: 1, Memory: -1}, snapshot.NumDimensions},
+		"overcommitted, empty request": {snapshot.Resources{},
+			snapshot.Resources{MilliCPU: -1, Memory: -1, MilliGPU: -1}, snapshot.NumDimensions},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			if got := c.request.ShortOf(c.free); got != c.want || c.request.FitsIn(c.free) != (got == snapshot.NumDimensions) {
+			got := c.request.ShortOf(c.free)
+			if got != c.want || c.request.FitsIn(c.free) != (got == snapshot.NumDimensions) {
 				t.Errorf("got dimension %d, want %d", got, c.want)
 			}
 		})
@@ -63,19 +66,26 @@ func TestShortage(t *testing.T) {
 
 func TestResourceLimit(t *testing.T) {
 	gpu := func(milli int64) snapshot.Resources { return snapshot.Resources{MilliGPU: milli} }
-	unlimited := snapshot.ResourceLimit{MilliCPU: snapshot.Unlimited, Memory: snapshot.Unlimited, MilliGPU: snapshot.Unlimited}
+	unlimited := snapshot.ResourceLimit{
+		MilliCPU: snapshot.Unlimited, Memory: snapshot.Unlimited, MilliGPU: snapshot.Unlimited,
+	}
 	cases := map[string]struct {
 		limit        snapshot.ResourceLimit
 		use, request snapshot.Resources
 		want         snapshot.Dimension
 	}{
-		"unlimited":                 {unlimited, gpu(1 << 50), gpu(1), snapshot.NumDimensions},
-		"zero":                      {snapshot.ResourceLimit{}, gpu(1), gpu(1), snapshot.GPU},
-		"at the limit":              {snapshot.ResourceLimit{MilliGPU: 2000}, gpu(2000), gpu(1000), snapshot.NumDimensions},
-		"above the limit":           {snapshot.ResourceLimit{MilliGPU: 2000}, gpu(2001), gpu(1), snapshot.GPU},
-		"above a limit, no request": {snapshot.ResourceLimit{MilliCPU: 8000}, snapshot.Resources{MilliGPU: 9000, MilliCPU: 1000}, snapshot.Resources{MilliCPU: 1000}, snapshot.NumDimensions},
-		"CPU":                       {snapshot.ResourceLimit{MilliCPU: 500}, snapshot.Resources{MilliCPU: 1000}, snapshot.Resources{MilliCPU: 1000}, snapshot.CPU},
-		"memory":                    {snapshot.ResourceLimit{Memory: 1}, snapshot.Resources{Memory: 2}, snapshot.Resources{Memory: 2}, snapshot.Memory},
+		"unlimited": {unlimited, gpu(1 << 50), gpu(1), snapshot.NumDimensions},
+		"zero":      {snapshot.ResourceLimit{}, gpu(1), gpu(1), snapshot.GPU},
+		"at the limit": {snapshot.ResourceLimit{MilliGPU: 2000},
+			gpu(2000), gpu(1000), snapshot.NumDimensions},
+		"above the limit": {snapshot.ResourceLimit{MilliGPU: 2000}, gpu(2001), gpu(1), snapshot.GPU},
+		"above a limit, no request": {snapshot.ResourceLimit{MilliCPU: 8000},
+			snapshot.Resources{MilliGPU: 9000, MilliCPU: 1000},
+			snapshot.Resources{MilliCPU: 1000}, snapshot.NumDimensions},
+		"CPU": {snapshot.ResourceLimit{MilliCPU: 500},
+			snapshot.Resources{MilliCPU: 1000}, snapshot.Resources{MilliCPU: 1000}, snapshot.CPU},
+		"memory": {snapshot.ResourceLimit{Memory: 1},
+			snapshot.Resources{Memory: 2}, snapshot.Resources{Memory: 2}, snapshot.Memory},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

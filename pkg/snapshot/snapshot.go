@@ -56,26 +56,35 @@ type Snapshot struct {
 	MissingQueues map[string]time.Time // since when queues do not exist in which gangs run
 	LastStarts    map[string]time.Time // when a pod of each queue was last bound
 
-	SystemNamespace      string           // namespace of CapacityRequests without a workload
-	WarmPurchaseAttempts map[string]int32 // purchases made so far to keep nodes warm, by UID of the queue, node group or CapacityBuffer
+	SystemNamespace string // namespace of CapacityRequests without a workload
+
+	// purchases made so far to keep nodes warm, by UID of the queue, node group or CapacityBuffer
+	WarmPurchaseAttempts map[string]int32
 
 	// WorkBudget limits how many nodes and victims one decision evaluates before it stops looking for victims and
 	// for nodes to buy; 0: no limit. See plan.Plan.Truncated.
 	WorkBudget int64
 
-	Limits                ClusterLimits
-	DefaultPurchaseLimits *PurchaseLimits           // for queues without limits of their own or of an ancestor; nil: nothing is bought
-	PurchaseLimits        map[string]PurchaseLimits // by queue name, only where configured
+	Limits ClusterLimits
+
+	// for queues without limits of their own or of an ancestor; nil: nothing is bought
+	DefaultPurchaseLimits *PurchaseLimits
+
+	PurchaseLimits map[string]PurchaseLimits // by queue name, only where configured
 }
 
-// StartEstimate is when a waiting gang is expected to start. Work that ends earlier or is submitted later may change it.
+// StartEstimate is when a waiting gang is expected to start. Work that ends earlier or is submitted later may change
+// it.
 type StartEstimate struct {
-	At    time.Time // zero: not known
-	After string    // what has to happen before, as in "starts when job/ml/sweep ends, by its deadline"; "": only the time is known
+	At time.Time // zero: not known
+
+	// what has to happen before, as in "starts when job/ml/sweep ends, by its deadline"; "": only the time is known
+	After string
 
 	// Awaited is the workload that After names.
 	Awaited string
-	// UnknownEnd is the running workload, such as "job/ml/sweep", that has to end before, if it is not known when it does.
+	// UnknownEnd is the running workload, such as "job/ml/sweep", that has to end before, if it is not known when it
+	// does.
 	UnknownEnd string
 }
 
@@ -84,10 +93,12 @@ type ClusterLimits struct {
 	MaxNodes      *int     // nodes of configured groups, running and upcoming; nil: unlimited
 	MaxHourlyCost *Dollars // of configured groups, running and upcoming; nil: unlimited
 
-	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on other nodes. Zero: consolidation is off.
+	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on
+	// other nodes. Zero: consolidation is off.
 	MinConsolidationPrice Dollars
 
-	// MaxEvictions is how many pods one decision evicts; 0: no limit. The eviction for a single gang is never split by it.
+	// MaxEvictions is how many pods one decision evicts; 0: no limit. The eviction for a single gang is never split by
+	// it.
 	MaxEvictions int
 
 	MaxNewNodesPerHour *int // bought within any PurchaseWindow, even if they are gone; nil: unlimited
@@ -124,7 +135,9 @@ func (s *Snapshot) LimitsCost() bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(s.Queues, func(q *Queue) bool { return q.Scaling != nil && q.Scaling.MaxHourlyCost != nil })
+	return slices.ContainsFunc(s.Queues, func(q *Queue) bool {
+		return q.Scaling != nil && q.Scaling.MaxHourlyCost != nil
+	})
 }
 
 // Node returns a node by name, nil if there is none.

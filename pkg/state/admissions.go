@@ -24,8 +24,12 @@ func (b *builder) observeAdmission(g *snapshot.Gang) {
 		if before == nil || before.Ray.Surge || !runs(before) {
 			return
 		}
-		a = snapshot.Admission{Queue: before.Queue, Priority: before.Priority, NonPreemptible: before.NonPreemptible,
-			Changed: b.snapshot.Now.Unix()}
+		a = snapshot.Admission{
+			Queue:          before.Queue,
+			Priority:       before.Priority,
+			NonPreemptible: before.NonPreemptible,
+			Changed:        b.snapshot.Now.Unix(),
+		}
 	}
 	if !runs(g) || g.Queue == a.Queue && (a.NonPreemptible || !g.NonPreemptible) {
 		delete(admissions, id)
@@ -63,8 +67,12 @@ func (c *Cache) whenBound(g *snapshot.Gang) *snapshot.Gang {
 	if queue != "" && queue == c.queueHistory.formerDefault && g.Queue == c.config.DefaultQueue {
 		charged = queue
 	}
-	return &snapshot.Gang{Members: g.Members, Queue: charged, Priority: min(int32(priority), g.Priority),
-		NonPreemptible: g.NonPreemptible && queue == charged && preemptibility == "non-preemptible"}
+	return &snapshot.Gang{
+		Members:        g.Members,
+		Queue:          charged,
+		Priority:       min(int32(priority), g.Priority),
+		NonPreemptible: g.NonPreemptible && queue == charged && preemptibility == "non-preemptible",
+	}
 }
 
 // runs reports whether a gang has pods on nodes that are not terminating.

@@ -59,10 +59,18 @@ func (b *builder) addArrivedNodes() {
 		if !g.HidesInstances {
 			continue
 		}
-		nodes := slices.DeleteFunc(slices.Clone(b.snapshot.Nodes), func(n *snapshot.Node) bool { return n.Group != g.Name })
+		nodes := slices.DeleteFunc(slices.Clone(b.snapshot.Nodes), func(n *snapshot.Node) bool {
+			return n.Group != g.Name
+		})
 		requested := b.assignNodes(g.Name, nodes)
 		for _, n := range nodes {
-			i := snapshot.Instance{ID: n.Name, Zone: n.Zone, Node: n.Name, State: snapshot.InstanceRunning, Launched: n.Object.CreationTimestamp.Time}
+			i := snapshot.Instance{
+				ID:       n.Name,
+				Zone:     n.Zone,
+				Node:     n.Name,
+				State:    snapshot.InstanceRunning,
+				Launched: n.Object.CreationTimestamp.Time,
+			}
 			if n.Object.DeletionTimestamp != nil || removalTaint(n.Object) != "" {
 				i.State = snapshot.InstanceTerminating
 			}
@@ -88,7 +96,9 @@ func (b *builder) assignNodes(group string, nodes []*snapshot.Node) map[string]t
 			}
 		}
 	}
-	unassigned := slices.DeleteFunc(slices.Clone(nodes), func(n *snapshot.Node) bool { return recorded[n.Name] || removalTaint(n.Object) != "" })
+	unassigned := slices.DeleteFunc(slices.Clone(nodes), func(n *snapshot.Node) bool {
+		return recorded[n.Name] || removalTaint(n.Object) != ""
+	})
 	slices.SortFunc(unassigned, byAge)
 	for _, r := range b.requests { // oldest first
 		k := slices.IndexFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return n.NodeGroup == group })
@@ -96,7 +106,9 @@ func (b *builder) assignNodes(group string, nodes []*snapshot.Node) map[string]t
 			continue
 		}
 		named := statusInstances(r, group)
-		own := slices.DeleteFunc(slices.Clone(nodes), func(n *snapshot.Node) bool { return !slices.Contains(named, n.Name) })
+		own := slices.DeleteFunc(slices.Clone(nodes), func(n *snapshot.Node) bool {
+			return !slices.Contains(named, n.Name)
+		})
 		// A node that the status names and that no longer exists is not replaced: the scheduler reports it as lost.
 		missing := int(r.Spec.Nodes[k].Count) - len(named)
 		unassigned = slices.DeleteFunc(unassigned, func(n *snapshot.Node) bool {
@@ -148,7 +160,8 @@ func (c *Cache) PendingLaunches() (pending []PendingLaunch) {
 	return pending
 }
 
-// ArrivedNodes returns the nodes of a group that were added for a request and exist, oldest first, as of the last snapshot.
+// ArrivedNodes returns the nodes of a group that were added for a request and exist, oldest first, as of the last
+// snapshot.
 func (c *Cache) ArrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -160,5 +173,7 @@ func (c *Cache) arrivedNodes(r *v1alpha1.CapacityRequest, group string) []string
 	if c.purchases.arrivedNodes != nil {
 		return c.purchases.arrivedNodes[launchKey{requestKey(r), group}]
 	}
-	return slices.DeleteFunc(slices.Clone(statusInstances(r, group)), func(name string) bool { return c.nodes.byName[name] == nil })
+	return slices.DeleteFunc(slices.Clone(statusInstances(r, group)), func(name string) bool {
+		return c.nodes.byName[name] == nil
+	})
 }

@@ -29,8 +29,12 @@ func newExternalCache() *state.Cache {
 	maxNodes, price := int32(8), v1alpha1.Dollar
 	config := &v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{
 		Name: "external", Provider: v1alpha1.ProviderProvisioningRequest, MaxNodes: &maxNodes, HourlyPrice: &price,
-		ProvisioningRequest: &v1alpha1.ProvisioningRequestNodeGroup{NodeSelector: map[string]string{poolLabel: "external"}},
-		Capacity:            &v1alpha1.NodeCapacity{CPU: resource.MustParse("4"), Memory: resource.MustParse("16Gi"), GPUs: 1, Pods: 58},
+		ProvisioningRequest: &v1alpha1.ProvisioningRequestNodeGroup{
+			NodeSelector: map[string]string{poolLabel: "external"},
+		},
+		Capacity: &v1alpha1.NodeCapacity{
+			CPU: resource.MustParse("4"), Memory: resource.MustParse("16Gi"), GPUs: 1, Pods: 58,
+		},
 	}}}
 	v1alpha1.SetDefaults(config)
 	c := state.New(config)
@@ -41,7 +45,9 @@ func newExternalCache() *state.Cache {
 // externalNode is a node of the group that was created some time before noon.
 func externalNode(name string, age time.Duration, change ...func(*corev1.Node)) *corev1.Node {
 	n := node(name)
-	n.Labels, n.CreationTimestamp, n.Spec.ProviderID = map[string]string{poolLabel: "external"}, metav1.NewTime(ago(age)), ""
+	n.Labels = map[string]string{poolLabel: "external"}
+	n.CreationTimestamp = metav1.NewTime(ago(age))
+	n.Spec.ProviderID = ""
 	for _, f := range change {
 		f(n)
 	}
@@ -91,7 +97,8 @@ func TestExternalScaleDown(t *testing.T) {
 		c.Nodes().OnAdd(externalNode("a", time.Minute, withTaint(taint)), true)
 		c.Advance(noon)
 		s := c.Snapshot()
-		if usable, instance := s.Node("a").Usable, s.NodeGroup("external").Instances[0].State; usable || instance != snapshot.InstanceTerminating {
+		usable, instance := s.Node("a").Usable, s.NodeGroup("external").Instances[0].State
+		if usable || instance != snapshot.InstanceTerminating {
 			t.Errorf("taint %s: got usable %t and instance %s, want false and Terminating", taint, usable, instance)
 		}
 	}
@@ -126,7 +133,10 @@ func TestExternalNodesOfRequests(t *testing.T) {
 				c.AssumeRequest(request("x", "external", 2, ago(young)))
 				c.Nodes().OnAdd(externalNode("used", time.Minute), true)
 				c.Nodes().OnAdd(externalNode("free", time.Second), true)
-				c.Pods().OnAdd(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "p", UID: types.UID("p")}, Spec: corev1.PodSpec{NodeName: "used"}}, true)
+				c.Pods().OnAdd(&corev1.Pod{
+					ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "p", UID: types.UID("p")},
+					Spec:       corev1.PodSpec{NodeName: "used"},
+				}, true)
 			},
 			map[string][]string{"x": {"free"}},
 		},
@@ -148,7 +158,8 @@ func TestExternalNodesOfRequests(t *testing.T) {
 		},
 		"nodes of a released request": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("closed", "external", 1, ago(old), withInstances("external", "a"), withCondition(v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, noon)))
+				c.AssumeRequest(request("closed", "external", 1, ago(old), withInstances("external", "a"),
+					withCondition(v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, noon)))
 				c.AssumeRequest(request("young", "external", 1, ago(young)))
 				c.Nodes().OnAdd(externalNode("a", time.Minute), true)
 			},
@@ -186,10 +197,12 @@ func TestExternalBootTime(t *testing.T) {
 	c.Advance(noon)
 	got := c.Snapshot().NodeGroup("external").Instances
 	if !got[0].Launched.Equal(ago(5*time.Minute)) || !got[1].Launched.Equal(ago(10*time.Second)) {
-		t.Errorf("got launched at %s and %s, want the time of the request and that of the node", got[0].Launched, got[1].Launched)
+		t.Errorf("got launched at %s and %s, want the time of the request and that of the node",
+			got[0].Launched, got[1].Launched)
 	}
 	pending := c.PendingLaunches()
-	if len(pending) != 1 || pending[0].Request.Name != "x" || !cmp.Equal(pending[0].ArrivedNodes, []string{"requested"}) ||
+	if len(pending) != 1 || pending[0].Request.Name != "x" ||
+		!cmp.Equal(pending[0].ArrivedNodes, []string{"requested"}) ||
 		!cmp.Equal(c.ArrivedNodes(pending[0].Request, "external"), []string{"requested"}) {
 		t.Errorf("pending launches: got %+v", pending)
 	}
@@ -202,7 +215,8 @@ func TestExternalNodesOfFailedRequest(t *testing.T) {
 	c.Nodes().OnAdd(externalNode("a", time.Minute), true)
 	c.Advance(noon)
 	s := c.Snapshot()
-	if usable, instance := s.Node("a").Usable, s.NodeGroup("external").Instances[0].State; !usable || instance != snapshot.InstanceRunning {
+	usable, instance := s.Node("a").Usable, s.NodeGroup("external").Instances[0].State
+	if !usable || instance != snapshot.InstanceRunning {
 		t.Errorf("got usable %t and instance %s, want true and Running: capmgr does not terminate it", usable, instance)
 	}
 }
@@ -214,8 +228,10 @@ func TestOwnScaleDownAnnotations(t *testing.T) {
 		return func(n *corev1.Node) { n.Annotations = annotations }
 	}
 	c.Nodes().OnAdd(externalNode("capmgr", time.Minute, annotated(map[string]string{
-		v1alpha1.DoNotDisruptAnnotation: "true", v1alpha1.AddedAnnotationsAnnotation: v1alpha1.DoNotDisruptAnnotation, v1alpha1.CapacityRequestAnnotation: "ml/x"})), true)
-	c.Nodes().OnAdd(externalNode("user", time.Minute, annotated(map[string]string{v1alpha1.DoNotDisruptAnnotation: "true"})), true)
+		v1alpha1.DoNotDisruptAnnotation: "true", v1alpha1.AddedAnnotationsAnnotation: v1alpha1.DoNotDisruptAnnotation,
+		v1alpha1.CapacityRequestAnnotation: "ml/x"})), true)
+	c.Nodes().OnAdd(externalNode("user", time.Minute,
+		annotated(map[string]string{v1alpha1.DoNotDisruptAnnotation: "true"})), true)
 	c.Advance(noon)
 	s := c.Snapshot()
 	if capmgr, user := s.Node("capmgr").RemovalBlocked, s.Node("user").RemovalBlocked; capmgr != "" || user == "" {
@@ -229,12 +245,19 @@ func TestOwnScaleDownAnnotations(t *testing.T) {
 func TestLaunchFailureOfExternalGroup(t *testing.T) {
 	c := newExternalCache()
 	c.AssumeRequest(request("x", "external", 1, ago(time.Minute), func(r *v1alpha1.CapacityRequest) {
-		r.Status.Nodes = []v1alpha1.NodeStatus{{NodeGroup: "external", LaunchFailure: &v1alpha1.LaunchFailure{Reason: v1alpha1.ReasonInsufficientCapacity, At: metav1.NewTime(noon)}}}
+		r.Status.Nodes = []v1alpha1.NodeStatus{
+			{
+				NodeGroup: "external", LaunchFailure: &v1alpha1.LaunchFailure{
+					Reason: v1alpha1.ReasonInsufficientCapacity, At: metav1.NewTime(noon),
+				},
+			},
+		}
 	}, withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonInsufficientCapacity, noon)))
 	c.Advance(noon)
 	g := c.Snapshot().NodeGroup("external")
 	b := scaling.BackoffOf(g, noon)
-	if want := "its autoscaler refused: insufficient capacity"; !b.Until.Equal(noon.Add(3*time.Minute)) || b.Reason != want {
+	want := "its autoscaler refused: insufficient capacity"
+	if !b.Until.Equal(noon.Add(3*time.Minute)) || b.Reason != want {
 		t.Errorf("got back-off until %s: %q, want 3m: %q", b.Until, b.Reason, want)
 	}
 }
@@ -295,10 +318,15 @@ func (o *externalObjects) change(t *rapid.T, c *state.Cache) {
 		c.AssumeRequest(r)
 	}
 	requests, nodes := slices.Sorted(maps.Keys(o.requests)), slices.Sorted(maps.Keys(o.nodes))
-	switch rapid.SampledFrom([]string{"request", "add node", "add node", "remove node", "update status", "update status", "close"}).Draw(t, "change") {
+	switch rapid.SampledFrom([]string{
+		"request", "add node", "add node", "remove node", "update status", "update status", "close",
+	}).Draw(t, "change") {
 	case "request":
 		name := fmt.Sprint("r", o.version)
-		update(request(name, "external", int32(rapid.IntRange(1, 3).Draw(t, "count")), o.now), func(*v1alpha1.CapacityRequest) {})
+		update(request(name, "external", int32(rapid.IntRange(1, 3).Draw(t, "count")), o.now), func(
+			*v1alpha1.CapacityRequest,
+		) {
+		})
 	case "add node":
 		n := externalNode(fmt.Sprint("n", o.version), noon.Sub(o.now))
 		o.nodes[n.Name] = n
@@ -330,7 +358,9 @@ func (o *externalObjects) change(t *rapid.T, c *state.Cache) {
 // The assignment of nodes to requests is the same after a restart, and an open request keeps the nodes in its status.
 func TestExternalAssignmentAfterRestart(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		o := &externalObjects{now: noon, requests: map[string]*v1alpha1.CapacityRequest{}, nodes: map[string]*corev1.Node{}}
+		o := &externalObjects{
+			now: noon, requests: map[string]*v1alpha1.CapacityRequest{}, nodes: map[string]*corev1.Node{},
+		}
 		c := o.newCache()
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			o.change(t, c)
@@ -341,7 +371,8 @@ func TestExternalAssignmentAfterRestart(t *testing.T) {
 			for name, r := range o.requests {
 				for _, st := range r.Status.Nodes {
 					for _, node := range st.Instances {
-						if isOpen := len(r.Status.Conditions) == 0; o.nodes[node] != nil && isOpen && got[node] != name {
+						isOpen := len(r.Status.Conditions) == 0
+						if o.nodes[node] != nil && isOpen && got[node] != name {
 							t.Fatalf("node %s is in the status of %s and belongs to %q", node, name, got[node])
 						}
 					}
@@ -357,12 +388,16 @@ func TestRecentExternalPurchases(t *testing.T) {
 		change []func(*v1alpha1.CapacityRequest)
 		want   []snapshot.RecentPurchase
 	}{
-		"Open": {nil, []snapshot.RecentPurchase{{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"}}},
+		"Open": {nil, []snapshot.RecentPurchase{
+			{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+		}},
 		"TimedOut": {[]func(*v1alpha1.CapacityRequest){
 			withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonProvisionTimeout, ago(30*time.Second))}, nil},
 		"NotNeeded": {[]func(*v1alpha1.CapacityRequest){withInstances("external", "a"),
 			withCondition(v1alpha1.ConditionReleased, v1alpha1.ReasonNotNeeded, ago(30*time.Second))},
-			[]snapshot.RecentPurchase{{At: ago(29 * time.Second), Nodes: 1, Queue: "team-a", Gang: "raycluster/ml/train"}}},
+			[]snapshot.RecentPurchase{
+				{At: ago(29 * time.Second), Nodes: 1, Queue: "team-a", Gang: "raycluster/ml/train"},
+			}},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

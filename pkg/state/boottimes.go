@@ -56,7 +56,8 @@ type bootTime struct {
 // median to ignore one slow image pull.
 const maxBootTimes = 5
 
-// observeBootTimes reads the boot times of each group from CapacityRequests. They are kept when the requests are deleted.
+// observeBootTimes reads the boot times of each group from CapacityRequests. They are kept when the requests are
+// deleted.
 func (b *builder) observeBootTimes() {
 	for _, r := range b.requests {
 		for _, st := range r.Status.Nodes {
@@ -76,8 +77,8 @@ func (b *builder) observeBootTimes() {
 	}
 }
 
-// setBootTime replaces the configured boot time of a group by the median of the observed ones. Of an even number it is the
-// longer one in the middle, because users rely on it.
+// setBootTime replaces the configured boot time of a group by the median of the observed ones. Of an even number it is
+// the longer one in the middle, because users rely on it.
 func (b *builder) setBootTime(g *snapshot.NodeGroup) {
 	var durations []time.Duration
 	for _, t := range b.cache.groups.bootTimes[g.Name] {

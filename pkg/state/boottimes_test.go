@@ -63,7 +63,8 @@ func TestBootTimes(t *testing.T) {
 			tc.change(c)
 			c.Advance(noon)
 			if g := c.Snapshot().NodeGroup("g5-a"); g.ExpectedBootTime != tc.want || g.ObservedBoots != tc.boots {
-				t.Errorf("got %s from %d boots, want %s from %d", g.ExpectedBootTime, g.ObservedBoots, tc.want, tc.boots)
+				t.Errorf("got %s from %d boots, want %s from %d",
+					g.ExpectedBootTime, g.ObservedBoots, tc.want, tc.boots)
 			}
 			c.Advance(noon)
 			if g := c.Snapshot().NodeGroup("g5-b"); g.ObservedBoots != 0 {

@@ -28,7 +28,10 @@ type bufferCache struct {
 }
 
 func newBufferCache() bufferCache {
-	return bufferCache{byUID: map[types.UID]*capacityBuffer{}, templates: map[types.NamespacedName]*corev1.PodTemplate{}}
+	return bufferCache{
+		byUID:     map[types.UID]*capacityBuffer{},
+		templates: map[types.NamespacedName]*corev1.PodTemplate{},
+	}
 }
 
 // capacityBuffer is the part of a CapacityBuffer that capmgr reads.
@@ -54,8 +57,8 @@ type capacityBuffer struct {
 	} `json:"status"`
 }
 
-// setBuffer adds or replaces a CapacityBuffer. Those with another provisioning strategy are for other autoscalers. It returns
-// false if only the status has changed.
+// setBuffer adds or replaces a CapacityBuffer. Those with another provisioning strategy are for other autoscalers. It
+// returns false if only the status has changed.
 func (c *Cache) setBuffer(u *unstructured.Unstructured) bool {
 	o, old := &capacityBuffer{}, c.buffers.byUID[u.GetUID()]
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(ray.WithBoundQuantities(u.Object), o)
@@ -82,9 +85,23 @@ func (c *Cache) BufferConditions(uid types.UID) []metav1.Condition {
 func (b *builder) addBuffers() {
 	attempts := b.snapshot.WarmPurchaseAttempts
 	for _, o := range b.cache.buffers.byUID {
-		ref := snapshot.ObjectRef{APIVersion: v1alpha1.BufferAPIVersion, Kind: v1alpha1.BufferKind, Namespace: o.Namespace, Name: o.Name, UID: string(o.UID)}
-		g := &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
-			Queue: cmp.Or(ray.Queue(o.Labels), b.cache.config.DefaultQueue), PurchaseAttempts: attempts[ref.UID]}
+		ref := snapshot.ObjectRef{
+			APIVersion: v1alpha1.BufferAPIVersion,
+			Kind:       v1alpha1.BufferKind,
+			Namespace:  o.Namespace,
+			Name:       o.Name,
+			UID:        string(o.UID),
+		}
+		g := &snapshot.Gang{
+			ID:               ref.GangID(),
+			APIVersion:       ref.APIVersion,
+			Kind:             ref.Kind,
+			Namespace:        ref.Namespace,
+			Name:             ref.Name,
+			UID:              ref.UID,
+			Queue:            cmp.Or(ray.Queue(o.Labels), b.cache.config.DefaultQueue),
+			PurchaseAttempts: attempts[ref.UID],
+		}
 		template, replicas, err := b.resolveBuffer(o)
 		buffer := snapshot.Buffer{Gang: g}
 		if err == nil && o.spareFactor() != "" {
@@ -93,7 +110,14 @@ func (b *builder) addBuffers() {
 		if err != nil {
 			g.Invalid = err.Error()
 		} else {
-			g.Groups = []snapshot.Group{{Name: "buffer", Desired: replicas, Request: b.podRequests(template), Template: b.plannedPod(template, "buffer")}}
+			g.Groups = []snapshot.Group{
+				{
+					Name:     "buffer",
+					Desired:  replicas,
+					Request:  b.podRequests(template),
+					Template: b.plannedPod(template, "buffer"),
+				},
+			}
 			g.Groups[0].Template.Gang = g.ID
 			g.PodSetHash = podSetHash(g)
 		}
@@ -105,22 +129,24 @@ func (b *builder) addBuffers() {
 // maxBufferPods limits what one CapacityBuffer adds to the work of every decision.
 const maxBufferPods = 1000
 
-// resolveBuffer returns one of the pods that a CapacityBuffer stands for, and their number: the larger one of replicas and
-// percentage, within the limits.
+// resolveBuffer returns one of the pods that a CapacityBuffer stands for, and their number: the larger one of replicas
+// and percentage, within the limits.
 func (b *builder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, replicas int, err error) {
 	existing := 0
 	switch {
 	case o.Spec.PodTemplateRef != nil:
 		t := b.cache.buffers.templates[types.NamespacedName{Namespace: o.Namespace, Name: o.Spec.PodTemplateRef.Name}]
 		if t == nil {
-			return nil, 0, fmt.Errorf("spec.podTemplateRef: the PodTemplate %s does not exist", o.Spec.PodTemplateRef.Name)
+			return nil, 0, fmt.Errorf("spec.podTemplateRef: the PodTemplate %s does not exist",
+				o.Spec.PodTemplateRef.Name)
 		}
 		template = &corev1.Pod{ObjectMeta: *t.Template.ObjectMeta.DeepCopy(), Spec: *t.Template.Spec.DeepCopy()}
 		snapshot.SetDefaultRequests(&template.Spec)
 	case o.Spec.ScalableRef != nil:
 		ref := o.Spec.ScalableRef
 		if ref.APIGroup != "apps" || ref.Kind != Deployment && ref.Kind != StatefulSet {
-			return nil, 0, fmt.Errorf("spec.scalableRef: %s is not supported, only Deployment and StatefulSet of the group apps", ref.Kind)
+			return nil, 0, fmt.Errorf(
+				"spec.scalableRef: %s is not supported, only Deployment and StatefulSet of the group apps", ref.Kind)
 		}
 		if template, existing = b.podsOfApp(o.Namespace, ref.Kind, ref.Name); template == nil {
 			return nil, 0, fmt.Errorf("spec.scalableRef: the %s %s has no pods", ref.Kind, ref.Name)
@@ -139,7 +165,8 @@ func (b *builder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, replic
 	sized := o.Spec.Replicas != nil || o.Spec.Percentage != nil || o.spareFactor() != ""
 	switch {
 	case !sized && !limited:
-		return nil, 0, fmt.Errorf("spec: replicas, percentage, or limits for a resource that the pods request are required")
+		return nil, 0, fmt.Errorf(
+			"spec: replicas, percentage, or limits for a resource that the pods request are required")
 	case !sized:
 		replicas = limit
 	case limited:
@@ -159,7 +186,8 @@ func (b *builder) podsOfApp(namespace, kind, name string) (youngest *corev1.Pod,
 			continue
 		}
 		n++
-		if youngest == nil || cmp.Or(youngest.CreationTimestamp.Compare(p.object.CreationTimestamp.Time), cmp.Compare(youngest.UID, p.object.UID)) < 0 {
+		if youngest == nil || cmp.Or(youngest.CreationTimestamp.Compare(p.object.CreationTimestamp.Time),
+			cmp.Compare(youngest.UID, p.object.UID)) < 0 {
 			youngest = p.object
 		}
 	}
@@ -171,9 +199,16 @@ func (b *builder) podsOfApp(namespace, kind, name string) (youngest *corev1.Pod,
 
 // podsWithin returns how many pods with a request fit into limits, and whether these limit them at all.
 func podsWithin(limits corev1.ResourceList, request snapshot.Resources) (n int, limited bool) {
-	most := fit.Requests(&corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: limits}}}}})
+	most := fit.Requests(&corev1.Pod{
+		Spec: corev1.PodSpec{
+			Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: limits}}},
+		},
+	})
 	for name, d := range map[corev1.ResourceName]snapshot.Dimension{
-		corev1.ResourceCPU: snapshot.CPU, corev1.ResourceMemory: snapshot.Memory, v1alpha1.GPUResource: snapshot.GPU} {
+		corev1.ResourceCPU:    snapshot.CPU,
+		corev1.ResourceMemory: snapshot.Memory,
+		v1alpha1.GPUResource:  snapshot.GPU,
+	} {
 		if _, listed := limits[name]; !listed || d.Of(request) == 0 {
 			continue
 		}

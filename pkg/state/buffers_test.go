@@ -16,7 +16,10 @@ import (
 func (c *testCluster) buffer(spec string) {
 	c.t.Helper()
 	u := &unstructured.Unstructured{}
-	if err := yaml.Unmarshal([]byte("{metadata: {namespace: ml, name: spare, uid: spare-uid, labels: {kai.scheduler/queue: q}}, spec: {"+spec+"}}"), &u.Object); err != nil {
+	err := yaml.Unmarshal(
+		[]byte("{metadata: {namespace: ml, name: spare, uid: spare-uid, labels: {kai.scheduler/queue: q}}, spec: {"+
+			spec+"}}"), &u.Object)
+	if err != nil {
 		c.t.Fatal(err)
 	}
 	c.CapacityBuffers().OnAdd(u, false)
@@ -29,22 +32,42 @@ func TestCapacityBuffers(t *testing.T) {
 		pods    int    // -1: it is ignored
 		invalid string // a part of the message
 	}{
-		"replicas":                          {strategy + "podTemplateRef: {name: worker}, replicas: 3", 3, ""},
-		"limits":                            {strategy + "podTemplateRef: {name: worker}, limits: {cpu: 9, memory: 100Gi}", 4, ""},
-		"replicas above the limits":         {strategy + "podTemplateRef: {name: worker}, replicas: 3, limits: {cpu: 5}", 2, ""},
-		"limits of other resources":         {strategy + "podTemplateRef: {name: worker}, limits: {nvidia.com/gpu: 2}", 0, "limits for a resource that the pods request"},
-		"too many":                          {strategy + "podTemplateRef: {name: worker}, replicas: 1000000", 0, "more than 1000"},
-		"missing PodTemplate":               {strategy + "podTemplateRef: {name: other}, replicas: 3", 0, "the PodTemplate other does not exist"},
-		"percentage":                        {strategy + "scalableRef: {apiGroup: apps, kind: StatefulSet, name: db}, percentage: 34", 2, ""},
-		"larger number beside a percentage": {strategy + "scalableRef: {apiGroup: apps, kind: StatefulSet, name: db}, percentage: 34, replicas: 5", 5, ""},
-		"StatefulSet without pods":          {strategy + "scalableRef: {apiGroup: apps, kind: StatefulSet, name: none}, replicas: 5", 0, "has no pods"},
-		"unsupported kind":                  {strategy + "scalableRef: {apiGroup: batch, kind: Job, name: db}, replicas: 5", 0, "Job is not supported"},
-		"no pods":                           {strategy + "replicas: 5", 0, "podTemplateRef or scalableRef is required"},
-		"strategy of Cluster Autoscaler":    {"provisioningStrategy: buffer.x-k8s.io/active-capacity, podTemplateRef: {name: worker}, replicas: 3", -1, ""},
+		"replicas": {strategy + "podTemplateRef: {name: worker}, replicas: 3", 3, ""},
+		"limits": {
+			strategy + "podTemplateRef: {name: worker}, limits: {cpu: 9, memory: 100Gi}", 4, "",
+		},
+		"replicas above the limits": {
+			strategy + "podTemplateRef: {name: worker}, replicas: 3, limits: {cpu: 5}", 2, "",
+		},
+		"limits of other resources": {strategy + "podTemplateRef: {name: worker}, limits: {nvidia.com/gpu: 2}",
+			0, "limits for a resource that the pods request"},
+		"too many": {strategy + "podTemplateRef: {name: worker}, replicas: 1000000",
+			0, "more than 1000"},
+		"missing PodTemplate": {strategy + "podTemplateRef: {name: other}, replicas: 3",
+			0, "the PodTemplate other does not exist"},
+		"percentage": {
+			strategy + "scalableRef: {apiGroup: apps, kind: StatefulSet, name: db}, percentage: 34", 2, "",
+		},
+		"larger number beside a percentage": {
+			strategy + "scalableRef: {apiGroup: apps, kind: StatefulSet, name: db}, percentage: 34, replicas: 5", 5, "",
+		},
+		"StatefulSet without pods": {
+			strategy + "scalableRef: {apiGroup: apps, kind: StatefulSet, name: none}, replicas: 5", 0, "has no pods",
+		},
+		"unsupported kind": {
+			strategy + "scalableRef: {apiGroup: batch, kind: Job, name: db}, replicas: 5", 0, "Job is not supported",
+		},
+		"no pods": {strategy + "replicas: 5", 0, "podTemplateRef or scalableRef is required"},
+		"strategy of Cluster Autoscaler": {
+			"provisioningStrategy: buffer.x-k8s.io/active-capacity, podTemplateRef: {name: worker}, replicas: 3",
+			-1, "",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t)
-			c.PodTemplates().OnAdd(&corev1.PodTemplate{ObjectMeta: meta("worker", nil, ""), Template: template("2")}, false)
+			c.PodTemplates().OnAdd(&corev1.PodTemplate{
+				ObjectMeta: meta("worker", nil, ""), Template: template("2"),
+			}, false)
 			db := app("db", nil, "", v1alpha1.QueueLabel, "q")
 			c.Owners(state.StatefulSet).OnAdd(db, false)
 			for _, pod := range []string{"db-0", "db-1", "db-2", "db-3"} {
@@ -60,13 +83,15 @@ func TestCapacityBuffers(t *testing.T) {
 				return
 			}
 			b := buffers[0]
-			if b.Queue != "q" || !strings.Contains(b.Invalid, test.invalid) || (b.Invalid == "") != (test.invalid == "") {
+			if b.Queue != "q" || !strings.Contains(b.Invalid, test.invalid) ||
+				(b.Invalid == "") != (test.invalid == "") {
 				t.Fatalf("got queue %q, invalid %q, want q and %q", b.Queue, b.Invalid, test.invalid)
 			}
 			if b.Invalid != "" {
 				return
 			}
-			if grp := b.Groups[0]; grp.Desired != test.pods || grp.Template.Request.MilliCPU != 2000 || grp.Template.Exists() {
+			grp := b.Groups[0]
+			if grp.Desired != test.pods || grp.Template.Request.MilliCPU != 2000 || grp.Template.Exists() {
 				t.Errorf("got %d pods like %+v, want %d with 2 CPUs", grp.Desired, grp.Template, test.pods)
 			}
 		})

@@ -170,8 +170,8 @@ func (c *Cache) Snapshot() *snapshot.Snapshot {
 	return c.current
 }
 
-// SetStartEstimates replaces the estimated start times of waiting gangs. It does not signal a change: the next decision reports them,
-// and they call for none. The map must not be changed afterwards.
+// SetStartEstimates replaces the estimated start times of waiting gangs. It does not signal a change: the next decision
+// reports them, and they call for none. The map must not be changed afterwards.
 func (c *Cache) SetStartEstimates(estimates map[snapshot.GangID]snapshot.StartEstimate) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -190,7 +190,8 @@ func (c *Cache) HasWaitingGangs() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.ContainsFunc(c.last.gangs, func(g *snapshot.Gang) bool {
-		return g.Ray.SuspendedByCapmgr || slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node == "" })
+		return g.Ray.SuspendedByCapmgr ||
+			slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node == "" })
 	})
 }
 
@@ -203,7 +204,8 @@ type builder struct {
 	launchFailures map[launchScope]snapshot.LaunchFailure
 }
 
-// isNewer reports whether one resource version is newer than another. The API server documents them as increasing integers.
+// isNewer reports whether one resource version is newer than another. The API server documents them as increasing
+// integers.
 func isNewer(version, than string) bool {
 	a, errA := strconv.ParseUint(version, 10, 64)
 	b, errB := strconv.ParseUint(than, 10, 64)

@@ -94,12 +94,14 @@ func requiredConfigMaps(p *corev1.Pod) (names []string) {
 // rootCAConfigMap is part of the volume for the token of a ServiceAccount. Kubernetes creates it in every namespace.
 const rootCAConfigMap = "kube-root-ca.crt"
 
-// checkConfigMaps makes a pending pod fit no node while it lacks a ConfigMap, so that nothing is evicted or bought for it.
+// checkConfigMaps makes a pending pod fit no node while it lacks a ConfigMap, so that nothing is evicted or bought for
+// it.
 func (b *builder) checkConfigMaps(p *snapshot.Pod) {
 	for _, name := range requiredConfigMaps(p.Object) {
 		if !b.cache.configMaps[types.NamespacedName{Namespace: p.Namespace, Name: name}] {
 			p.DeviceError = cmp.Or(p.DeviceError, "ConfigMap "+name+" does not exist")
-			// Decisions share the results of equal pods. This class sorts first, and so stands for the group of the pod.
+			// Decisions share the results of equal pods. This class sorts first, and so stands for the group of the
+			// pod.
 			p.Class = "-" + p.UID
 			return
 		}

@@ -27,15 +27,20 @@ type deviceCache struct {
 	claims    map[types.NamespacedName]*resourcev1.ResourceClaim
 	templates map[types.NamespacedName]*resourcev1.ResourceClaimTemplate
 
-	// assumed has the allocations that capmgr makes for pods that it binds, by pod, until informers have delivered the bound pod and
-	// its claims. Without them, the next decision would give the same devices to another pod.
+	// assumed has the allocations that capmgr makes for pods that it binds, by pod, until informers have delivered the
+	// bound pod and its claims. Without them, the next decision would give the same devices to another pod.
 	assumed map[types.UID][]resourcev1.AllocationResult
 }
 
 func newDeviceCache() deviceCache {
-	return deviceCache{classes: map[string]*resourcev1.DeviceClass{}, slices: map[string]map[string]*resourcev1.ResourceSlice{},
-		claims: map[types.NamespacedName]*resourcev1.ResourceClaim{}, templates: map[types.NamespacedName]*resourcev1.ResourceClaimTemplate{},
-		taints: map[string]*resourcev1.DeviceTaintRule{}, assumed: map[types.UID][]resourcev1.AllocationResult{}}
+	return deviceCache{
+		classes:   map[string]*resourcev1.DeviceClass{},
+		slices:    map[string]map[string]*resourcev1.ResourceSlice{},
+		claims:    map[types.NamespacedName]*resourcev1.ResourceClaim{},
+		templates: map[types.NamespacedName]*resourcev1.ResourceClaimTemplate{},
+		taints:    map[string]*resourcev1.DeviceTaintRule{},
+		assumed:   map[types.UID][]resourcev1.AllocationResult{},
+	}
 }
 
 // DeviceClasses returns the event handler for DeviceClasses.
@@ -123,8 +128,8 @@ func (c *Cache) AssumeAllocated(pod types.UID, claims []snapshot.ClaimAllocation
 	})
 }
 
-// forgetDeliveredDevices ends the assumption of AssumeAllocated when informers have delivered that the pod is bound and that its
-// claims have the devices. The claims alone are not enough: they may show an earlier bind that failed.
+// forgetDeliveredDevices ends the assumption of AssumeAllocated when informers have delivered that the pod is bound and
+// that its claims have the devices. The claims alone are not enough: they may show an earlier bind that failed.
 func (c *Cache) forgetDeliveredDevices(pod types.UID) {
 	assumed := c.devices.assumed[pod]
 	if p := c.pods.byUID[pod]; len(assumed) == 0 || p == nil || p.object.Spec.NodeName == "" {
@@ -138,7 +143,8 @@ func (c *Cache) forgetDeliveredDevices(pod types.UID) {
 		}
 	}
 	for k := range assumed {
-		if !slices.ContainsFunc(delivered, func(d *resourcev1.AllocationResult) bool { return sameDevices(d, &assumed[k]) }) {
+		if !slices.ContainsFunc(delivered,
+			func(d *resourcev1.AllocationResult) bool { return sameDevices(d, &assumed[k]) }) {
 			return
 		}
 	}
@@ -147,7 +153,9 @@ func (c *Cache) forgetDeliveredDevices(pod types.UID) {
 
 // sameDevices reports whether two allocations have the same devices. The API server adds other fields.
 func sameDevices(a, b *resourcev1.AllocationResult) bool {
-	return slices.EqualFunc(a.Devices.Results, b.Devices.Results, func(x, y resourcev1.DeviceRequestAllocationResult) bool {
+	return slices.EqualFunc(a.Devices.Results, b.Devices.Results, func(
+		x, y resourcev1.DeviceRequestAllocationResult,
+	) bool {
 		return x.Driver == y.Driver && x.Pool == y.Pool && x.Device == y.Device
 	})
 }
@@ -168,8 +176,8 @@ func namesClaim(pod *corev1.Pod, claim string) bool {
 	})
 }
 
-// addDevices adds the DeviceClasses, and the claims whose devices are in use. Those of pending pods are not: capmgr allocates
-// them again when it binds the pods.
+// addDevices adds the DeviceClasses, and the claims whose devices are in use. Those of pending pods are not: capmgr
+// allocates them again when it binds the pods.
 func (b *builder) addDevices() {
 	for _, name := range slices.Sorted(maps.Keys(b.cache.devices.classes)) {
 		b.snapshot.DeviceClasses = append(b.snapshot.DeviceClasses, b.cache.devices.classes[name])
@@ -187,8 +195,11 @@ func (b *builder) addDevices() {
 		for k := range allocations {
 			b.snapshot.AllocatedClaims = append(b.snapshot.AllocatedClaims, &resourcev1.ResourceClaim{
 				ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%d", pod, k)},
-				Status: resourcev1.ResourceClaimStatus{Allocation: &allocations[k],
-					ReservedFor: []resourcev1.ResourceClaimConsumerReference{{UID: pod}}}})
+				Status: resourcev1.ResourceClaimStatus{
+					Allocation:  &allocations[k],
+					ReservedFor: []resourcev1.ResourceClaimConsumerReference{{UID: pod}},
+				},
+			})
 		}
 	}
 	byName := func(x, y *resourcev1.ResourceClaim) int {
@@ -248,13 +259,13 @@ type claimedDevices struct {
 	err    error // why capmgr does not support them
 }
 
-// claimsOf returns the claims of a pod. Before kube-controller-manager has created them, and for a pod that does not exist yet,
-// their templates are used.
+// claimsOf returns the claims of a pod. Before kube-controller-manager has created them, and for a pod that does not
+// exist yet, their templates are used.
 func (b *builder) claimsOf(pod *corev1.Pod) (out claimedDevices) {
 	classes := devices.Classes(b.snapshot.DeviceClasses)
 	out.gpus = classes.ExtendedGPUs(pod)
 	for _, reference := range pod.Spec.ResourceClaims {
-		claim, err := b.claimOf(pod, reference)
+		claim, err := b.resourceClaimOf(pod, reference)
 		if err != nil {
 			return claimedDevices{err: err}
 		}
@@ -267,20 +278,30 @@ func (b *builder) claimsOf(pod *corev1.Pod) (out claimedDevices) {
 	return out
 }
 
-func (b *builder) claimOf(pod *corev1.Pod, reference corev1.PodResourceClaim) (*resourcev1.ResourceClaim, error) {
+func (b *builder) resourceClaimOf(
+	pod *corev1.Pod, reference corev1.PodResourceClaim,
+) (*resourcev1.ResourceClaim, error) {
 	if reference.ResourceClaimName != nil {
-		claim := b.cache.devices.claims[types.NamespacedName{Namespace: pod.Namespace, Name: *reference.ResourceClaimName}]
+		claim := b.cache.devices.claims[types.NamespacedName{
+			Namespace: pod.Namespace,
+			Name:      *reference.ResourceClaimName,
+		}]
 		switch {
 		case claim == nil:
 			return nil, fmt.Errorf("ResourceClaim %s does not exist", *reference.ResourceClaimName)
 		case b.isShared(pod, *reference.ResourceClaimName):
-			return nil, fmt.Errorf("several pods share ResourceClaim %s, which capmgr does not support; use a ResourceClaimTemplate", claim.Name)
+			return nil, fmt.Errorf("several pods share ResourceClaim %s, which capmgr does not support; "+
+				"use a ResourceClaimTemplate", claim.Name)
 		}
 		return claim, nil
 	}
 	for _, status := range pod.Status.ResourceClaimStatuses {
 		if status.Name == reference.Name && status.ResourceClaimName != nil {
-			if claim := b.cache.devices.claims[types.NamespacedName{Namespace: pod.Namespace, Name: *status.ResourceClaimName}]; claim != nil {
+			claim := b.cache.devices.claims[types.NamespacedName{
+				Namespace: pod.Namespace,
+				Name:      *status.ResourceClaimName,
+			}]
+			if claim != nil {
 				return claim, nil
 			}
 		}
@@ -288,7 +309,10 @@ func (b *builder) claimOf(pod *corev1.Pod, reference corev1.PodResourceClaim) (*
 	if reference.ResourceClaimTemplateName == nil {
 		return nil, fmt.Errorf("resource claim %s names no ResourceClaimTemplate", reference.Name)
 	}
-	template := b.cache.devices.templates[types.NamespacedName{Namespace: pod.Namespace, Name: *reference.ResourceClaimTemplateName}]
+	template := b.cache.devices.templates[types.NamespacedName{
+		Namespace: pod.Namespace,
+		Name:      *reference.ResourceClaimTemplateName,
+	}]
 	if template == nil {
 		return nil, fmt.Errorf("ResourceClaimTemplate %s does not exist", *reference.ResourceClaimTemplateName)
 	}

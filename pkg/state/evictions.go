@@ -114,7 +114,8 @@ func (c *Cache) RecordPreempted(gang snapshot.GangID, beneficiary snapshot.Objec
 	})
 }
 
-// setPreemptedFor sets for whom a gang was stopped, until it runs again. A new leader reads it from the status of the gang.
+// setPreemptedFor sets for whom a gang was stopped, until it runs again. A new leader reads it from the status of the
+// gang.
 func (b *builder) setPreemptedFor(g *snapshot.Gang) {
 	if runs(g) {
 		delete(b.cache.gangs.preemptedFor, string(g.ID))

@@ -25,7 +25,9 @@ func TestRemovedPods(t *testing.T) {
 		"eviction requested, Ray worker draining": {func(w *testCluster, _ *rayv1.RayCluster, _ *corev1.Pod) {
 			w.AssumeEvictionRequested([]types.UID{"a-uid"})
 		}, true, true},
-		"evicted": {func(w *testCluster, _ *rayv1.RayCluster, _ *corev1.Pod) { w.AssumeEvicted([]types.UID{"a-uid"}) }, true, false},
+		"evicted": {func(w *testCluster, _ *rayv1.RayCluster, _ *corev1.Pod) {
+			w.AssumeEvicted([]types.UID{"a-uid"})
+		}, true, false},
 		"drain ended": {func(w *testCluster, _ *rayv1.RayCluster, _ *corev1.Pod) {
 			w.AssumeEvictionRequested([]types.UID{"a-uid"})
 			w.AssumeEvictionWithdrawn([]types.UID{"a-uid"})
@@ -58,12 +60,14 @@ func TestRemovedPods(t *testing.T) {
 			p.Spec.NodeName = "node-1"
 			w.Pods().OnUpdate(p, p)
 			tc.change(w, rc.DeepCopy(), p)
-			if got := w.only().Members[0]; got.Terminating != tc.terminating || got.EvictionRequested != tc.evictionRequested {
+			got := w.only().Members[0]
+			if got.Terminating != tc.terminating || got.EvictionRequested != tc.evictionRequested {
 				t.Errorf("got terminating %t and eviction requested %t, want %t and %t",
 					got.Terminating, got.EvictionRequested, tc.terminating, tc.evictionRequested)
 			}
 			if bound := w.IsBound("a-uid"); bound != (!tc.terminating || tc.evictionRequested) {
-				t.Errorf("got bound %t for a pod with terminating %t and eviction requested %t", bound, tc.terminating, tc.evictionRequested)
+				t.Errorf("got bound %t for a pod with terminating %t and eviction requested %t",
+					bound, tc.terminating, tc.evictionRequested)
 			}
 		})
 	}
@@ -148,7 +152,8 @@ func TestPreemptionsWithoutEffect(t *testing.T) {
 	for name, c := range map[string]*state.Cache{"this leader": c, "the next leader": next} {
 		c.Advance(second.Add(59 * time.Minute))
 		if g := c.Snapshot().Gangs[0]; g.Preemptions != 2 || !g.VictimsEvictedAt.IsZero() {
-			t.Errorf("%s, within the hour: got %d preemptions and victims evicted at %v, want 2 and zero", name, g.Preemptions, g.VictimsEvictedAt)
+			t.Errorf("%s, within the hour: got %d preemptions and victims evicted at %v, want 2 and zero",
+				name, g.Preemptions, g.VictimsEvictedAt)
 		}
 		c.Advance(second.Add(time.Hour))
 		if c.Snapshot().Gangs[0].Preemptions != 0 {
@@ -183,6 +188,7 @@ func TestPodsOfUnknownRayCluster(t *testing.T) {
 	p.Labels[v1alpha1.QueueLabel], p.Spec.NodeName = "q", "node-1"
 	w.Pods().OnUpdate(p, p)
 	if g := w.only(); g.Queue != "q" || !g.Deleted || len(g.Members) != 1 {
-		t.Errorf("got queue %q, deleted %t and %d pods, want the running pod in queue q", g.Queue, g.Deleted, len(g.Members))
+		t.Errorf("got queue %q, deleted %t and %d pods, want the running pod in queue q",
+			g.Queue, g.Deleted, len(g.Members))
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// failureRetention is how long failed requests are kept. Back-off doubles with each of them up to an hour, which half a
-	// day of failures is enough for.
+	// failureRetention is how long failed requests are kept. Back-off doubles with each of them up to an hour, which
+	// half a day of failures is enough for.
 	failureRetention = 12 * time.Hour
 	// maxExpiredRequests limits how many requests are deleted at a time.
 	maxExpiredRequests = 50
@@ -41,11 +41,13 @@ func (c *Cache) ExpiredRequests(now time.Time) []*v1alpha1.CapacityRequest {
 
 func isExpired(r *v1alpha1.CapacityRequest, now time.Time) bool {
 	retention := requestRetention
-	if isTrue(r, v1alpha1.ConditionFailed) || slices.ContainsFunc(r.Status.Nodes, func(st v1alpha1.NodeStatus) bool { return st.LaunchFailure != nil }) {
+	if isTrue(r, v1alpha1.ConditionFailed) ||
+		slices.ContainsFunc(r.Status.Nodes, func(st v1alpha1.NodeStatus) bool { return st.LaunchFailure != nil }) {
 		retention = failureRetention
 	}
 	released := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)
-	return isTrue(r, v1alpha1.ConditionReleased) && now.Sub(released.LastTransitionTime.Time) > retention && now.Sub(r.CreationTimestamp.Time) > retention
+	return isTrue(r, v1alpha1.ConditionReleased) && now.Sub(released.LastTransitionTime.Time) > retention &&
+		now.Sub(r.CreationTimestamp.Time) > retention
 }
 
 // attempts returns the number of purchases for each owner.

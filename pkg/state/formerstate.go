@@ -28,11 +28,16 @@ func ParseFormerState(text string) SavedState {
 		return SavedState{}
 	}
 	saved := SavedState{
-		Purchases: in.Bought, NodeTemplates: map[string]ObservedNodeTemplate{}, Preemptions: map[string]Preemption{},
+		Purchases:     in.Bought,
+		NodeTemplates: map[string]ObservedNodeTemplate{},
+		Preemptions:   map[string]Preemption{},
 	}
 	for group, s := range in.Shapes {
 		saved.NodeTemplates[group] = ObservedNodeTemplate{
-			LaunchVersion: s.Version, Allocatable: s.Allocatable, DaemonPods: s.Daemons, ObservedAt: s.At,
+			LaunchVersion: s.Version,
+			Allocatable:   s.Allocatable,
+			DaemonPods:    s.Daemons,
+			ObservedAt:    s.At,
 		}
 	}
 	for gang, e := range in.Evictions {

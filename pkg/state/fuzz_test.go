@@ -29,32 +29,53 @@ func (anyNodeFits) Fits(*snapshot.Pod, *snapshot.Node, []snapshot.PlannedChange,
 }
 func (anyNodeFits) FitsClass(*snapshot.Pod, *snapshot.Node) string { return "" }
 
-// FuzzUserInput has whatever users can write into labels, annotations, quantities and queues. Every gang must get a status.
+// FuzzUserInput has whatever users can write into labels, annotations, quantities and queues. Every gang must get a
+// status.
 func FuzzUserInput(f *testing.F) {
 	f.Add("team-a", "", "train", "w=1", "60s", "1", 1.0, -1.0, 1.0, int32(2), int32(1))
 	f.Add("team-a", "team-a", "nonsense", "w", "-1s", "0.5", -2.0, 1e300, -1.0, int32(-4), int32(9))
 	f.Add("", "x", "", "=,=", "1", "18446744073709551616", 0.0, 0.0, 0.0, int32(0), int32(0))
 	f.Add("", "0", "", "", "1", "184E6714073709551616", 79.0, 62.0, 837.0, int32(0), int32(-24))
-	f.Fuzz(func(t *testing.T, queue, parent, class, minReplicas, grace, gpus string, quota, limit, weight float64, replicas, least int32) {
+	f.Fuzz(func(
+		t *testing.T, queue, parent, class, minReplicas, grace, gpus string,
+		quota, limit, weight float64, replicas, least int32,
+	) {
 		c := state.New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}})
 		amount := queuev2.QueueResource{Quota: quota, Limit: limit, OverQuotaWeight: weight}
-		c.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "team-a", UID: "q"}, Spec: queuev2.QueueSpec{
-			ParentQueue: parent, Resources: &queuev2.QueueResources{GPU: amount, CPU: amount, Memory: amount}}}, true)
+		c.Queues().OnAdd(&queuev2.Queue{
+			ObjectMeta: metav1.ObjectMeta{Name: "team-a", UID: "q"}, Spec: queuev2.QueueSpec{
+				ParentQueue: parent, Resources: &queuev2.QueueResources{GPU: amount, CPU: amount, Memory: amount}},
+		}, true)
 		requests := requestsOf(gpus)
 		labels := map[string]string{v1alpha1.QueueLabel: queue, v1alpha1.PriorityClassLabel: class}
-		spec := corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: requests}}}}
+		spec := corev1.PodSpec{
+			SchedulerName: "capmgr",
+			Containers:    []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: requests}}},
+		}
 		c.RayClusters().OnAdd(&rayv1.RayCluster{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "c", UID: "c", Labels: labels, Annotations: map[string]string{
-				v1alpha1.MinReplicasAnnotation: minReplicas, v1alpha1.StalenessGraceAnnotation: grace, v1alpha1.StatusAnnotation: grace}},
-			Spec: rayv1.RayClusterSpec{WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: &replicas, MinReplicas: &least,
-				Template: corev1.PodTemplateSpec{Spec: spec}}}},
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "default", Name: "c", UID: "c", Labels: labels, Annotations: map[string]string{
+					v1alpha1.MinReplicasAnnotation:    minReplicas,
+					v1alpha1.StalenessGraceAnnotation: grace, v1alpha1.StatusAnnotation: grace},
+			},
+			Spec: rayv1.RayClusterSpec{
+				WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: &replicas, MinReplicas: &least,
+					Template: corev1.PodTemplateSpec{Spec: spec}}},
+			},
 		}, true)
 		for _, name := range []string{"a", "b"} {
-			c.Pods().OnAdd(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: types.UID("pod-" + name),
-				Labels: map[string]string{"ray.io/group": "w"}, OwnerReferences: []metav1.OwnerReference{{Kind: "RayCluster", UID: "c", Controller: ptr.To(true)}}},
-				Spec: spec}, true)
+			c.Pods().OnAdd(&corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, UID: types.UID("pod-" + name),
+					Labels: map[string]string{"ray.io/group": "w"}, OwnerReferences: []metav1.OwnerReference{
+						{Kind: "RayCluster", UID: "c", Controller: ptr.To(true)},
+					}},
+				Spec: spec,
+			}, true)
 		}
-		c.Pods().OnAdd(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "single", UID: "single", Labels: labels}, Spec: spec}, true)
+		c.Pods().OnAdd(&corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "single", UID: "single", Labels: labels},
+			Spec:       spec,
+		}, true)
 
 		c.Advance(time.Unix(1_700_000_000, 0))
 		s := c.Snapshot()
@@ -79,9 +100,13 @@ func FuzzUserInput(f *testing.F) {
 
 // requestsOf returns the requests of a container in a RayCluster.
 func requestsOf(gpus string) corev1.ResourceList {
-	container := map[string]any{"name": "ray", "resources": map[string]any{"requests": map[string]any{"nvidia.com/gpu": gpus}}}
+	container := map[string]any{
+		"name": "ray", "resources": map[string]any{"requests": map[string]any{"nvidia.com/gpu": gpus}},
+	}
 	rc, err := ray.DecodeCluster(&unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{
-		"headGroupSpec": map[string]any{"template": map[string]any{"spec": map[string]any{"containers": []any{container}}}}}}})
+		"headGroupSpec": map[string]any{
+			"template": map[string]any{"spec": map[string]any{"containers": []any{container}}},
+		}}}})
 	requests := corev1.ResourceList{}
 	if err == nil {
 		requests = rc.Spec.HeadGroupSpec.Template.Spec.Containers[0].Resources.Requests
@@ -92,7 +117,9 @@ func requestsOf(gpus string) corev1.ResourceList {
 
 // The hash of a pod set becomes the label of a CapacityRequest. Nothing could be bought for a gang with an invalid one.
 func TestPodSetHashIsValidLabel(t *testing.T) {
-	for name, preemptibility := range map[string]string{"None": "", "Preemptible": "preemptible", "Invalid": "/no/label/../"} {
+	for name, preemptibility := range map[string]string{
+		"None": "", "Preemptible": "preemptible", "Invalid": "/no/label/../",
+	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCache()
 			p := pendingPod("p")

@@ -25,13 +25,22 @@ import (
 )
 
 // texts are the strings in random objects, besides random ones.
-var texts = []string{"", "a", "w", "ml", "team-a", "capmgr", "gpu", "w=1", "w=9999999999", "60s", "-1", "100000h", "1e300", "true", "{}", "inference", "=,=", "zone",
-	"nvidia.com/gpu", "cpu", "memory", "kubernetes.io/hostname", "NoSchedule", "In", "NotIn", "Exists", "Gt", "DoNotSchedule", "RayCluster", "Running", "Failed", "0.5", "2"}
+var texts = []string{
+	"", "a", "w", "ml", "team-a", "capmgr", "gpu", "w=1", "w=9999999999", "60s",
+	"-1", "100000h", "1e300", "true", "{}", "inference", "=,=", "zone",
+	"nvidia.com/gpu", "cpu", "memory", "kubernetes.io/hostname", "NoSchedule", "In", "NotIn",
+	"Exists", "Gt", "DoNotSchedule", "RayCluster", "Running", "Failed", "0.5", "2",
+}
 
 // annotated are the labels and annotations that capmgr reads.
-var annotated = []string{v1alpha1.QueueLabel, v1alpha1.PriorityClassLabel, v1alpha1.PreemptibilityLabel, v1alpha1.MinReplicasAnnotation, v1alpha1.StalenessGraceAnnotation,
-	v1alpha1.StatusAnnotation, v1alpha1.AdmissionAnnotation, v1alpha1.ZonesAnnotation, v1alpha1.BatchMinMemberAnnotation, "ray.io/group", "ray.io/cluster",
-	v1alpha1.GPUFractionAnnotation, v1alpha1.GPUMemoryAnnotation, v1alpha1.GPUFractionDevicesAnnotation, v1alpha1.GPUGroupsAnnotation, v1alpha1.VisibleGPUsAnnotation}
+var annotated = []string{
+	v1alpha1.QueueLabel, v1alpha1.PriorityClassLabel, v1alpha1.PreemptibilityLabel,
+	v1alpha1.MinReplicasAnnotation, v1alpha1.StalenessGraceAnnotation,
+	v1alpha1.StatusAnnotation, v1alpha1.AdmissionAnnotation, v1alpha1.ZonesAnnotation,
+	v1alpha1.BatchMinMemberAnnotation, "ray.io/group", "ray.io/cluster",
+	v1alpha1.GPUFractionAnnotation, v1alpha1.GPUMemoryAnnotation, v1alpha1.GPUFractionDevicesAnnotation,
+	v1alpha1.GPUGroupsAnnotation, v1alpha1.VisibleGPUsAnnotation,
+}
 
 // newFiller returns a source of random objects that follows from data.
 func newFiller(data []byte) *randfill.Filler {
@@ -51,16 +60,21 @@ func newFiller(data []byte) *randfill.Filler {
 	return randfill.NewFromGoFuzz(data).NilChance(0.4).NumElements(0, 3).MaxDepth(14).Funcs(
 		func(s *string, c randfill.Continue) { *s = text(c) },
 		func(q *resource.Quantity, c randfill.Continue) {
-			*q = *resource.NewMilliQuantity([]int64{0, 1, 1000, 8000, 1 << 40, 1<<63 - 1, -1000}[c.Intn(7)], resource.DecimalSI)
+			*q = *resource.NewMilliQuantity([]int64{0, 1, 1000, 8000, 1 << 40, 1<<63 - 1, -1000}[c.Intn(7)],
+				resource.DecimalSI)
 		},
 		func(t *metav1.Time, c randfill.Continue) { *t = metav1.NewTime(noon.Add(time.Duration(c.Int63()))) },
 		func(m *metav1.ObjectMeta, c randfill.Continue) {
-			*m = metav1.ObjectMeta{Labels: pairs(c), Annotations: pairs(c), CreationTimestamp: metav1.NewTime(noon.Add(-time.Duration(c.Int63() >> 10)))}
+			*m = metav1.ObjectMeta{
+				Labels: pairs(c), Annotations: pairs(c),
+				CreationTimestamp: metav1.NewTime(noon.Add(-time.Duration(c.Int63() >> 10))),
+			}
 		},
 	)
 }
 
-// FuzzObjects has whole objects as tenants can write them. None may stop the decision, and every gang must get a status.
+// FuzzObjects has whole objects as tenants can write them. None may stop the decision, and every gang must get a
+// status.
 func FuzzObjects(f *testing.F) {
 	checker, err := fit.New(informers.NewSharedInformerFactory(fake.NewClientset(), 0))
 	if err != nil {
@@ -77,7 +91,9 @@ func FuzzObjects(f *testing.F) {
 		c := state.New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}, DefaultQueue: "team-a"})
 		unlimited := queuev2.QueueResource{Quota: queuev2.Unlimited, Limit: queuev2.Unlimited, OverQuotaWeight: 1}
 		c.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "team-a", UID: "q"},
-			Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: unlimited, CPU: unlimited, Memory: unlimited}}}, true)
+			Spec: queuev2.QueueSpec{
+				Resources: &queuev2.QueueResources{GPU: unlimited, CPU: unlimited, Memory: unlimited},
+			}}, true)
 		for _, name := range []string{"a", "b"} {
 			n := node(name)
 			n.Status.Allocatable[v1alpha1.GPUResource] = resource.MustParse("2")
@@ -103,8 +119,12 @@ func FuzzObjects(f *testing.F) {
 		fill.Fill(group)
 		identify(&group.ObjectMeta, "a", nil)
 		c.PodGroups().OnAdd(group, true)
-		for _, owner := range []*metav1.OwnerReference{nil, {APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "cluster", UID: "cluster", Controller: ptr.To(true)},
-			{APIVersion: "batch/v1", Kind: "Job", Name: "job", UID: "job", Controller: ptr.To(true)}} {
+		for _, owner := range []*metav1.OwnerReference{
+			nil, {
+				APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "cluster", UID: "cluster", Controller: ptr.To(true),
+			},
+			{APIVersion: "batch/v1", Kind: "Job", Name: "job", UID: "job", Controller: ptr.To(true)},
+		} {
 			p := &corev1.Pod{}
 			fill.Fill(p)
 			name := "pod"

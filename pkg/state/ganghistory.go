@@ -36,11 +36,22 @@ type gangHistory struct {
 }
 
 func newGangHistory() gangHistory {
-	return gangHistory{startBackoff: map[string]startBackoff{}, awaitedVolumes: map[string]awaitedVolumes{}, preemptions: map[string]Preemption{},
-		preemptedFor: map[string]string{}, waitingSince: map[string]time.Time{}, resumed: map[string]time.Time{},
-		minimums: map[string]minimum{}, wasComplete: map[string]bool{}, belowMinimumSince: map[string]time.Time{},
-		finishing: map[string]bool{}, restarts: map[string]int{}, stopped: map[types.UID]stoppedPods{},
-		admissions: map[string]snapshot.Admission{}, readmitted: map[string]bool{}}
+	return gangHistory{
+		startBackoff:      map[string]startBackoff{},
+		awaitedVolumes:    map[string]awaitedVolumes{},
+		preemptions:       map[string]Preemption{},
+		preemptedFor:      map[string]string{},
+		waitingSince:      map[string]time.Time{},
+		resumed:           map[string]time.Time{},
+		minimums:          map[string]minimum{},
+		wasComplete:       map[string]bool{},
+		belowMinimumSince: map[string]time.Time{},
+		finishing:         map[string]bool{},
+		restarts:          map[string]int{},
+		stopped:           map[types.UID]stoppedPods{},
+		admissions:        map[string]snapshot.Admission{},
+		readmitted:        map[string]bool{},
+	}
 }
 
 func (h *gangHistory) forget(id string) {
@@ -79,8 +90,8 @@ type awaitedVolumes struct {
 	claims, problem string // see snapshot.Gang: AwaitedVolumes and VolumeProblem
 }
 
-// AwaitVolumes records which claims have no volume yet, while a gang is being bound, and what their provisioner reports. If claims is "",
-// the gang waits no longer.
+// AwaitVolumes records which claims have no volume yet, while a gang is being bound, and what their provisioner
+// reports. If claims is "", the gang waits no longer.
 func (c *Cache) AwaitVolumes(gang snapshot.ObjectRef, claims, problem string) {
 	c.changeIf(func() bool {
 		id, latest := string(gang.GangID()), awaitedVolumes{claims, problem}
@@ -107,7 +118,8 @@ func (c *Cache) RecordReservations(gangs []snapshot.GangID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, id := range slices.Concat(c.gangs.reservedFor, gangs) {
-		if g := c.last.gang(string(id)); g != nil && slices.Contains(gangs, id) != slices.Contains(c.gangs.reservedFor, id) {
+		g := c.last.gang(string(id))
+		if g != nil && slices.Contains(gangs, id) != slices.Contains(c.gangs.reservedFor, id) {
 			c.markOwner(types.UID(g.UID))
 		}
 	}
@@ -125,7 +137,9 @@ func (c *Cache) markOwner(uid types.UID) {
 // markTimeouts marks the gangs that may change with time alone, and forgets those that no longer exist.
 func (b *builder) markTimeouts() {
 	history := &b.cache.gangs
-	for _, ids := range []iter.Seq[string]{maps.Keys(history.startBackoff), maps.Keys(history.preemptions), maps.Keys(history.resumed)} {
+	for _, ids := range []iter.Seq[string]{
+		maps.Keys(history.startBackoff), maps.Keys(history.preemptions), maps.Keys(history.resumed),
+	} {
 		for id := range ids {
 			switch g := b.cache.last.gang(id); {
 			case g != nil:
@@ -144,8 +158,12 @@ func (b *builder) markTimeouts() {
 		}
 	}
 	// Their gangs have been marked for the last time.
-	maps.DeleteFunc(history.startBackoff, func(_ string, o startBackoff) bool { return !b.snapshot.Now.Before(o.until) })
-	maps.DeleteFunc(history.resumed, func(_ string, at time.Time) bool { return b.snapshot.Now.Sub(at) >= resumeTimeout })
+	maps.DeleteFunc(history.startBackoff, func(_ string, o startBackoff) bool {
+		return !b.snapshot.Now.Before(o.until)
+	})
+	maps.DeleteFunc(history.resumed, func(_ string, at time.Time) bool {
+		return b.snapshot.Now.Sub(at) >= resumeTimeout
+	})
 	for uid, head := range b.cache.ray.heads {
 		if head.fresh != head.status.Fresh(b.snapshot.Now, gcs.FreshWithin) {
 			b.cache.last.changedWorkloads[uid] = true
@@ -209,7 +227,10 @@ func setExpectedEnd(g *snapshot.Gang) {
 // minimum is how many pods of each group a gang needs.
 type minimum map[string]int
 
-// setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below it. A gang that was only partly bound, because the manager was stopped, is below its minimum like one that has lost pods.
+// setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec
+// says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below
+// it. A gang that was only partly bound, because the manager was stopped, is below its minimum like one that has lost
+// pods.
 func (b *builder) setMinimum(g *snapshot.Gang) {
 	history, id := &b.cache.gangs, string(g.ID)
 	bound, confirmed := map[string]int{}, true
@@ -254,8 +275,8 @@ func (b *builder) setMinimum(g *snapshot.Gang) {
 	g.BelowMinimumSince, g.WasComplete = history.belowMinimumSince[id], history.wasComplete[id]
 }
 
-// belowMinimumSince returns since when a gang is below its minimum, if that was known before: no earlier than its terminating pods are
-// expected to be gone, because their controller may not replace them before.
+// belowMinimumSince returns since when a gang is below its minimum, if that was known before: no earlier than its
+// terminating pods are expected to be gone, because their controller may not replace them before.
 func (b *builder) belowMinimumSince(g *snapshot.Gang, before time.Time) time.Time {
 	since := b.snapshot.Now
 	if !before.IsZero() && before.Before(since) {
@@ -297,8 +318,8 @@ func hasLostPods(g *snapshot.Gang) (lost bool) {
 	return lost
 }
 
-// minimumWhenBound reads the minimum of a gang from the annotations of its bound pods: of each group the lowest. Pods that
-// another scheduler bound have none, and an invalid one is ignored.
+// minimumWhenBound reads the minimum of a gang from the annotations of its bound pods: of each group the lowest. Pods
+// that another scheduler bound have none, and an invalid one is ignored.
 func (c *Cache) minimumWhenBound(g *snapshot.Gang) (lowest minimum, known bool) {
 	for _, p := range g.Members {
 		if p.Object.Spec.NodeName == "" || p.Terminating {

@@ -145,7 +145,12 @@ func TestWasComplete(t *testing.T) {
 				p := w.pod(name, rc, "RayCluster", group).DeepCopy()
 				p.Spec.NodeName = "n"
 				p.Annotations = map[string]string{v1alpha1.MinimumWhenBoundAnnotation: "headgroup=1,w=2"}
-				p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(ago(30 * time.Minute))}}
+				p.Status.Conditions = []corev1.PodCondition{
+					{
+						Type: corev1.PodScheduled, Status: corev1.ConditionTrue,
+						LastTransitionTime: metav1.NewTime(ago(30 * time.Minute)),
+					},
+				}
 				change(p)
 				w.Pods().OnUpdate(nil, p)
 			}
@@ -155,7 +160,8 @@ func TestWasComplete(t *testing.T) {
 				add("w1", "w", test.change)
 			}
 			if g := w.only(); g.BelowMinimumSince.IsZero() || g.WasComplete != test.want {
-				t.Errorf("got below the minimum since %s and complete before %t, want %t", g.BelowMinimumSince, g.WasComplete, test.want)
+				t.Errorf("got below the minimum since %s and complete before %t, want %t",
+					g.BelowMinimumSince, g.WasComplete, test.want)
 			}
 		})
 	}

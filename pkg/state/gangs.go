@@ -29,7 +29,9 @@ func (b *builder) addGangs() {
 	b.cache.regroupOwnedPods()
 	if last.allChanged {
 		last.allNodesChanged = true
-		for _, keys := range []iter.Seq[types.UID]{maps.Keys(last.workloads), maps.Keys(b.cache.ray.clusters), maps.Keys(b.cache.ray.jobs)} {
+		for _, keys := range []iter.Seq[types.UID]{
+			maps.Keys(last.workloads), maps.Keys(b.cache.ray.clusters), maps.Keys(b.cache.ray.jobs),
+		} {
 			for uid := range keys {
 				last.changedWorkloads[uid] = true
 			}
@@ -74,7 +76,8 @@ func (b *builder) addGangs() {
 }
 
 // gangsOf returns the gangs of the workloads with the same root. The gang of a pod follows from the UID of its
-// controller: users can set any label, and an owner reference only to an existing object. A PodGroup replaces the controller.
+// controller: users can set any label, and an owner reference only to an existing object. A PodGroup replaces the
+// controller.
 func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	cluster := b.clusterOf(root)
 	var members []*snapshot.Pod
@@ -96,7 +99,8 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 			members = append(members, p)
 		case cached.ownerKind == "RayCluster", cached.owner != "" && b.cache.runsForRayJob(cached.owner):
 			// Its RayCluster is not in the cache yet, was deleted before capmgr started, or was replaced by its RayJob.
-			if p.Node != "" && ray.Queue(cached.object.Labels) != "" { // it uses the quota of its queue until it is deleted
+			// it uses the quota of its queue until it is deleted
+			if p.Node != "" && ray.Queue(cached.object.Labels) != "" {
 				g := b.podGang(p, nil)
 				g.Deleted = true
 				gangs = append(gangs, g)
@@ -118,7 +122,9 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 }
 
 // gangsOfRoot returns the gangs of a root that is a PodGroup or an object of Ray.
-func (b *builder) gangsOfRoot(root types.UID, cluster *rayv1.RayCluster, members []*snapshot.Pod) (gangs []*snapshot.Gang) {
+func (b *builder) gangsOfRoot(
+	root types.UID, cluster *rayv1.RayCluster, members []*snapshot.Pod,
+) (gangs []*snapshot.Gang) {
 	switch {
 	case b.cache.podGroups.byUID[root] != nil && len(members) > 0:
 		gangs = append(gangs, b.podGroupGang(b.cache.podGroups.byUID[root], members))
@@ -161,13 +167,19 @@ func gangID(namespace, kind, name, uid string) snapshot.GangID {
 func (b *builder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 	labels := b.cache.labelsOf(owners, p.Object)
 	g := &snapshot.Gang{
-		ID: gangID(p.Namespace, "Pod", p.Name, p.UID), APIVersion: "v1", Kind: "Pod",
-		Namespace: p.Namespace, Name: p.Name, UID: p.UID,
-		Created: p.Created, RootOwner: owners.app(),
+		ID:         gangID(p.Namespace, "Pod", p.Name, p.UID),
+		APIVersion: "v1",
+		Kind:       "Pod",
+		Namespace:  p.Namespace,
+		Name:       p.Name,
+		UID:        p.UID,
+		Created:    p.Created,
+		RootOwner:  owners.app(),
 		PodSetHash: podSetHashOf(p, preemptibilityOf(labels)),
 		Groups:     []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: p.Request}},
 		Members:    []*snapshot.Pod{p},
-		LastStatus: p.Object.Annotations[v1alpha1.StatusAnnotation], Deleted: p.Object.DeletionTimestamp != nil,
+		LastStatus: p.Object.Annotations[v1alpha1.StatusAnnotation],
+		Deleted:    p.Object.DeletionTimestamp != nil,
 	}
 	setExpectedRuntime(g, p.Object.Annotations, p.Object.Spec.ActiveDeadlineSeconds)
 	for _, o := range slices.Backward(owners) {
@@ -190,8 +202,8 @@ func podSetHashOf(p *snapshot.Pod, preemptibility string) string {
 	return p.Class
 }
 
-// minMember returns how many pods of a Job must start together, 0 if it is no gang. For a Job with spec.scheduling, the Job
-// controller creates a PodGroup, which its pods name.
+// minMember returns how many pods of a Job must start together, 0 if it is no gang. For a Job with spec.scheduling, the
+// Job controller creates a PodGroup, which its pods name.
 func (b *builder) minMember(j *batchv1.Job, p *corev1.Pod) int {
 	if pg := b.cache.gangPodGroup(p); pg != nil {
 		return minCount(pg)
@@ -210,17 +222,34 @@ func (b *builder) minMember(j *batchv1.Job, p *corev1.Pod) int {
 func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
 	annotations := b.cache.annotationsOf(owners)
 	g := &snapshot.Gang{
-		ID: gangID(j.Namespace, "Job", j.Name, string(j.UID)), APIVersion: "batch/v1", Kind: "Job",
-		Namespace: j.Namespace, Name: j.Name, UID: string(j.UID), Created: j.CreationTimestamp.Time,
-		Deleted: j.DeletionTimestamp != nil, Finishing: j.DeletionTimestamp != nil || j.Status.Succeeded > 0,
-		Members: members, LastStatus: j.Annotations[v1alpha1.StatusAnnotation],
+		ID:         gangID(j.Namespace, "Job", j.Name, string(j.UID)),
+		APIVersion: "batch/v1",
+		Kind:       "Job",
+		Namespace:  j.Namespace,
+		Name:       j.Name,
+		UID:        string(j.UID),
+		Created:    j.CreationTimestamp.Time,
+		Deleted:    j.DeletionTimestamp != nil,
+		Finishing:  j.DeletionTimestamp != nil || j.Status.Succeeded > 0,
+		Members:    members,
+		LastStatus: j.Annotations[v1alpha1.StatusAnnotation],
 	}
 	setDelays(g, annotations)
 	setExpectedRuntime(g, annotations, j.Spec.ActiveDeadlineSeconds)
 	desired := int(ptr.Deref(j.Spec.Parallelism, 1))
-	template := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace}, Spec: *j.Spec.Template.Spec.DeepCopy()}
+	template := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace},
+		Spec:       *j.Spec.Template.Spec.DeepCopy(),
+	}
 	snapshot.SetDefaultRequests(&template.Spec)
-	g.Groups = []snapshot.Group{{Name: "job", Min: min(b.minMember(j, members[0].Object), desired), Desired: desired, Request: b.podRequests(template)}}
+	g.Groups = []snapshot.Group{
+		{
+			Name:    "job",
+			Min:     min(b.minMember(j, members[0].Object), desired),
+			Desired: desired,
+			Request: b.podRequests(template),
+		},
+	}
 	lowerMinimum(g)
 	for _, p := range members {
 		p.Gang, p.Group = g.ID, "job"
@@ -236,8 +265,8 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 	return g
 }
 
-// lowerMinimum lowers the minimum of a gang with one group to the pods that it still has, if the first ones have finished: these
-// are not replaced.
+// lowerMinimum lowers the minimum of a gang with one group to the pods that it still has, if the first ones have
+// finished: these are not replaced.
 func lowerMinimum(g *snapshot.Gang) {
 	if g.Finishing {
 		g.Groups[0].Min = min(g.Groups[0].Min, len(g.Members))

@@ -49,17 +49,19 @@ func (c *Cache) markGPUNode(name string) {
 	}
 }
 
-// usesGPUs reports whether a pod has used its GPUs in the last minutes. It is true if that is unknown, or if the pod has none.
+// usesGPUs reports whether a pod has used its GPUs in the last minutes. It is true if that is unknown, or if the pod
+// has none.
 func (c *Cache) usesGPUs(p *pod, node string) bool {
 	report := c.gpuNodes.byName[node]
-	return report == nil || report.DriverError != "" || p.request.MilliGPU == 0 && p.sharedGPUs.GPUs == 0 || slices.Contains(report.ActivePods, p.object.UID)
+	return report == nil || report.DriverError != "" || p.request.MilliGPU == 0 && p.sharedGPUs.GPUs == 0 ||
+		slices.Contains(report.ActivePods, p.object.UID)
 }
 
 // unusedAfter is how long a pod may hold GPUs that it does not use. Many load data first.
 const unusedAfter = 10 * time.Minute
 
-// gpusUnusedSince returns since when a pod has not used its GPUs; zero if it does, or has not for a short time only. It starts again
-// when the manager restarts.
+// gpusUnusedSince returns since when a pod has not used its GPUs; zero if it does, or has not for a short time only. It
+// starts again when the manager restarts.
 func (b *builder) gpusUnusedSince(p *pod, node string) (since time.Time) {
 	unused := b.cache.gpuNodes.unusedSince
 	if b.cache.usesGPUs(p, node) {

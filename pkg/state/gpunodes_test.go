@@ -34,14 +34,17 @@ func TestGPUHealth(t *testing.T) {
 		allocatable string
 		want        string // why it is not usable
 	}{
-		"healthy":                             {gpus("", "", "", ""), "4", ""},
-		"without an agent":                    {v1alpha1.GPUNodeReport{}, "4", ""},
-		"one GPU is missing":                  {gpus("", "", ""), "3", "its kubelet offers 3 of 4 GPUs"},
-		"one is unhealthy":                    {gpus("", "XID 79", "", ""), "3", ""},
-		"one is still allocatable":            {gpus("", "XID 79", "", ""), "4", "GPU-1 is unhealthy (XID 79), and is still allocatable"},
+		"healthy":            {gpus("", "", "", ""), "4", ""},
+		"without an agent":   {v1alpha1.GPUNodeReport{}, "4", ""},
+		"one GPU is missing": {gpus("", "", ""), "3", "its kubelet offers 3 of 4 GPUs"},
+		"one is unhealthy":   {gpus("", "XID 79", "", ""), "3", ""},
+		"one is still allocatable": {gpus("", "XID 79", "", ""),
+			"4", "GPU-1 is unhealthy (XID 79), and is still allocatable"},
 		"one is unhealthy and one is missing": {gpus("", "XID 79", "", ""), "2", "its kubelet offers 2 of 4 GPUs"},
-		"all are unhealthy":                   {gpus("XID 79", "XID 79", "XID 79", "XID 79"), "0", "GPU-0 is unhealthy (XID 79)"},
-		"the driver fails":                    {v1alpha1.GPUNodeReport{DriverError: "it hangs"}, "4", "NVIDIA's driver does not work: it hangs"},
+		"all are unhealthy": {gpus("XID 79", "XID 79", "XID 79", "XID 79"),
+			"0", "GPU-0 is unhealthy (XID 79)"},
+		"the driver fails": {v1alpha1.GPUNodeReport{DriverError: "it hangs"},
+			"4", "NVIDIA's driver does not work: it hangs"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCache()
@@ -66,7 +69,13 @@ func TestUnusedGPUs(t *testing.T) {
 	c.Nodes().OnAdd(node("n"), false)
 	p := pendingPod("p")
 	p.Spec.NodeName = "n"
-	p.Spec.Containers = []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}}}}
+	p.Spec.Containers = []corev1.Container{
+		{
+			Resources: corev1.ResourceRequirements{
+				Requests: corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")},
+			},
+		},
+	}
 	c.Pods().OnAdd(p, false)
 	expect := func(when string, now, want time.Time) {
 		t.Helper()

@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// A RayJob, its RayCluster and the batch Job that submits it own pods of one gang. Their workloads have the same root, the
-// RayJob. So do all workloads below one top owner, such as the ReplicaSets of a Deployment or the Jobs of a JobSet,
+// A RayJob, its RayCluster and the batch Job that submits it own pods of one gang. Their workloads have the same root,
+// the RayJob. So do all workloads below one top owner, such as the ReplicaSets of a Deployment or the Jobs of a JobSet,
 // because its labels count for all pods.
 
 // rootOf returns the root of a workload, which may be the workload itself.
@@ -120,7 +120,8 @@ func (b *builder) dropEmptyWorkloads(keys map[types.UID]bool) {
 	last := &b.cache.last
 	for key := range keys {
 		w := last.workloads[key]
-		if len(w.pods)+len(w.gangs) > 0 || b.cache.ray.clusters[key] != nil || b.cache.owners.jobs[key] != nil || b.cache.ray.jobs[key] != nil {
+		if len(w.pods)+len(w.gangs) > 0 || b.cache.ray.clusters[key] != nil ||
+			b.cache.owners.jobs[key] != nil || b.cache.ray.jobs[key] != nil {
 			continue
 		}
 		delete(last.workloads, key)
@@ -142,7 +143,8 @@ func (b *builder) podsOf(root types.UID) (pods []*pod) {
 	return pods
 }
 
-// clusterOf returns the RayCluster of a root, nil if there is none. A RayJob that is retried has several, and runs on one.
+// clusterOf returns the RayCluster of a root, nil if there is none. A RayJob that is retried has several, and runs on
+// one.
 func (b *builder) clusterOf(root types.UID) *rayv1.RayCluster {
 	if rc := b.cache.ray.clusters[root]; rc != nil {
 		return rc
@@ -171,7 +173,8 @@ func isPreferred(a, b *rayv1.RayCluster) bool {
 	if (a.DeletionTimestamp == nil) != (b.DeletionTimestamp == nil) {
 		return a.DeletionTimestamp == nil
 	}
-	return b.CreationTimestamp.Before(&a.CreationTimestamp) || b.CreationTimestamp.Equal(&a.CreationTimestamp) && a.UID < b.UID
+	return b.CreationTimestamp.Before(&a.CreationTimestamp) ||
+		b.CreationTimestamp.Equal(&a.CreationTimestamp) && a.UID < b.UID
 }
 
 // isSubmitter reports whether a pod submits a RayJob to the RayCluster of a root.

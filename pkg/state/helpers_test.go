@@ -39,36 +39,53 @@ func newCache() *state.Cache {
 
 // group is a node group as the cloud lists it.
 func group(name, zone string, instances ...cloud.Instance) cloud.Group {
-	return cloud.Group{Name: name, InstanceType: "g5.xlarge", Zone: zone, CapacityType: "on-demand", Max: 16, PricePerHour: 1.006,
-		Template: cloud.NodeTemplate{MilliCPU: 3920, Memory: 14 << 30, GPUs: 1, Pods: 110}, Instances: instances}
+	return cloud.Group{
+		Name: name, InstanceType: "g5.xlarge", Zone: zone, CapacityType: "on-demand", Max: 16, PricePerHour: 1.006,
+		Template: cloud.NodeTemplate{MilliCPU: 3920, Memory: 14 << 30, GPUs: 1, Pods: 110}, Instances: instances,
+	}
 }
 
 // instance is in service since a minute before noon. Its tag names a CapacityRequest, or is "".
 func instance(id, tag string) cloud.Instance {
-	return cloud.Instance{ID: id, ProviderID: "aws:///us-east-1a/" + id, InService: true, Launched: ago(time.Minute), CapacityRequest: tag}
+	return cloud.Instance{
+		ID: id, ProviderID: "aws:///us-east-1a/" + id, InService: true,
+		Launched: ago(time.Minute), CapacityRequest: tag,
+	}
 }
 
 // node is a Ready node with a GPU, on the instance i-NAME.
 func node(name string) *corev1.Node {
-	return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-" + name},
+	return &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "aws:///us-east-1a/i-" + name},
 		Status: corev1.NodeStatus{
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
-			Allocatable: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("14Gi"),
-				corev1.ResourcePods: resource.MustParse("110"), v1alpha1.GPUResource: resource.MustParse("1")}}}
+			Allocatable: corev1.ResourceList{
+				corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("14Gi"),
+				corev1.ResourcePods: resource.MustParse("110"), v1alpha1.GPUResource: resource.MustParse("1"),
+			}},
+	}
 }
 
 // pendingPod is a pod that capmgr schedules. It has no queue, and requests nothing.
 func pendingPod(name string) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name)}, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name)},
+		Spec:       corev1.PodSpec{SchedulerName: "capmgr"},
+	}
 }
 
 // request is a CapacityRequest of a RayCluster for nodes of a group.
-func request(name, group string, count int32, created time.Time, change ...func(*v1alpha1.CapacityRequest)) *v1alpha1.CapacityRequest {
+func request(
+	name, group string, count int32, created time.Time, change ...func(*v1alpha1.CapacityRequest),
+) *v1alpha1.CapacityRequest {
 	r := &v1alpha1.CapacityRequest{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(created)},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(created),
+		},
 		Spec: v1alpha1.CapacityRequestSpec{
 			Gang:  v1alpha1.GangReference{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "train", UID: "train"},
-			Queue: "team-a", Attempt: 1, Nodes: []v1alpha1.NodeRequest{{NodeGroup: group, Count: count, ClientToken: name}}}}
+			Queue: "team-a", Attempt: 1,
+			Nodes: []v1alpha1.NodeRequest{{NodeGroup: group, Count: count, ClientToken: name}}}}
 	for _, f := range change {
 		f(r)
 	}
@@ -93,8 +110,11 @@ func withInstances(group string, ids ...string) func(*v1alpha1.CapacityRequest) 
 // withLaunchFailure adds the error that the cloud returned for g5.xlarge in us-east-1a, and the condition Failed.
 func withLaunchFailure(group, reason string, at time.Time) func(*v1alpha1.CapacityRequest) {
 	return func(r *v1alpha1.CapacityRequest) {
-		r.Status.Nodes = append(r.Status.Nodes, v1alpha1.NodeStatus{NodeGroup: group, LaunchFailure: &v1alpha1.LaunchFailure{
-			Reason: reason, InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", At: metav1.NewTime(at)}})
+		r.Status.Nodes = append(r.Status.Nodes, v1alpha1.NodeStatus{
+			NodeGroup: group, LaunchFailure: &v1alpha1.LaunchFailure{
+				Reason: reason, InstanceType: "g5.xlarge", Zone: "us-east-1a",
+				CapacityType: "on-demand", At: metav1.NewTime(at)},
+		})
 		withCondition(v1alpha1.ConditionFailed, reason, at)(r)
 	}
 }

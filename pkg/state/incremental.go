@@ -25,8 +25,8 @@ type lastSnapshot struct {
 	copied     map[string]bool                  // nodes whose pods have been copied
 }
 
-// workload is an owner or a PodGroup with its pods, or a pod without one. Workloads with the same root form gangs together: see
-// grouping.go.
+// workload is an owner or a PodGroup with its pods, or a pod without one. Workloads with the same root form gangs
+// together: see grouping.go.
 type workload struct {
 	pods  []*pod
 	gangs []*snapshot.Gang
@@ -34,8 +34,15 @@ type workload struct {
 }
 
 func newLastSnapshot() lastSnapshot {
-	return lastSnapshot{allChanged: true, changedWorkloads: map[types.UID]bool{}, changedNodes: map[string]bool{}, workloads: map[types.UID]*workload{},
-		byRoot: map[types.UID]map[types.UID]bool{}, podsOnNode: map[string][]*snapshot.Pod{}, copied: map[string]bool{}}
+	return lastSnapshot{
+		allChanged:       true,
+		changedWorkloads: map[types.UID]bool{},
+		changedNodes:     map[string]bool{},
+		workloads:        map[types.UID]*workload{},
+		byRoot:           map[types.UID]map[types.UID]bool{},
+		podsOnNode:       map[string][]*snapshot.Pod{},
+		copied:           map[string]bool{},
+	}
 }
 
 // clearChanges is called when the snapshot has all changes.
@@ -85,7 +92,8 @@ func (l *lastSnapshot) removePod(p *pod) {
 func (l *lastSnapshot) publishPod(p *pod, published *snapshot.Pod) {
 	if old := p.published; old != nil && old.Node != "" {
 		l.copyPodsOn(old.Node)
-		l.podsOnNode[old.Node] = slices.DeleteFunc(l.podsOnNode[old.Node], func(o *snapshot.Pod) bool { return o == old })
+		l.podsOnNode[old.Node] = slices.DeleteFunc(l.podsOnNode[old.Node],
+			func(o *snapshot.Pod) bool { return o == old })
 		if len(l.podsOnNode[old.Node]) == 0 {
 			delete(l.podsOnNode, old.Node)
 		}

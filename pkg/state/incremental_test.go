@@ -26,8 +26,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// TestIncrementalSnapshot compares, after random events, the snapshot of what has changed with one that converts everything
-// again. Neither may change an earlier snapshot.
+// TestIncrementalSnapshot compares, after random events, the snapshot of what has changed with one that converts
+// everything again. Neither may change an earlier snapshot.
 func TestIncrementalSnapshot(t *testing.T) {
 	for seed := range uint64(25) {
 		e := newEvents(seed)
@@ -43,12 +43,14 @@ func TestIncrementalSnapshot(t *testing.T) {
 			want := e.cache.Snapshot()
 			if !reflect.DeepEqual(want, got) { // much faster than cmp
 				diff := cmp.Diff(want, got)
-				t.Fatalf("seed %d, step %d, %s: incremental snapshot differs (-want +got):\n%s", seed, step, event, diff)
+				t.Fatalf("seed %d, step %d, %s: incremental snapshot differs (-want +got):\n%s",
+					seed, step, event, diff)
 			}
 			for _, g := range got.Gangs {
 				for _, m := range g.Members {
 					if n := got.Node(m.Node); n != nil && !slices.Contains(n.Pods, m) {
-						t.Fatalf("seed %d, step %d, %s: node %s does not have the pod %s of %s", seed, step, event, n.Name, m.Name, g.ID)
+						t.Fatalf("seed %d, step %d, %s: node %s does not have the pod %s of %s",
+							seed, step, event, n.Name, m.Name, g.ID)
 					}
 				}
 			}
@@ -78,10 +80,16 @@ type events struct {
 }
 
 func newEvents(seed uint64) *events {
-	config := &v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "g", Provider: v1alpha1.ProviderAWS, MaxNodes: ptr.To[int32](8)}},
-		Queues: map[string]v1alpha1.QueueConfiguration{"parent": {Admission: v1alpha1.AdmissionSuspendUntilAdmitted}}}
+	config := &v1alpha1.Config{
+		NodeGroups: []v1alpha1.NodeGroup{{Name: "g", Provider: v1alpha1.ProviderAWS, MaxNodes: ptr.To[int32](8)}},
+		Queues: map[string]v1alpha1.QueueConfiguration{
+			"parent": {Admission: v1alpha1.AdmissionSuspendUntilAdmitted},
+		},
+	}
 	v1alpha1.SetDefaults(config)
-	return &events{Rand: rand.New(rand.NewPCG(seed, 0)), cache: New(config), now: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)}
+	return &events{
+		Rand: rand.New(rand.NewPCG(seed, 0)), cache: New(config), now: time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC),
+	}
 }
 
 func (e *events) of(values ...string) string { return values[e.IntN(len(values))] }
@@ -105,17 +113,27 @@ func (e *events) next() string {
 func (e *events) podEvent() string {
 	owner, uid := e.name(e.of("j", "sj"), 5), types.UID(e.name("p", 20))
 	if e.IntN(8) == 0 {
-		e.cache.Pods().OnDelete(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: string(uid), UID: uid}})
+		e.cache.Pods().OnDelete(&corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: string(uid), UID: uid},
+		})
 		return "pod deleted"
 	}
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: string(uid), UID: uid, Labels: map[string]string{v1alpha1.QueueLabel: "q"}},
-		Spec: corev1.PodSpec{SchedulerName: e.of("capmgr", "capmgr", "other")}}
+	p := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ns", Name: string(uid), UID: uid, Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+		},
+		Spec: corev1.PodSpec{SchedulerName: e.of("capmgr", "capmgr", "other")},
+	}
 	if e.IntN(3) > 0 {
-		p.OwnerReferences = []metav1.OwnerReference{{Kind: e.of("Job", "RayCluster", "ReplicaSet"), UID: types.UID(owner), Controller: ptr.To(true)}}
+		p.OwnerReferences = []metav1.OwnerReference{
+			{Kind: e.of("Job", "RayCluster", "ReplicaSet"), UID: types.UID(owner), Controller: ptr.To(true)},
+		}
 	}
 	if e.IntN(4) == 0 {
 		kind := e.of(ReplicaSet, StatefulSet)
-		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: kind, UID: types.UID(e.name(kind, 3)), Controller: ptr.To(true)}}
+		p.OwnerReferences = []metav1.OwnerReference{
+			{APIVersion: "apps/v1", Kind: kind, UID: types.UID(e.name(kind, 3)), Controller: ptr.To(true)},
+		}
 	}
 	if e.IntN(3) == 0 {
 		p.Spec.SchedulingGroup = &corev1.PodSchedulingGroup{PodGroupName: ptr.To(e.name("g", 3))}
@@ -154,7 +172,8 @@ func (e *events) executorEvent() string {
 		return "draining"
 	}
 	if gangs := e.cache.last.gangs; len(gangs) > 0 {
-		e.cache.BackOffStart(gangs[e.IntN(len(gangs))].ID, e.now.Add(5*time.Second), snapshot.StartFailure{Action: snapshot.BindPod})
+		e.cache.BackOffStart(gangs[e.IntN(len(gangs))].ID, e.now.Add(5*time.Second),
+			snapshot.StartFailure{Action: snapshot.BindPod})
 	}
 	return "bind back-off"
 }
@@ -164,21 +183,35 @@ func (e *events) cloudEvent() string {
 	name := e.name("n", 6)
 	switch e.IntN(5) {
 	case 0:
-		e.cache.Nodes().OnDelete(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "aws:///a/i-" + name}})
+		e.cache.Nodes().OnDelete(&corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "aws:///a/i-" + name},
+		})
 		return "node deleted"
 	case 1:
-		g := cloud.Group{Name: "g", InstanceType: "g5.xlarge", Max: 8, LaunchVersion: e.of("1", "1", "1", "2"), Template: cloud.NodeTemplate{GPUs: int64(e.IntN(4) / 3)}}
+		g := cloud.Group{
+			Name: "g", InstanceType: "g5.xlarge", Max: 8, LaunchVersion: e.of("1", "1", "1", "2"),
+			Template: cloud.NodeTemplate{GPUs: int64(e.IntN(4) / 3)},
+		}
 		for k := range 6 {
 			if id := fmt.Sprint("i-n", k); e.IntN(2) == 0 {
-				g.Instances = append(g.Instances, cloud.Instance{ID: id, ProviderID: "aws:///a/" + id, InService: true, Terminating: e.IntN(4) == 0})
+				g.Instances = append(g.Instances, cloud.Instance{
+					ID: id, ProviderID: "aws:///a/" + id, InService: true, Terminating: e.IntN(4) == 0,
+				})
 			}
 		}
 		e.cache.SetGroups([]cloud.Group{g})
 		return "groups"
 	case 2:
-		r := &v1alpha1.CapacityRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: e.name("r", 3), CreationTimestamp: metav1.NewTime(e.now)},
-			Spec: v1alpha1.CapacityRequestSpec{Attempt: int32(e.IntN(3)), Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g", Count: 1}}, //nolint:gosec // small
-				Gang: v1alpha1.GangReference{Kind: "RayCluster", Name: "j", UID: types.UID(e.name(e.of("j", "p"), 5))}}}
+		r := &v1alpha1.CapacityRequest{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "ns", Name: e.name("r", 3), CreationTimestamp: metav1.NewTime(e.now),
+			},
+			//nolint:gosec // small
+			Spec: v1alpha1.CapacityRequestSpec{
+				Attempt: int32(e.IntN(3)), Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g", Count: 1}},
+				Gang: v1alpha1.GangReference{Kind: "RayCluster", Name: "j", UID: types.UID(e.name(e.of("j", "p"), 5))},
+			},
+		}
 		r.UID = types.UID(r.Name + string(r.Spec.Gang.UID))
 		if old := e.cache.purchases.requests[requestKey(r)]; old != nil && e.IntN(2) == 0 {
 			e.cache.CapacityRequests().OnDelete(old)
@@ -189,21 +222,27 @@ func (e *events) cloudEvent() string {
 		e.version++
 		r.ResourceVersion = fmt.Sprint(e.version)
 		r.Status.Nodes = []v1alpha1.NodeStatus{{NodeGroup: "g", Instances: []string{"i-" + name}}}
-		r.Status.Conditions = []metav1.Condition{{Type: e.of(v1alpha1.ConditionProvisioned, v1alpha1.ConditionFailed, v1alpha1.ConditionReleased),
-			Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonPartialFill, LastTransitionTime: metav1.NewTime(e.now)}}
+		r.Status.Conditions = []metav1.Condition{
+			{Type: e.of(v1alpha1.ConditionProvisioned, v1alpha1.ConditionFailed, v1alpha1.ConditionReleased),
+				Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonPartialFill,
+				LastTransitionTime: metav1.NewTime(e.now)},
+		}
 		e.cache.AssumeRequest(r)
 		return "request"
 	}
 	e.cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name},
-		Spec:   corev1.NodeSpec{Unschedulable: e.IntN(4) == 0, ProviderID: "aws:///a/i-" + name},
-		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}}}, false)
+		Spec: corev1.NodeSpec{Unschedulable: e.IntN(4) == 0, ProviderID: "aws:///a/i-" + name},
+		Status: corev1.NodeStatus{
+			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
+		}}, false)
 	return "node"
 }
 
 // podGroupEvent creates, changes or deletes a PodGroup. Some belong to Jobs.
 func (e *events) podGroupEvent() string {
 	name := e.name("g", 3)
-	if old := e.cache.podGroups.byName[types.NamespacedName{Namespace: "ns", Name: name}]; old != nil && e.IntN(2) == 0 {
+	old := e.cache.podGroups.byName[types.NamespacedName{Namespace: "ns", Name: name}]
+	if old != nil && e.IntN(2) == 0 {
 		e.cache.PodGroups().OnDelete(old)
 		return "PodGroup deleted"
 	}
@@ -224,7 +263,10 @@ func (e *events) ownerEvent() string {
 		return e.podGroupEvent()
 	}
 	if e.IntN(3) == 0 {
-		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: e.name(e.of("j", "sj"), 5)}, Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](2)}}
+		job := &batchv1.Job{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: e.name(e.of("j", "sj"), 5)},
+			Spec:       batchv1.JobSpec{Parallelism: ptr.To[int32](2)},
+		}
 		job.UID = types.UID(job.Name)
 		if e.IntN(2) == 0 {
 			e.cache.Jobs().OnDelete(job)
@@ -235,14 +277,18 @@ func (e *events) ownerEvent() string {
 		return "job"
 	}
 	kind := e.of(Deployment, ReplicaSet, StatefulSet)
-	o := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: kind, UID: types.UID(e.name(kind, 3))}}
+	o := &metav1.PartialObjectMetadata{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: kind, UID: types.UID(e.name(kind, 3))},
+	}
 	if e.IntN(4) == 0 {
 		e.cache.Owners(kind).OnDelete(o)
 		return kind + " deleted"
 	}
 	o.Labels = map[string]string{v1alpha1.QueueLabel: e.of("", "q", "r")}
 	if kind == ReplicaSet && e.IntN(4) > 0 {
-		o.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: Deployment, UID: types.UID(e.name(Deployment, 3)), Controller: ptr.To(true)}}
+		o.OwnerReferences = []metav1.OwnerReference{
+			{APIVersion: "apps/v1", Kind: Deployment, UID: types.UID(e.name(Deployment, 3)), Controller: ptr.To(true)},
+		}
 	}
 	e.cache.Owners(kind).OnAdd(o, false)
 	return kind
@@ -252,7 +298,10 @@ func (e *events) ownerEvent() string {
 func (e *events) rayEvent() string {
 	name := e.name("j", 5)
 	meta := func(uid string) metav1.ObjectMeta {
-		return metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(uid), Labels: map[string]string{v1alpha1.QueueLabel: e.of("", "q")}}
+		return metav1.ObjectMeta{
+			Namespace: "ns", Name: name, UID: types.UID(uid),
+			Labels: map[string]string{v1alpha1.QueueLabel: e.of("", "q")},
+		}
 	}
 	controller := func() []metav1.OwnerReference {
 		kind := e.of("", "RayJob", "RayService")
@@ -261,7 +310,12 @@ func (e *events) rayEvent() string {
 		}
 		return []metav1.OwnerReference{{Kind: kind, UID: types.UID(e.name(kind, 3)), Controller: ptr.To(true)}}
 	}
-	spec := rayv1.RayClusterSpec{WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: ptr.To(int32(e.IntN(3))), MaxReplicas: ptr.To[int32](4)}}} //nolint:gosec // small
+	//nolint:gosec // small
+	spec := rayv1.RayClusterSpec{
+		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
+			{GroupName: "w", Replicas: ptr.To(int32(e.IntN(3))), MaxReplicas: ptr.To[int32](4)},
+		},
+	}
 	switch e.IntN(10) {
 	case 0, 1:
 		rc := &rayv1.RayCluster{ObjectMeta: meta(name), Spec: spec}
@@ -310,11 +364,15 @@ func (e *events) rayEvent() string {
 		return "RayService"
 	case 7:
 		status := gcs.HeadStatus{At: e.now.Add(-time.Duration(e.IntN(20)) * time.Second)}
-		status.State.Nodes = []demand.Node{{ID: "n", Pod: e.name("p", 20), Group: "w", Status: demand.Idle, IdleFor: time.Minute}}
+		status.State.Nodes = []demand.Node{
+			{ID: "n", Pod: e.name("p", 20), Group: "w", Status: demand.Idle, IdleFor: time.Minute},
+		}
 		e.cache.SetHeadStatus(name, status)
 		return "head status"
 	case 8:
-		e.cache.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: queuev2.QueueSpec{ParentQueue: e.of("", "parent")}}, false)
+		e.cache.Queues().OnAdd(&queuev2.Queue{
+			ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: queuev2.QueueSpec{ParentQueue: e.of("", "parent")},
+		}, false)
 		return "queue"
 	}
 	e.cache.Heads()
@@ -328,17 +386,29 @@ func TestShareUnchangedObjects(t *testing.T) {
 	g := cloud.Group{Name: "g", InstanceType: "g5.xlarge", Max: 8}
 	for _, name := range []string{"a", "b"} {
 		id := "i-" + name
-		c.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "aws:///z/" + id}}, true)
+		c.Nodes().OnAdd(&corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.NodeSpec{ProviderID: "aws:///z/" + id},
+		}, true)
 		g.Instances = append(g.Instances, cloud.Instance{ID: id, ProviderID: "aws:///z/" + id, InService: true})
-		c.RayClusters().OnAdd(&rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name), Labels: map[string]string{v1alpha1.QueueLabel: "q"}}}, true)
+		c.RayClusters().OnAdd(&rayv1.RayCluster{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "ns", Name: name, UID: types.UID(name), Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+			},
+		}, true)
 	}
 	c.SetGroups([]cloud.Group{g})
-	r := &v1alpha1.CapacityRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "r", UID: "r", ResourceVersion: "1"},
-		Spec: v1alpha1.CapacityRequestSpec{Attempt: 1, Gang: v1alpha1.GangReference{Kind: "RayCluster", Name: "a", UID: "a"}}}
+	r := &v1alpha1.CapacityRequest{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "r", UID: "r", ResourceVersion: "1"},
+		Spec: v1alpha1.CapacityRequestSpec{
+			Attempt: 1, Gang: v1alpha1.GangReference{Kind: "RayCluster", Name: "a", UID: "a"},
+		},
+	}
 	status := r.DeepCopy()
 	status.ResourceVersion = "2"
 	status.Status.Nodes = []v1alpha1.NodeStatus{{NodeGroup: "g", Instances: []string{"i-a"}}}
-	status.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionFailed, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonPartialFill}}
+	status.Status.Conditions = []metav1.Condition{
+		{Type: v1alpha1.ConditionFailed, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonPartialFill},
+	}
 	terminating := g
 	terminating.Instances = []cloud.Instance{g.Instances[0], g.Instances[1]}
 	terminating.Instances[1].Terminating = true
@@ -353,10 +423,19 @@ func TestShareUnchangedObjects(t *testing.T) {
 	}{
 		{name: "the cloud lists the same", apply: func() { c.SetGroups([]cloud.Group{g}) }},
 		{name: "request created", apply: func() { c.AssumeRequest(r) }, gangs: []string{"a"}},
-		{name: "request delivered by the informer", apply: func() { c.CapacityRequests().OnAdd(r.DeepCopy(), false) }, noChange: true},
+		{
+			name:  "request delivered by the informer",
+			apply: func() { c.CapacityRequests().OnAdd(r.DeepCopy(), false) }, noChange: true,
+		},
 		{name: "its instance will be terminated", apply: func() { c.AssumeRequest(status) }, nodes: []string{"a"}},
-		{name: "an older version is delivered", apply: func() { c.CapacityRequests().OnUpdate(nil, r) }, noChange: true},
-		{name: "an instance is terminating", apply: func() { c.SetGroups([]cloud.Group{terminating}) }, nodes: []string{"b"}},
+		{
+			name:  "an older version is delivered",
+			apply: func() { c.CapacityRequests().OnUpdate(nil, r) }, noChange: true,
+		},
+		{
+			name:  "an instance is terminating",
+			apply: func() { c.SetGroups([]cloud.Group{terminating}) }, nodes: []string{"b"},
+		},
 	} {
 		step.apply()
 		c.Advance(e.now)
@@ -387,7 +466,9 @@ func TestForgetTerminatedInstances(t *testing.T) {
 	c := New(&v1alpha1.Config{})
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for hour := range 1000 {
-		c.SetGroups([]cloud.Group{{Name: "g", Instances: []cloud.Instance{{ID: fmt.Sprint("i-", hour)}, {ID: "i-permanent"}}}})
+		c.SetGroups([]cloud.Group{
+			{Name: "g", Instances: []cloud.Instance{{ID: fmt.Sprint("i-", hour)}, {ID: "i-permanent"}}},
+		})
 		c.Advance(now.Add(time.Duration(hour) * time.Hour))
 		if !c.groups.listed.has("i-permanent") || !c.groups.listed.has(fmt.Sprint("i-", max(0, hour-1))) {
 			t.Fatalf("hour %d: an instance that was listed within the last hour is forgotten", hour)

@@ -66,7 +66,8 @@ func (c *Cache) PodDisruptionBudgets() cache.ResourceEventHandler {
 	return handlers
 }
 
-// PersistentVolumeClaims returns the event handler for claims. The cache does not have them, but pods may fit when one has changed.
+// PersistentVolumeClaims returns the event handler for claims. The cache does not have them, but pods may fit when one
+// has changed.
 func (c *Cache) PersistentVolumeClaims() cache.ResourceEventHandler {
 	decide := func(*corev1.PersistentVolumeClaim) { c.change(func() {}) }
 	return handler(decide, decide)
@@ -123,8 +124,8 @@ func (c *Cache) Jobs() cache.ResourceEventHandler {
 	})
 }
 
-// PodGroups returns the event handler for PodGroups. Pods that arrive after this call wait for the PodGroup that they name. It
-// must not be called if the API server does not serve PodGroups.
+// PodGroups returns the event handler for PodGroups. Pods that arrive after this call wait for the PodGroup that they
+// name. It must not be called if the API server does not serve PodGroups.
 func (c *Cache) PodGroups() cache.ResourceEventHandler {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -217,5 +218,6 @@ func handler[T metav1.Object](set, remove func(T)) cache.ResourceEventHandlerFun
 
 // isSameVersion reports whether an update brings nothing new, as after a resync.
 func isSameVersion(old, o metav1.Object) bool {
-	return old.GetResourceVersion() != "" && old.GetResourceVersion() == o.GetResourceVersion() && old.GetUID() == o.GetUID()
+	return old.GetResourceVersion() != "" &&
+		old.GetResourceVersion() == o.GetResourceVersion() && old.GetUID() == o.GetUID()
 }

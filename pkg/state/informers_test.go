@@ -19,7 +19,10 @@ import (
 // an update to another object of the same name.
 func TestMissedDeletions(t *testing.T) {
 	meta := func(uid string) metav1.ObjectMeta {
-		return metav1.ObjectMeta{Namespace: "ml", Name: "x", UID: types.UID(uid), ResourceVersion: uid, Labels: map[string]string{v1alpha1.QueueLabel: "q"}}
+		return metav1.ObjectMeta{
+			Namespace: "ml", Name: "x", UID: types.UID(uid), ResourceVersion: uid,
+			Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+		}
 	}
 	gangUIDs := func(s *snapshot.Snapshot) (uids []string) {
 		for _, g := range s.Gangs {
@@ -44,7 +47,9 @@ func TestMissedDeletions(t *testing.T) {
 		"BoundPod": {(*state.Cache).Pods, func(uid string) any {
 			return &corev1.Pod{ObjectMeta: meta(uid), Spec: corev1.PodSpec{NodeName: "n"}}
 		}, podUIDs},
-		"RayCluster": {(*state.Cache).RayClusters, func(uid string) any { return &rayv1.RayCluster{ObjectMeta: meta(uid)} }, gangUIDs},
+		"RayCluster": {(*state.Cache).RayClusters, func(uid string) any {
+			return &rayv1.RayCluster{ObjectMeta: meta(uid)}
+		}, gangUIDs},
 	}
 	for name, o := range objects {
 		deletions := map[string]struct {
@@ -54,7 +59,9 @@ func TestMissedDeletions(t *testing.T) {
 			"Tombstone": {func(h cache.ResourceEventHandler) {
 				h.OnDelete(cache.DeletedFinalStateUnknown{Key: "ml/x", Obj: o.object("1")})
 			}, nil},
-			"Replaced": {func(h cache.ResourceEventHandler) { h.OnUpdate(o.object("1"), o.object("2")) }, []string{"2"}},
+			"Replaced": {func(h cache.ResourceEventHandler) {
+				h.OnUpdate(o.object("1"), o.object("2"))
+			}, []string{"2"}},
 			"ReplacedAndDeleted": {func(h cache.ResourceEventHandler) {
 				h.OnUpdate(o.object("1"), o.object("2"))
 				h.OnDelete(o.object("2"))

@@ -12,7 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// kaiGroupOf returns the name of the PodGroup of KAI Scheduler in the annotation of a pod; it has no Name if there is none.
+// kaiGroupOf returns the name of the PodGroup of KAI Scheduler in the annotation of a pod; it has no Name if there is
+// none.
 func kaiGroupOf(p *corev1.Pod) types.NamespacedName {
 	return types.NamespacedName{Namespace: p.Namespace, Name: p.Annotations[v1alpha1.PodGroupAnnotation]}
 }
@@ -78,7 +79,8 @@ func (b *builder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*snaps
 		}
 		g := b.podGang(p, nil)
 		g.Queue = l.Labels[v1alpha1.QueueLabel]
-		g.Invalid = "label " + v1alpha1.SubGroupLabel + ": must name a subgroup without subgroups of PodGroup " + pg.ref.Name
+		g.Invalid = "label " + v1alpha1.SubGroupLabel +
+			": must name a subgroup without subgroups of PodGroup " + pg.ref.Name
 		gangs = append(gangs, g)
 	}
 	if len(members) == 0 {

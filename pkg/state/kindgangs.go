@@ -65,9 +65,16 @@ func (b *builder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang {
 
 func newGang(o *owner, members []*snapshot.Pod) *snapshot.Gang {
 	return &snapshot.Gang{
-		ID: o.ref.GangID(), APIVersion: o.ref.APIVersion, Kind: o.ref.Kind,
-		Namespace: members[0].Namespace, Name: o.ref.Name, UID: o.ref.UID,
-		Created: o.created.Time, Deleted: o.deleted, LastStatus: o.lastStatus, Members: members,
+		ID:         o.ref.GangID(),
+		APIVersion: o.ref.APIVersion,
+		Kind:       o.ref.Kind,
+		Namespace:  members[0].Namespace,
+		Name:       o.ref.Name,
+		UID:        o.ref.UID,
+		Created:    o.created.Time,
+		Deleted:    o.deleted,
+		LastStatus: o.lastStatus,
+		Members:    members,
 	}
 }
 

@@ -29,7 +29,9 @@ const (
 )
 
 // thing is an object of any kind, such as "Job.batch". Labels are pairs of key and value.
-func thing(kind, name string, owner *unstructured.Unstructured, spec string, labels ...string) *unstructured.Unstructured {
+func thing(
+	kind, name string, owner *unstructured.Unstructured, spec string, labels ...string,
+) *unstructured.Unstructured {
 	var fields map[string]any
 	if err := yaml.Unmarshal([]byte(spec), &fields); err != nil {
 		panic(err)
@@ -64,7 +66,9 @@ func asPod(u *unstructured.Unstructured, node string, phase corev1.PodPhase) *co
 
 // asJob returns a Job whose pods have its labels.
 func asJob(u *unstructured.Unstructured, parallelism, completions, succeeded int32) *batchv1.Job {
-	j := &batchv1.Job{ObjectMeta: metaOf(u), Spec: batchv1.JobSpec{Parallelism: &parallelism, Completions: &completions}}
+	j := &batchv1.Job{
+		ObjectMeta: metaOf(u), Spec: batchv1.JobSpec{Parallelism: &parallelism, Completions: &completions},
+	}
 	j.Spec.Template.Labels, j.Status.Succeeded = u.GetLabels(), succeeded
 	return j
 }
@@ -125,9 +129,12 @@ func newWatchingCluster(t *testing.T, change ...func(*v1alpha1.Config)) *testClu
 
 func TestPyTorchJob(t *testing.T) {
 	c := newWatchingCluster(t)
-	job := thing(pytorchJob, "train", nil, `{pytorchReplicaSpecs: {Master: {}, Worker: {replicas: 2}}}`, v1alpha1.QueueLabel, "q")
+	job := thing(pytorchJob, "train", nil, `{pytorchReplicaSpecs: {Master: {}, Worker: {replicas: 2}}}`,
+		v1alpha1.QueueLabel, "q")
 	master := thing("Pod", "m", job, "", replicaType, "master")
-	workers := []*unstructured.Unstructured{thing("Pod", "w0", job, "", replicaType, "worker"), thing("Pod", "w1", job, "", replicaType, "worker")}
+	workers := []*unstructured.Unstructured{
+		thing("Pod", "w0", job, "", replicaType, "worker"), thing("Pod", "w1", job, "", replicaType, "worker"),
+	}
 	c.deliver(master, workers[0])
 	c.expectMinimums("before the informer has started")
 	if got := fmt.Sprint(c.KindsIn(state.Needed)); got != "["+pytorchJob+"]" {
@@ -158,9 +165,12 @@ func TestPyTorchJob(t *testing.T) {
 
 func TestTrainJobWithStages(t *testing.T) {
 	c := newWatchingCluster(t)
-	top := thing("TrainJob.trainer.kubeflow.org", "t", nil, "", v1alpha1.QueueLabel, "q", v1alpha1.PriorityClassLabel, "build")
-	set := thing(jobSet, "t", top, `{replicatedJobs: [{name: init}, {name: node, dependsOn: [{name: init}], template: {spec: {parallelism: 2}}},
-		{name: launcher, dependsOn: [{name: node}], template: {spec: {parallelism: 2}}}]}`, v1alpha1.PriorityClassLabel, "build-preemptible")
+	top := thing("TrainJob.trainer.kubeflow.org",
+		"t", nil, "", v1alpha1.QueueLabel, "q", v1alpha1.PriorityClassLabel, "build")
+	set := thing(jobSet, "t", top,
+		`{replicatedJobs: [{name: init}, {name: node, dependsOn: [{name: init}], template: {spec: {parallelism: 2}}},
+		{name: launcher, dependsOn: [{name: node}], template: {spec: {parallelism: 2}}}]}`,
+		v1alpha1.PriorityClassLabel, "build-preemptible")
 	jobs, pods := map[string]*unstructured.Unstructured{}, map[string]*unstructured.Unstructured{}
 	for _, role := range []string{"init", "node", "launcher"} {
 		jobs[role] = thing("Job.batch", role, set, "", replicatedJob, role)
@@ -214,7 +224,8 @@ func leaderWorkerObjects() []*unstructured.Unstructured {
 func TestLeaderWorkerSet(t *testing.T) {
 	c, objects := newWatchingCluster(t), leaderWorkerObjects()
 	c.deliver(objects[:len(objects)-2]...)
-	c.expectMinimums("a worker is missing", "Pod/s-0 q 50: leader=1[s-0] worker=1[s-0-1]", "Pod/s-1 q 50: leader=1[s-1] worker=1[]")
+	c.expectMinimums("a worker is missing", "Pod/s-0 q 50: leader=1[s-0] worker=1[s-0-1]",
+		"Pod/s-1 q 50: leader=1[s-1] worker=1[]")
 	c.Advance(c.now)
 	if owner := c.Snapshot().Gangs[0].RootOwner.String(); owner != "leaderworkerset/ml/s" {
 		t.Errorf("got the root owner %s", owner)
@@ -239,7 +250,8 @@ func TestKAIPodGroup(t *testing.T) {
 	c.run(pod("b0", job), pod("b1", job))
 	c.deliver(pod("a1", nil), pod("x0", nil))
 	c.expectMinimums("both are",
-		"Pod/x0 q 50: pod=1[x0] label kai.scheduler/subgroup-name: must name a subgroup without subgroups of PodGroup g",
+		"Pod/x0 q 50: pod=1[x0] label kai.scheduler/subgroup-name: "+
+			"must name a subgroup without subgroups of PodGroup g",
 		"PodGroup/g q 100: a=0[a0* a1*] b=2[b0 b1]")
 	c.Pods().OnDelete(asPod(pod("x0", nil), "", ""))
 	c.Pods().OnAdd(asPod(pod("b0", job), "n", corev1.PodSucceeded), false)
@@ -265,15 +277,22 @@ func TestLabelsOfTopOwner(t *testing.T) {
 		want      string
 		protected bool
 	}{
-		"plain Job":                    {[]string{"Job.batch"}, []string{queue, "top", class, "inference"}, []string{queue, "pod"}, "top 125", true},
-		"CronJob":                      {[]string{"CronJob.batch", "Job.batch"}, []string{queue, "top"}, nil, "top 50", false},
-		"a wrapper yields to its pods": {[]string{"Workflow.argoproj.io"}, []string{queue, "top", class, "build"}, []string{queue, "pod"}, "pod 100", true},
-		"any kind":                     {[]string{"A.example.com", "B.example.com"}, []string{queue, "top"}, []string{queue, "pod"}, "top 50", false},
-		"Notebook":                     {[]string{"Notebook.kubeflow.org", "StatefulSet.apps"}, nil, nil, " 100", true},
-		"ReplicaSet alone":             {[]string{"ReplicaSet.apps"}, nil, nil, " 50", false},
-		"unknown class":                {[]string{"Deployment.apps", "ReplicaSet.apps"}, []string{class, "missing"}, nil, " 125", true},
-		"unknown class above a known":  {[]string{"Job.batch"}, []string{class, "missing"}, []string{class, "build-preemptible"}, " 75", false},
-		"configured defaults":          {[]string{"PipelineRun.tekton.dev", "TaskRun.tekton.dev"}, nil, nil, " 100", false},
+		"plain Job": {[]string{"Job.batch"},
+			[]string{queue, "top", class, "inference"}, []string{queue, "pod"}, "top 125", true},
+		"CronJob": {[]string{"CronJob.batch", "Job.batch"},
+			[]string{queue, "top"}, nil, "top 50", false},
+		"a wrapper yields to its pods": {[]string{"Workflow.argoproj.io"},
+			[]string{queue, "top", class, "build"}, []string{queue, "pod"}, "pod 100", true},
+		"any kind": {[]string{"A.example.com", "B.example.com"},
+			[]string{queue, "top"}, []string{queue, "pod"}, "top 50", false},
+		"Notebook":         {[]string{"Notebook.kubeflow.org", "StatefulSet.apps"}, nil, nil, " 100", true},
+		"ReplicaSet alone": {[]string{"ReplicaSet.apps"}, nil, nil, " 50", false},
+		"unknown class": {[]string{"Deployment.apps", "ReplicaSet.apps"},
+			[]string{class, "missing"}, nil, " 125", true},
+		"unknown class above a known": {[]string{"Job.batch"}, []string{class, "missing"},
+			[]string{class, "build-preemptible"}, " 75", false},
+		"configured defaults": {[]string{"PipelineRun.tekton.dev", "TaskRun.tekton.dev"},
+			nil, nil, " 100", false},
 	} {
 		c := newWatchingCluster(t, func(c *v1alpha1.Config) {
 			c.WorkloadKinds = []v1alpha1.WorkloadKind{
@@ -306,10 +325,13 @@ func TestDeliveryOrderOfOwners(t *testing.T) {
 	top := thing("Workflow.argoproj.io", "top", nil, "", v1alpha1.QueueLabel, "q")
 	set := thing(jobSet, "set", top, `{replicatedJobs: [{name: a}]}`)
 	job := thing("Job.batch", "job", set, "", replicatedJob, "a")
-	deployment := annotate(thing("Deployment.apps", "d", nil, "", v1alpha1.QueueLabel, "d"), v1alpha1.SkipPodGrouperAnnotation, "true")
+	deployment := annotate(thing("Deployment.apps", "d", nil, "", v1alpha1.QueueLabel, "d"),
+		v1alpha1.SkipPodGrouperAnnotation, "true")
 	replicas := thing("ReplicaSet.apps", "d", deployment, "")
-	objects := append(leaderWorkerObjects(), top, set, job, thing("Pod", "p", job, "", replicatedJob, "a"), deployment, replicas,
-		annotate(thing("Pod", "r", replicas, ""), v1alpha1.PodGroupAnnotation, "g"), thing(kinds.PodGroup.String(), "g", nil, `{}`))
+	objects := append(leaderWorkerObjects(), top, set, job,
+		thing("Pod", "p", job, "", replicatedJob, "a"), deployment, replicas,
+		annotate(thing("Pod", "r", replicas, ""), v1alpha1.PodGroupAnnotation, "g"),
+		thing(kinds.PodGroup.String(), "g", nil, `{}`))
 	want := []string{"JobSet/set q 50: a=1[p]", "Pod/s-0 q 50: leader=1[s-0] worker=1[s-0-1]",
 		"Pod/s-1 q 50: leader=1[s-1] worker=1[s-1-1]", "PodGroup/g d 50: pods=1[r]"}
 	orphan := set.DeepCopy()

@@ -19,9 +19,14 @@ type rejectionHistory struct {
 // observe records a pod that its kubelet rejected: it has failed, and none of its containers was created. A pod that
 // was not in the cache failed before the manager started, or has been recorded.
 func (r *rejectionHistory) observe(cached *pod, now *corev1.Pod) {
-	if cached != nil && cached.ours && now.Status.Phase == corev1.PodFailed && now.Status.Reason != "" && now.Spec.NodeName != "" &&
+	if cached != nil && cached.ours && now.Status.Phase == corev1.PodFailed &&
+		now.Status.Reason != "" && now.Spec.NodeName != "" &&
 		len(now.Status.ContainerStatuses)+len(now.Status.InitContainerStatuses) == 0 {
-		r.pending = append(r.pending, snapshot.RejectedPod{Node: now.Spec.NodeName, Class: cached.class, Reason: now.Status.Reason})
+		r.pending = append(r.pending, snapshot.RejectedPod{
+			Node:   now.Spec.NodeName,
+			Class:  cached.class,
+			Reason: now.Status.Reason,
+		})
 	}
 }
 
@@ -71,8 +76,11 @@ func (r *rejectionHistory) restore(saved []SavedRejection) {
 	for _, s := range saved {
 		r.backoffs = append(r.backoffs, snapshot.RejectionBackoff{
 			KubeletRejection: snapshot.KubeletRejection{Class: s.Class, Reason: s.Reason, Until: time.Unix(s.Until, 0)},
-			Node:             s.Node, NodeGroup: s.NodeGroup, Failures: max(s.Failures, 0), Expires: time.Unix(s.Expires, 0),
-			RejectedOn: strings.Split(s.RejectedOn, ","),
+			Node:             s.Node,
+			NodeGroup:        s.NodeGroup,
+			Failures:         max(s.Failures, 0),
+			Expires:          time.Unix(s.Expires, 0),
+			RejectedOn:       strings.Split(s.RejectedOn, ","),
 		})
 	}
 }

@@ -118,7 +118,9 @@ func TestKubeletRejections(t *testing.T) {
 			k.reject("b1")
 		}, backoffs{"b1": 15 * time.Second}},
 		"failed after its start": {func(k *kubelets) {
-			k.fail(k.newPod("b1"), func(p *corev1.Pod) { p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "main"}} })
+			k.fail(k.newPod("b1"), func(p *corev1.Pod) {
+				p.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "main"}}
+			})
 		}, backoffs{}},
 		"failed because its node was deleted": {func(k *kubelets) {
 			k.fail(k.newPod("b1"), func(p *corev1.Pod) { p.Status.Reason = "" })
@@ -171,8 +173,11 @@ func TestRejectionUpdate(t *testing.T) {
 	k.reject("b1")
 	during := k.decide(k.now)
 	after := k.decide(k.now.Add(15 * time.Second))
-	if n := during.Node("b1"); n.Class == before.Node("b1").Class || len(n.KubeletRejections) != 1 || n.KubeletRejections[0].Reason != "OutOfcpu" {
-		t.Errorf("rejected: got class %q and rejections %v, want another class and OutOfcpu", n.Class, n.KubeletRejections)
+	n := during.Node("b1")
+	if n.Class == before.Node("b1").Class || len(n.KubeletRejections) != 1 ||
+		n.KubeletRejections[0].Reason != "OutOfcpu" {
+		t.Errorf("rejected: got class %q and rejections %v, want another class and OutOfcpu",
+			n.Class, n.KubeletRejections)
 	}
 	if got, want := after.Node("b1").Class, before.Node("b1").Class; got != want {
 		t.Errorf("back-off ended: got class %q, want %q", got, want)

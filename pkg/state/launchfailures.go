@@ -16,8 +16,8 @@ import (
 // launchFailureReset is how long after a failure the next one counts as the first.
 const launchFailureReset = 2 * time.Hour
 
-// launchScope is what a launch failure applies to: an instance type in a zone and of a capacity type, a quota, or a node
-// group. Node groups with the same instance type share what is known of it.
+// launchScope is what a launch failure applies to: an instance type in a zone and of a capacity type, a quota, or a
+// node group. Node groups with the same instance type share what is known of it.
 type launchScope struct{ instanceType, zone, capacityType, quota, group string }
 
 // scopeOf returns what a launch failure applies to. A quota applies to every zone, and an invalid launch template or a
@@ -141,7 +141,9 @@ func (b *builder) addFailedPodSets() {
 	failed := map[key]snapshot.FailedPodSet{}
 	for _, r := range b.cache.purchases.requests {
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
-		if c == nil || !slices.Contains([]string{v1alpha1.ReasonNodeDidNotFit, v1alpha1.ReasonNodeFailed, v1alpha1.ReasonProvisionTimeout}, c.Reason) {
+		if c == nil || !slices.Contains([]string{
+			v1alpha1.ReasonNodeDidNotFit, v1alpha1.ReasonNodeFailed, v1alpha1.ReasonProvisionTimeout,
+		}, c.Reason) {
 			continue
 		}
 		for _, n := range r.Spec.Nodes {
@@ -161,6 +163,8 @@ func (b *builder) addFailedPodSets() {
 		}
 	}
 	for _, g := range b.snapshot.NodeGroups {
-		slices.SortFunc(g.FailedPodSets, func(x, y snapshot.FailedPodSet) int { return cmp.Compare(x.PodSetHash, y.PodSetHash) })
+		slices.SortFunc(g.FailedPodSets, func(x, y snapshot.FailedPodSet) int {
+			return cmp.Compare(x.PodSetHash, y.PodSetHash)
+		})
 	}
 }

@@ -12,7 +12,11 @@ import (
 )
 
 func TestLaunchBackoff(t *testing.T) {
-	const insufficient, quota, rejected = v1alpha1.ReasonInsufficientCapacity, v1alpha1.ReasonQuotaExceeded, v1alpha1.ReasonProviderRefused
+	const (
+		insufficient = v1alpha1.ReasonInsufficientCapacity
+		quota        = v1alpha1.ReasonQuotaExceeded
+		rejected     = v1alpha1.ReasonProviderRefused
+	)
 	type backoffs = map[string]time.Duration // by group, from noon on
 	cases := map[string]struct {
 		change func(*state.Cache)
@@ -20,34 +24,42 @@ func TestLaunchBackoff(t *testing.T) {
 	}{
 		"insufficient capacity": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 2, ago(time.Minute), withLaunchFailure("g5-a", insufficient, noon)))
+				c.AssumeRequest(request("x", "g5-a", 2, ago(time.Minute),
+					withLaunchFailure("g5-a", insufficient, noon)))
 			},
 			backoffs{"g5-a": 3 * time.Minute, "g5-a2": 3 * time.Minute},
 		},
 		"back-off over": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 2, ago(4*time.Minute), withLaunchFailure("g5-a", insufficient, ago(3*time.Minute))))
+				c.AssumeRequest(request("x", "g5-a", 2, ago(4*time.Minute),
+					withLaunchFailure("g5-a", insufficient, ago(3*time.Minute))))
 			},
 			backoffs{},
 		},
 		"second failure": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 2, ago(5*time.Minute), withLaunchFailure("g5-a", insufficient, ago(5*time.Minute))))
-				c.AssumeRequest(request("y", "g5-a2", 2, ago(time.Minute), withLaunchFailure("g5-a2", insufficient, noon)))
+				c.AssumeRequest(request("x", "g5-a", 2, ago(5*time.Minute),
+					withLaunchFailure("g5-a", insufficient, ago(5*time.Minute))))
+				c.AssumeRequest(request("y", "g5-a2", 2, ago(time.Minute),
+					withLaunchFailure("g5-a2", insufficient, noon)))
 			},
 			backoffs{"g5-a": 3 * time.Minute, "g5-a2": 3 * time.Minute},
 		},
 		"concurrent failures": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 2, ago(time.Minute), withLaunchFailure("g5-a", insufficient, ago(time.Second))))
-				c.AssumeRequest(request("y", "g5-a", 2, ago(time.Minute), withLaunchFailure("g5-a", insufficient, noon)))
+				c.AssumeRequest(request("x", "g5-a", 2, ago(time.Minute),
+					withLaunchFailure("g5-a", insufficient, ago(time.Second))))
+				c.AssumeRequest(request("y", "g5-a", 2, ago(time.Minute),
+					withLaunchFailure("g5-a", insufficient, noon)))
 			},
 			backoffs{"g5-a": 3 * time.Minute, "g5-a2": 3 * time.Minute},
 		},
 		"later launch succeeds": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 2, ago(2*time.Minute), withLaunchFailure("g5-a", insufficient, ago(2*time.Minute))))
-				c.AssumeRequest(request("y", "g5-a2", 1, ago(time.Minute), withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(time.Second))))
+				c.AssumeRequest(request("x", "g5-a", 2, ago(2*time.Minute),
+					withLaunchFailure("g5-a", insufficient, ago(2*time.Minute))))
+				c.AssumeRequest(request("y", "g5-a2", 1, ago(time.Minute),
+					withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(time.Second))))
 			},
 			backoffs{},
 		},
@@ -74,7 +86,8 @@ func TestLaunchBackoff(t *testing.T) {
 		"node lost": {
 			func(c *state.Cache) {
 				c.AssumeRequest(request("x", "g5-a", 2, ago(time.Minute), withInstances("g5-a", "i-1", "i-2"),
-					withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(30*time.Second)), withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonNodeLost, noon)))
+					withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(30*time.Second)),
+					withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonNodeLost, noon)))
 			},
 			backoffs{},
 		},
@@ -111,7 +124,8 @@ func TestLaunchBackoffDoesNotGrow(t *testing.T) {
 	var b scaling.Backoff
 	var backoff time.Duration
 	for k := range 8 {
-		c.AssumeRequest(request(string(rune('a'+k)), "g5-a", 1, at, withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, at)))
+		c.AssumeRequest(request(string(rune('a'+k)), "g5-a", 1, at,
+			withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, at)))
 		c.Advance(at)
 		b = scaling.BackoffOf(c.Snapshot().NodeGroup("g5-a"), at)
 		backoff, at = b.Until.Sub(at), b.Until.Add(time.Second)
@@ -119,7 +133,8 @@ func TestLaunchBackoffDoesNotGrow(t *testing.T) {
 	if backoff != 3*time.Minute {
 		t.Errorf("after 8 failures in a row: got a back-off of %s, want 3m", backoff)
 	}
-	if want := "the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row"; b.Reason != want {
+	want := "the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row"
+	if b.Reason != want {
 		t.Errorf("reason: got %q, want %q", b.Reason, want)
 	}
 }

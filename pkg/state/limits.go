@@ -19,7 +19,8 @@ func (b *builder) addLimits() {
 	b.snapshot.WarmPurchaseAttempts = map[string]int32{}
 	for _, r := range b.requests {
 		if g := r.Spec.Gang; g.KeepsWarm() {
-			b.snapshot.WarmPurchaseAttempts[string(g.UID)] = max(b.snapshot.WarmPurchaseAttempts[string(g.UID)], r.Spec.Attempt)
+			b.snapshot.WarmPurchaseAttempts[string(g.UID)] = max(b.snapshot.WarmPurchaseAttempts[string(g.UID)],
+				r.Spec.Attempt)
 		}
 	}
 	limits := &b.snapshot.Limits

@@ -22,11 +22,12 @@ import (
 func (c *Cache) String() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return fmt.Sprintf("%d pods, %d nodes, %d queues, %d RayClusters", len(c.pods.byUID), len(c.nodes.byName), len(c.queues.byName), len(c.ray.clusters))
+	return fmt.Sprintf("%d pods, %d nodes, %d queues, %d RayClusters",
+		len(c.pods.byUID), len(c.nodes.byName), len(c.queues.byName), len(c.ray.clusters))
 }
 
-// CloudSynced reports whether node groups have been listed once. Before that it is unknown which group a node is in, and
-// nothing may be bought.
+// CloudSynced reports whether node groups have been listed once. Before that it is unknown which group a node is in,
+// and nothing may be bought.
 func (c *Cache) CloudSynced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,8 +155,8 @@ func (c *Cache) NodesWithTerminatingPods() map[string]bool {
 	return nodes
 }
 
-// ProtectedNodes returns the nodes that capmgr protects from scale-down by other autoscalers: by name, the CapacityRequest
-// in their CapacityRequestAnnotation.
+// ProtectedNodes returns the nodes that capmgr protects from scale-down by other autoscalers: by name, the
+// CapacityRequest in their CapacityRequestAnnotation.
 func (c *Cache) ProtectedNodes() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -183,8 +184,8 @@ func (c *Cache) IsBindingTo(node string) bool {
 	return false
 }
 
-// BindObstacle returns why a pod cannot be bound to a node, "" if it can. Pod and node may have changed since the snapshot
-// that the plan was made from.
+// BindObstacle returns why a pod cannot be bound to a node, "" if it can. Pod and node may have changed since the
+// snapshot that the plan was made from.
 func (c *Cache) BindObstacle(uid types.UID, node string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -214,7 +215,8 @@ func (c *Cache) nodeObstacle(node string) string {
 	switch n := c.nodes.byName[node]; {
 	case n == nil:
 		return "the node no longer exists"
-	case n.DeletionTimestamp != nil || n.Spec.Unschedulable || hasTaint(n, v1alpha1.DrainingTaint) || hasTaint(n, v1alpha1.InterruptionTaint) || c.nodes.isDraining(n):
+	case n.DeletionTimestamp != nil || n.Spec.Unschedulable || hasTaint(n, v1alpha1.DrainingTaint) ||
+		hasTaint(n, v1alpha1.InterruptionTaint) || c.nodes.isDraining(n):
 		return "the node accepts no more pods"
 	case slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
 		return c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue
@@ -224,8 +226,8 @@ func (c *Cache) nodeObstacle(node string) string {
 	return ""
 }
 
-// IsOvercommitted reports whether the pods of a node, with those that are being bound to it, request more CPU or memory than it has, or
-// are more than it accepts.
+// IsOvercommitted reports whether the pods of a node, with those that are being bound to it, request more CPU or memory
+// than it has, or are more than it accepts.
 func (c *Cache) IsOvercommitted(node string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -236,7 +238,8 @@ func (c *Cache) IsOvercommitted(node string) bool {
 	free, freePods := fit.Allocatable(object)
 	for uid, p := range c.pods.byUID {
 		phase := p.object.Status.Phase
-		if cmp.Or(p.object.Spec.NodeName, c.pods.assumedNodes[uid]) == node && phase != corev1.PodSucceeded && phase != corev1.PodFailed {
+		if cmp.Or(p.object.Spec.NodeName, c.pods.assumedNodes[uid]) == node &&
+			phase != corev1.PodSucceeded && phase != corev1.PodFailed {
 			free = free.Sub(p.request)
 			freePods--
 		}
@@ -265,7 +268,8 @@ func (c *Cache) OpenRequests() []*v1alpha1.CapacityRequest {
 	defer c.mu.Unlock()
 	var open []*v1alpha1.CapacityRequest
 	for _, r := range c.purchases.requests {
-		if !isTrue(r, v1alpha1.ConditionReleased) && (isTrue(r, v1alpha1.ConditionFailed) || !isTrue(r, v1alpha1.ConditionProvisioned)) {
+		if !isTrue(r, v1alpha1.ConditionReleased) &&
+			(isTrue(r, v1alpha1.ConditionFailed) || !isTrue(r, v1alpha1.ConditionProvisioned)) {
 			open = append(open, r)
 		}
 	}

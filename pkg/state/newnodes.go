@@ -37,7 +37,8 @@ func (b *builder) awaitNewNode(n *snapshot.Node, m member) {
 	}
 	pods, expected := b.podsAwaiting(n, m), g.Template.Object
 	n.UnusableReason = cmp.Or(
-		lateTaint(n.Object, expected, pods), lateLabel(n.Object, expected, pods), lateResource(n.Object, expected, pods))
+		lateTaint(n.Object, expected, pods), lateLabel(n.Object, expected, pods),
+		lateResource(n.Object, expected, pods))
 	if n.UnusableReason != "" {
 		n.AwaitedUntil = until
 	}
@@ -48,7 +49,8 @@ func (b *builder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.Pod) 
 	classes := map[string]bool{}
 	for _, r := range b.requests {
 		if m.request != "" && m.request != r.Namespace+"/"+r.Name || isClosed(r) || !b.exists(r) ||
-			!slices.ContainsFunc(r.Spec.Nodes, func(part v1alpha1.NodeRequest) bool { return part.NodeGroup == n.Group }) {
+			!slices.ContainsFunc(r.Spec.Nodes,
+				func(part v1alpha1.NodeRequest) bool { return part.NodeGroup == n.Group }) {
 			continue
 		}
 		for _, p := range podsOfKind(b.snapshot.Gang(gangOf(r)), n.Allocatable.MilliGPU > 0) {
@@ -82,7 +84,8 @@ func lateTaint(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	for _, taint := range n.Spec.Taints {
 		tolerates := func(t corev1.Toleration) bool { return t.ToleratesTaint(klog.Background(), &taint, true) }
 		if len(pods) > 0 && taint.Effect != corev1.TaintEffectPreferNoSchedule && !hasTaint(expected, taint.Key) &&
-			!slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return slices.ContainsFunc(p.Spec.Tolerations, tolerates) }) {
+			!slices.ContainsFunc(pods,
+				func(p *corev1.Pod) bool { return slices.ContainsFunc(p.Spec.Tolerations, tolerates) }) {
 			return "it has the taint " + taint.Key + ", which is in neither taints nor startupTaints of its node group"
 		}
 	}
@@ -122,7 +125,8 @@ func lateResource(n, expected *corev1.Node, pods []*corev1.Pod) string {
 			return !request.IsZero() || !limit.IsZero()
 		}
 		for _, p := range pods {
-			if slices.ContainsFunc(p.Spec.Containers, requests) || slices.ContainsFunc(p.Spec.InitContainers, requests) {
+			if slices.ContainsFunc(p.Spec.Containers, requests) ||
+				slices.ContainsFunc(p.Spec.InitContainers, requests) {
 				return "its kubelet does not offer " + string(name) + " yet"
 			}
 		}

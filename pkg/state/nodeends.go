@@ -59,7 +59,13 @@ func (b *builder) setReservations(g *snapshot.NodeGroup, observed cloud.Group) {
 		}
 		drainAt := drainBefore(r.ReclaimAt)
 		g.Reservations = append(g.Reservations,
-			snapshot.CapacityReservation{ID: r.ID, Zone: r.Zone, Available: r.Available, Start: r.Start, DrainAt: drainAt})
+			snapshot.CapacityReservation{
+				ID:        r.ID,
+				Zone:      r.Zone,
+				Available: r.Available,
+				Start:     r.Start,
+				DrainAt:   drainAt,
+			})
 		if g.OnlyReserved() && drainAt.After(g.Template.DrainAt) {
 			g.Template.DrainAt = drainAt
 		}

@@ -32,9 +32,14 @@ type groupHistory struct {
 }
 
 func newGroupHistory() groupHistory {
-	return groupHistory{observed: map[string]cloud.Group{}, templates: map[string]ObservedNodeTemplate{}, bootTimes: map[string][]bootTime{},
-		listed: recentInstances{current: map[string]bool{}}, interrupted: map[string]time.Time{},
-		byID: map[string][]cloud.Instance{}}
+	return groupHistory{
+		observed:    map[string]cloud.Group{},
+		templates:   map[string]ObservedNodeTemplate{},
+		bootTimes:   map[string][]bootTime{},
+		listed:      recentInstances{current: map[string]bool{}},
+		interrupted: map[string]time.Time{},
+		byID:        map[string][]cloud.Instance{},
+	}
 }
 
 // member is an instance of a group.
@@ -59,7 +64,8 @@ func (c *Cache) SetGroups(groups []cloud.Group) {
 	c.change(func() {
 		for _, g := range groups {
 			old, known := c.groups.observed[g.Name]
-			if !known || old.Template.GPUs != g.Template.GPUs || old.LaunchVersion != g.LaunchVersion || old.Template.GPUMemory != g.Template.GPUMemory {
+			if !known || old.Template.GPUs != g.Template.GPUs || old.LaunchVersion != g.LaunchVersion ||
+				old.Template.GPUMemory != g.Template.GPUMemory {
 				c.last.allNodesChanged, c.nodes.gpuMemoryChanged = true, true
 			}
 			c.groups.observed[g.Name] = g
@@ -130,9 +136,13 @@ func (b *builder) addNodeGroups() {
 	for k := range b.cache.config.NodeGroups {
 		config := &b.cache.config.NodeGroups[k]
 		g := &snapshot.NodeGroup{
-			Name: config.Name, Provider: string(config.Provider), Zone: config.Zone, Min: int(config.MinNodes),
+			Name:             config.Name,
+			Provider:         string(config.Provider),
+			Zone:             config.Zone,
+			Min:              int(config.MinNodes),
 			ProviderTraits:   providerTraits[config.Provider],
-			ExpectedBootTime: config.ExpectedBootTime.Duration, ProvisionTimeout: config.ProvisionTimeout.Duration,
+			ExpectedBootTime: config.ExpectedBootTime.Duration,
+			ProvisionTimeout: config.ProvisionTimeout.Duration,
 		}
 		if config.MaxNodes != nil {
 			g.Max = int(*config.MaxNodes)
@@ -174,7 +184,14 @@ func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 	}
 	g.Instances = slices.Grow(g.Instances, len(observed.Instances))
 	for _, i := range b.cache.groups.byID[g.Name] {
-		g.Instances = append(g.Instances, snapshot.Instance{ID: i.ID, Zone: i.Zone, State: b.instanceState(i), Launched: i.Launched, OrphanOf: b.orphanOf(i), Queue: buyers[i.CapacityRequest]})
+		g.Instances = append(g.Instances, snapshot.Instance{
+			ID:       i.ID,
+			Zone:     i.Zone,
+			State:    b.instanceState(i),
+			Launched: i.Launched,
+			OrphanOf: b.orphanOf(i),
+			Queue:    buyers[i.CapacityRequest],
+		})
 	}
 	if !g.HidesInstances {
 		b.addUnlistedInstances(g)
@@ -197,8 +214,11 @@ func (b *builder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, ob
 		in.Zone = zone
 		template := b.newTemplate(&in, config, observed, b.observedTemplate(g.Name, observed.LaunchVersion))
 		template.DrainAt = g.Template.DrainAt
-		g.Zones = append(g.Zones, snapshot.GroupZone{Name: zone, Template: template.Named(template.Name+"-"+zone, ""),
-			LaunchFailures: b.launchFailuresOf(&in)})
+		g.Zones = append(g.Zones, snapshot.GroupZone{
+			Name:           zone,
+			Template:       template.Named(template.Name+"-"+zone, ""),
+			LaunchFailures: b.launchFailuresOf(&in),
+		})
 	}
 }
 
@@ -229,8 +249,8 @@ func (b *builder) orphanOf(i cloud.Instance) string {
 	return ""
 }
 
-// addUnlistedInstances adds the instances that the status of a request names and the cloud does not list yet, if no request
-// counts them. They cost from the first second on.
+// addUnlistedInstances adds the instances that the status of a request names and the cloud does not list yet, if no
+// request counts them. They cost from the first second on.
 func (b *builder) addUnlistedInstances(g *snapshot.NodeGroup) {
 	for _, r := range b.requests {
 		launched, state, counts := b.unlistedState(r)
@@ -240,7 +260,12 @@ func (b *builder) addUnlistedInstances(g *snapshot.NodeGroup) {
 		for _, id := range statusInstances(r, g.Name) {
 			// An instance that was listed before has been terminated.
 			if !b.cache.groups.listed.has(id) && g.Instance(id) == nil {
-				g.Instances = append(g.Instances, snapshot.Instance{ID: id, Zone: g.Zone, State: state, Launched: launched})
+				g.Instances = append(g.Instances, snapshot.Instance{
+					ID:       id,
+					Zone:     g.Zone,
+					State:    state,
+					Launched: launched,
+				})
 			}
 		}
 	}
@@ -248,7 +273,9 @@ func (b *builder) addUnlistedInstances(g *snapshot.NodeGroup) {
 
 // unlistedState returns the state of the instances of a request that are not listed. They count if the launch has
 // failed and they have not been terminated, or if the request was closed or deleted shortly after the launch.
-func (b *builder) unlistedState(r *v1alpha1.CapacityRequest) (launched time.Time, state snapshot.InstanceState, counts bool) {
+func (b *builder) unlistedState(
+	r *v1alpha1.CapacityRequest,
+) (launched time.Time, state snapshot.InstanceState, counts bool) {
 	if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); c != nil && launchFailed(r) {
 		return c.LastTransitionTime.Time, snapshot.InstanceReleasing, !isTrue(r, v1alpha1.ConditionReleased)
 	}
@@ -256,14 +283,15 @@ func (b *builder) unlistedState(r *v1alpha1.CapacityRequest) (launched time.Time
 	if c == nil { // closed while a launch was pending
 		c = meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)
 	}
-	if c == nil || c.Status != metav1.ConditionTrue || b.snapshot.Now.Sub(c.LastTransitionTime.Time) > b.snapshot.ListingDelay() {
+	if c == nil || c.Status != metav1.ConditionTrue ||
+		b.snapshot.Now.Sub(c.LastTransitionTime.Time) > b.snapshot.ListingDelay() {
 		return launched, state, false
 	}
 	return c.LastTransitionTime.Time, snapshot.InstancePending, isClosed(r) || !b.exists(r)
 }
 
-// findReleasingInstances finds the instances of failed purchases that the executor is going to terminate. Until the cloud
-// lists them as terminating they cost, and nothing may run on them.
+// findReleasingInstances finds the instances of failed purchases that the executor is going to terminate. Until the
+// cloud lists them as terminating they cost, and nothing may run on them.
 func (b *builder) findReleasingInstances() {
 	releasing := map[string]bool{}
 	for _, r := range b.cache.purchases.requests {

@@ -18,9 +18,12 @@ import (
 // nodeCache has the nodes, and what is observed of them over time.
 type nodeCache struct {
 	byName           map[string]*corev1.Node
-	byInstance       map[string]string    // node names by instance ID
-	capacityRequests map[string]string    // by node: its CapacityRequestAnnotation
-	draining         map[string]bool      // nodes that capmgr is about to terminate; their taint may not be observed yet
+	byInstance       map[string]string // node names by instance ID
+	capacityRequests map[string]string // by node: its CapacityRequestAnnotation
+
+	// nodes that capmgr is about to terminate; their taint may not be observed yet
+	draining map[string]bool
+
 	terminating      map[string]time.Time // instances that capmgr terminates before their node is known, since when
 	boots            map[string]boot
 	idleSince        map[string]time.Time
@@ -32,9 +35,16 @@ type nodeCache struct {
 }
 
 func newNodeCache() nodeCache {
-	return nodeCache{byName: map[string]*corev1.Node{}, byInstance: map[string]string{}, capacityRequests: map[string]string{},
-		terminating: map[string]time.Time{}, topologies: map[string]topology{},
-		draining: map[string]bool{}, boots: map[string]boot{}, idleSince: map[string]time.Time{}}
+	return nodeCache{
+		byName:           map[string]*corev1.Node{},
+		byInstance:       map[string]string{},
+		capacityRequests: map[string]string{},
+		terminating:      map[string]time.Time{},
+		topologies:       map[string]topology{},
+		draining:         map[string]bool{},
+		boots:            map[string]boot{},
+		idleSince:        map[string]time.Time{},
+	}
 }
 
 // InstanceID returns the last part of a provider ID.
@@ -67,8 +77,8 @@ func (c *Cache) removeNode(n *corev1.Node) {
 	delete(c.nodes.idleSince, n.Name)
 }
 
-// AssumeDraining records whether capmgr is about to terminate a node. No pod is bound to it then, from before its taint is
-// observed.
+// AssumeDraining records whether capmgr is about to terminate a node. No pod is bound to it then, from before its taint
+// is observed.
 func (c *Cache) AssumeDraining(node string, is bool) {
 	c.change(func() {
 		c.last.changedNodes[node] = true
@@ -80,8 +90,8 @@ func (c *Cache) AssumeDraining(node string, is bool) {
 	})
 }
 
-// AssumeTerminating records that capmgr terminates an instance whose node is not known. If the node registers before the
-// cloud has done that, no pod is bound to it.
+// AssumeTerminating records that capmgr terminates an instance whose node is not known. If the node registers before
+// the cloud has done that, no pod is bound to it.
 func (c *Cache) AssumeTerminating(instance string, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,13 +159,22 @@ func (b *builder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	allocatable, maxPods := fit.Allocatable(object)
 	whole := fit.WholeGPUs(object.Status.Allocatable)
 	n := &snapshot.Node{
-		Slices: resourceSlices, GPUsByClaim: whole > 0 && byPlugin == 0, HasMIG: allocatable.MilliGPU > whole,
-		Name: object.Name, Group: member.group, InstanceID: member.instance, Object: object,
-		Class: fit.NodeClass(object, resourceSlices...), Zone: object.Labels[corev1.LabelTopologyZone],
-		Allocatable: allocatable, MaxPods: maxPods,
-		Pods: b.cache.last.podsOnNode[object.Name], Interruption: interruptionOf(object),
+		Slices:         resourceSlices,
+		GPUsByClaim:    whole > 0 && byPlugin == 0,
+		HasMIG:         allocatable.MilliGPU > whole,
+		Name:           object.Name,
+		Group:          member.group,
+		InstanceID:     member.instance,
+		Object:         object,
+		Class:          fit.NodeClass(object, resourceSlices...),
+		Zone:           object.Labels[corev1.LabelTopologyZone],
+		Allocatable:    allocatable,
+		MaxPods:        maxPods,
+		Pods:           b.cache.last.podsOnNode[object.Name],
+		Interruption:   interruptionOf(object),
 		Draining:       hasTaint(object, v1alpha1.DrainingTaint) || b.cache.nodes.isDraining(object),
-		RemovalBlocked: ScaleDownDisabledBy(object), GPUMemory: b.cache.gpuMemoryOf(object, member.group),
+		RemovalBlocked: ScaleDownDisabledBy(object),
+		GPUMemory:      b.cache.gpuMemoryOf(object, member.group),
 	}
 	var starting []string
 	n.Pods, n.UnheldGPUs, starting = checkHolders(n.Pods)
@@ -251,7 +270,8 @@ func (b *builder) unusableReason(object *corev1.Node, n *snapshot.Node) string {
 	return b.gpuProblem(object, n)
 }
 
-// eksGPUsReady is a condition that the monitoring agent of EKS sets. If node auto repair is enabled, EKS replaces nodes on which it is false.
+// eksGPUsReady is a condition that the monitoring agent of EKS sets. If node auto repair is enabled, EKS replaces nodes
+// on which it is false.
 const eksGPUsReady corev1.NodeConditionType = "AcceleratedHardwareReady"
 
 // gpuProblem returns why the GPUs of a node cannot be used, "" if they can.
@@ -319,8 +339,8 @@ func hasTaint(n *corev1.Node, key string) bool {
 	return slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == key })
 }
 
-// ScaleDownDisabledBy returns the annotation that forbids to terminate a node, "" if there is none. Annotations that capmgr
-// added itself do not count.
+// ScaleDownDisabledBy returns the annotation that forbids to terminate a node, "" if there is none. Annotations that
+// capmgr added itself do not count.
 func ScaleDownDisabledBy(n *corev1.Node) string {
 	added := strings.Split(v1alpha1.Annotation(n.Annotations, v1alpha1.AddedAnnotationsAnnotation), ",")
 	for _, key := range []string{v1alpha1.DoNotDisruptAnnotation, v1alpha1.ScaleDownDisabledAnnotation} {

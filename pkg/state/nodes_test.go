@@ -48,7 +48,9 @@ func TestNodeOfUnlistedInstance(t *testing.T) {
 		t.Errorf("without GPUs: usable %v, idle since %s", s.Nodes[0].Usable, s.Nodes[0].IdleSince)
 	}
 	n = n.DeepCopy()
-	n.Status.Allocatable = corev1.ResourceList{corev1.ResourcePods: resource.MustParse("110"), v1alpha1.GPUResource: resource.MustParse("1")}
+	n.Status.Allocatable = corev1.ResourceList{
+		corev1.ResourcePods: resource.MustParse("110"), v1alpha1.GPUResource: resource.MustParse("1"),
+	}
 	c.Nodes().OnUpdate(nil, n)
 	c.Advance(noon)
 	if s := c.Snapshot(); !s.Nodes[0].IdleSince.Equal(noon) {
@@ -59,11 +61,14 @@ func TestNodeOfUnlistedInstance(t *testing.T) {
 // EKS replaces a node whose GPUs do not work after ten minutes. Until then, it gets no pods.
 func TestNodeThatEKSRepairs(t *testing.T) {
 	for status, want := range map[corev1.ConditionStatus]string{
-		corev1.ConditionFalse: "EKS reports that its GPUs do not work: NvidiaXID79Error", corev1.ConditionTrue: "", corev1.ConditionUnknown: "",
+		corev1.ConditionFalse: "EKS reports that its GPUs do not work: NvidiaXID79Error",
+		corev1.ConditionTrue:  "", corev1.ConditionUnknown: "",
 	} {
 		c := newCache()
 		n := node("a")
-		n.Status.Conditions = append(n.Status.Conditions, corev1.NodeCondition{Type: "AcceleratedHardwareReady", Status: status, Reason: "NvidiaXID79Error"})
+		n.Status.Conditions = append(n.Status.Conditions, corev1.NodeCondition{
+			Type: "AcceleratedHardwareReady", Status: status, Reason: "NvidiaXID79Error",
+		})
 		c.Nodes().OnAdd(n, true)
 		c.Advance(noon)
 		if got := c.Snapshot().Nodes[0]; got.UnusableReason != want || got.Usable != (want == "") {

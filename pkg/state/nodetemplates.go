@@ -27,23 +27,29 @@ type ObservedNodeTemplate struct {
 	Features      []string             `json:"features,omitempty"`   // that the kubelet declares
 	Labels        map[string]string    `json:"labels,omitempty"`     // of discoveryPrefixes
 	DaemonPods    []snapshot.Resources `json:"daemonPods,omitempty"` // requests of the pods that belong to the node
-	GPU           *devices.Template    `json:"gpu,omitempty"`        // as a DRA driver describes it; nil: a device plugin announces GPUs
-	ObservedAt    time.Time            `json:"observedAt"`
+
+	// as a DRA driver describes it; nil: a device plugin announces GPUs
+	GPU *devices.Template `json:"gpu,omitempty"`
+
+	ObservedAt time.Time `json:"observedAt"`
 }
 
-// discoveryPrefixes are the prefixes of the labels that GPU Feature Discovery and Node Feature Discovery set when a node
-// runs. Other labels that the group does not configure may be on that node only.
+// discoveryPrefixes are the prefixes of the labels that GPU Feature Discovery and Node Feature Discovery set when a
+// node runs. Other labels that the group does not configure may be on that node only.
 var discoveryPrefixes = []string{"nvidia.com/", "feature.node.kubernetes.io/"}
 
 func discoveredLabels(labels map[string]string) map[string]string {
 	discovered := maps.Clone(labels)
 	maps.DeleteFunc(discovered, func(key, _ string) bool {
-		return !slices.ContainsFunc(discoveryPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+		return !slices.ContainsFunc(discoveryPrefixes, func(prefix string) bool {
+			return strings.HasPrefix(key, prefix)
+		})
 	})
 	return discovered
 }
 
-// templateRetention is how long a template is used after the last node was observed. DaemonSets may have changed by then.
+// templateRetention is how long a template is used after the last node was observed. DaemonSets may have changed by
+// then.
 const templateRetention = 7 * 24 * time.Hour
 
 // observeNodeTemplates records what the first usable node of each group offers.
@@ -57,8 +63,13 @@ func (b *builder) observeNodeTemplates() {
 			continue
 		}
 		seen[n.Group] = true
-		t := ObservedNodeTemplate{LaunchVersion: b.cache.groups.observed[n.Group].LaunchVersion, Allocatable: n.Object.Status.Allocatable,
-			Features: n.Object.Status.DeclaredFeatures, Labels: discoveredLabels(n.Object.Labels), ObservedAt: b.snapshot.Now}
+		t := ObservedNodeTemplate{
+			LaunchVersion: b.cache.groups.observed[n.Group].LaunchVersion,
+			Allocatable:   n.Object.Status.Allocatable,
+			Features:      n.Object.Status.DeclaredFeatures,
+			Labels:        discoveredLabels(n.Object.Labels),
+			ObservedAt:    b.snapshot.Now,
+		}
 		t.InstanceType = b.cache.groups.observed[n.Group].InstanceType
 		if n.GPUsByClaim {
 			t.GPU = devices.Classes(b.snapshot.DeviceClasses).TemplateOf(n.Slices)
@@ -68,7 +79,8 @@ func (b *builder) observeNodeTemplates() {
 				t.DaemonPods = append(t.DaemonPods, p.Request)
 			}
 		}
-		if old := b.cache.groups.templates[n.Group]; old.equal(t) && b.snapshot.Now.Sub(old.ObservedAt) < templateRetention/2 {
+		old := b.cache.groups.templates[n.Group]
+		if old.equal(t) && b.snapshot.Now.Sub(old.ObservedAt) < templateRetention/2 {
 			continue // a new time alone is not worth persisting
 		}
 		b.cache.groups.templates[n.Group] = t
@@ -78,13 +90,15 @@ func (b *builder) observeNodeTemplates() {
 // equal compares templates without the time of their observation.
 func (t ObservedNodeTemplate) equal(o ObservedNodeTemplate) bool {
 	return t.LaunchVersion == o.LaunchVersion && equality.Semantic.DeepEqual(t.Allocatable, o.Allocatable) &&
-		slices.Equal(t.Features, o.Features) && slices.Equal(t.DaemonPods, o.DaemonPods) && maps.Equal(t.Labels, o.Labels) && equality.Semantic.DeepEqual(t.GPU, o.GPU)
+		slices.Equal(t.Features, o.Features) && slices.Equal(t.DaemonPods, o.DaemonPods) &&
+		maps.Equal(t.Labels, o.Labels) && equality.Semantic.DeepEqual(t.GPU, o.GPU)
 }
 
 // observedTemplate returns the observed template of a group for nodes of a launch version, nil if there is none.
 func (b *builder) observedTemplate(group, launchVersion string) *ObservedNodeTemplate {
 	t, known := b.cache.groups.templates[group]
-	if !known || t.LaunchVersion != launchVersion || b.snapshot.Now.Sub(t.ObservedAt) > templateRetention || len(t.Allocatable) == 0 {
+	if !known || t.LaunchVersion != launchVersion ||
+		b.snapshot.Now.Sub(t.ObservedAt) > templateRetention || len(t.Allocatable) == 0 {
 		return nil
 	}
 	return &t
@@ -133,11 +147,19 @@ func (b *builder) gpuLabels(group cloud.Group) map[string]string {
 
 // newTemplate returns a node of a group as it will be once it is usable: by what nodes of the group offered, or else by
 // what cloud and configuration declare.
-func (b *builder) newTemplate(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.Group, observed *ObservedNodeTemplate) *snapshot.Node {
+func (b *builder) newTemplate(
+	g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.Group, observed *ObservedNodeTemplate,
+) *snapshot.Node {
 	t := fit.NodeTemplate{
-		InstanceType: group.InstanceType, Zone: g.Zone, Labels: map[string]string{},
-		Allocatable: snapshot.Resources{MilliCPU: group.Template.MilliCPU, Memory: group.Template.Memory, MilliGPU: group.Template.GPUs * 1000},
-		MaxPods:     int(group.Template.Pods),
+		InstanceType: group.InstanceType,
+		Zone:         g.Zone,
+		Labels:       map[string]string{},
+		Allocatable: snapshot.Resources{
+			MilliCPU: group.Template.MilliCPU,
+			Memory:   group.Template.Memory,
+			MilliGPU: group.Template.GPUs * 1000,
+		},
+		MaxPods: int(group.Template.Pods),
 	}
 	if observed == nil {
 		maps.Copy(t.Labels, b.gpuLabels(group))
@@ -145,7 +167,11 @@ func (b *builder) newTemplate(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 	maps.Copy(t.Labels, group.Template.Labels)
 	maps.Copy(t.Labels, config.Labels)
 	for _, taint := range group.Template.Taints {
-		t.Taints = append(t.Taints, corev1.Taint{Key: taint.Key, Value: taint.Value, Effect: corev1.TaintEffect(taint.Effect)})
+		t.Taints = append(t.Taints, corev1.Taint{
+			Key:    taint.Key,
+			Value:  taint.Value,
+			Effect: corev1.TaintEffect(taint.Effect),
+		})
 	}
 	t.Taints = append(t.Taints, config.Taints...)
 	t.Taints = slices.DeleteFunc(t.Taints, func(t corev1.Taint) bool { return isStartupTaint(t.Key, config) })
@@ -158,7 +184,9 @@ func (b *builder) newTemplate(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 			}
 		}
 		t.DeclaredFeatures = observed.Features
-		t.Allocatable, t.MaxPods = fit.Allocatable(&corev1.Node{Status: corev1.NodeStatus{Allocatable: observed.Allocatable}})
+		t.Allocatable, t.MaxPods = fit.Allocatable(&corev1.Node{
+			Status: corev1.NodeStatus{Allocatable: observed.Allocatable},
+		})
 		t.Allocatable.MilliGPU = fit.WholeGPUs(observed.Allocatable) // MIG devices are among the others
 		maps.Copy(t.Labels, observed.Labels)
 		for _, request := range observed.DaemonPods {
@@ -176,9 +204,17 @@ func (b *builder) newTemplate(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 		slices = gpu.Slices(t.Allocatable.MilliGPU / 1000)
 	}
 	return &snapshot.Node{
-		Name: object.Name, Group: g.Name, Class: fit.NodeClass(object, slices...), Zone: g.Zone,
-		Allocatable: allocatable, MaxPods: maxPods, Pods: daemonPods, Slices: slices, Object: object,
-		GPUMemory: b.cache.gpuMemoryOf(object, g.Name), GPUsByClaim: observed != nil && observed.GPU != nil,
-		HasMIG: allocatable.MilliGPU > t.Allocatable.MilliGPU,
+		Name:        object.Name,
+		Group:       g.Name,
+		Class:       fit.NodeClass(object, slices...),
+		Zone:        g.Zone,
+		Allocatable: allocatable,
+		MaxPods:     maxPods,
+		Pods:        daemonPods,
+		Slices:      slices,
+		Object:      object,
+		GPUMemory:   b.cache.gpuMemoryOf(object, g.Name),
+		GPUsByClaim: observed != nil && observed.GPU != nil,
+		HasMIG:      allocatable.MilliGPU > t.Allocatable.MilliGPU,
 	}
 }

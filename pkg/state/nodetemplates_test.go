@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// newCacheAfterNode returns a cache that had a node of g5-a with less memory than the cloud declares, and with a pod of a
-// DaemonSet. The node has been terminated.
+// newCacheAfterNode returns a cache that had a node of g5-a with less memory than the cloud declares, and with a pod of
+// a DaemonSet. The node has been terminated.
 func newCacheAfterNode(ready bool) *state.Cache {
 	c := newCache()
 	g := group("g5-a", "us-east-1a", instance("i-n", ""))
@@ -32,7 +32,9 @@ func newCacheAfterNode(ready bool) *state.Cache {
 	c.Nodes().OnAdd(n, false)
 	set := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: "set", UID: "set"}}
 	daemon := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "daemon", UID: "daemon",
-		OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind(state.DaemonSet))}},
+		OwnerReferences: []metav1.OwnerReference{
+			*metav1.NewControllerRef(set, appsv1.SchemeGroupVersion.WithKind(state.DaemonSet)),
+		}},
 		Spec: corev1.PodSpec{NodeName: "n", Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{
 			Requests: corev1.ResourceList{"cpu": resource.MustParse("400m")}}}}}}
 	c.Pods().OnAdd(daemon, false)
@@ -76,7 +78,8 @@ func TestObservedNodeTemplate(t *testing.T) {
 			if got := g.Template.Free(); got != tc.want {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
-			storage, features := g.Template.Object.Status.Allocatable[corev1.ResourceEphemeralStorage], g.Template.Object.Status.DeclaredFeatures
+			storage := g.Template.Object.Status.Allocatable[corev1.ResourceEphemeralStorage]
+			features := g.Template.Object.Status.DeclaredFeatures
 			if tc.want == observed && (storage.Value() != 80<<30 || len(features) != 1) {
 				t.Errorf("got ephemeral storage %s and features %q, want those of the node", storage.String(), features)
 			}

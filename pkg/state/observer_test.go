@@ -41,7 +41,9 @@ func (c *slowCloud) set(g cloud.Group, err error) {
 	c.group, c.err = g, err
 }
 
-func newObserver(c *state.Cache, providers map[v1alpha1.Provider]cloud.Provider, groups ...v1alpha1.NodeGroup) *state.Observer {
+func newObserver(
+	c *state.Cache, providers map[v1alpha1.Provider]cloud.Provider, groups ...v1alpha1.NodeGroup,
+) *state.Observer {
 	return &state.Observer{Cache: c, Groups: groups, Providers: providers}
 }
 
@@ -51,7 +53,8 @@ func TestConcurrentReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &slowCloud{respond: make(chan struct{}), group: group("g5-a", "us-east-1a", instance("i-1", ""))}
 		c := newCache()
-		o := newObserver(c, map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider}, newConfig().NodeGroups[0])
+		o := newObserver(c, map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider},
+			newConfig().NodeGroups[0])
 		var callers sync.WaitGroup
 		observe := func() {
 			callers.Go(func() {
@@ -83,7 +86,8 @@ func TestConcurrentReads(t *testing.T) {
 func TestFailedRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &slowCloud{respond: make(chan struct{}), err: errors.New("unavailable")}
-		o := newObserver(newCache(), map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider}, newConfig().NodeGroups[0])
+		o := newObserver(newCache(), map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider},
+			newConfig().NodeGroups[0])
 		var callers sync.WaitGroup
 		observe := func() {
 			callers.Go(func() {
@@ -110,7 +114,8 @@ func TestFailedRead(t *testing.T) {
 func TestCancelledRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &slowCloud{respond: make(chan struct{}), err: context.Canceled}
-		o := newObserver(newCache(), map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider}, newConfig().NodeGroups[0])
+		o := newObserver(newCache(), map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider},
+			newConfig().NodeGroups[0])
 		close(provider.respond)
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -130,7 +135,9 @@ func TestFailedProvider(t *testing.T) {
 	groups := newConfig().NodeGroups
 	groups[0].Provider = "failing"
 	c := newCache()
-	o := newObserver(c, map[v1alpha1.Provider]cloud.Provider{"failing": failing, v1alpha1.ProviderAWS: working}, groups[0], groups[2])
+	o := newObserver(c, map[v1alpha1.Provider]cloud.Provider{
+		"failing": failing, v1alpha1.ProviderAWS: working,
+	}, groups[0], groups[2])
 	if err := o.Observe(t.Context()); !errors.Is(err, failing.err) {
 		t.Errorf("got error %v, want %v", err, failing.err)
 	}

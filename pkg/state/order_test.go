@@ -27,7 +27,9 @@ func TestDeliveryOrder(t *testing.T) {
 		name := fmt.Sprint("q", k)
 		deliver(func(c *state.Cache) {
 			c.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
-				Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: unlimited, CPU: unlimited, Memory: unlimited}}}, true)
+				Spec: queuev2.QueueSpec{
+					Resources: &queuev2.QueueResources{GPU: unlimited, CPU: unlimited, Memory: unlimited},
+				}}, true)
 		})
 	}
 	for k := range 3 {

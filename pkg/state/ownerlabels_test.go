@@ -34,7 +34,8 @@ func TestChangedLabelsOfRayOwners(t *testing.T) {
 				c.RayServices().OnUpdate(nil, service)
 			}
 			g := c.only()
-			if g.Queue != "new" || !g.NonPreemptible || g.BelowMinimumGrace > 0 || !g.SingleZone || !g.Ray.Opportunistic {
+			if g.Queue != "new" || !g.NonPreemptible || g.BelowMinimumGrace > 0 ||
+				!g.SingleZone || !g.Ray.Opportunistic {
 				t.Errorf("the gang does not follow its owner: %+v", g)
 			}
 		})

@@ -18,11 +18,14 @@ import (
 
 // ownerCache has the owners of pods other than Ray's, and the priority classes.
 type ownerCache struct {
-	table           kinds.Table
-	apps            map[types.UID]*owner
-	jobs            map[types.UID]*batchv1.Job // they are in apps, too
-	deleted         map[types.UID]func()       // deleted owners that still have pods, with the function that removes them
-	changed         map[types.UID]string       // since the last snapshot, with their namespaces; see regroupOwnedPods
+	table kinds.Table
+	apps  map[types.UID]*owner
+	jobs  map[types.UID]*batchv1.Job // they are in apps, too
+
+	// deleted owners that still have pods, with the function that removes them
+	deleted map[types.UID]func()
+
+	changed         map[types.UID]string // since the last snapshot, with their namespaces; see regroupOwnedPods
 	succeeded       map[types.UID]succeededPods
 	priorityClasses map[string]*schedulingv1.PriorityClass
 
@@ -108,10 +111,18 @@ var inheritedLabels = []string{
 
 func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {
 	out := &owner{
-		ref: snapshot.ObjectRef{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind,
-			Namespace: o.GetNamespace(), Name: o.GetName(), UID: string(o.GetUID())},
-		kind: kind.GroupKind(), controller: linkOf(o), created: o.GetCreationTimestamp(),
-		deleted: o.GetDeletionTimestamp() != nil, annotations: kinds.OwnAnnotations(o.GetAnnotations()),
+		ref: snapshot.ObjectRef{
+			APIVersion: kind.GroupVersion().String(),
+			Kind:       kind.Kind,
+			Namespace:  o.GetNamespace(),
+			Name:       o.GetName(),
+			UID:        string(o.GetUID()),
+		},
+		kind:        kind.GroupKind(),
+		controller:  linkOf(o),
+		created:     o.GetCreationTimestamp(),
+		deleted:     o.GetDeletionTimestamp() != nil,
+		annotations: kinds.OwnAnnotations(o.GetAnnotations()),
 	}
 	out.lastStatus = out.annotations[v1alpha1.StatusAnnotation]
 	for _, key := range statusAnnotations {
@@ -140,8 +151,8 @@ func (o *owner) equals(old *owner) bool {
 		reflect.DeepEqual(o.layout, old.layout)
 }
 
-// setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of a
-// Deployment changes with each of them.
+// setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
+// a Deployment changes with each of them.
 func (c *Cache) setOwner(o *owner) bool {
 	uid := types.UID(o.ref.UID)
 	changed := !o.equals(c.owners.apps[uid])

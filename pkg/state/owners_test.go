@@ -47,19 +47,25 @@ func TestDeployment(t *testing.T) {
 	c.expect("with both", "Pod/a q: pod[a]", "Pod/b q: pod[b]")
 	c.Advance(c.now)
 	g := c.Snapshot().Gangs[0]
-	if want := (snapshot.ObjectRef{APIVersion: "apps/v1", Kind: "Deployment", Namespace: "ml", Name: "web", UID: "web-uid"}); g.RootOwner != want || g.ReportsForRootOwner {
+	want := (snapshot.ObjectRef{
+		APIVersion: "apps/v1", Kind: "Deployment", Namespace: "ml", Name: "web", UID: "web-uid",
+	})
+	if g.RootOwner != want || g.ReportsForRootOwner {
 		t.Errorf("got root owner %+v, reports for it %t, want %+v and false", g.RootOwner, g.ReportsForRootOwner, want)
 	}
 	if g.Priority != v1alpha1.PriorityInference || !g.NonPreemptible || g.Groups[0].Min != 1 {
-		t.Errorf("got priority %d, non-preemptible %t, minimum %d, want inference, true and 1", g.Priority, g.NonPreemptible, g.Groups[0].Min)
+		t.Errorf("got priority %d, non-preemptible %t, minimum %d, want inference, true and 1",
+			g.Priority, g.NonPreemptible, g.Groups[0].Min)
 	}
 
-	relabelled := app("web", nil, "", v1alpha1.QueueLabel, "r", v1alpha1.PriorityClassLabel, "train", v1alpha1.PreemptibilityLabel, "non-preemptible")
+	relabelled := app("web", nil, "", v1alpha1.QueueLabel, "r", v1alpha1.PriorityClassLabel,
+		"train", v1alpha1.PreemptibilityLabel, "non-preemptible")
 	c.Owners(state.Deployment).OnUpdate(d, relabelled)
 	c.expect("other queue", "Pod/a r: pod[a]", "Pod/b r: pod[b]")
 	c.Advance(c.now)
 	if g := c.Snapshot().Gangs[0]; g.Priority != v1alpha1.PriorityTrain || !g.NonPreemptible {
-		t.Errorf("other priority: got priority %d, non-preemptible %t, want train and true", g.Priority, g.NonPreemptible)
+		t.Errorf("other priority: got priority %d, non-preemptible %t, want train and true",
+			g.Priority, g.NonPreemptible)
 	}
 	c.Owners(state.Deployment).OnDelete(relabelled)
 	c.expect("deleted, and its pods still run", "Pod/a r: pod[a]", "Pod/b r: pod[b]")
@@ -72,8 +78,10 @@ func TestStatefulSet(t *testing.T) {
 	s := app("db", nil, "", v1alpha1.QueueLabel, "q")
 	c.Owners(state.StatefulSet).OnAdd(s, false)
 	c.replica("db-0", s, state.StatefulSet)
-	if g := c.only(); g.Queue != "q" || g.Priority != v1alpha1.PriorityTrain || g.NonPreemptible || g.RootOwner.Kind != "StatefulSet" {
-		t.Errorf("got queue %q, priority %d, non-preemptible %t, root owner %s, want q, train, false and the StatefulSet", g.Queue, g.Priority, g.NonPreemptible, g.RootOwner)
+	g := c.only()
+	if g.Queue != "q" || g.Priority != v1alpha1.PriorityTrain || g.NonPreemptible || g.RootOwner.Kind != "StatefulSet" {
+		t.Errorf("got queue %q, priority %d, non-preemptible %t, root owner %s, want q, train, "+
+			"false and the StatefulSet", g.Queue, g.Priority, g.NonPreemptible, g.RootOwner)
 	}
 }
 
@@ -89,10 +97,15 @@ func TestLabelsOfDeployment(t *testing.T) {
 		queue    string
 		priority int32
 	}{
-		"labels of the Deployment and the pod": {[]string{v1alpha1.QueueLabel, "deployment", v1alpha1.PriorityClassLabel, "build-preemptible"}, labelled("pod", "build"), "deployment", v1alpha1.PriorityBuildPreemptible},
-		"labels of the pod":                    {nil, labelled("pod", "build"), "pod", v1alpha1.PriorityBuild},
-		"priorityClassName of the pod":         {[]string{v1alpha1.QueueLabel, "deployment"}, func(p *corev1.Pod) { p.Spec.PriorityClassName = "build" }, "deployment", v1alpha1.PriorityBuild},
-		"no labels":                            {nil, func(*corev1.Pod) {}, "", v1alpha1.PriorityInference},
+		"labels of the Deployment and the pod": {
+			[]string{v1alpha1.QueueLabel, "deployment", v1alpha1.PriorityClassLabel, "build-preemptible"},
+			labelled("pod", "build"), "deployment", v1alpha1.PriorityBuildPreemptible,
+		},
+		"labels of the pod": {nil, labelled("pod", "build"), "pod", v1alpha1.PriorityBuild},
+		"priorityClassName of the pod": {[]string{v1alpha1.QueueLabel, "deployment"}, func(p *corev1.Pod) {
+			p.Spec.PriorityClassName = "build"
+		}, "deployment", v1alpha1.PriorityBuild},
+		"no labels": {nil, func(*corev1.Pod) {}, "", v1alpha1.PriorityInference},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -115,7 +128,9 @@ func TestPodsOfOtherOwners(t *testing.T) {
 	c.Owners(state.ReplicaSet).OnAdd(set, false)
 	c.replica("a", set, state.ReplicaSet)
 	unknown := app("unknown", nil, "")
-	c.replica("b", unknown, state.StatefulSet, func(p *corev1.Pod) { p.OwnerReferences[0].APIVersion = "apps.kruise.io/v1beta1" })
+	c.replica("b", unknown, state.StatefulSet, func(p *corev1.Pod) {
+		p.OwnerReferences[0].APIVersion = "apps.kruise.io/v1beta1"
+	})
 	c.replica("c", unknown, "CloneSet")
 	c.expect("owners that are not watched do not count", "Pod/a q: pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
 
@@ -125,7 +140,8 @@ func TestPodsOfOtherOwners(t *testing.T) {
 	c.Owners(state.Deployment).OnAdd(d, false)
 	c.Owners(state.ReplicaSet).OnAdd(owned, false)
 	c.replica("d", owned, state.ReplicaSet)
-	c.expect("a Deployment in another namespace is not the owner", "Pod/a q: pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
+	c.expect("a Deployment in another namespace is not the owner",
+		"Pod/a q: pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
 }
 
 // The status of a Deployment changes with each of its pods, and its queue label hardly ever.

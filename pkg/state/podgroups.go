@@ -28,9 +28,13 @@ type podGroupCache struct {
 }
 
 func newPodGroupCache() podGroupCache {
-	return podGroupCache{byName: map[types.NamespacedName]*schedulingv1beta1.PodGroup{}, byUID: map[types.UID]*schedulingv1beta1.PodGroup{},
+	return podGroupCache{
+		byName:    map[types.NamespacedName]*schedulingv1beta1.PodGroup{},
+		byUID:     map[types.UID]*schedulingv1beta1.PodGroup{},
 		succeeded: map[types.NamespacedName]bool{},
-		kaiByName: map[types.NamespacedName]*owner{}, kaiByUID: map[types.UID]*owner{}}
+		kaiByName: map[types.NamespacedName]*owner{},
+		kaiByUID:  map[types.UID]*owner{},
+	}
 }
 
 // podGroupOf returns the name of the PodGroup of a pod, zero if it has none.
@@ -54,7 +58,8 @@ func (c *Cache) setPodGroup(g *schedulingv1beta1.PodGroup) bool {
 	name := types.NamespacedName{Namespace: g.Namespace, Name: g.Name}
 	old := c.podGroups.byName[name]
 	c.podGroups.byName[name], c.podGroups.byUID[g.UID] = g, g
-	if old != nil && old.UID == g.UID && equality.Semantic.DeepEqual(old.Spec, g.Spec) && maps.Equal(old.Annotations, g.Annotations) &&
+	if old != nil && old.UID == g.UID && equality.Semantic.DeepEqual(old.Spec, g.Spec) &&
+		maps.Equal(old.Annotations, g.Annotations) &&
 		old.DeletionTimestamp.IsZero() == g.DeletionTimestamp.IsZero() {
 		return false
 	}
@@ -107,7 +112,8 @@ func (c *Cache) regroupOwnedPods() {
 	clear(c.owners.changed)
 }
 
-// setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods of a RayCluster form its gang. The pods of a Job form the Job's gang if the Job controller has created the PodGroup.
+// setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods
+// of a RayCluster form its gang. The pods of a Job form the Job's gang if the Job controller has created the PodGroup.
 func (c *Cache) setGroup(p *pod) {
 	p.podGroup, p.lacksPodGroup = "", false
 	name := podGroupOf(p.object)
@@ -162,15 +168,16 @@ func (c *Cache) forgetSuccess(p *corev1.Pod) {
 	}
 }
 
-// forgetSuccesses forgets what is recorded for PodGroups that do not exist. After a start, pods may be listed before them.
+// forgetSuccesses forgets what is recorded for PodGroups that do not exist. After a start, pods may be listed before
+// them.
 func (c *Cache) forgetSuccesses() {
 	maps.DeleteFunc(c.podGroups.succeeded, func(name types.NamespacedName, _ bool) bool {
 		return c.podGroups.byName[name] == nil && c.podGroups.kaiByName[name] == nil
 	})
 }
 
-// podGroupGang returns the gang of a PodGroup. Queue and priority are those of its oldest pod and that pod's owners: users
-// need no permission to set labels of a PodGroup.
+// podGroupGang returns the gang of a PodGroup. Queue and priority are those of its oldest pod and that pod's owners:
+// users need no permission to set labels of a PodGroup.
 func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapshot.Pod) *snapshot.Gang {
 	ref := podGroupRef(pg)
 	if b.cache.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}] {
@@ -182,10 +189,20 @@ func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapsh
 		p.Gang, p.Group = ref.GangID(), "pods"
 		least = least.Min(p.Request)
 	}
-	g := &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
-		Created: pg.CreationTimestamp.Time, Deleted: pg.DeletionTimestamp != nil, Members: members,
+	g := &snapshot.Gang{
+		ID:                ref.GangID(),
+		APIVersion:        ref.APIVersion,
+		Kind:              ref.Kind,
+		Namespace:         ref.Namespace,
+		Name:              ref.Name,
+		UID:               ref.UID,
+		Created:           pg.CreationTimestamp.Time,
+		Deleted:           pg.DeletionTimestamp != nil,
+		Members:           members,
 		Finishing:         pg.DeletionTimestamp != nil || b.cache.gangs.finishing[string(ref.GangID())],
-		BelowMinimumGrace: belowMinimumGrace(pg.Annotations), ExpectedRuntime: expectedRuntime(pg.Annotations)}
+		BelowMinimumGrace: belowMinimumGrace(pg.Annotations),
+		ExpectedRuntime:   expectedRuntime(pg.Annotations),
+	}
 	setCheckpoints(g, pg.Annotations)
 	minimum := minCount(pg)
 	g.Groups = []snapshot.Group{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
@@ -209,7 +226,13 @@ func (b *builder) incompleteGang(p *snapshot.Pod, cached *pod) *snapshot.Gang {
 }
 
 func podGroupRef(pg *schedulingv1beta1.PodGroup) snapshot.ObjectRef {
-	return snapshot.ObjectRef{APIVersion: schedulingv1beta1.SchemeGroupVersion.String(), Kind: "PodGroup", Namespace: pg.Namespace, Name: pg.Name, UID: string(pg.UID)}
+	return snapshot.ObjectRef{
+		APIVersion: schedulingv1beta1.SchemeGroupVersion.String(),
+		Kind:       "PodGroup",
+		Namespace:  pg.Namespace,
+		Name:       pg.Name,
+		UID:        string(pg.UID),
+	}
 }
 
 // setConstraints sets what a PodGroup demands of its gang, which has one group, beyond the minimum.
@@ -230,7 +253,8 @@ func setConstraints(g *snapshot.Gang, pg *schedulingv1beta1.PodGroup) {
 	}
 }
 
-// hashOfMinimum returns the PodSetHash of a gang whose groups have pods that may differ: that of the pods which start first.
+// hashOfMinimum returns the PodSetHash of a gang whose groups have pods that may differ: that of the pods which start
+// first.
 func hashOfMinimum(g *snapshot.Gang) string {
 	classes := map[string][]string{}
 	for _, p := range g.Members {

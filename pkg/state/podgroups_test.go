@@ -16,7 +16,9 @@ import (
 )
 
 // podGroup adds a PodGroup with the policy gang, or with the policy basic if the minimum is 0.
-func (c *testCluster) podGroup(name string, minimum int32, change ...func(*schedulingv1beta1.PodGroup)) *schedulingv1beta1.PodGroup {
+func (c *testCluster) podGroup(
+	name string, minimum int32, change ...func(*schedulingv1beta1.PodGroup),
+) *schedulingv1beta1.PodGroup {
 	g := &schedulingv1beta1.PodGroup{ObjectMeta: meta(name, nil, "")}
 	if minimum > 0 {
 		g.Spec.SchedulingPolicy.Gang = &schedulingv1beta1.GangSchedulingPolicy{MinCount: minimum}
@@ -76,7 +78,9 @@ func TestPodGroup(t *testing.T) {
 	c.Advance(c.now)
 	before := c.Snapshot()
 	scheduled := group.DeepCopy()
-	scheduled.Status.Conditions = []metav1.Condition{{Type: schedulingv1beta1.PodGroupInitiallyScheduled, Status: metav1.ConditionTrue}}
+	scheduled.Status.Conditions = []metav1.Condition{
+		{Type: schedulingv1beta1.PodGroupInitiallyScheduled, Status: metav1.ConditionTrue},
+	}
 	c.PodGroups().OnUpdate(group, scheduled)
 	c.Advance(c.now)
 	if after := c.Snapshot(); after.Gangs[0] != before.Gangs[0] {
@@ -110,8 +114,8 @@ func TestPodGroupWithBasicPolicy(t *testing.T) {
 	c.expect("each pod is scheduled by itself", "Pod/a q: pod[a]", "Pod/b r: pod[b]")
 }
 
-// The Job controller creates a PodGroup for a Job with spec.scheduling. The Job is the gang, with all that its labels and
-// annotations say.
+// The Job controller creates a PodGroup for a Job with spec.scheduling. The Job is the gang, with all that its labels
+// and annotations say.
 func TestPodGroupOfJob(t *testing.T) {
 	c := newTestCluster(t)
 	job := &batchv1.Job{ObjectMeta: meta("job", nil, ""), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](3)}}
@@ -137,17 +141,27 @@ func TestPodGroupOfJob(t *testing.T) {
 func TestConstraintsOfPodGroup(t *testing.T) {
 	topology := func(key string) func(*schedulingv1beta1.PodGroup) {
 		return func(g *schedulingv1beta1.PodGroup) {
-			g.Spec.SchedulingConstraints = &schedulingv1beta1.PodGroupSchedulingConstraints{Topology: []schedulingv1beta1.TopologyConstraint{{Key: key}}}
+			g.Spec.SchedulingConstraints = &schedulingv1beta1.PodGroupSchedulingConstraints{
+				Topology: []schedulingv1beta1.TopologyConstraint{{Key: key}},
+			}
 		}
 	}
 	for name, tc := range map[string]struct {
 		change func(*schedulingv1beta1.PodGroup)
 		check  func(*snapshot.Gang) bool
 	}{
-		"zone":    {topology(corev1.LabelTopologyZone), func(g *snapshot.Gang) bool { return g.SingleZone && g.Invalid == "" }},
-		"rack":    {topology("example.com/rack"), func(g *snapshot.Gang) bool { return g.Members[0].Requirement().RequiredLabel() == "example.com/rack" }},
-		"parent":  {func(g *schedulingv1beta1.PodGroup) { g.Spec.ParentCompositePodGroupName = ptr.To("all") }, func(g *snapshot.Gang) bool { return g.Invalid != "" }},
-		"deleted": {func(g *schedulingv1beta1.PodGroup) { g.DeletionTimestamp = &metav1.Time{Time: noon} }, func(g *snapshot.Gang) bool { return g.Deleted }},
+		"zone": {topology(corev1.LabelTopologyZone), func(g *snapshot.Gang) bool {
+			return g.SingleZone && g.Invalid == ""
+		}},
+		"rack": {topology("example.com/rack"), func(g *snapshot.Gang) bool {
+			return g.Members[0].Requirement().RequiredLabel() == "example.com/rack"
+		}},
+		"parent": {func(g *schedulingv1beta1.PodGroup) {
+			g.Spec.ParentCompositePodGroupName = ptr.To("all")
+		}, func(g *snapshot.Gang) bool { return g.Invalid != "" }},
+		"deleted": {func(g *schedulingv1beta1.PodGroup) {
+			g.DeletionTimestamp = &metav1.Time{Time: noon}
+		}, func(g *snapshot.Gang) bool { return g.Deleted }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t)
@@ -160,7 +174,8 @@ func TestConstraintsOfPodGroup(t *testing.T) {
 	}
 }
 
-// Pods of one PodGroup may differ. What the gang needs at least must not be overestimated, or it would never be scheduled.
+// Pods of one PodGroup may differ. What the gang needs at least must not be overestimated, or it would never be
+// scheduled.
 func TestMixedPodGroup(t *testing.T) {
 	c := newTestCluster(t)
 	large := func(p *corev1.Pod) { p.Spec.Containers = template("8").Spec.Containers }
@@ -179,6 +194,7 @@ func TestMixedPodGroup(t *testing.T) {
 		t.Errorf("got a request of %d for each pod, want that of the smallest, 2000", got)
 	}
 	if gangs[0].PodSetHash != gangs[1].PodSetHash || gangs[0].PodSetHash == gangs[2].PodSetHash {
-		t.Errorf("got hashes %s, %s and %s, want the first two to be equal", gangs[0].PodSetHash, gangs[1].PodSetHash, gangs[2].PodSetHash)
+		t.Errorf("got hashes %s, %s and %s, want the first two to be equal",
+			gangs[0].PodSetHash, gangs[1].PodSetHash, gangs[2].PodSetHash)
 	}
 }

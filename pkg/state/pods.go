@@ -34,9 +34,18 @@ type podCache struct {
 }
 
 func newPodCache() podCache {
-	return podCache{byUID: map[types.UID]*pod{}, byNamespace: map[string]map[types.UID]*pod{}, assumedNodes: map[types.UID]string{}, assumedGPUs: map[types.UID][]string{}, sharing: map[types.UID]*pod{},
-		terminating: map[types.UID]*pod{}, reservations: map[string]*pod{},
-		removals: map[types.UID]removal{}, forAutoscalers: map[types.UID]bool{}, drainRules: fit.NewDrainRules()}
+	return podCache{
+		byUID:          map[types.UID]*pod{},
+		byNamespace:    map[string]map[types.UID]*pod{},
+		assumedNodes:   map[types.UID]string{},
+		assumedGPUs:    map[types.UID][]string{},
+		sharing:        map[types.UID]*pod{},
+		terminating:    map[types.UID]*pod{},
+		reservations:   map[string]*pod{},
+		removals:       map[types.UID]removal{},
+		forAutoscalers: map[types.UID]bool{},
+		drainRules:     fit.NewDrainRules(),
+	}
 }
 
 // pod is a pod with what is derived from its object.
@@ -74,7 +83,8 @@ func (c *Cache) newPod(object *corev1.Pod) *pod {
 	return p
 }
 
-// workload returns the key of the pod's workload: its PodGroup, its controller, or the pod itself. Those of other schedulers have one of their own, except for Ray pods.
+// workload returns the key of the pod's workload: its PodGroup, its controller, or the pod itself. Those of other
+// schedulers have one of their own, except for Ray pods.
 func (p *pod) workload() types.UID {
 	if p.podGroup != "" {
 		return p.podGroup
@@ -98,7 +108,8 @@ func (c *Cache) setPod(object *corev1.Pod) {
 			c.removePod(object.UID)
 			return
 		}
-		converted.blocksDrain, converted.evictionGuard = c.pods.drainRules.BlocksDrain(object), c.pods.drainRules.EvictionGuard(object)
+		converted.blocksDrain = c.pods.drainRules.BlocksDrain(object)
+		converted.evictionGuard = c.pods.drainRules.EvictionGuard(object)
 		c.setGroup(converted)
 		c.last.removePod(old)
 		c.last.addPod(converted)
@@ -163,14 +174,16 @@ func (c *Cache) updateEvictionGuards(b *policyv1.PodDisruptionBudget) {
 		if !selector.Matches(labels.Set(p.object.Labels)) {
 			continue
 		}
-		if blocks, guard := c.pods.drainRules.BlocksDrain(p.object), c.pods.drainRules.EvictionGuard(p.object); blocks != p.blocksDrain || guard != p.evictionGuard {
+		blocks, guard := c.pods.drainRules.BlocksDrain(p.object), c.pods.drainRules.EvictionGuard(p.object)
+		if blocks != p.blocksDrain || guard != p.evictionGuard {
 			p.blocksDrain, p.evictionGuard = blocks, guard
 			c.last.markPod(p)
 		}
 	}
 }
 
-// AssumeBound records that capmgr has bound a pod, until an informer delivers it. gpuGroups are those of the shared GPUs that it gets.
+// AssumeBound records that capmgr has bound a pod, until an informer delivers it. gpuGroups are those of the shared
+// GPUs that it gets.
 func (c *Cache) AssumeBound(uid types.UID, node string, gpuGroups ...string) {
 	c.change(func() {
 		if p := c.pods.byUID[uid]; p != nil && p.object.Spec.NodeName == "" {
@@ -204,14 +217,26 @@ func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 		return nil
 	}
 	out := &snapshot.Pod{
-		UID: string(uid), Namespace: p.object.Namespace, Name: p.object.Name, Replica: p.object.Labels[ray.ReplicaLabel],
-		Request: p.request, Class: p.class, NeedsPerNodeCheck: p.needsPerNodeCheck, Created: p.object.CreationTimestamp.Time,
-		Node: node, Started: startedAt(p.object), Ready: isReady(p.object), BelongsToNode: b.cache.belongsToNode(p.object),
-		Terminating:       p.object.DeletionTimestamp != nil || removal != notRemoved,
-		EvictionRequested: p.object.DeletionTimestamp == nil && removal == askedToLeave && node != "",
-		BlocksNodeRemoval: p.blocksDrain, EvictionBlocked: p.evictionGuard.Blocked,
-		DisruptionBudget: p.evictionGuard.Budget, DisruptionsAllowed: p.evictionGuard.Allowed,
-		TaskPriority: taskPriority(p.object), Object: p.object,
+		UID:                string(uid),
+		Namespace:          p.object.Namespace,
+		Name:               p.object.Name,
+		Replica:            p.object.Labels[ray.ReplicaLabel],
+		Request:            p.request,
+		Class:              p.class,
+		NeedsPerNodeCheck:  p.needsPerNodeCheck,
+		Created:            p.object.CreationTimestamp.Time,
+		Node:               node,
+		Started:            startedAt(p.object),
+		Ready:              isReady(p.object),
+		BelongsToNode:      b.cache.belongsToNode(p.object),
+		Terminating:        p.object.DeletionTimestamp != nil || removal != notRemoved,
+		EvictionRequested:  p.object.DeletionTimestamp == nil && removal == askedToLeave && node != "",
+		BlocksNodeRemoval:  p.blocksDrain,
+		EvictionBlocked:    p.evictionGuard.Blocked,
+		DisruptionBudget:   p.evictionGuard.Budget,
+		DisruptionsAllowed: p.evictionGuard.Allowed,
+		TaskPriority:       taskPriority(p.object),
+		Object:             p.object,
 	}
 	if deleted := p.object.DeletionTimestamp; deleted != nil {
 		out.TerminatesBy = deleted.Time
@@ -271,10 +296,11 @@ func isReady(p *corev1.Pod) bool {
 	return c != nil && c.Status == corev1.ConditionTrue
 }
 
-// belongsToNode reports whether a pod is part of its node: a mirror pod, a pod of a DaemonSet, or one that holds a shared GPU. The DaemonSet must exist:
-// users can write any owner reference.
+// belongsToNode reports whether a pod is part of its node: a mirror pod, a pod of a DaemonSet, or one that holds a
+// shared GPU. The DaemonSet must exist: users can write any owner reference.
 func (c *Cache) belongsToNode(p *corev1.Pod) bool {
-	if _, static := p.Annotations[corev1.MirrorPodAnnotationKey]; static || gpusharing.HeldGroup(p, c.systemNamespace()) != "" {
+	_, static := p.Annotations[corev1.MirrorPodAnnotationKey]
+	if static || gpusharing.HeldGroup(p, c.systemNamespace()) != "" {
 		return true
 	}
 	if p.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(p) != "" {
@@ -297,5 +323,6 @@ func isSchedulable(p *corev1.Pod) bool {
 func (p *pod) isForAutoscalers() bool {
 	scheduled := PodScheduledCondition(p.object)
 	return p.ours && isSchedulable(p.object) && (p.object.Status.NominatedNodeName != "" ||
-		scheduled != nil && scheduled.Status == corev1.ConditionFalse && scheduled.Reason == corev1.PodReasonUnschedulable)
+		scheduled != nil && scheduled.Status == corev1.ConditionFalse &&
+			scheduled.Reason == corev1.PodReasonUnschedulable)
 }

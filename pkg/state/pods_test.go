@@ -14,18 +14,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
-// Pods block the removal of their node while a PodDisruptionBudget that selects them allows no eviction, in whatever order
-// informers deliver the two.
+// Pods block the removal of their node while a PodDisruptionBudget that selects them allows no eviction, in whatever
+// order informers deliver the two.
 func TestPodDisruptionBudgets(t *testing.T) {
 	c := newCache()
 	pod := func(name, app string) *corev1.Pod {
 		yes := true
-		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name), Labels: map[string]string{"app": app},
-			OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "x", UID: "x", Controller: &yes}}}, Spec: corev1.PodSpec{NodeName: "n"}}
+		return &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "ml", Name: name, UID: types.UID(name), Labels: map[string]string{"app": app},
+				OwnerReferences: []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "x", UID: "x", Controller: &yes}},
+			}, Spec: corev1.PodSpec{NodeName: "n"},
+		}
 	}
 	budget := func(app string, allowed int32) *policyv1.PodDisruptionBudget {
 		return &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "b"},
-			Spec:   policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}},
+			Spec: policyv1.PodDisruptionBudgetSpec{
+				Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}},
+			},
 			Status: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: allowed}}
 	}
 	c.Nodes().OnAdd(node("n"), false)
@@ -134,7 +140,8 @@ func TestSchedulingGatesOfSinglePod(t *testing.T) {
 	p.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/quota"}}
 	w.Pods().OnAdd(p, false)
 	w.Advance(w.now)
-	if d := scheduler.New(anyNodeFits{}).Decide(w.Snapshot()); len(d.Steps) != 0 || len(d.Statuses) != 1 || d.Statuses[0].Reason != plan.GangIncomplete {
+	d := scheduler.New(anyNodeFits{}).Decide(w.Snapshot())
+	if len(d.Steps) != 0 || len(d.Statuses) != 1 || d.Statuses[0].Reason != plan.GangIncomplete {
 		t.Errorf("got steps %v and statuses %v, want no steps and GangIncomplete", d.Steps, d.Statuses)
 	}
 	ungated := p.DeepCopy()

@@ -61,7 +61,8 @@ func (b *builder) choosePriority(
 ) {
 	name, preemptibility := "", preemptibilityOf(labels)
 	consider := func(class string) {
-		if _, builtIn := defaultPriorities[class]; name == "" && (builtIn || b.cache.owners.priorityClasses[class] != nil) {
+		_, builtIn := defaultPriorities[class]
+		if name == "" && (builtIn || b.cache.owners.priorityClasses[class] != nil) {
 			name = class
 		}
 	}
@@ -106,7 +107,8 @@ func belowMinimumGrace(annotations map[string]string) time.Duration {
 	return d
 }
 
-// setExpectedRuntime sets how long a gang is expected to run: by an annotation of its owner, or else until its deadline.
+// setExpectedRuntime sets how long a gang is expected to run: by an annotation of its owner, or else until its
+// deadline.
 func setExpectedRuntime[T int32 | int64](g *snapshot.Gang, annotations map[string]string, deadlineSeconds *T) {
 	setCheckpoints(g, annotations)
 	g.ExpectedRuntime = expectedRuntime(annotations)

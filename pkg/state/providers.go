@@ -13,15 +13,28 @@ import (
 
 // GroupConfig returns what a provider needs to know of a configured group.
 func GroupConfig(g v1alpha1.NodeGroup) cloud.GroupConfig {
-	c := cloud.GroupConfig{Name: g.Name, Zone: g.Zone, AllowShared: g.AllowSharedASG,
-		PriceConfigured: g.HourlyPrice != nil}
+	c := cloud.GroupConfig{
+		Name:            g.Name,
+		Zone:            g.Zone,
+		AllowShared:     g.AllowSharedASG,
+		PriceConfigured: g.HourlyPrice != nil,
+	}
 	if g.AWS != nil {
 		c.CloudName = g.AWS.AutoScalingGroup
 	}
 	if g.External() { // the configuration is validated: it has a capacity
-		c.External = &cloud.ExternalGroup{Selector: g.NodeSelector(), InstanceType: g.InstanceType, Zone: g.Zone,
-			Template: cloud.NodeTemplate{MilliCPU: g.Capacity.CPU.MilliValue(), Memory: g.Capacity.Memory.Value(),
-				GPUs: g.Capacity.GPUs, Pods: g.Capacity.Pods, Labels: g.NodeSelector()}}
+		c.External = &cloud.ExternalGroup{
+			Selector:     g.NodeSelector(),
+			InstanceType: g.InstanceType,
+			Zone:         g.Zone,
+			Template: cloud.NodeTemplate{
+				MilliCPU: g.Capacity.CPU.MilliValue(),
+				Memory:   g.Capacity.Memory.Value(),
+				GPUs:     g.Capacity.GPUs,
+				Pods:     g.Capacity.Pods,
+				Labels:   g.NodeSelector(),
+			},
+		}
 		if p := g.ProvisioningRequest; p != nil {
 			c.External.Class, c.External.Parameters = p.ClassName, p.Parameters
 		}
@@ -31,7 +44,12 @@ func GroupConfig(g v1alpha1.NodeGroup) cloud.GroupConfig {
 
 var providerTraits = map[v1alpha1.Provider]snapshot.ProviderTraits{
 	v1alpha1.ProviderProvisioningRequest: {HidesInstances: true, RemovesNodes: true, NeedsPods: true},
-	v1alpha1.ProviderUnschedulablePods:   {HidesInstances: true, RemovesNodes: true, NeedsPods: true, WatchesPods: true},
+	v1alpha1.ProviderUnschedulablePods: {
+		HidesInstances: true,
+		RemovesNodes:   true,
+		NeedsPods:      true,
+		WatchesPods:    true,
+	},
 }
 
 // Traits returns the traits of the provider of a node group.

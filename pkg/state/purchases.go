@@ -24,7 +24,10 @@ type purchaseHistory struct {
 }
 
 func newPurchaseHistory() purchaseHistory {
-	return purchaseHistory{requests: map[types.NamespacedName]*v1alpha1.CapacityRequest{}, deleted: map[types.UID]*v1alpha1.CapacityRequest{}}
+	return purchaseHistory{
+		requests: map[types.NamespacedName]*v1alpha1.CapacityRequest{},
+		deleted:  map[types.UID]*v1alpha1.CapacityRequest{},
+	}
 }
 
 // requestRetention is how long a CapacityRequest counts after its creation when it has been deleted, as it is with its
@@ -100,7 +103,9 @@ type Purchase struct {
 // RecordPurchase records a purchase whose CapacityRequest is about to be created. The request replaces it.
 func (c *Cache) RecordPurchase(p Purchase) {
 	c.change(func() {
-		c.purchases.recorded = append(slices.DeleteFunc(c.purchases.recorded, func(o Purchase) bool { return o.Request == p.Request }), p)
+		c.purchases.recorded = append(slices.DeleteFunc(c.purchases.recorded, func(o Purchase) bool {
+			return o.Request == p.Request
+		}), p)
 	})
 }
 
@@ -111,7 +116,13 @@ func (b *builder) recentPurchases() []Purchase {
 	isRecent := func(p Purchase) bool { return b.snapshot.Now.Sub(p.At) < snapshot.PurchaseWindow }
 	requested := map[string]bool{}
 	for _, r := range b.requests {
-		p := Purchase{Request: r.Namespace + "/" + r.Name, At: b.launchedAt(r), Nodes: int(r.Spec.TotalNodes()), Queue: r.Spec.Queue, Gang: buyerOf(r)}
+		p := Purchase{
+			Request: r.Namespace + "/" + r.Name,
+			At:      b.launchedAt(r),
+			Nodes:   int(r.Spec.TotalNodes()),
+			Queue:   r.Spec.Queue,
+			Gang:    buyerOf(r),
+		}
 		if launchFailed(r) || isClosed(r) && b.awaitsNodes(r) {
 			p.Nodes = 0
 			for _, st := range r.Status.Nodes {
@@ -123,13 +134,16 @@ func (b *builder) recentPurchases() []Purchase {
 			recent = append(recent, p)
 		}
 	}
-	b.cache.purchases.recorded = slices.DeleteFunc(b.cache.purchases.recorded, func(p Purchase) bool { return !isRecent(p) })
+	b.cache.purchases.recorded = slices.DeleteFunc(b.cache.purchases.recorded,
+		func(p Purchase) bool { return !isRecent(p) })
 	for _, p := range b.cache.purchases.recorded {
 		if p.Nodes > 0 && !requested[p.Request] {
 			recent = append(recent, p)
 		}
 	}
-	slices.SortFunc(recent, func(x, y Purchase) int { return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.Request, y.Request)) })
+	slices.SortFunc(recent, func(x, y Purchase) int {
+		return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.Request, y.Request))
+	})
 	return recent
 }
 
@@ -153,8 +167,8 @@ func (b *builder) exists(r *v1alpha1.CapacityRequest) bool {
 	return b.cache.purchases.requests[requestKey(r)] == r
 }
 
-// addRecentPurchases adds the purchases that count for the limit on new nodes per hour. Instances that are tagged with a
-// request that is unknown count by themselves.
+// addRecentPurchases adds the purchases that count for the limit on new nodes per hour. Instances that are tagged with
+// a request that is unknown count by themselves.
 func (b *builder) addRecentPurchases() {
 	known := map[string]bool{}
 	for _, r := range b.requests {
@@ -162,12 +176,19 @@ func (b *builder) addRecentPurchases() {
 	}
 	for _, p := range b.recentPurchases() {
 		known[p.Request] = true
-		b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases, snapshot.RecentPurchase{At: p.At, Nodes: p.Nodes, Queue: p.Queue, Gang: p.Gang})
+		b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases, snapshot.RecentPurchase{
+			At:    p.At,
+			Nodes: p.Nodes,
+			Queue: p.Queue,
+			Gang:  p.Gang,
+		})
 	}
 	for _, g := range b.cache.groups.observed {
 		for _, i := range g.Instances {
-			if i.CapacityRequest != "" && !known[i.CapacityRequest] && b.snapshot.Now.Sub(i.Launched) < snapshot.PurchaseWindow {
-				b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases, snapshot.RecentPurchase{At: i.Launched, Nodes: 1})
+			if i.CapacityRequest != "" && !known[i.CapacityRequest] &&
+				b.snapshot.Now.Sub(i.Launched) < snapshot.PurchaseWindow {
+				b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases,
+					snapshot.RecentPurchase{At: i.Launched, Nodes: 1})
 			}
 		}
 	}
@@ -183,19 +204,29 @@ func (b *builder) addCapacityRequests() {
 			continue
 		}
 		request := &snapshot.CapacityRequest{
-			Gang: gangOf(r), Namespace: r.Namespace, Request: r.Name, Attempt: r.Spec.Attempt, Created: r.CreationTimestamp.Time,
-			Queue: r.Spec.Queue, Warm: r.Spec.Gang.KeepsWarm(),
+			Gang:      gangOf(r),
+			Namespace: r.Namespace,
+			Request:   r.Name,
+			Attempt:   r.Spec.Attempt,
+			Created:   r.CreationTimestamp.Time,
+			Queue:     r.Spec.Queue,
+			Warm:      r.Spec.Gang.KeepsWarm(),
 		}
 		// Awaited nodes have already started by the time that they count as provisioned.
-		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned); c != nil && c.Status == metav1.ConditionTrue && !b.awaitsNodes(r) {
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
+		if c != nil && c.Status == metav1.ConditionTrue && !b.awaitsNodes(r) {
 			request.Launched = c.LastTransitionTime.Time
 		}
 		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); c != nil {
 			request.NotAccepted = c.Reason == v1alpha1.ReasonNotAccepted
 		}
 		for _, n := range r.Spec.Nodes {
-			request.Nodes = append(request.Nodes, snapshot.RequestedNodes{Group: n.NodeGroup, Zone: n.Zone,
-				Count: int(n.Count), Instances: b.requestedInstances(r, n.NodeGroup)})
+			request.Nodes = append(request.Nodes, snapshot.RequestedNodes{
+				Group:     n.NodeGroup,
+				Zone:      n.Zone,
+				Count:     int(n.Count),
+				Instances: b.requestedInstances(r, n.NodeGroup),
+			})
 		}
 		b.snapshot.CapacityRequests = append(b.snapshot.CapacityRequests, request)
 	}
@@ -221,7 +252,8 @@ func buyerOf(r *v1alpha1.CapacityRequest) string {
 // requestedInstances returns the instances of a request in a group, sorted. The cloud may list an instance before the
 // request's status names it.
 func (b *builder) requestedInstances(r *v1alpha1.CapacityRequest, group string) []string {
-	instances := slices.Concat(statusInstances(r, group), b.cache.purchases.arrivedNodes[launchKey{requestKey(r), group}])
+	instances := slices.Concat(statusInstances(r, group),
+		b.cache.purchases.arrivedNodes[launchKey{requestKey(r), group}])
 	for _, i := range b.cache.groups.observed[group].Instances {
 		if i.CapacityRequest == r.Namespace+"/"+r.Name {
 			instances = append(instances, i.ID)

@@ -20,27 +20,36 @@ func TestRecentPurchases(t *testing.T) {
 	}{
 		"launch in progress": {
 			func(c *state.Cache) { c.AssumeRequest(request("x", "g5-a", 3, ago(time.Minute))) },
-			[]snapshot.RecentPurchase{{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"}},
+			[]snapshot.RecentPurchase{
+				{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+			},
 		},
 		"launch in progress for hours": {
 			func(c *state.Cache) { c.AssumeRequest(request("x", "g5-a", 3, ago(2*time.Hour))) },
-			[]snapshot.RecentPurchase{{At: ago(time.Hour - time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"}},
+			[]snapshot.RecentPurchase{
+				{At: ago(time.Hour - time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+			},
 		},
 		"slow launch": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 3, ago(61*time.Minute), withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(50*time.Minute))))
+				c.AssumeRequest(request("x", "g5-a", 3, ago(61*time.Minute),
+					withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(50*time.Minute))))
 			},
-			[]snapshot.RecentPurchase{{At: ago(50*time.Minute - time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"}},
+			[]snapshot.RecentPurchase{
+				{At: ago(50*time.Minute - time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+			},
 		},
 		"more than an hour ago": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 3, ago(61*time.Minute), withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(61*time.Minute))))
+				c.AssumeRequest(request("x", "g5-a", 3, ago(61*time.Minute),
+					withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(61*time.Minute))))
 			},
 			nil,
 		},
 		"insufficient capacity": {
 			func(c *state.Cache) {
-				c.AssumeRequest(request("x", "g5-a", 3, ago(time.Minute), withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonInsufficientCapacity, noon)))
+				c.AssumeRequest(request("x", "g5-a", 3, ago(time.Minute),
+					withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonInsufficientCapacity, noon)))
 			},
 			nil,
 		},
@@ -49,7 +58,9 @@ func TestRecentPurchases(t *testing.T) {
 				c.AssumeRequest(request("x", "g5-a", 3, ago(time.Minute), withInstances("g5-a", "i-1", "i-2"),
 					withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonPartialFill, ago(30*time.Second))))
 			},
-			[]snapshot.RecentPurchase{{At: ago(29 * time.Second), Nodes: 2, Queue: "team-a", Gang: "raycluster/ml/train"}},
+			[]snapshot.RecentPurchase{
+				{At: ago(29 * time.Second), Nodes: 2, Queue: "team-a", Gang: "raycluster/ml/train"},
+			},
 		},
 		"node did not fit (incident never-fits)": {
 			func(c *state.Cache) {
@@ -57,7 +68,9 @@ func TestRecentPurchases(t *testing.T) {
 					withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, ago(30*time.Minute)),
 					withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonNodeDidNotFit, ago(20*time.Minute))))
 			},
-			[]snapshot.RecentPurchase{{At: ago(30*time.Minute - time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"}},
+			[]snapshot.RecentPurchase{
+				{At: ago(30*time.Minute - time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+			},
 		},
 		"request deleted": {
 			func(c *state.Cache) {
@@ -65,11 +78,15 @@ func TestRecentPurchases(t *testing.T) {
 				c.AssumeRequest(r)
 				c.CapacityRequests().OnDelete(r)
 			},
-			[]snapshot.RecentPurchase{{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"}},
+			[]snapshot.RecentPurchase{
+				{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+			},
 		},
 		"request deleted before a restart": {
 			func(c *state.Cache) {
-				c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-1", "ml/deleted"), instance("i-2", ""))})
+				c.SetGroups([]cloud.Group{
+					group("g5-a", "us-east-1a", instance("i-1", "ml/deleted"), instance("i-2", "")),
+				})
 			},
 			[]snapshot.RecentPurchase{{At: ago(time.Minute), Nodes: 1}},
 		},
@@ -93,9 +110,12 @@ func TestRequestedInstances(t *testing.T) {
 		cloud   cloud.Group
 		want    []string
 	}{
-		"not launched":  {request("r", "g5-a", 2, noon), group("g5-a", "us-east-1a", instance("i-9", "ml/other"), instance("i-8", "")), nil},
-		"listed":        {request("r", "g5-a", 2, noon), group("g5-a", "us-east-1a", instance("i-2", "ml/r"), instance("i-1", "ml/r")), []string{"i-1", "i-2"}},
-		"in the status": {request("r", "g5-a", 2, noon, withInstances("g5-a", "i-1")), group("g5-a", "us-east-1a"), []string{"i-1"}},
+		"not launched": {request("r", "g5-a", 2, noon),
+			group("g5-a", "us-east-1a", instance("i-9", "ml/other"), instance("i-8", "")), nil},
+		"listed": {request("r", "g5-a", 2, noon),
+			group("g5-a", "us-east-1a", instance("i-2", "ml/r"), instance("i-1", "ml/r")), []string{"i-1", "i-2"}},
+		"in the status": {request("r", "g5-a", 2, noon, withInstances("g5-a", "i-1")),
+			group("g5-a", "us-east-1a"), []string{"i-1"}},
 		"listed and in the status": {request("r", "g5-a", 2, noon, withInstances("g5-a", "i-1")),
 			group("g5-a", "us-east-1a", instance("i-1", "ml/r"), instance("i-2", "ml/r")), []string{"i-1", "i-2"}},
 	}
@@ -120,7 +140,8 @@ func TestClosedRequestsAreLeftOut(t *testing.T) {
 	c := newCache()
 	for _, r := range []*v1alpha1.CapacityRequest{
 		request("failed", "g5-a", 1, noon, withCondition(v1alpha1.ConditionFailed, "x", noon)),
-		request("released", "g5-a", 1, noon, withCondition(v1alpha1.ConditionReady, "x", noon), withCondition(v1alpha1.ConditionReleased, "x", noon)),
+		request("released", "g5-a", 1, noon, withCondition(v1alpha1.ConditionReady, "x", noon),
+			withCondition(v1alpha1.ConditionReleased, "x", noon)),
 		request("ready", "g5-a", 1, noon, withCondition(v1alpha1.ConditionReady, "x", noon)),
 	} {
 		c.CapacityRequests().OnAdd(r, true)
@@ -150,10 +171,28 @@ func TestExpiredRequests(t *testing.T) {
 		"latest attempt":            {[]func(*v1alpha1.CapacityRequest){attempt(3), released(3 * time.Hour)}, false},
 		"within maxNewNodesPerHour": {[]func(*v1alpha1.CapacityRequest){attempt(1), released(time.Hour)}, false},
 		"open":                      {[]func(*v1alpha1.CapacityRequest){attempt(1)}, false},
-		"instances not terminated":  {[]func(*v1alpha1.CapacityRequest){attempt(1), withLaunchFailure("g5-a", v1alpha1.ReasonPartialFill, ago(24*time.Hour))}, false},
-		"failed hours ago":          {[]func(*v1alpha1.CapacityRequest){attempt(1), withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, ago(3*time.Hour)), released(3 * time.Hour)}, false},
-		"failed a day ago":          {[]func(*v1alpha1.CapacityRequest){attempt(1), withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, ago(24*time.Hour)), released(24 * time.Hour)}, true},
-		"request of another gang":   {[]func(*v1alpha1.CapacityRequest){attempt(1), released(3 * time.Hour), func(r *v1alpha1.CapacityRequest) { r.Spec.Gang.UID = "other" }}, false},
+		"instances not terminated": {
+			[]func(*v1alpha1.CapacityRequest){
+				attempt(1), withLaunchFailure("g5-a", v1alpha1.ReasonPartialFill, ago(24*time.Hour)),
+			}, false,
+		},
+		"failed hours ago": {
+			[]func(*v1alpha1.CapacityRequest){
+				attempt(1), withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, ago(3*time.Hour)),
+				released(3 * time.Hour),
+			}, false,
+		},
+		"failed a day ago": {
+			[]func(*v1alpha1.CapacityRequest){
+				attempt(1), withLaunchFailure("g5-a", v1alpha1.ReasonInsufficientCapacity, ago(24*time.Hour)),
+				released(24 * time.Hour),
+			}, true,
+		},
+		"request of another gang": {
+			[]func(*v1alpha1.CapacityRequest){
+				attempt(1), released(3 * time.Hour), func(r *v1alpha1.CapacityRequest) { r.Spec.Gang.UID = "other" },
+			}, false,
+		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -174,7 +213,8 @@ func TestRequestsOfLongRunningGang(t *testing.T) {
 	requests := map[string]bool{}
 	for hour := range 30 * 24 {
 		now := noon.Add(time.Duration(hour) * time.Hour)
-		r := request(fmt.Sprint("r", hour), "g5-a", 1, now, withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, now),
+		r := request(fmt.Sprint("r", hour), "g5-a", 1, now,
+			withCondition(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, now),
 			withCondition(v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, now))
 		r.Spec.Attempt = int32(hour + 1) //nolint:gosec // small
 		c.AssumeRequest(r)

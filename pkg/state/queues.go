@@ -44,8 +44,8 @@ func (c *Cache) markRayJobs() {
 	}
 }
 
-// addQueues adds the queues. Equal queues keep their pointers, and an equal list too: the scheduler starts over when the
-// list changes.
+// addQueues adds the queues. Equal queues keep their pointers, and an equal list too: the scheduler starts over when
+// the list changes.
 func (b *builder) addQueues() {
 	queues := &b.cache.queues
 	if queues.changed {
@@ -63,14 +63,22 @@ func (b *builder) addQueues() {
 	b.snapshot.Queues = queues.published
 }
 
-// convertQueues converts the queues from KAI's units: GPUs, millicores and 10^6 bytes. -1 is unlimited. An unset field is
-// 0: a limit that allows nothing, or no quota or weight.
+// convertQueues converts the queues from KAI's units: GPUs, millicores and 10^6 bytes. -1 is unlimited. An unset field
+// is 0: a limit that allows nothing, or no quota or weight.
 func (b *builder) convertQueues() []*snapshot.Queue {
 	var queues []*snapshot.Queue
 	for name, q := range b.cache.queues.byName {
-		out := &snapshot.Queue{Name: name, UID: string(q.UID), Parent: q.Spec.ParentQueue, Created: q.CreationTimestamp.Time,
-			Priority: q.Spec.EffectivePriority(), PreemptMinRuntime: duration(q.Spec.PreemptMinRuntime), ReclaimMinRuntime: duration(q.Spec.ReclaimMinRuntime),
-			Namespaces: allowedNamespaces(q.Annotations), Invalid: b.invalidAncestors(q)}
+		out := &snapshot.Queue{
+			Name:              name,
+			UID:               string(q.UID),
+			Parent:            q.Spec.ParentQueue,
+			Created:           q.CreationTimestamp.Time,
+			Priority:          q.Spec.EffectivePriority(),
+			PreemptMinRuntime: duration(q.Spec.PreemptMinRuntime),
+			ReclaimMinRuntime: duration(q.Spec.ReclaimMinRuntime),
+			Namespaces:        allowedNamespaces(q.Annotations),
+			Invalid:           b.invalidAncestors(q),
+		}
 		out.Scaling = annotatedLimits(q.Annotations, b.cache.config.NodeGroups)
 		if out.Invalid == "" {
 			out.DisruptionBudgetTimeout = b.disruptionBudgetTimeout(q)
@@ -88,7 +96,8 @@ func (b *builder) convertQueues() []*snapshot.Queue {
 			out.Weight = snapshot.Resources{
 				MilliGPU: convert.number("gpu.overQuotaWeight", r.GPU.OverQuotaWeight, 1000),
 				MilliCPU: convert.number("cpu.overQuotaWeight", r.CPU.OverQuotaWeight, 1000),
-				Memory:   convert.number("memory.overQuotaWeight", r.Memory.OverQuotaWeight, 1000)}
+				Memory:   convert.number("memory.overQuotaWeight", r.Memory.OverQuotaWeight, 1000),
+			}
 		}
 		queues = append(queues, out)
 	}
@@ -156,7 +165,8 @@ func (r resourceConverter) limit(field string, gpu, cpu, memory float64) snapsho
 	return snapshot.ResourceLimit{
 		MilliGPU: r.numberOrUnlimited("gpu."+field, gpu, 1000),
 		MilliCPU: r.numberOrUnlimited("cpu."+field, cpu, 1),
-		Memory:   r.numberOrUnlimited("memory."+field, memory, 1e6)}
+		Memory:   r.numberOrUnlimited("memory."+field, memory, 1e6),
+	}
 }
 
 func (r resourceConverter) numberOrUnlimited(field string, value, unit float64) int64 {

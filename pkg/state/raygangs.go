@@ -18,7 +18,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// rayClusterGang returns the gang of a RayCluster that no RayJob controls, nil if another scheduler is responsible for it.
+// rayClusterGang returns the gang of a RayCluster that no RayJob controls, nil if another scheduler is responsible for
+// it.
 func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	owners, spec := []metav1.Object{rc}, &rc.Spec
 	service := b.cache.ray.services[controllerOf(rc, "RayService")]
@@ -27,7 +28,8 @@ func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) 
 		owners, spec = []metav1.Object{service, rc}, &service.Spec.RayClusterSpec
 	}
 	settings, suspendable := ray.SettingsOf(owners, ray.Templates(spec)), owners[0]
-	if len(members) == 0 && !isSuspendedByCapmgr(suspendable) && !b.getsPods(rc, settings.Queue, rc.Spec.ManagedBy, &rc.Spec) {
+	if len(members) == 0 && !isSuspendedByCapmgr(suspendable) &&
+		!b.getsPods(rc, settings.Queue, rc.Spec.ManagedBy, &rc.Spec) {
 		return nil
 	}
 	g := newRayGang("RayCluster", rc)
@@ -64,8 +66,8 @@ func (b *builder) getsPods(o metav1.Object, queue string, managedBy *string, spe
 		(named || scheduler == "" || scheduler == corev1.DefaultSchedulerName)
 }
 
-// setService sets what a RayService says of one of its clusters. During an upgrade the new cluster must not preempt the old
-// one, and the service is reported as the new one.
+// setService sets what a RayService says of one of its clusters. During an upgrade the new cluster must not preempt the
+// old one, and the service is reported as the new one.
 func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 	g.RootOwner = rayRef("RayService", s)
 	active, pending := s.Status.ActiveServiceStatus.RayClusterName, s.Status.PendingServiceStatus.RayClusterName
@@ -125,11 +127,13 @@ func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*s
 var startingPhases = []rayv1.JobDeploymentStatus{rayv1.JobDeploymentStatusNew, rayv1.JobDeploymentStatusInitializing}
 
 // suspendablePhases are the phases in which KubeRay suspends a RayJob.
-var suspendablePhases = append(slices.Clone(startingPhases), rayv1.JobDeploymentStatusRunning, rayv1.JobDeploymentStatusSuspended)
+var suspendablePhases = append(slices.Clone(startingPhases),
+	rayv1.JobDeploymentStatusRunning, rayv1.JobDeploymentStatusSuspended)
 
 // isSuspendable reports whether KubeRay accepts spec.suspend on a RayJob now.
 func isSuspendable(j *rayv1.RayJob) bool {
-	return j.Spec.ShutdownAfterJobFinishes && len(j.Spec.ClusterSelector) == 0 && slices.Contains(suspendablePhases, j.Status.JobDeploymentStatus)
+	return j.Spec.ShutdownAfterJobFinishes && len(j.Spec.ClusterSelector) == 0 &&
+		slices.Contains(suspendablePhases, j.Status.JobDeploymentStatus)
 }
 
 // isSuspendedByCapmgr reports whether capmgr suspended an object and will resume it.
@@ -140,8 +144,16 @@ func isSuspendedByCapmgr(o metav1.Object) bool {
 
 func newRayGang(kind string, o metav1.Object) *snapshot.Gang {
 	ref := rayRef(kind, o)
-	return &snapshot.Gang{ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
-		Created: o.GetCreationTimestamp().Time, LastStatus: o.GetAnnotations()[v1alpha1.StatusAnnotation]}
+	return &snapshot.Gang{
+		ID:         ref.GangID(),
+		APIVersion: ref.APIVersion,
+		Kind:       kind,
+		Namespace:  ref.Namespace,
+		Name:       ref.Name,
+		UID:        ref.UID,
+		Created:    o.GetCreationTimestamp().Time,
+		LastStatus: o.GetAnnotations()[v1alpha1.StatusAnnotation],
+	}
 }
 
 // describeCluster sets what a RayCluster says of its gang. The RayCluster may not have been created yet.
@@ -202,7 +214,8 @@ func (b *builder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	}
 }
 
-// unmanagedPods counts the pods of a RayCluster that have the default scheduler name. Another name is a choice of the user.
+// unmanagedPods counts the pods of a RayCluster that have the default scheduler name. Another name is a choice of the
+// user.
 func (b *builder) unmanagedPods(rc *rayv1.RayCluster, queue string) (n int) {
 	w := b.cache.last.workloads[rc.UID]
 	if w == nil || queue == "" {
@@ -224,16 +237,18 @@ func isWorkerToDelete(g *snapshot.Gang, p *snapshot.Pod) bool {
 		return false
 	}
 	names := grp.Workers.WorkersToDelete
-	return slices.Contains(names, p.Name) || p.Replica != "" && slices.ContainsFunc(g.Members, func(o *snapshot.Pod) bool {
-		return o.Replica == p.Replica && o.Group == p.Group && slices.Contains(names, o.Name)
-	})
+	return slices.Contains(names, p.Name) ||
+		p.Replica != "" && slices.ContainsFunc(g.Members, func(o *snapshot.Pod) bool {
+			return o.Replica == p.Replica && o.Group == p.Group && slices.Contains(names, o.Name)
+		})
 }
 
 // jobsSelecting returns the unfinished RayJobs that run on an existing RayCluster by its name, and submit with a pod.
 func (b *builder) jobsSelecting(rc *rayv1.RayCluster) (jobs []*rayv1.RayJob) {
 	for uid := range b.cache.ray.jobsBySelector[types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}] {
 		j := b.cache.ray.jobs[uid]
-		if j != nil && rc.UID != "" && !rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) && ray.SubmitterTemplate(j) != nil {
+		if j != nil && rc.UID != "" && !rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) &&
+			ray.SubmitterTemplate(j) != nil {
 			jobs = append(jobs, j)
 		}
 	}
@@ -248,12 +263,17 @@ func (b *builder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
 		grp.Desired++
 		return
 	}
-	g.Groups = append(g.Groups, snapshot.Group{Name: ray.SubmitterGroup, Desired: 1, NotElastic: true, Request: b.podRequests(template),
-		Template: b.plannedPod(template, ray.SubmitterGroup)})
+	g.Groups = append(g.Groups, snapshot.Group{
+		Name:       ray.SubmitterGroup,
+		Desired:    1,
+		NotElastic: true,
+		Request:    b.podRequests(template),
+		Template:   b.plannedPod(template, ray.SubmitterGroup),
+	})
 }
 
-// setTemplate completes the template of a group. An existing pod is the better template, because admission webhooks have
-// changed it.
+// setTemplate completes the template of a group. An existing pod is the better template, because admission webhooks
+// have changed it.
 func (b *builder) setTemplate(g *snapshot.Gang, grp *snapshot.Group) {
 	object := grp.Template.Object
 	if k := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Group == grp.Name }); k >= 0 {
@@ -272,14 +292,22 @@ func withoutNode(p *corev1.Pod) *corev1.Pod {
 
 func (b *builder) plannedPod(object *corev1.Pod, group string) *snapshot.Pod {
 	class, needsPerNodeCheck := fit.PodClass(object)
-	p := &snapshot.Pod{Namespace: object.Namespace, Group: group, Request: fit.Requests(object), Class: class, NeedsPerNodeCheck: needsPerNodeCheck, Object: object}
+	p := &snapshot.Pod{
+		Namespace:         object.Namespace,
+		Group:             group,
+		Request:           fit.Requests(object),
+		Class:             class,
+		NeedsPerNodeCheck: needsPerNodeCheck,
+		Object:            object,
+	}
 	b.setClaims(p)
 	shared, _ := gpusharing.RequestOf(object) // validateSharing reports the error
 	b.setSharedGPUs(p, shared)
 	return p
 }
 
-// complete sets what depends on all groups and members: the order of the members, the gang of the templates, and the hash.
+// complete sets what depends on all groups and members: the order of the members, the gang of the templates, and the
+// hash.
 func complete(g *snapshot.Gang) {
 	order := map[string]int{}
 	for k, grp := range g.Groups {
@@ -289,7 +317,8 @@ func complete(g *snapshot.Gang) {
 		}
 	}
 	slices.SortFunc(g.Members, func(x, y *snapshot.Pod) int {
-		return cmp.Or(cmp.Compare(order[x.Group], order[y.Group]), x.Created.Compare(y.Created), cmp.Compare(x.Name, y.Name))
+		return cmp.Or(cmp.Compare(order[x.Group], order[y.Group]),
+			x.Created.Compare(y.Created), cmp.Compare(x.Name, y.Name))
 	})
 	g.PodSetHash = podSetHash(g)
 }

@@ -36,14 +36,18 @@ func TestRayJobIsOneGang(t *testing.T) {
 	c.expect("with a submitter whose pod was delivered first", "RayJob/job q: headgroup[h] w[a] submitter[s]")
 	g := c.only()
 	if g.Ray.Cluster.Name != "job-1" || g.RootOwner.Kind != "RayJob" || !g.Created.Equal(ago(time.Hour)) {
-		t.Errorf("got RayCluster %s, root owner %s, created %s, want job-1, a RayJob, and the creation of the job", g.Ray.Cluster, g.RootOwner, g.Created)
+		t.Errorf("got RayCluster %s, root owner %s, created %s, want job-1, a RayJob, and the creation of the job",
+			g.Ray.Cluster, g.RootOwner, g.Created)
 	}
-	if grp := g.Groups[2]; grp.Min != 0 || grp.Desired != 1 || !grp.NotElastic || grp.Request.MilliCPU != 500 || grp.Template == nil {
+	grp := g.Groups[2]
+	if grp.Min != 0 || grp.Desired != 1 || !grp.NotElastic || grp.Request.MilliCPU != 500 || grp.Template == nil {
 		t.Errorf("submitter: got %+v, want one pod outside the minimum", grp)
 	}
 
 	c.RayClusters().OnDelete(first)
-	second := c.cluster("job-2", j, "RayJob", func(rc *rayv1.RayCluster) { rc.CreationTimestamp = metav1.NewTime(noon.Add(time.Minute)) })
+	second := c.cluster("job-2", j, "RayJob", func(rc *rayv1.RayCluster) {
+		rc.CreationTimestamp = metav1.NewTime(noon.Add(time.Minute))
+	})
 	c.pod("h2", second, "RayCluster", "headgroup")
 	c.expect("retried", "RayJob/job q: headgroup[h2] w[] submitter[s]")
 	if retried := c.only(); retried.ID != id || !retried.Created.Equal(g.Created) {
@@ -121,30 +125,44 @@ func TestRayJobSuspension(t *testing.T) {
 		job    jobs
 		want   want
 	}{
-		"default":                   {nil, nil, want{Suspendable: "RayJob"}},
-		"annotation":                {nil, jobs{admission(v1alpha1.AdmissionSuspendUntilAdmitted)}, want{StartSuspended: true, Suspendable: "RayJob"}},
-		"queue":                     {configs{queueSuspends}, nil, want{StartSuspended: true, Suspendable: "RayJob"}},
-		"annotation and queue":      {configs{queueSuspends}, jobs{admission(v1alpha1.AdmissionImmediate)}, want{Suspendable: "RayJob"}},
-		"invalid annotation":        {configs{queueSuspends}, jobs{admission("immediately")}, want{StartSuspended: true, Suspendable: "RayJob"}},
-		"suspended until admitted":  {nil, jobs{suspendedFor("until-admitted")}, want{SuspendedByCapmgr: true, Suspended: true, Suspendable: "RayJob"}},
-		"preempted":                 {nil, jobs{suspendedFor("preempted")}, want{SuspendedByCapmgr: true, Suspended: true, Suspendable: "RayJob"}},
-		"idle":                      {nil, jobs{suspendedFor("idle")}, want{Suspended: true, Suspendable: "RayJob"}},
-		"suspended by its user":     {configs{queueSuspends}, jobs{suspended}, want{StartSuspended: true, Suspended: true, Suspendable: "RayJob"}},
-		"created suspended":         {nil, jobs{admission(v1alpha1.AdmissionSuspendUntilAdmitted), suspended}, want{StartSuspended: true, SuspendedByCapmgr: true, Suspended: true, Suspendable: "RayJob"}},
-		"suspended after its start": {nil, jobs{admission(v1alpha1.AdmissionSuspendUntilAdmitted), suspended, ran}, want{StartSuspended: true, Suspended: true, Suspendable: "RayJob"}},
-		"keeps its RayCluster":      {configs{queueSuspends}, jobs{func(j *rayv1.RayJob) { j.Spec.ShutdownAfterJobFinishes = false }}, want{}},
-		"waiting":                   {nil, jobs{func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusWaiting }}, want{}},
+		"default": {nil, nil, want{Suspendable: "RayJob"}},
+		"annotation": {nil, jobs{admission(v1alpha1.AdmissionSuspendUntilAdmitted)},
+			want{StartSuspended: true, Suspendable: "RayJob"}},
+		"queue": {configs{queueSuspends}, nil, want{StartSuspended: true, Suspendable: "RayJob"}},
+		"annotation and queue": {configs{queueSuspends},
+			jobs{admission(v1alpha1.AdmissionImmediate)}, want{Suspendable: "RayJob"}},
+		"invalid annotation": {configs{queueSuspends}, jobs{admission("immediately")},
+			want{StartSuspended: true, Suspendable: "RayJob"}},
+		"suspended until admitted": {nil, jobs{suspendedFor("until-admitted")},
+			want{SuspendedByCapmgr: true, Suspended: true, Suspendable: "RayJob"}},
+		"preempted": {nil, jobs{suspendedFor("preempted")},
+			want{SuspendedByCapmgr: true, Suspended: true, Suspendable: "RayJob"}},
+		"idle": {nil, jobs{suspendedFor("idle")}, want{Suspended: true, Suspendable: "RayJob"}},
+		"suspended by its user": {configs{queueSuspends}, jobs{suspended},
+			want{StartSuspended: true, Suspended: true, Suspendable: "RayJob"}},
+		"created suspended": {nil, jobs{admission(v1alpha1.AdmissionSuspendUntilAdmitted), suspended},
+			want{StartSuspended: true, SuspendedByCapmgr: true, Suspended: true, Suspendable: "RayJob"}},
+		"suspended after its start": {nil, jobs{admission(v1alpha1.AdmissionSuspendUntilAdmitted), suspended, ran},
+			want{StartSuspended: true, Suspended: true, Suspendable: "RayJob"}},
+		"keeps its RayCluster": {configs{queueSuspends},
+			jobs{func(j *rayv1.RayJob) { j.Spec.ShutdownAfterJobFinishes = false }}, want{}},
+		"waiting": {nil,
+			jobs{func(j *rayv1.RayJob) { j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusWaiting }}, want{}},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t, tc.config...)
 			c.job("job", tc.job...)
 			g := c.only()
-			if diff := cmp.Diff(tc.want, want{g.Ray.StartSuspended, g.Ray.SuspendedByCapmgr, g.Suspended, g.Ray.Suspendable.Kind}); diff != "" {
+			diff := cmp.Diff(tc.want, want{
+				g.Ray.StartSuspended, g.Ray.SuspendedByCapmgr, g.Suspended, g.Ray.Suspendable.Kind,
+			})
+			if diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			for _, grp := range g.Groups[:2] {
-				if grp.Template == nil || grp.Template.Class == "" || grp.Template.Object == nil || grp.Request.IsZero() {
+				if grp.Template == nil || grp.Template.Class == "" ||
+					grp.Template.Object == nil || grp.Request.IsZero() {
 					t.Errorf("group %s has no complete template: %+v", grp.Name, grp)
 				}
 			}
@@ -161,7 +179,9 @@ func TestStartSuspendedOfParentQueue(t *testing.T) {
 	if c.only().Ray.StartSuspended {
 		t.Error("without the queue: the job starts suspended")
 	}
-	c.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: queuev2.QueueSpec{ParentQueue: "parent"}}, false)
+	c.Queues().OnAdd(&queuev2.Queue{
+		ObjectMeta: metav1.ObjectMeta{Name: "q"}, Spec: queuev2.QueueSpec{ParentQueue: "parent"},
+	}, false)
 	if !c.only().Ray.StartSuspended {
 		t.Error("with the queue: the job does not start suspended, as its parent queue says")
 	}
@@ -175,7 +195,8 @@ func TestFinishedRayJob(t *testing.T) {
 	c.pod("h", rc, "RayCluster", "headgroup")
 	c.expect("the RayCluster still runs", "RayJob/job q: headgroup[h] w[]")
 	if g := c.only(); g.Ray.IdleTimeout != 30*time.Minute || g.Ray.Suspendable.Kind != "RayCluster" {
-		t.Errorf("got idle timeout %s and suspendable %s, want 30m and the RayCluster", g.Ray.IdleTimeout, g.Ray.Suspendable)
+		t.Errorf("got idle timeout %s and suspendable %s, want 30m and the RayCluster",
+			g.Ray.IdleTimeout, g.Ray.Suspendable)
 	}
 }
 
@@ -197,7 +218,8 @@ func TestIdleTimeoutOfRunningRayJob(t *testing.T) {
 func TestInvalidIdleTimeout(t *testing.T) {
 	c := newTestCluster(t)
 	c.cluster("rc", nil, "", withIdleTimeout("soon"))
-	if got, want := c.only().Invalid, `annotation capmgr.io/idle-timeout: "soon" is not a duration such as 30m`; got != want {
+	got, want := c.only().Invalid, `annotation capmgr.io/idle-timeout: "soon" is not a duration such as 30m`
+	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -219,9 +241,12 @@ func TestRayServiceUpgrade(t *testing.T) {
 		c.Advance(c.now)
 		for _, g := range c.Snapshot().Gangs {
 			if g.RootOwner.Kind != "RayService" || g.Kind != "RayCluster" {
-				t.Errorf("%s: got gang of a %s and a %s, want RayCluster and RayService", when, g.Kind, g.RootOwner.Kind)
+				t.Errorf("%s: got gang of a %s and a %s, want RayCluster and RayService",
+					when, g.Kind, g.RootOwner.Kind)
 			}
-			got = append(got, gang{g.Name, g.Ray.ServesTraffic, g.Ray.Surge, g.ReportsForRootOwner, g.Ray.Suspendable.Kind})
+			got = append(got, gang{
+				g.Name, g.Ray.ServesTraffic, g.Ray.Surge, g.ReportsForRootOwner, g.Ray.Suspendable.Kind,
+			})
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", when, diff)
@@ -234,11 +259,12 @@ func TestRayServiceUpgrade(t *testing.T) {
 	c.RayServices().OnUpdate(nil, s)
 	expect("upgrade", gang{"svc-1", true, false, false, "RayService"}, gang{"svc-2", false, true, true, ""})
 	c.cluster("svc-2", s, "RayService", func(rc *rayv1.RayCluster) { rc.Spec.Suspend = ptr.To(true) })
-	expect("upgrade while it is suspended", gang{"svc-1", true, false, false, "RayService"}, gang{"svc-2", false, true, true, "RayService"})
+	expect("upgrade while it is suspended",
+		gang{"svc-1", true, false, false, "RayService"}, gang{"svc-2", false, true, true, "RayService"})
 }
 
-// Without a queue label, the webhook assigns the pods to the default queue. capmgr needs the gang before there are any, for example to
-// resume a RayJob that waits for its admission.
+// Without a queue label, the webhook assigns the pods to the default queue. capmgr needs the gang before there are any,
+// for example to resume a RayJob that waits for its admission.
 func TestDefaultQueueWithoutPods(t *testing.T) {
 	unlabeled := func(o metav1.Object) { o.SetLabels(nil) }
 	job := func(change ...func(*rayv1.RayJob)) func(*testCluster) {
@@ -251,7 +277,8 @@ func TestDefaultQueueWithoutPods(t *testing.T) {
 			c.cluster("rc", nil, "", func(rc *rayv1.RayCluster) { unlabeled(rc) }, change)
 		}
 	}
-	const jobGang, clusterGang = "RayJob/job default: headgroup[] w[] submitter[]", "RayCluster/rc default: headgroup[] w[]"
+	const jobGang, clusterGang = "RayJob/job default: headgroup[] w[] submitter[]", "RayCluster/rc default: " +
+		"headgroup[] w[]"
 	preempted := map[string]string{v1alpha1.SuspensionAnnotation: "preempted"}
 	for name, test := range map[string]struct {
 		withoutWebhook bool
@@ -263,14 +290,21 @@ func TestDefaultQueueWithoutPods(t *testing.T) {
 		"another scheduler": {false, cluster(func(rc *rayv1.RayCluster) {
 			rc.Spec.HeadGroupSpec.Template.Spec.SchedulerName = "volcano"
 		}), nil},
-		"another controller": {false, job(func(j *rayv1.RayJob) { j.Spec.ManagedBy = ptr.To("kueue.x-k8s.io/multikueue") }), nil},
+		"another controller": {false,
+			job(func(j *rayv1.RayJob) { j.Spec.ManagedBy = ptr.To("kueue.x-k8s.io/multikueue") }), nil},
 		"pods of kube-scheduler": {false, func(c *testCluster) {
 			rc := c.cluster("rc", nil, "", func(rc *rayv1.RayCluster) { unlabeled(rc) })
-			c.Pods().OnAdd(&corev1.Pod{ObjectMeta: meta("h", rc, "RayCluster"), Spec: corev1.PodSpec{SchedulerName: corev1.DefaultSchedulerName}}, false)
+			c.Pods().OnAdd(&corev1.Pod{
+				ObjectMeta: meta("h", rc, "RayCluster"),
+				Spec:       corev1.PodSpec{SchedulerName: corev1.DefaultSchedulerName},
+			}, false)
 		}, nil},
-		"without webhook":                       {true, job(), nil},
-		"RayJob preempted without webhook":      {true, job(func(j *rayv1.RayJob) { j.Annotations, j.Spec.Suspend = preempted, true }), []string{jobGang}},
-		"RayCluster preempted, without webhook": {true, cluster(func(rc *rayv1.RayCluster) { rc.Annotations, rc.Spec.Suspend = preempted, ptr.To(true) }), []string{clusterGang}},
+		"without webhook": {true, job(), nil},
+		"RayJob preempted without webhook": {true,
+			job(func(j *rayv1.RayJob) { j.Annotations, j.Spec.Suspend = preempted, true }), []string{jobGang}},
+		"RayCluster preempted, without webhook": {true, cluster(func(rc *rayv1.RayCluster) {
+			rc.Annotations, rc.Spec.Suspend = preempted, ptr.To(true)
+		}), []string{clusterGang}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t, func(config *v1alpha1.Config) {
@@ -301,9 +335,13 @@ func TestRayNamespaces(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t, func(config *v1alpha1.Config) {
-				config.DefaultQueue, config.Webhook, config.Ray.Namespaces = "default", &v1alpha1.WebhookConfiguration{}, test.namespaces
+				config.DefaultQueue = "default"
+				config.Webhook = &v1alpha1.WebhookConfiguration{}
+				config.Ray.Namespaces = test.namespaces
 			})
-			scheduler := func(rc *rayv1.RayCluster) { rc.Spec.HeadGroupSpec.Template.Spec.SchedulerName = test.scheduler }
+			scheduler := func(rc *rayv1.RayCluster) {
+				rc.Spec.HeadGroupSpec.Template.Spec.SchedulerName = test.scheduler
+			}
 			c.cluster("rc", nil, "", scheduler, func(rc *rayv1.RayCluster) { rc.Labels = nil })
 			c.cluster("labeled", nil, "", scheduler)
 			c.expect("created", test.want...)
@@ -349,20 +387,40 @@ func TestIdleTermination(t *testing.T) {
 		spec map[string]any
 		want want
 	}{
-		"none":                     {nil, want{IdleTimeout: time.Hour}},
-		"suspends":                 {map[string]any{"idleTerminationOptions": map[string]any{"timeoutSeconds": int64(600)}}, want{IdleTermination: snapshot.IdleTermination{After: 10 * time.Minute}}},
-		"deletes":                  {map[string]any{"idleTerminationOptions": map[string]any{"timeoutSeconds": int64(60), "policy": "Delete"}}, want{IdleTermination: snapshot.IdleTermination{After: time.Minute, Deletes: true}}},
-		"at once":                  {map[string]any{"idleTerminationOptions": map[string]any{"timeoutSeconds": int64(0)}}, want{IdleTermination: snapshot.IdleTermination{After: time.Second}}},
-		"without a timeout":        {map[string]any{"idleTerminationOptions": map[string]any{"policy": "Delete"}}, want{IdleTimeout: time.Hour}},
-		"without Ray's autoscaler": {map[string]any{"enableInTreeAutoscaling": false, "idleTerminationOptions": map[string]any{"timeoutSeconds": int64(60)}}, want{IdleTimeout: time.Hour}},
-		"suspended by Ray":         {map[string]any{"idleSuspend": true}, want{Suspended: true, SuspendedByRay: true, IdleTimeout: time.Hour}},
-		"suspended by both":        {map[string]any{"idleSuspend": true, "suspend": true}, want{Suspended: true, SuspendedByRay: true, IdleTimeout: time.Hour}},
-		"suspended by capmgr":      {map[string]any{"idleSuspend": false, "suspend": true}, want{Suspended: true, SuspendedByCapmgr: true, IdleTimeout: time.Hour}},
+		"none": {nil, want{IdleTimeout: time.Hour}},
+		"suspends": {
+			map[string]any{"idleTerminationOptions": map[string]any{"timeoutSeconds": int64(600)}},
+			want{IdleTermination: snapshot.IdleTermination{After: 10 * time.Minute}},
+		},
+		"deletes": {
+			map[string]any{"idleTerminationOptions": map[string]any{"timeoutSeconds": int64(60), "policy": "Delete"}},
+			want{IdleTermination: snapshot.IdleTermination{After: time.Minute, Deletes: true}},
+		},
+		"at once": {
+			map[string]any{"idleTerminationOptions": map[string]any{"timeoutSeconds": int64(0)}},
+			want{IdleTermination: snapshot.IdleTermination{After: time.Second}},
+		},
+		"without a timeout": {map[string]any{"idleTerminationOptions": map[string]any{"policy": "Delete"}},
+			want{IdleTimeout: time.Hour}},
+		"without Ray's autoscaler": {
+			map[string]any{
+				"enableInTreeAutoscaling": false, "idleTerminationOptions": map[string]any{"timeoutSeconds": int64(60)},
+			}, want{IdleTimeout: time.Hour},
+		},
+		"suspended by Ray": {map[string]any{"idleSuspend": true},
+			want{Suspended: true, SuspendedByRay: true, IdleTimeout: time.Hour}},
+		"suspended by both": {map[string]any{"idleSuspend": true, "suspend": true},
+			want{Suspended: true, SuspendedByRay: true, IdleTimeout: time.Hour}},
+		"suspended by capmgr": {map[string]any{"idleSuspend": false, "suspend": true},
+			want{Suspended: true, SuspendedByCapmgr: true, IdleTimeout: time.Hour}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rc := &rayv1.RayCluster{ObjectMeta: meta("rc", nil, ""), Spec: clusterSpec(1)}
 			rc.Labels = map[string]string{v1alpha1.QueueLabel: "q"}
-			rc.Annotations = map[string]string{v1alpha1.IdleTimeoutAnnotation: "1h", v1alpha1.SuspensionAnnotation: "preempted", "spec.idleSuspend": "not a field"}
+			rc.Annotations = map[string]string{
+				v1alpha1.IdleTimeoutAnnotation: "1h", v1alpha1.SuspensionAnnotation: "preempted",
+				"spec.idleSuspend": "not a field",
+			}
 			rc.Spec.EnableInTreeAutoscaling = ptr.To(true)
 			object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(rc)
 			if err != nil {
@@ -376,7 +434,10 @@ func TestIdleTermination(t *testing.T) {
 			c := newTestCluster(t)
 			c.RayClusters().OnAdd(decoded, false)
 			g := c.only()
-			if diff := cmp.Diff(test.want, want{g.Suspended, g.Ray.SuspendedWhenIdle, g.Ray.SuspendedByCapmgr, g.Ray.IdleTermination, g.Ray.IdleTimeout}); diff != "" {
+			diff := cmp.Diff(test.want, want{
+				g.Suspended, g.Ray.SuspendedWhenIdle, g.Ray.SuspendedByCapmgr, g.Ray.IdleTermination, g.Ray.IdleTimeout,
+			})
+			if diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 		})

@@ -28,8 +28,8 @@ type rayHead struct {
 	demanded map[string]demand.GroupSize
 }
 
-// desiredReplicas returns the replicas that the demand needs. The head decides how much work that is, so that SetHeadStatus
-// computes it before the cache is locked. It is computed again only if the worker groups have changed.
+// desiredReplicas returns the replicas that the demand needs. The head decides how much work that is, so that
+// SetHeadStatus computes it before the cache is locked. It is computed again only if the worker groups have changed.
 func (h *rayHead) desiredReplicas(groups []demand.Group) map[string]demand.GroupSize {
 	if !reflect.DeepEqual(h.groups, groups) {
 		h.groups = groups
@@ -38,8 +38,8 @@ func (h *rayHead) desiredReplicas(groups []demand.Group) map[string]demand.Group
 	return h.demanded
 }
 
-// Heads returns the Ray heads to query, by UID: those of RayClusters that capmgr schedules. The status of other heads is
-// removed.
+// Heads returns the Ray heads to query, by UID: those of RayClusters that capmgr schedules. The status of other heads
+// is removed.
 func (c *Cache) Heads() []ray.Head {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -47,7 +47,8 @@ func (c *Cache) Heads() []ray.Head {
 	queried := map[types.UID]bool{}
 	for uid, rc := range c.ray.clusters {
 		w := c.last.workloads[c.rootOf(uid)]
-		if head, ok := ray.HeadOf(rc, c.headIP(uid)); ok && c.owners.deleted[uid] == nil && w != nil && len(w.gangs) > 0 {
+		head, ok := ray.HeadOf(rc, c.headIP(uid))
+		if ok && c.owners.deleted[uid] == nil && w != nil && len(w.gangs) > 0 {
 			heads = append(heads, head)
 			queried[uid] = true
 		}
@@ -85,8 +86,8 @@ func (c *Cache) headIP(cluster types.UID) (ip string) {
 	return ip
 }
 
-// SetHeadStatus records the status of a RayCluster's head. It signals a change only if more than the time has changed. It is
-// called one at a time for each head.
+// SetHeadStatus records the status of a RayCluster's head. It signals a change only if more than the time has changed.
+// It is called one at a time for each head.
 func (c *Cache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 	c.mu.Lock()
 	old := c.ray.heads[types.UID(uid)]
@@ -158,20 +159,29 @@ func (h *rayHead) timeless() demand.State {
 func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	head := b.cache.ray.heads[rc.UID]
 	if head == nil {
-		if query := b.cache.config.Ray.QueryHeads; query != nil && *query && g.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
+		query := b.cache.config.Ray.QueryHeads
+		if query != nil && *query && g.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
 			g.Ray.Status = &snapshot.RayStatus{} // no report yet
 		}
 		return
 	}
 	head.fresh = head.status.Fresh(b.snapshot.Now, gcs.FreshWithin)
-	g.Ray.Status = &snapshot.RayStatus{Fresh: head.fresh, HasPendingDemand: head.status.State.Waiting(), UnreachableSince: head.status.Failed}
+	g.Ray.Status = &snapshot.RayStatus{
+		Fresh:            head.fresh,
+		HasPendingDemand: head.status.State.Waiting(),
+		UnreachableSince: head.status.Failed,
+	}
 	if head.status.Err != nil {
 		g.Ray.Status.Error = gcs.Explain(head.status.Err)
 		g.Ray.Status.Obstacle = gcs.Obstacle(head.status.Err, ray.DeniesIngress(rc))
 	}
 	for _, p := range g.Members {
 		if n, reported := head.status.State.Node(p.Name); reported {
-			p.RayNode = &snapshot.RayNode{ID: n.ID, IdleSince: head.idleSince[n.ID], Draining: n.Status == demand.Draining}
+			p.RayNode = &snapshot.RayNode{
+				ID:        n.ID,
+				IdleSince: head.idleSince[n.ID],
+				Draining:  n.Status == demand.Draining,
+			}
 		}
 	}
 	if head.fresh {
@@ -193,8 +203,14 @@ func setRayDemand(g *snapshot.Gang, rc *rayv1.RayCluster, head *rayHead) {
 		if k := slices.IndexFunc(nodes, func(n demand.Node) bool { return n.Group == grp.Name }); k >= 0 {
 			host = nodes[k].Total
 		}
-		groups = append(groups, demand.Group{Name: grp.Name, Host: host, Labels: labels, Hosts: w.Hosts,
-			Replicas: min(max(w.Replicas, w.MinReplicas), w.MaxReplicas), Max: min(w.UserMaxReplicas, math.MaxInt32)})
+		groups = append(groups, demand.Group{
+			Name:     grp.Name,
+			Host:     host,
+			Labels:   labels,
+			Hosts:    w.Hosts,
+			Replicas: min(max(w.Replicas, w.MinReplicas), w.MaxReplicas),
+			Max:      min(w.UserMaxReplicas, math.MaxInt32),
+		})
 	}
 	demanded := head.desiredReplicas(groups)
 	for k := range g.Groups {

@@ -36,8 +36,10 @@ func TestHeadStatus(t *testing.T) {
 	status.State.Requests = []demand.Request{{Shape: twoCPUs, Count: 3}}
 	c.SetHeadStatus("rc-uid", status)
 	first := c.only()
-	if demanded := *first.Groups[1].Workers.RayDemand; !first.Ray.Status.Fresh || !first.Ray.Status.HasPendingDemand || demanded != 5 {
-		t.Errorf("three pending tasks and two full workers: got status %+v and demand for %d replicas, want 5", first.Ray.Status, demanded)
+	demanded := *first.Groups[1].Workers.RayDemand
+	if !first.Ray.Status.Fresh || !first.Ray.Status.HasPendingDemand || demanded != 5 {
+		t.Errorf("three pending tasks and two full workers: got status %+v and demand for %d replicas, want 5",
+			first.Ray.Status, demanded)
 	}
 	if n := first.Members[0].RayNode; n.ID != "id-a" || !n.IdleSince.Equal(c.now.Add(-time.Minute)) {
 		t.Errorf("idle node: got %+v, want id-a, idle for a minute", n)
@@ -99,7 +101,9 @@ func TestHeads(t *testing.T) {
 	}
 	withToken := func(secret *string, delegated bool) func(*rayv1.RayCluster) {
 		return func(rc *rayv1.RayCluster) {
-			rc.Spec.AuthOptions = &rayv1.AuthOptions{Mode: rayv1.AuthModeToken, SecretName: secret, EnableK8sTokenAuth: &delegated}
+			rc.Spec.AuthOptions = &rayv1.AuthOptions{
+				Mode: rayv1.AuthModeToken, SecretName: secret, EnableK8sTokenAuth: &delegated,
+			}
 		}
 	}
 	c.cluster("a", nil, "", running)
@@ -109,16 +113,23 @@ func TestHeads(t *testing.T) {
 		rc.Spec.HeadGroupSpec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "RAY_USE_TLS", Value: "1"}}
 	})
 	c.cluster("d", nil, "", running, withToken(ptr.To("secret"), false))
-	c.cluster("e", nil, "", running, func(rc *rayv1.RayCluster) { rc.Spec.TLSOptions = &rayv1.TLSOptions{Enabled: ptr.To(true)} })
+	c.cluster("e", nil, "", running, func(rc *rayv1.RayCluster) {
+		rc.Spec.TLSOptions = &rayv1.TLSOptions{Enabled: ptr.To(true)}
+	})
 	c.cluster("without-head", nil, "")
 	c.cluster("suspended", nil, "", running, func(rc *rayv1.RayCluster) { rc.Spec.Suspend = ptr.To(true) })
 	c.cluster("without-queue", nil, "", func(rc *rayv1.RayCluster) { rc.Labels = nil })
-	c.cluster("multikueue", nil, "", running, func(rc *rayv1.RayCluster) { rc.Spec.ManagedBy = ptr.To("kueue.x-k8s.io/multikueue") })
+	c.cluster("multikueue", nil, "", running, func(rc *rayv1.RayCluster) {
+		rc.Spec.ManagedBy = ptr.To("kueue.x-k8s.io/multikueue")
+	})
 	c.Advance(c.now)
 	want := []ray.Head{
 		{UID: "a-uid", Namespace: "ml", Name: "a", Address: "10.0.0.7:6379"},
 		{UID: "b-uid", Namespace: "ml", Name: "b", Address: "10.0.0.7:6379", Authentication: ray.TokenOfKubeRay},
-		{UID: "c-uid", Namespace: "ml", Name: "c", Address: "10.0.0.7:6380", Authentication: ray.KubernetesToken, TLS: true},
+		{
+			UID: "c-uid", Namespace: "ml", Name: "c", Address: "10.0.0.7:6380",
+			Authentication: ray.KubernetesToken, TLS: true,
+		},
 		{UID: "d-uid", Namespace: "ml", Name: "d", Address: "10.0.0.7:6379", Authentication: ray.TokenOfUser},
 		{UID: "e-uid", Namespace: "ml", Name: "e", Address: "10.0.0.7:6379", Authentication: ray.CertificateOfKubeRay},
 	}

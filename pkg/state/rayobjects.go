@@ -34,10 +34,17 @@ type rayCache struct {
 }
 
 func newRayCache() rayCache {
-	return rayCache{clusters: map[types.UID]*rayv1.RayCluster{}, jobs: map[types.UID]*rayv1.RayJob{}, services: map[types.UID]*rayv1.RayService{},
-		heads: map[types.UID]*rayHead{}, clustersByName: index[types.NamespacedName]{}, clustersByService: index[types.UID]{},
-		jobsBySelector: index[types.NamespacedName]{}, submittersByJob: index[types.UID]{},
-		cronJobs: map[types.UID]*rayv1.RayCronJob{}}
+	return rayCache{
+		clusters:          map[types.UID]*rayv1.RayCluster{},
+		jobs:              map[types.UID]*rayv1.RayJob{},
+		services:          map[types.UID]*rayv1.RayService{},
+		heads:             map[types.UID]*rayHead{},
+		clustersByName:    index[types.NamespacedName]{},
+		clustersByService: index[types.UID]{},
+		jobsBySelector:    index[types.NamespacedName]{},
+		submittersByJob:   index[types.UID]{},
+		cronJobs:          map[types.UID]*rayv1.RayCronJob{},
+	}
 }
 
 // index has objects by a key.
@@ -131,10 +138,13 @@ func (c *Cache) markRayJob(j *rayv1.RayJob) {
 	}
 }
 
-// selectedCluster returns the name of the existing RayCluster that a RayJob runs on, if it selects one. KubeRay ignores all
-// other keys of the selector.
+// selectedCluster returns the name of the existing RayCluster that a RayJob runs on, if it selects one. KubeRay ignores
+// all other keys of the selector.
 func selectedCluster(j *rayv1.RayJob) (name types.NamespacedName, selects bool) {
-	return types.NamespacedName{Namespace: j.Namespace, Name: j.Spec.ClusterSelector[ray.ClusterLabel]}, len(j.Spec.ClusterSelector) > 0
+	return types.NamespacedName{
+		Namespace: j.Namespace,
+		Name:      j.Spec.ClusterSelector[ray.ClusterLabel],
+	}, len(j.Spec.ClusterSelector) > 0
 }
 
 // StartsSuspended reports whether a RayJob of a queue with these annotations waits suspended until it is admitted.
@@ -178,8 +188,9 @@ func (c *Cache) EndedFieldConflicts(now time.Time) []snapshot.ObjectRef {
 	return sortRefs(ended)
 }
 
-// Resumed returns the objects that capmgr suspended and that have been resumed, by a user or, in case of a RayService, by capmgr. Their
-// suspension annotation must be removed: it would be taken for the reason of the user's next suspension.
+// Resumed returns the objects that capmgr suspended and that have been resumed, by a user or, in case of a RayService,
+// by capmgr. Their suspension annotation must be removed: it would be taken for the reason of the user's next
+// suspension.
 func (c *Cache) Resumed() []snapshot.ObjectRef {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -210,7 +221,8 @@ func (c *Cache) ServicesWithDeletedClusters() []snapshot.ObjectRef {
 	var found []snapshot.ObjectRef
 	for _, s := range c.ray.services {
 		// With both fields, a user has suspended it since.
-		if s.Spec.Suspend && isSuspendedByCapmgr(s) && !ptr.Deref(s.Spec.RayClusterSpec.Suspend, false) && s.DeletionTimestamp == nil {
+		if s.Spec.Suspend && isSuspendedByCapmgr(s) &&
+			!ptr.Deref(s.Spec.RayClusterSpec.Suspend, false) && s.DeletionTimestamp == nil {
 			found = append(found, rayRef("RayService", s))
 		}
 	}
@@ -231,7 +243,13 @@ func (c *Cache) isServiceSuspended(s *rayv1.RayService) bool {
 }
 
 func rayRef(kind string, o metav1.Object) snapshot.ObjectRef {
-	return snapshot.ObjectRef{APIVersion: rayv1.GroupVersion.String(), Kind: kind, Namespace: o.GetNamespace(), Name: o.GetName(), UID: string(o.GetUID())}
+	return snapshot.ObjectRef{
+		APIVersion: rayv1.GroupVersion.String(),
+		Kind:       kind,
+		Namespace:  o.GetNamespace(),
+		Name:       o.GetName(),
+		UID:        string(o.GetUID()),
+	}
 }
 
 func sortRefs(refs []snapshot.ObjectRef) []snapshot.ObjectRef {

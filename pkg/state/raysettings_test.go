@@ -64,7 +64,9 @@ func TestSettingsOfRayObjects(t *testing.T) {
 
 func TestPriorityClassOfTemplate(t *testing.T) {
 	c := newTestCluster(t)
-	c.job("job", func(j *rayv1.RayJob) { j.Spec.RayClusterSpec.HeadGroupSpec.Template.Spec.PriorityClassName = "build" })
+	c.job("job", func(j *rayv1.RayJob) {
+		j.Spec.RayClusterSpec.HeadGroupSpec.Template.Spec.PriorityClassName = "build"
+	})
 	if g := c.only(); g.Priority != v1alpha1.PriorityBuild {
 		t.Errorf("without pods, the RayJob has the priority %d", g.Priority)
 	}
@@ -102,7 +104,8 @@ func TestRequestedResources(t *testing.T) {
 		status.State.Minimum = []demand.Request{{Shape: twoCPUs, Count: count}}
 		c.SetHeadStatus("rc-uid", status)
 		g := c.only()
-		got := fmt.Sprint(*g.Groups[1].Workers.RayDemand, g.Members[0].RayNode.Requested, g.Members[1].RayNode.Requested)
+		got := fmt.Sprint(*g.Groups[1].Workers.RayDemand,
+			g.Members[0].RayNode.Requested, g.Members[1].RayNode.Requested)
 		if got != want {
 			t.Errorf("%d bundles: got %s, want %s", count, got, want)
 		}
@@ -137,9 +140,13 @@ func TestObstaclesToHeads(t *testing.T) {
 func TestTwoHeads(t *testing.T) {
 	c := newTestCluster(t)
 	rc := c.cluster("rc", nil, "")
-	for ip, ready := range map[string]corev1.ConditionStatus{"10.0.0.1": "False", "10.0.0.2": "True", "10.0.0.3": "False"} {
+	for ip, ready := range map[string]corev1.ConditionStatus{
+		"10.0.0.1": "False", "10.0.0.2": "True", "10.0.0.3": "False",
+	} {
 		head := c.pod("head-"+ip, rc, "RayCluster", ray.HeadGroup).DeepCopy()
-		head.Status = corev1.PodStatus{PodIP: ip, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}}
+		head.Status = corev1.PodStatus{
+			PodIP: ip, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}},
+		}
 		c.Pods().OnUpdate(nil, head)
 	}
 	c.only()

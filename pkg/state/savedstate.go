@@ -10,10 +10,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// SavedState is what a leader persists for the next one, because no object of the cluster keeps it: a CapacityRequest is
-// deleted with its gang, and a node when it is idle.
+// SavedState is what a leader persists for the next one, because no object of the cluster keeps it: a CapacityRequest
+// is deleted with its gang, and a node when it is idle.
 type SavedState struct {
-	Purchases     []Purchase                      `json:"purchases,omitempty"`     // within snapshot.PurchaseWindow, oldest first
+	// within snapshot.PurchaseWindow, oldest first
+	Purchases []Purchase `json:"purchases,omitempty"`
+
 	NodeTemplates map[string]ObservedNodeTemplate `json:"nodeTemplates,omitempty"` // by node group
 	Preemptions   map[string]Preemption           `json:"preemptions,omitempty"`   // by gang
 	Gangs         map[string]SavedGang            `json:"gangs,omitempty"`         // that lost pods, or asked for more
@@ -32,9 +34,12 @@ type SavedState struct {
 type SavedGang struct {
 	WaitingSince      time.Time `json:"waitingSince,omitzero"` // see snapshot.Gang
 	BelowMinimumSince time.Time `json:"belowMinimumSince,omitzero"`
-	Finishing         bool      `json:"finishing,omitempty"` // a pod of it has succeeded, and may have been removed since
-	Restarts          int       `json:"restarts,omitempty"`
-	Reserved          bool      `json:"reserved,omitempty"` // see snapshot.Gang.HasReservation
+
+	// a pod of it has succeeded, and may have been removed since
+	Finishing bool `json:"finishing,omitempty"`
+
+	Restarts int  `json:"restarts,omitempty"`
+	Reserved bool `json:"reserved,omitempty"` // see snapshot.Gang.HasReservation
 
 	Admission   snapshot.Admission `json:"admission,omitzero"`
 	PartlyBound bool               `json:"partlyBound,omitempty"` // it never had its minimum
@@ -43,15 +48,16 @@ type SavedGang struct {
 
 func (g SavedGang) equal(o SavedGang) bool {
 	return g.WaitingSince.Equal(o.WaitingSince) && g.BelowMinimumSince.Equal(o.BelowMinimumSince) &&
-		g.Finishing == o.Finishing && g.Restarts == o.Restarts && g.Admission == o.Admission && g.Reserved == o.Reserved &&
+		g.Finishing == o.Finishing && g.Restarts == o.Restarts &&
+		g.Admission == o.Admission && g.Reserved == o.Reserved &&
 		g.Readmitted == o.Readmitted && g.PartlyBound == o.PartlyBound
 }
 
 const (
 	// saveAfter is how long something about a gang lasts before it is saved. Most waits are shorter.
 	saveAfter = time.Minute
-	// maxSavedGangs bounds the size of the ConfigMap. Gangs that are left out wait since the restart, as if they had just been
-	// preempted.
+	// maxSavedGangs bounds the size of the ConfigMap. Gangs that are left out wait since the restart, as if they had
+	// just been preempted.
 	maxSavedGangs = 2000
 )
 
@@ -129,7 +135,12 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	defer c.mu.Unlock()
 	b := &builder{cache: c, snapshot: &snapshot.Snapshot{Now: now}}
 	b.readRequests()
-	saved := SavedState{Purchases: b.recentPurchases(), NodeTemplates: maps.Clone(c.groups.templates), Preemptions: maps.Clone(c.gangs.preemptions), Gangs: c.savedGangs(now)}
+	saved := SavedState{
+		Purchases:     b.recentPurchases(),
+		NodeTemplates: maps.Clone(c.groups.templates),
+		Preemptions:   maps.Clone(c.gangs.preemptions),
+		Gangs:         c.savedGangs(now),
+	}
 	maps.DeleteFunc(saved.Preemptions, func(_ string, p Preemption) bool { return now.Sub(p.At) >= preemptionsKeptFor })
 	saved.MissingQueues, saved.Rejections = c.queueHistory.missingSince, c.rejections.saved()
 	saved.DefaultQueue = c.config.DefaultQueue
@@ -145,14 +156,19 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 // savedGangs returns what the next leader needs to know of gangs.
 func (c *Cache) savedGangs(now time.Time) map[string]SavedGang {
 	saved := map[string]SavedGang{}
-	for _, id := range slices.Concat(slices.Sorted(maps.Keys(c.gangs.finishing)), slices.Sorted(maps.Keys(c.gangs.waitingSince)),
+	for _, id := range slices.Concat(slices.Sorted(maps.Keys(c.gangs.finishing)),
+		slices.Sorted(maps.Keys(c.gangs.waitingSince)),
 		slices.Sorted(maps.Keys(c.gangs.admissions)), slices.Sorted(maps.Keys(c.gangs.restarts)),
 		slices.Sorted(maps.Keys(c.gangs.readmitted)), slices.Sorted(maps.Keys(c.gangs.belowMinimumSince))) {
 		if len(saved) == maxSavedGangs {
 			break
 		}
-		g := SavedGang{Finishing: c.gangs.finishing[id], Restarts: c.gangs.restarts[id], Admission: c.gangs.admissions[id],
-			Readmitted: c.gangs.readmitted[id]}
+		g := SavedGang{
+			Finishing:  c.gangs.finishing[id],
+			Restarts:   c.gangs.restarts[id],
+			Admission:  c.gangs.admissions[id],
+			Readmitted: c.gangs.readmitted[id],
+		}
 		if since := c.gangs.waitingSince[id]; !since.IsZero() && now.Sub(since) >= saveAfter {
 			g.WaitingSince, g.BelowMinimumSince = since, c.gangs.belowMinimumSince[id]
 		}
@@ -172,8 +188,8 @@ func (c *Cache) savedGangs(now time.Time) map[string]SavedGang {
 	return saved
 }
 
-// IsSaved reports whether a saved state has what is not saved with a purchase: the node templates that have been observed, and what is
-// known of gangs.
+// IsSaved reports whether a saved state has what is not saved with a purchase: the node templates that have been
+// observed, and what is known of gangs.
 func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

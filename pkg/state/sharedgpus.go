@@ -27,7 +27,8 @@ func (p *pod) readSharing(systemNamespace string) {
 	p.sharedGPUs, _ = gpusharing.RequestOf(p.object) // validateSharing reports the error
 }
 
-// validateSharing makes a gang invalid if one of its pods requests a part of a GPU in a wrong way, because the pod would run without any.
+// validateSharing makes a gang invalid if one of its pods requests a part of a GPU in a wrong way, because the pod
+// would run without any.
 func validateSharing(g *snapshot.Gang) {
 	validate := func(p *snapshot.Pod) {
 		if g.Invalid != "" || p == nil || p.Object == nil {
@@ -45,8 +46,8 @@ func validateSharing(g *snapshot.Gang) {
 	}
 }
 
-// setSharedGPUs adds what a pod requests of shared GPUs. Of its memory, a pending pod uses the part that it is of the smallest GPU: that
-// is the most which its queue may have to provide.
+// setSharedGPUs adds what a pod requests of shared GPUs. Of its memory, a pending pod uses the part that it is of the
+// smallest GPU: that is the most which its queue may have to provide.
 func (b *builder) setSharedGPUs(p *snapshot.Pod, r gpusharing.Request) {
 	if r.GPUs == 0 {
 		return
@@ -82,10 +83,12 @@ func (c *Cache) gpuGroupsOf(p *pod) []string {
 	return c.reservedGroupsOf(p)
 }
 
-// checkHolders returns the pods of a node with corrected holders of shared GPUs: one without pods that share its GPU uses the GPU until it
-// is deleted. It also returns the groups of GPUs that have lost their holder, and those whose holder is being created.
+// checkHolders returns the pods of a node with corrected holders of shared GPUs: one without pods that share its GPU
+// uses the GPU until it is deleted. It also returns the groups of GPUs that have lost their holder, and those whose
+// holder is being created.
 func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, starting []string) {
-	if !slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return len(p.Sharing.Groups) > 0 || p.Sharing.HeldGroup != "" }) {
+	if !slices.ContainsFunc(pods,
+		func(p *snapshot.Pod) bool { return len(p.Sharing.Groups) > 0 || p.Sharing.HeldGroup != "" }) {
 		return pods, nil, nil
 	}
 	used, held := map[string]bool{}, map[string]bool{}
@@ -153,16 +156,19 @@ func (c *Cache) UnusedGPUHolders() (holders []*corev1.Pod) {
 		}
 	}
 	for _, p := range c.pods.sharing {
-		if p.heldGPU != "" && !used[p.heldGPU] && p.object.DeletionTimestamp == nil && c.pods.removals[p.object.UID] == notRemoved {
+		if p.heldGPU != "" && !used[p.heldGPU] && p.object.DeletionTimestamp == nil &&
+			c.pods.removals[p.object.UID] == notRemoved {
 			holders = append(holders, p.object)
 		}
 	}
 	return sortPods(holders)
 }
 
-// gpuMemoryOf returns the memory of one GPU of a node in bytes, 0 if it is unknown. group is the node group of the node.
+// gpuMemoryOf returns the memory of one GPU of a node in bytes, 0 if it is unknown. group is the node group of the
+// node.
 func (c *Cache) gpuMemoryOf(node *corev1.Node, group string) int64 {
-	if report := c.gpuNodes.byName[node.Name]; report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
+	report := c.gpuNodes.byName[node.Name]
+	if report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
 		return report.GPUs[0].Memory.Value()
 	}
 	if mebibytes, err := strconv.ParseInt(node.Labels[gpuMemoryLabel], 10, 40); err == nil && mebibytes > 0 {
@@ -171,7 +177,8 @@ func (c *Cache) gpuMemoryOf(node *corev1.Node, group string) int64 {
 	return c.groups.observed[group].Template.GPUMemory
 }
 
-// updateLeastGPUMemory finds the smallest GPU of nodes and node groups. All gangs may have pods that request a part of it.
+// updateLeastGPUMemory finds the smallest GPU of nodes and node groups. All gangs may have pods that request a part of
+// it.
 func (c *Cache) updateLeastGPUMemory() {
 	if !c.nodes.gpuMemoryChanged {
 		return

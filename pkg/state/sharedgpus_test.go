@@ -18,7 +18,9 @@ import (
 func TestSharedGPURequests(t *testing.T) {
 	c := newTestCluster(t)
 	rc := c.cluster("rc", nil, "", func(rc *rayv1.RayCluster) {
-		rc.Spec.WorkerGroupSpecs[0].Template.Annotations = map[string]string{"gpu-fraction": "0.5", "gpu-fraction-num-devices": "2"}
+		rc.Spec.WorkerGroupSpecs[0].Template.Annotations = map[string]string{
+			"gpu-fraction": "0.5", "gpu-fraction-num-devices": "2",
+		}
 	})
 	group := c.only().Groups[1]
 	if group.Request.MilliGPU != 1000 || group.Template.Sharing.Count != 2 {
@@ -53,7 +55,8 @@ func TestGPUMemoryRequests(t *testing.T) {
 	p := sharer("p", v1alpha1.GPUMemoryAnnotation, "8192")
 	c.Pods().OnAdd(p, false)
 	c.Advance(noon)
-	if got := c.only().Members[0]; got.Request.MilliGPU != 500 || got.RequestOn(c.Snapshot().Node("large")).MilliGPU != 100 {
+	got := c.only().Members[0]
+	if got.Request.MilliGPU != 500 || got.RequestOn(c.Snapshot().Node("large")).MilliGPU != 100 {
 		t.Errorf("pending, the pod requests %s", got.Request)
 	}
 	p = p.DeepCopy()

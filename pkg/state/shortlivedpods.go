@@ -42,7 +42,8 @@ func (c *Cache) observeDeletion(deleted *corev1.Pod) {
 	}
 	d := deletedPod{namespace: deleted.Namespace, started: started}
 	if deleted.DeletionTimestamp != nil {
-		d.deleted = deleted.DeletionTimestamp.Add(-time.Duration(ptr.Deref(deleted.DeletionGracePeriodSeconds, 0)) * time.Second)
+		d.deleted = deleted.DeletionTimestamp.Add(
+			-time.Duration(ptr.Deref(deleted.DeletionGracePeriodSeconds, 0)) * time.Second)
 	}
 	c.shortLived.pending = append(c.shortLived.pending, d)
 }

@@ -15,7 +15,9 @@ func TestShortLivedPods(t *testing.T) {
 	bound := func(age time.Duration) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {
 			p.Spec.NodeName = "a1"
-			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(ago(age))}}
+			p.Status.Conditions = []corev1.PodCondition{
+				{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(ago(age))},
+			}
 		}
 	}
 	for name, test := range map[string]struct {
@@ -24,16 +26,26 @@ func TestShortLivedPods(t *testing.T) {
 		deleted func(*corev1.Pod)
 		want    bool // 100 pods count
 	}{
-		"deleted after 2 seconds":        {pods: 100, pod: bound(2 * time.Second), want: true},
-		"fewer":                          {pods: 99, pod: bound(2 * time.Second)},
-		"gone after a minute":            {pods: 100, pod: bound(time.Minute)},
-		"deleted after a minute":         {pods: 100, pod: bound(time.Minute), deleted: func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }},
-		"never bound":                    {pods: 100, pod: func(*corev1.Pod) {}},
-		"finished":                       {pods: 100, pod: bound(2 * time.Second), deleted: func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded }},
-		"scheduled by another scheduler": {pods: 100, pod: func(p *corev1.Pod) { bound(2 * time.Second)(p); p.Spec.SchedulerName = "other" }},
-		"deleted soon, with a grace period": {pods: 100, pod: bound(40 * time.Second), want: true, deleted: func(p *corev1.Pod) {
-			p.DeletionTimestamp, p.DeletionGracePeriodSeconds = &metav1.Time{Time: noon}, ptr.To[int64](35)
-		}},
+		"deleted after 2 seconds": {pods: 100, pod: bound(2 * time.Second), want: true},
+		"fewer":                   {pods: 99, pod: bound(2 * time.Second)},
+		"gone after a minute":     {pods: 100, pod: bound(time.Minute)},
+		"deleted after a minute": {
+			pods: 100, pod: bound(time.Minute),
+			deleted: func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} },
+		},
+		"never bound": {pods: 100, pod: func(*corev1.Pod) {}},
+		"finished": {
+			pods: 100, pod: bound(2 * time.Second),
+			deleted: func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded },
+		},
+		"scheduled by another scheduler": {
+			pods: 100, pod: func(p *corev1.Pod) { bound(2 * time.Second)(p); p.Spec.SchedulerName = "other" },
+		},
+		"deleted soon, with a grace period": {
+			pods: 100, pod: bound(40 * time.Second), want: true, deleted: func(p *corev1.Pod) {
+				p.DeletionTimestamp, p.DeletionGracePeriodSeconds = &metav1.Time{Time: noon}, ptr.To[int64](35)
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCache()

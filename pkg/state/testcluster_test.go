@@ -37,9 +37,13 @@ func newTestCluster(t *testing.T, change ...func(*v1alpha1.Config)) *testCluster
 }
 
 func meta(name string, owner metav1.Object, kind string) metav1.ObjectMeta {
-	m := metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name + "-uid"), CreationTimestamp: metav1.NewTime(ago(time.Hour))}
+	m := metav1.ObjectMeta{
+		Namespace: "ml", Name: name, UID: types.UID(name + "-uid"), CreationTimestamp: metav1.NewTime(ago(time.Hour)),
+	}
 	if owner != nil {
-		m.OwnerReferences = []metav1.OwnerReference{{Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: ptr.To(true)}}
+		m.OwnerReferences = []metav1.OwnerReference{
+			{Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: ptr.To(true)},
+		}
 		if kind == "Job" {
 			m.OwnerReferences[0].APIVersion = "batch/v1"
 		}
@@ -48,14 +52,27 @@ func meta(name string, owner metav1.Object, kind string) metav1.ObjectMeta {
 }
 
 func template(cpu string) corev1.PodTemplateSpec {
-	list := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse("1Gi")}
-	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "ray", Resources: corev1.ResourceRequirements{Requests: list, Limits: list}}}}}
+	list := corev1.ResourceList{
+		corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse("1Gi"),
+	}
+	return corev1.PodTemplateSpec{
+		Spec: corev1.PodSpec{
+			SchedulerName: "capmgr", Containers: []corev1.Container{
+				{Name: "ray", Resources: corev1.ResourceRequirements{Requests: list, Limits: list}},
+			},
+		},
+	}
 }
 
 // clusterSpec has a head and a worker group w.
 func clusterSpec(replicas int32) rayv1.RayClusterSpec {
 	s := rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: template("1")}}
-	s.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: &replicas, MinReplicas: ptr.To[int32](1), MaxReplicas: ptr.To[int32](8), Template: template("2")}}
+	s.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{
+		{
+			GroupName: "w", Replicas: &replicas, MinReplicas: ptr.To[int32](1),
+			MaxReplicas: ptr.To[int32](8), Template: template("2"),
+		},
+	}
 	return s
 }
 
@@ -63,11 +80,15 @@ func clusterSpec(replicas int32) rayv1.RayClusterSpec {
 func (c *testCluster) queue(name string) {
 	unlimited := queuev2.QueueResource{Quota: -1, Limit: -1}
 	c.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name)},
-		Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: unlimited, CPU: unlimited, Memory: unlimited}}}, false)
+		Spec: queuev2.QueueSpec{
+			Resources: &queuev2.QueueResources{GPU: unlimited, CPU: unlimited, Memory: unlimited},
+		}}, false)
 }
 
 // cluster adds a RayCluster of queue q with two workers.
-func (c *testCluster) cluster(name string, owner metav1.Object, kind string, change ...func(*rayv1.RayCluster)) *rayv1.RayCluster {
+func (c *testCluster) cluster(
+	name string, owner metav1.Object, kind string, change ...func(*rayv1.RayCluster),
+) *rayv1.RayCluster {
 	rc := &rayv1.RayCluster{ObjectMeta: meta(name, owner, kind), Spec: clusterSpec(2)}
 	rc.Labels = map[string]string{v1alpha1.QueueLabel: "q"}
 	for _, f := range change {

@@ -41,13 +41,15 @@ func TestTopologyAnnotations(t *testing.T) {
 		owner, template       map[string]string
 		head, worker, invalid string
 	}{
-		"of the owner":    {placement("dc", "example.com/block", "rack"), nil, "1/2", "1/2", ""},
-		"of a template":   {nil, placement("dc", "rack", ""), "0/0", "2/0 in 0/0", ""},
-		"inherited":       {placement("dc", "example.com/block", ""), placement("", "", "rack"), "1/0", "0/2 in 1/0", ""},
-		"no level":        {placement("dc", "", ""), nil, "", "", ""},
-		"no Topology":     {placement("", "rack", ""), nil, "", "", ""},
-		"a wrong name":    {placement("cd", "rack", ""), nil, "", "", `the Topology "cd" does not exist`},
-		"a missing level": {placement("dc", "row", ""), nil, "", "", `the Topology "dc" has no level "row", only example.com/block, example.com/rack`},
+		"of the owner":  {placement("dc", "example.com/block", "rack"), nil, "1/2", "1/2", ""},
+		"of a template": {nil, placement("dc", "rack", ""), "0/0", "2/0 in 0/0", ""},
+		"inherited": {placement("dc", "example.com/block", ""),
+			placement("", "", "rack"), "1/0", "0/2 in 1/0", ""},
+		"no level":     {placement("dc", "", ""), nil, "", "", ""},
+		"no Topology":  {placement("", "rack", ""), nil, "", "", ""},
+		"a wrong name": {placement("cd", "rack", ""), nil, "", "", `the Topology "cd" does not exist`},
+		"a missing level": {placement("dc", "row", ""), nil, "", "",
+			`the Topology "dc" has no level "row", only example.com/block, example.com/rack`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCluster(t)
@@ -58,7 +60,8 @@ func TestTopologyAnnotations(t *testing.T) {
 			g := c.only()
 			head, worker := constraintsOf(g.Members[0]), constraintsOf(g.Groups[1].Template)
 			if head != test.head || worker != test.worker || g.Invalid != test.invalid {
-				t.Errorf("got %q, %q, %q; want %q, %q, %q", head, worker, g.Invalid, test.head, test.worker, test.invalid)
+				t.Errorf("got %q, %q, %q; want %q, %q, %q",
+					head, worker, g.Invalid, test.head, test.worker, test.invalid)
 			}
 		})
 	}

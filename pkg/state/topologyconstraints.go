@@ -23,7 +23,11 @@ func topologyOf(subgroup string, annotations map[string]string) *snapshot.Topolo
 		return nil
 	}
 	return &snapshot.TopologyConstraint{
-		Subgroup: subgroup, Topology: name, RequiredLevel: required, PreferredLevel: preferred}
+		Subgroup:       subgroup,
+		Topology:       name,
+		RequiredLevel:  required,
+		PreferredLevel: preferred,
+	}
 }
 
 // setTopology completes the constraints that the builder of a gang has set, and adds those of pod templates.

@@ -12,8 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/kinds"
 )
 
-// Trim is the transform of informers: it removes what neither the Cache nor the fit check reads. Pods would take several times
-// the memory otherwise.
+// Trim is the transform of informers: it removes what neither the Cache nor the fit check reads. Pods would take
+// several times the memory otherwise.
 func Trim(o any) (any, error) {
 	if accessor, err := meta.Accessor(o); err == nil {
 		accessor.SetManagedFields(nil)
@@ -39,24 +39,31 @@ func trimPod(p *corev1.Pod) {
 	delete(p.Annotations, corev1.LastAppliedConfigAnnotation)
 	TrimPodSpec(&p.Spec)
 	p.Status.Conditions = without(p.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodInitialized || c.Type == corev1.ContainersReady || c.Type == corev1.PodReadyToStartContainers
+		return c.Type == corev1.PodInitialized || c.Type == corev1.ContainersReady ||
+			c.Type == corev1.PodReadyToStartContainers
 	})
 	for _, statuses := range [][]corev1.ContainerStatus{p.Status.InitContainerStatuses, p.Status.ContainerStatuses} {
 		for k, s := range statuses {
-			statuses[k] = corev1.ContainerStatus{Name: s.Name, AllocatedResources: s.AllocatedResources, Resources: s.Resources}
+			statuses[k] = corev1.ContainerStatus{
+				Name:               s.Name,
+				AllocatedResources: s.AllocatedResources,
+				Resources:          s.Resources,
+			}
 		}
 	}
 }
 
-// TrimPodSpec removes from the spec of a pod what Trim removes, among it everything that may have secrets: environment, commands
-// and arguments.
+// TrimPodSpec removes from the spec of a pod what Trim removes, among it everything that may have secrets: environment,
+// commands and arguments.
 func TrimPodSpec(spec *corev1.PodSpec) {
 	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
 		for k := range containers {
 			c := &containers[k]
 			c.Command, c.Args, c.Env, c.EnvFrom, c.Lifecycle = nil, nil, nil, nil, nil
 			c.LivenessProbe, c.ReadinessProbe, c.StartupProbe = nil, nil, nil
-			c.VolumeMounts = without(c.VolumeMounts, func(m corev1.VolumeMount) bool { return len(m.BindMountOptions) == 0 })
+			c.VolumeMounts = without(c.VolumeMounts, func(m corev1.VolumeMount) bool {
+				return len(m.BindMountOptions) == 0
+			})
 			if equality.Semantic.DeepEqual(c.Resources.Limits, c.Resources.Requests) {
 				c.Resources.Limits = c.Resources.Requests // one map instead of two
 			}

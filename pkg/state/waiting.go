@@ -6,7 +6,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// setWaitingSince sets since when a gang waits for capacity: since its creation, or since it lost pods or asked for more of them. Others must not be evicted for a gang that has just been preempted as if it had waited all the time that it ran.
+// setWaitingSince sets since when a gang waits for capacity: since its creation, or since it lost pods or asked for
+// more of them. Others must not be evicted for a gang that has just been preempted as if it had waited all the time
+// that it ran.
 func (b *builder) setWaitingSince(g *snapshot.Gang) {
 	history, id := &b.cache.gangs, string(g.ID)
 	if !lacksPods(g) {
@@ -52,8 +54,8 @@ func lacksPods(g *snapshot.Gang) bool {
 	return false
 }
 
-// isBound reports whether the API server has recorded the node of a pod that stays there for now. Otherwise each failed attempt to bind
-// a gang would look like the loss of its pods.
+// isBound reports whether the API server has recorded the node of a pod that stays there for now. Otherwise each failed
+// attempt to bind a gang would look like the loss of its pods.
 func isBound(p *snapshot.Pod) bool {
 	return p.Object.Spec.NodeName != "" && (!p.Terminating || p.EvictionRequested)
 }

@@ -36,7 +36,9 @@ type watches struct {
 
 func newWatches() watches {
 	w := watches{states: map[schema.GroupKind]WatchState{}}
-	for _, kind := range []schema.GroupKind{podKind, jobKind, daemonSetKind, deploymentKind, replicaSetKind, statefulSetKind} {
+	for _, kind := range []schema.GroupKind{
+		podKind, jobKind, daemonSetKind, deploymentKind, replicaSetKind, statefulSetKind,
+	} {
 		w.states[kind] = Watched
 	}
 	return w

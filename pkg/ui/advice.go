@@ -25,7 +25,8 @@ type simulated struct {
 	changes []overview.Change
 }
 
-// changesFor returns the changes that would start a gang sooner. The first entry is the forecast without a change. It returns false while they are being simulated.
+// changesFor returns the changes that would start a gang sooner. The first entry is the forecast without a change. It
+// returns false while they are being simulated.
 func (s *Server) changesFor(in overview.Input, id snapshot.GangID) (changes []overview.Change, known bool) {
 	a := &s.advice
 	a.mu.Lock()
@@ -38,12 +39,14 @@ func (s *Server) changesFor(in overview.Input, id snapshot.GangID) (changes []ov
 	return last.changes, known
 }
 
-// simulate calls Advise, and updates the pages that are open. It never panics: the page must not stop the scheduling of workloads.
+// simulate calls Advise, and updates the pages that are open. It never panics: the page must not stop the scheduling of
+// workloads.
 func (s *Server) simulate(in overview.Input, id snapshot.GangID) {
 	var changes []overview.Change
 	defer func() {
 		if cause := recover(); cause != nil {
-			s.Log.Error(fmt.Errorf("panic: %v", cause), "Failed to simulate changes", "gang", id, "stack", string(debug.Stack()))
+			s.Log.Error(fmt.Errorf("panic: %v", cause), "Failed to simulate changes",
+				"gang", id, "stack", string(debug.Stack()))
 		}
 		a := &s.advice
 		a.mu.Lock()

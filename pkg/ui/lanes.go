@@ -53,7 +53,10 @@ func lanesOf(now time.Time, w workloadView) lanes {
 	}
 	place := 0
 	for _, other := range w.Queued {
-		l := lane{Workload: other, This: len(other.Name) > 0 && other.Name[0].Kind == w.Object.Kind && other.Name[0].Name == w.Object.Name}
+		l := lane{
+			Workload: other,
+			This:     len(other.Name) > 0 && other.Name[0].Kind == w.Object.Kind && other.Name[0].Name == w.Object.Name,
+		}
 		if !other.Running {
 			place++
 			l.Place = place

@@ -25,7 +25,8 @@ var templates = template.Must(template.New("").Funcs(functions).ParseFS(template
 
 var errNotFound = errors.New("not found, or you may not see it")
 
-// page is a page that consists of parts. Each part is an element whose ID is the name of its template, so that it can be replaced.
+// page is a page that consists of parts. Each part is an element whose ID is the name of its template, so that it can
+// be replaced.
 type page struct {
 	template string
 	parts    []string
@@ -34,13 +35,18 @@ type page struct {
 
 // pages are the pages by path below /ui/.
 var pages = map[string]page{
-	"{$}":                                 {"overview", []string{"health", "problems", "queues", "activity", "nodes"}, viewOverview},
-	"queues/{name}":                       {"queue", []string{"queue-health", "queue-use", "queue-workloads", "queue-charts", "queue-activity"}, viewQueue},
-	"nodes/{name}":                        {"node", []string{"node-health", "node-workloads", "node-history"}, viewNode},
-	"node-groups/{name}":                  {"node-group", []string{"group-health", "group-nodes"}, viewNodeGroup},
-	"activity/{$}":                        {"activities", []string{"activity-list"}, viewActivity},
-	"workloads/{$}":                       {"workloads", []string{"workload-list"}, viewWorkloads},
-	"workloads/{namespace}/{kind}/{name}": {"workload", []string{"workload-answer", "workload-queue", "workload-changes", "workload-history", "workload-nodes"}, viewWorkload},
+	"{$}": {"overview",
+		[]string{"health", "problems", "queues", "activity", "nodes"}, viewOverview},
+	"queues/{name}": {"queue",
+		[]string{"queue-health", "queue-use", "queue-workloads", "queue-charts", "queue-activity"}, viewQueue},
+	"nodes/{name}": {"node",
+		[]string{"node-health", "node-workloads", "node-history"}, viewNode},
+	"node-groups/{name}": {"node-group", []string{"group-health", "group-nodes"}, viewNodeGroup},
+	"activity/{$}":       {"activities", []string{"activity-list"}, viewActivity},
+	"workloads/{$}":      {"workloads", []string{"workload-list"}, viewWorkloads},
+	"workloads/{namespace}/{kind}/{name}": {"workload", []string{
+		"workload-answer", "workload-queue", "workload-changes", "workload-history", "workload-nodes",
+	}, viewWorkload},
 }
 
 // frame is what all pages have.
@@ -117,7 +123,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 				s.Log.Error(err, "Failed to render a part", "part", name)
 				return
 			}
-			known := sent[name] == out.String() || f.Version() == current && name != "live" // which also says that there is a connection
+			// which also says that there is a connection
+			known := sent[name] == out.String() || f.Version() == current && name != "live"
 			sent[name] = out.String()
 			if known {
 				continue
@@ -232,7 +239,8 @@ func (v workloadsView) title() string { return fmt.Sprintf("%d workloads", len(v
 func viewWorkloads(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (any, error) {
 	query := strings.ToLower(strings.TrimSpace(r.URL.Query().Get("q")))
 	v := workloadsView{Query: query, Workloads: overview.Workloads(in, viewer)}
-	if k := slices.IndexFunc(v.Workloads, func(w overview.Workload) bool { return !w.Running }); k >= 0 { // those that wait first
+	// those that wait first
+	if k := slices.IndexFunc(v.Workloads, func(w overview.Workload) bool { return !w.Running }); k >= 0 {
 		v.Workloads = append(slices.Clone(v.Workloads[k:]), v.Workloads[:k]...)
 	}
 	v.Workloads = slices.DeleteFunc(v.Workloads, func(w overview.Workload) bool {

@@ -92,7 +92,8 @@ func link(p overview.Part) string {
 	case p.Kind == "Queue":
 		return "/ui/queues/" + url.PathEscape(p.Name)
 	}
-	return "/ui/workloads/" + url.PathEscape(p.Namespace) + "/" + url.PathEscape(strings.ToLower(p.Kind)) + "/" + url.PathEscape(p.Name)
+	return "/ui/workloads/" + url.PathEscape(p.Namespace) + "/" +
+		url.PathEscape(strings.ToLower(p.Kind)) + "/" + url.PathEscape(p.Name)
 }
 
 // maxColor is the colour that all further top-level queues share.
@@ -160,7 +161,8 @@ type queueRow struct {
 // Key is the letter of a top-level queue.
 func (r queueRow) Key() string { return strings.ToUpper(r.Name[:1]) }
 
-// maxOpen is how many descendants of a queue are shown without a click, so that the first screen does not grow with the cluster.
+// maxOpen is how many descendants of a queue are shown without a click, so that the first screen does not grow with the
+// cluster.
 const maxOpen = 2
 
 // queueRows returns the top-level queues with their descendants.

@@ -88,8 +88,11 @@ func (u use) Labels() string {
 func (v queueView) Use() use {
 	// Marks further away than half the use again would make the use too small to see.
 	whole, near := v.Used, max(v.Used, v.FairShare)*3/2
-	marks := []mark{{Label: "fair share " + gpus(v.FairShare), At: float64(v.FairShare)}, {Label: "quota " + gpus(v.Quota), At: float64(v.Quota)},
-		{Label: "limit " + gpus(v.Limit), At: float64(v.Limit), Limit: true}}
+	marks := []mark{
+		{Label: "fair share " + gpus(v.FairShare), At: float64(v.FairShare)},
+		{Label: "quota " + gpus(v.Quota), At: float64(v.Quota)},
+		{Label: "limit " + gpus(v.Limit), At: float64(v.Limit), Limit: true},
+	}
 	marks = slices.DeleteFunc(marks, func(m mark) bool { return m.At <= 0 || m.At > float64(near) })
 	for _, m := range marks {
 		whole = max(whole, int64(m.At))
@@ -155,9 +158,12 @@ type hour struct {
 
 // GPUs draws the GPUs that the queue used.
 func (v queueView) GPUs(now time.Time) chart {
-	c := chartOf(now, v.Samples, []int64{v.Quota, v.Limit}, []string{"quota " + gpus(v.Quota), "limit " + gpus(v.Limit)},
+	c := chartOf(now, v.Samples, []int64{v.Quota, v.Limit}, []string{
+		"quota " + gpus(v.Quota), "limit " + gpus(v.Limit),
+	},
 		func(s overview.Sample) int64 { return s.Used })
-	c.Total = overview.Thousands(int64(hoursOf(v.Samples, func(s overview.Sample) int64 { return s.Used })/1000)) + " GPU-hours"
+	c.Total = overview.Thousands(int64(hoursOf(v.Samples, func(s overview.Sample) int64 { return s.Used })/1000)) +
+		" GPU-hours"
 	return c
 }
 
@@ -181,7 +187,9 @@ func hoursOf(samples []overview.Sample, value func(overview.Sample) int64) (tota
 }
 
 // chartOf draws values, with lines at those bounds that are near them.
-func chartOf(now time.Time, samples []overview.Sample, bounds []int64, labels []string, value func(overview.Sample) int64) (c chart) {
+func chartOf(
+	now time.Time, samples []overview.Sample, bounds []int64, labels []string, value func(overview.Sample) int64,
+) (c chart) {
 	const width, height, period = 288.0, 100.0, 24 * time.Hour
 	most := int64(0)
 	for _, s := range samples {

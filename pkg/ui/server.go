@@ -1,5 +1,5 @@
-// Package ui serves the overview of a cluster: as web pages that update themselves, and as JSON for `capmgr status`. It changes nothing,
-// and shows to each viewer only what they may see at the API server.
+// Package ui serves the overview of a cluster: as web pages that update themselves, and as JSON for `capmgr status`. It
+// changes nothing, and shows to each viewer only what they may see at the API server.
 package ui
 
 import (
@@ -21,7 +21,8 @@ import (
 )
 
 // ErrUnauthorized is for requests without valid credentials.
-var ErrUnauthorized = errors.New("unauthorized: pass a token or client certificate of the Kubernetes API server, as `capmgr ui` does")
+var ErrUnauthorized = errors.New(
+	"unauthorized: pass a token or client certificate of the Kubernetes API server, as `capmgr ui` does")
 
 // Server has the state that the pages show. Set the fields before its first use.
 type Server struct {
@@ -30,11 +31,12 @@ type Server struct {
 	Now          func() time.Time
 	Log          logr.Logger
 
-	// Viewer returns what the sender of a request may see, out of some namespaces. It returns ErrUnauthorized for a request without
-	// valid credentials.
+	// Viewer returns what the sender of a request may see, out of some namespaces. It returns ErrUnauthorized for a
+	// request without valid credentials.
 	Viewer func(r *http.Request, namespaces []string) (overview.Viewer, error)
 
-	// Advise simulates changes that start a waiting gang sooner. The first entry changes nothing. It may take some seconds. nil: pages do not say it.
+	// Advise simulates changes that start a waiting gang sooner. The first entry changes nothing. It may take some
+	// seconds. nil: pages do not say it.
 	Advise func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
 	advice advice
 
@@ -61,10 +63,18 @@ func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
 	defer s.mu.Unlock()
 	defer func() {
 		if cause := recover(); cause != nil {
-			s.Log.Error(fmt.Errorf("panic: %v", cause), "Failed to record a scheduling cycle", "stack", string(debug.Stack()))
+			s.Log.Error(fmt.Errorf("panic: %v", cause), "Failed to record a scheduling cycle",
+				"stack", string(debug.Stack()))
 		}
 	}()
-	in := overview.Input{Now: s.Now(), Cluster: s.Cluster, Snapshot: snap, Plan: p, History: &s.history, WebhookError: s.WebhookError()}
+	in := overview.Input{
+		Now:          s.Now(),
+		Cluster:      s.Cluster,
+		Snapshot:     snap,
+		Plan:         p,
+		History:      &s.history,
+		WebhookError: s.WebhookError(),
+	}
 	s.history.Add(in)
 	s.last, s.summary = &in, nil
 	s.wake()
@@ -89,7 +99,8 @@ func (s *Server) next() <-chan struct{} {
 }
 
 // errNotLeader is for replicas that do not schedule.
-var errNotLeader = errors.New("this replica of capmgr has not decided anything: it is not the leader, or has just started")
+var errNotLeader = errors.New(
+	"this replica of capmgr has not decided anything: it is not the leader, or has just started")
 
 // read returns the last cycle. Later ones do not change it, so that no page holds up a cycle, or another page.
 func (s *Server) read() (summary, error) {
@@ -135,12 +146,14 @@ func (s *Server) Handler() http.Handler {
 	return secure(compress(mux))
 }
 
-// secure sets the headers that keep a browser from running other scripts than ours, and from sending anything elsewhere.
+// secure sets the headers that keep a browser from running other scripts than ours, and from sending anything
+// elsewhere.
 func secure(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", "default-src 'none'; img-src 'self'; style-src 'self'; script-src 'self'; connect-src 'self'; "+
-			"form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
+		h.Set("Content-Security-Policy",
+			"default-src 'none'; img-src 'self'; style-src 'self'; script-src 'self'; connect-src 'self'; "+
+				"form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-store")

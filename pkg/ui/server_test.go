@@ -20,7 +20,9 @@ import (
 // start serves a staged cluster to somebody who may see some namespaces; nil: everything.
 func start(t *testing.T, in overview.Input, namespaces func(string) bool) (*ui.Server, string) {
 	t.Helper()
-	s := &ui.Server{Cluster: in.Cluster, Log: testr.New(t), Now: func() time.Time { return incidents.Now }, WebhookError: func() string { return in.WebhookError },
+	s := &ui.Server{
+		Cluster: in.Cluster, Log: testr.New(t), Now: func() time.Time { return incidents.Now },
+		WebhookError: func() string { return in.WebhookError },
 		Viewer: func(r *http.Request, _ []string) (overview.Viewer, error) {
 			if r.Header.Get("Authorization") == "none" {
 				return overview.Viewer{}, ui.ErrUnauthorized
@@ -29,7 +31,8 @@ func start(t *testing.T, in overview.Input, namespaces func(string) bool) (*ui.S
 				return overview.Viewer{Namespaces: func(string) bool { return true }, Nodes: true, Queues: true}, nil
 			}
 			return overview.Viewer{Namespaces: namespaces}, nil
-		}}
+		},
+	}
 	server := httptest.NewServer(s.Handler())
 	t.Cleanup(server.Close)
 	return s, server.URL
@@ -55,14 +58,19 @@ func get(t *testing.T, url string) (status int, body string) {
 
 // TestPages: every page of every incident is complete, and says what is wrong.
 func TestPages(t *testing.T) {
-	for _, incident := range append(incidents.All(), incidents.Incident{Name: "healthy", Cause: "Healthy", Stage: incidents.Healthy},
+	for _, incident := range append(incidents.All(), incidents.Incident{
+		Name: "healthy", Cause: "Healthy", Stage: incidents.Healthy,
+	},
 		incidents.Incident{Name: "large", Cause: "has no capacity for g5.12xlarge", Stage: incidents.Large}) {
 		t.Run(incident.Name, func(t *testing.T) {
 			in := incident.Stage()
 			s, url := start(t, in, nil)
 			s.Record(in.Snapshot, in.Plan)
-			for _, path := range []string{"/ui/", "/ui/workloads/", "/ui/workloads/?q=det", "/ui/queues/vision", "/ui/workloads/vision/raycluster/detector",
-				"/ui/nodes/ip-10-1-0-4", "/ui/node-groups/g5-12xlarge-a", "/ui/activity/"} {
+			for _, path := range []string{
+				"/ui/", "/ui/workloads/", "/ui/workloads/?q=det",
+				"/ui/queues/vision", "/ui/workloads/vision/raycluster/detector",
+				"/ui/nodes/ip-10-1-0-4", "/ui/node-groups/g5-12xlarge-a", "/ui/activity/",
+			} {
 				status, page := get(t, url+path)
 				if status != http.StatusOK || !strings.HasSuffix(strings.TrimSpace(page), "</html>") {
 					t.Errorf("%s: status %d, %d bytes", path, status, len(page))
@@ -93,7 +101,9 @@ func TestHiddenNames(t *testing.T) {
 	s.Record(in.Snapshot, in.Plan)
 	for _, path := range []string{"/ui/", "/ui/overview.json", "/ui/workloads/", "/ui/activity/"} {
 		_, page := get(t, url+path)
-		for _, name := range []string{"detector", "job-0", "sweep-0", "ip-10-1-0-4", "ip-10-2-", "vision", "g5-48xlarge"} {
+		for _, name := range []string{
+			"detector", "job-0", "sweep-0", "ip-10-1-0-4", "ip-10-2-", "vision", "g5-48xlarge",
+		} {
 			if strings.Contains(page, name) {
 				t.Errorf("%s shows %s", path, name)
 			}
@@ -106,8 +116,10 @@ func TestHiddenNames(t *testing.T) {
 	if !strings.Contains(page, "Hidden from you") || !strings.Contains(page, "notebook") {
 		t.Errorf("got page\n%s", textOf(page))
 	}
-	for _, path := range []string{"/ui/workloads/vision/raycluster/detector", "/ui/queues/vision", "/ui/nodes/ip-10-1-0-4",
-		"/ui/node-groups/g5-12xlarge-a"} {
+	for _, path := range []string{
+		"/ui/workloads/vision/raycluster/detector", "/ui/queues/vision", "/ui/nodes/ip-10-1-0-4",
+		"/ui/node-groups/g5-12xlarge-a",
+	} {
 		if status, _ := get(t, url+path); status != http.StatusNotFound {
 			t.Errorf("%s: got status %d", path, status)
 		}
@@ -167,7 +179,9 @@ func TestEvents(t *testing.T) {
 		}
 	}
 	s.Record(after.Snapshot, after.Plan)
-	if got := next(); got.ID != "health" || !strings.Contains(got.HTML, "has no capacity") || !strings.Contains(got.Title, "has no capacity") {
+	got := next()
+	if got.ID != "health" || !strings.Contains(got.HTML, "has no capacity") ||
+		!strings.Contains(got.Title, "has no capacity") {
 		t.Errorf("got part %+v", got)
 	}
 }

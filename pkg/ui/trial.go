@@ -18,8 +18,8 @@ const maxManifests = 3 << 20
 // ErrInvalid is for requests that cannot be served as they are.
 var ErrInvalid = errors.New("invalid request")
 
-// serveTrial simulates that the client creates workloads. One simulation runs at a time, and as long again none does, so that clients
-// cannot use more than half a processor core.
+// serveTrial simulates that the client creates workloads. One simulation runs at a time, and as long again none does,
+// so that clients cannot use more than half a processor core.
 func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
 	last, v, err := s.readFor(r) // before the request can take memory, or the only place for simulations
 	if err != nil {

@@ -33,7 +33,8 @@ const (
 	// caKey has the CA of the certificate, and that of the previous one, which replicas may still serve.
 	caKey = "ca.crt"
 
-	// certificateLifetime is how long a certificate is valid. An installation or upgrade renews it when a third of that is left.
+	// certificateLifetime is how long a certificate is valid. An installation or upgrade renews it when a third of that
+	// is left.
 	certificateLifetime = 10 * 365 * 24 * time.Hour
 
 	reloadInterval, firstLoadInterval = time.Minute, time.Second
@@ -60,7 +61,8 @@ func (c *Certificate) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 func (c *Certificate) Check(now time.Time) error {
 	pair, err := c.Get(nil)
 	if err == nil && now.After(pair.Leaf.NotAfter) {
-		return fmt.Errorf("the certificate in Secret %s/%s expired on %s", c.Namespace, SecretName, pair.Leaf.NotAfter.Format(time.DateOnly))
+		return fmt.Errorf("the certificate in Secret %s/%s expired on %s",
+			c.Namespace, SecretName, pair.Leaf.NotAfter.Format(time.DateOnly))
 	}
 	return err
 }
@@ -73,7 +75,8 @@ func (c *Certificate) Reload(ctx context.Context) error {
 			if c.current.Load() == nil {
 				interval = firstLoadInterval
 			}
-			c.Log.Error(err, "Failed to load the webhook certificate, which the Job capmgr-certificate makes; will retry")
+			c.Log.Error(err, "Failed to load the webhook certificate, which the Job capmgr-certificate makes; "+
+				"will retry")
 		}
 		select {
 		case <-ctx.Done():
@@ -96,13 +99,15 @@ func (c *Certificate) load(ctx context.Context) error {
 	return nil
 }
 
-// Renew writes a new certificate to the Secret, unless it has one that is valid for all hosts and not about to expire, and makes
-// the API server trust its CA. Hosts are the names and addresses by which the API server reaches the webhook. Secret and
-// MutatingWebhookConfiguration must exist, so that no permission to create them is needed.
+// Renew writes a new certificate to the Secret, unless it has one that is valid for all hosts and not about to expire,
+// and makes the API server trust its CA. Hosts are the names and addresses by which the API server reaches the webhook.
+// Secret and MutatingWebhookConfiguration must exist, so that no permission to create them is needed.
 //
 // cert-controller is not used because it runs in the manager, which would then need permission to change the webhook
 // configuration, and with it could read and alter every object that is created.
-func Renew(ctx context.Context, kube kubernetes.Interface, namespace string, hosts []string, now time.Time) (renewed bool, err error) {
+func Renew(
+	ctx context.Context, kube kubernetes.Interface, namespace string, hosts []string, now time.Time,
+) (renewed bool, err error) {
 	secrets := kube.CoreV1().Secrets(namespace)
 	s, err := secrets.Get(ctx, SecretName, metav1.GetOptions{})
 	if err != nil {
@@ -135,14 +140,17 @@ func updateCABundle(ctx context.Context, kube kubernetes.Interface, ca []byte) e
 	if err != nil {
 		return fmt.Errorf("encode CA bundle: %w", err)
 	}
-	if _, err := configurations.Patch(ctx, ConfigurationName, types.JSONPatchType, data, metav1.PatchOptions{FieldManager: "capmgr"}); err != nil {
+	if _, err := configurations.Patch(ctx, ConfigurationName, types.JSONPatchType,
+		data, metav1.PatchOptions{FieldManager: "capmgr"}); err != nil {
 		return fmt.Errorf("patch MutatingWebhookConfiguration %s: %w", ConfigurationName, err)
 	}
 	return nil
 }
 
 // caBundlePatch returns the patch for the webhooks with another CA bundle.
-func caBundlePatch(configuration *admissionregistrationv1.MutatingWebhookConfiguration, ca []byte) (patch []jsonpatch.Operation) {
+func caBundlePatch(
+	configuration *admissionregistrationv1.MutatingWebhookConfiguration, ca []byte,
+) (patch []jsonpatch.Operation) {
 	for k, w := range configuration.Webhooks {
 		if !bytes.Equal(w.ClientConfig.CABundle, ca) {
 			patch = append(patch, jsonpatch.NewOperation("test", fmt.Sprintf("/webhooks/%d/name", k), w.Name),

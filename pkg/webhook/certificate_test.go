@@ -55,7 +55,8 @@ func TestRenew(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := kube.AdmissionregistrationV1().MutatingWebhookConfigurations().Get(t.Context(), ConfigurationName, metav1.GetOptions{})
+	m, err := kube.AdmissionregistrationV1().MutatingWebhookConfigurations().Get(t.Context(),
+		ConfigurationName, metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,8 @@ func TestRenew(t *testing.T) {
 }
 
 func TestRenewWithoutSecret(t *testing.T) {
-	if _, err := Renew(t.Context(), fake.NewClientset(), namespace, []string{"x"}, time.Now()); !apierrors.IsNotFound(err) {
+	_, err := Renew(t.Context(), fake.NewClientset(), namespace, []string{"x"}, time.Now())
+	if !apierrors.IsNotFound(err) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -99,13 +101,15 @@ func TestIsValid(t *testing.T) {
 		at    time.Time
 		want  bool
 	}{
-		"new":                       {first, hosts, now, true},
-		"after 6 years":             {first, hosts, now.Add(6 * 365 * 24 * time.Hour), true},
-		"after 7 years":             {first, hosts, now.Add(7 * 365 * 24 * time.Hour), false},
-		"new host":                  {first, append(slices.Clone(hosts), "10.0.0.1"), now, false},
-		"signed by the previous CA": {map[string][]byte{certKey: first[certKey], keyKey: first[keyKey], caKey: second[caKey]}, hosts, now, true},
-		"no certificate":            {nil, hosts, now, false},
-		"invalid certificate":       {map[string][]byte{certKey: []byte("x"), keyKey: []byte("y")}, hosts, now, false},
+		"new":           {first, hosts, now, true},
+		"after 6 years": {first, hosts, now.Add(6 * 365 * 24 * time.Hour), true},
+		"after 7 years": {first, hosts, now.Add(7 * 365 * 24 * time.Hour), false},
+		"new host":      {first, append(slices.Clone(hosts), "10.0.0.1"), now, false},
+		"signed by the previous CA": {
+			map[string][]byte{certKey: first[certKey], keyKey: first[keyKey], caKey: second[caKey]}, hosts, now, true,
+		},
+		"no certificate":      {nil, hosts, now, false},
+		"invalid certificate": {map[string][]byte{certKey: []byte("x"), keyKey: []byte("y")}, hosts, now, false},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -37,7 +37,9 @@ func (get GetOwner) controllerOf(
 }
 
 // settingsOf returns what holds for a RayCluster or RayJob by its owners, itself and its pod templates.
-func (get GetOwner) settingsOf(ctx context.Context, namespace string, o *unstructured.Unstructured) (ray.Settings, error) {
+func (get GetOwner) settingsOf(
+	ctx context.Context, namespace string, o *unstructured.Unstructured,
+) (ray.Settings, error) {
 	var owners []metav1.Object
 	for next := o; next != nil; {
 		owners = slices.Insert(owners, 0, metav1.Object(next))

@@ -19,7 +19,8 @@ func TestQueueOfOwnersAndTemplates(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			const object = `{"kind":%q,"metadata":{"uid":"u","labels":{"kai.scheduler/queue":%q},"ownerReferences":%s},"spec":{%s}}`
-			groups := `"workerGroupSpecs":[{"template":{"metadata":{"labels":{"kai.scheduler/queue":"` + tt.worker + `"}}}}]`
+			groups := `"workerGroupSpecs":[{"template":{"metadata":{"labels":{"kai.scheduler/queue":"` +
+				tt.worker + `"}}}}]`
 			objects := map[string]string{
 				"RayCronJob": fmt.Sprintf(object, "RayCronJob", tt.cronJob, "[]", ""),
 				"RayJob": fmt.Sprintf(object, "RayJob", tt.job, owned("RayCronJob", "x", "u", true),

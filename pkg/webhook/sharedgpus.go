@@ -54,8 +54,9 @@ const kaiScheduler = "kai-scheduler"
 func requestOf(p *corev1.Pod) (gpusharing.Request, error) {
 	for _, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
 		if hasEnv(&c, gpusharing.VisibleDevices) {
-			return gpusharing.Request{}, fmt.Errorf("the container %s sets %s, which could give it any GPU of its node: "+
-				"remove the variable", c.Name, gpusharing.VisibleDevices)
+			return gpusharing.Request{},
+				fmt.Errorf("the container %s sets %s, which could give it any GPU of its node: "+
+					"remove the variable", c.Name, gpusharing.VisibleDevices)
 		}
 	}
 	shared, err := gpusharing.RequestOf(p)
@@ -77,11 +78,17 @@ func hasEnv(c *corev1.Container, name string) bool {
 	return slices.ContainsFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == name })
 }
 
-// patch lets the container take its GPUs from an annotation that is empty until the pod is bound. The rest is what a pod gets that
-// requests whole GPUs: a toleration for GPU nodes, as by the admission plugin ExtendedResourceToleration, and the number of GPUs for Ray.
+// patch lets the container take its GPUs from an annotation that is empty until the pod is bound. The rest is what a
+// pod gets that requests whole GPUs: a toleration for GPU nodes, as by the admission plugin ExtendedResourceToleration,
+// and the number of GPUs for Ray.
 func (s *GPUSharer) patch(p *corev1.Pod, shared gpusharing.Request) []jsonpatch.Operation {
-	patch := []jsonpatch.Operation{jsonpatch.NewOperation("add", "/metadata/annotations/"+escaped(v1alpha1.VisibleGPUsAnnotation), "")}
-	for list, containers := range map[string][]corev1.Container{"containers": p.Spec.Containers, "initContainers": p.Spec.InitContainers} {
+	patch := []jsonpatch.Operation{
+		jsonpatch.NewOperation("add", "/metadata/annotations/"+escaped(v1alpha1.VisibleGPUsAnnotation), ""),
+	}
+	for list, containers := range map[string][]corev1.Container{
+		"containers":     p.Spec.Containers,
+		"initContainers": p.Spec.InitContainers,
+	} {
 		patch = append(patch, hideGPUs(list, containers, shared.Container)...)
 		k := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == shared.Container })
 		if k < 0 {
@@ -97,12 +104,16 @@ func (s *GPUSharer) patch(p *corev1.Pod, shared gpusharing.Request) []jsonpatch.
 		if needsRayGPUs(p, c) {
 			env = append(env, corev1.EnvVar{Name: rayResources, Value: fmt.Sprintf(`{"GPU": %d}`, shared.GPUs)})
 		}
-		patch = append(patch, jsonpatch.NewOperation("add", fmt.Sprintf("/spec/%s/%d/env", list, k), append(env, c.Env...)))
+		patch = append(patch, jsonpatch.NewOperation("add",
+			fmt.Sprintf("/spec/%s/%d/env", list, k), append(env, c.Env...)))
 	}
 	if !slices.ContainsFunc(p.Spec.Tolerations, func(t corev1.Toleration) bool {
 		return t.Operator == corev1.TolerationOpExists && (t.Key == "" || t.Key == v1alpha1.GPUResource)
 	}) {
-		tolerations := append(slices.Clip(p.Spec.Tolerations), corev1.Toleration{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists})
+		tolerations := append(slices.Clip(p.Spec.Tolerations), corev1.Toleration{
+			Key:      v1alpha1.GPUResource,
+			Operator: corev1.TolerationOpExists,
+		})
 		patch = append(patch, jsonpatch.NewOperation("add", "/spec/tolerations", tolerations))
 	}
 	if s.RuntimeClassName != "" && p.Spec.RuntimeClassName == nil {
@@ -131,8 +142,8 @@ const rayResources = "RAY_OVERRIDE_RESOURCES"
 // positiveGPUs matches the flag of `ray start` that a user has set by rayStartParams.
 var positiveGPUs = regexp.MustCompile(`--num-gpus=['"]?[1-9]`)
 
-// needsRayGPUs reports whether a container starts Ray and does not say with how many GPUs. KubeRay looks only at whole GPUs: from 1.8 on,
-// it starts Ray with none.
+// needsRayGPUs reports whether a container starts Ray and does not say with how many GPUs. KubeRay looks only at whole
+// GPUs: from 1.8 on, it starts Ray with none.
 func needsRayGPUs(p *corev1.Pod, c *corev1.Container) bool {
 	return p.Labels["ray.io/is-ray-node"] == "yes" && c.Name == p.Spec.Containers[0].Name && !hasEnv(c, rayResources) &&
 		!slices.ContainsFunc(c.Args, positiveGPUs.MatchString)

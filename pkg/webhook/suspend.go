@@ -73,6 +73,7 @@ func (s *JobSuspender) suspend(
 		patch = append(patch, jsonpatch.NewOperation("add", "/metadata/annotations", map[string]string{}))
 	}
 	return append(patch,
-		jsonpatch.NewOperation("add", "/metadata/annotations/capmgr.io~1suspension", string(snapshot.SuspendedUntilAdmitted)),
+		jsonpatch.NewOperation("add", "/metadata/annotations/capmgr.io~1suspension",
+			string(snapshot.SuspendedUntilAdmitted)),
 		jsonpatch.NewOperation("add", "/spec/suspend", true)), warnings
 }

@@ -76,7 +76,9 @@ func (s *SchedulerSetter) queueOf(
 }
 
 // patch returns the patch for the pod or template at a JSON pointer.
-func (s *SchedulerSetter) patch(at string, m *metav1.ObjectMeta, spec *corev1.PodSpec, queue string) (patch []jsonpatch.Operation) {
+func (s *SchedulerSetter) patch(
+	at string, m *metav1.ObjectMeta, spec *corev1.PodSpec, queue string,
+) (patch []jsonpatch.Operation) {
 	if spec.SchedulerName != s.SchedulerName {
 		patch = append(patch, jsonpatch.NewOperation("add", at+"/spec/schedulerName", s.SchedulerName))
 	}
@@ -105,7 +107,9 @@ func withoutLabels(m *metav1.ObjectMeta) map[string]any {
 }
 
 // handler returns a handler that applies the patch of mutate. Patches keep fields that this version does not know.
-func handler[T any](mutate func(ctx context.Context, namespace string, o *T) ([]jsonpatch.Operation, error)) admission.Handler {
+func handler[T any](
+	mutate func(ctx context.Context, namespace string, o *T) ([]jsonpatch.Operation, error),
+) admission.Handler {
 	return admission.HandlerFunc(func(ctx context.Context, r admission.Request) admission.Response {
 		o := new(T)
 		if err := json.Unmarshal(r.Object.Raw, o); err != nil {

@@ -22,7 +22,11 @@ import (
 // review sends an object to a handler and returns the patched object.
 func review(t *testing.T, h admission.Handler, object string) (string, admission.Response) {
 	t.Helper()
-	r := h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Namespace: "ml", Object: runtime.RawExtension{Raw: []byte(object)}}})
+	r := h.Handle(t.Context(), admission.Request{
+		AdmissionRequest: admissionv1.AdmissionRequest{
+			Namespace: "ml", Object: runtime.RawExtension{Raw: []byte(object)},
+		},
+	})
 	if len(r.Patches) == 0 {
 		return object, r
 	}
@@ -53,19 +57,24 @@ func compareJSON(t *testing.T, want, got string) {
 }
 
 func setter(labels map[string]string) *SchedulerSetter {
-	return &SchedulerSetter{SchedulerName: "capmgr", GetOwner: func(_ context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
-		if namespace != "ml" || name != "train" || kind != "RayCluster" && kind != "RayJob" {
-			return nil, nil
-		}
-		owner := &unstructured.Unstructured{}
-		owner.SetUID("u")
-		owner.SetLabels(labels)
-		return owner, nil
-	}}
+	return &SchedulerSetter{
+		SchedulerName: "capmgr",
+		GetOwner: func(_ context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
+			if namespace != "ml" || name != "train" || kind != "RayCluster" && kind != "RayJob" {
+				return nil, nil
+			}
+			owner := &unstructured.Unstructured{}
+			owner.SetUID("u")
+			owner.SetLabels(labels)
+			return owner, nil
+		},
+	}
 }
 
 func owned(kind, name, uid string, controller bool) string {
-	text, err := json.Marshal([]metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: kind, Name: name, UID: types.UID(uid), Controller: &controller}})
+	text, err := json.Marshal([]metav1.OwnerReference{
+		{APIVersion: "ray.io/v1", Kind: kind, Name: name, UID: types.UID(uid), Controller: &controller},
+	})
 	if err != nil {
 		panic(err)
 	}
@@ -75,8 +84,10 @@ func owned(kind, name, uid string, controller bool) string {
 func TestSetSchedulerOfPods(t *testing.T) {
 	queued := map[string]string{v1alpha1.QueueLabel: "team-a"}
 	by := owned("RayCluster", "train", "u", true)
-	plain := `{"metadata":{"ownerReferences":` + by + `},"spec":{"schedulerName":"default-scheduler","unknownField":{"a":1}}}`
-	assigned := `{"metadata":{"ownerReferences":` + by + `,"labels":{"kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr","unknownField":{"a":1}}}`
+	plain := `{"metadata":{"ownerReferences":` + by +
+		`},"spec":{"schedulerName":"default-scheduler","unknownField":{"a":1}}}`
+	assigned := `{"metadata":{"ownerReferences":` + by +
+		`,"labels":{"kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr","unknownField":{"a":1}}}`
 	with := func(old, other string) string { return strings.Replace(plain, old, other, 1) }
 	cases := map[string]struct {
 		labels map[string]string
@@ -86,16 +97,17 @@ func TestSetSchedulerOfPods(t *testing.T) {
 		"pod of a RayCluster":               {queued, plain, assigned},
 		"old queue label on the RayCluster": {map[string]string{v1alpha1.LegacyQueueLabel: "team-a"}, plain, assigned},
 		"no scheduler name":                 {queued, with(`"schedulerName":"default-scheduler",`, ""), assigned},
-		"unknown field":                     {queued, with(`"spec"`, `"x":0,"spec"`), strings.Replace(assigned, `"spec"`, `"x":0,"spec"`, 1)},
-		"scheduler and queue already set":   {queued, assigned, ""},
-		"other scheduler":                   {queued, with("default-scheduler", "volcano"), ""},
-		"RayCluster without queue":          {nil, plain, ""},
-		"other UID":                         {queued, with(`"uid":"u"`, `"uid":"forged"`), ""},
-		"owner that is not the controller":  {queued, with(`"controller":true`, `"controller":false`), ""},
-		"no owner":                          {queued, `{"metadata":{},"spec":{}}`, ""},
-		"owner of another kind":             {queued, with("RayCluster", "ReplicaSet"), ""},
-		"owner of another API group":        {queued, with("ray.io/v1", "example.com/v1"), ""},
-		"missing owner":                     {queued, with("train", "other"), ""},
+		"unknown field": {queued, with(`"spec"`, `"x":0,"spec"`),
+			strings.Replace(assigned, `"spec"`, `"x":0,"spec"`, 1)},
+		"scheduler and queue already set":  {queued, assigned, ""},
+		"other scheduler":                  {queued, with("default-scheduler", "volcano"), ""},
+		"RayCluster without queue":         {nil, plain, ""},
+		"other UID":                        {queued, with(`"uid":"u"`, `"uid":"forged"`), ""},
+		"owner that is not the controller": {queued, with(`"controller":true`, `"controller":false`), ""},
+		"no owner":                         {queued, `{"metadata":{},"spec":{}}`, ""},
+		"owner of another kind":            {queued, with("RayCluster", "ReplicaSet"), ""},
+		"owner of another API group":       {queued, with("ray.io/v1", "example.com/v1"), ""},
+		"missing owner":                    {queued, with("train", "other"), ""},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -117,9 +129,12 @@ func TestSetSchedulerOfJobs(t *testing.T) {
 	by := owned("RayJob", "train", "u", true)
 	job := `{"metadata":{"ownerReferences":` + by + `},"spec":{"backoffLimit":2,"template":%s}}`
 	cases := map[string]struct{ template, want string }{
-		"no metadata": {`{"spec":{}}`, `{"metadata":{"labels":{"kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr"}}`},
-		"annotations": {`{"metadata":{"annotations":{"a":"b"}},"spec":{}}`, `{"metadata":{"annotations":{"a":"b"},"labels":{"kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr"}}`},
-		"labels":      {`{"metadata":{"labels":{"c":"d"}},"spec":{}}`, `{"metadata":{"labels":{"c":"d","kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr"}}`},
+		"no metadata": {`{"spec":{}}`,
+			`{"metadata":{"labels":{"kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr"}}`},
+		"annotations": {`{"metadata":{"annotations":{"a":"b"}},"spec":{}}`,
+			`{"metadata":{"annotations":{"a":"b"},"labels":{"kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr"}}`},
+		"labels": {`{"metadata":{"labels":{"c":"d"}},"spec":{}}`,
+			`{"metadata":{"labels":{"c":"d","kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr"}}`},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -136,21 +151,30 @@ func TestDefaultQueue(t *testing.T) {
 	pod := `{"metadata":{"ownerReferences":` + owned("RayCluster", "train", "u", true) + `},"spec":{}}`
 	s := setter(nil)
 	s.DefaultQueue = "default"
-	if got, _ := review(t, s.Pods(), pod); !strings.Contains(got, `"kai.scheduler/queue":"default"`) || !strings.Contains(got, `"schedulerName":"capmgr"`) {
+	if got, _ := review(t, s.Pods(), pod); !strings.Contains(got, `"kai.scheduler/queue":"default"`) ||
+		!strings.Contains(got, `"schedulerName":"capmgr"`) {
 		t.Errorf("got pod %s, want it in the default queue", got)
 	}
-	suspender := &JobSuspender{StartsSuspended: func(queue string, _ map[string]string) bool { return queue == "default" }, DefaultQueue: "default"}
-	if got, _ := review(t, suspender.RayJobs(), `{"metadata":{},"spec":{"shutdownAfterJobFinishes":true}}`); !strings.Contains(got, `"suspend":true`) {
+	suspender := &JobSuspender{
+		StartsSuspended: func(queue string, _ map[string]string) bool { return queue == "default" },
+		DefaultQueue:    "default",
+	}
+	got, _ := review(t, suspender.RayJobs(), `{"metadata":{},"spec":{"shutdownAfterJobFinishes":true}}`)
+	if !strings.Contains(got, `"suspend":true`) {
 		t.Errorf("got RayJob %s, want it to be suspended as its queue requires", got)
 	}
 }
 
 func TestOwnerLookupError(t *testing.T) {
-	s := &SchedulerSetter{SchedulerName: "capmgr", GetOwner: func(context.Context, string, string, string) (*unstructured.Unstructured, error) {
-		return nil, errors.New("the API server is unavailable")
-	}}
+	s := &SchedulerSetter{
+		SchedulerName: "capmgr",
+		GetOwner: func(context.Context, string, string, string) (*unstructured.Unstructured, error) {
+			return nil, errors.New("the API server is unavailable")
+		},
+	}
 	// The API server then applies the failure policy of the webhook.
-	if _, r := review(t, s.Pods(), `{"metadata":{"ownerReferences":`+owned("RayCluster", "train", "u", true)+`}}`); r.Allowed || r.Result.Code != 500 {
+	_, r := review(t, s.Pods(), `{"metadata":{"ownerReferences":`+owned("RayCluster", "train", "u", true)+`}}`)
+	if r.Allowed || r.Result.Code != 500 {
 		t.Errorf("got %+v", r)
 	}
 	if _, r := review(t, s.Pods(), `{`); r.Allowed || r.Result.Code != 400 {
@@ -166,18 +190,34 @@ func TestSuspendRayJobs(t *testing.T) {
 		job, want string
 		warned    bool
 	}{
-		"suspended by its queue": {`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{"shutdownAfterJobFinishes":true,"unknownField":1}}`,
-			`{"metadata":{"labels":{"kai.scheduler/queue":"held"},"annotations":{"capmgr.io/suspension":"until-admitted"}},"spec":{"shutdownAfterJobFinishes":true,"unknownField":1,"suspend":true}}`, false},
-		"suspended by its annotation": {`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted"}},"spec":{"shutdownAfterJobFinishes":true}}`,
-			`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted","capmgr.io/suspension":"until-admitted"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`, false},
-		"created suspended": {`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`,
-			`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted","capmgr.io/suspension":"until-admitted"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`, false},
-		"suspended by its user": {`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`, "", false},
-		"admitted immediately":  {`{"metadata":{"labels":{"kai.scheduler/queue":"q"}},"spec":{"shutdownAfterJobFinishes":true}}`, "", false},
-		"no queue":              {`{"metadata":{"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted"}},"spec":{"shutdownAfterJobFinishes":true}}`, "", false},
-		"keeps its RayCluster":  {`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{}}`, "", true},
-		"invalid annotation":    {`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"suspended"}},"spec":{"shutdownAfterJobFinishes":true}}`, "", true},
-		"existing RayCluster":   {`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{"shutdownAfterJobFinishes":true,"clusterSelector":{"ray.io/cluster":"x"}}}`, "", false},
+		"suspended by its queue": {
+			`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{"shutdownAfterJobFinishes":true,"unknownField":1}}`,
+			`{"metadata":{"labels":{"kai.scheduler/queue":"held"},"annotations":{"capmgr.io/suspension":"until-admitted"}},"spec":{"shutdownAfterJobFinishes":true,"unknownField":1,"suspend":true}}`, false,
+		},
+		"suspended by its annotation": {
+			`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted"}},"spec":{"shutdownAfterJobFinishes":true}}`,
+			`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted","capmgr.io/suspension":"until-admitted"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`, false,
+		},
+		"created suspended": {
+			`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`,
+			`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted","capmgr.io/suspension":"until-admitted"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`, false,
+		},
+		"suspended by its user": {
+			`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{"shutdownAfterJobFinishes":true,"suspend":true}}`, "", false,
+		},
+		"admitted immediately": {
+			`{"metadata":{"labels":{"kai.scheduler/queue":"q"}},"spec":{"shutdownAfterJobFinishes":true}}`, "", false,
+		},
+		"no queue": {
+			`{"metadata":{"annotations":{"capmgr.io/admission":"SuspendUntilAdmitted"}},"spec":{"shutdownAfterJobFinishes":true}}`, "", false,
+		},
+		"keeps its RayCluster": {`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{}}`, "", true},
+		"invalid annotation": {
+			`{"metadata":{"labels":{"kai.scheduler/queue":"q"},"annotations":{"capmgr.io/admission":"suspended"}},"spec":{"shutdownAfterJobFinishes":true}}`, "", true,
+		},
+		"existing RayCluster": {
+			`{"metadata":{"labels":{"kai.scheduler/queue":"held"}},"spec":{"shutdownAfterJobFinishes":true,"clusterSelector":{"ray.io/cluster":"x"}}}`, "", false,
+		},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -194,7 +234,8 @@ func TestSuspendRayJobs(t *testing.T) {
 	}
 }
 
-// A user could keep a processor busy for ever with each such request, because Kubernetes' library does not end decoding the quantity.
+// A user could keep a processor busy for ever with each such request, because Kubernetes' library does not end decoding
+// the quantity.
 func TestAbsurdQuantityInRayJob(t *testing.T) {
 	h := &JobSuspender{StartsSuspended: func(string, map[string]string) bool { return true }, DefaultQueue: "default"}
 	const job = `{"metadata":{},"spec":{"shutdownAfterJobFinishes":true,"rayClusterSpec":{"headGroupSpec":{"template":{"spec":{"containers":[

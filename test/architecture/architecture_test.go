@@ -38,7 +38,8 @@ func importViolations(p goPackage) (found []string) {
 			}
 		}
 		if matches(p.Path, deciding...) && matches(path, impure...) {
-			found = append(found, fmt.Sprintf("%s: %s may not import %s: decisions are pure functions", at, p.Path, path))
+			found = append(found, fmt.Sprintf("%s: %s may not import %s: decisions are pure functions",
+				at, p.Path, path))
 		}
 	})
 	for _, r := range forbiddenDependencies {
@@ -51,7 +52,8 @@ func importViolations(p goPackage) (found []string) {
 	return found
 }
 
-// importsAllowedFor returns the imports of the first row of allowedImports that matches a package, and whether there is one.
+// importsAllowedFor returns the imports of the first row of allowedImports that matches a package, and whether there is
+// one.
 func importsAllowedFor(path string) (imports []string, ok bool) {
 	for _, r := range allowedImports {
 		if matches(path, r.packages) {
@@ -115,7 +117,8 @@ func TestRulesMatchPackages(t *testing.T) {
 	}
 	packages := listPackages(t)
 	for _, pattern := range patterns {
-		if isOurs(pattern) && !slices.ContainsFunc(packages, func(p goPackage) bool { return matches(p.Path, pattern) }) {
+		if isOurs(pattern) && !slices.ContainsFunc(packages,
+			func(p goPackage) bool { return matches(p.Path, pattern) }) {
 			t.Errorf("%s matches no package", pattern)
 		}
 	}
@@ -127,7 +130,8 @@ func TestDocumentedPackagesExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	paths := regexp.MustCompile("`((?:api|cmd|pkg|test|tools)/[a-zA-Z0-9_./-]*)").FindAllStringSubmatch(string(text), -1)
+	paths := regexp.MustCompile("`((?:api|cmd|pkg|test|tools)/[a-zA-Z0-9_./-]*)").
+		FindAllStringSubmatch(string(text), -1)
 	if len(paths) == 0 {
 		t.Fatal("docs/design.md names no package")
 	}

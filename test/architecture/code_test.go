@@ -69,7 +69,8 @@ var codeRules = map[string]codeRule{
 			{"pkg/execute", "import \"github.com/capmgr/capmgr/pkg/plan\"\nvar r = plan.Reason(\"Example\")"},
 		},
 		kept: []fixture{
-			{"pkg/scheduler", "import \"github.com/capmgr/capmgr/pkg/plan\"\nvar b = &Result{plan.NoNodeFits, \"\", \"\"}"},
+			{"pkg/scheduler", "import \"github.com/capmgr/capmgr/pkg/plan\"\n" +
+				"var b = &Result{plan.NoNodeFits, \"\", \"\"}"},
 			{"pkg/execute", `var c = Condition{Reason: "Example"}`},
 		},
 	},
@@ -157,17 +158,19 @@ func isConcurrent(p goPackage) (found []string) {
 // writeMethods are the methods of the clients for the API server, the cloud and the GCS of Ray that change something.
 var writeMethods = []string{
 	"Create", "Update", "UpdateStatus", "Patch", "Delete", "DeleteCollection", "DeleteAllOf",
-	"Apply", "ApplyStatus", "Bind", "Evict", "EvictV1", "EvictV1beta1", "Launch", "Terminate", "Withdraw", "Drain", "DrainNode",
+	"Apply", "ApplyStatus", "Bind", "Evict", "EvictV1", "EvictV1beta1",
+	"Launch", "Terminate", "Withdraw", "Drain", "DrainNode",
 }
 
 // allowedWrites are the write methods that packages besides pkg/execute may call.
 var allowedWrites = map[string][]string{
-	"cmd/capmgr-agent":         {"Create", "Update"}, // of the GPUNode of its node
-	"pkg/cloud/aws":            {"Launch", "Terminate"},
-	"pkg/cloud/external":       {"Launch", "Terminate", "Create", "Delete", "Patch"}, // of ProvisioningRequests and their pods
-	"pkg/webhook":              {"Update", "Patch"},                                  // of its certificate
-	"pkg/doctor":               {"Create"},                                           // of access reviews and dry runs
-	"cmd/internal/access":      {"Create"},                                           // of an access review
+	"cmd/capmgr-agent": {"Create", "Update"}, // of the GPUNode of its node
+	"pkg/cloud/aws":    {"Launch", "Terminate"},
+	// of ProvisioningRequests and their pods
+	"pkg/cloud/external":       {"Launch", "Terminate", "Create", "Delete", "Patch"},
+	"pkg/webhook":              {"Update", "Patch"}, // of its certificate
+	"pkg/doctor":               {"Create"},          // of access reviews and dry runs
+	"cmd/internal/access":      {"Create"},          // of an access review
 	"pkg/ray/gcs":              {"Drain", "DrainNode"},
 	"pkg/ray/gcs/autoscalerpb": {"DrainNode"},
 }
@@ -184,8 +187,10 @@ func writes(p goPackage) (found []string) {
 			return
 		}
 		method, ok := call.Fun.(*ast.SelectorExpr)
-		if ok && slices.Contains(writeMethods, method.Sel.Name) && !slices.Contains(allowedWrites[p.Path], method.Sel.Name) {
-			found = append(found, fmt.Sprintf("%s: call of %s; only pkg/execute writes", p.position(n), method.Sel.Name))
+		if ok && slices.Contains(writeMethods, method.Sel.Name) &&
+			!slices.Contains(allowedWrites[p.Path], method.Sel.Name) {
+			found = append(found, fmt.Sprintf("%s: call of %s; only pkg/execute writes",
+				p.position(n), method.Sel.Name))
 		}
 	})
 	return found
@@ -241,7 +246,8 @@ func longMain(p goPackage) (found []string) {
 	for _, f := range p.Files {
 		file := p.fset.File(f.Pos())
 		if p.Path == "cmd/capmgr" && filepath.Base(file.Name()) == "main.go" && file.LineCount() > maxMainLines {
-			found = append(found, fmt.Sprintf("%s/main.go has %d lines, more than %d", p.Path, file.LineCount(), maxMainLines))
+			found = append(found, fmt.Sprintf("%s/main.go has %d lines, more than %d",
+				p.Path, file.LineCount(), maxMainLines))
 		}
 	}
 	return found

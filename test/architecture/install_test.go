@@ -34,8 +34,10 @@ func TestGoInstall(t *testing.T) {
 	// The files as they are now, committed to another repository.
 	repository := filepath.Join(dir, "capmgr.git")
 	run(nil, "git", "init", "--quiet", "--bare", repository)
-	git := []string{"GIT_DIR=" + repository, "GIT_WORK_TREE=" + root, "GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.com",
-		"GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.com"}
+	git := []string{
+		"GIT_DIR=" + repository, "GIT_WORK_TREE=" + root, "GIT_AUTHOR_NAME=test", "GIT_AUTHOR_EMAIL=test@example.com",
+		"GIT_COMMITTER_NAME=test", "GIT_COMMITTER_EMAIL=test@example.com",
+	}
 	run(git, "git", "-C", root, "add", "--all", ".")
 	run(git, "git", "commit", "--quiet", "--message=test")
 	commit := run(git, "git", "rev-parse", "HEAD")
@@ -45,7 +47,8 @@ func TestGoInstall(t *testing.T) {
 	downloads := filepath.Join(run(nil, "go", "env", "GOMODCACHE"), "cache", "download")
 	const module = "github.com/capmgr/capmgr"
 	run([]string{
-		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repository + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module,
+		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repository + ".insteadOf",
+		"GIT_CONFIG_VALUE_0=https://" + module,
 		"GOPRIVATE=" + module, "GOPROXY=file://" + downloads + "," + proxies, "GOSUMDB=off", "GOWORK=off",
 		"GOMODCACHE=" + filepath.Join(dir, "modules"), "GOBIN=" + dir, "GOFLAGS=-modcacherw -trimpath", "CGO_ENABLED=0",
 	}, "go", "install", "-ldflags=-s -w", module+"/cmd/capmgr@"+commit, module+"/cmd/kubectl-capmgr@"+commit)

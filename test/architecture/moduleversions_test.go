@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestModulesAreShared compares the versions of the modules that capmgr, the local control plane and the KubeRay operator are
-// built from. With the same versions, Go compiles their packages once.
+// TestModulesAreShared compares the versions of the modules that capmgr, the local control plane and the KubeRay
+// operator are built from. With the same versions, Go compiles their packages once.
 func TestModulesAreShared(t *testing.T) {
 	product := moduleVersions(t, "../..", "./...")
 	for _, tool := range []string{"controlplane", "kuberay", "kuberay-1.6"} {
@@ -40,7 +40,8 @@ func versionDifferences(product, tool map[string]string) (lines []string) {
 	for _, path := range slices.Sorted(maps.Keys(product)) {
 		ours, theirs := product[path], tool[path]
 		if theirs != "" && ours != theirs {
-			lines = append(lines, fmt.Sprintf("%s is %s in the root module and %s here; require the newer one in both", path, ours, theirs))
+			lines = append(lines, fmt.Sprintf("%s is %s in the root module and %s here; require the newer one in both",
+				path, ours, theirs))
 		}
 	}
 	return lines

@@ -116,8 +116,11 @@ func TestColumns(t *testing.T) {
 		return map[string]any{"type": kind, "reason": "NoNodeFits", "message": "needs 1 GPU"}
 	}
 	object := map[string]any{"metadata": map[string]any{"name": "train"},
-		"status": map[string]any{"conditions": []any{map[string]any{"type": "Other", "reason": "no", "message": "no"}, nil}}}
-	commands := regexp.MustCompile(`(?m)^kubectl get (\w+) -o custom-columns='(.*)'$`).FindAllStringSubmatch(string(text), -1)
+		"status": map[string]any{
+			"conditions": []any{map[string]any{"type": "Other", "reason": "no", "message": "no"}, nil},
+		}}
+	commands := regexp.MustCompile(`(?m)^kubectl get (\w+) -o custom-columns='(.*)'$`).
+		FindAllStringSubmatch(string(text), -1)
 	types := map[string]string{"rayclusters": v1alpha1.ConditionScheduled, "pods": "PodScheduled"}
 	if len(commands) != len(types) {
 		t.Fatalf("got %d commands, want %d", len(commands), len(types))

@@ -3,7 +3,8 @@ package architecture
 // Patterns in the tables are those of the go command: "pkg/ray" is one package, "pkg/ray/..." also the packages below
 // it. Packages of this repository are written without the path of the module.
 
-// allowedImports has the packages of this repository that a package may import. Every package in api and pkg needs a row.
+// allowedImports has the packages of this repository that a package may import. Every package in api and pkg needs a
+// row.
 var allowedImports = []struct {
 	packages string
 	imports  []string
@@ -15,9 +16,12 @@ var allowedImports = []struct {
 	{"pkg/model/gang", []string{"pkg/snapshot", "pkg/plan"}},
 	{"pkg/scheduler/queue", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang"}},
 	{"pkg/model/cluster", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang"}},
-	{"pkg/scheduler/preempt", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang", "pkg/scheduler/queue", "pkg/model/cluster"}},
+	{"pkg/scheduler/preempt",
+		[]string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang", "pkg/scheduler/queue", "pkg/model/cluster"}},
 	{"pkg/scaling", []string{"pkg/snapshot", "pkg/plan", "pkg/model/journal", "pkg/model/gang", "pkg/model/cluster"}},
-	{"pkg/scheduler/explain", []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/queue", "pkg/scheduler/preempt"}},
+	{"pkg/scheduler/explain", []string{
+		"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/queue", "pkg/scheduler/preempt",
+	}},
 	{"pkg/scheduler", []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
 	{"pkg/devices", []string{"pkg/snapshot"}},
 	{"pkg/gpusharing", []string{"api/..."}},
@@ -27,10 +31,18 @@ var allowedImports = []struct {
 	{"pkg/ray/...", []string{"pkg/ray/...", "pkg/gpusharing", "pkg/snapshot", "api/..."}},
 	{"pkg/webhook", []string{"pkg/snapshot", "pkg/gpusharing", "pkg/ray", "api/..."}},
 	{"pkg/kinds", []string{"pkg/snapshot", "pkg/ray", "api/..."}},
-	{"pkg/state", []string{"pkg/snapshot", "pkg/kinds", "pkg/fit", "pkg/devices", "pkg/gpusharing", "pkg/ray/...", "pkg/cloud", "api/..."}},
+	{"pkg/state", []string{
+		"pkg/snapshot", "pkg/kinds", "pkg/fit", "pkg/devices", "pkg/gpusharing", "pkg/ray/...", "pkg/cloud", "api/...",
+	}},
 	{"pkg/metrics", []string{"pkg/snapshot", "pkg/plan", "pkg/cloud", "api/..."}},
-	{"pkg/execute", []string{"pkg/snapshot", "pkg/plan", "pkg/fit", "pkg/gpusharing", "pkg/ray/...", "pkg/cloud/...", "pkg/state", "pkg/metrics", "pkg/migrate", "api/..."}},
-	{"pkg/simulate", []string{"pkg/snapshot", "pkg/kinds", "pkg/plan", "pkg/scheduler", "pkg/fit", "pkg/devices", "pkg/gpusharing", "pkg/ray/...", "pkg/cloud", "pkg/state", "pkg/execute", "pkg/config", "pkg/simulate/trial", "api/..."}},
+	{"pkg/execute", []string{
+		"pkg/snapshot", "pkg/plan", "pkg/fit", "pkg/gpusharing", "pkg/ray/...",
+		"pkg/cloud/...", "pkg/state", "pkg/metrics", "pkg/migrate", "api/...",
+	}},
+	{"pkg/simulate", []string{
+		"pkg/snapshot", "pkg/kinds", "pkg/plan", "pkg/scheduler", "pkg/fit", "pkg/devices", "pkg/gpusharing",
+		"pkg/ray/...", "pkg/cloud", "pkg/state", "pkg/execute", "pkg/config", "pkg/simulate/trial", "api/...",
+	}},
 	{"pkg/simulate/trial", []string{"pkg/plan", "api/..."}},
 	{"pkg/simulate/page", []string{"pkg/simulate", "pkg/simulate/trial"}},
 	{"pkg/doctor", []string{"pkg/cloud/...", "pkg/webhook", "api/..."}},
@@ -47,15 +59,19 @@ var allowedImporters = []struct {
 	by       []string
 	reason   string
 }{
-	{"k8s.io/autoscaler/cluster-autoscaler/apis/...", []string{"pkg/cloud/external", "test/fakeautoscaler"}, "only one provider creates ProvisioningRequests"},
+	{"k8s.io/autoscaler/cluster-autoscaler/apis/...", []string{"pkg/cloud/external", "test/fakeautoscaler"},
+		"only one provider creates ProvisioningRequests"},
 	{"k8s.io/autoscaler/...", []string{"pkg/fit"}, schedulerReason},
 	{"k8s.io/kube-scheduler/...", []string{"pkg/fit"}, schedulerReason},
 	{"k8s.io/kubernetes/...", []string{"pkg/fit"}, schedulerReason},
-	{"github.com/aws/...", []string{"pkg/cloud/aws", "test/fakeaws/...", "test/moto"}, "other packages use the interface in pkg/cloud"},
-	{"pkg/cloud/external", []string{"pkg/execute", "cmd/...", "test/..."}, "this provider writes to the cluster, which only pkg/execute may do"},
+	{"github.com/aws/...", []string{"pkg/cloud/aws", "test/fakeaws/...", "test/moto"},
+		"other packages use the interface in pkg/cloud"},
+	{"pkg/cloud/external", []string{"pkg/execute", "cmd/...", "test/..."},
+		"this provider writes to the cluster, which only pkg/execute may do"},
 	{"pkg/ray/gcs/autoscalerpb", []string{"pkg/ray/gcs", "test/..."}, "other packages use the types of pkg/ray/demand"},
 	{"sigs.k8s.io/controller-runtime/pkg/client/...", append([]string{"pkg/doctor"}, clients...), clientReason},
-	{"k8s.io/client-go/kubernetes/...", append([]string{"pkg/fit"}, clients...), clientReason}, // for pkg/execute, it binds volumes
+	// for pkg/execute, it binds volumes
+	{"k8s.io/client-go/kubernetes/...", append([]string{"pkg/fit"}, clients...), clientReason},
 	{"k8s.io/client-go/dynamic/...", clients, clientReason},
 	{"k8s.io/client-go/rest/...", clients, clientReason},
 }
@@ -68,8 +84,8 @@ const (
 	clientReason    = "only pkg/execute writes to the cluster"
 )
 
-// deciding are the packages that compute a plan from a snapshot, or say what both mean. They are pure functions: the same snapshot
-// gives the same result.
+// deciding are the packages that compute a plan from a snapshot, or say what both mean. They are pure functions: the
+// same snapshot gives the same result.
 var deciding = []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/overview"}
 
 // forbiddenDependencies has the packages that a package may not depend on, directly or through others.
@@ -79,24 +95,36 @@ var forbiddenDependencies = []struct {
 	except    []string
 	reason    string
 }{
-	{deciding, []string{"k8s.io/client-go/...", "sigs.k8s.io/controller-runtime/...", "github.com/aws/...", "k8s.io/autoscaler/...", "k8s.io/kubernetes/...", "github.com/ray-project/..."},
+	{deciding, []string{
+		"k8s.io/client-go/...", "sigs.k8s.io/controller-runtime/...", "github.com/aws/...",
+		"k8s.io/autoscaler/...", "k8s.io/kubernetes/...", "github.com/ray-project/...",
+	},
 		nil, "decisions are pure functions"},
 	{[]string{"pkg/cloud", "pkg/cloud/aws"}, []string{"k8s.io/...", "sigs.k8s.io/...", "github.com/ray-project/..."},
 		nil, "a cloud provider does not depend on Kubernetes"},
-	{[]string{"pkg/ray/demand"}, []string{"google.golang.org/...", "k8s.io/client-go/...", "github.com/ray-project/..."},
+	{[]string{"pkg/ray/demand"},
+		[]string{"google.golang.org/...", "k8s.io/client-go/...", "github.com/ray-project/..."},
 		nil, "decisions use these types and do not depend on the protocol"},
 	{[]string{"cmd/...", "pkg/..."}, []string{"github.com/ray-project/..."},
 		[]string{"github.com/ray-project/kuberay/ray-operator/apis/ray/v1"}, "the API types of KubeRay are enough"},
 	{[]string{"cmd/...", "pkg/..."}, []string{"k8s.io/autoscaler/..."},
 		[]string{"k8s.io/autoscaler/cluster-autoscaler/utils/drain"},
 		"the rest of Cluster Autoscaler compiles only with its own release of Kubernetes"},
-	{[]string{"cmd/..."}, []string{"github.com/onsi/...", "github.com/stretchr/...", "pgregory.net/...", "go.uber.org/goleak/..."},
+	{[]string{"cmd/..."}, []string{
+		"github.com/onsi/...", "github.com/stretchr/...", "pgregory.net/...", "go.uber.org/goleak/...",
+	},
 		nil, "users do not need test frameworks"},
-	{[]string{"cmd/internal/cli", "cmd/kubectl-capmgr"}, []string{"k8s.io/kubernetes/...", "k8s.io/autoscaler/...", "github.com/aws/..."},
+	{[]string{"cmd/internal/cli", "cmd/kubectl-capmgr"},
+		[]string{"k8s.io/kubernetes/...", "k8s.io/autoscaler/...", "github.com/aws/..."},
 		nil, "the kubectl plugin is a small program"},
-	{[]string{"pkg/agent/..."}, []string{"k8s.io/client-go/...", "sigs.k8s.io/controller-runtime/..."}, nil, clientReason},
-	{[]string{"cmd/capmgr"}, []string{"github.com/NVIDIA/go-nvml/..."}, nil, "NVML needs cgo, and the image of the manager has no C library"},
+	{[]string{"pkg/agent/..."},
+		[]string{"k8s.io/client-go/...", "sigs.k8s.io/controller-runtime/..."}, nil, clientReason},
+	{[]string{"cmd/capmgr"}, []string{"github.com/NVIDIA/go-nvml/..."}, nil,
+		"NVML needs cgo, and the image of the manager has no C library"},
 }
 
 // impure are the packages of the standard library, and the logger, that a pure function may not import directly.
-var impure = []string{"os/...", "net/...", "syscall", "log/...", "math/rand/...", "crypto/rand", "runtime/...", "sync/...", "context", "k8s.io/klog/..."}
+var impure = []string{
+	"os/...", "net/...", "syscall", "log/...", "math/rand/...", "crypto/rand",
+	"runtime/...", "sync/...", "context", "k8s.io/klog/...",
+}

@@ -37,8 +37,8 @@ const (
 	maxBindRatio = 3
 )
 
-// bindGang measures the time from the last ready GPU node to the last bound pod of a gang. In each round, a client that only
-// sends the same number of binding requests is measured on the same API server.
+// bindGang measures the time from the last ready GPU node to the last bound pod of a gang. In each round, a client that
+// only sends the same number of binding requests is measured on the same API server.
 func bindGang(ctx context.Context, b *bench) (_ []measure, err error) {
 	g := &gangBench{bench: b}
 	config := filepath.Join(b.dir, "config.yaml")
@@ -92,7 +92,8 @@ func cloud() *fakeaws.Config {
 	return &fakeaws.Config{
 		Region: "us-east-1", ClusterName: "bench", Seed: 3,
 		Delays: fakeaws.Delays{
-			Launch: fakeaws.For(200 * time.Millisecond), Ready: fakeaws.For(time.Second), GPU: fakeaws.For(2 * time.Second),
+			Launch: fakeaws.For(200 * time.Millisecond),
+			Ready:  fakeaws.For(time.Second), GPU: fakeaws.For(2 * time.Second),
 			Spread: fakeaws.For(500 * time.Millisecond), Terminate: fakeaws.For(200 * time.Millisecond),
 		},
 		Groups: []fakeaws.GroupConfig{{
@@ -129,9 +130,15 @@ func (g *gangBench) bindOnly(ctx context.Context, round int) (time.Duration, err
 	var names []string
 	for k := range members {
 		p := &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("bind-%d-%d", round, k), Labels: map[string]string{"bench": "bind"}},
+			ObjectMeta: metav1.ObjectMeta{
+				Name:   fmt.Sprintf("bind-%d-%d", round, k),
+				Labels: map[string]string{"bench": "bind"},
+			},
 			// No scheduler has this name.
-			Spec: corev1.PodSpec{SchedulerName: "bench", Containers: []corev1.Container{container("work", "100m", "64Mi", 0)}},
+			Spec: corev1.PodSpec{
+				SchedulerName: "bench",
+				Containers:    []corev1.Container{container("work", "100m", "64Mi", 0)},
+			},
 		}
 		if _, err := pods.Create(ctx, p, metav1.CreateOptions{}); err != nil {
 			return 0, err
@@ -149,7 +156,8 @@ func (g *gangBench) bindOnly(ctx context.Context, round int) (time.Duration, err
 	}
 	took := time.Since(started)
 	now := int64(0)
-	err := pods.DeleteCollection(ctx, metav1.DeleteOptions{GracePeriodSeconds: &now}, metav1.ListOptions{LabelSelector: "bench=bind"})
+	err := pods.DeleteCollection(ctx, metav1.DeleteOptions{GracePeriodSeconds: &now},
+		metav1.ListOptions{LabelSelector: "bench=bind"})
 	if err != nil {
 		return 0, err
 	}
@@ -179,15 +187,16 @@ func (g *gangBench) gang(ctx context.Context, round int) (time.Duration, error) 
 	if err := g.s.Client.Delete(ctx, rc); err != nil {
 		return 0, err
 	}
-	return last.Sub(usable), until(ctx, 2*time.Minute, "the nodes to be terminated", func(ctx context.Context) (bool, error) {
-		nodes := &corev1.NodeList{}
-		err := g.s.Client.List(ctx, nodes)
-		pods := &corev1.PodList{}
-		if err == nil {
-			err = g.s.Client.List(ctx, pods, client.InNamespace("default"))
-		}
-		return len(nodes.Items) == 1 && len(pods.Items) == 0, err
-	})
+	return last.Sub(usable), until(ctx, 2*time.Minute, "the nodes to be terminated",
+		func(ctx context.Context) (bool, error) {
+			nodes := &corev1.NodeList{}
+			err := g.s.Client.List(ctx, nodes)
+			pods := &corev1.PodList{}
+			if err == nil {
+				err = g.s.Client.List(ctx, pods, client.InNamespace("default"))
+			}
+			return len(nodes.Items) == 1 && len(pods.Items) == 0, err
+		})
 }
 
 // until polls until done returns true.
@@ -214,22 +223,37 @@ func until(ctx context.Context, timeout time.Duration, what string, done func(co
 func rayCluster(name string) *rayv1.RayCluster {
 	n := int32(workers)
 	return &rayv1.RayCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: "bench"}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "default",
+			Name:      name,
+			Labels:    map[string]string{v1alpha1.QueueLabel: "bench"},
+		},
 		Spec: rayv1.RayClusterSpec{
 			RayVersion: "2.52.0",
 			HeadGroupSpec: rayv1.HeadGroupSpec{RayStartParams: map[string]string{},
-				Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{container("ray-head", "1", "2Gi", 0)}}}},
+				Template: corev1.PodTemplateSpec{
+					Spec: corev1.PodSpec{Containers: []corev1.Container{container("ray-head", "1", "2Gi", 0)}},
+				}},
 			WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{
 				GroupName: "gpu", Replicas: &n, MinReplicas: &n, MaxReplicas: &n, RayStartParams: map[string]string{},
-				Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{container("ray-worker", "2", "8Gi", 1)}}}}},
+				Template: corev1.PodTemplateSpec{
+					Spec: corev1.PodSpec{Containers: []corev1.Container{container("ray-worker", "2", "8Gi", 1)}},
+				}}},
 		},
 	}
 }
 
 func container(name, cpu, memory string, gpus int64) corev1.Container {
-	amounts := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory)}
+	amounts := corev1.ResourceList{
+		corev1.ResourceCPU:    resource.MustParse(cpu),
+		corev1.ResourceMemory: resource.MustParse(memory),
+	}
 	if gpus > 0 {
 		amounts[v1alpha1.GPUResource] = *resource.NewQuantity(gpus, resource.DecimalSI)
 	}
-	return corev1.Container{Name: name, Image: "rayproject/ray:2.52.0", Resources: corev1.ResourceRequirements{Requests: amounts, Limits: amounts}}
+	return corev1.Container{
+		Name:      name,
+		Image:     "rayproject/ray:2.52.0",
+		Resources: corev1.ResourceRequirements{Requests: amounts, Limits: amounts},
+	}
 }

@@ -37,12 +37,13 @@ spec:
   resources: {gpu: {quota: -1, limit: -1}, cpu: {quota: -1, limit: -1}, memory: {quota: -1, limit: -1}}
 `
 
-// bindThousand measures the time from the creation of a queue to the last bound pod of 1,000, in gangs of 20. In each round,
-// a client that only sends 1,000 binding requests is measured on the same API server.
+// bindThousand measures the time from the creation of a queue to the last bound pod of 1,000, in gangs of 20. In each
+// round, a client that only sends 1,000 binding requests is measured on the same API server.
 func bindThousand(ctx context.Context, b *bench) (_ []measure, err error) {
 	t := &thousand{bench: b}
 	config := filepath.Join(b.dir, "config.yaml")
-	if err := os.WriteFile(config, []byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
+	if err := os.WriteFile(config,
+		[]byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
 		return nil, err
 	}
 	b.say("starting the control plane with %d nodes", thousandNodes)
@@ -119,7 +120,8 @@ func (t *thousand) bindOnly(ctx context.Context, round int) (time.Duration, erro
 	started := time.Now()
 	for k := range n {
 		err := t.client.CoreV1().Pods("default").Bind(ctx, &corev1.Binding{
-			ObjectMeta: metav1.ObjectMeta{Name: name(k)}, Target: corev1.ObjectReference{Kind: "Node", Name: fmt.Sprintf("gpu-%03d", k/8)},
+			ObjectMeta: metav1.ObjectMeta{Name: name(k)},
+			Target:     corev1.ObjectReference{Kind: "Node", Name: fmt.Sprintf("gpu-%03d", k/8)},
 		}, metav1.CreateOptions{})
 		if err != nil {
 			return 0, err
@@ -129,8 +131,8 @@ func (t *thousand) bindOnly(ctx context.Context, round int) (time.Duration, erro
 	return took, t.clear(ctx, "default")
 }
 
-// gangs creates Jobs for a queue that does not exist, then the queue, and waits until all pods are bound. Each round has a namespace
-// of its own, because capmgr delays those in which many pods were deleted soon after their start.
+// gangs creates Jobs for a queue that does not exist, then the queue, and waits until all pods are bound. Each round
+// has a namespace of its own, because capmgr delays those in which many pods were deleted soon after their start.
 func (t *thousand) gangs(ctx context.Context, round int) (time.Duration, error) {
 	queue := fmt.Sprintf("thousand-%d", round)
 	if err := t.s.ApplyText(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+queue+"}}"); err != nil {
@@ -144,10 +146,16 @@ func (t *thousand) gangs(ctx context.Context, round int) (time.Duration, error) 
 	}
 	if err := t.each(thousandGangs, func(k int) error {
 		_, err := t.client.BatchV1().Jobs(queue).Create(ctx, &batchv1.Job{
-			ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("%s-%02d", queue, k), Labels: map[string]string{v1alpha1.QueueLabel: queue},
-				Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: fmt.Sprint(thousandEach)}},
+			ObjectMeta: metav1.ObjectMeta{
+				Name:        fmt.Sprintf("%s-%02d", queue, k),
+				Labels:      map[string]string{v1alpha1.QueueLabel: queue},
+				Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: fmt.Sprint(thousandEach)},
+			},
 			Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](thousandEach), Completions: ptr.To[int32](thousandEach),
-				Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"bench": "thousand"}}, Spec: thousandSpec("capmgr")}},
+				Template: corev1.PodTemplateSpec{
+					ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"bench": "thousand"}},
+					Spec:       thousandSpec("capmgr"),
+				}},
 		}, metav1.CreateOptions{})
 		return err
 	}); err != nil {
@@ -155,7 +163,10 @@ func (t *thousand) gangs(ctx context.Context, round int) (time.Duration, error) 
 	}
 	n := thousandGangs * thousandEach
 	if err := until(ctx, 3*time.Minute, "all pods to exist", func(ctx context.Context) (bool, error) {
-		pods, err := t.client.CoreV1().Pods(queue).List(ctx, metav1.ListOptions{LabelSelector: "bench=thousand", ResourceVersion: "0"})
+		pods, err := t.client.CoreV1().Pods(queue).List(ctx, metav1.ListOptions{
+			LabelSelector:   "bench=thousand",
+			ResourceVersion: "0",
+		})
 		return err == nil && len(pods.Items) == n, err
 	}); err != nil {
 		return 0, err
@@ -176,12 +187,14 @@ func (t *thousand) gangs(ctx context.Context, round int) (time.Duration, error) 
 // clear deletes the Jobs and pods of a round.
 func (t *thousand) clear(ctx context.Context, namespace string) error {
 	now, away := int64(0), metav1.DeletePropagationBackground
-	if err := t.client.BatchV1().Jobs(namespace).DeleteCollection(ctx, metav1.DeleteOptions{PropagationPolicy: &away}, metav1.ListOptions{}); err != nil {
+	if err := t.client.BatchV1().Jobs(namespace).DeleteCollection(ctx,
+		metav1.DeleteOptions{PropagationPolicy: &away}, metav1.ListOptions{}); err != nil {
 		return err
 	}
 	gone := metav1.ListOptions{LabelSelector: "bench=thousand"}
 	return until(ctx, 3*time.Minute, "the pods to be deleted", func(ctx context.Context) (bool, error) {
-		if err := t.client.CoreV1().Pods(namespace).DeleteCollection(ctx, metav1.DeleteOptions{GracePeriodSeconds: &now}, gone); err != nil {
+		if err := t.client.CoreV1().Pods(namespace).DeleteCollection(ctx,
+			metav1.DeleteOptions{GracePeriodSeconds: &now}, gone); err != nil {
 			return false, err
 		}
 		pods, err := t.client.CoreV1().Pods(namespace).List(ctx, gone)

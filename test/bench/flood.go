@@ -45,11 +45,12 @@ spec:
   resources: {gpu: {quota: 8, limit: 8}, cpu: {quota: -1, limit: -1}, memory: {quota: -1, limit: -1}}
 `
 
-// flood measures how long the pods of a team wait, from their creation to their binding, while another tenant creates and
-// deletes 10,000 pods in a loop, in another namespace.
+// flood measures how long the pods of a team wait, from their creation to their binding, while another tenant creates
+// and deletes 10,000 pods in a loop, in another namespace.
 func flood(ctx context.Context, b *bench) (_ []measure, err error) {
 	config := filepath.Join(b.dir, "config.yaml")
-	if err := os.WriteFile(config, []byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
+	if err := os.WriteFile(config,
+		[]byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
 		return nil, err
 	}
 	b.say("starting the control plane")
@@ -98,7 +99,8 @@ func flood(ctx context.Context, b *bench) (_ []measure, err error) {
 		if err != nil {
 			return nil, err
 		}
-		b.say("round %d of %d: %.0f ms without a flood, %.0f ms during one, %.0f MiB", round+1, b.rounds, milli(before), milli(during), peak)
+		b.say("round %d of %d: %.0f ms without a flood, %.0f ms during one, %.0f MiB",
+			round+1, b.rounds, milli(before), milli(during), peak)
 		quiet, flooded = append(quiet, milli(before)), append(flooded, milli(during))
 		ratio, memory = append(ratio, during.Seconds()/before.Seconds()), append(memory, peak)
 	}
@@ -157,8 +159,8 @@ func (f *floodBench) createAndDelete(ctx context.Context, prefix string) error {
 	return nil
 }
 
-// wait creates pods, each when the last one is bound, as long as more returns true. It returns the median time from creation to
-// binding.
+// wait creates pods, each when the last one is bound, as long as more returns true. It returns the median time from
+// creation to binding.
 func (f *floodBench) wait(ctx context.Context, prefix string, more func(pods int) bool) (time.Duration, error) {
 	var waits []time.Duration
 	for k := 0; k == 0 || more(k); k++ {
@@ -182,7 +184,8 @@ func (f *floodBench) wait(ctx context.Context, prefix string, more func(pods int
 
 func (f *floodBench) create(ctx context.Context, namespace, name, queue string) error {
 	_, err := f.client.CoreV1().Pods(namespace).Create(ctx, &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}}, Spec: thousandSpec("capmgr")}, metav1.CreateOptions{})
+		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}},
+		Spec:       thousandSpec("capmgr")}, metav1.CreateOptions{})
 	return err
 }
 

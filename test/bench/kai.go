@@ -68,7 +68,9 @@ func besideKAI(ctx context.Context, b *bench) (out []measure, err error) {
 		add("KAI", "CPU ms", func(p pair) float64 { return milli(p.kai.Total()) })
 		add("capmgr", "CPU ms", func(p pair) float64 { return milli(p.capmgr.Total()) })
 		add("KAI / capmgr", "ratio", pair.ratio)
-		add("the decision alone", "ratio", func(p pair) float64 { return p.kai.Decide.Seconds() / p.capmgr.Decide.Seconds() })
+		add("the decision alone", "ratio", func(p pair) float64 {
+			return p.kai.Decide.Seconds() / p.capmgr.Decide.Seconds()
+		})
 	}
 	return out, nil
 }
@@ -80,7 +82,8 @@ func checkSizes(nodes map[string]int) error {
 			return fmt.Errorf("--nodes: there is no topology %q; %s lists them", name, recordedPage)
 		}
 		if n < shortNodes || n > maxNodes || n%4 != 0 {
-			return fmt.Errorf("--nodes: %s must be a multiple of 4 from %d to %d, not %d", name, shortNodes, maxNodes, n)
+			return fmt.Errorf("--nodes: %s must be a multiple of 4 from %d to %d, not %d",
+				name, shortNodes, maxNodes, n)
 		}
 	}
 	return nil
@@ -117,7 +120,8 @@ func shortRun(ctx context.Context, b *bench) (out []measure, err error) {
 			return nil, err
 		}
 		var ratios []float64
-		for len(ratios) < b.rounds || !b.update && len(ratios) < maxRounds && recorded > maxSlowdown*slices.Max(ratios) {
+		for len(ratios) < b.rounds ||
+			!b.update && len(ratios) < maxRounds && recorded > maxSlowdown*slices.Max(ratios) {
 			p, err := compare(ctx, b, family, shortNodes, kaiLimit)
 			if err != nil {
 				return nil, err
@@ -152,7 +156,9 @@ func recordedRatio(page []byte, topology string) (float64, error) {
 	return strconv.ParseFloat(string(row[2]), 64)
 }
 
-func compare(ctx context.Context, b *bench, family decision.Family, nodes int, limit time.Duration) (p pair, err error) {
+func compare(
+	ctx context.Context, b *bench, family decision.Family, nodes int, limit time.Duration,
+) (p pair, err error) {
 	t := family.Of(nodes)
 	p.kai, err = runKAI(ctx, t, limit)
 	if err == nil {

@@ -1,5 +1,5 @@
-// Command bench runs benchmarks of capmgr, prints a table and writes the results as JSON. It fails if a result exceeds its
-// limit.
+// Command bench runs benchmarks of capmgr, prints a table and writes the results as JSON. It fails if a result exceeds
+// its limit.
 package main
 
 import (
@@ -32,7 +32,11 @@ var benchmarks = []benchmark{
 	{name: "events-runtimes", about: "the same where all runtimes are known", run: eventsWithRuntimes},
 	{name: "scale-up", about: "200 pending gangs and 20 node groups", run: scaleUp},
 	{name: "scale-up-optimum", about: "small gangs, compared with the optimum", run: scaleUpOptimum},
-	{name: "bind-gang", about: "a gang of 1 head and 20 GPU workers, from the last GPU advertised to all bound", run: bindGang},
+	{
+		name:  "bind-gang",
+		about: "a gang of 1 head and 20 GPU workers, from the last GPU advertised to all bound",
+		run:   bindGang,
+	},
 	{name: "start-50000", about: "capmgr starts on a cluster with 50,000 pods and 5,000 nodes", run: start},
 	{name: "flood", about: "pods of a team, while another tenant creates and deletes 10,000 pods", run: flood},
 	{name: "bind-1000", about: "1,000 pods in gangs of 20 on 200 nodes", run: bindThousand},

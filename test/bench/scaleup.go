@@ -15,7 +15,8 @@ const (
 	maxOptimumRatio = 1.05
 )
 
-// scaleUp measures the planning of nodes for 200 gangs, and Cluster Autoscaler's estimator for the same pods and node groups.
+// scaleUp measures the planning of nodes for 200 gangs, and Cluster Autoscaler's estimator for the same pods and node
+// groups.
 func scaleUp(_ context.Context, b *bench) ([]measure, error) {
 	var capmgr, estimator, ratio, nodes, cost []float64
 	for round := range b.rounds {
@@ -23,7 +24,8 @@ func scaleUp(_ context.Context, b *bench) ([]measure, error) {
 		if err != nil {
 			return nil, err
 		}
-		b.say("round %d of %d: %d nodes for $%.2f/h; the estimator: %d for $%.2f/h", round+1, b.rounds, t.Ours.Nodes, t.Ours.Dollars, t.Theirs.Nodes, t.Theirs.Dollars)
+		b.say("round %d of %d: %d nodes for $%.2f/h; the estimator: %d for $%.2f/h", round+1,
+			b.rounds, t.Ours.Nodes, t.Ours.Dollars, t.Theirs.Nodes, t.Theirs.Dollars)
 		capmgr, estimator = append(capmgr, milli(t.Capmgr)), append(estimator, milli(t.Estimator))
 		ratio = append(ratio, t.Capmgr.Seconds()/t.Estimator.Seconds())
 		nodes = append(nodes, float64(t.Ours.Nodes)/float64(t.Theirs.Nodes))

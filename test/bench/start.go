@@ -35,16 +35,22 @@ const (
 	maxStart = 45
 )
 
-// start measures the first decision of a manager that is started on a large cluster, and its memory. In the same run, a process
-// that only has informers of pods and nodes is measured.
+// start measures the first decision of a manager that is started on a large cluster, and its memory. In the same run, a
+// process that only has informers of pods and nodes is measured.
 func start(ctx context.Context, b *bench) (_ []measure, err error) {
 	config := filepath.Join(b.dir, "config.yaml")
-	if err := os.WriteFile(config, []byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
+	if err := os.WriteFile(config,
+		[]byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
 		return nil, err
 	}
 	b.say("starting the control plane")
-	s, err := stack.Start(ctx, stack.Options{Dir: filepath.Join(b.dir, "stack"), Config: config, WithoutKubeRay: true, WithoutKWOK: true,
-		Memory: "8GiB"})
+	s, err := stack.Start(ctx, stack.Options{
+		Dir:            filepath.Join(b.dir, "stack"),
+		Config:         config,
+		WithoutKubeRay: true,
+		WithoutKWOK:    true,
+		Memory:         "8GiB",
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -89,11 +95,14 @@ func memoryLimit(s *stack.Stack) (float64, error) {
 	return float64(d.Spec.Template.Spec.Containers[0].Resources.Limits.Memory().Value()) / (1 << 20), nil
 }
 
-// measureStart starts the manager. It returns the time until a pending pod is bound, and the peak memory until the manager has
-// written the status of all gangs.
+// measureStart starts the manager. It returns the time until a pending pod is bound, and the peak memory until the
+// manager has written the status of all gangs.
 func measureStart(ctx context.Context, s *stack.Stack) (took time.Duration, peak float64, err error) {
 	pods := s.Kube.CoreV1().Pods(metav1.NamespaceDefault)
-	pending := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "pending", Labels: map[string]string{v1alpha1.QueueLabel: startQueue}}, Spec: thousandSpec("capmgr")}
+	pending := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: "pending", Labels: map[string]string{v1alpha1.QueueLabel: startQueue}},
+		Spec:       thousandSpec("capmgr"),
+	}
 	if _, err := pods.Create(ctx, pending, metav1.CreateOptions{}); err != nil {
 		return 0, 0, err
 	}
@@ -164,26 +173,31 @@ func measureInformers(ctx context.Context, s *stack.Stack) (took time.Duration, 
 
 // newInformersCommand returns a command that runs informers until they have synced, and prints the peak memory in MiB.
 func newInformersCommand() *cobra.Command {
-	return &cobra.Command{Use: "informers KUBECONFIG", Hidden: true, Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		config, err := clientcmd.BuildConfigFromFlags("", args[0])
-		if err != nil {
-			return err
-		}
-		client, err := kubernetes.NewForConfig(config)
-		if err != nil {
-			return err
-		}
-		factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(state.Trim))
-		factory.Core().V1().Pods().Informer()
-		factory.Core().V1().Nodes().Informer()
-		factory.Start(cmd.Context().Done())
-		for kind, synced := range factory.WaitForCacheSync(cmd.Context().Done()) {
-			if !synced {
-				return fmt.Errorf("informer of %s has not synced", kind)
+	return &cobra.Command{
+		Use:    "informers KUBECONFIG",
+		Hidden: true,
+		Args:   cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			config, err := clientcmd.BuildConfigFromFlags("", args[0])
+			if err != nil {
+				return err
 			}
-		}
-		peak, err := peakMemory(os.Getpid())
-		fmt.Println(peak)
-		return err
-	}}
+			client, err := kubernetes.NewForConfig(config)
+			if err != nil {
+				return err
+			}
+			factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTransform(state.Trim))
+			factory.Core().V1().Pods().Informer()
+			factory.Core().V1().Nodes().Informer()
+			factory.Start(cmd.Context().Done())
+			for kind, synced := range factory.WaitForCacheSync(cmd.Context().Done()) {
+				if !synced {
+					return fmt.Errorf("informer of %s has not synced", kind)
+				}
+			}
+			peak, err := peakMemory(os.Getpid())
+			fmt.Println(peak)
+			return err
+		},
+	}
 }

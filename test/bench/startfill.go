@@ -32,10 +32,11 @@ var workerPod []byte
 // startQueue is the name of a queue without limits.
 const startQueue = "thousand-0"
 
-// fill creates running RayClusters, their pods and the nodes. Pods and nodes are written to etcd, encoded as the API server does
-// it, because creating them through its API takes minutes.
+// fill creates running RayClusters, their pods and the nodes. Pods and nodes are written to etcd, encoded as the API
+// server does it, because creating them through its API takes minutes.
 func fill(ctx context.Context, s *stack.Stack) error {
-	// Its controllers would evict the pods, because no kubelet renews the leases of the nodes. Nor is there a node group.
+	// Its controllers would evict the pods, because no kubelet renews the leases of the nodes. Nor is there a node
+	// group.
 	for _, name := range []string{"kube-controller-manager", stack.FakeAWSProcess} {
 		if err := s.Process(name).Stop(ctx); err != nil {
 			return err
@@ -82,7 +83,8 @@ func fill(ctx context.Context, s *stack.Stack) error {
 	return until(ctx, 5*time.Minute, "the API server to cache all pods", func(ctx context.Context) (bool, error) {
 		for ; next < startPods; next += batch {
 			last := runningPod(clusters, next, template)
-			if _, err := s.Kube.CoreV1().Pods(last.Namespace).Get(ctx, last.Name, metav1.GetOptions{ResourceVersion: "0"}); err != nil {
+			_, err := s.Kube.CoreV1().Pods(last.Namespace).Get(ctx, last.Name, metav1.GetOptions{ResourceVersion: "0"})
+			if err != nil {
 				return false, nil //nolint:nilerr // not cached yet
 			}
 		}
@@ -92,12 +94,26 @@ func fill(ctx context.Context, s *stack.Stack) error {
 
 // runningCluster returns a RayCluster with one worker group.
 func runningCluster(name string, worker *corev1.Pod) *rayv1.RayCluster {
-	c := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceDefault, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: startQueue}}}
-	pod := corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: worker.Spec.Containers, Tolerations: worker.Spec.Tolerations}}
+	c := &rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: metav1.NamespaceDefault,
+			Name:      name,
+			Labels:    map[string]string{v1alpha1.QueueLabel: startQueue},
+		},
+	}
+	pod := corev1.PodTemplateSpec{
+		Spec: corev1.PodSpec{
+			SchedulerName: "capmgr",
+			Containers:    worker.Spec.Containers,
+			Tolerations:   worker.Spec.Tolerations,
+		},
+	}
 	n := ptr.To[int32](startEach - 1)
 	c.Spec.HeadGroupSpec = rayv1.HeadGroupSpec{RayStartParams: map[string]string{}, Template: pod}
-	c.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "workers", Replicas: n, MinReplicas: n, MaxReplicas: n, NumOfHosts: 1,
-		RayStartParams: map[string]string{}, Template: pod}}
+	c.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{
+		{GroupName: "workers", Replicas: n, MinReplicas: n, MaxReplicas: n, NumOfHosts: 1,
+			RayStartParams: map[string]string{}, Template: pod},
+	}
 	return c
 }
 
@@ -121,15 +137,34 @@ func nodeName(k int) string { return fmt.Sprintf("ip-10-0-%d-%d.ec2.internal", k
 
 // runningNode returns a node with 16 GPUs and the names of 50 images.
 func runningNode(k int) *corev1.Node {
-	allocatable := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("96"), corev1.ResourceMemory: resource.MustParse("768Gi"),
-		corev1.ResourcePods: resource.MustParse("110"), v1alpha1.GPUResource: resource.MustParse("16")}
-	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(k), UID: types.UID(fmt.Sprintf("node-%05d", k)), CreationTimestamp: metav1.Now(),
-		Labels: map[string]string{corev1.LabelHostname: nodeName(k), corev1.LabelTopologyZone: "us-east-1a", corev1.LabelInstanceTypeStable: "p2.16xlarge"}}}
+	allocatable := corev1.ResourceList{
+		corev1.ResourceCPU:    resource.MustParse("96"),
+		corev1.ResourceMemory: resource.MustParse("768Gi"),
+		corev1.ResourcePods:   resource.MustParse("110"),
+		v1alpha1.GPUResource:  resource.MustParse("16"),
+	}
+	n := &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{
+			Name:              nodeName(k),
+			UID:               types.UID(fmt.Sprintf("node-%05d", k)),
+			CreationTimestamp: metav1.Now(),
+			Labels: map[string]string{
+				corev1.LabelHostname:           nodeName(k),
+				corev1.LabelTopologyZone:       "us-east-1a",
+				corev1.LabelInstanceTypeStable: "p2.16xlarge",
+			},
+		},
+	}
 	n.Spec.ProviderID = fmt.Sprintf("aws:///us-east-1a/i-%017x", k)
 	n.Status = corev1.NodeStatus{Capacity: allocatable, Allocatable: allocatable,
-		Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady"}}}
+		Conditions: []corev1.NodeCondition{
+			{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady"},
+		}}
 	for i := range 50 {
-		n.Status.Images = append(n.Status.Images, corev1.ContainerImage{SizeBytes: 1 << 30, Names: []string{fmt.Sprintf("registry.example.com/ml/image-%d@sha256:%064x", i, i)}})
+		n.Status.Images = append(n.Status.Images, corev1.ContainerImage{
+			SizeBytes: 1 << 30,
+			Names:     []string{fmt.Sprintf("registry.example.com/ml/image-%d@sha256:%064x", i, i)},
+		})
 	}
 	return n
 }
@@ -143,7 +178,8 @@ func putAll(ctx context.Context, url string, n int, object func(k int) (path str
 	type operation struct {
 		RequestPut put `json:"requestPut"`
 	}
-	encoder := scheme.Codecs.EncoderForVersion(protobuf.NewSerializer(scheme.Scheme, scheme.Scheme), corev1.SchemeGroupVersion)
+	encoder := scheme.Codecs.EncoderForVersion(protobuf.NewSerializer(scheme.Scheme, scheme.Scheme),
+		corev1.SchemeGroupVersion)
 	operations := make([]operation, n)
 	for k := range operations {
 		path, o := object(k)

@@ -1,5 +1,5 @@
-// Package chromium drives a headless Chromium, with the few commands that tests of web pages need. It speaks the DevTools protocol
-// through a pipe: https://chromedevtools.github.io/devtools-protocol.
+// Package chromium drives a headless Chromium, with the few commands that tests of web pages need. It speaks the
+// DevTools protocol through a pipe: https://chromedevtools.github.io/devtools-protocol.
 package chromium
 
 import (
@@ -54,9 +54,18 @@ func Start(program string) (*Browser, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start Chromium: %w", err)
 	}
-	b := &Browser{profile: profile, in: in, answers: map[int]chan message{}, pages: map[string]*Page{}, done: make(chan struct{})}
-	b.command = exec.Command(program, "--headless", "--remote-debugging-pipe", "--user-data-dir="+profile, "--no-first-run", "--hide-scrollbars", //nolint:gosec,noctx // Close ends it
-		"--disable-background-networking", "--disable-component-update", "--disable-extensions", "--disable-gpu", "--disable-dev-shm-usage",
+	b := &Browser{
+		profile: profile,
+		in:      in,
+		answers: map[int]chan message{},
+		pages:   map[string]*Page{},
+		done:    make(chan struct{}),
+	}
+	//nolint:gosec,noctx // Close ends it
+	b.command = exec.Command(program, "--headless", "--remote-debugging-pipe", "--user-data-dir="+profile,
+		"--no-first-run", "--hide-scrollbars",
+		"--disable-background-networking", "--disable-component-update",
+		"--disable-extensions", "--disable-gpu", "--disable-dev-shm-usage",
 		"--no-sandbox") // it is not available to root, and the pages are our own
 	b.command.ExtraFiles = []*os.File{commands, events} // Chromium expects them as descriptors 3 and 4
 	err = b.command.Start()

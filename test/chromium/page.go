@@ -62,7 +62,8 @@ func (p *Page) observe(m message) {
 	switch {
 	case m.Method == "Runtime.exceptionThrown" && event.Exception != nil:
 		p.errors = append(p.errors, event.Exception.String())
-	case m.Method == "Log.entryAdded" && event.Entry.Level == "error" && event.Entry.Source != "network": // servers are stopped in tests
+	case m.Method == "Log.entryAdded" && event.Entry.Level == "error" && event.Entry.Source != "network":
+		// servers are stopped in tests
 		p.errors = append(p.errors, event.Entry.Text+" "+event.Entry.URL)
 	}
 }
@@ -106,7 +107,11 @@ func (p *Page) Evaluate(ctx context.Context, expression string, result any) erro
 		} `json:"result"`
 		Exception *exception `json:"exceptionDetails"`
 	}
-	err := p.call(ctx, "Runtime.evaluate", map[string]any{"expression": expression, "awaitPromise": true, "returnByValue": true}, &answer)
+	err := p.call(ctx, "Runtime.evaluate", map[string]any{
+		"expression":    expression,
+		"awaitPromise":  true,
+		"returnByValue": true,
+	}, &answer)
 	if err != nil {
 		return err
 	}
@@ -124,7 +129,8 @@ func (p *Page) Evaluate(ctx context.Context, expression string, result any) erro
 
 // Await waits until an expression is true.
 func (p *Page) Await(ctx context.Context, expression string) error {
-	return p.Evaluate(ctx, "new Promise(done => { const check = () => ("+expression+") ? done() : setTimeout(check, 10); check() })", nil)
+	return p.Evaluate(ctx,
+		"new Promise(done => { const check = () => ("+expression+") ? done() : setTimeout(check, 10); check() })", nil)
 }
 
 // Press presses and releases a key, such as "Tab" or "/".
@@ -163,19 +169,30 @@ func (p *Page) Show(ctx context.Context, s Screen) error {
 		scale = 2
 	}
 	return errors.Join(
-		p.call(ctx, "Emulation.setDeviceMetricsOverride", map[string]any{"width": s.Width, "height": s.Height, "deviceScaleFactor": scale, "mobile": s.Phone}, nil),
-		p.call(ctx, "Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": scheme}}}, nil))
+		p.call(ctx, "Emulation.setDeviceMetricsOverride", map[string]any{
+			"width":             s.Width,
+			"height":            s.Height,
+			"deviceScaleFactor": scale,
+			"mobile":            s.Phone,
+		}, nil),
+		p.call(ctx, "Emulation.setEmulatedMedia", map[string]any{
+			"features": []map[string]string{{"name": "prefers-color-scheme", "value": scheme}},
+		}, nil))
 }
 
 // Screenshot returns what the screen shows as PNG, without the empty part below an element.
 func (p *Page) Screenshot(ctx context.Context, selector string) ([]byte, error) {
 	var size struct{ Width, Height float64 }
-	if err := p.Evaluate(ctx, fmt.Sprintf(`({width: innerWidth, height: Math.min(innerHeight, document.querySelector(%q).getBoundingClientRect().bottom)})`, selector), &size); err != nil {
+	if err := p.Evaluate(ctx,
+		fmt.Sprintf(
+			`({width: innerWidth, height: Math.min(innerHeight, document.querySelector(%q).getBoundingClientRect().bottom)})`, selector), &size); err != nil {
 		return nil, err
 	}
 	var result struct {
 		Data []byte `json:"data"`
 	}
-	err := p.call(ctx, "Page.captureScreenshot", map[string]any{"clip": map[string]any{"x": 0, "y": 0, "width": size.Width, "height": size.Height, "scale": 1}}, &result)
+	err := p.call(ctx, "Page.captureScreenshot", map[string]any{
+		"clip": map[string]any{"x": 0, "y": 0, "width": size.Width, "height": size.Height, "scale": 1},
+	}, &result)
 	return result.Data, err
 }

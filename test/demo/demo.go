@@ -89,7 +89,9 @@ func expect(ok bool, expected, seen string, args ...any) error {
 }
 
 // waitFor polls until check returns true. check also returns the current state, for the report.
-func waitFor(ctx context.Context, timeout time.Duration, expected string, check func(context.Context) (bool, string, error)) error {
+func waitFor(
+	ctx context.Context, timeout time.Duration, expected string, check func(context.Context) (bool, string, error),
+) error {
 	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()
 	tick := time.NewTicker(50 * time.Millisecond)

@@ -20,8 +20,8 @@ var (
 	sweepManifest string
 )
 
-// elastic runs a RayJob with four desired workers. It starts with two, grows when other work ends, and shrinks when that
-// returns.
+// elastic runs a RayJob with four desired workers. It starts with two, grows when other work ends, and shrinks when
+// that returns.
 func (d *demo) elastic(ctx context.Context) error {
 	d.reporter.progress("RayCluster decode uses the two GPUs of queue speech")
 	if err := d.stack.Client.Delete(ctx, &corev1.Pod{ObjectMeta: meta("build-pod")}); err != nil {
@@ -93,14 +93,17 @@ func (d *demo) waitForRunning(ctx context.Context, name string) (cluster string,
 		j := &rayv1.RayJob{}
 		err := d.stack.Client.Get(ctx, key(name), j)
 		cluster = j.Status.RayClusterName
-		return j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusRunning, fmt.Sprintf("%q; scheduling status %s", j.Status.JobDeploymentStatus, j.Annotations["capmgr.io/scheduling-status"]), err
+		return j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusRunning, fmt.Sprintf("%q; scheduling status %s",
+			j.Status.JobDeploymentStatus, j.Annotations["capmgr.io/scheduling-status"]), err
 	})
 	return cluster, err
 }
 
 // waitForWorkers waits until a RayCluster has a number of workers, and all of them are bound.
 func (d *demo) waitForWorkers(ctx context.Context, cluster string, want int) error {
-	return waitFor(ctx, 60*time.Second, fmt.Sprintf("%d workers of %s", want, cluster), func(ctx context.Context) (bool, string, error) {
+	return waitFor(ctx, 60*time.Second, fmt.Sprintf("%d workers of %s", want, cluster), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		pods, err := d.pods(ctx, cluster)
 		bound, there := 0, 0
 		for _, p := range pods {
@@ -118,16 +121,18 @@ func (d *demo) waitForWorkers(ctx context.Context, cluster string, want int) err
 
 // checkRemovedWorkers waits for the event that names the removed workers.
 func (d *demo) checkRemovedWorkers(ctx context.Context, cluster string) error {
-	return waitFor(ctx, 10*time.Second, "a WorkerGroupResized event that names two workers", func(ctx context.Context) (bool, string, error) {
-		events, err := d.events(ctx, cluster)
-		for _, e := range events {
-			if _, names, ok := strings.Cut(e.Message, "removed: "); ok && strings.Contains(e.Message, "from 4 to 2") && strings.Count(names, ",") == 1 {
-				d.reporter.measured("removed workers", names)
-				return true, "", nil
+	return waitFor(ctx, 10*time.Second, "a WorkerGroupResized event that names two workers",
+		func(ctx context.Context) (bool, string, error) {
+			events, err := d.events(ctx, cluster)
+			for _, e := range events {
+				_, names, ok := strings.Cut(e.Message, "removed: ")
+				if ok && strings.Contains(e.Message, "from 4 to 2") && strings.Count(names, ",") == 1 {
+					d.reporter.measured("removed workers", names)
+					return true, "", nil
+				}
 			}
-		}
-		return false, fmt.Sprintf("%d events", len(events)), err
-	})
+			return false, fmt.Sprintf("%d events", len(events)), err
+		})
 }
 
 // finish checks that a RayJob has not been restarted, and stops its Ray job.
@@ -136,7 +141,8 @@ func (d *demo) finish(ctx context.Context, name, cluster string) error {
 	if err := d.stack.Client.Get(ctx, key(name), j); err != nil {
 		return err
 	}
-	if err := expect(j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusRunning && j.Status.RayClusterName == cluster,
+	if err := expect(j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusRunning &&
+		j.Status.RayClusterName == cluster,
 		name+" to keep running", "%s on %s", j.Status.JobDeploymentStatus, j.Status.RayClusterName); err != nil {
 		return err
 	}
@@ -145,6 +151,7 @@ func (d *demo) finish(ctx context.Context, name, cluster string) error {
 	}
 	return waitFor(ctx, 60*time.Second, "RayJob "+name+" to complete", func(ctx context.Context) (bool, string, error) {
 		err := d.stack.Client.Get(ctx, key(name), j)
-		return j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusComplete, string(j.Status.JobDeploymentStatus), err
+		return j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusComplete,
+			string(j.Status.JobDeploymentStatus), err
 	})
 }

@@ -23,7 +23,8 @@ var (
 	budgetManifest string
 )
 
-// fallback has no capacity for the first node group of a queue and too little for the second. The gang runs on the third.
+// fallback has no capacity for the first node group of a queue and too little for the second. The gang runs on the
+// third.
 func (d *demo) fallback(ctx context.Context) error {
 	d.reporter.progress("the cloud has no g5.xlarge, and one g5.2xlarge")
 	var faults []string
@@ -107,7 +108,8 @@ func (d *demo) checkPartialLaunch(ctx context.Context, since int) error {
 			case c.Operation == "TerminateInstanceInAutoScalingGroup" && !launched[id].IsZero():
 				took := c.Time.Sub(launched[id])
 				d.reporter.measured("the g5.2xlarge was terminated after", seconds(took))
-				return expect(took < time.Minute, "the instance of the partial launch to be terminated within a minute", "%s", took)
+				return expect(took < time.Minute, "the instance of the partial launch to be terminated within a minute",
+					"%s", took)
 			}
 		}
 	}
@@ -131,7 +133,8 @@ func (d *demo) budget(ctx context.Context) error {
 		return err
 	}
 	d.quote("$ capmgr explain raycluster/budget", out)
-	if err := expect(strings.Contains(out, "$1.50/h"), "explain to show the limit of $1.50 per hour", "%s", out); err != nil {
+	if err := expect(strings.Contains(out, "$1.50/h"), "explain to show the limit of $1.50 per hour",
+		"%s", out); err != nil {
 		return err
 	}
 	now, err := d.launches(ctx)

@@ -50,16 +50,19 @@ func TestHandOver(t *testing.T) {
 	run := func(script string) {
 		err := waitFor(ctx, 2*time.Minute, "an answer", func(ctx context.Context) (bool, string, error) {
 			cmd := exec.CommandContext(ctx, "bash", "-ec", script)
-			cmd.Dir, cmd.Env = s.Root, []string{"PATH=/usr/bin:/bin", "HOME=" + s.Dir, "CAPMGR_KUBECONFIG=" + s.Kubeconfig}
+			cmd.Dir = s.Root
+			cmd.Env = []string{"PATH=/usr/bin:/bin", "HOME=" + s.Dir, "CAPMGR_KUBECONFIG=" + s.Kubeconfig}
 			out, err := cmd.CombinedOutput()
 			// capmgr tells with 1 and 2 that something waits.
-			return err == nil || strings.Contains(script, "capmgr ") && cmd.ProcessState.ExitCode() <= 2, string(out), nil
+			return err == nil || strings.Contains(script, "capmgr ") &&
+				cmd.ProcessState.ExitCode() <= 2, string(out), nil
 		})
 		if err != nil {
 			t.Fatalf("%s: %v", script, err)
 		}
 	}
-	run(`_output/bin/capmgr status --kubeconfig "$CAPMGR_KUBECONFIG" --manager-address ` + address) // as after the steps
+	// as after the steps
+	run(`_output/bin/capmgr status --kubeconfig "$CAPMGR_KUBECONFIG" --manager-address ` + address)
 
 	var out strings.Builder
 	if err := handOver(ctx, &out, s, manager); err != nil {

@@ -1,5 +1,5 @@
-// Command demo runs capmgr on a local control plane with KubeRay, or in a kind cluster, and checks each step. The cloud and the
-// nodes are simulated.
+// Command demo runs capmgr on a local control plane with KubeRay, or in a kind cluster, and checks each step. The cloud
+// and the nodes are simulated.
 package main
 
 import (
@@ -53,7 +53,8 @@ func main() {
 	cmd.Flags().StringVar(&o.report, "report", "_output/demo.json", "file for the steps as JSON")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep everything running")
 	cmd.Flags().BoolVar(&o.down, "down", false, "only stop what an earlier --keep left running")
-	cmd.Flags().StringVar(&o.kind, "kind", "", "directory with the kubeconfig of a new cluster with deploy/kind, to use instead of a local control plane")
+	cmd.Flags().StringVar(&o.kind, "kind", "",
+		"directory with the kubeconfig of a new cluster with deploy/kind, to use instead of a local control plane")
 	err := cmd.ExecuteContext(ctx)
 	stop()
 	if err != nil {

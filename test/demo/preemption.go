@@ -79,24 +79,26 @@ func (d *demo) inference(ctx context.Context) error {
 
 // waitForServing waits until both pods of the RayService are bound, and returns the name of its RayCluster.
 func (d *demo) waitForServing(ctx context.Context) (name string, err error) {
-	err = waitFor(ctx, 60*time.Second, "the 2 pods of chat to be bound", func(ctx context.Context) (bool, string, error) {
-		list := &rayv1.RayClusterList{}
-		if err := d.stack.Client.List(ctx, list, client.InNamespace("default"), client.MatchingLabels{"ray.io/originated-from-cr-name": "chat"}); err != nil {
-			return false, "", err
-		}
-		if len(list.Items) != 1 {
-			return false, fmt.Sprintf("%d RayClusters of chat", len(list.Items)), nil
-		}
-		name = list.Items[0].Name
-		pods, err := d.pods(ctx, name)
-		bound := 0
-		for _, p := range pods {
-			if p.Spec.NodeName != "" {
-				bound++
+	err = waitFor(ctx, 60*time.Second, "the 2 pods of chat to be bound",
+		func(ctx context.Context) (bool, string, error) {
+			list := &rayv1.RayClusterList{}
+			if err := d.stack.Client.List(ctx, list, client.InNamespace("default"),
+				client.MatchingLabels{"ray.io/originated-from-cr-name": "chat"}); err != nil {
+				return false, "", err
 			}
-		}
-		return bound == 2, fmt.Sprintf("%d of %d bound", bound, len(pods)), err
-	})
+			if len(list.Items) != 1 {
+				return false, fmt.Sprintf("%d RayClusters of chat", len(list.Items)), nil
+			}
+			name = list.Items[0].Name
+			pods, err := d.pods(ctx, name)
+			bound := 0
+			for _, p := range pods {
+				if p.Spec.NodeName != "" {
+					bound++
+				}
+			}
+			return bound == 2, fmt.Sprintf("%d of %d bound", bound, len(pods)), err
+		})
 	return name, err
 }
 
@@ -148,16 +150,17 @@ func (d *demo) priority(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	return waitFor(ctx, 5*time.Second, "a Preempted event on train-pod", func(ctx context.Context) (bool, string, error) {
-		list := &corev1.EventList{}
-		err := d.stack.Client.List(ctx, list, client.InNamespace("default"))
-		for _, e := range list.Items {
-			if e.InvolvedObject.Name == "train-pod" && e.Reason == "Preempted" {
-				return true, "", nil
+	return waitFor(ctx, 5*time.Second, "a Preempted event on train-pod",
+		func(ctx context.Context) (bool, string, error) {
+			list := &corev1.EventList{}
+			err := d.stack.Client.List(ctx, list, client.InNamespace("default"))
+			for _, e := range list.Items {
+				if e.InvolvedObject.Name == "train-pod" && e.Reason == "Preempted" {
+					return true, "", nil
+				}
 			}
-		}
-		return false, fmt.Sprintf("%d events about others", len(list.Items)), err
-	})
+			return false, fmt.Sprintf("%d events about others", len(list.Items)), err
+		})
 }
 
 func (d *demo) waitForBound(ctx context.Context, pod string) error {

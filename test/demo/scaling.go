@@ -51,7 +51,9 @@ func (d *demo) start(ctx, watch context.Context) (err error) {
 // sample runs the KAI sample of KubeRay.
 func (d *demo) sample(ctx context.Context) error {
 	d.reporter.progress("applying ray-cluster.kai-scheduler.yaml of KubeRay")
-	if _, err := d.stack.Kubectl(ctx, nil, "apply", "--server-side", "--force-conflicts", "-f", d.stack.SamplePath("ray-cluster.kai-scheduler.yaml")); err != nil {
+	_, err := d.stack.Kubectl(ctx, nil,
+		"apply", "--server-side", "--force-conflicts", "-f", d.stack.SamplePath("ray-cluster.kai-scheduler.yaml"))
+	if err != nil {
 		return err
 	}
 	if err := d.waitForReady(ctx, "raycluster-sample", 60*time.Second); err != nil {
@@ -59,7 +61,8 @@ func (d *demo) sample(ctx context.Context) error {
 	}
 	binds := d.recorder.Bound("default", "raycluster-sample")
 	first, last := stack.Span(binds)
-	d.reporter.measured("pods bound", fmt.Sprintf("%d, from the first to the last %s", len(binds), last.Sub(first).Round(time.Millisecond)))
+	d.reporter.measured("pods bound",
+		fmt.Sprintf("%d, from the first to the last %s", len(binds), last.Sub(first).Round(time.Millisecond)))
 	return d.checkScheduledEvent(ctx, "raycluster-sample", 3)
 }
 
@@ -104,7 +107,8 @@ func (d *demo) train(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.reporter.measured("CapacityRequest", fmt.Sprintf("%s: %d of %s at $%s/h", request.Name, request.Spec.TotalNodes(), request.Spec.GroupNames(), request.Spec.HourlyCost))
+	d.reporter.measured("CapacityRequest", fmt.Sprintf("%s: %d of %s at $%s/h", request.Name,
+		request.Spec.TotalNodes(), request.Spec.GroupNames(), request.Spec.HourlyCost))
 	if err := d.waitForReady(ctx, "train", 90*time.Second); err != nil {
 		return err
 	}
@@ -132,7 +136,8 @@ func (d *demo) checkTrain(ctx context.Context) error {
 	d.reporter.measured("from launch to usable", seconds(usable.Sub(launched)))
 	d.reporter.measured("from the last GPU advertised to all bound", seconds(last.Sub(d.recorder.LastUsable())))
 	d.reporter.measured("now running", fmt.Sprintf("%d instances, $%.3f/h", len(instances), hourlyCost))
-	if err := expect(len(instances) == 4, "4 instances launched through the AWS API", "%d", len(instances)); err != nil {
+	if err := expect(len(instances) == 4, "4 instances launched through the AWS API",
+		"%d", len(instances)); err != nil {
 		return err
 	}
 	if err := expect(len(binds) == 5, "5 pods bound", "%d", len(binds)); err != nil {
@@ -168,20 +173,25 @@ func (d *demo) exceedLimit(ctx context.Context) error {
 		return err
 	}
 	d.quote("$ capmgr explain raycluster/too-big", out)
-	if err := expect(strings.Contains(out, "6 GPUs") && strings.Contains(out, "4 GPUs"), "explain to show the 6 requested and 4 allowed GPUs", "%s", out); err != nil {
+	if err := expect(strings.Contains(out, "6 GPUs") && strings.Contains(out, "4 GPUs"),
+		"explain to show the 6 requested and 4 allowed GPUs", "%s", out); err != nil {
 		return err
 	}
-	if err := waitFor(ctx, 5*time.Second, "an ExceedsLimit event on the RayCluster", func(ctx context.Context) (bool, string, error) {
-		events, err := d.events(ctx, "too-big")
-		return slices.ContainsFunc(events, func(e corev1.Event) bool { return e.Reason == string(plan.ExceedsLimit) }), fmt.Sprintf("%d other events", len(events)), err
-	}); err != nil {
+	if err := waitFor(ctx, 5*time.Second, "an ExceedsLimit event on the RayCluster",
+		func(ctx context.Context) (bool, string, error) {
+			events, err := d.events(ctx, "too-big")
+			return slices.ContainsFunc(events, func(e corev1.Event) bool {
+				return e.Reason == string(plan.ExceedsLimit)
+			}), fmt.Sprintf("%d other events", len(events)), err
+		}); err != nil {
 		return err
 	}
 	d.reporter.progress("waiting for its pods, none of which may be Unschedulable")
-	if err := waitFor(ctx, 20*time.Second, "KubeRay to create the 7 pods", func(ctx context.Context) (bool, string, error) {
-		pods, err := d.pods(ctx, "too-big")
-		return len(pods) == 7, fmt.Sprintf("%d", len(pods)), err
-	}); err != nil {
+	if err := waitFor(ctx, 20*time.Second, "KubeRay to create the 7 pods",
+		func(ctx context.Context) (bool, string, error) {
+			pods, err := d.pods(ctx, "too-big")
+			return len(pods) == 7, fmt.Sprintf("%d", len(pods)), err
+		}); err != nil {
 		return err
 	}
 	return d.checkNotLaunched(ctx, launches)
@@ -210,7 +220,8 @@ func (d *demo) checkNotLaunched(ctx context.Context, launches int) error {
 		return err
 	}
 	for _, p := range pods {
-		if err := expect(!d.recorder.Unschedulable(p.Namespace, p.Name), "no Unschedulable pod of too-big", "%s", p.Name); err != nil {
+		err := expect(!d.recorder.Unschedulable(p.Namespace, p.Name), "no Unschedulable pod of too-big", "%s", p.Name)
+		if err != nil {
 			return err
 		}
 	}
@@ -284,12 +295,15 @@ func (d *demo) waitForReady(ctx context.Context, cluster string, timeout time.Du
 		rc := &rayv1.RayCluster{}
 		err := d.stack.Client.Get(ctx, key(cluster), rc)
 		state := rc.Status.State //nolint:staticcheck // deprecated, and what RayJob and RayService still wait for
-		return state == rayv1.Ready, fmt.Sprintf("state %q; scheduling status %s", state, rc.Annotations[v1alpha1.StatusAnnotation]), err
+		return state == rayv1.Ready, fmt.Sprintf("state %q; scheduling status %s",
+			state, rc.Annotations[v1alpha1.StatusAnnotation]), err
 	})
 }
 
 func (d *demo) waitForReason(ctx context.Context, cluster string, want plan.Reason, timeout time.Duration) error {
-	return waitFor(ctx, timeout, fmt.Sprintf("the reason %s of %s", want, cluster), func(ctx context.Context) (bool, string, error) {
+	return waitFor(ctx, timeout, fmt.Sprintf("the reason %s of %s", want, cluster), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		rc := &rayv1.RayCluster{}
 		if err := d.stack.Client.Get(ctx, key(cluster), rc); err != nil {
 			return false, "", err
@@ -326,7 +340,8 @@ func (d *demo) events(ctx context.Context, cluster string) ([]corev1.Event, erro
 		return nil, err
 	}
 	return slices.DeleteFunc(list.Items, func(e corev1.Event) bool {
-		return e.InvolvedObject.Kind != "RayCluster" || e.InvolvedObject.Name != cluster || e.Source.Component != "capmgr"
+		return e.InvolvedObject.Kind != "RayCluster" ||
+			e.InvolvedObject.Name != cluster || e.Source.Component != "capmgr"
 	}), nil
 }
 

@@ -20,8 +20,8 @@ type Command struct {
 	Output  string // that the page shows; "" if it shows none
 }
 
-// Commands returns the commands in blocks of the language sh. The block text directly after such a block is the output of its
-// last command.
+// Commands returns the commands in blocks of the language sh. The block text directly after such a block is the output
+// of its last command.
 func (p *Page) Commands() []Command {
 	var out []Command
 	for k, b := range p.Blocks {
@@ -37,7 +37,8 @@ func (p *Page) Commands() []Command {
 
 var hereDocument = regexp.MustCompile(`<<(\w+)`)
 
-// split returns the commands of a block. A line ends a command unless it ends in a backslash or a pipe, or begins a here-document.
+// split returns the commands of a block. A line ends a command unless it ends in a backslash or a pipe, or begins a
+// here-document.
 func (p *Page) split(b Block) (out []Command) {
 	text, end := "", "" // end is the last line of the here-document
 	for k, line := range strings.Split(b.Text, "\n") {
@@ -50,16 +51,22 @@ func (p *Page) split(b Block) (out []Command) {
 		} else if line == end {
 			end = ""
 		}
-		if last := strings.TrimSpace(line); end == "" && !strings.HasSuffix(last, `\`) && !strings.HasSuffix(last, "|") {
-			out = append(out, Command{Page: p.Path, Line: b.Line + k - strings.Count(text, "\n") + 1, Section: b.Section, Text: strings.TrimSpace(text)})
+		last := strings.TrimSpace(line)
+		if end == "" && !strings.HasSuffix(last, `\`) && !strings.HasSuffix(last, "|") {
+			out = append(out, Command{
+				Page:    p.Path,
+				Line:    b.Line + k - strings.Count(text, "\n") + 1,
+				Section: b.Section,
+				Text:    strings.TrimSpace(text),
+			})
 			text = ""
 		}
 	}
 	return out
 }
 
-// Run runs the command with bash. If the page shows its output, or if it is `capmgr explain`, it only reads, and is repeated until
-// it succeeds with this output or ctx ends: a person is slower than this program.
+// Run runs the command with bash. If the page shows its output, or if it is `capmgr explain`, it only reads, and is
+// repeated until it succeeds with this output or ctx ends: a person is slower than this program.
 func (c Command) Run(ctx context.Context, dir string, env []string) error {
 	repeat := c.Output != "" || strings.HasPrefix(c.Text, "capmgr explain ")
 	tick := time.NewTicker(200 * time.Millisecond)
@@ -94,7 +101,8 @@ func (c Command) runOnce(ctx context.Context, dir string, env []string) (string,
 	cmd.Stdout, cmd.Stderr = &out, &problems
 	err := cmd.Run()
 	// capmgr ends with status 1 to say something, such as that a plan has steps, and with 255 after an error.
-	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == 1 && strings.HasPrefix(c.Text, "capmgr ") {
+	exit := new(exec.ExitError)
+	if errors.As(err, &exit) && exit.ExitCode() == 1 && strings.HasPrefix(c.Text, "capmgr ") {
 		err = nil
 	}
 	if err != nil {
@@ -108,7 +116,8 @@ var (
 	spaces = regexp.MustCompile(` *\n| +`)
 )
 
-// Matches reports whether a command printed what a page shows. Times and the width of spaces may differ, and … stands for anything.
+// Matches reports whether a command printed what a page shows. Times and the width of spaces may differ, and … stands
+// for anything.
 func Matches(shown, printed string) bool {
 	normal := func(text string) string {
 		text = times.ReplaceAllString(text, "TIME")

@@ -48,7 +48,8 @@ func TestSectionsAreFollowed(t *testing.T) {
 
 // TestBlocksHaveLanguages: a command in a block without a language would not be tested.
 func TestBlocksHaveLanguages(t *testing.T) {
-	known := []string{"sh", "text", "yaml", "hcl", "mermaid", "console"} // the test of a page with console blocks runs these
+	// the test of a page with console blocks runs these
+	known := []string{"sh", "text", "yaml", "hcl", "mermaid", "console"}
 	for _, p := range readPages(t) {
 		for _, b := range p.Blocks {
 			if !slices.Contains(known, b.Language) {

@@ -10,8 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/config"
 )
 
-// TestConfigurationExamples checks the YAML blocks that are a configuration or a part of one. Those of other objects have an
-// apiVersion of their own.
+// TestConfigurationExamples checks the YAML blocks that are a configuration or a part of one. Those of other objects
+// have an apiVersion of their own.
 func TestConfigurationExamples(t *testing.T) {
 	const head = "apiVersion: " + v1alpha1.ConfigurationAPIVersion + "\nkind: " + v1alpha1.ConfigurationKind + "\n"
 	count := 0
@@ -19,7 +19,8 @@ func TestConfigurationExamples(t *testing.T) {
 		for _, b := range p.Blocks {
 			text := b.Text
 			if !strings.HasPrefix(text, "apiVersion:") {
-				text = head + "nodeGroups: [{name: g5, provider: aws, aws: {autoScalingGroup: g5}, maxNodes: 1}]\n" + text
+				text = head + "nodeGroups: [{name: g5, provider: aws, aws: {autoScalingGroup: g5}, maxNodes: 1}]\n" +
+					text
 			}
 			if b.Language != "yaml" || !strings.HasPrefix(text, head) {
 				continue

@@ -91,12 +91,14 @@ func TestMentionedPages(t *testing.T) {
 			return err
 		}
 		if entry.IsDir() {
-			if name != root && (strings.HasPrefix(entry.Name(), ".") || entry.Name() == "_output" || entry.Name() == "shared") {
+			if name != root && (strings.HasPrefix(entry.Name(), ".") ||
+				entry.Name() == "_output" || entry.Name() == "shared") {
 				return filepath.SkipDir
 			}
 			return nil
 		}
-		if !slices.Contains([]string{".go", ".yaml", ".sh", ".tf", ".tpl", ".txt", ""}, filepath.Ext(name)) || !entry.Type().IsRegular() {
+		if !slices.Contains([]string{".go", ".yaml", ".sh", ".tf", ".tpl", ".txt", ""}, filepath.Ext(name)) ||
+			!entry.Type().IsRegular() {
 			return nil
 		}
 		text, err := os.ReadFile(name)

@@ -1,5 +1,5 @@
-// Package docs reads the Markdown pages of this repository. Its tests check the links and run the commands that need no cluster;
-// those in test/e2e and test/kind run the others.
+// Package docs reads the Markdown pages of this repository. Its tests check the links and run the commands that need no
+// cluster; those in test/e2e and test/kind run the others.
 package docs
 
 import (
@@ -71,7 +71,9 @@ var (
 
 func parse(path, text string) *Page {
 	// A comment has no effect, but keeps its lines.
-	text = comment.ReplaceAllStringFunc(text, func(c string) string { return strings.Repeat("\n", strings.Count(c, "\n")) })
+	text = comment.ReplaceAllStringFunc(text, func(c string) string {
+		return strings.Repeat("\n", strings.Count(c, "\n"))
+	})
 	p := &Page{Path: path, Anchors: map[string]bool{}}
 	var open *Block
 	indent, section, last := "", "", 0 // last is the last line that is not empty and outside of blocks
@@ -82,7 +84,12 @@ func parse(path, text string) *Page {
 				continue
 			}
 			indent = m[1]
-			open = &Block{Line: k + 2, Section: section, Language: m[2], Follows: len(p.Blocks) > 0 && last < p.Blocks[len(p.Blocks)-1].Line}
+			open = &Block{
+				Line:     k + 2,
+				Section:  section,
+				Language: m[2],
+				Follows:  len(p.Blocks) > 0 && last < p.Blocks[len(p.Blocks)-1].Line,
+			}
 			continue
 		}
 		if open != nil {
@@ -104,8 +111,8 @@ func parse(path, text string) *Page {
 	return p
 }
 
-// addAnchor adds the anchor that GitHub gives to a heading: lower case, hyphens for spaces, and no punctuation. Repeated ones
-// get a number.
+// addAnchor adds the anchor that GitHub gives to a heading: lower case, hyphens for spaces, and no punctuation.
+// Repeated ones get a number.
 func (p *Page) addAnchor(title string) {
 	title = linkText.ReplaceAllString(title, "$1")
 	name := strings.Map(func(r rune) rune {

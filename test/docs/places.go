@@ -51,7 +51,8 @@ var rules = []struct {
 	{"", `kubectl |capmgr `, Cluster, ""},
 }
 
-// Place returns the test that runs a command, or Nowhere with the reason. The place is "" if there is no rule for the command.
+// Place returns the test that runs a command, or Nowhere with the reason. The place is "" if there is no rule for the
+// command.
 func (c Command) Place() (place Place, reason string) {
 	if c.Page == "CHANGELOG.md" || c.Section == "Without Helm" {
 		return Upgrade, ""

@@ -49,13 +49,15 @@ var otherWork = []struct {
 	{"a device plugin of a tenant", member, inNamespace("team", devicePlugin()), true},
 	{"pods of KubeRay in a namespace of its choice", kubeRay, rayPod("team-a"), false},
 	{"the pods of a Deployment with GPUs", replicaSets, gpuPod("team", func(*corev1.Pod) {}), true},
-	{"a pod with GPUs for another scheduler", replicaSets, gpuPod("team", func(p *corev1.Pod) { p.Spec.SchedulerName = "volcano" }), true},
+	{"a pod with GPUs for another scheduler", replicaSets,
+		gpuPod("team", func(p *corev1.Pod) { p.Spec.SchedulerName = "volcano" }), true},
 	{"a pod that KAI Scheduler gives a part of a GPU", replicaSets, kaiPod(), true},
 	{"a RayCluster in a queue, by a user with the role edit", member, rayClusterInQueue("team", "team-a", 1), true},
 	{"a RayCluster in the default queue", member, rayClusterInQueue("team", "default", 1), false},
 	{"a RayCluster that names its queue ten times", admin, rayClusterInQueue("team", "team-a", 8), false},
 	{"a RayCluster that names the default queue ten times", member, rayClusterInQueue("team", "default", 8), false},
-	{"a RayCluster with four priority classes", admin, rayClusterWithClasses("train", "build-preemptible", "build", "inference"), false},
+	{"a RayCluster with four priority classes", admin,
+		rayClusterWithClasses("train", "build-preemptible", "build", "inference"), false},
 	{"a RayCluster with five priority classes", admin, rayClusterWithClasses("a", "b", "c", "d", "e"), true},
 	{"pods of a controller that may use all queues", workflowBot, rayPod("team-a"), false},
 	{"pods of a user who may not use their queue", member, rayPod("team-a"), true},
@@ -80,7 +82,8 @@ var otherWork = []struct {
 		p.Spec.Containers[0].Resources = corev1.ResourceRequirements{
 			Limits: corev1.ResourceList{"deviceclass.resource.kubernetes.io/gpu.nvidia.com": resource.MustParse("1")}}
 	}), true},
-	{"a pod on a node of its choice", member, gpuPod("team", func(p *corev1.Pod) { p.Spec.SchedulerName, p.Spec.NodeName = "capmgr", "gpu-1" }), true},
+	{"a pod on a node of its choice", member,
+		gpuPod("team", func(p *corev1.Pod) { p.Spec.SchedulerName, p.Spec.NodeName = "capmgr", "gpu-1" }), true},
 }
 
 // TestAdmissionOfOtherWork: installing the chart refuses nothing that was allowed before, also while no pod of capmgr
@@ -88,7 +91,8 @@ var otherWork = []struct {
 func TestAdmissionOfOtherWork(t *testing.T) {
 	t.Parallel()
 	b := startControlPlane(t)
-	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds"), filepath.Join("testdata", "others.yaml")); err != nil {
+	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds"),
+		filepath.Join("testdata", "others.yaml")); err != nil {
 		t.Fatal(err)
 	}
 	b.createOtherWork(t)
@@ -99,7 +103,9 @@ func TestAdmissionOfOtherWork(t *testing.T) {
 	b.rollOutOtherWork(t)
 	b.checkDoctor(t)
 	b.install(t, "--set=policies.enforce=true")
-	b.awaitAdmission(t, "policies.enforce", func(breaksRules bool, err error, _ string) bool { return breaksRules == (err != nil) })
+	b.awaitAdmission(t, "policies.enforce", func(breaksRules bool, err error, _ string) bool {
+		return breaksRules == (err != nil)
+	})
 
 	render := func(value string) string {
 		return b.helm(t, "template", "capmgr", filepath.Join(b.root, "deploy", "chart"), "--set="+value)
@@ -122,7 +128,8 @@ func (b *controlPlane) createOtherWork(t *testing.T) {
 	for namespace, gpus := range map[string]string{"ray": "", "team": "1"} {
 		d := &appsv1.Deployment{ObjectMeta: objectMeta(namespace, "existing")}
 		d.Spec.Template = container("c", "1", "1Gi", gpus)
-		d.Spec.Template.Labels, d.Spec.Selector = podLabels(d.Name), &metav1.LabelSelector{MatchLabels: podLabels(d.Name)}
+		d.Spec.Template.Labels = podLabels(d.Name)
+		d.Spec.Selector = &metav1.LabelSelector{MatchLabels: podLabels(d.Name)}
 		_, err = apps.Deployments(namespace).Create(ctx, d, options)
 		errs = append(errs, err)
 	}
@@ -157,10 +164,12 @@ func (b *controlPlane) checkDoctor(t *testing.T) {
 	if _, err := b.kube.CoreV1().Pods("team").Create(t.Context(), running, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), filepath.Join(b.bin, "capmgr"), "doctor", "--config", filepath.Join(b.root, "deploy", "autoscaler", "config.yaml"))
+	cmd := exec.CommandContext(t.Context(), filepath.Join(b.bin, "capmgr"),
+		"doctor", "--config", filepath.Join(b.root, "deploy", "autoscaler", "config.yaml"))
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+b.Kubeconfig)
 	out, _ := cmd.Output() // the status is 1, because no pod of capmgr runs
-	const want = "info     policies: policies.enforce=true would deny pods with GPUs that capmgr does not schedule: those of pod/vllm in namespace team\n"
+	const want = "info     policies: policies.enforce=true would deny pods with GPUs that capmgr does not schedule: " +
+		"those of pod/vllm in namespace team\n"
 	if !strings.Contains(string(out), want) {
 		t.Errorf("capmgr doctor does not say what policies.enforce would deny:\n%s", out)
 	}
@@ -168,7 +177,9 @@ func (b *controlPlane) checkDoctor(t *testing.T) {
 
 // awaitAdmission waits until the API server answers each request as expected. Policies take effect some time after they
 // are applied.
-func (b *controlPlane) awaitAdmission(t *testing.T, with string, isExpected func(breaksRules bool, err error, warnings string) bool) {
+func (b *controlPlane) awaitAdmission(
+	t *testing.T, with string, isExpected func(breaksRules bool, err error, warnings string) bool,
+) {
 	t.Helper()
 	eventually(t, time.Minute, "the expected answers with "+with, func(ctx context.Context) (bool, string, error) {
 		unexpected := ""
@@ -198,7 +209,8 @@ func (b *controlPlane) try(ctx context.Context, user string, object client.Objec
 	}
 	if account, found := strings.CutPrefix(user, "system:serviceaccount:"); found {
 		namespace, _, _ := strings.Cut(account, ":")
-		config.Impersonate.Groups = append(config.Impersonate.Groups, "system:serviceaccounts", "system:serviceaccounts:"+namespace)
+		config.Impersonate.Groups = append(config.Impersonate.Groups,
+			"system:serviceaccounts", "system:serviceaccounts:"+namespace)
 	}
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), rayv1.AddToScheme(scheme)); err != nil {
@@ -222,15 +234,24 @@ func devicePlugin() *appsv1.DaemonSet {
 	d := &appsv1.DaemonSet{ObjectMeta: objectMeta("nvidia-device-plugin", "nvdp")}
 	d.Spec.Selector = &metav1.LabelSelector{MatchLabels: podLabels("nvdp")}
 	d.Spec.Template.Labels = podLabels("nvdp")
-	d.Spec.Template.Spec = corev1.PodSpec{Containers: []corev1.Container{{Name: "nvidia-device-plugin-ctr", Image: "nvcr.io/nvidia/k8s-device-plugin:v0.20.0",
-		Env: []corev1.EnvVar{{Name: "NVIDIA_VISIBLE_DEVICES", Value: "all"}, {Name: "NVIDIA_DRIVER_CAPABILITIES", Value: "compute,utility"}}}}}
+	d.Spec.Template.Spec = corev1.PodSpec{
+		Containers: []corev1.Container{
+			{Name: "nvidia-device-plugin-ctr", Image: "nvcr.io/nvidia/k8s-device-plugin:v0.20.0",
+				Env: []corev1.EnvVar{
+					{Name: "NVIDIA_VISIBLE_DEVICES", Value: "all"},
+					{Name: "NVIDIA_DRIVER_CAPABILITIES", Value: "compute,utility"},
+				}},
+		},
+	}
 	return d
 }
 
 func devicePluginPod() *corev1.Pod {
 	d := devicePlugin()
 	p := &corev1.Pod{ObjectMeta: objectMeta(d.Namespace, "nvdp-x"), Spec: d.Spec.Template.Spec}
-	p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: d.Name, UID: "nvdp", Controller: ptr.To(true)}}
+	p.OwnerReferences = []metav1.OwnerReference{
+		{APIVersion: "apps/v1", Kind: "DaemonSet", Name: d.Name, UID: "nvdp", Controller: ptr.To(true)},
+	}
 	return p
 }
 
@@ -239,7 +260,9 @@ func rayPod(queue string) *corev1.Pod {
 	return gpuPod("team", func(p *corev1.Pod) {
 		p.Spec.SchedulerName, p.Spec.PriorityClassName = "capmgr", "build"
 		p.Labels = map[string]string{"ray.io/is-ray-node": "yes", v1alpha1.QueueLabel: queue}
-		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "train", UID: "train", Controller: ptr.To(true)}}
+		p.OwnerReferences = []metav1.OwnerReference{
+			{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "train", UID: "train", Controller: ptr.To(true)},
+		}
 	})
 }
 
@@ -249,8 +272,14 @@ func kaiPod() *corev1.Pod {
 		p.Annotations = map[string]string{v1alpha1.GPUFractionAnnotation: "0.5"}
 		p.Spec.SchedulerName = "kai-scheduler"
 		p.Spec.Containers[0].Resources = corev1.ResourceRequirements{}
-		p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "NVIDIA_VISIBLE_DEVICES", ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: &corev1.ConfigMapKeySelector{
-			LocalObjectReference: corev1.LocalObjectReference{Name: "new-shared-gpu-0"}, Key: "NVIDIA_VISIBLE_DEVICES"}}}}
+		p.Spec.Containers[0].Env = []corev1.EnvVar{
+			{
+				Name: "NVIDIA_VISIBLE_DEVICES",
+				ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: &corev1.ConfigMapKeySelector{
+					LocalObjectReference: corev1.LocalObjectReference{Name: "new-shared-gpu-0"},
+					Key:                  "NVIDIA_VISIBLE_DEVICES"}},
+			},
+		}
 	})
 }
 
@@ -272,7 +301,9 @@ func rayClusterInQueue(namespace, queue string, groups int) *rayv1.RayCluster {
 func rayCronJobInQueue(queue string) *rayv1.RayCronJob {
 	c := &rayv1.RayCronJob{ObjectMeta: objectMeta("team", "new")}
 	c.Spec.Schedule = "@hourly"
-	c.Spec.JobTemplate.Spec = rayv1.RayJobSpec{Entrypoint: "true", RayClusterSpec: &rayClusterInQueue("team", queue, 1).Spec}
+	c.Spec.JobTemplate.Spec = rayv1.RayJobSpec{
+		Entrypoint: "true", RayClusterSpec: &rayClusterInQueue("team", queue, 1).Spec,
+	}
 	return c
 }
 
@@ -299,5 +330,8 @@ func cronJobInQueue(queue string) *batchv1.CronJob {
 }
 
 func jobOf(c *batchv1.CronJob) *batchv1.Job {
-	return &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: "new-1", Labels: c.Spec.JobTemplate.Labels}, Spec: c.Spec.JobTemplate.Spec}
+	return &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: "new-1", Labels: c.Spec.JobTemplate.Labels},
+		Spec:       c.Spec.JobTemplate.Spec,
+	}
 }

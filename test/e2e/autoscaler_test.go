@@ -54,7 +54,9 @@ func newAutoscalerEnv(t *testing.T) *autoscalerEnv {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newEnvFrom(t, filepath.Join("testdata", "autoscaler"), stack.Options{CRDs: []string{filepath.Join(share, "autoscaler", "crds")}})
+	s := newEnvFrom(t, filepath.Join("testdata", "autoscaler"), stack.Options{
+		CRDs: []string{filepath.Join(share, "autoscaler", "crds")},
+	})
 	s.allowProvisioningRequests(t)
 	b := &autoscalerEnv{testEnv: s, direct: newClient(t, s)}
 	config, err := config.Load(s.ConfigPath())
@@ -72,9 +74,13 @@ func newAutoscalerEnv(t *testing.T) *autoscalerEnv {
 		}
 	}
 	log := slog.New(slog.NewTextHandler(t.Output(), nil))
-	b.clusterAutoscaler = b.startAutoscaler(t, fakeautoscaler.Options{Scan: 300 * time.Millisecond, ReservationTime: time.Minute, Retry: 5 * time.Second, Idle: time.Minute},
+	b.clusterAutoscaler = b.startAutoscaler(t, fakeautoscaler.Options{
+		Scan: 300 * time.Millisecond, ReservationTime: time.Minute, Retry: 5 * time.Second, Idle: time.Minute,
+	},
 		log.With("autoscaler", "Cluster Autoscaler"), requested)
-	b.karpenter = b.startAutoscaler(t, fakeautoscaler.Options{Scan: 300 * time.Millisecond, Idle: 10 * time.Second, Karpenter: true}, log.With("autoscaler", "Karpenter"), unschedulable)
+	b.karpenter = b.startAutoscaler(t, fakeautoscaler.Options{
+		Scan: 300 * time.Millisecond, Idle: 10 * time.Second, Karpenter: true,
+	}, log.With("autoscaler", "Karpenter"), unschedulable)
 	s.runManager(t, stack.ManagerProcess)
 	return b
 }
@@ -99,9 +105,12 @@ func newClient(t *testing.T, s *testEnv) client.WithWatch {
 func autoscalerGroup(g v1alpha1.NodeGroup) fakeautoscaler.Group {
 	labels := map[string]string{isolation: g.Labels[isolation]}
 	maps.Copy(labels, g.NodeSelector())
-	out := fakeautoscaler.Group{Name: g.Name, Labels: labels, Max: int(*g.MaxNodes), Available: -1, Boot: time.Second, GPU: time.Second,
+	out := fakeautoscaler.Group{
+		Name: g.Name, Labels: labels, Max: int(*g.MaxNodes), Available: -1, Boot: time.Second, GPU: time.Second,
 		Allocatable: corev1.ResourceList{corev1.ResourceCPU: g.Capacity.CPU, corev1.ResourceMemory: g.Capacity.Memory,
-			corev1.ResourcePods: *resource.NewQuantity(g.Capacity.Pods, resource.DecimalSI), corev1.ResourceEphemeralStorage: resource.MustParse("100Gi")}}
+			corev1.ResourcePods:             *resource.NewQuantity(g.Capacity.Pods, resource.DecimalSI),
+			corev1.ResourceEphemeralStorage: resource.MustParse("100Gi")},
+	}
 	if g.Capacity.GPUs > 0 {
 		out.Allocatable[v1alpha1.GPUResource] = *resource.NewQuantity(g.Capacity.GPUs, resource.DecimalSI)
 	}
@@ -118,7 +127,9 @@ func autoscalerGroup(g v1alpha1.NodeGroup) fakeautoscaler.Group {
 	return out
 }
 
-func (b *autoscalerEnv) startAutoscaler(t *testing.T, o fakeautoscaler.Options, log *slog.Logger, groups []fakeautoscaler.Group) *fakeautoscaler.Autoscaler {
+func (b *autoscalerEnv) startAutoscaler(
+	t *testing.T, o fakeautoscaler.Options, log *slog.Logger, groups []fakeautoscaler.Group,
+) *fakeautoscaler.Autoscaler {
 	t.Helper()
 	a := fakeautoscaler.New(b.Kube, b.direct, o, log, groups...)
 	ctx, stop := context.WithCancel(context.Background())
@@ -138,7 +149,8 @@ func (b *autoscalerEnv) createdProvisioningRequests(t *testing.T, namespace stri
 	}
 	for _, e := range entries {
 		path, _, _ := strings.Cut(e.RequestURI, "?")
-		if e.Verb == "create" && strings.HasSuffix(path, "/namespaces/"+namespace+"/provisioningrequests") && e.ResponseStatus.Code == 201 {
+		if e.Verb == "create" && strings.HasSuffix(path, "/namespaces/"+namespace+"/provisioningrequests") &&
+			e.ResponseStatus.Code == 201 {
 			n++
 		}
 	}
@@ -166,10 +178,11 @@ func (b *autoscalerEnv) provisioningObjects(ctx context.Context, namespace strin
 // waitForNoProvisioningRequests waits until a namespace has no ProvisioningRequests and PodTemplates.
 func (b *autoscalerEnv) waitForNoProvisioningRequests(t *testing.T, namespace string) {
 	t.Helper()
-	eventually(t, time.Minute, "the ProvisioningRequests of "+namespace+" to be deleted", func(ctx context.Context) (bool, string, error) {
-		left, err := b.provisioningObjects(ctx, namespace)
-		return len(left) == 0, strings.Join(left, ", "), err
-	})
+	eventually(t, time.Minute, "the ProvisioningRequests of "+namespace+" to be deleted",
+		func(ctx context.Context) (bool, string, error) {
+			left, err := b.provisioningObjects(ctx, namespace)
+			return len(left) == 0, strings.Join(left, ", "), err
+		})
 }
 
 // createGang creates a namespace, and in it a gang in the queue of the same name.
@@ -193,7 +206,9 @@ func (b *autoscalerEnv) createGang(t *testing.T, name string, workers int32, cha
 // workers returns the worker pods of a gang.
 func (b *autoscalerEnv) workers(ctx context.Context, namespace, cluster string) ([]corev1.Pod, error) {
 	pods := &corev1.PodList{}
-	err := b.Client.List(ctx, pods, client.InNamespace(namespace), client.MatchingLabels{"ray.io/cluster": cluster, "ray.io/node-type": "worker"})
+	err := b.Client.List(ctx, pods, client.InNamespace(namespace), client.MatchingLabels{
+		"ray.io/cluster": cluster, "ray.io/node-type": "worker",
+	})
 	return pods.Items, err
 }
 
@@ -201,7 +216,8 @@ func (b *autoscalerEnv) workers(ctx context.Context, namespace, cluster string) 
 func (b *autoscalerEnv) listNodes(t *testing.T, name string) []corev1.Node {
 	t.Helper()
 	nodes := &corev1.NodeList{}
-	if err := b.Client.List(t.Context(), nodes, client.MatchingLabels{"node-restriction.kubernetes.io/pool": name}); err != nil {
+	err := b.Client.List(t.Context(), nodes, client.MatchingLabels{"node-restriction.kubernetes.io/pool": name})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return nodes.Items
@@ -210,19 +226,23 @@ func (b *autoscalerEnv) listNodes(t *testing.T, name string) []corev1.Node {
 // waitForReleasedNodes waits until capmgr has removed its annotations from the nodes of a group.
 func (b *autoscalerEnv) waitForReleasedNodes(t *testing.T, pool string) {
 	t.Helper()
-	eventually(t, time.Minute, "the annotations of the nodes of "+pool+" to be removed", func(ctx context.Context) (bool, string, error) {
-		nodes := &corev1.NodeList{}
-		err := b.Client.List(ctx, nodes, client.MatchingLabels{"node-restriction.kubernetes.io/pool": pool})
-		var held []string
-		for _, n := range nodes.Items {
-			for _, key := range []string{v1alpha1.CapacityRequestAnnotation, v1alpha1.AddedAnnotationsAnnotation, v1alpha1.ScaleDownDisabledAnnotation, v1alpha1.DoNotDisruptAnnotation} {
-				if n.Annotations[key] != "" {
-					held = append(held, n.Name+" "+key)
+	eventually(t, time.Minute, "the annotations of the nodes of "+pool+" to be removed",
+		func(ctx context.Context) (bool, string, error) {
+			nodes := &corev1.NodeList{}
+			err := b.Client.List(ctx, nodes, client.MatchingLabels{"node-restriction.kubernetes.io/pool": pool})
+			var held []string
+			for _, n := range nodes.Items {
+				for _, key := range []string{
+					v1alpha1.CapacityRequestAnnotation, v1alpha1.AddedAnnotationsAnnotation,
+					v1alpha1.ScaleDownDisabledAnnotation, v1alpha1.DoNotDisruptAnnotation,
+				} {
+					if n.Annotations[key] != "" {
+						held = append(held, n.Name+" "+key)
+					}
 				}
 			}
-		}
-		return len(held) == 0, strings.Join(held, ", "), err
-	})
+			return len(held) == 0, strings.Join(held, ", "), err
+		})
 }
 
 // TestExternalAutoscalers runs capmgr beside Cluster Autoscaler and Karpenter.
@@ -239,8 +259,10 @@ func TestExternalAutoscalers(t *testing.T) {
 			"expired booking": func(t *testing.T) {
 				b.usesNextGroup(t, "lost", v1alpha1.ReasonInsufficientCapacity, "BookingExpired", 1)
 			},
-			"no response":        func(t *testing.T) { b.usesNextGroup(t, "unanswered", v1alpha1.ReasonProvisionTimeout, "", 2) },
-			"unschedulable pods": b.signalsOnlyPlannedPods,
+			"no response": func(t *testing.T) {
+				b.usesNextGroup(t, "unanswered", v1alpha1.ReasonProvisionTimeout, "", 2)
+			},
+			"unschedulable pods":                       b.signalsOnlyPlannedPods,
 			"unschedulable pods without an autoscaler": b.signalTimesOut,
 			"idle node of a waiting gang":              b.protectsIdleNodes,
 		} {
@@ -261,7 +283,8 @@ func waitForProvisioned(t *testing.T, requests watch.Interface) *v1.Provisioning
 			if !open {
 				t.Fatal("the watch of ProvisioningRequests ended")
 			}
-			if r, ok := e.Object.(*v1.ProvisioningRequest); ok && meta.IsStatusConditionTrue(r.Status.Conditions, v1.Provisioned) {
+			if r, ok := e.Object.(*v1.ProvisioningRequest); ok &&
+				meta.IsStatusConditionTrue(r.Status.Conditions, v1.Provisioned) {
 				return r
 			}
 		case <-timeout:
@@ -278,7 +301,9 @@ func (b *autoscalerEnv) usesProvisioningRequest(t *testing.T) {
 	defer requests.Stop()
 	b.createGang(t, "requested", 3)
 	request := waitForProvisioned(t, requests)
-	if s := request.Spec; s.ProvisioningClassName != v1.ProvisioningClassBestEffortAtomicScaleUp || len(s.PodSets) != 1 || s.PodSets[0].Count != 3 {
+	s := request.Spec
+	if s.ProvisioningClassName != v1.ProvisioningClassBestEffortAtomicScaleUp ||
+		len(s.PodSets) != 1 || s.PodSets[0].Count != 3 {
 		t.Errorf("unexpected spec for three equal pods: %+v", s)
 	}
 	// The condition Provisioned is True before the nodes exist.
@@ -286,18 +311,21 @@ func (b *autoscalerEnv) usesProvisioningRequest(t *testing.T) {
 	if err != nil || len(all) != 1 {
 		t.Fatalf("%d CapacityRequests, %v", len(all), err)
 	}
-	if n := len(b.listNodes(t, "requested")); n < 3 && meta.IsStatusConditionTrue(all[0].Status.Conditions, v1alpha1.ConditionProvisioned) {
+	if n := len(b.listNodes(t, "requested")); n < 3 &&
+		meta.IsStatusConditionTrue(all[0].Status.Conditions, v1alpha1.ConditionProvisioned) {
 		t.Errorf("the CapacityRequest is provisioned with %d of 3 nodes", n)
 	}
 	b.waitForReady(t, "requested", "requested", time.Minute)
-	provisioned := b.waitForRequestCondition(t, "requested", 1, v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, 10*time.Second)
+	provisioned := b.waitForRequestCondition(t, "requested", 1,
+		v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, 10*time.Second)
 	nodes := b.listNodes(t, "requested")
 	if len(nodes) != 3 {
 		t.Fatalf("%d nodes", len(nodes))
 	}
 	for _, n := range nodes {
 		if provisioned.LastTransitionTime.Before(&n.CreationTimestamp) {
-			t.Errorf("provisioned at %s, before node %s was created at %s", provisioned.LastTransitionTime, n.Name, n.CreationTimestamp)
+			t.Errorf("provisioned at %s, before node %s was created at %s",
+				provisioned.LastTransitionTime, n.Name, n.CreationTimestamp)
 		}
 	}
 	b.checkBoundPods(t, "requested", "requested", 4)
@@ -305,8 +333,10 @@ func (b *autoscalerEnv) usesProvisioningRequest(t *testing.T) {
 	b.waitForRequestCondition(t, "requested", 1, v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, 20*time.Second)
 	b.waitForNoProvisioningRequests(t, "requested")
 	b.waitForReleasedNodes(t, "requested")
-	if n := b.createdProvisioningRequests(t, "requested"); n != 1 || b.clusterAutoscaler.RequestedNodes("requested") != 3 {
-		t.Errorf("%d ProvisioningRequests and %d nodes, want 1 and the size of the gang", n, b.clusterAutoscaler.RequestedNodes("requested"))
+	n := b.createdProvisioningRequests(t, "requested")
+	if n != 1 || b.clusterAutoscaler.RequestedNodes("requested") != 3 {
+		t.Errorf("%d ProvisioningRequests and %d nodes, want 1 and the size of the gang",
+			n, b.clusterAutoscaler.RequestedNodes("requested"))
 	}
 	b.remove(t, gpuRayCluster("requested", "requested", "requested", 3))
 
@@ -318,7 +348,8 @@ func (b *autoscalerEnv) usesProvisioningRequest(t *testing.T) {
 	}
 }
 
-// checkAnnotatedBeforeBind checks that the workers had the annotations of the ProvisioningRequest before they were bound.
+// checkAnnotatedBeforeBind checks that the workers had the annotations of the ProvisioningRequest before they were
+// bound.
 func (b *autoscalerEnv) checkAnnotatedBeforeBind(t *testing.T, request string) {
 	t.Helper()
 	pods, err := b.workers(t.Context(), "requested", "requested")
@@ -336,10 +367,12 @@ func (b *autoscalerEnv) checkAnnotatedBeforeBind(t *testing.T, request string) {
 		})
 	}
 	for _, p := range pods {
-		if p.Annotations[v1.ProvisioningRequestPodAnnotationKey] != request || p.Annotations[v1.ProvisioningClassPodAnnotationKey] != v1.ProvisioningClassBestEffortAtomicScaleUp {
+		if p.Annotations[v1.ProvisioningRequestPodAnnotationKey] != request ||
+			p.Annotations[v1.ProvisioningClassPodAnnotationKey] != v1.ProvisioningClassBestEffortAtomicScaleUp {
 			t.Errorf("pod %s lacks the annotations of the ProvisioningRequest: %v", p.Name, p.Annotations)
 		}
-		at, bound := first("patch", "/namespaces/requested/pods/"+p.Name), first("create", "/namespaces/requested/pods/"+p.Name+"/binding")
+		at := first("patch", "/namespaces/requested/pods/"+p.Name)
+		bound := first("create", "/namespaces/requested/pods/"+p.Name+"/binding")
 		if at < 0 || bound < at {
 			t.Errorf("pod %s: annotated at line %d of the audit log, bound at line %d", p.Name, at, bound)
 		}
@@ -361,7 +394,8 @@ func (b *autoscalerEnv) requestsTwoGroups(t *testing.T) {
 	if n := b.createdProvisioningRequests(t, "mixed"); n != 2 {
 		t.Errorf("%d ProvisioningRequests, want one for each node group", n)
 	}
-	if heads, workers := b.clusterAutoscaler.RequestedNodes("mixed-heads"), b.clusterAutoscaler.RequestedNodes("mixed"); heads != 1 || workers != 2 {
+	heads, workers := b.clusterAutoscaler.RequestedNodes("mixed-heads"), b.clusterAutoscaler.RequestedNodes("mixed")
+	if heads != 1 || workers != 2 {
 		t.Errorf("%d nodes for heads and %d for workers, want 1 and 2", heads, workers)
 	}
 }
@@ -375,7 +409,8 @@ func (b *autoscalerEnv) usesNextGroup(t *testing.T, queue, reason, message strin
 		t.Errorf("the message of the condition Failed lacks %q: %s", message, failed.Message)
 	}
 	b.waitForRequestCondition(t, queue, 1, v1alpha1.ConditionReleased, map[string]string{
-		v1alpha1.ReasonProvisionTimeout: reason, v1alpha1.ReasonInsufficientCapacity: v1alpha1.ReasonNodesReturned}[reason], time.Minute)
+		v1alpha1.ReasonProvisionTimeout:     reason,
+		v1alpha1.ReasonInsufficientCapacity: v1alpha1.ReasonNodesReturned}[reason], time.Minute)
 	b.waitForNoProvisioningRequests(t, queue)
 	b.waitForReady(t, queue, queue, time.Minute)
 	b.checkBoundPods(t, queue, queue, 3)
@@ -384,7 +419,8 @@ func (b *autoscalerEnv) usesNextGroup(t *testing.T, queue, reason, message strin
 	}
 	b.waitForRequestCondition(t, queue, 2, v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, 20*time.Second)
 	if l := b.groupHistory(t, "own-"+queue); len(l.instances) != nodes || len(l.tokens()) != 1 {
-		t.Errorf("the second node group has %d instances from %d launches, want %d from one", len(l.instances), len(l.tokens()), nodes)
+		t.Errorf("the second node group has %d instances from %d launches, want %d from one",
+			len(l.instances), len(l.tokens()), nodes)
 	}
 	pods, err := b.workers(t.Context(), queue, queue)
 	if err != nil {
@@ -398,8 +434,8 @@ func (b *autoscalerEnv) usesNextGroup(t *testing.T, queue, reason, message strin
 	b.waitForReleasedNodes(t, queue)
 }
 
-// signalsOnlyPlannedPods uses a queue with a limit of two GPUs. Only pods that capmgr has planned nodes for get the reason
-// Unschedulable.
+// signalsOnlyPlannedPods uses a queue with a limit of two GPUs. Only pods that capmgr has planned nodes for get the
+// reason Unschedulable.
 func (b *autoscalerEnv) signalsOnlyPlannedPods(t *testing.T) {
 	b.createGang(t, "unschedulable", 2)
 	b.waitForReason(t, "unschedulable", "unschedulable", 30*time.Second, plan.WaitingForNodes)
@@ -415,13 +451,17 @@ func (b *autoscalerEnv) signalsOnlyPlannedPods(t *testing.T) {
 		}
 		return n == 2, fmt.Sprintf("%d", n), err
 	})
-	eventually(t, 30*time.Second, "a worker to be nominated for its new node", func(ctx context.Context) (bool, string, error) {
-		pods, err := b.workers(ctx, "unschedulable", "unschedulable")
-		return slices.ContainsFunc(pods, func(p corev1.Pod) bool { return b.recorder.Nominated("unschedulable", p.Name) }), describePods(pods), err
-	})
+	eventually(t, 30*time.Second, "a worker to be nominated for its new node",
+		func(ctx context.Context) (bool, string, error) {
+			pods, err := b.workers(ctx, "unschedulable", "unschedulable")
+			return slices.ContainsFunc(pods, func(p corev1.Pod) bool {
+				return b.recorder.Nominated("unschedulable", p.Name)
+			}), describePods(pods), err
+		})
 	b.waitForReady(t, "unschedulable", "unschedulable", time.Minute)
 	b.checkBoundPods(t, "unschedulable", "unschedulable", 3)
-	b.waitForRequestCondition(t, "unschedulable", 1, v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, 20*time.Second)
+	b.waitForRequestCondition(t, "unschedulable", 1,
+		v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, 20*time.Second)
 	b.waitForPodReason(t, "next", plan.WaitingForQuota)
 	b.waitForPodReason(t, "large", plan.ExceedsLimit)
 
@@ -431,7 +471,8 @@ func (b *autoscalerEnv) signalsOnlyPlannedPods(t *testing.T) {
 	b.create(t, urgent)
 	b.waitForReady(t, "unschedulable", "urgent", time.Minute)
 	b.checkBoundPods(t, "unschedulable", "urgent", 3)
-	b.waitForReason(t, "unschedulable", "unschedulable", 20*time.Second, plan.WaitingForQuota) // suspended, so it has no pods
+	// suspended, so it has no pods
+	b.waitForReason(t, "unschedulable", "unschedulable", 20*time.Second, plan.WaitingForQuota)
 
 	if n := b.karpenter.RequestedNodes("unschedulable"); n != 2 {
 		t.Errorf("%d nodes for two GPUs, want 2", n)
@@ -442,7 +483,8 @@ func (b *autoscalerEnv) signalsOnlyPlannedPods(t *testing.T) {
 			t.Fatalf("%d workers of %s, %v", len(pods), name, err)
 		}
 		for _, p := range pods {
-			if b.recorder.Unschedulable("unschedulable", p.Name) || b.karpenter.SawUnschedulable("unschedulable", p.Name) {
+			if b.recorder.Unschedulable("unschedulable", p.Name) ||
+				b.karpenter.SawUnschedulable("unschedulable", p.Name) {
 				t.Errorf("pod %s was Unschedulable", p.Name)
 			}
 		}
@@ -463,7 +505,9 @@ func (b *autoscalerEnv) signalsOnlyPlannedPods(t *testing.T) {
 
 // removed returns the nodes of a group that Karpenter has removed.
 func (b *autoscalerEnv) removed(group string) []string {
-	return slices.DeleteFunc(b.karpenter.Removed(), func(node string) bool { return !strings.HasPrefix(node, group+"-") })
+	return slices.DeleteFunc(b.karpenter.Removed(), func(node string) bool {
+		return !strings.HasPrefix(node, group+"-")
+	})
 }
 
 func describePods(pods []corev1.Pod) string {
@@ -477,7 +521,9 @@ func describePods(pods []corev1.Pod) string {
 // waitForPodReason waits until all workers of a gang have a reason in their condition PodScheduled.
 func (b *autoscalerEnv) waitForPodReason(t *testing.T, name string, want plan.Reason) {
 	t.Helper()
-	eventually(t, 40*time.Second, fmt.Sprintf("the workers of %s to have the reason %s", name, want), func(ctx context.Context) (bool, string, error) {
+	eventually(t, 40*time.Second, fmt.Sprintf("the workers of %s to have the reason %s", name, want), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		pods, err := b.workers(ctx, "unschedulable", name)
 		all, saw := len(pods) > 0, ""
 		for _, p := range pods {
@@ -500,25 +546,31 @@ func (b *autoscalerEnv) signalTimesOut(t *testing.T) {
 		pods, err := b.workers(ctx, "ignored", "ignored")
 		return len(pods) == 1 && b.recorder.Unschedulable("ignored", pods[0].Name), describePods(pods), err
 	})
-	b.waitForRequestCondition(t, "ignored", 1, v1alpha1.ConditionFailed, v1alpha1.ReasonProvisionTimeout, 30*time.Second)
-	eventually(t, time.Minute, "the worker not to be Unschedulable any more", func(ctx context.Context) (bool, string, error) {
-		pods, err := b.workers(ctx, "ignored", "ignored")
-		if err != nil || len(pods) != 1 {
-			return false, describePods(pods), err
-		}
-		k := slices.IndexFunc(pods[0].Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodScheduled })
-		return k >= 0 && pods[0].Status.Conditions[k].Reason == string(plan.BackingOff), fmt.Sprintf("%+v", pods[0].Status.Conditions), nil
-	})
+	b.waitForRequestCondition(t, "ignored", 1, v1alpha1.ConditionFailed,
+		v1alpha1.ReasonProvisionTimeout, 30*time.Second)
+	eventually(t, time.Minute, "the worker not to be Unschedulable any more",
+		func(ctx context.Context) (bool, string, error) {
+			pods, err := b.workers(ctx, "ignored", "ignored")
+			if err != nil || len(pods) != 1 {
+				return false, describePods(pods), err
+			}
+			k := slices.IndexFunc(pods[0].Status.Conditions, func(c corev1.PodCondition) bool {
+				return c.Type == corev1.PodScheduled
+			})
+			return k >= 0 && pods[0].Status.Conditions[k].Reason == string(plan.BackingOff),
+				fmt.Sprintf("%+v", pods[0].Status.Conditions), nil
+		})
 	// The end of the back-off is known when the condition Released is written.
-	eventually(t, 20*time.Second, "the status to have the next action and its time", func(ctx context.Context) (bool, string, error) {
-		rc, err := b.rayCluster(ctx, "ignored", "ignored")
-		if err != nil {
-			return false, "", err
-		}
-		text := rc.Annotations[v1alpha1.StatusAnnotation]
-		v, err := plan.ParseStatus(text)
-		return v.Reason == plan.BackingOff && v.NextAction != "" && !v.ETA.IsZero(), text, err
-	})
+	eventually(t, 20*time.Second, "the status to have the next action and its time",
+		func(ctx context.Context) (bool, string, error) {
+			rc, err := b.rayCluster(ctx, "ignored", "ignored")
+			if err != nil {
+				return false, "", err
+			}
+			text := rc.Annotations[v1alpha1.StatusAnnotation]
+			v, err := plan.ParseStatus(text)
+			return v.Reason == plan.BackingOff && v.NextAction != "" && !v.ETA.IsZero(), text, err
+		})
 }
 
 // protectsIdleNodes checks that the node of a worker is not removed while it waits for the node of the head.
@@ -554,7 +606,8 @@ func (b *autoscalerEnv) continuesAfterRestart(t *testing.T) {
 	b.waitForRequestCondition(t, "killed", 1, v1alpha1.ConditionReleased, v1alpha1.ReasonGangPlaced, 20*time.Second)
 	b.waitForNoProvisioningRequests(t, "killed")
 	if n := b.createdProvisioningRequests(t, "killed"); n != 1 || b.clusterAutoscaler.RequestedNodes("killed") != 2 {
-		t.Errorf("%d ProvisioningRequests and %d nodes, want 1 and the size of the gang", n, b.clusterAutoscaler.RequestedNodes("killed"))
+		t.Errorf("%d ProvisioningRequests and %d nodes, want 1 and the size of the gang",
+			n, b.clusterAutoscaler.RequestedNodes("killed"))
 	}
 	b.waitForReleasedNodes(t, "killed")
 }

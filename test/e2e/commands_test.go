@@ -29,7 +29,9 @@ func TestPlanAndExplain(t *testing.T) {
 		err := s.Client.List(ctx, pods, client.MatchingLabels{"ray.io/cluster": "wanted"})
 		return len(pods.Items) == 3, fmt.Sprintf("%d", len(pods.Items)), err
 	})
-	out := s.runCapmgr(t, 1, []string{"2 x commands", "launch 2 nodes of commands", "raycluster/default/wanted (queue commands): WaitingForNodes"},
+	out := s.runCapmgr(t, 1, []string{
+		"2 x commands", "launch 2 nodes of commands", "raycluster/default/wanted (queue commands): WaitingForNodes",
+	},
 		"plan", "--config", s.ConfigPath())
 	if again := s.runCapmgr(t, 1, nil, "plan", "--config", s.ConfigPath()); steps(again) != steps(out) {
 		t.Errorf("two plans for the same cluster differ:\n%s\n%s", out, again)
@@ -54,7 +56,8 @@ func TestPlanAndExplain(t *testing.T) {
 	for _, step := range p.Steps {
 		kinds = append(kinds, step.Kind)
 	}
-	if !slices.Equal(kinds, []string{"CreateCapacityRequest", "LaunchNodes"}) || len(p.Statuses) != 1 || p.Statuses[0].Reason != plan.WaitingForNodes {
+	if !slices.Equal(kinds, []string{"CreateCapacityRequest", "LaunchNodes"}) ||
+		len(p.Statuses) != 1 || p.Statuses[0].Reason != plan.WaitingForNodes {
 		t.Errorf("plan -o json has the steps %v and the statuses %+v", kinds, p.Statuses)
 	}
 	if l := s.groupHistory(t, "commands"); len(l.launches) > 0 {
@@ -68,14 +71,16 @@ func TestPlanAndExplain(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.waitForReason(t, "default", "wanted", 30*time.Second, plan.WaitingForNodes)
-	s.runCapmgr(t, 0, []string{"raycluster/default/wanted in queue commands", "WaitingForNodes", "commands"}, "explain", "raycluster/wanted")
+	s.runCapmgr(t, 0, []string{"raycluster/default/wanted in queue commands", "WaitingForNodes", "commands"},
+		"explain", "raycluster/wanted")
 	s.waitForInstances(t, "commands", 2)
 	advertise()
 	s.waitForReady(t, "default", "wanted", time.Minute)
 	s.waitForReason(t, "default", "wanted", 20*time.Second, plan.Running)
 	eventually(t, 20*time.Second, "an empty plan", func(ctx context.Context) (bool, string, error) {
 		out, errOut, status, err := s.Capmgr(ctx, "plan", "--config", s.ConfigPath())
-		return status == 0 && strings.HasPrefix(out, "nothing to do\n"), fmt.Sprintf("status %d: %s%s", status, out, errOut), err
+		return status == 0 && strings.HasPrefix(out, "nothing to do\n"),
+			fmt.Sprintf("status %d: %s%s", status, out, errOut), err
 	})
 	s.runCapmgr(t, 1, []string{"It would start in", "pod/default/later: WaitingForNodes", "1 x commands", "$1.006/h"},
 		"plan", "--manager-address="+manager.UI, "-f", "testdata/later.yaml")

@@ -16,21 +16,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/plan"
 )
 
-// TestDeploymentsAndStatefulSets checks that pods take queue and priority from their Deployment or StatefulSet, and that
-// pod, owner and `capmgr explain` show why a pod waits.
+// TestDeploymentsAndStatefulSets checks that pods take queue and priority from their Deployment or StatefulSet, and
+// that pod, owner and `capmgr explain` show why a pod waits.
 func TestDeploymentsAndStatefulSets(t *testing.T) {
 	t.Parallel()
 	s := sharedEnv(t, "controllers")
 	replicas := func(cpu string) (*int32, *metav1.LabelSelector, corev1.PodTemplateSpec) {
 		n, labels := int32(3), map[string]string{"app": "of-" + cpu}
-		template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: newPod("", "", "", cpu).Spec}
+		template := corev1.PodTemplateSpec{
+			ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: newPod("", "", "", cpu).Spec,
+		}
 		return &n, &metav1.LabelSelector{MatchLabels: labels}, template
 	}
 	d := &appsv1.Deployment{ObjectMeta: objectMeta("controllers", "web")}
 	d.Labels = map[string]string{v1alpha1.QueueLabel: "controllers"}
 	d.Spec.Replicas, d.Spec.Selector, d.Spec.Template = replicas("900m")
 	s.create(t, d)
-	s.waitForExplanation(t, "controllers", "deployment/web", "deployment/controllers/web in queue controllers", string(plan.WaitingForQuota), "2 of 3 pods run")
+	s.waitForExplanation(t, "controllers", "deployment/web", "deployment/controllers/web in queue controllers",
+		string(plan.WaitingForQuota), "2 of 3 pods run")
 	s.waitForEvent(t, "controllers", "Deployment", "web", string(plan.WaitingForQuota))
 	for _, name := range s.replicasOf(t, "of-900m") {
 		s.waitForExplanation(t, "controllers", "pod/"+name, "pod/controllers/"+name+" in queue controllers")
@@ -41,14 +44,18 @@ func TestDeploymentsAndStatefulSets(t *testing.T) {
 	set.Labels = map[string]string{v1alpha1.QueueLabel: "controllers"}
 	set.Spec.Replicas, set.Spec.Selector, set.Spec.Template = replicas("3")
 	s.create(t, set)
-	s.waitForExplanation(t, "controllers", "sts/db", "statefulset/controllers/db in queue controllers", string(plan.ExceedsLimit), "0 of 1 pod run;", "db-0")
+	s.waitForExplanation(t, "controllers", "sts/db", "statefulset/controllers/db in queue controllers",
+		string(plan.ExceedsLimit), "0 of 1 pod run;", "db-0")
 	s.waitForEvent(t, "controllers", "StatefulSet", "db", string(plan.ExceedsLimit))
 
 	// Changing the label of the owner moves its pods to another queue.
-	if err := s.Client.Patch(t.Context(), d, client.RawPatch(client.Merge.Type(), []byte(`{"metadata":{"labels":{"kai.scheduler/queue":"e2e-wide"}}}`))); err != nil {
+	err := s.Client.Patch(t.Context(), d,
+		client.RawPatch(client.Merge.Type(), []byte(`{"metadata":{"labels":{"kai.scheduler/queue":"e2e-wide"}}}`)))
+	if err != nil {
 		t.Fatal(err)
 	}
-	s.waitForExplanation(t, "controllers", "deploy/web", "deployment/controllers/web in queue e2e-wide", "Running", "3 of 3 pods run")
+	s.waitForExplanation(t, "controllers", "deploy/web", "deployment/controllers/web in queue e2e-wide",
+		"Running", "3 of 3 pods run")
 	s.remove(t, d)
 	s.remove(t, set)
 }
@@ -58,7 +65,9 @@ func TestBatchJob(t *testing.T) {
 	t.Parallel()
 	s := sharedEnv(t, "batch")
 	two := int32(2)
-	j := &batchv1.Job{ObjectMeta: objectMeta("batch", "sum"), Spec: batchv1.JobSpec{Parallelism: &two, Completions: &two}}
+	j := &batchv1.Job{
+		ObjectMeta: objectMeta("batch", "sum"), Spec: batchv1.JobSpec{Parallelism: &two, Completions: &two},
+	}
 	j.Labels = map[string]string{v1alpha1.QueueLabel: "batch"}
 	j.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"}
 	j.Spec.Template.Spec = newPod("", "", "", "3").Spec

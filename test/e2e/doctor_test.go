@@ -41,7 +41,8 @@ func TestDoctor(t *testing.T) {
 		if kubernetesMinor(t) < 36 { // capmgr cannot get the tokens of Ray heads
 			clean = strings.Count(out, "warning ") == 1 && strings.Contains(out, "warning  tokens of Ray heads")
 		}
-		return clean && !strings.Contains(out, "error") && strings.Contains(out, "ok       Auto Scaling groups\n"), out + errOut, err
+		return clean && !strings.Contains(out, "error") &&
+			strings.Contains(out, "ok       Auto Scaling groups\n"), out + errOut, err
 	})
 
 	if err := manager.Stop(t.Context()); err != nil {
@@ -60,12 +61,14 @@ func TestDoctor(t *testing.T) {
 		"validatingadmissionpolicybinding/capmgr-queues: does not exist",
 		"queue/everybody: is the defaultQueue",
 		"queue/orphan: its parent gone does not exist",
-		"deployment/kuberay-operator in namespace default: uses the batch scheduler kai-scheduler beside capmgr's webhook",
+		"deployment/kuberay-operator in namespace default: " +
+			"uses the batch scheduler kai-scheduler beside capmgr's webhook",
 		"mutatingwebhookconfiguration/capmgr: does not exist",
 		"deployment/kai-scheduler-default in namespace default: schedules pods with the scheduler name kai-scheduler",
 		"has neither allocatable nvidia.com/gpu nor a ResourceSlice",
 		"have the taint example.com/starting",
-		"serviceaccount/capmgr: its annotation eks.amazonaws.com/role-arn names the account 111122223333 of the example",
+		"serviceaccount/capmgr: its annotation eks.amazonaws.com/role-arn names the account 111122223333 of the " +
+			"example",
 		`auto scaling group "missing" does not exist in us-east-1`,
 		`auto scaling group "shared" is tagged k8s.io/cluster-autoscaler/enabled`,
 		"autoscalinggroup/careless: does not propagate the tags capmgr.io/cluster=kind-capmgr, capmgr.io/managed=true",
@@ -104,7 +107,10 @@ func startGuideEnv(t *testing.T) *testEnv {
 		aws.Groups[k].ProtectNewInstances, aws.Groups[k].SuspendedProcesses = true, []string{"AZRebalance"}
 	}
 	aws.Groups = append(aws.Groups,
-		fakeaws.GroupConfig{Name: "shared", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 1, Tags: map[string]string{tags.ClusterAutoscaler: "true"}},
+		fakeaws.GroupConfig{
+			Name: "shared", InstanceType: "g5.xlarge", Zone: "us-east-1a",
+			Max: 1, Tags: map[string]string{tags.ClusterAutoscaler: "true"},
+		},
 		fakeaws.GroupConfig{Name: "careless", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 2,
 			Taints: []corev1.Taint{{Key: "example.com/starting", Effect: corev1.TaintEffectNoSchedule}}})
 	aws.Faults = []fakeaws.Fault{{Kind: fakeaws.NoGPUs, Group: "careless"}}
@@ -126,10 +132,15 @@ func startGuideEnv(t *testing.T) *testEnv {
 	// The operator runs as a process. This is its Deployment in deploy/kind.
 	s.create(t, deploymentOn("cpu-1", "kuberay-operator", "quay.io/kuberay/operator:v1.8.0"))
 	plugin := podLabels("device-plugin")
-	s.create(t, &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "device-plugin"}, Spec: appsv1.DaemonSetSpec{
-		Selector: &metav1.LabelSelector{MatchLabels: plugin}, Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: plugin}, Spec: corev1.PodSpec{
-			NodeSelector: map[string]string{"nvidia.com/gpu.present": "true"},
-			Containers:   []corev1.Container{{Name: "nvidia-device-plugin-ctr", Image: "nvcr.io/nvidia/k8s-device-plugin:v0.17.1"}}}}}})
+	s.create(t, &appsv1.DaemonSet{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "device-plugin"}, Spec: appsv1.DaemonSetSpec{
+			Selector: &metav1.LabelSelector{MatchLabels: plugin},
+			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: plugin}, Spec: corev1.PodSpec{
+				NodeSelector: map[string]string{"nvidia.com/gpu.present": "true"},
+				Containers: []corev1.Container{
+					{Name: "nvidia-device-plugin-ctr", Image: "nvcr.io/nvidia/k8s-device-plugin:v0.17.1"},
+				}}}},
+	})
 	if err := s.EnforcePolicies(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -151,15 +162,20 @@ func (s *testEnv) makeMistakes(t *testing.T) {
 	t.Helper()
 	s.remove(t, &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "inference"}})
 	s.remove(t, &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "capmgr-manager-write"}})
-	s.create(t, &queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "orphan"}, Spec: queuev2.QueueSpec{ParentQueue: "gone", Resources: cpuLimit(1000)}})
-	s.create(t, deploymentOn("cpu-1", "kai-scheduler-default", "ghcr.io/nvidia/kai-scheduler/scheduler:v0.9.0", "--scheduler-name=kai-scheduler"))
+	s.create(t, &queuev2.Queue{
+		ObjectMeta: metav1.ObjectMeta{Name: "orphan"},
+		Spec:       queuev2.QueueSpec{ParentQueue: "gone", Resources: cpuLimit(1000)},
+	})
+	s.create(t, deploymentOn("cpu-1", "kai-scheduler-default", "ghcr.io/nvidia/kai-scheduler/scheduler:v0.9.0",
+		"--scheduler-name=kai-scheduler"))
 	for _, args := range [][]string{
 		{"delete", "crd", "capacityrequests.capmgr.io"},
 		{"delete", "validatingadmissionpolicybinding", "capmgr-queues"},
 		{"delete", "mutatingwebhookconfiguration", "capmgr"},
 		{"patch", "deployment", "kuberay-operator", "--type=json",
 			`--patch=[{"op": "add", "path": "/spec/template/spec/containers/0/args", "value": ["--batch-scheduler=kai-scheduler"]}]`},
-		{"-n", "capmgr-system", "annotate", "serviceaccount", "capmgr", "eks.amazonaws.com/role-arn=arn:aws:iam::111122223333:role/capmgr"},
+		{"-n", "capmgr-system", "annotate", "serviceaccount", "capmgr",
+			"eks.amazonaws.com/role-arn=arn:aws:iam::111122223333:role/capmgr"},
 	} {
 		if _, err := s.Kubectl(t.Context(), nil, args...); err != nil {
 			t.Fatal(err)
@@ -168,7 +184,10 @@ func (s *testEnv) makeMistakes(t *testing.T) {
 	if err := s.AWS.ChangeGroup(t.Context(), "careless", fakeaws.GroupChange{Min: ptr.To(1)}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.AWS.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.Refuse, Service: "ec2", Operation: "CreateFleet", Code: "UnauthorizedOperation"}); err != nil {
+	_, err := s.AWS.Inject(t.Context(), fakeaws.Fault{
+		Kind: fakeaws.Refuse, Service: "ec2", Operation: "CreateFleet", Code: "UnauthorizedOperation",
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 }

@@ -18,25 +18,35 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// TestDynamicResourceAllocation runs two gangs on a node whose eight GPUs only a DRA driver announces: one requests them as
-// nvidia.com/gpu, the other one with a ResourceClaimTemplate. Then it creates eight single pods at once. Every pod must get a GPU of
-// its own.
+// TestDynamicResourceAllocation runs two gangs on a node whose eight GPUs only a DRA driver announces: one requests
+// them as nvidia.com/gpu, the other one with a ResourceClaimTemplate. Then it creates eight single pods at once. Every
+// pod must get a GPU of its own.
 func TestDynamicResourceAllocation(t *testing.T) {
 	t.Parallel()
 	requireKubernetes(t, 36, "extended resources of DRA drivers by default")
 	const namespace = "dra"
 	s := sharedEnv(t, namespace)
-	class := &resourcev1.DeviceClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu.nvidia.com"}, Spec: resourcev1.DeviceClassSpec{
-		ExtendedResourceName: ptr.To(string(v1alpha1.GPUResource)),
-		Selectors: []resourcev1.DeviceSelector{{CEL: &resourcev1.CELDeviceSelector{
-			Expression: `device.driver == "gpu.nvidia.com" && device.attributes["gpu.nvidia.com"].type == "gpu"`}}},
-	}}
+	class := &resourcev1.DeviceClass{
+		ObjectMeta: metav1.ObjectMeta{Name: "gpu.nvidia.com"}, Spec: resourcev1.DeviceClassSpec{
+			ExtendedResourceName: ptr.To(string(v1alpha1.GPUResource)),
+			Selectors: []resourcev1.DeviceSelector{{CEL: &resourcev1.CELDeviceSelector{
+				Expression: `device.driver == "gpu.nvidia.com" && device.attributes["gpu.nvidia.com"].type == "gpu"`}}},
+		},
+	}
 	s.create(t, class)
-	s.create(t, &resourcev1.ResourceClaimTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "a10g"}, Spec: resourcev1.ResourceClaimTemplateSpec{
-		Spec: resourcev1.ResourceClaimSpec{Devices: resourcev1.DeviceClaim{Requests: []resourcev1.DeviceRequest{{
-			Name: "gpu", Exactly: &resourcev1.ExactDeviceRequest{DeviceClassName: class.Name, Selectors: []resourcev1.DeviceSelector{
-				{CEL: &resourcev1.CELDeviceSelector{Expression: `device.attributes["gpu.nvidia.com"].productName == "NVIDIA A10G"`}}}},
-		}}}}}})
+	s.create(t, &resourcev1.ResourceClaimTemplate{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "a10g"}, Spec: resourcev1.ResourceClaimTemplateSpec{
+			Spec: resourcev1.ResourceClaimSpec{Devices: resourcev1.DeviceClaim{Requests: []resourcev1.DeviceRequest{{
+				Name: "gpu", Exactly: &resourcev1.ExactDeviceRequest{
+					DeviceClassName: class.Name, Selectors: []resourcev1.DeviceSelector{
+						{
+							CEL: &resourcev1.CELDeviceSelector{
+								Expression: `device.attributes["gpu.nvidia.com"].productName == "NVIDIA A10G"`,
+							},
+						}},
+				},
+			}}}}},
+	})
 
 	byResource := gpuRayCluster(namespace, "by-resource", "dra", 2)
 	byClaim := gpuRayCluster(namespace, "by-claim", "dra", 2, func(worker *corev1.PodSpec) {
@@ -74,8 +84,8 @@ func TestDynamicResourceAllocation(t *testing.T) {
 	s.waitForEmptyGroup(t, "dra", time.Minute)
 }
 
-// createSinglePods creates a number of pods with a GPU each at once, half of them with a ResourceClaimTemplate, and waits until they
-// are bound.
+// createSinglePods creates a number of pods with a GPU each at once, half of them with a ResourceClaimTemplate, and
+// waits until they are bound.
 func (s *testEnv) createSinglePods(t *testing.T, namespace string, number int) {
 	t.Helper()
 	var pods errgroup.Group
@@ -119,11 +129,13 @@ func (s *testEnv) checkDevices(t *testing.T, namespace string, pods int) {
 	}
 	var devices, users []string
 	for _, c := range claims.Items {
-		if c.Status.Allocation == nil || len(c.Status.Allocation.Devices.Results) != 1 || len(c.Status.ReservedFor) != 1 {
+		if c.Status.Allocation == nil || len(c.Status.Allocation.Devices.Results) != 1 ||
+			len(c.Status.ReservedFor) != 1 {
 			t.Errorf("ResourceClaim %s: got %+v, want one device for one pod", c.Name, c.Status)
 			continue
 		}
-		devices, users = append(devices, c.Status.Allocation.Devices.Results[0].Device), append(users, string(c.Status.ReservedFor[0].UID))
+		devices = append(devices, c.Status.Allocation.Devices.Results[0].Device)
+		users = append(users, string(c.Status.ReservedFor[0].UID))
 	}
 	for what, list := range map[string][]string{"devices": devices, "pods": users} {
 		slices.Sort(list)

@@ -19,8 +19,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestEKS runs a gang with the manifests and the configuration of deploy/eks. The Auto Scaling groups and the RayCluster are
-// made as its guide says. Only the address of the webhook and the credentials differ.
+// TestEKS runs a gang with the manifests and the configuration of deploy/eks. The Auto Scaling groups and the
+// RayCluster are made as its guide says. Only the address of the webhook and the credentials differ.
 func TestEKS(t *testing.T) {
 	t.Parallel()
 	s := newEKSEnv(t)
@@ -37,7 +37,8 @@ func TestEKS(t *testing.T) {
 	s.waitForReady(t, "default", sample, time.Minute)
 	for _, p := range s.listWorkers(t, "default", sample) {
 		if p.Spec.SchedulerName != "capmgr" || p.Labels[v1alpha1.QueueLabel] != "default" {
-			t.Errorf("pod %s has the scheduler %s and the queue %s", p.Name, p.Spec.SchedulerName, p.Labels[v1alpha1.QueueLabel])
+			t.Errorf("pod %s has the scheduler %s and the queue %s",
+				p.Name, p.Spec.SchedulerName, p.Labels[v1alpha1.QueueLabel])
 		}
 	}
 
@@ -127,14 +128,18 @@ func startEKSEnv(ctx context.Context, o stack.Options) (*testEnv, error) {
 
 // awsForEKS returns a fake AWS with the Auto Scaling groups and the role that the guide in deploy/eks asks for.
 func awsForEKS(config *v1alpha1.Config) *fakeaws.Config {
-	out := &fakeaws.Config{Region: config.AWS.Region, ClusterName: config.AWS.ClusterName, Seed: 11, Delays: bootDelays(),
-		ManagerKey: stack.AccessKey}
+	out := &fakeaws.Config{
+		Region: config.AWS.Region, ClusterName: config.AWS.ClusterName, Seed: 11, Delays: bootDelays(),
+		ManagerKey: stack.AccessKey,
+	}
 	for _, g := range config.NodeGroups {
 		instanceType := g.Name[:strings.LastIndex(g.Name, "-")] // g5-xlarge-a has g5.xlarge
 		out.Groups = append(out.Groups, fakeaws.GroupConfig{
-			Name: g.AWS.AutoScalingGroup, InstanceType: strings.Replace(instanceType, "-", ".", 1), Zone: g.Zone, Max: int(*g.MaxNodes),
-			Tags:   map[string]string{tags.Managed: "true", tags.Cluster: config.AWS.ClusterName},
-			Taints: []corev1.Taint{{Key: "nvidia.com/gpu", Effect: corev1.TaintEffectNoSchedule}}, ProtectNewInstances: true,
+			Name: g.AWS.AutoScalingGroup, InstanceType: strings.Replace(instanceType, "-", ".", 1),
+			Zone: g.Zone, Max: int(*g.MaxNodes),
+			Tags:                map[string]string{tags.Managed: "true", tags.Cluster: config.AWS.ClusterName},
+			Taints:              []corev1.Taint{{Key: "nvidia.com/gpu", Effect: corev1.TaintEffectNoSchedule}},
+			ProtectNewInstances: true,
 		})
 	}
 	return out

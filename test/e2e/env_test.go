@@ -35,7 +35,8 @@ import (
 
 // TestMain stops the shared clusters, and fails if a process is still running.
 func TestMain(m *testing.M) {
-	// The tests mostly wait for controllers, so more of them than processors run at once. The flag -parallel overrides it.
+	// The tests mostly wait for controllers, so more of them than processors run at once. The flag -parallel overrides
+	// it.
 	if err := flag.Set("test.parallel", "12"); err != nil {
 		panic(err)
 	}
@@ -153,7 +154,8 @@ func awsFor(path string) (*fakeaws.Config, error) {
 		return nil, err
 	}
 	out := &fakeaws.Config{
-		Region: "us-east-1", ClusterName: config.AWS.ClusterName, InterruptionQueue: config.AWS.InterruptionQueue, Seed: 7, Delays: bootDelays(),
+		Region: "us-east-1", ClusterName: config.AWS.ClusterName,
+		InterruptionQueue: config.AWS.InterruptionQueue, Seed: 7, Delays: bootDelays(),
 	}
 	for _, g := range config.NodeGroups {
 		if g.AWS == nil {
@@ -234,7 +236,8 @@ func sharedEnv(t *testing.T, namespace string) *testEnv {
 		if shared.dir, shared.err = os.MkdirTemp("", "capmgr-e2e-"); shared.err != nil {
 			return
 		}
-		if shared.env, shared.err = startEnv(ctx, filepath.Join(shared.dir, "stack"), "testdata", stack.Options{}); shared.err == nil {
+		shared.env, shared.err = startEnv(ctx, filepath.Join(shared.dir, "stack"), "testdata", stack.Options{})
+		if shared.err == nil {
 			shared.err = shared.env.StartManager(ctx)
 		}
 	})
@@ -274,7 +277,8 @@ func (s *testEnv) dumpState(ctx context.Context, t *testing.T, namespace string)
 	for _, rc := range clusters.Items {
 		t.Logf("raycluster/%s: ready %v, annotations %v", rc.Name, ready(&rc), rc.Annotations)
 		for _, g := range rc.Spec.WorkerGroupSpecs {
-			t.Logf("  group %s: %d of %d to %d replicas, to delete %v", g.GroupName, ptr.Deref(g.Replicas, 0), ptr.Deref(g.MinReplicas, 0), ptr.Deref(g.MaxReplicas, 0), g.ScaleStrategy.WorkersToDelete)
+			t.Logf("  group %s: %d of %d to %d replicas, to delete %v", g.GroupName, ptr.Deref(g.Replicas, 0),
+				ptr.Deref(g.MinReplicas, 0), ptr.Deref(g.MaxReplicas, 0), g.ScaleStrategy.WorkersToDelete)
 		}
 	}
 	pods := &corev1.PodList{}
@@ -282,7 +286,8 @@ func (s *testEnv) dumpState(ctx context.Context, t *testing.T, namespace string)
 		t.Logf("pods: %v", err)
 	}
 	for _, p := range pods.Items {
-		t.Logf("pod/%s: queue %q, scheduler %s, node %q, phase %s, created %s, deleted %v", p.Name, p.Labels[v1alpha1.QueueLabel], p.Spec.SchedulerName,
+		t.Logf("pod/%s: queue %q, scheduler %s, node %q, phase %s, created %s, deleted %v",
+			p.Name, p.Labels[v1alpha1.QueueLabel], p.Spec.SchedulerName,
 			p.Spec.NodeName, p.Status.Phase, p.CreationTimestamp.UTC().Format(time.TimeOnly), p.DeletionTimestamp)
 	}
 	nodes := &corev1.NodeList{}
@@ -291,7 +296,8 @@ func (s *testEnv) dumpState(ctx context.Context, t *testing.T, namespace string)
 	}
 	for _, n := range nodes.Items {
 		gpus := n.Status.Allocatable[v1alpha1.GPUResource]
-		t.Logf("node/%s: %s, GPUs %s, taints %v, conditions %v", n.Name, n.Spec.ProviderID, gpus.String(), n.Spec.Taints, n.Status.Conditions)
+		t.Logf("node/%s: %s, GPUs %s, taints %v, conditions %v",
+			n.Name, n.Spec.ProviderID, gpus.String(), n.Spec.Taints, n.Status.Conditions)
 	}
 	requests := &v1alpha1.CapacityRequestList{}
 	if err := s.Client.List(ctx, requests, client.InNamespace(namespace)); err != nil {
@@ -306,7 +312,8 @@ func (s *testEnv) dumpState(ctx context.Context, t *testing.T, namespace string)
 	}
 	for _, c := range calls {
 		if !strings.HasPrefix(c.Operation, "Describe") {
-			t.Logf("AWS %s %s %v: %v%s replayed=%v lost=%v", c.Time.Format("15:04:05.000"), c.Operation, c.Params, c.InstanceIDs, c.ErrorCode, c.Replayed, c.Lost)
+			t.Logf("AWS %s %s %v: %v%s replayed=%v lost=%v",
+				c.Time.Format("15:04:05.000"), c.Operation, c.Params, c.InstanceIDs, c.ErrorCode, c.Replayed, c.Lost)
 		}
 	}
 }
@@ -321,7 +328,9 @@ const loadFactor = 5
 
 // eventually polls until check returns true, and fails the test with the last state after loadFactor times the timeout,
 // which is that of an idle machine. Errors are retried, because some tests stop the API server.
-func eventually(t *testing.T, timeout time.Duration, what string, check func(context.Context) (ok bool, state string, err error)) {
+func eventually(
+	t *testing.T, timeout time.Duration, what string, check func(context.Context) (ok bool, state string, err error),
+) {
 	t.Helper()
 	timeout *= loadFactor
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
@@ -359,7 +368,8 @@ func (s *testEnv) create(t *testing.T, o client.Object) {
 func (s *testEnv) remove(t *testing.T, o client.Object) {
 	t.Helper()
 	// The default would leave the pods of a Job.
-	if err := s.Client.Delete(t.Context(), o, client.PropagationPolicy(metav1.DeletePropagationBackground)); err != nil {
+	err := s.Client.Delete(t.Context(), o, client.PropagationPolicy(metav1.DeletePropagationBackground))
+	if err != nil {
 		t.Fatalf("delete %T %s: %v", o, o.GetName(), err)
 	}
 }
@@ -368,17 +378,23 @@ func (s *testEnv) remove(t *testing.T, o client.Object) {
 const isolation = "e2e/for"
 
 // gpuRayCluster returns a RayCluster with a head without GPUs and workers with one GPU each, which start together.
-func gpuRayCluster(namespace, name, queue string, workers int32, change ...func(worker *corev1.PodSpec)) *rayv1.RayCluster {
+func gpuRayCluster(
+	namespace, name, queue string, workers int32, change ...func(worker *corev1.PodSpec),
+) *rayv1.RayCluster {
 	worker := container("ray-worker", "2", "8Gi", "1")
 	worker.Spec.NodeSelector = map[string]string{isolation: queue}
 	for _, f := range change {
 		f(&worker.Spec)
 	}
 	return &rayv1.RayCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue},
+		},
 		Spec: rayv1.RayClusterSpec{
-			RayVersion:    "2.52.0",
-			HeadGroupSpec: rayv1.HeadGroupSpec{RayStartParams: map[string]string{}, Template: container("ray-head", "1", "2Gi", "")},
+			RayVersion: "2.52.0",
+			HeadGroupSpec: rayv1.HeadGroupSpec{
+				RayStartParams: map[string]string{}, Template: container("ray-head", "1", "2Gi", ""),
+			},
 			WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{
 				GroupName: "gpu", Replicas: &workers, MinReplicas: &workers, MaxReplicas: &workers,
 				RayStartParams: map[string]string{}, Template: worker}},
@@ -395,7 +411,8 @@ func (s *testEnv) waitForReady(t *testing.T, namespace, name string, timeout tim
 	t.Helper()
 	eventually(t, timeout, "RayCluster "+name+" to be ready", func(ctx context.Context) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, namespace, name)
-		return ready(rc), fmt.Sprintf("status %+v, scheduling status %s", rc.Status, rc.Annotations[v1alpha1.StatusAnnotation]), err
+		return ready(rc), fmt.Sprintf("status %+v, scheduling status %s",
+			rc.Status, rc.Annotations[v1alpha1.StatusAnnotation]), err
 	})
 }
 
@@ -405,10 +422,14 @@ func ready(rc *rayv1.RayCluster) bool {
 }
 
 // waitForReason waits until a RayCluster has one of some reasons, and returns its status.
-func (s *testEnv) waitForReason(t *testing.T, namespace, name string, timeout time.Duration, want ...plan.Reason) plan.Status {
+func (s *testEnv) waitForReason(
+	t *testing.T, namespace, name string, timeout time.Duration, want ...plan.Reason,
+) plan.Status {
 	t.Helper()
 	var v plan.Status
-	eventually(t, timeout, fmt.Sprintf("the reason %v of %s", want, name), func(ctx context.Context) (bool, string, error) {
+	eventually(t, timeout, fmt.Sprintf("the reason %v of %s", want, name), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, namespace, name)
 		if err != nil {
 			return false, "", err
@@ -432,10 +453,14 @@ func (s *testEnv) requests(ctx context.Context, namespace string) ([]v1alpha1.Ca
 }
 
 // waitForRequestCondition waits for a condition of the n-th CapacityRequest of a namespace, from 1, and returns it.
-func (s *testEnv) waitForRequestCondition(t *testing.T, namespace string, attempt int, kind, reason string, timeout time.Duration) metav1.Condition {
+func (s *testEnv) waitForRequestCondition(
+	t *testing.T, namespace string, attempt int, kind, reason string, timeout time.Duration,
+) metav1.Condition {
 	t.Helper()
 	var found metav1.Condition
-	eventually(t, timeout, fmt.Sprintf("CapacityRequest %d of %s to be %s(%s)", attempt, namespace, kind, reason), func(ctx context.Context) (bool, string, error) {
+	eventually(t, timeout, fmt.Sprintf("CapacityRequest %d of %s to be %s(%s)", attempt, namespace, kind, reason), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		all, err := s.requests(ctx, namespace)
 		if err != nil || len(all) < attempt {
 			return false, fmt.Sprintf("%d CapacityRequests", len(all)), err
@@ -473,9 +498,10 @@ func (s *testEnv) readGroupHistory(ctx context.Context, group string) (groupHist
 		switch {
 		case c.Operation == "LaunchInstances" && c.Param("AutoScalingGroupName") == group:
 			l.launches = append(l.launches, c)
-		case c.Operation == "TerminateInstanceInAutoScalingGroup" && slices.ContainsFunc(l.instances, func(i fakeaws.Instance) bool {
-			return slices.Contains(c.InstanceIDs, i.ID)
-		}):
+		case c.Operation == "TerminateInstanceInAutoScalingGroup" &&
+			slices.ContainsFunc(l.instances, func(i fakeaws.Instance) bool {
+				return slices.Contains(c.InstanceIDs, i.ID)
+			}):
 			l.terminations = append(l.terminations, c)
 		}
 	}
@@ -545,11 +571,13 @@ func (s *testEnv) waitForEmptyGroup(t *testing.T, group string, timeout time.Dur
 	}
 }
 
-// checkBoundPods checks the number of pods of a gang that were ever bound. After an outage, the watch of the recorder may
-// reconnect late.
+// checkBoundPods checks the number of pods of a gang that were ever bound. After an outage, the watch of the recorder
+// may reconnect late.
 func (s *testEnv) checkBoundPods(t *testing.T, namespace, name string, want int) {
 	t.Helper()
-	eventually(t, time.Minute, fmt.Sprintf("%d bound pods of %s", want, name), func(context.Context) (bool, string, error) {
+	eventually(t, time.Minute, fmt.Sprintf("%d bound pods of %s", want, name), func(
+		context.Context,
+	) (bool, string, error) {
 		binds := s.recorder.Bound(namespace, name)
 		return len(binds) >= want, fmt.Sprintf("%v", binds), nil
 	})
@@ -561,7 +589,8 @@ func (s *testEnv) checkBoundPods(t *testing.T, namespace, name string, want int)
 func container(name, cpu, memory, gpus string) corev1.PodTemplateSpec {
 	amounts := resources(cpu, memory, gpus)
 	return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{
-		Name: name, Image: "rayproject/ray:2.52.0", Resources: corev1.ResourceRequirements{Requests: amounts, Limits: amounts}}}}}
+		Name: name, Image: "rayproject/ray:2.52.0",
+		Resources: corev1.ResourceRequirements{Requests: amounts, Limits: amounts}}}}}
 }
 
 // runManager runs a manager until the test ends, and restarts it like a Deployment, but with a shorter back-off. The
@@ -608,7 +637,9 @@ func (s *testEnv) runManager(t *testing.T, name string) (endRestarts func()) {
 }
 
 func resources(cpu, memory, gpus string) corev1.ResourceList {
-	out := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory)}
+	out := corev1.ResourceList{
+		corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory),
+	}
 	if gpus != "" {
 		out[v1alpha1.GPUResource] = resource.MustParse(gpus)
 	}
@@ -625,11 +656,14 @@ func (s *testEnv) inject(t *testing.T, f fakeaws.Fault) {
 // delayBoot sets the boot time of the nodes of a group.
 func (s *testEnv) delayBoot(t *testing.T, group string, ready, gpu time.Duration) {
 	t.Helper()
-	s.inject(t, fakeaws.Fault{Kind: fakeaws.BootDelays, Group: group, Delays: &fakeaws.Delays{Ready: fakeaws.For(ready), GPU: fakeaws.For(gpu)}})
+	s.inject(t, fakeaws.Fault{
+		Kind: fakeaws.BootDelays, Group: group,
+		Delays: &fakeaws.Delays{Ready: fakeaws.For(ready), GPU: fakeaws.For(gpu)},
+	})
 }
 
-// holdGPUs keeps new nodes of a group, which have one GPU each, from advertising it until the returned function is called.
-// That does what the device plugin does. Until then, the nodes are booting.
+// holdGPUs keeps new nodes of a group, which have one GPU each, from advertising it until the returned function is
+// called. That does what the device plugin does. Until then, the nodes are booting.
 func (s *testEnv) holdGPUs(t *testing.T, group string) (release func()) {
 	t.Helper()
 	fault, err := s.AWS.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.NoGPUs, Group: group})
@@ -645,11 +679,14 @@ func (s *testEnv) holdGPUs(t *testing.T, group string) (release func()) {
 			if !i.Alive() {
 				continue
 			}
-			eventually(t, time.Minute, "node "+i.NodeName+" to advertise its GPU", func(ctx context.Context) (bool, string, error) {
-				patch := []byte(`{"status": {"capacity": {"nvidia.com/gpu": "1"}, "allocatable": {"nvidia.com/gpu": "1"}}}`)
-				_, err := s.Kube.CoreV1().Nodes().Patch(ctx, i.NodeName, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
-				return err == nil, "", err
-			})
+			eventually(t, time.Minute, "node "+i.NodeName+" to advertise its GPU",
+				func(ctx context.Context) (bool, string, error) {
+					patch := []byte(
+						`{"status": {"capacity": {"nvidia.com/gpu": "1"}, "allocatable": {"nvidia.com/gpu": "1"}}}`)
+					_, err := s.Kube.CoreV1().Nodes().Patch(ctx, i.NodeName,
+						types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
+					return err == nil, "", err
+				})
 		}
 	}
 }
@@ -657,7 +694,9 @@ func (s *testEnv) holdGPUs(t *testing.T, group string) (release func()) {
 // waitForInstances waits until a node group has launched a number of instances.
 func (s *testEnv) waitForInstances(t *testing.T, group string, want int) {
 	t.Helper()
-	eventually(t, 30*time.Second, fmt.Sprintf("%d instances of %s", want, group), func(ctx context.Context) (bool, string, error) {
+	eventually(t, 30*time.Second, fmt.Sprintf("%d instances of %s", want, group), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		l, err := s.readGroupHistory(ctx, group)
 		return len(l.instances) == want, fmt.Sprintf("%d", len(l.instances)), err
 	})

@@ -20,8 +20,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestOutageWhileNodesBoot stops the API server for longer than the lease lasts, right after the instances were launched.
-// The gang must run on these instances.
+// TestOutageWhileNodesBoot stops the API server for longer than the lease lasts, right after the instances were
+// launched. The gang must run on these instances.
 func TestOutageWhileNodesBoot(t *testing.T) {
 	t.Parallel()
 	s := newEnv(t)
@@ -56,7 +56,8 @@ func (s *testEnv) checkSingleLaunch(t *testing.T, group string, instances int) {
 	t.Helper()
 	l := s.groupHistory(t, group)
 	if len(l.instances) != instances || l.running() != instances {
-		t.Errorf("%d instances of %s were launched and %d run, want %d", len(l.instances), group, l.running(), instances)
+		t.Errorf("%d instances of %s were launched and %d run, want %d",
+			len(l.instances), group, l.running(), instances)
 	}
 	if tokens := l.tokens(); len(tokens) != 1 {
 		t.Errorf("%s was scaled up with %d client tokens, want one: %v", group, len(tokens), tokens)
@@ -135,8 +136,8 @@ func TestKilledBetweenLaunchAndBind(t *testing.T) {
 	}
 }
 
-// TestPausedLeader pauses the leader of two managers while nodes boot. The standby must take over and continue. When the
-// paused process continues, it must not change anything.
+// TestPausedLeader pauses the leader of two managers while nodes boot. The standby must take over and continue. When
+// the paused process continues, it must not change anything.
 func TestPausedLeader(t *testing.T) {
 	t.Parallel()
 	s := newEnv(t)
@@ -156,8 +157,8 @@ func TestPausedLeader(t *testing.T) {
 	s.checkSingleLaunch(t, "basic", 4)
 	s.checkBoundPods(t, "default", "failover", 5)
 
-	// The new leader is paused as well, so that there is something to do for the old one: terminate idle nodes, bind a pod and
-	// launch nodes. It ends before the lease of the new leader does.
+	// The new leader is paused as well, so that there is something to do for the old one: terminate idle nodes, bind a
+	// pod and launch nodes. It ends before the lease of the new leader does.
 	sendSignal(t, s.Process(standby), syscall.SIGSTOP)
 	since := time.Now()
 	s.remove(t, gpuRayCluster("default", "failover", "basic", 4))
@@ -192,8 +193,8 @@ func TestPausedLeader(t *testing.T) {
 	}
 }
 
-// startLeader starts a manager without restarts, and returns its identity in the lease and its token. Later managers have
-// another token.
+// startLeader starts a manager without restarts, and returns its identity in the lease and its token. Later managers
+// have another token.
 func (s *testEnv) startLeader(t *testing.T) (m *stack.Manager, identity, token string) {
 	t.Helper()
 	m, err := s.LaunchManager(t.Context(), stack.ManagerProcess)
@@ -214,8 +215,8 @@ func (s *testEnv) startLeader(t *testing.T) (m *stack.Manager, identity, token s
 	return m, identity, entries[0].token()
 }
 
-// waitForIdle waits until the leader with a token has only renewed its Lease twice in a row. A request that it is sending when
-// it is paused would reach the API server when it continues.
+// waitForIdle waits until the leader with a token has only renewed its Lease twice in a row. A request that it is
+// sending when it is paused would reach the API server when it continues.
 func (s *testEnv) waitForIdle(t *testing.T, token string) {
 	t.Helper()
 	eventually(t, 30*time.Second, "the leader to be idle", func(context.Context) (bool, string, error) {
@@ -255,7 +256,9 @@ func (s *testEnv) checkNoChanges(t *testing.T, token string, since time.Time) {
 		t.Fatal(err)
 	}
 	for _, c := range calls {
-		reads := slices.ContainsFunc([]string{"Describe", "Get", "Receive"}, func(prefix string) bool { return strings.HasPrefix(c.Operation, prefix) })
+		reads := slices.ContainsFunc([]string{"Describe", "Get", "Receive"}, func(prefix string) bool {
+			return strings.HasPrefix(c.Operation, prefix)
+		})
 		if c.Time.After(since) && !reads {
 			t.Errorf("unexpected call of AWS: %s %v", c.Operation, c.Params)
 		}
@@ -294,8 +297,11 @@ func (s *testEnv) waitForLeader(t *testing.T, not string) (holder string) {
 // newPod returns a pod that is a gang of its own.
 func newPod(namespace, name, queue, cpu string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue},
+		},
 		Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{
-			Name: "work", Image: "busybox", Resources: corev1.ResourceRequirements{Requests: resources(cpu, "64Mi", "")}}}},
+			Name: "work", Image: "busybox",
+			Resources: corev1.ResourceRequirements{Requests: resources(cpu, "64Mi", "")}}}},
 	}
 }

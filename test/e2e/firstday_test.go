@@ -73,7 +73,8 @@ func TestFirstTeam(t *testing.T) {
 	s.kubectl(t, "create", "--dry-run=server", "--warnings-as-errors", "-f", filepath.Join(s.Root, "examples"))
 
 	naive := filepath.Join(t.TempDir(), "queue.yaml")
-	const text = "apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {name: a}\nspec: {resources: {gpu: {quota: 8}}}"
+	const text = "apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {name: a}\n" +
+		"spec: {resources: {gpu: {quota: 8}}}"
 	if err := os.WriteFile(naive, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -86,5 +87,6 @@ func TestFirstTeam(t *testing.T) {
 func (s *testEnv) publishConfig(t *testing.T) {
 	t.Helper()
 	s.kubectl(t, "-n", "capmgr-system", "delete", "configmap", "capmgr-config")
-	s.kubectl(t, "-n", "capmgr-system", "create", "configmap", "capmgr-config", "--from-file=config.yaml="+s.ConfigPath())
+	s.kubectl(t, "-n", "capmgr-system", "create", "configmap",
+		"capmgr-config", "--from-file=config.yaml="+s.ConfigPath())
 }

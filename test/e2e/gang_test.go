@@ -29,13 +29,15 @@ func TestPartialGang(t *testing.T) {
 	s.delayBoot(t, "sold-out", time.Hour, time.Hour) // so that they are not terminated as idle nodes
 	s.create(t, gpuRayCluster("sold-out", "train", "sold-out", 4))
 
-	failed := s.waitForRequestCondition(t, "sold-out", 1, v1alpha1.ConditionFailed, v1alpha1.ReasonPartialFill, 30*time.Second)
+	failed := s.waitForRequestCondition(t, "sold-out", 1,
+		v1alpha1.ConditionFailed, v1alpha1.ReasonPartialFill, 30*time.Second)
 	for _, word := range []string{"sold-out", "launched 2", "insufficient"} {
 		if !strings.Contains(strings.ToLower(failed.Message), word) {
 			t.Errorf("the message of the condition Failed lacks %q: %s", word, failed.Message)
 		}
 	}
-	released := s.waitForRequestCondition(t, "sold-out", 1, v1alpha1.ConditionReleased, v1alpha1.ReasonNodesReturned, time.Minute)
+	released := s.waitForRequestCondition(t, "sold-out", 1,
+		v1alpha1.ConditionReleased, v1alpha1.ReasonNodesReturned, time.Minute)
 	if released.Message == "" {
 		t.Error("the condition Released has no message")
 	}
@@ -68,7 +70,9 @@ func TestNextNodeGroup(t *testing.T) {
 	s.runManager(t, stack.ManagerProcess)
 	s.delayBoot(t, "scarce", time.Hour, time.Hour)
 	s.inject(t, fakeaws.Fault{Kind: fakeaws.InsufficientCapacity, Group: "scarce", Allow: 2})
-	throttle, err := s.AWS.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.Throttle, Operation: "TerminateInstanceInAutoScalingGroup"})
+	throttle, err := s.AWS.Inject(t.Context(), fakeaws.Fault{
+		Kind: fakeaws.Throttle, Operation: "TerminateInstanceInAutoScalingGroup",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +86,8 @@ func TestNextNodeGroup(t *testing.T) {
 		t.Fatalf("%d instances of scarce run, want the 2 that cannot be terminated yet", l.running())
 	}
 	if l := s.groupHistory(t, "plenty"); len(l.instances) != 6 || l.running() != 6 || len(l.tokens()) != 2 {
-		t.Errorf("%d instances of plenty were launched with %d tokens and %d run, want 6 with 2 tokens", len(l.instances), len(l.tokens()), l.running())
+		t.Errorf("%d instances of plenty were launched with %d tokens and %d run, want 6 with 2 tokens",
+			len(l.instances), len(l.tokens()), l.running())
 	}
 	if err := s.AWS.Clear(t.Context(), throttle); err != nil {
 		t.Fatal(err)
@@ -139,17 +144,20 @@ func TestNodeWithoutGPUs(t *testing.T) {
 	s.checkBoundPods(t, "broken", "train", 0)
 }
 
-// TestNodeNeverFits launches a node that the pods do not fit, because its label is missing. The node must be terminated,
-// and not be launched again for the same pods. capmgr waits 40 seconds for the label, a third of provisionTimeout.
+// TestNodeNeverFits launches a node that the pods do not fit, because its label is missing. The node must be
+// terminated, and not be launched again for the same pods. capmgr waits 40 seconds for the label, a third of
+// provisionTimeout.
 func TestNodeNeverFits(t *testing.T) {
 	t.Parallel()
 	s := sharedEnv(t, "mislabeled")
 	s.create(t, gpuRayCluster("mislabeled", "train", "mislabeled", 1, func(p *corev1.PodSpec) {
 		p.NodeSelector["e2e/label"] = "kept"
 	}))
-	failed := s.waitForRequestCondition(t, "mislabeled", 1, v1alpha1.ConditionFailed, v1alpha1.ReasonNodeDidNotFit, 80*time.Second)
+	failed := s.waitForRequestCondition(t, "mislabeled", 1,
+		v1alpha1.ConditionFailed, v1alpha1.ReasonNodeDidNotFit, 80*time.Second)
 	// Other tests may have nodes that are booting.
-	if !strings.Contains(failed.Message, "the worker does not fit: ") || !strings.Contains(failed.Message, "node selector e2e/label=kept does not match") {
+	if !strings.Contains(failed.Message, "the worker does not fit: ") ||
+		!strings.Contains(failed.Message, "node selector e2e/label=kept does not match") {
 		t.Errorf("the message of the condition Failed does not say why the worker does not fit: %s", failed.Message)
 	}
 	v := s.waitForReason(t, "mislabeled", "train", 20*time.Second, plan.BackingOff)
@@ -180,15 +188,20 @@ func TestPlainPods(t *testing.T) {
 		"too-wide": {"3", plan.ExceedsLimit},
 	} {
 		s.create(t, newPod("plain", name, "narrow", c.cpu))
-		eventually(t, 20*time.Second, fmt.Sprintf("the reason of pod %s to be %s", name, c.reason), func(ctx context.Context) (bool, string, error) {
+		eventually(t, 20*time.Second, fmt.Sprintf("the reason of pod %s to be %s", name, c.reason), func(
+			ctx context.Context,
+		) (bool, string, error) {
 			p := &corev1.Pod{}
 			err := s.Client.Get(ctx, client.ObjectKey{Namespace: "plain", Name: name}, p)
-			k := slices.IndexFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodScheduled })
+			k := slices.IndexFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+				return c.Type == corev1.PodScheduled
+			})
 			if err != nil || k < 0 {
 				return false, "no condition PodScheduled", err
 			}
 			got := p.Status.Conditions[k]
-			return got.Status == corev1.ConditionFalse && got.Reason == string(c.reason) && got.Message != "", fmt.Sprintf("%+v", got), nil
+			return got.Status == corev1.ConditionFalse && got.Reason == string(c.reason) &&
+				got.Message != "", fmt.Sprintf("%+v", got), nil
 		})
 		s.waitForEvent(t, "plain", "Pod", name, string(c.reason))
 	}
@@ -201,13 +214,18 @@ func TestPlainPods(t *testing.T) {
 	}
 }
 
-// TestDisruptionBudgetTimeout preempts a pod that a PodDisruptionBudget protects, after the disruptionBudgetTimeout of its queue.
+// TestDisruptionBudgetTimeout preempts a pod that a PodDisruptionBudget protects, after the disruptionBudgetTimeout of
+// its queue.
 func TestDisruptionBudgetTimeout(t *testing.T) {
 	t.Parallel()
 	s := sharedEnv(t, "guarded")
 	one := intstr.FromInt32(1)
 	s.create(t, &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "guarded", Name: "all"},
-		Spec: policyv1.PodDisruptionBudgetSpec{MinAvailable: &one, Selector: &metav1.LabelSelector{MatchLabels: map[string]string{v1alpha1.QueueLabel: "guarded"}}}})
+		Spec: policyv1.PodDisruptionBudgetSpec{
+			MinAvailable: &one, Selector: &metav1.LabelSelector{
+				MatchLabels: map[string]string{v1alpha1.QueueLabel: "guarded"},
+			},
+		}})
 	s.create(t, newPod("guarded", "train", "guarded", "1500m"))
 	s.waitForBound(t, "guarded", "train")
 
@@ -229,7 +247,9 @@ func (s *testEnv) waitForBound(t *testing.T, namespace, name string) {
 
 func (s *testEnv) waitForEvent(t *testing.T, namespace, kind, name, reason string) {
 	t.Helper()
-	eventually(t, 15*time.Second, fmt.Sprintf("an event %s on %s %s", reason, kind, name), func(ctx context.Context) (bool, string, error) {
+	eventually(t, 15*time.Second, fmt.Sprintf("an event %s on %s %s", reason, kind, name), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		list := &corev1.EventList{}
 		err := s.Client.List(ctx, list, client.InNamespace(namespace))
 		var others []string

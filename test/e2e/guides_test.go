@@ -24,8 +24,8 @@ import (
 // gettingStarted is the page that has a cluster of its own.
 const gettingStarted = "docs/getting-started-eks.md"
 
-// TestGuides runs the commands of the documentation that need a cluster, and compares their output with the pages. The cluster is
-// that of deploy/eks, with stand-ins for what the pages expect besides.
+// TestGuides runs the commands of the documentation that need a cluster, and compares their output with the pages. The
+// cluster is that of deploy/eks, with stand-ins for what the pages expect besides.
 func TestGuides(t *testing.T) {
 	t.Parallel()
 	pages := documentedCommands(t, docs.Cluster)
@@ -37,8 +37,10 @@ func TestGuides(t *testing.T) {
 	if err := s.ApplyText(t.Context(), string(objects)); err != nil {
 		t.Fatal(err)
 	}
-	s.kubectl(t, "wait", "--for=condition=Established", "crd/clusterqueues.kueue.x-k8s.io", "crd/workloads.kueue.x-k8s.io")
-	if err := s.ApplyText(t.Context(), "{apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: vision}}"); err != nil {
+	s.kubectl(t, "wait", "--for=condition=Established",
+		"crd/clusterqueues.kueue.x-k8s.io", "crd/workloads.kueue.x-k8s.io")
+	if err := s.ApplyText(t.Context(),
+		"{apiVersion: kueue.x-k8s.io/v1beta2, kind: ClusterQueue, metadata: {name: vision}}"); err != nil {
 		t.Fatal(err)
 	}
 	for _, page := range slices.Sorted(maps.Keys(pages)) {
@@ -63,7 +65,8 @@ func TestGettingStartedOnEKS(t *testing.T) {
 	if err != nil {
 		t.Fatalf("run eksctl.sh: %v", err)
 	}
-	text = bytes.ReplaceAll(text, []byte("maxNodes: 4"), []byte("maxNodes: 4\n  scaleDownAfterIdle: 15s")) // not five minutes
+	// not five minutes
+	text = bytes.ReplaceAll(text, []byte("maxNodes: 4"), []byte("maxNodes: 4\n  scaleDownAfterIdle: 15s"))
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +75,8 @@ func TestGettingStartedOnEKS(t *testing.T) {
 		t.Fatal(err)
 	}
 	aws := awsForEKS(config)
-	aws.Delays.Ready, aws.Delays.GPU = fakeaws.For(5*time.Second), fakeaws.For(5*time.Second) // enough to see the training wait
+	// enough to see the training wait
+	aws.Delays.Ready, aws.Delays.GPU = fakeaws.For(5*time.Second), fakeaws.For(5*time.Second)
 
 	dashboards, err := fakedashboard.Start(t.Context())
 	if err != nil {
@@ -80,9 +84,11 @@ func TestGettingStartedOnEKS(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = dashboards.Stop() })
 	dashboards.RunAll()
-	started, err := stack.Start(t.Context(), stack.Options{Dir: filepath.Join(dir, "stack"), Example: "eks", Config: path, AWS: aws,
+	started, err := stack.Start(t.Context(), stack.Options{
+		Dir: filepath.Join(dir, "stack"), Example: "eks", Config: path, AWS: aws,
 		KubeRay:          localcluster.KubeRay{Dashboards: dashboards.URL},
-		AdmissionPlugins: []string{"ExtendedResourceToleration"}}) // as on EKS
+		AdmissionPlugins: []string{"ExtendedResourceToleration"},
+	}) // as on EKS
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +127,8 @@ func documentedCommands(t *testing.T, place docs.Place) map[string][]docs.Comman
 // samples is where pages get the samples of KubeRay. The tests have a copy.
 const samples = "https://raw.githubusercontent.com/ray-project/kuberay/v1.8.0/ray-operator/config/samples/"
 
-// follow runs the commands of a page in a directory with config.yaml and deploy. A manager runs until the page stops it.
+// follow runs the commands of a page in a directory with config.yaml and deploy. A manager runs until the page stops
+// it.
 func (s *testEnv) follow(t *testing.T, commands []docs.Command) {
 	t.Helper()
 	dir := t.TempDir()

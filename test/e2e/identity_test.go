@@ -10,8 +10,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestServiceAccount checks that a gang runs with the permissions of capmgr's service account, and that it lacks dangerous
-// ones. After all tests, checkPermissions compares the roles with the audit logs.
+// TestServiceAccount checks that a gang runs with the permissions of capmgr's service account, and that it lacks
+// dangerous ones. After all tests, checkPermissions compares the roles with the audit logs.
 func TestServiceAccount(t *testing.T) {
 	t.Parallel()
 	s := sharedEnv(t, "basic")
@@ -42,19 +42,24 @@ func TestServiceAccount(t *testing.T) {
 		{"escalate", "rbac.authorization.k8s.io", "clusterroles", "", "", false},
 		{"impersonate", "", "users", "", "", false},
 	} {
-		review, err := s.Kube.AuthorizationV1().SubjectAccessReviews().Create(t.Context(), &authorizationv1.SubjectAccessReview{
-			Spec: authorizationv1.SubjectAccessReviewSpec{
-				User:   stack.ServiceAccount,
-				Groups: []string{"system:serviceaccounts", "system:serviceaccounts:capmgr-system", "system:authenticated"},
-				ResourceAttributes: &authorizationv1.ResourceAttributes{
-					Verb: r.verb, Group: r.group, Resource: r.resource, Subresource: r.subresource, Namespace: r.namespace},
-			},
-		}, metav1.CreateOptions{})
+		review, err := s.Kube.AuthorizationV1().SubjectAccessReviews().Create(t.Context(),
+			&authorizationv1.SubjectAccessReview{
+				Spec: authorizationv1.SubjectAccessReviewSpec{
+					User: stack.ServiceAccount,
+					Groups: []string{
+						"system:serviceaccounts", "system:serviceaccounts:capmgr-system", "system:authenticated",
+					},
+					ResourceAttributes: &authorizationv1.ResourceAttributes{
+						Verb: r.verb, Group: r.group, Resource: r.resource,
+						Subresource: r.subresource, Namespace: r.namespace},
+				},
+			}, metav1.CreateOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if review.Status.Allowed != r.allowed {
-			t.Errorf("%s %s/%s %s in %q: allowed is %v, want %v", r.verb, r.group, r.resource, r.subresource, r.namespace, review.Status.Allowed, r.allowed)
+			t.Errorf("%s %s/%s %s in %q: allowed is %v, want %v",
+				r.verb, r.group, r.resource, r.subresource, r.namespace, review.Status.Allowed, r.allowed)
 		}
 	}
 }

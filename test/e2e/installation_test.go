@@ -48,7 +48,9 @@ func startControlPlane(t *testing.T) *controlPlane {
 	bin, share := outputDirs(t)
 	startMutex.Lock()
 	defer startMutex.Unlock()
-	c, err := localcluster.Start(t.Context(), localcluster.Options{Dir: filepath.Join(t.TempDir(), "cluster"), Bin: bin, Share: share})
+	c, err := localcluster.Start(t.Context(), localcluster.Options{
+		Dir: filepath.Join(t.TempDir(), "cluster"), Bin: bin, Share: share,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,21 +79,30 @@ func TestInstallation(t *testing.T) {
 	environment := []string{"KUBECONFIG=" + b.Kubeconfig, "AWS_REGION=us-east-1"}
 	credentials := []string{"AWS_ACCESS_KEY_ID=AKIAFAKE", "AWS_SECRET_ACCESS_KEY=fake"}
 
-	b.refuses(t, "without CRDs", append(environment, credentials...), []string{"Queue", "scheduling.run.ai/v2", "deploy/chart/crds"}, "run", "--config", kind)
+	b.refuses(t, "without CRDs", append(environment, credentials...),
+		[]string{"Queue", "scheduling.run.ai/v2", "deploy/chart/crds"}, "run", "--config", kind)
 	b.kubectl(t, "apply", "--server-side", "--validate=strict", "-f", filepath.Join(b.root, "deploy", "chart", "crds"))
-	eventually(t, time.Minute, "the CRDs to be established", func(ctx context.Context) (bool, string, error) { // kubectl wait fails without a status
-		out, err := b.Kubectl(ctx, nil, "wait", "--for=condition=Established", "--timeout=1s", "crd/queues.scheduling.run.ai", "crd/capacityrequests.capmgr.io")
+	// kubectl wait fails without a status
+	eventually(t, time.Minute, "the CRDs to be established", func(ctx context.Context) (bool, string, error) {
+		out, err := b.Kubectl(ctx, nil, "wait", "--for=condition=Established",
+			"--timeout=1s", "crd/queues.scheduling.run.ai", "crd/capacityrequests.capmgr.io")
 		return err == nil, fmt.Sprintf("%s %v", out, err), nil
 	})
-	b.refuses(t, "without KubeRay", append(environment, credentials...), []string{"RayCluster", "ray.io/v1", "install KubeRay"}, "run", "--config", kind)
+	b.refuses(t, "without KubeRay", append(environment, credentials...),
+		[]string{"RayCluster", "ray.io/v1", "install KubeRay"}, "run", "--config", kind)
 	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds")); err != nil {
 		t.Fatal(err)
 	}
-	b.refuses(t, "without the CRD of Cluster Autoscaler", environment, []string{"ProvisioningRequest", "autoscaling.x-k8s.io/v1", "--enable-provisioning-requests"},
+	b.refuses(t, "without the CRD of Cluster Autoscaler", environment, []string{
+		"ProvisioningRequest", "autoscaling.x-k8s.io/v1", "--enable-provisioning-requests",
+	},
 		"run", "--config", filepath.Join(b.root, "deploy", "autoscaler", "config.yaml"))
-	b.refuses(t, "without credentials", environment, []string{"aws credentials", "AWS_ROLE_ARN", "AWS_ACCESS_KEY_ID"}, "run", "--config", kind, "--ui-bind-address=0")
-	b.refuses(t, "with incomplete credentials", append(environment, "AWS_ACCESS_KEY_ID=AKIAFAKE"), []string{"AWS_SECRET_ACCESS_KEY"}, "run", "--config", kind, "--ui-bind-address=0")
-	b.refuses(t, "without a region", append([]string{"KUBECONFIG=" + b.Kubeconfig}, credentials...), []string{"aws region", "AWS_REGION"}, "run", "--config", kind, "--ui-bind-address=0")
+	b.refuses(t, "without credentials", environment, []string{"aws credentials", "AWS_ROLE_ARN", "AWS_ACCESS_KEY_ID"},
+		"run", "--config", kind, "--ui-bind-address=0")
+	b.refuses(t, "with incomplete credentials", append(environment, "AWS_ACCESS_KEY_ID=AKIAFAKE"),
+		[]string{"AWS_SECRET_ACCESS_KEY"}, "run", "--config", kind, "--ui-bind-address=0")
+	b.refuses(t, "without a region", append([]string{"KUBECONFIG=" + b.Kubeconfig}, credentials...),
+		[]string{"aws region", "AWS_REGION"}, "run", "--config", kind, "--ui-bind-address=0")
 	b.refuses(t, "plan without credentials", environment, []string{"aws credentials"}, "plan", "--config", kind)
 	b.refuses(t, "with a port in use", append(environment, credentials...), []string{"metrics", b.taken(t)},
 		"run", "--config", kind, "--metrics-bind-address", b.taken(t), "--health-probe-bind-address=0")
@@ -128,7 +139,9 @@ func (b *controlPlane) run(t *testing.T, commands []docs.Command, config string)
 	}
 	for _, c := range commands {
 		c.Text = strings.ReplaceAll(c.Text, " --wait", "") // no kubelet runs the pods
-		if err := c.Run(t.Context(), dir, append(os.Environ(), "HOME="+dir, "KUBECONFIG="+b.Kubeconfig, "PATH="+b.bin+":"+os.Getenv("PATH"), helmGC)); err != nil {
+		err := c.Run(t.Context(), dir,
+			append(os.Environ(), "HOME="+dir, "KUBECONFIG="+b.Kubeconfig, "PATH="+b.bin+":"+os.Getenv("PATH"), helmGC))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -139,7 +152,8 @@ const helmGC = "GOGC=400"
 
 func (b *controlPlane) helm(t *testing.T, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(b.bin, "helm"), append(args, "--namespace=capmgr-system", "--kubeconfig="+b.Kubeconfig)...)
+	cmd := exec.CommandContext(t.Context(), filepath.Join(b.bin, "helm"),
+		append(args, "--namespace=capmgr-system", "--kubeconfig="+b.Kubeconfig)...)
 	cmd.Env = append(os.Environ(), "HOME="+t.TempDir(), helmGC)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -151,7 +165,9 @@ func (b *controlPlane) helm(t *testing.T, args ...string) string {
 // install installs the chart, or upgrades it.
 func (b *controlPlane) install(t *testing.T, args ...string) {
 	t.Helper()
-	b.helm(t, append([]string{"upgrade", "--install", "--create-namespace", "capmgr", filepath.Join(b.root, "deploy", "chart")}, args...)...)
+	b.helm(t, append([]string{
+		"upgrade", "--install", "--create-namespace", "capmgr", filepath.Join(b.root, "deploy", "chart"),
+	}, args...)...)
 }
 
 // taken returns an address that is in use.
@@ -160,16 +176,22 @@ func (b *controlPlane) taken(t *testing.T) string {
 	return strings.TrimPrefix(b.Config.Host, "https://")
 }
 
-// checkInstallation installs the chart with the values of an example, and checks that the pods of the Deployment are admitted.
+// checkInstallation installs the chart with the values of an example, and checks that the pods of the Deployment are
+// admitted.
 func (b *controlPlane) checkInstallation(t *testing.T, example string) {
 	dir := filepath.Join(b.root, "deploy", example)
-	values := []string{"--values=" + filepath.Join(dir, "values.yaml"), "--set-file=config=" + filepath.Join(dir, "config.yaml")}
+	values := []string{
+		"--values=" + filepath.Join(dir, "values.yaml"), "--set-file=config=" + filepath.Join(dir, "config.yaml"),
+	}
 	b.install(t, values...)
-	b.kubectl(t, "apply", "--server-side", "--force-conflicts", "--validate=strict", "-f", filepath.Join(dir, "queues.yaml"))
+	b.kubectl(t, "apply", "--server-side", "--force-conflicts",
+		"--validate=strict", "-f", filepath.Join(dir, "queues.yaml"))
 	// The chart has no fields that the API server changes: installing it again has no effect.
 	versions := func() string {
-		return b.kubectl(t, "get", served(t, "roles,rolebindings,clusterroles,clusterrolebindings,services,configmaps,secrets,networkpolicies,"+
-			"mutatingwebhookconfigurations,mutatingadmissionpolicies,validatingadmissionpolicybindings,priorityclasses,flowschemas,queues"),
+		return b.kubectl(t, "get", served(t,
+			"roles,rolebindings,clusterroles,clusterrolebindings,services,configmaps,secrets,networkpolicies,"+
+				"mutatingwebhookconfigurations,mutatingadmissionpolicies,validatingadmissionpolicybindings,"+
+				"priorityclasses,flowschemas,queues"),
 			"--namespace=capmgr-system", "--selector=app.kubernetes.io/name=capmgr",
 			"-o", `jsonpath={range .items[*]}{.kind}/{.metadata.name} {.metadata.resourceVersion} {end}`)
 	}
@@ -178,21 +200,23 @@ func (b *controlPlane) checkInstallation(t *testing.T, example string) {
 	if after := versions(); after != before || !strings.Contains(before, "ClusterRole/capmgr-manager-write ") {
 		t.Errorf("installing the chart again changed objects:\n%s\n%s", before, after)
 	}
-	eventually(t, 30*time.Second, "the Deployment's two pods to be admitted", func(ctx context.Context) (bool, string, error) {
-		d, err := b.kube.AppsV1().Deployments("capmgr-system").Get(ctx, "capmgr", metav1.GetOptions{})
-		if err != nil {
-			return false, "", err
-		}
-		pods, err := b.kube.CoreV1().Pods("capmgr-system").List(ctx, metav1.ListOptions{})
-		newest := 0
-		for _, p := range pods.Items {
-			if p.Spec.Containers[0].Image == d.Spec.Template.Spec.Containers[0].Image {
-				newest++
+	eventually(t, 30*time.Second, "the Deployment's two pods to be admitted",
+		func(ctx context.Context) (bool, string, error) {
+			d, err := b.kube.AppsV1().Deployments("capmgr-system").Get(ctx, "capmgr", metav1.GetOptions{})
+			if err != nil {
+				return false, "", err
 			}
-		}
-		return d.Status.ObservedGeneration == d.Generation && d.Status.UpdatedReplicas >= 1 && newest >= 2 && !failing(d),
-			fmt.Sprintf("%d pods, %+v", len(pods.Items), d.Status), err
-	})
+			pods, err := b.kube.CoreV1().Pods("capmgr-system").List(ctx, metav1.ListOptions{})
+			newest := 0
+			for _, p := range pods.Items {
+				if p.Spec.Containers[0].Image == d.Spec.Template.Spec.Containers[0].Image {
+					newest++
+				}
+			}
+			return d.Status.ObservedGeneration == d.Generation &&
+					d.Status.UpdatedReplicas >= 1 && newest >= 2 && !failing(d),
+				fmt.Sprintf("%d pods, %+v", len(pods.Items), d.Status), err
+		})
 }
 
 // served returns a list of resources without those that an older API server does not know.
@@ -207,8 +231,12 @@ func served(t *testing.T, resources string) string {
 // checkUninstallation checks that CustomResourceDefinitions and the queues of users are all that remains.
 func (b *controlPlane) checkUninstallation(t *testing.T) {
 	b.helm(t, "uninstall", "capmgr", "--wait")
-	left := b.kubectl(t, "get", served(t, "clusterroles,clusterrolebindings,mutatingwebhookconfigurations,mutatingadmissionpolicies,validatingadmissionpolicies,priorityclasses,deployments,jobs,"+
-		"secrets,configmaps,serviceaccounts,queues"), "--namespace=capmgr-system", "--selector=app.kubernetes.io/name=capmgr", "-o", "name")
+	left := b.kubectl(t, "get",
+		served(t,
+			"clusterroles,clusterrolebindings,mutatingwebhookconfigurations,mutatingadmissionpolicies,"+
+				"validatingadmissionpolicies,priorityclasses,deployments,jobs,"+
+				"secrets,configmaps,serviceaccounts,queues"), "--namespace=capmgr-system",
+		"--selector=app.kubernetes.io/name=capmgr", "-o", "name")
 	if left != "" {
 		t.Errorf("after helm uninstall, these objects remain:\n%s", left)
 	}
@@ -243,7 +271,8 @@ func (b *controlPlane) refusesObjects(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct{ manifest, want string }{
-		"queue is its own parent":  {queue("{parentQueue: wrong, resources: {gpu: {limit: 1}}}"), "cannot be its own parent"},
+		"queue is its own parent": {queue("{parentQueue: wrong, resources: {gpu: {limit: 1}}}"),
+			"cannot be its own parent"},
 		"negative limit":           {queue("{resources: {gpu: {limit: -2}}}"), "-1 for unlimited"},
 		"negative quota":           {queue("{resources: {cpu: {quota: -0.5}}}"), "-1 for unlimited"},
 		"unknown field":            {queue("{resources: {gpu: {limits: 1}}}"), "limits"},
@@ -264,15 +293,17 @@ func (b *controlPlane) refusesObjects(t *testing.T) {
 
 func (b *controlPlane) apply(t *testing.T, manifest string) error {
 	t.Helper()
-	_, err := b.Kubectl(t.Context(), strings.NewReader(manifest), "apply", "--server-side", "--validate=strict", "-f", "-")
+	_, err := b.Kubectl(t.Context(), strings.NewReader(manifest),
+		"apply", "--server-side", "--validate=strict", "-f", "-")
 	return err
 }
 
 func (b *controlPlane) showsColumns(t *testing.T) {
 	for args, want := range map[string][]string{
-		"queues":                   {"NAME", "PRIORITY", "PARENT", "CHILDREN", "DISPLAYNAME"},
-		"capacityrequests":         {"NAME", "NODEGROUP", "COUNT", "READY", "REASON", "COST", "AGE"},
-		"capacityrequests -o wide": {"NAME", "NODEGROUP", "COUNT", "READY", "REASON", "COST", "AGE", "QUEUE", "GANG", "ATTEMPT"},
+		"queues":           {"NAME", "PRIORITY", "PARENT", "CHILDREN", "DISPLAYNAME"},
+		"capacityrequests": {"NAME", "NODEGROUP", "COUNT", "READY", "REASON", "COST", "AGE"},
+		"capacityrequests -o wide": {"NAME", "NODEGROUP", "COUNT",
+			"READY", "REASON", "COST", "AGE", "QUEUE", "GANG", "ATTEMPT"},
 	} {
 		out := b.kubectl(t, append([]string{"get"}, strings.Fields(args)...)...)
 		header, _, _ := strings.Cut(out, "\n")
@@ -280,7 +311,8 @@ func (b *controlPlane) showsColumns(t *testing.T) {
 			t.Errorf("kubectl get %s has the columns %v, want %v", args, got, want)
 		}
 	}
-	if row := b.kubectl(t, "get", "queue", "team-a", "--no-headers"); !strings.Contains(row, "department-1") || !strings.Contains(row, "Team A") {
+	row := b.kubectl(t, "get", "queue", "team-a", "--no-headers")
+	if !strings.Contains(row, "department-1") || !strings.Contains(row, "Team A") {
 		t.Errorf("the row of team-a: %s", row)
 	}
 	if row := b.kubectl(t, "get", "capacityrequest", "train-1", "--no-headers"); !strings.Contains(row, "4.024") {
@@ -294,15 +326,17 @@ func (b *controlPlane) refuses(t *testing.T, name string, environment, words []s
 	t.Run(name, func(t *testing.T) { refuses(t, b.bin, environment, words, args...) })
 }
 
-// refuses runs capmgr with a minimal environment, which must fail with an error of one line, or of a header and one line
-// for each invalid field.
+// refuses runs capmgr with a minimal environment, which must fail with an error of one line, or of a header and one
+// line for each invalid field.
 func refuses(t *testing.T, bin string, environment, words []string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(bin, "capmgr"), args...)
 	home := t.TempDir()
-	cmd.Env = append([]string{"HOME=" + home, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true"}, environment...)
+	cmd.Env = append([]string{
+		"HOME=" + home, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true",
+	}, environment...)
 	cmd.Dir = home
 	var out, errOut bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errOut
@@ -352,7 +386,8 @@ func TestBadInput(t *testing.T) {
 		return path
 	}
 	const head = "apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"
-	const group = "nodeGroups:\n- {name: a, provider: aws, aws: {autoScalingGroup: a}, maxNodes: 4, hourlyPrice: \"1.00\"}\n"
+	const group = "nodeGroups:\n- {name: a, provider: aws, aws: {autoScalingGroup: a}, maxNodes: 4, hourlyPrice: " +
+		"\"1.00\"}\n"
 	good := write("good.yaml", head+group)
 	closed := closedPort(t)
 	unreachable := write("unreachable", kubeconfig("https://"+closed))
@@ -361,40 +396,56 @@ func TestBadInput(t *testing.T) {
 		lines                    int
 	}{
 		"no configuration": {
-			args: []string{"run", "--config", filepath.Join(dir, "none.yaml")}, words: []string{"none.yaml", "no such file"}, lines: 1},
+			args:  []string{"run", "--config", filepath.Join(dir, "none.yaml")},
+			words: []string{"none.yaml", "no such file"}, lines: 1},
 		"an empty configuration": {
-			args: []string{"run", "--config", write("empty.yaml", "")}, words: []string{"empty.yaml", "empty", "apiVersion"}, lines: 2},
+			args:  []string{"run", "--config", write("empty.yaml", "")},
+			words: []string{"empty.yaml", "empty", "apiVersion"}, lines: 2},
 		"broken YAML": {
-			args: []string{"run", "--config", write("broken.yaml", head+"limits: {maxNodes: [")}, words: []string{"broken.yaml", "line"}, lines: 2},
+			args:  []string{"run", "--config", write("broken.yaml", head+"limits: {maxNodes: [")},
+			words: []string{"broken.yaml", "line"}, lines: 2},
 		"another kind": {
-			args: []string{"run", "--config", write("kind.yaml", "apiVersion: v1\nkind: ConfigMap\n")}, words: []string{"apiVersion", "kind"}, lines: 3},
+			args:  []string{"run", "--config", write("kind.yaml", "apiVersion: v1\nkind: ConfigMap\n")},
+			words: []string{"apiVersion", "kind"}, lines: 3},
 		"an unknown field": {
 			args:  []string{"run", "--config", write("field.yaml", head+"limits: {maxNode: 3}\n")},
 			words: []string{"limits.maxNode", "maxNodes"}, lines: 2},
 		"unknown node group": {
-			args:  []string{"run", "--config", write("groups.yaml", head+group+"queues: {team: {scaling: {maxGPUs: 1, nodeGroups: [a, b]}}}\n")},
+			args: []string{
+				"run", "--config", write("groups.yaml",
+					head+group+"queues: {team: {scaling: {maxGPUs: 1, nodeGroups: [a, b]}}}\n"),
+			},
 			words: []string{"queues.team.scaling.nodeGroups[1]", `"b"`}, lines: 2},
 		"several errors": {
 			args: []string{"run", "--config", write("several.yaml", head+
-				"limits: {maxNodes: -1, maxHourlyCost: \"a lot\"}\ncloudPollInterval: often\n"+group+"queues: {team: {scaling: {nodeGroups: [b]}}}\n")},
-			words: []string{"limits.maxNodes", "limits.maxHourlyCost", "cloudPollInterval", "queues.team.scaling.nodeGroups[0]"}, lines: 5},
+				"limits: {maxNodes: -1, maxHourlyCost: \"a lot\"}\ncloudPollInterval: often\n"+
+				group+"queues: {team: {scaling: {nodeGroups: [b]}}}\n")},
+			words: []string{
+				"limits.maxNodes", "limits.maxHourlyCost", "cloudPollInterval", "queues.team.scaling.nodeGroups[0]",
+			}, lines: 5},
 		"plan": {
-			args: []string{"plan", "--config", filepath.Join(dir, "field.yaml")}, words: []string{"limits.maxNode"}, lines: 2},
+			args:  []string{"plan", "--config", filepath.Join(dir, "field.yaml")},
+			words: []string{"limits.maxNode"}, lines: 2},
 		"no kubeconfig": {
 			args: []string{"run", "--config", good}, words: []string{"--kubeconfig", "KUBECONFIG"}, lines: 1},
 		"missing kubeconfig": {
-			args: []string{"run", "--config", good, "--kubeconfig", filepath.Join(dir, "none")}, words: []string{"kubeconfig", filepath.Join(dir, "none")}, lines: 1},
+			args:  []string{"run", "--config", good, "--kubeconfig", filepath.Join(dir, "none")},
+			words: []string{"kubeconfig", filepath.Join(dir, "none")}, lines: 1},
 		"missing file in KUBECONFIG": {
 			args: []string{"run", "--config", good}, environment: []string{"KUBECONFIG=" + filepath.Join(dir, "none")},
 			words: []string{"KUBECONFIG", filepath.Join(dir, "none")}, lines: 1},
 		"invalid kubeconfig": {
-			args: []string{"run", "--config", good, "--kubeconfig", write("notes", "just: [notes\n")}, words: []string{"kubeconfig", filepath.Join(dir, "notes")}, lines: 1},
+			args:  []string{"run", "--config", good, "--kubeconfig", write("notes", "just: [notes\n")},
+			words: []string{"kubeconfig", filepath.Join(dir, "notes")}, lines: 1},
 		"unreachable API server": {
-			args: []string{"run", "--config", good, "--kubeconfig", unreachable}, words: []string{closed, "refused"}, lines: 1},
+			args:  []string{"run", "--config", good, "--kubeconfig", unreachable},
+			words: []string{closed, "refused"}, lines: 1},
 		"plan, unreachable API server": {
-			args: []string{"plan", "--config", good, "--kubeconfig", unreachable}, words: []string{closed, "refused"}, lines: 1},
+			args:  []string{"plan", "--config", good, "--kubeconfig", unreachable},
+			words: []string{closed, "refused"}, lines: 1},
 		"explain, unreachable API server": {
-			args: []string{"explain", "raycluster/train", "--kubeconfig", unreachable}, words: []string{closed, "refused"}, lines: 1},
+			args:  []string{"explain", "raycluster/train", "--kubeconfig", unreachable},
+			words: []string{closed, "refused"}, lines: 1},
 		"explain, no kubeconfig": {
 			args: []string{"explain", "raycluster/train"}, words: []string{"--kubeconfig", "KUBECONFIG"}, lines: 1},
 		"an unknown output": {

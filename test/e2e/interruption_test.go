@@ -45,18 +45,20 @@ func TestAutoRepair(t *testing.T) {
 	s.remove(t, report) // the garbage collector deletes those of the agent
 }
 
-// waitForReplacement waits until the only worker of a RayCluster runs on another node, and the first one has been terminated. The
-// namespace has the name of the node group.
+// waitForReplacement waits until the only worker of a RayCluster runs on another node, and the first one has been
+// terminated. The namespace has the name of the node group.
 func (s *testEnv) waitForReplacement(t *testing.T, rc *rayv1.RayCluster, node string) {
 	t.Helper()
 	eventually(t, time.Minute, "the worker to run on another node", func(ctx context.Context) (bool, string, error) {
 		workers := &corev1.PodList{}
-		err := s.Client.List(ctx, workers, client.InNamespace(rc.Namespace), client.MatchingLabels{ray.NodeTypeLabel: "worker"})
+		err := s.Client.List(ctx, workers, client.InNamespace(rc.Namespace),
+			client.MatchingLabels{ray.NodeTypeLabel: "worker"})
 		if err != nil || len(workers.Items) != 1 {
 			return false, fmt.Sprintf("%d workers", len(workers.Items)), err
 		}
 		w := workers.Items[0]
-		return w.Status.Phase == corev1.PodRunning && w.Spec.NodeName != node, fmt.Sprintf("%s on node %q", w.Status.Phase, w.Spec.NodeName), nil
+		return w.Status.Phase == corev1.PodRunning &&
+			w.Spec.NodeName != node, fmt.Sprintf("%s on node %q", w.Status.Phase, w.Spec.NodeName), nil
 	})
 	s.remove(t, rc)
 	s.waitForEmptyGroup(t, rc.Namespace, time.Minute) // which checks who terminated the instances

@@ -32,7 +32,9 @@ func TestMetricsPermission(t *testing.T) {
 	s.create(t, &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "e2e-prometheus"},
 		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "capmgr-metrics-reader"},
 		Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: "metrics", Name: "prometheus"}}})
-	for account, want := range map[string]int{"prometheus": http.StatusOK, "tenant": http.StatusForbidden, "": http.StatusUnauthorized} {
+	for account, want := range map[string]int{
+		"prometheus": http.StatusOK, "tenant": http.StatusForbidden, "": http.StatusUnauthorized,
+	} {
 		token := ""
 		if account != "" {
 			s.create(t, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "metrics", Name: account}})
@@ -46,12 +48,15 @@ func TestMetricsPermission(t *testing.T) {
 			}
 			token = config.BearerToken
 		}
-		eventually(t, time.Minute, fmt.Sprintf("status %d for account %q", want, account), func(ctx context.Context) (bool, string, error) {
+		eventually(t, time.Minute, fmt.Sprintf("status %d for account %q", want, account), func(
+			ctx context.Context,
+		) (bool, string, error) {
 			status, text, err := readMetrics(ctx, replica.Metrics, token)
 			if err != nil {
 				return false, err.Error(), nil //nolint:nilerr // not listening yet
 			}
-			return status == want && (want == http.StatusOK) == strings.Contains(text, "\ncapmgr_"), fmt.Sprintf("status %d: %.200s", status, text), nil
+			return status == want && (want == http.StatusOK) == strings.Contains(text, "\ncapmgr_"),
+				fmt.Sprintf("status %d: %.200s", status, text), nil
 		})
 	}
 }

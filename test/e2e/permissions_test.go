@@ -22,9 +22,12 @@ import (
 
 // untestedPermissions are the permissions that capmgr needs and no test uses, with the reason.
 var untestedPermissions = map[string]string{
-	"capmgr-manager-write: delete capacityrequests.capmgr.io":             "only requests that were released twelve hours ago are deleted",
-	"capmgr-manager-write: patch events":                                  "only an event that is repeated soon is patched",
-	"capmgr-manager-write: update resourceclaims/binding.resource.k8s.io": "the API server checks it in requests for resourceclaims/status, which the audit log has",
+	"capmgr-manager-write: delete capacityrequests.capmgr.io": "only requests that were released twelve " +
+		"hours ago are deleted",
+	"capmgr-manager-write: patch events": "only an event that is repeated soon is " +
+		"patched",
+	"capmgr-manager-write: update resourceclaims/binding.resource.k8s.io": "the API server checks it in requests for " +
+		"resourceclaims/status, which the audit log has",
 }
 
 // auditEntry has the fields of an audit event that tests use.
@@ -102,15 +105,17 @@ func (s *testEnv) recordRequests() error {
 	return err
 }
 
-// allTestsRan reports whether no flag selects some of the tests, and none is skipped because of an older version of Kubernetes.
+// allTestsRan reports whether no flag selects some of the tests, and none is skipped because of an older version of
+// Kubernetes.
 func allTestsRan() bool {
-	return os.Getenv("CAPMGR_CONTROL_PLANE") == "" && !slices.ContainsFunc([]string{"test.run", "test.skip", "test.list"}, func(name string) bool {
-		return flag.Lookup(name).Value.String() != ""
-	})
+	return os.Getenv("CAPMGR_CONTROL_PLANE") == "" &&
+		!slices.ContainsFunc([]string{"test.run", "test.skip", "test.list"}, func(name string) bool {
+			return flag.Lookup(name).Value.String() != ""
+		})
 }
 
-// checkPermissions compares the audit logs with the roles of capmgr's service account. It returns an error that lists the
-// permissions that are missing, and, if all tests ran, those that are not used.
+// checkPermissions compares the audit logs with the roles of capmgr's service account. It returns an error that lists
+// the permissions that are missing, and, if all tests ran, those that are not used.
 func checkPermissions(allRan bool) error {
 	roles, err := shippedRoles()
 	if err != nil {
@@ -127,7 +132,8 @@ func checkPermissions(allRan bool) error {
 			for _, role := range roles {
 				if strings.Contains(e.Annotations["authorization.k8s.io/reason"], fmt.Sprintf("Role %q", role.Name)) {
 					used[permission(role.Name, e.Verb, e.ObjectRef.APIGroup, e.resource())] = true
-					if e.Verb == "watch" { // informers also list where the API server does not stream the objects, before 1.34
+					// informers also list where the API server does not stream the objects, before 1.34
+					if e.Verb == "watch" {
 						used[permission(role.Name, "list", e.ObjectRef.APIGroup, e.resource())] = true
 					}
 				}
@@ -152,8 +158,10 @@ func checkPermissions(allRan bool) error {
 
 // shippedRoles returns the roles for capmgr's service account. Those with a namespace are Roles.
 func shippedRoles() (roles []rbacv1.ClusterRole, err error) {
-	forOthers := []string{"capmgr-certificate", "capmgr-edit", "capmgr-ui", "capmgr-use-all", "capmgr-use-defaults", "capmgr-view",
-		"capmgr-view-cluster", "capmgr-default-queue"}
+	forOthers := []string{
+		"capmgr-certificate", "capmgr-edit", "capmgr-ui", "capmgr-use-all", "capmgr-use-defaults", "capmgr-view",
+		"capmgr-view-cluster", "capmgr-default-queue",
+	}
 	for _, doc := range strings.Split(string(deploy.Manifests), "\n---\n") {
 		var role rbacv1.ClusterRole
 		if err := yaml.Unmarshal([]byte(doc), &role); err != nil {

@@ -22,8 +22,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestKubernetesGangs runs the gangs of Kubernetes, whose API is not served by default: pods with a PodGroup, and a Job with
-// spec.scheduling. A CapacityBuffer, which is optional as well, keeps a node for the next one.
+// TestKubernetesGangs runs the gangs of Kubernetes, whose API is not served by default: pods with a PodGroup, and a Job
+// with spec.scheduling. A CapacityBuffer, which is optional as well, keeps a node for the next one.
 func TestKubernetesGangs(t *testing.T) {
 	t.Parallel()
 	requireKubernetes(t, 37, "PodGroups of version v1beta1")
@@ -47,8 +47,10 @@ func TestKubernetesGangs(t *testing.T) {
 	}
 	s.create(t, member("train-0"))
 	s.create(t, member("train-1"))
-	s.waitForPodGroup(t, "train", schedulingv1beta1.PodGroupInitiallyScheduled, metav1.ConditionFalse, schedulingv1beta1.PodGroupReasonUnschedulable)
-	s.runCapmgr(t, 0, []string{"podgroup/default/train in queue basic", string(plan.WaitingForNodes)}, "explain", "podgroup/train")
+	s.waitForPodGroup(t, "train", schedulingv1beta1.PodGroupInitiallyScheduled,
+		metav1.ConditionFalse, schedulingv1beta1.PodGroupReasonUnschedulable)
+	s.runCapmgr(t, 0, []string{"podgroup/default/train in queue basic", string(plan.WaitingForNodes)},
+		"explain", "podgroup/train")
 	s.waitForInstances(t, "basic", 2)
 	advertise()
 	s.waitForPodGroup(t, "train", schedulingv1beta1.PodGroupInitiallyScheduled, metav1.ConditionTrue, "Scheduled")
@@ -58,39 +60,55 @@ func TestKubernetesGangs(t *testing.T) {
 	if l := s.groupHistory(t, "basic"); len(l.launches) != 1 {
 		t.Errorf("nodes were launched %d times, want both at once: %+v", len(l.launches), l.launches)
 	}
-	s.runCapmgr(t, 0, []string{"podgroup/default/train in queue basic", string(plan.Running), "CapacityRequests", "2.01"}, "explain", "pod/train-0")
+	s.runCapmgr(t, 0, []string{
+		"podgroup/default/train in queue basic", string(plan.Running), "CapacityRequests", "2.01",
+	}, "explain", "pod/train-0")
 	s.create(t, member("train-2"))
 	s.waitForBound(t, "default", "train-2")
 	s.checkBuffer(t, "basic", member("spare"))
 
 	// A single pod of the Job would fit into its queue, but not all of them.
-	job := &batchv1.Job{ObjectMeta: objectMeta("default", "sum"), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](2), Completions: ptr.To[int32](2)}}
+	job := &batchv1.Job{
+		ObjectMeta: objectMeta("default", "sum"),
+		Spec:       batchv1.JobSpec{Parallelism: ptr.To[int32](2), Completions: ptr.To[int32](2)},
+	}
 	job.Labels = map[string]string{v1alpha1.QueueLabel: "batch"}
 	job.Spec.Template.Spec = newPod("", "", "", "1500m").Spec
 	job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
-	job.Spec.Scheduling = &batchv1.JobSchedulingConfiguration{SchedulingPolicy: &schedulingv1alpha3.WorkloadPodGroupSchedulingPolicy{Gang: &schedulingv1alpha3.WorkloadPodGroupGangSchedulingPolicy{}}}
+	job.Spec.Scheduling = &batchv1.JobSchedulingConfiguration{
+		SchedulingPolicy: &schedulingv1alpha3.WorkloadPodGroupSchedulingPolicy{
+			Gang: &schedulingv1alpha3.WorkloadPodGroupGangSchedulingPolicy{},
+		},
+	}
 	s.create(t, job)
 	eventually(t, 30*time.Second, "capmgr explain job/sum", func(ctx context.Context) (bool, string, error) {
 		out, errOut, status, err := s.Capmgr(ctx, "explain", "job/sum")
 		return status == 0, out + errOut, err
 	})
-	s.runCapmgr(t, 0, []string{"job/default/sum in queue batch", string(plan.ExceedsLimit), "3 CPU"}, "explain", "job/sum")
-	if err := s.Client.Patch(t.Context(), job, client.RawPatch(client.Merge.Type(), []byte(`{"spec": {"scheduling": {"schedulingPolicy": {"gang": {"minCount": 1}}}}}`))); err != nil {
+	s.runCapmgr(t, 0, []string{
+		"job/default/sum in queue batch", string(plan.ExceedsLimit), "3 CPU",
+	}, "explain", "job/sum")
+	if err := s.Client.Patch(t.Context(), job, client.RawPatch(client.Merge.Type(),
+		[]byte(`{"spec": {"scheduling": {"schedulingPolicy": {"gang": {"minCount": 1}}}}}`))); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, "the pods of the Job to be bound one by one", func(ctx context.Context) (bool, string, error) {
-		out, errOut, _, err := s.Capmgr(ctx, "explain", "job/sum")
-		return len(s.recorder.BoundNamed("sum-")) > 0, out + errOut, err
-	})
+	eventually(t, 30*time.Second, "the pods of the Job to be bound one by one",
+		func(ctx context.Context) (bool, string, error) {
+			out, errOut, _, err := s.Capmgr(ctx, "explain", "job/sum")
+			return len(s.recorder.BoundNamed("sum-")) > 0, out + errOut, err
+		})
 }
 
 // checkBuffer creates a CapacityBuffer for one more GPU, and waits until a node of the group is launched for it.
 func (s *testEnv) checkBuffer(t *testing.T, group string, pod *corev1.Pod) {
 	t.Helper()
 	launched := len(s.groupHistory(t, group).instances)
-	s.create(t, &corev1.PodTemplate{ObjectMeta: objectMeta("default", "spare"), Template: corev1.PodTemplateSpec{Spec: pod.Spec}})
+	s.create(t, &corev1.PodTemplate{
+		ObjectMeta: objectMeta("default", "spare"), Template: corev1.PodTemplateSpec{Spec: pod.Spec},
+	})
 	buffer := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{
-		"provisioningStrategy": v1alpha1.BufferStrategy, "podTemplateRef": map[string]any{"name": "spare"}, "replicas": int64(1)}}}
+		"provisioningStrategy": v1alpha1.BufferStrategy,
+		"podTemplateRef":       map[string]any{"name": "spare"}, "replicas": int64(1)}}}
 	buffer.SetAPIVersion(v1alpha1.BufferAPIVersion)
 	buffer.SetKind(v1alpha1.BufferKind)
 	buffer.SetNamespace("default")
@@ -98,17 +116,20 @@ func (s *testEnv) checkBuffer(t *testing.T, group string, pod *corev1.Pod) {
 	buffer.SetLabels(map[string]string{v1alpha1.QueueLabel: pod.Labels[v1alpha1.QueueLabel]})
 	s.create(t, buffer)
 	s.waitForInstances(t, group, launched+1)
-	eventually(t, 30*time.Second, "the conditions of the CapacityBuffer", func(ctx context.Context) (bool, string, error) {
-		err := s.Client.Get(ctx, client.ObjectKeyFromObject(buffer), buffer)
-		conditions, _, _ := unstructured.NestedSlice(buffer.Object, "status", "conditions")
-		return len(conditions) == 2, fmt.Sprintf("%v", conditions), err
-	})
+	eventually(t, 30*time.Second, "the conditions of the CapacityBuffer",
+		func(ctx context.Context) (bool, string, error) {
+			err := s.Client.Get(ctx, client.ObjectKeyFromObject(buffer), buffer)
+			conditions, _, _ := unstructured.NestedSlice(buffer.Object, "status", "conditions")
+			return len(conditions) == 2, fmt.Sprintf("%v", conditions), err
+		})
 }
 
 // waitForPodGroup waits for a condition of a PodGroup.
 func (s *testEnv) waitForPodGroup(t *testing.T, name, kind string, status metav1.ConditionStatus, reason string) {
 	t.Helper()
-	eventually(t, 30*time.Second, fmt.Sprintf("condition %s=%s of PodGroup %s", kind, status, name), func(ctx context.Context) (bool, string, error) {
+	eventually(t, 30*time.Second, fmt.Sprintf("condition %s=%s of PodGroup %s", kind, status, name), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		g := &schedulingv1beta1.PodGroup{}
 		err := s.Client.Get(ctx, client.ObjectKey{Namespace: "default", Name: name}, g)
 		c := meta.FindStatusCondition(g.Status.Conditions, kind)

@@ -33,8 +33,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// rayTestEnv is a cluster in which KubeRay has no batch scheduler, so that the webhook of capmgr assigns the pods. Packages
-// fakedashboard and fakegcs stand in for the Ray heads.
+// rayTestEnv is a cluster in which KubeRay has no batch scheduler, so that the webhook of capmgr assigns the pods.
+// Packages fakedashboard and fakegcs stand in for the Ray heads.
 type rayTestEnv struct {
 	*testEnv
 	dashboards *fakedashboard.Server
@@ -115,8 +115,10 @@ queues: {admission: {admission: SuspendUntilAdmitted}, suspended: {admission: Su
 	if err != nil {
 		return nil, err
 	}
-	started, err := stack.Start(ctx, stack.Options{Dir: filepath.Join(dir, "stack"), Config: path, Audit: true, Proxy: proxy.URL,
-		KubeRay: localcluster.KubeRay{Version: kuberay, Dashboards: dashboards.URL}})
+	started, err := stack.Start(ctx, stack.Options{
+		Dir: filepath.Join(dir, "stack"), Config: path, Audit: true, Proxy: proxy.URL,
+		KubeRay: localcluster.KubeRay{Version: kuberay, Dashboards: dashboards.URL},
+	})
 	if err != nil {
 		return nil, errors.Join(err, dashboards.Stop(), proxy.Stop())
 	}
@@ -202,10 +204,11 @@ func (s *rayTestEnv) head(t *testing.T, namespace, name string) *fakegcs.Server 
 	h := fakegcs.Start()
 	t.Cleanup(h.Stop)
 	var rc *rayv1.RayCluster
-	eventually(t, time.Minute, "the head of "+name+" to have an address", func(ctx context.Context) (ok bool, _ string, err error) {
-		rc, err = s.rayCluster(ctx, namespace, name)
-		return rc.Status.Head.PodIP != "", "none", err
-	})
+	eventually(t, time.Minute, "the head of "+name+" to have an address",
+		func(ctx context.Context) (ok bool, _ string, err error) {
+			rc, err = s.rayCluster(ctx, namespace, name)
+			return rc.Status.Head.PodIP != "", "none", err
+		})
 	token := s.authToken(t, namespace, rc.Status.Head.PodName)
 	if rc.Spec.AuthOptions != nil && token == "" {
 		t.Fatal("the head has no token")
@@ -243,8 +246,11 @@ func reportIdleWorkers(t *testing.T, h *fakegcs.Server, pods []corev1.Pod, idle 
 	for k, p := range pods {
 		id := make([]byte, 28)
 		id[0] = byte(k + 1)
-		n := &autoscalerpb.NodeState{NodeId: id, InstanceId: p.Name, RayNodeTypeName: p.Labels[ray.GroupLabel], Status: autoscalerpb.NodeStatus_RUNNING,
-			TotalResources: map[string]float64{"CPU": 1}}
+		n := &autoscalerpb.NodeState{
+			NodeId: id, InstanceId: p.Name, RayNodeTypeName: p.Labels[ray.GroupLabel],
+			Status:         autoscalerpb.NodeStatus_RUNNING,
+			TotalResources: map[string]float64{"CPU": 1},
+		}
 		if slices.Contains(idle, p.Name) {
 			n.Status, n.IdleDurationMs = autoscalerpb.NodeStatus_IDLE, 600_000
 		}
@@ -261,7 +267,10 @@ func reportIdleWorkers(t *testing.T, h *fakegcs.Server, pods []corev1.Pod, idle 
 // createQueue creates a queue with a limit in millicores.
 func (s *rayTestEnv) createQueue(t *testing.T, name string, milliCPU int) {
 	t.Helper()
-	q := &queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: queuev2.QueueSpec{ParentQueue: "e2e", Resources: cpuLimit(milliCPU)}}
+	q := &queuev2.Queue{
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Spec:       queuev2.QueueSpec{ParentQueue: "e2e", Resources: cpuLimit(milliCPU)},
+	}
 	s.create(t, q)
 }
 
@@ -281,7 +290,10 @@ func (s *rayTestEnv) setQueueLimit(t *testing.T, name string, milliCPU int) {
 
 func cpuLimit(milliCPU int) *queuev2.QueueResources {
 	unlimited := queuev2.QueueResource{Quota: queuev2.Unlimited, Limit: queuev2.Unlimited}
-	return &queuev2.QueueResources{GPU: unlimited, Memory: unlimited, CPU: queuev2.QueueResource{Quota: float64(milliCPU), Limit: float64(milliCPU)}}
+	return &queuev2.QueueResources{
+		GPU: unlimited, Memory: unlimited,
+		CPU: queuev2.QueueResource{Quota: float64(milliCPU), Limit: float64(milliCPU)},
+	}
 }
 
 // inferenceRayCluster returns a RayCluster that preempts others and is not preemptible.
@@ -294,24 +306,32 @@ func inferenceRayCluster(namespace, name, queue string, workers int32) *rayv1.Ra
 // cpuRayCluster returns a RayCluster with CPU workers and without a scheduler name.
 func cpuRayCluster(namespace, name, queue string, replicas, least, most int32) *rayv1.RayCluster {
 	return &rayv1.RayCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}},
-		Spec:       cpuRayClusterSpec(replicas, least, most),
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue},
+		},
+		Spec: cpuRayClusterSpec(replicas, least, most),
 	}
 }
 
 func cpuRayClusterSpec(replicas, least, most int32) rayv1.RayClusterSpec {
 	return rayv1.RayClusterSpec{
-		RayVersion:    "2.52.0",
-		HeadGroupSpec: rayv1.HeadGroupSpec{RayStartParams: map[string]string{}, Template: container("ray-head", "500m", "1Gi", "")},
-		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: &replicas, MinReplicas: &least, MaxReplicas: &most,
-			RayStartParams: map[string]string{}, Template: container("ray-worker", "500m", "1Gi", "")}},
+		RayVersion: "2.52.0",
+		HeadGroupSpec: rayv1.HeadGroupSpec{
+			RayStartParams: map[string]string{}, Template: container("ray-head", "500m", "1Gi", ""),
+		},
+		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
+			{GroupName: "w", Replicas: &replicas, MinReplicas: &least, MaxReplicas: &most,
+				RayStartParams: map[string]string{}, Template: container("ray-worker", "500m", "1Gi", "")},
+		},
 	}
 }
 
 // workers returns the workers of a RayCluster that are not terminating, the oldest first.
 func (s *testEnv) workers(ctx context.Context, namespace, name string) ([]corev1.Pod, error) {
 	list := &corev1.PodList{}
-	err := s.Client.List(ctx, list, client.InNamespace(namespace), client.MatchingLabels{ray.ClusterLabel: name, ray.NodeTypeLabel: "worker"})
+	err := s.Client.List(ctx, list, client.InNamespace(namespace), client.MatchingLabels{
+		ray.ClusterLabel: name, ray.NodeTypeLabel: "worker",
+	})
 	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
 	slices.SortFunc(pods, func(a, b corev1.Pod) int {
 		if c := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); c != 0 {

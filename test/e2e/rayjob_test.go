@@ -24,8 +24,12 @@ import (
 func newRayJob(namespace, name, queue string, mode rayv1.JobSubmissionMode) *rayv1.RayJob {
 	spec := cpuRayClusterSpec(2, 1, 4)
 	return &rayv1.RayJob{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}},
-		Spec:       rayv1.RayJobSpec{Entrypoint: "python -c pass", SubmissionMode: mode, ShutdownAfterJobFinishes: true, RayClusterSpec: &spec},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: namespace, Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue},
+		},
+		Spec: rayv1.RayJobSpec{
+			Entrypoint: "python -c pass", SubmissionMode: mode, ShutdownAfterJobFinishes: true, RayClusterSpec: &spec,
+		},
 	}
 }
 
@@ -39,12 +43,17 @@ func (s *rayTestEnv) rayJob(ctx context.Context, namespace, name string) (*rayv1
 }
 
 // waitForRayJob waits until a RayJob has one of some deployment statuses, and returns it.
-func (s *rayTestEnv) waitForRayJob(t *testing.T, namespace, name string, want ...rayv1.JobDeploymentStatus) *rayv1.RayJob {
+func (s *rayTestEnv) waitForRayJob(
+	t *testing.T, namespace, name string, want ...rayv1.JobDeploymentStatus,
+) *rayv1.RayJob {
 	t.Helper()
 	var j *rayv1.RayJob
-	eventually(t, 2*time.Minute, fmt.Sprintf("RayJob %s to be %v", name, want), func(ctx context.Context) (ok bool, _ string, err error) {
+	eventually(t, 2*time.Minute, fmt.Sprintf("RayJob %s to be %v", name, want), func(
+		ctx context.Context,
+	) (ok bool, _ string, err error) {
 		j, err = s.rayJob(ctx, namespace, name)
-		return slices.Contains(want, j.Status.JobDeploymentStatus), fmt.Sprintf("%+v, scheduling status %s", j.Status, j.Annotations[v1alpha1.StatusAnnotation]), err
+		return slices.Contains(want, j.Status.JobDeploymentStatus), fmt.Sprintf("%+v, scheduling status %s",
+			j.Status, j.Annotations[v1alpha1.StatusAnnotation]), err
 	})
 	return j
 }
@@ -100,7 +109,8 @@ func TestRayJobModes(t *testing.T) {
 			s.waitForJobReason(t, namespace, name, plan.Running)
 			for _, p := range s.podsIn(t, namespace) {
 				if p.Spec.SchedulerName != "capmgr" || p.Labels[v1alpha1.QueueLabel] != "open" {
-					t.Errorf("pod %s: scheduler %s, queue %q", p.Name, p.Spec.SchedulerName, p.Labels[v1alpha1.QueueLabel])
+					t.Errorf("pod %s: scheduler %s, queue %q",
+						p.Name, p.Spec.SchedulerName, p.Labels[v1alpha1.QueueLabel])
 				}
 			}
 			if tc.mode == rayv1.K8sJobMode {
@@ -108,8 +118,10 @@ func TestRayJobModes(t *testing.T) {
 			}
 			s.dashboards.Finish(running.Status.JobId)
 			s.waitForRayJob(t, namespace, name, rayv1.JobDeploymentStatusComplete)
-			s.runCapmgr(t, 0, []string{"rayjob/" + namespace + "/" + name + " in queue open", "Running"}, "explain", "-n", namespace, "rayjob/"+name)
-			s.runCapmgr(t, 0, []string{"rayjob/" + namespace + "/" + name + " in queue open"}, "explain", "-n", namespace, "raycluster/"+running.Status.RayClusterName)
+			s.runCapmgr(t, 0, []string{"rayjob/" + namespace + "/" + name + " in queue open", "Running"},
+				"explain", "-n", namespace, "rayjob/"+name)
+			s.runCapmgr(t, 0, []string{"rayjob/" + namespace + "/" + name + " in queue open"},
+				"explain", "-n", namespace, "raycluster/"+running.Status.RayClusterName)
 		})
 	}
 }
@@ -120,7 +132,8 @@ func (s *rayTestEnv) waitForSubmitter(t *testing.T, namespace string) {
 	eventually(t, time.Minute, "the submitter to be bound", func(context.Context) (bool, string, error) {
 		for _, p := range s.podsIn(t, namespace) {
 			if ref := metav1.GetControllerOf(&p); ref != nil && ref.Kind == "Job" {
-				return p.Spec.NodeName != "" && p.Spec.SchedulerName == "capmgr", fmt.Sprintf("%s: node %q, scheduler %s", p.Name, p.Spec.NodeName, p.Spec.SchedulerName), nil
+				return p.Spec.NodeName != "" && p.Spec.SchedulerName == "capmgr",
+					fmt.Sprintf("%s: node %q, scheduler %s", p.Name, p.Spec.NodeName, p.Spec.SchedulerName), nil
 			}
 		}
 		return false, "no submitter", nil
@@ -129,7 +142,9 @@ func (s *rayTestEnv) waitForSubmitter(t *testing.T, namespace string) {
 
 func (s *rayTestEnv) waitForJobReason(t *testing.T, namespace, name string, want plan.Reason) {
 	t.Helper()
-	eventually(t, time.Minute, fmt.Sprintf("the reason %s of RayJob %s", want, name), func(ctx context.Context) (bool, string, error) {
+	eventually(t, time.Minute, fmt.Sprintf("the reason %s of RayJob %s", want, name), func(
+		ctx context.Context,
+	) (bool, string, error) {
 		j, err := s.rayJob(ctx, namespace, name)
 		if err != nil {
 			return false, "", err
@@ -149,7 +164,9 @@ func (s *rayTestEnv) endSidecar(t *testing.T, j *rayv1.RayJob) {
 	running := s.waitForRayJob(t, j.Namespace, j.Name, rayv1.JobDeploymentStatusRunning)
 	eventually(t, time.Minute, "the head's pod", func(ctx context.Context) (bool, string, error) {
 		list := &corev1.PodList{}
-		err := s.Client.List(ctx, list, client.InNamespace(j.Namespace), client.MatchingLabels{ray.ClusterLabel: running.Status.RayClusterName, ray.NodeTypeLabel: "head"})
+		err := s.Client.List(ctx, list, client.InNamespace(j.Namespace), client.MatchingLabels{
+			ray.ClusterLabel: running.Status.RayClusterName, ray.NodeTypeLabel: "head",
+		})
 		if err != nil || len(list.Items) != 1 {
 			return false, fmt.Sprintf("%d heads", len(list.Items)), err
 		}
@@ -160,7 +177,11 @@ func (s *rayTestEnv) endSidecar(t *testing.T, j *rayv1.RayJob) {
 				continue
 			}
 			now := metav1.Now()
-			c.State = corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 0, Reason: "Completed", StartedAt: now, FinishedAt: now}}
+			c.State = corev1.ContainerState{
+				Terminated: &corev1.ContainerStateTerminated{
+					ExitCode: 0, Reason: "Completed", StartedAt: now, FinishedAt: now,
+				},
+			}
 			return true, "", s.Client.Status().Update(ctx, p)
 		}
 		return false, fmt.Sprintf("%+v", p.Status.ContainerStatuses), nil
@@ -185,8 +206,8 @@ func TestRayJobOnAnotherCluster(t *testing.T) {
 	s.waitForRayJob(t, "selector", "guest", rayv1.JobDeploymentStatusComplete)
 }
 
-// TestSuspendedRayJob checks a queue with the admission SuspendUntilAdmitted: a RayJob has no pods until it is admitted. If
-// it is preempted, it is suspended again and restarts later.
+// TestSuspendedRayJob checks a queue with the admission SuspendUntilAdmitted: a RayJob has no pods until it is
+// admitted. If it is preempted, it is suspended again and restarts later.
 func TestSuspendedRayJob(t *testing.T) {
 	t.Parallel()
 	s := sharedRayEnv(t, "admission")
@@ -200,7 +221,8 @@ func TestSuspendedRayJob(t *testing.T) {
 		t.Fatalf("not suspended by the webhook: suspend %v, %v, %v", j.Spec.Suspend, j.Annotations, err)
 	}
 	g := s.gang(t, "admission", "suspended")
-	if !g.Ray.SuspendedByCapmgr || !g.Ray.StartSuspended || g.Ray.Cluster.UID != "" || len(g.Groups) != 3 || g.Groups[1].Template == nil {
+	if !g.Ray.SuspendedByCapmgr || !g.Ray.StartSuspended || g.Ray.Cluster.UID != "" ||
+		len(g.Groups) != 3 || g.Groups[1].Template == nil {
 		t.Errorf("unexpected gang: %+v", g)
 	}
 	s.waitForJobReason(t, "admission", "suspended", plan.WaitingForQuota)
@@ -255,11 +277,14 @@ func TestRayJobRetry(t *testing.T) {
 	s.dashboards.Fail(first.Status.JobId)
 	eventually(t, 2*time.Minute, "the retry", func(ctx context.Context) (bool, string, error) {
 		j, err := s.rayJob(ctx, "retries", "again")
-		return j.Status.RayClusterName != "" && j.Status.RayClusterName != first.Status.RayClusterName && j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusRunning, fmt.Sprintf("%+v", j.Status), err
+		return j.Status.RayClusterName != "" && j.Status.RayClusterName != first.Status.RayClusterName &&
+			j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusRunning, fmt.Sprintf("%+v", j.Status), err
 	})
 	after := s.gang(t, "retries", "again")
-	if after.ID != before.ID || !after.Created.Equal(before.Created) || after.Ray.Cluster.UID == before.Ray.Cluster.UID {
-		t.Errorf("before %s of %s on %s, after %s of %s on %s", before.ID, before.Created, before.Ray.Cluster.Name, after.ID, after.Created, after.Ray.Cluster.Name)
+	if after.ID != before.ID || !after.Created.Equal(before.Created) ||
+		after.Ray.Cluster.UID == before.Ray.Cluster.UID {
+		t.Errorf("before %s of %s on %s, after %s of %s on %s",
+			before.ID, before.Created, before.Ray.Cluster.Name, after.ID, after.Created, after.Ray.Cluster.Name)
 	}
 }
 
@@ -273,8 +298,8 @@ func TestPreemptedRayCluster(t *testing.T) {
 	s.checkPreemption(t, "switches", "alone", "RayCluster", "alone")
 }
 
-// TestPreemptedRayService suspends and resumes a RayService. KubeRay 1.6 suspends its RayClusters with it, and newer versions leave them to
-// others.
+// TestPreemptedRayService suspends and resumes a RayService. KubeRay 1.6 suspends its RayClusters with it, and newer
+// versions leave them to others.
 func TestPreemptedRayService(t *testing.T) {
 	t.Parallel()
 	t.Run("newest KubeRay", func(t *testing.T) {
@@ -300,9 +325,13 @@ func TestPreemptedRayService(t *testing.T) {
 func (s *rayTestEnv) checkPreemptedRayService(t *testing.T) {
 	t.Helper()
 	s.createQueue(t, "service", 1100) // a head and a worker
-	service := &rayv1.RayService{ObjectMeta: objectMeta("service", "svc"), Spec: rayv1.RayServiceSpec{RayClusterSpec: cpuRayClusterSpec(1, 1, 4),
-		ServeConfigV2: "applications:\n- name: app\n  import_path: app:app\n"}}
-	service.Labels = map[string]string{v1alpha1.QueueLabel: "service", v1alpha1.PriorityClassLabel: v1alpha1.PriorityClassTrain}
+	service := &rayv1.RayService{
+		ObjectMeta: objectMeta("service", "svc"), Spec: rayv1.RayServiceSpec{RayClusterSpec: cpuRayClusterSpec(1, 1, 4),
+			ServeConfigV2: "applications:\n- name: app\n  import_path: app:app\n"},
+	}
+	service.Labels = map[string]string{
+		v1alpha1.QueueLabel: "service", v1alpha1.PriorityClassLabel: v1alpha1.PriorityClassTrain,
+	}
 	s.create(t, service)
 	// serving returns the RayCluster that serves.
 	serving := func() (active string) {
@@ -317,7 +346,8 @@ func (s *rayTestEnv) checkPreemptedRayService(t *testing.T) {
 	}
 	active := serving()
 	s.waitForReady(t, "service", active, time.Minute)
-	s.runCapmgr(t, 0, []string{"raycluster/service/" + active + " in queue service", "Running"}, "explain", "-n", "service", "rayservice/svc")
+	s.runCapmgr(t, 0, []string{"raycluster/service/" + active + " in queue service", "Running"},
+		"explain", "-n", "service", "rayservice/svc")
 	services := s.servicesOf(t, service)
 	s.checkPreemption(t, "service", active, "RayService", "svc")
 	if now := s.servicesOf(t, service); !slices.Equal(now, services) {
@@ -326,12 +356,13 @@ func (s *rayTestEnv) checkPreemptedRayService(t *testing.T) {
 	if now := serving(); now != active {
 		t.Errorf("the RayCluster changed to %s from %s", now, active)
 	}
-	eventually(t, time.Minute, "the annotation of the suspension to be removed", func(ctx context.Context) (bool, string, error) {
-		now := &rayv1.RayService{}
-		err := s.Client.Get(ctx, client.ObjectKeyFromObject(service), now)
-		mode := now.Annotations[v1alpha1.SuspensionAnnotation]
-		return mode == "", mode, err
-	})
+	eventually(t, time.Minute, "the annotation of the suspension to be removed",
+		func(ctx context.Context) (bool, string, error) {
+			now := &rayv1.RayService{}
+			err := s.Client.Get(ctx, client.ObjectKeyFromObject(service), now)
+			mode := now.Annotations[v1alpha1.SuspensionAnnotation]
+			return mode == "", mode, err
+		})
 }
 
 // servicesOf waits until a RayService has its Services for the head and for requests, and returns their UIDs.
@@ -357,14 +388,17 @@ func (s *rayTestEnv) checkPreemption(t *testing.T, namespace, cluster, kind, nam
 	t.Helper()
 	suspended := func(on bool) {
 		t.Helper()
-		eventually(t, 90*time.Second, fmt.Sprintf("%s suspended: %v", cluster, on), func(ctx context.Context) (bool, string, error) {
+		eventually(t, 90*time.Second, fmt.Sprintf("%s suspended: %v", cluster, on), func(
+			ctx context.Context,
+		) (bool, string, error) {
 			rc, err := s.rayCluster(ctx, namespace, cluster)
 			if err != nil {
 				return false, "", err
 			}
 			pods, err := s.workers(ctx, namespace, cluster)
 			held := s.gang(t, namespace, cluster).Ray.SuspendedByCapmgr
-			return (rc.Spec.Suspend != nil && *rc.Spec.Suspend) == on && (len(pods) == 0) == on && held == on, fmt.Sprintf("suspend %v, %d workers, held %v", rc.Spec.Suspend, len(pods), held), err
+			return (rc.Spec.Suspend != nil && *rc.Spec.Suspend) == on && (len(pods) == 0) == on &&
+				held == on, fmt.Sprintf("suspend %v, %d workers, held %v", rc.Spec.Suspend, len(pods), held), err
 		})
 	}
 	if g := s.gang(t, namespace, cluster); g.Ray.Suspendable.Kind != kind || g.Ray.Suspendable.Name != name {
@@ -378,8 +412,9 @@ func (s *rayTestEnv) checkPreemption(t *testing.T, namespace, cluster, kind, nam
 	}
 	suspended(false)
 	s.waitForReady(t, namespace, cluster, time.Minute)
-	eventually(t, time.Minute, "the RayCluster of higher priority to be deleted", func(ctx context.Context) (bool, string, error) {
-		_, err := s.rayCluster(ctx, namespace, "serve")
-		return apierrors.IsNotFound(err), "there", client.IgnoreNotFound(err)
-	})
+	eventually(t, time.Minute, "the RayCluster of higher priority to be deleted",
+		func(ctx context.Context) (bool, string, error) {
+			_, err := s.rayCluster(ctx, namespace, "serve")
+			return apierrors.IsNotFound(err), "there", client.IgnoreNotFound(err)
+		})
 }

@@ -72,7 +72,9 @@ func TestRequestedResources(t *testing.T) {
 	head.Store("autoscaler_resource_request", `[{"CPU": 1}, {"CPU": 1}, {"CPU": 1}]`)
 	await := func(n int) (pods []corev1.Pod) {
 		t.Helper()
-		eventually(t, 2*time.Minute, fmt.Sprint(n, " workers"), func(ctx context.Context) (_ bool, _ string, err error) {
+		eventually(t, 2*time.Minute, fmt.Sprint(n, " workers"), func(
+			ctx context.Context,
+		) (_ bool, _ string, err error) {
 			pods, err = s.workers(ctx, "requested", "rc")
 			return len(pods) == n, fmt.Sprint(names(pods)), err
 		})

@@ -19,8 +19,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestRayTokens checks that capmgr gets the tokens that KubeRay makes for RayClusters in its queues, and nothing else of any
-// Secret.
+// TestRayTokens checks that capmgr gets the tokens that KubeRay makes for RayClusters in its queues, and nothing else
+// of any Secret.
 func TestRayTokens(t *testing.T) {
 	t.Parallel()
 	requireKubernetes(t, 36, "MutatingAdmissionPolicies of version v1")
@@ -33,8 +33,12 @@ func TestRayTokens(t *testing.T) {
 		return rc
 	}
 	// KubeRay uses a Secret that already has the name.
-	s.create(t, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "tokens", Name: "database", Labels: map[string]string{ray.ClusterLabel: "database"}},
-		StringData: map[string]string{"auth_token": "password"}})
+	s.create(t, &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "tokens", Name: "database", Labels: map[string]string{ray.ClusterLabel: "database"},
+		},
+		StringData: map[string]string{"auth_token": "password"},
+	})
 
 	own := withToken("own", "open", func(*rayv1.RayCluster) {})
 	namesake := withToken("database", "open", func(*rayv1.RayCluster) {})
@@ -60,7 +64,9 @@ func TestRayTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	read := func(ctx context.Context, by client.Client, rc *rayv1.RayCluster) (string, error) {
-		return (&execute.Executor{Client: by}).RayToken(ctx, ray.Head{UID: string(rc.UID), Namespace: rc.Namespace, Name: rc.Name})
+		return (&execute.Executor{Client: by}).RayToken(ctx, ray.Head{
+			UID: string(rc.UID), Namespace: rc.Namespace, Name: rc.Name,
+		})
 	}
 	tokenOf := func(name string) string {
 		secret, err := s.Kube.CoreV1().Secrets("tokens").Get(t.Context(), name, metav1.GetOptions{})
@@ -93,9 +99,15 @@ func TestRayTokens(t *testing.T) {
 	}
 
 	for _, verb := range []string{"get", "list", "watch", "create", "update", "patch", "delete"} {
-		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{User: stack.ServiceAccount,
-			Groups:             []string{"system:serviceaccounts", "system:serviceaccounts:capmgr-system", "system:authenticated"},
-			ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: "tokens", Verb: verb, Resource: "secrets", Name: "own"}}}
+		review := &authorizationv1.SubjectAccessReview{
+			Spec: authorizationv1.SubjectAccessReviewSpec{User: stack.ServiceAccount,
+				Groups: []string{
+					"system:serviceaccounts", "system:serviceaccounts:capmgr-system", "system:authenticated",
+				},
+				ResourceAttributes: &authorizationv1.ResourceAttributes{
+					Namespace: "tokens", Verb: verb, Resource: "secrets", Name: "own",
+				}},
+		}
 		if err := s.Client.Create(t.Context(), review); err != nil {
 			t.Fatal(err)
 		}

@@ -22,7 +22,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestRelease lets capmgr shrink, limit and suspend workloads. After `capmgr release`, they are as their users wrote them.
+// TestRelease lets capmgr shrink, limit and suspend workloads. After `capmgr release`, they are as their users wrote
+// them.
 func TestRelease(t *testing.T) {
 	t.Parallel()
 	s, err := startRayEnv(t.Context(), t.TempDir(), "")
@@ -35,7 +36,8 @@ func TestRelease(t *testing.T) {
 		}
 	})
 	written := s.createReleasedWorkloads(t)
-	s.runCapmgr(t, 255, []string{"is running", "scale deployment/capmgr --replicas=0", "--force"}, "release", "--config", s.ConfigPath())
+	s.runCapmgr(t, 255, []string{"is running", "scale deployment/capmgr --replicas=0", "--force"},
+		"release", "--config", s.ConfigPath())
 	if err := s.Process(stack.ManagerProcess).Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -45,25 +47,30 @@ func TestRelease(t *testing.T) {
 	if len(changed) != len(written) {
 		t.Fatalf("capmgr has changed %d of %d objects: %v", len(changed), len(written), changed)
 	}
-	s.runCapmgr(t, 0, []string{"replicas of w from 2 to 4", "maxReplicas of w from 3 to 20", "suspension (preempted)", "suspension (until-admitted)",
-		"taint capmgr.io/draining", "Would release"}, "release", "--dry-run", "--config", s.ConfigPath())
+	s.runCapmgr(t, 0, []string{
+		"replicas of w from 2 to 4", "maxReplicas of w from 3 to 20",
+		"suspension (preempted)", "suspension (until-admitted)",
+		"taint capmgr.io/draining", "Would release",
+	}, "release", "--dry-run", "--config", s.ConfigPath())
 	if after := s.differences(t, written); cmp.Diff(changed, after) != "" {
 		t.Errorf("the dry run has changed something (-before +after):\n%s", cmp.Diff(changed, after))
 	}
 
-	s.runCapmgr(t, 0, []string{"Released ", "kubectl delete namespace capmgr-system", "kubectl delete crd "}, "release", "--config", s.ConfigPath())
+	s.runCapmgr(t, 0, []string{"Released ", "kubectl delete namespace capmgr-system", "kubectl delete crd "},
+		"release", "--config", s.ConfigPath())
 	for name, difference := range s.differences(t, written) {
 		t.Errorf("%s is not as its user wrote it:\n%s", name, difference)
 	}
 	node := &corev1.Node{}
-	if err := s.Client.Get(t.Context(), client.ObjectKey{Name: "cpu-1"}, node); err != nil || len(node.Spec.Taints) > 0 {
+	if err := s.Client.Get(t.Context(), client.ObjectKey{Name: "cpu-1"}, node); err != nil ||
+		len(node.Spec.Taints) > 0 {
 		t.Errorf("the node has the taints %v: %v", node.Spec.Taints, err)
 	}
 	s.runCapmgr(t, 0, []string{"Released 0 objects"}, "release", "--config", s.ConfigPath())
 }
 
-// createReleasedWorkloads creates workloads that do not fit into their queues, and waits until capmgr has changed them. It
-// returns them as their users wrote them.
+// createReleasedWorkloads creates workloads that do not fit into their queues, and waits until capmgr has changed them.
+// It returns them as their users wrote them.
 func (s *rayTestEnv) createReleasedWorkloads(t *testing.T) []client.Object {
 	t.Helper()
 	var written []client.Object
@@ -85,7 +92,9 @@ func (s *rayTestEnv) createReleasedWorkloads(t *testing.T) []client.Object {
 	autoscaled := cpuRayCluster("default", "autoscaled", "limited", 1, 1, 20)
 	autoscaled.Spec.EnableInTreeAutoscaling = ptr.To(true)
 	sidecar := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")}
-	autoscaled.Spec.AutoscalerOptions = &rayv1.AutoscalerOptions{Resources: &corev1.ResourceRequirements{Requests: sidecar, Limits: sidecar}}
+	autoscaled.Spec.AutoscalerOptions = &rayv1.AutoscalerOptions{
+		Resources: &corev1.ResourceRequirements{Requests: sidecar, Limits: sidecar},
+	}
 	create(autoscaled)
 	create(cpuRayCluster("default", "preempted", "contested", 1, 1, 4))
 	s.waitForReady(t, "default", "shrunk", time.Minute)
@@ -103,8 +112,11 @@ func (s *rayTestEnv) createReleasedWorkloads(t *testing.T) []client.Object {
 		if err := errors.Join(err1, err2, err3); err != nil {
 			return false, "", err
 		}
-		replicas, most, suspended := *shrunk.Spec.WorkerGroupSpecs[0].Replicas, *limited.Spec.WorkerGroupSpecs[0].MaxReplicas, ptr.Deref(preempted.Spec.Suspend, false)
-		return replicas == 2 && most == 3 && suspended, fmt.Sprintf("replicas %d, maxReplicas %d, suspended %v", replicas, most, suspended), nil
+		replicas := *shrunk.Spec.WorkerGroupSpecs[0].Replicas
+		most := *limited.Spec.WorkerGroupSpecs[0].MaxReplicas
+		suspended := ptr.Deref(preempted.Spec.Suspend, false)
+		return replicas == 2 && most == 3 &&
+			suspended, fmt.Sprintf("replicas %d, maxReplicas %d, suspended %v", replicas, most, suspended), nil
 	})
 	return written
 }
@@ -117,14 +129,16 @@ func (s *testEnv) leaveTaint(t *testing.T, name string) {
 		t.Fatal(err)
 	}
 	before := node.DeepCopy()
-	node.Spec.Taints = append(node.Spec.Taints, corev1.Taint{Key: v1alpha1.DrainingTaint, Effect: corev1.TaintEffectNoSchedule})
+	node.Spec.Taints = append(node.Spec.Taints, corev1.Taint{
+		Key: v1alpha1.DrainingTaint, Effect: corev1.TaintEffectNoSchedule,
+	})
 	if err := s.Client.Patch(t.Context(), node, client.MergeFrom(before)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// differences compares objects with what their users wrote: spec, annotations, conditions and owners of fields. It returns a
-// difference by name.
+// differences compares objects with what their users wrote: spec, annotations, conditions and owners of fields. It
+// returns a difference by name.
 func (s *testEnv) differences(t *testing.T, written []client.Object) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -133,8 +147,10 @@ func (s *testEnv) differences(t *testing.T, written []client.Object) map[string]
 		if err := s.Client.Get(t.Context(), client.ObjectKeyFromObject(w), now); err != nil {
 			t.Fatal(err)
 		}
-		difference := cmp.Diff(specOf(t, w), specOf(t, now)) + cmp.Diff(w.GetAnnotations(), now.GetAnnotations(), cmpopts.EquateEmpty())
-		if rc, ok := now.(*rayv1.RayCluster); ok && meta.FindStatusCondition(rc.Status.Conditions, v1alpha1.ConditionScheduled) != nil {
+		difference := cmp.Diff(specOf(t, w), specOf(t, now)) +
+			cmp.Diff(w.GetAnnotations(), now.GetAnnotations(), cmpopts.EquateEmpty())
+		rc, ok := now.(*rayv1.RayCluster)
+		if ok && meta.FindStatusCondition(rc.Status.Conditions, v1alpha1.ConditionScheduled) != nil {
 			difference += "condition " + v1alpha1.ConditionScheduled + "\n"
 		}
 		for _, f := range now.GetManagedFields() {

@@ -23,7 +23,8 @@ func TestReservedCapacity(t *testing.T) {
 	t.Parallel()
 	s, manager := newReservedEnv(t)
 	skipTo := func(id string, left time.Duration) {
-		if err := s.AWS.ChangeReservation(t.Context(), id, fakeaws.ReservationChange{SkipTo: fakeaws.For(left)}); err != nil {
+		err := s.AWS.ChangeReservation(t.Context(), id, fakeaws.ReservationChange{SkipTo: fakeaws.For(left)})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -97,7 +98,8 @@ func (s *testEnv) checkDoctorUsesRole(t *testing.T, manager *stack.Manager) {
 	}
 	s.create(t, &corev1.Namespace{ObjectMeta: objectMeta("", "users")})
 	viewer := (&teamsEnv{s, manager.UI}).newUser(t, "viewer", "view")
-	if status, body, err := viewer.request(t.Context(), http.MethodPost, "/doctor/aws"); status != http.StatusForbidden {
+	if status, body, err := viewer.request(t.Context(), http.MethodPost,
+		"/doctor/aws"); status != http.StatusForbidden {
 		t.Errorf("a viewer got status %d: %s, %v", status, body, err)
 	}
 }

@@ -55,11 +55,13 @@ func TestRights(t *testing.T) {
 	t.Run("no token", func(t *testing.T) { s.checkWithoutToken(t, paths) })
 	t.Run("what a team is told", users["editor"].checkOwnView)
 	t.Run("--as", func(t *testing.T) {
-		got, _ := users["root"].capmgr(t, "status", "--manager-address="+s.ui, "--as=system:serviceaccount:users:viewer")
+		got, _ := users["root"].capmgr(t, "status", "--manager-address="+s.ui,
+			"--as=system:serviceaccount:users:viewer")
 		if !strings.Contains(got, "vision-") || strings.Contains(got, "acme-") {
 			t.Errorf("an administrator as a viewer gets %s", got)
 		}
-		got, status := users["viewer"].capmgr(t, "status", "--manager-address="+s.ui, "--as=system:serviceaccount:users:root")
+		got, status := users["viewer"].capmgr(t, "status", "--manager-address="+s.ui,
+			"--as=system:serviceaccount:users:root")
 		if status != 255 {
 			t.Errorf("a viewer as an administrator gets %s", got)
 		}
@@ -111,7 +113,9 @@ func (u *teamUser) checkRights(t *testing.T, paths []string) {
 	}
 	read["status"], _ = u.capmgr(t, "status", "--manager-address="+u.env.ui)
 	read["status -o json"], _ = u.capmgr(t, "status", "-o", "json", "--manager-address="+u.env.ui)
-	for name, namespace := range map[string]string{"vision-sweep": "blue", "vision-picky": "blue", "acme-layoffs": "red"} {
+	for name, namespace := range map[string]string{
+		"vision-sweep": "blue", "vision-picky": "blue", "acme-layoffs": "red",
+	} {
 		printed, _ := u.capmgr(t, "explain", "-v", "-n", namespace, "raycluster/"+name)
 		read["explain "+name] = strings.ReplaceAll(printed, name, "") // an error repeats what was asked for
 	}
@@ -259,7 +263,8 @@ func (u *teamUser) checkQuota(t *testing.T) {
 	u.env.create(t, quota)
 	// The controller for quotas does the same; without a status, the API server ignores a quota.
 	status := []byte(`{"status": {"hard": {"pods": "0"}, "used": {"pods": "10"}}}`)
-	if err := u.env.Client.Status().Patch(t.Context(), quota, client.RawPatch(types.MergePatchType, status)); err != nil {
+	err := u.env.Client.Status().Patch(t.Context(), quota, client.RawPatch(types.MergePatchType, status))
+	if err != nil {
 		t.Fatal(err)
 	}
 	pod := podWithClass("blue", "one-more", "blue-q", "")

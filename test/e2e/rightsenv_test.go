@@ -122,7 +122,9 @@ func (s *teamsEnv) newUser(t *testing.T, name string, roles ...string) *teamUser
 // browserWith returns a client for the manager, which has a certificate of its own.
 func browserWith(t *testing.T, token string) *http.Client {
 	t.Helper()
-	c, err := rest.HTTPClientFor(&rest.Config{BearerToken: token, TLSClientConfig: rest.TLSClientConfig{Insecure: true}})
+	c, err := rest.HTTPClientFor(&rest.Config{
+		BearerToken: token, TLSClientConfig: rest.TLSClientConfig{Insecure: true},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

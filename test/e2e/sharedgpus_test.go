@@ -23,8 +23,11 @@ func TestSharedGPUs(t *testing.T) {
 	}
 	var pods []*corev1.Pod
 	for k := range 3 {
-		p := &corev1.Pod{ObjectMeta: objectMeta("halves", fmt.Sprintf("half-%d", k)), Spec: container("main", "1", "1Gi", "").Spec}
-		p.Labels, p.Annotations = map[string]string{v1alpha1.QueueLabel: "default"}, map[string]string{v1alpha1.GPUFractionAnnotation: "0.5"}
+		p := &corev1.Pod{
+			ObjectMeta: objectMeta("halves", fmt.Sprintf("half-%d", k)), Spec: container("main", "1", "1Gi", "").Spec,
+		}
+		p.Labels = map[string]string{v1alpha1.QueueLabel: "default"}
+		p.Annotations = map[string]string{v1alpha1.GPUFractionAnnotation: "0.5"}
 		p.Spec.SchedulerName, p.Spec.NodeSelector = "capmgr", map[string]string{corev1.LabelHostname: "halves"}
 		s.create(t, p)
 		pods = append(pods, p)
@@ -42,7 +45,8 @@ func TestSharedGPUs(t *testing.T) {
 		counts := slices.Sorted(maps.Values(users))
 		return users[""] == 0 && slices.Equal(counts, []int{1, 2}), fmt.Sprint(users), nil
 	})
-	if env := pods[0].Spec.Containers[0].Env; len(env) != 1 || env[0].ValueFrom == nil || env[0].ValueFrom.FieldRef == nil {
+	env := pods[0].Spec.Containers[0].Env
+	if len(env) != 1 || env[0].ValueFrom == nil || env[0].ValueFrom.FieldRef == nil {
 		t.Errorf("the container does not get its GPU: %+v", env)
 	}
 	if holders := s.gpuHolders(t.Context(), t); len(holders) != 2 {

@@ -18,7 +18,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestStockAutoscalers runs capmgr beside the real Cluster Autoscaler and the real Karpenter, which simulate only the cloud.
+// TestStockAutoscalers runs capmgr beside the real Cluster Autoscaler and the real Karpenter, which simulate only the
+// cloud.
 func TestStockAutoscalers(t *testing.T) {
 	if os.Getenv("CAPMGR_STOCK_AUTOSCALERS") == "" {
 		t.Skip("requires Cluster Autoscaler and Karpenter: run make test-autoscalers")
@@ -42,7 +43,12 @@ func newStockAutoscalerEnv(t *testing.T) *autoscalerEnv {
 		t.Fatal(err)
 	}
 	testdata := filepath.Join("testdata", "stockautoscalers")
-	s := newEnvFrom(t, testdata, stack.Options{CRDs: []string{filepath.Join(share, "autoscaler", "crds"), filepath.Join(share, "karpenter", "crds"), filepath.Join(share, "karpenter", "crds-kwok")}})
+	s := newEnvFrom(t, testdata, stack.Options{
+		CRDs: []string{
+			filepath.Join(share, "autoscaler", "crds"), filepath.Join(share, "karpenter", "crds"),
+			filepath.Join(share, "karpenter", "crds-kwok"),
+		},
+	})
 	b := &autoscalerEnv{testEnv: s, direct: newClient(t, s)}
 	s.allowProvisioningRequests(t)
 	manifests, err := os.ReadFile(filepath.Join(testdata, "autoscalers.yaml"))
@@ -56,16 +62,24 @@ func newStockAutoscalerEnv(t *testing.T) *autoscalerEnv {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.startStockAutoscaler(t, localcluster.ProcessSpec{Name: "cluster-autoscaler", Path: filepath.Join(bin, "cluster-autoscaler"),
+	b.startStockAutoscaler(t, localcluster.ProcessSpec{
+		Name: "cluster-autoscaler", Path: filepath.Join(bin, "cluster-autoscaler"),
 		Env: []string{"KWOK_PROVIDER_MODE=local", "KUBECONFIG=" + s.Kubeconfig, "POD_NAMESPACE=kube-system"},
-		Args: []string{"--cloud-provider=kwok", "--kubeconfig=" + s.Kubeconfig, "--leader-elect=false", "--address=" + freeAddress(t),
+		Args: []string{
+			"--cloud-provider=kwok", "--kubeconfig=" + s.Kubeconfig,
+			"--leader-elect=false", "--address=" + freeAddress(t),
 			"--enable-provisioning-requests=true", "--kube-api-content-type=application/json",
-			"--scan-interval=2s", "--scale-down-unneeded-time=10s", "--scale-down-delay-after-add=1s"}})
+			"--scan-interval=2s", "--scale-down-unneeded-time=10s", "--scale-down-delay-after-add=1s",
+		},
+	})
 	_, metrics, _ := strings.Cut(freeAddress(t), ":")
 	_, probes, _ := strings.Cut(freeAddress(t), ":")
 	b.startStockAutoscaler(t, localcluster.ProcessSpec{Name: "karpenter", Path: filepath.Join(bin, "karpenter"),
-		Env:  []string{"KUBECONFIG=" + s.Kubeconfig, "SYSTEM_NAMESPACE=kube-system"},
-		Args: []string{"--disable-leader-election=true", "--metrics-port=" + metrics, "--health-probe-port=" + probes, "--instance-types-file-path=" + instanceTypes}})
+		Env: []string{"KUBECONFIG=" + s.Kubeconfig, "SYSTEM_NAMESPACE=kube-system"},
+		Args: []string{
+			"--disable-leader-election=true", "--metrics-port=" + metrics,
+			"--health-probe-port=" + probes, "--instance-types-file-path=" + instanceTypes,
+		}})
 	s.runManager(t, stack.ManagerProcess)
 	return b
 }
@@ -95,8 +109,8 @@ func (b *autoscalerEnv) startStockAutoscaler(t *testing.T, spec localcluster.Pro
 	})
 }
 
-// growsAndShrinks runs a gang of 4 on an empty node group, then one of 6 beside the 4 idle nodes. They must not be removed
-// while it waits for the others.
+// growsAndShrinks runs a gang of 4 on an empty node group, then one of 6 beside the 4 idle nodes. They must not be
+// removed while it waits for the others.
 func (b *autoscalerEnv) growsAndShrinks(t *testing.T, pool string) {
 	b.createGang(t, pool, 4)
 	b.create(t, gpuRayCluster(pool, "above-limit", pool, 9))
@@ -109,7 +123,8 @@ func (b *autoscalerEnv) growsAndShrinks(t *testing.T, pool string) {
 	b.create(t, gpuRayCluster(pool, "larger", pool, 6))
 	b.waitForReady(t, pool, "larger", 2*time.Minute)
 	second := b.nodeNames(t, pool)
-	if len(second) != 6 || slices.ContainsFunc(first, func(node string) bool { return !slices.Contains(second, node) }) {
+	if len(second) != 6 ||
+		slices.ContainsFunc(first, func(node string) bool { return !slices.Contains(second, node) }) {
 		t.Errorf("a gang of 6 has the nodes %v, want those of the first gang, %v, and 2 more", second, first)
 	}
 	b.waitForReason(t, pool, "above-limit", 10*time.Second, plan.ScalingLimitReached)
@@ -123,13 +138,15 @@ func (b *autoscalerEnv) growsAndShrinks(t *testing.T, pool string) {
 		}
 	}
 	b.remove(t, gpuRayCluster(pool, "larger", pool, 6))
-	eventually(t, 2*time.Minute, "the idle nodes of "+pool+" to be removed", func(context.Context) (bool, string, error) {
-		left := b.nodeNames(t, pool)
-		return len(left) == 0, fmt.Sprint(left), nil
-	})
+	eventually(t, 2*time.Minute, "the idle nodes of "+pool+" to be removed",
+		func(context.Context) (bool, string, error) {
+			left := b.nodeNames(t, pool)
+			return len(left) == 0, fmt.Sprint(left), nil
+		})
 }
 
-// runsOneOfTwoGangs creates two gangs of 3 for a node group of at most 4 nodes. The other one uses the same nodes afterwards.
+// runsOneOfTwoGangs creates two gangs of 3 for a node group of at most 4 nodes. The other one uses the same nodes
+// afterwards.
 func (b *autoscalerEnv) runsOneOfTwoGangs(t *testing.T) {
 	const pool = "small"
 	b.createGang(t, pool, 3)
@@ -147,8 +164,8 @@ func (b *autoscalerEnv) runsOneOfTwoGangs(t *testing.T) {
 		}
 		return false, "none is", err
 	})
-	// Cluster Autoscaler refuses the second request. If it processed that one first, the nodes went to the older request, and
-	// the second gang waits until the provisionTimeout.
+	// Cluster Autoscaler refuses the second request. If it processed that one first, the nodes went to the older
+	// request, and the second gang waits until the provisionTimeout.
 	b.waitForReason(t, pool, waiting, time.Minute, plan.CapacityUnavailable, plan.WaitingForNodes)
 	nodes := b.nodeNames(t, pool)
 	if len(nodes) != 3 {
@@ -165,7 +182,8 @@ func (b *autoscalerEnv) runsOneOfTwoGangs(t *testing.T) {
 func (b *autoscalerEnv) nodeNames(t *testing.T, pool string) []string {
 	t.Helper()
 	nodes := &corev1.NodeList{}
-	if err := b.Client.List(t.Context(), nodes, client.MatchingLabels{"node-restriction.kubernetes.io/pool": pool}); err != nil {
+	err := b.Client.List(t.Context(), nodes, client.MatchingLabels{"node-restriction.kubernetes.io/pool": pool})
+	if err != nil {
 		t.Fatal(err)
 	}
 	names := make([]string, 0, len(nodes.Items))

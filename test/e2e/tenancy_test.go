@@ -41,7 +41,8 @@ var tenantIdentities = []tenantIdentity{
 	{"administrator of the queues", "queues", nil, "team-a"},
 	{"member of the team", "alice", nil, "team-a"},
 	{"member of another team", "bob", nil, "team-b"},
-	{"service account of the other team", "system:serviceaccount:team-b:default", []string{"system:serviceaccounts", "system:serviceaccounts:team-b"}, "team-b"},
+	{"service account of the other team", "system:serviceaccount:team-b:default",
+		[]string{"system:serviceaccounts", "system:serviceaccounts:team-b"}, "team-b"},
 	{"user without a role", "nobody", nil, "team-b"},
 }
 
@@ -81,7 +82,9 @@ var tenantRequests = []struct {
 	{"create a RayCluster that requests 1E2000000000 CPUs", create(func(namespace string) client.Object {
 		rc := cpuRayCluster(namespace, "new", "", 1, 1, 1)
 		rc.Labels = nil
-		rc.Spec.HeadGroupSpec.Template.Spec.Containers[0].Resources.Requests = corev1.ResourceList{"cpu": resource.MustParse("1E2000000000")}
+		rc.Spec.HeadGroupSpec.Template.Spec.Containers[0].Resources.Requests = corev1.ResourceList{
+			"cpu": resource.MustParse("1E2000000000"),
+		}
 		return rc
 	})},
 	{"create a pod with a GPU for capmgr", create(func(namespace string) client.Object {
@@ -96,7 +99,9 @@ var tenantRequests = []struct {
 	{"create a pod with a DaemonSet as its owner", create(func(namespace string) client.Object {
 		return gpuPod(namespace, func(p *corev1.Pod) {
 			p.Spec.SchedulerName = "capmgr"
-			p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "forged", UID: "forged"}}
+			p.OwnerReferences = []metav1.OwnerReference{
+				{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "forged", UID: "forged"},
+			}
 		})
 	})},
 	{"create a pod that opens all GPUs of its node", create(func(namespace string) client.Object {
@@ -104,20 +109,22 @@ var tenantRequests = []struct {
 		p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "NVIDIA_VISIBLE_DEVICES", Value: "all"}}
 		return p
 	})},
-	{"reduce the part of a GPU for which a pod counts", func(ctx context.Context, c client.Client, namespace string) error {
-		before := halfGPUPod(namespace)
-		after := before.DeepCopy()
-		after.Annotations[v1alpha1.GPUFractionAnnotation] = "0.001"
-		return c.Patch(ctx, after, client.MergeFrom(before), client.DryRunAll)
-	}},
+	{"reduce the part of a GPU for which a pod counts",
+		func(ctx context.Context, c client.Client, namespace string) error {
+			before := halfGPUPod(namespace)
+			after := before.DeepCopy()
+			after.Annotations[v1alpha1.GPUFractionAnnotation] = "0.001"
+			return c.Patch(ctx, after, client.MergeFrom(before), client.DryRunAll)
+		}},
 	{"report that a node has an unhealthy GPU", create(func(string) client.Object {
 		return &v1alpha1.GPUNode{ObjectMeta: objectMeta("", "cpu-1"), GPUNodeReport: v1alpha1.GPUNodeReport{
 			GPUs: []v1alpha1.GPU{{UUID: "GPU-0", Problem: "XID 79"}}}}
 	})},
 	{"create a CapacityRequest", create(func(namespace string) client.Object {
 		return &v1alpha1.CapacityRequest{ObjectMeta: objectMeta(namespace, "new"), Spec: v1alpha1.CapacityRequestSpec{
-			Gang: v1alpha1.GangReference{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "existing", UID: "uid"}, Attempt: 1,
-			Nodes: []v1alpha1.NodeRequest{{NodeGroup: "basic", Count: 10, ClientToken: "token"}}}}
+			Gang:    v1alpha1.GangReference{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "existing", UID: "uid"},
+			Attempt: 1,
+			Nodes:   []v1alpha1.NodeRequest{{NodeGroup: "basic", Count: 10, ClientToken: "token"}}}}
 	})},
 }
 
@@ -149,7 +156,9 @@ func deploymentInQueue(namespace, queue string) *appsv1.Deployment {
 	template := container("c", "1", "1Gi", "")
 	template.Labels = labels
 	return &appsv1.Deployment{ObjectMeta: objectMeta(namespace, "new"),
-		Spec: appsv1.DeploymentSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "new"}}, Template: template}}
+		Spec: appsv1.DeploymentSpec{
+			Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "new"}}, Template: template,
+		}}
 }
 
 func gpuPod(namespace string, change func(*corev1.Pod)) *corev1.Pod {
@@ -169,7 +178,9 @@ func TestTenancy(t *testing.T) {
 	if err := s.EnforcePolicies(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	const count = 6 // capmgr-capacity-requests, capmgr-gpu-nodes, capmgr-gpu-pods, capmgr-queues, capmgr-rayclusters and capmgr-shared-gpus
+	// capmgr-capacity-requests, capmgr-gpu-nodes, capmgr-gpu-pods, capmgr-queues, capmgr-rayclusters and
+	// capmgr-shared-gpus
+	const count = 6
 	eventually(t, 30*time.Second, "the policies to take effect", func(context.Context) (bool, string, error) {
 		_, denying := s.tenantOutcomes(t)
 		return len(denying) == count, fmt.Sprintf("%v of %d deny requests", denying, count), nil
@@ -193,7 +204,9 @@ func TestTenancy(t *testing.T) {
 func (s *testEnv) checkPodsOfCapmgr(t *testing.T) {
 	t.Helper()
 	config := rest.CopyConfig(s.Config)
-	config.Impersonate = rest.ImpersonationConfig{UserName: "system:serviceaccount:capmgr-system:capmgr", Groups: []string{"system:authenticated"}}
+	config.Impersonate = rest.ImpersonationConfig{
+		UserName: "system:serviceaccount:capmgr-system:capmgr", Groups: []string{"system:authenticated"},
+	}
 	c, err := client.New(config, client.Options{Scheme: s.Client.Scheme(), Mapper: s.Client.RESTMapper()})
 	if err != nil {
 		t.Fatal(err)
@@ -206,12 +219,19 @@ func (s *testEnv) checkPodsOfCapmgr(t *testing.T) {
 		"other command":        func(p *corev1.Pod) { p.Spec.Containers[0].Args = []string{"run"} },
 		"other ServiceAccount": func(p *corev1.Pod) { p.Spec.ServiceAccountName = "capmgr-certificate" },
 		"Secret": func(p *corev1.Pod) {
-			p.Spec.Volumes = []corev1.Volume{{Name: "s", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "capmgr-webhook"}}}}
+			p.Spec.Volumes = []corev1.Volume{
+				{
+					Name: "s", VolumeSource: corev1.VolumeSource{
+						Secret: &corev1.SecretVolumeSource{SecretName: "capmgr-webhook"},
+					},
+				},
+			}
 		},
 	} {
 		pod := shipped.Holder("group", "cpu-1")
 		change(pod)
-		if err := c.Create(t.Context(), pod, client.DryRunAll); (err == nil) != (name == "holder") || err != nil && !apierrors.IsForbidden(err) {
+		err := c.Create(t.Context(), pod, client.DryRunAll)
+		if (err == nil) != (name == "holder") || err != nil && !apierrors.IsForbidden(err) {
 			t.Errorf("%s: capmgr creates it with error %v", name, err)
 		}
 	}
@@ -232,7 +252,9 @@ func (s *testEnv) tenantOutcomes(t *testing.T) (rows []string, denying map[strin
 		row := ""
 		for _, who := range tenantIdentities {
 			config := rest.CopyConfig(admin)
-			config.Impersonate = rest.ImpersonationConfig{UserName: who.user, Groups: append([]string{"system:authenticated"}, who.groups...)}
+			config.Impersonate = rest.ImpersonationConfig{
+				UserName: who.user, Groups: append([]string{"system:authenticated"}, who.groups...),
+			}
 			c, err := client.New(config, client.Options{Scheme: s.Client.Scheme(), Mapper: s.Client.RESTMapper()})
 			if err != nil {
 				t.Fatal(err)

@@ -21,7 +21,9 @@ func TestTopology(t *testing.T) {
 	t.Parallel()
 	const layer = "topology.k8s.aws/network-node-layer-1"
 	files := filepath.Join("..", "..", "deploy", "topology")
-	s := newEnvFrom(t, "testdata", stack.Options{WithoutKubeRay: true, CRDs: []string{filepath.Join(files, "crd.yaml")}})
+	s := newEnvFrom(t, "testdata", stack.Options{
+		WithoutKubeRay: true, CRDs: []string{filepath.Join(files, "crd.yaml")},
+	})
 	if err := s.Apply(t.Context(), filepath.Join(files, "aws.yaml")); err != nil {
 		t.Fatal(err)
 	}

@@ -90,7 +90,8 @@ func checkOutLastRelease(t *testing.T) string {
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "files.tar")
 	for _, cmd := range []*exec.Cmd{
-		git("archive", "-o", archive, releases.Last), exec.CommandContext(t.Context(), "tar", "-xf", archive, "-C", dir),
+		git("archive", "-o", archive, releases.Last),
+		exec.CommandContext(t.Context(), "tar", "-xf", archive, "-C", dir),
 	} {
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%s: %v\n%s", cmd, err, out)
@@ -119,16 +120,19 @@ func TestUpgradeOfInstallation(t *testing.T) {
 		b.helm(t, "install", "capmgr", filepath.Join(dir, "deploy", "chart"), "--create-namespace", "--set=replicas=3")
 		for _, c := range section(t, "docs/operations.md", "Upgrade") { // it ends with a rollback
 			b.run(t, []docs.Command{c}, "test/releases/"+releases.Last+"/config-eks.yaml")
-			if got := b.kubectl(t, "-n=capmgr-system", "get", "deployment/capmgr", "-o=jsonpath={.spec.replicas}"); got != "3" {
+			got := b.kubectl(t, "-n=capmgr-system", "get", "deployment/capmgr", "-o=jsonpath={.spec.replicas}")
+			if got != "3" {
 				t.Errorf("%s replicas after %s, want the user's 3", got, c.Text)
 			}
 		}
 	})
 	t.Run("c3e290f", func(t *testing.T) {
 		b := startControlPlane(t)
-		b.kubectl(t, "apply", "--server-side", "-f", filepath.Join(b.root, "test", "releases", "c3e290f", "capmgr.yaml"))
+		b.kubectl(t, "apply", "--server-side", "-f",
+			filepath.Join(b.root, "test", "releases", "c3e290f", "capmgr.yaml"))
 		b.run(t, section(t, "CHANGELOG.md", "Upgrade from c3e290f"), "test/releases/c3e290f/config-eks.yaml")
-		left := b.kubectl(t, "-n=capmgr-system", "get", "roles,rolebindings,clusterroles,clusterrolebindings,deployments",
+		left := b.kubectl(t, "-n=capmgr-system", "get",
+			"roles,rolebindings,clusterroles,clusterrolebindings,deployments",
 			"--selector=app.kubernetes.io/managed-by!=Helm", "-o=name")
 		for _, name := range strings.Fields(left) {
 			if strings.Contains(name, "capmgr") {
@@ -168,7 +172,8 @@ func (b *controlPlane) checkWarningsOfRenamed(t *testing.T) {
 		cmd := exec.CommandContext(ctx, filepath.Join(b.bin, "kubectl"), "--kubeconfig="+b.Kubeconfig,
 			"--cache-dir="+t.TempDir(), "create", "--dry-run=server", "--validate=false", "-f", "-")
 		cmd.Stdin = strings.NewReader("apiVersion: ray.io/v1\nkind: RayJob\nspec: {}\n" +
-			"metadata: {name: old, annotations: {capmgr.io/hold: suspend, capmgr.io/idle-after: 30m, capmgr.io/zone: a}}")
+			"metadata: {name: old, annotations: {capmgr.io/hold: suspend, capmgr.io/idle-after: " +
+			"30m, capmgr.io/zone: a}}")
 		out, err := cmd.CombinedOutput()
 		return err == nil && strings.Contains(string(out), "renamed to capmgr.io/admission") &&
 			strings.Contains(string(out), "ignores unknown annotations: capmgr.io/zone;") &&

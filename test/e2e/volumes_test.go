@@ -20,8 +20,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestVolumes runs gangs whose claims wait for their first consumer. kube-controller-manager binds the claims, and a provisioner of the
-// test creates new volumes.
+// TestVolumes runs gangs whose claims wait for their first consumer. kube-controller-manager binds the claims, and a
+// provisioner of the test creates new volumes.
 func TestVolumes(t *testing.T) {
 	t.Parallel()
 	s := newEnv(t)
@@ -41,12 +41,14 @@ func TestVolumes(t *testing.T) {
 		s.create(t, jobWithVolumes("existing", "local", "1"))
 		s.waitForBoundGang(t, "existing")
 		for _, b := range s.recorder.BoundNamed("existing-") {
-			claim, err := s.Kube.CoreV1().PersistentVolumeClaims("default").Get(t.Context(), b.Pod+"-data", metav1.GetOptions{})
+			claim, err := s.Kube.CoreV1().PersistentVolumeClaims("default").Get(t.Context(), b.Pod+"-data",
+				metav1.GetOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
 			if claim.Spec.VolumeName != "disk-of-"+b.Node || claim.Status.Phase != corev1.ClaimBound {
-				t.Errorf("pod %s on node %s has volume %q, phase %s", b.Pod, b.Node, claim.Spec.VolumeName, claim.Status.Phase)
+				t.Errorf("pod %s on node %s has volume %q, phase %s",
+					b.Pod, b.Node, claim.Spec.VolumeName, claim.Status.Phase)
 			}
 		}
 	})
@@ -76,7 +78,8 @@ func TestVolumes(t *testing.T) {
 	t.Run("failed", func(t *testing.T) {
 		p.behavior.Store(failsOne)
 		s.create(t, jobWithVolumes("failed", "new", "30"))
-		s.waitForExplanation(t, "default", "job/failed", string(plan.BackingOff), "failed-", "ProvisioningFailed", "no space left")
+		s.waitForExplanation(t, "default", "job/failed", string(plan.BackingOff),
+			"failed-", "ProvisioningFailed", "no space left")
 		s.create(t, newPod("default", "other", "basic", "40"))
 		s.waitForBound(t, "default", "other")
 		if binds := s.recorder.BoundNamed("failed-"); len(binds) > 0 {
@@ -91,21 +94,29 @@ func TestVolumes(t *testing.T) {
 // waitForBoundGang waits until both pods of a Job of jobWithVolumes are bound.
 func (s *testEnv) waitForBoundGang(t *testing.T, name string) {
 	t.Helper()
-	eventually(t, 30*time.Second, "the pods of Job "+name+" to be bound", func(ctx context.Context) (bool, string, error) {
-		out, errOut, _, err := s.Capmgr(ctx, "explain", "job/"+name)
-		return len(s.recorder.BoundNamed(name+"-")) == 2, out + errOut, err
-	})
+	eventually(t, 30*time.Second, "the pods of Job "+name+" to be bound",
+		func(ctx context.Context) (bool, string, error) {
+			out, errOut, _, err := s.Capmgr(ctx, "explain", "job/"+name)
+			return len(s.recorder.BoundNamed(name+"-")) == 2, out + errOut, err
+		})
 }
 
 // jobWithVolumes returns a gang of two pods, each with a claim for a volume of a class.
 func jobWithVolumes(name, class, cpu string) *batchv1.Job {
 	template := corev1.PodTemplateSpec{Spec: newPod("", "", "", cpu).Spec}
 	template.Spec.RestartPolicy = corev1.RestartPolicyNever
-	template.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{
-		VolumeClaimTemplate: &corev1.PersistentVolumeClaimTemplate{Spec: corev1.PersistentVolumeClaimSpec{
-			StorageClassName: &class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}}}}}}}}
-	job := &batchv1.Job{ObjectMeta: objectMeta("default", name), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](2), Completions: ptr.To[int32](2), Template: template}}
+	template.Spec.Volumes = []corev1.Volume{
+		{Name: "data", VolumeSource: corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{
+			VolumeClaimTemplate: &corev1.PersistentVolumeClaimTemplate{Spec: corev1.PersistentVolumeClaimSpec{
+				StorageClassName: &class, AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+				Resources: corev1.VolumeResourceRequirements{
+					Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
+				}}}}}},
+	}
+	job := &batchv1.Job{
+		ObjectMeta: objectMeta("default", name),
+		Spec:       batchv1.JobSpec{Parallelism: ptr.To[int32](2), Completions: ptr.To[int32](2), Template: template},
+	}
 	job.Labels = map[string]string{v1alpha1.QueueLabel: "basic"}
 	job.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"}
 	return job
@@ -122,15 +133,20 @@ func localVolume(name, node string) *corev1.PersistentVolume {
 		StorageClassName: "local", AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 		Capacity:               corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")},
 		PersistentVolumeSource: corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: "/mnt/" + name}},
-		NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-			MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}}}}}},
+		NodeAffinity: &corev1.VolumeNodeAffinity{
+			Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+				MatchExpressions: []corev1.NodeSelectorRequirement{
+					{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}},
+				}}}},
+		},
 	}}
 }
 
 const testProvisioner = "e2e.capmgr.io"
 
-// provisioner does what external-provisioner does for a CSI driver: it creates a volume for each claim with a selected node. If the node
-// has no space left, it records the event ProvisioningFailed and removes the annotation, so that the scheduler tries another one.
+// provisioner does what external-provisioner does for a CSI driver: it creates a volume for each claim with a selected
+// node. If the node has no space left, it records the event ProvisioningFailed and removes the annotation, so that the
+// scheduler tries another one.
 type provisioner struct {
 	*testEnv
 
@@ -182,9 +198,14 @@ func (p *provisioner) createVolume(ctx context.Context, claim *corev1.Persistent
 	v := localVolume("pvc-"+string(claim.UID), node)
 	v.Annotations = map[string]string{volume.AnnDynamicallyProvisioned: testProvisioner}
 	v.Spec.StorageClassName = *claim.Spec.StorageClassName
-	v.Spec.PersistentVolumeSource = corev1.PersistentVolumeSource{CSI: &corev1.CSIPersistentVolumeSource{Driver: testProvisioner, VolumeHandle: string(claim.UID)}}
-	v.Spec.ClaimRef = &corev1.ObjectReference{Kind: "PersistentVolumeClaim", APIVersion: "v1", Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID}
-	if _, err := p.Kube.CoreV1().PersistentVolumes().Create(ctx, v, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+	v.Spec.PersistentVolumeSource = corev1.PersistentVolumeSource{
+		CSI: &corev1.CSIPersistentVolumeSource{Driver: testProvisioner, VolumeHandle: string(claim.UID)},
+	}
+	v.Spec.ClaimRef = &corev1.ObjectReference{
+		Kind: "PersistentVolumeClaim", APIVersion: "v1", Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID,
+	}
+	_, err := p.Kube.CoreV1().PersistentVolumes().Create(ctx, v, metav1.CreateOptions{})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return // the next list has the claim again
 	}
 }
@@ -192,11 +213,16 @@ func (p *provisioner) createVolume(ctx context.Context, claim *corev1.Persistent
 func (p *provisioner) fail(ctx context.Context, claim *corev1.PersistentVolumeClaim) {
 	now := metav1.Now()
 	_, _ = p.Kube.CoreV1().Events(claim.Namespace).Create(ctx, &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{GenerateName: claim.Name + ".", Namespace: claim.Namespace},
-		InvolvedObject: corev1.ObjectReference{Kind: "PersistentVolumeClaim", Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID, APIVersion: "v1"},
-		Type:           corev1.EventTypeWarning, Reason: "ProvisioningFailed", FirstTimestamp: now, LastTimestamp: now, Count: 1,
+		ObjectMeta: metav1.ObjectMeta{GenerateName: claim.Name + ".", Namespace: claim.Namespace},
+		InvolvedObject: corev1.ObjectReference{
+			Kind: "PersistentVolumeClaim", Namespace: claim.Namespace,
+			Name: claim.Name, UID: claim.UID, APIVersion: "v1",
+		},
+		Type: corev1.EventTypeWarning, Reason: "ProvisioningFailed",
+		FirstTimestamp: now, LastTimestamp: now, Count: 1,
 		Message: `failed to provision volume with StorageClass "new": rpc error: code = ResourceExhausted desc = no space left`,
 	}, metav1.CreateOptions{})
 	delete(claim.Annotations, volume.AnnSelectedNode)
-	_, _ = p.Kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Update(ctx, claim, metav1.UpdateOptions{}) // again after a conflict
+	// again after a conflict
+	_, _ = p.Kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Update(ctx, claim, metav1.UpdateOptions{})
 }

@@ -34,7 +34,10 @@ func TestWebhookDown(t *testing.T) {
 	<-manager.Done()
 	const pods = 40
 	for k := range pods {
-		s.create(t, &corev1.Pod{ObjectMeta: objectMeta("default", fmt.Sprintf("unrelated-%d", k)), Spec: container("c", "10m", "16Mi", "").Spec})
+		s.create(t, &corev1.Pod{
+			ObjectMeta: objectMeta("default", fmt.Sprintf("unrelated-%d", k)),
+			Spec:       container("c", "10m", "16Mi", "").Spec,
+		})
 	}
 	list := &corev1.PodList{}
 	if err := s.Client.List(t.Context(), list, client.InNamespace("default")); err != nil || len(list.Items) != pods {
@@ -63,11 +66,13 @@ func TestWebhookDown(t *testing.T) {
 	}
 	s.waitForReason(t, "default", "rc", time.Minute, plan.UnmanagedPods)
 	s.waitForEvent(t, "default", "RayCluster", "rc", string(plan.UnmanagedPods))
-	s.runCapmgr(t, 0, []string{"UnmanagedPods", "kube-scheduler schedules 3 of its pods", "Delete these pods"}, "explain", "raycluster/rc")
+	s.runCapmgr(t, 0, []string{"UnmanagedPods", "kube-scheduler schedules 3 of its pods", "Delete these pods"},
+		"explain", "raycluster/rc")
 	if err := s.AwaitWebhook(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Client.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace("default"), client.MatchingLabels{ray.ClusterLabel: "rc"}); err != nil {
+	if err := s.Client.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace("default"),
+		client.MatchingLabels{ray.ClusterLabel: "rc"}); err != nil {
 		t.Fatal(err)
 	}
 	s.waitForReady(t, "default", "rc", time.Minute)
@@ -88,11 +93,15 @@ func TestWebhookOwners(t *testing.T) {
 		}
 	}
 	yes := true
-	for name, uid := range map[string]string{"without-owner": "", "unknown-owner": "00000000-0000-0000-0000-000000000000"} {
+	for name, uid := range map[string]string{
+		"without-owner": "", "unknown-owner": "00000000-0000-0000-0000-000000000000",
+	} {
 		p := &corev1.Pod{ObjectMeta: objectMeta("forged", name), Spec: container("c", "10m", "16Mi", "").Spec}
 		p.Labels = map[string]string{"ray.io/is-ray-node": "yes"}
 		if uid != "" {
-			p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "rc", UID: "x", Controller: &yes}}
+			p.OwnerReferences = []metav1.OwnerReference{
+				{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "rc", UID: "x", Controller: &yes},
+			}
 			p.OwnerReferences[0].UID = "00000000-0000-0000-0000-000000000000"
 		}
 		s.create(t, p)

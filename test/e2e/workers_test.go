@@ -52,16 +52,21 @@ func TestLowerQueueLimit(t *testing.T) {
 		reasons = append(reasons, r.GetReason())
 	}
 	slices.Sort(reasons)
-	if !slices.Equal(reasons, []autoscalerpb.DrainNodeReason{autoscalerpb.DrainNodeReason_DRAIN_NODE_REASON_IDLE_TERMINATION, autoscalerpb.DrainNodeReason_DRAIN_NODE_REASON_PREEMPTION}) {
+	if !slices.Equal(reasons, []autoscalerpb.DrainNodeReason{
+		autoscalerpb.DrainNodeReason_DRAIN_NODE_REASON_IDLE_TERMINATION,
+		autoscalerpb.DrainNodeReason_DRAIN_NODE_REASON_PREEMPTION,
+	}) {
 		t.Errorf("unexpected reasons of DrainNode: %v", reasons)
 	}
 	eventually(t, 30*time.Second, "workersToDelete to be cleared", func(ctx context.Context) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, "by-name", "rc")
-		return len(rc.Spec.WorkerGroupSpecs[0].ScaleStrategy.WorkersToDelete) == 0, fmt.Sprintf("%+v", rc.Spec.WorkerGroupSpecs[0].ScaleStrategy), err
+		return len(rc.Spec.WorkerGroupSpecs[0].ScaleStrategy.WorkersToDelete) == 0,
+			fmt.Sprintf("%+v", rc.Spec.WorkerGroupSpecs[0].ScaleStrategy), err
 	})
 	rc := s.getRayCluster(t, "by-name", "rc")
 	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 2 || rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "w=4" {
-		t.Errorf("replicas %d, desired replicas %q", *rc.Spec.WorkerGroupSpecs[0].Replicas, rc.Annotations[v1alpha1.DesiredReplicasAnnotation])
+		t.Errorf("replicas %d, desired replicas %q",
+			*rc.Spec.WorkerGroupSpecs[0].Replicas, rc.Annotations[v1alpha1.DesiredReplicasAnnotation])
 	}
 	generation := rc.Generation
 	s.setQueueLimit(t, "by-name", 2600)
@@ -71,8 +76,10 @@ func TestLowerQueueLimit(t *testing.T) {
 	})
 	rc = s.getRayCluster(t, "by-name", "rc")
 	// One write only.
-	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 4 || rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "" || rc.Generation != generation+1 {
-		t.Errorf("replicas %d, desired replicas %q, generation %d after %d", *rc.Spec.WorkerGroupSpecs[0].Replicas, rc.Annotations[v1alpha1.DesiredReplicasAnnotation], rc.Generation, generation)
+	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 4 ||
+		rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "" || rc.Generation != generation+1 {
+		t.Errorf("replicas %d, desired replicas %q, generation %d after %d", *rc.Spec.WorkerGroupSpecs[0].Replicas,
+			rc.Annotations[v1alpha1.DesiredReplicasAnnotation], rc.Generation, generation)
 	}
 	s.waitForEvent(t, "by-name", "RayCluster", "rc", "WorkerGroupResized")
 }
@@ -95,18 +102,23 @@ func TestReadyWithGrantedReplicas(t *testing.T) {
 	}
 	rc := s.getRayCluster(t, "small", "rc")
 	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 2 || rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "w=4" {
-		t.Errorf("replicas %d, desired replicas %q", *rc.Spec.WorkerGroupSpecs[0].Replicas, rc.Annotations[v1alpha1.DesiredReplicasAnnotation])
+		t.Errorf("replicas %d, desired replicas %q",
+			*rc.Spec.WorkerGroupSpecs[0].Replicas, rc.Annotations[v1alpha1.DesiredReplicasAnnotation])
 	}
 	s.waitForScheduled(t, "small", "rc", "True", plan.Running)
 }
 
 // waitForScheduled waits for the condition Scheduled of a RayCluster, and checks that KubeRay's conditions remain.
-func (s *testEnv) waitForScheduled(t *testing.T, namespace, name string, status metav1.ConditionStatus, reason plan.Reason) {
+func (s *testEnv) waitForScheduled(
+	t *testing.T, namespace, name string, status metav1.ConditionStatus, reason plan.Reason,
+) {
 	t.Helper()
-	eventually(t, 20*time.Second, fmt.Sprintf("the condition %s of %s to be %s", v1alpha1.ConditionScheduled, name, reason), func(ctx context.Context) (bool, string, error) {
+	eventually(t, 20*time.Second, fmt.Sprintf("the condition %s of %s to be %s",
+		v1alpha1.ConditionScheduled, name, reason), func(ctx context.Context) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, namespace, name)
 		c := meta.FindStatusCondition(rc.Status.Conditions, v1alpha1.ConditionScheduled)
-		return c != nil && c.Status == status && c.Reason == string(reason) && meta.FindStatusCondition(rc.Status.Conditions, "HeadPodReady") != nil,
+		return c != nil && c.Status == status && c.Reason == string(reason) &&
+				meta.FindStatusCondition(rc.Status.Conditions, "HeadPodReady") != nil,
 			fmt.Sprintf("%+v", rc.Status.Conditions), err
 	})
 }
@@ -119,7 +131,9 @@ func TestFieldConflictWithGitOps(t *testing.T) {
 	manifest := manifestOf(t, cpuRayCluster("gitops", "rc", "gitops", 3, 1, 8))
 	sync := func() {
 		t.Helper()
-		if err := s.Client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(manifest.DeepCopy()), client.FieldOwner("argocd-controller"), client.ForceOwnership); err != nil {
+		err := s.Client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(manifest.DeepCopy()),
+			client.FieldOwner("argocd-controller"), client.ForceOwnership)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -138,7 +152,8 @@ func TestFieldConflictWithGitOps(t *testing.T) {
 	eventually(t, time.Minute, "the condition FieldConflict", func(ctx context.Context) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, "gitops", "rc")
 		c := meta.FindStatusCondition(rc.Status.Conditions, v1alpha1.ConditionFieldConflict)
-		return c != nil && c.Status == "True" && c.Message == "argocd-controller also writes spec.workerGroupSpecs[w].replicas", fmt.Sprintf("%+v", rc.Status.Conditions), err
+		return c != nil && c.Status == "True" && c.Message == "argocd-controller also writes "+
+			"spec.workerGroupSpecs[w].replicas", fmt.Sprintf("%+v", rc.Status.Conditions), err
 	})
 	rc := s.getRayCluster(t, "gitops", "rc")
 	if !meta.IsStatusConditionTrue(rc.Status.Conditions, "FieldContention") {
@@ -148,15 +163,19 @@ func TestFieldConflictWithGitOps(t *testing.T) {
 	// Another scheduling cycle does not change it.
 	s.create(t, cpuRayCluster("gitops", "other", "open", 1, 1, 1))
 	s.waitForReady(t, "gitops", "other", time.Minute)
-	if now := s.getRayCluster(t, "gitops", "rc"); now.Generation != rc.Generation || *now.Spec.WorkerGroupSpecs[0].Replicas != 3 {
-		t.Errorf("generation %d after %d, %d replicas", now.Generation, rc.Generation, *now.Spec.WorkerGroupSpecs[0].Replicas)
+	now := s.getRayCluster(t, "gitops", "rc")
+	if now.Generation != rc.Generation || *now.Spec.WorkerGroupSpecs[0].Replicas != 3 {
+		t.Errorf("generation %d after %d, %d replicas",
+			now.Generation, rc.Generation, *now.Spec.WorkerGroupSpecs[0].Replicas)
 	}
 	// The conditions of KubeRay are in the same list and remain.
 	eventually(t, time.Minute, "KubeRay's conditions", func(ctx context.Context) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, "gitops", "rc")
-		return meta.FindStatusCondition(rc.Status.Conditions, "HeadPodReady") != nil, fmt.Sprintf("%+v", rc.Status.Conditions), err
+		return meta.FindStatusCondition(rc.Status.Conditions, "HeadPodReady") != nil,
+			fmt.Sprintf("%+v", rc.Status.Conditions), err
 	})
-	if g := s.gang(t, "gitops", "rc"); g.Ray.FieldConflictManager != "argocd-controller" || g.Ray.FieldConflictUntil.IsZero() {
+	g := s.gang(t, "gitops", "rc")
+	if g.Ray.FieldConflictManager != "argocd-controller" || g.Ray.FieldConflictUntil.IsZero() {
 		t.Errorf("unexpected gang: %+v", g)
 	}
 }
@@ -170,22 +189,29 @@ func TestRayAutoscalerLimit(t *testing.T) {
 	rc := cpuRayCluster("autoscaler", "rc", "autoscaler", 1, 1, 20)
 	rc.Spec.EnableInTreeAutoscaling = ptr.To(true)
 	rc.Spec.AutoscalerOptions = &rayv1.AutoscalerOptions{Resources: &corev1.ResourceRequirements{
-		Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")}, Limits: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")}}}
+		Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")},
+		Limits:   corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m")}}}
 	s.create(t, rc)
 	waitForMaxReplicas := func(n int) {
 		t.Helper()
-		eventually(t, 90*time.Second, fmt.Sprintf("maxReplicas to be %d", n), func(ctx context.Context) (bool, string, error) {
+		eventually(t, 90*time.Second, fmt.Sprintf("maxReplicas to be %d", n), func(
+			ctx context.Context,
+		) (bool, string, error) {
 			rc, err := s.rayCluster(ctx, "autoscaler", "rc")
-			return int(*rc.Spec.WorkerGroupSpecs[0].MaxReplicas) == n, fmt.Sprint(*rc.Spec.WorkerGroupSpecs[0].MaxReplicas), err
+			return int(*rc.Spec.WorkerGroupSpecs[0].MaxReplicas) == n,
+				fmt.Sprint(*rc.Spec.WorkerGroupSpecs[0].MaxReplicas), err
 		})
 	}
-	// autoscaler does what Ray's autoscaler does in one cycle: it reads the RayCluster and patches the replicas by index.
+	// autoscaler does what Ray's autoscaler does in one cycle: it reads the RayCluster and patches the replicas by
+	// index.
 	autoscaler := func(wants int32) int32 {
 		t.Helper()
 		rc := s.getRayCluster(t, "autoscaler", "rc")
 		wants = min(wants, *rc.Spec.WorkerGroupSpecs[0].MaxReplicas)
 		patch := fmt.Sprintf(`[{"op":"replace","path":"/spec/workerGroupSpecs/0/replicas","value":%d}]`, wants)
-		if err := s.Client.Patch(t.Context(), rc, client.RawPatch(types.JSONPatchType, []byte(patch)), client.FieldOwner("ray-autoscaler")); err != nil {
+		err := s.Client.Patch(t.Context(), rc, client.RawPatch(types.JSONPatchType, []byte(patch)),
+			client.FieldOwner("ray-autoscaler"))
+		if err != nil {
 			t.Fatal(err)
 		}
 		return wants
@@ -195,7 +221,9 @@ func TestRayAutoscalerLimit(t *testing.T) {
 		if sharedKubeRay != "" { // the API server drops them
 			want = nil
 		}
-		eventually(t, time.Minute, fmt.Sprintf("the scale gates %v", want), func(ctx context.Context) (bool, string, error) {
+		eventually(t, time.Minute, fmt.Sprintf("the scale gates %v", want), func(
+			ctx context.Context,
+		) (bool, string, error) {
 			u := &unstructured.Unstructured{}
 			u.SetGroupVersionKind(rayv1.SchemeGroupVersion.WithKind("RayCluster"))
 			err := s.Client.Get(ctx, client.ObjectKeyFromObject(rc), u)
@@ -212,8 +240,10 @@ func TestRayAutoscalerLimit(t *testing.T) {
 		})
 	}
 	waitForMaxReplicas(3)
-	other := []byte(`[{"op":"add","path":"/spec/workerGroupSpecs/0/scaleStrategy/scaleGate","value":[{"type":"example.com/other"}]}]`)
-	if err := s.Client.Patch(t.Context(), s.getRayCluster(t, "autoscaler", "rc"), client.RawPatch(types.JSONPatchType, other)); err != nil {
+	other := []byte(
+		`[{"op":"add","path":"/spec/workerGroupSpecs/0/scaleStrategy/scaleGate","value":[{"type":"example.com/other"}]}]`)
+	if err := s.Client.Patch(t.Context(), s.getRayCluster(t, "autoscaler", "rc"),
+		client.RawPatch(types.JSONPatchType, other)); err != nil {
 		t.Fatal(err)
 	}
 	for range 5 {
@@ -234,7 +264,8 @@ func TestRayAutoscalerLimit(t *testing.T) {
 		t.Errorf("maxReplicas limits the autoscaler to %d", got)
 	}
 	rc = s.getRayCluster(t, "autoscaler", "rc")
-	if own := rc.Annotations[v1alpha1.DesiredMaxReplicasAnnotation]; own != "" || meta.FindStatusCondition(rc.Status.Conditions, v1alpha1.ConditionFieldConflict) != nil {
+	own := rc.Annotations[v1alpha1.DesiredMaxReplicasAnnotation]
+	if own != "" || meta.FindStatusCondition(rc.Status.Conditions, v1alpha1.ConditionFieldConflict) != nil {
 		t.Errorf("after maxReplicas was restored: annotation %q, conditions %+v", own, rc.Status.Conditions)
 	}
 }
@@ -267,8 +298,8 @@ func TestMultiHostReplica(t *testing.T) {
 	}
 }
 
-// TestSuspendIdleCluster checks that an idle RayCluster is scaled to its minimum and then suspended (ray#63452). Its head answers
-// only with the token of KubeRay.
+// TestSuspendIdleCluster checks that an idle RayCluster is scaled to its minimum and then suspended (ray#63452). Its
+// head answers only with the token of KubeRay.
 func TestSuspendIdleCluster(t *testing.T) {
 	t.Parallel()
 	s := sharedRayEnv(t, "idle")
@@ -293,7 +324,8 @@ func TestSuspendIdleCluster(t *testing.T) {
 	}
 	eventually(t, time.Minute, "it to be suspended", func(ctx context.Context) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, "idle", "rc")
-		return rc.Spec.Suspend != nil && *rc.Spec.Suspend && rc.Annotations[v1alpha1.SuspensionAnnotation] == "idle", fmt.Sprintf("%+v", rc.Annotations), err
+		return rc.Spec.Suspend != nil && *rc.Spec.Suspend &&
+			rc.Annotations[v1alpha1.SuspensionAnnotation] == "idle", fmt.Sprintf("%+v", rc.Annotations), err
 	})
 	eventually(t, time.Minute, "its pods to be deleted", func(context.Context) (bool, string, error) {
 		n := len(s.podsIn(t, "idle"))
@@ -314,7 +346,8 @@ func TestIdleSuspend(t *testing.T) {
 	rc := cpuRayCluster("idle-suspend", "rc", "open", 1, 1, 1)
 	rc.Spec.IdleSuspend = ptr.To(true)
 	s.create(t, rc)
-	if status := s.waitForReason(t, "idle-suspend", "rc", time.Minute, plan.Suspended); !strings.Contains(status.Sentence(), "spec.idleSuspend") {
+	status := s.waitForReason(t, "idle-suspend", "rc", time.Minute, plan.Suspended)
+	if !strings.Contains(status.Sentence(), "spec.idleSuspend") {
 		t.Errorf("got status %q", status.Sentence())
 	}
 }

@@ -18,8 +18,8 @@ type Options struct {
 	ReservationTime time.Duration // how long capacity is reserved for a provisioned request
 	Retry           time.Duration // before a request without capacity is retried; doubled each time
 	Idle            time.Duration // how long a node may be idle before it is removed
-	// NewGPUPods is how old the oldest unschedulable pod with GPUs must be before Cluster Autoscaler adds nodes for any. It
-	// expects more of them.
+	// NewGPUPods is how old the oldest unschedulable pod with GPUs must be before Cluster Autoscaler adds nodes for
+	// any. It expects more of them.
 	NewGPUPods time.Duration
 	Karpenter  bool // ignores ProvisioningRequests; and the nodes that pods are nominated for count as idle
 }
@@ -31,9 +31,8 @@ type Group struct {
 	Taints      []corev1.Taint
 	Allocatable corev1.ResourceList
 	Max         int // maximum number of nodes
-	// Available is how many instances the cloud can launch. Requests for more succeed, but their instances never start, and
-	// the autoscaler waits for them.
-	// Negative: unlimited.
+	// Available is how many instances the cloud can launch. Requests for more succeed, but their instances never start,
+	// and the autoscaler waits for them. Negative: unlimited.
 	Available int
 	Boot      time.Duration // until a node exists, multiplied by the number of nodes that boot
 	GPU       time.Duration // from then until the node advertises its GPUs
@@ -50,10 +49,13 @@ type Autoscaler struct {
 	mu            sync.Mutex
 	unschedulable map[string]bool // pods that it has seen as unschedulable, by namespace/name
 	retry         map[string]time.Duration
-	provisioned   map[string]bool      // ProvisioningRequests for which it has tried to write the condition Provisioned, by UID
-	idle          map[string]time.Time // by node
-	removed       []string
-	booting       sync.WaitGroup
+
+	// ProvisioningRequests for which it has tried to write the condition Provisioned, by UID
+	provisioned map[string]bool
+
+	idle    map[string]time.Time // by node
+	removed []string
+	booting sync.WaitGroup
 }
 
 // group is a node group and its state.
@@ -68,7 +70,8 @@ type group struct {
 // New returns an autoscaler. The scheme of the client must have ProvisioningRequests.
 func New(kube kubernetes.Interface, c client.Client, options Options, log *slog.Logger, groups ...Group) *Autoscaler {
 	a := &Autoscaler{options: options, kube: kube, client: c, log: log,
-		unschedulable: map[string]bool{}, retry: map[string]time.Duration{}, provisioned: map[string]bool{}, idle: map[string]time.Time{}}
+		unschedulable: map[string]bool{}, retry: map[string]time.Duration{},
+		provisioned: map[string]bool{}, idle: map[string]time.Time{}}
 	for _, g := range groups {
 		a.groups = append(a.groups, &group{Group: g, coming: map[string]bool{}})
 	}

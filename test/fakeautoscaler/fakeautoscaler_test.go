@@ -24,24 +24,38 @@ import (
 	"github.com/capmgr/capmgr/test/fakeautoscaler"
 )
 
-var allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), gpu: resource.MustParse("1"), corev1.ResourcePods: resource.MustParse("10")}
+var allocatable = corev1.ResourceList{
+	corev1.ResourceCPU: resource.MustParse("4"), gpu: resource.MustParse("1"),
+	corev1.ResourcePods: resource.MustParse("10"),
+}
 
 const gpu = "nvidia.com/gpu"
 
 func spec() corev1.PodSpec {
-	return corev1.PodSpec{NodeSelector: map[string]string{"pool": "g"}, Containers: []corev1.Container{{Name: "c", Resources: corev1.ResourceRequirements{
-		Requests: corev1.ResourceList{gpu: resource.MustParse("1")}}}}}
+	return corev1.PodSpec{
+		NodeSelector: map[string]string{"pool": "g"},
+		Containers: []corev1.Container{{Name: "c", Resources: corev1.ResourceRequirements{
+			Requests: corev1.ResourceList{gpu: resource.MustParse("1")}}}},
+	}
 }
 
-var options = fakeautoscaler.Options{Scan: time.Second, ReservationTime: 20 * time.Second, Retry: 5 * time.Second, Idle: 10 * time.Second}
+var options = fakeautoscaler.Options{
+	Scan: time.Second, ReservationTime: 20 * time.Second, Retry: 5 * time.Second, Idle: 10 * time.Second,
+}
 
 // run runs a test with an autoscaler for one node group, whose cycles start every second.
-func run(t *testing.T, change func(*fakeautoscaler.Group), test func(*testing.T, *fakeautoscaler.Autoscaler, *fake.Clientset, client.Client)) {
+func run(
+	t *testing.T, change func(*fakeautoscaler.Group),
+	test func(*testing.T, *fakeautoscaler.Autoscaler, *fake.Clientset, client.Client),
+) {
 	t.Helper()
 	runWith(t, options, change, test)
 }
 
-func runWith(t *testing.T, o fakeautoscaler.Options, change func(*fakeautoscaler.Group), test func(*testing.T, *fakeautoscaler.Autoscaler, *fake.Clientset, client.Client)) {
+func runWith(
+	t *testing.T, o fakeautoscaler.Options, change func(*fakeautoscaler.Group),
+	test func(*testing.T, *fakeautoscaler.Autoscaler, *fake.Clientset, client.Client),
+) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		scheme := runtime.NewScheme()
@@ -52,7 +66,10 @@ func runWith(t *testing.T, o fakeautoscaler.Options, change func(*fakeautoscaler
 		}
 		c := clientfake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&v1.ProvisioningRequest{}).Build()
 		kube := fake.NewClientset()
-		g := fakeautoscaler.Group{Name: "g", Labels: map[string]string{"pool": "g"}, Allocatable: allocatable, Max: 4, Available: -1, Boot: 2 * time.Second, GPU: time.Second}
+		g := fakeautoscaler.Group{
+			Name: "g", Labels: map[string]string{"pool": "g"}, Allocatable: allocatable,
+			Max: 4, Available: -1, Boot: 2 * time.Second, GPU: time.Second,
+		}
 		if change != nil {
 			change(&g)
 		}
@@ -126,24 +143,31 @@ func TestProvisioned(t *testing.T) {
 		check(t, "second request in the first cycle", nil, conditions(t, c, "two"))
 		check(t, "nodes in the first cycle", nil, nodes(t, kube))
 		time.Sleep(2 * time.Second)
-		check(t, "first request", []string{"Accepted=True Accepted", "Provisioned=True CapacityIsFound"}, conditions(t, c, "one"))
+		check(t, "first request", []string{"Accepted=True Accepted", "Provisioned=True CapacityIsFound"},
+			conditions(t, c, "one"))
 		check(t, "nodes without GPUs", []string{"g-01 0"}, nodes(t, kube))
 		time.Sleep(8 * time.Second)
-		check(t, "second request", []string{"Accepted=True Accepted", "Provisioned=True CapacityIsFound"}, conditions(t, c, "two"))
+		check(t, "second request", []string{"Accepted=True Accepted", "Provisioned=True CapacityIsFound"},
+			conditions(t, c, "two"))
 		check(t, "nodes with GPUs", []string{"g-01 1", "g-02 1", "g-03 1"}, nodes(t, kube))
 		time.Sleep(12 * time.Second)
-		check(t, "expired reservation", []string{"Accepted=True Accepted", "BookingExpired=True CapacityReservationTimeExpired",
-			"Provisioned=True CapacityIsFound"}, conditions(t, c, "one"))
+		check(t, "expired reservation", []string{
+			"Accepted=True Accepted", "BookingExpired=True CapacityReservationTimeExpired",
+			"Provisioned=True CapacityIsFound",
+		}, conditions(t, c, "one"))
 		time.Sleep(25 * time.Second)
 		check(t, "idle nodes", nil, nodes(t, kube))
 	})
 }
 
 func TestPartialLaunch(t *testing.T) {
-	run(t, func(g *fakeautoscaler.Group) { g.Available = 1 }, func(t *testing.T, a *fakeautoscaler.Autoscaler, kube *fake.Clientset, c client.Client) {
+	run(t, func(g *fakeautoscaler.Group) { g.Available = 1 }, func(
+		t *testing.T, a *fakeautoscaler.Autoscaler, kube *fake.Clientset, c client.Client,
+	) {
 		createRequest(t, c, "one", atomic, 2)
 		time.Sleep(15 * time.Second)
-		check(t, "conditions", []string{"Accepted=True Accepted", "Provisioned=True CapacityIsFound"}, conditions(t, c, "one"))
+		check(t, "conditions", []string{"Accepted=True Accepted", "Provisioned=True CapacityIsFound"},
+			conditions(t, c, "one"))
 		check(t, "nodes", []string{"g-01 1"}, nodes(t, kube))
 		check(t, "requested nodes", 2, a.RequestedNodes("g"))
 	})
@@ -155,8 +179,10 @@ func TestNoCapacity(t *testing.T) {
 		createRequest(t, c, "there", capacity, 1)
 		createRequest(t, c, "other", "unknown.example.com", 1)
 		time.Sleep(4 * time.Second)
-		check(t, "above the group's maximum", []string{"Accepted=True Accepted", "Provisioned=False CapacityIsNotFound"}, conditions(t, c, "large"))
-		check(t, "class check-capacity", []string{"Accepted=True Accepted", "Provisioned=False CapacityIsNotFound"}, conditions(t, c, "there"))
+		check(t, "above the group's maximum",
+			[]string{"Accepted=True Accepted", "Provisioned=False CapacityIsNotFound"}, conditions(t, c, "large"))
+		check(t, "class check-capacity", []string{"Accepted=True Accepted", "Provisioned=False CapacityIsNotFound"},
+			conditions(t, c, "there"))
 		check(t, "other class", nil, conditions(t, c, "other"))
 		check(t, "requested nodes", 0, a.RequestedNodes("g"))
 	})
@@ -167,7 +193,8 @@ func TestNewPodsWithGPUs(t *testing.T) {
 	o := options
 	o.NewGPUPods = 5 * time.Second
 	runWith(t, o, nil, func(t *testing.T, a *fakeautoscaler.Autoscaler, kube *fake.Clientset, _ client.Client) {
-		if _, err := kube.CoreV1().Pods("ml").Create(t.Context(), unschedulablePod("wants"), metav1.CreateOptions{}); err != nil {
+		_, err := kube.CoreV1().Pods("ml").Create(t.Context(), unschedulablePod("wants"), metav1.CreateOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(4 * time.Second)
@@ -179,8 +206,16 @@ func TestNewPodsWithGPUs(t *testing.T) {
 
 // unschedulablePod returns a pod with a GPU for which autoscalers add a node.
 func unschedulablePod(name string) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name), CreationTimestamp: metav1.Now()}, Spec: spec(),
-		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable}}}}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: name, UID: types.UID(name), CreationTimestamp: metav1.Now(),
+		}, Spec: spec(),
+		Status: corev1.PodStatus{
+			Conditions: []corev1.PodCondition{
+				{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable},
+			},
+		},
+	}
 }
 
 func TestPendingPods(t *testing.T) {
@@ -205,7 +240,9 @@ func TestPendingPods(t *testing.T) {
 		}
 		time.Sleep(8 * time.Second)
 		check(t, "nodes", []string{"g-01 1"}, nodes(t, kube))
-		for name, want := range map[string]bool{"wants": true, "quiet": false, "silent": false, "consumes": false, "elsewhere": false} {
+		for name, want := range map[string]bool{
+			"wants": true, "quiet": false, "silent": false, "consumes": false, "elsewhere": false,
+		} {
 			check(t, name, want, a.SawUnschedulable("ml", name))
 		}
 	})
@@ -214,12 +251,17 @@ func TestPendingPods(t *testing.T) {
 // A node that boots has taints and no GPUs, but its capacity counts.
 func TestBootingNode(t *testing.T) {
 	run(t, nil, func(t *testing.T, a *fakeautoscaler.Autoscaler, kube *fake.Clientset, _ client.Client) {
-		n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "boots", UID: "boots", Labels: map[string]string{"pool": "g"}},
-			Spec: corev1.NodeSpec{Taints: []corev1.Taint{{Key: corev1.TaintNodeNotReady, Effect: corev1.TaintEffectNoSchedule}}}}
+		n := &corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: "boots", UID: "boots", Labels: map[string]string{"pool": "g"}},
+			Spec: corev1.NodeSpec{
+				Taints: []corev1.Taint{{Key: corev1.TaintNodeNotReady, Effect: corev1.TaintEffectNoSchedule}},
+			},
+		}
 		if _, err := kube.CoreV1().Nodes().Create(t.Context(), n, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := kube.CoreV1().Pods("ml").Create(t.Context(), unschedulablePod("wants"), metav1.CreateOptions{}); err != nil {
+		_, err := kube.CoreV1().Pods("ml").Create(t.Context(), unschedulablePod("wants"), metav1.CreateOptions{})
+		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)
@@ -232,7 +274,10 @@ func TestBootingNode(t *testing.T) {
 func TestProtectedNodes(t *testing.T) {
 	run(t, nil, func(t *testing.T, a *fakeautoscaler.Autoscaler, kube *fake.Clientset, _ client.Client) {
 		for _, name := range []string{"kept", "idle"} {
-			n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), Labels: map[string]string{"pool": "g"}}, Status: corev1.NodeStatus{Allocatable: allocatable}}
+			n := &corev1.Node{
+				ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), Labels: map[string]string{"pool": "g"}},
+				Status:     corev1.NodeStatus{Allocatable: allocatable},
+			}
 			if name == "kept" {
 				n.Annotations = map[string]string{"karpenter.sh/do-not-disrupt": "true"}
 			}

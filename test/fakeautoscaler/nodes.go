@@ -20,7 +20,11 @@ const gpuResource = "nvidia.com/gpu"
 // template returns a node of the group.
 func (g *group) template(name string) *corev1.Node {
 	labels := maps.Clone(g.Labels)
-	maps.Copy(labels, map[string]string{corev1.LabelHostname: name, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64"})
+	maps.Copy(labels, map[string]string{
+		corev1.LabelHostname:   name,
+		corev1.LabelOSStable:   "linux",
+		corev1.LabelArchStable: "amd64",
+	})
 	return &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels},
 		Spec:       corev1.NodeSpec{Taints: slices.Clone(g.Taints)},
@@ -72,7 +76,8 @@ func (a *Autoscaler) boot(ctx context.Context, g *group, name string, after time
 	if err != nil {
 		return err
 	}
-	if _, err := a.kube.CoreV1().Nodes().Patch(ctx, name, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil && !apierrors.IsNotFound(err) {
+	if _, err := a.kube.CoreV1().Nodes().Patch(ctx, name, types.StrategicMergePatchType,
+		patch, metav1.PatchOptions{}, "status"); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("advertise the devices of node %s: %w", name, err)
 	}
 	return nil
@@ -90,7 +95,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // protectionAnnotations prevent the removal of a node.
-var protectionAnnotations = []string{"cluster-autoscaler.kubernetes.io/scale-down-disabled", "karpenter.sh/do-not-disrupt"}
+var protectionAnnotations = []string{
+	"cluster-autoscaler.kubernetes.io/scale-down-disabled", "karpenter.sh/do-not-disrupt",
+}
 
 // removeIdle removes nodes that have had no pods for a while.
 func (a *Autoscaler) removeIdle(ctx context.Context, s *snapshot) error {
@@ -101,7 +108,8 @@ func (a *Autoscaler) removeIdle(ctx context.Context, s *snapshot) error {
 		if p.group == nil || p.group.coming[p.node.Name] {
 			continue
 		}
-		if len(p.pods) > 0 || slices.ContainsFunc(protectionAnnotations, func(key string) bool { return p.node.Annotations[key] == "true" }) {
+		if len(p.pods) > 0 || slices.ContainsFunc(protectionAnnotations,
+			func(key string) bool { return p.node.Annotations[key] == "true" }) {
 			delete(a.idle, p.node.Name)
 			continue
 		}
@@ -111,7 +119,8 @@ func (a *Autoscaler) removeIdle(ctx context.Context, s *snapshot) error {
 		if now.Sub(a.idle[p.node.Name]) < a.options.Idle {
 			continue
 		}
-		if err := a.kube.CoreV1().Nodes().Delete(ctx, p.node.Name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+		err := a.kube.CoreV1().Nodes().Delete(ctx, p.node.Name, metav1.DeleteOptions{})
+		if err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("remove idle node %s: %w", p.node.Name, err)
 		}
 		a.log.Info("Removed an idle node", "node", p.node.Name)

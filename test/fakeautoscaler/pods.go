@@ -41,7 +41,8 @@ func (a *Autoscaler) expectsMore(pods []*corev1.Pod) bool {
 	var oldest time.Time
 	for _, pod := range pods {
 		created := pod.CreationTimestamp.Time
-		if _, gpus := resource.PodRequests(pod, resource.PodResourcesOptions{})[gpuResource]; gpus && (oldest.IsZero() || created.Before(oldest)) {
+		_, gpus := resource.PodRequests(pod, resource.PodResourcesOptions{})[gpuResource]
+		if gpus && (oldest.IsZero() || created.Before(oldest)) {
 			oldest = created
 		}
 	}
@@ -50,7 +51,8 @@ func (a *Autoscaler) expectsMore(pods []*corev1.Pod) bool {
 
 // isUnschedulable reports whether autoscalers add nodes for a pod.
 func isUnschedulable(p *corev1.Pod) bool {
-	if p.Spec.NodeName != "" || p.DeletionTimestamp != nil || p.Annotations[v1.ProvisioningRequestPodAnnotationKey] != "" {
+	if p.Spec.NodeName != "" || p.DeletionTimestamp != nil ||
+		p.Annotations[v1.ProvisioningRequestPodAnnotationKey] != "" {
 		return false
 	}
 	for _, c := range p.Status.Conditions {

@@ -21,10 +21,13 @@ func (a *Autoscaler) expireReservations(ctx context.Context, s *snapshot) error 
 	for k := range s.requests {
 		r := &s.requests[k]
 		c := meta.FindStatusCondition(r.Status.Conditions, v1.Provisioned)
-		if c == nil || c.Status != metav1.ConditionTrue || isFinal(r) || time.Since(c.LastTransitionTime.Time) < a.options.ReservationTime {
+		if c == nil || c.Status != metav1.ConditionTrue || isFinal(r) ||
+			time.Since(c.LastTransitionTime.Time) < a.options.ReservationTime {
 			continue
 		}
-		if err := a.setCondition(ctx, r, v1.BookingExpired, true, "CapacityReservationTimeExpired", "Capacity reservation time is expired"); err != nil {
+		err := a.setCondition(ctx, r, v1.BookingExpired, true, "CapacityReservationTimeExpired",
+			"Capacity reservation time is expired")
+		if err != nil {
 			return err
 		}
 	}
@@ -45,7 +48,8 @@ func (a *Autoscaler) reserve(ctx context.Context, s *snapshot) {
 }
 
 func isFinal(r *v1.ProvisioningRequest) bool {
-	return meta.IsStatusConditionTrue(r.Status.Conditions, v1.Failed) || meta.IsStatusConditionTrue(r.Status.Conditions, v1.BookingExpired)
+	return meta.IsStatusConditionTrue(r.Status.Conditions, v1.Failed) ||
+		meta.IsStatusConditionTrue(r.Status.Conditions, v1.BookingExpired)
 }
 
 // nextRequest processes the oldest request that is due.
@@ -61,7 +65,8 @@ func (a *Autoscaler) nextRequest(ctx context.Context, s *snapshot) error {
 			return a.setCondition(ctx, r, v1.Failed, true, "FailedToCreatePods", err.Error())
 		}
 		listed := r.DeepCopy()
-		if err := a.setCondition(ctx, r, v1.Accepted, true, "Accepted", "ProvisioningRequest is accepted by ClusterAutoscaler"); err != nil {
+		if err := a.setCondition(ctx, r, v1.Accepted, true,
+			"Accepted", "ProvisioningRequest is accepted by ClusterAutoscaler"); err != nil {
 			return err
 		}
 		if !a.provisioned[string(r.UID)] {
@@ -75,9 +80,11 @@ func (a *Autoscaler) nextRequest(ctx context.Context, s *snapshot) error {
 		if g, count := a.findGroup(s, unplaced); atomic && g != nil {
 			a.scaleUp(ctx, s, g, count)
 			s.schedule(unplaced)
-			return a.setCondition(ctx, r, v1.Provisioned, true, "CapacityIsProvisioned", "Capacity is found in the cluster")
+			return a.setCondition(ctx, r, v1.Provisioned, true,
+				"CapacityIsProvisioned", "Capacity is found in the cluster")
 		}
-		return a.setCondition(ctx, r, v1.Provisioned, false, "CapacityIsNotFound", "Capacity is not found, CA will try to find it later.")
+		return a.setCondition(ctx, r, v1.Provisioned, false,
+			"CapacityIsNotFound", "Capacity is not found, CA will try to find it later.")
 	}
 	return nil
 }
@@ -108,27 +115,39 @@ func (a *Autoscaler) podsOf(ctx context.Context, r *v1.ProvisioningRequest) ([]*
 	var pods []*corev1.Pod
 	for _, set := range r.Spec.PodSets {
 		template := &corev1.PodTemplate{}
-		if err := a.client.Get(ctx, client.ObjectKey{Namespace: r.Namespace, Name: set.PodTemplateRef.Name}, template); err != nil {
+		err := a.client.Get(ctx, client.ObjectKey{Namespace: r.Namespace, Name: set.PodTemplateRef.Name}, template)
+		if err != nil {
 			return nil, fmt.Errorf("read pod template %s: %w", set.PodTemplateRef.Name, err)
 		}
 		for k := range set.Count {
 			pods = append(pods, &corev1.Pod{Spec: *template.Template.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
-				Namespace: r.Namespace, Name: fmt.Sprintf("%s-%d", template.Name, k), Labels: template.Template.Labels}})
+				Namespace: r.Namespace, Name: fmt.Sprintf("%s-%d", template.Name, k),
+				Labels: template.Template.Labels}})
 		}
 	}
 	return pods, nil
 }
 
 // setCondition writes a condition. It ignores requests that were deleted.
-func (a *Autoscaler) setCondition(ctx context.Context, r *v1.ProvisioningRequest, kind string, is bool, reason, message string) error {
+func (a *Autoscaler) setCondition(
+	ctx context.Context, r *v1.ProvisioningRequest, kind string, is bool, reason, message string,
+) error {
 	status := metav1.ConditionFalse
 	if is {
 		status = metav1.ConditionTrue
 	}
-	condition := metav1.Condition{Type: kind, Status: status, Reason: reason, Message: message, ObservedGeneration: r.Generation, LastTransitionTime: metav1.Now()}
+	condition := metav1.Condition{
+		Type:               kind,
+		Status:             status,
+		Reason:             reason,
+		Message:            message,
+		ObservedGeneration: r.Generation,
+		LastTransitionTime: metav1.Now(),
+	}
 	meta.RemoveStatusCondition(&r.Status.Conditions, kind) // updates the transition time even if the status is the same
 	r.Status.Conditions = append(r.Status.Conditions, condition)
-	a.log.Info("Setting a condition", "request", r.Namespace+"/"+r.Name, "condition", kind, "status", status, "reason", reason)
+	a.log.Info("Setting a condition", "request", r.Namespace+"/"+r.Name,
+		"condition", kind, "status", status, "reason", reason)
 	if err := a.client.Status().Update(ctx, r); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("write condition %s of ProvisioningRequest %s/%s: %w", kind, r.Namespace, r.Name, err)
 	}

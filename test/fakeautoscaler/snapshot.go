@@ -102,12 +102,14 @@ func (a *Autoscaler) groupOf(labels map[string]string) *group {
 
 // fits reports whether a pod fits on a node.
 func (p *nodeInfo) fits(pod *corev1.Pod) bool {
-	if match, err := nodeaffinity.GetRequiredNodeAffinity(pod).Match(p.node); err != nil || !match || p.node.Spec.Unschedulable {
+	match, err := nodeaffinity.GetRequiredNodeAffinity(pod).Match(p.node)
+	if err != nil || !match || p.node.Spec.Unschedulable {
 		return false
 	}
-	if _, taint := corev1helpers.FindMatchingUntoleratedTaint(klog.Background(), p.node.Spec.Taints, pod.Spec.Tolerations, func(t *corev1.Taint) bool {
-		return t.Effect != corev1.TaintEffectPreferNoSchedule
-	}, false); taint {
+	if _, taint := corev1helpers.FindMatchingUntoleratedTaint(klog.Background(),
+		p.node.Spec.Taints, pod.Spec.Tolerations, func(t *corev1.Taint) bool {
+			return t.Effect != corev1.TaintEffectPreferNoSchedule
+		}, false); taint {
 		return false
 	}
 	for name, want := range resource.PodRequests(pod, resource.PodResourcesOptions{}) {

@@ -88,8 +88,17 @@ func (s *Server) adminGroups(*http.Request) (any, error) {
 	defer s.state.mu.Unlock()
 	out := []GroupView{}
 	for _, g := range s.state.sortedGroups() {
-		view := GroupView{Name: g.cfg.Name, InstanceType: g.cfg.InstanceType, Zone: g.cfg.Zone, CapacityType: g.cfg.CapacityType,
-			Min: g.min, Max: g.max, Desired: g.desired, Instances: len(g.alive()), InstanceIDs: []string{}}
+		view := GroupView{
+			Name:         g.cfg.Name,
+			InstanceType: g.cfg.InstanceType,
+			Zone:         g.cfg.Zone,
+			CapacityType: g.cfg.CapacityType,
+			Min:          g.min,
+			Max:          g.max,
+			Desired:      g.desired,
+			Instances:    len(g.alive()),
+			InstanceIDs:  []string{},
+		}
 		for _, i := range g.members {
 			view.InstanceIDs = append(view.InstanceIDs, i.ID)
 		}

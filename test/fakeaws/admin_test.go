@@ -16,7 +16,10 @@ func TestAdminViews(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := GroupView{Name: gpuGroup, InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: OnDemand, Max: 8, Desired: 1, Instances: 1, InstanceIDs: []string{id}}
+	want := GroupView{
+		Name: gpuGroup, InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: OnDemand,
+		Max: 8, Desired: 1, Instances: 1, InstanceIDs: []string{id},
+	}
 	if diff := cmp.Diff(want, groups[1]); diff != "" {
 		t.Errorf("group (-want +got):\n%s", diff)
 	}
@@ -24,9 +27,14 @@ func TestAdminViews(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantCall := Call{Seq: 1, Time: epoch, Service: "autoscaling", Operation: "LaunchInstances", Done: true, InstanceIDs: []string{id},
-		Params: map[string][]string{"AutoScalingGroupName": {gpuGroup}, "ClientToken": {"token"}, "RequestedCapacity": {"1"},
-			"AvailabilityZones": {"us-east-1a"}, "RetryStrategy": {"none"}}}
+	wantCall := Call{
+		Seq: 1, Time: epoch, Service: "autoscaling",
+		Operation: "LaunchInstances", Done: true, InstanceIDs: []string{id},
+		Params: map[string][]string{
+			"AutoScalingGroupName": {gpuGroup}, "ClientToken": {"token"}, "RequestedCapacity": {"1"},
+			"AvailabilityZones": {"us-east-1a"}, "RetryStrategy": {"none"},
+		},
+	}
 	if diff := cmp.Diff([]Call{wantCall}, all); diff != "" {
 		t.Errorf("calls (-want +got):\n%s", diff)
 	}
@@ -46,7 +54,8 @@ func TestAdminFaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(got) != 2 || got[0].ID != first || got[0].Struck != 1 || got[1].ID != second || got[1].Lasts.of() != time.Hour {
+	if len(got) != 2 || got[0].ID != first || got[0].Struck != 1 ||
+		got[1].ID != second || got[1].Lasts.of() != time.Hour {
 		t.Errorf("faults %+v", got)
 	}
 	if err := h.admin.Clear(t.Context(), first); err != nil {
@@ -73,7 +82,8 @@ func TestAdminFaults(t *testing.T) {
 
 func TestAdminUnknownField(t *testing.T) {
 	h := start(t)
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, h.url+"/admin/faults", strings.NewReader(`{"kind":"throttle","tymes":1}`))
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, h.url+"/admin/faults",
+		strings.NewReader(`{"kind":"throttle","tymes":1}`))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -155,7 +155,10 @@ func setInstanceProtection(w *state, p params) (answer, error) {
 }
 
 // processNames are what can be suspended; naming none means all.
-var processNames = []string{"Launch", "Terminate", "AddToLoadBalancer", "AlarmNotification", "AZRebalance", "HealthCheck", "InstanceRefresh", "ReplaceUnhealthy", "ScheduledActions"}
+var processNames = []string{
+	"Launch", "Terminate", "AddToLoadBalancer", "AlarmNotification", "AZRebalance",
+	"HealthCheck", "InstanceRefresh", "ReplaceUnhealthy", "ScheduledActions",
+}
 
 func suspendProcesses(w *state, p params) (answer, error) { return setSuspended(w, p, true) }
 

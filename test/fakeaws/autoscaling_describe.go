@@ -94,7 +94,10 @@ func newXMLGroup(g *group, region string) xmlGroup {
 		out.Instances = append(out.Instances, newXMLMember(i))
 	}
 	for name := range g.suspended {
-		out.SuspendedProcesses = append(out.SuspendedProcesses, xmlSuspension{ProcessName: name, SuspensionReason: "User suspended"})
+		out.SuspendedProcesses = append(out.SuspendedProcesses, xmlSuspension{
+			ProcessName:      name,
+			SuspensionReason: "User suspended",
+		})
 	}
 	sort.Slice(out.SuspendedProcesses, func(a, b int) bool {
 		return out.SuspendedProcesses[a].ProcessName < out.SuspendedProcesses[b].ProcessName
@@ -105,7 +108,13 @@ func newXMLGroup(g *group, region string) xmlGroup {
 func groupTags(g *group) []xmlTag {
 	var out []xmlTag
 	for key, tag := range g.tags {
-		out = append(out, xmlTag{ResourceID: g.cfg.Name, ResourceType: resourceTypeGroup, Key: key, Value: tag.value, PropagateAtLaunch: tag.propagate})
+		out = append(out, xmlTag{
+			ResourceID:        g.cfg.Name,
+			ResourceType:      resourceTypeGroup,
+			Key:               key,
+			Value:             tag.value,
+			PropagateAtLaunch: tag.propagate,
+		})
 	}
 	sort.Slice(out, func(a, b int) bool { return out[a].Key < out[b].Key })
 	return out
@@ -156,7 +165,8 @@ func matchGroup(g *group, filters []params) (bool, error) {
 					slices.Contains(values, tag.value) && f["Name"] == "tag-value"
 			}
 		default:
-			return false, invalid("Filter type %s is not correct. Allowed Filter types are: tag-key tag-value tag:", f["Name"])
+			return false, invalid("Filter type %s is not correct. Allowed Filter types are: tag-key tag-value tag:",
+				f["Name"])
 		}
 		if !passed {
 			return false, nil
@@ -218,7 +228,8 @@ type xmlActivity struct {
 func newXMLActivity(a *activity, region string) xmlActivity {
 	return xmlActivity{
 		ActivityID: a.id, AutoScalingGroupName: a.group.cfg.Name, AutoScalingGroupARN: a.group.arn(region),
-		Description: a.description, Cause: "At " + wireTime(a.start) + ": " + a.cause, StartTime: wireTime(a.start), EndTime: wireTime(a.end),
+		Description: a.description, Cause: "At " + wireTime(a.start) + ": " + a.cause,
+		StartTime: wireTime(a.start), EndTime: wireTime(a.end),
 		StatusCode: a.status, StatusMessage: a.message, Progress: a.progress,
 		Details: `{"Subnet ID":"` + a.group.subnet() + `","Availability Zone":"` + a.group.cfg.Zone + `"}`,
 	}
@@ -275,7 +286,8 @@ func matchActivity(a *activity, filters []params) (bool, error) {
 			if err != nil {
 				return false, invalid("Filter %s takes an ISO 8601 time, not %s", name, values[0])
 			}
-			if name == "StartTimeLowerBound" && a.start.Before(bound) || name == "StartTimeUpperBound" && a.start.After(bound) {
+			if name == "StartTimeLowerBound" && a.start.Before(bound) ||
+				name == "StartTimeUpperBound" && a.start.After(bound) {
 				return false, nil
 			}
 		default:

@@ -29,8 +29,9 @@ func TestDescribeGroup(t *testing.T) {
 	got := view{
 		Min: aws.ToInt32(g.MinSize), Max: aws.ToInt32(g.MaxSize), Desired: aws.ToInt32(g.DesiredCapacity),
 		Zones: g.AvailabilityZones, ZoneIDs: g.AvailabilityZoneIds, Subnet: aws.ToString(g.VPCZoneIdentifier),
-		Template: aws.ToString(g.LaunchTemplate.LaunchTemplateId), Protects: aws.ToBool(g.NewInstancesProtectedFromScaleIn),
-		Created: aws.ToTime(g.CreatedTime), Tags: map[string]string{}, Instance: g.Instances[0],
+		Template: aws.ToString(g.LaunchTemplate.LaunchTemplateId),
+		Protects: aws.ToBool(g.NewInstancesProtectedFromScaleIn),
+		Created:  aws.ToTime(g.CreatedTime), Tags: map[string]string{}, Instance: g.Instances[0],
 	}
 	for _, tag := range g.Tags {
 		got.Tags[aws.ToString(tag.Key)] = fmt.Sprintf("%s of %s %s, propagated %v", aws.ToString(tag.Value),
@@ -44,13 +45,19 @@ func TestDescribeGroup(t *testing.T) {
 			"capmgr.io/pool":    "gpu of auto-scaling-group g5-xlarge-a, propagated true",
 		},
 		Instance: types.Instance{
-			InstanceId: aws.String(id), InstanceType: aws.String("g5.xlarge"), AvailabilityZone: aws.String("us-east-1a"),
-			AvailabilityZoneId: aws.String("use1-az1"), LifecycleState: types.LifecycleStateInService, HealthStatus: aws.String("Healthy"),
+			InstanceId: aws.String(id), InstanceType: aws.String("g5.xlarge"),
+			AvailabilityZone:   aws.String("us-east-1a"),
+			AvailabilityZoneId: aws.String("use1-az1"),
+			LifecycleState:     types.LifecycleStateInService, HealthStatus: aws.String("Healthy"),
 			ProtectedFromScaleIn: aws.Bool(true),
-			LaunchTemplate:       &types.LaunchTemplateSpecification{LaunchTemplateId: aws.String("lt-g5-xlarge-a"), LaunchTemplateName: aws.String(gpuGroup), Version: aws.String("1")},
+			LaunchTemplate: &types.LaunchTemplateSpecification{
+				LaunchTemplateId:   aws.String("lt-g5-xlarge-a"),
+				LaunchTemplateName: aws.String(gpuGroup), Version: aws.String("1"),
+			},
 		},
 	}
-	if diff := cmp.Diff(want, got, cmp.AllowUnexported(types.Instance{}, types.LaunchTemplateSpecification{})); diff != "" {
+	diff := cmp.Diff(want, got, cmp.AllowUnexported(types.Instance{}, types.LaunchTemplateSpecification{}))
+	if diff != "" {
 		t.Errorf("group (-want +got):\n%s", diff)
 	}
 }
@@ -77,7 +84,9 @@ func TestDescribeGroupsFilters(t *testing.T) {
 	h := start(t)
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			out, err := h.asg.DescribeAutoScalingGroups(t.Context(), &autoscaling.DescribeAutoScalingGroupsInput{AutoScalingGroupNames: c.names, Filters: c.filters})
+			out, err := h.asg.DescribeAutoScalingGroups(t.Context(), &autoscaling.DescribeAutoScalingGroupsInput{
+				AutoScalingGroupNames: c.names, Filters: c.filters,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -90,13 +99,15 @@ func TestDescribeGroupsFilters(t *testing.T) {
 			}
 		})
 	}
-	_, err := h.asg.DescribeAutoScalingGroups(t.Context(), &autoscaling.DescribeAutoScalingGroupsInput{Filters: filter("colour", "red")})
+	_, err := h.asg.DescribeAutoScalingGroups(t.Context(),
+		&autoscaling.DescribeAutoScalingGroupsInput{Filters: filter("colour", "red")})
 	wantCode(t, err, "ValidationError")
 }
 
 func TestDescribeGroupsPages(t *testing.T) {
 	h := start(t)
-	pages := autoscaling.NewDescribeAutoScalingGroupsPaginator(h.asg, &autoscaling.DescribeAutoScalingGroupsInput{MaxRecords: aws.Int32(2)})
+	pages := autoscaling.NewDescribeAutoScalingGroupsPaginator(h.asg,
+		&autoscaling.DescribeAutoScalingGroupsInput{MaxRecords: aws.Int32(2)})
 	var got [][]string
 	for pages.HasMorePages() {
 		out, err := pages.NextPage(t.Context())
@@ -112,16 +123,19 @@ func TestDescribeGroupsPages(t *testing.T) {
 	if diff := cmp.Diff([][]string{{"cpu", gpuGroup}, {"spot"}}, got); diff != "" {
 		t.Errorf("pages (-want +got):\n%s", diff)
 	}
-	_, err := h.asg.DescribeAutoScalingGroups(t.Context(), &autoscaling.DescribeAutoScalingGroupsInput{NextToken: aws.String("made-up")})
+	_, err := h.asg.DescribeAutoScalingGroups(t.Context(),
+		&autoscaling.DescribeAutoScalingGroupsInput{NextToken: aws.String("made-up")})
 	wantCode(t, err, "InvalidNextToken")
-	_, err = h.asg.DescribeAutoScalingGroups(t.Context(), &autoscaling.DescribeAutoScalingGroupsInput{MaxRecords: aws.Int32(101)})
+	_, err = h.asg.DescribeAutoScalingGroups(t.Context(),
+		&autoscaling.DescribeAutoScalingGroupsInput{MaxRecords: aws.Int32(101)})
 	wantCode(t, err, "ValidationError")
 }
 
 func TestDescribeAutoScalingInstances(t *testing.T) {
 	h := start(t)
 	ids := h.mustLaunch("token", 2)
-	out, err := h.asg.DescribeAutoScalingInstances(t.Context(), &autoscaling.DescribeAutoScalingInstancesInput{InstanceIds: []string{ids[1], "i-unknown"}})
+	out, err := h.asg.DescribeAutoScalingInstances(t.Context(),
+		&autoscaling.DescribeAutoScalingInstancesInput{InstanceIds: []string{ids[1], "i-unknown"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -164,7 +178,11 @@ func TestScalingActivities(t *testing.T) {
 	for _, a := range all {
 		codes = append(codes, a.StatusCode)
 	}
-	if diff := cmp.Diff([]types.ScalingActivityStatusCode{types.ScalingActivityStatusCodeFailed, types.ScalingActivityStatusCodePreInService, types.ScalingActivityStatusCodeSuccessful}, codes); diff != "" {
+	diff := cmp.Diff([]types.ScalingActivityStatusCode{
+		types.ScalingActivityStatusCodeFailed, types.ScalingActivityStatusCodePreInService,
+		types.ScalingActivityStatusCodeSuccessful,
+	}, codes)
+	if diff != "" {
 		t.Fatalf("status, newest first (-want +got):\n%s", diff)
 	}
 	if got, want := aws.ToString(all[2].Description), "Launching a new EC2 instance: "+first; got != want {
@@ -181,7 +199,9 @@ func TestScalingActivities(t *testing.T) {
 	if len(late) != 2 {
 		t.Errorf("got %d activities after the first second, want 2", len(late))
 	}
-	failed := describe(autoscaling.DescribeScalingActivitiesInput{Filters: []types.Filter{{Name: aws.String("Status"), Values: []string{"Failed"}}}})
+	failed := describe(autoscaling.DescribeScalingActivitiesInput{
+		Filters: []types.Filter{{Name: aws.String("Status"), Values: []string{"Failed"}}},
+	})
 	if len(failed) != 1 {
 		t.Errorf("got %d failed activities, want 1", len(failed))
 	}
@@ -192,7 +212,8 @@ func TestScalingActivities(t *testing.T) {
 	if got := describe(autoscaling.DescribeScalingActivitiesInput{MaxRecords: aws.Int32(2)}); len(got) != 2 {
 		t.Errorf("got %d activities on a page of 2", len(got))
 	}
-	_, err := h.asg.DescribeScalingActivities(t.Context(), &autoscaling.DescribeScalingActivitiesInput{AutoScalingGroupName: aws.String("none")})
+	_, err := h.asg.DescribeScalingActivities(t.Context(),
+		&autoscaling.DescribeScalingActivitiesInput{AutoScalingGroupName: aws.String("none")})
 	wantCode(t, err, "ValidationError")
 }
 
@@ -203,13 +224,18 @@ func TestTags(t *testing.T) {
 			ResourceType: aws.String("auto-scaling-group"), PropagateAtLaunch: aws.Bool(false)}
 	}
 	ctx := t.Context()
-	if _, err := h.asg.CreateOrUpdateTags(ctx, &autoscaling.CreateOrUpdateTagsInput{Tags: []types.Tag{tag("owner", "one"), tag("capmgr.io/pool", "changed")}}); err != nil {
+	if _, err := h.asg.CreateOrUpdateTags(ctx, &autoscaling.CreateOrUpdateTagsInput{
+		Tags: []types.Tag{tag("owner", "one"), tag("capmgr.io/pool", "changed")},
+	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.asg.DeleteTags(ctx, &autoscaling.DeleteTagsInput{Tags: []types.Tag{tag("capmgr.io/cluster", "")}}); err != nil {
+	if _, err := h.asg.DeleteTags(ctx,
+		&autoscaling.DeleteTagsInput{Tags: []types.Tag{tag("capmgr.io/cluster", "")}}); err != nil {
 		t.Fatal(err)
 	}
-	out, err := h.asg.DescribeTags(ctx, &autoscaling.DescribeTagsInput{Filters: []types.Filter{{Name: aws.String("auto-scaling-group"), Values: []string{gpuGroup}}}})
+	out, err := h.asg.DescribeTags(ctx, &autoscaling.DescribeTagsInput{
+		Filters: []types.Filter{{Name: aws.String("auto-scaling-group"), Values: []string{gpuGroup}}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,9 +248,13 @@ func TestTags(t *testing.T) {
 	}
 	wrong := tag("owner", "two")
 	wrong.ResourceId = aws.String("none")
-	_, err = h.asg.CreateOrUpdateTags(ctx, &autoscaling.CreateOrUpdateTagsInput{Tags: []types.Tag{tag("owner", "two"), wrong}})
+	_, err = h.asg.CreateOrUpdateTags(ctx,
+		&autoscaling.CreateOrUpdateTagsInput{Tags: []types.Tag{tag("owner", "two"), wrong}})
 	wantCode(t, err, "ValidationError")
-	if out, err = h.asg.DescribeTags(ctx, &autoscaling.DescribeTagsInput{Filters: []types.Filter{{Name: aws.String("key"), Values: []string{"owner"}}}}); err != nil {
+	out, err = h.asg.DescribeTags(ctx, &autoscaling.DescribeTagsInput{
+		Filters: []types.Filter{{Name: aws.String("key"), Values: []string{"owner"}}},
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 	if len(out.Tags) != 1 || aws.ToString(out.Tags[0].Value) != "one" {
@@ -242,7 +272,8 @@ func TestProtection(t *testing.T) {
 	}
 	for _, i := range h.group(gpuGroup).Instances {
 		if want := aws.ToString(i.InstanceId) == ids[1]; aws.ToBool(i.ProtectedFromScaleIn) != want {
-			t.Errorf("instance %s protected: %v, want %v", aws.ToString(i.InstanceId), aws.ToBool(i.ProtectedFromScaleIn), want)
+			t.Errorf("instance %s protected: %v, want %v",
+				aws.ToString(i.InstanceId), aws.ToBool(i.ProtectedFromScaleIn), want)
 		}
 	}
 	_, err = h.asg.SetInstanceProtection(t.Context(), &autoscaling.SetInstanceProtectionInput{
@@ -253,7 +284,9 @@ func TestProtection(t *testing.T) {
 func TestSuspendedProcesses(t *testing.T) {
 	h := start(t)
 	ctx := t.Context()
-	if _, err := h.asg.SuspendProcesses(ctx, &autoscaling.SuspendProcessesInput{AutoScalingGroupName: aws.String(gpuGroup), ScalingProcesses: []string{"Launch", "AZRebalance"}}); err != nil {
+	if _, err := h.asg.SuspendProcesses(ctx, &autoscaling.SuspendProcessesInput{
+		AutoScalingGroupName: aws.String(gpuGroup), ScalingProcesses: []string{"Launch", "AZRebalance"},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	var names []string
@@ -263,18 +296,24 @@ func TestSuspendedProcesses(t *testing.T) {
 	if diff := cmp.Diff([]string{"AZRebalance", "Launch"}, names); diff != "" {
 		t.Errorf("suspended (-want +got):\n%s", diff)
 	}
-	if _, err := h.asg.SetDesiredCapacity(ctx, &autoscaling.SetDesiredCapacityInput{AutoScalingGroupName: aws.String(gpuGroup), DesiredCapacity: aws.Int32(1)}); err != nil {
+	if _, err := h.asg.SetDesiredCapacity(ctx, &autoscaling.SetDesiredCapacityInput{
+		AutoScalingGroupName: aws.String(gpuGroup), DesiredCapacity: aws.Int32(1),
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if got := h.states(gpuGroup); len(got) != 0 {
 		t.Errorf("launched %v while Launch is suspended", got)
 	}
-	if _, err := h.asg.ResumeProcesses(ctx, &autoscaling.ResumeProcessesInput{AutoScalingGroupName: aws.String(gpuGroup), ScalingProcesses: []string{"Launch"}}); err != nil {
+	if _, err := h.asg.ResumeProcesses(ctx, &autoscaling.ResumeProcessesInput{
+		AutoScalingGroupName: aws.String(gpuGroup), ScalingProcesses: []string{"Launch"},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if got := h.states(gpuGroup); len(got) != 1 {
 		t.Errorf("instances %v after Launch was resumed, want one", got)
 	}
-	_, err := h.asg.SuspendProcesses(ctx, &autoscaling.SuspendProcessesInput{AutoScalingGroupName: aws.String(gpuGroup), ScalingProcesses: []string{"Sleep"}})
+	_, err := h.asg.SuspendProcesses(ctx, &autoscaling.SuspendProcessesInput{
+		AutoScalingGroupName: aws.String(gpuGroup), ScalingProcesses: []string{"Sleep"},
+	})
 	wantCode(t, err, "ValidationError")
 }

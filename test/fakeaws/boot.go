@@ -68,13 +68,18 @@ func (w *state) advertise(i *instance) {
 	if i.neverJoins || i.noGPUs || i.Node.Shape.GPUs == 0 {
 		return
 	}
-	w.step(i.boot, i, "advertise GPUs", func(ctx context.Context, n Nodes, view Instance) error { return n.AdvertiseGPUs(ctx, view) },
+	w.step(i.boot, i, "advertise GPUs", func(ctx context.Context, n Nodes, view Instance) error {
+		return n.AdvertiseGPUs(ctx, view)
+	},
 		func(now time.Time) { i.GPUAt = &now })
 }
 
 // step runs a node operation in the background, after the instance's earlier ones, and notes when it
 // succeeded. Without Kubernetes the operation takes no time.
-func (w *state) step(ctx context.Context, i *instance, what string, run func(context.Context, Nodes, Instance) error, done func(time.Time)) {
+func (w *state) step(
+	ctx context.Context, i *instance, what string,
+	run func(context.Context, Nodes, Instance) error, done func(time.Time),
+) {
 	if w.nodes == nil {
 		done(w.clock.Now())
 		return
@@ -88,7 +93,8 @@ func (w *state) step(ctx context.Context, i *instance, what string, run func(con
 			<-previous
 		}
 		if err := run(ctx, w.nodes, view); err != nil {
-			w.log.Info("Node step ended without success", "step", what, "node", view.NodeName, "instance", view.ID, "error", err)
+			w.log.Info("Node step ended without success",
+				"step", what, "node", view.NodeName, "instance", view.ID, "error", err)
 			return
 		}
 		w.locked(func() { done(w.clock.Now()) })

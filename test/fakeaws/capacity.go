@@ -9,10 +9,12 @@ const defaultRetry = time.Minute
 // number will cost.
 func (w *state) setDesired(g *group, desired int, by string) error {
 	if desired > g.max {
-		return invalid("New SetDesiredCapacity value %d is above max value %d for the AutoScalingGroup.", desired, g.max)
+		return invalid("New SetDesiredCapacity value %d is above max value %d for the AutoScalingGroup.",
+			desired, g.max)
 	}
 	if desired < g.min {
-		return invalid("New SetDesiredCapacity value %d is below min value %d for the AutoScalingGroup.", desired, g.min)
+		return invalid("New SetDesiredCapacity value %d is below min value %d for the AutoScalingGroup.",
+			desired, g.min)
 	}
 	g.desired = desired
 	w.reconcile(g, by)

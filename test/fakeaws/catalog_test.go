@@ -23,8 +23,10 @@ func TestAllocatable(t *testing.T) {
 			t.Errorf("%s is not in the catalog: %+v", name, s)
 			continue
 		}
-		if s.GPUs != c.gpus || s.AllocatableMilliCPU() != c.milliCPU || s.AllocatableMemoryMiB() != c.memoryMiB || s.Price(OnDemand) != c.price {
-			t.Errorf("%s: %d GPUs, %dm, %d MiB, $%v; want %+v", name, s.GPUs, s.AllocatableMilliCPU(), s.AllocatableMemoryMiB(), s.Price(OnDemand), c)
+		if s.GPUs != c.gpus || s.AllocatableMilliCPU() != c.milliCPU ||
+			s.AllocatableMemoryMiB() != c.memoryMiB || s.Price(OnDemand) != c.price {
+			t.Errorf("%s: %d GPUs, %dm, %d MiB, $%v; want %+v",
+				name, s.GPUs, s.AllocatableMilliCPU(), s.AllocatableMemoryMiB(), s.Price(OnDemand), c)
 		}
 		if spot := s.Price(Spot); spot <= 0 || spot >= s.Price(OnDemand) {
 			t.Errorf("%s: spot price %v", name, spot)

@@ -64,7 +64,8 @@ func (a *Admin) Clear(ctx context.Context, id string) error {
 
 // Interrupt takes a spot instance away after the notice.
 func (a *Admin) Interrupt(ctx context.Context, instanceID string, notice time.Duration) error {
-	return a.do(ctx, http.MethodPost, "/interrupt?instance="+url.QueryEscape(instanceID)+"&notice="+notice.String(), nil, nil)
+	return a.do(ctx, http.MethodPost, "/interrupt?instance="+url.QueryEscape(instanceID)+"&notice="+notice.String(),
+		nil, nil)
 }
 
 // Fail breaks an instance at once.

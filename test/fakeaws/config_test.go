@@ -39,7 +39,8 @@ func TestConfig(t *testing.T) {
 	g := cfg.Groups[0]
 	d := g.Delays.over(cfg.Delays)
 	if cfg.Seed != 7 || g.CapacityType != Spot || g.Taints[0].Value != "present" || cfg.Faults[0].Allow != 2 ||
-		d.GPU.of() != 5*time.Second || d.Launch.of() != 2*time.Second || d.Retry.of() != 0 || cfg.Faults[0].Lasts.of() != 10*time.Minute {
+		d.GPU.of() != 5*time.Second || d.Launch.of() != 2*time.Second ||
+		d.Retry.of() != 0 || cfg.Faults[0].Lasts.of() != 10*time.Minute {
 		t.Errorf("configuration %+v, delays %+v", cfg, d)
 	}
 	if _, err := LoadConfig(path + ".none"); err == nil {
@@ -63,13 +64,16 @@ func TestConfigErrors(t *testing.T) {
 		"bounds":                {"max: 4", "min: 5\n  max: 4", `groups[0].max`},
 		"desired":               {"max: 4", "max: 4\n  desired: 9", `groups[0].desired`},
 		"name":                  {"name: g5-xlarge-a", "name: G5_a", `groups[0].name`},
-		"taint":                 {"value: present, effect: NoSchedule", "value: present, effect: Never", `groups[0].taints[0].effect`},
-		"fault kind":            {"kind: insufficientCapacity", "kind: bad", `faults[0].kind`},
-		"fault group":           {"group: g5-xlarge-a,", "group: none,", `faults[0].group`},
-		"fault time":            {"after: 1m", "after: later", `faults[0].after`},
-		"fault of a call":       {"kind: insufficientCapacity, group: g5-xlarge-a, allow: 2", "kind: throttle, zone: us-east-1a", `faults[0].zone`},
-		"fault of launches":     {"allow: 2", "operation: LaunchInstances", `faults[0].operation`},
-		"fault without code":    {"kind: insufficientCapacity, group: g5-xlarge-a, allow: 2", "kind: refuse", `faults[0].code`},
+		"taint": {"value: present, effect: NoSchedule",
+			"value: present, effect: Never", `groups[0].taints[0].effect`},
+		"fault kind":  {"kind: insufficientCapacity", "kind: bad", `faults[0].kind`},
+		"fault group": {"group: g5-xlarge-a,", "group: none,", `faults[0].group`},
+		"fault time":  {"after: 1m", "after: later", `faults[0].after`},
+		"fault of a call": {"kind: insufficientCapacity, group: g5-xlarge-a, allow: 2",
+			"kind: throttle, zone: us-east-1a", `faults[0].zone`},
+		"fault of launches": {"allow: 2", "operation: LaunchInstances", `faults[0].operation`},
+		"fault without code": {"kind: insufficientCapacity, group: g5-xlarge-a, allow: 2",
+			"kind: refuse", `faults[0].code`},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

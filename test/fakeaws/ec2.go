@@ -74,14 +74,16 @@ type xmlEC2Tag struct {
 const imageID = "ami-00000000000000001"
 
 var ec2States = map[string]xmlEC2State{
-	Pending: {0, "pending"}, InService: {16, "running"}, Terminating: {32, "shutting-down"}, Terminated: {48, "terminated"},
+	Pending: {0, "pending"}, InService: {16, "running"},
+	Terminating: {32, "shutting-down"}, Terminated: {48, "terminated"},
 }
 
 func newXMLEC2Instance(i *instance, region string) xmlEC2Instance {
 	out := xmlEC2Instance{
 		InstanceID: i.ID, ImageID: imageID, State: ec2States[i.State], PrivateIPAddress: i.privateIP,
 		PrivateDNSName: "ip-" + strings.ReplaceAll(i.privateIP, ".", "-") + "." + region + ".compute.internal",
-		InstanceType:   i.InstanceType, LaunchTime: wireTime(i.Launched), SubnetID: subnetIn(i.Zone), Architecture: "x86_64",
+		InstanceType:   i.InstanceType, LaunchTime: wireTime(i.Launched),
+		SubnetID: subnetIn(i.Zone), Architecture: "x86_64",
 		Placement: xmlEC2Placement{AvailabilityZone: i.Zone, AvailabilityZoneID: zoneID(i.Zone), Tenancy: "default"},
 	}
 	if i.CapacityType == Spot {
@@ -93,11 +95,15 @@ func newXMLEC2Instance(i *instance, region string) xmlEC2Instance {
 	switch i.TerminatedBy {
 	case "":
 	case bySpotInterruption:
-		out.StateReason = &xmlStateReason{"Server.SpotInstanceTermination", "Server.SpotInstanceTermination: Spot instance termination"}
+		out.StateReason = &xmlStateReason{
+			"Server.SpotInstanceTermination", "Server.SpotInstanceTermination: Spot instance termination",
+		}
 	case byHardwareFailure:
 		out.StateReason = &xmlStateReason{"Server.InternalError", "Server.InternalError: Internal error"}
 	default:
-		out.StateReason = &xmlStateReason{"Client.UserInitiatedShutdown", "Client.UserInitiatedShutdown: User initiated shutdown"}
+		out.StateReason = &xmlStateReason{
+			"Client.UserInitiatedShutdown", "Client.UserInitiatedShutdown: User initiated shutdown",
+		}
 	}
 	for key, value := range i.tags {
 		out.Tags = append(out.Tags, xmlEC2Tag{Key: key, Value: value})
@@ -225,7 +231,8 @@ func describeLaunchTemplateVersions(w *state, p params) (answer, error) {
 	}
 	for _, v := range p.list("LaunchTemplateVersion") {
 		if n, err := strconv.Atoi(v); v != "$Latest" && v != "$Default" && (err != nil || n != 1) {
-			return answer{}, refuse("InvalidLaunchTemplateId.VersionNotFound", "Could not find launch template version %s", v)
+			return answer{}, refuse("InvalidLaunchTemplateId.VersionNotFound",
+				"Could not find launch template version %s", v)
 		}
 	}
 	var found items[xmlTemplateVersion]
@@ -249,7 +256,8 @@ func describeLaunchTemplateVersions(w *state, p params) (answer, error) {
 		found.Items = append(found.Items, v)
 	}
 	if len(found.Items) == 0 && name != "" {
-		return answer{}, refuse("InvalidLaunchTemplateName.NotFoundException", "The launch template %s does not exist", name)
+		return answer{}, refuse("InvalidLaunchTemplateName.NotFoundException",
+			"The launch template %s does not exist", name)
 	}
 	if len(found.Items) == 0 {
 		return answer{}, refuse("InvalidLaunchTemplateId.NotFound", "The launch template %s does not exist", id)

@@ -26,7 +26,10 @@ func (h *harness) describe(in ec2.DescribeInstancesInput) []types.Instance {
 func TestDescribeInstances(t *testing.T) {
 	h := start(t, func(c *Config) { c.Groups[2].Desired = 1 })
 	id := h.mustLaunch("token", 1)[0]
-	if _, err := h.ec2.CreateTags(t.Context(), &ec2.CreateTagsInput{Resources: []string{id}, Tags: []types.Tag{{Key: aws.String("capmgr.io/capacity-request"), Value: aws.String("abc")}}}); err != nil {
+	if _, err := h.ec2.CreateTags(t.Context(), &ec2.CreateTagsInput{
+		Resources: []string{id},
+		Tags:      []types.Tag{{Key: aws.String("capmgr.io/capacity-request"), Value: aws.String("abc")}},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	states := func() types.InstanceStateName {
@@ -37,8 +40,10 @@ func TestDescribeInstances(t *testing.T) {
 	}
 	h.clock.Advance(10 * time.Second)
 	i := h.describe(ec2.DescribeInstancesInput{InstanceIds: []string{id}})[0]
-	if aws.ToString(i.InstanceId) != id || i.InstanceType != "g5.xlarge" || aws.ToString(i.Placement.AvailabilityZone) != "us-east-1a" ||
-		i.State.Name != types.InstanceStateNameRunning || aws.ToInt32(i.State.Code) != 16 || !aws.ToTime(i.LaunchTime).Equal(epoch) ||
+	if aws.ToString(i.InstanceId) != id || i.InstanceType != "g5.xlarge" ||
+		aws.ToString(i.Placement.AvailabilityZone) != "us-east-1a" ||
+		i.State.Name != types.InstanceStateNameRunning ||
+		aws.ToInt32(i.State.Code) != 16 || !aws.ToTime(i.LaunchTime).Equal(epoch) ||
 		aws.ToString(i.PrivateDnsName) != "ip-10-0-0-4.us-east-1.compute.internal" || i.InstanceLifecycle != "" {
 		t.Errorf("instance %+v", i)
 	}
@@ -46,7 +51,11 @@ func TestDescribeInstances(t *testing.T) {
 	for _, tag := range i.Tags {
 		tags[aws.ToString(tag.Key)] = aws.ToString(tag.Value)
 	}
-	if diff := cmp.Diff(map[string]string{"aws:autoscaling:groupName": gpuGroup, "capmgr.io/cluster": "ray", "capmgr.io/pool": "gpu", "capmgr.io/capacity-request": "abc"}, tags); diff != "" {
+	diff := cmp.Diff(map[string]string{
+		"aws:autoscaling:groupName": gpuGroup, "capmgr.io/cluster": "ray",
+		"capmgr.io/pool": "gpu", "capmgr.io/capacity-request": "abc",
+	}, tags)
+	if diff != "" {
 		t.Errorf("tags (-want +got):\n%s", diff)
 	}
 	if _, err := h.terminate(true, id); err != nil {
@@ -83,13 +92,17 @@ func TestDescribeInstancesFilters(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			got := h.describe(ec2.DescribeInstancesInput{Filters: []types.Filter{{Name: aws.String(c.name), Values: c.values}}})
+			got := h.describe(ec2.DescribeInstancesInput{
+				Filters: []types.Filter{{Name: aws.String(c.name), Values: c.values}},
+			})
 			if len(got) != c.want {
 				t.Errorf("found %d instances, want %d", len(got), c.want)
 			}
 		})
 	}
-	_, err := h.ec2.DescribeInstances(t.Context(), &ec2.DescribeInstancesInput{Filters: []types.Filter{{Name: aws.String("colour"), Values: []string{"red"}}}})
+	_, err := h.ec2.DescribeInstances(t.Context(), &ec2.DescribeInstancesInput{
+		Filters: []types.Filter{{Name: aws.String("colour"), Values: []string{"red"}}},
+	})
 	wantCode(t, err, "InvalidParameterValue")
 
 	pages, found := ec2.NewDescribeInstancesPaginator(h.ec2, &ec2.DescribeInstancesInput{MaxResults: aws.Int32(2)}), 0
@@ -103,13 +116,17 @@ func TestDescribeInstancesFilters(t *testing.T) {
 	if found != 5 {
 		t.Errorf("pages held %d instances, want 5", found)
 	}
-	_, err = h.ec2.CreateTags(t.Context(), &ec2.CreateTagsInput{Resources: []string{"i-none"}, Tags: []types.Tag{{Key: aws.String("a"), Value: aws.String("b")}}})
+	_, err = h.ec2.CreateTags(t.Context(), &ec2.CreateTagsInput{
+		Resources: []string{"i-none"}, Tags: []types.Tag{{Key: aws.String("a"), Value: aws.String("b")}},
+	})
 	wantCode(t, err, "InvalidInstanceID.NotFound")
 }
 
 func TestDescribeInstanceTypes(t *testing.T) {
 	h := start(t)
-	out, err := h.ec2.DescribeInstanceTypes(t.Context(), &ec2.DescribeInstanceTypesInput{InstanceTypes: []types.InstanceType{"g5.12xlarge", "m5.large"}})
+	out, err := h.ec2.DescribeInstanceTypes(t.Context(), &ec2.DescribeInstanceTypesInput{
+		InstanceTypes: []types.InstanceType{"g5.12xlarge", "m5.large"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,19 +134,25 @@ func TestDescribeInstanceTypes(t *testing.T) {
 		t.Fatalf("got %d types, want 2", len(out.InstanceTypes))
 	}
 	gpu, cpu := out.InstanceTypes[0], out.InstanceTypes[1]
-	if gpu.InstanceType != "g5.12xlarge" || aws.ToInt32(gpu.VCpuInfo.DefaultVCpus) != 48 || aws.ToInt64(gpu.MemoryInfo.SizeInMiB) != 192*1024 || aws.ToInt32(gpu.GpuInfo.TotalGpuMemoryInMiB) != 4*22888 {
+	if gpu.InstanceType != "g5.12xlarge" || aws.ToInt32(gpu.VCpuInfo.DefaultVCpus) != 48 ||
+		aws.ToInt64(gpu.MemoryInfo.SizeInMiB) != 192*1024 || aws.ToInt32(gpu.GpuInfo.TotalGpuMemoryInMiB) != 4*22888 {
 		t.Errorf("g5.12xlarge is %+v", gpu)
 	}
 	device := gpu.GpuInfo.Gpus[0]
-	if aws.ToString(device.Name) != "A10G" || aws.ToString(device.Manufacturer) != "NVIDIA" || aws.ToInt32(device.Count) != 4 || aws.ToInt32(device.MemoryInfo.SizeInMiB) != 22888 {
+	if aws.ToString(device.Name) != "A10G" || aws.ToString(device.Manufacturer) != "NVIDIA" ||
+		aws.ToInt32(device.Count) != 4 || aws.ToInt32(device.MemoryInfo.SizeInMiB) != 22888 {
 		t.Errorf("GPU is %+v", device)
 	}
-	if cpu.InstanceType != "m5.large" || cpu.GpuInfo != nil || aws.ToInt32(cpu.VCpuInfo.DefaultVCpus) != 2 || cpu.ProcessorInfo.SupportedArchitectures[0] != types.ArchitectureTypeX8664 {
+	if cpu.InstanceType != "m5.large" || cpu.GpuInfo != nil || aws.ToInt32(cpu.VCpuInfo.DefaultVCpus) != 2 ||
+		cpu.ProcessorInfo.SupportedArchitectures[0] != types.ArchitectureTypeX8664 {
 		t.Errorf("m5.large is %+v", cpu)
 	}
-	_, err = h.ec2.DescribeInstanceTypes(t.Context(), &ec2.DescribeInstanceTypesInput{InstanceTypes: []types.InstanceType{"p9.huge"}})
+	_, err = h.ec2.DescribeInstanceTypes(t.Context(),
+		&ec2.DescribeInstanceTypesInput{InstanceTypes: []types.InstanceType{"p9.huge"}})
 	wantCode(t, err, "InvalidInstanceType")
-	one, err := h.ec2.DescribeInstanceTypes(t.Context(), &ec2.DescribeInstanceTypesInput{Filters: []types.Filter{{Name: aws.String("instance-type"), Values: []string{"g5.xlarge"}}}})
+	one, err := h.ec2.DescribeInstanceTypes(t.Context(), &ec2.DescribeInstanceTypesInput{
+		Filters: []types.Filter{{Name: aws.String("instance-type"), Values: []string{"g5.xlarge"}}},
+	})
 	if err != nil || len(one.InstanceTypes) != 1 {
 		t.Errorf("filtered %+v, %v, want one type", one, err)
 	}
@@ -146,9 +169,11 @@ func TestDescribeLaunchTemplateVersions(t *testing.T) {
 		t.Fatalf("got %d versions, want 1", len(out.LaunchTemplateVersions))
 	}
 	v := out.LaunchTemplateVersions[0]
-	if v.LaunchTemplateData.InstanceType != "g5.xlarge" || aws.ToInt64(v.VersionNumber) != 1 || aws.ToString(v.LaunchTemplateName) != gpuGroup || aws.ToString(v.LaunchTemplateData.ImageId) == "" {
+	if v.LaunchTemplateData.InstanceType != "g5.xlarge" || aws.ToInt64(v.VersionNumber) != 1 ||
+		aws.ToString(v.LaunchTemplateName) != gpuGroup || aws.ToString(v.LaunchTemplateData.ImageId) == "" {
 		t.Errorf("version %+v", v)
 	}
-	_, err = h.ec2.DescribeLaunchTemplateVersions(t.Context(), &ec2.DescribeLaunchTemplateVersionsInput{LaunchTemplateId: aws.String("lt-none")})
+	_, err = h.ec2.DescribeLaunchTemplateVersions(t.Context(),
+		&ec2.DescribeLaunchTemplateVersionsInput{LaunchTemplateId: aws.String("lt-none")})
 	wantCode(t, err, "InvalidLaunchTemplateId.NotFound")
 }

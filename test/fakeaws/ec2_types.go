@@ -33,7 +33,8 @@ type xmlGPU struct {
 
 func newXMLInstanceType(s Shape) xmlInstanceType {
 	out := xmlInstanceType{
-		InstanceType: s.Name, CurrentGeneration: true, SupportedUsageClasses: []string{OnDemand, Spot}, Hypervisor: "nitro",
+		InstanceType: s.Name, CurrentGeneration: true,
+		SupportedUsageClasses: []string{OnDemand, Spot}, Hypervisor: "nitro",
 		Architectures: []string{"x86_64"}, VCPUs: s.VCPUs, MemoryMiB: s.MemoryMiB, NetworkPerformance: s.Network,
 	}
 	if s.GPUs > 0 {
@@ -63,14 +64,16 @@ func describeInstanceTypes(_ *state, p params) (answer, error) {
 		}
 	}
 	if len(missing) > 0 {
-		return answer{}, refuse("InvalidInstanceType", "The following supplied instance types do not exist: [%s]", strings.Join(missing, ", "))
+		return answer{}, refuse("InvalidInstanceType", "The following supplied instance types do not exist: [%s]",
+			strings.Join(missing, ", "))
 	}
 	var found []xmlInstanceType
 	for _, name := range shapeNames() {
 		if len(wanted) > 0 && !slices.Contains(wanted, name) {
 			continue
 		}
-		if slices.ContainsFunc(p.each("Filter"), func(f params) bool { return !slices.Contains(f.list("Value"), name) }) {
+		if slices.ContainsFunc(p.each("Filter"),
+			func(f params) bool { return !slices.Contains(f.list("Value"), name) }) {
 			continue
 		}
 		shape, _ := ShapeOf(name)

@@ -17,7 +17,8 @@ func TestDescribeCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c := out.Cluster; aws.ToString(c.Name) != "ray" || c.Status != types.ClusterStatusActive || aws.ToString(c.Endpoint) != "https://127.0.0.1:6443" || aws.ToString(c.Version) == "" {
+	if c := out.Cluster; aws.ToString(c.Name) != "ray" || c.Status != types.ClusterStatusActive ||
+		aws.ToString(c.Endpoint) != "https://127.0.0.1:6443" || aws.ToString(c.Version) == "" {
 		t.Errorf("cluster %+v", c)
 	}
 	_, err = h.eks.DescribeCluster(t.Context(), clusterInput("other"))
@@ -35,7 +36,10 @@ func TestNodegroups(t *testing.T) {
 		c.Groups[2].Tags = map[string]string{"owner": "one"}
 		c.Groups[2].Desired = 1
 	})
-	pages, names := eks.NewListNodegroupsPaginator(h.eks, &eks.ListNodegroupsInput{ClusterName: aws.String("ray"), MaxResults: aws.Int32(1)}), [][]string{}
+	pages := eks.NewListNodegroupsPaginator(h.eks, &eks.ListNodegroupsInput{
+		ClusterName: aws.String("ray"), MaxResults: aws.Int32(1),
+	})
+	names := [][]string{}
 	for pages.HasMorePages() {
 		out, err := pages.NextPage(t.Context())
 		if err != nil {
@@ -46,17 +50,21 @@ func TestNodegroups(t *testing.T) {
 	if diff := cmp.Diff([][]string{{"cpu-nodes"}, {"spot-nodes"}}, names); diff != "" {
 		t.Errorf("node groups (-want +got):\n%s", diff)
 	}
-	out, err := h.eks.DescribeNodegroup(t.Context(), &eks.DescribeNodegroupInput{ClusterName: aws.String("ray"), NodegroupName: aws.String("spot-nodes")})
+	out, err := h.eks.DescribeNodegroup(t.Context(), &eks.DescribeNodegroupInput{
+		ClusterName: aws.String("ray"), NodegroupName: aws.String("spot-nodes"),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	n := out.Nodegroup
-	if aws.ToString(n.NodegroupName) != "spot-nodes" || n.Status != types.NodegroupStatusActive || n.CapacityType != types.CapacityTypesSpot ||
+	if aws.ToString(n.NodegroupName) != "spot-nodes" ||
+		n.Status != types.NodegroupStatusActive || n.CapacityType != types.CapacityTypesSpot ||
 		len(n.InstanceTypes) != 1 || n.InstanceTypes[0] != "g5.12xlarge" || !aws.ToTime(n.CreatedAt).Equal(epoch) {
 		t.Errorf("node group %+v", n)
 	}
 	size := n.ScalingConfig
-	if got := [3]int32{aws.ToInt32(size.MinSize), aws.ToInt32(size.DesiredSize), aws.ToInt32(size.MaxSize)}; got != [3]int32{0, 1, 4} {
+	got := [3]int32{aws.ToInt32(size.MinSize), aws.ToInt32(size.DesiredSize), aws.ToInt32(size.MaxSize)}
+	if got != [3]int32{0, 1, 4} {
 		t.Errorf("size is %v", got)
 	}
 	if diff := cmp.Diff(map[string]string{"pool": "spot"}, n.Labels); diff != "" {
@@ -65,13 +73,16 @@ func TestNodegroups(t *testing.T) {
 	if diff := cmp.Diff(map[string]string{"owner": "one"}, n.Tags); diff != "" {
 		t.Errorf("tags (-want +got):\n%s", diff)
 	}
-	if len(n.Taints) != 1 || aws.ToString(n.Taints[0].Key) != "spot" || n.Taints[0].Effect != types.TaintEffectPreferNoSchedule {
+	if len(n.Taints) != 1 || aws.ToString(n.Taints[0].Key) != "spot" ||
+		n.Taints[0].Effect != types.TaintEffectPreferNoSchedule {
 		t.Errorf("taints %+v", n.Taints)
 	}
 	if len(n.Resources.AutoScalingGroups) != 1 || aws.ToString(n.Resources.AutoScalingGroups[0].Name) != "spot" {
 		t.Errorf("resources %+v", n.Resources)
 	}
-	_, err = h.eks.DescribeNodegroup(t.Context(), &eks.DescribeNodegroupInput{ClusterName: aws.String("ray"), NodegroupName: aws.String("none")})
+	_, err = h.eks.DescribeNodegroup(t.Context(), &eks.DescribeNodegroupInput{
+		ClusterName: aws.String("ray"), NodegroupName: aws.String("none"),
+	})
 	wantCode(t, err, "ResourceNotFoundException")
 	if c := h.calls("DescribeNodegroup"); c[0].Service != "eks" || c[0].Param("nodegroupName") != "spot-nodes" {
 		t.Errorf("recorded %+v", c[0])

@@ -37,7 +37,11 @@ func (f *activeFault) refusalOf(service string) *apiError {
 	e := &apiError{status: http.StatusBadRequest, code: "Throttling", message: "Rate exceeded"}
 	switch service {
 	case serviceEC2:
-		e = &apiError{status: http.StatusServiceUnavailable, code: "RequestLimitExceeded", message: "Request limit exceeded."}
+		e = &apiError{
+			status:  http.StatusServiceUnavailable,
+			code:    "RequestLimitExceeded",
+			message: "Request limit exceeded.",
+		}
 	case serviceEKS:
 		e = &apiError{status: http.StatusTooManyRequests, code: "ThrottlingException", message: "Rate exceeded"}
 	case servicePricing, serviceSQS:
@@ -62,10 +66,12 @@ func (f *activeFault) launchRefusal(g *group) (code, message string) {
 		code, message = "MaxSpotInstanceCountExceeded", "Max spot instance count exceeded"
 	case f.Kind == QuotaExceeded:
 		code = "VcpuLimitExceeded"
-		message = fmt.Sprintf("You have requested more vCPU capacity than your current vCPU limit allows for the instance bucket that %s belongs to.", g.cfg.InstanceType)
+		message = fmt.Sprintf("You have requested more vCPU capacity than your current vCPU limit allows for the "+
+			"instance bucket that %s belongs to.", g.cfg.InstanceType)
 	default:
 		code = "InsufficientInstanceCapacity"
-		message = fmt.Sprintf("We currently do not have sufficient %s capacity in the Availability Zone you requested (%s).", g.cfg.InstanceType, g.cfg.Zone)
+		message = fmt.Sprintf("We currently do not have sufficient %s capacity in the Availability Zone you "+
+			"requested (%s).", g.cfg.InstanceType, g.cfg.Zone)
 	}
 	if f.Code != "" {
 		code = f.Code

@@ -32,7 +32,9 @@ const (
 	LostResponse FaultKind = "lostResponse"
 )
 
-var faultKinds = []FaultKind{InsufficientCapacity, QuotaExceeded, BootDelays, NeverJoins, NoGPUs, Throttle, Refuse, SlowResponse, LostResponse}
+var faultKinds = []FaultKind{
+	InsufficientCapacity, QuotaExceeded, BootDelays, NeverJoins, NoGPUs, Throttle, Refuse, SlowResponse, LostResponse,
+}
 
 // Fault is one thing that goes wrong, where, and how often. An empty condition matches everything.
 type Fault struct {

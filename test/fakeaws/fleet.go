@@ -7,5 +7,7 @@ func dryRun(_ *state, p params) (answer, error) {
 	if p["DryRun"] != "true" {
 		return answer{}, refuse("UnsupportedOperation", "Only dry runs are supported")
 	}
-	return answer{}, &apiError{http.StatusPreconditionFailed, "DryRunOperation", "Request would have succeeded, but DryRun flag is set."}
+	return answer{}, &apiError{
+		http.StatusPreconditionFailed, "DryRunOperation", "Request would have succeeded, but DryRun flag is set.",
+	}
 }

@@ -41,14 +41,23 @@ const gpuGroup = "g5-xlarge-a"
 func testConfig() Config {
 	return Config{
 		Region: "us-east-1", ClusterName: "ray",
-		Delays: Delays{Launch: For(10 * time.Second), Ready: For(20 * time.Second), GPU: For(30 * time.Second), Terminate: For(40 * time.Second)},
+		Delays: Delays{
+			Launch: For(10 * time.Second), Ready: For(20 * time.Second),
+			GPU: For(30 * time.Second), Terminate: For(40 * time.Second),
+		},
 		Groups: []GroupConfig{
 			{Name: gpuGroup, InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8,
 				Tags:   map[string]string{"capmgr.io/cluster": "ray", "capmgr.io/pool": "gpu"},
 				Labels: map[string]string{"pool": "gpu"},
 				Taints: []corev1.Taint{{Key: gpuResource, Value: "present", Effect: corev1.TaintEffectNoSchedule}}},
-			{Name: "cpu", InstanceType: "m5.large", Zone: "us-east-1b", Min: 1, Max: 3, Desired: 2, EKSNodegroup: "cpu-nodes"},
-			{Name: "spot", InstanceType: "g5.12xlarge", Zone: "us-east-1c", Max: 4, CapacityType: Spot, EKSNodegroup: "spot-nodes"},
+			{
+				Name: "cpu", InstanceType: "m5.large", Zone: "us-east-1b",
+				Min: 1, Max: 3, Desired: 2, EKSNodegroup: "cpu-nodes",
+			},
+			{
+				Name: "spot", InstanceType: "g5.12xlarge", Zone: "us-east-1c",
+				Max: 4, CapacityType: Spot, EKSNodegroup: "spot-nodes",
+			},
 		},
 	}
 }
@@ -109,7 +118,8 @@ func (h *harness) mustLaunch(token string, n int32) []string {
 
 func (h *harness) group(name string) astypes.AutoScalingGroup {
 	h.t.Helper()
-	out, err := h.asg.DescribeAutoScalingGroups(h.t.Context(), &autoscaling.DescribeAutoScalingGroupsInput{AutoScalingGroupNames: []string{name}})
+	out, err := h.asg.DescribeAutoScalingGroups(h.t.Context(),
+		&autoscaling.DescribeAutoScalingGroupsInput{AutoScalingGroupNames: []string{name}})
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -198,7 +208,9 @@ func eventually(t *testing.T, what string, ok func() bool) {
 }
 
 // ignoreMetadata ignores what the client adds to a response.
-var ignoreMetadata = cmp.FilterPath(func(p cmp.Path) bool { return p.Last().String() == ".ResultMetadata" }, cmp.Ignore())
+var ignoreMetadata = cmp.FilterPath(func(p cmp.Path) bool {
+	return p.Last().String() == ".ResultMetadata"
+}, cmp.Ignore())
 
 func clusterInput(name string) *eks.DescribeClusterInput {
 	return &eks.DescribeClusterInput{Name: aws.String(name)}

@@ -125,7 +125,8 @@ func (g *group) alive() []*instance {
 }
 
 func (g *group) arn(region string) string {
-	return fmt.Sprintf("arn:aws:autoscaling:%s:000000000000:autoScalingGroup:%s:autoScalingGroupName/%s", region, g.cfg.Name, g.cfg.Name)
+	return fmt.Sprintf("arn:aws:autoscaling:%s:000000000000:autoScalingGroup:%s:autoScalingGroupName/%s",
+		region, g.cfg.Name, g.cfg.Name)
 }
 
 func subnetIn(zone string) string { return "subnet-" + zone }

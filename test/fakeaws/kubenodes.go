@@ -83,7 +83,9 @@ func (k *KubeNodes) Leave(ctx context.Context, instance Instance) error {
 
 // delete removes exactly this node, not one that took its name since it was read.
 func (k *KubeNodes) delete(ctx context.Context, node *corev1.Node) error {
-	return ignoreNotFound(k.nodes.Delete(ctx, node.Name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &node.UID}}))
+	return ignoreNotFound(k.nodes.Delete(ctx, node.Name, metav1.DeleteOptions{
+		Preconditions: &metav1.Preconditions{UID: &node.UID},
+	}))
 }
 
 func (k *KubeNodes) patchGPUs(ctx context.Context, instance Instance) error {
@@ -92,7 +94,8 @@ func (k *KubeNodes) patchGPUs(ctx context.Context, instance Instance) error {
 	if err != nil {
 		return err
 	}
-	_, err = k.nodes.Patch(ctx, instance.NodeName, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
+	_, err = k.nodes.Patch(ctx, instance.NodeName,
+		types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
 	return err
 }
 
@@ -106,10 +109,15 @@ func (k *KubeNodes) publishDevices(ctx context.Context, instance Instance) error
 	slice := &resourcev1.ResourceSlice{
 		ObjectMeta: metav1.ObjectMeta{Name: node.Name + "-" + driver, OwnerReferences: []metav1.OwnerReference{
 			{APIVersion: "v1", Kind: "Node", Name: node.Name, UID: node.UID, Controller: ptr.To(true)}}},
-		Spec: resourcev1.ResourceSliceSpec{Driver: driver, NodeName: &node.Name, Pool: resourcev1.ResourcePool{Name: node.Name, Generation: 1, ResourceSliceCount: 1}},
+		Spec: resourcev1.ResourceSliceSpec{
+			Driver:   driver,
+			NodeName: &node.Name,
+			Pool:     resourcev1.ResourcePool{Name: node.Name, Generation: 1, ResourceSliceCount: 1},
+		},
 	}
 	for n := range instance.Node.Shape.GPUs {
-		slice.Spec.Devices = append(slice.Spec.Devices, GPUDevice(fmt.Sprintf("gpu-%d", n), fmt.Sprintf("GPU-%s-%d", instance.ID, n)))
+		slice.Spec.Devices = append(slice.Spec.Devices,
+			GPUDevice(fmt.Sprintf("gpu-%d", n), fmt.Sprintf("GPU-%s-%d", instance.ID, n)))
 	}
 	_, err = k.slices.Create(ctx, slice, metav1.CreateOptions{})
 	if apierrors.IsAlreadyExists(err) {
@@ -158,9 +166,12 @@ func GPUDevice(name, uuid string) resourcev1.Device {
 	return resourcev1.Device{
 		Name: name,
 		Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{
-			"type": {StringValue: ptr.To("gpu")}, "productName": {StringValue: ptr.To("NVIDIA " + gpuName)}, "architecture": {StringValue: ptr.To("Ampere")},
-			"uuid": {StringValue: &uuid},
+			"type": {StringValue: ptr.To("gpu")}, "productName": {StringValue: ptr.To("NVIDIA " + gpuName)},
+			"architecture": {StringValue: ptr.To("Ampere")},
+			"uuid":         {StringValue: &uuid},
 		},
-		Capacity: map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{"memory": {Value: *resource.NewQuantity(gpuMemoryMiB<<20, resource.BinarySI)}},
+		Capacity: map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{
+			"memory": {Value: *resource.NewQuantity(gpuMemoryMiB<<20, resource.BinarySI)},
+		},
 	}
 }

@@ -54,7 +54,8 @@ func TestNodeLifecycle(t *testing.T) {
 	wantLabels := map[string]string{
 		"kubernetes.io/hostname": "gpu-1", "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64",
 		"node.kubernetes.io/instance-type": "g5.12xlarge", "topology.kubernetes.io/zone": "us-east-1a",
-		"topology.kubernetes.io/region": "us-east-1", "eks.amazonaws.com/nodegroup": "gpus", "eks.amazonaws.com/capacityType": "SPOT",
+		"topology.kubernetes.io/region": "us-east-1",
+		"eks.amazonaws.com/nodegroup":   "gpus", "eks.amazonaws.com/capacityType": "SPOT",
 		"pool": "gpu",
 	}
 	if diff := cmp.Diff(wantLabels, node.Labels); diff != "" {
@@ -63,8 +64,10 @@ func TestNodeLifecycle(t *testing.T) {
 	if node.Spec.ProviderID != "aws:///us-east-1a/i-1" {
 		t.Errorf("provider id %s", node.Spec.ProviderID)
 	}
-	wantAllocatable := corev1.ResourceList{"cpu": resource.MustParse("47810m"), "memory": resource.MustParse("173400Mi"),
-		"pods": resource.MustParse("737"), "ephemeral-storage": resource.MustParse("88Gi")}
+	wantAllocatable := corev1.ResourceList{
+		"cpu": resource.MustParse("47810m"), "memory": resource.MustParse("173400Mi"),
+		"pods": resource.MustParse("737"), "ephemeral-storage": resource.MustParse("88Gi"),
+	}
 	if diff := cmp.Diff(wantAllocatable, node.Status.Allocatable); diff != "" {
 		t.Errorf("allocatable before the GPUs (-want +got):\n%s", diff)
 	}
@@ -96,7 +99,9 @@ func TestNodeLifecycle(t *testing.T) {
 func TestNodeStepsAreIdempotent(t *testing.T) {
 	client := fake.NewClientset()
 	k, i := quickNodes(client), gpuInstance()
-	steps := []func(context.Context, Instance) error{k.AdvertiseGPUs, k.Leave, k.Join, k.Join, k.AdvertiseGPUs, k.AdvertiseGPUs, k.Leave, k.Leave}
+	steps := []func(context.Context, Instance) error{
+		k.AdvertiseGPUs, k.Leave, k.Join, k.Join, k.AdvertiseGPUs, k.AdvertiseGPUs, k.Leave, k.Leave,
+	}
 	for n, step := range steps {
 		if err := step(t.Context(), i); err != nil {
 			t.Fatalf("step %d: %v", n, err)

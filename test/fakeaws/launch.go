@@ -21,7 +21,9 @@ func (w *state) launch(g *group, zone string, n int, by, token string) ([]*insta
 			continue
 		}
 		if g.cfg.Reservation != "" {
-			return started, &refusal{"ReservationCapacityExceeded", "The reservation has no compatible and available capacity."}
+			return started, &refusal{
+				"ReservationCapacityExceeded", "The reservation has no compatible and available capacity.",
+			}
 		}
 		if f := w.faults.refuseLaunch(inZone, w.clock.Now()); f != nil {
 			code, message := f.launchRefusal(inZone)
@@ -120,7 +122,8 @@ func (w *state) launchInstances(token string, req launchRequest) (*launchRecord,
 	}
 	if known := w.recordOf(token); known != nil {
 		if known.request != req {
-			return nil, refuse("IdempotentParameterMismatch", "The client token %s was used before with other parameters.", token)
+			return nil, refuse("IdempotentParameterMismatch",
+				"The client token %s was used before with other parameters.", token)
 		}
 		return known, nil
 	}
@@ -164,7 +167,8 @@ func (g *group) checkLaunch(req launchRequest) error {
 	case req.retry != "" && req.retry != retryNone && req.retry != retryWithGroup:
 		return invalid("RetryStrategy must be %s or %s, not %s", retryNone, retryWithGroup, req.retry)
 	case g.desired+req.capacity > g.max:
-		return invalid("Launching %d instances would raise the desired capacity from %d above the max size %d of the AutoScalingGroup %s",
+		return invalid("Launching %d instances would raise the desired capacity from %d above the max size %d of the "+
+			"AutoScalingGroup %s",
 			req.capacity, g.desired, g.max, g.cfg.Name)
 	}
 	return nil

@@ -26,8 +26,9 @@ func TestLaunch(t *testing.T) {
 	want := &autoscaling.LaunchInstancesOutput{
 		AutoScalingGroupName: aws.String(gpuGroup), ClientToken: aws.String("token"),
 		Instances: []types.InstanceCollection{{
-			InstanceType: aws.String("g5.xlarge"), AvailabilityZone: aws.String("us-east-1a"), AvailabilityZoneId: aws.String("use1-az1"),
-			MarketType: aws.String("on-demand"), SubnetId: aws.String("subnet-us-east-1a"),
+			InstanceType: aws.String("g5.xlarge"), AvailabilityZone: aws.String("us-east-1a"),
+			AvailabilityZoneId: aws.String("use1-az1"),
+			MarketType:         aws.String("on-demand"), SubnetId: aws.String("subnet-us-east-1a"),
 			InstanceIds: []string{"i-00000000000300001", "i-00000000000300002"},
 		}},
 	}
@@ -61,25 +62,35 @@ func TestLaunchTokenReplay(t *testing.T) {
 		t.Errorf("new token: got %v, instances %v", other, h.states(gpuGroup))
 	}
 	calls := h.calls("LaunchInstances")
-	if len(calls) != 4 || calls[0].Replayed || !calls[1].Replayed || calls[2].ErrorCode != "IdempotentParameterMismatch" || calls[3].Replayed {
+	if len(calls) != 4 || calls[0].Replayed || !calls[1].Replayed ||
+		calls[2].ErrorCode != "IdempotentParameterMismatch" || calls[3].Replayed {
 		t.Errorf("recorded %+v", calls)
 	}
 }
 
 func TestLaunchErrors(t *testing.T) {
 	launch := func(change func(*autoscaling.LaunchInstancesInput)) autoscaling.LaunchInstancesInput {
-		in := autoscaling.LaunchInstancesInput{AutoScalingGroupName: aws.String(gpuGroup), ClientToken: aws.String("token"), RequestedCapacity: aws.Int32(1)}
+		in := autoscaling.LaunchInstancesInput{
+			AutoScalingGroupName: aws.String(gpuGroup),
+			ClientToken:          aws.String("token"), RequestedCapacity: aws.Int32(1),
+		}
 		change(&in)
 		return in
 	}
 	cases := map[string]autoscaling.LaunchInstancesInput{
-		"above max":     launch(func(in *autoscaling.LaunchInstancesInput) { in.RequestedCapacity = aws.Int32(9) }),
-		"no instances":  launch(func(in *autoscaling.LaunchInstancesInput) { in.RequestedCapacity = aws.Int32(0) }),
-		"unknown group": launch(func(in *autoscaling.LaunchInstancesInput) { in.AutoScalingGroupName = aws.String("none") }),
-		"wrong zone":    launch(func(in *autoscaling.LaunchInstancesInput) { in.AvailabilityZones = []string{"us-east-1b"} }),
-		"wrong zone id": launch(func(in *autoscaling.LaunchInstancesInput) { in.AvailabilityZoneIds = []string{"use1-az2"} }),
-		"wrong subnet":  launch(func(in *autoscaling.LaunchInstancesInput) { in.SubnetIds = []string{"subnet-1"} }),
-		"wrong retry":   launch(func(in *autoscaling.LaunchInstancesInput) { in.RetryStrategy = "later" }),
+		"above max":    launch(func(in *autoscaling.LaunchInstancesInput) { in.RequestedCapacity = aws.Int32(9) }),
+		"no instances": launch(func(in *autoscaling.LaunchInstancesInput) { in.RequestedCapacity = aws.Int32(0) }),
+		"unknown group": launch(func(in *autoscaling.LaunchInstancesInput) {
+			in.AutoScalingGroupName = aws.String("none")
+		}),
+		"wrong zone": launch(func(in *autoscaling.LaunchInstancesInput) {
+			in.AvailabilityZones = []string{"us-east-1b"}
+		}),
+		"wrong zone id": launch(func(in *autoscaling.LaunchInstancesInput) {
+			in.AvailabilityZoneIds = []string{"use1-az2"}
+		}),
+		"wrong subnet": launch(func(in *autoscaling.LaunchInstancesInput) { in.SubnetIds = []string{"subnet-1"} }),
+		"wrong retry":  launch(func(in *autoscaling.LaunchInstancesInput) { in.RetryStrategy = "later" }),
 	}
 	h := start(t)
 	for name, in := range cases {
@@ -100,15 +111,20 @@ func TestPartialLaunch(t *testing.T) {
 		code  string
 		got   int
 	}{
-		"partial":               {Fault{Kind: InsufficientCapacity, Allow: 2}, "InsufficientInstanceCapacity", 2},
-		"none":                  {Fault{Kind: InsufficientCapacity, InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: OnDemand}, "InsufficientInstanceCapacity", 0},
-		"configured code":       {Fault{Kind: InsufficientCapacity, Code: "ReservationCapacityExceeded"}, "ReservationCapacityExceeded", 0},
+		"partial": {Fault{Kind: InsufficientCapacity, Allow: 2}, "InsufficientInstanceCapacity", 2},
+		"none": {
+			Fault{Kind: InsufficientCapacity, InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: OnDemand},
+			"InsufficientInstanceCapacity", 0,
+		},
+		"configured code": {Fault{Kind: InsufficientCapacity, Code: "ReservationCapacityExceeded"},
+			"ReservationCapacityExceeded", 0},
 		"quota":                 {Fault{Kind: QuotaExceeded, Allow: 1}, "VcpuLimitExceeded", 1},
 		"another zone":          {Fault{Kind: InsufficientCapacity, Zone: "us-east-1b"}, "", 4},
 		"another type":          {Fault{Kind: InsufficientCapacity, InstanceType: "g5.2xlarge"}, "", 4},
 		"another capacity type": {Fault{Kind: InsufficientCapacity, CapacityType: Spot}, "", 4},
 		"not started":           {Fault{Kind: InsufficientCapacity, After: For(time.Second)}, "", 4},
-		"limited duration":      {Fault{Kind: InsufficientCapacity, Lasts: For(time.Second)}, "InsufficientInstanceCapacity", 0},
+		"limited duration": {Fault{Kind: InsufficientCapacity, Lasts: For(time.Second)},
+			"InsufficientInstanceCapacity", 0},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -123,7 +139,8 @@ func TestPartialLaunch(t *testing.T) {
 				got += len(i.InstanceIds)
 			}
 			if got != c.got || h.desired(gpuGroup) != c.got || len(h.states(gpuGroup)) != c.got {
-				t.Errorf("launched %d, desired %d, instances %d, want %d each", got, h.desired(gpuGroup), len(h.states(gpuGroup)), c.got)
+				t.Errorf("launched %d, desired %d, instances %d, want %d each",
+					got, h.desired(gpuGroup), len(h.states(gpuGroup)), c.got)
 			}
 			if c.code == "" {
 				if len(out.Errors) != 0 {
@@ -135,8 +152,10 @@ func TestPartialLaunch(t *testing.T) {
 				t.Fatalf("errors %+v, want one", out.Errors)
 			}
 			e := out.Errors[0]
-			if aws.ToString(e.ErrorCode) != c.code || aws.ToString(e.ErrorMessage) == "" || aws.ToString(e.InstanceType) != "g5.xlarge" ||
-				aws.ToString(e.AvailabilityZone) != "us-east-1a" || aws.ToString(e.MarketType) != OnDemand || aws.ToString(e.SubnetId) != "subnet-us-east-1a" {
+			if aws.ToString(e.ErrorCode) != c.code || aws.ToString(e.ErrorMessage) == "" ||
+				aws.ToString(e.InstanceType) != "g5.xlarge" ||
+				aws.ToString(e.AvailabilityZone) != "us-east-1a" || aws.ToString(e.MarketType) != OnDemand ||
+				aws.ToString(e.SubnetId) != "subnet-us-east-1a" {
 				t.Errorf("error %+v, want code %s", e, c.code)
 			}
 			// The group launches no more, and the response for the token stays the same.
@@ -194,7 +213,8 @@ func TestThrottleAndRetry(t *testing.T) {
 		t.Fatal("a throttled call launched instances")
 	}
 	h.connect(aws.Config{
-		Region: "us-east-1", BaseEndpoint: aws.String(h.url), Credentials: credentials.NewStaticCredentialsProvider("key", "secret", ""),
+		Region: "us-east-1", BaseEndpoint: aws.String(h.url),
+		Credentials: credentials.NewStaticCredentialsProvider("key", "secret", ""),
 		Retryer: func() aws.Retryer {
 			return retry.NewStandard(func(o *retry.StandardOptions) { o.MaxBackoff = time.Millisecond })
 		},
@@ -275,7 +295,8 @@ func TestErrorFault(t *testing.T) {
 
 func TestUnknownAction(t *testing.T) {
 	h := start(t)
-	_, err := h.asg.DescribeWarmPool(t.Context(), &autoscaling.DescribeWarmPoolInput{AutoScalingGroupName: aws.String(gpuGroup)})
+	_, err := h.asg.DescribeWarmPool(t.Context(),
+		&autoscaling.DescribeWarmPoolInput{AutoScalingGroupName: aws.String(gpuGroup)})
 	wantCode(t, err, "InvalidAction")
 	_, err = h.ec2.DescribeImages(t.Context(), nil)
 	wantCode(t, err, "InvalidAction")
@@ -320,7 +341,9 @@ func TestSignature(t *testing.T) {
 
 func TestMalformedSignature(t *testing.T) {
 	h := start(t)
-	for name, header := range map[string]string{"no scope": "AWS4-HMAC-SHA256 Credential=key", "other scheme": "Bearer abc"} {
+	for name, header := range map[string]string{
+		"no scope": "AWS4-HMAC-SHA256 Credential=key", "other scheme": "Bearer abc",
+	} {
 		t.Run(name, func(t *testing.T) {
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, h.url, nil)
 			if err != nil {

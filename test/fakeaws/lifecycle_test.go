@@ -79,7 +79,8 @@ func TestBoot(t *testing.T) {
 	}
 	eventually(t, "the boot times", func() bool { return h.instances()[id].GPUAt != nil })
 	i := h.instances()[id]
-	if !i.Launched.Equal(epoch) || !i.InServiceAt.Equal(epoch.Add(10*time.Second)) || !i.ReadyAt.Equal(epoch.Add(30*time.Second)) || !i.GPUAt.Equal(epoch.Add(time.Minute)) {
+	if !i.Launched.Equal(epoch) || !i.InServiceAt.Equal(epoch.Add(10*time.Second)) ||
+		!i.ReadyAt.Equal(epoch.Add(30*time.Second)) || !i.GPUAt.Equal(epoch.Add(time.Minute)) {
 		t.Errorf("times %+v", i)
 	}
 	if i.PricePerHour != 1.006 || i.LaunchedBy != "LaunchInstances" || i.ClientToken != "token" {
@@ -89,8 +90,11 @@ func TestBoot(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.clock.Advance(40 * time.Second)
-	eventually(t, "the node to leave", func() bool { return len(log.seen()) == 3 && log.seen()[2] == "leave g5-xlarge-a-1" })
-	if i := h.instances()[id]; i.State != Terminated || !i.TerminatedAt.Equal(epoch.Add(100*time.Second)) || i.TerminatedBy != "TerminateInstanceInAutoScalingGroup" {
+	eventually(t, "the node to leave", func() bool {
+		return len(log.seen()) == 3 && log.seen()[2] == "leave g5-xlarge-a-1"
+	})
+	if i := h.instances()[id]; i.State != Terminated || !i.TerminatedAt.Equal(epoch.Add(100*time.Second)) ||
+		i.TerminatedBy != "TerminateInstanceInAutoScalingGroup" {
 		t.Errorf("instance %+v", i)
 	}
 }
@@ -121,7 +125,9 @@ func TestTerminationDuringJoin(t *testing.T) {
 	}
 	h.clock.Advance(40 * time.Second)
 	want := []string{"start join g5-xlarge-a-1", "leave g5-xlarge-a-1"}
-	eventually(t, "the node to leave", func() bool { return len(log.seen()) >= 2 && log.seen()[len(log.seen())-1] == want[1] })
+	eventually(t, "the node to leave", func() bool {
+		return len(log.seen()) >= 2 && log.seen()[len(log.seen())-1] == want[1]
+	})
 	if i := h.instances()[id]; i.ReadyAt != nil {
 		t.Errorf("ready at %v", i.ReadyAt)
 	}
@@ -135,7 +141,8 @@ func TestBootFaults(t *testing.T) {
 		"none":         {Fault{Kind: NoGPUs, Group: "spot"}, 30 * time.Second, 60 * time.Second},
 		"never joins":  {Fault{Kind: NeverJoins}, 0, 0},
 		"without GPUs": {Fault{Kind: NoGPUs, InstanceType: "g5.xlarge"}, 30 * time.Second, 0},
-		"slow":         {Fault{Kind: BootDelays, Delays: &Delays{Ready: For(5 * time.Minute)}}, 310 * time.Second, 340 * time.Second},
+		"slow": {Fault{Kind: BootDelays, Delays: &Delays{Ready: For(5 * time.Minute)}},
+			310 * time.Second, 340 * time.Second},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -153,7 +160,8 @@ func TestBootFaults(t *testing.T) {
 			}
 			i := h.instances()[id]
 			if since(i.ReadyAt) != c.ready || since(i.GPUAt) != c.gpus || i.State != InService {
-				t.Errorf("%s, ready after %v and GPUs after %v, want %v and %v", i.State, since(i.ReadyAt), since(i.GPUAt), c.ready, c.gpus)
+				t.Errorf("%s, ready after %v and GPUs after %v, want %v and %v",
+					i.State, since(i.ReadyAt), since(i.GPUAt), c.ready, c.gpus)
 			}
 			if i := h.instances()[second]; since(i.GPUAt) != time.Minute {
 				t.Errorf("second instance: got GPUs after %v, want 1m", since(i.GPUAt))

@@ -36,7 +36,8 @@ func newNode(i Instance) *corev1.Node {
 				corev1.ResourcePods:             pods,
 			},
 			Allocatable: corev1.ResourceList{
-				corev1.ResourceCPU:              *resource.NewMilliQuantity(int64(shape.AllocatableMilliCPU()), resource.DecimalSI),
+				corev1.ResourceCPU: *resource.NewMilliQuantity(int64(shape.AllocatableMilliCPU()),
+					resource.DecimalSI),
 				corev1.ResourceMemory:           resource.MustParse(fmt.Sprintf("%dMi", shape.AllocatableMemoryMiB())),
 				corev1.ResourceEphemeralStorage: resource.MustParse(diskAllocatable),
 				corev1.ResourcePods:             pods,

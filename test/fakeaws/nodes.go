@@ -7,8 +7,8 @@ import "context"
 type Nodes interface {
 	// Join makes the instance a node, without GPUs. A node that is there already is no error.
 	Join(ctx context.Context, instance Instance) error
-	// AdvertiseGPUs sets the GPUs in the status of the node, as the device plugin and the kubelet do, or publishes them in a
-	// ResourceSlice, as NVIDIA's DRA driver does.
+	// AdvertiseGPUs sets the GPUs in the status of the node, as the device plugin and the kubelet do, or publishes them
+	// in a ResourceSlice, as NVIDIA's DRA driver does.
 	AdvertiseGPUs(ctx context.Context, instance Instance) error
 	// Leave takes the node away. A node that is gone already is no error.
 	Leave(ctx context.Context, instance Instance) error

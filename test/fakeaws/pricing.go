@@ -14,8 +14,8 @@ var pricingOperations = map[string]operation{"GetProducts": getProducts}
 // pricingRegions have an endpoint of the price list, for the prices of all regions.
 var pricingRegions = []string{"us-east-1", "eu-central-1", "ap-south-1"}
 
-// variants are the products that the real list has of each instance type, among others. Who reads them without filters takes
-// a wrong price.
+// variants are the products that the real list has of each instance type, among others. Who reads them without filters
+// takes a wrong price.
 var variants = []struct {
 	system, capacityStatus string
 	factor                 float64 // of the price
@@ -27,17 +27,21 @@ var variants = []struct {
 
 func getProducts(w *state, p params) (answer, error) {
 	if p["ServiceCode"] != "AmazonEC2" {
-		return answer{}, refuse("InvalidParameterException", "Input Parameters are invalid. Invalid ServiceCode %s", p["ServiceCode"])
+		return answer{}, refuse("InvalidParameterException",
+			"Input Parameters are invalid. Invalid ServiceCode %s", p["ServiceCode"])
 	}
 	products := []string{}
 	for _, name := range shapeNames() {
 		shape, _ := ShapeOf(name)
 		for i, variant := range variants {
 			attributes := map[string]string{
-				"servicecode": "AmazonEC2", "regionCode": w.cfg.Region, "locationType": "AWS Region", "instanceType": name,
-				"vcpu": strconv.Itoa(shape.VCPUs), "memory": fmt.Sprintf("%d GiB", shape.MemoryMiB>>10), "networkPerformance": shape.Network,
-				"operatingSystem": variant.system, "preInstalledSw": "NA", "licenseModel": "No License required",
-				"tenancy": "Shared", "capacitystatus": variant.capacityStatus, "marketoption": "OnDemand", "operation": "RunInstances",
+				"servicecode": "AmazonEC2", "regionCode": w.cfg.Region,
+				"locationType": "AWS Region", "instanceType": name,
+				"vcpu": strconv.Itoa(shape.VCPUs), "memory": fmt.Sprintf("%d GiB", shape.MemoryMiB>>10),
+				"networkPerformance": shape.Network,
+				"operatingSystem":    variant.system, "preInstalledSw": "NA", "licenseModel": "No License required",
+				"tenancy": "Shared", "capacitystatus": variant.capacityStatus,
+				"marketoption": "OnDemand", "operation": "RunInstances",
 			}
 			matches, err := matchProduct(attributes, p.each("Filters"))
 			if err != nil {
@@ -85,10 +89,12 @@ func product(sku string, attributes map[string]string, price float64) (string, e
 		"product":     map[string]any{"productFamily": "Compute Instance", "attributes": attributes, "sku": sku},
 		"serviceCode": "AmazonEC2",
 		"terms": map[string]any{"OnDemand": map[string]any{term: map[string]any{
-			"sku": sku, "offerTermCode": "JRTCKXETXF", "effectiveDate": "2026-07-01T00:00:00Z", "termAttributes": map[string]any{},
+			"sku": sku, "offerTermCode": "JRTCKXETXF",
+			"effectiveDate": "2026-07-01T00:00:00Z", "termAttributes": map[string]any{},
 			"priceDimensions": map[string]any{rate: map[string]any{
 				"unit": "Hrs", "beginRange": "0", "endRange": "Inf", "rateCode": rate, "appliesTo": []string{},
-				"description":  fmt.Sprintf("$%g per On Demand %s %s Instance Hour", price, attributes["operatingSystem"], attributes["instanceType"]),
+				"description": fmt.Sprintf("$%g per On Demand %s %s Instance Hour",
+					price, attributes["operatingSystem"], attributes["instanceType"]),
 				"pricePerUnit": map[string]string{"USD": fmt.Sprintf("%.10f", price)},
 			}},
 		}}},
@@ -110,14 +116,17 @@ func describeSpotPriceHistory(w *state, p params) (answer, error) {
 	types, systems := p.list("InstanceType"), p.list("ProductDescription")
 	var found []xmlSpotPrice
 	for _, name := range shapeNames() {
-		if len(types) > 0 && !slices.Contains(types, name) || len(systems) > 0 && !slices.Contains(systems, "Linux/UNIX") {
+		if len(types) > 0 && !slices.Contains(types, name) ||
+			len(systems) > 0 && !slices.Contains(systems, "Linux/UNIX") {
 			continue
 		}
 		shape, _ := ShapeOf(name)
 		for _, letter := range "abc" {
 			zone := w.cfg.Region + string(letter)
 			if p["AvailabilityZone"] == "" || p["AvailabilityZone"] == zone {
-				found = append(found, xmlSpotPrice{name, "Linux/UNIX", fmt.Sprintf("%.6f", shape.Price(Spot)), "2026-07-20T00:00:00.000Z", zone})
+				found = append(found, xmlSpotPrice{
+					name, "Linux/UNIX", fmt.Sprintf("%.6f", shape.Price(Spot)), "2026-07-20T00:00:00.000Z", zone,
+				})
 			}
 		}
 	}

@@ -19,11 +19,16 @@ func TestPricesOfProvider(t *testing.T) {
 	h := start(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
-	p, err := provider.New(t.Context(), provider.Options{Region: "us-east-1", Endpoint: h.url, OnPriceFailure: func(err error) { t.Error(err) }})
+	p, err := provider.New(t.Context(), provider.Options{
+		Region: "us-east-1", Endpoint: h.url, OnPriceFailure: func(err error) { t.Error(err) },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups, err := p.Observe(t.Context(), []cloud.GroupConfig{{Name: "cpu", CloudName: "cpu"}, {Name: "spot", CloudName: "spot"}})
+	groups, err := p.Observe(t.Context(), []cloud.GroupConfig{
+		{Name: "cpu", CloudName: "cpu"},
+		{Name: "spot", CloudName: "spot"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +45,9 @@ func TestGetProducts(t *testing.T) {
 		t.Helper()
 		in := &pricing.GetProductsInput{ServiceCode: aws.String("AmazonEC2"), MaxResults: aws.Int32(10)}
 		for i := 0; i < len(fieldsAndValues); i += 2 {
-			in.Filters = append(in.Filters, pricingtypes.Filter{Type: pricingtypes.FilterTypeTermMatch, Field: &fieldsAndValues[i], Value: &fieldsAndValues[i+1]})
+			in.Filters = append(in.Filters, pricingtypes.Filter{
+				Type: pricingtypes.FilterTypeTermMatch, Field: &fieldsAndValues[i], Value: &fieldsAndValues[i+1],
+			})
 		}
 		var found []string
 		for pages := pricing.NewGetProductsPaginator(h.prices, in); pages.HasMorePages(); {
@@ -55,7 +62,8 @@ func TestGetProducts(t *testing.T) {
 	if got, want := len(products()), len(shapes)*len(variants); got != want {
 		t.Errorf("%d products, want %d", got, want)
 	}
-	one := products("instanceType", "g5.xlarge", "operatingSystem", "Linux", "capacitystatus", "Used", "regionCode", "us-east-1")
+	one := products("instanceType", "g5.xlarge", "operatingSystem",
+		"Linux", "capacitystatus", "Used", "regionCode", "us-east-1")
 	if len(one) != 1 {
 		t.Fatalf("%d products, want 1", len(one))
 	}
@@ -69,7 +77,9 @@ func TestGetProducts(t *testing.T) {
 	if err := json.Unmarshal([]byte(one[0]), &document); err != nil {
 		t.Fatal(err)
 	}
-	if got := document.Terms.OnDemand["G5XLARGE0.JRTCKXETXF"].PriceDimensions["G5XLARGE0.JRTCKXETXF.6YS6EN2CT7"].PricePerUnit["USD"]; got != "1.0060000000" {
+	term := document.Terms.OnDemand["G5XLARGE0.JRTCKXETXF"]
+	got := term.PriceDimensions["G5XLARGE0.JRTCKXETXF.6YS6EN2CT7"].PricePerUnit["USD"]
+	if got != "1.0060000000" {
 		t.Errorf("price %q in %s", got, one[0])
 	}
 	_, err := h.prices.GetProducts(t.Context(), &pricing.GetProductsInput{ServiceCode: aws.String("AmazonEC3")})
@@ -81,11 +91,13 @@ func TestGetProducts(t *testing.T) {
 func TestDescribeSpotPriceHistory(t *testing.T) {
 	h := start(t)
 	out, err := h.ec2.DescribeSpotPriceHistory(t.Context(), &ec2.DescribeSpotPriceHistoryInput{
-		InstanceTypes: []ec2types.InstanceType{"g5.xlarge"}, ProductDescriptions: []string{"Linux/UNIX"}, AvailabilityZone: aws.String("us-east-1b")})
+		InstanceTypes:       []ec2types.InstanceType{"g5.xlarge"},
+		ProductDescriptions: []string{"Linux/UNIX"}, AvailabilityZone: aws.String("us-east-1b")})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(out.SpotPriceHistory) != 1 || aws.ToString(out.SpotPriceHistory[0].SpotPrice) != "0.402400" || aws.ToString(out.SpotPriceHistory[0].AvailabilityZone) != "us-east-1b" {
+	if len(out.SpotPriceHistory) != 1 || aws.ToString(out.SpotPriceHistory[0].SpotPrice) != "0.402400" ||
+		aws.ToString(out.SpotPriceHistory[0].AvailabilityZone) != "us-east-1b" {
 		t.Errorf("got %+v", out.SpotPriceHistory)
 	}
 }

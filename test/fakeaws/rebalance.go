@@ -10,7 +10,8 @@ func (w *state) recommendRebalance(id string) error {
 	if err != nil || i.CapacityType != Spot {
 		return invalid("no running spot instance %s", id)
 	}
-	w.sendEvent("EC2 Instance Rebalance Recommendation", i.Zone+":instance/"+i.ID, map[string]string{"instance-id": i.ID})
+	w.sendEvent("EC2 Instance Rebalance Recommendation",
+		i.Zone+":instance/"+i.ID, map[string]string{"instance-id": i.ID})
 	if i.group.cfg.CapacityRebalance {
 		w.replace(i, i.Zone, "CapacityRebalance")
 	}

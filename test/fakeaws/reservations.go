@@ -128,7 +128,8 @@ func (w *state) changeReservation(id string, change ReservationChange) error {
 
 // announceEnd sends the warning of EC2, and runs the scheduled action of EKS, which spares protected instances.
 func (w *state) announceEnd(r *ReservationConfig) {
-	w.sendEvent("Capacity Block Reservation Expiration Warning", w.cfg.Region+":000000000000:capacity-reservation/"+r.ID,
+	w.sendEvent("Capacity Block Reservation Expiration Warning",
+		w.cfg.Region+":000000000000:capacity-reservation/"+r.ID,
 		map[string]string{"capacity-reservation-id": r.ID, "end-date": wireTime(w.endOf(r))})
 	for _, g := range w.sortedGroups() {
 		if g.cfg.Reservation == r.ID && g.cfg.EKSNodegroup != "" {
@@ -185,7 +186,8 @@ func describeCapacityReservations(w *state, p params) (answer, error) {
 			x.End = wireTime(start.Add(r.Lasts.of()))
 		}
 		if x.State == "scheduled" {
-			x.Total, x.Tags = 0, []xmlEC2Tag{{"aws:ec2capacityreservation:incrementalRequestedQuantity", strconv.Itoa(r.Count)}}
+			x.Total = 0
+			x.Tags = []xmlEC2Tag{{"aws:ec2capacityreservation:incrementalRequestedQuantity", strconv.Itoa(r.Count)}}
 		}
 		found = append(found, x)
 	}

@@ -16,7 +16,11 @@ const (
 )
 
 // jsonServices has the content type of the services that answer in JSON, not in XML.
-var jsonServices = map[string]string{serviceEKS: "application/json", servicePricing: "application/x-amz-json-1.1", serviceSQS: "application/x-amz-json-1.0"}
+var jsonServices = map[string]string{
+	serviceEKS:     "application/json",
+	servicePricing: "application/x-amz-json-1.1",
+	serviceSQS:     "application/x-amz-json-1.0",
+}
 
 // identify returns the service from the scope of the signature's credential,
 // <key>/<date>/<region>/<service>/aws4_request. The service is known even when the signature is
@@ -33,14 +37,22 @@ func identify(r *http.Request, p params, region string) (string, error) {
 	}
 	scope := strings.Split(credential(authorization), "/")
 	if len(scope) != 5 || !strings.HasPrefix(authorization, "AWS4-HMAC-SHA256 ") {
-		return guess(r, p), &apiError{http.StatusForbidden, "IncompleteSignature", "The Authorization header has no credential scope"}
+		return guess(r, p), &apiError{
+			http.StatusForbidden, "IncompleteSignature", "The Authorization header has no credential scope",
+		}
 	}
 	service := scope[3]
 	if operations[service] == nil {
-		return guess(r, p), &apiError{http.StatusForbidden, "SignatureDoesNotMatch", "Credential should be scoped to a known service, not '" + service + "'."}
+		return guess(r, p), &apiError{
+			http.StatusForbidden, "SignatureDoesNotMatch",
+			"Credential should be scoped to a known service, not '" + service + "'.",
+		}
 	}
 	if scope[2] != region && (service != servicePricing || !slices.Contains(pricingRegions, scope[2])) {
-		return service, &apiError{http.StatusForbidden, "SignatureDoesNotMatch", "Credential should be scoped to a valid region, not '" + scope[2] + "'."}
+		return service, &apiError{
+			http.StatusForbidden, "SignatureDoesNotMatch",
+			"Credential should be scoped to a valid region, not '" + scope[2] + "'.",
+		}
 	}
 	return service, nil
 }

@@ -89,7 +89,11 @@ func getQueueURL(w *state, p params) (answer, error) {
 	if err := w.checkQueue(p["QueueName"]); err != nil {
 		return answer{}, err
 	}
-	return answer{body: map[string]string{"QueueUrl": "https://sqs." + w.cfg.Region + ".amazonaws.com/000000000000/" + p["QueueName"]}}, nil
+	return answer{
+		body: map[string]string{
+			"QueueUrl": "https://sqs." + w.cfg.Region + ".amazonaws.com/000000000000/" + p["QueueName"],
+		},
+	}, nil
 }
 
 func sendMessage(w *state, p params) (answer, error) {
@@ -114,7 +118,8 @@ func receiveMessage(w *state, p params) (answer, error) {
 	}
 	limit, err := p.number("MaxNumberOfMessages", 1)
 	if err != nil || limit < 1 || limit > 10 {
-		return answer{}, refuse("com.amazonaws.sqs#InvalidParameterValue", "MaxNumberOfMessages must be between 1 and 10")
+		return answer{}, refuse("com.amazonaws.sqs#InvalidParameterValue",
+			"MaxNumberOfMessages must be between 1 and 10")
 	}
 	seconds, err := p.number("VisibilityTimeout", int(visibilityTimeout/time.Second))
 	if err != nil {
@@ -127,7 +132,12 @@ func receiveMessage(w *state, p params) (answer, error) {
 		m.receipts++
 		m.hiddenUntil = w.clock.Now().Add(hidden)
 		w.clock.AfterFunc(hidden, func() { w.locked(w.signalMessages) })
-		messages = append(messages, map[string]string{"MessageId": m.id, "ReceiptHandle": m.receipt(), "Body": m.body, "MD5OfBody": checksum(m.body)})
+		messages = append(messages, map[string]string{
+			"MessageId":     m.id,
+			"ReceiptHandle": m.receipt(),
+			"Body":          m.body,
+			"MD5OfBody":     checksum(m.body),
+		})
 	}
 	return answer{body: map[string]any{"Messages": messages}}, nil
 }
@@ -156,7 +166,8 @@ func (w *state) sendEvent(detailType, resource string, detail map[string]string)
 		return
 	}
 	body, err := json.Marshal(map[string]any{
-		"version": "0", "id": fmt.Sprintf("%08d-0000-0000-0000-000000000000", w.queue.sent), "detail-type": detailType, "source": "aws.ec2",
+		"version": "0", "id": fmt.Sprintf("%08d-0000-0000-0000-000000000000", w.queue.sent),
+		"detail-type": detailType, "source": "aws.ec2",
 		"account": "000000000000", "time": w.clock.Now().UTC().Format(time.RFC3339), "region": w.cfg.Region,
 		"resources": []string{"arn:aws:ec2:" + resource},
 		"detail":    detail,

@@ -32,7 +32,8 @@ func (h *harness) receive(url *string) []types.Message {
 // A message that is not deleted is received again.
 func TestQueue(t *testing.T) {
 	h, url := startWithQueue(t)
-	if _, err := h.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: url, MessageBody: aws.String("hello")}); err != nil {
+	if _, err := h.sqs.SendMessage(t.Context(),
+		&sqs.SendMessageInput{QueueUrl: url, MessageBody: aws.String("hello")}); err != nil {
 		t.Fatal(err)
 	}
 	if got := h.receive(url); len(got) != 1 || *got[0].Body != "hello" {
@@ -46,7 +47,8 @@ func TestQueue(t *testing.T) {
 	if len(again) != 1 {
 		t.Fatalf("received %v, want the message again", again)
 	}
-	if _, err := h.sqs.DeleteMessage(t.Context(), &sqs.DeleteMessageInput{QueueUrl: url, ReceiptHandle: again[0].ReceiptHandle}); err != nil {
+	if _, err := h.sqs.DeleteMessage(t.Context(),
+		&sqs.DeleteMessageInput{QueueUrl: url, ReceiptHandle: again[0].ReceiptHandle}); err != nil {
 		t.Fatal(err)
 	}
 	h.clock.Advance(visibilityTimeout)

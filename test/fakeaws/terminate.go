@@ -32,7 +32,9 @@ func (w *state) terminated(i *instance) {
 	}
 	i.group.members = kept
 	if i.joining {
-		w.step(w.ctx, i, "leave", func(ctx context.Context, n Nodes, view Instance) error { return n.Leave(ctx, view) }, func(time.Time) {})
+		w.step(w.ctx, i, "leave", func(ctx context.Context, n Nodes, view Instance) error {
+			return n.Leave(ctx, view)
+		}, func(time.Time) {})
 	}
 }
 
@@ -51,7 +53,9 @@ func (w *state) terminateInGroup(req terminateRequest) ([]*activity, error) {
 	}
 	g := victims[0].group
 	if req.decrement && g.desired-len(victims) < g.min {
-		return nil, invalid("Currently, desiredSize equals %d and minSize %d. Terminating %d instances without replacement will violate group's min size constraint. Either set shouldDecrementDesiredCapacity flag to false or lower group's min size.",
+		return nil, invalid("Currently, desiredSize equals %d and minSize %d. Terminating %d instances without "+
+			"replacement will violate group's min size constraint. "+
+			"Either set shouldDecrementDesiredCapacity flag to false or lower group's min size.",
 			g.desired, g.min, len(victims))
 	}
 	var out []*activity
@@ -75,7 +79,8 @@ func (w *state) findVictims(req terminateRequest) ([]*instance, error) {
 		}
 		// A second request for the same instance must not lower the desired capacity again.
 		if i.State == Terminating {
-			return nil, refuse("ScalingActivityInProgress", "Activity for the termination of instance %s is in progress.", id)
+			return nil, refuse("ScalingActivityInProgress",
+				"Activity for the termination of instance %s is in progress.", id)
 		}
 		if seen[id] {
 			return nil, invalid("The instance ID %s is given twice", id)

@@ -10,13 +10,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func (h *harness) terminate(decrement bool, ids ...string) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
-	return h.asg.TerminateInstanceInAutoScalingGroup(h.t.Context(), &autoscaling.TerminateInstanceInAutoScalingGroupInput{
-		AutoScalingGroupName: aws.String(gpuGroup), InstanceIds: ids, ShouldDecrementDesiredCapacity: aws.Bool(decrement)})
+func (h *harness) terminate(
+	decrement bool, ids ...string,
+) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
+	return h.asg.TerminateInstanceInAutoScalingGroup(h.t.Context(),
+		&autoscaling.TerminateInstanceInAutoScalingGroupInput{
+			AutoScalingGroupName: aws.String(gpuGroup), InstanceIds: ids,
+			ShouldDecrementDesiredCapacity: aws.Bool(decrement)})
 }
 
 func (h *harness) setDesired(name string, n int32) error {
-	_, err := h.asg.SetDesiredCapacity(h.t.Context(), &autoscaling.SetDesiredCapacityInput{AutoScalingGroupName: aws.String(name), DesiredCapacity: aws.Int32(n)})
+	_, err := h.asg.SetDesiredCapacity(h.t.Context(), &autoscaling.SetDesiredCapacityInput{
+		AutoScalingGroupName: aws.String(name), DesiredCapacity: aws.Int32(n),
+	})
 	return err
 }
 
@@ -24,12 +30,14 @@ func TestTerminate(t *testing.T) {
 	h := start(t)
 	ids := h.mustLaunch("token", 2)
 	h.clock.Advance(time.Minute)
-	out, err := h.asg.TerminateInstanceInAutoScalingGroup(t.Context(), &autoscaling.TerminateInstanceInAutoScalingGroupInput{
-		InstanceId: aws.String(ids[0]), ShouldDecrementDesiredCapacity: aws.Bool(true)})
+	out, err := h.asg.TerminateInstanceInAutoScalingGroup(t.Context(),
+		&autoscaling.TerminateInstanceInAutoScalingGroupInput{
+			InstanceId: aws.String(ids[0]), ShouldDecrementDesiredCapacity: aws.Bool(true)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out.Activity == nil || len(out.Activities) != 0 || out.Activity.StatusCode != types.ScalingActivityStatusCodeInProgress ||
+	if out.Activity == nil || len(out.Activities) != 0 ||
+		out.Activity.StatusCode != types.ScalingActivityStatusCodeInProgress ||
 		aws.ToString(out.Activity.Description) != "Terminating EC2 instance: "+ids[0] {
 		t.Errorf("response %+v", out)
 	}
@@ -59,7 +67,8 @@ func TestTerminateBatch(t *testing.T) {
 	wantCode(t, err, "ValidationError")
 	_, err = h.terminate(true, ids[0], ids[0])
 	wantCode(t, err, "ValidationError")
-	if diff := cmp.Diff(map[string]string{ids[0]: Pending, ids[1]: Pending, ids[2]: Pending}, h.states(gpuGroup)); diff != "" {
+	if diff := cmp.Diff(map[string]string{ids[0]: Pending, ids[1]: Pending, ids[2]: Pending},
+		h.states(gpuGroup)); diff != "" {
 		t.Errorf("states after a rejected batch (-want +got):\n%s", diff)
 	}
 	out, err := h.terminate(true, ids[0], ids[2])
@@ -70,14 +79,18 @@ func TestTerminateBatch(t *testing.T) {
 		t.Errorf("response %+v, desired %d", out, h.desired(gpuGroup))
 	}
 	last := h.calls("TerminateInstanceInAutoScalingGroup")[2]
-	if diff := cmp.Diff(map[string][]string{"AutoScalingGroupName": {gpuGroup}, "InstanceIds": {ids[0], ids[2]}, "ShouldDecrementDesiredCapacity": {"true"}}, last.Params); diff != "" {
+	diff := cmp.Diff(map[string][]string{
+		"AutoScalingGroupName": {gpuGroup}, "InstanceIds": {ids[0], ids[2]}, "ShouldDecrementDesiredCapacity": {"true"},
+	}, last.Params)
+	if diff != "" {
 		t.Errorf("recorded parameters (-want +got):\n%s", diff)
 	}
 	if diff := cmp.Diff([]string{ids[0], ids[2]}, last.InstanceIDs); diff != "" {
 		t.Errorf("recorded instances (-want +got):\n%s", diff)
 	}
-	_, err = h.asg.TerminateInstanceInAutoScalingGroup(t.Context(), &autoscaling.TerminateInstanceInAutoScalingGroupInput{
-		InstanceIds: ids[1:2], ShouldDecrementDesiredCapacity: aws.Bool(true)})
+	_, err = h.asg.TerminateInstanceInAutoScalingGroup(t.Context(),
+		&autoscaling.TerminateInstanceInAutoScalingGroupInput{
+			InstanceIds: ids[1:2], ShouldDecrementDesiredCapacity: aws.Bool(true)})
 	wantCode(t, err, "ValidationError")
 }
 
@@ -100,8 +113,9 @@ func TestTerminateBelowMin(t *testing.T) {
 	for id := range h.states("cpu") {
 		ids = append(ids, id)
 	}
-	_, err := h.asg.TerminateInstanceInAutoScalingGroup(t.Context(), &autoscaling.TerminateInstanceInAutoScalingGroupInput{
-		AutoScalingGroupName: aws.String("cpu"), InstanceIds: ids, ShouldDecrementDesiredCapacity: aws.Bool(true)})
+	_, err := h.asg.TerminateInstanceInAutoScalingGroup(t.Context(),
+		&autoscaling.TerminateInstanceInAutoScalingGroupInput{
+			AutoScalingGroupName: aws.String("cpu"), InstanceIds: ids, ShouldDecrementDesiredCapacity: aws.Bool(true)})
 	wantCode(t, err, "ValidationError")
 	if got := h.desired("cpu"); got != 2 {
 		t.Errorf("desired %d, want 2", got)
@@ -149,8 +163,8 @@ func TestLowerDesiredOfProtectedInstances(t *testing.T) {
 	}
 }
 
-// The group retries a failed launch by itself. A client that lowers the desired capacity later, based on an old number of
-// instances, terminates a healthy one.
+// The group retries a failed launch by itself. A client that lowers the desired capacity later, based on an old number
+// of instances, terminates a healthy one.
 func TestLowerDesiredAfterRetry(t *testing.T) {
 	h := start(t)
 	fault := h.inject(Fault{Kind: InsufficientCapacity, Group: gpuGroup, Allow: 2})

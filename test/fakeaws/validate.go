@@ -62,7 +62,8 @@ func (g GroupConfig) validate(path *field.Path, region string) field.ErrorList {
 		errs = append(errs, field.Invalid(path.Child("zone"), g.Zone, "must be a zone of "+region))
 	}
 	if g.Min < 0 || g.Max < g.Min {
-		errs = append(errs, field.Invalid(path.Child("max"), g.Max, fmt.Sprintf("must be at least min (%d), and min at least 0", g.Min)))
+		errs = append(errs, field.Invalid(path.Child("max"), g.Max,
+			fmt.Sprintf("must be at least min (%d), and min at least 0", g.Min)))
 	}
 	if g.Desired != 0 && (g.Desired < g.Min || g.Desired > g.Max) {
 		errs = append(errs, field.Invalid(path.Child("desired"), g.Desired, "must be between min and max"))
@@ -99,7 +100,8 @@ func validateTaint(path *field.Path, t corev1.Taint) field.ErrorList {
 func (d Delays) validate(path *field.Path) field.ErrorList {
 	var errs field.ErrorList
 	for name, value := range map[string]*Duration{
-		"launch": d.Launch, "ready": d.Ready, "gpu": d.GPU, "terminate": d.Terminate, "spread": d.Spread, "retry": d.Retry,
+		"launch": d.Launch, "ready": d.Ready, "gpu": d.GPU,
+		"terminate": d.Terminate, "spread": d.Spread, "retry": d.Retry,
 	} {
 		errs = append(errs, value.validate(path.Child(name))...)
 	}

@@ -1,4 +1,5 @@
-// Package fakedashboard stands in for the dashboards of all Ray heads. It is an HTTP proxy that the KubeRay operator uses.
+// Package fakedashboard stands in for the dashboards of all Ray heads. It is an HTTP proxy that the KubeRay operator
+// uses.
 package fakedashboard
 
 import (
@@ -96,7 +97,8 @@ func (s *Server) submit(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if s.jobs[in.ID] != "" {
-		http.Error(w, "Job with submission_id "+in.ID+" already exists. Please use a different submission_id.", http.StatusInternalServerError)
+		http.Error(w, "Job with submission_id "+in.ID+" already exists. Please use a different submission_id.",
+			http.StatusInternalServerError)
 		return
 	}
 	s.jobs[in.ID] = "RUNNING" // takes precedence over the status of the RayJob

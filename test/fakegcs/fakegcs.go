@@ -131,7 +131,8 @@ func (s *Server) gate(ctx context.Context, in any, _ *grpc.UnaryServerInfo, next
 	md, _ := metadata.FromIncomingContext(ctx)
 	switch {
 	case token != "" && !slices.Contains(md.Get("authorization"), "Bearer "+token):
-		return nil, status.Error(codes.Unauthenticated, "InvalidAuthToken: Authentication token is missing or incorrect")
+		return nil, status.Error(codes.Unauthenticated,
+			"InvalidAuthToken: Authentication token is missing or incorrect")
 	case slow:
 		<-ctx.Done()
 		return nil, status.FromContextError(ctx.Err()).Err()
@@ -142,7 +143,9 @@ func (s *Server) gate(ctx context.Context, in any, _ *grpc.UnaryServerInfo, next
 }
 
 // GetClusterStatus returns the response set by Answer.
-func (s *Server) GetClusterStatus(context.Context, *autoscalerpb.GetClusterStatusRequest) (*autoscalerpb.GetClusterStatusReply, error) {
+func (s *Server) GetClusterStatus(
+	context.Context, *autoscalerpb.GetClusterStatusRequest,
+) (*autoscalerpb.GetClusterStatusReply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return proto.CloneOf(s.reply), nil
@@ -176,7 +179,9 @@ func (s *Server) DrainNode(_ context.Context, in *autoscalerpb.DrainNodeRequest)
 		}
 		idle := n.GetStatus() == autoscalerpb.NodeStatus_IDLE && !s.busy()
 		if in.GetReason() != autoscalerpb.DrainNodeReason_DRAIN_NODE_REASON_PREEMPTION && !idle {
-			return &autoscalerpb.DrainNodeReply{RejectionReasonMessage: "The node to be idle terminated is no longer idle."}, nil
+			return &autoscalerpb.DrainNodeReply{
+				RejectionReasonMessage: "The node to be idle terminated is no longer idle.",
+			}, nil
 		}
 		n.Status, n.IdleDurationMs = autoscalerpb.NodeStatus_DRAINING, 0
 		s.drains = append(s.drains, proto.CloneOf(in))

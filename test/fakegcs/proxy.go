@@ -29,7 +29,12 @@ func StartProxy(ctx context.Context) (*Proxy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start a proxy: %w", err)
 	}
-	p := &Proxy{URL: "socks5://" + l.Addr().String(), listener: l, heads: map[string]*Server{}, conns: map[net.Conn]bool{}}
+	p := &Proxy{
+		URL:      "socks5://" + l.Addr().String(),
+		listener: l,
+		heads:    map[string]*Server{},
+		conns:    map[net.Conn]bool{},
+	}
 	p.open.Go(p.accept)
 	return p, nil
 }

@@ -58,7 +58,9 @@ var errRequeue = errors.New("later")
 
 // Reconcile returns the pods to delete and to create for a RayCluster. pods are those of its namespace. serial returns
 // the number for the name of a new replica.
-func (o *Operator) Reconcile(rc *rayv1.RayCluster, pods []*corev1.Pod, serial func() int) (deleted []Deletion, created []Creation) {
+func (o *Operator) Reconcile(
+	rc *rayv1.RayCluster, pods []*corev1.Pod, serial func() int,
+) (deleted []Deletion, created []Creation) {
 	if rc.Spec.Suspend != nil && *rc.Spec.Suspend {
 		for _, p := range pods {
 			if metav1.IsControlledBy(p, rc) && p.DeletionTimestamp == nil {
@@ -72,7 +74,15 @@ func (o *Operator) Reconcile(rc *rayv1.RayCluster, pods []*corev1.Pod, serial fu
 	}
 	for i := range rc.Spec.WorkerGroupSpecs {
 		g := &rc.Spec.WorkerGroupSpecs[i]
-		r := groupReconciler{operator: o, rc: rc, spec: g, key: rc.Name + "/" + g.GroupName, all: pods, pods: ofGroup(rc, g.GroupName, pods), serial: serial}
+		r := groupReconciler{
+			operator: o,
+			rc:       rc,
+			spec:     g,
+			key:      rc.Name + "/" + g.GroupName,
+			all:      pods,
+			pods:     ofGroup(rc, g.GroupName, pods),
+			serial:   serial,
+		}
 		if !r.deletionsObserved() {
 			continue
 		}
@@ -206,7 +216,8 @@ func (r *groupReconciler) reconcileMultiHost() error {
 		}
 	}
 	for _, name := range order {
-		if !ended[name] && slices.ContainsFunc(hosts[name], func(p *corev1.Pod) bool { return slices.Contains(r.spec.ScaleStrategy.WorkersToDelete, p.Name) }) {
+		if !ended[name] && slices.ContainsFunc(hosts[name],
+			func(p *corev1.Pod) bool { return slices.Contains(r.spec.ScaleStrategy.WorkersToDelete, p.Name) }) {
 			deleteReplica(name, NamedInSpec)
 		}
 	}

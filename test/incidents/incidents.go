@@ -55,7 +55,9 @@ func Healthy() overview.Input {
 }
 
 func unhealthyGPU(c *cluster) {
-	c.Nodes[0].UnhealthyGPUs = []snapshot.UnhealthyGPU{{UUID: "GPU-5d8c1e4f-0a6e-4d1c-9b39-7f0c2b8e4a11", Problem: "XID 79"}}
+	c.Nodes[0].UnhealthyGPUs = []snapshot.UnhealthyGPU{
+		{UUID: "GPU-5d8c1e4f-0a6e-4d1c-9b39-7f0c2b8e4a11", Problem: "XID 79"},
+	}
 }
 
 func unusedGPUs(c *cluster) {
@@ -132,7 +134,9 @@ func Large() overview.Input {
 	c := newCluster()
 	delete(c.PurchaseLimits, "research")
 	c.DefaultPurchaseLimits = &snapshot.PurchaseLimits{NodeGroups: []string{"g5-12xlarge-a"}}
-	c.Queues[slices.IndexFunc(c.Queues, func(q *snapshot.Queue) bool { return q.Name == "speech" })].Limit.MilliGPU = 96_000
+	c.Queues[slices.IndexFunc(c.Queues, func(q *snapshot.Queue) bool {
+		return q.Name == "speech"
+	})].Limit.MilliGPU = 96_000
 	for _, incident := range []func(*cluster){noCapacityInZone, startupTaint, idleCluster, stuckDrain, gitOpsConflict} {
 		incident(c)
 	}
@@ -150,14 +154,18 @@ func Large() overview.Input {
 			c.addQueue(fmt.Sprintf("%s-%02d", team.name, k), team.name, quota/queuesPerTeam, quota/4)
 		}
 		for k := range team.nodes {
-			g := []*snapshot.NodeGroup{c.NodeGroups[0], c.NodeGroups[1], c.NodeGroups[0], c.NodeGroups[1], big, small}[node%6]
+			g := []*snapshot.NodeGroup{
+				c.NodeGroups[0], c.NodeGroups[1], c.NodeGroups[0], c.NodeGroups[1], big, small,
+			}[node%6]
 			g.Max = 400
 			node++
 			queue := fmt.Sprintf("%s-%02d", team.name, (k+k*k/9)%queuesPerTeam) // some use more than others
-			c.addGang(fmt.Sprintf("%s-job-%03d", team.name, k), queue, 1, g.Template.Allocatable.MilliGPU/1000, time.Duration(k+10)*time.Minute, c.addNodes(g, 1)...)
+			c.addGang(fmt.Sprintf("%s-job-%03d", team.name, k), queue, 1,
+				g.Template.Allocatable.MilliGPU/1000, time.Duration(k+10)*time.Minute, c.addNodes(g, 1)...)
 		}
 		for k := range team.nodes / 40 {
-			c.addGang(fmt.Sprintf("%s-sweep-%d", team.name, k), fmt.Sprintf("%s-%02d", team.name, k), 2+k, 4, time.Duration(4*k+5)*time.Minute)
+			c.addGang(fmt.Sprintf("%s-sweep-%d", team.name, k), fmt.Sprintf("%s-%02d", team.name, k), 2+k,
+				4, time.Duration(4*k+5)*time.Minute)
 		}
 	}
 	for _, n := range c.addNodes(small, 20) {

@@ -53,12 +53,16 @@ func update[T metav1.Object](w *World, namespace, name string, put, change func(
 	return fmt.Errorf("update %s/%s: not found", namespace, name)
 }
 
-// LoseNode lets the kubelet of a node stop, as when the machine loses its power. The node lifecycle controller taints the node, and deletes
-// its pods later. They exist until the node is deleted, or its kubelet is back.
+// LoseNode lets the kubelet of a node stop, as when the machine loses its power. The node lifecycle controller taints
+// the node, and deletes its pods later. They exist until the node is deleted, or its kubelet is back.
 func (w *World) LoseNode(name string) error {
 	return w.ChangeNode(name, func(n *corev1.Node) {
 		setReady(n, corev1.ConditionUnknown, w.Now)
-		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: corev1.TaintNodeUnreachable, Effect: corev1.TaintEffectNoExecute, TimeAdded: &metav1.Time{Time: w.Now}})
+		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{
+			Key:       corev1.TaintNodeUnreachable,
+			Effect:    corev1.TaintEffectNoExecute,
+			TimeAdded: &metav1.Time{Time: w.Now},
+		})
 	})
 }
 

@@ -26,7 +26,8 @@ import (
 
 // The invariants use only the objects of the cluster, and no code of the packages that make decisions.
 
-// checkNodes returns an error for each node whose pods request more than its allocatable resources, and for each shared GPU with too many pods.
+// checkNodes returns an error for each node whose pods request more than its allocatable resources, and for each shared
+// GPU with too many pods.
 func (w *objects) checkNodes() error {
 	var errs []error
 	for _, n := range w.Nodes() {
@@ -50,8 +51,10 @@ func CheckNode(n *corev1.Node, pods []*corev1.Pod) error {
 			used, count = used.Add(fit.Requests(p)), count+1
 		}
 	}
-	if used.MilliCPU > allocatable.MilliCPU || used.Memory > allocatable.Memory || used.MilliGPU > allocatable.MilliGPU || count > maxPods {
-		return fmt.Errorf("node %s is overcommitted: %d pods request %s; allocatable are %s and %d pods", n.Name, count, used, allocatable, maxPods)
+	if used.MilliCPU > allocatable.MilliCPU || used.Memory > allocatable.Memory ||
+		used.MilliGPU > allocatable.MilliGPU || count > maxPods {
+		return fmt.Errorf("node %s is overcommitted: %d pods request %s; allocatable are %s and %d pods",
+			n.Name, count, used, allocatable, maxPods)
 	}
 	return nil
 }
@@ -60,7 +63,8 @@ func CheckNode(n *corev1.Node, pods []*corev1.Pod) error {
 func (w *objects) checkBind(p *corev1.Pod) error {
 	n := w.Node(p.Spec.NodeName)
 	wrong := func(format string, args ...any) error {
-		return fmt.Errorf("pod %s/%s is bound to %s, which %s", p.Namespace, p.Name, n.Name, fmt.Sprintf(format, args...))
+		return fmt.Errorf("pod %s/%s is bound to %s, which %s",
+			p.Namespace, p.Name, n.Name, fmt.Sprintf(format, args...))
 	}
 	switch {
 	case n == nil:
@@ -78,7 +82,11 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 		}
 	}
 	for _, t := range n.Spec.Taints {
-		if t.Effect != corev1.TaintEffectPreferNoSchedule && !slices.ContainsFunc(p.Spec.Tolerations, func(tol corev1.Toleration) bool { return tol.ToleratesTaint(klog.Background(), &t, false) }) {
+		if t.Effect != corev1.TaintEffectPreferNoSchedule && !slices.ContainsFunc(p.Spec.Tolerations, func(
+			tol corev1.Toleration,
+		) bool {
+			return tol.ToleratesTaint(klog.Background(), &t, false)
+		}) {
 			return wrong("has the taint %s, which it does not tolerate", t.ToString())
 		}
 	}
@@ -88,9 +96,12 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 		}
 	}
 	for _, r := range w.OpenRequests() {
-		if !w.owns(r, p) && w.leavesTooLittle(r, n) && slices.ContainsFunc(r.Status.Nodes, func(s v1alpha1.NodeStatus) bool {
-			return slices.ContainsFunc(s.Instances, func(id string) bool { return w.nodeOf(s.NodeGroup, id) == n.Name })
-		}) {
+		if !w.owns(r, p) && w.leavesTooLittle(r, n) &&
+			slices.ContainsFunc(r.Status.Nodes, func(s v1alpha1.NodeStatus) bool {
+				return slices.ContainsFunc(s.Instances, func(id string) bool {
+					return w.nodeOf(s.NodeGroup, id) == n.Name
+				})
+			}) {
 			return wrong("is reserved by CapacityRequest %s/%s for another gang", r.Namespace, r.Name)
 		}
 	}
@@ -122,7 +133,8 @@ func (w *objects) checkGang(b plan.Bind) error {
 		started[a.UID] = true
 	}
 	for _, p := range w.pods {
-		if metav1.IsControlledBy(p, rc) && p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil && !started[string(p.UID)] {
+		if metav1.IsControlledBy(p, rc) && p.Spec.NodeName != "" && !terminated(p) &&
+			p.DeletionTimestamp == nil && !started[string(p.UID)] {
 			return nil
 		}
 	}
@@ -134,12 +146,14 @@ func (w *objects) checkGang(b plan.Bind) error {
 	for _, g := range groups {
 		have := 0
 		for _, p := range w.pods {
-			if metav1.IsControlledBy(p, rc) && p.Labels[ray.GroupLabel] == g.Name && p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil {
+			if metav1.IsControlledBy(p, rc) && p.Labels[ray.GroupLabel] == g.Name &&
+				p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil {
 				have++
 			}
 		}
 		if have < g.Min {
-			errs = append(errs, fmt.Errorf("%s is partly bound: %d of %d pods of group %s", b.Gang, have, g.Min, g.Name))
+			errs = append(errs, fmt.Errorf("%s is partly bound: %d of %d pods of group %s",
+				b.Gang, have, g.Min, g.Name))
 		}
 	}
 	return errors.Join(errs...)
@@ -147,16 +161,20 @@ func (w *objects) checkGang(b plan.Bind) error {
 
 func (w *objects) isInterrupted(node string) bool {
 	n := w.Node(node)
-	return n != nil && slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint })
+	return n != nil && slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool {
+		return t.Key == v1alpha1.InterruptionTaint
+	})
 }
 
-// checkEviction checks that an eviction is for another gang, and that the gang keeps its minimum or is evicted completely.
+// checkEviction checks that an eviction is for another gang, and that the gang keeps its minimum or is evicted
+// completely.
 func (w *objects) checkEviction(e plan.Evict) error {
 	var errs []error
 	evicted := map[types.UID]bool{}
 	for _, ref := range e.Pods {
 		evicted[types.UID(ref.UID)] = true
-		if p := w.pods[types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name}]; p != nil && p.Spec.NodeName == "" {
+		p := w.pods[types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name}]
+		if p != nil && p.Spec.NodeName == "" {
 			errs = append(errs, fmt.Errorf("evicting %s/%s, which has no node", ref.Namespace, ref.Name))
 		}
 	}
@@ -174,7 +192,8 @@ func (w *objects) checkEviction(e plan.Evict) error {
 	for _, g := range groups {
 		left, deleted := 0, 0
 		for _, p := range w.pods {
-			if !metav1.IsControlledBy(p, rc) || p.Labels[ray.GroupLabel] != g.Name || p.Spec.NodeName == "" || terminated(p) || p.DeletionTimestamp != nil {
+			if !metav1.IsControlledBy(p, rc) || p.Labels[ray.GroupLabel] != g.Name ||
+				p.Spec.NodeName == "" || terminated(p) || p.DeletionTimestamp != nil {
 				continue
 			}
 			switch {
@@ -186,9 +205,11 @@ func (w *objects) checkEviction(e plan.Evict) error {
 		}
 		switch {
 		case e.Whole && left > 0:
-			errs = append(errs, fmt.Errorf("%s is evicted completely, but %d pods of group %s remain", e.Gang, left, g.Name))
+			errs = append(errs, fmt.Errorf("%s is evicted completely, but %d pods of group %s remain",
+				e.Gang, left, g.Name))
 		case !e.Whole && deleted > 0 && left < g.Min:
-			errs = append(errs, fmt.Errorf("%s keeps %d of %d pods of group %s and is not evicted completely", e.Gang, left, g.Min, g.Name))
+			errs = append(errs, fmt.Errorf("%s keeps %d of %d pods of group %s and is not evicted completely",
+				e.Gang, left, g.Min, g.Name))
 		}
 	}
 	return errors.Join(errs...)
@@ -204,7 +225,8 @@ func (w *objects) checkLimits(b plan.Bind) error {
 	for _, q := range w.queueAndAncestors(b.Queue) {
 		var used snapshot.Resources
 		for _, p := range w.pods {
-			if p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil && slices.Contains(w.queueAndAncestors(w.queueOf(p)), q) {
+			if p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil &&
+				slices.Contains(w.queueAndAncestors(w.queueOf(p)), q) {
 				used = used.Add(w.usageOf(p))
 			}
 		}
@@ -220,7 +242,8 @@ func (w *objects) checkLimits(b plan.Bind) error {
 			{"memory", used.Memory, requested.Memory, r.Memory.Limit, 1e6},
 		} {
 			if dim.limit >= 0 && dim.requested > 0 && float64(dim.used) > dim.limit*dim.unit {
-				errs = append(errs, fmt.Errorf("binding %s puts queue %s over its %s limit: %d of %g", b.Gang, q, dim.name, dim.used, dim.limit*dim.unit))
+				errs = append(errs, fmt.Errorf("binding %s puts queue %s over its %s limit: %d of %g",
+					b.Gang, q, dim.name, dim.used, dim.limit*dim.unit))
 			}
 		}
 	}
@@ -233,12 +256,14 @@ func (w *objects) checkQueueUsage(p *plan.Plan) error {
 	for _, r := range p.Queues {
 		var used snapshot.Resources
 		for _, pod := range w.pods {
-			if pod.Spec.NodeName != "" && !terminated(pod) && pod.DeletionTimestamp == nil && slices.Contains(w.queueAndAncestors(w.queueOf(pod)), r.Name) {
+			if pod.Spec.NodeName != "" && !terminated(pod) && pod.DeletionTimestamp == nil &&
+				slices.Contains(w.queueAndAncestors(w.queueOf(pod)), r.Name) {
 				used = used.Add(w.usageOf(pod))
 			}
 		}
 		if used != r.Allocated {
-			errs = append(errs, fmt.Errorf("usage of queue %s is %s in the plan, and %s by its pods", r.Name, r.Allocated, used))
+			errs = append(errs, fmt.Errorf("usage of queue %s is %s in the plan, and %s by its pods",
+				r.Name, r.Allocated, used))
 		}
 	}
 	return errors.Join(errs...)
@@ -295,7 +320,8 @@ func (w *objects) checkPurchaseLimits() error {
 		errs = append(errs, fmt.Errorf("the cluster has %d bought nodes of at most %d", total, *l.MaxNodes))
 	}
 	if l.MaxHourlyCost != nil && cost > l.MaxHourlyCost.Micros() {
-		errs = append(errs, fmt.Errorf("the cluster costs %d micro-dollars per hour of at most %d", cost, l.MaxHourlyCost.Micros()))
+		errs = append(errs, fmt.Errorf("the cluster costs %d micro-dollars per hour of at most %d",
+			cost, l.MaxHourlyCost.Micros()))
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.Config.Queues)) {
 		if s := w.Config.Queues[name].Scaling; s != nil {
@@ -314,7 +340,8 @@ func (w *objects) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) er
 		for _, n := range r.Spec.Nodes {
 			if mine {
 				gpus += int64(n.Count) * w.Groups[n.NodeGroup].Shape.GPUs
-				cost += int64(int(n.Count)-reservedInstances(w.Groups[n.NodeGroup], r.Namespace+"/"+r.Name)) * w.price(n.NodeGroup)
+				cost += int64(int(n.Count)-reservedInstances(w.Groups[n.NodeGroup], r.Namespace+"/"+r.Name)) * w.price(
+					n.NodeGroup)
 			}
 		}
 		for _, st := range r.Status.Nodes {
@@ -325,7 +352,8 @@ func (w *objects) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) er
 	}
 	for _, p := range w.pods {
 		g := w.GroupOf(p.Spec.NodeName)
-		if g != nil && !terminated(p) && !reserved[p.Spec.NodeName] && slices.Contains(w.queueAndAncestors(w.queueOf(p)), queue) {
+		if g != nil && !terminated(p) && !reserved[p.Spec.NodeName] &&
+			slices.Contains(w.queueAndAncestors(w.queueOf(p)), queue) {
 			gpus += w.usageOf(p).MilliGPU / 1000
 		}
 	}
@@ -334,7 +362,8 @@ func (w *objects) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) er
 		errs = append(errs, fmt.Errorf("queue %s has %d bought GPUs of at most %d", queue, gpus, *s.MaxGPUs))
 	}
 	if s.MaxHourlyCost != nil && cost > s.MaxHourlyCost.Micros() {
-		errs = append(errs, fmt.Errorf("nodes of queue %s cost %d micro-dollars per hour of at most %d", queue, cost, s.MaxHourlyCost.Micros()))
+		errs = append(errs, fmt.Errorf("nodes of queue %s cost %d micro-dollars per hour of at most %d",
+			queue, cost, s.MaxHourlyCost.Micros()))
 	}
 	return errors.Join(errs...)
 }
@@ -357,7 +386,8 @@ func (w *objects) owns(r *v1alpha1.CapacityRequest, p *corev1.Pod) bool {
 	if owner == nil {
 		return r.Spec.Gang.UID == p.UID
 	}
-	if rc := w.rayClusters[types.NamespacedName{Namespace: p.Namespace, Name: owner.Name}]; rc != nil && rc.UID == owner.UID {
+	rc := w.rayClusters[types.NamespacedName{Namespace: p.Namespace, Name: owner.Name}]
+	if rc != nil && rc.UID == owner.UID {
 		if job := metav1.GetControllerOf(rc); job != nil && job.UID == r.Spec.Gang.UID {
 			return true
 		}
@@ -422,7 +452,8 @@ func (w *objects) gpuMemory(node string) int64 {
 	return 0
 }
 
-// checkSharedGPUs checks that the parts of a GPU are not more than all of it, and that it has a holder on the same node.
+// checkSharedGPUs checks that the parts of a GPU are not more than all of it, and that it has a holder on the same
+// node.
 func (w *objects) checkSharedGPUs() error {
 	var errs []error
 	used := map[string]int64{}
@@ -430,17 +461,26 @@ func (w *objects) checkSharedGPUs() error {
 		if p.Spec.NodeName == "" || terminated(p) || !gpusharing.IsRequested(p.Annotations) {
 			continue
 		}
-		groups := slices.DeleteFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","), func(group string) bool { return group == "" })
+		groups := slices.DeleteFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","), func(
+			group string,
+		) bool {
+			return group == ""
+		})
 		shared, err := gpusharing.RequestOf(p)
 		if err != nil || len(groups) != shared.GPUs {
-			errs = append(errs, fmt.Errorf("pod %s/%s runs with %d shared GPUs and requests %d: %w", p.Namespace, p.Name, len(groups), shared.GPUs, err))
+			errs = append(errs, fmt.Errorf("pod %s/%s runs with %d shared GPUs and requests %d: %w",
+				p.Namespace, p.Name, len(groups), shared.GPUs, err))
 			continue
 		}
 		for _, group := range groups {
 			used[group] += w.usageOf(p).MilliGPU / int64(shared.GPUs)
-			holder := w.pods[types.NamespacedName{Namespace: w.Config.LeaderElection.Namespace, Name: gpusharing.HolderConfig{}.Holder(group, "").Name}]
+			holder := w.pods[types.NamespacedName{
+				Namespace: w.Config.LeaderElection.Namespace,
+				Name:      gpusharing.HolderConfig{}.Holder(group, "").Name,
+			}]
 			if holder == nil || holder.Spec.NodeName != p.Spec.NodeName || holder.DeletionTimestamp != nil {
-				errs = append(errs, fmt.Errorf("pod %s/%s shares GPU %s, which no pod holds on node %s", p.Namespace, p.Name, group, p.Spec.NodeName))
+				errs = append(errs, fmt.Errorf("pod %s/%s shares GPU %s, which no pod holds on node %s",
+					p.Namespace, p.Name, group, p.Spec.NodeName))
 			}
 		}
 	}

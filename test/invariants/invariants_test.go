@@ -22,14 +22,21 @@ import (
 
 var start = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
 
-// newTestWorld has a queue with a limit of two GPUs, a RayCluster with a head and two GPU workers, and a node group with
-// two usable nodes and one instance without a node.
+// newTestWorld has a queue with a limit of two GPUs, a RayCluster with a head and two GPU workers, and a node group
+// with two usable nodes and one instance without a node.
 func newTestWorld(t *testing.T) *World {
 	t.Helper()
 	config := &v1alpha1.Config{
-		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.ConfigurationAPIVersion, Kind: v1alpha1.ConfigurationKind},
-		NodeGroups: []v1alpha1.NodeGroup{{Name: "g5", Provider: v1alpha1.ProviderAWS, AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: "g5"}, MaxNodes: ptr.To[int32](3), MinNodes: 1}},
-		Queues:     map[string]v1alpha1.QueueConfiguration{"q": {Scaling: &v1alpha1.Scaling{MaxGPUs: ptr.To[int32](1), NodeGroups: []string{"g5"}}}},
+		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.ConfigurationAPIVersion, Kind: v1alpha1.ConfigurationKind},
+		NodeGroups: []v1alpha1.NodeGroup{
+			{
+				Name: "g5", Provider: v1alpha1.ProviderAWS, AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: "g5"},
+				MaxNodes: ptr.To[int32](3), MinNodes: 1,
+			},
+		},
+		Queues: map[string]v1alpha1.QueueConfiguration{
+			"q": {Scaling: &v1alpha1.Scaling{MaxGPUs: ptr.To[int32](1), NodeGroups: []string{"g5"}}},
+		},
 	}
 	v1alpha1.SetDefaults(config)
 	group := &simulate.Group{Name: "g5", InstanceType: "g5.xlarge", Zone: "a", Max: 3, PricePerHour: 1,
@@ -54,10 +61,18 @@ func newTestWorld(t *testing.T) *World {
 		}
 	}
 	pod := func(gpus string) corev1.PodTemplateSpec {
-		return corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{
-			Requests: corev1.ResourceList{"cpu": resource.MustParse("1"), v1alpha1.GPUResource: resource.MustParse(gpus)}}}}}}
+		return corev1.PodTemplateSpec{
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{
+				Requests: corev1.ResourceList{
+					"cpu": resource.MustParse("1"), v1alpha1.GPUResource: resource.MustParse(gpus),
+				}}}}},
+		}
 	}
-	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", Labels: map[string]string{v1alpha1.QueueLabel: "q"}}}
+	rc := &rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "train", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+		},
+	}
 	rc.Spec.HeadGroupSpec.Template = pod("0")
 	rc.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: ptr.To[int32](2), Template: pod("1")}}
 	w.PutRayCluster(rc)
@@ -66,7 +81,9 @@ func newTestWorld(t *testing.T) *World {
 
 func (w *World) rayCluster() snapshot.ObjectRef {
 	rc := w.list().rayClusters[types.NamespacedName{Namespace: "ml", Name: "train"}]
-	return snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: string(rc.UID)}
+	return snapshot.ObjectRef{
+		APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: string(rc.UID),
+	}
 }
 
 // bindPods returns a step that binds pods of the RayCluster to nodes. pairs alternates names such as "w-worker-1" and
@@ -77,7 +94,9 @@ func (w *World) bindPods(pairs ...string) plan.Bind {
 		name := "train-" + pairs[k]
 		for _, p := range w.Pods() {
 			if p.Name == name {
-				b.Assignments = append(b.Assignments, plan.Assignment{Namespace: "ml", Pod: name, UID: string(p.UID), Node: pairs[k+1]})
+				b.Assignments = append(b.Assignments, plan.Assignment{
+					Namespace: "ml", Pod: name, UID: string(p.UID), Node: pairs[k+1],
+				})
 			}
 		}
 	}
@@ -96,7 +115,10 @@ func TestInvariants(t *testing.T) {
 		want string // part of the error, if any
 	}{
 		"complete gang": {func(w *World) []plan.Step { return []plan.Step{w.bindAll()} }, ""},
-		"partial gang":  {func(w *World) []plan.Step { return []plan.Step{w.bindPods("head", "g5-01", "w-worker-1", "g5-01")} }, "partly bound: 1 of 2 pods of group w"},
+		"partial gang": {
+			func(w *World) []plan.Step { return []plan.Step{w.bindPods("head", "g5-01", "w-worker-1", "g5-01")} },
+			"partly bound: 1 of 2 pods of group w",
+		},
 		"more GPUs than the node has": {func(w *World) []plan.Step {
 			return []plan.Step{w.bindPods("head", "g5-01", "w-worker-1", "g5-02", "w-worker-2", "g5-02")}
 		}, "g5-02 is overcommitted"},
@@ -114,24 +136,42 @@ func TestInvariants(t *testing.T) {
 		}, "puts queue q over its GPU limit"},
 		"maximum of the node group": {func(w *World) []plan.Step {
 			purchase := plan.Purchase{Group: "g5", Count: 1, Token: "t"}
-			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}}
+			return []plan.Step{
+				plan.CreateCapacityRequest{
+					Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase},
+				},
+			}
 		}, "node group g5 has 4 instances, more than its maximum"},
 		"purchase limit of the queue": {func(w *World) []plan.Step {
 			purchase := plan.Purchase{Group: "g5", Count: 2, Token: "t"}
-			return []plan.Step{plan.CreateCapacityRequest{Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase}}}
+			return []plan.Step{
+				plan.CreateCapacityRequest{
+					Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase},
+				},
+			}
 		}, "queue q has 2 bought GPUs of at most 1"},
 		"minimum of the node group": {func(*World) []plan.Step {
-			return []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-g5-01"}, plan.TerminateNode{Group: "g5", Instance: "i-g5-02"}, plan.TerminateNode{Group: "g5", Instance: "i-g5-03"}}
+			return []plan.Step{
+				plan.TerminateNode{Group: "g5", Instance: "i-g5-01"},
+				plan.TerminateNode{Group: "g5", Instance: "i-g5-02"},
+				plan.TerminateNode{Group: "g5", Instance: "i-g5-03"},
+			}
 		}, "below its minimum of 1"},
 		"resize without names": {func(w *World) []plan.Step {
-			return []plan.Step{plan.ResizeWorkerGroup{Cluster: w.rayCluster(), WorkerGroupRef: plan.WorkerGroupRef{Name: "w"}, From: 2}}
+			return []plan.Step{
+				plan.ResizeWorkerGroup{
+					Cluster: w.rayCluster(), WorkerGroupRef: plan.WorkerGroupRef{Name: "w"}, From: 2,
+				},
+			}
 		}, "removes 2 replicas and names 0"},
 		"eviction below the minimum": {func(w *World) []plan.Step {
 			if err := w.Apply(&plan.Plan{Steps: []plan.Step{w.bindAll()}}); err != nil {
 				panic(err)
 			}
 			ref := w.bindAll().Assignments[1]
-			return []plan.Step{plan.Evict{Gang: w.rayCluster(), Pods: []plan.PodRef{{Namespace: "ml", Name: ref.Pod, UID: ref.UID}}}}
+			return []plan.Step{
+				plan.Evict{Gang: w.rayCluster(), Pods: []plan.PodRef{{Namespace: "ml", Name: ref.Pod, UID: ref.UID}}},
+			}
 		}, "keeps 1 of 2 pods of group w"},
 	}
 	for name, c := range cases {

@@ -21,8 +21,8 @@ import (
 
 const shellName = "docker.io/capmgr/shell:local"
 
-// TestDevicePlugin runs two pods on the fake GPUs of capmgr-agent. Each container must see a GPU of its own. An unhealthy GPU must not
-// be allocatable, and a kubelet that restarts must get the GPUs again.
+// TestDevicePlugin runs two pods on the fake GPUs of capmgr-agent. Each container must see a GPU of its own. An
+// unhealthy GPU must not be allocatable, and a kubelet that restarts must get the GPUs again.
 func TestDevicePlugin(t *testing.T) {
 	s, n := startShellNode(t)
 	n.startAgent(t, 2)
@@ -80,9 +80,12 @@ func startShellNode(t *testing.T) (*stack.Stack, *node) {
 // devicePod returns a pod that prints the GPUs that its container sees.
 func devicePod(name string) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: "real"}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "default", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: "real"},
+		},
 		Spec: corev1.PodSpec{
-			SchedulerName: "capmgr", TerminationGracePeriodSeconds: ptr.To[int64](1), AutomountServiceAccountToken: ptr.To(false),
+			SchedulerName: "capmgr", TerminationGracePeriodSeconds: ptr.To[int64](1),
+			AutomountServiceAccountToken: ptr.To(false),
 			Containers: []corev1.Container{{Name: "list", Image: shellName, ImagePullPolicy: corev1.PullNever,
 				Command: []string{"sh", "-c", "ls /dev; echo end; exec sleep 3600"}}},
 		},
@@ -120,7 +123,8 @@ func removePod(t *testing.T, s *stack.Stack, p *corev1.Pod) {
 		t.Errorf("delete pod %s: %v", p.Name, err)
 	}
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		if err := s.Client.Get(ctx, client.ObjectKeyFromObject(p), &corev1.Pod{}); err != nil && client.IgnoreNotFound(err) == nil {
+		err := s.Client.Get(ctx, client.ObjectKeyFromObject(p), &corev1.Pod{})
+		if err != nil && client.IgnoreNotFound(err) == nil {
 			return
 		}
 	}

@@ -38,8 +38,8 @@ metadata: {name: gpu, namespace: default}
 spec: {spec: {devices: {requests: [{name: gpu, exactly: {deviceClassName: gpu.nvidia.com}}]}}}
 `
 
-// TestDRADriver runs two pods on a node whose GPUs only a DRA driver announces. One requests nvidia.com/gpu, and the other one has
-// a ResourceClaim. Each container must see the device that capmgr has allocated to it, and no other.
+// TestDRADriver runs two pods on a node whose GPUs only a DRA driver announces. One requests nvidia.com/gpu, and the
+// other one has a ResourceClaim. Each container must see the device that capmgr has allocated to it, and no other.
 func TestDRADriver(t *testing.T) {
 	s, n := startShellNode(t)
 	driver := n.startDriver(t, 2)
@@ -90,7 +90,8 @@ func allocatedTo(t *testing.T, s *stack.Stack, p *corev1.Pod) string {
 		t.Fatal(err)
 	}
 	for _, c := range claims.Items {
-		if len(c.Status.ReservedFor) == 1 && c.Status.ReservedFor[0].UID == p.UID && len(c.Status.Allocation.Devices.Results) == 1 {
+		if len(c.Status.ReservedFor) == 1 && c.Status.ReservedFor[0].UID == p.UID &&
+			len(c.Status.Allocation.Devices.Results) == 1 {
 			return c.Status.Allocation.Devices.Results[0].Device
 		}
 	}
@@ -115,7 +116,9 @@ func (n *node) startDriver(t *testing.T, gpus int) *gpuDriver {
 	var devices []resourcev1.Device
 	for k := range gpus {
 		name := fmt.Sprintf("gpu-%d", k)
-		specs = append(specs, device{name, map[string]any{"deviceNodes": []map[string]string{{"path": "/dev/" + name, "hostPath": "/dev/null"}}}})
+		specs = append(specs, device{
+			name, map[string]any{"deviceNodes": []map[string]string{{"path": "/dev/" + name, "hostPath": "/dev/null"}}},
+		})
 		devices = append(devices, fakeaws.GPUDevice(name, "GPU-"+nodeName+"-"+name))
 	}
 	spec, err := json.Marshal(map[string]any{"cdiVersion": "0.6.0", "kind": driverName + "/gpu", "devices": specs})
@@ -130,13 +133,17 @@ func (n *node) startDriver(t *testing.T, gpus int) *gpuDriver {
 	if err := os.MkdirAll(data, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	helper, err := kubeletplugin.Start(ctx, d, kubeletplugin.DriverName(driverName), kubeletplugin.KubeClient(n.s.Kube), kubeletplugin.NodeName(nodeName), kubeletplugin.HealthService(false),
-		kubeletplugin.RegistrarDirectoryPath(filepath.Join(n.dir, "kubelet", "plugins_registry")), kubeletplugin.PluginDataDirectoryPath(data))
+	helper, err := kubeletplugin.Start(ctx, d, kubeletplugin.DriverName(driverName),
+		kubeletplugin.KubeClient(n.s.Kube), kubeletplugin.NodeName(nodeName), kubeletplugin.HealthService(false),
+		kubeletplugin.RegistrarDirectoryPath(filepath.Join(n.dir, "kubelet", "plugins_registry")),
+		kubeletplugin.PluginDataDirectoryPath(data))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { cancel(); helper.Stop() })
-	err = helper.PublishResources(ctx, resourceslice.DriverResources{Pools: map[string]resourceslice.Pool{nodeName: {Slices: []resourceslice.Slice{{Devices: devices}}}}})
+	err = helper.PublishResources(ctx, resourceslice.DriverResources{
+		Pools: map[string]resourceslice.Pool{nodeName: {Slices: []resourceslice.Slice{{Devices: devices}}}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,15 +157,19 @@ func (d *gpuDriver) preparedClaims() int {
 }
 
 // PrepareResourceClaims returns the CDI names of the allocated devices.
-func (d *gpuDriver) PrepareResourceClaims(_ context.Context, claims []*resourcev1.ResourceClaim) (map[types.UID]kubeletplugin.PrepareResult, error) {
+func (d *gpuDriver) PrepareResourceClaims(
+	_ context.Context, claims []*resourcev1.ResourceClaim,
+) (map[types.UID]kubeletplugin.PrepareResult, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	results := map[types.UID]kubeletplugin.PrepareResult{}
 	for _, c := range claims {
 		var r kubeletplugin.PrepareResult
 		for _, allocated := range c.Status.Allocation.Devices.Results {
-			r.Devices = append(r.Devices, kubeletplugin.Device{Requests: []string{allocated.Request}, PoolName: allocated.Pool, DeviceName: allocated.Device,
-				CDIDeviceIDs: []string{driverName + "/gpu=" + allocated.Device}})
+			r.Devices = append(r.Devices, kubeletplugin.Device{
+				Requests: []string{allocated.Request}, PoolName: allocated.Pool, DeviceName: allocated.Device,
+				CDIDeviceIDs: []string{driverName + "/gpu=" + allocated.Device},
+			})
 		}
 		results[c.UID], d.prepared[c.UID] = r, true
 	}
@@ -166,7 +177,9 @@ func (d *gpuDriver) PrepareResourceClaims(_ context.Context, claims []*resourcev
 }
 
 // UnprepareResourceClaims forgets the claims.
-func (d *gpuDriver) UnprepareResourceClaims(_ context.Context, claims []kubeletplugin.NamespacedObject) (map[types.UID]error, error) {
+func (d *gpuDriver) UnprepareResourceClaims(
+	_ context.Context, claims []kubeletplugin.NamespacedObject,
+) (map[types.UID]error, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	results := map[types.UID]error{}

@@ -17,7 +17,9 @@ import (
 )
 
 // tools are the programs that KubeRay and Ray use in containers.
-var tools = []string{"bash", "sh", "cat", "env", "grep", "hostname", "ls", "mkdir", "ps", "rm", "sleep", "tail", "true", "uname"}
+var tools = []string{
+	"bash", "sh", "cat", "env", "grep", "hostname", "ls", "mkdir", "ps", "rm", "sleep", "tail", "true", "uname",
+}
 
 // rayImage builds an image of the Python environment with Ray, unless it exists.
 func rayImage(t *testing.T, bin, file, name string) {
@@ -84,7 +86,10 @@ func newImage(t *testing.T, path string) *image {
 		t.Fatal(err)
 	}
 	h := sha256.New()
-	return &image{t: t, path: path, layer: layer, hash: h, tar: tar.NewWriter(io.MultiWriter(layer, h)), done: map[string]bool{}, libs: map[string]bool{}}
+	return &image{
+		t: t, path: path, layer: layer, hash: h, tar: tar.NewWriter(io.MultiWriter(layer, h)),
+		done: map[string]bool{}, libs: map[string]bool{},
+	}
 }
 
 func (i *image) must(err error) {
@@ -95,7 +100,9 @@ func (i *image) must(err error) {
 }
 
 // excluded are the directories of Python that programs do not need.
-var excluded = []string{"test", "tests", "idlelib", "tkinter", "turtledemo", "ensurepip", "lib2to3", "__pycache__", "pip", "setuptools"}
+var excluded = []string{
+	"test", "tests", "idlelib", "tkinter", "turtledemo", "ensurepip", "lib2to3", "__pycache__", "pip", "setuptools",
+}
 
 // tree adds a directory at the same path.
 func (i *image) tree(root string) {
@@ -206,10 +213,14 @@ func (i *image) finish(name string, env, entrypoint []string) {
 	config, err := json.Marshal(map[string]any{
 		"architecture": "amd64", "os": "linux",
 		"config": map[string]any{"Env": env, "Entrypoint": entrypoint},
-		"rootfs": map[string]any{"type": "layers", "diff_ids": []string{"sha256:" + hex.EncodeToString(i.hash.Sum(nil))}},
+		"rootfs": map[string]any{
+			"type": "layers", "diff_ids": []string{"sha256:" + hex.EncodeToString(i.hash.Sum(nil))},
+		},
 	})
 	i.must(err)
-	manifest, err := json.Marshal([]map[string]any{{"Config": "config.json", "RepoTags": []string{name}, "Layers": []string{"layer.tar"}}})
+	manifest, err := json.Marshal([]map[string]any{
+		{"Config": "config.json", "RepoTags": []string{name}, "Layers": []string{"layer.tar"}},
+	})
 	i.must(err)
 	out, err := os.Create(i.path + ".new")
 	i.must(err)

@@ -15,8 +15,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-// serveNames is the DNS server of the cluster. It only knows headless Services, which Ray workers use. Its address exists
-// when the first pod has created the bridge.
+// serveNames is the DNS server of the cluster. It only knows headless Services, which Ray workers use. Its address
+// exists when the first pod has created the bridge.
 func serveNames(t *testing.T, kube kubernetes.Interface) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -69,8 +69,10 @@ func answerTo(ctx context.Context, kube kubernetes.Interface, query []byte) []by
 	for _, a := range addresses {
 		if ip := net.ParseIP(a).To4(); ip != nil && q.Type == dnsmessage.TypeA {
 			m.Answers = append(m.Answers, dnsmessage.Resource{
-				Header: dnsmessage.ResourceHeader{Name: q.Name, Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET, TTL: 1},
-				Body:   &dnsmessage.AResource{A: [4]byte(ip)}})
+				Header: dnsmessage.ResourceHeader{
+					Name: q.Name, Type: dnsmessage.TypeA, Class: dnsmessage.ClassINET, TTL: 1,
+				},
+				Body: &dnsmessage.AResource{A: [4]byte(ip)}})
 		}
 	}
 	out, err := m.Pack()
@@ -90,7 +92,9 @@ func podsBehind(ctx context.Context, kube kubernetes.Interface, name string) []s
 	if err != nil {
 		return nil
 	}
-	pods, err := kube.CoreV1().Pods(parts[1]).List(ctx, metav1.ListOptions{LabelSelector: labels.Set(s.Spec.Selector).String()})
+	pods, err := kube.CoreV1().Pods(parts[1]).List(ctx, metav1.ListOptions{
+		LabelSelector: labels.Set(s.Spec.Selector).String(),
+	})
 	if err != nil {
 		return nil
 	}

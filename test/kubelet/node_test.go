@@ -75,15 +75,18 @@ func startNode(t *testing.T, s *stack.Stack, images ...string) *node {
 func (n *node) startKubelet(t *testing.T) {
 	t.Helper()
 	n.start(t, "kubelet",
-		"--config="+filepath.Join(n.dir, "kubelet.yaml"), "--kubeconfig="+n.s.Kubeconfig, "--root-dir="+filepath.Join(n.dir, "kubelet"),
+		"--config="+filepath.Join(n.dir, "kubelet.yaml"), "--kubeconfig="+n.s.Kubeconfig,
+		"--root-dir="+filepath.Join(n.dir, "kubelet"),
 		"--cert-dir="+filepath.Join(n.dir, "pki"), "--hostname-override="+nodeName, "--v=2")
 }
 
 // startAgent starts the device plugin of capmgr with some fake GPUs, and waits until they are allocatable.
 func (n *node) startAgent(t *testing.T, gpus int) {
 	t.Helper()
-	if _, err := n.s.StartProcess(t.Context(), localcluster.ProcessSpec{Name: "capmgr-agent", Path: filepath.Join(n.s.Root, "_output", "bin", "capmgr-agent"),
-		Args: []string{"--fake-gpus", strconv.Itoa(gpus), "--fake-health", n.unhealthyGPUs()}}); err != nil {
+	if _, err := n.s.StartProcess(t.Context(), localcluster.ProcessSpec{
+		Name: "capmgr-agent", Path: filepath.Join(n.s.Root, "_output", "bin", "capmgr-agent"),
+		Args: []string{"--fake-gpus", strconv.Itoa(gpus), "--fake-health", n.unhealthyGPUs()},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	n.awaitGPUs(t, int64(gpus))
@@ -122,14 +125,19 @@ func (n *node) programs() string { return filepath.Join(n.s.Root, "_output", "bi
 
 func (n *node) start(t *testing.T, name string, args ...string) {
 	t.Helper()
-	path := "PATH=" + n.programs() + ":" + os.Getenv("PATH") // otherwise containerd would start the shim of Debian's version
-	if _, err := n.s.StartProcess(t.Context(), localcluster.ProcessSpec{Name: name, Path: filepath.Join(n.programs(), name), Args: args, Env: []string{path}}); err != nil {
+	// otherwise containerd would start the shim of Debian's version
+	path := "PATH=" + n.programs() + ":" + os.Getenv("PATH")
+	_, err := n.s.StartProcess(t.Context(), localcluster.ProcessSpec{
+		Name: name, Path: filepath.Join(n.programs(), name), Args: args, Env: []string{path},
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 }
 
 func (n *node) ctr(ctx context.Context, args ...string) error {
-	out, err := exec.CommandContext(ctx, filepath.Join(n.programs(), "ctr"), append([]string{"--address=" + n.socket, "--namespace=k8s.io"}, args...)...).CombinedOutput()
+	out, err := exec.CommandContext(ctx, filepath.Join(n.programs(), "ctr"),
+		append([]string{"--address=" + n.socket, "--namespace=k8s.io"}, args...)...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("ctr %v: %w: %s", args, err, out)
 	}
@@ -232,7 +240,8 @@ func (n *node) endShims() {
 	files, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, file := range files {
 		line, err := os.ReadFile(file)
-		if err != nil || !strings.Contains(string(line), n.socket) || !strings.Contains(string(line), "containerd-shim") {
+		if err != nil || !strings.Contains(string(line), n.socket) ||
+			!strings.Contains(string(line), "containerd-shim") {
 			continue
 		}
 		if pid, err := strconv.Atoi(strings.Split(file, "/")[2]); err == nil {

@@ -64,7 +64,8 @@ func TestRayCluster(t *testing.T) {
 	}
 	s := startStack(t)
 	images := filepath.Join(s.Root, "_output", "kubelet")
-	rayFile, pauseFile := filepath.Join(images, "ray-"+os.Getenv("CAPMGR_RAY_VERSION")+".tar"), filepath.Join(images, "pause.tar")
+	rayFile := filepath.Join(images, "ray-"+os.Getenv("CAPMGR_RAY_VERSION")+".tar")
+	pauseFile := filepath.Join(images, "pause.tar")
 	rayImage(t, bin, rayFile, rayName)
 	pauseImage(t, filepath.Join(s.Root, "_output", "bin", "pause"), pauseFile, pauseName)
 	serveNames(t, s.Kube)
@@ -87,9 +88,10 @@ func TestRayCluster(t *testing.T) {
 	})
 	out := runInHead(t, s, bin)
 	began := time.Now()
-	await(t, s, 2*time.Minute, "a second worker for the placement group", func(now *rayv1.RayCluster, _ []corev1.Pod) bool {
-		return *now.Spec.WorkerGroupSpecs[0].Replicas == 2 && strings.Contains(out(), "requested")
-	})
+	await(t, s, 2*time.Minute, "a second worker for the placement group",
+		func(now *rayv1.RayCluster, _ []corev1.Pod) bool {
+			return *now.Spec.WorkerGroupSpecs[0].Replicas == 2 && strings.Contains(out(), "requested")
+		})
 	t.Logf("second worker granted after %s", time.Since(began).Round(time.Second))
 	await(t, s, 3*time.Minute, "the program to end", func(*rayv1.RayCluster, []corev1.Pod) bool {
 		return strings.Contains(out(), "sum 14")
@@ -151,7 +153,8 @@ func logPods(t *testing.T, s *stack.Stack) {
 	for _, p := range pods.Items {
 		t.Logf("pod %s: %+v", p.Name, p.Status.ContainerStatuses)
 		for _, previous := range []string{"--previous=true", "--previous=false"} {
-			output, err := s.Kubectl(context.Background(), nil, "logs", p.Name, "--all-containers", "--tail=30", previous)
+			output, err := s.Kubectl(context.Background(), nil,
+				"logs", p.Name, "--all-containers", "--tail=30", previous)
 			t.Logf("%s: %s %v", previous, output, err)
 		}
 	}
@@ -160,7 +163,9 @@ func logPods(t *testing.T, s *stack.Stack) {
 // newRayCluster returns a RayCluster with a head and one to three workers with two GPUs.
 func newRayCluster() *rayv1.RayCluster {
 	container := func(name, cpu, memory, gpus string) corev1.PodTemplateSpec {
-		list := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory)}
+		list := corev1.ResourceList{
+			corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory),
+		}
 		if gpus != "" {
 			list[v1alpha1.GPUResource] = resource.MustParse(gpus)
 		}
@@ -181,13 +186,23 @@ func newRayCluster() *rayv1.RayCluster {
 		return out
 	}
 	return &rayv1.RayCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "real", Labels: map[string]string{v1alpha1.QueueLabel: "real"},
-			Annotations: map[string]string{v1alpha1.ElasticAnnotation: v1alpha1.ElasticOpportunistic}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "default", Name: "real", Labels: map[string]string{v1alpha1.QueueLabel: "real"},
+			Annotations: map[string]string{v1alpha1.ElasticAnnotation: v1alpha1.ElasticOpportunistic},
+		},
 		Spec: rayv1.RayClusterSpec{
-			RayVersion:    os.Getenv("CAPMGR_RAY_VERSION"),
-			HeadGroupSpec: rayv1.HeadGroupSpec{RayStartParams: params("num-cpus", "0", "include-dashboard", "false"), Template: container("ray-head", "200m", "1Gi", "")},
-			WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "gpu", Replicas: ptr.To[int32](1), MinReplicas: ptr.To[int32](1), MaxReplicas: ptr.To[int32](3),
-				RayStartParams: params("num-cpus", "1"), Template: container("ray-worker", "200m", "1Gi", "2")}},
+			RayVersion: os.Getenv("CAPMGR_RAY_VERSION"),
+			HeadGroupSpec: rayv1.HeadGroupSpec{
+				RayStartParams: params("num-cpus", "0", "include-dashboard", "false"),
+				Template:       container("ray-head", "200m", "1Gi", ""),
+			},
+			WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
+				{
+					GroupName: "gpu", Replicas: ptr.To[int32](1),
+					MinReplicas: ptr.To[int32](1), MaxReplicas: ptr.To[int32](3),
+					RayStartParams: params("num-cpus", "1"), Template: container("ray-worker", "200m", "1Gi", "2"),
+				},
+			},
 		},
 	}
 }
@@ -196,7 +211,8 @@ func newRayCluster() *rayv1.RayCluster {
 func runInHead(t *testing.T, s *stack.Stack, bin string) func() string {
 	t.Helper()
 	heads := &corev1.PodList{}
-	if err := s.Client.List(t.Context(), heads, client.MatchingLabels{ray.ClusterLabel: "real", ray.NodeTypeLabel: "head"}); err != nil || len(heads.Items) != 1 {
+	if err := s.Client.List(t.Context(), heads, client.MatchingLabels{ray.ClusterLabel: "real",
+		ray.NodeTypeLabel: "head"}); err != nil || len(heads.Items) != 1 {
 		t.Fatalf("%d heads: %v", len(heads.Items), err)
 	}
 	file := filepath.Join(t.TempDir(), "out")
@@ -246,7 +262,9 @@ func removePods(t *testing.T, s *stack.Stack, rc *rayv1.RayCluster) {
 }
 
 // await waits for a state of the RayCluster and its workers.
-func await(t *testing.T, s *stack.Stack, timeout time.Duration, what string, done func(*rayv1.RayCluster, []corev1.Pod) bool) {
+func await(
+	t *testing.T, s *stack.Stack, timeout time.Duration, what string, done func(*rayv1.RayCluster, []corev1.Pod) bool,
+) {
 	t.Helper()
 	awaitFor(t, timeout, what, func() error {
 		rc := &rayv1.RayCluster{}
@@ -254,14 +272,18 @@ func await(t *testing.T, s *stack.Stack, timeout time.Duration, what string, don
 			return err
 		}
 		workers := &corev1.PodList{}
-		if err := s.Client.List(t.Context(), workers, client.MatchingLabels{ray.ClusterLabel: "real", ray.NodeTypeLabel: "worker"}); err != nil {
+		err := s.Client.List(t.Context(), workers, client.MatchingLabels{
+			ray.ClusterLabel: "real", ray.NodeTypeLabel: "worker",
+		})
+		if err != nil {
 			return err
 		}
 		if done(rc, workers.Items) {
 			return nil
 		}
 		w := rc.Spec.WorkerGroupSpecs[0]
-		return fmt.Errorf("%d replicas, to delete %v, %d workers; %+v, scheduling status %s", *w.Replicas, w.ScaleStrategy.WorkersToDelete, len(workers.Items),
+		return fmt.Errorf("%d replicas, to delete %v, %d workers; %+v, scheduling status %s",
+			*w.Replicas, w.ScaleStrategy.WorkersToDelete, len(workers.Items),
 			rc.Status, rc.Annotations[v1alpha1.StatusAnnotation])
 	})
 }

@@ -41,8 +41,8 @@ type Options struct {
 	AdmissionPlugins []string
 	// APIServerArgs are further arguments of the API server.
 	APIServerArgs []string
-	// Memory is where Go's garbage collector begins to keep the API server's memory small, at the cost of CPU time, such as 4GiB.
-	// Default: 1GiB.
+	// Memory is where Go's garbage collector begins to keep the API server's memory small, at the cost of CPU time,
+	// such as 4GiB. Default: 1GiB.
 	Memory string
 	// Detached keeps the processes running when this one exits. StopDetached stops them.
 	Detached bool

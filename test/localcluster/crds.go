@@ -37,7 +37,8 @@ func (c *Cluster) install(ctx context.Context, paths ...string) error {
 		if _, done := c.installed.Load(absolute); done {
 			continue
 		}
-		c.progress("installing CRDs from " + filepath.Join(filepath.Base(filepath.Dir(absolute)), filepath.Base(absolute)))
+		c.progress("installing CRDs from " +
+			filepath.Join(filepath.Base(filepath.Dir(absolute)), filepath.Base(absolute)))
 		names, err := c.apply(ctx, absolute)
 		if err != nil {
 			return err

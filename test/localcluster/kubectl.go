@@ -23,12 +23,14 @@ const fieldManager = "capmgr-localcluster"
 func (c *Cluster) Kubectl(ctx context.Context, stdin io.Reader, args ...string) (stdout string, err error) {
 	var out, problems bytes.Buffer
 	all := append([]string{"--kubeconfig=" + c.Kubeconfig}, args...)
-	cmd := exec.CommandContext(ctx, filepath.Join(c.bin, "kubectl"), all...) // #nosec G204 -- the caller's arguments are the purpose
+	// #nosec G204 -- the caller's arguments are the purpose
+	cmd := exec.CommandContext(ctx, filepath.Join(c.bin, "kubectl"), all...)
 	cmd.Env = baseEnv(c.Dir)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, &out, &problems
 	cmd.WaitDelay = time.Second // a reader that never ends must not hold a killed kubectl
 	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("run kubectl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(problems.String()))
+		return out.String(), fmt.Errorf("run kubectl %s: %w: %s", strings.Join(args, " "),
+			err, strings.TrimSpace(problems.String()))
 	}
 	return out.String(), nil
 }
@@ -78,8 +80,8 @@ func (c *Cluster) applyServed(ctx context.Context, args []string) (names string,
 	return names, final
 }
 
-// waitForCRDs waits until the API server serves the CRDs. It asks the API server itself, because starting kubectl for each
-// attempt takes longer than an attempt may take on a busy machine.
+// waitForCRDs waits until the API server serves the CRDs. It asks the API server itself, because starting kubectl for
+// each attempt takes longer than an attempt may take on a busy machine.
 func (c *Cluster) waitForCRDs(ctx context.Context, crds []string) error {
 	return await(ctx, "CRDs to be established", func(ctx context.Context) error {
 		for _, crd := range crds {

@@ -54,7 +54,8 @@ func (c *Cluster) StartKubeRay(ctx context.Context, k KubeRay) error {
 				"--batch-scheduler=" + k.BatchScheduler,
 			}}
 			if k.Dashboards != "" {
-				p.Env = append(p.Env, "HTTP_PROXY="+k.Dashboards) // which the API server's loopback address does not use
+				// which the API server's loopback address does not use
+				p.Env = append(p.Env, "HTTP_PROXY="+k.Dashboards)
 				return p, nil
 			}
 			p.Args = append(p.Args, "--use-kubernetes-proxy")

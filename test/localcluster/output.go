@@ -44,8 +44,8 @@ func Program(name string) (string, error) {
 	return path, nil
 }
 
-// controlPlane returns the folder of kube-apiserver and kube-controller-manager: bin, or the one in the environment variable
-// CAPMGR_CONTROL_PLANE, which has another version of Kubernetes.
+// controlPlane returns the folder of kube-apiserver and kube-controller-manager: bin, or the one in the environment
+// variable CAPMGR_CONTROL_PLANE, which has another version of Kubernetes.
 func controlPlane(bin string) string { return orElse(os.Getenv("CAPMGR_CONTROL_PLANE"), bin) }
 
 // KubernetesMinor returns the minor version of the API server that Start starts, such as 37.

@@ -72,7 +72,8 @@ func (b *portBlock) claim() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("find %d ports from %d to %d that no other process has: all are taken", blockSize, lowestPort, portsEnd-1)
+	return fmt.Errorf("find %d ports from %d to %d that no other process has: all are taken",
+		blockSize, lowestPort, portsEnd-1)
 }
 
 func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }

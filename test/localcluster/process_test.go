@@ -196,7 +196,9 @@ func TestLogTail(t *testing.T) {
 
 func TestStopKills(t *testing.T) {
 	c := testChildren(t, false)
-	p := mustStart(t, c, ProcessSpec{Name: "trap", Path: "sh", Args: []string{"-c", "trap '' TERM; echo ready; sleep 600 & wait; sleep 600"}})
+	p := mustStart(t, c, ProcessSpec{
+		Name: "trap", Path: "sh", Args: []string{"-c", "trap '' TERM; echo ready; sleep 600 & wait; sleep 600"},
+	})
 	ready := func(context.Context) error {
 		if p.log.tail() != "ready" {
 			return errors.New("not yet")

@@ -36,7 +36,8 @@ func (f frontier) draw(title string) []byte {
 		add(`<text x="%.0f" y="%g" text-anchor="middle">%g s</text>`, x(v), bottom+18, v)
 	}
 	for system, points := range f {
-		add(`<g fill="%s"><text x="%d" y="50">● %s</text>`, colors[system], [...]int{16, 110, 380}[system], points[0].Name)
+		add(`<g fill="%s"><text x="%d" y="50">● %s</text>`,
+			colors[system], [...]int{16, 110, 380}[system], points[0].Name)
 		var line []byte
 		for _, p := range slices.SortedFunc(slices.Values(points), bySetting) {
 			add(`<circle cx="%.0f" cy="%.0f" r="4"/>`, x(p.wait()), y(p.excess))

@@ -37,7 +37,9 @@ func run(ctx context.Context, path, output, only string, short bool) error {
 	if err != nil {
 		return fmt.Errorf("trace %s: %w", path, err)
 	}
-	selected := slices.DeleteFunc(slices.Clone(workloads), func(w workload) bool { return only != "" && w.name != only })
+	selected := slices.DeleteFunc(slices.Clone(workloads), func(w workload) bool {
+		return only != "" && w.name != only
+	})
 	if len(selected) == 0 {
 		return fmt.Errorf("unknown -workload %q", only)
 	}

@@ -90,7 +90,8 @@ defaults: {scaling: {preemptionDelay: 5m}}
 nodeGroups:
 `)
 	for _, g := range w.groups {
-		text = fmt.Appendf(text, "- {name: %s, provider: aws, aws: {autoScalingGroup: %[1]s}, zone: %s, maxNodes: %d}\n",
+		text = fmt.Appendf(text,
+			"- {name: %s, provider: aws, aws: {autoScalingGroup: %[1]s}, zone: %s, maxNodes: %d}\n",
 			g.instanceType+"-"+g.zone, g.zone, g.maxNodes)
 	}
 	c, err := config.Decode(text)

@@ -39,8 +39,8 @@ var supported = []string{
 	"GetQueueUrl", "ReceiveMessage", "RunInstances", "SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup",
 }
 
-// unsupported has the other operations that capmgr uses, with what moto 5.2.7 lacks. test/fakeaws implements them. Besides,
-// TerminateInstanceInAutoScalingGroup takes only one instance; see withBatchTermination.
+// unsupported has the other operations that capmgr uses, with what moto 5.2.7 lacks. test/fakeaws implements them.
+// Besides, TerminateInstanceInAutoScalingGroup takes only one instance; see withBatchTermination.
 var unsupported = map[string]string{
 	"LaunchInstances":                 "Auto Scaling has no such action",
 	"CreateTags":                      "capmgr uses it only after LaunchInstances",
@@ -76,15 +76,23 @@ func connect(t *testing.T, endpoint string) *account {
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
-	cfg := awssdk.Config{Region: "us-east-1", BaseEndpoint: &endpoint, Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")}
-	a := &account{errors: map[string]error{}, asg: autoscaling.NewFromConfig(cfg), ec2: ec2.NewFromConfig(cfg), eks: eks.NewFromConfig(cfg), sqs: sqs.NewFromConfig(cfg)}
+	cfg := awssdk.Config{
+		Region: "us-east-1", BaseEndpoint: &endpoint,
+		Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),
+	}
+	a := &account{
+		errors: map[string]error{}, asg: autoscaling.NewFromConfig(cfg),
+		ec2: ec2.NewFromConfig(cfg), eks: eks.NewFromConfig(cfg), sqs: sqs.NewFromConfig(cfg),
+	}
 	var err error
-	a.provider, err = aws.New(t.Context(), aws.Options{Region: "us-east-1", Endpoint: endpoint, ClusterName: "ray", InterruptionQueue: queue,
+	a.provider, err = aws.New(t.Context(), aws.Options{
+		Region: "us-east-1", Endpoint: endpoint, ClusterName: "ray", InterruptionQueue: queue,
 		OnRequest: func(operation string, err error) {
 			a.mu.Lock()
 			defer a.mu.Unlock()
 			a.errors[operation] = err
-		}})
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +100,10 @@ func connect(t *testing.T, endpoint string) *account {
 }
 
 // createGroup creates an Auto Scaling group of g5.xlarge with a launch template.
-func (a *account) createGroup(t *testing.T, name string, size int32, market *ec2types.LaunchTemplateInstanceMarketOptionsRequest, groupTags ...astypes.Tag) cloud.GroupConfig {
+func (a *account) createGroup(
+	t *testing.T, name string, size int32,
+	market *ec2types.LaunchTemplateInstanceMarketOptionsRequest, groupTags ...astypes.Tag,
+) cloud.GroupConfig {
 	t.Helper()
 	if a.hasGroups {
 		return cloud.GroupConfig{Name: name, CloudName: name}
@@ -101,15 +112,20 @@ func (a *account) createGroup(t *testing.T, name string, size int32, market *ec2
 	if err != nil || len(images.Images) == 0 {
 		t.Fatal("no image: ", err)
 	}
-	template, err := a.ec2.CreateLaunchTemplate(t.Context(), &ec2.CreateLaunchTemplateInput{LaunchTemplateName: &name, LaunchTemplateData: &ec2types.RequestLaunchTemplateData{
-		InstanceType: "g5.xlarge", ImageId: images.Images[0].ImageId, InstanceMarketOptions: market}})
+	template, err := a.ec2.CreateLaunchTemplate(t.Context(), &ec2.CreateLaunchTemplateInput{
+		LaunchTemplateName: &name, LaunchTemplateData: &ec2types.RequestLaunchTemplateData{
+			InstanceType: "g5.xlarge", ImageId: images.Images[0].ImageId, InstanceMarketOptions: market},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = a.asg.CreateAutoScalingGroup(t.Context(), &autoscaling.CreateAutoScalingGroupInput{
-		AutoScalingGroupName: &name, MinSize: awssdk.Int32(0), MaxSize: awssdk.Int32(8), DesiredCapacity: &size, AvailabilityZones: []string{"us-east-1a"},
-		LaunchTemplate: &astypes.LaunchTemplateSpecification{LaunchTemplateId: template.LaunchTemplate.LaunchTemplateId, Version: awssdk.String("$Latest")},
-		Tags:           groupTags})
+		AutoScalingGroupName: &name, MinSize: awssdk.Int32(0), MaxSize: awssdk.Int32(8),
+		DesiredCapacity: &size, AvailabilityZones: []string{"us-east-1a"},
+		LaunchTemplate: &astypes.LaunchTemplateSpecification{
+			LaunchTemplateId: template.LaunchTemplate.LaunchTemplateId, Version: awssdk.String("$Latest"),
+		},
+		Tags: groupTags})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,15 +165,22 @@ func (a *account) run(t *testing.T) {
 // TestFakeAgrees runs the same tests with test/fakeaws instead of moto.
 func TestFakeAgrees(t *testing.T) {
 	config, clock := fakeaws.Config{Region: "us-east-1", ClusterName: "ray"}, fakeaws.NewManualClock(time.Now())
-	for name, size := range map[string]int{"on-demand": 2, "shrinking": 3, "launched": 2, "inspected": 1, "protected": 1} {
+	for name, size := range map[string]int{
+		"on-demand": 2, "shrinking": 3, "launched": 2, "inspected": 1, "protected": 1,
+	} {
 		config.Groups = append(config.Groups,
 			fakeaws.GroupConfig{Name: name, InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, Desired: size})
 	}
 	config.InterruptionQueue = queue
 	config.Groups = append(config.Groups,
-		fakeaws.GroupConfig{Name: "spot", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, CapacityType: fakeaws.Spot},
-		fakeaws.GroupConfig{Name: "managed", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, EKSNodegroup: "gpus",
-			Labels: map[string]string{"pool": "gpu"}, Taints: []corev1.Taint{{Key: "nvidia.com/gpu", Effect: "NoSchedule"}}})
+		fakeaws.GroupConfig{
+			Name: "spot", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, CapacityType: fakeaws.Spot,
+		},
+		fakeaws.GroupConfig{
+			Name: "managed", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 8, EKSNodegroup: "gpus",
+			Labels: map[string]string{"pool": "gpu"},
+			Taints: []corev1.Taint{{Key: "nvidia.com/gpu", Effect: "NoSchedule"}},
+		})
 	fake, err := fakeaws.New(config, fakeaws.Options{Clock: clock})
 	if err != nil {
 		t.Fatal(err)
@@ -187,25 +210,31 @@ func (a *account) observes(t *testing.T) {
 		t.Fatalf("%d instances, want 2", len(got.Instances))
 	}
 	for _, i := range got.Instances {
-		if !i.InService || i.Terminating || i.Zone != "us-east-1a" || i.ProviderID != "aws:///us-east-1a/"+i.ID || time.Since(i.Launched) > time.Hour {
+		if !i.InService || i.Terminating || i.Zone != "us-east-1a" ||
+			i.ProviderID != "aws:///us-east-1a/"+i.ID || time.Since(i.Launched) > time.Hour {
 			t.Errorf("instance %+v", i)
 		}
 	}
 	// Without a price list, the price is the built-in one.
-	want := cloud.Group{Name: "on-demand", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Quota: "G and VT", Max: 8, Desired: 2, PricePerHour: 1.006}
+	want := cloud.Group{
+		Name: "on-demand", InstanceType: "g5.xlarge", Zone: "us-east-1a",
+		CapacityType: "on-demand", Quota: "G and VT", Max: 8, Desired: 2, PricePerHour: 1.006,
+	}
 	template := got.Template
 	got.Instances, got.Template, got.LaunchVersion = nil, cloud.NodeTemplate{}, ""
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("group (-want +got):\n%s", diff)
 	}
-	if template.GPUs != 1 || template.GPUModel != "A10G" || template.MilliCPU != 3920 || template.Pods != 58 || template.Labels["kubernetes.io/arch"] != "amd64" {
+	if template.GPUs != 1 || template.GPUModel != "A10G" || template.MilliCPU != 3920 ||
+		template.Pods != 58 || template.Labels["kubernetes.io/arch"] != "amd64" {
 		t.Errorf("template %+v", template)
 	}
 }
 
 func (a *account) readsSpotPrice(t *testing.T) {
 	spot := &ec2types.LaunchTemplateInstanceMarketOptionsRequest{MarketType: ec2types.MarketTypeSpot}
-	if got := a.observe(t, a.createGroup(t, "spot", 0, spot)); got.CapacityType != "spot" || math.Abs(got.PricePerHour-a.spotPrice) > 1e-6 {
+	got := a.observe(t, a.createGroup(t, "spot", 0, spot))
+	if got.CapacityType != "spot" || math.Abs(got.PricePerHour-a.spotPrice) > 1e-6 {
 		t.Errorf("capacity type %s, price %v", got.CapacityType, got.PricePerHour)
 	}
 }
@@ -213,11 +242,16 @@ func (a *account) readsSpotPrice(t *testing.T) {
 func (a *account) createNodegroup(t *testing.T, cluster, group *string) {
 	t.Helper()
 	role := awssdk.String("arn:aws:iam::123456789012:role/eks")
-	if _, err := a.eks.CreateCluster(t.Context(), &eks.CreateClusterInput{Name: cluster, RoleArn: role, ResourcesVpcConfig: &ekstypes.VpcConfigRequest{}}); err != nil {
+	if _, err := a.eks.CreateCluster(t.Context(), &eks.CreateClusterInput{
+		Name: cluster, RoleArn: role, ResourcesVpcConfig: &ekstypes.VpcConfigRequest{},
+	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := a.eks.CreateNodegroup(t.Context(), &eks.CreateNodegroupInput{ClusterName: cluster, NodegroupName: group, NodeRole: role, Subnets: []string{},
-		Labels: map[string]string{"pool": "gpu"}, Taints: []ekstypes.Taint{{Key: awssdk.String("nvidia.com/gpu"), Effect: ekstypes.TaintEffectNoSchedule}}}); err != nil {
+	if _, err := a.eks.CreateNodegroup(t.Context(), &eks.CreateNodegroupInput{
+		ClusterName: cluster, NodegroupName: group, NodeRole: role, Subnets: []string{},
+		Labels: map[string]string{"pool": "gpu"},
+		Taints: []ekstypes.Taint{{Key: awssdk.String("nvidia.com/gpu"), Effect: ekstypes.TaintEffectNoSchedule}},
+	}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -230,8 +264,10 @@ func (a *account) observesManagedNodeGroup(t *testing.T) {
 	tag := func(key string, value *string) astypes.Tag {
 		return astypes.Tag{Key: &key, Value: value, PropagateAtLaunch: awssdk.Bool(true)}
 	}
-	got := a.observe(t, a.createGroup(t, "managed", 0, nil, tag("eks:cluster-name", cluster), tag("eks:nodegroup-name", group)))
-	if got.Template.Labels["pool"] != "gpu" || !slices.Equal(got.Template.Taints, []cloud.Taint{{Key: "nvidia.com/gpu", Effect: "NoSchedule"}}) {
+	got := a.observe(t, a.createGroup(t, "managed", 0, nil,
+		tag("eks:cluster-name", cluster), tag("eks:nodegroup-name", group)))
+	if got.Template.Labels["pool"] != "gpu" ||
+		!slices.Equal(got.Template.Taints, []cloud.Taint{{Key: "nvidia.com/gpu", Effect: "NoSchedule"}}) {
 		t.Errorf("template %+v", got.Template)
 	}
 }
@@ -244,7 +280,8 @@ func (a *account) terminates(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := a.observe(t, g)
-		if got.Desired != 2 || len(got.Instances) != 2 || slices.ContainsFunc(got.Instances, func(i cloud.Instance) bool { return i.ID == id }) {
+		if got.Desired != 2 || len(got.Instances) != 2 ||
+			slices.ContainsFunc(got.Instances, func(i cloud.Instance) bool { return i.ID == id }) {
 			t.Errorf("desired %d, instances %+v", got.Desired, got.Instances)
 		}
 	}
@@ -254,7 +291,8 @@ func (a *account) terminates(t *testing.T) {
 func (a *account) matchesDesiredSize(t *testing.T) {
 	g := a.createGroup(t, "protected", 1, nil)
 	_, protectErr := a.asg.SetInstanceProtection(t.Context(), &autoscaling.SetInstanceProtectionInput{
-		AutoScalingGroupName: &g.Name, InstanceIds: []string{a.observe(t, g).Instances[0].ID}, ProtectedFromScaleIn: new(true)})
+		AutoScalingGroupName: &g.Name, InstanceIds: []string{a.observe(t, g).Instances[0].ID},
+		ProtectedFromScaleIn: new(true)})
 	_, sizeErr := a.asg.SetDesiredCapacity(t.Context(),
 		&autoscaling.SetDesiredCapacityInput{AutoScalingGroupName: &g.Name, DesiredCapacity: new(int32(0))})
 	err := errors.Join(protectErr, sizeErr, a.provider.MatchDesiredSize(t.Context(), g))
@@ -270,10 +308,16 @@ func (a *account) findsLaunched(t *testing.T) {
 	for _, i := range a.observe(t, g).Instances {
 		ids = append(ids, i.ID)
 	}
-	if _, err := a.ec2.CreateTags(t.Context(), &ec2.CreateTagsInput{Resources: ids, Tags: []ec2types.Tag{{Key: awssdk.String(tags.CapacityRequest), Value: awssdk.String("ml/train-1")}}}); err != nil {
+	if _, err := a.ec2.CreateTags(t.Context(), &ec2.CreateTagsInput{
+		Resources: ids, Tags: []ec2types.Tag{
+			{Key: awssdk.String(tags.CapacityRequest), Value: awssdk.String("ml/train-1")},
+		},
+	}); err != nil {
 		t.Fatal(err)
 	}
-	got, err := a.provider.Launch(t.Context(), cloud.LaunchRequest{Group: g, Count: 2, Token: "token", CapacityRequest: "ml/train-1", Created: time.Now().Add(-time.Hour)})
+	got, err := a.provider.Launch(t.Context(), cloud.LaunchRequest{
+		Group: g, Count: 2, Token: "token", CapacityRequest: "ml/train-1", Created: time.Now().Add(-time.Hour),
+	})
 	if err != nil || !slices.Equal(got, ids) {
 		t.Errorf("got %v, %v; want %v", got, err, ids)
 	}
@@ -286,7 +330,8 @@ func (a *account) findsLaunched(t *testing.T) {
 
 func (a *account) receivesInterruptions(t *testing.T) {
 	if !a.hasGroups {
-		if _, err := a.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: awssdk.String(queue)}); err != nil {
+		_, err := a.sqs.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: awssdk.String(queue)})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -295,7 +340,8 @@ func (a *account) receivesInterruptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	const notice = `{"detail-type":"EC2 Spot Instance Interruption Warning","source":"aws.ec2","detail":{"instance-id":"i-1","instance-action":"terminate"}}`
-	if _, err := a.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: created.QueueUrl, MessageBody: awssdk.String(notice)}); err != nil {
+	if _, err := a.sqs.SendMessage(t.Context(),
+		&sqs.SendMessageInput{QueueUrl: created.QueueUrl, MessageBody: awssdk.String(notice)}); err != nil {
 		t.Fatal(err)
 	}
 	var got []cloud.Interruption
@@ -303,14 +349,18 @@ func (a *account) receivesInterruptions(t *testing.T) {
 		got = append(got, i)
 		return nil
 	})
-	if diff := cmp.Diff([]cloud.Interruption{{Kind: cloud.SpotInterruption, Instances: []string{"i-1"}}}, got); diff != "" || err != nil {
+	diff := cmp.Diff([]cloud.Interruption{{Kind: cloud.SpotInterruption, Instances: []string{"i-1"}}}, got)
+	if diff != "" || err != nil {
 		t.Errorf("%v, interruptions (-want +got):\n%s", err, diff)
 	}
 	if a.hasGroups {
 		return // test/fakeaws does not count messages
 	}
-	left, err := a.sqs.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: created.QueueUrl, AttributeNames: []sqstypes.QueueAttributeName{"All"}})
-	if err != nil || left.Attributes["ApproximateNumberOfMessages"] != "0" || left.Attributes["ApproximateNumberOfMessagesNotVisible"] != "0" {
+	left, err := a.sqs.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{
+		QueueUrl: created.QueueUrl, AttributeNames: []sqstypes.QueueAttributeName{"All"},
+	})
+	if err != nil || left.Attributes["ApproximateNumberOfMessages"] != "0" ||
+		left.Attributes["ApproximateNumberOfMessagesNotVisible"] != "0" {
 		t.Errorf("%v, messages left: %v", err, left)
 	}
 }

@@ -33,7 +33,8 @@ func startServer(t *testing.T) string {
 		t.Fatal(err)
 	}
 	var log bytes.Buffer
-	server := exec.CommandContext(t.Context(), program, "--host", "127.0.0.1", "--port", address[strings.LastIndex(address, ":")+1:])
+	server := exec.CommandContext(t.Context(), program,
+		"--host", "127.0.0.1", "--port", address[strings.LastIndex(address, ":")+1:])
 	server.Stdout, server.Stderr = &log, &log
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
@@ -66,8 +67,8 @@ func awaitServer(t *testing.T, address string) {
 	}
 }
 
-// withBatchTermination returns the URL of a proxy that translates terminations of one instance from the form for batches,
-// which moto does not know, to the older one, and the answer back.
+// withBatchTermination returns the URL of a proxy that translates terminations of one instance from the form for
+// batches, which moto does not know, to the older one, and the answer back.
 func withBatchTermination(t *testing.T, server string) string {
 	t.Helper()
 	target, err := url.Parse(server)

@@ -23,7 +23,8 @@ type cluster struct {
 	env     []string
 }
 
-// token is that of all clusters, which inherit the variable. It is empty for versions of Ray that require none by default.
+// token is that of all clusters, which inherit the variable. It is empty for versions of Ray that require none by
+// default.
 var token = os.Getenv("RAY_AUTH_TOKEN")
 
 // startHead starts Ray's GCS and the head's raylet, without a dashboard and without a CPU for work.
@@ -37,7 +38,8 @@ func startHead(t *testing.T, env ...string) *cluster {
 		t.Fatal(err)
 	}
 	c := &cluster{home: home}
-	c.env = append(os.Environ(), append(env, "RAY_TMPDIR="+home, "RAY_USAGE_STATS_ENABLED=0", "RAY_ENABLE_UV_RUN_RUNTIME_ENV=0")...)
+	c.env = append(os.Environ(),
+		append(env, "RAY_TMPDIR="+home, "RAY_USAGE_STATS_ENABLED=0", "RAY_ENABLE_UV_RUN_RUNTIME_ENV=0")...)
 	t.Cleanup(c.stop)
 	port := freePort(t)
 	c.address = net.JoinHostPort(ownAddress(t), strconv.Itoa(port))

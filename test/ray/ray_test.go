@@ -64,7 +64,9 @@ func TestClient(t *testing.T) {
 
 	ctx := t.Context()
 	drain := func(pod string, why gcs.Reason, deadline time.Time) gcs.Drained {
-		answer, err := head.Drain(ctx, gcs.DrainRequest{Node: node(t, got, pod).ID, Reason: why, Deadline: deadline, Message: "test"})
+		answer, err := head.Drain(ctx, gcs.DrainRequest{
+			Node: node(t, got, pod).ID, Reason: why, Deadline: deadline, Message: "test",
+		})
 		if err != nil {
 			t.Fatalf("drain %s: %v", pod, err)
 		}
@@ -120,12 +122,15 @@ func TestPoller(t *testing.T) {
 		a, _ := p.Last("u")
 		n, _ := a.State.Node("idle-pod")
 		head, _ := a.State.Node("head-pod")
-		if idle = n; a.Fresh(time.Now(), gcs.FreshWithin) && n.Status == demand.Idle && n.IdleFor > 0 && head.Status == demand.Idle {
+		idle = n
+		if a.Fresh(time.Now(), gcs.FreshWithin) && n.Status == demand.Idle &&
+			n.IdleFor > 0 && head.Status == demand.Idle {
 			return ""
 		}
 		return fmt.Sprintf("%+v", a)
 	})
-	if d, err := p.Drain(t.Context(), "u", gcs.DrainRequest{Node: idle.ID, Reason: gcs.IdleTermination, Message: "test"}); err != nil || !d.Accepted {
+	d, err := p.Drain(t.Context(), "u", gcs.DrainRequest{Node: idle.ID, Reason: gcs.IdleTermination, Message: "test"})
+	if err != nil || !d.Accepted {
 		t.Errorf("drain: %+v, %v", d, err)
 	}
 	within(t, "the worker to end", func() string {
@@ -182,7 +187,9 @@ func TestSharedGPUs(t *testing.T) {
 	within(t, "the worker to have two GPUs", func() string {
 		s := status(t, head)
 		n, _ := s.Node("sharing-pod")
-		return cmp.Diff(snapshot.Resources{MilliCPU: 1000, MilliGPU: 2000}, snapshot.Resources{MilliCPU: n.Total.MilliCPU, MilliGPU: n.Total.MilliGPU})
+		return cmp.Diff(snapshot.Resources{MilliCPU: 1000, MilliGPU: 2000}, snapshot.Resources{
+			MilliCPU: n.Total.MilliCPU, MilliGPU: n.Total.MilliGPU,
+		})
 	})
 }
 
@@ -197,7 +204,13 @@ func wantDemand() demand.State {
 	zone.Selector = []demand.Selector{{Key: "zone", Values: []string{"a", "b"}}}
 	actor.Memory = 1 << 40
 	s := demand.State{
-		Requests: []demand.Request{{Shape: request(4, 1), Count: 5}, {Shape: model, Count: 2}, {Shape: zone, Count: 1}, {Shape: actor, Count: 1}, {Shape: license, Count: 1}},
+		Requests: []demand.Request{
+			{Shape: request(4, 1), Count: 5},
+			{Shape: model, Count: 2},
+			{Shape: zone, Count: 1},
+			{Shape: actor, Count: 1},
+			{Shape: license, Count: 1},
+		},
 		Gangs: []demand.Gang{
 			{Bundles: slices.Repeat([]demand.Shape{request(1, 1)}, 4), SeparateNodes: true},
 			{Bundles: slices.Repeat([]demand.Shape{request(1, 0)}, 3), SameNode: true},
@@ -213,7 +226,9 @@ func (c *cluster) client(t *testing.T, token string) *gcs.Client {
 	dial := func(ctx context.Context, address string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	}
-	head, err := gcs.NewClient(gcs.Target{Name: "head", Address: c.address, Token: credentials(token)}, dial, 10*time.Second)
+	head, err := gcs.NewClient(gcs.Target{
+		Name: "head", Address: c.address, Token: credentials(token),
+	}, dial, 10*time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +291,8 @@ func (c *cluster) record(t *testing.T, name string) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	reply, err := autoscalerpb.NewAutoscalerStateServiceClient(conn).GetClusterStatus(t.Context(), &autoscalerpb.GetClusterStatusRequest{})
+	reply, err := autoscalerpb.NewAutoscalerStateServiceClient(conn).
+		GetClusterStatus(t.Context(), &autoscalerpb.GetClusterStatusRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// cluster is what a user has after the installation in README.md: KubeRay and capmgr with the defaults of their charts, and nodes.
+// cluster is what a user has after the installation in README.md: KubeRay and capmgr with the defaults of their charts,
+// and nodes.
 type cluster struct {
 	*stack.Stack
 	dashboards *fakedashboard.Server // of the Ray heads
@@ -76,7 +77,8 @@ func writeDefaultConfig(path string) error {
 	return os.WriteFile(path, []byte(values.Config), 0o600)
 }
 
-// keepSubmitters lets the pods that submit RayJobs run, as the Ray programs do. Otherwise KubeRay deletes the RayClusters.
+// keepSubmitters lets the pods that submit RayJobs run, as the Ray programs do. Otherwise KubeRay deletes the
+// RayClusters.
 func (c *cluster) keepSubmitters(ctx context.Context) error {
 	_, err := c.Kubectl(ctx, nil, "delete", "stage", "pod-complete")
 	return err

@@ -38,23 +38,32 @@ const (
 	spark    = "github.com/kubeflow/spark-operator/v2"
 )
 
-// ofDocumentation has a manifest of the documentation of each kind. Of a page of Markdown, it is the first block of YAML.
+// ofDocumentation has a manifest of the documentation of each kind. Of a page of Markdown, it is the first block of
+// YAML.
 var ofDocumentation = []struct {
 	module string
 	files  []string // the workload first
 	crds   []string
 	pods   int
 }{
-	{training, []string{"examples/pytorch/simple.yaml"}, []string{"manifests/base/crds/kubeflow.org_pytorchjobs.yaml"}, 2},
-	{training, []string{"examples/tensorflow/dist-mnist/tf_job_mnist.yaml"}, []string{"manifests/base/crds/kubeflow.org_tfjobs.yaml"}, 4},
-	{training, []string{"examples/jax/cpu-demo/demo.yaml"}, []string{"manifests/base/crds/kubeflow.org_jaxjobs.yaml"}, 2},
-	{training, []string{"examples/xgboost/xgboostjob.yaml"}, []string{"manifests/base/crds/kubeflow.org_xgboostjobs.yaml"}, 3},
+	{training, []string{"examples/pytorch/simple.yaml"},
+		[]string{"manifests/base/crds/kubeflow.org_pytorchjobs.yaml"}, 2},
+	{training, []string{"examples/tensorflow/dist-mnist/tf_job_mnist.yaml"},
+		[]string{"manifests/base/crds/kubeflow.org_tfjobs.yaml"}, 4},
+	{training, []string{"examples/jax/cpu-demo/demo.yaml"},
+		[]string{"manifests/base/crds/kubeflow.org_jaxjobs.yaml"}, 2},
+	{training, []string{"examples/xgboost/xgboostjob.yaml"},
+		[]string{"manifests/base/crds/kubeflow.org_xgboostjobs.yaml"}, 3},
 	{mpi, []string{"examples/v2beta1/pi/pi.yaml"}, []string{"manifests/base/kubeflow.org_mpijobs.yaml"}, 3},
-	{jobSet, []string{"keps/104-StartupPolicy/README.md"}, []string{"config/components/crd/bases/jobset.x-k8s.io_jobsets.yaml"}, 3},
+	{jobSet, []string{"keps/104-StartupPolicy/README.md"},
+		[]string{"config/components/crd/bases/jobset.x-k8s.io_jobsets.yaml"}, 3},
 	{trainer, []string{"examples/yaml/01-multi-node.yaml", "manifests/base/runtimes/torch_distributed.yaml"}, []string{
-		"manifests/base/crds/trainer.kubeflow.org_trainjobs.yaml", "manifests/base/crds/trainer.kubeflow.org_clustertrainingruntimes.yaml"}, 3},
-	{lws, []string{"docs/examples/sample/lws.yaml"}, []string{"config/crd/bases/leaderworkerset.x-k8s.io_leaderworkersets.yaml"}, 12},
-	{spark, []string{"examples/spark-pi.yaml"}, []string{"config/crd/bases/sparkoperator.k8s.io_sparkapplications.yaml"}, 2},
+		"manifests/base/crds/trainer.kubeflow.org_trainjobs.yaml",
+		"manifests/base/crds/trainer.kubeflow.org_clustertrainingruntimes.yaml"}, 3},
+	{lws, []string{"docs/examples/sample/lws.yaml"},
+		[]string{"config/crd/bases/leaderworkerset.x-k8s.io_leaderworkersets.yaml"}, 12},
+	{spark, []string{"examples/spark-pi.yaml"},
+		[]string{"config/crd/bases/sparkoperator.k8s.io_sparkapplications.yaml"}, 2},
 	{kai, []string{"docs/elastic/pytorch-elastic.yaml"}, nil, 2},
 }
 
@@ -77,8 +86,8 @@ type workloadSample struct {
 	pods      int
 }
 
-// TestKinds applies the examples of KAI Scheduler as they are, and a manifest of each kind with the scheduler's name and
-// a queue. The CustomResourceDefinitions of the operators are installed when capmgr runs already.
+// TestKinds applies the examples of KAI Scheduler as they are, and a manifest of each kind with the scheduler's name
+// and a queue. The CustomResourceDefinitions of the operators are installed when capmgr runs already.
 func TestKinds(t *testing.T) {
 	if os.Getenv("CAPMGR_SAMPLES") == "" {
 		t.Skip("requires a control plane of its own: run make test-samples")
@@ -157,7 +166,8 @@ func downloadModules(t *testing.T) map[string]string {
 	return dirs
 }
 
-// kaiExamples returns all examples with workloads, and the files with Queues. The others configure KAI Scheduler itself.
+// kaiExamples returns all examples with workloads, and the files with Queues. The others configure KAI Scheduler
+// itself.
 func kaiExamples(t *testing.T, dir string) (samples []*workloadSample, queues []string) {
 	t.Helper()
 	check(t, fs.WalkDir(os.DirFS(dir), "examples", func(name string, _ fs.DirEntry, err error) error {
@@ -167,7 +177,9 @@ func kaiExamples(t *testing.T, dir string) (samples []*workloadSample, queues []
 		file := filepath.Join(dir, name)
 		switch objects := readObjects(t, file); {
 		case podsOfKAIExamples[name] > 0:
-			samples = append(samples, &workloadSample{name: project(kai) + ": `" + name + "`", objects: objects, pods: podsOfKAIExamples[name]})
+			samples = append(samples, &workloadSample{
+				name: project(kai) + ": `" + name + "`", objects: objects, pods: podsOfKAIExamples[name],
+			})
 		case objects[0].GetKind() == "Queue":
 			queues = append(queues, file)
 		case !strings.HasPrefix(path.Base(name), "scheduling-shard-"):
@@ -262,7 +274,9 @@ func (c *cluster) tryAndCreate(t *testing.T, s *workloadSample) {
 // awaitSample waits until all pods of a sample are bound and `capmgr explain` says so. It returns the sample's row.
 func (c *cluster) awaitSample(t *testing.T, s *workloadSample) string {
 	t.Helper()
-	u := s.objects[slices.IndexFunc(s.objects, func(u *unstructured.Unstructured) bool { return u.GetKind() != "Topology" })]
+	u := s.objects[slices.IndexFunc(s.objects, func(u *unstructured.Unstructured) bool {
+		return u.GetKind() != "Topology"
+	})]
 	target, last := strings.ToLower(u.GetKind())+"/"+u.GetName(), ""
 	for start := time.Now(); time.Since(start) < patience; pause(t, 200*time.Millisecond) {
 		if err := (operator{c.Client, s.objects}).reconcile(t.Context(), u); err != nil {
@@ -286,7 +300,8 @@ func (c *cluster) awaitSample(t *testing.T, s *workloadSample) string {
 	return ""
 }
 
-// gangOf returns the kind of the gang that `capmgr explain` reports, and the queues and minimums that pods were bound with.
+// gangOf returns the kind of the gang that `capmgr explain` reports, and the queues and minimums that pods were bound
+// with.
 func gangOf(explanation string, pods []corev1.Pod) string {
 	var queues, minimums []string
 	for _, p := range pods {
@@ -296,5 +311,6 @@ func gangOf(explanation string, pods []corev1.Pod) string {
 	}
 	slices.Sort(queues)
 	kind, _, _ := strings.Cut(explanation, "/")
-	return kind + " | " + strings.Join(slices.Compact(queues), ", ") + " | " + strings.ReplaceAll(slices.Max(minimums), ",", ", ")
+	return kind + " | " + strings.Join(slices.Compact(queues), ", ") +
+		" | " + strings.ReplaceAll(slices.Max(minimums), ",", ", ")
 }

@@ -75,7 +75,9 @@ func decodeSpec[T any](value any) (spec T, err error) {
 
 // kubeflowJob is Kubeflow's training operator 1.9 and, for an MPIJob, its MPI operator 0.6.
 func (o operator) kubeflowJob(ctx context.Context, u *unstructured.Unstructured) error {
-	field := map[string]string{"PyTorchJob": "pytorch", "TFJob": "tf", "JAXJob": "jax", "XGBoostJob": "xgb", "MPIJob": "mpi"}
+	field := map[string]string{
+		"PyTorchJob": "pytorch", "TFJob": "tf", "JAXJob": "jax", "XGBoostJob": "xgb", "MPIJob": "mpi",
+	}
 	specs, _, err := unstructured.NestedMap(u.Object, "spec", field[u.GetKind()]+"ReplicaSpecs")
 	if err != nil {
 		return err
@@ -94,7 +96,9 @@ func (o operator) kubeflowJob(ctx context.Context, u *unstructured.Unstructured)
 		}
 		t := spec.Template
 		for k := range ptr.Deref(spec.Replicas, 1) {
-			t.Labels = labels.Merge(t.Labels, labels.Set{label: role, "training.kubeflow.org/replica-index": strconv.Itoa(k)})
+			t.Labels = labels.Merge(t.Labels, labels.Set{
+				label: role, "training.kubeflow.org/replica-index": strconv.Itoa(k),
+			})
 			var object client.Object = &corev1.Pod{ObjectMeta: *t.ObjectMeta.DeepCopy(), Spec: *t.Spec.DeepCopy()}
 			if role == "launcher" {
 				object = &batchv1.Job{Spec: withRestartPolicy(batchv1.JobSpec{Template: t})}
@@ -134,7 +138,9 @@ func (o operator) jobSet(ctx context.Context, u *unstructured.Unstructured) erro
 			j := &batchv1.Job{Spec: withRestartPolicy(*r.Template.Spec.DeepCopy())}
 			j.Name = fmt.Sprintf("%s-%s-%d", u.GetName(), r.Name, k)
 			j.Spec.Template.Labels = labels.Merge(j.Spec.Template.Labels,
-				labels.Set{"jobset.sigs.k8s.io/replicatedjob-name": r.Name, "jobset.sigs.k8s.io/job-index": strconv.Itoa(k)})
+				labels.Set{
+					"jobset.sigs.k8s.io/replicatedjob-name": r.Name, "jobset.sigs.k8s.io/job-index": strconv.Itoa(k),
+				})
 			if err := o.create(ctx, u, j); err != nil {
 				return err
 			}
@@ -147,7 +153,8 @@ func (o operator) jobSet(ctx context.Context, u *unstructured.Unstructured) erro
 	return nil
 }
 
-// leaderWorkerSet is the controller of LeaderWorkerSet 0.10: a StatefulSet of leaders, each of which owns one of workers.
+// leaderWorkerSet is the controller of LeaderWorkerSet 0.10: a StatefulSet of leaders, each of which owns one of
+// workers.
 func (o operator) leaderWorkerSet(ctx context.Context, u *unstructured.Unstructured) error {
 	spec, err := decodeSpec[struct {
 		Replicas             int32
@@ -170,7 +177,8 @@ func (o operator) leaderWorkerSet(ctx context.Context, u *unstructured.Unstructu
 		return err
 	}
 	leaders := &corev1.PodList{}
-	if err := o.List(ctx, leaders, client.InNamespace(u.GetNamespace()), client.MatchingLabels{"set": u.GetName()}); err != nil {
+	if err := o.List(ctx, leaders, client.InNamespace(u.GetNamespace()),
+		client.MatchingLabels{"set": u.GetName()}); err != nil {
 		return err
 	}
 	for k := range leaders.Items {
@@ -198,7 +206,9 @@ func (o operator) sparkApplication(ctx context.Context, u *unstructured.Unstruct
 	pod := func(name, label string, r role) *corev1.Pod {
 		return &corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Name: u.GetName() + "-" + name, Labels: labels.Set{"spark-role": label}},
-			Spec:       corev1.PodSpec{SchedulerName: r.SchedulerName, Containers: []corev1.Container{{Name: "spark", Image: spec.Image}}}}
+			Spec: corev1.PodSpec{
+				SchedulerName: r.SchedulerName, Containers: []corev1.Container{{Name: "spark", Image: spec.Image}},
+			}}
 	}
 	driver := pod("driver", "driver", spec.Driver)
 	err = o.create(ctx, u, driver)

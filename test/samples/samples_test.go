@@ -1,4 +1,5 @@
-// Package samples applies the samples of KubeRay, KAI Scheduler and other operators, and compares what becomes of them with docs/samples.md.
+// Package samples applies the samples of KubeRay, KAI Scheduler and other operators, and compares what becomes of them
+// with docs/samples.md.
 package samples
 
 import (
@@ -133,11 +134,13 @@ func (c *cluster) apply(t *testing.T, samples []*sample) {
 	g.SetLimit(2)
 	for _, s := range samples {
 		g.Go(func() error {
-			if err := c.Client.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.namespace}}); err != nil {
+			if err := c.Client.Create(ctx,
+				&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.namespace}}); err != nil {
 				return err
 			}
 			c.dashboards.Job(s.rayJob, "RUNNING")
-			created, err := c.Kubectl(ctx, nil, s.verb, "--namespace="+s.namespace, "--filename="+s.file, "--output=name")
+			created, err := c.Kubectl(ctx, nil, s.verb, "--namespace="+s.namespace,
+				"--filename="+s.file, "--output=name")
 			if err != nil {
 				s.refused = refusal(err.Error())
 			}
@@ -168,8 +171,8 @@ func refusal(text string) string {
 	return strings.Join(slices.Compact(reasons), "; ")
 }
 
-// patience is how long no sample may start before the test assumes that the others will not. It is long, because other tests and
-// builds may run at the same time.
+// patience is how long no sample may start before the test assumes that the others will not. It is long, because other
+// tests and builds may run at the same time.
 const patience = 2 * time.Minute
 
 // awaitRunning waits until all samples run that are documented to.
@@ -186,9 +189,12 @@ func (c *cluster) awaitRunning(t *testing.T, samples []*sample, documented strin
 		for _, s := range samples {
 			switch {
 			case s.outcome.reason == plan.Running:
-			case slices.ContainsFunc(list.Items, func(rc rayv1.RayCluster) bool { return rc.Namespace == s.namespace && runs(&rc) }):
+			case slices.ContainsFunc(list.Items, func(rc rayv1.RayCluster) bool {
+				return rc.Namespace == s.namespace && runs(&rc)
+			}):
 				s.outcome, last = outcome{reason: plan.Running}, time.Now()
-			case isDocumented(documented, s, outcome{reason: plan.Running}) || !strings.Contains(documented, "`"+s.path+"`"):
+			case isDocumented(documented, s, outcome{reason: plan.Running}) ||
+				!strings.Contains(documented, "`"+s.path+"`"):
 				missing++
 			}
 		}
@@ -204,14 +210,15 @@ func runs(rc *rayv1.RayCluster) bool {
 	return err == nil && v.Reason == plan.Running && rc.Status.State == rayv1.Ready //nolint:staticcheck // RayJobs still use this field
 }
 
-// explain sets the outcome of the samples that do not run to what `capmgr explain` says. It asks again until that is what is
-// documented, but not for long: capmgr says after 20 seconds that pods are missing.
+// explain sets the outcome of the samples that do not run to what `capmgr explain` says. It asks again until that is
+// what is documented, but not for long: capmgr says after 20 seconds that pods are missing.
 func (c *cluster) explain(t *testing.T, samples []*sample, documented string) {
 	t.Helper()
 	for start := time.Now(); ; {
 		differs := false
 		for _, s := range samples {
-			if s.outcome.reason == plan.Running || s.workload == "" || s.outcome.reason != "" && isDocumented(documented, s, s.outcome) {
+			if s.outcome.reason == plan.Running || s.workload == "" ||
+				s.outcome.reason != "" && isDocumented(documented, s, s.outcome) {
 				continue
 			}
 			out, errOut, _, err := c.Capmgr(t.Context(), "explain", "--namespace="+s.namespace, s.workload)

@@ -44,53 +44,68 @@ var events = map[string]struct {
 	usage string // the arguments and what it does
 	do    event
 }{
-	"decide":           {0, ": make and print the plan", decide},
-	"estimate":         {0, ": simulate the cluster, as the manager does in the background, so that the next statuses have start times", estimate},
-	"decide-quietly":   {0, ": make the plan", func(s *scenario, args []string) (string, error) { _, err := decide(s, args); return "", err }},
-	"apply":            {0, ": apply the last plan, and print the skipped steps", apply},
-	"run":              {0, ": decide and apply until the plan has no steps; print all steps and the last statuses", run},
+	"decide": {0, ": make and print the plan", decide},
+	"estimate": {0,
+		": simulate the cluster, as the manager does in the background, so that the next statuses have start times",
+		estimate},
+	"decide-quietly": {0, ": make the plan", func(s *scenario, args []string) (string, error) {
+		_, err := decide(s, args)
+		return "", err
+	}},
+	"apply": {0, ": apply the last plan, and print the skipped steps", apply},
+	"run": {0,
+		": decide and apply until the plan has no steps; print all steps and the last statuses", run},
 	"expect":           {2, "GANG REASON: fail unless its status has that reason", expect},
 	"expect-evictions": {2, "GANG N: fail if it was evicted more than N times, completely or partly", expectEvictions},
 	"expect-purchases": {2, "GROUP N: fail if the manager has launched more than N nodes of it", expectPurchases},
 	"expect-victims":   {1, "N: fail if the last plan evicts more than N pods; print their number", expectVictims},
-	"expect-rejected":  {2, "NODE N: fail if its kubelet has rejected more than N pods; print their number", expectRejected},
-	"expect-idle":      {0, ": fail if the plan has steps", expectIdle},
-	"expect-text":      {2, "GANG TEXT: fail unless its status contains the text", expectText},
-	"expect-nodes":     {1, "N: fail unless there are N nodes", expectNodes},
-	"show":             {1, "requests|pods|nodes|next: print the objects, or the time of the next scheduling cycle", show},
-	"explain":          {1, "GANG: print the nodes and node groups that its last status is based on, as capmgr explain -v does", explain},
+	"expect-rejected": {2,
+		"NODE N: fail if its kubelet has rejected more than N pods; print their number", expectRejected},
+	"expect-idle":  {0, ": fail if the plan has steps", expectIdle},
+	"expect-text":  {2, "GANG TEXT: fail unless its status contains the text", expectText},
+	"expect-nodes": {1, "N: fail unless there are N nodes", expectNodes},
+	"show": {1,
+		"requests|pods|nodes|next: print the objects, or the time of the next scheduling cycle", show},
+	"explain": {1,
+		"GANG: print the nodes and node groups that its last status is based on, as capmgr explain -v does", explain},
 
 	"at":    {1, "TIME since the start: move the clock", at},
 	"after": {1, "DURATION: move the clock", after},
 
-	"create":  {1, "FILE: create the objects of another file of the scenario", createFile},
-	"delete":  {1, "raycluster/NAME|pod/NAME|queue/NAME: delete it; its pods need half a minute to terminate", deleteObject},
-	"hang":    {1, "pod/NAME [DURATION]: delete it; it needs that long to terminate, and never does without a duration", hang},
+	"create": {1, "FILE: create the objects of another file of the scenario", createFile},
+	"delete": {1, "raycluster/NAME|pod/NAME|queue/NAME: delete it; its pods need half a minute to terminate",
+		deleteObject},
+	"hang": {1, "pod/NAME [DURATION]: delete it; it needs that long to terminate, and never does without a duration",
+		hang},
 	"finish":  {1, "pod/NAME: it succeeds", finish},
 	"succeed": {1, "rayjob/NAME: its job succeeds", endRayJob(false)},
 	"fail":    {1, "rayjob/NAME: its job fails, and KubeRay retries it on a new RayCluster", endRayJob(true)},
-	"label":   {2, "raycluster/NAME|rayjob/NAME|pod/NAME|NODE KEY=VALUE: set a label; an empty value removes it", label},
+	"label": {2, "raycluster/NAME|rayjob/NAME|pod/NAME|NODE KEY=VALUE: set a label; an empty value removes it",
+		label},
 	"scale":   {3, "raycluster/NAME GROUP REPLICAS: set the replicas of a worker group", scale},
 	"suspend": {1, "raycluster/NAME", suspend(true)},
 	"resume":  {1, "raycluster/NAME", suspend(false)},
 	"limit":   {3, "QUEUE gpus|cpus N: set a limit", limit},
 
-	"launch":       {2, "GROUP N: add N instances that capmgr did not launch", launch},
-	"boot":         {2, "GROUP N [memory=QUANTITY] [taint=TAINT] [label=KEY=VALUE]: register nodes for the oldest N instances, Ready but without GPUs", boot},
-	"advertise":    {1, "NODE...: the device plugins report the GPUs", advertise},
-	"ready":        {2, "GROUP N [...]: boot, then advertise", ready},
-	"ready-all":    {1, "GROUP: ready for all instances without a node", readyAll},
-	"gpu-fails":    {2, "NODE PROBLEM: capmgr-agent reports that one of its GPUs is unhealthy, and the device plugin withdraws it", gpuFails},
+	"launch": {2, "GROUP N: add N instances that capmgr did not launch", launch},
+	"boot": {2, "GROUP N [memory=QUANTITY] [taint=TAINT] [label=KEY=VALUE]: " +
+		"register nodes for the oldest N instances, Ready but without GPUs", boot},
+	"advertise": {1, "NODE...: the device plugins report the GPUs", advertise},
+	"ready":     {2, "GROUP N [...]: boot, then advertise", ready},
+	"ready-all": {1, "GROUP: ready for all instances without a node", readyAll},
+	"gpu-fails": {2, "NODE PROBLEM: capmgr-agent reports that one of its GPUs is unhealthy, " +
+		"and the device plugin withdraws it", gpuFails},
 	"driver-fails": {2, "NODE ERROR: capmgr-agent reports that NVIDIA's driver does not work", driverFails},
 	"cordon":       {1, "NODE", cordon(true)},
 	"uncordon":     {1, "NODE", cordon(false)},
-	"interrupt":    {1, "NODE: the cloud announces the interruption of its instance, and the executor taints the node", interrupt},
-	"not-ready":    {1, "NODE", notReady},
-	"lose":         {1, "NODE: it has no power; its pods are deleted after five minutes, and do not terminate", lose},
-	"recover":      {1, "NODE: it is ready again", recoverNode},
-	"untaint":      {1, "NODE: the component that tainted it removes its taints", untaint},
-	"offer":        {2, "NODE RESOURCE=QUANTITY: its kubelet offers that much of a resource", offer},
-	"node-gone":    {1, "NODE: delete the node, its instance and its pods", deleteNode},
+	"interrupt": {1, "NODE: the cloud announces the interruption of its instance, and the executor taints the node",
+		interrupt},
+	"not-ready": {1, "NODE", notReady},
+	"lose":      {1, "NODE: it has no power; its pods are deleted after five minutes, and do not terminate", lose},
+	"recover":   {1, "NODE: it is ready again", recoverNode},
+	"untaint":   {1, "NODE: the component that tainted it removes its taints", untaint},
+	"offer":     {2, "NODE RESOURCE=QUANTITY: its kubelet offers that much of a resource", offer},
+	"node-gone": {1, "NODE: delete the node, its instance and its pods", deleteNode},
 
 	"refuse":     {2, "GROUP insufficient capacity|quota exceeded|rejected: every launch fails", refuse},
 	"deliver":    {3, "GROUP N REASON: launches fail after N more instances", deliver},
@@ -298,11 +313,14 @@ func expectVictims(s *scenario, args []string) (string, error) {
 // reject fails pods as a kubelet does that does not admit them. Their controllers replace them.
 func reject(s *scenario, args []string) (string, error) {
 	for _, p := range s.world.Pods() {
-		if p.Spec.NodeName != args[0] || s.world.BelongsToNode(p) || args[1] == "gpus" && fit.Requests(p).MilliGPU == 0 {
+		if p.Spec.NodeName != args[0] || s.world.BelongsToNode(p) ||
+			args[1] == "gpus" && fit.Requests(p).MilliGPU == 0 {
 			continue
 		}
 		if err := s.world.ChangePod(p.Namespace, p.Name, func(p *corev1.Pod) {
-			p.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: args[2], Message: "Pod was rejected: " + args[2]}
+			p.Status = corev1.PodStatus{
+				Phase: corev1.PodFailed, Reason: args[2], Message: "Pod was rejected: " + args[2],
+			}
 		}); err != nil {
 			return "", err
 		}
@@ -338,7 +356,10 @@ func fillGPUs(s *scenario, _ []string) (string, error) {
 	for _, node := range slices.Sorted(maps.Keys(free)) {
 		for range free[node] {
 			s.foreignPods++
-			f := podSpec{podRequests: podRequests{requests: requests{GPUs: 1}}, Name: "foreign-" + strconv.Itoa(s.foreignPods), Scheduler: "default-scheduler", Node: node}
+			f := podSpec{
+				podRequests: podRequests{requests: requests{GPUs: 1}},
+				Name:        "foreign-" + strconv.Itoa(s.foreignPods), Scheduler: "default-scheduler", Node: node,
+			}
 			s.world.PutPod(f.pod())
 		}
 	}
@@ -366,9 +387,13 @@ func budget(s *scenario, args []string) (string, error) {
 
 func protect(s *scenario, args []string) (string, error) {
 	if kind, ns, name := parseObject(args[0]); kind == "pod" {
-		return "", s.world.ChangePod(ns, name, func(p *corev1.Pod) { metav1.SetMetaDataAnnotation(&p.ObjectMeta, args[1], "true") })
+		return "", s.world.ChangePod(ns, name, func(p *corev1.Pod) {
+			metav1.SetMetaDataAnnotation(&p.ObjectMeta, args[1], "true")
+		})
 	}
-	return "", s.world.ChangeNode(args[0], func(n *corev1.Node) { metav1.SetMetaDataAnnotation(&n.ObjectMeta, args[1], "true") })
+	return "", s.world.ChangeNode(args[0], func(n *corev1.Node) {
+		metav1.SetMetaDataAnnotation(&n.ObjectMeta, args[1], "true")
+	})
 }
 
 func show(s *scenario, args []string) (string, error) {
@@ -638,7 +663,9 @@ func cordon(is bool) event {
 
 func interrupt(s *scenario, args []string) (string, error) {
 	return "", s.world.ChangeNode(args[0], func(n *corev1.Node) {
-		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: v1alpha1.InterruptionTaint, Value: cloud.SpotInterruption, Effect: corev1.TaintEffectNoSchedule})
+		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{
+			Key: v1alpha1.InterruptionTaint, Value: cloud.SpotInterruption, Effect: corev1.TaintEffectNoSchedule,
+		})
 	})
 }
 
@@ -663,7 +690,9 @@ func gpuFails(s *scenario, args []string) (string, error) {
 
 func driverFails(s *scenario, args []string) (string, error) {
 	problem := strings.Join(args[1:], " ")
-	return "", s.world.ReportGPUs(args[0], v1alpha1.GPUNodeReport{DriverError: problem, DriverErrorSince: &metav1.Time{Time: s.world.Now}, Problem: problem})
+	return "", s.world.ReportGPUs(args[0], v1alpha1.GPUNodeReport{
+		DriverError: problem, DriverErrorSince: &metav1.Time{Time: s.world.Now}, Problem: problem,
+	})
 }
 
 func notReady(s *scenario, args []string) (string, error) {
@@ -690,7 +719,9 @@ func offer(s *scenario, args []string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", args[1], err)
 	}
-	return "", s.world.ChangeNode(args[0], func(n *corev1.Node) { n.Status.Allocatable[corev1.ResourceName(name)] = quantity })
+	return "", s.world.ChangeNode(args[0], func(n *corev1.Node) {
+		n.Status.Allocatable[corev1.ResourceName(name)] = quantity
+	})
 }
 
 func deleteNode(s *scenario, args []string) (string, error) { return "", s.world.DeleteNode(args[0]) }
@@ -728,7 +759,9 @@ func accept(s *scenario, args []string) (string, error) {
 
 // unreadable makes the cloud return an error instead of the listing of a group.
 func unreadable(s *scenario, args []string) (string, error) {
-	return "", s.world.ChangeGroup(args[0], func(g *simulate.Group) { g.ListError = errors.New(strings.Join(args[1:], " ")) })
+	return "", s.world.ChangeGroup(args[0], func(g *simulate.Group) {
+		g.ListError = errors.New(strings.Join(args[1:], " "))
+	})
 }
 
 // template changes the version of the launch template of a group.

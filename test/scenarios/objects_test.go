@@ -91,10 +91,13 @@ func (f nodeGroupSpec) group(name string) (*simulate.Group, error) {
 		return nil, fmt.Errorf("node group %s: the instance type %q is unknown", name, f.Type)
 	}
 	g := &simulate.Group{
-		Name: name, InstanceType: f.Type, Quota: f.Type[:1], Zone: f.Zone, CapacityType: "on-demand", Min: f.Min, Max: f.Max,
+		Name: name, InstanceType: f.Type, Quota: f.Type[:1], Zone: f.Zone,
+		CapacityType: "on-demand", Min: f.Min, Max: f.Max,
 		PricePerHour: shape.OnDemandPrice, DRA: f.DRA,
-		Shape: cloud.NodeTemplate{MilliCPU: int64(shape.AllocatableMilliCPU()), Memory: int64(shape.AllocatableMemoryMiB()) << 20,
-			GPUs: int64(shape.GPUs), Pods: int64(shape.MaxPods), Labels: f.Labels},
+		Shape: cloud.NodeTemplate{
+			MilliCPU: int64(shape.AllocatableMilliCPU()), Memory: int64(shape.AllocatableMemoryMiB()) << 20,
+			GPUs: int64(shape.GPUs), Pods: int64(shape.MaxPods), Labels: f.Labels,
+		},
 	}
 	if g.Zone == "" && len(f.Zones) == 0 {
 		g.Zone = "us-east-1a"
@@ -145,13 +148,17 @@ type nodeSpec struct {
 }
 
 func (f nodeSpec) node() (*corev1.Node, error) {
-	allocatable, maxPods := snapshot.Resources{MilliCPU: f.CPU.MilliValue(), Memory: f.Memory.Value(), MilliGPU: f.GPUs * 1000}, 110
+	allocatable := snapshot.Resources{MilliCPU: f.CPU.MilliValue(), Memory: f.Memory.Value(), MilliGPU: f.GPUs * 1000}
+	maxPods := 110
 	if f.Type != "" {
 		shape, ok := fakeaws.ShapeOf(f.Type)
 		if !ok {
 			return nil, fmt.Errorf("node %s: the instance type %q is unknown", f.Name, f.Type)
 		}
-		allocatable = snapshot.Resources{MilliCPU: int64(shape.AllocatableMilliCPU()), Memory: int64(shape.AllocatableMemoryMiB()) << 20, MilliGPU: int64(shape.GPUs) * 1000}
+		allocatable = snapshot.Resources{
+			MilliCPU: int64(shape.AllocatableMilliCPU()),
+			Memory:   int64(shape.AllocatableMemoryMiB()) << 20, MilliGPU: int64(shape.GPUs) * 1000,
+		}
 		maxPods = shape.MaxPods
 	}
 	var taints []corev1.Taint
@@ -162,7 +169,9 @@ func (f nodeSpec) node() (*corev1.Node, error) {
 		}
 		taints = append(taints, t)
 	}
-	n := fit.Template(f.Name, fit.NodeTemplate{InstanceType: f.Type, Labels: f.Labels, Taints: taints, Allocatable: allocatable, MaxPods: maxPods})
+	n := fit.Template(f.Name, fit.NodeTemplate{
+		InstanceType: f.Type, Labels: f.Labels, Taints: taints, Allocatable: allocatable, MaxPods: maxPods,
+	})
 	n.UID = ""
 	if f.NotReady {
 		n.Status.Conditions[0].Status = corev1.ConditionFalse
@@ -188,7 +197,9 @@ type queueSpec struct {
 
 func (f queueSpec) queue() *queuev2.Queue {
 	limit := func(value *float64, unit float64) queuev2.QueueResource {
-		r := queuev2.QueueResource{Quota: queuev2.Unlimited, OverQuotaWeight: ptr.Deref(f.Weight, 1), Limit: queuev2.Unlimited}
+		r := queuev2.QueueResource{
+			Quota: queuev2.Unlimited, OverQuotaWeight: ptr.Deref(f.Weight, 1), Limit: queuev2.Unlimited,
+		}
 		if value != nil {
 			r.Limit = *value * unit
 		}
@@ -200,7 +211,9 @@ func (f queueSpec) queue() *queuev2.Queue {
 		q.Annotations = map[string]string{v1alpha1.ScalingAnnotation: f.Scaling}
 	}
 	q.Spec.ParentQueue = f.Parent
-	q.Spec.Resources = &queuev2.QueueResources{GPU: limit(f.GPUs, 1), CPU: limit(f.CPUs, 1000), Memory: limit(f.MemoryGB, 1000)}
+	q.Spec.Resources = &queuev2.QueueResources{
+		GPU: limit(f.GPUs, 1), CPU: limit(f.CPUs, 1000), Memory: limit(f.MemoryGB, 1000),
+	}
 	q.Spec.Resources.GPU.Quota = ptr.Deref(f.Quota, queuev2.Unlimited)
 	q.Spec.Priority, q.Spec.ReclaimMinRuntime = f.Priority, f.ReclaimMinRuntime
 	q.Spec.PreemptMinRuntime = f.PreemptMinRuntime
@@ -223,7 +236,9 @@ type rayClusterSpec struct {
 type podRequests struct {
 	requests     `json:",inline"`
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
-	Avoids       string            `json:"avoids,omitempty"` // a node by its hostname, so that the pod is checked per node
+
+	// a node by its hostname, so that the pod is checked per node
+	Avoids string `json:"avoids,omitempty"`
 }
 
 type workerGroupSpec struct {
@@ -252,7 +267,10 @@ func (f rayClusterSpec) cluster() *rayv1.RayCluster {
 	}
 	rc.Spec.HeadGroupSpec.Template.Spec = f.Head.spec("ray-head")
 	for _, w := range f.Workers {
-		g := rayv1.WorkerGroupSpec{GroupName: w.Name, Replicas: &w.Replicas, MinReplicas: w.Min, MaxReplicas: w.Max, NumOfHosts: max(1, w.Hosts)}
+		g := rayv1.WorkerGroupSpec{
+			GroupName: w.Name, Replicas: &w.Replicas, MinReplicas: w.Min,
+			MaxReplicas: w.Max, NumOfHosts: max(1, w.Hosts),
+		}
 		g.Template.Spec, g.Template.Annotations = w.spec("ray-worker"), w.Annotations
 		rc.Spec.WorkerGroupSpecs = append(rc.Spec.WorkerGroupSpecs, g)
 	}
@@ -281,7 +299,11 @@ func (a podRequests) spec(container string) corev1.PodSpec {
 // job returns the RayJob that creates the RayCluster.
 func (f rayClusterSpec) job() *rayv1.RayJob {
 	rc := f.cluster()
-	return &rayv1.RayJob{ObjectMeta: rc.ObjectMeta, Spec: rayv1.RayJobSpec{RayClusterSpec: &rc.Spec, ShutdownAfterJobFinishes: true, SubmissionMode: rayv1.HTTPMode}}
+	return &rayv1.RayJob{
+		ObjectMeta: rc.ObjectMeta, Spec: rayv1.RayJobSpec{
+			RayClusterSpec: &rc.Spec, ShutdownAfterJobFinishes: true, SubmissionMode: rayv1.HTTPMode,
+		},
+	}
 }
 
 // podSpec is a pod without owner.
@@ -304,7 +326,9 @@ func (f podSpec) pod() *corev1.Pod {
 	if f.PodGroup != "" {
 		spec.SchedulingGroup = &corev1.PodSchedulingGroup{PodGroupName: &f.PodGroup}
 	}
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: orDefault(f.Namespace, namespace), Name: f.Name}, Spec: spec}
+	p := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: orDefault(f.Namespace, namespace), Name: f.Name}, Spec: spec,
+	}
 	p.Labels, p.Annotations = queueLabels(f.Queue, f.Priority), f.Annotations
 	maps.Copy(p.Labels, f.Labels)
 	return p
@@ -324,7 +348,9 @@ type workloadSpec struct {
 func (f workloadSpec) create(w *simulate.World, kind string) {
 	template := corev1.PodTemplateSpec{Spec: f.spec("main")}
 	template.Spec.SchedulerName, template.Annotations = "capmgr", f.Annotations
-	w.PutWorkload(kind, metav1.ObjectMeta{Namespace: namespace, Name: f.Name, Labels: queueLabels(f.Queue, f.Priority)}, f.Replicas, template)
+	w.PutWorkload(kind, metav1.ObjectMeta{
+		Namespace: namespace, Name: f.Name, Labels: queueLabels(f.Queue, f.Priority),
+	}, f.Replicas, template)
 	w.Now = w.Now.Add(time.Second)
 }
 

@@ -59,8 +59,8 @@ func newScenario(a *txtar.Archive) (*scenario, error) {
 	return s, nil
 }
 
-// runAll runs the events and returns them with their output. A line is an event, a comment (#), or an indented line with the
-// expected output of the event before it. Events between `repeat N` and `end` run N times, without output.
+// runAll runs the events and returns them with their output. A line is an event, a comment (#), or an indented line
+// with the expected output of the event before it. Events between `repeat N` and `end` run N times, without output.
 func (s *scenario) runAll(events []byte) ([]byte, error) {
 	var out bytes.Buffer
 	lines := strings.Split(strings.TrimRight(string(events), "\n"), "\n")

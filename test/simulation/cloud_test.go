@@ -86,8 +86,11 @@ func (p provider) Observe(ctx context.Context, groups []cloud.GroupConfig) (out 
 				if time.Now().Before(i.listedFrom) {
 					continue
 				}
-				seen.Instances = append(seen.Instances, cloud.Instance{ID: i.id, ProviderID: "aws:///" + g.zone + "/" + i.id,
-					Zone: g.zone, InService: i.node != "", Terminating: !i.terminates.IsZero(), Launched: i.launched.Truncate(time.Second), CapacityRequest: i.request})
+				seen.Instances = append(seen.Instances, cloud.Instance{
+					ID: i.id, ProviderID: "aws:///" + g.zone + "/" + i.id,
+					Zone: g.zone, InService: i.node != "", Terminating: !i.terminates.IsZero(),
+					Launched: i.launched.Truncate(time.Second), CapacityRequest: i.request,
+				})
 			}
 			out = append(out, seen)
 		}
@@ -167,20 +170,21 @@ func (w *world) launchInstance(g *group, request, token string) *instance {
 
 func (p provider) Terminate(ctx context.Context, c cloud.GroupConfig, ids []string) error {
 	w := p.l.w
-	return p.l.call(ctx, "terminate "+ids[0], true, cloud.ErrUnknownOutcome, cloud.ErrThrottled, p.l.locked(func() error {
-		if w.isCloudThrottled() {
-			return cloud.ErrThrottled
-		}
-		g := w.groups[c.Name]
-		for _, i := range g.instances {
-			if slices.Contains(ids, i.id) && i.terminates.IsZero() {
-				w.logLocked("terminated %s", i.id)
-				w.checkTerminate(g, i)
-				i.terminates = time.Now().Add(15 * time.Second)
+	return p.l.call(ctx, "terminate "+ids[0],
+		true, cloud.ErrUnknownOutcome, cloud.ErrThrottled, p.l.locked(func() error {
+			if w.isCloudThrottled() {
+				return cloud.ErrThrottled
 			}
-		}
-		return nil
-	}))
+			g := w.groups[c.Name]
+			for _, i := range g.instances {
+				if slices.Contains(ids, i.id) && i.terminates.IsZero() {
+					w.logLocked("terminated %s", i.id)
+					w.checkTerminate(g, i)
+					i.terminates = time.Now().Add(15 * time.Second)
+				}
+			}
+			return nil
+		}))
 }
 
 // advanceNodes registers and deletes nodes, and lets their device plugins advertise GPUs.
@@ -204,7 +208,8 @@ func (w *world) advanceNodes() {
 			if n == nil {
 				continue
 			}
-			if have := n.Status.Allocatable[v1alpha1.GPUResource]; g.shape.GPUs > have.Value() && !i.advertises.IsZero() && t.After(i.advertises) {
+			have := n.Status.Allocatable[v1alpha1.GPUResource]
+			if g.shape.GPUs > have.Value() && !i.advertises.IsZero() && t.After(i.advertises) {
 				w.nodes.edit(n, func(n *corev1.Node) {
 					q := *resource.NewQuantity(g.shape.GPUs, resource.DecimalSI)
 					n.Status.Capacity[v1alpha1.GPUResource], n.Status.Allocatable[v1alpha1.GPUResource] = q, q
@@ -261,7 +266,8 @@ func (w *world) registerNode(g *group, i *instance) {
 		taints = append(taints, corev1.Taint{Key: t.Key, Value: t.Value, Effect: corev1.TaintEffect(t.Effect)})
 	}
 	n := fit.Template(i.node, fit.NodeTemplate{InstanceType: "type-" + g.name, Zone: g.zone, Taints: taints,
-		Allocatable: snapshot.Resources{MilliCPU: g.shape.MilliCPU, Memory: g.shape.Memory}, MaxPods: int(g.shape.Pods)})
+		Allocatable: snapshot.Resources{MilliCPU: g.shape.MilliCPU, Memory: g.shape.Memory},
+		MaxPods:     int(g.shape.Pods)})
 	n.UID = ""
 	n.Spec.ProviderID = "aws:///" + g.zone + "/" + i.id
 	w.nodes.put(n)

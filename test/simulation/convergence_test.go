@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// unfinished makes another decision on the current state. It returns what is left to do, which instances are unused, or which
-// status is wrong; "" if nothing.
+// unfinished makes another decision on the current state. It returns what is left to do, which instances are unused, or
+// which status is wrong; "" if nothing.
 func (w *world) unfinished(t *testing.T) string {
 	t.Helper()
 	m := state.New(w.config)
@@ -102,7 +102,8 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 		quota = quota || gpu.Quota >= 0 && w.use(q, g.uid, true)+g.gpus > int64(gpu.Quota*1000)
 		if s := w.config.Queues[q].Scaling; s != nil {
 			bounded = bounded || len(s.MaxNodes) > 0 ||
-				s.MaxGPUs != nil && (g.gpus == 0 || w.use(q, g.uid, false)+(g.gpus+999)/1000*1000+w.maxSurplusGPUs() > int64(*s.MaxGPUs)*1000)
+				s.MaxGPUs != nil && (g.gpus == 0 ||
+					w.use(q, g.uid, false)+(g.gpus+999)/1000*1000+w.maxSurplusGPUs() > int64(*s.MaxGPUs)*1000)
 		}
 	}
 	fits := false

@@ -12,8 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// TestCrashAtEveryWrite runs each test case without faults, and then twice for each write: the manager crashes before it, and
-// after it but before the response. The result must always be the same.
+// TestCrashAtEveryWrite runs each test case without faults, and then twice for each write: the manager crashes before
+// it, and after it but before the response. The result must always be the same.
 func TestCrashAtEveryWrite(t *testing.T) {
 	makeCheckers(t)
 	for name, p := range crashTests {
@@ -21,14 +21,16 @@ func TestCrashAtEveryWrite(t *testing.T) {
 			w := p.run(t, 0, noFault)
 			end, effects := w.summary(), w.faults.writes
 			if len(w.violations) > 0 || end != p.want {
-				t.Fatalf("without a crash: %s\ngot %q, want %q\n%s", strings.Join(w.violations, "\n"), end, p.want, w.logText())
+				t.Fatalf("without a crash: %s\ngot %q, want %q\n%s",
+					strings.Join(w.violations, "\n"), end, p.want, w.logText())
 			}
 			t.Logf("%d writes", effects)
 			for at := 1; at <= effects; at++ {
 				for _, kind := range []fault{crashBefore, crashAfter} {
 					w := p.run(t, at, kind)
 					if len(w.violations) > 0 || w.summary() != end {
-						t.Errorf("fault %d at write %d: %s\ngot %q, want %q\n%s", kind, at, strings.Join(w.violations, "\n"), w.summary(), end, w.logText())
+						t.Errorf("fault %d at write %d: %s\ngot %q, want %q\n%s",
+							kind, at, strings.Join(w.violations, "\n"), w.summary(), end, w.logText())
 					}
 				}
 			}
@@ -114,13 +116,18 @@ var crashTests = map[string]crashTest{
 			w.addQueue("q", "", 4, queuev2.Unlimited)
 			w.allowPurchases("q", &v1alpha1.Scaling{}, "cpu", "gpu")
 		},
-		events: map[time.Duration]func(*world){5 * time.Second: createCluster("train", 2, 2, 1, ""), 6 * time.Minute: deleteCluster("train")},
-		end:    7 * time.Minute, want: "0 of cpu, 0 of gpu",
+		events: map[time.Duration]func(*world){
+			5 * time.Second: createCluster("train", 2, 2, 1, ""), 6 * time.Minute: deleteCluster("train"),
+		},
+		end: 7 * time.Minute, want: "0 of cpu, 0 of gpu",
 	},
 	"use the second node group if the first has no capacity": {
 		world: func(w *world) {
 			w.addNode("own", 0)
-			w.addGroup(&group{name: "a", max: 4, zone: "z-0", price: 1, shape: oneGPU, outOfCapacityUntil: epoch.Add(time.Hour), available: 1})
+			w.addGroup(&group{
+				name: "a", max: 4, zone: "z-0", price: 1, shape: oneGPU,
+				outOfCapacityUntil: epoch.Add(time.Hour), available: 1,
+			})
 			w.addGroup(&group{name: "b", max: 4, zone: "z-1", price: 5.6, shape: fourGPU})
 			w.addQueue("q", "", 8, queuev2.Unlimited)
 			w.allowPurchases("q", &v1alpha1.Scaling{}, "a", "b")
@@ -207,7 +214,10 @@ var crashTests = map[string]crashTest{
 			5 * time.Second: func(w *world) { w.pods.put(newSharingPod("first", "q", "0.5")) },
 			6 * time.Second: func(w *world) { w.pods.put(newSharingPod("second", "q", "0.5")) },
 			4 * time.Minute: func(w *world) { w.deletePod(w.pods.get("ml/first")) },
-			5 * time.Minute: func(w *world) { w.deletePod(w.pods.get("ml/second")); w.pods.put(newPod("whole", "q", 1)) },
+			5 * time.Minute: func(w *world) {
+				w.deletePod(w.pods.get("ml/second"))
+				w.pods.put(newPod("whole", "q", 1))
+			},
 		},
 		end: 6 * time.Minute, want: "1 of a, whole runs with 1",
 	},

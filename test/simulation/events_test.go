@@ -167,7 +167,8 @@ func (h *eventSource) createCluster() {
 		rc.Spec.WorkerGroupSpecs[0].Template.Spec.NodeSelector = map[string]string{productLabel: "A10G"}
 	}
 	w.clusters.put(rc)
-	w.logLocked("created %s in %s %s: %d (%d) workers of %d GPUs", rc.Name, queueOf(rc), rc.Labels[v1alpha1.PriorityClassLabel], n, minimum, gpus)
+	w.logLocked("created %s in %s %s: %d (%d) workers of %d GPUs",
+		rc.Name, queueOf(rc), rc.Labels[v1alpha1.PriorityClassLabel], n, minimum, gpus)
 }
 
 // priorityClass returns a random priority class, or "".
@@ -248,8 +249,12 @@ func (h *eventSource) setSuspend(rc *rayv1.RayCluster, is bool) {
 
 // newPod returns a pod without owner.
 func newPod(name, queue string, gpus int64) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue, gangLabel: name}},
-		Spec: podSpec("1", "2Gi", gpus)}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue, gangLabel: name},
+		},
+		Spec: podSpec("1", "2Gi", gpus),
+	}
 }
 
 // createPod creates a pod without owner.
@@ -268,7 +273,8 @@ func (h *eventSource) createPod() {
 func (h *eventSource) endPod() {
 	var mine []*corev1.Pod
 	for _, p := range h.w.pods.list() {
-		if metav1.GetControllerOf(p) == nil && !terminated(p) && !isHolder(p) && !gpusharing.IsRequested(p.Annotations) {
+		if metav1.GetControllerOf(p) == nil && !terminated(p) &&
+			!isHolder(p) && !gpusharing.IsRequested(p.Annotations) {
 			mine = append(mine, p)
 		}
 	}
@@ -290,7 +296,10 @@ func (h *eventSource) foreignPod() {
 	if !ok || len(n.Spec.Taints) > 0 || n.Spec.Unschedulable || !readyNode(n) {
 		return
 	}
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "other", Name: fmt.Sprintf("foreign%d", w.serial)}, Spec: podSpec("100m", "128Mi", 0)}
+	p := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "other", Name: fmt.Sprintf("foreign%d", w.serial)},
+		Spec:       podSpec("100m", "128Mi", 0),
+	}
 	p.Spec.SchedulerName = "default-scheduler"
 	setRunning(p, n.Name, nil)
 	w.pods.put(p)
@@ -376,7 +385,9 @@ func (h *eventSource) changeLimit() {
 func (h *eventSource) addBudget() {
 	if g, ok := pickOne(h.more, h.w.gangs()); ok {
 		h.w.budgets.put(&policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: g.name},
-			Spec: policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{gangLabel: g.name}}}})
+			Spec: policyv1.PodDisruptionBudgetSpec{
+				Selector: &metav1.LabelSelector{MatchLabels: map[string]string{gangLabel: g.name}},
+			}})
 		h.w.logLocked("a PodDisruptionBudget protects %s", g.name)
 	}
 }

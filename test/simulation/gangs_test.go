@@ -54,8 +54,11 @@ func (w *world) gangs() []*gang {
 	w.cachedGangs = []*gang{}
 	byOwner := map[types.UID]*gang{}
 	for _, rc := range w.clusters.list() {
-		g := &gang{uid: rc.UID, name: rc.Name, queue: queueOf(rc), nonPreemptible: nonPreemptible(rc), suspended: ray.Suspended(rc) && rc.Annotations[v1alpha1.SuspensionAnnotation] == "",
-			min: map[string]int{}, bound: map[string]int{}}
+		g := &gang{
+			uid: rc.UID, name: rc.Name, queue: queueOf(rc), nonPreemptible: nonPreemptible(rc),
+			suspended: ray.Suspended(rc) && rc.Annotations[v1alpha1.SuspensionAnnotation] == "",
+			min:       map[string]int{}, bound: map[string]int{},
+		}
 		groups := w.rayGroups.of(rc, func(rc *rayv1.RayCluster) []snapshot.Group {
 			groups, err := ray.Groups(rc, requestsOf)
 			if err != nil {
@@ -81,7 +84,10 @@ func (w *world) gangs() []*gang {
 		if ref := metav1.GetControllerOfNoCopy(p); ref != nil {
 			g = byOwner[ref.UID]
 		} else if queueOf(p) != "" && !terminated(p) {
-			g = &gang{uid: p.UID, name: p.Name, queue: queueOf(p), nonPreemptible: nonPreemptible(p), min: map[string]int{"": 1}, bound: map[string]int{}}
+			g = &gang{
+				uid: p.UID, name: p.Name, queue: queueOf(p), nonPreemptible: nonPreemptible(p),
+				min: map[string]int{"": 1}, bound: map[string]int{},
+			}
 			g.gpus = w.podGPUs.of(p, gpusOf)
 			g.desired, g.desiredPods = g.gpus, 1
 			w.cachedGangs = append(w.cachedGangs, g)

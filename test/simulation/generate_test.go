@@ -22,8 +22,10 @@ func generateWorld(seed uint64) *world {
 	w := emptyWorld(&faultSource{seed: seed, count: map[string]uint64{}})
 	var nodeGroups []string
 	for k := range 2 + r.IntN(2) {
-		g := &group{name: fmt.Sprintf("g%d", k), max: 4 + r.IntN(6), zone: "z-" + fmt.Sprint(k%2), price: 1 + float64(k)*0.5,
-			shape: cloud.NodeTemplate{MilliCPU: 4000, Memory: 14 << 30, GPUs: 1, Pods: 20}}
+		g := &group{
+			name: fmt.Sprintf("g%d", k), max: 4 + r.IntN(6), zone: "z-" + fmt.Sprint(k%2), price: 1 + float64(k)*0.5,
+			shape: cloud.NodeTemplate{MilliCPU: 4000, Memory: 14 << 30, GPUs: 1, Pods: 20},
+		}
 		switch k {
 		case 1:
 			g.shape.MilliCPU, g.shape.Memory, g.shape.GPUs, g.price = 46000, 180<<30, 4, 5.6
@@ -49,7 +51,9 @@ func generateWorld(seed uint64) *world {
 		top = "org"
 		w.addQueue(top, "", float64(6+more.IntN(10)), queuev2.Unlimited)
 		if more.IntN(2) == 0 {
-			w.config.Queues[top] = v1alpha1.QueueConfiguration{Scaling: &v1alpha1.Scaling{MaxGPUs: randomInt32(more, 6, 14)}}
+			w.config.Queues[top] = v1alpha1.QueueConfiguration{
+				Scaling: &v1alpha1.Scaling{MaxGPUs: randomInt32(more, 6, 14)},
+			}
 		}
 	}
 	for k := range 2 + r.IntN(2) {
@@ -99,8 +103,9 @@ func (w *world) addGroup(g *group) {
 	most := int32(g.max) //nolint:gosec // small
 	w.config.NodeGroups = append(w.config.NodeGroups, v1alpha1.NodeGroup{Name: g.name, Provider: v1alpha1.ProviderAWS,
 		AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: g.name}, MinNodes: int32(g.min), MaxNodes: &most, //nolint:gosec // small
-		ScaleDownAfterIdle: &metav1.Duration{Duration: idleAfter}, ExpectedBootTime: &metav1.Duration{Duration: 90 * time.Second},
-		ProvisionTimeout: &metav1.Duration{Duration: timeout}})
+		ScaleDownAfterIdle: &metav1.Duration{Duration: idleAfter},
+		ExpectedBootTime:   &metav1.Duration{Duration: 90 * time.Second},
+		ProvisionTimeout:   &metav1.Duration{Duration: timeout}})
 }
 
 // addQueue creates a queue with a limit and a quota of GPUs. Other resources are unlimited.

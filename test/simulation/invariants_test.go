@@ -37,7 +37,8 @@ func (w *world) checkBind(p *corev1.Pod) {
 			w.violation("binding %s puts queue %s over its limit: %d of %g", p.Name, q, used, gpu.Limit)
 		}
 		if used := w.use(q, "", true); nonPreemptible(p) && gpu.Quota >= 0 && float64(used) > gpu.Quota*1000 {
-			w.violation("binding %s puts non-preemptible pods of queue %s over its quota: %d of %g", p.Name, q, used, gpu.Quota)
+			w.violation("binding %s puts non-preemptible pods of queue %s over its quota: %d of %g",
+				p.Name, q, used, gpu.Quota)
 		}
 	}
 }
@@ -106,21 +107,25 @@ func (w *world) checkTerminate(g *group, i *instance) {
 		return // incomplete purchases are terminated at once
 	}
 	const second = time.Second
-	age, quiet := time.Since(i.launched)+2*second, time.Since(i.lastUsedOrReady)+2*second // times in the API have seconds
+	// times in the API have seconds
+	age, quiet := time.Since(i.launched)+2*second, time.Since(i.lastUsedOrReady)+2*second
 	late := age >= timeout && (i.lastUsedOrReady.IsZero() || time.Since(i.joined) < watchLag ||
-		i.lastUsed.IsZero() && time.Since(latest(i.lastUsedOrReady, i.lastLate)) < watchLag) // it became usable during the call
+		// it became usable during the call
+		i.lastUsed.IsZero() && time.Since(latest(i.lastUsedOrReady, i.lastLate)) < watchLag)
 	broken := late || age >= timeout && time.Since(i.lastNotReady) < watchLag // it does not count for the minimum
 	if g.size()-1 < g.min && !broken && time.Since(g.lastLost) > watchLag {
 		w.violation("terminated %s, which leaves %s below its minimum of %d", i.id, g.name, g.min)
 	}
 	switch {
 	case late:
-	case age >= 5*time.Minute && i.lastUsed.IsZero() && (i.node == "" || time.Since(i.joined) < watchLag): // its CapacityRequest was deleted
+	case age >= 5*time.Minute && i.lastUsed.IsZero() && (i.node == "" || time.Since(i.joined) < watchLag):
+		// its CapacityRequest was deleted
 	case !i.lastUsedOrReady.IsZero() && quiet >= idleAfter:
 	case w.cordoned(i.node) && time.Since(latest(i.lastUsed, i.joined))+2*second >= idleAfter: // it cannot be used
 	case w.cordoned(i.node) && w.hasWaitedSince(time.Now().Add(-maxDraining), ""): // for its replacement
 	default:
-		w.violation("terminated %s, which was idle for only %s (launched %s ago)", i.id, quiet.Truncate(second), age.Truncate(second))
+		w.violation("terminated %s, which was idle for only %s (launched %s ago)",
+			i.id, quiet.Truncate(second), age.Truncate(second))
 	}
 }
 
@@ -155,7 +160,8 @@ func (w *world) partial() map[string]bool {
 	return out
 }
 
-// neverCompleted reports whether a CapacityRequest was deleted with its gang before all of its node groups had launched.
+// neverCompleted reports whether a CapacityRequest was deleted with its gang before all of its node groups had
+// launched.
 func (w *world) neverCompleted(request string) bool {
 	return slices.ContainsFunc(w.clientTokens[request], func(token string) bool { return w.tokens[token] == nil })
 }
@@ -183,12 +189,13 @@ const (
 	maxPartial = 3 * time.Minute
 	// maxPartialPurchase is how long instances of an incomplete purchase may exist.
 	maxPartialPurchase = time.Minute
-	// maxDraining is how long a node may have the draining taint. A call to the API server or the cloud may take a minute.
+	// maxDraining is how long a node may have the draining taint. A call to the API server or the cloud may take a
+	// minute.
 	maxDraining = 2 * time.Minute
 )
 
-// checkDurations checks states that may not last. uptime is how long the manager ran since the last check; the time without a
-// manager does not count.
+// checkDurations checks states that may not last. uptime is how long the manager ran since the last check; the time
+// without a manager does not count.
 func (w *world) checkDurations(alive time.Duration) {
 	w.checkOverLimit()
 	w.observeGains()
@@ -216,7 +223,10 @@ func (w *world) checkDurations(alive time.Duration) {
 	for _, n := range w.nodes.list() {
 		if !isDraining(n) {
 			delete(w.drainingFor, n.Name)
-		} else if w.drainingFor[n.Name] += alive; w.drainingFor[n.Name] == maxDraining {
+			continue
+		}
+		w.drainingFor[n.Name] += alive
+		if w.drainingFor[n.Name] == maxDraining {
 			w.violation("%s has the draining taint for %s", n.Name, maxDraining)
 		}
 	}
@@ -237,8 +247,8 @@ func (w *world) checkDurations(alive time.Duration) {
 	}
 }
 
-// isOutcomeUnknown reports whether the manager that launched an instance has crashed, and the next one cannot find out how many
-// were launched, because launches are throttled.
+// isOutcomeUnknown reports whether the manager that launched an instance has crashed, and the next one cannot find out
+// how many were launched, because launches are throttled.
 func (w *world) isOutcomeUnknown(g *group, i *instance) bool {
 	return w.leader != nil && w.leader.started.After(i.launched) && time.Now().Before(g.throttledUntil)
 }
@@ -260,10 +270,11 @@ func (w *world) nodesArePending() bool {
 	return false
 }
 
-// wasUsed reports whether pods have run on an instance. From then on it is an ordinary node, which is terminated when it
-// has been idle.
+// wasUsed reports whether pods have run on an instance. From then on it is an ordinary node, which is terminated when
+// it has been idle.
 func (w *world) wasUsed(i *instance) bool {
-	return !i.lastUsed.IsZero() || slices.ContainsFunc(w.podsOn(i.node), func(p *corev1.Pod) bool { return !terminated(p) })
+	return !i.lastUsed.IsZero() ||
+		slices.ContainsFunc(w.podsOn(i.node), func(p *corev1.Pod) bool { return !terminated(p) })
 }
 
 // isOrphan reports whether the CapacityRequest of an instance was deleted. Such an instance is terminated when it has

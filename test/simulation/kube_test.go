@@ -89,7 +89,9 @@ func setRunning(p *corev1.Pod, node string, annotations map[string]string) {
 	}
 	p.Status.Phase = corev1.PodRunning
 	for _, kind := range []corev1.PodConditionType{corev1.PodScheduled, corev1.PodReady} {
-		p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{Type: kind, Status: corev1.ConditionTrue, LastTransitionTime: now()})
+		p.Status.Conditions = append(p.Status.Conditions, corev1.PodCondition{
+			Type: kind, Status: corev1.ConditionTrue, LastTransitionTime: now(),
+		})
 	}
 }
 
@@ -112,7 +114,8 @@ func (a podAPI) evict(ctx context.Context, name string, o metav1.DeleteOptions, 
 			return apierrors.NewConflict(anything, name, nil)
 		case respectsBudgets && w.hasBudget(gangNameOf(p)):
 			err := apierrors.NewTooManyRequests("Cannot evict pod as it would violate the pod's disruption budget.", 0)
-			err.ErrStatus.Details.Causes = append(err.ErrStatus.Details.Causes, metav1.StatusCause{Type: policyv1.DisruptionBudgetCause})
+			err.ErrStatus.Details.Causes = append(err.ErrStatus.Details.Causes,
+				metav1.StatusCause{Type: policyv1.DisruptionBudgetCause})
 			return err
 		}
 		w.logLocked("evicted %s", p.Name)
@@ -159,7 +162,9 @@ func (a podAPI) List(ctx context.Context, o metav1.ListOptions) (*corev1.PodList
 }
 
 // Patch writes statuses, which the simulation does not use.
-func (a podAPI) Patch(ctx context.Context, name string, _ types.PatchType, _ []byte, _ metav1.PatchOptions, _ ...string) (*corev1.Pod, error) {
+func (a podAPI) Patch(
+	ctx context.Context, name string, _ types.PatchType, _ []byte, _ metav1.PatchOptions, _ ...string,
+) (*corev1.Pod, error) {
 	return nil, a.l.callAPI(ctx, "annotate "+name, true, errConflict, func() error { return nil })
 }
 
@@ -187,7 +192,9 @@ func (a nodeAPI) List(ctx context.Context, _ metav1.ListOptions) (*corev1.NodeLi
 	}))
 }
 
-func (a nodeAPI) Patch(ctx context.Context, name string, _ types.PatchType, data []byte, _ metav1.PatchOptions, _ ...string) (*corev1.Node, error) {
+func (a nodeAPI) Patch(
+	ctx context.Context, name string, _ types.PatchType, data []byte, _ metav1.PatchOptions, _ ...string,
+) (*corev1.Node, error) {
 	return nil, a.l.callAPI(ctx, "taint "+name, true, errConflict, a.l.locked(func() error {
 		var patch struct {
 			Metadata struct{ ResourceVersion string }

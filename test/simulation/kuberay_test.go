@@ -15,22 +15,32 @@ import (
 
 // newCluster returns a RayCluster with one head and one worker group.
 func newCluster(name, queue string, workers, minimum int32, gpus int64) *rayv1.RayCluster {
-	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}}}
+	rc := &rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue},
+		},
+	}
 	rc.Spec.HeadGroupSpec.Template.Spec = podSpec("1", "2Gi", 0)
-	g := rayv1.WorkerGroupSpec{GroupName: "w", Replicas: &workers, MinReplicas: &minimum, MaxReplicas: &workers, NumOfHosts: 1}
+	g := rayv1.WorkerGroupSpec{
+		GroupName: "w", Replicas: &workers, MinReplicas: &minimum, MaxReplicas: &workers, NumOfHosts: 1,
+	}
 	g.Template.Spec = podSpec("2", "4Gi", gpus)
 	rc.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{g}
 	return rc
 }
 
 func podSpec(cpu, memory string, gpus int64) corev1.PodSpec {
-	list := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory)}
+	list := corev1.ResourceList{
+		corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(memory),
+	}
 	s := corev1.PodSpec{SchedulerName: "kai-scheduler"}
 	if gpus > 0 {
 		list[v1alpha1.GPUResource] = *resource.NewQuantity(gpus, resource.DecimalSI)
 		s.Tolerations = []corev1.Toleration{{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists}}
 	}
-	s.Containers = []corev1.Container{{Name: "ray", Resources: corev1.ResourceRequirements{Requests: list, Limits: list}}}
+	s.Containers = []corev1.Container{
+		{Name: "ray", Resources: corev1.ResourceRequirements{Requests: list, Limits: list}},
+	}
 	return s
 }
 
@@ -62,7 +72,10 @@ func (w *world) makePod(rc *rayv1.RayCluster, group string, template corev1.PodT
 	}
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: rc.Namespace, Name: fmt.Sprintf("%s-%s-%d", rc.Name, group, w.serial),
-		Labels:      map[string]string{gangLabel: rc.Name, ray.GroupLabel: group, ray.NodeTypeLabel: kind, v1alpha1.QueueLabel: rc.Labels[v1alpha1.QueueLabel]},
+		Labels: map[string]string{
+			gangLabel: rc.Name, ray.GroupLabel: group, ray.NodeTypeLabel: kind,
+			v1alpha1.QueueLabel: rc.Labels[v1alpha1.QueueLabel],
+		},
 		Annotations: maps.Clone(template.Annotations),
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: rayv1.GroupVersion.String(), Kind: "RayCluster",
 			Name: rc.Name, UID: rc.UID, Controller: &yes}},

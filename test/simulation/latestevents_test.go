@@ -25,8 +25,8 @@ func (h *eventSource) throttleAPI() {
 	h.w.logLocked("the API server throttles until %s", h.w.apiThrottledUntil.Sub(epoch))
 }
 
-// throttleCloud lets the cloud provider reject all calls with RequestLimitExceeded, as when other clients of the account use up
-// its limit.
+// throttleCloud lets the cloud provider reject all calls with RequestLimitExceeded, as when other clients of the
+// account use up its limit.
 func (h *eventSource) throttleCloud() {
 	h.w.cloudThrottledUntil = time.Now().Add(h.seconds(1, 60))
 	h.w.logLocked("the cloud provider throttles until %s", h.w.cloudThrottledUntil.Sub(epoch))

@@ -34,7 +34,8 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	}
 	// Lost or occupied nodes may be replaced, but not if the reserved nodes are enough for all replicas.
 	if before := w.pendingGPUs(g); g.gpus > 0 && before >= g.desired {
-		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d", r.Name, g.name, before, g.desired)
+		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d",
+			r.Name, g.name, before, g.desired)
 	}
 	if g.suspended && time.Since(w.limitsChanged[g.name]) > watchLag {
 		w.violation("%s is created for %s, which is suspended", r.Name, g.name)
@@ -46,16 +47,18 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
 		if used := w.use(q, g.uid, false); gpu.Limit >= 0 && float64(used+g.gpus) > gpu.Limit*1000 {
 			w.overLimit = append(w.overLimit, limitViolation{time.Now(), q, fmt.Sprintf(
-				"%s is created for %s, which exceeds the limit of queue %s: %d used, %d requested, limit %g", r.Name, g.name, q, used, g.gpus, gpu.Limit)})
+				"%s is created for %s, which exceeds the limit of queue %s: %d used, %d requested, limit %g",
+				r.Name, g.name, q, used, g.gpus, gpu.Limit)})
 		}
 		if used := w.use(q, g.uid, true); g.nonPreemptible && gpu.Quota >= 0 && float64(used+g.gpus) > gpu.Quota*1000 {
-			w.violation("%s is created for %s, which exceeds the quota of queue %s: %d used, %d requested, quota %g", r.Name, g.name, q, used, g.gpus, gpu.Quota)
+			w.violation("%s is created for %s, which exceeds the quota of queue %s: %d used, %d requested, quota %g",
+				r.Name, g.name, q, used, g.gpus, gpu.Quota)
 		}
 	}
 }
 
-// limitViolation is a purchase beyond a limit. It is allowed if the same plan evicts other pods of the queue, which happens a
-// moment later.
+// limitViolation is a purchase beyond a limit. It is allowed if the same plan evicts other pods of the queue, which
+// happens a moment later.
 type limitViolation struct {
 	at    time.Time
 	queue string
@@ -163,7 +166,8 @@ func share(p *corev1.Pod, n *corev1.Node) float64 {
 	if allocatable.MilliGPU > 0 {
 		return float64(requests.MilliGPU) / float64(allocatable.MilliGPU)
 	}
-	return max(float64(requests.MilliCPU)/float64(allocatable.MilliCPU), float64(requests.Memory)/float64(allocatable.Memory))
+	return max(float64(requests.MilliCPU)/float64(allocatable.MilliCPU),
+		float64(requests.Memory)/float64(allocatable.Memory))
 }
 
 // checkLaunch checks the limits of the cluster and of node groups after a launch by the manager.
@@ -213,7 +217,8 @@ func (w *world) pendingGPUs(of *gang) (milliGPU int64) {
 				if i.token != n.ClientToken || !i.terminates.IsZero() {
 					continue
 				}
-				if !slices.ContainsFunc(w.podsOn(i.node), func(p *corev1.Pod) bool { return gangNameOf(p) != of.name }) {
+				if !slices.ContainsFunc(w.podsOn(i.node),
+					func(p *corev1.Pod) bool { return gangNameOf(p) != of.name }) {
 					milliGPU += g.shape.GPUs * 1000
 				}
 			}

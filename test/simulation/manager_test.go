@@ -21,8 +21,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// runManager starts the manager again each time it has crashed or lost its lease. A process that was paused and has lost its
-// lease may still run beside the next one, but not beside a third.
+// runManager starts the manager again each time it has crashed or lost its lease. A process that was paused and has
+// lost its lease may still run beside the next one, but not beside a third.
 func (w *world) runManager(ctx context.Context) {
 	previous := make(chan struct{})
 	close(previous)
@@ -76,7 +76,8 @@ func (l *process) awaitContinue() {
 	}
 }
 
-// hasLostLease reports whether another process may be the leader. The process sends no writes then, see execute.LeaderLease.
+// hasLostLease reports whether another process may be the leader. The process sends no writes then, see
+// execute.LeaderLease.
 func (l *process) hasLostLease() bool {
 	select {
 	case <-l.lostLease:
@@ -89,7 +90,8 @@ func (l *process) hasLostLease() bool {
 // uptime returns how much of the last second the manager could act. It needs some time to start.
 func (w *world) uptime() time.Duration {
 	l := w.leader
-	if l == nil || time.Since(l.started) < 15*time.Second || time.Now().Before(latest(l.pausedUntil, latest(w.apiThrottledUntil, w.cloudThrottledUntil))) {
+	if l == nil || time.Since(l.started) < 15*time.Second ||
+		time.Now().Before(latest(l.pausedUntil, latest(w.apiThrottledUntil, w.cloudThrottledUntil))) {
 		return 0
 	}
 	return time.Second
@@ -100,7 +102,9 @@ func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker
 	cache := state.New(w.config)
 	synced := make(chan struct{})
 	providers := map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: provider{l}}
-	observer := &state.Observer{Cache: cache, Providers: providers, Groups: w.config.NodeGroups, Interval: 10 * time.Second}
+	observer := &state.Observer{
+		Cache: cache, Providers: providers, Groups: w.config.NodeGroups, Interval: 10 * time.Second,
+	}
 	go l.watch(ctx, cache, synced)
 	go func() { _ = observer.Run(ctx) }()
 	main := &loop.Loop{
@@ -127,7 +131,8 @@ func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker
 		},
 		Executor: &execute.Executor{Kube: kube{l: l}, Client: objects{l: l}, Cache: cache, Observe: observer.Observe,
 			GPUHolders:     gpusharing.HolderConfig{Namespace: systemNamespace, Image: "capmgr"},
-			StateConfigMap: types.NamespacedName{Namespace: systemNamespace, Name: "memory"}, Providers: providers, Events: recorder{w: w}, Log: logr.Discard(), Now: l.now},
+			StateConfigMap: types.NamespacedName{Namespace: systemNamespace, Name: "memory"},
+			Providers:      providers, Events: recorder{w: w}, Log: logr.Discard(), Now: l.now},
 	}
 	if err := main.Start(ctx); err != nil {
 		w.logf("the manager stopped: %v", err)
@@ -144,8 +149,8 @@ func (l *process) now() time.Time {
 	return time.Now()
 }
 
-// checkers are created outside of the virtual time, because the plugins keep a goroutine. Processes of the manager use the
-// first two in turn, unfinished the third.
+// checkers are created outside of the virtual time, because the plugins keep a goroutine. Processes of the manager use
+// the first two in turn, unfinished the third.
 var checkers [3]*fit.Checker
 
 func makeCheckers(t *testing.T) {

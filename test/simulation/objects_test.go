@@ -90,7 +90,8 @@ func (o objects) Patch(ctx context.Context, object client.Object, p client.Patch
 			w.limitsChanged[rc.Name] = time.Now()
 		} else {
 			g, before := &rc.Spec.WorkerGroupSpecs[0], &old.Spec.WorkerGroupSpecs[0]
-			w.logLocked("capmgr resized %s: %d to %d, without %v", rc.Name, *before.Replicas, *g.Replicas, g.ScaleStrategy.WorkersToDelete)
+			w.logLocked("capmgr resized %s: %d to %d, without %v",
+				rc.Name, *before.Replicas, *g.Replicas, g.ScaleStrategy.WorkersToDelete)
 		}
 		w.clusters.put(rc)
 		object.(*unstructured.Unstructured).Object = unstructuredOf(rc)
@@ -106,7 +107,9 @@ type statuses struct {
 }
 
 // Apply writes conditions, which the simulation does not use.
-func (s statuses) Apply(ctx context.Context, object runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption) error {
+func (s statuses) Apply(
+	ctx context.Context, object runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption,
+) error {
 	return s.l.callAPI(ctx, "status "+object.(metav1.Object).GetName(), true, errConflict, func() error { return nil })
 }
 
@@ -158,7 +161,9 @@ func (c configMaps) Get(ctx context.Context, name string, _ metav1.GetOptions) (
 	}))
 }
 
-func (c configMaps) Create(ctx context.Context, m *corev1.ConfigMap, _ metav1.CreateOptions) (*corev1.ConfigMap, error) {
+func (c configMaps) Create(
+	ctx context.Context, m *corev1.ConfigMap, _ metav1.CreateOptions,
+) (*corev1.ConfigMap, error) {
 	return m, c.l.callAPI(ctx, "create "+m.Name, true, errConflict, c.l.locked(func() error {
 		if c.l.w.stateConfigMap != nil {
 			return apierrors.NewAlreadyExists(anything, m.Name)
@@ -168,7 +173,9 @@ func (c configMaps) Create(ctx context.Context, m *corev1.ConfigMap, _ metav1.Cr
 	}))
 }
 
-func (c configMaps) Update(ctx context.Context, m *corev1.ConfigMap, _ metav1.UpdateOptions) (*corev1.ConfigMap, error) {
+func (c configMaps) Update(
+	ctx context.Context, m *corev1.ConfigMap, _ metav1.UpdateOptions,
+) (*corev1.ConfigMap, error) {
 	return m, c.l.callAPI(ctx, "update "+m.Name, true, errConflict, c.l.locked(func() error {
 		c.l.w.stateConfigMap = m
 		return nil

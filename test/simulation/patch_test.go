@@ -21,7 +21,8 @@ func unstructuredOf(rc *rayv1.RayCluster) map[string]any {
 		panic(err)
 	}
 	u := &unstructured.Unstructured{}
-	if err := u.UnmarshalJSON(slices.Concat([]byte(`{"apiVersion":"ray.io/v1","kind":"RayCluster",`), text[1:])); err != nil {
+	if err := u.UnmarshalJSON(
+		slices.Concat([]byte(`{"apiVersion":"ray.io/v1","kind":"RayCluster",`), text[1:])); err != nil {
 		panic(err)
 	}
 	return u.Object

@@ -98,14 +98,19 @@ func (w *world) startHolders() {
 		w.pods.edit(p, func(p *corev1.Pod) {
 			p.Status.Phase = corev1.PodRunning
 			p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: p.Spec.InitContainers[0].Name,
-				State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: uuidOf(gpusharing.HeldGroup(p, systemNamespace))}}}}
+				State: corev1.ContainerState{
+					Terminated: &corev1.ContainerStateTerminated{
+						Message: uuidOf(gpusharing.HeldGroup(p, systemNamespace)),
+					},
+				}}}
 		})
 	}
 }
 
 func uuidOf(group string) string { return "GPU-" + group }
 
-// checkSharedGPUs checks the shared GPUs of a pod that was just bound: each has a holder, is visible in the pod, and has room for it.
+// checkSharedGPUs checks the shared GPUs of a pod that was just bound: each has a holder, is visible in the pod, and
+// has room for it.
 func (w *world) checkSharedGPUs(p *corev1.Pod) {
 	request, _ := gpusharing.RequestOf(p)
 	groups := groupsOf(p)
@@ -116,7 +121,8 @@ func (w *world) checkSharedGPUs(p *corev1.Pod) {
 	for _, group := range groups {
 		visible = append(visible, uuidOf(group))
 		holder := w.pods.get(key(gpusharing.HolderConfig{Namespace: systemNamespace}.Holder(group, "")))
-		if !w.deletedByHand[group] && (holder == nil || holder.DeletionTimestamp != nil || holder.Spec.NodeName != p.Spec.NodeName) {
+		if !w.deletedByHand[group] &&
+			(holder == nil || holder.DeletionTimestamp != nil || holder.Spec.NodeName != p.Spec.NodeName) {
 			w.violation("%s shares GPU %s, which no pod holds on %s", p.Name, group, p.Spec.NodeName)
 		}
 		used := int64(0)
@@ -133,7 +139,8 @@ func (w *world) checkSharedGPUs(p *corev1.Pod) {
 	}
 }
 
-// checkUnused checks that capmgr deletes the holder of a GPU only when no pod shares the GPU, as far as the watch has shown.
+// checkUnused checks that capmgr deletes the holder of a GPU only when no pod shares the GPU, as far as the watch has
+// shown.
 func (w *world) checkUnused(holder *corev1.Pod) {
 	for _, p := range w.sharing(gpusharing.HeldGroup(holder, systemNamespace)) {
 		if at := p.Status.Conditions[0].LastTransitionTime; time.Since(at.Time) > watchLag {
@@ -156,7 +163,8 @@ func (w *world) unusedHolder() string {
 
 func (h *eventSource) createSharingPod() {
 	w, r := h.w, h.sharing
-	p := newSharingPod(fmt.Sprintf("part%d", w.serial), randomLeafQueue(r, w), []string{"0.25", "0.5", "0.6"}[r.IntN(3)])
+	p := newSharingPod(fmt.Sprintf("part%d", w.serial),
+		randomLeafQueue(r, w), []string{"0.25", "0.5", "0.6"}[r.IntN(3)])
 	if r.IntN(4) == 0 {
 		p.Annotations[v1alpha1.GPUFractionDevicesAnnotation] = "2"
 	}

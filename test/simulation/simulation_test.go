@@ -79,7 +79,8 @@ func seedsIn(t *testing.T, file, text string) (seeds []uint64) {
 	return seeds
 }
 
-// eventSet is a set of events and faults. New kinds make a new set, so that the seeds which failed before still do the same.
+// eventSet is a set of events and faults. New kinds make a new set, so that the seeds which failed before still do the
+// same.
 type eventSet int
 
 const (
@@ -111,7 +112,8 @@ func runSeed(t *testing.T, seed uint64, events eventSet) {
 		s.run(t)
 	})
 	if len(s.w.violations) > 0 {
-		t.Errorf("seed %d (add it to testdata/trouble-seeds):\n%s\nlog:\n%s", seed, strings.Join(s.w.violations, "\n"), s.w.logText())
+		t.Errorf("seed %d (add it to testdata/trouble-seeds):\n%s\nlog:\n%s",
+			seed, strings.Join(s.w.violations, "\n"), s.w.logText())
 	}
 }
 

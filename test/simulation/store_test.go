@@ -10,7 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// store has the objects of one kind in the API server. Objects are replaced and never changed, so that callers may keep them.
+// store has the objects of one kind in the API server. Objects are replaced and never changed, so that callers may keep
+// them.
 type store[T client.Object] struct {
 	w     *world
 	kind  string

@@ -17,7 +17,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// watch delivers watch events to the Cache, with a delay. Objects that were created and deleted in the meantime are skipped.
+// watch delivers watch events to the Cache, with a delay. Objects that were created and deleted in the meantime are
+// skipped.
 func (l *process) watch(ctx context.Context, m *state.Cache, synced chan<- struct{}) {
 	v := newView(m)
 	for {
@@ -64,7 +65,8 @@ type notifier struct {
 
 func newView(m *state.Cache) *notifier {
 	return &notifier{m: m, queues: map[string]*queuev2.Queue{}, clusters: map[string]*rayv1.RayCluster{},
-		requests: map[string]*v1alpha1.CapacityRequest{}, nodes: map[string]*corev1.Node{}, pods: map[string]*corev1.Pod{},
+		requests: map[string]*v1alpha1.CapacityRequest{},
+		nodes:    map[string]*corev1.Node{}, pods: map[string]*corev1.Pod{},
 		budgets: map[string]*policyv1.PodDisruptionBudget{}}
 }
 

@@ -34,7 +34,8 @@ import (
 //go:embed testdata/worker-seeds
 var failedWorkerSeeds string
 
-var workerRuns = flag.Int("simulation.workers", 60, "number of seeds of worker groups, besides those that failed before")
+var workerRuns = flag.Int("simulation.workers", 60,
+	"number of seeds of worker groups, besides those that failed before")
 
 const (
 	workerEvents = 6 * time.Minute
@@ -122,10 +123,15 @@ func (w *workersWorld) runManager(ctx context.Context) {
 			lasts = time.Duration(20+r.IntN(200)) * time.Second
 		}
 		go func() { _ = sleep(living, lasts); end() }()
-		m := state.New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}, Ray: v1alpha1.RayConfiguration{QueryHeads: ptr.To(true)}})
+		m := state.New(&v1alpha1.Config{
+			SchedulerNames: []string{"capmgr"}, Ray: v1alpha1.RayConfiguration{QueryHeads: ptr.To(true)},
+		})
 		w.locked(func() { w.list(m) })
 		api := workersClient{w: w, ctx: living}
-		e := &execute.Executor{Kube: api, Client: api, Cache: m, Heads: workersHeads{w}, Events: discardEvents{}, Log: logr.Discard(), Now: time.Now}
+		e := &execute.Executor{
+			Kube: api, Client: api, Cache: m, Heads: workersHeads{w},
+			Events: discardEvents{}, Log: logr.Discard(), Now: time.Now,
+		}
 		for living.Err() == nil {
 			m.Advance(time.Now())
 			s := m.Snapshot()
@@ -158,20 +164,31 @@ func (discardEvents) Event(runtime.Object, string, string, string) {}
 
 func newWorkersWorld(seed uint64) *workersWorld {
 	r := rand.New(rand.NewPCG(seed, 7)) //nolint:gosec // reproducible, not secret
-	w := &workersWorld{r: r, faults: &faultSource{seed: seed, count: map[string]uint64{}}, configMaps: fake.NewClientset().CoreV1(), clusters: map[string]*rayv1.RayCluster{}, nodes: map[string]*rayNode{},
-		operator: &fakekuberay.Operator{}, headDownUntil: map[string]time.Time{}, headStatuses: map[string]gcs.HeadStatus{}, manifests: map[string]rayv1.WorkerGroupSpec{},
-		grants: map[string]grant{}, userReplicas: map[string]int32{}, writtenByOthers: map[string]bool{}, fieldConflicts: map[string]int{}}
+	w := &workersWorld{
+		r: r, faults: &faultSource{seed: seed, count: map[string]uint64{}}, configMaps: fake.NewClientset().CoreV1(),
+		clusters: map[string]*rayv1.RayCluster{}, nodes: map[string]*rayNode{},
+		operator: &fakekuberay.Operator{}, headDownUntil: map[string]time.Time{},
+		headStatuses: map[string]gcs.HeadStatus{}, manifests: map[string]rayv1.WorkerGroupSpec{},
+		grants: map[string]grant{}, userReplicas: map[string]int32{},
+		writtenByOthers: map[string]bool{}, fieldConflicts: map[string]int{},
+	}
 	for k := range 2 + r.IntN(2) {
 		name := fmt.Sprintf("rc%d", k)
 		minimum := int32(r.IntN(3)) //nolint:gosec // small
 		most := minimum + 1 + int32(r.IntN(6))
 		replicas := minimum + int32(r.IntN(int(most-minimum+1))) //nolint:gosec // small
-		g := rayv1.WorkerGroupSpec{GroupName: "w", Replicas: &replicas, MinReplicas: &minimum, MaxReplicas: &most, NumOfHosts: 1}
+		g := rayv1.WorkerGroupSpec{
+			GroupName: "w", Replicas: &replicas, MinReplicas: &minimum, MaxReplicas: &most, NumOfHosts: 1,
+		}
 		if r.IntN(4) == 0 {
 			g.NumOfHosts = 2
 		}
 		g.Template.Spec = podSpec("1", "1Gi", 0)
-		rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: "q"}}}
+		rc := &rayv1.RayCluster{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "ml", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: "q"},
+			},
+		}
 		rc.Spec.HeadGroupSpec.Template.Spec = podSpec("1", "1Gi", 0)
 		rc.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{g}
 		if r.IntN(4) == 0 {
@@ -186,7 +203,8 @@ func newWorkersWorld(seed uint64) *workersWorld {
 		w.putCluster(rc)
 		w.userReplicas[name] = replicas
 		w.grants[name] = grant{replicas: int(most)}
-		w.logLocked("%s: %d (%d to %d) of %d hosts, autoscaled %v, git %v", name, replicas, minimum, most, g.NumOfHosts, rc.Spec.EnableInTreeAutoscaling != nil, w.manifests[name].GroupName != "")
+		w.logLocked("%s: %d (%d to %d) of %d hosts, autoscaled %v, git %v", name, replicas, minimum,
+			most, g.NumOfHosts, rc.Spec.EnableInTreeAutoscaling != nil, w.manifests[name].GroupName != "")
 	}
 	return w
 }
@@ -199,7 +217,10 @@ func (w *workersWorld) event() {
 	g := &rc.Spec.WorkerGroupSpecs[0]
 	switch p := w.r.IntN(1000); {
 	case p < 40: // the grant changes
-		next := grant{replicas: w.r.IntN(int(*w.bounds(name).MaxReplicas) + 2), evicts: w.r.IntN(3) == 0, lastEvicted: w.grants[name].lastEvicted}
+		next := grant{
+			replicas: w.r.IntN(int(*w.bounds(name).MaxReplicas) + 2),
+			evicts:   w.r.IntN(3) == 0, lastEvicted: w.grants[name].lastEvicted,
+		}
 		if w.grants[name].evicts {
 			next.lastEvicted = time.Now()
 		}
@@ -260,7 +281,12 @@ func (w *workersWorld) stopEvents() {
 func (w *workersWorld) writeAs(rc *rayv1.RayCluster, who string, change func()) {
 	change()
 	at := metav1.NewTime(time.Now())
-	rc.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: who, Time: &at, FieldsType: "FieldsV1", FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:workerGroupSpecs":{}}}`)}}
+	rc.ManagedFields = []metav1.ManagedFieldsEntry{
+		{
+			Manager: who, Time: &at, FieldsType: "FieldsV1",
+			FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:workerGroupSpecs":{}}}`),
+		},
+	}
 	w.writtenByOthers[rc.Name] = true
 	w.logLocked("%s writes %s: %d replicas", who, rc.Name, *rc.Spec.WorkerGroupSpecs[0].Replicas)
 	w.putCluster(rc)
@@ -356,7 +382,9 @@ func (w *workersWorld) runKubelets() {
 			p = p.DeepCopy()
 			p.Spec.NodeName, p.Status.Phase = "n", corev1.PodRunning
 			at := metav1.NewTime(time.Now().Truncate(time.Second))
-			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: at}}
+			p.Status.Conditions = []corev1.PodCondition{
+				{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: at},
+			}
 			w.putPod(p)
 			w.serial++
 			w.nodes[p.Name] = &rayNode{id: fmt.Sprintf("%056x", w.serial), changed: time.Now()}
@@ -399,14 +427,18 @@ func (w *workersWorld) runRayAutoscaler() {
 		case 1:
 			for _, p := range w.pods {
 				n := w.nodes[p.Name]
-				if n != nil && !n.busy && p.Labels[ray.ClusterLabel] == name && p.Labels[ray.GroupLabel] == "w" && next > *g.MinReplicas && g.NumOfHosts == 1 {
+				if n != nil && !n.busy && p.Labels[ray.ClusterLabel] == name &&
+					p.Labels[ray.GroupLabel] == "w" && next > *g.MinReplicas && g.NumOfHosts == 1 {
 					names, next = append(names, p.Name), next-1
 				}
 			}
 		}
 		next = min(next, *g.MaxReplicas)
-		pending := slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return slices.Contains(g.ScaleStrategy.WorkersToDelete, p.Name) })
-		if w.faults.isOff() || pending || next == *g.Replicas && len(names) == 0 && len(g.ScaleStrategy.WorkersToDelete) == 0 {
+		pending := slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool {
+			return slices.Contains(g.ScaleStrategy.WorkersToDelete, p.Name)
+		})
+		if w.faults.isOff() || pending ||
+			next == *g.Replicas && len(names) == 0 && len(g.ScaleStrategy.WorkersToDelete) == 0 {
 			continue
 		}
 		rc = rc.DeepCopy()
@@ -428,7 +460,8 @@ func (w *workersWorld) runKubeRay() {
 			}
 			w.deletePod(w.pods[k], string(d.Reason))
 		}
-		if g := rc.Spec.WorkerGroupSpecs[0]; len(deleted)+len(created) == 0 && w.count(rc, true) == int(*g.Replicas*g.NumOfHosts) {
+		g := rc.Spec.WorkerGroupSpecs[0]
+		if len(deleted)+len(created) == 0 && w.count(rc, true) == int(*g.Replicas*g.NumOfHosts) {
 			w.writtenByOthers[name] = false // reconciled
 		}
 		for _, c := range created {
@@ -443,10 +476,16 @@ func (w *workersWorld) makePod(rc *rayv1.RayCluster, c fakekuberay.Creation) {
 	if c.Group == ray.HeadGroup {
 		kind = "head"
 	}
-	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: fmt.Sprintf("%s-%s-%d", rc.Name, c.Group, w.serial),
-		Labels:          map[string]string{ray.ClusterLabel: rc.Name, ray.GroupLabel: c.Group, ray.NodeTypeLabel: kind},
-		OwnerReferences: []metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: rc.Name, UID: rc.UID, Controller: ptr.To(true)}}},
-		Spec: podSpec("1", "1Gi", 0)}
+	p := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: fmt.Sprintf("%s-%s-%d", rc.Name, c.Group, w.serial),
+			Labels: map[string]string{
+				ray.ClusterLabel: rc.Name, ray.GroupLabel: c.Group, ray.NodeTypeLabel: kind,
+			},
+			OwnerReferences: []metav1.OwnerReference{
+				{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: rc.Name, UID: rc.UID, Controller: ptr.To(true)},
+			}},
+		Spec: podSpec("1", "1Gi", 0),
+	}
 	p.Spec.SchedulerName = "capmgr"
 	p.Status.Phase = corev1.PodPending
 	if c.Replica != "" {

@@ -32,15 +32,19 @@ func (w *workersWorld) grantsFor(g *snapshot.Gang) []scaling.Grant {
 // checkWrite checks a change of a RayCluster by capmgr. The caller holds the lock.
 func (w *workersWorld) checkWrite(old, now *rayv1.RayCluster) {
 	a, b := old.Spec.WorkerGroupSpecs[0], now.Spec.WorkerGroupSpecs[0]
-	if *a.Replicas == *b.Replicas && *a.MaxReplicas == *b.MaxReplicas && slices.Equal(a.ScaleStrategy.WorkersToDelete, b.ScaleStrategy.WorkersToDelete) {
+	if *a.Replicas == *b.Replicas && *a.MaxReplicas == *b.MaxReplicas &&
+		slices.Equal(a.ScaleStrategy.WorkersToDelete, b.ScaleStrategy.WorkersToDelete) {
 		return
 	}
 	name := now.Name
 	w.writes = append(w.writes, write{time.Now(), name})
-	w.logLocked("capmgr changes %s: replicas %d to %d, maxReplicas %d to %d, workersToDelete %v to %v", name, *a.Replicas, *b.Replicas, *a.MaxReplicas, *b.MaxReplicas, a.ScaleStrategy.WorkersToDelete, b.ScaleStrategy.WorkersToDelete)
+	w.logLocked("capmgr changes %s: replicas %d to %d, maxReplicas %d to %d, workersToDelete %v to %v",
+		name, *a.Replicas, *b.Replicas, *a.MaxReplicas, *b.MaxReplicas,
+		a.ScaleStrategy.WorkersToDelete, b.ScaleStrategy.WorkersToDelete)
 	own := w.bounds(name)
 	if *b.MaxReplicas < *own.MinReplicas || *b.MaxReplicas > *own.MaxReplicas {
-		w.violation("%s: maxReplicas %d is not between %d and %d", name, *b.MaxReplicas, *own.MinReplicas, *own.MaxReplicas)
+		w.violation("%s: maxReplicas %d is not between %d and %d",
+			name, *b.MaxReplicas, *own.MinReplicas, *own.MaxReplicas)
 	}
 	if *a.Replicas != *b.Replicas && (*b.Replicas < *own.MinReplicas || *b.Replicas > *own.MaxReplicas) {
 		w.violation("%s: %d replicas are not between %d and %d", name, *b.Replicas, *own.MinReplicas, *own.MaxReplicas)
@@ -53,13 +57,15 @@ func (w *workersWorld) checkWrite(old, now *rayv1.RayCluster) {
 	}
 	if record, err := ray.ReadRecord(old.Annotations); err == nil && *a.Replicas != *b.Replicas {
 		for _, pod := range record["w"].Deleted {
-			listed := slices.Contains(a.ScaleStrategy.WorkersToDelete, pod) // otherwise another writer has removed the name
+			// otherwise another writer has removed the name
+			listed := slices.Contains(a.ScaleStrategy.WorkersToDelete, pod)
 			if listed && slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return p.Name == pod }) {
 				w.violation("%s: changed before %s in workersToDelete was deleted", name, pod)
 			}
 		}
 	}
-	if w.selfHeal && !autoscaledCluster(now) && *a.Replicas != *b.Replicas && *b.Replicas != *w.manifests[name].Replicas {
+	if w.selfHeal && !autoscaledCluster(now) && *a.Replicas != *b.Replicas &&
+		*b.Replicas != *w.manifests[name].Replicas {
 		if w.fieldConflicts[name]++; w.fieldConflicts[name] > maxFieldConflicts {
 			w.violation("%s: capmgr and a GitOps tool repeatedly revert each other", name)
 		}
@@ -101,7 +107,8 @@ func (w *workersWorld) checkNamedWorkers(old, now *rayv1.RayCluster) {
 	}
 	for _, p := range w.pods {
 		isNamed := slices.Contains(b.ScaleStrategy.WorkersToDelete, p.Name)
-		if metav1.IsControlledBy(p, now) && p.Labels[ray.GroupLabel] == "w" && p.Spec.NodeName != "" && p.DeletionTimestamp == nil && p.Status.Phase == corev1.PodRunning {
+		if metav1.IsControlledBy(p, now) && p.Labels[ray.GroupLabel] == "w" && p.Spec.NodeName != "" &&
+			p.DeletionTimestamp == nil && p.Status.Phase == corev1.PodRunning {
 			before++
 			if !isNamed {
 				running++
@@ -121,7 +128,8 @@ const settledAfter = 45 * time.Second
 // checkIdleFirst checks that capmgr removes idle workers before busy ones, unless the decision evicts a busy one.
 func (w *workersWorld) checkIdleFirst(rc *rayv1.RayCluster, added []*corev1.Pod) {
 	d := w.grants[rc.Name]
-	if time.Now().Before(w.headDownUntil[rc.Name].Add(settledAfter)) || d.evicts || time.Since(d.lastEvicted) < settledAfter {
+	if time.Now().Before(w.headDownUntil[rc.Name].Add(settledAfter)) ||
+		d.evicts || time.Since(d.lastEvicted) < settledAfter {
 		return
 	}
 	for _, p := range added {
@@ -131,12 +139,15 @@ func (w *workersWorld) checkIdleFirst(rc *rayv1.RayCluster, added []*corev1.Pod)
 		}
 		for _, o := range w.pods {
 			idle := w.nodes[o.Name]
-			if idle == nil || o.Labels[ray.ClusterLabel] != rc.Name || o.Labels[ray.GroupLabel] != "w" || o.DeletionTimestamp != nil || slices.Contains(added, o) || rc.Spec.WorkerGroupSpecs[0].NumOfHosts > 1 {
+			if idle == nil || o.Labels[ray.ClusterLabel] != rc.Name || o.Labels[ray.GroupLabel] != "w" ||
+				o.DeletionTimestamp != nil || slices.Contains(added, o) || rc.Spec.WorkerGroupSpecs[0].NumOfHosts > 1 {
 				continue
 			}
-			askedBefore := n.draining && n.drainRequested.Before(idle.changed.Add(settledAfter)) // draining cannot be undone
+			// draining cannot be undone
+			askedBefore := n.draining && n.drainRequested.Before(idle.changed.Add(settledAfter))
 			if !idle.busy && !idle.draining && time.Since(idle.changed) > settledAfter && !askedBefore {
-				w.violation("%s: removed busy worker %s, although %s is idle for %s", rc.Name, p.Name, o.Name, time.Since(idle.changed))
+				w.violation("%s: removed busy worker %s, although %s is idle for %s",
+					rc.Name, p.Name, o.Name, time.Since(idle.changed))
 			}
 		}
 	}
@@ -147,8 +158,11 @@ func (w *workersWorld) checkDrainDeadlines() {
 	for _, p := range w.pods {
 		n := w.nodes[p.Name]
 		// After a restart, the manager knows draining nodes and their deadlines only from the head.
-		if n != nil && n.drainRequested.After(w.headDownUntil[p.Labels[ray.ClusterLabel]]) && n.busy && p.DeletionTimestamp != nil && p.DeletionTimestamp.Time.Equal(time.Now()) && n.draining && !n.drainDeadline.IsZero() && time.Now().Before(n.drainDeadline.Add(-time.Second)) &&
-			slices.Contains(w.clusters[p.Labels[ray.ClusterLabel]].Spec.WorkerGroupSpecs[0].ScaleStrategy.WorkersToDelete, p.Name) {
+		if n != nil && n.drainRequested.After(w.headDownUntil[p.Labels[ray.ClusterLabel]]) && n.busy &&
+			p.DeletionTimestamp != nil && p.DeletionTimestamp.Time.Equal(time.Now()) && n.draining &&
+			!n.drainDeadline.IsZero() && time.Now().Before(n.drainDeadline.Add(-time.Second)) &&
+			slices.Contains(
+				w.clusters[p.Labels[ray.ClusterLabel]].Spec.WorkerGroupSpecs[0].ScaleStrategy.WorkersToDelete, p.Name) {
 			w.violation("%s was deleted %s before its drain deadline", p.Name, time.Until(n.drainDeadline))
 		}
 	}

@@ -42,12 +42,20 @@ type workersWorld struct {
 	operatorDownUntil time.Time            // until when KubeRay does not run
 	headDownUntil     map[string]time.Time // until when the head does not respond, by cluster
 	headStatuses      map[string]gcs.HeadStatus
-	manifests         map[string]rayv1.WorkerGroupSpec // worker groups in Git, by cluster; only for those managed by GitOps
-	grants            map[string]grant                 // by cluster
-	userReplicas      map[string]int32                 // replicas that users requested last, by cluster
-	writtenByOthers   map[string]bool                  // whether others changed the spec since the last complete reconciliation, by cluster
-	selfHeal          bool                             // GitOps tools revert all changes
-	fieldConflicts    map[string]int                   // writes of capmgr against the manifest, minus changed grants, by cluster
+
+	// worker groups in Git, by cluster; only for those managed by GitOps
+	manifests map[string]rayv1.WorkerGroupSpec
+
+	grants       map[string]grant // by cluster
+	userReplicas map[string]int32 // replicas that users requested last, by cluster
+
+	// whether others changed the spec since the last complete reconciliation, by cluster
+	writtenByOthers map[string]bool
+
+	selfHeal bool // GitOps tools revert all changes
+
+	// writes of capmgr against the manifest, minus changed grants, by cluster
+	fieldConflicts map[string]int
 
 	configMaps    corev1client.ConfigMapsGetter // where the manager saves its state
 	cache         *state.Cache                  // nil while the manager does not run
@@ -228,7 +236,9 @@ type workersStatusClient struct {
 	a workersClient
 }
 
-func (s workersStatusClient) Apply(ctx context.Context, o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption) error {
+func (s workersStatusClient) Apply(
+	ctx context.Context, o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption,
+) error {
 	return s.a.call(ctx, "status "+o.(metav1.Object).GetName(), func() error { return nil })
 }
 

@@ -54,9 +54,12 @@ type world struct {
 
 	// Until when all calls are rejected because there are too many.
 	apiThrottledUntil, cloudThrottledUntil time.Time
-	limitsChanged                          map[string]time.Time // when the limit of a queue changed or a gang was suspended, by name
-	protected                              map[string]time.Time // since when nodes have the do-not-disrupt annotation
-	uncordoned                             map[string]time.Time // when nodes were last uncordoned
+
+	// when the limit of a queue changed or a gang was suspended, by name
+	limitsChanged map[string]time.Time
+
+	protected  map[string]time.Time // since when nodes have the do-not-disrupt annotation
+	uncordoned map[string]time.Time // when nodes were last uncordoned
 
 	lastPods     map[types.UID]string        // see gang.pods
 	partialFor   map[types.UID]time.Duration // how long gangs were partly bound
@@ -88,14 +91,19 @@ type world struct {
 func emptyWorld(d *faultSource) *world {
 	w := &world{faults: d, config: &v1alpha1.Config{Queues: map[string]v1alpha1.QueueConfiguration{}},
 		groups: map[string]*group{}, tokens: map[string]*launch{}, clientTokens: map[string][]string{},
-		bindsForbidden: map[string]bool{}, deletedByHand: map[string]bool{}, limitsChanged: map[string]time.Time{}, protected: map[string]time.Time{}, uncordoned: map[string]time.Time{},
-		lastPods: map[types.UID]string{}, partialFor: map[types.UID]time.Duration{}, unusedFor: map[string]time.Duration{}, drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
+		bindsForbidden: map[string]bool{}, deletedByHand: map[string]bool{}, limitsChanged: map[string]time.Time{},
+		protected: map[string]time.Time{}, uncordoned: map[string]time.Time{},
+		lastPods: map[types.UID]string{}, partialFor: map[types.UID]time.Duration{},
+		unusedFor:   map[string]time.Duration{},
+		drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
 		lastEviction: map[string]time.Time{}, evictions: map[types.UID]int{}, calls: map[string]repeats{}}
-	w.pods, w.nodes, w.queues = newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
+	w.pods, w.nodes, w.queues =
+		newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
 	w.budgets = newStore[*policyv1.PodDisruptionBudget](w, "budget")
 	w.hanging = map[types.UID]bool{}
 	w.gains = gains{map[types.UID]bool{}, map[types.UID]time.Time{}, map[string]time.Time{}}
-	w.clusters, w.requests = newStore[*rayv1.RayCluster](w, "raycluster"), newStore[*v1alpha1.CapacityRequest](w, "request")
+	w.clusters, w.requests =
+		newStore[*rayv1.RayCluster](w, "raycluster"), newStore[*v1alpha1.CapacityRequest](w, "request")
 	return w
 }
 
@@ -154,7 +162,8 @@ const podGrace = 10 * time.Second
 func (w *world) collectGarbage() {
 	for _, p := range w.pods.list() {
 		deleted := p.Spec.NodeName != "" && w.nodes.get("/"+p.Spec.NodeName) == nil
-		if deleted || p.DeletionTimestamp != nil && time.Since(p.DeletionTimestamp.Time) > podGrace && !w.hanging[p.UID] {
+		if deleted || p.DeletionTimestamp != nil &&
+			time.Since(p.DeletionTimestamp.Time) > podGrace && !w.hanging[p.UID] {
 			w.pods.drop(p)
 			continue
 		}

@@ -11,7 +11,8 @@ import (
 	"github.com/capmgr/capmgr/test/localcluster"
 )
 
-// Connect returns a Stack for a kind cluster with deploy/kind, in which a manager runs already. Directory dir has its kubeconfig.
+// Connect returns a Stack for a kind cluster with deploy/kind, in which a manager runs already. Directory dir has its
+// kubeconfig.
 func Connect(dir string) (*Stack, error) {
 	bin, share, err := localcluster.Output()
 	if err != nil && !errors.Is(err, localcluster.ErrNotBuilt) { // kind has its own control plane

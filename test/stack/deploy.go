@@ -16,15 +16,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// deploy applies the manifests of the chart, and the queues of an example in deploy/. The manager runs as a process with the same
-// service account, without a Deployment. The API server has no network to Services, so installWebhook registers the webhook.
+// deploy applies the manifests of the chart, and the queues of an example in deploy/. The manager runs as a process
+// with the same service account, without a Deployment. The API server has no network to Services, so installWebhook
+// registers the webhook.
 func (s *Stack) deploy(ctx context.Context, example string) error {
 	served, err := s.servedKinds()
 	if err != nil {
 		return err
 	}
 	manifests, err := s.Manifests(func(kind string) bool {
-		return served[kind] && !isPolicy(kind) && !slices.Contains([]string{"CustomResourceDefinition", "Deployment", "Job", "MutatingWebhookConfiguration"}, kind)
+		return served[kind] && !isPolicy(kind) && !slices.Contains([]string{
+			"CustomResourceDefinition", "Deployment", "Job", "MutatingWebhookConfiguration",
+		}, kind)
 	})
 	if err != nil {
 		return err
@@ -49,7 +52,8 @@ spec:
     cpu: {quota: -1, limit: -1, overQuotaWeight: 1}
     memory: {quota: -1, limit: -1, overQuotaWeight: 1}`
 
-// servedKinds returns the kinds of the API. Helm leaves out what an older API server does not know; deploy/capmgr.yaml has everything.
+// servedKinds returns the kinds of the API. Helm leaves out what an older API server does not know; deploy/capmgr.yaml
+// has everything.
 func (s *Stack) servedKinds() (map[string]bool, error) {
 	_, lists, err := s.Kube.Discovery().ServerGroupsAndResources()
 	if err != nil {
@@ -130,7 +134,8 @@ func (s *Stack) AddNode(ctx context.Context, name, cpu, memory string, gpus int6
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
 			corev1.LabelHostname: name, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64",
 			corev1.LabelTopologyZone: "us-east-1a", corev1.LabelInstanceTypeStable: "local"},
-			Annotations: map[string]string{"kwok.x-k8s.io/node": "fake"}}, // by which KWOK selects its nodes in deploy/kind
+			// by which KWOK selects its nodes in deploy/kind
+			Annotations: map[string]string{"kwok.x-k8s.io/node": "fake"}},
 		Status: corev1.NodeStatus{Capacity: resources, Allocatable: resources},
 	}
 	if _, err := s.Kube.CoreV1().Nodes().Create(ctx, node, metav1.CreateOptions{}); err != nil {

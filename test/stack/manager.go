@@ -51,8 +51,8 @@ func (s *Stack) StartManager(ctx context.Context) error {
 	return m.AwaitReady(ctx)
 }
 
-// NewToken requests another token of capmgr's service account, for managers that are started after this call. The audit log
-// tells apart what has different tokens, as pods do.
+// NewToken requests another token of capmgr's service account, for managers that are started after this call. The audit
+// log tells apart what has different tokens, as pods do.
 func (s *Stack) NewToken(ctx context.Context) (err error) {
 	s.account, err = s.ServiceAccountKubeconfig(ctx, "capmgr-system", "capmgr")
 	return err
@@ -86,7 +86,10 @@ func (s *Stack) LaunchProgram(ctx context.Context, name, path string, args ...st
 	metrics, probe := addresses[0], addresses[1]
 	p, err := s.StartProcess(ctx, localcluster.ProcessSpec{
 		Name: name, Path: path, Env: s.Environment(),
-		Args: append([]string{"run", "--config=" + s.config, "--metrics-bind-address=" + metrics, "--health-probe-bind-address=" + probe, "-v=1"}, args...),
+		Args: append([]string{
+			"run", "--config=" + s.config, "--metrics-bind-address=" + metrics,
+			"--health-probe-bind-address=" + probe, "-v=1",
+		}, args...),
 	})
 	if err != nil {
 		return nil, err
@@ -129,10 +132,11 @@ func (s *Stack) Capmgr(ctx context.Context, args ...string) (stdout, stderr stri
 	return out.String(), errOut.String(), 0, err
 }
 
-// AdminEnvironment returns the environment for the commands of an administrator: the built programs, the kubeconfig, and credentials
-// for the fake AWS.
+// AdminEnvironment returns the environment for the commands of an administrator: the built programs, the kubeconfig,
+// and credentials for the fake AWS.
 func (s *Stack) AdminEnvironment() []string {
-	return append(os.Environ(), append(s.Environment(), "KUBECONFIG="+s.Kubeconfig, "PATH="+s.bin+":"+os.Getenv("PATH"))...)
+	return append(os.Environ(),
+		append(s.Environment(), "KUBECONFIG="+s.Kubeconfig, "PATH="+s.bin+":"+os.Getenv("PATH"))...)
 }
 
 // ConfigPath returns the path of the configuration file of the manager.

@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// Recorder records when pods were bound and when nodes advertised their GPUs, as a watch shows it, and which pods were ever
-// Unschedulable, or nominated for a node before they were bound.
+// Recorder records when pods were bound and when nodes advertised their GPUs, as a watch shows it, and which pods were
+// ever Unschedulable, or nominated for a node before they were bound.
 type Recorder struct {
 	mu            sync.Mutex
 	bound         map[string]Binding // by namespace/name of the pod
@@ -30,7 +30,12 @@ type Binding struct {
 
 // Record starts to record until ctx ends. It returns after the initial lists.
 func (s *Stack) Record(ctx context.Context) (*Recorder, error) {
-	r := &Recorder{bound: map[string]Binding{}, usable: map[string]time.Time{}, unschedulable: map[string]bool{}, nominated: map[string]bool{}}
+	r := &Recorder{
+		bound:         map[string]Binding{},
+		usable:        map[string]time.Time{},
+		unschedulable: map[string]bool{},
+		nominated:     map[string]bool{},
+	}
 	factory := informers.NewSharedInformerFactory(s.Kube, 0)
 	pods, nodes := factory.Core().V1().Pods().Informer(), factory.Core().V1().Nodes().Informer()
 	if _, err := pods.AddEventHandler(handler(r.pod)); err != nil {

@@ -1,5 +1,5 @@
-// Package stack runs capmgr on a local control plane, with KWOK, the KubeRay operator, the manifests of deploy and a fake
-// AWS, or connects to a kind cluster with all that. The demo, the end-to-end tests and the benchmarks use it.
+// Package stack runs capmgr on a local control plane, with KWOK, the KubeRay operator, the manifests of deploy and a
+// fake AWS, or connects to a kind cluster with all that. The demo, the end-to-end tests and the benchmarks use it.
 package stack
 
 import (
@@ -37,9 +37,11 @@ type Options struct {
 	AWS      *fakeaws.Config
 	// Example is the directory in deploy/ with the queues. Default: kind.
 	Example string
-	// Config is the configuration file of capmgr. Default: config.yaml of the example. Its webhook gets an address of this machine.
+	// Config is the configuration file of capmgr. Default: config.yaml of the example. Its webhook gets an address of
+	// this machine.
 	Config string
-	// KubeRay configures the operator. Its batch scheduler is kai-scheduler if the configuration has no webhook, and none otherwise.
+	// KubeRay configures the operator. Its batch scheduler is kai-scheduler if the configuration has no webhook, and
+	// none otherwise.
 	KubeRay localcluster.KubeRay
 	// CRDs are files or directories of additional CRDs.
 	CRDs []string
@@ -165,7 +167,8 @@ func (s *Stack) startKubeRay(o Options) func(context.Context) error {
 func (s *Stack) connect() error {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
-		clientgoscheme.AddToScheme, rayv1.AddToScheme, apiextensionsv1.AddToScheme, queuev2.AddToScheme, v1alpha1.AddToScheme} {
+		clientgoscheme.AddToScheme, rayv1.AddToScheme, apiextensionsv1.AddToScheme,
+		queuev2.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(scheme); err != nil {
 			return err
 		}

@@ -17,8 +17,8 @@ import (
 	"github.com/capmgr/capmgr/test/localcluster"
 )
 
-// configureWebhook gives the webhook a port of this machine, if the configuration has one. The manager gets a copy of the
-// configuration with it.
+// configureWebhook gives the webhook a port of this machine, if the configuration has one. The manager gets a copy of
+// the configuration with it.
 func (s *Stack) configureWebhook() error {
 	text, err := os.ReadFile(s.config)
 	if err != nil {
@@ -75,14 +75,20 @@ func (s *Stack) installWebhook(ctx context.Context) error {
 	return nil
 }
 
-// AwaitWebhook waits until the API server calls the webhook of a running manager and trusts its certificate. Ray pods that are
-// created before are not scheduled by capmgr.
+// AwaitWebhook waits until the API server calls the webhook of a running manager and trusts its certificate. Ray pods
+// that are created before are not scheduled by capmgr.
 func (s *Stack) AwaitWebhook(ctx context.Context) error {
 	return poll(ctx, "the API server to call the webhook", func(ctx context.Context) (bool, error) {
 		// The webhook suspends this RayJob. It has a queue because the configuration may have no default one.
-		j := &rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "probe", Labels: map[string]string{v1alpha1.QueueLabel: "any"},
-			Annotations: map[string]string{v1alpha1.AdmissionAnnotation: v1alpha1.AdmissionSuspendUntilAdmitted}},
-			Spec: rayv1.RayJobSpec{ShutdownAfterJobFinishes: true}}
+		j := &rayv1.RayJob{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace:   "default",
+				Name:        "probe",
+				Labels:      map[string]string{v1alpha1.QueueLabel: "any"},
+				Annotations: map[string]string{v1alpha1.AdmissionAnnotation: v1alpha1.AdmissionSuspendUntilAdmitted},
+			},
+			Spec: rayv1.RayJobSpec{ShutdownAfterJobFinishes: true},
+		}
 		err := s.Client.Create(ctx, j, client.DryRunAll)
 		return err == nil && j.Spec.Suspend, nil //nolint:nilerr // not available yet
 	})

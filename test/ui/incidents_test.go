@@ -19,10 +19,13 @@ import (
 // serveCluster serves a staged cluster to somebody who may see all of it.
 func serveCluster(t *testing.T, in overview.Input) (server *ui.Server, url string) {
 	t.Helper()
-	s := &ui.Server{Cluster: in.Cluster, Log: testr.New(t), Now: func() time.Time { return in.Now }, WebhookError: func() string { return in.WebhookError },
+	s := &ui.Server{
+		Cluster: in.Cluster, Log: testr.New(t), Now: func() time.Time { return in.Now },
+		WebhookError: func() string { return in.WebhookError },
 		Viewer: func(*http.Request, []string) (overview.Viewer, error) {
 			return overview.Viewer{Namespaces: func(string) bool { return true }, Nodes: true, Queues: true}, nil
-		}}
+		},
+	}
 	s.Record(incidents.First(in), in.Plan)
 	s.Record(in.Snapshot, in.Plan)
 	listener := httptest.NewServer(s.Handler())
@@ -36,13 +39,16 @@ func serveCluster(t *testing.T, in overview.Input) (server *ui.Server, url strin
 // TestIncidents: an engineer sees the cause of each incident without scrolling, and what helps.
 func TestIncidents(t *testing.T) {
 	p := openTab(t)
-	for _, incident := range append(incidents.All(), incidents.Incident{Name: "large", Cause: "has no capacity for g5.12xlarge", Stage: incidents.Large}) {
+	for _, incident := range append(incidents.All(),
+		incidents.Incident{Name: "large", Cause: "has no capacity for g5.12xlarge", Stage: incidents.Large}) {
 		t.Run(incident.Name, func(t *testing.T) {
 			_, url := serveCluster(t, incident.Stage())
 			p.show(t, url, desktop)
-			problem := fmt.Sprintf(`[...document.querySelectorAll("#problems li")].find(li => li.innerText.replace(/\s+/g, " ").includes(%q))`, incident.Cause)
+			problem := fmt.Sprintf(
+				`[...document.querySelectorAll("#problems li")].find(li => li.innerText.replace(/\s+/g, " ").includes(%q))`, incident.Cause)
 			var at struct{ Bottom, Screen float64 }
-			p.evaluate(t, `(li => ({bottom: li ? li.getBoundingClientRect().bottom : 1e6, screen: innerHeight}))(`+problem+`)`, &at)
+			p.evaluate(t, `(li => ({bottom: li ? li.getBoundingClientRect().bottom : 1e6, screen: innerHeight}))(`+
+				problem+`)`, &at)
 			if at.Bottom > at.Screen {
 				t.Errorf("%q ends at pixel %.0f of %.0f", incident.Cause, at.Bottom, at.Screen)
 			}
@@ -57,23 +63,28 @@ func TestScreens(t *testing.T) {
 	in := incidents.Large()
 	_, url := serveCluster(t, in)
 	_, small := serveCluster(t, incidents.Healthy())
-	pages := map[string]string{"healthy": small, "overview": url, "queue": url + "queues/llm", "leaf-queue": url + "queues/llm-01",
-		"node": url + "nodes/ip-10-1-0-4", "node-group": url + "node-groups/g5-xlarge-a", "activity": url + "activity/", "workloads": url + "workloads/",
-		"waiting": url + "workloads/speech/raycluster/llama", "running": url + "workloads/speech/raycluster/notebook"}
+	pages := map[string]string{
+		"healthy": small, "overview": url, "queue": url + "queues/llm", "leaf-queue": url + "queues/llm-01",
+		"node": url + "nodes/ip-10-1-0-4", "node-group": url + "node-groups/g5-xlarge-a",
+		"activity": url + "activity/", "workloads": url + "workloads/",
+		"waiting": url + "workloads/speech/raycluster/llama", "running": url + "workloads/speech/raycluster/notebook",
+	}
 	for name, url := range pages {
 		for kind, screen := range map[string]chromium.Screen{"desktop": desktop, "night": night, "phone": phone} {
 			p.show(t, url, screen)
 			var widths struct{ Page, Screen int }
 			p.evaluate(t, `({page: document.documentElement.scrollWidth, screen: innerWidth})`, &widths)
 			if widths.Page > screen.Width || widths.Screen != screen.Width {
-				t.Errorf("%s is %d pixels wide, in a window of %d, on a %s of %d", name, widths.Page, widths.Screen, kind, screen.Width)
+				t.Errorf("%s is %d pixels wide, in a window of %d, on a %s of %d",
+					name, widths.Page, widths.Screen, kind, screen.Width)
 			}
 			p.picture(t, name+"-"+kind)
 		}
 	}
 }
 
-// TestKeyboard: the search, the queues of a queue, and the links are reached without a pointer, and an update leaves the focus where it is.
+// TestKeyboard: the search, the queues of a queue, and the links are reached without a pointer, and an update leaves
+// the focus where it is.
 func TestKeyboard(t *testing.T) {
 	p := openTab(t)
 	in := incidents.Large()
@@ -89,7 +100,8 @@ func TestKeyboard(t *testing.T) {
 	p.await(t, "the search field to have the focus", `document.activeElement.type === "search"`)
 	p.evaluate(t, `document.querySelector("button.open").focus()`, nil)
 	press("Enter")
-	p.await(t, "the queues to open", `!document.getElementById(document.activeElement.getAttribute("aria-controls")).hidden`)
+	p.await(t, "the queues to open",
+		`!document.getElementById(document.activeElement.getAttribute("aria-controls")).hidden`)
 	p.evaluate(t, `document.getElementById("queues").old = true`, nil)
 	next := *in.Plan // of a cycle that finds another use
 	next.Queues = slices.Clone(next.Queues)

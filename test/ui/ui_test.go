@@ -22,8 +22,8 @@ import (
 	"github.com/capmgr/capmgr/test/stack"
 )
 
-// TestManager opens the page of a manager on a local control plane, creates a workload that cannot start, reads why, and restarts the
-// manager.
+// TestManager opens the page of a manager on a local control plane, creates a workload that cannot start, reads why,
+// and restarts the manager.
 func TestManager(t *testing.T) {
 	p := openTab(t)
 	ctrl.SetLogger(logr.Discard())
@@ -46,11 +46,13 @@ func TestManager(t *testing.T) {
 	}
 	apply(string(raycluster))
 	p.await(t, "the nodes that are launched", `document.getElementById("nodes").innerText.includes("coming for train")`)
-	p.await(t, "the start of the RayCluster", `document.getElementById("activity").innerText.includes("Started train on 4 GPUs")`)
+	p.await(t, "the start of the RayCluster",
+		`document.getElementById("activity").innerText.includes("Started train on 4 GPUs")`)
 
 	pod := createOversizedPod(t, s, p)
 	apply(strings.NewReplacer("name: train", "name: evaluate", "eplicas: 4", "eplicas: 6").Replace(string(raycluster)))
-	p.await(t, "the second RayCluster to wait", `document.getElementById("problems").innerText.includes("Queue team-a uses 4 of 8 GPUs of its limit")`)
+	p.await(t, "the second RayCluster to wait",
+		`document.getElementById("problems").innerText.includes("Queue team-a uses 4 of 8 GPUs of its limit")`)
 	p.picture(t, "ui-overview")
 	status, problem, code, err := s.Capmgr(t.Context(), "status", "--manager-address="+address)
 	if err != nil || code != 0 || !strings.Contains(status, pod.Name+" exceeds the limit of queue team-b") {
@@ -59,7 +61,8 @@ func TestManager(t *testing.T) {
 	t.Logf("capmgr status:\n%s", status)
 
 	p.show(t, page+"workloads/default/raycluster/evaluate", desktop)
-	p.await(t, "what would make it start sooner", `document.getElementById("workload-changes").innerText.includes("Begin with 3 workers")`)
+	p.await(t, "what would make it start sooner",
+		`document.getElementById("workload-changes").innerText.includes("Begin with 3 workers")`)
 	p.picture(t, "ui-workload")
 
 	p.show(t, page+"workloads/default/pod/"+pod.Name, desktop)
@@ -70,14 +73,16 @@ func TestManager(t *testing.T) {
 	if err := manager.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	p.await(t, "the page to say that it is old", `document.getElementById("live").innerText.startsWith("Not live since")`)
+	p.await(t, "the page to say that it is old",
+		`document.getElementById("live").innerText.startsWith("Not live since")`)
 	startManager(t, s, "second", address)
-	p.await(t, "the page to be live again", `document.notReloaded && document.getElementById("live").innerText.startsWith("Live")`)
+	p.await(t, "the page to be live again",
+		`document.notReloaded && document.getElementById("live").innerText.startsWith("Live")`)
 	p.await(t, "the explanation", explained)
 }
 
-// createOversizedPod creates a pod that exceeds the limit of its queue, and checks that the page says so within a second of its status. On a
-// busy machine, not every attempt has to succeed.
+// createOversizedPod creates a pod that exceeds the limit of its queue, and checks that the page says so within a
+// second of its status. On a busy machine, not every attempt has to succeed.
 func createOversizedPod(t *testing.T, s *stack.Stack, p tab) *corev1.Pod {
 	t.Helper()
 	const attempts = 5
@@ -126,7 +131,8 @@ func startManager(t *testing.T, s *stack.Stack, name, address string) (*stack.Ma
 		}
 		address = fmt.Sprintf("127.0.0.1:%d", port)
 	}
-	m, err := s.LaunchProgram(t.Context(), name, filepath.Join(s.Root, "_output", "bin", "capmgr"), "--ui-bind-address="+address)
+	m, err := s.LaunchProgram(t.Context(), name,
+		filepath.Join(s.Root, "_output", "bin", "capmgr"), "--ui-bind-address="+address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +153,8 @@ func startManager(t *testing.T, s *stack.Stack, name, address string) (*stack.Ma
 func servePage(t *testing.T, s *stack.Stack, manager string) (page string) {
 	t.Helper()
 	p, err := s.StartProcess(t.Context(), localcluster.ProcessSpec{
-		Name: "capmgr-ui", Path: filepath.Join(s.Root, "_output", "bin", "capmgr"), Env: []string{"KUBECONFIG=" + s.Kubeconfig},
+		Name: "capmgr-ui", Path: filepath.Join(s.Root, "_output", "bin", "capmgr"),
+		Env:  []string{"KUBECONFIG=" + s.Kubeconfig},
 		Args: []string{"ui", "--no-browser", "--manager-address=" + manager},
 	})
 	if err != nil {
@@ -171,9 +178,13 @@ func servePage(t *testing.T, s *stack.Stack, manager string) (page string) {
 func newPod(name, queue string, gpus int64) *corev1.Pod {
 	requests := corev1.ResourceList{"nvidia.com/gpu": *resource.NewQuantity(gpus, resource.DecimalSI)}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}},
-		Spec: corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main", Image: "example.com/train",
-			Resources: corev1.ResourceRequirements{Requests: requests, Limits: requests}}}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "default", Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue},
+		},
+		Spec: corev1.PodSpec{
+			SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main", Image: "example.com/train",
+				Resources: corev1.ResourceRequirements{Requests: requests, Limits: requests}}},
+		},
 	}
 }
 

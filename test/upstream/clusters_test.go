@@ -135,7 +135,8 @@ func startForKAI(t *testing.T, s *suite, p part) *cluster {
 	crds := filepath.Join(s.sources, "deployments", "kai-scheduler", "crds")
 	c := start(t, s, p, stack.Options{
 		CRDs: []string{
-			filepath.Join(crds, "kai.scheduler_topologies.yaml"), filepath.Join(crds, "scheduling.run.ai_podgroups.yaml")},
+			filepath.Join(crds, "kai.scheduler_topologies.yaml"),
+			filepath.Join(crds, "scheduling.run.ai_podgroups.yaml")},
 	})
 	c.kubectl(t, "delete", "stage", "pod-complete") // the pods of its Jobs run until they are deleted
 	return c

@@ -70,7 +70,8 @@ func metrics(t *testing.T) map[string][]string {
 		t.Fatal(err)
 	}
 	series := map[string][]string{"rest_client_requests_total": {"code", "method", "host"}}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(capmgr_[a-z_]+)` \\| ([a-z]+) \\| (.*?) \\|").FindAllStringSubmatch(string(text), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(capmgr_[a-z_]+)` \\| ([a-z]+) \\| (.*?) \\|").
+		FindAllStringSubmatch(string(text), -1) {
 		labels := regexp.MustCompile("[a-z_]+").FindAllString(row[3], -1)
 		if row[2] == "histogram" {
 			series[row[1]+"_bucket"] = append(slices.Clone(labels), "le")

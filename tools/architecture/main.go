@@ -92,7 +92,8 @@ func draw(packages []goPackage) string {
 	put := func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }
 	side := len(packages) * cell
 	size := names + side + margin
-	put(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]d %[1]d" width="%[1]d" role="img"><title>Import graph</title>`, size)
+	put(
+		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]d %[1]d" width="%[1]d" role="img"><title>Import graph</title>`, size)
 	put(`<style>%s</style>`, style)
 	put(`<rect class="page" width="%d" height="%d"/>`, size, size)
 	put(`<text x="%[1]d" y="40">Go packages: the row</text><text x="%[1]d" y="60">imports the column</text>`, margin)

@@ -78,8 +78,8 @@ type file struct {
 	content []byte
 }
 
-// pack returns a tar archive. All files have the same time and belong to root, so that it does not depend on the machine. Directories are
-// listed, because Docker may create missing ones so that only root can open them.
+// pack returns a tar archive. All files have the same time and belong to root, so that it does not depend on the
+// machine. Directories are listed, because Docker may create missing ones so that only root can open them.
 func pack(files []file, modified time.Time) ([]byte, error) {
 	directories := map[string]bool{}
 	for _, f := range files {

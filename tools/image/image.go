@@ -70,13 +70,16 @@ func newIndex(r release, binaries []*binary) (v1.ImageIndex, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", b.platform(), err)
 		}
-		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: untyped{image}, Descriptor: v1.Descriptor{Platform: b.platform()}})
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{
+			Add:        untyped{image},
+			Descriptor: v1.Descriptor{Platform: b.platform()},
+		})
 	}
 	return index, nil
 }
 
-// untyped is an image without an artifact type in the index. The type is optional, and skopeo loses it when it copies the
-// image, which changes the digest.
+// untyped is an image without an artifact type in the index. The type is optional, and skopeo loses it when it copies
+// the image, which changes the digest.
 type untyped struct{ v1.Image }
 
 // ArtifactType returns no type.
@@ -98,7 +101,8 @@ func newImage(r release, b *binary) (v1.Image, error) {
 	}
 	layer, err := tarball.LayerFromOpener(
 		func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil },
-		tarball.WithMediaType(types.OCILayer), tarball.WithCompressionLevel(gzip.DefaultCompression), tarball.WithCompressedCaching)
+		tarball.WithMediaType(types.OCILayer),
+		tarball.WithCompressionLevel(gzip.DefaultCompression), tarball.WithCompressedCaching)
 	if err != nil {
 		return nil, err
 	}
@@ -125,11 +129,14 @@ func newImage(r release, b *binary) (v1.Image, error) {
 		return nil, err
 	}
 	image = mutate.ConfigMediaType(mutate.MediaType(image, types.OCIManifestSchema1), types.OCIConfigJSON)
-	return mutate.Append(image, mutate.Addendum{Layer: layer, History: v1.History{Created: created, CreatedBy: "make image"}})
+	return mutate.Append(image, mutate.Addendum{
+		Layer:   layer,
+		History: v1.History{Created: created, CreatedBy: "make image"},
+	})
 }
 
-// certificates returns the root certificates that Mozilla trusts, for connections to AWS. Mozilla trusts some of them only
-// for older certificates. A file cannot say that, so these are left out.
+// certificates returns the root certificates that Mozilla trusts, for connections to AWS. Mozilla trusts some of them
+// only for older certificates. A file cannot say that, so these are left out.
 func certificates() []byte {
 	var text bytes.Buffer
 	for root := range bundle.Roots() {

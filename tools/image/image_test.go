@@ -35,7 +35,10 @@ func testIndex(t *testing.T) v1.ImageIndex {
 			Main:      debug.Module{Path: "github.com/capmgr/capmgr", Version: "(devel)"},
 			Deps: []*debug.Module{
 				{Path: "github.com/Azure/old", Version: "v2.0.0+incompatible"},
-				{Path: "example.com/fork", Version: "v1.0.0", Replace: &debug.Module{Path: "example.com/ours", Version: "v1.0.1"}},
+				{
+					Path: "example.com/fork", Version: "v1.0.0",
+					Replace: &debug.Module{Path: "example.com/ours", Version: "v1.0.1"},
+				},
 			},
 			Settings: []debug.BuildSetting{{Key: "GOARCH", Value: arch}, {Key: "GOOS", Value: "linux"}},
 		}})
@@ -214,7 +217,8 @@ func TestLibraries(t *testing.T) {
 			t.Errorf("%s is empty", f.name)
 		}
 	}
-	if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "ld-linux") }) || !slices.Contains(names, "libc.so.6") {
+	if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "ld-linux") }) ||
+		!slices.Contains(names, "libc.so.6") {
 		t.Errorf("got %q, want the dynamic linker and the C library", names)
 	}
 }

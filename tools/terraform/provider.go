@@ -1,5 +1,5 @@
-// Package terraform checks deploy/eks/terraform with Terraform itself. Terraform asks the provider of this package only for the
-// schema: `terraform validate` needs nothing else, and `terraform test` invents the other answers.
+// Package terraform checks deploy/eks/terraform with Terraform itself. Terraform asks the provider of this package only
+// for the schema: `terraform validate` needs nothing else, and `terraform test` invents the other answers.
 package terraform
 
 import (
@@ -13,7 +13,9 @@ type provider struct {
 	tfprotov5.ProviderServer // nil: any other call is an error
 }
 
-func (provider) GetProviderSchema(context.Context, *tfprotov5.GetProviderSchemaRequest) (*tfprotov5.GetProviderSchemaResponse, error) {
+func (provider) GetProviderSchema(
+	context.Context, *tfprotov5.GetProviderSchemaRequest,
+) (*tfprotov5.GetProviderSchemaResponse, error) {
 	return &tfprotov5.GetProviderSchemaResponse{
 		Provider:          &tfprotov5.Schema{Block: schema{optional: "region"}.block()},
 		ResourceSchemas:   protocol(resources),
@@ -21,19 +23,27 @@ func (provider) GetProviderSchema(context.Context, *tfprotov5.GetProviderSchemaR
 	}, nil
 }
 
-func (provider) GetResourceIdentitySchemas(context.Context, *tfprotov5.GetResourceIdentitySchemasRequest) (*tfprotov5.GetResourceIdentitySchemasResponse, error) {
+func (provider) GetResourceIdentitySchemas(
+	context.Context, *tfprotov5.GetResourceIdentitySchemasRequest,
+) (*tfprotov5.GetResourceIdentitySchemasResponse, error) {
 	return &tfprotov5.GetResourceIdentitySchemasResponse{}, nil
 }
 
-func (provider) PrepareProviderConfig(_ context.Context, in *tfprotov5.PrepareProviderConfigRequest) (*tfprotov5.PrepareProviderConfigResponse, error) {
+func (provider) PrepareProviderConfig(
+	_ context.Context, in *tfprotov5.PrepareProviderConfigRequest,
+) (*tfprotov5.PrepareProviderConfigResponse, error) {
 	return &tfprotov5.PrepareProviderConfigResponse{PreparedConfig: in.Config}, nil
 }
 
-func (provider) ValidateResourceTypeConfig(context.Context, *tfprotov5.ValidateResourceTypeConfigRequest) (*tfprotov5.ValidateResourceTypeConfigResponse, error) {
+func (provider) ValidateResourceTypeConfig(
+	context.Context, *tfprotov5.ValidateResourceTypeConfigRequest,
+) (*tfprotov5.ValidateResourceTypeConfigResponse, error) {
 	return &tfprotov5.ValidateResourceTypeConfigResponse{}, nil
 }
 
-func (provider) ValidateDataSourceConfig(context.Context, *tfprotov5.ValidateDataSourceConfigRequest) (*tfprotov5.ValidateDataSourceConfigResponse, error) {
+func (provider) ValidateDataSourceConfig(
+	context.Context, *tfprotov5.ValidateDataSourceConfigRequest,
+) (*tfprotov5.ValidateDataSourceConfigResponse, error) {
 	return &tfprotov5.ValidateDataSourceConfigResponse{}, nil
 }
 

@@ -29,8 +29,8 @@ func objects(field string) tftypes.Type {
 	return tftypes.List{ElementType: tftypes.Object{AttributeTypes: map[string]tftypes.Type{field: tftypes.String}}}
 }
 
-// resources are the resources that deploy/eks/terraform uses, with the arguments that it sets. Names and types are those of
-// hashicorp/aws 6.25. Look up an argument in the documentation of the provider before you add it here.
+// resources are the resources that deploy/eks/terraform uses, with the arguments that it sets. Names and types are
+// those of hashicorp/aws 6.25. Look up an argument in the documentation of the provider before you add it here.
 var resources = map[string]schema{
 	"aws_autoscaling_group": {
 		required: "max_size:number min_size:number",
@@ -46,15 +46,19 @@ var resources = map[string]schema{
 	"aws_eks_access_entry":        {required: "cluster_name principal_arn", optional: "type"},
 	"aws_eks_addon":               {required: "addon_name cluster_name"},
 	"aws_eks_cluster": {
-		required: "name role_arn", optional: "version",
+		required: "name role_arn",
+		optional: "version",
 		blocks: map[string]schema{
 			"access_config": {optional: "authentication_mode bootstrap_cluster_creator_admin_permissions:bool"},
 			"vpc_config":    {required: "subnet_ids:set", optional: "endpoint_private_access:bool"},
 		},
 	},
 	"aws_eks_node_group": {
-		required: "cluster_name node_role_arn subnet_ids:set", optional: "node_group_name instance_types:list",
-		blocks: map[string]schema{"scaling_config": {required: "desired_size:number max_size:number min_size:number"}},
+		required: "cluster_name node_role_arn subnet_ids:set",
+		optional: "node_group_name instance_types:list",
+		blocks: map[string]schema{
+			"scaling_config": {required: "desired_size:number max_size:number min_size:number"},
+		},
 	},
 	"aws_eks_pod_identity_association": {required: "cluster_name namespace role_arn service_account"},
 	"aws_iam_instance_profile":         {optional: "name role", computed: "arn"},
@@ -63,7 +67,8 @@ var resources = map[string]schema{
 	"aws_iam_role_policy_attachment":   {required: "policy_arn role"},
 	"aws_internet_gateway":             {optional: "vpc_id"},
 	"aws_launch_template": {
-		optional: "name image_id instance_type tags:map user_data vpc_security_group_ids:set", computed: "latest_version:number",
+		optional: "name image_id instance_type tags:map user_data vpc_security_group_ids:set",
+		computed: "latest_version:number",
 		blocks: map[string]schema{
 			"block_device_mappings": {optional: "device_name", blocks: map[string]schema{
 				"ebs": {optional: "delete_on_termination encrypted throughput:number volume_size:number volume_type"},
@@ -73,18 +78,28 @@ var resources = map[string]schema{
 			"tag_specifications":   {optional: "resource_type tags:map"},
 		},
 	},
-	"aws_route":            {required: "route_table_id", optional: "destination_cidr_block gateway_id"},
-	"aws_sqs_queue":        {optional: "name message_retention_seconds:number sqs_managed_sse_enabled:bool", computed: "arn url"},
+	"aws_route": {required: "route_table_id", optional: "destination_cidr_block gateway_id"},
+	"aws_sqs_queue": {
+		optional: "name message_retention_seconds:number sqs_managed_sse_enabled:bool",
+		computed: "arn url",
+	},
 	"aws_sqs_queue_policy": {required: "policy queue_url"},
-	"aws_subnet":           {required: "vpc_id", optional: "availability_zone cidr_block map_public_ip_on_launch:bool tags:map"},
-	"aws_vpc":              {optional: "cidr_block enable_dns_hostnames:bool tags:map", computed: "main_route_table_id"},
+	"aws_subnet": {
+		required: "vpc_id",
+		optional: "availability_zone cidr_block map_public_ip_on_launch:bool tags:map",
+	},
+	"aws_vpc": {
+		optional: "cidr_block enable_dns_hostnames:bool tags:map",
+		computed: "main_route_table_id",
+	},
 }
 
 var dataSources = map[string]schema{
 	"aws_caller_identity": {computed: "account_id"},
 	"aws_eks_cluster": {
 		required: "name",
-		computed: "version endpoint certificate_authority:certificate kubernetes_network_config:networkconfig vpc_config:vpcconfig",
+		computed: "version endpoint certificate_authority:certificate kubernetes_network_config:networkconfig " +
+			"vpc_config:vpcconfig",
 	},
 	"aws_partition":     {computed: "partition"},
 	"aws_region":        {computed: "region"},
@@ -97,7 +112,12 @@ func protocol(in map[string]schema) map[string]*tfprotov5.Schema {
 	out := map[string]*tfprotov5.Schema{}
 	for name, s := range in {
 		block := s.block()
-		block.Attributes = append(block.Attributes, &tfprotov5.SchemaAttribute{Name: "id", Type: tftypes.String, Optional: true, Computed: true})
+		block.Attributes = append(block.Attributes, &tfprotov5.SchemaAttribute{
+			Name:     "id",
+			Type:     tftypes.String,
+			Optional: true,
+			Computed: true,
+		})
 		out[name] = &tfprotov5.Schema{Block: block}
 	}
 	return out
@@ -119,7 +139,10 @@ func (s schema) block() *tfprotov5.SchemaBlock {
 	add(s.computed, tfprotov5.SchemaAttribute{Computed: true})
 	for name, nested := range s.blocks {
 		out.BlockTypes = append(out.BlockTypes, &tfprotov5.SchemaNestedBlock{
-			TypeName: name, Block: nested.block(), Nesting: tfprotov5.SchemaNestedBlockNestingModeList})
+			TypeName: name,
+			Block:    nested.block(),
+			Nesting:  tfprotov5.SchemaNestedBlockNestingModeList,
+		})
 	}
 	return out
 }

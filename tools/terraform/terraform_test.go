@@ -16,7 +16,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv("TF_PLUGIN_MAGIC_COOKIE") == "" {
 		os.Exit(m.Run())
 	}
-	if err := tf5server.Serve("registry.terraform.io/hashicorp/aws", func() tfprotov5.ProviderServer { return provider{} }); err != nil {
+	err := tf5server.Serve("registry.terraform.io/hashicorp/aws", func() tfprotov5.ProviderServer { return provider{} })
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -46,7 +47,8 @@ func TestModule(t *testing.T) {
 		{module, "test"},
 	} {
 		command := exec.CommandContext(t.Context(), "terraform", append([]string{"-chdir=" + c[0]}, c[1:]...)...)
-		command.Env = append(os.Environ(), "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE="+filepath.Join(dir, "terraformrc"),
+		command.Env = append(os.Environ(),
+			"CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE="+filepath.Join(dir, "terraformrc"),
 			"TF_DATA_DIR="+filepath.Join(dir, "data"), "TF_IN_AUTOMATION=1", "TF_CLI_ARGS=-no-color")
 		if out, err := command.CombinedOutput(); err != nil {
 			t.Errorf("terraform %v in %s: %v\n%s", c[1:], c[0], err, out)

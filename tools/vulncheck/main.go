@@ -1,5 +1,5 @@
-// Command vulncheck reports known vulnerabilities of capmgr's dependencies that are not explained in explained. It needs access to
-// vuln.go.dev, or to another database whose URL is in VULNDB.
+// Command vulncheck reports known vulnerabilities of capmgr's dependencies that are not explained in explained. It
+// needs access to vuln.go.dev, or to another database whose URL is in VULNDB.
 package main
 
 import (
@@ -38,7 +38,8 @@ func main() {
 	failed := false
 	for _, id := range found {
 		if explained[id] == "" {
-			fmt.Fprintf(os.Stderr, "capmgr is affected by https://pkg.go.dev/vuln/%s: update the module, or explain the finding in tools/vulncheck\n", id)
+			fmt.Fprintf(os.Stderr, "capmgr is affected by https://pkg.go.dev/vuln/%s: "+
+				"update the module, or explain the finding in tools/vulncheck\n", id)
 			failed = true
 		}
 	}

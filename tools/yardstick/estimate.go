@@ -35,7 +35,8 @@ func estimate(r estimateRequest) (out estimateResponse, err error) {
 		return out, err
 	}
 	limiter := estimator.NewThresholdBasedEstimationLimiter([]estimator.Threshold{estimator.NewStaticThreshold(0, 0)})
-	e := estimator.NewBinpackingNodeEstimator(snapshot, limiter, estimator.NewDecreasingPodOrderer(), estimator.NewEstimationContext(0, nil, 0), nil)
+	e := estimator.NewBinpackingNodeEstimator(snapshot, limiter,
+		estimator.NewDecreasingPodOrderer(), estimator.NewEstimationContext(0, nil, 0), nil)
 	templates := make([]*framework.NodeInfo, len(r.NodeGroups))
 	for i, g := range r.NodeGroups {
 		templates[i] = framework.NewNodeInfo(g.Template, nil)

@@ -2,8 +2,8 @@ package decode
 
 import "strings"
 
-// nearest returns the known name that is most similar to name, ignoring case, or "" if more than a third of the characters
-// differ.
+// nearest returns the known name that is most similar to name, ignoring case, or "" if more than a third of the
+// characters differ.
 func nearest(name string, known []string) string {
 	best, bestDistance := "", max(1, len(name)/3)+1
 	for _, candidate := range known {

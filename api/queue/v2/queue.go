@@ -10,8 +10,8 @@ const DefaultPriority = 100
 // Unlimited is the value of a quota or limit that does not restrict the queue.
 const Unlimited = -1
 
-// Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues, and
-// their resources count in all ancestors.
+// Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues,
+// and their resources count in all ancestors.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

@@ -11,8 +11,8 @@ import (
 type QueueConditionType string
 
 const (
-	// QueueOrphan is True if the parent queue does not exist or the parents form a cycle. Workloads of the queue are not
-	// scheduled.
+	// QueueOrphan is True if the parent queue does not exist or the parents form a cycle. Workloads of the queue are
+	// not scheduled.
 	QueueOrphan QueueConditionType = "Orphan"
 
 	// QueueOverQuota is True while the queue uses more than its quota of a resource.

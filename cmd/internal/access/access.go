@@ -46,7 +46,8 @@ func (r *Reviewer) Viewer(ctx context.Context, who user.Info, namespaces, named 
 		visible, err = r.namespacesOf(ctx, who, namespaces, named)
 	}
 	return overview.Viewer{
-		Nodes: allowed[0], Queues: allowed[1],
+		Nodes:      allowed[0],
+		Queues:     allowed[1],
 		Namespaces: func(namespace string) bool { return everywhere || visible[namespace] },
 		May: func(p overview.Permission) bool {
 			allowed, err := r.review(ctx, who, p)
@@ -100,8 +101,15 @@ func (r *Reviewer) review(ctx context.Context, who user.Info, permissions ...ove
 	for k, p := range permissions {
 		group.Go(func() error {
 			decision, _, err := r.authorizer.Authorize(ctx, authorizer.AttributesRecord{
-				User: who, Verb: p.Verb, APIGroup: p.Group, APIVersion: "*", Resource: p.Resource,
-				Namespace: p.Namespace, Name: p.Name, ResourceRequest: true})
+				User:            who,
+				Verb:            p.Verb,
+				APIGroup:        p.Group,
+				APIVersion:      "*",
+				Resource:        p.Resource,
+				Namespace:       p.Namespace,
+				Name:            p.Name,
+				ResourceRequest: true,
+			})
 			if err != nil {
 				return fmt.Errorf("review the access of %s to %s: %w", who.GetName(), p.Resource, err)
 			}

@@ -48,16 +48,20 @@ func TestNamespacesOfViewer(t *testing.T) {
 		allowed, named []string
 		reviews        int64 // besides the three for the whole cluster
 	}{
-		"role of a group":                   {allowed: []string{"ns-1"}, reviews: 1},
-		"role without pods":                 {reviews: 1},
-		"role, and a webhook":               {webhook: true, allowed: []string{"ns-1"}, reviews: 1},
-		"webhook, namespace of the context": {webhook: true, allowed: []string{"ns-7"}, named: []string{"ns-7"}, reviews: 2},
-		"webhook, and no hint":              {webhook: true, allowed: []string{"ns-7"}, reviews: 101},
+		"role of a group":     {allowed: []string{"ns-1"}, reviews: 1},
+		"role without pods":   {reviews: 1},
+		"role, and a webhook": {webhook: true, allowed: []string{"ns-1"}, reviews: 1},
+		"webhook, namespace of the context": {
+			webhook: true, allowed: []string{"ns-7"}, named: []string{"ns-7"}, reviews: 2,
+		},
+		"webhook, and no hint": {webhook: true, allowed: []string{"ns-7"}, reviews: 101},
 	} {
 		t.Run(name, func(t *testing.T) {
 			kube := fake.NewClientset(&rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: "ns-1", Name: "b"},
 				Subjects: []rbacv1.Subject{{Kind: rbacv1.GroupKind, Name: "team"}}})
-			kube.PrependReactor("create", "selfsubjectrulesreviews", func(clienttesting.Action) (bool, runtime.Object, error) {
+			kube.PrependReactor("create", "selfsubjectrulesreviews", func(
+				clienttesting.Action,
+			) (bool, runtime.Object, error) {
 				status := authorizationv1.SubjectRulesReviewStatus{Incomplete: c.webhook}
 				return true, &authorizationv1.SelfSubjectRulesReview{Status: status}, nil
 			})
@@ -105,7 +109,8 @@ func TestRefusal(t *testing.T) {
 		job.Spec.Template.Spec = corev1.PodSpec{PriorityClassName: c.class,
 			Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Limits: limits}}}}
 
-		r := New(t.Context(), fake.NewClientset(policy, quota), allowing(&atomic.Int64{}, "blue", "mine"), logr.Discard())
+		r := New(t.Context(), fake.NewClientset(policy, quota),
+			allowing(&atomic.Int64{}, "blue", "mine"), logr.Discard())
 		got, err := r.Refusal(t.Context(), alice, []runtime.Object{job})
 		if err != nil || !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: got %q, %v", c, got, err)

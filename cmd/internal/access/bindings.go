@@ -29,13 +29,15 @@ const (
 )
 
 func watchBindings(ctx context.Context, kube kubernetes.Interface) *bindings {
-	informer := rbacinformers.NewRoleBindingInformer(kube, metav1.NamespaceAll, 0, cache.Indexers{bySubject: subjectsOf})
+	informer := rbacinformers.NewRoleBindingInformer(kube,
+		metav1.NamespaceAll, 0, cache.Indexers{bySubject: subjectsOf})
 	go informer.RunWithContext(ctx)
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	// The rules of every user are incomplete if the API server has an authorizer that cannot list them.
 	rules, err := kube.AuthorizationV1().SelfSubjectRulesReviews().Create(ctx, &authorizationv1.SelfSubjectRulesReview{
-		Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: metav1.NamespaceDefault}}, metav1.CreateOptions{})
+		Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: metav1.NamespaceDefault},
+	}, metav1.CreateOptions{})
 	cache.WaitForCacheSync(ctx.Done(), informer.HasSynced)
 	return &bindings{informer, err == nil && !rules.Status.Incomplete}
 }

@@ -41,25 +41,32 @@ func ofStatefulSet(ctx context.Context, c client.Client, namespace, name string)
 	if err != nil {
 		return plan.Status{}, err
 	}
-	return ofController(ctx, c, appsv1.SchemeGroupVersion.WithKind("StatefulSet"), s, s.Spec.Selector, map[types.UID]bool{s.UID: true})
+	return ofController(ctx, c, appsv1.SchemeGroupVersion.WithKind("StatefulSet"),
+		s, s.Spec.Selector, map[types.UID]bool{s.UID: true})
 }
 
 // ofController returns the combined status of the pods that owners control, as in the event on the controller.
-func ofController(ctx context.Context, c client.Client, kind schema.GroupVersionKind, o client.Object, selector *metav1.LabelSelector, owners map[types.UID]bool) (plan.Status, error) {
+func ofController(
+	ctx context.Context, c client.Client, kind schema.GroupVersionKind,
+	o client.Object, selector *metav1.LabelSelector, owners map[types.UID]bool,
+) (plan.Status, error) {
 	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), o.GetNamespace(), o.GetName())
 	labels, err := metav1.LabelSelectorAsSelector(selector)
 	if err != nil {
 		return plan.Status{}, fmt.Errorf("get the selector of %s: %w", what, err)
 	}
 	list := &corev1.PodList{}
-	if err := c.List(ctx, list, client.InNamespace(o.GetNamespace()), client.MatchingLabelsSelector{Selector: labels}); err != nil {
+	if err := c.List(ctx, list, client.InNamespace(o.GetNamespace()),
+		client.MatchingLabelsSelector{Selector: labels}); err != nil {
 		return plan.Status{}, fmt.Errorf("list the pods of %s: %w", what, err)
 	}
 	var pods []*plan.Status
 	reader := newOwnerReader(c)
 	for i := range list.Items {
 		p := &list.Items[i]
-		if ref := metav1.GetControllerOf(p); ref == nil || !owners[ref.UID] || p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed {
+		ref := metav1.GetControllerOf(p)
+		if ref == nil || !owners[ref.UID] || p.Status.Phase == corev1.PodSucceeded ||
+			p.Status.Phase == corev1.PodFailed {
 			continue
 		}
 		above, err := reader.ownersOf(ctx, p)
@@ -78,7 +85,8 @@ func ofController(ctx context.Context, c client.Client, kind schema.GroupVersion
 	}
 	v := plan.ForController(refOf(kind, o), pods)
 	if v.Provisional {
-		return v, fmt.Errorf("%s: %s, and the others have no scheduling status: capmgr is not running, or another scheduler is responsible", what, v.Message)
+		return v, fmt.Errorf("%s: %s, and the others have no scheduling status: "+
+			"capmgr is not running, or another scheduler is responsible", what, v.Message)
 	}
 	return v, nil
 }

@@ -16,7 +16,8 @@ func TestWriteRedirect(t *testing.T) {
 	}
 	text, _ := os.ReadFile(path)
 	info, err := os.Stat(path)
-	if err != nil || info.Mode().Perm() != 0o600 || strings.Contains(path, "secret") || !strings.Contains(string(text), url) {
+	if err != nil || info.Mode().Perm() != 0o600 ||
+		strings.Contains(path, "secret") || !strings.Contains(string(text), url) {
 		t.Errorf("%s: got %v, %v: %s", path, info, err, text)
 	}
 }

@@ -9,7 +9,9 @@ import (
 
 func TestCheck(t *testing.T) {
 	invalid := filepath.Join(t.TempDir(), "config.yaml")
-	if err := os.WriteFile(invalid, []byte("apiVersion: capmgr.io/v1alpha1\nkind: Configuration\nnodeGroups: [{name: g5, maxNodes: -1}]\n"), 0o600); err != nil {
+	if err := os.WriteFile(invalid,
+		[]byte("apiVersion: capmgr.io/v1alpha1\nkind: Configuration\nnodeGroups: [{name: g5, maxNodes: -1}]\n"),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	for file, want := range map[string]string{

@@ -10,7 +10,8 @@ import (
 func TestConfigFileInAnotherNamespace(t *testing.T) {
 	cmd := &cobra.Command{}
 	AddConfigFlags(cmd)
-	if err := cmd.ParseFlags([]string{"--config=../../../deploy/eks/config.yaml", "--manager-namespace=ray"}); err != nil {
+	err := cmd.ParseFlags([]string{"--config=../../../deploy/eks/config.yaml", "--manager-namespace=ray"})
+	if err != nil {
 		t.Fatal(err)
 	}
 	if loaded, err := ConfigOf(cmd); err != nil || loaded.LeaderElection.Namespace != "ray" {

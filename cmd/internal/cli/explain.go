@@ -102,8 +102,13 @@ func statusesOf(ctx context.Context, c client.Client, namespace string, target T
 		return ofRayService(ctx, c, namespace, target.Name)
 	}
 	of := map[string]func(context.Context, client.Client, string, string) (plan.Status, error){
-		"raycluster": ofRayCluster, "rayjob": ofRayJob, "job": ofJob, "podgroup": ofPodGroup,
-		"deployment": ofDeployment, "statefulset": ofStatefulSet, "pod": ofPod,
+		"raycluster":  ofRayCluster,
+		"rayjob":      ofRayJob,
+		"job":         ofJob,
+		"podgroup":    ofPodGroup,
+		"deployment":  ofDeployment,
+		"statefulset": ofStatefulSet,
+		"pod":         ofPod,
 	}
 	if of[target.Kind] == nil {
 		return ofOwner(ctx, c, namespace, target)
@@ -142,7 +147,8 @@ func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (pla
 		v, err := ofRayCluster(ctx, c, namespace, cluster)
 		if apierrors.IsNotFound(err) {
 			v, err = incomplete("RayJob", j), nil
-			v.Message, v.Advice = "RayCluster "+cluster+", which it selects, does not exist", "Create the RayCluster, or change spec.clusterSelector"
+			v.Message = "RayCluster " + cluster + ", which it selects, does not exist"
+			v.Advice = "Create the RayCluster, or change spec.clusterSelector"
 		}
 		return v, err
 	}
@@ -203,7 +209,8 @@ func stored(kind schema.GroupVersionKind, o client.Object) (plan.Status, error) 
 	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), o.GetNamespace(), o.GetName())
 	text := o.GetAnnotations()[v1alpha1.StatusAnnotation]
 	if text == "" {
-		return plan.Status{}, fmt.Errorf("%s has no scheduling status: capmgr is not running, or another scheduler is responsible", what)
+		return plan.Status{}, fmt.Errorf(
+			"%s has no scheduling status: capmgr is not running, or another scheduler is responsible", what)
 	}
 	v, err := plan.ParseStatus(text)
 	if err == nil {
@@ -217,7 +224,13 @@ func stored(kind schema.GroupVersionKind, o client.Object) (plan.Status, error) 
 }
 
 func refOf(kind schema.GroupVersionKind, o client.Object) snapshot.ObjectRef {
-	return snapshot.ObjectRef{APIVersion: kind.GroupVersion().String(), Kind: kind.Kind, Namespace: o.GetNamespace(), Name: o.GetName(), UID: string(o.GetUID())}
+	return snapshot.ObjectRef{
+		APIVersion: kind.GroupVersion().String(),
+		Kind:       kind.Kind,
+		Namespace:  o.GetNamespace(),
+		Name:       o.GetName(),
+		UID:        string(o.GetUID()),
+	}
 }
 
 // ofPod returns the status of the gang of a pod, or of the pod itself.
@@ -250,7 +263,8 @@ func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.S
 	}
 	v, _, err := reader.statusOf(ctx, pod, owners, "pod "+namespace+"/"+name, "spec.schedulerName")
 	if err == nil && v.Reason == "" {
-		return v, fmt.Errorf("pod %s/%s has no scheduling status: capmgr is not running, or another scheduler is responsible", namespace, name)
+		return v, fmt.Errorf("pod %s/%s has no scheduling status: "+
+			"capmgr is not running, or another scheduler is responsible", namespace, name)
 	}
 	return v, err
 }

@@ -17,13 +17,23 @@ func TestStateOfCapacityRequest(t *testing.T) {
 	}
 	for want, conditions := range map[string][]metav1.Condition{
 		"Launching: g5: 1 of 2 nodes have registered": nil,
-		"Provisioned: 2 instances exist":              {is(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, "2 instances exist")},
-		"Released: the workload no longer exists":     {is(v1alpha1.ConditionReleased, v1alpha1.ReasonNotNeeded, "the workload no longer exists")},
-		"Failed: ProvisionTimeout, 1 of 2 launched":   {is(v1alpha1.ConditionFailed, v1alpha1.ReasonProvisionTimeout, "late")},
+		"Provisioned: 2 instances exist": {
+			is(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, "2 instances exist"),
+		},
+		"Released: the workload no longer exists": {
+			is(v1alpha1.ConditionReleased, v1alpha1.ReasonNotNeeded, "the workload no longer exists"),
+		},
+		"Failed: ProvisionTimeout, 1 of 2 launched": {
+			is(v1alpha1.ConditionFailed, v1alpha1.ReasonProvisionTimeout, "late"),
+		},
 	} {
-		r := &v1alpha1.CapacityRequest{Spec: v1alpha1.CapacityRequestSpec{Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g5", Count: 2}}},
+		r := &v1alpha1.CapacityRequest{
+			Spec: v1alpha1.CapacityRequestSpec{Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g5", Count: 2}}},
 			Status: v1alpha1.CapacityRequestStatus{Conditions: conditions,
-				Nodes: []v1alpha1.NodeStatus{{NodeGroup: "g5", Instances: []string{"n1"}, Message: "1 of 2 nodes have registered"}}}}
+				Nodes: []v1alpha1.NodeStatus{
+					{NodeGroup: "g5", Instances: []string{"n1"}, Message: "1 of 2 nodes have registered"},
+				}},
+		}
 		if got := stateOf(r); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -60,7 +60,8 @@ func isHidden(err error) bool { return apierrors.IsNotFound(err) || apierrors.Is
 func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) error {
 	q := queues[name]
 	e := &queueExplanation{
-		Name: name, QuotaGPUs: ptr.Deref(q.Spec.Resources, queuev2.QueueResources{}).GPU.Quota,
+		Name:          name,
+		QuotaGPUs:     ptr.Deref(q.Spec.Resources, queuev2.QueueResources{}).GPU.Quota,
 		AllocatedGPUs: q.Status.Allocated.Name(v1alpha1.GPUResource, resource.DecimalSI).AsApproximateFloat64(),
 		RequestedGPUs: q.Status.Requested.Name(v1alpha1.GPUResource, resource.DecimalSI).AsApproximateFloat64(),
 	}

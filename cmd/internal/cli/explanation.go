@@ -22,8 +22,12 @@ type Printer struct {
 
 // PrinterOf returns the Printer for the flags of the command explain.
 func PrinterOf(cmd *cobra.Command, now time.Time) Printer {
-	return Printer{Out: cmd.OutOrStdout(), Now: now,
-		JSON: cmd.Flag("output").Value.String() == "json", Verbose: cmd.Flag("verbose").Value.String() == "true"}
+	return Printer{
+		Out:     cmd.OutOrStdout(),
+		Now:     now,
+		JSON:    cmd.Flag("output").Value.String() == "json",
+		Verbose: cmd.Flag("verbose").Value.String() == "true",
+	}
 }
 
 // explanation is what is known about a gang.

@@ -26,7 +26,8 @@ const Administration = "Set up and operate a cluster"
 // separateKubeFlags lists the many flags of kubectl after the few of each command.
 func separateKubeFlags(root *cobra.Command) {
 	cobra.AddTemplateFunc("groupedFlags", groupedFlags)
-	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "groupedFlags .LocalFlags", 1))
+	root.SetUsageTemplate(
+		strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "groupedFlags .LocalFlags", 1))
 }
 
 func groupedFlags(all *pflag.FlagSet) string {
@@ -49,8 +50,12 @@ func groupedFlags(all *pflag.FlagSet) string {
 func NewPlugin(version string) *cobra.Command {
 	root := NewRoot(version, func(*cobra.Command, string) error { return notInPlugin("explain nodegroup") })
 	for _, name := range []string{"create", "doctor", "eks", "playground", "release", "simulate", "snapshot"} {
-		root.AddCommand(&cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true,
-			RunE: func(*cobra.Command, []string) error { return notInPlugin(name) }})
+		root.AddCommand(&cobra.Command{
+			Use:                name,
+			Hidden:             true,
+			DisableFlagParsing: true,
+			RunE:               func(*cobra.Command, []string) error { return notInPlugin(name) },
+		})
 	}
 	return root
 }

@@ -15,11 +15,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/plan"
 )
 
-// isGang reports whether the pods of a Job start together, so that the Job has a status. Those of other Jobs are scheduled one by
-// one.
+// isGang reports whether the pods of a Job start together, so that the Job has a status. Those of other Jobs are
+// scheduled one by one.
 func isGang(j *batchv1.Job) bool {
 	ref := metav1.GetControllerOf(j)
-	return ref != nil && ref.Kind == "RayJob" || j.Annotations[v1alpha1.BatchMinMemberAnnotation] != "" || j.Annotations[v1alpha1.StatusAnnotation] != ""
+	return ref != nil && ref.Kind == "RayJob" || j.Annotations[v1alpha1.BatchMinMemberAnnotation] != "" ||
+		j.Annotations[v1alpha1.StatusAnnotation] != ""
 }
 
 // ofJob returns the status of a Job, of the RayJob that created it, or of the pods of a Job that is no gang.

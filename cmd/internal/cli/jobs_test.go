@@ -17,13 +17,24 @@ import (
 func TestExplainJob(t *testing.T) {
 	selector := map[string]string{"job": "sweep"}
 	job := func(status string, conditions ...batchv1.JobCondition) *batchv1.Job {
-		return &batchv1.Job{ObjectMeta: metaOf("sweep", status), Spec: batchv1.JobSpec{Selector: &metav1.LabelSelector{MatchLabels: selector}},
-			Status: batchv1.JobStatus{Conditions: conditions}}
+		return &batchv1.Job{
+			ObjectMeta: metaOf("sweep", status),
+			Spec:       batchv1.JobSpec{Selector: &metav1.LabelSelector{MatchLabels: selector}},
+			Status:     batchv1.JobStatus{Conditions: conditions},
+		}
 	}
 	pod := func(name, node string) *corev1.Pod {
 		p := &corev1.Pod{ObjectMeta: metaOf(name, ""), Spec: corev1.PodSpec{NodeName: node}}
-		p.Labels, p.OwnerReferences = selector, []metav1.OwnerReference{*metav1.NewControllerRef(job(""), batchv1.SchemeGroupVersion.WithKind("Job"))}
-		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "NoNodeFits", Message: "needs 1 GPU; no node has any free."}}
+		p.Labels = selector
+		p.OwnerReferences = []metav1.OwnerReference{
+			*metav1.NewControllerRef(job(""), batchv1.SchemeGroupVersion.WithKind("Job")),
+		}
+		p.Status.Conditions = []corev1.PodCondition{
+			{
+				Type: corev1.PodScheduled, Status: corev1.ConditionFalse,
+				Reason: "NoNodeFits", Message: "needs 1 GPU; no node has any free.",
+			},
+		}
 		return p
 	}
 	const status = `{"queue":"team-a","reason":"WaitingForQuota","message":"of the gang"}`
@@ -32,15 +43,21 @@ func TestExplainJob(t *testing.T) {
 		job  *batchv1.Job
 		want string
 	}{
-		"pod of a plain Job": {"pod/sweep-1", job(""), "NoNodeFits       needs 1 GPU;\n                   no node has any free.\n"},
-		"plain Job":          {"job/sweep", job(""), "NoNodeFits       1 of 2 pods run;\n                   sweep-1: needs 1 GPU;\n"},
-		"pod of a gang":      {"pod/sweep-1", job(status), "WaitingForQuota  of the gang.\n"},
-		"gang":               {"job/sweep", job(status), "WaitingForQuota  of the gang.\n"},
-		"finished":           {"job/sweep", job("", batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue}), "job ml/sweep has finished: Complete"},
+		"pod of a plain Job": {"pod/sweep-1", job(""),
+			"NoNodeFits       needs 1 GPU;\n                   no node has any free.\n"},
+		"plain Job": {"job/sweep", job(""),
+			"NoNodeFits       1 of 2 pods run;\n                   sweep-1: needs 1 GPU;\n"},
+		"pod of a gang": {"pod/sweep-1", job(status), "WaitingForQuota  of the gang.\n"},
+		"gang":          {"job/sweep", job(status), "WaitingForQuota  of the gang.\n"},
+		"finished": {"job/sweep",
+			job("", batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue}),
+			"job ml/sweep has finished: Complete"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := &strings.Builder{}
-			if err := explain(t.Context(), Printer{Out: out}, newFakeClient(t, []client.Object{test.job, pod("sweep-1", ""), pod("sweep-2", "gpu-1")}), "ml", targetOf(t, test.what)); err != nil {
+			err := explain(t.Context(), Printer{Out: out}, newFakeClient(t,
+				[]client.Object{test.job, pod("sweep-1", ""), pod("sweep-2", "gpu-1")}), "ml", targetOf(t, test.what))
+			if err != nil {
 				out.WriteString(err.Error())
 			}
 			if !strings.Contains(out.String(), test.want) {
@@ -59,13 +76,17 @@ func TestExplainVerbose(t *testing.T) {
 	rc := &rayv1.RayCluster{ObjectMeta: metaOf("train", status)}
 	explained := func(verbose bool) string {
 		out := &strings.Builder{}
-		if err := explain(t.Context(), Printer{Out: out, Verbose: verbose}, newFakeClient(t, []client.Object{rc.DeepCopy()}), "ml", targetOf(t, "raycluster/train")); err != nil {
+		err := explain(t.Context(), Printer{Out: out, Verbose: verbose},
+			newFakeClient(t, []client.Object{rc.DeepCopy()}), "ml", targetOf(t, "raycluster/train"))
+		if err != nil {
 			t.Fatal(err)
 		}
 		return out.String()
 	}
 	const sentences = "raycluster/ml/train in queue team-a\n\n  ScalingLimitReached  0 of 2 workers fit.\n"
-	if got := explained(true); got != sentences+"\nThere are no details: no nodes were considered, or at least ten other workloads of the queue come first.\n" {
+	got := explained(true)
+	if got != sentences+"\nThere are no details: no nodes were considered, "+
+		"or at least ten other workloads of the queue come first.\n" {
 		t.Errorf("without details: got\n%s", got)
 	}
 	rc.Annotations[v1alpha1.DetailsAnnotation] = details

@@ -49,8 +49,8 @@ func (f *managerFlags) add(flags *pflag.FlagSet) {
 
 const managerPort = "8444"
 
-// leaderTransport sends requests to the leader among the replicas of the manager, through the API server and with the credentials of
-// the user. The others do not listen.
+// leaderTransport sends requests to the leader among the replicas of the manager, through the API server and with the
+// credentials of the user. The others do not listen.
 type leaderTransport struct {
 	managerFlags
 	rc            *rest.Config
@@ -122,9 +122,11 @@ func (t *leaderTransport) dialers(ctx context.Context) ([]dialFunc, error) {
 		}}, nil
 	}
 	pods := &corev1.PodList{}
-	err := t.client.List(ctx, pods, client.InNamespace(t.namespace), client.MatchingLabels{"app.kubernetes.io/name": "capmgr"})
+	err := t.client.List(ctx, pods, client.InNamespace(t.namespace),
+		client.MatchingLabels{"app.kubernetes.io/name": "capmgr"})
 	if apierrors.IsForbidden(err) {
-		return nil, fmt.Errorf("you may not connect to capmgr. To allow it: kubectl -n %s create rolebinding capmgr-ui-NAME --role=capmgr-ui --user=NAME", t.namespace)
+		return nil, fmt.Errorf("you may not connect to capmgr. "+
+			"To allow it: kubectl -n %s create rolebinding capmgr-ui-NAME --role=capmgr-ui --user=NAME", t.namespace)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("list the pods of capmgr: %w", err)
@@ -132,17 +134,20 @@ func (t *leaderTransport) dialers(ctx context.Context) ([]dialFunc, error) {
 	var out []dialFunc
 	for _, p := range pods.Items {
 		if p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil {
-			out = append(out, func(context.Context, string, string) (net.Conn, error) { return dialPod(t.rc, p.Namespace, p.Name) })
+			out = append(out, func(context.Context, string, string) (net.Conn, error) {
+				return dialPod(t.rc, p.Namespace, p.Name)
+			})
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("no pod of capmgr runs in namespace %s; --manager-namespace names another one", t.namespace)
+		return nil, fmt.Errorf("no pod of capmgr runs in namespace %s; --manager-namespace names another one",
+			t.namespace)
 	}
 	return out, nil
 }
 
-// transport returns a transport with the user's credentials. The certificate of the manager is its own; the API server tells that the
-// connection is to the right pod.
+// transport returns a transport with the user's credentials. The certificate of the manager is its own; the API server
+// tells that the connection is to the right pod.
 func (t *leaderTransport) transport(dial dialFunc) (http.RoundTripper, error) {
 	rc := rest.CopyConfig(t.rc)
 	rc.Host, rc.Dial = "https://capmgr", dial
@@ -168,7 +173,8 @@ func dialPod(rc *rest.Config, namespace, name string) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", rc.Host, err)
 	}
-	at := kube.CoreV1().RESTClient().Post().Resource("pods").Namespace(namespace).Name(name).SubResource("portforward").URL()
+	at := kube.CoreV1().RESTClient().Post().Resource("pods").
+		Namespace(namespace).Name(name).SubResource("portforward").URL()
 	dialer, err := dialerFor(rc, at)
 	if err != nil {
 		return nil, fmt.Errorf("connect to pod %s/%s: %w", namespace, name, err)

@@ -101,7 +101,8 @@ func (s screen) printTop() {
 	if m := s.Money; m.Hourly > 0 {
 		money := overview.Hourly(m.Hourly) + "/h now"
 		if m.IdleNodes > 0 {
-			money += fmt.Sprintf(", of it %s/h for %s without work", overview.Hourly(m.IdleHourly), plan.Count(m.IdleNodes, "node"))
+			money += fmt.Sprintf(", of it %s/h for %s without work",
+				overview.Hourly(m.IdleHourly), plan.Count(m.IdleNodes, "node"))
 		}
 		if m.Launched+m.Terminated > 0 {
 			money += fmt.Sprintf("; last hour +%d −%d nodes", m.Launched, m.Terminated)
@@ -163,7 +164,8 @@ func (s screen) printQueues() {
 			state = strings.TrimPrefix(state+", borrows from "+q.Lenders[0], ", ")
 		}
 		line := fmt.Sprintf("%-26s %s %6s %6s %6s %6s  %s", cut(strings.Repeat("  ", q.Depth)+q.Name, 26), queueBar(q),
-			snapshot.FormatMilli(q.Used), snapshot.FormatMilli(q.FairShare), amountText(q.Quota), amountText(q.Limit), state)
+			snapshot.FormatMilli(q.Used), snapshot.FormatMilli(q.FairShare),
+			amountText(q.Quota), amountText(q.Limit), state)
 		fmt.Fprintln(s, cut(strings.TrimRight(line, " "), screenWidth))
 	}
 	if more := len(s.Queues) - maxShownQueues; more > 0 {
@@ -171,8 +173,8 @@ func (s screen) printQueues() {
 	}
 }
 
-// shownQueues returns the indices of the queues for which there is room, in the order of the tree: first those at the top, then those
-// that something is to be said about, and of these the ones where most work waits.
+// shownQueues returns the indices of the queues for which there is room, in the order of the tree: first those at the
+// top, then those that something is to be said about, and of these the ones where most work waits.
 func shownQueues(queues []overview.Queue) []int {
 	order := make([]int, len(queues))
 	for k := range order {
@@ -188,7 +190,8 @@ func shownQueues(queues []overview.Queue) []int {
 		return 2
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Or(cmp.Compare(rank(&queues[a]), rank(&queues[b])), cmp.Compare(queues[b].Waiting, queues[a].Waiting))
+		return cmp.Or(cmp.Compare(rank(&queues[a]), rank(&queues[b])),
+			cmp.Compare(queues[b].Waiting, queues[a].Waiting))
 	})
 	shown := order[:min(len(order), maxShownQueues)]
 	slices.Sort(shown)
@@ -251,7 +254,8 @@ func (s screen) printNodeGroups() {
 		if g.Refusal != "" {
 			notes = append(notes, "refused until "+overview.Clock(g.RefusedUntil, s.Time))
 		}
-		line := fmt.Sprintf("%-26s %6d %6d %6d %8d %11s  %s", cut(cmp.Or(g.Name, "(no group)"), 26), g.Usable, g.Idle, g.Coming, g.Unusable, price,
+		line := fmt.Sprintf("%-26s %6d %6d %6d %8d %11s  %s",
+			cut(cmp.Or(g.Name, "(no group)"), 26), g.Usable, g.Idle, g.Coming, g.Unusable, price,
 			strings.Join(notes, ", "))
 		fmt.Fprintln(s, cut(strings.TrimRight(line, " "), screenWidth))
 	}

@@ -11,7 +11,9 @@ import (
 
 // TestPrintOverview: each incident is named within the first lines, and lines other than commands fit the screen.
 func TestPrintOverview(t *testing.T) {
-	stages := append(incidents.All(), incidents.Incident{Name: "large", Cause: "has no capacity for g5.12xlarge", Stage: incidents.Large},
+	stages := append(incidents.All(), incidents.Incident{
+		Name: "large", Cause: "has no capacity for g5.12xlarge", Stage: incidents.Large,
+	},
 		incidents.Incident{Name: "healthy", Cause: "Healthy", Stage: incidents.Healthy})
 	for _, incident := range stages {
 		t.Run(incident.Name, func(t *testing.T) {
@@ -23,7 +25,8 @@ func TestPrintOverview(t *testing.T) {
 				commands[p.Command.String()] = true
 			}
 			lines := strings.Split(out.String(), "\n")
-			if first := strings.Join(strings.Fields(strings.Join(lines[:min(len(lines), 12)], " ")), " "); !strings.Contains(first, incident.Cause) {
+			first := strings.Join(strings.Fields(strings.Join(lines[:min(len(lines), 12)], " ")), " ")
+			if !strings.Contains(first, incident.Cause) {
 				t.Errorf("the first lines do not say %q", incident.Cause)
 			}
 			for _, line := range lines {

@@ -187,7 +187,8 @@ func (r *ownerReader) statusOf(
 		v, err = stored(gang.GroupVersionKind(), gang)
 		return v, true, err
 	case pod.Spec.SchedulerName == corev1.DefaultSchedulerName && pod.Spec.NodeName == "":
-		return v, false, fmt.Errorf("%s is for kube-scheduler, whatever its queue label says: set %s to capmgr", what, field)
+		return v, false, fmt.Errorf("%s is for kube-scheduler, whatever its queue label says: set %s to capmgr",
+			what, field)
 	}
 	v = onPod(pod, queueOf(pod, owners))
 	err = addDetails(&v, pod)

@@ -18,7 +18,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/ray"
 )
 
-// ofPodGroup returns the status of a PodGroup of Kubernetes or KAI Scheduler, or of the Job for which the Job controller created it.
+// ofPodGroup returns the status of a PodGroup of Kubernetes or KAI Scheduler, or of the Job for which the Job
+// controller created it.
 func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
 	g, err := get(ctx, c, namespace, name, &schedulingv1beta1.PodGroup{})
 	if isHidden(err) || meta.IsNoMatchError(err) {
@@ -37,16 +38,20 @@ func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (p
 		return ofJob(ctx, c, namespace, ref.Name)
 	}
 	if g.Spec.SchedulingPolicy.Gang == nil {
-		return plan.Status{}, fmt.Errorf("podgroup %s/%s is no gang, so that its pods are scheduled one by one: explain a pod", namespace, name)
+		return plan.Status{}, fmt.Errorf(
+			"podgroup %s/%s is no gang, so that its pods are scheduled one by one: explain a pod", namespace, name)
 	}
 	scheduled := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.ConditionScheduled)
 	if scheduled == nil {
-		return plan.Status{}, fmt.Errorf("podgroup %s/%s has no scheduling status: it has no pods, capmgr is not running, or another scheduler is responsible", namespace, name)
+		return plan.Status{}, fmt.Errorf("podgroup %s/%s has no scheduling status: "+
+			"it has no pods, capmgr is not running, or another scheduler is responsible", namespace, name)
 	}
 	queue, err := queueOfPodGroup(ctx, c, g)
 	return plan.Status{
-		Gang:  refOf(schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), g),
-		Queue: queue, Reason: plan.Reason(scheduled.Reason), Message: strings.TrimSuffix(scheduled.Message, "."),
+		Gang:    refOf(schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), g),
+		Queue:   queue,
+		Reason:  plan.Reason(scheduled.Reason),
+		Message: strings.TrimSuffix(scheduled.Message, "."),
 	}, err
 }
 
@@ -60,7 +65,9 @@ func queueOfPodGroup(ctx context.Context, c client.Client, g *schedulingv1beta1.
 	if len(pods) == 0 {
 		return "", nil
 	}
-	oldest := slices.MinFunc(pods, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	oldest := slices.MinFunc(pods, func(a, b corev1.Pod) int {
+		return a.CreationTimestamp.Compare(b.CreationTimestamp.Time)
+	})
 	return ray.Queue(oldest.Labels), nil
 }
 

@@ -67,14 +67,16 @@ func clauses(text string) (lines []string) {
 func printDetails(out io.Writer, v plan.Status) {
 	d := v.Details
 	if d == nil {
-		fmt.Fprintln(out, "\nThere are no details: no nodes were considered, or at least ten other workloads of the queue come first.")
+		fmt.Fprintln(out, "\nThere are no details: no nodes were considered, "+
+			"or at least ten other workloads of the queue come first.")
 		return
 	}
 	nodes := NewTable("Nodes", "Example", "Free GPUs", "GPUs", "Obstacle")
 	for _, n := range d.Nodes {
 		nodes.AppendRow(table.Row{n.Count, n.Example, n.FreeGPUs, n.GPUs, n.Obstacle})
 	}
-	fmt.Fprintf(out, "\nNodes for a pod with %s, at %s:\n%s\n", d.Request, d.At.UTC().Format("15:04:05 MST"), nodes.Render())
+	fmt.Fprintf(out, "\nNodes for a pod with %s, at %s:\n%s\n",
+		d.Request, d.At.UTC().Format("15:04:05 MST"), nodes.Render())
 	if len(d.NodeGroups) == 0 {
 		return
 	}
@@ -106,7 +108,8 @@ func printRequests(out io.Writer, requests []v1alpha1.CapacityRequest) {
 
 // stateOf returns the state of a CapacityRequest with its reason or message.
 func stateOf(r *v1alpha1.CapacityRequest) string {
-	if cond := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); cond != nil && cond.Status == metav1.ConditionTrue {
+	if cond := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); cond != nil &&
+		cond.Status == metav1.ConditionTrue {
 		came := 0
 		for _, n := range r.Status.Nodes {
 			came += len(n.Instances)
@@ -114,7 +117,8 @@ func stateOf(r *v1alpha1.CapacityRequest) string {
 		return fmt.Sprintf("Failed: %s, %d of %d launched", cond.Reason, came, r.Spec.TotalNodes())
 	}
 	for _, kind := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionProvisioned, v1alpha1.ConditionReleased} {
-		if cond := meta.FindStatusCondition(r.Status.Conditions, kind); cond != nil && cond.Status == metav1.ConditionTrue {
+		cond := meta.FindStatusCondition(r.Status.Conditions, kind)
+		if cond != nil && cond.Status == metav1.ConditionTrue {
 			return kind + ": " + cond.Message
 		}
 	}

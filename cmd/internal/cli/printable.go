@@ -7,7 +7,8 @@ import (
 	"unicode"
 )
 
-// printable escapes control characters, which would let one user's text change what another user's terminal shows. Line breaks and tabs stay. (WriteEscaped of k8s.io/cli-runtime knows only two of these characters.)
+// printable escapes control characters, which would let one user's text change what another user's terminal shows. Line
+// breaks and tabs stay. (WriteEscaped of k8s.io/cli-runtime knows only two of these characters.)
 func printable(text string) string {
 	var out strings.Builder
 	for _, r := range text {

@@ -1,4 +1,5 @@
-// Package cli has the commands of capmgr that need neither the scheduler nor a cloud, so that they fit into a small program.
+// Package cli has the commands of capmgr that need neither the scheduler nor a cloud, so that they fit into a small
+// program.
 package cli
 
 import (

@@ -28,7 +28,8 @@ func ErrNoServer() error {
 	if paths := os.Getenv(clientcmd.RecommendedConfigPathEnvVar); paths != "" {
 		return fmt.Errorf("no API server is configured in KUBECONFIG=%s", paths)
 	}
-	return errors.New("no API server is configured: pass --kubeconfig, set KUBECONFIG, or run in a pod with a service account")
+	return errors.New("no API server is configured: " +
+		"pass --kubeconfig, set KUBECONFIG, or run in a pod with a service account")
 }
 
 // NewScheme returns a scheme with the kinds of Kubernetes, KubeRay and capmgr, and more.
@@ -95,7 +96,8 @@ func CheckServer(rc *rest.Config, more ...Requirement) error {
 			return err
 		}
 		if !served {
-			return fmt.Errorf("the API server has no kind %s in %s: %s", r.Kind.Kind, r.Kind.GroupVersion(), WithLinks(r.Remedy, ""))
+			return fmt.Errorf("the API server has no kind %s in %s: %s",
+				r.Kind.Kind, r.Kind.GroupVersion(), WithLinks(r.Remedy, ""))
 		}
 	}
 	return nil

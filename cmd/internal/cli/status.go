@@ -91,7 +91,8 @@ func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) err
 			if err != nil {
 				return fmt.Errorf("get the size of the terminal: %w", err)
 			}
-			fmt.Fprint(out, home+strings.ReplaceAll(firstLines(text.String(), height-1), "\n", clearLine+"\n")+clearRest)
+			fmt.Fprint(out, home+strings.ReplaceAll(firstLines(text.String(), height-1), "\n", clearLine+"\n")+
+				clearRest)
 		}
 		select {
 		case <-ctx.Done():

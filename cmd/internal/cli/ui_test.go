@@ -43,7 +43,8 @@ func TestServeLocally(t *testing.T) {
 		{browser, "/ui/queues/a?x=1", http.StatusOK, "/ui/queues/a?x=1"},
 		{http.DefaultClient, "/ui/overview.json", http.StatusForbidden, "open the address that capmgr ui has printed"},
 	} {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+listener.Addr().String()+request.path, http.NoBody)
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet,
+			"http://"+listener.Addr().String()+request.path, http.NoBody)
 		if err != nil {
 			t.Fatal(err)
 		}

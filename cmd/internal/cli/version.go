@@ -39,7 +39,8 @@ func versionText(version string) string {
 			libraries[d.Path] = cmp.Or(d.Replace, d).Version
 		}
 	}
-	fmt.Fprintf(&out, "capmgr %s (%s, %s/%s)\n", moduleVersion(version), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	fmt.Fprintf(&out, "capmgr %s (%s, %s/%s)\n", moduleVersion(version),
+		runtime.Version(), runtime.GOOS, runtime.GOARCH)
 	for _, l := range []struct{ name, path string }{
 		{"scheduler plugins", "k8s.io/kubernetes"},
 		{"Cluster Autoscaler", "k8s.io/autoscaler/cluster-autoscaler"},

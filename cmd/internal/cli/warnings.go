@@ -15,9 +15,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/ray"
 )
 
-// withWarning returns the status of a Ray object. If pods are missing, or if there is no status, the latest warning about the object or
-// its RayCluster, which may be nil, says why: KubeRay reports there what it rejects itself, and what the API server refuses.
-func withWarning(ctx context.Context, c client.Client, kind string, o client.Object, cluster *rayv1.RayCluster) (plan.Status, error) {
+// withWarning returns the status of a Ray object. If pods are missing, or if there is no status, the latest warning
+// about the object or its RayCluster, which may be nil, says why: KubeRay reports there what it rejects itself, and
+// what the API server refuses.
+func withWarning(
+	ctx context.Context, c client.Client, kind string, o client.Object, cluster *rayv1.RayCluster,
+) (plan.Status, error) {
 	v, noStatus := stored(rayv1.GroupVersion.WithKind(kind), o)
 	if noStatus == nil && v.Reason != plan.GangIncomplete {
 		return v, nil
@@ -44,11 +47,15 @@ func withWarning(ctx context.Context, c client.Client, kind string, o client.Obj
 
 // incomplete returns a status without a message for a Ray object whose pods have not been created.
 func incomplete(kind string, o client.Object) plan.Status {
-	return plan.Status{Gang: refOf(rayv1.GroupVersion.WithKind(kind), o), Queue: ray.Queue(o.GetLabels()), Reason: plan.GangIncomplete}
+	return plan.Status{
+		Gang:   refOf(rayv1.GroupVersion.WithKind(kind), o),
+		Queue:  ray.Queue(o.GetLabels()),
+		Reason: plan.GangIncomplete,
+	}
 }
 
-// latestWarning returns the latest warning of other programs about some objects of a namespace, nil if there is none or if the user may
-// not read events.
+// latestWarning returns the latest warning of other programs about some objects of a namespace, nil if there is none or
+// if the user may not read events.
 func latestWarning(ctx context.Context, c client.Client, objects []client.Object) (latest *corev1.Event, err error) {
 	for _, o := range objects {
 		list := &corev1.EventList{}
@@ -89,11 +96,13 @@ func clusterOf(ctx context.Context, c client.Client, j *rayv1.RayJob) (*rayv1.Ra
 	return rc, nil
 }
 
-// isRefusedSilently reports whether a RayJob without a RayCluster is one that KubeRay would refuse if it used the batch scheduler
-// kai-scheduler. There is no event for that.
+// isRefusedSilently reports whether a RayJob without a RayCluster is one that KubeRay would refuse if it used the batch
+// scheduler kai-scheduler. There is no event for that.
 func isRefusedSilently(j *rayv1.RayJob) bool {
-	return j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusInitializing && j.Spec.SubmissionMode == rayv1.K8sJobMode && !j.Spec.Suspend
+	return j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusInitializing &&
+		j.Spec.SubmissionMode == rayv1.K8sJobMode && !j.Spec.Suspend
 }
 
-const refusedSilently = "If this lasts, unset batchScheduler in the values of the KubeRay chart and use the webhook of capmgr: " +
+const refusedSilently = "If this lasts, unset batchScheduler in the values of the KubeRay chart and use the webhook " +
+	"of capmgr: " +
 	"with kai-scheduler, KubeRay refuses RayJobs in K8sJobMode"

@@ -27,40 +27,69 @@ func metaOf(name, status string) metav1.ObjectMeta {
 
 // warning returns an event about an object that was last seen some minutes ago.
 func warning(about, source, reason, message string, minutes int) *corev1.Event {
-	return &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: about + reason}, InvolvedObject: corev1.ObjectReference{UID: types.UID(about)},
-		Type: corev1.EventTypeWarning, Source: corev1.EventSource{Component: source}, Reason: reason, Message: message,
-		LastTimestamp: metav1.NewTime(time.Now().Add(-time.Duration(minutes) * time.Minute))}
+	return &corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{Namespace: "ml", Name: about + reason},
+		InvolvedObject: corev1.ObjectReference{UID: types.UID(about)},
+		Type:           corev1.EventTypeWarning,
+		Source:         corev1.EventSource{Component: source}, Reason: reason, Message: message,
+		LastTimestamp: metav1.NewTime(time.Now().Add(-time.Duration(minutes) * time.Minute)),
+	}
 }
 
 // TestExplainWithoutPods: what KubeRay or the API server said is more useful than that capmgr knows nothing.
 func TestExplainWithoutPods(t *testing.T) {
 	const incomplete = `{"queue":"default","reason":"GangIncomplete","message":"missing pods: 1 of 1 in group headgroup","advice":"Check the events"}`
 	spec := &rayv1.RayClusterSpec{}
-	initializing := rayv1.RayJobStatus{JobDeploymentStatus: rayv1.JobDeploymentStatusInitializing, RayClusterName: "job-1"}
+	initializing := rayv1.RayJobStatus{
+		JobDeploymentStatus: rayv1.JobDeploymentStatusInitializing, RayClusterName: "job-1",
+	}
 	refused := warning("rc", "raycluster-controller", "FailedToCreateHeadPod", `serviceaccount "my-ksa" not found`, 1)
 	for name, test := range map[string]struct {
 		what    string
 		objects []client.Object
 		want    string
 	}{
-		"missing pods": {"raycluster/rc", []client.Object{&rayv1.RayCluster{ObjectMeta: metaOf("rc", incomplete)}, refused,
-			warning("rc", "raycluster-controller", "Older", "something else", 5), warning("rc", "capmgr", "GangIncomplete", "missing pods", 0)},
-			"1 of 1 in group headgroup;\n                   " + `FailedToCreateHeadPod: serviceaccount "my-ksa" not found.`},
-		"no status": {"raycluster/rc", []client.Object{&rayv1.RayCluster{ObjectMeta: metaOf("rc", "")}, refused}, `GangIncomplete   FailedToCreateHeadPod: serviceaccount "my-ksa" not found.`},
-		"other reason": {"raycluster/rc", []client.Object{&rayv1.RayCluster{ObjectMeta: metaOf("rc", strings.Replace(incomplete, "GangIncomplete", "NoNodeFits", 1))}, refused},
+		"missing pods": {"raycluster/rc",
+			[]client.Object{&rayv1.RayCluster{ObjectMeta: metaOf("rc", incomplete)}, refused,
+				warning("rc", "raycluster-controller", "Older", "something else", 5),
+				warning("rc", "capmgr", "GangIncomplete", "missing pods", 0)},
+			"1 of 1 in group headgroup;\n                   " +
+				`FailedToCreateHeadPod: serviceaccount "my-ksa" not found.`},
+		"no status": {"raycluster/rc", []client.Object{&rayv1.RayCluster{ObjectMeta: metaOf("rc", "")}, refused},
+			`GangIncomplete   FailedToCreateHeadPod: serviceaccount "my-ksa" not found.`},
+		"other reason": {"raycluster/rc", []client.Object{
+			&rayv1.RayCluster{ObjectMeta: metaOf("rc", strings.Replace(incomplete, "GangIncomplete", "NoNodeFits", 1))},
+			refused,
+		},
 			"NoNodeFits       missing pods: 1 of 1 in group headgroup.\n"},
-		"warning about the RayCluster of a RayJob": {"rayjob/job", []client.Object{&rayv1.RayJob{ObjectMeta: metaOf("job", ""), Spec: rayv1.RayJobSpec{RayClusterSpec: spec}, Status: initializing},
-			&rayv1.RayCluster{ObjectMeta: metaOf("job-1", "")}, warning("job-1", "raycluster-controller", "FailedToCreateHeadPod", "forbidden", 1)}, "FailedToCreateHeadPod: forbidden."},
-		"selected RayCluster does not exist": {"rayjob/job", []client.Object{&rayv1.RayJob{ObjectMeta: metaOf("job", ""), Spec: rayv1.RayJobSpec{ClusterSelector: map[string]string{"ray.io/cluster": "rc"}}}},
+		"warning about the RayCluster of a RayJob": {"rayjob/job", []client.Object{
+			&rayv1.RayJob{
+				ObjectMeta: metaOf("job", ""), Spec: rayv1.RayJobSpec{RayClusterSpec: spec}, Status: initializing,
+			},
+			&rayv1.RayCluster{ObjectMeta: metaOf("job-1", "")},
+			warning("job-1", "raycluster-controller", "FailedToCreateHeadPod", "forbidden", 1),
+		}, "FailedToCreateHeadPod: forbidden."},
+		"selected RayCluster does not exist": {"rayjob/job", []client.Object{
+			&rayv1.RayJob{
+				ObjectMeta: metaOf("job", ""),
+				Spec:       rayv1.RayJobSpec{ClusterSelector: map[string]string{"ray.io/cluster": "rc"}},
+			},
+		},
 			"RayCluster rc, which it selects, does not exist."},
-		"KubeRay with kai-scheduler": {"rayjob/job", []client.Object{&rayv1.RayJob{ObjectMeta: metaOf("job", incomplete),
-			Spec: rayv1.RayJobSpec{RayClusterSpec: spec, SubmissionMode: rayv1.K8sJobMode}, Status: initializing}}, "unset batchScheduler"},
-		"invalid RayService": {"rayservice/svc", []client.Object{&rayv1.RayService{ObjectMeta: metaOf("svc", "")}, warning("svc", "rayservice-controller", "InvalidRayServiceSpec", "no gateway", 1)},
+		"KubeRay with kai-scheduler": {"rayjob/job",
+			[]client.Object{&rayv1.RayJob{ObjectMeta: metaOf("job", incomplete),
+				Spec:   rayv1.RayJobSpec{RayClusterSpec: spec, SubmissionMode: rayv1.K8sJobMode},
+				Status: initializing}}, "unset batchScheduler"},
+		"invalid RayService": {"rayservice/svc", []client.Object{
+			&rayv1.RayService{ObjectMeta: metaOf("svc", "")},
+			warning("svc", "rayservice-controller", "InvalidRayServiceSpec", "no gateway", 1),
+		},
 			"InvalidRayServiceSpec: no gateway."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := &strings.Builder{}
-			if err := explain(t.Context(), Printer{Out: out}, newFakeClient(t, test.objects), "ml", targetOf(t, test.what)); err != nil {
+			err := explain(t.Context(), Printer{Out: out}, newFakeClient(t, test.objects), "ml", targetOf(t, test.what))
+			if err != nil {
 				t.Fatal(err)
 			}
 			if !strings.Contains(out.String(), test.want) {
@@ -73,13 +102,17 @@ func TestExplainWithoutPods(t *testing.T) {
 func newFakeClient(t *testing.T, objects []client.Object) client.Client {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, rayv1.AddToScheme, v1alpha1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{
+		clientgoscheme.AddToScheme, rayv1.AddToScheme, v1alpha1.AddToScheme,
+	} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).
-		WithIndex(&corev1.Event{}, "involvedObject.uid", func(o client.Object) []string { return []string{string(o.(*corev1.Event).InvolvedObject.UID)} }).
+		WithIndex(&corev1.Event{}, "involvedObject.uid", func(o client.Object) []string {
+			return []string{string(o.(*corev1.Event).InvolvedObject.UID)}
+		}).
 		WithIndex(&corev1.Event{}, "type", func(o client.Object) []string { return []string{o.(*corev1.Event).Type} }).
 		Build()
 }

@@ -26,7 +26,8 @@ import (
 const (
 	resourceName = "nvidia.com/gpu"
 	socketName   = "capmgr-gpu.sock"
-	// visibleDevices is the environment variable that tells NVIDIA's container runtime, and programs, which GPUs a container has.
+	// visibleDevices is the environment variable that tells NVIDIA's container runtime, and programs, which GPUs a
+	// container has.
 	visibleDevices = "NVIDIA_VISIBLE_DEVICES"
 )
 
@@ -128,7 +129,12 @@ func (p *Plugin) register(ctx context.Context) error {
 		return fmt.Errorf("connect to the kubelet: %w", err)
 	}
 	defer conn.Close()
-	request := &api.RegisterRequest{Version: api.Version, Endpoint: socketName, ResourceName: resourceName, Options: &api.DevicePluginOptions{}}
+	request := &api.RegisterRequest{
+		Version:      api.Version,
+		Endpoint:     socketName,
+		ResourceName: resourceName,
+		Options:      &api.DevicePluginOptions{},
+	}
 	_, err = api.NewRegistrationClient(conn).Register(ctx, request, grpc.WaitForReady(true))
 	switch {
 	case ctx.Err() != nil || status.Code(err) == codes.Unavailable:

@@ -40,8 +40,8 @@ func (k *kubelet) Register(_ context.Context, request *api.RegisterRequest) (*ap
 	return &api.Empty{}, nil
 }
 
-// startKubelet deletes the sockets in the directory and creates its own, as a kubelet does. It can be stopped before the end of the
-// test.
+// startKubelet deletes the sockets in the directory and creates its own, as a kubelet does. It can be stopped before
+// the end of the test.
 func startKubelet(t *testing.T, dir string) (k *kubelet, stop func()) {
 	t.Helper()
 	sockets, err := filepath.Glob(filepath.Join(dir, "*.sock"))
@@ -79,7 +79,8 @@ func (k *kubelet) plugin(t *testing.T) api.DevicePluginClient {
 	if request.GetVersion() != api.Version || request.GetResourceName() != "nvidia.com/gpu" {
 		t.Errorf("registered %s with version %s", request.GetResourceName(), request.GetVersion())
 	}
-	conn, err := grpc.NewClient("unix:"+filepath.Join(k.dir, request.GetEndpoint()), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("unix:"+filepath.Join(k.dir, request.GetEndpoint()),
+		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +139,9 @@ func TestAllocate(t *testing.T) {
 	runPlugin(t, dir)
 	plugin := k.plugin(t)
 	allocate := func(uuids ...string) (*api.AllocateResponse, error) {
-		return plugin.Allocate(t.Context(), &api.AllocateRequest{ContainerRequests: []*api.ContainerAllocateRequest{{DevicesIds: uuids}}})
+		return plugin.Allocate(t.Context(), &api.AllocateRequest{
+			ContainerRequests: []*api.ContainerAllocateRequest{{DevicesIds: uuids}},
+		})
 	}
 
 	got, err := allocate("GPU-1", "GPU-0")

@@ -85,7 +85,8 @@ func (m *Monitor) nvlinkPeers(g *gpu, device nvml.Device) (peers []string) {
 	return peers
 }
 
-// slowdowns are the reasons for a lower speed that an administrator has to investigate. The limits that software sets are normal under load.
+// slowdowns are the reasons for a lower speed that an administrator has to investigate. The limits that software sets
+// are normal under load.
 var slowdowns = []struct {
 	reasons uint64
 	text    string
@@ -112,8 +113,8 @@ func (g *gpu) updateSlowdown(device nvml.Device) {
 	g.slowSince, g.Slowdown = time.Time{}, ""
 }
 
-// findActivePods records which pods have used the GPU since the last reading. If the GPU does not tell, as with MIG, all pods with a
-// process on it are active.
+// findActivePods records which pods have used the GPU since the last reading. If the GPU does not tell, as with MIG,
+// all pods with a process on it are active.
 func (m *Monitor) findActivePods(g *gpu, device nvml.Device) {
 	var pids []uint32
 	samples, result := device.GetProcessUtilization(g.seenUsage)

@@ -55,9 +55,11 @@ type gpu struct {
 	seenUsage   uint64    // time stamp of the last sample of the use by processes, in microseconds
 }
 
-// New returns a monitor. It continues the last report of the node, if that is from the same boot: critical errors are reported only
-// once by the driver. podOf returns the pod of a process, "" if it belongs to none.
-func New(lib nvml.Interface, bootID string, last *v1alpha1.GPUNodeReport, podOf func(pid uint32) types.UID, log *slog.Logger) *Monitor {
+// New returns a monitor. It continues the last report of the node, if that is from the same boot: critical errors are
+// reported only once by the driver. podOf returns the pod of a process, "" if it belongs to none.
+func New(
+	lib nvml.Interface, bootID string, last *v1alpha1.GPUNodeReport, podOf func(pid uint32) types.UID, log *slog.Logger,
+) *Monitor {
 	m := &Monitor{lib: lib, podOf: podOf, log: log, bootID: bootID, active: map[types.UID]time.Time{}}
 	if last == nil || last.BootID != bootID {
 		return m
@@ -71,8 +73,8 @@ func New(lib nvml.Interface, bootID string, last *v1alpha1.GPUNodeReport, podOf 
 	return m
 }
 
-// Run calls report with each reading, until the context ends. If the driver does not answer, report is told so, and again when it
-// does.
+// Run calls report with each reading, until the context ends. If the driver does not answer, report is told so, and
+// again when it does.
 func (m *Monitor) Run(ctx context.Context, report func(v1alpha1.GPUNodeReport)) {
 	readings := make(chan v1alpha1.GPUNodeReport)
 	go func() { // a call of the driver may never return
@@ -110,7 +112,11 @@ func (m *Monitor) read() v1alpha1.GPUNodeReport {
 	case m.driverErrorSince == nil:
 		m.driverErrorSince = now()
 	}
-	report := v1alpha1.GPUNodeReport{DriverVersion: m.driverVersion, DriverErrorSince: m.driverErrorSince, BootID: m.bootID}
+	report := v1alpha1.GPUNodeReport{
+		DriverVersion:    m.driverVersion,
+		DriverErrorSince: m.driverErrorSince,
+		BootID:           m.bootID,
+	}
 	if err != nil {
 		report.DriverError = err.Error()
 	}
@@ -126,7 +132,8 @@ func (m *Monitor) read() v1alpha1.GPUNodeReport {
 	return report
 }
 
-// readGPUs updates the GPUs. It returns an error if the driver cannot be used, and initializes the library anew after that.
+// readGPUs updates the GPUs. It returns an error if the driver cannot be used, and initializes the library anew after
+// that.
 func (m *Monitor) readGPUs() error {
 	if m.events == nil {
 		if err := m.initialize(); err != nil {

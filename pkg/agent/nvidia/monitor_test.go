@@ -49,7 +49,8 @@ type device struct {
 	action *nvml.DeviceGpuRecoveryAction // nil: the driver is too old to report it
 }
 
-// newNode returns a node with healthy GPUs. They are those of g5 instances: https://aws.amazon.com/ec2/instance-types/g5
+// newNode returns a node with healthy GPUs. They are those of g5 instances:
+// https://aws.amazon.com/ec2/instance-types/g5
 func newNode(gpus int) *node {
 	n := &node{}
 	for k := range gpus {
@@ -64,7 +65,9 @@ func (n *node) run(t *testing.T, last *v1alpha1.GPUNodeReport, d time.Duration) 
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
 	podOf := func(pid uint32) types.UID { return types.UID(fmt.Sprintf("pod-%d", pid)) }
-	New(n.library(), "boot-1", last, podOf, slog.New(slog.DiscardHandler)).Run(ctx, func(r v1alpha1.GPUNodeReport) { n.reports = append(n.reports, r) })
+	New(n.library(), "boot-1", last, podOf, slog.New(slog.DiscardHandler)).Run(ctx, func(r v1alpha1.GPUNodeReport) {
+		n.reports = append(n.reports, r)
+	})
 	time.Sleep(interval) // the last call of the driver returns
 	synctest.Wait()      // and is before what the test changes next
 	if len(n.reports) == 0 {
@@ -96,7 +99,9 @@ func (n *node) library() nvml.Interface {
 			time.Sleep(n.hangs)
 			return len(n.gpus), n.err
 		},
-		DeviceGetHandleByIndexFunc: func(index int) (nvml.Device, nvml.Return) { return n.gpus[index].handle(index), n.gpus[index].err },
+		DeviceGetHandleByIndexFunc: func(index int) (nvml.Device, nvml.Return) {
+			return n.gpus[index].handle(index), n.gpus[index].err
+		},
 	}
 }
 
@@ -134,7 +139,9 @@ func (d *device) handle(index int) nvml.Device {
 		GetNvLinkRemotePciInfoFunc: func(int) (nvml.PciInfo, nvml.Return) { return busID(1 - index), nvml.SUCCESS },
 		GetSupportedEventTypesFunc: func() (uint64, nvml.Return) { return nvml.EventTypeAll, nvml.SUCCESS },
 		RegisterEventsFunc:         func(uint64, nvml.EventSet) nvml.Return { return nvml.SUCCESS },
-		GetRemappedRowsFunc:        func() (int, int, bool, bool, nvml.Return) { return 0, 0, false, d.defect, nvml.SUCCESS },
+		GetRemappedRowsFunc: func() (int, int, bool, bool, nvml.Return) {
+			return 0, 0, false, d.defect, nvml.SUCCESS
+		},
 		GetFieldValuesFunc: func(values []nvml.FieldValue) nvml.Return {
 			if d.action == nil || values[0].FieldId != nvml.FI_DEV_GET_GPU_RECOVERY_ACTION {
 				values[0].NvmlReturn = uint32(nvml.ERROR_NOT_SUPPORTED)
@@ -163,19 +170,24 @@ func (n *node) event(kind, data uint64, index int) {
 }
 
 func TestInventory(t *testing.T) {
-	for instanceType, gpus := range map[string]int{"g5.xlarge": 1, "g5.2xlarge": 1, "g5.4xlarge": 1, "g5.8xlarge": 1, "g5.16xlarge": 1,
-		"g5.12xlarge": 4, "g5.24xlarge": 4, "g5.48xlarge": 8} {
+	for instanceType, gpus := range map[string]int{
+		"g5.xlarge": 1, "g5.2xlarge": 1, "g5.4xlarge": 1, "g5.8xlarge": 1, "g5.16xlarge": 1,
+		"g5.12xlarge": 4, "g5.24xlarge": 4, "g5.48xlarge": 8,
+	} {
 		t.Run(instanceType, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				report := newNode(gpus).run(t, nil, time.Second)
-				if len(report.GPUs) != gpus || report.Problem != "" || report.DriverVersion != "580.95.05" || report.BootID != "boot-1" {
+				if len(report.GPUs) != gpus || report.Problem != "" ||
+					report.DriverVersion != "580.95.05" || report.BootID != "boot-1" {
 					t.Fatalf("got %+v", report)
 				}
 				first := report.GPUs[0]
-				if first.UUID != "GPU-0" || first.Model != "NVIDIA A10G" || first.Memory.String() != "24Gi" || first.MIGEnabled {
+				if first.UUID != "GPU-0" || first.Model != "NVIDIA A10G" ||
+					first.Memory.String() != "24Gi" || first.MIGEnabled {
 					t.Errorf("got %+v", first)
 				}
-				if gpus > 1 && (!slices.Equal(first.NVLinkPeers, []string{"GPU-1"}) || !slices.Equal(report.GPUs[1].NVLinkPeers, []string{"GPU-0"}) || report.GPUs[2].NVLinkPeers != nil) {
+				if gpus > 1 && (!slices.Equal(first.NVLinkPeers, []string{"GPU-1"}) ||
+					!slices.Equal(report.GPUs[1].NVLinkPeers, []string{"GPU-0"}) || report.GPUs[2].NVLinkPeers != nil) {
 					t.Errorf("NVLink: got %+v", report.GPUs)
 				}
 			})
@@ -188,24 +200,36 @@ func TestFaults(t *testing.T) {
 		changes []func(n *node) // one per minute
 		want    []string        // problems and slowdowns of the GPUs
 	}{
-		"none":                 {nil, []string{"", ""}},
-		"fell off the bus":     {[]func(*node){func(n *node) { n.event(nvml.EventTypeXidCriticalError, 79, 1) }}, []string{"", "XID 79"}},
-		"error of the program": {[]func(*node){func(n *node) { n.event(nvml.EventTypeXidCriticalError, 31, 1) }}, []string{"", ""}},
-		"unavailable":          {[]func(*node){func(n *node) { n.event(nvml.EventTypeGpuUnavailableError, 0, 0) }}, []string{unavailable, ""}},
+		"none": {nil, []string{"", ""}},
+		"fell off the bus": {[]func(*node){func(n *node) { n.event(nvml.EventTypeXidCriticalError, 79, 1) }},
+			[]string{"", "XID 79"}},
+		"error of the program": {[]func(*node){func(n *node) { n.event(nvml.EventTypeXidCriticalError, 31, 1) }},
+			[]string{"", ""}},
+		"unavailable": {[]func(*node){func(n *node) { n.event(nvml.EventTypeGpuUnavailableError, 0, 0) }},
+			[]string{unavailable, ""}},
 		"recovered": {[]func(*node){
 			func(n *node) { n.event(nvml.EventTypeGpuUnavailableError, 0, 0) },
 			asking(nvml.GPU_RECOVERY_ACTION_NONE),
 		}, []string{"", ""}},
-		"gone":             {[]func(*node){func(n *node) { n.gpus = n.gpus[:1] }}, []string{"", "the driver no longer finds it"}},
-		"lost while read":  {[]func(*node){func(n *node) { n.gpus[1].err = nvml.ERROR_GPU_IS_LOST }}, []string{"", "open GPU 1: ERROR_GPU_IS_LOST"}},
-		"defective memory": {[]func(*node){func(n *node) { n.gpus[0].defect = true }}, []string{"defective memory rows cannot be replaced", ""}},
-		"too hot":          {[]func(*node){func(n *node) { n.gpus[0].slow = nvml.ClocksThrottleReasonHwThermalSlowdown }}, []string{"too hot", ""}},
+		"gone": {[]func(*node){func(n *node) { n.gpus = n.gpus[:1] }},
+			[]string{"", "the driver no longer finds it"}},
+		"lost while read": {[]func(*node){func(n *node) { n.gpus[1].err = nvml.ERROR_GPU_IS_LOST }},
+			[]string{"", "open GPU 1: ERROR_GPU_IS_LOST"}},
+		"defective memory": {[]func(*node){func(n *node) { n.gpus[0].defect = true }},
+			[]string{"defective memory rows cannot be replaced", ""}},
+		"too hot": {
+			[]func(*node){func(n *node) { n.gpus[0].slow = nvml.ClocksThrottleReasonHwThermalSlowdown }},
+			[]string{"too hot", ""},
+		},
 		"cooled down": {[]func(*node){
 			func(n *node) { n.gpus[0].slow = nvml.ClocksThrottleReasonHwThermalSlowdown },
 			func(*node) {},
 			func(n *node) { n.gpus[0].slow = 0 },
 		}, []string{"", ""}},
-		"weak power supply": {[]func(*node){func(n *node) { n.gpus[1].slow = nvml.ClocksThrottleReasonHwPowerBrakeSlowdown }}, []string{"", "limited by its power supply"}},
+		"weak power supply": {
+			[]func(*node){func(n *node) { n.gpus[1].slow = nvml.ClocksThrottleReasonHwPowerBrakeSlowdown }},
+			[]string{"", "limited by its power supply"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -245,10 +269,12 @@ func TestRecovery(t *testing.T) {
 		changes changes
 		want    fault
 	}{
-		"no action":          {changes{none, failing(48)}, fault{}},
-		"error, then action": {changes{none, failing(48), reset}, fault{"XID 48; " + asksFor + "a reset of the GPU", "Reset"}},
-		"action, then error": {changes{reset, failing(48)}, fault{"XID 48; " + asksFor + "a reset of the GPU", "Reset"}},
-		"after the reset":    {changes{failing(48), reset, none}, fault{}},
+		"no action": {changes{none, failing(48)}, fault{}},
+		"error, then action": {changes{none, failing(48), reset},
+			fault{"XID 48; " + asksFor + "a reset of the GPU", "Reset"}},
+		"action, then error": {changes{reset, failing(48)},
+			fault{"XID 48; " + asksFor + "a reset of the GPU", "Reset"}},
+		"after the reset": {changes{failing(48), reset, none}, fault{}},
 		"reboot": {changes{asking(nvml.GPU_RECOVERY_ACTION_NODE_REBOOT)},
 			fault{asksFor + "a reboot of the node", "Reboot"}},
 		"drain": {changes{asking(nvml.GPU_RECOVERY_ACTION_DRAIN_AND_RESET)},
@@ -283,7 +309,8 @@ func TestRestart(t *testing.T) {
 		n.gpus[0].working = []uint32{7}
 		last := n.run(t, nil, time.Minute)
 		n.gpus[0].working = nil
-		if got := n.run(t, &last, time.Minute); got.GPUs[1].Problem != "XID 79" || !slices.Equal(got.ActivePods, []types.UID{"pod-7"}) {
+		got := n.run(t, &last, time.Minute)
+		if got.GPUs[1].Problem != "XID 79" || !slices.Equal(got.ActivePods, []types.UID{"pod-7"}) {
 			t.Errorf("after a restart of the agent: got %+v", got)
 		}
 		last.BootID = "boot-0"
@@ -300,10 +327,13 @@ func TestDriverErrors(t *testing.T) {
 			n.err = nvml.ERROR_LIBRARY_NOT_FOUND
 			n.changes = []change{{time.Minute, func(n *node) { n.err = nvml.SUCCESS }}}
 			began := time.Now()
-			if last := n.run(t, nil, 2*time.Minute); last.Problem != "" || last.DriverErrorSince != nil || len(last.GPUs) != 1 {
+			last := n.run(t, nil, 2*time.Minute)
+			if last.Problem != "" || last.DriverErrorSince != nil || len(last.GPUs) != 1 {
 				t.Errorf("at the end: got %+v", last)
 			}
-			if first := n.reports[0]; !strings.Contains(first.DriverError, "ERROR_LIBRARY_NOT_FOUND") || !first.DriverErrorSince.Time.Equal(began) || first.Problem != first.DriverError {
+			first := n.reports[0]
+			if !strings.Contains(first.DriverError, "ERROR_LIBRARY_NOT_FOUND") ||
+				!first.DriverErrorSince.Time.Equal(began) || first.Problem != first.DriverError {
 				t.Errorf("at first: got %+v", first)
 			}
 		})
@@ -311,13 +341,17 @@ func TestDriverErrors(t *testing.T) {
 	t.Run("hangs", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := newNode(1)
-			n.changes = []change{{time.Minute, func(n *node) { n.hangs = 2 * time.Minute }}, {3 * time.Minute, func(n *node) { n.hangs = 0 }}}
+			n.changes = []change{
+				{time.Minute, func(n *node) { n.hangs = 2 * time.Minute }},
+				{3 * time.Minute, func(n *node) { n.hangs = 0 }},
+			}
 			last := n.run(t, nil, 5*time.Minute)
 			if last.Problem != "" || len(last.GPUs) != 1 {
 				t.Errorf("at the end: got %+v", last)
 			}
 			k := slices.IndexFunc(n.reports, func(r v1alpha1.GPUNodeReport) bool { return r.DriverError != "" })
-			if k < 0 || n.reports[k].Problem != "NVIDIA's driver does not answer" || len(n.reports[k].GPUs) != 1 || n.reports[k].DriverErrorSince == nil {
+			if k < 0 || n.reports[k].Problem != "NVIDIA's driver does not answer" ||
+				len(n.reports[k].GPUs) != 1 || n.reports[k].DriverErrorSince == nil {
 				t.Errorf("while the driver hangs: got %+v", n.reports)
 			}
 		})
@@ -356,13 +390,16 @@ func TestDriver(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	podOf := func(pid uint32) types.UID { return PodOf("/proc", pid) }
-	New(nvml.New(), "boot", nil, podOf, slog.New(slog.NewTextHandler(t.Output(), nil))).Run(ctx, func(r v1alpha1.GPUNodeReport) {
+	New(nvml.New(), "boot", nil, podOf, slog.New(slog.NewTextHandler(t.Output(), nil))).Run(ctx, func(
+		r v1alpha1.GPUNodeReport,
+	) {
 		if r.Problem != "" || r.DriverVersion == "" || len(r.GPUs) == 0 {
 			t.Errorf("got %+v", r)
 		}
 		t.Logf("driver %s", r.DriverVersion)
 		for _, g := range r.GPUs {
-			t.Logf("%s: %s with %s of memory, NVLink to %d GPUs, MIG %v, %s", g.UUID, g.Model, g.Memory.String(), len(g.NVLinkPeers), g.MIGEnabled, cmp.Or(g.Slowdown, "normal speed"))
+			t.Logf("%s: %s with %s of memory, NVLink to %d GPUs, MIG %v, %s", g.UUID, g.Model,
+				g.Memory.String(), len(g.NVLinkPeers), g.MIGEnabled, cmp.Or(g.Slowdown, "normal speed"))
 		}
 		cancel()
 	})

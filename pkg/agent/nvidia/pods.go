@@ -10,13 +10,14 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// podCgroup matches the control group of a pod, such as kubepods-burstable-pod1b4e28ba_2fa1_11d2_883f_0016d3cca427.slice with
-// systemd, and kubepods/burstable/pod1b4e28ba-2fa1-11d2-883f-0016d3cca427 without. The path is relative to the cgroup
-// namespace of the agent, so it need not contain "kubepods".
+// podCgroup matches the control group of a pod, such as
+// kubepods-burstable-pod1b4e28ba_2fa1_11d2_883f_0016d3cca427.slice with systemd, and
+// kubepods/burstable/pod1b4e28ba-2fa1-11d2-883f-0016d3cca427 without. The path is relative to the cgroup namespace of
+// the agent, so it need not contain "kubepods".
 var podCgroup = regexp.MustCompile(`[-/]pod([0-9a-f]{8}(?:[-_][0-9a-f]{4}){3}[-_][0-9a-f]{12})`)
 
-// PodOf returns the UID of the pod that a process belongs to, "" if it belongs to none or has ended. The directory is normally /proc,
-// and must be that of the node's PID namespace.
+// PodOf returns the UID of the pod that a process belongs to, "" if it belongs to none or has ended. The directory is
+// normally /proc, and must be that of the node's PID namespace.
 func PodOf(proc string, pid uint32) types.UID {
 	groups, err := os.ReadFile(fmt.Sprintf("%s/%d/cgroup", proc, pid))
 	if err != nil {

@@ -14,12 +14,19 @@ func TestPodOf(t *testing.T) {
 		cgroup string
 		want   types.UID
 	}{
-		"systemd": {"0::/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod1b4e28ba_2fa1_11d2_883f_0016d3cca427.slice/cri-containerd-5d8c.scope\n",
-			"1b4e28ba-2fa1-11d2-883f-0016d3cca427"},
-		"guaranteed, with systemd": {"0::/kubepods.slice/kubepods-pod1b4e28ba_2fa1_11d2_883f_0016d3cca427.slice/cri-containerd-5d8c.scope\n",
-			"1b4e28ba-2fa1-11d2-883f-0016d3cca427"},
-		"cgroupfs, version 1": {"12:memory:/kubepods/besteffort/pod1b4e28ba-2fa1-11d2-883f-0016d3cca427/5d8c\n1:name=systemd:/\n",
-			"1b4e28ba-2fa1-11d2-883f-0016d3cca427"},
+		"systemd": {
+			"0::/kubepods.slice/kubepods-burstable.slice/" +
+				"kubepods-burstable-pod1b4e28ba_2fa1_11d2_883f_0016d3cca427.slice/cri-containerd-5d8c.scope\n",
+			"1b4e28ba-2fa1-11d2-883f-0016d3cca427",
+		},
+		"guaranteed, with systemd": {
+			"0::/kubepods.slice/kubepods-pod1b4e28ba_2fa1_11d2_883f_0016d3cca427.slice/cri-containerd-5d8c.scope\n",
+			"1b4e28ba-2fa1-11d2-883f-0016d3cca427",
+		},
+		"cgroupfs, version 1": {
+			"12:memory:/kubepods/besteffort/pod1b4e28ba-2fa1-11d2-883f-0016d3cca427/5d8c\n1:name=systemd:/\n",
+			"1b4e28ba-2fa1-11d2-883f-0016d3cca427",
+		},
 		"cgroupfs, in a cgroup namespace": {"0::/../../pod1b4e28ba-2fa1-11d2-883f-0016d3cca427/5d8c\n",
 			"1b4e28ba-2fa1-11d2-883f-0016d3cca427"},
 		"no pod": {"0::/system.slice/containerd.service\n", ""},

@@ -8,8 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// cache stores answers of AWS that rarely change. The lock is not held during a call, so concurrent callers may fetch the
-// same key.
+// cache stores answers of AWS that rarely change. The lock is not held during a call, so concurrent callers may fetch
+// the same key.
 type cache[V any] struct {
 	now     func() time.Time
 	mu      sync.Mutex
@@ -25,8 +25,8 @@ func newCache[V any](now func() time.Time) *cache[V] {
 	return &cache[V]{now: now, entries: map[string]cached[V]{}}
 }
 
-// get returns the stored value if it is younger than ttl, or else fetches it. After a failed fetch, the old value is used
-// unless AWS rejected the call: a throttled read must not make a group with running instances unusable.
+// get returns the stored value if it is younger than ttl, or else fetches it. After a failed fetch, the old value is
+// used unless AWS rejected the call: a throttled read must not make a group with running instances unusable.
 func (c *cache[V]) get(key string, ttl time.Duration, fetch func() (V, error)) (V, error) {
 	old, known := c.lookup(key)
 	if known && c.now().Sub(old.at) < ttl {

@@ -19,32 +19,46 @@ import (
 // The interfaces below are everything this package can call.
 
 type groupReader interface {
-	DescribeAutoScalingGroups(context.Context, *autoscaling.DescribeAutoScalingGroupsInput, ...func(*autoscaling.Options)) (*autoscaling.DescribeAutoScalingGroupsOutput, error)
+	DescribeAutoScalingGroups(
+		context.Context, *autoscaling.DescribeAutoScalingGroupsInput, ...func(*autoscaling.Options),
+	) (*autoscaling.DescribeAutoScalingGroupsOutput, error)
 }
 
 type launcher interface {
-	LaunchInstances(context.Context, *autoscaling.LaunchInstancesInput, ...func(*autoscaling.Options)) (*autoscaling.LaunchInstancesOutput, error)
+	LaunchInstances(
+		context.Context, *autoscaling.LaunchInstancesInput, ...func(*autoscaling.Options),
+	) (*autoscaling.LaunchInstancesOutput, error)
 }
 
 type terminator interface {
-	TerminateInstanceInAutoScalingGroup(context.Context, *autoscaling.TerminateInstanceInAutoScalingGroupInput, ...func(*autoscaling.Options)) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error)
+	TerminateInstanceInAutoScalingGroup(
+		context.Context, *autoscaling.TerminateInstanceInAutoScalingGroupInput, ...func(*autoscaling.Options),
+	) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error)
 }
 
 // sizeSetter is only called by MatchDesiredSize, because it overwrites concurrent changes.
 type sizeSetter interface {
-	SetDesiredCapacity(context.Context, *autoscaling.SetDesiredCapacityInput, ...func(*autoscaling.Options)) (*autoscaling.SetDesiredCapacityOutput, error)
+	SetDesiredCapacity(
+		context.Context, *autoscaling.SetDesiredCapacityInput, ...func(*autoscaling.Options),
+	) (*autoscaling.SetDesiredCapacityOutput, error)
 }
 
 type instanceReader interface {
-	DescribeInstances(context.Context, *ec2.DescribeInstancesInput, ...func(*ec2.Options)) (*ec2.DescribeInstancesOutput, error)
+	DescribeInstances(
+		context.Context, *ec2.DescribeInstancesInput, ...func(*ec2.Options),
+	) (*ec2.DescribeInstancesOutput, error)
 }
 
 type typeReader interface {
-	DescribeInstanceTypes(context.Context, *ec2.DescribeInstanceTypesInput, ...func(*ec2.Options)) (*ec2.DescribeInstanceTypesOutput, error)
+	DescribeInstanceTypes(
+		context.Context, *ec2.DescribeInstanceTypesInput, ...func(*ec2.Options),
+	) (*ec2.DescribeInstanceTypesOutput, error)
 }
 
 type templateReader interface {
-	DescribeLaunchTemplateVersions(context.Context, *ec2.DescribeLaunchTemplateVersionsInput, ...func(*ec2.Options)) (*ec2.DescribeLaunchTemplateVersionsOutput, error)
+	DescribeLaunchTemplateVersions(
+		context.Context, *ec2.DescribeLaunchTemplateVersionsInput, ...func(*ec2.Options),
+	) (*ec2.DescribeLaunchTemplateVersionsOutput, error)
 }
 
 type reservationReader interface {
@@ -68,15 +82,21 @@ type tagger interface {
 }
 
 type nodegroupReader interface {
-	DescribeNodegroup(context.Context, *eks.DescribeNodegroupInput, ...func(*eks.Options)) (*eks.DescribeNodegroupOutput, error)
+	DescribeNodegroup(
+		context.Context, *eks.DescribeNodegroupInput, ...func(*eks.Options),
+	) (*eks.DescribeNodegroupOutput, error)
 }
 
 type priceReader interface {
-	GetProducts(context.Context, *pricing.GetProductsInput, ...func(*pricing.Options)) (*pricing.GetProductsOutput, error)
+	GetProducts(
+		context.Context, *pricing.GetProductsInput, ...func(*pricing.Options),
+	) (*pricing.GetProductsOutput, error)
 }
 
 type spotPriceReader interface {
-	DescribeSpotPriceHistory(context.Context, *ec2.DescribeSpotPriceHistoryInput, ...func(*ec2.Options)) (*ec2.DescribeSpotPriceHistoryOutput, error)
+	DescribeSpotPriceHistory(
+		context.Context, *ec2.DescribeSpotPriceHistoryInput, ...func(*ec2.Options),
+	) (*ec2.DescribeSpotPriceHistoryOutput, error)
 }
 
 type queueReader interface {
@@ -112,52 +132,68 @@ func connect(cfg awssdk.Config, endpoint string) clients {
 	machines := newEC2Client(ec2.NewFromConfig(cfg))
 	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) { o.Region = pricingRegion(cfg.Region) })
 	return clients{
-		groups: groups, launch: groups, terminate: groups, sizes: groups,
-		instances: machines, types: machines, templates: machines, tags: machines, spotPrices: machines,
-		nodegroups: groups, dryRuns: machines, prices: prices, queues: sqs.NewFromConfig(cfg),
-		reservations: machines, memberships: machines, templateTags: machines,
+		groups:       groups,
+		launch:       groups,
+		terminate:    groups,
+		sizes:        groups,
+		instances:    machines,
+		types:        machines,
+		templates:    machines,
+		tags:         machines,
+		spotPrices:   machines,
+		nodegroups:   groups,
+		dryRuns:      machines,
+		prices:       prices,
+		queues:       sqs.NewFromConfig(cfg),
+		reservations: machines,
+		memberships:  machines,
+		templateTags: machines,
 	}
 }
 
 // reportRequests returns an option of the SDK that calls report after each request.
 func reportRequests(report func(operation string, err error)) func(*middleware.Stack) error {
-	reporter := middleware.FinalizeMiddlewareFunc("ReportRequest", func(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (
-		middleware.FinalizeOutput, middleware.Metadata, error,
-	) {
-		out, metadata, err := next.HandleFinalize(ctx, in)
-		if err != nil {
-			report(middleware.GetOperationName(ctx), classify(err))
-		} else {
-			report(middleware.GetOperationName(ctx), nil)
-		}
-		return out, metadata, err
-	})
+	reporter := middleware.FinalizeMiddlewareFunc("ReportRequest",
+		func(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (
+			middleware.FinalizeOutput, middleware.Metadata, error,
+		) {
+			out, metadata, err := next.HandleFinalize(ctx, in)
+			if err != nil {
+				report(middleware.GetOperationName(ctx), classify(err))
+			} else {
+				report(middleware.GetOperationName(ctx), nil)
+			}
+			return out, metadata, err
+		})
 	return func(s *middleware.Stack) error { return s.Finalize.Insert(reporter, "Retry", middleware.After) }
 }
 
-// checkChanges returns an option of the SDK that calls check before each request that changes something. The request is not sent if
-// that fails, and its outcome counts as unknown, because an earlier attempt may have been made.
+// checkChanges returns an option of the SDK that calls check before each request that changes something. The request is
+// not sent if that fails, and its outcome counts as unknown, because an earlier attempt may have been made.
 func checkChanges(check func() error) func(*middleware.Stack) error {
-	checker := middleware.FinalizeMiddlewareFunc("CheckChange", func(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (
-		middleware.FinalizeOutput, middleware.Metadata, error,
-	) {
-		if !isRead(middleware.GetOperationName(ctx)) {
-			if err := check(); err != nil {
-				return middleware.FinalizeOutput{}, middleware.Metadata{}, &smithyhttp.RequestSendError{Err: err}
+	checker := middleware.FinalizeMiddlewareFunc("CheckChange",
+		func(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (
+			middleware.FinalizeOutput, middleware.Metadata, error,
+		) {
+			if !isRead(middleware.GetOperationName(ctx)) {
+				if err := check(); err != nil {
+					return middleware.FinalizeOutput{}, middleware.Metadata{}, &smithyhttp.RequestSendError{Err: err}
+				}
 			}
-		}
-		return next.HandleFinalize(ctx, in)
-	})
+			return next.HandleFinalize(ctx, in)
+		})
 	return func(s *middleware.Stack) error { return s.Finalize.Insert(checker, "Retry", middleware.After) }
 }
 
 // isRead reports whether an operation changes nothing.
 func isRead(operation string) bool {
-	return slices.ContainsFunc([]string{"Describe", "Get", "Receive"}, func(prefix string) bool { return strings.HasPrefix(operation, prefix) })
+	return slices.ContainsFunc([]string{"Describe", "Get", "Receive"}, func(prefix string) bool {
+		return strings.HasPrefix(operation, prefix)
+	})
 }
 
-// retryThrottlesOnly makes the SDK retry a call only if AWS did nothing. A retry after a lost answer could decrement the
-// desired size twice, or report a successful launch as throttled.
+// retryThrottlesOnly makes the SDK retry a call only if AWS did nothing. A retry after a lost answer could decrement
+// the desired size twice, or report a successful launch as throttled.
 func retryThrottlesOnly(o *autoscaling.Options) {
 	if r, ok := o.Retryer.(awssdk.RetryerV2); ok {
 		o.Retryer = throttleRetryer{r}

@@ -34,7 +34,8 @@ func loadConfig(ctx context.Context, o Options) (awssdk.Config, error) {
 	return cfg, checkCredentials(ctx, cfg.Credentials, os.Getenv)
 }
 
-// newRetryer returns an adaptive retryer. Each client needs its own, so that a throttled service does not slow down others.
+// newRetryer returns an adaptive retryer. Each client needs its own, so that a throttled service does not slow down
+// others.
 func newRetryer(maxBackoff time.Duration) awssdk.Retryer {
 	return retry.NewAdaptiveMode(func(o *retry.AdaptiveModeOptions) {
 		o.StandardOptions = append(o.StandardOptions, func(s *retry.StandardOptions) {
@@ -54,15 +55,16 @@ func checkCredentials(ctx context.Context, from awssdk.CredentialsProvider, env 
 	case err == nil:
 	case strings.Contains(err.Error(), "no EC2 IMDS role found"):
 		// from the last source that the SDK tries
-		return fmt.Errorf("aws credentials: none in the environment, and the instance gives none: %s", credentialsRemedy(env))
+		return fmt.Errorf("aws credentials: none in the environment, and the instance gives none: %s",
+			credentialsRemedy(env))
 	default:
 		return fmt.Errorf("aws credentials: %w: %s", err, credentialsRemedy(env))
 	}
 	return nil
 }
 
-// credentialsRemedy returns which variables of the environment are missing. For an incomplete pair, the SDK itself reports
-// only that every source has failed.
+// credentialsRemedy returns which variables of the environment are missing. For an incomplete pair, the SDK itself
+// reports only that every source has failed.
 func credentialsRemedy(env func(string) string) string {
 	for _, pair := range [][2]string{
 		{"AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"},
@@ -78,6 +80,7 @@ func credentialsRemedy(env func(string) string) string {
 			return "set " + pair[0] + ", which " + pair[1] + " needs"
 		}
 	}
-	return "set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE (annotate the service account with eks.amazonaws.com/role-arn), " +
+	return "set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE (annotate the service account with " +
+		"eks.amazonaws.com/role-arn), " +
 		"associate an EKS Pod Identity, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
 }

@@ -17,11 +17,11 @@ var _ cloud.SizeMatcher = (*Provider)(nil)
 // errLaunching means that a launch in the group is under way, which changes its desired size.
 var errLaunching = errors.New("instances are being launched")
 
-// MatchDesiredSize sets the desired size of a group to the number of its instances. Auto Scaling keeps the size when an instance dies
-// or is interrupted, and tries to replace it for as long as there is no capacity.
+// MatchDesiredSize sets the desired size of a group to the number of its instances. Auto Scaling keeps the size when an
+// instance dies or is interrupted, and tries to replace it for as long as there is no capacity.
 //
-// This is the only absolute write of a size. All instances must be protected from scale-in, and new ones as well: a launch by another
-// client between read and write then cannot cost one, and the second read corrects the size.
+// This is the only absolute write of a size. All instances must be protected from scale-in, and new ones as well: a
+// launch by another client between read and write then cannot cost one, and the second read corrects the size.
 func (p *Provider) MatchDesiredSize(ctx context.Context, g cloud.GroupConfig) error {
 	launching := p.launching.of(g.CloudName)
 	if !launching.TryLock() {
@@ -46,7 +46,8 @@ func (p *Provider) MatchDesiredSize(ctx context.Context, g cloud.GroupConfig) er
 	}
 }
 
-// mismatch reads a group, and returns the number of its instances if the desired size differs; nil if it does not, or must not be changed.
+// mismatch reads a group, and returns the number of its instances if the desired size differs; nil if it does not, or
+// must not be changed.
 func (p *Provider) mismatch(ctx context.Context, g cloud.GroupConfig) (*int32, error) {
 	found, err := p.autoScalingGroups(ctx, []cloud.GroupConfig{g})
 	if err != nil {
@@ -62,7 +63,8 @@ func (p *Provider) mismatch(ctx context.Context, g cloud.GroupConfig) (*int32, e
 	size := int32(0)
 	protected := value(asg.NewInstancesProtectedFromScaleIn)
 	for _, i := range asg.Instances {
-		if isMember(i.LifecycleState) && !isTerminating(i.LifecycleState) && i.LifecycleState != astypes.LifecycleStateStandby {
+		if isMember(i.LifecycleState) && !isTerminating(i.LifecycleState) &&
+			i.LifecycleState != astypes.LifecycleStateStandby {
 			size++
 			protected = protected && value(i.ProtectedFromScaleIn)
 		}
@@ -72,7 +74,8 @@ func (p *Provider) mismatch(ctx context.Context, g cloud.GroupConfig) (*int32, e
 		return nil, nil
 	}
 	if size < value(asg.DesiredCapacity) && !protected {
-		return nil, reject("auto scaling group %q has instances without scale-in protection: run capmgr doctor", g.CloudName)
+		return nil, reject("auto scaling group %q has instances without scale-in protection: run capmgr doctor",
+			g.CloudName)
 	}
 	if managed, err := p.readNodegroup(ctx, asg); err != nil || managed != nil && managed.updating {
 		return nil, err
@@ -81,8 +84,13 @@ func (p *Provider) mismatch(ctx context.Context, g cloud.GroupConfig) (*int32, e
 }
 
 func (p *Provider) setDesiredSize(ctx context.Context, g cloud.GroupConfig, size int32) error {
-	_, err := call(ctx, p.terminations, terminateTimeout, func(ctx context.Context) (*autoscaling.SetDesiredCapacityOutput, error) {
-		return p.api.sizes.SetDesiredCapacity(ctx, &autoscaling.SetDesiredCapacityInput{AutoScalingGroupName: &g.CloudName, DesiredCapacity: &size}, retryThrottlesOnly)
+	_, err := call(ctx, p.terminations, terminateTimeout, func(
+		ctx context.Context,
+	) (*autoscaling.SetDesiredCapacityOutput, error) {
+		return p.api.sizes.SetDesiredCapacity(ctx, &autoscaling.SetDesiredCapacityInput{
+			AutoScalingGroupName: &g.CloudName,
+			DesiredCapacity:      &size,
+		}, retryThrottlesOnly)
 	})
 	return err
 }

@@ -18,15 +18,18 @@ import (
 	"github.com/capmgr/capmgr/test/fakeaws"
 )
 
-var protected = fakeaws.GroupConfig{Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 100, ProtectNewInstances: true}
+var protected = fakeaws.GroupConfig{
+	Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 100, ProtectNewInstances: true,
+}
 
-// TestMatchDesiredSize lets instances die while AWS has no capacity to replace them. When it has some again, perhaps at night, no node may
-// appear that nothing needs.
+// TestMatchDesiredSize lets instances die while AWS has no capacity to replace them. When it has some again, perhaps at
+// night, no node may appear that nothing needs.
 func TestMatchDesiredSize(t *testing.T) {
 	a := newAccount(t, protected)
 	p := a.provider()
 	ids := a.mustLaunch(p, "g5-a", 3, "first")
-	if _, err := a.admin.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.InsufficientCapacity, Group: "g5-a"}); err != nil {
+	if _, err := a.admin.Inject(t.Context(),
+		fakeaws.Fault{Kind: fakeaws.InsufficientCapacity, Group: "g5-a"}); err != nil {
 		t.Fatal(err)
 	}
 	for _, id := range ids[1:] {
@@ -56,7 +59,9 @@ type launchFirst struct {
 	launch func()
 }
 
-func (l launchFirst) SetDesiredCapacity(ctx context.Context, in *autoscaling.SetDesiredCapacityInput, o ...func(*autoscaling.Options)) (*autoscaling.SetDesiredCapacityOutput, error) {
+func (l launchFirst) SetDesiredCapacity(
+	ctx context.Context, in *autoscaling.SetDesiredCapacityInput, o ...func(*autoscaling.Options),
+) (*autoscaling.SetDesiredCapacityOutput, error) {
 	l.launch()
 	return l.sizeSetter.SetDesiredCapacity(ctx, in, o...)
 }
@@ -70,7 +75,10 @@ func TestMatchDesiredSizeRacesLaunch(t *testing.T) {
 	p.api.sizes = launchFirst{p.api.sizes, func() {
 		if launched < 2 {
 			launched++
-			if _, err := other.Launch(t.Context(), cloud.LaunchRequest{Group: configOf("g5-a"), Count: 2, Token: fmt.Sprint("other-", launched)}); err != nil {
+			_, err := other.Launch(t.Context(), cloud.LaunchRequest{
+				Group: configOf("g5-a"), Count: 2, Token: fmt.Sprint("other-", launched),
+			})
+			if err != nil {
 				t.Error(err)
 			}
 		}
@@ -88,7 +96,8 @@ func TestMatchDesiredSizeRacesLaunch(t *testing.T) {
 func (a account) loseInstance(p *Provider) {
 	a.t.Helper()
 	ids := a.mustLaunch(p, "g5-a", 1, "lost")
-	if _, err := a.admin.Inject(a.t.Context(), fakeaws.Fault{Kind: fakeaws.InsufficientCapacity, Group: "g5-a", Times: 1}); err != nil {
+	_, err := a.admin.Inject(a.t.Context(), fakeaws.Fault{Kind: fakeaws.InsufficientCapacity, Group: "g5-a", Times: 1})
+	if err != nil {
 		a.t.Fatal(err)
 	}
 	if err := a.admin.Fail(a.t.Context(), ids[0]); err != nil {
@@ -108,7 +117,10 @@ func TestMatchDesiredSizeExcludesLaunches(t *testing.T) {
 	var all sync.WaitGroup
 	for k := range 20 {
 		all.Go(func() {
-			if _, err := p.Launch(t.Context(), cloud.LaunchRequest{Group: configOf("g5-a"), Count: 1, Token: fmt.Sprint("token-", k)}); err != nil {
+			_, err := p.Launch(t.Context(), cloud.LaunchRequest{
+				Group: configOf("g5-a"), Count: 1, Token: fmt.Sprint("token-", k),
+			})
+			if err != nil {
 				t.Error(err)
 			}
 		})
@@ -127,30 +139,50 @@ func TestMatchDesiredSizeExcludesLaunches(t *testing.T) {
 	}
 }
 
-// TestMatchDesiredSizeRefuses checks the groups in which a lower size could terminate an instance, or is not capmgr's to change.
+// TestMatchDesiredSizeRefuses checks the groups in which a lower size could terminate an instance, or is not capmgr's
+// to change.
 func TestMatchDesiredSizeRefuses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*astypes.AutoScalingGroup)
 		shared bool
 		fails  bool
 	}{
-		"unprotected instance":         {change: func(g *astypes.AutoScalingGroup) { g.Instances[0].ProtectedFromScaleIn = nil }, fails: true},
-		"no protection of new ones":    {change: func(g *astypes.AutoScalingGroup) { g.NewInstancesProtectedFromScaleIn = nil }, fails: true},
-		"shared with an autoscaler":    {change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, tags.ClusterAutoscaler, "true") }, shared: true, fails: true},
-		"EKS updates the node group":   {change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, nodegroupNameTag, "g5", nodegroupClusterTag, "ray") }},
-		"minimum size":                 {change: func(g *astypes.AutoScalingGroup) { g.MinSize = ptr(int32(2)) }},
-		"all instances are in service": {change: func(g *astypes.AutoScalingGroup) { g.DesiredCapacity = ptr(int32(1)) }},
+		"unprotected instance": {
+			change: func(g *astypes.AutoScalingGroup) { g.Instances[0].ProtectedFromScaleIn = nil }, fails: true,
+		},
+		"no protection of new ones": {
+			change: func(g *astypes.AutoScalingGroup) { g.NewInstancesProtectedFromScaleIn = nil }, fails: true,
+		},
+		"shared with an autoscaler": {
+			change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, tags.ClusterAutoscaler, "true") },
+			shared: true, fails: true,
+		},
+		"EKS updates the node group": {
+			change: func(g *astypes.AutoScalingGroup) {
+				*g = tagged(*g, nodegroupNameTag, "g5", nodegroupClusterTag, "ray")
+			},
+		},
+		"minimum size": {change: func(g *astypes.AutoScalingGroup) { g.MinSize = ptr(int32(2)) }},
+		"all instances are in service": {
+			change: func(g *astypes.AutoScalingGroup) { g.DesiredCapacity = ptr(int32(1)) },
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := group("g5-a", astypes.LifecycleStateInService)
-			g.DesiredCapacity, g.NewInstancesProtectedFromScaleIn, g.Instances[0].ProtectedFromScaleIn = ptr(int32(2)), ptr(true), ptr(true)
+			g.DesiredCapacity = ptr(int32(2))
+			g.NewInstancesProtectedFromScaleIn = ptr(true)
+			g.Instances[0].ProtectedFromScaleIn = ptr(true)
 			tc.change(&g)
 			f := (&fakeAPI{}).withGroups(g)
 			f.describeNodegroup = func(*eks.DescribeNodegroupInput) (*eks.DescribeNodegroupOutput, error) {
-				return &eks.DescribeNodegroupOutput{Nodegroup: &ekstypes.Nodegroup{Status: ekstypes.NodegroupStatusUpdating}}, nil
+				return &eks.DescribeNodegroupOutput{
+					Nodegroup: &ekstypes.Nodegroup{Status: ekstypes.NodegroupStatusUpdating},
+				}, nil
 			}
 			p := f.provider(t, newClock()) // which cannot set a size
-			err := p.MatchDesiredSize(t.Context(), cloud.GroupConfig{Name: "g5-a", CloudName: "g5-a", AllowShared: tc.shared})
+			err := p.MatchDesiredSize(t.Context(), cloud.GroupConfig{
+				Name: "g5-a", CloudName: "g5-a", AllowShared: tc.shared,
+			})
 			if errors.Is(err, cloud.ErrRejected) != tc.fails || (err != nil) != tc.fails {
 				t.Errorf("got error %v, want one: %v", err, tc.fails)
 			}

@@ -16,17 +16,18 @@ import (
 // Cluster has the Auto Scaling groups of a cluster.
 type Cluster struct {
 	Region string
-	// Groups are the groups with GPUs, sorted by name, which is that of the Auto Scaling group. Err is set if capmgr cannot
-	// scale a group, and LaunchError never.
+	// Groups are the groups with GPUs, sorted by name, which is that of the Auto Scaling group. Err is set if capmgr
+	// cannot scale a group, and LaunchError never.
 	Groups []GroupSettings
 	// WithoutGPUs are the names of the other groups, sorted.
 	WithoutGPUs []string
-	// Subnets has a subnet for each zone of the cluster, or "" if no node runs there. It is only set if there are no Groups.
+	// Subnets has a subnet for each zone of the cluster, or "" if no node runs there. It is only set if there are no
+	// Groups.
 	Subnets map[string]string
 }
 
-// Discover finds the Auto Scaling groups of a cluster by their tags. It only reads, and needs no other permissions than those in
-// deploy/eks/iam/read-policy.json.
+// Discover finds the Auto Scaling groups of a cluster by their tags. It only reads, and needs no other permissions than
+// those in deploy/eks/iam/read-policy.json.
 func (p *Provider) Discover(ctx context.Context, cluster string) (Cluster, error) {
 	found := map[string]*astypes.AutoScalingGroup{}
 	if err := p.readGroups(ctx, &autoscaling.DescribeAutoScalingGroupsInput{}, found); err != nil {
@@ -71,7 +72,8 @@ func belongsTo(asg *astypes.AutoScalingGroup, cluster string) bool {
 	return hasTag(asg, "kubernetes.io/cluster/"+cluster)
 }
 
-// lacksGPUs reports whether no instance type of a group has GPUs. It is false if the types cannot be read: Observe says why.
+// lacksGPUs reports whether no instance type of a group has GPUs. It is false if the types cannot be read: Observe says
+// why.
 func (p *Provider) lacksGPUs(ctx context.Context, asg *astypes.AutoScalingGroup) bool {
 	types, err := p.instanceTypesOf(ctx, asg)
 	for _, name := range types {
@@ -83,8 +85,8 @@ func (p *Provider) lacksGPUs(ctx context.Context, asg *astypes.AutoScalingGroup)
 	return err == nil && len(types) > 0
 }
 
-// instanceTypesOf returns the instance types that a group may launch, none if it selects them by attributes. Unlike launchSpecOf,
-// it accepts groups with several.
+// instanceTypesOf returns the instance types that a group may launch, none if it selects them by attributes. Unlike
+// launchSpecOf, it accepts groups with several.
 func (p *Provider) instanceTypesOf(ctx context.Context, asg *astypes.AutoScalingGroup) ([]string, error) {
 	spec := asg.LaunchTemplate
 	var types []string
@@ -117,7 +119,9 @@ func (p *Provider) instanceTypesOf(ctx context.Context, asg *astypes.AutoScaling
 }
 
 // subnetsOf returns a subnet with nodes for each zone of some groups, or "" if no node runs there.
-func (p *Provider) subnetsOf(ctx context.Context, groups map[string]*astypes.AutoScalingGroup) (map[string]string, error) {
+func (p *Provider) subnetsOf(
+	ctx context.Context, groups map[string]*astypes.AutoScalingGroup,
+) (map[string]string, error) {
 	instances, err := p.describeInstances(ctx, groups)
 	if err != nil {
 		return nil, err

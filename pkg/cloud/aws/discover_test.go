@@ -16,7 +16,9 @@ func (f *fakeAPI) withCPUs() *fakeAPI {
 	known := f.describeTypes
 	f.describeTypes = func(in *ec2.DescribeInstanceTypesInput) (*ec2.DescribeInstanceTypesOutput, error) {
 		if in.InstanceTypes[0] == "m5.large" {
-			return &ec2.DescribeInstanceTypesOutput{InstanceTypes: []ec2types.InstanceTypeInfo{{InstanceType: "m5.large"}}}, nil
+			return &ec2.DescribeInstanceTypesOutput{
+				InstanceTypes: []ec2types.InstanceTypeInfo{{InstanceType: "m5.large"}},
+			}, nil
 		}
 		return known(in)
 	}
@@ -39,7 +41,9 @@ func TestDiscover(t *testing.T) {
 	cpus := tagged(mixing(group("cpus"), "m5.large"), "kubernetes.io/cluster/ray", "owned")
 	cpus.AvailabilityZones = zones.AvailabilityZones
 	attributes := tagged(mixing(group("attributes"), "g5.xlarge"), "kubernetes.io/cluster/ray", "owned")
-	attributes.MixedInstancesPolicy.LaunchTemplate.Overrides[0] = astypes.LaunchTemplateOverrides{InstanceRequirements: &astypes.InstanceRequirements{}}
+	attributes.MixedInstancesPolicy.LaunchTemplate.Overrides[0] = astypes.LaunchTemplateOverrides{
+		InstanceRequirements: &astypes.InstanceRequirements{},
+	}
 	p := (&fakeAPI{}).withGroups(
 		tagged(group("usable"), "kubernetes.io/cluster/ray", "owned", "k8s.io/cluster-autoscaler/enabled", "true"),
 		zones, cpus, attributes,
@@ -65,7 +69,8 @@ func TestDiscover(t *testing.T) {
 		t.Errorf("%d groups, want %d", len(c.Groups), len(reasons))
 	}
 	for _, g := range c.Groups {
-		if want := reasons[g.Name]; (g.Err == nil) != (want == "") || g.Err != nil && !strings.Contains(g.Err.Error(), want) {
+		want := reasons[g.Name]
+		if (g.Err == nil) != (want == "") || g.Err != nil && !strings.Contains(g.Err.Error(), want) {
 			t.Errorf("%s: got error %v, want %q", g.Name, g.Err, want)
 		}
 		if g.Name == "usable" && (!g.ClusterAutoscaler || g.InstanceType != "g5.xlarge" || g.PricePerHour != 1.006) {
@@ -80,13 +85,18 @@ func TestDiscoverSubnets(t *testing.T) {
 	cpus.AvailabilityZones = []string{"us-east-1a", "us-east-1b"}
 	f := (&fakeAPI{}).withGroups(cpus).withCPUs()
 	f.describeInstances = func(*ec2.DescribeInstancesInput) (*ec2.DescribeInstancesOutput, error) {
-		return &ec2.DescribeInstancesOutput{Reservations: []ec2types.Reservation{{Instances: []ec2types.Instance{{InstanceId: ptr("i-a"), SubnetId: ptr("subnet-1")}}}}}, nil
+		return &ec2.DescribeInstancesOutput{
+			Reservations: []ec2types.Reservation{
+				{Instances: []ec2types.Instance{{InstanceId: ptr("i-a"), SubnetId: ptr("subnet-1")}}},
+			},
+		}, nil
 	}
 	c, err := f.provider(t, newClock()).Discover(t.Context(), "ray")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(map[string]string{"us-east-1a": "subnet-1", "us-east-1b": ""}, c.Subnets); diff != "" || len(c.Groups) > 0 {
+	diff := cmp.Diff(map[string]string{"us-east-1a": "subnet-1", "us-east-1b": ""}, c.Subnets)
+	if diff != "" || len(c.Groups) > 0 {
 		t.Errorf("%d groups, subnets (-want +got):\n%s", len(c.Groups), diff)
 	}
 }

@@ -44,19 +44,36 @@ func (p *Provider) dryRunLaunch(ctx context.Context, asg *astypes.AutoScalingGro
 		market = ec2types.DefaultTargetCapacityTypeCapacityBlock
 	}
 	one, instanceType, tags := new(int32(1)), ec2types.InstanceType(g.InstanceType), instanceTags(g.Tags)
-	fleet := &ec2.CreateFleetInput{DryRun: new(true), Type: ec2types.FleetTypeInstant, TagSpecifications: tags,
+	fleet := &ec2.CreateFleetInput{
+		DryRun:            new(true),
+		Type:              ec2types.FleetTypeInstant,
+		TagSpecifications: tags,
 		LaunchTemplateConfigs: []ec2types.FleetLaunchTemplateConfigRequest{{
 			LaunchTemplateSpecification: &ec2types.FleetLaunchTemplateSpecificationRequest{
-				LaunchTemplateId: id, LaunchTemplateName: name, Version: &version},
+				LaunchTemplateId:   id,
+				LaunchTemplateName: name,
+				Version:            &version,
+			},
 			Overrides: []ec2types.FleetLaunchTemplateOverridesRequest{{InstanceType: instanceType, SubnetId: &subnet}},
 		}},
 		TargetCapacitySpecification: &ec2types.TargetCapacitySpecificationRequest{
-			TotalTargetCapacity: one, DefaultTargetCapacityType: market},
+			TotalTargetCapacity:       one,
+			DefaultTargetCapacityType: market,
+		},
 	}
-	run := &ec2.RunInstancesInput{DryRun: new(true), MinCount: one, MaxCount: one, InstanceType: instanceType,
+	run := &ec2.RunInstancesInput{
+		DryRun:       new(true),
+		MinCount:     one,
+		MaxCount:     one,
+		InstanceType: instanceType,
 		LaunchTemplate: &ec2types.LaunchTemplateSpecification{
-			LaunchTemplateId: id, LaunchTemplateName: name, Version: &version},
-		SubnetId: &subnet, TagSpecifications: tags}
+			LaunchTemplateId:   id,
+			LaunchTemplateName: name,
+			Version:            &version,
+		},
+		SubnetId:          &subnet,
+		TagSpecifications: tags,
+	}
 	if data.hasInterfaces { // EC2 takes no subnet of the instance beside them
 		run.SubnetId = nil
 		run.NetworkInterfaces = []ec2types.InstanceNetworkInterfaceSpecification{

@@ -9,16 +9,22 @@ import (
 // ec2Client has the operations of EC2 that capmgr calls. An *ec2.Client must not be stored in an interface or a field:
 // templates call methods by name, so the linker would keep all of its operations, which take tens of megabytes.
 type ec2Client struct {
-	createFleet                    ec2Call[ec2.CreateFleetInput, ec2.CreateFleetOutput]
-	createTags                     ec2Call[ec2.CreateTagsInput, ec2.CreateTagsOutput]
-	describeCapacityReservations   ec2Call[ec2.DescribeCapacityReservationsInput, ec2.DescribeCapacityReservationsOutput]
+	createFleet                  ec2Call[ec2.CreateFleetInput, ec2.CreateFleetOutput]
+	createTags                   ec2Call[ec2.CreateTagsInput, ec2.CreateTagsOutput]
+	describeCapacityReservations ec2Call[
+		ec2.DescribeCapacityReservationsInput, ec2.DescribeCapacityReservationsOutput,
+	]
 	describeInstances              ec2Call[ec2.DescribeInstancesInput, ec2.DescribeInstancesOutput]
 	describeInstanceTypes          ec2Call[ec2.DescribeInstanceTypesInput, ec2.DescribeInstanceTypesOutput]
 	describeLaunchTemplates        ec2Call[ec2.DescribeLaunchTemplatesInput, ec2.DescribeLaunchTemplatesOutput]
-	describeLaunchTemplateVersions ec2Call[ec2.DescribeLaunchTemplateVersionsInput, ec2.DescribeLaunchTemplateVersionsOutput]
-	describeSpotPriceHistory       ec2Call[ec2.DescribeSpotPriceHistoryInput, ec2.DescribeSpotPriceHistoryOutput]
-	reservationGroups              ec2Call[ec2.GetGroupsForCapacityReservationInput, ec2.GetGroupsForCapacityReservationOutput]
-	runInstances                   ec2Call[ec2.RunInstancesInput, ec2.RunInstancesOutput]
+	describeLaunchTemplateVersions ec2Call[
+		ec2.DescribeLaunchTemplateVersionsInput, ec2.DescribeLaunchTemplateVersionsOutput,
+	]
+	describeSpotPriceHistory ec2Call[ec2.DescribeSpotPriceHistoryInput, ec2.DescribeSpotPriceHistoryOutput]
+	reservationGroups        ec2Call[
+		ec2.GetGroupsForCapacityReservationInput, ec2.GetGroupsForCapacityReservationOutput,
+	]
+	runInstances ec2Call[ec2.RunInstancesInput, ec2.RunInstancesOutput]
 }
 
 type ec2Call[In, Out any] func(context.Context, *In, ...func(*ec2.Options)) (*Out, error)

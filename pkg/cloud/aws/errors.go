@@ -84,13 +84,15 @@ func codePolicy(code, message string) (policy error, known bool) { //nolint:revi
 	if _, ok := retry.DefaultThrottleErrorCodes[code]; ok {
 		return cloud.ErrThrottled, true
 	}
-	if code == "ValidationError" && mentions(message, "max size", "maxsize", "maximum size", "above max value", "maximum capacity") {
+	if code == "ValidationError" &&
+		mentions(message, "max size", "maxsize", "maximum size", "above max value", "maximum capacity") {
 		return cloud.ErrGroupFull, true
 	}
 	return nil, false
 }
 
-// violatesMin reports whether a termination failed because of the minimum size of the group, which has no code of its own.
+// violatesMin reports whether a termination failed because of the minimum size of the group, which has no code of its
+// own.
 func violatesMin(message string) bool {
 	return mentions(message, "min size", "minsize", "minimum", "below min")
 }

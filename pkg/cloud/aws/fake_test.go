@@ -21,9 +21,13 @@ func ptr[T any](v T) *T { return &v }
 
 // fakeAPI is a fake AWS. A test sets the functions that it expects to be called.
 type fakeAPI struct {
-	describeGroups    func(*autoscaling.DescribeAutoScalingGroupsInput) (*autoscaling.DescribeAutoScalingGroupsOutput, error)
-	launch            func(*autoscaling.LaunchInstancesInput) (*autoscaling.LaunchInstancesOutput, error)
-	terminate         func(*autoscaling.TerminateInstanceInAutoScalingGroupInput) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error)
+	describeGroups func(
+		*autoscaling.DescribeAutoScalingGroupsInput,
+	) (*autoscaling.DescribeAutoScalingGroupsOutput, error)
+	launch    func(*autoscaling.LaunchInstancesInput) (*autoscaling.LaunchInstancesOutput, error)
+	terminate func(
+		*autoscaling.TerminateInstanceInAutoScalingGroupInput,
+	) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error)
 	describeInstances func(*ec2.DescribeInstancesInput) (*ec2.DescribeInstancesOutput, error)
 	describeTypes     func(*ec2.DescribeInstanceTypesInput) (*ec2.DescribeInstanceTypesOutput, error)
 	describeTemplates func(*ec2.DescribeLaunchTemplateVersionsInput) (*ec2.DescribeLaunchTemplateVersionsOutput, error)
@@ -46,55 +50,82 @@ func answer[I, O any](f func(I) (O, error), in I) (O, error) {
 	return f(in)
 }
 
-func (f *fakeAPI) DescribeAutoScalingGroups(_ context.Context, in *autoscaling.DescribeAutoScalingGroupsInput, _ ...func(*autoscaling.Options)) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
+func (f *fakeAPI) DescribeAutoScalingGroups(
+	_ context.Context, in *autoscaling.DescribeAutoScalingGroupsInput, _ ...func(*autoscaling.Options),
+) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
 	return answer(f.describeGroups, in)
 }
 
-func (f *fakeAPI) LaunchInstances(_ context.Context, in *autoscaling.LaunchInstancesInput, _ ...func(*autoscaling.Options)) (*autoscaling.LaunchInstancesOutput, error) {
+func (f *fakeAPI) LaunchInstances(
+	_ context.Context, in *autoscaling.LaunchInstancesInput, _ ...func(*autoscaling.Options),
+) (*autoscaling.LaunchInstancesOutput, error) {
 	return answer(f.launch, in)
 }
 
-func (f *fakeAPI) TerminateInstanceInAutoScalingGroup(_ context.Context, in *autoscaling.TerminateInstanceInAutoScalingGroupInput, _ ...func(*autoscaling.Options)) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
+func (f *fakeAPI) TerminateInstanceInAutoScalingGroup(
+	_ context.Context, in *autoscaling.TerminateInstanceInAutoScalingGroupInput, _ ...func(*autoscaling.Options),
+) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
 	return answer(f.terminate, in)
 }
 
-func (f *fakeAPI) DescribeInstances(_ context.Context, in *ec2.DescribeInstancesInput, _ ...func(*ec2.Options)) (*ec2.DescribeInstancesOutput, error) {
+func (f *fakeAPI) DescribeInstances(
+	_ context.Context, in *ec2.DescribeInstancesInput, _ ...func(*ec2.Options),
+) (*ec2.DescribeInstancesOutput, error) {
 	return answer(f.describeInstances, in)
 }
 
-func (f *fakeAPI) DescribeInstanceTypes(_ context.Context, in *ec2.DescribeInstanceTypesInput, _ ...func(*ec2.Options)) (*ec2.DescribeInstanceTypesOutput, error) {
+func (f *fakeAPI) DescribeInstanceTypes(
+	_ context.Context, in *ec2.DescribeInstanceTypesInput, _ ...func(*ec2.Options),
+) (*ec2.DescribeInstanceTypesOutput, error) {
 	return answer(f.describeTypes, in)
 }
 
-func (f *fakeAPI) DescribeLaunchTemplateVersions(_ context.Context, in *ec2.DescribeLaunchTemplateVersionsInput, _ ...func(*ec2.Options)) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
+func (f *fakeAPI) DescribeLaunchTemplateVersions(
+	_ context.Context, in *ec2.DescribeLaunchTemplateVersionsInput, _ ...func(*ec2.Options),
+) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
 	return answer(f.describeTemplates, in)
 }
 
-func (f *fakeAPI) CreateTags(_ context.Context, in *ec2.CreateTagsInput, _ ...func(*ec2.Options)) (*ec2.CreateTagsOutput, error) {
+func (f *fakeAPI) CreateTags(
+	_ context.Context, in *ec2.CreateTagsInput, _ ...func(*ec2.Options),
+) (*ec2.CreateTagsOutput, error) {
 	return answer(f.createTags, in)
 }
 
-func (f *fakeAPI) DescribeNodegroup(_ context.Context, in *eks.DescribeNodegroupInput, _ ...func(*eks.Options)) (*eks.DescribeNodegroupOutput, error) {
+func (f *fakeAPI) DescribeNodegroup(
+	_ context.Context, in *eks.DescribeNodegroupInput, _ ...func(*eks.Options),
+) (*eks.DescribeNodegroupOutput, error) {
 	return answer(f.describeNodegroup, in)
 }
 
-func (f *fakeAPI) GetProducts(_ context.Context, in *pricing.GetProductsInput, _ ...func(*pricing.Options)) (*pricing.GetProductsOutput, error) {
+func (f *fakeAPI) GetProducts(
+	_ context.Context, in *pricing.GetProductsInput, _ ...func(*pricing.Options),
+) (*pricing.GetProductsOutput, error) {
 	return answer(f.getProducts, in)
 }
 
-func (f *fakeAPI) DescribeSpotPriceHistory(_ context.Context, in *ec2.DescribeSpotPriceHistoryInput, _ ...func(*ec2.Options)) (*ec2.DescribeSpotPriceHistoryOutput, error) {
+func (f *fakeAPI) DescribeSpotPriceHistory(
+	_ context.Context, in *ec2.DescribeSpotPriceHistoryInput, _ ...func(*ec2.Options),
+) (*ec2.DescribeSpotPriceHistoryOutput, error) {
 	return answer(f.spotPriceHistory, in)
 }
 
-func (f *fakeAPI) GetQueueUrl(_ context.Context, in *sqs.GetQueueUrlInput, _ ...func(*sqs.Options)) (*sqs.GetQueueUrlOutput, error) { //nolint:revive // the name in the SDK
+//nolint:revive // the name in the SDK
+func (f *fakeAPI) GetQueueUrl(
+	_ context.Context, in *sqs.GetQueueUrlInput, _ ...func(*sqs.Options),
+) (*sqs.GetQueueUrlOutput, error) {
 	return answer(f.queueURL, in)
 }
 
-func (f *fakeAPI) ReceiveMessage(_ context.Context, in *sqs.ReceiveMessageInput, _ ...func(*sqs.Options)) (*sqs.ReceiveMessageOutput, error) {
+func (f *fakeAPI) ReceiveMessage(
+	_ context.Context, in *sqs.ReceiveMessageInput, _ ...func(*sqs.Options),
+) (*sqs.ReceiveMessageOutput, error) {
 	return answer(f.receiveMessage, in)
 }
 
-func (f *fakeAPI) DeleteMessage(_ context.Context, in *sqs.DeleteMessageInput, _ ...func(*sqs.Options)) (*sqs.DeleteMessageOutput, error) {
+func (f *fakeAPI) DeleteMessage(
+	_ context.Context, in *sqs.DeleteMessageInput, _ ...func(*sqs.Options),
+) (*sqs.DeleteMessageOutput, error) {
 	return answer(f.deleteMessage, in)
 }
 
@@ -119,14 +150,19 @@ func newClock() *clock { return &clock{now: time.Date(2026, 7, 20, 12, 0, 0, 0, 
 
 func (f *fakeAPI) provider(t *testing.T, c *clock) *Provider {
 	t.Helper()
-	return newProvider(clients{groups: f, launch: f, terminate: f, instances: f, types: f, templates: f, tags: f, nodegroups: f, prices: f, spotPrices: f, queues: f,
-		reservations: f, templateTags: f},
+	return newProvider(clients{
+		groups: f, launch: f, terminate: f, instances: f, types: f, templates: f,
+		tags: f, nodegroups: f, prices: f, spotPrices: f, queues: f,
+		reservations: f, templateTags: f,
+	},
 		Options{Region: "us-east-1", ClusterName: "ray", Now: c.Now})
 }
 
 // withGroups answers the requests of Observe for these groups.
 func (f *fakeAPI) withGroups(groups ...astypes.AutoScalingGroup) *fakeAPI {
-	f.describeGroups = func(in *autoscaling.DescribeAutoScalingGroupsInput) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
+	f.describeGroups = func(
+		in *autoscaling.DescribeAutoScalingGroupsInput,
+	) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
 		out := &autoscaling.DescribeAutoScalingGroupsOutput{}
 		if len(in.AutoScalingGroupNames) == 0 {
 			out.AutoScalingGroups = groups
@@ -151,7 +187,9 @@ func (f *fakeAPI) withGroups(groups ...astypes.AutoScalingGroup) *fakeAPI {
 		}
 		return nil, errUnexpected
 	}
-	f.describeTemplates = func(*ec2.DescribeLaunchTemplateVersionsInput) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
+	f.describeTemplates = func(
+		*ec2.DescribeLaunchTemplateVersionsInput,
+	) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
 		return templateOf(7, "g5.xlarge"), nil
 	}
 	return f

@@ -59,7 +59,9 @@ func (a account) providerAs(key string) *Provider {
 // mustLaunch launches instances, which are in service after a minute.
 func (a account) mustLaunch(p *Provider, group string, count int, token string) []string {
 	a.t.Helper()
-	ids, err := p.Launch(a.t.Context(), cloud.LaunchRequest{Group: configOf(group), Count: count, Token: token, CapacityRequest: "team-a/train-1"})
+	ids, err := p.Launch(a.t.Context(), cloud.LaunchRequest{
+		Group: configOf(group), Count: count, Token: token, CapacityRequest: "team-a/train-1",
+	})
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -161,7 +163,9 @@ func TestWarmPoolIsRefused(t *testing.T) {
 // notices returns the kinds of the messages in the queue, which must not be empty.
 func (a account) notices() (kinds []string) {
 	a.t.Helper()
-	err := a.providerAs("manager").ReceiveInterruptions(a.t.Context(), func(_ context.Context, i cloud.Interruption) error {
+	err := a.providerAs("manager").ReceiveInterruptions(a.t.Context(), func(
+		_ context.Context, i cloud.Interruption,
+	) error {
 		kinds = append(kinds, i.Kind)
 		return nil
 	})
@@ -177,7 +181,9 @@ func TestRebalancing(t *testing.T) {
 	zones.MoreZones, capacity.CapacityType, capacity.CapacityRebalance = []string{"us-east-1b"}, fakeaws.Spot, true
 	a := newAccount(t, zones, capacity)
 	p := a.provider()
-	_, err := p.Launch(t.Context(), cloud.LaunchRequest{Group: configOf("zones"), Count: 2, Zone: zones.Zone, Token: "a"})
+	_, err := p.Launch(t.Context(), cloud.LaunchRequest{
+		Group: configOf("zones"), Count: 2, Zone: zones.Zone, Token: "a",
+	})
 	err = errors.Join(err, a.admin.RecommendRebalance(t.Context(), a.mustLaunch(p, "capacity", 1, "b")[0]))
 	if err != nil {
 		t.Fatal(err)

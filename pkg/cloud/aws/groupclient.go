@@ -53,7 +53,8 @@ func (c *groupClient) SetDesiredCapacity(
 
 // TerminateInstanceInAutoScalingGroup calls EC2 Auto Scaling.
 func (c *groupClient) TerminateInstanceInAutoScalingGroup(
-	ctx context.Context, in *autoscaling.TerminateInstanceInAutoScalingGroupInput, options ...func(*autoscaling.Options),
+	ctx context.Context, in *autoscaling.TerminateInstanceInAutoScalingGroupInput,
+	options ...func(*autoscaling.Options),
 ) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
 	return c.terminate(ctx, in, options...)
 }

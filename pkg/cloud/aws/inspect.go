@@ -26,8 +26,8 @@ type GroupSettings struct {
 	ProtectsNewInstances bool              // from scale-in
 	Unprotected          []string          // IDs of instances without scale-in protection
 
-	// LaunchError is why the credentials may not launch instances of the group; nil if they may. It wraps ErrDenied if a
-	// permission is missing; otherwise AWS did not say.
+	// LaunchError is why the credentials may not launch instances of the group; nil if they may. It wraps ErrDenied if
+	// a permission is missing; otherwise AWS did not say.
 	LaunchError error
 }
 
@@ -81,7 +81,8 @@ func (p *Provider) inspect(ctx context.Context, s *GroupSettings, asg *astypes.A
 func (p *Provider) templateTags(ctx context.Context, id string) map[string]string {
 	read := func(ctx context.Context) (*ec2.DescribeLaunchTemplatesOutput, error) {
 		return p.api.templateTags.DescribeLaunchTemplates(ctx, &ec2.DescribeLaunchTemplatesInput{
-			LaunchTemplateIds: []string{id}})
+			LaunchTemplateIds: []string{id},
+		})
 	}
 	out, err := call(ctx, p.describes, describeTimeout, read)
 	if err != nil || len(out.LaunchTemplates) == 0 {

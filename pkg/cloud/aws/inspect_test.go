@@ -22,7 +22,9 @@ type fleets struct {
 	in   *ec2.CreateFleetInput
 }
 
-func (f *fleets) CreateFleet(_ context.Context, in *ec2.CreateFleetInput, _ ...func(*ec2.Options)) (*ec2.CreateFleetOutput, error) {
+func (f *fleets) CreateFleet(
+	_ context.Context, in *ec2.CreateFleetInput, _ ...func(*ec2.Options),
+) (*ec2.CreateFleetOutput, error) {
 	f.in = in
 	return nil, &smithy.GenericAPIError{Code: f.code}
 }
@@ -56,19 +58,27 @@ func TestDryRunsAreThoseOfALaunch(t *testing.T) {
 }
 
 func TestInspect(t *testing.T) {
-	careful, careless := group("careful", astypes.LifecycleStateInService), group("careless", astypes.LifecycleStateInService, astypes.LifecycleStateTerminating)
+	careful := group("careful", astypes.LifecycleStateInService)
+	careless := group("careless", astypes.LifecycleStateInService, astypes.LifecycleStateTerminating)
 	careful.NewInstancesProtectedFromScaleIn, careful.Instances[0].ProtectedFromScaleIn = ptr(true), ptr(true)
 	careful.SuspendedProcesses = []astypes.SuspendedProcess{{ProcessName: ptr("AZRebalance")}}
 	careful.VPCZoneIdentifier = ptr("subnet-1,subnet-2")
-	careful.Tags = []astypes.TagDescription{{Key: ptr("a"), Value: ptr("1"), PropagateAtLaunch: ptr(true)}, {Key: ptr("b"), Value: ptr("2")}}
+	careful.Tags = []astypes.TagDescription{
+		{Key: ptr("a"), Value: ptr("1"), PropagateAtLaunch: ptr(true)},
+		{Key: ptr("b"), Value: ptr("2")},
+	}
 
 	p, f := (&fakeAPI{}).withGroups(careful, careless).provider(t, newClock()), &fleets{code: "DryRunOperation"}
 	p.api.dryRuns = f
-	got, err := p.Inspect(t.Context(), []cloud.GroupConfig{configOf("careful"), configOf("careless"), configOf("missing")})
+	got, err := p.Inspect(t.Context(), []cloud.GroupConfig{
+		configOf("careful"), configOf("careless"), configOf("missing"),
+	})
 	if err != nil || len(got) != 3 {
 		t.Fatalf("%d groups: %v", len(got), err)
 	}
-	if g := got[0]; !g.ProtectsNewInstances || len(g.Unprotected) > 0 || g.LaunchError != nil || !cmp.Equal(g.Tags, map[string]string{"a": "1"}) {
+	g := got[0]
+	if !g.ProtectsNewInstances || len(g.Unprotected) > 0 ||
+		g.LaunchError != nil || !cmp.Equal(g.Tags, map[string]string{"a": "1"}) {
 		t.Errorf("careful: %+v", g)
 	}
 	if g := got[1]; g.ProtectsNewInstances || !cmp.Equal(g.Unprotected, []string{"i-a"}) {
@@ -91,7 +101,8 @@ func TestInspectDryRun(t *testing.T) {
 			t.Errorf("%s: %+v, %v", code, got, err)
 		}
 		template := f.in.LaunchTemplateConfigs[0]
-		if !value(f.in.DryRun) || value(template.LaunchTemplateSpecification.LaunchTemplateId) != "lt-1" || value(template.LaunchTemplateSpecification.Version) != "7" ||
+		if !value(f.in.DryRun) || value(template.LaunchTemplateSpecification.LaunchTemplateId) != "lt-1" ||
+			value(template.LaunchTemplateSpecification.Version) != "7" ||
 			value(template.Overrides[0].SubnetId) != "subnet-1" || template.Overrides[0].InstanceType != "g5.xlarge" {
 			t.Errorf("unexpected call: %+v", f.in)
 		}

@@ -25,9 +25,11 @@ type ec2Instance struct {
 // idsPerCall is the maximum number of values of a filter.
 const idsPerCall = 200
 
-// describeInstances reads the instances of all groups by ID. It uses a filter, because a call with explicit IDs fails if EC2
-// does not know one of them.
-func (p *Provider) describeInstances(ctx context.Context, groups map[string]*astypes.AutoScalingGroup) (map[string]ec2Instance, error) {
+// describeInstances reads the instances of all groups by ID. It uses a filter, because a call with explicit IDs fails
+// if EC2 does not know one of them.
+func (p *Provider) describeInstances(
+	ctx context.Context, groups map[string]*astypes.AutoScalingGroup,
+) (map[string]ec2Instance, error) {
 	var ids []string
 	for _, asg := range groups {
 		for _, i := range asg.Instances {
@@ -41,10 +43,13 @@ func (p *Provider) describeInstances(ctx context.Context, groups map[string]*ast
 	name, limit := "instance-id", int32(1000)
 	for some := range slices.Chunk(ids, idsPerCall) {
 		pages := ec2.NewDescribeInstancesPaginator(p.api.instances, &ec2.DescribeInstancesInput{
-			Filters: []ec2types.Filter{{Name: &name, Values: some}}, MaxResults: &limit,
+			Filters:    []ec2types.Filter{{Name: &name, Values: some}},
+			MaxResults: &limit,
 		})
 		for pages.HasMorePages() {
-			page, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*ec2.DescribeInstancesOutput, error) {
+			page, err := call(ctx, p.describes, describeTimeout, func(
+				ctx context.Context,
+			) (*ec2.DescribeInstancesOutput, error) {
 				return pages.NextPage(ctx)
 			})
 			if err != nil {
@@ -52,8 +57,12 @@ func (p *Provider) describeInstances(ctx context.Context, groups map[string]*ast
 			}
 			for _, r := range page.Reservations {
 				for _, i := range r.Instances {
-					found[value(i.InstanceId)] = ec2Instance{launched: value(i.LaunchTime), request: requestOf(i.Tags),
-						subnet: value(i.SubnetId), reservation: value(i.CapacityReservationId)}
+					found[value(i.InstanceId)] = ec2Instance{
+						launched:    value(i.LaunchTime),
+						request:     requestOf(i.Tags),
+						subnet:      value(i.SubnetId),
+						reservation: value(i.CapacityReservationId),
+					}
 				}
 			}
 		}
@@ -67,11 +76,14 @@ func (p *Provider) describeTagged(ctx context.Context, group, request string) ([
 		return ec2types.Filter{Name: &name, Values: values}
 	}
 	pages := ec2.NewDescribeInstancesPaginator(p.api.instances, &ec2.DescribeInstancesInput{Filters: []ec2types.Filter{
-		filter("tag:"+tags.CapacityRequest, request), filter("tag:aws:autoscaling:groupName", group), filter("instance-state-name", "pending", "running"),
+		filter("tag:"+tags.CapacityRequest, request), filter("tag:aws:autoscaling:groupName", group),
+		filter("instance-state-name", "pending", "running"),
 	}})
 	var ids []string
 	for pages.HasMorePages() {
-		page, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*ec2.DescribeInstancesOutput, error) {
+		page, err := call(ctx, p.describes, describeTimeout, func(
+			ctx context.Context,
+		) (*ec2.DescribeInstancesOutput, error) {
 			return pages.NextPage(ctx)
 		})
 		if err != nil {
@@ -131,5 +143,6 @@ func isMember(s astypes.LifecycleState) bool {
 
 // isTerminating reports whether an instance is leaving its group.
 func isTerminating(s astypes.LifecycleState) bool {
-	return strings.HasPrefix(string(s), string(astypes.LifecycleStateTerminating)) || s == astypes.LifecycleStateDetaching
+	return strings.HasPrefix(string(s), string(astypes.LifecycleStateTerminating)) ||
+		s == astypes.LifecycleStateDetaching
 }

@@ -20,16 +20,18 @@ const (
 	// receiveWait and maxMessages are the maximum of SQS.
 	receiveWait = 20 * time.Second
 	maxMessages = 10
-	// visibilityTimeout is how long SQS waits before it delivers a message again that was not handled. The default of 30
-	// seconds is long for a notice of two minutes.
+	// visibilityTimeout is how long SQS waits before it delivers a message again that was not handled. The default of
+	// 30 seconds is long for a notice of two minutes.
 	visibilityTimeout = 10 * time.Second
 	// receiveTimeout is longer than receiveWait, which begins when the request arrives.
 	receiveTimeout = 40 * time.Second
 )
 
-// ReceiveInterruptions waits for messages of the queue in Options, and deletes those that were handled. EventBridge sends
-// them there.
-func (p *Provider) ReceiveInterruptions(ctx context.Context, handle func(context.Context, cloud.Interruption) error) error {
+// ReceiveInterruptions waits for messages of the queue in Options, and deletes those that were handled. EventBridge
+// sends them there.
+func (p *Provider) ReceiveInterruptions(
+	ctx context.Context, handle func(context.Context, cloud.Interruption) error,
+) error {
 	name := p.opts.InterruptionQueue
 	url, err := p.queues.get(name, queueURLTTL, func() (string, error) {
 		out, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*sqs.GetQueueUrlOutput, error) {
@@ -45,8 +47,11 @@ func (p *Provider) ReceiveInterruptions(ctx context.Context, handle func(context
 	}
 	out, err := call(ctx, p.describes, receiveTimeout, func(ctx context.Context) (*sqs.ReceiveMessageOutput, error) {
 		return p.api.queues.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{
-			QueueUrl: &url, MaxNumberOfMessages: maxMessages, WaitTimeSeconds: int32(receiveWait / time.Second),
-			VisibilityTimeout: int32(visibilityTimeout / time.Second)})
+			QueueUrl:            &url,
+			MaxNumberOfMessages: maxMessages,
+			WaitTimeSeconds:     int32(receiveWait / time.Second),
+			VisibilityTimeout:   int32(visibilityTimeout / time.Second),
+		})
 	})
 	if err != nil {
 		return fmt.Errorf("receive messages of queue %s: %w", name, err)
@@ -58,7 +63,9 @@ func (p *Provider) ReceiveInterruptions(ctx context.Context, handle func(context
 	return errors.Join(errs...)
 }
 
-func (p *Provider) handleMessage(ctx context.Context, url string, m sqstypes.Message, handle func(context.Context, cloud.Interruption) error) error {
+func (p *Provider) handleMessage(
+	ctx context.Context, url string, m sqstypes.Message, handle func(context.Context, cloud.Interruption) error,
+) error {
 	err := handle(ctx, parseEvent(value(m.Body)))
 	if errors.Is(err, cloud.ErrNotYet) {
 		return nil

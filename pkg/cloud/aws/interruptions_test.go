@@ -53,7 +53,8 @@ func TestReceiveInterruptions(t *testing.T) {
 		return &sqs.GetQueueUrlOutput{QueueUrl: ptr("https://sqs/1/" + *in.QueueName)}, nil
 	}
 	f.receiveMessage = func(in *sqs.ReceiveMessageInput) (*sqs.ReceiveMessageOutput, error) {
-		if *in.QueueUrl != "https://sqs/1/capmgr-ray" || in.WaitTimeSeconds != 20 || in.MaxNumberOfMessages != 10 || in.VisibilityTimeout != 10 {
+		if *in.QueueUrl != "https://sqs/1/capmgr-ray" || in.WaitTimeSeconds != 20 ||
+			in.MaxNumberOfMessages != 10 || in.VisibilityTimeout != 10 {
 			t.Errorf("received with %+v", *in)
 		}
 		return &sqs.ReceiveMessageOutput{Messages: []sqstypes.Message{
@@ -86,10 +87,15 @@ func TestReceiveInterruptions(t *testing.T) {
 }
 
 func TestMissingInterruptionQueue(t *testing.T) {
-	f := &fakeAPI{queueURL: func(*sqs.GetQueueUrlInput) (*sqs.GetQueueUrlOutput, error) { return nil, &sqstypes.QueueDoesNotExist{} }}
+	f := &fakeAPI{
+		queueURL: func(*sqs.GetQueueUrlInput) (*sqs.GetQueueUrlOutput, error) {
+			return nil, &sqstypes.QueueDoesNotExist{}
+		},
+	}
 	p := f.provider(t, newClock())
 	p.opts.InterruptionQueue = "capmgr-ray"
-	if err := p.ReceiveInterruptions(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "find queue capmgr-ray: ") {
+	err := p.ReceiveInterruptions(t.Context(), nil)
+	if err == nil || !strings.Contains(err.Error(), "find queue capmgr-ray: ") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -20,7 +20,9 @@ const (
 )
 
 // labelsOf returns the labels of new nodes. Later sources are more reliable and overwrite earlier ones.
-func (p *Provider) labelsOf(asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec, m machineType) map[string]string {
+func (p *Provider) labelsOf(
+	asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec, m machineType,
+) map[string]string {
 	labels := map[string]string{}
 	maps.Copy(labels, r.template.labels)
 	for _, t := range asg.Tags {

@@ -25,8 +25,8 @@ const (
 
 var tokenPattern = regexp.MustCompile(`^[A-Za-z0-9_/-]+$`)
 
-// Launch launches r.Count instances and tags them. It makes several calls for more than 100, each with a token derived from
-// r.Token, and stops at the first that launches fewer: a part of a gang's nodes is useless.
+// Launch launches r.Count instances and tags them. It makes several calls for more than 100, each with a token derived
+// from r.Token, and stops at the first that launches fewer: a part of a gang's nodes is useless.
 //
 // Instances that cannot be tagged are returned like the others; see Options.OnTagFailure.
 func (p *Provider) Launch(ctx context.Context, r cloud.LaunchRequest) ([]string, error) {
@@ -56,30 +56,36 @@ func (p *Provider) Launch(ctx context.Context, r cloud.LaunchRequest) ([]string,
 	return ids, err
 }
 
-// oldRequest is the age from which a request is not repeated blindly. AWS recognizes a client token for 8 hours; a launch takes
-// seconds.
+// oldRequest is the age from which a request is not repeated blindly. AWS recognizes a client token for 8 hours; a
+// launch takes seconds.
 const oldRequest = 10 * time.Minute
 
 func (p *Provider) isOld(r cloud.LaunchRequest) bool {
 	return !r.Created.IsZero() && p.opts.Now().Sub(r.Created) > oldRequest
 }
 
-// launchedBefore returns the existing instances with the tag of a request. After a long outage, its token may have expired, and
-// would launch them again.
+// launchedBefore returns the existing instances with the tag of a request. After a long outage, its token may have
+// expired, and would launch them again.
 func (p *Provider) launchedBefore(ctx context.Context, r cloud.LaunchRequest) ([]string, error) {
 	found, err := p.describeTagged(ctx, r.Group.CloudName, r.CapacityRequest)
 	if err != nil {
-		return nil, fmt.Errorf("find instances of %s in %s: %w: %w", r.CapacityRequest, r.Group.Name, cloud.ErrUnknownOutcome, err)
+		return nil, fmt.Errorf("find instances of %s in %s: %w: %w",
+			r.CapacityRequest, r.Group.Name, cloud.ErrUnknownOutcome, err)
 	}
 	if len(found) > 0 && len(found) < r.Count {
-		return found, &cloud.PartialLaunchError{Group: r.Group.Name, Asked: r.Count, Got: len(found), Err: cloud.ErrInsufficientCapacity,
-			Detail: "fewer instances exist from an earlier attempt"}
+		return found, &cloud.PartialLaunchError{
+			Group:  r.Group.Name,
+			Asked:  r.Count,
+			Got:    len(found),
+			Err:    cloud.ErrInsufficientCapacity,
+			Detail: "fewer instances exist from an earlier attempt",
+		}
 	}
 	return found, nil
 }
 
-// checkLaunch rejects requests that AWS would misinterpret: without a token, the SDK generates one, and a repeated launch
-// would launch again.
+// checkLaunch rejects requests that AWS would misinterpret: without a token, the SDK generates one, and a repeated
+// launch would launch again.
 func checkLaunch(r cloud.LaunchRequest) error {
 	switch {
 	case r.Count < 1:
@@ -132,7 +138,9 @@ func (p *Provider) launchPart(ctx context.Context, r cloud.LaunchRequest) ([]str
 	if r.Zone != "" {
 		in.AvailabilityZones = []string{r.Zone}
 	}
-	out, err := call(ctx, p.launches, launchTimeout, func(ctx context.Context) (*autoscaling.LaunchInstancesOutput, error) {
+	out, err := call(ctx, p.launches, launchTimeout, func(
+		ctx context.Context,
+	) (*autoscaling.LaunchInstancesOutput, error) {
 		return p.api.launch.LaunchInstances(ctx, in, retryThrottlesOnly)
 	})
 	if err != nil {
@@ -146,13 +154,16 @@ func (p *Provider) launchPart(ctx context.Context, r cloud.LaunchRequest) ([]str
 	case len(ids) == r.Count:
 		return ids, nil
 	case len(ids) == 0 && len(out.Errors) == 0 && !p.isOld(r):
-		// After a timeout, AWS returns only the token. The launch continues, and its result is the answer to the same token.
-		return nil, fmt.Errorf("%w: AWS has neither launched instances nor returned an error yet", cloud.ErrUnknownOutcome)
+		// After a timeout, AWS returns only the token. The launch continues, and its result is the answer to the same
+		// token.
+		return nil, fmt.Errorf("%w: AWS has neither launched instances nor returned an error yet",
+			cloud.ErrUnknownOutcome)
 	}
 	return ids, whyPartial(out.Errors)
 }
 
-// partial is the reason for a successful call that launched fewer instances. AWS stores the answer with the token for 8 hours.
+// partial is the reason for a successful call that launched fewer instances. AWS stores the answer with the token for 8
+// hours.
 type partial struct {
 	policy error
 	detail string
@@ -207,7 +218,10 @@ func launchErrorPolicy(code, message string) error {
 
 // policyIn returns the most severe error of package cloud that err wraps.
 func policyIn(err error) error {
-	for _, policy := range []error{cloud.ErrUnknownOutcome, cloud.ErrRejected, cloud.ErrQuota, cloud.ErrGroupFull, cloud.ErrInsufficientCapacity, cloud.ErrThrottled} {
+	for _, policy := range []error{
+		cloud.ErrUnknownOutcome, cloud.ErrRejected, cloud.ErrQuota,
+		cloud.ErrGroupFull, cloud.ErrInsufficientCapacity, cloud.ErrThrottled,
+	} {
 		if errors.Is(err, policy) {
 			return policy
 		}

@@ -29,7 +29,8 @@ func request(count int) cloud.LaunchRequest {
 // launches lets each call launch all instances that it requests, and records the calls.
 func (f *fakeAPI) launches(calls *[]string) *fakeAPI {
 	f.launch = func(in *autoscaling.LaunchInstancesInput) (*autoscaling.LaunchInstancesOutput, error) {
-		*calls = append(*calls, fmt.Sprintf("%s %d %s %s %v", *in.AutoScalingGroupName, *in.RequestedCapacity, *in.ClientToken, in.RetryStrategy, in.AvailabilityZones))
+		*calls = append(*calls, fmt.Sprintf("%s %d %s %s %v", *in.AutoScalingGroupName,
+			*in.RequestedCapacity, *in.ClientToken, in.RetryStrategy, in.AvailabilityZones))
 		c := astypes.InstanceCollection{}
 		for i := range *in.RequestedCapacity {
 			c.InstanceIds = append(c.InstanceIds, fmt.Sprintf("i-%s-%d", *in.ClientToken, i))
@@ -52,11 +53,13 @@ func TestLaunchSplits(t *testing.T) {
 		token string
 		want  []string
 	}{
-		"one call":    {4, "", "tok", []string{"g5-a 4 tok none []"}},
-		"full call":   {100, "", "tok", []string{"g5-a 100 tok none []"}},
-		"zone":        {1, "us-east-1b", "tok", []string{"g5-a 1 tok none [us-east-1b]"}},
-		"three calls": {250, "", "tok", []string{"g5-a 100 tok-0 none []", "g5-a 100 tok-1 none []", "g5-a 50 tok-2 none []"}},
-		"long token":  {101, "", long, []string{"g5-a 100 " + partToken(long, 0) + " none []", "g5-a 1 " + digest + " none []"}},
+		"one call":  {4, "", "tok", []string{"g5-a 4 tok none []"}},
+		"full call": {100, "", "tok", []string{"g5-a 100 tok none []"}},
+		"zone":      {1, "us-east-1b", "tok", []string{"g5-a 1 tok none [us-east-1b]"}},
+		"three calls": {250, "", "tok",
+			[]string{"g5-a 100 tok-0 none []", "g5-a 100 tok-1 none []", "g5-a 50 tok-2 none []"}},
+		"long token": {101, "", long,
+			[]string{"g5-a 100 " + partToken(long, 0) + " none []", "g5-a 1 " + digest + " none []"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var calls []string
@@ -82,7 +85,9 @@ func TestLaunchPartial(t *testing.T) {
 	}{
 		"partial": {func(out *autoscaling.LaunchInstancesOutput) (*autoscaling.LaunchInstancesOutput, error) {
 			out.Instances[0].InstanceIds = out.Instances[0].InstanceIds[:30]
-			out.Errors = []astypes.LaunchInstancesError{{ErrorCode: ptr("InsufficientInstanceCapacity"), ErrorMessage: ptr("none left")}}
+			out.Errors = []astypes.LaunchInstancesError{
+				{ErrorCode: ptr("InsufficientInstanceCapacity"), ErrorMessage: ptr("none left")},
+			}
 			return out, nil
 		}, 130, cloud.ErrInsufficientCapacity},
 		"failed": {func(*autoscaling.LaunchInstancesOutput) (*autoscaling.LaunchInstancesOutput, error) {
@@ -102,7 +107,8 @@ func TestLaunchPartial(t *testing.T) {
 			}
 			ids, err := f.provider(t, newClock()).Launch(context.Background(), request(250))
 			s, ok := errors.AsType[*cloud.PartialLaunchError](err)
-			if !ok || s.Asked != 250 || s.Got != tc.got || len(ids) != tc.got || !errors.Is(err, tc.policy) || s.Detail == "" {
+			if !ok || s.Asked != 250 || s.Got != tc.got || len(ids) != tc.got ||
+				!errors.Is(err, tc.policy) || s.Detail == "" {
 				t.Errorf("%d ids, %v", len(ids), err)
 			}
 			if len(calls) != 2 {
@@ -117,14 +123,15 @@ func TestWhyPartial(t *testing.T) {
 		codes []string
 		want  error
 	}{
-		"no error code":           {nil, cloud.ErrInsufficientCapacity},
-		"capacity":                {[]string{"UnfulfillableCapacity"}, cloud.ErrInsufficientCapacity},
-		"unsupported in zone":     {[]string{"Unsupported"}, cloud.ErrInsufficientCapacity},
-		"server error":            {[]string{"InternalError"}, cloud.ErrInsufficientCapacity},
-		"quota before capacity":   {[]string{"InsufficientInstanceCapacity", "VcpuLimitExceeded"}, cloud.ErrQuota},
-		"permission before quota": {[]string{"VcpuLimitExceeded", "UnauthorizedOperation", "UnfulfillableCapacity"}, cloud.ErrRejected},
-		"throttled":               {[]string{"RequestLimitExceeded"}, cloud.ErrThrottled},
-		"unknown":                 {[]string{"NewCode"}, cloud.ErrRejected},
+		"no error code":         {nil, cloud.ErrInsufficientCapacity},
+		"capacity":              {[]string{"UnfulfillableCapacity"}, cloud.ErrInsufficientCapacity},
+		"unsupported in zone":   {[]string{"Unsupported"}, cloud.ErrInsufficientCapacity},
+		"server error":          {[]string{"InternalError"}, cloud.ErrInsufficientCapacity},
+		"quota before capacity": {[]string{"InsufficientInstanceCapacity", "VcpuLimitExceeded"}, cloud.ErrQuota},
+		"permission before quota": {[]string{"VcpuLimitExceeded", "UnauthorizedOperation", "UnfulfillableCapacity"},
+			cloud.ErrRejected},
+		"throttled": {[]string{"RequestLimitExceeded"}, cloud.ErrThrottled},
+		"unknown":   {[]string{"NewCode"}, cloud.ErrRejected},
 	} {
 		var errs []astypes.LaunchInstancesError
 		for _, c := range tc.codes {
@@ -146,7 +153,8 @@ func TestLaunchInvalidRequest(t *testing.T) {
 	} {
 		r := request(4)
 		change(&r)
-		if _, err := (&fakeAPI{}).provider(t, newClock()).Launch(context.Background(), r); !errors.Is(err, cloud.ErrRejected) {
+		_, err := (&fakeAPI{}).provider(t, newClock()).Launch(context.Background(), r)
+		if !errors.Is(err, cloud.ErrRejected) {
 			t.Errorf("%s: got error %v, want ErrRejected", name, err)
 		}
 	}
@@ -180,7 +188,9 @@ func TestLaunchTags(t *testing.T) {
 	if diff := cmp.Diff(ids, untagged); diff != "" {
 		t.Errorf("reported instances (-want +got):\n%s", diff)
 	}
-	want := map[string]string{"capmgr.io/managed": "true", "capmgr.io/capacity-request": "team-a/train-1", "capmgr.io/cluster": "ray"}
+	want := map[string]string{
+		"capmgr.io/managed": "true", "capmgr.io/capacity-request": "team-a/train-1", "capmgr.io/cluster": "ray",
+	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("tags (-want +got):\n%s", diff)
 	}
@@ -220,7 +230,8 @@ func TestLaunchOldRequest(t *testing.T) {
 				}
 				out := &ec2.DescribeInstancesOutput{Reservations: []ec2types.Reservation{{}}}
 				for k := range tc.exist {
-					out.Reservations[0].Instances = append(out.Reservations[0].Instances, ec2types.Instance{InstanceId: ptr(fmt.Sprintf("i-%d", k))})
+					out.Reservations[0].Instances = append(out.Reservations[0].Instances,
+						ec2types.Instance{InstanceId: ptr(fmt.Sprintf("i-%d", k))})
 				}
 				return out, nil
 			}

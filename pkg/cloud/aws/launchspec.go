@@ -20,12 +20,15 @@ type launchSpec struct {
 	template     template
 }
 
-// launchSpecOf returns the launch specification of a group. It rejects groups with several instance types or capacity types,
-// because the fit check needs to know the next node.
-func (p *Provider) launchSpecOf(ctx context.Context, asg *astypes.AutoScalingGroup, managed *nodegroup) (launchSpec, error) {
+// launchSpecOf returns the launch specification of a group. It rejects groups with several instance types or capacity
+// types, because the fit check needs to know the next node.
+func (p *Provider) launchSpecOf(
+	ctx context.Context, asg *astypes.AutoScalingGroup, managed *nodegroup,
+) (launchSpec, error) {
 	name := value(asg.AutoScalingGroupName)
 	if unit := value(asg.DesiredCapacityType); unit != "" && unit != "units" {
-		return launchSpec{}, reject("auto scaling group %q counts %s, not machines: set its desired capacity type to units", name, unit)
+		return launchSpec{}, reject(
+			"auto scaling group %q counts %s, not machines: set its desired capacity type to units", name, unit)
 	}
 	var r launchSpec
 	spec := asg.LaunchTemplate
@@ -48,7 +51,9 @@ func (p *Provider) launchSpecOf(ctx context.Context, asg *astypes.AutoScalingGro
 }
 
 // mixedLaunchSpec reads a mixed instances policy into r, and returns its launch template.
-func mixedLaunchSpec(name string, mixed *astypes.MixedInstancesPolicy, r *launchSpec) (*astypes.LaunchTemplateSpecification, error) {
+func mixedLaunchSpec(
+	name string, mixed *astypes.MixedInstancesPolicy, r *launchSpec,
+) (*astypes.LaunchTemplateSpecification, error) {
 	var spec *astypes.LaunchTemplateSpecification
 	var types []string
 	if lt := mixed.LaunchTemplate; lt != nil {
@@ -58,7 +63,8 @@ func mixedLaunchSpec(name string, mixed *astypes.MixedInstancesPolicy, r *launch
 				return nil, reject("auto scaling group %q selects instance types by attributes: name one type", name)
 			}
 			if w := value(o.WeightedCapacity); w != "" && w != "1" {
-				return nil, reject("auto scaling group %q weighs %s as %s units: remove the weight", name, value(o.InstanceType), w)
+				return nil, reject("auto scaling group %q weighs %s as %s units: remove the weight",
+					name, value(o.InstanceType), w)
 			}
 			if o.LaunchTemplateSpecification != nil {
 				spec = o.LaunchTemplateSpecification

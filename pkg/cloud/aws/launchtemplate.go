@@ -32,7 +32,9 @@ const (
 )
 
 // fromTemplate completes r from the launch template.
-func (p *Provider) fromTemplate(ctx context.Context, group string, spec *astypes.LaunchTemplateSpecification, r launchSpec) (launchSpec, error) {
+func (p *Provider) fromTemplate(
+	ctx context.Context, group string, spec *astypes.LaunchTemplateSpecification, r launchSpec,
+) (launchSpec, error) {
 	id, version := value(spec.LaunchTemplateId), value(spec.Version)
 	if id == "" {
 		id = value(spec.LaunchTemplateName)
@@ -47,30 +49,39 @@ func (p *Provider) fromTemplate(ctx context.Context, group string, spec *astypes
 	version, r.template = t.version, t
 	r.instanceType, r.capacityType = cmp.Or(r.instanceType, t.instanceType), cmp.Or(r.capacityType, t.capacityType)
 	if r.instanceType == "" {
-		return launchSpec{}, reject("auto scaling group %q: launch template %s:%s names no instance type: set one", group, id, version)
+		return launchSpec{}, reject("auto scaling group %q: launch template %s:%s names no instance type: set one",
+			group, id, version)
 	}
 	r.version = id + ":" + version
 	return r, nil
 }
 
-func (p *Provider) template(ctx context.Context, spec *astypes.LaunchTemplateSpecification, id, version string) (template, error) {
+func (p *Provider) template(
+	ctx context.Context, spec *astypes.LaunchTemplateSpecification, id, version string,
+) (template, error) {
 	ttl := numberedTemplateTTL
 	if _, err := strconv.Atoi(version); err != nil {
 		ttl = aliasedTemplateTTL
 	}
 	return p.templates.get(id+":"+version, ttl, func() (template, error) {
-		in := &ec2.DescribeLaunchTemplateVersionsInput{LaunchTemplateId: spec.LaunchTemplateId, Versions: []string{version}}
+		in := &ec2.DescribeLaunchTemplateVersionsInput{
+			LaunchTemplateId: spec.LaunchTemplateId,
+			Versions:         []string{version},
+		}
 		if spec.LaunchTemplateId == nil { // AWS takes the one or the other
 			in.LaunchTemplateName = spec.LaunchTemplateName
 		}
-		out, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
+		out, err := call(ctx, p.describes, describeTimeout, func(
+			ctx context.Context,
+		) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
 			return p.api.templates.DescribeLaunchTemplateVersions(ctx, in)
 		})
 		if err != nil {
 			return template{}, err
 		}
 		if len(out.LaunchTemplateVersions) == 0 {
-			return template{}, reject("launch template %s has no version %s: correct the auto scaling group", id, version)
+			return template{}, reject("launch template %s has no version %s: correct the auto scaling group",
+				id, version)
 		}
 		return readTemplate(out.LaunchTemplateVersions[0]), nil
 	})

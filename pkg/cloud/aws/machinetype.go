@@ -25,7 +25,9 @@ type machineType struct {
 // machineType describes one instance type. A call for several types fails if one is unknown.
 func (p *Provider) machineType(ctx context.Context, name string) (machineType, error) {
 	return p.types.get(name, machineTypeTTL, func() (machineType, error) {
-		out, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*ec2.DescribeInstanceTypesOutput, error) {
+		out, err := call(ctx, p.describes, describeTimeout, func(
+			ctx context.Context,
+		) (*ec2.DescribeInstanceTypesOutput, error) {
 			return p.api.types.DescribeInstanceTypes(ctx, &ec2.DescribeInstanceTypesInput{
 				InstanceTypes: []ec2types.InstanceType{ec2types.InstanceType(name)},
 			})
@@ -34,7 +36,8 @@ func (p *Provider) machineType(ctx context.Context, name string) (machineType, e
 			return machineType{}, err
 		}
 		if len(out.InstanceTypes) == 0 {
-			return machineType{}, reject("instance type %s is unknown in %s: correct the launch template", name, p.opts.Region)
+			return machineType{}, reject("instance type %s is unknown in %s: correct the launch template",
+				name, p.opts.Region)
 		}
 		return readMachineType(out.InstanceTypes[0]), nil
 	})
@@ -70,8 +73,8 @@ func readMachineType(i ec2types.InstanceTypeInfo) machineType {
 // kubeletMaxPods is the default of the kubelet.
 const kubeletMaxPods = 110
 
-// maxPods returns how many pods the AWS VPC CNI plugin supports: all addresses but the first of each network interface, and
-// two pods on the host network.
+// maxPods returns how many pods the AWS VPC CNI plugin supports: all addresses but the first of each network interface,
+// and two pods on the host network.
 func maxPods(n *ec2types.NetworkInfo) int64 {
 	if n == nil {
 		return kubeletMaxPods

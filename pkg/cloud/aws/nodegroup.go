@@ -66,8 +66,11 @@ func (p *Provider) readNodegroup(ctx context.Context, asg *astypes.AutoScalingGr
 	if name == "" {
 		return nil, nil
 	}
-	out, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*eks.DescribeNodegroupOutput, error) {
-		return p.api.nodegroups.DescribeNodegroup(ctx, &eks.DescribeNodegroupInput{ClusterName: &cluster, NodegroupName: &name})
+	out, err := call(ctx, p.describes, describeTimeout, func(
+		ctx context.Context,
+	) (*eks.DescribeNodegroupOutput, error) {
+		return p.api.nodegroups.DescribeNodegroup(ctx,
+			&eks.DescribeNodegroupInput{ClusterName: &cluster, NodegroupName: &name})
 	})
 	if err != nil {
 		return nil, err
@@ -97,7 +100,11 @@ func newNodegroup(name string, n *ekstypes.Nodegroup) nodegroup {
 		ng.capacityType = spot
 	}
 	for _, t := range n.Taints {
-		ng.taints = append(ng.taints, cloud.Taint{Key: value(t.Key), Value: value(t.Value), Effect: taintEffect(t.Effect)})
+		ng.taints = append(ng.taints, cloud.Taint{
+			Key:    value(t.Key),
+			Value:  value(t.Value),
+			Effect: taintEffect(t.Effect),
+		})
 	}
 	return ng
 }

@@ -6,9 +6,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// templateOf returns the template of new nodes. It must not have more capacity than the kubelet will report, or pods would
-// not fit on the new node.
-func (p *Provider) templateOf(asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec, m machineType) (cloud.NodeTemplate, error) {
+// templateOf returns the template of new nodes. It must not have more capacity than the kubelet will report, or pods
+// would not fit on the new node.
+func (p *Provider) templateOf(
+	asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec, m machineType,
+) (cloud.NodeTemplate, error) {
 	taints, err := taintsOf(asg, managed)
 	if err != nil {
 		return cloud.NodeTemplate{}, err
@@ -35,8 +37,8 @@ func allocatable(m machineType) cloud.NodeTemplate {
 	}
 }
 
-// reservedMilliCPU returns what EKS reserves: 6 % of the first core, 1 % of the second, 0.5 % of the next two, and 0.25 % of
-// the others.
+// reservedMilliCPU returns what EKS reserves: 6 % of the first core, 1 % of the second, 0.5 % of the next two, and 0.25
+// % of the others.
 func reservedMilliCPU(cores int64) int64 {
 	tenths := 600*min(cores, 1) + 100*clamp(cores-1, 1) + 50*clamp(cores-2, 2) + 25*max(cores-4, 0)
 	return (tenths + 9) / 10

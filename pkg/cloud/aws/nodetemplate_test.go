@@ -35,11 +35,15 @@ var g5Rows = []typeRow{
 
 func (r typeRow) info() ec2types.InstanceTypeInfo {
 	return ec2types.InstanceTypeInfo{
-		InstanceType:  ec2types.InstanceType(r.name),
-		VCpuInfo:      &ec2types.VCpuInfo{DefaultVCpus: &r.vcpus},
-		MemoryInfo:    &ec2types.MemoryInfo{SizeInMiB: &r.mib},
-		ProcessorInfo: &ec2types.ProcessorInfo{SupportedArchitectures: []ec2types.ArchitectureType{ec2types.ArchitectureTypeX8664}},
-		NetworkInfo:   &ec2types.NetworkInfo{MaximumNetworkInterfaces: &r.interfaces, Ipv4AddressesPerInterface: &r.addresses},
+		InstanceType: ec2types.InstanceType(r.name),
+		VCpuInfo:     &ec2types.VCpuInfo{DefaultVCpus: &r.vcpus},
+		MemoryInfo:   &ec2types.MemoryInfo{SizeInMiB: &r.mib},
+		ProcessorInfo: &ec2types.ProcessorInfo{
+			SupportedArchitectures: []ec2types.ArchitectureType{ec2types.ArchitectureTypeX8664},
+		},
+		NetworkInfo: &ec2types.NetworkInfo{
+			MaximumNetworkInterfaces: &r.interfaces, Ipv4AddressesPerInterface: &r.addresses,
+		},
 		GpuInfo: &ec2types.GpuInfo{Gpus: []ec2types.GpuDeviceInfo{
 			{Name: ptr("A10G"), Manufacturer: ptr("NVIDIA"), Count: &r.gpus},
 		}},
@@ -60,7 +64,8 @@ func TestG5Templates(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := cloud.NodeTemplate{
-				MilliCPU: row.milliCPU, Memory: row.allocMiB << 20, GPUs: int64(row.gpus), GPUModel: "A10G", Pods: row.pods,
+				MilliCPU: row.milliCPU, Memory: row.allocMiB << 20,
+				GPUs: int64(row.gpus), GPUModel: "A10G", Pods: row.pods,
 				Resources: map[string]string{"ephemeral-storage": "16Gi"},
 				Labels: map[string]string{
 					"node.kubernetes.io/instance-type": row.name,
@@ -100,10 +105,20 @@ func TestMaxPods(t *testing.T) {
 		info *ec2types.NetworkInfo
 		want int64
 	}{
-		"no network info":              {nil, 110},
-		"no addresses per interface":   {&ec2types.NetworkInfo{MaximumNetworkInterfaces: n}, 110},
-		"one card":                     {&ec2types.NetworkInfo{MaximumNetworkInterfaces: n, Ipv4AddressesPerInterface: ptr(int32(50))}, 345},
-		"only the default card counts": {&ec2types.NetworkInfo{MaximumNetworkInterfaces: ptr(int32(60)), Ipv4AddressesPerInterface: ptr(int32(50)), NetworkCards: []ec2types.NetworkCardInfo{{NetworkCardIndex: ptr(int32(0)), MaximumNetworkInterfaces: ptr(int32(15))}, {NetworkCardIndex: ptr(int32(1)), MaximumNetworkInterfaces: n}}}, 737},
+		"no network info":            {nil, 110},
+		"no addresses per interface": {&ec2types.NetworkInfo{MaximumNetworkInterfaces: n}, 110},
+		"one card": {
+			&ec2types.NetworkInfo{MaximumNetworkInterfaces: n, Ipv4AddressesPerInterface: ptr(int32(50))}, 345,
+		},
+		"only the default card counts": {
+			&ec2types.NetworkInfo{
+				MaximumNetworkInterfaces: ptr(int32(60)), Ipv4AddressesPerInterface: ptr(int32(50)),
+				NetworkCards: []ec2types.NetworkCardInfo{
+					{NetworkCardIndex: ptr(int32(0)), MaximumNetworkInterfaces: ptr(int32(15))},
+					{NetworkCardIndex: ptr(int32(1)), MaximumNetworkInterfaces: n},
+				},
+			}, 737,
+		},
 	} {
 		if got := maxPods(tc.info); got != tc.want {
 			t.Errorf("%s: %d, want %d", name, got, tc.want)

@@ -43,7 +43,9 @@ func (p *Provider) Observe(ctx context.Context, groups []cloud.GroupConfig) ([]c
 }
 
 // autoScalingGroups returns the existing groups by name.
-func (p *Provider) autoScalingGroups(ctx context.Context, groups []cloud.GroupConfig) (map[string]*astypes.AutoScalingGroup, error) {
+func (p *Provider) autoScalingGroups(
+	ctx context.Context, groups []cloud.GroupConfig,
+) (map[string]*astypes.AutoScalingGroup, error) {
 	names := make([]string, 0, len(groups))
 	for _, g := range groups {
 		names = append(names, g.CloudName)
@@ -51,7 +53,8 @@ func (p *Provider) autoScalingGroups(ctx context.Context, groups []cloud.GroupCo
 	slices.Sort(names)
 	found := make(map[string]*astypes.AutoScalingGroup, len(names))
 	for some := range slices.Chunk(slices.Compact(names), namesPerCall) {
-		if err := p.readGroups(ctx, &autoscaling.DescribeAutoScalingGroupsInput{AutoScalingGroupNames: some}, found); err != nil {
+		err := p.readGroups(ctx, &autoscaling.DescribeAutoScalingGroupsInput{AutoScalingGroupNames: some}, found)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -59,10 +62,14 @@ func (p *Provider) autoScalingGroups(ctx context.Context, groups []cloud.GroupCo
 }
 
 // readGroups adds the groups that a request returns to found, by name.
-func (p *Provider) readGroups(ctx context.Context, in *autoscaling.DescribeAutoScalingGroupsInput, found map[string]*astypes.AutoScalingGroup) error {
+func (p *Provider) readGroups(
+	ctx context.Context, in *autoscaling.DescribeAutoScalingGroupsInput, found map[string]*astypes.AutoScalingGroup,
+) error {
 	pages := autoscaling.NewDescribeAutoScalingGroupsPaginator(p.api.groups, in)
 	for pages.HasMorePages() {
-		page, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
+		page, err := call(ctx, p.describes, describeTimeout, func(
+			ctx context.Context,
+		) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
 			return pages.NextPage(ctx)
 		})
 		if err != nil {

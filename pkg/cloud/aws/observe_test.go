@@ -46,7 +46,8 @@ func TestObserveInstances(t *testing.T) {
 			t.Errorf("requested instances (-want +got):\n%s", diff)
 		}
 		return &ec2.DescribeInstancesOutput{Reservations: []ec2types.Reservation{{Instances: []ec2types.Instance{{
-			InstanceId: ptr("i-a"), LaunchTime: &launched, Tags: []ec2types.Tag{newTag("Name", "x"), newTag("capmgr.io/capacity-request", "team-a/train-1")},
+			InstanceId: ptr("i-a"), LaunchTime: &launched,
+			Tags: []ec2types.Tag{newTag("Name", "x"), newTag("capmgr.io/capacity-request", "team-a/train-1")},
 		}}}}}, nil
 	}
 	got := observeOne(t, f.provider(t, c), configOf("g5-a"))
@@ -54,16 +55,23 @@ func TestObserveInstances(t *testing.T) {
 		t.Fatal(got.Err)
 	}
 	young := func(id string, terminating bool) cloud.Instance {
-		return cloud.Instance{ID: id, ProviderID: "aws:///us-east-1a/" + id, Zone: "us-east-1a", Terminating: terminating, Launched: c.now}
+		return cloud.Instance{
+			ID: id, ProviderID: "aws:///us-east-1a/" + id,
+			Zone: "us-east-1a", Terminating: terminating, Launched: c.now,
+		}
 	}
 	want := []cloud.Instance{
-		{ID: "i-a", ProviderID: "aws:///us-east-1a/i-a", Zone: "us-east-1a", InService: true, Launched: launched, CapacityRequest: "team-a/train-1"},
+		{
+			ID: "i-a", ProviderID: "aws:///us-east-1a/i-a", Zone: "us-east-1a",
+			InService: true, Launched: launched, CapacityRequest: "team-a/train-1",
+		},
 		young("i-b", false), young("i-c", true), young("i-f", true), young("i-g", false),
 	}
 	if diff := cmp.Diff(want, got.Instances); diff != "" {
 		t.Errorf("instances (-want +got):\n%s", diff)
 	}
-	if got.Zone != "us-east-1a" || got.CapacityType != onDemand || got.InstanceType != "g5.xlarge" || got.LaunchVersion != "lt-1:7" ||
+	if got.Zone != "us-east-1a" || got.CapacityType != onDemand ||
+		got.InstanceType != "g5.xlarge" || got.LaunchVersion != "lt-1:7" ||
 		got.Min != 0 || got.Max != 16 || got.Desired != 7 || got.PricePerHour != 1.006 || got.Template.GPUs != 1 {
 		t.Errorf("got %+v", got)
 	}
@@ -76,23 +84,46 @@ func TestObserveInvalidGroup(t *testing.T) {
 		shared bool
 		want   string // "" means usable
 	}{
-		"valid":                          {change: func(*astypes.AutoScalingGroup) {}},
-		"managed by Cluster Autoscaler":  {change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, tags.ClusterAutoscaler, "true") }, want: "remove the tag"},
-		"shared with Cluster Autoscaler": {change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, tags.ClusterAutoscaler, "true") }, shared: true},
-		"being deleted":                  {change: func(g *astypes.AutoScalingGroup) { g.Status = ptr("Delete in progress") }, want: "being deleted"},
-		"missing":                        {change: func(g *astypes.AutoScalingGroup) { g.AutoScalingGroupName = ptr("other") }, want: `"bad" does not exist in us-east-1: create it`},
+		"valid": {change: func(*astypes.AutoScalingGroup) {}},
+		"managed by Cluster Autoscaler": {
+			change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, tags.ClusterAutoscaler, "true") },
+			want:   "remove the tag",
+		},
+		"shared with Cluster Autoscaler": {
+			change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, tags.ClusterAutoscaler, "true") }, shared: true,
+		},
+		"being deleted": {
+			change: func(g *astypes.AutoScalingGroup) { g.Status = ptr("Delete in progress") }, want: "being deleted",
+		},
+		"missing": {
+			change: func(g *astypes.AutoScalingGroup) { g.AutoScalingGroupName = ptr("other") },
+			want:   `"bad" does not exist in us-east-1: create it`,
+		},
 		"launch configuration": {change: func(g *astypes.AutoScalingGroup) {
 			g.LaunchTemplate, g.LaunchConfigurationName = nil, ptr("old")
 		}, want: "give it a launch template"},
-		"no template":                  {change: func(g *astypes.AutoScalingGroup) { g.LaunchTemplate = nil }, want: "no launch template"},
-		"capacity in vCPUs":            {change: func(g *astypes.AutoScalingGroup) { g.DesiredCapacityType = ptr("vcpu") }, want: "not machines"},
-		"two types":                    {change: mixed(nil, "g5.xlarge", "g5.2xlarge"), want: "one group per type"},
-		"duplicate type":               {change: mixed(nil, "g5.xlarge", "g5.xlarge")},
-		"spot and on-demand":           {change: mixed(&astypes.InstancesDistribution{OnDemandPercentageAboveBaseCapacity: ptr(int32(50))}, "g5.xlarge"), want: "one group of each"},
-		"spot above an on-demand base": {change: mixed(&astypes.InstancesDistribution{OnDemandBaseCapacity: ptr(int32(1)), OnDemandPercentageAboveBaseCapacity: ptr(int32(0))}, "g5.xlarge"), want: "one group of each"},
+		"no template": {
+			change: func(g *astypes.AutoScalingGroup) { g.LaunchTemplate = nil }, want: "no launch template",
+		},
+		"capacity in vCPUs": {
+			change: func(g *astypes.AutoScalingGroup) { g.DesiredCapacityType = ptr("vcpu") }, want: "not machines",
+		},
+		"two types":      {change: mixed(nil, "g5.xlarge", "g5.2xlarge"), want: "one group per type"},
+		"duplicate type": {change: mixed(nil, "g5.xlarge", "g5.xlarge")},
+		"spot and on-demand": {
+			change: mixed(&astypes.InstancesDistribution{OnDemandPercentageAboveBaseCapacity: ptr(int32(50))},
+				"g5.xlarge"), want: "one group of each",
+		},
+		"spot above an on-demand base": {
+			change: mixed(&astypes.InstancesDistribution{
+				OnDemandBaseCapacity: ptr(int32(1)), OnDemandPercentageAboveBaseCapacity: ptr(int32(0)),
+			}, "g5.xlarge"), want: "one group of each",
+		},
 		"instance attributes": {change: func(g *astypes.AutoScalingGroup) {
 			mixed(nil, "")(g)
-			g.MixedInstancesPolicy.LaunchTemplate.Overrides[0] = astypes.LaunchTemplateOverrides{InstanceRequirements: &astypes.InstanceRequirements{}}
+			g.MixedInstancesPolicy.LaunchTemplate.Overrides[0] = astypes.LaunchTemplateOverrides{
+				InstanceRequirements: &astypes.InstanceRequirements{},
+			}
 		}, want: "name one type"},
 		"weighted capacity": {change: func(g *astypes.AutoScalingGroup) {
 			mixed(nil, "g5.xlarge")(g)
@@ -104,13 +135,19 @@ func TestObserveInvalidGroup(t *testing.T) {
 		"warm pool": {change: func(g *astypes.AutoScalingGroup) {
 			g.WarmPoolConfiguration = &astypes.WarmPoolConfiguration{MinSize: ptr(int32(1))}
 		}, want: "run aws autoscaling delete-warm-pool --auto-scaling-group-name bad"},
-		"invalid taint": {change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, taintTagPrefix+"nvidia.com/gpu", "true") }, want: "value:NoSchedule"},
+		"invalid taint": {
+			change: func(g *astypes.AutoScalingGroup) { *g = tagged(*g, taintTagPrefix+"nvidia.com/gpu", "true") },
+			want:   "value:NoSchedule",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bad := group("bad")
 			tc.change(&bad)
 			p := (&fakeAPI{}).withGroups(bad, group("good")).provider(t, newClock())
-			got, err := p.Observe(context.Background(), []cloud.GroupConfig{{Name: "b", CloudName: "bad", AllowShared: tc.shared}, configOf("good")})
+			got, err := p.Observe(context.Background(), []cloud.GroupConfig{
+				{Name: "b", CloudName: "bad", AllowShared: tc.shared},
+				configOf("good"),
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -123,7 +160,8 @@ func TestObserveInvalidGroup(t *testing.T) {
 				}
 				return
 			}
-			if !errors.Is(got[0].Err, cloud.ErrRejected) || !strings.Contains(got[0].Err.Error(), tc.want) || !strings.Contains(got[0].Err.Error(), "group b") {
+			if !errors.Is(got[0].Err, cloud.ErrRejected) || !strings.Contains(got[0].Err.Error(), tc.want) ||
+				!strings.Contains(got[0].Err.Error(), "group b") {
 				t.Errorf("error %v, want a rejection with %q", got[0].Err, tc.want)
 			}
 		})
@@ -136,7 +174,8 @@ func mixed(d *astypes.InstancesDistribution, types ...string) func(*astypes.Auto
 		for _, name := range types {
 			lt.Overrides = append(lt.Overrides, astypes.LaunchTemplateOverrides{InstanceType: &name})
 		}
-		g.LaunchTemplate, g.MixedInstancesPolicy = nil, &astypes.MixedInstancesPolicy{LaunchTemplate: lt, InstancesDistribution: d}
+		g.LaunchTemplate = nil
+		g.MixedInstancesPolicy = &astypes.MixedInstancesPolicy{LaunchTemplate: lt, InstancesDistribution: d}
 	}
 }
 
@@ -150,9 +189,16 @@ func TestLaunchSpecSources(t *testing.T) {
 		"template":             {func(*astypes.AutoScalingGroup) {}, nil, [3]string{"g5.xlarge", onDemand, "lt-1:7"}},
 		"policy with types":    {mixed(spotOnly, "g5.2xlarge"), nil, [3]string{"g5.2xlarge", spot, "lt-1:7"}},
 		"policy without types": {mixed(nil), nil, [3]string{"g5.xlarge", onDemand, "lt-1:7"}},
-		"managed node group":   {func(*astypes.AutoScalingGroup) {}, &nodegroup{instanceTypes: []string{"g5.4xlarge"}, capacityType: spot}, [3]string{"g5.4xlarge", spot, "lt-1:7"}},
-		"latest version":       {func(g *astypes.AutoScalingGroup) { mixed(nil, "g5.2xlarge")(g); latest(g) }, nil, [3]string{"g5.2xlarge", onDemand, "lt-1:7"}},
-		"default version":      {func(g *astypes.AutoScalingGroup) { g.LaunchTemplate.Version = nil }, nil, [3]string{"g5.xlarge", onDemand, "lt-1:7"}},
+		"managed node group": {func(*astypes.AutoScalingGroup) {},
+			&nodegroup{instanceTypes: []string{"g5.4xlarge"}, capacityType: spot},
+			[3]string{"g5.4xlarge", spot, "lt-1:7"}},
+		"latest version": {func(g *astypes.AutoScalingGroup) {
+			mixed(nil, "g5.2xlarge")(g)
+			latest(g)
+		}, nil, [3]string{"g5.2xlarge", onDemand, "lt-1:7"}},
+		"default version": {func(g *astypes.AutoScalingGroup) {
+			g.LaunchTemplate.Version = nil
+		}, nil, [3]string{"g5.xlarge", onDemand, "lt-1:7"}},
 		"template by name": {func(g *astypes.AutoScalingGroup) {
 			g.LaunchTemplate.LaunchTemplateId, g.LaunchTemplate.LaunchTemplateName = nil, ptr("ray")
 		}, nil, [3]string{"g5.xlarge", onDemand, "ray:7"}},
@@ -161,10 +207,13 @@ func TestLaunchSpecSources(t *testing.T) {
 			asg := group("g5-a")
 			tc.change(&asg)
 			f, reads := (&fakeAPI{}).withGroups(), 0
-			f.describeTemplates = func(in *ec2.DescribeLaunchTemplateVersionsInput) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
+			f.describeTemplates = func(
+				in *ec2.DescribeLaunchTemplateVersionsInput,
+			) (*ec2.DescribeLaunchTemplateVersionsOutput, error) {
 				reads++
 				if (in.LaunchTemplateId == nil) == (in.LaunchTemplateName == nil) {
-					t.Errorf("got template ID %v and name %v, want one of them", value(in.LaunchTemplateId), value(in.LaunchTemplateName))
+					t.Errorf("got template ID %v and name %v, want one of them",
+						value(in.LaunchTemplateId), value(in.LaunchTemplateName))
 				}
 				return templateOf(7, "g5.xlarge"), nil
 			}
@@ -183,7 +232,8 @@ func latest(g *astypes.AutoScalingGroup) {
 func TestObserveManagedGroup(t *testing.T) {
 	c := newClock()
 	asg := tagged(group("eks-g5"), nodegroupNameTag, "g5", nodegroupClusterTag, "ray",
-		labelTagPrefix+"team", "tags", labelTagPrefix+"disk", "nvme", taintTagPrefix+"nvidia.com/gpu", "present:NoSchedule", taintTagPrefix+"a", ":NoExecute")
+		labelTagPrefix+"team", "tags", labelTagPrefix+"disk", "nvme", taintTagPrefix+"nvidia.com/gpu",
+		"present:NoSchedule", taintTagPrefix+"a", ":NoExecute")
 	f, reads := (&fakeAPI{}).withGroups(asg), 0
 	var fail error
 	f.describeNodegroup = func(_ *eks.DescribeNodegroupInput) (*eks.DescribeNodegroupOutput, error) {
@@ -192,9 +242,12 @@ func TestObserveManagedGroup(t *testing.T) {
 			return nil, fail
 		}
 		return &eks.DescribeNodegroupOutput{Nodegroup: &ekstypes.Nodegroup{
-			CapacityType: ekstypes.CapacityTypesSpot, InstanceTypes: []string{"g5.12xlarge"}, AmiType: ekstypes.AMITypesAl2023X8664Nvidia,
-			Labels: map[string]string{"team": "eks", "node.kubernetes.io/instance-type": "forged"},
-			Taints: []ekstypes.Taint{{Key: ptr("nvidia.com/gpu"), Value: ptr("true"), Effect: ekstypes.TaintEffectNoSchedule}},
+			CapacityType: ekstypes.CapacityTypesSpot, InstanceTypes: []string{"g5.12xlarge"},
+			AmiType: ekstypes.AMITypesAl2023X8664Nvidia,
+			Labels:  map[string]string{"team": "eks", "node.kubernetes.io/instance-type": "forged"},
+			Taints: []ekstypes.Taint{
+				{Key: ptr("nvidia.com/gpu"), Value: ptr("true"), Effect: ekstypes.TaintEffectNoSchedule},
+			},
 		}}, nil
 	}
 	p := f.provider(t, c)
@@ -202,19 +255,24 @@ func TestObserveManagedGroup(t *testing.T) {
 	if got.Err != nil {
 		t.Fatal(got.Err)
 	}
-	if got.Zone != "us-east-1a" || got.CapacityType != spot || got.InstanceType != "g5.12xlarge" || got.Template.Pods != 250 {
+	if got.Zone != "us-east-1a" || got.CapacityType != spot ||
+		got.InstanceType != "g5.12xlarge" || got.Template.Pods != 250 {
 		t.Errorf("got %+v", got)
 	}
 	wantLabels := map[string]string{
-		"team": "eks", "disk": "nvme", "node.kubernetes.io/instance-type": "g5.12xlarge", "topology.kubernetes.io/region": "us-east-1",
-		"topology.kubernetes.io/zone": "us-east-1a",
-		"kubernetes.io/os":            "linux", "kubernetes.io/arch": "amd64",
+		"team": "eks", "disk": "nvme", "node.kubernetes.io/instance-type": "g5.12xlarge",
+		"topology.kubernetes.io/region": "us-east-1",
+		"topology.kubernetes.io/zone":   "us-east-1a",
+		"kubernetes.io/os":              "linux", "kubernetes.io/arch": "amd64",
 		"eks.amazonaws.com/nodegroup": "g5", "eks.amazonaws.com/capacityType": "SPOT",
 	}
 	if diff := cmp.Diff(wantLabels, got.Template.Labels); diff != "" {
 		t.Errorf("labels (-want +got):\n%s", diff)
 	}
-	wantTaints := []cloud.Taint{{Key: "a", Effect: "NoExecute"}, {Key: "nvidia.com/gpu", Value: "true", Effect: "NoSchedule"}}
+	wantTaints := []cloud.Taint{
+		{Key: "a", Effect: "NoExecute"},
+		{Key: "nvidia.com/gpu", Value: "true", Effect: "NoSchedule"},
+	}
 	if diff := cmp.Diff(wantTaints, got.Template.Taints); diff != "" {
 		t.Errorf("taints (-want +got):\n%s", diff)
 	}
@@ -247,7 +305,8 @@ func TestMachineTypeCache(t *testing.T) {
 		want  int
 	}{{0, 1}, {59 * time.Minute, 1}, {time.Minute, 2}} {
 		c.now = c.now.Add(tc.after)
-		if _, err := p.Observe(context.Background(), []cloud.GroupConfig{configOf("g5-a"), configOf("g5-b")}); err != nil {
+		_, err := p.Observe(context.Background(), []cloud.GroupConfig{configOf("g5-a"), configOf("g5-b")})
+		if err != nil {
 			t.Fatal(err)
 		}
 		if reads != tc.want {
@@ -260,7 +319,9 @@ func TestObservePages(t *testing.T) {
 	const groups, each = 120, 4 // 480 instances
 	f := (&fakeAPI{}).withGroups()
 	var nameCalls, idCalls []int
-	f.describeGroups = func(in *autoscaling.DescribeAutoScalingGroupsInput) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
+	f.describeGroups = func(
+		in *autoscaling.DescribeAutoScalingGroupsInput,
+	) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
 		// Two pages per call: the first half, then the rest.
 		names, half := in.AutoScalingGroupNames, len(in.AutoScalingGroupNames)/2
 		out := &autoscaling.DescribeAutoScalingGroupsOutput{}
@@ -274,7 +335,8 @@ func TestObservePages(t *testing.T) {
 			g := group(name)
 			for i := range each {
 				g.Instances = append(g.Instances, astypes.Instance{
-					InstanceId: ptr(fmt.Sprintf("i-%s-%d", name, i)), AvailabilityZone: ptr("us-east-1a"), LifecycleState: astypes.LifecycleStateInService,
+					InstanceId: ptr(fmt.Sprintf("i-%s-%d", name, i)), AvailabilityZone: ptr("us-east-1a"),
+					LifecycleState: astypes.LifecycleStateInService,
 				})
 			}
 			out.AutoScalingGroups = append(out.AutoScalingGroups, g)
@@ -315,7 +377,8 @@ func TestObservePages(t *testing.T) {
 		t.Errorf("instances per call (-want +got):\n%s", diff)
 	}
 	for i, g := range got {
-		if g.Name != configs[i].Name || g.Err != nil || len(g.Instances) != each || !g.Instances[0].Launched.Equal(time.Unix(1, 0)) {
+		if g.Name != configs[i].Name || g.Err != nil || len(g.Instances) != each ||
+			!g.Instances[0].Launched.Equal(time.Unix(1, 0)) {
 			t.Fatalf("group %d: %+v", i, g)
 		}
 	}

@@ -112,10 +112,15 @@ func (p *Provider) refreshPrice(ctx context.Context, capacityType, instanceType,
 func (p *Provider) onDemandPrice(ctx context.Context, instanceType string) (float64, error) {
 	var filters []pricingtypes.Filter
 	for _, f := range [][2]string{
-		{"instanceType", instanceType}, {"regionCode", p.opts.Region}, {"operatingSystem", "Linux"}, {"preInstalledSw", "NA"},
+		{"instanceType", instanceType}, {"regionCode", p.opts.Region},
+		{"operatingSystem", "Linux"}, {"preInstalledSw", "NA"},
 		{"tenancy", "Shared"}, {"capacitystatus", "Used"}, {"marketoption", "OnDemand"},
 	} {
-		filters = append(filters, pricingtypes.Filter{Type: pricingtypes.FilterTypeTermMatch, Field: &f[0], Value: &f[1]})
+		filters = append(filters, pricingtypes.Filter{
+			Type:  pricingtypes.FilterTypeTermMatch,
+			Field: &f[0],
+			Value: &f[1],
+		})
 	}
 	service := "AmazonEC2"
 	out, err := call(ctx, p.pricing, describeTimeout, func(ctx context.Context) (*pricing.GetProductsOutput, error) {
@@ -135,8 +140,8 @@ func (p *Provider) onDemandPrice(ctx context.Context, instanceType string) (floa
 	return highest, nil
 }
 
-// parseProduct returns the highest on-demand price per hour in a document of the price list. Its terms and price dimensions
-// are maps by code.
+// parseProduct returns the highest on-demand price per hour in a document of the price list. Its terms and price
+// dimensions are maps by code.
 func parseProduct(document string) (float64, error) {
 	var product struct {
 		Terms struct {
@@ -179,7 +184,9 @@ func (p *Provider) spotPrice(ctx context.Context, instanceType, zone string) (fl
 	if zone != "" {
 		in.AvailabilityZone = &zone
 	}
-	out, err := call(ctx, p.pricing, describeTimeout, func(ctx context.Context) (*ec2.DescribeSpotPriceHistoryOutput, error) {
+	out, err := call(ctx, p.pricing, describeTimeout, func(
+		ctx context.Context,
+	) (*ec2.DescribeSpotPriceHistoryOutput, error) {
 		return p.api.spotPrices.DescribeSpotPriceHistory(ctx, in)
 	})
 	if err != nil {
@@ -196,8 +203,8 @@ func (p *Provider) spotPrice(ctx context.Context, instanceType, zone string) (fl
 	return highest, nil
 }
 
-// pricingRegion returns the region whose endpoint has the prices of a region. Few regions have one; see "AWS Billing and
-// Cost Management endpoints" in the AWS General Reference.
+// pricingRegion returns the region whose endpoint has the prices of a region. Few regions have one; see "AWS Billing
+// and Cost Management endpoints" in the AWS General Reference.
 func pricingRegion(region string) string {
 	switch {
 	case strings.HasPrefix(region, "cn-"):
@@ -213,8 +220,8 @@ func pricingRegion(region string) string {
 // g5Region is the region of the built-in prices.
 const g5Region = "us-east-1"
 
-// g5Prices are used if the price list cannot be read. They are in US dollars per hour: Linux, on-demand, shared tenancy,
-// us-east-1, from the public Amazon EC2 on-demand price list as of 2026-07-20.
+// g5Prices are used if the price list cannot be read. They are in US dollars per hour: Linux, on-demand, shared
+// tenancy, us-east-1, from the public Amazon EC2 on-demand price list as of 2026-07-20.
 var g5Prices = map[string]float64{
 	"g5.xlarge":   1.006,
 	"g5.2xlarge":  1.212,

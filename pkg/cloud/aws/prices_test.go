@@ -46,8 +46,10 @@ func TestPriceCache(t *testing.T) {
 		for _, x := range in.Filters {
 			filters[*x.Field] = *x.Value
 		}
-		want := map[string]string{"instanceType": "g5.xlarge", "regionCode": "us-east-1", "operatingSystem": "Linux", "preInstalledSw": "NA",
-			"tenancy": "Shared", "capacitystatus": "Used", "marketoption": "OnDemand"}
+		want := map[string]string{
+			"instanceType": "g5.xlarge", "regionCode": "us-east-1", "operatingSystem": "Linux", "preInstalledSw": "NA",
+			"tenancy": "Shared", "capacitystatus": "Used", "marketoption": "OnDemand",
+		}
 		if diff := cmp.Diff(want, filters); diff != "" || *in.ServiceCode != "AmazonEC2" {
 			t.Errorf("filters of service %s (-want +got):\n%s", *in.ServiceCode, diff)
 		}
@@ -73,7 +75,8 @@ func TestPriceCache(t *testing.T) {
 	} {
 		c.now, price, failure = c.now.Add(step.after), step.price, step.failure
 		if got := observedPrice(t, p); got != step.want || calls != step.calls || reported != step.reported {
-			t.Errorf("%s: %v after %d calls with %d reported failures, want %v after %d with %d", step.name, got, calls, reported, step.want, step.calls, step.reported)
+			t.Errorf("%s: %v after %d calls with %d reported failures, want %v after %d with %d",
+				step.name, got, calls, reported, step.want, step.calls, step.reported)
 		}
 	}
 }
@@ -87,21 +90,29 @@ func TestPriceSources(t *testing.T) {
 		spotPrices []string
 		want       float64
 	}{
-		"price list":                {list: []string{`"USD":"1.1000000000"`}, want: 1.1},
-		"highest of several":        {list: []string{`"USD":"0.0000000000"`, `"USD":"1.1000000000"`, `"USD":"1.0000000000"`}, want: 1.1},
-		"built-in price":            {want: 1.006},
-		"not in the list":           {list: []string{}, want: 1.006},
-		"no price known":            {region: "eu-west-1", want: 0},
-		"another currency":          {region: "cn-north-1", list: []string{`"CNY":"8.0000000000"`}, want: 0},
-		"price configured":          {configured: true, list: []string{`"USD":"1.1000000000"`}, want: 0},
-		"spot":                      {spot: true, list: []string{`"USD":"1.1000000000"`}, spotPrices: []string{"0.400000"}, want: 0.4},
-		"spot price unknown":        {spot: true, list: []string{`"USD":"1.1000000000"`}, want: 1.1},
-		"no spot price in the zone": {spot: true, list: []string{`"USD":"1.1000000000"`}, spotPrices: []string{}, want: 1.1},
+		"price list": {list: []string{`"USD":"1.1000000000"`}, want: 1.1},
+		"highest of several": {
+			list: []string{`"USD":"0.0000000000"`, `"USD":"1.1000000000"`, `"USD":"1.0000000000"`}, want: 1.1,
+		},
+		"built-in price":   {want: 1.006},
+		"not in the list":  {list: []string{}, want: 1.006},
+		"no price known":   {region: "eu-west-1", want: 0},
+		"another currency": {region: "cn-north-1", list: []string{`"CNY":"8.0000000000"`}, want: 0},
+		"price configured": {configured: true, list: []string{`"USD":"1.1000000000"`}, want: 0},
+		"spot": {
+			spot: true, list: []string{`"USD":"1.1000000000"`}, spotPrices: []string{"0.400000"}, want: 0.4,
+		},
+		"spot price unknown": {spot: true, list: []string{`"USD":"1.1000000000"`}, want: 1.1},
+		"no spot price in the zone": {
+			spot: true, list: []string{`"USD":"1.1000000000"`}, spotPrices: []string{}, want: 1.1,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := group("g5-a")
 			if tc.spot {
-				mixed(&astypes.InstancesDistribution{OnDemandPercentageAboveBaseCapacity: ptr(int32(0))}, "g5.xlarge")(&g)
+				mixed(&astypes.InstancesDistribution{
+					OnDemandPercentageAboveBaseCapacity: ptr(int32(0)),
+				}, "g5.xlarge")(&g)
 			}
 			f := (&fakeAPI{}).withGroups(g)
 			if tc.list != nil {
@@ -125,7 +136,9 @@ func TestPriceSources(t *testing.T) {
 	}
 }
 
-func spotPriceHistory(t *testing.T, prices []string) func(*ec2.DescribeSpotPriceHistoryInput) (*ec2.DescribeSpotPriceHistoryOutput, error) {
+func spotPriceHistory(
+	t *testing.T, prices []string,
+) func(*ec2.DescribeSpotPriceHistoryInput) (*ec2.DescribeSpotPriceHistoryOutput, error) {
 	return func(in *ec2.DescribeSpotPriceHistoryInput) (*ec2.DescribeSpotPriceHistoryOutput, error) {
 		if in.InstanceTypes[0] != "g5.xlarge" || *in.AvailabilityZone != "us-east-1a" || in.StartTime == nil {
 			t.Errorf("got a request for %v in %s from %v", in.InstanceTypes, *in.AvailabilityZone, in.StartTime)
@@ -140,7 +153,10 @@ func spotPriceHistory(t *testing.T, prices []string) func(*ec2.DescribeSpotPrice
 
 // A malformed price must not be read as zero.
 func TestParseProductErrors(t *testing.T) {
-	for _, document := range []string{`{"terms":`, `{"terms":{"OnDemand":{"A":{"priceDimensions":{"B":{"unit":"Hrs","pricePerUnit":{"USD":"1,1"}}}}}}}`} {
+	for _, document := range []string{
+		`{"terms":`,
+		`{"terms":{"OnDemand":{"A":{"priceDimensions":{"B":{"unit":"Hrs","pricePerUnit":{"USD":"1,1"}}}}}}}`,
+	} {
 		if dollars, err := parseProduct(document); err == nil {
 			t.Errorf("%s: %v, want an error", document, dollars)
 		}
@@ -148,7 +164,10 @@ func TestParseProductErrors(t *testing.T) {
 }
 
 func TestPricingRegion(t *testing.T) {
-	for region, want := range map[string]string{"us-west-2": "us-east-1", "eu-west-1": "eu-central-1", "ap-northeast-1": "ap-south-1", "cn-north-1": "cn-northwest-1", "sa-east-1": "us-east-1"} {
+	for region, want := range map[string]string{
+		"us-west-2": "us-east-1", "eu-west-1": "eu-central-1", "ap-northeast-1": "ap-south-1",
+		"cn-north-1": "cn-northwest-1", "sa-east-1": "us-east-1",
+	} {
 		if got := pricingRegion(region); got != want {
 			t.Errorf("%s: %s, want %s", region, got, want)
 		}
@@ -161,7 +180,9 @@ func TestSlowPrices(t *testing.T) {
 		type input = ec2.DescribeSpotPriceHistoryInput
 		f := &fakeAPI{spotPriceHistory: func(*input) (*ec2.DescribeSpotPriceHistoryOutput, error) {
 			time.Sleep(2 * pricesTimeout)
-			return &ec2.DescribeSpotPriceHistoryOutput{SpotPriceHistory: []ec2types.SpotPrice{{SpotPrice: ptr("0.4")}}}, nil
+			return &ec2.DescribeSpotPriceHistoryOutput{
+				SpotPriceHistory: []ec2types.SpotPrice{{SpotPrice: ptr("0.4")}},
+			}, nil
 		}}
 		p, groups := f.provider(t, newClock()), make([]cloud.Group, 100)
 		for range 2 {

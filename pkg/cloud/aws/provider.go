@@ -27,15 +27,16 @@ type Options struct {
 	// restarts before it has recorded them, it does not find them by tag.
 	OnTagFailure func(group string, instances []string, err error)
 
-	// OnPriceFailure is called if prices could not be read; it may be nil. The last known or built-in ones are used then.
+	// OnPriceFailure is called if prices could not be read; it may be nil. The last known or built-in ones are used
+	// then.
 	OnPriceFailure func(error)
 
-	// OnRequest is called after each request to AWS, also after those that the SDK retries; it may be nil. Errors wrap one of
-	// package cloud.
+	// OnRequest is called after each request to AWS, also after those that the SDK retries; it may be nil. Errors wrap
+	// one of package cloud.
 	OnRequest func(operation string, err error)
 
-	// BeforeChange is called before each request that changes something, also before each retry; it may be nil. If it returns an
-	// error, the request is not sent.
+	// BeforeChange is called before each request that changes something, also before each retry; it may be nil. If it
+	// returns an error, the request is not sent.
 	BeforeChange func() error
 
 	Now func() time.Time // default: time.Now
@@ -46,8 +47,8 @@ type Provider struct {
 	api  clients
 	opts Options
 
-	// The limits stay below the throttles of an account, which other clients share. Each kind of call has its own, so that
-	// neither reads nor terminations delay a launch.
+	// The limits stay below the throttles of an account, which other clients share. Each kind of call has its own, so
+	// that neither reads nor terminations delay a launch.
 	describes    *rate.Limiter
 	launches     *rate.Limiter
 	pricing      *rate.Limiter
@@ -112,7 +113,9 @@ const (
 )
 
 // call waits for the rate limiter and makes one call. Errors wrap one of package cloud.
-func call[O any](ctx context.Context, limiter *rate.Limiter, timeout time.Duration, send func(context.Context) (O, error)) (O, error) {
+func call[O any](
+	ctx context.Context, limiter *rate.Limiter, timeout time.Duration, send func(context.Context) (O, error),
+) (O, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var none O

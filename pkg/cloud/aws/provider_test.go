@@ -19,8 +19,10 @@ import (
 func setEnv(t *testing.T, keysAndValues ...string) {
 	t.Helper()
 	for _, k := range []string{
-		"AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ROLE_ARN",
-		"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_FULL_URI", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
+		"AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE", "AWS_ACCESS_KEY_ID",
+		"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ROLE_ARN",
+		"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+		"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
 		"AWS_ENDPOINT_URL", "AWS_MAX_ATTEMPTS", "AWS_RETRY_MODE",
 	} {
 		t.Setenv(k, "")
@@ -41,13 +43,21 @@ func TestNewErrors(t *testing.T) {
 		region string
 		want   []string
 	}{
-		"no region":            {[]string{key, "a", secret, "b"}, "", []string{"aws region", "set the provider's region or AWS_REGION"}},
-		"no credentials":       {nil, "us-east-1", []string{"aws credentials: ", "set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE", "Pod Identity", key}},
-		"no secret access key": {[]string{key, "a"}, "us-east-1", []string{"aws credentials: ", "set AWS_SECRET_ACCESS_KEY, which AWS_ACCESS_KEY_ID needs"}},
-		"no token file":        {[]string{"AWS_ROLE_ARN", "arn:aws:iam::1:role/capmgr"}, "us-east-1", []string{"aws credentials: ", "set AWS_WEB_IDENTITY_TOKEN_FILE, which AWS_ROLE_ARN needs"}},
-		"no role":              {[]string{"AWS_WEB_IDENTITY_TOKEN_FILE", "/token"}, "us-east-1", []string{"aws ", "set AWS_ROLE_ARN, which AWS_WEB_IDENTITY_TOKEN_FILE needs"}},
-		"missing token file": {[]string{"AWS_ROLE_ARN", "arn:aws:iam::1:role/capmgr", "AWS_WEB_IDENTITY_TOKEN_FILE", "/absent/token"}, "us-east-1",
-			[]string{"aws credentials: ", "check that they are valid"}},
+		"no region": {[]string{key, "a", secret, "b"}, "",
+			[]string{"aws region", "set the provider's region or AWS_REGION"}},
+		"no credentials": {nil, "us-east-1",
+			[]string{"aws credentials: ", "set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE", "Pod Identity", key}},
+		"no secret access key": {[]string{key, "a"}, "us-east-1",
+			[]string{"aws credentials: ", "set AWS_SECRET_ACCESS_KEY, which AWS_ACCESS_KEY_ID needs"}},
+		"no token file": {[]string{"AWS_ROLE_ARN", "arn:aws:iam::1:role/capmgr"}, "us-east-1",
+			[]string{"aws credentials: ", "set AWS_WEB_IDENTITY_TOKEN_FILE, which AWS_ROLE_ARN needs"}},
+		"no role": {[]string{"AWS_WEB_IDENTITY_TOKEN_FILE", "/token"}, "us-east-1",
+			[]string{"aws ", "set AWS_ROLE_ARN, which AWS_WEB_IDENTITY_TOKEN_FILE needs"}},
+		"missing token file": {
+			[]string{"AWS_ROLE_ARN", "arn:aws:iam::1:role/capmgr", "AWS_WEB_IDENTITY_TOKEN_FILE", "/absent/token"},
+			"us-east-1",
+			[]string{"aws credentials: ", "check that they are valid"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			setEnv(t, tc.env...)

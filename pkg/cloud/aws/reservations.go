@@ -173,7 +173,8 @@ func (f *reservationFinder) matches(ctx context.Context, t reservationTarget, g 
 		return slices.Contains(t.ids, id)
 	case r.InstancePlatform != ec2types.CapacityReservationInstancePlatformLinuxUnix,
 		r.Tenancy != ec2types.CapacityReservationTenancyDefault,
-		r.ReservationType == ec2types.CapacityReservationTypeCapacityBlock, value(r.Interruptible), // other market types
+		// other market types
+		r.ReservationType == ec2types.CapacityReservationTypeCapacityBlock, value(r.Interruptible),
 		value(r.PlacementGroupArn) != "" && !t.only: // a launch outside the placement group would be billed
 		return false
 	case len(t.resourceGroups) == 0:
@@ -231,8 +232,12 @@ var liveStates = []ec2types.CapacityReservationState{
 }
 
 func reservationOf(r *ec2types.CapacityReservation, managed bool, now time.Time) cloud.Reservation {
-	out := cloud.Reservation{ID: value(r.CapacityReservationId), Zone: value(r.AvailabilityZone),
-		Start: value(r.StartDate), End: value(r.EndDate)}
+	out := cloud.Reservation{
+		ID:    value(r.CapacityReservationId),
+		Zone:  value(r.AvailabilityZone),
+		Start: value(r.StartDate),
+		End:   value(r.EndDate),
+	}
 	switch {
 	case r.State == ec2types.CapacityReservationStateActive:
 		out.Available = int(value(r.AvailableInstanceCount))

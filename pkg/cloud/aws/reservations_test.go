@@ -16,8 +16,10 @@ import (
 func newBlock(t *testing.T) account {
 	g := fakeGroup("g")
 	g.InstanceType, g.EKSNodegroup, g.Reservation = "p5.48xlarge", "g", "cr-1"
-	return newAccountWith(t, []fakeaws.ReservationConfig{{ID: "cr-1", InstanceType: g.InstanceType, Zone: g.Zone, Count: 2,
-		Block: true, After: fakeaws.For(time.Hour), Lasts: fakeaws.For(10 * time.Hour)}}, g)
+	return newAccountWith(t, []fakeaws.ReservationConfig{
+		{ID: "cr-1", InstanceType: g.InstanceType, Zone: g.Zone, Count: 2,
+			Block: true, After: fakeaws.For(time.Hour), Lasts: fakeaws.For(10 * time.Hour)},
+	}, g)
 }
 
 func TestCapacityBlock(t *testing.T) {
@@ -61,7 +63,10 @@ func TestCapacityBlock(t *testing.T) {
 
 func TestOpenReservation(t *testing.T) {
 	a := newAccountWith(t, []fakeaws.ReservationConfig{
-		{ID: "cr-open", InstanceType: "g5.xlarge", Zone: "us-east-1a", Count: 3, Open: true, Lasts: fakeaws.For(time.Hour)},
+		{
+			ID: "cr-open", InstanceType: "g5.xlarge", Zone: "us-east-1a",
+			Count: 3, Open: true, Lasts: fakeaws.For(time.Hour),
+		},
 		{ID: "cr-elsewhere", InstanceType: "g5.xlarge", Zone: "us-east-1b", Count: 3, Open: true},
 		{ID: "cr-targeted", InstanceType: "g5.xlarge", Zone: "us-east-1a", Count: 3},
 	}, fakeGroup("g"), fakeGroup("h"))
@@ -101,7 +106,9 @@ func TestGroupReplacesTargetOfTemplate(t *testing.T) {
 	} {
 		spec := &astypes.CapacityReservationSpecification{
 			CapacityReservationPreference: preference,
-			CapacityReservationTarget:     &astypes.CapacityReservationTarget{CapacityReservationIds: []string{"cr-group"}}}
+			CapacityReservationTarget: &astypes.CapacityReservationTarget{
+				CapacityReservationIds: []string{"cr-group"},
+			}}
 		got := template.in(&astypes.AutoScalingGroup{CapacityReservationSpecification: spec})
 		if diff := cmp.Diff(want, got, cmp.AllowUnexported(want)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", preference, diff)
@@ -157,7 +164,8 @@ func TestExtendedBlock(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.clock.Advance(reclaim.Sub(a.clock.Now()))
-	if got := observeOne(t, p, configOf("g")); len(got.Instances) != 1 || !got.Reservations[0].ReclaimAt.Equal(reclaim) {
+	got := observeOne(t, p, configOf("g"))
+	if len(got.Instances) != 1 || !got.Reservations[0].ReclaimAt.Equal(reclaim) {
 		t.Errorf("got %+v, want the instance until %s", got, reclaim)
 	}
 	if got := a.notices(); len(got) != 1 || got[0] != "" {

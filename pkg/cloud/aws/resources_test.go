@@ -14,7 +14,8 @@ func TestResourcesOfNewNodes(t *testing.T) {
 	volumes := func(sizes ...int32) (d data) {
 		for k, size := range sizes {
 			d.BlockDeviceMappings = append(d.BlockDeviceMappings, ec2types.LaunchTemplateBlockDeviceMapping{
-				DeviceName: ptr("/dev/xvd" + string(rune('a'+k))), Ebs: &ec2types.LaunchTemplateEbsBlockDevice{VolumeSize: &size}})
+				DeviceName: ptr("/dev/xvd" + string(rune('a'+k))),
+				Ebs:        &ec2types.LaunchTemplateEbsBlockDevice{VolumeSize: &size}})
 		}
 		return d
 	}

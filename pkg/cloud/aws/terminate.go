@@ -15,8 +15,8 @@ import (
 // maxTerminate is the maximum number of instances per call.
 const maxTerminate = 100
 
-// Terminate terminates the instances that are in the group. It reads the group first: another termination of an instance that
-// is already terminating would decrement the desired size again.
+// Terminate terminates the instances that are in the group. It reads the group first: another termination of an
+// instance that is already terminating would decrement the desired size again.
 func (p *Provider) Terminate(ctx context.Context, g cloud.GroupConfig, instances []string) error {
 	if err := p.terminateAll(ctx, g, instances); err != nil {
 		return fmt.Errorf("terminate %d instances of %s: %w", len(instances), g.Name, err)
@@ -24,8 +24,8 @@ func (p *Provider) Terminate(ctx context.Context, g cloud.GroupConfig, instances
 	return nil
 }
 
-// terminateAll retries a rejected call while the number of remaining instances decreases: AWS rejects a call if one of its
-// instances has left the group since it was read.
+// terminateAll retries a rejected call while the number of remaining instances decreases: AWS rejects a call if one of
+// its instances has left the group since it was read.
 func (p *Provider) terminateAll(ctx context.Context, g cloud.GroupConfig, instances []string) error {
 	terminated := map[string]bool{} // by ID; a read may not show it yet
 	left, err := p.presentInstances(ctx, g, instances, terminated)
@@ -44,7 +44,9 @@ func (p *Provider) terminateAll(ctx context.Context, g cloud.GroupConfig, instan
 }
 
 // presentInstances returns those of the instances that are in the group and not terminating.
-func (p *Provider) presentInstances(ctx context.Context, g cloud.GroupConfig, instances []string, terminated map[string]bool) ([]string, error) {
+func (p *Provider) presentInstances(
+	ctx context.Context, g cloud.GroupConfig, instances []string, terminated map[string]bool,
+) ([]string, error) {
 	if len(instances) == 0 {
 		return nil, nil
 	}
@@ -59,7 +61,8 @@ func (p *Provider) presentInstances(ctx context.Context, g cloud.GroupConfig, in
 	var left []string
 	for _, i := range asg.Instances {
 		id := value(i.InstanceId)
-		if isMember(i.LifecycleState) && !isTerminating(i.LifecycleState) && !terminated[id] && slices.Contains(instances, id) {
+		if isMember(i.LifecycleState) && !isTerminating(i.LifecycleState) &&
+			!terminated[id] && slices.Contains(instances, id) {
 			left = append(left, id)
 		}
 	}
@@ -67,17 +70,22 @@ func (p *Provider) presentInstances(ctx context.Context, g cloud.GroupConfig, in
 	return left, nil
 }
 
-// terminateBatches makes the calls, and adds the accepted instances to terminated. Instances of a group at its minimum size are
-// replaced: they are terminated because they cannot be used.
-func (p *Provider) terminateBatches(ctx context.Context, g cloud.GroupConfig, ids []string, terminated map[string]bool) error {
+// terminateBatches makes the calls, and adds the accepted instances to terminated. Instances of a group at its minimum
+// size are replaced: they are terminated because they cannot be used.
+func (p *Provider) terminateBatches(
+	ctx context.Context, g cloud.GroupConfig, ids []string, terminated map[string]bool,
+) error {
 	for some := range slices.Chunk(ids, maxTerminate) {
 		terminate := func(decrement bool) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
-			return call(ctx, p.terminations, terminateTimeout, func(ctx context.Context) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
-				return p.api.terminate.TerminateInstanceInAutoScalingGroup(ctx, &autoscaling.TerminateInstanceInAutoScalingGroupInput{
-					AutoScalingGroupName:           &g.CloudName,
-					InstanceIds:                    some,
-					ShouldDecrementDesiredCapacity: &decrement,
-				}, retryThrottlesOnly)
+			return call(ctx, p.terminations, terminateTimeout, func(
+				ctx context.Context,
+			) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error) {
+				return p.api.terminate.TerminateInstanceInAutoScalingGroup(ctx,
+					&autoscaling.TerminateInstanceInAutoScalingGroupInput{
+						AutoScalingGroupName:           &g.CloudName,
+						InstanceIds:                    some,
+						ShouldDecrementDesiredCapacity: &decrement,
+					}, retryThrottlesOnly)
 			})
 		}
 		out, err := terminate(true)
@@ -100,7 +108,8 @@ func (p *Provider) terminateBatches(ctx context.Context, g cloud.GroupConfig, id
 // failedActivity returns an error for a termination that was accepted and then failed.
 func failedActivity(activities []astypes.Activity) error {
 	for _, a := range activities {
-		if a.StatusCode == astypes.ScalingActivityStatusCodeFailed || a.StatusCode == astypes.ScalingActivityStatusCodeCancelled {
+		if a.StatusCode == astypes.ScalingActivityStatusCodeFailed ||
+			a.StatusCode == astypes.ScalingActivityStatusCodeCancelled {
 			return fmt.Errorf("%w: activity %s: %s", cloud.ErrUnknownOutcome, a.StatusCode, value(a.StatusMessage))
 		}
 	}

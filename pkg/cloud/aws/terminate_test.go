@@ -23,7 +23,8 @@ type terminateInput = autoscaling.TerminateInstanceInAutoScalingGroupInput
 type terminateOutput = autoscaling.TerminateInstanceInAutoScalingGroupOutput
 
 func TestTerminateSkipsTerminating(t *testing.T) {
-	f := (&fakeAPI{}).withGroups(group("g5-a", astypes.LifecycleStateInService, astypes.LifecycleStateTerminatingWait, astypes.LifecycleStatePending,
+	f := (&fakeAPI{}).withGroups(group("g5-a", astypes.LifecycleStateInService,
+		astypes.LifecycleStateTerminatingWait, astypes.LifecycleStatePending,
 		astypes.LifecycleStateTerminated, astypes.LifecycleStateWarmedStopped, astypes.LifecycleStateInService))
 	var terminated []string
 	f.terminate = func(in *terminateInput) (*terminateOutput, error) {
@@ -34,7 +35,9 @@ func TestTerminateSkipsTerminating(t *testing.T) {
 		return &terminateOutput{}, nil
 	}
 	p := f.provider(t, newClock())
-	err := p.Terminate(context.Background(), configOf("g5-a"), []string{"i-e", "i-d", "i-c", "i-b", "i-a", "i-a", "i-gone"})
+	err := p.Terminate(context.Background(), configOf("g5-a"), []string{
+		"i-e", "i-d", "i-c", "i-b", "i-a", "i-a", "i-gone",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,9 +53,11 @@ func TestTerminateSkipsTerminating(t *testing.T) {
 }
 
 func TestTerminateInvalidGroup(t *testing.T) {
-	p := (&fakeAPI{}).withGroups(tagged(group("g5-a", astypes.LifecycleStateInService), tags.ClusterAutoscaler, "")).provider(t, newClock())
+	p := (&fakeAPI{}).withGroups(tagged(group("g5-a", astypes.LifecycleStateInService), tags.ClusterAutoscaler, "")).
+		provider(t, newClock())
 	for _, name := range []string{"g5-a", "absent"} {
-		if err := p.Terminate(context.Background(), configOf(name), []string{"i-a"}); !errors.Is(err, cloud.ErrRejected) {
+		err := p.Terminate(context.Background(), configOf(name), []string{"i-a"})
+		if !errors.Is(err, cloud.ErrRejected) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -63,7 +68,9 @@ func largeGroup(n int, gone map[string]bool) astypes.AutoScalingGroup {
 	g := group("g5-a")
 	for i := range n {
 		if id := fmt.Sprintf("i-%03d", i); !gone[id] {
-			g.Instances = append(g.Instances, astypes.Instance{InstanceId: &id, LifecycleState: astypes.LifecycleStateInService})
+			g.Instances = append(g.Instances, astypes.Instance{
+				InstanceId: &id, LifecycleState: astypes.LifecycleStateInService,
+			})
 		}
 	}
 	return g
@@ -74,15 +81,22 @@ func largeGroup(n int, gone map[string]bool) astypes.AutoScalingGroup {
 func TestTerminateRetries(t *testing.T) {
 	gone := map[string]bool{}
 	f := (&fakeAPI{}).withGroups()
-	f.describeGroups = func(*autoscaling.DescribeAutoScalingGroupsInput) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
-		return &autoscaling.DescribeAutoScalingGroupsOutput{AutoScalingGroups: []astypes.AutoScalingGroup{largeGroup(150, gone)}}, nil
+	f.describeGroups = func(
+		*autoscaling.DescribeAutoScalingGroupsInput,
+	) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
+		return &autoscaling.DescribeAutoScalingGroupsOutput{
+			AutoScalingGroups: []astypes.AutoScalingGroup{largeGroup(150, gone)},
+		}, nil
 	}
 	var batches []int
 	f.terminate = func(in *terminateInput) (*terminateOutput, error) {
 		batches = append(batches, len(in.InstanceIds))
 		if len(batches) == 2 {
 			gone["i-149"] = true
-			return nil, &smithy.GenericAPIError{Code: "ValidationError", Message: "Instance Id not found - No managed instance found for instance ID: i-149"}
+			return nil, &smithy.GenericAPIError{
+				Code:    "ValidationError",
+				Message: "Instance Id not found - No managed instance found for instance ID: i-149",
+			}
 		}
 		return &terminateOutput{}, nil
 	}
@@ -106,7 +120,10 @@ func TestTerminateBelowMinimum(t *testing.T) {
 	f.terminate = func(in *terminateInput) (*terminateOutput, error) {
 		decrements = append(decrements, *in.ShouldDecrementDesiredCapacity)
 		if *in.ShouldDecrementDesiredCapacity {
-			return nil, &smithy.GenericAPIError{Code: "ValidationError", Message: "Terminating instance without replacement will violate group's min size constraint."}
+			return nil, &smithy.GenericAPIError{
+				Code:    "ValidationError",
+				Message: "Terminating instance without replacement will violate group's min size constraint.",
+			}
 		}
 		return &terminateOutput{}, nil
 	}
@@ -119,15 +136,20 @@ func TestTerminateBelowMinimum(t *testing.T) {
 func TestTerminateFailedActivity(t *testing.T) {
 	f := (&fakeAPI{}).withGroups(group("g5-a", astypes.LifecycleStateInService))
 	f.terminate = func(*terminateInput) (*terminateOutput, error) {
-		return &terminateOutput{Activities: []astypes.Activity{{StatusCode: astypes.ScalingActivityStatusCodeFailed, StatusMessage: ptr("hook")}}}, nil
+		return &terminateOutput{
+			Activities: []astypes.Activity{
+				{StatusCode: astypes.ScalingActivityStatusCodeFailed, StatusMessage: ptr("hook")},
+			},
+		}, nil
 	}
-	if err := f.provider(t, newClock()).Terminate(context.Background(), configOf("g5-a"), []string{"i-a"}); !errors.Is(err, cloud.ErrUnknownOutcome) {
+	err := f.provider(t, newClock()).Terminate(context.Background(), configOf("g5-a"), []string{"i-a"})
+	if !errors.Is(err, cloud.ErrUnknownOutcome) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// Other clients change the desired capacity as well. capmgr would overwrite their changes if it set a number, except where
-// MatchDesiredSize makes sure that no instance is lost.
+// Other clients change the desired capacity as well. capmgr would overwrite their changes if it set a number, except
+// where MatchDesiredSize makes sure that no instance is lost.
 func TestDesiredCapacityIsNotSet(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil || len(files) == 0 {

@@ -15,13 +15,17 @@ import (
 func (p *Provider) validate(g cloud.GroupConfig, asg *astypes.AutoScalingGroup) error {
 	switch {
 	case asg == nil:
-		return reject("auto scaling group %q does not exist in %s: create it, or correct aws.autoScalingGroup", g.CloudName, p.opts.Region)
+		return reject("auto scaling group %q does not exist in %s: create it, or correct aws.autoScalingGroup",
+			g.CloudName, p.opts.Region)
 	case value(asg.Status) != "":
-		return reject("auto scaling group %q is being deleted (%s): take it out of the configuration", g.CloudName, *asg.Status)
+		return reject("auto scaling group %q is being deleted (%s): take it out of the configuration",
+			g.CloudName, *asg.Status)
 	case !g.AllowShared && hasTag(asg, tags.ClusterAutoscaler):
-		return reject("auto scaling group %q is tagged %s: remove the tag, or allow sharing it for this group", g.CloudName, tags.ClusterAutoscaler)
+		return reject("auto scaling group %q is tagged %s: remove the tag, or allow sharing it for this group",
+			g.CloudName, tags.ClusterAutoscaler)
 	case asg.LaunchConfigurationName != nil:
-		return reject("auto scaling group %q uses a launch configuration, which LaunchInstances does not take: give it a launch template", g.CloudName)
+		return reject("auto scaling group %q uses a launch configuration, which LaunchInstances does not take: "+
+			"give it a launch template", g.CloudName)
 	case asg.WarmPoolConfiguration != nil:
 		return reject("auto scaling group %q has a warm pool, which LaunchInstances does not support: "+
 			"run aws autoscaling delete-warm-pool --auto-scaling-group-name %s", g.CloudName, g.CloudName)
@@ -39,8 +43,9 @@ func zonesOf(g cloud.GroupConfig, asg *astypes.AutoScalingGroup, updating bool) 
 	case len(zones) < 2:
 		return zoneOf(asg), nil, nil
 	case !isSuspended(asg, "AZRebalance") && !updating: // EKS uses the process for updates
-		return "", nil, reject("auto scaling group %q has the zones %s, and would launch more instances to balance them: "+
-			"run aws autoscaling suspend-processes --auto-scaling-group-name %s --scaling-processes AZRebalance",
+		return "", nil, reject(
+			"auto scaling group %q has the zones %s, and would launch more instances to balance them: "+
+				"run aws autoscaling suspend-processes --auto-scaling-group-name %s --scaling-processes AZRebalance",
 			g.CloudName, strings.Join(zones, ", "), g.CloudName)
 	case g.Zone != "":
 		return g.Zone, nil, nil
@@ -49,7 +54,9 @@ func zonesOf(g cloud.GroupConfig, asg *astypes.AutoScalingGroup, updating bool) 
 }
 
 func isSuspended(asg *astypes.AutoScalingGroup, process string) bool {
-	return slices.ContainsFunc(asg.SuspendedProcesses, func(s astypes.SuspendedProcess) bool { return value(s.ProcessName) == process })
+	return slices.ContainsFunc(asg.SuspendedProcesses, func(s astypes.SuspendedProcess) bool {
+		return value(s.ProcessName) == process
+	})
 }
 
 // reject returns an error that only a user can resolve.

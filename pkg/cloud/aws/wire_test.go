@@ -90,7 +90,9 @@ func (w *wire) provider(credentials awssdk.CredentialsProviderFunc) *Provider {
 	cfg := awssdk.Config{
 		Region: "us-east-1", Credentials: credentials,
 		Retryer: func() awssdk.Retryer { // as in production, without delays
-			return retry.NewStandard(func(o *retry.StandardOptions) { o.MaxAttempts, o.MaxBackoff = 5, time.Millisecond })
+			return retry.NewStandard(func(o *retry.StandardOptions) {
+				o.MaxAttempts, o.MaxBackoff = 5, time.Millisecond
+			})
 		},
 	}
 	cfg.APIOptions = append(cfg.APIOptions, reportRequests(func(operation string, err error) {
@@ -116,11 +118,13 @@ func body(status int, text string) http.HandlerFunc {
 
 // refusal returns an error in the format of Auto Scaling, ec2Refusal in that of EC2.
 func refusal(status int, code, message string) http.HandlerFunc {
-	return body(status, fmt.Sprintf(`<ErrorResponse><Error><Type>Sender</Type><Code>%s</Code><Message>%s</Message></Error><RequestId>r</RequestId></ErrorResponse>`, code, message))
+	return body(status, fmt.Sprintf(
+		`<ErrorResponse><Error><Type>Sender</Type><Code>%s</Code><Message>%s</Message></Error><RequestId>r</RequestId></ErrorResponse>`, code, message))
 }
 
 func ec2Refusal(code string) http.HandlerFunc {
-	return body(400, fmt.Sprintf(`<Response><Errors><Error><Code>%s</Code><Message>m</Message></Error></Errors><RequestID>r</RequestID></Response>`, code))
+	return body(400, fmt.Sprintf(
+		`<Response><Errors><Error><Code>%s</Code><Message>m</Message></Error></Errors><RequestID>r</RequestID></Response>`, code))
 }
 
 func cut(rw http.ResponseWriter, _ *http.Request) {
@@ -135,13 +139,15 @@ func launched(errs string, ids ...string) http.HandlerFunc {
 	for _, id := range ids {
 		members.WriteString("<member>" + id + "</member>")
 	}
-	return body(200, `<LaunchInstancesResponse><LaunchInstancesResult><AutoScalingGroupName>g5-a</AutoScalingGroupName><ClientToken>tok</ClientToken>`+
-		`<Instances><member><InstanceType>g5.xlarge</InstanceType><AvailabilityZone>us-east-1a</AvailabilityZone><MarketType>OnDemand</MarketType><InstanceIds>`+members.String()+`</InstanceIds></member></Instances>`+
-		`<Errors>`+errs+`</Errors></LaunchInstancesResult></LaunchInstancesResponse>`)
+	return body(200,
+		`<LaunchInstancesResponse><LaunchInstancesResult><AutoScalingGroupName>g5-a</AutoScalingGroupName><ClientToken>tok</ClientToken>`+
+			`<Instances><member><InstanceType>g5.xlarge</InstanceType><AvailabilityZone>us-east-1a</AvailabilityZone><MarketType>OnDemand</MarketType><InstanceIds>`+members.String()+`</InstanceIds></member></Instances>`+
+			`<Errors>`+errs+`</Errors></LaunchInstancesResult></LaunchInstancesResponse>`)
 }
 
 func launchError(code, message string) string {
-	return "<member><ErrorCode>" + code + "</ErrorCode><ErrorMessage>" + message + "</ErrorMessage><InstanceType>g5.xlarge</InstanceType></member>"
+	return "<member><ErrorCode>" + code + "</ErrorCode><ErrorMessage>" + message +
+		"</ErrorMessage><InstanceType>g5.xlarge</InstanceType></member>"
 }
 
 var tagsAnswer = []http.HandlerFunc{body(200, `<CreateTagsResponse><return>true</return></CreateTagsResponse>`)}
@@ -153,24 +159,42 @@ func TestWireLaunchErrors(t *testing.T) {
 		calls  int // 1: the SDK must not retry
 		code   string
 	}{
-		"capacity":                   {refusal(400, "InsufficientInstanceCapacity", "m"), cloud.ErrInsufficientCapacity, 1, "InsufficientInstanceCapacity"},
-		"capacity as a server error": {refusal(500, "InsufficientInstanceCapacity", "m"), cloud.ErrInsufficientCapacity, 1, "InsufficientInstanceCapacity"},
-		"quota":                      {refusal(400, "VcpuLimitExceeded", "m"), cloud.ErrQuota, 1, "VcpuLimitExceeded"},
-		"quota for spot instances":   {refusal(400, "MaxSpotInstanceCountExceeded", "m"), cloud.ErrQuota, 1, "MaxSpotInstanceCountExceeded"},
-		"addresses of the subnet":    {refusal(400, "InsufficientFreeAddressesInSubnet", "m"), cloud.ErrGroupFull, 1, "InsufficientFreeAddressesInSubnet"},
-		"maximum size":               {refusal(400, "ValidationError", "would raise the desired capacity above the max size 2"), cloud.ErrGroupFull, 1, "ValidationError"},
-		"throttled":                  {refusal(400, "Throttling", "Rate exceeded"), cloud.ErrThrottled, 5, "Throttling"},
-		"throttled by EC2":           {refusal(503, "RequestLimitExceeded", "m"), cloud.ErrThrottled, 5, "RequestLimitExceeded"},
-		"contention":                 {refusal(400, "ResourceContention", "m"), cloud.ErrThrottled, 1, "ResourceContention"},
-		"still in progress":          {refusal(400, "IdempotentCallInProgress", "m"), cloud.ErrUnknownOutcome, 1, "IdempotentCallInProgress"},
-		"token of another launch":    {refusal(400, "IdempotentParameterMismatch", "m"), cloud.ErrRejected, 1, "IdempotentParameterMismatch"},
-		"permission":                 {refusal(403, "AccessDenied", "m"), cloud.ErrRejected, 1, "AccessDenied"},
-		"unknown group":              {refusal(400, "ValidationError", "AutoScalingGroup name not found - null"), cloud.ErrRejected, 1, "ValidationError"},
-		"server error":               {refusal(500, "InternalFailure", "m"), cloud.ErrUnknownOutcome, 1, "InternalFailure"},
-		"unavailable":                {refusal(503, "ServiceUnavailable", "m"), cloud.ErrUnknownOutcome, 1, "ServiceUnavailable"},
-		"error of a proxy":           {body(502, "<html>bad gateway</html>"), cloud.ErrUnknownOutcome, 1, ""},
-		"connection cut":             {cut, cloud.ErrUnknownOutcome, 1, ""},
-		"response cut":               {body(200, "<LaunchInstancesResponse><LaunchInstancesResult><Instances><member><InstanceIds><member>i-1"), cloud.ErrUnknownOutcome, 1, ""},
+		"capacity": {refusal(400, "InsufficientInstanceCapacity", "m"),
+			cloud.ErrInsufficientCapacity, 1, "InsufficientInstanceCapacity"},
+		"capacity as a server error": {refusal(500, "InsufficientInstanceCapacity", "m"),
+			cloud.ErrInsufficientCapacity, 1, "InsufficientInstanceCapacity"},
+		"quota": {refusal(400, "VcpuLimitExceeded", "m"), cloud.ErrQuota, 1, "VcpuLimitExceeded"},
+		"quota for spot instances": {refusal(400, "MaxSpotInstanceCountExceeded", "m"),
+			cloud.ErrQuota, 1, "MaxSpotInstanceCountExceeded"},
+		"addresses of the subnet": {refusal(400, "InsufficientFreeAddressesInSubnet", "m"),
+			cloud.ErrGroupFull, 1, "InsufficientFreeAddressesInSubnet"},
+		"maximum size": {
+			refusal(400, "ValidationError", "would raise the desired capacity above the max size 2"),
+			cloud.ErrGroupFull, 1, "ValidationError",
+		},
+		"throttled": {refusal(400, "Throttling", "Rate exceeded"),
+			cloud.ErrThrottled, 5, "Throttling"},
+		"throttled by EC2": {refusal(503, "RequestLimitExceeded", "m"),
+			cloud.ErrThrottled, 5, "RequestLimitExceeded"},
+		"contention": {refusal(400, "ResourceContention", "m"),
+			cloud.ErrThrottled, 1, "ResourceContention"},
+		"still in progress": {refusal(400, "IdempotentCallInProgress", "m"),
+			cloud.ErrUnknownOutcome, 1, "IdempotentCallInProgress"},
+		"token of another launch": {refusal(400, "IdempotentParameterMismatch", "m"),
+			cloud.ErrRejected, 1, "IdempotentParameterMismatch"},
+		"permission": {refusal(403, "AccessDenied", "m"), cloud.ErrRejected, 1, "AccessDenied"},
+		"unknown group": {refusal(400, "ValidationError", "AutoScalingGroup name not found - null"),
+			cloud.ErrRejected, 1, "ValidationError"},
+		"server error": {refusal(500, "InternalFailure", "m"),
+			cloud.ErrUnknownOutcome, 1, "InternalFailure"},
+		"unavailable": {refusal(503, "ServiceUnavailable", "m"),
+			cloud.ErrUnknownOutcome, 1, "ServiceUnavailable"},
+		"error of a proxy": {body(502, "<html>bad gateway</html>"), cloud.ErrUnknownOutcome, 1, ""},
+		"connection cut":   {cut, cloud.ErrUnknownOutcome, 1, ""},
+		"response cut": {
+			body(200, "<LaunchInstancesResponse><LaunchInstancesResult><Instances><member><InstanceIds><member>i-1"),
+			cloud.ErrUnknownOutcome, 1, "",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWire(t, map[string][]http.HandlerFunc{"LaunchInstances": {tc.answer}})
@@ -197,8 +221,8 @@ func TestWireLaunchErrors(t *testing.T) {
 	}
 }
 
-// TestWireLaunchAnsweredWithTokenAlone has the answer of AWS after a timeout. The launch may still succeed: instances of another
-// group would be launched in addition. It is no reason to wait forever.
+// TestWireLaunchAnsweredWithTokenAlone has the answer of AWS after a timeout. The launch may still succeed: instances
+// of another group would be launched in addition. It is no reason to wait forever.
 func TestWireLaunchAnsweredWithTokenAlone(t *testing.T) {
 	const answer = `<LaunchInstancesResponse><LaunchInstancesResult><AutoScalingGroupName>g5-a</AutoScalingGroupName><ClientToken>tok</ClientToken>` +
 		`<Instances/><Errors/></LaunchInstancesResult></LaunchInstancesResponse>`
@@ -211,7 +235,9 @@ func TestWireLaunchAnsweredWithTokenAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWire(t, map[string][]http.HandlerFunc{"LaunchInstances": {body(200, answer)},
-				"DescribeInstances": {body(200, `<DescribeInstancesResponse><reservationSet/></DescribeInstancesResponse>`)}})
+				"DescribeInstances": {
+					body(200, `<DescribeInstancesResponse><reservationSet/></DescribeInstancesResponse>`),
+				}})
 			r := request(2)
 			r.Created = time.Now().Add(-tc.age)
 			if ids, err := w.provider(nil).Launch(t.Context(), r); !errors.Is(err, tc.want) || len(ids) > 0 {
@@ -229,16 +255,20 @@ func TestWireReportsRetriedRequests(t *testing.T) {
 	if _, err := w.provider(nil).Launch(t.Context(), request(1)); err != nil {
 		t.Fatal(err)
 	}
-	want := []string{fmt.Sprintf("LaunchInstances: %v", cloud.ErrThrottled), "LaunchInstances: <nil>", "CreateTags: <nil>"}
+	want := []string{
+		fmt.Sprintf("LaunchInstances: %v", cloud.ErrThrottled), "LaunchInstances: <nil>", "CreateTags: <nil>",
+	}
 	if diff := cmp.Diff(want, w.reported); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-// TestWireRefusedChanges refuses changes after the first one, as for a leader that continues after a pause: it must neither repeat a
-// launch nor tag its instances.
+// TestWireRefusedChanges refuses changes after the first one, as for a leader that continues after a pause: it must
+// neither repeat a launch nor tag its instances.
 func TestWireRefusedChanges(t *testing.T) {
-	for name, answer := range map[string]http.HandlerFunc{"throttled": refusal(400, "Throttling", "Rate exceeded"), "launched": launched("", "i-1")} {
+	for name, answer := range map[string]http.HandlerFunc{
+		"throttled": refusal(400, "Throttling", "Rate exceeded"), "launched": launched("", "i-1"),
+	} {
 		w := newWire(t, map[string][]http.HandlerFunc{"LaunchInstances": {answer}, "CreateTags": tagsAnswer})
 		refused := errors.New("not the leader")
 		w.refuses = func(changes int) error {
@@ -259,7 +289,9 @@ func TestWireRefusedChanges(t *testing.T) {
 
 func TestWireLaunchTimeout(t *testing.T) {
 	hold := make(chan struct{})
-	w := newWire(t, map[string][]http.HandlerFunc{"LaunchInstances": {func(http.ResponseWriter, *http.Request) { <-hold }}})
+	w := newWire(t, map[string][]http.HandlerFunc{
+		"LaunchInstances": {func(http.ResponseWriter, *http.Request) { <-hold }},
+	})
 	defer close(hold)
 	ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
 	defer cancel()
@@ -282,7 +314,8 @@ func TestWireLaunchWithoutCredentials(t *testing.T) {
 func TestWireLaunchForm(t *testing.T) {
 	w := newWire(t, map[string][]http.HandlerFunc{
 		"LaunchInstances": {refusal(400, "Throttling", "Rate exceeded"), launched("", "i-1", "i-2")},
-		"CreateTags":      {ec2Refusal("InvalidInstanceID.NotFound"), tagsAnswer[0]}, // EC2 does not know a new instance at once
+		// EC2 does not know a new instance at once
+		"CreateTags": {ec2Refusal("InvalidInstanceID.NotFound"), tagsAnswer[0]},
 	})
 	r := request(2)
 	r.Zone = "us-east-1a"
@@ -297,7 +330,8 @@ func TestWireLaunchForm(t *testing.T) {
 	}
 	calls := w.of("LaunchInstances")
 	want := url.Values{
-		"Action": {"LaunchInstances"}, "Version": {"2011-01-01"}, "AutoScalingGroupName": {"g5-a"}, "ClientToken": {"tok"},
+		"Action": {"LaunchInstances"}, "Version": {"2011-01-01"},
+		"AutoScalingGroupName": {"g5-a"}, "ClientToken": {"tok"},
 		"RequestedCapacity": {"2"}, "RetryStrategy": {"none"}, "AvailabilityZones.member.1": {"us-east-1a"},
 	}
 	for _, got := range calls {
@@ -312,8 +346,10 @@ func TestWireLaunchForm(t *testing.T) {
 
 func TestWireLaunchPartial(t *testing.T) {
 	w := newWire(t, map[string][]http.HandlerFunc{
-		"LaunchInstances": {launched(launchError("InsufficientInstanceCapacity", "no g5.xlarge in us-east-1a"), "i-1", "i-2")},
-		"CreateTags":      tagsAnswer,
+		"LaunchInstances": {
+			launched(launchError("InsufficientInstanceCapacity", "no g5.xlarge in us-east-1a"), "i-1", "i-2"),
+		},
+		"CreateTags": tagsAnswer,
 	})
 	ids, err := w.provider(nil).Launch(context.Background(), request(4))
 	if diff := cmp.Diff([]string{"i-1", "i-2"}, ids); diff != "" {
@@ -336,13 +372,16 @@ func TestWireLaunchPartial(t *testing.T) {
 func describedGroup(tags string, instances ...string) http.HandlerFunc {
 	var members strings.Builder
 	for _, id := range instances {
-		members.WriteString("<member><InstanceId>" + id + "</InstanceId><AvailabilityZone>us-east-1a</AvailabilityZone><LifecycleState>InService</LifecycleState></member>")
+		members.WriteString("<member><InstanceId>" + id +
+			"</InstanceId><AvailabilityZone>us-east-1a</AvailabilityZone>" +
+			"<LifecycleState>InService</LifecycleState></member>")
 	}
 	return body(200, `<DescribeAutoScalingGroupsResponse><DescribeAutoScalingGroupsResult><AutoScalingGroups><member>`+
 		`<AutoScalingGroupName>g5-a</AutoScalingGroupName><MinSize>1</MinSize><MaxSize>8</MaxSize><DesiredCapacity>2</DesiredCapacity>`+
 		`<AvailabilityZones><member>us-east-1a</member></AvailabilityZones>`+
 		`<LaunchTemplate><LaunchTemplateId>lt-1</LaunchTemplateId><Version>$Latest</Version></LaunchTemplate>`+
-		`<Tags>`+tags+`</Tags><Instances>`+members.String()+`</Instances></member></AutoScalingGroups></DescribeAutoScalingGroupsResult></DescribeAutoScalingGroupsResponse>`)
+		`<Tags>`+tags+`</Tags><Instances>`+members.String()+
+		`</Instances></member></AutoScalingGroups></DescribeAutoScalingGroupsResult></DescribeAutoScalingGroupsResponse>`)
 }
 
 func TestWireTerminate(t *testing.T) {
@@ -353,8 +392,12 @@ func TestWireTerminate(t *testing.T) {
 		calls  int
 		says   string
 	}{
-		"accepted":       {body(200, accepted), nil, 1, ""},
-		"minimum":        {refusal(400, "ValidationError", "Currently, desiredSize equals minSize (1). Terminating instance without replacement will violate group's min size constraint."), cloud.ErrRejected, 2, "min size constraint"},
+		"accepted": {body(200, accepted), nil, 1, ""},
+		"minimum": {
+			refusal(400, "ValidationError", "Currently, desiredSize equals minSize (1). "+
+				"Terminating instance without replacement will violate group's min size constraint."),
+			cloud.ErrRejected, 2, "min size constraint",
+		},
 		"busy":           {refusal(400, "ScalingActivityInProgress", "m"), cloud.ErrThrottled, 1, ""},
 		"throttled":      {refusal(400, "Throttling", "m"), cloud.ErrThrottled, 5, ""},
 		"connection cut": {cut, cloud.ErrUnknownOutcome, 1, ""}, // a retry could decrement the desired capacity twice
@@ -363,12 +406,15 @@ func TestWireTerminate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			const op = "TerminateInstanceInAutoScalingGroup"
-			w := newWire(t, map[string][]http.HandlerFunc{"DescribeAutoScalingGroups": {describedGroup("", "i-1", "i-2")}, op: {tc.answer}})
+			w := newWire(t, map[string][]http.HandlerFunc{
+				"DescribeAutoScalingGroups": {describedGroup("", "i-1", "i-2")}, op: {tc.answer},
+			})
 			err := w.provider(nil).Terminate(context.Background(), configOf("g5-a"), []string{"i-2"})
 			if !errors.Is(err, tc.want) {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
-			if err != nil && (!strings.HasPrefix(err.Error(), "terminate 1 instances of g5-a: ") || !strings.Contains(err.Error(), tc.says)) {
+			if err != nil && (!strings.HasPrefix(err.Error(), "terminate 1 instances of g5-a: ") ||
+				!strings.Contains(err.Error(), tc.says)) {
 				t.Errorf("got error %v, want one with the termination and %q", err, tc.says)
 			}
 			calls := w.of(op)
@@ -389,34 +435,52 @@ func TestWireTerminate(t *testing.T) {
 func TestWireObserve(t *testing.T) {
 	xmlTag := func(k, v string) string { return "<member><Key>" + k + "</Key><Value>" + v + "</Value></member>" }
 	w := newWire(t, map[string][]http.HandlerFunc{
-		"DescribeAutoScalingGroups": {describedGroup(xmlTag(nodegroupNameTag, "g5")+xmlTag(nodegroupClusterTag, "ray"), "i-1")},
-		"DescribeInstances": {body(200, `<DescribeInstancesResponse><reservationSet><item><instancesSet><item><instanceId>i-1</instanceId>`+
-			`<launchTime>2026-07-20T11:00:00.000Z</launchTime><tagSet><item><key>capmgr.io/capacity-request</key><value>team-a/train-1</value></item></tagSet></item></instancesSet></item></reservationSet></DescribeInstancesResponse>`)},
-		"DescribeInstanceTypes": {body(200, `<DescribeInstanceTypesResponse><instanceTypeSet><item><instanceType>g5.xlarge</instanceType>`+
-			`<vCpuInfo><defaultVCpus>4</defaultVCpus></vCpuInfo><memoryInfo><sizeInMiB>16384</sizeInMiB></memoryInfo>`+
-			`<processorInfo><supportedArchitectures><item>x86_64</item></supportedArchitectures></processorInfo>`+
-			`<gpuInfo><gpus><item><name>A10G</name><manufacturer>NVIDIA</manufacturer><count>1</count><memoryInfo><sizeInMiB>24576</sizeInMiB></memoryInfo></item></gpus></gpuInfo></item></instanceTypeSet></DescribeInstanceTypesResponse>`)},
-		"DescribeLaunchTemplateVersions": {body(200, `<DescribeLaunchTemplateVersionsResponse><launchTemplateVersionSet><item><versionNumber>9</versionNumber>`+
-			`<launchTemplateData><instanceType>g5.xlarge</instanceType></launchTemplateData></item></launchTemplateVersionSet></DescribeLaunchTemplateVersionsResponse>`)},
-		"AWSPriceListService.GetProducts": {body(200, `{"FormatVersion":"aws_v1","PriceList":["{\"product\":{\"productFamily\":\"Compute Instance\",\"attributes\":{\"instanceType\":\"g5.xlarge\"}},`+
-			`\"terms\":{\"OnDemand\":{\"ABC.JRTCKXETXF\":{\"priceDimensions\":{\"ABC.JRTCKXETXF.6YS6EN2CT7\":{\"unit\":\"Hrs\",\"pricePerUnit\":{\"USD\":\"1.1000000000\"}}}}}}}"]}`)},
+		"DescribeAutoScalingGroups": {
+			describedGroup(xmlTag(nodegroupNameTag, "g5")+xmlTag(nodegroupClusterTag, "ray"), "i-1"),
+		},
+		"DescribeInstances": {
+			body(200,
+				`<DescribeInstancesResponse><reservationSet><item><instancesSet><item><instanceId>i-1</instanceId>`+
+					`<launchTime>2026-07-20T11:00:00.000Z</launchTime><tagSet><item><key>capmgr.io/capacity-request</key><value>team-a/train-1</value></item></tagSet></item></instancesSet></item></reservationSet></DescribeInstancesResponse>`),
+		},
+		"DescribeInstanceTypes": {
+			body(200, `<DescribeInstanceTypesResponse><instanceTypeSet><item><instanceType>g5.xlarge</instanceType>`+
+				`<vCpuInfo><defaultVCpus>4</defaultVCpus></vCpuInfo><memoryInfo><sizeInMiB>16384</sizeInMiB></memoryInfo>`+
+				`<processorInfo><supportedArchitectures><item>x86_64</item></supportedArchitectures></processorInfo>`+
+				`<gpuInfo><gpus><item><name>A10G</name><manufacturer>NVIDIA</manufacturer><count>1</count><memoryInfo><sizeInMiB>24576</sizeInMiB></memoryInfo></item></gpus></gpuInfo></item></instanceTypeSet></DescribeInstanceTypesResponse>`),
+		},
+		"DescribeLaunchTemplateVersions": {
+			body(200,
+				`<DescribeLaunchTemplateVersionsResponse><launchTemplateVersionSet><item><versionNumber>9</versionNumber>`+
+					`<launchTemplateData><instanceType>g5.xlarge</instanceType></launchTemplateData></item></launchTemplateVersionSet></DescribeLaunchTemplateVersionsResponse>`),
+		},
+		"AWSPriceListService.GetProducts": {
+			body(200,
+				`{"FormatVersion":"aws_v1","PriceList":["{\"product\":{\"productFamily\":\"Compute Instance\",\"attributes\":{\"instanceType\":\"g5.xlarge\"}},`+
+					`\"terms\":{\"OnDemand\":{\"ABC.JRTCKXETXF\":{\"priceDimensions\":{\"ABC.JRTCKXETXF.6YS6EN2CT7\":{\"unit\":\"Hrs\",\"pricePerUnit\":{\"USD\":\"1.1000000000\"}}}}}}}"]}`),
+		},
 		"DescribeCapacityReservations": {body(200, `<DescribeCapacityReservationsResponse/>`)},
-		"/clusters/ray/node-groups/g5": {body(200, `{"nodegroup":{"nodegroupName":"g5","capacityType":"ON_DEMAND","labels":{"pool":"g5"},"taints":[{"key":"nvidia.com/gpu","effect":"NO_SCHEDULE"}]}}`)},
+		"/clusters/ray/node-groups/g5": {
+			body(200,
+				`{"nodegroup":{"nodegroupName":"g5","capacityType":"ON_DEMAND","labels":{"pool":"g5"},"taints":[{"key":"nvidia.com/gpu","effect":"NO_SCHEDULE"}]}}`),
+		},
 	})
 	got := observeOne(t, w.provider(nil), configOf("g5-a"))
 	if got.Err != nil {
 		t.Fatal(got.Err)
 	}
 	want := cloud.Group{
-		Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Quota: "G and VT", Min: 1, Max: 8, Desired: 2,
+		Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a",
+		CapacityType: "on-demand", Quota: "G and VT", Min: 1, Max: 8, Desired: 2,
 		PricePerHour: 1.1, LaunchVersion: "lt-1:9",
 		Template: cloud.NodeTemplate{
 			MilliCPU: 3920, Memory: 14162 << 20, GPUs: 1, GPUModel: "A10G", GPUMemory: 24 << 30, Pods: 58,
 			Resources: map[string]string{"ephemeral-storage": "16Gi"},
 			Labels: map[string]string{
 				"pool": "g5", "eks.amazonaws.com/nodegroup": "g5", "eks.amazonaws.com/capacityType": "ON_DEMAND",
-				"node.kubernetes.io/instance-type": "g5.xlarge", "topology.kubernetes.io/zone": "us-east-1a", "topology.kubernetes.io/region": "us-east-1",
-				"kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64",
+				"node.kubernetes.io/instance-type": "g5.xlarge", "topology.kubernetes.io/zone": "us-east-1a",
+				"topology.kubernetes.io/region": "us-east-1",
+				"kubernetes.io/os":              "linux", "kubernetes.io/arch": "amd64",
 			},
 			Taints: []cloud.Taint{{Key: "nvidia.com/gpu", Effect: "NoSchedule"}},
 		},
@@ -431,7 +495,9 @@ func TestWireObserve(t *testing.T) {
 }
 
 func TestWireReadRetries(t *testing.T) {
-	w := newWire(t, map[string][]http.HandlerFunc{"DescribeAutoScalingGroups": {cut, refusal(500, "InternalFailure", "m"), describedGroup("")}})
+	w := newWire(t, map[string][]http.HandlerFunc{
+		"DescribeAutoScalingGroups": {cut, refusal(500, "InternalFailure", "m"), describedGroup("")},
+	})
 	err := w.provider(nil).Terminate(context.Background(), configOf("g5-a"), []string{"i-gone"})
 	if err != nil || len(w.of("DescribeAutoScalingGroups")) != 3 {
 		t.Errorf("%d calls, %v", len(w.calls), err)

@@ -10,7 +10,9 @@ import (
 // ProvisioningRequestKind is the kind that the API server must have for ProvisioningRequests. They are unstructured
 // objects here, because the package of their Go types imports Ginkgo and Gomega. The tests use those types.
 var ProvisioningRequestKind = schema.GroupVersionKind{
-	Group: "autoscaling.x-k8s.io", Version: "v1", Kind: "ProvisioningRequest",
+	Group:   "autoscaling.x-k8s.io",
+	Version: "v1",
+	Kind:    "ProvisioningRequest",
 }
 
 // Conditions of a ProvisioningRequest.
@@ -45,6 +47,7 @@ func conditionsOf(request *unstructured.Unstructured) []metav1.Condition {
 			Conditions []metav1.Condition `json:"conditions"`
 		} `json:"status"`
 	}
-	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(request.Object, &typed) // the API server has validated them
+	// the API server has validated them
+	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(request.Object, &typed)
 	return typed.Status.Conditions
 }

@@ -46,8 +46,12 @@ func answerOf(r *unstructured.Unstructured) cloud.PendingError {
 			return cloud.PendingError{Message: c.Reason + ": " + c.Message}
 		}
 	}
-	return cloud.PendingError{NotAccepted: true, Message: fmt.Sprintf("no autoscaler has accepted ProvisioningRequest %s/%s; start Cluster Autoscaler "+
-		"with --enable-provisioning-requests=true and --kube-api-content-type=application/json", r.GetNamespace(), r.GetName())}
+	return cloud.PendingError{
+		NotAccepted: true,
+		Message: fmt.Sprintf("no autoscaler has accepted ProvisioningRequest %s/%s; start Cluster Autoscaler "+
+			"with --enable-provisioning-requests=true and --kube-api-content-type=application/json",
+			r.GetNamespace(), r.GetName()),
+	}
 }
 
 // conditionError wraps a policy with a condition of Cluster Autoscaler.

@@ -28,7 +28,8 @@ func podSets(r cloud.LaunchRequest, pods []*corev1.Pod) ([]podSet, error) {
 		template := templateOf(r, pod)
 		text, err := json.Marshal(template)
 		if err != nil {
-			return nil, fmt.Errorf("encode the template of pod %s/%s: %w: %w", pod.Namespace, pod.Name, cloud.ErrRejected, err)
+			return nil, fmt.Errorf("encode the template of pod %s/%s: %w: %w",
+				pod.Namespace, pod.Name, cloud.ErrRejected, err)
 		}
 		k, known := index[string(text)]
 		if !known {
@@ -42,7 +43,8 @@ func podSets(r cloud.LaunchRequest, pods []*corev1.Pod) ([]podSet, error) {
 	case len(sets) == 0:
 		return nil, fmt.Errorf("the request has no pods: %w", cloud.ErrRejected)
 	case len(sets) > maxPodSets:
-		return nil, fmt.Errorf("the pods need %d pod sets, and a ProvisioningRequest has at most %d: %w", len(sets), maxPodSets, cloud.ErrRejected)
+		return nil, fmt.Errorf("the pods need %d pod sets, and a ProvisioningRequest has at most %d: %w",
+			len(sets), maxPodSets, cloud.ErrRejected)
 	}
 	return sets, nil
 }
@@ -88,7 +90,12 @@ func containerOf(c corev1.Container) corev1.Container {
 	out := corev1.Container{Name: c.Name, Image: c.Image, Resources: c.Resources, RestartPolicy: c.RestartPolicy}
 	for _, p := range c.Ports {
 		if p.HostPort > 0 {
-			out.Ports = append(out.Ports, corev1.ContainerPort{ContainerPort: p.ContainerPort, HostPort: p.HostPort, HostIP: p.HostIP, Protocol: p.Protocol})
+			out.Ports = append(out.Ports, corev1.ContainerPort{
+				ContainerPort: p.ContainerPort,
+				HostPort:      p.HostPort,
+				HostIP:        p.HostIP,
+				Protocol:      p.Protocol,
+			})
 		}
 	}
 	return out

@@ -70,7 +70,8 @@ func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest
 	case err != nil:
 		err = apiError(err)
 	case !isOwnedBy(found, r.CapacityRequestUID): // it is about to be garbage-collected
-		err = fmt.Errorf("ProvisioningRequest %s has another owner or is being deleted: %w", key, cloud.ErrUnknownOutcome)
+		err = fmt.Errorf("ProvisioningRequest %s has another owner or is being deleted: %w",
+			key, cloud.ErrUnknownOutcome)
 	default:
 		err = fmt.Errorf("ProvisioningRequest %s: %w", key, requestError(found))
 	}
@@ -78,7 +79,9 @@ func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest
 }
 
 // create creates a ProvisioningRequest. Its PodTemplates come first: without them, it would fail permanently.
-func (p *ProvisioningRequests) create(ctx context.Context, r cloud.LaunchRequest, request *unstructured.Unstructured) error {
+func (p *ProvisioningRequests) create(
+	ctx context.Context, r cloud.LaunchRequest, request *unstructured.Unstructured,
+) error {
 	pods, err := p.annotatePods(ctx, r, request.GetName())
 	if err != nil {
 		return err
@@ -101,7 +104,9 @@ func (p *ProvisioningRequests) create(ctx context.Context, r cloud.LaunchRequest
 		refs = append(refs, map[string]any{"podTemplateRef": ref, "count": int64(set.count)})
 	}
 	request.Object["spec"] = map[string]any{
-		"provisioningClassName": r.Group.External.Class, "parameters": parameters, "podSets": refs,
+		"provisioningClassName": r.Group.External.Class,
+		"parameters":            parameters,
+		"podSets":               refs,
 	}
 	for _, o := range append(objects, request) {
 		if err := p.client.Create(ctx, o); client.IgnoreAlreadyExists(err) != nil {
@@ -197,15 +202,21 @@ func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchReque
 	return nil
 }
 
-// metaOf returns the metadata of the ProvisioningRequest for r. The token makes its name unique for each attempt and group.
+// metaOf returns the metadata of the ProvisioningRequest for r. The token makes its name unique for each attempt and
+// group.
 func metaOf(r cloud.LaunchRequest) metav1.ObjectMeta {
 	namespace, name, _ := strings.Cut(r.CapacityRequest, "/")
 	const tokenLength = 8 // enough, because the name of the CapacityRequest has the attempt
 	return metav1.ObjectMeta{
-		Namespace: namespace, Name: name + "-" + r.Token[:min(len(r.Token), tokenLength)],
-		Labels: map[string]string{managedBy: manager, groupLabel: r.Group.Name},
+		Namespace: namespace,
+		Name:      name + "-" + r.Token[:min(len(r.Token), tokenLength)],
+		Labels:    map[string]string{managedBy: manager, groupLabel: r.Group.Name},
 		OwnerReferences: []metav1.OwnerReference{{
-			APIVersion: ownerAPIVersion, Kind: ownerKind, Name: name, UID: types.UID(r.CapacityRequestUID)}},
+			APIVersion: ownerAPIVersion,
+			Kind:       ownerKind,
+			Name:       name,
+			UID:        types.UID(r.CapacityRequestUID),
+		}},
 	}
 }
 

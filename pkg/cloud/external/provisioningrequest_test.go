@@ -33,7 +33,8 @@ func request(pods ...*corev1.Pod) cloud.LaunchRequest {
 		Group: cloud.GroupConfig{Name: "g5", External: &cloud.ExternalGroup{
 			Selector: map[string]string{"pool": "g5"}, Class: v1alpha1.BestEffortAtomicClass,
 			Parameters: map[string]string{"note": "x"}}},
-		Count: 2, Zone: "us-east-1a", Token: "a1b2c3d4e5f6", CapacityRequest: "ml/train-0efc3058", CapacityRequestUID: "u-1",
+		Count: 2, Zone: "us-east-1a", Token: "a1b2c3d4e5f6",
+		CapacityRequest: "ml/train-0efc3058", CapacityRequestUID: "u-1",
 	}
 	for _, p := range pods {
 		r.Pods = append(r.Pods, cloud.Pod{Namespace: p.Namespace, Name: p.Name, UID: string(p.UID),
@@ -46,17 +47,25 @@ func request(pods ...*corev1.Pod) cloud.LaunchRequest {
 func worker(k int, change ...func(*corev1.Pod)) *corev1.Pod {
 	gpu := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2"), "nvidia.com/gpu": resource.MustParse("1")}
 	p := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: fmt.Sprint("worker-", k), UID: types.UID(fmt.Sprint("w-", k)),
-			Labels: map[string]string{"ray.io/index": fmt.Sprint(k)}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: fmt.Sprint("worker-", k), UID: types.UID(fmt.Sprint("w-", k)),
+			Labels: map[string]string{"ray.io/index": fmt.Sprint(k)},
+		},
 		Spec: corev1.PodSpec{
-			SchedulerName: "kai-scheduler", ServiceAccountName: "train", NodeSelector: map[string]string{"disk": "fast"},
-			Tolerations: []corev1.Toleration{{Key: "nvidia.com/gpu", Operator: corev1.TolerationOpExists}},
+			SchedulerName: "kai-scheduler", ServiceAccountName: "train",
+			NodeSelector: map[string]string{"disk": "fast"},
+			Tolerations:  []corev1.Toleration{{Key: "nvidia.com/gpu", Operator: corev1.TolerationOpExists}},
 			Containers: []corev1.Container{{Name: "ray-worker", Image: "ray", Command: []string{"ray", "start"},
 				Env:          []corev1.EnvVar{{Name: "TOKEN", Value: fmt.Sprint("secret-", k)}},
 				Resources:    corev1.ResourceRequirements{Requests: gpu, Limits: gpu},
 				Ports:        []corev1.ContainerPort{{ContainerPort: 8080}},
 				VolumeMounts: []corev1.VolumeMount{{Name: fmt.Sprint("kube-api-access-", k), MountPath: "/var/run"}}}},
-			Volumes: []corev1.Volume{{Name: fmt.Sprint("kube-api-access-", k), VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}}}},
+			Volumes: []corev1.Volume{
+				{
+					Name:         fmt.Sprint("kube-api-access-", k),
+					VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}},
+				},
+			},
 		},
 	}
 	for _, f := range change {
@@ -74,7 +83,8 @@ func newClient(t *testing.T, funcs interceptor.Funcs, objects ...client.Object) 
 			t.Fatal(err)
 		}
 	}
-	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithStatusSubresource(&v1.ProvisioningRequest{}).WithInterceptorFuncs(funcs).Build()
+	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).
+		WithStatusSubresource(&v1.ProvisioningRequest{}).WithInterceptorFuncs(funcs).Build()
 }
 
 func getRequest(t *testing.T, c client.Client) *v1.ProvisioningRequest {
@@ -123,7 +133,8 @@ func TestLaunchPodTemplates(t *testing.T) {
 	}
 	got := getRequest(t, c)
 	want := v1.ProvisioningRequestSpec{
-		ProvisioningClassName: "best-effort-atomic-scale-up.autoscaling.x-k8s.io", Parameters: map[string]v1.Parameter{"note": "x"},
+		ProvisioningClassName: "best-effort-atomic-scale-up.autoscaling.x-k8s.io",
+		Parameters:            map[string]v1.Parameter{"note": "x"},
 		PodSets: []v1.PodSet{
 			{PodTemplateRef: v1.Reference{Name: name + "-0"}, Count: 1},
 			{PodTemplateRef: v1.Reference{Name: name + "-1"}, Count: 2},
@@ -132,7 +143,9 @@ func TestLaunchPodTemplates(t *testing.T) {
 	if diff := cmp.Diff(want, got.Spec); diff != "" {
 		t.Errorf("spec (-want +got):\n%s", diff)
 	}
-	owner := []metav1.OwnerReference{{APIVersion: v1alpha1.GroupVersion.String(), Kind: "CapacityRequest", Name: "train-0efc3058", UID: "u-1"}}
+	owner := []metav1.OwnerReference{
+		{APIVersion: v1alpha1.GroupVersion.String(), Kind: "CapacityRequest", Name: "train-0efc3058", UID: "u-1"},
+	}
 	all := templates(t, c)
 	if len(all) != 2 {
 		t.Fatalf("%d templates", len(all))
@@ -147,14 +160,17 @@ func TestLaunchPodTemplates(t *testing.T) {
 	if diff := cmp.Diff(selector, ofWorkers.Spec.NodeSelector); diff != "" {
 		t.Errorf("node selector (-want +got):\n%s", diff)
 	}
-	if got := ofWorkers.Spec.Containers[0]; got.Resources.Limits.Name("nvidia.com/gpu", resource.DecimalSI).Value() != 1 ||
-		len(ofWorkers.Spec.Tolerations) != 1 || got.Env != nil || got.Command != nil || got.VolumeMounts != nil || len(got.Ports) > 0 {
+	if got := ofWorkers.Spec.Containers[0]; got.Resources.Limits.Name("nvidia.com/gpu",
+		resource.DecimalSI).Value() != 1 ||
+		len(ofWorkers.Spec.Tolerations) != 1 || got.Env != nil ||
+		got.Command != nil || got.VolumeMounts != nil || len(got.Ports) > 0 {
 		t.Errorf("got template %+v, want only the fields for scheduling", ofWorkers.Spec)
 	}
 	if ofWorkers.Spec.Volumes != nil || ofWorkers.Labels != nil || ofWorkers.Spec.ServiceAccountName != "" {
 		t.Errorf("got template %+v, want only the fields for scheduling", ofWorkers)
 	}
-	if len(ofHead.Spec.Volumes) != 1 || ofHead.Spec.Volumes[0].Name != "data" || ofHead.Spec.Containers[0].Ports[0].HostPort != 6379 {
+	if len(ofHead.Spec.Volumes) != 1 || ofHead.Spec.Volumes[0].Name != "data" ||
+		ofHead.Spec.Containers[0].Ports[0].HostPort != 6379 {
 		t.Errorf("got template %+v for the head, want its volume claim and host port", ofHead.Spec)
 	}
 	wantAnnotations := map[string]string{"autoscaling.x-k8s.io/consume-provisioning-request": name,
@@ -168,15 +184,21 @@ func TestLaunchPodTemplates(t *testing.T) {
 func TestLaunchPodAffinity(t *testing.T) {
 	antiAffinity := func(p *corev1.Pod) {
 		p.Labels = map[string]string{"app": "train"}
-		p.Spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{
-			TopologyKey: corev1.LabelHostname, LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "train"}}}}}}
+		p.Spec.Affinity = &corev1.Affinity{
+			PodAntiAffinity: &corev1.PodAntiAffinity{
+				RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{
+					TopologyKey:   corev1.LabelHostname,
+					LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "train"}}}},
+			},
+		}
 	}
 	pods := []*corev1.Pod{worker(0, antiAffinity), worker(1, antiAffinity)}
 	c := newClient(t, interceptor.Funcs{}, pods[0], pods[1])
 	if _, err := external.NewProvisioningRequests(c).Launch(t.Context(), request(pods...)); !isPending(err) {
 		t.Fatal(err)
 	}
-	if all := templates(t, c); len(all) != 1 || all[0].Template.Labels["app"] != "train" || all[0].Template.Spec.Affinity == nil {
+	all := templates(t, c)
+	if len(all) != 1 || all[0].Template.Labels["app"] != "train" || all[0].Template.Spec.Affinity == nil {
 		t.Errorf("templates: %+v", all)
 	}
 }
@@ -189,7 +211,9 @@ func TestLaunchErrors(t *testing.T) {
 		objects[k] = many[k]
 	}
 	failing := func(err error) interceptor.Funcs {
-		return interceptor.Funcs{Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return err }}
+		return interceptor.Funcs{
+			Create: func(context.Context, client.WithWatch, client.Object, ...client.CreateOption) error { return err },
+		}
 	}
 	cases := map[string]struct {
 		funcs   interceptor.Funcs
@@ -198,22 +222,33 @@ func TestLaunchErrors(t *testing.T) {
 		policy  error
 		says    string
 	}{
-		"pod deleted":  {interceptor.Funcs{}, nil, []*corev1.Pod{worker(0)}, cloud.ErrStale, "pod ml/worker-0 was deleted"},
-		"pod replaced": {interceptor.Funcs{}, []client.Object{worker(0, func(p *corev1.Pod) { p.UID = "new" })}, []*corev1.Pod{worker(0)}, cloud.ErrStale, "pod ml/worker-0 was deleted"},
+		"pod deleted": {interceptor.Funcs{}, nil, []*corev1.Pod{worker(0)},
+			cloud.ErrStale, "pod ml/worker-0 was deleted"},
+		"pod replaced": {interceptor.Funcs{}, []client.Object{worker(0, func(p *corev1.Pod) { p.UID = "new" })},
+			[]*corev1.Pod{worker(0)}, cloud.ErrStale, "pod ml/worker-0 was deleted"},
 		"too many pod sets": {interceptor.Funcs{}, objects, many, cloud.ErrRejected,
 			"the pods need 33 pod sets, and a ProvisioningRequest has at most 32"},
-		"no pods":   {interceptor.Funcs{}, nil, nil, cloud.ErrRejected, "the request has no pods"},
-		"forbidden": {failing(apierrors.NewForbidden(v1.Resource("provisioningrequests"), "x", nil)), []client.Object{worker(0)}, []*corev1.Pod{worker(0)}, cloud.ErrRejected, "forbidden"},
-		"timeout":   {failing(apierrors.NewTimeoutError("slow", 1)), []client.Object{worker(0)}, []*corev1.Pod{worker(0)}, cloud.ErrUnknownOutcome, "slow"},
-		"throttled": {failing(apierrors.NewTooManyRequests("busy", 1)), []client.Object{worker(0)}, []*corev1.Pod{worker(0)}, cloud.ErrThrottled, "busy"},
+		"no pods": {interceptor.Funcs{}, nil, nil, cloud.ErrRejected, "the request has no pods"},
+		"forbidden": {failing(apierrors.NewForbidden(v1.Resource("provisioningrequests"), "x", nil)),
+			[]client.Object{worker(0)}, []*corev1.Pod{worker(0)}, cloud.ErrRejected, "forbidden"},
+		"timeout": {failing(apierrors.NewTimeoutError("slow", 1)), []client.Object{worker(0)},
+			[]*corev1.Pod{worker(0)}, cloud.ErrUnknownOutcome, "slow"},
+		"throttled": {failing(apierrors.NewTooManyRequests("busy", 1)),
+			[]client.Object{worker(0)}, []*corev1.Pod{worker(0)}, cloud.ErrThrottled, "busy"},
 		"request of a deleted CapacityRequest": {interceptor.Funcs{}, []client.Object{worker(0),
-			&v1.ProvisioningRequest{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, OwnerReferences: []metav1.OwnerReference{{UID: "old"}}}}},
+			&v1.ProvisioningRequest{
+				ObjectMeta: metav1.ObjectMeta{
+					Namespace: "ml", Name: name, OwnerReferences: []metav1.OwnerReference{{UID: "old"}},
+				},
+			}},
 			[]*corev1.Pod{worker(0)}, cloud.ErrUnknownOutcome, "has another owner"},
 	}
 	for label, tc := range cases {
 		t.Run(label, func(t *testing.T) {
-			_, err := external.NewProvisioningRequests(newClient(t, tc.funcs, tc.objects...)).Launch(t.Context(), request(tc.pods...))
-			if !errors.Is(err, tc.policy) || !strings.Contains(err.Error(), tc.says) || !strings.HasPrefix(err.Error(), "request 2 nodes of g5: ") {
+			_, err := external.NewProvisioningRequests(newClient(t, tc.funcs, tc.objects...)).
+				Launch(t.Context(), request(tc.pods...))
+			if !errors.Is(err, tc.policy) || !strings.Contains(err.Error(), tc.says) ||
+				!strings.HasPrefix(err.Error(), "request 2 nodes of g5: ") {
 				t.Errorf("got error %v, want %v with %q", err, tc.policy, tc.says)
 			}
 		})
@@ -233,18 +268,28 @@ func TestFollowConditions(t *testing.T) {
 		want       error
 		answer     string // prefix
 	}{
-		"not processed":       {nil, nil, "no autoscaler has accepted ProvisioningRequest ml/" + name + "; start Cluster Autoscaler with "},
-		"accepted":            {[]metav1.Condition{accepted}, nil, "Accepted: details"},
-		"provisioned":         {[]metav1.Condition{accepted, is(v1.Provisioned, "CapacityIsProvisioned")}, nil, "CapacityIsProvisioned: details"},
-		"capacity found":      {[]metav1.Condition{accepted, is(v1.Provisioned, "CapacityIsFound")}, nil, "CapacityIsFound: details"},
-		"capacity not found":  {[]metav1.Condition{accepted, not(v1.Provisioned, "CapacityIsNotFound")}, cloud.ErrInsufficientCapacity, ""},
-		"check failed":        {[]metav1.Condition{accepted, not(v1.Provisioned, "FailedToCheckCapacity")}, nil, "FailedToCheckCapacity: details"},
-		"request expired":     {[]metav1.Condition{accepted, is(v1.Failed, "Expired")}, cloud.ErrInsufficientCapacity, ""},
+		"not processed": {nil, nil,
+			"no autoscaler has accepted ProvisioningRequest ml/" + name + "; start Cluster Autoscaler with "},
+		"accepted": {[]metav1.Condition{accepted}, nil, "Accepted: details"},
+		"provisioned": {[]metav1.Condition{accepted, is(v1.Provisioned, "CapacityIsProvisioned")},
+			nil, "CapacityIsProvisioned: details"},
+		"capacity found": {[]metav1.Condition{accepted, is(v1.Provisioned, "CapacityIsFound")},
+			nil, "CapacityIsFound: details"},
+		"capacity not found": {[]metav1.Condition{accepted, not(v1.Provisioned, "CapacityIsNotFound")},
+			cloud.ErrInsufficientCapacity, ""},
+		"check failed": {[]metav1.Condition{accepted, not(v1.Provisioned, "FailedToCheckCapacity")},
+			nil, "FailedToCheckCapacity: details"},
+		"request expired": {[]metav1.Condition{accepted, is(v1.Failed, "Expired")},
+			cloud.ErrInsufficientCapacity, ""},
 		"pods not created":    {[]metav1.Condition{is(v1.Failed, "FailedToCreatePods")}, cloud.ErrRejected, ""},
 		"capacity not booked": {[]metav1.Condition{is(v1.Failed, "FailedToBookCapacity")}, cloud.ErrRejected, ""},
 		"booking expired": {[]metav1.Condition{accepted,
-			is(v1.Provisioned, "CapacityIsProvisioned"), is(v1.BookingExpired, "CapacityReservationTimeExpired")}, cloud.ErrInsufficientCapacity, ""},
-		"capacity revoked": {[]metav1.Condition{accepted, is(v1.Provisioned, "CapacityIsProvisioned"), is(v1.CapacityRevoked, "Gone")}, cloud.ErrInsufficientCapacity, ""},
+			is(v1.Provisioned, "CapacityIsProvisioned"),
+			is(v1.BookingExpired, "CapacityReservationTimeExpired")}, cloud.ErrInsufficientCapacity, ""},
+		"capacity revoked": {
+			[]metav1.Condition{accepted, is(v1.Provisioned, "CapacityIsProvisioned"), is(v1.CapacityRevoked, "Gone")},
+			cloud.ErrInsufficientCapacity, "",
+		},
 	}
 	for label, tc := range cases {
 		t.Run(label, func(t *testing.T) {
@@ -281,13 +326,17 @@ func TestFollowDeletedRequest(t *testing.T) {
 	r := request()
 	r.Pending = true
 	p := external.NewProvisioningRequests(newClient(t, interceptor.Funcs{}))
-	if _, err := p.Launch(t.Context(), r); !errors.Is(err, cloud.ErrRejected) || !strings.Contains(err.Error(), "was deleted") {
+	if _, err := p.Launch(t.Context(), r); !errors.Is(err, cloud.ErrRejected) ||
+		!strings.Contains(err.Error(), "was deleted") {
 		t.Errorf("got %v", err)
 	}
-	unavailable := interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
-		return apierrors.NewServiceUnavailable("unavailable")
-	}}
-	if _, err := external.NewProvisioningRequests(newClient(t, unavailable)).Launch(t.Context(), r); !errors.Is(err, cloud.ErrUnknownOutcome) {
+	unavailable := interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return apierrors.NewServiceUnavailable("unavailable")
+		},
+	}
+	_, err := external.NewProvisioningRequests(newClient(t, unavailable)).Launch(t.Context(), r)
+	if !errors.Is(err, cloud.ErrUnknownOutcome) {
 		t.Errorf("API server unavailable: got error %v, want ErrUnknownOutcome", err)
 	}
 }
@@ -316,7 +365,8 @@ func TestWithdraw(t *testing.T) {
 		}
 	}
 	left := &v1.ProvisioningRequestList{}
-	if err := c.List(t.Context(), left, client.InNamespace("ml")); err != nil || len(left.Items) > 0 || len(templates(t, c)) > 0 {
+	err := c.List(t.Context(), left, client.InNamespace("ml"))
+	if err != nil || len(left.Items) > 0 || len(templates(t, c)) > 0 {
 		t.Errorf("got requests %v, templates %v and error %v, want none", left.Items, templates(t, c), err)
 	}
 }
@@ -327,7 +377,8 @@ func TestNodes(t *testing.T) {
 		t.Errorf("terminate a node: got error %v, want ErrRejected", err)
 	}
 	groups, err := p.Observe(t.Context(), []cloud.GroupConfig{request().Group})
-	if err != nil || len(groups) != 1 || groups[0].Name != "g5" || groups[0].Err != nil || len(groups[0].Instances) > 0 {
+	if err != nil || len(groups) != 1 || groups[0].Name != "g5" ||
+		groups[0].Err != nil || len(groups[0].Instances) > 0 {
 		t.Errorf("observe: got %+v and error %v, want one group without instances", groups, err)
 	}
 }
@@ -335,6 +386,7 @@ func TestNodes(t *testing.T) {
 // The default of the configuration is a class of Cluster Autoscaler.
 func TestDefaultClass(t *testing.T) {
 	if v1alpha1.BestEffortAtomicClass != v1.ProvisioningClassBestEffortAtomicScaleUp {
-		t.Errorf("got default class %s, want %s", v1alpha1.BestEffortAtomicClass, v1.ProvisioningClassBestEffortAtomicScaleUp)
+		t.Errorf("got default class %s, want %s",
+			v1alpha1.BestEffortAtomicClass, v1.ProvisioningClassBestEffortAtomicScaleUp)
 	}
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// UnschedulablePods launches nodes through an autoscaler that adds them for pods with the condition PodScheduled=False and
-// the reason Unschedulable. It has nothing to call: pkg/execute sets that condition on the pods of open CapacityRequests.
+// UnschedulablePods launches nodes through an autoscaler that adds them for pods with the condition PodScheduled=False
+// and the reason Unschedulable. It has nothing to call: pkg/execute sets that condition on the pods of open
+// CapacityRequests.
 type UnschedulablePods struct{ common }
 
 // Launch returns the nodes that have registered. It fails with ErrStale if a pod was deleted before that, because the
@@ -45,5 +46,6 @@ func (common) Observe(_ context.Context, groups []cloud.GroupConfig) ([]cloud.Gr
 
 // Terminate returns ErrRejected: the other autoscaler removes its nodes.
 func (common) Terminate(_ context.Context, g cloud.GroupConfig, instances []string) error {
-	return fmt.Errorf("terminate %v of %s: an external autoscaler manages the node group: %w", instances, g.Name, cloud.ErrRejected)
+	return fmt.Errorf("terminate %v of %s: an external autoscaler manages the node group: %w",
+		instances, g.Name, cloud.ErrRejected)
 }

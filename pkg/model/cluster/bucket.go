@@ -8,8 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// bucket has nodes that ordinary pods can tell apart by their free capacity only, the fullest first. The best node for a pod
-// is the first that has enough, so that the others need not be evaluated.
+// bucket has nodes that ordinary pods can tell apart by their free capacity only, the fullest first. The best node for
+// a pod is the first that has enough, so that the others need not be evaluated.
 type bucket struct {
 	bucketKey
 	nodes    []*Node
@@ -27,10 +27,11 @@ type bucketKey struct {
 	refusedBind        bool
 }
 
-// compareNodes orders the nodes of a bucket. It is called for each step of a binary search, so it compares names only if the
-// rest is equal.
+// compareNodes orders the nodes of a bucket. It is called for each step of a binary search, so it compares names only
+// if the rest is equal.
 func compareNodes(a, b *Node) int {
-	if c := cmp.Or(cmp.Compare(a.free.MilliGPU, b.free.MilliGPU), cmp.Compare(a.free.MilliCPU, b.free.MilliCPU)); c != 0 {
+	c := cmp.Or(cmp.Compare(a.free.MilliGPU, b.free.MilliGPU), cmp.Compare(a.free.MilliCPU, b.free.MilliCPU))
+	if c != 0 {
 		return c
 	}
 	if c := a.ReadyAt.Compare(b.ReadyAt); c != 0 {

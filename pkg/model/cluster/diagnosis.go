@@ -89,8 +89,14 @@ func (m *Model) Diagnose(p *snapshot.Pod, s Search) (d *Diagnosis, err error) {
 }
 
 func (m *Model) diagnosisKeyOf(p *snapshot.Pod, s *Search) diagnosisKey {
-	key := diagnosisKey{version: m.version, class: p.Class, request: p.Request, upTo: s.UpTo, zone: s.Zone,
-		confined: m.Confined}
+	key := diagnosisKey{
+		version:  m.version,
+		class:    p.Class,
+		request:  p.Request,
+		upTo:     s.UpTo,
+		zone:     s.Zone,
+		confined: m.Confined,
+	}
 	if p.Class == "" || p.NeedsPerNodeCheck {
 		key.pod = p
 	}
@@ -101,12 +107,14 @@ func (m *Model) diagnosisKeyOf(p *snapshot.Pod, s *Search) diagnosisKey {
 }
 
 func compareObstacles(a, b Obstacle) int {
-	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Nodes, a.Nodes), cmp.Compare(a.Resource, b.Resource), strings.Compare(a.Text, b.Text))
+	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Nodes, a.Nodes),
+		cmp.Compare(a.Resource, b.Resource), strings.Compare(a.Text, b.Text))
 }
 
-// eachObstacle calls add for all nodes: with an obstacle, the number and the first name of the nodes that have it, and the thousandths
-// of GPUs that each of them has free and in all. Nodes of a bucket that have too few free GPUs are examined only once for each number
-// of free GPUs, because thousands of different pods may wait while all nodes are full.
+// eachObstacle calls add for all nodes: with an obstacle, the number and the first name of the nodes that have it, and
+// the thousandths of GPUs that each of them has free and in all. Nodes of a bucket that have too few free GPUs are
+// examined only once for each number of free GPUs, because thousands of different pods may wait while all nodes are
+// full.
 func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, freeGPUs, gpus int64)) error {
 	var mismatches []string
 	for _, b := range m.sorted {
@@ -179,7 +187,8 @@ func (b *bucket) runAt(k int) nodeRun {
 		}
 		run.nodes++
 		run.firstName, run.leastMemory = min(run.firstName, n.Name), min(run.leastMemory, n.Allocatable.Memory)
-		if more := n.Allocatable.Memory - run.largest.Allocatable.Memory; more > 0 || more == 0 && n.Name < run.largest.Name {
+		more := n.Allocatable.Memory - run.largest.Allocatable.Memory
+		if more > 0 || more == 0 && n.Name < run.largest.Name {
 			run.largest = n
 		}
 	}

@@ -31,19 +31,48 @@ func TestDiagnose(t *testing.T) {
 		want  []cluster.Obstacle
 	}{
 		"no nodes": {},
-		"other pods use the GPUs": {[]*snapshot.Node{used("a", 4, 3), used("b", 4, 2), used("c", 4, 2), tainted("d")}, []cluster.Obstacle{
-			{Kind: cluster.Full, Nodes: 3, Nearest: "b", Most: 2000}, {Kind: cluster.Mismatch, Text: "taint not tolerated", Nodes: 1, Nearest: "d"}}},
-		"no GPU is free":                 {[]*snapshot.Node{used("a", 4, 4), used("b", 4, 4)}, []cluster.Obstacle{{Kind: cluster.Full, Nodes: 2, Nearest: "a"}}},
-		"all nodes are too small":        {[]*snapshot.Node{newNode("a", 1), newNode("b", 2)}, []cluster.Obstacle{{Kind: cluster.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}}},
-		"a node without GPUs comes last": {[]*snapshot.Node{newNode("a", 0), newNode("b", 0), newNode("c", 2)}, []cluster.Obstacle{{Kind: cluster.TooSmall, Nodes: 1, Nearest: "c", Most: 2000}, {Kind: cluster.WithoutGPUs, Nodes: 2, Nearest: "a"}}},
-		"no more pods are accepted": {[]*snapshot.Node{change(newNode("a", 4), func(n *snapshot.Node) { n.MaxPods = 0 })}, []cluster.Obstacle{
-			{Kind: cluster.Full, Resource: snapshot.NumDimensions, Text: "no more pods are accepted", Nodes: 1, Nearest: "a"}}},
+		"other pods use the GPUs": {[]*snapshot.Node{used("a", 4, 3), used("b", 4, 2), used("c", 4, 2), tainted("d")},
+			[]cluster.Obstacle{
+				{Kind: cluster.Full, Nodes: 3, Nearest: "b", Most: 2000},
+				{Kind: cluster.Mismatch, Text: "taint not tolerated", Nodes: 1, Nearest: "d"}}},
+		"no GPU is free": {[]*snapshot.Node{used("a", 4, 4), used("b", 4, 4)},
+			[]cluster.Obstacle{{Kind: cluster.Full, Nodes: 2, Nearest: "a"}}},
+		"all nodes are too small": {[]*snapshot.Node{newNode("a", 1), newNode("b", 2)},
+			[]cluster.Obstacle{{Kind: cluster.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}}},
+		"a node without GPUs comes last": {[]*snapshot.Node{newNode("a", 0), newNode("b", 0), newNode("c", 2)},
+			[]cluster.Obstacle{
+				{Kind: cluster.TooSmall, Nodes: 1, Nearest: "c", Most: 2000},
+				{Kind: cluster.WithoutGPUs, Nodes: 2, Nearest: "a"},
+			}},
+		"no more pods are accepted": {
+			[]*snapshot.Node{change(newNode("a", 4), func(n *snapshot.Node) { n.MaxPods = 0 })}, []cluster.Obstacle{
+				{
+					Kind: cluster.Full, Resource: snapshot.NumDimensions,
+					Text: "no more pods are accepted", Nodes: 1, Nearest: "a",
+				}},
+		},
 		"the kubelet rejected such a pod": {[]*snapshot.Node{change(newNode("a", 4), func(n *snapshot.Node) {
-			n.KubeletRejections = []snapshot.KubeletRejection{{Class: "ordinary", Reason: "UnexpectedAdmissionError", Until: now.Add(time.Hour)}}
-		})}, []cluster.Obstacle{{Kind: cluster.RejectedByKubelet, Text: "UnexpectedAdmissionError", Nodes: 1, Nearest: "a", Until: now.Add(time.Hour)}}},
-		"not ready": {[]*snapshot.Node{change(newNode("a", 4), func(n *snapshot.Node) { n.Usable, n.UnusableReason, n.NotReadySince = false, "not Ready", now })}, []cluster.Obstacle{
-			{Kind: cluster.Unusable, Text: "not Ready", Nodes: 1, Nearest: "a", Until: now.Add(30 * time.Second)}}},
-		"not usable, and without GPUs": {[]*snapshot.Node{change(newNode("a", 0), func(n *snapshot.Node) { n.Usable = false })}, []cluster.Obstacle{{Kind: cluster.WithoutGPUs, Nodes: 1, Nearest: "a"}}},
+			n.KubeletRejections = []snapshot.KubeletRejection{
+				{Class: "ordinary", Reason: "UnexpectedAdmissionError", Until: now.Add(time.Hour)},
+			}
+		})}, []cluster.Obstacle{
+			{
+				Kind: cluster.RejectedByKubelet, Text: "UnexpectedAdmissionError",
+				Nodes: 1, Nearest: "a", Until: now.Add(time.Hour),
+			},
+		}},
+		"not ready": {
+			[]*snapshot.Node{
+				change(newNode("a", 4), func(n *snapshot.Node) {
+					n.Usable, n.UnusableReason, n.NotReadySince = false, "not Ready", now
+				}),
+			}, []cluster.Obstacle{
+				{Kind: cluster.Unusable, Text: "not Ready", Nodes: 1, Nearest: "a", Until: now.Add(30 * time.Second)}},
+		},
+		"not usable, and without GPUs": {
+			[]*snapshot.Node{change(newNode("a", 0), func(n *snapshot.Node) { n.Usable = false })},
+			[]cluster.Obstacle{{Kind: cluster.WithoutGPUs, Nodes: 1, Nearest: "a"}},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, _ := newModel(test.nodes)

@@ -14,8 +14,8 @@ var now = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
 var errFit = errors.New("volume not found")
 
-// fitter refuses nodes of class "tainted" for pods of class "ordinary", and a second pod of class "spread" on a node. It accepts pods
-// of class "late" only when the terminating pods have gone, and fails for class "error".
+// fitter refuses nodes of class "tainted" for pods of class "ordinary", and a second pod of class "spread" on a node.
+// It accepts pods of class "late" only when the terminating pods have gone, and fails for class "error".
 type fitter struct{}
 
 func (f fitter) Fits(p *snapshot.Pod, n *snapshot.Node, changes []snapshot.PlannedChange, soon bool) (string, error) {
@@ -52,7 +52,10 @@ func resources(gpus, cpus int64) snapshot.Resources {
 }
 
 func newNode(name string, gpus int64) *snapshot.Node {
-	return &snapshot.Node{Name: name, Class: "plain", Usable: true, MaxPods: 10, Allocatable: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 16_000, Memory: 64 << 30}}
+	return &snapshot.Node{
+		Name: name, Class: "plain", Usable: true, MaxPods: 10,
+		Allocatable: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 16_000, Memory: 64 << 30},
+	}
 }
 
 // running returns a pod that it adds to a node.

@@ -26,7 +26,8 @@ func BenchmarkPlaceByEnd(b *testing.B) {
 	for _, runtime := range []time.Duration{0, 5 * time.Hour} {
 		b.Run(runtime.String(), func(b *testing.B) {
 			j := &journal.Journal{}
-			m, search := cluster.New(fitter{}, j), cluster.Search{Gang: gang.New(&snapshot.Gang{ExpectedRuntime: runtime})}
+			m := cluster.New(fitter{}, j)
+			search := cluster.Search{Gang: gang.New(&snapshot.Gang{ExpectedRuntime: runtime})}
 			m.Update(s, nil)
 			for b.Loop() {
 				m.Update(s, nil)

@@ -11,12 +11,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Fitter runs kube-scheduler's predicates. Resources are the model's to account; everything else that Kubernetes considers
-// is the Fitter's.
+// Fitter runs kube-scheduler's predicates. Resources are the model's to account; everything else that Kubernetes
+// considers is the Fitter's.
 type Fitter interface {
-	// Fits returns why a pod cannot run on a node, "" if it can: now, beside the pods that are terminating, or soon, when
-	// they have gone. changes are the pods that the decision has placed and evicted so far. An error says that the question
-	// could not be answered.
+	// Fits returns why a pod cannot run on a node, "" if it can: now, beside the pods that are terminating, or soon,
+	// when they have gone. changes are the pods that the decision has placed and evicted so far. An error says that the
+	// question could not be answered.
 	Fits(pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange, soon bool) (reason string, err error)
 	// FitsClass returns why no node of the node's class can run a pod of the pod's class, "" if one may. The
 	// answer holds for all of them that have enough memory for the pod, if this node has.
@@ -136,14 +136,23 @@ func (c *capacity) suffices(p *snapshot.Pod, request snapshot.Resources, soon bo
 	if freePods <= 0 || !request.FitsIn(free) {
 		return false
 	}
-	return p.Sharing.Count == 0 && len(c.shared) == 0 || c.hasGPUs(p, request.MilliGPU, soon) && freePods > c.newHolders(p, request.MilliGPU, soon)
+	return p.Sharing.Count == 0 && len(c.shared) == 0 ||
+		c.hasGPUs(p, request.MilliGPU, soon) && freePods > c.newHolders(p, request.MilliGPU, soon)
 }
 
 // New returns the model of an empty cluster.
 func New(fit Fitter, j *journal.Journal) *Model {
 	chooser, _ := fit.(Chooser)
-	return &Model{journal: j, fit: fit, chooser: chooser, snapshot: &snapshot.Snapshot{}, ByName: map[string]*Node{}, buckets: map[bucketKey]*bucket{},
-		diagnoses: map[diagnosisKey]*Diagnosis{}, surveys: map[diagnosisKey][]NodeSet{}}
+	return &Model{
+		journal:   j,
+		fit:       fit,
+		chooser:   chooser,
+		snapshot:  &snapshot.Snapshot{},
+		ByName:    map[string]*Node{},
+		buckets:   map[bucketKey]*bucket{},
+		diagnoses: map[diagnosisKey]*Diagnosis{},
+		surveys:   map[diagnosisKey][]NodeSet{},
+	}
 }
 
 // Upcoming is a node that is on its way.
@@ -154,7 +163,9 @@ type Upcoming struct {
 
 // Update brings the model to a snapshot. Nodes that are the same value as before stay as they are.
 func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
-	snapshot.Diff(m.snapshot.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, m.remove, func(n *snapshot.Node) {
+	snapshot.Diff(m.snapshot.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, m.remove, func(
+		n *snapshot.Node,
+	) {
 		defer n.BlamePanic()
 		if n.Usable && !n.Draining {
 			m.ByName[n.Name] = m.add(&Node{Node: n})
@@ -200,8 +211,15 @@ func (m *Model) remove(n *snapshot.Node) {
 // add puts a node into its bucket.
 func (m *Model) add(n *Node) *Node {
 	n.capacity = capacityOf(n.Node)
-	key := bucketKey{class: n.Class, zone: n.Zone, milliGPU: n.Allocatable.MilliGPU, milliCPU: n.Allocatable.MilliCPU,
-		gpuMemory: n.GPUMemory, availability: n.Availability, refusedBind: n.RefusedBind}
+	key := bucketKey{
+		class:        n.Class,
+		zone:         n.Zone,
+		milliGPU:     n.Allocatable.MilliGPU,
+		milliCPU:     n.Allocatable.MilliCPU,
+		gpuMemory:    n.GPUMemory,
+		availability: n.Availability,
+		refusedBind:  n.RefusedBind,
+	}
 	if key.class == "" {
 		key.name = n.Name
 	}

@@ -32,7 +32,8 @@ func drawNode(t *rapid.T, name string) *snapshot.Node {
 
 func drawPod(t *rapid.T) *snapshot.Pod {
 	p := &snapshot.Pod{Class: rapid.SampledFrom([]string{"", "plain", "ordinary", "spread"}).Draw(t, "class of a pod"),
-		Request: resources(rapid.Int64Range(0, 3).Draw(t, "requested GPUs"), rapid.Int64Range(0, 6).Draw(t, "requested CPUs"))}
+		Request: resources(rapid.Int64Range(0, 3).Draw(t, "requested GPUs"),
+			rapid.Int64Range(0, 6).Draw(t, "requested CPUs"))}
 	p.Request.Memory = rapid.SampledFrom([]int64{1 << 30, 2 << 30, 64<<30 - 1, 65 << 30}).Draw(t, "requested memory")
 	p.NeedsPerNodeCheck = p.Class == "spread"
 	return p
@@ -40,7 +41,10 @@ func drawPod(t *rapid.T) *snapshot.Pod {
 
 func drawSearch(t *rapid.T) cluster.Search {
 	g := &gang.Info{Gang: &snapshot.Gang{ID: rapid.SampledFrom([]snapshot.GangID{"", "owner"}).Draw(t, "gang")}}
-	return cluster.Search{Gang: g, UpTo: cluster.Availability(rapid.IntRange(0, 3).Draw(t, "availability")), Zone: rapid.SampledFrom([]string{"", "z1"}).Draw(t, "zone of the search")}
+	return cluster.Search{
+		Gang: g, UpTo: cluster.Availability(rapid.IntRange(0, 3).Draw(t, "availability")),
+		Zone: rapid.SampledFrom([]string{"", "z1"}).Draw(t, "zone of the search"),
+	}
 }
 
 // changeModel draws one change and makes it in all models.
@@ -95,7 +99,10 @@ type state struct {
 }
 
 func stateOf(m *cluster.Model, nodes []*snapshot.Node) state {
-	s := state{Free: map[string]snapshot.Resources{}, FreeSoon: map[string]snapshot.Resources{}, FreeGPUs: m.FreeGPUs(), Changes: slices.Clone(m.Changes), Total: m.Total}
+	s := state{
+		Free: map[string]snapshot.Resources{}, FreeSoon: map[string]snapshot.Resources{},
+		FreeGPUs: m.FreeGPUs(), Changes: slices.Clone(m.Changes), Total: m.Total,
+	}
 	all := slices.Clone(m.Upcoming)
 	for _, n := range nodes {
 		all = append(all, m.ByName[n.Name])
@@ -109,8 +116,8 @@ func stateOf(m *cluster.Model, nodes []*snapshot.Node) state {
 	return s
 }
 
-// TestIndexAndRollback changes random models. The index finds the same nodes as a search through all of them, and a rollback
-// restores everything.
+// TestIndexAndRollback changes random models. The index finds the same nodes as a search through all of them, and a
+// rollback restores everything.
 func TestIndexAndRollback(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var nodes []*snapshot.Node
@@ -135,7 +142,10 @@ func TestIndexAndRollback(t *testing.T) {
 		for range rapid.IntRange(1, 20).Draw(t, "changes") {
 			switch rapid.IntRange(0, 5).Draw(t, "journal") {
 			case 0:
-				checkpoints = append(checkpoints, checkpoint{[2]int{j.Checkpoint(), k.Checkpoint()}, stateOf(indexed, nodes)})
+				checkpoints = append(checkpoints, checkpoint{
+					[2]int{j.Checkpoint(), k.Checkpoint()},
+					stateOf(indexed, nodes),
+				})
 			case 1:
 				last := checkpoints[len(checkpoints)-1]
 				for i, at := range last.at {
@@ -166,10 +176,14 @@ func TestUpdateFollowsSnapshots(t *testing.T) {
 		m := cluster.New(fitter{}, j)
 		var nodes []*snapshot.Node
 		for range 4 {
-			nodes = slices.DeleteFunc(slices.Clone(nodes), func(*snapshot.Node) bool { return rapid.IntRange(0, 2).Draw(t, "removed") == 0 })
+			nodes = slices.DeleteFunc(slices.Clone(nodes), func(*snapshot.Node) bool {
+				return rapid.IntRange(0, 2).Draw(t, "removed") == 0
+			})
 			for k := range 5 {
 				name := fmt.Sprintf("n%d", k)
-				at, exists := slices.BinarySearchFunc(nodes, name, func(n *snapshot.Node, name string) int { return strings.Compare(n.Name, name) })
+				at, exists := slices.BinarySearchFunc(nodes, name, func(n *snapshot.Node, name string) int {
+					return strings.Compare(n.Name, name)
+				})
 				switch changed := rapid.Bool().Draw(t, "changed"); {
 				case exists && changed:
 					nodes[at] = drawNode(t, name)

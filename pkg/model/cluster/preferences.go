@@ -48,7 +48,8 @@ func (m *Model) preferred(p *snapshot.Pod, s *Search, fullest *Node) *Node {
 // packing.
 func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes []*Node) {
 	least := snapshot.Resources{MilliGPU: fullest.free.MilliGPU, MilliCPU: p.Request.MilliCPU}
-	alone := s.Gang != nil && s.Gang.Kind == "Pod" && len(s.Gang.Groups) == 1 && !s.Gang.SingleZone // a zone only keeps the pods of a gang together
+	// a zone only keeps the pods of a gang together
+	alone := s.Gang != nil && s.Gang.Kind == "Pod" && len(s.Gang.Groups) == 1 && !s.Gang.SingleZone
 	for _, b := range m.sorted {
 		hasGPUs := b.milliGPU > 0
 		if b.availability != Free || b.refusedBind || !alone && !s.inZone(p, b.zone) ||

@@ -30,6 +30,8 @@ func (r *ranking) update(n *Node, amount, sign int64) {
 }
 
 func (r *ranking) atLeast(amount int64) []ranked {
-	at, _ := slices.BinarySearchFunc(*r, amount, func(a ranked, amount int64) int { return cmp.Compare(a.amount, amount) })
+	at, _ := slices.BinarySearchFunc(*r, amount, func(a ranked, amount int64) int {
+		return cmp.Compare(a.amount, amount)
+	})
 	return (*r)[at:]
 }

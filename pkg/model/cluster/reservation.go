@@ -7,8 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Reservation is capacity of a node that is kept for a gang. Other work may use it as long as that does not delay the gang
-// (EASY backfill).
+// Reservation is capacity of a node that is kept for a gang. Other work may use it as long as that does not delay the
+// gang (EASY backfill).
 type Reservation struct {
 	Gang     *gang.Info
 	Start    time.Time          // when the gang is expected to start; zero: unknown

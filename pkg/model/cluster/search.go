@@ -136,15 +136,17 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 	return m.findTerminating(p, s, best, refused)
 }
 
-// findTerminating returns a node on which a pod fits when others have terminated, if that is better than the best one so far.
-// They may run on the same node, or have kept the pod from nodes that it was refused, such as all those of a zone.
+// findTerminating returns a node on which a pod fits when others have terminated, if that is better than the best one
+// so far. They may run on the same node, or have kept the pod from nodes that it was refused, such as all those of a
+// zone.
 func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refused []candidate) (*Node, error) {
 	candidates := refused
 	for _, r := range m.Drained.atLeast(leastGPUs(p)) {
 		candidates = append(candidates, candidate{r.node, Terminating})
 	}
 	for _, n := range candidates {
-		if !n.suffices(p, p.RequestOn(n.Node.Node), true) || !s.inZone(p, n.Zone) || best.Node != nil && !n.betterThan(&best, p) {
+		if !n.suffices(p, p.RequestOn(n.Node.Node), true) ||
+			!s.inZone(p, n.Zone) || best.Node != nil && !n.betterThan(&best, p) {
 			continue
 		}
 		reason, err := m.fits(p, n.Node, s, true)
@@ -174,8 +176,8 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 	return m.fit.Fits(p, n.Node, m.Changes, soon)
 }
 
-// betterThan orders nodes for a pod: those with GPUs are kept for pods that request GPUs, capacity that is available sooner
-// comes first, then the fullest node, so that whole nodes stay free.
+// betterThan orders nodes for a pod: those with GPUs are kept for pods that request GPUs, capacity that is available
+// sooner comes first, then the fullest node, so that whole nodes stay free.
 func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
 	keepsGPUs := func(n *Node) bool { return p.Request.MilliGPU > 0 || n.Allocatable.MilliGPU == 0 }
 	if keepsGPUs(a.Node) != keepsGPUs(b.Node) {
@@ -187,8 +189,8 @@ func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
 	return cmp.Or(cmp.Compare(a.at, b.at), compareNodes(a.Node, b.Node)) < 0
 }
 
-// FitsEmpty returns why a pod does not fit an empty node, resources aside; "" if it does. Most of them do not exist yet, so
-// pods that are terminating do not count.
+// FitsEmpty returns why a pod does not fit an empty node, resources aside; "" if it does. Most of them do not exist
+// yet, so pods that are terminating do not count.
 func (m *Model) FitsEmpty(p *snapshot.Pod, n *snapshot.Node) (string, error) {
 	m.Evaluated++
 	return m.fit.Fits(p, n, nil, true)

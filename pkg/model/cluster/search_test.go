@@ -36,34 +36,75 @@ func TestPlaceAll(t *testing.T) {
 		search   cluster.Search
 		want     string
 	}{
-		"the fullest node that has enough":              {nodes: []*snapshot.Node{newNode("a", 4), with(newNode("b", 4), 2), with(newNode("c", 4), 3)}, gpus: 2, want: "b"},
-		"the first of equal nodes":                      {nodes: []*snapshot.Node{newNode("a", 4), newNode("b", 4)}, gpus: 1, want: "a"},
-		"no node has enough":                            {nodes: []*snapshot.Node{newNode("a", 1), newNode("b", 1)}, gpus: 2},
-		"pods without GPUs keep off nodes with GPUs":    {nodes: []*snapshot.Node{newNode("a", 4), newNode("b", 0)}, want: "b"},
-		"unless there are no others":                    {nodes: []*snapshot.Node{newNode("a", 4)}, want: "a"},
-		"not a node that a predicate refuses":           {nodes: []*snapshot.Node{tainted, newNode("b", 4)}, gpus: 1, want: "b"},
-		"not an unusable node":                          {nodes: []*snapshot.Node{unusable, newNode("b", 4)}, gpus: 1, want: "b"},
-		"not a node that is drained":                    {nodes: []*snapshot.Node{draining, newNode("b", 4)}, gpus: 1, want: "b"},
-		"not a node that accepts no more pods":          {nodes: []*snapshot.Node{full, newNode("b", 4)}, gpus: 1, want: "b"},
-		"only free capacity by default":                 {nodes: []*snapshot.Node{terminating(newNode("a", 1))}, upcoming: []cluster.Upcoming{booting("b", 0)}, gpus: 1},
-		"free capacity before that of terminating pods": {nodes: []*snapshot.Node{terminating(newNode("a", 1)), newNode("b", 4)}, gpus: 1, search: cluster.Search{UpTo: cluster.Terminating}, want: "b"},
-		"that of terminating pods before booting nodes": {nodes: []*snapshot.Node{terminating(newNode("a", 1))}, upcoming: []cluster.Upcoming{booting("b", 0)}, gpus: 1, search: cluster.Search{UpTo: cluster.Booting}, want: "a"},
-		"the booting node that is ready first":          {upcoming: []cluster.Upcoming{booting("a", time.Minute), booting("b", 0)}, gpus: 1, search: cluster.Search{UpTo: cluster.Booting}, want: "b"},
-		"GPU pods in the zone":                          {nodes: []*snapshot.Node{zoned("a", "z1"), zoned("b", "z2")}, gpus: 1, search: cluster.Search{Zone: "z2"}, want: "b"},
-		"a node without a zone may be in any":           {nodes: []*snapshot.Node{newNode("a", 4)}, gpus: 1, search: cluster.Search{Zone: "z2"}, want: "a"},
-		"pods without GPUs in any zone":                 {nodes: []*snapshot.Node{zoned("a", "z1")}, search: cluster.Search{Zone: "z2"}, want: "a"},
-		"only accepted nodes":                           {nodes: []*snapshot.Node{newNode("a", 4), newNode("b", 4)}, gpus: 1, search: cluster.Search{Accept: func(n *cluster.Node) bool { return n.Name == "b" }}, want: "b"},
+		"the fullest node that has enough": {
+			nodes: []*snapshot.Node{newNode("a", 4), with(newNode("b", 4), 2), with(newNode("c", 4), 3)},
+			gpus:  2, want: "b",
+		},
+		"the first of equal nodes": {
+			nodes: []*snapshot.Node{newNode("a", 4), newNode("b", 4)}, gpus: 1, want: "a",
+		},
+		"no node has enough": {
+			nodes: []*snapshot.Node{newNode("a", 1), newNode("b", 1)}, gpus: 2,
+		},
+		"pods without GPUs keep off nodes with GPUs": {
+			nodes: []*snapshot.Node{newNode("a", 4), newNode("b", 0)}, want: "b",
+		},
+		"unless there are no others": {nodes: []*snapshot.Node{newNode("a", 4)}, want: "a"},
+		"not a node that a predicate refuses": {
+			nodes: []*snapshot.Node{tainted, newNode("b", 4)}, gpus: 1, want: "b",
+		},
+		"not an unusable node": {
+			nodes: []*snapshot.Node{unusable, newNode("b", 4)}, gpus: 1, want: "b",
+		},
+		"not a node that is drained": {
+			nodes: []*snapshot.Node{draining, newNode("b", 4)}, gpus: 1, want: "b",
+		},
+		"not a node that accepts no more pods": {
+			nodes: []*snapshot.Node{full, newNode("b", 4)}, gpus: 1, want: "b",
+		},
+		"only free capacity by default": {
+			nodes:    []*snapshot.Node{terminating(newNode("a", 1))},
+			upcoming: []cluster.Upcoming{booting("b", 0)}, gpus: 1,
+		},
+		"free capacity before that of terminating pods": {
+			nodes: []*snapshot.Node{terminating(newNode("a", 1)), newNode("b", 4)},
+			gpus:  1, search: cluster.Search{UpTo: cluster.Terminating}, want: "b",
+		},
+		"that of terminating pods before booting nodes": {
+			nodes: []*snapshot.Node{terminating(newNode("a", 1))}, upcoming: []cluster.Upcoming{booting("b", 0)},
+			gpus: 1, search: cluster.Search{UpTo: cluster.Booting}, want: "a",
+		},
+		"the booting node that is ready first": {
+			upcoming: []cluster.Upcoming{booting("a", time.Minute), booting("b", 0)},
+			gpus:     1, search: cluster.Search{UpTo: cluster.Booting}, want: "b",
+		},
+		"GPU pods in the zone": {
+			nodes: []*snapshot.Node{zoned("a", "z1"), zoned("b", "z2")},
+			gpus:  1, search: cluster.Search{Zone: "z2"}, want: "b",
+		},
+		"a node without a zone may be in any": {
+			nodes: []*snapshot.Node{newNode("a", 4)}, gpus: 1, search: cluster.Search{Zone: "z2"}, want: "a",
+		},
+		"pods without GPUs in any zone": {
+			nodes: []*snapshot.Node{zoned("a", "z1")}, search: cluster.Search{Zone: "z2"}, want: "a",
+		},
+		"only accepted nodes": {
+			nodes: []*snapshot.Node{newNode("a", 4), newNode("b", 4)}, gpus: 1,
+			search: cluster.Search{Accept: func(n *cluster.Node) bool { return n.Name == "b" }}, want: "b",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, _ := newModel(test.nodes, test.upcoming...)
-			if got := place(m, &snapshot.Pod{Class: "ordinary", Request: resources(test.gpus, 1)}, test.search); got != test.want {
+			got := place(m, &snapshot.Pod{Class: "ordinary", Request: resources(test.gpus, 1)}, test.search)
+			if got != test.want {
 				t.Errorf("got node %q, want %q", got, test.want)
 			}
 		})
 	}
 }
 
-// TestWhereTerminatingPodsExclude: a pod of node b, which is full, keeps another one off node a, as with anti-affinity in a zone.
+// TestWhereTerminatingPodsExclude: a pod of node b, which is full, keeps another one off node a, as with anti-affinity
+// in a zone.
 func TestWhereTerminatingPodsExclude(t *testing.T) {
 	for _, test := range []struct {
 		terminating bool
@@ -74,7 +115,9 @@ func TestWhereTerminatingPodsExclude(t *testing.T) {
 		full.MaxPods = 0
 		running(full, "old", 0).Terminating = test.terminating
 		m, _ := newModel([]*snapshot.Node{newNode("a", 1), full})
-		if got := place(m, &snapshot.Pod{Class: "late", NeedsPerNodeCheck: true, Request: resources(1, 1)}, cluster.Search{UpTo: test.upTo}); got != test.want {
+		got := place(m, &snapshot.Pod{Class: "late", NeedsPerNodeCheck: true, Request: resources(1, 1)},
+			cluster.Search{UpTo: test.upTo})
+		if got != test.want {
 			t.Errorf("%+v: got node %q", test, got)
 		}
 	}
@@ -87,7 +130,8 @@ func TestPlaceAllReturnsFirstUnplaced(t *testing.T) {
 		t.Errorf("got %v and error %v, want the third pod", unplaced, err)
 	}
 	failing := &snapshot.Pod{Class: "error"}
-	if unplaced, err := m.PlaceAll([]*snapshot.Pod{failing}, cluster.Search{}); unplaced != failing || !errors.Is(err, errFit) {
+	unplaced, err := m.PlaceAll([]*snapshot.Pod{failing}, cluster.Search{})
+	if unplaced != failing || !errors.Is(err, errFit) {
 		t.Errorf("got %v and error %v, want the pod and the fitter's error", unplaced, err)
 	}
 }
@@ -102,17 +146,33 @@ func TestBackfill(t *testing.T) {
 		gang    snapshot.Gang
 		want    bool
 	}{
-		"the gang itself":                      {gpus: 4, start: time.Hour, gang: snapshot.Gang{ID: "owner"}, want: true},
-		"work that fits beside it":             {gpus: 1, start: time.Hour, want: true},
-		"work that does not":                   {gpus: 2, start: time.Hour},
-		"work that ends before it starts":      {gpus: 2, start: time.Hour, gang: snapshot.Gang{ExpectedRuntime: time.Hour}, want: true},
-		"work that ends later":                 {gpus: 2, start: time.Hour, gang: snapshot.Gang{ExpectedRuntime: time.Hour + 1}},
-		"short work if the start is unknown":   {gpus: 2, gang: snapshot.Gang{ExpectedRuntime: 1}},
-		"work that the gang can evict":         {gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "q", Priority: 50}, want: true},
-		"work of the same priority":            {gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "q", Priority: 75}},
-		"work of another queue":                {gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "r", Priority: 50}},
-		"non-preemptible work":                 {gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "q", Priority: 50, NonPreemptible: true}},
-		"work that is protected for some time": {gpus: 2, start: time.Hour, delayed: true, gang: snapshot.Gang{Queue: "q", Priority: 50}},
+		"the gang itself": {
+			gpus: 4, start: time.Hour, gang: snapshot.Gang{ID: "owner"}, want: true,
+		},
+		"work that fits beside it": {gpus: 1, start: time.Hour, want: true},
+		"work that does not":       {gpus: 2, start: time.Hour},
+		"work that ends before it starts": {
+			gpus: 2, start: time.Hour, gang: snapshot.Gang{ExpectedRuntime: time.Hour}, want: true,
+		},
+		"work that ends later": {
+			gpus: 2, start: time.Hour, gang: snapshot.Gang{ExpectedRuntime: time.Hour + 1},
+		},
+		"short work if the start is unknown": {gpus: 2, gang: snapshot.Gang{ExpectedRuntime: 1}},
+		"work that the gang can evict": {
+			gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "q", Priority: 50}, want: true,
+		},
+		"work of the same priority": {
+			gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "q", Priority: 75},
+		},
+		"work of another queue": {
+			gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "r", Priority: 50},
+		},
+		"non-preemptible work": {
+			gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "q", Priority: 50, NonPreemptible: true},
+		},
+		"work that is protected for some time": {
+			gpus: 2, start: time.Hour, delayed: true, gang: snapshot.Gang{Queue: "q", Priority: 50},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, j := newModel([]*snapshot.Node{newNode("a", 4)})

@@ -26,8 +26,8 @@ func (g sharedGPU) usedAt(soon bool) int64 {
 	return g.used
 }
 
-// withPod returns a copy of a list in which a pod uses some of the GPUs, or no longer does for sign -1. request is what it uses on the
-// node.
+// withPod returns a copy of a list in which a pod uses some of the GPUs, or no longer does for sign -1. request is what
+// it uses on the node.
 func withPod(list []sharedGPU, p *snapshot.Pod, groups []string, request snapshot.Resources, sign int) []sharedGPU {
 	part := int64(sign) * partOf(p, request.MilliGPU)
 	list = slices.Clone(list)
@@ -89,8 +89,8 @@ func (c *capacity) wholeGPUs(soon bool) int64 {
 	return free
 }
 
-// startedGPUs returns the groups of GPUs that are shared already and of which enough is free for a pod, the fullest first.
-// They have its compute mode. milliGPU is what it uses on the node.
+// startedGPUs returns the groups of GPUs that are shared already and of which enough is free for a pod, the fullest
+// first. They have its compute mode. milliGPU is what it uses on the node.
 func (c *capacity) startedGPUs(p *snapshot.Pod, milliGPU int64, soon bool) (groups []string) {
 	var fitting []sharedGPU
 	part := partOf(p, milliGPU)
@@ -108,7 +108,8 @@ func (c *capacity) startedGPUs(p *snapshot.Pod, milliGPU int64, soon bool) (grou
 	return groups
 }
 
-// hasGPUs reports whether the free GPUs are of use for a pod that requests no more than their sum: whole ones, or enough of single ones.
+// hasGPUs reports whether the free GPUs are of use for a pod that requests no more than their sum: whole ones, or
+// enough of single ones.
 func (c *capacity) hasGPUs(p *snapshot.Pod, milliGPU int64, soon bool) bool {
 	if p.Sharing.Count == 0 {
 		return milliGPU == 0 || milliGPU <= c.wholeGPUs(soon)
@@ -125,7 +126,8 @@ func (c *capacity) newHolders(p *snapshot.Pod, milliGPU int64, soon bool) int {
 	return max(0, p.Sharing.Count-len(c.startedGPUs(p, milliGPU, soon)))
 }
 
-// chooseGPUs returns the groups of the shared GPUs that a pod gets on a node: GPUs that are shared already, then others.
+// chooseGPUs returns the groups of the shared GPUs that a pod gets on a node: GPUs that are shared already, then
+// others.
 func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
 	groups := n.startedGPUs(p, milliGPU, !n.hasGPUs(p, milliGPU, false))
 	groups = groups[:min(len(groups), p.Sharing.Count)]
@@ -142,8 +144,8 @@ func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
 	return groups
 }
 
-// isShared reports whether a group exists. An earlier attempt to bind the same pod may have created it, and its GPU is used by others or
-// about to be released.
+// isShared reports whether a group exists. An earlier attempt to bind the same pod may have created it, and its GPU is
+// used by others or about to be released.
 func (n *Node) isShared(group string) bool {
 	return slices.ContainsFunc(n.shared, func(g sharedGPU) bool { return g.group == group }) ||
 		slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.Sharing.HeldGroup == group })
@@ -166,8 +168,8 @@ func (c *capacity) gpuShortage(p *snapshot.Pod, request snapshot.Resources) stri
 	return fmt.Sprintf("fewer than %d GPUs have %s of each free", p.Sharing.Count, part)
 }
 
-// findSharing returns the best node on which a pod can use GPUs that others share already, so that whole GPUs stay free; nil if there
-// is none.
+// findSharing returns the best node on which a pod can use GPUs that others share already, so that whole GPUs stay
+// free; nil if there is none.
 func (m *Model) findSharing(p *snapshot.Pod, s *Search) (*Node, error) {
 	var best candidate
 	for _, r := range m.sharing.atLeast(max(1, partOf(p, leastGPUs(p)))) {

@@ -23,8 +23,8 @@ func (s *NodeSet) rank() int {
 	return int(s.Kind)
 }
 
-// Survey returns all nodes with what keeps a pod from each of them, those that come nearest to fitting first. Unlike Diagnose, it
-// also tells nodes apart by their free GPUs.
+// Survey returns all nodes with what keeps a pod from each of them, those that come nearest to fitting first. Unlike
+// Diagnose, it also tells nodes apart by their free GPUs.
 func (m *Model) Survey(p *snapshot.Pod, s Search) (sets []NodeSet, err error) {
 	key := m.diagnosisKeyOf(p, &s)
 	if known, ok := m.surveys[key]; ok {
@@ -41,7 +41,12 @@ func (m *Model) Survey(p *snapshot.Pod, s Search) (sets []NodeSet, err error) {
 		key := setKey{o.Kind, o.Resource, o.Text, free, gpus}
 		k, known := index[key]
 		if !known {
-			index[key], sets = len(sets), append(sets, NodeSet{Obstacle: o, Fits: o.Text == excluded, FreeGPUs: free, GPUs: gpus})
+			index[key], sets = len(sets), append(sets, NodeSet{
+				Obstacle: o,
+				Fits:     o.Text == excluded,
+				FreeGPUs: free,
+				GPUs:     gpus,
+			})
 			return
 		}
 		sets[k].Nodes += o.Nodes
@@ -51,7 +56,8 @@ func (m *Model) Survey(p *snapshot.Pod, s Search) (sets []NodeSet, err error) {
 		return nil, err
 	}
 	slices.SortFunc(sets, func(a, b NodeSet) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.FreeGPUs, a.FreeGPUs), compareObstacles(a.Obstacle, b.Obstacle), cmp.Compare(a.GPUs, b.GPUs))
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.FreeGPUs, a.FreeGPUs),
+			compareObstacles(a.Obstacle, b.Obstacle), cmp.Compare(a.GPUs, b.GPUs))
 	})
 	m.surveys[key] = sets
 	return sets, nil

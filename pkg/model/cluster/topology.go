@@ -83,7 +83,8 @@ func (m *Model) placeInDomains(pods []*snapshot.Pod, s Search) (*Demand, error) 
 	defer m.Release(pods)
 	all := Demand{Constraint: pods[0].Topology.Root(), Pods: pods, Search: s}
 	unmet, err := m.placeDemand(all, true)
-	if unmet != nil && err == nil && slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return p.Topology.Parent != nil }) {
+	if unmet != nil && err == nil &&
+		slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return p.Topology.Parent != nil }) {
 		return m.placeDemand(all, false) // what one subgroup prefers may be what another one requires
 	}
 	return unmet, err

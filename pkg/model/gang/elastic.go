@@ -18,7 +18,8 @@ func (i *Info) unitOf(grp *snapshot.Group, pods []*snapshot.Pod) Unit {
 	u.Incomplete = peers+len(pods) < w.Hosts
 	if peers == 0 { // otherwise its replica counts already
 		u.Replicas, u.First = 1, i.replicas(grp)
-		u.Opportunistic = i.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && u.First >= max(w.DesiredReplicas, w.MinReplicas, w.ReplicasFor(grp.Min))
+		u.Opportunistic = i.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr &&
+			u.First >= max(w.DesiredReplicas, w.MinReplicas, w.ReplicasFor(grp.Min))
 	}
 	return u
 }
@@ -46,7 +47,8 @@ func (i *Info) replicas(grp *snapshot.Group) (n int) {
 // beyond them for gangs that use free capacity opportunistically, as many as their Ray program has a use for.
 func (i *Info) planReplicas(grp *snapshot.Group) {
 	w := grp.Workers
-	if grp.Template == nil || i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
+	if grp.Template == nil || i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
+		i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
 		return
 	}
 	first, desired := i.replicas(grp), max(w.DesiredReplicas, w.MinReplicas)
@@ -59,7 +61,13 @@ func (i *Info) planReplicas(grp *snapshot.Group) {
 		if n+batch > last {
 			return
 		}
-		i.Elastic = append(i.Elastic, Unit{Group: grp.Name, Pods: planned(grp, batch*w.Hosts), Replicas: batch, First: n, Opportunistic: n >= desired})
+		i.Elastic = append(i.Elastic, Unit{
+			Group:         grp.Name,
+			Pods:          planned(grp, batch*w.Hosts),
+			Replicas:      batch,
+			First:         n,
+			Opportunistic: n >= desired,
+		})
 		n += batch
 	}
 }

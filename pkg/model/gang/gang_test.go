@@ -16,7 +16,14 @@ var oneGPU = snapshot.Resources{MilliGPU: 1000}
 
 // newGang returns a gang of one worker group with existing pods, each "name", "name state" or "name@replica state".
 func newGang(least int, pods ...string) *snapshot.Gang {
-	g := &snapshot.Gang{ID: "g", PodSetHash: "h", Groups: []snapshot.Group{{Name: "w", Min: least, Desired: len(pods), Request: oneGPU, Template: &snapshot.Pod{Gang: "g", Group: "w", Request: oneGPU}}}}
+	g := &snapshot.Gang{
+		ID: "g", PodSetHash: "h", Groups: []snapshot.Group{
+			{
+				Name: "w", Min: least, Desired: len(pods), Request: oneGPU,
+				Template: &snapshot.Pod{Gang: "g", Group: "w", Request: oneGPU},
+			},
+		},
+	}
 	for _, text := range pods {
 		name, state, _ := strings.Cut(text, " ")
 		name, replica, _ := strings.Cut(name, "@")
@@ -67,21 +74,40 @@ func TestNew(t *testing.T) {
 		gang *snapshot.Gang
 		want info
 	}{
-		"all pods are pending":           {newGang(2, "a", "b"), info{Missing: "a b"}},
-		"the minimum before the others":  {newGang(2, "a running", "b", "c"), info{Running: "a", Missing: "b", Elastic: []string{"c"}}},
-		"terminating pods are missing":   {newGang(2, "a running", "b terminating", "c"), info{Running: "a", Missing: "c"}},
-		"pods have not been created":     {newGang(3, "a"), info{Missing: "a", NotCreated: 2}},
-		"incomplete replicas come first": {newGang(3, "a0@a", "b0@b running", "a1@a", "b1@b"), info{Running: "b0", Missing: "b1 a0 a1"}},
-		"before a suspended gang is resumed": {with(newGang(2), func(g *snapshot.Gang) { g.Suspended, g.Ray.SuspendedByCapmgr = true, true }),
-			info{Missing: "+ +"}},
-		"replicas up to the desired ones": {with(newGang(1, "a running"), workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 1, DesiredReplicas: 3, UserMaxReplicas: 8})),
-			info{Running: "a", Elastic: []string{"+", "+"}}},
-		"beyond them by demand, placement groups together": {with(with(newGang(1, "a running"), workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 1, DesiredReplicas: 1, UserMaxReplicas: 8, RayDemand: new(4), DemandBatches: []int{2}})),
-			func(g *snapshot.Gang) { g.Ray.Opportunistic = true }), info{Running: "a", Elastic: []string{"+ + (opportunistic)", "+ (opportunistic)"}}},
-		"whole replicas": {with(newGang(2, "a0@a running", "a1@a running"), workers(snapshot.WorkerGroup{Hosts: 2, Replicas: 1, DesiredReplicas: 2, UserMaxReplicas: 8})),
-			info{Running: "a0 a1", Elastic: []string{"+ +"}}},
-		"no replicas while pods of the minimum are not created": {with(newGang(2, "a running"), workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 2, DesiredReplicas: 4, UserMaxReplicas: 8})),
-			info{Running: "a", NotCreated: 1}},
+		"all pods are pending": {newGang(2, "a", "b"), info{Missing: "a b"}},
+		"the minimum before the others": {newGang(2, "a running", "b", "c"),
+			info{Running: "a", Missing: "b", Elastic: []string{"c"}}},
+		"terminating pods are missing": {newGang(2, "a running", "b terminating", "c"),
+			info{Running: "a", Missing: "c"}},
+		"pods have not been created": {newGang(3, "a"), info{Missing: "a", NotCreated: 2}},
+		"incomplete replicas come first": {newGang(3, "a0@a", "b0@b running", "a1@a", "b1@b"),
+			info{Running: "b0", Missing: "b1 a0 a1"}},
+		"before a suspended gang is resumed": {
+			with(newGang(2), func(g *snapshot.Gang) { g.Suspended, g.Ray.SuspendedByCapmgr = true, true }),
+			info{Missing: "+ +"},
+		},
+		"replicas up to the desired ones": {
+			with(newGang(1, "a running"),
+				workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 1, DesiredReplicas: 3, UserMaxReplicas: 8})),
+			info{Running: "a", Elastic: []string{"+", "+"}},
+		},
+		"beyond them by demand, placement groups together": {with(
+			with(newGang(1, "a running"), workers(snapshot.WorkerGroup{
+				Hosts: 1, Replicas: 1, DesiredReplicas: 1, UserMaxReplicas: 8,
+				RayDemand: new(4), DemandBatches: []int{2},
+			})),
+			func(g *snapshot.Gang) { g.Ray.Opportunistic = true }),
+			info{Running: "a", Elastic: []string{"+ + (opportunistic)", "+ (opportunistic)"}}},
+		"whole replicas": {
+			with(newGang(2, "a0@a running", "a1@a running"),
+				workers(snapshot.WorkerGroup{Hosts: 2, Replicas: 1, DesiredReplicas: 2, UserMaxReplicas: 8})),
+			info{Running: "a0 a1", Elastic: []string{"+ +"}},
+		},
+		"no replicas while pods of the minimum are not created": {
+			with(newGang(2, "a running"),
+				workers(snapshot.WorkerGroup{Hosts: 1, Replicas: 2, DesiredReplicas: 4, UserMaxReplicas: 8})),
+			info{Running: "a", NotCreated: 1},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			i := gang.New(test.gang)
@@ -96,7 +122,8 @@ func TestNew(t *testing.T) {
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
-			if i.MissingRequest != oneGPU.Times(int64(len(i.Missing))) || i.Minimum != oneGPU.Times(int64(test.gang.Groups[0].Min)) {
+			if i.MissingRequest != oneGPU.Times(int64(len(i.Missing))) ||
+				i.Minimum != oneGPU.Times(int64(test.gang.Groups[0].Min)) {
 				t.Errorf("requests: got %s for the missing pods and %s for the minimum", i.MissingRequest, i.Minimum)
 			}
 		})
@@ -114,7 +141,8 @@ func TestLargestMissingPodFirst(t *testing.T) {
 func TestResources(t *testing.T) {
 	i := gang.New(newGang(2, "a running", "b terminating", "c evicted", "d", "e"))
 	if i.Allocated != oneGPU || i.Leaving != oneGPU || i.Requested != oneGPU.Times(2) {
-		t.Errorf("got %s allocated, %s leaving and %s requested, want 1, 1 and 2 GPUs", i.Allocated, i.Leaving, i.Requested)
+		t.Errorf("got %s allocated, %s leaving and %s requested, want 1, 1 and 2 GPUs",
+			i.Allocated, i.Leaving, i.Requested)
 	}
 }
 
@@ -173,9 +201,13 @@ func TestReplicaLimits(t *testing.T) {
 		{opportunistic: true, hosts: 1, desired: 4, userMost: 8, demand: new(1), wantMost: 4},
 		{opportunistic: true, hosts: 1, desired: 4, userMost: 8, demand: new(99), wantMost: 8},
 	} {
-		w := &snapshot.WorkerGroup{Hosts: test.hosts, MinReplicas: test.minReplicas, DesiredReplicas: test.desired, UserMaxReplicas: test.userMost, RayDemand: test.demand}
+		w := &snapshot.WorkerGroup{
+			Hosts: test.hosts, MinReplicas: test.minReplicas, DesiredReplicas: test.desired,
+			UserMaxReplicas: test.userMost, RayDemand: test.demand,
+		}
 		grp := &snapshot.Group{Min: test.minPods, Workers: w}
-		least, most := gang.LeastReplicas(grp), gang.MostReplicas(&snapshot.Gang{Ray: snapshot.RayWorkload{Opportunistic: test.opportunistic}}, grp)
+		least := gang.LeastReplicas(grp)
+		most := gang.MostReplicas(&snapshot.Gang{Ray: snapshot.RayWorkload{Opportunistic: test.opportunistic}}, grp)
 		if least != test.wantLeast || most != test.wantMost {
 			t.Errorf("%+v: got %d to %d replicas", test, least, most)
 		}

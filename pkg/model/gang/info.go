@@ -87,9 +87,12 @@ func New(g *snapshot.Gang) *Info {
 	i.MissingRequest = Sum(i.Missing)
 	i.HasMinimum = len(i.Missing) == 0 && len(i.NotCreated) == 0
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""
-	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 || i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero())
-	if i.Invalid == "" && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) && len(i.Running) == 0 && len(i.NotCreated) == 0 &&
-		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() && i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
+	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 ||
+		i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero())
+	if i.Invalid == "" && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) &&
+		len(i.Running) == 0 && len(i.NotCreated) == 0 &&
+		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() &&
+		i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
 		i.PreemptionDelay == 0 && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
 		i.PodSet = unique.Make(PodSet{i.PodSetHash, i.Priority, i.NonPreemptible, i.NeverPreempts, i.SingleZone,
 			i.ExpectedRuntime, i.CheckpointTime})
@@ -133,7 +136,9 @@ func (i *Info) classify(grp *snapshot.Group) {
 	}
 	pending := Replicas(i.Gang, grp.Name, func(p *snapshot.Pod) bool { return p.Node == "" && !p.Terminating })
 	if len(pending) > 0 && pending[0][0].Replica != "" { // partly running multi-host replicas are completed first
-		slices.SortStableFunc(pending, func(a, b []*snapshot.Pod) int { return cmp.Compare(i.runningPeers(b), i.runningPeers(a)) })
+		slices.SortStableFunc(pending, func(a, b []*snapshot.Pod) int {
+			return cmp.Compare(i.runningPeers(b), i.runningPeers(a))
+		})
 	}
 	for _, replica := range pending {
 		if missing > 0 {
@@ -145,7 +150,8 @@ func (i *Info) classify(grp *snapshot.Group) {
 	}
 	switch {
 	case missing <= 0:
-	case grp.Template != nil && (i.AwaitsResume || !i.Suspended && !i.Ray.ResumedAt.IsZero()): // scheduled before they are created
+	case grp.Template != nil && (i.AwaitsResume || !i.Suspended && !i.Ray.ResumedAt.IsZero()):
+		// scheduled before they are created
 		i.Missing = append(i.Missing, planned(grp, missing)...)
 	default:
 		if i.NotCreated == nil {

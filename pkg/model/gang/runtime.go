@@ -18,7 +18,8 @@ func LikelyRuntime(g *snapshot.Gang) time.Duration {
 	return min(longest, cmp.Or(g.ExpectedRuntime, longest))
 }
 
-// Remaining returns how much longer a running pod of a gang will probably run. The longer work has run without a known end, or beyond it, the longer it tends to continue.
+// Remaining returns how much longer a running pod of a gang will probably run. The longer work has run without a known
+// end, or beyond it, the longer it tends to continue.
 func Remaining(g *snapshot.Gang, p *snapshot.Pod, now time.Time) time.Duration {
 	runtime, ran := LikelyRuntime(g), now.Sub(cmp.Or(p.Started, now))
 	switch {

@@ -1,5 +1,5 @@
-// Package demand describes the resource demand of a RayCluster and the state of its nodes, independent of the protocol of
-// the Ray head. It computes the replicas that the demand needs.
+// Package demand describes the resource demand of a RayCluster and the state of its nodes, independent of the protocol
+// of the Ray head. It computes the replicas that the demand needs.
 //
 // All lists are sorted, so that equal answers of a head are equal values.
 package demand
@@ -26,8 +26,8 @@ type State struct {
 	Minimum []Request
 }
 
-// Size counts the nodes, requests and bundles, and the custom resources and selectors of each. The work for a state grows
-// with it.
+// Size counts the nodes, requests and bundles, and the custom resources and selectors of each. The work for a state
+// grows with it.
 func (s *State) Size() (n int) {
 	for _, r := range slices.Concat(s.Requests, s.Minimum) {
 		n += r.Shape.size()
@@ -43,8 +43,8 @@ func (s *State) Size() (n int) {
 	return n
 }
 
-// Shape is a set of Ray's logical resources: what a task, actor or bundle requests, or what a node declares. The limits of
-// containers may differ.
+// Shape is a set of Ray's logical resources: what a task, actor or bundle requests, or what a node declares. The limits
+// of containers may differ.
 type Shape struct {
 	snapshot.Resources
 

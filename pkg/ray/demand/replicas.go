@@ -32,10 +32,10 @@ type GroupSize struct {
 	Requested []string
 }
 
-// DesiredReplicas returns the replicas that each group needs to run all demand, never less than it has, and the demand that
-// would still be unmet. Placement groups come first, each as a whole, then tasks and actors, the largest first,
-// then what the minimum needs beyond that.
-// Free resources, also those of pending replicas, are used before a group grows. Groups grow in the order given.
+// DesiredReplicas returns the replicas that each group needs to run all demand, never less than it has, and the demand
+// that would still be unmet. Placement groups come first, each as a whole, then tasks and actors, the largest first,
+// then what the minimum needs beyond that. Free resources, also those of pending replicas, are used before a group
+// grows. Groups grow in the order given.
 //
 // The number of fit checks is limited, because a head may report any amount of demand. What is not reached is unmet
 // until the next answer.
@@ -181,7 +181,12 @@ func (g Group) hosts() int { return max(1, g.Hosts) }
 // trial returns a copy.
 func (p *simulation) trial() *simulation {
 	*p.checks -= len(p.hosts)
-	return &simulation{groups: p.groups, replicas: slices.Clone(p.replicas), hosts: slices.Clone(p.hosts), checks: p.checks}
+	return &simulation{
+		groups:   p.groups,
+		replicas: slices.Clone(p.replicas),
+		hosts:    slices.Clone(p.hosts),
+		checks:   p.checks,
+	}
 }
 
 // placeGang places all bundles, or none.
@@ -249,8 +254,8 @@ func (p *simulation) fill(i int, s Shape, n int64) int64 {
 	return n
 }
 
-// place places a request on the first node on which it fits and that is not in used, to which it adds the node. If there
-// is none, a group grows.
+// place places a request on the first node on which it fits and that is not in used, to which it adds the node. If
+// there is none, a group grows.
 func (p *simulation) place(s Shape, used map[int]bool) bool {
 	if *p.checks <= 0 {
 		return false

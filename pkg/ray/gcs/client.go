@@ -63,7 +63,12 @@ func NewClient(t Target, dial Dialer, timeout time.Duration) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to Ray head of %s at %s: %w", t.Name, t.Address, err)
 	}
-	return &Client{target: t, timeout: timeout, conn: conn, api: autoscalerpb.NewAutoscalerStateServiceClient(conn)}, nil
+	return &Client{
+		target:  t,
+		timeout: timeout,
+		conn:    conn,
+		api:     autoscalerpb.NewAutoscalerStateServiceClient(conn),
+	}, nil
 }
 
 // Close closes the connection and cancels running calls.
@@ -75,7 +80,8 @@ func (c *Client) Status(ctx context.Context) (demand.State, error) {
 	defer cancel()
 	reply, err := call(ctx, c, c.api.GetClusterStatus, &autoscalerpb.GetClusterStatusRequest{})
 	if err != nil {
-		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s at %s: %w", c.target.Name, c.target.Address, err)
+		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s at %s: %w",
+			c.target.Name, c.target.Address, err)
 	}
 	state := Read(reply)
 	if len(state.Minimum) == 0 {
@@ -85,7 +91,8 @@ func (c *Client) Status(ctx context.Context) (demand.State, error) {
 		return demand.State{}, fmt.Errorf("get requested resources from Ray head of %s: %w", c.target.Name, err)
 	}
 	if size := state.Size(); size > maxStateSize {
-		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s: %w", c.target.Name, ErrAnswerTooLarge)
+		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s: %w",
+			c.target.Name, ErrAnswerTooLarge)
 	}
 	return state, nil
 }
@@ -123,7 +130,8 @@ func call[Request, Reply any](ctx context.Context, c *Client,
 // Passive reports whether a head rejected a call because it is not the leader, or not yet.
 func Passive(err error) bool {
 	s, ok := statusOf(err)
-	return ok && (strings.Contains(s.Message(), "passive (read-only) mode") || strings.Contains(s.Message(), "GcsPassive"))
+	return ok && (strings.Contains(s.Message(), "passive (read-only) mode") ||
+		strings.Contains(s.Message(), "GcsPassive"))
 }
 
 // Denied reports whether a head rejected the token.

@@ -14,7 +14,8 @@ import (
 // Limits on the answer of a head, which belongs to a tenant. A cluster with a thousand nodes stays far below them.
 const (
 	maxMessageSize = 16 << 20 // bytes
-	// maxMessages limits the messages in an answer, map entries included. Decoded, an empty one takes 50 times its size.
+	// maxMessages limits the messages in an answer, map entries included. Decoded, an empty one takes 50 times its
+	// size.
 	maxMessages = 200_000
 	// maxStateSize limits what is kept of an answer; see demand.State.Size.
 	maxStateSize = 20_000

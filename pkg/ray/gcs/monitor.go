@@ -33,7 +33,8 @@ type Cache interface {
 // targetInterval is the time between two looks for new and deleted RayClusters.
 const targetInterval = time.Second
 
-// NewMonitor returns a monitor that starts with Start. config may be nil. polled is called after each poll and must not block.
+// NewMonitor returns a monitor that starts with Start. config may be nil. polled is called after each poll and must not
+// block.
 func NewMonitor(cache Cache, readToken TokenReader, config *v1alpha1.RayTLS, polled func(error)) (*Monitor, error) {
 	m := &Monitor{cache: cache, readToken: readToken, tokens: map[string]*Token{}}
 	if config != nil {
@@ -119,7 +120,8 @@ func (m *Monitor) target(head ray.Head) (Target, error) {
 	case ray.TokenOfUser:
 		return t, NoCredentials("capmgr may only read tokens of KubeRay; remove authOptions.secretName")
 	case ray.CertificateOfKubeRay:
-		return t, NoCredentials("KubeRay makes the certificates of this RayCluster, and capmgr may not read Secrets; set RAY_USE_TLS instead of tlsOptions, " +
+		return t, NoCredentials("KubeRay makes the certificates of this RayCluster, and capmgr may not read Secrets; " +
+			"set RAY_USE_TLS instead of tlsOptions, " +
 			"with certificates that ray.tls of the configuration trusts")
 	case ray.KubernetesToken:
 		// capmgr's own token gives access to the whole cluster, and the head runs a user's program.

@@ -24,13 +24,16 @@ func TestTargets(t *testing.T) {
 		token   bool
 		wantErr string
 	}{
-		"no authentication":     {ray.Head{}, nil, false, ""},
-		"token of KubeRay":      {ray.Head{Authentication: ray.TokenOfKubeRay}, nil, true, ""},
-		"Secret of a user":      {ray.Head{Authentication: ray.TokenOfUser}, nil, false, "remove authOptions.secretName"},
-		"tlsOptions":            {ray.Head{Authentication: ray.CertificateOfKubeRay}, nil, false, "instead of tlsOptions"},
-		"Kubernetes token":      {ray.Head{Authentication: ray.KubernetesToken}, nil, false, "does not send its own"},
-		"TLS":                   {ray.Head{TLS: true}, &tls.Config{MinVersion: tls.VersionTLS12}, false, ""},
-		"TLS and a token":       {ray.Head{TLS: true, Authentication: ray.TokenOfKubeRay}, &tls.Config{MinVersion: tls.VersionTLS12}, true, ""},
+		"no authentication": {ray.Head{}, nil, false, ""},
+		"token of KubeRay":  {ray.Head{Authentication: ray.TokenOfKubeRay}, nil, true, ""},
+		"Secret of a user": {ray.Head{Authentication: ray.TokenOfUser},
+			nil, false, "remove authOptions.secretName"},
+		"tlsOptions": {ray.Head{Authentication: ray.CertificateOfKubeRay},
+			nil, false, "instead of tlsOptions"},
+		"Kubernetes token": {ray.Head{Authentication: ray.KubernetesToken}, nil, false, "does not send its own"},
+		"TLS":              {ray.Head{TLS: true}, &tls.Config{MinVersion: tls.VersionTLS12}, false, ""},
+		"TLS and a token": {ray.Head{TLS: true, Authentication: ray.TokenOfKubeRay},
+			&tls.Config{MinVersion: tls.VersionTLS12}, true, ""},
 		"TLS is not configured": {ray.Head{TLS: true}, nil, false, "set ray.tls"},
 	}
 	for name, tc := range cases {

@@ -126,7 +126,8 @@ func TestUnavailableHeadsDoNotDelayOthers(t *testing.T) {
 func TestConnections(t *testing.T) {
 	run(t, 1, Options{}, func(t *testing.T, f *testHeads) {
 		time.Sleep(61 * time.Second) // between two polls
-		if _, err := f.poller.Drain(t.Context(), "head-0", DrainRequest{Node: nodeID, Reason: IdleTermination}); err != nil {
+		_, err := f.poller.Drain(t.Context(), "head-0", DrainRequest{Node: nodeID, Reason: IdleTermination})
+		if err != nil {
 			t.Fatal(err)
 		}
 		if dials, calls := f.heads["head-0"].Dials(), f.heads["head-0"].Calls(); dials != 1 || calls < 20 {
@@ -168,7 +169,8 @@ func TestTokens(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		a := f.last(t, "head-0")
 		if !Denied(a.Err) || head.Calls() > 2 {
-			t.Errorf("without the token: got error %v after %d calls, want it to be denied after at most 2", a.Err, head.Calls())
+			t.Errorf("without the token: got error %v after %d calls, want it to be denied after at most 2",
+				a.Err, head.Calls())
 		}
 
 		var secret atomic.Value
@@ -183,14 +185,16 @@ func TestTokens(t *testing.T) {
 		f.poller.Watch([]Target{{UID: "head-0", Name: "head-0", Address: "head-0", Token: token}})
 		calls := head.Calls()
 		time.Sleep(time.Second)
-		if a := f.last(t, "head-0"); Explain(a.Err) != "no credentials for the Ray head: there is none yet" || Denied(a.Err) || head.Calls() > calls {
+		if a := f.last(t, "head-0"); Explain(a.Err) != "no credentials for the Ray head: there is none yet" ||
+			Denied(a.Err) || head.Calls() > calls {
 			t.Errorf("before the token exists: got error %v after %d calls", a.Err, head.Calls()-calls)
 		}
 
 		secret.Store("first")
 		time.Sleep(10 * time.Minute)
 		if a := f.last(t, "head-0"); a.Err != nil || !a.Known() || reads.Load() != 2 || head.Calls() < 100 {
-			t.Errorf("with the token: got error %v, %d calls and %d reads of the token, want 2", a.Err, head.Calls(), reads.Load())
+			t.Errorf("with the token: got error %v, %d calls and %d reads of the token, want 2",
+				a.Err, head.Calls(), reads.Load())
 		}
 
 		secret.Store("second")
@@ -234,7 +238,9 @@ func TestDrain(t *testing.T) {
 			run(t, 1, Options{}, func(t *testing.T, f *testHeads) {
 				head := f.heads["head-0"]
 				head.BusyAtDrain(c.busy)
-				got, err := f.poller.Drain(t.Context(), "head-0", DrainRequest{Node: nodeID, Reason: c.reason, Deadline: deadline, Message: "team-b needs it"})
+				got, err := f.poller.Drain(t.Context(), "head-0", DrainRequest{
+					Node: nodeID, Reason: c.reason, Deadline: deadline, Message: "team-b needs it",
+				})
 				if err != nil || got.Accepted != c.want || got.Accepted != (got.Message == "") {
 					t.Fatalf("got %+v, %v; want accepted %v", got, err, c.want)
 				}
@@ -259,12 +265,17 @@ func TestInvalidDrainRequests(t *testing.T) {
 	run(t, 1, Options{}, func(t *testing.T, f *testHeads) {
 		time.Sleep(time.Second)
 		calls := f.heads["head-0"].Calls()
-		for _, r := range []DrainRequest{{Node: "ab", Reason: Preemption}, {Node: "xyz", Reason: Preemption}, {Node: nodeID}} {
+		for _, r := range []DrainRequest{
+			{Node: "ab", Reason: Preemption},
+			{Node: "xyz", Reason: Preemption},
+			{Node: nodeID},
+		} {
 			if _, err := f.poller.Drain(t.Context(), "head-0", r); err == nil {
 				t.Errorf("%+v: got no error", r)
 			}
 		}
-		if _, err := f.poller.Drain(t.Context(), "other", DrainRequest{Node: nodeID, Reason: Preemption}); !errors.Is(err, ErrUnknown) {
+		_, err := f.poller.Drain(t.Context(), "other", DrainRequest{Node: nodeID, Reason: Preemption})
+		if !errors.Is(err, ErrUnknown) {
 			t.Errorf("unknown cluster: got error %v, want ErrUnknown", err)
 		}
 		if f.heads["head-0"].Calls() != calls {
@@ -278,7 +289,8 @@ func TestAnswerTooLarge(t *testing.T) {
 	run(t, 1, Options{Timeout: time.Minute}, func(t *testing.T, f *testHeads) {
 		large := &autoscalerpb.ClusterResourceState{}
 		for range maxMessages {
-			large.PendingResourceRequests = append(large.PendingResourceRequests, &autoscalerpb.ResourceRequestByCount{})
+			large.PendingResourceRequests = append(large.PendingResourceRequests,
+				&autoscalerpb.ResourceRequestByCount{})
 		}
 		f.heads["head-0"].Answer(large)
 		time.Sleep(5 * time.Second) // until the next poll

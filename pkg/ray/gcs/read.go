@@ -43,7 +43,9 @@ func readRequests(in []*autoscalerpb.ResourceRequestByCount) []demand.Request {
 		l := byName[shape.String()]
 		byName[shape.String()] = demand.Request{Shape: shape, Count: l.Count + r.GetCount()}
 	}
-	return slices.SortedFunc(maps.Values(byName), func(a, b demand.Request) int { return demand.Compare(a.Shape, b.Shape) })
+	return slices.SortedFunc(maps.Values(byName), func(a, b demand.Request) int {
+		return demand.Compare(a.Shape, b.Shape)
+	})
 }
 
 func readGangs(in []*autoscalerpb.GangResourceRequest) []demand.Gang {
@@ -56,7 +58,8 @@ func readGangs(in []*autoscalerpb.GangResourceRequest) []demand.Gang {
 	return gangs
 }
 
-// readGang reads the bundles of a placement group. Newer versions of Ray put them into the bundle selectors. All selectors but the first are fallbacks.
+// readGang reads the bundles of a placement group. Newer versions of Ray put them into the bundle selectors. All
+// selectors but the first are fallbacks.
 func readGang(g *autoscalerpb.GangResourceRequest) demand.Gang {
 	requests := g.GetRequests()
 	if s := g.GetBundleSelectors(); len(s) > 0 && len(s[0].GetResourceRequests()) > 0 {

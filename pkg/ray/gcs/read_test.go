@@ -60,7 +60,9 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-func bundle(resources map[string]float64, constraints ...*autoscalerpb.PlacementConstraint) *autoscalerpb.ResourceRequest {
+func bundle(
+	resources map[string]float64, constraints ...*autoscalerpb.PlacementConstraint,
+) *autoscalerpb.ResourceRequest {
 	return &autoscalerpb.ResourceRequest{ResourcesBundle: resources, PlacementConstraints: constraints}
 }
 
@@ -70,10 +72,14 @@ func gpu(n int64) demand.Shape {
 
 func TestGangs(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef0123"
-	antiAffinity := &autoscalerpb.PlacementConstraint{AntiAffinity: &autoscalerpb.AntiAffinityConstraint{LabelName: "_PG_" + id}}
+	antiAffinity := &autoscalerpb.PlacementConstraint{
+		AntiAffinity: &autoscalerpb.AntiAffinityConstraint{LabelName: "_PG_" + id},
+	}
 	affinity := &autoscalerpb.PlacementConstraint{Affinity: &autoscalerpb.AffinityConstraint{LabelName: "_PG_" + id}}
 	one := func(c ...*autoscalerpb.PlacementConstraint) []*autoscalerpb.ResourceRequest {
-		return []*autoscalerpb.ResourceRequest{bundle(map[string]float64{"GPU": 1}, c...), bundle(map[string]float64{"GPU": 1}, c...)}
+		return []*autoscalerpb.ResourceRequest{
+			bundle(map[string]float64{"GPU": 1}, c...), bundle(map[string]float64{"GPU": 1}, c...),
+		}
 	}
 	selector := func(r ...*autoscalerpb.ResourceRequest) *autoscalerpb.BundleSelector {
 		return &autoscalerpb.BundleSelector{ResourceRequests: r}
@@ -83,18 +89,37 @@ func TestGangs(t *testing.T) {
 		in   *autoscalerpb.GangResourceRequest
 		want []demand.Gang
 	}{
-		"requests":                     {&autoscalerpb.GangResourceRequest{Requests: one()}, []demand.Gang{{Bundles: pair}}},
-		"bundle selector":              {&autoscalerpb.GangResourceRequest{BundleSelectors: []*autoscalerpb.BundleSelector{selector(one()...)}}, []demand.Gang{{Bundles: pair}}},
-		"requests and bundle selector": {&autoscalerpb.GangResourceRequest{Requests: one(), BundleSelectors: []*autoscalerpb.BundleSelector{selector(one()...)}}, []demand.Gang{{Bundles: pair}}},
-		"fallback selectors": {
-			&autoscalerpb.GangResourceRequest{BundleSelectors: []*autoscalerpb.BundleSelector{selector(one()...), selector(bundle(map[string]float64{"CPU": 9}))}},
+		"requests": {&autoscalerpb.GangResourceRequest{Requests: one()},
+			[]demand.Gang{{Bundles: pair}}},
+		"bundle selector": {
+			&autoscalerpb.GangResourceRequest{BundleSelectors: []*autoscalerpb.BundleSelector{selector(one()...)}},
 			[]demand.Gang{{Bundles: pair}},
 		},
-		"empty selector":    {&autoscalerpb.GangResourceRequest{Requests: one(), BundleSelectors: []*autoscalerpb.BundleSelector{selector()}}, []demand.Gang{{Bundles: pair}}},
-		"no bundles":        {&autoscalerpb.GangResourceRequest{Details: "placed already"}, nil},
-		"STRICT_SPREAD":     {&autoscalerpb.GangResourceRequest{Requests: one(antiAffinity)}, []demand.Gang{{ID: id, Bundles: pair, SeparateNodes: true}}},
-		"STRICT_PACK":       {&autoscalerpb.GangResourceRequest{Requests: one(affinity)}, []demand.Gang{{ID: id, Bundles: pair, SameNode: true}}},
-		"ID in the details": {&autoscalerpb.GangResourceRequest{Requests: one(), Details: id + ":PACK|PENDING"}, []demand.Gang{{ID: id, Bundles: pair}}},
+		"requests and bundle selector": {
+			&autoscalerpb.GangResourceRequest{
+				Requests: one(), BundleSelectors: []*autoscalerpb.BundleSelector{selector(one()...)},
+			}, []demand.Gang{{Bundles: pair}},
+		},
+		"fallback selectors": {
+			&autoscalerpb.GangResourceRequest{
+				BundleSelectors: []*autoscalerpb.BundleSelector{
+					selector(one()...), selector(bundle(map[string]float64{"CPU": 9})),
+				},
+			},
+			[]demand.Gang{{Bundles: pair}},
+		},
+		"empty selector": {
+			&autoscalerpb.GangResourceRequest{
+				Requests: one(), BundleSelectors: []*autoscalerpb.BundleSelector{selector()},
+			}, []demand.Gang{{Bundles: pair}},
+		},
+		"no bundles": {&autoscalerpb.GangResourceRequest{Details: "placed already"}, nil},
+		"STRICT_SPREAD": {&autoscalerpb.GangResourceRequest{Requests: one(antiAffinity)},
+			[]demand.Gang{{ID: id, Bundles: pair, SeparateNodes: true}}},
+		"STRICT_PACK": {&autoscalerpb.GangResourceRequest{Requests: one(affinity)},
+			[]demand.Gang{{ID: id, Bundles: pair, SameNode: true}}},
+		"ID in the details": {&autoscalerpb.GangResourceRequest{Requests: one(), Details: id + ":PACK|PENDING"},
+			[]demand.Gang{{ID: id, Bundles: pair}}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -114,21 +139,33 @@ func TestShapes(t *testing.T) {
 		in   map[string]float64
 		want []demand.Request
 	}{
-		"fractions":                      {map[string]float64{"GPU": 0.3, "CPU": 0.0001}, []demand.Request{{Shape: demand.Shape{Resources: snapshot.Resources{MilliGPU: 300, MilliCPU: 1}}, Count: 2}}},
-		"memory":                         {map[string]float64{"memory": 4096, "object_store_memory": 1e9}, []demand.Request{{Shape: demand.Shape{Resources: snapshot.Resources{Memory: 4096}}, Count: 2}}},
-		"accelerator type":               {map[string]float64{"GPU": 1, "accelerator_type:A10G": 0.001}, []demand.Request{{Shape: demand.Shape{Resources: gpu(1).Resources, Accelerator: "A10G"}, Count: 2}}},
-		"node resource":                  {map[string]float64{"GPU": 1, "node:10.0.0.7": 0.001}, []demand.Request{{Shape: gpu(1), Count: 2}}},
+		"fractions": {map[string]float64{"GPU": 0.3, "CPU": 0.0001}, []demand.Request{
+			{Shape: demand.Shape{Resources: snapshot.Resources{MilliGPU: 300, MilliCPU: 1}}, Count: 2},
+		}},
+		"memory": {map[string]float64{"memory": 4096, "object_store_memory": 1e9},
+			[]demand.Request{{Shape: demand.Shape{Resources: snapshot.Resources{Memory: 4096}}, Count: 2}}},
+		"accelerator type": {map[string]float64{"GPU": 1, "accelerator_type:A10G": 0.001},
+			[]demand.Request{{Shape: demand.Shape{Resources: gpu(1).Resources, Accelerator: "A10G"}, Count: 2}}},
+		"node resource": {map[string]float64{"GPU": 1, "node:10.0.0.7": 0.001},
+			[]demand.Request{{Shape: gpu(1), Count: 2}}},
 		"resources of a placement group": {map[string]float64{"GPU": 1, "GPU_group_0_" + hex: 1}, nil},
-		"wildcard resources of a placement group": {map[string]float64{"CPU_group_" + hex: 1, "bundle_group_" + hex: 0.001}, nil},
-		"custom resource":                         {map[string]float64{"my_group_of_five": 1}, []demand.Request{{Shape: demand.Shape{Custom: []demand.Custom{{Name: "my_group_of_five", Milli: 1000}}}, Count: 2}}},
-		"invalid values":                          {map[string]float64{"GPU": 1, "a": math.NaN(), "b": -1}, []demand.Request{{Shape: gpu(1), Count: 2}}},
+		"wildcard resources of a placement group": {
+			map[string]float64{"CPU_group_" + hex: 1, "bundle_group_" + hex: 0.001}, nil,
+		},
+		"custom resource": {map[string]float64{"my_group_of_five": 1}, []demand.Request{
+			{Shape: demand.Shape{Custom: []demand.Custom{{Name: "my_group_of_five", Milli: 1000}}}, Count: 2},
+		}},
+		"invalid values": {map[string]float64{"GPU": 1, "a": math.NaN(), "b": -1},
+			[]demand.Request{{Shape: gpu(1), Count: 2}}},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			// Requests with the same shape are added.
 			row := &autoscalerpb.ResourceRequestByCount{Request: bundle(c.in), Count: 1}
 			got := Read(&autoscalerpb.GetClusterStatusReply{ClusterResourceState: &autoscalerpb.ClusterResourceState{
-				PendingResourceRequests: []*autoscalerpb.ResourceRequestByCount{row, row, {Request: bundle(c.in), Count: -1}},
+				PendingResourceRequests: []*autoscalerpb.ResourceRequestByCount{
+					row, row, {Request: bundle(c.in), Count: -1},
+				},
 			}})
 			if diff := cmp.Diff(c.want, got.Requests); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
@@ -149,7 +186,8 @@ func TestEqualSelectors(t *testing.T) {
 		PendingResourceRequests: []*autoscalerpb.ResourceRequestByCount{row("a", "b"), row("b", "a")},
 	}})
 	want := []demand.Request{{Count: 2, Shape: demand.Shape{
-		Resources: snapshot.Resources{MilliCPU: 1000}, Selector: []demand.Selector{{Key: "zone", Values: []string{"a", "b"}}}}}}
+		Resources: snapshot.Resources{MilliCPU: 1000},
+		Selector:  []demand.Selector{{Key: "zone", Values: []string{"a", "b"}}}}}}
 	if diff := cmp.Diff(want, got.Requests); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
@@ -159,9 +197,12 @@ func TestNodeStatus(t *testing.T) {
 	node := func(pod string, s autoscalerpb.NodeStatus) *autoscalerpb.NodeState {
 		return &autoscalerpb.NodeState{NodeId: bytes.Repeat([]byte{1}, nodeIDLength), InstanceId: pod, Status: s}
 	}
-	got := Read(&autoscalerpb.GetClusterStatusReply{ClusterResourceState: &autoscalerpb.ClusterResourceState{NodeStates: []*autoscalerpb.NodeState{
-		node("d", autoscalerpb.NodeStatus_DEAD), node("c", 99), node("b", autoscalerpb.NodeStatus_DRAINING), node("a", autoscalerpb.NodeStatus_IDLE),
-	}}})
+	got := Read(&autoscalerpb.GetClusterStatusReply{
+		ClusterResourceState: &autoscalerpb.ClusterResourceState{NodeStates: []*autoscalerpb.NodeState{
+			node("d", autoscalerpb.NodeStatus_DEAD), node("c", 99),
+			node("b", autoscalerpb.NodeStatus_DRAINING), node("a", autoscalerpb.NodeStatus_IDLE),
+		}},
+	})
 	var seen []string
 	for _, n := range got.Nodes {
 		seen = append(seen, n.Pod+" "+string(n.Status))
@@ -202,8 +243,13 @@ func FuzzRead(f *testing.F) {
 func TestResponseSize(t *testing.T) {
 	large := &autoscalerpb.ClusterResourceState{}
 	for k := range 1000 {
-		resources := map[string]float64{"CPU": 8, "memory": 1 << 35, "object_store_memory": 1 << 33, "GPU": 1, "accelerator_type:A10G": 1, fmt.Sprint("node:10.0.0.", k): 1}
-		large.NodeStates = append(large.NodeStates, &autoscalerpb.NodeState{InstanceId: fmt.Sprint("worker-", k), TotalResources: resources, AvailableResources: resources})
+		resources := map[string]float64{
+			"CPU": 8, "memory": 1 << 35, "object_store_memory": 1 << 33, "GPU": 1,
+			"accelerator_type:A10G": 1, fmt.Sprint("node:10.0.0.", k): 1,
+		}
+		large.NodeStates = append(large.NodeStates, &autoscalerpb.NodeState{
+			InstanceId: fmt.Sprint("worker-", k), TotalResources: resources, AvailableResources: resources,
+		})
 	}
 	many := &autoscalerpb.ClusterResourceState{}
 	for range maxMessages {

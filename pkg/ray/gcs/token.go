@@ -10,8 +10,8 @@ import (
 // TokenReader gets the token that KubeRay made for a RayCluster.
 type TokenReader func(context.Context, ray.Head) (string, error)
 
-// Token is the token of a head, as credentials for each call. It is read for the first call, and again after the head has
-// rejected it.
+// Token is the token of a head, as credentials for each call. It is read for the first call, and again after the head
+// has rejected it.
 type Token struct {
 	read func(context.Context) (string, error)
 

@@ -50,8 +50,10 @@ func causeTexts(r *Result) resultTexts {
 	case OldPodsTerminating:
 		return withStuckPod(g, resultTexts{message: "its old pods are still terminating"})
 	case SuspendedWhenIdle:
-		return resultTexts{message: "Ray's autoscaler suspended it, because it was idle",
-			advice: "To resume it, set spec.idleSuspend to false"}
+		return resultTexts{
+			message: "Ray's autoscaler suspended it, because it was idle",
+			advice:  "To resume it, set spec.idleSuspend to false",
+		}
 	case OwnerSuspended:
 		return resultTexts{message: "its owner is suspended"}
 	case InvalidSpec:
@@ -63,31 +65,48 @@ func causeTexts(r *Result) resultTexts {
 	case InvalidQueue:
 		return resultTexts{message: "queue " + q.Name + ": " + q.Invalid, advice: invalidQueueAdvice}
 	case ParentQueue:
-		return resultTexts{advice: leafQueueAdvice,
-			message: "queue " + q.Name + " has " + children(len(q.Children)) + "; workloads run in leaf queues only"}
+		return resultTexts{
+			advice:  leafQueueAdvice,
+			message: "queue " + q.Name + " has " + children(len(q.Children)) + "; workloads run in leaf queues only",
+		}
 	case OtherNamespace:
-		return resultTexts{message: "namespace " + g.Namespace + " may not use queue " + q.Name,
-			advice: "Use another queue, or ask the queue's administrator to allow the namespace"}
+		return resultTexts{
+			message: "namespace " + g.Namespace + " may not use queue " + q.Name,
+			advice:  "Use another queue, or ask the queue's administrator to allow the namespace",
+		}
 	case OtherScheduler:
 		return resultTexts{message: unmanagedText(g.Ray.UnmanagedPods), advice: unmanagedAdvice}
 	case MissingPods:
 		return withStuckPod(g, missingPodsTexts(g))
 	case MissingClaim:
-		return resultTexts{message: "a ResourceClaim has not been created from its template",
-			advice: "Check the events of the pods, and the ResourceQuota of the namespace"}
+		return resultTexts{
+			message: "a ResourceClaim has not been created from its template",
+			advice:  "Check the events of the pods, and the ResourceQuota of the namespace",
+		}
 	case UnreleasedDevices:
-		return resultTexts{message: "its devices are still allocated to pods that have finished",
-			nextAction: "Starts when kube-controller-manager has released their ResourceClaims"}
+		return resultTexts{
+			message:    "its devices are still allocated to pods that have finished",
+			nextAction: "Starts when kube-controller-manager has released their ResourceClaims",
+		}
 	case StartFailed:
 		return startFailedTexts(g)
 	case ShortLivedPods:
-		return resultTexts{nextAction: "Starts after a pause", advice: "Check what creates and deletes the pods",
-			message: "many pods of namespace " + g.Namespace + " were deleted within seconds of their start"}
+		return shortLivedPodsTexts(g)
 	case PurchaseFailed:
-		return resultTexts{message: "the purchase of nodes for it has just failed",
-			nextAction: "Retrying with the next scheduling cycle"}
+		return resultTexts{
+			message:    "the purchase of nodes for it has just failed",
+			nextAction: "Retrying with the next scheduling cycle",
+		}
 	}
 	return resultTexts{}
+}
+
+func shortLivedPodsTexts(g *gang.Info) resultTexts {
+	return resultTexts{
+		nextAction: "Starts after a pause",
+		advice:     "Check what creates and deletes the pods",
+		message:    "many pods of namespace " + g.Namespace + " were deleted within seconds of their start",
+	}
 }
 
 func children(n int) string {

@@ -39,7 +39,8 @@ func countOf(pods []*snapshot.Pod, group string) (n int) {
 	return n
 }
 
-// fitText says how many pods fit of the group that does not fit completely: "2 of 4 workers fit". It is "" for a single pod.
+// fitText says how many pods fit of the group that does not fit completely: "2 of 4 workers fit". It is "" for a single
+// pod.
 func fitText(r *Result) string {
 	if r.Item == nil || r.Nodes == nil || len(r.Item.Pods) <= 1 {
 		return ""

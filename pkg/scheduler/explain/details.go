@@ -11,15 +11,16 @@ import (
 // maxDetails is how many lines the tables of nodes and node groups have at most.
 const maxDetails = 20
 
-// detailsOf returns the nodes and node groups that were considered for the pods of a gang that do not fit; nil if none were, or if
-// at least maxPlaces others of the queue come first. The outcome may be that of an equal gang. It looks at all nodes, and is called
-// only when a status has changed.
+// detailsOf returns the nodes and node groups that were considered for the pods of a gang that do not fit; nil if none
+// were, or if at least maxPlaces others of the queue come first. The outcome may be that of an equal gang. It looks at
+// all nodes, and is called only when a status has changed.
 func (x *Explainer) detailsOf(o *Outcome, g *gang.Info) *plan.Details {
 	r := &o.Result
 	if r.Reason == plan.Running && o.Next != nil {
 		r = o.Next
 	}
-	if r.Nodes == nil || r.Item == nil || r.Holds || r == &o.Result && r.WaitsForCapacity() && x.placeOf(g) > maxPlaces {
+	if r.Nodes == nil || r.Item == nil || r.Holds ||
+		r == &o.Result && r.WaitsForCapacity() && x.placeOf(g) > maxPlaces {
 		return nil
 	}
 	pod := r.Nodes.Pod
@@ -45,8 +46,13 @@ func nodeLines(sets []cluster.NodeSet) (lines []plan.NodeLine) {
 			others += s.Nodes
 			continue
 		}
-		lines = append(lines, plan.NodeLine{Count: s.Nodes, Example: s.Nearest, FreeGPUs: snapshot.FormatMilli(s.FreeGPUs), GPUs: snapshot.FormatMilli(s.GPUs),
-			Obstacle: nodeObstacleText(s)})
+		lines = append(lines, plan.NodeLine{
+			Count:    s.Nodes,
+			Example:  s.Nearest,
+			FreeGPUs: snapshot.FormatMilli(s.FreeGPUs),
+			GPUs:     snapshot.FormatMilli(s.GPUs),
+			Obstacle: nodeObstacleText(s),
+		})
 	}
 	if others > 0 {
 		lines = append(lines, plan.NodeLine{Count: others, Obstacle: "other reasons"})

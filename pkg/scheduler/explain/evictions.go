@@ -36,7 +36,8 @@ func BelowMinimum(g *gang.Info) string {
 
 // OverLimit is for work of a queue whose limit was lowered.
 func OverLimit(q *queue.Queue, d snapshot.Dimension) string {
-	return fmt.Sprintf("because queue %s uses %s and is limited to %s", q.Name, d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
+	return fmt.Sprintf("because queue %s uses %s and is limited to %s",
+		q.Name, d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }
 
 // ToSaveWork is for a gang that writes a checkpoint before its node is drained.

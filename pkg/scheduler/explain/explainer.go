@@ -45,8 +45,13 @@ type Explainer struct {
 
 // New returns an Explainer.
 func New(facts Facts) *Explainer {
-	return &Explainer{Facts: facts, places: map[string][]*gang.Info{}, limitUsers: map[limitKey][]scaling.User{},
-		obstacleTexts: obstacleTexts{}, nodesTexts: map[nodesKey]string{}}
+	return &Explainer{
+		Facts:         facts,
+		places:        map[string][]*gang.Info{},
+		limitUsers:    map[limitKey][]scaling.User{},
+		obstacleTexts: obstacleTexts{},
+		nodesTexts:    map[nodesKey]string{},
+	}
 }
 
 // SetStatus sets the status of a gang. An unchanged status stays the same value, with the details of its time.

@@ -48,11 +48,13 @@ func limitText(l *queue.Exceeded, alone bool) string {
 	d, whose := l.Resource, "queue "+l.Queue.Name
 	switch {
 	case alone && l.Quota:
-		return fmt.Sprintf("needs %s; non-preemptible work may use at most the quota of %s, %s", d.Format(l.Requested), whose, d.Format(l.Allowed))
+		return fmt.Sprintf("needs %s; non-preemptible work may use at most the quota of %s, %s",
+			d.Format(l.Requested), whose, d.Format(l.Allowed))
 	case alone:
 		return fmt.Sprintf("needs %s; %s is limited to %s", d.Format(l.Requested), whose, d.Format(l.Allowed))
 	case l.Quota:
-		return fmt.Sprintf("needs %s; non-preemptible work uses %s of the quota of %s", d.Format(l.Requested), d.FormatOf(l.Used, l.Allowed), whose)
+		return fmt.Sprintf("needs %s; non-preemptible work uses %s of the quota of %s",
+			d.Format(l.Requested), d.FormatOf(l.Used, l.Allowed), whose)
 	}
 	return fmt.Sprintf("needs %s; %s uses %s", d.Format(l.Requested), whose, d.FormatOf(l.Used, l.Allowed))
 }
@@ -65,21 +67,27 @@ func purchaseLimitText(l *scaling.ExceededLimit, users string) string {
 	}
 	switch l.Kind {
 	case scaling.MaxNodesOfGroup:
-		return fmt.Sprintf("node group %s has %d of at most %s", l.Group.Name, l.Used, plan.Count(int(l.Allowed), "node")) + users + more
+		return fmt.Sprintf("node group %s has %d of at most %s",
+			l.Group.Name, l.Used, plan.Count(int(l.Allowed), "node")) + users + more
 	case scaling.MaxNodesOfCluster:
-		return fmt.Sprintf("the cluster has %d of at most %s", l.Used, plan.Count(int(l.Allowed), "purchased node")) + users + more
+		return fmt.Sprintf("the cluster has %d of at most %s",
+			l.Used, plan.Count(int(l.Allowed), "purchased node")) + users + more
 	case scaling.MaxNewNodesPerHour:
-		return fmt.Sprintf("%d of at most %s were purchased for %s within an hour", l.Used, plan.Count(int(l.Allowed), "node"), whose) + users + more
+		return fmt.Sprintf("%d of at most %s were purchased for %s within an hour",
+			l.Used, plan.Count(int(l.Allowed), "node"), whose) + users + more
 	case scaling.MaxHourlyCost:
-		return fmt.Sprintf("%s costs %s/h of at most %s/h", whose, snapshot.Dollars(l.Used), snapshot.Dollars(l.Allowed)) + users + more +
+		return fmt.Sprintf("%s costs %s/h of at most %s/h",
+			whose, snapshot.Dollars(l.Used), snapshot.Dollars(l.Allowed)) + users + more +
 			fmt.Sprintf(", at %s/h each", l.Group.Price)
 	case scaling.MaxGPUsOfQueue:
 		if l.Allowed == 0 {
 			return fmt.Sprintf("no GPUs may be purchased for %s", whose)
 		}
-		return fmt.Sprintf("%s uses %s of purchased nodes", whose, snapshot.GPU.FormatOf(l.Used, l.Allowed)) + users + more
+		return fmt.Sprintf("%s uses %s of purchased nodes", whose, snapshot.GPU.FormatOf(l.Used, l.Allowed)) +
+			users + more
 	case scaling.MaxNodesOfQueue:
-		return fmt.Sprintf("%s has %d of at most %s of %s", whose, l.Used, plan.Count(int(l.Allowed), "node"), l.Group.Name) + users + more
+		return fmt.Sprintf("%s has %d of at most %s of %s",
+			whose, l.Used, plan.Count(int(l.Allowed), "node"), l.Group.Name) + users + more
 	default:
 		return whose + " is not configured to buy nodes"
 	}
@@ -102,5 +110,6 @@ func moreNodesText(l *scaling.ExceededLimit) string {
 
 // StaysOverLimit is for the status of a queue that uses more than its limit.
 func StaysOverLimit(q *queue.Queue, d snapshot.Dimension) string {
-	return fmt.Sprintf("it uses %s of at most %s, and the rest cannot be evicted", d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
+	return fmt.Sprintf("it uses %s of at most %s, and the rest cannot be evicted",
+		d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }

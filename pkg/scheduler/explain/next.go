@@ -34,7 +34,8 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 	case plan.ExceedsLimit:
 		return "", x.exceedsLimitAdvice(g, r.Limit)
 	case plan.WaitingForQuota:
-		return "Starts when other work of queue " + r.Limit.Queue.Name + " ends", "The limit is " + queueSetting(r.Limit)
+		return "Starts when other work of queue " + r.Limit.Queue.Name + " ends",
+			"The limit is " + queueSetting(r.Limit)
 	case plan.NonPreemptibleOverQuota:
 		return "", "Use a priority class below 100, or have " + queueSetting(r.Limit) + " raised"
 	case plan.WaitingForPreemption:
@@ -45,7 +46,8 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 			return fmt.Sprintf("Buying %s for %s/h", nodes, price), ""
 		}
 		if r.Progress != nil && r.Progress.NotAccepted {
-			return "Starts when the nodes are usable", "Check that Cluster Autoscaler runs and processes ProvisioningRequests; see the status of the CapacityRequest"
+			return "Starts when the nodes are usable", "Check that Cluster Autoscaler runs and processes " +
+				"ProvisioningRequests; see the status of the CapacityRequest"
 		}
 		return "Starts when the nodes are usable", ""
 	case plan.NoNodeFits:
@@ -88,18 +90,23 @@ func noMatchingGroupAdvice(u *scaling.Unavailable) string {
 func backOffSteps(r *Result) (action, advice string) {
 	switch {
 	case r.Unavailable == nil && !r.ETA.IsZero():
-		return "Retrying there later, or starting as soon as other capacity is free", "Check the events of the failed pods, and the kubelet and device plugin of their nodes"
+		return "Retrying there later, or starting as soon as other capacity is free",
+			"Check the events of the failed pods, and the kubelet and device plugin of their nodes"
 	case r.Unavailable == nil:
 		return "Retrying with the next scheduling cycle", ""
 	case r.Unavailable.Rejected != nil:
-		return "Buys these nodes again later, or starts as soon as other capacity is free", "Check the events of the failed pods, and the kubelet and device plugin of their nodes"
+		return "Buys these nodes again later, or starts as soon as other capacity is free",
+			"Check the events of the failed pods, and the kubelet and device plugin of their nodes"
 	case r.Unavailable.Failed.TimedOut:
-		return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until), "Check why nodes of these groups do not become ready"
+		return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until),
+			"Check why nodes of these groups do not become ready"
 	}
-	return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until), "Compare the pod's request with what the nodes offer"
+	return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until),
+		"Compare the pod's request with what the nodes offer"
 }
 
-// noNodeFitsSteps returns what helps pods that fit no node. Nodes like the existing ones help only where others use them.
+// noNodeFitsSteps returns what helps pods that fit no node. Nodes like the existing ones help only where others use
+// them.
 func noNodeFitsSteps(r *Result) (action, advice string) {
 	if r.Nodes == nil || len(r.Nodes.Obstacles) == 0 {
 		return "", "Add nodes, or configure a node group"
@@ -117,7 +124,8 @@ func noNodeFitsSteps(r *Result) (action, advice string) {
 	return "Starts when enough other work ends", "Add nodes, or configure a node group"
 }
 
-// maxPlaces is how many waiting gangs of a queue are told their place. The texts of the others do not change whenever one starts.
+// maxPlaces is how many waiting gangs of a queue are told their place. The texts of the others do not change whenever
+// one starts.
 const maxPlaces = 10
 
 // placeOf returns the place of a gang among the waiting gangs of its queue, from 1 on, or maxPlaces+1 for all others.
@@ -140,10 +148,12 @@ func (x *Explainer) placeOf(g *gang.Info) int {
 	return maxPlaces + 1
 }
 
-var ordinals = [maxPlaces + 1]string{"", "First", "Second", "Third", "Fourth", "Fifth", "Sixth", "Seventh", "Eighth", "Ninth", "Tenth"}
+var ordinals = [maxPlaces + 1]string{
+	"", "First", "Second", "Third", "Fourth", "Fifth", "Sixth", "Seventh", "Eighth", "Ninth", "Tenth",
+}
 
-// addStart says when a gang starts as far as it is known: after others of its queue, or when work ends whose end is known. o is its
-// outcome, or that of an equal gang.
+// addStart says when a gang starts as far as it is known: after others of its queue, or when work ends whose end is
+// known. o is its outcome, or that of an equal gang.
 func (x *Explainer) addStart(o *Outcome, g *gang.Info, place int, s *plan.Status) {
 	protected := o.Result.Protected
 	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // more nodes would not be needed
@@ -175,7 +185,8 @@ func (x *Explainer) addPlace(o *Outcome, g *gang.Info, place int, s *plan.Status
 	case o.Result.Reason == plan.WaitingForQuota:
 		if g := x.quotaFreedBy(o.Result.Limit); g != nil {
 			s.NextAction, s.ETA = "The limit allows it when "+x.endOf(g), g.ExpectedEnd
-		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 && users[0].gang.ExpectedEnd.IsZero() {
+		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 &&
+			users[0].gang.ExpectedEnd.IsZero() {
 			s.NextAction += "; the end of " + x.name(users[0].gang) + " is not known"
 		}
 	case o.Result.Reason == plan.NoNodeFits:
@@ -187,7 +198,8 @@ func (x *Explainer) addPlace(o *Outcome, g *gang.Info, place int, s *plan.Status
 	}
 }
 
-// addEstimate says when a gang starts according to the last forecast, or that this depends on work with an unknown end. It returns false if there is no estimate.
+// addEstimate says when a gang starts according to the last forecast, or that this depends on work with an unknown end.
+// It returns false if there is no estimate.
 func (x *Explainer) addEstimate(o *Outcome, g *gang.Info, place int, s *plan.Status) bool {
 	e := x.Snapshot.StartEstimates[g.ID]
 	switch {
@@ -206,7 +218,8 @@ func (x *Explainer) addEstimate(o *Outcome, g *gang.Info, place int, s *plan.Sta
 	return false
 }
 
-// estimatedStart returns the estimated start of a gang that is not told its place, or else a time that is known without it.
+// estimatedStart returns the estimated start of a gang that is not told its place, or else a time that is known without
+// it.
 func (x *Explainer) estimatedStart(g *gang.Info, otherwise time.Time) time.Time {
 	if e := x.Snapshot.StartEstimates[g.ID]; e.At.After(x.Snapshot.Now) {
 		return e.At
@@ -214,8 +227,8 @@ func (x *Explainer) estimatedStart(g *gang.Info, otherwise time.Time) time.Time 
 	return otherwise
 }
 
-// largestOn returns the gang that uses most of the missing resource on the node that comes nearest to fitting, nil if no other
-// gang does.
+// largestOn returns the gang that uses most of the missing resource on the node that comes nearest to fitting, nil if
+// no other gang does.
 func (x *Explainer) largestOn(full *cluster.Obstacle, except *gang.Info) (largest *gang.Info) {
 	n, used, most, resource := x.Snapshot.Node(full.Nearest), map[snapshot.GangID]int64{}, int64(0), full.Resource
 	if n == nil || resource == snapshot.NumDimensions {
@@ -259,13 +272,15 @@ func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 func (x *Explainer) addReservation(o *Outcome, s *plan.Status) {
 	r, nodes := o.Reservation, plan.Count(len(o.Reservation.Nodes), "node")
 	if r.Start.IsZero() {
-		addNext(s, fmt.Sprintf("Has waited for more than %s: free capacity on %s is reserved for it until %s, or until it fits",
+		addNext(s, fmt.Sprintf(
+			"Has waited for more than %s: free capacity on %s is reserved for it until %s, or until it fits",
 			x.Queues.ByName[o.Queue].ReserveAfter, nodes, clock(r.Until)))
 		return
 	}
 	s.Reserved = r.Start
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
-		s.NextAction, s.ETA = fmt.Sprintf("Starts when %s, on %s reserved for it", x.endOf(o.StartsAfter), nodes), r.Start
+		s.NextAction = fmt.Sprintf("Starts when %s, on %s reserved for it", x.endOf(o.StartsAfter), nodes)
+		s.ETA = r.Start
 	}
 }
 

@@ -74,12 +74,15 @@ type nodesKey struct {
 	fit       int
 }
 
-// maxObstacles is how many obstacles a status names. More are a sign of as many kinds of nodes that are not meant for the pod.
+// maxObstacles is how many obstacles a status names. More are a sign of as many kinds of nodes that are not meant for
+// the pod.
 const maxObstacles = 4
 
 // obstaclesText names every obstacle and how many nodes it concerns. free is the word for capacity that no pod uses.
 func obstaclesText(d *cluster.Diagnosis, free string) string {
-	obstacles := slices.DeleteFunc(slices.Clone(d.Obstacles), func(o cluster.Obstacle) bool { return o.Kind == cluster.WithoutGPUs })
+	obstacles := slices.DeleteFunc(slices.Clone(d.Obstacles), func(o cluster.Obstacle) bool {
+		return o.Kind == cluster.WithoutGPUs
+	})
 	switch {
 	case len(d.Obstacles) == 0:
 		return "there are no nodes"
@@ -142,7 +145,8 @@ func obstacleText(o *cluster.Obstacle, free string) string {
 	}
 	switch {
 	case o.Kind == cluster.RejectedByKubelet && o.Nodes == 1:
-		return fmt.Sprintf("node %s has capacity, but its kubelet recently rejected a similar pod (%s)", o.Nearest, o.Text)
+		return fmt.Sprintf("node %s has capacity, but its kubelet recently rejected a similar pod (%s)",
+			o.Nearest, o.Text)
 	case o.Kind == cluster.RejectedByKubelet:
 		return fmt.Sprintf("%s have capacity, but their kubelets recently rejected similar pods (%s)", nodes, o.Text)
 	case o.Kind == cluster.Reserved:

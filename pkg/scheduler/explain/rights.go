@@ -42,13 +42,14 @@ func (x *Explainer) othersText(r *Result) string {
 	return ""
 }
 
-// borrowerText names a gang of the queue that uses most beyond its quota, and why another gang may not reclaim that; "" if there is
-// no such queue, or if it may.
+// borrowerText names a gang of the queue that uses most beyond its quota, and why another gang may not reclaim that; ""
+// if there is no such queue, or if it may.
 func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) string {
 	own := x.Queues.ByName[item.Gang.Queue]
 	for _, q := range x.borrowersOf(resource) {
 		mine, theirs := queue.Branches(own, q)
-		if mine == nil || resource.Of(theirs.Allocated) <= theirs.Quota.Of(resource) { // it borrows from a queue next to it
+		// it borrows from a queue next to it
+		if mine == nil || resource.Of(theirs.Allocated) <= theirs.Quota.Of(resource) {
 			continue
 		}
 		fair, quota := own.Within(item.Request, mine.Parent)
@@ -56,7 +57,8 @@ func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) 
 		if quota || len(users) == 0 {
 			return ""
 		}
-		text := fmt.Sprintf("%s is not evicted, although %s exceeds its quota: ", x.name(users[0].gang), x.queueName(theirs.Name))
+		text := fmt.Sprintf("%s is not evicted, although %s exceeds its quota: ",
+			x.name(users[0].gang), x.queueName(theirs.Name))
 		if fair {
 			return text + "that is within its fair share"
 		}
@@ -81,8 +83,8 @@ func (x *Explainer) borrowersOf(resource snapshot.Dimension) []*queue.Queue {
 	return x.borrowers[resource]
 }
 
-// protectionFrom says why a gang does not have to give a resource to another one, as far as priorities and quotas tell; "" if it has
-// to.
+// protectionFrom says why a gang does not have to give a resource to another one, as far as priorities and quotas tell;
+// "" if it has to.
 func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimension) string {
 	switch {
 	case user == g:
@@ -153,7 +155,8 @@ func (x *Explainer) protectedText(p *preempt.Protection) string {
 			return text + ": " + pod.EvictionBlocked
 		}
 	}
-	return fmt.Sprintf("%s: PodDisruptionBudget %s allows %s", text, p.Pods[0].DisruptionBudget, plan.Count(p.Pods[0].DisruptionsAllowed, "disruption"))
+	return fmt.Sprintf("%s: PodDisruptionBudget %s allows %s",
+		text, p.Pods[0].DisruptionBudget, plan.Count(p.Pods[0].DisruptionsAllowed, "disruption"))
 }
 
 // terminatingText names the gangs whose pods have to terminate before others can start in their place.

@@ -34,7 +34,8 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 	}
 	for _, c := range o.Capped {
 		if o.Next == nil {
-			s.Message += fmt.Sprintf("; Ray's autoscaler wants %d replicas of group %s and gets %d: %s", c.Wanted, c.WorkerGroup, c.Granted, c.Why)
+			s.Message += fmt.Sprintf("; Ray's autoscaler wants %d replicas of group %s and gets %d: %s",
+				c.Wanted, c.WorkerGroup, c.Granted, c.Why)
 		}
 	}
 	if !o.Settled && !o.Leaving.Add(o.Terminating).IsZero() {
@@ -125,7 +126,8 @@ func (x *Explainer) warnOfGPUs(g *gang.Info, s *plan.Status) {
 		if len(g.Running) > 1 {
 			its = "one of its nodes, " + n.Name + ","
 		}
-		s.Warning = fmt.Sprintf("%s has an unhealthy GPU: %s (%s)", its, n.UnhealthyGPUs[0].UUID, n.UnhealthyGPUs[0].Problem)
+		s.Warning = fmt.Sprintf("%s has an unhealthy GPU: %s (%s)",
+			its, n.UnhealthyGPUs[0].UUID, n.UnhealthyGPUs[0].Problem)
 		s.Message += "; " + s.Warning
 		return
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// statusOf returns the status of a gang with an outcome. It may be that of an equal gang, apart from its place in the queue.
+// statusOf returns the status of a gang with an outcome. It may be that of an equal gang, apart from its place in the
+// queue.
 func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
 	s := plan.StatusOf(o.Gang)
 	x.named = plan.References{}
@@ -32,10 +33,14 @@ func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
 	s.Provisional, s.ETA = r.Provisional, r.ETA
 	switch {
 	case r.Reason == plan.Running && len(o.Missing) > 0 && len(o.Bind) == 0: // its pods have to be created
-		s.Reason, s.Message, s.Provisional = plan.GangIncomplete, "capacity is reserved; waiting for its pods to be created", true
+		s.Reason = plan.GangIncomplete
+		s.Message = "capacity is reserved; waiting for its pods to be created"
+		s.Provisional = true
 		return s
 	case r.Reason == plan.Running && o.AwaitedVolumes != "" && !minimumStarted(o.Info):
-		s.Reason, s.Message, s.NextAction = plan.WaitingForVolumes, o.AwaitedVolumes, "Starts when all of its claims have volumes"
+		s.Reason = plan.WaitingForVolumes
+		s.Message = o.AwaitedVolumes
+		s.NextAction = "Starts when all of its claims have volumes"
 		if o.VolumeProblem != "" {
 			s.Message, s.Advice = s.Message+": "+o.VolumeProblem, volumeAdvice
 		}
@@ -78,7 +83,8 @@ func (x *Explainer) waitingStatus(o *Outcome, g *gang.Info, s plan.Status) plan.
 
 const volumeAdvice = "Check the StorageClass and the events of the claim"
 
-// minimumStarted reports whether the API server has bound the minimum of a gang. Elsewhere, pods that capmgr is still binding also count as running.
+// minimumStarted reports whether the API server has bound the minimum of a gang. Elsewhere, pods that capmgr is still
+// binding also count as running.
 func minimumStarted(g *gang.Info) bool {
 	started := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Started.IsZero() })
 	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return countOf(started, grp.Name) < grp.Min })
@@ -112,7 +118,8 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *Result) *resultTexts {
 const unmanagedAdvice = "Delete these pods, so that KubeRay creates them again"
 
 func unmanagedText(pods int) string {
-	return fmt.Sprintf("kube-scheduler schedules %d of its pods, because capmgr's webhook was not available when they were created", pods)
+	return fmt.Sprintf("kube-scheduler schedules %d of its pods, "+
+		"because capmgr's webhook was not available when they were created", pods)
 }
 
 // Text returns the facts behind the reason of a result in words.
@@ -127,7 +134,8 @@ func (x *Explainer) Text(r *Result) string {
 	case r.Victims != nil:
 		return fmt.Sprintf("evicting %s", x.victimsText(r))
 	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:
-		return fmt.Sprintf("waiting for evicted pods of queue %s to terminate (needs %s)", r.Limit.Queue.Name, r.Limit.Resource.Format(r.Limit.Requested))
+		return fmt.Sprintf("waiting for evicted pods of queue %s to terminate (needs %s)",
+			r.Limit.Queue.Name, r.Limit.Resource.Format(r.Limit.Requested))
 	case r.Terminating:
 		return limitText(r.Limit, false) + ", with pods that are terminating"
 	case r.Reason == plan.ExceedsLimit || r.Limit != nil && r.Item == nil:

@@ -41,7 +41,8 @@ func shortageText(s *cluster.DomainShortage) string {
 	case s.Best == "":
 		return text + "; no node has the labels down to that level"
 	case s.Joins && s.Room < s.Need:
-		return fmt.Sprintf("%s; they are in %s, which has room for %d of %d more", text, domainText(s.Constraint, s.Best),
+		return fmt.Sprintf("%s; they are in %s, which has room for %d of %d more",
+			text, domainText(s.Constraint, s.Best),
 			s.Room, s.Need)
 	case s.Largest < s.Need:
 		return fmt.Sprintf("%s; the largest holds %d of %s even when it is empty", text, s.Largest, need)

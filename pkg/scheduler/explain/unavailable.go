@@ -15,24 +15,30 @@ import (
 func (x *Explainer) unavailableText(r *Result) string {
 	u := r.Unavailable
 	switch {
-	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue): // others may help
-		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)), refusalsText(x.refusals(r), u.Limit.Group))
-	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil: // existing nodes are all that there is
+	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
+		// others may help
+		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)),
+			refusalsText(x.refusals(r), u.Limit.Group))
+	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil:
+		// existing nodes are all that there is
 		return joinTexts(x.NodesText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
 	case u.Limit != nil:
 		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
 	case u.Offer != nil:
 		return joinTexts(fitText(r), refusalsText(x.refusals(r), nil))
 	case u.Rejected != nil:
-		return fmt.Sprintf("kubelets of node group %s rejected similar pods (%s)", u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
+		return fmt.Sprintf("kubelets of node group %s rejected similar pods (%s)",
+			u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
 	case u.Failed != nil && u.Failed.TimedOut:
 		return "purchased nodes did not become ready in time"
 	case u.Failed != nil:
 		return "purchased nodes did not fit: " + x.NodesText(r)
 	case u.Zone != nil:
-		return fmt.Sprintf("its GPU pods must share a zone; node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
+		return fmt.Sprintf("its GPU pods must share a zone; node group %s would fit, but is in zone %s",
+			u.Zone.Group.Name, u.Zone.Group.Zone)
 	case u.Ambiguous[0] != "":
-		return fmt.Sprintf("its pods fit the node groups %s and %s, and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
+		return fmt.Sprintf("its pods fit the node groups %s and %s, "+
+			"and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
 	}
 	return x.noGroupFitsText(r)
 }
@@ -48,7 +54,8 @@ func (x *Explainer) noGroupFitsText(r *Result) string {
 	if r.Item != nil {
 		one, _ = nounOf(r.Item.Gang.Gang, r.Unavailable.Pod.Group)
 	}
-	if len(refusals) == 0 || slices.ContainsFunc(refusals, func(f scaling.Refusal) bool { return f.Resource != snapshot.NumDimensions }) {
+	if len(refusals) == 0 ||
+		slices.ContainsFunc(refusals, func(f scaling.Refusal) bool { return f.Resource != snapshot.NumDimensions }) {
 		one += fmt.Sprintf(" (%s)", r.Unavailable.Pod.Request)
 	}
 	return joinTexts(fmt.Sprintf("a %s fits no node group of its queue", one), refusalsText(refusals, nil))
@@ -62,7 +69,9 @@ func (x *Explainer) refusals(r *Result) []scaling.Refusal {
 		}
 		return nil
 	}
-	pods := slices.DeleteFunc(slices.Clone(r.Item.Pods[r.Fit:]), func(p *snapshot.Pod) bool { return p.Class != r.Unavailable.Pod.Class })
+	pods := slices.DeleteFunc(slices.Clone(r.Item.Pods[r.Fit:]), func(p *snapshot.Pod) bool {
+		return p.Class != r.Unavailable.Pod.Class
+	})
 	if len(pods) == 0 {
 		pods = []*snapshot.Pod{r.Unavailable.Pod}
 	}
@@ -72,7 +81,8 @@ func (x *Explainer) refusals(r *Result) []scaling.Refusal {
 // maxRefusals is how many reasons a status names why node groups do not help.
 const maxRefusals = 3
 
-// refusalsText lists the reasons of all node groups but one, the most common reason first: "node groups g5 (1 GPU), g6 (4 GPUs): taint a is not tolerated".
+// refusalsText lists the reasons of all node groups but one, the most common reason first: "node groups g5 (1 GPU), g6
+// (4 GPUs): taint a is not tolerated".
 func refusalsText(refusals []scaling.Refusal, except *snapshot.NodeGroup) string {
 	var reasons []string
 	groups := map[string][]string{}

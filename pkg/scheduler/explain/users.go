@@ -30,7 +30,9 @@ func (l *largestUsers) add(g *gang.Info, used snapshot.Resources) {
 		if u.used <= 0 || len(l[d]) == maxUsers && u.used < l[d][maxUsers-1].used {
 			continue
 		}
-		at, _ := slices.BinarySearchFunc(l[d], u, func(a, b user) int { return cmp.Or(cmp.Compare(b.used, a.used), cmp.Compare(a.gang.ID, b.gang.ID)) })
+		at, _ := slices.BinarySearchFunc(l[d], u, func(a, b user) int {
+			return cmp.Or(cmp.Compare(b.used, a.used), cmp.Compare(a.gang.ID, b.gang.ID))
+		})
 		if at < maxUsers {
 			l[d] = slices.Insert(l[d][:min(len(l[d]), maxUsers-1)], at, u)
 		}
@@ -55,7 +57,8 @@ func (x *Explainer) usersOf(q *queue.Queue) *largestUsers {
 	return users
 }
 
-// usedBy returns what a gang uses of its queue's limit when the decision is carried out, with capacity that is held for it.
+// usedBy returns what a gang uses of its queue's limit when the decision is carried out, with capacity that is held for
+// it.
 func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	used := g.Allocated
 	if g.Settled && x.Victims.Evicted == 0 {
@@ -81,8 +84,8 @@ func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	return used
 }
 
-// usersText names the largest users of a limit: " (raycluster/ml/train: 3, pod/ml/test: 1; same priority)". Small ones are left out:
-// they come and go, and the text would change each time.
+// usersText names the largest users of a limit: " (raycluster/ml/train: 3, pod/ml/test: 1; same priority)". Small ones
+// are left out: they come and go, and the text would change each time.
 func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) string {
 	var names, protections []string
 	for _, u := range x.usersOf(l.Queue)[l.Resource] {

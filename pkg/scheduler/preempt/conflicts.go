@@ -8,7 +8,8 @@ import (
 // maxConflictChecks limits how often the predicates run to find victims for one pod. Each run may look at all pods.
 const maxConflictChecks = 500
 
-// evictConflicting places a pod that lacks something other than CPU, memory and GPUs: another resource, a host port, or a node without certain pods. Only the predicates can tell which victims help.
+// evictConflicting places a pod that lacks something other than CPU, memory and GPUs: another resource, a host port, or
+// a node without certain pods. Only the predicates can tell which victims help.
 func (s *search) evictConflicting(p *snapshot.Pod) (ok bool, err error) {
 	if s.Relocate {
 		return false, nil

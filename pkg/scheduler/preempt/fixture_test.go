@@ -41,17 +41,26 @@ func (f fixture) queue(name string, quota int64) *snapshot.Queue {
 }
 
 func (f fixture) node(name string, gpus int64) *snapshot.Node {
-	n := &snapshot.Node{Name: name, Class: "n", Usable: true, MaxPods: 110, Allocatable: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 1 << 20, Memory: 1 << 50}}
+	n := &snapshot.Node{
+		Name: name, Class: "n", Usable: true, MaxPods: 110,
+		Allocatable: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 1 << 20, Memory: 1 << 50},
+	}
 	f.Nodes = append(f.Nodes, n)
 	return n
 }
 
 // running adds a gang with one pod on each of some nodes. All of them are its minimum.
 func (f fixture) running(name, queue string, gpus int64, nodes ...*snapshot.Node) *snapshot.Gang {
-	g := &snapshot.Gang{ID: snapshot.GangID(name), Kind: "Job", Name: name, UID: name, Queue: queue, Priority: 50, Groups: []snapshot.Group{{Name: "w", Min: len(nodes)}}}
+	g := &snapshot.Gang{
+		ID: snapshot.GangID(name), Kind: "Job", Name: name, UID: name, Queue: queue,
+		Priority: 50, Groups: []snapshot.Group{{Name: "w", Min: len(nodes)}},
+	}
 	for k, n := range nodes {
-		p := &snapshot.Pod{UID: fmt.Sprintf("%s-%d", name, k), Name: fmt.Sprintf("%s-%d", name, k), Gang: g.ID, Group: "w", Node: n.Name, Started: now.Add(-time.Hour),
-			Request: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 1000}}
+		p := &snapshot.Pod{
+			UID: fmt.Sprintf("%s-%d", name, k), Name: fmt.Sprintf("%s-%d", name, k),
+			Gang: g.ID, Group: "w", Node: n.Name, Started: now.Add(-time.Hour),
+			Request: snapshot.Resources{MilliGPU: gpus * 1000, MilliCPU: 1000},
+		}
 		g.Members, n.Pods = append(g.Members, p), append(n.Pods, p)
 	}
 	f.Gangs = append(f.Gangs, g)
@@ -61,7 +70,10 @@ func (f fixture) running(name, queue string, gpus int64, nodes ...*snapshot.Node
 // cluster returns what victims are searched in.
 func (f fixture) cluster() preempt.Cluster {
 	j := &journal.Journal{}
-	c := preempt.Cluster{Now: now, Journal: j, Queues: queue.New(f.Queues, j), Nodes: cluster.New(resourcesOnly{}, j), Victims: &preempt.Index{Journal: j}, RequeueAt: func(time.Time) {}}
+	c := preempt.Cluster{
+		Now: now, Journal: j, Queues: queue.New(f.Queues, j), Nodes: cluster.New(resourcesOnly{}, j),
+		Victims: &preempt.Index{Journal: j}, RequeueAt: func(time.Time) {},
+	}
 	for _, g := range f.Gangs {
 		info := gang.New(g)
 		c.Queues.Account(info, 1)
@@ -77,11 +89,16 @@ func (f fixture) cluster() preempt.Cluster {
 func preemptor(queue string, priority int32, gpus ...int64) preempt.Preemptor {
 	g := &snapshot.Gang{ID: "preemptor", Queue: queue, Priority: priority}
 	for k, n := range gpus {
-		g.Members = append(g.Members, &snapshot.Pod{UID: fmt.Sprint("preemptor-", k), Gang: g.ID, Group: "w", Request: snapshot.Resources{MilliGPU: n * 1000, MilliCPU: 1000}})
+		g.Members = append(g.Members, &snapshot.Pod{
+			UID: fmt.Sprint("preemptor-", k), Gang: g.ID, Group: "w",
+			Request: snapshot.Resources{MilliGPU: n * 1000, MilliCPU: 1000},
+		})
 	}
 	g.Groups = []snapshot.Group{{Name: "w", Min: len(gpus)}}
 	info := gang.New(g)
-	return preempt.Preemptor{Gang: info, Pods: info.Missing, Request: info.MissingRequest, Search: cluster.Search{UpTo: cluster.Terminating}}
+	return preempt.Preemptor{
+		Gang: info, Pods: info.Missing, Request: info.MissingRequest, Search: cluster.Search{UpTo: cluster.Terminating},
+	}
 }
 
 // names returns the evicted pods in order.

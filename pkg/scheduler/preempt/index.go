@@ -49,7 +49,9 @@ func (x *Index) Add(g *gang.Info, queuePriority int) {
 		return
 	}
 	if x.ByGang == nil {
-		x.ByGang, x.byQueue.of, x.byNode.of = map[snapshot.GangID][]*Victim{}, map[string][]*Victim{}, map[string][]*Victim{}
+		x.ByGang = map[snapshot.GangID][]*Victim{}
+		x.byQueue.of = map[string][]*Victim{}
+		x.byNode.of = map[string][]*Victim{}
 	}
 	x.ByGang[g.ID] = victims
 	for _, v := range victims {
@@ -114,8 +116,8 @@ func (x *Index) setGone(queue string, n int) {
 	x.Journal.Record(func() { x.gone[queue] = before })
 }
 
-// remaining returns the part of a victim that is not evicted yet, nil if there is none. The whole gang is evicted after some
-// of its elastic replicas were.
+// remaining returns the part of a victim that is not evicted yet, nil if there is none. The whole gang is evicted after
+// some of its elastic replicas were.
 func (x *Index) remaining(v *Victim) *Victim {
 	switch x.OfGang[v.Gang.ID] {
 	case 0:
@@ -132,8 +134,8 @@ func (x *Index) remaining(v *Victim) *Victim {
 	return rest
 }
 
-// blocked reports whether PodDisruptionBudgets do not allow the eviction of some pods, beside those that the decision evicts
-// already.
+// blocked reports whether PodDisruptionBudgets do not allow the eviction of some pods, beside those that the decision
+// evicts already.
 func (x *Index) blocked(pods []*snapshot.Pod) bool {
 	budgets := map[string]int{}
 	for _, p := range pods {

@@ -31,15 +31,18 @@ func (c Cluster) EvictFrom(q *queue.Queue, d snapshot.Dimension) (best *Victim) 
 	return best
 }
 
-// EvictGang evicts all running pods of a gang. It returns nil if there are none, or PodDisruptionBudgets do not allow it.
+// EvictGang evicts all running pods of a gang. It returns nil if there are none, or PodDisruptionBudgets do not allow
+// it.
 func (c Cluster) EvictGang(g *gang.Info) *Victim {
 	return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), c.Victims.IsEvicted), true)
 }
 
-// EvictOn evicts the running pods of a gang on one node. It returns nil if there are none, or PodDisruptionBudgets do not
-// allow it.
+// EvictOn evicts the running pods of a gang on one node. It returns nil if there are none, or PodDisruptionBudgets do
+// not allow it.
 func (c Cluster) EvictOn(node string, g *gang.Info) *Victim {
-	return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Node != node || c.Victims.IsEvicted(p) }), false)
+	return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool {
+		return p.Node != node || c.Victims.IsEvicted(p)
+	}), false)
 }
 
 func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
@@ -51,15 +54,16 @@ func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Vict
 	return v
 }
 
-// VictimsOn returns what can be evicted from a node to move it elsewhere, nil if that is not all that runs there: elastic
-// replicas, and gangs of a single pod that no RayCluster owns.
+// VictimsOn returns what can be evicted from a node to move it elsewhere, nil if that is not all that runs there:
+// elastic replicas, and gangs of a single pod that no RayCluster owns.
 func (c Cluster) VictimsOn(n *snapshot.Node) (victims []*Victim) {
 	for _, p := range n.Pods {
 		if p.BelongsToNode {
 			continue
 		}
 		k := slices.IndexFunc(c.Victims.byNode.of[n.Name], func(v *Victim) bool {
-			return slices.Contains(v.Pods, p) && len(v.nodes) == 1 && (!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
+			return slices.Contains(v.Pods, p) && len(v.nodes) == 1 &&
+				(!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
 		})
 		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" {
 			return nil

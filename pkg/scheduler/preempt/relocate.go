@@ -14,8 +14,8 @@ const (
 	minAge = 10 * time.Minute
 )
 
-// mayRelocate reports whether a victim may be restarted on another node for the preemptor: not if it has a higher priority,
-// and not for a queue beyond its quota if its own is within.
+// mayRelocate reports whether a victim may be restarted on another node for the preemptor: not if it has a higher
+// priority, and not for a queue beyond its quota if its own is within.
 func (s *search) mayRelocate(v *Victim) bool {
 	own := s.Queues.Of(v.Gang.Queue)
 	if v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated || !s.ranFor(v, max(minAge, own.MinRuntime)) {
@@ -32,9 +32,12 @@ func (s *search) placeVictims() (ok bool, err error) {
 		if pods += len(v.Pods); pods > maxRelocated {
 			return false, nil
 		}
-		unplaced, err := s.Nodes.PlaceAll(v.Pods, cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool {
-			return v.Pods[0].Sharing.Count > 0 || !slices.Contains(v.nodes, n.Name)
-		}})
+		unplaced, err := s.Nodes.PlaceAll(v.Pods, cluster.Search{
+			UpTo: cluster.Terminating,
+			Accept: func(n *cluster.Node) bool {
+				return v.Pods[0].Sharing.Count > 0 || !slices.Contains(v.nodes, n.Name)
+			},
+		})
 		if unplaced != nil || err != nil {
 			return false, err
 		}

@@ -34,8 +34,8 @@ type Preemptor struct {
 	Request snapshot.Resources
 	Search  cluster.Search // for the capacity of terminating pods
 
-	// Relocate is for capacity that is free in the wrong places: the victims must fit on other nodes, where their capacity is
-	// held for them.
+	// Relocate is for capacity that is free in the wrong places: the victims must fit on other nodes, where their
+	// capacity is held for them.
 	Relocate bool
 }
 
@@ -62,12 +62,12 @@ type search struct {
 	inRegion []*Victim // on the nodes of the topology domains that are being tried, sorted; nil: there is no such limit
 }
 
-// maxDisruption is how many times the GPUs of the preemptor are evicted at most, unless its queue is entitled to them by its
-// quota, the victims are work of its own queue with a lower priority, or it has waited for their reclaimTimeout.
+// maxDisruption is how many times the GPUs of the preemptor are evicted at most, unless its queue is entitled to them
+// by its quota, the victims are work of its own queue with a lower priority, or it has waited for their reclaimTimeout.
 const maxDisruption = 4
 
-// Evict evicts the smallest sufficient set of pods that the preemptor has a right to, and places its pods there. It returns
-// nil, having changed nothing, if there is none. protected is work that has to give way as well, but not yet.
+// Evict evicts the smallest sufficient set of pods that the preemptor has a right to, and places its pods there. It
+// returns nil, having changed nothing, if there is none. protected is work that has to give way as well, but not yet.
 func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, err error) {
 	s := &search{Cluster: c, Preemptor: p}
 	s.confined = p.Gang.Topology != nil || p.Gang.SingleZone || p.Gang.EqualNodes
@@ -230,8 +230,8 @@ func (s *search) charge(v *Victim) {
 	}
 }
 
-// restoreUnneeded takes back the eviction of victims that turned out not to be needed, the largest first: a later victim may
-// have freed enough for several pods.
+// restoreUnneeded takes back the eviction of victims that turned out not to be needed, the largest first: a later
+// victim may have freed enough for several pods.
 func (s *search) restoreUnneeded() error {
 	var unused snapshot.Resources // by the preemptor, where its victims run
 	counted := map[string]bool{}

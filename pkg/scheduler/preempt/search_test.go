@@ -17,14 +17,24 @@ func TestEvict(t *testing.T) {
 		by    preempt.Preemptor
 		want  string // evicted pods
 	}{
-		"lower priority in the same queue": {func(f fixture) { f.running("a", "q", 1, f.node("n1", 1)) }, preemptor("q", 75, 1), "a-0"},
-		"not the same priority":            {func(f fixture) { f.running("a", "q", 1, f.node("n1", 1)) }, preemptor("q", 50, 1), ""},
-		"not non-preemptible pods":         {func(f fixture) { f.running("a", "q", 1, f.node("n1", 1)).NonPreemptible = true }, preemptor("q", 75, 1), ""},
+		"lower priority in the same queue": {func(f fixture) {
+			f.running("a", "q", 1, f.node("n1", 1))
+		}, preemptor("q", 75, 1), "a-0"},
+		"not the same priority": {func(f fixture) {
+			f.running("a", "q", 1, f.node("n1", 1))
+		}, preemptor("q", 50, 1), ""},
+		"not non-preemptible pods": {
+			func(f fixture) { f.running("a", "q", 1, f.node("n1", 1)).NonPreemptible = true },
+			preemptor("q", 75, 1), "",
+		},
 		"not before the minimum runtime": {func(f fixture) {
 			f.running("a", "q", 1, f.node("n1", 1))
 			f.Queues[1].PreemptMinRuntime = new(2 * time.Hour)
 		}, preemptor("q", 75, 1), ""},
-		"another queue beyond its share": {func(f fixture) { f.running("a", "other", 1, f.node("n1", 1), f.node("n2", 1)) }, preemptor("q", 50, 1), "a-0 a-1"},
+		"another queue beyond its share": {
+			func(f fixture) { f.running("a", "other", 1, f.node("n1", 1), f.node("n2", 1)) },
+			preemptor("q", 50, 1), "a-0 a-1",
+		},
 		"not another queue within its share": {func(f fixture) {
 			f.running("a", "other", 1, f.node("n1", 1))
 			f.running("b", "q", 1, f.node("n2", 1))
@@ -63,12 +73,16 @@ func TestEvict(t *testing.T) {
 			f.running("a", "q", 1, n)
 			f.running("b", "q", 1, n)
 		}, preemptor("q", 75, 1), "a-0"},
-		"no gang of 8 GPUs for one GPU beyond the quota": {func(f fixture) { f.running("a", "other", 8, f.node("n1", 8)) }, preemptor("q", 50, 1), ""},
+		"no gang of 8 GPUs for one GPU beyond the quota": {
+			func(f fixture) { f.running("a", "other", 8, f.node("n1", 8)) }, preemptor("q", 50, 1), "",
+		},
 		"a gang of 8 GPUs for one GPU of the quota": {func(f fixture) {
 			f.Queues[1].Quota.MilliGPU = 1000
 			f.running("a", "other", 8, f.node("n1", 8))
 		}, preemptor("q", 50, 1), "a-0"},
-		"nothing if it is not sufficient": {func(f fixture) { f.running("a", "q", 1, f.node("n1", 1)) }, preemptor("q", 75, 2), ""},
+		"nothing if it is not sufficient": {func(f fixture) {
+			f.running("a", "q", 1, f.node("n1", 1))
+		}, preemptor("q", 75, 2), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture()
@@ -92,8 +106,8 @@ func TestEvict(t *testing.T) {
 	}
 }
 
-// TestDisruptionBudget: a budget that allows one eviction is not planned for two, whether the pods are on one node or on
-// several.
+// TestDisruptionBudget: a budget that allows one eviction is not planned for two, whether the pods are on one node or
+// on several.
 func TestDisruptionBudget(t *testing.T) {
 	guarded := func(g *snapshot.Gang) { g.Members[0].DisruptionBudget, g.Members[0].DisruptionsAllowed = "budget", 1 }
 	for name, test := range map[string]struct {
@@ -125,8 +139,8 @@ func TestDisruptionBudget(t *testing.T) {
 	}
 }
 
-// TestPlansAreAllowed draws clusters and preemptors. All plans together stay within every budget and evict no pod twice, the
-// pods of each preemptor have capacity.
+// TestPlansAreAllowed draws clusters and preemptors. All plans together stay within every budget and evict no pod
+// twice, the pods of each preemptor have capacity.
 func TestPlansAreAllowed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture()
@@ -135,13 +149,17 @@ func TestPlansAreAllowed(t *testing.T) {
 		for k := range rapid.IntRange(1, 5).Draw(t, "nodes") {
 			f.node(fmt.Sprintf("n%d", k), rapid.Int64Range(1, 4).Draw(t, "GPUs"))
 		}
-		allowed := map[string]int{"x": rapid.IntRange(0, 2).Draw(t, "evictions allowed by x"), "y": rapid.IntRange(0, 2).Draw(t, "evictions allowed by y")}
+		allowed := map[string]int{
+			"x": rapid.IntRange(0, 2).Draw(t, "evictions allowed by x"),
+			"y": rapid.IntRange(0, 2).Draw(t, "evictions allowed by y"),
+		}
 		for k := range rapid.IntRange(1, 8).Draw(t, "gangs") {
 			var nodes []*snapshot.Node
 			for range rapid.IntRange(1, 3).Draw(t, "pods") {
 				if n := rapid.SampledFrom(f.Nodes).Draw(t, "node"); n.Free().MilliGPU >= 1000 {
 					nodes = append(nodes, n)
-					n.Pods = append(n.Pods, &snapshot.Pod{Request: snapshot.Resources{MilliGPU: 1000}}) // until the gang is added
+					// until the gang is added
+					n.Pods = append(n.Pods, &snapshot.Pod{Request: snapshot.Resources{MilliGPU: 1000}})
 				}
 			}
 			for _, n := range nodes {
@@ -150,7 +168,8 @@ func TestPlansAreAllowed(t *testing.T) {
 			if len(nodes) == 0 {
 				continue
 			}
-			g := f.running(fmt.Sprintf("g%d", k), rapid.SampledFrom([]string{"other", "q"}).Draw(t, "queue"), 1, nodes...)
+			g := f.running(fmt.Sprintf("g%d", k),
+				rapid.SampledFrom([]string{"other", "q"}).Draw(t, "queue"), 1, nodes...)
 			g.Groups[0].Min = rapid.IntRange(1, len(nodes)).Draw(t, "minimum")
 			for _, p := range g.Members {
 				p.DisruptionBudget = rapid.SampledFrom([]string{"", "x", "y"}).Draw(t, "budget")
@@ -160,7 +179,8 @@ func TestPlansAreAllowed(t *testing.T) {
 		c := f.cluster()
 		evicted, perBudget := map[string]bool{}, map[string]int{}
 		for range 3 {
-			by := preemptor(rapid.SampledFrom([]string{"other", "q"}).Draw(t, "preemptor's queue"), 75, rapid.SliceOfN(rapid.Int64Range(1, 3), 1, 3).Draw(t, "requested")...)
+			by := preemptor(rapid.SampledFrom([]string{"other", "q"}).Draw(t, "preemptor's queue"),
+				75, rapid.SliceOfN(rapid.Int64Range(1, 3), 1, 3).Draw(t, "requested")...)
 			victims, _, err := c.Evict(by)
 			if rapid.Bool().Draw(t, "relocate") && victims == nil && err == nil {
 				by.Relocate = true

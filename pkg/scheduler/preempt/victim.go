@@ -1,4 +1,5 @@
-// Package preempt finds the pods to evict for a gang: the smallest sufficient set among those that the gang has a right to.
+// Package preempt finds the pods to evict for a gang: the smallest sufficient set among those that the gang has a right
+// to.
 package preempt
 
 import (
@@ -33,7 +34,8 @@ func victimsOf(g *gang.Info) (victims []*Victim) {
 			continue
 		}
 		var replicas []*Victim
-		for _, pods := range gang.Replicas(g.Gang, grp.Name, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }) {
+		for _, pods := range gang.Replicas(g.Gang, grp.Name,
+			func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }) {
 			replicas = append(replicas, newVictim(g, pods, false))
 		}
 		// The minimum is kept by task priority, then by the replicas that work, and of those by the oldest.
@@ -69,7 +71,12 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 		idle = idle && p.RayNode != nil && !p.RayNode.IdleSince.IsZero()
 		unused = unused && !p.GPUsUnusedSince.IsZero()
 	}
-	v.cost = cost{milliGPU: v.Request.MilliGPU, milliCPU: v.Request.MilliCPU, priority: int64(g.Priority), youngest: math.MinInt64}
+	v.cost = cost{
+		milliGPU: v.Request.MilliGPU,
+		milliCPU: v.Request.MilliCPU,
+		priority: int64(g.Priority),
+		youngest: math.MinInt64,
+	}
 	if whole {
 		v.cost.whole, v.cost.restarts = 1, g.Restarts
 	}
@@ -83,7 +90,8 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 	if v.cost.restarts >= maxRestarts && !idle {
 		v.cost.overRestarts = 1
 	}
-	if !v.Started.IsZero() && (g.CheckpointTime == 0 || !savesWhenEvicted(g, pods[0])) { // which loses as little as a new one
+	// which loses as little as a new one
+	if !v.Started.IsZero() && (g.CheckpointTime == 0 || !savesWhenEvicted(g, pods[0])) {
 		v.cost.youngest = -v.Started.Unix()
 	}
 	return v
@@ -123,5 +131,6 @@ func compareVictims(a, b *Victim) int {
 	if a.Gang.ID != b.Gang.ID {
 		return cmp.Compare(a.Gang.ID, b.Gang.ID)
 	}
-	return cmp.Or(cmp.Compare(a.Pods[0].TaskPriority, b.Pods[0].TaskPriority), cmp.Compare(a.Pods[0].UID, b.Pods[0].UID))
+	return cmp.Or(cmp.Compare(a.Pods[0].TaskPriority, b.Pods[0].TaskPriority),
+		cmp.Compare(a.Pods[0].UID, b.Pods[0].UID))
 }

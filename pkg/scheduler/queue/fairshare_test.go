@@ -48,18 +48,28 @@ func TestFairShare(t *testing.T) {
 		wantA  int64 // of 8 GPUs
 		wantB  int64
 	}{
-		"equal weights":                        {func(_, _ *snapshot.Queue) {}, 8, 8, 4, 4},
-		"weights 3 and 1":                      {func(a, _ *snapshot.Queue) { a.Weight.MilliGPU = 3000 }, 8, 8, 6, 2},
-		"without weight only the quota":        {func(a, _ *snapshot.Queue) { a.Weight.MilliGPU, a.Quota.MilliGPU = 0, 1000 }, 8, 8, 1, 7},
+		"equal weights":   {func(_, _ *snapshot.Queue) {}, 8, 8, 4, 4},
+		"weights 3 and 1": {func(a, _ *snapshot.Queue) { a.Weight.MilliGPU = 3000 }, 8, 8, 6, 2},
+		"without weight only the quota": {
+			func(a, _ *snapshot.Queue) { a.Weight.MilliGPU, a.Quota.MilliGPU = 0, 1000 }, 8, 8, 1, 7,
+		},
 		"the quota first":                      {func(a, _ *snapshot.Queue) { a.Quota.MilliGPU = 6000 }, 8, 8, 7, 1},
 		"not more of the quota than requested": {func(a, _ *snapshot.Queue) { a.Quota.MilliGPU = 6000 }, 2, 8, 2, 6},
 		"the higher priority first":            {func(_, b *snapshot.Queue) { b.Priority = 1 }, 8, 6, 2, 6},
 		"not more than the limit":              {func(a, _ *snapshot.Queue) { a.Limit.MilliGPU = 1000 }, 8, 8, 1, 7},
-		"quotas beyond the total stay":         {func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 6000, 6000 }, 8, 8, 6, 6},
-		"the remainder to the first by name":   {func(a, _ *snapshot.Queue) { a.Quota.MilliGPU = 1000 }, 8, 8, 5, 3},
-		"the remainder to the older queue":     {func(a, _ *snapshot.Queue) { a.Quota.MilliGPU, a.Created = 1000, now }, 8, 8, 4, 4},
-		"the first row of docs/concepts.md":    {func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 2000 }, 8, 8, 5, 3},
-		"the second row of docs/concepts.md":   {func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 2000 }, 1, 8, 1, 7},
+		"quotas beyond the total stay": {
+			func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 6000, 6000 }, 8, 8, 6, 6,
+		},
+		"the remainder to the first by name": {func(a, _ *snapshot.Queue) { a.Quota.MilliGPU = 1000 }, 8, 8, 5, 3},
+		"the remainder to the older queue": {func(a, _ *snapshot.Queue) {
+			a.Quota.MilliGPU, a.Created = 1000, now
+		}, 8, 8, 4, 4},
+		"the first row of docs/concepts.md": {
+			func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 2000 }, 8, 8, 5, 3,
+		},
+		"the second row of docs/concepts.md": {
+			func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 2000 }, 1, 8, 1, 7,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, b := newQueue("a", ""), newQueue("b", "")
@@ -69,7 +79,8 @@ func TestFairShare(t *testing.T) {
 			tree.Account(requesting("a", snapshot.Resources{}, gpus(test.a)), 1)
 			tree.Account(requesting("b", snapshot.Resources{}, gpus(test.b)), 1)
 			tree.Begin(gpus(8))
-			if a, b := tree.ByName["a"].FairShare, tree.ByName["b"].FairShare; a != gpus(test.wantA) || b != gpus(test.wantB) {
+			if a, b := tree.ByName["a"].FairShare, tree.ByName["b"].FairShare; a != gpus(test.wantA) ||
+				b != gpus(test.wantB) {
 				t.Errorf("got %s and %s, want %d and %d", a, b, test.wantA, test.wantB)
 			}
 		})
@@ -121,7 +132,10 @@ func TestFairShareIsExact(t *testing.T) {
 		var queues []*snapshot.Queue
 		draw := func(name string, most int64) int64 { return rapid.Int64Range(0, most).Draw(t, name) }
 		amounts := func(name string) snapshot.Resources {
-			return snapshot.Resources{MilliGPU: draw(name+" GPU", 20_000), MilliCPU: draw(name+" CPU", 100), Memory: draw(name+" memory", 1<<45)}
+			return snapshot.Resources{
+				MilliGPU: draw(name+" GPU", 20_000), MilliCPU: draw(name+" CPU", 100),
+				Memory: draw(name+" memory", 1<<45),
+			}
 		}
 		for k := range rapid.IntRange(1, 12).Draw(t, "queues") {
 			parent := ""
@@ -130,7 +144,10 @@ func TestFairShareIsExact(t *testing.T) {
 			}
 			q := newQueue(fmt.Sprintf("q%02d", k), parent)
 			q.Priority = rapid.IntRange(0, 1).Draw(t, "priority")
-			q.Weight = snapshot.Resources{MilliGPU: draw("GPU weight", 3) * 1000, MilliCPU: draw("CPU weight", 10_000), Memory: draw("memory weight", 10_000)}
+			q.Weight = snapshot.Resources{
+				MilliGPU: draw("GPU weight", 3) * 1000, MilliCPU: draw("CPU weight", 10_000),
+				Memory: draw("memory weight", 10_000),
+			}
 			if rapid.Bool().Draw(t, "has a quota") {
 				q.Quota = snapshot.ResourceLimit(amounts("quota"))
 			}

@@ -18,7 +18,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-var kaiProgram = flag.String("kai", "", "path of the program tools/kai/fairshare; without it, the comparison is skipped")
+var kaiProgram = flag.String("kai", "",
+	"path of the program tools/kai/fairshare; without it, the comparison is skipped")
 
 // kaiTree and kaiQueue are the input of tools/kai/fairshare.
 type (
@@ -72,7 +73,9 @@ func isRoundingError(t *testing.T, tree kaiTree, shares map[string]float64) bool
 		tree.KValue = float64(k) / 7
 		variants = append(variants, tree)
 	}
-	return slices.ContainsFunc(divideWithKAI(t, variants), func(o map[string]float64) bool { return maps.Equal(o, shares) })
+	return slices.ContainsFunc(divideWithKAI(t, variants), func(o map[string]float64) bool {
+		return maps.Equal(o, shares)
+	})
 }
 
 // randomTree returns up to 12 queues with their fair shares of a total. Parts of GPUs are quarters, which floating
@@ -91,7 +94,9 @@ func randomTree(r *rand.Rand) (*queue.Tree, snapshot.Resources) {
 			q.Parent = queues[r.IntN(k)].Name
 		}
 		q.Priority, q.Created = r.IntN(2)*r.IntN(3), now.Add(time.Duration(r.IntN(4))*time.Hour)
-		q.Weight = snapshot.Resources{MilliGPU: r.Int64N(5) * 1000, MilliCPU: r.Int64N(5) * 1000, Memory: r.Int64N(9) * 500}
+		q.Weight = snapshot.Resources{
+			MilliGPU: r.Int64N(5) * 1000, MilliCPU: r.Int64N(5) * 1000, Memory: r.Int64N(9) * 500,
+		}
 		if r.IntN(8) > 0 {
 			q.Quota = snapshot.ResourceLimit(amounts(12))
 		}

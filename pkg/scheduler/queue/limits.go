@@ -43,17 +43,31 @@ func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *
 			allocated, nonPreemptible = allocated.Add(q.Leaving), nonPreemptible.Add(q.NonPreemptibleLeaving)
 		}
 		if d := q.Limit.Exceeded(allocated.Add(request), request); d != snapshot.NumDimensions {
-			return &Exceeded{Queue: q, Resource: d, Requested: d.Of(request), Used: d.Of(allocated), Allowed: q.Limit.Of(d)}
+			return &Exceeded{
+				Queue:     q,
+				Resource:  d,
+				Requested: d.Of(request),
+				Used:      d.Of(allocated),
+				Allowed:   q.Limit.Of(d),
+			}
 		}
-		if d := q.Quota.Exceeded(nonPreemptible.Add(request), request); g.NonPreemptible && d != snapshot.NumDimensions {
-			return &Exceeded{Queue: q, Resource: d, Quota: true, Requested: d.Of(request), Used: d.Of(nonPreemptible), Allowed: q.Quota.Of(d)}
+		d := q.Quota.Exceeded(nonPreemptible.Add(request), request)
+		if g.NonPreemptible && d != snapshot.NumDimensions {
+			return &Exceeded{
+				Queue:     q,
+				Resource:  d,
+				Quota:     true,
+				Requested: d.Of(request),
+				Used:      d.Of(nonPreemptible),
+				Allowed:   q.Quota.Of(d),
+			}
 		}
 	}
 	return nil
 }
 
-// Within reports whether a queue and those above it, below a common ancestor of all competitors (nil: all of them), stay within
-// their fair share, and within their quota, with a request.
+// Within reports whether a queue and those above it, below a common ancestor of all competitors (nil: all of them),
+// stay within their fair share, and within their quota, with a request.
 func (q *Queue) Within(request snapshot.Resources, ancestor *Queue) (fair, quota bool) {
 	fair, quota = true, true
 	for ; q != ancestor; q = q.Parent {

@@ -13,11 +13,16 @@ import (
 )
 
 func TestPath(t *testing.T) {
-	cycle1, cycle2, orphan := newQueue("cycle-1", "cycle-2"), newQueue("cycle-2", "cycle-1"), newQueue("orphan", "missing")
+	cycle1 := newQueue("cycle-1", "cycle-2")
+	cycle2 := newQueue("cycle-2", "cycle-1")
+	orphan := newQueue("orphan", "missing")
 	cycle1.Invalid, cycle2.Invalid, orphan.Invalid = "cycle", "cycle", "missing parent"
-	tree := queue.New([]*snapshot.Queue{cycle1, cycle2, newQueue("leaf", "middle"), newQueue("middle", "top"), orphan, newQueue("top", "")}, &journal.Journal{})
+	tree := queue.New([]*snapshot.Queue{
+		cycle1, cycle2, newQueue("leaf", "middle"), newQueue("middle", "top"), orphan, newQueue("top", ""),
+	}, &journal.Journal{})
 	for name, want := range map[string][]string{
-		"leaf": {"leaf", "middle", "top"}, "top": {"top"}, "cycle-1": {"cycle-1"}, "orphan": {"orphan"}, "missing": nil, "": nil,
+		"leaf": {"leaf", "middle", "top"}, "top": {"top"},
+		"cycle-1": {"cycle-1"}, "orphan": {"orphan"}, "missing": nil, "": nil,
 	} {
 		if diff := cmp.Diff(want, tree.Path(name)); diff != "" {
 			t.Errorf("queue %q (-want +got):\n%s", name, diff)
@@ -25,8 +30,8 @@ func TestPath(t *testing.T) {
 	}
 }
 
-// TestUsage: ancestors count their descendants. Terminating pods do not count, pods whose eviction was only requested count as
-// leaving, and pending ones as requested.
+// TestUsage: ancestors count their descendants. Terminating pods do not count, pods whose eviction was only requested
+// count as leaving, and pending ones as requested.
 func TestUsage(t *testing.T) {
 	pod := func(p snapshot.Pod) *snapshot.Pod { p.Request = gpus(1); return &p }
 	type usage struct{ Allocated, NonPreemptible, Requested, Leaving snapshot.Resources }
@@ -37,11 +42,21 @@ func TestUsage(t *testing.T) {
 		}
 		return out
 	}
-	tree := queue.New([]*snapshot.Queue{newQueue("a", "top"), newQueue("b", "top"), newQueue("top", "")}, &journal.Journal{})
+	tree := queue.New([]*snapshot.Queue{
+		newQueue("a", "top"), newQueue("b", "top"), newQueue("top", ""),
+	}, &journal.Journal{})
 	var gangs []*gang.Info
 	for _, g := range []*snapshot.Gang{
-		{Queue: "a", Members: []*snapshot.Pod{pod(snapshot.Pod{Node: "n1"}), pod(snapshot.Pod{Node: "n1", Terminating: true}), pod(snapshot.Pod{})}},
-		{Queue: "a", Members: []*snapshot.Pod{pod(snapshot.Pod{Node: "n1", Terminating: true, EvictionRequested: true})}},
+		{
+			Queue: "a", Members: []*snapshot.Pod{
+				pod(snapshot.Pod{Node: "n1"}), pod(snapshot.Pod{Node: "n1", Terminating: true}), pod(snapshot.Pod{}),
+			},
+		},
+		{
+			Queue: "a", Members: []*snapshot.Pod{
+				pod(snapshot.Pod{Node: "n1", Terminating: true, EvictionRequested: true}),
+			},
+		},
 		{Queue: "b", NonPreemptible: true, Members: []*snapshot.Pod{pod(snapshot.Pod{Node: "n2"})}},
 		{Queue: "b", Suspended: true, Members: []*snapshot.Pod{pod(snapshot.Pod{})}},
 		{Queue: "missing", Members: []*snapshot.Pod{pod(snapshot.Pod{Node: "n3"})}},
@@ -77,13 +92,15 @@ func TestUsageRollback(t *testing.T) {
 	tree.Use(g, gpus(1), gpus(-1))
 	for _, q := range tree.All {
 		if q.Allocated != gpus(2) || q.NonPreemptible != gpus(2) || q.Leaving != gpus(3) {
-			t.Errorf("queue %s: got %s allocated, %s of it non-preemptible, and %s leaving", q.Name, q.Allocated, q.NonPreemptible, q.Leaving)
+			t.Errorf("queue %s: got %s allocated, %s of it non-preemptible, and %s leaving",
+				q.Name, q.Allocated, q.NonPreemptible, q.Leaving)
 		}
 	}
 	j.Rollback(0)
 	for _, q := range tree.All {
 		if q.Allocated != gpus(3) || q.NonPreemptible != gpus(3) || !q.Leaving.IsZero() {
-			t.Errorf("queue %s after the rollback: got %s allocated, %s of it non-preemptible, and %s leaving", q.Name, q.Allocated, q.NonPreemptible, q.Leaving)
+			t.Errorf("queue %s after the rollback: got %s allocated, %s of it non-preemptible, and %s leaving",
+				q.Name, q.Allocated, q.NonPreemptible, q.Leaving)
 		}
 	}
 }
@@ -115,19 +132,43 @@ func TestExceeded(t *testing.T) {
 		request        snapshot.Resources
 		want           *queue.Exceeded
 	}{
-		"alone, at the limit":                  {queue: "leaf", request: gpus(4)},
-		"alone, above the limit of a parent":   {queue: "leaf", request: gpus(5), want: &queue.Exceeded{Queue: tree.ByName["top"], Requested: 5000, Allowed: 4000}},
-		"alone, non-preemptible above quota":   {queue: "quota", nonPreemptible: true, request: gpus(3), want: &queue.Exceeded{Queue: tree.ByName["quota"], Quota: true, Requested: 3000, Allowed: 2000}},
-		"preemptible above quota":              {usage: queue.Allocated, queue: "quota", request: gpus(3)},
-		"non-preemptible above quota":          {usage: queue.Allocated, queue: "quota", nonPreemptible: true, request: gpus(2), want: &queue.Exceeded{Queue: tree.ByName["quota"], Quota: true, Requested: 2000, Used: 1000, Allowed: 2000}},
-		"at the limit":                         {usage: queue.Allocated, queue: "leaf", request: gpus(2)},
-		"above the limit":                      {usage: queue.Allocated, queue: "leaf", request: gpus(3), want: &queue.Exceeded{Queue: tree.ByName["top"], Requested: 3000, Used: 2000, Allowed: 4000}},
-		"at the limit, while pods are leaving": {usage: queue.AllocatedAndLeaving, queue: "leaf", request: gpus(2), want: &queue.Exceeded{Queue: tree.ByName["top"], Requested: 2000, Used: 3000, Allowed: 4000}},
-		"at the quota, while a non-preemptible pod is leaving": {usage: queue.AllocatedAndLeaving, queue: "inference", nonPreemptible: true, request: gpus(1),
-			want: &queue.Exceeded{Queue: tree.ByName["inference"], Quota: true, Requested: 1000, Used: 2000, Allowed: 2000}},
+		"alone, at the limit": {queue: "leaf", request: gpus(4)},
+		"alone, above the limit of a parent": {
+			queue: "leaf", request: gpus(5),
+			want: &queue.Exceeded{Queue: tree.ByName["top"], Requested: 5000, Allowed: 4000},
+		},
+		"alone, non-preemptible above quota": {
+			queue: "quota", nonPreemptible: true, request: gpus(3),
+			want: &queue.Exceeded{Queue: tree.ByName["quota"], Quota: true, Requested: 3000, Allowed: 2000},
+		},
+		"preemptible above quota": {usage: queue.Allocated, queue: "quota", request: gpus(3)},
+		"non-preemptible above quota": {
+			usage: queue.Allocated, queue: "quota", nonPreemptible: true, request: gpus(2), want: &queue.Exceeded{
+				Queue: tree.ByName["quota"], Quota: true, Requested: 2000, Used: 1000, Allowed: 2000,
+			},
+		},
+		"at the limit": {usage: queue.Allocated, queue: "leaf", request: gpus(2)},
+		"above the limit": {
+			usage: queue.Allocated, queue: "leaf", request: gpus(3),
+			want: &queue.Exceeded{Queue: tree.ByName["top"], Requested: 3000, Used: 2000, Allowed: 4000},
+		},
+		"at the limit, while pods are leaving": {
+			usage: queue.AllocatedAndLeaving, queue: "leaf", request: gpus(2),
+			want: &queue.Exceeded{Queue: tree.ByName["top"], Requested: 2000, Used: 3000, Allowed: 4000},
+		},
+		"at the quota, while a non-preemptible pod is leaving": {
+			usage: queue.AllocatedAndLeaving, queue: "inference", nonPreemptible: true, request: gpus(1),
+			want: &queue.Exceeded{
+				Queue: tree.ByName["inference"], Quota: true, Requested: 1000, Used: 2000, Allowed: 2000,
+			},
+		},
 		"CPU": {usage: queue.Allocated, queue: "cpu", request: snapshot.Resources{MilliCPU: 2000},
-			want: &queue.Exceeded{Queue: tree.ByName["cpu"], Resource: snapshot.CPU, Requested: 2000, Used: 1500, Allowed: 2500}},
-		"a resource that is not requested": {usage: queue.Allocated, queue: "leaf", request: snapshot.Resources{MilliCPU: 1 << 40}},
+			want: &queue.Exceeded{
+				Queue: tree.ByName["cpu"], Resource: snapshot.CPU, Requested: 2000, Used: 1500, Allowed: 2500,
+			}},
+		"a resource that is not requested": {
+			usage: queue.Allocated, queue: "leaf", request: snapshot.Resources{MilliCPU: 1 << 40},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := requesting(test.queue, snapshot.Resources{}, snapshot.Resources{})
@@ -141,7 +182,10 @@ func TestExceeded(t *testing.T) {
 }
 
 func TestInherited(t *testing.T) {
-	top, middle, leaf, other := newQueue("top", ""), newQueue("middle", "top"), newQueue("leaf", "middle"), newQueue("other", "top")
+	top := newQueue("top", "")
+	middle := newQueue("middle", "top")
+	leaf := newQueue("leaf", "middle")
+	other := newQueue("other", "top")
 	top.PreemptMinRuntime, middle.PreemptMinRuntime = new(time.Hour), new(time.Minute)
 	tree := queue.New([]*snapshot.Queue{leaf, middle, other, top}, &journal.Journal{})
 	l, m, o := tree.ByName["leaf"], tree.ByName["middle"], tree.ByName["other"]

@@ -19,7 +19,10 @@ import (
 // pending returns a gang without any running pod that needs one pod with some GPUs.
 func pending(id, queue string, n int64) *gang.Info {
 	p := &snapshot.Pod{UID: id, Group: "w", Request: gpus(n)}
-	return gang.New(&snapshot.Gang{ID: snapshot.GangID(id), Queue: queue, PodSetHash: fmt.Sprint(n), Groups: []snapshot.Group{{Name: "w", Min: 1, Request: p.Request}}, Members: []*snapshot.Pod{p}})
+	return gang.New(&snapshot.Gang{
+		ID: snapshot.GangID(id), Queue: queue, PodSetHash: fmt.Sprint(n),
+		Groups: []snapshot.Group{{Name: "w", Min: 1, Request: p.Request}}, Members: []*snapshot.Pod{p},
+	})
 }
 
 // popAll returns the gangs in the order in which they are scheduled, where each gets what it requests.
@@ -43,9 +46,13 @@ func TestOrderOfQueues(t *testing.T) {
 		"the older one":                    {func(a, _ *snapshot.Queue) { a.Created = now }, 0, 0, "b"},
 		"the one that uses less":           {func(_, _ *snapshot.Queue) {}, 2, 1, "b"},
 		"the one with the higher priority": {func(_, b *snapshot.Queue) { b.Priority = 1 }, 0, 1, "b"},
-		"the one within its quota":         {func(a, b *snapshot.Queue) { a.Quota.MilliGPU, a.Priority, b.Quota.MilliGPU = 1000, 1, 4000 }, 1, 2, "b"},
-		"by the share of what it may use":  {func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 8000 }, 1, 1, "b"},
-		"not one that may have no GPUs":    {func(a, _ *snapshot.Queue) { a.Limit.MilliGPU = 0 }, 0, 1, "b"},
+		"the one within its quota": {
+			func(a, b *snapshot.Queue) { a.Quota.MilliGPU, a.Priority, b.Quota.MilliGPU = 1000, 1, 4000 }, 1, 2, "b",
+		},
+		"by the share of what it may use": {
+			func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 8000 }, 1, 1, "b",
+		},
+		"not one that may have no GPUs": {func(a, _ *snapshot.Queue) { a.Limit.MilliGPU = 0 }, 0, 1, "b"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, b := newQueue("a", ""), newQueue("b", "")
@@ -124,7 +131,8 @@ func TestOrderAfterRollback(t *testing.T) {
 		j := &journal.Journal{}
 		tested, expected := queue.New(queues, j), queue.New(queues, &journal.Journal{})
 		for k := range rapid.IntRange(0, 12).Draw(t, "gangs") {
-			g := pending(fmt.Sprintf("g%02d", k), rapid.SampledFrom(leaves).Draw(t, "queue"), rapid.Int64Range(0, 3).Draw(t, "GPUs"))
+			g := pending(fmt.Sprintf("g%02d", k), rapid.SampledFrom(leaves).Draw(t, "queue"),
+				rapid.Int64Range(0, 3).Draw(t, "GPUs"))
 			tested.Account(g, 1)
 			expected.Account(g, 1)
 		}
@@ -133,7 +141,8 @@ func TestOrderAfterRollback(t *testing.T) {
 		}
 		for {
 			checkpoint := j.Checkpoint()
-			g := requesting(rapid.SampledFrom(leaves).Draw(t, "queue of a trial"), snapshot.Resources{}, snapshot.Resources{})
+			g := requesting(rapid.SampledFrom(leaves).Draw(t, "queue of a trial"),
+				snapshot.Resources{}, snapshot.Resources{})
 			tested.Use(g, gpus(5), snapshot.Resources{})
 			tested.Use(g, gpus(-2), gpus(2))
 			j.Rollback(checkpoint)

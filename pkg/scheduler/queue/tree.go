@@ -1,5 +1,5 @@
-// Package queue has the queue tree with what every queue uses, may use and is entitled to, and the order in which pending
-// gangs are scheduled. The semantics are those of KAI Scheduler's queues.
+// Package queue has the queue tree with what every queue uses, may use and is entitled to, and the order in which
+// pending gangs are scheduled. The semantics are those of KAI Scheduler's queues.
 package queue
 
 import (
@@ -40,15 +40,20 @@ type Queue struct {
 
 	MinRuntime time.Duration // that its work is protected from preemption within the queue
 
-	Allocated             snapshot.Resources // by bound pods that are not terminating
-	NonPreemptible        snapshot.Resources // the part of Allocated that may not be evicted
-	Requested             snapshot.Resources // Allocated and pending
-	Leaving               snapshot.Resources // by pods that are being evicted: no longer in Allocated, and not free for others yet
+	Allocated      snapshot.Resources // by bound pods that are not terminating
+	NonPreemptible snapshot.Resources // the part of Allocated that may not be evicted
+	Requested      snapshot.Resources // Allocated and pending
+
+	// by pods that are being evicted: no longer in Allocated, and not free for others yet
+	Leaving snapshot.Resources
+
 	Terminating           snapshot.Resources // by deleted pods
 	Lingering             snapshot.Resources // by deleted pods for which it is not worth waiting
 	NonPreemptibleLeaving snapshot.Resources // the part of Leaving of non-preemptible gangs, whose workers were removed
 	FairShare             snapshot.Resources // of the capacity that exists or is coming
-	Entitled              snapshot.Resources // against its siblings: its quota or its fair share, whichever is more, and at most its limit
+
+	// against its siblings: its quota or its fair share, whichever is more, and at most its limit
+	Entitled snapshot.Resources
 
 	Gangs map[*gang.Info]struct{} // its own, without those of descendants
 
@@ -110,7 +115,8 @@ func (t *Tree) Path(name string) []string {
 	return nil
 }
 
-// Waiting returns the gangs of a queue that lack pods of their minimum in the snapshot, in the order in which they are scheduled.
+// Waiting returns the gangs of a queue that lack pods of their minimum in the snapshot, in the order in which they are
+// scheduled.
 func (t *Tree) Waiting(name string) []*Item {
 	if q := t.ByName[name]; q != nil {
 		return q.waiting
@@ -118,7 +124,8 @@ func (t *Tree) Waiting(name string) []*Item {
 	return nil
 }
 
-// Account adds what a gang of the snapshot uses and requests to its queue and the ancestors. Sign -1 takes it out again.
+// Account adds what a gang of the snapshot uses and requests to its queue and the ancestors. Sign -1 takes it out
+// again.
 func (t *Tree) Account(g *gang.Info, sign int64) {
 	leaf := t.ByName[g.Queue]
 	if leaf == nil {
@@ -153,11 +160,14 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 	}
 }
 
-// Use adds to what the queue of a gang and its ancestors have allocated, and to what is leaving them. Both may be negative.
+// Use adds to what the queue of a gang and its ancestors have allocated, and to what is leaving them. Both may be
+// negative.
 func (t *Tree) Use(g *gang.Info, allocated, leaving snapshot.Resources) {
 	add := func(sign int64) {
 		for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
-			q.Allocated, q.Leaving, q.stale = q.Allocated.Add(allocated.Times(sign)), q.Leaving.Add(leaving.Times(sign)), true
+			q.Allocated = q.Allocated.Add(allocated.Times(sign))
+			q.Leaving = q.Leaving.Add(leaving.Times(sign))
+			q.stale = true
 			if g.NonPreemptible {
 				q.NonPreemptible = q.NonPreemptible.Add(allocated.Times(sign))
 				q.NonPreemptibleLeaving = q.NonPreemptibleLeaving.Add(leaving.Times(sign))

@@ -17,8 +17,11 @@ import (
 var source string
 
 var page = template.Must(template.New("page").Funcs(template.FuncMap{
-	"dollars": func(d float64) string { return "$" + Thousands(d) }, "thousands": Thousands, "thousandsOf": func(n int) string { return Thousands(float64(n)) }, "duration": Duration,
-	"percent": func(part float64) string { return fmt.Sprintf("%.0f %%", part*100) },
+	"dollars":     func(d float64) string { return "$" + Thousands(d) },
+	"thousands":   Thousands,
+	"thousandsOf": func(n int) string { return Thousands(float64(n)) },
+	"duration":    Duration,
+	"percent":     func(part float64) string { return fmt.Sprintf("%.0f %%", part*100) },
 }).Parse(source))
 
 // Input is what the page shows besides the result.
@@ -61,9 +64,14 @@ func (v view) Parts(r *simulate.Result) []Part {
 		most = max(most, s.GPUHours.Total())
 	}
 	u, x := r.GPUHours, 0.0
-	parts := []Part{{Class: "running", Name: "running", Hours: u.Running}, {Class: "evicted", Name: "lost by evictions", Hours: u.Evicted},
-		{Class: "incomplete", Name: "incomplete gangs", Hours: u.Incomplete}, {Class: "fragments", Name: "fragments", Hours: u.Fragments},
-		{Class: "idle", Name: "idle nodes", Hours: u.Idle}, {Class: "booting", Name: "booting", Hours: u.Booting}}
+	parts := []Part{
+		{Class: "running", Name: "running", Hours: u.Running},
+		{Class: "evicted", Name: "lost by evictions", Hours: u.Evicted},
+		{Class: "incomplete", Name: "incomplete gangs", Hours: u.Incomplete},
+		{Class: "fragments", Name: "fragments", Hours: u.Fragments},
+		{Class: "idle", Name: "idle nodes", Hours: u.Idle},
+		{Class: "booting", Name: "booting", Hours: u.Booting},
+	}
 	for k := range parts {
 		parts[k].X, parts[k].Width = x, parts[k].Hours/max(most, 1)*width
 		x += parts[k].Width
@@ -87,7 +95,8 @@ func (v view) Hours(r *simulate.Result) []Area {
 		text := fmt.Sprintf("M0,%.0f", hourHeight)
 		for k, h := range r.Hours {
 			y := hourHeight - of(h)/most*hourHeight
-			text += fmt.Sprintf("L%.1f,%.1fL%.1f,%.1f", float64(k)/float64(hours)*width, y, float64(k+1)/float64(hours)*width, y)
+			text += fmt.Sprintf("L%.1f,%.1fL%.1f,%.1f", float64(k)/float64(hours)*width,
+				y, float64(k+1)/float64(hours)*width, y)
 		}
 		return text + fmt.Sprintf("L%.1f,%.0fZ", float64(len(r.Hours))/float64(hours)*width, hourHeight)
 	}
@@ -146,7 +155,8 @@ func (view) Ticks() (ticks []Day) {
 	return ticks
 }
 
-// TwiceWidth is the width of the band around the diagonal in which announced and actual waits differ by a factor of two at most.
+// TwiceWidth is the width of the band around the diagonal in which announced and actual waits differ by a factor of two
+// at most.
 func (view) TwiceWidth() float64 { return position(2*time.Second) * math.Sqrt2 }
 
 func position(d time.Duration) float64 {

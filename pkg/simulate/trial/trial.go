@@ -1,4 +1,5 @@
-// Package trial has the result of a simulation of one workload. It is a package of its own so that small clients can print it.
+// Package trial has the result of a simulation of one workload. It is a package of its own so that small clients can
+// print it.
 package trial
 
 import (
@@ -17,18 +18,23 @@ type Trial struct {
 	Workloads []Workload `json:"workloads"`
 	LeftOut   []string   `json:"leftOut,omitempty"` // objects of the files that were not simulated
 
-	RunsNow    bool      `json:"runsNow"`              // on free capacity
-	Start      time.Time `json:"start,omitzero"`       // when all of it is expected to run; zero: not known
-	After      string    `json:"after,omitempty"`      // what has to happen before the start
-	UnknownEnd string    `json:"unknownEnd,omitempty"` // the workload that has to end before, if it is not known when it does
+	RunsNow bool      `json:"runsNow"`         // on free capacity
+	Start   time.Time `json:"start,omitzero"`  // when all of it is expected to run; zero: not known
+	After   string    `json:"after,omitempty"` // what has to happen before the start
+
+	// the workload that has to end before, if it is not known when it does
+	UnknownEnd string `json:"unknownEnd,omitempty"`
 
 	Stops    []Stopped  `json:"stops,omitempty"`    // workloads that would lose pods to it
 	Launches []NewNodes `json:"launches,omitempty"` // nodes that would be launched for it
 
 	HourlyCostOfNewNodes v1alpha1.Dollars `json:"hourlyCostOfNewNodes"`
-	HourlyCost           v1alpha1.Dollars `json:"hourlyCost"` // its part of the nodes that it runs on, by GPUs; 0 if it does not start
 
-	// WithoutLimits is what would happen if nothing limited the number and cost of nodes; nil if it would not start sooner.
+	// its part of the nodes that it runs on, by GPUs; 0 if it does not start
+	HourlyCost v1alpha1.Dollars `json:"hourlyCost"`
+
+	// WithoutLimits is what would happen if nothing limited the number and cost of nodes; nil if it would not start
+	// sooner.
 	WithoutLimits *Trial `json:"withoutLimits,omitempty"`
 }
 
@@ -102,7 +108,8 @@ func (t *Trial) startText() string {
 	case t.RunsNow:
 		return "It would run at once."
 	case t.UnknownEnd != "":
-		return fmt.Sprintf("It would wait. When it starts is not known, because the end of %s is not known.", t.UnknownEnd)
+		return fmt.Sprintf("It would wait. When it starts is not known, because the end of %s is not known.",
+			t.UnknownEnd)
 	case t.Start.IsZero():
 		return "It would not start, as far as that is known."
 	case t.After == "":

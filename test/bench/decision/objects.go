@@ -119,7 +119,10 @@ func (j Job) owner(created time.Time) (metav1.Object, *metav1.OwnerReference) {
 
 func template(gpus float64) (t corev1.PodTemplateSpec) {
 	if gpus > 0 && gpus < 1 {
-		t.Annotations = map[string]string{v1alpha1.GPUFractionAnnotation: fmt.Sprint(gpus), v1alpha1.VisibleGPUsAnnotation: ""}
+		t.Annotations = map[string]string{
+			v1alpha1.GPUFractionAnnotation: fmt.Sprint(gpus),
+			v1alpha1.VisibleGPUsAnnotation: "",
+		}
 	}
 	resources := amounts(1, 1e9, int64(gpus))
 	t.Spec = corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{

@@ -204,6 +204,12 @@ func (t *Topology) fill(queues ...string) {
 }
 
 func (t *Topology) addJob(queue string, gpus float64, pods ...string) *Job {
-	t.Jobs = append(t.Jobs, Job{Name: fmt.Sprint("job-", len(t.Jobs)), Queue: queue, GPUs: gpus, Min: len(pods), Pods: pods})
+	t.Jobs = append(t.Jobs, Job{
+		Name:  fmt.Sprint("job-", len(t.Jobs)),
+		Queue: queue,
+		GPUs:  gpus,
+		Min:   len(pods),
+		Pods:  pods,
+	})
 	return &t.Jobs[len(t.Jobs)-1]
 }

@@ -75,17 +75,29 @@ func newCluster(gangs []gang, offered []machine, zones int) (*cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("build checker: %w", err)
 	}
-	config := &v1alpha1.Config{SchedulerNames: []string{"capmgr"}, Defaults: v1alpha1.QueueDefaults{Scaling: &v1alpha1.Scaling{}}}
+	config := &v1alpha1.Config{
+		SchedulerNames: []string{"capmgr"},
+		Defaults:       v1alpha1.QueueDefaults{Scaling: &v1alpha1.Scaling{}},
+	}
 	var groups []cloud.Group
 	for z := range zones {
 		for _, m := range offered {
 			name := fmt.Sprintf("%s-%c", m.name, 'a'+z)
 			config.NodeGroups = append(config.NodeGroups, v1alpha1.NodeGroup{Name: name, Provider: v1alpha1.ProviderAWS,
 				AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: name}, MaxNodes: ptr.To[int32](10_000)})
-			g := cloud.Group{Name: name, InstanceType: m.name, Zone: fmt.Sprintf("us-east-1%c", 'a'+z), CapacityType: "on-demand", Max: 10_000,
-				PricePerHour: m.price, Template: cloud.NodeTemplate{MilliCPU: m.milliCPU, Memory: m.mebi << 20, GPUs: m.gpus, Pods: 110}}
+			g := cloud.Group{
+				Name:         name,
+				InstanceType: m.name,
+				Zone:         fmt.Sprintf("us-east-1%c", 'a'+z),
+				CapacityType: "on-demand",
+				Max:          10_000,
+				PricePerHour: m.price,
+				Template:     cloud.NodeTemplate{MilliCPU: m.milliCPU, Memory: m.mebi << 20, GPUs: m.gpus, Pods: 110},
+			}
 			if m.gpus > 0 {
-				g.Template.Taints = []cloud.Taint{{Key: v1alpha1.GPUResource, Effect: string(corev1.TaintEffectNoSchedule)}}
+				g.Template.Taints = []cloud.Taint{
+					{Key: v1alpha1.GPUResource, Effect: string(corev1.TaintEffectNoSchedule)},
+				}
 			}
 			groups = append(groups, g)
 		}
@@ -107,16 +119,39 @@ func (w *cluster) add(g gang, created time.Time) {
 	head, worker := spec(1000, 2048, 0), spec(g.cpu, 4096*g.gpus, g.gpus)
 	n := int32(g.workers) //nolint:gosec // a handful
 	rc := &rayv1.RayCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "bench", Name: g.name, UID: types.UID(g.name), CreationTimestamp: metav1.NewTime(created),
-			Labels: map[string]string{v1alpha1.QueueLabel: "q"}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         "bench",
+			Name:              g.name,
+			UID:               types.UID(g.name),
+			CreationTimestamp: metav1.NewTime(created),
+			Labels:            map[string]string{v1alpha1.QueueLabel: "q"},
+		},
 		Spec: rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: corev1.PodTemplateSpec{Spec: head}},
-			WorkerGroupSpecs: []rayv1.WorkerGroupSpec{{GroupName: "gpu", Replicas: &n, MinReplicas: &n, MaxReplicas: &n, Template: corev1.PodTemplateSpec{Spec: worker}}}},
+			WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
+				{
+					GroupName:   "gpu",
+					Replicas:    &n,
+					MinReplicas: &n,
+					MaxReplicas: &n,
+					Template:    corev1.PodTemplateSpec{Spec: worker},
+				},
+			}},
 	}
 	w.cache.RayClusters().OnAdd(rc, true)
 	pod := func(name, group string, s corev1.PodSpec) *corev1.Pod {
-		p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "bench", Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(created),
-			Labels:          map[string]string{"ray.io/group": group},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: g.name, UID: rc.UID, Controller: ptr.To(true)}}}, Spec: s}
+		p := &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace:         "bench",
+				Name:              name,
+				UID:               types.UID(name),
+				CreationTimestamp: metav1.NewTime(created),
+				Labels:            map[string]string{"ray.io/group": group},
+				OwnerReferences: []metav1.OwnerReference{
+					{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: g.name, UID: rc.UID, Controller: ptr.To(true)},
+				},
+			},
+			Spec: s,
+		}
 		w.cache.Pods().OnAdd(p, true)
 		return p
 	}
@@ -137,7 +172,9 @@ func spec(milliCPU, mebi, gpus int64) corev1.PodSpec {
 		amounts[v1alpha1.GPUResource] = *resource.NewQuantity(gpus, resource.DecimalSI)
 		s.Tolerations = []corev1.Toleration{{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists}}
 	}
-	s.Containers = []corev1.Container{{Name: "ray", Image: "ray", Resources: corev1.ResourceRequirements{Requests: amounts, Limits: amounts}}}
+	s.Containers = []corev1.Container{
+		{Name: "ray", Image: "ray", Resources: corev1.ResourceRequirements{Requests: amounts, Limits: amounts}},
+	}
 	return s
 }
 

@@ -15,7 +15,8 @@ type Times struct {
 	Ours, Theirs      Result
 }
 
-// Measure plans the nodes for a number of gangs with instance types in a number of zones, with capmgr and the estimator.
+// Measure plans the nodes for a number of gangs with instance types in a number of zones, with capmgr and the
+// estimator.
 func Measure(gangs, zones int, seed uint64) (Times, error) {
 	var out Times
 	w, err := newCluster(draw(rand.New(rand.NewPCG(seed, 0)), gangs), machines, zones) //nolint:gosec // repeatable, not secret
@@ -26,16 +27,21 @@ func Measure(gangs, zones int, seed uint64) (Times, error) {
 	s := w.cache.Snapshot()
 	var demand yardstick.Demand
 	for _, g := range s.NodeGroups {
-		demand.NodeGroups = append(demand.NodeGroups, yardstick.NodeGroup{Template: g.Template.Object, Price: float64(g.Price) / 1e6})
+		demand.NodeGroups = append(demand.NodeGroups, yardstick.NodeGroup{
+			Template: g.Template.Object,
+			Price:    float64(g.Price) / 1e6,
+		})
 	}
 	for _, g := range s.Gangs {
 		demand.Gangs = append(demand.Gangs, w.pods[g.Name])
 	}
 	out.Capmgr = usage.Processor(func() { out.Ours = resultOf(w.decide(s)) })
 	estimated, err := yardstick.Estimate(demand)
-	out.Estimator, out.Theirs = estimated.ProcessorTime, Result{Gangs: len(demand.Gangs), Nodes: estimated.Nodes, Dollars: estimated.Price}
+	out.Estimator = estimated.ProcessorTime
+	out.Theirs = Result{Gangs: len(demand.Gangs), Nodes: estimated.Nodes, Dollars: estimated.Price}
 	if err == nil && out.Ours.Gangs != out.Theirs.Gangs {
-		err = fmt.Errorf("the estimator has nodes for %d gangs, and the decision for %d", out.Theirs.Gangs, out.Ours.Gangs)
+		err = fmt.Errorf("the estimator has nodes for %d gangs, and the decision for %d",
+			out.Theirs.Gangs, out.Ours.Gangs)
 	}
 	return out, err
 }
@@ -66,7 +72,8 @@ func Compare(cases int, seed uint64) (Gap, error) {
 		s := w.cache.Snapshot()
 		got, want := resultOf(w.decide(s)), optimum(w, s, s.Gangs[0])
 		if (got.Gangs == 0) != (want.Gangs == 0) {
-			return Gap{}, fmt.Errorf("gang %+v over %d groups: planned %+v, the optimum is %+v", g, len(offered), got, want)
+			return Gap{}, fmt.Errorf("gang %+v over %d groups: planned %+v, the optimum is %+v",
+				g, len(offered), got, want)
 		}
 		if want.Gangs == 0 { // no instance type is large enough
 			continue
@@ -74,7 +81,11 @@ func Compare(cases int, seed uint64) (Gap, error) {
 		ours.add(got)
 		best.add(want)
 	}
-	return Gap{Cases: best.Gangs, Dollars: ours.Dollars / best.Dollars, Nodes: float64(ours.Nodes) / float64(best.Nodes)}, nil
+	return Gap{
+		Cases:   best.Gangs,
+		Dollars: ours.Dollars / best.Dollars,
+		Nodes:   float64(ours.Nodes) / float64(best.Nodes),
+	}, nil
 }
 
 func (c *Result) add(o Result) {

@@ -67,7 +67,8 @@ func packs(s *snapshot.Snapshot, pods []*corev1.Pod, counts []int) bool {
 		tried := map[node]bool{}
 		for i := range nodes {
 			n := &nodes[i]
-			if tried[*n] || !need.FitsIn(n.free) || n.gpus && need.MilliGPU == 0 || need.MilliGPU > 0 && zone != "" && zone != n.zone {
+			if tried[*n] || !need.FitsIn(n.free) || n.gpus && need.MilliGPU == 0 ||
+				need.MilliGPU > 0 && zone != "" && zone != n.zone {
 				continue
 			}
 			tried[*n] = true

@@ -1,5 +1,5 @@
-// Package yardstick asks Cluster Autoscaler's simulator the questions that capmgr answers, for comparison. The simulator
-// runs in a program of its own, see tools/yardstick.
+// Package yardstick asks Cluster Autoscaler's simulator the questions that capmgr answers, for comparison. The
+// simulator runs in a program of its own, see tools/yardstick.
 package yardstick
 
 import (

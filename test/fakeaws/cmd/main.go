@@ -33,7 +33,8 @@ func main() {
 	var o options
 	flag.StringVar(&o.listen, "listen", "127.0.0.1:0", "address to listen on")
 	flag.StringVar(&o.config, "config", "", "configuration file (required)")
-	flag.StringVar(&o.kubeconfig, "kubeconfig", "", "cluster in which instances become nodes; default: that of the pod, or none")
+	flag.StringVar(&o.kubeconfig,
+		"kubeconfig", "", "cluster in which instances become nodes; default: that of the pod, or none")
 	flag.StringVar(&o.addressFile, "address-file", "", "file to write the chosen URL to")
 	flag.Parse()
 

@@ -13,8 +13,11 @@ import (
 
 func TestRun(t *testing.T) {
 	dir := t.TempDir()
-	o := options{listen: "127.0.0.1:0", config: filepath.Join(dir, "config.yaml"), addressFile: filepath.Join(dir, "address")}
-	config := "region: us-east-1\nclusterName: ray\ngroups:\n- {name: a, instanceType: m5.large, zone: us-east-1a, max: 1}\n"
+	o := options{
+		listen: "127.0.0.1:0", config: filepath.Join(dir, "config.yaml"), addressFile: filepath.Join(dir, "address"),
+	}
+	config := "region: us-east-1\nclusterName: ray\ngroups:\n" +
+		"- {name: a, instanceType: m5.large, zone: us-east-1a, max: 1}\n"
 	if err := os.WriteFile(o.config, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
-// Package iam evaluates the IAM policies of capmgr as AWS does, for the fake AWS and for tests of the policies. It knows
-// only statements that allow something, and the condition operators that the policies use.
+// Package iam evaluates the IAM policies of capmgr as AWS does, for the fake AWS and for tests of the policies. It
+// knows only statements that allow something, and the condition operators that the policies use.
 package iam
 
 import (
@@ -72,7 +72,9 @@ type Request struct {
 
 // Denied returns the requests that no statement allows.
 func (r Role) Denied(requests ...Request) []Request {
-	return slices.DeleteFunc(slices.Clone(requests), func(a Request) bool { return slices.ContainsFunc(r, a.allowedBy) })
+	return slices.DeleteFunc(slices.Clone(requests), func(a Request) bool {
+		return slices.ContainsFunc(r, a.allowedBy)
+	})
 }
 
 func (a Request) allowedBy(s Statement) bool {

@@ -93,7 +93,12 @@ func (l Resources) Requests(actions ...string) (all []Request, err error) {
 
 func (l Resources) arn(r reference, action, kind string) string {
 	service, _, _ := strings.Cut(action, ":")
-	values := map[string]string{"Partition": "aws", "Region": l.Region, "Account": Account, "RoleNameWithPath": l.NodeRole}
+	values := map[string]string{
+		"Partition":        "aws",
+		"Region":           l.Region,
+		"Account":          Account,
+		"RoleNameWithPath": l.NodeRole,
+	}
 	if slices.Contains(l.Shared, kind) {
 		values["Account"] = "444455556666"
 	}

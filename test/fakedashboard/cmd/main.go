@@ -1,4 +1,5 @@
-// Command cmd serves the dashboards of simulated Ray heads until it is stopped. All Ray jobs run until they are stopped.
+// Command cmd serves the dashboards of simulated Ray heads until it is stopped. All Ray jobs run until they are
+// stopped.
 package main
 
 import (

@@ -2,7 +2,8 @@
 //
 //	go run ./test/incidents/serve stuck-drain
 //
-// Besides the names of incidents, there are healthy, large (1,000 nodes and 200 queues) and hidden (what a user without rights sees of it).
+// Besides the names of incidents, there are healthy, large (1,000 nodes and 200 queues) and hidden (what a user without
+// rights sees of it).
 package main
 
 import (
@@ -26,7 +27,11 @@ func main() {
 }
 
 func serve(args []string) error {
-	stages := map[string]func() overview.Input{"healthy": incidents.Healthy, "large": incidents.Large, "hidden": incidents.Large}
+	stages := map[string]func() overview.Input{
+		"healthy": incidents.Healthy,
+		"large":   incidents.Large,
+		"hidden":  incidents.Large,
+	}
 	names := []string{"healthy", "large", "hidden"}
 	for _, i := range incidents.All() {
 		stages[i.Name] = i.Stage
@@ -50,10 +55,18 @@ func serve(args []string) error {
 
 // newServer returns a server for a staged cluster. A restricted viewer sees one namespace, and no nodes.
 func newServer(in overview.Input, restricted bool) *ui.Server {
-	s := &ui.Server{Cluster: in.Cluster, Now: func() time.Time { return in.Now }, WebhookError: func() string { return in.WebhookError },
+	s := &ui.Server{
+		Cluster:      in.Cluster,
+		Now:          func() time.Time { return in.Now },
+		WebhookError: func() string { return in.WebhookError },
 		Viewer: func(*http.Request, []string) (overview.Viewer, error) {
-			return overview.Viewer{Namespaces: func(namespace string) bool { return !restricted || namespace == "speech" }, Nodes: !restricted, Queues: true}, nil
-		}}
+			return overview.Viewer{
+				Namespaces: func(namespace string) bool { return !restricted || namespace == "speech" },
+				Nodes:      !restricted,
+				Queues:     true,
+			}, nil
+		},
+	}
 	s.Record(incidents.First(in), in.Plan)
 	s.Record(in.Snapshot, in.Plan)
 	return s

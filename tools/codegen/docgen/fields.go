@@ -35,7 +35,8 @@ func (s *source) fieldTables(name, path string) string {
 					text = regexp.MustCompile(`\b`+name+`\b`).ReplaceAllString(text, jsonName(other))
 				}
 			}
-			fmt.Fprintf(&out, "| `%s` | %s | %s | %s |\n", jsonName(f), s.typeName(f.Type, paths), s.describe(f.Names[0].Name, text), s.formatValue(value))
+			fmt.Fprintf(&out, "| `%s` | %s | %s | %s |\n",
+				jsonName(f), s.typeName(f.Type, paths), s.describe(f.Names[0].Name, text), s.formatValue(value))
 		}
 	}
 	return out.String() + "\n"
@@ -48,7 +49,8 @@ var trivial = regexp.MustCompile(`^\w+ (configures|names|is the configuration of
 
 // formatValue marks a default as code if it is a value.
 func (s *source) formatValue(value string) string {
-	if value == "" || strings.Contains(value, " ") || slices.Contains([]string{"required", "inherited", "disabled", "none"}, value) {
+	if value == "" || strings.Contains(value, " ") ||
+		slices.Contains([]string{"required", "inherited", "disabled", "none"}, value) {
 		return s.format(value)
 	}
 	return "`" + value + "`"
@@ -95,9 +97,22 @@ func title(paths []string) string {
 
 // typeNames are the names of types in the documentation.
 var typeNames = map[string]string{
-	"int": "number", "int32": "number", "int64": "number", "float64": "number", "bool": "`true` or `false`", "string": "text", "Provider": "text",
-	"Duration": "duration", "Quantity": "quantity", "Dollars": "dollars", "Taint": "taint", "ResourceList": "map of quantity",
-	"UID": "text", "GPURecovery": "text", "Time": "time", "Condition": "condition",
+	"int":          "number",
+	"int32":        "number",
+	"int64":        "number",
+	"float64":      "number",
+	"bool":         "`true` or `false`",
+	"string":       "text",
+	"Provider":     "text",
+	"Duration":     "duration",
+	"Quantity":     "quantity",
+	"Dollars":      "dollars",
+	"Taint":        "taint",
+	"ResourceList": "map of quantity",
+	"UID":          "text",
+	"GPURecovery":  "text",
+	"Time":         "time",
+	"Condition":    "condition",
 }
 
 func (s *source) typeName(e ast.Expr, paths map[string][]string) string {

@@ -52,7 +52,8 @@ func (s *source) keyRow(v *ast.ValueSpec, doc string) string {
 	name := v.Names[0].Name
 	object := "node"
 	if m := on.FindStringSubmatch(doc); m != nil {
-		object = strings.Replace(strings.TrimPrefix(strings.TrimPrefix(m[1], "a "), "an "), "gang's owner", "owner of a gang", 1)
+		object = strings.Replace(strings.TrimPrefix(strings.TrimPrefix(m[1], "a "), "an "),
+			"gang's owner", "owner of a gang", 1)
 		doc = name + " " + m[2]
 	} else if !strings.HasSuffix(name, "Taint") {
 		object = ""

@@ -1,5 +1,6 @@
-// Command docgen writes the parts of the documentation that follow from the code: the fields of the configuration and of queues,
-// labels and annotations, and metrics. It also ends each page with a link to the next one in the order of docs/README.md.
+// Command docgen writes the parts of the documentation that follow from the code: the fields of the configuration and
+// of queues, labels and annotations, and metrics. It also ends each page with a link to the next one in the order of
+// docs/README.md.
 //
 //	docgen ROOT
 //
@@ -44,7 +45,8 @@ func generate(root string) error {
 	resources := filepath.Join(docs, "resources.md")
 	annotations := strings.Join(slices.Sorted(slices.Values(configuration.annotations)), "\n") + "\n"
 	return errors.Join(
-		replace(filepath.Join(docs, "configuration.md"), "configuration", configuration.fieldTables("CapacityManagerConfiguration", "")),
+		replace(filepath.Join(docs, "configuration.md"), "configuration",
+			configuration.fieldTables("CapacityManagerConfiguration", "")),
 		replace(resources, "queues", queues.fieldTables("QueueSpec", "queue.spec")),
 		replace(resources, "capacityrequests", configuration.fieldTables("CapacityRequestSpec", "capacityrequest.spec")+
 			configuration.fieldTables("CapacityRequestStatus", "capacityrequest.status")),

@@ -24,7 +24,8 @@ func (s *source) metricsTable() string {
 		}
 		if m := constructor.FindStringSubmatch(function.Sel.Name); m != nil {
 			options := call.Args[0].(*ast.CompositeLit)
-			rows = append(rows, s.metricRow(option(options, "Name"), strings.ToLower(m[1]), call.Args[1:], option(options, "Help")))
+			rows = append(rows, s.metricRow(option(options, "Name"),
+				strings.ToLower(m[1]), call.Args[1:], option(options, "Help")))
 		} else if function.Sel.Name == "NewDesc" {
 			name, _ := literal(call.Args[0])
 			help, _ := literal(call.Args[1])

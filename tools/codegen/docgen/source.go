@@ -43,7 +43,8 @@ func readPackage(dir string) (*source, error) {
 			return nil, err
 		}
 		for n := range ast.Preorder(f) {
-			if v, ok := n.(*ast.ValueSpec); ok && strings.HasSuffix(v.Names[0].Name, "Annotation") && len(v.Values) > 0 {
+			v, ok := n.(*ast.ValueSpec)
+			if ok && strings.HasSuffix(v.Names[0].Name, "Annotation") && len(v.Values) > 0 {
 				if key, _ := literal(v.Values[0]); strings.HasPrefix(key, "capmgr.io/") {
 					s.annotations = append(s.annotations, key)
 				}
@@ -145,11 +146,12 @@ func jsonName(f *ast.Field) string { return tag(f)[0] }
 var (
 	word = regexp.MustCompile(`[A-Za-z][A-Za-z0-9]*`)
 	// code are words that are no English: paths, keys, flags, environment variables, names of fields.
-	code = regexp.MustCompile(`(^|[ (])((?:--)?[A-Za-z0-9_-]*[A-Za-z_](?:[./][A-Za-z0-9_-]+)+/?|[A-Z]+(?:_[A-Z]+)+\b|[a-z]+[A-Z][A-Za-z]*|"[^"]*")`)
+	code = regexp.MustCompile(
+		`(^|[ (])((?:--)?[A-Za-z0-9_-]*[A-Za-z_](?:[./][A-Za-z0-9_-]+)+/?|[A-Z]+(?:_[A-Z]+)+\b|[a-z]+[A-Z][A-Za-z]*|"[^"]*")`)
 )
 
-// describe turns a doc comment into the text of a table, where the name stands in another column. Names of the code become those
-// that users write.
+// describe turns a doc comment into the text of a table, where the name stands in another column. Names of the code
+// become those that users write.
 func (s *source) describe(name, doc string) string {
 	if !strings.HasPrefix(doc, name+" of ") {
 		doc = strings.TrimPrefix(doc, name)

@@ -48,7 +48,8 @@ func generate(folder string, plugins, names []string) error {
 		Parameter:      proto.String("paths=source_relative"),
 	}
 	for _, f := range files {
-		request.ProtoFile = append(request.ProtoFile, proto.CloneOf[*descriptorpb.FileDescriptorProto](protoutil.ProtoFromFileDescriptor(f)))
+		request.ProtoFile = append(request.ProtoFile,
+			proto.CloneOf[*descriptorpb.FileDescriptorProto](protoutil.ProtoFromFileDescriptor(f)))
 	}
 	for _, plugin := range plugins {
 		if err := run(plugin, request, folder); err != nil {
@@ -78,7 +79,8 @@ func run(plugin string, request *pluginpb.CodeGeneratorRequest, folder string) e
 		return fmt.Errorf("%s", response.GetError())
 	}
 	for _, f := range response.GetFile() {
-		if err := os.WriteFile(filepath.Join(folder, filepath.Base(f.GetName())), []byte(f.GetContent()), 0o644); err != nil {
+		err := os.WriteFile(filepath.Join(folder, filepath.Base(f.GetName())), []byte(f.GetContent()), 0o644)
+		if err != nil {
 			return fmt.Errorf("write %s: %w", f.GetName(), err)
 		}
 	}

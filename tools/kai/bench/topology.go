@@ -36,7 +36,9 @@ func (t *topology) convert() test_utils.TestTopologyBasic {
 		Nodes:                    map[string]nodes_fake.TestNodeBasic{},
 		DisableDefaultDepartment: true,
 		Mocks: &test_utils.TestMock{CacheRequirements: &test_utils.CacheMocking{
-			NumberOfCacheBinds: math.MaxInt, NumberOfCacheEvictions: math.MaxInt, NumberOfPipelineActions: math.MaxInt,
+			NumberOfCacheBinds:      math.MaxInt,
+			NumberOfCacheEvictions:  math.MaxInt,
+			NumberOfPipelineActions: math.MaxInt,
 		}},
 	}
 	for _, name := range t.Nodes {
@@ -44,7 +46,11 @@ func (t *topology) convert() test_utils.TestTopologyBasic {
 	}
 	for _, q := range t.Queues {
 		out.Queues = append(out.Queues, test_utils.TestQueueBasic{
-			Name: q.Name, ParentQueue: q.Parent, DeservedGPUs: q.Quota, GPUOverQuotaWeight: q.Weight})
+			Name:               q.Name,
+			ParentQueue:        q.Parent,
+			DeservedGPUs:       q.Quota,
+			GPUOverQuotaWeight: q.Weight,
+		})
 	}
 	for _, j := range t.Jobs {
 		out.Jobs = append(out.Jobs, j.convert())
@@ -54,9 +60,13 @@ func (t *topology) convert() test_utils.TestTopologyBasic {
 
 func (j job) convert() *jobs_fake.TestJobBasic {
 	out := &jobs_fake.TestJobBasic{
-		Name: j.Name, QueueName: j.Queue, Priority: constants.PriorityTrainNumber,
-		RequiredGPUsPerTask: j.GPUs, RequiredCPUsPerTask: 1, RequiredMemoryPerTask: 1e9,
-		RootSubGroupSet: jobs_fake.DefaultSubGroup(j.Min),
+		Name:                  j.Name,
+		QueueName:             j.Queue,
+		Priority:              constants.PriorityTrainNumber,
+		RequiredGPUsPerTask:   j.GPUs,
+		RequiredCPUsPerTask:   1,
+		RequiredMemoryPerTask: 1e9,
+		RootSubGroupSet:       jobs_fake.DefaultSubGroup(j.Min),
 	}
 	for _, node := range j.Pods {
 		task := &tasks_fake.TestTaskBasic{State: pod_status.Pending}

@@ -48,8 +48,12 @@ func (t tree) divide(parent string, total float64, shares map[string]float64) {
 		if q.Parent != parent {
 			continue
 		}
-		child := &rs.QueueAttributes{UID: common_info.QueueID(q.Name), Name: q.Name, Priority: q.Priority,
-			CreationTimestamp: metav1.NewTime(q.Created)}
+		child := &rs.QueueAttributes{
+			UID:               common_info.QueueID(q.Name),
+			Name:              q.Name,
+			Priority:          q.Priority,
+			CreationTimestamp: metav1.NewTime(q.Created),
+		}
 		child.SetQuotaResources(rs.GpuResource, q.Quota, q.Limit, q.Weight)
 		child.GPU.Request = q.Requested
 		children[child.UID] = child

@@ -28,7 +28,8 @@ func InitTestAPIServer(t *testing.T, prefix string, _ any) *TestContext {
 		c.CloseFn()
 		core, now, all := c.ClientSet.CoreV1(), *metav1.NewDeleteOptions(0), metav1.ListOptions{}
 		namespaces, err := core.Namespaces().List(ctx, metav1.ListOptions{
-			LabelSelector: "kubernetes.io/metadata.name notin (default,capmgr-system,kube-system,kube-public,kube-node-lease)"})
+			LabelSelector: "kubernetes.io/metadata.name notin " +
+				"(default,capmgr-system,kube-system,kube-public,kube-node-lease)"})
 		require.NoError(t, err)
 		for _, ns := range namespaces.Items {
 			framework.DeleteNamespaceOrDie(c.ClientSet, &ns, t)

@@ -7,5 +7,6 @@ import (
 )
 
 func PodRequestsAndLimits(p *corev1.Pod) (requests, limits corev1.ResourceList) {
-	return resource.PodRequests(p, resource.PodResourcesOptions{}), resource.PodLimits(p, resource.PodResourcesOptions{})
+	return resource.PodRequests(p, resource.PodResourcesOptions{}),
+		resource.PodLimits(p, resource.PodResourcesOptions{})
 }

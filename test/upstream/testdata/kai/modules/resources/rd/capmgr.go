@@ -27,7 +27,8 @@ func createPodWithGpuClaim(
 	p, err := CreatePod(ctx, c, p)
 	gomega.Expect(err).To(gomega.Succeed())
 	const owner = `{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":%q,"uid":%q}]}}`
-	_, err = claims.Patch(ctx, claim.Name, types.MergePatchType, fmt.Appendf(nil, owner, p.Name, p.UID), metav1.PatchOptions{})
+	_, err = claims.Patch(ctx, claim.Name, types.MergePatchType,
+		fmt.Appendf(nil, owner, p.Name, p.UID), metav1.PatchOptions{})
 	gomega.Expect(err).To(gomega.Succeed())
 	return p
 }
