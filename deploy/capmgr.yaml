@@ -309,8 +309,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     launchFailure:
                       description: |-
-                        LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance type
-                        in the same zone until a back-off ends, for any queue.
+                        LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance
+                        type in the same zone until a back-off ends, for any queue.
                       properties:
                         at:
                           description: At is the time of the failure.
@@ -631,8 +631,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues, and
-          their resources count in all ancestors.
+          Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues,
+          and their resources count in all ancestors.
         properties:
           apiVersion:
             description: |-

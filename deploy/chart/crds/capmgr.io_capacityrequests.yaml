@@ -300,8 +300,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     launchFailure:
                       description: |-
-                        LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance type
-                        in the same zone until a back-off ends, for any queue.
+                        LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance
+                        type in the same zone until a back-off ends, for any queue.
                       properties:
                         at:
                           description: At is the time of the failure.

@@ -62,8 +62,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues, and
-          their resources count in all ancestors.
+          Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues,
+          and their resources count in all ancestors.
         properties:
           apiVersion:
             description: |-
