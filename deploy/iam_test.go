@@ -65,7 +65,8 @@ func TestActionsByPolicy(t *testing.T) {
 			got = append(got, s.Action...)
 		}
 		slices.Sort(got)
-		if got = slices.Compact(got); !slices.Equal(got, actions) {
+		got = slices.Compact(got)
+		if !slices.Equal(got, actions) {
 			t.Errorf("%s allows %v, want %v", path, got, actions)
 		}
 	}

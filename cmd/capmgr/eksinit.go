@@ -198,7 +198,8 @@ func proposeConfig(cluster, region string, groups []aws.GroupSettings) *v1alpha1
 	used := map[string]int{}
 	for _, s := range groups {
 		g := nodeGroupOf(s)
-		if used[g.Name]++; used[g.Name] > 1 {
+		used[g.Name]++
+		if used[g.Name] > 1 {
 			g.Name = fmt.Sprintf("%s-%d", g.Name, used[g.Name])
 		}
 		c.NodeGroups = append(c.NodeGroups, g)

@@ -245,7 +245,8 @@ func (d *Doctor) usersWithoutQueue(
 				if !uses {
 					found = append(found, fmt.Sprintf("%s %s in queue %s", strings.ToLower(s.Kind), s.Name, queue))
 				}
-				if reviews++; reviews >= maxReviews {
+				reviews++
+				if reviews >= maxReviews {
 					return found, nil
 				}
 			}

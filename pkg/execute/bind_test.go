@@ -237,7 +237,8 @@ func TestBindBackoff(t *testing.T) {
 	if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}}); err != nil {
 		t.Fatal(err)
 	}
-	if e.Wait(); len(api.calls) != 3 || api.calls[0] != "bound w-1 with headgroup=1,w=2" {
+	e.Wait()
+	if len(api.calls) != 3 || api.calls[0] != "bound w-1 with headgroup=1,w=2" {
 		t.Errorf("when the bind is allowed, got %v", api.calls)
 	}
 }

@@ -63,7 +63,8 @@ func (e *Executor) attempt(key string, step func() error) (wait time.Duration, e
 		e.failedSteps = failures{}
 	}
 	err = step()
-	if wait = e.failedSteps.record(key, err, e.Now()); wait > 0 {
+	wait = e.failedSteps.record(key, err, e.Now())
+	if wait > 0 {
 		err = fmt.Errorf("%w; trying again in %s", err, wait)
 	}
 	return wait, err

@@ -68,7 +68,8 @@ func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Sta
 			others = append(others, s)
 		}
 	}
-	if urgent = slices.DeleteFunc(urgent, podScheduled.isSet); len(urgent) > 0 {
+	urgent = slices.DeleteFunc(urgent, podScheduled.isSet)
+	if len(urgent) > 0 {
 		e.startUnlessRunning("conditions for autoscalers", func() { e.setPodsScheduled(ctx, urgent) })
 	}
 	others = slices.DeleteFunc(others, podScheduled.isSet)
@@ -165,7 +166,8 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 				s.reason, s.message = reasonWaiting, fmt.Sprintf("%s is running without this pod", st.Gang)
 			}
 			for _, pod := range e.Cache.PendingPods(types.UID(st.Gang.UID)) {
-				if s.pod = pod; all || replace[pod.UID] != nil {
+				s.pod = pod
+				if all || replace[pod.UID] != nil {
 					add(s)
 				}
 			}

@@ -45,7 +45,8 @@ func (b *externalEnv) podConditions() map[string]string {
 // ownedBy changes the owner of a pod, or removes it.
 func ownedBy(owner string) func(*corev1.Pod) {
 	return func(p *corev1.Pod) {
-		if p.OwnerReferences[0].Name, p.OwnerReferences[0].UID = owner, "uid-"+p.OwnerReferences[0].UID; owner == "" {
+		p.OwnerReferences[0].Name, p.OwnerReferences[0].UID = owner, "uid-"+p.OwnerReferences[0].UID
+		if owner == "" {
 			p.OwnerReferences = nil
 		}
 	}

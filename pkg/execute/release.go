@@ -280,7 +280,8 @@ func undoScaleStrategy(fields map[string]any, group string, deleted []string) (u
 		list, ok := value.([]any)
 		return ok && len(list) == 0
 	})
-	if fields["scaleStrategy"] = strategy; len(strategy) == 0 {
+	fields["scaleStrategy"] = strategy
+	if len(strategy) == 0 {
 		delete(fields, "scaleStrategy")
 	}
 	return undone

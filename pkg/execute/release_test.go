@@ -124,7 +124,8 @@ spec: {suspend: true, workerGroupSpecs: [{groupName: a, replicas: 2}]}, status: 
 		Patch: func(
 			ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, options ...client.PatchOption,
 		) error {
-			if patches++; patches == 1 {
+			patches++
+			if patches == 1 {
 				return apierrors.NewConflict(schema.GroupResource{}, o.GetName(), nil)
 			}
 			return c.Patch(ctx, o, patch, options...)

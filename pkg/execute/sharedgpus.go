@@ -52,7 +52,8 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 			if err != nil {
 				return nil, err
 			}
-			if gpus[group] = gpu; gpu == "" && !sleep(ctx, holderInterval) {
+			gpus[group] = gpu
+			if gpu == "" && !sleep(ctx, holderInterval) {
 				return nil, fmt.Errorf("pod %s does not start: %w", e.GPUHolders.Holder(group, "").Name, ctx.Err())
 			}
 		}

@@ -105,7 +105,8 @@ func (g *gangBind) withVolumes(ctx context.Context) map[string]bool {
 	after, some := *g.before, false
 	after.Members = slices.Clone(g.before.Members)
 	for k, p := range after.Members {
-		if ready[p.UID] = ready[p.UID] && !incomplete[p.Replica]; ready[p.UID] {
+		ready[p.UID] = ready[p.UID] && !incomplete[p.Replica]
+		if ready[p.UID] {
 			bound := *p
 			bound.Node = "planned"
 			after.Members[k], some = &bound, true

@@ -73,7 +73,8 @@ func (e *Executor) resize(ctx context.Context, s plan.ResizeWorkerGroup) error {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
 	if s.To < s.From {
-		if s.To = s.From - countReplicas(removed); s.To == s.From && len(s.CompletedDeletions) == 0 {
+		s.To = s.From - countReplicas(removed)
+		if s.To == s.From && len(s.CompletedDeletions) == 0 {
 			e.Log.V(1).Info("Canceled resize: the workers are busy again",
 				"cluster", s.Cluster.String(), "group", s.Name)
 			return nil

@@ -44,7 +44,8 @@ func checkSize(rc *rayv1.RayCluster, workers []*snapshot.WorkerGroup) error {
 			continue
 		}
 		replicas := max(1, w.Replicas, w.MinReplicas, w.DesiredReplicas)
-		if pods += min(replicas*w.Hosts, MaxPods+1); pods > MaxPods {
+		pods += min(replicas*w.Hosts, MaxPods+1)
+		if pods > MaxPods {
 			return fmt.Errorf("a RayCluster may have at most %d worker pods; "+
 				"worker group %s has replicas: %d and numOfHosts: %d",
 				MaxPods, rc.Spec.WorkerGroupSpecs[i].GroupName, replicas, w.Hosts)

@@ -285,7 +285,8 @@ func (l *Limits) windowEnd(queue string, most int) time.Time {
 			queue != "" && !slices.Contains(l.pathOf(p.Queue), queue) {
 			continue
 		}
-		if recent -= p.Nodes; recent <= most {
+		recent -= p.Nodes
+		if recent <= most {
 			return p.At.Add(snapshot.PurchaseWindow)
 		}
 	}

@@ -102,7 +102,8 @@ func (s *domainSearch) from(k int, so cost) {
 		return
 	}
 	for _, offer := range s.reservedFirst() {
-		if s.tries++; s.tries > maxTries || s.found && s.ranked {
+		s.tries++
+		if s.tries > maxTries || s.found && s.ranked {
 			return
 		}
 		o := order{offer, s.nodesNeeded(offer, k, pods)}

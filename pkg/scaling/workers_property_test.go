@@ -162,7 +162,8 @@ func checkRemovedWorkers(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, gra
 		case gone == 0 && spare:
 			spareKept = name
 		}
-		if pods += gone; gone > 0 {
+		pods += gone
+		if gone > 0 {
 			replicas++
 		}
 	}

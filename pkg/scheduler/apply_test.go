@@ -176,7 +176,8 @@ func resize(s *snapshot.Snapshot, st plan.ResizeWorkerGroup, gangs map[string]*s
 	g.Members = slices.DeleteFunc(g.Members, func(p *snapshot.Pod) bool { return named(p) && p.Node == "" })
 	pods := 0
 	for _, p := range g.Members {
-		if p.Terminating = p.Terminating || named(p); p.Group == grp.Name && !p.Terminating {
+		p.Terminating = p.Terminating || named(p)
+		if p.Group == grp.Name && !p.Terminating {
 			pods++
 		}
 	}

@@ -482,7 +482,8 @@ func (f classFitter) Fits(
 		if !is || o == p {
 			continue
 		}
-		if free = free.Sub(o.Request); o.Class == p.Class && (o.NeedsPerNodeCheck || p.NeedsPerNodeCheck) {
+		free = free.Sub(o.Request)
+		if o.Class == p.Class && (o.NeedsPerNodeCheck || p.NeedsPerNodeCheck) {
 			return "has a pod of the same class", nil
 		}
 	}

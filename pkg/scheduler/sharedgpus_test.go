@@ -71,7 +71,8 @@ func (c *planChecker) sharedGPUs() {
 			}
 		}
 		for _, p := range n.Pods {
-			if slices.Sort(p.Sharing.Groups); len(slices.Compact(slices.Clone(p.Sharing.Groups))) != p.Sharing.Count {
+			slices.Sort(p.Sharing.Groups)
+			if len(slices.Compact(slices.Clone(p.Sharing.Groups))) != p.Sharing.Count {
 				c.errorf("pod %s shares the GPUs %v, and requests a part of %d",
 					p.Name, p.Sharing.Groups, p.Sharing.Count)
 			}

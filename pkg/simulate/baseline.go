@@ -250,7 +250,8 @@ func (b *baseline) scan() {
 		missing += p.GPUs - len(p.pods)
 	}
 	for _, m := range b.nodes {
-		if missing -= m.free(); !m.ready {
+		missing -= m.free()
+		if !m.ready {
 			missing -= m.pool.slots
 		}
 	}

@@ -51,23 +51,28 @@ func (w *World) Create(o runtime.Object) error {
 	exists := false
 	switch o := o.(type) {
 	case *corev1.Pod:
-		if exists = w.pods[name] != nil; !exists {
+		exists = w.pods[name] != nil
+		if !exists {
 			w.PutPod(o)
 		}
 	case *batchv1.Job:
-		if exists = w.jobs[name] != nil; !exists {
+		exists = w.jobs[name] != nil
+		if !exists {
 			w.PutJob(o)
 		}
 	case *schedulingv1beta1.PodGroup:
-		if exists = w.podGroups[name] != nil; !exists {
+		exists = w.podGroups[name] != nil
+		if !exists {
 			w.PutPodGroup(o)
 		}
 	case *rayv1.RayCluster:
-		if exists = w.rayClusters[name] != nil; !exists {
+		exists = w.rayClusters[name] != nil
+		if !exists {
 			w.PutRayCluster(o)
 		}
 	case *rayv1.RayJob:
-		if exists = w.rayJobs[name] != nil; !exists {
+		exists = w.rayJobs[name] != nil
+		if !exists {
 			w.suspendUntilAdmitted(o)
 			w.PutRayJob(o)
 		}

@@ -98,7 +98,8 @@ func (f *Forecast) Step() (bool, error) {
 	if err != nil || f.waiting == 0 {
 		return false, err
 	}
-	if f.scheduleEnds(); more && f.World.Now.Before(f.limit) {
+	f.scheduleEnds()
+	if more && f.World.Now.Before(f.limit) {
 		return true, nil
 	}
 	if f.OnlyKnownEnds {

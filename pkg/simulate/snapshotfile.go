@@ -136,7 +136,8 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 		return nil, fmt.Errorf("config: %w", err)
 	}
 	for _, f := range file.NodeGroups {
-		if f.Group.Err = nil; f.Err != "" {
+		f.Group.Err = nil
+		if f.Err != "" {
 			f.Group.Err = errors.New(f.Err)
 		}
 		s.NodeGroups = append(s.NodeGroups, f.Group)

@@ -93,7 +93,8 @@ func (w *World) setSuspend(s plan.Step, o snapshot.ObjectRef, on bool, mode stri
 	}
 	key := types.NamespacedName{Namespace: o.Namespace, Name: o.Name}
 	note := func(m *metav1.ObjectMeta) {
-		if delete(m.Annotations, v1alpha1.SuspensionAnnotation); mode != "" {
+		delete(m.Annotations, v1alpha1.SuspensionAnnotation)
+		if mode != "" {
 			metav1.SetMetaDataAnnotation(m, v1alpha1.SuspensionAnnotation, mode)
 		}
 	}

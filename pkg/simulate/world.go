@@ -437,7 +437,8 @@ func (w *World) dropPod(p *corev1.Pod) {
 	delete(w.pods, keyOf(p))
 	delete(w.terminating, keyOf(p))
 	if owner := metav1.GetControllerOf(p); owner != nil {
-		if delete(w.podsOf[owner.UID], keyOf(p)); len(w.podsOf[owner.UID]) == 0 {
+		delete(w.podsOf[owner.UID], keyOf(p))
+		if len(w.podsOf[owner.UID]) == 0 {
 			delete(w.podsOf, owner.UID)
 		}
 	}

@@ -148,7 +148,8 @@ func (b *builder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, replic
 			return nil, 0, fmt.Errorf(
 				"spec.scalableRef: %s is not supported, only Deployment and StatefulSet of the group apps", ref.Kind)
 		}
-		if template, existing = b.podsOfApp(o.Namespace, ref.Kind, ref.Name); template == nil {
+		template, existing = b.podsOfApp(o.Namespace, ref.Kind, ref.Name)
+		if template == nil {
 			return nil, 0, fmt.Errorf("spec.scalableRef: the %s %s has no pods", ref.Kind, ref.Name)
 		}
 	default:

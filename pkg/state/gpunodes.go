@@ -114,7 +114,8 @@ func (b *builder) setGPUHealth(n *snapshot.Node) {
 	if report == nil {
 		return
 	}
-	if n.DriverError = report.DriverError; n.DriverError != "" && report.DriverErrorSince != nil {
+	n.DriverError = report.DriverError
+	if n.DriverError != "" && report.DriverErrorSince != nil {
 		n.DriverErrorSince = report.DriverErrorSince.Time
 	}
 	for _, g := range report.GPUs {

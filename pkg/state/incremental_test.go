@@ -334,7 +334,8 @@ func (e *events) rayEvent() string {
 	case 3:
 		j := &rayv1.RayJob{ObjectMeta: meta(e.name("RayJob", 3))}
 		j.Name = string(j.UID)
-		if j.Spec.RayClusterSpec = &spec; e.IntN(3) == 0 {
+		j.Spec.RayClusterSpec = &spec
+		if e.IntN(3) == 0 {
 			j.Spec.RayClusterSpec, j.Spec.ClusterSelector = nil, map[string]string{"ray.io/cluster": name}
 		}
 		if old := e.cache.ray.jobs[j.UID]; old != nil {

@@ -126,7 +126,8 @@ func allowedNamespaces(annotations map[string]string) []string {
 	}
 	names := []string{}
 	for name := range strings.SplitSeq(text, ",") {
-		if name = strings.TrimSpace(name); name != "" {
+		name = strings.TrimSpace(name)
+		if name != "" {
 			names = append(names, name)
 		}
 	}

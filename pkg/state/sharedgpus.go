@@ -20,7 +20,8 @@ func (c *Cache) systemNamespace() string { return c.config.LeaderElection.Namesp
 
 // readSharing sets what the object says of shared GPUs.
 func (p *pod) readSharing(systemNamespace string) {
-	if p.heldGPU = gpusharing.HeldGroup(p.object, systemNamespace); p.heldGPU != "" {
+	p.heldGPU = gpusharing.HeldGroup(p.object, systemNamespace)
+	if p.heldGPU != "" {
 		p.request.MilliGPU = 0 // the pods that share the GPU use it
 		return
 	}

@@ -233,7 +233,8 @@ func sharedEnv(t *testing.T, namespace string) *testEnv {
 	shared.once.Do(func() {
 		ctx := context.Background() // the cluster outlives this test
 		//nolint:usetesting // the stack outlives the test that comes first
-		if shared.dir, shared.err = os.MkdirTemp("", "capmgr-e2e-"); shared.err != nil {
+		shared.dir, shared.err = os.MkdirTemp("", "capmgr-e2e-")
+		if shared.err != nil {
 			return
 		}
 		shared.env, shared.err = startEnv(ctx, filepath.Join(shared.dir, "stack"), "testdata", stack.Options{})

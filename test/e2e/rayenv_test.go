@@ -71,7 +71,8 @@ func sharedRayEnv(t *testing.T, namespace string) *rayTestEnv {
 	sharedRay.once.Do(func() {
 		ctx := context.Background() // the cluster outlives this test
 		//nolint:usetesting // the stack outlives the test that comes first
-		if sharedRay.dir, sharedRay.err = os.MkdirTemp("", "capmgr-e2e-ray-"); sharedRay.err != nil {
+		sharedRay.dir, sharedRay.err = os.MkdirTemp("", "capmgr-e2e-ray-")
+		if sharedRay.err != nil {
 			return
 		}
 		sharedRay.env, sharedRay.err = startRayEnv(ctx, sharedRay.dir, sharedKubeRay)

@@ -56,7 +56,8 @@ func (b *portBlock) take(n int) ([]int, error) {
 		if err := listener.Close(); err != nil {
 			return nil, fmt.Errorf("close port %d: %w", port, err)
 		}
-		if ports = append(ports, port); len(ports) == n {
+		ports = append(ports, port)
+		if len(ports) == n {
 			return ports, nil
 		}
 	}

@@ -279,7 +279,8 @@ func TestPortInUse(t *testing.T) {
 		name:  "server",
 		ports: 1,
 		spec: func([]int) (ProcessSpec, error) {
-			if attempts++; attempts < 3 {
+			attempts++
+			if attempts < 3 {
 				return ProcessSpec{Path: "sh", Args: []string{"-c", "echo bind: address already in use; exit 1"}}, nil
 			}
 			return sleeper(), nil

@@ -286,12 +286,14 @@ func (c *cluster) awaitSample(t *testing.T, s *workloadSample) string {
 		list := &corev1.PodList{}
 		check(t, c.Client.List(t.Context(), list, client.InNamespace(s.namespace)))
 		bound := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return p.Spec.NodeName == "" })
-		if last = fmt.Sprintf("%d of %d pods are bound", len(bound), s.pods); len(bound) != s.pods {
+		last = fmt.Sprintf("%d of %d pods are bound", len(bound), s.pods)
+		if len(bound) != s.pods {
 			continue
 		}
 		out, errOut, status, err := c.Capmgr(t.Context(), "explain", "--namespace="+s.namespace, target)
 		check(t, err)
-		if last = out + errOut; status == 0 {
+		last = out + errOut
+		if status == 0 {
 			return fmt.Sprintf("| %s | %d | `%s` | %s |\n", s.name, s.pods, target, gangOf(out, bound))
 		}
 	}

@@ -92,7 +92,8 @@ func (h *eventSource) next() {
 func runRandom(h *eventSource, r *rand.Rand, of []eventKind) {
 	p := r.Float64() * 1000
 	for _, e := range of {
-		if p -= e.rate; p < 0 {
+		p -= e.rate
+		if p < 0 {
 			e.do(h)
 			return
 		}

@@ -54,7 +54,8 @@ func (d *faultSource) random(key string) *rand.Rand {
 func (d *faultSource) nextWrite() fault {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.writes++; d.writes == d.crashAtWrite {
+	d.writes++
+	if d.writes == d.crashAtWrite {
 		return d.crash
 	}
 	return noFault

@@ -84,7 +84,8 @@ func (w *world) checkEvict(p *corev1.Pod) {
 			w.violation("evicted %s of %s, which is not preemptible", p.Name, g.name)
 		}
 		if g.boundPods == 1 { // the last pod
-			if w.evictions[g.uid]++; w.evictions[g.uid] > maxEvictions {
+			w.evictions[g.uid]++
+			if w.evictions[g.uid] > maxEvictions {
 				w.violation("%s was evicted %d times", g.name, w.evictions[g.uid])
 			}
 		}
@@ -216,7 +217,8 @@ func (w *world) checkDurations(alive time.Duration) {
 		if boots {
 			continue
 		}
-		if w.partialFor[g.uid] += alive; w.partialFor[g.uid] == maxPartial {
+		w.partialFor[g.uid] += alive
+		if w.partialFor[g.uid] == maxPartial {
 			w.violation("%s is partly bound for %s: %d of %d pods", g.name, maxPartial, g.boundPods, g.minPods())
 		}
 	}
@@ -240,7 +242,8 @@ func (w *world) checkDurations(alive time.Duration) {
 			if w.isOutcomeUnknown(w.groups[name], i) {
 				continue
 			}
-			if w.unusedFor[i.id] += alive; w.unusedFor[i.id] == maxPartialPurchase {
+			w.unusedFor[i.id] += alive
+			if w.unusedFor[i.id] == maxPartialPurchase {
 				w.violation("%s of the incomplete purchase %s exists for %s", i.id, i.request, maxPartialPurchase)
 			}
 		}

@@ -175,7 +175,8 @@ type nodeAPI struct {
 
 func (a nodeAPI) Get(ctx context.Context, name string, _ metav1.GetOptions) (n *corev1.Node, err error) {
 	return n, a.l.callAPI(ctx, "get node "+name, false, nil, a.l.locked(func() error {
-		if n = a.l.w.nodes.get("/" + name); n == nil {
+		n = a.l.w.nodes.get("/" + name)
+		if n == nil {
 			return notFound(name)
 		}
 		return nil

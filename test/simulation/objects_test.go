@@ -154,7 +154,8 @@ type configMaps struct {
 
 func (c configMaps) Get(ctx context.Context, name string, _ metav1.GetOptions) (m *corev1.ConfigMap, err error) {
 	return m, c.l.callAPI(ctx, "get "+name, false, nil, c.l.locked(func() error {
-		if m = c.l.w.stateConfigMap; m == nil {
+		m = c.l.w.stateConfigMap
+		if m == nil {
 			return notFound(name)
 		}
 		return nil

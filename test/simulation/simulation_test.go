@@ -176,7 +176,8 @@ func (s *simulation) run(t *testing.T) {
 			continue
 		}
 		left := w.unfinished(t)
-		if quiet++; left != "" {
+		quiet++
+		if left != "" {
 			quiet = 0
 		}
 		if left != "" && at > s.end+settleTimeout {

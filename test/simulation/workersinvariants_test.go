@@ -66,7 +66,8 @@ func (w *workersWorld) checkWrite(old, now *rayv1.RayCluster) {
 	}
 	if w.selfHeal && !autoscaledCluster(now) && *a.Replicas != *b.Replicas &&
 		*b.Replicas != *w.manifests[name].Replicas {
-		if w.fieldConflicts[name]++; w.fieldConflicts[name] > maxFieldConflicts {
+		w.fieldConflicts[name]++
+		if w.fieldConflicts[name] > maxFieldConflicts {
 			w.violation("%s: capmgr and a GitOps tool repeatedly revert each other", name)
 		}
 	}

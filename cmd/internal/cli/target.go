@@ -71,7 +71,8 @@ func ParseTarget(args ...string) (Target, error) {
 			strings.Join(args, " "))
 	}
 	k, err := findKind(kind)
-	if kind = strings.ToLower(kind); strings.Contains(kind, ".") && (err != nil || !strings.HasSuffix(kind, k.group)) {
+	kind = strings.ToLower(kind)
+	if strings.Contains(kind, ".") && (err != nil || !strings.HasSuffix(kind, k.group)) {
 		return Target{kind, name}, nil
 	}
 	return Target{k.name(), name}, err

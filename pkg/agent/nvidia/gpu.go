@@ -20,7 +20,8 @@ func (m *Monitor) readGPU(index int) (uuid string, err error) {
 	if result != nvml.SUCCESS {
 		return "", fmt.Errorf("open GPU %d: %w", index, result)
 	}
-	if uuid, result = device.GetUUID(); result != nvml.SUCCESS {
+	uuid, result = device.GetUUID()
+	if result != nvml.SUCCESS {
 		return "", fmt.Errorf("read the UUID of GPU %d: %w", index, result)
 	}
 	k := slices.IndexFunc(m.gpus, func(g *gpu) bool { return g.UUID == uuid })

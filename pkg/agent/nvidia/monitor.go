@@ -180,7 +180,8 @@ func (m *Monitor) initialize() error {
 		return fmt.Errorf("watch the errors of GPUs: %w", result)
 	}
 	m.events = events
-	if m.driverVersion, result = m.lib.SystemGetDriverVersion(); result != nvml.SUCCESS {
+	m.driverVersion, result = m.lib.SystemGetDriverVersion()
+	if result != nvml.SUCCESS {
 		m.log.Warn("Failed to read the version of NVIDIA's driver", "err", result)
 	}
 	return nil

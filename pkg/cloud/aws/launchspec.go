@@ -75,7 +75,8 @@ func mixedLaunchSpec(
 		}
 	}
 	slices.Sort(types)
-	if types = slices.Compact(types); len(types) > 1 {
+	types = slices.Compact(types)
+	if len(types) > 1 {
 		return nil, reject("auto scaling group %q mixes instance types %v: make one group per type", name, types)
 	}
 	if len(types) == 1 {

@@ -54,7 +54,8 @@ func countMessages(wire []byte, message protoreflect.MessageDescriptor, left *in
 		}
 		field := message.Fields().ByNumber(number)
 		if field != nil && field.Message() != nil && kind == protowire.BytesType {
-			if *left--; *left < 0 {
+			*left--
+			if *left < 0 {
 				return ErrAnswerTooLarge
 			}
 			content, _ := protowire.ConsumeBytes(wire)

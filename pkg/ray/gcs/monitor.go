@@ -114,7 +114,8 @@ func (m *Monitor) target(head ray.Head) (Target, error) {
 	}
 	switch head.Authentication {
 	case ray.TokenOfKubeRay:
-		if t.Token = m.tokens[head.UID]; t.Token == nil {
+		t.Token = m.tokens[head.UID]
+		if t.Token == nil {
 			t.Token = NewToken(func(ctx context.Context) (string, error) { return m.readToken(ctx, head) })
 		}
 	case ray.TokenOfUser:

@@ -55,7 +55,8 @@ func TestTargets(t *testing.T) {
 				t.Error("the target has changed, so that the head would be connected to again")
 			}
 			m.cache = clusters{}
-			if m.targets(); len(m.tokens) > 0 {
+			m.targets()
+			if len(m.tokens) > 0 {
 				t.Error("the token of a deleted RayCluster is kept")
 			}
 		})

@@ -239,7 +239,8 @@ func (x *Explainer) largestOn(full *cluster.Obstacle, except *gang.Info) (larges
 		if g == nil || g == except || p.Terminating || x.Victims.IsEvicted(p) {
 			continue
 		}
-		if used[g.ID] += resource.Of(p.Request); used[g.ID] > most {
+		used[g.ID] += resource.Of(p.Request)
+		if used[g.ID] > most {
 			largest, most = g, used[g.ID]
 		}
 	}
@@ -261,7 +262,8 @@ func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 		if q := x.Queues.ByName[g.Queue]; q == nil || !q.IsBelow(l.Queue) || l.Quota && !g.NonPreemptible {
 			continue
 		}
-		if excess -= l.Resource.Of(g.Allocated); excess <= 0 {
+		excess -= l.Resource.Of(g.Allocated)
+		if excess <= 0 {
 			return g
 		}
 	}

@@ -27,7 +27,8 @@ func (t obstacleTexts) of(d *cluster.Diagnosis, free string) string {
 	key := obstaclesKey{free: free}
 	for k := range d.Obstacles {
 		o := &d.Obstacles[k]
-		if key.obstacles[k] = *o; isShortage(o) {
+		key.obstacles[k] = *o
+		if isShortage(o) {
 			o.Resource.Set(&key.needs, o.Resource.Of(d.Pod.Request))
 		}
 	}

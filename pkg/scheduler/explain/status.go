@@ -75,7 +75,8 @@ func (x *Explainer) waitingStatus(o *Outcome, g *gang.Info, s plan.Status) plan.
 	if r.Protected != nil && !r.Holds || place <= maxPlaces {
 		s.Message = t.withOthers
 	}
-	if s.PreemptedFor = g.PreemptedFor; s.PreemptedFor != "" {
+	s.PreemptedFor = g.PreemptedFor
+	if s.PreemptedFor != "" {
 		s.Message += "; it was preempted for " + x.refer(s.PreemptedFor)
 	}
 	return s

@@ -146,7 +146,8 @@ func (x *Index) blocked(pods []*snapshot.Pod) bool {
 			continue
 		}
 		name := p.Namespace + "/" + p.DisruptionBudget
-		if budgets[name]++; x.disruptions[name]+budgets[name] > p.DisruptionsAllowed {
+		budgets[name]++
+		if x.disruptions[name]+budgets[name] > p.DisruptionsAllowed {
 			return true
 		}
 	}

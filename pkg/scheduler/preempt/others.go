@@ -19,7 +19,8 @@ func (c Cluster) EvictFrom(q *queue.Queue, d snapshot.Dimension) (best *Victim) 
 			if best != nil && v.cost.compare(best.cost) >= 0 {
 				break
 			}
-			if v = c.Victims.remaining(v); v != nil && d.Of(v.Request) > 0 && !c.Victims.blocked(v.Pods) {
+			v = c.Victims.remaining(v)
+			if v != nil && d.Of(v.Request) > 0 && !c.Victims.blocked(v.Pods) {
 				best = v
 				break
 			}

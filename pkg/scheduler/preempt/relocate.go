@@ -29,7 +29,8 @@ func (s *search) mayRelocate(v *Victim) bool {
 func (s *search) placeVictims() (ok bool, err error) {
 	pods := 0
 	for _, v := range s.victims {
-		if pods += len(v.Pods); pods > maxRelocated {
+		pods += len(v.Pods)
+		if pods > maxRelocated {
 			return false, nil
 		}
 		unplaced, err := s.Nodes.PlaceAll(v.Pods, cluster.Search{

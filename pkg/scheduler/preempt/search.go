@@ -130,7 +130,8 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 				break
 			}
 			s.Nodes.Evaluated++
-			if v = s.Victims.remaining(v); v != nil && accept(v) && s.mayEvict(v, contested) {
+			v = s.Victims.remaining(v)
+			if v != nil && accept(v) && s.mayEvict(v, contested) {
 				best = v
 				break
 			}
