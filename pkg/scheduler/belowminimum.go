@@ -95,7 +95,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []Result) {
 	for item := d.queues.Pop(); item != nil && !d.outOfBudget(); item = d.queues.Pop() {
 		g := item.Gang
 		o := d.outcomes[g]
-		if o != nil && o.Result.Holds || !mayPreempt(g) || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
+		if o != nil && o.Result.Holds || !g.MayPreempt || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
 			continue
 		}
 		var result Result

@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// maxFunctions limits how many functions of the scheduler run for the smallest cluster, by kind of decision. The limits
-// leave a little room above the current numbers.
-var maxFunctions = map[string]int{"Bind": 60, "Purchase": 85, "Evict": 105}
+// maxFunctions limits how many deciding functions run for the smallest cluster, by kind of decision. Package explain
+// decides nothing, and is not counted.
+var maxFunctions = map[string]int{"Bind": 58, "Purchase": 80, "Evict": 105}
 
 // maxFunctionLines limits the length of the functions of the scheduler.
 const maxFunctionLines = 60
@@ -61,7 +61,7 @@ func TestSmallestClusters(t *testing.T) {
 // TestCodePathsAreShort runs TestSmallestClusters with coverage.
 func TestCodePathsAreShort(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "scheduler.test")
-	run(t, "go", "test", "-c", "-covermode=set", "-coverpkg=./...,../model/...", "-o", binary, ".")
+	run(t, "go", "test", "-c", "-covermode=set", "-coverpkg=.,./queue,./preempt,../model/...", "-o", binary, ".")
 	for name, most := range maxFunctions {
 		t.Run(name, func(t *testing.T) {
 			profile := filepath.Join(t.TempDir(), "cover.out")

@@ -18,17 +18,11 @@ import (
 // help, evicting more does not either.
 const preemptionRetry = 5 * time.Minute
 
-// maxPreemptions is how often pods are evicted for a gang that still does not start. Others took the capacity, and
-// would take it again.
-const maxPreemptions = 2
-
-func mayPreempt(g *gang.Info) bool { return !g.NeverPreempts && g.Preemptions < maxPreemptions }
-
 // evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be
 // preempted.
 func (d *decision) evict(item *queue.Item) Result {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 || !mayPreempt(g) ||
+	if len(d.victims.ByGang) == 0 || !g.MayPreempt ||
 		item.Unit != nil && g.Ray.NeedsAllPodsToStart || d.outOfBudget() {
 		return Result{}
 	}

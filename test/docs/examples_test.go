@@ -18,6 +18,9 @@ func TestConfigurationExamples(t *testing.T) {
 	for _, p := range readPages(t) {
 		for _, b := range p.Blocks {
 			text := b.Text
+			if _, overrides, isValues := strings.Cut(text, "configOverrides:\n  "); isValues { // of the chart
+				text = strings.ReplaceAll(overrides, "\n  ", "\n")
+			}
 			if !strings.HasPrefix(text, "apiVersion:") {
 				text = head + "nodeGroups: [{name: g5, provider: aws, aws: {autoScalingGroup: g5}, maxNodes: 1}]\n" +
 					text

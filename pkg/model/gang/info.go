@@ -12,6 +12,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
+// maxPreemptions is how often pods are evicted for a gang that still does not start. Others took the capacity, and
+// would take it again.
+const maxPreemptions = 2
+
 // Info is derived from one snapshot.Gang. Apart from Status it is never changed: it is valid for as long as the
 // gang is the same value.
 type Info struct {
@@ -32,6 +36,7 @@ type Info struct {
 	HasMinimum   bool // the whole minimum runs
 	Settled      bool // there is nothing to schedule
 	Started      bool // there is, and some pods run already, or capacity was vacated or reserved for the gang
+	MayPreempt   bool // its priority class allows it, and it has not tried too often
 	AwaitsResume bool // it waits suspended, without pods, until capmgr resumes it
 
 	Allocated      snapshot.Resources // by Running
@@ -84,6 +89,7 @@ func New(g *snapshot.Gang) *Info {
 	if g.ExpectedRuntime > 0 || g.EarlierRuntimes[0] > 0 {
 		i.Runtime = LikelyRuntime(g)
 	}
+	i.MayPreempt = !g.NeverPreempts && g.Preemptions < maxPreemptions
 	i.MissingRequest = Sum(i.Missing)
 	i.HasMinimum = len(i.Missing) == 0 && len(i.NotCreated) == 0
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""
