@@ -2249,19 +2249,25 @@ spec:
   variables:
   - name: versions # an update is checked only if it changes what this policy is about
     expression: "[dyn(object), request.operation == 'UPDATE' ? dyn(oldObject) : dyn({})]"
-  - name: templates # of each version: the object itself, and the templates of the pods that controllers create for it
+  - name: rayGroups # of each version: the head and the worker groups
     expression: >-
       variables.versions.map(o, [
-        optional.of(o), o.?spec.?template, o.?spec.?jobTemplate, o.?spec.?jobTemplate.?spec.?template,
-        o.?spec.?headGroupSpec.?template, o.?spec.?rayClusterSpec.?headGroupSpec.?template, o.?spec.?rayClusterConfig.?headGroupSpec.?template,
-        o.?spec.?jobTemplate.?rayClusterSpec.?headGroupSpec.?template,
-        o.?spec.?jobTemplate.?spec.?rayClusterSpec.?headGroupSpec.?template
-      ] + (
+        o.?spec.?headGroupSpec, o.?spec.?rayClusterSpec.?headGroupSpec, o.?spec.?rayClusterConfig.?headGroupSpec,
+        o.?spec.?jobTemplate.?rayClusterSpec.?headGroupSpec, o.?spec.?jobTemplate.?spec.?rayClusterSpec.?headGroupSpec
+      ].map(g, g.orValue(dyn({}))) +
         o.?spec.?workerGroupSpecs.orValue([]) + o.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([]) +
         o.?spec.?rayClusterConfig.?workerGroupSpecs.orValue([]) +
         o.?spec.?jobTemplate.?rayClusterSpec.?workerGroupSpecs.orValue([]) +
-        o.?spec.?jobTemplate.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([])
-      ).map(g, g.?template))
+        o.?spec.?jobTemplate.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([]))
+  # Of each version: the object itself, and the templates of the pods that controllers create for it. KubeRay also copies
+  # the field labels of a group to its pods, so the group counts as their metadata.
+  - name: templates
+    expression: >-
+      [0, 1].map(k, [
+        optional.of(variables.versions[k]), variables.versions[k].?spec.?template,
+        variables.versions[k].?spec.?jobTemplate, variables.versions[k].?spec.?jobTemplate.?spec.?template
+      ] + variables.rayGroups[k].map(g, g.?template) +
+        variables.rayGroups[k].filter(g, has(g.labels)).map(g, optional.of(dyn({'metadata': g}))))
   - name: queues
     expression: >-
       variables.templates.map(v,

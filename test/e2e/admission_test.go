@@ -59,6 +59,8 @@ var otherWork = []struct {
 	{"a RayCluster with four priority classes", admin,
 		rayClusterWithClasses("train", "build-preemptible", "build", "inference"), false},
 	{"a RayCluster with five priority classes", admin, rayClusterWithClasses("a", "b", "c", "d", "e"), true},
+	{"a RayCluster with inference in the labels of a group", member, rayClusterWithGroupClass("inference"), true},
+	{"a RayCluster with train there", member, rayClusterWithGroupClass("train"), false},
 	{"pods of a controller that may use all queues", workflowBot, rayPod("team-a"), false},
 	{"pods of a user who may not use their queue", member, rayPod("team-a"), true},
 	{"a pod with GPUs in an exempt namespace", admin, gpuPod("kube-system", func(*corev1.Pod) {}), false},
@@ -313,6 +315,13 @@ func rayClusterWithClasses(classes ...string) *rayv1.RayCluster {
 	for k, class := range classes {
 		rc.Spec.WorkerGroupSpecs[k].Template.Spec.PriorityClassName = class
 	}
+	return rc
+}
+
+// rayClusterWithGroupClass returns a RayCluster that names a priority class in labels that KubeRay copies to its pods.
+func rayClusterWithGroupClass(class string) *rayv1.RayCluster {
+	rc := rayClusterInQueue("team", "default", 1)
+	rc.Spec.HeadGroupSpec.Labels = map[string]string{v1alpha1.PriorityClassLabel: class}
 	return rc
 }
 
