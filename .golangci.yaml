@@ -109,6 +109,10 @@ linters:
       # Tests may be long, use weak random numbers, and open files that the test names.
       - linters: [funlen, gocognit, gosec, dupl, musttag, forcetypeassert, errcheck, unparam]
         path: _test\.go$
+      # Expected values such as the nodes "a1 a1 a2" repeat words.
+      - linters: [dupword]
+        path: _test\.go$
+        source: '"'
       # What go list and the like print has Go's own names.
       - linters: [musttag]
         path: ^tools/

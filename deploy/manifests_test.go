@@ -212,6 +212,9 @@ func TestManagerPermissions(t *testing.T) {
 		"podgroups/status": {"patch"}, "capacitybuffers/status": {"patch"},
 		"resourceclaims": {"create", "update"}, "resourceclaims/status": {"update"},
 		"resourceclaims/binding": {"update"},
+		// Owners of gangs get the annotation with their status.
+		"jaxjobs": {"patch"}, "mpijobs": {"patch"}, "pytorchjobs": {"patch"}, "tfjobs": {"patch"},
+		"xgboostjobs": {"patch"}, "jobsets": {"patch"}, "sparkapplications": {"patch"}, "podgroups": {"patch"},
 	}
 	role := object[rbacv1.ClusterRole](t, "ClusterRole", "capmgr-manager-write")
 	for _, rule := range role.Rules {

@@ -227,9 +227,9 @@ func nodeGroupOf(s aws.GroupSettings) v1alpha1.NodeGroup {
 		Provider: v1alpha1.ProviderAWS,
 		AWS:      &v1alpha1.AWSNodeGroup{AutoScalingGroup: s.Name},
 		Zone:     s.Zone,
-		MinNodes: int32(s.Min),
+		MinNodes: int32(s.Min), //nolint:gosec // likewise
 		MaxNodes: &most,
-	} //nolint:gosec // likewise
+	}
 	for _, t := range s.Template.Taints {
 		g.Taints = append(g.Taints, corev1.Taint{Key: t.Key, Value: t.Value, Effect: corev1.TaintEffect(t.Effect)})
 	}

@@ -14,9 +14,8 @@ type Reason string
 
 // Reasons. Every one but Running says why a gang does not run.
 const (
-	Running Reason = "Running"
-	// by its user, because it was idle, or it is being deleted
-	Suspended               Reason = "Suspended"
+	Running                 Reason = "Running"
+	Suspended               Reason = "Suspended"               // by its user, when idle, or for its deletion
 	Preempted               Reason = "Preempted"               // it is being evicted
 	GangIncomplete          Reason = "GangIncomplete"          // not all of its pods exist yet
 	UnmanagedPods           Reason = "UnmanagedPods"           // kube-scheduler schedules some of its pods

@@ -29,7 +29,7 @@ const (
 	TokenOfUser     Authentication = "TokenOfUser"     // which is in a Secret that the RayCluster names
 	KubernetesToken Authentication = "KubernetesToken" //nolint:gosec // not a token, but the kind of one, with access to the RayCluster
 
-	// of an authority that KubeRay makes for each RayCluster
+	// CertificateOfKubeRay is signed by an authority that KubeRay creates for each RayCluster.
 	CertificateOfKubeRay Authentication = "CertificateOfKubeRay"
 )
 

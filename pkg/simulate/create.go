@@ -47,7 +47,11 @@ func (w *World) Create(o runtime.Object) error {
 	accessor.SetUID("")
 	accessor.SetResourceVersion("")
 	accessor.SetCreationTimestamp(metav1.Time{})
-	name := types.NamespacedName{Namespace: accessor.GetNamespace(), Name: accessor.GetName()}
+	return w.putNew(types.NamespacedName{Namespace: accessor.GetNamespace(), Name: accessor.GetName()}, o)
+}
+
+// putNew adds an object, unless one of its kind has that name.
+func (w *World) putNew(name types.NamespacedName, o runtime.Object) error {
 	exists := false
 	switch o := o.(type) {
 	case *corev1.Pod:

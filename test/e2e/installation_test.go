@@ -405,8 +405,11 @@ func TestBadInput(t *testing.T) {
 			args:  []string{"run", "--config", write("broken.yaml", head+"limits: {maxNodes: [")},
 			words: []string{"broken.yaml", "line"}, lines: 2},
 		"another kind": {
-			args:  []string{"run", "--config", write("kind.yaml", "apiVersion: v1\nkind: ConfigMap\n")},
+			args:  []string{"run", "--config", write("kind.yaml", "apiVersion: v1\nkind: Service\n")},
 			words: []string{"apiVersion", "kind"}, lines: 3},
+		"a ConfigMap": {
+			args:  []string{"run", "--config", write("map.yaml", "apiVersion: v1\nkind: ConfigMap\n")},
+			words: []string{"map.yaml", "ConfigMap", "data"}, lines: 1},
 		"an unknown field": {
 			args:  []string{"run", "--config", write("field.yaml", head+"limits: {maxNode: 3}\n")},
 			words: []string{"limits.maxNode", "maxNodes"}, lines: 2},

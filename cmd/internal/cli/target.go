@@ -72,8 +72,9 @@ func ParseTarget(args ...string) (Target, error) {
 	}
 	k, err := findKind(kind)
 	kind = strings.ToLower(kind)
-	if strings.Contains(kind, ".") && (err != nil || !strings.HasSuffix(kind, k.group)) {
-		return Target{kind, name}, nil
+	builtIn := err == nil && strings.HasSuffix(kind, k.group)
+	if strings.Contains(kind, ".") && !builtIn {
+		return Target{kind, name}, nil //nolint:nilerr // any other kind is named with its API group
 	}
 	return Target{k.name(), name}, err
 }

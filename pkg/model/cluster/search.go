@@ -41,11 +41,7 @@ func (c Confinement) excludes(p *snapshot.Pod, n *Node) bool {
 // topology constraints, which belong to one gang, it places all or none.
 func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) {
 	if len(pods) > 0 && pods[0].Topology != nil && !s.AnyDomain && !m.isConfined(pods[0]) {
-		unmet, err := m.placeInDomains(pods, s)
-		if unmet != nil {
-			return unmet.Pods[0], err
-		}
-		return nil, err
+		return m.placeConstrained(pods, s)
 	}
 	checkpoint, scattered := m.journal.Checkpoint(), false
 	byEnd := s.Gang != nil && s.Gang.Runtime > 0 && len(m.snapshot.NodeGroups) > 0
@@ -88,6 +84,15 @@ func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) 
 		m.change(placement, n, c)
 	}
 	return nil, nil
+}
+
+// placeConstrained is PlaceAll for pods with topology constraints.
+func (m *Model) placeConstrained(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) {
+	unmet, err := m.placeInDomains(pods, s)
+	if unmet != nil {
+		return unmet.Pods[0], err
+	}
+	return nil, err
 }
 
 // candidate is the best node for a pod so far.
