@@ -46,7 +46,9 @@ func TestSharedGPUs(t *testing.T) {
 		return users[""] == 0 && slices.Equal(counts, []int{1, 2}), fmt.Sprint(users), nil
 	})
 	env := pods[0].Spec.Containers[0].Env
-	if len(env) != 1 || env[0].ValueFrom == nil || env[0].ValueFrom.FieldRef == nil {
+	if !slices.ContainsFunc(env, func(v corev1.EnvVar) bool {
+		return v.Name == "NVIDIA_VISIBLE_DEVICES" && v.ValueFrom != nil && v.ValueFrom.FieldRef != nil
+	}) {
 		t.Errorf("the container does not get its GPU: %+v", env)
 	}
 	if holders := s.gpuHolders(t.Context(), t); len(holders) != 2 {
