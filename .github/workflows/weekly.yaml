@@ -15,6 +15,7 @@ jobs:
         include:
           - run: make bench
           - run: make bench-short
+          - run: make bench-short
           - run: make bench-soak DAYS=92
           - run: make demo KEEP=1 && make demo-down
           - run: make kind-demo && make kind-down
