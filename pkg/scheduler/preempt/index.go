@@ -42,7 +42,7 @@ func (l *victimLists) remove(name string, v *Victim) {
 	}
 }
 
-// Add adds the victims of a gang. Sort must be called before they are searched or removed.
+// Add adds the victims of a gang. Sort must be called before they are searched.
 func (x *Index) Add(g *gang.Info, queuePriority int) {
 	victims := victimsOf(g)
 	if len(victims) == 0 {
@@ -86,6 +86,9 @@ func (x *Index) Sort() {
 
 // Remove takes the victims of a gang out that Add put in.
 func (x *Index) Remove(g *gang.Info) {
+	if len(x.added) > 0 && x.ByGang[g.ID] != nil { // its victims may not be in the lists yet
+		x.Sort()
+	}
 	for _, v := range x.ByGang[g.ID] {
 		x.byQueue.remove(g.Queue, v)
 		for _, node := range v.nodes {
