@@ -28,13 +28,9 @@ const (
 
 // holdGPUs creates the holders of the shared GPUs that pods get, and waits until all of them have their GPU: no pod of
 // a gang is bound before. It returns the GPUs by group, as the container runtime identifies them.
-func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
+func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (map[string]string, error) {
 	gpus := map[string]string{}
-	defer func() {
-		if err != nil {
-			e.awaitHolders(ctx, gpus)
-		}
-	}()
+	defer e.awaitHolders(ctx, gpus)
 	for _, a := range pods {
 		for _, group := range a.GPUGroups {
 			if _, known := gpus[group]; known {
@@ -61,8 +57,8 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 	return gpus, nil
 }
 
-// awaitHolders waits until the cache has the holders that a failed bind has created, or may have. Until then, only the
-// bind keeps the next decision from using their capacity.
+// awaitHolders waits until the cache has the holders that a bind has created, or may have. Until then, checkNodes does
+// not count them, and after a failure only the bind keeps the next decision from using their capacity.
 func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) {
 	ctx, cancel := context.WithTimeout(ctx, 8*holderInterval)
 	defer cancel()
