@@ -40,7 +40,7 @@ func Explain(err error) string {
 func Obstacle(err error, isolated bool) string {
 	var missing NoCredentials
 	switch why := Explain(err); {
-	case errors.As(err, &missing), Denied(err), Unsupported(err):
+	case errors.As(err, &missing), Denied(err): // not Unsupported: a proxy without a route answers the same
 		return why
 	case isolated && (why == timedOut || why == unreachable):
 		return why + ", and spec.networkPolicy must allow capmgr's pods to connect to it"
