@@ -28,9 +28,15 @@ const (
 
 // holdGPUs creates the holders of the shared GPUs that pods get, and waits until all of them have their GPU: no pod of
 // a gang is bound before. It returns the GPUs by group, as the container runtime identifies them.
-func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (map[string]string, error) {
+func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
 	gpus := map[string]string{}
-	defer e.awaitHolders(ctx, gpus)
+	defer func() {
+		if err != nil { // until the cache has them, only the bind keeps the next decision from using their capacity
+			briefly, cancel := context.WithTimeout(ctx, 8*holderInterval)
+			defer cancel()
+			_ = e.awaitHolders(briefly, gpus) // some may not have been created
+		}
+	}()
 	for _, a := range pods {
 		for _, group := range a.GPUGroups {
 			if _, known := gpus[group]; known {
@@ -54,21 +60,20 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (map[st
 			}
 		}
 	}
-	return gpus, nil
+	return gpus, e.awaitHolders(ctx, gpus)
 }
 
-// awaitHolders waits until the cache has the holders that a bind has created, or may have. Until then, checkNodes does
-// not count them, and after a failure only the bind keeps the next decision from using their capacity.
-func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) {
-	ctx, cancel := context.WithTimeout(ctx, 8*holderInterval)
-	defer cancel()
+// awaitHolders waits until the cache has the holders of shared GPUs. It then also has all pods that were created
+// earlier, so that checkNodes counts them.
+func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) error {
 	for _, group := range slices.Sorted(maps.Keys(gpus)) {
-		for !e.Cache.HasGPUHolder(group) {
+		for !e.Cache.HasGPUHolder(group) && e.Cache.ReservationPod(group) == nil {
 			if !sleep(ctx, holderInterval) {
-				return
+				return fmt.Errorf("watch pod %s: %w", e.GPUHolders.Holder(group, "").Name, ctx.Err())
 			}
 		}
 	}
+	return nil
 }
 
 // checkNodes checks that the nodes still accept pods, and have enough capacity for them. Other schedulers may have used

@@ -27,12 +27,13 @@ func TestSharedGPUs(t *testing.T) {
 		message  string // of the holder
 		want     map[string]string
 	}{
-		"the holder has a GPU": {"3", 0, "GPU-7",
+		"the holder has a GPU": {"4", 0, "GPU-7",
 			map[string]string{"a": "GPU-7 for g", "b": "GPU-7 for g", "head": " for "}},
-		"the holder gets no GPU":      {"3", 1, "it is not set", map[string]string{}},
-		"the node accepts fewer pods": {"2", 0, "GPU-7", map[string]string{}},
+		"the holder gets no GPU":      {"4", 1, "it is not set", map[string]string{}},
+		"the node accepts fewer pods": {"3", 0, "GPU-7", map[string]string{}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			e, _ := newExecutor(t, &fakeCloud{})
 			api := fake.NewClientset()
 			var mu sync.Mutex
 			bound := map[string]string{}
@@ -52,10 +53,12 @@ func TestSharedGPUs(t *testing.T) {
 						State: corev1.ContainerState{
 							Terminated: &corev1.ContainerStateTerminated{ExitCode: tt.exitCode, Message: tt.message},
 						}}}
+					if o.Namespace == e.GPUHolders.Namespace { // the informer delivers the holder
+						e.Cache.Pods().OnAdd(o, false)
+					}
 				}
 				return false, nil, nil
 			})
-			e, _ := newExecutor(t, &fakeCloud{})
 			e.Kube = api
 			e.GPUHolders = gpusharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
 			node := metav1.ObjectMeta{Name: "n", Labels: map[string]string{"nvidia.com/gpu.memory": "8000"}}
