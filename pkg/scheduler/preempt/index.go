@@ -114,9 +114,15 @@ func (x *Index) candidates(queue string) []*Victim {
 }
 
 func (x *Index) setGone(queue string, n int) {
-	before := x.gone[queue]
+	before, known := x.gone[queue]
 	x.gone[queue] = n
-	x.Journal.Record(func() { x.gone[queue] = before })
+	x.Journal.Record(func() {
+		if known {
+			x.gone[queue] = before
+		} else {
+			delete(x.gone, queue) // queues come and go
+		}
+	})
 }
 
 // remaining returns the part of a victim that is not evicted yet, nil if there is none. The whole gang is evicted after
