@@ -1,7 +1,9 @@
 package ui
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -28,11 +30,11 @@ func serveCluster(t *testing.T, in overview.Input) (server *ui.Server, url strin
 	}
 	s.Record(incidents.First(in), in.Plan)
 	s.Record(in.Snapshot, in.Plan)
-	listener := httptest.NewServer(s.Handler())
-	t.Cleanup(func() {
-		listener.CloseClientConnections() // pages wait for events
-		listener.Close()
-	})
+	listener := httptest.NewUnstartedServer(s.Handler())
+	// Pages wait for events, and connect again when they lose them. Close would wait for them forever.
+	listener.Config.BaseContext = func(net.Listener) context.Context { return t.Context() }
+	listener.Start()
+	t.Cleanup(listener.Close)
 	return s, listener.URL + "/ui/"
 }
 

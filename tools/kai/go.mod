@@ -4,6 +4,7 @@ go 1.26.3
 
 require (
 	go.uber.org/mock v0.6.0
+	k8s.io/apimachinery v0.37.3
 	k8s.io/utils v0.0.0-20260626114624-be93311217bd
 )
 
@@ -45,7 +46,6 @@ require (
 	gopkg.in/yaml.v2 v2.4.0 // indirect
 	k8s.io/api v0.37.3 // indirect
 	k8s.io/apiextensions-apiserver v0.37.3 // indirect
-	k8s.io/apimachinery v0.37.3 // indirect
 	k8s.io/apiserver v0.37.3 // indirect
 	k8s.io/autoscaler/vertical-pod-autoscaler v1.5.1 // indirect
 	k8s.io/cli-runtime v0.37.3 // indirect
