@@ -27,6 +27,7 @@ func TestTopology(t *testing.T) {
 	if err := s.Apply(t.Context(), filepath.Join(files, "aws.yaml")); err != nil {
 		t.Fatal(err)
 	}
+	s.kubectl(t, "delete", "stage", "pod-complete") // the Job runs until the test ends
 	label := func(node, value string) {
 		patch := fmt.Appendf(nil, `{"metadata": {"labels": {%q: %q, "pool": "topology"}}}`, layer, value)
 		object := &corev1.Node{ObjectMeta: objectMeta("", node)}

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 )
 
-// podRange has the addresses of simulated pods. It is reserved for benchmarks and not routed, so that connections fail.
-// KWOK's default has only 254 addresses.
-const podRange = "198.18.0.0/15"
+// podRange has the addresses of simulated pods. The kernel refuses TCP connections to multicast addresses, so that no
+// packet for such a pod leaves the machine. KWOK's default has only 254 addresses.
+const podRange = "239.254.0.0/15"
 
 // StartKWOK starts KWOK, which makes all nodes ready and runs all bound pods. Pods of Jobs succeed.
 func (c *Cluster) StartKWOK(ctx context.Context) error {
