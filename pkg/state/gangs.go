@@ -230,10 +230,11 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 		UID:        string(j.UID),
 		Created:    j.CreationTimestamp.Time,
 		Deleted:    j.DeletionTimestamp != nil,
-		Finishing:  j.DeletionTimestamp != nil || j.Status.Succeeded > 0,
 		Members:    members,
 		LastStatus: j.Annotations[v1alpha1.StatusAnnotation],
 	}
+	// The Job controller counts a pod some time after it has succeeded.
+	g.Finishing = g.Deleted || j.Status.Succeeded > 0 || len(b.cache.owners.succeeded[j.UID]) > 0
 	setDelays(g, annotations)
 	setExpectedRuntime(g, annotations, j.Spec.ActiveDeadlineSeconds)
 	desired := int(ptr.Deref(j.Spec.Parallelism, 1))

@@ -136,7 +136,7 @@ func (c *Cache) setGroup(p *pod) {
 
 // recordSuccess records that a pod has succeeded: its gang may fall below the minimum from now on.
 func (c *Cache) recordSuccess(p *corev1.Pod) {
-	if controller := linkOf(p); c.owners.table.IsGang(controller.kind) {
+	if controller := linkOf(p); controller.kind == jobKind || c.owners.table.IsGang(controller.kind) {
 		if c.owners.succeeded[controller.uid] == nil {
 			c.owners.succeeded[controller.uid] = succeededPods{}
 		}

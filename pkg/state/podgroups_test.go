@@ -138,6 +138,23 @@ func TestPodGroupOfJob(t *testing.T) {
 	}
 }
 
+// The Job controller counts a pod in the status of its Job some time after the pod has succeeded.
+func TestJobFinishesWithItsFirstPod(t *testing.T) {
+	c := newTestCluster(t)
+	job := &batchv1.Job{ObjectMeta: meta("job", nil, ""), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](2)}}
+	job.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"}
+	c.Jobs().OnAdd(job, false)
+	c.pod("a", controlledByJob("job"))
+	c.pod("b", controlledByJob("job"))
+	if g := c.only(); g.Finishing || g.MinMember() != 2 {
+		t.Fatalf("got minimum %d, finishing %t, want 2 and false", g.MinMember(), g.Finishing)
+	}
+	c.pod("a", controlledByJob("job"), func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded })
+	if g := c.only(); !g.Finishing || g.MinMember() != 1 {
+		t.Errorf("got minimum %d, finishing %t, want 1 and true", g.MinMember(), g.Finishing)
+	}
+}
+
 func TestConstraintsOfPodGroup(t *testing.T) {
 	topology := func(key string) func(*schedulingv1beta1.PodGroup) {
 		return func(g *schedulingv1beta1.PodGroup) {

@@ -32,6 +32,11 @@ func ofJob(ctx context.Context, c client.Client, namespace, name string) (plan.S
 	if ref := metav1.GetControllerOf(j); ref != nil && ref.Kind == "RayJob" {
 		return ofRayJob(ctx, c, namespace, ref.Name)
 	}
+	for _, end := range j.Status.Conditions { // the annotation of a gang keeps its last status
+		if end.Status == corev1.ConditionTrue && (end.Type == batchv1.JobComplete || end.Type == batchv1.JobFailed) {
+			return plan.Status{}, fmt.Errorf("job %s/%s has finished: %s", namespace, name, end.Type)
+		}
+	}
 	kind := batchv1.SchemeGroupVersion.WithKind("Job")
 	if isGang(j) {
 		v, err := stored(kind, j)
@@ -39,11 +44,6 @@ func ofJob(ctx context.Context, c client.Client, namespace, name string) (plan.S
 			err = cmp.Or(checkScheduler("job "+namespace+"/"+name, "spec.template.spec", &j.Spec.Template.Spec), err)
 		}
 		return v, err
-	}
-	for _, end := range j.Status.Conditions {
-		if end.Status == corev1.ConditionTrue && (end.Type == batchv1.JobComplete || end.Type == batchv1.JobFailed) {
-			return plan.Status{}, fmt.Errorf("job %s/%s has finished: %s", namespace, name, end.Type)
-		}
 	}
 	return ofController(ctx, c, kind, j, j.Spec.Selector, map[types.UID]bool{j.UID: true})
 }

@@ -52,6 +52,9 @@ func TestExplainJob(t *testing.T) {
 		"finished": {"job/sweep",
 			job("", batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue}),
 			"job ml/sweep has finished: Complete"},
+		"finished gang": {"job/sweep",
+			job(status, batchv1.JobCondition{Type: batchv1.JobFailed, Status: corev1.ConditionTrue}),
+			"job ml/sweep has finished: Failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := &strings.Builder{}
