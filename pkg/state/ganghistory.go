@@ -225,7 +225,20 @@ func setExpectedEnd(g *snapshot.Gang) {
 }
 
 // minimum is how many pods of each group a gang needs.
-type minimum map[string]int
+type minimum []groupMinimum
+
+type groupMinimum struct {
+	group string
+	pods  int
+}
+
+// of returns 0 for a group that was added later.
+func (m minimum) of(group string) int {
+	if k := slices.IndexFunc(m, func(g groupMinimum) bool { return g.group == group }); k >= 0 {
+		return m[k].pods
+	}
+	return 0
+}
 
 // setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec
 // says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below
@@ -248,13 +261,13 @@ func (b *builder) setMinimum(g *snapshot.Gang) {
 	if !known {
 		before, known = b.cache.minimumWhenBound(g)
 	}
-	complete, now := true, minimum{}
+	complete, now := true, make(minimum, len(g.Groups))
 	for k := range g.Groups {
 		grp := &g.Groups[k]
 		if known {
-			grp.Min = min(grp.Min, before[grp.Name]) // 0 for a group that was added later
+			grp.Min = min(grp.Min, before.of(grp.Name))
 		}
-		now[grp.Name] = grp.Min
+		now[k] = groupMinimum{grp.Name, grp.Min}
 		complete = complete && bound[grp.Name] >= grp.Min
 	}
 	if !complete && !known {
@@ -330,13 +343,13 @@ func (c *Cache) minimumWhenBound(g *snapshot.Gang) (lowest minimum, known bool) 
 		if text == "" || err != nil {
 			continue
 		}
-		if !known {
-			lowest, known = counts, true
-			continue
+		for k, grp := range g.Groups {
+			if !known {
+				lowest = append(lowest, groupMinimum{grp.Name, counts[grp.Name]})
+			}
+			lowest[k].pods = min(lowest[k].pods, counts[grp.Name])
 		}
-		for name := range lowest {
-			lowest[name] = min(lowest[name], counts[name])
-		}
+		known = true
 	}
 	return lowest, known
 }

@@ -3,7 +3,6 @@ package state
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"iter"
 	"maps"
 	"slices"
@@ -238,10 +237,7 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 	setDelays(g, annotations)
 	setExpectedRuntime(g, annotations, j.Spec.ActiveDeadlineSeconds)
 	desired := int(ptr.Deref(j.Spec.Parallelism, 1))
-	template := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace},
-		Spec:       *j.Spec.Template.Spec.DeepCopy(),
-	}
+	template := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace}, Spec: j.Spec.Template.Spec}
 	snapshot.SetDefaultRequests(&template.Spec)
 	g.Groups = []snapshot.Group{
 		{
@@ -283,18 +279,18 @@ func podSetHash(g *snapshot.Gang) string {
 			class[p.Group] = p.Class
 		}
 	}
-	h := sha256.New()
+	text := make([]byte, 0, 256)
 	for _, grp := range g.Groups {
 		if class[grp.Name] == "" && grp.Template != nil {
 			class[grp.Name] = grp.Template.Class
 		}
-		fmt.Fprintf(h, "%s=%d:%s:%+v\n", grp.Name, grp.Min, class[grp.Name], grp.Request)
+		text = append(text, grp.Name+"="+strconv.Itoa(grp.Min)+":"+class[grp.Name]+":"+grp.Request.String()+"\n"...)
 	}
-	return formatPodSetHash([sha256.Size]byte(h.Sum(nil)), g.SingleZone)
+	return formatPodSetHash(sha256.Sum256(text), g.SingleZone)
 }
 
 func formatPodSetHash(sum [sha256.Size]byte, singleZone bool) string {
-	hash := hex.EncodeToString(sum[:])[:16]
+	hash := hex.EncodeToString(sum[:8])
 	if singleZone {
 		hash += "-single-zone"
 	}

@@ -13,6 +13,24 @@ import (
 // the RayJob. So do all workloads below one top owner, such as the ReplicaSets of a Deployment or the Jobs of a JobSet,
 // because its labels count for all pods.
 
+// workloadsByRoot has the sorted keys of the workloads of each root. Most roots have one, for which a set is too large.
+type workloadsByRoot map[types.UID][]types.UID
+
+func (m workloadsByRoot) add(root, key types.UID) {
+	if k, found := slices.BinarySearch(m[root], key); !found {
+		m[root] = slices.Insert(m[root], k, key)
+	}
+}
+
+func (m workloadsByRoot) remove(root, key types.UID) {
+	if k, found := slices.BinarySearch(m[root], key); found {
+		m[root] = slices.Delete(m[root], k, k+1)
+	}
+	if len(m[root]) == 0 {
+		delete(m, root)
+	}
+}
+
 // rootOf returns the root of a workload, which may be the workload itself.
 func (c *Cache) rootOf(key types.UID) types.UID {
 	root := key
@@ -71,7 +89,7 @@ func (c *Cache) clusterSelectedBy(job types.UID) *rayv1.RayCluster {
 // again: the changed ones, with their old and new roots.
 func (b *builder) groupWorkloads() map[types.UID]bool {
 	last := &b.cache.last
-	convert := map[types.UID]bool{}
+	convert := make(map[types.UID]bool, len(last.changedWorkloads))
 	for key := range b.relatedWorkloads() {
 		w := last.workloads[key]
 		if w == nil {
@@ -81,13 +99,10 @@ func (b *builder) groupWorkloads() map[types.UID]bool {
 		root := b.cache.rootOf(key)
 		if w.root != root && w.root != "" {
 			convert[w.root] = true
-			delete(last.byRoot[w.root], key)
+			last.byRoot.remove(w.root, key)
 		}
 		w.root = root
-		if last.byRoot[root] == nil {
-			last.byRoot[root] = map[types.UID]bool{}
-		}
-		last.byRoot[root][key] = true
+		last.byRoot.add(root, key)
 		convert[key], convert[root] = true, true
 	}
 	for key := range convert {
@@ -100,10 +115,11 @@ func (b *builder) groupWorkloads() map[types.UID]bool {
 
 // relatedWorkloads returns the changed workloads and those whose root may have changed with them.
 func (b *builder) relatedWorkloads() map[types.UID]bool {
-	related := map[types.UID]bool{}
+	related := maps.Clone(b.cache.last.changedWorkloads)
 	for key := range b.cache.last.changedWorkloads {
-		related[key] = true
-		maps.Copy(related, b.cache.last.byRoot[key])
+		for _, below := range b.cache.last.byRoot[key] {
+			related[below] = true
+		}
 		maps.Copy(related, b.cache.ray.submittersByJob[key])
 		maps.Copy(related, b.cache.ray.clustersByService[key])
 		if rc := b.cache.ray.clusters[key]; rc != nil {
@@ -125,16 +141,13 @@ func (b *builder) dropEmptyWorkloads(keys map[types.UID]bool) {
 			continue
 		}
 		delete(last.workloads, key)
-		delete(last.byRoot[w.root], key)
-		if len(last.byRoot[w.root]) == 0 {
-			delete(last.byRoot, w.root)
-		}
+		last.byRoot.remove(w.root, key)
 	}
 }
 
 // podsOf returns the pods of the workloads with a root, by UID.
 func (b *builder) podsOf(root types.UID) (pods []*pod) {
-	for key := range b.cache.last.byRoot[root] {
+	for _, key := range b.cache.last.byRoot[root] {
 		if w := b.cache.last.workloads[key]; w != nil {
 			pods = append(pods, w.pods...)
 		}
@@ -154,7 +167,7 @@ func (b *builder) clusterOf(root types.UID) *rayv1.RayCluster {
 		return nil
 	}
 	var found *rayv1.RayCluster
-	for key := range b.cache.last.byRoot[root] {
+	for _, key := range b.cache.last.byRoot[root] {
 		rc := b.cache.ray.clusters[key]
 		switch {
 		case rc == nil || rc.Namespace != job.Namespace:

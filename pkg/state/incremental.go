@@ -18,11 +18,12 @@ type lastSnapshot struct {
 	changedNodes     map[string]bool
 
 	workloads  map[types.UID]*workload
-	byRoot     map[types.UID]map[types.UID]bool // workloads by their root
-	gangs      []*snapshot.Gang                 // by ID
-	nodes      []*snapshot.Node                 // by name
-	podsOnNode map[string][]*snapshot.Pod       // by UID; shared with the last snapshot, so copied before it is changed
-	copied     map[string]bool                  // nodes whose pods have been copied
+	byRoot     workloadsByRoot
+	gangs      []*snapshot.Gang           // by ID
+	nodes      []*snapshot.Node           // by name
+	podsOnNode map[string][]*snapshot.Pod // by UID; shared with the last snapshot, so copied before it is changed
+	byInstance map[string]string          // names of the nodes; nil: it has to be made again
+	copied     map[string]bool            // nodes whose pods have been copied
 }
 
 // workload is an owner or a PodGroup with its pods, or a pod without one. Workloads with the same root form gangs
@@ -39,7 +40,7 @@ func newLastSnapshot() lastSnapshot {
 		changedWorkloads: map[types.UID]bool{},
 		changedNodes:     map[string]bool{},
 		workloads:        map[types.UID]*workload{},
-		byRoot:           map[types.UID]map[types.UID]bool{},
+		byRoot:           workloadsByRoot{},
 		podsOnNode:       map[string][]*snapshot.Pod{},
 		copied:           map[string]bool{},
 	}

@@ -107,7 +107,7 @@ func (b *builder) podsLeft(o *owner, root types.UID) map[string]int {
 	for _, labels := range b.cache.owners.succeeded[uid] {
 		subtract(labels, 1)
 	}
-	for key := range b.cache.last.byRoot[root] {
+	for _, key := range b.cache.last.byRoot[root] {
 		if j := b.cache.owners.jobs[key]; j != nil && b.cache.controllerUID(key) == uid {
 			subtract(j.Spec.Template.Labels, unusedParallelism(j))
 		}

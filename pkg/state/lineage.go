@@ -81,21 +81,25 @@ func (l lineage) app() snapshot.ObjectRef {
 func (c *Cache) labelsOf(owners lineage, p *corev1.Pod) []map[string]string {
 	all := make([]map[string]string, 0, len(owners)+1)
 	for _, o := range slices.Backward(owners) {
-		if o.labels != nil && !c.isWrapper(o) {
+		if !c.isWrapper(o) {
 			all = append(all, o.labels)
 		}
 	}
 	all = append(all, p.Labels)
 	for _, o := range owners {
-		if o.labels != nil && c.isWrapper(o) {
+		if c.isWrapper(o) {
 			all = append(all, o.labels)
 		}
 	}
 	return all
 }
 
-// annotationsOf returns the annotations of some owners, with the same precedence as labels.
+// annotationsOf returns the annotations of some owners, with the same precedence as labels. The result must not be
+// changed.
 func (c *Cache) annotationsOf(owners lineage) map[string]string {
+	if len(owners) == 1 {
+		return owners[0].annotations
+	}
 	merged := map[string]string{}
 	for _, o := range slices.Backward(owners) {
 		if c.isWrapper(o) {

@@ -64,7 +64,7 @@ func (c *Cache) PendingPods(owner types.UID) []*corev1.Pod {
 	defer c.mu.Unlock()
 	keys := []types.UID{owner}
 	if o := c.owners.apps[owner]; o != nil && o.layout != nil {
-		for key := range c.last.byRoot[c.rootOf(owner)] {
+		for _, key := range c.last.byRoot[c.rootOf(owner)] {
 			if key != owner && c.isBelow(key, owner) {
 				keys = append(keys, key)
 			}

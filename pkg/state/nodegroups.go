@@ -322,15 +322,17 @@ func (b *builder) findReleasingInstances() {
 
 // linkInstances sets the node of each instance.
 func (b *builder) linkInstances() {
-	node := make(map[string]string, len(b.snapshot.Nodes))
-	for _, n := range b.snapshot.Nodes {
-		if n.InstanceID != "" {
-			node[n.InstanceID] = n.Name
+	last := &b.cache.last
+	if last.byInstance == nil {
+		last.byInstance = make(map[string]string, len(last.nodes))
+		for _, n := range last.nodes {
+			last.byInstance[n.InstanceID] = n.Name
 		}
+		delete(last.byInstance, "")
 	}
 	for _, g := range b.snapshot.NodeGroups {
 		for k := range g.Instances {
-			g.Instances[k].Node = node[g.Instances[k].ID]
+			g.Instances[k].Node = last.byInstance[g.Instances[k].ID]
 		}
 	}
 }

@@ -134,11 +134,16 @@ func (b *builder) addNodes() {
 	}
 	var removed, added []*snapshot.Node
 	for name := range last.changedNodes {
+		before, after := "", "" // its instance
 		if n := last.node(name); n != nil {
-			removed = append(removed, n)
+			removed, before = append(removed, n), n.InstanceID
 		}
 		if object := b.cache.nodes.byName[name]; object != nil {
-			added = append(added, b.snapshotNode(object))
+			n := b.snapshotNode(object)
+			added, after = append(added, n), n.InstanceID
+		}
+		if before != after {
+			last.byInstance = nil
 		}
 	}
 	b.cache.nodes.complete = true

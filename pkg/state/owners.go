@@ -3,6 +3,7 @@ package state
 import (
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -67,7 +68,7 @@ type owner struct {
 	ref         snapshot.ObjectRef
 	kind        schema.GroupKind
 	controller  link
-	labels      map[string]string // of inheritedLabels
+	labels      map[string]string // only inheritedLabels count
 	annotations map[string]string // of capmgr and KAI Scheduler, without the status
 	layout      *kinds.Layout     // nil if its kind describes no gang
 	created     metav1.Time
@@ -122,20 +123,12 @@ func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {
 		controller:  linkOf(o),
 		created:     o.GetCreationTimestamp(),
 		deleted:     o.GetDeletionTimestamp() != nil,
+		labels:      o.GetLabels(),
 		annotations: kinds.OwnAnnotations(o.GetAnnotations()),
 	}
 	out.lastStatus = out.annotations[v1alpha1.StatusAnnotation]
 	for _, key := range statusAnnotations {
 		delete(out.annotations, key)
-	}
-	labels := o.GetLabels()
-	for _, key := range inheritedLabels {
-		if value := labels[key]; value != "" {
-			if out.labels == nil {
-				out.labels = map[string]string{}
-			}
-			out.labels[key] = value
-		}
 	}
 	return out
 }
@@ -147,8 +140,8 @@ var statusAnnotations = []string{
 // equals reports whether two versions of an owner mean the same for its pods; old may be nil.
 func (o *owner) equals(old *owner) bool {
 	return old != nil && o.ref == old.ref && o.controller == old.controller && o.deleted == old.deleted &&
-		maps.Equal(o.labels, old.labels) && maps.Equal(o.annotations, old.annotations) &&
-		reflect.DeepEqual(o.layout, old.layout)
+		!slices.ContainsFunc(inheritedLabels, func(key string) bool { return o.labels[key] != old.labels[key] }) &&
+		maps.Equal(o.annotations, old.annotations) && reflect.DeepEqual(o.layout, old.layout)
 }
 
 // setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
@@ -249,7 +242,7 @@ func (c *Cache) hasPods(owner types.UID) bool {
 	if c.owners.apps[owner] != nil {
 		root = c.rootOf(owner)
 	}
-	for key := range c.last.byRoot[root] {
+	for _, key := range c.last.byRoot[root] {
 		if w := c.last.workloads[key]; w != nil && len(w.pods) > 0 && (root == owner || c.isBelow(key, owner)) {
 			return true
 		}

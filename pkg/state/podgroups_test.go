@@ -144,12 +144,13 @@ func TestJobFinishesWithItsFirstPod(t *testing.T) {
 	job := &batchv1.Job{ObjectMeta: meta("job", nil, ""), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](2)}}
 	job.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"}
 	c.Jobs().OnAdd(job, false)
-	c.pod("a", controlledByJob("job"))
-	c.pod("b", controlledByJob("job"))
+	first := c.pod("a", job, "Job", "").DeepCopy()
+	c.pod("b", job, "Job", "")
 	if g := c.only(); g.Finishing || g.MinMember() != 2 {
 		t.Fatalf("got minimum %d, finishing %t, want 2 and false", g.MinMember(), g.Finishing)
 	}
-	c.pod("a", controlledByJob("job"), func(p *corev1.Pod) { p.Status.Phase = corev1.PodSucceeded })
+	first.Status.Phase = corev1.PodSucceeded
+	c.Pods().OnAdd(first, false)
 	if g := c.only(); !g.Finishing || g.MinMember() != 1 {
 		t.Errorf("got minimum %d, finishing %t, want 1 and true", g.MinMember(), g.Finishing)
 	}

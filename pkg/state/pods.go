@@ -77,7 +77,7 @@ func (c *Cache) newPod(object *corev1.Pod) *pod {
 	if object.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(object) != "" {
 		p.heldGPU, p.request.MilliGPU = c.reservedGroup(object), 0
 	}
-	if ref := metav1.GetControllerOf(object); ref != nil {
+	if ref := metav1.GetControllerOfNoCopy(object); ref != nil {
 		p.owner, p.ownerKind, p.ofApps = ref.UID, ref.Kind, isOfApps(ref)
 	}
 	return p
@@ -306,7 +306,7 @@ func (c *Cache) belongsToNode(p *corev1.Pod) bool {
 	if p.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(p) != "" {
 		return true
 	}
-	ref := metav1.GetControllerOf(p)
+	ref := metav1.GetControllerOfNoCopy(p)
 	if ref == nil || ref.Kind != DaemonSet {
 		return false
 	}

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -282,10 +283,11 @@ func (b *builder) setTemplate(g *snapshot.Gang, grp *snapshot.Group) {
 	grp.Template = b.plannedPod(object, grp.Name)
 }
 
-// withoutNode returns a copy of a pod as it was before it was created.
+// withoutNode returns a shallow copy of a pod as it was before it was created.
 func withoutNode(p *corev1.Pod) *corev1.Pod {
-	p = p.DeepCopy()
+	p = new(*p)
 	p.Name, p.UID, p.ResourceVersion, p.Spec.NodeName, p.Status = "", "", "", "", corev1.PodStatus{}
+	p.Annotations = maps.Clone(p.Annotations)
 	delete(p.Annotations, v1alpha1.GPUGroupsAnnotation)
 	return p
 }
