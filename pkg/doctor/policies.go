@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -108,19 +109,21 @@ func (d *Doctor) grantedQueues(ctx context.Context) ([]string, error) {
 
 // podRules collects the owners of pods that break the rules for pods, and the queues that pods name.
 type podRules struct {
+	schedulerNames []string
+
 	unmanaged sets.Set[string] // with GPUs that capmgr does not schedule
 	opening   sets.Set[string] // with GPUs by NVIDIA_VISIBLE_DEVICES
 	queues    map[string]sets.Set[string]
 }
 
 func (r *podRules) add(p *corev1.Pod) {
-	switch usesGPUs := usesGPUs(p); {
-	case usesGPUs && !slices.Contains(v1alpha1.DefaultSchedulerNames(), p.Spec.SchedulerName):
+	if usesGPUs(p) && !slices.Contains(r.schedulerNames, p.Spec.SchedulerName) {
 		r.unmanaged.Insert(ownerOf(p))
-	case !usesGPUs && opensGPUs(p):
+	}
+	if opensGPUs(p) {
 		r.opening.Insert(ownerOf(p))
 	}
-	if queue := p.Labels[v1alpha1.QueueLabel]; queue != "" {
+	if queue := cmp.Or(p.Labels[v1alpha1.QueueLabel], p.Labels[v1alpha1.LegacyQueueLabel]); queue != "" {
 		if r.queues[p.Namespace] == nil {
 			r.queues[p.Namespace] = sets.New[string]()
 		}
@@ -138,7 +141,7 @@ func (d *Doctor) violations(
 			return nil, fmt.Errorf("read the namespaces of ValidatingAdmissionPolicyBinding %s: %w", binding.Name, err)
 		}
 	}
-	rules := podRules{sets.New[string](), sets.New[string](), map[string]sets.Set[string]{}}
+	rules := podRules{d.Config.SchedulerNames, sets.New[string](), sets.New[string](), map[string]sets.Set[string]{}}
 	list := &corev1.PodList{}
 	for first := true; first || list.Continue != ""; first = false {
 		if err := d.API.List(ctx, list, client.Limit(500), client.Continue(list.Continue)); err != nil {
@@ -165,11 +168,15 @@ func (d *Doctor) violations(
 	return found, err
 }
 
-// usesGPUs reports whether a pod requests GPUs of the kubelet, as the policy finds out.
+// usesGPUs reports whether a pod may request GPUs, as the policy finds out.
 func usesGPUs(p *corev1.Pod) bool {
+	if len(p.Spec.ResourceClaims) > 0 {
+		return true
+	}
 	return slices.ContainsFunc(slices.Concat(p.Spec.Containers, p.Spec.InitContainers), func(c corev1.Container) bool {
 		for name := range c.Resources.Limits {
-			if strings.HasPrefix(string(name), "nvidia.com/") {
+			class, isClass := strings.CutPrefix(string(name), "deviceclass.resource.kubernetes.io/")
+			if strings.HasPrefix(string(name), "nvidia.com/") || isClass && strings.HasSuffix(class, ".nvidia.com") {
 				return true
 			}
 		}

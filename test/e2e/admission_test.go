@@ -18,11 +18,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
@@ -70,6 +73,23 @@ var otherWork = []struct {
 	}), false},
 	{"a RayCronJob with a queue in a pod template", member, rayCronJobInQueue("team-a"), true},
 	{"a RayCronJob with the default queue there", member, rayCronJobInQueue("default"), false},
+	{"a PyTorchJob with a queue in a role", member,
+		custom("PyTorchJob.kubeflow.org", "pytorchReplicaSpecs: {Master: {}, worker: {template: "+ofTeamA+"}}"), true},
+	{"a PyTorchJob with a priority class there", member, custom("PyTorchJob.kubeflow.org",
+		"pytorchReplicaSpecs: {Worker: {template: {spec: {priorityClassName: build}}}}"), true},
+	{"a PyTorchJob with the default queue there", member, custom("PyTorchJob.kubeflow.org",
+		"pytorchReplicaSpecs: {Worker: {template: {metadata: {labels: {kai.scheduler/queue: default}}}}}"), false},
+	{"a JobSet with a queue in a Job", member,
+		custom("JobSet.jobset.x-k8s.io", "replicatedJobs: [{}, {template: "+ofTeamA+"}]"), true},
+	{"a JobSet with a queue in its pods", member,
+		custom("JobSet.jobset.x-k8s.io", "replicatedJobs: [{template: {spec: {template: "+ofTeamA+"}}}]"), true},
+	{"a LeaderWorkerSet with a queue in its workers", member, custom("LeaderWorkerSet.leaderworkerset.x-k8s.io",
+		"leaderWorkerTemplate: {workerTemplate: "+ofTeamA+"}"), true},
+	{"a SparkApplication with a queue in its executors", member,
+		custom("SparkApplication.sparkoperator.k8s.io", "executor: {labels: {kai.scheduler/queue: team-a}}"), true},
+	{"a SparkApplication without a queue", member,
+		custom("SparkApplication.sparkoperator.k8s.io", "driver: {cores: 1}, executor: {instances: 2}"), false},
+	{"a PodGroup of KAI Scheduler in a queue", member, custom("PodGroup.scheduling.run.ai", "queue: team-a"), true},
 	{"a CronJob that kustomize has labelled", admin, cronJobInQueue("team-a"), false},
 	{"the Jobs of this CronJob", cronJobs, jobOf(cronJobInQueue("team-a")), false},
 	{"a pod with a GPU that sets NVIDIA_VISIBLE_DEVICES", member, gpuPod("team", func(p *corev1.Pod) {
@@ -94,7 +114,7 @@ func TestAdmissionOfOtherWork(t *testing.T) {
 	t.Parallel()
 	b := startControlPlane(t)
 	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds"),
-		filepath.Join("testdata", "others.yaml")); err != nil {
+		filepath.Join("testdata", "others.yaml"), filepath.Join("testdata", "operators.yaml")); err != nil {
 		t.Fatal(err)
 	}
 	b.createOtherWork(t)
@@ -111,6 +131,9 @@ func TestAdmissionOfOtherWork(t *testing.T) {
 
 	render := func(value string) string {
 		return b.helm(t, "template", "capmgr", filepath.Join(b.root, "deploy", "chart"), "--set="+value)
+	}
+	if !strings.Contains(render("configOverrides.schedulerNames={gpus}"), `orValue('') in [\"gpus\"]`) {
+		t.Error("the policy for pods with GPUs does not have the configured scheduler names")
 	}
 	if render("policies.enabled=true") != render("policies.enforce=true") {
 		t.Error("policies.enabled=true no longer does what policies.enforce=true does")
@@ -224,6 +247,19 @@ func (b *controlPlane) try(ctx context.Context, user string, object client.Objec
 	}
 	err = c.Create(ctx, object.DeepCopyObject().(client.Object), client.DryRunAll)
 	return received.text, err
+}
+
+const ofTeamA = "{metadata: {labels: {kai.scheduler/queue: team-a}}}"
+
+// custom returns an object of a kind of testdata/operators.yaml.
+func custom(kind, spec string) *unstructured.Unstructured {
+	u := &unstructured.Unstructured{}
+	err := yaml.Unmarshal([]byte("{metadata: {namespace: team, name: new}, spec: {"+spec+"}}"), &u.Object)
+	if err != nil {
+		panic(err)
+	}
+	u.SetGroupVersionKind(schema.ParseGroupKind(kind).WithVersion("v1"))
+	return u
 }
 
 func inNamespace[T client.Object](namespace string, o T) T {

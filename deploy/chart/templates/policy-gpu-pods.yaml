@@ -30,7 +30,8 @@ spec:
         list.exists(name, name.startsWith('nvidia.com/') ||
           name.startsWith('deviceclass.resource.kubernetes.io/') && name.endsWith('.nvidia.com'))))
   - name: isOurs
-    expression: "variables.pod.spec.?schedulerName.orValue('') in ['capmgr', 'kai-scheduler']"
+    {{- $schedulers := (include "capmgr.config" . | fromYaml).schedulerNames | default (list "capmgr" "kai-scheduler") }}
+    expression: {{ printf "variables.pod.spec.?schedulerName.orValue('') in %s" (toJson $schedulers) | quote }}
   - name: opensGPUs # of other pods
     expression: >-
       variables.containers.exists(c, c.?env.orValue([]).exists(e,

@@ -31,15 +31,40 @@ spec:
         o.?spec.?rayClusterConfig.?workerGroupSpecs.orValue([]) +
         o.?spec.?jobTemplate.?rayClusterSpec.?workerGroupSpecs.orValue([]) +
         o.?spec.?jobTemplate.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([]))
+  - name: sparkRoles
+    expression: "variables.versions.map(o, [o.?spec.?driver, o.?spec.?executor].map(r, r.orValue(dyn({}))))"
   # Of each version: the object itself, and the templates of the pods that controllers create for it. KubeRay also copies
   # the field labels of a group to its pods, so the group counts as their metadata.
   - name: templates
     expression: >-
       [0, 1].map(k, [
         optional.of(variables.versions[k]), variables.versions[k].?spec.?template,
-        variables.versions[k].?spec.?jobTemplate, variables.versions[k].?spec.?jobTemplate.?spec.?template
-      ] + variables.rayGroups[k].map(g, g.?template) +
+        variables.versions[k].?spec.?jobTemplate, variables.versions[k].?spec.?jobTemplate.?spec.?template,
+        variables.versions[k].?spec.?leaderWorkerTemplate.?leaderTemplate,
+        variables.versions[k].?spec.?leaderWorkerTemplate.?workerTemplate
+      ] + variables.versions[k].?spec.?replicatedJobs.orValue([]).map(j, j.?template) +
+        variables.versions[k].?spec.?replicatedJobs.orValue([]).map(j, j.?template.?spec.?template) +
+        variables.sparkRoles[k].map(r, r.?template) +
+        variables.sparkRoles[k].map(r, optional.of(dyn({'metadata': r, 'spec': r}))) +
+        variables.rayGroups[k].map(g, g.?template) +
         variables.rayGroups[k].filter(g, has(g.labels)).map(g, optional.of(dyn({'metadata': g}))))
+  # Of each version: the pod templates of a Kubeflow job. They have no order, because they are the values of a map.
+  - name: replicaTemplates
+    expression: >-
+      variables.versions.map(o, o.?spec.?pytorchReplicaSpecs.or(o.?spec.?tfReplicaSpecs).or(o.?spec.?jaxReplicaSpecs)
+        .or(o.?spec.?xgbReplicaSpecs).or(o.?spec.?mpiReplicaSpecs).orValue(dyn({})))
+        .map(specs, specs.map(role, specs[role].?template))
+  - name: replicaQueues
+    expression: >-
+      variables.replicaTemplates.map(v,
+        v.map(t, t.?metadata.?labels[?'kai.scheduler/queue'].orValue('')) +
+        v.map(t, t.?metadata.?labels[?'runai/queue'].orValue('')))
+  - name: replicaClasses
+    expression: >-
+      variables.replicaTemplates.map(v,
+        v.map(t, t.?metadata.?labels[?'priorityClassName'].orValue('')) +
+        v.map(t, t.?metadata.?labels[?'ray.io/priority-class-name'].orValue('')) +
+        v.map(t, t.?spec.?priorityClassName.orValue('')))
   - name: queues
     expression: >-
       variables.templates.map(v,
@@ -55,14 +80,17 @@ spec:
   # Objects have the same name in many places, and an expression can check two names. So of each list, there is what
   # differs from its first name, then from the second one, and so on.
   - name: queues1
-    expression: "variables.queues[0].filter(name, name != '' && variables.queues[0] != variables.queues[1])"
+    expression: >-
+      variables.queues[0].filter(name, name != '' && variables.queues[0] != variables.queues[1]) +
+      variables.replicaQueues[0].filter(name, name != '' && !(name in variables.replicaQueues[1]))
   - {name: queues2, expression: "variables.queues1.filter(name, name != variables.queues1[0])"}
   - {name: queues3, expression: "variables.queues2.filter(name, name != variables.queues2[0])"}
   - {name: queues4, expression: "variables.queues3.filter(name, name != variables.queues3[0])"}
   - name: classes1
     expression: >-
       variables.priorityClasses[0].filter(name, name != '' &&
-        variables.priorityClasses[0] != variables.priorityClasses[1])
+        variables.priorityClasses[0] != variables.priorityClasses[1]) +
+      variables.replicaClasses[0].filter(name, name != '' && !(name in variables.replicaClasses[1]))
   - {name: classes2, expression: "variables.classes1.filter(name, name != variables.classes1[0])"}
   - {name: classes3, expression: "variables.classes2.filter(name, name != variables.classes2[0])"}
   - {name: classes4, expression: "variables.classes3.filter(name, name != variables.classes3[0])"}
