@@ -15,7 +15,6 @@ jobs:
         include:
           - run: make bench
           - run: make bench-short
-          - run: make bench-short
           - run: make bench-soak DAYS=92
           - run: make demo KEEP=1 && make demo-down
           - run: make kind-demo && make kind-down
@@ -23,6 +22,7 @@ jobs:
           - run: make test-fuzz
           - run: sudo env "PATH=$PATH" make test-kubelet
             packages: containernetworking-plugins
+          - run: make test-oldest-kuberay
           - run: make test-moto
           # Skips its test unless the repository variable GPU_RUNNER names a runner with an NVIDIA GPU.
           - run: make test-nvml

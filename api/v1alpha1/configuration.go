@@ -107,8 +107,8 @@ type Scheduling struct {
 	ConsolidateAbove *Dollars `json:"consolidateAbove,omitempty" renamedTo:"consolidation.minNodeHourlyCost"`
 }
 
-// Consolidation moves elastic workers and preemptible single pods off a node if other nodes have capacity for all of
-// them. Moved pods are restarted.
+// Consolidation moves elastic workers and preemptible single pods that have a controller off a node if other nodes have
+// capacity for all of them. Moved pods are restarted.
 type Consolidation struct {
 	// MinNodeHourlyCost is the lowest price, in dollars per hour, of the nodes to consolidate.
 	MinNodeHourlyCost Dollars `json:"minNodeHourlyCost"`

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 	"github.com/capmgr/capmgr/pkg/ui"
 )
@@ -39,7 +40,7 @@ func (u *uiServer) mayCreate(r *http.Request, objects []runtime.Object) error {
 	if err != nil {
 		return err
 	}
-	refusal, err := u.access.Refusal(r.Context(), who, objects)
+	refusal, err := u.access.Refusal(r.Context(), who, objects, kinds.BuiltIn().With(u.config.WorkloadKinds))
 	if refusal != "" {
 		return fmt.Errorf("%w: %s", ui.ErrInvalid, refusal)
 	}

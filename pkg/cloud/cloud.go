@@ -11,8 +11,8 @@ import (
 
 // Provider scales node groups. Implementations are safe for concurrent use.
 type Provider interface {
-	// Observe reads the groups from the cloud. A group that does not exist, or that must not be used, has Group.Err.
-	Observe(ctx context.Context, groups []GroupConfig) ([]Group, error)
+	// Observe reads the groups from the cloud. A group that does not exist, or that must not be used, has Err.
+	Observe(ctx context.Context, groups []GroupConfig) ([]NodeGroup, error)
 
 	// Launch launches r.Count instances in a group, and returns their IDs when they exist. If it launches fewer, it
 	// returns them with an error that wraps one of the errors below, and the caller keeps or terminates them. A
@@ -44,7 +44,7 @@ type GroupConfig struct {
 	Zone        string // to which launches are confined; "": any of the group
 	AllowShared bool   // use the group although it is tagged for Cluster Autoscaler
 
-	PriceConfigured bool // Group.PricePerHour is not needed
+	PriceConfigured bool // NodeGroup.PricePerHour is not needed
 
 	External *ExternalGroup // set for groups of external autoscalers
 }
@@ -71,8 +71,8 @@ type Pod struct {
 	Deleted              bool
 }
 
-// Group is the state of a node group in the cloud.
-type Group struct {
+// NodeGroup is the state of a node group in the cloud.
+type NodeGroup struct {
 	Name          string // as in GroupConfig
 	Err           error  // why the group cannot be used; all other fields are zero then
 	InstanceType  string

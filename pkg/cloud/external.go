@@ -16,11 +16,11 @@ type ExternalGroup struct {
 }
 
 // GroupsFromConfig returns external groups as configured. They have no list of instances and no maximum size.
-func GroupsFromConfig(groups []GroupConfig) []Group {
-	out := make([]Group, 0, len(groups))
+func GroupsFromConfig(groups []GroupConfig) []NodeGroup {
+	out := make([]NodeGroup, 0, len(groups))
 	for _, g := range groups {
 		d := g.External
-		out = append(out, Group{
+		out = append(out, NodeGroup{
 			Name:         g.Name,
 			InstanceType: d.InstanceType,
 			Zone:         d.Zone,

@@ -215,6 +215,43 @@ func TestExtendedResources(t *testing.T) {
 	}
 }
 
+func TestGPUsByAnotherResourceName(t *testing.T) {
+	classes := nvidia()
+	classes[0].Spec.ExtendedResourceName = new("example.com/gpu")
+	requests := corev1.ResourceList{
+		"example.com/gpu": resource.MustParse("2"), "example.com/nic": resource.MustParse("1"),
+	}
+	pod := &corev1.Pod{Spec: corev1.PodSpec{
+		Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: requests}}},
+	}}
+	if got := classes.ExtendedGPUs(pod); got != 2 {
+		t.Errorf("got %d GPUs, want 2", got)
+	}
+}
+
+func TestDevicesWithTheirOwnNodes(t *testing.T) {
+	inRack := func(rack string) func(*resourcev1.Device) {
+		return func(d *resourcev1.Device) {
+			d.NodeSelector = &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+				MatchExpressions: []corev1.NodeSelectorRequirement{
+					{Key: "rack", Operator: "In", Values: []string{rack}},
+				},
+			}}}
+		}
+	}
+	s := sliceOf("", 1, device("near", "gpu", inRack("a")), device("far", "gpu", inRack("b")),
+		device("named", "gpu", func(d *resourcev1.Device) { d.NodeName = new("n") }))
+	s.Spec.NodeName, s.Spec.PerDeviceNodeSelection = nil, new(true)
+	n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n", Labels: map[string]string{"rack": "a"}}}
+	var got []string
+	for _, d := range Reachable(n, []*resourcev1.ResourceSlice{s})[0].Spec.Devices {
+		got = append(got, d.Name)
+	}
+	if diff := cmp.Diff([]string{"near", "named"}, got); diff != "" {
+		t.Errorf("devices (-want +got):\n%s", diff)
+	}
+}
+
 func TestConsumableCapacity(t *testing.T) {
 	part := exactly("mig.nvidia.com", 1)
 	part.Exactly.Capacity = &resourcev1.CapacityRequirements{

@@ -104,7 +104,7 @@ func newSetup(t *testing.T) *setup {
 	}
 	for _, g := range loaded.NodeGroups {
 		s.groups = append(s.groups, aws.GroupSettings{
-			Group: cloud.Group{Name: g.Name, Max: int(*g.MaxNodes)}, ProtectsNewInstances: true,
+			NodeGroup: cloud.NodeGroup{Name: g.Name, Max: int(*g.MaxNodes)}, ProtectsNewInstances: true,
 			Tags: map[string]string{tags.Managed: "true", tags.Cluster: "ray-prod"},
 		})
 	}
@@ -458,7 +458,9 @@ func TestMistakes(t *testing.T) {
 		"no ServiceAccount": {remove("serviceaccount/capmgr"), Error,
 			"serviceaccount/capmgr: does not exist", "helm upgrade --install capmgr"},
 		"unusable group": {
-			func(s *setup) { s.groups[0] = aws.GroupSettings{Group: cloud.Group{Err: errors.New("no such group")}} },
+			func(s *setup) {
+				s.groups[0] = aws.GroupSettings{NodeGroup: cloud.NodeGroup{Err: errors.New("no such group")}}
+			},
 			Error, "nodegroup/g5-xlarge-a: capmgr does not use it: no such group", "nodeGroups",
 		},
 		"tag not propagated": {func(s *setup) {

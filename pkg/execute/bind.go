@@ -423,5 +423,5 @@ func hasMinimum(g *snapshot.Gang) bool {
 			bound[p.Group]++
 		}
 	}
-	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return bound[grp.Name] < grp.Min })
+	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool { return bound[grp.Name] < grp.Min })
 }

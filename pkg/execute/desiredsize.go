@@ -47,7 +47,7 @@ func (e *Executor) matchDesiredSizes(ctx context.Context) {
 	}
 }
 
-func hasMismatch(g cloud.Group) bool {
+func hasMismatch(g cloud.NodeGroup) bool {
 	members := len(g.Instances)
 	for _, i := range g.Instances {
 		if i.Terminating {

@@ -26,7 +26,7 @@ func (s *sizes) MatchDesiredSize(context.Context, cloud.GroupConfig) error {
 // TestMatchDesiredSizes checks that a desired size without instances is corrected after some minutes, and only if
 // nothing else could be the reason for it.
 func TestMatchDesiredSizes(t *testing.T) {
-	phantom := cloud.Group{Name: "g5-a", InstanceType: "g5.xlarge", Max: 16, Desired: 1}
+	phantom := cloud.NodeGroup{Name: "g5-a", InstanceType: "g5.xlarge", Max: 16, Desired: 1}
 	purchased := &v1alpha1.CapacityRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "x", CreationTimestamp: metav1.NewTime(noon)},
 		Spec:       v1alpha1.CapacityRequestSpec{Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g5-a", Count: 1}}},
@@ -40,7 +40,7 @@ func TestMatchDesiredSizes(t *testing.T) {
 		"replaced in time": {change: func(e *execute.Executor) {
 			g := phantom
 			g.Instances = []cloud.Instance{{ID: "i-1"}}
-			e.Cache.SetGroups([]cloud.Group{g})
+			e.Cache.SetGroups([]cloud.NodeGroup{g})
 		}},
 		"nodes are bought": {change: func(e *execute.Executor) {
 			e.Cache.AssumeRequest(purchased)
@@ -48,7 +48,7 @@ func TestMatchDesiredSizes(t *testing.T) {
 		"EKS updates the group": {change: func(e *execute.Executor) {
 			g := phantom
 			g.Updating = true
-			e.Cache.SetGroups([]cloud.Group{g})
+			e.Cache.SetGroups([]cloud.NodeGroup{g})
 		}},
 		"shared with Cluster Autoscaler": {config: func(g *v1alpha1.NodeGroup) { g.AllowSharedASG = true }},
 	} {
@@ -58,7 +58,7 @@ func TestMatchDesiredSizes(t *testing.T) {
 				tc.config(&config.NodeGroups[0])
 			}
 			e, _ := newExecutorWithConfig(t, config, provider, purchased.DeepCopy())
-			e.Cache.SetGroups([]cloud.Group{phantom})
+			e.Cache.SetGroups([]cloud.NodeGroup{phantom})
 			e.Reconcile(t.Context())
 			if tc.change != nil {
 				tc.change(e)

@@ -65,11 +65,12 @@ type Executor struct {
 	delayedConditions atomic.Pointer[[]podScheduled] // of the last plan
 	bindSlots         chan struct{}                  // limits the number of pods that are bound at once
 
-	unconfirmed   []client.ObjectKey // CapacityRequests that may have been created
-	saved         savedState
-	statuses      statusWriter
-	readers       readers
-	queueReported map[string]time.Time // by queue: when its status was last written
+	unconfirmed    []client.ObjectKey // CapacityRequests that may have been created
+	saved          savedState
+	statuses       statusWriter
+	readers        readers
+	queueReported  map[string]time.Time // by queue: when its status was last written
+	queuesOutdated bool                 // a status has changed again too soon after that
 
 	// by node group: since when its desired size differs from the number of its instances
 	mismatchSince map[string]time.Time

@@ -69,7 +69,7 @@ func (e *Executor) handleInterruption(ctx context.Context, i cloud.Interruption)
 
 // isRunningInstance reports whether a node group has an instance that is not terminating.
 func (e *Executor) isRunningInstance(id string) bool {
-	return slices.ContainsFunc(e.Cache.Groups(), func(g cloud.Group) bool {
+	return slices.ContainsFunc(e.Cache.Groups(), func(g cloud.NodeGroup) bool {
 		return slices.ContainsFunc(g.Instances, func(i cloud.Instance) bool { return i.ID == id && !i.Terminating })
 	})
 }

@@ -160,7 +160,7 @@ func TestMaintenanceOfBootingInstance(t *testing.T) {
 	}
 	e, _ := newExecutor(t, nil)
 	e.Kube = kubefake.NewClientset(n)
-	e.Cache.SetGroups([]cloud.Group{{Name: "g", Instances: []cloud.Instance{{ID: "i-a"}}}})
+	e.Cache.SetGroups([]cloud.NodeGroup{{Name: "g", Instances: []cloud.Instance{{ID: "i-a"}}}})
 	notice := cloud.Interruption{
 		Kind: cloud.ScheduledChange, Instances: []string{"i-a"}, At: e.Now().Add(72 * time.Hour),
 	}

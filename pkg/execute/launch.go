@@ -117,7 +117,7 @@ func (e *Executor) recordPurchase(ctx context.Context, s plan.CreateCapacityRequ
 	if !e.Cache.LimitsNewNodes() {
 		return nil
 	}
-	purchase := state.Purchase{
+	purchase := state.PurchaseRecord{
 		Request: s.Gang.Namespace + "/" + s.Request,
 		At:      e.Now().Add(assumedLaunchTime),
 		Queue:   s.Queue,

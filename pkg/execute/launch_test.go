@@ -81,7 +81,7 @@ func newExecutorWithConfig(
 		t.Fatal(err)
 	}
 	cache := state.New(config)
-	cache.SetGroups([]cloud.Group{
+	cache.SetGroups([]cloud.NodeGroup{
 		{Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Max: 16},
 	})
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).
@@ -102,10 +102,10 @@ func newExecutorWithConfig(
 
 // purchase returns a plan that purchases nodes.
 func purchase(owner snapshot.ObjectRef, queue string, count int) *plan.Plan {
-	p := plan.Purchase{Group: "g5-a", Count: count, Zone: "us-east-1a", Token: "token"}
+	p := plan.RequestedNodes{Group: "g5-a", Count: count, Zone: "us-east-1a", Token: "token"}
 	return &plan.Plan{Steps: []plan.Step{
 		plan.CreateCapacityRequest{
-			Gang: owner, Queue: queue, Request: "x", Attempt: 1, PodSetHash: "s", Purchases: []plan.Purchase{p},
+			Gang: owner, Queue: queue, Request: "x", Attempt: 1, PodSetHash: "s", Purchases: []plan.RequestedNodes{p},
 		}}}
 }
 
@@ -220,7 +220,7 @@ func TestPartialLaunch(t *testing.T) {
 		e.Now = time.Now
 		p := purchase(train, "team-a", 2)
 		create := p.Steps[0].(plan.CreateCapacityRequest)
-		create.Purchases = append(create.Purchases, plan.Purchase{Group: "g5-b", Count: 1, Token: "b"})
+		create.Purchases = append(create.Purchases, plan.RequestedNodes{Group: "g5-b", Count: 1, Token: "b"})
 		p.Steps[0] = create
 		began := time.Now()
 		if err := e.Execute(t.Context(), p); err != nil {

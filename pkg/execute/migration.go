@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/migrate"
 )
 
@@ -73,7 +74,8 @@ func (m Migration) perform(ctx context.Context, action migrate.Action) error {
 			return fmt.Errorf("run %s: %w\n%s", strings.Join(words[:3], " "), err, bytes.TrimSpace(out))
 		}
 	case migrate.Release:
-		return (&Release{Client: m.Client, Report: func(string, []string) {}}).Run(ctx)
+		gangs := kinds.BuiltIn().With(a.Kinds).Gangs()
+		return (&Release{Client: m.Client, Gangs: gangs, Report: func(string, []string) {}}).Run(ctx)
 	}
 	return nil
 }

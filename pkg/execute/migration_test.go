@@ -9,8 +9,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -51,6 +54,27 @@ func TestReleaseRemovesLabelOfKAI(t *testing.T) {
 		"of-kai": "elsewhere|"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("label, and the group for a manager that starts again (-want +got):\n%s", diff)
+	}
+}
+
+func TestWayBackReleasesGangsOfOtherKinds(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := errors.Join(clientgoscheme.AddToScheme(scheme), rayv1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
+	set := &unstructured.Unstructured{}
+	set.SetGroupVersionKind(schema.GroupVersionKind{Group: "jobset.x-k8s.io", Version: "v1alpha2", Kind: "JobSet"})
+	set.SetNamespace("ml")
+	set.SetName("train")
+	set.SetAnnotations(map[string]string{v1alpha1.StatusAnnotation: "Running"})
+	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{set.GroupVersionKind().GroupVersion()})
+	mapper.Add(set.GroupVersionKind(), meta.RESTScopeNamespace)
+	c := fake.NewClientBuilder().WithScheme(scheme).WithRESTMapper(mapper).WithObjects(set).Build()
+	step := migrate.Step{Actions: []migrate.Action{migrate.Release{}}}
+	err := errors.Join(Migration{Client: c}.Take(t.Context(), step),
+		c.Get(t.Context(), client.ObjectKeyFromObject(set), set))
+	if err != nil || len(set.GetAnnotations()) > 0 {
+		t.Errorf("got the annotations %v and error %v, want none", set.GetAnnotations(), err)
 	}
 }
 

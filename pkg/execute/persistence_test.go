@@ -45,7 +45,7 @@ func TestPersistRecentPurchases(t *testing.T) {
 	if err := next.RestoreState(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	want := []state.Purchase{
+	want := []state.PurchaseRecord{
 		{Request: "default/x", At: noon.Add(time.Second), Nodes: 2, Queue: "team-a", Gang: "raycluster/default/train"},
 	}
 	if diff := cmp.Diff(want, next.Cache.SavedState(noon).Purchases); diff != "" {

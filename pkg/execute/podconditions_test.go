@@ -129,13 +129,13 @@ func TestPodsForExistingNodes(t *testing.T) {
 			p.Spec.NodeName, p.DeletionTimestamp = "vacated", &metav1.Time{Time: time.Now()}
 		})
 		b.node("vacated", nil)
-		p := plan.Purchase{Group: "external", Count: 1, Token: "token", Pods: []plan.PlannedPod{
+		p := plan.RequestedNodes{Group: "external", Count: 1, Token: "token", Pods: []plan.PlannedPod{
 			{PodRef: plan.PodRef{Namespace: "default", Name: "a", UID: "uid-a"}},
 			{PodRef: plan.PodRef{Namespace: "default", Name: "b", UID: "uid-b"}, ExistingNode: "idle"},
 			{PodRef: plan.PodRef{Namespace: "default", Name: "c", UID: "uid-c"}, ExistingNode: "vacated"}}}
 		time.Sleep(time.Second) // nodes that are older than the request do not belong to it
 		b.runCycle(nil, plan.CreateCapacityRequest{
-			Gang: train, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p},
+			Gang: train, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.RequestedNodes{p},
 		})
 		got := b.podConditions()
 		delete(got, "leaving")
@@ -156,13 +156,13 @@ func TestUnschedulableSinglePod(t *testing.T) {
 			APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "single", UID: "uid-single",
 		}
 		buys := &plan.Status{Gang: owner, Reason: plan.WaitingForNodes, Message: "its node is not usable yet"}
-		p := plan.Purchase{
+		p := plan.RequestedNodes{
 			Group: "external", Count: 1, Token: "token",
 			Pods: []plan.PlannedPod{{PodRef: plan.PodRef{Namespace: "default", Name: "single", UID: "uid-single"}}},
 		}
 		b.runCycle([]*plan.Status{buys},
 			plan.CreateCapacityRequest{
-				Gang: owner, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.Purchase{p},
+				Gang: owner, Queue: "team-a", Request: "x", Attempt: 1, Purchases: []plan.RequestedNodes{p},
 			})
 		if got := b.podConditions()["single"]; got != "False Unschedulable" {
 			b.t.Errorf("purchase open: got condition %q, want Unschedulable", got)

@@ -29,13 +29,18 @@ func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus)
 	now, claimed := e.Now(), e.Cache.ClaimedGPUsByQueue()
 	// Otherwise, deleted queues would stay until a restart.
 	maps.DeleteFunc(e.queueReported, func(_ string, at time.Time) bool { return now.Sub(at) >= minQueueStatusInterval })
+	e.queuesOutdated = false
 	for _, r := range reports {
 		q := e.Cache.Queue(r.Name)
-		if q == nil || now.Sub(e.queueReported[r.Name]) < minQueueStatusInterval {
+		if q == nil {
 			continue
 		}
 		status := queueStatus(q.Status, r, claimed[r.Name], now)
 		if equality.Semantic.DeepEqual(status, q.Status) {
+			continue
+		}
+		if _, recent := e.queueReported[r.Name]; recent {
+			e.queuesOutdated = true
 			continue
 		}
 		e.queueReported[r.Name] = now
@@ -49,6 +54,14 @@ func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus)
 			}
 		})
 	}
+}
+
+// RequeueAfter returns when Execute has to be called again for a write that it has put off, 0 if there is none.
+func (e *Executor) RequeueAfter() time.Duration {
+	if e.queuesOutdated {
+		return minQueueStatusInterval
+	}
+	return 0
 }
 
 // queueStatus converts a report. Conditions with an unchanged status keep their transition time.

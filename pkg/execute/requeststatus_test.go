@@ -29,13 +29,13 @@ func TestOnePurchaseAtATime(t *testing.T) {
 			}
 			return c.SubResource(sub).Update(ctx, o, opts...)
 		}})
-	next := plan.Purchase{Group: "g5-a", Count: 2, Token: "another"}
+	next := plan.RequestedNodes{Group: "g5-a", Count: 2, Token: "another"}
 	p := &plan.Plan{Steps: []plan.Step{
 		plan.UpdateCapacityRequest{
 			Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: "NodeLost", Message: "gone",
 		},
 		plan.CreateCapacityRequest{
-			Gang: train, Queue: "team-a", Request: "y", Attempt: 2, Purchases: []plan.Purchase{next},
+			Gang: train, Queue: "team-a", Request: "y", Attempt: 2, Purchases: []plan.RequestedNodes{next},
 		}}}
 	requests := func() (n int) {
 		list := &v1alpha1.CapacityRequestList{}
@@ -69,7 +69,7 @@ func TestUnconfirmedRequest(t *testing.T) {
 	p := purchase(train, "team-a", 2)
 	p.Steps = append(p.Steps, plan.CreateCapacityRequest{
 		Gang: other, Queue: "team-a", Request: "y", Attempt: 1,
-		Purchases: []plan.Purchase{{Group: "g5-a", Count: 2, Token: "t"}},
+		Purchases: []plan.RequestedNodes{{Group: "g5-a", Count: 2, Token: "t"}},
 	})
 	if err := e.Execute(t.Context(), p); err == nil {
 		t.Error("got no error for the lost response")

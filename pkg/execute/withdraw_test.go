@@ -136,7 +136,9 @@ func (b *externalEnv) restart() {
 	ctx := b.t.Context()
 	cache := state.New(b.config)
 	cache.SetGroups(append(cloud.GroupsFromConfig([]cloud.GroupConfig{state.GroupConfig(b.config.NodeGroups[0])}),
-		cloud.Group{Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Max: 16}))
+		cloud.NodeGroup{
+			Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Max: 16,
+		}))
 	b.Executor = &execute.Executor{
 		Kube: b.kube, Client: b.objects, Cache: cache, Observe: func(context.Context) error { return nil },
 		Providers: map[v1alpha1.Provider]cloud.Provider{
@@ -219,12 +221,12 @@ func (b *externalEnv) runCycle(statuses []*plan.Status, steps ...plan.Step) {
 }
 
 // purchaseSteps returns the steps that request two nodes of the external autoscaler, with a pod on each, and more.
-func (b *externalEnv) purchaseSteps(more ...plan.Purchase) []plan.Step {
+func (b *externalEnv) purchaseSteps(more ...plan.RequestedNodes) []plan.Step {
 	pods := []plan.PlannedPod{
 		{PodRef: plan.PodRef{Namespace: "default", Name: "a", UID: "uid-a"}, Node: 0},
 		{PodRef: plan.PodRef{Namespace: "default", Name: "b", UID: "uid-b"}, Node: 1}}
 	create := plan.CreateCapacityRequest{Gang: train, Queue: "team-a", Request: "x", Attempt: 1, PodSetHash: "s",
-		Purchases: append([]plan.Purchase{{Group: "external", Count: 2, Token: "token", Pods: pods}}, more...)}
+		Purchases: append([]plan.RequestedNodes{{Group: "external", Count: 2, Token: "token", Pods: pods}}, more...)}
 	return []plan.Step{create}
 }
 
@@ -447,7 +449,7 @@ func TestExternalRetries(t *testing.T) {
 
 // If one of two node groups fails, the nodes of the other one are released.
 func TestMixedPurchases(t *testing.T) {
-	own := plan.Purchase{Group: "g5-a", Count: 1, Zone: "us-east-1a", Token: "own"}
+	own := plan.RequestedNodes{Group: "g5-a", Count: 1, Zone: "us-east-1a", Token: "own"}
 	t.Run("cloud provider fails", func(t *testing.T) {
 		testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 			b.cloud.launchError = cloud.ErrInsufficientCapacity

@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // TrainJob is the kind of Kubeflow Trainer. Its gang is a JobSet, which the operator makes from a training runtime.
@@ -55,7 +57,9 @@ func JobSetOf(
 	set.SetName(job.GetName())
 	set.SetGenerateName(job.GetGenerateName())
 	set.SetLabels(labels.Merge(job.GetLabels(), set.GetLabels()))
-	set.SetAnnotations(labels.Merge(OwnAnnotations(job.GetAnnotations()), set.GetAnnotations()))
+	inherited := OwnAnnotations(job.GetAnnotations())
+	delete(inherited, v1alpha1.BatchMinMemberAnnotation) // in a cluster, it counts only on the JobSet
+	set.SetAnnotations(labels.Merge(inherited, set.GetAnnotations()))
 	return set, r.err
 }
 

@@ -90,6 +90,31 @@ func (c *cycleTest) cycle(t *testing.T) {
 	c.now = c.now.Add(time.Second)
 }
 
+// The status of a queue is written once a second at most. A change within that second must not wait for other events.
+func TestQueueStatusThatWasPutOff(t *testing.T) {
+	written := 0
+	c := newCycleTest(t, interceptor.Funcs{
+		SubResourceUpdate: func(
+			_ context.Context, _ client.Client, _ string, _ client.Object, _ ...client.SubResourceUpdateOption,
+		) error {
+			written++
+			return nil
+		},
+	})
+	c.runCycle(t.Context())
+	c.Executor.Wait()
+	_, next := c.runCycle(t.Context()) // the informer has not delivered the status, so it differs again
+	c.Executor.Wait()
+	if written != 1 || next != time.Second {
+		t.Fatalf("got %d writes and the next cycle after %s, want 1 and 1s", written, next)
+	}
+	c.now = c.now.Add(next)
+	c.cycle(t)
+	if written != 2 {
+		t.Errorf("got %d writes after that cycle, want 2", written)
+	}
+}
+
 // TestOneRefusedWrite: an admission policy forbids to resume a RayJob. It is tried less and less often, its status says
 // why it does not start, and the holder of a GPU that no pod shares any more is deleted meanwhile.
 func TestOneRefusedWrite(t *testing.T) {

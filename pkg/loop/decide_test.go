@@ -54,7 +54,8 @@ func TestPanic(t *testing.T) {
 		}
 		s.Gangs = append(s.Gangs, &snapshot.Gang{
 			ID: p.Gang, Kind: "Pod", Namespace: "ns", Name: name, UID: name, Queue: "q",
-			Groups: []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: request}}, Members: []*snapshot.Pod{p},
+			Groups:  []snapshot.Subgroup{{Name: "pod", Min: 1, Desired: 1, Request: request}},
+			Members: []*snapshot.Pod{p},
 		})
 	}
 	var logged []string
@@ -102,7 +103,7 @@ func TestPanicAboutNode(t *testing.T) {
 			{Name: "good", Usable: true, Allocatable: snapshot.Resources{MilliGPU: 2000}, MaxPods: 10},
 		},
 		Gangs: []*snapshot.Gang{{ID: "g", Kind: "Pod", Namespace: "ns", Name: "p", UID: "p", Queue: "q",
-			Groups:  []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: request}},
+			Groups:  []snapshot.Subgroup{{Name: "pod", Min: 1, Desired: 1, Request: request}},
 			Members: []*snapshot.Pod{p}}},
 	}
 	d := &decider{fit: panickingFit{node: "bad"}, log: logr.Discard()}

@@ -2,6 +2,7 @@
 package loop
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -31,7 +32,7 @@ type Loop struct {
 	// election.
 	CheckLeader func() error
 
-	// Observe is called after each cycle, and must not change what it gets; nil: nobody observes.
+	// Observe is called after each cycle, and must not change what it gets. It may be nil.
 	Observe func(s *snapshot.Snapshot, p *plan.Plan)
 
 	// CycleTimeout limits the time to make a plan. The rest is planned in the next cycles. 0: no limit.
@@ -158,10 +159,11 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 		}
 		return deciding, errorRetryInterval
 	}
+	next = cmp.Or(l.Executor.RequeueAfter(), maxInterval)
 	if p.RequeueAt.IsZero() {
-		return deciding, maxInterval
+		return deciding, next
 	}
-	return deciding, min(maxInterval, max(0, p.RequeueAt.Sub(s.Now))+time.Millisecond)
+	return deciding, min(next, max(0, p.RequeueAt.Sub(s.Now))+time.Millisecond)
 }
 
 // sleep waits for d. It returns false if ctx is done first.

@@ -25,8 +25,8 @@ var now = time.Unix(1_800_000_000, 0)
 
 // exampleCycle returns the snapshot and the plan of a cycle in which one of three gangs runs.
 func exampleCycle() (*snapshot.Snapshot, *plan.Plan) {
-	workers := func(count int) []snapshot.Group {
-		return []snapshot.Group{
+	workers := func(count int) []snapshot.Subgroup {
+		return []snapshot.Subgroup{
 			{Name: "head", Min: 1},
 			{Name: "workers", Min: count, Request: snapshot.Resources{MilliGPU: 1000}},
 		}

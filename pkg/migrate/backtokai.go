@@ -19,7 +19,8 @@ func BackToKAI(c *Cluster) (Plan, error) {
 	}
 	p := Plan{Found: c.inventory()}
 	p.setBatchScheduler(c, kaiScheduler, "Let KubeRay assign Ray pods",
-		"Without capmgr's webhook, new Ray pods would go to kube-scheduler.")
+		"Without capmgr's webhook, new Ray pods would go to kube-scheduler.",
+		"KubeRay then refuses RayJobs in K8sJobMode. Skip this step if all pod templates name the scheduler.")
 	p.add(c.removeManager())
 	p.add(c.startKAI())
 
@@ -60,7 +61,7 @@ func (c *Cluster) removeManager() Step {
 	}
 	uninstall := d != nil && releaseOf(d) != ""
 	if len(s.Actions) > 0 || uninstall || hasWebhook || c.hasLabeledPods() {
-		s.Actions = append(s.Actions, Release{c.ManagerNamespace})
+		s.Actions = append(s.Actions, Release{c.ManagerNamespace, c.Config.WorkloadKinds})
 	}
 	if uninstall {
 		s.Actions = append(s.Actions, Helm{"uninstall", releaseOf(d), "--namespace", d.Namespace})

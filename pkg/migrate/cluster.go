@@ -21,6 +21,7 @@ const (
 	kaiOperator      = "kai-operator"
 	kaiDefaultQueue  = "default-queue"
 	scalingNamespace = "kai-scale-adjust"
+	scalingPodApp    = "scaling-pod"
 	// manager is the name of capmgr's Deployment, webhook configuration and Helm release.
 	manager           = "capmgr"
 	releaseAnnotation = "meta.helm.sh/release-name"

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -87,7 +88,10 @@ func (c *Cluster) scaleKAI(replicas int32) (operator, others []Action) {
 
 func (c *Cluster) deleteLeftovers() Step {
 	_, unused := c.holders(gpusharing.ReservedGroup)
-	scaling := c.podsWith(func(p *corev1.Pod) bool { return p.Namespace == scalingNamespace })
+	namespace := cmp.Or(c.kaiFlag("scale-adjust-namespace"), scalingNamespace)
+	scaling := c.podsWith(func(p *corev1.Pod) bool { // a namespace that the user has chosen may have other pods
+		return p.Namespace == namespace && (namespace == scalingNamespace || p.Labels["app"] == scalingPodApp)
+	})
 	return Step{
 		Title:    "Delete the pods that KAI Scheduler has left",
 		Optional: true,
@@ -169,18 +173,19 @@ func releaseOf(d *appsv1.Deployment) string {
 }
 
 // setBatchScheduler adds the step that changes KubeRay's batch scheduler from or to KAI Scheduler, and nothing else.
-func (p *Plan) setBatchScheduler(c *Cluster, name, title, why string) {
+func (p *Plan) setBatchScheduler(c *Cluster, name, title string, why ...string) {
 	from := kaiScheduler
 	if name != "" {
 		from = ""
 	}
-	s := Step{Title: title, Why: []string{why}, Optional: true}
+	s := Step{Title: title, Why: why, Optional: true}
 	for _, d := range c.kubeRays() {
 		switch release, version := releaseOf(d), versionOf(d); {
 		case flagOf(d, "batch-scheduler") != from:
 		case release == "" || version == "":
 			p.Different = append(p.Different, Difference{
-				"KubeRay in namespace " + d.Namespace + " is not from a Helm chart of a known version. " + why,
+				"KubeRay in namespace " + d.Namespace + " is not from a Helm chart of a known version. " +
+					strings.Join(why, " "),
 				"Set the flag --batch-scheduler=" + name + " of deployment/" + d.Name + " yourself."})
 		default:
 			s.Actions = append(s.Actions, Helm{"upgrade", release, "kuberay-operator",

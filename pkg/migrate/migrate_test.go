@@ -126,6 +126,11 @@ func TestSteps(t *testing.T) {
 			c.pod("namespace: kai-resource-reservation, name: left, labels: {runai-gpu-group: h}", "nodeName: node")
 			c.pod("name: two, labels: {runai-gpu-group/g: g}", "nodeName: node")
 		}, "delete pod left '", "pod used"},
+		"scaling pods in a namespace of the user": {func(c cluster) {
+			c.scheduler("--scale-adjust-namespace=ml")
+			c.pod("namespace: ml, name: scaling, labels: {app: scaling-pod}", "")
+			c.pod("namespace: ml, name: other", "")
+		}, "delete pod scaling '", "pod other"},
 		"pending pod of a Job": {func(c cluster) { c.pod("name: p, annotations: {gpu-memory: '1'}, "+ofJob, ofKAI) },
 			"backoffLimit", ""},
 	})
@@ -134,6 +139,14 @@ func TestSteps(t *testing.T) {
 func TestDifferences(t *testing.T) {
 	fromKAI := func(c *migrate.Cluster) (migrate.Plan, error) { return migrate.FromKAI(c, migrate.Installation{}) }
 	shard := func(spec string) func(cluster) { return func(c cluster) { c.shard(spec) } }
+	topOwner := func(reference, spec string) func(cluster) {
+		return func(c cluster) {
+			group := decode[map[string]any](c.t,
+				"{metadata: {name: g, ownerReferences: [{"+reference+"}]}, spec: {"+spec+"}}")
+			c.PodGroups = []unstructured.Unstructured{{Object: *group}}
+			c.pod("name: p, annotations: {pod-group-name: g}", ofKAI)
+		}
+	}
 	checkPlans(t, fromKAI, map[string]planCase{
 		"default shard": {shard("partitionLabelValue: '', plugins: {}, placementStrategy: {gpu: binpack}"),
 			"", "missing"},
@@ -144,12 +157,16 @@ func TestDifferences(t *testing.T) {
 		"spread":    {shard("placementStrategy: {gpu: spread}"), "topologySpreadConstraints", ""},
 		"MPS": {func(c cluster) { c.pod("namespace: ml, name: p, annotations: {mps: 'true'}", ofKAI) },
 			"MPS, in pod/ml/p", ""},
-		"Grove": {func(c cluster) {
-			group := decode[map[string]any](c.t,
-				"metadata: {name: g, ownerReferences: [{apiVersion: grove.io/v1, kind: PodCliqueSet}]}")
-			c.PodGroups = []unstructured.Unstructured{{Object: *group}}
-			c.pod("name: p, annotations: {pod-group-name: g}", ofKAI)
-		}, "Gangs of 1 PodCliqueSet: missing", "workloads:"},
+		"Grove": {topOwner("apiVersion: grove.io/v1, kind: PodCliqueSet", ""),
+			"Gangs of 1 PodCliqueSet: missing", "workloads:"},
+		"owner that capmgr may not read": {topOwner("apiVersion: kubevirt.io/v1, kind: VirtualMachine", ""),
+			"Queue and priority labels of 1 VirtualMachine: missing", "workloads:"},
+		"StatefulSet": {topOwner("apiVersion: apps/v1, kind: StatefulSet", ""), "workloads: 1 StatefulSet", "missing"},
+		"StatefulSet in a rack": {
+			topOwner("apiVersion: apps/v1, kind: StatefulSet", "topologyConstraint: {topology: racks}"),
+			"Topology constraints of 1 StatefulSet: missing", "workloads:"},
+		"reservation namespace": {func(c cluster) { c.scheduler("--resource-reservation-namespace, gpus") },
+			"Reservation pods in namespace gpus", ""},
 		"project":     {func(c cluster) { c.pod("name: p, labels: {project: a}", ofKAI) }, "label project", ""},
 		"queue label": {func(c cluster) { c.scheduler("--queue-label-key, team") }, "Queues by the label team", ""},
 		"priorities": {func(c cluster) { c.scheduler("--default-priorities-configmap-name, p") },

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // Plan says what a cluster has, and which steps remain.
@@ -86,7 +88,10 @@ type Helm []string
 func (a Helm) Command() []string { return append([]string{"helm"}, a...) }
 
 // Release undoes what the manager in a namespace has written to workloads and nodes.
-type Release struct{ Namespace string }
+type Release struct {
+	Namespace string
+	Kinds     []v1alpha1.WorkloadKind // that its configuration adds
+}
 
 // Command implements Action.
 func (a Release) Command() []string {

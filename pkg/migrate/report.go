@@ -10,9 +10,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/plan"
 )
 
@@ -61,8 +63,8 @@ func (c *Cluster) unchanged() (items []string) {
 	if len(classes) > 0 {
 		items = append(items, "priority classes: "+some(classes))
 	}
-	if kinds := c.workloads(false); len(kinds) > 0 {
-		items = append(items, "workloads: "+strings.Join(kinds, ", "))
+	if counts := c.workloads(nothing); len(counts) > 0 {
+		items = append(items, "workloads: "+strings.Join(counts, ", "))
 	}
 	if used, _ := c.holders(gpusharing.ReservedGroup); len(used) > 0 {
 		items = append(items, plan.Count(len(used), "shared GPU")+
@@ -74,25 +76,48 @@ func (c *Cluster) unchanged() (items []string) {
 // withoutGangs are the API groups of Grove, Dynamo and Knative, of whose workloads only KAI Scheduler makes gangs.
 var withoutGangs = []string{"grove.io", "nvidia.com", "serving.knative.dev"}
 
-// workloads counts by kind the top owners of pods that lose their gang, or the others. They own KAI's PodGroups.
-func (c *Cluster) workloads(loseGang bool) (counts []string) {
-	topOwners := map[string]metav1.OwnerReference{}
+// loss is what a workload has with KAI Scheduler, and not with capmgr.
+type loss int
+
+const (
+	nothing loss = iota
+	gang
+	ownerLabels // capmgr may not read its top owner
+	topology    // its pods are scheduled one by one
+)
+
+// lossOf returns what the pods of a top owner lose. Their PodGroup may be nil.
+func lossOf(owner metav1.OwnerReference, podGroup map[string]any, table kinds.Table) loss {
+	kind := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
+	constraint, _, _ := unstructured.NestedString(podGroup, "spec", "topologyConstraint", "topology")
+	switch {
+	case slices.Contains(withoutGangs, kind.Group):
+		return gang
+	case table[kind] == nil && !slices.Contains([]string{"", "apps", "batch", "ray.io"}, kind.Group):
+		return ownerLabels
+	case constraint != "" && kind.Group == "apps" && kind.Kind != "Deployment": // KAI groups each of its pods alone
+		return topology
+	}
+	return nothing
+}
+
+// workloads counts by kind the top owners of pods that have a loss. They own KAI's PodGroups.
+func (c *Cluster) workloads(lost loss) (counts []string) {
+	table, podGroups := kinds.BuiltIn().With(c.Config.WorkloadKinds), map[string]unstructured.Unstructured{}
 	for _, g := range c.PodGroups {
-		if owners := g.GetOwnerReferences(); len(owners) > 0 {
-			topOwners[g.GetNamespace()+"/"+g.GetName()] = owners[0]
-		}
+		podGroups[g.GetNamespace()+"/"+g.GetName()] = g
 	}
 	seen, byKind := map[string]bool{}, map[string]int{}
 	for _, p := range c.scheduledPods() {
 		owner := metav1.OwnerReference{Kind: "Pod", Name: p.Name}
-		if top, found := topOwners[p.Namespace+"/"+p.Annotations[podGroupAnnotation]]; found {
-			owner = top
+		podGroup := podGroups[p.Namespace+"/"+p.Annotations[podGroupAnnotation]]
+		if owners := podGroup.GetOwnerReferences(); len(owners) > 0 {
+			owner = owners[0]
 		} else if controller := metav1.GetControllerOf(p); controller != nil {
 			owner = *controller
 		}
-		group, _, _ := strings.Cut(owner.APIVersion, "/")
 		key := p.Namespace + "/" + owner.Kind + "/" + owner.Name
-		if !seen[key] && slices.Contains(withoutGangs, group) == loseGang {
+		if !seen[key] && lossOf(owner, podGroup.Object, table) == lost {
 			seen[key] = true
 			byKind[owner.Kind]++
 		}
@@ -153,6 +178,16 @@ var podFeatures = []struct {
 	}, "Queues by the label project", "Unless their owners have the label " + v1alpha1.QueueLabel + ", add it."},
 }
 
+var losses = []struct {
+	loss
+	feature, remedy string
+}{
+	{gang, "Gangs", "Their pods start one by one. Give their queues a quota for all of them."},
+	{ownerLabels, "Queue and priority labels",
+		"Add their resources to the chart's value workloadResources, or label their pods."},
+	{topology, "Topology constraints", "Their pods start one by one. Let them name a PodGroup with the constraint."},
+}
+
 func (c *Cluster) podDifferences() (found []Difference) {
 	for _, f := range podFeatures {
 		pods := slices.DeleteFunc(c.scheduledPods(), func(p *corev1.Pod) bool { return !f.isUsedBy(p) })
@@ -160,9 +195,11 @@ func (c *Cluster) podDifferences() (found []Difference) {
 			found = append(found, Difference{f.feature + ", in " + somePods(pods) + ": missing in capmgr.", f.remedy})
 		}
 	}
-	if kinds := c.workloads(true); len(kinds) > 0 {
-		found = append(found, Difference{"Gangs of " + strings.Join(kinds, ", ") + ": missing in capmgr.",
-			"Their pods start one by one. Give their queues a quota for all of them."})
+	for _, l := range losses {
+		if counts := c.workloads(l.loss); len(counts) > 0 {
+			feature := l.feature + " of " + strings.Join(counts, ", ")
+			found = append(found, Difference{feature + ": missing in capmgr.", l.remedy})
+		}
 	}
 	return found
 }
@@ -176,6 +213,10 @@ func (c *Cluster) settingDifferences() (found []Difference) {
 		found = append(found, Difference{
 			"Default priority classes in configmap/" + name + ": capmgr does not read them.",
 			"Copy them to workloadKinds in the configuration."})
+	}
+	if name := c.kaiFlag("resource-reservation-namespace"); name != "" && name != gpusharing.ReservationNamespace {
+		found = append(found, Difference{"Reservation pods in namespace " + name + ": capmgr does not take them over.",
+			"Wait until no pod shares a GPU before you move, and delete those that remain."})
 	}
 	if c.Config.Webhook == nil && slices.ContainsFunc(c.scheduledPods(), func(p *corev1.Pod) bool {
 		return gpusharing.IsRequested(p.Annotations)

@@ -22,7 +22,7 @@ var (
 
 func TestStepString(t *testing.T) {
 	gpu := plan.WorkerGroupRef{Name: "gpu"}
-	purchase := plan.Purchase{Group: "g5", Count: 4, Token: "t"}
+	purchase := plan.RequestedNodes{Group: "g5", Count: 4, Token: "t"}
 	cases := map[string]struct {
 		step plan.Step
 		kind string
@@ -31,7 +31,7 @@ func TestStepString(t *testing.T) {
 		"create a capacity request": {
 			plan.CreateCapacityRequest{
 				Gang: train, Request: "train-1", HourlyCost: 4_624_000,
-				Purchases: []plan.Purchase{purchase, {Group: "m5", Count: 1}},
+				Purchases: []plan.RequestedNodes{purchase, {Group: "m5", Count: 1}},
 			},
 			"CreateCapacityRequest",
 			"create capacity request train-1 for raycluster/ml/train: 4 x g5, 1 x m5 ($4.624/h)",

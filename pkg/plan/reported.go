@@ -19,9 +19,9 @@ func (p *Plan) ReportedSteps() (steps []Step) {
 
 // LaunchNodes reports what a CreateCapacityRequest launches in one node group. It is never in Plan.Steps.
 type LaunchNodes struct {
-	Namespace string   `json:"namespace"`
-	Request   string   `json:"request"`
-	Purchase  Purchase `json:"purchase"`
+	Namespace string         `json:"namespace"`
+	Request   string         `json:"request"`
+	Purchase  RequestedNodes `json:"purchase"`
 }
 
 // Kind is "LaunchNodes".

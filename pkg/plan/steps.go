@@ -8,8 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Purchase is a number of nodes of one group.
-type Purchase struct {
+// RequestedNodes is the part of a CapacityRequest that one node group provides.
+type RequestedNodes struct {
 	Group string `json:"nodeGroup"`
 	Count int    `json:"count"`
 	Zone  string `json:"zone,omitempty"`
@@ -35,7 +35,7 @@ type CreateCapacityRequest struct {
 	Request    string             `json:"request"` // name of the CapacityRequest, in the gang's namespace
 	Attempt    int32              `json:"attempt"`
 	PodSetHash string             `json:"podSetHash"`
-	Purchases  []Purchase         `json:"purchases"`
+	Purchases  []RequestedNodes   `json:"purchases"`
 	HourlyCost snapshot.Dollars   `json:"hourlyCostMicroDollars"`
 }
 

@@ -31,7 +31,7 @@ const SubmitterGroup = "submitter"
 //
 // The minimum of a worker group is the first of these: the annotation capmgr.io/min-replicas; minReplicas, if set; 0,
 // if Ray's autoscaler is enabled; all replicas that the user wants.
-func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources) ([]snapshot.Group, error) {
+func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources) ([]snapshot.Subgroup, error) {
 	override, err := ParseCounts(rc.Annotations[v1alpha1.MinReplicasAnnotation])
 	if err != nil {
 		return nil, fmt.Errorf("annotation %s: %w", v1alpha1.MinReplicasAnnotation, err)
@@ -41,13 +41,13 @@ func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources)
 		return nil, err
 	}
 	head := HeadTemplate(rc)
-	groups := []snapshot.Group{
+	groups := []snapshot.Subgroup{
 		{Name: HeadGroup, Min: 1, Desired: 1, Request: requests(head), Template: &snapshot.Pod{Object: head}},
 	}
 	for i := range rc.Spec.WorkerGroupSpecs {
 		name := rc.Spec.WorkerGroupSpecs[i].GroupName
 		template := WorkerTemplate(rc, i)
-		g := snapshot.Group{Name: name, Request: requests(template), Template: &snapshot.Pod{Object: template}}
+		g := snapshot.Subgroup{Name: name, Request: requests(template), Template: &snapshot.Pod{Object: template}}
 		if w := workers[i]; w != nil {
 			least := w.MinReplicas
 			if n, ok := override[name]; ok {

@@ -85,7 +85,7 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 // WantedReplicas returns how many replicas a worker group should have if its queue allowed them all: the desired ones;
 // more on the demand of its Ray program where the gang uses free capacity opportunistically; and the minimum while the
 // gang is idle for longer than its idle timeout.
-func WantedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
+func WantedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) int {
 	switch {
 	case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
 		return max(gang.LeastReplicas(grp), grp.Workers.UserMaxReplicas)
@@ -97,7 +97,7 @@ func WantedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
 
 // demandedReplicas is WantedReplicas without the idle timeout. Until a head has answered, a gang that follows its
 // demand gets neither more replicas nor fewer.
-func demandedReplicas(g *snapshot.Gang, grp *snapshot.Group, now time.Time) int {
+func demandedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) int {
 	w, most := grp.Workers, gang.MostReplicas(g, grp)
 	if g.Ray.Opportunistic && w.RayDemand == nil && awaitsHead(g, now) {
 		return max(gang.LeastReplicas(grp), min(max(w.DesiredReplicas, w.Replicas), most))

@@ -80,7 +80,7 @@ type scaleDownOrder struct {
 	ranks    []rank
 }
 
-func newScaleDownOrder(g *snapshot.Gang, grp *snapshot.Group, evicted, bound []string) scaleDownOrder {
+func newScaleDownOrder(g *snapshot.Gang, grp *snapshot.Subgroup, evicted, bound []string) scaleDownOrder {
 	o := scaleDownOrder{fresh: g.Ray.Status != nil && g.Ray.Status.Fresh, replicas: replicasOf(g, grp.Name)}
 	slices.SortStableFunc(o.replicas, func(a, b replica) int {
 		rankA, rankB := o.rankOf(a, evicted, bound), o.rankOf(b, evicted, bound)

@@ -203,14 +203,14 @@ func (w *Warm) purchase(owner snapshot.ObjectRef, queue string, o Offer, count i
 	attempt := w.Snapshot.WarmPurchaseAttempts[owner.UID] + 1
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s\n%d\n%s", owner, owner.UID, attempt, o.Group.Name))
 	token := hex.EncodeToString(sum[:])[:48]
-	part := plan.Purchase{Group: o.Group.Name, Count: count, Zone: o.Group.Zone, Token: token}
+	part := plan.RequestedNodes{Group: o.Group.Name, Count: count, Zone: o.Group.Zone, Token: token}
 	request := plan.CreateCapacityRequest{
 		Gang:       owner,
 		Queue:      queue,
 		Request:    "warm-" + requestName(owner.Name, token),
 		Attempt:    attempt,
 		PodSetHash: WarmPodSet,
-		Purchases:  []plan.Purchase{part},
+		Purchases:  []plan.RequestedNodes{part},
 		HourlyCost: w.priceOf(o) * snapshot.Dollars(count),
 	}
 	w.steps = append(w.steps, request)

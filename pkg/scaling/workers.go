@@ -15,7 +15,7 @@ import (
 type resize struct {
 	now   time.Time
 	gang  *snapshot.Gang
-	group *snapshot.Group
+	group *snapshot.Subgroup
 	*snapshot.WorkerGroup
 	grant *Grant // nil: the decision has no opinion
 }

@@ -33,7 +33,7 @@ func newRayCluster(replicas, least, most int) rayCluster {
 				Cluster:       snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "rc", UID: "u"},
 				Status:        &snapshot.RayStatus{Fresh: true},
 			},
-			Groups: []snapshot.Group{{Name: "headgroup", Min: 1, Desired: 1}, {Name: "w", Min: least, Workers: w}},
+			Groups: []snapshot.Subgroup{{Name: "headgroup", Min: 1, Desired: 1}, {Name: "w", Min: least, Workers: w}},
 		}, w,
 	}
 }

@@ -110,7 +110,7 @@ func apply(s *snapshot.Snapshot, p *plan.Plan) *snapshot.Snapshot {
 			resize(out, st, gangs)
 		case plan.SetMaxReplicas:
 			g := gangs[st.Gang.UID]
-			w := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Group) bool {
+			w := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Subgroup) bool {
 				return grp.Name == st.Name
 			})].Workers
 			w.MaxReplicas, w.ScaleGate = st.To, st.ScaleGate
@@ -151,7 +151,7 @@ func resume(s *snapshot.Snapshot, g *snapshot.Gang) {
 	}
 }
 
-func createPods(g *snapshot.Gang, grp *snapshot.Group, n int) {
+func createPods(g *snapshot.Gang, grp *snapshot.Subgroup, n int) {
 	for range n {
 		p := *grp.Template
 		p.Name = fmt.Sprintf("%s-new-%s-%d", g.Name, grp.Name, len(g.Members))
@@ -163,7 +163,7 @@ func createPods(g *snapshot.Gang, grp *snapshot.Group, n int) {
 // resize deletes the named pods and creates missing ones as KubeRay does.
 func resize(s *snapshot.Snapshot, st plan.ResizeWorkerGroup, gangs map[string]*snapshot.Gang) {
 	g := gangs[st.Gang.UID]
-	grp := &g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Group) bool { return grp.Name == st.Name })]
+	grp := &g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Subgroup) bool { return grp.Name == st.Name })]
 	w := grp.Workers
 	for _, o := range st.Beneficiaries {
 		if b := gangs[o.UID]; b != nil {

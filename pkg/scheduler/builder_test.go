@@ -73,7 +73,7 @@ func (c *testCluster) addGang(name, queue string, priority int32, minimum, pods 
 		NonPreemptible: priority >= 100, PodSetHash: fmt.Sprint(minimum, pods),
 	}
 	one := snapshot.Resources{MilliCPU: 1000, Memory: 1 << 30, MilliGPU: 1000}
-	g.Groups = []snapshot.Group{{Name: "w", Min: minimum, Desired: pods, Request: one}}
+	g.Groups = []snapshot.Subgroup{{Name: "w", Min: minimum, Desired: pods, Request: one}}
 	for k := range pods {
 		p := &snapshot.Pod{
 			UID: fmt.Sprintf("%s-%d", name, k), Namespace: "default",
@@ -123,7 +123,7 @@ func (c *testCluster) addEmptyRayCluster(name string) *snapshot.Gang {
 		Ray: snapshot.RayWorkload{
 			ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Cluster: snapshot.ObjectRef{Kind: "RayCluster", UID: name},
 		}, PodSetHash: "one",
-		Groups: []snapshot.Group{{Name: "w", Min: 1, Desired: 1, Request: one,
+		Groups: []snapshot.Subgroup{{Name: "w", Min: 1, Desired: 1, Request: one,
 			Workers: &snapshot.WorkerGroup{
 				Hosts: 1, Replicas: 1, MinReplicas: 1, MaxReplicas: 1, DesiredReplicas: 1, UserMaxReplicas: 1,
 			},

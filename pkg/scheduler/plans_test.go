@@ -136,7 +136,7 @@ func digestOf(step plan.Step) string {
 	case plan.CreateCapacityRequest:
 		return fmt.Sprint("book ", st.Gang.UID, st.Attempt, purchases(st.Purchases))
 	case plan.LaunchNodes:
-		return fmt.Sprint("grow ", purchases([]plan.Purchase{st.Purchase}))
+		return fmt.Sprint("grow ", purchases([]plan.RequestedNodes{st.Purchase}))
 	case plan.UpdateCapacityRequest:
 		return fmt.Sprint("settle ", st.Request, st.State)
 	case plan.Evict:
@@ -166,7 +166,7 @@ func digestOf(step plan.Step) string {
 	panic(fmt.Sprintf("no digest of %T", step))
 }
 
-func purchases(list []plan.Purchase) string {
+func purchases(list []plan.RequestedNodes) string {
 	var out []string
 	for _, p := range list {
 		out = append(out, fmt.Sprint(p.Group, p.Count))

@@ -252,7 +252,9 @@ func resumedEarly(g *snapshot.Gang) bool {
 
 // equalPods returns whether all pods of a gang have the same request.
 func equalPods(g *snapshot.Gang) bool {
-	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return grp.Request != g.Groups[0].Request })
+	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
+		return grp.Request != g.Groups[0].Request
+	})
 }
 
 // beneficiaries returns the gangs for which pods are evicted, by UID.

@@ -186,7 +186,7 @@ func (g *generator) gangs() {
 			snapshot.Resources{MilliCPU: 1000, Memory: 4 << 30, MilliGPU: 600})
 		want := g.int("workers", 0, 4)
 		minimum := g.int("minimum", 0, want)
-		gang.Groups = []snapshot.Group{
+		gang.Groups = []snapshot.Subgroup{
 			{Name: "head", Min: 1, Desired: 1, Request: head},
 			{Name: "w", Min: minimum, Desired: want, Request: worker},
 		}
@@ -420,7 +420,7 @@ func randomGang(r *rand.Rand, s *snapshot.Snapshot, i int, queue string) *snapsh
 		Namespace: "ns", Name: name, UID: name, Queue: queue,
 		Created: noon.Add(-time.Duration(i) * time.Hour), Priority: int32(50 + 50*r.IntN(2)),
 		PodSetHash: fmt.Sprint(class, request, minimum),
-		Groups:     []snapshot.Group{{Name: "w", Min: minimum, Desired: minimum, Request: request}},
+		Groups:     []snapshot.Subgroup{{Name: "w", Min: minimum, Desired: minimum, Request: request}},
 	}
 	g.NonPreemptible = g.Priority >= 100 && r.IntN(2) == 0
 	if r.IntN(3) == 0 {

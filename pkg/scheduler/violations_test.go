@@ -334,7 +334,7 @@ func (c *planChecker) resizes() {
 	}
 	for _, r := range stepsOf[plan.ResizeWorkerGroup](c.p) {
 		g := c.s.Gang(r.Gang.GangID())
-		grp := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Group) bool { return grp.Name == r.Name })]
+		grp := g.Groups[slices.IndexFunc(g.Groups, func(grp snapshot.Subgroup) bool { return grp.Name == r.Name })]
 		w := grp.Workers
 		if g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || r.From != w.Replicas ||
 			r.To < max(w.MinReplicas, grp.Min) ||

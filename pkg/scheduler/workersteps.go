@@ -119,7 +119,7 @@ func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal
 
 // grantFor returns how many replicas a worker group may have: those that run, and those that got capacity. It returns
 // nil for a gang that is not running, or whose units have not all been tried.
-func (d *decision) grantFor(g *gang.Info, grp *snapshot.Group, r *removal) *scaling.Grant {
+func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *scaling.Grant {
 	o := d.outcomes[g]
 	if o == nil {
 		o = &outcome{Info: g, Result: Result{Reason: plan.Running}}
@@ -161,7 +161,7 @@ func (d *decision) reasonForReplicas(o *outcome, grows bool) string {
 }
 
 // remainingReplicas counts the replicas of a group that run, or are bound now, and are not evicted.
-func (d *decision) remainingReplicas(o *outcome, grp *snapshot.Group) int {
+func (d *decision) remainingReplicas(o *outcome, grp *snapshot.Subgroup) int {
 	pods := 0
 	for _, list := range [...][]*snapshot.Pod{o.Running, o.Missing} {
 		for _, p := range list {
@@ -178,7 +178,7 @@ const maxPossibleReplicas = 64
 
 // addPossibleReplicas raises a grant by the replicas that would find capacity if Ray's autoscaler created them. Nothing
 // is held for them, and nothing is bought before they exist.
-func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Group, grant *scaling.Grant) {
+func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	possible := *o // a purchase that is tried out is not the gang's
 	possible.Purchase = nil

@@ -160,14 +160,14 @@ func (g *Group) removeInstance(providerID string) {
 }
 
 // list returns the group as the cloud provider lists it.
-func (g *Group) list() cloud.Group {
+func (g *Group) list() cloud.NodeGroup {
 	if g.ListError != nil {
-		return cloud.Group{Name: g.Name, Err: g.ListError}
+		return cloud.NodeGroup{Name: g.Name, Err: g.ListError}
 	}
 	if g.external != nil {
 		return cloud.GroupsFromConfig([]cloud.GroupConfig{*g.external})[0]
 	}
-	out := cloud.Group{
+	out := cloud.NodeGroup{
 		Name:           g.Name,
 		InstanceType:   g.InstanceType,
 		Zone:           g.Zone,
@@ -201,7 +201,7 @@ func (g *Group) list() cloud.Group {
 
 // refreshGroups updates the Cache with the node groups.
 func (w *World) refreshGroups() {
-	var all []cloud.Group
+	var all []cloud.NodeGroup
 	for _, name := range sorted(w.Groups) {
 		all = append(all, w.Groups[name].list())
 	}

@@ -60,7 +60,7 @@ func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker
 }
 
 // observed returns the node groups of a World as they are in the snapshot, and those that it lacks.
-func (s *ClusterSnapshot) observed(w *World) (all []cloud.Group) {
+func (s *ClusterSnapshot) observed(w *World) (all []cloud.NodeGroup) {
 	for _, name := range sorted(w.Groups) {
 		if g := s.group(name); g != nil {
 			all = append(all, *g)
@@ -145,11 +145,11 @@ func (s *ClusterSnapshot) groups(config *v1alpha1.Config) (map[string]*Group, er
 }
 
 // group returns a node group as the cloud has listed it, nil if it has not.
-func (s *ClusterSnapshot) group(name string) *cloud.Group {
+func (s *ClusterSnapshot) group(name string) *cloud.NodeGroup {
 	if s == nil {
 		return nil
 	}
-	k := slices.IndexFunc(s.NodeGroups, func(g cloud.Group) bool { return g.Name == name })
+	k := slices.IndexFunc(s.NodeGroups, func(g cloud.NodeGroup) bool { return g.Name == name })
 	if k < 0 {
 		return nil
 	}
@@ -166,7 +166,7 @@ func (s *ClusterSnapshot) Queues() (queues []*queuev2.Queue) {
 	return queues
 }
 
-func groupOf(g cloud.Group, nodes map[string]string) *Group {
+func groupOf(g cloud.NodeGroup, nodes map[string]string) *Group {
 	out := &Group{
 		Name:          g.Name,
 		InstanceType:  g.InstanceType,

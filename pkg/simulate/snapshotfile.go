@@ -27,7 +27,7 @@ type ClusterSnapshot struct {
 	Config  *v1alpha1.Config
 
 	Objects    []runtime.Object // not changed by a World
-	NodeGroups []cloud.Group
+	NodeGroups []cloud.NodeGroup
 	SavedState state.SavedState
 }
 
@@ -48,7 +48,7 @@ type snapshotFile struct {
 
 // nodeGroupFile is a node group with its error as text.
 type nodeGroupFile struct {
-	cloud.Group
+	cloud.NodeGroup
 
 	Err string `json:",omitempty"`
 }
@@ -68,7 +68,7 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 		SavedState: s.SavedState,
 	}
 	for _, g := range s.NodeGroups {
-		f := nodeGroupFile{Group: g}
+		f := nodeGroupFile{NodeGroup: g}
 		if g.Err != nil {
 			f.Err = g.Err.Error()
 		}
@@ -136,11 +136,11 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 		return nil, fmt.Errorf("config: %w", err)
 	}
 	for _, f := range file.NodeGroups {
-		f.Group.Err = nil
+		f.NodeGroup.Err = nil
 		if f.Err != "" {
-			f.Group.Err = errors.New(f.Err)
+			f.NodeGroup.Err = errors.New(f.Err)
 		}
-		s.NodeGroups = append(s.NodeGroups, f.Group)
+		s.NodeGroups = append(s.NodeGroups, f.NodeGroup)
 	}
 	decoder := serializer.NewCodecFactory(scheme).UniversalDeserializer()
 	for k, text := range file.Objects {

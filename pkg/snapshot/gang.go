@@ -62,7 +62,7 @@ type Gang struct {
 	Finishing  bool   // it is being deleted, or its first pods have finished
 	Invalid    string // why the owner's spec makes no gang; "" if it does
 
-	Groups []Group // the head first, then in the owner's order
+	Groups []Subgroup // the head first, then in the owner's order
 
 	// existing pods that have not finished, by group, creation and name; without pending pods with scheduling gates
 	Members []*Pod
@@ -158,8 +158,8 @@ func (g *Gang) WaitingSince() time.Time {
 	return g.PendingSince
 }
 
-// Group returns a group by name.
-func (g *Gang) Group(name string) *Group {
+// Group returns a subgroup by name.
+func (g *Gang) Group(name string) *Subgroup {
 	for k := range g.Groups {
 		if g.Groups[k].Name == name {
 			return &g.Groups[k]
@@ -185,8 +185,8 @@ func (g *Gang) MinMember() int {
 	return total
 }
 
-// Group is one role in a gang: the head, or a worker group.
-type Group struct {
+// Subgroup is the equal pods of a gang: the head, a worker group, or a role of another kind.
+type Subgroup struct {
 	Name    string
 	Min     int       // pods without which the gang does not run
 	Desired int       // pods that the owner's spec asks for; at least Min
@@ -204,7 +204,7 @@ type Pod struct {
 	Namespace string
 	Name      string
 	Gang      GangID // "" for pods that capmgr does not schedule
-	Group     string // name of its Group
+	Group     string // name of its Subgroup
 	Request   Resources
 	Created   time.Time
 

@@ -40,7 +40,7 @@ func TestLookups(t *testing.T) {
 }
 
 func TestCounts(t *testing.T) {
-	g := &snapshot.Gang{Groups: []snapshot.Group{{Min: 1}, {Min: 0, Desired: 8}, {Min: 4}}}
+	g := &snapshot.Gang{Groups: []snapshot.Subgroup{{Min: 1}, {Min: 0, Desired: 8}, {Min: 4}}}
 	if got := g.MinMember(); got != 5 {
 		t.Errorf("MinMember() = %d, want 5", got)
 	}

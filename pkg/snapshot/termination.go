@@ -24,9 +24,12 @@ const (
 // GoesSoon reports whether it is worth waiting for the capacity of a pod.
 func (p *Pod) GoesSoon() bool { return p.Terminating && p.Overdue == NotOverdue }
 
+// StuckAt returns when a pod that the API server has begun to delete becomes Stuck.
+func (p *Pod) StuckAt() time.Time { return p.TerminatesBy.Add(stuckAfter) }
+
 // OverdueAt returns the stage of a pod at a time, and when the next one begins; zero: none does.
 func (p *Pod) OverdueAt(now time.Time) (stage Overdue, next time.Time) {
-	slow, stuck := p.TerminatesBy.Add(slowAfter-p.GracePeriod), p.TerminatesBy.Add(stuckAfter)
+	slow, stuck := p.TerminatesBy.Add(slowAfter-p.GracePeriod), p.StuckAt()
 	switch {
 	case p.TerminatesBy.IsZero():
 		return NotOverdue, time.Time{}

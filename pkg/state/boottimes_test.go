@@ -76,7 +76,7 @@ func TestBootTimes(t *testing.T) {
 
 func TestUsableSince(t *testing.T) {
 	c := newCache()
-	c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-a", ""))})
+	c.SetGroups([]cloud.NodeGroup{group("g5-a", "us-east-1a", instance("i-a", ""))})
 	withoutGPU := node("a")
 	delete(withoutGPU.Status.Allocatable, v1alpha1.GPUResource)
 	snapshotAt := func(d time.Duration, n *corev1.Node) *snapshot.Node {
@@ -99,7 +99,7 @@ func TestUsableSince(t *testing.T) {
 
 func TestUsableBeforeStart(t *testing.T) {
 	c := newCache()
-	c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-a", ""))})
+	c.SetGroups([]cloud.NodeGroup{group("g5-a", "us-east-1a", instance("i-a", ""))})
 	c.Nodes().OnAdd(node("a"), true)
 	c.Advance(noon)
 	if n := c.Snapshot().Node("a"); !n.UsableSince.IsZero() {

@@ -110,7 +110,7 @@ func (b *builder) addBuffers() {
 		if err != nil {
 			g.Invalid = err.Error()
 		} else {
-			g.Groups = []snapshot.Group{
+			g.Groups = []snapshot.Subgroup{
 				{
 					Name:     "buffer",
 					Desired:  replicas,

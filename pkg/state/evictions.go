@@ -164,6 +164,9 @@ type relocation struct {
 // create others.
 const replacementTimeout = 5 * time.Minute
 
+// relocationTimeout is how long replacements that do not start are served before the turn of their queue.
+const relocationTimeout = time.Hour
+
 // RecordRelocation records that pods of a gang are about to be evicted because they fit on other nodes.
 func (c *Cache) RecordRelocation(gang snapshot.GangID, pods []types.UID, at time.Time) {
 	c.change(func() {
@@ -186,7 +189,8 @@ func (c *Cache) RecordRelocation(gang snapshot.GangID, pods []types.UID, at time
 func (b *builder) addRelocations() {
 	b.cache.gangs.relocations = slices.DeleteFunc(b.cache.gangs.relocations, func(r *relocation) bool {
 		running, pending := b.replacements(r)
-		return running >= len(r.Pods) || pending == 0 && b.snapshot.Now.Sub(r.at) > replacementTimeout
+		age := b.snapshot.Now.Sub(r.at)
+		return running >= len(r.Pods) || pending == 0 && age > replacementTimeout || age > relocationTimeout
 	})
 	for _, r := range b.cache.gangs.relocations {
 		b.snapshot.Relocations = append(b.snapshot.Relocations, &r.Relocation)

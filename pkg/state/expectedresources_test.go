@@ -25,7 +25,7 @@ func TestResourcesAfterNewLaunchVersion(t *testing.T) {
 	} {
 		c, g := newCacheAfterNode(true), group("g5-a", "us-east-1a")
 		g.LaunchVersion, g.InstanceType, g.Template.Resources = "lt:2", tc.instanceType, tc.declared
-		c.SetGroups([]cloud.Group{g})
+		c.SetGroups([]cloud.NodeGroup{g})
 		c.Advance(noon)
 		got := c.Snapshot().NodeGroup("g5-a").Template.Object.Status.Allocatable[tc.resource]
 		if got.String() != tc.want {

@@ -12,7 +12,7 @@ import (
 // ParseFormerState parses the first format of SavedState. An invalid text is an empty state.
 func ParseFormerState(text string) SavedState {
 	var in struct {
-		Bought []Purchase `json:"bought"`
+		Bought []PurchaseRecord `json:"bought"`
 		Shapes map[string]struct {
 			Version     string               `json:"version"`
 			Allocatable corev1.ResourceList  `json:"allocatable"`

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"iter"
@@ -175,7 +176,7 @@ func (b *builder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 		Created:    p.Created,
 		RootOwner:  owners.app(),
 		PodSetHash: podSetHashOf(p, preemptibilityOf(labels)),
-		Groups:     []snapshot.Group{{Name: "pod", Min: 1, Desired: 1, Request: p.Request}},
+		Groups:     []snapshot.Subgroup{{Name: "pod", Min: 1, Desired: 1, Request: p.Request}},
 		Members:    []*snapshot.Pod{p},
 		LastStatus: p.Object.Annotations[v1alpha1.StatusAnnotation],
 		Deleted:    p.Object.DeletionTimestamp != nil,
@@ -211,10 +212,16 @@ func (b *builder) minMember(j *batchv1.Job, p *corev1.Pod) int {
 	switch {
 	case err == nil:
 		return int(n)
-	case j.Annotations[v1alpha1.TopologyAnnotation] != "": // its pods have to stay together
+	case j.Annotations[v1alpha1.TopologyAnnotation] != "", zonesOf(j.Annotations, j) == v1alpha1.ZonesSingle:
+		// Its pods have to stay together.
 		return 1
 	}
 	return 0
+}
+
+// zonesOf returns the annotation ZonesAnnotation of the owners of a Job's pods, or else of their template.
+func zonesOf(annotations map[string]string, j *batchv1.Job) string {
+	return cmp.Or(annotations[v1alpha1.ZonesAnnotation], j.Spec.Template.Annotations[v1alpha1.ZonesAnnotation])
 }
 
 // jobGang returns the gang of a batch Job whose pods must start together.
@@ -239,7 +246,7 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 	desired := int(ptr.Deref(j.Spec.Parallelism, 1))
 	template := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace}, Spec: j.Spec.Template.Spec}
 	snapshot.SetDefaultRequests(&template.Spec)
-	g.Groups = []snapshot.Group{
+	g.Groups = []snapshot.Subgroup{
 		{
 			Name:    "job",
 			Min:     min(b.minMember(j, members[0].Object), desired),
@@ -254,6 +261,7 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 	slices.SortFunc(members, oldestFirst)
 	b.setRights(g, b.cache.labelsOf(owners, members[0].Object), members[0].Object, owners)
 	setPlacement(g, annotations)
+	g.SingleZone = zonesOf(annotations, j) == v1alpha1.ZonesSingle
 	if pg := b.cache.gangPodGroup(members[0].Object); pg != nil {
 		g.PodGroup = podGroupRef(pg)
 		setConstraints(g, pg)

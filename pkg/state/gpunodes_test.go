@@ -50,7 +50,7 @@ func TestGPUHealth(t *testing.T) {
 			c := newCache()
 			g := group("g5-a", "us-east-1a", instance("i-n", ""))
 			g.Template.GPUs = 4
-			c.SetGroups([]cloud.Group{g})
+			c.SetGroups([]cloud.NodeGroup{g})
 			n := node("n")
 			n.Status.Allocatable[v1alpha1.GPUResource] = resource.MustParse(tt.allocatable)
 			c.Nodes().OnAdd(n, false)
@@ -105,7 +105,7 @@ func TestRepairsByRecovery(t *testing.T) {
 		config := newConfig()
 		config.NodeGroups[0].AutoRepair = true
 		c := state.New(config)
-		c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-n", ""))})
+		c.SetGroups([]cloud.NodeGroup{group("g5-a", "us-east-1a", instance("i-n", ""))})
 		c.Nodes().OnAdd(node("n"), false)
 		r := gpus("an error")
 		r.GPUs[0].Recovery = recovery

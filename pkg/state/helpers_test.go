@@ -33,13 +33,15 @@ func newConfig() *v1alpha1.Config {
 // newCache has the node groups of newConfig, without instances.
 func newCache() *state.Cache {
 	c := state.New(newConfig())
-	c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a"), group("g5-a2", "us-east-1a"), group("g5-b", "us-east-1b")})
+	c.SetGroups([]cloud.NodeGroup{
+		group("g5-a", "us-east-1a"), group("g5-a2", "us-east-1a"), group("g5-b", "us-east-1b"),
+	})
 	return c
 }
 
 // group is a node group as the cloud lists it.
-func group(name, zone string, instances ...cloud.Instance) cloud.Group {
-	return cloud.Group{
+func group(name, zone string, instances ...cloud.Instance) cloud.NodeGroup {
+	return cloud.NodeGroup{
 		Name: name, InstanceType: "g5.xlarge", Zone: zone, CapacityType: "on-demand", Max: 16, PricePerHour: 1.006,
 		Template: cloud.NodeTemplate{MilliCPU: 3920, Memory: 14 << 30, GPUs: 1, Pods: 110}, Instances: instances,
 	}

@@ -188,7 +188,7 @@ func (e *events) cloudEvent() string {
 		})
 		return "node deleted"
 	case 1:
-		g := cloud.Group{
+		g := cloud.NodeGroup{
 			Name: "g", InstanceType: "g5.xlarge", Max: 8, LaunchVersion: e.of("1", "1", "1", "2"),
 			Template: cloud.NodeTemplate{GPUs: int64(e.IntN(4) / 3)},
 		}
@@ -199,7 +199,7 @@ func (e *events) cloudEvent() string {
 				})
 			}
 		}
-		e.cache.SetGroups([]cloud.Group{g})
+		e.cache.SetGroups([]cloud.NodeGroup{g})
 		return "groups"
 	case 2:
 		r := &v1alpha1.CapacityRequest{
@@ -384,7 +384,7 @@ func (e *events) rayEvent() string {
 func TestShareUnchangedObjects(t *testing.T) {
 	e := newEvents(0)
 	c := e.cache
-	g := cloud.Group{Name: "g", InstanceType: "g5.xlarge", Max: 8}
+	g := cloud.NodeGroup{Name: "g", InstanceType: "g5.xlarge", Max: 8}
 	for _, name := range []string{"a", "b"} {
 		id := "i-" + name
 		c.Nodes().OnAdd(&corev1.Node{
@@ -397,7 +397,7 @@ func TestShareUnchangedObjects(t *testing.T) {
 			},
 		}, true)
 	}
-	c.SetGroups([]cloud.Group{g})
+	c.SetGroups([]cloud.NodeGroup{g})
 	r := &v1alpha1.CapacityRequest{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "r", UID: "r", ResourceVersion: "1"},
 		Spec: v1alpha1.CapacityRequestSpec{
@@ -422,7 +422,7 @@ func TestShareUnchangedObjects(t *testing.T) {
 		gangs, nodes []string // that are converted again
 		noChange     bool
 	}{
-		{name: "the cloud lists the same", apply: func() { c.SetGroups([]cloud.Group{g}) }},
+		{name: "the cloud lists the same", apply: func() { c.SetGroups([]cloud.NodeGroup{g}) }},
 		{name: "request created", apply: func() { c.AssumeRequest(r) }, gangs: []string{"a"}},
 		{
 			name:  "request delivered by the informer",
@@ -435,7 +435,7 @@ func TestShareUnchangedObjects(t *testing.T) {
 		},
 		{
 			name:  "an instance is terminating",
-			apply: func() { c.SetGroups([]cloud.Group{terminating}) }, nodes: []string{"b"},
+			apply: func() { c.SetGroups([]cloud.NodeGroup{terminating}) }, nodes: []string{"b"},
 		},
 	} {
 		step.apply()
@@ -467,7 +467,7 @@ func TestForgetTerminatedInstances(t *testing.T) {
 	c := New(&v1alpha1.Config{})
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for hour := range 1000 {
-		c.SetGroups([]cloud.Group{
+		c.SetGroups([]cloud.NodeGroup{
 			{Name: "g", Instances: []cloud.Instance{{ID: fmt.Sprint("i-", hour)}, {ID: "i-permanent"}}},
 		})
 		c.Advance(now.Add(time.Duration(hour) * time.Hour))

@@ -164,7 +164,7 @@ func setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
 		if part.HasParts {
 			continue
 		}
-		grp := snapshot.Group{Name: part.Name, Request: s.least, NotElastic: part.StartsLater && s.min == part.Pods}
+		grp := snapshot.Subgroup{Name: part.Name, Request: s.least, NotElastic: part.StartsLater && s.min == part.Pods}
 		if required[part.Name] && (!part.StartsLater || len(s.pods) > 0) {
 			grp.Min = s.min
 		}
@@ -181,7 +181,7 @@ func setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
 	g.Members = slices.DeleteFunc(g.Members, func(p *snapshot.Pod) bool { return held[p] })
 	for _, p := range g.Members {
 		if g.Group(p.Group) == nil {
-			g.Groups = append(g.Groups, snapshot.Group{Name: p.Group, Request: p.Request})
+			g.Groups = append(g.Groups, snapshot.Subgroup{Name: p.Group, Request: p.Request})
 		}
 	}
 	g.PodSetHash = hashOfMinimum(g)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -160,6 +162,51 @@ func TestPyTorchJob(t *testing.T) {
 	c.Objects().OnDelete(job)
 	if g := c.only(); !g.Deleted || g.Queue != "q" || !g.BelowMinimumSince.IsZero() {
 		t.Errorf("deleted with running pods: got %+v, want it in its queue", g)
+	}
+}
+
+// Users may label and name objects that capmgr reads, and that the admission policy does not check.
+func TestLabelsOfUncheckedOwners(t *testing.T) {
+	for _, kind := range []string{"PodDisruptionBudget.policy", "ResourceClaim.resource.k8s.io"} {
+		c := newWatchingCluster(t)
+		owner := thing(kind, "owner", nil, "", v1alpha1.QueueLabel, "other", v1alpha1.PriorityClassLabel, "inference")
+		c.deliver(owner, thing("Pod", "p", owner, "", v1alpha1.QueueLabel, "q"))
+		c.expectMinimums(kind, "Pod/p q 50: pod=1[p]")
+	}
+}
+
+func TestOwnersOfRayObjects(t *testing.T) {
+	for kind, want := range map[string]string{"Workflow.argoproj.io": "own", "Experiment.example.com": "top"} {
+		c := newWatchingCluster(t)
+		owner := thing(kind, "owner", nil, "", v1alpha1.QueueLabel, "top", v1alpha1.PriorityClassLabel, "build")
+		rc := &rayv1.RayCluster{
+			ObjectMeta: metaOf(thing("RayCluster.ray.io", "c", owner, "", v1alpha1.QueueLabel, "own")),
+		}
+		rc.Spec.HeadGroupSpec.Template = template("1")
+		c.RayClusters().OnAdd(rc, false)
+		c.pod("head", rc, "RayCluster", ray.HeadGroup)
+		c.expectMinimums("before the informer has delivered the owner")
+		c.deliver(owner)
+		c.expectMinimums(kind, "RayCluster/c "+want+" 100: headgroup=1[head]")
+		c.deliver(thing(kind, "owner", nil, ""))
+		c.expectMinimums("without labels", "RayCluster/c own 50: headgroup=1[head]")
+	}
+}
+
+func TestZonesOfJob(t *testing.T) {
+	single := map[string]string{v1alpha1.ZonesAnnotation: v1alpha1.ZonesSingle}
+	for where, change := range map[string]func(*batchv1.Job){
+		"on the Job":      func(j *batchv1.Job) { j.Annotations = single },
+		"on its template": func(j *batchv1.Job) { j.Spec.Template.Annotations = single },
+	} {
+		c, job := newTestCluster(t), thing("Job.batch", "j", nil, "")
+		typed := asJob(job, 2, 2, 0)
+		change(typed)
+		c.Jobs().OnAdd(typed, false)
+		c.deliver(thing("Pod", "a", job, ""), thing("Pod", "b", job, ""))
+		if g := c.only(); !g.SingleZone || g.MinMember() != 1 {
+			t.Errorf("%s: got one zone %t and minimum %d, want true and 1", where, g.SingleZone, g.MinMember())
+		}
 	}
 }
 

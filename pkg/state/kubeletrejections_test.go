@@ -27,7 +27,7 @@ func newKubelets() *kubelets {
 	for _, name := range []string{"a1", "a2", "b1"} {
 		k.Nodes().OnAdd(node(name), false)
 	}
-	k.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-a1", ""), instance("i-a2", ""))})
+	k.SetGroups([]cloud.NodeGroup{group("g5-a", "us-east-1a", instance("i-a1", ""), instance("i-a2", ""))})
 	k.decide(k.now)
 	return k
 }

@@ -20,7 +20,12 @@ type lineage []*owner
 // lineageOf returns the owners of a pod. They are incomplete while one is not in the cache yet, and so the queue and
 // gang of the pod are unknown. As in KAI Scheduler, they end below an owner that capmgr cannot read.
 func (c *Cache) lineageOf(p *pod) (owners lineage, complete bool) {
-	for next := p.controller(); next.uid != "" && len(owners) < maxOwners; {
+	return c.lineageFrom(p.controller(), p.object.Namespace)
+}
+
+// lineageFrom is lineageOf for any object with a controller.
+func (c *Cache) lineageFrom(next link, namespace string) (owners lineage, complete bool) {
+	for next.uid != "" && len(owners) < maxOwners {
 		o := c.owners.apps[next.uid]
 		if next.kind == podKind {
 			parent := c.pods.byUID[next.uid]
@@ -30,7 +35,7 @@ func (c *Cache) lineageOf(p *pod) (owners lineage, complete bool) {
 			}
 			o = newOwner(podKind.WithVersion("v1"), parent.object)
 		}
-		if o == nil || o.kind != next.kind || o.ref.Namespace != p.object.Namespace && o.ref.Namespace != "" {
+		if o == nil || o.kind != next.kind || o.ref.Namespace != namespace && o.ref.Namespace != "" {
 			return owners, !c.awaits(next.kind)
 		}
 		owners, next = append(owners, o), o.controller

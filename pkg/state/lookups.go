@@ -288,10 +288,10 @@ func (c *Cache) NodeGroup(name string) *v1alpha1.NodeGroup {
 }
 
 // Groups returns the node groups as the cloud listed them last, by name.
-func (c *Cache) Groups() []cloud.Group {
+func (c *Cache) Groups() []cloud.NodeGroup {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	groups := make([]cloud.Group, 0, len(c.groups.observed))
+	groups := make([]cloud.NodeGroup, 0, len(c.groups.observed))
 	for _, name := range slices.Sorted(maps.Keys(c.groups.observed)) {
 		groups = append(groups, c.groups.observed[name])
 	}

@@ -22,7 +22,7 @@ func drainBefore(end time.Time) time.Time {
 }
 
 // reclaimAt returns when the cloud terminates an instance because its reservation ends; zero: it does not.
-func reclaimAt(g cloud.Group, i cloud.Instance) time.Time {
+func reclaimAt(g cloud.NodeGroup, i cloud.Instance) time.Time {
 	for _, r := range g.Reservations {
 		if r.ID == i.Reservation {
 			return r.ReclaimAt.UTC()
@@ -52,7 +52,7 @@ func (b *builder) isDue(n *snapshot.Node) bool {
 }
 
 // setReservations adds the reservations of a group that have not ended, and marks their instances.
-func (b *builder) setReservations(g *snapshot.NodeGroup, observed cloud.Group) {
+func (b *builder) setReservations(g *snapshot.NodeGroup, observed cloud.NodeGroup) {
 	for _, r := range observed.Reservations {
 		if !r.End.IsZero() && !b.snapshot.Now.Before(r.End) {
 			continue

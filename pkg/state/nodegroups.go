@@ -19,7 +19,7 @@ import (
 
 // groupHistory has the node groups as the cloud lists them, and what has been observed of their nodes.
 type groupHistory struct {
-	observed  map[string]cloud.Group
+	observed  map[string]cloud.NodeGroup
 	byID      map[string][]cloud.Instance // their instances, so that each snapshot finds them sorted
 	synced    bool                        // the cloud has been read once
 	members   map[string]member           // by provider ID
@@ -33,7 +33,7 @@ type groupHistory struct {
 
 func newGroupHistory() groupHistory {
 	return groupHistory{
-		observed:    map[string]cloud.Group{},
+		observed:    map[string]cloud.NodeGroup{},
 		templates:   map[string]ObservedNodeTemplate{},
 		bootTimes:   map[string][]bootTime{},
 		listed:      recentInstances{current: map[string]bool{}},
@@ -60,7 +60,7 @@ func (g *groupHistory) memberOf(n *corev1.Node) member {
 }
 
 // SetGroups records node groups as the cloud lists them.
-func (c *Cache) SetGroups(groups []cloud.Group) {
+func (c *Cache) SetGroups(groups []cloud.NodeGroup) {
 	c.change(func() {
 		for _, g := range groups {
 			old, known := c.groups.observed[g.Name]
@@ -166,7 +166,7 @@ func (b *builder) addNodeGroups() {
 }
 
 // setObserved sets what the cloud lists of a group.
-func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.Group) {
+func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
 	g.InstanceType, g.CapacityType = observed.InstanceType, observed.CapacityType
 	g.Zone = cmp.Or(config.Zone, observed.Zone)
 	g.PlacementGroup = observed.PlacementGroup
@@ -205,7 +205,7 @@ func (b *builder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup,
 }
 
 // addZones adds what differs between the zones of a group that has several.
-func (b *builder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.Group) {
+func (b *builder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
 	if g.Zone != "" {
 		return
 	}

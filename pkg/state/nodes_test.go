@@ -42,7 +42,7 @@ func TestNodeOfUnlistedInstance(t *testing.T) {
 	delete(n.Status.Allocatable, v1alpha1.GPUResource)
 	c.Nodes().OnAdd(n, false)
 	c.Advance(ago(3 * time.Minute))
-	c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-a", ""))})
+	c.SetGroups([]cloud.NodeGroup{group("g5-a", "us-east-1a", instance("i-a", ""))})
 	c.Advance(ago(2 * time.Minute))
 	if s := c.Snapshot(); s.Nodes[0].Usable || !s.Nodes[0].IdleSince.IsZero() {
 		t.Errorf("without GPUs: usable %v, idle since %s", s.Nodes[0].Usable, s.Nodes[0].IdleSince)

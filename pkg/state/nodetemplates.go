@@ -115,7 +115,7 @@ func (b *builder) earlierTemplate(group string) ObservedNodeTemplate {
 
 // expectedResources returns what new nodes offer beside CPU, memory, GPUs and pods: by the configuration, else by the
 // cloud, else like an earlier node.
-func (b *builder) expectedResources(config *v1alpha1.NodeGroup, group cloud.Group) corev1.ResourceList {
+func (b *builder) expectedResources(config *v1alpha1.NodeGroup, group cloud.NodeGroup) corev1.ResourceList {
 	list := corev1.ResourceList{}
 	maps.Copy(list, b.earlierTemplate(group.Name).Allocatable)
 	for name, text := range group.Template.Resources {
@@ -133,7 +133,7 @@ var modelLabels = []string{"nvidia.com/gpu.present", "nvidia.com/gpu.product", "
 	"nvidia.com/gpu.compute.major", "nvidia.com/gpu.compute.minor"}
 
 // gpuLabels returns the modelLabels of an earlier node of a group, or else of another group with the same GPUs.
-func (b *builder) gpuLabels(group cloud.Group) map[string]string {
+func (b *builder) gpuLabels(group cloud.NodeGroup) map[string]string {
 	known, model := b.earlierTemplate(group.Name).Labels, group.Template.GPUModel
 	for k := 0; k < len(b.cache.config.NodeGroups) && len(known) == 0 && model != ""; k++ {
 		if other := b.cache.config.NodeGroups[k].Name; b.cache.groups.observed[other].Template.GPUModel == model {
@@ -148,7 +148,7 @@ func (b *builder) gpuLabels(group cloud.Group) map[string]string {
 // newTemplate returns a node of a group as it will be once it is usable: by what nodes of the group offered, or else by
 // what cloud and configuration declare.
 func (b *builder) newTemplate(
-	g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.Group, observed *ObservedNodeTemplate,
+	g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.NodeGroup, observed *ObservedNodeTemplate,
 ) *snapshot.Node {
 	t := fit.NodeTemplate{
 		InstanceType: group.InstanceType,

@@ -20,7 +20,7 @@ func newCacheAfterNode(ready bool) *state.Cache {
 	c := newCache()
 	g := group("g5-a", "us-east-1a", instance("i-n", ""))
 	g.LaunchVersion = "lt:1"
-	c.SetGroups([]cloud.Group{g})
+	c.SetGroups([]cloud.NodeGroup{g})
 	n := node("n")
 	n.Status.Allocatable = corev1.ResourceList{
 		"cpu": resource.MustParse("3900m"), "memory": resource.MustParse("10Gi"), "pods": resource.MustParse("50"),
@@ -44,7 +44,7 @@ func newCacheAfterNode(ready bool) *state.Cache {
 	c.Pods().OnDelete(daemon)
 	c.Nodes().OnDelete(n)
 	g.Instances = nil
-	c.SetGroups([]cloud.Group{g})
+	c.SetGroups([]cloud.NodeGroup{g})
 	return c
 }
 
@@ -55,7 +55,7 @@ func TestObservedNodeTemplate(t *testing.T) {
 		next.Restore(saveAndParse(t, newCacheAfterNode(true), noon))
 		g := group("g5-a", "us-east-1a")
 		g.LaunchVersion = launchVersion
-		next.SetGroups([]cloud.Group{g})
+		next.SetGroups([]cloud.NodeGroup{g})
 		return next
 	}
 	observed := snapshot.Resources{MilliCPU: 3500, Memory: 10 << 30, MilliGPU: 1000}
@@ -93,7 +93,7 @@ func TestGPULabelsOfOtherGroup(t *testing.T) {
 		c, n := newCache(), node("n")
 		used, empty := group("g5-a", "us-east-1a", instance("i-n", "")), group("g5-a2", "us-east-1a")
 		used.Template.GPUModel, empty.Template.GPUModel = "A10G", model
-		c.SetGroups([]cloud.Group{used, empty})
+		c.SetGroups([]cloud.NodeGroup{used, empty})
 		n.Labels = map[string]string{"nvidia.com/gpu.product": "NVIDIA-A10G", "nvidia.com/gpu.count": "1"}
 		c.Nodes().OnAdd(n, false)
 		c.Advance(noon)

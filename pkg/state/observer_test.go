@@ -18,12 +18,12 @@ type slowCloud struct {
 	respond chan struct{}
 
 	mu    sync.Mutex
-	group cloud.Group
+	group cloud.NodeGroup
 	err   error
 	calls int
 }
 
-func (c *slowCloud) Observe(context.Context, []cloud.GroupConfig) ([]cloud.Group, error) {
+func (c *slowCloud) Observe(context.Context, []cloud.GroupConfig) ([]cloud.NodeGroup, error) {
 	c.mu.Lock()
 	c.calls++
 	g, err := c.group, c.err
@@ -32,10 +32,10 @@ func (c *slowCloud) Observe(context.Context, []cloud.GroupConfig) ([]cloud.Group
 	if err != nil {
 		return nil, err
 	}
-	return []cloud.Group{g}, nil
+	return []cloud.NodeGroup{g}, nil
 }
 
-func (c *slowCloud) set(g cloud.Group, err error) {
+func (c *slowCloud) set(g cloud.NodeGroup, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.group, c.err = g, err

@@ -37,7 +37,7 @@ func TestDeliveryOrder(t *testing.T) {
 		deliver(func(c *state.Cache) { c.Nodes().OnAdd(n, true) })
 	}
 	deliver(func(c *state.Cache) {
-		c.SetGroups([]cloud.Group{group("g5-a", "us-east-1a", instance("i-n0", ""), instance("i-n1", ""))})
+		c.SetGroups([]cloud.NodeGroup{group("g5-a", "us-east-1a", instance("i-n0", ""), instance("i-n1", ""))})
 	})
 	for k := range 4 {
 		rc := &rayv1.RayCluster{ObjectMeta: meta(fmt.Sprint("rc-", k), nil, ""), Spec: clusterSpec(1)}

@@ -82,6 +82,13 @@ type link struct {
 	kind schema.GroupKind
 }
 
+// withoutWorkloads are API groups that capmgr may read for other purposes. Their labels must give no rights to pods,
+// because the admission policy does not check them.
+var withoutWorkloads = []string{
+	"policy", "resource.k8s.io", "storage.k8s.io", "scheduling.k8s.io", "autoscaling.x-k8s.io",
+	"capmgr.io", "kai.scheduler", "scheduling.run.ai",
+}
+
 // linkOf returns the controller of an object. Ray's objects and PodGroups are read in other ways, and ConfigMaps or
 // Secrets own objects only so that these are deleted with them.
 func linkOf(o metav1.Object) link {
@@ -93,7 +100,7 @@ func linkOf(o metav1.Object) link {
 	switch {
 	case !hasGroup && (ref.Kind == podKind.Kind || ref.Kind == "ReplicationController"):
 		return link{ref.UID, schema.GroupKind{Kind: ref.Kind}}
-	case !hasGroup, group == "ray.io", ref.Kind == kinds.PodGroup.Kind:
+	case !hasGroup, group == "ray.io", ref.Kind == kinds.PodGroup.Kind, slices.Contains(withoutWorkloads, group):
 		return link{}
 	}
 	return link{ref.UID, schema.GroupKind{Group: group, Kind: ref.Kind}}
@@ -173,6 +180,9 @@ func (c *Cache) markChangedOwner(o *owner) {
 	}
 	if c.podGroups.named {
 		c.owners.changed[uid] = o.ref.Namespace
+	}
+	if c.ray.ownerKinds[o.kind] {
+		c.markRayObjects(o.ref.Namespace)
 	}
 }
 

@@ -205,7 +205,7 @@ func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapsh
 	}
 	setCheckpoints(g, pg.Annotations)
 	minimum := minCount(pg)
-	g.Groups = []snapshot.Group{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
+	g.Groups = []snapshot.Subgroup{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
 	lowerMinimum(g)
 	owners, _ := b.cache.lineageOf(b.cache.pods.byUID[first.UID])
 	b.setRights(g, b.cache.labelsOf(owners, first), first, owners)

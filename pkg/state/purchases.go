@@ -19,7 +19,7 @@ import (
 type purchaseHistory struct {
 	requests     map[types.NamespacedName]*v1alpha1.CapacityRequest
 	deleted      map[types.UID]*v1alpha1.CapacityRequest // within requestRetention
-	recorded     []Purchase                              // by the previous leader, or before the request was created
+	recorded     []PurchaseRecord                        // by the previous leader, or before the request was created
 	arrivedNodes map[launchKey][]string                  // that stand in for hidden instances, as of the last snapshot
 }
 
@@ -91,8 +91,8 @@ func (b *builder) readRequests() {
 	slices.SortFunc(b.requests, byCreation)
 }
 
-// Purchase is a number of nodes that were bought together, for the limit on new nodes per hour.
-type Purchase struct {
+// PurchaseRecord is a number of nodes that were bought together, for the limit on new nodes per hour.
+type PurchaseRecord struct {
 	Request string    `json:"request"` // namespace/name
 	At      time.Time `json:"at"`
 	Nodes   int       `json:"nodes"`
@@ -101,9 +101,9 @@ type Purchase struct {
 }
 
 // RecordPurchase records a purchase whose CapacityRequest is about to be created. The request replaces it.
-func (c *Cache) RecordPurchase(p Purchase) {
+func (c *Cache) RecordPurchase(p PurchaseRecord) {
 	c.change(func() {
-		c.purchases.recorded = append(slices.DeleteFunc(c.purchases.recorded, func(o Purchase) bool {
+		c.purchases.recorded = append(slices.DeleteFunc(c.purchases.recorded, func(o PurchaseRecord) bool {
 			return o.Request == p.Request
 		}), p)
 	})
@@ -111,12 +111,12 @@ func (c *Cache) RecordPurchase(p Purchase) {
 
 // recentPurchases returns the purchases within snapshot.PurchaseWindow, oldest first. A request that is still open
 // counts in full, and one that a provider did not fulfil with the nodes that were launched.
-func (b *builder) recentPurchases() []Purchase {
-	var recent []Purchase
-	isRecent := func(p Purchase) bool { return b.snapshot.Now.Sub(p.At) < snapshot.PurchaseWindow }
+func (b *builder) recentPurchases() []PurchaseRecord {
+	var recent []PurchaseRecord
+	isRecent := func(p PurchaseRecord) bool { return b.snapshot.Now.Sub(p.At) < snapshot.PurchaseWindow }
 	requested := map[string]bool{}
 	for _, r := range b.requests {
-		p := Purchase{
+		p := PurchaseRecord{
 			Request: r.Namespace + "/" + r.Name,
 			At:      b.launchedAt(r),
 			Nodes:   int(r.Spec.TotalNodes()),
@@ -135,13 +135,13 @@ func (b *builder) recentPurchases() []Purchase {
 		}
 	}
 	b.cache.purchases.recorded = slices.DeleteFunc(b.cache.purchases.recorded,
-		func(p Purchase) bool { return !isRecent(p) })
+		func(p PurchaseRecord) bool { return !isRecent(p) })
 	for _, p := range b.cache.purchases.recorded {
 		if p.Nodes > 0 && !requested[p.Request] {
 			recent = append(recent, p)
 		}
 	}
-	slices.SortFunc(recent, func(x, y Purchase) int {
+	slices.SortFunc(recent, func(x, y PurchaseRecord) int {
 		return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.Request, y.Request))
 	})
 	return recent

@@ -84,7 +84,7 @@ func TestRecentPurchases(t *testing.T) {
 		},
 		"request deleted before a restart": {
 			func(c *state.Cache) {
-				c.SetGroups([]cloud.Group{
+				c.SetGroups([]cloud.NodeGroup{
 					group("g5-a", "us-east-1a", instance("i-1", "ml/deleted"), instance("i-2", "")),
 				})
 			},
@@ -107,7 +107,7 @@ func TestRecentPurchases(t *testing.T) {
 func TestRequestedInstances(t *testing.T) {
 	cases := map[string]struct {
 		request *v1alpha1.CapacityRequest
-		cloud   cloud.Group
+		cloud   cloud.NodeGroup
 		want    []string
 	}{
 		"not launched": {request("r", "g5-a", 2, noon),
@@ -123,7 +123,7 @@ func TestRequestedInstances(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCache()
 			c.CapacityRequests().OnAdd(tc.request, true)
-			c.SetGroups([]cloud.Group{tc.cloud})
+			c.SetGroups([]cloud.NodeGroup{tc.cloud})
 			c.Advance(noon)
 			s := c.Snapshot()
 			if len(s.CapacityRequests) != 1 {

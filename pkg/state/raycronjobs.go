@@ -38,8 +38,8 @@ func (c *Cache) markJobsOf(cronJob *rayv1.RayCronJob) (found bool) {
 	return found
 }
 
-// settingsOfJob returns what holds for a RayJob and its RayCluster, which may be nil.
-func (c *Cache) settingsOfJob(j *rayv1.RayJob, rc *rayv1.RayCluster) ray.Settings {
+// settingsOfJob returns what holds for a RayJob and its RayCluster, which may be nil. See raySettings.
+func (c *Cache) settingsOfJob(j *rayv1.RayJob, rc *rayv1.RayCluster) (s ray.Settings, complete bool) {
 	var owners []metav1.Object
 	if cronJob := c.ray.cronJobs[controllerOf(j, "RayCronJob")]; cronJob != nil && cronJob.Namespace == j.Namespace {
 		owners = append(owners, cronJob)
@@ -48,5 +48,5 @@ func (c *Cache) settingsOfJob(j *rayv1.RayJob, rc *rayv1.RayCluster) ray.Setting
 	if rc != nil {
 		owners = append(owners, rc)
 	}
-	return ray.SettingsOf(owners, ray.Templates(j.Spec.RayClusterSpec))
+	return c.raySettings(owners, j.Spec.RayClusterSpec)
 }

@@ -28,7 +28,11 @@ func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) 
 	if isServed {
 		owners, spec = []metav1.Object{service, rc}, &service.Spec.RayClusterSpec
 	}
-	settings, suspendable := ray.SettingsOf(owners, ray.Templates(spec)), owners[0]
+	settings, hasOwners := b.cache.raySettings(owners, spec)
+	if !hasOwners && !slices.ContainsFunc(members, isBound) {
+		return nil
+	}
+	suspendable := owners[0]
 	if len(members) == 0 && !isSuspendedByCapmgr(suspendable) &&
 		!b.getsPods(rc, settings.Queue, rc.Spec.ManagedBy, &rc.Spec) {
 		return nil
@@ -84,7 +88,10 @@ func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 // returns nil if there is nothing to run.
 func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	finished := rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus)
-	settings := b.cache.settingsOfJob(j, rc)
+	settings, hasOwners := b.cache.settingsOfJob(j, rc)
+	if !hasOwners && !slices.ContainsFunc(members, isBound) {
+		return nil
+	}
 	isOurs := len(members) > 0 || isSuspendedByCapmgr(j) ||
 		b.getsPods(j, settings.Queue, j.Spec.ManagedBy, j.Spec.RayClusterSpec)
 	if !isOurs || len(members) == 0 && finished && rc == nil || rc == nil && j.Spec.RayClusterSpec == nil {
@@ -264,7 +271,7 @@ func (b *builder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
 		grp.Desired++
 		return
 	}
-	g.Groups = append(g.Groups, snapshot.Group{
+	g.Groups = append(g.Groups, snapshot.Subgroup{
 		Name:       ray.SubmitterGroup,
 		Desired:    1,
 		NotElastic: true,
@@ -275,7 +282,7 @@ func (b *builder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
 
 // setTemplate completes the template of a group. An existing pod is the better template, because admission webhooks
 // have changed it.
-func (b *builder) setTemplate(g *snapshot.Gang, grp *snapshot.Group) {
+func (b *builder) setTemplate(g *snapshot.Gang, grp *snapshot.Subgroup) {
 	object := grp.Template.Object
 	if k := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Group == grp.Name }); k >= 0 {
 		object = withoutNode(g.Members[k].Object)

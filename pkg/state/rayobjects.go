@@ -8,6 +8,7 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
@@ -27,6 +28,8 @@ type rayCache struct {
 	// storesScaleGates says that a RayCluster had a scale gate. The API server drops them before KubeRay 1.8.
 	storesScaleGates bool
 
+	ownerKinds map[schema.GroupKind]bool // that were seen above these objects, such as Argo's Workflow
+
 	clustersByName    index[types.NamespacedName]
 	clustersByService index[types.UID]
 	jobsBySelector    index[types.NamespacedName] // RayJobs that run on an existing RayCluster, by its name
@@ -38,6 +41,7 @@ func newRayCache() rayCache {
 		clusters:          map[types.UID]*rayv1.RayCluster{},
 		jobs:              map[types.UID]*rayv1.RayJob{},
 		services:          map[types.UID]*rayv1.RayService{},
+		ownerKinds:        map[schema.GroupKind]bool{},
 		heads:             map[types.UID]*rayHead{},
 		clustersByName:    index[types.NamespacedName]{},
 		clustersByService: index[types.UID]{},
@@ -66,7 +70,7 @@ func (x index[K]) remove(key K, uid types.UID) {
 
 // controllerOf returns the UID of an object's controller if it is of a kind, otherwise "".
 func controllerOf(o metav1.Object, kind string) types.UID {
-	if ref := metav1.GetControllerOf(o); ref != nil && ref.Kind == kind {
+	if ref := metav1.GetControllerOfNoCopy(o); ref != nil && ref.Kind == kind {
 		return ref.UID
 	}
 	return ""

@@ -14,7 +14,7 @@ import (
 // is deleted with its gang, and a node when it is idle.
 type SavedState struct {
 	// within snapshot.PurchaseWindow, oldest first
-	Purchases []Purchase `json:"purchases,omitempty"`
+	Purchases []PurchaseRecord `json:"purchases,omitempty"`
 
 	NodeTemplates map[string]ObservedNodeTemplate `json:"nodeTemplates,omitempty"` // by node group
 	Preemptions   map[string]Preemption           `json:"preemptions,omitempty"`   // by gang

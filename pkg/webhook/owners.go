@@ -52,8 +52,8 @@ func (get GetOwner) settingsOf(
 	return ray.SettingsOf(owners, templatesOf(o)), nil
 }
 
-// templatesOf returns the pod templates of a RayCluster or RayJob. They are not decoded: users can write quantities,
-// such as 1E-2000000000, with which that does not end.
+// templatesOf returns the pod templates of a RayCluster or RayJob. They are not decoded, because decoding a quantity
+// such as 1E-2000000000 never finishes.
 func templatesOf(o *unstructured.Unstructured) (templates []metav1.Object) {
 	spec, _ := o.Object["spec"].(map[string]any)
 	if ofJob, ok := spec["rayClusterSpec"].(map[string]any); ok {

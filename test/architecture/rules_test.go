@@ -36,7 +36,7 @@ var allowedImports = []struct {
 	}},
 	{"pkg/metrics", []string{"pkg/snapshot", "pkg/plan", "pkg/cloud", "api/..."}},
 	{"pkg/execute", []string{
-		"pkg/snapshot", "pkg/plan", "pkg/fit", "pkg/gpusharing", "pkg/ray/...",
+		"pkg/snapshot", "pkg/kinds", "pkg/plan", "pkg/fit", "pkg/gpusharing", "pkg/ray/...",
 		"pkg/cloud/...", "pkg/state", "pkg/metrics", "pkg/migrate", "api/...",
 	}},
 	{"pkg/simulate", []string{
@@ -46,7 +46,7 @@ var allowedImports = []struct {
 	{"pkg/simulate/trial", []string{"pkg/plan", "api/..."}},
 	{"pkg/simulate/page", []string{"pkg/simulate", "pkg/simulate/trial"}},
 	{"pkg/doctor", []string{"pkg/cloud/...", "pkg/webhook", "api/..."}},
-	{"pkg/migrate", []string{"pkg/plan", "pkg/gpusharing", "api/..."}},
+	{"pkg/migrate", []string{"pkg/kinds", "pkg/plan", "pkg/gpusharing", "api/..."}},
 	{"pkg/overview", []string{"pkg/snapshot", "pkg/plan", "pkg/scaling"}},
 	{"pkg/ui", []string{"pkg/snapshot", "pkg/plan", "pkg/overview", "pkg/simulate/trial"}},
 	{"pkg/loop", []string{"api/...", "pkg/..."}},

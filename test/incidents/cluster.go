@@ -142,7 +142,7 @@ func (c *cluster) addGang(
 		Created:    Now.Add(-age),
 		Priority:   50,
 		PodSetHash: fmt.Sprint(workers, gpus),
-		Groups: []snapshot.Group{
+		Groups: []snapshot.Subgroup{
 			{Name: "headgroup", Min: 1, Desired: 1, Request: headRequest},
 			{Name: "gpu", Min: workers, Desired: workers, Request: request,
 				Workers: &snapshot.WorkerGroup{

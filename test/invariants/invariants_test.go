@@ -135,18 +135,18 @@ func TestInvariants(t *testing.T) {
 			return []plan.Step{w.bindAll()}
 		}, "puts queue q over its GPU limit"},
 		"maximum of the node group": {func(w *World) []plan.Step {
-			purchase := plan.Purchase{Group: "g5", Count: 1, Token: "t"}
+			purchase := plan.RequestedNodes{Group: "g5", Count: 1, Token: "t"}
 			return []plan.Step{
 				plan.CreateCapacityRequest{
-					Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase},
+					Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.RequestedNodes{purchase},
 				},
 			}
 		}, "node group g5 has 4 instances, more than its maximum"},
 		"purchase limit of the queue": {func(w *World) []plan.Step {
-			purchase := plan.Purchase{Group: "g5", Count: 2, Token: "t"}
+			purchase := plan.RequestedNodes{Group: "g5", Count: 2, Token: "t"}
 			return []plan.Step{
 				plan.CreateCapacityRequest{
-					Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.Purchase{purchase},
+					Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.RequestedNodes{purchase},
 				},
 			}
 		}, "queue q has 2 bought GPUs of at most 1"},

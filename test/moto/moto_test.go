@@ -132,7 +132,7 @@ func (a *account) createGroup(
 	return cloud.GroupConfig{Name: name, CloudName: name}
 }
 
-func (a *account) observe(t *testing.T, g cloud.GroupConfig) cloud.Group {
+func (a *account) observe(t *testing.T, g cloud.GroupConfig) cloud.NodeGroup {
 	t.Helper()
 	groups, err := a.provider.Observe(t.Context(), []cloud.GroupConfig{g})
 	if err != nil {
@@ -216,7 +216,7 @@ func (a *account) observes(t *testing.T) {
 		}
 	}
 	// Without a price list, the price is the built-in one.
-	want := cloud.Group{
+	want := cloud.NodeGroup{
 		Name: "on-demand", InstanceType: "g5.xlarge", Zone: "us-east-1a",
 		CapacityType: "on-demand", Quota: "G and VT", Max: 8, Desired: 2, PricePerHour: 1.006,
 	}

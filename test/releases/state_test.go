@@ -180,7 +180,7 @@ func TestReleaseLeavesWhatUsersWrote(t *testing.T) {
 func TestSavedStateIsRead(t *testing.T) {
 	at := noon.Add(-12 * time.Minute)
 	want := state.SavedState{
-		Purchases: []state.Purchase{{Request: "default/ended-1", At: at, Nodes: 2}},
+		Purchases: []state.PurchaseRecord{{Request: "default/ended-1", At: at, Nodes: 2}},
 		NodeTemplates: map[string]state.ObservedNodeTemplate{"g5-xlarge-a": {
 			LaunchVersion: "3", Allocatable: corev1.ResourceList{"cpu": resource.MustParse("4")},
 			DaemonPods: []snapshot.Resources{{MilliCPU: 100}}, ObservedAt: at,

@@ -72,7 +72,7 @@ type provider struct{ l *process }
 
 func (w *world) isCloudThrottled() bool { return time.Now().Before(w.cloudThrottledUntil) }
 
-func (p provider) Observe(ctx context.Context, groups []cloud.GroupConfig) (out []cloud.Group, err error) {
+func (p provider) Observe(ctx context.Context, groups []cloud.GroupConfig) (out []cloud.NodeGroup, err error) {
 	w := p.l.w
 	return out, p.l.call(ctx, "observe", false, cloud.ErrThrottled, nil, p.l.locked(func() error {
 		if w.isCloudThrottled() {
@@ -80,8 +80,10 @@ func (p provider) Observe(ctx context.Context, groups []cloud.GroupConfig) (out 
 		}
 		for _, c := range groups {
 			g := w.groups[c.Name]
-			seen := cloud.Group{Name: g.name, InstanceType: "type-" + g.name, Zone: g.zone, CapacityType: "on-demand",
-				Max: g.max, Desired: g.size(), Template: g.shape, PricePerHour: g.price}
+			seen := cloud.NodeGroup{
+				Name: g.name, InstanceType: "type-" + g.name, Zone: g.zone, CapacityType: "on-demand",
+				Max: g.max, Desired: g.size(), Template: g.shape, PricePerHour: g.price,
+			}
 			for _, i := range g.instances {
 				if time.Now().Before(i.listedFrom) {
 					continue

@@ -59,7 +59,7 @@ func (w *world) gangs() []*gang {
 			suspended: ray.Suspended(rc) && rc.Annotations[v1alpha1.SuspensionAnnotation] == "",
 			min:       map[string]int{}, bound: map[string]int{},
 		}
-		groups := w.rayGroups.of(rc, func(rc *rayv1.RayCluster) []snapshot.Group {
+		groups := w.rayGroups.of(rc, func(rc *rayv1.RayCluster) []snapshot.Subgroup {
 			groups, err := ray.Groups(rc, requestsOf)
 			if err != nil {
 				w.violation("groups of %s: %v", rc.Name, err)

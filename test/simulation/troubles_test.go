@@ -144,7 +144,7 @@ type gains struct {
 func (w *world) observeGains() {
 	for _, g := range w.gangs() {
 		w.gains.worked[g.uid] = g.isComplete() || w.gains.worked[g.uid] && g.boundPods > 0
-		if !g.suspended && g.boundPods < g.desiredPods {
+		if !g.suspended && g.boundPods < g.desiredPods && (g.boundPods > 0 || w.mayEverStart(g)) {
 			w.gains.lastWaited[g.uid] = time.Now()
 		}
 	}
@@ -162,7 +162,20 @@ func (w *world) observeGains() {
 	}
 }
 
-// checkGain checks that a gang that could go on loses a pod only while another one waits, or to enforce a limit.
+// mayEverStart reports whether the limits of its queues, as they are, allow the minimum of a gang. Otherwise, it gains
+// nothing from an eviction.
+func (w *world) mayEverStart(g *gang) bool {
+	queues := w.queueAndAncestors(g.queue)
+	return len(queues) > 0 && !slices.ContainsFunc(queues, func(name string) bool {
+		spec := &w.queues.get("/" + name).Spec
+		gpu, needed := spec.Resources.GPU, float64(g.gpus)/1000
+		return spec.ParentQueue == "typo" || gpu.Limit >= 0 && needed > gpu.Limit ||
+			g.nonPreemptible && gpu.Quota >= 0 && needed > gpu.Quota
+	})
+}
+
+// checkGain checks that a gang that could go on loses a pod only while another one waits that can start, or to
+// enforce a limit.
 func (w *world) checkGain(g *gang, p *corev1.Pod) {
 	const lag = 3 * time.Minute // from a watch event to the last attempt of an eviction
 	unheld := slices.ContainsFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","),
@@ -178,7 +191,7 @@ func (w *world) checkGain(g *gang, p *corev1.Pod) {
 			return
 		}
 	}
-	w.violation("evicted %s of %s, although no other gang waits", p.Name, g.name)
+	w.violation("evicted %s of %s, although no other gang waits that can start", p.Name, g.name)
 }
 
 // hasWaitedSince reports whether any gang but one has lacked pods after a time.

@@ -49,7 +49,7 @@ type world struct {
 	gains         gains
 	parentChanged time.Time // of any queue
 	podGPUs       memo[corev1.Pod, int64]
-	rayGroups     memo[rayv1.RayCluster, []snapshot.Group]
+	rayGroups     memo[rayv1.RayCluster, []snapshot.Subgroup]
 	labelDelay    time.Duration // see labelLate; 0: nodes get no such label
 
 	// Until when all calls are rejected because there are too many.

@@ -23,6 +23,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/kinds"
 )
 
 var alice = &user.DefaultInfo{Name: "alice", Groups: []string{"team"}}
@@ -111,7 +112,7 @@ func TestRefusal(t *testing.T) {
 
 		r := New(t.Context(), fake.NewClientset(policy, quota),
 			allowing(&atomic.Int64{}, "blue", "mine"), logr.Discard())
-		got, err := r.Refusal(t.Context(), alice, []runtime.Object{job})
+		got, err := r.Refusal(t.Context(), alice, []runtime.Object{job}, kinds.BuiltIn())
 		if err != nil || !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: got %q, %v", c, got, err)
 		}

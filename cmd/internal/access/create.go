@@ -16,6 +16,7 @@ import (
 	"k8s.io/apiserver/pkg/authentication/user"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/kinds"
 	"github.com/capmgr/capmgr/pkg/overview"
 )
 
@@ -28,7 +29,9 @@ const (
 
 // Refusal returns why the API server would refuse workloads of a user, or the pods that they need to start; "" if it
 // would not.
-func (r *Reviewer) Refusal(ctx context.Context, who user.Info, objects []runtime.Object) (string, error) {
+func (r *Reviewer) Refusal(
+	ctx context.Context, who user.Info, objects []runtime.Object, table kinds.Table,
+) (string, error) {
 	enforced, err := r.enforcedNamespaces(ctx)
 	if err != nil {
 		return "", err
@@ -41,7 +44,7 @@ func (r *Reviewer) Refusal(ctx context.Context, who user.Info, objects []runtime
 			return "", fmt.Errorf("read the metadata of %T: %w", object, err)
 		}
 		kind, _ := meta.UnsafeGuessKindToResource(object.GetObjectKind().GroupVersionKind())
-		namespace, sets := o.GetNamespace(), podSetsOf(object)
+		namespace, sets := o.GetNamespace(), podSetsOf(object, table)
 		pods[namespace] = append(pods[namespace], sets...)
 		permissions := []overview.Permission{
 			{Verb: "create", Group: kind.Group, Resource: kind.Resource, Namespace: namespace}}

@@ -19,7 +19,12 @@ type podSet struct {
 	count int64
 }
 
-func podSetsOf(object runtime.Object) []podSet {
+// onlyLabels returns a set without pods, for labels that a controller copies to pods.
+func onlyLabels(labels map[string]string) podSet {
+	return podSet{&corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}}, 0}
+}
+
+func podSetsOf(object runtime.Object, table kinds.Table) []podSet {
 	switch o := object.(type) {
 	case *corev1.Pod:
 		return []podSet{{&corev1.PodTemplateSpec{ObjectMeta: o.ObjectMeta, Spec: o.Spec}, 1}}
@@ -30,8 +35,7 @@ func podSetsOf(object runtime.Object) []podSet {
 	case *batchv1.Job:
 		return jobPods(&o.Spec)
 	case *batchv1.CronJob:
-		job := podSet{&corev1.PodTemplateSpec{ObjectMeta: o.Spec.JobTemplate.ObjectMeta}, 0} // for its labels
-		return append(jobPods(&o.Spec.JobTemplate.Spec), job)
+		return append(jobPods(&o.Spec.JobTemplate.Spec), onlyLabels(o.Spec.JobTemplate.Labels))
 	case *rayv1.RayCluster:
 		return rayPods(&o.Spec)
 	case *rayv1.RayJob:
@@ -39,18 +43,18 @@ func podSetsOf(object runtime.Object) []podSet {
 	case *rayv1.RayService:
 		return rayPods(&o.Spec.RayClusterSpec)
 	case *unstructured.Unstructured:
-		return rolePods(o)
+		return rolePods(o, table)
 	}
 	return nil
 }
 
 // rolePods returns nothing for an invalid object, about which the simulation says more.
-func rolePods(u *unstructured.Unstructured) []podSet {
-	layout, roles, err := kinds.BuiltIn().PodSets(u)
+func rolePods(u *unstructured.Unstructured, table kinds.Table) []podSet {
+	layout, roles, err := table.PodSets(u)
 	if err != nil || layout == nil {
 		return nil
 	}
-	sets := []podSet{{&corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: layout.Labels}}, 0}}
+	sets := []podSet{onlyLabels(layout.Labels)}
 	for k := range roles {
 		sets = append(sets, podSet{&roles[k].Template, int64(roles[k].Min)})
 	}
@@ -66,14 +70,14 @@ func rayPods(spec *rayv1.RayClusterSpec) []podSet {
 	if spec == nil {
 		return nil
 	}
-	sets := []podSet{{&spec.HeadGroupSpec.Template, 1}}
+	sets := []podSet{{&spec.HeadGroupSpec.Template, 1}, onlyLabels(spec.HeadGroupSpec.Labels)}
 	for k := range spec.WorkerGroupSpecs {
 		g := &spec.WorkerGroupSpecs[k]
 		count := int64(ptr.Deref(g.MinReplicas, 0)) * int64(max(1, g.NumOfHosts))
 		if ptr.Deref(g.Suspend, false) {
 			count = 0
 		}
-		sets = append(sets, podSet{&g.Template, count})
+		sets = append(sets, podSet{&g.Template, count}, onlyLabels(g.Labels))
 	}
 	return sets
 }

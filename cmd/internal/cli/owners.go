@@ -90,7 +90,7 @@ func (r *ownerReader) gangObjectOf(
 			return nil, err
 		}
 	}
-	return nil, nil //nolint:nilnil // most pods have no such object
+	return nil, nil // most pods have no such object
 }
 
 func getMetadata(

@@ -100,8 +100,13 @@ func convertToWorkload(u *unstructured.Unstructured) {
 	template, _, _ := unstructured.NestedMap(u.Object, "spec", "jobTemplate")
 	job := &unstructured.Unstructured{Object: template}
 	u.SetKind(kind)
-	u.SetLabels(labels.Merge(u.GetLabels(), job.GetLabels()))
-	u.SetAnnotations(labels.Merge(kinds.OwnAnnotations(u.GetAnnotations()), job.GetAnnotations()))
+	u.SetAnnotations(kinds.OwnAnnotations(u.GetAnnotations()))
+	weaker, stronger := u, job // a CronJob only fills in what its template lacks
+	if kind == "RayJob" {
+		weaker, stronger = job, u
+	}
+	u.SetLabels(labels.Merge(weaker.GetLabels(), stronger.GetLabels()))
+	u.SetAnnotations(labels.Merge(weaker.GetAnnotations(), stronger.GetAnnotations()))
 	u.Object["spec"] = template["spec"]
 	if template["spec"] == nil { // in KubeRay 1.6, the template is the spec
 		u.Object["spec"] = template

@@ -2,11 +2,15 @@ package aws
 
 import (
 	"errors"
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
+
+// maxCacheAge is much longer than the time after which a value that is in use is fetched again.
+const maxCacheAge = 7 * 24 * time.Hour
 
 // cache stores answers of AWS that rarely change. The lock is not held during a call, so concurrent callers may fetch
 // the same key.
@@ -53,5 +57,7 @@ func (c *cache[V]) lookup(key string) (cached[V], bool) {
 func (c *cache[V]) store(key string, v V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	// Otherwise, every version of a launch template would stay.
+	maps.DeleteFunc(c.entries, func(_ string, e cached[V]) bool { return c.now().Sub(e.at) > maxCacheAge })
 	c.entries[key] = cached[V]{value: v, at: c.now()}
 }

@@ -55,7 +55,7 @@ func (p *Provider) Discover(ctx context.Context, cluster string) (Cluster, error
 		return Cluster{}, err
 	}
 	for _, g := range observed {
-		s, asg := GroupSettings{Group: g}, found[g.Name]
+		s, asg := GroupSettings{NodeGroup: g}, found[g.Name]
 		p.inspect(ctx, &s, asg)
 		c.Groups = append(c.Groups, s)
 	}

@@ -14,7 +14,7 @@ import (
 
 // GroupSettings are the settings of an Auto Scaling group that capmgr does not need to scale it, but to do so safely.
 type GroupSettings struct {
-	cloud.Group // without settings if Err is set
+	cloud.NodeGroup // without settings if Err is set
 
 	Tags                 map[string]string // only those that are propagated to instances
 	ClusterAutoscaler    bool              // tagged for Cluster Autoscaler
@@ -43,7 +43,7 @@ func (p *Provider) Inspect(ctx context.Context, groups []cloud.GroupConfig) ([]G
 	}
 	settings := make([]GroupSettings, 0, len(groups))
 	for k, g := range observed {
-		s := GroupSettings{Group: g}
+		s := GroupSettings{NodeGroup: g}
 		if asg := found[groups[k].CloudName]; asg != nil && g.Err == nil { //nolint:gosec // Observe returns one for each of groups
 			p.inspect(ctx, &s, asg)
 			s.LaunchError = p.dryRunLaunch(ctx, asg, s)

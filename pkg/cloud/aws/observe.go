@@ -16,7 +16,7 @@ import (
 const namesPerCall = 50
 
 // Observe reads the groups in the given order. An error that concerns one group is in Group.Err.
-func (p *Provider) Observe(ctx context.Context, groups []cloud.GroupConfig) ([]cloud.Group, error) {
+func (p *Provider) Observe(ctx context.Context, groups []cloud.GroupConfig) ([]cloud.NodeGroup, error) {
 	found, err := p.autoScalingGroups(ctx, groups)
 	if err != nil {
 		return nil, fmt.Errorf("describe %d node groups: %w", len(groups), err)
@@ -26,14 +26,14 @@ func (p *Provider) Observe(ctx context.Context, groups []cloud.GroupConfig) ([]c
 		return nil, fmt.Errorf("describe the instances of %d node groups: %w", len(groups), err)
 	}
 	reserved := p.newReservationFinder()
-	out := make([]cloud.Group, 0, len(groups))
+	out := make([]cloud.NodeGroup, 0, len(groups))
 	for _, g := range groups {
 		seen, err := p.observeGroup(ctx, g, found[g.CloudName], instances, reserved)
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("describe node group %s: %w", g.Name, ctx.Err())
 		}
 		if err != nil {
-			seen = cloud.Group{Err: fmt.Errorf("describe node group %s: %w", g.Name, err)}
+			seen = cloud.NodeGroup{Err: fmt.Errorf("describe node group %s: %w", g.Name, err)}
 		}
 		seen.Name = g.Name
 		out = append(out, seen)
@@ -85,31 +85,31 @@ func (p *Provider) readGroups(
 
 func (p *Provider) observeGroup(ctx context.Context, g cloud.GroupConfig, asg *astypes.AutoScalingGroup,
 	instances map[string]ec2Instance, reserved *reservationFinder,
-) (cloud.Group, error) {
+) (cloud.NodeGroup, error) {
 	if err := p.validate(g, asg); err != nil {
-		return cloud.Group{}, err
+		return cloud.NodeGroup{}, err
 	}
 	managed, err := p.nodegroupOf(ctx, asg)
 	if err != nil {
-		return cloud.Group{}, err
+		return cloud.NodeGroup{}, err
 	}
 	zone, zones, err := zonesOf(g, asg, managed != nil && managed.updating)
 	if err != nil {
-		return cloud.Group{}, err
+		return cloud.NodeGroup{}, err
 	}
 	spec, err := p.launchSpecOf(ctx, asg, managed)
 	if err != nil {
-		return cloud.Group{}, err
+		return cloud.NodeGroup{}, err
 	}
 	kind, err := p.machineType(ctx, spec.instanceType)
 	if err != nil {
-		return cloud.Group{}, err
+		return cloud.NodeGroup{}, err
 	}
 	shape, err := p.templateOf(asg, managed, spec, kind)
 	if err != nil {
-		return cloud.Group{}, err
+		return cloud.NodeGroup{}, err
 	}
-	out := cloud.Group{
+	out := cloud.NodeGroup{
 		InstanceType:  spec.instanceType,
 		Zone:          zone,
 		Zones:         zones,

@@ -23,7 +23,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-func observeOne(t *testing.T, p *Provider, g cloud.GroupConfig) cloud.Group {
+func observeOne(t *testing.T, p *Provider, g cloud.GroupConfig) cloud.NodeGroup {
 	t.Helper()
 	got, err := p.Observe(context.Background(), []cloud.GroupConfig{g})
 	if err != nil {

@@ -32,12 +32,12 @@ type price struct {
 
 // setPrices sets the prices of groups without a configured one. Those that AWS does not tell in time are read in the
 // background, so that the price list, which is not reachable from every VPC, does not delay Observe.
-func (p *Provider) setPrices(ctx context.Context, configs []cloud.GroupConfig, groups []cloud.Group) {
+func (p *Provider) setPrices(ctx context.Context, configs []cloud.GroupConfig, groups []cloud.NodeGroup) {
 	ctx, cancel := context.WithTimeout(ctx, pricesTimeout)
 	defer cancel()
 	var errs []error
 	for _, capacityType := range []string{spot, onDemand} { // the on-demand price is the limit of an unknown spot price
-		keys := map[*cloud.Group]string{}
+		keys := map[*cloud.NodeGroup]string{}
 		var reads []<-chan error
 		for i := range groups {
 			g := &groups[i]
@@ -76,7 +76,7 @@ func awaitPrices(ctx context.Context, reads []<-chan error) (err error) {
 
 // OnDemandPrice returns the price of a Linux instance in US dollars per hour, 0 if it is unknown.
 func (p *Provider) OnDemandPrice(ctx context.Context, instanceType string) float64 {
-	groups := []cloud.Group{{InstanceType: instanceType, CapacityType: onDemand}}
+	groups := []cloud.NodeGroup{{InstanceType: instanceType, CapacityType: onDemand}}
 	p.setPrices(ctx, make([]cloud.GroupConfig, 1), groups)
 	return groups[0].PricePerHour
 }

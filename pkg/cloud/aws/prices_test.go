@@ -184,10 +184,10 @@ func TestSlowPrices(t *testing.T) {
 				SpotPriceHistory: []ec2types.SpotPrice{{SpotPrice: ptr("0.4")}},
 			}, nil
 		}}
-		p, groups := f.provider(t, newClock()), make([]cloud.Group, 100)
+		p, groups := f.provider(t, newClock()), make([]cloud.NodeGroup, 100)
 		for range 2 {
 			for k := range groups {
-				groups[k] = cloud.Group{InstanceType: "g6.xlarge", Zone: strconv.Itoa(k), CapacityType: spot}
+				groups[k] = cloud.NodeGroup{InstanceType: "g6.xlarge", Zone: strconv.Itoa(k), CapacityType: spot}
 			}
 			p.setPrices(t.Context(), make([]cloud.GroupConfig, len(groups)), groups)
 			time.Sleep(20 * time.Second)

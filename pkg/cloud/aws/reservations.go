@@ -117,7 +117,7 @@ func (p *Provider) newReservationFinder() *reservationFinder {
 }
 
 // addTo sets the reservations of a group.
-func (f *reservationFinder) addTo(ctx context.Context, g *cloud.Group, asg *astypes.AutoScalingGroup,
+func (f *reservationFinder) addTo(ctx context.Context, g *cloud.NodeGroup, asg *astypes.AutoScalingGroup,
 	t template,
 ) error {
 	target, name := t.target.in(asg), value(asg.AutoScalingGroupName)
@@ -162,7 +162,7 @@ func (f *reservationFinder) addTo(ctx context.Context, g *cloud.Group, asg *asty
 }
 
 // matches reports whether new instances of a group can run in a reservation.
-func (f *reservationFinder) matches(ctx context.Context, t reservationTarget, g *cloud.Group,
+func (f *reservationFinder) matches(ctx context.Context, t reservationTarget, g *cloud.NodeGroup,
 	r *ec2types.CapacityReservation,
 ) bool {
 	id, zone := value(r.CapacityReservationId), value(r.AvailabilityZone)

@@ -469,7 +469,7 @@ func TestWireObserve(t *testing.T) {
 	if got.Err != nil {
 		t.Fatal(got.Err)
 	}
-	want := cloud.Group{
+	want := cloud.NodeGroup{
 		Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a",
 		CapacityType: "on-demand", Quota: "G and VT", Min: 1, Max: 8, Desired: 2,
 		PricePerHour: 1.1, LaunchVersion: "lt-1:9",

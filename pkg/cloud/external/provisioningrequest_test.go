@@ -31,7 +31,7 @@ const name = "train-0efc3058-a1b2c3d4"
 func request(pods ...*corev1.Pod) cloud.LaunchRequest {
 	r := cloud.LaunchRequest{
 		Group: cloud.GroupConfig{Name: "g5", External: &cloud.ExternalGroup{
-			Selector: map[string]string{"pool": "g5"}, Class: v1alpha1.BestEffortAtomicClass,
+			Selector: map[string]string{"pool": "g5"}, Class: "queued-provisioning.gke.io",
 			Parameters: map[string]string{"note": "x"}}},
 		Count: 2, Zone: "us-east-1a", Token: "a1b2c3d4e5f6",
 		CapacityRequest: "ml/train-0efc3058", CapacityRequestUID: "u-1",
@@ -133,7 +133,7 @@ func TestLaunchPodTemplates(t *testing.T) {
 	}
 	got := getRequest(t, c)
 	want := v1.ProvisioningRequestSpec{
-		ProvisioningClassName: "best-effort-atomic-scale-up.autoscaling.x-k8s.io",
+		ProvisioningClassName: "queued-provisioning.gke.io",
 		Parameters:            map[string]v1.Parameter{"note": "x"},
 		PodSets: []v1.PodSet{
 			{PodTemplateRef: v1.Reference{Name: name + "-0"}, Count: 1},
@@ -174,7 +174,7 @@ func TestLaunchPodTemplates(t *testing.T) {
 		t.Errorf("got template %+v for the head, want its volume claim and host port", ofHead.Spec)
 	}
 	wantAnnotations := map[string]string{"autoscaling.x-k8s.io/consume-provisioning-request": name,
-		"autoscaling.x-k8s.io/provisioning-class-name": "best-effort-atomic-scale-up.autoscaling.x-k8s.io"}
+		"autoscaling.x-k8s.io/provisioning-class-name": "queued-provisioning.gke.io"}
 	if diff := cmp.Diff(wantAnnotations, annotationsOf(t, c, head)); diff != "" {
 		t.Errorf("annotations of pods (-want +got):\n%s", diff)
 	}

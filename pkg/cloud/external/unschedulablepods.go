@@ -40,7 +40,7 @@ func (UnschedulablePods) Withdraw(context.Context, cloud.LaunchRequest) error { 
 type common struct{}
 
 // Observe returns the groups as configured.
-func (common) Observe(_ context.Context, groups []cloud.GroupConfig) ([]cloud.Group, error) {
+func (common) Observe(_ context.Context, groups []cloud.GroupConfig) ([]cloud.NodeGroup, error) {
 	return cloud.GroupsFromConfig(groups), nil
 }
 

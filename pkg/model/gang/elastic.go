@@ -8,7 +8,7 @@ import (
 const maxNewPods = 64
 
 // unitOf returns the unit of existing pods of one replica.
-func (i *Info) unitOf(grp *snapshot.Group, pods []*snapshot.Pod) Unit {
+func (i *Info) unitOf(grp *snapshot.Subgroup, pods []*snapshot.Pod) Unit {
 	u := Unit{Group: grp.Name, Pods: pods}
 	w := grp.Workers
 	if w == nil || i.Ray.ReplicasOwner == snapshot.ReplicasOwnerNone {
@@ -25,7 +25,7 @@ func (i *Info) unitOf(grp *snapshot.Group, pods []*snapshot.Pod) Unit {
 }
 
 // replicas counts the replicas of a group so far: running, missing for the minimum, and elastic ones.
-func (i *Info) replicas(grp *snapshot.Group) (n int) {
+func (i *Info) replicas(grp *snapshot.Subgroup) (n int) {
 	pods := 0
 	for _, list := range [...][]*snapshot.Pod{i.Running, i.Missing} {
 		for _, p := range list {
@@ -45,7 +45,7 @@ func (i *Info) replicas(grp *snapshot.Group) (n int) {
 
 // planReplicas adds the replicas that a worker group should have and that do not exist: up to the desired ones, and
 // beyond them for gangs that use free capacity opportunistically, as many as their Ray program has a use for.
-func (i *Info) planReplicas(grp *snapshot.Group) {
+func (i *Info) planReplicas(grp *snapshot.Subgroup) {
 	w := grp.Workers
 	if grp.Template == nil || i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
 		i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
@@ -73,7 +73,7 @@ func (i *Info) planReplicas(grp *snapshot.Group) {
 }
 
 // planned returns n pods of a group that have not been created.
-func planned(grp *snapshot.Group, n int) []*snapshot.Pod {
+func planned(grp *snapshot.Subgroup, n int) []*snapshot.Pod {
 	pods, out := make([]snapshot.Pod, n), make([]*snapshot.Pod, n)
 	for k := range pods {
 		pods[k] = *grp.Template
@@ -83,11 +83,11 @@ func planned(grp *snapshot.Group, n int) []*snapshot.Pod {
 }
 
 // PlannedReplica returns the pods of one more replica of a worker group.
-func PlannedReplica(grp *snapshot.Group) []*snapshot.Pod { return planned(grp, grp.Workers.Hosts) }
+func PlannedReplica(grp *snapshot.Subgroup) []*snapshot.Pod { return planned(grp, grp.Workers.Hosts) }
 
 // MostReplicas returns the most replicas that a worker group may come to have: the desired ones, or for gangs that use
 // free capacity opportunistically as many as their Ray program has a use for.
-func MostReplicas(g *snapshot.Gang, grp *snapshot.Group) int {
+func MostReplicas(g *snapshot.Gang, grp *snapshot.Subgroup) int {
 	w := grp.Workers
 	least := LeastReplicas(grp)
 	switch {
@@ -100,6 +100,6 @@ func MostReplicas(g *snapshot.Gang, grp *snapshot.Group) int {
 }
 
 // LeastReplicas returns the fewest replicas that a worker group is scaled down to.
-func LeastReplicas(grp *snapshot.Group) int {
+func LeastReplicas(grp *snapshot.Subgroup) int {
 	return max(grp.Workers.MinReplicas, grp.Workers.ReplicasFor(grp.Min))
 }

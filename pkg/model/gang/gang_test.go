@@ -17,7 +17,7 @@ var oneGPU = snapshot.Resources{MilliGPU: 1000}
 // newGang returns a gang of one worker group with existing pods, each "name", "name state" or "name@replica state".
 func newGang(least int, pods ...string) *snapshot.Gang {
 	g := &snapshot.Gang{
-		ID: "g", PodSetHash: "h", Groups: []snapshot.Group{
+		ID: "g", PodSetHash: "h", Groups: []snapshot.Subgroup{
 			{
 				Name: "w", Min: least, Desired: len(pods), Request: oneGPU,
 				Template: &snapshot.Pod{Gang: "g", Group: "w", Request: oneGPU},
@@ -205,7 +205,7 @@ func TestReplicaLimits(t *testing.T) {
 			Hosts: test.hosts, MinReplicas: test.minReplicas, DesiredReplicas: test.desired,
 			UserMaxReplicas: test.userMost, RayDemand: test.demand,
 		}
-		grp := &snapshot.Group{Min: test.minPods, Workers: w}
+		grp := &snapshot.Subgroup{Min: test.minPods, Workers: w}
 		least := gang.LeastReplicas(grp)
 		most := gang.MostReplicas(&snapshot.Gang{Ray: snapshot.RayWorkload{Opportunistic: test.opportunistic}}, grp)
 		if least != test.wantLeast || most != test.wantMost {

@@ -132,7 +132,7 @@ func New(g *snapshot.Gang) *Info {
 }
 
 // classify divides the pods of one group into running, missing and elastic ones.
-func (i *Info) classify(grp *snapshot.Group) {
+func (i *Info) classify(grp *snapshot.Subgroup) {
 	missing := grp.Min
 	for _, p := range i.Members {
 		if p.Group == grp.Name && p.Node != "" && !p.Terminating {

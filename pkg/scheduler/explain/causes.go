@@ -156,6 +156,10 @@ func missingPodsTexts(g *gang.Info) (t resultTexts) {
 		creator = "workload that creates the pods"
 	}
 	t.message, t.advice = "missing: "+strings.Join(missing, ", "), "If this lasts, check the events of the "+creator
+	if p := lastToTerminate(g); p != nil {
+		t.message += fmt.Sprintf("; pod %s has until %s to terminate", p.Name, clock(p.TerminatesBy))
+		t.advice = "If it is not replaced then, check the events of the " + creator
+	}
 	if g.MissingPodGroup != "" {
 		t.message = "its PodGroup " + g.MissingPodGroup + " does not exist"
 		t.advice = "Create the PodGroup, if no controller does"

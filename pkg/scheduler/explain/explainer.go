@@ -40,6 +40,7 @@ type Explainer struct {
 	borrowers     [snapshot.NumDimensions][]*queue.Queue
 	limitUsers    map[limitKey][]scaling.User
 	obstacleTexts obstacleTexts
+	terminating   []*gang.Info // those with terminating pods; nil: not needed yet
 	nodesTexts    map[nodesKey]string
 }
 

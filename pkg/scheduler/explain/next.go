@@ -25,7 +25,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 		return "", "Request fewer GPUs, add nodes, or raise maxNodes of a node group"
 	}
 	if r.Terminating {
-		return "Starts when they have terminated", ""
+		return "Starts when they have terminated" + x.untilTerminated(r.Limit.Queue), ""
 	}
 	if g.Topology != nil && r.failsForTopology() {
 		return topologySteps(r)
@@ -39,7 +39,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 	case plan.NonPreemptibleOverQuota:
 		return "", "Use a priority class below 100, or have " + queueSetting(r.Limit) + " raised"
 	case plan.WaitingForPreemption:
-		return "Starts when the capacity is free", ""
+		return "Starts when the capacity is free" + x.untilGivenUp(r.Placed), ""
 	case plan.WaitingForNodes:
 		if r.Purchase != nil {
 			nodes, price, _ := r.Purchase.Describe()

@@ -88,7 +88,9 @@ const volumeAdvice = "Check the StorageClass and the events of the claim"
 // binding also count as running.
 func minimumStarted(g *gang.Info) bool {
 	started := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Started.IsZero() })
-	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Group) bool { return countOf(started, grp.Name) < grp.Min })
+	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
+		return countOf(started, grp.Name) < grp.Min
+	})
 }
 
 // resultTexts has the texts of a result.

@@ -15,7 +15,7 @@ func TestNodesText(t *testing.T) {
 	pod := &snapshot.Pod{Group: "gpu", Request: snapshot.Resources{MilliGPU: 3000}}
 	head := &snapshot.Pod{Group: "headgroup"}
 	train := &gang.Info{
-		Gang: &snapshot.Gang{Kind: "RayCluster", Groups: []snapshot.Group{{Name: "headgroup"}, {Name: "gpu"}}},
+		Gang: &snapshot.Gang{Kind: "RayCluster", Groups: []snapshot.Subgroup{{Name: "headgroup"}, {Name: "gpu"}}},
 	}
 	items := map[string]*queue.Item{
 		"pod":     {Gang: &gang.Info{Gang: &snapshot.Gang{Kind: "Pod"}}, Pods: []*snapshot.Pod{pod}},

@@ -53,7 +53,7 @@ func (f fixture) node(name string, gpus int64) *snapshot.Node {
 func (f fixture) running(name, queue string, gpus int64, nodes ...*snapshot.Node) *snapshot.Gang {
 	g := &snapshot.Gang{
 		ID: snapshot.GangID(name), Kind: "Job", Name: name, UID: name, Queue: queue,
-		Priority: 50, Groups: []snapshot.Group{{Name: "w", Min: len(nodes)}},
+		Priority: 50, Groups: []snapshot.Subgroup{{Name: "w", Min: len(nodes)}},
 	}
 	for k, n := range nodes {
 		p := &snapshot.Pod{
@@ -94,7 +94,7 @@ func preemptor(queue string, priority int32, gpus ...int64) preempt.Preemptor {
 			Request: snapshot.Resources{MilliGPU: n * 1000, MilliCPU: 1000},
 		})
 	}
-	g.Groups = []snapshot.Group{{Name: "w", Min: len(gpus)}}
+	g.Groups = []snapshot.Subgroup{{Name: "w", Min: len(gpus)}}
 	info := gang.New(g)
 	return preempt.Preemptor{
 		Gang: info, Pods: info.Missing, Request: info.MissingRequest, Search: cluster.Search{UpTo: cluster.Terminating},

@@ -21,7 +21,7 @@ func pending(id, queue string, n int64) *gang.Info {
 	p := &snapshot.Pod{UID: id, Group: "w", Request: gpus(n)}
 	return gang.New(&snapshot.Gang{
 		ID: snapshot.GangID(id), Queue: queue, PodSetHash: fmt.Sprint(n),
-		Groups: []snapshot.Group{{Name: "w", Min: 1, Request: p.Request}}, Members: []*snapshot.Pod{p},
+		Groups: []snapshot.Subgroup{{Name: "w", Min: 1, Request: p.Request}}, Members: []*snapshot.Pod{p},
 	})
 }
 

@@ -59,9 +59,15 @@ func newNode(name string, pages int) *corev1.Node {
 }
 
 // nodeGroup returns what the cloud lists if the nodes are Purchased.
-func (t *Topology) nodeGroup() cloud.Group {
-	group := cloud.Group{Name: "gpu", Zone: "us-east-1a", Max: len(t.Nodes), Desired: len(t.Nodes), PricePerHour: 30,
-		Template: cloud.NodeTemplate{MilliCPU: 96_000, Memory: 768e9, GPUs: gpusPerNode, Pods: 110}}
+func (t *Topology) nodeGroup() cloud.NodeGroup {
+	group := cloud.NodeGroup{
+		Name:         "gpu",
+		Zone:         "us-east-1a",
+		Max:          len(t.Nodes),
+		Desired:      len(t.Nodes),
+		PricePerHour: 30,
+		Template:     cloud.NodeTemplate{MilliCPU: 96_000, Memory: 768e9, GPUs: gpusPerNode, Pods: 110},
+	}
 	for _, node := range t.Nodes {
 		group.Instances = append(group.Instances, cloud.Instance{ID: "i-" + node, ProviderID: providerID(node),
 			Zone: group.Zone, InService: true, Launched: epoch.AddDate(0, -1, 0)})

@@ -79,13 +79,13 @@ func newCluster(gangs []gang, offered []machine, zones int) (*cluster, error) {
 		SchedulerNames: []string{"capmgr"},
 		Defaults:       v1alpha1.QueueDefaults{Scaling: &v1alpha1.Scaling{}},
 	}
-	var groups []cloud.Group
+	var groups []cloud.NodeGroup
 	for z := range zones {
 		for _, m := range offered {
 			name := fmt.Sprintf("%s-%c", m.name, 'a'+z)
 			config.NodeGroups = append(config.NodeGroups, v1alpha1.NodeGroup{Name: name, Provider: v1alpha1.ProviderAWS,
 				AWS: &v1alpha1.AWSNodeGroup{AutoScalingGroup: name}, MaxNodes: ptr.To[int32](10_000)})
-			g := cloud.Group{
+			g := cloud.NodeGroup{
 				Name:         name,
 				InstanceType: m.name,
 				Zone:         fmt.Sprintf("us-east-1%c", 'a'+z),

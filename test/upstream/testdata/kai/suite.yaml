@@ -25,8 +25,9 @@ files:
 short: [Affinity, Priority Preemption (High|Low|Same), Limit quota, Namespace options, Taint and toleration, N-Level]
 parts:
 # capmgr relocates work only after it has run for ten minutes.
-- {name: node-consolidation, tests: [Node level consolidation], wait: 13m}
-- {name: gpu-consolidation, tests: [GPU device level consolidation], wait: 13m}
+- {name: node-consolidation, tests: [Node level consolidation], objects: consolidation.yaml, wait: 13m}
+- {name: gpu-consolidation, tests: [GPU device level consolidation], objects: consolidation.yaml, wait: 13m}
+- {name: max-pods, tests: [Max Pods Limit], objects: maxpods.yaml}
 - {name: dra, tests: [DRA, "[Dd]ynamic [Rr]esource"], objects: dra.yaml}
 - {name: topology, tests: [^Topology], objects: topology.yaml}
 - {name: workloads, tests: [^Ray integration, ^K8S Native], kubeRay: true}
@@ -36,7 +37,9 @@ excluded:
   reason: They configure other plugins, shards or actions of KAI Scheduler.
   tests: [Placement strategy Spreading, Restrict node scheduling, Hierarchy level fairness]
 - rule: A gang is found from its top owner.
-  reason: They read the PodGroup that the pod grouper of KAI Scheduler creates for a pod or a RayJob.
+  reason: >-
+    They read the PodGroup that the pod grouper of KAI Scheduler creates for a pod or a RayJob. The scenarios
+    priority-raised-*.txtar and TestRayJobIsOneGang have the same subjects.
   tests:
   - should allocate job in single level queue
   - Preemptability-Priority Separation
