@@ -1,6 +1,7 @@
 package fit
 
 import (
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/kubernetes/pkg/scheduler/framework"
 
 	"github.com/capmgr/capmgr/pkg/snapshot"
@@ -22,6 +23,9 @@ const maxPodInfos = 1 << 12
 
 // get returns the PodInfo of a pod whose object is known.
 func (p podInfos) get(pod *snapshot.Pod) *framework.PodInfo {
+	if pod.Sharing.HeldGroup != "" {
+		return holderInfo(pod)
+	}
 	kind := podKind{pod.Class, pod.Request}
 	if hasPreferredAffinity(pod.Object.Spec.Affinity) { // it is not part of the class
 		kind.class = ""
@@ -40,5 +44,12 @@ func (p podInfos) get(pod *snapshot.Pod) *framework.PodInfo {
 		info.CalculateResource() // is kept in the PodInfo, and copied with it
 		p[kind] = info
 	}
+	return info
+}
+
+// holderInfo returns the PodInfo of the holder of a shared GPU, without its requests. The scheduler counts that GPU by
+// the pods that share it, so that it is free when they are evicted.
+func holderInfo(pod *snapshot.Pod) *framework.PodInfo {
+	info, _ := framework.NewPodInfo(&corev1.Pod{ObjectMeta: pod.Object.ObjectMeta})
 	return info
 }

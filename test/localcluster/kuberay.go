@@ -14,6 +14,8 @@ type KubeRay struct {
 	// Dashboards is the URL of an HTTP proxy that answers for Ray's dashboards. "": the operator
 	// reaches them through the API server.
 	Dashboards string
+	// FeatureGates are enabled, such as "RayCronJob".
+	FeatureGates []string
 	// Env is added to its environment.
 	Env []string
 }
@@ -53,6 +55,7 @@ func (c *Cluster) StartKubeRay(ctx context.Context, k KubeRay) error {
 				"--enable-leader-election=false",
 				"--batch-scheduler=" + k.BatchScheduler,
 			}}
+			p.Args = append(p.Args, enabled("--feature-gates", k.FeatureGates)...)
 			if k.Dashboards != "" {
 				// which the API server's loopback address does not use
 				p.Env = append(p.Env, "HTTP_PROXY="+k.Dashboards)

@@ -35,7 +35,8 @@ func startCluster(t *testing.T, manifests ...string) *cluster {
 		t.Fatal(err)
 	}
 	s, err := stack.Start(t.Context(), stack.Options{Dir: filepath.Join(dir, "stack"), Config: config,
-		KubeRay: localcluster.KubeRay{Dashboards: dashboards.URL}})
+		KubeRay: localcluster.KubeRay{Dashboards: dashboards.URL, FeatureGates: []string{
+			"GCSFaultToleranceEmbeddedStorage", "RayClusterHistoryServer", "RayClusterNetworkPolicy"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +87,7 @@ func (c *cluster) keepSubmitters(ctx context.Context) error {
 
 // addNodes adds nodes like m5.8xlarge and g5.48xlarge, enough for all samples together.
 func (c *cluster) addNodes(ctx context.Context) error {
-	for k := range 8 {
+	for k := range 12 {
 		if err := c.AddNode(ctx, fmt.Sprintf("cpu-%d", k+1), "32", "128Gi", 0); err != nil {
 			return err
 		}

@@ -180,6 +180,11 @@ func ofRayService(ctx context.Context, c client.Client, namespace, name string) 
 		s.Status.PendingServiceStatus.RayClusterName + " " + s.Status.ActiveServiceStatus.RayClusterName)
 	if len(clusters) == 0 {
 		v, err := withWarning(ctx, c, "RayService", s, nil)
+		if u := s.Spec.UpgradeStrategy; err != nil && u != nil && u.ClusterUpgradeOptions != nil {
+			v, err = incomplete("RayService", s), nil
+			v.Message = "KubeRay reports no RayCluster for it"
+			v.Advice = "If this lasts, check that the Gateway API is installed: incremental upgrades need it"
+		}
 		if err != nil {
 			return nil, fmt.Errorf("rayservice %s/%s has no RayCluster yet, and no warnings", namespace, name)
 		}

@@ -95,7 +95,8 @@ func (c *capacity) startedGPUs(p *snapshot.Pod, milliGPU int64, soon bool) (grou
 	var fitting []sharedGPU
 	part := partOf(p, milliGPU)
 	for _, g := range c.shared {
-		if used := g.usedAt(soon); used > 0 && used+part <= 1000 && g.sharesSMs == p.Sharing.SharesSMs {
+		// A GPU that all of its pods leave may have been vacated for a pod that needs the whole of it.
+		if g.usedAt(true) > 0 && g.usedAt(soon)+part <= 1000 && g.sharesSMs == p.Sharing.SharesSMs {
 			fitting = append(fitting, g)
 		}
 	}

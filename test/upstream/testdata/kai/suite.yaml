@@ -25,8 +25,8 @@ files:
 short: [Affinity, Priority Preemption (High|Low|Same), Limit quota, Namespace options, Taint and toleration, N-Level]
 parts:
 # capmgr relocates work only after it has run for ten minutes.
-- {name: node-consolidation, tests: [Node level consolidation], objects: consolidation.yaml, wait: 13m}
-- {name: gpu-consolidation, tests: [GPU device level consolidation], objects: consolidation.yaml, wait: 13m}
+- {name: node-consolidation, tests: [Node level consolidation], wait: 13m}
+- {name: gpu-consolidation, tests: [GPU device level consolidation], wait: 13m}
 - {name: max-pods, tests: [Max Pods Limit], objects: maxpods.yaml}
 - {name: dra, tests: [DRA, "[Dd]ynamic [Rr]esource"], objects: dra.yaml}
 - {name: topology, tests: [^Topology], objects: topology.yaml}

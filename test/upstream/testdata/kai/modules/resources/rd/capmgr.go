@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/client-go/kubernetes"
 )
 
@@ -31,4 +32,12 @@ func createPodWithGpuClaim(
 		fmt.Appendf(nil, owner, p.Name, p.UID), metav1.PatchOptions{})
 	gomega.Expect(err).To(gomega.Succeed())
 	return p
+}
+
+// CreatePreemptiblePriorityClass takes the priority of pods without a class, instead of a random one below 100. For such
+// a pod, capmgr would preempt work with a lower one, and never relocate work with a higher one.
+func CreatePreemptiblePriorityClass(ctx context.Context, c *kubernetes.Clientset) (string, error) {
+	class := CreatePriorityClass(rand.String(10), 50)
+	_, err := c.SchedulingV1().PriorityClasses().Create(ctx, class, metav1.CreateOptions{})
+	return class.Name, err
 }
