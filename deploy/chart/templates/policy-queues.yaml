@@ -67,10 +67,10 @@ spec:
         v.map(t, t.?spec.?priorityClassName.orValue('')))
   - name: queues
     expression: >-
-      variables.templates.map(v,
-        v.map(t, t.?metadata.?labels[?'kai.scheduler/queue'].orValue('')) +
-        v.map(t, t.?metadata.?labels[?'runai/queue'].orValue('')) +
-        (request.resource.group == 'scheduling.run.ai' ? [v[0].?spec.?queue.orValue('')] : []))
+      [0, 1].map(k,
+        variables.templates[k].map(t, t.?metadata.?labels[?'kai.scheduler/queue'].orValue('')) +
+        variables.templates[k].map(t, t.?metadata.?labels[?'runai/queue'].orValue('')) +
+        (request.resource.group == 'scheduling.run.ai' ? [variables.versions[k].?spec.?queue.orValue('')] : []))
   - name: priorityClasses
     expression: >-
       variables.templates.map(v,
