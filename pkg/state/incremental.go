@@ -49,9 +49,8 @@ func newLastSnapshot() lastSnapshot {
 // clearChanges is called when the snapshot has all changes.
 func (l *lastSnapshot) clearChanges() {
 	l.allChanged, l.allNodesChanged = false, false
-	clear(l.changedWorkloads)
-	clear(l.changedNodes)
-	clear(l.copied)
+	// A map that is cleared keeps the size that it had after the start, and takes that long to read.
+	l.changedWorkloads, l.changedNodes, l.copied = map[types.UID]bool{}, map[string]bool{}, map[string]bool{}
 }
 
 // markPod marks the workload of a pod as changed.

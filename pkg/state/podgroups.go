@@ -109,7 +109,7 @@ func (c *Cache) regroupOwnedPods() {
 			}
 		}
 	}
-	clear(c.owners.changed)
+	c.owners.changed = map[types.UID]string{} // see clearChanges
 }
 
 // setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods

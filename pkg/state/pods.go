@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strconv"
 	"time"
+	"unique"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -73,6 +74,7 @@ type pod struct {
 func (c *Cache) newPod(object *corev1.Pod) *pod {
 	p := &pod{object: object, request: fit.Requests(object), ours: c.schedulerNames[object.Spec.SchedulerName]}
 	p.class, p.needsPerNodeCheck = fit.PodClass(object)
+	p.class = unique.Make(p.class).Value() // one string for many pods
 	p.readSharing(c.systemNamespace())
 	if object.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(object) != "" {
 		p.heldGPU, p.request.MilliGPU = c.reservedGroup(object), 0

@@ -15,7 +15,7 @@ type bucket struct {
 	nodes    []*Node
 	freeGPUs int64              // of all, in thousandths
 	total    snapshot.Resources // allocatable
-	runs     map[int64]nodeRun  // by free GPUs; each is computed when needed, and deleted when a node enters or leaves
+	runs     map[int64]*nodeRun // by free GPUs; each is computed when needed
 }
 
 type bucketKey struct {
@@ -43,7 +43,7 @@ func compareNodes(a, b *Node) int {
 func (b *bucket) insert(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Insert(b.nodes, at, n)
-	delete(b.runs, n.free.MilliGPU)
+	b.enterRun(n)
 	b.freeGPUs += n.free.MilliGPU
 	b.total = b.total.Add(n.Allocatable)
 }
@@ -51,7 +51,7 @@ func (b *bucket) insert(n *Node) {
 func (b *bucket) remove(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Delete(b.nodes, at, at+1)
-	delete(b.runs, n.free.MilliGPU)
+	b.leaveRun(n)
 	b.freeGPUs -= n.free.MilliGPU
 	b.total = b.total.Sub(n.Allocatable)
 }
@@ -66,10 +66,10 @@ func (m *Model) setCapacity(n *Node, c capacity) {
 	}
 	b := n.bucket
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
-	delete(b.runs, n.free.MilliGPU)
-	delete(b.runs, c.free.MilliGPU)
+	b.leaveRun(n)
 	b.freeGPUs += c.free.MilliGPU - n.free.MilliGPU
 	n.capacity = c
+	b.enterRun(n)
 	if k, _ := slices.BinarySearchFunc(b.nodes[:at], n, compareNodes); k < at {
 		copy(b.nodes[k+1:at+1], b.nodes[k:at])
 		b.nodes[k] = n

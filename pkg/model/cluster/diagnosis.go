@@ -165,37 +165,6 @@ func (b *bucket) representative(p *snapshot.Pod, k int) (n *Node, nodes int, nam
 	return n, 1, n.Name
 }
 
-// nodeRun is the nodes of a bucket with the same free GPUs.
-type nodeRun struct {
-	nodes       int
-	firstName   string
-	leastMemory int64 // allocatable
-	largest     *Node // the first by name of those with the most memory
-}
-
-// runAt returns the run of a node. It must be called for the first node of a run before the others.
-func (b *bucket) runAt(k int) nodeRun {
-	first := b.nodes[k]
-	freeGPUs := first.free.MilliGPU
-	if known, ok := b.runs[freeGPUs]; ok {
-		return known
-	}
-	run := nodeRun{firstName: first.Name, leastMemory: first.Allocatable.Memory, largest: first}
-	for _, n := range b.nodes[k:] {
-		if n.free.MilliGPU != freeGPUs {
-			break
-		}
-		run.nodes++
-		run.firstName, run.leastMemory = min(run.firstName, n.Name), min(run.leastMemory, n.Allocatable.Memory)
-		more := n.Allocatable.Memory - run.largest.Allocatable.Memory
-		if more > 0 || more == 0 && n.Name < run.largest.Name {
-			run.largest = n
-		}
-	}
-	b.runs[freeGPUs] = run
-	return run
-}
-
 // obstacle returns why a pod cannot be placed on a usable node. mismatch is why it fits no node of the class, "" if it
 // may: for a full node nothing else is checked.
 func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (Obstacle, error) {

@@ -225,7 +225,7 @@ func (m *Model) add(n *Node) *Node {
 	}
 	n.bucket = m.buckets[key]
 	if n.bucket == nil {
-		n.bucket = &bucket{bucketKey: key, runs: map[int64]nodeRun{}}
+		n.bucket = &bucket{bucketKey: key, runs: map[int64]*nodeRun{}}
 		m.buckets[key] = n.bucket
 		m.sorted = append(m.sorted, n.bucket)
 	}
