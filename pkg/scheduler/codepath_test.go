@@ -14,7 +14,7 @@ import (
 
 // maxFunctions limits how many deciding functions run for the smallest cluster, by kind of decision. Package explain
 // decides nothing, and is not counted.
-var maxFunctions = map[string]int{"Bind": 58, "Purchase": 80, "Evict": 105}
+var maxFunctions = map[string]int{"Bind": 58, "Purchase": 80, "Evict": 106}
 
 // maxFunctionLines limits the length of the functions of the scheduler.
 const maxFunctionLines = 60

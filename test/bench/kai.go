@@ -90,7 +90,7 @@ func checkSizes(nodes map[string]int) error {
 }
 
 func largestSize(ctx context.Context, b *bench, family decision.Family) (nodes int, last pair, err error) {
-	for _, next := range []int{100, 200, 500, 1000} {
+	for _, next := range []int{shortNodes, 100, 200, 500, 1000} {
 		if last.kai.Total()*time.Duration(next) > kaiLimit*time.Duration(nodes) {
 			break // its time grows at least linearly
 		}

@@ -43,7 +43,6 @@ func compareNodes(a, b *Node) int {
 func (b *bucket) insert(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Insert(b.nodes, at, n)
-	b.enterRun(n)
 	b.freeGPUs += n.free.MilliGPU
 	b.total = b.total.Add(n.Allocatable)
 }
@@ -51,7 +50,6 @@ func (b *bucket) insert(n *Node) {
 func (b *bucket) remove(n *Node) {
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
 	b.nodes = slices.Delete(b.nodes, at, at+1)
-	b.leaveRun(n)
 	b.freeGPUs -= n.free.MilliGPU
 	b.total = b.total.Sub(n.Allocatable)
 }
@@ -66,10 +64,8 @@ func (m *Model) setCapacity(n *Node, c capacity) {
 	}
 	b := n.bucket
 	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
-	b.leaveRun(n)
 	b.freeGPUs += c.free.MilliGPU - n.free.MilliGPU
 	n.capacity = c
-	b.enterRun(n)
 	if k, _ := slices.BinarySearchFunc(b.nodes[:at], n, compareNodes); k < at {
 		copy(b.nodes[k+1:at+1], b.nodes[k:at])
 		b.nodes[k] = n

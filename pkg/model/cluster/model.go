@@ -234,12 +234,21 @@ func (m *Model) add(n *Node) *Node {
 	return n
 }
 
-// rank adds a usable node to the rankings that it belongs in, or removes it for sign -1.
+// rank adds a usable node to the rankings and the run that it belongs in, or removes it for sign -1.
 func (m *Model) rank(n *Node, sign int64) {
 	if n.Availability != Free {
 		return
 	}
 	m.GPUsFreeSoon += sign * n.FreeSoon().MilliGPU
+	switch run := n.bucket.runs[n.free.MilliGPU]; {
+	case run == nil:
+	case sign > 0:
+		run.add(n)
+	case n.Name == run.firstName || n == run.largest:
+		delete(n.bucket.runs, n.free.MilliGPU)
+	default:
+		run.nodes--
+	}
 	if n.terminatingPods > 0 {
 		m.Drained.update(n, max(0, n.FreeSoon().MilliGPU), sign)
 	}

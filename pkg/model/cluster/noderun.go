@@ -34,19 +34,3 @@ func (b *bucket) runAt(k int) *nodeRun {
 	b.runs[first.free.MilliGPU] = run
 	return run
 }
-
-func (b *bucket) enterRun(n *Node) {
-	if run := b.runs[n.free.MilliGPU]; run != nil {
-		run.add(n)
-	}
-}
-
-func (b *bucket) leaveRun(n *Node) {
-	switch run := b.runs[n.free.MilliGPU]; {
-	case run == nil:
-	case n.Name == run.firstName || n == run.largest:
-		delete(b.runs, n.free.MilliGPU)
-	default:
-		run.nodes--
-	}
-}
