@@ -120,9 +120,13 @@ func shortRun(ctx context.Context, b *bench) (out []measure, err error) {
 			return nil, err
 		}
 		var ratios []float64
+		nodes := shortNodes
+		if family.Name == "unschedulable" { // KAI Scheduler would take half a minute
+			nodes /= 4
+		}
 		for len(ratios) < b.rounds ||
 			!b.update && len(ratios) < maxRounds && recorded > maxSlowdown*slices.Max(ratios) {
-			p, err := compare(ctx, b, family, shortNodes, kaiLimit)
+			p, err := compare(ctx, b, family, nodes, kaiLimit)
 			if err != nil {
 				return nil, err
 			}
