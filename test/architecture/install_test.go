@@ -12,7 +12,7 @@ import (
 // than go build: no replace lines, for example.
 func TestGoInstall(t *testing.T) {
 	if os.Getenv("CAPMGR_GO_INSTALL") == "" {
-		t.Skip("it takes minutes: make test-first-day runs it")
+		t.Skip("requires minutes to compile: run make test-first-day")
 	}
 	dir := t.TempDir()
 	run := func(env []string, name string, args ...string) string {

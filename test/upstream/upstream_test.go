@@ -59,7 +59,7 @@ type exclusion struct {
 
 func TestSuites(t *testing.T) {
 	if os.Getenv("CAPMGR_UPSTREAM") == "" {
-		t.Skip("run make test-upstream")
+		t.Skip("requires control planes and the suites of other projects: run make test-upstream")
 	}
 	log.SetLogger(logr.Discard())
 	for name, start := range map[string]func(*testing.T, *suite, part) *cluster{

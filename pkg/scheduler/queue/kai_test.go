@@ -39,7 +39,7 @@ type (
 // TestFairShareIsKAIs compares the shares of random trees with those that the code of KAI Scheduler computes.
 func TestFairShareIsKAIs(t *testing.T) {
 	if *kaiProgram == "" {
-		t.Skip("make test-fair-share runs it")
+		t.Skip("requires the program with the code of KAI Scheduler: run make test-fair-share")
 	}
 	var ours []map[string]float64
 	var inputs []kaiTree
