@@ -15,7 +15,6 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/ray/demand"
 	"github.com/capmgr/capmgr/pkg/ray/gcs"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -125,15 +124,8 @@ func (e *Executor) isClusterIdle(uid string) bool {
 		return false
 	}
 	status, ok := e.Heads.Last(uid)
-	if !ok || !status.Fresh(e.Now(), gcs.FreshWithin) || status.State.Waiting() {
-		return false
-	}
-	for _, n := range status.State.Nodes {
-		if n.Status != demand.Idle {
-			return false
-		}
-	}
-	return len(status.State.Nodes) > 0
+	return ok && status.Fresh(e.Now(), gcs.FreshWithin) && len(status.State.Nodes) > 0 &&
+		!status.State.Waiting() && !status.State.HasWork()
 }
 
 // checkResumable returns a stale error for an object that its user suspended.

@@ -34,7 +34,7 @@ func IdleClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.T
 			next = earliest(next, due)
 			continue
 		}
-		if s.Now.Before(g.Ray.FieldConflictUntil) || !atMinimum(g) {
+		if s.Now.Before(g.Ray.FieldConflictUntil) || g.Ray.Status.HasWork || !atMinimum(g) {
 			continue
 		}
 		steps = append(steps, plan.Suspend{

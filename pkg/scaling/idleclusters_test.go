@@ -29,6 +29,7 @@ func TestIdleClustersToSuspend(t *testing.T) {
 		"the head is busy": {
 			change: func(c rayCluster) { c.Members[0].RayNode.IdleSince = time.Time{} },
 		},
+		"a removed worker still drains": {change: func(c rayCluster) { c.Ray.Status.HasWork = true }},
 		"not scaled down yet":           {change: func(c rayCluster) { c.workers.Replicas = 2 }},
 		"workers are being deleted":     {change: func(c rayCluster) { c.workers.DeletedByCapmgr = []string{"b"} }},
 		"the head does not answer":      {change: func(c rayCluster) { c.Ray.Status.Fresh = false }},

@@ -71,6 +71,7 @@ type RayStatus struct {
 	// Fresh says that the report is recent enough to remove workers by it.
 	Fresh            bool
 	HasPendingDemand bool      // the program waits for more than the cluster has
+	HasWork          bool      // a node of Ray is not idle, even one whose pod is terminating or gone
 	UnreachableSince time.Time // zero while the head answers
 	Error            string    // why it does not answer; "" while it does
 	Obstacle         string    // Error with its remedy, if a setting is the cause; otherwise ""

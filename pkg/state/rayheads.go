@@ -169,6 +169,7 @@ func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	g.Ray.Status = &snapshot.RayStatus{
 		Fresh:            head.fresh,
 		HasPendingDemand: head.status.State.Waiting(),
+		HasWork:          head.status.State.HasWork(),
 		UnreachableSince: head.status.Failed,
 	}
 	if head.status.Err != nil {

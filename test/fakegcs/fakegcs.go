@@ -168,8 +168,8 @@ func (s *Server) getValue(
 	})
 }
 
-// DrainNode accepts all preemptions, and idle terminations of idle nodes. Like Ray, it accepts unknown nodes, and
-// reports no idle time for a node that is draining.
+// DrainNode accepts all preemptions, and idle terminations of idle nodes, which then end. Like Ray (see test/ray), it
+// accepts unknown nodes, and reports no idle time for a node that is draining.
 func (s *Server) DrainNode(_ context.Context, in *autoscalerpb.DrainNodeRequest) (*autoscalerpb.DrainNodeReply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -184,6 +184,9 @@ func (s *Server) DrainNode(_ context.Context, in *autoscalerpb.DrainNodeRequest)
 			}, nil
 		}
 		n.Status, n.IdleDurationMs = autoscalerpb.NodeStatus_DRAINING, 0
+		if in.GetReason() == autoscalerpb.DrainNodeReason_DRAIN_NODE_REASON_IDLE_TERMINATION {
+			n.Status = autoscalerpb.NodeStatus_DEAD
+		}
 		s.drains = append(s.drains, proto.CloneOf(in))
 	}
 	return &autoscalerpb.DrainNodeReply{IsAccepted: true}, nil

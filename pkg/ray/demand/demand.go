@@ -125,6 +125,11 @@ func (s *State) Node(pod string) (Node, bool) {
 // Waiting reports whether any task, actor or placement group is pending.
 func (s *State) Waiting() bool { return len(s.Requests) > 0 || len(s.Gangs) > 0 }
 
+// HasWork reports whether any node is not idle. That may be a node without a pod of the cluster.
+func (s *State) HasWork() bool {
+	return slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Status != Idle })
+}
+
 // String formats a shape for messages: "1 GPU, 4 CPUs, A10G, license 1".
 func (s Shape) String() string {
 	var parts []string

@@ -228,10 +228,11 @@ func TestDrain(t *testing.T) {
 		reason Reason
 		busy   func() bool
 		want   bool
+		after  demand.Status // "" if the node has ended
 	}{
-		"idle":                 {IdleTermination, free, true},
-		"idle and busy again":  {IdleTermination, busy, false},
-		"preempted while busy": {Preemption, busy, true},
+		"idle":                 {IdleTermination, free, true, ""},
+		"idle and busy again":  {IdleTermination, busy, false, demand.Idle},
+		"preempted while busy": {Preemption, busy, true, demand.Draining},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -245,16 +246,18 @@ func TestDrain(t *testing.T) {
 					t.Fatalf("got %+v, %v; want accepted %v", got, err, c.want)
 				}
 				time.Sleep(4 * time.Second)
-				want := demand.Idle
 				if c.want {
-					want = demand.Draining
 					d := head.Drains()[0]
 					if d.GetDeadlineTimestampMs() != deadline.UnixMilli() || d.GetReasonMessage() != "team-b needs it" {
 						t.Errorf("got drain request %v, want the deadline and the message", d)
 					}
 				}
-				if a := f.last(t, "head-0"); a.State.Nodes[0].Status != want {
-					t.Errorf("got node status %s, want %s", a.State.Nodes[0].Status, want)
+				var after demand.Status
+				if nodes := f.last(t, "head-0").State.Nodes; len(nodes) > 0 {
+					after = nodes[0].Status
+				}
+				if after != c.after {
+					t.Errorf("got node status %q, want %q", after, c.after)
 				}
 			})
 		})
