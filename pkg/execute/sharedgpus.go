@@ -29,7 +29,7 @@ const (
 // holdGPUs creates the holders of the shared GPUs that pods get, and waits until all of them have their GPU: no pod of
 // a gang is bound before. It returns the GPUs by group, as the container runtime identifies them.
 func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
-	gpus := map[string]string{}
+	gpus, nodes := map[string]string{}, map[string]string{}
 	defer func() {
 		if err != nil { // until the cache has them, only the bind keeps the next decision from using their capacity
 			briefly, cancel := context.WithTimeout(ctx, 8*holderInterval)
@@ -42,7 +42,7 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 			if _, known := gpus[group]; known {
 				continue
 			}
-			gpus[group] = ""
+			gpus[group], nodes[group] = "", a.Node
 			if err := e.createHolder(ctx, group, a.Node); err != nil {
 				return nil, err
 			}
@@ -50,7 +50,7 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 	}
 	for _, group := range slices.Sorted(maps.Keys(gpus)) {
 		for gpus[group] == "" {
-			gpu, err := e.heldGPU(ctx, group)
+			gpu, err := e.heldGPU(ctx, group, nodes[group])
 			if err != nil {
 				return nil, err
 			}
@@ -110,8 +110,8 @@ func (e *Executor) createHolder(ctx context.Context, group, node string) error {
 	return nil
 }
 
-// heldGPU returns the GPU that the holder of a group has, "" while it is starting.
-func (e *Executor) heldGPU(ctx context.Context, group string) (string, error) {
+// heldGPU returns the GPU that the holder of a group has on a node, "" while it is starting.
+func (e *Executor) heldGPU(ctx context.Context, group, node string) (string, error) {
 	holder := cmp.Or(e.Cache.ReservationPod(group), e.GPUHolders.Holder(group, ""))
 	name := holder.Name
 	pod, err := e.Kube.CoreV1().Pods(holder.Namespace).Get(ctx, name, metav1.GetOptions{})
@@ -120,6 +120,9 @@ func (e *Executor) heldGPU(ctx context.Context, group string) (string, error) {
 	}
 	if pod.DeletionTimestamp != nil {
 		return "", fmt.Errorf("pod %s is being deleted", name)
+	}
+	if pod.Spec.NodeName != node {
+		return "", fmt.Errorf("pod %s holds a GPU of node %s, not of %s", name, pod.Spec.NodeName, node)
 	}
 	gpu, err := gpusharing.HeldGPU(pod)
 	if err == nil {

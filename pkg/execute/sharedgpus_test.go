@@ -25,12 +25,14 @@ func TestSharedGPUs(t *testing.T) {
 		maxPods  string // of the node
 		exitCode int32
 		message  string // of the holder
+		node     string // of the holder
 		want     map[string]string
 	}{
-		"the holder has a GPU": {"4", 0, "GPU-7",
+		"the holder has a GPU": {"4", 0, "GPU-7", "n",
 			map[string]string{"a": "GPU-7 for g", "b": "GPU-7 for g", "head": " for "}},
-		"the holder gets no GPU":      {"4", 1, "it is not set", map[string]string{}},
-		"the node accepts fewer pods": {"3", 0, "GPU-7", map[string]string{}},
+		"the holder gets no GPU":        {"4", 1, "it is not set", "n", map[string]string{}},
+		"the node accepts fewer pods":   {"3", 0, "GPU-7", "n", map[string]string{}},
+		"the holder is on another node": {"4", 0, "GPU-7", "other", map[string]string{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := newExecutor(t, &fakeCloud{})
@@ -48,7 +50,7 @@ func TestSharedGPUs(t *testing.T) {
 					}
 					return true, o, nil
 				case *corev1.Pod: // its kubelet starts it at once
-					o.UID = "holder"
+					o.UID, o.Spec.NodeName = "holder", tt.node
 					o.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: o.Spec.InitContainers[0].Name,
 						State: corev1.ContainerState{
 							Terminated: &corev1.ContainerStateTerminated{ExitCode: tt.exitCode, Message: tt.message},

@@ -167,6 +167,26 @@ func TestSharedGPUs(t *testing.T) {
 	}
 }
 
+// TestPlannedGPUsAreOfOneNode has a pod join a GPU that is planned for a pod that does not exist yet. Its holder may
+// still exist when the next decision plans the same on another node.
+func TestPlannedGPUsAreOfOneNode(t *testing.T) {
+	groups := map[string]bool{}
+	for _, node := range []string{"a", "b"} {
+		c := newTestCluster(t)
+		c.addQueue("q", "", unlimited, unlimited)
+		c.addNodes(1, 1)
+		c.Nodes[0].Name = node
+		c.addSharer("first", 1, 500, 0).UID = ""
+		c.addSharer("second", 1, 500, 0)
+		for _, b := range stepsOf[plan.Bind](c.decide()) {
+			groups[b.Assignments[0].GPUGroups[0]] = true
+		}
+	}
+	if len(groups) != 2 {
+		t.Errorf("got the groups %v, want one for each node", groups)
+	}
+}
+
 // TestPreemptForWholeGPU: a pod that needs a whole GPU evicts the pods of one GPU, and not as many from several.
 func TestPreemptForWholeGPU(t *testing.T) {
 	c := newTestCluster(t)

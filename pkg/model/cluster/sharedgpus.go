@@ -135,7 +135,8 @@ func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
 	for k := 0; len(groups) < p.Sharing.Count; k++ {
 		id := fmt.Sprintf("%s\n%s\n%d", n.Name, p.UID, k)
 		if !p.Exists() {
-			id = fmt.Sprintf("planned\n%d\n%d", len(m.Changes), k)
+			// An existing pod may join this GPU. Its holder then outlives the decision, and is of one node only.
+			id = fmt.Sprintf("%s\nplanned %d\n%d", n.Name, len(m.Changes), k)
 		}
 		sum := sha256.Sum256([]byte(id))
 		if group := hex.EncodeToString(sum[:8]); !n.isShared(group) {
