@@ -537,6 +537,10 @@ func TestVolumes(t *testing.T) {
 					t.Errorf("%s nodes\ngot:  %q\nwant: %q", kind, got, tc.want)
 				}
 			}
+			// What is in the way on all nodes is also said of full ones, for which only the class is checked.
+			if got := c.FitsClass(newPod("p-"+tc.claim, withClaim(tc.claim)), b); got != tc.want[0] {
+				t.Errorf("class of node b: got %q, want %q", got, tc.want[0])
+			}
 		})
 	}
 }
