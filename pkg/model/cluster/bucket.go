@@ -56,8 +56,9 @@ func (b *bucket) remove(n *Node) {
 
 // setCapacity changes the capacity of a node, and moves it to its new place. That is mostly near the old one.
 func (m *Model) setCapacity(n *Node, c capacity) {
-	m.rank(n, -1)
-	defer m.rank(n, 1)
+	sameRun := c.free.MilliGPU == n.free.MilliGPU
+	m.rank(n, -1, sameRun)
+	defer m.rank(n, 1, sameRun)
 	if c.free == n.free { // as after an eviction
 		n.capacity = c
 		return

@@ -204,7 +204,7 @@ func (m *Model) remove(n *snapshot.Node) {
 	if node := m.ByName[n.Name]; node != nil {
 		node.bucket.remove(node)
 		delete(m.ByName, n.Name)
-		m.rank(node, -1)
+		m.rank(node, -1, false)
 	}
 }
 
@@ -230,18 +230,19 @@ func (m *Model) add(n *Node) *Node {
 		m.sorted = append(m.sorted, n.bucket)
 	}
 	n.bucket.insert(n)
-	m.rank(n, 1)
+	m.rank(n, 1, false)
 	return n
 }
 
-// rank adds a usable node to the rankings and the run that it belongs in, or removes it for sign -1.
-func (m *Model) rank(n *Node, sign int64) {
+// rank adds a usable node to the rankings that it belongs in, or removes it for sign -1. It stays in its run if its free
+// GPUs do not change.
+func (m *Model) rank(n *Node, sign int64, sameRun bool) {
 	if n.Availability != Free {
 		return
 	}
 	m.GPUsFreeSoon += sign * n.FreeSoon().MilliGPU
 	switch run := n.bucket.runs[n.free.MilliGPU]; {
-	case run == nil:
+	case run == nil || sameRun:
 	case sign > 0:
 		run.add(n)
 	case n.Name == run.firstName || n == run.largest:

@@ -60,15 +60,15 @@ func (x *Index) Add(g *gang.Info, queuePriority int) {
 	x.added = append(x.added, victims...)
 }
 
-// Sort inserts the victims that were added. It does so in their order, so that the first decision only appends to the
-// lists, and does not move thousands of victims for each one.
+// Sort inserts the victims that were added. It does so in their order, and in that of new names, so that the first
+// decision only appends to the lists, and does not move thousands of entries for each one.
 func (x *Index) Sort() {
+	newNames := map[*victimLists][]string{}
 	insert := func(l *victimLists, name string, v *Victim) {
 		list := l.of[name]
 		at := len(list)
 		if at == 0 {
-			k, _ := slices.BinarySearch(l.names, name)
-			l.names = slices.Insert(l.names, k, name)
+			newNames[l] = append(newNames[l], name)
 		} else if compareVictims(v, list[at-1]) <= 0 {
 			at, _ = slices.BinarySearchFunc(list, v, compareVictims)
 		}
@@ -79,6 +79,13 @@ func (x *Index) Sort() {
 		insert(&x.byQueue, v.Gang.Queue, v)
 		for _, node := range v.nodes {
 			insert(&x.byNode, node, v)
+		}
+	}
+	for l, names := range newNames {
+		slices.Sort(names)
+		for _, name := range names {
+			at, _ := slices.BinarySearch(l.names, name)
+			l.names = slices.Insert(l.names, at, name)
 		}
 	}
 	x.added = nil

@@ -36,7 +36,13 @@ func (n *nodeSets) areFor(p *snapshot.Pod) bool {
 
 // replace replaces the set of a node.
 func (n *nodeSets) replace(set victimSet) {
-	n.sorted = slices.DeleteFunc(n.sorted, func(o victimSet) bool { return o.node == set.node })
+	// It is mostly the first one, whose victims were just evicted.
+	switch at := slices.IndexFunc(n.sorted, func(o victimSet) bool { return o.node == set.node }); {
+	case at == 0:
+		n.sorted = n.sorted[1:]
+	case at > 0:
+		n.sorted = slices.Delete(n.sorted, at, at+1)
+	}
 	if set.victims != nil {
 		at, _ := slices.BinarySearchFunc(n.sorted, set, compareSets)
 		n.sorted = slices.Insert(n.sorted, at, set)
