@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/cmd/internal/cli"
@@ -75,11 +74,9 @@ type migration struct {
 
 // complete connects to the cluster. Helm must get the same one, so only a kubeconfig and its context can select it.
 func (o *migration) complete(cmd *cobra.Command) error {
-	selecting := pflag.NewFlagSet("kubectl", pflag.ContinueOnError)
-	genericclioptions.NewConfigFlags(true).AddFlags(selecting)
 	var err error
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if selecting.Lookup(f.Name) != nil && f.Name != "kubeconfig" && f.Name != "context" {
+		if cli.IsClusterFlag(f.Name) && f.Name != "kubeconfig" && f.Name != "context" {
 			err = fmt.Errorf("the commands of the steps would not get --%s: use --kubeconfig or --context", f.Name)
 		}
 	})

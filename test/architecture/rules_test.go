@@ -114,6 +114,8 @@ var forbiddenDependencies = []struct {
 		"github.com/onsi/...", "github.com/stretchr/...", "pgregory.net/...", "go.uber.org/goleak/...",
 	},
 		nil, "users do not need test frameworks"},
+	{[]string{"cmd/..."}, []string{"k8s.io/cli-runtime/...", "sigs.k8s.io/kustomize/..."}, nil,
+		"they add about 100 packages to the build; the flags of kubectl are in client-go as well"},
 	{[]string{"cmd/internal/cli", "cmd/kubectl-capmgr"},
 		[]string{"k8s.io/kubernetes/...", "k8s.io/autoscaler/...", "github.com/aws/..."},
 		nil, "the kubectl plugin is a small program"},

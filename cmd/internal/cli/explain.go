@@ -14,7 +14,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -25,7 +24,7 @@ import (
 
 // NewExplainCommand returns the command that prints why a workload waits. nodeGroup prints the state of a node group.
 func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Command {
-	flags := genericclioptions.NewConfigFlags(true)
+	flags := &kubeFlags{}
 	var target Target
 	var output string
 	cmd := &cobra.Command{
@@ -62,14 +61,14 @@ Types: ` + strings.Join(kindNames(), ", "),
 			return explainInCluster(cmd, flags, target)
 		},
 	}
-	flags.AddFlags(cmd.Flags())
+	cmd.Flags().AddFlagSet(flags.flagSet())
 	AddConfigFlags(cmd)
 	cmd.Flags().BoolP("verbose", "v", false, "also print the nodes and node groups that were considered")
 	AddOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
-func explainInCluster(cmd *cobra.Command, flags *genericclioptions.ConfigFlags, target Target) error {
+func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error {
 	c, rc, err := connect(flags)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func groupedFlags(all *pflag.FlagSet) string {
 	if all.Lookup("as") == nil {
 		return all.FlagUsages()
 	}
-	_, ofKubectl := newKubeFlags()
+	ofKubectl := new(kubeFlags).flagSet()
 	own, others := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
 	all.VisitAll(func(f *pflag.Flag) {
 		if f.Name == "namespace" || ofKubectl.Lookup(f.Name) == nil {

@@ -3,23 +3,50 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
 )
+
+// kubeFlags are the flags with which kubectl selects a cluster, a user and a namespace. k8s.io/cli-runtime has them
+// too, but it would add about 100 packages to the build, most of them of Kustomize.
+type kubeFlags struct {
+	kubeconfig string
+	overrides  clientcmd.ConfigOverrides
+	userExtras []string // key=value
+}
+
+// flagSet returns the flags, which write into f.
+func (f *kubeFlags) flagSet() *pflag.FlagSet {
+	set, names := pflag.NewFlagSet("kubectl", pflag.ContinueOnError), clientcmd.RecommendedConfigOverrideFlags("")
+	names.ClusterOverrideFlags.APIServer.ShortName = "s"
+	names.AuthOverrideFlags.Username.LongName, names.AuthOverrideFlags.Password.LongName = "", ""
+	clientcmd.BindOverrideFlags(&f.overrides, set, names)
+	set.StringVar(&f.kubeconfig, "kubeconfig", "", "Path to the kubeconfig file")
+	set.StringArrayVar(&f.userExtras, "as-user-extra", nil, "Extra to impersonate, as key=value; can be repeated")
+	set.String("cache-dir", "", "Accepted as in kubectl; capmgr has no cache")
+	return set
+}
 
 // AddClusterFlags adds the flags that kubectl uses to select a cluster and a user. ClusterOf reads them.
 func AddClusterFlags(cmd *cobra.Command) {
-	flags := genericclioptions.NewConfigFlags(true)
-	flags.Namespace = nil
-	flags.AddFlags(cmd.Flags())
+	new(kubeFlags).flagSet().VisitAll(func(f *pflag.Flag) {
+		if f.Name != clientcmd.FlagNamespace {
+			cmd.Flags().AddFlag(f)
+		}
+	})
 }
+
+// IsClusterFlag reports whether kubectl selects a cluster, a user or a namespace with a flag.
+func IsClusterFlag(name string) bool { return new(kubeFlags).flagSet().Lookup(name) != nil }
 
 // ClusterOf returns the connection that the flags of a command select.
 func ClusterOf(cmd *cobra.Command) (*rest.Config, error) {
-	flags, set := newKubeFlags()
+	flags := &kubeFlags{}
+	set := flags.flagSet()
 	var errs []error
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if set.Lookup(f.Name) == nil {
@@ -39,30 +66,31 @@ func ClusterOf(cmd *cobra.Command) (*rest.Config, error) {
 	return userConfig(flags)
 }
 
-func newKubeFlags() (*genericclioptions.ConfigFlags, *pflag.FlagSet) {
-	flags, set := genericclioptions.NewConfigFlags(true), pflag.NewFlagSet("kubectl", pflag.ContinueOnError)
-	flags.AddFlags(set)
-	return flags, set
+func (f *kubeFlags) clientConfig() clientcmd.ClientConfig {
+	rules, overrides := clientcmd.NewDefaultClientConfigLoadingRules(), f.overrides
+	rules.ExplicitPath, overrides.AuthInfo.ImpersonateUserExtra = f.kubeconfig, map[string][]string{}
+	for _, extra := range f.userExtras {
+		if key, value, ok := strings.Cut(extra, "="); ok {
+			overrides.AuthInfo.ImpersonateUserExtra[key] = append(overrides.AuthInfo.ImpersonateUserExtra[key], value)
+		}
+	}
+	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &overrides)
 }
 
 // userConfig returns the configuration of kubectl. Without one it fails, instead of using kubectl's default localhost.
-func userConfig(flags *genericclioptions.ConfigFlags) (*rest.Config, error) {
-	raw, err := flags.ToRawKubeConfigLoader().RawConfig()
-	if err != nil {
-		return nil, fmt.Errorf("get kubeconfig: %w", err)
-	}
-	if _, err := rest.InClusterConfig(); err != nil && *flags.APIServer == "" && len(raw.Clusters) == 0 {
+func userConfig(flags *kubeFlags) (*rest.Config, error) {
+	rc, err := flags.clientConfig().ClientConfig()
+	switch {
+	case clientcmd.IsEmptyConfig(err):
 		return nil, ErrNoServer()
-	}
-	rc, err := flags.ToRESTConfig()
-	if err != nil {
+	case err != nil:
 		return nil, fmt.Errorf("get kubeconfig: %w", err)
 	}
 	return rc, nil
 }
 
 // namespaceOf returns the namespace of the user. Call userConfig first, which reports an invalid kubeconfig.
-func namespaceOf(flags *genericclioptions.ConfigFlags) string {
-	namespace, _, _ := flags.ToRawKubeConfigLoader().Namespace()
+func namespaceOf(flags *kubeFlags) string {
+	namespace, _, _ := flags.clientConfig().Namespace()
 	return namespace
 }

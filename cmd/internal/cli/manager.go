@@ -19,7 +19,6 @@ import (
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
@@ -34,13 +33,13 @@ const NamespaceHeader = "Capmgr-Namespace"
 
 // managerFlags say where the manager runs.
 type managerFlags struct {
-	kube               *genericclioptions.ConfigFlags
+	kube               *kubeFlags
 	namespace, address string
 }
 
 func (f *managerFlags) add(flags *pflag.FlagSet) {
-	f.kube = genericclioptions.NewConfigFlags(true)
-	f.kube.AddFlags(flags)
+	f.kube = &kubeFlags{}
+	flags.AddFlagSet(f.kube.flagSet())
 	flags.StringVar(&f.namespace, "manager-namespace", "capmgr-system", "namespace of capmgr")
 	flags.StringVar(&f.address, "manager-address", os.Getenv("CAPMGR_MANAGER_ADDRESS"),
 		"host and port of /ui of a manager that runs outside of the cluster "+

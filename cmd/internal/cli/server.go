@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/discovery"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
@@ -50,7 +49,7 @@ func NewClient(rc *rest.Config, scheme *runtime.Scheme) (client.Client, error) {
 }
 
 // connect returns a client for the cluster that the flags select.
-func connect(flags *genericclioptions.ConfigFlags) (client.Client, *rest.Config, error) {
+func connect(flags *kubeFlags) (client.Client, *rest.Config, error) {
 	rc, err := userConfig(flags)
 	if err != nil {
 		return nil, nil, err

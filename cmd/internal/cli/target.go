@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/pkg/kinds"
@@ -86,7 +85,7 @@ const (
 )
 
 // completeTarget completes the arguments of ParseTarget.
-func completeTarget(flags *genericclioptions.ConfigFlags) cobra.CompletionFunc {
+func completeTarget(flags *kubeFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) (all []string, _ cobra.ShellCompDirective) {
 		kind, _, hasSlash := strings.Cut(typed, "/")
 		switch {
@@ -105,7 +104,7 @@ func completeTarget(flags *genericclioptions.ConfigFlags) cobra.CompletionFunc {
 }
 
 // namesOf returns the names of a kind in the cluster. A shell has no place for errors: there are no names then.
-func namesOf(cmd *cobra.Command, flags *genericclioptions.ConfigFlags, kind string) (names []string) {
+func namesOf(cmd *cobra.Command, flags *kubeFlags, kind string) (names []string) {
 	SilenceLibraries()
 	k, err := findKind(kind)
 	if err != nil || cmd.Flags().Changed("playground") || cmd.Flags().Changed("snapshot") {
