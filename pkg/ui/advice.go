@@ -26,8 +26,8 @@ type simulated struct {
 }
 
 // changesFor returns the changes that would start a gang sooner. The first entry is the forecast without a change. It
-// returns false while they are being simulated.
-func (s *Server) changesFor(in overview.Input, id snapshot.GangID) (changes []overview.Change, known bool) {
+// returns none until they have been simulated.
+func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Change {
 	a := &s.advice
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -36,7 +36,7 @@ func (s *Server) changesFor(in overview.Input, id snapshot.GangID) (changes []ov
 		a.running = true
 		go s.simulate(in, id)
 	}
-	return last.changes, known
+	return last.changes
 }
 
 // simulate calls Advise, and updates the pages that are open. It never panics: the page must not stop the scheduling of

@@ -1,10 +1,13 @@
 package ui
 
 import (
-	"fmt"
 	"time"
 
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
 	"github.com/capmgr/capmgr/pkg/overview"
+	"github.com/capmgr/capmgr/pkg/ui/svg"
 )
 
 // lanes is the future of a queue: a lane for each workload that runs or waits.
@@ -48,7 +51,7 @@ func lanesOf(now time.Time, w workloadView) lanes {
 	step := max(time.Hour, (horizon / 6).Round(time.Hour))
 	for t := now.UTC().Truncate(step).Add(step); t.Before(now.Add(horizon - step/4)); t = t.Add(step) {
 		if t.Sub(now) > step/3 { // the label "now" needs room
-			out.Hours = append(out.Hours, hour{fmt.Sprintf("%.1f%%", at(t)), t.Format("15:04")})
+			out.Hours = append(out.Hours, hour{svg.Percent(at(t)), t.Format("15:04")})
 		}
 	}
 	place := 0
@@ -102,4 +105,49 @@ func (l *lane) draw(now time.Time, at func(time.Time) float64) {
 			l.TextAt = l.From + l.Solid
 		}
 	}
+}
+
+func (l lanes) picture() g.Node {
+	labels := g.Group{svg.Text("now", svg.Attrs{"x": svg.Percent(l.Now), "y": 17, "text-anchor": "middle"})}
+	var grid g.Group
+	for k, at := range l.Hours {
+		labels = append(labels, svg.Text(at.Label,
+			svg.Attrs{"x": at.At, "y": 17, "text-anchor": "middle", "class": choose(k%2 == 1, "wide", "")}))
+		grid = append(grid, svg.El("line", svg.Attrs{"class": "hour", "x1": at.At, "x2": at.At, "y2": 24}))
+	}
+	now := svg.Percent(l.Now)
+	grid = append(grid, svg.El("line", svg.Attrs{"class": "now", "x1": now, "x2": now, "y2": 24}))
+	return g.Group{
+		h.Ol(h.Class("lanes"),
+			h.Li(h.Class("labels"), h.Span(), h.Span(), span("num", g.Text("GPUs")),
+				svg.El("svg", svg.Attrs{"aria-hidden": true}, labels)),
+			g.Map(l.Rows, func(row lane) g.Node { return row.line(grid) })),
+		g.If(l.More > 0, para("quiet after", count(l.More, "more workload"))),
+	}
+}
+
+func (l *lane) line(grid g.Node) g.Node {
+	rect := func(class, fill string, from, width float64) g.Node {
+		return g.If(width != 0, svg.El("rect", svg.Attrs{
+			"class": class, "fill": fill, "x": svg.Percent(from), "y": 7, "width": svg.Percent(width), "height": 10,
+		}))
+	}
+	fade := svg.Attrs{
+		"fill": choose(l.This, "url(#fade-this)", "url(#fade)"), "x": "50%", "y": 6, "width": "50%", "height": 12,
+	}
+	text := svg.Attrs{
+		"x": svg.Percent(l.TextAt), "dx": choose(l.Before, -8, 8), "y": 16, "text-anchor": choose(l.Before, "end", ""),
+	}
+	return h.Li(g.If(l.This, h.Class("this")),
+		span("quiet", span("wide", g.Text(choose(l.Place > 0, "waits", "runs")))),
+		h.Span(linked(l.Name)),
+		span("num", g.Text(gpus(l.GPUs))),
+		svg.El("svg", svg.Attrs{"role": "img", "aria-label": l.Text}, grid,
+			rect(choose(l.Running, "runs", "next"), "", l.From, l.Solid),
+			rect("runs", "", l.Solid, l.Striped),
+			rect("", hatched, l.Solid, l.Striped),
+			g.If(l.Fades, svg.El("rect", fade)),
+			svg.El("text", text,
+				svg.El("tspan", svg.Attrs{"class": "wide"}, g.Text(l.Text)),
+				svg.El("tspan", svg.Attrs{"class": "narrow"}, g.Text(l.Short)))))
 }

@@ -126,6 +126,23 @@ func TestHiddenNames(t *testing.T) {
 	}
 }
 
+// TestTextStaysText puts markup into what users and other components write.
+func TestTextStaysText(t *testing.T) {
+	const markup = `"><mark>`
+	in := incidents.Named("no-capacity-in-zone")
+	in.Cluster += markup
+	for _, status := range in.Plan.Statuses {
+		status.Message += markup
+	}
+	s, url := start(t, in, nil)
+	s.Record(in.Snapshot, in.Plan)
+	for _, path := range []string{"/ui/", "/ui/workloads/?q=" + markup, "/ui/workloads/vision/raycluster/detector"} {
+		if _, page := get(t, url+path); strings.Contains(page, "<mark") || !strings.Contains(page, "&lt;mark&gt;") {
+			t.Errorf("%s does not show the markup as text:\n%s", path, page)
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	in := incidents.Healthy()
 	s, url := start(t, in, nil)

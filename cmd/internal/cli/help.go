@@ -24,26 +24,27 @@ func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 const Administration = "Set up and operate a cluster"
 
 // separateKubeFlags lists the many flags of kubectl after the few of each command.
+//
+// It sets no template: see the comment on the size of the program in the Makefile.
 func separateKubeFlags(root *cobra.Command) {
-	cobra.AddTemplateFunc("groupedFlags", groupedFlags)
-	root.SetUsageTemplate(
-		strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "groupedFlags .LocalFlags", 1))
-}
-
-func groupedFlags(all *pflag.FlagSet) string {
-	if all.Lookup("as") == nil {
-		return all.FlagUsages()
-	}
-	ofKubectl := new(kubeFlags).flagSet()
-	own, others := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
-	all.VisitAll(func(f *pflag.Flag) {
-		if f.Name == "namespace" || ofKubectl.Lookup(f.Name) == nil {
-			own.AddFlag(f)
-		} else {
-			others.AddFlag(f)
+	usage := root.UsageFunc()
+	root.SetUsageFunc(func(cmd *cobra.Command) error {
+		if cmd.Flags().Lookup("as") == nil {
+			return usage(cmd)
 		}
+		others := pflag.NewFlagSet("kubectl", pflag.ContinueOnError)
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if f.Name != "namespace" && IsClusterFlag(f.Name) && !f.Hidden {
+				others.AddFlag(f)
+			}
+		})
+		text := others.FlagUsages()
+		others.VisitAll(func(f *pflag.Flag) { f.Hidden = true })
+		defer others.VisitAll(func(f *pflag.Flag) { f.Hidden = false })
+		err := usage(cmd)
+		fmt.Fprint(cmd.OutOrStderr(), "\nFlags of kubectl:\n", text)
+		return err
 	})
-	return own.FlagUsages() + "\nFlags of kubectl:\n" + others.FlagUsages()
 }
 
 // NewPlugin returns the root command of the kubectl plugin. It says where the commands are that it lacks.

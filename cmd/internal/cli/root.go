@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
@@ -30,11 +31,17 @@ func NewRoot(version string, nodeGroup func(cmd *cobra.Command, name string) err
 		Use:           "capmgr",
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: name},
 		Short:         "Gang scheduler and GPU node autoscaler for Ray on Kubernetes",
-		Version:       versionText(version),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.SetVersionTemplate("{{.Version}}")
+	printVersion := root.Flags().BoolP("version", "v", false, "version for "+name) // Cobra's own needs a template
+	root.RunE = func(cmd *cobra.Command, _ []string) error {
+		if !*printVersion {
+			return pflag.ErrHelp
+		}
+		fmt.Fprint(cmd.OutOrStdout(), versionText(version))
+		return nil
+	}
 	separateKubeFlags(root)
 	AddGroup(root, "Run workloads", NewExplainCommand(nodeGroup), NewPlanCommand(), NewStatusCommand(), NewUICommand())
 	AddGroup(root, Administration, NewCheckCommand())

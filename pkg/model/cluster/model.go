@@ -234,8 +234,8 @@ func (m *Model) add(n *Node) *Node {
 	return n
 }
 
-// rank adds a usable node to the rankings that it belongs in, or removes it for sign -1. It stays in its run if its free
-// GPUs do not change.
+// rank adds a usable node to the rankings that it belongs in, or removes it for sign -1. It stays in its run if its
+// free GPUs do not change.
 func (m *Model) rank(n *Node, sign int64, sameRun bool) {
 	if n.Availability != Free {
 		return
