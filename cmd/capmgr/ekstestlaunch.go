@@ -25,6 +25,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/doctor"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -137,8 +138,8 @@ func (o *testLaunch) choose(ctx context.Context, c *v1alpha1.Config, cache *stat
 	for _, offer := range scaling.Offers(s) {
 		switch g := s.NodeGroup(offer.Group.Name); {
 		case !slices.ContainsFunc(configs, func(c cloud.GroupConfig) bool { return c.Name == g.Name }):
-		case offer.Unavailable != "":
-			err = errors.Join(err, fmt.Errorf("node group %s: %s", g.Name, offer.Unavailable))
+		case offer.Unavailable != scaling.Available:
+			err = errors.Join(err, fmt.Errorf("node group %s: %s", g.Name, explain.Unavailability(&offer)))
 		case g.PriceUnknown:
 			err = errors.Join(err, fmt.Errorf("node group %s: its price is unknown: set hourlyPrice", g.Name))
 		case g.Desired >= g.Max:

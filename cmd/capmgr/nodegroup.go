@@ -12,6 +12,7 @@ import (
 
 	"github.com/capmgr/capmgr/cmd/internal/cli"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -78,7 +79,8 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	case g.ObservationError != "":
 		line("Not used", "%s", g.ObservationError)
 	case b.Active():
-		line("Backoff", "%s; next try at %s, in %s", b.Reason, clock(b.Until), b.Until.Sub(s.Now).Round(time.Second))
+		line("Backoff", "%s; next try at %s, in %s",
+			explain.Backoff(g, b), clock(b.Until), b.Until.Sub(s.Now).Round(time.Second))
 	}
 	for _, u := range scaling.PodSetBackoffs(g, s.Now) {
 		why := "pods did not fit on its nodes"

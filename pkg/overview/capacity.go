@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -172,7 +173,7 @@ func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) Problem {
 	list := Permission{Verb: "list", Group: "capmgr.io", Resource: "capacityrequests", Namespace: all[0].Namespace}
 	p := Problem{
 		Class:   KeepsWaiting,
-		Cause:   Text{plain("No nodes of " + g.Name + " can be launched: " + b.Reason)},
+		Cause:   Text{plain("No nodes of " + g.Name + " can be launched: " + explain.Backoff(g, b))},
 		Help:    Text{plain("Fix the permission or launch template that the CapacityRequest names")},
 		Command: kubectl(list, "describe", "capacityrequests"),
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -44,7 +45,7 @@ func (f *finder) allowPurchases(all []waiter) func() (help, command Text) {
 func settingsText(namespace, begin string, raises []scaling.Raise) Text {
 	var settings []Text
 	for _, r := range raises {
-		settings = append(settings, Text{plain(r.Setting() + " to " + r.Value())})
+		settings = append(settings, Text{plain(explain.Setting(&r.ExceededLimit) + " to " + r.Value())})
 	}
 	if len(settings) == 0 {
 		return nil

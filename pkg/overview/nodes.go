@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -87,7 +88,7 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 			group.Nodes = append(group.Nodes, n)
 		}
 		if b := scaling.BackoffOf(g, s.Now); b.Active() {
-			group.RefusedUntil, group.Refusal = b.Until, b.Reason
+			group.RefusedUntil, group.Refusal = b.Until, explain.Backoff(g, b)
 		}
 		group.finish()
 		out = append(out, group)

@@ -181,6 +181,7 @@ type TerminateNode struct {
 	Group    string `json:"nodeGroup"`
 	Instance string `json:"instance"`
 	Node     string `json:"node,omitempty"` // "" if the instance never became a node
+	Cause    Cause  `json:"-"`
 	Reason   string `json:"reason"`
 
 	Interrupted bool `json:"interrupted,omitempty"` // the cloud would have terminated it: it was not too many

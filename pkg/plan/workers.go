@@ -63,6 +63,7 @@ type ResizeWorkerGroup struct {
 	CompletedDeletions []string `json:"completedDeletions,omitempty"` // names in it whose pods are gone
 
 	Beneficiaries []snapshot.ObjectRef `json:"beneficiaries,omitempty"` // gangs that workers are removed for
+	Cause         Cause                `json:"-"`
 	Reason        string               `json:"reason"`
 }
 
@@ -125,6 +126,7 @@ type SetMaxReplicas struct {
 	// the group has all replicas that it may have, and the user allows more
 	ScaleGate bool `json:"scaleGate"`
 
+	Cause  Cause  `json:"-"`
 	Reason string `json:"reason"`
 }
 

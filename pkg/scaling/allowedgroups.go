@@ -27,7 +27,7 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer) string {
 	}
 	for _, o := range p.offers {
 		switch {
-		case o.Unavailable != "" || o.Template.Allocatable.MilliGPU > 0 || o.Group.Price >= p.priceOf(than):
+		case o.Unavailable != Available || o.Template.Allocatable.MilliGPU > 0 || o.Group.Price >= p.priceOf(than):
 		case p.gang.Minimum.MilliGPU > 0 && p.Limits.exceeded(p.queues, o.Group, 1) != nil:
 		case p.isTooSmall(o):
 		default:

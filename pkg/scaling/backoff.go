@@ -1,10 +1,7 @@
 package scaling
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/snapshot"
@@ -14,8 +11,7 @@ import (
 type Backoff struct {
 	snapshot.LaunchFailure
 
-	Until  time.Time
-	Reason string
+	Until time.Time
 }
 
 // SpotInterrupted is the Cause of the Backoff after the cloud has taken back a Spot instance.
@@ -34,12 +30,11 @@ const (
 // BackoffOf returns the longest back-off that applies to a node group now.
 func BackoffOf(g *snapshot.NodeGroup, now time.Time) (longest Backoff) {
 	if until := g.InterruptedAt.Add(interruptionPause); !g.InterruptedAt.IsZero() && now.Before(until) {
-		longest = Backoff{snapshot.LaunchFailure{Cause: SpotInterrupted, First: g.InterruptedAt}, until,
-			"the cloud is taking back its Spot instances"}
+		longest = Backoff{snapshot.LaunchFailure{Cause: SpotInterrupted, First: g.InterruptedAt}, until}
 	}
 	for _, f := range g.LaunchFailures {
 		if until := f.Last.Add(pauseAfter(f)); now.Before(until) && until.After(longest.Until) {
-			longest = Backoff{f, until, failureText(g, f)}
+			longest = Backoff{f, until}
 		}
 	}
 	return longest
@@ -67,33 +62,6 @@ func doubled(first, longest time.Duration, failures int) time.Duration {
 	return min(longest, first<<min(max(0, failures-1), maxDoublings))
 }
 
-func failureText(g *snapshot.NodeGroup, f snapshot.LaunchFailure) string {
-	provider, instances, zone := "its autoscaler", "", "" // which does not say what it lacks
-	if !g.HidesInstances {
-		provider = "the cloud"
-		instances = " for " + strings.TrimSpace(g.CapacityType+" "+cmp.Or(f.InstanceType, g.InstanceType))
-	}
-	if !g.HidesInstances && g.Zone != "" {
-		zone = " in " + g.Zone
-	}
-	text := "invalid request or missing permission"
-	switch f.Cause {
-	case snapshot.NodeGroupFull:
-		return "it has no room for more instances: " +
-			"its maximum size, the addresses of its subnet or its capacity reservation are used up"
-	case snapshot.InsufficientCapacity:
-		text = "insufficient capacity" + instances + zone
-	case snapshot.QuotaExceeded:
-		text = "quota exceeded" + instances
-	case snapshot.Throttled:
-		text = "too many API calls"
-	}
-	if f.Count > 1 {
-		text += fmt.Sprintf(", %d times in a row", f.Count)
-	}
-	return provider + " refused: " + text
-}
-
 // backOff makes an offer unavailable during the back-off of its node group. Its reserved instances stay on offer if
 // the cloud only lacks capacity or quota for others.
 func (o *Offer) backOff(now time.Time) {
@@ -101,7 +69,7 @@ func (o *Offer) backOff(now time.Time) {
 	if !b.Active() {
 		return
 	}
-	o.Unavailable, o.Until = b.Reason, b.Until
+	o.Unavailable, o.Backoff, o.Until = BackingOff, b, b.Until
 	switch retry := b.Last.Add(reservedPause); {
 	case o.reserved == nil:
 	case b.Cause != snapshot.InsufficientCapacity && b.Cause != snapshot.QuotaExceeded:

@@ -29,14 +29,14 @@ func DrainedNodesToTerminate(s *snapshot.Snapshot, reached []*ExceededLimit, pla
 		removable := len(left) - g.Min
 		for _, i := range left {
 			n := s.Node(i.Node)
-			if removable > 0 && n != nil && n.Cordoned && removalBlocker(n) == "" && !isRequested(s, i.ID) {
+			if removable > 0 && n != nil && n.Cordoned && isRemovable(n) && !isRequested(s, i.ID) {
 				removable--
 				steps = append(steps, plan.TerminateNode{
 					Group:    g.Name,
 					Instance: i.ID,
 					Node:     i.Node,
 					Unusable: true,
-					Reason:   "cordoned and empty, and work waits for its replacement",
+					Cause:    plan.NodeCordoned,
 				})
 			}
 		}

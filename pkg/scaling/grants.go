@@ -25,8 +25,8 @@ const (
 	// stabilization is the least time between scaling a group up and down, as in the Horizontal Pod Autoscaler.
 	// Removing workers whose capacity others are entitled to does not wait.
 	stabilization = 30 * time.Second
-	// surplusIdleTimeout is how long a worker beyond the desired replicas may be idle before it is removed.
-	surplusIdleTimeout = 2 * time.Minute
+	// SurplusIdleTimeout is how long a worker beyond the desired replicas may be idle before it is removed.
+	SurplusIdleTimeout = 2 * time.Minute
 	// headTimeout is how long the answer of an unreachable head is waited for, before the demand of its cluster counts
 	// as unknown.
 	headTimeout = 5 * time.Minute

@@ -1,7 +1,6 @@
 package scaling
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -41,7 +40,6 @@ func IdleClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.T
 			Gang:   g.Ref(),
 			Object: g.Ray.Suspendable,
 			Mode:   snapshot.SuspendedIdle,
-			Reason: fmt.Sprintf("idle for %s", 2*g.Ray.IdleTimeout),
 		})
 	}
 	return steps, next

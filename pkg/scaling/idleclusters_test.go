@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -41,10 +42,12 @@ func TestIdleClustersToSuspend(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRayCluster(1, 1, 8).pods("head idle", "a idle") // for 10 minutes
-			c.Members[0].Group = "headgroup"
+			c.ID, c.Members[0].Group = c.Ref().GangID(), "headgroup"
 			c.Ray.Suspendable, c.Ray.IdleTimeout = c.Ray.Cluster, 4*time.Minute
 			test.change(c)
-			steps, next := scaling.IdleClustersToSuspend(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}})
+			s := &snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}}
+			steps, next := scaling.IdleClustersToSuspend(s)
+			explain.SetReasons(s, steps)
 			if diff := cmp.Diff(test.want, summary(steps)); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}

@@ -1,8 +1,7 @@
 package scaling
 
 import (
-	"cmp"
-	"fmt"
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/plan"
@@ -35,7 +34,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 				inUse(i.ID) || i.Node != "" && inUse(i.Node) {
 				continue
 			}
-			reason, due := removalOf(s, g, i)
+			cause, due := removalOf(s, g, i)
 			if s.Now.Before(due) || due.IsZero() {
 				next = earliest(next, due)
 				continue
@@ -45,7 +44,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 				Group:       g.Name,
 				Instance:    i.ID,
 				Node:        i.Node,
-				Reason:      reason,
+				Cause:       cause,
 				Interrupted: n != nil && n.Interruption != "",
 				Unusable:    n != nil && !n.Usable,
 			})
@@ -80,12 +79,12 @@ func isBroken(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) 
 		(n == nil || !n.Usable && !n.Cordoned && !n.Draining) && isOverdue(s, g, i)
 }
 
-// orphanTimeout is how long an instance whose purchase is gone may take to register as a node. No gang waits for it,
+// OrphanTimeout is how long an instance whose purchase is gone may take to register as a node. No gang waits for it,
 // but it is paid for, and most boots are faster.
-const orphanTimeout = 5 * time.Minute
+const OrphanTimeout = 5 * time.Minute
 
 // removalOf returns why an instance is terminated, and when; zero: not as things are.
-func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) (reason string, due time.Time) {
+func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) (cause plan.Cause, due time.Time) {
 	n := s.Node(i.Node)
 	if n != nil {
 		defer n.BlamePanic()
@@ -93,44 +92,32 @@ func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 	timeout := i.Launched.Add(g.ProvisionTimeout + time.Second)
 	switch {
 	case n == nil && i.Launched.IsZero():
-		return "", time.Time{}
-	case n == nil && i.OrphanOf != "" && orphanTimeout < g.ProvisionTimeout:
-		return fmt.Sprintf("launched for %s, which no longer exists; not registered after %s",
-			i.OrphanOf, orphanTimeout), i.Launched.Add(orphanTimeout)
+		return 0, time.Time{}
+	case n == nil && i.OrphanOf != "" && OrphanTimeout < g.ProvisionTimeout:
+		return plan.NodeOrphaned, i.Launched.Add(OrphanTimeout)
 	case n == nil:
-		return fmt.Sprintf("not registered within %s of its launch", g.ProvisionTimeout), timeout
-	case removalBlocker(n) != "":
-		return "", time.Time{}
+		return plan.NodeNotRegistered, timeout
+	case !isRemovable(n):
+		return 0, time.Time{}
 	case n.Interruption == snapshot.UnhealthyGPUs:
-		return n.UnhealthyText(), s.Now
+		return plan.GPUsUnhealthy, s.Now
 	case DriverFailed(n, s.Now):
-		return "NVIDIA's driver does not work: " + n.DriverError, s.Now
+		return plan.DriverFailed, s.Now
 	case n.Interruption != "": // the cloud would replace it, because the desired size stays
-		return "its instance will be interrupted", s.Now
+		return plan.InstanceInterrupted, s.Now
 	case !n.Usable && !n.Cordoned && !n.Draining: // it boots, or is not ready for a short time
 		if i.Launched.IsZero() {
-			return "", time.Time{}
+			return 0, time.Time{}
 		}
-		return "not usable: " + cmp.Or(n.UnusableReason, "unknown reason"),
-			latest(timeout, n.IdleSince.Add(min(g.ScaleDownAfterIdle, g.ProvisionTimeout)))
+		return plan.NodeUnusable, latest(timeout, n.IdleSince.Add(min(g.ScaleDownAfterIdle, g.ProvisionTimeout)))
 	case n.IdleSince.IsZero(), i.Reserved && !n.Cordoned: // a reserved instance is billed anyway
-		return "", time.Time{}
+		return 0, time.Time{}
 	}
-	return fmt.Sprintf("idle for %s", g.ScaleDownAfterIdle), n.IdleSince.Add(g.ScaleDownAfterIdle)
+	return plan.NodeIdle, n.IdleSince.Add(g.ScaleDownAfterIdle)
 }
 
-// removalBlocker returns why a node must not be terminated, "" if it may.
-func removalBlocker(n *snapshot.Node) string {
-	if n.RemovalBlocked != "" {
-		return n.RemovalBlocked
-	}
-	for _, p := range n.Pods {
-		if !p.BelongsToNode {
-			return "pod " + p.Namespace + "/" + p.Name + " runs there"
-		}
-		if p.BlocksNodeRemoval != "" {
-			return "pod " + p.Namespace + "/" + p.Name + ": " + p.BlocksNodeRemoval
-		}
-	}
-	return ""
+// isRemovable reports whether neither a node nor one of its pods keeps it from being terminated.
+func isRemovable(n *snapshot.Node) bool {
+	blocks := func(p *snapshot.Pod) bool { return !p.BelongsToNode || p.BlocksNodeRemoval != "" }
+	return n.RemovalBlocked == "" && !slices.ContainsFunc(n.Pods, blocks)
 }

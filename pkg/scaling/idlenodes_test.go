@@ -11,6 +11,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -137,6 +138,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 			steps, next := scaling.IdleNodesToTerminate(f.Snapshot, func(name string) bool {
 				return test.inUse != "" && name == test.inUse
 			})
+			explain.SetReasons(f.Snapshot, steps)
 			var got []string
 			for _, s := range steps {
 				got = append(got, s.String())

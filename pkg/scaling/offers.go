@@ -15,12 +15,29 @@ type Offer struct {
 	Template *snapshot.Node // a node of the group as it will be once it is usable; nil: unknown
 	BootTime time.Duration  // from launch to usable
 
-	Unavailable string    // why nothing can be launched now; "" if it can
-	Until       time.Time // when that ends by itself; zero: unknown
+	Unavailable Unavailability // why nothing can be launched now
+	Backoff     Backoff        // of BackingOff
+	Until       time.Time      // when that ends by itself; zero: unknown
 
 	Begins   time.Time           // of a capacity reservation that it waits for; zero: it waits for none
 	reserved *snapshot.NodeGroup // Group without a price, and limited to its free reserved instances; nil: it has none
 }
+
+// Unavailability is why no nodes of an offer can be launched.
+type Unavailability int
+
+// Unavailabilities.
+const (
+	Available   Unavailability = iota
+	NotObserved                // see NodeGroup.ObservationError
+	UnknownType
+	UnknownPrice // and a limit on cost is configured
+	BackingOff
+	NoReservation // this and the following ones are for groups that have only reserved instances
+	ReservationEnds
+	ReservationFull
+	ReservationBegins // see Offer.Begins
+)
 
 // Offers returns one offer for each zone of each configured node group, by name.
 func Offers(s *snapshot.Snapshot) []Offer {
@@ -44,12 +61,11 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 	o := Offer{Group: g, Template: g.Template, BootTime: g.ExpectedBootTime}
 	switch {
 	case g.ObservationError != "":
-		o.Unavailable = g.ObservationError
+		o.Unavailable = NotObserved
 	case o.Template == nil:
-		o.Unavailable = "its instance type is not known yet"
+		o.Unavailable = UnknownType
 	case g.PriceUnknown && limitsCost && !g.OnlyReserved():
-		o.Unavailable = "its price is unknown, and a limit on hourly cost is configured: " +
-			"set hourlyPrice of the node group"
+		o.Unavailable = UnknownPrice
 	default:
 		o.addReservations(now)
 		o.backOff(now)

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -45,7 +46,7 @@ func TestOffers(t *testing.T) {
 			g := f.group("g5", 0, 4)
 			test.change(g)
 			o := scaling.Offers(f.Snapshot)[0]
-			if diff := cmp.Diff(test.want, offer{o.Unavailable, o.Until}); diff != "" {
+			if diff := cmp.Diff(test.want, offer{explain.Unavailability(&o), o.Until}); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			if o.Group != g || o.Template != g.Template || o.BootTime != bootTime {

@@ -13,7 +13,7 @@ import (
 func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 	request, least := snapshot.Resources{MilliGPU: gang.Sum(pods).MilliGPU}, math.Inf(1)
 	for _, o := range p.offers {
-		if o.Unavailable != "" || o.Group.HidesInstances ||
+		if o.Unavailable != Available || o.Group.HidesInstances ||
 			o.Group.PriceUnknown || !p.Nodes.Suits(pods[0], o.Template) {
 			continue
 		}

@@ -2,7 +2,6 @@ package scaling
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -16,12 +15,12 @@ type Progress struct {
 	Requested int
 	Usable    int
 	Lost      []string  // IDs of instances that are gone, being terminated, or will soon be
-	Failed    string    // why a node will not become usable; "" if all may
 	TimedOut  string    // a node group whose provision timeout has passed; "" if none has
 	ETA       time.Time // when the last node is expected to be usable
 	Deadline  time.Time // when the last provision timeout ends
 
-	Unusable *snapshot.Node // the first node that has registered and is not usable yet; nil if there is none
+	Unusable     *snapshot.Node // the first node that has registered and is not usable yet; nil if there is none
+	DriverFailed *snapshot.Node // a node that will not become usable; nil if all may
 
 	NotAccepted bool // the provider has not accepted the request for some minutes
 }
@@ -29,26 +28,13 @@ type Progress struct {
 // Complete reports whether every node is usable.
 func (p Progress) Complete() bool { return p.Usable == p.Requested }
 
-// String is "2 of 4 nodes are usable".
-func (p Progress) String() string {
-	if p.Requested == 1 {
-		return map[bool]string{true: "its node is usable", false: "its node is not usable yet"}[p.Complete()]
+// AwaitedUntil returns until when the gang waits for the node Unusable.
+func (p Progress) AwaitedUntil() time.Time {
+	until := earliest(p.Deadline, p.Unusable.AwaitedUntil)
+	if p.Unusable.DriverError != "" {
+		return earliest(until, p.Unusable.DriverErrorSince.Add(DriverGrace))
 	}
-	return fmt.Sprintf("%d of %d nodes are usable", p.Usable, p.Requested)
-}
-
-// Obstacle says why a node that has registered is not usable, and until when its gang waits; "" if there is none.
-func (p Progress) Obstacle() string {
-	n := p.Unusable
-	if n == nil || n.UnusableReason == "" {
-		return ""
-	}
-	until := earliest(p.Deadline, n.AwaitedUntil)
-	if n.DriverError != "" {
-		until = earliest(until, n.DriverErrorSince.Add(DriverGrace))
-	}
-	return fmt.Sprintf("waiting until %s UTC for node %s: %s",
-		until.UTC().Format(time.TimeOnly), n.Name, n.UnusableReason)
+	return until
 }
 
 // ProgressOf returns how far a request has come.
@@ -70,8 +56,7 @@ func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 			case isUsable(s, i):
 				p.Usable++
 			case DriverFailed(s.Node(i.Node), s.Now):
-				p.Failed = fmt.Sprintf("NVIDIA's driver does not work on node %s: %s",
-					i.Node, s.Node(i.Node).DriverError)
+				p.DriverFailed = s.Node(i.Node)
 			default:
 				p.Unusable = cmp.Or(p.Unusable, s.Node(i.Node))
 				eta = latest(eta, i.Launched.Add(g.ExpectedBootTime))

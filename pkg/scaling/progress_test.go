@@ -112,18 +112,6 @@ func TestProgressOf(t *testing.T) {
 	}
 }
 
-func TestProgressString(t *testing.T) {
-	for want, p := range map[string]scaling.Progress{
-		"its node is not usable yet": {Requested: 1},
-		"its node is usable":         {Requested: 1, Usable: 1},
-		"2 of 4 nodes are usable":    {Requested: 4, Usable: 2},
-	} {
-		if got := p.String(); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
 func TestBoots(t *testing.T) {
 	for name, test := range map[string]struct {
 		usable []time.Duration // from the launch; 0: not observed

@@ -1,19 +1,18 @@
 package scaling
 
 import (
-	"cmp"
-
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // Refusal is why a node group provides no nodes for some pods.
 type Refusal struct {
-	Offer    *Offer
-	Limit    *ExceededLimit     // nil: none is in the way
-	Resource snapshot.Dimension // that its nodes are short of; snapshot.NumDimensions: they are large enough
-	Reason   string             // another reason in words; "" if there is none
+	Offer      *Offer
+	Limit      *ExceededLimit     // nil: none is in the way
+	Resource   snapshot.Dimension // that its nodes are short of; snapshot.NumDimensions: they are large enough
+	Mismatch   string             // what a predicate says; "" if they all pass
+	Outlasts   bool               // its nodes are drained before the gang ends
+	WastesGPUs bool               // the pods need no GPUs, and a cheaper group without any serves them
 }
 
 // Refusals returns why each node group that the queue may use provides no nodes for some equal pods, in the order in
@@ -21,23 +20,18 @@ type Refusal struct {
 func (p *Purchase) Refusals(pods []*snapshot.Pod) (refusals []Refusal) {
 	for k := range p.offers {
 		o := &p.offers[k]
-		r := Refusal{Offer: o, Resource: snapshot.NumDimensions, Reason: o.Unavailable}
+		r := Refusal{Offer: o, Resource: snapshot.NumDimensions}
 		if o.Template != nil {
 			r.Resource = pods[0].RequestOn(o.Template).ShortOf(o.Template.Free())
-			if p.outlasts(*o) {
-				r.Reason = cluster.OutlastsText(o.Template.DrainAt)
-			}
-			if reason, err := p.Nodes.FitsEmpty(pods[0], o.Template); reason != "" && err == nil {
-				r.Reason = reason
-			}
-			if p.cheaperGroup(pods[0], *o) != "" {
-				r.Reason = cmp.Or(r.Reason, "not bought for pods without GPUs")
-			}
-			if r.Resource == snapshot.NumDimensions && r.Reason == "" {
-				r.Limit = p.Limits.exceeded(p.queues, o.Group, max(1, leastNodes(gang.Sum(pods), *o)))
-			}
+			r.Outlasts, r.WastesGPUs = p.outlasts(*o), p.cheaperGroup(pods[0], *o) != ""
+			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // the decision has reported an error
 		}
-		if r.Limit != nil || r.Resource != snapshot.NumDimensions || r.Reason != "" {
+		refused := r.Resource != snapshot.NumDimensions || r.Mismatch != "" || r.Outlasts || r.WastesGPUs ||
+			o.Unavailable != Available
+		if !refused {
+			r.Limit = p.Limits.exceeded(p.queues, o.Group, max(1, leastNodes(gang.Sum(pods), *o)))
+		}
+		if refused || r.Limit != nil {
 			refusals = append(refusals, r)
 		}
 	}

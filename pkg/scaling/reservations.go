@@ -14,14 +14,14 @@ import (
 func (o *Offer) addReservations(now time.Time) {
 	g, free := o.Group, 0
 	var coming *snapshot.CapacityReservation
-	why := "it has no capacity reservation in " + g.Zone + " any more"
+	why := NoReservation
 	for k, r := range g.Reservations {
 		switch {
 		case r.Zone != g.Zone:
 		case !r.DrainAt.IsZero() && !now.Add(o.BootTime).Before(r.DrainAt):
-			why = "its Capacity Block is about to end"
+			why = ReservationEnds
 		case !now.Before(r.Start):
-			free, why = free+r.Available, "its capacity reservation has no free instance"
+			free, why = free+r.Available, ReservationFull
 		case coming == nil || r.Start.Before(coming.Start):
 			coming = &g.Reservations[k]
 		}
@@ -36,7 +36,7 @@ func (o *Offer) addReservations(now time.Time) {
 	case coming != nil:
 		o.Group = withRoomFor(g, cmp.Or(coming.Available, g.Max))
 		o.Begins, o.Until = coming.Start, coming.Start.Add(o.BootTime)
-		o.Unavailable = "its capacity reservation begins on " + coming.Start.UTC().Format(cluster.DateLayout)
+		o.Unavailable = ReservationBegins
 	default:
 		o.Unavailable = why
 	}
@@ -91,7 +91,7 @@ func (p *Purchase) addReserved(pods []*snapshot.Pod) (bool, error) {
 		if o.reserved == nil || p.zone != "" && p.zone != o.Group.Zone {
 			continue
 		}
-		o.Group, o.Unavailable = o.reserved, ""
+		o.Group, o.Unavailable = o.reserved, Available
 		checkpoint, zone := p.Journal.Checkpoint(), p.zone
 		if ok, err := p.fill(o, pods); ok || err != nil {
 			return ok, err

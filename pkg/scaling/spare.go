@@ -44,7 +44,7 @@ func (m *Market) BufferSize(b snapshot.Buffer) (pods int, next time.Time) {
 func (m *Market) HourlyCostSince(first int) (price snapshot.Dollars) {
 	counted := map[*snapshot.Node]bool{nil: true}
 	for k, c := range m.Nodes.Changes {
-		if k >= first && !counted[c.Node] && removalBlocker(c.Node) == "" {
+		if k >= first && !counted[c.Node] && isRemovable(c.Node) {
 			if g := m.Snapshot.NodeGroup(c.Node.Group); g != nil {
 				price += chargedAs(g, c.Node.InstanceID).Price
 			}

@@ -127,7 +127,7 @@ func (s *domainSearch) from(k int, so cost) {
 func (p *Purchase) reservedFirst() (offers []Offer) {
 	for _, o := range p.offers {
 		if o.reserved != nil && o.reserved != o.Group {
-			o.Group, o.Unavailable = o.reserved, ""
+			o.Group, o.Unavailable = o.reserved, Available
 			offers = append(offers, o)
 		}
 	}

@@ -30,8 +30,8 @@ func TestUnknownPrice(t *testing.T) {
 				NodeGroups: []*snapshot.NodeGroup{{Name: "g", Template: &snapshot.Node{}, PriceUnknown: tc.unknown}},
 			}
 			tc.limit(s)
-			if got := Offers(s)[0].Unavailable; (got == "") != tc.want {
-				t.Errorf("got unavailable %q, want available: %t", got, tc.want)
+			if got := Offers(s)[0].Unavailable; (got == Available) != tc.want {
+				t.Errorf("got unavailable %v, want available: %t", got, tc.want)
 			}
 		})
 	}

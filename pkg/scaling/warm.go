@@ -182,7 +182,7 @@ func (w *Warm) countPlaced(pathOf func(string) []string) {
 
 // take takes up to count nodes within all limits and returns how many. Fewer than all of them are useful as well.
 func (w *Warm) take(queues []string, o Offer, count int) int {
-	if o.Unavailable != "" || w.failedBefore(o.Group, WarmPodSet) != nil {
+	if o.Unavailable != Available || w.failedBefore(o.Group, WarmPodSet) != nil {
 		return 0
 	}
 	for n := range count {

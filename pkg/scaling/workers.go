@@ -1,8 +1,6 @@
 package scaling
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -44,7 +42,7 @@ func (r *resize) step() (plan.Step, time.Time) {
 		if to, _ := r.target(); !r.ChangedByOthers || r.grant == nil || to != r.Replicas {
 			return nil, due
 		}
-		step.Reason = "another client changed replicas"
+		step.Cause = plan.ChangedByOthers
 	}
 	return step, due
 }
@@ -62,13 +60,17 @@ func (r *resize) deletionPending() bool {
 
 // scale sets the number of replicas and the workers to remove, or returns when it can.
 func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
-	to, reason := r.target()
+	to, cause := r.target()
+	reason := ""
+	if cause == plan.Granted && r.grant != nil {
+		reason = r.grant.Reason
+	}
 	switch {
 	case to > r.Replicas:
 		if due := r.LastScaleDown.Add(stabilization); r.now.Before(due) {
 			return due
 		}
-		step.To, step.Reason = to, reason
+		step.To, step.Cause, step.Reason = to, cause, reason
 	case to < r.Replicas:
 		grant := Grant{Grace: PreemptGrace}
 		if r.grant != nil {
@@ -82,7 +84,8 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 		if due := r.LastScaleUp.Add(stabilization); r.now.Before(due) && !order.removesRunning(n, to) {
 			return due
 		}
-		step.To, step.Reason, step.RemovedWorkers = r.Replicas-n, reason, order.removed(n, grant.Grace)
+		step.To, step.Cause, step.Reason = r.Replicas-n, cause, reason
+		step.RemovedWorkers = order.removed(n, grant.Grace)
 		if slices.ContainsFunc(step.RemovedWorkers,
 			func(w plan.RemovedWorker) bool { return w.Drain == plan.DrainPreempt }) {
 			step.Deadline = r.now.Add(grant.Grace)
@@ -92,27 +95,26 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 }
 
 // target returns the number of replicas to have, and why.
-func (r *resize) target() (to int, reason string) {
+func (r *resize) target() (to int, cause plan.Cause) {
 	least := gang.LeastReplicas(r.group)
-	to, reason = r.Replicas, "granted by queue "+r.gang.Queue
+	to, cause = r.Replicas, plan.Granted
 	if r.grant != nil {
-		to, reason = r.grant.Replicas, cmp.Or(r.grant.Reason, reason)
+		to = r.grant.Replicas
 	}
 	to = min(to, demandedReplicas(r.gang, r.group, r.now), max(r.MaxReplicas, least))
 	if isIdle(r.gang, r.now) && to > least {
-		to, reason = least, fmt.Sprintf("the cluster has been idle for %s", r.gang.Ray.IdleTimeout)
+		to, cause = least, plan.ClusterIdle
 	}
 	if surplus := r.idleSurplus(); surplus > 0 && to > r.Replicas-surplus {
-		to = r.Replicas - surplus
-		reason = fmt.Sprintf("idle for %s and above the %d desired replicas", surplusIdleTimeout, r.DesiredReplicas)
+		to, cause = r.Replicas-surplus, plan.SurplusIdle
 	}
-	return max(to, least), reason
+	return max(to, least), cause
 }
 
 // idleSurplus counts replicas beyond the desired ones that have been idle for long enough.
 func (r *resize) idleSurplus() (n int) {
 	for _, since := range r.idleTimes() {
-		if r.now.Sub(since) >= surplusIdleTimeout {
+		if r.now.Sub(since) >= SurplusIdleTimeout {
 			n++
 		}
 	}
@@ -122,7 +124,7 @@ func (r *resize) idleSurplus() (n int) {
 // surplusDue returns when the next replica beyond the desired ones has been idle for long enough; zero: never.
 func (r *resize) surplusDue() (due time.Time) {
 	for _, since := range r.idleTimes() {
-		if at := since.Add(surplusIdleTimeout); at.After(r.now) {
+		if at := since.Add(SurplusIdleTimeout); at.After(r.now) {
 			due = earliest(due, at)
 		}
 	}
@@ -176,7 +178,8 @@ func (r *resize) setMaxReplicas() (plan.Step, time.Time) {
 		To:              to,
 		UserMaxReplicas: r.UserMaxReplicas,
 		ScaleGate:       gate,
-		Reason:          cmp.Or(r.grant.Reason, "granted by queue "+r.gang.Queue),
+		Cause:           plan.Granted,
+		Reason:          r.grant.Reason,
 	}, time.Time{}
 }
 

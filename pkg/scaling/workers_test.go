@@ -347,7 +347,8 @@ func TestResizeStep(t *testing.T) {
 			Gang: owner, Cluster: owner, WorkerGroupRef: plan.WorkerGroupRef{Name: "w", Index: 2, Hosts: 1},
 			From: 3, To: 2, DesiredReplicas: 5, Min: 1,
 			RemovedWorkers:  []plan.RemovedWorker{{PodRef: plan.PodRef{Namespace: "ml", Name: "c", UID: "uid-c"}}},
-			WorkersToDelete: []string{"other", "gone"}, CompletedDeletions: []string{"gone"}, Reason: "test",
+			WorkersToDelete: []string{"other", "gone"}, CompletedDeletions: []string{"gone"},
+			Cause: plan.Granted, Reason: "test",
 		},
 	}
 	if diff := cmp.Diff(want, steps); diff != "" {

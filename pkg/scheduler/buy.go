@@ -44,8 +44,8 @@ func (d *decision) addToPurchase(item *queue.Item) Result {
 		d.requeueAt(unavailable.Until())
 		return Result{Reason: reasonOfUnavailable(unavailable), Unavailable: unavailable, ETA: unavailable.Until()}
 	}
-	nodes, _, ready := o.Purchase.Describe()
-	if nodes == "" { // those that the decision buys for others have room
+	orders, ready := o.Purchase.Orders()
+	if len(orders) == 0 { // those that the decision buys for others have room
 		return Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
 	if retry := d.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -22,22 +22,22 @@ func (d *decision) settleRequests() {
 	for _, b := range d.snapshot.CapacityRequests {
 		progress := scaling.ProgressOf(d.snapshot, b)
 		g := d.gangs[b.Gang]
-		switch reason := d.notNeeded(b, g); {
-		case reason != "":
-			d.updateRequest(b, plan.RequestReleased, "NotNeeded", reason)
+		switch blocked := d.neverStarts(b, g); {
+		case g == nil && !b.Warm:
+			d.updateRequest(b, plan.RequestReleased, explain.GangGone, nil)
+		case blocked != nil:
+			d.updateRequest(b, plan.RequestReleased, explain.GangBlocked, blocked)
 		case g != nil && g.HasMinimum && len(g.Elastic) == 0:
-			d.updateRequest(b, plan.RequestReleased, "GangPlaced", "the gang runs")
+			d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
 		case len(progress.Lost) > 0:
-			d.updateRequest(b, plan.RequestFailed, "NodeLost",
-				fmt.Sprintf("lost %d of %s", len(progress.Lost), plan.Count(progress.Requested, "instance")))
+			d.updateRequest(b, plan.RequestFailed, explain.NodesLost, nil)
 		case progress.Complete():
 			complete = append(complete, b)
-		case progress.Failed != "":
-			d.updateRequest(b, plan.RequestFailed, "NodeFailed", progress.Failed)
+		case progress.DriverFailed != nil:
+			d.updateRequest(b, plan.RequestFailed, explain.DriverFailed, nil)
 			d.failed[b.Gang] = true
 		case progress.TimedOut != "":
-			d.updateRequest(b, plan.RequestFailed, "ProvisionTimeout",
-				fmt.Sprintf("%s at the end of the provision timeout of %s", progress, progress.TimedOut))
+			d.updateRequest(b, plan.RequestFailed, explain.TimedOut, nil)
 			d.failed[b.Gang] = true
 		case !b.Warm:
 			d.purchases[b.Gang] = &progress
@@ -68,51 +68,46 @@ func priorityOf(g *gang.Info) int32 {
 	return g.Priority
 }
 
-// notNeeded returns why nodes that were bought are not needed, "" if they are.
-func (d *decision) notNeeded(b *snapshot.CapacityRequest, g *gang.Info) string {
-	switch {
-	case b.Warm:
-		return ""
-	case g == nil:
-		return "the workload no longer exists"
-	case g.HasMinimum && len(g.Elastic) == 0:
-		return ""
+// neverStarts returns why a gang will not use the nodes that were bought for it, nil if it may.
+func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *Result {
+	if b.Warm || g == nil || g.HasMinimum && len(g.Elastic) == 0 {
+		return nil
 	}
 	if r := d.notAdmitted(g); r != nil {
-		return "the gang does not start: " + d.explainer.Text(r)
+		return r
 	}
 	if limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
-		return "the gang does not start: " + d.explainer.Text(&Result{Limit: limit})
+		return &Result{Limit: limit}
 	}
-	return ""
+	return nil
 }
 
 // usePurchase starts a gang whose nodes are all usable.
 func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 	g, progress := d.gangs[b.Gang], scaling.ProgressOf(d.snapshot, b)
 	if b.Warm {
-		d.updateRequest(b, plan.RequestReady, "NodesUsable", progress.String())
-		d.updateRequest(b, plan.RequestReleased, "NodesUsable", progress.String()+", and kept warm")
+		d.updateRequest(b, plan.RequestReady, explain.NodesUsable, nil)
+		d.updateRequest(b, plan.RequestReleased, explain.KeptWarm, nil)
 		return
 	}
 	item, runs := d.nextItem(g), d.runsOn(b, g)
 	if item == nil || d.blocked(item) != nil || d.queues.Exceeded(g, item.Request, queue.Allocated) != nil {
 		switch {
 		case item == nil || runs:
-			d.updateRequest(b, plan.RequestReleased, "GangPlaced", "the gang runs")
+			d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
 		case d.now.After(progress.Deadline):
-			d.updateRequest(b, plan.RequestReleased, "NotNeeded", "the gang did not use its nodes in time")
+			d.updateRequest(b, plan.RequestReleased, explain.NodesUnused, nil)
 		default: // its pods are late, or others use its queue's limit
 			d.purchases[g.ID] = &progress
 		}
 		return
 	}
-	d.updateRequest(b, plan.RequestReady, "NodesUsable", progress.String())
+	d.updateRequest(b, plan.RequestReady, explain.NodesUsable, nil)
 	if result := d.try(item, Result{}, d.useFree); result.Holds {
 		d.record(item, result)
 	} else {
 		if runs {
-			d.updateRequest(b, plan.RequestReleased, "GangPlaced", "the gang runs")
+			d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
 		} else {
 			d.abandonPurchase(b, result)
 		}
@@ -139,11 +134,10 @@ func (d *decision) runsOn(b *snapshot.CapacityRequest, g *gang.Info) bool {
 // abandonPurchase ends a purchase that cannot start the gang.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result Result) {
 	if result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
-		d.updateRequest(b, plan.RequestReleased, "NotNeeded", "the rest of the gang no longer fits")
+		d.updateRequest(b, plan.RequestReleased, explain.RestTaken, nil)
 		return
 	}
-	d.updateRequest(b, plan.RequestFailed,
-		"NodeDidNotFit", "the purchased nodes are up, but the gang still does not fit: "+d.explainer.NodesText(&result))
+	d.updateRequest(b, plan.RequestFailed, explain.NodesDoNotFit, &result)
 	d.failed[b.Gang] = true
 }
 
@@ -243,18 +237,15 @@ func (d *decision) startEarly(o *outcome, item *queue.Item) {
 	d.journal.Rollback(checkpoint)
 }
 
-// updateRequest sets a condition of a CapacityRequest.
-func (d *decision) updateRequest(b *snapshot.CapacityRequest, state plan.RequestState, reason, message string) {
+// updateRequest sets a condition of a CapacityRequest. result is for the causes that have one.
+func (d *decision) updateRequest(
+	b *snapshot.CapacityRequest, state plan.RequestState, cause explain.RequestCause, result *Result,
+) {
 	if state != plan.RequestReady {
 		d.nodes.RemoveUpcoming(b.Request + "/") // what has not been launched will not be
 	}
-	step := plan.UpdateCapacityRequest{
-		Namespace: b.Namespace,
-		Request:   b.Request,
-		State:     state,
-		Reason:    reason,
-		Message:   message,
-	}
+	step := plan.UpdateCapacityRequest{Namespace: b.Namespace, Request: b.Request, State: state}
+	step.Reason, step.Message = d.explainer.Condition(cause, new(scaling.ProgressOf(d.snapshot, b)), result)
 	if state == plan.RequestReady {
 		step.Boots = scaling.Boots(d.snapshot, b)
 	}

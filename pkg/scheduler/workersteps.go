@@ -130,7 +130,7 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if o.Units == len(o.Elastic) || o.Next != nil || o.Complete {
 		grant.Replicas = d.remainingReplicas(o, grp) + o.Replicas[grp.Name]
-		grant.Reason = d.reasonForReplicas(o, grant.Replicas > grp.Workers.Replicas)
+		grant.Reason = d.explainer.Replicas(o, grant.Replicas > grp.Workers.Replicas)
 		if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 			d.addPossibleReplicas(o, grp, &grant)
 		}
@@ -147,17 +147,6 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 		}
 	}
 	return &grant
-}
-
-// reasonForReplicas returns why the worker groups of a gang have the size that they have.
-func (d *decision) reasonForReplicas(o *outcome, grows bool) string {
-	switch {
-	case !grows && o.Next != nil:
-		return fmt.Sprintf("%s: %s", o.Next.Reason, d.explainer.Text(o.Next))
-	case !grows && o.Complete:
-		return "no more are wanted"
-	}
-	return "capacity is available"
 }
 
 // remainingReplicas counts the replicas of a group that run, or are bound now, and are not evicted.

@@ -70,40 +70,8 @@ type Gang struct {
 	SchedulingGates []string // of the pods that are not in Members because of them
 	MissingPodGroup string   // the PodGroup that its pod names and that does not exist; "" if there is none
 
-	VictimsEvictedAt time.Time // when others were last evicted for it; zero: not recently
-
-	// how often others were evicted for it without effect, until an hour after the last time
-	Preemptions int
-
-	// the gang for which all of its pods were evicted, while it does not run again; "" for none
-	PreemptedFor string
-
-	Restarts          int           // how often it was stopped for others
-	BelowMinimumSince time.Time     // since when it runs with fewer pods than its minimum; zero: it does not
-	BelowMinimumGrace time.Duration // how long it may; negative: forever
-
-	PreemptionDelay time.Duration // how long it waits before it evicts others, whatever its queue says
-
-	// while it runs below its minimum: it had its minimum before; otherwise it was only bound in part
-	WasComplete bool
-
-	ExpectedRuntime time.Duration // the most that it runs, by its owner's spec; 0: unknown
-	EndsByDeadline  bool          // ExpectedRuntime is its deadline, at which it is stopped
-	CheckpointTime  time.Duration // that it needs to save its work before its node is drained; 0: it saves none
-	ExpectedEnd     time.Time     // when it ends at the latest, while it runs; zero: unknown
-
-	CheckpointInterval time.Duration // at which it saves its work anyway; 0: it does not
-	EarlierRuntimes    Runtimes      // of the same work, when the gang was created
-
-	HasReservation bool // the last decision reserved capacity for it
-
-	StartBackoffUntil time.Time    // it is not started before, because that failed; zero: it may be
-	StartFailure      StartFailure // what failed
-
-	// which claims have no volume yet: its pods are being bound, and wait for that; "" if they do not
-	AwaitedVolumes string
-
-	VolumeProblem string // what their provisioner reports
+	BelowMinimumGrace time.Duration // how long it may run with fewer pods than its minimum; negative: forever
+	PreemptionDelay   time.Duration // how long it waits before it evicts others, whatever its queue says
 
 	PodGroup   ObjectRef // that the Job controller created for the Job; zero: none
 	Controller string    // UID of the controller of a single pod; "": it has none
@@ -112,10 +80,43 @@ type Gang struct {
 	RootOwner ObjectRef
 
 	ReportsForRootOwner bool   // its status is also RootOwner's: of the two clusters of a RayService, one's is
-	PurchaseAttempts    int32  // purchases made for it so far
 	LastStatus          string // the status as it was last written on the owner; see plan.Status.Text
 
-	Ray RayWorkload // zero for other workloads
+	GangHistory             // zero for a new gang
+	Lifetime                // zero if nothing says how long it runs
+	Ray         RayWorkload // zero for other workloads
+}
+
+// GangHistory is what has happened to a gang.
+type GangHistory struct {
+	VictimsEvictedAt time.Time // when others were last evicted for it; zero: not recently
+	Preemptions      int       // how often that had no effect, until an hour after the last time
+
+	PreemptedFor string // the gang for which all of its pods were evicted, until it runs again; "" for none
+	Restarts     int    // how often it was stopped for others
+
+	BelowMinimumSince time.Time // since when it runs with fewer pods than its minimum; zero: it does not
+	WasComplete       bool      // it had its minimum before that; otherwise it was only bound in part
+
+	HasReservation   bool  // the last decision reserved capacity for it
+	PurchaseAttempts int32 // purchases made for it so far
+
+	StartBackoffUntil time.Time    // it is not started before, because that failed; zero: it may be
+	StartFailure      StartFailure // what failed
+
+	AwaitedVolumes string // which claims have no volume yet, while its pods are being bound; "" otherwise
+	VolumeProblem  string // what their provisioner reports
+}
+
+// Lifetime is how long a gang runs, and how it saves its work.
+type Lifetime struct {
+	ExpectedRuntime time.Duration // the most that it runs, by its owner's spec; 0: unknown
+	EndsByDeadline  bool          // ExpectedRuntime is its deadline, at which it is stopped
+	ExpectedEnd     time.Time     // when it ends at the latest, while it runs; zero: unknown
+	EarlierRuntimes Runtimes      // of the same work, when the gang was created
+
+	CheckpointTime     time.Duration // that it needs to save its work before its node is drained; 0: it saves none
+	CheckpointInterval time.Duration // at which it saves its work anyway; 0: it does not
 }
 
 // StartFailure is what failed when capmgr started a gang.

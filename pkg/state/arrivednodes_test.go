@@ -17,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -257,8 +258,8 @@ func TestLaunchFailureOfExternalGroup(t *testing.T) {
 	g := c.Snapshot().NodeGroup("external")
 	b := scaling.BackoffOf(g, noon)
 	want := "its autoscaler refused: insufficient capacity"
-	if !b.Until.Equal(noon.Add(3*time.Minute)) || b.Reason != want {
-		t.Errorf("got back-off until %s: %q, want 3m: %q", b.Until, b.Reason, want)
+	if got := explain.Backoff(g, b); !b.Until.Equal(noon.Add(3*time.Minute)) || got != want {
+		t.Errorf("got back-off until %s: %q, want 3m: %q", b.Until, got, want)
 	}
 }
 

@@ -93,14 +93,14 @@ func (b *builder) addBuffers() {
 			UID:        string(o.UID),
 		}
 		g := &snapshot.Gang{
-			ID:               ref.GangID(),
-			APIVersion:       ref.APIVersion,
-			Kind:             ref.Kind,
-			Namespace:        ref.Namespace,
-			Name:             ref.Name,
-			UID:              ref.UID,
-			Queue:            cmp.Or(ray.Queue(o.Labels), b.cache.config.DefaultQueue),
-			PurchaseAttempts: attempts[ref.UID],
+			ID:          ref.GangID(),
+			APIVersion:  ref.APIVersion,
+			Kind:        ref.Kind,
+			Namespace:   ref.Namespace,
+			Name:        ref.Name,
+			UID:         ref.UID,
+			Queue:       cmp.Or(ray.Queue(o.Labels), b.cache.config.DefaultQueue),
+			GangHistory: snapshot.GangHistory{PurchaseAttempts: attempts[ref.UID]},
 		}
 		template, replicas, err := b.resolveBuffer(o)
 		buffer := snapshot.Buffer{Gang: g}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -134,7 +135,8 @@ func TestLaunchBackoffDoesNotGrow(t *testing.T) {
 		t.Errorf("after 8 failures in a row: got a back-off of %s, want 3m", backoff)
 	}
 	want := "the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row"
-	if b.Reason != want {
-		t.Errorf("reason: got %q, want %q", b.Reason, want)
+	reason := explain.Backoff(c.Snapshot().NodeGroup("g5-a"), b)
+	if reason != want {
+		t.Errorf("reason: got %q, want %q", reason, want)
 	}
 }

@@ -201,7 +201,7 @@ func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapsh
 		Members:           members,
 		Finishing:         pg.DeletionTimestamp != nil || b.cache.gangs.finishing[string(ref.GangID())],
 		BelowMinimumGrace: belowMinimumGrace(pg.Annotations),
-		ExpectedRuntime:   expectedRuntime(pg.Annotations),
+		Lifetime:          snapshot.Lifetime{ExpectedRuntime: expectedRuntime(pg.Annotations)},
 	}
 	setCheckpoints(g, pg.Annotations)
 	minimum := minCount(pg)

@@ -47,7 +47,7 @@ var allowedImports = []struct {
 	{"pkg/simulate/page", []string{"pkg/simulate", "pkg/simulate/trial", "pkg/ui/svg"}},
 	{"pkg/doctor", []string{"pkg/cloud/...", "pkg/webhook", "api/..."}},
 	{"pkg/migrate", []string{"pkg/kinds", "pkg/plan", "pkg/gpusharing", "api/..."}},
-	{"pkg/overview", []string{"pkg/snapshot", "pkg/plan", "pkg/scaling"}},
+	{"pkg/overview", []string{"pkg/snapshot", "pkg/plan", "pkg/scaling", "pkg/scheduler/explain"}},
 	{"pkg/ui", []string{"pkg/snapshot", "pkg/plan", "pkg/overview", "pkg/simulate/trial", "pkg/ui/svg"}},
 	{"pkg/ui/svg", nil},
 	{"pkg/loop", []string{"api/...", "pkg/..."}},

@@ -255,7 +255,7 @@ func parse(out string) (o outcome) {
 	if m := nextStep.FindStringSubmatch(out); m != nil {
 		o.text += " " + m[1]
 	}
-	// The other obstacles depend on the nodes that the samples before it have filled.
+	// How many pods and nodes it concerns depends on the samples before it.
 	if unbound := "a volume claim is not bound yet"; strings.Contains(o.text, unbound) {
 		o.text = unbound + "."
 	}

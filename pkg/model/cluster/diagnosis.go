@@ -21,7 +21,8 @@ type Diagnosis struct {
 type Obstacle struct {
 	Kind     ObstacleKind
 	Resource snapshot.Dimension // of Full and TooSmall
-	Text     string             // the reason in words; "" for Full, TooSmall and WithoutGPUs
+	Rule     Rule               // of the model
+	Text     string             // what a predicate, the kubelet or the state of the node says; of Reserved, the gang
 	Nodes    int                // how many nodes it concerns
 	Nearest  string             // a node that it concerns: of Full and TooSmall the one with the most
 	Most     int64              // what Nearest has of the resource: free, or allocatable for TooSmall
@@ -41,9 +42,6 @@ const (
 	TooSmall                              // the node is too small even if it is empty
 	WithoutGPUs                           // the node has no GPUs
 )
-
-// excluded is the text for a node on which the pod fits.
-const excluded = "excluded"
 
 // transient is how long a node may be not ready before a status says so.
 const transient = 30 * time.Second
@@ -68,7 +66,7 @@ func (m *Model) Diagnose(p *snapshot.Pod, s Search) (d *Diagnosis, err error) {
 	d = &Diagnosis{Pod: p}
 	err = m.eachObstacle(p, &s, func(o Obstacle, _, _ int64) {
 		k := slices.IndexFunc(d.Obstacles, func(have Obstacle) bool {
-			return have.Kind == o.Kind && have.Resource == o.Resource && have.Text == o.Text
+			return have.Kind == o.Kind && have.Resource == o.Resource && have.Text == o.Text && have.Rule == o.Rule
 		})
 		if k < 0 {
 			d.Obstacles = append(d.Obstacles, o)
@@ -108,7 +106,7 @@ func (m *Model) diagnosisKeyOf(p *snapshot.Pod, s *Search) diagnosisKey {
 
 func compareObstacles(a, b Obstacle) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Nodes, a.Nodes),
-		cmp.Compare(a.Resource, b.Resource), strings.Compare(a.Text, b.Text))
+		cmp.Compare(a.Resource, b.Resource), strings.Compare(a.Text, b.Text), a.Rule.compare(b.Rule))
 }
 
 // eachObstacle calls add for all nodes: with an obstacle, the number and the first name of the nodes that have it, and
@@ -131,7 +129,7 @@ func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, fr
 			if err != nil {
 				return err
 			}
-			if o.Kind == Mismatch && !slices.Contains(mismatches, o.Text) {
+			if o.Kind == Mismatch && o.Text != "" && !slices.Contains(mismatches, o.Text) {
 				mismatches = append(mismatches, o.Text)
 			}
 			o.Nodes, o.Nearest = nodes, name
@@ -177,16 +175,16 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 	case tooSmall != snapshot.NumDimensions:
 		return Obstacle{Kind: TooSmall, Resource: tooSmall, Most: tooSmall.Of(n.Allocatable)}, nil
 	case m.Confined.Gang != "" && m.Confined.excludes(p, n):
-		return Obstacle{Kind: Mismatch, Text: otherInstanceType}, nil
+		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherInstanceType}}, nil
 	case !s.inZone(p, n.Zone):
-		return Obstacle{Kind: Mismatch, Text: "the gang's GPU pods run in zone " + s.Zone}, nil
+		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherZone, Zone: s.Zone}}, nil
 	case short != snapshot.NumDimensions && mismatch != "":
 		return Obstacle{Kind: Mismatch, Text: mismatch}, nil
 	case short != snapshot.NumDimensions:
 		return Obstacle{Kind: Full, Resource: short, Most: max(0, short.Of(n.free))}, nil
 	}
 	if !n.hasGPUs(p, request.MilliGPU, false) {
-		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Text: n.gpuShortage(p, request)}, nil
+		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Rule: n.gpuShortage(p, request)}, nil
 	}
 	if r := n.RejectionOf(p.Class); r != nil {
 		return Obstacle{Kind: RejectedByKubelet, Text: r.Reason, Until: r.Until}, nil
@@ -198,13 +196,13 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 	case reason != "":
 		return Obstacle{Kind: Mismatch, Text: reason}, nil
 	case !n.suffices(p, request, false):
-		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Text: "no more pods are accepted"}, nil
+		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Rule: Rule{Kind: TooManyPods}}, nil
 	case !n.DrainAt.IsZero() && m.outlasts(p, n):
-		return Obstacle{Kind: Mismatch, Text: OutlastsText(n.DrainAt)}, nil
+		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: Outlasts, DrainAt: n.DrainAt.UTC()}}, nil
 	case n.Reservation != nil:
 		return Obstacle{Kind: Reserved, Text: n.Reservation.Gang.Ref().String(), Until: n.Reservation.Start}, nil
 	}
-	return Obstacle{Kind: Mismatch, Text: excluded}, nil
+	return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OnlySearch}}, nil
 }
 
 // unusable returns why a pod cannot be placed on a node that takes no pods now.
@@ -215,8 +213,10 @@ func unusable(p *snapshot.Pod, n *snapshot.Node) Obstacle {
 	if d := p.RequestOn(n).ShortOf(n.Allocatable); d != snapshot.NumDimensions && n.Group == "" {
 		return Obstacle{Kind: TooSmall, Resource: d, Most: d.Of(n.Allocatable)}
 	}
-	text := cmp.Or(n.UnusableReason, "about to be terminated")
-	o := Obstacle{Kind: Unusable, Text: text}
+	o := Obstacle{Kind: Unusable, Text: n.UnusableReason}
+	if o.Text == "" {
+		o.Rule.Kind = Draining
+	}
 	if !n.NotReadySince.IsZero() {
 		o.Until = n.NotReadySince.Add(transient)
 	}

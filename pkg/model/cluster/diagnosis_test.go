@@ -48,7 +48,7 @@ func TestDiagnose(t *testing.T) {
 			[]*snapshot.Node{change(newNode("a", 4), func(n *snapshot.Node) { n.MaxPods = 0 })}, []cluster.Obstacle{
 				{
 					Kind: cluster.Full, Resource: snapshot.NumDimensions,
-					Text: "no more pods are accepted", Nodes: 1, Nearest: "a",
+					Rule: cluster.Rule{Kind: cluster.TooManyPods}, Nodes: 1, Nearest: "a",
 				}},
 		},
 		"the kubelet rejected such a pod": {[]*snapshot.Node{change(newNode("a", 4), func(n *snapshot.Node) {

@@ -18,7 +18,8 @@ func BenchmarkPlaceByEnd(b *testing.B) {
 	s := &snapshot.Snapshot{Now: now, NodeGroups: []*snapshot.NodeGroup{group}}
 	for k := range group.Instances {
 		n := newNode(fmt.Sprintf("%04d", k), 8)
-		g := &snapshot.Gang{ID: snapshot.GangID(n.Name), ExpectedRuntime: time.Duration(1+k*37%1000) * time.Minute}
+		g := &snapshot.Gang{ID: snapshot.GangID(n.Name)}
+		g.ExpectedRuntime = time.Duration(1+k*37%1000) * time.Minute
 		n.Group, running(n, n.Name, int64(1+k%7)).Gang = group.Name, g.ID
 		s.Nodes, s.Gangs = append(s.Nodes, n), append(s.Gangs, g)
 	}
@@ -27,7 +28,8 @@ func BenchmarkPlaceByEnd(b *testing.B) {
 		b.Run(runtime.String(), func(b *testing.B) {
 			j := &journal.Journal{}
 			m := cluster.New(fitter{}, j)
-			search := cluster.Search{Gang: gang.New(&snapshot.Gang{ExpectedRuntime: runtime})}
+			g := gang.New(&snapshot.Gang{Lifetime: snapshot.Lifetime{ExpectedRuntime: runtime}})
+			search := cluster.Search{Gang: g}
 			m.Update(s, nil)
 			for b.Loop() {
 				m.Update(s, nil)

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"time"
-
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
@@ -14,14 +12,6 @@ func (m *Model) outlasts(p *snapshot.Pod, n *Node) bool {
 	}
 	return g != nil && !g.CanUse(start, n.DrainAt)
 }
-
-// OutlastsText says why a gang does not start on a node that is drained at some time.
-func OutlastsText(drainAt time.Time) string {
-	return "it is not known to end before the node is drained on " + drainAt.UTC().Format(DateLayout)
-}
-
-// DateLayout is for times that may be days away.
-const DateLayout = "Jan 2 at 15:04 MST"
 
 // DependsOnGang reports whether equal pods of different gangs may fit different nodes.
 func (m *Model) DependsOnGang() bool { return m.Reservations > 0 || len(m.Ending) > 0 }

@@ -31,8 +31,6 @@ type Confinement struct {
 	InstanceType string
 }
 
-const otherInstanceType = "its GPU pods must share an instance type"
-
 func (c Confinement) excludes(p *snapshot.Pod, n *Node) bool {
 	return c.Gang == p.Gang && p.Request.MilliGPU > 0 && n.InstanceType() != c.InstanceType
 }
@@ -168,15 +166,12 @@ func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refu
 // fits returns why a pod cannot be placed on a node that has enough capacity for it, "" if it can. See Fitter for soon.
 func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, error) {
 	m.Evaluated++
-	switch {
-	case s.Accept != nil && !s.Accept(n), !n.DrainAt.IsZero() && m.outlasts(p, n):
-		return excluded, nil
-	case p.Topology != nil && m.isOutside(p, n):
-		return excluded, nil
-	case m.Confined.Gang != "" && m.Confined.excludes(p, n):
-		return otherInstanceType, nil
-	case n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now):
-		return "reserved", nil
+	if s.Accept != nil && !s.Accept(n) ||
+		!n.DrainAt.IsZero() && m.outlasts(p, n) ||
+		p.Topology != nil && m.isOutside(p, n) ||
+		m.Confined.Gang != "" && m.Confined.excludes(p, n) ||
+		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
+		return "excluded", nil // Diagnose finds the rule
 	}
 	return m.fit.Fits(p, n.Node, m.Changes, soon)
 }

@@ -152,12 +152,12 @@ func TestBackfill(t *testing.T) {
 		"work that fits beside it": {gpus: 1, start: time.Hour, want: true},
 		"work that does not":       {gpus: 2, start: time.Hour},
 		"work that ends before it starts": {
-			gpus: 2, start: time.Hour, gang: snapshot.Gang{ExpectedRuntime: time.Hour}, want: true,
+			gpus: 2, start: time.Hour, gang: runningFor(time.Hour), want: true,
 		},
 		"work that ends later": {
-			gpus: 2, start: time.Hour, gang: snapshot.Gang{ExpectedRuntime: time.Hour + 1},
+			gpus: 2, start: time.Hour, gang: runningFor(time.Hour + 1),
 		},
-		"short work if the start is unknown": {gpus: 2, gang: snapshot.Gang{ExpectedRuntime: 1}},
+		"short work if the start is unknown": {gpus: 2, gang: runningFor(1)},
 		"work that the gang can evict": {
 			gpus: 2, start: time.Hour, gang: snapshot.Gang{Queue: "q", Priority: 50}, want: true,
 		},
@@ -191,4 +191,8 @@ func TestBackfill(t *testing.T) {
 			}
 		})
 	}
+}
+
+func runningFor(runtime time.Duration) snapshot.Gang {
+	return snapshot.Gang{Lifetime: snapshot.Lifetime{ExpectedRuntime: runtime}}
 }

@@ -136,7 +136,7 @@ func (m *Model) chooseGPUs(p *snapshot.Pod, n *Node, milliGPU int64) []string {
 		id := fmt.Sprintf("%s\n%s\n%d", n.Name, p.UID, k)
 		if !p.Exists() {
 			// An existing pod may join this GPU. Its holder then outlives the decision, and is of one node only.
-			id = fmt.Sprintf("%s\nplanned %d\n%d", n.Name, len(m.Changes), k)
+			id = fmt.Sprintf("%s\nplanned\n%d\n%d", n.Name, len(m.Changes), k)
 		}
 		sum := sha256.Sum256([]byte(id))
 		if group := hex.EncodeToString(sum[:8]); !n.isShared(group) {
@@ -153,21 +153,17 @@ func (n *Node) isShared(group string) bool {
 		slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.Sharing.HeldGroup == group })
 }
 
-// gpuShortage says why the free GPUs of a node are of no use for a pod, although they are as many as it requests.
-func (c *capacity) gpuShortage(p *snapshot.Pod, request snapshot.Resources) string {
+// gpuShortage returns why the free GPUs of a node are of no use for a pod, although they are as many as it requests.
+func (c *capacity) gpuShortage(p *snapshot.Pod, request snapshot.Resources) Rule {
 	if p.Sharing.Count == 0 {
-		return "the free GPUs are only parts of shared ones"
+		return Rule{Kind: OnlyPartsFree}
 	}
 	otherMode := *p
 	otherMode.Sharing.SharesSMs = !p.Sharing.SharesSMs
 	if len(c.startedGPUs(&otherMode, request.MilliGPU, false)) > 0 {
-		return "pods with another compute mode share the GPUs that have room"
+		return Rule{Kind: OtherComputeMode}
 	}
-	part := snapshot.FormatMilli(partOf(p, request.MilliGPU))
-	if p.Sharing.Count == 1 {
-		return "no GPU has " + part + " of it free"
-	}
-	return fmt.Sprintf("fewer than %d GPUs have %s of each free", p.Sharing.Count, part)
+	return Rule{Kind: NoPartFree, Part: partOf(p, request.MilliGPU), GPUs: p.Sharing.Count}
 }
 
 // findSharing returns the best node on which a pod can use GPUs that others share already, so that whole GPUs stay

@@ -33,17 +33,18 @@ func (m *Model) Survey(p *snapshot.Pod, s Search) (sets []NodeSet, err error) {
 	type setKey struct {
 		kind       ObstacleKind
 		resource   snapshot.Dimension
+		rule       Rule
 		text       string
 		free, gpus int64
 	}
 	index := map[setKey]int{}
 	err = m.eachObstacle(p, &s, func(o Obstacle, free, gpus int64) {
-		key := setKey{o.Kind, o.Resource, o.Text, free, gpus}
+		key := setKey{o.Kind, o.Resource, o.Rule, o.Text, free, gpus}
 		k, known := index[key]
 		if !known {
 			index[key], sets = len(sets), append(sets, NodeSet{
 				Obstacle: o,
-				Fits:     o.Text == excluded,
+				Fits:     o.Rule.Kind == OnlySearch,
 				FreeGPUs: free,
 				GPUs:     gpus,
 			})

@@ -146,8 +146,8 @@ func (m *Model) DiagnoseDomains(pods []*snapshot.Pod, s Search) (*Diagnosis, err
 		return nil, err
 	}
 	if d == nil || d.Constraint.Required == 0 { // they fit in one order, and not in that of their subgroups
-		const text = "its subgroups do not fit beside each other"
-		obstacle := Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Text: text, Nodes: len(m.ByName)}
+		rule := Rule{Kind: SubgroupsConflict}
+		obstacle := Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Rule: rule, Nodes: len(m.ByName)}
 		return &Diagnosis{Pod: pods[0], Obstacles: []Obstacle{obstacle}}, nil
 	}
 	shortage := &DomainShortage{Constraint: d.Constraint, Pods: len(d.Pods), Need: d.need().slots}

@@ -78,7 +78,7 @@ func nodeObstacleText(s *cluster.NodeSet) string {
 	case s.Kind == cluster.RejectedByKubelet:
 		return "the kubelet recently rejected a similar pod: " + s.Text
 	}
-	return s.Text
+	return ruleText(&s.Obstacle)
 }
 
 func nodeGroupLine(r *scaling.Refusal) plan.NodeGroupLine {

@@ -24,7 +24,7 @@ func (x *Explainer) exceedsLimitAdvice(g *snapshot.Gang, l *queue.Exceeded) stri
 	var next []string
 	for limits := range scaling.AllLimitsOf(x.Snapshot, x.Queues.ByName[g.Queue].Path) {
 		if l.Resource == snapshot.GPU && limits.MaxGPUs != nil && *limits.MaxGPUs*1000 < l.Requested {
-			next = append(next, limits.Source.Setting(limits.Queue, "maxGPUs"))
+			next = append(next, settingIn(limits.Source, limits.Queue, "maxGPUs"))
 		}
 	}
 	advice := "Request less, or have " + queueSetting(l) + " raised"

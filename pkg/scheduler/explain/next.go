@@ -42,8 +42,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 		return "Starts when the capacity is free" + x.untilGivenUp(r.Placed), ""
 	case plan.WaitingForNodes:
 		if r.Purchase != nil {
-			nodes, price, _ := r.Purchase.Describe()
-			return fmt.Sprintf("Buying %s for %s/h", nodes, price), ""
+			return buyingText(r.Purchase), ""
 		}
 		if r.Progress != nil && r.Progress.NotAccepted {
 			return "Starts when the nodes are usable", "Check that Cluster Autoscaler runs and processes " +
@@ -58,7 +57,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 		action, _ = noNodeFitsSteps(r)
 		return action, x.allowPurchasesAdvice(r.Unavailable.Limit)
 	case plan.ScalingLimitReached, plan.BudgetExceeded:
-		advice = "The limit is " + r.Unavailable.Limit.Setting()
+		advice = "The limit is " + Setting(r.Unavailable.Limit)
 		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count) <= l.Allowed {
 			return "Will buy when the hourly limit on new nodes allows it", advice
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/plan"
@@ -90,7 +91,7 @@ func obstaclesText(d *cluster.Diagnosis, free string) string {
 	case len(obstacles) == 0:
 		return "no node has GPUs"
 	case len(d.Obstacles) == 1 && obstacles[0].Kind == cluster.Mismatch:
-		return obstacles[0].Text + " (all nodes)"
+		return ruleText(&obstacles[0]) + " (all nodes)"
 	case len(obstacles) == 1:
 		return onlyObstacleText(&obstacles[0], d.Pod.Request, free)
 	}
@@ -153,13 +154,47 @@ func obstacleText(o *cluster.Obstacle, free string) string {
 	case o.Kind == cluster.Reserved:
 		return fmt.Sprintf("free capacity on %s is reserved for %s", nodes, o.Text)
 	case o.Kind == cluster.Unusable:
-		return fmt.Sprintf("%s cannot be used now: %s", nodes, o.Text)
+		return fmt.Sprintf("%s cannot be used now: %s", nodes, ruleText(o))
 	case !isShortage(o):
-		return fmt.Sprintf("%s (%s)", o.Text, nodes)
+		return fmt.Sprintf("%s (%s)", ruleText(o), nodes)
 	case o.Kind == cluster.TooSmall:
 		return fmt.Sprintf("%s %s at most %s in all", nodes, have, o.Resource.Format(o.Most))
 	case o.Most == 0:
 		return fmt.Sprintf("%s %s no %s %s", nodes, have, [...]string{"GPU", "memory", "CPU"}[o.Resource], free)
 	}
 	return fmt.Sprintf("%s %s at most %s %s", nodes, have, o.Resource.Format(o.Most), free)
+}
+
+// ruleText describes the rule of an obstacle. If it has none, it returns what another component says.
+func ruleText(o *cluster.Obstacle) string {
+	switch r := &o.Rule; r.Kind {
+	case cluster.OtherInstanceType:
+		return "its GPU pods must share an instance type"
+	case cluster.OtherZone:
+		return "the gang's GPU pods run in zone " + r.Zone
+	case cluster.Outlasts:
+		return outlastsText(r.DrainAt)
+	case cluster.TooManyPods:
+		return "no more pods are accepted"
+	case cluster.OnlyPartsFree:
+		return "the free GPUs are only parts of shared ones"
+	case cluster.OtherComputeMode:
+		return "pods with another compute mode share the GPUs that have room"
+	case cluster.NoPartFree:
+		if r.GPUs == 1 {
+			return "no GPU has " + snapshot.FormatMilli(r.Part) + " of it free"
+		}
+		return fmt.Sprintf("fewer than %d GPUs have %s of each free", r.GPUs, snapshot.FormatMilli(r.Part))
+	case cluster.SubgroupsConflict:
+		return "its subgroups do not fit beside each other"
+	case cluster.Draining:
+		return "about to be terminated"
+	case cluster.OnlySearch:
+		return "excluded"
+	}
+	return o.Text
+}
+
+func outlastsText(drainAt time.Time) string {
+	return "it is not known to end before the node is drained on " + date(drainAt)
 }

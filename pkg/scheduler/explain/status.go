@@ -146,9 +146,9 @@ func (x *Explainer) Text(r *Result) string {
 	case r.Limit != nil:
 		return limitText(r.Limit, false) + x.usersText(r.Limit, r.Item.Gang)
 	case r.Progress != nil && r.Progress.NotAccepted:
-		return r.Progress.String() + "; no autoscaler has accepted the request for them"
+		return usableText(r.Progress) + "; no autoscaler has accepted the request for them"
 	case r.Progress != nil:
-		return joinTexts(r.Progress.String(), r.Progress.Obstacle())
+		return joinTexts(usableText(r.Progress), awaitedText(r.Progress))
 	case r.Purchase != nil && r.Purchase.OwnNodes:
 		return "nodes of its own cost less than the free GPUs of nodes that would end earlier"
 	case r.Purchase != nil:
@@ -168,3 +168,6 @@ func (x *Explainer) Text(r *Result) string {
 }
 
 func clock(at time.Time) string { return at.UTC().Format("15:04") + " UTC" }
+
+// date is for times that may be days away.
+func date(at time.Time) string { return at.UTC().Format("Jan 2 at 15:04 MST") }

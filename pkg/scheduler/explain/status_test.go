@@ -44,7 +44,10 @@ func TestNodesText(t *testing.T) {
 		},
 		"no more pods are accepted (2 nodes)": {
 			obstacles: []cluster.Obstacle{
-				{Kind: cluster.Full, Nodes: 2, Resource: snapshot.NumDimensions, Text: "no more pods are accepted"},
+				{
+					Kind: cluster.Full, Nodes: 2, Resource: snapshot.NumDimensions,
+					Rule: cluster.Rule{Kind: cluster.TooManyPods},
+				},
 			},
 		},
 		"needs 3 GPUs on one node; the largest, b, has 2 GPUs": {

@@ -65,7 +65,7 @@ func (x *Explainer) noGroupFitsText(r *Result) string {
 func (x *Explainer) refusals(r *Result) []scaling.Refusal {
 	if r.Item == nil || x.Outcomes[r.Item.Gang] == nil || x.Outcomes[r.Item.Gang].Purchase == nil {
 		if u := r.Unavailable; u.Offer != nil {
-			return []scaling.Refusal{{Offer: u.Offer, Resource: snapshot.NumDimensions, Reason: u.Offer.Unavailable}}
+			return []scaling.Refusal{{Offer: u.Offer, Resource: snapshot.NumDimensions}}
 		}
 		return nil
 	}
@@ -120,8 +120,14 @@ func refusalText(r *scaling.Refusal) string {
 		return "no GPUs"
 	case r.Resource != snapshot.NumDimensions:
 		return fmt.Sprintf("only %s per node", r.Resource.Format(r.Resource.Of(r.Offer.Template.Free())))
-	case r.Reason != "":
-		return r.Reason
+	case r.Mismatch != "":
+		return r.Mismatch
+	case r.Outlasts:
+		return outlastsText(r.Offer.Template.DrainAt)
+	case r.Offer.Unavailable != scaling.Available:
+		return Unavailability(r.Offer)
+	case r.WastesGPUs:
+		return "not bought for pods without GPUs"
 	case r.Limit.Kind == scaling.MaxNodesOfGroup, r.Limit.Kind == scaling.MaxNodesOfQueue:
 		return fmt.Sprintf("%d of at most %s", r.Limit.Used, plan.Count(int(r.Limit.Allowed), "node"))
 	case r.Limit.Kind == scaling.NotConfigured:
@@ -129,5 +135,5 @@ func refusalText(r *scaling.Refusal) string {
 	case r.Limit.Kind == scaling.MaxHourlyCost:
 		return fmt.Sprintf("%s/h per node exceeds the limit on cost", r.Limit.Group.Price)
 	}
-	return "limited by " + r.Limit.Setting()
+	return "limited by " + Setting(r.Limit)
 }

@@ -1,0 +1,78 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// buyingText is "Buying 2 x g5-xlarge for $2.01/h".
+func buyingText(p *scaling.Purchase) string {
+	var parts []string
+	var price snapshot.Dollars
+	orders, _ := p.Orders()
+	for _, o := range orders {
+		part := fmt.Sprintf("%d x %s", o.Count, o.Group.Name)
+		if len(o.Group.Zones) > 0 {
+			part += " in " + o.Group.Zone
+		}
+		parts, price = append(parts, part), price+o.Price
+	}
+	return fmt.Sprintf("Buying %s for %s/h", strings.Join(parts, " and "), price)
+}
+
+// Unavailability says why no nodes of an offer can be launched; "" if they can.
+func Unavailability(o *scaling.Offer) string {
+	switch o.Unavailable {
+	case scaling.NotObserved:
+		return o.Group.ObservationError
+	case scaling.UnknownType:
+		return "its instance type is not known yet"
+	case scaling.UnknownPrice:
+		return "its price is unknown, and a limit on hourly cost is configured: set hourlyPrice of the node group"
+	case scaling.BackingOff:
+		return Backoff(o.Group, o.Backoff)
+	case scaling.NoReservation:
+		return "it has no capacity reservation in " + o.Group.Zone + " any more"
+	case scaling.ReservationEnds:
+		return "its Capacity Block is about to end"
+	case scaling.ReservationFull:
+		return "its capacity reservation has no free instance"
+	case scaling.ReservationBegins:
+		return "its capacity reservation begins on " + date(o.Begins)
+	}
+	return ""
+}
+
+// Backoff says why no nodes of a node group are bought for some time.
+func Backoff(g *snapshot.NodeGroup, f scaling.Backoff) string {
+	provider, instances, zone := "its autoscaler", "", "" // which does not say what it lacks
+	if !g.HidesInstances {
+		provider = "the cloud"
+		instances = " for " + strings.TrimSpace(g.CapacityType+" "+cmp.Or(f.InstanceType, g.InstanceType))
+	}
+	if !g.HidesInstances && g.Zone != "" {
+		zone = " in " + g.Zone
+	}
+	text := "invalid request or missing permission"
+	switch f.Cause {
+	case scaling.SpotInterrupted:
+		return "the cloud is taking back its Spot instances"
+	case snapshot.NodeGroupFull:
+		return "it has no room for more instances: " +
+			"its maximum size, the addresses of its subnet or its capacity reservation are used up"
+	case snapshot.InsufficientCapacity:
+		text = "insufficient capacity" + instances + zone
+	case snapshot.QuotaExceeded:
+		text = "quota exceeded" + instances
+	case snapshot.Throttled:
+		text = "too many API calls"
+	}
+	if f.Count > 1 {
+		text += fmt.Sprintf(", %d times in a row", f.Count)
+	}
+	return provider + " refused: " + text
+}
