@@ -130,4 +130,3 @@ func (view) TwiceWidth() float64 { return position(2*time.Second) * math.Sqrt2 }
 func position(d time.Duration) float64 {
 	return math.Log(max(1, min(d.Seconds(), 604800))) / math.Log(604800) * plotSize
 }
-
