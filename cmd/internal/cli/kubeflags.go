@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -67,14 +68,33 @@ func ClusterOf(cmd *cobra.Command) (*rest.Config, error) {
 }
 
 func (f *kubeFlags) clientConfig() clientcmd.ClientConfig {
-	rules, overrides := clientcmd.NewDefaultClientConfigLoadingRules(), f.overrides
-	rules.ExplicitPath, overrides.AuthInfo.ImpersonateUserExtra = f.kubeconfig, map[string][]string{}
-	for _, extra := range f.userExtras {
-		if key, value, ok := strings.Cut(extra, "="); ok {
-			overrides.AuthInfo.ImpersonateUserExtra[key] = append(overrides.AuthInfo.ImpersonateUserExtra[key], value)
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	rules.ExplicitPath = f.kubeconfig
+	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &f.overrides)
+}
+
+// apply sets what client-go takes from the flags only if there is a kubeconfig. In a pod, --as would be ignored.
+func (f *kubeFlags) apply(rc *rest.Config) (err error) {
+	if as := &f.overrides.AuthInfo; as.Impersonate != "" {
+		rc.Impersonate.UserName, rc.Impersonate.UID = as.Impersonate, cmp.Or(as.ImpersonateUID, rc.Impersonate.UID)
+		if len(as.ImpersonateGroups) > 0 {
+			rc.Impersonate.Groups = as.ImpersonateGroups
 		}
 	}
-	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &overrides)
+	if len(f.userExtras) > 0 {
+		rc.Impersonate.Extra = map[string][]string{}
+	}
+	for _, extra := range f.userExtras {
+		if key, value, ok := strings.Cut(extra, "="); ok {
+			rc.Impersonate.Extra[key] = append(rc.Impersonate.Extra[key], value)
+		}
+	}
+	if as := &f.overrides.AuthInfo; rc.Impersonate.UserName == "" &&
+		len(as.ImpersonateUID)+len(as.ImpersonateGroups)+len(f.userExtras) > 0 {
+		return errors.New("--as-uid, --as-group and --as-user-extra require --as")
+	}
+	rc.Timeout, err = clientcmd.ParseTimeout(cmp.Or(f.overrides.Timeout, "0"))
+	return err
 }
 
 // userConfig returns the configuration of kubectl. Without one it fails, instead of using kubectl's default localhost.
@@ -86,7 +106,7 @@ func userConfig(flags *kubeFlags) (*rest.Config, error) {
 	case err != nil:
 		return nil, fmt.Errorf("get kubeconfig: %w", err)
 	}
-	return rc, nil
+	return rc, flags.apply(rc)
 }
 
 // namespaceOf returns the namespace of the user. Call userConfig first, which reports an invalid kubeconfig.
