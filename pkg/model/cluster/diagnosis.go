@@ -198,7 +198,8 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 	case !n.suffices(p, request, false):
 		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Rule: Rule{Kind: TooManyPods}}, nil
 	case !n.DrainAt.IsZero() && m.outlasts(p, n):
-		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: Outlasts, DrainAt: n.DrainAt.UTC()}}, nil
+		drainAt := n.DrainAt.UTC().Truncate(time.Minute) // as statuses print it
+		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: Outlasts, DrainAt: drainAt}}, nil
 	case n.Reservation != nil:
 		return Obstacle{Kind: Reserved, Text: n.Reservation.Gang.Ref().String(), Until: n.Reservation.Start}, nil
 	}
