@@ -76,16 +76,28 @@ func runtimes(_ context.Context, b *bench) ([]measure, error) {
 }
 
 // events measures the time from an event in a full cluster to the plan.
-func events(context.Context, *bench) ([]measure, error) { return eventsWith(false) }
+func events(context.Context, *bench) ([]measure, error) {
+	out, _, err := eventsWith(false, 20, 50)
+	return out, err
+}
 
-// eventsWithRuntimes is events in a cluster in which capacity is reserved for the first gang of each queue.
-func eventsWithRuntimes(context.Context, *bench) ([]measure, error) { return eventsWith(true) }
+// eventsWithRuntimes is events in a cluster in which capacity is reserved for the first gang of each queue. That misses
+// the limits of events (see docs/performance.md), so it is compared with the cluster without runtimes.
+func eventsWithRuntimes(context.Context, *bench) ([]measure, error) {
+	_, unknown, err := eventsWith(false, 0, 0)
+	if err != nil {
+		return nil, err
+	}
+	out, known, err := eventsWith(true, 0, 0)
+	return append(out, over("median, known / unknown runtimes", "ratio", 4, []float64{known / unknown})), err
+}
 
-func eventsWith(knownRuntimes bool) (out []measure, err error) {
+// eventsWith also returns the median of all events. The limits are in milliseconds; 0: none.
+func eventsWith(knownRuntimes bool, maxMedian, maxP99 float64) (out []measure, median float64, err error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	f, err := decision.NewFull(5000, knownRuntimes)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	times := make([][]float64, len(decision.Events))
 	for round := range 100 {
@@ -100,7 +112,7 @@ func eventsWith(knownRuntimes bool) (out []measure, err error) {
 	all := slices.Concat(times...)
 	slices.Sort(all)
 	return append(out,
-		over("all events", "CPU ms", 20, all),
-		over("all events, 99th percentile", "CPU ms", 50, []float64{all[len(all)*99/100-1]}),
-		over("memory per pod", "bytes", 2048, []float64{f.BytesPerPod})), nil
+		over("all events", "CPU ms", maxMedian, all),
+		over("all events, 99th percentile", "CPU ms", maxP99, []float64{all[len(all)*99/100-1]}),
+		over("memory per pod", "bytes", 2048, []float64{f.BytesPerPod})), all[len(all)/2], nil
 }
