@@ -118,7 +118,7 @@ func (f *finder) raises(all []waiter) (fewest []scaling.Raise) {
 		return nil
 	}
 	allowed, _ := f.nodeGroupsOf(queue)
-	limits, cheapest := scaling.NewLimits(f.Snapshot, nil, f.pathOf, scaling.Occupancy{}), snapshot.Dollars(0)
+	limits, cheapest := scaling.NewLimits(f.Snapshot, nil, f.pathOf, &scaling.Occupancy{}), snapshot.Dollars(0)
 	for _, g := range f.Snapshot.NodeGroups {
 		nodes := newNodesFor(pods, g)
 		if nodes == 0 || len(allowed) > 0 && !slices.Contains(allowed, g.Name) {

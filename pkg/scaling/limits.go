@@ -13,12 +13,15 @@ import (
 type Limits struct {
 	snapshot  *snapshot.Snapshot
 	journal   *journal.Journal
-	occupants []*occupants                // of the nodes of node groups
+	occupancy *Occupancy
 	pathOf    func(queue string) []string // the queue and its ancestors, leaf first
 
 	queues  map[string]*usage   // descendants included
 	paths   map[string][]*usage // the same for pathOf
 	cluster usage
+
+	requested map[string][]string // by instance: the queues that are charged for the whole node
+	hasNodes  bool                // see used
 }
 
 // usage is what is used of managed nodes, running and upcoming.
@@ -61,12 +64,13 @@ type ExceededLimit struct {
 // NewLimits counts what the work of every queue uses of managed nodes, and what open requests provide. Unused nodes are
 // charged to the queue that they were purchased for until they are terminated. Otherwise, a user could purchase any
 // number of them by creating and deleting workloads.
-func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o Occupancy) *Limits {
+func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o *Occupancy) *Limits {
 	l := &Limits{
 		snapshot:  s,
 		journal:   j,
 		pathOf:    pathOf,
-		occupants: make([]*occupants, 0, len(s.Nodes)),
+		occupancy: o,
+		requested: map[string][]string{},
 		queues:    map[string]*usage{},
 		paths:     map[string][]*usage{},
 		cluster:   usage{nodes: map[string]int{}},
@@ -76,7 +80,6 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 		l.cluster.cost -= g.Price * snapshot.Dollars(reservedMembers(g))
 	}
 	l.addRecentPurchases()
-	requested := map[string][]string{} // by instance: the queues that are charged for the whole node
 	for _, b := range s.CapacityRequests {
 		for _, part := range b.Nodes {
 			g := s.NodeGroup(part.Group)
@@ -88,33 +91,44 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 				l.of(q).cost -= g.Price * snapshot.Dollars(reservedOf(g, part))
 			}
 			for _, id := range part.Instances {
-				requested[id] = pathOf(chargedQueue(s, b))
+				l.requested[id] = pathOf(chargedQueue(s, b))
 			}
 		}
 	}
+	return l
+}
+
+// used returns the usage of a queue. The nodes are added to it when the first limit needs them: few decisions buy any.
+func (l *Limits) used(queue string) *usage {
+	if !l.hasNodes {
+		l.hasNodes = true
+		l.addNodes()
+	}
+	return l.of(queue)
+}
+
+func (l *Limits) addNodes() {
 	idle := map[string]bool{} // by instance; the few, because a map of all takes longer than the rest
-	for _, n := range s.Nodes {
-		g := s.NodeGroup(n.Group)
+	for _, all := range l.occupancy.of(l.snapshot) {
+		n := all.node
+		g := l.snapshot.NodeGroup(n.Group)
 		if g == nil {
 			continue
 		}
-		all := o.of(s, n)
-		l.occupants = append(l.occupants, all)
-		l.addPods(all, chargedAs(g, n.InstanceID), requested[n.InstanceID])
+		l.addPods(all.gangs, chargedAs(g, n.InstanceID), l.requested[n.InstanceID])
 		// GPU pods of other schedulers have taken the node from the queue that bought it (capmgr_unmanaged_gpus).
 		if len(all.gangs) == 0 && !all.unmanaged {
 			idle[n.InstanceID] = true
 		}
 	}
-	l.addUnused(requested, idle)
-	return l
+	l.addUnused(idle)
 }
 
 // addUnused charges the instances without work or a request to the queues that they were purchased for.
-func (l *Limits) addUnused(requested map[string][]string, idle map[string]bool) {
+func (l *Limits) addUnused(idle map[string]bool) {
 	for _, g := range l.snapshot.NodeGroups {
 		for _, i := range g.Instances {
-			if _, isRequested := requested[i.ID]; isRequested || i.Node != "" && !idle[i.ID] || i.Reserved ||
+			if _, isRequested := l.requested[i.ID]; isRequested || i.Node != "" && !idle[i.ID] || i.Reserved ||
 				i.State == snapshot.InstanceTerminating {
 				continue
 			}
@@ -151,9 +165,9 @@ func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 
 // addPods charges the pods of a node to their queues: GPUs and price by their share of the node, and the node itself
 // once to every queue that uses it. Queues that are charged for the whole node are left out.
-func (l *Limits) addPods(all *occupants, g *snapshot.NodeGroup, charged []string) {
+func (l *Limits) addPods(gangs []occupant, g *snapshot.NodeGroup, charged []string) {
 	counted := make([]*usage, 0, 8)
-	for _, o := range all.gangs {
+	for _, o := range gangs {
 		for _, u := range l.along(o.queue) {
 			if slices.Contains(charged, u.queue) {
 				continue
@@ -200,7 +214,9 @@ func (u *usage) add(g *snapshot.NodeGroup, count int) {
 }
 
 // UsedMilliGPUs returns what a queue and its descendants use of managed nodes or wait for, in thousandths of a device.
-func (l *Limits) UsedMilliGPUs(queue string) int64 { return l.of(queue).milliGPU - l.of(queue).unused }
+func (l *Limits) UsedMilliGPUs(queue string) int64 {
+	return l.used(queue).milliGPU - l.used(queue).unused
+}
 
 // Nodes returns how many nodes a group has, or is about to have.
 func (l *Limits) Nodes(group string) int { return l.cluster.nodes[group] }
@@ -251,6 +267,9 @@ func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) *ExceededLi
 // exceedsQueue reports whether a purchase would exceed a limit of a queue, and fills it in.
 func (l *Limits) exceedsQueue(e *ExceededLimit, queue string, limits snapshot.PurchaseLimits) bool {
 	used, price, gpus := l.of(queue), e.Group.Price*snapshot.Dollars(e.Count), int64(0)
+	if limits.MaxGPUs != nil || len(limits.MaxNodes) > 0 || limits.MaxHourlyCost != nil {
+		used = l.used(queue)
+	}
 	if e.Group.Template != nil {
 		gpus = e.Group.Template.Allocatable.MilliGPU * int64(e.Count)
 	}

@@ -155,7 +155,7 @@ func TestTake(t *testing.T) {
 				test.want.Group, test.want.Count = g, test.count
 			}
 			got := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf,
-				scaling.Occupancy{}).Take(pathOf(test.queue), g, test.count)
+				&scaling.Occupancy{}).Take(pathOf(test.queue), g, test.count)
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
@@ -193,7 +193,7 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 			f := newFixture()
 			g := f.group("g5", 0, 100)
 			f.RecentPurchases, f.Limits.MaxNewNodesPerHour = test.recent, &test.allowed
-			l := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{})
+			l := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
 			if e := l.Take(nil, g, test.taken); e != nil {
 				t.Fatalf("take the first %d nodes: %+v", test.taken, e)
 			}
@@ -222,7 +222,7 @@ func TestMaxNewNodesPerHourOfQueue(t *testing.T) {
 		{At: now.Add(-40 * time.Minute), Nodes: 2, Queue: "a/b"},
 		{At: now.Add(-30 * time.Minute), Nodes: 2, Queue: "a"},
 	}
-	l := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{})
+	l := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
 	if e := l.Take(pathOf("d"), g, 9); e != nil {
 		t.Errorf("buy for another queue: %+v", e)
 	}
@@ -277,8 +277,8 @@ func TestLimitsAreKept(t *testing.T) {
 			MaxHourlyCost: new(snapshot.Dollars(rapid.Int64Range(0, 6_000_000).Draw(t, "default maxHourlyCost"))),
 		}
 		undone := &journal.Journal{}
-		expected := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{})
-		tested := scaling.NewLimits(f.Snapshot, undone, pathOf, scaling.Occupancy{})
+		expected := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
+		tested := scaling.NewLimits(f.Snapshot, undone, pathOf, &scaling.Occupancy{})
 		nodes, total, gpus := map[string]int{}, 0, map[string]int64{}
 		for range rapid.IntRange(0, 20).Draw(t, "purchases") {
 			path := pathOf(rapid.SampledFrom(queues).Draw(t, "queue"))

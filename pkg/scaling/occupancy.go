@@ -2,17 +2,22 @@ package scaling
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
-// Occupancy remembers which gangs use each node, so that a decision does not read all pods of the cluster.
-type Occupancy map[string]*occupants
+// Occupancy remembers which gangs use each node, so that a decision does not read all pods of the cluster. The zero
+// value is ready to use.
+type Occupancy struct {
+	nodes []occupants // by name, without pointers in between: reading them all must be fast
+}
 
 type occupants struct {
 	node      *snapshot.Node
 	gangs     []occupant
 	unmanaged bool // GPU pods of other schedulers run there
+	whole     bool // there are gangs, and none of them has pods elsewhere
 }
 
 // occupant is what the pods of one gang use of a node.
@@ -26,21 +31,36 @@ type occupant struct {
 }
 
 // Forget must be called for each gang that is added or removed.
-func (o Occupancy) Forget(g *snapshot.Gang) {
+func (o *Occupancy) Forget(g *snapshot.Gang) {
 	for _, p := range g.Members {
-		delete(o, p.Node)
+		k, found := slices.BinarySearchFunc(o.nodes, p.Node, func(all occupants, name string) int {
+			return strings.Compare(all.node.Name, name)
+		})
+		if found {
+			o.nodes[k] = occupants{node: &snapshot.Node{Name: p.Node}} // which keeps no old pods in memory
+		}
 	}
 }
 
-// of returns the occupants of a node of the snapshot.
-func (o Occupancy) of(s *snapshot.Snapshot, n *snapshot.Node) *occupants {
-	if known := o[n.Name]; known != nil && known.node == n {
-		return known
+// of returns the occupants of all nodes of a snapshot. They are valid until the next call.
+func (o *Occupancy) of(s *snapshot.Snapshot) []occupants {
+	known := o.nodes
+	o.nodes = make([]occupants, len(s.Nodes))
+	for k, n := range s.Nodes {
+		for len(known) > 0 && known[0].node != n && known[0].node.Name <= n.Name {
+			known = known[1:]
+		}
+		if len(known) > 0 && known[0].node == n {
+			o.nodes[k], known = known[0], known[1:]
+		} else {
+			o.nodes[k] = occupantsOf(s, n)
+		}
 	}
-	if len(o) > 2*len(s.Nodes) { // most of them are gone
-		clear(o)
-	}
-	all := &occupants{node: n}
+	return o.nodes
+}
+
+func occupantsOf(s *snapshot.Snapshot, n *snapshot.Node) occupants {
+	all := occupants{node: n}
 	for _, p := range n.Pods {
 		all.unmanaged = all.unmanaged || p.IsUnmanaged()
 		g := s.Gang(p.Gang)
@@ -56,7 +76,7 @@ func (o Occupancy) of(s *snapshot.Snapshot, n *snapshot.Node) *occupants {
 		all.gangs[k].pods++
 		all.gangs[k].whole = all.gangs[k].pods == len(g.Members)
 	}
-	o[n.Name] = all
+	all.whole = len(all.gangs) > 0 && !slices.ContainsFunc(all.gangs, func(o occupant) bool { return !o.whole })
 	return all
 }
 

@@ -32,7 +32,7 @@ func (l *Limits) Raises(path []string, g *snapshot.NodeGroup, count int) (out []
 	check(MaxHourlyCost, int64(l.cluster.cost)+cost, allowedBy(cluster.MaxHourlyCost))
 	check(MaxNewNodesPerHour, nodes, allowedBy(cluster.MaxNewNodesPerHour))
 	for of = range AllLimitsOf(l.snapshot, path) {
-		used := l.of(of.Queue)
+		used := l.used(of.Queue)
 		if of.MaxGPUs != nil && gpus > 0 {
 			check(MaxGPUsOfQueue, used.milliGPU+gpus, *of.MaxGPUs*1000)
 		}
@@ -44,7 +44,7 @@ func (l *Limits) Raises(path []string, g *snapshot.NodeGroup, count int) (out []
 	}
 	if of.Queue == "" {
 		of.Queue = path[0]
-		check(NotConfigured, l.of(of.Queue).milliGPU+gpus, -1)
+		check(NotConfigured, l.used(of.Queue).milliGPU+gpus, -1)
 	}
 	return out
 }

@@ -17,9 +17,13 @@ type Refusal struct {
 
 // Refusals returns why each node group that the queue may use provides no nodes for some equal pods, in the order in
 // which the groups are tried. It is for the status of a gang: to decide, the first reason is enough.
-func (p *Purchase) Refusals(pods []*snapshot.Pod) (refusals []Refusal) {
+// except is a group to leave out, or nil.
+func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (refusals []Refusal) {
 	for k := range p.offers {
 		o := &p.offers[k]
+		if except != nil && o.Group.Name == except.Name {
+			continue
+		}
 		r := Refusal{Offer: o, Resource: snapshot.NumDimensions}
 		if o.Template != nil {
 			r.Resource = pods[0].RequestOn(o.Template).ShortOf(o.Template.Free())

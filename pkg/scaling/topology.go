@@ -176,9 +176,9 @@ func (s *domainSearch) fitWith(pods []*snapshot.Pod, more order) bool {
 func (s *domainSearch) usesAllNodes() bool {
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
 	unplaced, _ := s.Nodes.PlaceAll(slices.Concat(s.classes...), s.search(s.within)) // fitWith has reported errors
-	used := map[*snapshot.Node]bool{}
+	used, prefix := map[*snapshot.Node]bool{}, s.name()+"/"
 	for _, c := range s.Nodes.Changes {
-		if c.Node != nil && strings.HasPrefix(c.Node.Name, s.Name+"/") {
+		if c.Node != nil && strings.HasPrefix(c.Node.Name, prefix) {
 			used[c.Node] = true
 		}
 	}

@@ -74,13 +74,20 @@ func (u *limitUsers) addNodes() {
 			}
 		}
 	}
-	for _, all := range u.occupants {
-		switch n := all.node; {
-		case requested[n.InstanceID]:
+	// A gang on one node is no large user of a limit of twenty nodes, unless it has also requested some.
+	skipsWhole := len(u.used) == 0 && !slices.ContainsFunc(u.snapshot.NodeGroups, func(g *snapshot.NodeGroup) bool {
+		return g.Template == nil || u.amount(g, 1)*20 >= u.limit.Used
+	})
+	for _, all := range u.occupancy.of(u.snapshot) {
+		if all.whole && skipsWhole {
+			continue
+		}
+		switch n, g := all.node, u.snapshot.NodeGroup(all.node.Group); {
+		case g == nil, requested[n.InstanceID]:
 		case len(all.gangs) == 0:
 			idle[n.InstanceID] = true
 		default:
-			u.addPods(all.gangs, chargedAs(u.snapshot.NodeGroup(n.Group), n.InstanceID))
+			u.addPods(all.gangs, chargedAs(g, n.InstanceID))
 		}
 	}
 	for _, g := range u.snapshot.NodeGroups {

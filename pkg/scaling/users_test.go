@@ -51,7 +51,7 @@ func TestUsers(t *testing.T) {
 	} {
 		test.limit.Group = g5
 		diff := cmp.Diff(test.want,
-			scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, scaling.Occupancy{}).Users(&test.limit))
+			scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{}).Users(&test.limit))
 		if diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

@@ -35,7 +35,7 @@ func (f fixture) warm(placed ...*snapshot.Pod) *scaling.Warm {
 	return &scaling.Warm{
 		Used: func(string) bool { return false },
 		Market: &scaling.Market{Snapshot: f.Snapshot, Journal: j, Nodes: model,
-			Limits: scaling.NewLimits(f.Snapshot, j, pathOf, scaling.Occupancy{}), Offers: scaling.Offers(f.Snapshot)},
+			Limits: scaling.NewLimits(f.Snapshot, j, pathOf, &scaling.Occupancy{}), Offers: scaling.Offers(f.Snapshot)},
 	}
 }
 

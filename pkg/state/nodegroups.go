@@ -320,6 +320,17 @@ func (b *builder) findReleasingInstances() {
 	b.cache.groups.releasing = releasing
 }
 
+// moveInstance updates byInstance for a node that has another instance; "" is none.
+func (l *lastSnapshot) moveInstance(node, before, after string) {
+	switch {
+	case l.byInstance == nil:
+	case before != "" || l.byInstance[after] != "": // other nodes may have the same instance
+		l.byInstance = nil
+	default:
+		l.byInstance[after] = node
+	}
+}
+
 // linkInstances sets the node of each instance.
 func (b *builder) linkInstances() {
 	last := &b.cache.last

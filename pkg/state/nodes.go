@@ -27,9 +27,10 @@ type nodeCache struct {
 	terminating      map[string]time.Time // instances that capmgr terminates before their node is known, since when
 	boots            map[string]boot
 	idleSince        map[string]time.Time
-	gpuMemoryChanged bool  // leastGPUMemory may have
-	leastGPUMemory   int64 // of a GPU of the cluster, in bytes; 0: unknown
-	complete         bool  // a snapshot has been made: a node that is new now has just registered
+	gpuMemoryChanged bool           // leastGPUMemory may have
+	joined           []*corev1.Node // since it was computed
+	leastGPUMemory   int64          // of a GPU of the cluster, in bytes; 0: unknown
+	complete         bool           // a snapshot has been made: a node that is new now has just registered
 
 	topologies map[string]topology // by name
 }
@@ -52,7 +53,9 @@ func InstanceID(providerID string) string { return providerID[strings.LastIndex(
 
 func (c *Cache) setNode(n *corev1.Node) {
 	c.last.changedNodes[n.Name] = true
-	if old := c.nodes.byName[n.Name]; old == nil || old.Labels[gpuMemoryLabel] != n.Labels[gpuMemoryLabel] {
+	if old := c.nodes.byName[n.Name]; old == nil {
+		c.nodes.joined = append(c.nodes.joined, n)
+	} else if old.Labels[gpuMemoryLabel] != n.Labels[gpuMemoryLabel] {
 		c.nodes.gpuMemoryChanged = true
 	}
 	c.nodes.byName[n.Name] = n
@@ -143,7 +146,7 @@ func (b *builder) addNodes() {
 			added, after = append(added, n), n.InstanceID
 		}
 		if before != after {
-			last.byInstance = nil
+			last.moveInstance(name, before, after)
 		}
 	}
 	b.cache.nodes.complete = true

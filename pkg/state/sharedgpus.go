@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -181,22 +182,25 @@ func (c *Cache) gpuMemoryOf(node *corev1.Node, group string) int64 {
 // updateLeastGPUMemory finds the smallest GPU of nodes and node groups. All gangs may have pods that request a part of
 // it.
 func (c *Cache) updateLeastGPUMemory() {
-	if !c.nodes.gpuMemoryChanged {
+	if !c.nodes.gpuMemoryChanged && len(c.nodes.joined) == 0 {
 		return
 	}
-	least := int64(0)
+	least, nodes := c.nodes.leastGPUMemory, slices.Values(c.nodes.joined)
+	if c.nodes.gpuMemoryChanged {
+		least, nodes = 0, maps.Values(c.nodes.byName)
+	}
 	add := func(memory int64) {
 		if memory > 0 && (least == 0 || memory < least) {
 			least = memory
 		}
 	}
-	for _, node := range c.nodes.byName {
+	for node := range nodes {
 		add(c.gpuMemoryOf(node, c.groups.memberOf(node).group))
 	}
 	for _, g := range c.groups.observed {
 		add(g.Template.GPUMemory)
 	}
-	c.nodes.gpuMemoryChanged = false
+	c.nodes.gpuMemoryChanged, c.nodes.joined = false, nil
 	if least != c.nodes.leastGPUMemory {
 		c.nodes.leastGPUMemory, c.last.allChanged = least, true
 	}

@@ -13,9 +13,10 @@ var allowedImports = []struct {
 	{"pkg/snapshot", nil},
 	{"pkg/plan", []string{"pkg/snapshot"}},
 	{"pkg/model/journal", nil},
+	{"pkg/sorted", nil},
 	{"pkg/model/gang", []string{"pkg/snapshot", "pkg/plan"}},
 	{"pkg/scheduler/queue", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang"}},
-	{"pkg/model/cluster", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang"}},
+	{"pkg/model/cluster", []string{"pkg/snapshot", "pkg/sorted", "pkg/model/journal", "pkg/model/gang"}},
 	{"pkg/scheduler/preempt",
 		[]string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang", "pkg/scheduler/queue", "pkg/model/cluster"}},
 	{"pkg/scaling", []string{"pkg/snapshot", "pkg/plan", "pkg/model/journal", "pkg/model/gang", "pkg/model/cluster"}},
@@ -87,7 +88,9 @@ const (
 
 // deciding are the packages that compute a plan from a snapshot, or say what both mean. They are pure functions: the
 // same snapshot gives the same result.
-var deciding = []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/overview"}
+var deciding = []string{
+	"pkg/snapshot", "pkg/sorted", "pkg/plan", "pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/overview",
+}
 
 // forbiddenDependencies has the packages that a package may not depend on, directly or through others.
 var forbiddenDependencies = []struct {

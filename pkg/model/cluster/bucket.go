@@ -2,17 +2,17 @@ package cluster
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/sorted"
 )
 
 // bucket has nodes that ordinary pods can tell apart by their free capacity only, the fullest first. The best node for
 // a pod is the first that has enough, so that the others need not be evaluated.
 type bucket struct {
 	bucketKey
-	nodes    []*Node
+	nodes    sorted.List[*Node]
 	freeGPUs int64              // of all, in thousandths
 	total    snapshot.Resources // allocatable
 	runs     map[int64]*nodeRun // by free GPUs; each is computed when needed
@@ -41,15 +41,13 @@ func compareNodes(a, b *Node) int {
 }
 
 func (b *bucket) insert(n *Node) {
-	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
-	b.nodes = slices.Insert(b.nodes, at, n)
+	b.nodes.Insert(b.nodes.Find(0, b.nodes.Len(), n, compareNodes), n)
 	b.freeGPUs += n.free.MilliGPU
 	b.total = b.total.Add(n.Allocatable)
 }
 
 func (b *bucket) remove(n *Node) {
-	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
-	b.nodes = slices.Delete(b.nodes, at, at+1)
+	b.nodes.Delete(b.nodes.Find(0, b.nodes.Len(), n, compareNodes))
 	b.freeGPUs -= n.free.MilliGPU
 	b.total = b.total.Sub(n.Allocatable)
 }
@@ -64,23 +62,20 @@ func (m *Model) setCapacity(n *Node, c capacity) {
 		return
 	}
 	b := n.bucket
-	at, _ := slices.BinarySearchFunc(b.nodes, n, compareNodes)
+	at := b.nodes.Find(0, b.nodes.Len(), n, compareNodes)
 	b.freeGPUs += c.free.MilliGPU - n.free.MilliGPU
 	n.capacity = c
-	if k, _ := slices.BinarySearchFunc(b.nodes[:at], n, compareNodes); k < at {
-		copy(b.nodes[k+1:at+1], b.nodes[k:at])
-		b.nodes[k] = n
-		return
+	to := b.nodes.Find(0, at, n, compareNodes)
+	if to == at {
+		to = b.nodes.Find(at+1, b.nodes.Len(), n, compareNodes) - 1
 	}
-	k, _ := slices.BinarySearchFunc(b.nodes[at+1:], n, compareNodes)
-	copy(b.nodes[at:], b.nodes[at+1:at+1+k])
-	b.nodes[at+k] = n
+	b.nodes.Move(at, to)
 }
 
 // next returns the index of the first node from k on that may have enough free GPUs and CPU for a request.
 func (b *bucket) next(k int, request snapshot.Resources) int {
-	for k < len(b.nodes) {
-		free := b.nodes[k].free
+	for k < b.nodes.Len() {
+		free := b.nodes.At(k).free
 		gpus := free.MilliGPU // may be negative, which only matters for pods that request some
 		if request.MilliGPU > 0 {
 			gpus = max(gpus, request.MilliGPU)
@@ -89,11 +84,9 @@ func (b *bucket) next(k int, request snapshot.Resources) int {
 			break
 		}
 		// Skip to the first node with as many GPUs and enough CPU, or with more GPUs.
-		least := snapshot.Resources{MilliGPU: gpus, MilliCPU: request.MilliCPU}
-		skip, _ := slices.BinarySearchFunc(b.nodes[k+1:], least, func(n *Node, r snapshot.Resources) int {
-			return cmp.Or(cmp.Compare(n.free.MilliGPU, r.MilliGPU), cmp.Compare(n.free.MilliCPU, r.MilliCPU))
+		k = b.nodes.Search(k+1, b.nodes.Len(), func(n *Node) bool {
+			return n.free.MilliGPU < gpus || n.free.MilliGPU == gpus && n.free.MilliCPU < request.MilliCPU
 		})
-		k += 1 + skip
 	}
 	return k
 }

@@ -120,7 +120,7 @@ func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, fr
 			continue
 		}
 		mismatch, checked := "", false
-		for k := 0; k < len(b.nodes); {
+		for k := 0; k < b.nodes.Len(); {
 			n, nodes, name := b.representative(p, k)
 			if !checked && p.Request.Memory <= n.Allocatable.Memory {
 				mismatch, checked = m.fit.FitsClass(p, n.Node), true
@@ -151,7 +151,7 @@ func (m *Model) eachObstacle(p *snapshot.Pod, s *Search, add func(o Obstacle, fr
 // representative returns a node that has the same obstacle for a pod as a number of nodes of a bucket from index k on,
 // and the name to report for them.
 func (b *bucket) representative(p *snapshot.Pod, k int) (n *Node, nodes int, name string) {
-	n = b.nodes[k]
+	n = b.nodes.At(k)
 	if request := p.RequestOn(n.Node); request.MilliGPU > max(0, n.free.MilliGPU) {
 		switch run := b.runAt(k); {
 		case request.Memory <= run.leastMemory || request.MilliGPU > b.milliGPU:

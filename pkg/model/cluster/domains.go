@@ -144,7 +144,7 @@ func (m *Model) domainTree(d Demand, depth int) *domain {
 		}
 	}
 	for _, b := range m.sorted {
-		for _, n := range b.nodes {
+		for n := range b.nodes.From(0) {
 			if room, open := m.roomOn(n, &d); open {
 				visit(m.domainsOf(n, d.Constraint.Levels), room, false)
 			}

@@ -57,8 +57,8 @@ func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
 func (b *bucket) sample(p *snapshot.Pod) iter.Seq[*Node] {
 	return func(yield func(*Node) bool) {
 		least, seen := p.Request, 0
-		for k := b.next(0, least); k < len(b.nodes); k = b.next(k+1, least) {
-			n := b.nodes[k]
+		for k := b.next(0, least); k < b.nodes.Len(); k = b.next(k+1, least) {
+			n := b.nodes.At(k)
 			if n.suffices(p, p.Request, false) && !yield(n) {
 				return
 			}

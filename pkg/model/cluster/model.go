@@ -178,8 +178,8 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	for _, u := range upcoming {
 		m.Upcoming = append(m.Upcoming, m.add(&Node{Node: u.Node, Availability: Booting, ReadyAt: u.ReadyAt}))
 	}
-	maps.DeleteFunc(m.buckets, func(_ bucketKey, b *bucket) bool { return len(b.nodes) == 0 })
-	m.sorted = slices.DeleteFunc(m.sorted, func(b *bucket) bool { return len(b.nodes) == 0 })
+	maps.DeleteFunc(m.buckets, func(_ bucketKey, b *bucket) bool { return b.nodes.Len() == 0 })
+	m.sorted = slices.DeleteFunc(m.sorted, func(b *bucket) bool { return b.nodes.Len() == 0 })
 	m.Total = snapshot.Resources{}
 	for _, b := range m.sorted {
 		m.Total = m.Total.Add(b.total)
@@ -366,7 +366,7 @@ func (m *Model) change(planned snapshot.PlannedChange, n *Node, c capacity) {
 func (m *Model) FreeGPUs() map[string]int64 {
 	free := map[string]int64{}
 	for _, b := range m.sorted {
-		if b.availability == Free && len(b.nodes) > 0 {
+		if b.availability == Free && b.nodes.Len() > 0 {
 			free[b.zone] += b.freeGPUs
 		}
 	}

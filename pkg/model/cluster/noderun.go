@@ -20,12 +20,12 @@ func (r *nodeRun) add(n *Node) {
 
 // runAt returns the run of a node. It must be called for the first node of a run before the others.
 func (b *bucket) runAt(k int) *nodeRun {
-	first := b.nodes[k]
+	first := b.nodes.At(k)
 	if known := b.runs[first.free.MilliGPU]; known != nil {
 		return known
 	}
 	run := &nodeRun{firstName: first.Name, leastMemory: first.Allocatable.Memory, largest: first}
-	for _, n := range b.nodes[k:] {
+	for n := range b.nodes.From(k) {
 		if n.free.MilliGPU != first.free.MilliGPU {
 			break
 		}

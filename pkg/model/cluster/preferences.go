@@ -57,7 +57,7 @@ func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes [
 			continue
 		}
 		limit := len(nodes) + maxScored
-		for _, n := range b.nodes[b.next(0, least):] {
+		for n := range b.nodes.From(b.next(0, least)) {
 			if n.free.MilliGPU > least.MilliGPU || len(nodes) == limit {
 				break
 			}

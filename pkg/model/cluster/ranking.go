@@ -1,13 +1,13 @@
 package cluster
 
 import (
-	"cmp"
-	"slices"
-	"strings"
+	"iter"
+
+	"github.com/capmgr/capmgr/pkg/sorted"
 )
 
 // ranking has nodes in the order of an amount, so that a search skips those that have too little.
-type ranking []ranked
+type ranking struct{ sorted.List[ranked] }
 
 type ranked struct {
 	amount int64
@@ -16,22 +16,16 @@ type ranked struct {
 
 // update adds a node, or removes it for sign -1.
 func (r *ranking) update(n *Node, amount, sign int64) {
-	at, _ := slices.BinarySearchFunc(*r, ranked{amount, n}, func(a, b ranked) int {
-		if a.amount != b.amount {
-			return cmp.Compare(a.amount, b.amount)
-		}
-		return strings.Compare(a.node.Name, b.node.Name)
+	at := r.Search(0, r.Len(), func(o ranked) bool {
+		return o.amount < amount || o.amount == amount && o.node.Name < n.Name
 	})
 	if sign > 0 {
-		*r = slices.Insert(*r, at, ranked{amount, n})
+		r.Insert(at, ranked{amount, n})
 	} else {
-		*r = slices.Delete(*r, at, at+1)
+		r.Delete(at)
 	}
 }
 
-func (r *ranking) atLeast(amount int64) []ranked {
-	at, _ := slices.BinarySearchFunc(*r, amount, func(a ranked, amount int64) int {
-		return cmp.Compare(a.amount, amount)
-	})
-	return (*r)[at:]
+func (r *ranking) atLeast(amount int64) iter.Seq[ranked] {
+	return r.From(r.Search(0, r.Len(), func(o ranked) bool { return o.amount < amount }))
 }

@@ -109,12 +109,12 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 	var best candidate
 	var refused []candidate // by a predicate, although they have enough capacity
 	for _, b := range m.sorted {
-		if b.availability > s.UpTo || !s.inZone(p, b.zone) || len(b.nodes) == 0 {
+		if b.availability > s.UpTo || !s.inZone(p, b.zone) || b.nodes.Len() == 0 {
 			continue
 		}
-		request := p.RequestOn(b.nodes[0].Node)
-		for k := b.next(0, request); k < len(b.nodes); k = b.next(k+1, request) {
-			n := candidate{b.nodes[k], b.availability}
+		request := p.RequestOn(b.nodes.At(0).Node)
+		for k := b.next(0, request); k < b.nodes.Len(); k = b.next(k+1, request) {
+			n := candidate{b.nodes.At(k), b.availability}
 			if best.Node != nil && !n.betterThan(&best, p) {
 				break // the others are worse still
 			}
@@ -125,15 +125,15 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 			case err != nil:
 				return nil, err
 			case reason == "":
-				best, k = n, len(b.nodes) // the others are worse
+				best, k = n, b.nodes.Len() // the others are worse
 			case p.NeedsPerNodeCheck || m.fit.FitsClass(p, n.Node.Node) == "":
 				refused = append(refused, candidate{n.Node, max(n.at, Terminating)})
 			default:
-				k = len(b.nodes) // nor does it fit the others
+				k = b.nodes.Len() // nor does it fit the others
 			}
 		}
 	}
-	if s.UpTo < Terminating || len(m.Drained) == 0 {
+	if s.UpTo < Terminating || m.Drained.Len() == 0 {
 		return best.Node, nil
 	}
 	return m.findTerminating(p, s, best, refused)
@@ -144,7 +144,7 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 // zone.
 func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refused []candidate) (*Node, error) {
 	candidates := refused
-	for _, r := range m.Drained.atLeast(leastGPUs(p)) {
+	for r := range m.Drained.atLeast(leastGPUs(p)) {
 		candidates = append(candidates, candidate{r.node, Terminating})
 	}
 	for _, n := range candidates {
@@ -199,8 +199,12 @@ func (m *Model) FitsEmpty(p *snapshot.Pod, n *snapshot.Node) (string, error) {
 // MayFit reports whether a pod may fit one of the nodes when nothing else runs there.
 func (m *Model) MayFit(p *snapshot.Pod) bool {
 	return slices.ContainsFunc(m.sorted, func(b *bucket) bool {
-		k := slices.IndexFunc(b.nodes, func(n *Node) bool { return p.Request.Memory <= n.Allocatable.Memory })
-		return k >= 0 && m.Suits(p, b.nodes[k].Node)
+		for n := range b.nodes.From(0) {
+			if p.Request.Memory <= n.Allocatable.Memory {
+				return m.Suits(p, n.Node)
+			}
+		}
+		return false
 	}) || slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return unusable(p, n).Kind == Unusable })
 }
 

@@ -170,7 +170,7 @@ func (c *capacity) gpuShortage(p *snapshot.Pod, request snapshot.Resources) Rule
 // free; nil if there is none.
 func (m *Model) findSharing(p *snapshot.Pod, s *Search) (*Node, error) {
 	var best candidate
-	for _, r := range m.sharing.atLeast(max(1, partOf(p, leastGPUs(p)))) {
+	for r := range m.sharing.atLeast(max(1, partOf(p, leastGPUs(p)))) {
 		n, request := candidate{r.node, Free}, p.RequestOn(r.node.Node)
 		if !n.suffices(p, request, false) || n.newHolders(p, request.MilliGPU, false) > 0 || !s.inZone(p, n.Zone) ||
 			best.Node != nil && !n.betterThan(&best, p) {

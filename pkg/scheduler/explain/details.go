@@ -30,7 +30,7 @@ func (x *Explainer) detailsOf(o *Outcome, g *gang.Info) *plan.Details {
 	}
 	details := &plan.Details{At: x.Snapshot.Now, Request: pod.Request.String(), Nodes: nodeLines(sets)}
 	if r.Unavailable != nil {
-		refusals := x.refusals(r)
+		refusals := x.refusals(r, nil)
 		for k := range refusals[:min(len(refusals), maxDetails)] {
 			details.NodeGroups = append(details.NodeGroups, nodeGroupLine(&refusals[k]))
 		}

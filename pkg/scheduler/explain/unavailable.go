@@ -18,14 +18,14 @@ func (x *Explainer) unavailableText(r *Result) string {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
 		// others may help
 		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)),
-			refusalsText(x.refusals(r), u.Limit.Group))
+			refusalsText(x.refusals(r, u.Limit.Group)))
 	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil:
 		// existing nodes are all that there is
 		return joinTexts(x.NodesText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
 	case u.Limit != nil:
 		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
 	case u.Offer != nil:
-		return joinTexts(fitText(r), refusalsText(x.refusals(r), nil))
+		return joinTexts(fitText(r), refusalsText(x.refusals(r, nil)))
 	case u.Rejected != nil:
 		return fmt.Sprintf("kubelets of node group %s rejected similar pods (%s)",
 			u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
@@ -50,7 +50,7 @@ func joinTexts(texts ...string) string {
 
 // noGroupFitsText says why the nodes of no node group fit.
 func (x *Explainer) noGroupFitsText(r *Result) string {
-	one, refusals := "pod", x.refusals(r)
+	one, refusals := "pod", x.refusals(r, nil)
 	if r.Item != nil {
 		one, _ = nounOf(r.Item.Gang.Gang, r.Unavailable.Pod.Group)
 	}
@@ -58,13 +58,13 @@ func (x *Explainer) noGroupFitsText(r *Result) string {
 		slices.ContainsFunc(refusals, func(f scaling.Refusal) bool { return f.Resource != snapshot.NumDimensions }) {
 		one += fmt.Sprintf(" (%s)", r.Unavailable.Pod.Request)
 	}
-	return joinTexts(fmt.Sprintf("a %s fits no node group of its queue", one), refusalsText(refusals, nil))
+	return joinTexts(fmt.Sprintf("a %s fits no node group of its queue", one), refusalsText(refusals))
 }
 
-// refusals returns why each node group provides no nodes for the pods that do not fit.
-func (x *Explainer) refusals(r *Result) []scaling.Refusal {
+// refusals returns why each node group but one, which may be nil, provides no nodes for the pods that do not fit.
+func (x *Explainer) refusals(r *Result, except *snapshot.NodeGroup) []scaling.Refusal {
 	if r.Item == nil || x.Outcomes[r.Item.Gang] == nil || x.Outcomes[r.Item.Gang].Purchase == nil {
-		if u := r.Unavailable; u.Offer != nil {
+		if u := r.Unavailable; u.Offer != nil && (except == nil || u.Offer.Group.Name != except.Name) {
 			return []scaling.Refusal{{Offer: u.Offer, Resource: snapshot.NumDimensions}}
 		}
 		return nil
@@ -75,21 +75,18 @@ func (x *Explainer) refusals(r *Result) []scaling.Refusal {
 	if len(pods) == 0 {
 		pods = []*snapshot.Pod{r.Unavailable.Pod}
 	}
-	return x.Outcomes[r.Item.Gang].Purchase.Refusals(pods)
+	return x.Outcomes[r.Item.Gang].Purchase.Refusals(pods, except)
 }
 
 // maxRefusals is how many reasons a status names why node groups do not help.
 const maxRefusals = 3
 
-// refusalsText lists the reasons of all node groups but one, the most common reason first: "node groups g5 (1 GPU), g6
+// refusalsText lists the reasons of node groups, the most common reason first: "node groups g5 (1 GPU), g6
 // (4 GPUs): taint a is not tolerated".
-func refusalsText(refusals []scaling.Refusal, except *snapshot.NodeGroup) string {
+func refusalsText(refusals []scaling.Refusal) string {
 	var reasons []string
 	groups := map[string][]string{}
 	for _, r := range refusals {
-		if except != nil && r.Offer.Group.Name == except.Name {
-			continue
-		}
 		text := refusalText(&r)
 		if groups[text] == nil {
 			reasons = append(reasons, text)
