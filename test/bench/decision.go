@@ -89,7 +89,7 @@ func eventsWithRuntimes(context.Context, *bench) ([]measure, error) {
 		return nil, err
 	}
 	out, known, err := eventsWith(true, 0, 0)
-	return append(out, over("median, known / unknown runtimes", "ratio", 4, []float64{known / unknown})), err
+	return append(out, over("median, known / unknown runtimes", "ratio", 5, []float64{known / unknown})), err
 }
 
 // eventsWith also returns the median of all events. The limits are in milliseconds; 0: none.
