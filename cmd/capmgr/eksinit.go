@@ -289,7 +289,7 @@ func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) 
 				"capmgr launches no nodes whose price it does not know.")
 		}
 		if s.Template.Labels["eks.amazonaws.com/nodegroup"] == "" && len(s.Template.Taints) == 0 {
-			fmt.Fprintln(out, "# If the user data of the launch template sets taints, add them here.")
+			fmt.Fprintln(out, "# If a script in the user data computes taints, add them here.")
 		}
 		fmt.Fprint(out, text)
 	}

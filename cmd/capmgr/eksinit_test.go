@@ -110,7 +110,7 @@ nodeGroups:
   taints: [{key: nvidia.com/gpu, value: "true", effect: NoSchedule}]
   maxNodes: 16
 # on-demand g5.12xlarge with 4 GPUs (A10G), $5.672 per hour
-# If the user data of the launch template sets taints, add them here.
+# If a script in the user data computes taints, add them here.
 - name: g5-12xlarge-us-east-1b
   provider: aws
   aws: {autoScalingGroup: ray-12xlarge}
@@ -118,7 +118,7 @@ nodeGroups:
   minNodes: 1
   maxNodes: 2
 # on-demand g5.12xlarge with 4 GPUs (A10G), $5.672 per hour
-# If the user data of the launch template sets taints, add them here.
+# If a script in the user data computes taints, add them here.
 - name: g5-12xlarge-us-east-1b-2
   provider: aws
   aws: {autoScalingGroup: ray-12xlarge-2}

@@ -53,30 +53,50 @@ func (p *Provider) labelsOf(
 
 var (
 	nodeLabelsFlag = regexp.MustCompile(`(?m)^[^#\n]*--node-labels[= ]["']?([^\s"'\\\]]+)`)
+	taintsFlag     = regexp.MustCompile(`(?m)^[^#\n]*--register-with-taints[= ]["']?([^\s"'\\\]]+)`)
+	literalTaint   = regexp.MustCompile(`^([\w./-]+)(?:=([\w.-]*))?:(NoSchedule|PreferNoSchedule|NoExecute)$`)
 	literalLabel   = regexp.MustCompile(`^([\w./-]+)=([\w.-]*)$`)
 )
 
-// labelsInUserData returns the labels that user data passes to the kubelet, but for those that a script computes.
-func labelsInUserData(encoded string) map[string]string {
+// kubeletArguments returns the submatches of the items that user data passes to a flag of the kubelet, but for those
+// that a script computes.
+func kubeletArguments(encoded string, flag, item *regexp.Regexp) (items [][]string) {
 	text, err := base64.StdEncoding.DecodeString(encoded)
 	if err != nil {
 		return nil
 	}
-	labels := map[string]string{}
-	for _, flag := range nodeLabelsFlag.FindAllSubmatch(text, -1) {
-		for _, label := range strings.Split(string(flag[1]), ",") {
-			if parts := literalLabel.FindStringSubmatch(label); parts != nil {
-				labels[parts[1]] = parts[2]
+	for _, list := range flag.FindAllSubmatch(text, -1) {
+		for _, one := range strings.Split(string(list[1]), ",") {
+			if parts := item.FindStringSubmatch(one); parts != nil {
+				items = append(items, parts)
 			}
 		}
+	}
+	return items
+}
+
+func labelsInUserData(encoded string) map[string]string {
+	labels := map[string]string{}
+	for _, parts := range kubeletArguments(encoded, nodeLabelsFlag, literalLabel) {
+		labels[parts[1]] = parts[2]
 	}
 	return labels
 }
 
-// taintsOf returns the taints of tags and of the EKS node group, sorted. Those of EKS have precedence.
-func taintsOf(asg *astypes.AutoScalingGroup, managed *nodegroup) ([]cloud.Taint, error) {
+func taintsInUserData(encoded string) (taints []cloud.Taint) {
+	for _, parts := range kubeletArguments(encoded, taintsFlag, literalTaint) {
+		taints = append(taints, cloud.Taint{Key: parts[1], Value: parts[2], Effect: parts[3]})
+	}
+	return taints
+}
+
+// taintsOf returns the taints of the user data, of tags and of the EKS node group, sorted. Later ones have precedence.
+func taintsOf(asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec) ([]cloud.Taint, error) {
 	type slot struct{ key, effect string }
 	bySlot := map[slot]cloud.Taint{}
+	for _, taint := range r.template.taints {
+		bySlot[slot{taint.Key, taint.Effect}] = taint
+	}
 	for _, t := range asg.Tags {
 		key, ok := strings.CutPrefix(value(t.Key), taintTagPrefix)
 		if !ok {

@@ -9,6 +9,8 @@ import (
 	astypes "github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
 // template is a version of a launch template.
@@ -17,6 +19,7 @@ type template struct {
 	instanceType string
 	capacityType string
 	labels       map[string]string
+	taints       []cloud.Taint
 	volumeGiB    int64 // of the volume with the data of the kubelet; 0: as in the image
 	efas         int64 // network interfaces
 	target       reservationTarget
@@ -94,6 +97,7 @@ func readTemplate(v ec2types.LaunchTemplateVersion) template {
 		t.instanceType = string(data.InstanceType)
 		t.target = targetOfTemplate(data)
 		t.labels, t.volumeGiB, t.efas = labelsInUserData(value(data.UserData)), kubeletVolume(data), efasOf(data)
+		t.taints = taintsInUserData(value(data.UserData))
 		if p := data.Placement; p != nil {
 			t.placementGroup = cmp.Or(value(p.GroupName), value(p.GroupId))
 		}

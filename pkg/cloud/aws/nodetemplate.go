@@ -11,7 +11,7 @@ import (
 func (p *Provider) templateOf(
 	asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec, m machineType,
 ) (cloud.NodeTemplate, error) {
-	taints, err := taintsOf(asg, managed)
+	taints, err := taintsOf(asg, managed, r)
 	if err != nil {
 		return cloud.NodeTemplate{}, err
 	}

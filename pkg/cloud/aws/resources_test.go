@@ -4,9 +4,12 @@ import (
 	"encoding/base64"
 	"testing"
 
+	astypes "github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
 func TestResourcesOfNewNodes(t *testing.T) {
@@ -62,5 +65,18 @@ func TestLabelsInUserData(t *testing.T) {
 		if diff := cmp.Diff(want, labelsInUserData(base64.StdEncoding.EncodeToString([]byte(text)))); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", text, diff)
 		}
+	}
+}
+
+func TestTaintsInUserData(t *testing.T) {
+	text := "#--register-with-taints=old:NoSchedule\nflags:\n" +
+		`- "--register-with-taints=nvidia.com/gpu=true:NoSchedule,team:NoExecute,id=$ID:NoSchedule"`
+	r := launchSpec{template: template{taints: taintsInUserData(base64.StdEncoding.EncodeToString([]byte(text)))}}
+	got, err := taintsOf(&astypes.AutoScalingGroup{}, nil, r)
+	want := []cloud.Taint{
+		{Key: "nvidia.com/gpu", Value: "true", Effect: "NoSchedule"}, {Key: "team", Effect: "NoExecute"},
+	}
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Errorf("got error %v and taints (-want +got):\n%s", err, diff)
 	}
 }
