@@ -35,10 +35,11 @@ func addSnapshotFlag(explain *cobra.Command) {
 		if err != nil {
 			return err
 		}
-		s, err := loadSnapshot(file)
+		s, config, err := localPlan{snapshot: file, config: cmd.Flag("config").Value.String()}.read(cmd.Context())
 		if err != nil {
 			return err
 		}
+		s.Config = config
 		namespace := cmp.Or(cmd.Flag("namespace").Value.String(), "default")
 		return explainSnapshot(cmd.Context(), cli.PrinterOf(cmd, s.Time), s, namespace, target)
 	}

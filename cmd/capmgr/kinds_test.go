@@ -101,5 +101,10 @@ func TestStartTimesOfOtherKinds(t *testing.T) {
 		if !strings.Contains(got, "ScalingLimitReached") || !strings.Contains(got, "pytorchjob/default/first ends") {
 			t.Errorf("%s: got\n%s\nwant that it starts when the PyTorchJob ends", kind, got)
 		}
+		config := writeFile(t, "{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration}")
+		got = answerOf(t, "explain", "--snapshot="+path, "--config="+config, kind+"/train")
+		if !strings.Contains(got, "NoNodeFits") {
+			t.Errorf("%s, with a configuration without node groups: got\n%s\nwant NoNodeFits", kind, got)
+		}
 	}
 }
