@@ -130,7 +130,7 @@ type leftover struct {
 func leftovers(config *v1alpha1.Config) (all []leftover) {
 	pod := corev1.SchemeGroupVersion.WithKind("Pod")
 	for _, name := range config.SchedulerNames {
-		selector := "spec.schedulerName=" + name + ",status.phase=Pending"
+		selector := "spec.schedulerName=" + name + ",spec.nodeName=,status.phase=Pending" // bound ones start anyway
 		all = append(all, leftover{
 			kind:    pod,
 			options: client.ListOptions{Raw: &metav1.ListOptions{FieldSelector: selector}},
