@@ -24,6 +24,15 @@ func (u *uiServer) serveAWSAccess(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	d := doctor.Doctor{Config: u.config, InspectGroups: groupInspector(u.config)}
+	if u.config.AWS.InterruptionQueue != "" {
+		d.FindQueue = func(ctx context.Context) error {
+			provider, err := aws.New(ctx, awsOptions(u.config))
+			if err == nil {
+				_, err = provider.FindQueue(ctx)
+			}
+			return err
+		}
+	}
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(d.CheckAccess(r.Context())); err != nil {
 		u.Log.V(1).Info("Failed to send the check of AWS permissions", "err", err)

@@ -11,7 +11,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 )
 
-// Access has the permissions that the role of the manager lacks, with an entry for each of its Auto Scaling groups.
+// Access has the permissions that the role of the manager lacks, with an entry for each of its Auto Scaling groups,
+// and "" for what concerns none.
 type Access map[string][]Finding
 
 // CheckAccess reads the groups and launches in each as a dry run. The manager calls it, because only its pods can
@@ -26,6 +27,14 @@ func (d *Doctor) CheckAccess(ctx context.Context) Access {
 	access := Access{}
 	for _, g := range groups {
 		access[g.config.AWS.AutoScalingGroup] = g.checkAccess("capmgr's role")
+	}
+	if d.FindQueue != nil {
+		if err := d.FindQueue(ctx); err != nil {
+			f := denied(Warning, "serviceaccount/"+serviceAccount, "capmgr gets no notices of interruptions",
+				"interruption", err)
+			f.Remedy += ", and check aws.interruptionQueue in the configuration"
+			access[""] = []Finding{f}
+		}
 	}
 	return access
 }

@@ -24,6 +24,8 @@ func TestAccessOfManager(t *testing.T) {
 				return settings, read
 			}}
 	}
+	withoutQueue := doctor(nil, nil)
+	withoutQueue.FindQueue = func(context.Context) error { return aws.ErrDenied }
 	for name, tc := range map[string]struct {
 		user, manager *Doctor
 		want          []string
@@ -33,6 +35,8 @@ func TestAccessOfManager(t *testing.T) {
 			[]string{"error capmgr's role may not launch"}},
 		"role may not read": {doctor(nil, nil), doctor(nil, aws.ErrDenied),
 			[]string{"error capmgr's role cannot read"}},
+		"role may not find the queue": {doctor(nil, nil), withoutQueue,
+			[]string{"warning capmgr gets no notices of interruptions"}},
 		"no manager": {doctor(aws.ErrDenied, nil), nil,
 			[]string{"info checked with your AWS credentials", "error your AWS credentials may not launch"}},
 	} {

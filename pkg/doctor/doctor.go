@@ -28,6 +28,8 @@ type Doctor struct {
 	API    API
 	// InspectGroups reads the settings of Auto Scaling groups.
 	InspectGroups func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error)
+	// FindQueue looks for the queue with the notices of interruptions; nil if none is configured.
+	FindQueue func(context.Context) error
 	// AskManager returns the result of CheckAccess in the running manager.
 	AskManager func(context.Context) (Access, error)
 	// Leader returns the identity of the running leader, or "" if there is none.

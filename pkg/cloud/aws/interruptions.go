@@ -33,17 +33,9 @@ func (p *Provider) ReceiveInterruptions(
 	ctx context.Context, handle func(context.Context, cloud.Interruption) error,
 ) error {
 	name := p.opts.InterruptionQueue
-	url, err := p.queues.get(name, queueURLTTL, func() (string, error) {
-		out, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*sqs.GetQueueUrlOutput, error) {
-			return p.api.queues.GetQueueUrl(ctx, &sqs.GetQueueUrlInput{QueueName: &name})
-		})
-		if err != nil {
-			return "", err
-		}
-		return value(out.QueueUrl), nil
-	})
+	url, err := p.FindQueue(ctx)
 	if err != nil {
-		return fmt.Errorf("find queue %s: %w", name, err)
+		return err
 	}
 	out, err := call(ctx, p.describes, receiveTimeout, func(ctx context.Context) (*sqs.ReceiveMessageOutput, error) {
 		return p.api.queues.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{
@@ -61,6 +53,24 @@ func (p *Provider) ReceiveInterruptions(
 		errs = append(errs, p.handleMessage(ctx, url, m, handle))
 	}
 	return errors.Join(errs...)
+}
+
+// FindQueue returns the URL of the queue in Options.
+func (p *Provider) FindQueue(ctx context.Context) (string, error) {
+	name := p.opts.InterruptionQueue
+	url, err := p.queues.get(name, queueURLTTL, func() (string, error) {
+		out, err := call(ctx, p.describes, describeTimeout, func(ctx context.Context) (*sqs.GetQueueUrlOutput, error) {
+			return p.api.queues.GetQueueUrl(ctx, &sqs.GetQueueUrlInput{QueueName: &name})
+		})
+		if err != nil {
+			return "", err
+		}
+		return value(out.QueueUrl), nil
+	})
+	if err != nil {
+		return "", fmt.Errorf("find queue %s: %w", name, err)
+	}
+	return url, nil
 }
 
 func (p *Provider) handleMessage(
@@ -92,6 +102,7 @@ func parseEvent(body string) cloud.Interruption {
 			// Only in events of AWS Health.
 			Service  string `json:"service"`
 			Category string `json:"eventTypeCategory"`
+			Status   string `json:"statusCode"`
 			Start    string `json:"startTime"`
 			Entities []struct {
 				Value string `json:"entityValue"`
@@ -108,6 +119,7 @@ func parseEvent(body string) cloud.Interruption {
 		return cloud.Interruption{Kind: cloud.ReservationEnd, Instances: []string{detail.InstanceID}}
 	case event.DetailType == "EC2 Instance Rebalance Recommendation":
 		return cloud.Interruption{Kind: cloud.RebalanceRecommendation, Instances: []string{detail.InstanceID}}
+	case detail.Status == "closed": // the maintenance is over, or was called off
 	case event.DetailType == "AWS Health Event" && detail.Service == "EC2" && detail.Category == "scheduledChange":
 		i := cloud.Interruption{Kind: cloud.ScheduledChange}
 		for _, layout := range []string{"Mon, 2 Jan 2006 15:04:05 GMT", time.RFC3339} {

@@ -24,6 +24,8 @@ const (
 		"eventTypeCategory":"scheduledChange","affectedEntities":[{"entityValue":"i-1","tags":{}},{"entityValue":"i-2"}]}}`
 	thursday = `{"detail-type":"AWS Health Event","detail":{"service":"EC2","eventTypeCategory":"scheduledChange",
 		"startTime":"Thu, 23 Jul 2026 04:00:00 GMT"}}`
+	closed = `{"detail-type":"AWS Health Event","detail":{"service":"EC2","eventTypeCategory":"scheduledChange",
+		"statusCode":"closed","affectedEntities":[{"entityValue":"i-1"}]}}`
 	reclaimed   = `{"detail-type":"EC2 Capacity Reservation Instance Interruption Warning","detail":{"instance-id":"i-1"}}`
 	otherHealth = `{"detail-type":"AWS Health Event","source":"aws.health","detail":{"service":"S3","eventTypeCategory":"issue"}}`
 	stateChange = `{"detail-type":"EC2 Instance State-change Notification","source":"aws.ec2","detail":{"instance-id":"i-1","state":"pending"}}`
@@ -36,7 +38,7 @@ func TestParseEvent(t *testing.T) {
 		health:      {Kind: cloud.ScheduledChange, Instances: []string{"i-1", "i-2"}},
 		thursday:    {Kind: cloud.ScheduledChange, At: time.Date(2026, 7, 23, 4, 0, 0, 0, time.UTC)},
 		reclaimed:   {Kind: cloud.ReservationEnd, Instances: []string{"i-1"}},
-		otherHealth: {}, stateChange: {}, "": {}, "hello": {}, `{"detail":[]}`: {},
+		otherHealth: {}, closed: {}, stateChange: {}, "": {}, "hello": {}, `{"detail":[]}`: {},
 	} {
 		if diff := cmp.Diff(want, parseEvent(body)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", body, diff)
