@@ -14,10 +14,12 @@ import (
 	"time"
 
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/deploy"
+	"github.com/capmgr/capmgr/pkg/kinds"
 )
 
 // untestedPermissions are the permissions that capmgr needs and no test uses, with the reason.
@@ -28,6 +30,20 @@ var untestedPermissions = map[string]string{
 		"patched",
 	"capmgr-manager-write: update resourceclaims/binding.resource.k8s.io": "the API server checks it in requests for " +
 		"resourceclaims/status, which the audit log has",
+}
+
+// permissionsForKinds returns the permissions that the table of kinds asks for. The manager uses them only where a kind
+// is installed and has pods, as in test/samples.
+func permissionsForKinds() map[string]bool {
+	table, needed := kinds.BuiltIn(), map[string]bool{}
+	for _, kind := range append(slices.Collect(maps.Keys(table)), kinds.PodGroup) {
+		r, _ := meta.UnsafeGuessKindToResource(kind.WithVersion(""))
+		needed[permission("capmgr-manager-read", "list", r.Group, r.Resource)] = true
+		needed[permission("capmgr-manager-read", "watch", r.Group, r.Resource)] = true
+		needed[permission("capmgr-manager-write", "patch", r.Group, r.Resource)] =
+			table.IsGang(kind) || kind == kinds.PodGroup
+	}
+	return needed
 }
 
 // auditEntry has the fields of an audit event that tests use.
@@ -148,8 +164,9 @@ func checkPermissions(allRan bool) error {
 	if !allRan {
 		return errors.Join(errs...)
 	}
+	forKinds := permissionsForKinds()
 	for _, p := range permissions(roles) {
-		if !used[p] && untestedPermissions[p] == "" {
+		if !used[p] && !forKinds[p] && untestedPermissions[p] == "" {
 			errs = append(errs, fmt.Errorf("no test uses the permission %s", p))
 		}
 	}
