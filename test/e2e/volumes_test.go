@@ -162,6 +162,8 @@ const (
 func (p *provisioner) run(ctx context.Context) {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
+	// The claim that gets its volume, by behavior. Claims get their nodes in any order, and not within one tick.
+	first := map[int32]string{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -172,24 +174,22 @@ func (p *provisioner) run(ctx context.Context) {
 		if err != nil {
 			continue
 		}
-		created := 0
 		for k := range claims.Items {
 			claim := &claims.Items[k]
 			node := claim.Annotations[volume.AnnSelectedNode]
-			if claim.Annotations[volume.AnnStorageProvisioner] != testProvisioner || node == "" {
+			if claim.Annotations[volume.AnnStorageProvisioner] != testProvisioner || node == "" ||
+				claim.Spec.VolumeName != "" {
 				continue
 			}
-			switch behavior := p.behavior.Load(); {
-			case claim.Spec.VolumeName != "":
-			case behavior == createsOne && created > 0:
-				continue
-			case behavior == failsOne && created > 0:
-				p.fail(ctx, claim)
-				continue
-			default:
+			behavior := p.behavior.Load()
+			if first[behavior] == "" {
+				first[behavior] = claim.Name
+			}
+			if behavior == createsAll || first[behavior] == claim.Name {
 				p.createVolume(ctx, claim, node)
+			} else if behavior == failsOne {
+				p.fail(ctx, claim)
 			}
-			created++
 		}
 	}
 }
