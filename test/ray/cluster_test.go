@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/capmgr/capmgr/test/rayguard"
 )
 
 // cluster is a Ray cluster on this machine: a head, and a raylet for each worker.
@@ -27,24 +29,41 @@ type cluster struct {
 // default.
 var token = os.Getenv("RAY_AUTH_TOKEN")
 
-// startHead starts Ray's GCS and the head's raylet, without a dashboard and without a CPU for work.
-func startHead(t *testing.T, env ...string) *cluster {
+// rayBin returns the directory with the programs ray and python. It skips the test if Ray is not installed.
+func rayBin(t *testing.T) string {
 	t.Helper()
-	if os.Getenv("CAPMGR_RAY") == "" {
+	bin := os.Getenv("CAPMGR_RAY")
+	if bin == "" {
 		t.Skip("requires Ray: run make test-ray")
 	}
+	return bin
+}
+
+// newCluster prepares the directory and the environment of a cluster, but starts no process.
+func newCluster(t *testing.T, env ...string) *cluster {
+	t.Helper()
 	home, err := os.MkdirTemp("", "ray") //nolint:usetesting // the path of t.TempDir is too long for sockets
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := &cluster{home: home}
-	c.env = append(os.Environ(),
-		append(env, "RAY_TMPDIR="+home, "RAY_USAGE_STATS_ENABLED=0", "RAY_ENABLE_UV_RUN_RUNTIME_ENV=0")...)
 	t.Cleanup(c.stop)
+	if err := rayguard.WriteConfig(home); err != nil {
+		t.Fatal(err)
+	}
+	c.env = slices.Concat(os.Environ(), env, rayguard.Env(home),
+		[]string{"RAY_TMPDIR=" + home, "RAY_ENABLE_UV_RUN_RUNTIME_ENV=0"})
+	return c
+}
+
+// startHead starts Ray's GCS and the head's raylet, without a dashboard and without a CPU for work.
+func startHead(t *testing.T, env ...string) *cluster {
+	t.Helper()
+	c := newCluster(t, env...)
 	port := freePort(t)
 	c.address = net.JoinHostPort(ownAddress(t), strconv.Itoa(port))
 	c.start(t, "head-pod", "headgroup", "--head", fmt.Sprintf("--port=%d", port),
-		"--num-cpus=0", "--include-dashboard=false", "--temp-dir="+home)
+		"--num-cpus=0", "--include-dashboard=false", "--temp-dir="+c.home)
 	return c
 }
 
@@ -59,7 +78,7 @@ func (c *cluster) start(t *testing.T, pod, group string, flags ...string) {
 	t.Helper()
 	args := append([]string{"start", "--disable-usage-stats", "--include-log-monitor=false",
 		"--object-store-memory=80000000", "--node-ip-address=" + ownAddress(t)}, flags...)
-	cmd := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("CAPMGR_RAY"), "ray"), args...)
+	cmd := exec.CommandContext(t.Context(), filepath.Join(rayBin(t), "ray"), args...)
 	cmd.Env = slices.Concat(c.env, []string{"RAY_CLOUD_INSTANCE_ID=" + pod, "RAY_NODE_TYPE_NAME=" + group})
 	// Not a pipe, because the processes keep it open.
 	out := filepath.Join(c.home, pod+".out")
@@ -78,7 +97,7 @@ func (c *cluster) start(t *testing.T, pod, group string, flags ...string) {
 // run starts a Python program on the cluster and waits until it prints a line. stop ends the program.
 func (c *cluster) run(t *testing.T, program string) (stop func()) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("CAPMGR_RAY"), "python"), program, c.address)
+	cmd := exec.CommandContext(t.Context(), filepath.Join(rayBin(t), "python"), program, c.address)
 	cmd.Env = c.env
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
