@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -14,11 +15,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/capmgr/capmgr/test/rayguard"
 )
 
 // tools are the programs that KubeRay and Ray use in containers.
 var tools = []string{
 	"bash", "sh", "cat", "env", "grep", "hostname", "ls", "mkdir", "ps", "rm", "sleep", "tail", "true", "uname",
+}
+
+// rayImageFile returns the file name of the image for a version of Ray. Images are kept between runs, so the name also
+// depends on the settings of rayguard. An image that was built without them must not be used again.
+func rayImageFile(version string) string {
+	guard := sha256.Sum256(fmt.Append(nil, rayguard.Env("/root"), rayguard.ConfigFile, rayguard.Config))
+	return fmt.Sprintf("ray-%s-%x.tar", version, guard[:4])
 }
 
 // rayImage builds an image of the Python environment with Ray, unless it exists.
@@ -46,7 +56,8 @@ func rayImage(t *testing.T, bin, file, name string) {
 	for _, dir := range []string{"/root", "/tmp", "/run", "/proc", "/sys", "/dev"} {
 		i.folder(dir)
 	}
-	i.finish(name, []string{"PATH=" + bin + ":/bin", "HOME=/root", "RAY_USAGE_STATS_ENABLED=0", "PYTHONHOME="}, nil)
+	i.text("/root/"+rayguard.ConfigFile, rayguard.Config)
+	i.finish(name, append(rayguard.Env("/root"), "PATH="+bin+":/bin", "PYTHONHOME="), nil)
 }
 
 // shellImage builds an image with a shell.
