@@ -19,6 +19,7 @@ func TestPricesOfProvider(t *testing.T) {
 	h := start(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	p, err := provider.New(t.Context(), provider.Options{
 		Region: "us-east-1", Endpoint: h.url, OnPriceFailure: func(err error) { t.Error(err) },
 	})
