@@ -1,6 +1,7 @@
 package releases
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -10,8 +11,10 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -191,8 +194,53 @@ func TestSavedStateIsRead(t *testing.T) {
 		_, e := upgrade(t, path)
 		got, err := execute.ReadSavedState(t.Context(), e.Kube, e.StateConfigMap)
 		check(t, err)
-		if diff := cmp.Diff(want, got); diff != "" {
+		// TestSavedStateLosesNothing checks the fields that only some versions have.
+		got = state.SavedState{Purchases: got.Purchases, NodeTemplates: got.NodeTemplates, Preemptions: got.Preemptions}
+		if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(state.ObservedNodeTemplate{}, "InstanceType")); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
+		}
+	})
+}
+
+// TestSavedStateLosesNothing reads the saved state and encodes it again. Every value must still be there under its
+// name, because the released version reads it after a rollback.
+func TestSavedStateLosesNothing(t *testing.T) {
+	forEach(t, "state.yaml", func(t *testing.T, path string) {
+		if filepath.Dir(path) == "c3e290f" {
+			return // it had another format, and there is no rollback to it
+		}
+		_, e := upgrade(t, path)
+		stored := &corev1.ConfigMap{}
+		check(t, e.Client.Get(t.Context(), e.StateConfigMap, stored))
+		saved, err := execute.ReadSavedState(t.Context(), e.Kube, e.StateConfigMap)
+		check(t, err)
+		text, err := saved.Encode()
+		check(t, err)
+		var want, got any
+		check(t, json.Unmarshal([]byte(stored.Data["state.json"]), &want))
+		check(t, json.Unmarshal([]byte(text), &got))
+		if !equality.Semantic.DeepDerivative(want, got) { // which allows further fields
+			t.Errorf("(-stored +written again):\n%s", cmp.Diff(want, got))
+		}
+	})
+}
+
+// TestStateSince68d1ec3Counts checks the annotations that earlier versions did not have.
+func TestStateSince68d1ec3Counts(t *testing.T) {
+	forEach(t, "state.yaml", func(t *testing.T, path string) {
+		if version := filepath.Dir(path); version == "c3e290f" || version == "0ba2030" {
+			return
+		}
+		world, _ := upgrade(t, path)
+		s := world.Snapshot()
+		if l := s.Queue("budgeted").Scaling; l == nil || l.MaxHourlyCost == nil || *l.MaxHourlyCost != 20e6 {
+			t.Errorf("the queue has the limits %+v, want $20 per hour", l)
+		}
+		if s.Node("maintained").DrainAt.IsZero() {
+			t.Error("the announced maintenance has no effect")
+		}
+		if len(s.Admissions) != 1 || s.Admissions[0].NonPreemptible {
+			t.Errorf("got the admissions %+v, want the one of the pod that was bound as preemptible", s.Admissions)
 		}
 	})
 }
