@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	recorded = flag.String("record", "", "write names.txt of this version")
+	recorded = flag.String("record", "", "write names.txt and api.txt of this version")
 	source   = flag.String("source", "../..", "directory with the files of the version for -record")
 )
 

@@ -13,6 +13,6 @@ for example in eks autoscaler; do
   cp "deploy/$example/config.yaml" "$dir/config-$example.yaml"
 done
 cp deploy/chart/values.yaml docs/simulate/cluster.json "test/releases/$last/state.yaml" "$dir"
-go test -count=1 ./test/releases -run TestNames -record "$version"
+go test -count=1 ./test/releases -run 'TestNames|TestGoAPI' -record "$version"
 go test -count=1 ./cmd/capmgr -run TestReleasedFlags -record "$version"
 echo "Add what $version writes into a cluster, and $last did not, to $dir/state.yaml"
