@@ -31,6 +31,9 @@ type simulateOptions struct {
 	expect, spareFactor                           float64
 	refusals                                      []string
 	spot                                          map[string]string
+
+	// warnings receives what is doubtful about the trace. If it is nil, a doubtful trace is refused.
+	warnings io.Writer
 }
 
 func newSimulateCommand() *cobra.Command {
@@ -49,6 +52,7 @@ cluster and no cloud. docs/simulate.md describes what is simulated, and the colu
 			if o.snapshot != "" && !cmd.Flags().Changed("config") {
 				o.config = "" // that of the snapshot
 			}
+			o.warnings = cmd.ErrOrStderr()
 			return o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
@@ -196,7 +200,7 @@ func (o simulateOptions) jobs() ([]simulate.Job, error) {
 		return nil, fmt.Errorf("read the trace: %w", err)
 	}
 	defer file.Close()
-	jobs, err := simulate.ReadTrace(file)
+	jobs, err := o.readTrace(file)
 	if err != nil {
 		return nil, fmt.Errorf("trace %s: %w", o.trace, err)
 	}
@@ -206,6 +210,17 @@ func (o simulateOptions) jobs() ([]simulate.Job, error) {
 		}
 	}
 	return jobs, nil
+}
+
+func (o simulateOptions) readTrace(in io.Reader) ([]simulate.Job, error) {
+	if o.warnings == nil {
+		return simulate.ReadTrace(in)
+	}
+	jobs, warnings, err := simulate.ReadTraceWithWarnings(in)
+	for _, warning := range warnings {
+		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
+	}
+	return jobs, err
 }
 
 func isTerminal(out io.Writer) bool {

@@ -39,8 +39,17 @@ var (
 	optionalColumns = []string{"queue", "vc", "expected_s", "checkpoint_s", "checkpoint_interval_s"}
 )
 
-// ReadTrace reads jobs from CSV as spreadsheets and scripts save it. The jobs are sorted by submission.
+// ReadTrace reads jobs from CSV as spreadsheets and scripts save it, and refuses rows that look like mistakes. The jobs
+// are sorted by submission.
 func ReadTrace(in io.Reader) ([]Job, error) {
+	t, err := readTrace(in)
+	if err != nil {
+		return nil, err
+	}
+	return t.jobs, nil
+}
+
+func readTrace(in io.Reader) (*trace, error) {
 	data, err := io.ReadAll(io.LimitReader(asUTF8(in), maxTraceMiB<<20+1))
 	if err != nil {
 		return nil, fmt.Errorf("read the trace: %w", err)
@@ -69,10 +78,15 @@ func ReadTrace(in io.Reader) ([]Job, error) {
 		return nil, errors.New("the trace has no jobs")
 	}
 	if t.sumsIn > 0 {
-		return nil, fmt.Errorf("line %d: its numbers are the totals of the lines above; remove it", t.sumsIn)
+		return nil, fmt.Errorf("line %d: its numbers are the totals of the lines above; remove it unless it is a job",
+			t.sumsIn)
 	}
-	slices.SortStableFunc(t.jobs, func(a, b Job) int { return cmp.Compare(a.Submit, b.Submit) })
-	return t.jobs, nil
+	sortBySubmission(t.jobs)
+	return t, nil
+}
+
+func sortBySubmission(jobs []Job) {
+	slices.SortStableFunc(jobs, func(a, b Job) int { return cmp.Compare(a.Submit, b.Submit) })
 }
 
 // trace has the rows that were read so far.
@@ -83,6 +97,8 @@ type trace struct {
 
 	seconds, gpus int // of all jobs
 	sumsIn        int // line of the last job if it has the sums of the others; otherwise 0
+
+	warnings []string
 }
 
 var totalsLabel = regexp.MustCompile(`(?i)^(grand |sub)?totals?:?$`)
@@ -96,6 +112,8 @@ func (t *trace) add(row *table) error {
 	hasSums, isTotal := hasSum("duration_s", t.seconds) && hasSum("gpus", t.gpus), totalsLabel.MatchString(name)
 	switch {
 	case isTotal && hasSums:
+		t.warnings = append(t.warnings,
+			fmt.Sprintf("line %d: %q is skipped as a row of totals; rename it if it is a job", row.line, name))
 		return nil
 	case isTotal:
 		return fmt.Errorf("job: %q looks like a row of totals; remove it, or rename the job", name)

@@ -1,0 +1,104 @@
+package simulate
+
+import (
+	"bytes"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/ray"
+)
+
+// ReadTraceWithWarnings is like ReadTrace, but also accepts the traces that earlier versions ran and ReadTrace refuses.
+// It reads them as those versions did, and returns the reason for the refusal as a warning.
+func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err error) {
+	var seen bytes.Buffer // in may be a pipe, which cannot be read twice
+	t, refusal := readTrace(io.TeeReader(in, &seen))
+	if refusal == nil {
+		return t.jobs, t.warnings, nil
+	}
+	// The former format has no limit on size. The header must be in what was read so far, so that a large file that is
+	// no trace is not read to its end.
+	if _, ok := formerColumns(csv.NewReader(bytes.NewReader(seen.Bytes()))); !ok {
+		return nil, nil, refusal
+	}
+	jobs, ok := readFormerTrace(io.MultiReader(&seen, in))
+	if !ok {
+		return nil, nil, refusal
+	}
+	return jobs, []string{fmt.Sprintf("%v. Earlier versions accepted this trace, so it is read as they read it: "+
+		"every row is a job, names are taken exactly as written, and checkpoint columns are ignored.", refusal)}, nil
+}
+
+// readFormerTrace reads the first format of traces: plain CSV with commas, with the header in the first line. Traces
+// of users depend on every detail of it, so it must not follow changes of ReadTrace.
+func readFormerTrace(in io.Reader) (jobs []Job, ok bool) {
+	rows := csv.NewReader(in)
+	columns, ok := formerColumns(rows)
+	if !ok {
+		return nil, false
+	}
+	names := map[string]bool{}
+	for {
+		row, err := rows.Read()
+		if errors.Is(err, io.EOF) {
+			sortBySubmission(jobs)
+			return jobs, len(jobs) > 0
+		}
+		if err != nil {
+			return nil, false
+		}
+		j, valid := parseFormerJob(row, columns)
+		if !valid || names[j.Name] {
+			return nil, false
+		}
+		jobs, names[j.Name] = append(jobs, j), true
+	}
+}
+
+// formerColumns reads the header, and returns the index of each column. Of two columns with one name, the last counts.
+func formerColumns(rows *csv.Reader) (columns map[string]int, ok bool) {
+	header, err := rows.Read()
+	if err != nil {
+		return nil, false
+	}
+	columns = map[string]int{}
+	for k, name := range header {
+		columns[name] = k
+	}
+	for _, name := range []string{"job", "submit_s", "duration_s", "gpus"} {
+		if _, found := columns[name]; !found {
+			return nil, false
+		}
+	}
+	return columns, true
+}
+
+func parseFormerJob(row []string, columns map[string]int) (j Job, valid bool) {
+	valid = true
+	number := func(column string, least int) int {
+		k, found := columns[column]
+		if !found {
+			return 0
+		}
+		n, err := strconv.Atoi(row[k])
+		valid = valid && err == nil && n >= least && n <= 1<<30
+		return n
+	}
+	j = Job{
+		Name:     row[columns["job"]],
+		GPUs:     number("gpus", 1),
+		Submit:   time.Duration(number("submit_s", 0)) * time.Second,
+		Duration: time.Duration(number("duration_s", 0)) * time.Second,
+		Expected: time.Duration(number("expected_s", 0)) * time.Second,
+	}
+	for _, column := range []string{"vc", "queue"} {
+		if k, found := columns[column]; found {
+			j.Queue = row[k]
+		}
+	}
+	return j, valid && j.GPUs <= ray.MaxPods
+}

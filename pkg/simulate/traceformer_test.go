@@ -1,0 +1,77 @@
+package simulate
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// Each of these traces ran with commit 0ba2030, which read these jobs from it.
+func TestFormerTracesAreAccepted(t *testing.T) {
+	job := func(name, queue string, minutes time.Duration, gpus int) Job {
+		return Job{Name: name, Queue: queue, Duration: minutes * time.Minute, GPUs: gpus}
+	}
+	a := job("a", "nlp", 1, 1)
+	const columns, first = "job,submit_s,duration_s,gpus,queue", traceHeader + "a,0,60,1,nlp\n"
+	for name, c := range map[string]struct {
+		in, warning string
+		want        []Job
+	}{
+		"the last job has the sums of the others": {first + "b,0,60,1,\nc,0,120,2,\nd,0,240,4,\n",
+			"line 5: its numbers are the totals",
+			[]Job{a, job("b", "", 1, 1), job("c", "", 2, 2), job("d", "", 4, 4)}},
+		"two spellings of a queue": {first + "b,0,60,1,NLP\n", `line 3: queue: "NLP" is spelled "nlp"`,
+			[]Job{a, job("b", "NLP", 1, 1)}},
+		"a job named total": {first + "total,0,120,1,\n", `line 3: job: "total" looks like a row of totals`,
+			[]Job{a, job("total", "", 2, 1)}},
+		"a job without a name": {first + ",0,60,1,\n", "line 3: job: must not be empty",
+			[]Job{a, job("", "", 1, 1)}},
+		"names that differ in spaces": {first + "a ,0,60,1,\n", "line 3: job: a is on another line",
+			[]Job{a, job("a ", "", 1, 1)}},
+		"a column twice": {"gpus," + columns + "\n8,a,0,60,1,nlp\n", "line 1: there are two columns gpus", []Job{a}},
+		"a column in another case": {columns + ",Queue\na,0,60,1,nlp,other\n",
+			"line 1: there are two columns queue", []Job{a}},
+		"text in a column that was ignored": {columns + ",checkpoint_s\na,0,60,1,nlp,never\n",
+			"line 2: checkpoint_s: must be an integer", []Job{a}},
+		"a column without a name":       {columns + ",\na,0,60,1,nlp,note\n", "line 2: has 6 cells", []Job{a}},
+		"a line break in the header":    {"\"my\nnote\"," + columns + "\n,a,0,60,1,nlp\n", "line ", []Job{a}},
+		"a carriage return in a cell":   {columns + ",note\na,0,60,1,nlp,x\ry\n", "line 3: ", []Job{a}},
+		"empty lines before the header": {strings.Repeat("\n", maxTitleLines+1) + first, "line 1: column", []Job{a}},
+		"an empty queue beside vc": {"vc," + columns + "\nx,a,0,60,1,nlp\nx,,0,60,1,\n", "line 3: job: must not",
+			[]Job{a, job("", "", 1, 1)}},
+		"more than the largest size": {columns + ",note\na,0,60,1,nlp," + strings.Repeat("x", maxTraceMiB<<20+8192) +
+			"\nb,0,60,1,,\n", "a trace may have at most", []Job{a, job("b", "", 1, 1)}},
+	} {
+		got, warnings, err := ReadTraceWithWarnings(strings.NewReader(c.in))
+		if diff := cmp.Diff(c.want, got); diff != "" {
+			t.Errorf("%s: %v (-want +got):\n%s", name, err, diff)
+		}
+		if len(warnings) != 1 || !strings.HasPrefix(warnings[0], c.warning) {
+			t.Errorf("%s: got the warnings %q, want one that starts with %q", name, warnings, c.warning)
+		}
+	}
+}
+
+func TestTraceWarnings(t *testing.T) {
+	for _, c := range []struct {
+		in, warning, err string
+		jobs             int
+	}{
+		{in: cleanTrace, jobs: 3},
+		{in: cleanTrace + "Total,14,780,7,\n", jobs: 3,
+			warning: `line 5: "Total" is skipped as a row of totals; rename it if it is a job`},
+		// No version accepted these.
+		{in: traceHeader, err: "the trace has no jobs"},
+		{in: cleanTrace + "a,0,1,2,\n", err: "line 5: job: a is on another line"},
+		{in: cleanTrace + "d,0,1,0,\n", err: "line 5: gpus: must be an integer"},
+		{in: strings.ReplaceAll(cleanTrace+"Total,14,999,7,\n", ",", ";"), err: `line 5: job: "Total" looks like`},
+	} {
+		jobs, warnings, err := ReadTraceWithWarnings(strings.NewReader(c.in))
+		if len(jobs) != c.jobs || strings.Join(warnings, "\n") != c.warning ||
+			!strings.HasPrefix(errorText(err), c.err) {
+			t.Errorf("%q: got %d jobs, the warnings %q and the error %v", c.in, len(jobs), warnings, err)
+		}
+	}
+}
