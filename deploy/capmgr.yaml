@@ -1984,7 +1984,7 @@ webhooks:
 - name: kai-shared-gpus.capmgr.io
   admissionReviewVersions: [v1]
   sideEffects: None
-  failurePolicy: Ignore
+  failurePolicy: Ignore # Fail if the rules are enforced
   timeoutSeconds: 2
   reinvocationPolicy: Never
   clientConfig: *shared-gpus
@@ -2141,7 +2141,7 @@ metadata:
     app.kubernetes.io/name: capmgr
     app.kubernetes.io/version: "v0.1.0"
 spec:
-  failurePolicy: Ignore
+  failurePolicy: Ignore # Fail if the rules are enforced
   matchConstraints:
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}
@@ -2227,7 +2227,7 @@ metadata:
     app.kubernetes.io/name: capmgr
     app.kubernetes.io/version: "v0.1.0"
 spec:
-  failurePolicy: Ignore
+  failurePolicy: Ignore # Fail if the rules are enforced
   matchConstraints:
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods, replicationcontrollers], operations: [CREATE, UPDATE]}
@@ -2533,7 +2533,7 @@ metadata:
     app.kubernetes.io/version: "v0.1.0"
 spec:
   policyName: capmgr-gpu-pods
-  validationActions: [Warn, Audit]
+  validationActions: [Warn, Audit] # [Deny] if the rules are enforced
   matchResources:
     namespaceSelector:
       matchExpressions:
@@ -2559,7 +2559,7 @@ metadata:
     app.kubernetes.io/version: "v0.1.0"
 spec:
   policyName: capmgr-queues
-  validationActions: [Warn, Audit]
+  validationActions: [Warn, Audit] # [Deny] if the rules are enforced
   matchResources:
     namespaceSelector:
       matchExpressions:

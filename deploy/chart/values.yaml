@@ -50,11 +50,13 @@ defaultQueueJob: false
 # Creates the PriorityClasses of KAI Scheduler: train, build-preemptible, build and inference.
 priorityClasses: true
 
-# Rules for teams that share the cluster: see docs/tenancy.md. Without `enforce`, what violates them is allowed: its
-# user gets a warning, and the audit log an entry. `enabled: true`, the former value, does the same as `enforce: true`.
-# `enabled: false` installs no policies.
+# Rules for teams that share the cluster: see docs/tenancy.md. `enabled: false` installs no policies. `enabled: true`,
+# the former value, enforces the rules whatever `enforce` says.
 policies:
-  enforce: false
+  # true denies what breaks the rules. false allows it: the user gets a warning, and the audit log gets an entry.
+  # If this is not set, a new installation only warns, and an upgrade keeps denying if the cluster denies now.
+  # `helm template` and Argo CD cannot see the cluster, so set the value if you use them.
+  enforce: null
   # Namespaces whose pods may use any queue and scheduler, besides the one of capmgr.
   excludedNamespaces: [kube-system, gpu-operator]
 

@@ -22,7 +22,7 @@ import (
 // another one boot, and then rolls back in the same situation. Nothing may be evicted, or launched twice.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	dir := checkOutLastRelease(t)
+	dir := checkOut(t, releases.Last)
 	bin, _ := outputDirs(t)
 	released, current := buildRelease(t, dir), filepath.Join(bin, "capmgr")
 	for name, programs := range map[string][2]string{"upgrade": {released, current}, "rollback": {current, released}} {
@@ -78,19 +78,19 @@ func uids(pods []corev1.Pod) map[types.UID]bool {
 	return out
 }
 
-// checkOutLastRelease returns a directory with its files, and skips the test in a copy without the history.
-func checkOutLastRelease(t *testing.T) string {
+// checkOut returns a directory with the files of a version, and skips the test in a copy without the history.
+func checkOut(t *testing.T, version string) string {
 	t.Helper()
 	git := func(args ...string) *exec.Cmd {
 		return exec.CommandContext(t.Context(), "git", append([]string{"-C", "../.."}, args...)...)
 	}
-	if err := git("rev-parse", "--verify", "--quiet", releases.Last+"^{commit}").Run(); err != nil {
-		t.Skipf("the repository does not have %s", releases.Last)
+	if err := git("rev-parse", "--verify", "--quiet", version+"^{commit}").Run(); err != nil {
+		t.Skipf("the repository does not have %s", version)
 	}
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "files.tar")
 	for _, cmd := range []*exec.Cmd{
-		git("archive", "-o", archive, releases.Last),
+		git("archive", "-o", archive, version),
 		exec.CommandContext(t.Context(), "tar", "-xf", archive, "-C", dir),
 	} {
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -116,7 +116,7 @@ func buildRelease(t *testing.T, dir string) (program string) {
 func TestUpgradeOfInstallation(t *testing.T) {
 	t.Parallel()
 	t.Run("last release", func(t *testing.T) {
-		dir, b := checkOutLastRelease(t), startControlPlane(t)
+		dir, b := checkOut(t, releases.Last), startControlPlane(t)
 		b.helm(t, "install", "capmgr", filepath.Join(dir, "deploy", "chart"), "--create-namespace", "--set=replicas=3")
 		for _, c := range section(t, "docs/operations.md", "Upgrade") { // it ends with a rollback
 			b.run(t, []docs.Command{c}, "test/releases/"+releases.Last+"/config-eks.yaml")
@@ -124,8 +124,11 @@ func TestUpgradeOfInstallation(t *testing.T) {
 			if got != "3" {
 				t.Errorf("%s replicas after %s, want the user's 3", got, c.Text)
 			}
+			b.checkPolicies(t, c.Text, warns)
 		}
 	})
+	t.Run("0ba2030", testUpgradeOfEnforcedRules)
+	t.Run("0ba2030 without Helm", testUpgradeOfEnforcedRulesWithoutHelm)
 	t.Run("c3e290f", func(t *testing.T) {
 		b := startControlPlane(t)
 		b.kubectl(t, "apply", "--server-side", "-f",
@@ -147,6 +150,8 @@ func TestUpgradeOfInstallation(t *testing.T) {
 		b.runDefaultQueueJob(t)
 		b.kubectl(t, "-n=capmgr-system", "get", "queue/default", "deployment/capmgr")
 		b.checkWarningsOfRenamed(t)
+		b.run(t, section(t, "docs/operations.md", "Without Helm"), "deploy/eks/config.yaml")
+		b.checkPolicies(t, "an upgrade of a new installation", warns)
 	})
 }
 

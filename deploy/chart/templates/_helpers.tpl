@@ -33,14 +33,35 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 {{- if ne (toString .Values.policies.enabled) "false" }}true{{ end }}
 {{- end }}
 
-{{- /* What follows from a violation of the policies for teams. Before policies.enforce, there was policies.enabled. */}}
+{{- /*
+Not empty if the rules for teams are enforced only because the cluster enforces them already. Earlier charts enforced
+them by default, so the values of such a release do not say that they are. `lookup` finds nothing in `helm template`.
+*/}}
+{{- define "capmgr.keepsEnforcing" -}}
+{{- if and (kindIs "invalid" .Values.policies.enforce) (kindIs "invalid" .Values.policies.enabled) }}
+{{- range list "capmgr-queues" "capmgr-gpu-pods" }}
+{{- $binding := lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicyBinding" "" . }}
+{{- if has "Deny" (dig "spec" "validationActions" list $binding) }}true{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Not empty if the rules for teams are enforced. `policies.enabled: true` is the former way to ask for that. */}}
+{{- define "capmgr.enforces" -}}
+{{- if or .Values.policies.enforce .Values.policies.enabled (include "capmgr.keepsEnforcing" .) }}true{{ end }}
+{{- end }}
+
+{{- /*
+What follows from a violation of the rules for teams. deploy/upgrade.sh reads the comments that this template and the
+next one write, to enforce the rules in deploy/capmgr.yaml without Helm.
+*/}}
 {{- define "capmgr.violations" -}}
-{{- if or .Values.policies.enforce .Values.policies.enabled }}[Deny]{{ else }}[Warn, Audit]{{ end }}
+{{- if include "capmgr.enforces" . }}[Deny]{{ else }}[Warn, Audit] # [Deny] if the rules are enforced{{ end }}
 {{- end }}
 
 {{- /* An expression that fails denies nothing either if violations do not. */}}
 {{- define "capmgr.failurePolicy" -}}
-{{- if or .Values.policies.enforce .Values.policies.enabled }}Fail{{ else }}Ignore{{ end }}
+{{- if include "capmgr.enforces" . }}Fail{{ else }}Ignore # Fail if the rules are enforced{{ end }}
 {{- end }}
 
 {{- define "capmgr.securityContext" -}}
