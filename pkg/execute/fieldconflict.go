@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/plan"
@@ -65,8 +67,10 @@ func lastWriter(u *unstructured.Unstructured) string {
 	if len(others) == 0 {
 		return "an unknown client"
 	}
+	// An entry has no time if its manager only applied values that the object already had. It counts as the oldest.
+	writtenAt := func(entry metav1.ManagedFieldsEntry) time.Time { return ptr.Deref(entry.Time, metav1.Time{}).Time }
 	latest := slices.MaxFunc(others, func(a, b metav1.ManagedFieldsEntry) int {
-		return cmp.Or(a.Time.Compare(b.Time.Time), cmp.Compare(a.Manager, b.Manager))
+		return cmp.Or(writtenAt(a).Compare(writtenAt(b)), cmp.Compare(a.Manager, b.Manager))
 	})
 	return latest.Manager
 }
