@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -42,7 +43,7 @@ func (s *savedState) set(saved state.SavedState) {
 // not hold; missing permission is an error.
 func (e *Executor) RestoreState(ctx context.Context) error {
 	for backoff := retryBackoff; ; {
-		saved, err := ReadSavedState(ctx, e.Kube, e.StateConfigMap)
+		saved, err := ReadSavedState(log.IntoContext(ctx, e.Log), e.Kube, e.StateConfigMap)
 		if err == nil {
 			e.saved.set(saved)
 			e.Cache.Restore(saved)
@@ -59,7 +60,8 @@ func (e *Executor) RestoreState(ctx context.Context) error {
 }
 
 // ReadSavedState reads the state that a leader has persisted. A missing ConfigMap and invalid content are an
-// empty state: an edit by hand must not keep the manager from starting.
+// empty state: an edit by hand must not keep the manager from starting. Invalid content is reported to the logger of
+// ctx.
 func ReadSavedState(
 	ctx context.Context, kube kubernetes.Interface, name types.NamespacedName,
 ) (saved state.SavedState, err error) {
@@ -71,7 +73,8 @@ func ReadSavedState(
 		return saved, fmt.Errorf("get ConfigMap %s: %w", name, err)
 	}
 	if saved, err = state.ParseSavedState(object.Data[savedStateKey]); err != nil {
-		return state.SavedState{}, nil //nolint:nilerr // see above
+		log.FromContext(ctx).Error(err, "Ignoring the damaged state ConfigMap; "+
+			"earlier purchases may not count against maxNewNodesPerHour", "configMap", name.String())
 	}
 	return saved, nil
 }

@@ -2,9 +2,11 @@ package execute_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr/funcr"
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -97,14 +99,19 @@ func TestNoPurchaseWithoutSavedState(t *testing.T) {
 	}
 }
 
-// Invalid state is ignored. A manager that may not read the state does not start.
+// Invalid state is logged and ignored. A manager that may not read the state does not start.
 func TestRestoreState(t *testing.T) {
 	invalid := fake.NewClientset(&corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: stateConfigMap.Namespace, Name: stateConfigMap.Name},
 		Data:       map[string]string{"state.json": "{"},
 	})
-	if err := newLimitedExecutor(t, invalid).RestoreState(t.Context()); err != nil {
+	e, logged := newLimitedExecutor(t, invalid), ""
+	e.Log = funcr.New(func(_, line string) { logged += line }, funcr.Options{})
+	if err := e.RestoreState(t.Context()); err != nil {
 		t.Errorf("invalid state: got error %v", err)
+	}
+	if !strings.Contains(logged, stateConfigMap.String()) || !strings.Contains(logged, "unexpected end of JSON") {
+		t.Errorf("invalid state: got the log %q, want the ConfigMap and what is wrong with it", logged)
 	}
 	forbidden := fake.NewClientset()
 	forbidden.PrependReactor("get", "configmaps", func(clienttesting.Action) (bool, runtime.Object, error) {
