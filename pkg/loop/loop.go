@@ -132,7 +132,7 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 	}
 	began := l.Now()
 	l.Cache.Advance(began)
-	s := l.Cache.Snapshot()
+	s := new(*l.Cache.Snapshot()) // a shallow copy, because the snapshot in the cache must not be changed
 	s.WorkBudget = l.speed.evaluations(l.CycleTimeout)
 	started := l.Now()
 	p := l.decider.decide(s)

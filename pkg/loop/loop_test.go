@@ -3,6 +3,11 @@ package loop
 import (
 	"testing"
 	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 func TestHealthy(t *testing.T) {
@@ -20,5 +25,20 @@ func TestHealthy(t *testing.T) {
 	now = now.Add(time.Second)
 	if err := l.Healthy(nil); err == nil {
 		t.Error("a hanging cycle is healthy")
+	}
+}
+
+// The work budget is an input of one decision. Other readers of the cache share its snapshot.
+func TestCycleDoesNotChangeSnapshot(t *testing.T) {
+	c := newCycleTest(t, interceptor.Funcs{})
+	c.CycleTimeout = time.Second
+	var budget int64
+	c.Observe = func(s *snapshot.Snapshot, _ *plan.Plan) { budget = s.WorkBudget }
+	c.cycle(t)
+	if budget == 0 {
+		t.Error("the decision had no work budget")
+	}
+	if got := c.Cache.Snapshot().WorkBudget; got != 0 {
+		t.Errorf("the cycle wrote the work budget %d into the snapshot of the cache", got)
 	}
 }
