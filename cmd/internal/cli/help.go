@@ -50,7 +50,9 @@ func separateKubeFlags(root *cobra.Command) {
 // NewPlugin returns the root command of the kubectl plugin. It says where the commands are that it lacks.
 func NewPlugin(version string) *cobra.Command {
 	root := NewRoot(version, func(*cobra.Command, string) error { return notInPlugin("explain nodegroup") })
-	for _, name := range []string{"create", "doctor", "eks", "playground", "release", "simulate", "snapshot"} {
+	for _, name := range []string{
+		"create", "doctor", "eks", "migrate", "playground", "release", "simulate", "snapshot",
+	} {
 		root.AddCommand(&cobra.Command{
 			Use:                name,
 			Hidden:             true,
