@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -118,6 +119,9 @@ func newClusterState(
 		{c.informers.Scheduling().V1().PriorityClasses().Informer(), c.cache.PriorityClasses()},
 		{c.informers.Apps().V1().ReplicaSets().Informer(), c.cache.Owners(state.ReplicaSet)},
 		{c.informers.Apps().V1().StatefulSets().Informer(), c.cache.Owners(state.StatefulSet)},
+	}
+	// These have only the metadata of their objects, which cannot be part of a ClusterSnapshot.
+	metadataSources := []eventSource{
 		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("deployments")).Informer(),
 			c.cache.Owners(state.Deployment)},
 		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("daemonsets")).Informer(),
@@ -131,14 +135,15 @@ func newClusterState(
 	if err != nil {
 		return nil, err
 	}
-	for _, source := range append(sources, optional...) {
+	sources = append(sources, optional...)
+	for _, source := range slices.Concat(sources, metadataSources) {
 		registration, err := source.informer.AddEventHandler(source.handler)
 		if err != nil {
 			return nil, fmt.Errorf("add event handler: %w", err)
 		}
 		c.hasSynced = append(c.hasSynced, registration.HasSynced)
 	}
-	for _, source := range append(sources[:len(sources)-2:len(sources)-2], optional...) {
+	for _, source := range sources {
 		c.stores = append(c.stores, source.informer.GetStore())
 	}
 	for _, informer := range fit.Informers(c.informers) {
