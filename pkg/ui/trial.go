@@ -36,9 +36,7 @@ func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
 	case <-r.Context().Done():
 		return
 	}
-	began := time.Now()
-	result, err := s.Try(r, manifests)
-	time.AfterFunc(time.Since(began), func() { <-s.trials })
+	result, err := s.tryAndRelease(r, manifests)
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -48,6 +46,13 @@ func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
 	if err := json.NewEncoder(w).Encode(result); err != nil {
 		s.Log.V(1).Info("Failed to send the result of a simulation", "err", err.Error())
 	}
+}
+
+// tryAndRelease runs a simulation. However that ends, it releases the slot in s.trials after an equally long pause.
+func (s *Server) tryAndRelease(r *http.Request, manifests []byte) (*trial.Trial, error) {
+	began := time.Now()
+	defer func() { time.AfterFunc(time.Since(began), func() { <-s.trials }) }()
+	return s.Try(r, manifests)
 }
 
 // hideTrial leaves what the sender would learn by creating the workloads.
