@@ -44,12 +44,20 @@ type Server struct {
 	Try    func(r *http.Request, manifests []byte) (*trial.Trial, error)
 	trials chan struct{} // has an element while a simulation runs
 
+	// The scheduling loop takes mu in Record, so nothing slow may be done while it is held.
 	mu      sync.Mutex
 	history overview.History
 	last    *overview.Input // of the last cycle; nil: this replica has not decided anything
-	summary *summary
-	changed chan struct{} // closed when there is something new; nil: no request waits
+	changed chan struct{}   // closed when there is something new; nil: no request waits
+
+	// summaryMu is held while a summary is computed, so that concurrent requests share the work. It is taken before mu.
+	summaryMu  sync.Mutex
+	summary    summary
+	summarized *overview.Input // the value of last that summary was computed from
 }
+
+// summarize is a variable so that a test can make it slow.
+var summarize = overview.Of
 
 // summary is what is computed once for all viewers.
 type summary struct {
@@ -76,7 +84,7 @@ func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
 		WebhookError: s.WebhookError(),
 	}
 	s.history.Add(in)
-	s.last, s.summary = &in, nil
+	s.last = &in
 	s.wake()
 }
 
@@ -104,19 +112,33 @@ var errNotLeader = errors.New(
 
 // read returns the last cycle. Later ones do not change it, so that no page holds up a cycle, or another page.
 func (s *Server) read() (summary, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.last == nil {
+	s.summaryMu.Lock()
+	defer s.summaryMu.Unlock()
+	now := s.Now()
+	last, history := s.lastCycle(now)
+	if last == nil {
 		return summary{}, errNotLeader
 	}
-	in := *s.last
-	in.Now = s.Now()
-	if s.summary == nil || in.Now.Sub(in.Snapshot.Now) > time.Minute { // old decisions are a problem of their own
-		in.History = s.history.Clone()
-		s.summary = &summary{in, overview.Of(in)}
+	if history != nil {
+		in := *last
+		in.Now, in.History = now, history
+		s.summary = summary{in, summarize(in)}
+		s.summarized = last
 	}
-	s.summary.input.Now = in.Now
-	return *s.summary, nil
+	s.summary.input.Now = now
+	return s.summary, nil
+}
+
+// lastCycle returns the last cycle, or nil if there was none. If the summary has to be computed again, it also returns
+// a copy of the history up to that cycle. The caller holds summaryMu.
+func (s *Server) lastCycle(now time.Time) (*overview.Input, *overview.History) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// A cycle that is older than a minute is a problem of its own, which the summary has to report.
+	if s.last == nil || s.last == s.summarized && now.Sub(s.last.Snapshot.Now) <= time.Minute {
+		return s.last, nil
+	}
+	return s.last, s.history.Clone()
 }
 
 // readFor returns the last cycle, and what the sender of a request may see of it.
