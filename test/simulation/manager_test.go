@@ -149,8 +149,8 @@ func (l *process) now() time.Time {
 	return time.Now()
 }
 
-// checkers are created outside of the virtual time, because the plugins keep a goroutine. Processes of the manager use
-// the first two in turn, unfinished the third.
+// checkers are created once for all simulations. Processes of the manager use the first two in turn, unfinished the
+// third.
 var checkers [3]*fit.Checker
 
 func makeCheckers(t *testing.T) {
