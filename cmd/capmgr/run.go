@@ -180,7 +180,8 @@ func addRunnables(
 	if err != nil {
 		return err
 	}
-	runnables = append(runnables, cluster, everyReplica(cluster.observer.Run), scheduling, estimator)
+	standby := &loop.Standby{Cache: cluster.cache, Now: time.Now, Synced: cluster.waitForSync}
+	runnables = append(runnables, cluster, everyReplica(cluster.observer.Run), standby, scheduling, estimator)
 	for _, r := range runnables {
 		if err := mgr.Add(r); err != nil {
 			return err

@@ -7,7 +7,8 @@
 //
 // The Cache is divided by what changes together: pods, nodes, owners of pods, Ray's objects, queues, purchases, and
 // what is remembered of gangs and node groups. Informers change it by the handlers in informers.go, the executor by
-// the methods Assume…, Record… and Forget…, and Advance by the passing of time. Snapshot reads it.
+// the methods Assume…, Record… and Forget…, and Advance by the passing of time. Snapshot reads it. A replica that is
+// not the leader calls Prune instead of Advance.
 package state
 
 import (
@@ -30,6 +31,7 @@ type Cache struct {
 
 	mu         sync.Mutex // guards the fields below
 	revision   uint64     // counts changes
+	restored   bool       // Restore has been called, so this replica is no longer a standby
 	pods       podCache
 	nodes      nodeCache
 	owners     ownerCache
@@ -125,6 +127,10 @@ func (c *Cache) changeAll(apply func()) {
 func (c *Cache) Advance(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.advance(now)
+}
+
+func (c *Cache) advance(now time.Time) {
 	b := &builder{cache: c, snapshot: &snapshot.Snapshot{Rev: c.revision, Now: now, StartEstimates: c.estimates}}
 
 	// What gangs depend on.

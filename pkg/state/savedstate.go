@@ -82,9 +82,11 @@ func ParseSavedState(text string) (SavedState, error) {
 	return s, nil
 }
 
-// Restore adds the state of the previous leader. It must be called before the first snapshot.
+// Restore adds the state of the previous leader, and discards what this replica concluded while it was a standby. It
+// must be called before the first Advance.
 func (c *Cache) Restore(saved SavedState) {
 	c.changeAll(func() {
+		c.leaveStandby()
 		c.purchases.recorded = slices.Clone(saved.Purchases)
 		for _, g := range c.config.NodeGroups { // those of former groups would fill the ConfigMap
 			if t, observed := saved.NodeTemplates[g.Name]; observed {

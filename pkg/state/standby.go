@@ -1,0 +1,43 @@
+package state
+
+import "time"
+
+// Prune is Advance for a standby. It drops what is left of deleted objects, and builds the gangs from which Heads knows
+// the Ray heads to poll.
+//
+// After Restore, Prune does nothing and returns false: from then on only the scheduling loop may advance the cache,
+// because the executor relies on the cache having the snapshot that the plan was made for.
+func (c *Cache) Prune(now time.Time) (standby bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.restored {
+		return false
+	}
+	c.rejections.pending = nil // Only a decision consumes them, and the leader has its own copy.
+	c.advance(now)
+	return true
+}
+
+// leaveStandby discards the timers and histories that Prune has built up, so that the next snapshot is the same as if
+// it were the first one. Objects and the statuses of Ray heads stay.
+//
+// A standby sees objects change, but not why. It takes an eviction for a deletion by the user and a preempted run for a
+// complete one, and it never learns that the leader has accepted the new labels of a gang. None of that may override
+// the saved state, or fill in for an entry that the leader has removed from it.
+func (c *Cache) leaveStandby() {
+	c.restored = true
+	c.gangs, c.runs, c.shortLived = newGangHistory(), newRunHistory(), newShortLivedPods()
+	c.queueHistory, c.rejections = queueHistory{}, rejectionHistory{}
+	c.buffers.starts, c.purchases.arrivedNodes = nil, nil
+	clear(c.groups.templates)
+	clear(c.groups.interrupted)
+	clear(c.groups.bootTimes)
+	clear(c.gpuNodes.unusedSince)
+	clear(c.nodes.boots)
+	clear(c.nodes.idleSince)
+	c.nodes.complete = false
+
+	// Histories also start from the differences to the last snapshot. The gangs in c.last.workloads stay until the next
+	// snapshot replaces them, because Heads would otherwise drop the status of every head in the meantime.
+	c.current, c.last.gangs, c.last.nodes, c.last.byInstance = nil, nil, nil, nil
+}
