@@ -37,17 +37,18 @@ nodeGroups:
 type churn struct {
 	*World
 
-	b        *testing.B
+	b        testing.TB
 	random   *rand.Rand
 	history  overview.History
 	ends     events
 	queues   []string
 	services []func() error // end them, the oldest first
+	standbys []*standby     // follow the cluster before each decision
 
 	days, submitted, booted, resumed, evicted int
 }
 
-func newChurn(b *testing.B) *churn {
+func newChurn(b testing.TB) *churn {
 	b.Helper()
 	c := &churn{b: b, random: rand.New(rand.NewPCG(1, 2))} //nolint:gosec // the same cluster in each run
 	loaded, err := config.Decode([]byte(churnConfig))
@@ -149,6 +150,9 @@ func (c *churn) disturb() {
 
 func (c *churn) schedule() {
 	for range maxCycles {
+		for _, s := range c.standbys {
+			s.follow(c.World)
+		}
 		p := c.Decide()
 		c.history.Add(overview.Input{Snapshot: c.Decided(), Plan: p, History: &c.history})
 		c.check(c.Apply(p))

@@ -26,11 +26,15 @@ const (
 )
 
 // bounded has the structures that grow until they reach a limit, with that limit.
-var bounded = map[string]int{"fit.answers": 1 << 16, "cache.runs.series": 500, "history.acts": 2000}
+var bounded = map[string]int{
+	"fit.answers": 1 << 16, "cache.runs.series": 500, "standby.runs.series": 500, "history.acts": 2000,
+}
 
-// BenchmarkSoak fails if a manager is larger or slower after weeks of churn than after its first days.
+// BenchmarkSoak fails if a leader or a standby is larger after weeks of churn than after its first days, or if the
+// leader is slower.
 func BenchmarkSoak(b *testing.B) {
 	young, old := newChurn(b), newChurn(b)
+	old.standbys = []*standby{newStandby(old)}
 	first := map[string]int{}
 	for range firstDays {
 		young.day()
@@ -49,7 +53,9 @@ func BenchmarkSoak(b *testing.B) {
 	}
 	last := old.sizes()
 	// The pods of the first days are in few namespaces. Later, each pod may have its own.
-	first["cache.pods.byNamespace"] = max(first["cache.pods.byNamespace"], last["cache.pods.byUID"]/2)
+	for _, name := range []string{"cache.pods.byNamespace", "standby.pods.byNamespace"} {
+		first[name] = max(first[name], last["cache.pods.byUID"]/2)
+	}
 	for _, name := range sorted(last) {
 		if limit := max(2*first[name]+20, bounded[name]); last[name] > limit {
 			b.Errorf("%s has grown from %d to %d, want at most %d", name, first[name], last[name], limit)
@@ -72,6 +78,11 @@ func BenchmarkSoak(b *testing.B) {
 	b.ReportMetric(slowdown, "slowdown")
 	b.ReportMetric(growth/(1<<20), "MiB-grown")
 	b.ReportMetric(0, "ns/op")
+
+	with := usage.LiveHeap()
+	old.standbys = nil
+	b.ReportMetric((with-usage.LiveHeap())/(1<<20), "MiB-standby")
+	runtime.KeepAlive(old)
 }
 
 func median(times []time.Duration) time.Duration {
@@ -94,7 +105,9 @@ func (c *churn) sizes() map[string]int {
 	saved, err := c.cache.SavedState(c.Now).Encode()
 	c.check(err)
 	sizes := map[string]int{"goroutines": runtime.NumGoroutine(), "KiB of saved state": len(saved) >> 10}
-	parts := map[string]any{"cache": c.cache, "scheduler": c.scheduler, "fit": c.fit, "history": &c.history}
+	parts := map[string]any{
+		"cache": c.cache, "scheduler": c.scheduler, "fit": c.fit, "history": &c.history, "standby": c.standbys[0].cache,
+	}
 	for name, part := range parts {
 		const pointers = 4
 		addLengths(sizes, name, reflect.ValueOf(part), pointers)
