@@ -77,6 +77,7 @@ func newRunCommand() *cobra.Command {
 func run(ctx context.Context, o runOptions) error {
 	encoders := map[string]zap.Opts{"json": zap.JSONEncoder(), "text": zap.ConsoleEncoder()}
 	log := setLogger(o.verbosity, encoders[o.logFormat])
+	reportPanics(log)
 	config, err := config.Read(o.config, func(text string) { log.Info("Check the configuration", "warning", text) })
 	if err != nil {
 		return err

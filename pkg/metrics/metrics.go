@@ -44,8 +44,8 @@ var (
 
 	schedulingPanics = register(prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "capmgr_scheduling_panics_total",
-		Help: "Decisions that failed with an internal error. " +
-			"The gang that was being scheduled is left out for some time.",
+		Help: "Decisions and background steps that failed with an internal error. The log has the stack. " +
+			"The gang or step is left out for some time.",
 	}))
 
 	nodeLaunches = register(prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -127,7 +127,7 @@ func causeOf(e plan.Evict) string {
 	return "other"
 }
 
-// RecordSchedulingPanic records that a decision failed with an internal error.
+// RecordSchedulingPanic records that a decision or a background step failed with an internal error.
 func RecordSchedulingPanic() { schedulingPanics.Inc() }
 
 // RecordLaunches records the outcome of the launches for a CapacityRequest. Canceled launches are not counted: they

@@ -18,6 +18,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/capmgr/capmgr/pkg/guard"
 )
 
 var (
@@ -39,6 +41,11 @@ var (
 // would be random.
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
+	// The manager survives a panic and tries again, which would hide the bug from a simulation.
+	guard.SetReporter(func(step string, err error, stack string) {
+		fmt.Fprintf(os.Stderr, "FAIL: %s: %v\n%s", step, err, stack)
+		os.Exit(1)
+	})
 	os.Exit(m.Run())
 }
 
