@@ -17,6 +17,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/ray"
@@ -65,7 +66,9 @@ func (e *Executor) startBinds(ctx context.Context, binds []plan.Bind, p *plan.Pl
 		}
 		g := e.newGangBind(b)
 		g.evicts = p.EvictsFor(b.Gang)
-		g.volumes, g.volumeError = e.reserveVolumes(ctx, b)
+		g.volumes, g.volumeError = guard.Get("reserve volumes for "+b.Gang.String(), func() (*fit.PodVolumes, error) {
+			return e.reserveVolumes(ctx, b)
+		})
 		waiting[b.Gang.UID] = g.volumes != nil || g.volumeError != nil
 		e.startUnlessRunning(bindKey(b.Gang.UID), func() { e.bindGang(ctx, g) })
 	}
@@ -74,17 +77,18 @@ func (e *Executor) startBinds(ctx context.Context, binds []plan.Bind, p *plan.Pl
 
 func bindKey(gangUID string) string { return "bind " + gangUID }
 
-// isBinding reports whether pods of a gang are being bound.
+// isBinding reports whether pods of a gang are being bound, or their bind backs off after a panic.
 func (e *Executor) isBinding(gangUID string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.running[bindKey(gangUID)]
+	return e.isBusy(bindKey(gangUID))
 }
 
 // bindGang binds the pods of a gang, and reports it or handles its failure. Pods that were rejected before are bound
 // first, so that another rejection leaves nothing to roll back.
 func (e *Executor) bindGang(ctx context.Context, g *gangBind) {
-	if err := e.prepareBind(ctx, g); err != nil {
+	step := "bind " + g.Gang.String()
+	if err := guard.Run(step, func() error { return e.prepareBind(ctx, g) }); err != nil {
 		g.errs = []error{err}
 	}
 	callCtx, cancel := context.WithTimeout(ctx, executeTimeout)
@@ -96,7 +100,7 @@ func (e *Executor) bindGang(ctx context.Context, g *gangBind) {
 			group.Go(func() error {
 				e.bindSlots <- struct{}{}
 				defer func() { <-e.bindSlots }()
-				g.add(a, e.bindPod(callCtx, a, g))
+				g.add(a, guard.Run(step, func() error { return e.bindPod(callCtx, a, g) }))
 				return nil
 			})
 		}
@@ -259,11 +263,11 @@ func (e *Executor) handleBindFailure(ctx context.Context, g *gangBind) {
 		}
 		e.startUnlessRunning("confirm bind "+a.UID, func() { e.confirmBind(ctx, a) })
 	}
-	rejected := slices.ContainsFunc(g.errs, isRejected)
-	if wait := backoffAfter(e.recordBindFailure(g).count, rejected || g.lacks.Action != ""); wait > 0 {
+	lasting := slices.ContainsFunc(g.errs, wouldFailAgain) || g.lacks.Action != ""
+	if wait := backoffAfter(e.recordBindFailure(g).count, lasting); wait > 0 {
 		e.Cache.BackOffStart(g.Gang.GangID(), e.Now().Add(wait), g.failure())
 	}
-	if rejected {
+	if slices.ContainsFunc(g.errs, isRejected) {
 		e.rollBack(ctx, g)
 	}
 }

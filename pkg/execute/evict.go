@@ -14,13 +14,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
 // evictionRetryInterval is the time after a failed eviction until the next plan may evict the pod again, and
-// rejectedEvictionBackoff that after one which an admission policy has rejected.
+// rejectedEvictionBackoff that after one which an admission policy has rejected, or which has panicked.
 const evictionRetryInterval, rejectedEvictionBackoff = time.Second, time.Minute
 
 // startEvictions evicts pods in the background. Until that is done, plans count on their resources.
@@ -31,7 +32,8 @@ func (e *Executor) startEvictions(ctx context.Context, steps []plan.Evict) {
 	preemptions := RecordEvictions(e.Cache, e.Now(), steps...)
 	e.background.Go(func() {
 		if len(preemptions) > 0 { // a new leader must not evict more pods for the same preemptor
-			if err := e.saveState(ctx); err != nil && ctx.Err() == nil {
+			err := guard.Run("save state", func() error { return e.saveState(ctx) })
+			if err != nil && ctx.Err() == nil {
 				e.Log.Error(err, "Failed to persist preemption state")
 			}
 		}
@@ -87,7 +89,10 @@ func (e *Executor) restorePreemptions(
 
 // drainBeforeEviction drains the Ray workers that a step names. Their pods are evicted whatever comes of it.
 func (e *Executor) drainBeforeEviction(ctx context.Context, s plan.Evict) {
-	_, err := e.drainWorkers(ctx, drain{s.Cluster, s.Drained, s.Deadline, s.Reason})
+	err := guard.Run("drain workers of "+s.Gang.String(), func() error {
+		_, err := e.drainWorkers(ctx, drain{s.Cluster, s.Drained, s.Deadline, s.Reason})
+		return err
+	})
 	if err != nil && ctx.Err() == nil {
 		e.Log.Error(err, "Failed to drain workers before their eviction", "gang", s.Gang.String())
 	}
@@ -103,7 +108,7 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 	start := func(k int, s plan.Evict) {
 		for _, p := range s.Pods {
 			group.Go(func() error {
-				err := e.evict(ctx, p, s.IgnoresBudgets)
+				err := guard.Run("evict "+s.Gang.String(), func() error { return e.evictAndReport(ctx, s, p) })
 				mu.Lock()
 				defer mu.Unlock()
 				if err == nil {
@@ -111,13 +116,8 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 					return nil
 				}
 				failed = append(failed, types.UID(p.UID))
-				if isRejected(err) {
+				if wouldFailAgain(err) {
 					retry = rejectedEvictionBackoff
-				}
-				if apierrors.HasStatusCause(err, policyv1.DisruptionBudgetCause) {
-					e.reportBlocked(s, p, err)
-				} else if ctx.Err() == nil {
-					e.Log.Error(err, "Failed to evict pod", "gang", s.Gang.String())
 				}
 				return nil
 			})
@@ -138,14 +138,28 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 	_ = group.Wait() // errors are handled per pod
 	for k, s := range steps {
 		e.Cache.AssumeEvicted(evicted[k])
-		if len(evicted[k]) == 0 {
-			continue
+		if len(evicted[k]) > 0 {
+			guard.Do("report the eviction of "+s.Gang.String(), func() { e.reportEvicted(s, len(evicted[k])) })
 		}
-		e.Log.Info("Evicted pods", "gang", s.Gang.String(), "queue", s.Queue,
-			"pods", len(evicted[k]), "wholeGang", s.Whole, "reason", s.Reason)
-		e.event(s.Gang, "Warning", "Preempted", fmt.Sprintf("Evicted %s %s", countPods(len(evicted[k])), s.Reason))
 	}
 	return failed, retry
+}
+
+// evictAndReport evicts one pod of a step, and reports it if that fails.
+func (e *Executor) evictAndReport(ctx context.Context, s plan.Evict, p plan.PodRef) error {
+	err := e.evict(ctx, p, s.IgnoresBudgets)
+	if apierrors.HasStatusCause(err, policyv1.DisruptionBudgetCause) {
+		e.reportBlocked(s, p, err)
+	} else if err != nil && ctx.Err() == nil {
+		e.Log.Error(err, "Failed to evict pod", "gang", s.Gang.String())
+	}
+	return err
+}
+
+func (e *Executor) reportEvicted(s plan.Evict, pods int) {
+	e.Log.Info("Evicted pods", "gang", s.Gang.String(), "queue", s.Queue,
+		"pods", pods, "wholeGang", s.Whole, "reason", s.Reason)
+	e.event(s.Gang, "Warning", "Preempted", fmt.Sprintf("Evicted %s %s", countPods(pods), s.Reason))
 }
 
 // evict evicts one pod through the Eviction API, which respects PodDisruptionBudgets, or deletes it. A pod that is gone

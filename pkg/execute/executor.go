@@ -28,6 +28,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -58,6 +59,7 @@ type Executor struct {
 	running    map[string]bool // background work by key, such as "terminate i-0abc"
 	stopLaunch sync.Map        // by CapacityRequest: the context.CancelCauseFunc of its running launch
 	background sync.WaitGroup
+	panicked   failures // background work that backs off after a panic, by the same keys as running
 
 	bindFailures map[snapshot.GangID]*bindFailures // guarded by mu
 	failedSteps  failures                          // of those that Execute waits for
@@ -222,25 +224,37 @@ func (e *Executor) Reconcile(ctx context.Context) {
 	}
 }
 
-// startUnlessRunning runs work in the background unless work with the same key is running.
+// startUnlessRunning runs work in the background, unless work with the same key is running or backs off after a panic.
 func (e *Executor) startUnlessRunning(key string, work func()) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.running == nil {
-		e.running = map[string]bool{}
+		e.running, e.panicked = map[string]bool{}, failures{}
 	}
-	if e.running[key] {
+	if e.isBusy(key) {
 		return
 	}
 	e.running[key] = true
 	e.background.Go(func() {
-		defer func() {
-			e.mu.Lock()
-			defer e.mu.Unlock()
-			delete(e.running, key)
-		}()
-		work()
+		err := guard.Run(key, func() error {
+			work()
+			return nil
+		})
+		var now time.Time
+		if err != nil {
+			now = e.Now()
+		}
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		delete(e.running, key)
+		e.panicked.record(key, err, now)
 	})
+}
+
+// isBusy reports whether startUnlessRunning would skip work with this key. The caller holds mu.
+func (e *Executor) isBusy(key string) bool {
+	_, panicked := e.panicked[key]
+	return e.running[key] || panicked && e.panicked.backsOff(key, e.Now())
 }
 
 // Wait returns when no background work is running.
@@ -258,7 +272,7 @@ var retryBackoff = wait.Backoff{
 // retry calls f until it succeeds, and logs each error with message. It returns false if ctx is done first.
 func (e *Executor) retry(ctx context.Context, f func() error, message string, keysAndValues ...any) bool {
 	for backoff := retryBackoff; ; {
-		err := f()
+		err := guard.Run(message, f)
 		if err == nil {
 			return true
 		}

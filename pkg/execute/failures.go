@@ -8,10 +8,12 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/capmgr/capmgr/pkg/guard"
 )
 
-// Writes that were rejected wait for rejectedBackoff. After other errors, such as a conflict, the first retry is
-// immediate, and the second one waits for failedBackoff. Both double with each failure in a row.
+// Writes that were rejected or have panicked wait for rejectedBackoff. After other errors, such as a conflict, the
+// first retry is immediate, and the second one waits for failedBackoff. Both double with each failure in a row.
 const (
 	rejectedBackoff, failedBackoff, maxBackoff = 15 * time.Second, time.Second, 5 * time.Minute
 	maxDoublings                               = 10 // reaches maxBackoff
@@ -27,6 +29,9 @@ func backoffAfter(failures int, rejected bool) time.Duration {
 	}
 	return min(maxBackoff, failedBackoff<<min(failures-2, maxDoublings))
 }
+
+// wouldFailAgain reports whether repeating a step at once is pointless, because its input has caused the error.
+func wouldFailAgain(err error) bool { return isRejected(err) || errors.Is(err, guard.ErrPanic) }
 
 // failures has the writes that failed, by what they do to which object. Each has its own back-off: an object that an
 // admission policy protects is not patched in every cycle, and no other write waits for it.
@@ -49,7 +54,7 @@ func (f failures) record(key string, err error, now time.Time) time.Duration {
 	const forgetAfter = 2 * maxBackoff // a failure that is not repeated, such as that of a deleted object
 	maps.DeleteFunc(f, func(_ string, old failure) bool { return now.Sub(old.retryAt) > forgetAfter })
 	count := f[key].count + 1
-	wait := backoffAfter(count, isRejected(err))
+	wait := backoffAfter(count, wouldFailAgain(err))
 	f[key] = failure{count: count, retryAt: now.Add(wait)}
 	return wait
 }
@@ -62,7 +67,7 @@ func (e *Executor) attempt(key string, step func() error) (wait time.Duration, e
 	if e.failedSteps == nil {
 		e.failedSteps = failures{}
 	}
-	err = step()
+	err = guard.Run(key, step)
 	wait = e.failedSteps.record(key, err, e.Now())
 	if wait > 0 {
 		err = fmt.Errorf("%w; trying again in %s", err, wait)

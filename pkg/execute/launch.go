@@ -17,6 +17,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -206,7 +207,9 @@ func (e *Executor) launchAll(
 			if e.withdrawer(n.NodeGroup) != nil {
 				until = waitCtx
 			}
-			ids, err := e.launch(ctx, until, r, n, &first)
+			// A panic fails the request, because a retry might never end. If the cloud has launched instances by then,
+			// they are tagged with the request and are treated as its orphans.
+			ids, err := guard.Get(launchKey(r), func() ([]string, error) { return e.launch(ctx, until, r, n, &first) })
 			if err != nil {
 				cancel(errOtherGroupFailed)
 			}

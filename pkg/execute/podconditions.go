@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -88,8 +89,10 @@ func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Sta
 
 func (e *Executor) setPodsScheduled(ctx context.Context, updates []podScheduled) {
 	for _, s := range updates[:min(len(updates), maxConditionUpdates)] {
-		if err := e.setPodScheduled(ctx, s); err != nil && ctx.Err() == nil {
-			e.Log.Error(err, "Failed to update pod condition", "pod", s.pod.Namespace+"/"+s.pod.Name)
+		pod := s.pod.Namespace + "/" + s.pod.Name
+		err := guard.Run("set the condition of pod "+pod, func() error { return e.setPodScheduled(ctx, s) })
+		if err != nil && ctx.Err() == nil {
+			e.Log.Error(err, "Failed to update pod condition", "pod", pod)
 		}
 	}
 }

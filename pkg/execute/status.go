@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -76,7 +77,7 @@ func (w *statusWriter) writeAll(ctx context.Context, e *Executor) {
 		if !ok {
 			return
 		}
-		err := e.writeStatus(ctx, s)
+		err := guard.Run("write the status of "+s.Gang.String(), func() error { return e.writeStatus(ctx, s) })
 		if err != nil && ctx.Err() == nil {
 			e.Log.Error(err, "Failed to write scheduling status", "gang", s.Gang.String())
 		}

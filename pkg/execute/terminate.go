@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -149,7 +150,10 @@ func (e *Executor) drainAndTerminate(
 	for _, s := range terminated {
 		instances = append(instances, s.Instance)
 	}
-	if err := e.Providers[g.Provider].Terminate(ctx, state.GroupConfig(*g), instances); err != nil {
+	err = guard.Run("terminate instances of "+g.Name, func() error {
+		return e.Providers[g.Provider].Terminate(ctx, state.GroupConfig(*g), instances)
+	})
+	if err != nil {
 		for _, s := range terminated {
 			if s.Node != "" {
 				e.removeDrainingTaint(ctx, s.Node)
@@ -169,11 +173,12 @@ func (e *Executor) drain(ctx context.Context, s plan.TerminateNode) (bool, error
 	callCtx, cancel := context.WithTimeout(ctx, drainTimeout)
 	defer cancel()
 	e.Cache.AssumeDraining(s.Node, true)
-	err := e.setDrainingTaint(callCtx, s.Node, true)
-	obstacle := ""
-	if err == nil {
-		obstacle, err = e.nodeInUse(callCtx, s.Node)
-	}
+	obstacle, err := guard.Get("drain node "+s.Node, func() (string, error) {
+		if err := e.setDrainingTaint(callCtx, s.Node, true); err != nil {
+			return "", err
+		}
+		return e.nodeInUse(callCtx, s.Node)
+	})
 	if e.Cache.IsBindingTo(s.Node) { // it may wait for the holder of a shared GPU
 		obstacle = "a pod is being bound to it"
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -59,7 +60,9 @@ func (e *Executor) bindVolumes(ctx context.Context, g *gangBind) error {
 	bindCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	done := make(chan error, 1)
-	e.background.Go(func() { done <- g.volumes.Bind(bindCtx) })
+	e.background.Go(func() {
+		done <- guard.Run("bind volumes of "+g.Gang.String(), func() error { return g.volumes.Bind(bindCtx) })
+	})
 	for interval := volumeInterval; ; interval *= 2 {
 		select {
 		case err := <-done:

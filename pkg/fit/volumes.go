@@ -21,6 +21,8 @@ import (
 	schedulerplugins "k8s.io/kubernetes/pkg/scheduler/framework/plugins"
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/names"
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding"
+
+	"github.com/capmgr/capmgr/pkg/guard"
 )
 
 // VolumeBinder gives volumes to the claims of pods that wait for their first consumer, with kube-scheduler's
@@ -183,7 +185,9 @@ func (v *PodVolumes) Bind(ctx context.Context) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	for _, c := range v.choice {
 		group.Go(func() error {
-			return v.binder.plugin.PreBind(groupCtx, c.state, c.pod, c.pod.Spec.NodeName).AsError()
+			return guard.Run("bind volumes of pod "+c.pod.Namespace+"/"+c.pod.Name, func() error {
+				return v.binder.plugin.PreBind(groupCtx, c.state, c.pod, c.pod.Spec.NodeName).AsError()
+			})
 		})
 	}
 	if err := group.Wait(); err != nil {
