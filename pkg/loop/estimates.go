@@ -2,13 +2,13 @@ package loop
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/go-logr/logr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -56,35 +56,27 @@ func (e *Estimator) Start(ctx context.Context) error {
 // estimate runs one simulation, in steps with a pause after each. With an error, it returns the estimates until then:
 // no failure of the simulation may stop the manager.
 func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID]snapshot.StartEstimate, err error) {
-	var forecast *simulate.Forecast
-	defer func() {
-		if cause := recover(); cause != nil {
-			err = fmt.Errorf("panic: %v", cause)
-		}
-		if forecast != nil {
-			estimates = forecast.Estimates()
-		}
-	}()
-	var used time.Duration
-	for more := true; more && used < maxForecastTime; {
+	err = guard.Run("estimate start times", func() error {
 		began := e.Now()
-		if forecast == nil {
-			w, err := e.Snapshot(began).NewWorld(e.Config, e.Fit)
+		w, err := e.Snapshot(began).NewWorld(e.Config, e.Fit)
+		if err != nil {
+			return err
+		}
+		forecast := simulate.NewForecast(w)
+		defer func() { estimates = forecast.Estimates() }()
+		for used := time.Duration(0); ; began = e.Now() {
+			more, err := forecast.Step()
 			if err != nil {
-				return nil, err
+				return err
 			}
-			forecast = simulate.NewForecast(w)
+			step := e.Now().Sub(began)
+			used += step
+			if !sleep(ctx, time.Duration(float64(step)*(1/estimatorShare-1))) || !more || used >= maxForecastTime {
+				return ctx.Err()
+			}
 		}
-		if more, err = forecast.Step(); err != nil {
-			return nil, err
-		}
-		step := e.Now().Sub(began)
-		used += step
-		if !sleep(ctx, time.Duration(float64(step)*(1/estimatorShare-1))) {
-			return nil, ctx.Err()
-		}
-	}
-	return nil, nil
+	})
+	return estimates, err
 }
 
 // stable returns new estimates in whole minutes. Those that differ little from the last ones stay the same, because

@@ -13,6 +13,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/snapshot"
@@ -120,8 +121,12 @@ func (l *Loop) restore(ctx context.Context) error {
 	if err := l.Executor.RemoveDrainingTaints(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("restore state: %w", err)
 	}
-	l.Executor.Reconcile(ctx)
+	l.reconcile(ctx)
 	return nil
+}
+
+func (l *Loop) reconcile(ctx context.Context) {
+	guard.Do("continue unfinished work", func() { l.Executor.Reconcile(ctx) })
 }
 
 // runCycle runs one cycle. It returns how long snapshot and decision took, and the time until the next cycle if nothing
@@ -140,10 +145,10 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 	l.speed.observe(p.Evaluated, planned.Sub(started))
 	l.speed.adapt(p, s.WorkBudget)
 	l.Executor.SetSnapshot(s)
-	err := l.Executor.Execute(ctx, p)
+	err := guard.Run("execute the plan", func() error { return l.Executor.Execute(ctx, p) })
 	deciding = planned.Sub(began)
 	planning, execution := planned.Sub(started), l.Now().Sub(planned)
-	metrics.RecordCycle(s, p, planning, execution, err)
+	guard.Do("record metrics", func() { metrics.RecordCycle(s, p, planning, execution, err) })
 	if l.Observe != nil {
 		l.Observe(s, p)
 	}
@@ -152,7 +157,7 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 			"steps", len(p.Steps), "truncated", p.Truncated,
 			"planning", planning.String(), "execution", execution.String())
 	}
-	l.Executor.Reconcile(ctx)
+	l.reconcile(ctx)
 	if err != nil {
 		if ctx.Err() == nil {
 			l.Log.Error(err, "Scheduling cycle had errors; retrying")

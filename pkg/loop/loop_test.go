@@ -42,3 +42,12 @@ func TestCycleDoesNotChangeSnapshot(t *testing.T) {
 		t.Errorf("the cycle wrote the work budget %d into the snapshot of the cache", got)
 	}
 }
+
+// Not all that the executor does for a plan belongs to a step. A panic there fails the cycle, which is then repeated.
+func TestPanicInExecution(t *testing.T) {
+	c := newCycleTest(t, interceptor.Funcs{})
+	c.Executor.Now = func() time.Time { panic("broken") }
+	if _, next := c.runCycle(t.Context()); next != errorRetryInterval {
+		t.Errorf("the next cycle is due after %s, want %s", next, errorRetryInterval)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -22,7 +23,11 @@ const pruneInterval = time.Second
 // Start prunes the cache until ctx is done, or until Loop.Start has restored the state of the previous leader.
 func (s *Standby) Start(ctx context.Context) error {
 	for standby := s.Synced(ctx); standby; {
-		standby = s.Cache.Prune(s.Now()) && sleep(ctx, pruneInterval)
+		pause := pruneInterval
+		if !guard.Do("prune the cache", func() { standby = s.Cache.Prune(s.Now()) }) {
+			pause = maxInterval
+		}
+		standby = standby && sleep(ctx, pause)
 	}
 	return nil
 }

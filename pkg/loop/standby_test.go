@@ -119,3 +119,21 @@ func TestStandbyEndsWithTakeover(t *testing.T) {
 		}
 	})
 }
+
+func TestPanicOnStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		standby := &Standby{Cache: state.New(&v1alpha1.Config{}), Synced: func(context.Context) bool { return true }}
+		standby.Now = func() time.Time {
+			if time.Now().Equal(began) {
+				panic("broken")
+			}
+			return time.Now()
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := standby.Start(ctx); err != nil || standby.Cache.Snapshot() == nil {
+			t.Errorf("the standby did not go on after a panic (error %v)", err)
+		}
+	})
+}

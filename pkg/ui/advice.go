@@ -1,11 +1,10 @@
 package ui
 
 import (
-	"fmt"
-	"runtime/debug"
 	"sync"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/overview"
 	"github.com/capmgr/capmgr/pkg/snapshot"
 )
@@ -42,30 +41,23 @@ func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Ch
 // simulate calls Advise, and updates the pages that are open. It never panics: the page must not stop the scheduling of
 // workloads.
 func (s *Server) simulate(in overview.Input, id snapshot.GangID) {
-	var changes []overview.Change
-	defer func() {
-		if cause := recover(); cause != nil {
-			s.Log.Error(fmt.Errorf("panic: %v", cause), "Failed to simulate changes",
-				"gang", id, "stack", string(debug.Stack()))
-		}
-		a := &s.advice
-		a.mu.Lock()
-		for old, known := range a.changes {
-			if in.Now.Sub(known.at) > 2*adviceAge { // no page shows it any more
-				delete(a.changes, old)
-			}
-		}
-		if a.changes == nil {
-			a.changes = map[snapshot.GangID]simulated{}
-		}
-		a.changes[id], a.running = simulated{in.Now, changes}, false
-		a.mu.Unlock()
-		s.mu.Lock()
-		s.wake()
-		s.mu.Unlock()
-	}()
-	var err error
-	if changes, err = s.Advise(in, id); err != nil {
+	changes, err := guard.Get("simulate changes", func() ([]overview.Change, error) { return s.Advise(in, id) })
+	if err != nil {
 		s.Log.Error(err, "Failed to simulate changes", "gang", id)
 	}
+	a := &s.advice
+	a.mu.Lock()
+	for old, known := range a.changes {
+		if in.Now.Sub(known.at) > 2*adviceAge { // no page shows it any more
+			delete(a.changes, old)
+		}
+	}
+	if a.changes == nil {
+		a.changes = map[snapshot.GangID]simulated{}
+	}
+	a.changes[id], a.running = simulated{in.Now, changes}, false
+	a.mu.Unlock()
+	s.mu.Lock()
+	s.wake()
+	s.mu.Unlock()
 }

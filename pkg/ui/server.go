@@ -6,14 +6,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
-	"runtime/debug"
 	"sync"
 	"time"
 
 	"github.com/go-logr/logr"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/overview"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
@@ -69,23 +68,19 @@ type summary struct {
 func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	defer func() {
-		if cause := recover(); cause != nil {
-			s.Log.Error(fmt.Errorf("panic: %v", cause), "Failed to record a scheduling cycle",
-				"stack", string(debug.Stack()))
+	guard.Do("record a scheduling cycle", func() {
+		in := overview.Input{
+			Now:          s.Now(),
+			Cluster:      s.Cluster,
+			Snapshot:     snap,
+			Plan:         p,
+			History:      &s.history,
+			WebhookError: s.WebhookError(),
 		}
-	}()
-	in := overview.Input{
-		Now:          s.Now(),
-		Cluster:      s.Cluster,
-		Snapshot:     snap,
-		Plan:         p,
-		History:      &s.history,
-		WebhookError: s.WebhookError(),
-	}
-	s.history.Add(in)
-	s.last = &in
-	s.wake()
+		s.history.Add(in)
+		s.last = &in
+		s.wake()
+	})
 }
 
 // wake updates the pages that are open. The caller holds mu.

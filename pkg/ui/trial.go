@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 )
@@ -52,7 +53,7 @@ func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
 func (s *Server) tryAndRelease(r *http.Request, manifests []byte) (*trial.Trial, error) {
 	began := time.Now()
 	defer func() { time.AfterFunc(time.Since(began), func() { <-s.trials }) }()
-	return s.Try(r, manifests)
+	return guard.Get("simulate new workloads", func() (*trial.Trial, error) { return s.Try(r, manifests) })
 }
 
 // hideTrial leaves what the sender would learn by creating the workloads.
