@@ -10,6 +10,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/guard"
 )
 
 // Observer reads the node groups from the cloud into a cache, at an interval and on demand.
@@ -62,12 +63,16 @@ func (o *Observer) read(ctx context.Context) error {
 	}
 	var errs []error
 	for _, provider := range providers {
-		observed, err := o.Providers[provider].Observe(ctx, groups[provider])
+		err := guard.Run("list node groups", func() error {
+			observed, err := o.Providers[provider].Observe(ctx, groups[provider])
+			if err == nil {
+				o.Cache.SetGroups(observed)
+			}
+			return err
+		})
 		if err != nil {
 			errs = append(errs, fmt.Errorf("list node groups of provider %s: %w", provider, err))
-			continue
 		}
-		o.Cache.SetGroups(observed)
 	}
 	return errors.Join(errs...)
 }

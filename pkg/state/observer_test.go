@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -145,4 +146,24 @@ func TestFailedProvider(t *testing.T) {
 	if got := c.Snapshot().NodeGroup("g5-b").Instances; len(got) != 1 {
 		t.Errorf("got instances %v of the working provider, want one", got)
 	}
+}
+
+type panickingCloud struct{ cloud.Provider }
+
+func (panickingCloud) Observe(context.Context, []cloud.GroupConfig) ([]cloud.NodeGroup, error) {
+	panic("broken")
+}
+
+func TestPanicInProvider(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newObserver(newCache(), map[v1alpha1.Provider]cloud.Provider{v1alpha1.ProviderAWS: panickingCloud{}},
+			newConfig().NodeGroups[0])
+		failures := 0
+		o.Interval, o.OnError = time.Minute, func(error) { failures++ }
+		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
+		defer cancel()
+		if err := o.Run(ctx); err != nil || failures != 2 {
+			t.Errorf("got error %v and %d failed polls, want 2 failed polls", err, failures)
+		}
+	})
 }

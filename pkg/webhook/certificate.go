@@ -20,6 +20,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/cert"
+
+	"github.com/capmgr/capmgr/pkg/guard"
 )
 
 const (
@@ -71,7 +73,8 @@ func (c *Certificate) Check(now time.Time) error {
 func (c *Certificate) Reload(ctx context.Context) error {
 	for {
 		interval := reloadInterval
-		if err := c.load(ctx); err != nil && ctx.Err() == nil {
+		err := guard.Run("load the webhook certificate", func() error { return c.load(ctx) })
+		if err != nil && ctx.Err() == nil {
 			if c.current.Load() == nil {
 				interval = firstLoadInterval
 			}

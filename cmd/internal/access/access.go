@@ -16,6 +16,7 @@ import (
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/overview"
 )
 
@@ -99,7 +100,7 @@ func (r *Reviewer) review(ctx context.Context, who user.Info, permissions ...ove
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelReviews)
 	for k, p := range permissions {
-		group.Go(func() error {
+		ask := func() error {
 			decision, _, err := r.authorizer.Authorize(ctx, authorizer.AttributesRecord{
 				User:            who,
 				Verb:            p.Verb,
@@ -115,7 +116,8 @@ func (r *Reviewer) review(ctx context.Context, who user.Info, permissions ...ove
 			}
 			allowed[k] = decision == authorizer.DecisionAllow
 			return nil
-		})
+		}
+		group.Go(func() error { return guard.Run("review access", ask) })
 	}
 	return allowed, group.Wait()
 }

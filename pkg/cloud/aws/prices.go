@@ -15,6 +15,7 @@ import (
 	pricingtypes "github.com/aws/aws-sdk-go-v2/service/pricing/types"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/guard"
 )
 
 const (
@@ -99,7 +100,7 @@ func (p *Provider) refreshPrice(ctx context.Context, capacityType, instanceType,
 	}
 	p.prices.store(key, price{old.value.dollars, now.Add(priceRetry)})
 	go func() {
-		dollars, err := read()
+		dollars, err := guard.Get("get the price of "+key, read)
 		if err == nil {
 			p.prices.store(key, price{dollars, now.Add(ttl)})
 		}

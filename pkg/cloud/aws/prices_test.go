@@ -199,3 +199,11 @@ func TestSlowPrices(t *testing.T) {
 		}
 	})
 }
+
+// Prices are read in a goroutine of their own. After a panic there, the built-in price applies.
+func TestPanicInPriceRead(t *testing.T) {
+	f := &fakeAPI{getProducts: func(*pricing.GetProductsInput) (*pricing.GetProductsOutput, error) { panic("broken") }}
+	if got := f.provider(t, newClock()).OnDemandPrice(t.Context(), "g5.xlarge"); got != 1.006 {
+		t.Errorf("got the price %v, want 1.006", got)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/ray"
 )
 
@@ -78,7 +79,7 @@ func (m *Monitor) Start(ctx context.Context) error {
 		case <-ctx.Done():
 			return <-stopped
 		case <-ticker.C:
-			m.Watch(m.targets())
+			guard.Do("find Ray heads", func() { m.Watch(m.targets()) })
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/proxy"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/ray/demand"
 )
 
@@ -188,7 +189,9 @@ func (p *Poller) pollDue(ctx context.Context, workers *sync.WaitGroup) time.Dura
 		workers.Go(func() {
 			var s demand.State
 			if err == nil {
-				s, err = c.Status(ctx)
+				s, err = guard.Get("poll Ray head of "+h.target.Name, func() (demand.State, error) {
+					return c.Status(ctx)
+				})
 			}
 			p.finish(ctx, h, suspect, s, err)
 		})
@@ -233,7 +236,7 @@ func (p *Poller) finish(ctx context.Context, h *head, suspect bool, s demand.Sta
 	p.wakeUp()
 	p.mu.Unlock()
 	if changed {
-		p.opts.Changed(h.target.UID)
+		guard.Do("record the status of Ray head of "+h.target.Name, func() { p.opts.Changed(h.target.UID) })
 	}
 }
 

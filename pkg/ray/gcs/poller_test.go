@@ -302,3 +302,27 @@ func TestAnswerTooLarge(t *testing.T) {
 		}
 	})
 }
+
+// A poll that panics counts as a failed one, and gives its worker back for the other heads.
+func TestPanicInPoll(t *testing.T) {
+	run(t, 2, Options{Workers: 1}, func(t *testing.T, f *testHeads) {
+		broken := NewToken(func(context.Context) (string, error) { panic("broken") })
+		f.poller.Watch([]Target{{UID: "head-0", Address: "head-0", Token: broken}, {UID: "head-1", Address: "head-1"}})
+		time.Sleep(time.Minute)
+		if s := f.last(t, "head-0"); s.Err == nil || s.Failed.IsZero() {
+			t.Errorf("the head whose poll panics has the status %+v", s)
+		}
+		if s := f.last(t, "head-1"); !s.Fresh(time.Now(), FreshWithin) {
+			t.Errorf("the other head has the status %+v", s)
+		}
+	})
+}
+
+func TestPanicAfterPoll(t *testing.T) {
+	run(t, 1, Options{Changed: func(string) { panic("broken") }}, func(t *testing.T, f *testHeads) {
+		time.Sleep(time.Minute)
+		if s := f.last(t, "head-0"); !s.Fresh(time.Now(), FreshWithin) {
+			t.Errorf("the head is no longer polled: %+v", s)
+		}
+	})
+}
