@@ -10,11 +10,12 @@ import (
 
 // watchConfigMaps lets pods wait for their ConfigMaps. It reads only metadata, and must be called before Start.
 func (c *clusterState) watchConfigMaps() error {
-	if err := c.informers.Core().V1().Pods().Informer().SetTransform(state.TrimKeepingConfigMaps); err != nil {
+	pods := c.informers.Core().V1().Pods().Informer()
+	if err := pods.SetTransform(guardedTransform(state.TrimKeepingConfigMaps)); err != nil {
 		return fmt.Errorf("watch the ConfigMaps of pods: %w", err)
 	}
 	informer := c.metadataInformers.ForResource(corev1.SchemeGroupVersion.WithResource("configmaps")).Informer()
-	registration, err := informer.AddEventHandler(c.cache.ConfigMaps())
+	registration, err := informer.AddEventHandler(guardedHandler{c.cache.ConfigMaps()})
 	if err != nil {
 		return fmt.Errorf("watch ConfigMaps: %w", err)
 	}

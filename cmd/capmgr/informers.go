@@ -84,13 +84,14 @@ func newClusterState(
 	if err != nil {
 		return nil, err
 	}
+	trim := guardedTransform(state.Trim)
 	c := &clusterState{
 		kube:      kube,
 		providers: providers,
 		cache:     state.New(config),
-		informers: informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(state.Trim)),
+		informers: informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(trim)),
 		metadataInformers: metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient,
-			0, metadatainformer.WithTransform(state.Trim)),
+			0, metadatainformer.WithTransform(trim)),
 	}
 	if c.owners, err = newOwnerInformers(c.cache, rc, metadataClient); err != nil {
 		return nil, err
@@ -137,7 +138,7 @@ func newClusterState(
 	}
 	sources = append(sources, optional...)
 	for _, source := range slices.Concat(sources, metadataSources) {
-		registration, err := source.informer.AddEventHandler(source.handler)
+		registration, err := source.informer.AddEventHandler(guardedHandler{source.handler})
 		if err != nil {
 			return nil, fmt.Errorf("add event handler: %w", err)
 		}
@@ -203,11 +204,11 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 func customCacheOptions(scheme *runtime.Scheme) cache.Options {
 	return cache.Options{
 		Scheme:           scheme,
-		DefaultTransform: transformOptional,
+		DefaultTransform: guardedTransform(transformOptional),
 		ByObject: map[client.Object]cache.ByObject{
-			ofRay("RayCluster"): {Transform: decodeWith(ray.DecodeCluster)},
-			ofRay("RayJob"):     {Transform: decodeWith(ray.DecodeJob)},
-			ofRay("RayService"): {Transform: decodeWith(ray.DecodeService)},
+			ofRay("RayCluster"): {Transform: guardedTransform(decodeWith(ray.DecodeCluster))},
+			ofRay("RayJob"):     {Transform: guardedTransform(decodeWith(ray.DecodeJob))},
+			ofRay("RayService"): {Transform: guardedTransform(decodeWith(ray.DecodeService))},
 		},
 	}
 }
@@ -268,7 +269,7 @@ func (c *clusterState) watchCustomResources(ctx context.Context, customCache cac
 		if err != nil {
 			return fmt.Errorf("watch %T: %w", source.object, err)
 		}
-		registration, err := informer.AddEventHandler(source.handler)
+		registration, err := informer.AddEventHandler(guardedHandler{source.handler})
 		if err != nil {
 			return fmt.Errorf("watch %T: %w", source.object, err)
 		}

@@ -24,6 +24,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -109,7 +110,7 @@ func (o *ownerInformers) isKnown(kind schema.GroupKind) bool {
 
 // try starts the informer of a kind and tells the cache the result. After an error that may pass, pods go on waiting.
 func (o *ownerInformers) try(ctx context.Context, kind schema.GroupKind, running *sync.WaitGroup) bool {
-	err := o.start(ctx, kind, running)
+	err := guard.Run("watch "+kind.String(), func() error { return o.start(ctx, kind, running) })
 	if err == nil {
 		delete(o.problems, kind)
 		return true
@@ -148,8 +149,8 @@ func (o *ownerInformers) start(ctx context.Context, kind schema.GroupKind, runni
 		informer = dynamicinformer.NewFilteredDynamicInformer(o.dynamic, resource, "", 0, nil, nil).Informer()
 	}
 	watching, stop := context.WithCancel(ctx)
-	registration, err := informer.AddEventHandler(o.cache.Objects())
-	err = errors.Join(err, informer.SetTransform(o.trim(kind.WithVersion(resource.Version))),
+	registration, err := informer.AddEventHandler(guardedHandler{o.cache.Objects()})
+	err = errors.Join(err, informer.SetTransform(guardedTransform(o.trim(kind.WithVersion(resource.Version)))),
 		informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *toolscache.Reflector, err error) {
 			if apierrors.IsNotFound(err) { // its CRD was deleted, or has other versions now
 				stop()
@@ -193,7 +194,7 @@ func (o *ownerInformers) forget(kind schema.GroupKind, store toolscache.Store) {
 	delete(o.stores, kind)
 	o.mu.Unlock()
 	for _, item := range store.List() {
-		o.cache.Objects().OnDelete(item)
+		guardedHandler{o.cache.Objects()}.OnDelete(item)
 	}
 }
 

@@ -100,14 +100,11 @@ func (c *Cache) change(apply func()) {
 // changeIf is change for one that may turn out to change nothing: apply returns false then.
 func (c *Cache) changeIf(apply func() bool) {
 	c.mu.Lock()
-	changed := apply()
-	if changed {
-		c.revision++
-	}
-	c.mu.Unlock()
-	if !changed {
+	defer c.mu.Unlock() // The manager goes on after a panic in apply.
+	if !apply() {
 		return
 	}
+	c.revision++
 	select {
 	case c.changed <- struct{}{}:
 	default:
