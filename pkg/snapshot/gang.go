@@ -195,6 +195,10 @@ type Subgroup struct {
 
 	NotElastic bool // pods beyond the minimum leave only with the whole gang
 
+	// Gated is true if some pods of the group have scheduling gates. They are not members of the gang, and no pods are
+	// planned in their place.
+	Gated bool
+
 	Workers  *WorkerGroup // nil if it is not resized
 	Template *Pod         // a pod that does not exist yet: without UID, name and node; nil: unknown
 }

@@ -306,7 +306,7 @@ func formatPodSetHash(sum [sha256.Size]byte, singleZone bool) string {
 }
 
 // removeGatedPods removes the pods with scheduling gates from a gang, because the API server rejects their bindings.
-// They count as pods that have not been created, and without a template no others are planned in their place.
+// They count as pods that have not been created.
 func removeGatedPods(g *snapshot.Gang) {
 	isGated := func(p *snapshot.Pod) bool {
 		return p.Node == "" && !p.Terminating && len(p.Object.Spec.SchedulingGates) > 0
@@ -319,7 +319,7 @@ func removeGatedPods(g *snapshot.Gang) {
 			g.SchedulingGates = append(g.SchedulingGates, gate.Name)
 		}
 		if grp := g.Group(p.Group); grp != nil {
-			grp.Template = nil
+			grp.Gated = true
 		}
 	}
 	slices.Sort(g.SchedulingGates)

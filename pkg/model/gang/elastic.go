@@ -47,7 +47,7 @@ func (i *Info) replicas(grp *snapshot.Subgroup) (n int) {
 // beyond them for gangs that use free capacity opportunistically, as many as their Ray program has a use for.
 func (i *Info) planReplicas(grp *snapshot.Subgroup) {
 	w := grp.Workers
-	if grp.Template == nil || i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
+	if grp.Gated || i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
 		i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
 		return
 	}

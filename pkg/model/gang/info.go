@@ -156,7 +156,7 @@ func (i *Info) classify(grp *snapshot.Subgroup) {
 	}
 	switch {
 	case missing <= 0:
-	case grp.Template != nil && (i.AwaitsResume || !i.Suspended && !i.Ray.ResumedAt.IsZero()):
+	case grp.Template != nil && !grp.Gated && (i.AwaitsResume || !i.Suspended && !i.Ray.ResumedAt.IsZero()):
 		// scheduled before they are created
 		i.Missing = append(i.Missing, planned(grp, missing)...)
 	default:

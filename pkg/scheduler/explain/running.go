@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/plan"
@@ -65,6 +66,9 @@ func (x *Explainer) addRemarks(o *Outcome, s *plan.Status) {
 		if t.Deletes {
 			s.NextAction = fmt.Sprintf("Ray's autoscaler deletes it after %s without a driver", t.After)
 		}
+	}
+	if len(o.SchedulingGates) > 0 {
+		s.Message += "; other pods have scheduling gates: " + strings.Join(o.SchedulingGates, ", ")
 	}
 	if !o.Ray.FieldConflictUntil.IsZero() { // see the condition FieldConflict for the fields
 		s.Message += fmt.Sprintf("; %s also resizes its worker groups", o.Ray.FieldConflictManager)
