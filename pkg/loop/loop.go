@@ -63,7 +63,7 @@ func (l *Loop) Start(ctx context.Context) error {
 	if err := l.restore(ctx); err != nil || ctx.Err() != nil {
 		return err
 	}
-	l.decider = decider{fit: l.Fit, log: l.Log}
+	l.decider = decider{fit: l.Fit, log: l.Log, searching: func() { l.lastCycle.Store(new(l.Now())) }}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -141,6 +141,9 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 	s.WorkBudget = l.speed.evaluations(l.CycleTimeout)
 	started := l.Now()
 	p := l.decider.decide(s)
+	if p == nil {
+		return maxPause, maxInterval
+	}
 	planned := l.Now()
 	l.speed.observe(p.Evaluated, planned.Sub(started))
 	l.speed.adapt(p, s.WorkBudget)

@@ -24,6 +24,7 @@ const (
 // blocked returns why an item is not scheduled whatever the capacity, nil if it may be.
 func (d *decision) blocked(item *queue.Item) *Result {
 	g := item.Gang
+	d.current = g.Gang // Every attempt to schedule a gang begins here.
 	if d.victims.OfGang[g.ID] > 0 {
 		return &Result{Reason: plan.Preempted, Cause: explain.BeingEvicted, Gang: g, Provisional: true}
 	}

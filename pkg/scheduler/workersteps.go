@@ -96,6 +96,7 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 // workerStepsOf returns the changes of the worker groups of a gang. If there are none, and neither time nor free
 // capacity can change that, later decisions skip the gang until something happens to it.
 func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal) []plan.Step {
+	d.current = g.Gang
 	var grants []scaling.Grant
 	for k := range g.Groups {
 		if g.Groups[k].Workers == nil {
