@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // TestFairShareOrder: two equal queues get half of the GPUs each, although all gangs of one are older.
@@ -71,6 +72,37 @@ func TestAllowedNamespaces(t *testing.T) {
 			test.setup(c)
 			if got := c.status("g"); got.Reason != test.reason || got.Message != test.message {
 				t.Errorf("got %s: %s\nwant %s: %s", got.Reason, got.Message, test.reason, test.message)
+			}
+		})
+	}
+}
+
+// TestBlockedGangDoesNotHoldBackItsTwin checks that a gang which cannot start for a cause of its own is not taken as
+// proof that an equal gang cannot start, and does not get that gang's status either.
+func TestBlockedGangDoesNotHoldBackItsTwin(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodes         int
+		block         func(first, second *snapshot.Gang)
+		first, second plan.Reason
+	}{
+		"the first is being deleted": {
+			1, func(first, _ *snapshot.Gang) { first.Deleted = true }, plan.Suspended, plan.Running,
+		},
+		"the second is being deleted": {
+			0, func(_, second *snapshot.Gang) { second.Deleted = true }, plan.NoNodeFits, plan.Suspended,
+		},
+		"the first may not use the queue": {
+			1, func(first, _ *snapshot.Gang) { first.Namespace = "other" }, plan.NotPermitted, plan.Running,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newTestCluster(t)
+			c.addQueue("q", "", unlimited, unlimited).Namespaces = []string{"default"}
+			c.addNodes(test.nodes, 1)
+			test.block(c.addGang("first", "q", 50, 1, 1), c.addGang("second", "q", 50, 1, 1))
+			first, second := c.status("first").Reason, c.status("second").Reason
+			if first != test.first || second != test.second {
+				t.Errorf("got %s and %s, want %s and %s", first, second, test.first, test.second)
 			}
 		})
 	}
