@@ -55,7 +55,7 @@ func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources)
 			} else if least == 0 && !autoscaled(&rc.Spec) {
 				least = w.DesiredReplicas
 			}
-			g.Min, g.Desired = least*w.Hosts, min(max(w.Replicas, w.MinReplicas), w.MaxReplicas)*w.Hosts
+			g.Min, g.Desired = least*w.Hosts, w.AskedReplicas()*w.Hosts
 			g.Desired = max(g.Desired, g.Min)
 			if ReplicasOwnerOf(rc) != snapshot.ReplicasOwnerNone {
 				g.Workers = w

@@ -172,26 +172,28 @@ func (d *decision) holdForRelocated() {
 const podCreationTimeout = time.Minute
 
 // wanted reports whether a unit is to be scheduled now. Workers are not, if their group should not have so many.
-// Workers that do not exist are not, while another client writes the replicas of their group, or if they should have
-// been created by now.
+// Workers that do not exist are not, while another client writes the replicas of their group, or if KubeRay does not
+// get them created.
 func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
-	if u.Replicas == 0 || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr {
+	if u.Replicas == 0 {
 		return true
 	}
-	grp := g.Group(u.Group)
-	switch due := grp.Workers.LastScaleUp.Add(podCreationTimeout); {
-	case u.First+u.Replicas > scaling.WantedReplicas(g.Gang, grp, d.now):
+	grp, resizes := g.Group(u.Group), g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr
+	switch {
+	case resizes && u.First+u.Replicas > scaling.WantedReplicas(g.Gang, grp, d.now):
 		return false
 	case u.Exists():
 		return true
-	case d.now.Before(g.Ray.FieldConflictUntil):
+	case resizes && d.now.Before(g.Ray.FieldConflictUntil):
 		d.requeueAt(g.Ray.FieldConflictUntil)
 		return false
-	case u.First < grp.Workers.Replicas:
-		d.requeueAt(due)
-		return d.now.Before(due)
 	}
-	return true
+	return !d.isStalled(grp.Workers)
+}
+
+// isStalled reports whether a worker group lacks pods that are not about to come.
+func (d *decision) isStalled(w *snapshot.WorkerGroup) bool {
+	return w.Missing > 0 && (w.Withheld || d.hasPassed(w.MissingSince.Add(podCreationTimeout)))
 }
 
 // isGranted reports whether capmgr has just raised the replicas of a worker group for a unit.

@@ -132,8 +132,11 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 	if o.Units == len(o.Elastic) || o.Next != nil || o.Complete {
 		grant.Replicas = d.remainingReplicas(o, grp) + o.Replicas[grp.Name]
 		grant.Reason = d.explainer.Replicas(o, grant.Replicas > grp.Workers.Replicas)
-		if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
+		switch {
+		case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
 			d.addPossibleReplicas(o, grp, &grant)
+		case d.isStalled(grp.Workers): // Fewer replicas would remove the pods that exist, and not the missing ones.
+			grant.Replicas += grp.Workers.Missing / grp.Workers.Hosts
 		}
 	} else if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 		return nil
@@ -167,7 +170,7 @@ func (d *decision) remainingReplicas(o *outcome, grp *snapshot.Subgroup) int {
 const maxPossibleReplicas = 64
 
 // addPossibleReplicas raises a grant by the replicas that would find capacity if Ray's autoscaler created them. Nothing
-// is held for them, and nothing is bought before they exist.
+// is held for them, and nothing is bought before it asks for them.
 func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	possible := *o // a purchase that is tried out is not the gang's

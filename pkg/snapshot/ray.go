@@ -12,6 +12,9 @@ type RayWorkload struct {
 
 	ReplicasOwner ReplicasOwner
 
+	// CreationError is why the API server refuses the pods that KubeRay creates. It is empty if none are refused.
+	CreationError string
+
 	// its worker groups may grow beyond the requested replicas, on capacity that is free anyway
 	Opportunistic bool
 

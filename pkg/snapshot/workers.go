@@ -37,12 +37,23 @@ type WorkerGroup struct {
 	// the rest of a placement group. The remaining ones help one by one.
 	DemandBatches []int
 
+	// Missing is the number of pods that the spec asks for and that the gang does not have.
+	Missing int
+	// MissingSince is when that number last changed. It is zero if no pod is missing.
+	MissingSince time.Time
+	// Withheld is true if the missing pods are not simply on their way: they are gated, the API server refuses them,
+	// or they go to another scheduler.
+	Withheld bool
+
 	LastScaleUp   time.Time // when capmgr last raised Replicas or MaxReplicas; zero: not recently
 	LastScaleDown time.Time // when it last lowered them; zero: not recently
 }
 
 // ReplicasFor returns how many replicas a number of pods are.
 func (w *WorkerGroup) ReplicasFor(pods int) int { return (pods + w.Hosts - 1) / w.Hosts }
+
+// AskedReplicas returns how many replicas KubeRay creates for the present spec.
+func (w *WorkerGroup) AskedReplicas() int { return min(max(w.Replicas, w.MinReplicas), w.MaxReplicas) }
 
 // AutoscalerWants returns how many replicas Ray's autoscaler would have within the user's own maxReplicas.
 func (w *WorkerGroup) AutoscalerWants() int {

@@ -59,6 +59,7 @@ func (b *builder) addGangs() {
 			removeGatedPods(g)
 			b.setTopology(g)
 			b.setHistory(g)
+			b.setMissingWorkers(g)
 		}
 	}
 	b.dropEmptyWorkloads(changed)

@@ -170,7 +170,7 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.
 	if rc.UID != "" {
 		g.Ray.Cluster = rayRef("RayCluster", rc)
 	}
-	g.Ray.ReplicasOwner = ray.ReplicasOwnerOf(rc)
+	g.Ray.ReplicasOwner, g.Ray.CreationError = ray.ReplicasOwnerOf(rc), creationError(rc)
 	setDelays(g, annotations)
 	setCheckpoints(g, annotations)
 	if g.ExpectedRuntime == 0 {

@@ -44,15 +44,21 @@ func (i *Info) replicas(grp *snapshot.Subgroup) (n int) {
 }
 
 // planReplicas adds the replicas that a worker group should have and that do not exist: up to the desired ones, and
-// beyond them for gangs that use free capacity opportunistically, as many as their Ray program has a use for.
+// beyond them for gangs that use free capacity opportunistically, as many as their Ray program has a use for. With
+// Ray's autoscaler, they are those that it has asked for.
 func (i *Info) planReplicas(grp *snapshot.Subgroup) {
 	w := grp.Workers
-	if grp.Gated || i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
-		i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
+	if grp.Gated || i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
 		return
 	}
-	first, desired := i.replicas(grp), max(w.DesiredReplicas, w.MinReplicas)
-	last := min(MostReplicas(i.Gang, grp), first+max(1, maxNewPods/w.Hosts))
+	first, desired, most := i.replicas(grp), max(w.DesiredReplicas, w.MinReplicas), MostReplicas(i.Gang, grp)
+	if i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr {
+		// KubeRay replaces a terminating pod only when it is gone, and the autoscaler may not want it by then.
+		desired = min(w.AskedReplicas(), first+w.Missing/w.Hosts)
+		most = desired
+	}
+	// The replicas that KubeRay is creating are all planned at once, so that they get their nodes together.
+	last := min(most, first+max(1, max(maxNewPods, w.Missing)/w.Hosts))
 	for n := first; n < last; {
 		batch := 1
 		if n >= desired {

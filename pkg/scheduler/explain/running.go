@@ -33,6 +33,9 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 	default:
 		s.Message = o.partlyRunningText()
 	}
+	if waiting > 0 && o.Next == nil {
+		addMissingWorkers(o, s)
+	}
 	for _, c := range o.Capped {
 		if o.Next == nil {
 			s.Message += fmt.Sprintf("; Ray's autoscaler wants %d replicas of group %s and gets %d: %s",
@@ -57,6 +60,18 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 		s.ETA = o.Next.ETA
 	}
 	x.addRemarks(o, s)
+}
+
+// addMissingWorkers says where to look if KubeRay has not created workers that the RayCluster asks for.
+func addMissingWorkers(o *Outcome, s *plan.Status) {
+	if !slices.ContainsFunc(o.Groups, func(g snapshot.Subgroup) bool { return g.Workers != nil && g.Workers.Missing > 0 }) {
+		return
+	}
+	s.Advice = "If this lasts, check the events of the RayCluster"
+	if o.Ray.CreationError != "" {
+		s.Message += "; KubeRay cannot create the others: " + o.Ray.CreationError
+		s.Advice = "Remove the cause, or lower the replicas"
+	}
 }
 
 // addRemarks adds what else the owner of a running gang should know.

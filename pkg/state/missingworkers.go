@@ -1,0 +1,77 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+// KubeRay creates workers one by one. The decision plans for those that are still missing, so that a growing group
+// gets its nodes in one purchase. This file finds the signs that they will not come.
+
+// setMissingWorkers sets how many pods each worker group lacks, and since when. Gated pods have been removed from the
+// gang by now.
+func (b *builder) setMissingWorkers(g *snapshot.Gang) {
+	if g.Ray.Cluster.UID == "" || g.Suspended {
+		return
+	}
+	existing := map[string]int{}
+	for _, p := range g.Members {
+		existing[p.Group]++
+	}
+	before := b.cache.last.gang(string(g.ID))
+	for k := range g.Groups {
+		grp, w := &g.Groups[k], g.Groups[k].Workers
+		if w == nil || existing[grp.Name] >= w.AskedReplicas()*w.Hosts {
+			continue
+		}
+		w.Missing, w.MissingSince = w.AskedReplicas()*w.Hosts-existing[grp.Name], b.snapshot.Now
+		switch {
+		case before == nil: // After a restart, nothing suggests that the pods are any closer to being created.
+			w.MissingSince = slices.MaxFunc([]time.Time{g.Created, w.LastScaleUp}, time.Time.Compare)
+		case missingWorkers(before, grp.Name) == w.Missing:
+			w.MissingSince = before.Group(grp.Name).Workers.MissingSince
+		}
+		w.Withheld = grp.Gated || g.Ray.CreationError != "" || b.withholds(types.UID(g.Ray.Cluster.UID), w.Index)
+	}
+}
+
+// withholds reports whether the template of a worker group has scheduling gates, or another scheduler has one of its
+// pods.
+func (b *builder) withholds(cluster types.UID, index int) bool {
+	spec, w := &b.cache.ray.clusters[cluster].Spec.WorkerGroupSpecs[index], b.cache.last.workloads[cluster]
+	return len(spec.Template.Spec.SchedulingGates) > 0 || w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool {
+		return !p.ours && p.object.Labels[ray.GroupLabel] == spec.GroupName
+	})
+}
+
+func missingWorkers(g *snapshot.Gang, group string) int {
+	if grp := g.Group(group); grp != nil && grp.Workers != nil {
+		return grp.Workers.Missing
+	}
+	return 0
+}
+
+// maxCreationError limits the length of an error that goes into a status.
+const maxCreationError = 500
+
+// creationError returns why KubeRay could not create a pod of a RayCluster the last time that it tried, for example
+// because of a ResourceQuota. It returns "" if nothing was refused.
+func creationError(rc *rayv1.RayCluster) string {
+	c := meta.FindStatusCondition(rc.Status.Conditions, string(rayv1.RayClusterReplicaFailure))
+	if c == nil || c.Status != metav1.ConditionTrue || !strings.HasPrefix(c.Reason, "FailedCreate") {
+		return ""
+	}
+	// KubeRay repeats the reason in the first line of the message.
+	text := strings.Join(strings.Fields(strings.TrimPrefix(c.Message, c.Reason)), " ")
+	return cmp.Or(strings.ToValidUTF8(text[:min(len(text), maxCreationError)], ""), c.Reason)
+}
