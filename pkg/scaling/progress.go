@@ -28,6 +28,16 @@ type Progress struct {
 // Complete reports whether every node is usable.
 func (p Progress) Complete() bool { return p.Usable == p.Requested }
 
+// With returns the progress of two open requests of one gang together. The other one may be nil.
+func (p Progress) With(o *Progress) *Progress {
+	if o != nil {
+		p.Since, p.ETA, p.Deadline = latest(p.Since, o.Since), latest(p.ETA, o.ETA), latest(p.Deadline, o.Deadline)
+		p.Requested, p.Usable = p.Requested+o.Requested, p.Usable+o.Usable
+		p.Unusable, p.NotAccepted = cmp.Or(o.Unusable, p.Unusable), p.NotAccepted || o.NotAccepted
+	}
+	return &p
+}
+
 // AwaitedUntil returns until when the gang waits for the node Unusable.
 func (p Progress) AwaitedUntil() time.Time {
 	until := earliest(p.Deadline, p.Unusable.AwaitedUntil)

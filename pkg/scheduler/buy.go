@@ -1,8 +1,11 @@
 package scheduler
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
@@ -12,9 +15,6 @@ import (
 
 // buy places the pods on nodes that are bought for them, together with existing and booting nodes.
 func (d *decision) buy(item *queue.Item) Result {
-	if progress := d.purchases[item.Gang.ID]; progress != nil { // one purchase at a time
-		return Result{Reason: plan.WaitingForNodes, Progress: progress, ETA: progress.ETA}
-	}
 	if d.failed[item.Gang.ID] { // its back-off is in the next snapshot
 		return Result{Reason: plan.BackingOff, Cause: explain.PurchaseFailed, Gang: item.Gang, Provisional: true}
 	}
@@ -24,7 +24,60 @@ func (d *decision) buy(item *queue.Item) Result {
 	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving); limit != nil {
 		return d.awaitLimit(item, limit)
 	}
+	if progress := d.purchases[item.Gang.ID]; progress != nil && d.hasUnusedNodeFor(item) {
+		return Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+	}
 	return d.addToPurchase(item)
+}
+
+// hasUnusedNodeFor reports whether the gang of an item has bought a node that has none of its pods so far, and that may
+// suit the item. Not everything is known about a node before it registers, so the pods may only seem not to fit there.
+// They wait for it, because otherwise every decision would buy another one.
+func (d *decision) hasUnusedNodeFor(item *queue.Item) bool {
+	unused, known := d.unusedNodes[item.Gang.ID]
+	if !known {
+		unused = d.groupsWithUnusedNodes(item.Gang)
+		d.unusedNodes[item.Gang.ID] = unused
+	}
+	return slices.ContainsFunc(unused, func(g *snapshot.NodeGroup) bool {
+		return g.Template == nil || d.nodes.Suits(item.Pods[0], g.Template)
+	})
+}
+
+// groupsWithUnusedNodes returns the node groups in which a gang has bought a node that has none of its pods so far.
+func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeGroup) {
+	nodes := d.nodesOf(g, d.nodes.Changes)
+	for _, b := range d.snapshot.CapacityRequests {
+		if b.Gang != g.ID {
+			continue
+		}
+		for _, part := range b.Nodes {
+			used := map[string]bool{}
+			for _, n := range nodes {
+				if n.Group == part.Group && isOfRequest(n, b) {
+					used[n.Name] = true
+				}
+			}
+			if group := d.snapshot.NodeGroup(part.Group); group != nil && len(used) < part.Count {
+				groups = append(groups, group.In(part.Zone))
+			}
+		}
+	}
+	return groups
+}
+
+// newPurchase returns an empty purchase for a gang. Its GPU nodes will be in the zone in which the gang runs, or else
+// in the zone of the GPU nodes that are on their way for it.
+func (d *decision) newPurchase(g *gang.Info) *scaling.Purchase {
+	zone := d.homeZone(g)
+	if zone == "" && d.purchases[g.ID] != nil {
+		for _, n := range d.gpuNodesOf(g) {
+			if n != nil && n.Allocatable.MilliGPU > 0 {
+				zone = cmp.Or(zone, n.Zone)
+			}
+		}
+	}
+	return d.market.NewPurchase(g, d.queues.Path(g.Queue), zone)
 }
 
 // addToPurchase adds nodes for the pods to the purchase of their gang, within the scaling limits.
@@ -34,7 +87,7 @@ func (d *decision) addToPurchase(item *queue.Item) Result {
 		return Result{}
 	}
 	if o.Purchase == nil {
-		o.Purchase = d.market.NewPurchase(item.Gang, d.queues.Path(item.Gang.Queue), d.homeZone(item.Gang))
+		o.Purchase = d.newPurchase(item.Gang)
 	}
 	unavailable, err := o.Purchase.Add(item.Pods)
 	switch {

@@ -40,9 +40,17 @@ func (d *decision) settleRequests() {
 			d.updateRequest(b, plan.RequestFailed, explain.TimedOut, nil)
 			d.failed[b.Gang] = true
 		case !b.Warm:
-			d.purchases[b.Gang] = &progress
+			d.purchases[b.Gang] = progress.With(d.purchases[b.Gang])
 		}
 	}
+	// A minimum that was bought in several requests starts when the nodes of the last one are usable.
+	complete = slices.DeleteFunc(complete, func(b *snapshot.CapacityRequest) bool {
+		waits := d.purchases[b.Gang] != nil && !d.gangs[b.Gang].HasMinimum
+		if waits {
+			d.purchases[b.Gang] = scaling.ProgressOf(d.snapshot, b).With(d.purchases[b.Gang])
+		}
+		return waits
+	})
 	slices.SortStableFunc(complete, func(a, b *snapshot.CapacityRequest) int {
 		return cmp.Compare(priorityOf(d.gangs[b.Gang]), priorityOf(d.gangs[a.Gang]))
 	})
@@ -90,6 +98,10 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		d.updateRequest(b, plan.RequestReleased, explain.KeptWarm, nil)
 		return
 	}
+	if len(d.outcome(g).Bind) > 0 && d.nextItem(g) == nil { // It starts on the nodes of all its requests together.
+		d.updateRequest(b, plan.RequestReady, explain.NodesUsable, nil)
+		return
+	}
 	item, runs := d.nextItem(g), d.runsOn(b, g)
 	if item == nil || d.blocked(item) != nil || d.queues.Exceeded(g, item.Request, queue.Allocated) != nil {
 		switch {
@@ -98,7 +110,7 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		case d.now.After(progress.Deadline):
 			d.updateRequest(b, plan.RequestReleased, explain.NodesUnused, nil)
 		default: // its pods are late, or others use its queue's limit
-			d.purchases[g.ID] = &progress
+			d.purchases[g.ID] = progress.With(d.purchases[g.ID])
 		}
 		return
 	}
@@ -123,12 +135,26 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 	}
 }
 
-// runsOn reports whether a gang has pods on nodes of a purchase.
+// runsOn reports whether a gang has pods on nodes of a purchase, or gets some there in this decision.
 func (d *decision) runsOn(b *snapshot.CapacityRequest, g *gang.Info) bool {
-	return slices.ContainsFunc(g.Running, func(p *snapshot.Pod) bool {
-		n := d.snapshot.Node(p.Node)
-		return n != nil && scaling.HasInstance(b, n.InstanceID)
+	return slices.ContainsFunc(d.nodesOf(g, d.outcome(g).Bind), func(n *snapshot.Node) bool {
+		return scaling.HasInstance(b, n.InstanceID)
 	})
+}
+
+// nodesOf returns the node of each pod of a gang that runs, or that one of some changes places.
+func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (nodes []*snapshot.Node) {
+	for _, p := range g.Running {
+		if n := d.snapshot.Node(p.Node); n != nil {
+			nodes = append(nodes, n)
+		}
+	}
+	for _, c := range changes {
+		if c.Node != nil && c.Pod.Gang == g.ID {
+			nodes = append(nodes, c.Node)
+		}
+	}
+	return nodes
 }
 
 // abandonPurchase ends a purchase that cannot start the gang.
@@ -163,13 +189,14 @@ func (d *decision) useOwn(item *queue.Item) Result {
 }
 
 // holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes first, then
-// other capacity.
+// other capacity. If that is not enough, as when the gang has grown since, it buys the rest.
 func (d *decision) holdForPurchase(item *queue.Item) Result {
 	progress := d.purchases[item.Gang.ID]
 	own := func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
 	// Whether the nodes share a topology domain is known only when all of them have registered.
 	bought := cluster.Search{UpTo: cluster.Booting, Accept: own, AnyDomain: true}
-	for _, p := range item.Pods {
+	result := Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+	for k, p := range item.Pods {
 		one := []*snapshot.Pod{p}
 		unplaced := p
 		if p.Request.MilliGPU > 0 || item.Request.MilliGPU == 0 {
@@ -178,18 +205,30 @@ func (d *decision) holdForPurchase(item *queue.Item) Result {
 		if unplaced != nil {
 			unplaced, _ = d.nodes.PlaceAll(one, cluster.Search{UpTo: cluster.Booting, Gang: item.Gang})
 		}
-		if unplaced != nil { // the purchase is for what is missing at the end
-			break
+		if unplaced == nil {
+			continue
 		}
+		rest, checkpoint := *item, d.journal.Checkpoint()
+		rest.Pods = item.Pods[k:]
+		if more := d.buy(&rest); more.Holds && more.Purchase != nil {
+			return more
+		}
+		d.journal.Rollback(checkpoint)
+		break
 	}
-	return Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+	return result
 }
 
 // boughtFor reports whether a node was bought for a gang.
 func (d *decision) boughtFor(g *gang.Info, n *cluster.Node) bool {
 	return slices.ContainsFunc(d.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
-		return b.Gang == g.ID && (scaling.HasInstance(b, n.InstanceID) || strings.HasPrefix(n.Name, b.Request+"/"))
+		return b.Gang == g.ID && isOfRequest(n.Node, b)
 	})
+}
+
+// isOfRequest reports whether a node, which may not have been launched yet, belongs to a request.
+func isOfRequest(n *snapshot.Node, b *snapshot.CapacityRequest) bool {
+	return scaling.HasInstance(b, n.InstanceID) || strings.HasPrefix(n.Name, b.Request+"/")
 }
 
 // reserveBoughtNodes reserves the nodes that were bought for a gang, and returns them.

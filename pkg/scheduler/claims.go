@@ -102,7 +102,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
 			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
 		default:
-			result = d.try(item, Result{}, d.useFree, d.awaitTerminating)
+			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.awaitOwn)
 		}
 		if !result.Holds {
 			if c == planned {
@@ -120,9 +120,12 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 	}
 }
 
-// awaitOwn places elastic pods on nodes that were bought for their gang and are booting.
+// awaitOwn places pods on nodes that were bought for their gang and are booting.
 func (d *decision) awaitOwn(item *queue.Item) Result {
 	progress := d.purchases[item.Gang.ID]
+	if progress == nil {
+		return Result{}
+	}
 	unplaced, err := d.nodes.PlaceAll(item.Pods, cluster.Search{
 		UpTo:   cluster.Booting,
 		Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) },

@@ -39,7 +39,7 @@ func TestConsolidation(t *testing.T) {
 			c.addQueue("r", "", 0, 0)
 			c.addGang("large", "r", train, 1, 1)
 		}, evicted},
-		"booting nodes": {func(c *testCluster) { c.launchOnlyNodeFor(c.addGang("late", "q", train, 6, 6)) }, nil},
+		"booting nodes": {func(c *testCluster) { c.launchOnlyNodeFor(c.addGang("late", "q", train, 5, 5)) }, nil},
 		"non-preemptible gang": {func(c *testCluster) {
 			c.Gangs[0].Groups[0].Min, c.Gangs[0].Priority, c.Gangs[0].NonPreemptible = 1, build, true
 		}, nil},

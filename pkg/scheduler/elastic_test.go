@@ -42,7 +42,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 			[]string{"launch 1 node of g5 for default/g"},
 			"1 of 4 pods run; the minimum is 1. The next one waits: WaitingForNodes: no free capacity",
 		},
-		"no second purchase while a node boots": {
+		"second purchase while a node boots": {
 			func(c *testCluster) {
 				c.addQueue("q", "", unlimited, unlimited)
 				c.addNodes(1, 1)
@@ -50,7 +50,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.setPurchaseLimits("q", nil)
 				c.launchNodesFor(c.addGang("g", "q", train, 1, 3, 0), g, 1)
 			},
-			nil,
+			[]string{"launch 1 node of g5 for default/g"},
 			"1 of 3 pods run; the minimum is 1. The next one waits: WaitingForNodes: its node is not usable yet",
 		},
 		"purchased node reserved for the gang": {

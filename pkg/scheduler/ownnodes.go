@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -45,8 +44,4 @@ func (d *decision) ownNodesCostLess(item *queue.Item, dollars float64) bool {
 // bought for it. It does so for at most twice their expected boot time.
 func (d *decision) waitsForOwnNodes(item *queue.Item, progress *scaling.Progress, dollars float64) bool {
 	return d.ownNodesCostLess(item, dollars) && !d.hasPassed(progress.ETA.Add(progress.ETA.Sub(progress.Since)))
-}
-
-func (d *decision) newPurchase(g *gang.Info) *scaling.Purchase {
-	return d.market.NewPurchase(g, d.queues.Path(g.Queue), d.homeZone(g))
 }

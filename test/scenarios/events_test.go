@@ -64,6 +64,11 @@ var events = map[string]struct {
 	"expect-idle":  {0, ": fail if the plan has steps", expectIdle},
 	"expect-text":  {2, "GANG TEXT: fail unless its status contains the text", expectText},
 	"expect-nodes": {1, "N: fail unless there are N nodes", expectNodes},
+	"expect-bound": {2, "PREFIX N: fail unless N pods whose names begin so have a node", expectBound},
+	"expect-replicas": {3,
+		"GANG GROUP N: fail unless replicas and maxReplicas let KubeRay create N replicas", expectReplicas},
+	"expect-requests": {0,
+		"N...: fail unless there is one CapacityRequest for each number of nodes, the smallest first", expectRequests},
 	"show": {1,
 		"requests|pods|nodes|next: print the objects, or the time of the next scheduling cycle", show},
 	"explain": {1,
@@ -121,6 +126,7 @@ var events = map[string]struct {
 	"budget":    {2, "NAME N: a PodDisruptionBudget allows N disruptions", budget},
 	"protect":   {2, "pod/NAME|NODE ANNOTATION: set the annotation to true", protect},
 
+	"refuse-pods": {2, "raycluster/NAME ERROR: KubeRay creates no more pods, and reports why", refusePods},
 	"maintenance": {2, "NODE TIME since the start: the cloud announces maintenance of its instance", maintenance},
 
 	"restart":   {0, ": restart the manager", restart},
