@@ -174,7 +174,10 @@ const maxPossibleReplicas = 64
 func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	possible := *o // a purchase that is tried out is not the gang's
-	possible.Purchase = nil
+	if d.market != nil {
+		possible.Purchase = d.newPurchase(o.Info)
+		possible.Purchase.Hypothetical = true
+	}
 	d.outcomes[o.Info] = &possible
 	defer func() { d.outcomes[o.Info] = o }()
 	for n := 0; grant.Replicas < grp.Workers.UserMaxReplicas && n < maxPossibleReplicas; n++ {
