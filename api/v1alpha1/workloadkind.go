@@ -43,6 +43,10 @@ type WorkloadKind struct {
 
 	// MinRoles is the path of the number of roles that must start together. Default: all roles.
 	MinRoles string `json:"minRoles,omitempty"`
+
+	// Finished are the conditions under which an object with roles has finished for good: a path that is set, or
+	// path=value. Default: one of the conditions Succeeded, Complete, Completed and Failed in its status is true.
+	Finished []string `json:"finished,omitempty"`
 }
 
 // WorkloadRole says where an object describes a set of equal pods.
@@ -113,6 +117,10 @@ func (v *validator) workloadKinds(list *field.Path) {
 		}
 		if !slices.Contains([]string{"", Preemptible, NonPreemptible}, k.Preemptibility) {
 			v.invalid(path.Child("preemptibility"), k.Preemptibility, "must be %s or %s", Preemptible, NonPreemptible)
+		}
+		for n, condition := range k.Finished {
+			text, _, _ := strings.Cut(condition, "=")
+			v.objectPath(text, path.Child("finished").Index(n))
 		}
 		v.workloadRoles(&k, path)
 	}

@@ -144,7 +144,7 @@ func (e *Executor) writeStatus(ctx context.Context, s plan.Status) error {
 	}
 	kind := "Warning"
 	if s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption ||
-		s.Reason == plan.WaitingForVolumes || s.Reason == plan.Suspended {
+		s.Reason == plan.WaitingForVolumes || !s.Pending() {
 		kind = "Normal"
 	}
 	for _, o := range s.Objects() {

@@ -65,6 +65,7 @@
 - group: sparkoperator.k8s.io
   kind: SparkApplication
   roleLabels: [spark-role]
+  finished: [.status.applicationState.state=COMPLETED, .status.applicationState.state=FAILED]
   roles:
   - {path: .spec.driver, template: [template]}
   - {path: .spec.executor, template: [template], replicas: instances, elastic: true}

@@ -44,6 +44,9 @@ func (t Table) With(rows []v1alpha1.WorkloadKind) Table {
 		if old := t[kind]; old != nil {
 			row.PriorityClassName = cmp.Or(row.PriorityClassName, old.PriorityClassName)
 			row.Wrapper = row.Wrapper || old.Wrapper
+			if len(row.Finished) == 0 {
+				row.Finished = old.Finished
+			}
 			if len(row.Roles) == 0 {
 				row.Roles, row.RoleLabels = old.Roles, old.RoleLabels
 				row.MinMember, row.MinRoles = old.MinMember, old.MinRoles

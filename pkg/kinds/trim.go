@@ -32,7 +32,7 @@ func (t Table) Trim(u *unstructured.Unstructured) *unstructured.Unstructured {
 	return &unstructured.Unstructured{Object: object}
 }
 
-// pathsOf returns the keys of the fields that Read needs.
+// pathsOf returns the keys of the fields that Read and End need.
 func pathsOf(kind *v1alpha1.WorkloadKind) (paths [][]string) {
 	add := func(from, path string, more ...string) {
 		switch {
@@ -42,6 +42,13 @@ func pathsOf(kind *v1alpha1.WorkloadKind) (paths [][]string) {
 		default:
 			paths = append(paths, slices.Concat(keysOf(from), keysOf(path), more))
 		}
+	}
+	for _, condition := range kind.Finished {
+		path, _, _ := strings.Cut(condition, "=")
+		add("", path)
+	}
+	for _, key := range []string{"type", "status", "lastTransitionTime"} {
+		add("", statusConditions, key)
 	}
 	add("", kind.MinRoles)
 	for _, path := range kind.MinMember {

@@ -15,6 +15,10 @@ func (f *finder) checkGang(w waiter) {
 	if f.Snapshot.Now.Before(w.Ray.FieldConflictUntil) {
 		f.addFieldConflict(w.Gang)
 	}
+	if w.End != nil {
+		f.checkFinished(w.Gang)
+		return
+	}
 	f.checkIdleCluster(w.Gang)
 	f.checkUnusedGPUs(w.Gang)
 	if !waits(w.status) {
@@ -230,13 +234,7 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 		g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0 || g.Ray.ServesTraffic {
 		return
 	}
-	gpus, hourly := int64(0), snapshot.Dollars(0)
-	for _, p := range g.Members {
-		if p.Node != "" && !p.Terminating {
-			gpus += p.Request.MilliGPU
-			hourly += priceOfPod(f.Snapshot, p)
-		}
-	}
+	gpus, hourly := f.heldBy(g)
 	if gpus == 0 {
 		return
 	}
@@ -248,13 +246,54 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"capmgr.io/idle-timeout=30m"),
 	}
-	if hourly > 0 {
-		p.Effect = Text{
-			plain(fmt.Sprintf("It costs %s/h, %s since then",
-				Hourly(hourly), Hourly(costOf(hourly, f.Snapshot.Now.Sub(since))))),
+	p.Effect = f.costSince(hourly, since)
+	f.add("idle/"+string(g.ID), p)
+}
+
+// checkFinished reports a workload that has finished and whose pods still hold GPUs.
+func (f *finder) checkFinished(g *snapshot.Gang) {
+	gpus, hourly := f.heldBy(g)
+	if gpus == 0 {
+		return
+	}
+	p := Problem{
+		Class:   Wastes,
+		Since:   g.End.At,
+		Cause:   Text{workload(g.Ref()), plain(" has finished and has held " + snapshot.FormatGPUs(gpus))},
+		Effect:  f.costSince(hourly, g.End.At),
+		Help:    Text{plain("Delete it when its logs are no longer needed")},
+		Command: explainCommand(g),
+	}
+	if g.Kind == "RayJob" {
+		p.Help = append(p.Help, plain(". With shutdownAfterJobFinishes, KubeRay frees the GPUs by itself"))
+	}
+	if !g.NonPreemptible {
+		p.Action = Text{plain("Evicts it as soon as another workload needs the GPUs")}
+	}
+	f.add("finished/"+string(g.ID), p)
+}
+
+// heldBy returns the thousandths of GPUs that the running pods of a gang hold, and what these pods cost per hour.
+func (f *finder) heldBy(g *snapshot.Gang) (gpus int64, hourly snapshot.Dollars) {
+	for _, p := range g.Members {
+		if p.Node != "" && !p.Terminating {
+			gpus += p.Request.MilliGPU
+			hourly += priceOfPod(f.Snapshot, p)
 		}
 	}
-	f.add("idle/"+string(g.ID), p)
+	return gpus, hourly
+}
+
+// costSince says what a workload costs per hour, and what it has cost since a time, which may be unknown.
+func (f *finder) costSince(hourly snapshot.Dollars, since time.Time) Text {
+	switch {
+	case hourly == 0:
+		return nil
+	case since.IsZero():
+		return Text{plain("It costs " + Hourly(hourly) + "/h")}
+	}
+	total := costOf(hourly, max(0, f.Snapshot.Now.Sub(since)))
+	return Text{plain(fmt.Sprintf("It costs %s/h, %s since then", Hourly(hourly), Hourly(total)))}
 }
 
 // checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. checkIdleCluster reports

@@ -90,6 +90,8 @@ func gangIndex(s *snapshot.Snapshot, namespace, kind, name string) int {
 func (in Input) whenOf(status *plan.Status, w Workload) Text {
 	now, next := in.Snapshot.Now, statusText(status, status.NextAction)
 	switch {
+	case status.Reason == plan.Finished:
+		return sentences(Text{plain("It does not run again")}, next)
 	case w.Running && !w.Expected.IsZero():
 		return Text{plain("It runs, and ends at " + Clock(w.Expected, now) + " at the latest")}
 	case w.Running:
@@ -133,7 +135,8 @@ func historyOf(in Input, v view, g *snapshot.Gang) []Act {
 func workloadsOf(in Input, v view, include func(*snapshot.Gang) bool) (out []Workload) {
 	for k, g := range in.Snapshot.Gangs {
 		status := in.Plan.Statuses[k]
-		if status.Reason == plan.Suspended || !include(g) {
+		isGone := g.End != nil && !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" })
+		if status.Reason == plan.Suspended || isGone || !include(g) {
 			continue
 		}
 		w := workloadOf(in, g, status)
@@ -179,6 +182,8 @@ func workloadOf(in Input, g *snapshot.Gang, status *plan.Status) Workload {
 		}
 	}
 	switch {
+	case g.End != nil:
+		w.Since = cmp.Or(g.End.At, started, w.Since)
 	case w.Running:
 		w.Since, w.Expected = started, g.ExpectedEnd
 	case status.Reason == plan.Running: // its pods are being bound

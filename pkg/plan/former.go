@@ -27,6 +27,7 @@ var formerReasons = map[Reason]Reason{
 	ScalingLimitReached: "BoundReached",
 	PurchasesDisabled:   "BoundReached",
 	FieldConflict:       "FieldContention",
+	Finished:            Suspended,
 }
 
 func (s Status) former() formerStatus {

@@ -16,6 +16,7 @@ type Reason string
 const (
 	Running                 Reason = "Running"
 	Suspended               Reason = "Suspended"               // by its user, when idle, or for its deletion
+	Finished                Reason = "Finished"                // its owner has succeeded or failed for good
 	Preempted               Reason = "Preempted"               // it is being evicted
 	GangIncomplete          Reason = "GangIncomplete"          // not all of its pods exist yet
 	UnmanagedPods           Reason = "UnmanagedPods"           // kube-scheduler schedules some of its pods
@@ -44,7 +45,7 @@ const (
 // Reasons returns the closed list.
 func Reasons() []Reason {
 	return []Reason{
-		Running, Suspended, Preempted, GangIncomplete, UnmanagedPods,
+		Running, Suspended, Finished, Preempted, GangIncomplete, UnmanagedPods,
 		QueueNotFound, NotLeafQueue, NotPermitted, Misconfigured,
 		ExceedsLimit, WaitingForQuota, NonPreemptibleOverQuota, NoNodeFits, NoMatchingNodeGroup,
 		TopologyPlacementFailed, PurchasesDisabled,
@@ -156,7 +157,9 @@ func (s Status) Sentence() string {
 }
 
 // Pending reports whether the status is about work that waits to be scheduled.
-func (s Status) Pending() bool { return s.Reason != Running && s.Reason != Suspended }
+func (s Status) Pending() bool {
+	return s.Reason != Running && s.Reason != Suspended && s.Reason != Finished
+}
 
 // stored is the part of a status that is written on the owner. It has nothing that changes with time alone, so that
 // it is written only when something happened.

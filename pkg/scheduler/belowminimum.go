@@ -17,7 +17,8 @@ import (
 // is free. If it never had its minimum, it does no work, and is stopped. Otherwise it continues, unless others can use
 // its capacity better.
 func (d *decision) stopBelowMinimum(o *outcome) {
-	if o.BelowMinimumGrace < 0 || o.Finishing || len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
+	if o.BelowMinimumGrace < 0 || o.Finishing || o.End != nil ||
+		len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
 		return
 	}
 	if due := d.awaitsPodsUntil(o); due.IsZero() || d.now.Before(due) {
@@ -72,7 +73,7 @@ func (d *decision) replace(o *outcome) {
 	}
 	d.unschedulable = map[podSet]Result{}
 	started := d.startInPlace(victim)
-	if most := d.snapshot.Limits.MaxEvictions; started == nil || most > 0 && before > 0 && d.victims.Evicted > most {
+	if started == nil || d.evictsTooMany(before) {
 		d.journal.Rollback(checkpoint)
 		d.unschedulable = unschedulable
 		return

@@ -25,7 +25,7 @@ const (
 func (d *decision) blocked(item *queue.Item) *Result {
 	g := item.Gang
 	d.current = g.Gang // Every attempt to schedule a gang begins here.
-	if d.victims.OfGang[g.ID] > 0 {
+	if d.victims.OfGang[g.ID] > 0 && g.End == nil {
 		return &Result{Reason: plan.Preempted, Cause: explain.BeingEvicted, Gang: g, Provisional: true}
 	}
 	if r := d.notAdmitted(g); r != nil {
@@ -72,6 +72,8 @@ func (d *decision) blocked(item *queue.Item) *Result {
 func (s *Scheduler) notAdmitted(g *gang.Info) *Result {
 	q, stopped := s.queues.ByName[g.Queue], g.Suspended && len(g.Running) == 0 && !g.AwaitsResume
 	switch {
+	case g.End != nil:
+		return &Result{Reason: plan.Finished, Cause: explain.HasFinished, Gang: g}
 	case g.Deleted:
 		return &Result{Reason: plan.Suspended, Cause: explain.BeingDeleted, Gang: g, Provisional: g.StuckPod() == nil}
 	case stopped && g.Ray.SuspendedByCapmgr:

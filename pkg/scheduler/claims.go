@@ -101,6 +101,8 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == granted && !d.isGranted(g, item.Unit):
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
 			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
+		case d.purchases[g.ID] != nil && item.Unit == nil:
+			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.holdForPurchase)
 		default:
 			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.awaitOwn)
 		}

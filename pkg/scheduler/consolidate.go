@@ -68,7 +68,7 @@ func cannotUseFreeNodes(r plan.Reason) bool {
 	switch r {
 	case plan.Running, plan.ExceedsLimit, plan.WaitingForQuota,
 		plan.NonPreemptibleOverQuota, plan.QueueNotFound, plan.NotLeafQueue,
-		plan.Misconfigured, plan.NotPermitted, plan.Suspended:
+		plan.Misconfigured, plan.NotPermitted, plan.Suspended, plan.Finished:
 		return true
 	}
 	return false

@@ -18,23 +18,28 @@ import (
 // help, evicting more does not either.
 const preemptionRetry = 5 * time.Minute
 
+// mayEvict reports whether anything may be evicted for an item now.
+func (d *decision) mayEvict(item *queue.Item) bool {
+	g := item.Gang
+	if len(d.victims.ByGang) == 0 || !g.MayPreempt ||
+		item.Unit != nil && g.Ray.NeedsAllPodsToStart || d.outOfBudget() {
+		return false
+	}
+	if !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 &&
+		!d.hasPassed(g.VictimsEvictedAt.Add(preemptionRetry)) {
+		return false
+	}
+	if g.PreemptionDelay > 0 && !d.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {
+		return false
+	}
+	return item.Pods[0].DeviceError == "" // Otherwise it fits no node, whatever is evicted.
+}
+
 // evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be
 // preempted.
 func (d *decision) evict(item *queue.Item) Result {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 || !g.MayPreempt ||
-		item.Unit != nil && g.Ray.NeedsAllPodsToStart || d.outOfBudget() {
-		return Result{}
-	}
-	retry := g.VictimsEvictedAt.Add(preemptionRetry)
-	if !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 && d.now.Before(retry) {
-		d.requeueAt(retry)
-		return Result{}
-	}
-	if g.PreemptionDelay > 0 && !d.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {
-		return Result{}
-	}
-	if item.Pods[0].DeviceError != "" { // it fits no node, whatever is evicted
+	if !d.mayEvict(item) {
 		return Result{}
 	}
 	before := d.victims.Evicted
@@ -56,19 +61,35 @@ func (d *decision) evict(item *queue.Item) Result {
 		p.Relocate = false
 		victims, protected, err = find(p)
 	}
-	most := d.snapshot.Limits.MaxEvictions
 	switch {
 	case err != nil:
 		return failure(err)
-	case victims == nil || most > 0 && before > 0 && d.victims.Evicted > most:
+	case victims == nil || d.evictsTooMany(before):
 		return Result{Protected: protected}
 	}
-	clear(d.unschedulable) // the victims may leave more capacity than the preemptor needs
-	reason := explain.ForPreemptor(g, relocated)
+	d.recordEvictions(g, victims, relocated)
+	return Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: relocated}
+}
+
+// evictsTooMany reports whether the decision has passed its limit on evictions since it had evicted some pods. The
+// first preemptor is exempt, so that a large one can start at all.
+func (d *decision) evictsTooMany(before int) bool {
+	most := d.snapshot.Limits.MaxEvictions
+	return most > 0 && before > 0 && d.victims.Evicted > most
+}
+
+// recordEvictions adds the victims of a gang to the plan.
+func (d *decision) recordEvictions(g *gang.Info, victims []*preempt.Victim, relocated bool) {
+	clear(d.unschedulable) // The victims may leave more capacity than the preemptor needs.
+	before := len(d.evictions)
+	d.journal.Record(func() { d.evictions = d.evictions[:before] })
 	for _, v := range victims {
+		reason := explain.ForPreemptor(g, relocated)
+		if v.Gang.End != nil {
+			reason = explain.AfterFinishing(g)
+		}
 		d.evictions = append(d.evictions, eviction{Victim: v, Beneficiary: g, Relocates: relocated, Reason: reason})
 	}
-	return Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: relocated}
 }
 
 // enforceQueueLimits evicts what queues use beyond a limit that was lowered: elastic replicas first, a bounded number

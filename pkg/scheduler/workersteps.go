@@ -125,7 +125,8 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 	if o == nil {
 		o = &outcome{Info: g, Result: Result{Reason: plan.Running}}
 	}
-	if o.Result.Reason != plan.Running || !g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.Ray.FieldConflictUntil) {
+	if o.Result.Reason != plan.Running || g.End != nil ||
+		!g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.Ray.FieldConflictUntil) {
 		return nil
 	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
@@ -190,9 +191,9 @@ func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Subgroup, grant
 		}
 		result := Result{}
 		if limit := d.queues.Exceeded(o.Info, item.Request, queue.Allocated); limit != nil {
-			result = Result{Reason: reasonOf(limit), Limit: limit, Item: item}
+			result = d.try(item, Result{Reason: reasonOf(limit), Limit: limit}, d.evictingFinished(d.awaitFreedLimit))
 		} else {
-			result = d.try(item, result, d.useFree, d.awaitBooting, d.buy)
+			result = d.try(item, result, d.useFree, d.evictingFinished(d.awaitBooting), d.buy)
 		}
 		if !result.Holds {
 			grant.Reason = fmt.Sprintf("%s: %s", result.Reason, d.explainer.Text(&result))

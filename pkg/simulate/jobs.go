@@ -38,7 +38,9 @@ func (w *World) createJobPod(j *batchv1.Job) bool {
 func (w *World) replacePod(lost *corev1.Pod) {
 	owner := metav1.GetControllerOf(lost)
 	if owner != nil && w.owners[owner.UID] != nil {
-		w.replaceOwnedPod(lost)
+		if w.cache.Kinds().End(w.owners[owner.UID]) == nil {
+			w.replaceOwnedPod(lost)
+		}
 		return
 	}
 	if owner == nil || owner.Kind != "Job" {

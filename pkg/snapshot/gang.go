@@ -62,6 +62,10 @@ type Gang struct {
 	Finishing  bool   // it is being deleted, or its first pods have finished
 	Invalid    string // why the owner's spec makes no gang; "" if it does
 
+	// End is set if the status of the owner says that the work has succeeded or failed for good. Operators often leave
+	// the pods of such work in place.
+	End *End
+
 	Groups []Subgroup // the head first, then in the owner's order
 
 	// existing pods that have not finished, by group, creation and name; without pending pods with scheduling gates
@@ -85,6 +89,12 @@ type Gang struct {
 	GangHistory             // zero for a new gang
 	Lifetime                // zero if nothing says how long it runs
 	Ray         RayWorkload // zero for other workloads
+}
+
+// End describes how a workload has finished.
+type End struct {
+	State string    // State is the owner's own word for it, such as Failed. It may be empty.
+	At    time.Time // At is zero if the owner's status has no time.
 }
 
 // GangHistory is what has happened to a gang.

@@ -204,7 +204,7 @@ func (b *builder) setHistory(g *snapshot.Gang) {
 
 // setExpectedEnd sets when a running gang is expected to end: its expected runtime after its minimum was running.
 func setExpectedEnd(g *snapshot.Gang) {
-	if g.ExpectedRuntime == 0 {
+	if g.ExpectedRuntime == 0 || g.End != nil { // The pods that finished work leaves behind do not end by themselves.
 		return
 	}
 	var starts []time.Time

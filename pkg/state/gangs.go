@@ -55,6 +55,7 @@ func (b *builder) addGangs() {
 			if len(g.Members) > 0 {
 				setDelays(g, g.Members[0].Object.Annotations)
 			}
+			b.setEnd(g)
 			validateSharing(g)
 			removeGatedPods(g)
 			b.setTopology(g)

@@ -71,6 +71,7 @@ type owner struct {
 	labels      map[string]string // only inheritedLabels count
 	annotations map[string]string // of capmgr and KAI Scheduler, without the status
 	layout      *kinds.Layout     // nil if its kind describes no gang
+	end         *snapshot.End     // nil unless its status says that it has finished
 	created     metav1.Time
 	deleted     bool
 	lastStatus  string
@@ -148,7 +149,8 @@ var statusAnnotations = []string{
 func (o *owner) equals(old *owner) bool {
 	return old != nil && o.ref == old.ref && o.controller == old.controller && o.deleted == old.deleted &&
 		!slices.ContainsFunc(inheritedLabels, func(key string) bool { return o.labels[key] != old.labels[key] }) &&
-		maps.Equal(o.annotations, old.annotations) && reflect.DeepEqual(o.layout, old.layout)
+		maps.Equal(o.annotations, old.annotations) && reflect.DeepEqual(o.layout, old.layout) &&
+		reflect.DeepEqual(o.end, old.end)
 }
 
 // setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
@@ -208,7 +210,9 @@ func (c *Cache) deleteOwner(uid types.UID) {
 
 // setJob adds or replaces a batch Job.
 func (c *Cache) setJob(j *batchv1.Job) {
-	c.setOwner(newOwner(jobKind.WithVersion("v1"), j))
+	o := newOwner(jobKind.WithVersion("v1"), j)
+	o.end = endOfJob(j)
+	c.setOwner(o)
 	c.owners.jobs[j.UID] = j
 	c.last.changedWorkloads[j.UID] = true
 	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {

@@ -66,6 +66,9 @@ func (b *builder) observeRuns(removed, added []*snapshot.Gang) {
 		g.EarlierRuntimes = r.earlier
 		running := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 		switch {
+		case g.End != nil: // Its pods may stay for much longer.
+			h.end(r, cmp.Or(g.End.At, b.snapshot.Now))
+			r.started = time.Time{}
 		case running >= 0:
 			r.started = cmp.Or(r.started, g.Members[running].Started)
 		case g.PreemptedFor != "" || g.Suspended ||
@@ -77,7 +80,7 @@ func (b *builder) observeRuns(removed, added []*snapshot.Gang) {
 
 // end adds a run to its series.
 func (h *runHistory) end(r *run, now time.Time) {
-	if r.started.IsZero() {
+	if r.started.IsZero() || !now.After(r.started) {
 		return
 	}
 	before := h.series[r.series].Runtimes

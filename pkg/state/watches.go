@@ -115,7 +115,7 @@ func (c *Cache) Kinds() kinds.Table { return c.owners.table }
 func (c *Cache) Objects() cache.ResourceEventHandler {
 	return handler(func(u *unstructured.Unstructured) {
 		o := newOwner(u.GroupVersionKind(), u)
-		o.layout = c.owners.table.Read(u)
+		o.layout, o.end = c.owners.table.Read(u), c.owners.table.End(u)
 		c.changeIf(func() bool {
 			if o.kind == kinds.PodGroup {
 				return c.setKAIGroup(o)

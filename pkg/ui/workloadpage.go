@@ -26,7 +26,15 @@ func viewWorkload(r *http.Request, viewer overview.Viewer, in overview.Input, _ 
 }
 
 func (v workloadView) title() string {
+	if v.Reason == plan.Finished {
+		return v.Object.Name + " has finished"
+	}
 	return v.Object.Name + choose(v.Running, " runs", " waits: "+string(v.Reason))
+}
+
+// state is the label of the time since which the workload is in its present state.
+func (v workloadView) state() string {
+	return choose(v.Reason == plan.Finished, "Finished", choose(v.Running, "Runs", "Waits"))
 }
 
 func (v workloadView) parts(f frame) []part {
@@ -50,7 +58,7 @@ func (v workloadView) answer(f frame) element {
 			g.If(len(v.Help) > 0, line("Helps", v.Help))),
 	}
 	return banner("Why, when, and what helps", about,
-		figure(choose(v.Running, "Runs", "Waits"), g.Text(f.lasting(v.Since))),
+		figure(v.state(), g.Text(f.lasting(v.Since))),
 		figure("GPUs", g.Text(gpus(v.GPUs))),
 		g.If(v.Hourly != 0, g.Group{
 			figure("Now", perHour(v.Hourly)), figure("Cost so far", g.Text(overview.Hourly(v.Cost))),
@@ -90,7 +98,7 @@ func (v workloadView) history(f frame) element {
 		expected = append(expected, overview.Act{Time: v.Expected, Text: text})
 	}
 	type pods = overview.Group
-	return columns("", f.timeline(v.History, choose(v.Running, "Runs", "Waits"), expected),
+	return columns("", f.timeline(v.History, v.state(), expected),
 		section("h-pods", true, heading("h-pods", "Its pods"), table("", v.Groups,
 			column[pods]{"Group", "", func(p pods) g.Node { return g.Text(p.Name) }},
 			column[pods]{"Running", "num", func(p pods) g.Node { return g.Textf("%d", p.Running) }},

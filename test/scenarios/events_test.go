@@ -85,6 +85,8 @@ var events = map[string]struct {
 	"finish":  {1, "pod/NAME: it succeeds", finish},
 	"succeed": {1, "rayjob/NAME: its job succeeds", endRayJob(false)},
 	"fail":    {1, "rayjob/NAME: its job fails, and KubeRay retries it on a new RayCluster", endRayJob(true)},
+	"end-job": {2, "rayjob/NAME Complete|Failed: its job ends for good, and KubeRay leaves its RayCluster in place",
+		leaveCluster},
 	"label": {2, "raycluster/NAME|rayjob/NAME|pod/NAME|NODE KEY=VALUE: set a label; an empty value removes it",
 		label},
 	"scale":   {3, "raycluster/NAME GROUP REPLICAS: set the replicas of a worker group", scale},
@@ -518,6 +520,14 @@ func endRayJob(failed bool) event {
 		_, ns, name := parseObject(args[0])
 		return "", s.world.EndRayJob(ns, name, failed)
 	}
+}
+
+func leaveCluster(s *scenario, args []string) (string, error) {
+	_, ns, name := parseObject(args[0])
+	return "", s.world.ChangeRayJob(ns, name, func(j *rayv1.RayJob) {
+		j.Spec.ShutdownAfterJobFinishes = false
+		j.Status.JobDeploymentStatus, j.Status.EndTime = rayv1.JobDeploymentStatus(args[1]), &metav1.Time{Time: s.world.Now}
+	})
 }
 
 func label(s *scenario, args []string) (string, error) {

@@ -520,7 +520,7 @@ func createObject(w *simulate.World, document []byte) error {
 		}
 		u.SetNamespace(orDefault(u.GetNamespace(), namespace))
 		w.PutBuffer(u)
-	case "PyTorchJob":
+	case "PyTorchJob", "MPIJob", "JobSet":
 		u := &unstructured.Unstructured{}
 		if err := read(u); err != nil {
 			return err

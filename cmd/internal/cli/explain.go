@@ -151,12 +151,14 @@ func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (pla
 		}
 		return v, err
 	}
-	if rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) && j.Annotations[v1alpha1.StatusAnnotation] == "" {
-		return plan.Status{}, fmt.Errorf("rayjob %s/%s has finished: %s", namespace, name, j.Status.JobDeploymentStatus)
-	}
 	rc, err := clusterOf(ctx, c, j)
 	if err != nil {
 		return plan.Status{}, err
+	}
+	// The manager stops updating the annotation when the RayCluster is gone.
+	if rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) &&
+		(rc == nil || j.Annotations[v1alpha1.StatusAnnotation] == "") {
+		return plan.Status{}, fmt.Errorf("rayjob %s/%s has finished: %s", namespace, name, j.Status.JobDeploymentStatus)
 	}
 	v, err := withWarning(ctx, c, "RayJob", j, rc)
 	if rc == nil && isRefusedSilently(j) && (err != nil || v.Reason == plan.GangIncomplete && v.Advice != "") {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -119,11 +120,14 @@ func ofOwner(ctx context.Context, c client.Client, namespace string, target Targ
 	if err != nil {
 		return nil, err
 	}
+	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), namespace, target.Name)
 	if o.Annotations[v1alpha1.StatusAnnotation] != "" {
 		v, err := stored(o.GroupVersionKind(), o)
+		if err == nil && v.Reason != plan.Finished {
+			err = checkUnfinished(ctx, c, o, what)
+		}
 		return []plan.Status{v}, err
 	}
-	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), namespace, target.Name)
 	all, pods, err := newOwnerReader(c).statusesBelow(ctx, o, what)
 	switch {
 	case err != nil:
@@ -139,6 +143,20 @@ func ofOwner(ctx context.Context, c client.Client, namespace string, target Targ
 			"capmgr is not running, or another scheduler is responsible", what, v.Message)
 	}
 	return append(all, v), nil
+}
+
+// checkUnfinished returns an error if a workload has finished. Its annotation is out of date then, because the manager
+// stops updating it when the last pod has ended.
+func checkUnfinished(ctx context.Context, c client.Client, o *metav1.PartialObjectMetadata, what string) error {
+	u := &unstructured.Unstructured{}
+	u.SetGroupVersionKind(o.GroupVersionKind())
+	if err := c.Get(ctx, client.ObjectKeyFromObject(o), u); err != nil {
+		return fmt.Errorf("get %s: %w", what, err)
+	}
+	if end := kinds.BuiltIn().End(u); end != nil {
+		return fmt.Errorf("%s has finished: %s", what, end.State)
+	}
+	return nil
 }
 
 // statusesBelow returns the statuses of the gangs below an object, and of the pods that have theirs in a condition.

@@ -48,7 +48,7 @@ func (i *Info) replicas(grp *snapshot.Subgroup) (n int) {
 // Ray's autoscaler, they are those that it has asked for.
 func (i *Info) planReplicas(grp *snapshot.Subgroup) {
 	w := grp.Workers
-	if grp.Gated || i.Suspended || i.Finishing || len(i.NotCreated) > 0 {
+	if grp.Template == nil || grp.Gated || i.Suspended || i.Finishing || i.End != nil || len(i.NotCreated) > 0 {
 		return
 	}
 	first, desired, most := i.replicas(grp), max(w.DesiredReplicas, w.MinReplicas), MostReplicas(i.Gang, grp)

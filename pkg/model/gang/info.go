@@ -95,7 +95,7 @@ func New(g *snapshot.Gang) *Info {
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""
 	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 ||
 		i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero())
-	if i.Invalid == "" && !i.Deleted && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) &&
+	if i.Invalid == "" && !i.Deleted && i.End == nil && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) &&
 		len(i.Running) == 0 && len(i.NotCreated) == 0 &&
 		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() &&
 		i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
@@ -127,6 +127,9 @@ func New(g *snapshot.Gang) *Info {
 		if !u.Exists() && !u.Opportunistic {
 			i.Requested = i.Requested.Add(Sum(u.Pods))
 		}
+	}
+	if i.End != nil { // Pods that will never be scheduled must not raise the fair share of their queue.
+		i.Requested = snapshot.Resources{}
 	}
 	return i
 }

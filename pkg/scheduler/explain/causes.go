@@ -15,6 +15,7 @@ type Cause int
 const (
 	BeingEvicted Cause = iota + 1
 	BeingDeleted
+	HasFinished
 	OldPodsTerminating
 	SuspendedWhenIdle
 	OwnerSuspended
@@ -47,6 +48,8 @@ func causeTexts(r *Result) resultTexts {
 		return resultTexts{message: "being evicted"}
 	case BeingDeleted:
 		return withStuckPod(g, resultTexts{message: "it is being deleted"})
+	case HasFinished:
+		return finishedTexts(g)
 	case OldPodsTerminating:
 		return withStuckPod(g, resultTexts{message: "its old pods are still terminating"})
 	case SuspendedWhenIdle:
@@ -99,6 +102,24 @@ func causeTexts(r *Result) resultTexts {
 		}
 	}
 	return resultTexts{}
+}
+
+func finishedTexts(g *gang.Info) resultTexts {
+	t := resultTexts{message: "it has finished"}
+	if !g.End.At.IsZero() {
+		t.message = "it finished on " + date(g.End.At)
+	}
+	if g.End.State != "" {
+		t.message += " (" + g.End.State + ")"
+	}
+	if gpus := g.Allocated.MilliGPU; gpus > 0 {
+		t.message += ", and its pods still hold " + snapshot.FormatGPUs(gpus)
+		t.advice = "Delete it when you no longer need its logs"
+		if !g.NonPreemptible {
+			t.nextAction = "It will be evicted as soon as another workload needs its GPUs"
+		}
+	}
+	return t
 }
 
 func shortLivedPodsTexts(g *gang.Info) resultTexts {

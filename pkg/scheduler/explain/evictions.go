@@ -20,6 +20,11 @@ func ForPreemptor(g *gang.Info, relocates bool) string {
 	return text
 }
 
+// AfterFinishing names the gang that gets the GPUs of finished work.
+func AfterFinishing(g *gang.Info) string {
+	return fmt.Sprintf("because it has finished and %s (queue %s) needs the capacity", g.Ref(), g.Queue)
+}
+
 // ForReplacements names the gangs that start in the place of one below its minimum.
 func ForReplacements(started []Result) string {
 	text := ForPreemptor(started[0].Item.Gang, false)

@@ -17,6 +17,8 @@ type Index struct {
 	byNode  victimLists
 	added   []*Victim // in neither of them yet
 
+	finished []*Victim // These victims have finished and still hold GPUs. They are sorted.
+
 	// What the decision evicts: the number of pods, and by gang.
 	Evicted int
 	OfGang  map[snapshot.GangID]int
@@ -76,6 +78,10 @@ func (x *Index) Sort() {
 	}
 	slices.SortFunc(x.added, compareVictims)
 	for _, v := range x.added {
+		if v.wastesGPUs() {
+			at, _ := slices.BinarySearchFunc(x.finished, v, compareVictims)
+			x.finished = slices.Insert(x.finished, at, v)
+		}
 		insert(&x.byQueue, v.Gang.Queue, v)
 		for _, node := range v.nodes {
 			insert(&x.byNode, node, v)
@@ -97,6 +103,9 @@ func (x *Index) Remove(g *gang.Info) {
 		x.Sort()
 	}
 	for _, v := range x.ByGang[g.ID] {
+		if v.wastesGPUs() {
+			x.finished = slices.DeleteFunc(x.finished, func(o *Victim) bool { return o == v })
+		}
 		x.byQueue.remove(g.Queue, v)
 		for _, node := range v.nodes {
 			x.byNode.remove(node, v)

@@ -46,10 +46,12 @@ type wait struct {
 
 func (w wait) plus(o wait) wait { return wait{w.seconds + o.seconds, w.growth + o.growth} }
 
-// waitFor returns the wait that outweighs the loss of a victim. Elastic workers and idle gangs lose nothing.
+// waitFor returns the wait that outweighs the loss of a victim. Elastic workers lose nothing, nor do idle or finished
+// gangs.
 func (s *search) waitFor(v *Victim) wait {
 	q := s.Queues.Of(v.Gang.Queue)
-	if q.ReclaimWaitFactor == 0 || !v.Whole || v.cost.busy == 0 || !s.Now.Before(s.reclaimsFrom(v)) || s.isOwed(v) {
+	if q.ReclaimWaitFactor == 0 || !v.Whole || v.cost.busy == 0 || v.Gang.End != nil ||
+		!s.Now.Before(s.reclaimsFrom(v)) || s.isOwed(v) {
 		return wait{}
 	}
 	resource := v.Request.Dominant()

@@ -18,7 +18,8 @@ const (
 // priority, and not for a queue beyond its quota if its own is within.
 func (s *search) mayRelocate(v *Victim) bool {
 	own := s.Queues.Of(v.Gang.Queue)
-	if v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated || !s.ranFor(v, max(minAge, own.MinRuntime)) {
+	if v.Gang.End != nil || v.Gang.Priority > s.Gang.Priority ||
+		len(v.Pods) > maxRelocated || !s.ranFor(v, max(minAge, own.MinRuntime)) {
 		return false
 	}
 	_, quota := s.entitled(nil)

@@ -92,7 +92,7 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 	}
 	evicted := int64(0)
 	for _, v := range s.victims {
-		if s.Relocate || v.Gang.Queue != s.Gang.Queue && !s.hasTimedOut(v) {
+		if s.Relocate || v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil && !s.hasTimedOut(v) {
 			evicted += v.Request.MilliGPU
 		}
 	}
@@ -130,12 +130,13 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 				break
 			}
 			s.Nodes.Evaluated++
+			finished := v.Gang.End != nil
 			v = s.Victims.remaining(v)
 			if v != nil && accept(v) && s.mayEvict(v, contested) {
 				best = v
 				break
 			}
-			if !s.Relocate && q != s.Gang.Queue && !s.mayReclaim(q, s.Request) {
+			if !finished && !s.Relocate && q != s.Gang.Queue && !s.mayReclaim(q, s.Request) {
 				break
 			}
 		}

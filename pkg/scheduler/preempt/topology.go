@@ -23,7 +23,8 @@ func (s *search) evictInDomains() (bool, error) {
 func (s *search) mostRoom(n *cluster.Node) snapshot.Resources {
 	room := n.FreeSoon()
 	for _, v := range s.Victims.byNode.of[n.Name] {
-		if !v.Whole || !s.Relocate && v.Gang.Queue == s.Gang.Queue && v.Gang.Priority >= s.Gang.Priority {
+		outranks := v.Gang.Queue == s.Gang.Queue && v.Gang.Priority >= s.Gang.Priority && !s.isFreeToTake(v)
+		if !v.Whole || !s.Relocate && outranks {
 			continue
 		}
 		for _, p := range n.Pods {

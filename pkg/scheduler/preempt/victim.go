@@ -30,7 +30,7 @@ func victimsOf(g *gang.Info) (victims []*Victim) {
 	}
 	for k := range g.Groups {
 		grp := &g.Groups[k]
-		if grp.NotElastic || len(g.Running) <= grp.Min {
+		if grp.NotElastic || g.End != nil || len(g.Running) <= grp.Min {
 			continue
 		}
 		var replicas []*Victim
@@ -77,6 +77,9 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 		priority: int64(g.Priority),
 		youngest: math.MinInt64,
 	}
+	if g.End == nil {
+		v.cost.unfinished = 1
+	}
 	if whole {
 		v.cost.whole, v.cost.restarts = 1, g.Restarts
 	}
@@ -99,6 +102,7 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 
 // cost orders victims and sets of them by what is lost; the first difference decides.
 type cost struct {
+	unfinished    int   // 0 if all victims have finished, otherwise 1
 	overRestarts  int   // working gangs that would be restarted more than maxRestarts times
 	whole         int   // gangs that stop
 	busy          int   // 0 for victims in which nothing runs, 1 for those that do not use their GPUs, 2 for others
@@ -111,7 +115,7 @@ type cost struct {
 }
 
 func (c cost) compare(o cost) int {
-	return cmp.Or(cmp.Compare(c.overRestarts, o.overRestarts),
+	return cmp.Or(cmp.Compare(c.unfinished, o.unfinished), cmp.Compare(c.overRestarts, o.overRestarts),
 		cmp.Compare(c.whole, o.whole), cmp.Compare(c.busy, o.busy),
 		cmp.Compare(c.queuePriority, o.queuePriority), cmp.Compare(c.milliGPU, o.milliGPU),
 		cmp.Compare(c.milliCPU, o.milliCPU), cmp.Compare(c.priority, o.priority), cmp.Compare(c.restarts, o.restarts),
@@ -119,7 +123,7 @@ func (c cost) compare(o cost) int {
 }
 
 func (c cost) plus(o cost) cost {
-	return cost{c.overRestarts + o.overRestarts, c.whole + o.whole, c.busy + o.busy,
+	return cost{max(c.unfinished, o.unfinished), c.overRestarts + o.overRestarts, c.whole + o.whole, c.busy + o.busy,
 		max(c.queuePriority, o.queuePriority), c.milliGPU + o.milliGPU, c.milliCPU + o.milliCPU,
 		c.priority + o.priority, c.restarts + o.restarts, min(c.youngest, o.youngest)}
 }
