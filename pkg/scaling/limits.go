@@ -332,5 +332,9 @@ func LimitsOf(s *snapshot.Snapshot, path []string) *snapshot.PurchaseLimits {
 			own.PreemptionDelay, own.NoPreemptionDelay = limits.PreemptionDelay, limits.NoPreemptionDelay
 		}
 	}
+	if defaults := s.DefaultPurchaseLimits; own != nil && defaults != nil &&
+		own.PreemptionDelay == 0 && !own.NoPreemptionDelay {
+		own.PreemptionDelay, own.NoPreemptionDelay = defaults.PreemptionDelay, defaults.NoPreemptionDelay
+	}
 	return cmp.Or(own, s.DefaultPurchaseLimits)
 }

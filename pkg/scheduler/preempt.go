@@ -203,7 +203,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	return steps
 }
 
-// preemptionDelay returns how long a gang waits for nodes before it evicts others.
+// preemptionDelay returns how long a gang waits for nodes before it evicts others, or 0 if its queue sets no delay.
 func (d *decision) preemptionDelay(g *gang.Info) time.Duration {
 	limits := scaling.LimitsOf(d.snapshot, d.queues.ByName[g.Queue].Path)
 	if g.NonPreemptible || limits == nil {
@@ -212,13 +212,33 @@ func (d *decision) preemptionDelay(g *gang.Info) time.Duration {
 	return limits.PreemptionDelay
 }
 
+// prefersNodes reports whether a gang evicts others only if no nodes are on their way for it and none can be bought.
+// This is the default for preemptible gangs: new nodes cost the same whoever gets them, and an eviction destroys work.
+func (d *decision) prefersNodes(g *gang.Info) bool {
+	if g.NonPreemptible || g.HasPreemptionDelay {
+		return false
+	}
+	limits := scaling.LimitsOf(d.snapshot, d.queues.ByName[g.Queue].Path)
+	return limits == nil || limits.PreemptionDelay == 0 && !limits.NoPreemptionDelay
+}
+
+// maxNodeWait is how long a gang that prefers nodes goes on to other node groups when its nodes do not become usable.
+// It is twice the default provision timeout. Without it, a gang could alternate between two broken groups for ever.
+const maxNodeWait = 30 * time.Minute
+
+// triesOtherNodes reports whether a gang whose purchase has just failed evicts nothing in this decision. Only the next
+// one knows whether other nodes can be bought.
+func (d *decision) triesOtherNodes(g *gang.Info) bool {
+	return d.failed[g.ID] && d.prefersNodes(g) && d.now.Sub(g.WaitingSince()) < maxNodeWait
+}
+
 // evictsFirst reports whether a gang evicts others rather than wait for nodes or buy them. With a preemptionDelay, it
 // does so when it has waited for that long, and either its own purchase did not help, or the nodes that it has a claim
 // to are late. If others have taken the nodes that it counted on, it buys its own.
 func (d *decision) evictsFirst(g *gang.Info) bool {
 	delay := d.preemptionDelay(g)
 	if delay == 0 {
-		return true
+		return !d.prefersNodes(g)
 	}
 	if !d.hasPassed(g.WaitingSince().Add(delay)) {
 		return false

@@ -77,6 +77,9 @@ type Gang struct {
 	BelowMinimumGrace time.Duration // how long it may run with fewer pods than its minimum; negative: forever
 	PreemptionDelay   time.Duration // how long it waits before it evicts others, whatever its queue says
 
+	// HasPreemptionDelay is true if an annotation sets PreemptionDelay, even to 0.
+	HasPreemptionDelay bool
+
 	PodGroup   ObjectRef // that the Job controller created for the Job; zero: none
 	Controller string    // UID of the controller of a single pod; "": it has none
 

@@ -15,7 +15,8 @@ func setDelays(g *snapshot.Gang, annotations map[string]string) {
 		g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, belowMinimumGrace(annotations))
 	}
 	if text := annotations[v1alpha1.PreemptionDelayAnnotation]; text != "" && g.PreemptionDelay == 0 {
-		delay, _ := time.ParseDuration(text) // 0 if it is invalid
-		g.PreemptionDelay = max(0, delay)
+		if delay, err := time.ParseDuration(text); err == nil && delay >= 0 {
+			g.PreemptionDelay, g.HasPreemptionDelay = delay, true
+		}
 	}
 }

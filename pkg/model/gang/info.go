@@ -99,7 +99,7 @@ func New(g *snapshot.Gang) *Info {
 		len(i.Running) == 0 && len(i.NotCreated) == 0 &&
 		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() &&
 		i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
-		i.PreemptionDelay == 0 && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
+		i.PreemptionDelay == 0 && !i.HasPreemptionDelay && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
 		i.PodSet = unique.Make(PodSet{i.PodSetHash, i.Priority, i.NonPreemptible, i.NeverPreempts, i.SingleZone,
 			i.ExpectedRuntime, i.CheckpointTime})
 	}
