@@ -102,7 +102,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []Result) {
 		var result Result
 		if d.queues.Exceeded(g, item.Request, queue.Allocated) == nil {
 			result = d.try(item, Result{}, func(item *queue.Item) Result {
-				return d.await(item, cluster.Terminating, plan.WaitingForPreemption)
+				return d.await(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption)
 			})
 		}
 		if !result.Holds {

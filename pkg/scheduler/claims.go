@@ -97,7 +97,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == purchased:
 			result = d.try(item, Result{}, d.useOwn, d.awaitOwn)
 		case c == relocated:
-			result = d.try(item, Result{}, d.useElsewhere, d.useFree, d.awaitTerminating)
+			result = d.try(item, Result{}, d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
 		case c == granted && !d.isGranted(g, item.Unit):
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
 			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
@@ -140,11 +140,22 @@ func (d *decision) awaitOwn(item *queue.Item) Result {
 
 // useElsewhere places the replacements of relocated pods, but not on the nodes that these have left for others.
 func (d *decision) useElsewhere(item *queue.Item) Result {
-	return d.useOnly(item, func(n *cluster.Node) bool {
+	return d.useOnly(item, d.elsewhere(item.Gang))
+}
+
+// awaitElsewhere is like useElsewhere, but also uses the capacity of terminating pods.
+func (d *decision) awaitElsewhere(item *queue.Item) Result {
+	search := cluster.Search{UpTo: cluster.Terminating, Accept: d.elsewhere(item.Gang)}
+	return d.await(item, search, plan.WaitingForPreemption)
+}
+
+// elsewhere returns a function that accepts the nodes which a relocated gang has not left for others.
+func (d *decision) elsewhere(g *gang.Info) func(*cluster.Node) bool {
+	return func(n *cluster.Node) bool {
 		return !slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool {
-			return belongsTo(item.Gang, r) && leaves(r, n)
+			return belongsTo(g, r) && leaves(r, n)
 		})
-	})
+	}
 }
 
 func leaves(r *snapshot.Relocation, n *cluster.Node) bool {

@@ -116,10 +116,10 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 // fitElsewhere places all victims on other nodes of the same zone.
 func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
 	for _, v := range victims {
-		unplaced, err := d.nodes.PlaceAll(v.Pods, cluster.Search{
+		ok, _ := d.preemption.PlaceAgain(v, cluster.Search{ // An error only keeps the node.
 			Accept: func(o *cluster.Node) bool { return o.Name != n.Name && o.Zone == n.Zone },
 		})
-		if unplaced != nil || err != nil {
+		if !ok {
 			return false
 		}
 	}

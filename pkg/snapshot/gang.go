@@ -259,6 +259,10 @@ type Pod struct {
 	BelongsToNode     bool   // of a DaemonSet, or a mirror pod: it does not keep its node from being idle
 	BlocksNodeRemoval string // why its node must not be terminated; "" if it may
 
+	// Irreplaceable is true unless a controller is known to create an equal pod after an eviction, without failing the
+	// workload.
+	Irreplaceable bool
+
 	EvictionBlocked    string // why the API server would refuse to evict it now; "" if it would not
 	DisruptionBudget   string // the PodDisruptionBudget that allows one eviction less once it is evicted; "" for none
 	DisruptionsAllowed int    // by that budget, now

@@ -75,6 +75,8 @@ type owner struct {
 	created     metav1.Time
 	deleted     bool
 	lastStatus  string
+
+	survivesEvictions bool // This is true only for a Job that goes on if its pods are evicted.
 }
 
 // link leads from an object to its controller. It is zero if there is none.
@@ -150,7 +152,7 @@ func (o *owner) equals(old *owner) bool {
 	return old != nil && o.ref == old.ref && o.controller == old.controller && o.deleted == old.deleted &&
 		!slices.ContainsFunc(inheritedLabels, func(key string) bool { return o.labels[key] != old.labels[key] }) &&
 		maps.Equal(o.annotations, old.annotations) && reflect.DeepEqual(o.layout, old.layout) &&
-		reflect.DeepEqual(o.end, old.end)
+		reflect.DeepEqual(o.end, old.end) && o.survivesEvictions == old.survivesEvictions
 }
 
 // setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
@@ -211,7 +213,7 @@ func (c *Cache) deleteOwner(uid types.UID) {
 // setJob adds or replaces a batch Job.
 func (c *Cache) setJob(j *batchv1.Job) {
 	o := newOwner(jobKind.WithVersion("v1"), j)
-	o.end = endOfJob(j)
+	o.end, o.survivesEvictions = endOfJob(j), survivesEvictions(j)
 	c.setOwner(o)
 	c.owners.jobs[j.UID] = j
 	c.last.changedWorkloads[j.UID] = true

@@ -234,6 +234,7 @@ func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 		Terminating:        p.object.DeletionTimestamp != nil || removal != notRemoved,
 		EvictionRequested:  p.object.DeletionTimestamp == nil && removal == askedToLeave && node != "",
 		BlocksNodeRemoval:  p.blocksDrain,
+		Irreplaceable:      p.ours && !b.cache.isReplaced(p),
 		EvictionBlocked:    p.evictionGuard.Blocked,
 		DisruptionBudget:   p.evictionGuard.Budget,
 		DisruptionsAllowed: p.evictionGuard.Allowed,

@@ -56,7 +56,7 @@ func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Vict
 }
 
 // VictimsOn returns what can be evicted from a node to move it elsewhere, nil if that is not all that runs there:
-// elastic replicas, and gangs of a single pod that no RayCluster owns.
+// elastic replicas, and gangs of a single pod that no RayCluster owns, if they come back.
 func (c Cluster) VictimsOn(n *snapshot.Node) (victims []*Victim) {
 	for _, p := range n.Pods {
 		if p.BelongsToNode {
@@ -66,7 +66,7 @@ func (c Cluster) VictimsOn(n *snapshot.Node) (victims []*Victim) {
 			return slices.Contains(v.Pods, p) && len(v.nodes) == 1 &&
 				(!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
 		})
-		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" {
+		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" || !c.comesBack(c.Victims.byNode.of[n.Name][k]) {
 			return nil
 		}
 		if v := c.Victims.byNode.of[n.Name][k]; !slices.Contains(victims, v) {

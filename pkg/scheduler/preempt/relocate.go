@@ -1,10 +1,13 @@
 package preempt
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 const (
@@ -18,12 +21,29 @@ const (
 // priority, and not for a queue beyond its quota if its own is within.
 func (s *search) mayRelocate(v *Victim) bool {
 	own := s.Queues.Of(v.Gang.Queue)
-	if v.Gang.End != nil || v.Gang.Priority > s.Gang.Priority ||
-		len(v.Pods) > maxRelocated || !s.ranFor(v, max(minAge, own.MinRuntime)) {
+	if v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated ||
+		!s.comesBack(v) || !s.ranFor(v, max(minAge, own.MinRuntime)) {
 		return false
 	}
 	_, quota := s.entitled(nil)
 	return quota || exceeds(own, v.Request, own.Quota)
+}
+
+// comesBack reports whether the pods of a victim will be created again after their eviction, and may start then.
+func (c Cluster) comesBack(v *Victim) bool {
+	g := v.Gang
+	switch {
+	case g.End != nil || c.IsAdmitted != nil && !c.IsAdmitted(g):
+		return false
+	case v.Whole && g.Ray.Suspendable.UID != "": // capmgr suspends the owner, and resumes it later.
+	case v.Whole && g.Kind == "RayJob": // The job fails with its head.
+		return false
+	case slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Irreplaceable }):
+		return false
+	}
+	defer c.Journal.Rollback(c.Journal.Checkpoint())
+	c.Queues.Use(g, v.Request.Times(-1), snapshot.Resources{})
+	return c.Queues.Exceeded(g, v.Request, queue.Allocated) == nil
 }
 
 // placeVictims places all victims on other nodes, or on other GPUs if they share them.
@@ -34,15 +54,71 @@ func (s *search) placeVictims() (ok bool, err error) {
 		if pods > maxRelocated {
 			return false, nil
 		}
-		unplaced, err := s.Nodes.PlaceAll(v.Pods, cluster.Search{
+		ok, err := s.PlaceAgain(v, cluster.Search{
 			UpTo: cluster.Terminating,
 			Accept: func(n *cluster.Node) bool {
 				return v.Pods[0].Sharing.Count > 0 || !slices.Contains(v.nodes, n.Name)
 			},
 		})
-		if unplaced != nil || err != nil {
+		if !ok {
 			return false, err
 		}
 	}
 	return true, nil
+}
+
+// PlaceAgain places the pods of a victim as their replacements will be placed: the largest first, and in one zone or
+// on one instance type if their gang asks for that. It changes nothing if they do not fit.
+func (c Cluster) PlaceAgain(v *Victim, search cluster.Search) (ok bool, err error) {
+	pods := slices.SortedStableFunc(slices.Values(v.Pods), func(a, b *snapshot.Pod) int {
+		return b.Request.Compare(a.Request)
+	})
+	defer func(before cluster.Confinement) { c.Nodes.Confined = before }(c.Nodes.Confined)
+	for _, home := range c.homesFor(v) {
+		search.Zone, c.Nodes.Confined = home.zone, cluster.Confinement{}
+		if v.Gang.EqualNodes {
+			c.Nodes.Confined = cluster.Confinement{Gang: v.Gang.ID, InstanceType: home.instanceType}
+		}
+		checkpoint := c.Journal.Checkpoint()
+		unplaced, err := c.Nodes.PlaceAll(pods, search)
+		if unplaced == nil && err == nil {
+			return true, nil
+		}
+		c.Journal.Rollback(checkpoint)
+		if err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// home is what the nodes of a gang's GPU pods must have in common. A field is empty if the gang does not ask for it.
+type home struct{ zone, instanceType string }
+
+// homesFor returns the homes that the pods of a victim may get. Only a whole gang can leave its present one.
+func (c Cluster) homesFor(v *Victim) (homes []home) {
+	g := v.Gang
+	if !g.SingleZone && !g.EqualNodes || v.Request.MilliGPU == 0 {
+		return []home{{}}
+	}
+	for _, n := range c.Nodes.ByName {
+		usesGPUs := func(p *snapshot.Pod) bool { return p.Gang == g.ID && p.Request.MilliGPU > 0 }
+		if n.Allocatable.MilliGPU == 0 || !v.Whole && !slices.ContainsFunc(n.Pods, usesGPUs) {
+			continue
+		}
+		var h home
+		if g.SingleZone {
+			h.zone = n.Zone
+		}
+		if g.EqualNodes {
+			h.instanceType = n.InstanceType()
+		}
+		if !slices.Contains(homes, h) {
+			homes = append(homes, h)
+		}
+	}
+	slices.SortFunc(homes, func(a, b home) int {
+		return cmp.Or(cmp.Compare(a.zone, b.zone), cmp.Compare(a.instanceType, b.instanceType))
+	})
+	return homes
 }

@@ -23,6 +23,8 @@ type Cluster struct {
 
 	// Scheduled has the gangs that the decision binds or evicts others for. They are not evicted.
 	Scheduled map[snapshot.GangID]bool
+	// IsAdmitted reports whether new pods of a gang may run in its queue. If it is nil, all may.
+	IsAdmitted func(*gang.Info) bool
 	// RequeueAt is called with the time at which a victim ceases to be protected.
 	RequeueAt func(time.Time)
 }

@@ -1,0 +1,63 @@
+package state
+
+import (
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+)
+
+// isReplaced reports whether a pod is known to come back after an eviction. The operators of other kinds may count the
+// eviction as a failure of the whole workload, so their pods do not qualify.
+func (c *Cache) isReplaced(p *pod) bool {
+	o := c.owners.apps[p.owner]
+	switch {
+	case p.ownerKind == "RayCluster":
+		return true
+	case o == nil || o.deleted:
+		return false
+	}
+	return o.kind == replicaSetKind || o.kind == statefulSetKind || o.survivesEvictions
+}
+
+// defaultBackoffLimit is what the API server sets for a Job without spec.backoffLimit.
+const defaultBackoffLimit = 6
+
+// survivesEvictions reports whether a Job goes on if all of its pods are evicted once. The Job controller counts each
+// of them as a failure, unless the Job's podFailurePolicy says otherwise.
+func survivesEvictions(j *batchv1.Job) bool {
+	if j.Spec.Completions == nil && j.Status.Succeeded > 0 { // After its first success, such a Job creates no pods.
+		return false
+	}
+	for _, rule := range ptr.Deref(j.Spec.PodFailurePolicy, batchv1.PodFailurePolicy{}).Rules {
+		matches := slices.ContainsFunc(rule.OnPodConditions, func(c batchv1.PodFailurePolicyOnPodConditionsPattern) bool {
+			return c.Type == corev1.DisruptionTarget && c.Status != corev1.ConditionFalse && c.Status != corev1.ConditionUnknown
+		})
+		// The first rule that matches applies, and the exit code of an evicted container is not known.
+		mayMatch := matches || rule.OnExitCodes != nil
+		switch ignores := rule.Action == batchv1.PodFailurePolicyActionIgnore; {
+		case ignores && matches:
+			return true
+		case mayMatch && rule.Action == batchv1.PodFailurePolicyActionCount:
+			return hasRetriesForAllPods(j)
+		case mayMatch && !ignores:
+			return false
+		}
+	}
+	return hasRetriesForAllPods(j)
+}
+
+func hasRetriesForAllPods(j *batchv1.Job) bool {
+	failed := int64(j.Status.Failed)
+	if u := j.Status.UncountedTerminatedPods; u != nil {
+		failed += int64(len(u.Failed))
+	}
+	pods := ptr.Deref(j.Spec.Parallelism, 1)
+	pods = min(pods, ptr.Deref(j.Spec.Completions, pods))
+	if limit := j.Spec.BackoffLimitPerIndex; limit != nil {
+		// All failures so far may have been those of one index.
+		return failed < int64(*limit) && (j.Spec.BackoffLimit == nil || failed+int64(pods) <= int64(*j.Spec.BackoffLimit))
+	}
+	return failed+int64(pods) <= int64(ptr.Deref(j.Spec.BackoffLimit, defaultBackoffLimit))
+}
