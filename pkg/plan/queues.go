@@ -11,6 +11,6 @@ type QueueStatus struct {
 	Requested      snapshot.Resources `json:"requested"`               // Allocated and pending
 	FairShare      snapshot.Resources `json:"fairShare"`
 	OverQuota      string             `json:"overQuota,omitempty"` // the first resource in which it exceeds its quota
-	OverLimit      string             `json:"overLimit,omitempty"` // why it stays above a limit that was lowered
+	OverLimit      string             `json:"overLimit,omitempty"` // why it stays above a limit
 	Invalid        string             `json:"invalid,omitempty"`   // why nothing can run in it
 }

@@ -93,7 +93,8 @@ func (d *decision) recordEvictions(g *gang.Info, victims []*preempt.Victim, relo
 }
 
 // enforceQueueLimits evicts what queues use beyond a limit that was lowered: elastic replicas first, a bounded number
-// of pods in one decision.
+// of pods in one decision. What pods have gained by a resize in place is tolerated and reported. Any victim would
+// suffer for the change of another pod, and nothing else starts in the queue until it is within its limit again.
 func (d *decision) enforceQueueLimits() {
 	for _, k := range d.overLimit {
 		q := d.queues.All[k]
@@ -101,6 +102,10 @@ func (d *decision) enforceQueueLimits() {
 			for limit := q.Limit.Of(dim); dim.Of(q.Allocated) > limit; {
 				if most := d.snapshot.Limits.MaxEvictions; most > 0 && d.victims.Evicted >= most {
 					return // the next decision continues
+				}
+				if dim.Of(q.Allocated.Sub(d.growthIn(q))) <= limit {
+					d.plan.Queues[k].OverLimit = explain.GrownOverLimit(q, dim)
+					break
 				}
 				reason := explain.OverLimit(q, dim)
 				victim := d.preemption.EvictFrom(q, dim)
@@ -112,6 +117,21 @@ func (d *decision) enforceQueueLimits() {
 			}
 		}
 	}
+}
+
+// growthIn returns what resizes in place have added to the pods that stay in a queue and in those below it.
+func (d *decision) growthIn(q *queue.Queue) (growth snapshot.Resources) {
+	for _, child := range q.Children {
+		growth = growth.Add(d.growthIn(child))
+	}
+	for g := range q.Gangs {
+		for _, p := range g.Running {
+			if !p.Growth.IsZero() && !d.victims.IsEvicted(p) {
+				growth = growth.Add(p.Growth)
+			}
+		}
+	}
+	return growth
 }
 
 // evictInterrupted evicts the pods of nodes whose instance will be interrupted, so that their gangs get other capacity

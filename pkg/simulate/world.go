@@ -13,6 +13,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -400,7 +401,10 @@ func (w *World) PutPod(p *corev1.Pod) {
 	key := keyOf(p)
 	old := w.pods[key]
 	if old != nil {
-		p.UID, p.CreationTimestamp = old.UID, old.CreationTimestamp
+		p.UID, p.CreationTimestamp, p.Generation = old.UID, old.CreationTimestamp, old.Generation
+		if old.Spec.NodeName != "" && !equality.Semantic.DeepEqual(old.Spec, p.Spec) {
+			p.Generation = max(old.Generation, 1) + 1 // The API server counts the changes of a spec.
+		}
 	}
 	w.setMetadata(&p.ObjectMeta, "pod")
 	if old == nil {

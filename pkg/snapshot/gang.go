@@ -226,6 +226,9 @@ type Pod struct {
 	Request   Resources
 	Created   time.Time
 
+	// Growth is the part of Request that a resize in place has added, or may have added, since the pod was bound.
+	Growth Resources
+
 	// Class is equal for pods that no node can tell apart.
 	Class string
 	// NeedsPerNodeCheck says that the class is not enough: the answer also depends on other pods (inter-pod

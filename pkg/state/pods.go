@@ -53,6 +53,7 @@ func newPodCache() podCache {
 type pod struct {
 	object            *corev1.Pod
 	request           snapshot.Resources
+	growth            snapshot.Resources // See snapshot.Pod.
 	class             string
 	needsPerNodeCheck bool
 	ours              bool // scheduled by capmgr
@@ -112,6 +113,7 @@ func (c *Cache) setPod(object *corev1.Pod) {
 		}
 		converted.blocksDrain = c.pods.drainRules.BlocksDrain(object)
 		converted.evictionGuard = c.pods.drainRules.EvictionGuard(object)
+		converted.growth = growthOf(old, converted)
 		c.setGroup(converted)
 		c.last.removePod(old)
 		c.last.addPod(converted)
@@ -140,6 +142,24 @@ func (c *Cache) setPod(object *corev1.Pod) {
 			c.forgetDeliveredDevices(object.UID)
 		}
 	})
+}
+
+// growthOf returns by how much a pod requests more than the least that it has requested on its node. The previous
+// version of the pod may be nil.
+func growthOf(previous, p *pod) snapshot.Resources {
+	var least snapshot.Resources
+	switch {
+	case p.object.Spec.NodeName == "":
+		return snapshot.Resources{}
+	case previous != nil:
+		least = previous.request.Sub(previous.growth)
+	case p.object.Generation <= 1: // Its spec has never changed.
+		return snapshot.Resources{}
+	}
+	// If its spec changed before this manager started, nothing tells what it used to request.
+	growth := p.request.Sub(least).Max(snapshot.Resources{})
+	growth.MilliGPU = 0 // Only CPU and memory can be resized.
+	return growth
 }
 
 func (c *Cache) removePod(uid types.UID) {
@@ -224,6 +244,7 @@ func (b *builder) snapshotPod(p *pod) *snapshot.Pod {
 		Name:               p.object.Name,
 		Replica:            p.object.Labels[ray.ReplicaLabel],
 		Request:            p.request,
+		Growth:             p.growth,
 		Class:              p.class,
 		NeedsPerNodeCheck:  p.needsPerNodeCheck,
 		Created:            p.object.CreationTimestamp.Time,

@@ -113,3 +113,9 @@ func StaysOverLimit(q *queue.Queue, d snapshot.Dimension) string {
 	return fmt.Sprintf("it uses %s of at most %s, and the rest cannot be evicted",
 		d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }
+
+// GrownOverLimit is for the status of a queue whose pods have been resized beyond its limit.
+func GrownOverLimit(q *queue.Queue, d snapshot.Dimension) string {
+	return fmt.Sprintf("it uses %s of at most %s, because pods were resized in place; nothing is evicted for that",
+		d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
+}
