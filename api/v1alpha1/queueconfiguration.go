@@ -12,7 +12,7 @@ type QueueDefaults struct {
 	// ReclaimWaitFactor is the reclaimWaitFactor of such a queue. Default: 3.
 	ReclaimWaitFactor *int32 `json:"reclaimWaitFactor,omitempty"`
 
-	// ReclaimTimeout is the reclaimTimeout of such a queue. Default: 12h.
+	// ReclaimTimeout is the reclaimTimeout of such a queue. Default: 168h.
 	ReclaimTimeout *metav1.Duration `json:"reclaimTimeout,omitempty"`
 }
 

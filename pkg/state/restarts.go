@@ -15,7 +15,10 @@ import (
 // Defaults of the protection of running work from gangs that are owed a fair share.
 const (
 	defaultReclaimWaitFactor = 3
-	defaultReclaimTimeout    = 12 * time.Hour
+
+	// After the timeout, a gang evicts whatever its victims lose. In a long overload, many gangs wait for half a day,
+	// so a timeout of that order destroys a large part of all work.
+	defaultReclaimTimeout = 7 * 24 * time.Hour
 )
 
 // setReclaim sets that protection for a queue with valid ancestors: each field from the nearest one that has it.

@@ -166,7 +166,7 @@ func (x *Explainer) addStart(o *Outcome, g *gang.Info, place int, s *plan.Status
 		}
 	}
 	if protected != nil && protected.LosesMore && o.Info == g {
-		s.NextAction += ". Tries to preempt at " + clock(protected.Until) + " at the latest (reclaimTimeout)"
+		s.NextAction += ". Tries to preempt on " + date(protected.Until) + " at the latest (reclaimTimeout)"
 	}
 }
 
