@@ -107,7 +107,7 @@ type Scheduling struct {
 	ConsolidateAbove *Dollars `json:"consolidateAbove,omitempty" renamedTo:"consolidation.minNodeHourlyCost"`
 }
 
-// Consolidation moves elastic workers and preemptible single pods that have a controller off a node if other nodes have
+// Consolidation moves elastic workers and preemptible single pods that will be replaced off a node if other nodes have
 // capacity for all of them. Moved pods are restarted.
 type Consolidation struct {
 	// MinNodeHourlyCost is the lowest price, in dollars per hour, of the nodes to consolidate.
