@@ -100,7 +100,7 @@ func TestFilesAsSaved(t *testing.T) {
 		{"plan -f typo.yaml", `error: job/a: strict decoding error: unknown field "spec.paralelism"`},
 		{"plan -f million.yaml", "spec.parallelism: a workload may have at most 10000 pods"},
 		{"plan -f exponent.yaml", "It would not start"},
-		{"simulate --trace million.csv", "line 2: gpus: must be an integer from 1 to 10000"},
+		{"simulate --trace million.csv", "Costs are not compared"},
 		{"simulate --trace unfinished.csv --page page.html", "Costs are not compared"},
 	} {
 		var before, after runtime.MemStats

@@ -83,6 +83,7 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 	if err != nil {
 		return nil, Announcements{}, err
 	}
+	w.replaysTrace = true
 	for _, q := range r.queues() {
 		w.PutQueue(q.DeepCopy())
 	}

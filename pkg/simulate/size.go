@@ -21,6 +21,9 @@ const maxCreatedPods = 2 * ray.MaxPods
 // maxCreatedMiB limits the size of these pods together, because a template of one megabyte is copied for each pod.
 const maxCreatedMiB = 32
 
+// maxTracePods replaces both limits for a trace. It runs in a command of its own, and may have a large backlog.
+const maxTracePods = 1_000_000
+
 // checkSize returns an error for a workload with more pods than capmgr schedules. It names the field.
 func checkSize(o runtime.Object) error {
 	var field string
@@ -63,6 +66,10 @@ func (w *World) createPod(p *corev1.Pod) bool {
 	size := p.Size() + perItem*(len(p.Spec.Containers)+len(p.Spec.InitContainers)+len(p.Spec.Volumes))
 	switch created := len(w.pods) - w.restoredPods; {
 	case w.tooLarge != nil:
+	case w.replaysTrace && created >= maxTracePods:
+		w.tooLarge = fmt.Errorf("the jobs have more than %d pods at once; simulate a shorter trace", maxTracePods)
+	case w.replaysTrace:
+		w.PutPod(p)
 	case created >= w.maxPods:
 		w.tooLarge = fmt.Errorf("workloads create more than %d pods, which is too many for a simulation",
 			maxCreatedPods)

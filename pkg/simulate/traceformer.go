@@ -8,8 +8,6 @@ import (
 	"io"
 	"strconv"
 	"time"
-
-	"github.com/capmgr/capmgr/pkg/ray"
 )
 
 // ReadTraceWithWarnings is like ReadTrace, but also accepts the traces that earlier versions ran and ReadTrace refuses.
@@ -100,5 +98,5 @@ func parseFormerJob(row []string, columns map[string]int) (j Job, valid bool) {
 			j.Queue = row[k]
 		}
 	}
-	return j, valid && j.GPUs <= ray.MaxPods
+	return j, valid
 }

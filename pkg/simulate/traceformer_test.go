@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // Each of these traces ran with commit 0ba2030, which read these jobs from it.
@@ -73,5 +75,23 @@ func TestTraceWarnings(t *testing.T) {
 			!strings.HasPrefix(errorText(err), c.err) {
 			t.Errorf("%q: got %d jobs, the warnings %q and the error %v", c.in, len(jobs), warnings, err)
 		}
+	}
+}
+
+// Commit 0ba2030 had no limit on the GPUs of a job, or on the pods that wait at once.
+func TestLargeFormerTraceRuns(t *testing.T) {
+	jobs, _, err := ReadTraceWithWarnings(strings.NewReader(
+		traceHeader + "a,0,60,10001,\nb,0,60,10000,\nc,0,60,1,\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &Replay{
+		Config: &v1alpha1.Config{SchedulerNames: []string{"capmgr"}},
+		Groups: func() map[string]*Group { return map[string]*Group{} },
+		Jobs:   jobs, WithoutForecasts: true,
+	}
+	result, _, err := r.Capmgr(t.Context())
+	if err != nil || result.Unfinished != len(jobs) {
+		t.Errorf("got %+v and the error %v, want that all jobs wait, because there are no nodes", result, err)
 	}
 }

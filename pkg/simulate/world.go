@@ -73,6 +73,7 @@ type World struct {
 	decided      *snapshot.Snapshot // see Decided
 	maxPods      int                // see createPod
 	restoredPods int                // of the snapshot; they do not count for maxPods
+	replaysTrace bool               // See maxTracePods.
 	tooLarge     error              // why a pod was not created
 }
 
