@@ -22,7 +22,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// podPolicy is the policy for pods with GPUs. It denies violations if, and only if, policies.enforce is set.
+// podPolicy is the policy for pods with GPUs. It denies violations if the rules for teams are enforced.
 const podPolicy = "capmgr-gpu-pods"
 
 // checkPolicies looks for the admission policies that protect teams from each other. If they only warn, it says what
