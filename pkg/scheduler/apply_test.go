@@ -181,7 +181,7 @@ func resize(s *snapshot.Snapshot, st plan.ResizeWorkerGroup, gangs map[string]*s
 			pods++
 		}
 	}
-	w.Replicas, w.WorkersToDelete = st.To, nil
+	w.Replicas, w.WorkersToDelete, w.Missing = st.To, nil, 0
 	switch {
 	case st.To > st.From:
 		w.LastScaleUp = s.Now

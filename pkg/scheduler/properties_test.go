@@ -138,7 +138,13 @@ func TestDecisionSchedulesPreemptors(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSnapshot(t)
 		p := scheduler.New(taintFitter{}).Decide(s)
-		preemptors := beneficiaries(p)
+		// Finished work loses nothing, so it is also evicted for a gang that needs new nodes besides.
+		harmful := *p
+		harmful.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(step plan.Step) bool {
+			e, evicts := step.(plan.Evict)
+			return evicts && s.Gang(e.Gang.GangID()).End != nil
+		})
+		preemptors := beneficiaries(&harmful)
 		if len(preemptors) == 0 || slices.ContainsFunc(s.Gangs, resumedEarly) {
 			return
 		}

@@ -216,6 +216,14 @@ func (g *generator) gangs() {
 		if g.chance("resizable", 50) {
 			g.workers(gang, class)
 		}
+		if g.chance("finished", 15) {
+			gang.End, gang.ExpectedEnd = &snapshot.End{State: "Failed"}, time.Time{}
+		}
+		if g.chance("irreplaceable", 20) {
+			for _, p := range gang.Members {
+				p.Irreplaceable = true
+			}
+		}
 		g.s.Gangs = append(g.s.Gangs, gang)
 	}
 }
@@ -241,6 +249,11 @@ func (g *generator) workers(gang *snapshot.Gang, class string) {
 			grp.Workers = &snapshot.WorkerGroup{
 				Hosts: 1, Replicas: grp.Desired, MinReplicas: grp.Min, MaxReplicas: most,
 				UserMaxReplicas: most, DesiredReplicas: g.int("desired replicas", grp.Min, most),
+			}
+			if g.chance("workers are being created", 25) && most > grp.Desired {
+				w := grp.Workers
+				w.Replicas, w.Missing, w.Withheld = most, most-grp.Desired, g.chance("withheld", 30)
+				w.MissingSince = noon.Add(-time.Duration(g.int("missing for", 0, 90)) * time.Second)
 			}
 			if n := grp.Desired + g.int("Ray demand", 0, 3); gang.Ray.Opportunistic && g.chance("has Ray demand", 50) {
 				grp.Workers.RayDemand = &n

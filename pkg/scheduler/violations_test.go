@@ -23,7 +23,46 @@ func violations(s *snapshot.Snapshot, p *plan.Plan) []string {
 	c.evictions()
 	c.resizes()
 	c.statuses()
+	c.finished()
+	c.moves()
 	return c.found
+}
+
+// finished checks that gangs which have finished say so, and get no pods, nodes or victims.
+func (c *planChecker) finished() {
+	for k, g := range c.s.Gangs {
+		if (g.End != nil) != (c.p.Statuses[k].Reason == plan.Finished) {
+			c.errorf("%s has the reason %s, and its end is %v", g.Ref(), c.p.Statuses[k].Reason, g.End)
+		}
+	}
+	for _, step := range c.p.Steps {
+		var served snapshot.ObjectRef
+		switch step := step.(type) {
+		case plan.Bind:
+			served = step.Gang
+		case plan.CreateCapacityRequest:
+			served = step.Gang
+		case plan.Resume:
+			served = step.Gang
+		case plan.Evict:
+			served = step.Beneficiary
+		}
+		if g := c.s.Gang(served.GangID()); g != nil && g.End != nil {
+			c.errorf("%s, although it has finished", step)
+		}
+	}
+}
+
+// moves checks that only pods which come back are evicted because they fit elsewhere.
+func (c *planChecker) moves() {
+	for _, e := range stepsOf[plan.Evict](c.p) {
+		g := c.s.Gang(e.Gang.GangID())
+		isLost := func(ref plan.PodRef) bool { return c.pod(c.s, ref.UID).Irreplaceable }
+		isResumed := e.Whole && g.Ray.Suspendable.UID != ""
+		if e.Relocates && (g.End != nil || !isResumed && slices.ContainsFunc(e.Pods, isLost)) {
+			c.errorf("%s, although its pods do not come back", e)
+		}
+	}
 }
 
 // planChecker collects the violations of a plan. The snapshot after is the one before with the plan applied.
