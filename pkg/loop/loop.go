@@ -136,7 +136,9 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 		return 0, errorRetryInterval
 	}
 	began := l.Now()
-	l.Cache.Advance(began)
+	if !guard.Do("take a snapshot", func() { l.Cache.Advance(began) }) {
+		return maxPause, maxInterval
+	}
 	s := new(*l.Cache.Snapshot()) // a shallow copy, because the snapshot in the cache must not be changed
 	s.WorkBudget = l.speed.evaluations(l.CycleTimeout)
 	started := l.Now()

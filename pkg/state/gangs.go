@@ -47,20 +47,11 @@ func (b *builder) addGangs() {
 		removed = append(removed, w.gangs...)
 		w.gangs = nil
 		if w.root == key {
-			w.gangs = b.gangsOf(key)
+			w.gangs = b.guardedGangsOf(key)
 		}
 		added = append(added, w.gangs...)
 		for _, g := range w.gangs {
 			g.PurchaseAttempts = attempts[types.UID(g.UID)]
-			if len(g.Members) > 0 {
-				setDelays(g, g.Members[0].Object.Annotations)
-			}
-			b.setEnd(g)
-			validateSharing(g)
-			removeGatedPods(g)
-			b.setTopology(g)
-			b.setHistory(g)
-			b.setMissingWorkers(g)
 		}
 	}
 	b.dropEmptyWorkloads(changed)
@@ -75,6 +66,23 @@ func (b *builder) addGangs() {
 			b.cache.gangs.forget(string(g.ID))
 		}
 	}
+}
+
+// convertGangs returns the gangs of a root with everything that a snapshot says about them.
+func (b *builder) convertGangs(root types.UID) []*snapshot.Gang {
+	gangs := b.gangsOf(root)
+	for _, g := range gangs {
+		if len(g.Members) > 0 {
+			setDelays(g, g.Members[0].Object.Annotations)
+		}
+		b.setEnd(g)
+		validateSharing(g)
+		removeGatedPods(g)
+		b.setTopology(g)
+		b.setHistory(g)
+		b.setMissingWorkers(g)
+	}
+	return gangs
 }
 
 // gangsOf returns the gangs of the workloads with the same root. The gang of a pod follows from the UID of its

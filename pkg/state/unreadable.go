@@ -1,0 +1,31 @@
+package state
+
+import (
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/guard"
+	"github.com/capmgr/capmgr/pkg/snapshot"
+)
+
+const unreadableWorkload = "an internal error occurred when capmgr read its workload; see the log of capmgr"
+
+// guardedGangsOf is convertGangs for a snapshot that must be completed even if one workload causes a panic. Each pod of
+// that workload then becomes an invalid gang: a pending one says why it waits, and a running one keeps its place.
+func (b *builder) guardedGangsOf(root types.UID) (gangs []*snapshot.Gang) {
+	if guard.Do("read the workload with UID "+string(root), func() { gangs = b.convertGangs(root) }) {
+		return gangs
+	}
+	for _, cached := range b.podsOf(root) {
+		guard.Do("read the pod "+cached.object.Namespace+"/"+cached.object.Name, func() {
+			p := b.snapshotPod(cached)
+			b.cache.last.publishPod(cached, p)
+			if cached.ours {
+				g := b.podGang(p, nil)
+				g.Invalid = unreadableWorkload
+				b.setHistory(g)
+				gangs = append(gangs, g)
+			}
+		})
+	}
+	return gangs
+}
