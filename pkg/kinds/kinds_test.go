@@ -9,12 +9,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 const template = `{spec: {containers: [{name: main, env: [{name: TOKEN, value: secret}]}]}}`
@@ -126,12 +128,13 @@ func TestBuiltInKindsAreValid(t *testing.T) {
 	config.WorkloadKinds = []v1alpha1.WorkloadKind{
 		{Group: "batch", Kind: "Job", Roles: []v1alpha1.WorkloadRole{{Path: "spec"}}},
 		{Group: "example.com", Preemptibility: "no", Roles: []v1alpha1.WorkloadRole{{Path: ".spec.*"}}},
+		{Group: "example.com", Kind: "Simulation", Finished: []string{"status.phase=Done"}},
 	}
 	var got []string
 	for _, err := range v1alpha1.Validate(config) {
 		got = append(got, strings.TrimPrefix(err.Field, "workloadKinds"))
 	}
-	want := "[0].group [0].roles[0].path [1].kind [1].preemptibility [1].roleLabels"
+	want := "[0].group [0].roles[0].path [1].kind [1].preemptibility [1].roleLabels [2].finished[0]"
 	if strings.Join(got, " ") != want {
 		t.Errorf("got errors of %s, want %s", got, want)
 	}
@@ -277,6 +280,40 @@ func TestChartAllowsBuiltInKinds(t *testing.T) {
 		rule := regexp.MustCompile(`apiGroup: ` + kind.Group + `, resources: .*\b` + strings.ToLower(kind.Kind) + `s\b`)
 		if strings.Contains(kind.Group, ".") && !rule.MatchString(within) {
 			t.Errorf("the chart lacks %s", kind)
+		}
+	}
+}
+
+func TestEnd(t *testing.T) {
+	const simulation = "Simulation.example.com"
+	table := kinds.BuiltIn().With([]v1alpha1.WorkloadKind{{
+		Group: "example.com", Kind: "Simulation", Finished: []string{".status.phase=Done", ".status.endTime"},
+		Roles: []v1alpha1.WorkloadRole{{Path: ".spec.solvers"}},
+	}})
+	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	for _, test := range []struct {
+		kind, status string
+		want         *snapshot.End
+	}{
+		{pytorch, `{}`, nil},
+		{pytorch, `{conditions: [{type: Running, status: "True"}, {type: Failed, status: "False"}]}`, nil},
+		{
+			pytorch,
+			`{conditions: [{type: Created, status: "True"},
+				{type: Failed, status: "True", lastTransitionTime: "2026-01-01T12:00:00Z"}]}`,
+			&snapshot.End{State: "Failed", At: noon},
+		},
+		{pytorch, `{conditions: broken}`, nil},
+		{jobSet, `{conditions: [{type: Completed, status: "True"}]}`, &snapshot.End{State: "Completed"}},
+		{spark, `{applicationState: {state: FAILING}}`, nil},
+		{spark, `{applicationState: {state: FAILED}}`, &snapshot.End{State: "FAILED"}},
+		{simulation, `{phase: Solving, conditions: [{type: Failed, status: "True"}]}`, nil},
+		{simulation, `{phase: Done}`, &snapshot.End{State: "Done"}},
+		{simulation, `{endTime: yesterday}`, &snapshot.End{}},
+	} {
+		u := object(t, test.kind, "{}, status: "+strings.ReplaceAll(test.status, "\t", " "))
+		if got := table.End(table.Trim(u)); !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s with status %s: got %+v, want %+v", test.kind, test.status, got, test.want)
 		}
 	}
 }

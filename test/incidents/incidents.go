@@ -16,7 +16,7 @@ type Incident struct {
 	Stage func() overview.Input
 }
 
-// All returns ten incidents that platform engineers are called for.
+// All returns incidents that platform engineers are called for.
 func All() []Incident {
 	return []Incident{
 		{"no-capacity-in-zone", "us-east-1a has no capacity for g5.12xlarge", in(noCapacityInZone)},
@@ -25,6 +25,7 @@ func All() []Incident {
 		{"webhook-without-certificate", "webhook has no certificate", in(webhookWithoutCertificate)},
 		{"two-schedulers", "default-scheduler also gives away GPUs", in(twoSchedulers)},
 		{"idle-cluster", "notebook holds 8 GPUs and runs nothing", in(idleCluster)},
+		{"finished-job", "finetune has finished and has held 8 GPUs", in(finishedJob)},
 		{"stuck-drain", "cannot be drained", in(stuckDrain)},
 		{"account-quota", "account's quota for on-demand G instances is used up", in(accountQuota)},
 		{"fits-nowhere", "giant fits no node group", in(fitsNowhere)},
@@ -98,6 +99,11 @@ func webhookWithoutCertificate(c *cluster) {
 
 func twoSchedulers(c *cluster) {
 	otherPod("legacy", "stable-diffusion-0", "default-scheduler", 4, c.addNodes(c.NodeGroups[0], 1)[0])
+}
+
+func finishedJob(c *cluster) {
+	gang := c.addGang("finetune", "speech", 2, 4, 9*time.Hour, c.addNodes(c.NodeGroups[0], 2)...)
+	gang.End = &snapshot.End{State: "Failed", At: Now.Add(-2 * time.Hour)}
 }
 
 func idleCluster(c *cluster) {

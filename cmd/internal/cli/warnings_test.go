@@ -116,3 +116,17 @@ func newFakeClient(t *testing.T, objects []client.Object) client.Client {
 		WithIndex(&corev1.Event{}, "type", func(o client.Object) []string { return []string{o.(*corev1.Event).Type} }).
 		Build()
 }
+
+// The annotation of a RayJob that has lost its cluster still says that it runs.
+func TestExplainFinishedRayJob(t *testing.T) {
+	job := &rayv1.RayJob{
+		ObjectMeta: metaOf("job", `{"queue":"default","reason":"Running"}`),
+		Spec:       rayv1.RayJobSpec{RayClusterSpec: &rayv1.RayClusterSpec{}},
+		Status:     rayv1.RayJobStatus{JobDeploymentStatus: rayv1.JobDeploymentStatusFailed, RayClusterName: "job-1"},
+	}
+	out := &strings.Builder{}
+	err := explain(t.Context(), Printer{Out: out}, newFakeClient(t, []client.Object{job}), "ml", targetOf(t, "rayjob/job"))
+	if want := "rayjob ml/job has finished: Failed"; err == nil || err.Error() != want {
+		t.Errorf("got error %v and output %q, want the error %q", err, out, want)
+	}
+}
