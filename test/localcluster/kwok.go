@@ -10,13 +10,22 @@ import (
 const podRange = "239.254.0.0/15"
 
 // StartKWOK starts KWOK, which makes all nodes ready and runs all bound pods. Pods of Jobs succeed.
-func (c *Cluster) StartKWOK(ctx context.Context) error {
+func (c *Cluster) StartKWOK(ctx context.Context) error { return c.startKWOK(ctx, "node", "pod") }
+
+// StartKWOKForNodes starts KWOK so that it makes all nodes ready, but leaves their pods to another program.
+func (c *Cluster) StartKWOKForNodes(ctx context.Context) error { return c.startKWOK(ctx, "node") }
+
+// startKWOK starts KWOK with the stages for some kinds of objects.
+func (c *Cluster) startKWOK(ctx context.Context, kinds ...string) error {
 	if err := c.install(ctx, filepath.Join(c.share, "kwok", "crds", "kwok.x-k8s.io_stages.yaml")); err != nil {
 		return err
 	}
 	// Before KWOK starts: it does not look again at a node that it has seen before the stage for it.
-	stages := filepath.Join(c.share, "kwok", "stages")
-	if err := c.Apply(ctx, filepath.Join(stages, "node"), filepath.Join(stages, "pod")); err != nil {
+	var stages []string
+	for _, kind := range kinds {
+		stages = append(stages, filepath.Join(c.share, "kwok", "stages", kind))
+	}
+	if err := c.Apply(ctx, stages...); err != nil {
 		return err
 	}
 	kubeconfig, err := c.identityKubeconfig("kwok")

@@ -52,6 +52,8 @@ type Options struct {
 	WithoutKubeRay bool
 	// WithoutKWOK does not start KWOK.
 	WithoutKWOK bool
+	// RealPods makes KWOK simulate only the nodes, so that package podrunner can run their pods.
+	RealPods bool
 	// Proxy is the SOCKS5 proxy of the manager for connections to Ray heads. Default: none.
 	Proxy string
 	// Audit writes the requests of capmgr's service account to AuditLog.
@@ -143,6 +145,9 @@ func (s *Stack) startKWOK(o Options) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if o.WithoutKWOK {
 			return nil
+		}
+		if o.RealPods {
+			return s.StartKWOKForNodes(ctx)
 		}
 		if err := s.StartKWOK(ctx); err != nil {
 			return err
