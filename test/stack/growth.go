@@ -1,0 +1,134 @@
+package stack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+// Growth records every size of the first worker group of a RayCluster, and every CapacityRequest in its namespace. It
+// uses watches, because polling would miss a size that capmgr lowers and soon restores.
+type Growth struct {
+	client  client.Client
+	cluster client.ObjectKey
+
+	mu         sync.Mutex
+	sizes      []groupSize      // in the order in which they were written
+	generation int64            // of the RayCluster, as last seen
+	requests   map[string]int32 // number of nodes by name of the CapacityRequest
+	broken     error            // set if a watch has ended early
+}
+
+type groupSize struct{ replicas, maxReplicas int32 }
+
+func (s groupSize) String() string { return fmt.Sprintf("%d/%d", s.replicas, s.maxReplicas) }
+
+// RecordGrowth records until ctx ends. Call it before the worker group starts to grow.
+func (s *Stack) RecordGrowth(ctx context.Context, cluster client.ObjectKey) (*Growth, error) {
+	g := &Growth{client: s.Client, cluster: cluster, requests: map[string]int32{}}
+	for _, list := range []client.ObjectList{&rayv1.RayClusterList{}, &v1alpha1.CapacityRequestList{}} {
+		// The watch continues exactly where this list ends, so that no change is missed.
+		if err := s.Client.List(ctx, list, client.InNamespace(cluster.Namespace)); err != nil {
+			return nil, fmt.Errorf("list %T: %w", list, err)
+		}
+		_ = meta.EachListItem(list, func(o runtime.Object) error { g.record(o); return nil })
+		w, err := s.Client.Watch(ctx, list, &client.ListOptions{
+			Namespace: cluster.Namespace, Raw: &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()},
+		})
+		if err != nil {
+			return nil, fmt.Errorf("watch %T: %w", list, err)
+		}
+		go g.follow(w)
+	}
+	return g, nil
+}
+
+func (g *Growth) follow(w watch.Interface) {
+	defer w.Stop()
+	err := errors.New("a watch has ended")
+	for event := range w.ResultChan() {
+		if event.Type == watch.Error {
+			err = apierrors.FromObject(event.Object)
+			break
+		}
+		g.record(event.Object)
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.broken = err
+}
+
+func (g *Growth) record(o runtime.Object) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch o := o.(type) {
+	case *rayv1.RayCluster:
+		if o.Name == g.cluster.Name {
+			group := o.Spec.WorkerGroupSpecs[0]
+			size := groupSize{ptr.Deref(group.Replicas, 0), ptr.Deref(group.MaxReplicas, 0)}
+			g.sizes, g.generation = slices.Compact(append(g.sizes, size)), o.Generation
+		}
+	case *v1alpha1.CapacityRequest:
+		var nodes int32
+		for _, n := range o.Spec.Nodes {
+			nodes += n.Count
+		}
+		g.requests[o.Name] = nodes
+	}
+}
+
+// CheckOnePurchase returns an error unless the worker group has grown to a number of workers, each on its own node,
+// with a single CapacityRequest. It is also an error if replicas was ever lowered, or if maxReplicas was ever below
+// that number, because Ray then cancels workers that it has asked for.
+func (g *Growth) CheckOnePurchase(ctx context.Context, workers int32) error {
+	if err := g.catchUp(ctx); err != nil {
+		return err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	var errs []error
+	if nodes := slices.Collect(maps.Values(g.requests)); !slices.Equal(nodes, []int32{workers}) {
+		errs = append(errs, fmt.Errorf("got %d CapacityRequests with these numbers of nodes: %v; want one with %d",
+			len(g.requests), g.requests, workers))
+	}
+	grew := slices.IsSortedFunc(g.sizes, func(a, b groupSize) int { return int(a.replicas - b.replicas) })
+	limited := slices.ContainsFunc(g.sizes, func(s groupSize) bool { return s.maxReplicas < workers })
+	if !grew || limited || g.sizes[len(g.sizes)-1].replicas != workers {
+		errs = append(errs, fmt.Errorf("replicas/maxReplicas changed as follows: %v; want both to reach and keep %d",
+			g.sizes, workers))
+	}
+	return errors.Join(errs...)
+}
+
+// catchUp waits until the record includes the present state of the cluster.
+func (g *Growth) catchUp(ctx context.Context) error {
+	cluster, requests := &rayv1.RayCluster{}, &v1alpha1.CapacityRequestList{}
+	if err := g.client.Get(ctx, g.cluster, cluster); err != nil {
+		return fmt.Errorf("get the RayCluster: %w", err)
+	}
+	if err := g.client.List(ctx, requests, client.InNamespace(g.cluster.Namespace)); err != nil {
+		return fmt.Errorf("list CapacityRequests: %w", err)
+	}
+	for k := range requests.Items {
+		g.record(&requests.Items[k])
+	}
+	return poll(ctx, "the watch to show the latest RayCluster", func(context.Context) (bool, error) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		return g.generation >= cluster.Generation, g.broken
+	})
+}
