@@ -30,6 +30,8 @@ jobs:
           - run: make test-oldest
           - run: make test-properties
           - run: make test-ray
+          # Ubuntu does not let other users than root create network namespaces.
+          - run: sudo env "PATH=$PATH" make test-real-ray
           - run: make test-samples
           - run: make test-simulation
           - run: make test-upstream
