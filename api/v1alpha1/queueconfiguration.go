@@ -83,8 +83,8 @@ type Scaling struct {
 	Ladder []string `json:"ladder,omitempty" renamedTo:"nodeGroups"`
 
 	// PreemptionDelay is how long preemptible workloads wait for new nodes before they preempt or reclaim. It starts
-	// again when nodes are launched for them. With 0s, they evict first. Default: inherited, or for as long as nodes can
-	// be bought.
+	// again when nodes are launched for them. With 0s, they evict first. Default: inherited, or for as long as nodes
+	// can be bought.
 	PreemptionDelay *metav1.Duration `json:"preemptionDelay,omitempty"`
 
 	// Deprecated: Use PreemptionDelay.

@@ -46,7 +46,9 @@ func clusterOfPods(names ...string) *snapshot.Snapshot {
 			Groups: []snapshot.Subgroup{{Name: "pod", Min: 1, Desired: 1, Request: request}},
 		}
 		g.ID = g.Ref().GangID()
-		g.Members = []*snapshot.Pod{{Namespace: "ns", Name: name, UID: name, Gang: g.ID, Group: "pod", Request: request}}
+		g.Members = []*snapshot.Pod{
+			{Namespace: "ns", Name: name, UID: name, Gang: g.ID, Group: "pod", Request: request},
+		}
 		s.Gangs = append(s.Gangs, g)
 	}
 	return s

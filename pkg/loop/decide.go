@@ -54,7 +54,8 @@ func (d *decider) decide(s *snapshot.Snapshot) *plan.Plan {
 		culprit, found := d.findCulprit(s, f.likely)
 		if !found {
 			d.log.Error(fmt.Errorf("panic: %v", f.cause),
-				"A decision failed, and leaving out workloads or nodes does not help; retrying", "stack", string(f.stack))
+				"A decision failed, and leaving out workloads or nodes does not help; retrying",
+				"stack", string(f.stack))
 			return nil
 		}
 		if d.excluded == nil {

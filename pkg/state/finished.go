@@ -48,8 +48,10 @@ func (b *builder) endOfRayJob(j *rayv1.RayJob, cluster snapshot.ObjectRef) *snap
 	if !rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) {
 		return nil
 	}
-	for uid := range b.cache.ray.jobsBySelector[types.NamespacedName{Namespace: cluster.Namespace, Name: cluster.Name}] {
-		if other := b.cache.ray.jobs[uid]; other != nil && !rayv1.IsJobDeploymentTerminal(other.Status.JobDeploymentStatus) {
+	name := types.NamespacedName{Namespace: cluster.Namespace, Name: cluster.Name}
+	for uid := range b.cache.ray.jobsBySelector[name] {
+		other := b.cache.ray.jobs[uid]
+		if other != nil && !rayv1.IsJobDeploymentTerminal(other.Status.JobDeploymentStatus) {
 			return nil
 		}
 	}

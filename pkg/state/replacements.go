@@ -31,9 +31,7 @@ func survivesEvictions(j *batchv1.Job) bool {
 		return false
 	}
 	for _, rule := range ptr.Deref(j.Spec.PodFailurePolicy, batchv1.PodFailurePolicy{}).Rules {
-		matches := slices.ContainsFunc(rule.OnPodConditions, func(c batchv1.PodFailurePolicyOnPodConditionsPattern) bool {
-			return c.Type == corev1.DisruptionTarget && c.Status != corev1.ConditionFalse && c.Status != corev1.ConditionUnknown
-		})
+		matches := slices.ContainsFunc(rule.OnPodConditions, matchesEviction)
 		// The first rule that matches applies, and the exit code of an evicted container is not known.
 		mayMatch := matches || rule.OnExitCodes != nil
 		switch ignores := rule.Action == batchv1.PodFailurePolicyActionIgnore; {
@@ -57,7 +55,12 @@ func hasRetriesForAllPods(j *batchv1.Job) bool {
 	pods = min(pods, ptr.Deref(j.Spec.Completions, pods))
 	if limit := j.Spec.BackoffLimitPerIndex; limit != nil {
 		// All failures so far may have been those of one index.
-		return failed < int64(*limit) && (j.Spec.BackoffLimit == nil || failed+int64(pods) <= int64(*j.Spec.BackoffLimit))
+		return failed < int64(*limit) &&
+			(j.Spec.BackoffLimit == nil || failed+int64(pods) <= int64(*j.Spec.BackoffLimit))
 	}
 	return failed+int64(pods) <= int64(ptr.Deref(j.Spec.BackoffLimit, defaultBackoffLimit))
+}
+
+func matchesEviction(c batchv1.PodFailurePolicyOnPodConditionsPattern) bool {
+	return c.Type == corev1.DisruptionTarget && (c.Status == "" || c.Status == corev1.ConditionTrue)
 }

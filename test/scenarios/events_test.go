@@ -526,7 +526,8 @@ func leaveCluster(s *scenario, args []string) (string, error) {
 	_, ns, name := parseObject(args[0])
 	return "", s.world.ChangeRayJob(ns, name, func(j *rayv1.RayJob) {
 		j.Spec.ShutdownAfterJobFinishes = false
-		j.Status.JobDeploymentStatus, j.Status.EndTime = rayv1.JobDeploymentStatus(args[1]), &metav1.Time{Time: s.world.Now}
+		j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatus(args[1])
+		j.Status.EndTime = &metav1.Time{Time: s.world.Now}
 	})
 }
 

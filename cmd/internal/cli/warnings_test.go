@@ -124,8 +124,8 @@ func TestExplainFinishedRayJob(t *testing.T) {
 		Spec:       rayv1.RayJobSpec{RayClusterSpec: &rayv1.RayClusterSpec{}},
 		Status:     rayv1.RayJobStatus{JobDeploymentStatus: rayv1.JobDeploymentStatusFailed, RayClusterName: "job-1"},
 	}
-	out := &strings.Builder{}
-	err := explain(t.Context(), Printer{Out: out}, newFakeClient(t, []client.Object{job}), "ml", targetOf(t, "rayjob/job"))
+	out, c := &strings.Builder{}, newFakeClient(t, []client.Object{job})
+	err := explain(t.Context(), Printer{Out: out}, c, "ml", targetOf(t, "rayjob/job"))
 	if want := "rayjob ml/job has finished: Failed"; err == nil || err.Error() != want {
 		t.Errorf("got error %v and output %q, want the error %q", err, out, want)
 	}

@@ -64,7 +64,8 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 
 // addMissingWorkers says where to look if KubeRay has not created workers that the RayCluster asks for.
 func addMissingWorkers(o *Outcome, s *plan.Status) {
-	if !slices.ContainsFunc(o.Groups, func(g snapshot.Subgroup) bool { return g.Workers != nil && g.Workers.Missing > 0 }) {
+	lacksWorkers := func(g snapshot.Subgroup) bool { return g.Workers != nil && g.Workers.Missing > 0 }
+	if !slices.ContainsFunc(o.Groups, lacksWorkers) {
 		return
 	}
 	s.Advice = "If this lasts, check the events of the RayCluster"
