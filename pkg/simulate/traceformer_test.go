@@ -12,8 +12,8 @@ import (
 
 // Each of these traces ran with commit 0ba2030, which read these jobs from it.
 func TestFormerTracesAreAccepted(t *testing.T) {
-	job := func(name, queue string, minutes time.Duration, gpus int) Job {
-		return Job{Name: name, Queue: queue, Duration: minutes * time.Minute, GPUs: gpus}
+	job := func(name, queue string, minutes, gpus int) Job {
+		return Job{Name: name, Queue: queue, Duration: time.Duration(minutes) * time.Minute, GPUs: gpus}
 	}
 	a := job("a", "nlp", 1, 1)
 	const columns, first = "job,submit_s,duration_s,gpus,queue", traceHeader + "a,0,60,1,nlp\n"
