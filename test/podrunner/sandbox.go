@@ -22,8 +22,8 @@ type sandbox struct {
 const setupScript = `
 echo "$ADDRESS $NAME" >>hosts
 hostname "$NAME"
-mount -t tmpfs tmpfs /dev/shm
-mount -t tmpfs tmpfs /run
+mount -t tmpfs shm /dev/shm
+mount -t tmpfs run /run
 mkdir -p "$MOUNT_POINT" /run/secrets/kubernetes.io
 mount --bind . "$MOUNT_POINT"
 ln -s "$MOUNT_POINT/serviceaccount" /run/secrets/kubernetes.io/serviceaccount
