@@ -100,6 +100,11 @@ func (c *container) runOnce(ctx context.Context) (int32, error) {
 
 	code := exitCode(cmd.ProcessState)
 	c.pod.runner.options.Logf("container %s of pod %s exited with %d", c.spec.Name, c.pod.object.Name, code)
+	if code != 0 && c.pod.terminating.Err() == nil {
+		// The test may still pass after a restart, and its directory with the log is then removed.
+		output, _ := os.ReadFile(log.Name())
+		c.pod.runner.options.Logf("its log ends with:\n%s", output[max(0, len(output)-1000):])
+	}
 	return code, c.setStatus(ctx, false, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
 		ExitCode: code, StartedAt: started, FinishedAt: metav1.Now(),
 	}})
