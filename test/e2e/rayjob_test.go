@@ -118,7 +118,8 @@ func TestRayJobModes(t *testing.T) {
 			}
 			s.dashboards.Finish(running.Status.JobId)
 			s.waitForRayJob(t, namespace, name, rayv1.JobDeploymentStatusComplete)
-			s.runCapmgr(t, 0, []string{"rayjob/" + namespace + "/" + name + " in queue open", "Running"},
+			s.waitForJobReason(t, namespace, name, plan.Finished)
+			s.runCapmgr(t, 0, []string{"rayjob/" + namespace + "/" + name + " in queue open", "Finished"},
 				"explain", "-n", namespace, "rayjob/"+name)
 			s.runCapmgr(t, 0, []string{"rayjob/" + namespace + "/" + name + " in queue open"},
 				"explain", "-n", namespace, "raycluster/"+running.Status.RayClusterName)
