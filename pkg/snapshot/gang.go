@@ -265,6 +265,8 @@ type Pod struct {
 	// Irreplaceable is true unless a controller is known to create an equal pod after an eviction, without failing the
 	// workload.
 	Irreplaceable bool
+	// Outdated is true if its template has changed, so that its replacement will ask for more than it does.
+	Outdated bool
 
 	EvictionBlocked    string // why the API server would refuse to evict it now; "" if it would not
 	DisruptionBudget   string // the PodDisruptionBudget that allows one eviction less once it is evicted; "" for none

@@ -284,6 +284,7 @@ func (b *builder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
 // have changed it.
 func (b *builder) setTemplate(g *snapshot.Gang, grp *snapshot.Subgroup) {
 	object := grp.Template.Object
+	b.markOutdatedPods(g, grp.Name, object)
 	if k := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Group == grp.Name }); k >= 0 {
 		object = withoutNode(g.Members[k].Object)
 	}

@@ -5,7 +5,10 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // isReplaced reports whether a pod is known to come back after an eviction. The operators of other kinds may count the
@@ -63,4 +66,17 @@ func hasRetriesForAllPods(j *batchv1.Job) bool {
 
 func matchesEviction(c batchv1.PodFailurePolicyOnPodConditionsPattern) bool {
 	return c.Type == corev1.DisruptionTarget && (c.Status == "" || c.Status == corev1.ConditionTrue)
+}
+
+// markOutdatedPods marks the pods of a Ray group if its template asks for more than they do. KubeRay leaves them
+// running after such a change, and a place that suits them need not suit their replacements.
+func (b *builder) markOutdatedPods(g *snapshot.Gang, group string, template *corev1.Pod) {
+	request, isPartOf := b.podRequests(template), equality.Semantic.DeepDerivative
+	for _, p := range g.Members {
+		if p.Group == group && (!request.FitsIn(p.Request) ||
+			!isPartOf(template.Spec.NodeSelector, p.Object.Spec.NodeSelector) ||
+			!isPartOf(template.Spec.Affinity, p.Object.Spec.Affinity)) {
+			p.Outdated = true
+		}
+	}
 }

@@ -35,6 +35,8 @@ func (c Cluster) comesBack(v *Victim) bool {
 	switch {
 	case g.End != nil || c.IsAdmitted != nil && !c.IsAdmitted(g):
 		return false
+	case slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Outdated }):
+		return false
 	case v.Whole && g.Ray.Suspendable.UID != "": // capmgr suspends the owner, and resumes it later.
 	case v.Whole && g.Kind == "RayJob": // The job fails with its head.
 		return false
