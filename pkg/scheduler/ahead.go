@@ -10,23 +10,50 @@ import (
 // waits for one boot. They get a CapacityRequest of their own. A request is all or nothing, and the minimum must not
 // fail because the cloud lacks capacity for pods that the gang can do without.
 
-// pushAhead makes the next elastic unit pending, if the gang waits for nodes that were bought for its minimum.
-func (d *decision) pushAhead(o *outcome) {
+// nextAhead returns the next elastic unit of a gang that waits for the nodes of its minimum, or nil if there is none.
+func (d *decision) nextAhead(o *outcome) *queue.Item {
 	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil || o.Units == len(o.Elastic) {
-		return
+		return nil
 	}
-	if u := &o.Elastic[o.Units]; !u.Opportunistic && !u.Incomplete && d.wanted(o.Info, u) {
-		d.queues.Push(&queue.Item{Gang: o.Info, Pods: u.Pods, Request: gang.Sum(u.Pods), Unit: u, Grown: o.Units > 0})
+	u := &o.Elastic[o.Units]
+	if u.Opportunistic || u.Incomplete || !d.wanted(o.Info, u) {
+		return nil
+	}
+	return &queue.Item{Gang: o.Info, Pods: u.Pods, Request: gang.Sum(u.Pods), Unit: u, Grown: o.Units > 0}
+}
+
+// pushAhead makes that unit pending.
+func (d *decision) pushAhead(o *outcome) {
+	if item := d.nextAhead(o); item != nil {
+		d.queues.Push(item)
 	}
 }
 
-// scheduleAhead holds or buys capacity for such a unit. It binds and evicts nothing before the minimum runs.
-func (d *decision) scheduleAhead(o *outcome, item *queue.Item) {
+// holdAhead keeps the nodes that have been bought ahead for their units. These will get them when they are usable, so
+// other gangs must not count on them, or on that part of the queue's limit.
+func (d *decision) holdAhead(o *outcome) {
+	for item := d.nextAhead(o); item != nil && d.scheduleAhead(item, d.awaitOwn); {
+		item = d.nextAhead(o)
+	}
+}
+
+// scheduleAhead holds capacity for such a unit, and reports whether there was any. Nothing is bound or evicted for it
+// before the minimum runs.
+func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool {
 	if d.blocked(item) != nil || d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
-		return
+		return false
 	}
-	if result := d.try(item, Result{}, d.awaitBooting, d.buy); result.Holds {
-		recordUnit(o, item.Unit, result)
-		d.pushAhead(o)
+	result := d.try(item, Result{}, strategies...)
+	if result.Holds {
+		recordUnit(d.outcome(item.Gang), item.Unit, result)
 	}
+	return result.Holds
+}
+
+// buyAhead buys nodes for such a unit, unless a purchase for the gang has failed. Its minimum may then never start.
+func (d *decision) buyAhead(item *queue.Item) Result {
+	if d.hasFailedPurchase(item.Gang, d.now) {
+		return Result{}
+	}
+	return d.buy(item)
 }

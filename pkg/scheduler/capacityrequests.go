@@ -22,6 +22,7 @@ func (d *decision) settleRequests() {
 	for _, b := range d.snapshot.CapacityRequests {
 		progress := scaling.ProgressOf(d.snapshot, b)
 		g := d.gangs[b.Gang]
+		d.buyers[b.Gang] = true
 		switch blocked := d.neverStarts(b, g); {
 		case g == nil && !b.Warm:
 			d.updateRequest(b, plan.RequestReleased, explain.GangGone, nil)
@@ -114,15 +115,20 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		}
 		return
 	}
+	result := d.try(item, Result{}, d.useFree)
+	if !result.Holds && !runs && d.purchases[g.ID] != nil { // These nodes are for other pods of the gang.
+		d.purchases[g.ID] = progress.With(d.purchases[g.ID])
+		return
+	}
 	d.updateRequest(b, plan.RequestReady, explain.NodesUsable, nil)
-	if result := d.try(item, Result{}, d.useFree); result.Holds {
+	switch {
+	case result.Holds:
 		d.record(item, result)
-	} else {
-		if runs {
-			d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
-		} else {
-			d.abandonPurchase(b, result)
-		}
+	case runs:
+		d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
+		return
+	default:
+		d.abandonPurchase(b, result)
 		return
 	}
 	for item = d.nextItem(g); item != nil &&
@@ -157,9 +163,9 @@ func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 	return nodes
 }
 
-// abandonPurchase ends a purchase that cannot start the gang.
+// abandonPurchase ends a purchase that cannot start the gang. It is not to blame if another one has just failed.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result Result) {
-	if result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
+	if d.failed[b.Gang] || result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
 		d.updateRequest(b, plan.RequestReleased, explain.RestTaken, nil)
 		return
 	}
@@ -257,11 +263,7 @@ func (d *decision) startEarly(o *outcome, item *queue.Item) {
 		return
 	}
 	checkpoint := d.journal.Checkpoint()
-	for _, c := range o.Result.Placed {
-		if n := d.nodes.Find(c.Node); n != nil {
-			d.nodes.Unplace(c.Pod, n)
-		}
-	}
+	d.unplace(o.Result.Placed)
 	d.queues.Use(item.Gang, item.Request.Times(-1), snapshot.Resources{})
 	strategies := []strategy{d.useFree}
 	if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(o.Result.Progress.Since.Add(delay)) {

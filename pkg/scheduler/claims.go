@@ -119,6 +119,8 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 	}
 	if g.HasMinimum {
 		d.pushNextUnit(d.outcome(g))
+	} else {
+		d.holdAhead(d.outcome(g))
 	}
 }
 

@@ -18,15 +18,20 @@ import (
 // help, evicting more does not either.
 const preemptionRetry = 5 * time.Minute
 
-// mayEvict reports whether anything may be evicted for an item now.
-func (d *decision) mayEvict(item *queue.Item) bool {
+// mayStopWork reports whether work that has not finished may be evicted for an item now.
+func (d *decision) mayStopWork(item *queue.Item) bool {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 || !g.MayPreempt ||
-		item.Unit != nil && g.Ray.NeedsAllPodsToStart || d.outOfBudget() {
+	if item.Unit != nil && g.Ray.NeedsAllPodsToStart || !d.mayEvict(item) {
 		return false
 	}
-	if !g.VictimsEvictedAt.IsZero() && len(d.outcome(g).Bind) == 0 &&
-		!d.hasPassed(g.VictimsEvictedAt.Add(preemptionRetry)) {
+	return g.VictimsEvictedAt.IsZero() || len(d.outcome(g).Bind) > 0 ||
+		d.hasPassed(g.VictimsEvictedAt.Add(preemptionRetry))
+}
+
+// mayEvict reports whether anything at all may be evicted for an item now.
+func (d *decision) mayEvict(item *queue.Item) bool {
+	g := item.Gang
+	if len(d.victims.ByGang) == 0 || !g.MayPreempt || d.outOfBudget() {
 		return false
 	}
 	if g.PreemptionDelay > 0 && !d.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {
@@ -39,7 +44,7 @@ func (d *decision) mayEvict(item *queue.Item) bool {
 // preempted.
 func (d *decision) evict(item *queue.Item) Result {
 	g := item.Gang
-	if !d.mayEvict(item) {
+	if !d.mayStopWork(item) {
 		return Result{}
 	}
 	before := d.victims.Evicted
@@ -242,14 +247,24 @@ func (d *decision) prefersNodes(g *gang.Info) bool {
 	return limits == nil || limits.PreemptionDelay == 0 && !limits.NoPreemptionDelay
 }
 
-// maxNodeWait is how long a gang that prefers nodes goes on to other node groups when its nodes do not become usable.
-// It is twice the default provision timeout. Without it, a gang could alternate between two broken groups for ever.
-const maxNodeWait = 30 * time.Minute
-
 // triesOtherNodes reports whether a gang whose purchase has just failed evicts nothing in this decision. Only the next
-// one knows whether other nodes can be bought.
+// one knows whether other nodes can be bought. It tries once, or it could alternate between two broken groups for ever.
 func (d *decision) triesOtherNodes(g *gang.Info) bool {
-	return d.failed[g.ID] && d.prefersNodes(g) && d.now.Sub(g.WaitingSince()) < maxNodeWait
+	return d.failed[g.ID] && d.prefersNodes(g) && !d.hasFailedPurchase(g, d.now.Add(-sameAttempt))
+}
+
+// sameAttempt is how far apart the failures of purchases may be that count as one attempt. A growing gang makes several
+// within a short time.
+const sameAttempt = 5 * time.Minute
+
+// hasFailedPurchase reports whether nodes that were bought for the pods of a gang failed while it was waiting, up to a
+// time.
+func (d *decision) hasFailedPurchase(g *gang.Info, until time.Time) bool {
+	return slices.ContainsFunc(d.snapshot.NodeGroups, func(group *snapshot.NodeGroup) bool {
+		return slices.ContainsFunc(group.FailedPodSets, func(f snapshot.FailedPodSet) bool {
+			return f.PodSetHash == g.PodSetHash && f.Last.After(g.WaitingSince()) && !f.Last.After(until)
+		})
+	})
 }
 
 // evictsFirst reports whether a gang evicts others rather than wait for nodes or buy them. With a preemptionDelay, it

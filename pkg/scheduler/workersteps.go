@@ -129,6 +129,9 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 		!g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.Ray.FieldConflictUntil) {
 		return nil
 	}
+	if d.failed[g.ID] && r == nil && !g.Ray.NeedsAllPodsToStart {
+		return nil // Its workers stay, so that the next decision can buy other nodes or evict for them.
+	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if o.Units == len(o.Elastic) || o.Next != nil || o.Complete {
 		grant.Replicas = d.remainingReplicas(o, grp) + o.Replicas[grp.Name]
