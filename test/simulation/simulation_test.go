@@ -158,7 +158,7 @@ func (s *simulation) run(t *testing.T) {
 		w.runManager(ctx)
 	}()
 	quiet := 0
-	for tick := 1; quiet < 2 && len(w.violations) == 0; tick++ {
+	for tick := 1; quiet < 2 && !w.hasViolations(); tick++ {
 		_ = sleep(ctx, time.Second)
 		at := time.Since(epoch)
 		w.locked(func() {
@@ -188,7 +188,7 @@ func (s *simulation) run(t *testing.T) {
 			quiet = 0
 		}
 		if left != "" && at > s.end+settleTimeout {
-			w.violations = append(w.violations, "no stable state: "+left)
+			w.locked(func() { w.violation("no stable state: %s", left) })
 		}
 	}
 	stop()

@@ -131,6 +131,11 @@ func (w *world) violation(format string, args ...any) {
 	}
 }
 
+func (w *world) hasViolations() (found bool) {
+	w.locked(func() { found = len(w.violations) > 0 })
+	return found
+}
+
 // epoch is the start of virtual time in testing/synctest.
 var epoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
