@@ -1,7 +1,10 @@
 package fit
 
 import (
+	"fmt"
+
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/kubernetes/pkg/scheduler/framework"
 
 	"github.com/capmgr/capmgr/pkg/snapshot"
@@ -32,11 +35,11 @@ func (p podInfos) get(pod *snapshot.Pod) *framework.PodInfo {
 	}
 	if first := p[kind]; first != nil {
 		info := *first
-		info.Pod = pod.Object
+		info.Pod = objectOf(pod)
 		return &info
 	}
 	// As in kube-scheduler, an affinity term that cannot be parsed counts for nothing.
-	info, _ := framework.NewPodInfo(pod.Object)
+	info, _ := framework.NewPodInfo(objectOf(pod))
 	if kind.class != "" {
 		if len(p) >= maxPodInfos {
 			clear(p)
@@ -45,6 +48,17 @@ func (p podInfos) get(pod *snapshot.Pod) *framework.PodInfo {
 		p[kind] = info
 	}
 	return info
+}
+
+// objectOf returns the object that stands for a pod in a NodeInfo. Pods that do not exist yet share the object of their
+// template, but a NodeInfo can only remove a pod that has a UID of its own.
+func objectOf(pod *snapshot.Pod) *corev1.Pod {
+	if pod.Object.UID != "" {
+		return pod.Object
+	}
+	object := *pod.Object
+	object.UID = types.UID(fmt.Sprintf("planned-%p", pod))
+	return &object
 }
 
 // holderInfo returns the PodInfo of the holder of a shared GPU, without its requests. The scheduler counts that GPU by
