@@ -75,7 +75,12 @@ func (d *decision) scheduleClaims() {
 		slices.SortStableFunc(gangs, func(a, b *gang.Info) int {
 			return cmp.Or(cmp.Compare(b.Priority, a.Priority), a.Created.Compare(b.Created), cmp.Compare(a.ID, b.ID))
 		})
-		for _, g := range gangs {
+		placeholders := make([][]snapshot.PlannedChange, len(gangs))
+		for k := 1; k < len(gangs) && claim(c) == purchased; k++ {
+			placeholders[k] = d.placeholdersOfGang(gangs[k])
+		}
+		for k, g := range gangs {
+			d.unplace(placeholders[k])
 			d.satisfy(claim(c), g)
 		}
 	}

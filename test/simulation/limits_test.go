@@ -32,8 +32,12 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	if g == nil {
 		return // deleted during the call
 	}
-	// Lost or occupied nodes may be replaced, but not if the reserved nodes are enough for all replicas.
-	if before := w.pendingGPUs(g); g.gpus > 0 && before >= g.desired {
+	// Lost or occupied nodes may be replaced, but not if the reserved nodes are enough for all replicas. A head
+	// whose place was taken may still need a node without GPUs.
+	buysGPUs := slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool {
+		return w.groups[n.NodeGroup].shape.GPUs > 0
+	})
+	if before := w.pendingGPUs(g); buysGPUs && g.gpus > 0 && before >= g.desired {
 		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d",
 			r.Name, g.name, before, g.desired)
 	}
