@@ -65,6 +65,9 @@ func (d *decision) scheduleClaims() {
 		}
 		if c := d.claimOf(g); c != unclaimed {
 			claims[c] = append(claims[c], g)
+			if c < purchased && d.purchases[g.ID] != nil { // Its other pods still have a claim to its nodes.
+				claims[purchased] = append(claims[purchased], g)
+			}
 		} else if g.HasMinimum {
 			if o := d.outcome(g); len(o.Elastic) > 0 {
 				d.pushNextUnit(o)

@@ -15,7 +15,7 @@ import (
 func (d *decision) placeholdersOfGang(g *gang.Info) []snapshot.PlannedChange {
 	before := len(d.nodes.Changes)
 	for _, p := range g.Missing {
-		if p.Request.MilliGPU > 0 {
+		if p.Request.MilliGPU > 0 && !d.outcome(g).Result.Holds {
 			d.placeOnOwn(g, []*snapshot.Pod{p})
 		}
 	}
