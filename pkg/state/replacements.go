@@ -57,7 +57,7 @@ func hasRetriesForAllPods(j *batchv1.Job) bool {
 	pods := ptr.Deref(j.Spec.Parallelism, 1)
 	pods = min(pods, ptr.Deref(j.Spec.Completions, pods))
 	if limit := j.Spec.BackoffLimitPerIndex; limit != nil {
-		// All failures so far may have been those of one index.
+		// In the worst case, one index has had all failures so far.
 		return failed < int64(*limit) &&
 			(j.Spec.BackoffLimit == nil || failed+int64(pods) <= int64(*j.Spec.BackoffLimit))
 	}

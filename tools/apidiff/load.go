@@ -23,7 +23,7 @@ import (
 
 const module = "github.com/capmgr/capmgr"
 
-// loader checks the types of the packages in a record. All other packages are those of the current go.mod.
+// loader checks the types of the packages in a record. All other packages come from the current go.mod.
 type loader struct {
 	positions *token.FileSet
 	files     map[string][]*ast.File // by import path
