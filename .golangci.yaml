@@ -35,7 +35,7 @@ linters:
     - gocyclo
     - maintidx
     - nestif
-    - lll # TestStyle in test/architecture does, and knows raw strings
+    - lll # 120 columns are a guideline: a signature reads better in one long line than in three
 
     # Taste that is not ours.
     - embeddedstructfieldcheck # an embedded field stands where it is read

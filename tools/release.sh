@@ -46,7 +46,7 @@ for platform in $platforms; do
   for program in capmgr kubectl-capmgr; do
     echo "$program for $platform"
     dir=$(mktemp -d) archive=$program-$version-$os-$arch.tar.gz
-    CGO_ENABLED=0 GOOS=$os GOARCH=$arch go build -trimpath -tags grpcnotrace \
+    CGO_ENABLED=0 GOOS=$os GOARCH=$arch go build -trimpath \
       -ldflags "-s -w -X main.version=$version" -o "$dir/$program" ./cmd/$program
     cp LICENSE "$dir"
     files=("$program" LICENSE)

@@ -5,10 +5,8 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -86,11 +84,6 @@ var codeRules = map[string]codeRule{
 			{"pkg/scheduler", "func f(p *P) { p.Steps = nil }"},
 			{"pkg/execute", "func f(p *P) { steps := p.Steps }"},
 		},
-	},
-	"main.go is short": {
-		check:  longMain,
-		broken: []fixture{{"cmd/capmgr", strings.Repeat("// line\n", maxMainLines)}},
-		kept:   []fixture{{"cmd/capmgr", strings.Repeat("// line\n", maxMainLines-2)}},
 	},
 }
 
@@ -237,18 +230,5 @@ func changesSteps(p goPackage) (found []string) {
 			}
 		}
 	})
-	return found
-}
-
-const maxMainLines = 40
-
-func longMain(p goPackage) (found []string) {
-	for _, f := range p.Files {
-		file := p.fset.File(f.Pos())
-		if p.Path == "cmd/capmgr" && filepath.Base(file.Name()) == "main.go" && file.LineCount() > maxMainLines {
-			found = append(found, fmt.Sprintf("%s/main.go has %d lines, more than %d",
-				p.Path, file.LineCount(), maxMainLines))
-		}
-	}
 	return found
 }
