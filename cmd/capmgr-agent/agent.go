@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	api "k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1"
 
-	"github.com/capmgr/capmgr/pkg/agent/deviceplugin"
+	"github.com/capmgr/capmgr/pkg/gpu/agent/deviceplugin"
 )
 
 // run runs the agent with the flags of the command line until the context ends.

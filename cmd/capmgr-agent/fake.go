@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/agent/deviceplugin"
+	"github.com/capmgr/capmgr/pkg/gpu/agent/deviceplugin"
 )
 
 // fakeMemory is the memory of a fake GPU in bytes, as that of an A10G.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/capmgr/capmgr/pkg/agent/deviceplugin"
+	"github.com/capmgr/capmgr/pkg/gpu/agent/deviceplugin"
 )
 
 func TestHealthFile(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/agent/nvidia"
+	"github.com/capmgr/capmgr/pkg/gpu/agent/nvidia"
 )
 
 // watchGPUs reports the GPUs of the node until the context ends.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/capmgr/capmgr/pkg/config"
-	"github.com/capmgr/capmgr/pkg/webhook"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/manager/webhook"
 )
 
 func newCertificateCommand() *cobra.Command {

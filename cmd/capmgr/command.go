@@ -13,7 +13,7 @@ import (
 	uberzap "go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"github.com/capmgr/capmgr/cmd/internal/cli"
+	"github.com/capmgr/capmgr/pkg/cli"
 )
 
 // version is set by the Makefile.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/capmgr/capmgr/cmd/internal/cli"
+	"github.com/capmgr/capmgr/pkg/cli"
 )
 
 // The kubectl plugin has each command that people run, or says that it is in the program capmgr.

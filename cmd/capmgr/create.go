@@ -18,7 +18,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
+	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/execute"
 )
 

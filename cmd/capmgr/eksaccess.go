@@ -6,10 +6,10 @@ import (
 	"net/http"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
-	"github.com/capmgr/capmgr/pkg/doctor"
-	"github.com/capmgr/capmgr/pkg/overview"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 )
 
 // awsAccessPath is where the manager checks its AWS permissions for `capmgr doctor`.

@@ -19,10 +19,10 @@ import (
 
 	"github.com/capmgr/capmgr/api/tags"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
-	"github.com/capmgr/capmgr/pkg/doctor"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 func newEKSCommand() *cobra.Command {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 )
@@ -175,7 +175,7 @@ func fieldNames(of reflect.Type) (names []string) {
 	default:
 		return nil
 	}
-	if !strings.HasSuffix(of.PkgPath(), "pkg/simulate") && !strings.HasSuffix(of.PkgPath(), "pkg/plan") {
+	if !strings.HasSuffix(of.PkgPath(), "pkg/simulate") && !strings.HasSuffix(of.PkgPath(), "pkg/model/plan") {
 		return nil
 	}
 	for k := range of.NumField() {

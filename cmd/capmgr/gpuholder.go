@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
-// newGPUHolderCommand returns the command of the pods that hold shared GPUs; see gpusharing.HolderConfig.
+// newGPUHolderCommand returns the command of the pods that hold shared GPUs; see sharing.HolderConfig.
 func newGPUHolderCommand() *cobra.Command {
 	holder := &cobra.Command{
 		Use:   "gpu-holder",
@@ -24,7 +24,7 @@ func newGPUHolderCommand() *cobra.Command {
 		Short: "Report the GPU of this container in its termination message",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			gpu, err := gpusharing.OwnGPU(os.Getenv(gpusharing.VisibleDevices), os.DirFS("/"))
+			gpu, err := sharing.OwnGPU(os.Getenv(sharing.VisibleDevices), os.DirFS("/"))
 			if err != nil {
 				return writeMessage(messageFile, err.Error(), err)
 			}

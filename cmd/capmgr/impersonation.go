@@ -11,10 +11,10 @@ import (
 	"k8s.io/apiserver/pkg/endpoints/request"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"github.com/capmgr/capmgr/pkg/ui"
+	"github.com/capmgr/capmgr/pkg/console/web"
 )
 
-var errImpersonation = fmt.Errorf("%w: --as needs the verb impersonate on the user and its groups", ui.ErrInvalid)
+var errImpersonation = fmt.Errorf("%w: --as needs the verb impersonate on the user and its groups", web.ErrInvalid)
 
 // impersonating authenticates requests with --as. It uses the filter of the API server, and so needs the same
 // permissions.

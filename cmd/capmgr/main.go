@@ -2,6 +2,6 @@
 // a kubectl plugin.
 package main
 
-import "github.com/capmgr/capmgr/cmd/internal/cli"
+import "github.com/capmgr/capmgr/pkg/cli"
 
 func main() { cli.Main(newCommand()) }

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // readManifests reads the workloads and Queues in a file or directory. "-" is standard input.

@@ -14,9 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/config"
-	"github.com/capmgr/capmgr/pkg/migrate"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/cli/migrate"
 )
 
 // chartConfig is what a plan needs to know of the configuration in the values of the chart.

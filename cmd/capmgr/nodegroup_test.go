@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // newNodeGroup returns a snapshot with a node group that is in back-off and has an instance in each state.

@@ -24,8 +24,8 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 // ownerInformers runs an informer for each kind that the cache needs: owners of pods, and KAI's PodGroups.

@@ -6,8 +6,8 @@ import (
 	"github.com/go-logr/logr"
 	toolscache "k8s.io/client-go/tools/cache"
 
-	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/metrics"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 // reportPanics logs and counts the panics that package guard recovers from.

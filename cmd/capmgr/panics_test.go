@@ -16,7 +16,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
-	"github.com/capmgr/capmgr/pkg/guard"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 func countedPanics(t *testing.T) float64 {

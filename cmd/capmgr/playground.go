@@ -19,12 +19,12 @@ import (
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/config"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/console/web"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/pkg/snapshot"
-	"github.com/capmgr/capmgr/pkg/ui"
 )
 
 // maxSpeed is an hour per second.
@@ -89,7 +89,7 @@ type playground struct {
 	playgroundOptions
 
 	out  io.Writer
-	page ui.Server
+	page web.Server
 	now  atomic.Pointer[time.Time] // of the last decision
 
 	mu      sync.Mutex

@@ -22,8 +22,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 

@@ -13,10 +13,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/capmgr/capmgr/pkg/loop"
-	"github.com/capmgr/capmgr/pkg/overview"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/manager/loop"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // setUpPage lets the page of the manager show the playground, all of it.

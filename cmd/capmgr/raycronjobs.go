@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // rayCronJob is an optional kind of KubeRay. Roles that were written for earlier versions of capmgr do not include it.

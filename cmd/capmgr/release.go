@@ -22,10 +22,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/execute"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/kinds"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 func newReleaseCommand() *cobra.Command {
@@ -139,7 +139,7 @@ func leftovers(config *v1alpha1.Config) (all []leftover) {
 			command: "kubectl delete pods --all-namespaces --field-selector " + selector,
 		})
 	}
-	namespace, holders := config.LeaderElection.Namespace, labels.SelectorFromSet(gpusharing.HolderLabels)
+	namespace, holders := config.LeaderElection.Namespace, labels.SelectorFromSet(sharing.HolderLabels)
 	return append(all, leftover{
 		kind:    pod,
 		options: client.ListOptions{Namespace: namespace, LabelSelector: holders},

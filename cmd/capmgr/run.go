@@ -22,15 +22,15 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/config"
 	"github.com/capmgr/capmgr/pkg/execute"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/loop"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/manager/loop"
 	"github.com/capmgr/capmgr/pkg/metrics"
-	"github.com/capmgr/capmgr/pkg/ray/gcs"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
 type runOptions struct {
@@ -41,7 +41,7 @@ type runOptions struct {
 	probes      string
 	pprof       string
 	ui          string
-	holders     gpusharing.HolderConfig
+	holders     sharing.HolderConfig
 	leaderElect bool
 	verbosity   int
 	logFormat   string
@@ -117,7 +117,7 @@ func run(ctx context.Context, o runOptions) error {
 // addRunnables adds everything that the manager runs, with its health checks. lease is nil without leader election.
 func addRunnables(
 	ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config, rc *rest.Config,
-	holders gpusharing.HolderConfig, lease *execute.LeaderLease, pages *uiServer,
+	holders sharing.HolderConfig, lease *execute.LeaderLease, pages *uiServer,
 ) error {
 	log := mgr.GetLogger()
 	holders.Namespace, holders.RuntimeClassName = config.LeaderElection.Namespace, config.GPUSharing.RuntimeClassName

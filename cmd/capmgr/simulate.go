@@ -18,10 +18,10 @@ import (
 	"golang.org/x/term"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/console/report"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/pkg/simulate/page"
 )
 
 type simulateOptions struct {
@@ -234,7 +234,7 @@ func (o simulateOptions) writePage(c *simulate.Comparison) error {
 		return fmt.Errorf("write the page: %w", err)
 	}
 	setting := fmt.Sprintf("Nodes boot in the expected time, give or take %d %%.", o.bootVariation)
-	if err := page.Write(file, page.Input{
+	if err := report.Write(file, report.Input{
 		Comparison: c,
 		Trace:      filepath.Base(o.trace),
 		Config:     filepath.Base(o.config),
@@ -249,12 +249,12 @@ func (o simulateOptions) writePage(c *simulate.Comparison) error {
 }
 
 func printComparison(out io.Writer, c *simulate.Comparison) {
-	need, cost := page.Thousands(float64(c.Jobs))+" jobs need", "they cost"
+	need, cost := report.Thousands(float64(c.Jobs))+" jobs need", "they cost"
 	if c.Jobs == 1 {
 		need, cost = "1 job needs", "it costs"
 	}
 	fmt.Fprintf(out, "%s %s GPU-hours. Without any waste %s $%s.\n\n",
-		need, page.Thousands(c.GPUHours), cost, page.Thousands(c.LowerBound))
+		need, report.Thousands(c.GPUHours), cost, report.Thousands(c.LowerBound))
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.Style().Options = table.OptionsNoBordersAndSeparators
@@ -280,9 +280,9 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 	if caveat := c.Caveat(); caveat != "" {
 		fmt.Fprintf(out, "%s\n\n", caveat)
 	} else {
-		row("Dollars", func(s *simulate.Result) string { return "$" + page.Thousands(s.Dollars) })
+		row("Dollars", func(s *simulate.Result) string { return "$" + report.Thousands(s.Dollars) })
 		row("  until the last submission", func(s *simulate.Result) string {
-			return "$" + page.Thousands(s.TraceDollars)
+			return "$" + report.Thousands(s.TraceDollars)
 		})
 	}
 	for _, part := range []struct {
@@ -296,19 +296,19 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 		{"    incomplete gangs", func(u simulate.Usage) float64 { return u.Incomplete }},
 		{"    lost by evictions", func(u simulate.Usage) float64 { return u.Evicted }},
 	} {
-		row(part.name, func(s *simulate.Result) string { return page.Thousands(part.of(s.GPUHours)) })
+		row(part.name, func(s *simulate.Result) string { return report.Thousands(part.of(s.GPUHours)) })
 	}
 	row("Jobs evicted", func(s *simulate.Result) string { return fmt.Sprint(s.Evictions) })
 	row("Jobs interrupted", func(s *simulate.Result) string { return fmt.Sprint(s.Interruptions) })
 	row("Jobs that never finished", func(s *simulate.Result) string { return fmt.Sprint(s.Unfinished) })
-	row("Mean wait", func(s *simulate.Result) string { return page.Duration(s.MeanWait) })
+	row("Mean wait", func(s *simulate.Result) string { return report.Duration(s.MeanWait) })
 	row("Median wait, 9 in 10 at most", func(*simulate.Result) string { return "" })
 	for k, w := range c.Systems[0].Waits {
-		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), page.Thousands(float64(w.Jobs))), func(s *simulate.Result) string {
+		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), report.Thousands(float64(w.Jobs))), func(s *simulate.Result) string {
 			if k >= len(s.Waits) {
 				return ""
 			}
-			return page.Duration(s.Waits[k].Median) + ", " + page.Duration(s.Waits[k].P90)
+			return report.Duration(s.Waits[k].Median) + ", " + report.Duration(s.Waits[k].P90)
 		})
 	}
 	for _, line := range strings.Split(t.Render(), "\n") {
@@ -321,10 +321,10 @@ func printAnnouncements(out io.Writer, a simulate.Announcements) {
 	if a.Jobs > 0 {
 		fmt.Fprintf(out, "\ncapmgr announced a start time to %s waiting jobs. %.0f %% of them waited as long as "+
 			"announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",
-			page.Thousands(float64(a.Jobs)), a.Within20*100, a.WithinTwice*100)
+			report.Thousands(float64(a.Jobs)), a.Within20*100, a.WithinTwice*100)
 	}
 	if a.Unknown > 0 {
-		fmt.Fprintf(out, "\nFor %s waiting jobs, the start time was not known.", page.Thousands(float64(a.Unknown)))
+		fmt.Fprintf(out, "\nFor %s waiting jobs, the start time was not known.", report.Thousands(float64(a.Unknown)))
 	}
 	if a.Jobs+a.Unknown > 0 {
 		fmt.Fprintln(out)

@@ -22,18 +22,18 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/cmd/internal/access"
-	"github.com/capmgr/capmgr/cmd/internal/cli"
-	"github.com/capmgr/capmgr/pkg/loop"
-	"github.com/capmgr/capmgr/pkg/overview"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/console/access"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/web"
+	"github.com/capmgr/capmgr/pkg/manager/loop"
+	"github.com/capmgr/capmgr/pkg/manager/webhook"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/pkg/ui"
-	"github.com/capmgr/capmgr/pkg/webhook"
 )
 
 // uiServer serves /ui on the leader. The others do not listen, so that clients find the leader.
 type uiServer struct {
-	ui.Server
+	web.Server
 	address  string
 	rc       *rest.Config
 	config   *v1alpha1.Config
@@ -163,7 +163,7 @@ func (a *reviewer) sender(r *http.Request) (user.Info, error) {
 		return nil, err
 	}
 	if err != nil || !ok { // invalid credentials also cause an error
-		return nil, ui.ErrUnauthorized
+		return nil, web.ErrUnauthorized
 	}
 	return client.User, nil
 }

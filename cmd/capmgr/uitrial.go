@@ -9,9 +9,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/console/web"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
-	"github.com/capmgr/capmgr/pkg/ui"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // try simulates that the sender of a request creates workloads. They learn as much of other workloads as if they
@@ -19,7 +19,7 @@ import (
 func (u *uiServer) try(r *http.Request, manifests []byte) (*trial.Trial, error) {
 	objects, err := decodeManifests(bytes.NewReader(manifests))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ui.ErrInvalid, err)
+		return nil, fmt.Errorf("%w: %w", web.ErrInvalid, err)
 	}
 	setNamespace(objects, cmp.Or(r.FormValue("namespace"), "default"))
 	if err := u.mayCreate(r, objects); err != nil {
@@ -29,7 +29,7 @@ func (u *uiServer) try(r *http.Request, manifests []byte) (*trial.Trial, error) 
 	defer cancel()
 	t, err := u.snapshot().Try(ctx, u.config, objects)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ui.ErrInvalid, err)
+		return nil, fmt.Errorf("%w: %w", web.ErrInvalid, err)
 	}
 	return t, nil
 }
@@ -42,7 +42,7 @@ func (u *uiServer) mayCreate(r *http.Request, objects []runtime.Object) error {
 	}
 	refusal, err := u.access.Refusal(r.Context(), who, objects, kinds.BuiltIn().With(u.config.WorkloadKinds))
 	if refusal != "" {
-		return fmt.Errorf("%w: %s", ui.ErrInvalid, refusal)
+		return fmt.Errorf("%w: %s", web.ErrInvalid, refusal)
 	}
 	return err
 }

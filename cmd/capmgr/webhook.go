@@ -14,8 +14,8 @@ import (
 	ctrlwebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/manager/webhook"
 	"github.com/capmgr/capmgr/pkg/state"
-	"github.com/capmgr/capmgr/pkg/webhook"
 )
 
 // addWebhook adds the admission webhook to a manager, if it is configured. Every replica serves it, and is ready

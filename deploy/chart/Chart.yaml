@@ -8,7 +8,7 @@ kubeVersion: ">=1.34.0-0"
 keywords: [scheduler, autoscaler, ray, kuberay, gpu]
 home: https://github.com/capmgr/capmgr
 sources: [https://github.com/capmgr/capmgr]
-icon: https://raw.githubusercontent.com/capmgr/capmgr/main/pkg/ui/assets/icon.svg
+icon: https://raw.githubusercontent.com/capmgr/capmgr/main/pkg/console/web/assets/icon.svg
 annotations:
   artifacthub.io/category: ai-machine-learning
   artifacthub.io/license: Apache-2.0

@@ -27,11 +27,11 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/guard"
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 // Executor carries out plans. Its exported methods must be called from one goroutine, except for WatchInterruptions.
@@ -43,7 +43,7 @@ type Executor struct {
 	Providers      map[v1alpha1.Provider]cloud.Provider
 	Volumes        *fit.VolumeBinder // nil: pods are bound before their claims
 	Heads          RayHeads          // nil: Ray workers are deleted without being drained
-	GPUHolders     gpusharing.HolderConfig
+	GPUHolders     sharing.HolderConfig
 	StateConfigMap types.NamespacedName // where state.SavedState is persisted
 	Events         record.EventRecorder
 	Log            logr.Logger

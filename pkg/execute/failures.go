@@ -9,7 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/capmgr/capmgr/pkg/guard"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 // Writes that were rejected or have panicked wait for rejectedBackoff. After other errors, such as a conflict, the

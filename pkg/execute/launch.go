@@ -17,10 +17,10 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/guard"
 	"github.com/capmgr/capmgr/pkg/metrics"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 // createRequest creates a CapacityRequest before its launch. The name is a function of gang and attempt, so that a

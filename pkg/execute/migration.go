@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/kinds"
-	"github.com/capmgr/capmgr/pkg/migrate"
+	"github.com/capmgr/capmgr/pkg/cli/migrate"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 const (

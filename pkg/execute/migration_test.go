@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/migrate"
+	"github.com/capmgr/capmgr/pkg/cli/migrate"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
 // KAI's binder deletes the running pods of each group that has no reservation pod.
@@ -36,11 +36,11 @@ func TestReleaseRemovesLabelOfKAI(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(
-		gpusharing.HolderConfig{Namespace: "capmgr-system"}.Holder("ours", "n"),
+		sharing.HolderConfig{Namespace: "capmgr-system"}.Holder("ours", "n"),
 		pod("ml", "ours", "ours", v1alpha1.GPUGroupsAnnotation),
-		pod(gpusharing.ReservationNamespace, "reservation", "kai", "other"),
+		pod(sharing.ReservationNamespace, "reservation", "kai", "other"),
 		pod("ml", "joined", "kai", v1alpha1.GPUGroupsAnnotation),
-		pod("ml", "of-kai", "elsewhere", gpusharing.KAIConfigMapAnnotation)).Build()
+		pod("ml", "of-kai", "elsewhere", sharing.KAIConfigMapAnnotation)).Build()
 	step := migrate.Step{Actions: []migrate.Action{migrate.Release{}}}
 	list := &corev1.PodList{}
 	if err := errors.Join(Migration{Client: c}.Take(t.Context(), step), c.List(t.Context(), list)); err != nil {
@@ -48,7 +48,7 @@ func TestReleaseRemovesLabelOfKAI(t *testing.T) {
 	}
 	got := map[string]string{}
 	for _, p := range list.Items {
-		got[p.Name] = p.Labels[v1alpha1.GPUGroupLabel] + "|" + gpusharing.HeldGroup(&p, "capmgr-system")
+		got[p.Name] = p.Labels[v1alpha1.GPUGroupLabel] + "|" + sharing.HeldGroup(&p, "capmgr-system")
 	}
 	want := map[string]string{"gpu-holder-ours": "|ours", "ours": "|", "reservation": "kai|", "joined": "kai|",
 		"of-kai": "elsewhere|"}

@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/ray"
-	"github.com/capmgr/capmgr/pkg/ray/gcs"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
 // patcher is the API server with its answer to a dry run.

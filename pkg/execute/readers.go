@@ -3,8 +3,8 @@ package execute
 import (
 	"sync/atomic"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // readers hides in the texts that are written into a namespace what its users may not see. The log has all names.

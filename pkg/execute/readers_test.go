@@ -6,8 +6,8 @@ import (
 
 	"k8s.io/client-go/tools/record"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 func TestNamespacesReadOnlyTheirNames(t *testing.T) {

@@ -10,19 +10,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
 // reservedGroups returns the groups of shared GPUs that reservation pods of KAI Scheduler hold.
 func (r *Release) reservedGroups(ctx context.Context) (map[string]bool, error) {
 	list := &corev1.PodList{}
-	if err := r.Client.List(ctx, list, client.InNamespace(gpusharing.ReservationNamespace)); err != nil {
-		return nil, fmt.Errorf("list the pods in namespace %s: %w", gpusharing.ReservationNamespace, err)
+	if err := r.Client.List(ctx, list, client.InNamespace(sharing.ReservationNamespace)); err != nil {
+		return nil, fmt.Errorf("list the pods in namespace %s: %w", sharing.ReservationNamespace, err)
 	}
 	reserved := map[string]bool{}
 	for k := range list.Items {
 		if p := &list.Items[k]; p.DeletionTimestamp == nil {
-			reserved[gpusharing.ReservedGroup(p)] = true
+			reserved[sharing.ReservedGroup(p)] = true
 		}
 	}
 	return reserved, nil
@@ -34,7 +34,7 @@ func removeGPUGroupLabel(reserved map[string]bool) undoFunc {
 	return func(u *unstructured.Unstructured) ([]string, error) {
 		labels := u.GetLabels()
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: labels, Annotations: u.GetAnnotations()}}
-		if !gpusharing.EndedByKAI(pod, reserved) {
+		if !sharing.EndedByKAI(pod, reserved) {
 			return nil, nil
 		}
 		delete(labels, v1alpha1.GPUGroupLabel)

@@ -15,8 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 const (
@@ -124,7 +124,7 @@ func (e *Executor) heldGPU(ctx context.Context, group, node string) (string, err
 	if pod.Spec.NodeName != node {
 		return "", fmt.Errorf("pod %s holds a GPU of node %s, not of %s", name, pod.Spec.NodeName, node)
 	}
-	gpu, err := gpusharing.HeldGPU(pod)
+	gpu, err := sharing.HeldGPU(pod)
 	if err == nil {
 		return gpu, nil
 	}

@@ -13,8 +13,8 @@ import (
 	"k8s.io/client-go/kubernetes/fake"
 	ktesting "k8s.io/client-go/testing"
 
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // TestSharedGPUs binds two pods that share a GPU with one that does not. None is bound unless the holder gets its GPU.
@@ -62,7 +62,7 @@ func TestSharedGPUs(t *testing.T) {
 				return false, nil, nil
 			})
 			e.Kube = api
-			e.GPUHolders = gpusharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
+			e.GPUHolders = sharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
 			node := metav1.ObjectMeta{Name: "n", Labels: map[string]string{"nvidia.com/gpu.memory": "8000"}}
 			e.Cache.Nodes().OnAdd(&corev1.Node{
 				ObjectMeta: node, Status: corev1.NodeStatus{Allocatable: corev1.ResourceList{
@@ -102,7 +102,7 @@ func TestSharedGPUs(t *testing.T) {
 // TestDeleteUnusedHolder: the GPU of a holder that no pod needs is given back.
 func TestDeleteUnusedHolder(t *testing.T) {
 	e, _ := newExecutor(t, &fakeCloud{})
-	config := gpusharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
+	config := sharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
 	holder := config.Holder("g", "n")
 	holder.UID = "holder"
 	api := fake.NewClientset(holder)

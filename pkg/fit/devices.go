@@ -7,8 +7,8 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	fwk "k8s.io/kube-scheduler/framework"
 
-	"github.com/capmgr/capmgr/pkg/devices"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // fitsDevices returns why other pods leave no devices for the claims of a pod, "" if they do. Devices that are about to
@@ -16,12 +16,12 @@ import (
 func (c *Checker) fitsDevices(
 	pod *snapshot.Pod, node *snapshot.Node, changes []snapshot.PlannedChange, soon bool,
 ) (string, error) {
-	request, at := c.classes.RequestOf(pod, node), devices.Released
+	request, at := c.classes.RequestOf(pod, node), dra.Released
 	if request == nil {
 		return "", nil
 	}
 	if soon {
-		at = devices.Terminated
+		at = dra.Terminated
 	}
 	if claims, err := c.allocate(request, changes, at); claims != nil || err != nil {
 		return "", err
@@ -38,19 +38,19 @@ func (c *Checker) ChooseDevices(
 	if request == nil {
 		return nil, nil
 	}
-	for at := devices.Now; at <= devices.Terminated; at++ {
+	for at := dra.Now; at <= dra.Terminated; at++ {
 		if claims, err := c.allocate(request, changes, at); claims != nil || err != nil {
-			return &snapshot.Devices{Claims: claims, Awaited: at > devices.Now}, err
+			return &snapshot.Devices{Claims: claims, Awaited: at > dra.Now}, err
 		}
 	}
 	return nil, fmt.Errorf("choose devices for pod %s/%s: node %s has too few", pod.Namespace, pod.Name, node.Name)
 }
 
 func (c *Checker) allocate(
-	request *devices.Request, changes []snapshot.PlannedChange, at devices.Stage,
+	request *dra.Request, changes []snapshot.PlannedChange, at dra.Stage,
 ) ([]snapshot.ClaimAllocation, error) {
 	if c.usage == nil {
-		c.usage = devices.UsageOf(c.snapshot)
+		c.usage = dra.UsageOf(c.snapshot)
 	}
 	return request.Allocate(c.usage.TakenFrom(request, changes, at))
 }
@@ -59,7 +59,7 @@ func (c *Checker) allocate(
 // them. The plugin uses no other part of the manager.
 type extendedResources struct {
 	fwk.SharedDRAManager
-	classes devices.Classes
+	classes dra.Classes
 }
 
 func (e *extendedResources) DeviceClassResolver() fwk.DeviceClassResolver { return e }

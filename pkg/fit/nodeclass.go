@@ -8,7 +8,7 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/component-helpers/resource"
 
-	"github.com/capmgr/capmgr/pkg/devices"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
 )
 
 // perNodeLabels have another value on every node. They are not part of the class of a node, and pods that select by one
@@ -54,7 +54,7 @@ func NodeClass(node *corev1.Node, slices ...*resourcev1.ResourceSlice) string {
 	}
 	if len(slices) > 0 {
 		counts := map[string]int{}
-		for _, device := range encoded(devices.Templates(devices.Reachable(node, slices))) {
+		for _, device := range encoded(dra.Templates(dra.Reachable(node, slices))) {
 			counts[device]++
 		}
 		d.set("devices", encoded([]map[string]int{counts}))

@@ -8,7 +8,7 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/component-helpers/resource"
 
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
 // PodClass returns a hash that is equal for pods of a namespace that no Filter plugin can tell apart. It covers
@@ -42,7 +42,7 @@ func PodClass(pod *corev1.Pod, claims ...*resourcev1.ResourceClaim) (class strin
 		}
 		d.set("resource claims", encoded(specs))
 	}
-	if shared, err := gpusharing.RequestOf(pod); err == nil && shared.GPUs > 0 {
+	if shared, err := sharing.RequestOf(pod); err == nil && shared.GPUs > 0 {
 		d.set("shared GPUs", []string{shared.String()})
 	}
 	if features := requiredFeatures(pod); len(features) > 0 {

@@ -13,8 +13,8 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/helper"
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/names"
 
-	"github.com/capmgr/capmgr/pkg/devices"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // unusedScores are the Score plugins that express no preference of a pod. capmgr packs nodes instead. For
@@ -106,7 +106,7 @@ func (c *Checker) rankDevices(
 	}
 	for k, n := range nodes {
 		request := c.classes.RequestOf(pod, n)
-		claims, err := c.allocate(request, changes, devices.Released)
+		claims, err := c.allocate(request, changes, dra.Released)
 		if err != nil {
 			return nil, err
 		}

@@ -22,7 +22,7 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/names"
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding"
 
-	"github.com/capmgr/capmgr/pkg/guard"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 // VolumeBinder gives volumes to the claims of pods that wait for their first consumer, with kube-scheduler's

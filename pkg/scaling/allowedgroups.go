@@ -3,7 +3,7 @@ package scaling
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // OffersOf returns the offers that a queue and all of its ancestors allow; see OffersFor.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Backoff is a time in which no nodes of a node group are bought. The zero value is none.

@@ -3,8 +3,8 @@ package scaling
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // DrainedNodesToTerminate returns the cordoned, empty nodes that count against a limit for which work waits. They go

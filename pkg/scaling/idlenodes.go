@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // IdleNodesToTerminate returns the instances to terminate, and when the next one is due (zero: never by time alone).

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/journal"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Limits checks purchases against the limits of queues, node groups and the cluster, and counts what a decision buys.

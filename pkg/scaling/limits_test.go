@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/capmgr/capmgr/pkg/model/journal"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 func TestTake(t *testing.T) {

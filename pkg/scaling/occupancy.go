@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Occupancy remembers which gangs use each node, so that a decision does not read all pods of the cluster. The zero

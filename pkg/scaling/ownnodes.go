@@ -5,7 +5,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // CostOfOwnNodes estimates what new nodes cost for the GPU pods among some pods until they end, in dollars. Their wait

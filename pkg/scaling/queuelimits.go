@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"iter"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Source is where a limit is set.

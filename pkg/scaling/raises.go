@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Raise is a limit that a purchase exceeds, with the value that allows it, in the unit of Allowed.

@@ -2,7 +2,7 @@ package scaling
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Refusal is why a node group provides no nodes for some pods.

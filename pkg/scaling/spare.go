@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // spareInterval is how often spare capacity shrinks when nothing else happens.

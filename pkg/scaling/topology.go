@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // This file buys nodes for pods with a required topology level. Their first pod decides where the others can run, so

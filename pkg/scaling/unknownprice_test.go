@@ -3,7 +3,7 @@ package scaling
 import (
 	"testing"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Nodes of unknown price are not purchased if there is a limit on cost.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // resize decides about one worker group.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // clone copies a snapshot. Nodes and gangs of the copy share its pods.

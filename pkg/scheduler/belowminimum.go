@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // stopBelowMinimum decides about a gang that runs with fewer pods than its minimum, and for whose missing pods nothing

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // podCreationGrace is how long the pods of a new gang may take to be created before its status reports them as missing.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // TestBindBackoff: after a rejected bind, neither the minimum of a gang nor further replicas are bound until the

@@ -7,8 +7,8 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // spareCapacity has the nodes on which an item will run, with the capacity that it leaves there.

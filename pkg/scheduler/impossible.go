@@ -3,8 +3,8 @@ package scheduler
 import (
 	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // This file finds gangs that cannot start whatever other work ends. That makes all other obstacles irrelevant.

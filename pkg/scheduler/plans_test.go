@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 var updateDigests = flag.Bool("update", false, "write testdata/plans.txt from the plans of this version")

@@ -12,9 +12,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // TestDecisionIsSafe: the plan for a random cluster violates no rule.

@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // drawSnapshot draws a small cluster with queues, nodes inside and outside of node groups, reserved nodes, and gangs in

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // reclaims are the topologies of KAI Scheduler's benchmarks for reclaim. Pods with one GPU fill nodes with eight.

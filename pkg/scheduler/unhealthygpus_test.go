@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // A gang is told that a GPU of its node becomes unhealthy, and recovers, although nothing about the gang itself

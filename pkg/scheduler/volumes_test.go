@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // TestVolumeStatus: a gang whose pods are being bound does not run before its claims have volumes.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // TestWorkBudgetLeavesFreeCapacity: 100 gangs that do not fit use up the work budget. A small gang after them starts

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // announcer collects the start times that the jobs of a trace are told: those of statuses, and those of forecasts,

@@ -15,13 +15,13 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/overview"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 const churnConfig = `apiVersion: config.capmgr.io/v1alpha1

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // Clock moves a World from one event to the next, and runs scheduling cycles as the manager does: after each event, and

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Forecast simulates a cluster until all waiting gangs have started, or nothing more can happen. Nodes take the

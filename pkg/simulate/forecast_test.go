@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // TestForecast has one node, and jobs that need all of it.

@@ -13,7 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // kaiScheduler is the scheduler name that KubeRay writes with batchScheduler.name=kai-scheduler.

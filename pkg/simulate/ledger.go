@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // ledger records what becomes of the jobs of a trace. All systems use it, so that they are measured alike.

@@ -13,9 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/kinds"
-	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // createOwner creates a PodGroup of KAI Scheduler, or a workload of a kind with roles. Its operator is assumed to

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 )
 
 // replayOf returns jobs on nodes with one GPU for one dollar per hour, which boot within 4 minutes and are terminated

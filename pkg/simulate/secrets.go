@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -65,8 +65,8 @@ func withoutForeign(annotations map[string]string) map[string]string {
 	kept := maps.Clone(annotations)
 	maps.DeleteFunc(kept, func(key, _ string) bool {
 		domain, _, hasDomain := strings.Cut(key, "/")
-		if !hasDomain || gpusharing.IsAnnotation(key) {
-			return !gpusharing.IsAnnotation(key) && key != v1alpha1.PodGroupAnnotation
+		if !hasDomain || sharing.IsAnnotation(key) {
+			return !sharing.IsAnnotation(key) && key != v1alpha1.PodGroupAnnotation
 		}
 		for _, read := range readDomains {
 			if domain == read || strings.HasSuffix(domain, "."+read) {

@@ -8,13 +8,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // admitSharing prepares a new pod that shares GPUs as the webhook does.
 func (w *World) admitSharing(p *corev1.Pod) {
-	if !w.WebhookStopped && gpusharing.IsRequested(p.Annotations) {
+	if !w.WebhookStopped && sharing.IsRequested(p.Annotations) {
 		metav1.SetMetaDataAnnotation(&p.ObjectMeta, v1alpha1.VisibleGPUsAnnotation, "")
 		p.Spec.Tolerations = append(slices.Clip(p.Spec.Tolerations), corev1.Toleration{
 			Key:      v1alpha1.GPUResource,
@@ -30,7 +30,7 @@ func (w *World) shareGPUs(a plan.Assignment, p *corev1.Pod) {
 	}
 	metav1.SetMetaDataAnnotation(&p.ObjectMeta, v1alpha1.GPUGroupsAnnotation, strings.Join(a.GPUGroups, ","))
 	for _, group := range a.GPUGroups {
-		holder := gpusharing.HolderConfig{Namespace: w.Config.LeaderElection.Namespace}.Holder(group, a.Node)
+		holder := sharing.HolderConfig{Namespace: w.Config.LeaderElection.Namespace}.Holder(group, a.Node)
 		if w.pods[keyOf(holder)] == nil {
 			w.PutPod(holder)
 		}

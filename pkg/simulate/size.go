@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 
-	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // maxCreatedPods limits the pods that exist at once in a simulation, beside those of its snapshot. Each of them needs

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // Job is one job of a trace: a gang of pods with one GPU each, which all run for the same time.

@@ -13,9 +13,9 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // maxTriedObjects limits the time in which they are created, which nothing interrupts.

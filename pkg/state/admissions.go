@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // observeAdmission remembers how a running gang was admitted, when its labels ask for another queue or for protection

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/devices"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // ClaimedGPUs are the GPUs that the pods of a queue request by ResourceClaims.
@@ -41,7 +41,7 @@ func (c *Cache) ClaimedGPUsByQueue() map[string]ClaimedGPUs {
 	return byQueue
 }
 
-func claimedBy(g *snapshot.Gang, classes devices.Classes) (allocated, requested int64) {
+func claimedBy(g *snapshot.Gang, classes dra.Classes) (allocated, requested int64) {
 	for _, p := range g.Members {
 		if p.Terminating {
 			continue

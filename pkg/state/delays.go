@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // setDelays sets the staleness grace period and the preemption delay of a gang by annotations, unless it has them. It

@@ -13,10 +13,10 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/ptr"
 
-	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // deviceCache has the objects of dynamic resource allocation. It is empty where the API server does not serve them.
@@ -243,11 +243,11 @@ func (b *builder) withDevices(node *corev1.Node) (_ *corev1.Node, list []*resour
 	}
 	for _, rule := range slices.Sorted(maps.Keys(known.taints)) {
 		for k := range list {
-			list[k] = devices.WithTaint(list[k], known.taints[rule])
+			list[k] = dra.WithTaint(list[k], known.taints[rule])
 		}
 	}
-	if gpus := devices.Classes(b.snapshot.DeviceClasses).CountGPUs(devices.Reachable(node, list)); gpus > 0 {
-		node = devices.WithGPUs(node, gpus)
+	if gpus := dra.Classes(b.snapshot.DeviceClasses).CountGPUs(dra.Reachable(node, list)); gpus > 0 {
+		node = dra.WithGPUs(node, gpus)
 	}
 	return node, list
 }
@@ -262,7 +262,7 @@ type claimedDevices struct {
 // claimsOf returns the claims of a pod. Before kube-controller-manager has created them, and for a pod that does not
 // exist yet, their templates are used.
 func (b *builder) claimsOf(pod *corev1.Pod) (out claimedDevices) {
-	classes := devices.Classes(b.snapshot.DeviceClasses)
+	classes := dra.Classes(b.snapshot.DeviceClasses)
 	out.gpus = classes.ExtendedGPUs(pod)
 	for _, reference := range pod.Spec.ResourceClaims {
 		claim, err := b.resourceClaimOf(pod, reference)
@@ -331,8 +331,8 @@ func (b *builder) isShared(pod *corev1.Pod, claim string) bool {
 
 // podRequests returns what a pod uses, with the GPUs of its claims and those that it shares.
 func (b *builder) podRequests(pod *corev1.Pod) snapshot.Resources {
-	p := snapshot.Pod{Request: fit.Requests(devices.WithClaimedGPUs(pod, b.claimsOf(pod).gpus))}
-	shared, _ := gpusharing.RequestOf(pod) // validateSharing reports the error
+	p := snapshot.Pod{Request: fit.Requests(dra.WithClaimedGPUs(pod, b.claimsOf(pod).gpus))}
+	shared, _ := sharing.RequestOf(pod) // validateSharing reports the error
 	b.setSharedGPUs(&p, shared)
 	return p.Request
 }
@@ -348,7 +348,7 @@ func (b *builder) setClaims(p *snapshot.Pod) {
 		p.DeviceError = claimed.err.Error()
 		return
 	}
-	p.Claims, p.Object = claimed.claims, devices.WithClaimedGPUs(p.Object, claimed.gpus)
+	p.Claims, p.Object = claimed.claims, dra.WithClaimedGPUs(p.Object, claimed.gpus)
 	p.Request = fit.Requests(p.Object)
 	p.Class, p.NeedsPerNodeCheck = fit.PodClass(p.Object, claimed.claims...)
 }

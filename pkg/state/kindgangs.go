@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	"github.com/capmgr/capmgr/pkg/kinds"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // ownedGang collects the pods of a gang that an owner describes, such as a PyTorchJob, or of a Job.

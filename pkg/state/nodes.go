@@ -10,9 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // nodeCache has the nodes, and what is observed of them over time.
@@ -304,7 +304,7 @@ func (b *builder) gpuProblem(object *corev1.Node, n *snapshot.Node) string {
 		return n.UnhealthyGPUs[0].String() + ", and is still allocatable"
 	case unhealthy > 0 && announced == 0:
 		return n.UnhealthyGPUs[0].String()
-	case announced+unhealthy < promised && !devices.HasDividedGPUs(n):
+	case announced+unhealthy < promised && !dra.HasDividedGPUs(n):
 		return "its kubelet offers " + snapshot.GPU.FormatOf(announced*1000, promised*1000)
 	}
 	return ""

@@ -13,9 +13,9 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // ObservedNodeTemplate is what a node of a group offered. An instance type often declares more: a gang that fits the
@@ -29,7 +29,7 @@ type ObservedNodeTemplate struct {
 	DaemonPods    []snapshot.Resources `json:"daemonPods,omitempty"` // requests of the pods that belong to the node
 
 	// as a DRA driver describes it; nil: a device plugin announces GPUs
-	GPU *devices.Template `json:"gpu,omitempty"`
+	GPU *dra.Template `json:"gpu,omitempty"`
 
 	ObservedAt time.Time `json:"observedAt"`
 }
@@ -72,7 +72,7 @@ func (b *builder) observeNodeTemplates() {
 		}
 		t.InstanceType = b.cache.groups.observed[n.Group].InstanceType
 		if n.GPUsByClaim {
-			t.GPU = devices.Classes(b.snapshot.DeviceClasses).TemplateOf(n.Slices)
+			t.GPU = dra.Classes(b.snapshot.DeviceClasses).TemplateOf(n.Slices)
 		}
 		for _, p := range n.Pods {
 			if p.BelongsToNode && p.Sharing.HeldGroup == "" {
@@ -195,7 +195,7 @@ func (b *builder) newTemplate(
 	}
 	object := fit.Template(g.Name+"-template", t)
 	allocatable, maxPods := fit.Allocatable(object)
-	gpu := devices.Classes(b.snapshot.DeviceClasses).ExpectedTemplate(group.Template.GPUModel, group.Template.GPUMemory)
+	gpu := dra.Classes(b.snapshot.DeviceClasses).ExpectedTemplate(group.Template.GPUModel, group.Template.GPUMemory)
 	if observed != nil {
 		gpu = observed.GPU
 	}

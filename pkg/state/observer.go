@@ -10,7 +10,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/guard"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 // Observer reads the node groups from the cloud into a cache, at an interval and on demand.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/ray"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // podCache has the pods that have not finished, and what capmgr did to them that informers have not delivered yet.
@@ -57,7 +57,7 @@ type pod struct {
 	class             string
 	needsPerNodeCheck bool
 	ours              bool // scheduled by capmgr
-	sharedGPUs        gpusharing.Request
+	sharedGPUs        sharing.Request
 	heldGPU           string            // see snapshot.Pod
 	blocksDrain       string            // why its node must not be terminated; see fit.DrainRules
 	evictionGuard     fit.EvictionGuard // by PodDisruptionBudgets
@@ -77,7 +77,7 @@ func (c *Cache) newPod(object *corev1.Pod) *pod {
 	p.class, p.needsPerNodeCheck = fit.PodClass(object)
 	p.class = unique.Make(p.class).Value() // one string for many pods
 	p.readSharing(c.systemNamespace())
-	if object.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(object) != "" {
+	if object.Namespace == sharing.ReservationNamespace && c.reservedGroup(object) != "" {
 		p.heldGPU, p.request.MilliGPU = c.reservedGroup(object), 0
 	}
 	if ref := metav1.GetControllerOfNoCopy(object); ref != nil {
@@ -122,11 +122,11 @@ func (c *Cache) setPod(object *corev1.Pod) {
 			c.pods.byNamespace[object.Namespace] = map[types.UID]*pod{}
 		}
 		c.pods.byNamespace[object.Namespace][object.UID] = converted
-		_, prepared := object.Annotations[gpusharing.KAIConfigMapAnnotation] // also if capmgr cannot read its request
+		_, prepared := object.Annotations[sharing.KAIConfigMapAnnotation] // also if capmgr cannot read its request
 		if converted.sharedGPUs.GPUs > 0 || converted.heldGPU != "" || prepared {
 			c.pods.sharing[object.UID] = converted
 		}
-		if object.Namespace == gpusharing.ReservationNamespace {
+		if object.Namespace == sharing.ReservationNamespace {
 			c.indexReservationPod(old, converted)
 		}
 		if object.DeletionTimestamp != nil && object.Spec.NodeName != "" {
@@ -170,7 +170,7 @@ func (c *Cache) removePod(uid types.UID) {
 			c.last.changedNodes[node] = true
 		}
 		namespace := p.object.Namespace
-		if namespace == gpusharing.ReservationNamespace {
+		if namespace == sharing.ReservationNamespace {
 			c.indexReservationPod(p, nil)
 		}
 		delete(c.pods.byNamespace[namespace], uid)
@@ -324,10 +324,10 @@ func isReady(p *corev1.Pod) bool {
 // shared GPU. The DaemonSet must exist: users can write any owner reference.
 func (c *Cache) belongsToNode(p *corev1.Pod) bool {
 	_, static := p.Annotations[corev1.MirrorPodAnnotationKey]
-	if static || gpusharing.HeldGroup(p, c.systemNamespace()) != "" {
+	if static || sharing.HeldGroup(p, c.systemNamespace()) != "" {
 		return true
 	}
-	if p.Namespace == gpusharing.ReservationNamespace && c.reservedGroup(p) != "" {
+	if p.Namespace == sharing.ReservationNamespace && c.reservedGroup(p) != "" {
 		return true
 	}
 	ref := metav1.GetControllerOfNoCopy(p)

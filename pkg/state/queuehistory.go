@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // queueHistory has what is remembered of queues, by name. Snapshots share the maps, which are replaced and not changed.

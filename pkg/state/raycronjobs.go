@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // RayCronJobs returns the event handler for RayCronJobs. Their labels and annotations hold for their RayJobs.

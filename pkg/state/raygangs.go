@@ -14,9 +14,9 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/ray"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // rayClusterGang returns the gang of a RayCluster that no RayJob controls, nil if another scheduler is responsible for
@@ -311,7 +311,7 @@ func (b *builder) plannedPod(object *corev1.Pod, group string) *snapshot.Pod {
 		Object:            object,
 	}
 	b.setClaims(p)
-	shared, _ := gpusharing.RequestOf(object) // validateSharing reports the error
+	shared, _ := sharing.RequestOf(object) // validateSharing reports the error
 	b.setSharedGPUs(p, shared)
 	return p
 }

@@ -12,10 +12,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/ray"
-	"github.com/capmgr/capmgr/pkg/ray/demand"
-	"github.com/capmgr/capmgr/pkg/ray/gcs"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
 // TestSettingsOfRayObjects sets everything on one object after the other, each with a higher precedence. The RayJob has

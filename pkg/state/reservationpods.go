@@ -5,7 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
 // kaiSchedulerName is among capmgr's scheduler names if it has taken the place of KAI Scheduler.
@@ -17,7 +17,7 @@ func (c *Cache) reservedGroup(p *corev1.Pod) string {
 	if !c.schedulerNames[kaiSchedulerName] {
 		return ""
 	}
-	return gpusharing.ReservedGroup(p)
+	return sharing.ReservedGroup(p)
 }
 
 // indexReservationPod updates the index when a pod in the namespace of reservation pods changes from old to p, of which
@@ -44,7 +44,7 @@ func (c *Cache) reservedGroupsOf(p *pod) []string {
 	if len(c.pods.reservations) == 0 || p.heldGPU != "" {
 		return nil
 	}
-	return slices.DeleteFunc(gpusharing.LabeledGroups(p.object), func(group string) bool {
+	return slices.DeleteFunc(sharing.LabeledGroups(p.object), func(group string) bool {
 		reservation := c.pods.reservations[group]
 		return reservation == nil || reservation.object.Spec.NodeName != p.object.Spec.NodeName
 	})

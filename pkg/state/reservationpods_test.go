@@ -9,12 +9,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
 func reservationPod(group string) *corev1.Pod {
 	p := pendingPod("gpu-reservation-" + group)
-	p.Namespace, p.Labels = gpusharing.ReservationNamespace, map[string]string{v1alpha1.GPUGroupLabel: group}
+	p.Namespace, p.Labels = sharing.ReservationNamespace, map[string]string{v1alpha1.GPUGroupLabel: group}
 	gpu := corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}
 	p.Spec = corev1.PodSpec{NodeName: "n", SchedulerName: corev1.DefaultSchedulerName,
 		Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: gpu, Limits: gpu}}}}
@@ -24,7 +24,7 @@ func reservationPod(group string) *corev1.Pod {
 // boundByKAI returns a pod with a part of each GPU of some groups.
 func boundByKAI(name, part string, groups ...string) *corev1.Pod {
 	p := pendingPod(name)
-	p.Annotations = map[string]string{v1alpha1.GPUFractionAnnotation: part, gpusharing.KAIConfigMapAnnotation: name}
+	p.Annotations = map[string]string{v1alpha1.GPUFractionAnnotation: part, sharing.KAIConfigMapAnnotation: name}
 	p.Labels = map[string]string{v1alpha1.GPUGroupLabel: groups[0]}
 	if len(groups) == 2 {
 		p.Annotations[v1alpha1.GPUFractionDevicesAnnotation] = "2"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // SavedState is what a leader persists for the next one, because no object of the cluster keeps it: a CapacityRequest

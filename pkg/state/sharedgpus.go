@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // gpuMemoryLabel is the memory of one GPU of a node in MiB. GPU Feature Discovery sets it.
@@ -21,12 +21,12 @@ func (c *Cache) systemNamespace() string { return c.config.LeaderElection.Namesp
 
 // readSharing sets what the object says of shared GPUs.
 func (p *pod) readSharing(systemNamespace string) {
-	p.heldGPU = gpusharing.HeldGroup(p.object, systemNamespace)
+	p.heldGPU = sharing.HeldGroup(p.object, systemNamespace)
 	if p.heldGPU != "" {
 		p.request.MilliGPU = 0 // the pods that share the GPU use it
 		return
 	}
-	p.sharedGPUs, _ = gpusharing.RequestOf(p.object) // validateSharing reports the error
+	p.sharedGPUs, _ = sharing.RequestOf(p.object) // validateSharing reports the error
 }
 
 // validateSharing makes a gang invalid if one of its pods requests a part of a GPU in a wrong way, because the pod
@@ -36,7 +36,7 @@ func validateSharing(g *snapshot.Gang) {
 		if g.Invalid != "" || p == nil || p.Object == nil {
 			return
 		}
-		if _, err := gpusharing.RequestOf(p.Object); err != nil {
+		if _, err := sharing.RequestOf(p.Object); err != nil {
 			g.Invalid = err.Error()
 		}
 	}
@@ -50,7 +50,7 @@ func validateSharing(g *snapshot.Gang) {
 
 // setSharedGPUs adds what a pod requests of shared GPUs. Of its memory, a pending pod uses the part that it is of the
 // smallest GPU: that is the most which its queue may have to provide.
-func (b *builder) setSharedGPUs(p *snapshot.Pod, r gpusharing.Request) {
+func (b *builder) setSharedGPUs(p *snapshot.Pod, r sharing.Request) {
 	if r.GPUs == 0 {
 		return
 	}

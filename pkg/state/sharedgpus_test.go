@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 func TestSharedGPURequests(t *testing.T) {
@@ -97,7 +97,7 @@ func TestGPUHolders(t *testing.T) {
 	expect("at first", state{Free: 1000})
 	c.AssumeBound(p.UID, "n", "g")
 	expect("while its GPU is being taken", state{Free: 600})
-	holder := gpusharing.HolderConfig{Namespace: "capmgr-system"}.Holder("g", "n")
+	holder := sharing.HolderConfig{Namespace: "capmgr-system"}.Holder("g", "n")
 	holder.UID = "holder"
 	c.Pods().OnAdd(holder, false)
 	p = p.DeepCopy()

@@ -1,7 +1,7 @@
 package state
 
 import (
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // markOverduePods marks the terminating pods that have become slow or stuck since the last snapshot.

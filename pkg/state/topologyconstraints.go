@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/ray"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // topologyOf returns the constraint in the annotations of an owner (subgroup "") or of a pod template, nil if they

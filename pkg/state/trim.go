@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // Trim is the transform of informers: it removes what neither the Cache nor the fit check reads. Pods would take

@@ -3,8 +3,8 @@ package state
 import (
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/capmgr/capmgr/pkg/guard"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 const unreadableWorkload = "an internal error occurred when capmgr read its workload; see the log of capmgr"

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // No real object is known to cause a panic here, so the test plants a layout that the package kinds never returns.

@@ -3,7 +3,7 @@ package state
 import (
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // setWaitingSince sets since when a gang waits for capacity: since its creation, or since it lost pods or asked for

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
-	"github.com/capmgr/capmgr/pkg/ray"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // A gang that loses a pod waits since then, also for the next leader.

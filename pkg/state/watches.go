@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // Any kind can own pods. The Cache notes those that owner references name, and an informer is started for each one. So

@@ -91,7 +91,7 @@ func TestImportViolations(t *testing.T) {
 		check(importing(example(r.by[0]), example(r.imported)), false)
 	}
 	for _, path := range impure {
-		check(importing("pkg/plan", example(path)), true)
+		check(importing("pkg/model/plan", example(path)), true)
 	}
 	for _, r := range forbiddenDependencies {
 		for _, dep := range r.forbidden {

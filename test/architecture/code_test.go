@@ -26,7 +26,7 @@ var codeRules = map[string]codeRule{
 		broken: []fixture{
 			{"pkg/scheduler", "import \"time\"\nvar t = time.Now()"},
 			{"pkg/scaling", "import clock \"time\"\nvar now = clock.Now"},
-			{"pkg/snapshot", "import . \"time\"\nvar t = Now()"},
+			{"pkg/model/snapshot", "import . \"time\"\nvar t = Now()"},
 		},
 		kept: []fixture{{"pkg/scheduler", "import \"time\"\nvar d = 3 * time.Minute"}},
 	},
@@ -35,15 +35,15 @@ var codeRules = map[string]codeRule{
 		broken: []fixture{
 			{"pkg/scheduler", "func f() { go f() }"},
 			{"pkg/scaling", "func f(c chan int) { c <- 1 }"},
-			{"pkg/plan", "func f(c chan int) { <-c }"},
-			{"pkg/plan", "func f() { select {} }"},
+			{"pkg/model/plan", "func f(c chan int) { <-c }"},
+			{"pkg/model/plan", "func f() { select {} }"},
 		},
 		kept: []fixture{{"pkg/execute", "func f() { go f() }"}},
 	},
 	"only pkg/execute writes": {
 		check: writes,
 		broken: []fixture{
-			{"pkg/loop", "func f(ctx any, e E) { e.Client.Status().Update(ctx, nil) }"},
+			{"pkg/manager/loop", "func f(ctx any, e E) { e.Client.Status().Update(ctx, nil) }"},
 			{"cmd/capmgr", "func f(ctx any, w W) { w.provider.Terminate(ctx, nil) }"},
 			{"cmd/capmgr", "func f(ctx any, w W) { w.provider.Withdraw(ctx, nil) }"},
 			{"cmd/capmgr", "func f(cmd C, k K) { k.Pods(\"a\").EvictV1(cmd.Context(), nil) }"},
@@ -54,20 +54,20 @@ var codeRules = map[string]codeRule{
 			{"pkg/execute", "func f(ctx any, c C) { c.Create(ctx, nil) }"},
 			{"pkg/cloud/aws", "func f(ctx any, c C) { c.Terminate(ctx, nil) }"},
 			{"pkg/cloud/external", "func f(ctx any, c C) { c.Create(ctx, nil) }"},
-			{"pkg/ray/gcs", "func f(ctx any, c C) { c.Drain(ctx, nil) }"},
+			{"pkg/workload/ray/gcs", "func f(ctx any, c C) { c.Drain(ctx, nil) }"},
 			{"cmd/capmgr", "import \"os\"\nvar f, _ = os.Create(\"plan.json\")"},
 		},
 	},
-	"reasons are constants of pkg/plan": {
+	"reasons are constants of pkg/model/plan": {
 		check: literalReasons,
 		broken: []fixture{
 			{"pkg/scheduler", `var b = &Result{"Example", "", ""}`},
 			{"pkg/scheduler", `var b = &Result{Reason: "Example"}`},
 			{"pkg/scaling", `var d = &Status{Reason: "Example"}`},
-			{"pkg/execute", "import \"github.com/capmgr/capmgr/pkg/plan\"\nvar r = plan.Reason(\"Example\")"},
+			{"pkg/execute", "import \"github.com/capmgr/capmgr/pkg/model/plan\"\nvar r = plan.Reason(\"Example\")"},
 		},
 		kept: []fixture{
-			{"pkg/scheduler", "import \"github.com/capmgr/capmgr/pkg/plan\"\n" +
+			{"pkg/scheduler", "import \"github.com/capmgr/capmgr/pkg/model/plan\"\n" +
 				"var b = &Result{plan.NoNodeFits, \"\", \"\"}"},
 			{"pkg/execute", `var c = Condition{Reason: "Example"}`},
 		},
@@ -75,8 +75,8 @@ var codeRules = map[string]codeRule{
 	"nothing changes the steps of a plan after Decide": {
 		check: changesSteps,
 		broken: []fixture{
-			{"pkg/devices", "func f(p *P) { p.Steps = nil }"},
-			{"pkg/loop", "func f(p *P) { p.Steps[0] = nil }"},
+			{"pkg/gpu/dra", "func f(p *P) { p.Steps = nil }"},
+			{"pkg/manager/loop", "func f(p *P) { p.Steps[0] = nil }"},
 			{"pkg/simulate", "func f(b B) { b.Assignments[0].Claims = nil }"},
 			{"pkg/execute", "func f(p *P) { _ = slices.DeleteFunc(p.Steps, nil) }"},
 		},
@@ -160,12 +160,12 @@ var allowedWrites = map[string][]string{
 	"cmd/capmgr-agent": {"Create", "Update"}, // of the GPUNode of its node
 	"pkg/cloud/aws":    {"Launch", "Terminate"},
 	// of ProvisioningRequests and their pods
-	"pkg/cloud/external":       {"Launch", "Terminate", "Create", "Delete", "Patch"},
-	"pkg/webhook":              {"Update", "Patch"}, // of its certificate
-	"pkg/doctor":               {"Create"},          // of access reviews and dry runs
-	"cmd/internal/access":      {"Create"},          // of an access review
-	"pkg/ray/gcs":              {"Drain", "DrainNode"},
-	"pkg/ray/gcs/autoscalerpb": {"DrainNode"},
+	"pkg/cloud/external":                {"Launch", "Terminate", "Create", "Delete", "Patch"},
+	"pkg/manager/webhook":               {"Update", "Patch"}, // of its certificate
+	"pkg/cli/doctor":                    {"Create"},          // of access reviews and dry runs
+	"pkg/console/access":                {"Create"},          // of an access review
+	"pkg/workload/ray/gcs":              {"Drain", "DrainNode"},
+	"pkg/workload/ray/gcs/autoscalerpb": {"DrainNode"},
 }
 
 // writes finds calls of a write method with a context. It compares names, because the packages are parsed and not

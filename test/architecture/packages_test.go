@@ -155,7 +155,7 @@ func importName(f *ast.File, path string) string {
 	return ""
 }
 
-// matches reports whether a path matches one of the patterns, such as "pkg/ray" or "pkg/ray/...".
+// matches reports whether a path matches one of the patterns, such as "pkg/workload/ray" or "pkg/workload/ray/...".
 func matches(path string, patterns ...string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		parent, recursive := strings.CutSuffix(pattern, "/...")

@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // section is a section of docs/reasons.md.
@@ -143,10 +143,10 @@ func TestColumns(t *testing.T) {
 	}
 }
 
-// reasonConstants returns the values of the constants of type Reason in pkg/plan.
+// reasonConstants returns the values of the constants of type Reason in pkg/model/plan.
 func reasonConstants(packages []goPackage) (out []string) {
 	for _, p := range packages {
-		if p.Path != "pkg/plan" {
+		if p.Path != "pkg/model/plan" {
 			continue
 		}
 		p.walk(func(_ *ast.File, n ast.Node) {
@@ -197,7 +197,7 @@ func literal(e ast.Expr) string {
 
 // literalReasons finds reasons that are string literals.
 func literalReasons(p goPackage) (found []string) {
-	if p.Path == "pkg/plan" || !matches(p.Path, "pkg/...", "cmd/...") {
+	if p.Path == "pkg/model/plan" || !matches(p.Path, "pkg/...", "cmd/...") {
 		return nil
 	}
 	p.walk(func(f *ast.File, n ast.Node) {
@@ -205,7 +205,7 @@ func literalReasons(p goPackage) (found []string) {
 		switch n := n.(type) {
 		case *ast.CallExpr:
 			if s, ok := n.Fun.(*ast.SelectorExpr); ok && s.Sel.Name == "Reason" && len(n.Args) == 1 {
-				if x, ok := s.X.(*ast.Ident); ok && x.Name == importName(f, module+"pkg/plan") {
+				if x, ok := s.X.(*ast.Ident); ok && x.Name == importName(f, module+"pkg/model/plan") {
 					reason = literal(n.Args[0])
 				}
 			}
@@ -213,7 +213,7 @@ func literalReasons(p goPackage) (found []string) {
 			reason = literalReason(n)
 		}
 		if reason != "" {
-			found = append(found, fmt.Sprintf("%s: reason %q is not a constant of pkg/plan", p.position(n), reason))
+			found = append(found, fmt.Sprintf("%s: reason %q is not a constant of pkg/model/plan", p.position(n), reason))
 		}
 	})
 	return found

@@ -1,6 +1,6 @@
 package architecture
 
-// Patterns in the tables are those of the go command: "pkg/ray" is one package, "pkg/ray/..." also the packages below
+// Patterns in the tables are those of the go command: "pkg/workload/ray" is one package, "pkg/workload/ray/..." also the packages below
 // it. Packages of this repository are written without the path of the module.
 
 // allowedImports has the packages of this repository that a package may import. Every package in api and pkg needs a
@@ -10,51 +10,53 @@ var allowedImports = []struct {
 	imports  []string
 }{
 	{"api/...", []string{"api/..."}},
-	{"pkg/snapshot", nil},
-	{"pkg/plan", []string{"pkg/snapshot"}},
+	{"pkg/model/snapshot", nil},
+	{"pkg/model/plan", []string{"pkg/model/snapshot"}},
 	{"pkg/model/journal", nil},
-	{"pkg/sorted", nil},
-	{"pkg/guard", nil},
-	{"pkg/model/gang", []string{"pkg/snapshot", "pkg/plan"}},
-	{"pkg/scheduler/queue", []string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang"}},
-	{"pkg/model/cluster", []string{"pkg/snapshot", "pkg/sorted", "pkg/model/journal", "pkg/model/gang"}},
+	{"pkg/model/cluster/sorted", nil},
+	{"pkg/util/guard", nil},
+	{"pkg/model/gang", []string{"pkg/model/snapshot", "pkg/model/plan"}},
+	{"pkg/scheduler/queue", []string{"pkg/model/snapshot", "pkg/model/journal", "pkg/model/gang"}},
+	{"pkg/model/cluster", []string{"pkg/model/snapshot", "pkg/model/cluster/sorted", "pkg/model/journal", "pkg/model/gang"}},
 	{"pkg/scheduler/preempt",
-		[]string{"pkg/snapshot", "pkg/model/journal", "pkg/model/gang", "pkg/scheduler/queue", "pkg/model/cluster"}},
-	{"pkg/scaling", []string{"pkg/snapshot", "pkg/plan", "pkg/model/journal", "pkg/model/gang", "pkg/model/cluster"}},
+		[]string{"pkg/model/snapshot", "pkg/model/journal", "pkg/model/gang", "pkg/scheduler/queue", "pkg/model/cluster"}},
+	{"pkg/scaling", []string{"pkg/model/snapshot", "pkg/model/plan", "pkg/model/journal", "pkg/model/gang", "pkg/model/cluster"}},
 	{"pkg/scheduler/explain", []string{
-		"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/queue", "pkg/scheduler/preempt",
+		"pkg/model/snapshot", "pkg/model/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/queue", "pkg/scheduler/preempt",
 	}},
-	{"pkg/scheduler", []string{"pkg/snapshot", "pkg/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
-	{"pkg/devices", []string{"pkg/snapshot"}},
-	{"pkg/gpusharing", []string{"api/..."}},
-	{"pkg/fit", []string{"pkg/snapshot", "pkg/devices", "pkg/gpusharing", "pkg/guard"}},
-	{"pkg/config", []string{"api/..."}},
-	{"pkg/cloud/...", []string{"pkg/cloud", "pkg/guard", "api/tags"}},
-	{"pkg/ray/...", []string{"pkg/ray/...", "pkg/gpusharing", "pkg/snapshot", "pkg/guard", "api/..."}},
-	{"pkg/webhook", []string{"pkg/snapshot", "pkg/gpusharing", "pkg/ray", "pkg/guard", "api/..."}},
-	{"pkg/kinds", []string{"pkg/snapshot", "pkg/ray", "api/..."}},
+	{"pkg/scheduler", []string{"pkg/model/snapshot", "pkg/model/plan", "pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
+	{"pkg/gpu/dra", []string{"pkg/model/snapshot"}},
+	{"pkg/gpu/sharing", []string{"api/..."}},
+	{"pkg/fit", []string{"pkg/model/snapshot", "pkg/gpu/dra", "pkg/gpu/sharing", "pkg/util/guard"}},
+	{"pkg/cli/config", []string{"api/..."}},
+	{"pkg/cli", []string{"api/...", "pkg/..."}},
+	{"pkg/console/access", []string{"api/...", "pkg/..."}},
+	{"pkg/cloud/...", []string{"pkg/cloud", "pkg/util/guard", "api/tags"}},
+	{"pkg/workload/ray/...", []string{"pkg/workload/ray/...", "pkg/gpu/sharing", "pkg/model/snapshot", "pkg/util/guard", "api/..."}},
+	{"pkg/manager/webhook", []string{"pkg/model/snapshot", "pkg/gpu/sharing", "pkg/workload/ray", "pkg/util/guard", "api/..."}},
+	{"pkg/workload/kinds", []string{"pkg/model/snapshot", "pkg/workload/ray", "api/..."}},
 	{"pkg/state", []string{
-		"pkg/snapshot", "pkg/kinds", "pkg/fit", "pkg/devices", "pkg/gpusharing", "pkg/ray/...", "pkg/cloud",
-		"pkg/guard", "api/...",
+		"pkg/model/snapshot", "pkg/workload/kinds", "pkg/fit", "pkg/gpu/dra", "pkg/gpu/sharing", "pkg/workload/ray/...", "pkg/cloud",
+		"pkg/util/guard", "api/...",
 	}},
-	{"pkg/metrics", []string{"pkg/snapshot", "pkg/plan", "pkg/cloud", "api/..."}},
+	{"pkg/metrics", []string{"pkg/model/snapshot", "pkg/model/plan", "pkg/cloud", "api/..."}},
 	{"pkg/execute", []string{
-		"pkg/snapshot", "pkg/kinds", "pkg/plan", "pkg/fit", "pkg/gpusharing", "pkg/ray/...",
-		"pkg/cloud/...", "pkg/state", "pkg/metrics", "pkg/migrate", "pkg/guard", "api/...",
+		"pkg/model/snapshot", "pkg/workload/kinds", "pkg/model/plan", "pkg/fit", "pkg/gpu/sharing", "pkg/workload/ray/...",
+		"pkg/cloud/...", "pkg/state", "pkg/metrics", "pkg/cli/migrate", "pkg/util/guard", "api/...",
 	}},
 	{"pkg/simulate", []string{
-		"pkg/snapshot", "pkg/kinds", "pkg/plan", "pkg/scheduler", "pkg/fit", "pkg/devices", "pkg/gpusharing",
-		"pkg/ray/...", "pkg/cloud", "pkg/state", "pkg/execute", "pkg/config", "pkg/simulate/trial", "api/...",
+		"pkg/model/snapshot", "pkg/workload/kinds", "pkg/model/plan", "pkg/scheduler", "pkg/fit", "pkg/gpu/dra", "pkg/gpu/sharing",
+		"pkg/workload/ray/...", "pkg/cloud", "pkg/state", "pkg/execute", "pkg/cli/config", "pkg/simulate/trial", "api/...",
 	}},
-	{"pkg/simulate/trial", []string{"pkg/plan", "api/..."}},
-	{"pkg/simulate/page", []string{"pkg/simulate", "pkg/simulate/trial", "pkg/ui/svg"}},
-	{"pkg/doctor", []string{"pkg/cloud/...", "pkg/webhook", "api/..."}},
-	{"pkg/migrate", []string{"pkg/kinds", "pkg/plan", "pkg/gpusharing", "api/..."}},
-	{"pkg/overview", []string{"pkg/snapshot", "pkg/plan", "pkg/scaling", "pkg/scheduler/explain"}},
-	{"pkg/ui", []string{"pkg/snapshot", "pkg/plan", "pkg/overview", "pkg/simulate/trial", "pkg/ui/svg", "pkg/guard"}},
-	{"pkg/ui/svg", nil},
-	{"pkg/loop", []string{"api/...", "pkg/..."}},
-	{"pkg/agent/...", []string{"api/v1alpha1"}},
+	{"pkg/simulate/trial", []string{"pkg/model/plan", "api/..."}},
+	{"pkg/console/report", []string{"pkg/simulate", "pkg/simulate/trial", "pkg/console/web/svg"}},
+	{"pkg/cli/doctor", []string{"pkg/cloud/...", "pkg/manager/webhook", "api/..."}},
+	{"pkg/cli/migrate", []string{"pkg/workload/kinds", "pkg/model/plan", "pkg/gpu/sharing", "api/..."}},
+	{"pkg/console/overview", []string{"pkg/model/snapshot", "pkg/model/plan", "pkg/scaling", "pkg/scheduler/explain"}},
+	{"pkg/console/web", []string{"pkg/model/snapshot", "pkg/model/plan", "pkg/console/overview", "pkg/simulate/trial", "pkg/console/web/svg", "pkg/util/guard"}},
+	{"pkg/console/web/svg", nil},
+	{"pkg/manager/loop", []string{"api/...", "pkg/..."}},
+	{"pkg/gpu/agent/...", []string{"api/v1alpha1"}},
 }
 
 // allowedImporters has the packages that may import a package directly. The first row that matches an import applies.
@@ -72,8 +74,8 @@ var allowedImporters = []struct {
 		"other packages use the interface in pkg/cloud"},
 	{"pkg/cloud/external", []string{"pkg/execute", "cmd/...", "test/..."},
 		"this provider writes to the cluster, which only pkg/execute may do"},
-	{"pkg/ray/gcs/autoscalerpb", []string{"pkg/ray/gcs", "test/..."}, "other packages use the types of pkg/ray/demand"},
-	{"sigs.k8s.io/controller-runtime/pkg/client/...", append([]string{"pkg/doctor"}, clients...), clientReason},
+	{"pkg/workload/ray/gcs/autoscalerpb", []string{"pkg/workload/ray/gcs", "test/..."}, "other packages use the types of pkg/workload/ray/demand"},
+	{"sigs.k8s.io/controller-runtime/pkg/client/...", append([]string{"pkg/cli/doctor"}, clients...), clientReason},
 	// for pkg/execute, it binds volumes
 	{"k8s.io/client-go/kubernetes/...", append([]string{"pkg/fit"}, clients...), clientReason},
 	{"k8s.io/client-go/dynamic/...", clients, clientReason},
@@ -81,7 +83,9 @@ var allowedImporters = []struct {
 }
 
 // clients are the packages that may have a client for the API server.
-var clients = []string{"pkg/execute", "pkg/cloud/external", "pkg/webhook", "cmd/...", "test/..."}
+var clients = []string{
+	"pkg/execute", "pkg/cloud/external", "pkg/manager/webhook", "pkg/cli", "pkg/console/access", "cmd/...", "test/...",
+}
 
 const (
 	schedulerReason = "these packages change with each release of Kubernetes, and one package has to follow"
@@ -91,7 +95,7 @@ const (
 // deciding are the packages that compute a plan from a snapshot, or say what both mean. They are pure functions: the
 // same snapshot gives the same result.
 var deciding = []string{
-	"pkg/snapshot", "pkg/sorted", "pkg/plan", "pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/overview",
+	"pkg/model/snapshot", "pkg/model/cluster/sorted", "pkg/model/plan", "pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/console/overview",
 }
 
 // forbiddenDependencies has the packages that a package may not depend on, directly or through others.
@@ -108,7 +112,7 @@ var forbiddenDependencies = []struct {
 		nil, "decisions are pure functions"},
 	{[]string{"pkg/cloud", "pkg/cloud/aws"}, []string{"k8s.io/...", "sigs.k8s.io/...", "github.com/ray-project/..."},
 		nil, "a cloud provider does not depend on Kubernetes"},
-	{[]string{"pkg/ray/demand"},
+	{[]string{"pkg/workload/ray/demand"},
 		[]string{"google.golang.org/...", "k8s.io/client-go/...", "github.com/ray-project/..."},
 		nil, "decisions use these types and do not depend on the protocol"},
 	{[]string{"cmd/...", "pkg/..."}, []string{"github.com/ray-project/..."},
@@ -122,10 +126,10 @@ var forbiddenDependencies = []struct {
 		nil, "users do not need test frameworks"},
 	{[]string{"cmd/..."}, []string{"k8s.io/cli-runtime/...", "sigs.k8s.io/kustomize/..."}, nil,
 		"they add about 100 packages to the build; the flags of kubectl are in client-go as well"},
-	{[]string{"cmd/internal/cli", "cmd/kubectl-capmgr"},
+	{[]string{"pkg/cli", "cmd/kubectl-capmgr"},
 		[]string{"k8s.io/kubernetes/...", "k8s.io/autoscaler/...", "github.com/aws/..."},
 		nil, "the kubectl plugin is a small program"},
-	{[]string{"pkg/agent/..."},
+	{[]string{"pkg/gpu/agent/..."},
 		[]string{"k8s.io/client-go/...", "sigs.k8s.io/controller-runtime/..."}, nil, clientReason},
 	{[]string{"cmd/capmgr"}, []string{"github.com/NVIDIA/go-nvml/..."}, nil,
 		"NVML needs cgo, and the image of the manager has no C library"},

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 )
 
 // TestConfigurationExamples checks the YAML blocks that are a configuration or a part of one. Those of other objects

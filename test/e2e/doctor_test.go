@@ -19,7 +19,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/tags"
-	"github.com/capmgr/capmgr/pkg/doctor"
+	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/test/fakeaws"
 	"github.com/capmgr/capmgr/test/stack"
 )

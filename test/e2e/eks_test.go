@@ -14,7 +14,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/tags"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/test/fakeaws"
 	"github.com/capmgr/capmgr/test/stack"
 )

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/test/docs"
 	"github.com/capmgr/capmgr/test/fakeaws"
 	"github.com/capmgr/capmgr/test/fakedashboard"

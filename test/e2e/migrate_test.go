@@ -15,7 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/test/docs"
 	"github.com/capmgr/capmgr/test/stack"
 )
@@ -121,8 +121,8 @@ func (s *testEnv) awaitSharing(t *testing.T, want map[string]string, reserved ..
 		got, groups := map[string]string{}, []string{}
 		for name, p := range s.podsOfAllNamespaces(t) {
 			switch gpu := p.Annotations[v1alpha1.VisibleGPUsAnnotation]; {
-			case p.Namespace == gpusharing.ReservationNamespace:
-				groups = append(groups, gpusharing.ReservedGroup(p))
+			case p.Namespace == sharing.ReservationNamespace:
+				groups = append(groups, sharing.ReservedGroup(p))
 			case p.Namespace != "ml" || p.DeletionTimestamp != nil:
 			case p.Status.Phase != corev1.PodRunning:
 				got[name] = "pending"

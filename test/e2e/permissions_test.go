@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/deploy"
-	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // untestedPermissions are the permissions that capmgr needs and no test uses, with the reason.

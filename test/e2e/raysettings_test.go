@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // TestRayCronJob creates a RayJob as KubeRay does for a RayCronJob, without its labels. It waits for the limit of the

@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/test/stack"
 )
 
@@ -211,7 +211,7 @@ func (s *testEnv) checkPodsOfCapmgr(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shipped := gpusharing.HolderConfig{Namespace: "capmgr-system", Image: stack.Image}
+	shipped := sharing.HolderConfig{Namespace: "capmgr-system", Image: stack.Image}
 	for name, change := range map[string]func(*corev1.Pod){
 		"holder":               func(*corev1.Pod) {},
 		"other namespace":      func(p *corev1.Pod) { p.Namespace = "team-a" },

@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/ray/gcs/autoscalerpb"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
 )
 
 // TestLowerQueueLimit lowers the limit of a queue. Of four workers, the idle one and the youngest busy one

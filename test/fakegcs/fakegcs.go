@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/capmgr/capmgr/pkg/ray/gcs/autoscalerpb"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
 )
 
 // Server is the GCS of one head.

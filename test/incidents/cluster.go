@@ -10,9 +10,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/capmgr/capmgr/pkg/overview"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // Now is the time in every cluster.

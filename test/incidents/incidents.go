@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/overview"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Incident is something that is wrong in a cluster.

@@ -15,13 +15,13 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/devices"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // The invariants use only the objects of the cluster, and no code of the packages that make decisions.
@@ -33,7 +33,7 @@ func (w *objects) checkNodes() error {
 	for _, n := range w.Nodes() {
 		n = w.withDevices(n)
 		if report := w.gpuNodes[n.Name]; report != nil { // pods keep a GPU that becomes unhealthy
-			n = devices.WithGPUs(n, int64(len(report.GPUs)))
+			n = dra.WithGPUs(n, int64(len(report.GPUs)))
 		}
 		errs = append(errs, CheckNode(n, w.Pods()))
 	}
@@ -422,10 +422,10 @@ func (w *objects) queueAndAncestors(queue string) []string {
 // usageOf returns what a pod uses, with its part of shared GPUs.
 func (w *objects) usageOf(p *corev1.Pod) snapshot.Resources {
 	r := fit.Requests(p)
-	if gpusharing.HeldGroup(p, w.Config.LeaderElection.Namespace) != "" {
+	if sharing.HeldGroup(p, w.Config.LeaderElection.Namespace) != "" {
 		r.MilliGPU = 0
 	}
-	shared, err := gpusharing.RequestOf(p)
+	shared, err := sharing.RequestOf(p)
 	if err != nil {
 		return r
 	}
@@ -458,7 +458,7 @@ func (w *objects) checkSharedGPUs() error {
 	var errs []error
 	used := map[string]int64{}
 	for _, p := range w.pods {
-		if p.Spec.NodeName == "" || terminated(p) || !gpusharing.IsRequested(p.Annotations) {
+		if p.Spec.NodeName == "" || terminated(p) || !sharing.IsRequested(p.Annotations) {
 			continue
 		}
 		groups := slices.DeleteFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","), func(
@@ -466,7 +466,7 @@ func (w *objects) checkSharedGPUs() error {
 		) bool {
 			return group == ""
 		})
-		shared, err := gpusharing.RequestOf(p)
+		shared, err := sharing.RequestOf(p)
 		if err != nil || len(groups) != shared.GPUs {
 			errs = append(errs, fmt.Errorf("pod %s/%s runs with %d shared GPUs and requests %d: %w",
 				p.Namespace, p.Name, len(groups), shared.GPUs, err))
@@ -476,7 +476,7 @@ func (w *objects) checkSharedGPUs() error {
 			used[group] += w.usageOf(p).MilliGPU / int64(shared.GPUs)
 			holder := w.pods[types.NamespacedName{
 				Namespace: w.Config.LeaderElection.Namespace,
-				Name:      gpusharing.HolderConfig{}.Holder(group, "").Name,
+				Name:      sharing.HolderConfig{}.Holder(group, "").Name,
 			}]
 			if holder == nil || holder.Spec.NodeName != p.Spec.NodeName || holder.DeletionTimestamp != nil {
 				errs = append(errs, fmt.Errorf("pod %s/%s shares GPU %s, which no pod holds on node %s",

@@ -14,9 +14,9 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/devices"
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // objects are those of the API server at one time.
@@ -57,7 +57,7 @@ func (w *World) list() *objects {
 // withDevices returns a node with the GPUs of its ResourceSlice.
 func (w *objects) withDevices(n *corev1.Node) *corev1.Node {
 	if gpus := w.devices[n.Name]; gpus > 0 {
-		return devices.WithGPUs(n, int64(gpus))
+		return dra.WithGPUs(n, int64(gpus))
 	}
 	return n
 }

@@ -11,9 +11,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // World is a simulated cluster whose Apply checks the invariants.

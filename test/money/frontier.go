@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/capmgr/capmgr/pkg/console/report"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/pkg/simulate/page"
 )
 
 // point is the result of one system with one setting.
@@ -118,14 +118,14 @@ func (f frontier) print(out io.Writer) error {
 			ratio, evictions := "", "0"
 			if system == 0 {
 				rival := f.rival(p)
-				ratio = fmt.Sprintf("%.2f of $%s at %.0f s", f.ratio(p), page.Thousands(rival.excess), rival.wait())
+				ratio = fmt.Sprintf("%.2f of $%s at %.0f s", f.ratio(p), report.Thousands(rival.excess), rival.wait())
 			}
 			if p.Evictions > 0 {
 				evictions = fmt.Sprintf("%d, up to %d of a job", p.Evictions, p.MostEvictions)
 			}
 			fmt.Fprintf(t, "  %s\t$%s\t$%s\t%.0f s\t%s\t%s\t%.0f\t%s\n",
-				p.setting, page.Thousands(p.TraceDollars), page.Thousands(p.excess), p.wait(),
-				page.Duration(p.WorstQueueWait), evictions, p.GPUHours.Evicted, ratio)
+				p.setting, report.Thousands(p.TraceDollars), report.Thousands(p.excess), p.wait(),
+				report.Duration(p.WorstQueueWait), evictions, p.GPUHours.Evicted, ratio)
 		}
 	}
 	return t.Flush()

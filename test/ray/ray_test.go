@@ -17,13 +17,13 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/capmgr/capmgr/pkg/ray/demand"
-	"github.com/capmgr/capmgr/pkg/ray/gcs"
-	"github.com/capmgr/capmgr/pkg/ray/gcs/autoscalerpb"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
 )
 
-var update = flag.Bool("update", false, "record the responses of Ray in pkg/ray/gcs/testdata")
+var update = flag.Bool("update", false, "record the responses of Ray in pkg/workload/ray/gcs/testdata")
 
 // timeout is the limit of each wait. Ray updates its state once a second.
 const timeout = time.Minute

@@ -2,7 +2,7 @@
 # Runs the tests against real Rays, each in an environment of its own below _output: the one in test/ray/version, and the newest.
 #
 #   test/ray/run.sh              checks
-#   test/ray/run.sh -update      also records what Ray said as vectors of pkg/ray/gcs
+#   test/ray/run.sh -update      also records what Ray said as vectors of pkg/workload/ray/gcs
 #
 # Says what is missing, and succeeds, where it cannot be had.
 set -euo pipefail
@@ -21,5 +21,5 @@ done
 
 # What was recorded is read anew; look at the difference before committing it.
 if [[ " $* " == *" -update "* ]]; then
-  CGO_ENABLED=1 go test -race -count=1 ./pkg/ray/gcs -run TestVectors -update
+  CGO_ENABLED=1 go test -race -count=1 ./pkg/workload/ray/gcs -run TestVectors -update
 fi

@@ -29,7 +29,7 @@ func TestNames(t *testing.T) {
 		text := strings.Join(sets.List(namesIn(t, *source)), "\n") + "\n"
 		check(t, os.WriteFile(filepath.Join(*recorded, "names.txt"), []byte(text), 0o600))
 	}
-	current, former := namesIn(t, "../.."), read(t, "../../pkg/plan/former.go")
+	current, former := namesIn(t, "../.."), read(t, "../../pkg/model/plan/former.go")
 	forEach(t, "names.txt", func(t *testing.T, path string) {
 		for _, name := range strings.Split(strings.TrimSpace(read(t, path)), "\n") {
 			words := strings.Fields(name)
@@ -46,9 +46,9 @@ func namesIn(t *testing.T, root string) sets.Set[string] {
 	t.Helper()
 	names := sets.New[string]()
 	for dir, area := range map[string]string{
-		"api/queue/v2": "queue", "api/tags": "api", "api/v1alpha1": "api", "pkg/doctor": "doctor",
-		"pkg/metrics": "metrics", "pkg/overview": "status", "pkg/plan": "plan", "pkg/snapshot": "plan",
-		"pkg/ray": "annotations", "pkg/simulate": "simulate", "pkg/simulate/trial": "trial",
+		"api/queue/v2": "queue", "api/tags": "api", "api/v1alpha1": "api", "pkg/cli/doctor": "doctor",
+		"pkg/metrics": "metrics", "pkg/console/overview": "status", "pkg/model/plan": "plan", "pkg/model/snapshot": "plan",
+		"pkg/workload/ray": "annotations", "pkg/simulate": "simulate", "pkg/simulate/trial": "trial",
 	} {
 		paths, err := filepath.Glob(filepath.Join(root, dir, "*.go"))
 		check(t, err)

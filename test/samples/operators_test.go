@@ -16,7 +16,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/capmgr/capmgr/pkg/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // operator creates for one object what the operator of its kind creates, with the same owner references and labels.

@@ -3,7 +3,7 @@ package scenarios
 import (
 	"fmt"
 
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 )
 
 // configure restarts the manager with another configuration, as an upgrade of the chart does.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/capmgr/capmgr/pkg/config"
+	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/test/invariants"
 )

@@ -13,8 +13,8 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/ray"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // eventSource generates random events: changes by users and administrators, pods of other schedulers, and failures of
@@ -275,7 +275,7 @@ func (h *eventSource) endPod() {
 	var mine []*corev1.Pod
 	for _, p := range h.w.pods.list() {
 		if metav1.GetControllerOf(p) == nil && !terminated(p) &&
-			!isHolder(p) && !gpusharing.IsRequested(p.Annotations) {
+			!isHolder(p) && !sharing.IsRequested(p.Annotations) {
 			mine = append(mine, p)
 		}
 	}

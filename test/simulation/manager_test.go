@@ -14,10 +14,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/loop"
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/manager/loop"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -130,7 +130,7 @@ func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker
 			}
 		},
 		Executor: &execute.Executor{Kube: kube{l: l}, Client: objects{l: l}, Cache: cache, Observe: observer.Observe,
-			GPUHolders:     gpusharing.HolderConfig{Namespace: systemNamespace, Image: "capmgr"},
+			GPUHolders:     sharing.HolderConfig{Namespace: systemNamespace, Image: "capmgr"},
 			StateConfigMap: types.NamespacedName{Namespace: systemNamespace, Name: "memory"},
 			Providers:      providers, Events: recorder{w: w}, Log: logr.Discard(), Now: l.now},
 	}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpusharing"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/test/invariants"
 )
 
@@ -33,12 +33,12 @@ func requestPart(o *metav1.ObjectMeta, spec *corev1.PodSpec, part string) {
 }
 
 // isHolder reports whether a pod holds a GPU for the pods that share it.
-func isHolder(p *corev1.Pod) bool { return gpusharing.HeldGroup(p, systemNamespace) != "" }
+func isHolder(p *corev1.Pod) bool { return sharing.HeldGroup(p, systemNamespace) != "" }
 
 // requestsOf returns what a pod of a queue requests, with its parts of GPUs.
 func requestsOf(p *corev1.Pod) snapshot.Resources {
 	r := fit.Requests(p)
-	shared, _ := gpusharing.RequestOf(p) // the simulation creates valid pods
+	shared, _ := sharing.RequestOf(p) // the simulation creates valid pods
 	r.MilliGPU += int64(shared.GPUs) * shared.MilliGPU
 	return r
 }
@@ -100,7 +100,7 @@ func (w *world) startHolders() {
 			p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: p.Spec.InitContainers[0].Name,
 				State: corev1.ContainerState{
 					Terminated: &corev1.ContainerStateTerminated{
-						Message: uuidOf(gpusharing.HeldGroup(p, systemNamespace)),
+						Message: uuidOf(sharing.HeldGroup(p, systemNamespace)),
 					},
 				}}}
 		})
@@ -112,7 +112,7 @@ func uuidOf(group string) string { return "GPU-" + group }
 // checkSharedGPUs checks the shared GPUs of a pod that was just bound: each has a holder, is visible in the pod, and
 // has room for it.
 func (w *world) checkSharedGPUs(p *corev1.Pod) {
-	request, _ := gpusharing.RequestOf(p)
+	request, _ := sharing.RequestOf(p)
 	groups := groupsOf(p)
 	if len(groups) != request.GPUs {
 		w.violation("%s has %d shared GPUs and requests %d", p.Name, len(groups), request.GPUs)
@@ -120,14 +120,14 @@ func (w *world) checkSharedGPUs(p *corev1.Pod) {
 	var visible []string
 	for _, group := range groups {
 		visible = append(visible, uuidOf(group))
-		holder := w.pods.get(key(gpusharing.HolderConfig{Namespace: systemNamespace}.Holder(group, "")))
+		holder := w.pods.get(key(sharing.HolderConfig{Namespace: systemNamespace}.Holder(group, "")))
 		if !w.deletedByHand[group] &&
 			(holder == nil || holder.DeletionTimestamp != nil || holder.Spec.NodeName != p.Spec.NodeName) {
 			w.violation("%s shares GPU %s, which no pod holds on %s", p.Name, group, p.Spec.NodeName)
 		}
 		used := int64(0)
 		for _, other := range w.sharing(group) {
-			r, _ := gpusharing.RequestOf(other)
+			r, _ := sharing.RequestOf(other)
 			used += r.MilliGPU
 		}
 		if used > 1000 {
@@ -142,7 +142,7 @@ func (w *world) checkSharedGPUs(p *corev1.Pod) {
 // checkUnused checks that capmgr deletes the holder of a GPU only when no pod shares the GPU, as far as the watch has
 // shown.
 func (w *world) checkUnused(holder *corev1.Pod) {
-	for _, p := range w.sharing(gpusharing.HeldGroup(holder, systemNamespace)) {
+	for _, p := range w.sharing(sharing.HeldGroup(holder, systemNamespace)) {
 		if at := p.Status.Conditions[0].LastTransitionTime; time.Since(at.Time) > watchLag {
 			w.violation("deleted %s, whose GPU %s uses since %s", holder.Name, p.Name, at)
 		}
@@ -152,7 +152,7 @@ func (w *world) checkUnused(holder *corev1.Pod) {
 // unusedHolder returns a pod that holds a GPU which no pod shares, or "".
 func (w *world) unusedHolder() string {
 	for _, p := range w.pods.list() {
-		if isHolder(p) && len(w.sharing(gpusharing.HeldGroup(p, systemNamespace))) == 0 {
+		if isHolder(p) && len(w.sharing(sharing.HeldGroup(p, systemNamespace))) == 0 {
 			return p.Name
 		}
 	}
@@ -185,13 +185,13 @@ func (h *eventSource) createSharingCluster() {
 }
 
 func (h *eventSource) endSharingPod() {
-	var sharing []*corev1.Pod
+	var sharers []*corev1.Pod
 	for _, p := range h.w.pods.list() {
-		if gpusharing.IsRequested(p.Annotations) {
-			sharing = append(sharing, p)
+		if sharing.IsRequested(p.Annotations) {
+			sharers = append(sharers, p)
 		}
 	}
-	if p, ok := pickOne(h.sharing, sharing); ok {
+	if p, ok := pickOne(h.sharing, sharers); ok {
 		h.w.deletePod(p)
 		h.w.logLocked("deleted %s", p.Name)
 	}
@@ -206,7 +206,7 @@ func (h *eventSource) deleteHolder() {
 		}
 	}
 	if p, ok := pickOne(h.sharing, holders); ok {
-		h.w.deletedByHand[gpusharing.HeldGroup(p, systemNamespace)] = true
+		h.w.deletedByHand[sharing.HeldGroup(p, systemNamespace)] = true
 		h.w.deletePod(p)
 		h.w.logLocked("deleted %s by hand", p.Name)
 	}

@@ -19,7 +19,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/guard"
+	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
 var (

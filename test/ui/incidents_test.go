@@ -12,16 +12,16 @@ import (
 
 	"github.com/go-logr/logr/testr"
 
-	"github.com/capmgr/capmgr/pkg/overview"
-	"github.com/capmgr/capmgr/pkg/ui"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/web"
 	"github.com/capmgr/capmgr/test/chromium"
 	"github.com/capmgr/capmgr/test/incidents"
 )
 
 // serveCluster serves a staged cluster to somebody who may see all of it.
-func serveCluster(t *testing.T, in overview.Input) (server *ui.Server, url string) {
+func serveCluster(t *testing.T, in overview.Input) (server *web.Server, url string) {
 	t.Helper()
-	s := &ui.Server{
+	s := &web.Server{
 		Cluster: in.Cluster, Log: testr.New(t), Now: func() time.Time { return in.Now },
 		WebhookError: func() string { return in.WebhookError },
 		Viewer: func(*http.Request, []string) (overview.Viewer, error) {

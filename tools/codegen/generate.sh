@@ -23,7 +23,7 @@ cd "$root"
   paths=./api/queue/v2 \
   paths=./api/v1alpha1 \
   output:crd:dir=deploy/chart/crds
-"$generators/protogen" -path pkg/ray/gcs/autoscalerpb \
+"$generators/protogen" -path pkg/workload/ray/gcs/autoscalerpb \
   -plugin "$generators/protoc-gen-go,$generators/protoc-gen-go-grpc" \
   autoscaler.proto
 

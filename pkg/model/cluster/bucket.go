@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
-	"github.com/capmgr/capmgr/pkg/sorted"
+	"github.com/capmgr/capmgr/pkg/model/cluster/sorted"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // bucket has nodes that ordinary pods can tell apart by their free capacity only, the fullest first. The best node for

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/model/journal"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // TestBuckets checks that nodes share a bucket although their memory differs, and that it is removed with them.

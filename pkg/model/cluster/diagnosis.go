@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Diagnosis is why a pod fits no node.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // This file chooses the topology domains that may hold some pods. It only counts capacity: placing the pods tells

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // A node is paid for until its last pod ends. A pod with a known runtime therefore goes to the node on which it adds

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/journal"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // BenchmarkPlaceByEnd updates a model of 5,000 partly used nodes and places 8 pods, without and with a known runtime.

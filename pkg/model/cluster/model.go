@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/journal"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Fitter runs kube-scheduler's predicates. Resources are the model's to account; everything else that Kubernetes

@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // outlasts reports whether the gang of a pod would lose work at the DrainAt of a node, which must be set.

@@ -3,7 +3,7 @@ package cluster
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Chooser is a Fitter that also chooses among what fits. With any other Fitter, pods have neither preferences nor

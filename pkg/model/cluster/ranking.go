@@ -3,7 +3,7 @@ package cluster
 import (
 	"iter"
 
-	"github.com/capmgr/capmgr/pkg/sorted"
+	"github.com/capmgr/capmgr/pkg/model/cluster/sorted"
 )
 
 // ranking has nodes in the order of an amount, so that a search skips those that have too little.

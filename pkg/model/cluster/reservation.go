@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Reservation is capacity of a node that is kept for a gang. Other work may use it as long as that does not delay the

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Search says which capacity pods may be placed on. The zero value is free capacity that is not reserved.

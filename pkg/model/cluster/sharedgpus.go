@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // sharedGPU is a GPU that pods share.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // This file places pods that have topology constraints. PlaceAll does so by itself, so that no placement breaks one.

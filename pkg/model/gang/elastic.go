@@ -1,7 +1,7 @@
 package gang
 
 import (
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // maxNewPods is how many pods a worker group grows by in one decision at most, but for a single larger replica.

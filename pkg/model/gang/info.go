@@ -8,8 +8,8 @@ import (
 	"time"
 	"unique"
 
-	"github.com/capmgr/capmgr/pkg/plan"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // maxPreemptions is how often pods are evicted for a gang that still does not start. Others took the capacity, and

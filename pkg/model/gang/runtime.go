@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // LikelyRuntime returns how long a gang will probably run, 0 if that is unknown. Earlier runs count only if each would

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Cause is why a gang is not scheduled whatever the capacity. Several causes may share one plan.Reason.

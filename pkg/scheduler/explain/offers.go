@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // buyingText is "Buying 2 x g5-xlarge for $2.01/h".

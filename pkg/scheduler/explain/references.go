@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // name returns the name of a workload for a text, and adds it to the references of the status that is being written.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // runningStatus says how much of a gang runs, and why the rest does not.

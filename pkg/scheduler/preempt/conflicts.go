@@ -2,7 +2,7 @@ package preempt
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // maxConflictChecks limits how often the predicates run to find victims for one pod. Each run may look at all pods.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/journal"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Index has all victims of the cluster, and what the decision evicts. An Index with a Journal is ready to use.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // A gang does not know how much longer it would wait for its fair share. So it destroys at most a part of what it has

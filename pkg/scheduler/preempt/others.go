@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // EvictFrom evicts the victim of a queue, or of one below it, that frees some of a resource and whose eviction loses

@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 func TestEvict(t *testing.T) {

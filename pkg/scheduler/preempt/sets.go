@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // maxSets is how many sets are worth a try: predicates seldom refuse a node on which victims of that size were found.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // maxDomainWork is after how many evaluated nodes and victims the best domain so far is good enough.

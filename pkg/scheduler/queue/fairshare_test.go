@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/capmgr/capmgr/pkg/model/journal"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 // TestUnusedShares: 12 of 13 equal queues request 4 of 64 GPUs each. The last one gets the 16 that remain,

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 var now = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)

@@ -2,7 +2,7 @@ package queue
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/snapshot"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Exceeded is a limit, or a quota for non-preemptible work, that a request would exceed.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/journal"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
-	"github.com/capmgr/capmgr/pkg/snapshot"
 )
 
 func TestPath(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/plan"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // Trial is what would happen to a workload if it were created. docs/json.md describes its JSON.

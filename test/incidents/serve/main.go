@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/overview"
-	"github.com/capmgr/capmgr/pkg/ui"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/web"
 	"github.com/capmgr/capmgr/test/incidents"
 )
 
@@ -54,8 +54,8 @@ func serve(args []string) error {
 }
 
 // newServer returns a server for a staged cluster. A restricted viewer sees one namespace, and no nodes.
-func newServer(in overview.Input, restricted bool) *ui.Server {
-	s := &ui.Server{
+func newServer(in overview.Input, restricted bool) *web.Server {
+	s := &web.Server{
 		Cluster:      in.Cluster,
 		Now:          func() time.Time { return in.Now },
 		WebhookError: func() string { return in.WebhookError },

@@ -1,7 +1,7 @@
 // Command protogen passes .proto files from buf's compiler library to the standard generators. It stands in for protoc,
 // which is not written in Go and so cannot be pinned in go.mod.
 //
-//	protogen -path pkg/ray/gcs/autoscalerpb -plugin bin/protoc-gen-go autoscaler.proto
+//	protogen -path pkg/workload/ray/gcs/autoscalerpb -plugin bin/protoc-gen-go autoscaler.proto
 //
 // The generated files land beside the .proto files.
 package main

@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// ofDeployment returns the status of the pods of a Deployment, with those of earlier revisions.
+func ofDeployment(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+	d, err := get(ctx, c, namespace, name, &appsv1.Deployment{})
+	if err != nil {
+		return plan.Status{}, err
+	}
+	sets := &appsv1.ReplicaSetList{}
+	if err := c.List(ctx, sets, client.InNamespace(namespace)); err != nil {
+		return plan.Status{}, fmt.Errorf("list the ReplicaSets of deployment %s/%s: %w", namespace, name, err)
+	}
+	owners := map[types.UID]bool{}
+	for i := range sets.Items {
+		if metav1.IsControlledBy(&sets.Items[i], d) {
+			owners[sets.Items[i].UID] = true
+		}
+	}
+	return ofController(ctx, c, appsv1.SchemeGroupVersion.WithKind("Deployment"), d, d.Spec.Selector, owners)
+}
+
+func ofStatefulSet(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+	s, err := get(ctx, c, namespace, name, &appsv1.StatefulSet{})
+	if err != nil {
+		return plan.Status{}, err
+	}
+	return ofController(ctx, c, appsv1.SchemeGroupVersion.WithKind("StatefulSet"),
+		s, s.Spec.Selector, map[types.UID]bool{s.UID: true})
+}
+
+// ofController returns the combined status of the pods that owners control, as in the event on the controller.
+func ofController(
+	ctx context.Context, c client.Client, kind schema.GroupVersionKind,
+	o client.Object, selector *metav1.LabelSelector, owners map[types.UID]bool,
+) (plan.Status, error) {
+	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), o.GetNamespace(), o.GetName())
+	labels, err := metav1.LabelSelectorAsSelector(selector)
+	if err != nil {
+		return plan.Status{}, fmt.Errorf("get the selector of %s: %w", what, err)
+	}
+	list := &corev1.PodList{}
+	if err := c.List(ctx, list, client.InNamespace(o.GetNamespace()),
+		client.MatchingLabelsSelector{Selector: labels}); err != nil {
+		return plan.Status{}, fmt.Errorf("list the pods of %s: %w", what, err)
+	}
+	var pods []*plan.Status
+	reader := newOwnerReader(c)
+	for i := range list.Items {
+		p := &list.Items[i]
+		ref := metav1.GetControllerOf(p)
+		if ref == nil || !owners[ref.UID] || p.Status.Phase == corev1.PodSucceeded ||
+			p.Status.Phase == corev1.PodFailed {
+			continue
+		}
+		above, err := reader.ownersOf(ctx, p)
+		if err != nil {
+			return plan.Status{}, err
+		}
+		v, isGang, err := reader.statusOf(ctx, p, above, what, "spec.template.spec.schedulerName")
+		if err != nil || isGang { // such as the JobSet of a Job
+			return v, err
+		}
+		v.Queue, v.Provisional = cmp.Or(v.Queue, ray.Queue(o.GetLabels())), v.Reason == ""
+		pods = append(pods, &v)
+	}
+	if len(pods) == 0 {
+		return plan.Status{}, fmt.Errorf("%s has no pods: see its events, or scale it up", what)
+	}
+	v := plan.ForController(refOf(kind, o), pods)
+	if v.Provisional {
+		return v, fmt.Errorf("%s: %s, and the others have no scheduling status: "+
+			"capmgr is not running, or another scheduler is responsible", what, v.Message)
+	}
+	return v, nil
+}

@@ -1,0 +1,33 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestCheck(t *testing.T) {
+	invalid := filepath.Join(t.TempDir(), "config.yaml")
+	if err := os.WriteFile(invalid,
+		[]byte("apiVersion: capmgr.io/v1alpha1\nkind: Configuration\nnodeGroups: [{name: g5, maxNodes: -1}]\n"),
+		0o600); err != nil {
+		t.Fatal(err)
+	}
+	for file, want := range map[string]string{
+		"../../deploy/eks/config.yaml":                 "../../deploy/eks/config.yaml is valid",
+		"../../deploy/eks/terraform/tests/config.yaml": "is valid", // an output of the Terraform module
+		invalid:        "nodeGroups[0].maxNodes: ",
+		"missing.yaml": "read configuration: open missing.yaml",
+	} {
+		cmd, out := NewRoot("", nil), &strings.Builder{}
+		cmd.SetOut(out)
+		cmd.SetArgs([]string{"check", file})
+		if err := cmd.ExecuteContext(t.Context()); err != nil {
+			out.WriteString(err.Error())
+		}
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("check %s: got %q, want %q", file, out, want)
+		}
+	}
+}

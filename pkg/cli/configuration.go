@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+)
+
+// mountedConfig is where the pods of the manager have its configuration.
+const mountedConfig = "/etc/capmgr/config.yaml"
+
+// AddConfigFlags adds the flags that ConfigOf reads, beside those of AddClusterFlags.
+func AddConfigFlags(cmd *cobra.Command) {
+	cmd.Flags().String("config", "", "configuration file (default: that of the manager in the cluster)")
+	cmd.Flags().String("manager-namespace", "capmgr-system", "namespace of capmgr")
+}
+
+// ConfigOf returns the configuration in the file of --config, or else that of the manager.
+func ConfigOf(cmd *cobra.Command) (*v1alpha1.Config, error) {
+	if path := cmd.Flag("config").Value.String(); path != "" {
+		loaded, err := config.Load(path)
+		if f := cmd.Flag("manager-namespace"); err == nil && f != nil && f.Changed {
+			loaded.LeaderElection.Namespace = f.Value.String() // as the chart does
+		}
+		return loaded, err
+	}
+	if _, err := os.Stat(mountedConfig); err == nil {
+		return config.Load(mountedConfig)
+	}
+	rc, err := ClusterOf(cmd)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := Discover(rc); err != nil {
+		return nil, err
+	}
+	c, err := NewClient(rc, NewScheme())
+	if err != nil {
+		return nil, err
+	}
+	return InstalledConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String())
+}
+
+// InstalledConfig reads the ConfigMap of the chart.
+func InstalledConfig(ctx context.Context, c client.Client, namespace string) (*v1alpha1.Config, error) {
+	key, m := client.ObjectKey{Namespace: namespace, Name: "capmgr-config"}, &corev1.ConfigMap{}
+	if err := c.Get(ctx, key, m); err != nil {
+		return nil, fmt.Errorf("read the configuration in namespace %s: %w; pass --manager-namespace, or --config FILE",
+			namespace, err)
+	}
+	loaded, err := config.Decode([]byte(m.Data["config.yaml"]))
+	if err != nil {
+		return nil, fmt.Errorf("config.yaml of configmap %s is invalid:\n%w", key, err)
+	}
+	return loaded, nil
+}

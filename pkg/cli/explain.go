@@ -1,0 +1,309 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	"github.com/spf13/cobra"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// NewExplainCommand returns the command that prints why a workload waits. nodeGroup prints the state of a node group.
+func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Command {
+	flags := &kubeFlags{}
+	var target Target
+	var output string
+	cmd := &cobra.Command{
+		Use:   "explain (TYPE/NAME | TYPE NAME)",
+		Short: "Show why a workload waits, and what happens next",
+		Long: `Prints the scheduling status of a workload and its CapacityRequests. For a RayService that is being upgraded,
+the pending cluster comes first. For a Deployment or StatefulSet, it prints how many pods run, and the most
+common reason of the others.
+
+With --verbose, it also prints which nodes and node groups were considered when the status last changed, and what
+keeps the pods from each of them.
+
+For a queue, it prints the GPUs in use, and each limit with the place where it is set. For a node group, it prints
+nodes, limits, price, boot time and launch failures, for which it reads cluster and cloud.
+
+Types: ` + strings.Join(kindNames(), ", "),
+		Example: `  capmgr explain raycluster/train
+  capmgr explain rayjob nightly -v
+  capmgr explain -n team-a pod/train-gpu-worker-x7k2p -o json
+  capmgr explain queue/team-a`,
+		ValidArgsFunction: completeTarget(flags),
+		Args: func(_ *cobra.Command, args []string) (err error) {
+			target, err = ParseTarget(args...)
+			if target.Kind == "nodegroup" && output == "json" {
+				return errors.New("a node group is explained as text only; capmgr status -o json has all node groups")
+			}
+			return err
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			SilenceLibraries()
+			if target.Kind == "nodegroup" {
+				return nodeGroup(cmd, target.Name)
+			}
+			return explainInCluster(cmd, flags, target)
+		},
+	}
+	cmd.Flags().AddFlagSet(flags.flagSet())
+	AddConfigFlags(cmd)
+	cmd.Flags().BoolP("verbose", "v", false, "also print the nodes and node groups that were considered")
+	AddOutputFlag(cmd, &output, "text", "json")
+	return cmd
+}
+
+func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error {
+	c, rc, err := connect(flags)
+	if err != nil {
+		return err
+	}
+	if err := CheckServer(rc); err != nil {
+		return err
+	}
+	if target.Kind == "queue" {
+		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name)
+	}
+	return explain(cmd.Context(), PrinterOf(cmd, time.Now()), c, namespaceOf(flags), target)
+}
+
+// explain prints the scheduling status of a workload, and its CapacityRequests.
+func explain(ctx context.Context, p Printer, c client.Client, namespace string, target Target) error {
+	statuses, err := statusesOf(ctx, c, namespace, target)
+	if err != nil {
+		return err
+	}
+	list := &v1alpha1.CapacityRequestList{}
+	err = c.List(ctx, list, client.InNamespace(namespace))
+	if err != nil { // the statuses are useful without them
+		err = fmt.Errorf("list CapacityRequests: %w", err)
+	}
+	return errors.Join(p.Statuses(statuses, list.Items), err)
+}
+
+func statusesOf(ctx context.Context, c client.Client, namespace string, target Target) ([]plan.Status, error) {
+	if target.Kind == "rayservice" {
+		return ofRayService(ctx, c, namespace, target.Name)
+	}
+	of := map[string]func(context.Context, client.Client, string, string) (plan.Status, error){
+		"raycluster":  ofRayCluster,
+		"rayjob":      ofRayJob,
+		"job":         ofJob,
+		"podgroup":    ofPodGroup,
+		"deployment":  ofDeployment,
+		"statefulset": ofStatefulSet,
+		"pod":         ofPod,
+	}
+	if of[target.Kind] == nil {
+		return ofOwner(ctx, c, namespace, target)
+	}
+	v, err := of[target.Kind](ctx, c, namespace, target.Name)
+	return []plan.Status{v}, err
+}
+
+// get reads an object into o, and returns o.
+func get[T client.Object](ctx context.Context, c client.Client, namespace, name string, o T) (T, error) {
+	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, o); err != nil {
+		kind, _ := c.GroupVersionKindFor(o)
+		return o, fmt.Errorf("get %s %s/%s: %w", strings.ToLower(kind.Kind), namespace, name, err)
+	}
+	return o, nil
+}
+
+// ofRayCluster returns the status of a RayCluster, or of the RayJob that created it.
+func ofRayCluster(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+	rc, err := get(ctx, c, namespace, name, &rayv1.RayCluster{})
+	if err != nil {
+		return plan.Status{}, err
+	}
+	if ref := metav1.GetControllerOf(rc); ref != nil && ref.Kind == "RayJob" {
+		return ofRayJob(ctx, c, namespace, ref.Name)
+	}
+	return withWarning(ctx, c, "RayCluster", rc, nil)
+}
+
+func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+	j, err := get(ctx, c, namespace, name, &rayv1.RayJob{})
+	if err != nil {
+		return plan.Status{}, err
+	}
+	if cluster := j.Spec.ClusterSelector[ray.ClusterLabel]; cluster != "" {
+		v, err := ofRayCluster(ctx, c, namespace, cluster)
+		if apierrors.IsNotFound(err) {
+			v, err = incomplete("RayJob", j), nil
+			v.Message = "RayCluster " + cluster + ", which it selects, does not exist"
+			v.Advice = "Create the RayCluster, or change spec.clusterSelector"
+		}
+		return v, err
+	}
+	rc, err := clusterOf(ctx, c, j)
+	if err != nil {
+		return plan.Status{}, err
+	}
+	// The manager stops updating the annotation when the RayCluster is gone.
+	if rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) &&
+		(rc == nil || j.Annotations[v1alpha1.StatusAnnotation] == "") {
+		return plan.Status{}, fmt.Errorf("rayjob %s/%s has finished: %s", namespace, name, j.Status.JobDeploymentStatus)
+	}
+	v, err := withWarning(ctx, c, "RayJob", j, rc)
+	if rc == nil && isRefusedSilently(j) && (err != nil || v.Reason == plan.GangIncomplete && v.Advice != "") {
+		if err != nil {
+			v = incomplete("RayJob", j)
+		}
+		v.Message, v.Advice = "KubeRay has not created its RayCluster", refusedSilently
+		return v, nil
+	}
+	return v, err
+}
+
+// ofRayService returns the statuses of the RayClusters of a RayService, the pending one first.
+func ofRayService(ctx context.Context, c client.Client, namespace, name string) (all []plan.Status, _ error) {
+	s, err := get(ctx, c, namespace, name, &rayv1.RayService{})
+	if err != nil {
+		return nil, err
+	}
+	clusters := strings.Fields(
+		s.Status.PendingServiceStatus.RayClusterName + " " + s.Status.ActiveServiceStatus.RayClusterName)
+	if len(clusters) == 0 {
+		v, err := withWarning(ctx, c, "RayService", s, nil)
+		if u := s.Spec.UpgradeStrategy; err != nil && u != nil && u.ClusterUpgradeOptions != nil {
+			v, err = incomplete("RayService", s), nil
+			v.Message = "KubeRay reports no RayCluster for it"
+			v.Advice = "If this lasts, check that the Gateway API is installed: incremental upgrades need it"
+		}
+		if err != nil {
+			return nil, fmt.Errorf("rayservice %s/%s has no RayCluster yet, and no warnings", namespace, name)
+		}
+		return []plan.Status{v}, nil
+	}
+	for _, cluster := range clusters {
+		v, err := ofRayCluster(ctx, c, namespace, cluster)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, v)
+	}
+	return all, nil
+}
+
+// checkScheduler returns an error for pods that are left to kube-scheduler. field is the path of their spec.
+func checkScheduler(what, field string, spec *corev1.PodSpec) error {
+	if spec.SchedulerName != corev1.DefaultSchedulerName || spec.NodeName != "" {
+		return nil
+	}
+	return fmt.Errorf("%s is for kube-scheduler, whatever its queue label says: set %s.schedulerName to capmgr",
+		what, field)
+}
+
+// stored returns the status in the annotation of an object.
+func stored(kind schema.GroupVersionKind, o client.Object) (plan.Status, error) {
+	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), o.GetNamespace(), o.GetName())
+	text := o.GetAnnotations()[v1alpha1.StatusAnnotation]
+	if text == "" {
+		return plan.Status{}, fmt.Errorf(
+			"%s has no scheduling status: capmgr is not running, or another scheduler is responsible", what)
+	}
+	v, err := plan.ParseStatus(text)
+	if err == nil {
+		v.Details, err = plan.ParseDetails(o.GetAnnotations()[v1alpha1.DetailsAnnotation])
+	}
+	if err != nil {
+		return plan.Status{}, fmt.Errorf("%s: %w", what, err)
+	}
+	v.Gang = refOf(kind, o)
+	return v, nil
+}
+
+func refOf(kind schema.GroupVersionKind, o client.Object) snapshot.ObjectRef {
+	return snapshot.ObjectRef{
+		APIVersion: kind.GroupVersion().String(),
+		Kind:       kind.Kind,
+		Namespace:  o.GetNamespace(),
+		Name:       o.GetName(),
+		UID:        string(o.GetUID()),
+	}
+}
+
+// ofPod returns the status of the gang of a pod, or of the pod itself.
+func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+	pod, err := get(ctx, c, namespace, name, &corev1.Pod{})
+	if err != nil {
+		return plan.Status{}, err
+	}
+	if ref := metav1.GetControllerOf(pod); ref != nil && ref.Kind == "RayCluster" {
+		return ofRayCluster(ctx, c, namespace, ref.Name)
+	}
+	if gang, err := isInGang(ctx, c, pod); err != nil {
+		return plan.Status{}, err
+	} else if gang {
+		return ofPodGroup(ctx, c, namespace, podGroupOf(pod))
+	}
+	if ref := metav1.GetControllerOf(pod); ref != nil && ref.Kind == "Job" {
+		j, err := get(ctx, c, namespace, ref.Name, &batchv1.Job{})
+		if err != nil && !isHidden(err) {
+			return plan.Status{}, err
+		}
+		if isGang(j) {
+			return ofJob(ctx, c, namespace, ref.Name)
+		}
+	}
+	reader := newOwnerReader(c)
+	owners, err := reader.ownersOf(ctx, pod)
+	if err != nil {
+		return plan.Status{}, err
+	}
+	v, _, err := reader.statusOf(ctx, pod, owners, "pod "+namespace+"/"+name, "spec.schedulerName")
+	if err == nil && v.Reason == "" {
+		return v, fmt.Errorf("pod %s/%s has no scheduling status: "+
+			"capmgr is not running, or another scheduler is responsible", namespace, name)
+	}
+	return v, err
+}
+
+// addDetails adds the details of a pending pod: the details of a running pod are out of date.
+func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
+	if v.Reason == plan.Running {
+		return nil
+	}
+	v.Details, err = plan.ParseDetails(pod.Annotations[v1alpha1.DetailsAnnotation])
+	if err != nil {
+		return fmt.Errorf("pod %s/%s: %w", pod.Namespace, pod.Name, err)
+	}
+	return nil
+}
+
+// onPod returns the status in the condition PodScheduled; without a reason if there is none.
+func onPod(pod *corev1.Pod, queue string) plan.Status {
+	v := plan.Status{Queue: queue, Gang: refOf(corev1.SchemeGroupVersion.WithKind("Pod"), pod)}
+	if pod.Spec.NodeName != "" {
+		v.Reason, v.Message = plan.Running, "bound to "+pod.Spec.NodeName
+		return v
+	}
+	for _, cond := range pod.Status.Conditions {
+		if cond.Type == corev1.PodScheduled && cond.Reason != "" {
+			v.Reason, v.Message = plan.Reason(cond.Reason), strings.TrimSuffix(cond.Message, ".")
+			// With the reason Unschedulable, the message of capmgr begins with the actual one.
+			reason, message, found := strings.Cut(v.Message, ": ")
+			if found && cond.Reason == corev1.PodReasonUnschedulable && !strings.Contains(reason, " ") {
+				v.Reason, v.Message = plan.Reason(reason), message
+			}
+			break
+		}
+	}
+	return v
+}

@@ -1,0 +1,55 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+func TestStateOfCapacityRequest(t *testing.T) {
+	is := func(kind, reason, message string) metav1.Condition {
+		return metav1.Condition{Type: kind, Status: metav1.ConditionTrue, Reason: reason, Message: message}
+	}
+	for want, conditions := range map[string][]metav1.Condition{
+		"Launching: g5: 1 of 2 nodes have registered": nil,
+		"Provisioned: 2 instances exist": {
+			is(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, "2 instances exist"),
+		},
+		"Released: the workload no longer exists": {
+			is(v1alpha1.ConditionReleased, v1alpha1.ReasonNotNeeded, "the workload no longer exists"),
+		},
+		"Failed: ProvisionTimeout, 1 of 2 launched": {
+			is(v1alpha1.ConditionFailed, v1alpha1.ReasonProvisionTimeout, "late"),
+		},
+	} {
+		r := &v1alpha1.CapacityRequest{
+			Spec: v1alpha1.CapacityRequestSpec{Nodes: []v1alpha1.NodeRequest{{NodeGroup: "g5", Count: 2}}},
+			Status: v1alpha1.CapacityRequestStatus{Conditions: conditions,
+				Nodes: []v1alpha1.NodeStatus{
+					{NodeGroup: "g5", Instances: []string{"n1"}, Message: "1 of 2 nodes have registered"},
+				}},
+		}
+		if got := stateOf(r); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestStatusFitsTerminal(t *testing.T) {
+	var out strings.Builder
+	status := plan.Status{Reason: plan.NoNodeFits, Message: "needs 2 GPUs; pod/ml/serve is not evicted: same priority"}
+	printStatus(&out, status, time.Time{}, 50)
+	const want = `
+  NoNodeFits       needs 2 GPUs;
+                   pod/ml/serve is not evicted:
+                     same priority.
+`
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got\n%s\nwant%s", &out, want)
+	}
+}

@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+// Printer prints what the command explain has found.
+type Printer struct {
+	Out           io.Writer
+	JSON, Verbose bool
+	Now           time.Time
+}
+
+// PrinterOf returns the Printer for the flags of the command explain.
+func PrinterOf(cmd *cobra.Command, now time.Time) Printer {
+	return Printer{
+		Out:     cmd.OutOrStdout(),
+		Now:     now,
+		JSON:    cmd.Flag("output").Value.String() == "json",
+		Verbose: cmd.Flag("verbose").Value.String() == "true",
+	}
+}
+
+// explanation is what is known about a gang.
+type explanation struct {
+	plan.Status
+
+	Considered *plan.Details              `json:"details,omitempty"`
+	Requests   []v1alpha1.CapacityRequest `json:"capacityRequests,omitempty"`
+}
+
+// Statuses prints the statuses of a workload, each with those of the CapacityRequests that are for its gang.
+func (p Printer) Statuses(statuses []plan.Status, requests []v1alpha1.CapacityRequest) error {
+	var all []explanation
+	for _, s := range statuses {
+		own := slices.DeleteFunc(slices.Clone(requests), func(r v1alpha1.CapacityRequest) bool {
+			return string(r.Spec.Gang.UID) != s.Gang.UID
+		})
+		slices.SortStableFunc(own, func(a, b v1alpha1.CapacityRequest) int {
+			return cmp.Compare(a.Spec.Attempt, b.Spec.Attempt)
+		})
+		for k := range own {
+			own[k].ManagedFields = nil
+		}
+		all = append(all, explanation{s, s.Details, own})
+	}
+	if p.JSON {
+		return PrintJSON(p.Out, map[string]any{"statuses": all})
+	}
+	out := printableWriter{p.Out}
+	for k, e := range all {
+		if k > 0 {
+			fmt.Fprintln(out)
+		}
+		printStatus(out, e.Status, p.Now, terminalWidth(p.Out))
+		if p.Verbose {
+			printDetails(out, e.Status)
+		}
+		printRequests(out, e.Requests)
+	}
+	return nil
+}

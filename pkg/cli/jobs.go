@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+// isGang reports whether the pods of a Job start together, so that the Job has a status. Those of other Jobs are
+// scheduled one by one.
+func isGang(j *batchv1.Job) bool {
+	ref := metav1.GetControllerOf(j)
+	return ref != nil && ref.Kind == "RayJob" || j.Annotations[v1alpha1.BatchMinMemberAnnotation] != "" ||
+		j.Annotations[v1alpha1.StatusAnnotation] != ""
+}
+
+// ofJob returns the status of a Job, of the RayJob that created it, or of the pods of a Job that is no gang.
+func ofJob(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+	j, err := get(ctx, c, namespace, name, &batchv1.Job{})
+	if err != nil {
+		return plan.Status{}, err
+	}
+	if ref := metav1.GetControllerOf(j); ref != nil && ref.Kind == "RayJob" {
+		return ofRayJob(ctx, c, namespace, ref.Name)
+	}
+	for _, end := range j.Status.Conditions { // the annotation of a gang keeps its last status
+		if end.Status == corev1.ConditionTrue && (end.Type == batchv1.JobComplete || end.Type == batchv1.JobFailed) {
+			return plan.Status{}, fmt.Errorf("job %s/%s has finished: %s", namespace, name, end.Type)
+		}
+	}
+	kind := batchv1.SchemeGroupVersion.WithKind("Job")
+	if isGang(j) {
+		v, err := stored(kind, j)
+		if err != nil {
+			err = cmp.Or(checkScheduler("job "+namespace+"/"+name, "spec.template.spec", &j.Spec.Template.Spec), err)
+		}
+		return v, err
+	}
+	return ofController(ctx, c, kind, j, j.Spec.Selector, map[types.UID]bool{j.UID: true})
+}

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/test/incidents"
+)
+
+// TestPrintOverview: each incident is named within the first lines, and lines other than commands fit the screen.
+func TestPrintOverview(t *testing.T) {
+	stages := append(incidents.All(), incidents.Incident{
+		Name: "large", Cause: "has no capacity for g5.12xlarge", Stage: incidents.Large,
+	},
+		incidents.Incident{Name: "healthy", Cause: "Healthy", Stage: incidents.Healthy})
+	for _, incident := range stages {
+		t.Run(incident.Name, func(t *testing.T) {
+			o := overview.Of(incident.Stage())
+			var out strings.Builder
+			printOverview(&out, o, false)
+			commands := map[string]bool{}
+			for _, p := range o.Problems {
+				commands[p.Command.String()] = true
+			}
+			lines := strings.Split(out.String(), "\n")
+			first := strings.Join(strings.Fields(strings.Join(lines[:min(len(lines), 12)], " ")), " ")
+			if !strings.Contains(first, incident.Cause) {
+				t.Errorf("the first lines do not say %q", incident.Cause)
+			}
+			for _, line := range lines {
+				if utf8.RuneCountInString(line) > screenWidth && !commands[strings.TrimSpace(line)] {
+					t.Errorf("this line is too long: %s", line)
+				}
+			}
+			t.Logf("\n%s", &out)
+		})
+	}
+}

@@ -1,0 +1,228 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// maxOwners limits the owners above a pod. Owner references can form a circle.
+const maxOwners = 16
+
+// ownerReader reads the metadata of the owners of pods, each one once.
+type ownerReader struct {
+	client client.Client
+	read   map[types.UID]*metav1.PartialObjectMetadata // nil for those that are gone, or that the user may not read
+}
+
+func newOwnerReader(c client.Client) *ownerReader {
+	return &ownerReader{c, map[types.UID]*metav1.PartialObjectMetadata{}}
+}
+
+// ownersOf returns the owners of a pod from its controller upwards, as far as the user may read them.
+func (r *ownerReader) ownersOf(ctx context.Context, pod *corev1.Pod) (owners []*metav1.PartialObjectMetadata, _ error) {
+	for ref := metav1.GetControllerOf(pod); ref != nil && len(owners) < maxOwners; {
+		o, known := r.read[ref.UID]
+		if !known {
+			kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)
+			o = &metav1.PartialObjectMetadata{}
+			o.SetGroupVersionKind(kind)
+			switch err := r.client.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: ref.Name}, o); {
+			case isHidden(err), meta.IsNoMatchError(err):
+				o = nil
+			case err != nil:
+				return nil, fmt.Errorf("get %s %s/%s: %w", strings.ToLower(ref.Kind), pod.Namespace, ref.Name, err)
+			default:
+				o.SetGroupVersionKind(kind)
+			}
+			r.read[ref.UID] = o
+		}
+		if o == nil {
+			break
+		}
+		owners, ref = append(owners, o), metav1.GetControllerOf(o)
+	}
+	return owners, nil
+}
+
+// queueOf returns the queue of a pod that is scheduled alone: that of its owners from the top, or its own.
+func queueOf(pod *corev1.Pod, owners []*metav1.PartialObjectMetadata) string {
+	queue, fallback := ray.Queue(pod.Labels), ""
+	for _, o := range owners {
+		if row := kinds.BuiltIn()[o.GroupVersionKind().GroupKind()]; row != nil && row.Wrapper {
+			fallback = cmp.Or(fallback, ray.Queue(o.Labels))
+		} else {
+			queue = cmp.Or(ray.Queue(o.Labels), queue)
+		}
+	}
+	return cmp.Or(queue, fallback)
+}
+
+// gangObjectOf returns the object that has the status of a pod's gang: its PodGroup of KAI Scheduler, or one of its
+// owners. It returns nil if there is none.
+func (r *ownerReader) gangObjectOf(
+	ctx context.Context, pod *corev1.Pod, owners []*metav1.PartialObjectMetadata,
+) (*metav1.PartialObjectMetadata, error) {
+	hasStatus := func(o *metav1.PartialObjectMetadata) bool { return o.Annotations[v1alpha1.StatusAnnotation] != "" }
+	if k := slices.IndexFunc(owners, hasStatus); k >= 0 {
+		return owners[k], nil
+	}
+	if name := pod.Annotations[v1alpha1.PodGroupAnnotation]; name != "" {
+		group, err := getMetadata(ctx, r.client, kinds.PodGroup, pod.Namespace, name)
+		switch {
+		case err == nil && hasStatus(group):
+			return group, nil
+		case err != nil && !isHidden(err) && !meta.IsNoMatchError(err):
+			return nil, err
+		}
+	}
+	return nil, nil // most pods have no such object
+}
+
+func getMetadata(
+	ctx context.Context, c client.Client, kind schema.GroupKind, namespace, name string,
+) (*metav1.PartialObjectMetadata, error) {
+	o := &metav1.PartialObjectMetadata{}
+	mapping, err := c.RESTMapper().RESTMapping(kind)
+	if err == nil {
+		o.SetGroupVersionKind(mapping.GroupVersionKind)
+		err = c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, o)
+		o.SetGroupVersionKind(mapping.GroupVersionKind)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("get %s %s/%s: %w", strings.ToLower(kind.Kind), namespace, name, err)
+	}
+	return o, nil
+}
+
+// ofOwner returns the status of an object of any kind, or else those of the gangs and pods below it.
+func ofOwner(ctx context.Context, c client.Client, namespace string, target Target) ([]plan.Status, error) {
+	kind, err := groupKindOfTarget(c, target.Kind)
+	if err != nil {
+		return nil, err
+	}
+	o, err := getMetadata(ctx, c, kind, namespace, target.Name)
+	if err != nil {
+		return nil, err
+	}
+	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), namespace, target.Name)
+	if o.Annotations[v1alpha1.StatusAnnotation] != "" {
+		v, err := stored(o.GroupVersionKind(), o)
+		if err == nil && v.Reason != plan.Finished {
+			err = checkUnfinished(ctx, c, o, what)
+		}
+		return []plan.Status{v}, err
+	}
+	all, pods, err := newOwnerReader(c).statusesBelow(ctx, o, what)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(all)+len(pods) == 0:
+		return nil, fmt.Errorf("%s has no pods that wait or run: see its status and events", what)
+	case len(pods) == 0:
+		return all, nil
+	}
+	v := plan.ForController(refOf(o.GroupVersionKind(), o), pods)
+	if v.Provisional {
+		return nil, fmt.Errorf("%s: %s, and the others have no scheduling status: "+
+			"capmgr is not running, or another scheduler is responsible", what, v.Message)
+	}
+	return append(all, v), nil
+}
+
+// checkUnfinished returns an error if a workload has finished. Its annotation is out of date then, because the manager
+// stops updating it when the last pod has ended.
+func checkUnfinished(ctx context.Context, c client.Client, o *metav1.PartialObjectMetadata, what string) error {
+	u := &unstructured.Unstructured{}
+	u.SetGroupVersionKind(o.GroupVersionKind())
+	if err := c.Get(ctx, client.ObjectKeyFromObject(o), u); err != nil {
+		return fmt.Errorf("get %s: %w", what, err)
+	}
+	if end := kinds.BuiltIn().End(u); end != nil {
+		return fmt.Errorf("%s has finished: %s", what, end.State)
+	}
+	return nil
+}
+
+// statusesBelow returns the statuses of the gangs below an object, and of the pods that have theirs in a condition.
+func (r *ownerReader) statusesBelow(
+	ctx context.Context, top *metav1.PartialObjectMetadata, what string,
+) (gangs []plan.Status, pods []*plan.Status, _ error) {
+	list := &corev1.PodList{}
+	if err := r.client.List(ctx, list, client.InNamespace(top.Namespace)); err != nil {
+		return nil, nil, fmt.Errorf("list the pods of %s: %w", what, err)
+	}
+	list.Items = slices.DeleteFunc(list.Items, func(p corev1.Pod) bool {
+		return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
+	})
+	for k := range list.Items {
+		p := &list.Items[k]
+		owners, err := r.ownersOf(ctx, p)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !slices.ContainsFunc(owners, func(o *metav1.PartialObjectMetadata) bool { return o.UID == top.UID }) {
+			continue
+		}
+		v, isGang, err := r.statusOf(ctx, p, owners, what, "spec.schedulerName in its pod templates")
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case !isGang:
+			v.Provisional = v.Reason == ""
+			pods = append(pods, &v)
+		case !slices.ContainsFunc(gangs, func(s plan.Status) bool { return s.Gang == v.Gang }):
+			gangs = append(gangs, v)
+		}
+	}
+	return gangs, pods, nil
+}
+
+// statusOf returns the status of the gang of a pod, or that in its condition. field is where users set its scheduler.
+func (r *ownerReader) statusOf(
+	ctx context.Context, pod *corev1.Pod, owners []*metav1.PartialObjectMetadata, what, field string,
+) (v plan.Status, isGang bool, _ error) {
+	gang, err := r.gangObjectOf(ctx, pod, owners)
+	switch {
+	case err != nil:
+		return v, false, err
+	case gang != nil:
+		v, err = stored(gang.GroupVersionKind(), gang)
+		return v, true, err
+	case pod.Spec.SchedulerName == corev1.DefaultSchedulerName && pod.Spec.NodeName == "":
+		return v, false, fmt.Errorf("%s is for kube-scheduler, whatever its queue label says: set %s to capmgr",
+			what, field)
+	}
+	v = onPod(pod, queueOf(pod, owners))
+	err = addDetails(&v, pod)
+	return v, false, err
+}
+
+// groupKindOfTarget returns the kind of a target: a built-in one, or one that the API server knows as TYPE.GROUP.
+func groupKindOfTarget(c client.Client, name string) (schema.GroupKind, error) {
+	resource, group, hasGroup := strings.Cut(name, ".")
+	if !hasGroup {
+		k, err := findKind(name)
+		return schema.GroupKind{Group: k.group, Kind: k.kind}, err
+	}
+	kind, err := c.RESTMapper().KindFor(schema.GroupVersionResource{Group: group, Resource: resource})
+	if err != nil {
+		return schema.GroupKind{}, fmt.Errorf("find the kind %s: %w", name, err)
+	}
+	return kind.GroupKind(), nil
+}

@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+)
+
+const overviewPath = "/ui/overview.json"
+
+// watchInterval is the time between two updates of `capmgr status --watch`.
+const watchInterval = 2 * time.Second
+
+// NewStatusCommand returns the command that prints the state of the cluster.
+func NewStatusCommand() *cobra.Command {
+	var at managerFlags
+	var watch bool
+	var output string
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show what is wrong in the cluster, what it costs, and who uses it",
+		Long: `Prints the state of the cluster on one screen: problems and their remedies, costs, queues, node groups and
+recent activity. It shows only what you may see. You need permission to connect to capmgr's pods:
+see docs/ui.md.`,
+		Example: `  capmgr status
+  capmgr status --watch
+  capmgr status -o json`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			leader, err := at.transportToLeader()
+			if err != nil {
+				return err
+			}
+			out := cmd.OutOrStdout()
+			if output == "json" {
+				var all json.RawMessage // keeps the fields of a newer manager
+				if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, &all); err != nil {
+					return err
+				}
+				_, err := fmt.Fprintf(out, "%s\n", all)
+				return err
+			}
+			file, _ := out.(*os.File)
+			terminal := file != nil && term.IsTerminal(int(file.Fd()))
+			if watch && terminal {
+				return watchStatus(cmd.Context(), file, leader)
+			}
+			o := &overview.Overview{}
+			if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, o); err != nil {
+				return err
+			}
+			printOverview(out, o, terminal && os.Getenv("NO_COLOR") == "")
+			return nil
+		},
+	}
+	at.add(cmd.Flags())
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the screen until Ctrl-C; without a terminal, print once")
+	AddOutputFlag(cmd, &output, "", "json")
+	return cmd
+}
+
+// watchStatus updates the screen until ctx is done. Lines are overwritten in place, so that nothing flickers.
+func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) error {
+	const clearScreen, home, clearLine, clearRest = "\x1b[2J", "\x1b[H", "\x1b[K", "\x1b[J"
+	const cutLines, wrapLines = "\x1b[?7l", "\x1b[?7h"
+	fmt.Fprint(out, clearScreen+cutLines)
+	defer fmt.Fprint(out, wrapLines)
+	ticks := time.NewTicker(watchInterval)
+	defer ticks.Stop()
+	for {
+		o := &overview.Overview{}
+		err := leader.ask(ctx, http.MethodGet, overviewPath, nil, o)
+		if ctx.Err() != nil {
+			return nil
+		}
+		if err != nil {
+			fmt.Fprintf(out, "%s%s%s\n", home, oneLine(err), clearLine) // the rest stays as it was
+		} else {
+			var text strings.Builder
+			printOverview(&text, o, os.Getenv("NO_COLOR") == "")
+			_, height, err := term.GetSize(int(out.Fd()))
+			if err != nil {
+				return fmt.Errorf("get the size of the terminal: %w", err)
+			}
+			fmt.Fprint(out, home+strings.ReplaceAll(firstLines(text.String(), height-1), "\n", clearLine+"\n")+
+				clearRest)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticks.C:
+		}
+	}
+}
+
+// firstLines returns the lines of a text for which there is room. The worst is first.
+func firstLines(text string, room int) string {
+	lines := strings.SplitAfter(text, "\n")
+	if len(lines) <= room {
+		return text
+	}
+	return strings.Join(lines[:max(0, room-1)], "") + "More: capmgr ui\n"
+}

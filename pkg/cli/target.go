@@ -1,0 +1,147 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
+)
+
+// Target is what is explained.
+type Target struct {
+	Kind string // singular, in lower case; with its API group if it is not one of targetKinds
+	Name string
+}
+
+// targetKind is a kind that can be explained.
+type targetKind struct{ group, kind, short string }
+
+func (k targetKind) name() string { return strings.ToLower(k.kind) }
+
+// targetKinds lacks ReplicationControllers, so that their short name is free.
+var targetKinds = append([]targetKind{
+	{"ray.io", "RayCluster", "rc"}, {"ray.io", "RayJob", ""}, {"ray.io", "RayService", ""}, {"batch", "Job", ""},
+	{"scheduling.k8s.io", "PodGroup", ""}, {"apps", "Deployment", "deploy"}, {"apps", "StatefulSet", "sts"},
+	{"", "Pod", "po"}, {"scheduling.run.ai", "Queue", ""}, {"", "NodeGroup", ""},
+}, operatorKinds()...)
+
+// operatorKinds returns the built-in kinds of operators that need no API group to be found.
+func operatorKinds() []targetKind {
+	all := []targetKind{{kinds.TrainJob.Group, kinds.TrainJob.Kind, ""}}
+	for _, kind := range kinds.BuiltIn().Gangs() {
+		if kind != kinds.PodGroup {
+			all = append(all, targetKind{kind.Group, kind.Kind, ""})
+		}
+	}
+	return all
+}
+
+func kindNames() (names []string) {
+	for _, k := range targetKinds {
+		names = append(names, k.name())
+	}
+	return names
+}
+
+func findKind(text string) (targetKind, error) {
+	name, _, _ := strings.Cut(strings.ToLower(text), ".") // `kubectl get -o name` prints rayjob.ray.io/nightly
+	for _, k := range targetKinds {
+		if name != "" && slices.Contains([]string{k.name(), k.name() + "s", k.short}, name) {
+			return k, nil
+		}
+	}
+	return targetKind{}, fmt.Errorf("kind %q cannot be explained, only %s; name other owners of pods with their "+
+		"API group, such as cronjob.batch", text, strings.Join(kindNames(), ", "))
+}
+
+// ParseTarget reads the arguments TYPE/NAME or TYPE NAME.
+func ParseTarget(args ...string) (Target, error) {
+	kind, name, _ := strings.Cut(strings.Join(args, "/"), "/")
+	if name == "" || strings.Contains(name, "/") {
+		return Target{}, fmt.Errorf("explain takes TYPE/NAME or TYPE NAME, such as raycluster/train; got %q",
+			strings.Join(args, " "))
+	}
+	k, err := findKind(kind)
+	kind = strings.ToLower(kind)
+	builtIn := err == nil && strings.HasSuffix(kind, k.group)
+	if strings.Contains(kind, ".") && !builtIn {
+		return Target{kind, name}, nil //nolint:nilerr // any other kind is named with its API group
+	}
+	return Target{k.name(), name}, err
+}
+
+// Limits of completion, for which a person waits.
+const (
+	completionTimeout = 5 * time.Second
+	maxCompletions    = 5000
+)
+
+// completeTarget completes the arguments of ParseTarget.
+func completeTarget(flags *kubeFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) (all []string, _ cobra.ShellCompDirective) {
+		kind, _, hasSlash := strings.Cut(typed, "/")
+		switch {
+		case len(args) == 1:
+			all = namesOf(cmd, flags, args[0])
+		case len(args) == 0 && hasSlash:
+			for _, name := range namesOf(cmd, flags, kind) {
+				all = append(all, kind+"/"+name)
+			}
+		case len(args) == 0:
+			all = kindNames()
+		}
+		all = slices.DeleteFunc(all, func(word string) bool { return !strings.HasPrefix(word, typed) })
+		return all, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// namesOf returns the names of a kind in the cluster. A shell has no place for errors: there are no names then.
+func namesOf(cmd *cobra.Command, flags *kubeFlags, kind string) (names []string) {
+	SilenceLibraries()
+	k, err := findKind(kind)
+	if err != nil || cmd.Flags().Changed("playground") || cmd.Flags().Changed("snapshot") {
+		return nil
+	}
+	rc, err := userConfig(flags)
+	if err != nil {
+		return nil
+	}
+	rc.Timeout = completionTimeout
+	c, err := NewClient(rc, NewScheme())
+	if err != nil {
+		return nil
+	}
+	if k.kind != "NodeGroup" {
+		return objectNames(cmd.Context(), c, k, namespaceOf(flags))
+	}
+	if config, err := InstalledConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String()); err == nil {
+		for _, g := range config.NodeGroups {
+			names = append(names, g.Name)
+		}
+	}
+	return names
+}
+
+func objectNames(ctx context.Context, c client.Client, k targetKind, namespace string) (names []string) {
+	mapping, err := c.RESTMapper().RESTMapping(schema.GroupKind{Group: k.group, Kind: k.kind})
+	if err != nil {
+		return nil
+	}
+	list := &metav1.PartialObjectMetadataList{}
+	list.SetGroupVersionKind(mapping.GroupVersionKind)
+	if err := c.List(ctx, list, client.InNamespace(namespace), client.Limit(maxCompletions)); err != nil {
+		return nil
+	}
+	for _, o := range list.Items {
+		names = append(names, o.Name)
+	}
+	return names
+}

@@ -1,0 +1,72 @@
+package overview_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/test/incidents"
+)
+
+// TestSuggestionsLeadToWork: a suggestion has all limits at once. With its values, nodes are bought for the workload.
+func TestSuggestionsLeadToWork(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, suggested func(*snapshot.Snapshot)
+		help, command     string
+	}{
+		"limits of queue, parent and purchases": {
+			before: func(s *snapshot.Snapshot) {
+				s.Queue("research").Limit.MilliGPU = 16_000
+				s.Queue("speech").Limit.MilliCPU = 70_000
+				s.NodeGroups[0].Max = 4
+				s.PurchaseLimits["research"] = snapshot.PurchaseLimits{NodeGroups: []string{"g5-12xlarge-a"},
+					MaxGPUs: new(int64(16)), MaxHourlyCost: new(snapshot.Dollars(25e6))}
+			},
+			help: "Raise the limit, if they should run now. For the nodes, also set " +
+				"maxNodes of node group g5-12xlarge-a in the configuration to 5, " +
+				"scaling.maxGPUs of queue research in the configuration to 20 and " +
+				"scaling.maxHourlyCost of queue research in the configuration to 28.36",
+			command: `kubectl patch queue research --type merge -p '{"spec":{"resources":{"gpu":{"limit":20}}}}' && ` +
+				`kubectl patch queue speech --type merge -p '{"spec":{"resources":{"gpu":{"limit":12},"cpu":{"limit":98000}}}}'`,
+			suggested: func(s *snapshot.Snapshot) {
+				s.Queue("research").Limit.MilliGPU, s.NodeGroups[0].Max = 20_000, 5
+				s.Queue("speech").Limit.MilliGPU, s.Queue("speech").Limit.MilliCPU = 12_000, 98_000
+				*s.PurchaseLimits["research"].MaxGPUs, *s.PurchaseLimits["research"].MaxHourlyCost = 20, 28.36e6
+			},
+		},
+		"no node is large enough": {
+			before: func(s *snapshot.Snapshot) { s.Gangs[0].Groups[1].Request.MilliGPU = 6000 },
+			help:   "No node is large enough either", command: "requests: {nvidia.com/gpu: 4}   # now 6",
+		},
+		"no purchases, and the queue uses nodes already": {
+			before: func(s *snapshot.Snapshot) {
+				s.Queue("speech").Limit.MilliGPU, s.Limits.MaxNodes = 24_000, new(5)
+				clear(s.PurchaseLimits)
+			},
+			help: "To have nodes bought", command: "queues: {speech: {scaling: {maxGPUs: 12}}}",
+			suggested: func(s *snapshot.Snapshot) {
+				s.PurchaseLimits["speech"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(12))}
+			},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := incidents.Named("queue-at-limit").Snapshot
+			c.before(s)
+			problems := overview.Of(incidents.Decide(s)).Problems
+			if len(problems) != 1 || !strings.HasPrefix(problems[0].Help.String(), c.help) ||
+				problems[0].Command.String() != c.command {
+				t.Fatalf("got %+v", problems)
+			}
+			if c.suggested == nil {
+				return
+			}
+			c.suggested(s)
+			w := overview.WorkloadOf(incidents.Decide(s), everything(), "speech", "raycluster", "conformer")
+			if w.Reason != plan.WaitingForNodes {
+				t.Errorf("afterwards: %s: %s", w.Reason, w.Why)
+			}
+		})
+	}
+}

@@ -1,0 +1,115 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// NodeDetails is a node with the workloads on it.
+type NodeDetails struct {
+	Node
+
+	Group     string           `json:"nodeGroup,omitempty"`
+	Headline  Text             `json:"headline"`
+	Launched  time.Time        `json:"launched,omitzero"`
+	Cost      snapshot.Dollars `json:"costMicroDollars,omitempty"` // since its launch
+	Workloads []Workload       `json:"workloads"`                  // the largest first
+	History   []Act            `json:"history"`                    // the oldest first
+	Expected  []Act            `json:"expected,omitempty"`         // what capmgr is going to do
+	Command   Text             `json:"command"`                    // that says more
+}
+
+// NodeOf returns the details of a node; nil if it does not exist, or if the viewer may not see nodes.
+func NodeOf(in Input, viewer Viewer, name string) *NodeDetails {
+	s := in.Snapshot
+	n := s.Node(name)
+	if n == nil || !viewer.Nodes {
+		return nil
+	}
+	g, gangs, v := s.NodeGroup(n.Group), gangsByID(s), viewer.of(in)
+	out := &NodeDetails{
+		Node:      v.node(nodeOf(in, n, g, gangs, comingFor(in, gangs))),
+		Group:     n.Group,
+		Workloads: workloadsOn(in, v, n, gangs),
+		Command:   v.command(kubectlOnNode(name, NodePermission("get", name), "describe", "node", name)),
+	}
+	out.Headline = out.sentence()
+	if g != nil {
+		if i := g.Instance(n.InstanceID); i != nil && !i.Launched.IsZero() {
+			out.Launched, out.Cost = i.Launched, costOf(g.Price, s.Now.Sub(i.Launched))
+			out.History = append(out.History, Act{Time: i.Launched, Text: Text{plain("Launched")}})
+		}
+		if !n.IdleSince.IsZero() && n.RemovalBlocked == "" && len(g.Instances) > g.Min {
+			out.Expected = []Act{
+				{Time: n.IdleSince.Add(g.ScaleDownAfterIdle), Text: Text{plain("Terminated, if it stays idle")}},
+			}
+		}
+	}
+	for _, act := range []Act{
+		{Time: n.UsableSince, Text: Text{plain("Usable")}},
+		{Time: n.NotReadySince, Text: Text{plain("Not ready any more")}},
+		{Time: n.IdleSince, Text: Text{plain("Idle")}},
+	} {
+		if !act.Time.IsZero() {
+			out.History = append(out.History, act)
+		}
+	}
+	for _, w := range out.Workloads {
+		out.History = append(out.History, Act{Time: w.Since, Text: append(Text{plain("Started ")}, w.Name...)})
+	}
+	slices.SortStableFunc(out.History, func(a, b Act) int { return a.Time.Compare(b.Time) })
+	return out
+}
+
+// sentence says what the node does.
+func (n *NodeDetails) sentence() Text {
+	switch {
+	case n.State != NodeInUse:
+		note := slices.Clone(n.Note)
+		note[0].Text = upper(note[0].Text)
+		return note
+	case n.GPUs == 0:
+		return append(Text{plain("It has no GPUs, and runs ")}, n.Note...)
+	}
+	return append(Text{
+		plain("It uses " + snapshot.GPU.FormatOf(int64(n.Used)*1000, int64(n.GPUs)*1000) + " for "),
+	}, n.Note...)
+}
+
+// workloadsOn returns the workloads with pods on a node, with what they use of it.
+func workloadsOn(in Input, v view, n *snapshot.Node, gangs map[snapshot.GangID]*snapshot.Gang) (out []Workload) {
+	byName := map[string]int{}
+	for _, p := range n.Pods {
+		if p.BelongsToNode {
+			continue
+		}
+		w, key := Workload{Name: Text{pod(p)}, Running: true, Since: p.Started}, p.UID
+		if g := gangs[p.Gang]; g != nil {
+			w.Name, w.Expected, key = Text{workload(g.Ref())}, g.ExpectedEnd, string(g.ID)
+			if v.opensQueue(g.Queue) {
+				w.Queue = g.Queue
+			}
+		}
+		w.Name = v.hide(w.Name)
+		k, known := byName[key]
+		if !known {
+			k = len(out)
+			byName[key], out = k, append(out, w)
+		}
+		out[k].GPUs += p.Request.MilliGPU
+		out[k].Hourly += priceOfPod(in.Snapshot, p)
+	}
+	slices.SortStableFunc(out, func(a, b Workload) int { return cmp.Compare(b.GPUs, a.GPUs) })
+	return out
+}
+
+func gangsByID(s *snapshot.Snapshot) map[snapshot.GangID]*snapshot.Gang {
+	gangs := make(map[snapshot.GangID]*snapshot.Gang, len(s.Gangs))
+	for _, g := range s.Gangs {
+		gangs[g.ID] = g
+	}
+	return gangs
+}

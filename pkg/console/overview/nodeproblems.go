@@ -1,0 +1,312 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// This file finds what is wrong with nodes and node groups.
+
+// findUnreadableGroups finds node groups that the cloud does not describe. Nothing is launched or terminated there.
+func (f *finder) findUnreadableGroups() {
+	groups := map[string][]string{}
+	for _, g := range f.Snapshot.NodeGroups {
+		if g.ObservationError != "" {
+			groups[g.ObservationError] = append(groups[g.ObservationError], g.Name)
+		}
+	}
+	for message, names := range groups {
+		f.add("unreadable/"+message, Problem{
+			Class:   Broken,
+			Cause:   Text{plain("The cloud cannot be read"), forOperators(": " + message)},
+			Effect:  Text{forOperators("No nodes are launched or terminated in " + someOf(names, "node group"))},
+			Help:    Text{plain("Check the permissions and the network of capmgr")},
+			Command: Text{forOperators("capmgr doctor")},
+			Action:  Text{plain("Tries again every minute")},
+		})
+	}
+}
+
+// nodeSet is nodes with the same problem.
+type nodeSet struct {
+	nodes  []*snapshot.Node
+	since  time.Time
+	until  time.Time // when they are terminated; zero: not by capmgr
+	hourly snapshot.Dollars
+}
+
+func (f *finder) findNodeProblems() {
+	unusable := map[string]*nodeSet{} // by reason
+	instances := map[string]snapshot.Instance{}
+	check := func(n *snapshot.Node, g *snapshot.NodeGroup, i snapshot.Instance) {
+		since, until := f.unusableSince(n, g, i)
+		if since.IsZero() {
+			return
+		}
+		set := unusable[n.UnusableReason]
+		if set == nil {
+			set = &nodeSet{since: since, until: until}
+			unusable[n.UnusableReason] = set
+		}
+		set.add(n, g, since)
+	}
+	for _, g := range f.Snapshot.NodeGroups {
+		for _, i := range g.Instances {
+			if i.Node != "" {
+				instances[i.Node] = i
+			} else {
+				check(&snapshot.Node{Name: i.ID, InstanceID: i.ID, Group: g.Name, UnusableReason: neverJoined}, g, i)
+			}
+		}
+	}
+	for _, n := range f.Snapshot.Nodes {
+		g := f.Snapshot.NodeGroup(n.Group)
+		check(n, g, instances[n.Name])
+		f.checkGPUs(n, g)
+		f.checkDrain(n, g)
+		f.checkKeptNode(n, g)
+	}
+	for reason, set := range unusable {
+		waiting := f.waitingFor(set.nodes)
+		for _, w := range waiting {
+			delete(f.expected, w.Gang)
+		}
+		f.causes["unusable/"+reason] = &cause{
+			waiters: waiting,
+			problem: func([]waiter) Problem { return f.unusableNodes(reason, set, len(waiting)) },
+		}
+	}
+}
+
+// neverJoined is the reason of instances without a node.
+const neverJoined = "it has not joined the cluster"
+
+func (s *nodeSet) add(n *snapshot.Node, g *snapshot.NodeGroup, since time.Time) {
+	s.nodes = append(s.nodes, n)
+	if since.Before(s.since) {
+		s.since = since
+	}
+	if g != nil {
+		s.hourly += g.Price
+	}
+}
+
+// unusableSince returns since when a node should be usable and is not, and when capmgr replaces it. Booting nodes have
+// half as long again as usual. Cordoned and terminating nodes are not meant to be usable.
+func (f *finder) unusableSince(n *snapshot.Node, g *snapshot.NodeGroup, i snapshot.Instance) (since, until time.Time) {
+	const grace = time.Minute
+	now := f.Snapshot.Now
+	switch {
+	case n.Usable || n.Cordoned || n.Draining || i.IsGoing() || gpuProblem(n) != "":
+		return since, until
+	case !n.NotReadySince.IsZero() && now.Sub(n.NotReadySince) > grace:
+		return n.NotReadySince, until
+	case g != nil && isLate(g, i, now):
+		return i.Launched, i.Launched.Add(g.ProvisionTimeout)
+	}
+	return since, until
+}
+
+// isLate reports whether an instance has been booting for half as long again as usual.
+func isLate(g *snapshot.NodeGroup, i snapshot.Instance, now time.Time) bool {
+	return !i.Launched.IsZero() && now.Sub(i.Launched) > g.ExpectedBootTime*3/2
+}
+
+// unusableNodes is for nodes that should be usable and are not, for which some gangs wait.
+func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) Problem {
+	names := make([]string, 0, len(set.nodes))
+	for _, n := range set.nodes {
+		names = append(names, n.Name)
+	}
+	p := Problem{
+		Class: Wastes,
+		Since: set.since,
+		Cause: append(Text{}, nodesText(set.nodes)...),
+		Help:  Text{plain("See which of its own pods does not run")},
+		Command: kubectlOnNode(names[0], ListPods(""), "get", "pods", "-A", "-o", "wide",
+			"--field-selector", "spec.nodeName="+names[0]),
+	}
+	switch taint, found := strings.CutPrefix(reason, "it still has the start-up taint "); {
+	case found:
+		p.Cause = append(p.Cause, plain(" "+verb(len(names), "keeps", "keep")+" the start-up taint "+taint))
+		p.Help = Text{plain("See why the program that removes it does not run")}
+	case reason == neverJoined:
+		p.Cause = Text{
+			plain(plan.Count(len(names), "new instance") + " of " + set.nodes[0].Group +
+				" " + verb(len(names), "has", "have") + " not joined the cluster"),
+		}
+		p.Help = Text{plain("See why the kubelet does not start")}
+		p.Command = Text{
+			onNode(names[0], Command("aws", "ec2", "get-console-output",
+				"--latest", "--output", "text", "--instance-id", names[0])),
+		}
+	default:
+		p.Cause = append(p.Cause, plain(" cannot be used: "+reason))
+	}
+	if set.hourly > 0 {
+		p.Effect = Text{
+			forOperators(verb(len(names), "The node costs ", "The nodes cost ") + Hourly(set.hourly) + "/h"),
+		}
+	}
+	if waiting > 0 {
+		p.Class = KeepsWaiting
+	}
+	if set.until.After(f.Snapshot.Now) {
+		p.Action = Text{plain("Replaces " + verb(len(names), "it", "them") + " at " + Clock(set.until, f.Snapshot.Now))}
+	}
+	return p
+}
+
+// waitingFor returns the gangs that wait for some of the nodes to become usable.
+func (f *finder) waitingFor(nodes []*snapshot.Node) (waiting []waiter) {
+	gangs := map[snapshot.GangID]bool{}
+	for _, b := range f.Snapshot.CapacityRequests {
+		for _, requested := range b.Nodes {
+			if slices.ContainsFunc(nodes,
+				func(n *snapshot.Node) bool { return slices.Contains(requested.Instances, n.InstanceID) }) {
+				gangs[b.Gang] = true
+			}
+		}
+	}
+	for k, g := range f.Snapshot.Gangs {
+		if gangs[g.ID] && f.Plan.Statuses[k].Pending() {
+			waiting = append(waiting, waiter{g, f.Plan.Statuses[k]})
+		}
+	}
+	return waiting
+}
+
+// checkGPUs finds nodes with unhealthy GPUs.
+func (f *finder) checkGPUs(n *snapshot.Node, g *snapshot.NodeGroup) {
+	problem := gpuProblem(n)
+	if problem == "" {
+		return
+	}
+	p := Problem{
+		Class:   Wastes,
+		Since:   n.DriverErrorSince,
+		Cause:   Text{plain("Node "), nodeName(n.Name), plain(" " + problem)},
+		Help:    Text{plain("Cordon it, and drain it when its users have saved their work")},
+		Command: kubectlOnNode(n.Name, NodePermission("patch", n.Name), "cordon", n.Name),
+	}
+	if g == nil || g.RemovesNodes {
+		p.Help = Text{plain("Cordon it, and replace it when its users have saved their work")}
+	}
+	if g != nil && g.Price > 0 {
+		p.Effect = Text{plain("It costs " + Hourly(g.Price) + "/h")}
+	}
+	if n.Interruption == snapshot.UnhealthyGPUs {
+		p.Class, p.Action = ResolvesItself, Text{plain("Replaces it")}
+	}
+	f.add("gpu/"+n.Name, p)
+}
+
+// gpuProblem returns what capmgr-agent reports about a node, "" if all is well.
+func gpuProblem(n *snapshot.Node) string {
+	switch len(n.UnhealthyGPUs) {
+	case 0:
+	case 1:
+		return "has an unhealthy GPU (" + n.UnhealthyGPUs[0].Problem + ")"
+	default:
+		return fmt.Sprintf("has %d unhealthy GPUs (%s)", len(n.UnhealthyGPUs), n.UnhealthyGPUs[0].Problem)
+	}
+	if n.DriverError != "" {
+		return "has no working NVIDIA driver (" + n.DriverError + ")"
+	}
+	return ""
+}
+
+// checkDrain finds nodes that are drained, and have pods that may not be evicted.
+func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
+	if !n.Cordoned && !n.Draining {
+		return
+	}
+	k := slices.IndexFunc(n.Pods, func(p *snapshot.Pod) bool {
+		return !p.BelongsToNode && !p.Terminating && p.EvictionBlocked != ""
+	})
+	if k < 0 {
+		return
+	}
+	blocked := n.Pods[k]
+	p := Problem{
+		Class: Wastes,
+		Cause: Text{plain("Node "), nodeName(n.Name), plain(" cannot be drained")},
+		Effect: Text{
+			private(blocked.Namespace, fmt.Sprintf("%s, for pod %s", upper(blocked.EvictionBlocked), blocked.Name)),
+		},
+		Help:   Text{plain("Ask the users of the pod to run one more replica for a while, or to allow a disruption")},
+		Action: Text{plain("Waits for its pods")},
+		Since:  cordonedSince(n),
+	}
+	if budget := budgetOf(blocked); budget != "" {
+		get := Permission{Verb: "get", Group: "policy", Resource: "poddisruptionbudgets", Namespace: blocked.Namespace}
+		p.Command = kubectl(get, "describe", "pdb/"+budget)
+	}
+	if g != nil && g.Price > 0 {
+		p.Effect = sentences(p.Effect, Text{plain("The node costs " + Hourly(g.Price) + "/h")})
+	}
+	f.add("drain/"+n.Name, p)
+}
+
+// cordonedSince returns since when a node is cordoned, zero if its taint does not say so.
+func cordonedSince(n *snapshot.Node) (since time.Time) {
+	if n.Object == nil {
+		return since
+	}
+	for _, t := range n.Object.Spec.Taints {
+		if t.Key == corev1.TaintNodeUnschedulable && t.TimeAdded != nil {
+			since = t.TimeAdded.Time
+		}
+	}
+	return since
+}
+
+// budgetOf returns the PodDisruptionBudget that blocks an eviction, "" if it is not a single one.
+func budgetOf(p *snapshot.Pod) string {
+	name, found := strings.CutPrefix(p.EvictionBlocked, "PodDisruptionBudget ")
+	name, _, _ = strings.Cut(name, " ")
+	if !found {
+		return p.DisruptionBudget
+	}
+	return name
+}
+
+// checkKeptNode finds idle nodes that an annotation keeps from being terminated.
+func (f *finder) checkKeptNode(n *snapshot.Node, g *snapshot.NodeGroup) {
+	if g == nil || n.IdleSince.IsZero() || n.RemovalBlocked == "" ||
+		f.Snapshot.Now.Sub(n.IdleSince) <= g.ScaleDownAfterIdle {
+		return
+	}
+	key := strings.TrimPrefix(n.RemovalBlocked, "annotation ")
+	f.add("kept/"+n.Name, Problem{
+		Class:   Wastes,
+		Since:   n.IdleSince,
+		Cause:   Text{plain("Node "), nodeName(n.Name), plain(" is idle and may not be terminated")},
+		Effect:  Text{plain(fmt.Sprintf("It has the annotation %s, and costs %s/h", key, Hourly(g.Price)))},
+		Help:    Text{plain("Remove the annotation")},
+		Command: kubectlOnNode(n.Name, NodePermission("patch", n.Name), "annotate", "node", n.Name, key+"-"),
+	})
+}
+
+// nodesText names one node, or counts several.
+func nodesText(nodes []*snapshot.Node) Text {
+	if len(nodes) == 1 {
+		return Text{plain("Node "), nodeName(nodes[0].Name)}
+	}
+	return Text{plain(plan.Count(len(nodes), "node"))}
+}
+
+// someOf names one thing, or counts several.
+func someOf(names []string, noun string) string {
+	if len(names) == 1 {
+		return noun + " " + names[0]
+	}
+	return plan.Count(len(names), noun)
+}

@@ -1,0 +1,294 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+)
+
+// NodeGroup is the nodes of a group. Nodes outside of the node groups are in one without a name.
+type NodeGroup struct {
+	Name         string           `json:"name,omitempty"`
+	InstanceType string           `json:"instanceType,omitempty"`
+	Zone         string           `json:"zone,omitempty"`
+	Max          int              `json:"maxNodes,omitempty"`
+	Hourly       snapshot.Dollars `json:"hourlyMicroDollars"`
+
+	Usable   int       `json:"usable"`
+	Idle     int       `json:"idle"` // part of Usable
+	Coming   int       `json:"coming"`
+	ComingBy time.Time `json:"comingBy,omitzero"` // when the last of Coming is expected to be usable
+	Unusable int       `json:"unusable"`
+
+	IdleHourly     snapshot.Dollars `json:"idleHourlyMicroDollars"`     // part of Hourly
+	UnusableHourly snapshot.Dollars `json:"unusableHourlyMicroDollars"` // part of Hourly
+
+	RefusedUntil time.Time `json:"refusedUntil,omitzero"` // nothing is launched before
+	Refusal      string    `json:"refusal,omitempty"`     // why
+
+	Nodes []Node `json:"nodes"` // the unusable ones first, then those that are coming, idle, and in use
+}
+
+// NodeState says what a node does.
+type NodeState string
+
+// The states of nodes, in the order in which they are listed.
+const (
+	NodeUnusable NodeState = "unusable"
+	NodeComing   NodeState = "coming"
+	NodeIdle     NodeState = "idle"
+	NodeInUse    NodeState = "used"
+)
+
+var nodeStates = []NodeState{NodeUnusable, NodeComing, NodeIdle, NodeInUse}
+
+// Node is one node, or one that is on its way.
+type Node struct {
+	Name     string           `json:"name,omitempty"` // "" until it registers
+	State    NodeState        `json:"state"`
+	GPUs     int              `json:"gpus"`
+	Used     int              `json:"usedGPUs"`
+	Queue    string           `json:"queue,omitempty"` // that uses most of it
+	Hourly   snapshot.Dollars `json:"hourlyMicroDollars"`
+	Note     Text             `json:"note,omitempty"`    // who uses it, or what happens to it
+	UsableAt time.Time        `json:"usableAt,omitzero"` // when it is expected to be usable, if it is coming
+}
+
+func nodeGroupsOf(in Input) (out []NodeGroup) {
+	s := in.Snapshot
+	gangs := gangsByID(s)
+	coming := comingFor(in, gangs)
+	byGroup := map[string][]Node{}
+	for _, n := range s.Nodes {
+		if n.Allocatable.MilliGPU > 0 || n.Group != "" {
+			byGroup[n.Group] = append(byGroup[n.Group], nodeOf(in, n, s.NodeGroup(n.Group), gangs, coming))
+		}
+	}
+	for _, g := range s.NodeGroups {
+		group := NodeGroup{Name: g.Name, InstanceType: g.InstanceType, Zone: g.Zone, Max: g.Max, Nodes: byGroup[g.Name]}
+		for _, i := range g.Instances {
+			if i.Node != "" || i.IsGoing() {
+				continue
+			}
+			n := Node{
+				State:    NodeComing,
+				GPUs:     gpusOfNode(g),
+				Hourly:   g.Price,
+				Note:     coming[i.ID].note,
+				UsableAt: coming[i.ID].at,
+			}
+			if n.Note == nil {
+				n.State, n.Note = NodeUnusable, Text{plain(neverJoined)}
+			}
+			group.Nodes = append(group.Nodes, n)
+		}
+		if b := scaling.BackoffOf(g, s.Now); b.Active() {
+			group.RefusedUntil, group.Refusal = b.Until, explain.Backoff(g, b)
+		}
+		group.finish()
+		out = append(out, group)
+	}
+	if others := byGroup[""]; len(others) > 0 {
+		group := NodeGroup{Nodes: others}
+		group.finish()
+		out = append(out, group)
+	}
+	return out
+}
+
+// finish sorts and counts the nodes.
+func (g *NodeGroup) finish() {
+	slices.SortStableFunc(g.Nodes, func(a, b Node) int {
+		return cmp.Or(cmp.Compare(slices.Index(nodeStates, a.State), slices.Index(nodeStates, b.State)),
+			cmp.Compare(a.Queue, b.Queue))
+	})
+	for _, n := range g.Nodes {
+		g.Hourly += n.Hourly
+		switch n.State {
+		case NodeUnusable:
+			g.Unusable++
+			g.UnusableHourly += n.Hourly
+		case NodeComing:
+			g.Coming++
+			if n.UsableAt.After(g.ComingBy) {
+				g.ComingBy = n.UsableAt
+			}
+		case NodeIdle:
+			g.Idle++
+			g.IdleHourly += n.Hourly
+			g.Usable++
+		default:
+			g.Usable++
+		}
+	}
+}
+
+func gpusOfNode(g *snapshot.NodeGroup) int {
+	if g.Template == nil {
+		return 0
+	}
+	return int(g.Template.Allocatable.MilliGPU / 1000)
+}
+
+func nodeOf(
+	in Input, n *snapshot.Node, g *snapshot.NodeGroup,
+	gangs map[snapshot.GangID]*snapshot.Gang, coming map[string]arrival,
+) Node {
+	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000)}
+	used, byQueue := int64(0), map[string]int64{}
+	var users []Text
+	for _, p := range n.Pods {
+		if p.BelongsToNode {
+			continue
+		}
+		used += p.Request.MilliGPU
+		gang := gangs[p.Gang]
+		if gang == nil {
+			if p.Request.MilliGPU > 0 {
+				users = append(users, Text{pod(p)})
+			}
+			continue
+		}
+		byQueue[gang.Queue] += 1 + p.Request.MilliGPU
+		user := (Text{workload(gang.Ref())})
+		if !slices.ContainsFunc(users, func(t Text) bool { return t[0] == user[0] }) {
+			users = append(users, user)
+		}
+	}
+	out.Used = int((used + 999) / 1000)
+	for queue, amount := range byQueue {
+		if most := byQueue[out.Queue]; amount > most || amount == most && queue < out.Queue {
+			out.Queue = queue
+		}
+	}
+	if g != nil {
+		out.Hourly = g.Price
+		out.GPUs = max(out.GPUs, gpusOfNode(g))
+	}
+	out.Note = join(users)
+	switch {
+	case !n.Usable && n.UsableSince.IsZero() && n.NotReadySince.IsZero() &&
+		!n.Cordoned && !n.Draining && coming[n.InstanceID].note != nil:
+		out.State, out.Note, out.UsableAt = NodeComing, coming[n.InstanceID].note, coming[n.InstanceID].at
+	case !n.Usable:
+		out.State, out.Note = NodeUnusable, append(Text{plain(n.UnusableReason)}, after("; runs ", out.Note)...)
+	case !n.IdleSince.IsZero():
+		out.State, out.Note = NodeIdle, Text{plain("idle since " + Clock(n.IdleSince, in.Snapshot.Now))}
+		if g != nil && n.RemovalBlocked == "" && len(g.Instances) > g.Min && !g.IsReserved(n.InstanceID) {
+			out.Note = Text{
+				plain("idle, to be terminated at " + Clock(n.IdleSince.Add(g.ScaleDownAfterIdle), in.Snapshot.Now)),
+			}
+		}
+	}
+	return out
+}
+
+// after puts text in front of another one that is not empty.
+func after(text string, t Text) Text {
+	if len(t) == 0 {
+		return nil
+	}
+	return append(Text{plain(text)}, t...)
+}
+
+// arrival is what is known about an instance that is booting.
+type arrival struct {
+	at   time.Time
+	note Text // for whom it was launched, and when it will be usable
+}
+
+// comingFor returns the instances that are booting and not late, by ID.
+func comingFor(in Input, gangs map[snapshot.GangID]*snapshot.Gang) map[string]arrival {
+	now, owners := in.Snapshot.Now, map[string]*snapshot.Gang{}
+	for _, b := range in.Snapshot.CapacityRequests {
+		for _, n := range b.Nodes {
+			for _, id := range n.Instances {
+				owners[id] = gangs[b.Gang]
+			}
+		}
+	}
+	out := map[string]arrival{}
+	for _, g := range in.Snapshot.NodeGroups {
+		for _, i := range g.Instances {
+			if isLate(g, i, now) {
+				continue
+			}
+			a := arrival{at: i.Launched.Add(g.ExpectedBootTime), note: Text{plain("coming")}}
+			if owner := owners[i.ID]; owner != nil {
+				a.note = Text{plain("coming for "), workload(owner.Ref())}
+			}
+			if a.at.After(now) {
+				a.note = append(a.note, plain(", usable about "+Clock(a.at, now)))
+			} else {
+				a.note = append(a.note, plain(", later than usual"))
+			}
+			out[i.ID] = a
+		}
+	}
+	return out
+}
+
+// moneyOf sums up the nodes that are billed.
+func moneyOf(in Input) Money {
+	m := Money{Terminated: in.History.terminatedWithinHour(in.Snapshot.Now)}
+	for _, g := range in.Snapshot.NodeGroups {
+		for _, i := range g.Instances {
+			if i.State == snapshot.InstanceTerminating {
+				continue
+			}
+			if g.PriceUnknown {
+				m.Unknown++
+			}
+			m.Hourly += g.Price
+			if n := in.Snapshot.Node(i.Node); n != nil && !n.IdleSince.IsZero() {
+				m.IdleNodes++
+				m.IdleHourly += g.Price
+			}
+		}
+	}
+	for _, p := range in.Snapshot.RecentPurchases {
+		if in.Snapshot.Now.Sub(p.At) <= snapshot.PurchaseWindow {
+			m.Launched += p.Nodes
+		}
+	}
+	return m
+}
+
+func gpusOf(s *snapshot.Snapshot) (u Usage) {
+	for _, n := range s.Nodes {
+		u.Total += n.Allocatable.MilliGPU
+		for _, p := range n.Pods {
+			u.Used += p.Request.MilliGPU
+		}
+	}
+	return u
+}
+
+// priceOfPod returns the part of the price of its node that a pod uses, by its GPUs.
+func priceOfPod(s *snapshot.Snapshot, p *snapshot.Pod) snapshot.Dollars {
+	n := s.Node(p.Node)
+	if n == nil || n.Allocatable.MilliGPU == 0 {
+		return 0
+	}
+	g := s.NodeGroup(n.Group)
+	if g == nil {
+		return 0
+	}
+	return g.Price * snapshot.Dollars(p.Request.MilliGPU) / snapshot.Dollars(n.Allocatable.MilliGPU)
+}
+
+// queueStatus returns what a queue uses, nil for an unknown queue.
+func queueStatus(p *plan.Plan, name string) *plan.QueueStatus {
+	k, found := slices.BinarySearchFunc(p.Queues, name, func(q plan.QueueStatus, name string) int {
+		return cmp.Compare(q.Name, name)
+	})
+	if !found {
+		return nil
+	}
+	return &p.Queues[k]
+}

@@ -1,0 +1,212 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Class says what a problem does. The first one is the worst.
+type Class string
+
+// The classes of problems, in the order in which they are listed.
+const (
+	Broken         Class = "Broken"         // capmgr cannot do its work
+	KeepsWaiting   Class = "KeepsWaiting"   // workloads do not start until a user acts
+	Wastes         Class = "Wastes"         // GPUs or money
+	ResolvesItself Class = "ResolvesItself" // no action is needed
+)
+
+var classes = []Class{Broken, KeepsWaiting, Wastes, ResolvesItself}
+
+// Problem is one cause, with everything that it affects.
+type Problem struct {
+	ID      string    `json:"-"` // the same as long as the cause lasts; it may have names that are hidden from viewers
+	Class   Class     `json:"class"`
+	Since   time.Time `json:"since"`
+	Cause   Text      `json:"cause"`
+	Effect  Text      `json:"effect,omitempty"`  // whom it keeps waiting, or what it costs
+	Help    Text      `json:"help,omitempty"`    // what a user can do
+	Command Text      `json:"command,omitempty"` // a command or setting that does it
+	Action  Text      `json:"action,omitempty"`  // what capmgr does
+
+	Waiting int   `json:"waiting,omitempty"`            // workloads
+	Needs   int64 `json:"waitingForMilliGPU,omitempty"` // that they need to start
+
+	endUnknown bool // it ends with other work, at a time that is not known
+
+	// remedy returns Help and Command where they take too long to find in every cycle; nil: they are set.
+	remedy func() (help, command Text)
+}
+
+func (p *Problem) findRemedy() {
+	if p.remedy != nil {
+		p.Help, p.Command = p.remedy()
+		p.remedy = nil
+	}
+}
+
+// headline is the problem in one sentence.
+func (p *Problem) headline(now time.Time) Text {
+	text := " since " + Clock(p.Since, now)
+	if p.Waiting > 0 && !p.namesWaiter() {
+		text += "; " + plan.Count(p.Waiting, "workload") + " " + verb(p.Waiting, "waits", "wait")
+		if p.Needs > 0 {
+			text += " for " + snapshot.FormatGPUs(p.Needs)
+		}
+	}
+	return append(slices.Clone(p.Cause), plain(text))
+}
+
+// namesWaiter reports whether the cause names the only workload that waits.
+func (p *Problem) namesWaiter() bool {
+	return p.Waiting == 1 && slices.ContainsFunc(p.Cause, func(part Part) bool {
+		return part.Namespace != "" && part.Name != ""
+	})
+}
+
+// waiter is a gang that does not start because of a problem.
+type waiter struct {
+	*snapshot.Gang
+	status *plan.Status
+}
+
+// gpus returns the GPUs that the gang needs to start, in thousandths.
+func (w waiter) gpus() int64 { return w.minimum().MilliGPU }
+
+// minimum returns what the gang needs to start.
+func (w waiter) minimum() (total snapshot.Resources) {
+	for _, group := range w.Groups {
+		total = total.Add(group.Request.Times(int64(group.Min)))
+	}
+	return total
+}
+
+// cause is a problem before all that it affects is known.
+type cause struct {
+	waiters []waiter
+	problem func(waiters []waiter) Problem
+}
+
+// finder collects causes in one pass over the cluster.
+type finder struct {
+	Input
+	causes   map[string]*cause       // by ID of the problem
+	expected map[*snapshot.Gang]bool // gangs that wait without a problem
+	waiting  map[string]int          // gangs by queue
+}
+
+func findProblems(in Input) *finder {
+	f := &finder{
+		Input:    in,
+		causes:   map[string]*cause{},
+		waiting:  map[string]int{},
+		expected: map[*snapshot.Gang]bool{},
+	}
+	f.findWebhookError()
+	for k, g := range in.Snapshot.Gangs {
+		f.checkGang(waiter{g, in.Plan.Statuses[k]}) // both lists are sorted by gang ID
+	}
+	f.findUnreadableGroups()
+	f.findNodeProblems()
+	f.findUnusedReservations()
+	f.findOtherSchedulers()
+	return f
+}
+
+// add adds a problem that no gang waits for.
+func (f *finder) add(id string, p Problem) {
+	f.causes[id] = &cause{problem: func([]waiter) Problem { return p }}
+}
+
+// wait adds a gang that waits because of a problem. The gangs are known when problem is called, the longest waiting
+// first.
+func (f *finder) wait(id string, w waiter, problem func([]waiter) Problem) {
+	c := f.causes[id]
+	if c == nil {
+		c = &cause{problem: problem}
+		f.causes[id] = c
+	}
+	c.waiters = append(c.waiters, w)
+}
+
+// sorted returns the problems, the worst first.
+func (f *finder) sorted() []Problem {
+	out := make([]Problem, 0, len(f.causes))
+	for id, c := range f.causes {
+		slices.SortFunc(c.waiters, func(a, b waiter) int {
+			return cmp.Or(a.WaitingSince().Compare(b.WaitingSince()), cmp.Compare(a.ID, b.ID))
+		})
+		out = append(out, f.problem(id, c.waiters))
+	}
+	slices.SortFunc(out, func(a, b Problem) int {
+		return cmp.Or(cmp.Compare(slices.Index(classes, a.Class), slices.Index(classes, b.Class)),
+			a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
+	})
+	return out
+}
+
+// problem describes a cause for some of the gangs that wait because of it, the longest waiting first.
+func (f *finder) problem(id string, waiters []waiter) Problem {
+	p := f.causes[id].problem(waiters)
+	p.ID, p.Waiting = id, len(waiters)
+	for _, w := range waiters {
+		p.Needs += w.gpus()
+		p.endUnknown = p.endUnknown || w.status.ETA.IsZero() && w.status.Reason != plan.CapacityUnavailable
+	}
+	p.Effect = sentences(waitersText(waiters, p.Cause), p.Effect)
+	if p.Since.IsZero() {
+		p.Since = f.History.firstSeen(id, f.Snapshot.Now)
+		if len(waiters) > 0 && waiters[0].WaitingSince().Before(p.Since) {
+			p.Since = waiters[0].WaitingSince()
+		}
+	}
+	return p
+}
+
+// expectedOf counts the gangs of a viewer that wait without a problem.
+func (f *finder) expectedOf(v Viewer) (n int) {
+	for g := range f.expected {
+		if v.sees(g) {
+			n++
+		}
+	}
+	return n
+}
+
+// maxNames is how many workloads a problem names.
+const maxNames = 3
+
+// waitersText says who waits for how many GPUs, the largest first: "a waits for 32 GPUs, b for 8". The cause may name a
+// single one.
+func waitersText(waiters []waiter, cause Text) (out Text) {
+	if len(waiters) == 1 && slices.Contains(cause, workload(waiters[0].Ref())) {
+		if gpus := waiters[0].gpus(); gpus > 0 {
+			return Text{plain("It waits for " + snapshot.FormatGPUs(gpus))}
+		}
+		return nil
+	}
+	largest := slices.Clone(waiters)
+	slices.SortStableFunc(largest, func(a, b waiter) int { return cmp.Compare(b.gpus(), a.gpus()) })
+	for k, w := range largest[:min(len(largest), maxNames)] {
+		gpus := w.gpus()
+		switch {
+		case k > 0:
+			out = append(out, plain(", "), workload(w.Ref()))
+			if gpus > 0 {
+				out = append(out, plain(" for "+snapshot.FormatMilli(gpus)))
+			}
+		case gpus > 0:
+			out = append(out, workload(w.Ref()), plain(" waits for "+snapshot.FormatGPUs(gpus)))
+		default:
+			out = append(out, workload(w.Ref()), plain(" waits"))
+		}
+	}
+	if more := len(largest) - maxNames; more > 0 {
+		out = append(out, plain(", and "+plan.Count(more, "other")))
+	}
+	return out
+}

@@ -1,0 +1,57 @@
+package overview
+
+import (
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// findUnusedReservations finds reserved GPUs that are billed and have no work.
+func (f *finder) findUnusedReservations() {
+	counted := map[string]bool{} // groups may share a reservation
+	for _, g := range f.Snapshot.NodeGroups {
+		unused, ends := f.unusedReserved(g, counted)
+		if unused == 0 || gpusOfNode(g) == 0 {
+			continue
+		}
+		gpus := unused * gpusOfNode(g)
+		p := Problem{
+			Class: Wastes,
+			Cause: Text{
+				plain(plan.Count(gpus, "reserved GPU") + " of " + g.Name + verb(gpus, " is", " are") + " unused"),
+			},
+			Help: Text{plain("Let more queues use the node group, or reduce the reservation")},
+			Command: Text{plain(Command("aws", "ec2", "describe-capacity-reservations",
+				"--capacity-reservation-ids", g.Reservations[0].ID))},
+		}
+		if g.Price > 0 {
+			p.Effect = Text{plain("That costs " + Hourly(g.Price*snapshot.Dollars(unused)) + "/h")}
+		}
+		if ends {
+			p.Help = Text{
+				plain("Submit work with the annotation capmgr.io/expected-runtime or capmgr.io/checkpoint-time"),
+			}
+		}
+		f.add("reserved/"+g.Name, p)
+	}
+}
+
+// unusedReserved returns how many reserved instances of a group do not run or are idle, and whether it has a block.
+func (f *finder) unusedReserved(g *snapshot.NodeGroup, counted map[string]bool) (unused int, ends bool) {
+	now := f.Snapshot.Now
+	for _, r := range g.Reservations {
+		if !counted[r.ID] && r.Available > 0 && !now.Before(r.Start) && (r.DrainAt.IsZero() || now.Before(r.DrainAt)) {
+			unused, counted[r.ID] = unused+r.Available, true
+		}
+		ends = ends || !r.DrainAt.IsZero()
+	}
+	for _, i := range g.Instances {
+		if !i.Reserved {
+			continue
+		}
+		n := f.Snapshot.Node(i.Node)
+		if n != nil && !n.IdleSince.IsZero() && now.Sub(n.IdleSince) > g.ScaleDownAfterIdle {
+			unused++
+		}
+	}
+	return unused, ends
+}

@@ -1,0 +1,86 @@
+package overview
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// This file finds pods that capmgr should schedule and does not.
+
+const webhookID = "webhook"
+
+func (f *finder) findWebhookError() {
+	if f.WebhookError == "" {
+		return
+	}
+	f.add(webhookID, Problem{
+		Class:   Broken,
+		Cause:   Text{plain("capmgr's webhook has no certificate")},
+		Effect:  Text{plain("kube-scheduler gets the pods of new Ray clusters, without regard to queues")},
+		Help:    Text{plain("Make the certificate again")},
+		Command: Text{forOperators("capmgr certificate --config config.yaml")},
+		Action:  Text{plain("Reads the Secret every minute")},
+	})
+}
+
+// unmanagedPods is for Ray clusters whose pods kube-scheduler schedules although the webhook answers now.
+func unmanagedPods(all []waiter) Problem {
+	first := all[0]
+	return Problem{
+		Class:  KeepsWaiting,
+		Cause:  Text{plain("capmgr's webhook did not answer when Ray pods were created")},
+		Effect: Text{plain("kube-scheduler schedules their pods, without regard to queues")},
+		Help:   Text{plain("When their work is saved, delete these pods: KubeRay creates them again")},
+		Command: kubectl(ListPods(first.Namespace), "get", "pods", "-l", "ray.io/cluster="+first.Ray.Cluster.Name,
+			"--field-selector", "spec.schedulerName=default-scheduler"),
+	}
+}
+
+// findOtherSchedulers finds GPUs that other schedulers give away. They count against no queue.
+func (f *finder) findOtherSchedulers() {
+	type use struct {
+		gpus       int64
+		since      time.Time // the first pod
+		namespaces []string
+	}
+	schedulers := map[string]*use{}
+	for _, n := range f.Snapshot.Nodes {
+		for _, p := range n.Pods {
+			if !p.IsUnmanaged() || p.Terminating {
+				continue
+			}
+			name := "Another scheduler"
+			if p.Object != nil && p.Object.Spec.SchedulerName != "" {
+				name = p.Object.Spec.SchedulerName
+			}
+			u := schedulers[name]
+			if u == nil {
+				u = &use{since: p.Started}
+				schedulers[name] = u
+			}
+			if p.Started.Before(u.since) {
+				u.since = p.Started
+			}
+			u.gpus += p.Request.MilliGPU
+			if !slices.Contains(u.namespaces, p.Namespace) {
+				u.namespaces = append(u.namespaces, p.Namespace)
+			}
+		}
+	}
+	for name, u := range schedulers {
+		slices.Sort(u.namespaces)
+		f.add("scheduler/"+name, Problem{
+			Class: Wastes,
+			Since: u.since,
+			Cause: Text{plain("Two schedulers: " + name + " also gives away GPUs")},
+			Effect: Text{plain("Its pods use " + snapshot.FormatGPUs(u.gpus) + " that count against no queue"),
+				private(u.namespaces[0], ", in "+someOf(u.namespaces, "namespace"))},
+			Help: Text{plain("Have capmgr schedule these pods")},
+			Command: Text{
+				plain("spec: {schedulerName: capmgr}   # in the pod template, with the label kai.scheduler/queue"),
+			},
+		})
+	}
+}

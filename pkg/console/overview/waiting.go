@@ -1,0 +1,356 @@
+package overview
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// This file finds why gangs wait, and Ray clusters that are wrong although they run.
+
+func (f *finder) checkGang(w waiter) {
+	if f.Snapshot.Now.Before(w.Ray.FieldConflictUntil) {
+		f.addFieldConflict(w.Gang)
+	}
+	if w.End != nil {
+		f.checkFinished(w.Gang)
+		return
+	}
+	f.checkIdleCluster(w.Gang)
+	f.checkUnusedGPUs(w.Gang)
+	if !waits(w.status) {
+		return
+	}
+	f.waiting[w.Queue]++
+	switch w.status.Reason {
+	case plan.UnmanagedPods:
+		f.wait(webhookID, w, unmanagedPods)
+	case plan.ExceedsLimit:
+		f.exceedsLimit(w)
+	case plan.WaitingForQuota, plan.NonPreemptibleOverQuota:
+		f.waitForLimit(w)
+	case plan.CapacityUnavailable:
+		f.waitForCloud(w)
+	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
+		if w.status.NextAction != "" {
+			f.waitForOthers(w)
+			return
+		}
+		f.fitsNowhere(w)
+	case plan.ScalingLimitReached, plan.BudgetExceeded:
+		if w.status.NextAction == "" {
+			f.waitForAdvice(w)
+			return
+		}
+		f.expected[w.Gang] = true // the limit does what it is for
+	case plan.NoMatchingNodeGroup:
+		f.fitsNowhere(w)
+	default:
+		if w.status.Provisional || w.status.Advice == "" {
+			f.expected[w.Gang] = true
+			return
+		}
+		f.waitForAdvice(w)
+	}
+}
+
+// waits reports whether a gang waits to be scheduled. One that is being evicted still runs.
+func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempted }
+
+// waitForAdvice is for reasons that only the user of the workload can remove, as its status advises.
+func (f *finder) waitForAdvice(w waiter) {
+	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
+		first := all[0]
+		return Problem{
+			Class:   KeepsWaiting,
+			Cause:   statusText(first.status, first.status.Message),
+			Help:    statusText(first.status, first.status.Advice),
+			Command: explainCommand(first.Gang),
+			Action:  actionOf(first),
+		}
+	})
+}
+
+// waitForOthers is for gangs that would fit if others ended.
+func (f *finder) waitForOthers(w waiter) {
+	if w.status.Reason == plan.PurchasesDisabled {
+		f.wait("full/"+w.Queue, w, func(all []waiter) Problem {
+			return Problem{
+				Class:  ResolvesItself,
+				Cause:  Text{plain("No capacity is free, and no nodes are bought for queue "), queueName(w.Queue)},
+				remedy: f.allowPurchases(all),
+				Action: actionOf(all[0]),
+			}
+		})
+		return
+	}
+	f.wait("full", w, func(all []waiter) Problem {
+		return Problem{
+			Class:   ResolvesItself,
+			Cause:   Text{plain("No capacity is free, and no node group is configured")},
+			Help:    Text{plain("Add nodes, or have capmgr buy them")},
+			Command: f.initCommand(),
+			Action:  actionOf(all[0]),
+		}
+	})
+}
+
+// initCommand prints a configuration with the node groups of the cluster.
+func (f *finder) initCommand() Text {
+	cluster := f.Cluster
+	if cluster == "" {
+		cluster = "NAME"
+	}
+	return Text{forOperators(Command("capmgr", "eks", "init", "--cluster", cluster) + " >config.yaml")}
+}
+
+// exceedsLimit is for gangs that are larger than the limit of their queue.
+func (f *finder) exceedsLimit(w waiter) {
+	var q *snapshot.Queue
+	for a := range withAncestors(f.Snapshot, w.Queue) {
+		if a.Limit.MilliGPU != snapshot.Unlimited && w.gpus() > a.Limit.MilliGPU {
+			q = a
+			break
+		}
+	}
+	if q == nil { // a limit on CPU or memory
+		f.waitForAdvice(w)
+		return
+	}
+	f.wait("exceeds/"+q.Name, w, func(all []waiter) Problem {
+		who := Text{plain(plan.Count(len(all), "workload") + " exceed")}
+		if len(all) == 1 {
+			who = Text{workload(all[0].Ref()), plain(" exceeds")}
+		}
+		return Problem{
+			Class:  KeepsWaiting,
+			Cause:  append(who, plain(" the limit of queue "), queueName(q.Name)),
+			Effect: Text{plain("The limit is " + snapshot.FormatGPUs(q.Limit.MilliGPU))},
+			remedy: f.raiseLimits("Request less, or raise spec.resources.gpu.limit", all),
+		}
+	})
+}
+
+// waitForLimit is for gangs that have to wait until others of their queue end.
+func (f *finder) waitForLimit(w waiter) {
+	quota := w.status.Reason == plan.NonPreemptibleOverQuota
+	q, used, allowed := f.exceededQueue(w, quota)
+	if q == nil { // a limit on CPU or memory
+		f.waitForMessage(w)
+		return
+	}
+	field, of := "limit", "uses "
+	if quota {
+		field, of = "quota", "uses non-preemptibly "
+	}
+	f.wait(field+"/"+q.Name, w, func(all []waiter) Problem {
+		return Problem{
+			Class: ResolvesItself,
+			Cause: Text{
+				plain("Queue "), queueName(q.Name),
+				plain(" " + of + snapshot.GPU.FormatOf(used, allowed) + " of its " + field),
+			},
+			remedy: f.raiseLimits("Raise the "+field+", if they should run now", all),
+			Action: actionOf(all[0]),
+		}
+	})
+}
+
+// waitForMessage is for gangs whose status says what they wait for, and that no action is needed.
+func (f *finder) waitForMessage(w waiter) {
+	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
+		return Problem{
+			Class:  ResolvesItself,
+			Cause:  statusText(all[0].status, all[0].status.Message),
+			Action: actionOf(all[0]),
+		}
+	})
+}
+
+// exceededQueue returns the first queue, from the gang's upwards, of whose GPUs the gang would exceed the limit or
+// quota, and what the queue uses of it; nil if there is none.
+func (in Input) exceededQueue(w waiter, quota bool) (exceeded *snapshot.Queue, used, allowed int64) {
+	need := w.gpus()
+	for q := range withAncestors(in.Snapshot, w.Queue) {
+		status := queueStatus(in.Plan, q.Name)
+		if status == nil {
+			return nil, 0, 0
+		}
+		used, allowed = status.Allocated.MilliGPU, q.Limit.MilliGPU
+		if quota {
+			used, allowed = status.NonPreemptible.MilliGPU, q.Quota.MilliGPU
+		}
+		if allowed != snapshot.Unlimited && need > 0 && used+need > allowed {
+			return q, used, allowed
+		}
+	}
+	return nil, 0, 0
+}
+
+// addFieldConflict is for a Ray cluster whose worker groups another client writes as well.
+func (f *finder) addFieldConflict(g *snapshot.Gang) {
+	running, wanted := 0, 0
+	var replicas []string
+	for _, group := range g.Groups {
+		if group.Workers != nil {
+			wanted += group.Workers.DesiredReplicas * group.Workers.Hosts
+			replicas = append(replicas, fmt.Sprintf("%s=%d", group.Name, group.Workers.DesiredReplicas))
+		}
+	}
+	for _, p := range g.Members {
+		if group := g.Group(p.Group); group != nil && group.Workers != nil && p.Node != "" && !p.Terminating {
+			running++
+		}
+	}
+	p := Problem{
+		Class:  KeepsWaiting,
+		Cause:  Text{plain(g.Ray.FieldConflictManager + " keeps overwriting the replicas of "), workload(g.Ref())},
+		Effect: Text{plain(fmt.Sprintf("It runs with %d of %s", running, plan.Count(wanted, "worker")))},
+		Help:   Text{plain("Remove replicas from the manifest that it applies")},
+		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
+			"--overwrite", "capmgr.io/desired-replicas="+strings.Join(replicas, ",")),
+		Action: Text{plain("Pauses until " + Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now))},
+	}
+	if strings.Contains(strings.ToLower(g.Ray.FieldConflictManager), "argo") {
+		p.Help = Text{plain("Have Argo CD ignore these fields")}
+		p.Command = Text{
+			plain("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]"),
+		}
+	}
+	f.add("conflict/"+string(g.ID), p)
+}
+
+// idleClusterAfter is how long nothing has to run in a Ray cluster before it is reported. People who work interactively
+// take breaks.
+const idleClusterAfter = 30 * time.Minute
+
+// checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and have no idle timeout.
+func (f *finder) checkIdleCluster(g *snapshot.Gang) {
+	since := g.RayIdleSince()
+	if since.IsZero() || f.Snapshot.Now.Sub(since) < idleClusterAfter ||
+		g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0 || g.Ray.ServesTraffic {
+		return
+	}
+	gpus, hourly := f.heldBy(g)
+	if gpus == 0 {
+		return
+	}
+	p := Problem{
+		Class: Wastes,
+		Since: since,
+		Cause: Text{workload(g.Ref()), plain(" holds " + snapshot.FormatGPUs(gpus) + " and runs nothing")},
+		Help:  Text{plain("Have it suspended when it is idle")},
+		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
+			"capmgr.io/idle-timeout=30m"),
+	}
+	p.Effect = f.costSince(hourly, since)
+	f.add("idle/"+string(g.ID), p)
+}
+
+// checkFinished reports a workload that has finished and whose pods still hold GPUs.
+func (f *finder) checkFinished(g *snapshot.Gang) {
+	gpus, hourly := f.heldBy(g)
+	if gpus == 0 {
+		return
+	}
+	p := Problem{
+		Class:   Wastes,
+		Since:   g.End.At,
+		Cause:   Text{workload(g.Ref()), plain(" has finished and has held " + snapshot.FormatGPUs(gpus))},
+		Effect:  f.costSince(hourly, g.End.At),
+		Help:    Text{plain("Delete it when its logs are no longer needed")},
+		Command: explainCommand(g),
+	}
+	if g.Kind == "RayJob" {
+		p.Help = append(p.Help, plain(". With shutdownAfterJobFinishes, KubeRay frees the GPUs by itself"))
+	}
+	if !g.NonPreemptible {
+		p.Action = Text{plain("Evicts it as soon as another workload needs the GPUs")}
+	}
+	f.add("finished/"+string(g.ID), p)
+}
+
+// heldBy returns the thousandths of GPUs that the running pods of a gang hold, and what these pods cost per hour.
+func (f *finder) heldBy(g *snapshot.Gang) (gpus int64, hourly snapshot.Dollars) {
+	for _, p := range g.Members {
+		if p.Node != "" && !p.Terminating {
+			gpus += p.Request.MilliGPU
+			hourly += priceOfPod(f.Snapshot, p)
+		}
+	}
+	return gpus, hourly
+}
+
+// costSince says what a workload costs per hour, and what it has cost since a time, which may be unknown.
+func (f *finder) costSince(hourly snapshot.Dollars, since time.Time) Text {
+	switch {
+	case hourly == 0:
+		return nil
+	case since.IsZero():
+		return Text{plain("It costs " + Hourly(hourly) + "/h")}
+	}
+	total := costOf(hourly, max(0, f.Snapshot.Now.Sub(since)))
+	return Text{plain(fmt.Sprintf("It costs %s/h, %s since then", Hourly(hourly), Hourly(total)))}
+}
+
+// checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. checkIdleCluster reports
+// those in which nothing runs.
+func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
+	if f.causes["idle/"+string(g.ID)] != nil || g.Ray.ServesTraffic {
+		return
+	}
+	held, unused, hourly, since := int64(0), int64(0), snapshot.Dollars(0), time.Time{}
+	for _, p := range g.Members {
+		if p.Node == "" || p.Terminating {
+			continue
+		}
+		held += p.Request.MilliGPU
+		if p.GPUsUnusedSince.IsZero() || f.Snapshot.Now.Sub(p.GPUsUnusedSince) < idleClusterAfter {
+			continue
+		}
+		unused += p.Request.MilliGPU
+		hourly += priceOfPod(f.Snapshot, p)
+		if p.GPUsUnusedSince.After(since) {
+			since = p.GPUsUnusedSince
+		}
+	}
+	if unused == 0 {
+		return
+	}
+	p := Problem{
+		Class:   Wastes,
+		Since:   since,
+		Cause:   Text{workload(g.Ref()), plain(" does not use " + snapshot.GPU.FormatOf(unused, held))},
+		Help:    Text{plain("Ask its users in namespace " + g.Namespace + " whether they still need it")},
+		Command: explainCommand(g),
+	}
+	if unused < held {
+		p.Help = Text{
+			plain("Ask its users in namespace " + g.Namespace + " to request " + snapshot.FormatGPUs(held-unused)),
+		}
+	}
+	if hourly > 0 {
+		p.Effect = Text{plain("They cost " + Hourly(hourly) + "/h")}
+	}
+	f.add("unused/"+string(g.ID), p)
+}
+
+func costOf(hourly snapshot.Dollars, d time.Duration) snapshot.Dollars {
+	return snapshot.Dollars(float64(hourly) * d.Hours())
+}
+
+// actionOf returns what happens next to a gang, by its status.
+func actionOf(w waiter) Text { return statusText(w.status, w.status.NextAction) }
+
+// upper returns a text with a capital first letter.
+func upper(text string) string {
+	if text == "" {
+		return ""
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
+}
+
+func kindOf(g *snapshot.Gang) string { return strings.ToLower(g.Kind) }

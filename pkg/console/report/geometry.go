@@ -1,0 +1,132 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// view has the geometry of the pictures.
+type view struct{ Input }
+
+// The size of the pictures, in pixels.
+const (
+	width      = 900.0
+	hourHeight = 110.0
+	plotSize   = 320.0
+)
+
+// Part is one part of a bar.
+type Part struct {
+	Class, Name string
+	X, Width    float64
+	Hours       float64
+}
+
+// Parts returns the bar of a system: its GPU time by use, on one scale for all systems.
+func (v view) Parts(r *simulate.Result) []Part {
+	most := 0.0
+	for _, s := range v.Systems {
+		most = max(most, s.GPUHours.Total())
+	}
+	u, x := r.GPUHours, 0.0
+	parts := []Part{
+		{Class: "running", Name: "running", Hours: u.Running},
+		{Class: "evicted", Name: "lost by evictions", Hours: u.Evicted},
+		{Class: "incomplete", Name: "incomplete gangs", Hours: u.Incomplete},
+		{Class: "fragments", Name: "fragments", Hours: u.Fragments},
+		{Class: "idle", Name: "idle nodes", Hours: u.Idle},
+		{Class: "booting", Name: "booting", Hours: u.Booting},
+	}
+	for k := range parts {
+		parts[k].X, parts[k].Width = x, parts[k].Hours/max(most, 1)*width
+		x += parts[k].Width
+	}
+	return parts
+}
+
+// Area is a filled line of the pictures over time.
+type Area struct {
+	Class string
+	Path  string
+}
+
+// Hours returns the state of a system over time, on one scale for all systems.
+func (v view) Hours(r *simulate.Result) []Area {
+	hours, most := 1, v.MostGPUs()
+	for _, s := range v.Systems {
+		hours = max(hours, len(s.Hours))
+	}
+	path := func(of func(simulate.Hour) float64) string {
+		text := fmt.Sprintf("M0,%.0f", hourHeight)
+		for k, h := range r.Hours {
+			y := hourHeight - of(h)/most*hourHeight
+			text += fmt.Sprintf("L%.1f,%.1fL%.1f,%.1f", float64(k)/float64(hours)*width,
+				y, float64(k+1)/float64(hours)*width, y)
+		}
+		return text + fmt.Sprintf("L%.1f,%.0fZ", float64(len(r.Hours))/float64(hours)*width, hourHeight)
+	}
+	return []Area{{"wasted", path(func(h simulate.Hour) float64 { return h.Running + h.Wasted })},
+		{"running", path(func(h simulate.Hour) float64 { return h.Running })}}
+}
+
+// MostGPUs returns the most GPUs that any system had in an hour.
+func (v view) MostGPUs() float64 {
+	most := 1.0
+	for _, s := range v.Systems {
+		for _, h := range s.Hours {
+			most = max(most, h.Running+h.Wasted)
+		}
+	}
+	return most
+}
+
+// Day is a mark on the time axis.
+type Day struct {
+	Name string
+	X    float64
+}
+
+// Fits reports whether there is space for the name.
+func (d Day) Fits() bool { return d.X < width-50 }
+
+// Days returns the marks of the time axis.
+func (v view) Days() (days []Day) {
+	hours := 1
+	for _, s := range v.Systems {
+		hours = max(hours, len(s.Hours))
+	}
+	for h := 0; h < hours; h += 24 {
+		days = append(days, Day{fmt.Sprintf("day %d", h/24+1), float64(h) / float64(hours) * width})
+	}
+	return days
+}
+
+// Dot is one announced start time, on logarithmic axes from one second to a week.
+type Dot struct{ X, Y float64 }
+
+// Dots returns the announced start times.
+func (v view) Dots() (dots []Dot) {
+	for _, a := range v.Announcements.All {
+		dots = append(dots, Dot{position(time.Duration(a.Announced)), plotSize - position(time.Duration(a.Actual))})
+	}
+	return dots
+}
+
+// Ticks returns the marks of both axes of the announced start times.
+func (view) Ticks() (ticks []Day) {
+	for _, d := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
+		ticks = append(ticks, Day{Duration(simulate.Seconds(d)), position(d)})
+	}
+	return ticks
+}
+
+// TwiceWidth is the width of the band around the diagonal in which announced and actual waits differ by a factor of two
+// at most.
+func (view) TwiceWidth() float64 { return position(2*time.Second) * math.Sqrt2 }
+
+func position(d time.Duration) float64 {
+	return math.Log(max(1, min(d.Seconds(), 604800))) / math.Log(604800) * plotSize
+}

@@ -1,0 +1,179 @@
+// Package report writes the result of a simulation as one HTML page with pictures. The page needs no other file.
+package report
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/capmgr/capmgr/pkg/console/web/svg"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/trial"
+)
+
+//go:embed style.css
+var style string
+
+// Input is what the page shows besides the result.
+type Input struct {
+	*simulate.Comparison
+
+	Trace, Config string // names of the files
+	Setting       string // what was assumed, in one sentence
+}
+
+// Write writes the page.
+func Write(out io.Writer, in Input) error {
+	if err := (view{in}).document().Render(out); err != nil {
+		return fmt.Errorf("write the page: %w", err)
+	}
+	return nil
+}
+
+func (v view) document() g.Node {
+	title := dollars(v.Systems[0].Dollars) + " for " + Thousands(v.GPUHours) + " GPU-hours"
+	if v.Caveat() != "" {
+		title = "Some jobs never finished"
+	}
+	headline := "capmgr runs " + Thousands(v.GPUHours) + " GPU-hours for " + dollars(v.Systems[0].Dollars)
+	for _, s := range v.Systems[1:] {
+		headline += ", " + s.Name + " for " + dollars(s.Dollars)
+	}
+	return h.Doctype(h.HTML(h.Lang("en"),
+		h.Meta(h.Charset("utf-8")),
+		h.Meta(h.Name("viewport"), h.Content("width=device-width")),
+		h.TitleEl(g.Text(title+" - capmgr simulate")),
+		h.StyleEl(g.Raw(style)),
+		h.H1(g.Text(cmp.Or(v.Caveat(), headline))),
+		h.P(g.Textf("The lower bound is %s: all jobs on the node group that is cheapest per GPU, without any waste.",
+			dollars(v.LowerBound))),
+		h.P(h.Class("quiet"),
+			g.Textf("%s jobs of %s on the node groups of %s. %s", number(v.Jobs), v.Trace, v.Config, v.Setting)),
+		h.H2(g.Text("Cost and waits")), v.table(),
+		h.H2(g.Text("What became of the GPU time")), v.bars(),
+		h.H2(g.Text("GPUs over time")), v.timelines(),
+		h.H2(g.Text("Announced start times")), v.announcements()))
+}
+
+type system = *simulate.Result
+
+func (v view) table() g.Node {
+	row := func(class, name string, value func(system) string) g.Node {
+		return h.Tr(h.Th(g.If(class != "", h.Class(class)), g.Text(name)),
+			g.Map(v.Systems, func(s system) g.Node { return h.Td(g.Text(value(s))) }))
+	}
+	rows := g.Group{
+		g.If(v.Caveat() == "", row("", "Dollars", func(s system) string { return dollars(s.Dollars) })),
+		row("", "GPU-hours paid for", func(s system) string { return Thousands(s.GPUHours.Total()) }),
+		row("part", "of them wasted", func(s system) string { return Thousands(s.GPUHours.Wasted()) }),
+		row("", "Jobs evicted", func(s system) string { return strconv.Itoa(s.Evictions) }),
+		row("", "Jobs that never finished", func(s system) string { return strconv.Itoa(s.Unfinished) }),
+		row("quiet", "Wait: the median, and what 9 in 10 wait at most", func(system) string { return "" }),
+	}
+	for k, w := range v.Systems[0].Waits {
+		rows = append(rows, row("part", fmt.Sprintf("%s (%s jobs)", w.Sizes(), number(w.Jobs)), func(s system) string {
+			if k >= len(s.Waits) {
+				return ""
+			}
+			return Duration(s.Waits[k].Median) + ", " + Duration(s.Waits[k].P90)
+		}))
+	}
+	names := g.Map(v.Systems, func(s system) g.Node { return h.Th(g.Text(s.Name)) })
+	return h.Div(h.Class("wide"), h.Table(h.THead(h.Tr(h.Th(), names)), rows))
+}
+
+// key is an entry of a legend.
+func key(class, name string) g.Node { return h.Span(h.I(h.Class("key "+class)), g.Text(name)) }
+
+func picture(viewBox, label string, shapes ...g.Node) g.Node {
+	return svg.El("svg", svg.Attrs{"viewBox": viewBox, "role": "img", "aria-label": label}, shapes...)
+}
+
+func (v view) bars() g.Node {
+	out := g.Group{h.P(h.Class("legend"),
+		g.Map(v.Parts(v.Systems[0]), func(p Part) g.Node { return key(p.Class, p.Name) }))}
+	for _, s := range v.Systems {
+		label, shapes := "", g.Group{}
+		for _, p := range v.Parts(s) {
+			text := p.Name + ": " + Thousands(p.Hours) + " GPU-hours"
+			label += text + ". "
+			box := svg.Attrs{"class": p.Class, "x": p.X, "width": p.Width, "height": 24}
+			shapes = append(shapes, svg.El("rect", box, svg.El("title", nil, g.Text(text))))
+		}
+		out = append(out, h.H3(g.Text(s.Name)), picture("0 0 900 24", label, shapes))
+	}
+	return out
+}
+
+func (v view) timelines() g.Node {
+	days := g.Map(v.Days(), func(d Day) g.Node {
+		return g.Group{svg.El("path", svg.Attrs{"class": "axis", "d": fmt.Sprintf("M%.1f,0V126", d.X)}),
+			g.If(d.Fits(), svg.Text(d.Name, svg.Attrs{"x": d.X, "y": 124, "dx": 4}))}
+	})
+	out := g.Group{h.P(h.Class("legend"), key("running", "running"), key("wasted", "paid for and not used"),
+		h.Span(h.Class("quiet"), g.Textf("The scale ends at %s GPUs.", Thousands(v.MostGPUs()))))}
+	for _, s := range v.Systems {
+		areas := g.Map(v.Hours(s), func(a Area) g.Node {
+			return svg.El("path", svg.Attrs{"class": a.Class, "d": a.Path})
+		})
+		out = append(out, h.H3(g.Text(s.Name)),
+			picture("0 0 900 126", "GPUs that run jobs and GPUs that are not used, by hour", areas, days))
+	}
+	return out
+}
+
+func (v view) announcements() g.Node {
+	a := v.Announcements
+	switch {
+	case a.Jobs == 0 && a.Unknown > 0:
+		return h.P(g.Textf("%s jobs waited, and none could be told when it would start.", number(a.Unknown)))
+	case a.Jobs == 0:
+		return h.P(g.Text("No job waited."))
+	}
+	return g.Group{
+		h.P(g.Textf("%s jobs that waited were told when they would start: %.0f %% of them waited as long as "+
+			"announced, give or take 20 %%, and %.0f %% between half and twice as long.",
+			number(a.Jobs), a.Within20*100, a.WithinTwice*100),
+			g.If(a.Unknown > 0, g.Textf(" For %s others, it was not known.", number(a.Unknown)))),
+		picture("-50 -10 390 370", fmt.Sprintf("Announced and actual waits of %d jobs", a.Jobs), h.Class("plot"),
+			svg.El("clipPath", svg.Attrs{"id": "plot"}, svg.El("path", svg.Attrs{"d": "M0,0H320V320H0Z"})),
+			svg.El("path", svg.Attrs{
+				"class": "band", "clip-path": "url(#plot)", "d": "M-20,340L340,-20", "stroke-width": v.TwiceWidth(),
+			}),
+			g.Map(v.Ticks(), func(t Day) g.Node {
+				left := fmt.Sprintf("translate(-6,324) translate(0,-%.1f)", t.X)
+				return g.Group{
+					svg.El("path", svg.Attrs{"class": "axis", "d": fmt.Sprintf("M%.1f,0V320", t.X)}),
+					svg.Text(t.Name, svg.Attrs{"x": t.X, "y": 336, "text-anchor": "middle"}),
+					svg.Text(t.Name, svg.Attrs{"transform": left, "text-anchor": "end"}),
+				}
+			}),
+			g.Map(v.Dots(), func(d Dot) g.Node {
+				return svg.El("circle", svg.Attrs{"class": "dot", "cx": d.X, "cy": d.Y, "r": 2.5})
+			}),
+			svg.Text("announced", svg.Attrs{"x": 160, "y": 354, "text-anchor": "middle"}),
+			svg.Text("actual", svg.Attrs{"transform": "translate(-42,160) rotate(-90)", "text-anchor": "middle"})),
+	}
+}
+
+func dollars(d float64) string { return "$" + Thousands(d) }
+
+func number(n int) string { return Thousands(float64(n)) }
+
+// Thousands prints a whole number with separators.
+func Thousands(n float64) string {
+	text := fmt.Sprintf("%.0f", n)
+	for k := len(text) - 3; k > 0; k -= 3 {
+		text = text[:k] + "," + text[k:]
+	}
+	return text
+}
+
+// Duration prints a wait, such as 4m10s or 2h5m.
+func Duration(s simulate.Seconds) string { return trial.Duration(time.Duration(s)) }

@@ -1,0 +1,63 @@
+package web
+
+import (
+	"sync"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/guard"
+)
+
+// adviceAge is how long simulated changes are shown. They are simulated again only while a user looks at them.
+const adviceAge = time.Minute
+
+// advice has the simulated changes for the workloads whose pages are open.
+type advice struct {
+	mu      sync.Mutex
+	changes map[snapshot.GangID]simulated
+	running bool // one simulation at a time
+}
+
+type simulated struct {
+	at      time.Time
+	changes []overview.Change
+}
+
+// changesFor returns the changes that would start a gang sooner. The first entry is the forecast without a change. It
+// returns none until they have been simulated.
+func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Change {
+	a := &s.advice
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	last, known := a.changes[id]
+	if !a.running && (!known || in.Now.Sub(last.at) > adviceAge) {
+		a.running = true
+		go s.simulate(in, id)
+	}
+	return last.changes
+}
+
+// simulate calls Advise, and updates the pages that are open. It never panics: the page must not stop the scheduling of
+// workloads.
+func (s *Server) simulate(in overview.Input, id snapshot.GangID) {
+	changes, err := guard.Get("simulate changes", func() ([]overview.Change, error) { return s.Advise(in, id) })
+	if err != nil {
+		s.Log.Error(err, "Failed to simulate changes", "gang", id)
+	}
+	a := &s.advice
+	a.mu.Lock()
+	for old, known := range a.changes {
+		if in.Now.Sub(known.at) > 2*adviceAge { // no page shows it any more
+			delete(a.changes, old)
+		}
+	}
+	if a.changes == nil {
+		a.changes = map[snapshot.GangID]simulated{}
+	}
+	a.changes[id], a.running = simulated{in.Now, changes}, false
+	a.mu.Unlock()
+	s.mu.Lock()
+	s.wake()
+	s.mu.Unlock()
+}

@@ -1,0 +1,114 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+// groupView is a node group as a map of its GPUs.
+type groupView struct {
+	overview.NodeGroup
+	Cells []cell
+}
+
+// header says what the nodes of a group cost, and which of them do not work. It needs at least one node.
+func (v groupView) header(f frame) g.Node {
+	some := func(nodes int, class, text string) g.Node {
+		return g.If(nodes > 0, span("note", h.I(h.Class(v.Cells[0].shape()+" "+class)), g.Textf("%d %s", nodes, text)))
+	}
+	return h.Header(
+		h.H3(choose(v.Name != "", linkTo("node-groups", v.Name), g.Text("Other nodes"))),
+		note(plan.Count(len(v.Cells), "node")+choose(v.Hourly != 0, ", "+cost(v.Hourly), "")),
+		span("small",
+			g.If(v.Refusal != "",
+				span("note you", h.Title(v.Refusal), g.Text("refused until "+f.clock(v.RefusedUntil)))),
+			some(v.Unusable, "broken", "unusable"),
+			some(v.Coming, "coming", "coming "+f.clock(v.ComingBy)),
+			some(v.Idle, "idle", strings.TrimSpace("idle "+cost(v.IdleHourly)))))
+}
+
+// nodeLines lists nodes, each with a few words.
+func nodeLines(cells []cell) g.Node {
+	return h.Ul(h.Class("few"), g.Map(cells, func(c cell) g.Node {
+		return h.Li(h.Span(choose(c.Name != "", linkTo("nodes", c.Name), g.Text("new node"))),
+			h.Span(h.I(h.Class(c.class()))), h.Span(linked(c.Note)), span("num quiet", g.Text(cost(c.Hourly))))
+	}))
+}
+
+// cell is a node on the map.
+type cell struct {
+	overview.Node
+	place
+	Key string // letter of the queue, on the first node of each colour
+}
+
+func (c cell) onMap() g.Node {
+	node := h.I(h.Class(c.class()), g.If(c.Path != "", h.Data("queues", c.Path)), h.Title(c.title()))
+	if c.Key == "" {
+		return node
+	}
+	return span("first", h.B(h.Aria("hidden", "true"), g.Text(c.Key)), node)
+}
+
+// shape returns the classes of the style sheet for a node with that many GPUs.
+func (c cell) shape() string { return fmt.Sprint("n n", min(max(c.GPUs, 1), 8)) }
+
+// class returns the classes of the style sheet for the node.
+func (c cell) class() string {
+	class := c.shape()
+	switch c.State {
+	case overview.NodeUnusable:
+		return class + " broken"
+	case overview.NodeComing:
+		return class + " coming"
+	case overview.NodeIdle:
+		return class + " idle"
+	}
+	if c.Used < c.GPUs {
+		class += " u" + fmt.Sprint(c.Used)
+	}
+	return class + " q" + fmt.Sprint(c.Color)
+}
+
+// title describes the node in a few words.
+func (c cell) title() string {
+	name := cmp.Or(c.Name, "a node")
+	if c.State == overview.NodeInUse {
+		return name + ": " + cmp.Or(c.Queue, "no queue")
+	}
+	return name + ": " + c.Note.String()
+}
+
+func newCell(n overview.Node, places map[string]place) cell {
+	at := places[n.Queue]
+	at.Color = cmp.Or(at.Color, maxColor)
+	return cell{Node: n, place: at}
+}
+
+func newGroupView(group overview.NodeGroup, places map[string]place) groupView {
+	v := groupView{NodeGroup: group}
+	for _, n := range group.Nodes {
+		v.Cells = append(v.Cells, newCell(n, places))
+	}
+	rank := func(c cell) int { // nodes in use by colour, after all others
+		if c.State == overview.NodeInUse {
+			return c.Color
+		}
+		return 0
+	}
+	slices.SortStableFunc(v.Cells, func(a, b cell) int { return cmp.Compare(rank(a), rank(b)) })
+	for k := range v.Cells {
+		if c := &v.Cells[k]; rank(*c) > 0 && c.Queue != "" && (k == 0 || rank(v.Cells[k-1]) != rank(*c)) {
+			c.Key = strings.ToUpper(c.Queue[:1])
+		}
+	}
+	return v
+}

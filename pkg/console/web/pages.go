@@ -1,0 +1,118 @@
+package web
+
+import (
+	"embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+)
+
+//go:embed assets
+var assets embed.FS
+
+var errNotFound = errors.New("not found, or you may not see it")
+
+// page returns what a page shows to a viewer.
+type page func(r *http.Request, v overview.Viewer, in overview.Input, o *overview.Overview) (view, error)
+
+// pages are the pages by path below /ui/.
+var pages = map[string]page{
+	"{$}":                viewOverview,
+	"queues/{name}":      viewQueue,
+	"nodes/{name}":       viewNode,
+	"node-groups/{name}": viewNodeGroup,
+	"activity/{$}":       viewActivity,
+	"workloads/{$}":      viewWorkloads,
+
+	"workloads/{namespace}/{kind}/{name}": viewWorkload,
+}
+
+// show reads the state for a page.
+func (s *Server) show(r *http.Request, p page) (f frame, err error) {
+	last, v, err := s.readFor(r)
+	if err != nil {
+		return f, err
+	}
+	f = frame{Cluster: last.input.Cluster, Time: last.input.Snapshot.Now, Hidden: last.overview.HiddenFrom(v)}
+	f.Page, err = p(r, v, last.input, last.overview)
+	if w, ok := f.Page.(workloadView); ok && !w.Running && s.Advise != nil {
+		w.Changes = overview.ChangesFor(last.input, v, s.changesFor(last.input, w.Object.GangID()))
+		f.Page = w
+	}
+	return f, err
+}
+
+func (s *Server) servePage(w http.ResponseWriter, r *http.Request, p page) {
+	f, err := s.show(r, p)
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	f.Path = strings.TrimPrefix(r.URL.RequestURI(), "/ui/")
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	_ = f.document().Render(w) // the browser has gone
+}
+
+// minUpdateInterval is the pause between two updates of a page. People do not read faster.
+const minUpdateInterval = 250 * time.Millisecond
+
+// serveEvents sends the parts of a page that change, until the browser goes. It has those of the cycle that it names.
+func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
+	w.Header().Set("Content-Type", "text/event-stream")
+	sent := map[string]string{} // by part
+	current := r.URL.Query().Get("version")
+	for {
+		next := s.next()
+		f, err := s.show(r, p)
+		if err != nil && len(sent) == 0 {
+			s.fail(w, r, err)
+		}
+		if err != nil {
+			return // the browser tries again
+		}
+		for _, part := range append(f.Page.parts(f), f.hidden(), f.live()) {
+			var out strings.Builder
+			_ = part.Render(&out) // only a writer can fail
+			// The last part has the version, and says that there is a connection.
+			known := sent[part.id] == out.String() || f.version() == current && part.id != "live"
+			sent[part.id] = out.String()
+			if known {
+				continue
+			}
+			data, err := json.Marshal(map[string]string{"id": part.id, "title": f.Page.title(), "html": out.String()})
+			if err != nil { // strings only: cannot happen
+				return
+			}
+			if _, err := fmt.Fprintf(w, "data: %s\n\n", data); err != nil {
+				return
+			}
+		}
+		current = ""
+		if err := http.NewResponseController(w).Flush(); err != nil {
+			return
+		}
+		// Without cycles, the page has to say so, and has to follow the permissions of its viewer.
+		if !await(r, nil, minUpdateInterval) || !await(r, next, 15*time.Second) {
+			return
+		}
+	}
+}
+
+// await waits for an event for some time. It returns false when the browser has gone.
+func await(r *http.Request, event <-chan struct{}, atMost time.Duration) bool {
+	timer := time.NewTimer(atMost)
+	defer timer.Stop()
+	select {
+	case <-event:
+		return true
+	case <-timer.C:
+		return true
+	case <-r.Context().Done():
+		return false
+	}
+}

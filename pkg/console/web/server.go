@@ -1,0 +1,212 @@
+// Package web serves the overview of a cluster: as web pages that update themselves, and as JSON for `capmgr status`. It
+// changes nothing, and shows to each viewer only what they may see at the API server.
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/trial"
+	"github.com/capmgr/capmgr/pkg/util/guard"
+)
+
+// ErrUnauthorized is for requests without valid credentials.
+var ErrUnauthorized = errors.New(
+	"unauthorized: pass a token or client certificate of the Kubernetes API server, as `capmgr ui` does")
+
+// Server has the state that the pages show. Set the fields before its first use.
+type Server struct {
+	Cluster      string // its name, for headings
+	WebhookError func() string
+	Now          func() time.Time
+	Log          logr.Logger
+
+	// Viewer returns what the sender of a request may see, out of some namespaces. It returns ErrUnauthorized for a
+	// request without valid credentials.
+	Viewer func(r *http.Request, namespaces []string) (overview.Viewer, error)
+
+	// Advise simulates changes that start a waiting gang sooner. The first entry changes nothing. It may take some
+	// seconds. nil: pages do not say it.
+	Advise func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
+	advice advice
+
+	// Try simulates that the sender of a request creates workloads, given as YAML. nil: not supported.
+	Try    func(r *http.Request, manifests []byte) (*trial.Trial, error)
+	trials chan struct{} // has an element while a simulation runs
+
+	// The scheduling loop takes mu in Record, so nothing slow may be done while it is held.
+	mu      sync.Mutex
+	history overview.History
+	last    *overview.Input // of the last cycle; nil: this replica has not decided anything
+	changed chan struct{}   // closed when there is something new; nil: no request waits
+
+	// summaryMu is held while a summary is computed, so that concurrent requests share the work. It is taken before mu.
+	summaryMu  sync.Mutex
+	summary    summary
+	summarized *overview.Input // the value of last that summary was computed from
+}
+
+// summarize is a variable so that a test can make it slow.
+var summarize = overview.Of
+
+// summary is what is computed once for all viewers.
+type summary struct {
+	input    overview.Input
+	overview *overview.Overview
+}
+
+// Record adds a scheduling cycle. It never panics: the page must not stop the scheduling of workloads.
+func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	guard.Do("record a scheduling cycle", func() {
+		in := overview.Input{
+			Now:          s.Now(),
+			Cluster:      s.Cluster,
+			Snapshot:     snap,
+			Plan:         p,
+			History:      &s.history,
+			WebhookError: s.WebhookError(),
+		}
+		s.history.Add(in)
+		s.last = &in
+		s.wake()
+	})
+}
+
+// wake updates the pages that are open. The caller holds mu.
+func (s *Server) wake() {
+	if s.changed != nil {
+		close(s.changed)
+		s.changed = nil
+	}
+}
+
+// next returns a channel that is closed when there is something new.
+func (s *Server) next() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.changed == nil {
+		s.changed = make(chan struct{})
+	}
+	return s.changed
+}
+
+// errNotLeader is for replicas that do not schedule.
+var errNotLeader = errors.New(
+	"this replica of capmgr has not decided anything: it is not the leader, or has just started")
+
+// read returns the last cycle. Later ones do not change it, so that no page holds up a cycle, or another page.
+func (s *Server) read() (summary, error) {
+	s.summaryMu.Lock()
+	defer s.summaryMu.Unlock()
+	now := s.Now()
+	last, history := s.lastCycle(now)
+	if last == nil {
+		return summary{}, errNotLeader
+	}
+	if history != nil {
+		in := *last
+		in.Now, in.History = now, history
+		s.summary = summary{in, summarize(in)}
+		s.summarized = last
+	}
+	s.summary.input.Now = now
+	return s.summary, nil
+}
+
+// lastCycle returns the last cycle, or nil if there was none. If the summary has to be computed again, it also returns
+// a copy of the history up to that cycle. The caller holds summaryMu.
+func (s *Server) lastCycle(now time.Time) (*overview.Input, *overview.History) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// A cycle that is older than a minute is a problem of its own, which the summary has to report.
+	if s.last == nil || s.last == s.summarized && now.Sub(s.last.Snapshot.Now) <= time.Minute {
+		return s.last, nil
+	}
+	return s.last, s.history.Clone()
+}
+
+// readFor returns the last cycle, and what the sender of a request may see of it.
+func (s *Server) readFor(r *http.Request) (last summary, v overview.Viewer, err error) {
+	last, err = s.read()
+	if err != nil {
+		return last, v, err
+	}
+	v, err = s.Viewer(r, last.overview.Namespaces())
+	return last, v, err
+}
+
+// Handler serves everything below /ui.
+func (s *Server) Handler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("GET /{$}", http.RedirectHandler("/ui/", http.StatusFound))
+	mux.Handle("GET /ui/assets/", http.StripPrefix("/ui/", http.FileServerFS(assets)))
+	mux.HandleFunc("GET /ui/overview.json", s.serveJSON)
+	if s.Try != nil {
+		s.trials = make(chan struct{}, 1)
+		mux.HandleFunc("POST /ui/trial", s.serveTrial)
+	}
+	for path, p := range pages {
+		mux.HandleFunc("GET /ui/"+path, func(w http.ResponseWriter, r *http.Request) { s.servePage(w, r, p) })
+		mux.HandleFunc("GET /ui/events/"+path, func(w http.ResponseWriter, r *http.Request) { s.serveEvents(w, r, p) })
+	}
+	return secure(compress(mux))
+}
+
+// secure sets the headers that keep a browser from running other scripts than ours, and from sending anything
+// elsewhere.
+func secure(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h := w.Header()
+		h.Set("Content-Security-Policy",
+			"default-src 'none'; img-src 'self'; style-src 'self'; script-src 'self'; connect-src 'self'; "+
+				"form-action 'self'; base-uri 'none'; frame-ancestors 'none'")
+		h.Set("X-Content-Type-Options", "nosniff")
+		h.Set("Referrer-Policy", "no-referrer")
+		h.Set("Cache-Control", "no-store")
+		next.ServeHTTP(w, r)
+	})
+}
+
+func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
+	last, v, err := s.readFor(r)
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(last.overview.For(v)); err != nil {
+		s.Log.V(1).Info("Failed to send an overview", "err", err.Error())
+	}
+}
+
+// fail answers with an error.
+func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
+	status := http.StatusInternalServerError
+	switch {
+	case errors.Is(err, ErrUnauthorized):
+		status = http.StatusUnauthorized
+	case errors.Is(err, errNotLeader):
+		status = http.StatusServiceUnavailable
+		w.Header().Set("Refresh", "1") // a browser tries again
+	case errors.Is(err, ErrInvalid):
+		status = http.StatusBadRequest
+	case errors.Is(err, errNotFound):
+		status = http.StatusNotFound
+	case errors.Is(err, context.Canceled):
+		return
+	default:
+		s.Log.Error(err, "Failed to serve a page", "path", r.URL.Path)
+	}
+	http.Error(w, err.Error(), status)
+}

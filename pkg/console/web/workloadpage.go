@@ -1,0 +1,136 @@
+package web
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+type workloadView struct {
+	*overview.WorkloadDetails
+	Changes []overview.Change // that start it sooner; the first entry changes nothing
+}
+
+func viewWorkload(r *http.Request, viewer overview.Viewer, in overview.Input, _ *overview.Overview) (view, error) {
+	w := overview.WorkloadOf(in, viewer, r.PathValue("namespace"), r.PathValue("kind"), r.PathValue("name"))
+	if w == nil {
+		return nil, errNotFound
+	}
+	return workloadView{WorkloadDetails: w}, nil
+}
+
+func (v workloadView) title() string {
+	if v.Reason == plan.Finished {
+		return v.Object.Name + " has finished"
+	}
+	return v.Object.Name + choose(v.Running, " runs", " waits: "+string(v.Reason))
+}
+
+// state is the label of the time since which the workload is in its present state.
+func (v workloadView) state() string {
+	return choose(v.Reason == plan.Finished, "Finished", choose(v.Running, "Runs", "Waits"))
+}
+
+func (v workloadView) parts(f frame) []part {
+	return []part{
+		{"workload-answer", v.answer(f)},
+		{"workload-queue", section("h-queue", true,
+			heading("h-queue", "In queue "+v.Queue, note("By stated run times, deadlines and the start of nodes")),
+			lanesOf(f.Time, v).picture())},
+		{"workload-changes", v.changes(f)},
+		{"workload-history", v.history(f)},
+		{"workload-nodes", v.considered(f)},
+	}
+}
+
+func (v workloadView) answer(f frame) element {
+	line := func(name string, text overview.Text) g.Node { return g.Group{h.Dt(g.Text(name)), h.Dd(linked(text))} }
+	about := g.Group{
+		h.H1(h.Class("path"), g.If(v.OpensQueue, g.Group{linkTo("queues", v.Queue), g.Text(" / ")}),
+			g.Text(v.Object.Kind+" "), h.B(g.Text(v.Object.Name)), g.Text(", namespace "+v.Object.Namespace)),
+		h.Dl(h.Class("answer"), line(choose(v.Running, "State", "Why"), v.Why), line("When", v.When),
+			g.If(len(v.Help) > 0, line("Helps", v.Help))),
+	}
+	return banner("Why, when, and what helps", about,
+		figure(v.state(), g.Text(f.lasting(v.Since))),
+		figure("GPUs", g.Text(gpus(v.GPUs))),
+		g.If(v.Hourly != 0, g.Group{
+			figure("Now", perHour(v.Hourly)), figure("Cost so far", g.Text(overview.Hourly(v.Cost))),
+		}))
+}
+
+func (v workloadView) changes(f frame) element {
+	type change = overview.Change
+	start := func(c change) g.Node {
+		switch about := f.expected("about ", c.Start, ""); {
+		case !c.Start.IsZero() && !c.Start.After(f.Time):
+			return h.B(g.Text("at once"))
+		case !c.Start.IsZero() && c.Name != "":
+			return h.B(about)
+		default:
+			return about
+		}
+	}
+	return section("h-changes", len(v.Changes) > 0,
+		heading("h-changes", "What would make it start sooner", note("By a simulation with what is known now")),
+		table("stack", v.Changes,
+			column[change]{"Change", "", func(c change) g.Node { return g.Text(cmp.Or(c.Name, "Leave it as it is")) }},
+			column[change]{"Starts", "", start},
+			column[change]{"Costs", "num", func(c change) g.Node { return g.Text(cost(c.Hourly)) }},
+			column[change]{"Others", "", func(c change) g.Node {
+				return g.Group{g.If(c.Name == "", h.Class("quiet")), linked(c.Others())}
+			}},
+			column[change]{"Command", "", func(c change) g.Node {
+				return choose(c.Setting == "" && len(c.Needs) > 0, quiet("Ask an administrator"), command(c.Setting))
+			}}))
+}
+
+func (v workloadView) history(f frame) element {
+	var expected []overview.Act
+	if !v.Expected.IsZero() {
+		text := overview.Text{{Text: "Expected to " + choose(v.Running, "end", "start")}}
+		expected = append(expected, overview.Act{Time: v.Expected, Text: text})
+	}
+	type pods = overview.Group
+	return columns("", f.timeline(v.History, v.state(), expected),
+		section("h-pods", true, heading("h-pods", "Its pods"), table("", v.Groups,
+			column[pods]{"Group", "", func(p pods) g.Node { return g.Text(p.Name) }},
+			column[pods]{"Running", "num", func(p pods) g.Node { return g.Textf("%d", p.Running) }},
+			column[pods]{"Needs to start", "num", func(p pods) g.Node { return g.Textf("%d", p.Minimum) }},
+			column[pods]{"Wants", "num", func(p pods) g.Node { return g.Textf("%d", p.Desired) }})))
+}
+
+// considered lists the nodes and node groups on which a pod does not fit.
+func (v workloadView) considered(f frame) element {
+	type line struct {
+		nodes, free, gpus, obstacle string
+		name                        g.Node
+	}
+	name := func(pages, name string) g.Node {
+		return choose(f.Hidden.Nodes || name == "", g.Text(name), linkTo(pages, name))
+	}
+	d := cmp.Or(v.Considered, &plan.Details{})
+	var lines []line
+	for _, n := range d.Nodes {
+		lines = append(lines, line{strconv.Itoa(n.Count), n.FreeGPUs, n.GPUs, n.Obstacle,
+			g.Group{g.If(n.Example != "" && n.Count > 1, g.Text("such as ")), name("nodes", n.Example)}})
+	}
+	for _, n := range d.NodeGroups {
+		lines = append(lines, line{"new", n.GPUs, n.GPUs, n.Obstacle,
+			g.Group{name("node-groups", n.Name), g.If(n.Price != "", g.Group{g.Text(" "), quiet(n.Price + "/h")})}})
+	}
+	return section("h-nodes", v.Considered != nil,
+		heading("h-nodes", "Where a pod with "+d.Request+" could run", note("As of "+f.clock(d.At))),
+		table("", lines,
+			column[line]{"Nodes", "num", func(l line) g.Node { return g.Text(l.nodes) }},
+			column[line]{"", "", func(l line) g.Node { return l.name }},
+			column[line]{"Free GPUs", "num", func(l line) g.Node { return g.Text(l.free) }},
+			column[line]{"GPUs", "num", func(l line) g.Node { return g.Text(l.gpus) }},
+			column[line]{"What is in the way", "", func(l line) g.Node { return g.Text(l.obstacle) }}))
+}

@@ -1,0 +1,61 @@
+package dra
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	"k8s.io/dynamic-resource-allocation/structured"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Reachable returns slices without the devices that are attached to other nodes only.
+func Reachable(node *corev1.Node, list []*resourcev1.ResourceSlice) (out []*resourcev1.ResourceSlice) {
+	for _, s := range list {
+		if s.Spec.NodeName == nil {
+			s = new(*s)
+			s.Spec.Devices = slices.DeleteFunc(slices.Clone(s.Spec.Devices), func(d resourcev1.Device) bool {
+				// An invalid selector matches no node.
+				matches, _ := structured.NodeMatches(features, node, ptr.Deref(d.NodeName, ""),
+					ptr.Deref(cmp.Or(d.AllNodes, s.Spec.AllNodes), false), cmp.Or(d.NodeSelector, s.Spec.NodeSelector))
+				return !matches
+			})
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+// WithTaint returns a slice whose devices have the taint of a rule if it selects them. The tracker of
+// k8s.io/dynamic-resource-allocation does the same, but only for informers, and not for saved snapshots.
+func WithTaint(s *resourcev1.ResourceSlice, rule *resourcev1.DeviceTaintRule) *resourcev1.ResourceSlice {
+	matches := func(selected *string, name string) bool { return selected == nil || *selected == name }
+	selector := rule.Spec.DeviceSelector
+	if selector == nil || !matches(selector.Driver, s.Spec.Driver) || !matches(selector.Pool, s.Spec.Pool.Name) {
+		return s
+	}
+	s = s.DeepCopy()
+	for k := range s.Spec.Devices {
+		if d := &s.Spec.Devices[k]; matches(selector.Device, d.Name) {
+			d.Taints = append(d.Taints, rule.Spec.Taint)
+		}
+	}
+	return s
+}
+
+// HasDividedGPUs reports whether a node offers GPUs in parts: as MIG devices, or as time slices under another name. It
+// then has fewer whole GPUs than its instance type.
+func HasDividedGPUs(n *snapshot.Node) bool {
+	for name, quantity := range n.Object.Status.Allocatable {
+		if (strings.HasPrefix(string(name), "nvidia.com/mig-") || name == GPUResource+".shared") && !quantity.IsZero() {
+			return true
+		}
+	}
+	return slices.ContainsFunc(Templates(n.Slices), func(t Template) bool {
+		return t.Driver == gpuDriver && ptr.Deref(t.Device.Attributes["type"].StringValue, "") == "mig"
+	})
+}

@@ -1,0 +1,134 @@
+package loop
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// suspect is an object that a decision can do without: a workload, a CapacityBuffer or a node.
+type suspect snapshot.ObjectRef
+
+func nodeSuspect(name string) suspect { return suspect{Kind: "Node", Name: name} }
+
+// String returns the name of the object for the log.
+func (o suspect) String() string {
+	if o == nodeSuspect(o.Name) {
+		return "node/" + o.Name
+	}
+	return snapshot.ObjectRef(o).String()
+}
+
+// findCulprit returns the object that makes the decision for a snapshot panic.
+//
+// The place of a panic does not prove whose data caused it. But decisions are pure, so they can be repeated with fewer
+// objects. A panic often needs two of them, a pod and a node to put it on. The workload takes the blame then, unless
+// the panic goes on without it and ends without the node.
+func (d *decider) findCulprit(s *snapshot.Snapshot, likely suspect) (culprit suspect, found bool) {
+	var nodes, workloads []suspect
+	for _, n := range s.Nodes {
+		nodes = append(nodes, nodeSuspect(n.Name))
+	}
+	for _, g := range s.Gangs {
+		workloads = append(workloads, suspect(g.Ref()))
+	}
+	for _, b := range s.Buffers {
+		workloads = append(workloads, suspect(b.Ref()))
+	}
+	culprit, found = d.bisect(s, slices.Concat(nodes, workloads), likely)
+	if found && d.panicsWithout(s, culprit) {
+		if node, ok := d.bisect(s, nodes, likely); ok && !d.panicsWithout(s, node) {
+			return node, true
+		}
+	}
+	return culprit, found
+}
+
+// bisect leaves out all suspects, adds them again in order, and returns the one with which the panic returns. The
+// likely one is added last, so that it takes the blame if the panic needs several objects.
+func (d *decider) bisect(s *snapshot.Snapshot, suspects []suspect, likely suspect) (culprit suspect, found bool) {
+	suspects = slices.DeleteFunc(slices.Clone(suspects), func(o suspect) bool { return !d.excluded[o].IsZero() })
+	if k := slices.Index(suspects, likely); k >= 0 {
+		suspects = append(slices.Delete(suspects, k, k+1), likely)
+	}
+	added := sort.Search(len(suspects), func(n int) bool { return d.panicsWithout(s, suspects[n:]...) })
+	if added == 0 {
+		return suspect{}, false
+	}
+	return suspects[added-1], true
+}
+
+func (d *decider) panicsWithout(s *snapshot.Snapshot, objects ...suspect) bool {
+	leftOut := make(map[suspect]bool, len(objects))
+	for _, o := range objects {
+		leftOut[o] = true
+	}
+	if d.searching != nil {
+		d.searching()
+	}
+	_, f := d.try(s, leftOut)
+	return f != nil
+}
+
+// without returns a snapshot in which some objects play no active part: the workloads have no pending pods, the nodes
+// take no pods, and the buffers do not exist.
+func without(s *snapshot.Snapshot, isLeftOut func(suspect) bool) *snapshot.Snapshot {
+	out := *s
+	out.Gangs, out.Nodes = slices.Clone(s.Gangs), slices.Clone(s.Nodes)
+	for k, g := range out.Gangs {
+		if isLeftOut(suspect(g.Ref())) {
+			out.Gangs[k] = unscheduled(g)
+		}
+	}
+	for k, n := range out.Nodes {
+		if isLeftOut(nodeSuspect(n.Name)) {
+			out.Nodes[k] = leftAlone(n)
+		}
+	}
+	out.Buffers = slices.DeleteFunc(slices.Clone(s.Buffers), func(b snapshot.Buffer) bool {
+		return isLeftOut(suspect(b.Ref()))
+	})
+	return &out
+}
+
+// leftAlone returns a node on which nothing is placed, and which is not terminated. Its pods run on.
+func leftAlone(n *snapshot.Node) *snapshot.Node {
+	const reason = "an internal error occurred when capmgr looked at it; see the log of capmgr"
+	return &snapshot.Node{
+		Name:           n.Name,
+		Group:          n.Group,
+		InstanceID:     n.InstanceID,
+		Class:          n.Class,
+		Zone:           n.Zone,
+		Allocatable:    n.Allocatable,
+		MaxPods:        n.MaxPods,
+		Pods:           n.Pods,
+		Object:         n.Object,
+		UnusableReason: reason,
+		RemovalBlocked: reason,
+	}
+}
+
+// unscheduled returns a gang without pending pods. The bound ones still count against the quota of its queue.
+func unscheduled(g *snapshot.Gang) *snapshot.Gang {
+	return &snapshot.Gang{
+		ID:             g.ID,
+		APIVersion:     g.APIVersion,
+		Kind:           g.Kind,
+		Namespace:      g.Namespace,
+		Name:           g.Name,
+		UID:            g.UID,
+		Queue:          g.Queue,
+		Created:        g.Created,
+		Priority:       g.Priority,
+		NonPreemptible: g.NonPreemptible,
+		Members: slices.DeleteFunc(slices.Clone(g.Members),
+			func(p *snapshot.Pod) bool { return p.Node == "" }),
+		Ray:                 snapshot.RayWorkload{Cluster: g.Ray.Cluster},
+		RootOwner:           g.RootOwner,
+		ReportsForRootOwner: g.ReportsForRootOwner,
+		LastStatus:          g.LastStatus,
+		Invalid:             "an internal error occurred when capmgr scheduled it; see the log of capmgr",
+	}
+}

@@ -1,0 +1,100 @@
+package loop
+
+import (
+	"context"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/guard"
+)
+
+// Estimator estimates in the background when waiting gangs start. It simulates the cluster with the decision of the
+// manager, and gives the result to the next decision. It must run on the leader only.
+type Estimator struct {
+	Config   *v1alpha1.Config
+	Cache    *state.Cache
+	Fit      *fit.Checker // of its own, with the informers of the manager
+	Snapshot func(now time.Time) *simulate.ClusterSnapshot
+	Log      logr.Logger
+	Now      func() time.Time
+}
+
+const (
+	// estimatorShare is the part of one processor core that the simulation uses at most.
+	estimatorShare = 0.1
+	// estimateInterval is the time between two simulations, at least.
+	estimateInterval = 30 * time.Second
+	// maxForecastTime is how long one simulation computes at most. What has not started by then has no estimate.
+	maxForecastTime = 3 * time.Second
+)
+
+// Start runs simulations until ctx is done.
+func (e *Estimator) Start(ctx context.Context) error {
+	for sleep(ctx, estimateInterval) {
+		if !e.Cache.HasWaitingGangs() {
+			e.Cache.SetStartEstimates(nil)
+			continue
+		}
+		estimates, err := e.estimate(ctx)
+		if ctx.Err() != nil {
+			continue // which ends the loop
+		}
+		if err != nil {
+			e.Log.V(1).Info("The simulation for start times has ended early", "err", err.Error())
+		}
+		e.Cache.SetStartEstimates(stable(e.Cache.StartEstimates(), estimates, e.Now()))
+	}
+	return nil
+}
+
+// estimate runs one simulation, in steps with a pause after each. With an error, it returns the estimates until then:
+// no failure of the simulation may stop the manager.
+func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID]snapshot.StartEstimate, err error) {
+	err = guard.Run("estimate start times", func() error {
+		began := e.Now()
+		w, err := e.Snapshot(began).NewWorld(e.Config, e.Fit)
+		if err != nil {
+			return err
+		}
+		forecast := simulate.NewForecast(w)
+		defer func() { estimates = forecast.Estimates() }()
+		for used := time.Duration(0); ; began = e.Now() {
+			more, err := forecast.Step()
+			if err != nil {
+				return err
+			}
+			step := e.Now().Sub(began)
+			used += step
+			if !sleep(ctx, time.Duration(float64(step)*(1/estimatorShare-1))) || !more || used >= maxForecastTime {
+				return ctx.Err()
+			}
+		}
+	})
+	return estimates, err
+}
+
+// stable returns new estimates in whole minutes. Those that differ little from the last ones stay the same, because
+// each change of a status is written to the API server.
+func stable(
+	last, estimates map[snapshot.GangID]snapshot.StartEstimate, now time.Time,
+) map[snapshot.GangID]snapshot.StartEstimate {
+	out := make(map[snapshot.GangID]snapshot.StartEstimate, len(estimates))
+	for id, e := range estimates {
+		if !e.At.IsZero() {
+			e.At = e.At.Truncate(time.Minute).Add(time.Minute)
+		}
+		before, known := last[id]
+		if known && before.After == e.After && !before.At.IsZero() &&
+			before.At.Sub(e.At).Abs() <= max(time.Minute, e.At.Sub(now)/5) {
+			e = before
+		}
+		out[id] = e
+	}
+	return out
+}

@@ -1,0 +1,156 @@
+package loop
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-logr/logr"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// newEstimator returns an Estimator for a cluster that may have one node, and for which some jobs wait that run for an
+// hour.
+func newEstimator(t *testing.T, jobs int) *Estimator {
+	t.Helper()
+	loaded, err := config.Decode([]byte(`apiVersion: config.capmgr.io/v1alpha1
+kind: CapacityManagerConfiguration
+defaultQueue: default
+defaults: {scaling: {}}
+nodeGroups: [{name: g5-xlarge, provider: aws, aws: {autoScalingGroup: g5}, maxNodes: 1}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	groups, err := simulate.GroupsOf(loaded, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	began := time.Date(2026, time.January, 5, 9, 0, 0, 0, time.UTC)
+	w, err := simulate.New(loaded, groups, began)
+	if err != nil {
+		t.Fatal(err)
+	}
+	free := queuev2.QueueResource{Quota: queuev2.Unlimited, Limit: queuev2.Unlimited}
+	w.PutQueue(&queuev2.Queue{
+		ObjectMeta: metav1.ObjectMeta{Name: "default"},
+		Spec:       queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: free, CPU: free, Memory: free}},
+	})
+	for k := range jobs {
+		w.PutJob(&batchv1.Job{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "ml", Name: fmt.Sprintf("job-%03d", k), Annotations: map[string]string{
+					v1alpha1.BatchMinMemberAnnotation: "1", v1alpha1.ExpectedRuntimeAnnotation: "1h"},
+			},
+			Spec: batchv1.JobSpec{
+				Parallelism: ptr.To(int32(1)),
+				Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: "capmgr",
+					Containers: []corev1.Container{
+						{
+							Name: "main", Resources: corev1.ResourceRequirements{
+								Requests: corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")},
+							},
+						},
+					}}},
+			},
+		})
+	}
+	checker, err := fit.NewStatic(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	state := w.ClusterSnapshot()
+	return &Estimator{Config: loaded, Fit: checker, Log: logr.Discard(), Now: func() time.Time { return began },
+		Snapshot: func(time.Time) *simulate.ClusterSnapshot { return state }}
+}
+
+func TestEstimate(t *testing.T) {
+	e := newEstimator(t, 3)
+	estimates, err := e.estimate(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for k, want := range []string{
+		"09:04 its nodes are usable", "10:04 job/ml/job-000 ends, by its expected runtime",
+		"11:04 job/ml/job-001 ends, by its expected runtime",
+	} {
+		found := false
+		for id, s := range estimates {
+			if strings.Contains(string(id), fmt.Sprintf("job-%03d", k)) {
+				found = true
+				if got := s.At.Format("15:04 ") + s.After; got != want {
+					t.Errorf("job %d: got %s, want %s", k, got, want)
+				}
+			}
+		}
+		if !found {
+			t.Errorf("job %d has no estimate", k)
+		}
+	}
+}
+
+// TestEstimatorShare: whatever a step of the simulation costs, it is followed by a pause of nine times as long, and the
+// simulation ends after some seconds of work.
+func TestEstimatorShare(t *testing.T) {
+	e := newEstimator(t, 40)
+	synctest.Test(t, func(t *testing.T) {
+		const step = 250 * time.Millisecond
+		began, calls := time.Now(), 0
+		e.Now = func() time.Time { // it is called before and after each step
+			calls++
+			return time.Now().Add(time.Duration(calls) * step)
+		}
+		estimates, err := e.estimate(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		worked := time.Duration(calls/2) * step
+		if worked != maxForecastTime {
+			t.Errorf("the simulation has worked for %s, want %s", worked, maxForecastTime)
+		}
+		if paused := time.Since(began); paused != 9*worked {
+			t.Errorf("it paused for %s while it worked for %s", paused, worked)
+		}
+		if len(estimates) == 0 || len(estimates) == 40 {
+			t.Errorf("got %d estimates, want those until then", len(estimates))
+		}
+	})
+}
+
+// TestStableEstimates: a status is written again only if its start time differs noticeably.
+func TestStableEstimates(t *testing.T) {
+	now := time.Date(2026, time.January, 5, 9, 0, 0, 0, time.UTC)
+	in := func(d time.Duration, after string) map[snapshot.GangID]snapshot.StartEstimate {
+		return map[snapshot.GangID]snapshot.StartEstimate{"a": {At: now.Add(d), After: after}}
+	}
+	for name, c := range map[string]struct {
+		last, next map[snapshot.GangID]snapshot.StartEstimate
+		want       time.Duration
+	}{
+		"the first one":      {nil, in(90*time.Second, "x"), 2 * time.Minute},
+		"a little later":     {in(time.Hour, "x"), in(70*time.Minute, "x"), time.Hour},
+		"much later":         {in(time.Hour, "x"), in(90*time.Minute-time.Second, "x"), 90 * time.Minute},
+		"for another reason": {in(time.Hour, "x"), in(70*time.Minute-time.Second, "y"), 70 * time.Minute},
+	} {
+		if got := stable(c.last, c.next, now)["a"].At.Sub(now); got != c.want {
+			t.Errorf("%s: got a start in %s, want %s", name, got, c.want)
+		}
+	}
+	got := stable(in(time.Hour, "x"),
+		map[snapshot.GangID]snapshot.StartEstimate{"a": {UnknownEnd: "job/ml/b"}}, now)["a"]
+	if !got.At.IsZero() || got.UnknownEnd != "job/ml/b" {
+		t.Errorf("got %+v for a start that is no longer known", got)
+	}
+}

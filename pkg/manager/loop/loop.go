@@ -1,0 +1,190 @@
+// Package loop runs scheduling cycles: each takes a snapshot, makes a plan and executes it.
+package loop
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/metrics"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/guard"
+)
+
+// Loop runs a scheduling cycle whenever the cache has changed. It must run on the leader only.
+type Loop struct {
+	Cache    *state.Cache
+	Fit      *fit.Checker
+	Executor *execute.Executor
+	Log      logr.Logger
+	Now      func() time.Time
+	Synced   func(ctx context.Context) bool // waits until the cache has the initial list of every informer
+
+	// CheckLeader returns an error if another process may be the leader, as after a pause. nil: there is no leader
+	// election.
+	CheckLeader func() error
+
+	// Observe is called after each cycle, and must not change what it gets. It may be nil.
+	Observe func(s *snapshot.Snapshot, p *plan.Plan)
+
+	// CycleTimeout limits the time to make a plan. The rest is planned in the next cycles. 0: no limit.
+	CycleTimeout time.Duration
+
+	decider   decider
+	speed     evaluationSpeed
+	lastCycle atomic.Pointer[time.Time] // when a cycle last started or ended; nil: none has
+}
+
+const (
+	// maxInterval is the time between two cycles without a change.
+	maxInterval = 10 * time.Second
+	// minIdleRatio is the pause after a cycle relative to the time that its decision took, up to maxPause. It leaves
+	// processor time to the informers.
+	minIdleRatio = 1
+	maxPause     = time.Second
+	// errorRetryInterval is the time until the next cycle after an error.
+	errorRetryInterval = time.Second
+	// maxCycleAge is how old the last cycle may be before the loop is unhealthy.
+	maxCycleAge = 3 * time.Minute
+)
+
+// Start runs cycles until ctx is done, and returns when no background work is running.
+func (l *Loop) Start(ctx context.Context) error {
+	defer l.Executor.Wait()
+	if err := l.restore(ctx); err != nil || ctx.Err() != nil {
+		return err
+	}
+	l.decider = decider{fit: l.Fit, log: l.Log, searching: func() { l.lastCycle.Store(new(l.Now())) }}
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-l.Cache.Changed():
+		case <-timer.C:
+			select { // the next snapshot contains this change
+			case <-l.Cache.Changed():
+			default:
+			}
+		}
+		if ctx.Err() != nil {
+			return nil
+		}
+		started := l.Now()
+		l.lastCycle.Store(&started)
+		deciding, next := l.runCycle(ctx)
+		ended := l.Now()
+		l.lastCycle.Store(&ended)
+		if !sleep(ctx, min(maxPause, minIdleRatio*deciding)) {
+			return nil
+		}
+		timer.Reset(next)
+	}
+}
+
+// Healthy is a liveness check: it fails if a cycle hangs. It succeeds where no cycle has started, as on replicas that
+// are not the leader.
+func (l *Loop) Healthy(*http.Request) error {
+	if last := l.lastCycle.Load(); last != nil && l.Now().Sub(*last) > maxCycleAge {
+		return fmt.Errorf("last scheduling cycle was %s ago", l.Now().Sub(*last).Round(time.Second))
+	}
+	return nil
+}
+
+// restore prepares the cache for the first cycle, and continues the work of the previous leader.
+func (l *Loop) restore(ctx context.Context) error {
+	if !l.Synced(ctx) {
+		return nil
+	}
+	if err := l.Executor.RestoreState(ctx); err != nil && ctx.Err() == nil {
+		return fmt.Errorf("restore state: %w", err)
+	}
+	// Without the instances in the cloud, nodes that are booting would be launched again.
+	for !l.Cache.CloudSynced() {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-l.Cache.Changed():
+		case <-time.After(time.Second):
+		}
+	}
+	if err := l.Executor.RemoveDrainingTaints(ctx); err != nil && ctx.Err() == nil {
+		return fmt.Errorf("restore state: %w", err)
+	}
+	l.reconcile(ctx)
+	return nil
+}
+
+func (l *Loop) reconcile(ctx context.Context) {
+	guard.Do("continue unfinished work", func() { l.Executor.Reconcile(ctx) })
+}
+
+// runCycle runs one cycle. It returns how long snapshot and decision took, and the time until the next cycle if nothing
+// changes.
+func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
+	if l.CheckLeader != nil && l.CheckLeader() != nil {
+		return 0, errorRetryInterval
+	}
+	began := l.Now()
+	if !guard.Do("take a snapshot", func() { l.Cache.Advance(began) }) {
+		return maxPause, maxInterval
+	}
+	s := new(*l.Cache.Snapshot()) // a shallow copy, because the snapshot in the cache must not be changed
+	s.WorkBudget = l.speed.evaluations(l.CycleTimeout)
+	started := l.Now()
+	p := l.decider.decide(s)
+	if p == nil {
+		return maxPause, maxInterval
+	}
+	planned := l.Now()
+	l.speed.observe(p.Evaluated, planned.Sub(started))
+	l.speed.adapt(p, s.WorkBudget)
+	l.Executor.SetSnapshot(s)
+	err := guard.Run("execute the plan", func() error { return l.Executor.Execute(ctx, p) })
+	deciding = planned.Sub(began)
+	planning, execution := planned.Sub(started), l.Now().Sub(planned)
+	guard.Do("record metrics", func() { metrics.RecordCycle(s, p, planning, execution, err) })
+	if l.Observe != nil {
+		l.Observe(s, p)
+	}
+	if len(p.Steps) > 0 || p.Truncated {
+		l.Log.V(1).Info("Scheduling cycle", "plan", p.Rev, "gangs", len(p.Statuses),
+			"steps", len(p.Steps), "truncated", p.Truncated,
+			"planning", planning.String(), "execution", execution.String())
+	}
+	l.reconcile(ctx)
+	if err != nil {
+		if ctx.Err() == nil {
+			l.Log.Error(err, "Scheduling cycle had errors; retrying")
+		}
+		return deciding, errorRetryInterval
+	}
+	next = cmp.Or(l.Executor.RequeueAfter(), maxInterval)
+	if p.RequeueAt.IsZero() {
+		return deciding, next
+	}
+	return deciding, min(next, max(0, p.RequeueAt.Sub(s.Now))+time.Millisecond)
+}
+
+// sleep waits for d. It returns false if ctx is done first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	if d <= 0 {
+		return ctx.Err() == nil
+	}
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}

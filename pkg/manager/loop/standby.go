@@ -1,0 +1,36 @@
+package loop
+
+import (
+	"context"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/guard"
+)
+
+// Standby keeps the cache of a replica small and up to date until that replica becomes the leader. It has no client, so
+// it cannot write anything.
+type Standby struct {
+	Cache  *state.Cache
+	Now    func() time.Time
+	Synced func(ctx context.Context) bool // the same as Loop.Synced
+}
+
+// pruneInterval is the time between two updates of the cache. A new Ray head is polled this much later than by the
+// leader, at most. Standby does not wait for Cache.Changed, because it could take a signal away from a new Loop.
+const pruneInterval = time.Second
+
+// Start prunes the cache until ctx is done, or until Loop.Start has restored the state of the previous leader.
+func (s *Standby) Start(ctx context.Context) error {
+	for standby := s.Synced(ctx); standby; {
+		pause := pruneInterval
+		if !guard.Do("prune the cache", func() { standby = s.Cache.Prune(s.Now()) }) {
+			pause = maxInterval
+		}
+		standby = standby && sleep(ctx, pause)
+	}
+	return nil
+}
+
+// NeedLeaderElection returns false, which makes the manager start a Standby on every replica.
+func (*Standby) NeedLeaderElection() bool { return false }

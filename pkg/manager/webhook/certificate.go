@@ -1,0 +1,220 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-logr/logr"
+	"gomodules.xyz/jsonpatch/v2"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/util/cert"
+
+	"github.com/capmgr/capmgr/pkg/util/guard"
+)
+
+const (
+	// SecretName is the Secret with the serving certificate.
+	SecretName = "capmgr-webhook" //nolint:gosec // the name of one
+	// ConfigurationName is the MutatingWebhookConfiguration.
+	ConfigurationName = "capmgr"
+
+	certKey = "tls.crt"
+	keyKey  = "tls.key"
+	// caKey has the CA of the certificate, and that of the previous one, which replicas may still serve.
+	caKey = "ca.crt"
+
+	// certificateLifetime is how long a certificate is valid. An installation or upgrade renews it when a third of that
+	// is left.
+	certificateLifetime = 10 * 365 * 24 * time.Hour
+
+	reloadInterval, firstLoadInterval = time.Minute, time.Second
+)
+
+// Certificate is the serving certificate of the webhook. Every replica serves what the Secret has, see Renew.
+type Certificate struct {
+	Kube      kubernetes.Interface
+	Namespace string // of the Secret
+	Log       logr.Logger
+
+	current atomic.Pointer[tls.Certificate]
+}
+
+// Get returns the certificate for a TLS handshake.
+func (c *Certificate) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if pair := c.current.Load(); pair != nil {
+		return pair, nil
+	}
+	return nil, fmt.Errorf("no certificate in Secret %s/%s", c.Namespace, SecretName)
+}
+
+// Check returns an error unless there is a certificate that is valid at a time.
+func (c *Certificate) Check(now time.Time) error {
+	pair, err := c.Get(nil)
+	if err == nil && now.After(pair.Leaf.NotAfter) {
+		return fmt.Errorf("the certificate in Secret %s/%s expired on %s",
+			c.Namespace, SecretName, pair.Leaf.NotAfter.Format(time.DateOnly))
+	}
+	return err
+}
+
+// Reload loads the certificate from the Secret periodically until ctx is done.
+func (c *Certificate) Reload(ctx context.Context) error {
+	for {
+		interval := reloadInterval
+		err := guard.Run("load the webhook certificate", func() error { return c.load(ctx) })
+		if err != nil && ctx.Err() == nil {
+			if c.current.Load() == nil {
+				interval = firstLoadInterval
+			}
+			c.Log.Error(err, "Failed to load the webhook certificate, which the Job capmgr-certificate makes; "+
+				"will retry")
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(interval):
+		}
+	}
+}
+
+func (c *Certificate) load(ctx context.Context) error {
+	s, err := c.Kube.CoreV1().Secrets(c.Namespace).Get(ctx, SecretName, metav1.GetOptions{})
+	if err != nil {
+		return fmt.Errorf("get Secret %s/%s: %w", c.Namespace, SecretName, err)
+	}
+	pair, err := keyPair(s.Data)
+	if err != nil {
+		return err
+	}
+	c.current.Store(pair)
+	return nil
+}
+
+// Renew writes a new certificate to the Secret, unless it has one that is valid for all hosts and not about to expire,
+// and makes the API server trust its CA. Hosts are the names and addresses by which the API server reaches the webhook.
+// Secret and MutatingWebhookConfiguration must exist, so that no permission to create them is needed.
+//
+// cert-controller is not used because it runs in the manager, which would then need permission to change the webhook
+// configuration, and with it could read and alter every object that is created.
+func Renew(
+	ctx context.Context, kube kubernetes.Interface, namespace string, hosts []string, now time.Time,
+) (renewed bool, err error) {
+	secrets := kube.CoreV1().Secrets(namespace)
+	s, err := secrets.Get(ctx, SecretName, metav1.GetOptions{})
+	if err != nil {
+		return false, fmt.Errorf("get Secret %s/%s: %w", namespace, SecretName, err)
+	}
+	if !isValid(s.Data, hosts, now) {
+		s = s.DeepCopy()
+		if s.Data, err = newCertificate(s.Data[caKey], hosts); err != nil {
+			return false, err
+		}
+		if _, err := secrets.Update(ctx, s, metav1.UpdateOptions{}); err != nil {
+			return false, fmt.Errorf("update Secret %s/%s: %w", namespace, SecretName, err)
+		}
+		renewed = true
+	}
+	return renewed, updateCABundle(ctx, kube, s.Data[caKey])
+}
+
+func updateCABundle(ctx context.Context, kube kubernetes.Interface, ca []byte) error {
+	configurations := kube.AdmissionregistrationV1().MutatingWebhookConfigurations()
+	configuration, err := configurations.Get(ctx, ConfigurationName, metav1.GetOptions{})
+	if err != nil {
+		return fmt.Errorf("get MutatingWebhookConfiguration %s: %w", ConfigurationName, err)
+	}
+	operations := caBundlePatch(configuration, ca)
+	if len(operations) == 0 {
+		return nil
+	}
+	data, err := json.Marshal(operations)
+	if err != nil {
+		return fmt.Errorf("encode CA bundle: %w", err)
+	}
+	if _, err := configurations.Patch(ctx, ConfigurationName, types.JSONPatchType,
+		data, metav1.PatchOptions{FieldManager: "capmgr"}); err != nil {
+		return fmt.Errorf("patch MutatingWebhookConfiguration %s: %w", ConfigurationName, err)
+	}
+	return nil
+}
+
+// caBundlePatch returns the patch for the webhooks with another CA bundle.
+func caBundlePatch(
+	configuration *admissionregistrationv1.MutatingWebhookConfiguration, ca []byte,
+) (patch []jsonpatch.Operation) {
+	for k, w := range configuration.Webhooks {
+		if !bytes.Equal(w.ClientConfig.CABundle, ca) {
+			patch = append(patch, jsonpatch.NewOperation("test", fmt.Sprintf("/webhooks/%d/name", k), w.Name),
+				jsonpatch.NewOperation("add", fmt.Sprintf("/webhooks/%d/clientConfig/caBundle", k), ca))
+		}
+	}
+	return patch
+}
+
+// newCertificate returns the data of the Secret with a new certificate. The first CA of previousCA stays trusted.
+func newCertificate(previousCA []byte, hosts []string) (map[string][]byte, error) {
+	options := cert.SelfSignedCertKeyOptions{MaxAge: certificateLifetime}
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			options.AlternateIPs = append(options.AlternateIPs, ip)
+		} else {
+			options.AlternateDNS = append(options.AlternateDNS, host)
+		}
+	}
+	if len(options.AlternateDNS) == 0 {
+		return nil, errors.New("generate webhook certificate: no host name")
+	}
+	options.Host = options.AlternateDNS[0]
+	chain, key, err := cert.GenerateSelfSignedCertKeyWithOptions(options)
+	if err != nil {
+		return nil, fmt.Errorf("generate webhook certificate: %w", err)
+	}
+	_, ca := cutPEM(chain)
+	previous, _ := cutPEM(previousCA)
+	return map[string][]byte{certKey: chain, keyKey: key, caKey: append(bytes.Clone(ca), previous...)}, nil
+}
+
+// cutPEM splits PEM data after the first block.
+func cutPEM(data []byte) (first, rest []byte) {
+	block, rest := pem.Decode(data)
+	if block == nil {
+		return nil, nil
+	}
+	return pem.EncodeToMemory(block), rest
+}
+
+// isValid reports whether a certificate is valid for all hosts and need not be renewed.
+func isValid(data map[string][]byte, hosts []string, now time.Time) bool {
+	pair, err := keyPair(data)
+	if err != nil {
+		return false
+	}
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(data[caKey])
+	for _, host := range hosts {
+		if _, err := pair.Leaf.Verify(x509.VerifyOptions{DNSName: host, Roots: pool, CurrentTime: now}); err != nil {
+			return false
+		}
+	}
+	return now.Before(pair.Leaf.NotAfter.Add(-certificateLifetime / 3))
+}
+
+func keyPair(data map[string][]byte) (*tls.Certificate, error) {
+	pair, err := tls.X509KeyPair(data[certKey], data[keyKey])
+	if err != nil {
+		return nil, fmt.Errorf("read certificate of Secret %s: %w", SecretName, err)
+	}
+	return &pair, nil
+}

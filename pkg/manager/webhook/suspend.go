@@ -1,0 +1,79 @@
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"gomodules.xyz/jsonpatch/v2"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// JobSuspender suspends new RayJobs that must not have pods until they are admitted.
+type JobSuspender struct {
+	// StartsSuspended reports whether new jobs of a queue, with these annotations, are suspended.
+	StartsSuspended func(queue string, annotations map[string]string) bool
+	GetOwner        GetOwner
+	DefaultQueue    string // of jobs without a queue label; "": they are not suspended
+	Ray             v1alpha1.RayConfiguration
+}
+
+// RayJobs handles the creation of RayJobs.
+func (s *JobSuspender) RayJobs() admission.Handler {
+	return admission.HandlerFunc(func(ctx context.Context, r admission.Request) admission.Response {
+		if !s.Ray.Schedules(r.Namespace) {
+			return admission.Allowed("")
+		}
+		var warnings []string
+		suspend := func(ctx context.Context, namespace string, o *map[string]any) ([]jsonpatch.Operation, error) {
+			job := &unstructured.Unstructured{Object: *o}
+			job.SetKind("RayJob")
+			settings, err := s.GetOwner.settingsOf(ctx, namespace, job)
+			if err != nil {
+				return nil, err
+			}
+			var patch []jsonpatch.Operation
+			patch, warnings = s.suspend(job, cmp.Or(settings.Queue, s.DefaultQueue), settings.Annotations)
+			return patch, nil
+		}
+		response := handler(suspend).Handle(ctx, r)
+		return response.WithWarnings(warnings...)
+	})
+}
+
+// suspend returns the patch that suspends a job. A job that its user suspended is left to the user, unless
+// its annotation asks for admission.
+func (s *JobSuspender) suspend(
+	job *unstructured.Unstructured, queue string, annotations map[string]string,
+) (patch []jsonpatch.Operation, warnings []string) {
+	value := v1alpha1.Annotation(annotations, v1alpha1.AdmissionAnnotation)
+	if value != "" && value != v1alpha1.AdmissionImmediate && value != v1alpha1.AdmissionSuspendUntilAdmitted {
+		warnings = append(warnings, fmt.Sprintf("capmgr ignores the annotation %s: %q is neither %s nor %s",
+			v1alpha1.KeyIn(annotations, v1alpha1.AdmissionAnnotation), value,
+			v1alpha1.AdmissionImmediate, v1alpha1.AdmissionSuspendUntilAdmitted))
+	}
+	spec, _ := job.Object["spec"].(map[string]any)
+	selector, _ := spec["clusterSelector"].(map[string]any)
+	suspended, _ := spec["suspend"].(bool)
+	shutsDown, _ := spec["shutdownAfterJobFinishes"].(bool)
+	switch {
+	case queue == "" || len(selector) > 0 || !s.StartsSuspended(queue, annotations):
+		return nil, warnings
+	case !shutsDown:
+		return nil, append(warnings, "capmgr does not suspend this RayJob until it is admitted: "+
+			"KubeRay suspends only jobs with shutdownAfterJobFinishes: true")
+	case suspended && value != v1alpha1.AdmissionSuspendUntilAdmitted:
+		return nil, warnings
+	}
+	if job.GetAnnotations() == nil {
+		patch = append(patch, jsonpatch.NewOperation("add", "/metadata/annotations", map[string]string{}))
+	}
+	return append(patch,
+		jsonpatch.NewOperation("add", "/metadata/annotations/capmgr.io~1suspension",
+			string(snapshot.SuspendedUntilAdmitted)),
+		jsonpatch.NewOperation("add", "/spec/suspend", true)), warnings
+}

@@ -1,0 +1,37 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// BufferStatus says for how many pods of a CapacityBuffer capacity is free, booting or being bought, and why not for
+// all.
+type BufferStatus struct {
+	Buffer   snapshot.ObjectRef `json:"buffer"`
+	Queue    string             `json:"queue"`
+	Pods     int                `json:"pods"`
+	Free     int                `json:"free"`
+	NotReady bool               `json:"notReady,omitempty"` // no capacity is provided for it, whatever there is
+	Reason   Reason             `json:"reason,omitempty"`   // "" if there is capacity for all pods
+	Message  string             `json:"message,omitempty"`
+
+	HourlyCost snapshot.Dollars `json:"hourlyCostMicroDollars,omitempty"` // of the nodes that run only for it
+}
+
+// String is the status in one line for people.
+func (s BufferStatus) String() string {
+	text := fmt.Sprintf("%s (queue %s): ", s.Buffer, s.Queue)
+	if s.NotReady {
+		return text + fmt.Sprintf("%s: %s", s.Reason, s.Message)
+	}
+	text += fmt.Sprintf("capacity for %d of %s", s.Free, Count(s.Pods, "pod"))
+	if s.HourlyCost > 0 {
+		text += fmt.Sprintf(", for %s/h", s.HourlyCost)
+	}
+	if s.Reason != "" {
+		text += fmt.Sprintf("; the next one: %s: %s", s.Reason, s.Message)
+	}
+	return text
+}

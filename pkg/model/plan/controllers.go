@@ -1,0 +1,71 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// ForControllers returns a status for each Deployment and StatefulSet, out of those of their pods.
+func ForControllers(statuses []*Status) (out []*Status) {
+	var controllers []snapshot.ObjectRef
+	pods := map[string][]*Status{}
+	for _, s := range statuses {
+		if s.Controller.UID == "" {
+			continue
+		}
+		if pods[s.Controller.UID] == nil {
+			controllers = append(controllers, s.Controller)
+		}
+		pods[s.Controller.UID] = append(pods[s.Controller.UID], s)
+	}
+	for _, c := range controllers {
+		s := ForController(c, pods[c.UID])
+		out = append(out, &s)
+	}
+	return out
+}
+
+// ForController returns the status of a controller out of those of its pods: how many run, and the most common
+// reason of those that do not. Pods with a provisional status are only counted.
+func ForController(controller snapshot.ObjectRef, pods []*Status) Status {
+	running := 0
+	byReason := map[Reason][]*Status{}
+	for _, s := range pods {
+		switch {
+		case s.Reason == Running:
+			running++
+		case !s.Provisional:
+			byReason[s.Reason] = append(byReason[s.Reason], s)
+		}
+	}
+	var waiting []*Status
+	for _, group := range byReason {
+		if waiting == nil || cmp.Or(cmp.Compare(len(waiting), len(group)),
+			cmp.Compare(group[0].Reason, waiting[0].Reason)) < 0 {
+			waiting = group
+		}
+	}
+	count := fmt.Sprintf("%d of %s run", running, Count(len(pods), "pod"))
+	if len(waiting) == 0 {
+		return Status{
+			Gang:        controller,
+			Queue:       pods[0].Queue,
+			Reason:      Running,
+			Message:     count,
+			Provisional: running < len(pods),
+		}
+	}
+	first := slices.MinFunc(waiting, func(x, y *Status) int { return strings.Compare(x.Gang.Name, y.Gang.Name) })
+	s := *first
+	s.Gang, s.Controller, s.OtherObjects, s.LastWritten = controller, snapshot.ObjectRef{}, [2]snapshot.ObjectRef{}, ""
+	who := first.Gang.Name
+	if more := len(waiting) - 1; more > 0 {
+		who = fmt.Sprintf("%s and %d more", first.Gang.Name, more)
+	}
+	s.Message = fmt.Sprintf("%s; %s: %s", count, who, first.Message)
+	return s
+}

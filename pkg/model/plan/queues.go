@@ -1,0 +1,16 @@
+package plan
+
+import "github.com/capmgr/capmgr/pkg/model/snapshot"
+
+// QueueStatus is what a queue and its descendants use and request as of the snapshot.
+type QueueStatus struct {
+	Name           string             `json:"name"`
+	Children       []string           `json:"children,omitempty"`
+	Allocated      snapshot.Resources `json:"allocated"`
+	NonPreemptible snapshot.Resources `json:"allocatedNonPreemptible"` // part of Allocated that may not be evicted
+	Requested      snapshot.Resources `json:"requested"`               // Allocated and pending
+	FairShare      snapshot.Resources `json:"fairShare"`
+	OverQuota      string             `json:"overQuota,omitempty"` // the first resource in which it exceeds its quota
+	OverLimit      string             `json:"overLimit,omitempty"` // why it stays above a limit
+	Invalid        string             `json:"invalid,omitempty"`   // why nothing can run in it
+}

@@ -1,0 +1,159 @@
+package kinds
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Layout is the gang that an object describes.
+type Layout struct {
+	Parts    []Part
+	MinParts int // how many of the parts without a parent must start together
+
+	HasLeaders bool // the first part is a pod that owns the pods of the second one; each such pod has its own gang
+	Gangs      int  // how many of them the object has
+
+	// Labels and Annotations have the meaning of fields in the spec of a PodGroup.
+	Labels, Annotations map[string]string
+
+	Invalid string // why the object describes no gang; "" if it does
+
+	partLabels []string
+}
+
+// Part is a role of a workload, or a subgroup of a PodGroup.
+type Part struct {
+	Name   string
+	Parent string // "": it is directly below the gang
+
+	HasParts bool // it is the parent of other parts, and has no pods of its own
+	MinParts int  // how many of those must start together
+
+	Pods        int  // that the object asks for; 0 if it does not say
+	Min         int  // pods that must start together
+	StartsLater bool // its pods are created when those of other parts run or have finished
+
+	podsPerReplica int // 0: the part is not divided into replicas of several pods
+	minPerReplica  int
+	indexLabel     string
+	levels         levels // of the part, or of each of its replicas of several pods
+	segments       segments
+}
+
+// levels is a topology constraint as users write it.
+type levels struct{ topology, required, preferred string }
+
+// segments divide the pods of a role by their index.
+type segments struct {
+	levels
+
+	size  int // 0: there are none
+	first int // the lowest index that counts towards the size of the first segment
+}
+
+// Part returns a part by name, nil if there is none.
+func (l *Layout) Part(name string) *Part {
+	if k := slices.IndexFunc(l.Parts, func(p Part) bool { return p.Name == name }); k >= 0 {
+		return &l.Parts[k]
+	}
+	return nil
+}
+
+// PartName returns the name of the part that the labels of a pod put it in. The layout may lack that part.
+func (l *Layout) PartName(labels map[string]string, isLeader bool) string {
+	switch {
+	case l.HasLeaders && !isLeader:
+		return l.Parts[1].Name
+	case l.HasLeaders, len(l.partLabels) == 0 && len(l.Parts) > 0:
+		return l.Parts[0].Name
+	}
+	for _, key := range l.partLabels {
+		if name := labels[key]; name != "" {
+			return strings.ToLower(name)
+		}
+	}
+	return ""
+}
+
+// Index returns the number of the replica that a pod belongs to, 0 if its labels do not say.
+func (p *Part) Index(labels map[string]string) int {
+	index, _ := strconv.ParseUint(labels[p.indexLabel], 10, 31)
+	return int(index)
+}
+
+// MinPerReplica returns how many pods of each replica belong to the minimum.
+func (p *Part) MinPerReplica() int { return cmp.Or(p.minPerReplica, p.Min) }
+
+// Topology returns a new constraint for a pod of a part, with those of the parts above it; nil if there are none.
+func (l *Layout) Topology(p *Part, labels map[string]string) *snapshot.TopologyConstraint {
+	var parent *snapshot.TopologyConstraint
+	if p.Parent != "" {
+		parent = l.Topology(l.Part(p.Parent), nil)
+	}
+	name, index := p.Name, p.Index(labels)
+	if p.podsPerReplica > 0 {
+		name = fmt.Sprintf("%s-replica-%d", p.Name, index)
+	}
+	parent = p.levels.below(parent, name)
+	if s := p.segments; s.size > 0 && (s.required != "" || s.preferred != "") {
+		role := p.Name
+		if l.HasLeaders {
+			role, parent = l.Parts[1].Name, nil // the leader and the first workers have to name the same subgroup
+		}
+		return s.below(parent, fmt.Sprintf("%s-segment-%d", role, max(0, index-s.first)/s.size))
+	}
+	return parent
+}
+
+// below returns the constraint of a subgroup, or that of its parent if it has none of its own.
+func (l levels) below(parent *snapshot.TopologyConstraint, subgroup string) *snapshot.TopologyConstraint {
+	if l == (levels{}) {
+		return parent
+	}
+	return &snapshot.TopologyConstraint{
+		Subgroup:       subgroup,
+		Parent:         parent,
+		Topology:       l.topology,
+		RequiredLevel:  l.required,
+		PreferredLevel: l.preferred,
+	}
+}
+
+// Required returns the names of the parts that make up the minimum. Where the layout leaves a choice, those with the
+// lowest rank are taken. rank is called for parts with pods.
+func (l *Layout) Required(rank func(*Part) int64) map[string]bool {
+	children := map[string][]*Part{}
+	for k := range l.Parts {
+		children[l.Parts[k].Parent] = append(children[l.Parts[k].Parent], &l.Parts[k])
+	}
+	type choice struct {
+		names []string
+		rank  int64 // the highest of its parts
+	}
+	var choose func(parent string, n int) choice
+	choose = func(parent string, n int) (all choice) {
+		var choices []choice
+		for _, p := range children[parent] {
+			if p.HasParts {
+				choices = append(choices, choose(p.Name, p.MinParts))
+			} else {
+				choices = append(choices, choice{[]string{p.Name}, rank(p)})
+			}
+		}
+		slices.SortStableFunc(choices, func(a, b choice) int { return cmp.Compare(a.rank, b.rank) })
+		for _, c := range choices[:min(n, len(choices))] {
+			all = choice{append(all.names, c.names...), c.rank}
+		}
+		return all
+	}
+	required := map[string]bool{}
+	for _, name := range choose("", l.MinParts).names {
+		required[name] = true
+	}
+	return required
+}

@@ -1,0 +1,164 @@
+package kinds
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// maxParts limits the roles or subgroups of a gang. A decision goes through all pods of the gang for each of them.
+const maxParts = 1000
+
+// roleAnnotations are those that are read at the path annotations of a role.
+var roleAnnotations = []string{
+	v1alpha1.BatchMinMemberAnnotation, v1alpha1.TopologyAnnotation, v1alpha1.TopologyRequiredAnnotation,
+	v1alpha1.TopologyPreferredAnnotation, v1alpha1.SegmentSizeAnnotation, v1alpha1.SegmentRequiredAnnotation,
+	v1alpha1.SegmentPreferredAnnotation,
+}
+
+// Read returns the gang that an object describes, nil if its kind describes none.
+func (t Table) Read(u *unstructured.Unstructured) *Layout {
+	kind := u.GroupVersionKind().GroupKind()
+	if !t.IsGang(kind) {
+		return nil
+	}
+	r := &reader{top: field{object: u.Object, value: u.Object}}
+	var l *Layout
+	if kind == PodGroup {
+		l = r.podGroup()
+	} else {
+		l = r.workload(t[kind])
+	}
+	if r.err != nil {
+		return &Layout{Invalid: r.err.Error(), Labels: l.Labels}
+	}
+	return l
+}
+
+// reader reads the fields of an object, and keeps the first error.
+type reader struct {
+	top field
+	err error
+}
+
+func (r *reader) fail(format string, args ...any) { r.err = cmp.Or(r.err, fmt.Errorf(format, args...)) }
+
+func (r *reader) count(f field, unset int) int {
+	n, err := f.count(unset)
+	r.err = cmp.Or(r.err, err)
+	return n
+}
+
+// role is a role of a kind, and the field of an object that describes it.
+type role struct {
+	*v1alpha1.WorkloadRole
+	field
+}
+
+func (r role) name() string { return strings.ToLower(cmp.Or(r.Name, r.key)) }
+
+func rolesOf(kind *v1alpha1.WorkloadKind, top field) (roles []role) {
+	for k := range kind.Roles {
+		for _, f := range top.all(kind.Roles[k].Path) {
+			roles = append(roles, role{&kind.Roles[k], f})
+		}
+	}
+	return roles
+}
+
+func (r *reader) workload(kind *v1alpha1.WorkloadKind) *Layout {
+	roles := rolesOf(kind, r.top)
+	l := &Layout{partLabels: kind.RoleLabels, HasLeaders: kind.Roles[0].Leader, Gangs: 1}
+	if len(roles) == 0 || l.HasLeaders && len(roles) < len(kind.Roles) {
+		r.err = errors.New(strings.Trim(kind.Roles[len(kind.Roles)-1].Path, ".*") + ": required")
+		return l
+	}
+	if len(roles) > maxParts {
+		r.fail("spec: a gang may have at most %d roles; got %d", maxParts, len(roles))
+		return l
+	}
+	pods := 0
+	for k, role := range roles {
+		p := r.part(role)
+		p.StartsLater = k > 0 && slices.ContainsFunc(role.StartsLater, role.holds)
+		if p.Name == "" || l.Part(p.Name) != nil {
+			r.fail("%s: each role needs a name of its own", role.path)
+		}
+		l.Parts = append(l.Parts, p)
+		pods += p.Pods
+		if pods > ray.MaxPods {
+			r.fail("%s: a workload may have at most %d pods; got %d", role.path, ray.MaxPods, pods)
+			return l
+		}
+	}
+	if l.HasLeaders {
+		l.divideByLeaders(roles[0].holds(roles[0].Excluded))
+	}
+	l.MinParts = max(1, r.count(r.top.at(kind.MinRoles), len(l.Parts)))
+	l.lowerMinimum(r.count(r.top.at(kind.MinMember...), pods))
+	return l
+}
+
+func (r *reader) part(role role) Part {
+	annotations := role.at(role.Annotations)
+	text := func(key string) string { return annotations.child(key).text() }
+	topology := text(v1alpha1.TopologyAnnotation)
+	replicas := r.count(role.at(role.Replicas), 1)
+	p := Part{Name: role.name(), Pods: replicas, Min: replicas, indexLabel: role.IndexLabel}
+	p.levels = levels{topology, text(v1alpha1.TopologyRequiredAnnotation), text(v1alpha1.TopologyPreferredAnnotation)}
+	if role.PodsPerReplica != "" {
+		each := r.count(role.at(role.PodsPerReplica), 1)
+		p.podsPerReplica = each
+		p.minPerReplica = min(each, r.count(annotations.child(v1alpha1.BatchMinMemberAnnotation), each))
+		p.Pods, p.Min = replicas*each, replicas*p.minPerReplica
+	}
+	if role.IndexLabel != "" {
+		p.segments = segments{
+			levels: levels{
+				topology, text(v1alpha1.SegmentRequiredAnnotation), text(v1alpha1.SegmentPreferredAnnotation),
+			},
+			size: r.count(role.at(role.SegmentSize), r.count(annotations.child(v1alpha1.SegmentSizeAnnotation), 0)),
+		}
+	}
+	if role.Elastic {
+		p.Min = 0
+	}
+	return p
+}
+
+// divideByLeaders turns the layout of all replicas into that of one. If the workers fill their segments without the
+// leader, it is an extra pod of the first one.
+func (l *Layout) divideByLeaders(excluded bool) {
+	leader, workers := &l.Parts[0], &l.Parts[1]
+	l.Gangs = leader.Pods
+	leader.Pods, leader.Min = 1, 1
+	workers.Pods, workers.Min = max(0, workers.Pods-1), max(0, workers.Min-1)
+	if size := workers.segments.size; size > 0 && workers.Pods%size == 0 {
+		workers.segments.first = 1
+	}
+	if !excluded {
+		leader.segments = workers.segments
+	}
+}
+
+// lowerMinimum divides the minimum of the gang among its roles. The small ones come first: a master or launcher.
+func (l *Layout) lowerMinimum(left int) {
+	var parts []*Part
+	for k := range l.Parts {
+		parts = append(parts, &l.Parts[k])
+	}
+	slices.SortStableFunc(parts, func(a, b *Part) int {
+		return cmp.Or(cmp.Compare(a.Pods, b.Pods), cmp.Compare(a.Name, b.Name))
+	})
+	for _, p := range parts {
+		p.Min = min(p.Min, left)
+		left -= p.Min
+	}
+}

@@ -1,0 +1,171 @@
+// Package demand describes the resource demand of a RayCluster and the state of its nodes, independent of the protocol
+// of the Ray head. It computes the replicas that the demand needs.
+//
+// All lists are sorted, so that equal answers of a head are equal values.
+package demand
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// State is the state of a RayCluster.
+type State struct {
+	Session  string    // changes when a head without fault tolerance restarts
+	Requests []Request // pending tasks and actors
+	Gangs    []Gang    // pending placement groups
+	Nodes    []Node    // alive ones, with the head
+
+	// Minimum is what a program has asked for with request_resources, as Ray Data and Ray Train do: these bundles are
+	// to fit on the nodes, whatever runs there.
+	Minimum []Request
+}
+
+// Size counts the nodes, requests and bundles, and the custom resources and selectors of each. The work for a state
+// grows with it.
+func (s *State) Size() (n int) {
+	for _, r := range slices.Concat(s.Requests, s.Minimum) {
+		n += r.Shape.size()
+	}
+	for _, g := range s.Gangs {
+		for _, b := range g.Bundles {
+			n += b.size()
+		}
+	}
+	for _, node := range s.Nodes {
+		n += node.Total.size() + node.Free.size()
+	}
+	return n
+}
+
+// Shape is a set of Ray's logical resources: what a task, actor or bundle requests, or what a node declares. The limits
+// of containers may differ.
+type Shape struct {
+	snapshot.Resources
+
+	Accelerator string     // required GPU model in Ray's spelling ("A10G"); "" for any
+	Custom      []Custom   // by name
+	Selector    []Selector // all must match; without Ray's fallbacks
+}
+
+func (s *Shape) size() int { return 1 + len(s.Custom) + len(s.Selector) }
+
+// AcceleratorPrefix is the prefix of the resource for a GPU model. A node has 1 of it, and a task requests 0.001.
+const AcceleratorPrefix = "accelerator_type:"
+
+// Custom is a custom resource.
+type Custom struct {
+	Name  string
+	Milli int64 // thousandths
+}
+
+// Selector is a requirement on a label of a node.
+type Selector struct {
+	Key    string
+	Not    bool     // the label must have none of the values
+	Values []string // sorted
+}
+
+// Request is a number of equal tasks or actors that can start one by one.
+type Request struct {
+	Shape Shape
+	Count int64
+}
+
+// Gang is a pending placement group, without the bundles that are placed.
+type Gang struct {
+	ID            string // of the placement group, in hexadecimal; "" if unknown
+	Bundles       []Shape
+	SeparateNodes bool // STRICT_SPREAD: no two bundles on one node
+	SameNode      bool // STRICT_PACK: all bundles on one node
+}
+
+// Status is the state of a node.
+type Status string
+
+// Statuses of nodes that are alive.
+const (
+	Unknown  Status = "Unknown" // treated as busy
+	Running  Status = "Running"
+	Idle     Status = "Idle"
+	Draining Status = "Draining"
+)
+
+// Node is a Ray node.
+type Node struct {
+	ID       string // in hexadecimal
+	Pod      string // "": not created by KubeRay
+	Group    string // the worker group, or the head group
+	Status   Status
+	IdleFor  time.Duration // zero while busy
+	Activity []string      // why it is busy, as reported by Ray
+	Total    Shape         // declared resources
+	Free     Shape
+}
+
+// Node returns the Ray node of a pod. If its container has restarted, it may have two: the old one is still draining.
+func (s *State) Node(pod string) (Node, bool) {
+	var found *Node
+	for k := range s.Nodes {
+		if n := &s.Nodes[k]; n.Pod == pod && (found == nil || found.Status == Draining) {
+			found = n
+		}
+	}
+	if found == nil || pod == "" {
+		return Node{}, false
+	}
+	return *found, true
+}
+
+// Waiting reports whether any task, actor or placement group is pending.
+func (s *State) Waiting() bool { return len(s.Requests) > 0 || len(s.Gangs) > 0 }
+
+// HasWork reports whether any node is not idle. That may be a node without a pod of the cluster.
+func (s *State) HasWork() bool {
+	return slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Status != Idle })
+}
+
+// String formats a shape for messages: "1 GPU, 4 CPUs, A10G, license 1".
+func (s Shape) String() string {
+	var parts []string
+	if !s.IsZero() {
+		parts = append(parts, s.Resources.String())
+	}
+	if s.Accelerator != "" {
+		parts = append(parts, s.Accelerator)
+	}
+	for _, c := range s.Custom {
+		parts = append(parts, c.Name+" "+snapshot.FormatMilli(c.Milli))
+	}
+	for _, sel := range s.Selector {
+		parts = append(parts, sel.String())
+	}
+	if len(parts) == 0 {
+		return "nothing"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// String formats a selector as Kubernetes does: "zone in (a,b)".
+func (s Selector) String() string {
+	verb := "in"
+	if s.Not {
+		verb = "notin"
+	}
+	return fmt.Sprintf("%s %s (%s)", s.Key, verb, strings.Join(s.Values, ","))
+}
+
+// Compare orders shapes by GPUs, memory and CPUs, the largest first, and then by their text.
+func Compare(a, b Shape) int {
+	return cmp.Or(
+		cmp.Compare(b.MilliGPU, a.MilliGPU),
+		cmp.Compare(b.Memory, a.Memory),
+		cmp.Compare(b.MilliCPU, a.MilliCPU),
+		cmp.Compare(a.String(), b.String()),
+	)
+}

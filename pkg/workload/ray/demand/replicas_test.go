@@ -1,0 +1,176 @@
+package demand
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+func shape(gpus, cpus int64) Shape {
+	return Shape{Resources: snapshot.Resources{MilliGPU: 1000 * gpus, MilliCPU: 1000 * cpus}}
+}
+
+func bundles(n int, s Shape) []Shape { return slices.Repeat([]Shape{s}, n) }
+
+func TestDesiredReplicas(t *testing.T) {
+	cpu := Group{Name: "cpu", Host: shape(0, 8), Max: 10}
+	small := Group{Name: "small", Host: shape(1, 4), Max: 4}
+	big := Group{Name: "big", Host: shape(4, 48), Max: 2}
+	has := func(g Group, replicas int) Group { g.Replicas = replicas; return g }
+	cases := map[string]struct {
+		state  State
+		groups []Group
+		want   map[string]int
+		unmet  int
+	}{
+		"no demand": {State{}, []Group{has(small, 2)}, map[string]int{"small": 2}, 0},
+		"placement group": {State{Gangs: []Gang{{Bundles: bundles(4, shape(1, 0))}}},
+			[]Group{small}, map[string]int{"small": 4}, 0},
+		"placement group too large": {State{Gangs: []Gang{{Bundles: bundles(5, shape(1, 0))}}},
+			[]Group{small}, map[string]int{"small": 0}, 1},
+		"placement group after one that is too large": {
+			State{Gangs: []Gang{{Bundles: bundles(5, shape(1, 0))}, {Bundles: bundles(2, shape(1, 0))}}},
+			[]Group{small}, map[string]int{"small": 2}, 1,
+		},
+		"STRICT_SPREAD": {
+			State{Gangs: []Gang{{Bundles: bundles(2, shape(1, 0)), SeparateNodes: true}}},
+			[]Group{big}, map[string]int{"big": 2}, 0,
+		},
+		"STRICT_SPREAD beyond maxReplicas": {
+			State{Gangs: []Gang{{Bundles: bundles(3, shape(1, 0)), SeparateNodes: true}}},
+			[]Group{big}, map[string]int{"big": 0}, 1,
+		},
+		"STRICT_PACK": {State{Gangs: []Gang{{Bundles: bundles(3, shape(1, 0)), SameNode: true}}},
+			[]Group{small, big}, map[string]int{"small": 0, "big": 1}, 0},
+		"several tasks per node": {State{Requests: []Request{{shape(0, 1), 20}}},
+			[]Group{cpu}, map[string]int{"cpu": 3}, 0},
+		"more tasks than capacity": {State{Requests: []Request{{shape(1, 1), 9}}},
+			[]Group{small}, map[string]int{"small": 4}, 1},
+		"replicas without a node": {State{Requests: []Request{{shape(1, 1), 2}}},
+			[]Group{has(small, 2)}, map[string]int{"small": 2}, 0},
+		"free capacity": {
+			State{
+				Requests: []Request{{shape(1, 1), 1}},
+				Nodes:    []Node{{Group: "small", Status: Idle, Free: shape(1, 4), Total: shape(1, 4)}},
+			}, []Group{has(small, 1)}, map[string]int{"small": 1}, 0,
+		},
+		"draining node": {
+			State{
+				Requests: []Request{{shape(1, 1), 1}},
+				Nodes:    []Node{{Group: "small", Status: Draining, Free: shape(1, 4)}},
+			}, []Group{has(small, 1)}, map[string]int{"small": 2}, 0,
+		},
+		"task without GPUs": {State{Requests: []Request{{shape(0, 4), 1}}},
+			[]Group{small, cpu}, map[string]int{"small": 0, "cpu": 1}, 0},
+		"two hosts per replica": {State{Requests: []Request{{shape(1, 1), 2}}},
+			[]Group{{Name: "pair", Host: shape(1, 4), Hosts: 2, Max: 3}}, map[string]int{"pair": 1}, 0},
+		"accelerator type": {
+			State{Requests: []Request{{Shape{Resources: shape(1, 0).Resources, Accelerator: "A10G"}, 1}}},
+			[]Group{small, {Name: "g5", Host: Shape{Resources: shape(1, 4).Resources, Accelerator: "A10G"}, Max: 1}},
+			map[string]int{"small": 0, "g5": 1}, 0,
+		},
+		"label selector": {
+			State{
+				Requests: []Request{
+					{
+						Shape{
+							Resources: shape(1, 0).Resources,
+							Selector:  []Selector{{Key: "zone", Values: []string{"b"}}},
+						}, 1,
+					},
+				},
+			}, []Group{small, {Name: "b", Host: shape(1, 4), Labels: map[string]string{"zone": "b"}, Max: 1}},
+			map[string]int{"small": 0, "b": 1}, 0,
+		},
+		"many tasks without resources": {State{Requests: []Request{{Shape{}, 1 << 60}}},
+			[]Group{cpu}, map[string]int{"cpu": 1}, 0},
+	}
+	for name, c := range cases {
+		t.Run(name, func(t *testing.T) {
+			before := fmt.Sprintf("%+v", c.state)
+			got, unmet := DesiredReplicas(&c.state, c.groups)
+			if diff := cmp.Diff(c.want, replicas(got)); diff != "" {
+				t.Errorf("-want +got:\n%s", diff)
+			}
+			if len(unmet) != c.unmet {
+				t.Errorf("got unmet requests %+v, want %d", unmet, c.unmet)
+			}
+			if fmt.Sprintf("%+v", c.state) != before {
+				t.Error("the state was changed")
+			}
+		})
+	}
+}
+
+func replicas(desired map[string]GroupSize) map[string]int {
+	out := map[string]int{}
+	for name, g := range desired {
+		out[name] = g.Replicas
+	}
+	return out
+}
+
+// The replicas for a placement group are a batch, because it needs all of them. Those for tasks are not.
+func TestBatches(t *testing.T) {
+	s := &State{
+		Gangs: []Gang{
+			{Bundles: bundles(3, shape(1, 0))},
+			{Bundles: bundles(9, shape(1, 0))},
+			{Bundles: bundles(2, shape(1, 0))},
+		},
+		Requests: []Request{{shape(1, 0), 2}},
+		Nodes:    []Node{{Group: "w", Status: Idle, Free: shape(1, 4), Total: shape(1, 4)}},
+	}
+	got, _ := DesiredReplicas(s, []Group{{Name: "w", Host: shape(1, 4), Replicas: 1, Max: 8}})
+	if diff := cmp.Diff(map[string]GroupSize{"w": {Replicas: 7, Batches: []int{2, 2}}}, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestCustomResources(t *testing.T) {
+	license := Shape{Custom: []Custom{{Name: "license", Milli: 500}}}
+	host := Shape{Resources: shape(0, 1).Resources, Custom: []Custom{{Name: "license", Milli: 1000}}}
+	s := &State{Requests: []Request{{license, 3}}, Nodes: []Node{{Group: "w", Free: host, Total: host}}}
+	got, _ := DesiredReplicas(s, []Group{{Name: "w", Host: host, Replicas: 1, Max: 5}})
+	if got["w"].Replicas != 2 || s.Nodes[0].Free.Custom[0].Milli != 1000 || host.Custom[0].Milli != 1000 {
+		t.Errorf("got %v with the state %+v, want 2 replicas and an unchanged state", got, s)
+	}
+}
+
+// Users control what a head reports. It must not delay a decision.
+func TestMaxFitChecks(t *testing.T) {
+	huge := &State{Requests: []Request{{shape(0, 1), 1 << 60}}, Gangs: []Gang{{Bundles: bundles(100_000, shape(1, 0))}}}
+	for n := range 5000 {
+		huge.Requests = append(huge.Requests, Request{
+			Shape{Resources: shape(1, 0).Resources, Custom: []Custom{{Name: fmt.Sprint(n), Milli: 1}}},
+			1,
+		})
+	}
+	started := time.Now()
+	desired, unmet := DesiredReplicas(huge, []Group{
+		{Name: "cpu", Host: shape(0, 8), Max: math.MaxInt32},
+		{Name: "gpu", Host: shape(1, 8), Max: math.MaxInt32},
+	})
+	if took := time.Since(started); took > 5*time.Second { // 50 ms on an idle machine
+		t.Errorf("took %s", took)
+	}
+	if len(unmet) == 0 || desired["cpu"].Replicas > maxNewReplicas || desired["gpu"].Replicas > maxNewReplicas {
+		t.Errorf("got %v and %d unmet requests, want at most %d new replicas", desired, len(unmet), maxNewReplicas)
+	}
+}
+
+func TestManyTasks(t *testing.T) {
+	host := Shape{Resources: snapshot.Resources{MilliCPU: 8000, Memory: 10}}
+	got, unmet := DesiredReplicas(&State{
+		Requests: []Request{{Shape{Resources: snapshot.Resources{MilliCPU: 1000, Memory: 3}}, 7}},
+	}, []Group{{Name: "w", Host: host, Max: 9}})
+	if got["w"].Replicas != 3 || len(unmet) > 0 { // memory for three on each
+		t.Errorf("got %v, unmet %+v", got, unmet)
+	}
+}

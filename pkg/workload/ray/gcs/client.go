@@ -1,0 +1,155 @@
+package gcs
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+
+	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
+)
+
+// Target is a head and how to connect to it.
+type Target struct {
+	UID     string      // of the RayCluster
+	Name    string      // "namespace/name", for messages
+	Address string      // host:port of the GCS
+	Token   *Token      // nil: no token is required; compared by pointer
+	TLS     *tls.Config // nil: plain text, which is Ray's default; compared by pointer
+}
+
+// Dialer opens connections.
+type Dialer func(ctx context.Context, address string) (net.Conn, error)
+
+// Client calls one head over one connection, which is opened with the first call.
+type Client struct {
+	target  Target
+	timeout time.Duration
+	conn    *grpc.ClientConn
+	api     autoscalerpb.AutoscalerStateServiceClient
+}
+
+// passiveRetryInterval is the time between two calls of a passive head, which is about to be promoted.
+const passiveRetryInterval = 200 * time.Millisecond
+
+// NewClient returns a client whose calls take at most timeout.
+func NewClient(t Target, dial Dialer, timeout time.Duration) (*Client, error) {
+	secure := insecure.NewCredentials()
+	if t.TLS != nil {
+		secure = credentials.NewTLS(t.TLS)
+	}
+	// The dialer resolves names. HTTP proxies of the environment are not for pods of the same cluster.
+	options := []grpc.DialOption{
+		grpc.WithTransportCredentials(secure),
+		grpc.WithContextDialer(dial),
+		grpc.WithNoProxy(),
+		grpc.WithDisableServiceConfig(),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessageSize), grpc.ForceCodecV2(newLimitedCodec())),
+	}
+	if t.Token != nil {
+		options = append(options, grpc.WithPerRPCCredentials(t.Token))
+	}
+	conn, err := grpc.NewClient("passthrough:///"+t.Address, options...)
+	if err != nil {
+		return nil, fmt.Errorf("connect to Ray head of %s at %s: %w", t.Name, t.Address, err)
+	}
+	return &Client{
+		target:  t,
+		timeout: timeout,
+		conn:    conn,
+		api:     autoscalerpb.NewAutoscalerStateServiceClient(conn),
+	}, nil
+}
+
+// Close closes the connection and cancels running calls.
+func (c *Client) Close() error { return c.conn.Close() }
+
+// Status returns the cluster's resource demand and the state of its nodes.
+func (c *Client) Status(ctx context.Context) (demand.State, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout) // for both calls
+	defer cancel()
+	reply, err := call(ctx, c, c.api.GetClusterStatus, &autoscalerpb.GetClusterStatusRequest{})
+	if err != nil {
+		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s at %s: %w",
+			c.target.Name, c.target.Address, err)
+	}
+	state := Read(reply)
+	if len(state.Minimum) == 0 {
+		state.Minimum, err = c.storedMinimum(ctx)
+	}
+	if err != nil {
+		return demand.State{}, fmt.Errorf("get requested resources from Ray head of %s: %w", c.target.Name, err)
+	}
+	if size := state.Size(); size > maxStateSize {
+		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s: %w",
+			c.target.Name, ErrAnswerTooLarge)
+	}
+	return state, nil
+}
+
+// call calls a method within the client's timeout. While the head is passive, it retries.
+func call[Request, Reply any](ctx context.Context, c *Client,
+	method func(context.Context, Request, ...grpc.CallOption) (Reply, error), in Request,
+) (Reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	var passive error
+	for {
+		out, err := method(ctx, in)
+		switch {
+		case err == nil:
+			return out, nil
+		case Passive(err):
+			passive = err
+		case passive != nil && status.Code(err) == codes.DeadlineExceeded:
+			return out, passive // says more than the timeout
+		case c.target.Token != nil && Denied(err):
+			c.target.Token.rejected()
+			return out, err
+		default:
+			return out, err
+		}
+		select {
+		case <-ctx.Done():
+			return out, passive
+		case <-time.After(passiveRetryInterval):
+		}
+	}
+}
+
+// Passive reports whether a head rejected a call because it is not the leader, or not yet.
+func Passive(err error) bool {
+	s, ok := statusOf(err)
+	return ok && (strings.Contains(s.Message(), "passive (read-only) mode") ||
+		strings.Contains(s.Message(), "GcsPassive"))
+}
+
+// Denied reports whether a head rejected the token.
+func Denied(err error) bool {
+	s, _ := statusOf(err)
+	return s.Code() == codes.Unauthenticated || s.Code() == codes.PermissionDenied
+}
+
+// Unsupported reports whether the Ray version of a head does not have the method.
+func Unsupported(err error) bool {
+	s, _ := statusOf(err)
+	return s.Code() == codes.Unimplemented
+}
+
+func statusOf(err error) (*status.Status, bool) {
+	var s interface{ GRPCStatus() *status.Status }
+	if !errors.As(err, &s) {
+		return nil, false
+	}
+	return s.GRPCStatus(), true
+}

@@ -1,0 +1,118 @@
+package ray
+
+import (
+	"encoding/json"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
+)
+
+// HostOf returns the resources and labels that a node of the i-th worker group will declare to Ray. KubeRay takes them
+// from the group's resources, rayStartParams and the first container, in this order. The GPU model is unknown before
+// a node has started.
+func HostOf(rc *rayv1.RayCluster, i int) (demand.Shape, map[string]string) {
+	g := &rc.Spec.WorkerGroupSpecs[i]
+	params := maps.Clone(g.RayStartParams)
+	if params == nil {
+		params = map[string]string{}
+	}
+	custom := overridden(params, g.Resources)
+	if text := params["resources"]; custom == nil && text != "" {
+		custom = parseCustom(text)
+	}
+	if len(g.Template.Spec.Containers) > 0 {
+		inferred(params, g.Template.Spec.Containers[0].Resources)
+	}
+	shared, err := sharing.RequestOf(&corev1.Pod{ObjectMeta: g.Template.ObjectMeta, Spec: g.Template.Spec})
+	if _, there := params["num-gpus"]; !there && err == nil && shared.GPUs > 0 { // capmgr's webhook tells Ray
+		params["num-gpus"] = strconv.Itoa(shared.GPUs)
+	}
+	var shape demand.Shape
+	shape.MilliCPU = 1000 * parsed(params["num-cpus"])
+	shape.MilliGPU = 1000 * parsed(params["num-gpus"])
+	shape.Memory = parsed(params["memory"])
+	for _, name := range slices.Sorted(maps.Keys(custom)) {
+		if model, ok := strings.CutPrefix(name, demand.AcceleratorPrefix); ok {
+			shape.Accelerator = model
+			continue
+		}
+		shape.Custom = append(shape.Custom, demand.Custom{
+			Name:  name,
+			Milli: int64(math.Round(min(custom[name], maxAmount) * 1000)),
+		})
+	}
+	return shape, g.Labels
+}
+
+// maxAmount is more than any node has; thousandths of it do not overflow.
+const maxAmount = 1 << 40
+
+// overridden replaces start parameters by the group's resources, and returns the custom resources.
+func overridden(params map[string]string, own map[string]string) (custom map[string]float64) {
+	for name, text := range own {
+		q, err := resource.ParseQuantity(boundQuantity(text))
+		if err != nil {
+			continue // KubeRay ignores it, too
+		}
+		switch lower := strings.ToLower(name); {
+		case lower == "cpu":
+			params["num-cpus"] = strconv.FormatInt(q.Value(), 10)
+		case lower == "memory":
+			params["memory"] = strconv.FormatInt(q.Value(), 10)
+		case strings.HasSuffix(lower, "gpu"):
+			params["num-gpus"] = strconv.FormatInt(q.Value(), 10)
+		default:
+			if custom == nil {
+				custom = map[string]float64{}
+			}
+			custom[name] = q.AsApproximateFloat64()
+		}
+	}
+	return custom
+}
+
+// parseCustom parses the start parameter resources: JSON with shell quotes, such as '"{\"x\": 1}"'.
+func parseCustom(text string) map[string]float64 {
+	text = strings.Trim(text, `'"`)
+	text = strings.ReplaceAll(text, `\"`, `"`)
+	var custom map[string]float64
+	if json.Unmarshal([]byte(text), &custom) != nil {
+		return nil // ray start fails, too
+	}
+	maps.DeleteFunc(custom, func(_ string, amount float64) bool { return !(amount > 0) })
+	return custom
+}
+
+// inferred adds parameters from the resources of the container.
+func inferred(params map[string]string, r corev1.ResourceRequirements) {
+	set := func(key string, q resource.Quantity) {
+		if _, there := params[key]; !there && !q.IsZero() {
+			params[key] = strconv.FormatInt(q.Value(), 10)
+		}
+	}
+	set("num-cpus", r.Limits[corev1.ResourceCPU])
+	set("num-cpus", r.Requests[corev1.ResourceCPU])
+	set("memory", r.Limits[corev1.ResourceMemory])
+	for _, name := range slices.Sorted(maps.Keys(r.Limits)) {
+		if strings.HasSuffix(string(name), "gpu") || strings.HasPrefix(string(name), "nvidia.com/mig-") {
+			set("num-gpus", r.Limits[name])
+		}
+	}
+}
+
+func parsed(text string) int64 {
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || n < 0 {
+		return 0
+	}
+	return min(n, maxAmount)
+}
