@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/capmgr/capmgr/api/tags"
-	"github.com/capmgr/capmgr/test/fakeaws/iam"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws/iam"
 )
 
 const testCluster = "ray-prod"

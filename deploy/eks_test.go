@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"sigs.k8s.io/yaml"
 
-	"github.com/capmgr/capmgr/test/fakeaws/iam"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws/iam"
 )
 
 // The second file for eksctl differs from the first only in how GPU nodes pull images.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/capmgr/capmgr/test/fakeaws/iam"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws/iam"
 )
 
 type statement iam.Statement

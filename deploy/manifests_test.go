@@ -21,7 +21,7 @@ import (
 	"github.com/capmgr/capmgr/deploy"
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/manager/webhook"
-	"github.com/capmgr/capmgr/test/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
 func TestConfigurationsAreValid(t *testing.T) {

@@ -18,8 +18,8 @@ if [[ $version != "v$chart" ]]; then
   echo "deploy/chart/Chart.yaml has version $chart: set version and appVersion for $version, and run make generate" >&2
   exit 1
 fi
-if [[ ! -d test/releases/$version ]]; then
-  echo "test/releases/$version is missing: run test/releases/record.sh $version, and commit it" >&2
+if [[ ! -d test/conformance/releases/$version ]]; then
+  echo "test/conformance/releases/$version is missing: run test/conformance/releases/record.sh $version, and commit it" >&2
   exit 1
 fi
 platforms=${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/config"
-	"github.com/capmgr/capmgr/test/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
 // useAccount lets commands call a fake AWS.

@@ -13,7 +13,7 @@ import (
 	kubefake "k8s.io/client-go/kubernetes/fake"
 
 	"github.com/capmgr/capmgr/pkg/cli/config"
-	"github.com/capmgr/capmgr/test/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
 const testLaunchConfig = `

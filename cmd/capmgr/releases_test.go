@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/pflag"
 )
 
-var recordedVersion = flag.String("record", "", "write flags.txt of this version in test/releases")
+var recordedVersion = flag.String("record", "", "write flags.txt of this version in test/conformance/releases")
 
 // TestReleasedFlags: the commands and flags of each released version still exist.
 func TestReleasedFlags(t *testing.T) {
-	const releases = "../../test/releases"
+	const releases = "../../test/conformance/releases"
 	current := commandsAndFlags(newCommand())
 	if *recordedVersion != "" {
 		text := strings.Join(current, "\n") + "\n"

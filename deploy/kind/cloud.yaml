@@ -1,5 +1,5 @@
-# The fake AWS of test/fakeaws, which adds a Node for each instance, KWOK, which simulates the kubelets of these nodes, and
-# test/fakedashboard, which simulates the dashboards of Ray heads.
+# The fake AWS of test/fakes/fakeaws, which adds a Node for each instance, KWOK, which simulates the kubelets of these nodes, and
+# test/fakes/fakedashboard, which simulates the dashboards of Ray heads.
 apiVersion: v1
 kind: Namespace
 metadata: {name: capmgr-system}

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // TestPrintOverview: each incident is named within the first lines, and lines other than commands fit the screen.

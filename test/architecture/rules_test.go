@@ -65,12 +65,12 @@ var allowedImporters = []struct {
 	by       []string
 	reason   string
 }{
-	{"k8s.io/autoscaler/cluster-autoscaler/apis/...", []string{"pkg/cloud/external", "test/fakeautoscaler"},
+	{"k8s.io/autoscaler/cluster-autoscaler/apis/...", []string{"pkg/cloud/external", "test/fakes/fakeautoscaler"},
 		"only one provider creates ProvisioningRequests"},
 	{"k8s.io/autoscaler/...", []string{"pkg/fit"}, schedulerReason},
 	{"k8s.io/kube-scheduler/...", []string{"pkg/fit"}, schedulerReason},
 	{"k8s.io/kubernetes/...", []string{"pkg/fit"}, schedulerReason},
-	{"github.com/aws/...", []string{"pkg/cloud/aws", "test/fakeaws/...", "test/moto"},
+	{"github.com/aws/...", []string{"pkg/cloud/aws", "test/fakes/fakeaws/...", "test/conformance/moto"},
 		"other packages use the interface in pkg/cloud"},
 	{"pkg/cloud/external", []string{"pkg/execute", "cmd/...", "test/..."},
 		"this provider writes to the cluster, which only pkg/execute may do"},

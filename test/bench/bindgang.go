@@ -19,8 +19,8 @@ import (
 
 	"github.com/capmgr/capmgr/api/tags"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/test/fakeaws"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 var (

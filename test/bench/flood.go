@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 const (

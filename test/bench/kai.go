@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/test/bench/decision"
-	"github.com/capmgr/capmgr/test/localcluster"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // handOver prepares a cluster that keeps running for its user, and prints commands to try.

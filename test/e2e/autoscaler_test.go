@@ -26,9 +26,9 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/fakeautoscaler"
-	"github.com/capmgr/capmgr/test/localcluster"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeautoscaler"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // autoscalerEnv is a cluster with two other autoscalers: one that handles ProvisioningRequests like Cluster Autoscaler,

@@ -59,11 +59,11 @@ func TestChartConfiguration(t *testing.T) {
 	}
 
 	// The schemas accept what users of all versions wrote.
-	values, _ := filepath.Glob("../releases/*/values.yaml")
+	values, _ := filepath.Glob("../conformance/releases/*/values.yaml")
 	for _, path := range values {
 		configOf("--values=" + path)
 	}
-	files, _ := filepath.Glob("../releases/*/config-*.yaml")
+	files, _ := filepath.Glob("../conformance/releases/*/config-*.yaml")
 	for _, path := range append(files, "../../deploy/eks/config.yaml") {
 		text, err := os.ReadFile(path)
 		if err == nil {

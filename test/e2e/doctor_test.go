@@ -20,8 +20,8 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/tags"
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
-	"github.com/capmgr/capmgr/test/fakeaws"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestDoctor runs the command against deploy/kind as it is shipped, and then after one mistake of each kind.

@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/api/tags"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
-	"github.com/capmgr/capmgr/test/fakeaws"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestEKS runs a gang with the manifests and the configuration of deploy/eks. The Auto Scaling groups and the

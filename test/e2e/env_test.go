@@ -28,9 +28,9 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/fakeaws"
-	"github.com/capmgr/capmgr/test/localcluster"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestMain stops the shared clusters, and fails if a process is still running.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestFirstTeam gives a team a queue and a budget, and runs a sample of KubeRay in it. No command gets a file with the

@@ -16,8 +16,8 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/fakeaws"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestPartialGang has capacity for two of four nodes. No pod may be bound, and the two instances must be

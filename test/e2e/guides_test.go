@@ -15,10 +15,10 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/test/docs"
-	"github.com/capmgr/capmgr/test/fakeaws"
-	"github.com/capmgr/capmgr/test/fakedashboard"
-	"github.com/capmgr/capmgr/test/localcluster"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakedashboard"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // gettingStarted is the page that has a cluster of its own.

@@ -20,7 +20,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/test/docs"
-	"github.com/capmgr/capmgr/test/localcluster"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
 )
 
 // controlPlane is a control plane without the CRDs of capmgr and KubeRay.

@@ -33,7 +33,7 @@ var untestedPermissions = map[string]string{
 }
 
 // permissionsForKinds returns the permissions that the table of kinds asks for. The manager uses them only where a kind
-// is installed and has pods, as in test/samples.
+// is installed and has pods, as in test/conformance/samples.
 func permissionsForKinds() map[string]bool {
 	table, needed := kinds.BuiltIn(), map[string]bool{}
 	for _, kind := range append(slices.Collect(maps.Keys(table)), kinds.PodGroup) {

@@ -19,7 +19,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestKubernetesGangs runs the gangs of Kubernetes, whose API is not served by default: pods with a PodGroup, and a Job

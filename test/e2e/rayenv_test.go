@@ -27,10 +27,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
-	"github.com/capmgr/capmgr/test/fakedashboard"
-	"github.com/capmgr/capmgr/test/fakegcs"
-	"github.com/capmgr/capmgr/test/localcluster"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakedashboard"
+	"github.com/capmgr/capmgr/test/fakes/fakegcs"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // rayTestEnv is a cluster in which KubeRay has no batch scheduler, so that the webhook of capmgr assigns the pods.

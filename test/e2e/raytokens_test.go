@@ -16,7 +16,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestRayTokens checks that capmgr gets the tokens that KubeRay makes for RayClusters in its queues, and nothing else

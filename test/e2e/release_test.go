@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestRelease lets capmgr shrink, limit and suspend workloads. After `capmgr release`, they are as their users wrote

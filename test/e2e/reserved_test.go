@@ -13,8 +13,8 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/fakeaws"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestReservedCapacity runs the manager with the IAM policies of deploy/eks, and a cost limit that allows only reserved

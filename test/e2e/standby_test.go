@@ -14,8 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/capmgr/capmgr/test/localcluster"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestStandbyPollsRayHeads starts a second replica, which must get answers from a Ray head without changing anything.

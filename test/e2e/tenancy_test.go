@@ -23,7 +23,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 var updateTenancy = flag.Bool("update", false, "update the table in docs/security.md")

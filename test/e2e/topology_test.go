@@ -13,7 +13,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestTopology uses the files in deploy/topology. A Job waits until two nodes have the same network node.

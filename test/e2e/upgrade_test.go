@@ -13,9 +13,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/capmgr/capmgr/test/conformance/releases"
 	"github.com/capmgr/capmgr/test/docs"
-	"github.com/capmgr/capmgr/test/releases"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestUpgrade replaces the manager of the last release by the current one, while one gang is running and the nodes of
@@ -119,7 +119,7 @@ func TestUpgradeOfInstallation(t *testing.T) {
 		dir, b := checkOut(t, releases.Last), startControlPlane(t)
 		b.helm(t, "install", "capmgr", filepath.Join(dir, "deploy", "chart"), "--create-namespace", "--set=replicas=3")
 		for _, c := range section(t, "docs/operations.md", "Upgrade") { // it ends with a rollback
-			b.run(t, []docs.Command{c}, "test/releases/"+releases.Last+"/config-eks.yaml")
+			b.run(t, []docs.Command{c}, "test/conformance/releases/"+releases.Last+"/config-eks.yaml")
 			got := b.kubectl(t, "-n=capmgr-system", "get", "deployment/capmgr", "-o=jsonpath={.spec.replicas}")
 			if got != "3" {
 				t.Errorf("%s replicas after %s, want the user's 3", got, c.Text)
@@ -132,8 +132,8 @@ func TestUpgradeOfInstallation(t *testing.T) {
 	t.Run("c3e290f", func(t *testing.T) {
 		b := startControlPlane(t)
 		b.kubectl(t, "apply", "--server-side", "-f",
-			filepath.Join(b.root, "test", "releases", "c3e290f", "capmgr.yaml"))
-		b.run(t, section(t, "CHANGELOG.md", "Upgrade from c3e290f"), "test/releases/c3e290f/config-eks.yaml")
+			filepath.Join(b.root, "test", "conformance", "releases", "c3e290f", "capmgr.yaml"))
+		b.run(t, section(t, "CHANGELOG.md", "Upgrade from c3e290f"), "test/conformance/releases/c3e290f/config-eks.yaml")
 		left := b.kubectl(t, "-n=capmgr-system", "get",
 			"roles,rolebindings,clusterroles,clusterrolebindings,deployments",
 			"--selector=app.kubernetes.io/managed-by!=Helm", "-o=name")

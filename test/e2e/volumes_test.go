@@ -17,7 +17,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestVolumes runs gangs whose claims wait for their first consumer. kube-controller-manager binds the claims, and a

@@ -80,7 +80,7 @@ for program in {iptables,ip6tables}{,-save,-restore}; do
   ln -s xtables-nft-multi "$images/kube-proxy/usr/sbin/$program"
 done
 
-CGO_ENABLED=0 GOWORK=off go build -trimpath -ldflags '-s -w' -o "$bin/node/pause" ./test/kubelet/pause
+CGO_ENABLED=0 GOWORK=off go build -trimpath -ldflags '-s -w' -o "$bin/node/pause" ./test/conformance/kubelet/pause
 image "$(sed -n 's/.*sandbox_image = "\(.*\)"/\1/p' "$node/etc/containerd/config.toml")" "$bin/node/pause"
 kubernetes=$("$bin/node/kubeadm" config images list --kubernetes-version "$version" 2>/dev/null)
 for program in "$bin"/{etcd,kube-apiserver,kube-controller-manager} "$bin"/node/{coredns,kube-proxy,kube-scheduler}; do

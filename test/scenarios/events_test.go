@@ -20,7 +20,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/test/invariants"
+	"github.com/capmgr/capmgr/test/framework/invariants"
 )
 
 // scenario is the state of a running scenario.

@@ -25,7 +25,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/state"
-	"github.com/capmgr/capmgr/test/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
 // namespace is the default namespace.

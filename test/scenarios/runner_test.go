@@ -12,7 +12,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/test/invariants"
+	"github.com/capmgr/capmgr/test/framework/invariants"
 )
 
 // Names of files in a scenario.

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/test/invariants"
+	"github.com/capmgr/capmgr/test/framework/invariants"
 )
 
 // checkBind checks the node and the queue of a pod that was just bound.

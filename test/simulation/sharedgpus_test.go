@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/test/invariants"
+	"github.com/capmgr/capmgr/test/framework/invariants"
 )
 
 const systemNamespace = "capmgr-system"

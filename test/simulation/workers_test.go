@@ -28,7 +28,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
-	"github.com/capmgr/capmgr/test/fakekuberay"
+	"github.com/capmgr/capmgr/test/fakes/fakekuberay"
 )
 
 //go:embed testdata/worker-seeds

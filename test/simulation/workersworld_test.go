@@ -24,7 +24,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
-	"github.com/capmgr/capmgr/test/fakekuberay"
+	"github.com/capmgr/capmgr/test/fakes/fakekuberay"
 )
 
 // workersWorld has a few RayClusters with their pods and Ray nodes, KubeRay, Ray's autoscaler, users and GitOps tools.

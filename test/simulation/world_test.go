@@ -17,7 +17,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/test/fakekuberay"
+	"github.com/capmgr/capmgr/test/fakes/fakekuberay"
 )
 
 // world has the objects of the API server and the state of the cloud provider.

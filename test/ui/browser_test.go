@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/test/chromium"
+	"github.com/capmgr/capmgr/test/framework/chromium"
 )
 
 const timeout = 2 * time.Minute // the test machine may be busy

@@ -14,8 +14,8 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web"
-	"github.com/capmgr/capmgr/test/chromium"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/chromium"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // serveCluster serves a staged cluster to somebody who may see all of it.

@@ -18,8 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/test/localcluster"
-	"github.com/capmgr/capmgr/test/stack"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
+	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
 // TestManager opens the page of a manager on a local control plane, creates a workload that cannot start, reads why,

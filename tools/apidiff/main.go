@@ -1,4 +1,4 @@
-// Apidiff finds changes of the Go packages in api that break programs which import them. TestGoAPI in test/releases
+// Apidiff finds changes of the Go packages in api that break programs which import them. TestGoAPI in test/conformance/releases
 // runs it, in the root directory of the repository:
 //
 //	apidiff record            prints the declarations of the packages

@@ -1,4 +1,4 @@
-// The test suites of Kubernetes and KAI Scheduler; see test/upstream. Modules have the versions of tools/controlplane,
+// The test suites of Kubernetes and KAI Scheduler; see test/conformance/upstream. Modules have the versions of tools/controlplane,
 // so that Go compiles their packages once.
 module github.com/capmgr/capmgr/tools/upstream
 

@@ -1,6 +1,6 @@
 //go:build tools
 
-// Package upstream keeps in go.mod what the suites import. test/upstream adds their files when it builds them.
+// Package upstream keeps in go.mod what the suites import. test/conformance/upstream adds their files when it builds them.
 package upstream
 
 import (

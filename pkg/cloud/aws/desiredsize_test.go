@@ -15,7 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/tags"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/test/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
 var protected = fakeaws.GroupConfig{

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/test/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
 // account is a fake AWS account with a clock that only tests advance.

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/test/fakeaws"
+	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
 // newBlock returns an account with a managed node group for a Capacity Block that begins in an hour and lasts ten.

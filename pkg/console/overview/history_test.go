@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // TestHistory: a step that is planned again is one act, a problem keeps the time at which it was first seen, and the

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // TestSuggestionsLeadToWork: a suggestion has all limits at once. With its values, nodes are bought for the workload.

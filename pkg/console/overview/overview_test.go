@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // TestIncidents: the first screen names the cause of each incident, and says what helps.

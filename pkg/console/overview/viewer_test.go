@@ -9,7 +9,7 @@ import (
 	"unicode"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // TestHiddenNames: for a viewer who may list nothing, no text and no command of the overview names a queue, a node or a

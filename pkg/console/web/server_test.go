@@ -14,7 +14,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // start serves a staged cluster to somebody who may see some namespaces; nil: everything.

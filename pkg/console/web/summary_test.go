@@ -7,7 +7,7 @@ import (
 	"github.com/go-logr/logr/testr"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // The scheduling loop can record a cycle while a page computes its summary, and the next page shows that cycle.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
-	"github.com/capmgr/capmgr/test/incidents"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // Only one simulation runs at a time. One that panics must not keep all later ones waiting.

@@ -23,7 +23,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
-	"github.com/capmgr/capmgr/test/fakegcs"
+	"github.com/capmgr/capmgr/test/fakes/fakegcs"
 )
 
 // addRayCluster adds a RayCluster with a running head.

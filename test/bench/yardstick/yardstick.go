@@ -12,7 +12,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/capmgr/capmgr/test/localcluster"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
 )
 
 // Demand is gangs of pods, and the node groups that nodes can be added to.

@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
-	"github.com/capmgr/capmgr/test/fakegcs"
+	"github.com/capmgr/capmgr/test/fakes/fakegcs"
 )
 
 func TestMinimum(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
-	"github.com/capmgr/capmgr/test/fakegcs"
+	"github.com/capmgr/capmgr/test/fakes/fakegcs"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
-	"github.com/capmgr/capmgr/test/fakegcs"
+	"github.com/capmgr/capmgr/test/fakes/fakegcs"
 )
 
 // newCertificate writes a certificate for the name "head" with its own CA, and its key.

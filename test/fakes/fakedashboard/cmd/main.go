@@ -1,0 +1,37 @@
+// Command cmd serves the dashboards of simulated Ray heads until it is stopped. All Ray jobs run until they are
+// stopped.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/capmgr/capmgr/test/fakes/fakedashboard"
+)
+
+func main() {
+	address := flag.String("listen", "127.0.0.1:8265", "address to listen on")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	err := run(ctx, *address)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "fakedashboard:", err)
+		os.Exit(1)
+	}
+}
+
+// run serves until ctx ends.
+func run(ctx context.Context, address string) error {
+	s, err := fakedashboard.Listen(ctx, address)
+	if err != nil {
+		return err
+	}
+	s.RunAll()
+	<-ctx.Done()
+	return s.Stop()
+}
