@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
 // Record is what capmgr wrote into the worker groups of a RayCluster, by group. It is stored in an annotation of the
@@ -83,13 +84,11 @@ func (c FieldConflict) String() string {
 	return string(text)
 }
 
-const (
-	// conflictWindow is the time after which a write of another client no longer counts.
-	conflictWindow = time.Hour
-	// minPause doubles with each pause in a row, up to maxPause.
-	minPause = 5 * time.Minute
-	maxPause = time.Hour
-)
+// conflictWindow is the time after which a write by another client is forgotten.
+const conflictWindow = time.Hour
+
+// conflictPause is how long capmgr stops writing a field that another client keeps changing.
+var conflictPause = backoff.Doubling{First: 5 * time.Minute, Max: time.Hour}
 
 // RecordWrite returns the record after another write by another client. The first one may be a user's change, and
 // capmgr overwrites it. The second one pauses capmgr's writes.
@@ -102,22 +101,14 @@ func (c FieldConflict) RecordWrite(by, field string, now time.Time) FieldConflic
 	if c.Writes > 1 {
 		c.Pauses++
 		c.Writes = 0 // after the pause, capmgr overwrites one again
-		c.Until = now.Add(c.pause())
+		c.Until = now.Add(conflictPause.After(c.Pauses))
 	}
 	return c
 }
 
-// pause returns the length of the current pause.
-func (c FieldConflict) pause() time.Duration {
-	if c.Pauses == 0 {
-		return 0
-	}
-	return min(maxPause, minPause<<min(c.Pauses-1, 10))
-}
-
 // Ended reports whether the conflict has ended.
 func (c FieldConflict) Ended(now time.Time) bool {
-	return !c.Paused(now) && now.Sub(c.Last) > conflictWindow+c.pause()
+	return !c.Paused(now) && now.Sub(c.Last) > conflictWindow+conflictPause.After(c.Pauses)
 }
 
 // Paused reports whether capmgr's writes are paused.

@@ -1,6 +1,10 @@
 package gcs
 
-import "time"
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/util/backoff"
+)
 
 // breaker is a circuit breaker for a head that does not answer.
 type breaker struct {
@@ -8,12 +12,11 @@ type breaker struct {
 	openUntil time.Time // then one call is allowed
 }
 
-const (
-	// toleratedFailures in a row do not open the breaker.
-	toleratedFailures  = 3
-	minPause, maxPause = 5 * time.Second, time.Minute
-	maxPauseDoublings  = 10
-)
+// failuresToOpen is the number of consecutive failures that opens the breaker.
+const failuresToOpen = 3
+
+// breakerPause is how long the breaker stays open.
+var breakerPause = backoff.Doubling{First: 5 * time.Second, Max: time.Minute}
 
 // open reports whether calls are not allowed.
 func (b *breaker) open(now time.Time) bool { return now.Before(b.openUntil) }
@@ -25,11 +28,11 @@ func (b *breaker) suspect() bool { return b.failures > 0 }
 // target with another token or address has a new breaker.
 func (b *breaker) failed(now time.Time, permanent bool) {
 	b.failures++
-	switch excess := b.failures - toleratedFailures; {
+	switch {
 	case permanent:
-		b.openUntil = now.Add(maxPause)
-	case excess >= 0:
-		b.openUntil = now.Add(min(maxPause, minPause<<min(excess, maxPauseDoublings)))
+		b.openUntil = now.Add(breakerPause.Max)
+	case b.failures >= failuresToOpen:
+		b.openUntil = now.Add(breakerPause.After(b.failures - failuresToOpen + 1))
 	}
 }
 

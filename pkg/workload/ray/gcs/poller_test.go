@@ -93,7 +93,7 @@ func TestLast(t *testing.T) {
 			t.Errorf("head does not respond: got %+v, want the old status and an error", a)
 		}
 		f.heads["head-0"].BeSlow(false)
-		time.Sleep(maxPause)
+		time.Sleep(breakerPause.Max)
 		if a := f.last(t, "head-0"); a.Err != nil || !a.Fresh(time.Now(), 10*time.Second) {
 			t.Errorf("head responds again: got %+v, want a fresh status", a)
 		}
