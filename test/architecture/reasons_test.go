@@ -6,7 +6,6 @@ import (
 	"go/ast"
 	"go/token"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -20,29 +19,21 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// section is a section of docs/reasons.md.
-type section struct {
-	names    []string
-	examples map[string]string // by name
-}
-
-// readReasons returns the sections of docs/reasons.md by title. A reason is a heading or the first cell of a row.
-func readReasons(t *testing.T) map[string]*section {
+// readReasons returns the reasons in each section of docs/reasons.md, by its title. A reason is a heading or the first
+// cell of a row. The tests in test/scenarios check the examples on that page.
+func readReasons(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/reasons.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	entry := regexp.MustCompile("^(?:### |\\| )`([A-Za-z]+)`")
-	sections, current := map[string]*section{}, &section{}
+	sections, current := map[string][]string{}, ""
 	for line := range strings.Lines(string(text)) {
 		if title, ok := strings.CutPrefix(line, "## "); ok {
-			current = &section{examples: map[string]string{}}
-			sections[strings.TrimSpace(title)] = current
+			current = strings.TrimSpace(title)
 		} else if m := entry.FindStringSubmatch(line); m != nil {
-			current.names = append(current.names, m[1])
-		} else if example, ok := strings.CutPrefix(line, "    "); ok && len(current.names) > 0 {
-			current.examples[current.names[len(current.names)-1]] = strings.TrimSpace(example)
+			sections[current] = append(sections[current], m[1])
 		}
 	}
 	for _, title := range []string{"Gangs", "CapacityRequests", "Events"} {
@@ -65,43 +56,15 @@ func TestReasonsAreDocumented(t *testing.T) {
 		t.Errorf("plan.Reasons() differs from the constants (-constants +list):\n%s", diff)
 	}
 	sections := readReasons(t)
-	if diff := cmp.Diff(reasons, sections["Gangs"].names); diff != "" {
+	if diff := cmp.Diff(reasons, sections["Gangs"]); diff != "" {
 		t.Errorf("reasons of statuses (-code +docs):\n%s", diff)
 	}
-	if diff := cmp.Diff(v1alpha1.CapacityRequestReasons(), sections["CapacityRequests"].names); diff != "" {
+	if diff := cmp.Diff(v1alpha1.CapacityRequestReasons(), sections["CapacityRequests"]); diff != "" {
 		t.Errorf("reasons of CapacityRequests (-code +docs):\n%s", diff)
 	}
 	for _, name := range eventReasons(packages) {
-		if !slices.Contains(sections["Events"].names, name) {
+		if !slices.Contains(sections["Events"], name) {
 			t.Errorf("event reason %s is not documented", name)
-		}
-	}
-}
-
-// TestExamplesAreReal checks that a scenario prints each example of docs/reasons.md, except for reasons that scenarios
-// cannot produce.
-func TestExamplesAreReal(t *testing.T) {
-	notSimulated := []plan.Reason{plan.WaitingForVolumes, plan.BindRejected, plan.FieldConflict}
-	var printed []byte
-	paths, err := filepath.Glob("../scenarios/*.txtar")
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("no scenarios: %v", err)
-	}
-	for _, path := range paths {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		printed = append(printed, text...)
-	}
-	examples := readReasons(t)["Gangs"].examples
-	for _, r := range plan.Reasons() {
-		example := examples[string(r)]
-		if !strings.HasPrefix(example, string(r)+": ") {
-			t.Errorf("the example of %s is %q", r, example)
-		}
-		if !slices.Contains(notSimulated, r) && !strings.Contains(string(printed), "): "+example+"\n") {
-			t.Errorf("no scenario prints %q", example)
 		}
 	}
 }

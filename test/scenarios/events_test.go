@@ -28,7 +28,11 @@ type scenario struct {
 	world *invariants.World
 	start time.Time
 	files map[string][]byte
-	plan  *plan.Plan // the last plan
+
+	plan         *plan.Plan   // the plan that the event apply carries out
+	plans        []*plan.Plan // all plans so far
+	printed      statusLines
+	failedChecks error // the errors of planChecks
 
 	foreignPods int            // number of pods of another scheduler
 	rejected    map[string]int // number of pods that the kubelet has rejected, by node
@@ -44,27 +48,26 @@ var events = map[string]struct {
 	usage string // the arguments and what it does
 	do    event
 }{
-	"decide": {0, ": make and print the plan", decide},
+	"decide": {0, ": make a plan; print its steps and the statuses that have changed", decide},
 	"estimate": {0,
 		": simulate the cluster, as the manager does in the background, so that the next statuses have start times",
 		estimate},
-	"decide-quietly": {0, ": make the plan", func(s *scenario, args []string) (string, error) {
-		_, err := decide(s, args)
-		return "", err
-	}},
-	"apply": {0, ": apply the last plan, and print the skipped steps", apply},
+	"decide-quietly": {0, ": make a plan, and print nothing", decideQuietly},
+	"apply":          {0, ": apply the last plan, and print the skipped steps", apply},
 	"run": {0,
-		": decide and apply until the plan has no steps; print all steps and the last statuses", run},
+		": decide and apply until the plan has no steps; print all steps and the statuses that have changed", run},
 	"expect":           {2, "GANG REASON: fail unless its status has that reason", expect},
 	"expect-evictions": {2, "GANG N: fail if it was evicted more than N times, completely or partly", expectEvictions},
 	"expect-purchases": {2, "GROUP N: fail if the manager has launched more than N nodes of it", expectPurchases},
 	"expect-victims":   {1, "N: fail if the last plan evicts more than N pods; print their number", expectVictims},
 	"expect-rejected": {2,
 		"NODE N: fail if its kubelet has rejected more than N pods; print their number", expectRejected},
-	"expect-idle":  {0, ": fail if the plan has steps", expectIdle},
-	"expect-text":  {2, "GANG TEXT: fail unless its status contains the text", expectText},
-	"expect-nodes": {1, "N: fail unless there are N nodes", expectNodes},
-	"expect-bound": {2, "PREFIX N: fail unless N pods whose names begin so have a node", expectBound},
+	"expect-idle":      {0, ": fail if the plan has steps", expectIdle},
+	"expect-text":      {2, "GANG TEXT: fail unless its status contains the text", expectText(true)},
+	"expect-no-text":   {2, "GANG TEXT: fail if its status contains the text", expectText(false)},
+	"expect-step-text": {1, "TEXT: fail unless a step of any plan so far contains the text", expectStepText},
+	"expect-nodes":     {1, "N: fail unless there are N nodes", expectNodes},
+	"expect-bound":     {2, "PREFIX N: fail unless N pods whose names begin so have a node", expectBound},
 	"expect-replicas": {3,
 		"GANG GROUP N: fail unless replicas and maxReplicas let KubeRay create N replicas", expectReplicas},
 	"expect-requests": {0,
@@ -144,7 +147,8 @@ func (s *scenario) runEvent(line string) (string, error) {
 	if len(words)-1 < e.args {
 		return "", fmt.Errorf("usage: %s %s", words[0], e.usage)
 	}
-	return e.do(s, words[1:])
+	output, err := e.do(s, words[1:])
+	return output, errors.Join(err, s.failedChecks)
 }
 
 func usage() string {
@@ -155,24 +159,25 @@ func usage() string {
 	return b.String()
 }
 
-func decide(s *scenario, _ []string) (string, error) {
-	s.plan = s.world.Decide()
-	if again := s.world.Decide(); text(again) != text(s.plan) {
-		return "", fmt.Errorf("two decisions for the same snapshot differ:\n%s\nand\n%s", text(s.plan), text(again))
+func decide(s *scenario, args []string) (string, error) {
+	if _, err := decideQuietly(s, args); err != nil {
+		return "", err
 	}
-	return text(s.plan), nil
+	return formatSteps(s.plan) + s.formatOutcome(s.plan), nil
+}
+
+func decideQuietly(s *scenario, _ []string) (string, error) {
+	s.plan = s.nextPlan()
+	if first, second := planText(s.plan), planText(s.nextPlan()); first != second {
+		return "", fmt.Errorf("two decisions for the same snapshot differ:\n%s\nand\n%s", first, second)
+	}
+	return "", nil
 }
 
 func estimate(s *scenario, _ []string) (string, error) {
 	estimates, err := s.world.ClusterSnapshot().EstimateStarts(context.Background(), s.world.Config, nil)
 	s.world.SetStartEstimates(estimates)
 	return "", err
-}
-
-func text(p *plan.Plan) string {
-	var b strings.Builder
-	plan.Fprint(&b, p)
-	return b.String()
 }
 
 func apply(s *scenario, _ []string) (string, error) {
@@ -182,22 +187,20 @@ func apply(s *scenario, _ []string) (string, error) {
 	p := s.plan
 	s.plan = nil
 	err := s.world.Apply(p)
-	return strings.Join(append(s.world.Skipped(), ""), "\n"), err
+	return formatSkipped(p, s.world.Skipped()), err
 }
 
-// run decides and applies until the plan has no steps. It prints all steps and the last statuses.
+// run decides and applies until the plan has no steps. It prints all steps, but only the outcome of the last plan.
 func run(s *scenario, _ []string) (string, error) {
 	var b strings.Builder
 	const rounds = 8
 	for range rounds {
-		p := s.world.Decide()
+		p := s.nextPlan()
 		if len(p.Steps) == 0 {
-			b.WriteString(strings.TrimPrefix(text(p), "nothing to do\n"))
+			b.WriteString(s.formatOutcome(p))
 			return b.String(), s.world.Apply(p) // the manager also executes a plan without steps
 		}
-		for _, s := range p.ReportedSteps() {
-			fmt.Fprintln(&b, s)
-		}
+		b.WriteString(formatSteps(p))
 		if err := s.world.Apply(p); err != nil {
 			return b.String(), err
 		}
@@ -207,34 +210,30 @@ func run(s *scenario, _ []string) (string, error) {
 
 // expectIdle fails if the plan has steps.
 func expectIdle(s *scenario, _ []string) (string, error) {
-	if p := s.world.Decide(); len(p.Steps) > 0 {
-		return "", fmt.Errorf("the plan has steps:\n%s", text(p))
+	if p := s.nextPlan(); len(p.Steps) > 0 {
+		return "", fmt.Errorf("the plan has steps:\n%s", planText(p))
 	}
 	return "", nil
 }
 
-// expect fails unless the next decision gives a gang that status.
+// expect fails unless the next decision gives a gang a status with that reason.
 func expect(s *scenario, args []string) (string, error) {
-	return "", s.expectStatus(args[0], func(v *plan.Status) bool { return string(v.Reason) == args[1] })
-}
-
-func expectText(s *scenario, args []string) (string, error) {
-	text := strings.Join(args[1:], " ")
-	return "", s.expectStatus(args[0], func(v *plan.Status) bool { return strings.Contains(v.Sentence(), text) })
-}
-
-func (s *scenario) expectStatus(gang string, isRight func(*plan.Status) bool) error {
-	kind, ns, name := parseObject(gang)
-	for _, v := range s.world.Decide().Statuses {
-		if strings.ToLower(v.Gang.Kind) != kind || v.Gang.Namespace != ns || v.Gang.Name != name {
-			continue
-		}
-		if !isRight(v) {
-			return fmt.Errorf("%s: %s", gang, v.Sentence())
-		}
-		return nil
+	status, err := s.nextStatus(args[0])
+	if err == nil && string(status.Reason) != args[1] {
+		err = fmt.Errorf("the status is %q", statusText(status))
 	}
-	return fmt.Errorf("%s has no status", gang)
+	return "", err
+}
+
+// nextStatus makes a decision and returns the status of a gang in it.
+func (s *scenario) nextStatus(gang string) (*plan.Status, error) {
+	kind, ns, name := parseObject(gang)
+	for _, status := range s.nextPlan().Statuses {
+		if strings.ToLower(status.Gang.Kind) == kind && status.Gang.Namespace == ns && status.Gang.Name == name {
+			return status, nil
+		}
+	}
+	return nil, fmt.Errorf("%s has no status", gang)
 }
 
 func expectNodes(s *scenario, args []string) (string, error) {
@@ -242,29 +241,6 @@ func expectNodes(s *scenario, args []string) (string, error) {
 		return "", fmt.Errorf("there are %d nodes", n)
 	}
 	return "", nil
-}
-
-// explain prints one line for each line of the tables.
-func explain(s *scenario, args []string) (string, error) {
-	kind, ns, name := parseObject(args[0])
-	for _, v := range s.world.Decide().Statuses {
-		if strings.ToLower(v.Gang.Kind) != kind || v.Gang.Namespace != ns || v.Gang.Name != name {
-			continue
-		}
-		if v.Details == nil {
-			return "no details\n", nil
-		}
-		var b strings.Builder
-		fmt.Fprintf(&b, "a pod requests %s\n", v.Details.Request)
-		for _, n := range v.Details.Nodes {
-			fmt.Fprintf(&b, "%d x %s, %s of %s GPUs free: %s\n", n.Count, n.Example, n.FreeGPUs, n.GPUs, n.Obstacle)
-		}
-		for _, g := range v.Details.NodeGroups {
-			fmt.Fprintf(&b, "node group %s, %s GPUs, %s/h: %s\n", g.Name, g.GPUs, g.Price, g.Obstacle)
-		}
-		return b.String(), nil
-	}
-	return "", fmt.Errorf("%s has no status", args[0])
 }
 
 func expectEvictions(s *scenario, args []string) (string, error) {
@@ -430,7 +406,7 @@ func show(s *scenario, args []string) (string, error) {
 			fmt.Fprintln(&b, n.Name)
 		}
 	case "next":
-		p := s.world.Decide()
+		p := s.nextPlan()
 		if p.RequeueAt.IsZero() {
 			return "the next cycle waits for an event\n", nil
 		}

@@ -100,8 +100,9 @@ func (s *scenario) runAll(events []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// repeat runs events several times.
+// repeat runs events several times. Their output is dropped, so the statuses in it do not count as printed.
 func (s *scenario) repeat(times string, lines []string, from int) error {
+	defer func(before statusLines) { s.printed = before }(s.printed)
 	n, err := strconv.Atoi(times)
 	if err != nil {
 		return fmt.Errorf("events line %d: repeat: %w", from-1, err)

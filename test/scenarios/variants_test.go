@@ -11,6 +11,8 @@ import (
 )
 
 var (
+	// stepTexts matches the checks of single steps, which a variant may take at another time.
+	stepTexts = regexp.MustCompile(`(?m)^expect-step-text .*\n`)
 	decisions = regexp.MustCompile(`(?m)^(run|apply)$`)
 	gpuPods   = regexp.MustCompile(`(?m)^(.*\b(?:queue|replicas): .*)\bgpus: `)
 	// onlyRayClusters matches what a scenario cannot do to the RayCluster of a RayJob, whose name is generated.
@@ -64,6 +66,7 @@ func TestVariants(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		data = stepTexts.ReplaceAll(data, nil)
 		for variant, retell := range variants {
 			name, text := strings.TrimSuffix(path, ".txtar")+"/"+variant, retell(string(data))
 			if text == string(data) || !strings.Contains(text, "\nexpect") {
@@ -71,9 +74,7 @@ func TestVariants(t *testing.T) {
 			}
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				if output, err := runScenario(txtar.Parse([]byte(text))); err != nil {
-					t.Errorf("%v\noutput:\n%s", err, output)
-				}
+				runScenario(t, txtar.Parse([]byte(text)))
 			})
 		}
 	}

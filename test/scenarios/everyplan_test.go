@@ -1,0 +1,24 @@
+package scenarios
+
+import (
+	"errors"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// planChecks are called with every plan of every scenario and variant, and with the snapshot that the plan was made
+// for. An error fails the scenario at the current event. Scenarios run in parallel, so a check must not keep state.
+//
+// These checks are for what a plan says. What must hold after its steps were applied is in test/framework/invariants.
+var planChecks = []func(*snapshot.Snapshot, *plan.Plan) error{}
+
+// nextPlan makes a decision, and records and checks its plan. All events decide through this method.
+func (s *scenario) nextPlan() *plan.Plan {
+	p := s.world.Decide()
+	s.plans = append(s.plans, p)
+	for _, check := range planChecks {
+		s.failedChecks = errors.Join(s.failedChecks, check(s.world.Decided(), p))
+	}
+	return p
+}
