@@ -47,7 +47,7 @@ for platform in $platforms; do
     echo "$program for $platform"
     dir=$(mktemp -d) archive=$program-$version-$os-$arch.tar.gz
     CGO_ENABLED=0 GOOS=$os GOARCH=$arch go build -trimpath \
-      -ldflags "-s -w -X main.version=$version" -o "$dir/$program" ./cmd/$program
+      -ldflags "-s -w -X github.com/capmgr/capmgr/pkg/util/version.version=$version" -o "$dir/$program" ./cmd/$program
     cp LICENSE "$dir"
     files=("$program" LICENSE)
     if [[ $program == kubectl-capmgr ]]; then

@@ -9,6 +9,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/manager/webhook"
+	"github.com/capmgr/capmgr/pkg/util/kube"
 )
 
 func newCertificateCommand() *cobra.Command {
@@ -33,11 +34,11 @@ Job of its own, so that the manager needs no permission to change the webhook co
 			if err != nil {
 				return err
 			}
-			kube, err := newKubernetesClient(rc)
+			clientset, err := kube.NewClientset(rc)
 			if err != nil {
 				return err
 			}
-			renewed, err := webhook.Renew(cmd.Context(), kube, namespace,
+			renewed, err := webhook.Renew(cmd.Context(), clientset, namespace,
 				append([]string{w.Service + "." + namespace + ".svc"}, w.Hosts...), time.Now())
 			if err != nil {
 				return err

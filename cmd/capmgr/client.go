@@ -2,28 +2,18 @@ package main
 
 import (
 	"fmt"
-	"net/http"
-	"slices"
-	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
-	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
-	"github.com/capmgr/capmgr/pkg/cloud/external"
+	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/util/kube"
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
-
-// apiTypes returns the scheme with every kind that capmgr reads or writes.
-var apiTypes = sync.OnceValue(func() *runtime.Scheme {
-	return cli.NewScheme(apiextensionsv1.AddToScheme)
-})
 
 // restConfig returns the configuration for the API server of the file, of KUBECONFIG, or of the pod's service account,
 // in this order.
@@ -33,7 +23,7 @@ func restConfig(kubeconfig string) (*rest.Config, error) {
 	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, nil).ClientConfig()
 	switch {
 	case clientcmd.IsEmptyConfig(err):
-		return nil, cli.ErrNoServer()
+		return nil, kube.ErrNoServer()
 	case err != nil:
 		return nil, fmt.Errorf("read kubeconfig: %w", err)
 	}
@@ -72,57 +62,14 @@ func runWithCluster(cmd *cobra.Command, run func(*v1alpha1.Config, *rest.Config)
 func tuned(config *rest.Config) *rest.Config {
 	config.QPS = -1                  // the API server limits the rate by priority and fairness
 	config.DisableCompression = true // the API server would compress each event of a watch
-	config.UserAgent = "capmgr/" + version
+	config.UserAgent = "capmgr/" + version.Get()
 	return config
 }
 
-// newKubernetesClient returns a client for built-in kinds.
-func newKubernetesClient(rc *rest.Config) (kubernetes.Interface, error) {
-	rc = rest.CopyConfig(rc)
-	rc.Wrap(func(next http.RoundTripper) http.RoundTripper { return evictOnce{next} })
-	client, err := kubernetes.NewForConfig(rc)
-	if err != nil {
-		return nil, fmt.Errorf("connect to %s: %w", rc.Host, err)
-	}
-	return client, nil
-}
-
-// newClient returns a client for all kinds. It does not cache.
-func newClient(rc *rest.Config) (client.Client, error) {
-	return cli.NewClient(rc, apiTypes())
-}
-
-// connect is newClient, and fails at once if the API server cannot be reached.
+// connect is manager.NewClient, and fails at once if the API server cannot be reached.
 func connect(rc *rest.Config) (client.Client, error) {
-	if _, err := cli.Discover(rc); err != nil {
+	if _, err := kube.Discover(rc); err != nil {
 		return nil, err
 	}
-	return newClient(rc)
-}
-
-// evictOnce removes the header Retry-After from the answers to evictions. Otherwise client-go would sleep and repeat a
-// blocked eviction up to ten times before it returns an error.
-type evictOnce struct{ http.RoundTripper }
-
-// RoundTrip sends a request.
-func (t evictOnce) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := t.RoundTripper.RoundTrip(r)
-	if err == nil && r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/eviction") {
-		response.Header.Del("Retry-After")
-	}
-	return response, err
-}
-
-// checkServer returns an error if the API server cannot be reached, or misses a kind that the configuration requires.
-func checkServer(rc *rest.Config, config *v1alpha1.Config) error {
-	required := []cli.Requirement{{Kind: v1alpha1.GroupVersion.WithKind("GPUNode"), Remedy: "apply deploy/chart/crds"}}
-	if slices.ContainsFunc(config.NodeGroups,
-		func(g v1alpha1.NodeGroup) bool { return g.Provider == v1alpha1.ProviderProvisioningRequest }) {
-		required = append(required, cli.Requirement{
-			Kind: external.ProvisioningRequestKind,
-			Remedy: "apply Cluster Autoscaler's CRD, " +
-				"and run Cluster Autoscaler 1.31 or newer with --enable-provisioning-requests",
-		})
-	}
-	return cli.CheckServer(rc, required...)
+	return manager.NewClient(rc)
 }

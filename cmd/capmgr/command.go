@@ -16,12 +16,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli"
 )
 
-// version is set by the Makefile.
-var version string
-
 // newCommand returns the root command.
 func newCommand() *cobra.Command {
-	root := cli.NewRoot(version, explainNodeGroupOf)
+	root := cli.NewRoot(explainNodeGroupOf)
 	for _, cmd := range root.Commands() {
 		switch cmd.Name() {
 		case "explain":

@@ -14,7 +14,7 @@ func TestPluginKnowsAllCommands(t *testing.T) {
 		if slices.Contains(runByChart, cmd.Name()) {
 			continue
 		}
-		if found, _, err := cli.NewPlugin("").Find([]string{cmd.Name()}); err != nil || found.Name() != cmd.Name() {
+		if found, _, err := cli.NewPlugin().Find([]string{cmd.Name()}); err != nil || found.Name() != cmd.Name() {
 			t.Errorf("the kubectl plugin does not know the command %s", cmd.Name())
 		}
 	}

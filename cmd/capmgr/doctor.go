@@ -10,6 +10,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
+	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
 func newDoctorCommand() *cobra.Command {
@@ -32,7 +34,7 @@ Exit status: 0 all checks passed, 1 something is wrong or could not be checked, 
 		}
 		for k := range report.Findings {
 			f := &report.Findings[k]
-			f.Message, f.Remedy = cli.WithLinks(f.Message, version), cli.WithLinks(f.Remedy, version)
+			f.Message, f.Remedy = version.WithLinks(f.Message), version.WithLinks(f.Remedy)
 		}
 		if output == "json" {
 			err = cli.PrintJSON(cmd.OutOrStdout(), report)
@@ -66,7 +68,7 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 		},
 		InspectGroups: groupInspector(config),
 		AskManager: func(ctx context.Context) (access doctor.Access, err error) {
-			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, awsAccessPath, &access)
+			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.AWSAccessPath, &access)
 			return access, err
 		},
 	}

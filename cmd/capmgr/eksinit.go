@@ -23,6 +23,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
 func newEKSCommand() *cobra.Command {
@@ -119,7 +120,7 @@ func (o eksInit) configure(found aws.Cluster) error {
 	}
 	o.printSkipped(skipped)
 	if len(groups) == 0 {
-		fmt.Fprintln(o.notes, cli.WithLinks("\nSee deploy/eks/README.md for what capmgr needs.", version))
+		fmt.Fprintln(o.notes, version.WithLinks("\nSee deploy/eks/README.md for what capmgr needs."))
 		return cli.ExitCode(1)
 	}
 	fmt.Fprintf(o.notes, `
@@ -131,7 +132,7 @@ Save the configuration as config.yaml. Then see what to change in AWS and in the
     --set image.repository=REGISTRY/capmgr
 
 %s
-`, o.cluster, cli.WithLinks("Run the last two in a checkout. To build the image, see docs/install.md.", version))
+`, o.cluster, version.WithLinks("Run the last two in a checkout. To build the image, see docs/install.md."))
 	return nil
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
@@ -85,7 +86,7 @@ func (o *testLaunch) run(ctx context.Context, c *v1alpha1.Config, kube kubernete
 	if _, err := kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{Limit: 1}); err != nil {
 		return fmt.Errorf("list nodes: %w", err)
 	}
-	options := awsOptions(c)
+	options := manager.AWSOptions(c)
 	options.OnTagFailure = func(_ string, _ []string, err error) { o.report("tag the instance", err) }
 	provider, err := aws.New(ctx, options)
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
 // gangsOfTwoGPUs returns a workload of each kind that needs two GPUs, by the argument with which explain finds it.
@@ -83,7 +85,7 @@ func TestStartTimesOfOtherKinds(t *testing.T) {
 	for _, kind := range []string{"pytorchjob", "jobset", "leaderworkerset", "podgroup"} {
 		w := newWorld(t, "testdata/plan.yaml", gangsOfTwoGPUs("first")["pytorchjob"],
 			gangsOfTwoGPUs("second")["jobset"])
-		objects, err := decodeManifests(strings.NewReader(gangsOfTwoGPUs("train")[kind]))
+		objects, err := manifest.DecodeWorkloads(strings.NewReader(gangsOfTwoGPUs("train")[kind]), manager.Scheme())
 		for k := 0; err == nil && k < len(objects); k++ {
 			err = w.Create(objects[k])
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/migrate"
 	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
 func newMigrateCommand() *cobra.Command {
@@ -107,7 +108,7 @@ func (o *migration) plan(ctx context.Context) (migrate.Plan, error) {
 	}
 	i := migrate.Installation{Chart: []string{o.chart}, ConfigFile: o.configFile}
 	if o.chart == "" {
-		i.Chart = strings.Fields(cli.WithLinks(" deploy/chart ", version))
+		i.Chart = strings.Fields(version.WithLinks(" deploy/chart "))
 	}
 	for _, file := range o.values {
 		i.Flags = append(i.Flags, "--values", file)
@@ -124,7 +125,7 @@ func (o *migration) run(ctx context.Context) error {
 		return err
 	}
 	for k := range p.Different {
-		p.Different[k].Remedy = cli.WithLinks(p.Different[k].Remedy, version)
+		p.Different[k].Remedy = version.WithLinks(p.Different[k].Remedy)
 	}
 	p.Fprint(o.out, o.target)
 	switch {

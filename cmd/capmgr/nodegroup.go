@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
@@ -22,10 +23,11 @@ func explainNodeGroupOf(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	return readCluster(cmd.Context(), config, rc, func(c *clusterState) error {
-		c.cache.Advance(time.Now())
-		return explainNodeGroup(cmd.OutOrStdout(), c.cache.Snapshot(), name)
-	})
+	s, err := manager.ReadState(cmd.Context(), config, rc)
+	if err != nil {
+		return err
+	}
+	return explainNodeGroup(cmd.OutOrStdout(), s, name)
 }
 
 // explainNodeGroup prints the nodes of a node group, its limits, and why no nodes are launched.

@@ -4,26 +4,21 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/config"
-	"github.com/capmgr/capmgr/pkg/console/access"
-	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/trial"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
 // localPlan is for plans that are made here, from the state of cluster and cloud or of a snapshot.
@@ -95,14 +90,11 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 	return err
 }
 
-// simulationTimeout limits the time to simulate what happens after the plan.
-const simulationTimeout = 20 * time.Second
-
 // estimateStarts returns when waiting gangs start, as far as the simulation finds out.
 func estimateStarts(
 	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config,
 ) map[snapshot.GangID]snapshot.StartEstimate {
-	ctx, cancel := context.WithTimeout(ctx, simulationTimeout)
+	ctx, cancel := context.WithTimeout(ctx, trial.Timeout)
 	defer cancel()
 	estimates, err := s.EstimateStarts(ctx, config, nil)
 	if err != nil {
@@ -113,16 +105,16 @@ func estimateStarts(
 
 // try prints what would happen to a new workload.
 func (o localPlan) try(ctx context.Context, out io.Writer, workloads cli.Workloads) error {
-	objects, err := decodeManifests(bytes.NewReader(workloads.Manifests))
+	objects, err := manifest.DecodeWorkloads(bytes.NewReader(workloads.Manifests), manager.Scheme())
 	if err != nil {
 		return err
 	}
-	setNamespace(objects, cmp.Or(o.namespace, "default"))
+	manifest.SetNamespace(objects, cmp.Or(o.namespace, "default"))
 	s, loaded, err := o.read(ctx)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, simulationTimeout)
+	ctx, cancel := context.WithTimeout(ctx, trial.Timeout)
 	defer cancel()
 	t, err := s.Try(ctx, loaded, objects)
 	if err != nil {
@@ -132,15 +124,6 @@ func (o localPlan) try(ctx context.Context, out io.Writer, workloads cli.Workloa
 	return cli.PrintTrial(out, t, o.output)
 }
 
-// setNamespace sets the namespace of objects without one.
-func setNamespace(objects []runtime.Object, namespace string) {
-	for _, object := range objects {
-		if accessor, err := meta.Accessor(object); err == nil && accessor.GetNamespace() == "" {
-			accessor.SetNamespace(namespace)
-		}
-	}
-}
-
 // read returns the configuration and the current state, from the cluster or from a snapshot file.
 func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alpha1.Config, error) {
 	if o.snapshot == "" {
@@ -148,7 +131,7 @@ func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alph
 		if err != nil {
 			return nil, nil, err
 		}
-		s, err := readSnapshot(ctx, loaded, rc)
+		s, err := manager.ReadSnapshot(ctx, loaded, rc)
 		return s, loaded, err
 	}
 	s, err := loadSnapshot(o.snapshot)
@@ -160,49 +143,6 @@ func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alph
 	}
 	loaded, err := config.Load(o.config)
 	return s, loaded, err
-}
-
-// readTimeout limits the time to read cluster and cloud.
-const readTimeout = 30 * time.Second
-
-// readCluster reads cluster and cloud, and calls use with them while the informers run.
-func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, use func(*clusterState) error) error {
-	if err := checkServer(rc, config); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	cluster, err := newClusterState(ctx, config, rc, nil)
-	if err != nil {
-		return err
-	}
-	if err := access.CheckReader(ctx, cluster.kube); err != nil {
-		return err
-	}
-	customCache, err := cache.New(rc, customCacheOptions(apiTypes()))
-	if err != nil {
-		return fmt.Errorf("create the cache: %w", err)
-	}
-	if err := cluster.watchCustomResources(ctx, customCache); err != nil {
-		return err
-	}
-	stopped := make(chan error, 2)
-	go func() { stopped <- cluster.Start(ctx) }()
-	go func() { stopped <- customCache.Start(ctx) }()
-	switch saved, err := execute.ReadSavedState(ctx, cluster.kube, stateConfigMap(config)); {
-	case err == nil:
-		cluster.cache.Restore(saved)
-	case !apierrors.IsForbidden(err): // a user without that permission gets a plan without the saved state
-		return err
-	}
-	if err := cluster.observer.Observe(ctx); err != nil {
-		return err
-	}
-	if !cluster.waitForSync(ctx) {
-		return fmt.Errorf("list the objects of the cluster: not finished after %s; the log has the errors, if any",
-			readTimeout)
-	}
-	return use(cluster)
 }
 
 func printPlanJSON(out io.Writer, p *plan.Plan) error {

@@ -14,7 +14,9 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
 // job returns a Job whose pods start together. runtime is what its user expects, "" for nothing.
@@ -73,7 +75,7 @@ func newWorld(t *testing.T, configuration string, workloads ...string) *simulate
 			if name, finished := strings.CutPrefix(workload, "finish "); finished {
 				return w.CompleteJob("default", name)
 			}
-			objects, err := decodeManifests(strings.NewReader(workload))
+			objects, err := manifest.DecodeWorkloads(strings.NewReader(workload), manager.Scheme())
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"k8s.io/client-go/rest"
@@ -86,7 +87,7 @@ func downloadPlayground(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	rc.Timeout = readTimeout
+	rc.Timeout = downloadTimeout
 	client, err := rest.HTTPClientFor(rc)
 	if err != nil {
 		return err
@@ -107,3 +108,6 @@ func downloadPlayground(ctx context.Context, out io.Writer) error {
 	_, err = io.Copy(out, response.Body)
 	return err
 }
+
+// downloadTimeout limits the time to get the state of a playground.
+const downloadTimeout = 30 * time.Second

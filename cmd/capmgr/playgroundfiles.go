@@ -22,9 +22,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
-	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
 //go:embed example
@@ -168,7 +169,7 @@ func (o playgroundOptions) readFiles() (map[string]string, error) {
 
 // playgroundObjects returns the objects of a file that are simulated, and the names of the others.
 func playgroundObjects(text string) (objects []runtime.Object, leftOut []string, _ error) {
-	all, err := cli.DecodeObjects(strings.NewReader(text))
+	all, err := manifest.DecodeObjects(strings.NewReader(text))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -179,15 +180,15 @@ func playgroundObjects(text string) (objects []runtime.Object, leftOut []string,
 			n := &corev1.Node{}
 			err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, n, true)
 			if err != nil {
-				return nil, nil, fmt.Errorf("%s: %w", cli.NameOf(u), err)
+				return nil, nil, fmt.Errorf("%s: %w", manifest.NameOf(u), err)
 			}
 			objects = append(objects, n)
-		case u.GetKind() == "Queue" || cli.CanSimulate(u):
+		case u.GetKind() == "Queue" || manifest.CanSimulate(u):
 			simulated = append(simulated, u)
 		default:
-			leftOut = append(leftOut, cli.NameOf(u))
+			leftOut = append(leftOut, manifest.NameOf(u))
 		}
 	}
-	typed, err := typedObjects(simulated)
+	typed, err := manifest.Typed(simulated, manager.Scheme())
 	return append(objects, typed...), leftOut, err
 }

@@ -13,8 +13,9 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"github.com/capmgr/capmgr/pkg/console/advisor"
 	"github.com/capmgr/capmgr/pkg/console/overview"
-	"github.com/capmgr/capmgr/pkg/manager/loop"
+	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
@@ -29,12 +30,12 @@ func (p *playground) setUpPage() {
 	}
 	p.page.Advise = func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error) {
 		s := p.state()
-		advisor := loop.Advisor{
+		a := advisor.Advisor{
 			Config:   s.Config,
 			Now:      time.Now,
 			Snapshot: func(time.Time) *simulate.ClusterSnapshot { return s },
 		}
-		return advisor.Advise(in, gang)
+		return a.Advise(in, gang)
 	}
 }
 
@@ -45,7 +46,7 @@ func (p *playground) serve(ctx context.Context) (*http.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	certificate, pair, err := localCertificate()
+	certificate, pair, err := manager.LocalCertificate()
 	if err != nil {
 		return nil, fmt.Errorf("make a certificate for the playground: %w", err)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
@@ -160,7 +161,7 @@ func printInstances(ctx context.Context, line func(what, command string), config
 	if len(groups) == 0 {
 		return nil
 	}
-	provider, err := aws.New(ctx, awsOptions(config))
+	provider, err := aws.New(ctx, manager.AWSOptions(config))
 	if err != nil {
 		return err
 	}

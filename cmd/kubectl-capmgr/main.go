@@ -3,7 +3,4 @@ package main
 
 import "github.com/capmgr/capmgr/pkg/cli"
 
-// version is set by the release script.
-var version string
-
-func main() { cli.Main(cli.NewPlugin(version)) }
+func main() { cli.Main(cli.NewPlugin()) }

@@ -20,7 +20,7 @@ func TestCheck(t *testing.T) {
 		invalid:        "nodeGroups[0].maxNodes: ",
 		"missing.yaml": "read configuration: open missing.yaml",
 	} {
-		cmd, out := NewRoot("", nil), &strings.Builder{}
+		cmd, out := NewRoot(nil), &strings.Builder{}
 		cmd.SetOut(out)
 		cmd.SetArgs([]string{"check", file})
 		if err := cmd.ExecuteContext(t.Context()); err != nil {

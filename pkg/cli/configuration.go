@@ -11,6 +11,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/util/kube"
 )
 
 // mountedConfig is where the pods of the manager have its configuration.
@@ -38,10 +39,10 @@ func ConfigOf(cmd *cobra.Command) (*v1alpha1.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := Discover(rc); err != nil {
+	if _, err := kube.Discover(rc); err != nil {
 		return nil, err
 	}
-	c, err := NewClient(rc, NewScheme())
+	c, err := kube.NewClient(rc, kube.NewScheme())
 	if err != nil {
 		return nil, err
 	}

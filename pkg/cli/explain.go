@@ -19,6 +19,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/kube"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -73,7 +74,7 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	if err != nil {
 		return err
 	}
-	if err := CheckServer(rc); err != nil {
+	if err := kube.CheckServer(rc); err != nil {
 		return err
 	}
 	if target.Kind == "queue" {

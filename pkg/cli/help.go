@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
 // AddGroup adds commands under a heading of the help.
@@ -14,7 +16,7 @@ func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
 	}
 	for _, cmd := range commands {
-		cmd.GroupID, cmd.Long = title, WithLinks(cmd.Long, "")
+		cmd.GroupID, cmd.Long = title, version.WithLinks(cmd.Long)
 		cmd.Example = strings.ReplaceAll(cmd.Example, "  capmgr ", "  "+root.DisplayName()+" ")
 	}
 	root.AddCommand(commands...)
@@ -48,8 +50,8 @@ func separateKubeFlags(root *cobra.Command) {
 }
 
 // NewPlugin returns the root command of the kubectl plugin. It says where the commands are that it lacks.
-func NewPlugin(version string) *cobra.Command {
-	root := NewRoot(version, func(*cobra.Command, string) error { return notInPlugin("explain nodegroup") })
+func NewPlugin() *cobra.Command {
+	root := NewRoot(func(*cobra.Command, string) error { return notInPlugin("explain nodegroup") })
 	for _, name := range []string{
 		"create", "doctor", "eks", "migrate", "playground", "release", "simulate", "snapshot",
 	} {
@@ -65,5 +67,5 @@ func NewPlugin(version string) *cobra.Command {
 
 func notInPlugin(command string) error {
 	return fmt.Errorf("%s is not in the kubectl plugin, but in the program capmgr: see %s#install",
-		command, WithLinks("docs/commands.md", ""))
+		command, version.WithLinks("docs/commands.md"))
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/pkg/util/kube"
 )
 
 // kubeFlags are the flags with which kubectl selects a cluster, a user and a namespace. k8s.io/cli-runtime has them
@@ -102,7 +105,7 @@ func userConfig(flags *kubeFlags) (*rest.Config, error) {
 	rc, err := flags.clientConfig().ClientConfig()
 	switch {
 	case clientcmd.IsEmptyConfig(err):
-		return nil, ErrNoServer()
+		return nil, kube.ErrNoServer()
 	case err != nil:
 		return nil, fmt.Errorf("get kubeconfig: %w", err)
 	}
@@ -113,4 +116,14 @@ func userConfig(flags *kubeFlags) (*rest.Config, error) {
 func namespaceOf(flags *kubeFlags) string {
 	namespace, _, _ := flags.clientConfig().Namespace()
 	return namespace
+}
+
+// connect returns a client for the cluster that the flags select.
+func connect(flags *kubeFlags) (client.Client, *rest.Config, error) {
+	rc, err := userConfig(flags)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := kube.NewClient(rc, kube.NewScheme())
+	return c, rc, err
 }

@@ -25,11 +25,9 @@ import (
 	"k8s.io/client-go/transport/spdy"
 	"k8s.io/streaming/pkg/httpstream"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-)
 
-// NamespaceHeader has the namespace of the user. The manager reviews their access to it, even if no RoleBinding there
-// names them.
-const NamespaceHeader = "Capmgr-Namespace"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+)
 
 // managerFlags say where the manager runs.
 type managerFlags struct {
@@ -104,7 +102,7 @@ func (t *leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // prepare returns a copy of a request with its whole body and the namespace of the user.
 func (t *leaderTransport) prepare(r *http.Request) *http.Request {
 	out := r.Clone(r.Context())
-	out.Header.Set(NamespaceHeader, t.userNamespace)
+	out.Header.Set(overview.NamespaceHeader, t.userNamespace)
 	if r.GetBody != nil {
 		out.Body, _ = r.GetBody() // never fails for a buffer
 	}

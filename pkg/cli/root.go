@@ -22,7 +22,7 @@ import (
 )
 
 // NewRoot returns the root command with the commands of this package. For nodeGroup, see NewExplainCommand.
-func NewRoot(version string, nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Command {
+func NewRoot(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Command {
 	name := "capmgr"
 	if strings.HasPrefix(filepath.Base(os.Args[0]), "kubectl-") {
 		name = "kubectl capmgr"
@@ -39,13 +39,13 @@ func NewRoot(version string, nodeGroup func(cmd *cobra.Command, name string) err
 		if !*printVersion {
 			return pflag.ErrHelp
 		}
-		fmt.Fprint(cmd.OutOrStdout(), versionText(version))
+		fmt.Fprint(cmd.OutOrStdout(), versionText())
 		return nil
 	}
 	separateKubeFlags(root)
 	AddGroup(root, "Run workloads", NewExplainCommand(nodeGroup), NewPlanCommand(), NewStatusCommand(), NewUICommand())
 	AddGroup(root, Administration, NewCheckCommand())
-	root.AddCommand(NewVersionCommand(version))
+	root.AddCommand(NewVersionCommand())
 	return root
 }
 

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/capmgr/capmgr/pkg/util/kube"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
@@ -115,7 +116,7 @@ func namesOf(cmd *cobra.Command, flags *kubeFlags, kind string) (names []string)
 		return nil
 	}
 	rc.Timeout = completionTimeout
-	c, err := NewClient(rc, NewScheme())
+	c, err := kube.NewClient(rc, kube.NewScheme())
 	if err != nil {
 		return nil
 	}

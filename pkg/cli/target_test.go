@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
 func TestParseTarget(t *testing.T) {
@@ -27,7 +29,7 @@ func TestParseTarget(t *testing.T) {
 // None of these needs a cluster.
 func TestPlugin(t *testing.T) {
 	for args, want := range map[string]string{
-		"--version":               "capmgr v1.2.3",
+		"--version":               "capmgr " + version.Get(),
 		"doctor --config x":       "in the program capmgr",
 		"explain nodegroup/g5":    "in the program capmgr",
 		"explain daemonset/x":     "cannot be explained",
@@ -35,7 +37,7 @@ func TestPlugin(t *testing.T) {
 		"explain --help":          "considered\n\nFlags of kubectl:\n      --as ",
 		"__complete explain rayc": "raycluster\n:4",
 	} {
-		out, root := &strings.Builder{}, NewPlugin("v1.2.3")
+		out, root := &strings.Builder{}, NewPlugin()
 		root.SetArgs(strings.Fields(args))
 		root.SetOut(out)
 		root.SetErr(out)

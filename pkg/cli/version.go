@@ -8,30 +8,24 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
-// NewVersionCommand returns the command that prints a version, by default that of the module, and those of libraries.
-func NewVersionCommand(version string) *cobra.Command {
+// NewVersionCommand returns the command that prints the versions of capmgr and its main libraries.
+func NewVersionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version of capmgr and of what it is built on",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			fmt.Fprint(cmd.OutOrStdout(), versionText(version))
+			fmt.Fprint(cmd.OutOrStdout(), versionText())
 			return nil
 		},
 	}
 }
 
-// moduleVersion returns the version that the linker has set, or else the one that go install has recorded.
-func moduleVersion(version string) string {
-	if info, ok := debug.ReadBuildInfo(); ok {
-		version = cmp.Or(version, info.Main.Version)
-	}
-	return cmp.Or(version, "(devel)")
-}
-
-func versionText(version string) string {
+func versionText() string {
 	var out strings.Builder
 	libraries := map[string]string{}
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -39,7 +33,7 @@ func versionText(version string) string {
 			libraries[d.Path] = cmp.Or(d.Replace, d).Version
 		}
 	}
-	fmt.Fprintf(&out, "capmgr %s (%s, %s/%s)\n", moduleVersion(version),
+	fmt.Fprintf(&out, "capmgr %s (%s, %s/%s)\n", version.Get(),
 		runtime.Version(), runtime.GOOS, runtime.GOARCH)
 	for _, l := range []struct{ name, path string }{
 		{"scheduler plugins", "k8s.io/kubernetes"},

@@ -3,8 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,39 +10,13 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
 // Workloads are what the command plan simulates of some files.
 type Workloads struct {
 	Manifests []byte   // YAML documents
 	LeftOut   []string // the other objects. They are never sent to the manager: Secrets are among them
-}
-
-// CanSimulate reports whether an object is of a kind that simulations create.
-func CanSimulate(u *unstructured.Unstructured) bool {
-	return slices.Contains([]string{
-		"Pod", "Job.batch", "Deployment.apps", "StatefulSet.apps", "PodGroup.scheduling.k8s.io",
-		"RayCluster.ray.io", "RayJob.ray.io", "RayService.ray.io",
-	}, groupKindOf(u)) || kinds.BuiltIn().IsGang(u.GroupVersionKind().GroupKind())
-}
-
-// HasNoGoType reports whether an object is a gang of a built-in kind of an operator, or may be one by workloadKinds
-// of the configuration: a custom resource with containers.
-func HasNoGoType(u *unstructured.Unstructured) bool {
-	kind := u.GroupVersionKind().GroupKind()
-	isCustom := strings.Contains(kind.Group, ".") && !strings.HasSuffix(kind.Group, ".k8s.io") &&
-		kind.Group != "ray.io" && kind.Group != kinds.TrainJob.Group
-	return kinds.BuiltIn().IsGang(kind) || isCustom && hasContainers(u.Object["spec"])
-}
-
-func hasContainers(value any) bool {
-	switch value := value.(type) {
-	case []any:
-		return slices.ContainsFunc(value, hasContainers)
-	case map[string]any:
-		return value["containers"] != nil || slices.ContainsFunc(slices.Collect(maps.Values(value)), hasContainers)
-	}
-	return false
 }
 
 // ReadWorkloads reads the files that the flags of the command plan name.
@@ -54,7 +26,7 @@ func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
 	if len(paths) == 0 {
 		return w, errors.New("pass the file of a workload with --filename")
 	}
-	objects, err := ReadObjects(cmd.InOrStdin(), paths, recursive)
+	objects, err := manifest.ReadObjects(cmd.InOrStdin(), paths, recursive)
 	if err != nil {
 		return w, err
 	}
@@ -62,21 +34,21 @@ func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
 		if u.GroupVersionKind().GroupKind() == kinds.TrainJob {
 			set, err := kinds.JobSetOf(u, objects)
 			if err != nil {
-				return w, fmt.Errorf("%s: %w", NameOf(u), err)
+				return w, fmt.Errorf("%s: %w", manifest.NameOf(u), err)
 			}
 			u = set
 		}
 		convertToWorkload(u)
 		selector, _, _ := unstructured.NestedMap(u.Object, "spec", "clusterSelector")
 		switch {
-		case !CanSimulate(u) && !HasNoGoType(u):
-			w.LeftOut = append(w.LeftOut, NameOf(u))
+		case !manifest.CanSimulate(u) && !manifest.HasNoGoType(u):
+			w.LeftOut = append(w.LeftOut, manifest.NameOf(u))
 		case len(selector) > 0:
-			w.LeftOut = append(w.LeftOut, NameOf(u)+" (runs on the workers of an existing RayCluster)")
+			w.LeftOut = append(w.LeftOut, manifest.NameOf(u)+" (runs on the workers of an existing RayCluster)")
 		default:
 			text, err := u.MarshalJSON()
 			if err != nil {
-				return w, fmt.Errorf("encode %s: %w", NameOf(u), err)
+				return w, fmt.Errorf("encode %s: %w", manifest.NameOf(u), err)
 			}
 			w.Manifests = append(append(w.Manifests, text...), "\n---\n"...)
 		}

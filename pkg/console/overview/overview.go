@@ -205,3 +205,7 @@ func verb(n int, one, several string) string {
 	}
 	return several
 }
+
+// NamespaceHeader has the namespace of the user. The manager reviews their access to it, even if no RoleBinding there
+// names them.
+const NamespaceHeader = "Capmgr-Namespace"

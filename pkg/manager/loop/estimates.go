@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -36,7 +37,7 @@ const (
 
 // Start runs simulations until ctx is done.
 func (e *Estimator) Start(ctx context.Context) error {
-	for sleep(ctx, estimateInterval) {
+	for clock.Sleep(ctx, estimateInterval) {
 		if !e.Cache.HasWaitingGangs() {
 			e.Cache.SetStartEstimates(nil)
 			continue
@@ -71,7 +72,7 @@ func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID
 			}
 			step := e.Now().Sub(began)
 			used += step
-			if !sleep(ctx, time.Duration(float64(step)*(1/estimatorShare-1))) || !more || used >= maxForecastTime {
+			if !clock.Sleep(ctx, time.Duration(float64(step)*(1/estimatorShare-1))) || !more || used >= maxForecastTime {
 				return ctx.Err()
 			}
 		}

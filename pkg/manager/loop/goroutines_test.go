@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/capmgr/capmgr/pkg/console/advisor"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -36,7 +37,7 @@ func TestSimulationsLeaveNoGoroutines(t *testing.T) {
 				return err
 			}
 			in := overview.Input{Now: w.Now, Snapshot: w.Snapshot(), Plan: w.Decide(), History: &overview.History{}}
-			_, err = (&Advisor{Config: e.Config, Snapshot: e.Snapshot, Now: e.Now}).Advise(in, in.Snapshot.Gangs[1].ID)
+			_, err = (&advisor.Advisor{Config: e.Config, Snapshot: e.Snapshot, Now: e.Now}).Advise(in, in.Snapshot.Gangs[1].ID)
 			return err
 		},
 		"playground": func(t *testing.T, e *Estimator) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -85,7 +86,7 @@ func (l *Loop) Start(ctx context.Context) error {
 		deciding, next := l.runCycle(ctx)
 		ended := l.Now()
 		l.lastCycle.Store(&ended)
-		if !sleep(ctx, min(maxPause, minIdleRatio*deciding)) {
+		if !clock.Sleep(ctx, min(maxPause, minIdleRatio*deciding)) {
 			return nil
 		}
 		timer.Reset(next)
@@ -174,17 +175,4 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 		return deciding, next
 	}
 	return deciding, min(next, max(0, p.RequeueAt.Sub(s.Now))+time.Millisecond)
-}
-
-// sleep waits for d. It returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -27,7 +28,7 @@ func (s *Standby) Start(ctx context.Context) error {
 		if !guard.Do("prune the cache", func() { standby = s.Cache.Prune(s.Now()) }) {
 			pause = maxInterval
 		}
-		standby = standby && sleep(ctx, pause)
+		standby = standby && clock.Sleep(ctx, pause)
 	}
 	return nil
 }

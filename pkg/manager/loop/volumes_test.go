@@ -25,6 +25,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
 // TestCrashWhileVolumesAreBound runs a gang of two pods: one gets a new volume, and one an existing volume of node m.
@@ -315,7 +316,7 @@ func (w *volumeWorld) runManager(ctx context.Context, t *testing.T, done chan<- 
 	factory.Start(stop)
 	factory.WaitForCacheSync(stop)
 	defer c.Executor.Wait()
-	for sleep(ctx, 50*time.Millisecond) {
+	for clock.Sleep(ctx, 50*time.Millisecond) {
 		c.runCycle(ctx)
 	}
 }

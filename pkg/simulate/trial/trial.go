@@ -138,3 +138,6 @@ func units(d, large, small time.Duration, l, s string) string {
 	}
 	return fmt.Sprintf("%d%s", d/large, l)
 }
+
+// Timeout limits how long a user waits for a simulation of what happens next.
+const Timeout = 20 * time.Second

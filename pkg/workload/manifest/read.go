@@ -1,4 +1,5 @@
-package cli
+// Package manifest reads the YAML and JSON files that users pass to the commands and to the web page.
+package manifest
 
 import (
 	"bufio"

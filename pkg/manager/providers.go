@@ -1,4 +1,4 @@
-package main
+package manager
 
 import (
 	"context"
@@ -38,7 +38,7 @@ func newProvider(
 ) (cloud.Provider, error) {
 	switch name {
 	case v1alpha1.ProviderAWS:
-		options := awsOptions(config)
+		options := AWSOptions(config)
 		options.OnRequest, options.BeforeChange = metrics.RecordCloudRequest, beforeChange
 		options.OnPriceFailure = func(err error) {
 			ctrl.Log.WithName("aws").Error(err, "Failed to read prices; using the last known ones")
@@ -51,7 +51,7 @@ func newProvider(
 	case v1alpha1.ProviderUnschedulablePods:
 		return external.UnschedulablePods{}, nil
 	case v1alpha1.ProviderProvisioningRequest:
-		c, err := newClient(rc)
+		c, err := NewClient(rc)
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +60,8 @@ func newProvider(
 	return nil, fmt.Errorf("unknown provider %q", name)
 }
 
-func awsOptions(config *v1alpha1.Config) aws.Options {
+// AWSOptions returns the part of the configuration that the AWS provider needs.
+func AWSOptions(config *v1alpha1.Config) aws.Options {
 	return aws.Options{
 		Region:            config.AWS.Region,
 		Endpoint:          config.AWS.Endpoint,

@@ -1,4 +1,4 @@
-package main
+package manager
 
 import (
 	"bytes"
@@ -12,20 +12,21 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/web"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
 // try simulates that the sender of a request creates workloads. They learn as much of other workloads as if they
 // created them, so they need the permission to do that.
 func (u *uiServer) try(r *http.Request, manifests []byte) (*trial.Trial, error) {
-	objects, err := decodeManifests(bytes.NewReader(manifests))
+	objects, err := manifest.DecodeWorkloads(bytes.NewReader(manifests), Scheme())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", web.ErrInvalid, err)
 	}
-	setNamespace(objects, cmp.Or(r.FormValue("namespace"), "default"))
+	manifest.SetNamespace(objects, cmp.Or(r.FormValue("namespace"), "default"))
 	if err := u.mayCreate(r, objects); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), simulationTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), trial.Timeout)
 	defer cancel()
 	t, err := u.snapshot().Try(ctx, u.config, objects)
 	if err != nil {

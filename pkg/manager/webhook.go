@@ -1,4 +1,4 @@
-package main
+package manager
 
 import (
 	"context"
@@ -58,7 +58,7 @@ func addWebhook(
 // delivered the cluster.
 func getOwner(reader client.Reader) webhook.GetOwner {
 	return func(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
-		o := ofRay(kind)
+		o := newRayObject(kind)
 		err := reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, o)
 		if apierrors.IsNotFound(err) || kind == rayCronJob && apierrors.IsForbidden(err) {
 			return nil, nil

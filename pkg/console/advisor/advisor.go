@@ -1,4 +1,5 @@
-package loop
+// Package advisor finds the changes with which a waiting workload would start earlier, by simulating each of them.
+package advisor
 
 import (
 	"cmp"
@@ -19,10 +20,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
-// Advisor finds changes that would start a waiting workload sooner. It simulates the cluster with each of them, like
-// Estimator.
+// Advisor finds changes that would start a waiting workload sooner. It simulates the cluster with each of them.
 type Advisor struct {
 	Config   *v1alpha1.Config
 	Snapshot func(now time.Time) *simulate.ClusterSnapshot
@@ -132,7 +133,7 @@ func (a *Advisor) simulate(
 		if out.hourly == 0 && !f.Estimates()[id].At.IsZero() {
 			out.hourly = overview.HourlyOf(w.Snapshot(), id)
 		}
-		if !sleep(ctx, time.Duration(float64(a.Now().Sub(began))*(1/advisorShare-1))) {
+		if !clock.Sleep(ctx, time.Duration(float64(a.Now().Sub(began))*(1/advisorShare-1))) {
 			break // what is not known by now stays unknown
 		}
 		began = a.Now()

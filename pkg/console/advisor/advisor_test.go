@@ -1,4 +1,4 @@
-package loop
+package advisor
 
 import (
 	"fmt"
@@ -17,13 +17,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
 // TestAdvise: a RayCluster with two workers does not start on the only node that may be purchased. With one worker, it
 // starts when the job that has the node ends; with more nodes, it starts before that.
 func TestAdvise(t *testing.T) {
-	e := newEstimator(t, 1)
-	w, err := e.Snapshot(e.Now()).NewWorld(e.Config, nil)
+	backlog := incidents.Backlog(t, 1)
+	w, err := backlog.NewWorld(backlog.Config, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +51,7 @@ func TestAdvise(t *testing.T) {
 	})
 	w.Reconcile()
 	state := w.ClusterSnapshot()
-	a := &Advisor{Config: e.Config, Now: time.Now, Snapshot: func(time.Time) *simulate.ClusterSnapshot { return state }}
+	a := &Advisor{Config: backlog.Config, Now: time.Now, Snapshot: func(time.Time) *simulate.ClusterSnapshot { return state }}
 	in := overview.Input{Now: w.Now, Snapshot: w.Snapshot(), Plan: w.Decide(), History: &overview.History{}}
 	var id snapshot.GangID
 	for _, g := range in.Snapshot.Gangs {

@@ -1,4 +1,4 @@
-package main
+package kube
 
 import (
 	"encoding/json"
@@ -19,7 +19,7 @@ func clientOf(t *testing.T, handler http.HandlerFunc) kubernetes.Interface {
 	t.Helper()
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
-	client, err := newKubernetesClient(&rest.Config{Host: server.URL})
+	client, err := NewClientset(&rest.Config{Host: server.URL})
 	if err != nil {
 		t.Fatal(err)
 	}

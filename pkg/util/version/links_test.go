@@ -1,4 +1,4 @@
-package cli
+package version
 
 import "testing"
 
@@ -11,7 +11,7 @@ func TestWithLinks(t *testing.T) {
 		{"v1.2.3", "deploy/eks/iam/a.json:7 (Tag)", repository + "/blob/v1.2.3/deploy/eks/iam/a.json#L7 (Tag)"},
 		{"v1.2.3", "kubectl exec deploy/capmgr", "kubectl exec deploy/capmgr"},
 	} {
-		if got := WithLinks(c.text, c.version); got != c.want {
+		if got := withLinks(c.text, c.version); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.version, got, c.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package version
 
 import (
 	"regexp"
@@ -15,9 +15,11 @@ var (
 
 // WithLinks replaces the paths of the repository in a text by addresses, for users without a checkout. Only a release
 // has a published chart, so other versions keep its path.
-func WithLinks(text, version string) string {
+func WithLinks(text string) string { return withLinks(text, Get()) }
+
+func withLinks(text, version string) string {
 	ref := "main"
-	if version := moduleVersion(version); releaseVersion.MatchString(version) {
+	if releaseVersion.MatchString(version) {
 		ref = version
 		text = strings.NewReplacer(
 			" deploy/chart/crds", " "+repository+"/releases/download/"+version+"/capmgr-crds.yaml",

@@ -1,62 +1,20 @@
-package cli
+package kube
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/client-go/discovery"
-	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
-
-// ErrNoServer returns the error for a configuration without an API server.
-func ErrNoServer() error {
-	if paths := os.Getenv(clientcmd.RecommendedConfigPathEnvVar); paths != "" {
-		return fmt.Errorf("no API server is configured in KUBECONFIG=%s", paths)
-	}
-	return errors.New("no API server is configured: " +
-		"pass --kubeconfig, set KUBECONFIG, or run in a pod with a service account")
-}
-
-// NewScheme returns a scheme with the kinds of Kubernetes, KubeRay and capmgr, and more.
-func NewScheme(more ...func(*runtime.Scheme) error) *runtime.Scheme {
-	scheme, builder := runtime.NewScheme(), runtime.NewSchemeBuilder(more...)
-	builder.Register(clientgoscheme.AddToScheme, rayv1.AddToScheme, queuev2.AddToScheme, v1alpha1.AddToScheme)
-	utilruntime.Must(builder.AddToScheme(scheme))
-	return scheme
-}
-
-// NewClient returns a client that does not cache.
-func NewClient(rc *rest.Config, scheme *runtime.Scheme) (client.Client, error) {
-	c, err := client.New(rc, client.Options{Scheme: scheme})
-	if err != nil {
-		return nil, fmt.Errorf("connect to the API server at %s: %w", rc.Host, err)
-	}
-	return c, nil
-}
-
-// connect returns a client for the cluster that the flags select.
-func connect(flags *kubeFlags) (client.Client, *rest.Config, error) {
-	rc, err := userConfig(flags)
-	if err != nil {
-		return nil, nil, err
-	}
-	c, err := NewClient(rc, NewScheme())
-	return c, rc, err
-}
 
 // Discover returns a discovery client. It fails if the API server cannot be reached.
 func Discover(rc *rest.Config) (*discovery.DiscoveryClient, error) {
@@ -96,7 +54,7 @@ func CheckServer(rc *rest.Config, more ...Requirement) error {
 		}
 		if !served {
 			return fmt.Errorf("the API server has no kind %s in %s: %s",
-				r.Kind.Kind, r.Kind.GroupVersion(), WithLinks(r.Remedy, ""))
+				r.Kind.Kind, r.Kind.GroupVersion(), version.WithLinks(r.Remedy))
 		}
 	}
 	return nil

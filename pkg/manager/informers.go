@@ -1,4 +1,4 @@
-package main
+package manager
 
 import (
 	"context"
@@ -27,10 +27,10 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/kube"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -72,7 +72,7 @@ var capacityBuffers = schema.FromAPIVersionAndKind(v1alpha1.BufferAPIVersion, v1
 func newClusterState(
 	ctx context.Context, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error,
 ) (*clusterState, error) {
-	kube, err := newKubernetesClient(rc)
+	clientset, err := kube.NewClientset(rc)
 	if err != nil {
 		return nil, err
 	}
@@ -86,10 +86,10 @@ func newClusterState(
 	}
 	trim := guardedTransform(state.Trim)
 	c := &clusterState{
-		kube:      kube,
+		kube:      clientset,
 		providers: providers,
 		cache:     state.New(config),
-		informers: informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(trim)),
+		informers: informers.NewSharedInformerFactoryWithOptions(clientset, 0, informers.WithTransform(trim)),
 		metadataInformers: metadatainformer.NewSharedInformerFactoryWithOptions(metadataClient,
 			0, metadatainformer.WithTransform(trim)),
 	}
@@ -102,7 +102,7 @@ func newClusterState(
 	if c.simulationFit, err = fit.New(c.informers); err != nil { //nolint:contextcheck // see above
 		return nil, fmt.Errorf("set up the fit check: %w", err)
 	}
-	if c.volumes, err = fit.NewVolumeBinder(c.informers, kube); err != nil { //nolint:contextcheck // see above
+	if c.volumes, err = fit.NewVolumeBinder(c.informers, clientset); err != nil { //nolint:contextcheck // see above
 		return nil, fmt.Errorf("set up the binding of volumes: %w", err)
 	}
 	c.observer = &state.Observer{
@@ -157,7 +157,7 @@ func newClusterState(
 // is not served would never sync.
 func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 	// since Kubernetes 1.34
-	devices, err := cli.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceClass"))
+	devices, err := kube.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceClass"))
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 			eventSource{resources.ResourceClaims().Informer(), c.cache.ResourceClaims()},
 			eventSource{resources.ResourceClaimTemplates().Informer(), c.cache.ResourceClaimTemplates()})
 	}
-	taintRules, err := cli.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceTaintRule"))
+	taintRules, err := kube.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceTaintRule"))
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 		rules := c.informers.Resource().V1().DeviceTaintRules()
 		sources = append(sources, eventSource{rules.Informer(), c.cache.DeviceTaintRules()})
 	}
-	podGroups, err := cli.Serves(c.kube.Discovery(), schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"))
+	podGroups, err := kube.Serves(c.kube.Discovery(), schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"))
 	if err != nil {
 		return nil, err
 	}
@@ -185,11 +185,11 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 			c.informers.Scheduling().V1beta1().PodGroups().Informer(), c.cache.PodGroups(),
 		})
 	}
-	c.servesTopologies, err = cli.Serves(c.kube.Discovery(), state.TopologyKind)
+	c.servesTopologies, err = kube.Serves(c.kube.Discovery(), state.TopologyKind)
 	if err != nil {
 		return nil, err
 	}
-	if c.servesBuffers, err = cli.Serves(c.kube.Discovery(), capacityBuffers); err != nil {
+	if c.servesBuffers, err = kube.Serves(c.kube.Discovery(), capacityBuffers); err != nil {
 		return nil, err
 	}
 	if c.servesBuffers {
@@ -206,9 +206,9 @@ func customCacheOptions(scheme *runtime.Scheme) cache.Options {
 		Scheme:           scheme,
 		DefaultTransform: guardedTransform(transformOptional),
 		ByObject: map[client.Object]cache.ByObject{
-			ofRay("RayCluster"): {Transform: guardedTransform(decodeWith(ray.DecodeCluster))},
-			ofRay("RayJob"):     {Transform: guardedTransform(decodeWith(ray.DecodeJob))},
-			ofRay("RayService"): {Transform: guardedTransform(decodeWith(ray.DecodeService))},
+			newRayObject("RayCluster"): {Transform: guardedTransform(decodeWith(ray.DecodeCluster))},
+			newRayObject("RayJob"):     {Transform: guardedTransform(decodeWith(ray.DecodeJob))},
+			newRayObject("RayService"): {Transform: guardedTransform(decodeWith(ray.DecodeService))},
 		},
 	}
 }
@@ -229,9 +229,9 @@ func decodeWith[T client.Object](decode func(*unstructured.Unstructured) (T, err
 	}
 }
 
-// ofRay selects a kind of KubeRay as unstructured data, because objects may have fields that the Go type lacks, and
-// quantities that the decoder of Kubernetes does not end with.
-func ofRay(kind string) *unstructured.Unstructured {
+// newRayObject returns an empty object of a KubeRay kind. It is unstructured because objects may have fields that the
+// Go type lacks, and quantities that hang the Kubernetes decoder.
+func newRayObject(kind string) *unstructured.Unstructured {
 	u := &unstructured.Unstructured{}
 	u.SetGroupVersionKind(rayv1.SchemeGroupVersion.WithKind(kind))
 	return u
@@ -245,14 +245,14 @@ func (c *clusterState) watchCustomResources(ctx context.Context, customCache cac
 	}
 	sources := []source{
 		{&queuev2.Queue{}, c.cache.Queues()},
-		{ofRay("RayCluster"), c.cache.RayClusters()},
-		{ofRay("RayJob"), c.cache.RayJobs()},
-		{ofRay("RayService"), c.cache.RayServices()},
+		{newRayObject("RayCluster"), c.cache.RayClusters()},
+		{newRayObject("RayJob"), c.cache.RayJobs()},
+		{newRayObject("RayService"), c.cache.RayServices()},
 		{&v1alpha1.CapacityRequest{}, c.cache.CapacityRequests()},
 		{&v1alpha1.GPUNode{}, c.cache.GPUNodes()},
 	}
 	if c.listsRayCronJobs {
-		sources = append(sources, source{ofRay(rayCronJob), c.cache.RayCronJobs()})
+		sources = append(sources, source{newRayObject(rayCronJob), c.cache.RayCronJobs()})
 	}
 	if c.servesBuffers {
 		buffer := &unstructured.Unstructured{}
@@ -299,7 +299,7 @@ func (c *clusterState) Start(ctx context.Context) error {
 	return nil
 }
 
-// NeedLeaderElection is false.
+// NeedLeaderElection returns false, so that a standby can take over with a warm cache.
 func (c *clusterState) NeedLeaderElection() bool { return false }
 
 // waitForSync waits until the cache has the initial list of every informer. It returns false if ctx is done first.

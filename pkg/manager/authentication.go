@@ -1,0 +1,74 @@
+package manager
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/apiserver/pkg/authentication/authenticator"
+	"k8s.io/apiserver/pkg/authentication/authenticatorfactory"
+	"k8s.io/apiserver/pkg/authentication/user"
+	"k8s.io/apiserver/pkg/authorization/authorizer"
+	"k8s.io/apiserver/pkg/authorization/authorizerfactory"
+	"k8s.io/apiserver/pkg/server/dynamiccertificates"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/capmgr/capmgr/pkg/console/web"
+)
+
+// reviewer asks the API server who sends a request, and what they may see.
+type reviewer struct {
+	authenticator authenticator.Request
+	authorizer    authorizer.Authorizer
+}
+
+func newReviewer(ctx context.Context, kube kubernetes.Interface) (*reviewer, error) {
+	// The API server publishes the CA of client certificates there, for programs that authenticate as it does.
+	ca, err := dynamiccertificates.NewDynamicCAFromConfigMapController("client-ca",
+		"kube-system", "extension-apiserver-authentication", "client-ca-file", kube)
+	if err != nil {
+		return nil, fmt.Errorf("read the CA of clients: %w", err)
+	}
+	go ca.Run(ctx, 1)
+	retry := &wait.Backoff{Duration: 500 * time.Millisecond, Factor: 1.5, Jitter: 0.2, Steps: 5}
+	authentication, _, err := authenticatorfactory.DelegatingAuthenticatorConfig{
+		TokenAccessReviewClient:            kube.AuthenticationV1(),
+		TokenAccessReviewTimeout:           10 * time.Second,
+		WebhookRetryBackoff:                retry,
+		CacheTTL:                           reviewTTL,
+		ClientCertificateCAContentProvider: ca,
+	}.New()
+	if err != nil {
+		return nil, fmt.Errorf("set up authentication: %w", err)
+	}
+	authorization, err := authorizerfactory.DelegatingAuthorizerConfig{
+		SubjectAccessReviewClient: kube.AuthorizationV1(),
+		AllowCacheTTL:             reviewTTL,
+		DenyCacheTTL:              reviewTTL,
+		WebhookRetryBackoff:       retry,
+	}.New()
+	if err != nil {
+		return nil, fmt.Errorf("set up authorization: %w", err)
+	}
+	return &reviewer{impersonating{authentication, authorization}, authorization}, nil
+}
+
+// reviewTTL is how long answers of the API server are kept. With the pauses between the updates of a page, access that
+// was taken away ends within a minute.
+const reviewTTL = 30 * time.Second
+
+// sender returns who sends a request.
+func (a *reviewer) sender(r *http.Request) (user.Info, error) {
+	// The authenticator removes the token, and a page that waits for events is authenticated again.
+	client, ok, err := a.authenticator.AuthenticateRequest(r.Clone(r.Context()))
+	if errors.Is(err, errImpersonation) {
+		return nil, err
+	}
+	if err != nil || !ok { // invalid credentials also cause an error
+		return nil, web.ErrUnauthorized
+	}
+	return client.User, nil
+}

@@ -1,0 +1,260 @@
+// Package manager is the running process. It connects the informers, the cache, the scheduling loop, the executor, the
+// webhook and the web page, and runs them under leader election.
+package manager
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/record"
+	"k8s.io/utils/ptr"
+	ctrl "sigs.k8s.io/controller-runtime"
+	ctrlmanager "sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+
+	"github.com/go-logr/logr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/console/advisor"
+	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/manager/loop"
+	"github.com/capmgr/capmgr/pkg/metrics"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/util/version"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
+)
+
+// Options are the settings of the process that are not part of the configuration file. The address "0" turns a server
+// off.
+type Options struct {
+	// ConfigFile is the path from which the configuration was read. It is only logged.
+	ConfigFile string
+
+	MetricsAddress, ProbeAddress, PprofAddress, UIAddress string
+
+	// InsecureMetrics serves /metrics over HTTP and without authentication.
+	InsecureMetrics bool
+	LeaderElect     bool
+	GPUHolders      sharing.HolderConfig
+
+	// CheckCloudAccess tests the manager's cloud permissions for capmgr doctor. Its result is sent as JSON.
+	CheckCloudAccess func(context.Context) any
+}
+
+// Run runs one replica of the manager until ctx is done.
+func Run(ctx context.Context, log logr.Logger, config *v1alpha1.Config, rc *rest.Config, o Options) error {
+	reportPanics(log)
+	err := cmp.Or(checkServer(rc, config),
+		checkAddress(ctx, "--metrics-bind-address", o.MetricsAddress), checkAddress(ctx, "--ui-bind-address", o.UIAddress))
+	if err != nil {
+		return err
+	}
+	options, pages := metricsOptions(o, rc), newUIServer(o, rc, config)
+	var lease *execute.LeaderLease
+	if o.LeaderElect {
+		lease, err = execute.NewLeaderLease(rc, config.LeaderElection)
+		if err != nil {
+			return err
+		}
+		rc = lease.Restrict(rc)
+	}
+	mgr, err := newManager(o, options, lease, rc)
+	if err != nil {
+		return fmt.Errorf("create the manager: %w", err)
+	}
+	if err := addRunnables(ctx, mgr, config, rc, o.GPUHolders, lease, pages); err != nil {
+		return fmt.Errorf("set up the manager: %w", err)
+	}
+	log.Info("Starting", "version", version.Get(), "config", o.ConfigFile, "nodeGroups", len(config.NodeGroups))
+	if err := mgr.Start(ctx); err != nil {
+		return fmt.Errorf("run the manager: %w", err)
+	}
+	return nil
+}
+
+// addRunnables adds everything that the manager runs, with its health checks. lease is nil without leader election.
+func addRunnables(
+	ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config, rc *rest.Config,
+	holders sharing.HolderConfig, lease *execute.LeaderLease, pages *uiServer,
+) error {
+	log := mgr.GetLogger()
+	holders.Namespace, holders.RuntimeClassName = config.LeaderElection.Namespace, config.GPUSharing.RuntimeClassName
+	var checkLeader func() error
+	if lease != nil {
+		checkLeader = lease.Check
+	}
+	cluster, err := newClusterState(ctx, config, rc, checkLeader)
+	if err != nil {
+		return err
+	}
+	cluster.observer.OnError = func(err error) { log.Error(err, "Failed to list node groups") }
+	if err := cluster.watchCustomResources(ctx, mgr.GetCache()); err != nil {
+		return err
+	}
+	if config.Scheduling.WaitForConfigMaps {
+		if err := cluster.watchConfigMaps(); err != nil {
+			return err
+		}
+	}
+	uncached, err := NewClient(rc)
+	if err != nil {
+		return err
+	}
+	executor := &execute.Executor{
+		Kube:                           cluster.kube,
+		Client:                         uncached,
+		Cache:                          cluster.cache,
+		Observe:                        cluster.observer.Observe,
+		Providers:                      cluster.providers,
+		Volumes:                        cluster.volumes,
+		GPUHolders:                     holders,
+		StateConfigMap:                 stateConfigMap(config),
+		Log:                            log.WithName("execute"),
+		Now:                            time.Now,
+		EvictOnRebalanceRecommendation: config.AWS.EvictOnRebalanceRecommendation,
+		// The newer events API drops the message of an event if it has the same reason as the previous one.
+		Events: mgr.GetEventRecorderFor("capmgr"), //nolint:staticcheck // see above
+	}
+	scheduling := &loop.Loop{
+		Cache:        cluster.cache,
+		Fit:          cluster.fit,
+		Executor:     executor,
+		Log:          log.WithName("loop"),
+		Now:          time.Now,
+		Synced:       cluster.waitForSync,
+		CheckLeader:  checkLeader,
+		CycleTimeout: config.Scheduling.CycleTimeout.Duration,
+	}
+	estimator := &loop.Estimator{
+		Config:   config,
+		Cache:    cluster.cache,
+		Fit:      cluster.simulationFit,
+		Log:      log.WithName("estimate"),
+		Now:      time.Now,
+		Snapshot: func(now time.Time) *simulate.ClusterSnapshot { return cluster.snapshot(config, now) },
+	}
+	pages.snapshot = func() *simulate.ClusterSnapshot { return cluster.snapshot(config, time.Now()) }
+	pages.Advise = (&advisor.Advisor{Config: config, Snapshot: estimator.Snapshot, Now: time.Now}).Advise
+	runnables, err := optionalRunnables(config, cluster, executor)
+	if err != nil {
+		return err
+	}
+	standby := &loop.Standby{Cache: cluster.cache, Now: time.Now, Synced: cluster.waitForSync}
+	runnables = append(runnables, cluster, everyReplica(cluster.observer.Run), standby, scheduling, estimator)
+	for _, r := range runnables {
+		if err := mgr.Add(r); err != nil {
+			return err
+		}
+	}
+	certificate, err := addWebhook(mgr, config, cluster.kube, cluster.cache, log.WithName("webhook"))
+	if err != nil {
+		return err
+	}
+	return errors.Join(pages.add(mgr, scheduling, certificate),
+		mgr.AddHealthzCheck("scheduling", scheduling.Healthy), mgr.AddReadyzCheck("synced", cluster.ready))
+}
+
+// optionalRunnables returns what polls Ray heads and receives interruption notices, if these are configured.
+func optionalRunnables(
+	config *v1alpha1.Config, cluster *clusterState, executor *execute.Executor,
+) (runnables []ctrlmanager.Runnable, err error) {
+	if *config.Ray.QueryHeads {
+		heads, err := gcs.NewMonitor(cluster.cache, executor.RayToken, config.Ray.TLS, metrics.RecordRayHeadPoll)
+		if err != nil {
+			return nil, err
+		}
+		executor.Heads = heads
+		runnables = append(runnables, heads)
+	}
+	source, ok := cluster.providers[v1alpha1.ProviderAWS].(cloud.InterruptionSource)
+	if ok && config.AWS.InterruptionQueue != "" {
+		runnables = append(runnables,
+			ctrlmanager.RunnableFunc(func(ctx context.Context) error { return executor.WatchInterruptions(ctx, source) }))
+	}
+	return runnables, nil
+}
+
+// stateConfigMap returns the name of the ConfigMap in which the leader persists state.
+func stateConfigMap(config *v1alpha1.Config) types.NamespacedName {
+	return types.NamespacedName{Namespace: config.LeaderElection.Namespace, Name: config.LeaderElection.Name + "-state"}
+}
+
+// checkAddress returns an error if an address cannot be listened on. The manager would find out only after it has
+// started.
+func checkAddress(ctx context.Context, flag, address string) error {
+	if address == "0" {
+		return nil
+	}
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
+	if err != nil {
+		return fmt.Errorf("%s: %w", flag, err)
+	}
+	return l.Close()
+}
+
+// metricsOptions returns the options for the server of /metrics. Every replica reviews the tokens of its clients, so it
+// needs a client that works without the leadership.
+func metricsOptions(o Options, rc *rest.Config) metricsserver.Options {
+	if o.InsecureMetrics {
+		return metricsserver.Options{BindAddress: o.MetricsAddress}
+	}
+	return metricsserver.Options{
+		BindAddress:   o.MetricsAddress,
+		SecureServing: true,
+		FilterProvider: func(*rest.Config, *http.Client) (metricsserver.Filter, error) {
+			httpClient, err := rest.HTTPClientFor(rc)
+			if err != nil {
+				return nil, fmt.Errorf("connect to %s: %w", rc.Host, err)
+			}
+			return filters.WithAuthenticationAndAuthorization(rc, httpClient)
+		},
+	}
+}
+
+func newManager(
+	o Options, metrics metricsserver.Options, lease *execute.LeaderLease, rc *rest.Config,
+) (ctrl.Manager, error) {
+	return ctrl.NewManager(rc, ctrl.Options{
+		Scheme:                              Scheme(),
+		Cache:                               customCacheOptions(Scheme()),
+		LeaderElection:                      lease != nil,
+		LeaderElectionResourceLockInterface: lease,
+		RenewDeadline:                       ptr.To(execute.RenewDeadline),
+		LeaderElectionReleaseOnCancel:       true,
+		Metrics:                             metrics,
+		HealthProbeBindAddress:              o.ProbeAddress,
+		PprofBindAddress:                    o.PprofAddress,
+		EventBroadcaster:                    newEventBroadcaster(), //nolint:staticcheck // see GetEventRecorderFor
+	})
+}
+
+// newEventBroadcaster limits the events of each namespace, so that a user who creates many workloads cannot keep the
+// API server busy with their events. Statuses are written nevertheless.
+func newEventBroadcaster() record.EventBroadcaster {
+	const burst, perSecond = 200, 5
+	return record.NewBroadcasterWithCorrelatorOptions(record.CorrelatorOptions{
+		BurstSize:   burst,
+		QPS:         perSecond,
+		SpamKeyFunc: func(e *corev1.Event) string { return e.InvolvedObject.Namespace },
+	})
+}
+
+// everyReplica is a runnable that does not need the leadership.
+type everyReplica func(context.Context) error
+
+// Start runs until ctx is done.
+func (f everyReplica) Start(ctx context.Context) error { return f(ctx) }
+
+// NeedLeaderElection returns false, so that standbys run it too.
+func (everyReplica) NeedLeaderElection() bool { return false }

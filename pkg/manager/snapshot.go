@@ -1,0 +1,126 @@
+package manager
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/access"
+	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/util/version"
+)
+
+// ReadSnapshot reads the cluster and the cloud once, and returns the objects from which a simulation can start.
+func ReadSnapshot(
+	ctx context.Context, config *v1alpha1.Config, rc *rest.Config,
+) (s *simulate.ClusterSnapshot, err error) {
+	err = readCluster(ctx, config, rc, func(c *clusterState) error {
+		s = c.snapshot(config, time.Now())
+		return nil
+	})
+	return s, err
+}
+
+// ReadState reads the cluster and the cloud once, and returns the input of the next decision.
+func ReadState(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (s *snapshot.Snapshot, err error) {
+	err = readCluster(ctx, config, rc, func(c *clusterState) error {
+		c.cache.Advance(time.Now())
+		s = c.cache.Snapshot()
+		return nil
+	})
+	return s, err
+}
+
+// readTimeout limits the time to read cluster and cloud.
+const readTimeout = 30 * time.Second
+
+// readCluster reads cluster and cloud, and calls use with them while the informers run.
+func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, use func(*clusterState) error) error {
+	if err := checkServer(rc, config); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	cluster, err := newClusterState(ctx, config, rc, nil)
+	if err != nil {
+		return err
+	}
+	if err := access.CheckReader(ctx, cluster.kube); err != nil {
+		return err
+	}
+	customCache, err := cache.New(rc, customCacheOptions(Scheme()))
+	if err != nil {
+		return fmt.Errorf("create the cache: %w", err)
+	}
+	if err := cluster.watchCustomResources(ctx, customCache); err != nil {
+		return err
+	}
+	stopped := make(chan error, 2)
+	go func() { stopped <- cluster.Start(ctx) }()
+	go func() { stopped <- customCache.Start(ctx) }()
+	switch saved, err := execute.ReadSavedState(ctx, cluster.kube, stateConfigMap(config)); {
+	case err == nil:
+		cluster.cache.Restore(saved)
+	case !apierrors.IsForbidden(err): // a user without that permission gets a plan without the saved state
+		return err
+	}
+	if err := cluster.observer.Observe(ctx); err != nil {
+		return err
+	}
+	if !cluster.waitForSync(ctx) {
+		return fmt.Errorf("list the objects of the cluster: not finished after %s; the log has the errors, if any",
+			readTimeout)
+	}
+	return use(cluster)
+}
+
+// snapshot returns what a manager that starts now would know. The objects are those of the informers.
+func (c *clusterState) snapshot(config *v1alpha1.Config, now time.Time) *simulate.ClusterSnapshot {
+	s := &simulate.ClusterSnapshot{
+		Time:       now,
+		Version:    version.Get(),
+		Config:     config,
+		NodeGroups: c.cache.Groups(),
+		SavedState: c.cache.SavedState(now),
+	}
+	known := map[types.UID]bool{} // some kinds have two informers
+	for _, store := range c.stores {
+		for _, item := range store.List() {
+			o, isObject := item.(runtime.Object)
+			accessor, isNamed := item.(metav1.Object)
+			if isObject && isNamed && !known[accessor.GetUID()] {
+				known[accessor.GetUID()] = true
+				s.Objects = append(s.Objects, o)
+			}
+		}
+	}
+	s.Objects = append(s.Objects, c.owners.objects()...)
+	for _, m := range c.metadataOf("deployments") {
+		s.Objects = append(s.Objects, &appsv1.Deployment{ObjectMeta: m.ObjectMeta})
+	}
+	for _, m := range c.metadataOf("daemonsets") {
+		s.Objects = append(s.Objects, &appsv1.DaemonSet{ObjectMeta: m.ObjectMeta})
+	}
+	return s
+}
+
+func (c *clusterState) metadataOf(resource string) (list []*metav1.PartialObjectMetadata) {
+	for _, item := range c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource(resource)).
+		Informer().GetStore().List() {
+		if m, is := item.(*metav1.PartialObjectMetadata); is {
+			list = append(list, m)
+		}
+	}
+	return list
+}

@@ -1,0 +1,118 @@
+package manager
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"time"
+
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/cert"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/access"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/web"
+	"github.com/capmgr/capmgr/pkg/manager/loop"
+	"github.com/capmgr/capmgr/pkg/manager/webhook"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/util/kube"
+)
+
+// uiServer serves /ui on the leader. The others do not listen, so that clients find the leader.
+type uiServer struct {
+	web.Server
+	address  string
+	rc       *rest.Config
+	config   *v1alpha1.Config
+	reviewer *reviewer                        // since Start
+	access   *access.Reviewer                 // likewise
+	snapshot func() *simulate.ClusterSnapshot // of the present state
+
+	checkCloudAccess func(context.Context) any
+}
+
+func newUIServer(o Options, rc *rest.Config, config *v1alpha1.Config) *uiServer {
+	u := &uiServer{address: o.UIAddress, rc: rc, config: config, checkCloudAccess: o.CheckCloudAccess}
+	u.Now, u.Cluster = time.Now, config.AWS.ClusterName
+	return u
+}
+
+// add adds the server to a manager. certificate is the webhook's certificate, or nil if there is no webhook.
+func (u *uiServer) add(mgr ctrl.Manager, scheduling *loop.Loop, certificate *webhook.Certificate) error {
+	if u.address == "0" {
+		return nil
+	}
+	u.Log = mgr.GetLogger().WithName("ui")
+	u.WebhookError = func() string {
+		if certificate == nil {
+			return ""
+		}
+		if err := certificate.Check(time.Now()); err != nil {
+			return err.Error()
+		}
+		return ""
+	}
+	scheduling.Observe = u.Record
+	return mgr.Add(u)
+}
+
+// Start serves until ctx is done.
+func (u *uiServer) Start(ctx context.Context) error {
+	clientset, err := kube.NewClientset(u.rc)
+	if err != nil {
+		return err
+	}
+	reviewer, err := newReviewer(ctx, clientset)
+	if err != nil {
+		return err
+	}
+	u.reviewer, u.Viewer, u.Try = reviewer, u.viewer, u.try
+	u.access = access.New(ctx, clientset, reviewer.authorizer, u.Log)
+	_, pair, err := LocalCertificate()
+	if err != nil {
+		return fmt.Errorf("make a certificate for /ui: %w", err)
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/", u.Handler())
+	mux.HandleFunc("POST "+AWSAccessPath, u.serveAWSAccess)
+	server := &http.Server{
+		Addr:              u.address,
+		Handler:           mux,
+		ReadHeaderTimeout: 10 * time.Second,
+		// Clients are recognized by a certificate or a token of the API server.
+		TLSConfig: &tls.Config{
+			Certificates: []tls.Certificate{pair},
+			ClientAuth:   tls.RequestClientCert,
+			MinVersion:   tls.VersionTLS13,
+		},
+	}
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })() // pages wait for events: nothing would end by itself
+	if err := server.ListenAndServeTLS("", ""); !errors.Is(err, http.ErrServerClosed) {
+		return fmt.Errorf("serve /ui: %w", err)
+	}
+	return nil
+}
+
+// LocalCertificate returns a self-signed certificate for this machine.
+func LocalCertificate() (pem []byte, pair tls.Certificate, err error) {
+	pem, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
+	if err == nil {
+		pair, err = tls.X509KeyPair(pem, key)
+	}
+	return pem, pair, err
+}
+
+// viewer returns what the sender of a request may see.
+func (u *uiServer) viewer(r *http.Request, namespaces []string) (overview.Viewer, error) {
+	who, err := u.reviewer.sender(r)
+	if err != nil {
+		return overview.Viewer{}, err
+	}
+	named := []string{r.Header.Get(overview.NamespaceHeader), r.PathValue("namespace"), r.URL.Query().Get("namespace")}
+	return u.access.Viewer(r.Context(), who, namespaces, named)
+}

@@ -1,0 +1,96 @@
+package manifest
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// CanSimulate reports whether an object is of a kind that simulations create.
+func CanSimulate(u *unstructured.Unstructured) bool {
+	return slices.Contains([]string{
+		"Pod", "Job.batch", "Deployment.apps", "StatefulSet.apps", "PodGroup.scheduling.k8s.io",
+		"RayCluster.ray.io", "RayJob.ray.io", "RayService.ray.io",
+	}, u.GroupVersionKind().GroupKind().String()) || kinds.BuiltIn().IsGang(u.GroupVersionKind().GroupKind())
+}
+
+// HasNoGoType reports whether an object is a gang of a built-in kind of an operator, or may be one by workloadKinds
+// of the configuration: a custom resource with containers.
+func HasNoGoType(u *unstructured.Unstructured) bool {
+	kind := u.GroupVersionKind().GroupKind()
+	isCustom := strings.Contains(kind.Group, ".") && !strings.HasSuffix(kind.Group, ".k8s.io") &&
+		kind.Group != "ray.io" && kind.Group != kinds.TrainJob.Group
+	return kinds.BuiltIn().IsGang(kind) || isCustom && hasContainers(u.Object["spec"])
+}
+
+func hasContainers(value any) bool {
+	switch value := value.(type) {
+	case []any:
+		return slices.ContainsFunc(value, hasContainers)
+	case map[string]any:
+		return value["containers"] != nil || slices.ContainsFunc(slices.Collect(maps.Values(value)), hasContainers)
+	}
+	return false
+}
+
+// DecodeWorkloads decodes workloads and Queues.
+func DecodeWorkloads(in io.Reader, scheme *runtime.Scheme) ([]runtime.Object, error) {
+	read, err := DecodeObjects(in)
+	if err != nil {
+		return nil, err
+	}
+	if len(read) == 0 {
+		return nil, errors.New("there are no objects")
+	}
+	return Typed(read, scheme)
+}
+
+// Typed converts objects as the API server does when they are created: strictly, and without their status.
+func Typed(read []*unstructured.Unstructured, scheme *runtime.Scheme) (objects []runtime.Object, err error) {
+	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
+	for _, u := range read {
+		if HasNoGoType(u) {
+			delete(u.Object, "status")
+			objects = append(objects, u)
+			continue
+		}
+		if !CanSimulate(u) && u.GetKind() != "Queue" { // the quantities of other kinds are not bounded
+			return nil, fmt.Errorf("%s is neither a workload that can be simulated nor a Queue", NameOf(u))
+		}
+		if !scheme.Recognizes(u.GroupVersionKind()) {
+			return nil, fmt.Errorf("%s: apiVersion: %s is not supported", NameOf(u), u.GetAPIVersion())
+		}
+		delete(u.Object, "status")
+		text, err := json.Marshal(ray.WithBoundQuantities(u.Object))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", NameOf(u), err)
+		}
+		object, _, err := decoder.Decode(text, nil, nil)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", NameOf(u), err)
+		}
+		objects = append(objects, object)
+	}
+	return objects, nil
+}
+
+// SetNamespace sets the namespace of objects without one.
+func SetNamespace(objects []runtime.Object, namespace string) {
+	for _, object := range objects {
+		if accessor, err := meta.Accessor(object); err == nil && accessor.GetNamespace() == "" {
+			accessor.SetNamespace(namespace)
+		}
+	}
+}
