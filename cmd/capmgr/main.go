@@ -2,6 +2,9 @@
 // a kubectl plugin.
 package main
 
-import "github.com/capmgr/capmgr/pkg/cli"
+import (
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/admin"
+)
 
-func main() { cli.Main(newCommand()) }
+func main() { cli.Main(admin.NewCommand()) }

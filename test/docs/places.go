@@ -7,12 +7,12 @@ type Place string
 
 // Places.
 const (
-	Playground   Place = "TestPlaygroundProgram in cmd/capmgr"
-	Offline      Place = "TestDocumentedCommands in cmd/capmgr"  // no cluster
-	Cluster      Place = "TestGuides in test/e2e"                // API server, KubeRay and fake AWS
-	Installation Place = "TestInstallation in test/e2e"          // the chart
-	Upgrade      Place = "TestUpgradeOfInstallation in test/e2e" // an earlier version, or no Helm
-	Migration    Place = "TestMovingFromKAI in test/e2e"         // stand-ins for KAI Scheduler
+	Playground   Place = "TestPlaygroundProgram in pkg/cli/admin"
+	Offline      Place = "TestDocumentedCommands in pkg/cli/admin" // no cluster
+	Cluster      Place = "TestGuides in test/e2e"                  // API server, KubeRay and fake AWS
+	Installation Place = "TestInstallation in test/e2e"            // the chart
+	Upgrade      Place = "TestUpgradeOfInstallation in test/e2e"   // an earlier version, or no Helm
+	Migration    Place = "TestMovingFromKAI in test/e2e"           // stand-ins for KAI Scheduler
 	Kind         Place = "make test-kind"
 	Moto         Place = "make test-moto"
 	Nowhere      Place = "no test"
@@ -28,7 +28,7 @@ var rules = []struct {
 	{"", `make |go `, Nowhere, "CI runs the targets of the Makefile"},
 	{"", `git clone `, Nowhere, "needs the Internet"},
 	{"", `.* --watch\b`, Nowhere, "does not end"},
-	{"", `capmgr playground$`, Nowhere, "does not end; TestPlaygroundProgram in cmd/capmgr starts it"},
+	{"", `capmgr playground$`, Nowhere, "does not end; TestPlaygroundProgram in pkg/cli/admin starts it"},
 	{"docs/playground.md", ``, Playground, ""},
 	{"docs/getting-started-kind.md", `export PATH=`, Nowhere, "the test has its own"},
 	{"docs/getting-started-kind.md", ``, Kind, ""},

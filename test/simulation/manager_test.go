@@ -97,7 +97,7 @@ func (w *world) uptime() time.Duration {
 	return time.Second
 }
 
-// runProcess runs one process of the manager, configured as in cmd/capmgr.
+// runProcess runs one process of the manager, configured as in pkg/manager.
 func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker) {
 	cache := state.New(w.config)
 	synced := make(chan struct{})

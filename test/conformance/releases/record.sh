@@ -14,5 +14,5 @@ for example in eks autoscaler; do
 done
 cp deploy/chart/values.yaml docs/simulate/cluster.json "test/conformance/releases/$last/state.yaml" "$dir"
 go test -count=1 ./test/conformance/releases -run 'TestNames|TestGoAPI' -record "$version"
-go test -count=1 ./cmd/capmgr -run TestReleasedFlags -record "$version"
+go test -count=1 ./pkg/cli/admin -run TestReleasedFlags -record "$version"
 echo "Add what $version writes into a cluster, and $last did not, to $dir/state.yaml"

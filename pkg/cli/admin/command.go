@@ -1,0 +1,59 @@
+// Package admin has the commands that the kubectl plugin lacks because they need the scheduler, the simulation or a
+// cloud SDK.
+package admin
+
+import (
+	"os"
+
+	"github.com/go-logr/logr"
+	"github.com/go-logr/zapr"
+	"github.com/spf13/cobra"
+	"k8s.io/klog/v2"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/log/zap"
+
+	uberzap "go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/capmgr/capmgr/pkg/cli"
+)
+
+// NewCommand returns the root command of the program capmgr.
+func NewCommand() *cobra.Command {
+	root := cli.NewRoot(explainNodeGroupOf)
+	for _, cmd := range root.Commands() {
+		switch cmd.Name() {
+		case "explain":
+			addSnapshotFlag(cmd)
+		case "plan":
+			addLocalPlans(cmd)
+		}
+		if cmd.Flag("kubeconfig") != nil {
+			addPlaygroundFlag(cmd)
+		}
+	}
+	cli.AddGroup(root, cli.Administration,
+		newCreateCommand(), newDoctorCommand(), newSnapshotCommand(), newReleaseCommand(), newEKSCommand(),
+		newMigrateCommand())
+	cli.AddGroup(root, "Try it without a cluster", newPlaygroundCommand(), newSimulateCommand())
+	cli.AddGroup(root, "Run by the chart", newRunCommand(), newCertificateCommand(), newGPUHolderCommand())
+	return root
+}
+
+// errorsOnly is the verbosity for commands that print a result.
+const errorsOnly = -int(zapcore.ErrorLevel)
+
+// setLogger writes all logs, also those of libraries, to standard error in one format.
+func setLogger(verbosity int, options ...zap.Opts) logr.Logger {
+	log := newLogger(verbosity, append(options, zap.WriteTo(os.Stderr))...)
+	ctrl.SetLogger(log)
+	klog.SetLogger(log.WithName("kubernetes").V(2)) // level 0 of libraries is verbose
+	return log
+}
+
+// newLogger returns a logger that limits repeated errors.
+func newLogger(verbosity int, options ...zap.Opts) logr.Logger {
+	options = append(options, zap.Level(zapcore.Level(-verbosity)), zap.StacktraceLevel(zapcore.PanicLevel), //nolint:gosec // a small flag value
+		zap.RawZapOpts(uberzap.WrapCore(newErrorLimiter)))
+	return zapr.NewLoggerWithOptions(zap.NewRaw(options...), zapr.ErrorKey("err"))
+}

@@ -1,0 +1,213 @@
+package admin
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/execute"
+)
+
+// queueOptions describe the queue of a team.
+type queueOptions struct {
+	name, parent string
+	gpus, limit  int32
+	cost         *v1alpha1.Dollars
+	users        []string
+}
+
+func newCreateCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "create",
+		Short: "Create a queue for a team",
+		Args:  cobra.NoArgs,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(newCreateQueueCommand())
+	return cmd
+}
+
+func newCreateQueueCommand() *cobra.Command {
+	var o queueOptions
+	var dryRun, output string
+	var ifNotExists bool
+	cmd := &cobra.Command{
+		Use:   "queue NAME --gpus N",
+		Short: "Give a team GPUs and a budget",
+		Long: `Creates a Queue, and with --users a ClusterRole and its binding that allow them to use it.
+CPU and memory are not limited. If one of the objects exists or is refused, none is created.`,
+		Example: `  capmgr create queue nlp --gpus 8 --max-hourly-cost 20 --users nlp-team
+  capmgr create queue nlp --gpus 8 --gpu-limit 16 --dry-run=client -o yaml >nlp.yaml`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			setLogger(errorsOnly)
+			if !cmd.Flags().Changed("gpus") {
+				return errors.New("pass --gpus, the number of GPUs that are guaranteed to the queue")
+			}
+			o.name = args[0]
+			if !cmd.Flags().Changed("gpu-limit") {
+				o.limit = o.gpus
+			}
+			if err := o.validate(); err != nil {
+				return err
+			}
+			if dryRun != "client" {
+				switch err := o.create(cmd, dryRun == "server"); {
+				case ifNotExists && apierrors.IsAlreadyExists(err):
+					cmd.PrintErrf("Nothing is changed: %v\n", err)
+					return nil
+				case err != nil:
+					return err
+				}
+			}
+			if output == "yaml" || dryRun != "none" {
+				return printManifests(cmd.OutOrStdout(), o.objects())
+			}
+			o.printCreated(cmd.OutOrStdout())
+			return nil
+		},
+	}
+	cli.AddClusterFlags(cmd)
+	f := cmd.Flags()
+	f.Int32Var(&o.gpus, "gpus", 0, "GPUs that are guaranteed to the queue: its quota")
+	f.Int32Var(&o.limit, "gpu-limit", 0, "GPUs that it may use at most; -1 for no limit (default: --gpus)")
+	f.Func("max-hourly-cost", "`dollars` per hour up to which nodes are bought for it", func(text string) error {
+		cost, err := v1alpha1.ParseDollars(text)
+		o.cost = &cost
+		return err
+	})
+	f.StringSliceVar(&o.users, "users", nil, "names of the groups or users that may use it")
+	f.StringVar(&o.parent, "parent", "", "parent queue; workloads run only in queues without children")
+	f.BoolVar(&ifNotExists, "if-not-exists", false, "succeed, and change nothing, if one of the objects exists")
+	f.Var(cli.NewChoice(&dryRun, "none", "client", "server"), "dry-run",
+		"client: only print the manifests; server: also have the cluster check them")
+	f.Lookup("dry-run").NoOptDefVal = "client"
+	cli.AddOutputFlag(cmd, &output, "", "yaml")
+	return cmd
+}
+
+func (o queueOptions) validate() error {
+	switch { // workloads name their queue in a label
+	case len(validation.IsDNS1123Subdomain(o.name)) > 0 || len(o.name) > validation.LabelValueMaxLength:
+		return fmt.Errorf("the name of a queue has at most 63 lower case letters, digits, - and .; got %q", o.name)
+	case o.parent == o.name:
+		return errors.New("--parent: a queue cannot be its own parent")
+	case o.gpus < 0:
+		return fmt.Errorf("--gpus must be 0 or more; got %d", o.gpus)
+	case o.limit < o.gpus && o.limit != queuev2.Unlimited:
+		return fmt.Errorf("--gpu-limit must be at least --gpus, or -1 for no limit; got %d", o.limit)
+	case slices.ContainsFunc(o.users, func(name string) bool { return strings.TrimSpace(name) == "" }):
+		return errors.New("--users has an empty name")
+	}
+	return nil
+}
+
+func (o queueOptions) queue() *queuev2.Queue {
+	free := queuev2.QueueResource{Quota: queuev2.Unlimited, Limit: queuev2.Unlimited, OverQuotaWeight: 1}
+	q := &queuev2.Queue{
+		TypeMeta:   metav1.TypeMeta{APIVersion: queuev2.GroupVersion.String(), Kind: "Queue"},
+		ObjectMeta: metav1.ObjectMeta{Name: o.name},
+		Spec: queuev2.QueueSpec{ParentQueue: o.parent, Resources: &queuev2.QueueResources{
+			CPU:    free,
+			Memory: free,
+			GPU:    queuev2.QueueResource{Quota: float64(o.gpus), Limit: float64(o.limit), OverQuotaWeight: 1},
+		}},
+	}
+	if o.cost != nil {
+		q.Annotations = map[string]string{v1alpha1.ScalingAnnotation: fmt.Sprintf("{maxHourlyCost: %s}", o.cost)}
+	}
+	return q
+}
+
+func (o queueOptions) objects() []client.Object {
+	if len(o.users) == 0 {
+		return []client.Object{o.queue()}
+	}
+	meta := metav1.ObjectMeta{Name: "capmgr-queue-" + o.name}
+	role := &rbacv1.ClusterRole{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{{
+		Verbs:         []string{"use", "get"},
+		APIGroups:     []string{queuev2.GroupVersion.Group},
+		Resources:     []string{"queues"},
+		ResourceNames: []string{o.name},
+	}}}
+	role.SetGroupVersionKind(rbacv1.SchemeGroupVersion.WithKind("ClusterRole"))
+	binding := &rbacv1.ClusterRoleBinding{
+		ObjectMeta: meta,
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: role.Kind, Name: role.Name},
+	}
+	binding.SetGroupVersionKind(rbacv1.SchemeGroupVersion.WithKind("ClusterRoleBinding"))
+	for _, name := range o.users {
+		// Kubernetes has no objects for users and groups, from which to tell what a name is.
+		for _, kind := range []string{rbacv1.GroupKind, rbacv1.UserKind} {
+			subject := rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: kind, Name: strings.TrimSpace(name)}
+			binding.Subjects = append(binding.Subjects, subject)
+		}
+	}
+	return []client.Object{o.queue(), role, binding}
+}
+
+func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
+	rc, err := cli.ClusterOf(cmd)
+	if err != nil {
+		return err
+	}
+	c, err := connect(rc)
+	if err != nil {
+		return err
+	}
+	if o.parent != "" {
+		parent := &queuev2.Queue{}
+		if err := c.Get(cmd.Context(), client.ObjectKey{Name: o.parent}, parent); err != nil {
+			return fmt.Errorf("--parent: %w", err)
+		}
+		if len(parent.Status.ChildQueues) == 0 && len(parent.Status.Requested) > 0 {
+			return fmt.Errorf("--parent: queue %s has workloads, which could not start in a queue with children",
+				o.parent)
+		}
+	}
+	err = execute.CreateAll(cmd.Context(), c, o.objects(), dryRun)
+	if apimeta.IsNoMatchError(err) {
+		return fmt.Errorf("%w: install capmgr first", err)
+	}
+	return err
+}
+
+func (o queueOptions) printCreated(out io.Writer) {
+	for _, object := range o.objects() {
+		fmt.Fprintf(out, "%s/%s created\n", strings.ToLower(object.GetObjectKind().GroupVersionKind().Kind),
+			object.GetName())
+	}
+	fmt.Fprintf(out, "\nWorkloads use it with the label %s=%s.\n", v1alpha1.QueueLabel, o.name)
+	if o.cost == nil {
+		fmt.Fprintln(out, "It has no budget of its own: "+
+			"nodes are bought only if its parent or the configuration allows it.")
+	}
+	fmt.Fprintf(out, "To see all limits that apply: capmgr explain queue/%s\n", o.name)
+}
+
+func printManifests(out io.Writer, objects []client.Object) error {
+	var documents []string
+	for _, o := range objects {
+		text, err := yaml.Marshal(o)
+		if err != nil {
+			return fmt.Errorf("encode %s: %w", o.GetName(), err)
+		}
+		documents = append(documents, string(text))
+	}
+	_, err := io.WriteString(out, strings.Join(documents, "---\n"))
+	return err
+}

@@ -1,0 +1,50 @@
+package admin
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/test/docs"
+)
+
+// TestMain runs capmgr itself if this program is started with its name, as TestDocumentedCommands does.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == "capmgr" {
+		cli.Main(NewCommand())
+		return
+	}
+	os.Exit(m.Run())
+}
+
+// TestDocumentedCommands runs the commands of the documentation that need no cluster. config.yaml is that of
+// deploy/eks.
+func TestDocumentedCommands(t *testing.T) {
+	dir := t.TempDir()
+	program, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(program, filepath.Join(dir, "capmgr")); err != nil {
+		t.Fatal(err)
+	}
+	config, err := os.ReadFile("../../../deploy/eks/config.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "config.yaml"), config, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pages, err := docs.CommandsAt("../../..", docs.Offline)
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("%d pages with commands: %v", len(pages), err)
+	}
+	for _, commands := range pages {
+		for _, c := range commands {
+			if err := c.Run(t.Context(), dir, append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package admin
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+	"k8s.io/client-go/rest"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/doctor"
+	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/util/version"
+)
+
+func newDoctorCommand() *cobra.Command {
+	var output string
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check the setup of cluster and AWS account",
+		Long: `Checks whether the cluster and the AWS account are set up as the guides require, and prints what is wrong and what to do.
+It changes nothing. The running manager checks the AWS permissions with its own role, as dry runs. If it cannot be
+asked, they are checked with your AWS credentials.
+
+Exit status: 0 all checks passed, 1 something is wrong or could not be checked, 255 error.`,
+		Args: cobra.NoArgs,
+	}
+	cli.AddOutputFlag(cmd, &output, "text", "json")
+	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
+		report, err := examine(cmd.Context(), config, rc)
+		if err != nil {
+			return err
+		}
+		for k := range report.Findings {
+			f := &report.Findings[k]
+			f.Message, f.Remedy = version.WithLinks(f.Message), version.WithLinks(f.Remedy)
+		}
+		if output == "json" {
+			err = cli.PrintJSON(cmd.OutOrStdout(), report)
+		} else {
+			doctor.Fprint(cmd.OutOrStdout(), report)
+		}
+		if err == nil && !report.OK() {
+			return cli.ExitCode(1)
+		}
+		return err
+	})
+}
+
+// examineTimeout limits the time of all checks.
+const examineTimeout = 2 * time.Minute
+
+// examine makes all checks. It fails only if the API server cannot be reached.
+func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doctor.Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
+	defer cancel()
+	c, err := connect(rc)
+	if err != nil {
+		return doctor.Report{}, err
+	}
+	d := doctor.Doctor{
+		Config: config,
+		API:    c,
+		Now:    time.Now,
+		Leader: func(ctx context.Context) (string, error) {
+			return leader(ctx, c, config.LeaderElection, time.Now())
+		},
+		InspectGroups: groupInspector(config),
+		AskManager: func(ctx context.Context) (access doctor.Access, err error) {
+			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.AWSAccessPath, &access)
+			return access, err
+		},
+	}
+	return d.Run(ctx), nil
+}

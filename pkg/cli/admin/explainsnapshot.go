@@ -1,0 +1,120 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// addSnapshotFlag lets the command explain read a snapshot file. It is added here because the kubectl plugin has no
+// scheduler.
+func addSnapshotFlag(explain *cobra.Command) {
+	var file string
+	explain.Flags().StringVar(&file, "snapshot", "", "file of the command snapshot, instead of the cluster")
+	ofCluster := explain.RunE
+	explain.RunE = func(cmd *cobra.Command, args []string) error {
+		if file == "" {
+			return ofCluster(cmd, args)
+		}
+		setLogger(errorsOnly)
+		target, err := cli.ParseTarget(args...)
+		if err != nil {
+			return err
+		}
+		s, config, err := localPlan{snapshot: file, config: cmd.Flag("config").Value.String()}.read(cmd.Context())
+		if err != nil {
+			return err
+		}
+		s.Config = config
+		namespace := cmp.Or(cmd.Flag("namespace").Value.String(), "default")
+		return explainSnapshot(cmd.Context(), cli.PrinterOf(cmd, s.Time), s, namespace, target)
+	}
+}
+
+// explainSnapshot prints the status that a workload of a snapshot gets by the next decision.
+func explainSnapshot(
+	ctx context.Context, p cli.Printer, s *simulate.ClusterSnapshot, namespace string, t cli.Target,
+) error {
+	w, err := s.NewWorld(s.Config, nil)
+	if err != nil {
+		return err
+	}
+	switch t.Kind {
+	case "nodegroup":
+		return explainNodeGroup(p.Out, w.Snapshot(), t.Name)
+	case "queue":
+		return explainQueue(p, s, w.Decide(), t.Name)
+	}
+	w.SetStartEstimates(estimateStarts(ctx, s, s.Config))
+	kind, _, _ := strings.Cut(t.Kind, ".")
+	wanted := gangOf(w.Snapshot(), kind+"/"+namespace+"/"+t.Name)
+	var statuses []plan.Status
+	for _, status := range w.Decide().Statuses {
+		if concerns(status, wanted) {
+			statuses = append(statuses, *status)
+		}
+	}
+	if len(statuses) == 0 {
+		return errors.New(wanted + " does not exist, has finished, or is for another scheduler")
+	}
+	var requests []v1alpha1.CapacityRequest
+	for _, r := range w.Requests() {
+		requests = append(requests, *r)
+	}
+	return p.Statuses(statuses, requests)
+}
+
+// explainQueue prints a queue of a snapshot, with what it uses by a plan.
+func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, name string) error {
+	queues := map[string]*queuev2.Queue{}
+	for _, q := range s.Queues() {
+		queues[q.Name] = q.DeepCopy()
+	}
+	gpus := func(r snapshot.Resources) corev1.ResourceList {
+		return corev1.ResourceList{v1alpha1.GPUResource: *resource.NewMilliQuantity(r.MilliGPU, resource.DecimalSI)}
+	}
+	for _, status := range next.Queues {
+		if q := queues[name]; q != nil && status.Name == name {
+			q.Status.Allocated, q.Status.Requested = gpus(status.Allocated), gpus(status.Requested)
+			return p.Queue(name, queues, s.Config)
+		}
+	}
+	return fmt.Errorf("queue %s does not exist", name)
+}
+
+// gangOf returns the gang of a pod or of a TrainJob, by "kind/namespace/name". Other workloads are returned as they
+// are.
+func gangOf(s *snapshot.Snapshot, workload string) string {
+	for _, g := range s.Gangs {
+		if g.Kind != "Pod" && g.Ray.Cluster.UID == "" && !g.ReportsForRootOwner && g.RootOwner.String() == workload {
+			return g.Ref().String()
+		}
+		for _, p := range g.Members {
+			if "pod/"+p.Namespace+"/"+p.Name == workload {
+				return g.Ref().String()
+			}
+		}
+	}
+	return workload
+}
+
+// concerns reports whether a status is one of a workload, by "kind/namespace/name".
+func concerns(s *plan.Status, workload string) bool {
+	return slices.ContainsFunc(append(s.Objects(), s.Controller), func(o snapshot.ObjectRef) bool {
+		return o.String() == workload
+	})
+}

@@ -1,0 +1,193 @@
+package admin
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/migrate"
+	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/util/version"
+)
+
+func newMigrateCommand() *cobra.Command {
+	var o migration
+	kai := &cobra.Command{
+		Use:   "kai",
+		Short: "Move a cluster from KAI Scheduler to capmgr, or back",
+		Long: `Shows what the cluster has, what works unchanged with capmgr and what does not, and the steps that
+remain, with their commands. With --apply, it takes the steps, and asks before each one. That needs helm in the PATH.
+It can be repeated, and continues with what remains.
+
+Exit status: 0 no steps remain, 1 some do, 255 error.`,
+		Example: `  capmgr migrate kai
+  capmgr migrate kai --apply --config config.yaml --set image.repository=registry.example.com/capmgr
+  capmgr migrate kai --back --apply`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			setLogger(errorsOnly)
+			if err := o.complete(cmd); err != nil {
+				return err
+			}
+			return o.run(cmd.Context())
+		},
+	}
+	f := kai.Flags()
+	f.BoolVar(&o.apply, "apply", false, "take the steps, and ask before each one")
+	f.BoolVar(&o.back, "back", false, "go back from capmgr to the KAI Scheduler that was stopped")
+	f.StringVar(&o.kaiNamespace, "kai-namespace", "kai-scheduler", "namespace of KAI Scheduler")
+	f.StringVar(&o.namespace, "manager-namespace", "capmgr-system", "namespace of capmgr")
+	f.StringVar(&o.configFile, "config", "", "configuration file to install capmgr with (default: that of the chart)")
+	f.StringVar(&o.chart, "chart", "", "chart of capmgr (default: that of this release, or deploy/chart)")
+	f.StringArrayVar(&o.values, "values", nil, "file with values for the chart, as for Helm")
+	f.StringArrayVar(&o.settings, "set", nil, "value for the chart, as for Helm")
+	cli.AddClusterFlags(kai)
+	cmd := &cobra.Command{
+		Use:   "migrate",
+		Short: "Move a cluster from another scheduler, or back",
+		Args:  cobra.NoArgs,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(kai)
+	return cmd
+}
+
+// migration has the flags and the connections of `capmgr migrate kai`.
+type migration struct {
+	apply, back             bool
+	kaiNamespace, namespace string
+	configFile, chart       string
+	values, settings        []string
+
+	client  client.Client
+	target  migrate.Target
+	answers *bufio.Scanner
+	out     io.Writer
+}
+
+// complete connects to the cluster. Helm must get the same one, so only a kubeconfig and its context can select it.
+func (o *migration) complete(cmd *cobra.Command) error {
+	var err error
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if cli.IsClusterFlag(f.Name) && f.Name != "kubeconfig" && f.Name != "context" {
+			err = fmt.Errorf("the commands of the steps would not get --%s: use --kubeconfig or --context", f.Name)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	rc, err := cli.ClusterOf(cmd)
+	if err != nil {
+		return err
+	}
+	o.target = migrate.Target{
+		Kubeconfig: cmd.Flag("kubeconfig").Value.String(),
+		Context:    cmd.Flag("context").Value.String(),
+	}
+	o.answers, o.out = bufio.NewScanner(cmd.InOrStdin()), cmd.OutOrStdout()
+	o.client, err = connect(tuned(rc))
+	return err
+}
+
+// plan returns what remains to do in the cluster as it is now.
+func (o *migration) plan(ctx context.Context) (migrate.Plan, error) {
+	c, err := o.readCluster(ctx)
+	if err != nil {
+		return migrate.Plan{}, err
+	}
+	if o.back {
+		return migrate.BackToKAI(c)
+	}
+	i := migrate.Installation{Chart: []string{o.chart}, ConfigFile: o.configFile}
+	if o.chart == "" {
+		i.Chart = strings.Fields(version.WithLinks(" deploy/chart "))
+	}
+	for _, file := range o.values {
+		i.Flags = append(i.Flags, "--values", file)
+	}
+	for _, setting := range o.settings {
+		i.Flags = append(i.Flags, "--set", setting)
+	}
+	return migrate.FromKAI(c, i)
+}
+
+func (o *migration) run(ctx context.Context) error {
+	p, err := o.plan(ctx)
+	if err != nil {
+		return err
+	}
+	for k := range p.Different {
+		p.Different[k].Remedy = version.WithLinks(p.Different[k].Remedy)
+	}
+	p.Fprint(o.out, o.target)
+	switch {
+	case len(p.Remaining) == 0:
+		return nil
+	case o.apply:
+		return o.takeSteps(ctx, p)
+	}
+	fmt.Fprintln(o.out, "\nNothing was changed. To take these steps, add --apply.")
+	return cli.ExitCode(1)
+}
+
+// takeSteps reads the cluster again after each step, because KAI Scheduler and capmgr change it meanwhile.
+func (o *migration) takeSteps(ctx context.Context, p migrate.Plan) error {
+	var asked []string
+	for {
+		k := slices.IndexFunc(p.Remaining, func(s migrate.Step) bool {
+			return !s.Optional || !slices.Contains(asked, s.Title)
+		})
+		if k < 0 {
+			break
+		}
+		step := p.Remaining[k]
+		if slices.Contains(asked, step.Title) {
+			return fmt.Errorf("the step %q was undone: pause what restores the objects, such as Argo CD or Flux, "+
+				"and run this command again", step.Title)
+		}
+		asked = append(asked, step.Title)
+		step.Fprint(o.out, len(asked), o.target)
+		if o.agrees(ctx) {
+			if err := (execute.Migration{Client: o.client, Target: o.target}).Take(ctx, step); err != nil {
+				return fmt.Errorf("step %q: %w", step.Title, err)
+			}
+			fmt.Fprintln(o.out, "Done.")
+		} else if !step.Optional || ctx.Err() != nil {
+			break
+		}
+		var err error
+		if p, err = o.plan(ctx); err != nil {
+			return err
+		}
+	}
+	if len(p.Remaining) > 0 {
+		fmt.Fprintf(o.out, "\nNext step: %s. Run this command again to continue.\n", p.Remaining[0].Title)
+		return cli.ExitCode(1)
+	}
+	fmt.Fprintln(o.out, "\nNo steps remain.")
+	return nil
+}
+
+// agrees asks the user. The end of the input is a no.
+func (o *migration) agrees(ctx context.Context) bool {
+	fmt.Fprint(o.out, "Take this step? [y/N] ")
+	answers := make(chan string, 1)
+	go func() {
+		o.answers.Scan()
+		answers <- strings.ToLower(strings.TrimSpace(o.answers.Text()))
+	}()
+	select {
+	case answer := <-answers:
+		return answer == "y" || answer == "yes"
+	case <-ctx.Done():
+		return false
+	}
+}

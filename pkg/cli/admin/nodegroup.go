@@ -1,0 +1,191 @@
+package admin
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/spf13/cobra"
+
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+)
+
+// explainNodeGroupOf reads cluster and cloud, and prints the state of a node group.
+func explainNodeGroupOf(cmd *cobra.Command, name string) error {
+	config, rc, err := configAndCluster(cmd)
+	if err != nil {
+		return err
+	}
+	s, err := manager.ReadState(cmd.Context(), config, rc)
+	if err != nil {
+		return err
+	}
+	return explainNodeGroup(cmd.OutOrStdout(), s, name)
+}
+
+// explainNodeGroup prints the nodes of a node group, its limits, and why no nodes are launched.
+func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
+	g := s.NodeGroup(name)
+	if g == nil {
+		var names []string
+		for _, g := range s.NodeGroups {
+			names = append(names, g.Name)
+		}
+		return fmt.Errorf("node group %q is not configured; there is %s", name, strings.Join(names, ", "))
+	}
+	line := func(what, format string, args ...any) {
+		fmt.Fprintf(out, "  %-10s %s.\n", what, fmt.Sprintf(format, args...))
+	}
+	fmt.Fprintf(out, "nodegroup/%s: %s\n\n", g.Name, kindOf(g))
+	t := cli.NewTable("Instance", "Node", "State", "Age", "Used by")
+	count := map[string]int{}
+	for _, i := range g.Instances {
+		state, why := memberState(s, i)
+		count[state]++
+		t.AppendRow(table.Row{i.ID, i.Node, state + why, s.Now.Sub(i.Launched).Round(time.Second), holder(s, i)})
+	}
+	line("Nodes", "%d ready, %d upcoming, %d terminating; minimum %d, maximum %d",
+		count[ready], count[upcoming], count[terminating], g.Min, g.Max)
+	if n := count[ready] + count[upcoming]; g.Desired > n {
+		line("", "The desired size is %d: %d more are expected", g.Desired, g.Desired-n)
+	}
+	for _, text := range awaited(s, g) {
+		line("", "%s", text)
+	}
+	line("Price", "%s/h each, %s/h now", g.Price, g.Price*snapshot.Dollars(count[ready]+count[upcoming]))
+	for _, r := range g.Reservations {
+		line("Reserved", "%d free in %s from %s; its nodes stay when idle", r.Available, r.ID, date(r.Start))
+		if !r.DrainAt.IsZero() {
+			line("", "They are drained at %s", date(r.DrainAt))
+		}
+	}
+	if g.ObservedBoots > 0 {
+		line("Boot", "%s from launch to ready, the median of the last %d launches", g.ExpectedBootTime, g.ObservedBoots)
+	} else {
+		line("Boot", "%s expected from launch to ready; none has been observed yet", g.ExpectedBootTime)
+	}
+	switch {
+	case g.HidesInstances:
+		line("Idle", "nodes are removed by their autoscaler")
+	default:
+		line("Idle", "nodes are terminated after %s", g.ScaleDownAfterIdle)
+	}
+	switch b := scaling.BackoffOf(g, s.Now); {
+	case g.ObservationError != "":
+		line("Not used", "%s", g.ObservationError)
+	case b.Active():
+		line("Backoff", "%s; next try at %s, in %s",
+			explain.Backoff(g, b), clock(b.Until), b.Until.Sub(s.Now).Round(time.Second))
+	}
+	for _, u := range scaling.PodSetBackoffs(g, s.Now) {
+		why := "pods did not fit on its nodes"
+		if u.TimedOut {
+			why = "its nodes did not become ready in time"
+		}
+		line("Unfit", "%s for pod set %s; next try at %s", why, u.PodSetHash, clock(u.Until))
+	}
+	if t.Length() > 0 {
+		fmt.Fprintf(out, "\n%s\n", t.Render())
+	}
+	return nil
+}
+
+// kindOf describes the instances of a group.
+func kindOf(g *snapshot.NodeGroup) string {
+	words := []string{g.Provider, g.CapacityType, g.InstanceType}
+	if g.Zone != "" {
+		words = append(words, "in", g.Zone)
+	}
+	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
+}
+
+// awaited returns the open requests to external autoscalers.
+func awaited(s *snapshot.Snapshot, g *snapshot.NodeGroup) (out []string) {
+	for _, b := range s.CapacityRequests {
+		for _, part := range b.Nodes {
+			if more := part.Count - len(part.Instances); g.HidesInstances && part.Group == g.Name && more > 0 {
+				out = append(out, fmt.Sprintf("%d more requested %s ago for %s",
+					more, s.Now.Sub(b.Created).Round(time.Second), gangName(b.Gang)))
+			}
+		}
+	}
+	return out
+}
+
+// States of an instance.
+const (
+	ready       = "ready"
+	upcoming    = "upcoming"
+	terminating = "terminating"
+)
+
+// memberState returns the state of an instance, and what it is missing.
+func memberState(s *snapshot.Snapshot, i snapshot.Instance) (state, why string) {
+	n := s.Node(i.Node)
+	switch {
+	case i.IsGoing() || n != nil && n.Draining:
+		return terminating, ""
+	case n == nil:
+		return upcoming, ": not registered"
+	case !n.Usable:
+		return upcoming, ": " + n.UnusableReason
+	}
+	return ready, ""
+}
+
+// holder returns which gangs use an instance, or what keeps it.
+func holder(s *snapshot.Snapshot, i snapshot.Instance) string {
+	for _, b := range s.CapacityRequests {
+		for _, part := range b.Nodes {
+			if slices.Contains(part.Instances, i.ID) {
+				return "reserved for " + gangName(b.Gang)
+			}
+		}
+	}
+	n := s.Node(i.Node)
+	switch {
+	case n == nil && i.OrphanOf != "":
+		return "unused: launched for the deleted " + i.OrphanOf
+	case n == nil:
+		return ""
+	}
+	var who []string
+	for _, p := range n.Pods {
+		switch {
+		case p.BelongsToNode:
+		case p.Gang != "":
+			who = append(who, gangName(p.Gang))
+		default:
+			who = append(who, "pod "+p.Namespace+"/"+p.Name)
+		}
+	}
+	slices.Sort(who)
+	who = slices.Compact(who)
+	if len(who) > 0 {
+		return strings.Join(who, ", ")
+	}
+	if n.RemovalBlocked != "" {
+		return "protected by " + n.RemovalBlocked
+	}
+	return "unused"
+}
+
+// gangName returns kind/namespace/name of a gang.
+func gangName(id snapshot.GangID) string {
+	parts := strings.Split(string(id), "/")
+	if len(parts) != 4 {
+		return string(id)
+	}
+	return strings.ToLower(parts[1]) + "/" + parts[0] + "/" + parts[2]
+}
+
+func date(t time.Time) string { return t.UTC().Format(time.DateTime) + " UTC" }
+
+func clock(t time.Time) string { return t.UTC().Format(time.TimeOnly) + " UTC" }

@@ -1,0 +1,229 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/console/web"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// maxSpeed is an hour per second.
+const maxSpeed = 3600
+
+type playgroundOptions struct {
+	dir, config, snapshot, trace string
+	speed                        int
+}
+
+func newPlaygroundCommand() *cobra.Command {
+	var o playgroundOptions
+	page := cli.NewUICommand()
+	cmd := &cobra.Command{
+		Use:   "playground [DIRECTORY]",
+		Short: "Run capmgr on a simulated cluster, with nothing else installed",
+		Long: `Runs the decisions of capmgr on a simulated cluster and cloud, faster than real time, and opens the web page.
+
+Configuration, queues and workloads are the YAML files of a directory, ./playground by default. If it has none, an
+example is written there. Each change to the files is applied within a second. The commands status, explain, plan and
+ui answer from the playground with --playground.`,
+		Example: `  capmgr playground
+  capmgr playground --config config.yaml --trace week.csv --speed 600
+  capmgr playground --snapshot cluster.json.gz`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			cli.SilenceLibraries()
+			if o.speed < 0 || o.speed > maxSpeed {
+				return fmt.Errorf("--speed must be from 0 to %d; got %d", maxSpeed, o.speed)
+			}
+			o.dir = cmp.Or(strings.Join(args, ""), o.defaultDirectory())
+			p, err := newPlayground(o, cmd.OutOrStdout())
+			if err != nil {
+				return err
+			}
+			return p.run(cmd.Context(), page)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.config, "config", "", "your own configuration file, instead of config.yaml in the directory")
+	f.StringVar(&o.snapshot, "snapshot", "", "start with the cluster in this file of the command snapshot")
+	f.StringVar(&o.trace, "trace", "", "submit the jobs of this CSV file, as the command simulate does")
+	f.IntVar(&o.speed, "speed", 30, "simulated seconds per second; 0 stops the clock")
+	f.AddFlag(page.Flag("port"))
+	f.AddFlag(page.Flag("no-browser"))
+	return cmd
+}
+
+// defaultDirectory depends on the start, so that the example of an earlier run is not added to a user's cluster.
+func (o playgroundOptions) defaultDirectory() string {
+	dir := "playground"
+	for _, file := range []string{o.snapshot, o.trace, o.config} {
+		if name, _, _ := strings.Cut(filepath.Base(file), "."); name != "" {
+			dir += "-" + name
+		}
+	}
+	return dir
+}
+
+// playground keeps a simulated cluster like the files of a directory, and moves its clock.
+type playground struct {
+	playgroundOptions
+
+	out  io.Writer
+	page web.Server
+	now  atomic.Pointer[time.Time] // of the last decision
+
+	mu      sync.Mutex
+	cluster *simulate.Playground
+	files   map[string]string // as they were last read, by path
+	invalid error             // why these are not applied
+}
+
+func newPlayground(o playgroundOptions, out io.Writer) (*playground, error) {
+	start, jobs, err := o.prepare()
+	if err != nil {
+		return nil, err
+	}
+	p := &playground{playgroundOptions: o, out: out}
+	p.setUpPage()
+	p.cluster, err = simulate.NewPlayground(start, func(s *snapshot.Snapshot, done *plan.Plan) {
+		p.now.Store(&s.Now)
+		p.page.Record(s, done)
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.cluster.Submit(jobs)
+	return p, p.reload()
+}
+
+// run serves the playground until ctx is done. page is the command ui, which is a client like the other commands.
+func (p *playground) run(ctx context.Context, page *cobra.Command) error {
+	server, err := p.serve(ctx)
+	if err != nil {
+		return err
+	}
+	defer server.Close()
+	if err := connectToPlayground(page); err != nil {
+		return err
+	}
+	fmt.Fprintf(p.out, `A simulated cluster runs at %d times real time. Nothing is bought.
+
+Change, add or remove YAML files in %s, and capmgr decides anew. In another terminal:
+
+  capmgr status --playground
+  capmgr explain --playground %s
+  capmgr plan --playground -f YOUR-JOB.yaml
+
+`, p.speed, p.dir+string(filepath.Separator), p.exampleTarget())
+	group, ctx := errgroup.WithContext(ctx)
+	page.SetContext(ctx)
+	page.SetOut(p.out)
+	group.Go(func() error { return page.RunE(page, nil) })
+	group.Go(func() error { p.keepTime(ctx); return nil })
+	return group.Wait()
+}
+
+// exampleTarget returns something that can be explained.
+func (p *playground) exampleTarget() string {
+	target := "TYPE/NAME"
+	for _, o := range p.state().Objects {
+		if rc, is := o.(*rayv1.RayCluster); is && rc.Namespace == "default" {
+			target = "raycluster/" + rc.Name
+		}
+	}
+	return target
+}
+
+// keepTime applies the files and moves the clock each second. It continues after an error, which the next edit of a
+// file may fix.
+func (p *playground) keepTime(ctx context.Context) {
+	ticks := time.NewTicker(time.Second)
+	defer ticks.Stop()
+	for reported := ""; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks.C:
+		}
+		limited, cancel := context.WithTimeout(ctx, time.Second/2) // the clock of a large cluster is slower
+		err := errors.Join(p.reload(), p.advance(limited, time.Duration(p.speed)*time.Second))
+		cancel()
+		if err != nil && err.Error() != reported {
+			fmt.Fprintln(p.out, err)
+		}
+		reported = fmt.Sprint(err)
+	}
+}
+
+func (p *playground) advance(ctx context.Context, d time.Duration) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.cluster.Advance(ctx, d)
+}
+
+func (p *playground) state() *simulate.ClusterSnapshot {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.cluster.Snapshot()
+}
+
+// reload applies the files if they have changed.
+func (p *playground) reload() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	files, err := p.readFiles()
+	if err == nil && !maps.Equal(files, p.files) {
+		p.invalid = p.apply(files)
+		p.files = files
+	}
+	if err := cmp.Or(err, p.invalid); err != nil {
+		return fmt.Errorf("the files of the playground are not applied: %w", err)
+	}
+	return nil
+}
+
+func (p *playground) apply(files map[string]string) error {
+	loaded, err := config.Decode([]byte(files[p.configPath()]))
+	if err != nil {
+		return fmt.Errorf("configuration %s is invalid:\n%w", p.configPath(), err)
+	}
+	var all []runtime.Object
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		if path == p.configPath() {
+			continue
+		}
+		objects, leftOut, err := playgroundObjects(files[path])
+		if err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+		if len(leftOut) > 0 && files[path] != p.files[path] {
+			fmt.Fprintf(p.out, "%s: not simulated: %s\n", path, strings.Join(leftOut, ", "))
+		}
+		all = append(all, objects...)
+	}
+	changes, err := p.cluster.Sync(loaded, all)
+	if p.files != nil && len(changes) > 0 {
+		fmt.Fprintf(p.out, "%s  %s\n", p.cluster.Now().UTC().Format("15:04"), strings.Join(changes, ", "))
+	}
+	return err
+}

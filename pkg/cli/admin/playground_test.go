@@ -1,0 +1,259 @@
+package admin
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/capmgr/capmgr/test/docs"
+)
+
+// testPlayground is a playground whose clock the test moves.
+type testPlayground struct {
+	*playground
+
+	t *testing.T
+}
+
+// newHome keeps a test from the playground and the clusters of the user.
+func newHome(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("HOME", dir)
+	t.Setenv("XDG_CACHE_HOME", dir)
+	t.Setenv("KUBECONFIG", filepath.Join(dir, "none"))
+}
+
+func startPlayground(t *testing.T, o playgroundOptions) testPlayground {
+	newHome(t)
+	o.dir = t.TempDir()
+	p, err := newPlayground(o, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, err := p.serve(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Close() })
+	return testPlayground{p, t}
+}
+
+func (p testPlayground) pass(d time.Duration) {
+	p.t.Helper()
+	if err := p.reload(); err != nil {
+		p.t.Fatal(err)
+	}
+	if err := p.advance(p.t.Context(), d); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p testPlayground) write(name, text string) {
+	if err := os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o600); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p testPlayground) edit(name, from, to string) {
+	p.t.Helper()
+	text, err := os.ReadFile(filepath.Join(p.dir, name))
+	if err != nil || !strings.Contains(string(text), from) {
+		p.t.Fatalf("%s lacks %q: %v", name, from, err)
+	}
+	p.write(name, strings.Replace(string(text), from, to, 1))
+}
+
+// prints runs a command, and checks and returns its output with its error.
+func prints(t *testing.T, command string, words ...string) string {
+	t.Helper()
+	out, root := &strings.Builder{}, NewCommand()
+	root.SetArgs(strings.Fields(command))
+	root.SetOut(out)
+	if err := root.ExecuteContext(t.Context()); err != nil {
+		out.WriteString(err.Error())
+	}
+	for _, word := range words {
+		if !strings.Contains(out.String(), word) {
+			t.Errorf("capmgr %s lacks %q:\n%s", command, word, out)
+		}
+	}
+	return out.String()
+}
+
+func TestPlaygroundFollowsItsFiles(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.pass(10 * time.Minute)
+	prints(t, "status --playground", "research", "serving")
+	prints(t, "explain --playground raycluster tune", "BudgetExceeded", "raycluster/default/train ends",
+		"maxHourlyCost in the annotation capmgr.io/scaling of queue research")
+	prints(t, "explain --playground queue/research", "8 in use, 12 requested, 8 guaranteed", "limits.maxHourlyCost")
+
+	p.edit("config.yaml", "1.006", "3") // one large node is cheaper than four small ones now
+	p.edit("queues.yaml", "maxHourlyCost: 12", "maxHourlyCost: 30")
+	prints(t, "explain --playground rc/tune -o json", `"reason": "WaitingForNodes"`, `"nodeGroup": "g5-12xlarge"`)
+
+	p.edit("workloads.yaml", "replicas: 2", "replicas: 1")
+	p.edit("workloads.yaml", "minReplicas: 2", "minReplicas: 1")
+	p.write("nlp.yaml", prints(t, "create queue nlp --gpus 8 --max-hourly-cost 6 --users nlp-team --dry-run"))
+	p.pass(20 * time.Minute)
+	prints(t, "explain --playground rc/chat", "its 2 pods are scheduled")
+	p.write("job.txt", job("bert", "nlp", "8", "1h"))
+	prints(t, "plan --playground -f "+filepath.Join(p.dir, "job.txt"), "BudgetExceeded", "if the limits allowed")
+
+	p.write("job.yaml", job("bert", "nlp", "4", "1h"))
+	p.pass(10 * time.Minute)
+	prints(t, "explain --playground job/bert", "Running")
+	p.pass(time.Hour)
+	prints(t, "explain --playground job/bert", "has finished")
+
+	p.write("workloads.yaml", "")
+	p.pass(20 * time.Minute)
+	prints(t, "explain --playground nodegroup/g5-12xlarge", "0 ready, 0 upcoming")
+}
+
+func TestPlaygroundReplacesAndRemovesWorkloads(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	const pod = "metadata: {name: a, labels: {kai.scheduler/queue: serving}}, " +
+		"spec: {schedulerName: capmgr, containers: [{name: a, resources: {limits: {nvidia.com/gpu: 1}}}]}"
+	const owner = ", metadata: {name: a, labels: {kai.scheduler/queue: serving}}, spec: "
+	const template = "{template: {" + pod + "}}"
+	for _, fields := range []string{
+		"apiVersion: v1, kind: Pod, " + pod,
+		"apiVersion: batch/v1, kind: Job" + owner + template,
+		"apiVersion: apps/v1, kind: Deployment" + owner + template,
+		"apiVersion: apps/v1, kind: StatefulSet" + owner + template,
+		"apiVersion: ray.io/v1, kind: RayService" + owner + "{rayClusterConfig: {headGroupSpec: " + template + "}}",
+		"apiVersion: ray.io/v1, kind: RayJob" + owner + "{rayClusterSpec: {headGroupSpec: " + template + "}}",
+	} {
+		t.Log(fields)
+		p.write("workloads.yaml", "# YAML\n{"+fields+"}")
+		p.pass(10 * time.Minute)
+		p.edit("workloads.yaml", "gpu: 1", "gpu: 2")
+		p.pass(30 * time.Minute)
+		prints(t, "explain --playground queue/serving", "2 in use, 2 requested")
+	}
+}
+
+func TestPlaygroundSurvivesInvalidFiles(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.pass(10 * time.Minute)
+	before := prints(t, "plan --playground", "raycluster/default/train")
+	small := job("a", "research", "1", "")
+	for text, want := range map[string]string{
+		"kind: [":                           "workloads.yaml",
+		small + "---\n" + small:             "job/a is there twice",
+		job("a", "research", "1000000", ""): "at most 10000 pods",
+		"apiVersion: ray.io/v1\nkind: RayJob\nmetadata: {name: a}": "rayClusterSpec",
+		strings.Repeat("#", maxPlaygroundFiles):                    "more than 16 MiB",
+	} {
+		p.write("workloads.yaml", text)
+		prints(t, "status --playground", "not applied", want)
+	}
+	original, _ := example.ReadFile("example/workloads.yaml")
+	p.write("workloads.yaml", string(original))
+	prints(t, "plan --playground", before)
+}
+
+func TestPlaygroundStartsWithOwnFiles(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{snapshot: "../../../docs/simulate/cluster.json"})
+	prints(t, "explain --playground job/finetune", "ScalingLimitReached")
+	p.edit("config.yaml", "maxNodes: 8", "maxNodes: 16")
+	p.pass(10 * time.Minute)
+	prints(t, "explain --playground job/finetune", "Running")
+
+	p.write("trace.csv", "job,submit_s,duration_s,gpus,queue\nj1,60,3600,2,vision\n")
+	p = startPlayground(t, playgroundOptions{config: "testdata/plan.yaml", trace: filepath.Join(p.dir, "trace.csv")})
+	p.pass(30 * time.Minute)
+	prints(t, "explain --playground queue/vision", "2 in use")
+	p.pass(time.Hour)
+	prints(t, "explain --playground queue/vision", "0 in use")
+}
+
+func TestPlaygroundKeepsFilesAndNeedsItsToken(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.write("workloads.yaml", "# mine")
+	if _, err := newPlayground(p.playgroundOptions, io.Discard); err != nil {
+		t.Fatal(err)
+	}
+	p.edit("workloads.yaml", "# mine", "")
+	answer := httptest.NewRecorder()
+	p.handler("secret").ServeHTTP(answer,
+		httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/snapshot", http.NoBody))
+	if answer.Code != http.StatusUnauthorized {
+		t.Errorf("without the token: got status %d", answer.Code)
+	}
+}
+
+// TestPlaygroundProgram runs the first command of the README, opens the address that it prints, and follows the guide.
+func TestPlaygroundProgram(t *testing.T) {
+	newHome(t)
+	prints(t, "status --playground", "no playground runs")
+	program, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), program, "playground", "--no-browser")
+	cmd.Args[0], cmd.Dir, cmd.Stderr = "capmgr", t.TempDir(), os.Stderr // see TestMain
+	out, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	address := ""
+	for lines := bufio.NewScanner(out); address == "" && lines.Scan(); {
+		address = regexp.MustCompile(`http://\S+`).FindString(lines.Text())
+	}
+	jar, _ := cookiejar.New(nil)
+	r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, address, http.NoBody)
+	response, err := (&http.Client{Jar: jar}).Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if page, _ := io.ReadAll(response.Body); !strings.Contains(string(page), "research") {
+		t.Errorf("the page lacks the queue research:\n%s", page)
+	}
+	prints(t, "explain --playground raycluster/tune", "BudgetExceeded")
+	pages, err := docs.CommandsAt("../../..", docs.Playground)
+	if err := errors.Join(err, os.Symlink(program, filepath.Join(cmd.Dir, "capmgr"))); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range pages["docs/playground.md"] {
+		if err := c.Run(t.Context(), cmd.Dir, append(os.Environ(), "PATH="+cmd.Dir+":"+os.Getenv("PATH"))); err != nil {
+			t.Error(err)
+		}
+	}
+	prints(t, "explain --playground queue/nlp", "8 guaranteed")
+	cmd.Process.Signal(os.Interrupt)
+	if err := cmd.Wait(); err != nil {
+		t.Errorf("after Ctrl-C: %v", err)
+	}
+}
+
+func TestStatusNamesAllLimitsToRaise(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.edit("queues.yaml", "maxHourlyCost: 6", "maxGPUs: 4")
+	p.write("job.yaml", job("large", "serving", "6", ""))
+	p.pass(10 * time.Minute)
+	prints(t, "status --playground", "spec.resources.gpu.limit", "maxGPUs", "capmgr.io/scaling")
+}
+
+func TestPlaygroundRunsExampleManifests(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	if err := os.CopyFS(p.dir, os.DirFS("../../../examples")); err != nil {
+		t.Fatal(err)
+	}
+	p.pass(9 * time.Minute)
+	for _, workload := range []string{"raycluster/elastic", "rayjob/queued", "job/gang", "deployment/inference"} {
+		prints(t, "explain --playground "+workload, "in queue examples", "Running")
+	}
+}

@@ -1,0 +1,194 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
+)
+
+//go:embed example
+var example embed.FS
+
+// maxPlaygroundFiles is the size of all files of a playground, which are read each second.
+const maxPlaygroundFiles = 16 << 20
+
+func (o playgroundOptions) configPath() string {
+	return cmp.Or(o.config, filepath.Join(o.dir, "config.yaml"))
+}
+
+// prepare returns the cluster to start with and the jobs of the trace. It fills a directory that has no YAML files.
+func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []simulate.Job, err error) {
+	start = &simulate.ClusterSnapshot{Time: time.Now().UTC().Truncate(time.Minute)}
+	if o.snapshot != "" {
+		start, err = loadSnapshot(o.snapshot)
+	}
+	if err == nil && o.trace != "" {
+		jobs, err = simulateOptions{trace: o.trace}.jobs()
+	}
+	if err == nil && o.config != "" {
+		start.Config, err = config.Load(o.config)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	paths, err := o.yamlFiles()
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(paths) == 0 {
+		err = o.fill(start, jobs)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("prepare the directory of the playground: %w", err)
+	}
+	start.Config, err = config.Load(o.configPath())
+	return start, jobs, err
+}
+
+// fill writes the initial files. The example provides any that the user has not supplied.
+func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []simulate.Job) error {
+	files := map[string][]byte{}
+	names := []string{"config.yaml", "nodes.yaml", "queues.yaml", "workloads.yaml"}
+	var ofExample []string // queues
+	var err error
+	switch {
+	case o.snapshot != "":
+		names = nil
+		files["config.yaml"], err = yaml.Marshal(start.Config)
+	case o.trace != "":
+		names = []string{"config.yaml", "nodes.yaml"}
+	default:
+		ofExample = []string{"research", "serving"}
+	}
+	for _, name := range names {
+		text, readErr := example.ReadFile("example/" + name)
+		files[name], err = text, errors.Join(err, readErr)
+	}
+	queues := bytes.NewBuffer(append(files["queues.yaml"], "---\n"...))
+	err = errors.Join(err, printManifests(queues, queuesOf(start, jobs, ofExample)), os.MkdirAll(o.dir, 0o750))
+	if err != nil {
+		return err
+	}
+	files["queues.yaml"] = queues.Bytes()
+	if o.config != "" {
+		delete(files, "config.yaml")
+	}
+	for name, text := range files {
+		err = errors.Join(err, os.WriteFile(filepath.Join(o.dir, name), text, 0o600))
+	}
+	return err
+}
+
+// queuesOf returns the queues of a cluster, and one without limits for each other name in its configuration or a trace.
+func queuesOf(start *simulate.ClusterSnapshot, jobs []simulate.Job, except []string) (all []client.Object) {
+	fallback, names := "default", []string(nil)
+	if start.Config != nil {
+		fallback, names = cmp.Or(start.Config.DefaultQueue, fallback), slices.Collect(maps.Keys(start.Config.Queues))
+	}
+	names = append(names, fallback)
+	if len(start.Queues()) > 0 { // a real cluster keeps what it lacks
+		names = nil
+	}
+	for _, j := range jobs {
+		names = append(names, cmp.Or(j.Queue, fallback))
+	}
+	for _, q := range start.Queues() {
+		written := &queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: q.Name, Annotations: q.Annotations}, Spec: q.Spec}
+		written.SetGroupVersionKind(queuev2.GroupVersion.WithKind("Queue"))
+		all, except = append(all, written), append(except, q.Name)
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if !slices.Contains(except, name) {
+			all = append(all, queueOptions{name: name, limit: queuev2.Unlimited}.queue())
+		}
+	}
+	return all
+}
+
+// yamlFiles returns the paths of the YAML files in the directory, without the hidden ones of editors.
+func (o playgroundOptions) yamlFiles() (paths []string, err error) {
+	entries, err := os.ReadDir(o.dir)
+	for _, e := range entries {
+		if !e.IsDir() && e.Name()[0] != '.' && slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(e.Name())) {
+			paths = append(paths, filepath.Join(o.dir, e.Name()))
+		}
+	}
+	return paths, err
+}
+
+// readFiles returns the configuration and the manifests, by path.
+func (o playgroundOptions) readFiles() (map[string]string, error) {
+	paths, err := o.yamlFiles()
+	if err != nil {
+		return nil, err
+	}
+	files, size := map[string]string{}, int64(0)
+	var configuration fs.FileInfo
+	for _, path := range slices.Insert(paths, 0, o.configPath()) {
+		info, err := os.Stat(path)
+		switch {
+		case err != nil:
+			return nil, err
+		case configuration == nil:
+			configuration = info
+		case os.SameFile(info, configuration) || info.Name() == "config.yaml":
+			continue
+		}
+		size += info.Size()
+		if size > maxPlaygroundFiles {
+			return nil, fmt.Errorf("with %s, they have more than %d MiB", path, maxPlaygroundFiles>>20)
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		files[path] = string(text)
+	}
+	return files, nil
+}
+
+// playgroundObjects returns the objects of a file that are simulated, and the names of the others.
+func playgroundObjects(text string) (objects []runtime.Object, leftOut []string, _ error) {
+	all, err := manifest.DecodeObjects(strings.NewReader(text))
+	if err != nil {
+		return nil, nil, err
+	}
+	var simulated []*unstructured.Unstructured
+	for _, u := range all {
+		switch {
+		case u.GetKind() == "Node": // unlike the others, it needs its status
+			n := &corev1.Node{}
+			err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, n, true)
+			if err != nil {
+				return nil, nil, fmt.Errorf("%s: %w", manifest.NameOf(u), err)
+			}
+			objects = append(objects, n)
+		case u.GetKind() == "Queue" || manifest.CanSimulate(u):
+			simulated = append(simulated, u)
+		default:
+			leftOut = append(leftOut, manifest.NameOf(u))
+		}
+	}
+	typed, err := manifest.Typed(simulated, manager.Scheme())
+	return append(objects, typed...), leftOut, err
+}

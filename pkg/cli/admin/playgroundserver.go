@@ -1,0 +1,97 @@
+package admin
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/http"
+	"time"
+
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/capmgr/capmgr/pkg/console/advisor"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// setUpPage lets the page of the manager show the playground, all of it.
+func (p *playground) setUpPage() {
+	p.page.Cluster, p.page.Log = "playground", newLogger(errorsOnly)
+	p.page.Now = func() time.Time { return *p.now.Load() }
+	p.page.WebhookError = func() string { return "" }
+	p.page.Viewer = func(*http.Request, []string) (overview.Viewer, error) {
+		return overview.Administrator(), nil
+	}
+	p.page.Advise = func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error) {
+		s := p.state()
+		a := advisor.Advisor{
+			Config:   s.Config,
+			Now:      time.Now,
+			Snapshot: func(time.Time) *simulate.ClusterSnapshot { return s },
+		}
+		return a.Advise(in, gang)
+	}
+}
+
+// serve listens on this machine as a manager does, and writes the kubeconfig for the commands. A token keeps other
+// users of the machine from reading a snapshot of a real cluster.
+func (p *playground) serve(ctx context.Context) (*http.Server, error) {
+	path, err := playgroundKubeconfig()
+	if err != nil {
+		return nil, err
+	}
+	certificate, pair, err := manager.LocalCertificate()
+	if err != nil {
+		return nil, fmt.Errorf("make a certificate for the playground: %w", err)
+	}
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, fmt.Errorf("serve the playground: %w", err)
+	}
+	const name = "playground"
+	token, c := rand.Text(), clientcmdapi.NewConfig()
+	c.Clusters[name] = &clientcmdapi.Cluster{
+		Server:                   "https://" + listener.Addr().String(),
+		CertificateAuthorityData: certificate,
+	}
+	c.AuthInfos[name] = &clientcmdapi.AuthInfo{Token: token}
+	c.CurrentContext, c.Contexts[name] = name, &clientcmdapi.Context{Cluster: name, AuthInfo: name}
+	if err := clientcmd.WriteToFile(*c, path); err != nil {
+		_ = listener.Close()
+		return nil, fmt.Errorf("save the address of the playground: %w", err)
+	}
+	server := &http.Server{
+		Handler:           p.handler(token),
+		ReadHeaderTimeout: 10 * time.Second,
+		TLSConfig:         &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS13},
+	}
+	go func() { _ = server.ServeTLS(listener, "", "") }() // until it is closed
+	return server, nil
+}
+
+func (p *playground) handler(token string) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", p.page.Handler())
+	mux.HandleFunc("GET /snapshot", func(w http.ResponseWriter, _ *http.Request) {
+		err := p.reload() // a command sees what was saved before it
+		if err == nil {
+			err = writeSnapshot(w, "-", p.state())
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusConflict)
+		}
+	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+token)) != 1 {
+			http.Error(w, "this is the playground of another user", http.StatusUnauthorized)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
+}

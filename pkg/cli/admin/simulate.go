@@ -1,0 +1,332 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/jedib0t/go-pretty/v6/text"
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/console/report"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+type simulateOptions struct {
+	trace, config, snapshot, queues, page, output string
+	types                                         map[string]string
+	bootVariation                                 int
+	expect, spareFactor                           float64
+	refusals                                      []string
+	spot                                          map[string]string
+
+	// warnings receives what is doubtful about the trace. If it is nil, a doubtful trace is refused.
+	warnings io.Writer
+}
+
+func newSimulateCommand() *cobra.Command {
+	o := simulateOptions{}
+	cmd := &cobra.Command{
+		Use:   "simulate --trace FILE --config FILE",
+		Short: "Simulate the jobs of a trace, and compare cost and waits with other schedulers",
+		Long: `Runs the jobs of a trace in virtual time with the decisions of capmgr, and on the same node groups with two other
+systems: kube-scheduler, which binds each pod alone, and a gang scheduler, both beside Cluster Autoscaler. It needs no
+cluster and no cloud. docs/simulate.md describes what is simulated, and the columns of a trace.`,
+		Example: `  capmgr simulate --trace week.csv --config config.yaml --page week.html
+  capmgr simulate --trace week.csv --snapshot cluster.json.gz`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			setLogger(errorsOnly)
+			if o.snapshot != "" && !cmd.Flags().Changed("config") {
+				o.config = "" // that of the snapshot
+			}
+			o.warnings = cmd.ErrOrStderr()
+			return o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.trace, "trace", "", "CSV file with the jobs")
+	f.StringVar(&o.config, "config", "/etc/capmgr/config.yaml",
+		"configuration file (default with --snapshot: the configuration in the snapshot)")
+	f.StringVar(&o.snapshot,
+		"snapshot", "", "file of the command snapshot, for configuration, Queues, instance types and prices")
+	f.StringVar(&o.queues, "queues", "",
+		"YAML file with Queues (default: one for each name in the trace, with equal weights and no limits)")
+	f.Float64Var(&o.expect, "expected-runtime", 0, "assume that users declare this multiple of a job's duration as "+
+		"its expected runtime, where the trace has none; 0: they declare nothing")
+	f.StringToStringVar(&o.types, "instance-type", nil,
+		"instance types of node groups whose name does not contain them, such as workers=g5.xlarge")
+	f.IntVar(&o.bootVariation, "boot-variation", 20,
+		"boot times differ from expectedBootTime by up to this many percent")
+	f.StringSliceVar(&o.refusals, "refuse", nil,
+		"times since the start of the trace in which a zone or node group has no capacity, such as us-east-1a=2h-4h")
+	f.StringToStringVar(&o.spot, "spot", nil,
+		"node groups of Spot instances with the mean time until one is interrupted, such as workers=24h")
+	f.Float64Var(&o.spareFactor, "spare-factor", 0,
+		"let capmgr keep spare GPUs, as a CapacityBuffer with this "+v1alpha1.SpareFactorAnnotation+" does")
+	f.StringVar(&o.page, "page", "", "write an HTML page with pictures to this file")
+	f.StringVarP(&o.output, "output", "o", "text", "text or json")
+	if err := cmd.MarkFlagRequired("trace"); err != nil {
+		panic(err) // the flag is defined above
+	}
+	return cmd
+}
+
+func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error {
+	switch {
+	case o.output != "text" && o.output != "json":
+		return fmt.Errorf("unknown --output %q: text or json", o.output)
+	case o.bootVariation < 0 || o.bootVariation > 90:
+		return fmt.Errorf("--boot-variation must be from 0 to 90; got %d", o.bootVariation)
+	case math.IsNaN(o.spareFactor) || o.spareFactor < 0 || o.spareFactor > 100:
+		return fmt.Errorf("--spare-factor must be from 0 to 100; got %g", o.spareFactor)
+	case o.expect < 0 || o.expect > 100:
+		return fmt.Errorf("--expected-runtime must be from 0 to 100; got %g", o.expect)
+	}
+	replay, err := o.replay()
+	if err != nil {
+		return err
+	}
+	if isTerminal(progress) {
+		replay.Progress = func(finished int) {
+			fmt.Fprintf(progress, "\r%d of %d jobs have finished", finished, len(replay.Jobs))
+		}
+	}
+	c, err := replay.Compare(ctx)
+	if replay.Progress != nil {
+		fmt.Fprint(progress, "\r\033[K")
+	}
+	if err != nil {
+		return err
+	}
+	if o.page != "" {
+		if err := o.writePage(c); err != nil {
+			return err
+		}
+	}
+	if o.output == "json" {
+		return cli.PrintJSON(out, c)
+	}
+	printComparison(out, c)
+	return nil
+}
+
+// replay reads the files.
+func (o simulateOptions) replay() (*simulate.Replay, error) {
+	r := &simulate.Replay{SpareFactor: o.spareFactor, SpotLifetimes: map[string]time.Duration{}}
+	var cluster *simulate.ClusterSnapshot // nil: node groups are as their names say
+	var err error
+	if o.snapshot != "" {
+		if cluster, err = loadSnapshot(o.snapshot); err != nil {
+			return nil, err
+		}
+		r.Config, r.Queues = cluster.Config, cluster.Queues()
+	}
+	if o.config != "" {
+		if r.Config, err = config.Load(o.config); err != nil {
+			return nil, err
+		}
+	}
+	for _, g := range r.Config.NodeGroups {
+		if g.External() {
+			return nil, fmt.Errorf(
+				"node group %s: nodes of external autoscalers are not simulated; use the provider aws", g.Name)
+		}
+	}
+	if _, err := simulate.GroupsOf(r.Config, cluster, o.types); err != nil {
+		return nil, fmt.Errorf("%w; --instance-type sets it", err)
+	}
+	r.Groups = func() map[string]*simulate.Group {
+		groups, _ := simulate.GroupsOf(r.Config, cluster, o.types) // checked above
+		return groups
+	}
+	r.BootTime = simulate.BootTimes(r.Config, o.bootVariation)
+	if o.queues != "" {
+		if r.Queues, err = readQueues(o.queues); err != nil {
+			return nil, err
+		}
+	}
+	r.Jobs, err = o.jobs()
+	return r, cmp.Or(err, o.setCloud(r))
+}
+
+// setCloud sets the refusals and Spot interruptions.
+func (o simulateOptions) setCloud(r *simulate.Replay) error {
+	const year = 365 * 24 * time.Hour
+	groups, places := r.Groups(), []string{}
+	for name, g := range groups {
+		places = append(append(places, name, g.Zone), g.Zones...)
+	}
+	for _, text := range o.refusals {
+		where, times, _ := strings.Cut(text, "=")
+		first, second, _ := strings.Cut(times, "-")
+		from, fromErr := time.ParseDuration(first)
+		until, err := time.ParseDuration(second)
+		if fromErr != nil || err != nil || until <= from || until > year {
+			return fmt.Errorf("--refuse %q: want a start and a later end within a year, such as us-east-1a=2h-4h", text)
+		}
+		if where == "" || !slices.Contains(places, where) {
+			return fmt.Errorf("--refuse %q: no node group has this name or zone; see nodeGroups in the configuration",
+				text)
+		}
+		r.Refusals = append(r.Refusals, simulate.Refusal{Where: where, From: from, Until: until})
+	}
+	for name, text := range o.spot {
+		mean, err := time.ParseDuration(text)
+		if err != nil || mean < time.Minute || mean > year || groups[name] == nil {
+			return fmt.Errorf("--spot %s=%s: want a configured node group and a duration from 1m to 8760h", name, text)
+		}
+		r.SpotLifetimes[name] = mean
+	}
+	return nil
+}
+
+// jobs reads the trace.
+func (o simulateOptions) jobs() ([]simulate.Job, error) {
+	file, err := os.Open(o.trace)
+	if err != nil {
+		return nil, fmt.Errorf("read the trace: %w", err)
+	}
+	defer file.Close()
+	jobs, err := o.readTrace(file)
+	if err != nil {
+		return nil, fmt.Errorf("trace %s: %w", o.trace, err)
+	}
+	for k := range jobs {
+		if jobs[k].Expected == 0 {
+			jobs[k].Expected = time.Duration(float64(jobs[k].Duration) * o.expect).Round(time.Second)
+		}
+	}
+	return jobs, nil
+}
+
+func (o simulateOptions) readTrace(in io.Reader) ([]simulate.Job, error) {
+	if o.warnings == nil {
+		return simulate.ReadTrace(in)
+	}
+	jobs, warnings, err := simulate.ReadTraceWithWarnings(in)
+	for _, warning := range warnings {
+		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
+	}
+	return jobs, err
+}
+
+func isTerminal(out io.Writer) bool {
+	file, ok := out.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd())) //nolint:gosec // a small number
+}
+
+func (o simulateOptions) writePage(c *simulate.Comparison) error {
+	file, err := os.Create(o.page)
+	if err != nil {
+		return fmt.Errorf("write the page: %w", err)
+	}
+	setting := fmt.Sprintf("Nodes boot in the expected time, give or take %d %%.", o.bootVariation)
+	if err := report.Write(file, report.Input{
+		Comparison: c,
+		Trace:      filepath.Base(o.trace),
+		Config:     filepath.Base(o.config),
+		Setting:    setting,
+	}); err != nil {
+		return err
+	}
+	if err := file.Close(); err != nil {
+		return fmt.Errorf("write the page: %w", err)
+	}
+	return nil
+}
+
+func printComparison(out io.Writer, c *simulate.Comparison) {
+	need, cost := report.Thousands(float64(c.Jobs))+" jobs need", "they cost"
+	if c.Jobs == 1 {
+		need, cost = "1 job needs", "it costs"
+	}
+	fmt.Fprintf(out, "%s %s GPU-hours. Without any waste %s $%s.\n\n",
+		need, report.Thousands(c.GPUHours), cost, report.Thousands(c.LowerBound))
+	t := table.NewWriter()
+	t.SetStyle(table.StyleLight)
+	t.Style().Options = table.OptionsNoBordersAndSeparators
+	t.Style().Format.Header = text.FormatDefault
+	row := func(name string, of func(*simulate.Result) string) {
+		r := table.Row{name}
+		for _, s := range c.Systems {
+			r = append(r, of(s))
+		}
+		t.AppendRow(r)
+	}
+	header, columns := table.Row{""}, []table.ColumnConfig{}
+	for k, s := range c.Systems {
+		header = append(header, strings.ReplaceAll(s.Name, " + ", " +\n"))
+		columns = append(columns, table.ColumnConfig{
+			Number:      k + 2,
+			Align:       text.AlignRight,
+			AlignHeader: text.AlignRight,
+		})
+	}
+	t.AppendHeader(header)
+	t.SetColumnConfigs(columns)
+	if caveat := c.Caveat(); caveat != "" {
+		fmt.Fprintf(out, "%s\n\n", caveat)
+	} else {
+		row("Dollars", func(s *simulate.Result) string { return "$" + report.Thousands(s.Dollars) })
+		row("  until the last submission", func(s *simulate.Result) string {
+			return "$" + report.Thousands(s.TraceDollars)
+		})
+	}
+	for _, part := range []struct {
+		name string
+		of   func(simulate.Usage) float64
+	}{
+		{"GPU-hours paid for", simulate.Usage.Total}, {"  wasted", simulate.Usage.Wasted},
+		{"    booting", func(u simulate.Usage) float64 { return u.Booting }},
+		{"    idle nodes", func(u simulate.Usage) float64 { return u.Idle }},
+		{"    fragments", func(u simulate.Usage) float64 { return u.Fragments }},
+		{"    incomplete gangs", func(u simulate.Usage) float64 { return u.Incomplete }},
+		{"    lost by evictions", func(u simulate.Usage) float64 { return u.Evicted }},
+	} {
+		row(part.name, func(s *simulate.Result) string { return report.Thousands(part.of(s.GPUHours)) })
+	}
+	row("Jobs evicted", func(s *simulate.Result) string { return fmt.Sprint(s.Evictions) })
+	row("Jobs interrupted", func(s *simulate.Result) string { return fmt.Sprint(s.Interruptions) })
+	row("Jobs that never finished", func(s *simulate.Result) string { return fmt.Sprint(s.Unfinished) })
+	row("Mean wait", func(s *simulate.Result) string { return report.Duration(s.MeanWait) })
+	row("Median wait, 9 in 10 at most", func(*simulate.Result) string { return "" })
+	for k, w := range c.Systems[0].Waits {
+		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), report.Thousands(float64(w.Jobs))), func(s *simulate.Result) string {
+			if k >= len(s.Waits) {
+				return ""
+			}
+			return report.Duration(s.Waits[k].Median) + ", " + report.Duration(s.Waits[k].P90)
+		})
+	}
+	for _, line := range strings.Split(t.Render(), "\n") {
+		fmt.Fprintln(out, strings.TrimRight(line, " "))
+	}
+	printAnnouncements(out, c.Announcements)
+}
+
+func printAnnouncements(out io.Writer, a simulate.Announcements) {
+	if a.Jobs > 0 {
+		fmt.Fprintf(out, "\ncapmgr announced a start time to %s waiting jobs. %.0f %% of them waited as long as "+
+			"announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",
+			report.Thousands(float64(a.Jobs)), a.Within20*100, a.WithinTwice*100)
+	}
+	if a.Unknown > 0 {
+		fmt.Fprintf(out, "\nFor %s waiting jobs, the start time was not known.", report.Thousands(float64(a.Unknown)))
+	}
+	if a.Jobs+a.Unknown > 0 {
+		fmt.Fprintln(out)
+	}
+}

@@ -1,0 +1,29 @@
+package admin
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+)
+
+func TestSimulatedCloudFlags(t *testing.T) {
+	for flag, want := range map[string]string{
+		"--refuse=g5-xlarge-a=0-1h":  "",
+		"--refuse=g5-xlarge-a=2h-1h": "a later end",
+		"--refuse=nowhere=1h-2h":     "no node group has this name or zone",
+		"--spot=g5-xlarge-a=24h":     "",
+		"--spot=g5-xlarge-a=1s":      "from 1m",
+		"--spare-factor=2":           "",
+		"--spare-factor=NaN":         "from 0 to 100",
+	} {
+		cmd := newSimulateCommand()
+		cmd.SetOut(io.Discard)
+		cmd.SetErr(io.Discard)
+		cmd.SetArgs([]string{"--trace=../../../docs/simulate/trace.csv", "--config=../../../docs/simulate/week.yaml", flag})
+		err := cmd.ExecuteContext(t.Context())
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", flag, err, want)
+		}
+	}
+}
