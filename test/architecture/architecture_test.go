@@ -22,7 +22,7 @@ func TestImports(t *testing.T) {
 func importViolations(p goPackage) (found []string) {
 	allowed, restricted := importsAllowedFor(p.Path)
 	if !restricted && matches(p.Path, "api/...", "pkg/...") {
-		found = append(found, p.Path+" has no row in allowedImports")
+		found = append(found, p.Path+" is not in a folder that is listed in layers")
 	}
 	p.imports(func(path string, spec *ast.ImportSpec) {
 		at := p.position(spec)
@@ -52,12 +52,19 @@ func importViolations(p goPackage) (found []string) {
 	return found
 }
 
-// importsAllowedFor returns the imports of the first row of allowedImports that matches a package, and whether there is
-// one.
+// importsAllowedFor returns the packages of this repository that a package may import. It returns false if no rule
+// restricts the package.
 func importsAllowedFor(path string) (imports []string, ok bool) {
-	for _, r := range allowedImports {
+	for _, r := range stricterImports {
 		if matches(path, r.packages) {
 			return r.imports, true
+		}
+	}
+	imports = []string{"api/...", "deploy"}
+	for _, layer := range slices.Backward(layers) {
+		imports = append(imports, "pkg/"+layer+"/...")
+		if matches(path, "pkg/"+layer+"/...") {
+			return imports, true
 		}
 	}
 	return nil, false
@@ -78,14 +85,17 @@ func TestImportViolations(t *testing.T) {
 		}
 		return parsePackage(t, path, fmt.Sprintf("import _ %q", imported))
 	}
-	for _, r := range allowedImports {
+	for _, r := range stricterImports {
 		check(importing(example(r.packages), "cmd/capmgr"), true)
 		for _, allowed := range r.imports {
-			if allowed != "pkg/..." {
-				check(importing(example(r.packages), example(allowed)), false)
-			}
+			check(importing(example(r.packages), example(allowed)), false)
 		}
 	}
+	for k := 1; k < len(layers); k++ {
+		check(importing("pkg/"+layers[k], "pkg/"+layers[k-1]), true)
+	}
+	check(importing("pkg/execute", "pkg/state"), false)
+	check(importing("pkg/unlisted", "fmt"), true)
 	for _, r := range allowedImporters {
 		check(importing("tools/example", example(r.imported)), true)
 		check(importing(example(r.by[0]), example(r.imported)), false)
@@ -106,7 +116,10 @@ func TestImportViolations(t *testing.T) {
 // TestRulesMatchPackages: a rule for a package that was renamed would never be broken.
 func TestRulesMatchPackages(t *testing.T) {
 	patterns := slices.Concat(deciding, clients)
-	for _, r := range allowedImports {
+	for _, layer := range layers {
+		patterns = append(patterns, "pkg/"+layer+"/...")
+	}
+	for _, r := range stricterImports {
 		patterns = append(append(patterns, r.packages), r.imports...)
 	}
 	for _, r := range allowedImporters {
