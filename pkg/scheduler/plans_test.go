@@ -2,11 +2,12 @@ package scheduler_test
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -19,166 +20,190 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
-var updateDigests = flag.Bool("update", false, "write testdata/plans.txt from the plans of this version")
+var (
+	recordFile   = flag.String("plans.record", "", "write digests of the plans for random clusters to this file")
+	compareFile  = flag.String("plans.compare", "", "compare the plans for random clusters with the digests in this file")
+	shownCluster = flag.String("plans.show", "", "log the steps and reasons for one random cluster, such as random-7")
+)
 
-var shown = flag.String("cluster", "", "log the steps for one cluster of TestPlansAreUnchanged, such as random-7")
-
-// TestPlansAreUnchanged compares six consecutive plans for each of 4,000 random clusters with the digests in
-// testdata/plans.txt. A commit that changes decisions updates the file with -update and says so.
+// TestPlansAreUnchanged shows whether a refactoring has changed any decision. It makes six consecutive plans for each
+// of 4,000 random clusters, and records or compares digests of their steps and reasons. Wording is not part of them.
 //
-// Each line has digests of the steps and of the reasons, and their effect. The snapshots share no objects, because
-// comparing them takes longer than deciding; TestIncrementalDecisionMatchesFull tests that the plans are the same if
-// they do.
+// It is a tool and not a gate, because many good changes alter some plan, and nobody can review a changed digest. It
+// runs only with one of the flags above. `make plans-unchanged BASE=main` records the digests of another commit and
+// compares the working tree with them. Both must generate the same random clusters.
 func TestPlansAreUnchanged(t *testing.T) {
-	const clusters, decisions = 2000, 6
-	var got []string
-	record := func(name string, r *rand.Rand, s *snapshot.Snapshot, fit cluster.Fitter) {
-		steps, reasons, sched := sha256.New(), sha256.New(), scheduler.New(fit)
-		var sum effect
-		for range decisions {
-			p := sched.Decide(s)
-			for _, step := range p.ReportedSteps() {
-				fmt.Fprintln(steps, digestOf(step))
-				sum.add(step)
-				if name == *shown {
-					t.Log(step)
-				}
-			}
-			for _, v := range p.Statuses {
-				fmt.Fprintln(reasons, v.Gang.UID, v.Reason)
-			}
-			s = randomChanges(r, apply(s, p))
+	if *recordFile == "" && *compareFile == "" && *shownCluster == "" {
+		t.Skip("a tool for refactoring: run make plans-unchanged")
+	}
+	digests := map[string]planDigest{}
+	add := func(name string, r *rand.Rand, s *snapshot.Snapshot, fit cluster.Fitter) {
+		history := decideRepeatedly(r, s, fit)
+		digests[name] = history.digest()
+		if name == *shownCluster {
+			t.Logf("steps:\n%s\nreasons:\n%s", &history.steps, &history.reasons)
 		}
-		got = append(got, fmt.Sprintf("%s %x %x %d %d %d", name, steps.Sum(nil)[:4], reasons.Sum(nil)[:4],
-			sum.bound, sum.evicted, sum.bought))
 	}
-	for seed := range uint64(clusters) {
-		r := rand.New(rand.NewPCG(seed, 9)) //nolint:gosec // repeatable, not secret
-		record(fmt.Sprintf("random-%d", seed), r, randomCluster(r), classFitter{})
-	}
+	const clustersPerGenerator = 2000
 	drawn := rapid.Custom(drawSnapshot)
-	for seed := range clusters {
-		//nolint:gosec // as above
-		record(fmt.Sprintf("drawn-%d", seed), rand.New(rand.NewPCG(uint64(seed), 10)),
-			drawn.Example(seed), taintFitter{})
+	for seed := range clustersPerGenerator {
+		r := rand.New(rand.NewPCG(uint64(seed), 9))
+		add(fmt.Sprintf("random-%d", seed), r, randomCluster(r), classFitter{})
+		add(fmt.Sprintf("drawn-%d", seed), rand.New(rand.NewPCG(uint64(seed), 10)), drawn.Example(seed), taintFitter{})
 	}
-	compareDigests(t, filepath.Join("testdata", "plans.txt"), got)
+	if *compareFile != "" {
+		compareDigests(t, readDigests(t, *compareFile), digests)
+	}
+	if *recordFile != "" {
+		writeDigests(t, *recordFile, digests)
+	}
 }
 
-func compareDigests(t *testing.T, file string, got []string) {
-	t.Helper()
-	if *updateDigests {
-		if err := os.WriteFile(file, []byte(strings.Join(got, "\n")+"\n"), 0o644); err != nil { //nolint:gosec // test data
-			t.Fatal(err)
+// planHistory has the facts in the consecutive plans for one cluster.
+type planHistory struct {
+	steps, reasons strings.Builder
+	effect         planEffect
+}
+
+// decideRepeatedly makes plans for a cluster. After each one, it applies the plan and changes the cluster at random.
+func decideRepeatedly(r *rand.Rand, s *snapshot.Snapshot, fit cluster.Fitter) *planHistory {
+	const decisions = 6
+	h, sched := &planHistory{}, scheduler.New(fit)
+	for k := range decisions {
+		p := sched.Decide(s)
+		for _, step := range p.Steps {
+			fmt.Fprint(&h.steps, k, " ", step.Kind(), " ", fmt.Sprintln(stepFacts(step)...))
+			h.effect.add(stepEffect(step))
 		}
-		return
+		for _, status := range p.Statuses {
+			fmt.Fprintln(&h.reasons, k, status.Gang.UID, status.Reason)
+		}
+		s = randomChanges(r, apply(s, p))
 	}
-	text, err := os.ReadFile(file)
+	return h
+}
+
+func (h *planHistory) digest() planDigest {
+	hash := func(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
+	return planDigest{Steps: hash(h.steps.String()), Reasons: hash(h.reasons.String()), Effect: h.effect}
+}
+
+// planDigest is what is recorded for one cluster.
+type planDigest struct {
+	Steps, Reasons string
+	Effect         planEffect
+}
+
+// planEffect counts pods and nodes, to give an idea whether changed plans are better or worse.
+type planEffect struct{ Bound, Evicted, Bought int }
+
+func (e *planEffect) add(other planEffect) {
+	e.Bound += other.Bound
+	e.Evicted += other.Evicted
+	e.Bought += other.Bought
+}
+
+func stepEffect(step plan.Step) (e planEffect) {
+	switch s := step.(type) {
+	case plan.Bind:
+		e.Bound = len(s.Assignments)
+	case plan.Evict:
+		e.Evicted = len(s.Pods)
+	case plan.CreateCapacityRequest:
+		for _, p := range s.Purchases {
+			e.Bought += p.Count
+		}
+	}
+	return e
+}
+
+// stepFacts returns the fields that say what a step does, without its messages.
+func stepFacts(step plan.Step) []any {
+	podUID := func(p plan.PodRef) string { return p.UID }
+	switch s := step.(type) {
+	case plan.CreateCapacityRequest:
+		facts := []any{s.Gang.UID, s.Attempt}
+		for _, p := range s.Purchases {
+			facts = append(facts, p.Count, p.Group, p.Zone)
+		}
+		return facts
+	case plan.UpdateCapacityRequest:
+		return []any{s.Request, s.State, s.Reason}
+	case plan.Evict:
+		return []any{s.Gang.UID, s.Beneficiary.UID, s.Whole, s.Relocates, s.IgnoresBudgets, sortedKeys(s.Pods, podUID)}
+	case plan.Bind:
+		return []any{s.Gang.UID, sortedKeys(s.Assignments, func(a plan.Assignment) string { return a.UID + ":" + a.Node })}
+	case plan.ResizeWorkerGroup:
+		removed := sortedKeys(s.RemovedWorkers, func(w plan.RemovedWorker) string { return w.UID })
+		return []any{s.Gang.UID, s.Name, s.From, s.To, removed}
+	case plan.SetMaxReplicas:
+		return []any{s.Gang.UID, s.Name, s.From, s.To, s.ScaleGate}
+	case plan.Suspend:
+		return []any{s.Object.UID, s.Beneficiary.UID}
+	case plan.Resume:
+		return []any{s.Object.UID}
+	case plan.TerminateNode:
+		return []any{s.Instance}
+	}
+	panic(fmt.Sprintf("stepFacts has no case for %T", step))
+}
+
+func sortedKeys[T any](items []T, key func(T) string) []string {
+	keys := make([]string, len(items))
+	for k, item := range items {
+		keys[k] = key(item)
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+func writeDigests(t *testing.T, file string, digests map[string]planDigest) {
+	t.Helper()
+	data, err := json.Marshal(digests)
+	if err == nil {
+		err = os.WriteFile(file, data, 0o644)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := strings.Split(strings.TrimSpace(string(text)), "\n")
-	if len(want) != len(got) {
-		t.Fatalf("%s has %d lines, want %d", file, len(want), len(got))
+}
+
+func readDigests(t *testing.T, file string) (digests map[string]planDigest) {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(data, &digests)
 	}
-	var before, after effect
+	if err != nil {
+		t.Fatal(err)
+	}
+	return digests
+}
+
+// compareDigests names the first clusters whose plans have changed, and sums up the effect over all of them.
+func compareDigests(t *testing.T, before, after map[string]planDigest) {
+	t.Helper()
+	const maxNamed = 10
+	var sumBefore, sumAfter planEffect
 	changed := 0
-	for k := range got {
-		if got[k] == want[k] {
+	for _, name := range slices.Sorted(maps.Keys(after)) {
+		was, is := before[name], after[name]
+		if was == is {
 			continue
 		}
 		changed++
-		was, is := before.addLine(t, want[k]), after.addLine(t, got[k])
-		switch fields := strings.Fields(got[k]); {
-		case changed > 10:
-		case fields[1] == strings.Fields(want[k])[1]:
-			t.Errorf("%s: the same steps with other reasons", fields[0])
+		sumBefore.add(was.Effect)
+		sumAfter.add(is.Effect)
+		switch {
+		case changed > maxNamed:
+		case was.Steps == is.Steps:
+			t.Errorf("%s: the steps are the same, but reasons have changed", name)
 		default:
-			t.Errorf("%s: other steps: %+v, before %+v", fields[0], is, was)
+			t.Errorf("%s: steps have changed, with the effect %+v instead of %+v", name, is.Effect, was.Effect)
 		}
 	}
 	if changed > 0 {
-		t.Errorf("%d of %d clusters changed, in sum from %+v to %+v; "+
-			"-cluster NAME shows steps, and -update accepts them",
-			changed, len(got), before, after)
+		t.Errorf("The plans for %d of %d clusters have changed, with the effect %+v instead of %+v. To see how, run this in both versions:\n"+
+			"go test ./pkg/scheduler -v -run TestPlansAreUnchanged -plans.show NAME", changed, len(after), sumAfter, sumBefore)
 	}
-}
-
-// effect counts pods and nodes. It shows whether changed plans are better or worse.
-type effect struct{ bound, evicted, bought int }
-
-func (e *effect) add(step plan.Step) {
-	switch s := step.(type) {
-	case plan.Bind:
-		e.bound += len(s.Assignments)
-	case plan.Evict:
-		e.evicted += len(s.Pods)
-	case plan.CreateCapacityRequest:
-		for _, p := range s.Purchases {
-			e.bought += p.Count
-		}
-	}
-}
-
-// addLine adds the effect in a line of plans.txt, and returns it.
-func (e *effect) addLine(t *testing.T, line string) (one effect) {
-	_, err := fmt.Sscan(line, new(string), new(string), new(string), &one.bound, &one.evicted, &one.bought)
-	if err != nil {
-		t.Fatalf("line %q: %v", line, err)
-	}
-	*e = effect{e.bound + one.bound, e.evicted + one.evicted, e.bought + one.bought}
-	return one
-}
-
-// digestOf returns the effect of a step without its messages. The first words are part of the stored digests.
-func digestOf(step plan.Step) string {
-	switch st := step.(type) {
-	case plan.CreateCapacityRequest:
-		return fmt.Sprint("book ", st.Gang.UID, st.Attempt, purchases(st.Purchases))
-	case plan.LaunchNodes:
-		return fmt.Sprint("grow ", purchases([]plan.RequestedNodes{st.Purchase}))
-	case plan.UpdateCapacityRequest:
-		return fmt.Sprint("settle ", st.Request, st.State)
-	case plan.Evict:
-		return fmt.Sprint("evict ", st.Gang.UID, st.Beneficiary.UID, st.Whole, uids(st.Pods))
-	case plan.Bind:
-		var out []string
-		for _, a := range st.Assignments {
-			out = append(out, a.UID+" "+a.Node)
-		}
-		slices.Sort(out)
-		return fmt.Sprint("bind ", st.Gang.UID, out)
-	case plan.ResizeWorkerGroup:
-		var out []plan.PodRef
-		for _, l := range st.RemovedWorkers {
-			out = append(out, l.PodRef)
-		}
-		return fmt.Sprint("resize ", st.Gang.UID, st.Name, st.From, st.To, uids(out))
-	case plan.SetMaxReplicas:
-		return fmt.Sprint("maxReplicas ", st.Gang.UID, st.Name, st.From, st.To)
-	case plan.Suspend:
-		return fmt.Sprint("suspend ", st.Object.UID, st.Beneficiary.UID)
-	case plan.Resume:
-		return fmt.Sprint("resume ", st.Object.UID)
-	case plan.TerminateNode:
-		return fmt.Sprint("terminate ", st.Instance)
-	}
-	panic(fmt.Sprintf("no digest of %T", step))
-}
-
-func purchases(list []plan.RequestedNodes) string {
-	var out []string
-	for _, p := range list {
-		out = append(out, fmt.Sprint(p.Group, p.Count))
-	}
-	return strings.Join(out, ",")
-}
-
-func uids(pods []plan.PodRef) string {
-	var out []string
-	for _, p := range pods {
-		out = append(out, p.UID)
-	}
-	slices.Sort(out)
-	return strings.Join(out, ",")
 }
