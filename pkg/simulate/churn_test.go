@@ -15,7 +15,6 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/fit"
@@ -51,7 +50,7 @@ type churn struct {
 func newChurn(b testing.TB) *churn {
 	b.Helper()
 	c := &churn{b: b, random: rand.New(rand.NewPCG(1, 2))} //nolint:gosec // the same cluster in each run
-	loaded, err := config.Decode([]byte(churnConfig))
+	loaded, _, err := v1alpha1.ParseConfig([]byte(churnConfig))
 	c.check(err)
 	groups, err := GroupsOf(loaded, nil, nil)
 	c.check(err)

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // replayOf returns jobs on nodes with one GPU for one dollar per hour, which boot within 4 minutes and are terminated
 // after 5 idle ones.
 func replayOf(t *testing.T, maxNodes, trace string) *Replay {
 	t.Helper()
-	loaded, err := config.Decode([]byte(`apiVersion: config.capmgr.io/v1alpha1
+	loaded, _, err := v1alpha1.ParseConfig([]byte(`apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 defaults: {scaling: {}}
 nodeGroups:

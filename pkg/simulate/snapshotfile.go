@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -132,7 +131,7 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 	}
 	s := &ClusterSnapshot{Time: file.Time, Version: file.Version, SavedState: file.SavedState}
 	var err error
-	if s.Config, err = config.Decode(file.Config); err != nil {
+	if s.Config, _, err = v1alpha1.ParseConfig(file.Config); err != nil {
 		return nil, fmt.Errorf("config: %w", err)
 	}
 	for _, f := range file.NodeGroups {
