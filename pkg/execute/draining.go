@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
@@ -154,7 +155,7 @@ func (e *Executor) drainRayNode(ctx context.Context, s drain, r gcs.DrainRequest
 func (e *Executor) awaitFinished(ctx context.Context, s drain, workers []plan.RemovedWorker) error {
 	drained := e.Now()
 	for len(workers) > 0 && e.Now().Before(s.deadline) && !e.finished(s, workers, drained) {
-		if !sleep(ctx, min(drainPollInterval, s.deadline.Sub(e.Now()))) {
+		if !clock.Sleep(ctx, min(drainPollInterval, s.deadline.Sub(e.Now()))) {
 			return ctx.Err()
 		}
 	}

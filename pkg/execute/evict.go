@@ -17,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -39,7 +40,7 @@ func (e *Executor) startEvictions(ctx context.Context, steps []plan.Evict) {
 		}
 		failed, retry := e.evictAll(ctx, steps)
 		if len(failed) > 0 {
-			sleep(ctx, retry)
+			clock.Sleep(ctx, retry)
 			e.Cache.AssumeEvictionWithdrawn(failed)
 			e.restorePreemptions(steps, failed, preemptions)
 		}

@@ -31,6 +31,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -260,18 +261,15 @@ func (e *Executor) isBusy(key string) bool {
 // Wait returns when no background work is running.
 func (e *Executor) Wait() { e.background.Wait() }
 
-// retryBackoff is for calls that have to succeed eventually.
-var retryBackoff = wait.Backoff{
-	Duration: 500 * time.Millisecond,
-	Factor:   2,
-	Jitter:   0.2,
-	Steps:    1 << 30,
-	Cap:      20 * time.Second,
+// RetryBackoff returns the pauses between the attempts of a call that has to succeed eventually. They have jitter, so
+// that calls which the cloud has throttled together are not repeated together.
+func RetryBackoff() wait.Backoff {
+	return wait.Backoff{Duration: 500 * time.Millisecond, Factor: 2, Jitter: 0.2, Steps: 1 << 30, Cap: 20 * time.Second}
 }
 
 // retry calls f until it succeeds, and logs each error with message. It returns false if ctx is done first.
 func (e *Executor) retry(ctx context.Context, f func() error, message string, keysAndValues ...any) bool {
-	for backoff := retryBackoff; ; {
+	for pauses := RetryBackoff(); ; {
 		err := guard.Run(message, f)
 		if err == nil {
 			return true
@@ -279,21 +277,9 @@ func (e *Executor) retry(ctx context.Context, f func() error, message string, ke
 		if ctx.Err() == nil {
 			e.Log.Error(err, message, keysAndValues...)
 		}
-		if !sleep(ctx, backoff.Step()) {
+		if !clock.Sleep(ctx, pauses.Step()) {
 			return false
 		}
-	}
-}
-
-// sleep waits for d. It returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -60,7 +61,7 @@ func lastWriter(u *unstructured.Unstructured) string {
 		if entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
 			continue
 		}
-		if _, owns := fields.Spec["f:workerGroupSpecs"]; owns && entry.Manager != string(fieldOwner) {
+		if _, owns := fields.Spec["f:workerGroupSpecs"]; owns && entry.Manager != string(marks.FieldManager) {
 			others = append(others, entry)
 		}
 	}
@@ -110,8 +111,8 @@ func (e *Executor) setFieldConflictCondition(
 ) error {
 	current := metav1.Condition{Type: v1alpha1.ConditionFieldConflict, Status: status, Reason: reason, Message: message}
 	former := current
-	former.Type = formerConflictCondition
-	return e.applyConditions(ctx, cluster, fieldOwner, current, former)
+	former.Type = marks.FormerConflictCondition
+	return e.applyConditions(ctx, cluster, marks.FieldManager, current, former)
 }
 
 // clearFieldConflicts removes the record of conflicts that have ended.

@@ -49,7 +49,7 @@ func (e *Executor) handleInterruption(ctx context.Context, i cloud.Interruption)
 			}
 			continue
 		}
-		err := e.setTaint(ctx, node, corev1.Taint{
+		err := setTaint(ctx, e.Kube, node, corev1.Taint{
 			Key:    v1alpha1.InterruptionTaint,
 			Value:  i.Kind,
 			Effect: corev1.TaintEffectNoSchedule,

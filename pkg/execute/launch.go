@@ -20,6 +20,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -239,7 +240,7 @@ func (e *Executor) launch(ctx, until context.Context, r *v1alpha1.CapacityReques
 		return nil, fmt.Errorf("node group %s is not configured: %w", n.NodeGroup, cloud.ErrRejected)
 	}
 	var progress launchProgress
-	for backoff := retryBackoff; ctx.Err() == nil; {
+	for pauses := RetryBackoff(); ctx.Err() == nil; {
 		request := e.launchRequest(r, n)
 		request.Pending = progress.reason != ""
 		switch latest := e.Cache.Request(r.Namespace, r.Name); {
@@ -262,13 +263,13 @@ func (e *Executor) launch(ctx, until context.Context, r *v1alpha1.CapacityReques
 			return ids, context.Cause(until)
 		case errors.As(err, &pending):
 			progress = e.recordProgress(until, r, n, ids, pending, progress)
-			sleep(until, pendingInterval)
+			clock.Sleep(until, pendingInterval)
 		case !isRetriable(err), errors.Is(err, cloud.ErrThrottled) && late && !request.Pending:
 			return ids, err
 		default:
 			e.Log.Error(err, "Failed to launch nodes; will retry with the same client token",
 				"request", keyOf(r), "nodeGroup", n.NodeGroup)
-			sleep(until, backoff.Step())
+			clock.Sleep(until, pauses.Step())
 		}
 	}
 	return ids, context.Cause(ctx)

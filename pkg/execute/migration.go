@@ -22,6 +22,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/migrate"
+	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
@@ -85,7 +86,7 @@ func (m Migration) scale(ctx context.Context, a migrate.Scale) error {
 	var scaled []*appsv1.Deployment
 	for _, name := range a.Names {
 		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: name}}
-		if err := m.Client.Patch(ctx, d, patch, fieldOwner); err != nil {
+		if err := m.Client.Patch(ctx, d, patch, marks.FieldManager); err != nil {
 			return fmt.Errorf("scale deployment/%s in namespace %s: %w", name, a.Namespace, err)
 		}
 		scaled = append(scaled, d)

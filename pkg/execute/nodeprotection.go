@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute/marks"
 )
 
 // protectNodes keeps external autoscalers from removing nodes that have registered for an open request, and the other
@@ -72,8 +73,8 @@ func (e *Executor) setNodeProtection(ctx context.Context, name, request string) 
 // protectionAnnotations returns the annotations to change; nil removes one. Only annotations that capmgr added are
 // removed.
 func protectionAnnotations(n *corev1.Node, request string) map[string]any {
-	added, changes := addedAnnotations(n.Annotations), map[string]any{}
-	for _, key := range protectionRecords {
+	added, changes := marks.AddedAnnotations(n.Annotations), map[string]any{}
+	for _, key := range marks.ProtectionRecords() {
 		changes[key] = nil
 	}
 	if request == "" {
@@ -91,13 +92,4 @@ func protectionAnnotations(n *corev1.Node, request string) map[string]any {
 	}
 	changes[v1alpha1.AddedAnnotationsAnnotation] = strings.Join(added, ",")
 	return changes
-}
-
-// protectionRecords are the annotations in which capmgr records that it protects a node.
-var protectionRecords = withFormerKeys(v1alpha1.CapacityRequestAnnotation, v1alpha1.AddedAnnotationsAnnotation)
-
-// addedAnnotations returns the annotations for external autoscalers that capmgr has added to a node.
-func addedAnnotations(annotations map[string]string) []string {
-	list := v1alpha1.Annotation(annotations, v1alpha1.AddedAnnotationsAnnotation)
-	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
 }

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
 // savedStateKey is the key in the ConfigMap.
@@ -42,7 +43,7 @@ func (s *savedState) set(saved state.SavedState) {
 // is made. It retries until the ConfigMap can be read, because without it the limit on new nodes per hour would
 // not hold; missing permission is an error.
 func (e *Executor) RestoreState(ctx context.Context) error {
-	for backoff := retryBackoff; ; {
+	for pauses := RetryBackoff(); ; {
 		saved, err := ReadSavedState(log.IntoContext(ctx, e.Log), e.Kube, e.StateConfigMap)
 		if err == nil {
 			e.saved.set(saved)
@@ -53,7 +54,7 @@ func (e *Executor) RestoreState(ctx context.Context) error {
 			return err
 		}
 		e.Log.Error(err, "Failed to read state ConfigMap; will retry")
-		if !sleep(ctx, backoff.Step()) {
+		if !clock.Sleep(ctx, pauses.Step()) {
 			return ctx.Err()
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -77,7 +78,7 @@ func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Sta
 	e.delayedConditions.Store(&others)
 	if len(others) > 0 {
 		e.startUnlessRunning("pod conditions", func() {
-			if sleep(ctx, conditionDelay) {
+			if clock.Sleep(ctx, conditionDelay) {
 				latest := *e.delayedConditions.Load()
 				e.setPodsScheduled(ctx, slices.DeleteFunc(slices.Clone(latest), func(s podScheduled) bool {
 					return e.Cache.Pod(s.pod.UID) == nil

@@ -18,13 +18,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
-
-// fieldOwner is capmgr's field manager on Ray objects.
-const fieldOwner = client.FieldOwner("capmgr")
 
 // staleError means that an object has changed since the plan was made.
 type staleError string
@@ -73,7 +71,7 @@ func (e *Executor) readWorkerGroup(
 	if err != nil {
 		return nil, err
 	}
-	if isSuspended(u) || suspendedByRay(u) {
+	if marks.IsSuspended(u) || suspendedByRay(u) {
 		return nil, stalef("%s is suspended", cluster)
 	}
 	groups, _, err := unstructured.NestedSlice(u.Object, "spec", "workerGroupSpecs")
@@ -135,7 +133,7 @@ func (w *workerGroup) setWorkersToDelete(p *jsonPatch, names []string) {
 // setScaleGate adds or removes capmgr's scale gate. Those of other controllers remain.
 func (w *workerGroup) setScaleGate(p *jsonPatch, gated bool) {
 	old, _, _ := unstructured.NestedSlice(w.fields, "scaleStrategy", "scaleGate")
-	gates := withoutOwnGate(old)
+	gates := marks.WithoutOwnGate(old)
 	if gated {
 		gates = append(gates, map[string]any{"type": v1alpha1.ScaleGateType})
 	}
@@ -156,14 +154,6 @@ func (w *workerGroup) setScaleGate(p *jsonPatch, gated bool) {
 	p.set(strategy+"/scaleGate", gates)
 }
 
-// withoutOwnGate returns the scale gates of other controllers.
-func withoutOwnGate(gates []any) []any {
-	return slices.DeleteFunc(slices.Clone(gates), func(g any) bool {
-		fields, _ := g.(map[string]any)
-		return fields["type"] == v1alpha1.ScaleGateType
-	})
-}
-
 // patchWorkerGroup patches a RayCluster and puts the result into the cache.
 func (e *Executor) patchWorkerGroup(
 	ctx context.Context, w *workerGroup, p jsonPatch, options ...client.PatchOption,
@@ -174,7 +164,7 @@ func (e *Executor) patchWorkerGroup(
 	}
 	u := w.cluster.DeepCopy()
 	if err := e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data),
-		append(options, fieldOwner)...); err != nil {
+		append(options, marks.FieldManager)...); err != nil {
 		return err
 	}
 	e.Cache.AssumeCluster(u)

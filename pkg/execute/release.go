@@ -21,6 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute/marks"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -93,11 +95,11 @@ type undoStep struct {
 }
 
 func (r *Release) patch(ctx context.Context, o client.Object, p client.Patch) error {
-	return r.Client.Patch(ctx, o, p, fieldOwner)
+	return r.Client.Patch(ctx, o, p, marks.FieldManager)
 }
 
 func (r *Release) patchStatus(ctx context.Context, o client.Object, p client.Patch) error {
-	return r.Client.Status().Patch(ctx, o, p, fieldOwner)
+	return r.Client.Status().Patch(ctx, o, p, marks.FieldManager)
 }
 
 // releaseKind releases all objects of a kind.
@@ -116,7 +118,7 @@ func (r *Release) releaseKind(ctx context.Context, kind schema.GroupVersionKind,
 		}
 		for k := range list.Items {
 			if err := r.releaseObject(ctx, &list.Items[k], steps); err != nil {
-				errs = append(errs, fmt.Errorf("release %s: %w", refOf(&list.Items[k]), err))
+				errs = append(errs, fmt.Errorf("release %s: %w", nameOf(&list.Items[k]), err))
 			}
 		}
 	}
@@ -150,35 +152,18 @@ func (r *Release) releaseObject(ctx context.Context, u *unstructured.Unstructure
 		return nil
 	})
 	if len(undone) > 0 {
-		r.Report(strings.Replace(refOf(u).String(), "//", "/", 1), undone) // nodes have no namespace
+		r.Report(strings.Replace(nameOf(u), "//", "/", 1), undone) // nodes have no namespace
 	}
 	return client.IgnoreNotFound(err)
 }
 
-// ownAnnotations are the annotations that only capmgr sets.
-var ownAnnotations = withFormerKeys(
-	v1alpha1.StatusAnnotation, v1alpha1.DetailsAnnotation,
-	v1alpha1.MinimumWhenBoundAnnotation, v1alpha1.DesiredReplicasAnnotation,
-	v1alpha1.DesiredMaxReplicasAnnotation, v1alpha1.WorkersAnnotation,
-	v1alpha1.FieldConflictAnnotation, v1alpha1.SuspensionAnnotation,
-)
-
-// withFormerKeys returns the keys of annotations, and those that they had in earlier versions.
-func withFormerKeys(keys ...string) (all []string) {
-	for _, key := range keys {
-		all = append(all, key)
-		if former := v1alpha1.FormerKey(key); former != "" {
-			all = append(all, former)
-		}
-	}
-	return all
+// nameOf returns the name of an object in the form kind/namespace/name.
+func nameOf(u *unstructured.Unstructured) string {
+	return snapshot.ObjectRef{APIVersion: u.GetAPIVersion(), Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}.String()
 }
 
-// The former names of ConditionFieldConflict and scheduledConditionOwner.
-const formerConflictCondition, formerConditionOwner = "FieldContention", "capmgr-verdict"
-
 func removeAnnotations(u *unstructured.Unstructured) (undone []string, err error) {
-	return removeKeys(u, ownAnnotations), nil
+	return removeKeys(u, marks.WorkloadAnnotations()), nil
 }
 
 func removeKeys(u *unstructured.Unstructured, keys []string) (undone []string) {
@@ -203,12 +188,12 @@ func undoSuspension(u *unstructured.Unstructured) (undone []string, err error) {
 	reason := u.GetAnnotations()[v1alpha1.SuspensionAnnotation]
 	// Earlier versions suspended a RayService by this field, too.
 	byService, _, _ := unstructured.NestedBool(u.Object, "spec", "suspend")
-	if (byService || isSuspended(u)) && reason != "" {
+	if (byService || marks.IsSuspended(u)) && reason != "" {
 		unstructured.RemoveNestedField(u.Object, "spec", "suspend")
-		unstructured.RemoveNestedField(u.Object, suspendPath(u.GetKind())...)
+		unstructured.RemoveNestedField(u.Object, marks.SuspendPath(u.GetKind())...)
 		undone = append(undone, "suspension ("+reason+")")
 	}
-	return append(undone, removeKeys(u, ownAnnotations)...), nil
+	return append(undone, removeKeys(u, marks.WorkloadAnnotations())...), nil
 }
 
 // undoRayCluster restores the worker groups of a RayCluster, and resumes it.
@@ -269,7 +254,7 @@ func undoScaleStrategy(fields map[string]any, group string, deleted []string) (u
 		undone = append(undone, "workersToDelete of "+group)
 	}
 	gates, _, _ := unstructured.NestedSlice(strategy, "scaleGate")
-	if others := withoutOwnGate(gates); len(others) < len(gates) {
+	if others := marks.WithoutOwnGate(gates); len(others) < len(gates) {
 		strategy["scaleGate"] = others
 		undone = append(undone, "scaleGate of "+group)
 	}
@@ -296,8 +281,7 @@ func removeConditions(u *unstructured.Unstructured) (undone []string, err error)
 	rest := slices.DeleteFunc(conditions, func(c any) bool {
 		fields, _ := c.(map[string]any)
 		kind, _, _ := unstructured.NestedString(fields, "type")
-		own := kind == v1alpha1.ConditionScheduled || kind == v1alpha1.ConditionFieldConflict ||
-			kind == formerConflictCondition
+		own := marks.IsOwnCondition(kind)
 		if own {
 			undone = append(undone, "condition "+kind)
 		}
@@ -313,8 +297,7 @@ func removeConditions(u *unstructured.Unstructured) (undone []string, err error)
 func removeFieldOwnership(u *unstructured.Unstructured) (undone []string, err error) {
 	fields := u.GetManagedFields()
 	rest := slices.DeleteFunc(slices.Clone(fields), func(f metav1.ManagedFieldsEntry) bool {
-		return f.Manager == string(fieldOwner) || f.Manager == string(scheduledConditionOwner) ||
-			f.Manager == formerConditionOwner
+		return marks.IsOwnFieldManager(f.Manager)
 	})
 	if len(rest) == len(fields) {
 		return nil, nil
@@ -344,5 +327,5 @@ func undoNode(u *unstructured.Unstructured) (undone []string, err error) {
 			return nil, err
 		}
 	}
-	return append(undone, removeKeys(u, append(addedAnnotations(u.GetAnnotations()), protectionRecords...))...), nil
+	return append(undone, removeKeys(u, append(marks.AddedAnnotations(u.GetAnnotations()), marks.ProtectionRecords()...))...), nil
 }

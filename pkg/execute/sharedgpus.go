@@ -17,6 +17,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
 const (
@@ -55,7 +56,7 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 				return nil, err
 			}
 			gpus[group] = gpu
-			if gpu == "" && !sleep(ctx, holderInterval) {
+			if gpu == "" && !clock.Sleep(ctx, holderInterval) {
 				return nil, fmt.Errorf("pod %s does not start: %w", e.GPUHolders.Holder(group, "").Name, ctx.Err())
 			}
 		}
@@ -68,7 +69,7 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) error {
 	for _, group := range slices.Sorted(maps.Keys(gpus)) {
 		for !e.Cache.HasGPUHolder(group) && e.Cache.ReservationPod(group) == nil {
-			if !sleep(ctx, holderInterval) {
+			if !clock.Sleep(ctx, holderInterval) {
 				return fmt.Errorf("watch pod %s: %w", e.GPUHolders.Holder(group, "").Name, ctx.Err())
 			}
 		}

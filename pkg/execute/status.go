@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/guard"
@@ -189,9 +190,6 @@ func conditionMessage(s plan.Status) string {
 	return statusMessage(s)
 }
 
-// scheduledConditionOwner is the field manager of ConditionScheduled.
-const scheduledConditionOwner = client.FieldOwner("capmgr-status")
-
 // setScheduledCondition sets ConditionScheduled on RayClusters and RayServices, for kubectl wait. The other
 // kinds have no conditions of their own that capmgr could add to.
 func (e *Executor) setScheduledCondition(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
@@ -207,7 +205,7 @@ func (e *Executor) setScheduledCondition(ctx context.Context, o snapshot.ObjectR
 	if s.Reason == plan.Running {
 		c.Status = metav1.ConditionTrue
 	}
-	return e.applyConditions(ctx, o, scheduledConditionOwner, c)
+	return e.applyConditions(ctx, o, marks.StatusFieldManager, c)
 }
 
 // applyConditions sets conditions by server-side apply, which leaves those of others as they are. Conditions that are

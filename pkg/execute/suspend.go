@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
@@ -85,7 +86,7 @@ func (e *Executor) resume(ctx context.Context, s plan.Resume) error {
 // checkSuspendable returns a stale error if capmgr must not suspend an object.
 func (e *Executor) checkSuspendable(u *unstructured.Unstructured, mode snapshot.Suspension) error {
 	// A RayService does not say whether its RayClusters are suspended.
-	if isSuspended(u) && u.GetKind() != "RayService" || suspendedByRay(u) {
+	if marks.IsSuspended(u) && u.GetKind() != "RayService" || suspendedByRay(u) {
 		return stalef("already suspended")
 	}
 	if owner := metav1.GetControllerOf(u); owner != nil && owner.Kind == "RayService" {
@@ -134,7 +135,7 @@ func checkResumable(u *unstructured.Unstructured) error {
 	admission := v1alpha1.Annotation(u.GetAnnotations(), v1alpha1.AdmissionAnnotation)
 	_, started, _ := unstructured.NestedString(u.Object, "status", "startTime")
 	switch {
-	case !isSuspended(u) && u.GetKind() != "RayService":
+	case !marks.IsSuspended(u) && u.GetKind() != "RayService":
 		return stalef("not suspended")
 	case mode == snapshot.SuspendedUntilAdmitted, mode == snapshot.SuspendedByPreemption:
 		return nil
@@ -142,21 +143,6 @@ func checkResumable(u *unstructured.Unstructured) error {
 		return nil // created suspended, to wait for admission
 	}
 	return stalef("not suspended by capmgr")
-}
-
-// suspendPath returns the path of the field that suspends an object. For a RayService, this is the field that KubeRay
-// copies to its RayClusters. Its own field spec.suspend, which KubeRay has since 1.7, deletes them together with its
-// Services.
-func suspendPath(kind string) []string {
-	if kind == "RayService" {
-		return []string{"spec", "rayClusterConfig", "suspend"}
-	}
-	return []string{"spec", "suspend"}
-}
-
-func isSuspended(u *unstructured.Unstructured) bool {
-	suspended, _, _ := unstructured.NestedBool(u.Object, suspendPath(u.GetKind())...)
-	return suspended
 }
 
 // suspendedByRay reports whether Ray's autoscaler has suspended a RayCluster because it was idle.
@@ -173,7 +159,7 @@ func (e *Executor) setServedSuspended(
 ) error {
 	return retry.OnError(retry.DefaultRetry, apierrors.IsInvalid, func() error { // Invalid: the operator was faster
 		u, err := e.readObject(ctx, cluster)
-		if err != nil || isSuspended(u) == suspended {
+		if err != nil || marks.IsSuspended(u) == suspended {
 			return err
 		}
 		return e.patchSuspended(ctx, u, suspended, mode)
@@ -184,7 +170,7 @@ func (e *Executor) setServedSuspended(
 func (e *Executor) patchSuspended(
 	ctx context.Context, u *unstructured.Unstructured, suspended bool, mode string,
 ) error {
-	path := suspendPath(u.GetKind())
+	path := marks.SuspendPath(u.GetKind())
 	pointer := "/" + strings.Join(path, "/")
 	var p jsonPatch
 	p.test("/metadata/uid", string(u.GetUID()))
@@ -200,7 +186,7 @@ func (e *Executor) patchSuspended(
 		return err
 	}
 	u = u.DeepCopy()
-	if err := e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), fieldOwner); err != nil {
+	if err := e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), marks.FieldManager); err != nil {
 		return err
 	}
 	if u.GetKind() == "RayCluster" {
@@ -226,10 +212,10 @@ func (e *Executor) clearSuspensionAnnotation(ctx context.Context, o snapshot.Obj
 	if err != nil {
 		return err
 	}
-	if isSuspended(u) || u.GetAnnotations()[v1alpha1.SuspensionAnnotation] == "" {
+	if marks.IsSuspended(u) || u.GetAnnotations()[v1alpha1.SuspensionAnnotation] == "" {
 		return nil
 	}
-	path := suspendPath(u.GetKind())
+	path := marks.SuspendPath(u.GetKind())
 	var p jsonPatch
 	p.test("/metadata/uid", o.UID)
 	if _, ok, _ := unstructured.NestedBool(u.Object, path...); ok {
@@ -240,7 +226,7 @@ func (e *Executor) clearSuspensionAnnotation(ctx context.Context, o snapshot.Obj
 	if err != nil {
 		return err
 	}
-	return e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), fieldOwner)
+	return e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), marks.FieldManager)
 }
 
 // recreateDeletedClusters makes KubeRay create the RayClusters of preempted RayServices again, suspended, so that they
@@ -266,10 +252,10 @@ func (e *Executor) recreateDeletedClustersOf(ctx context.Context, o snapshot.Obj
 	p.test("/metadata/uid", o.UID)
 	p.test("/spec/suspend", true)
 	p.set("/spec/suspend", false)
-	p.set("/"+strings.Join(suspendPath(u.GetKind()), "/"), true)
+	p.set("/"+strings.Join(marks.SuspendPath(u.GetKind()), "/"), true)
 	data, err := p.encode()
 	if err != nil {
 		return err
 	}
-	return e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), fieldOwner)
+	return e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), marks.FieldManager)
 }

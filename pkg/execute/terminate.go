@@ -16,11 +16,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -37,7 +39,7 @@ func (e *Executor) startTerminations(ctx context.Context, group string, steps []
 	e.startUnlessRunning("terminate instances of "+group, func() {
 		if err := e.terminate(ctx, group, steps[:min(len(steps), maxTerminations)]); err != nil && ctx.Err() == nil {
 			e.Log.Error(err, "Failed to terminate instances", "nodeGroup", group)
-			sleep(ctx, terminationRetryInterval)
+			clock.Sleep(ctx, terminationRetryInterval)
 		}
 	})
 }
@@ -174,7 +176,7 @@ func (e *Executor) drain(ctx context.Context, s plan.TerminateNode) (bool, error
 	defer cancel()
 	e.Cache.AssumeDraining(s.Node, true)
 	obstacle, err := guard.Get("drain node "+s.Node, func() (string, error) {
-		if err := e.setDrainingTaint(callCtx, s.Node, true); err != nil {
+		if err := SetDrainingTaint(callCtx, e.Kube, s.Node, true); err != nil {
 			return "", err
 		}
 		return e.nodeInUse(callCtx, s.Node)
@@ -228,7 +230,7 @@ func (e *Executor) nodeInUse(ctx context.Context, node string) (string, error) {
 
 // removeDrainingTaint makes a node schedulable again, and retries until that succeeds.
 func (e *Executor) removeDrainingTaint(ctx context.Context, node string) {
-	if e.retry(ctx, func() error { return e.setDrainingTaint(ctx, node, false) },
+	if e.retry(ctx, func() error { return SetDrainingTaint(ctx, e.Kube, node, false) },
 		"Failed to remove draining taint; will retry", "node", node) {
 		e.Cache.AssumeDraining(node, false)
 	}
@@ -238,15 +240,16 @@ func (e *Executor) removeDrainingTaint(ctx context.Context, node string) {
 // before the first plan is executed.
 func (e *Executor) RemoveDrainingTaints(ctx context.Context) error {
 	for _, node := range e.Cache.DrainingNodes() {
-		if err := e.setDrainingTaint(ctx, node, false); err != nil {
+		if err := SetDrainingTaint(ctx, e.Kube, node, false); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *Executor) setDrainingTaint(ctx context.Context, node string, draining bool) error {
-	return e.setTaint(ctx, node, corev1.Taint{
+// SetDrainingTaint adds or removes the taint that keeps new pods from a node whose instance is about to be terminated.
+func SetDrainingTaint(ctx context.Context, kube kubernetes.Interface, node string, draining bool) error {
+	return setTaint(ctx, kube, node, corev1.Taint{
 		Key:    v1alpha1.DrainingTaint,
 		Effect: corev1.TaintEffectNoSchedule,
 	}, draining)
@@ -254,9 +257,9 @@ func (e *Executor) setDrainingTaint(ctx context.Context, node string, draining b
 
 // setTaint adds or removes a taint of capmgr. The patch replaces the whole list of taints and is guarded by the
 // resource version, because other controllers write the list as well.
-func (e *Executor) setTaint(ctx context.Context, node string, taint corev1.Taint, present bool) error {
+func setTaint(ctx context.Context, kube kubernetes.Interface, node string, taint corev1.Taint, present bool) error {
 	const maxConflicts = 5
-	nodes := e.Kube.CoreV1().Nodes()
+	nodes := kube.CoreV1().Nodes()
 	for range maxConflicts {
 		n, err := nodes.Get(ctx, node, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {

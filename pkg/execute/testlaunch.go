@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
 // TestLaunch launches one instance as the manager does, waits until its node is usable, and terminates it.
@@ -56,12 +57,12 @@ func (t TestLaunch) launch(ctx context.Context, token string) ([]string, error) 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	request := cloud.LaunchRequest{Group: state.GroupConfig(*t.Group), Count: 1, Zone: t.Zone, Token: token}
-	for backoff := retryBackoff; ; {
+	for pauses := RetryBackoff(); ; {
 		ids, err := t.Provider.Launch(ctx, request)
 		if !errors.Is(err, cloud.ErrUnknownOutcome) {
 			return ids, err
 		}
-		if !sleep(ctx, backoff.Step()) {
+		if !clock.Sleep(ctx, pauses.Step()) {
 			return ids, fmt.Errorf("%w. Look for a new instance in Auto Scaling group %s", err, request.Group.CloudName)
 		}
 	}
@@ -72,7 +73,7 @@ func (t TestLaunch) awaitNode(ctx context.Context, instance string) {
 	defer cancel()
 	step, registered := "wait until it joins the cluster", false
 	obstacle := errors.New("see aws ec2 get-console-output --latest --output text --instance-id " + instance)
-	for more := true; more; more = sleep(ctx, t.Config.CloudPollInterval.Duration) {
+	for more := true; more; more = clock.Sleep(ctx, t.Config.CloudPollInterval.Duration) {
 		n, err := t.observeNode(ctx, instance)
 		if err != nil && ctx.Err() == nil {
 			obstacle = err
@@ -158,8 +159,7 @@ func (t TestLaunch) terminate(ctx context.Context, instance string) error {
 	if node == nil {
 		return terminate()
 	}
-	e := &Executor{Kube: t.Kube}
-	err = e.setDrainingTaint(ctx, node.Name, true)
+	err = SetDrainingTaint(ctx, t.Kube, node.Name, true)
 	if err == nil {
 		err = t.checkUnused(ctx, node.Name)
 	}
@@ -167,7 +167,7 @@ func (t TestLaunch) terminate(ctx context.Context, instance string) error {
 		err = terminate()
 	}
 	if err != nil {
-		return errors.Join(err, e.setDrainingTaint(ctx, node.Name, false))
+		return errors.Join(err, SetDrainingTaint(ctx, t.Kube, node.Name, false))
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -46,7 +47,7 @@ func (e *Executor) startWorkerGroupChange(
 				"cluster", cluster.String(), "group", group, "err", err)
 		default:
 			e.Log.Error(err, "Failed to change worker group", "cluster", cluster.String(), "group", group)
-			sleep(ctx, workerGroupRetryInterval)
+			clock.Sleep(ctx, workerGroupRetryInterval)
 		}
 	})
 }

@@ -1,0 +1,94 @@
+// Package marks describes what capmgr leaves on objects that belong to others. The executor writes these marks, and
+// capmgr release removes them, so both have to agree on what they are.
+package marks
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+// These are the field managers under which capmgr writes to workloads.
+const (
+	// FieldManager owns every field except the condition Scheduled.
+	FieldManager = client.FieldOwner("capmgr")
+	// StatusFieldManager owns the condition Scheduled.
+	StatusFieldManager = client.FieldOwner("capmgr-status")
+
+	formerStatusFieldManager = client.FieldOwner("capmgr-verdict")
+)
+
+// IsOwnFieldManager reports whether a field manager belongs to this version of capmgr or to an earlier one.
+func IsOwnFieldManager(name string) bool {
+	manager := client.FieldOwner(name)
+	return manager == FieldManager || manager == StatusFieldManager || manager == formerStatusFieldManager
+}
+
+// FormerConflictCondition is the name that earlier versions gave to v1alpha1.ConditionFieldConflict.
+const FormerConflictCondition = "FieldContention"
+
+// IsOwnCondition reports whether capmgr sets conditions of this type on workloads.
+func IsOwnCondition(kind string) bool {
+	return kind == v1alpha1.ConditionScheduled || kind == v1alpha1.ConditionFieldConflict || kind == FormerConflictCondition
+}
+
+// WorkloadAnnotations returns the keys of the annotations that only capmgr sets on workloads and their pods.
+func WorkloadAnnotations() []string {
+	return withFormerKeys(
+		v1alpha1.StatusAnnotation, v1alpha1.DetailsAnnotation,
+		v1alpha1.MinimumWhenBoundAnnotation, v1alpha1.DesiredReplicasAnnotation,
+		v1alpha1.DesiredMaxReplicasAnnotation, v1alpha1.WorkersAnnotation,
+		v1alpha1.FieldConflictAnnotation, v1alpha1.SuspensionAnnotation,
+	)
+}
+
+// ProtectionRecords returns the keys of the annotations in which capmgr records that it protects a node.
+func ProtectionRecords() []string {
+	return withFormerKeys(v1alpha1.CapacityRequestAnnotation, v1alpha1.AddedAnnotationsAnnotation)
+}
+
+// AddedAnnotations returns the keys of the annotations that capmgr has added to a node to protect it from external
+// autoscalers. Users set the same annotations, and theirs must not be removed.
+func AddedAnnotations(annotations map[string]string) []string {
+	list := v1alpha1.Annotation(annotations, v1alpha1.AddedAnnotationsAnnotation)
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
+}
+
+// withFormerKeys returns each key, followed by the key that earlier versions used for the same annotation.
+func withFormerKeys(keys ...string) (all []string) {
+	for _, key := range keys {
+		all = append(all, key)
+		if former := v1alpha1.FormerKey(key); former != "" {
+			all = append(all, former)
+		}
+	}
+	return all
+}
+
+// SuspendPath returns the path of the field by which capmgr suspends a Ray object. For a RayService, this is the field
+// that KubeRay copies to its RayClusters. Its own field spec.suspend, which KubeRay has since 1.7, would delete them
+// together with its Services.
+func SuspendPath(kind string) []string {
+	if kind == "RayService" {
+		return []string{"spec", "rayClusterConfig", "suspend"}
+	}
+	return []string{"spec", "suspend"}
+}
+
+// IsSuspended reports whether the field at SuspendPath is true, whoever has set it.
+func IsSuspended(u *unstructured.Unstructured) bool {
+	suspended, _, _ := unstructured.NestedBool(u.Object, SuspendPath(u.GetKind())...)
+	return suspended
+}
+
+// WithoutOwnGate returns the scale gates of a worker group that belong to other controllers.
+func WithoutOwnGate(gates []any) []any {
+	return slices.DeleteFunc(slices.Clone(gates), func(g any) bool {
+		fields, _ := g.(map[string]any)
+		return fields["type"] == v1alpha1.ScaleGateType
+	})
+}
