@@ -40,7 +40,7 @@ var codeRules = map[string]codeRule{
 		},
 		kept: []fixture{{"pkg/execute", "func f() { go f() }"}},
 	},
-	"only pkg/execute writes": {
+	"in the running manager, only the executor writes": {
 		check: writes,
 		broken: []fixture{
 			{"pkg/manager/loop", "func f(ctx any, e E) { e.Client.Status().Update(ctx, nil) }"},
@@ -49,9 +49,12 @@ var codeRules = map[string]codeRule{
 			{"cmd/capmgr", "func f(cmd C, k K) { k.Pods(\"a\").EvictV1(cmd.Context(), nil) }"},
 			{"pkg/cloud/external", "func f(ctx any, p P) { p.client.Update(ctx, nil) }"},
 			{"pkg/state", "func f(ctx any, p P) { p.Drain(ctx, \"uid\", nil) }"},
+			{"pkg/cli", "func f(ctx any, c C) { c.Delete(ctx, nil) }"},
+			{"pkg/cli/admin", "func f(ctx any, p P) { p.Launch(ctx, nil) }"},
 		},
 		kept: []fixture{
 			{"pkg/execute", "func f(ctx any, c C) { c.Create(ctx, nil) }"},
+			{"pkg/cli/admin/release", "func f(ctx any, c C) { c.Patch(ctx, nil) }"},
 			{"pkg/cloud/aws", "func f(ctx any, c C) { c.Terminate(ctx, nil) }"},
 			{"pkg/cloud/external", "func f(ctx any, c C) { c.Create(ctx, nil) }"},
 			{"pkg/workload/ray/gcs", "func f(ctx any, c C) { c.Drain(ctx, nil) }"},
@@ -162,10 +165,16 @@ var allowedWrites = map[string][]string{
 	// of ProvisioningRequests and their pods
 	"pkg/cloud/external":                {"Launch", "Terminate", "Create", "Delete", "Patch"},
 	"pkg/manager/webhook":               {"Update", "Patch"}, // of its certificate
-	"pkg/cli/doctor":                    {"Create"},          // of access reviews and dry runs
 	"pkg/console/access":                {"Create"},          // of an access review
 	"pkg/workload/ray/gcs":              {"Drain", "DrainNode"},
 	"pkg/workload/ray/gcs/autoscalerpb": {"DrainNode"},
+
+	// The administrative commands write on behalf of the user who runs them.
+	"pkg/cli/admin":            {"Create", "Delete"}, // for capmgr create
+	"pkg/cli/admin/release":    {"Patch"},
+	"pkg/cli/admin/testlaunch": {"Launch", "Terminate"},
+	"pkg/cli/doctor":           {"Create"}, // for access reviews and dry runs
+	"pkg/cli/migrate":          {"Create", "Delete", "Patch"},
 }
 
 // writes finds calls of a write method with a context. It compares names, because the packages are parsed and not
@@ -182,7 +191,7 @@ func writes(p goPackage) (found []string) {
 		method, ok := call.Fun.(*ast.SelectorExpr)
 		if ok && slices.Contains(writeMethods, method.Sel.Name) &&
 			!slices.Contains(allowedWrites[p.Path], method.Sel.Name) {
-			found = append(found, fmt.Sprintf("%s: call of %s; only pkg/execute writes",
+			found = append(found, fmt.Sprintf("%s: call of %s; leave this write to pkg/execute",
 				p.position(n), method.Sel.Name))
 		}
 	})

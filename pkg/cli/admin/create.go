@@ -19,7 +19,6 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
-	"github.com/capmgr/capmgr/pkg/execute"
 )
 
 // queueOptions describe the queue of a team.
@@ -179,7 +178,7 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 				o.parent)
 		}
 	}
-	err = execute.CreateAll(cmd.Context(), c, o.objects(), dryRun)
+	err = createAll(cmd.Context(), c, o.objects(), dryRun)
 	if apimeta.IsNoMatchError(err) {
 		return fmt.Errorf("%w: install capmgr first", err)
 	}

@@ -19,11 +19,11 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/cli/admin/testlaunch"
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
-	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -101,7 +101,7 @@ func (o *testLaunch) run(ctx context.Context, c *v1alpha1.Config, kube kubernete
 		return cli.ExitCode(1)
 	}
 	o.stepBegan = time.Now()
-	execute.TestLaunch{
+	testlaunch.Test{
 		Config:   c,
 		Group:    cache.NodeGroup(offer.Name),
 		Zone:     offer.Zone,

@@ -14,7 +14,6 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/migrate"
-	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
@@ -156,7 +155,7 @@ func (o *migration) takeSteps(ctx context.Context, p migrate.Plan) error {
 		asked = append(asked, step.Title)
 		step.Fprint(o.out, len(asked), o.target)
 		if o.agrees(ctx) {
-			if err := (execute.Migration{Client: o.client, Target: o.target}).Take(ctx, step); err != nil {
+			if err := (migrate.Migration{Client: o.client, Target: o.target}).Take(ctx, step); err != nil {
 				return fmt.Errorf("step %q: %w", step.Title, err)
 			}
 			fmt.Fprintln(o.out, "Done.")

@@ -19,9 +19,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli/admin/release"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
-	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -43,11 +43,11 @@ Stop the manager first: kubectl -n capmgr-system scale deployment/capmgr --repli
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only print what would be undone")
 	cmd.Flags().BoolVar(&force, "force", false, "run although the manager is running, which may repeat its changes")
 	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
-		return release(cmd.Context(), cmd.OutOrStdout(), config, rc, dryRun, force)
+		return runRelease(cmd.Context(), cmd.OutOrStdout(), config, rc, dryRun, force)
 	})
 }
 
-func release(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *rest.Config, dryRun, force bool) error {
+func runRelease(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *rest.Config, dryRun, force bool) error {
 	c, err := connect(rc)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func release(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *re
 	}
 	objects := 0
 	gangs := kinds.BuiltIn().With(config.WorkloadKinds).Gangs()
-	r := execute.Release{Client: c, DryRun: dryRun, Gangs: gangs, Report: func(object string, undone []string) {
+	r := release.Release{Client: c, DryRun: dryRun, Gangs: gangs, Report: func(object string, undone []string) {
 		objects++
 		fmt.Fprintf(out, "%s: %s\n", object, strings.Join(undone, ", "))
 	}}

@@ -1,5 +1,5 @@
-// Package migrate plans the move from KAI Scheduler to capmgr, and back, from the objects of a cluster. It reads and
-// writes nothing: package execute takes the steps. What it knows of KAI Scheduler is from the source of version 0.16.
+// Package migrate plans the move from KAI Scheduler to capmgr, and back, from the objects of a cluster. Planning reads
+// and writes nothing, and Migration takes the steps. What it knows of KAI Scheduler is from the source of version 0.16.
 package migrate
 
 import (

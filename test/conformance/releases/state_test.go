@@ -27,6 +27,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli/admin/release"
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -166,7 +167,7 @@ func TestProtectedNodesAreReleased(t *testing.T) {
 func TestReleaseLeavesWhatUsersWrote(t *testing.T) {
 	forEach(t, "state.yaml", func(t *testing.T, path string) {
 		_, e := upgrade(t, path)
-		check(t, (&execute.Release{Client: e.Client, Report: func(string, []string) {}}).Run(t.Context()))
+		check(t, (&release.Release{Client: e.Client, Report: func(string, []string) {}}).Run(t.Context()))
 		for o, want := range map[client.Object]int{
 			&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "protected"}}:                           0,
 			&rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "queued"}}:       0,

@@ -1,4 +1,4 @@
-package execute
+package migrate
 
 import (
 	"context"
@@ -20,7 +20,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cli/migrate"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
@@ -41,7 +40,7 @@ func TestReleaseRemovesLabelOfKAI(t *testing.T) {
 		pod(sharing.ReservationNamespace, "reservation", "kai", "other"),
 		pod("ml", "joined", "kai", v1alpha1.GPUGroupsAnnotation),
 		pod("ml", "of-kai", "elsewhere", sharing.KAIConfigMapAnnotation)).Build()
-	step := migrate.Step{Actions: []migrate.Action{migrate.Release{}}}
+	step := Step{Actions: []Action{Release{}}}
 	list := &corev1.PodList{}
 	if err := errors.Join(Migration{Client: c}.Take(t.Context(), step), c.List(t.Context(), list)); err != nil {
 		t.Fatal(err)
@@ -70,7 +69,7 @@ func TestWayBackReleasesGangsOfOtherKinds(t *testing.T) {
 	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{set.GroupVersionKind().GroupVersion()})
 	mapper.Add(set.GroupVersionKind(), meta.RESTScopeNamespace)
 	c := fake.NewClientBuilder().WithScheme(scheme).WithRESTMapper(mapper).WithObjects(set).Build()
-	step := migrate.Step{Actions: []migrate.Action{migrate.Release{}}}
+	step := Step{Actions: []Action{Release{}}}
 	err := errors.Join(Migration{Client: c}.Take(t.Context(), step),
 		c.Get(t.Context(), client.ObjectKeyFromObject(set), set))
 	if err != nil || len(set.GetAnnotations()) > 0 {
@@ -112,8 +111,8 @@ func TestReplacePod(t *testing.T) {
 			}
 			c := fake.NewClientBuilder().WithObjects(pod("old", tc.node)).
 				WithInterceptorFuncs(interceptor.Funcs{Create: create}).Build()
-			replace := migrate.ReplacePod{Old: pod("old", ""), New: pod("new", "")}
-			step := migrate.Step{Actions: []migrate.Action{replace}}
+			replace := ReplacePod{Old: pod("old", ""), New: pod("new", "")}
+			step := Step{Actions: []Action{replace}}
 			err := Migration{Client: c}.Take(t.Context(), step)
 			if (err != nil) != (tc.wantInError != "") || err != nil && !strings.Contains(err.Error(), tc.wantInError) {
 				t.Errorf("got %v, want an error with %q", err, tc.wantInError)

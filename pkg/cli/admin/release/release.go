@@ -1,4 +1,5 @@
-package execute
+// Package release undoes what capmgr has written to workloads and nodes, so that it can be uninstalled.
+package release
 
 import (
 	"context"
@@ -26,8 +27,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// Release undoes what capmgr has written to objects of users, so that it can be uninstalled. It must not run beside a
-// manager.
+// Release removes the marks of capmgr from a cluster. It must not run beside a manager, which would write them again.
 type Release struct {
 	Client client.Client // must not read from a cache
 	DryRun bool

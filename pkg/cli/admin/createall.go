@@ -1,4 +1,4 @@
-package execute
+package admin
 
 import (
 	"context"
@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// CreateAll creates objects for a user, all or none: after an error, it deletes those that it has created.
-func CreateAll(ctx context.Context, c client.Client, objects []client.Object, dryRun bool) error {
+// createAll creates objects for a user, all or none: after an error, it deletes those that it has created.
+func createAll(ctx context.Context, c client.Client, objects []client.Object, dryRun bool) error {
 	if dryRun {
 		c = client.NewDryRunClient(c)
 	}

@@ -1,4 +1,5 @@
-package execute
+// Package testlaunch tests whether a node group can provide a usable node, for capmgr eks test-launch.
+package testlaunch
 
 import (
 	"context"
@@ -14,13 +15,14 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
-// TestLaunch launches one instance as the manager does, waits until its node is usable, and terminates it.
-type TestLaunch struct {
+// Test launches one instance as the manager does, waits until its node is usable, and terminates it.
+type Test struct {
 	Config   *v1alpha1.Config
 	Group    *v1alpha1.NodeGroup
 	Zone     string
@@ -35,7 +37,7 @@ type TestLaunch struct {
 const cleanupTimeout = 5 * time.Minute
 
 // Run reports each step. The instance is terminated also after a failure, and when ctx is done.
-func (t TestLaunch) Run(ctx context.Context, token string) {
+func (t Test) Run(ctx context.Context, token string) {
 	ids, err := t.launch(ctx, token)
 	t.Report(strings.TrimSpace("launch instance "+strings.Join(ids, " ")), err)
 	if len(ids) == 0 {
@@ -53,11 +55,11 @@ func (t TestLaunch) Run(ctx context.Context, token string) {
 	t.Report("terminate the instance", err)
 }
 
-func (t TestLaunch) launch(ctx context.Context, token string) ([]string, error) {
+func (t Test) launch(ctx context.Context, token string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	request := cloud.LaunchRequest{Group: state.GroupConfig(*t.Group), Count: 1, Zone: t.Zone, Token: token}
-	for pauses := RetryBackoff(); ; {
+	for pauses := execute.RetryBackoff(); ; {
 		ids, err := t.Provider.Launch(ctx, request)
 		if !errors.Is(err, cloud.ErrUnknownOutcome) {
 			return ids, err
@@ -68,7 +70,7 @@ func (t TestLaunch) launch(ctx context.Context, token string) ([]string, error) 
 	}
 }
 
-func (t TestLaunch) awaitNode(ctx context.Context, instance string) {
+func (t Test) awaitNode(ctx context.Context, instance string) {
 	ctx, cancel := context.WithTimeout(ctx, t.Group.ProvisionTimeout.Duration)
 	defer cancel()
 	step, registered := "wait until it joins the cluster", false
@@ -99,7 +101,7 @@ func (t TestLaunch) awaitNode(ctx context.Context, instance string) {
 }
 
 // observeNode returns the node of an instance as the manager sees it, nil if there is none.
-func (t TestLaunch) observeNode(ctx context.Context, instance string) (*snapshot.Node, error) {
+func (t Test) observeNode(ctx context.Context, instance string) (*snapshot.Node, error) {
 	node, err := t.findNode(ctx, instance)
 	if node == nil {
 		return nil, err
@@ -136,7 +138,7 @@ func ofNode(name string) metav1.ListOptions {
 	return metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.nodeName", name).String()}
 }
 
-func (t TestLaunch) findNode(ctx context.Context, instance string) (*corev1.Node, error) {
+func (t Test) findNode(ctx context.Context, instance string) (*corev1.Node, error) {
 	nodes, err := t.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)
@@ -150,7 +152,7 @@ func (t TestLaunch) findNode(ctx context.Context, instance string) (*corev1.Node
 }
 
 // terminate terminates the instance, unless a scheduler has given its node to a workload.
-func (t TestLaunch) terminate(ctx context.Context, instance string) error {
+func (t Test) terminate(ctx context.Context, instance string) error {
 	terminate := func() error { return t.Provider.Terminate(ctx, state.GroupConfig(*t.Group), []string{instance}) }
 	node, err := t.findNode(ctx, instance)
 	if err != nil {
@@ -159,7 +161,7 @@ func (t TestLaunch) terminate(ctx context.Context, instance string) error {
 	if node == nil {
 		return terminate()
 	}
-	err = SetDrainingTaint(ctx, t.Kube, node.Name, true)
+	err = execute.SetDrainingTaint(ctx, t.Kube, node.Name, true)
 	if err == nil {
 		err = t.checkUnused(ctx, node.Name)
 	}
@@ -167,12 +169,12 @@ func (t TestLaunch) terminate(ctx context.Context, instance string) error {
 		err = terminate()
 	}
 	if err != nil {
-		return errors.Join(err, SetDrainingTaint(ctx, t.Kube, node.Name, false))
+		return errors.Join(err, execute.SetDrainingTaint(ctx, t.Kube, node.Name, false))
 	}
 	return nil
 }
 
-func (t TestLaunch) checkUnused(ctx context.Context, node string) error {
+func (t Test) checkUnused(ctx context.Context, node string) error {
 	pods, err := t.Kube.CoreV1().Pods("").List(ctx, ofNode(node))
 	if err != nil {
 		return fmt.Errorf("list pods of node %s: %w", node, err)

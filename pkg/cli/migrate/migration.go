@@ -1,4 +1,4 @@
-package execute
+package migrate
 
 import (
 	"bytes"
@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cli/migrate"
+	"github.com/capmgr/capmgr/pkg/cli/admin/release"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
@@ -36,12 +36,12 @@ const (
 
 // Migration takes the steps of the move from or to KAI Scheduler.
 type Migration struct {
-	Client client.Client  // must not read from a cache
-	Target migrate.Target // the same cluster, for Helm
+	Client client.Client // must not read from a cache
+	Target Target        // the same cluster, for Helm
 }
 
 // Take performs the actions of a step, and ends at the first error. A step can be repeated.
-func (m Migration) Take(ctx context.Context, step migrate.Step) error {
+func (m Migration) Take(ctx context.Context, step Step) error {
 	for _, a := range step.Actions {
 		if err := m.perform(ctx, a); err != nil {
 			return err
@@ -50,38 +50,38 @@ func (m Migration) Take(ctx context.Context, step migrate.Step) error {
 	return nil
 }
 
-func (m Migration) perform(ctx context.Context, action migrate.Action) error {
+func (m Migration) perform(ctx context.Context, action Action) error {
 	switch a := action.(type) {
-	case migrate.Scale:
+	case Scale:
 		return m.scale(ctx, a)
-	case migrate.DeleteWebhook:
+	case DeleteWebhook:
 		o := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: a.Name}}
 		o.SetGroupVersionKind(admissionregistrationv1.SchemeGroupVersion.WithKind(a.Kind))
 		if err := m.Client.Delete(ctx, o); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("delete %s %s: %w", a.Kind, a.Name, err)
 		}
-	case migrate.DeletePods:
+	case DeletePods:
 		for _, p := range a {
 			if _, err := m.deletePod(ctx, p); err != nil {
 				return err
 			}
 		}
-	case migrate.ReplacePod:
+	case ReplacePod:
 		return m.replacePod(ctx, a)
-	case migrate.Helm:
+	case Helm:
 		words := m.Target.Command(a)
 		//nolint:gosec // the user has agreed to this command, and no shell reads it
 		if out, err := exec.CommandContext(ctx, words[0], words[1:]...).CombinedOutput(); err != nil {
 			return fmt.Errorf("run %s: %w\n%s", strings.Join(words[:3], " "), err, bytes.TrimSpace(out))
 		}
-	case migrate.Release:
+	case Release:
 		gangs := kinds.BuiltIn().With(a.Kinds).Gangs()
-		return (&Release{Client: m.Client, Gangs: gangs, Report: func(string, []string) {}}).Run(ctx)
+		return (&release.Release{Client: m.Client, Gangs: gangs, Report: func(string, []string) {}}).Run(ctx)
 	}
 	return nil
 }
 
-func (m Migration) scale(ctx context.Context, a migrate.Scale) error {
+func (m Migration) scale(ctx context.Context, a Scale) error {
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, a.Replicas))
 	var scaled []*appsv1.Deployment
 	for _, name := range a.Names {
@@ -142,7 +142,7 @@ func (m Migration) deletePod(ctx context.Context, read *corev1.Pod) (deleted boo
 }
 
 // replacePod deletes a pod only after a dry run has shown that its copy is admitted, and prepared by the webhook.
-func (m Migration) replacePod(ctx context.Context, a migrate.ReplacePod) error {
+func (m Migration) replacePod(ctx context.Context, a ReplacePod) error {
 	name := "pod/" + a.Old.Namespace + "/" + a.Old.Name
 	trial := a.New.DeepCopy()
 	trial.Name, trial.GenerateName = "", "capmgr-migrate-"
