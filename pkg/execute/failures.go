@@ -9,25 +9,27 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/capmgr/capmgr/pkg/util/backoff"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// Writes that were rejected or have panicked wait for rejectedBackoff. After other errors, such as a conflict, the
-// first retry is immediate, and the second one waits for failedBackoff. Both double with each failure in a row.
-const (
-	rejectedBackoff, failedBackoff, maxBackoff = 15 * time.Second, time.Second, 5 * time.Minute
-	maxDoublings                               = 10 // reaches maxBackoff
+// maxBackoff is the longest time that a failed write waits.
+const maxBackoff = 5 * time.Minute
+
+var (
+	// lastingBackoff applies to a write that would fail again, such as one that an admission policy has rejected.
+	lastingBackoff = backoff.Doubling{First: 15 * time.Second, Max: maxBackoff}
+	// transientBackoff applies to a write that has failed for another reason, such as a conflict.
+	transientBackoff = backoff.Doubling{First: time.Second, Max: maxBackoff}
 )
 
-// backoffAfter returns how long a write waits after a number of failures in a row.
-func backoffAfter(failures int, rejected bool) time.Duration {
-	if rejected {
-		return min(maxBackoff, rejectedBackoff<<min(failures-1, maxDoublings))
+// backoffAfter returns how long a write waits after a number of consecutive failures. The first retry after a transient
+// error is immediate.
+func backoffAfter(failures int, lasting bool) time.Duration {
+	if lasting {
+		return lastingBackoff.After(failures)
 	}
-	if failures == 1 {
-		return 0
-	}
-	return min(maxBackoff, failedBackoff<<min(failures-2, maxDoublings))
+	return transientBackoff.After(failures - 1)
 }
 
 // wouldFailAgain reports whether repeating a step at once is pointless, because its input has caused the error.

@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/backoff"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
@@ -63,7 +64,8 @@ func (e *Executor) bindVolumes(ctx context.Context, g *gangBind) error {
 	e.background.Go(func() {
 		done <- guard.Run("bind volumes of "+g.Gang.String(), func() error { return g.volumes.Bind(bindCtx) })
 	})
-	for interval := volumeInterval; ; interval *= 2 {
+	pauses := backoff.Doubling{First: volumeInterval, Max: timeout}
+	for check := 1; ; check++ {
 		select {
 		case err := <-done:
 			if err == nil || ctx.Err() != nil {
@@ -78,7 +80,7 @@ func (e *Executor) bindVolumes(ctx context.Context, g *gangBind) error {
 			err = e.explainVolumes(ctx, g, started, err)
 			g.lacks = snapshot.StartFailure{Action: snapshot.BindVolume, Message: err.Error()}
 			return err
-		case <-time.After(interval):
+		case <-time.After(pauses.After(check)):
 			if claims := g.volumes.UnboundClaims(); len(claims) > 0 {
 				e.Cache.AwaitVolumes(g.Gang, claimsText(claims), e.provisionerWarning(ctx, claims, started))
 			}
