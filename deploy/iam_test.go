@@ -77,9 +77,9 @@ func TestActionsByPolicy(t *testing.T) {
 	}
 }
 
-// The policies allow exactly the calls that capmgr makes, and those that Auto Scaling makes for LaunchInstances.
+// The policies allow exactly the calls that capmgr makes, and passing the node role, which a launch implies.
 func TestPoliciesAllowCalls(t *testing.T) {
-	want := append(awsCalls(t), "ec2:CreateFleet", "ec2:RunInstances", "iam:PassRole")
+	want := append(awsCalls(t), "iam:PassRole")
 	var allowed []string
 	for _, policy := range []string{"read", "scale", "launch", "interruption"} {
 		for _, s := range statements(t, "eks/iam/"+policy+"-policy.json") {
@@ -93,7 +93,8 @@ func TestPoliciesAllowCalls(t *testing.T) {
 	}
 }
 
-// awsCalls returns the operations in the interfaces of pkg/cloud/aws, which can call no others, as IAM names them.
+// awsCalls returns the IAM actions of all operations that pkg/cloud/aws can call. That package reaches the SDK only
+// through the interfaces in clients.go.
 func awsCalls(t *testing.T) (calls []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "../pkg/cloud/aws/clients.go", nil, parser.SkipObjectResolution)
@@ -106,7 +107,7 @@ func awsCalls(t *testing.T) (calls []string) {
 			return true
 		}
 		for _, m := range methods.Methods.List {
-			// such as ec2.CreateTagsInput
+			// The package of the input type, such as ec2.CreateTagsInput, has the name of the IAM service.
 			input := m.Type.(*ast.FuncType).Params.List[1].Type.(*ast.StarExpr).X.(*ast.SelectorExpr)
 			calls = append(calls, input.X.(*ast.Ident).Name+":"+m.Names[0].Name)
 		}

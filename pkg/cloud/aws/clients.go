@@ -16,87 +16,72 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// The interfaces below are everything this package can call.
+// The interfaces in this file list every operation of AWS that this package can call. A test in deploy reads them from
+// this file and compares them with the IAM policies, so declare each new operation here.
 
 type groupReader interface {
-	DescribeAutoScalingGroups(
-		context.Context, *autoscaling.DescribeAutoScalingGroupsInput, ...func(*autoscaling.Options),
-	) (*autoscaling.DescribeAutoScalingGroupsOutput, error)
+	DescribeAutoScalingGroups(context.Context, *autoscaling.DescribeAutoScalingGroupsInput, ...func(*autoscaling.Options)) (*autoscaling.DescribeAutoScalingGroupsOutput, error)
 }
 
 type launcher interface {
-	LaunchInstances(
-		context.Context, *autoscaling.LaunchInstancesInput, ...func(*autoscaling.Options),
-	) (*autoscaling.LaunchInstancesOutput, error)
+	LaunchInstances(context.Context, *autoscaling.LaunchInstancesInput, ...func(*autoscaling.Options)) (*autoscaling.LaunchInstancesOutput, error)
 }
 
 type terminator interface {
-	TerminateInstanceInAutoScalingGroup(
-		context.Context, *autoscaling.TerminateInstanceInAutoScalingGroupInput, ...func(*autoscaling.Options),
-	) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error)
+	TerminateInstanceInAutoScalingGroup(context.Context, *autoscaling.TerminateInstanceInAutoScalingGroupInput, ...func(*autoscaling.Options)) (*autoscaling.TerminateInstanceInAutoScalingGroupOutput, error)
 }
 
 // sizeSetter is only called by MatchDesiredSize, because it overwrites concurrent changes.
 type sizeSetter interface {
-	SetDesiredCapacity(
-		context.Context, *autoscaling.SetDesiredCapacityInput, ...func(*autoscaling.Options),
-	) (*autoscaling.SetDesiredCapacityOutput, error)
+	SetDesiredCapacity(context.Context, *autoscaling.SetDesiredCapacityInput, ...func(*autoscaling.Options)) (*autoscaling.SetDesiredCapacityOutput, error)
 }
 
 type instanceReader interface {
-	DescribeInstances(
-		context.Context, *ec2.DescribeInstancesInput, ...func(*ec2.Options),
-	) (*ec2.DescribeInstancesOutput, error)
+	DescribeInstances(context.Context, *ec2.DescribeInstancesInput, ...func(*ec2.Options)) (*ec2.DescribeInstancesOutput, error)
 }
 
 type typeReader interface {
-	DescribeInstanceTypes(
-		context.Context, *ec2.DescribeInstanceTypesInput, ...func(*ec2.Options),
-	) (*ec2.DescribeInstanceTypesOutput, error)
+	DescribeInstanceTypes(context.Context, *ec2.DescribeInstanceTypesInput, ...func(*ec2.Options)) (*ec2.DescribeInstanceTypesOutput, error)
 }
 
 type templateReader interface {
-	DescribeLaunchTemplateVersions(
-		context.Context, *ec2.DescribeLaunchTemplateVersionsInput, ...func(*ec2.Options),
-	) (*ec2.DescribeLaunchTemplateVersionsOutput, error)
+	DescribeLaunchTemplateVersions(context.Context, *ec2.DescribeLaunchTemplateVersionsInput, ...func(*ec2.Options)) (*ec2.DescribeLaunchTemplateVersionsOutput, error)
 }
 
 type reservationReader interface {
-	DescribeCapacityReservations(context.Context, *ec2.DescribeCapacityReservationsInput, ...func(*ec2.Options)) (
-		*ec2.DescribeCapacityReservationsOutput, error)
+	DescribeCapacityReservations(context.Context, *ec2.DescribeCapacityReservationsInput, ...func(*ec2.Options)) (*ec2.DescribeCapacityReservationsOutput, error)
 }
 
 type membershipReader interface {
-	GetGroupsForCapacityReservation(context.Context, *ec2.GetGroupsForCapacityReservationInput, ...func(*ec2.Options)) (
-		*ec2.GetGroupsForCapacityReservationOutput, error)
+	GetGroupsForCapacityReservation(context.Context, *ec2.GetGroupsForCapacityReservationInput, ...func(*ec2.Options)) (*ec2.GetGroupsForCapacityReservationOutput, error)
 }
 
 // tagReader is only called to inspect groups.
 type tagReader interface {
-	DescribeLaunchTemplates(context.Context, *ec2.DescribeLaunchTemplatesInput, ...func(*ec2.Options)) (
-		*ec2.DescribeLaunchTemplatesOutput, error)
+	DescribeLaunchTemplates(context.Context, *ec2.DescribeLaunchTemplatesInput, ...func(*ec2.Options)) (*ec2.DescribeLaunchTemplatesOutput, error)
 }
 
 type tagger interface {
 	CreateTags(context.Context, *ec2.CreateTagsInput, ...func(*ec2.Options)) (*ec2.CreateTagsOutput, error)
 }
 
+// dryRunner has the operations that Auto Scaling calls with our credentials when it launches instances. capmgr calls
+// them only as dry runs, because LaunchInstances has no dry run of its own.
+type dryRunner interface {
+	CreateFleet(context.Context, *ec2.CreateFleetInput, ...func(*ec2.Options)) (*ec2.CreateFleetOutput, error)
+	RunInstances(context.Context, *ec2.RunInstancesInput, ...func(*ec2.Options)) (*ec2.RunInstancesOutput, error)
+}
+
 type nodegroupReader interface {
-	DescribeNodegroup(
-		context.Context, *eks.DescribeNodegroupInput, ...func(*eks.Options),
-	) (*eks.DescribeNodegroupOutput, error)
+	DescribeNodegroup(context.Context, *eks.DescribeNodegroupInput, ...func(*eks.Options)) (*eks.DescribeNodegroupOutput, error)
 }
 
 type priceReader interface {
-	GetProducts(
-		context.Context, *pricing.GetProductsInput, ...func(*pricing.Options),
-	) (*pricing.GetProductsOutput, error)
+	GetProducts(context.Context, *pricing.GetProductsInput, ...func(*pricing.Options)) (*pricing.GetProductsOutput, error)
 }
 
 type spotPriceReader interface {
-	DescribeSpotPriceHistory(
-		context.Context, *ec2.DescribeSpotPriceHistoryInput, ...func(*ec2.Options),
-	) (*ec2.DescribeSpotPriceHistoryOutput, error)
+	DescribeSpotPriceHistory(context.Context, *ec2.DescribeSpotPriceHistoryInput, ...func(*ec2.Options)) (*ec2.DescribeSpotPriceHistoryOutput, error)
 }
 
 type queueReader interface {
@@ -105,6 +90,7 @@ type queueReader interface {
 	DeleteMessage(context.Context, *sqs.DeleteMessageInput, ...func(*sqs.Options)) (*sqs.DeleteMessageOutput, error)
 }
 
+// clients has a field for each interface, so that a test needs to fake only the operations that it uses.
 type clients struct {
 	groups       groupReader
 	launch       launcher
@@ -124,12 +110,14 @@ type clients struct {
 	queues       queueReader
 }
 
+// connect creates the SDK clients. If endpoint is not empty, all of them send their requests to it.
 func connect(cfg awssdk.Config, endpoint string) clients {
 	if endpoint != "" {
-		cfg.BaseEndpoint, cfg.ConfigSources = &endpoint, nil // which could name endpoints for single services
+		cfg.BaseEndpoint = &endpoint
+		cfg.ConfigSources = nil // They could override the endpoint for single services.
 	}
-	groups := newGroupClient(autoscaling.NewFromConfig(cfg), eks.NewFromConfig(cfg))
-	machines := newEC2Client(ec2.NewFromConfig(cfg))
+	groups := autoscaling.NewFromConfig(cfg)
+	machines := ec2.NewFromConfig(cfg)
 	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) { o.Region = pricingRegion(cfg.Region) })
 	return clients{
 		groups:       groups,
@@ -141,7 +129,7 @@ func connect(cfg awssdk.Config, endpoint string) clients {
 		templates:    machines,
 		tags:         machines,
 		spotPrices:   machines,
-		nodegroups:   groups,
+		nodegroups:   eks.NewFromConfig(cfg),
 		dryRuns:      machines,
 		prices:       prices,
 		queues:       sqs.NewFromConfig(cfg),

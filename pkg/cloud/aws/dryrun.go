@@ -17,12 +17,6 @@ import (
 // ErrDenied means that the credentials lack a permission.
 var ErrDenied = errors.New("not authorized")
 
-// dryRunner has the actions that Auto Scaling calls for LaunchInstances, which has no dry run itself.
-type dryRunner interface {
-	CreateFleet(context.Context, *ec2.CreateFleetInput, ...func(*ec2.Options)) (*ec2.CreateFleetOutput, error)
-	RunInstances(context.Context, *ec2.RunInstancesInput, ...func(*ec2.Options)) (*ec2.RunInstancesOutput, error)
-}
-
 // dryRunLaunch returns an error if the credentials may not launch an instance of a group. Like Auto Scaling, it tags
 // only the instance, with the tags of the group.
 func (p *Provider) dryRunLaunch(ctx context.Context, asg *astypes.AutoScalingGroup, g GroupSettings) error {
