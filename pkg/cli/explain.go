@@ -25,7 +25,7 @@ import (
 
 // NewExplainCommand returns the command that prints why a workload waits. nodeGroup prints the state of a node group.
 func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Command {
-	flags := &kubeFlags{}
+	flags := newKubeFlags()
 	var target Target
 	var output string
 	cmd := &cobra.Command{
@@ -62,7 +62,7 @@ Types: ` + strings.Join(kindNames(), ", "),
 			return explainInCluster(cmd, flags, target)
 		},
 	}
-	cmd.Flags().AddFlagSet(flags.flagSet())
+	flags.addTo(cmd.Flags())
 	AddConfigFlags(cmd)
 	cmd.Flags().BoolP("verbose", "v", false, "also print the nodes and node groups that were considered")
 	AddOutputFlag(cmd, &output, "text", "json")
@@ -70,7 +70,7 @@ Types: ` + strings.Join(kindNames(), ", "),
 }
 
 func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error {
-	c, rc, err := connect(flags)
+	c, rc, err := flags.connect()
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	if target.Kind == "queue" {
 		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name)
 	}
-	return explain(cmd.Context(), PrinterOf(cmd, time.Now()), c, namespaceOf(flags), target)
+	return explain(cmd.Context(), PrinterOf(cmd, time.Now()), c, flags.userNamespace(), target)
 }
 
 // explain prints the scheduling status of a workload, and its CapacityRequests.

@@ -36,7 +36,7 @@ func separateKubeFlags(root *cobra.Command) {
 		}
 		others := pflag.NewFlagSet("kubectl", pflag.ContinueOnError)
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if f.Name != "namespace" && IsClusterFlag(f.Name) && !f.Hidden {
+			if IsClusterFlag(f) && !f.Hidden {
 				others.AddFlag(f)
 			}
 		})

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -15,112 +17,123 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/kube"
 )
 
-// kubeFlags are the flags with which kubectl selects a cluster, a user and a namespace. k8s.io/cli-runtime has them
-// too, but it would add about 100 packages to the build, most of them of Kustomize.
-type kubeFlags struct {
-	kubeconfig string
-	overrides  clientcmd.ConfigOverrides
-	userExtras []string // key=value
+// clusterFlagAnnotation marks the flags that select a cluster or a user. Their names are not enough to recognize them,
+// because a command may have a flag of its own that is called --cluster.
+const clusterFlagAnnotation = "capmgr.io/cluster-flag"
+
+// kubeFlags are the flags with which kubectl selects a cluster, a user and a namespace.
+type kubeFlags struct{ *genericclioptions.ConfigFlags }
+
+func newKubeFlags() *kubeFlags {
+	disableDefaultServer()
+	return &kubeFlags{genericclioptions.NewConfigFlags(false)}
 }
 
-// flagSet returns the flags, which write into f.
-func (f *kubeFlags) flagSet() *pflag.FlagSet {
-	set, names := pflag.NewFlagSet("kubectl", pflag.ContinueOnError), clientcmd.RecommendedConfigOverrideFlags("")
-	names.ClusterOverrideFlags.APIServer.ShortName = "s"
-	names.AuthOverrideFlags.Username.LongName, names.AuthOverrideFlags.Password.LongName = "", ""
-	clientcmd.BindOverrideFlags(&f.overrides, set, names)
-	set.StringVar(&f.kubeconfig, "kubeconfig", "", "Path to the kubeconfig file")
-	set.StringArrayVar(&f.userExtras, "as-user-extra", nil, "Extra to impersonate, as key=value; can be repeated")
-	set.String("cache-dir", "", "Accepted as in kubectl; capmgr has no cache")
-	return set
+// disableDefaultServer stops cli-runtime from falling back to http://localhost:8080 when there is no kubeconfig. That
+// fallback hides the real problem from a user. In a pod, it also takes the place of the service account as soon as a
+// flag such as --as or --request-timeout is set.
+var disableDefaultServer = sync.OnceFunc(func() { clientcmd.ClusterDefaults.Server = "" })
+
+// clusterFlags returns the flags that select a cluster and a user.
+func (f *kubeFlags) clusterFlags() *pflag.FlagSet {
+	all, cluster := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
+	f.AddFlags(all)
+	all.VisitAll(func(flag *pflag.Flag) {
+		if flag.Name != clientcmd.FlagNamespace {
+			flag.Annotations = map[string][]string{clusterFlagAnnotation: nil}
+			cluster.AddFlag(flag)
+		}
+	})
+	return cluster
+}
+
+// addTo adds the cluster flags and --namespace to the flags of a command.
+func (f *kubeFlags) addTo(flags *pflag.FlagSet) {
+	flags.AddFlagSet(f.clusterFlags())
+	// Unlike the flag of cli-runtime, this one also accepts namespace/NAME, which `kubectl get -o name` prints.
+	clientcmd.RecommendedContextOverrideFlags("").Namespace.
+		BindTransformingStringFlag(flags, f.Namespace, clientcmd.RemoveNamespacesPrefix)
 }
 
 // AddClusterFlags adds the flags that kubectl uses to select a cluster and a user. ClusterOf reads them.
-func AddClusterFlags(cmd *cobra.Command) {
-	new(kubeFlags).flagSet().VisitAll(func(f *pflag.Flag) {
-		if f.Name != clientcmd.FlagNamespace {
-			cmd.Flags().AddFlag(f)
-		}
-	})
-}
+func AddClusterFlags(cmd *cobra.Command) { cmd.Flags().AddFlagSet(newKubeFlags().clusterFlags()) }
 
-// IsClusterFlag reports whether kubectl selects a cluster, a user or a namespace with a flag.
-func IsClusterFlag(name string) bool { return new(kubeFlags).flagSet().Lookup(name) != nil }
+// IsClusterFlag reports whether a flag is one of those that kubectl uses to select a cluster and a user.
+func IsClusterFlag(flag *pflag.Flag) bool {
+	_, marked := flag.Annotations[clusterFlagAnnotation]
+	return marked
+}
 
 // ClusterOf returns the connection that the flags of a command select.
 func ClusterOf(cmd *cobra.Command) (*rest.Config, error) {
-	flags := &kubeFlags{}
-	set := flags.flagSet()
+	// The caller has only the command, so copy the values of its flags into new kubeFlags.
+	flags := newKubeFlags()
+	copied := flags.clusterFlags()
 	var errs []error
-	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if set.Lookup(f.Name) == nil {
+	cmd.Flags().Visit(func(flag *pflag.Flag) {
+		if !IsClusterFlag(flag) {
 			return
 		}
-		values := []string{f.Value.String()}
-		if list, is := f.Value.(pflag.SliceValue); is {
+		values := []string{flag.Value.String()}
+		if list, ok := flag.Value.(pflag.SliceValue); ok {
 			values = list.GetSlice()
 		}
 		for _, value := range values {
-			errs = append(errs, set.Set(f.Name, value))
+			errs = append(errs, copied.Set(flag.Name, value))
 		}
 	})
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	return userConfig(flags)
+	return flags.restConfig()
 }
 
-func (f *kubeFlags) clientConfig() clientcmd.ClientConfig {
-	rules := clientcmd.NewDefaultClientConfigLoadingRules()
-	rules.ExplicitPath = f.kubeconfig
-	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &f.overrides)
-}
-
-// apply sets what client-go takes from the flags only if there is a kubeconfig. In a pod, --as would be ignored.
-func (f *kubeFlags) apply(rc *rest.Config) (err error) {
-	if as := &f.overrides.AuthInfo; as.Impersonate != "" {
-		rc.Impersonate.UserName, rc.Impersonate.UID = as.Impersonate, cmp.Or(as.ImpersonateUID, rc.Impersonate.UID)
-		if len(as.ImpersonateGroups) > 0 {
-			rc.Impersonate.Groups = as.ImpersonateGroups
-		}
-	}
-	if len(f.userExtras) > 0 {
-		rc.Impersonate.Extra = map[string][]string{}
-	}
-	for _, extra := range f.userExtras {
-		if key, value, ok := strings.Cut(extra, "="); ok {
-			rc.Impersonate.Extra[key] = append(rc.Impersonate.Extra[key], value)
-		}
-	}
-	if as := &f.overrides.AuthInfo; rc.Impersonate.UserName == "" &&
-		len(as.ImpersonateUID)+len(as.ImpersonateGroups)+len(f.userExtras) > 0 {
-		return errors.New("--as-uid, --as-group and --as-user-extra require --as")
-	}
-	rc.Timeout, err = clientcmd.ParseTimeout(cmp.Or(f.overrides.Timeout, "0"))
-	return err
-}
-
-// userConfig returns the configuration of kubectl. Without one it fails, instead of using kubectl's default localhost.
-func userConfig(flags *kubeFlags) (*rest.Config, error) {
-	rc, err := flags.clientConfig().ClientConfig()
+// restConfig returns the connection that the flags select.
+func (f *kubeFlags) restConfig() (*rest.Config, error) {
+	rc, err := f.ToRESTConfig()
 	switch {
 	case clientcmd.IsEmptyConfig(err):
 		return nil, kube.ErrNoServer()
 	case err != nil:
 		return nil, fmt.Errorf("get kubeconfig: %w", err)
 	}
-	return rc, flags.apply(rc)
+	return rc, f.applyRequestFlags(rc)
 }
 
-// namespaceOf returns the namespace of the user. Call userConfig first, which reports an invalid kubeconfig.
-func namespaceOf(flags *kubeFlags) string {
-	namespace, _, _ := flags.clientConfig().Namespace()
+// applyRequestFlags sets the impersonation and the timeout. client-go does that only if there is a kubeconfig, so in a
+// pod, a command with --as would silently act as the service account.
+func (f *kubeFlags) applyRequestFlags(rc *rest.Config) (err error) {
+	uid, groups, extras := *f.ImpersonateUID, *f.ImpersonateGroup, *f.ImpersonateUserExtra
+	as := &rc.Impersonate
+	as.UserName, as.UID = cmp.Or(*f.Impersonate, as.UserName), cmp.Or(uid, as.UID)
+	if as.UserName == "" && (uid != "" || len(groups) > 0 || len(extras) > 0) {
+		return errors.New("--as-uid, --as-group and --as-user-extra require --as")
+	}
+	if len(groups) > 0 {
+		as.Groups = groups
+	}
+	if len(extras) > 0 {
+		as.Extra = map[string][]string{}
+	}
+	for _, extra := range extras {
+		if key, value, ok := strings.Cut(extra, "="); ok {
+			as.Extra[key] = append(as.Extra[key], value)
+		}
+	}
+	rc.Timeout, err = clientcmd.ParseTimeout(cmp.Or(*f.Timeout, "0"))
+	return err
+}
+
+// userNamespace returns the namespace of --namespace or of the current context. Call restConfig first, because it
+// reports an invalid kubeconfig.
+func (f *kubeFlags) userNamespace() string {
+	namespace, _, _ := f.ToRawKubeConfigLoader().Namespace()
 	return namespace
 }
 
 // connect returns a client for the cluster that the flags select.
-func connect(flags *kubeFlags) (client.Client, *rest.Config, error) {
-	rc, err := userConfig(flags)
+func (f *kubeFlags) connect() (client.Client, *rest.Config, error) {
+	rc, err := f.restConfig()
 	if err != nil {
 		return nil, nil, err
 	}

@@ -36,8 +36,8 @@ type managerFlags struct {
 }
 
 func (f *managerFlags) add(flags *pflag.FlagSet) {
-	f.kube = &kubeFlags{}
-	flags.AddFlagSet(f.kube.flagSet())
+	f.kube = newKubeFlags()
+	f.kube.addTo(flags)
 	flags.StringVar(&f.namespace, "manager-namespace", "capmgr-system", "namespace of capmgr")
 	flags.StringVar(&f.address, "manager-address", os.Getenv("CAPMGR_MANAGER_ADDRESS"),
 		"host and port of /ui of a manager that runs outside of the cluster "+
@@ -61,11 +61,11 @@ type leaderTransport struct {
 // transportToLeader returns a transport with the credentials of the user.
 func (f *managerFlags) transportToLeader() (*leaderTransport, error) {
 	SilenceLibraries()
-	c, rc, err := connect(f.kube)
+	c, rc, err := f.kube.connect()
 	if err != nil {
 		return nil, err
 	}
-	return &leaderTransport{managerFlags: *f, rc: rc, client: c, userNamespace: namespaceOf(f.kube)}, nil
+	return &leaderTransport{managerFlags: *f, rc: rc, client: c, userNamespace: f.kube.userNamespace()}, nil
 }
 
 // RoundTrip sends a request. One with a body must have GetBody, because it may be sent to several replicas.

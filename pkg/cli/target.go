@@ -111,7 +111,7 @@ func namesOf(cmd *cobra.Command, flags *kubeFlags, kind string) (names []string)
 	if err != nil || cmd.Flags().Changed("playground") || cmd.Flags().Changed("snapshot") {
 		return nil
 	}
-	rc, err := userConfig(flags)
+	rc, err := flags.restConfig()
 	if err != nil {
 		return nil
 	}
@@ -121,7 +121,7 @@ func namesOf(cmd *cobra.Command, flags *kubeFlags, kind string) (names []string)
 		return nil
 	}
 	if k.kind != "NodeGroup" {
-		return objectNames(cmd.Context(), c, k, namespaceOf(flags))
+		return objectNames(cmd.Context(), c, k, flags.userNamespace())
 	}
 	if config, err := InstalledConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String()); err == nil {
 		for _, g := range config.NodeGroups {

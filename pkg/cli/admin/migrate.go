@@ -76,7 +76,7 @@ type migration struct {
 func (o *migration) complete(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if cli.IsClusterFlag(f.Name) && f.Name != "kubeconfig" && f.Name != "context" {
+		if cli.IsClusterFlag(f) && f.Name != "kubeconfig" && f.Name != "context" {
 			err = fmt.Errorf("the commands of the steps would not get --%s: use --kubeconfig or --context", f.Name)
 		}
 	})
