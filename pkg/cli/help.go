@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -25,28 +26,37 @@ func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 // Administration is the heading of the commands for administrators.
 const Administration = "Set up and operate a cluster"
 
-// separateKubeFlags lists the many flags of kubectl after the few of each command.
-//
-// It sets no template: see the comment on the size of the program in the Makefile.
-func separateKubeFlags(root *cobra.Command) {
-	usage := root.UsageFunc()
-	root.SetUsageFunc(func(cmd *cobra.Command) error {
-		if cmd.Flags().Lookup("as") == nil {
-			return usage(cmd)
-		}
-		others := pflag.NewFlagSet("kubectl", pflag.ContinueOnError)
-		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if IsClusterFlag(f) && !f.Hidden {
-				others.AddFlag(f)
+// flagSections replaces the list of local flags in Cobra's usage template.
+const flagSections = `{{ownFlagUsages .LocalFlags | trimTrailingWhitespaces}}{{with clusterFlagUsages .LocalFlags}}
+
+Flags of kubectl:
+{{trimTrailingWhitespaces .}}{{end}}`
+
+// listClusterFlagsSeparately gives kubectl's many flags their own section in the help, so that the few flags of a
+// command are easy to find.
+func listClusterFlagsSeparately(root *cobra.Command) {
+	addTemplateFuncs()
+	const localFlags = "{{.LocalFlags.FlagUsages | trimTrailingWhitespaces}}"
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), localFlags, flagSections, 1))
+}
+
+// addTemplateFuncs runs only once, because Cobra keeps the functions in a global map without a lock.
+var addTemplateFuncs = sync.OnceFunc(func() {
+	cobra.AddTemplateFunc("clusterFlagUsages", flagUsages(IsClusterFlag))
+	cobra.AddTemplateFunc("ownFlagUsages", flagUsages(func(flag *pflag.Flag) bool { return !IsClusterFlag(flag) }))
+})
+
+// flagUsages returns a template function that describes the flags for which include is true.
+func flagUsages(include func(*pflag.Flag) bool) func(*pflag.FlagSet) string {
+	return func(all *pflag.FlagSet) string {
+		included := pflag.NewFlagSet("", pflag.ContinueOnError)
+		all.VisitAll(func(flag *pflag.Flag) {
+			if include(flag) {
+				included.AddFlag(flag)
 			}
 		})
-		text := others.FlagUsages()
-		others.VisitAll(func(f *pflag.Flag) { f.Hidden = true })
-		defer others.VisitAll(func(f *pflag.Flag) { f.Hidden = false })
-		err := usage(cmd)
-		fmt.Fprint(cmd.OutOrStderr(), "\nFlags of kubectl:\n", text)
-		return err
-	})
+		return included.FlagUsages()
+	}
 }
 
 // NewPlugin returns the root command of the kubectl plugin. It says where the commands are that it lacks.

@@ -16,7 +16,6 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
@@ -31,18 +30,13 @@ func NewRoot(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Comma
 		Use:           "capmgr",
 		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: name},
 		Short:         "Gang scheduler and GPU node autoscaler for Ray on Kubernetes",
+		Version:       versionText(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	printVersion := root.Flags().BoolP("version", "v", false, "version for "+name) // Cobra's own needs a template
-	root.RunE = func(cmd *cobra.Command, _ []string) error {
-		if !*printVersion {
-			return pflag.ErrHelp
-		}
-		fmt.Fprint(cmd.OutOrStdout(), versionText())
-		return nil
-	}
-	separateKubeFlags(root)
+	root.SetVersionTemplate("{{.Version}}")
+	root.InitDefaultVersionFlag() // Cobra would add it only when the command runs.
+	listClusterFlagsSeparately(root)
 	AddGroup(root, "Run workloads", NewExplainCommand(nodeGroup), NewPlanCommand(), NewStatusCommand(), NewUICommand())
 	AddGroup(root, Administration, NewCheckCommand())
 	root.AddCommand(NewVersionCommand())
