@@ -59,12 +59,21 @@ func flagUsages(include func(*pflag.Flag) bool) func(*pflag.FlagSet) string {
 	}
 }
 
-// NewPlugin returns the root command of the kubectl plugin. It says where the commands are that it lacks.
+// programOnlyCommands are the commands that the program capmgr has and the kubectl plugin lacks. The plugin cannot
+// import them to find their names, so a test in pkg/cli/admin keeps this list complete.
+var programOnlyCommands = []string{
+	"certificate", "create", "doctor", "eks", "migrate", "playground", "release", "run", "simulate", "snapshot",
+}
+
+const installationPage = "docs/commands.md"
+
+// NewPlugin returns the root command of the kubectl plugin. Its help and its errors tell users where to find the
+// commands that it lacks.
 func NewPlugin() *cobra.Command {
 	root := NewRoot(func(*cobra.Command, string) error { return notInPlugin("explain nodegroup") })
-	for _, name := range []string{
-		"create", "doctor", "eks", "migrate", "playground", "release", "simulate", "snapshot",
-	} {
+	root.Long = fmt.Sprintf("%s\n\nThe program capmgr also has these commands, which are not in this plugin:\n  %s\nTo install it, see %s#install",
+		root.Short, strings.Join(programOnlyCommands, ", "), version.WithLinks(installationPage))
+	for _, name := range programOnlyCommands {
 		root.AddCommand(&cobra.Command{
 			Use:                name,
 			Hidden:             true,
@@ -77,5 +86,5 @@ func NewPlugin() *cobra.Command {
 
 func notInPlugin(command string) error {
 	return fmt.Errorf("%s is not in the kubectl plugin, but in the program capmgr: see %s#install",
-		command, version.WithLinks("docs/commands.md"))
+		command, version.WithLinks(installationPage))
 }

@@ -1,21 +1,31 @@
 package admin
 
 import (
-	"slices"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/cli"
 )
 
-// The kubectl plugin has each command that people run, or says that it is in the program capmgr.
+// The kubectl plugin either has a command or says that it is in the program capmgr, both in its help and when a user
+// runs the command.
 func TestPluginKnowsAllCommands(t *testing.T) {
-	runByChart := []string{newRunCommand().Name(), newCertificateCommand().Name(), newGPUHolderCommand().Name()}
+	plugin, help := cli.NewPlugin(), &strings.Builder{}
+	plugin.SetOut(help)
+	if err := plugin.Help(); err != nil {
+		t.Fatal(err)
+	}
 	for _, cmd := range NewCommand().Commands() {
-		if slices.Contains(runByChart, cmd.Name()) {
+		if cmd.Hidden {
 			continue
 		}
-		if found, _, err := cli.NewPlugin().Find([]string{cmd.Name()}); err != nil || found.Name() != cmd.Name() {
-			t.Errorf("the kubectl plugin does not know the command %s", cmd.Name())
+		name := cmd.Name()
+		if found, _, err := plugin.Find([]string{name}); err != nil || found.Name() != name {
+			t.Errorf("the kubectl plugin does not know the command %s", name)
+		}
+		if listed := regexp.MustCompile(`(?m)^  (\w+, )*` + name + `\b`); !listed.MatchString(help.String()) {
+			t.Errorf("the help of the kubectl plugin does not list the command %s:\n%s", name, help)
 		}
 	}
 }
