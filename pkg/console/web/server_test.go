@@ -176,6 +176,9 @@ func TestEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer response.Body.Close()
+	if !response.Uncompressed { // The client sets this field when it has decompressed the body.
+		t.Error("the events are not compressed")
+	}
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, 1<<20)
 	next := func() (part struct{ ID, HTML, Title string }) {
