@@ -6,97 +6,164 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/test/framework/chromium"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
 )
 
-const timeout = 2 * time.Minute // the test machine may be busy
+// timeout limits each step. It is generous because the machine may be busy.
+const timeout = 2 * time.Minute
+
+// screen describes the device that shows a page.
+type screen struct {
+	width, height int64
+	scale         float64
+	colorScheme   string
+	mobile        bool
+}
 
 var (
-	desktop = chromium.Screen{Width: 1280, Height: 900}
-	night   = chromium.Screen{Width: 1280, Height: 900, Dark: true}
-	phone   = chromium.Screen{Width: 390, Height: 844, Phone: true}
+	desktop = screen{width: 1280, height: 900, scale: 1, colorScheme: "light"}
+	night   = screen{width: 1280, height: 900, scale: 1, colorScheme: "dark"}
+	phone   = screen{width: 390, height: 844, scale: 2, colorScheme: "light", mobile: true}
 )
 
-// tab is a tab of Chromium in a test.
-type tab struct{ *chromium.Page }
+// tab is a tab of Chromium. Its methods fail the test if the browser reports an error.
+type tab struct {
+	ctx context.Context //nolint:containedctx // chromedp identifies a tab by its context
+}
 
-// openTab starts Chromium. The test fails if a page has errors, such as violations of its content security policy.
+// openTab starts Chromium, which runs until the test ends.
 func openTab(t *testing.T) tab {
 	t.Helper()
 	program := os.Getenv("CAPMGR_CHROMIUM")
 	if program == "" {
 		t.Skip("requires Chromium: run make test-ui")
 	}
-	browser, err := chromium.Start(program)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := browser.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	page, err := browser.NewPage(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		for _, text := range page.Errors() {
-			t.Errorf("a page has an error: %s", text)
-		}
-	})
-	return tab{page}
+	ctx, closeBrowser := chromedp.NewContext(t.Context(), chromedp.WithAllocatorOptions(
+		chromedp.ExecPath(program),
+		chromedp.StartTimeout(timeout),
+		chromedp.DisableGPU,
+		// The sandbox is not available in most containers, and the browser opens only our own pages.
+		chromedp.NoSandbox,
+		// These flags keep the browser from reaching anything but the servers of the test.
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"),
+		chromedp.Flag("no-proxy-server", true),
+		chromedp.Flag("disable-component-update", true),
+	))
+	t.Cleanup(closeBrowser)
+	p := tab{ctx}
+	p.failOnPageErrors(t)
+	return p
 }
 
-func (p tab) show(t *testing.T, url string, s chromium.Screen) {
+// failOnPageErrors makes the test fail at its end if a script has thrown an exception or a page has violated its
+// content security policy. Network errors are expected, because tests stop their servers.
+func (p tab) failOnPageErrors(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
-	defer cancel()
-	if err := p.Show(ctx, s); err != nil {
-		t.Fatal(err)
+	var mu sync.Mutex
+	var problems []string
+	err := chromedp.Listen(p.ctx, func(event any) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch e := event.(type) {
+		case *runtime.EventExceptionThrown:
+			problems = append(problems, (&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error())
+		case *log.EventEntryAdded:
+			if e.Entry.Level == log.EntryLevelError && e.Entry.Source != log.EntrySourceNetwork {
+				problems = append(problems, e.Entry.Text+" "+e.Entry.URL)
+			}
+		}
+	})
+	if err != nil {
+		t.Fatalf("start Chromium: %v", err)
 	}
-	if err := p.Navigate(ctx, url); err != nil {
-		t.Fatal(err)
-	}
+	t.Cleanup(func() {
+		mu.Lock()
+		defer mu.Unlock()
+		for _, problem := range problems {
+			t.Errorf("a page has an error: %s", problem)
+		}
+	})
 }
 
-// await waits until an expression is true in the page.
+// run runs an action in a tab and returns its result.
+func run[T any](t *testing.T, p tab, action chromedp.Action[T]) T {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(p.ctx, timeout)
+	defer cancel()
+	result, err := chromedp.Run(ctx, action)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+// evaluate returns the value of a JavaScript expression.
+func evaluate[T any](t *testing.T, p tab, expression string) T {
+	t.Helper()
+	return run(t, p, chromedp.Evaluate[T](expression))
+}
+
+// execute runs JavaScript for its effect.
+func (p tab) execute(t *testing.T, script string) {
+	t.Helper()
+	evaluate[chromedp.Void](t, p, script)
+}
+
+// show opens a page on a screen and waits until it has loaded.
+func (p tab) show(t *testing.T, url string, s screen) {
+	t.Helper()
+	emulate := chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
+		_, err := chromedp.Call(ctx, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
+			Width: s.width, Height: s.height, DeviceScaleFactor: s.scale, Mobile: s.mobile,
+		})
+		if err != nil {
+			return err
+		}
+		_, err = chromedp.Call(ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: s.colorScheme}},
+		})
+		return err
+	})
+	run(t, p, chromedp.Steps(emulate, chromedp.Navigate(url)))
+}
+
+// await waits until a JavaScript expression is true.
 func (p tab) await(t *testing.T, what, expression string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
-	defer cancel()
-	if err := p.Await(ctx, expression); err != nil {
-		text := ""
-		_ = p.Evaluate(t.Context(), "document.body.innerText", &text) // for the message only
-		t.Fatalf("wait for %s: %v; the page says:\n%s", what, err, strings.TrimSpace(text))
+	err := chromedp.Do(p.ctx, chromedp.Poll[chromedp.Void](expression,
+		chromedp.WithPollingInterval(10*time.Millisecond), chromedp.WithPollingTimeout(timeout)))
+	if err != nil {
+		t.Errorf("wait for %s: %v", what, err)
+		t.Fatalf("the page says:\n%s", strings.TrimSpace(evaluate[string](t, p, "document.body.innerText")))
 	}
 }
 
-func (p tab) evaluate(t *testing.T, expression string, result any) {
-	t.Helper()
-	if err := p.Evaluate(t.Context(), expression, result); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// picture writes a picture of the screen to CAPMGR_SCREENSHOTS, if that is set.
+// picture saves a screenshot in the folder CAPMGR_SCREENSHOTS, if that variable is set. It leaves out the empty space
+// below the content.
 func (p tab) picture(t *testing.T, name string) {
 	t.Helper()
 	dir := os.Getenv("CAPMGR_SCREENSHOTS")
 	if dir == "" {
 		return
 	}
-	data, err := p.Screenshot(t.Context(), "main")
+	clip := evaluate[page.Viewport](t, p, `({scale: 1, width: innerWidth,
+		height: Math.min(innerHeight, document.querySelector("main").getBoundingClientRect().bottom)})`)
+	screenshot, err := chromedp.Call(p.ctx, page.CaptureScreenshot, page.CaptureScreenshotParams{Clip: &clip})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, name+".png"), data, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, name+".png"), screenshot.Data, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -10,11 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 	"github.com/go-logr/logr/testr"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web"
-	"github.com/capmgr/capmgr/test/framework/chromium"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
@@ -48,9 +49,8 @@ func TestIncidents(t *testing.T) {
 			p.show(t, url, desktop)
 			problem := fmt.Sprintf(
 				`[...document.querySelectorAll("#problems li")].find(li => li.innerText.replace(/\s+/g, " ").includes(%q))`, incident.Cause)
-			var at struct{ Bottom, Screen float64 }
-			p.evaluate(t, `(li => ({bottom: li ? li.getBoundingClientRect().bottom : 1e6, screen: innerHeight}))(`+
-				problem+`)`, &at)
+			at := evaluate[struct{ Bottom, Screen float64 }](t, p,
+				`(li => ({Bottom: li ? li.getBoundingClientRect().bottom : 1e6, Screen: innerHeight}))(`+problem+`)`)
 			if at.Bottom > at.Screen {
 				t.Errorf("%q ends at pixel %.0f of %.0f", incident.Cause, at.Bottom, at.Screen)
 			}
@@ -72,13 +72,13 @@ func TestScreens(t *testing.T) {
 		"waiting": url + "workloads/speech/raycluster/llama", "running": url + "workloads/speech/raycluster/notebook",
 	}
 	for name, url := range pages {
-		for kind, screen := range map[string]chromium.Screen{"desktop": desktop, "night": night, "phone": phone} {
+		for kind, screen := range map[string]screen{"desktop": desktop, "night": night, "phone": phone} {
 			p.show(t, url, screen)
-			var widths struct{ Page, Screen int }
-			p.evaluate(t, `({page: document.documentElement.scrollWidth, screen: innerWidth})`, &widths)
-			if widths.Page > screen.Width || widths.Screen != screen.Width {
+			widths := evaluate[struct{ Page, Screen int64 }](t, p,
+				`({Page: document.documentElement.scrollWidth, Screen: innerWidth})`)
+			if widths.Page > screen.width || widths.Screen != screen.width {
 				t.Errorf("%s is %d pixels wide, in a window of %d, on a %s of %d",
-					name, widths.Page, widths.Screen, kind, screen.Width)
+					name, widths.Page, widths.Screen, kind, screen.width)
 			}
 			p.picture(t, name+"-"+kind)
 		}
@@ -92,19 +92,13 @@ func TestKeyboard(t *testing.T) {
 	in := incidents.Large()
 	s, url := serveCluster(t, in)
 	p.show(t, url, desktop)
-	press := func(key string) {
-		t.Helper()
-		if err := p.Press(t.Context(), key); err != nil {
-			t.Fatal(err)
-		}
-	}
-	press("/")
+	run(t, p, chromedp.KeyEvent("/"))
 	p.await(t, "the search field to have the focus", `document.activeElement.type === "search"`)
-	p.evaluate(t, `document.querySelector("button.open").focus()`, nil)
-	press("Enter")
+	p.execute(t, `document.querySelector("button.open").focus()`)
+	run(t, p, chromedp.KeyEvent(kb.Enter))
 	p.await(t, "the queues to open",
 		`!document.getElementById(document.activeElement.getAttribute("aria-controls")).hidden`)
-	p.evaluate(t, `document.getElementById("queues").old = true`, nil)
+	p.execute(t, `document.getElementById("queues").old = true`)
 	next := *in.Plan // of a cycle that finds another use
 	next.Queues = slices.Clone(next.Queues)
 	for k := range next.Queues {

@@ -69,7 +69,7 @@ func TestManager(t *testing.T) {
 	const explained = `document.querySelector(".answer").innerText.includes("queue team-b is limited to 4 GPUs")`
 	p.await(t, "the explanation", explained)
 
-	p.evaluate(t, `document.notReloaded = true`, nil)
+	p.execute(t, `document.notReloaded = true`)
 	if err := manager.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
