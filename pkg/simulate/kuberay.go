@@ -3,7 +3,6 @@ package simulate
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -13,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate/kuberay"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -63,97 +63,81 @@ func (w *World) Reconcile() {
 	}
 }
 
+// reconcile creates and deletes the pods of a RayCluster until KubeRay has nothing left to do, or has to wait for
+// terminating pods.
 func (w *World) reconcile(rc *rayv1.RayCluster) {
-	stopped := ray.Suspended(rc)
-	head := 1
-	if stopped {
-		head = 0
-	}
-	w.reconcileGroup(rc, ray.HeadGroup, rc.Spec.HeadGroupSpec.Template, head, nil)
-	if checkWorkers(rc) != nil {
-		return // capmgr schedules none of its workers
-	}
-	for i := range rc.Spec.WorkerGroupSpecs {
-		g := &rc.Spec.WorkerGroupSpecs[i]
-		want := int(ptr.Deref(g.Replicas, 0))
-		want = max(want, int(ptr.Deref(g.MinReplicas, 0)))
-		if g.MaxReplicas != nil {
-			want = min(want, int(*g.MaxReplicas))
+	// capmgr schedules no worker of a RayCluster that is too large, so the simulation does not create them.
+	tooLarge, waiting := checkWorkers(rc) != nil, map[string]bool{}
+	skip := func(group string) bool { return waiting[group] || tooLarge && group != ray.HeadGroup }
+	for again := true; again; {
+		pods := values(w.podsOf[rc.UID])
+		changes := kuberay.Reconcile(withAutoscalerChoice(rc, pods), pods, skip)
+		for _, d := range changes.Delete {
+			w.deletePod(d.Pod, w.Now)
+			waiting[d.Group] = waiting[d.Group] || w.pods[keyOf(d.Pod)] != nil
 		}
-		want *= max(1, int(g.NumOfHosts))
-		if stopped || g.Suspend != nil && *g.Suspend {
-			want = 0
-		}
-		w.reconcileGroup(rc, g.GroupName, g.Template, want, g.ScaleStrategy.WorkersToDelete)
+		w.createReplicas(rc, changes.Create)
+		again = changes.Requeue
 	}
 }
 
-// reconcileGroup deletes the pods in workersToDelete, then creates or deletes pods until their number is right. It
-// deletes pending pods first, then the youngest.
-func (w *World) reconcileGroup(
-	rc *rayv1.RayCluster, group string, template corev1.PodTemplateSpec, want int, named []string,
-) {
-	var have []*corev1.Pod
-	for _, p := range values(w.podsOf[rc.UID]) {
-		if p.Labels[ray.GroupLabel] != group {
-			continue
-		}
-		if terminated(p) {
-			w.deletePod(p, w.Now) // KubeRay replaces terminated workers
-			continue
-		}
-		if slices.Contains(named, p.Name) {
-			w.deletePod(p, w.Now)
-			continue
-		}
-		have = append(have, p)
+// withAutoscalerChoice stands in for Ray's autoscaler, to which KubeRay leaves the removal of surplus workers. If the
+// autoscaler is enabled, it sorts the pods so that pending and young ones come first, and returns a RayCluster for which
+// KubeRay deletes the surplus in that order.
+func withAutoscalerChoice(rc *rayv1.RayCluster, pods []*corev1.Pod) *rayv1.RayCluster {
+	if !ptr.Deref(rc.Spec.EnableInTreeAutoscaling, false) {
+		return rc
 	}
-	slices.SortFunc(have, func(a, b *corev1.Pod) int {
-		return cmp.Or(cmp.Compare(bound(a), bound(b)), a.CreationTimestamp.Compare(b.CreationTimestamp.Time),
-			cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
+	bound := func(p *corev1.Pod) int { return min(1, len(p.Spec.NodeName)) }
+	slices.SortFunc(pods, func(a, b *corev1.Pod) int {
+		return cmp.Or(cmp.Compare(bound(a), bound(b)), b.CreationTimestamp.Compare(a.CreationTimestamp.Time),
+			cmp.Compare(len(b.Name), len(a.Name)), cmp.Compare(b.Name, a.Name))
 	})
-	for len(have) > want {
-		w.deletePod(have[len(have)-1], w.Now)
-		have = have[:len(have)-1]
-	}
-	for k := 1; len(have) < want; k++ {
-		name := fmt.Sprintf("%s-%s-worker-%d", rc.Name, group, k)
-		if group == ray.HeadGroup {
-			name = rc.Name + "-head"
-			if w.pods[types.NamespacedName{Namespace: rc.Namespace, Name: name}] != nil {
-				return // the pod of a deleted RayCluster has the name; KubeRay retries
+	manual := *rc
+	manual.Spec.EnableInTreeAutoscaling = nil
+	return &manual
+}
+
+// createReplicas creates the pods of new replicas. Each worker gets the lowest number that is free in its group.
+func (w *World) createReplicas(rc *rayv1.RayCluster, replicas []kuberay.Replica) {
+	taken := func(name string) bool { return w.pods[types.NamespacedName{Namespace: rc.Namespace, Name: name}] != nil }
+	numbers := map[string]int{}
+	for _, replica := range replicas {
+		replicaName := fmt.Sprintf("%s-%d", replica.Group, w.serial+1)
+		for range replica.Hosts {
+			p := newRayPod(rc, replica.Group)
+			if replica.Group == ray.HeadGroup {
+				if p.Name = rc.Name + "-head"; taken(p.Name) {
+					continue // The head of a deleted RayCluster is still terminating. KubeRay tries again later.
+				}
 			}
-		}
-		if w.pods[types.NamespacedName{Namespace: rc.Namespace, Name: name}] == nil {
-			p := workerPod(rc, group, name, template)
+			for p.Name == "" || taken(p.Name) {
+				numbers[replica.Group]++
+				p.Name = fmt.Sprintf("%s-%s-worker-%d", rc.Name, replica.Group, numbers[replica.Group])
+			}
+			if replica.Hosts > 1 {
+				p.Labels[ray.ReplicaLabel] = replicaName
+			}
 			if w.WebhookStopped {
 				p.Spec.SchedulerName = corev1.DefaultSchedulerName
 			}
 			if !w.createPod(p) {
 				return
 			}
-			have = append(have, p)
 		}
 	}
 }
 
-// bound returns a sort key that places pods with a node first.
-func bound(p *corev1.Pod) string {
-	if p.Spec.NodeName != "" {
-		return "a"
+// newRayPod returns a pod of a group, without a name.
+func newRayPod(rc *rayv1.RayCluster, group string) *corev1.Pod {
+	template := &rc.Spec.HeadGroupSpec.Template
+	for i := range rc.Spec.WorkerGroupSpecs {
+		if g := &rc.Spec.WorkerGroupSpecs[i]; g.GroupName == group {
+			template = &g.Template
+		}
 	}
-	return "b"
-}
-
-func workerPod(rc *rayv1.RayCluster, group, name string, template corev1.PodTemplateSpec) *corev1.Pod {
 	p := &corev1.Pod{ObjectMeta: *template.ObjectMeta.DeepCopy(), Spec: *template.Spec.DeepCopy()}
-	p.Namespace, p.Name = rc.Namespace, name
-	labels := map[string]string{"ray.io/cluster": rc.Name, ray.GroupLabel: group}
-	if queue := rc.Labels[v1alpha1.QueueLabel]; queue != "" {
-		labels[v1alpha1.QueueLabel] = queue
-	}
-	maps.Copy(labels, p.Labels)
-	p.Labels = labels
+	p.Namespace, p.Name = rc.Namespace, ""
 	p.OwnerReferences = []metav1.OwnerReference{{
 		APIVersion: rayv1.GroupVersion.String(),
 		Kind:       "RayCluster",
@@ -161,8 +145,11 @@ func workerPod(rc *rayv1.RayCluster, group, name string, template corev1.PodTemp
 		UID:        rc.UID,
 		Controller: new(true),
 	}}
-	if p.Spec.SchedulerName == "" {
-		p.Spec.SchedulerName = kaiScheduler
+	metav1.SetMetaDataLabel(&p.ObjectMeta, ray.ClusterLabel, rc.Name)
+	metav1.SetMetaDataLabel(&p.ObjectMeta, ray.GroupLabel, group)
+	if queue := rc.Labels[v1alpha1.QueueLabel]; queue != "" && !metav1.HasLabel(p.ObjectMeta, v1alpha1.QueueLabel) {
+		p.Labels[v1alpha1.QueueLabel] = queue
 	}
+	p.Spec.SchedulerName = cmp.Or(p.Spec.SchedulerName, kaiScheduler)
 	return p
 }

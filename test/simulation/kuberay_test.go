@@ -53,7 +53,7 @@ func (w *world) reconcile() {
 	for _, rc := range w.clusters.list() {
 		deleted, created := w.operator.Reconcile(rc, w.pods.list(), func() int { return int(w.serial) }) //nolint:gosec // small
 		for _, d := range deleted {
-			w.deletePod(w.pods.get(rc.Namespace + "/" + d.Pod))
+			w.deletePod(w.pods.get(rc.Namespace + "/" + d.Pod.Name))
 		}
 		for _, c := range created {
 			template := rc.Spec.HeadGroupSpec.Template

@@ -25,6 +25,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/simulate/kuberay"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
@@ -454,11 +455,10 @@ func (w *workersWorld) runKubeRay() {
 		rc := w.clusters[name]
 		deleted, created := w.operator.Reconcile(rc, w.pods, func() int { w.serial++; return w.serial })
 		for _, d := range deleted {
-			k := slices.IndexFunc(w.pods, func(p *corev1.Pod) bool { return p.Name == d.Pod })
-			if d.Reason == fakekuberay.Surplus && !w.writtenByOthers[name] && w.pods[k].DeletionTimestamp == nil {
-				w.violation("KubeRay deletes the surplus pod %s of %s after a change by capmgr", d.Pod, name)
+			if d.Reason == kuberay.Surplus && !w.writtenByOthers[name] && d.Pod.DeletionTimestamp == nil {
+				w.violation("KubeRay deletes the surplus pod %s of %s after a change by capmgr", d.Pod.Name, name)
 			}
-			w.deletePod(w.pods[k], string(d.Reason))
+			w.deletePod(d.Pod, string(d.Reason))
 		}
 		g := rc.Spec.WorkerGroupSpecs[0]
 		if len(deleted)+len(created) == 0 && w.count(rc, true) == int(*g.Replicas*g.NumOfHosts) {
