@@ -12,6 +12,9 @@ type pool struct{ group, zone string }
 // the smallest purchase finds out for all whether it still does. Otherwise, each waiting gang would make a
 // CapacityRequest whenever a back-off ends.
 func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
+	if len(purchases) == 0 {
+		return nil
+	}
 	probed, awaiting := map[pool]bool{}, map[*Purchase]bool{}
 	for _, r := range m.Snapshot.CapacityRequests {
 		for _, part := range r.Nodes {

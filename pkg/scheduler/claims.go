@@ -55,9 +55,10 @@ func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
 // scheduleClaims gives gangs the capacity that they have a claim to. They get the rest when it is their queue's turn.
 // It also makes the elastic units of running gangs pending.
 func (d *decision) scheduleClaims() {
-	if len(d.snapshot.Relocations) > 0 {
-		d.holdForRelocated()
+	if len(d.started) == 0 && len(d.snapshot.CapacityRequests) == 0 && len(d.snapshot.Relocations) == 0 {
+		return // No gang can have a claim, so the pass over all gangs is not needed.
 	}
+	d.holdForRelocated()
 	var claims [unclaimed][]*gang.Info
 	for _, g := range d.ordered {
 		if g.Settled || d.outcomes[g] != nil && d.outcomes[g].Result.Holds {

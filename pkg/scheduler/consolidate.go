@@ -26,7 +26,7 @@ const (
 // elastic replicas and single pods are moved, and only while nothing is pending or on its way: what is free now may be
 // needed in a moment.
 func (d *decision) consolidate() {
-	if !d.calm() {
+	if d.snapshot.Limits.MinConsolidationPrice <= 0 || !d.calm() {
 		return
 	}
 	for _, n := range d.consolidationCandidates() {

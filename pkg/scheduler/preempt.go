@@ -144,7 +144,9 @@ func (d *decision) growthIn(q *queue.Queue) (growth snapshot.Resources) {
 // stay.
 func (d *decision) evictInterrupted() {
 	for _, n := range d.snapshot.Nodes {
-		d.evictInterruptedFrom(n)
+		if n.Interruption != "" || len(n.UnheldGPUs) > 0 {
+			d.evictInterruptedFrom(n)
+		}
 	}
 }
 
