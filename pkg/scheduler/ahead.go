@@ -3,6 +3,7 @@ package scheduler
 import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -11,7 +12,7 @@ import (
 // fail because the cloud lacks capacity for pods that the gang can do without.
 
 // nextAhead returns the next elastic unit of a gang that waits for the nodes of its minimum, or nil if there is none.
-func (d *decision) nextAhead(o *outcome) *queue.Item {
+func (d *decision) nextAhead(o *facts.Outcome) *queue.Item {
 	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil || o.Units == len(o.Elastic) {
 		return nil
 	}
@@ -23,7 +24,7 @@ func (d *decision) nextAhead(o *outcome) *queue.Item {
 }
 
 // pushAhead makes that unit pending.
-func (d *decision) pushAhead(o *outcome) {
+func (d *decision) pushAhead(o *facts.Outcome) {
 	if item := d.nextAhead(o); item != nil {
 		d.queues.Push(item)
 	}
@@ -31,7 +32,7 @@ func (d *decision) pushAhead(o *outcome) {
 
 // holdAhead keeps the nodes that have been bought ahead for their units. These will get them when they are usable, so
 // other gangs must not count on them, or on that part of the queue's limit.
-func (d *decision) holdAhead(o *outcome) {
+func (d *decision) holdAhead(o *facts.Outcome) {
 	for item := d.nextAhead(o); item != nil && d.scheduleAhead(item, d.awaitOwn); {
 		item = d.nextAhead(o)
 	}
@@ -43,7 +44,7 @@ func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool 
 	if d.blocked(item) != nil || d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
 		return false
 	}
-	result := d.try(item, Result{}, strategies...)
+	result := d.try(item, facts.Result{}, strategies...)
 	if result.Holds {
 		recordUnit(d.outcome(item.Gang), item.Unit, result)
 	}
@@ -51,9 +52,9 @@ func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool 
 }
 
 // buyAhead buys nodes for such a unit, unless a purchase for the gang has failed. Its minimum may then never start.
-func (d *decision) buyAhead(item *queue.Item) Result {
+func (d *decision) buyAhead(item *queue.Item) facts.Result {
 	if d.hasFailedPurchase(item.Gang, d.now) {
-		return Result{}
+		return facts.Result{}
 	}
 	return d.buy(item)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -16,7 +17,7 @@ import (
 // stopBelowMinimum decides about a gang that runs with fewer pods than its minimum, and for whose missing pods nothing
 // is free. If it never had its minimum, it does no work, and is stopped. Otherwise it continues, unless others can use
 // its capacity better.
-func (d *decision) stopBelowMinimum(o *outcome) {
+func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 	if o.BelowMinimumGrace < 0 || o.Finishing || o.End != nil ||
 		len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
 		return
@@ -30,7 +31,7 @@ func (d *decision) stopBelowMinimum(o *outcome) {
 		return
 	}
 	if victim := d.preemption.EvictGang(o.Info); victim != nil {
-		d.evictions = append(d.evictions, eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
+		d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
 	}
 }
 
@@ -40,7 +41,7 @@ const podReplacementTimeout = 11 * time.Minute
 
 // awaitsPodsUntil returns until when the missing pods of a gang may come by themselves; zero: capacity for them is on
 // its way.
-func (d *decision) awaitsPodsUntil(o *outcome) time.Time {
+func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 	unavailable := o.Result.Unavailable
 	switch {
 	case o.Result.Holds, o.Result.Reason == plan.WaitingForNodes,
@@ -62,7 +63,7 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 
 // replace stops a gang if waiting gangs can start on its capacity that use at least as much. They get it in the order
 // of their queues.
-func (d *decision) replace(o *outcome) {
+func (d *decision) replace(o *facts.Outcome) {
 	if o.NonPreemptible || d.outOfBudget() {
 		return
 	}
@@ -71,7 +72,7 @@ func (d *decision) replace(o *outcome) {
 	if victim == nil {
 		return
 	}
-	d.unschedulable = map[podSet]Result{}
+	d.unschedulable = map[podSet]facts.Result{}
 	started := d.startInPlace(victim)
 	if started == nil || d.evictsTooMany(before) {
 		d.journal.Rollback(checkpoint)
@@ -81,7 +82,7 @@ func (d *decision) replace(o *outcome) {
 	for _, r := range started {
 		d.record(r.Item, r)
 	}
-	d.evictions = append(d.evictions, eviction{
+	d.evictions = append(d.evictions, facts.Eviction{
 		Victim:      victim,
 		Beneficiary: started[0].Item.Gang,
 		Reason:      explain.ForReplacements(started),
@@ -90,7 +91,7 @@ func (d *decision) replace(o *outcome) {
 
 // startInPlace places the waiting gangs that can start when a victim has gone. It returns nil if they use less than the
 // victim.
-func (d *decision) startInPlace(victim *preempt.Victim) (started []Result) {
+func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result) {
 	var gained snapshot.Resources
 	d.queues.Retry()
 	for item := d.queues.Pop(); item != nil && !d.outOfBudget(); item = d.queues.Pop() {
@@ -99,9 +100,9 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []Result) {
 		if o != nil && o.Result.Holds || !g.MayPreempt || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
 			continue
 		}
-		var result Result
+		var result facts.Result
 		if d.queues.Exceeded(g, item.Request, queue.Allocated) == nil {
-			result = d.try(item, Result{}, func(item *queue.Item) Result {
+			result = d.try(item, facts.Result{}, func(item *queue.Item) facts.Result {
 				return d.await(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption)
 			})
 		}

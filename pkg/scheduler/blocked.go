@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -22,11 +22,11 @@ const (
 )
 
 // blocked returns why an item is not scheduled whatever the capacity, nil if it may be.
-func (d *decision) blocked(item *queue.Item) *Result {
+func (d *decision) blocked(item *queue.Item) *facts.Result {
 	g := item.Gang
 	d.current = g.Gang // Every attempt to schedule a gang begins here.
 	if d.victims.OfGang[g.ID] > 0 && g.End == nil {
-		return &Result{Reason: plan.Preempted, Cause: explain.BeingEvicted, Gang: g, Provisional: true}
+		return &facts.Result{Reason: plan.Preempted, Cause: facts.BeingEvicted, Gang: g, Provisional: true}
 	}
 	if r := d.notAdmitted(g); r != nil {
 		return r
@@ -34,31 +34,31 @@ func (d *decision) blocked(item *queue.Item) *Result {
 	if item.Unit == nil {
 		switch limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); {
 		case limit != nil && limit.Quota:
-			return &Result{Reason: plan.NonPreemptibleOverQuota, Limit: limit}
+			return &facts.Result{Reason: plan.NonPreemptibleOverQuota, Limit: limit}
 		case limit != nil:
-			return &Result{Reason: plan.ExceedsLimit, Limit: limit}
+			return &facts.Result{Reason: plan.ExceedsLimit, Limit: limit}
 		case len(g.NotCreated) > 0 && g.Ray.UnmanagedPods > 0:
-			return &Result{Reason: plan.UnmanagedPods, Cause: explain.OtherScheduler, Gang: g}
+			return &facts.Result{Reason: plan.UnmanagedPods, Cause: facts.OtherScheduler, Gang: g}
 		case len(g.NotCreated) > 0:
 			isNew := g.LastStatus == "" && !d.hasPassed(g.Created.Add(podCreationGrace))
-			return &Result{Reason: plan.GangIncomplete, Cause: explain.MissingPods, Gang: g, Provisional: isNew}
+			return &facts.Result{Reason: plan.GangIncomplete, Cause: facts.MissingPods, Gang: g, Provisional: isNew}
 		}
 	}
 	if len(d.snapshot.DeviceClasses) > 0 && slices.ContainsFunc(item.Pods, d.hasOverdueClaim) {
-		return &Result{Reason: plan.GangIncomplete, Cause: explain.MissingClaim, Gang: g}
+		return &facts.Result{Reason: plan.GangIncomplete, Cause: facts.MissingClaim, Gang: g}
 	}
 	if d.now.Before(g.StartBackoffUntil) {
 		d.requeueAt(g.StartBackoffUntil)
 		if g.StartFailure.Action == snapshot.BindPod {
-			return &Result{Reason: plan.BindRejected, Cause: explain.StartFailed, Gang: g}
+			return &facts.Result{Reason: plan.BindRejected, Cause: facts.StartFailed, Gang: g}
 		}
-		return &Result{Reason: plan.BackingOff, Cause: explain.StartFailed, Gang: g}
+		return &facts.Result{Reason: plan.BackingOff, Cause: facts.StartFailed, Gang: g}
 	}
 	if deleted := d.snapshot.ShortLivedPods[g.Namespace]; item.Unit == nil && len(deleted) >= maxShortLivedPods {
 		if until := deleted[len(deleted)-maxShortLivedPods].Add(shortLivedWindow); !d.hasPassed(until) {
-			return &Result{
+			return &facts.Result{
 				Reason:      plan.BackingOff,
-				Cause:       explain.ShortLivedPods,
+				Cause:       facts.ShortLivedPods,
 				Gang:        g,
 				ETA:         until,
 				Provisional: true,
@@ -69,33 +69,33 @@ func (d *decision) blocked(item *queue.Item) *Result {
 }
 
 // notAdmitted returns why no pod of a gang may run, nil if they may.
-func (s *Scheduler) notAdmitted(g *gang.Info) *Result {
+func (s *Scheduler) notAdmitted(g *gang.Info) *facts.Result {
 	q, stopped := s.queues.ByName[g.Queue], g.Suspended && len(g.Running) == 0 && !g.AwaitsResume
 	switch {
 	case g.End != nil:
-		return &Result{Reason: plan.Finished, Cause: explain.HasFinished, Gang: g}
+		return &facts.Result{Reason: plan.Finished, Cause: facts.HasFinished, Gang: g}
 	case g.Deleted:
-		return &Result{Reason: plan.Suspended, Cause: explain.BeingDeleted, Gang: g, Provisional: g.StuckPod() == nil}
+		return &facts.Result{Reason: plan.Suspended, Cause: facts.BeingDeleted, Gang: g, Provisional: g.StuckPod() == nil}
 	case stopped && g.Ray.SuspendedByCapmgr:
-		return &Result{Reason: plan.Suspended, Cause: explain.OldPodsTerminating, Gang: g}
+		return &facts.Result{Reason: plan.Suspended, Cause: facts.OldPodsTerminating, Gang: g}
 	case g.Ray.SuspendedWhenIdle && len(g.Running) == 0:
-		return &Result{Reason: plan.Suspended, Cause: explain.SuspendedWhenIdle, Gang: g}
+		return &facts.Result{Reason: plan.Suspended, Cause: facts.SuspendedWhenIdle, Gang: g}
 	case stopped:
-		return &Result{Reason: plan.Suspended, Cause: explain.OwnerSuspended, Gang: g}
+		return &facts.Result{Reason: plan.Suspended, Cause: facts.OwnerSuspended, Gang: g}
 	case g.Invalid != "":
-		return &Result{Reason: plan.Misconfigured, Cause: explain.InvalidSpec, Gang: g}
+		return &facts.Result{Reason: plan.Misconfigured, Cause: facts.InvalidSpec, Gang: g}
 	case g.Queue == "":
-		return &Result{Reason: plan.QueueNotFound, Cause: explain.NoQueue, Gang: g}
+		return &facts.Result{Reason: plan.QueueNotFound, Cause: facts.NoQueue, Gang: g}
 	case q == nil:
-		return &Result{Reason: plan.QueueNotFound, Cause: explain.MissingQueue, Gang: g}
+		return &facts.Result{Reason: plan.QueueNotFound, Cause: facts.MissingQueue, Gang: g}
 	case q.Misconfigured() != nil:
-		return &Result{Reason: plan.Misconfigured, Cause: explain.InvalidQueue, Gang: g, Queue: q.Misconfigured()}
+		return &facts.Result{Reason: plan.Misconfigured, Cause: facts.InvalidQueue, Gang: g, Queue: q.Misconfigured()}
 	case len(q.Children) > 0:
-		return &Result{Reason: plan.NotLeafQueue, Cause: explain.ParentQueue, Gang: g, Queue: q}
+		return &facts.Result{Reason: plan.NotLeafQueue, Cause: facts.ParentQueue, Gang: g, Queue: q}
 	}
 	for ; q != nil; q = q.Parent {
 		if q.Namespaces != nil && !slices.Contains(q.Namespaces, g.Namespace) {
-			return &Result{Reason: plan.NotPermitted, Cause: explain.OtherNamespace, Gang: g, Queue: q}
+			return &facts.Result{Reason: plan.NotPermitted, Cause: facts.OtherNamespace, Gang: g, Queue: q}
 		}
 	}
 	return nil

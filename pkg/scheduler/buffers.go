@@ -6,6 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // fillBuffers places the pods that CapacityBuffers stand for on capacity that is left, and buys nodes for the others.
@@ -35,7 +36,7 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) plan.BufferStatus {
 		s.Free, why, err = addEach(purchase, pods)
 	}
 	if why != nil || err != nil {
-		r := Result{Reason: plan.BackingOff, Err: err}
+		r := facts.Result{Reason: plan.BackingOff, Err: err}
 		if err == nil {
 			r.Reason, r.Unavailable = reasonOfUnavailable(why), why
 			r.Nodes, r.Err = d.nodes.Diagnose(pods[s.Free], cluster.Search{UpTo: cluster.Purchased, Gang: b})

@@ -9,23 +9,23 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // buy places the pods on nodes that are bought for them, together with existing and booting nodes.
-func (d *decision) buy(item *queue.Item) Result {
+func (d *decision) buy(item *queue.Item) facts.Result {
 	if d.failed[item.Gang.ID] { // its back-off is in the next snapshot
-		return Result{Reason: plan.BackingOff, Cause: explain.PurchaseFailed, Gang: item.Gang, Provisional: true}
+		return facts.Result{Reason: plan.BackingOff, Cause: facts.PurchaseFailed, Gang: item.Gang, Provisional: true}
 	}
 	if d.outOfBudget() {
-		return Result{}
+		return facts.Result{}
 	}
 	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving); limit != nil {
 		return d.awaitLimit(item, limit)
 	}
 	if progress := d.purchases[item.Gang.ID]; progress != nil && d.hasUnusedNodeFor(item) {
-		return Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+		return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
 	}
 	return d.addToPurchase(item)
 }
@@ -81,10 +81,10 @@ func (d *decision) newPurchase(g *gang.Info) *scaling.Purchase {
 }
 
 // addToPurchase adds nodes for the pods to the purchase of their gang, within the scaling limits.
-func (d *decision) addToPurchase(item *queue.Item) Result {
+func (d *decision) addToPurchase(item *queue.Item) facts.Result {
 	o := d.outcome(item.Gang)
 	if d.market == nil {
-		return Result{}
+		return facts.Result{}
 	}
 	if o.Purchase == nil {
 		o.Purchase = d.newPurchase(item.Gang)
@@ -95,16 +95,16 @@ func (d *decision) addToPurchase(item *queue.Item) Result {
 		return failure(err)
 	case unavailable != nil:
 		d.requeueAt(unavailable.Until())
-		return Result{Reason: reasonOfUnavailable(unavailable), Unavailable: unavailable, ETA: unavailable.Until()}
+		return facts.Result{Reason: reasonOfUnavailable(unavailable), Unavailable: unavailable, ETA: unavailable.Until()}
 	}
 	orders, ready := o.Purchase.Orders()
 	if len(orders) == 0 { // those that the decision buys for others have room
-		return Result{Reason: plan.WaitingForNodes, Holds: true}
+		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
 	if retry := d.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {
-		return Result{Reason: plan.BackingOff, ETA: retry}
+		return facts.Result{Reason: plan.BackingOff, ETA: retry}
 	}
-	return Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: o.Purchase, ETA: ready}
+	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: o.Purchase, ETA: ready}
 }
 
 // retryOnRejected returns when pods can be tried again on a node whose kubelet recently rejected similar ones; zero:

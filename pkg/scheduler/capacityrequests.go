@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -25,20 +25,20 @@ func (d *decision) settleRequests() {
 		d.buyers[b.Gang] = true
 		switch blocked := d.neverStarts(b, g); {
 		case g == nil && !b.Warm:
-			d.updateRequest(b, plan.RequestReleased, explain.GangGone, nil)
+			d.updateRequest(b, plan.RequestReleased, facts.GangGone, nil)
 		case blocked != nil:
-			d.updateRequest(b, plan.RequestReleased, explain.GangBlocked, blocked)
+			d.updateRequest(b, plan.RequestReleased, facts.GangBlocked, blocked)
 		case g != nil && g.HasMinimum && len(g.Elastic) == 0:
-			d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
+			d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		case len(progress.Lost) > 0:
-			d.updateRequest(b, plan.RequestFailed, explain.NodesLost, nil)
+			d.updateRequest(b, plan.RequestFailed, facts.NodesLost, nil)
 		case progress.Complete():
 			complete = append(complete, b)
 		case progress.DriverFailed != nil:
-			d.updateRequest(b, plan.RequestFailed, explain.DriverFailed, nil)
+			d.updateRequest(b, plan.RequestFailed, facts.DriverFailed, nil)
 			d.failed[b.Gang] = true
 		case progress.TimedOut != "":
-			d.updateRequest(b, plan.RequestFailed, explain.TimedOut, nil)
+			d.updateRequest(b, plan.RequestFailed, facts.TimedOut, nil)
 			d.failed[b.Gang] = true
 		case !b.Warm:
 			d.purchases[b.Gang] = progress.With(d.purchases[b.Gang])
@@ -78,7 +78,7 @@ func priorityOf(g *gang.Info) int32 {
 }
 
 // neverStarts returns why a gang will not use the nodes that were bought for it, nil if it may.
-func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *Result {
+func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *facts.Result {
 	if b.Warm || g == nil || g.HasMinimum && len(g.Elastic) == 0 {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *Resul
 		return r
 	}
 	if limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
-		return &Result{Limit: limit}
+		return &facts.Result{Limit: limit}
 	}
 	return nil
 }
@@ -95,37 +95,37 @@ func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *Resul
 func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 	g, progress := d.gangs[b.Gang], scaling.ProgressOf(d.snapshot, b)
 	if b.Warm {
-		d.updateRequest(b, plan.RequestReady, explain.NodesUsable, nil)
-		d.updateRequest(b, plan.RequestReleased, explain.KeptWarm, nil)
+		d.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
+		d.updateRequest(b, plan.RequestReleased, facts.KeptWarm, nil)
 		return
 	}
 	if len(d.outcome(g).Bind) > 0 && d.nextItem(g) == nil { // It starts on the nodes of all its requests together.
-		d.updateRequest(b, plan.RequestReady, explain.NodesUsable, nil)
+		d.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
 		return
 	}
 	item, runs := d.nextItem(g), d.runsOn(b, g)
 	if item == nil || d.blocked(item) != nil || d.queues.Exceeded(g, item.Request, queue.Allocated) != nil {
 		switch {
 		case item == nil || runs:
-			d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
+			d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		case d.now.After(progress.Deadline):
-			d.updateRequest(b, plan.RequestReleased, explain.NodesUnused, nil)
+			d.updateRequest(b, plan.RequestReleased, facts.NodesUnused, nil)
 		default: // its pods are late, or others use its queue's limit
 			d.purchases[g.ID] = progress.With(d.purchases[g.ID])
 		}
 		return
 	}
-	result := d.try(item, Result{}, d.useFree)
+	result := d.try(item, facts.Result{}, d.useFree)
 	if !result.Holds && !runs && d.purchases[g.ID] != nil { // These nodes are for other pods of the gang.
 		d.purchases[g.ID] = progress.With(d.purchases[g.ID])
 		return
 	}
-	d.updateRequest(b, plan.RequestReady, explain.NodesUsable, nil)
+	d.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
 	switch {
 	case result.Holds:
 		d.record(item, result)
 	case runs:
-		d.updateRequest(b, plan.RequestReleased, explain.GangRuns, nil)
+		d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		return
 	default:
 		d.abandonPurchase(b, result)
@@ -133,7 +133,7 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 	}
 	for item = d.nextItem(g); item != nil &&
 		d.queues.Exceeded(g, item.Request, queue.Allocated) == nil; item = d.nextItem(g) {
-		result := d.try(item, Result{}, d.useOwn)
+		result := d.try(item, facts.Result{}, d.useOwn)
 		if !result.Holds {
 			return
 		}
@@ -164,12 +164,12 @@ func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 }
 
 // abandonPurchase ends a purchase that cannot start the gang. It is not to blame if another one has just failed.
-func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result Result) {
+func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Result) {
 	if d.failed[b.Gang] || result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
-		d.updateRequest(b, plan.RequestReleased, explain.RestTaken, nil)
+		d.updateRequest(b, plan.RequestReleased, facts.RestTaken, nil)
 		return
 	}
-	d.updateRequest(b, plan.RequestFailed, explain.NodesDoNotFit, &result)
+	d.updateRequest(b, plan.RequestFailed, facts.NodesDoNotFit, &result)
 	d.failed[b.Gang] = true
 }
 
@@ -186,22 +186,22 @@ func (d *decision) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 }
 
 // useOwn places pods on the nodes that were bought for their gang, as soon as those are usable.
-func (d *decision) useOwn(item *queue.Item) Result {
+func (d *decision) useOwn(item *queue.Item) facts.Result {
 	search := cluster.Search{Gang: item.Gang, Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }}
 	if unplaced, err := d.nodes.PlaceAll(item.Pods, search); unplaced != nil || err != nil {
-		return Result{}
+		return facts.Result{}
 	}
-	return Result{Reason: plan.Running, Holds: true}
+	return facts.Result{Reason: plan.Running, Holds: true}
 }
 
 // holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes first, then
 // other capacity. If that is not enough, as when the gang has grown since, it buys the rest.
-func (d *decision) holdForPurchase(item *queue.Item) Result {
+func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 	progress := d.purchases[item.Gang.ID]
 	own := func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
 	// Whether the nodes share a topology domain is known only when all of them have registered.
 	bought := cluster.Search{UpTo: cluster.Booting, Accept: own, AnyDomain: true}
-	result := Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+	result := facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
 	for k, p := range item.Pods {
 		one := []*snapshot.Pod{p}
 		unplaced := p
@@ -258,7 +258,7 @@ func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*cluster.Node) {
 // startEarly places a gang that waits for nodes on free capacity, if there is enough when its turn comes. If the nodes
 // take longer than the preemptionDelay of its queue, it evicts others. The delay starts with the purchase, which may be
 // much later than the gang: no pods are evicted for a gang whose nodes come in time.
-func (d *decision) startEarly(o *outcome, item *queue.Item) {
+func (d *decision) startEarly(o *facts.Outcome, item *queue.Item) {
 	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil {
 		return
 	}
@@ -270,7 +270,7 @@ func (d *decision) startEarly(o *outcome, item *queue.Item) {
 		strategies = append(strategies, d.evict)
 	}
 	spent := d.nodes.Spent
-	result := d.try(item, Result{}, strategies...)
+	result := d.try(item, facts.Result{}, strategies...)
 	if result.Holds && (result.Victims != nil || !d.waitsForOwnNodes(item, o.Result.Progress, d.nodes.Spent-spent)) {
 		d.record(item, result)
 		return
@@ -280,7 +280,7 @@ func (d *decision) startEarly(o *outcome, item *queue.Item) {
 
 // updateRequest sets a condition of a CapacityRequest. result is for the causes that have one.
 func (d *decision) updateRequest(
-	b *snapshot.CapacityRequest, state plan.RequestState, cause explain.RequestCause, result *Result,
+	b *snapshot.CapacityRequest, state plan.RequestState, cause facts.RequestCause, result *facts.Result,
 ) {
 	if state != plan.RequestReady {
 		d.nodes.RemoveUpcoming(b.Request + "/") // what has not been launched will not be

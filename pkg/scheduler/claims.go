@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -98,22 +99,22 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		return
 	}
 	for item := d.nextItem(g); item != nil && d.blocked(item) == nil; item = d.nextItem(g) {
-		var result Result
+		var result facts.Result
 		switch {
 		case d.queues.Exceeded(g, item.Request, queue.Allocated) != nil:
 		case c == purchased && item.Unit == nil:
-			result = d.try(item, Result{}, d.holdForPurchase)
+			result = d.try(item, facts.Result{}, d.holdForPurchase)
 		case c == purchased:
-			result = d.try(item, Result{}, d.useOwn, d.awaitOwn)
+			result = d.try(item, facts.Result{}, d.useOwn, d.awaitOwn)
 		case c == relocated:
-			result = d.try(item, Result{}, d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
+			result = d.try(item, facts.Result{}, d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
 		case c == granted && !d.isGranted(g, item.Unit):
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
-			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
+			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
 		case d.purchases[g.ID] != nil && item.Unit == nil:
-			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.holdForPurchase)
+			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.holdForPurchase)
 		default:
-			result = d.try(item, Result{}, d.useFree, d.awaitTerminating, d.awaitOwn)
+			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitOwn)
 		}
 		if !result.Holds {
 			if c == planned {
@@ -134,28 +135,28 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 }
 
 // awaitOwn places pods on nodes that were bought for their gang and are booting.
-func (d *decision) awaitOwn(item *queue.Item) Result {
+func (d *decision) awaitOwn(item *queue.Item) facts.Result {
 	progress := d.purchases[item.Gang.ID]
 	if progress == nil {
-		return Result{}
+		return facts.Result{}
 	}
 	unplaced, err := d.nodes.PlaceAll(item.Pods, cluster.Search{
 		UpTo:   cluster.Booting,
 		Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) },
 	})
 	if unplaced != nil || err != nil {
-		return Result{}
+		return facts.Result{}
 	}
-	return Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
 }
 
 // useElsewhere places the replacements of relocated pods, but not on the nodes that these have left for others.
-func (d *decision) useElsewhere(item *queue.Item) Result {
+func (d *decision) useElsewhere(item *queue.Item) facts.Result {
 	return d.useOnly(item, d.elsewhere(item.Gang))
 }
 
 // awaitElsewhere is like useElsewhere, but also uses the capacity of terminating pods.
-func (d *decision) awaitElsewhere(item *queue.Item) Result {
+func (d *decision) awaitElsewhere(item *queue.Item) facts.Result {
 	search := cluster.Search{UpTo: cluster.Terminating, Accept: d.elsewhere(item.Gang)}
 	return d.await(item, search, plan.WaitingForPreemption)
 }
@@ -236,7 +237,7 @@ func (d *decision) isGranted(g *gang.Info, u *gang.Unit) bool {
 const claimAfter = 5 * time.Minute
 
 // claimBooting gives a gang that has waited long for nodes of others a claim to them in the next decision.
-func (d *decision) claimBooting(o *outcome) {
+func (d *decision) claimBooting(o *facts.Outcome) {
 	r := &o.Result
 	if r.Holds && r.Purchase == nil && r.Progress == nil &&
 		d.hasPassed(o.WaitingSince().Add(min(claimAfter, cmp.Or(d.preemptionDelay(o.Info), claimAfter)))) {

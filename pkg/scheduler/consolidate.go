@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
 
@@ -41,7 +42,7 @@ func (d *decision) consolidate() {
 		}
 		reason := explain.ToConsolidate(n, d.snapshot.NodeGroup(n.Group).Price)
 		for _, v := range victims {
-			d.evictions = append(d.evictions, eviction{Victim: v, Relocates: true, Reason: reason})
+			d.evictions = append(d.evictions, facts.Eviction{Victim: v, Relocates: true, Reason: reason})
 		}
 		return
 	}

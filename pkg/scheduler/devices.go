@@ -3,27 +3,27 @@ package scheduler
 import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // awaitDevices returns the result for pods on free capacity. They hold it without being bound while
 // kube-controller-manager creates their resource claims, or releases those of the previous users of their devices.
-func awaitDevices(item *queue.Item, placed []snapshot.PlannedChange, running Result) Result {
+func awaitDevices(item *queue.Item, placed []snapshot.PlannedChange, running facts.Result) facts.Result {
 	for _, c := range placed {
 		switch {
 		case c.Pod.LacksClaim():
-			return Result{
+			return facts.Result{
 				Reason:      plan.GangIncomplete,
-				Cause:       explain.MissingClaim,
+				Cause:       facts.MissingClaim,
 				Gang:        item.Gang,
 				Holds:       true,
 				Provisional: true,
 			}
 		case c.Pod.Exists() && c.Devices != nil && c.Devices.Awaited:
-			return Result{
+			return facts.Result{
 				Reason: plan.WaitingForPreemption,
-				Cause:  explain.UnreleasedDevices,
+				Cause:  facts.UnreleasedDevices,
 				Gang:   item.Gang,
 				Holds:  true,
 			}

@@ -8,12 +8,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // onEqualNodes returns a strategy that tries another one for each instance type that a gang may use.
 func (d *decision) onEqualNodes(find strategy) strategy {
-	return func(item *queue.Item) (nearest Result) {
+	return func(item *queue.Item) (nearest facts.Result) {
 		defer func() { d.nodes.Confined = cluster.Confinement{} }()
 		for _, instanceType := range d.instanceTypes(item) {
 			d.nodes.Confined = cluster.Confinement{Gang: item.Gang.ID, InstanceType: instanceType}

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -9,7 +10,7 @@ import (
 // evictingFinished returns a strategy that is like another one, but also uses the GPUs that finished gangs still hold.
 // It evicts those whose capacity the item gets. So nothing is bought, and no running work is stopped, in their place.
 func (d *decision) evictingFinished(find strategy) strategy {
-	return func(item *queue.Item) Result {
+	return func(item *queue.Item) facts.Result {
 		if !d.victims.HasFinished() || item.Request.MilliGPU == 0 || !d.mayEvict(item) {
 			return find(item)
 		}
@@ -25,7 +26,7 @@ func (d *decision) evictingFinished(find strategy) strategy {
 		case err != nil:
 			return failure(err)
 		case len(victims) > 0 && d.evictsTooMany(before):
-			return Result{}
+			return facts.Result{}
 		case len(victims) > 0:
 			d.recordEvictions(item.Gang, victims, false)
 			found.Victims = victims
@@ -36,16 +37,16 @@ func (d *decision) evictingFinished(find strategy) strategy {
 
 // awaitFreedLimit is the strategy for an item that is within the limits of its queue once the finished gangs have gone.
 // If it needs more nodes than theirs, a later decision buys these: nothing is bought on the quota of a victim.
-func (d *decision) awaitFreedLimit(item *queue.Item) Result {
+func (d *decision) awaitFreedLimit(item *queue.Item) facts.Result {
 	if d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
-		return Result{}
+		return facts.Result{}
 	}
 	if result := d.awaitTerminating(item); result.Holds {
 		return result
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	if !d.addToPurchase(item).Holds {
-		return Result{}
+		return facts.Result{}
 	}
-	return Result{Reason: plan.WaitingForPreemption, Holds: true}
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true}
 }

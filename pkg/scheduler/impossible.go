@@ -4,20 +4,21 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // This file finds gangs that cannot start whatever other work ends. That makes all other obstacles irrelevant.
 
 // fitsNoNode returns why an item would not start even within the limit of its queue, nil if it may.
-func (d *decision) fitsNoNode(item *queue.Item) *Result {
+func (d *decision) fitsNoNode(item *queue.Item) *facts.Result {
 	largest := item.Pods[0]
 	suits := func(g *snapshot.NodeGroup) bool { return g.Template == nil || d.nodes.Suits(largest, g.Template) }
 	if (d.nodes.MayFit(largest) || slices.ContainsFunc(d.snapshot.NodeGroups, suits)) && !d.exceedsCluster(item) {
 		return nil
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	if result := d.try(item, Result{}, d.useFree, d.addToPurchase); !result.Holds {
+	if result := d.try(item, facts.Result{}, d.useFree, d.addToPurchase); !result.Holds {
 		return &result
 	}
 	return nil

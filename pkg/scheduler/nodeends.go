@@ -1,6 +1,9 @@
 package scheduler
 
-import "github.com/capmgr/capmgr/pkg/scheduler/explain"
+import (
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
 
 // evictForCheckpoints evicts gangs that need time to save their work before their node is drained. It asks for a
 // decision when that is next so, when a node is drained, and when a capacity reservation begins.
@@ -23,7 +26,7 @@ func (d *decision) evictForCheckpoints() {
 			}
 			if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
 				reason := explain.ToSaveWork(n)
-				d.evictions = append(d.evictions, eviction{Victim: victim, Interrupted: true, Reason: reason})
+				d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
 			}
 		}
 	}

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -13,7 +14,7 @@ const maxOwnAttempts = 2
 
 // orOwnNodes returns a strategy that buys nodes for the gang alone if that costs less than what another one finds.
 func (d *decision) orOwnNodes(find strategy) strategy {
-	return func(item *queue.Item) Result {
+	return func(item *queue.Item) facts.Result {
 		checkpoint, before := d.journal.Checkpoint(), d.nodes.Spent
 		found := find(item)
 		shared := d.nodes.Spent - before

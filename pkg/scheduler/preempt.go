@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -42,10 +43,10 @@ func (d *decision) mayEvict(item *queue.Item) bool {
 
 // evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be
 // preempted.
-func (d *decision) evict(item *queue.Item) Result {
+func (d *decision) evict(item *queue.Item) facts.Result {
 	g := item.Gang
 	if !d.mayStopWork(item) {
-		return Result{}
+		return facts.Result{}
 	}
 	before := d.victims.Evicted
 	p := preempt.Preemptor{
@@ -70,10 +71,10 @@ func (d *decision) evict(item *queue.Item) Result {
 	case err != nil:
 		return failure(err)
 	case victims == nil || d.evictsTooMany(before):
-		return Result{Protected: protected}
+		return facts.Result{Protected: protected}
 	}
 	d.recordEvictions(g, victims, relocated)
-	return Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: relocated}
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: relocated}
 }
 
 // evictsTooMany reports whether the decision has passed its limit on evictions since it had evicted some pods. The
@@ -93,7 +94,7 @@ func (d *decision) recordEvictions(g *gang.Info, victims []*preempt.Victim, relo
 		if v.Gang.End != nil {
 			reason = explain.AfterFinishing(g)
 		}
-		d.evictions = append(d.evictions, eviction{Victim: v, Beneficiary: g, Relocates: relocated, Reason: reason})
+		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Beneficiary: g, Relocates: relocated, Reason: reason})
 	}
 }
 
@@ -118,7 +119,7 @@ func (d *decision) enforceQueueLimits() {
 					d.plan.Queues[k].OverLimit = explain.StaysOverLimit(q, dim)
 					break
 				}
-				d.evictions = append(d.evictions, eviction{Victim: victim, Reason: reason})
+				d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Reason: reason})
 			}
 		}
 	}
@@ -161,7 +162,7 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 			continue
 		}
 		if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
-			d.evictions = append(d.evictions, eviction{
+			d.evictions = append(d.evictions, facts.Eviction{
 				Victim:      victim,
 				Interrupted: true,
 				Reason:      explain.Interrupted(n),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -14,7 +15,7 @@ import (
 // rest of the decision sees only the replacements.
 func (s *Scheduler) checkRunning() {
 	asked := s.snapshot
-	s.snapshot, s.notReadmitted = new(*asked), map[snapshot.GangID]*Result{}
+	s.snapshot, s.notReadmitted = new(*asked), map[snapshot.GangID]*facts.Result{}
 	s.snapshot.Gangs = slices.Clone(asked.Gangs)
 	admissions := slices.DeleteFunc(slices.Clone(asked.Admissions), func(a snapshot.Admission) bool {
 		return asked.Gang(a.Gang) == nil // it was left out after a panic
@@ -44,7 +45,7 @@ func (s *Scheduler) checkRunning() {
 }
 
 // whyNotReadmitted returns why a running gang could not have started with its new labels, nil if it could.
-func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *Result {
+func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *facts.Result {
 	defer s.journal.Rollback(s.journal.Checkpoint())
 	admitted, asked := s.gangs[g.ID], gang.New(g)
 	if r := s.notAdmitted(asked); r != nil {
@@ -52,7 +53,7 @@ func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *Result {
 	}
 	s.queues.Use(admitted, admitted.Allocated.Times(-1), snapshot.Resources{})
 	if limit := s.queues.Exceeded(asked, asked.Allocated, queue.Allocated); limit != nil {
-		return &Result{Reason: reasonOf(limit), Limit: limit}
+		return &facts.Result{Reason: reasonOf(limit), Limit: limit}
 	}
 	return nil
 }

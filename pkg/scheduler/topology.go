@@ -3,11 +3,12 @@ package scheduler
 import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // lacksDomain reports whether a required level is all that keeps pods from the nodes that exist or can be bought.
-func lacksDomain(r *Result) bool {
+func lacksDomain(r *facts.Result) bool {
 	noNodes := r.Reason == plan.NoNodeFits || r.Reason == plan.NoMatchingNodeGroup
 	return noNodes && (r.Nodes != nil && r.Nodes.Domain != nil || r.Unavailable != nil && r.Unavailable.Domain != nil)
 }

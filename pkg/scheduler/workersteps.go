@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -79,7 +79,7 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 			steps = append(steps, step)
 			continue
 		}
-		if slices.ContainsFunc(d.evictions, func(e eviction) bool { return e.Whole && e.Gang.Ref() == r.Gang }) {
+		if slices.ContainsFunc(d.evictions, func(e facts.Eviction) bool { return e.Whole && e.Gang.Ref() == r.Gang }) {
 			continue // the whole gang is evicted
 		}
 		if removal := removals[workerGroup{r.Gang.GangID(), r.Name}]; removal != nil {
@@ -123,7 +123,7 @@ func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal
 func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *scaling.Grant {
 	o := d.outcomes[g]
 	if o == nil {
-		o = &outcome{Info: g, Result: Result{Reason: plan.Running}}
+		o = &facts.Outcome{Info: g, Result: facts.Result{Reason: plan.Running}}
 	}
 	if o.Result.Reason != plan.Running || g.End != nil ||
 		!g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.Ray.FieldConflictUntil) {
@@ -158,7 +158,7 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 }
 
 // remainingReplicas counts the replicas of a group that run, or are bound now, and are not evicted.
-func (d *decision) remainingReplicas(o *outcome, grp *snapshot.Subgroup) int {
+func (d *decision) remainingReplicas(o *facts.Outcome, grp *snapshot.Subgroup) int {
 	pods := 0
 	for _, list := range [...][]*snapshot.Pod{o.Running, o.Missing} {
 		for _, p := range list {
@@ -175,7 +175,7 @@ const maxPossibleReplicas = 64
 
 // addPossibleReplicas raises a grant by the replicas that would find capacity if Ray's autoscaler created them. Nothing
 // is held for them, and nothing is bought before it asks for them.
-func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
+func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	possible := *o // a purchase that is tried out is not the gang's
 	if d.market != nil {
@@ -192,16 +192,16 @@ func (d *decision) addPossibleReplicas(o *outcome, grp *snapshot.Subgroup, grant
 			Request: gang.Sum(pods),
 			Unit:    &gang.Unit{Group: grp.Name, Pods: pods},
 		}
-		result := Result{}
+		result := facts.Result{}
 		if limit := d.queues.Exceeded(o.Info, item.Request, queue.Allocated); limit != nil {
-			result = d.try(item, Result{Reason: reasonOf(limit), Limit: limit}, d.evictingFinished(d.awaitFreedLimit))
+			result = d.try(item, facts.Result{Reason: reasonOf(limit), Limit: limit}, d.evictingFinished(d.awaitFreedLimit))
 		} else {
 			result = d.try(item, result, d.useFree, d.evictingFinished(d.awaitBooting), d.buy)
 		}
 		if !result.Holds {
 			grant.Reason = fmt.Sprintf("%s: %s", result.Reason, d.explainer.Text(&result))
 			if wanted := grp.Workers.AutoscalerWants(); wanted > grant.Replicas {
-				o.Capped = append(o.Capped, explain.Cap{
+				o.Capped = append(o.Capped, facts.Cap{
 					WorkerGroup: grp.Name,
 					Wanted:      wanted,
 					Granted:     grant.Replicas,

@@ -6,32 +6,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-)
-
-// Cause is why a gang is not scheduled whatever the capacity. Several causes may share one plan.Reason.
-type Cause int
-
-// Causes. The zero value is none.
-const (
-	BeingEvicted Cause = iota + 1
-	BeingDeleted
-	HasFinished
-	OldPodsTerminating
-	SuspendedWhenIdle
-	OwnerSuspended
-	InvalidSpec
-	NoQueue
-	MissingQueue
-	InvalidQueue
-	ParentQueue
-	OtherNamespace
-	OtherScheduler
-	MissingPods
-	MissingClaim
-	UnreleasedDevices
-	StartFailed
-	ShortLivedPods
-	PurchaseFailed
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 const (
@@ -41,61 +16,61 @@ const (
 )
 
 // causeTexts returns the texts of a result with a cause.
-func causeTexts(r *Result) resultTexts {
+func causeTexts(r *facts.Result) resultTexts {
 	g, q := r.Gang, r.Queue
 	switch r.Cause {
-	case BeingEvicted:
+	case facts.BeingEvicted:
 		return resultTexts{message: "being evicted"}
-	case BeingDeleted:
+	case facts.BeingDeleted:
 		return withStuckPod(g, resultTexts{message: "it is being deleted"})
-	case HasFinished:
+	case facts.HasFinished:
 		return finishedTexts(g)
-	case OldPodsTerminating:
+	case facts.OldPodsTerminating:
 		return withStuckPod(g, resultTexts{message: "its old pods are still terminating"})
-	case SuspendedWhenIdle:
+	case facts.SuspendedWhenIdle:
 		return resultTexts{
 			message: "Ray's autoscaler suspended it, because it was idle",
 			advice:  "To resume it, set spec.idleSuspend to false",
 		}
-	case OwnerSuspended:
+	case facts.OwnerSuspended:
 		return resultTexts{message: "its owner is suspended"}
-	case InvalidSpec:
+	case facts.InvalidSpec:
 		return resultTexts{message: g.Invalid, advice: "Fix the spec"}
-	case NoQueue:
+	case facts.NoQueue:
 		return resultTexts{message: "it names no queue", advice: leafQueueAdvice}
-	case MissingQueue:
+	case facts.MissingQueue:
 		return resultTexts{message: "queue " + g.Queue + " does not exist", advice: missingQueueAdvice}
-	case InvalidQueue:
+	case facts.InvalidQueue:
 		return resultTexts{message: "queue " + q.Name + ": " + q.Invalid, advice: invalidQueueAdvice}
-	case ParentQueue:
+	case facts.ParentQueue:
 		return resultTexts{
 			advice:  leafQueueAdvice,
 			message: "queue " + q.Name + " has " + children(len(q.Children)) + "; workloads run in leaf queues only",
 		}
-	case OtherNamespace:
+	case facts.OtherNamespace:
 		return resultTexts{
 			message: "namespace " + g.Namespace + " may not use queue " + q.Name,
 			advice:  "Use another queue, or ask the queue's administrator to allow the namespace",
 		}
-	case OtherScheduler:
+	case facts.OtherScheduler:
 		return resultTexts{message: unmanagedText(g.Ray.UnmanagedPods), advice: unmanagedAdvice}
-	case MissingPods:
+	case facts.MissingPods:
 		return withStuckPod(g, missingPodsTexts(g))
-	case MissingClaim:
+	case facts.MissingClaim:
 		return resultTexts{
 			message: "a ResourceClaim has not been created from its template",
 			advice:  "Check the events of the pods, and the ResourceQuota of the namespace",
 		}
-	case UnreleasedDevices:
+	case facts.UnreleasedDevices:
 		return resultTexts{
 			message:    "its devices are still allocated to pods that have finished",
 			nextAction: "Starts when kube-controller-manager has released their ResourceClaims",
 		}
-	case StartFailed:
+	case facts.StartFailed:
 		return startFailedTexts(g)
-	case ShortLivedPods:
+	case facts.ShortLivedPods:
 		return shortLivedPodsTexts(g)
-	case PurchaseFailed:
+	case facts.PurchaseFailed:
 		return resultTexts{
 			message:    "the purchase of nodes for it has just failed",
 			nextAction: "Retrying with the next scheduling cycle",

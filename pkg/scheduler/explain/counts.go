@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // submitterGroup is the group of the pod that submits a RayJob.
@@ -41,7 +42,7 @@ func countOf(pods []*snapshot.Pod, group string) (n int) {
 
 // fitText says how many pods fit of the group that does not fit completely: "2 of 4 workers fit". It is "" for a single
 // pod.
-func fitText(r *Result) string {
+func fitText(r *facts.Result) string {
 	if r.Item == nil || r.Nodes == nil || len(r.Item.Pods) <= 1 {
 		return ""
 	}
@@ -61,7 +62,7 @@ func fitText(r *Result) string {
 }
 
 // partlyRunningText says how many pods run in each group that has waiting pods: "2 of 4 workers run; the minimum is 1".
-func (o *Outcome) partlyRunningText() string {
+func partlyRunningText(o *facts.Outcome) string {
 	var texts []string
 	least := 0
 	for _, grp := range o.Groups {

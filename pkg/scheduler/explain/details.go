@@ -6,6 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // maxDetails is how many lines the tables of nodes and node groups have at most.
@@ -14,7 +15,7 @@ const maxDetails = 20
 // detailsOf returns the nodes and node groups that were considered for the pods of a gang that do not fit; nil if none
 // were, or if at least maxPlaces others of the queue come first. The outcome may be that of an equal gang. It looks at
 // all nodes, and is called only when a status has changed.
-func (x *Explainer) detailsOf(o *Outcome, g *gang.Info) *plan.Details {
+func (x *Explainer) detailsOf(o *facts.Outcome, g *gang.Info) *plan.Details {
 	r := &o.Result
 	if r.Reason == plan.Running && o.Next != nil {
 		r = o.Next

@@ -6,6 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -26,7 +27,7 @@ func AfterFinishing(g *gang.Info) string {
 }
 
 // ForReplacements names the gangs that start in the place of one below its minimum.
-func ForReplacements(started []Result) string {
+func ForReplacements(started []facts.Result) string {
 	text := ForPreemptor(started[0].Item.Gang, false)
 	if len(started) > 1 {
 		text += " and " + plan.Count(len(started)-1, "other workload")

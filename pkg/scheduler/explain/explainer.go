@@ -7,12 +7,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// Facts is what a decision knows. An Explainer only reads it.
-type Facts struct {
+// Decision is the state of a finished decision. An Explainer only reads it.
+type Decision struct {
 	Snapshot *snapshot.Snapshot
 	Queues   *queue.Tree
 	Nodes    *cluster.Model
@@ -21,8 +22,8 @@ type Facts struct {
 	Gangs    map[snapshot.GangID]*gang.Info
 	Ordered  []*gang.Info // the same, by ID
 
-	Outcomes       map[*gang.Info]*Outcome     // of the gangs that were tried
-	NotReadmitted  map[snapshot.GangID]*Result // why the new labels of running gangs do not count
+	Outcomes       map[*gang.Info]*facts.Outcome     // of the gangs that were tried
+	NotReadmitted  map[snapshot.GangID]*facts.Result // why the new labels of running gangs do not count
 	UnhealthyNodes []*snapshot.Node
 
 	HomeZone    func(*gang.Info) string // of its running GPU pods
@@ -31,7 +32,7 @@ type Facts struct {
 
 // Explainer explains one decision. It computes what statuses share when the first one needs it.
 type Explainer struct {
-	Facts
+	Decision
 
 	named plan.References // by the status that is being written
 
@@ -42,21 +43,23 @@ type Explainer struct {
 	obstacleTexts obstacleTexts
 	terminating   []*gang.Info // those with terminating pods; nil: not needed yet
 	nodesTexts    map[nodesKey]string
+	resultTexts   map[*facts.Outcome]*resultTexts // shared by equal gangs
 }
 
 // New returns an Explainer.
-func New(facts Facts) *Explainer {
+func New(d Decision) *Explainer {
 	return &Explainer{
-		Facts:         facts,
+		Decision:      d,
 		places:        map[string][]*gang.Info{},
 		limitUsers:    map[limitKey][]scaling.User{},
 		obstacleTexts: obstacleTexts{},
 		nodesTexts:    map[nodesKey]string{},
+		resultTexts:   map[*facts.Outcome]*resultTexts{},
 	}
 }
 
 // SetStatus sets the status of a gang. An unchanged status stays the same value, with the details of its time.
-func (x *Explainer) SetStatus(o *Outcome) {
+func (x *Explainer) SetStatus(o *facts.Outcome) {
 	s := x.statusOf(o, o.Info)
 	if o.Status != nil {
 		s.Details, s.References = o.Status.Details, o.Status.References
@@ -68,7 +71,7 @@ func (x *Explainer) SetStatus(o *Outcome) {
 }
 
 // SetEquivalent sets the statuses of gangs that were not tried, from the outcome of an equal one.
-func (x *Explainer) SetEquivalent(o *Outcome, items []*queue.Item) {
+func (x *Explainer) SetEquivalent(o *facts.Outcome, items []*queue.Item) {
 	shared := plan.Status{} // by all that are not told their place
 	for _, item := range items {
 		g := item.Gang

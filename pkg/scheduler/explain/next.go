@@ -10,13 +10,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // This file says what happens next to a gang that waits, when, and what its user can do.
 
 // nextSteps returns what capmgr does about a result, and what the user can do.
-func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice string) {
+func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice string) {
 	if r.Cause != 0 {
 		t := causeTexts(r)
 		return t.nextAction, t.advice
@@ -27,7 +28,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *Result) (action, advice strin
 	if r.Terminating {
 		return "Starts when they have terminated" + x.untilTerminated(r.Limit.Queue), ""
 	}
-	if g.Topology != nil && r.failsForTopology() {
+	if g.Topology != nil && r.Reason == plan.TopologyPlacementFailed {
 		return topologySteps(r)
 	}
 	switch r.Reason {
@@ -86,7 +87,7 @@ func noMatchingGroupAdvice(u *scaling.Unavailable) string {
 	return "Change the pod template, or have a suitable node group configured for the queue"
 }
 
-func backOffSteps(r *Result) (action, advice string) {
+func backOffSteps(r *facts.Result) (action, advice string) {
 	switch {
 	case r.Unavailable == nil && !r.ETA.IsZero():
 		return "Retrying there later, or starting as soon as other capacity is free",
@@ -106,7 +107,7 @@ func backOffSteps(r *Result) (action, advice string) {
 
 // noNodeFitsSteps returns what helps pods that fit no node. Nodes like the existing ones help only where others use
 // them.
-func noNodeFitsSteps(r *Result) (action, advice string) {
+func noNodeFitsSteps(r *facts.Result) (action, advice string) {
 	if r.Nodes == nil || len(r.Nodes.Obstacles) == 0 {
 		return "", "Add nodes, or configure a node group"
 	}
@@ -153,7 +154,7 @@ var ordinals = [maxPlaces + 1]string{
 
 // addStart says when a gang starts as far as it is known: after others of its queue, or when work ends whose end is
 // known. o is its outcome, or that of an equal gang.
-func (x *Explainer) addStart(o *Outcome, g *gang.Info, place int, s *plan.Status) {
+func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) {
 	protected := o.Result.Protected
 	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // more nodes would not be needed
 		s.NextAction, s.Advice = "Tries to preempt it then", ""
@@ -171,7 +172,7 @@ func (x *Explainer) addStart(o *Outcome, g *gang.Info, place int, s *plan.Status
 }
 
 // addPlace says which place a gang has in its queue, and for the first one what has to end.
-func (x *Explainer) addPlace(o *Outcome, g *gang.Info, place int, s *plan.Status) {
+func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) {
 	estimated := x.addEstimate(o, g, place, s)
 	switch {
 	case place > maxPlaces:
@@ -199,7 +200,7 @@ func (x *Explainer) addPlace(o *Outcome, g *gang.Info, place int, s *plan.Status
 
 // addEstimate says when a gang starts according to the last forecast, or that this depends on work with an unknown end.
 // It returns false if there is no estimate.
-func (x *Explainer) addEstimate(o *Outcome, g *gang.Info, place int, s *plan.Status) bool {
+func (x *Explainer) addEstimate(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) bool {
 	e := x.Snapshot.StartEstimates[g.ID]
 	switch {
 	case o.Result.Reason == plan.CapacityUnavailable && !o.Result.Unavailable.Offer.Group.OnlyReserved():
@@ -270,7 +271,7 @@ func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 }
 
 // addReservation says that capacity is reserved for a gang.
-func (x *Explainer) addReservation(o *Outcome, s *plan.Status) {
+func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 	r, nodes := o.Reservation, plan.Count(len(o.Reservation.Nodes), "node")
 	if r.Start.IsZero() {
 		addNext(s, fmt.Sprintf(

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // obstaclesKey has all that the text for a diagnosis depends on.
@@ -42,7 +43,7 @@ func (t obstacleTexts) of(d *cluster.Diagnosis, free string) string {
 }
 
 // NodesText says how many pods fit the nodes, and what keeps the others from fitting.
-func (x *Explainer) NodesText(r *Result) string {
+func (x *Explainer) NodesText(r *facts.Result) string {
 	if r.Nodes.Domain != nil {
 		return shortageText(r.Nodes.Domain)
 	}

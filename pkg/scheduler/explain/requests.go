@@ -6,51 +6,34 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
-)
-
-// RequestCause is why a condition of a CapacityRequest is set.
-type RequestCause int
-
-// Causes of conditions.
-const (
-	NodesUsable RequestCause = iota
-	KeptWarm
-	GangRuns
-	GangGone
-	GangBlocked // with a Result
-	NodesUnused
-	RestTaken
-	NodesLost
-	DriverFailed
-	TimedOut
-	NodesDoNotFit // with a Result
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // Condition returns the reason and the message of a condition.
-func (x *Explainer) Condition(cause RequestCause, p *scaling.Progress, r *Result) (reason, message string) {
+func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *facts.Result) (reason, message string) {
 	switch cause {
-	case KeptWarm:
+	case facts.KeptWarm:
 		return "NodesUsable", usableText(p) + ", and kept warm"
-	case GangRuns:
+	case facts.GangRuns:
 		return "GangPlaced", "the gang runs"
-	case GangGone:
+	case facts.GangGone:
 		return "NotNeeded", "the workload no longer exists"
-	case GangBlocked:
+	case facts.GangBlocked:
 		return "NotNeeded", "the gang does not start: " + x.Text(r)
-	case NodesUnused:
+	case facts.NodesUnused:
 		return "NotNeeded", "the gang did not use its nodes in time"
-	case RestTaken:
+	case facts.RestTaken:
 		return "NotNeeded", "the rest of the gang no longer fits"
-	case NodesLost:
+	case facts.NodesLost:
 		return "NodeLost",
 			fmt.Sprintf("lost %d of %s", len(p.Lost), plan.Count(p.Requested, "instance"))
-	case DriverFailed:
+	case facts.DriverFailed:
 		return "NodeFailed",
 			fmt.Sprintf("NVIDIA's driver does not work on node %s: %s", p.DriverFailed.Name, p.DriverFailed.DriverError)
-	case TimedOut:
+	case facts.TimedOut:
 		return "ProvisionTimeout",
 			usableText(p) + " at the end of the provision timeout of " + p.TimedOut
-	case NodesDoNotFit:
+	case facts.NodesDoNotFit:
 		return "NodeDidNotFit",
 			"the purchased nodes are up, but the gang still does not fit: " + x.NodesText(r)
 	}

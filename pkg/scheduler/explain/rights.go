@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -17,7 +18,7 @@ import (
 // This file says why others do not have to make room for a gang. The rules are in preempt.
 
 // othersText names work that uses what a gang lacks, and what protects it; "" if nothing does.
-func (x *Explainer) othersText(r *Result) string {
+func (x *Explainer) othersText(r *facts.Result) string {
 	if r.Protected != nil {
 		return x.protectedText(r.Protected)
 	}
@@ -123,7 +124,7 @@ func (x *Explainer) overdueText(full *cluster.Obstacle) string {
 	return ""
 }
 
-func (x *Explainer) victimsText(r *Result) string {
+func (x *Explainer) victimsText(r *facts.Result) string {
 	pods, gangs := 0, map[snapshot.GangID]bool{}
 	for _, v := range r.Victims {
 		pods += len(v.Pods)

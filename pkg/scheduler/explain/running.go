@@ -9,11 +9,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
 
 // runningStatus says how much of a gang runs, and why the rest does not.
-func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
+func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	running, waiting := len(o.Running)+len(o.Bind), -o.ElasticPods
 	for k := range o.Elastic {
 		if u := &o.Elastic[k]; u.Exists() || !u.Opportunistic {
@@ -29,9 +30,9 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 	case waiting <= 0:
 		s.Message = fmt.Sprintf("its %d pods are scheduled", running)
 	case waiting == o.PlannedPods:
-		s.Message = o.partlyRunningText() + "; capacity for the rest is reserved until KubeRay creates them"
+		s.Message = partlyRunningText(o) + "; capacity for the rest is reserved until KubeRay creates them"
 	default:
-		s.Message = o.partlyRunningText()
+		s.Message = partlyRunningText(o)
 	}
 	if waiting > 0 && o.Next == nil {
 		addMissingWorkers(o, s)
@@ -63,7 +64,7 @@ func (x *Explainer) runningStatus(o *Outcome, s *plan.Status) {
 }
 
 // addMissingWorkers says where to look if KubeRay has not created workers that the RayCluster asks for.
-func addMissingWorkers(o *Outcome, s *plan.Status) {
+func addMissingWorkers(o *facts.Outcome, s *plan.Status) {
 	lacksWorkers := func(g snapshot.Subgroup) bool { return g.Workers != nil && g.Workers.Missing > 0 }
 	if !slices.ContainsFunc(o.Groups, lacksWorkers) {
 		return
@@ -76,7 +77,7 @@ func addMissingWorkers(o *Outcome, s *plan.Status) {
 }
 
 // addRemarks adds what else the owner of a running gang should know.
-func (x *Explainer) addRemarks(o *Outcome, s *plan.Status) {
+func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 	if t := o.Ray.IdleTermination; t.After > 0 && s.NextAction == "" {
 		s.NextAction = fmt.Sprintf("Ray's autoscaler suspends it after %s without a driver", t.After)
 		if t.Deletes {
@@ -153,7 +154,7 @@ func (x *Explainer) warnOfGPUs(g *gang.Info, s *plan.Status) {
 	}
 }
 
-func (x *Explainer) readmissionText(r *Result) string {
+func (x *Explainer) readmissionText(r *facts.Result) string {
 	if r.Limit != nil {
 		return limitText(r.Limit, r.Limit.Used == 0)
 	}

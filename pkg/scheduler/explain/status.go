@@ -8,11 +8,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // statusOf returns the status of a gang with an outcome. It may be that of an equal gang, apart from its place in the
 // queue.
-func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
+func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 	s := plan.StatusOf(o.Gang)
 	x.named = plan.References{}
 	if e := o.Eviction; e != nil && o.Result.Reason == plan.Running {
@@ -54,12 +55,13 @@ func (x *Explainer) statusOf(o *Outcome, g *gang.Info) plan.Status {
 }
 
 // waitingStatus completes the status of a gang that does not run.
-func (x *Explainer) waitingStatus(o *Outcome, g *gang.Info, s plan.Status) plan.Status {
+func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status) plan.Status {
 	r := &o.Result
-	if o.texts == nil {
-		o.texts = x.textsOf(o.Gang, r)
+	t := x.resultTexts[o]
+	if t == nil {
+		t = x.textsOf(o.Gang, r)
+		x.resultTexts[o] = t
 	}
-	t := o.texts
 	x.named = plan.References{Workloads: slices.Clip(t.named.Workloads), Queues: slices.Clip(t.named.Queues)}
 	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, t.message, t.nextAction, t.advice
 	place := maxPlaces + 1
@@ -100,7 +102,7 @@ type resultTexts struct {
 	named                       plan.References
 }
 
-func (x *Explainer) textsOf(g *snapshot.Gang, r *Result) *resultTexts {
+func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 	t := &resultTexts{message: x.Text(r)}
 	t.nextAction, t.advice = x.nextSteps(g, r)
 	if g.Topology != nil {
@@ -126,7 +128,7 @@ func unmanagedText(pods int) string {
 }
 
 // Text returns the facts behind the reason of a result in words.
-func (x *Explainer) Text(r *Result) string {
+func (x *Explainer) Text(r *facts.Result) string {
 	switch {
 	case r.Cause != 0:
 		return causeTexts(r).message

@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -92,7 +93,7 @@ func TestNodesText(t *testing.T) {
 		},
 	} {
 		item := items[cmp.Or(test.item, "pod")]
-		got := New(Facts{}).NodesText(&Result{
+		got := New(Decision{}).NodesText(&facts.Result{
 			Fit: test.fit, Item: item, Nodes: &cluster.Diagnosis{Pod: pod, Obstacles: test.obstacles},
 		})
 		if got != want {

@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 const capacityAvailable = "capacity is available"
@@ -75,7 +76,7 @@ func resizeText(g *snapshot.Gang, workerGroup string, cause plan.Cause) string {
 }
 
 // Replicas says why the worker groups of a gang get the size that they get.
-func (x *Explainer) Replicas(o *Outcome, grows bool) string {
+func (x *Explainer) Replicas(o *facts.Outcome, grows bool) string {
 	switch {
 	case !grows && o.Next != nil:
 		return fmt.Sprintf("%s: %s", o.Next.Reason, x.Text(o.Next))

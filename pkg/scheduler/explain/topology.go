@@ -9,13 +9,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // This file has the texts for pods with a required topology level.
 
 const relaxAdvice = "Require a wider level, or only prefer this one"
-
-func (r *Result) failsForTopology() bool { return r.Reason == plan.TopologyPlacementFailed }
 
 // requirementText is "the pods of subgroup gpu must share one example.com/rack".
 func requirementText(c *snapshot.TopologyConstraint) string {
@@ -53,7 +52,7 @@ func shortageText(s *cluster.DomainShortage) string {
 }
 
 // topologyText says why neither existing nor new nodes provide a domain.
-func topologyText(r *Result) string {
+func topologyText(r *facts.Result) string {
 	var refusal *scaling.DomainRefusal
 	if r.Unavailable != nil {
 		refusal = r.Unavailable.Domain
@@ -85,7 +84,7 @@ func domainRefusalText(r *scaling.DomainRefusal) string {
 }
 
 // topologySteps returns what helps pods that lack a domain.
-func topologySteps(r *Result) (action, advice string) {
+func topologySteps(r *facts.Result) (action, advice string) {
 	if r.WaitsForCapacity() {
 		action = "Starts when enough other work ends"
 	}
@@ -106,7 +105,7 @@ func topologySteps(r *Result) (action, advice string) {
 }
 
 // addTopology says what a required level means for a purchase that is open or has failed.
-func (x *Explainer) addTopology(r *Result, t *resultTexts) {
+func (x *Explainer) addTopology(r *facts.Result, t *resultTexts) {
 	switch u := r.Unavailable; {
 	case r.Reason == plan.WaitingForNodes:
 		t.message = joinTexts(t.message, x.unpromisedText(r))
@@ -117,7 +116,7 @@ func (x *Explainer) addTopology(r *Result, t *resultTexts) {
 }
 
 // unpromisedText says that pods wait for several nodes whose domain is not known yet; "" if they do not.
-func (x *Explainer) unpromisedText(r *Result) string {
+func (x *Explainer) unpromisedText(r *facts.Result) string {
 	first := map[*snapshot.TopologyConstraint]*snapshot.Node{}
 	for _, placed := range r.Placed {
 		for c := placed.Pod.Topology; c != nil; c = c.Parent {

@@ -9,10 +9,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // unavailableText says why no nodes are bought, and what keeps the other node groups from helping.
-func (x *Explainer) unavailableText(r *Result) string {
+func (x *Explainer) unavailableText(r *facts.Result) string {
 	u := r.Unavailable
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
@@ -49,7 +50,7 @@ func joinTexts(texts ...string) string {
 }
 
 // noGroupFitsText says why the nodes of no node group fit.
-func (x *Explainer) noGroupFitsText(r *Result) string {
+func (x *Explainer) noGroupFitsText(r *facts.Result) string {
 	one, refusals := "pod", x.refusals(r, nil)
 	if r.Item != nil {
 		one, _ = nounOf(r.Item.Gang.Gang, r.Unavailable.Pod.Group)
@@ -62,7 +63,7 @@ func (x *Explainer) noGroupFitsText(r *Result) string {
 }
 
 // refusals returns why each node group but one, which may be nil, provides no nodes for the pods that do not fit.
-func (x *Explainer) refusals(r *Result, except *snapshot.NodeGroup) []scaling.Refusal {
+func (x *Explainer) refusals(r *facts.Result, except *snapshot.NodeGroup) []scaling.Refusal {
 	if r.Item == nil || x.Outcomes[r.Item.Gang] == nil || x.Outcomes[r.Item.Gang].Purchase == nil {
 		if u := r.Unavailable; u.Offer != nil && (except == nil || u.Offer.Group.Name != except.Name) {
 			return []scaling.Refusal{{Offer: u.Offer, Resource: snapshot.NumDimensions}}

@@ -1,4 +1,6 @@
-package explain
+// Package facts defines what a decision finds out about each gang. The scheduler records these facts and turns them
+// into steps, and package explain turns them into messages.
+package facts
 
 import (
 	"time"
@@ -76,8 +78,6 @@ type Outcome struct {
 	Reservation *plan.Reservation // nil: no capacity is reserved for the gang
 	StartsAfter *gang.Info        // whose end makes the reserved capacity enough; nil: unknown
 	Eviction    *Eviction         // the last one of its pods; nil: none
-
-	texts *resultTexts // of Result, shared by equal gangs; nil: not needed yet
 }
 
 // Cap is a worker group that gets fewer replicas than Ray's autoscaler wants.

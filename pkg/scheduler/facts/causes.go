@@ -1,0 +1,45 @@
+package facts
+
+// Cause is why a gang is not scheduled whatever the capacity. Several causes may share one plan.Reason.
+type Cause int
+
+// Causes. The zero value is none.
+const (
+	BeingEvicted Cause = iota + 1
+	BeingDeleted
+	HasFinished
+	OldPodsTerminating
+	SuspendedWhenIdle
+	OwnerSuspended
+	InvalidSpec
+	NoQueue
+	MissingQueue
+	InvalidQueue
+	ParentQueue
+	OtherNamespace
+	OtherScheduler
+	MissingPods
+	MissingClaim
+	UnreleasedDevices
+	StartFailed
+	ShortLivedPods
+	PurchaseFailed
+)
+
+// RequestCause is why a condition of a CapacityRequest is set.
+type RequestCause int
+
+// Causes of conditions.
+const (
+	NodesUsable RequestCause = iota
+	KeptWarm
+	GangRuns
+	GangGone
+	GangBlocked // with a Result
+	NodesUnused
+	RestTaken
+	NodesLost
+	DriverFailed
+	TimedOut
+	NodesDoNotFit // with a Result
+)
