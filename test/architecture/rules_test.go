@@ -16,7 +16,8 @@ var stricterImports = []struct {
 }{
 	{"api/...", []string{"api/..."}},
 	{"pkg/util/...", []string{"pkg/util/...", "api/..."}},
-	{"pkg/model/snapshot", nil},
+	{"pkg/model/message", nil},
+	{"pkg/model/snapshot", []string{"pkg/model/message"}},
 	{"pkg/model/...", []string{"pkg/model/..."}},
 	{"pkg/cloud/...", []string{"pkg/cloud", "pkg/util/...", "api/tags"}},
 	{"pkg/gpu/agent/...", []string{"pkg/util/...", "api/v1alpha1"}},
