@@ -9,6 +9,10 @@ import (
 	"net/http"
 	"path/filepath"
 	"sync"
+	"time"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"sigs.k8s.io/controller-runtime/pkg/envtest"
 )
 
 // crdPrefix is where the API server stores CRDs in etcd.
@@ -20,14 +24,22 @@ type keyValue struct {
 	Value []byte `json:"value"`
 }
 
-// establishedCRDs are the CRDs of the first cluster that this process started with them, by the paths of their files.
-// Later clusters get them in etcd before their API server starts: establishing KubeRay's takes most of a start.
+// establishedCRDs remembers the etcd entries of the CRDs that this process has installed, by the path of their files.
+// Later clusters get these entries before their API server starts, because establishing KubeRay's CRDs takes longer
+// than all the rest of a start.
 var establishedCRDs struct {
 	sync.Mutex
 	entries map[string][]keyValue
 }
 
-// install applies CRDs that have not been applied yet.
+// crdOptions tells envtest which files or folders contain CRDs, and how long to wait until they are served.
+func crdOptions(paths ...string) envtest.CRDInstallOptions {
+	return envtest.CRDInstallOptions{
+		Paths: paths, ErrorIfPathMissing: true, MaxTime: startLimit, PollInterval: 50 * time.Millisecond,
+	}
+}
+
+// install installs the CRDs in files or folders, unless the cluster has them already.
 func (c *Cluster) install(ctx context.Context, paths ...string) error {
 	for _, path := range paths {
 		absolute, err := filepath.Abs(path)
@@ -39,11 +51,11 @@ func (c *Cluster) install(ctx context.Context, paths ...string) error {
 		}
 		c.progress("installing CRDs from " +
 			filepath.Join(filepath.Base(filepath.Dir(absolute)), filepath.Base(absolute)))
-		names, err := c.apply(ctx, absolute)
+		crds, err := envtest.InstallCRDs(c.Config, crdOptions(absolute))
 		if err != nil {
-			return err
+			return fmt.Errorf("install the CRDs in %s: %w", path, err)
 		}
-		if err := c.saveCRDs(ctx, absolute, names); err != nil {
+		if err := c.saveCRDs(ctx, absolute, crds); err != nil {
 			return err
 		}
 		c.installed.Store(absolute, true)
@@ -51,7 +63,7 @@ func (c *Cluster) install(ctx context.Context, paths ...string) error {
 	return nil
 }
 
-// restoreCRDs writes established CRDs to etcd, as far as an earlier cluster has installed them.
+// restoreCRDs writes to etcd those of the CRDs that an earlier cluster has established.
 func (c *Cluster) restoreCRDs(ctx context.Context, paths ...string) error {
 	establishedCRDs.Lock()
 	defer establishedCRDs.Unlock()
@@ -71,9 +83,10 @@ func (c *Cluster) restoreCRDs(ctx context.Context, paths ...string) error {
 }
 
 // saveCRDs remembers CRDs that the cluster has established.
-func (c *Cluster) saveCRDs(ctx context.Context, path string, names []string) error {
+func (c *Cluster) saveCRDs(ctx context.Context, path string, crds []*apiextensionsv1.CustomResourceDefinition) error {
 	var entries []keyValue
-	for _, name := range names {
+	for _, crd := range crds {
+		name := crd.Name
 		var found struct {
 			KVs []keyValue `json:"kvs"`
 		}
