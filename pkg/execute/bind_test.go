@@ -23,7 +23,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -79,7 +78,7 @@ func (p *fakeAPIServer) EvictV1(_ context.Context, e *policyv1.Eviction) error {
 
 // gang adds a RayCluster with a head and two workers to the cache. It returns the step that binds those that are not in
 // bound.
-func gang(e *execute.Executor, bound ...string) plan.Bind {
+func gang(e *testExecutor, bound ...string) plan.Bind {
 	two, yes := int32(2), true
 	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "train", UID: "u"}}
 	rc.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "w", Replicas: &two}}
@@ -283,12 +282,12 @@ func (s *slowBinds) Bind(ctx context.Context, b *corev1.Binding, o metav1.Create
 // were purchased for the gang are not released before they are bound.
 func TestBindsRunInBackground(t *testing.T) {
 	e, c := newExecutor(t, &fakeCloud{launches: 1})
+	api := &slowBinds{proceed: make(chan struct{})}
+	e.Kube = api
 	if err := e.Execute(t.Context(), purchase(train, "team-a", 1)); err != nil {
 		t.Fatal(err)
 	}
 	e.Wait()
-	api := &slowBinds{proceed: make(chan struct{})}
-	e.Kube = api
 	b := gang(e)
 	e.Cache.Advance(noon)
 	released := plan.UpdateCapacityRequest{

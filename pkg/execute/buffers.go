@@ -12,21 +12,27 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// bufferOwner is the field manager of the conditions of CapacityBuffers.
-const bufferOwner = client.FieldOwner("capmgr-buffer")
+// bufferFieldManager is the field manager of the conditions of CapacityBuffers.
+const bufferFieldManager = client.FieldOwner("capmgr-buffer")
 
-// reportBuffers sets the conditions of the CapacityBuffers whose status has changed.
-func (e *Executor) reportBuffers(ctx context.Context, reports []plan.BufferStatus) {
+// bufferStatusWriter writes the conditions of CapacityBuffers.
+type bufferStatusWriter struct {
+	*environment
+	conditions conditionApplier
+}
+
+// submit writes the conditions that have changed in the background.
+func (w *bufferStatusWriter) submit(ctx context.Context, reports []plan.BufferStatus) {
 	for _, r := range reports {
-		r.Message = e.readers.of(r.Buffer.Namespace).Hide(r.Message)
+		r.Message = w.readers.of(r.Buffer.Namespace).Hide(r.Message)
 		conditions := bufferConditions(r)
-		current := e.Cache.BufferConditions(types.UID(r.Buffer.UID))
+		current := w.cache.BufferConditions(types.UID(r.Buffer.UID))
 		if !slices.ContainsFunc(conditions, func(c metav1.Condition) bool { return !hasCondition(current, c) }) {
 			continue
 		}
-		e.startUnlessRunning(r.Buffer.String(), func() {
-			if err := e.applyConditions(ctx, r.Buffer, bufferOwner, conditions...); err != nil && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to update the status of a CapacityBuffer")
+		w.tasks.start(r.Buffer.String(), func() {
+			if err := w.conditions.apply(ctx, r.Buffer, conditions...); err != nil && ctx.Err() == nil {
+				w.log.Error(err, "Failed to update the status of a CapacityBuffer")
 			}
 		})
 	}

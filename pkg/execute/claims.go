@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/util/retry"
 	"k8s.io/utils/ptr"
 
@@ -19,19 +20,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// allocateClaims gives devices to the resource claims of a pod and reserves the claims for it, as kube-scheduler does
+// claimAllocator writes the devices that a plan has chosen into the ResourceClaims of a pod.
+type claimAllocator struct {
+	kube kubernetes.Interface
+}
+
+// allocate gives devices to the resource claims of a pod and reserves the claims for it, as kube-scheduler does
 // before it binds a pod. Without that, the kubelet does not start the pod.
-func (e *Executor) allocateClaims(ctx context.Context, a plan.Assignment) error {
+func (c *claimAllocator) allocate(ctx context.Context, a plan.Assignment) error {
 	for _, allocation := range a.Claims {
 		extended := allocation.Claim == ""
 		if extended {
-			claim, err := e.createExtendedClaim(ctx, a, allocation)
+			claim, err := c.createExtendedClaim(ctx, a, allocation)
 			if err != nil {
 				return fmt.Errorf("create a ResourceClaim for pod %s/%s: %w", a.Namespace, a.Pod, err)
 			}
 			allocation.Claim, allocation.UID = claim.Name, string(claim.UID)
 		}
-		if err := e.allocateClaim(ctx, a, allocation); err != nil {
+		if err := c.allocateClaim(ctx, a, allocation); err != nil {
 			return fmt.Errorf("allocate ResourceClaim %s/%s: %w", a.Namespace, allocation.Claim, err)
 		}
 		if !extended {
@@ -46,7 +52,7 @@ func (e *Executor) allocateClaims(ctx context.Context, a plan.Assignment) error 
 		if err != nil {
 			return err
 		}
-		if _, err := e.Kube.CoreV1().Pods(a.Namespace).Patch(ctx, a.Pod,
+		if _, err := c.kube.CoreV1().Pods(a.Namespace).Patch(ctx, a.Pod,
 			types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status"); err != nil {
 			return fmt.Errorf("name ResourceClaim %s in the status of pod %s/%s: %w",
 				allocation.Claim, a.Namespace, a.Pod, err)
@@ -62,10 +68,10 @@ func extendedClaimName(a plan.Assignment) string {
 	return a.Pod[:min(len(a.Pod), longest)] + "-gpus-" + a.UID[:min(len(a.UID), 8)]
 }
 
-func (e *Executor) createExtendedClaim(
+func (c *claimAllocator) createExtendedClaim(
 	ctx context.Context, a plan.Assignment, allocation snapshot.ClaimAllocation,
 ) (*resourcev1.ResourceClaim, error) {
-	claims := e.Kube.ResourceV1().ResourceClaims(a.Namespace)
+	claims := c.kube.ResourceV1().ResourceClaims(a.Namespace)
 	claim, err := claims.Create(ctx, &resourcev1.ResourceClaim{
 		ObjectMeta: metav1.ObjectMeta{
 			Name:        extendedClaimName(a),
@@ -84,11 +90,11 @@ func (e *Executor) createExtendedClaim(
 
 // allocateClaim writes the allocation and the reservation. An allocation that is left from a bind that failed is
 // removed first, because it cannot be changed.
-func (e *Executor) allocateClaim(ctx context.Context, a plan.Assignment, allocation snapshot.ClaimAllocation) error {
-	return e.updateClaim(ctx, a.Namespace, allocation, func(
+func (c *claimAllocator) allocateClaim(ctx context.Context, a plan.Assignment, allocation snapshot.ClaimAllocation) error {
+	return c.updateClaim(ctx, a.Namespace, allocation, func(
 		claim *resourcev1.ResourceClaim,
 	) (*resourcev1.ResourceClaim, error) {
-		claims := e.Kube.ResourceV1().ResourceClaims(a.Namespace)
+		claims := c.kube.ResourceV1().ResourceClaims(a.Namespace)
 		var err error
 		if claim.Status.Allocation != nil {
 			if isUsedByOthers(claim, a.UID) {
@@ -99,7 +105,7 @@ func (e *Executor) allocateClaim(ctx context.Context, a plan.Assignment, allocat
 				return nil, err
 			}
 		}
-		// kube-controller-manager removes it with the allocation
+		// kube-controller-manager removes the finalizer together with the allocation.
 		if !slices.Contains(claim.Finalizers, resourcev1.Finalizer) {
 			claim.Finalizers = append(claim.Finalizers, resourcev1.Finalizer)
 			if claim, err = claims.Update(ctx, claim, metav1.UpdateOptions{}); err != nil {
@@ -115,12 +121,12 @@ func (e *Executor) allocateClaim(ctx context.Context, a plan.Assignment, allocat
 }
 
 // updateClaim calls change with the latest version of a claim, and again after a conflict.
-func (e *Executor) updateClaim(
+func (c *claimAllocator) updateClaim(
 	ctx context.Context, namespace string, allocation snapshot.ClaimAllocation,
 	change func(*resourcev1.ResourceClaim) (*resourcev1.ResourceClaim, error),
 ) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		claim, err := e.Kube.ResourceV1().ResourceClaims(namespace).Get(ctx, allocation.Claim, metav1.GetOptions{})
+		claim, err := c.kube.ResourceV1().ResourceClaims(namespace).Get(ctx, allocation.Claim, metav1.GetOptions{})
 		switch {
 		case err != nil:
 			return err
@@ -138,21 +144,20 @@ func isUsedByOthers(claim *resourcev1.ResourceClaim, podUID string) bool {
 	})
 }
 
-// releaseClaims gives back the devices of a pod that was not bound. When a pod is deleted, kube-controller-manager does
-// that.
-func (e *Executor) releaseClaims(ctx context.Context, a plan.Assignment) error {
+// release frees the devices of a pod that was not bound. For a deleted pod, kube-controller-manager does that.
+func (c *claimAllocator) release(ctx context.Context, a plan.Assignment) error {
 	for _, allocation := range a.Claims {
 		if allocation.Claim == "" {
 			allocation.Claim = extendedClaimName(a)
 		}
-		err := e.updateClaim(ctx, a.Namespace, allocation, func(
+		err := c.updateClaim(ctx, a.Namespace, allocation, func(
 			claim *resourcev1.ResourceClaim,
 		) (*resourcev1.ResourceClaim, error) {
 			if claim.Status.Allocation == nil || isUsedByOthers(claim, a.UID) {
 				return claim, nil
 			}
 			claim.Status.Allocation, claim.Status.ReservedFor = nil, nil
-			return e.Kube.ResourceV1().ResourceClaims(a.Namespace).UpdateStatus(ctx, claim, metav1.UpdateOptions{})
+			return c.kube.ResourceV1().ResourceClaims(a.Namespace).UpdateStatus(ctx, claim, metav1.UpdateOptions{})
 		})
 		if err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("release ResourceClaim %s/%s: %w", a.Namespace, allocation.Claim, err)

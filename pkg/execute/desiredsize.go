@@ -13,36 +13,39 @@ import (
 // replaces an instance within a few minutes if it has the capacity.
 const mismatchTimeout = 5 * time.Minute
 
-// matchDesiredSizes corrects the desired size of node groups whose instances died or were interrupted. Until then, the
-// missing instances count against the scaling limits, and the cloud launches them when it has the capacity again, which
-// may be hours later.
-func (e *Executor) matchDesiredSizes(ctx context.Context) {
-	if e.hasOrphanLaunch() {
-		return
-	}
-	buying := map[string]bool{} // groups in which nodes are being launched
-	for _, r := range e.Cache.OpenRequests() {
+// sizeCorrector corrects the desired size of node groups whose instances have died or were interrupted. Otherwise the
+// missing instances would count against the scaling limits, and the cloud would launch them when it has the capacity
+// again, which may be hours later.
+type sizeCorrector struct {
+	*environment
+	cloud *cloudAccess
+
+	// mismatchSince has, for each node group, the time since which its desired size differs from its number of instances.
+	mismatchSince map[string]time.Time
+}
+
+// correctAll corrects each node group whose desired size has been wrong for mismatchTimeout.
+func (c *sizeCorrector) correctAll(ctx context.Context) {
+	buying := map[string]bool{} // Nodes are being launched in these groups.
+	for _, r := range c.cache.OpenRequests() {
 		for _, n := range r.Spec.Nodes {
 			buying[n.NodeGroup] = true
 		}
 	}
-	if e.mismatchSince == nil {
-		e.mismatchSince = map[string]time.Time{}
-	}
-	for _, observed := range e.Cache.Groups() {
-		g := e.Cache.NodeGroup(observed.Name)
+	for _, observed := range c.cache.Groups() {
+		g := c.cache.NodeGroup(observed.Name)
 		if g == nil || g.AllowSharedASG || buying[g.Name] || observed.Updating || !hasMismatch(observed) {
-			delete(e.mismatchSince, observed.Name)
+			delete(c.mismatchSince, observed.Name)
 			continue
 		}
-		since, known := e.mismatchSince[g.Name]
+		since, known := c.mismatchSince[g.Name]
 		if !known {
-			e.mismatchSince[g.Name] = e.Now()
+			c.mismatchSince[g.Name] = c.now()
 			continue
 		}
-		if e.Now().Sub(since) >= mismatchTimeout {
-			delete(e.mismatchSince, g.Name) // an attempt that fails is repeated after the same time
-			e.matchDesiredSize(ctx, g)
+		if c.now().Sub(since) >= mismatchTimeout {
+			delete(c.mismatchSince, g.Name) // An attempt that fails is repeated after the same time.
+			c.correct(ctx, g)
 		}
 	}
 }
@@ -57,19 +60,19 @@ func hasMismatch(g cloud.NodeGroup) bool {
 	return g.Err == nil && max(members, g.Min) != g.Desired
 }
 
-func (e *Executor) matchDesiredSize(ctx context.Context, g *v1alpha1.NodeGroup) {
-	sizes, ok := e.Providers[g.Provider].(cloud.SizeMatcher)
+func (c *sizeCorrector) correct(ctx context.Context, g *v1alpha1.NodeGroup) {
+	sizes, ok := c.cloud.providers[g.Provider].(cloud.SizeMatcher)
 	if !ok {
 		return
 	}
-	e.startUnlessRunning("match the desired size of "+g.Name, func() {
+	c.tasks.start("match the desired size of "+g.Name, func() {
 		if err := sizes.MatchDesiredSize(ctx, state.GroupConfig(*g)); err != nil {
 			if ctx.Err() == nil {
-				e.Log.Error(err, "Failed to correct the desired size of a node group; will retry", "nodeGroup", g.Name)
+				c.log.Error(err, "Failed to correct the desired size of a node group; will retry", "nodeGroup", g.Name)
 			}
 			return
 		}
-		e.Log.Info("Set the desired size of a node group to the number of its instances", "nodeGroup", g.Name)
-		e.observe(ctx)
+		c.log.Info("Set the desired size of a node group to the number of its instances", "nodeGroup", g.Name)
+		c.cloud.observe(ctx)
 	})
 }

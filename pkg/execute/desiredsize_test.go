@@ -9,7 +9,6 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/execute"
 )
 
 // sizes counts the corrections of desired sizes.
@@ -33,19 +32,19 @@ func TestMatchDesiredSizes(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		config func(*v1alpha1.NodeGroup)
-		change func(*execute.Executor)
+		change func(*testExecutor)
 		want   int
 	}{
 		"instance died": {want: 1},
-		"replaced in time": {change: func(e *execute.Executor) {
+		"replaced in time": {change: func(e *testExecutor) {
 			g := phantom
 			g.Instances = []cloud.Instance{{ID: "i-1"}}
 			e.Cache.SetGroups([]cloud.NodeGroup{g})
 		}},
-		"nodes are bought": {change: func(e *execute.Executor) {
+		"nodes are bought": {change: func(e *testExecutor) {
 			e.Cache.AssumeRequest(purchased)
 		}},
-		"EKS updates the group": {change: func(e *execute.Executor) {
+		"EKS updates the group": {change: func(e *testExecutor) {
 			g := phantom
 			g.Updating = true
 			e.Cache.SetGroups([]cloud.NodeGroup{g})

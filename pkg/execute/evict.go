@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -21,34 +22,47 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// evictionRetryInterval is the time after a failed eviction until the next plan may evict the pod again, and
-// rejectedEvictionBackoff that after one which an admission policy has rejected, or which has panicked.
-const evictionRetryInterval, rejectedEvictionBackoff = time.Second, time.Minute
+const (
+	// evictionRetryInterval is the time after a failed eviction until a plan may evict the pod again.
+	evictionRetryInterval = time.Second
+	// rejectedEvictionBackoff replaces evictionRetryInterval if the eviction was rejected or has panicked.
+	rejectedEvictionBackoff = time.Minute
+)
 
-// startEvictions evicts pods in the background. Until that is done, plans count on their resources.
-func (e *Executor) startEvictions(ctx context.Context, steps []plan.Evict) {
+// evictor evicts pods. If an eviction fails, it takes back what it has told the cache, so that a later plan can try
+// again.
+type evictor struct {
+	*environment
+	kube    kubernetes.Interface
+	drainer *workerDrainer
+	store   *stateStore
+}
+
+// start evicts pods in the background. Meanwhile, plans assume that their resources will become free.
+func (e *evictor) start(ctx context.Context, steps []plan.Evict) {
 	if len(steps) == 0 {
 		return
 	}
-	preemptions := RecordEvictions(e.Cache, e.Now(), steps...)
-	e.background.Go(func() {
-		if len(preemptions) > 0 { // a new leader must not evict more pods for the same preemptor
-			err := guard.Run("save state", func() error { return e.saveState(ctx) })
+	preemptions := RecordEvictions(e.cache, e.now(), steps...)
+	e.tasks.spawn(func() {
+		// The state is saved first, so that a new leader does not evict more pods for the same preemptor.
+		if len(preemptions) > 0 {
+			err := guard.Run("save state", func() error { return e.store.save(ctx) })
 			if err != nil && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to persist preemption state")
+				e.log.Error(err, "Failed to persist preemption state")
 			}
 		}
 		failed, retry := e.evictAll(ctx, steps)
 		if len(failed) > 0 {
 			clock.Sleep(ctx, retry)
-			e.Cache.AssumeEvictionWithdrawn(failed)
+			e.cache.AssumeEvictionWithdrawn(failed)
 			e.restorePreemptions(steps, failed, preemptions)
 		}
 	})
 }
 
-// RecordEvictions tells the cache that pods are about to be evicted. It returns what was recorded before of the gangs
-// that they are evicted for.
+// RecordEvictions tells the cache that pods are about to be evicted. It returns the previous record of each preemptor,
+// which is restored if the evictions fail.
 func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[snapshot.GangID]state.Preemption {
 	before := map[snapshot.GangID]state.Preemption{}
 	for _, s := range steps {
@@ -75,7 +89,7 @@ func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[sna
 }
 
 // restorePreemptions reverts RecordEvictions for the gangs for which no pod was evicted, so that they may try again.
-func (e *Executor) restorePreemptions(
+func (e *evictor) restorePreemptions(
 	steps []plan.Evict, failed []types.UID, before map[snapshot.GangID]state.Preemption,
 ) {
 	for _, s := range steps {
@@ -84,23 +98,24 @@ func (e *Executor) restorePreemptions(
 		}
 	}
 	for gang, preemption := range before {
-		e.Cache.RestorePreemption(gang, preemption)
+		e.cache.RestorePreemption(gang, preemption)
 	}
 }
 
-// drainBeforeEviction drains the Ray workers that a step names. Their pods are evicted whatever comes of it.
-func (e *Executor) drainBeforeEviction(ctx context.Context, s plan.Evict) {
+// drainBeforeEviction drains the Ray workers that a step names. Their pods are evicted even if that fails.
+func (e *evictor) drainBeforeEviction(ctx context.Context, s plan.Evict) {
 	err := guard.Run("drain workers of "+s.Gang.String(), func() error {
-		_, err := e.drainWorkers(ctx, drain{s.Cluster, s.Drained, s.Deadline, s.Reason})
+		_, err := e.drainer.drain(ctx, drainOrder{s.Cluster, s.Drained, s.Deadline, s.Reason})
 		return err
 	})
 	if err != nil && ctx.Err() == nil {
-		e.Log.Error(err, "Failed to drain workers before their eviction", "gang", s.Gang.String())
+		e.log.Error(err, "Failed to drain workers before their eviction", "gang", s.Gang.String())
 	}
 }
 
-// evictAll evicts pods, and returns those that stay and when they may be tried again.
-func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []types.UID, retry time.Duration) {
+// evictAll evicts the pods of all steps. It returns the pods that were not evicted, and the time until they may be
+// tried again.
+func (e *evictor) evictAll(ctx context.Context, steps []plan.Evict) (failed []types.UID, retry time.Duration) {
 	retry = evictionRetryInterval
 	var group errgroup.Group
 	group.SetLimit(maxParallelWrites)
@@ -124,7 +139,8 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 			})
 		}
 	}
-	var drains sync.WaitGroup // each takes until its deadline, and must not delay other steps
+	// A drain may take until its deadline, and must not delay the other steps.
+	var drains sync.WaitGroup
 	for k, s := range steps {
 		if len(s.Drained) == 0 {
 			start(k, s)
@@ -136,9 +152,9 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 		})
 	}
 	drains.Wait()
-	_ = group.Wait() // errors are handled per pod
+	_ = group.Wait() // Errors are handled for each pod.
 	for k, s := range steps {
-		e.Cache.AssumeEvicted(evicted[k])
+		e.cache.AssumeEvicted(evicted[k])
 		if len(evicted[k]) > 0 {
 			guard.Do("report the eviction of "+s.Gang.String(), func() { e.reportEvicted(s, len(evicted[k])) })
 		}
@@ -147,62 +163,70 @@ func (e *Executor) evictAll(ctx context.Context, steps []plan.Evict) (failed []t
 }
 
 // evictAndReport evicts one pod of a step, and reports it if that fails.
-func (e *Executor) evictAndReport(ctx context.Context, s plan.Evict, p plan.PodRef) error {
-	err := e.evict(ctx, p, s.IgnoresBudgets)
+func (e *evictor) evictAndReport(ctx context.Context, s plan.Evict, p plan.PodRef) error {
+	var err error
+	if s.IgnoresBudgets {
+		err = e.deletePod(ctx, p)
+	} else {
+		err = evictPod(ctx, e.kube, p)
+	}
 	if apierrors.HasStatusCause(err, policyv1.DisruptionBudgetCause) {
 		e.reportBlocked(s, p, err)
 	} else if err != nil && ctx.Err() == nil {
-		e.Log.Error(err, "Failed to evict pod", "gang", s.Gang.String())
+		e.log.Error(err, "Failed to evict pod", "gang", s.Gang.String())
 	}
 	return err
 }
 
-func (e *Executor) reportEvicted(s plan.Evict, pods int) {
-	e.Log.Info("Evicted pods", "gang", s.Gang.String(), "queue", s.Queue,
+func (e *evictor) reportEvicted(s plan.Evict, pods int) {
+	e.log.Info("Evicted pods", "gang", s.Gang.String(), "queue", s.Queue,
 		"pods", pods, "wholeGang", s.Whole, "reason", s.Reason)
 	e.event(s.Gang, "Warning", "Preempted", fmt.Sprintf("Evicted %s %s", countPods(pods), s.Reason))
 }
 
-// evict evicts one pod through the Eviction API, which respects PodDisruptionBudgets, or deletes it. A pod that is gone
-// or was replaced is not an error.
-func (e *Executor) evict(ctx context.Context, p plan.PodRef, ignoresBudgets bool) error {
-	var err error
+// evictPod evicts a pod through the Eviction API, which respects PodDisruptionBudgets.
+func evictPod(ctx context.Context, kube kubernetes.Interface, p plan.PodRef) error {
+	return evictionError(p, kube.CoreV1().Pods(p.Namespace).EvictV1(ctx, &policyv1.Eviction{
+		ObjectMeta:    metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name},
+		DeleteOptions: &metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(p.UID)},
+	}))
+}
+
+// deletePod evicts a pod regardless of PodDisruptionBudgets.
+func (e *evictor) deletePod(ctx context.Context, p plan.PodRef) error {
+	e.markDisrupted(ctx, p)
 	options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(p.UID)}
-	if ignoresBudgets {
-		e.markDisrupted(ctx, p)
-		err = e.Kube.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, options)
-	} else {
-		err = e.Kube.CoreV1().Pods(p.Namespace).EvictV1(ctx, &policyv1.Eviction{
-			ObjectMeta:    metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name},
-			DeleteOptions: &options,
-		})
+	return evictionError(p, e.kube.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, options))
+}
+
+// evictionError interprets the answer to an eviction. A pod that is gone or was replaced counts as evicted.
+func evictionError(p plan.PodRef, err error) error {
+	if err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
+		return nil
 	}
-	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
-		return fmt.Errorf("evict pod %s/%s: %w", p.Namespace, p.Name, err)
-	}
-	return nil
+	return fmt.Errorf("evict pod %s/%s: %w", p.Namespace, p.Name, err)
 }
 
 // markDisrupted sets the condition that the Eviction API would set, by which the podFailurePolicy of a Job tells a
 // disruption from a failure. The pod is deleted even if that fails.
-func (e *Executor) markDisrupted(ctx context.Context, p plan.PodRef) {
+func (e *evictor) markDisrupted(ctx context.Context, p plan.PodRef) {
 	patch := fmt.Appendf(nil,
 		`{"metadata":{"uid":%q},"status":{"conditions":[{"type":%q,"status":"True","reason":%q,"lastTransitionTime":%q}]}}`,
-		p.UID, corev1.DisruptionTarget, corev1.PodReasonPreemptionByScheduler, e.Now().UTC().Format(time.RFC3339))
-	pods := e.Kube.CoreV1().Pods(p.Namespace)
+		p.UID, corev1.DisruptionTarget, corev1.PodReasonPreemptionByScheduler, e.now().UTC().Format(time.RFC3339))
+	pods := e.kube.CoreV1().Pods(p.Namespace)
 	_, err := pods.Patch(ctx, p.Name, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
 	if err != nil && !apierrors.IsNotFound(err) && ctx.Err() == nil {
-		e.Log.Error(err, "Failed to set the condition DisruptionTarget", "pod", p.Namespace+"/"+p.Name)
+		e.log.Error(err, "Failed to set the condition DisruptionTarget", "pod", p.Namespace+"/"+p.Name)
 	}
 }
 
 // reportBlocked tells the users of the preemptor that an eviction is blocked.
-func (e *Executor) reportBlocked(s plan.Evict, p plan.PodRef, err error) {
+func (e *evictor) reportBlocked(s plan.Evict, p plan.PodRef, err error) {
 	preemptor := s.Beneficiary
 	if preemptor.UID == "" {
 		preemptor = s.Gang
 	}
-	e.Log.Info("Eviction blocked by PodDisruptionBudget", "pod", p.Namespace+"/"+p.Name,
+	e.log.Info("Eviction blocked by PodDisruptionBudget", "pod", p.Namespace+"/"+p.Name,
 		"gang", s.Gang.String(), "preemptor", preemptor.String(), "err", err)
 	e.event(preemptor, "Warning", "EvictionBlocked",
 		fmt.Sprintf("A PodDisruptionBudget blocks the eviction of pod %s/%s of %s", p.Namespace, p.Name, s.Gang))

@@ -1,9 +1,3 @@
-// Package execute carries out plans. It is the only package that changes the cluster and the cloud.
-// Each step is checked against the current state first.
-//
-// Binds, evictions, launches and terminations run in the background and are never started twice. Each is recorded
-// in the API server first, or its effect is part of the next snapshot, so that a new leader
-// finishes what this process leaves behind.
 package execute
 
 import (
@@ -12,170 +6,141 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/go-logr/logr"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/record"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/state"
-	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// Executor carries out plans. Its exported methods must be called from one goroutine, except for WatchInterruptions.
+// Executor carries out plans, by passing each step to the part that is responsible for it. Its methods must be called
+// from one goroutine, except for WatchInterruptions.
 type Executor struct {
-	Kube           kubernetes.Interface // for pods, nodes and ConfigMaps
-	Client         client.Client        // for custom resources; must not read from a cache
-	Cache          *state.Cache
-	Observe        func(context.Context) error // reads the node groups from the cloud into the cache
-	Providers      map[v1alpha1.Provider]cloud.Provider
-	Volumes        *fit.VolumeBinder // nil: pods are bound before their claims
-	Heads          RayHeads          // nil: Ray workers are deleted without being drained
-	GPUHolders     sharing.HolderConfig
-	StateConfigMap types.NamespacedName // where state.SavedState is persisted
-	Events         record.EventRecorder
-	Log            logr.Logger
-	Now            func() time.Time
+	*environment
+	store    *stateStore
+	reporter *reporter
 
-	// EvictOnRebalanceRecommendation treats a rebalance recommendation like the notice of an interruption.
-	EvictOnRebalanceRecommendation bool
+	// These parts start and stop pods.
+	binder  *binder
+	holders *gpuHolders
+	evictor *evictor
 
-	started   time.Time         // when the first plan was executed
-	heldNodes map[string]string // of the last plan, see plan.Plan; nil: there was none
+	// These parts buy nodes.
+	requests      *requestCreator
+	requestStatus *requestStatusWriter
+	launcher      *launcher
 
-	mu         sync.Mutex
-	running    map[string]bool // background work by key, such as "terminate i-0abc"
-	stopLaunch sync.Map        // by CapacityRequest: the context.CancelCauseFunc of its running launch
-	background sync.WaitGroup
-	panicked   failures // background work that backs off after a panic, by the same keys as running
+	// These parts look after the nodes that exist.
+	terminator    *terminator
+	protector     *nodeProtector
+	sizes         *sizeCorrector
+	interruptions *interruptionHandler
 
-	bindFailures map[snapshot.GangID]*bindFailures // guarded by mu
-	failedSteps  failures                          // of those that Execute waits for
+	// These parts change the objects of KubeRay.
+	resizer   *resizer
+	conflicts *conflictDetector
+	suspender *suspender
 
-	delayedConditions atomic.Pointer[[]podScheduled] // of the last plan
-	bindSlots         chan struct{}                  // limits the number of pods that are bound at once
-
-	unconfirmed    []client.ObjectKey // CapacityRequests that may have been created
-	saved          savedState
-	statuses       statusWriter
-	readers        readers
-	queueReported  map[string]time.Time // by queue: when its status was last written
-	queuesOutdated bool                 // a status has changed again too soon after that
-
-	// by node group: since when its desired size differs from the number of its instances
-	mismatchSince map[string]time.Time
+	// failedSteps has the back-off of the steps that Execute waits for.
+	failedSteps failures
 }
 
 // executeTimeout limits the calls that Execute waits for, so that an API server that does not answer cannot block the
 // next plan.
 const executeTimeout = 30 * time.Second
 
-// planned is what Execute collects from a plan before it acts on all of it at once.
-type planned struct {
+// execution is the state of one call of Execute.
+type execution struct {
+	// These steps are collected, and started together after all others. The terminations are grouped by node group.
 	binds        []plan.Bind
 	evictions    []plan.Evict
-	terminations map[string][]plan.TerminateNode // by node group
+	terminations map[string][]plan.TerminateNode
 
-	unfinished map[types.UID]bool // gangs whose previous CapacityRequest is still open
+	// unfinished has the gangs whose previous CapacityRequest is still open. They must not get another one.
+	unfinished map[types.UID]bool
 
-	// the plan did not count some purchases: until the next one does, nothing more is bought
+	// uncounted is true if there may be purchases that the plan did not count against the scaling limits. Nothing more is
+	// bought until a plan does.
 	uncounted bool
 }
 
-// Execute carries out the steps of a plan in order. Stale steps are skipped; the error joins those that
-// failed. Background work ends with ctx, which must be done when leadership is lost.
+// Execute carries out the steps of a plan in order. It skips stale steps, and returns the errors of those that have
+// failed. Background work ends with ctx, which must be done when the leadership is lost.
 func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	callCtx, cancel := context.WithTimeout(ctx, executeTimeout)
 	defer cancel()
-	if e.started.IsZero() {
-		e.started, e.bindSlots = e.Now(), make(chan struct{}, maxParallelWrites)
-	}
-	e.Cache.RecordReservations(p.ReservedFor())
-	e.Cache.RecordReadmitted(p.Readmitted)
-	e.Cache.RecordRemedies(p.Remedies)
-	e.heldNodes = map[string]string{}
-	maps.Copy(e.heldNodes, p.HeldNodes)
-	all := &planned{
+	e.resizer.notePlan()
+	e.cache.RecordReservations(p.ReservedFor())
+	e.cache.RecordReadmitted(p.Readmitted)
+	e.cache.RecordRemedies(p.Remedies)
+	e.protector.setHeld(p.HeldNodes)
+	run := &execution{
 		terminations: map[string][]plan.TerminateNode{},
 		unfinished:   map[types.UID]bool{},
-		uncounted:    len(e.unconfirmed) > 0 || e.hasOrphanLaunch(),
+		uncounted:    e.requests.hasUnconfirmed() || e.launcher.hasOrphanLaunch(),
 	}
-	errs := []error{e.confirmRequests(callCtx)}
+	errs := []error{e.requests.confirm(callCtx)}
 	for _, step := range p.Steps {
 		if callCtx.Err() != nil {
 			return errors.Join(append(errs, fmt.Errorf("execute plan: %w", callCtx.Err()))...)
 		}
-		errs = append(errs, e.executeStep(ctx, callCtx, step, all))
+		errs = append(errs, e.executeStep(ctx, callCtx, step, run))
 	}
-	e.startEvictions(ctx, all.evictions)
-	waiting := e.startBinds(ctx, all.binds, p)
-	for _, group := range slices.Sorted(maps.Keys(all.terminations)) {
-		e.startTerminations(ctx, group, all.terminations[group])
+	e.evictor.start(ctx, run.evictions)
+	waiting := e.binder.start(ctx, run.binds, p)
+	for _, group := range slices.Sorted(maps.Keys(run.terminations)) {
+		e.terminator.start(ctx, group, run.terminations[group])
 	}
-	statuses := e.readers.statuses(p.Statuses)
-	e.statuses.submit(ctx, e, slices.Concat(statuses, plan.ForControllers(statuses)), waiting)
-	e.updatePodConditions(ctx, statuses, p.Nominations)
-	e.reportQueues(ctx, p.Queues)
-	e.reportBuffers(ctx, p.Buffers)
+	e.reporter.report(ctx, p, waiting)
 	return errors.Join(errs...)
 }
 
 // executeStep carries out one step, or adds it to those that are carried out together. callCtx limits the calls that it
 // waits for.
-func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, all *planned) error {
+func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, run *execution) error {
 	switch s := step.(type) {
 	case plan.CreateCapacityRequest:
-		if all.uncounted || all.unfinished[types.UID(s.Gang.UID)] {
+		if run.uncounted || run.unfinished[types.UID(s.Gang.UID)] {
 			return nil
 		}
-		_, err := e.attempt("purchase for "+s.Gang.UID, func() error { return e.createRequest(callCtx, s) })
-		all.uncounted = len(e.unconfirmed) > 0
-		if r := e.Cache.Request(s.Gang.Namespace, s.Request); r != nil {
-			e.startLaunch(ctx, r)
+		_, err := e.attempt("purchase for "+s.Gang.UID, func() error { return e.requests.create(callCtx, s) })
+		run.uncounted = e.requests.hasUnconfirmed()
+		if r := e.cache.Request(s.Gang.Namespace, s.Request); r != nil {
+			e.launcher.start(ctx, r)
 		}
 		return err
 	case plan.UpdateCapacityRequest:
 		s.Message = e.readers.of(s.Namespace).Hide(s.Message)
-		return e.executeUpdate(ctx, callCtx, s, all)
+		return e.executeUpdate(ctx, callCtx, s, run)
 	case plan.Suspend:
-		_, err := e.attempt("suspend "+s.Object.UID, func() error { return e.suspend(callCtx, s) })
+		_, err := e.attempt("suspend "+s.Object.UID, func() error { return e.suspender.suspend(callCtx, s) })
 		return err
 	case plan.Resume:
-		wait, err := e.attempt("resume "+s.Object.UID, func() error { return e.resume(callCtx, s) })
-		if wait > 0 { // others get its capacity meanwhile
-			e.Cache.BackOffStart(s.Gang.GangID(), e.Now().Add(wait), snapshot.StartFailure{
+		wait, err := e.attempt("resume "+s.Object.UID, func() error { return e.suspender.resume(callCtx, s) })
+		if wait > 0 { // Other gangs get the capacity meanwhile.
+			e.cache.BackOffStart(s.Gang.GangID(), e.now().Add(wait), snapshot.StartFailure{
 				Action:  snapshot.ResumeOwner,
 				Message: messageOf(err),
 			})
 		}
 		return err
 	case plan.ResizeWorkerGroup:
-		e.startResize(ctx, s)
+		e.resizer.startResize(ctx, s)
 	case plan.SetMaxReplicas:
-		e.startSetMaxReplicas(ctx, s)
+		e.resizer.startSetMaxReplicas(ctx, s)
 	case plan.Evict:
-		if len(s.Drained) > 0 { // which takes time that the other evictions do not have to wait
-			e.startEvictions(ctx, []plan.Evict{s})
+		if len(s.Drained) > 0 { // Draining takes time, and the other evictions must not wait for it.
+			e.evictor.start(ctx, []plan.Evict{s})
 			return nil
 		}
-		all.evictions = append(all.evictions, s)
+		run.evictions = append(run.evictions, s)
 	case plan.Bind:
-		all.binds = append(all.binds, s)
+		run.binds = append(run.binds, s)
 	case plan.TerminateNode:
-		all.terminations[s.Group] = append(all.terminations[s.Group], s)
+		run.terminations[s.Group] = append(run.terminations[s.Group], s)
 	default:
 		return fmt.Errorf("execute plan: unknown step %s", step.Kind())
 	}
@@ -183,114 +148,79 @@ func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, all
 }
 
 // executeUpdate sets a condition of a CapacityRequest that does not have it yet.
-func (e *Executor) executeUpdate(ctx, callCtx context.Context, s plan.UpdateCapacityRequest, all *planned) error {
-	r := e.Cache.Request(s.Namespace, s.Request)
+func (e *Executor) executeUpdate(ctx, callCtx context.Context, s plan.UpdateCapacityRequest, run *execution) error {
+	r := e.cache.Request(s.Namespace, s.Request)
 	switch {
 	case r == nil || isTrue(r, string(s.State)):
 		return nil
-	case e.isBinding(string(r.Spec.Gang.UID)):
-		all.unfinished[r.Spec.Gang.UID] = true // the bind may fail, and the gang needs its nodes then
+	case e.binder.isBinding(string(r.Spec.Gang.UID)):
+		run.unfinished[r.Spec.Gang.UID] = true // The bind may fail, and then the gang still needs its nodes.
 		return nil
-	case s.State != plan.RequestReady && e.needsWithdrawal(r):
-		e.startWithdrawal(ctx, r, s)
-		all.unfinished[r.Spec.Gang.UID] = true
+	case s.State != plan.RequestReady && e.launcher.needsWithdrawal(r):
+		e.launcher.startWithdrawal(ctx, r, s)
+		run.unfinished[r.Spec.Gang.UID] = true
 		return nil
 	}
 	done := false
 	_, err := e.attempt("update "+s.Namespace+"/"+s.Request, func() (err error) {
-		done, err = e.updateRequest(callCtx, r, s)
+		done, err = e.requestStatus.update(callCtx, r, s)
 		return err
 	})
-	all.unfinished[r.Spec.Gang.UID] = !done
+	run.unfinished[r.Spec.Gang.UID] = !done
 	return err
 }
 
-// Reconcile continues work that a previous leader or a failed attempt left open: launches (with the same
-// client tokens), terminations, annotations, and the deletion of old CapacityRequests.
+// attempt carries out a step that Execute waits for, unless it backs off after a failure. If the step fails, attempt
+// returns how long it backs off.
+func (e *Executor) attempt(key string, step func() error) (wait time.Duration, err error) {
+	if e.failedSteps.backsOff(key, e.now()) {
+		return 0, nil
+	}
+	err = guard.Run(key, step)
+	wait = e.failedSteps.record(key, err, e.now())
+	if wait > 0 {
+		err = fmt.Errorf("%w; trying again in %s", err, wait)
+	}
+	return wait, err
+}
+
+// Reconcile starts the work that follows from the cache instead of a plan. It continues what a previous leader or a
+// failed attempt has left unfinished, and removes what is no longer needed.
 func (e *Executor) Reconcile(ctx context.Context) {
-	e.deleteExpiredRequests(ctx)
-	e.saveObservations(ctx)
-	e.clearFieldConflicts(ctx)
-	e.protectNodes(ctx)
-	e.clearSuspensionAnnotations(ctx)
-	e.recreateDeletedClusters(ctx)
-	e.deleteUnusedHolders(ctx)
-	e.matchDesiredSizes(ctx)
-	for _, r := range e.Cache.OpenRequests() {
-		if isTrue(r, v1alpha1.ConditionFailed) {
-			e.startUnlessRunning(launchKey(r), func() { e.releaseRequest(ctx, r, r.Status.Nodes) })
-			continue
-		}
-		e.startLaunch(ctx, r)
+	e.requests.deleteExpired(ctx)
+	e.store.saveIfChanged(ctx)
+	e.conflicts.clearEnded(ctx)
+	e.protector.reconcile(ctx)
+	e.suspender.clearAnnotations(ctx)
+	e.suspender.recreateDeletedClusters(ctx)
+	e.holders.deleteUnused(ctx)
+	if !e.launcher.hasOrphanLaunch() { // No request says which node group such a launch is changing.
+		e.sizes.correctAll(ctx)
 	}
+	e.launcher.continueOpenRequests(ctx)
 }
 
-// startUnlessRunning runs work in the background, unless work with the same key is running or backs off after a panic.
-func (e *Executor) startUnlessRunning(key string, work func()) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.running == nil {
-		e.running, e.panicked = map[string]bool{}, failures{}
-	}
-	if e.isBusy(key) {
-		return
-	}
-	e.running[key] = true
-	e.background.Go(func() {
-		err := guard.Run(key, func() error {
-			work()
-			return nil
-		})
-		var now time.Time
-		if err != nil {
-			now = e.Now()
-		}
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		delete(e.running, key)
-		e.panicked.record(key, err, now)
-	})
+// RestoreState puts the state of the previous leader into the cache. It must be called before the first plan is made.
+func (e *Executor) RestoreState(ctx context.Context) error { return e.store.restore(ctx) }
+
+// RemoveDrainingTaints removes the taints of terminations that a previous leader has not finished. It must be called
+// before the first plan is executed.
+func (e *Executor) RemoveDrainingTaints(ctx context.Context) error {
+	return e.terminator.removeLeftoverTaints(ctx)
 }
 
-// isBusy reports whether startUnlessRunning would skip work with this key. The caller holds mu.
-func (e *Executor) isBusy(key string) bool {
-	_, panicked := e.panicked[key]
-	return e.running[key] || panicked && e.panicked.backsOff(key, e.Now())
+// WatchInterruptions taints the nodes of instances that the cloud is going to terminate, until ctx is done. Unlike the
+// other methods, it runs beside the execution of plans.
+func (e *Executor) WatchInterruptions(ctx context.Context, source cloud.InterruptionSource) error {
+	e.interruptions.watch(ctx, source)
+	return nil
 }
+
+// SetSnapshot passes the snapshot of the next plan, by which the names of queues and nodes in texts are recognized.
+func (e *Executor) SetSnapshot(s *snapshot.Snapshot) { e.readers.snapshot.Store(s) }
+
+// RequeueAfter returns when Execute has to be called again for a write that it has postponed, or 0 if there is none.
+func (e *Executor) RequeueAfter() time.Duration { return e.reporter.requeueAfter() }
 
 // Wait returns when no background work is running.
-func (e *Executor) Wait() { e.background.Wait() }
-
-// RetryBackoff returns the pauses between the attempts of a call that has to succeed eventually. They have jitter, so
-// that calls which the cloud has throttled together are not repeated together.
-func RetryBackoff() wait.Backoff {
-	return wait.Backoff{Duration: 500 * time.Millisecond, Factor: 2, Jitter: 0.2, Steps: 1 << 30, Cap: 20 * time.Second}
-}
-
-// retry calls f until it succeeds, and logs each error with message. It returns false if ctx is done first.
-func (e *Executor) retry(ctx context.Context, f func() error, message string, keysAndValues ...any) bool {
-	for pauses := RetryBackoff(); ; {
-		err := guard.Run(message, f)
-		if err == nil {
-			return true
-		}
-		if ctx.Err() == nil {
-			e.Log.Error(err, message, keysAndValues...)
-		}
-		if !clock.Sleep(ctx, pauses.Step()) {
-			return false
-		}
-	}
-}
-
-// event records an event on an object; kind is Normal or Warning.
-func (e *Executor) event(o snapshot.ObjectRef, kind, reason, message string) {
-	e.Events.Event(&corev1.ObjectReference{
-		APIVersion: o.APIVersion,
-		Kind:       o.Kind,
-		Namespace:  o.Namespace,
-		Name:       o.Name,
-		UID:        types.UID(o.UID),
-	},
-		kind, reason, e.readers.event(o, reason, message))
-}
+func (e *Executor) Wait() { e.tasks.wait() }

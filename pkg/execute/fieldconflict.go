@@ -14,40 +14,53 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
-	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// checkFieldConflict checks whether another client has changed a field since capmgr wrote it. The first such
-// change may be overwritten, and is recorded in annotations. After the second one, capmgr pauses its
-// writes: two controllers would overwrite each other forever.
-func (e *Executor) checkFieldConflict(
-	ctx context.Context, w *workerGroup, gang snapshot.ObjectRef,
-	g plan.WorkerGroupRef, field string, value int, annotations map[string]string,
-) (paused bool, err error) {
-	current := w.cluster.GetAnnotations()
-	c := ray.ReadFieldConflict(current)
-	if c.Paused(e.Now()) {
+// conflictDetector notices when another client, such as a GitOps tool, keeps overwriting what capmgr writes into a
+// worker group. It then pauses capmgr's writes, because the two would overwrite each other forever.
+type conflictDetector struct {
+	*environment
+	ray        *rayClient
+	conditions conditionApplier
+}
+
+// fieldWrite is a change that capmgr is about to make to a worker group.
+type fieldWrite struct {
+	gang  snapshot.ObjectRef
+	group *workerGroup
+	// field is "replicas" or "maxReplicas", and current is its value before the change.
+	field   string
+	current int
+}
+
+// check finds out whether another client has changed a field since capmgr wrote it. The first such change may be
+// overwritten, and check adds a record of it to the annotations that the caller is going to write. After the second
+// change, check pauses the writes.
+func (d *conflictDetector) check(ctx context.Context, w fieldWrite, annotations map[string]string) (paused bool, err error) {
+	cluster := w.group.cluster
+	c := ray.ReadFieldConflict(cluster.GetAnnotations())
+	if c.Paused(d.now()) {
 		return true, nil
 	}
-	record, err := ray.ReadRecord(current)
+	record, err := ray.ReadRecord(cluster.GetAnnotations())
 	if err != nil {
 		return false, err
 	}
-	written := record[g.Name].Replicas
-	if field == "maxReplicas" {
-		written = record[g.Name].MaxReplicas
+	written := record[w.group.name].Replicas
+	if w.field == "maxReplicas" {
+		written = record[w.group.name].MaxReplicas
 	}
-	if written == nil || *written == value {
+	if written == nil || *written == w.current {
 		return false, nil
 	}
-	c = c.RecordWrite(lastWriter(w.cluster), fmt.Sprintf("spec.workerGroupSpecs[%s].%s", g.Name, field), e.Now().UTC())
-	if !c.Paused(e.Now()) {
+	c = c.RecordWrite(lastWriter(cluster), fmt.Sprintf("spec.workerGroupSpecs[%s].%s", w.group.name, w.field), d.now().UTC())
+	if !c.Paused(d.now()) {
 		annotations[v1alpha1.FieldConflictAnnotation] = c.String()
 		return false, nil
 	}
-	return true, e.pauseWrites(ctx, w, gang, c)
+	return true, d.pauseWrites(ctx, cluster, w.gang, c)
 }
 
 // lastWriter returns the field manager other than capmgr that wrote the worker groups last. Managed fields have
@@ -78,66 +91,66 @@ func lastWriter(u *unstructured.Unstructured) string {
 
 // pauseWrites records that capmgr does not write a cluster's worker groups for a while, as condition,
 // annotation and event.
-func (e *Executor) pauseWrites(
-	ctx context.Context, w *workerGroup, gang snapshot.ObjectRef, c ray.FieldConflict,
+func (d *conflictDetector) pauseWrites(
+	ctx context.Context, u *unstructured.Unstructured, gang snapshot.ObjectRef, c ray.FieldConflict,
 ) error {
-	cluster := refOf(w.cluster)
+	cluster := refOf(u)
 	// The condition comes first: without it, users could not see why nothing is written.
-	err := e.setFieldConflictCondition(ctx, cluster, metav1.ConditionTrue,
+	err := d.setCondition(ctx, cluster, metav1.ConditionTrue,
 		"AnotherWriter", fmt.Sprintf("%s also writes %s", c.Manager, c.Field))
 	if err != nil {
 		return err
 	}
 	var p jsonPatch
 	p.test("/metadata/uid", cluster.UID)
-	p.annotate(w.cluster.GetAnnotations(), map[string]string{v1alpha1.FieldConflictAnnotation: c.String()})
-	if err := e.patchWorkerGroup(ctx, w, p); err != nil {
+	p.annotate(u.GetAnnotations(), map[string]string{v1alpha1.FieldConflictAnnotation: c.String()})
+	if err := d.ray.patchAndAssume(ctx, u, p); err != nil {
 		return fmt.Errorf("record field conflict of %s with %s: %w", cluster, c.Manager, err)
 	}
 	message := fmt.Sprintf("%s overwrites %s; capmgr does not write the worker groups until %s. "+
 		"Let only one of the two own the field: see \"GitOps\" in capmgr's documentation",
 		c.Manager, c.Field, c.Until.UTC().Format("15:04:05 UTC"))
-	e.Log.Info("Pausing writes: another field manager owns worker groups",
+	d.log.Info("Pausing writes: another field manager owns worker groups",
 		"cluster", cluster.String(), "fieldManager", c.Manager, "field", c.Field, "until", c.Until)
-	e.event(cluster, "Warning", "FieldConflict", message)
+	d.event(cluster, "Warning", "FieldConflict", message)
 	if gang.UID != cluster.UID {
-		e.event(gang, "Warning", "FieldConflict", message)
+		d.event(gang, "Warning", "FieldConflict", message)
 	}
 	return nil
 }
 
-func (e *Executor) setFieldConflictCondition(
+func (d *conflictDetector) setCondition(
 	ctx context.Context, cluster snapshot.ObjectRef, status metav1.ConditionStatus, reason, message string,
 ) error {
 	current := metav1.Condition{Type: v1alpha1.ConditionFieldConflict, Status: status, Reason: reason, Message: message}
 	former := current
 	former.Type = marks.FormerConflictCondition
-	return e.applyConditions(ctx, cluster, marks.FieldManager, current, former)
+	return d.conditions.apply(ctx, cluster, current, former)
 }
 
-// clearFieldConflicts removes the record of conflicts that have ended.
-func (e *Executor) clearFieldConflicts(ctx context.Context) {
-	for _, cluster := range e.Cache.EndedFieldConflicts(e.Now()) {
-		e.startUnlessRunning("field conflict "+cluster.UID, func() {
-			if err := e.clearFieldConflict(ctx, cluster); err != nil && !isStale(err) && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to clear field-conflict annotation", "cluster", cluster.String())
+// clearEnded removes the record of conflicts that have ended.
+func (d *conflictDetector) clearEnded(ctx context.Context) {
+	for _, cluster := range d.cache.EndedFieldConflicts(d.now()) {
+		d.tasks.start("field conflict "+cluster.UID, func() {
+			if err := d.clear(ctx, cluster); err != nil && !isStale(err) && ctx.Err() == nil {
+				d.log.Error(err, "Failed to clear field-conflict annotation", "cluster", cluster.String())
 			}
 		})
 	}
 }
 
-func (e *Executor) clearFieldConflict(ctx context.Context, cluster snapshot.ObjectRef) error {
-	u, err := e.readObject(ctx, cluster)
+func (d *conflictDetector) clear(ctx context.Context, cluster snapshot.ObjectRef) error {
+	u, err := d.ray.read(ctx, cluster)
 	if err != nil {
 		return err
 	}
 	annotations := u.GetAnnotations()
 	c := ray.ReadFieldConflict(annotations)
-	if v1alpha1.Annotation(annotations, v1alpha1.FieldConflictAnnotation) == "" || !c.Ended(e.Now()) {
+	if v1alpha1.Annotation(annotations, v1alpha1.FieldConflictAnnotation) == "" || !c.Ended(d.now()) {
 		return nil
 	}
 	if c.Pauses > 0 || hasFieldConflict(u) {
-		err := e.setFieldConflictCondition(ctx, cluster, metav1.ConditionFalse,
+		err := d.setCondition(ctx, cluster, metav1.ConditionFalse,
 			"Quiet", "No other client has written the worker groups lately")
 		if err != nil {
 			return err
@@ -149,7 +162,7 @@ func (e *Executor) clearFieldConflict(ctx context.Context, cluster snapshot.Obje
 		v1alpha1.FieldConflictAnnotation:                     "",
 		v1alpha1.FormerKey(v1alpha1.FieldConflictAnnotation): "",
 	})
-	return e.patchWorkerGroup(ctx, &workerGroup{cluster: u}, p)
+	return d.ray.patchAndAssume(ctx, u, p)
 }
 
 // hasFieldConflict reports whether the condition for a conflict is true.
@@ -159,14 +172,4 @@ func hasFieldConflict(u *unstructured.Unstructured) bool {
 		m, ok := c.(map[string]any)
 		return ok && m["type"] == v1alpha1.ConditionFieldConflict && m["status"] == string(metav1.ConditionTrue)
 	})
-}
-
-func refOf(u *unstructured.Unstructured) snapshot.ObjectRef {
-	return snapshot.ObjectRef{
-		APIVersion: u.GetAPIVersion(),
-		Kind:       u.GetKind(),
-		Namespace:  u.GetNamespace(),
-		Name:       u.GetName(),
-		UID:        string(u.GetUID()),
-	}
 }

@@ -27,7 +27,9 @@ var errNotLeader = errors.New("this process is not the leader, or was paused for
 // leader that was paused does so for another RenewDeadline, because client-go counts from when it continues.
 type LeaderLease struct {
 	resourcelock.Interface
-	renewed atomic.Pointer[time.Time] // when the last renewal was sent; nil: this process was never the leader
+
+	// renewed is when the last successful renewal was sent. It is nil if this process was never the leader.
+	renewed atomic.Pointer[time.Time]
 }
 
 // NewLeaderLease returns the Lease of a configuration for this process.

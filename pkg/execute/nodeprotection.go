@@ -12,20 +12,36 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
 )
 
-// protectNodes keeps external autoscalers from removing nodes that have registered for an open request, and the other
-// nodes that its gang needs. They are empty until the last one is ready, and Karpenter removes empty nodes within
+// nodeProtector keeps external autoscalers from removing the nodes that have registered for an open request, and the
+// other nodes that its gang needs. They are empty until the last one is ready, and Karpenter removes empty nodes within
 // seconds.
-func (e *Executor) protectNodes(ctx context.Context) {
-	protected, wanted := e.Cache.ProtectedNodes(), maps.Clone(e.heldNodes)
-	if wanted == nil { // before the first plan, it is unknown which other nodes are needed
+type nodeProtector struct {
+	*environment
+	kube kubernetes.Interface
+
+	// held has the HeldNodes of the last plan. It is nil only before the first plan.
+	held map[string]string
+}
+
+// setHeld replaces the existing nodes that gangs need besides their new ones.
+func (p *nodeProtector) setHeld(nodes map[string]string) {
+	p.held = map[string]string{}
+	maps.Copy(p.held, nodes)
+}
+
+// reconcile adds and removes the annotations that protect nodes.
+func (p *nodeProtector) reconcile(ctx context.Context) {
+	protected, wanted := p.cache.ProtectedNodes(), maps.Clone(p.held)
+	if wanted == nil { // Before the first plan, it is unknown which other nodes are needed.
 		wanted = maps.Clone(protected)
 	}
-	for _, d := range e.Cache.PendingLaunches() {
+	for _, d := range p.cache.PendingLaunches() {
 		for _, node := range d.ArrivedNodes {
 			wanted[node] = keyOf(d.Request)
 		}
@@ -37,18 +53,18 @@ func (e *Executor) protectNodes(ctx context.Context) {
 		if protected[node] == request {
 			continue
 		}
-		e.startUnlessRunning("protect "+node, func() {
-			if err := e.setNodeProtection(ctx, node, request); err != nil && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to update scale-down protection annotations", "node", node, "request", request)
+		p.tasks.start("protect "+node, func() {
+			if err := p.setProtection(ctx, node, request); err != nil && ctx.Err() == nil {
+				p.log.Error(err, "Failed to update scale-down protection annotations", "node", node, "request", request)
 			}
 		})
 	}
 }
 
-// setNodeProtection protects a node for a request; "" removes the protection. If the node has changed
-// meanwhile, the next call tries again.
-func (e *Executor) setNodeProtection(ctx context.Context, name, request string) error {
-	nodes := e.Kube.CoreV1().Nodes()
+// setProtection protects a node for a request, or removes its protection if request is empty. If the node has changed
+// meanwhile, the next call of reconcile tries again.
+func (p *nodeProtector) setProtection(ctx context.Context, name, request string) error {
+	nodes := p.kube.CoreV1().Nodes()
 	n, err := nodes.Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil
@@ -70,8 +86,8 @@ func (e *Executor) setNodeProtection(ctx context.Context, name, request string) 
 	return nil
 }
 
-// protectionAnnotations returns the annotations to change; nil removes one. Only annotations that capmgr added are
-// removed.
+// protectionAnnotations returns the annotations to patch, in which nil removes one. Only annotations that capmgr has
+// added are removed.
 func protectionAnnotations(n *corev1.Node, request string) map[string]any {
 	added, changes := marks.AddedAnnotations(n.Annotations), map[string]any{}
 	for _, key := range marks.ProtectionRecords() {

@@ -18,7 +18,6 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -36,7 +35,7 @@ func panickingAPIServer(verb, resource string, objects ...runtime.Object) *fake.
 	return kube
 }
 
-func executeAndWait(t *testing.T, e *execute.Executor, p *plan.Plan) {
+func executeAndWait(t *testing.T, e *testExecutor, p *plan.Plan) {
 	t.Helper()
 	if err := e.Execute(t.Context(), p); err != nil {
 		t.Fatal(err)
@@ -148,7 +147,7 @@ func TestPanicInResize(t *testing.T) {
 		panics, replicas int
 	}{{0, 1, 1}, {14 * time.Second, 1, 1}, {time.Second, 2, 1}, {29 * time.Second, 2, 1}, {time.Second, 2, 2}} {
 		s.advance(step.after)
-		executeAndWait(t, s.Executor, &plan.Plan{Steps: []plan.Step{resize(1, 2)}})
+		executeAndWait(t, s.testExecutor, &plan.Plan{Steps: []plan.Step{resize(1, 2)}})
 		replicas := int(*s.cluster(t).Spec.WorkerGroupSpecs[1].Replicas)
 		if panics != step.panics || replicas != step.replicas {
 			t.Fatalf("at %s: got %d panics and %d replicas, want %+v", s.clock(), panics, replicas, step)

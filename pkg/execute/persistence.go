@@ -21,39 +21,43 @@ import (
 // savedStateKey is the key in the ConfigMap.
 const savedStateKey = "state.json"
 
-// savedState is the state as it was last read from or written to the ConfigMap.
-type savedState struct {
+// stateStore keeps in a ConfigMap what the next leader has to know and no other object records.
+type stateStore struct {
+	*environment
+	kube      kubernetes.Interface
+	configMap types.NamespacedName
+
 	mu    sync.Mutex
-	state state.SavedState
+	saved state.SavedState
 }
 
-func (s *savedState) get() state.SavedState {
+// lastSaved returns the state as it was last read from the ConfigMap or written to it.
+func (s *stateStore) lastSaved() state.SavedState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.state
+	return s.saved
 }
 
-func (s *savedState) set(saved state.SavedState) {
+func (s *stateStore) setLastSaved(saved state.SavedState) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.state = saved
+	s.saved = saved
 }
 
-// RestoreState puts the state of the previous leader into the cache. It must be called before the first plan
-// is made. It retries until the ConfigMap can be read, because without it the limit on new nodes per hour would
-// not hold; missing permission is an error.
-func (e *Executor) RestoreState(ctx context.Context) error {
+// restore puts the state of the previous leader into the cache. It retries until the ConfigMap can be read, because the
+// limit on new nodes per hour would not hold without it. Only a missing permission is an error.
+func (s *stateStore) restore(ctx context.Context) error {
 	for pauses := RetryBackoff(); ; {
-		saved, err := ReadSavedState(log.IntoContext(ctx, e.Log), e.Kube, e.StateConfigMap)
+		saved, err := ReadSavedState(log.IntoContext(ctx, s.log), s.kube, s.configMap)
 		if err == nil {
-			e.saved.set(saved)
-			e.Cache.Restore(saved)
+			s.setLastSaved(saved)
+			s.cache.Restore(saved)
 			return nil
 		}
 		if apierrors.IsForbidden(err) {
 			return err
 		}
-		e.Log.Error(err, "Failed to read state ConfigMap; will retry")
+		s.log.Error(err, "Failed to read state ConfigMap; will retry")
 		if !clock.Sleep(ctx, pauses.Step()) {
 			return ctx.Err()
 		}
@@ -80,7 +84,8 @@ func ReadSavedState(
 	return saved, nil
 }
 
-// readFormerState reads the ConfigMap of the versions before this one had its name. It stays as it is, for a rollback.
+// readFormerState reads the ConfigMap that earlier versions wrote under another name. That ConfigMap is never changed,
+// so that a rollback still finds it.
 func readFormerState(
 	ctx context.Context, kube kubernetes.Interface, name types.NamespacedName,
 ) (state.SavedState, error) {
@@ -91,7 +96,7 @@ func readFormerState(
 	name.Name = prefix + "-memory"
 	object, err := kube.CoreV1().ConfigMaps(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{})
 	switch {
-	case apierrors.IsNotFound(err), apierrors.IsForbidden(err): // roles of versions in between do not name it
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err): // Newer roles do not allow reading it.
 		return state.SavedState{}, nil
 	case err != nil:
 		return state.SavedState{}, fmt.Errorf("get ConfigMap %s: %w", name, err)
@@ -99,23 +104,23 @@ func readFormerState(
 	return state.ParseFormerState(object.Data["memory.json"]), nil
 }
 
-// saveState persists the current state for the next leader.
-func (e *Executor) saveState(ctx context.Context) error {
-	configMaps := e.Kube.CoreV1().ConfigMaps(e.StateConfigMap.Namespace)
+// save persists the current state for the next leader.
+func (s *stateStore) save(ctx context.Context) error {
+	configMaps := s.kube.CoreV1().ConfigMaps(s.configMap.Namespace)
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
-		object, err := configMaps.Get(ctx, e.StateConfigMap.Name, metav1.GetOptions{})
+		object, err := configMaps.Get(ctx, s.configMap.Name, metav1.GetOptions{})
 		if err != nil && !apierrors.IsNotFound(err) {
 			return err
 		}
 		missing := err != nil
-		saved := e.Cache.SavedState(e.Now())
+		saved := s.cache.SavedState(s.now())
 		text, err := saved.Encode()
 		if err != nil {
 			return err
 		}
 		if missing {
 			_, err = configMaps.Create(ctx, &corev1.ConfigMap{
-				ObjectMeta: metav1.ObjectMeta{Namespace: e.StateConfigMap.Namespace, Name: e.StateConfigMap.Name},
+				ObjectMeta: metav1.ObjectMeta{Namespace: s.configMap.Namespace, Name: s.configMap.Name},
 				Data:       map[string]string{savedStateKey: text},
 			}, metav1.CreateOptions{})
 		} else {
@@ -124,24 +129,24 @@ func (e *Executor) saveState(ctx context.Context) error {
 			_, err = configMaps.Update(ctx, object, metav1.UpdateOptions{})
 		}
 		if err == nil {
-			e.saved.set(saved)
+			s.setLastSaved(saved)
 		}
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("write ConfigMap %s: %w", e.StateConfigMap, err)
+		return fmt.Errorf("write ConfigMap %s: %w", s.configMap, err)
 	}
 	return nil
 }
 
-// saveObservations persists what was observed of nodes and gangs, if it has changed.
-func (e *Executor) saveObservations(ctx context.Context) {
-	if e.Cache.IsSaved(e.saved.get(), e.Now()) {
+// saveIfChanged saves the state in the background if it differs from what the ConfigMap has.
+func (s *stateStore) saveIfChanged(ctx context.Context) {
+	if s.cache.IsSaved(s.lastSaved(), s.now()) {
 		return
 	}
-	e.startUnlessRunning("save state", func() {
-		if err := e.saveState(ctx); err != nil && ctx.Err() == nil {
-			e.Log.Error(err, "Failed to persist what was observed of nodes and gangs")
+	s.tasks.start("save state", func() {
+		if err := s.save(ctx); err != nil && ctx.Err() == nil {
+			s.log.Error(err, "Failed to persist what was observed of nodes and gangs")
 		}
 	})
 }

@@ -19,14 +19,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
 var stateConfigMap = types.NamespacedName{Namespace: "capmgr-system", Name: "capmgr-state"}
 
 // newLimitedExecutor returns an executor with maxNewNodesPerHour that persists its state.
-func newLimitedExecutor(t *testing.T, kube *fake.Clientset) *execute.Executor {
+func newLimitedExecutor(t *testing.T, kube *fake.Clientset) *testExecutor {
 	t.Helper()
 	config, most := configuration(), int32(10)
 	config.Limits.MaxNewNodesPerHour = &most

@@ -6,16 +6,17 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
@@ -32,13 +33,25 @@ const (
 	conditionDelay = time.Second
 )
 
+// podConditionWriter sets the condition PodScheduled=False on pending pods.
+//
+// Cluster Autoscaler and Karpenter add nodes for every pod with the reason Unschedulable. A pod therefore gets that
+// reason only while a request to one of them is open for it, unless the configuration says that neither of them runs.
+type podConditionWriter struct {
+	*environment
+	kube kubernetes.Interface
+
+	// delayed has the conditions of the last plan that are written after conditionDelay.
+	delayed atomic.Pointer[[]podScheduled]
+}
+
 // podScheduled is the condition PodScheduled=False that a pending pod must have.
 type podScheduled struct {
 	pod           *corev1.Pod
 	reason        string
 	message       string
 	nominatedNode string
-	details       *plan.Details // nil: none
+	details       *plan.Details
 }
 
 func (s podScheduled) isSet() bool {
@@ -47,24 +60,23 @@ func (s podScheduled) isSet() bool {
 		s.pod.Status.NominatedNodeName == s.nominatedNode
 }
 
-// updatePodConditions sets PodScheduled on pending pods. Cluster Autoscaler and Karpenter add nodes for pods
-// with the reason Unschedulable, so only those get it for which a request to them is open, unless the
-// configuration says that neither runs. With the condition, a preemptor gets its nominated node.
-func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Status, nominations map[string]string) {
-	unschedulable := e.unschedulablePods()
+// submit writes the conditions that have changed in the background, at once if an autoscaler acts on them. Together
+// with its condition, a preemptor gets its nominated node.
+func (w *podConditionWriter) submit(ctx context.Context, statuses []*plan.Status, nominations map[string]string) {
+	unschedulable := w.unschedulablePods()
 	var urgent, others []podScheduled
 	for _, uid := range slices.Sorted(maps.Keys(unschedulable)) {
 		urgent = append(urgent, unschedulable[uid])
 	}
-	for _, s := range e.otherPendingPods(statuses) {
+	for _, s := range w.otherPendingPods(statuses) {
 		s.nominatedNode = nominations[string(s.pod.UID)]
 		switch c := state.PodScheduledCondition(s.pod); {
 		case unschedulable[s.pod.UID].pod != nil:
-		case e.Cache.MarksUnschedulable():
+		case w.cache.MarksUnschedulable():
 			s.reason, s.message = corev1.PodReasonUnschedulable, s.reason+": "+s.message
 			others = append(others, s)
 		case c != nil && c.Reason == corev1.PodReasonUnschedulable:
-			// autoscalers add nodes for it until that is replaced
+			// Autoscalers add nodes for the pod until that reason is replaced.
 			urgent = append(urgent, s)
 		default:
 			others = append(others, s)
@@ -72,46 +84,46 @@ func (e *Executor) updatePodConditions(ctx context.Context, statuses []*plan.Sta
 	}
 	urgent = slices.DeleteFunc(urgent, podScheduled.isSet)
 	if len(urgent) > 0 {
-		e.startUnlessRunning("conditions for autoscalers", func() { e.setPodsScheduled(ctx, urgent) })
+		w.tasks.start("conditions for autoscalers", func() { w.writeAll(ctx, urgent) })
 	}
 	others = slices.DeleteFunc(others, podScheduled.isSet)
-	e.delayedConditions.Store(&others)
+	w.delayed.Store(&others)
 	if len(others) > 0 {
-		e.startUnlessRunning("pod conditions", func() {
+		w.tasks.start("pod conditions", func() {
 			if clock.Sleep(ctx, conditionDelay) {
-				latest := *e.delayedConditions.Load()
-				e.setPodsScheduled(ctx, slices.DeleteFunc(slices.Clone(latest), func(s podScheduled) bool {
-					return e.Cache.Pod(s.pod.UID) == nil
+				latest := *w.delayed.Load()
+				w.writeAll(ctx, slices.DeleteFunc(slices.Clone(latest), func(s podScheduled) bool {
+					return w.cache.Pod(s.pod.UID) == nil
 				}))
 			}
 		})
 	}
 }
 
-func (e *Executor) setPodsScheduled(ctx context.Context, updates []podScheduled) {
+func (w *podConditionWriter) writeAll(ctx context.Context, updates []podScheduled) {
 	for _, s := range updates[:min(len(updates), maxConditionUpdates)] {
 		pod := s.pod.Namespace + "/" + s.pod.Name
-		err := guard.Run("set the condition of pod "+pod, func() error { return e.setPodScheduled(ctx, s) })
+		err := guard.Run("set the condition of pod "+pod, func() error { return w.write(ctx, s) })
 		if err != nil && ctx.Err() == nil {
-			e.Log.Error(err, "Failed to update pod condition", "pod", pod)
+			w.log.Error(err, "Failed to update pod condition", "pod", pod)
 		}
 	}
 }
 
 // unschedulablePods returns the pods for which an external autoscaler has to add nodes.
-func (e *Executor) unschedulablePods() map[types.UID]podScheduled {
+func (w *podConditionWriter) unschedulablePods() map[types.UID]podScheduled {
 	out := map[types.UID]podScheduled{}
-	launches := e.Cache.PendingLaunches()
+	launches := w.cache.PendingLaunches()
 	if len(launches) == 0 {
 		return out
 	}
-	vacated := e.Cache.NodesWithTerminatingPods()
+	vacated := w.cache.NodesWithTerminatingPods()
 	for _, d := range launches {
-		if !e.Cache.Traits(d.Nodes.NodeGroup).WatchesPods {
+		if !w.cache.Traits(d.Nodes.NodeGroup).WatchesPods {
 			continue
 		}
 		for _, ref := range d.Nodes.Pods {
-			pod := e.Cache.Pod(ref.UID)
+			pod := w.cache.Pod(ref.UID)
 			if pod == nil {
 				continue
 			}
@@ -138,12 +150,12 @@ func (e *Executor) unschedulablePods() map[types.UID]podScheduled {
 
 // otherPendingPods returns the conditions that follow from scheduling statuses. Pods of a gang get one only if the
 // configuration uses unschedulable pods, or to replace the reason Unschedulable of another scheduler.
-func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
+func (w *podConditionWriter) otherPendingPods(statuses []*plan.Status) []podScheduled {
 	replace := map[types.UID]*corev1.Pod{}
-	for _, pod := range e.Cache.PodsForAutoscalers() {
+	for _, pod := range w.cache.PodsForAutoscalers() {
 		replace[pod.UID] = pod
 	}
-	all := e.Cache.UsesUnschedulablePods() || e.Cache.MarksUnschedulable()
+	all := w.cache.UsesUnschedulablePods() || w.cache.MarksUnschedulable()
 	var out []podScheduled
 	add := func(s podScheduled) {
 		out = append(out, s)
@@ -151,9 +163,9 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 	}
 	for _, st := range statuses {
 		switch {
-		case st.Provisional && !e.Cache.MarksUnschedulable():
+		case st.Provisional && !w.cache.MarksUnschedulable():
 		case st.Gang.Kind == "Pod":
-			for _, pod := range e.podsWithStatus(st) {
+			for _, pod := range w.podsWithStatus(st) {
 				add(podScheduled{
 					pod:     pod,
 					reason:  string(st.Reason),
@@ -169,7 +181,7 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 			if st.Reason == plan.Running {
 				s.reason, s.message = reasonWaiting, fmt.Sprintf("%s is running without this pod", st.Gang)
 			}
-			for _, pod := range e.Cache.PendingPods(types.UID(st.Gang.UID)) {
+			for _, pod := range w.cache.PendingPods(types.UID(st.Gang.UID)) {
 				s.pod = pod
 				if all || replace[pod.UID] != nil {
 					add(s)
@@ -189,13 +201,13 @@ func (e *Executor) otherPendingPods(statuses []*plan.Status) []podScheduled {
 
 // podsWithStatus returns the pods that have the status of a waiting gang in their condition, because it is named after
 // a pod: that pod, and the workers of a leader.
-func (e *Executor) podsWithStatus(s *plan.Status) (pods []*corev1.Pod) {
+func (w *podConditionWriter) podsWithStatus(s *plan.Status) (pods []*corev1.Pod) {
 	if !s.Pending() {
 		return nil
 	}
 	uids := []string{s.Gang.UID}
 	if s.Controller.UID != "" && s.Controller.APIVersion != "apps/v1" {
-		if g := e.Cache.Gang(s.Gang.GangID()); g != nil {
+		if g := w.cache.Gang(s.Gang.GangID()); g != nil {
 			uids = uids[:0]
 			for _, p := range g.Members {
 				uids = append(uids, p.UID)
@@ -203,7 +215,7 @@ func (e *Executor) podsWithStatus(s *plan.Status) (pods []*corev1.Pod) {
 		}
 	}
 	for _, uid := range uids {
-		if pod := e.Cache.Pod(types.UID(uid)); pod != nil {
+		if pod := w.cache.Pod(types.UID(uid)); pod != nil {
 			pods = append(pods, pod)
 		}
 	}
@@ -218,14 +230,14 @@ func messageWithStart(s plan.Status) string {
 	return statusMessage(s)
 }
 
-// setPodScheduled writes the condition unless the pod has changed since: it may be bound by now.
-func (e *Executor) setPodScheduled(ctx context.Context, s podScheduled) error {
-	var nominatedNode any // null removes it
+// write writes a condition unless the pod has changed since it was read, because it may be bound by now.
+func (w *podConditionWriter) write(ctx context.Context, s podScheduled) error {
+	var nominatedNode any // A null removes the field.
 	if s.nominatedNode != "" {
 		nominatedNode = s.nominatedNode
 	}
 	metadata := map[string]any{"uid": s.pod.UID, "resourceVersion": s.pod.ResourceVersion}
-	// the API server also takes annotations with a status
+	// The API server accepts annotations in a patch of the status.
 	if s.details != nil || s.pod.Annotations[v1alpha1.DetailsAnnotation] != "" {
 		metadata["annotations"] = map[string]any{v1alpha1.DetailsAnnotation: detailsValue(s.details)}
 	}
@@ -236,37 +248,16 @@ func (e *Executor) setPodScheduled(ctx context.Context, s podScheduled) error {
 			Status:             corev1.ConditionFalse,
 			Reason:             s.reason,
 			Message:            s.message,
-			LastTransitionTime: metav1.NewTime(e.Now()),
+			LastTransitionTime: metav1.NewTime(w.now()),
 		}}},
 	})
 	if err != nil {
 		return fmt.Errorf("encode condition: %w", err)
 	}
-	_, err = e.Kube.CoreV1().Pods(s.pod.Namespace).Patch(ctx, s.pod.Name,
+	_, err = w.kube.CoreV1().Pods(s.pod.Namespace).Patch(ctx, s.pod.Name,
 		types.StrategicMergePatchType, data, metav1.PatchOptions{}, "status")
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 		return err
 	}
 	return nil
-}
-
-// maxPodEvents is how many pods of a gang get an event. The recorder drops events if there are too many at once.
-const maxPodEvents = 8
-
-// reportFailedScheduling records kube-scheduler's event on the waiting pods of a gang. Autoscalers do not act on it.
-func (e *Executor) reportFailedScheduling(s plan.Status) {
-	pods := e.Cache.PendingPods(types.UID(s.Gang.UID))
-	if single := e.Cache.Pod(types.UID(s.Gang.UID)); single != nil {
-		pods = []*corev1.Pod{single}
-	}
-	for _, p := range pods[:min(len(pods), maxPodEvents)] {
-		ref := snapshot.ObjectRef{
-			APIVersion: "v1",
-			Kind:       "Pod",
-			Namespace:  p.Namespace,
-			Name:       p.Name,
-			UID:        string(p.UID),
-		}
-		e.event(ref, corev1.EventTypeWarning, "FailedScheduling", s.Sentence())
-	}
 }

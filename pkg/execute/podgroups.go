@@ -17,7 +17,7 @@ import (
 
 // setPodGroupConditions writes a status to the conditions of a PodGroup. An annotation would require the permission to
 // change PodGroups. PodGroupInitiallyScheduled is what kube-scheduler sets: once it is True, it remains so.
-func (e *Executor) setPodGroupConditions(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
+func (w *gangStatusWriter) setPodGroupConditions(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
 	scheduled := metav1.Condition{
 		Type:    v1alpha1.ConditionScheduled,
 		Status:  metav1.ConditionFalse,
@@ -38,7 +38,7 @@ func (e *Executor) setPodGroupConditions(ctx context.Context, o snapshot.ObjectR
 	}
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		pg := &schedulingv1beta1.PodGroup{}
-		err := e.Client.Get(ctx, client.ObjectKey{Namespace: o.Namespace, Name: o.Name}, pg)
+		err := w.client.Get(ctx, client.ObjectKey{Namespace: o.Namespace, Name: o.Name}, pg)
 		if err != nil || string(pg.UID) != o.UID {
 			return err
 		}
@@ -49,7 +49,7 @@ func (e *Executor) setPodGroupConditions(ctx context.Context, o snapshot.ObjectR
 			meta.SetStatusCondition(&pg.Status.Conditions, initially)
 		}
 		// The patch replaces the list of conditions, which others change as well.
-		return e.Client.Status().Patch(ctx, pg,
+		return w.client.Status().Patch(ctx, pg,
 			client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 	})
 	if client.IgnoreNotFound(err) != nil {

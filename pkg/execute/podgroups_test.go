@@ -20,9 +20,8 @@ import (
 func TestPodGroupConditions(t *testing.T) {
 	pg := &schedulingv1beta1.PodGroup{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}}
 	pg.Status.Conditions = []metav1.Condition{{Type: "OfAnotherClient", Status: metav1.ConditionTrue, Reason: "Kept"}}
-	e := &Executor{Events: &record.FakeRecorder{}, Cache: state.New(&v1alpha1.Config{}),
-		Client: fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).
-			WithStatusSubresource(pg).WithObjects(pg).Build()}
+	c := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithStatusSubresource(pg).WithObjects(pg).Build()
+	w := newGangStatusWriter(newEnvironment(Config{Events: &record.FakeRecorder{}, Cache: state.New(&v1alpha1.Config{})}), c)
 	s := plan.Status{
 		Gang: snapshot.ObjectRef{
 			APIVersion: "scheduling.k8s.io/v1beta1", Kind: "PodGroup", Namespace: "ml", Name: "train", UID: "u",
@@ -37,10 +36,10 @@ func TestPodGroupConditions(t *testing.T) {
 		{plan.WaitingForQuota, "False", "Scheduled"}, // it was evicted
 	} {
 		s.Reason, s.Message = step.reason, "because"
-		if err := e.writeStatus(t.Context(), s); err != nil {
+		if err := w.write(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
-		if err := e.Client.Get(t.Context(), client.ObjectKeyFromObject(pg), pg); err != nil {
+		if err := c.Get(t.Context(), client.ObjectKeyFromObject(pg), pg); err != nil {
 			t.Fatal(err)
 		}
 		scheduled := meta.FindStatusCondition(pg.Status.Conditions, v1alpha1.ConditionScheduled)
@@ -51,14 +50,14 @@ func TestPodGroupConditions(t *testing.T) {
 		}
 	}
 	s.Gang.UID, s.Reason = "of-deleted-group", plan.NoNodeFits
-	if err := e.writeStatus(t.Context(), s); err != nil {
+	if err := w.write(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	if err := e.Client.Get(t.Context(), client.ObjectKeyFromObject(pg), pg); err != nil {
+	if err := c.Get(t.Context(), client.ObjectKeyFromObject(pg), pg); err != nil {
 		t.Fatal(err)
 	}
-	c := meta.FindStatusCondition(pg.Status.Conditions, v1alpha1.ConditionScheduled)
-	if c.Reason != string(plan.WaitingForQuota) {
-		t.Errorf("got reason %s, which is that of a deleted PodGroup with the same name", c.Reason)
+	scheduled := meta.FindStatusCondition(pg.Status.Conditions, v1alpha1.ConditionScheduled)
+	if scheduled.Reason != string(plan.WaitingForQuota) {
+		t.Errorf("got reason %s, which is that of a deleted PodGroup with the same name", scheduled.Reason)
 	}
 }

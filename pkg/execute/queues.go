@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -21,17 +22,25 @@ import (
 // minQueueStatusInterval limits the writes of a queue's status, which changes with every bind.
 const minQueueStatusInterval = time.Second
 
-// reportQueues updates the queue statuses that have changed.
-func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus) {
-	if e.queueReported == nil {
-		e.queueReported = map[string]time.Time{}
-	}
-	now, claimed := e.Now(), e.Cache.ClaimedGPUsByQueue()
+// queueStatusWriter writes the status of Queues, at most once in minQueueStatusInterval for each of them.
+type queueStatusWriter struct {
+	*environment
+	client client.Client
+
+	// writtenAt has the queues whose status was written less than minQueueStatusInterval ago.
+	writtenAt map[string]time.Time
+	// postponed is true if the last plan has changed the status of one of these queues again.
+	postponed bool
+}
+
+// submit writes the statuses that have changed in the background.
+func (w *queueStatusWriter) submit(ctx context.Context, reports []plan.QueueStatus) {
+	now, claimed := w.now(), w.cache.ClaimedGPUsByQueue()
 	// Otherwise, deleted queues would stay until a restart.
-	maps.DeleteFunc(e.queueReported, func(_ string, at time.Time) bool { return now.Sub(at) >= minQueueStatusInterval })
-	e.queuesOutdated = false
+	maps.DeleteFunc(w.writtenAt, func(_ string, at time.Time) bool { return now.Sub(at) >= minQueueStatusInterval })
+	w.postponed = false
 	for _, r := range reports {
-		q := e.Cache.Queue(r.Name)
+		q := w.cache.Queue(r.Name)
 		if q == nil {
 			continue
 		}
@@ -39,26 +48,26 @@ func (e *Executor) reportQueues(ctx context.Context, reports []plan.QueueStatus)
 		if equality.Semantic.DeepEqual(status, q.Status) {
 			continue
 		}
-		if _, recent := e.queueReported[r.Name]; recent {
-			e.queuesOutdated = true
+		if _, recent := w.writtenAt[r.Name]; recent {
+			w.postponed = true
 			continue
 		}
-		e.queueReported[r.Name] = now
-		e.startUnlessRunning("queue "+r.Name, func() {
-			// An update, because a merge patch would keep resources that are no longer in the status.
+		w.writtenAt[r.Name] = now
+		w.tasks.start("queue "+r.Name, func() {
+			// This is an update, because a merge patch would keep resources that are no longer in the status.
 			updated := q.DeepCopy()
 			updated.Status = status
-			err := e.Client.Status().Update(ctx, updated)
+			err := w.client.Status().Update(ctx, updated)
 			if err != nil && !apierrors.IsConflict(err) && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to update queue status", "queue", q.Name)
+				w.log.Error(err, "Failed to update queue status", "queue", q.Name)
 			}
 		})
 	}
 }
 
-// RequeueAfter returns when Execute has to be called again for a write that it has put off, 0 if there is none.
-func (e *Executor) RequeueAfter() time.Duration {
-	if e.queuesOutdated {
+// requeueAfter returns the time until a postponed status may be written, or 0 if there is none.
+func (w *queueStatusWriter) requeueAfter() time.Duration {
+	if w.postponed {
 		return minQueueStatusInterval
 	}
 	return 0

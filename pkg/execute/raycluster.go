@@ -2,12 +2,7 @@ package execute
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,34 +10,28 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// staleError means that an object has changed since the plan was made.
-type staleError string
-
-// Error returns the difference.
-func (s staleError) Error() string { return string(s) }
-
-func stalef(format string, args ...any) error { return staleError(fmt.Sprintf(format, args...)) }
-
-// isStale reports whether an object has changed since the plan was made, or since it was read: the test of a
-// JSON patch fails with Invalid.
-func isStale(err error) bool {
-	var s staleError
-	return errors.As(err, &s) || apierrors.IsInvalid(err) || apierrors.IsConflict(err) || apierrors.IsNotFound(err)
+// rayClient reads and patches the objects of KubeRay. It treats them as unstructured data, which keeps the fields that
+// this version of capmgr does not know.
+type rayClient struct {
+	client client.Client
+	kube   kubernetes.Interface
+	cache  *state.Cache
 }
 
-// readObject gets a Ray object as unstructured data, which keeps fields that this version does not know.
-func (e *Executor) readObject(ctx context.Context, o snapshot.ObjectRef) (*unstructured.Unstructured, error) {
+// read gets an object from the API server. The error is stale if the object is gone, was replaced or is being deleted.
+func (c *rayClient) read(ctx context.Context, o snapshot.ObjectRef) (*unstructured.Unstructured, error) {
 	u := unstructuredRef(o)
-	err := e.Client.Get(ctx, client.ObjectKey{Namespace: o.Namespace, Name: o.Name}, u)
+	err := c.client.Get(ctx, client.ObjectKey{Namespace: o.Namespace, Name: o.Name}, u)
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, stalef("%s does not exist", o)
@@ -56,18 +45,11 @@ func (e *Executor) readObject(ctx context.Context, o snapshot.ObjectRef) (*unstr
 	return u, nil
 }
 
-// workerGroup is a worker group of a RayCluster as it is stored.
-type workerGroup struct {
-	cluster *unstructured.Unstructured
-	fields  map[string]any
-	path    string // JSON pointer to the group
-}
-
 // readWorkerGroup gets a worker group and checks that it is the one of the plan.
-func (e *Executor) readWorkerGroup(
+func (c *rayClient) readWorkerGroup(
 	ctx context.Context, cluster snapshot.ObjectRef, g plan.WorkerGroupRef,
 ) (*workerGroup, error) {
-	u, err := e.readObject(ctx, cluster)
+	u, err := c.read(ctx, cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -82,99 +64,40 @@ func (e *Executor) readWorkerGroup(
 	if !ok || fields["groupName"] != g.Name {
 		return nil, stalef("worker group %d of %s is not %s", g.Index, cluster, g.Name)
 	}
-	w := &workerGroup{u, fields, fmt.Sprintf("/spec/workerGroupSpecs/%d", g.Index)}
+	w := &workerGroup{cluster: u, name: g.Name, fields: fields, path: fmt.Sprintf("/spec/workerGroupSpecs/%d", g.Index)}
 	if hosts := max(1, w.integer("numOfHosts")); hosts != g.Hosts {
 		return nil, stalef("numOfHosts of %s of %s is %d, not %d", g.Name, cluster, hosts, g.Hosts)
 	}
 	return w, nil
 }
 
-// integer returns an integer field; 0 if it is not set.
-func (w *workerGroup) integer(field string) int {
-	n, _, _ := unstructured.NestedInt64(w.fields, field)
-	return int(n)
-}
-
-func (w *workerGroup) workersToDelete() []string {
-	names, _, _ := unstructured.NestedStringSlice(w.fields, "scaleStrategy", "workersToDelete")
-	return names
-}
-
-// guardedPatch returns a patch that fails if the cluster or the group was replaced.
-func (w *workerGroup) guardedPatch(g plan.WorkerGroupRef) jsonPatch {
-	var p jsonPatch
-	p.test("/metadata/uid", string(w.cluster.GetUID()))
-	p.test(w.path+"/groupName", g.Name)
-	return p
-}
-
-// setWorkersToDelete replaces workersToDelete if it has the value that was read.
-func (w *workerGroup) setWorkersToDelete(p *jsonPatch, names []string) {
-	strategy := w.path + "/scaleStrategy"
-	if _, ok := w.fields["scaleStrategy"]; !ok {
-		p.test(strategy, nil)
-		if len(names) > 0 {
-			p.set(strategy, map[string]any{"workersToDelete": names})
-		}
-		return
-	}
-	path := strategy + "/workersToDelete"
-	old := w.workersToDelete()
-	if old == nil {
-		p.test(path, nil)
-	} else {
-		p.test(path, old)
-	}
-	if !slices.Equal(old, names) {
-		p.set(path, names)
-	}
-}
-
-// setScaleGate adds or removes capmgr's scale gate. Those of other controllers remain.
-func (w *workerGroup) setScaleGate(p *jsonPatch, gated bool) {
-	old, _, _ := unstructured.NestedSlice(w.fields, "scaleStrategy", "scaleGate")
-	gates := marks.WithoutOwnGate(old)
-	if gated {
-		gates = append(gates, map[string]any{"type": v1alpha1.ScaleGateType})
-	}
-	if len(gates) == len(old) {
-		return
-	}
-	strategy := w.path + "/scaleStrategy"
-	if _, ok := w.fields["scaleStrategy"]; !ok {
-		p.test(strategy, nil)
-		p.set(strategy, map[string]any{"scaleGate": gates})
-		return
-	}
-	if old == nil {
-		p.test(strategy+"/scaleGate", nil)
-	} else {
-		p.test(strategy+"/scaleGate", old)
-	}
-	p.set(strategy+"/scaleGate", gates)
-}
-
-// patchWorkerGroup patches a RayCluster and puts the result into the cache.
-func (e *Executor) patchWorkerGroup(
-	ctx context.Context, w *workerGroup, p jsonPatch, options ...client.PatchOption,
-) error {
+// patch patches a Ray object, and returns the result.
+func (c *rayClient) patch(ctx context.Context, u *unstructured.Unstructured, p jsonPatch, options ...client.PatchOption) (*unstructured.Unstructured, error) {
 	data, err := p.encode()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	u := w.cluster.DeepCopy()
-	if err := e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data),
-		append(options, marks.FieldManager)...); err != nil {
-		return err
+	u = u.DeepCopy()
+	if err := c.client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), append(options, marks.FieldManager)...); err != nil {
+		return nil, err
 	}
-	e.Cache.AssumeCluster(u)
-	return nil
+	return u, nil
+}
+
+// patchAndAssume patches a Ray object. If that is a RayCluster, the next snapshot contains the result even if the
+// informer is late.
+func (c *rayClient) patchAndAssume(ctx context.Context, u *unstructured.Unstructured, p jsonPatch, options ...client.PatchOption) error {
+	patched, err := c.patch(ctx, u, p, options...)
+	if err == nil && patched.GetKind() == "RayCluster" {
+		c.cache.AssumeCluster(patched)
+	}
+	return err
 }
 
 // listClusterPods reads from the API server the pods that a RayCluster controls. Labels alone do not prove that: users
 // can write them.
-func (e *Executor) listClusterPods(ctx context.Context, cluster snapshot.ObjectRef) (map[string]*corev1.Pod, error) {
-	list, err := e.Kube.CoreV1().Pods(cluster.Namespace).List(ctx, metav1.ListOptions{
+func (c *rayClient) listClusterPods(ctx context.Context, cluster snapshot.ObjectRef) (map[string]*corev1.Pod, error) {
+	list, err := c.kube.CoreV1().Pods(cluster.Namespace).List(ctx, metav1.ListOptions{
 		LabelSelector: labels.Set{ray.ClusterLabel: cluster.Name}.String(),
 	})
 	if err != nil {
@@ -188,58 +111,4 @@ func (e *Executor) listClusterPods(ctx context.Context, cluster snapshot.ObjectR
 		}
 	}
 	return out, nil
-}
-
-// jsonPatch is a JSON patch (RFC 6902). If one of its tests fails, nothing is changed.
-type jsonPatch []jsonPatchOperation
-
-type jsonPatchOperation struct {
-	Op    string `json:"op"`
-	Path  string `json:"path"`
-	Value any    `json:"value"`
-}
-
-func (p *jsonPatch) test(path string, value any) {
-	*p = append(*p, jsonPatchOperation{"test", path, value})
-}
-
-// set adds or replaces a value.
-func (p *jsonPatch) set(path string, value any) {
-	*p = append(*p, jsonPatchOperation{"add", path, value})
-}
-
-// annotate changes annotations from current to wanted; "" removes one. Each changed annotation must still have its
-// current value.
-func (p *jsonPatch) annotate(current, wanted map[string]string) {
-	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
-		return current[key] == wanted[key]
-	})
-	if len(changed) == 0 {
-		return
-	}
-	if len(current) == 0 {
-		p.test("/metadata/annotations", nil)
-		p.set("/metadata/annotations", map[string]string{})
-	}
-	for _, key := range changed {
-		path := "/metadata/annotations/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key) // RFC 6901
-		if old, ok := current[key]; ok {
-			p.test(path, old)
-		} else {
-			p.test(path, nil)
-		}
-		if wanted[key] == "" {
-			*p = append(*p, jsonPatchOperation{"remove", path, nil})
-			continue
-		}
-		p.set(path, wanted[key])
-	}
-}
-
-func (p *jsonPatch) encode() ([]byte, error) {
-	data, err := json.Marshal(*p)
-	if err != nil {
-		return nil, fmt.Errorf("encode JSON patch: %w", err)
-	}
-	return data, nil
 }

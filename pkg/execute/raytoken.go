@@ -15,13 +15,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
-// RayToken returns the token that KubeRay made for the head of a RayCluster. capmgr may not read Secrets. It sends an
-// empty patch of the RayCluster as a dry run, and the admission policy capmgr-ray-tokens adds the token to the answer.
-func (e *Executor) RayToken(ctx context.Context, head ray.Head) (string, error) {
+// RayToken returns the token that KubeRay has created for the head of a RayCluster. capmgr may not read Secrets, so it
+// sends an empty patch of the RayCluster as a dry run, and the admission policy capmgr-ray-tokens adds the token to the
+// answer. This changes nothing, and standbys may call it too.
+func RayToken(ctx context.Context, c client.Client, head ray.Head) (string, error) {
 	rc := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: head.Namespace, Name: head.Name}}
 	rc.SetGroupVersionKind(rayv1.SchemeGroupVersion.WithKind("RayCluster"))
-	empty := fmt.Appendf(nil, `{"metadata":{"uid":%q}}`, head.UID) // fails for a new RayCluster of the same name
-	if err := e.Client.Patch(ctx, rc, client.RawPatch(types.MergePatchType, empty), client.DryRunAll); err != nil {
+	empty := fmt.Appendf(nil, `{"metadata":{"uid":%q}}`, head.UID) // This fails for a new RayCluster of the same name.
+	if err := c.Patch(ctx, rc, client.RawPatch(types.MergePatchType, empty), client.DryRunAll); err != nil {
 		return "", fmt.Errorf("%w: %w", gcs.NoCredentials("the API server does not return the token"), err)
 	}
 	encoded, ok := rc.Annotations[v1alpha1.RayTokenAnnotation]

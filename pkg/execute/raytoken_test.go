@@ -50,7 +50,7 @@ func TestRayToken(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := (&Executor{Client: patcher{answer: tc.answer}}).RayToken(t.Context(),
+			got, err := RayToken(t.Context(), patcher{answer: tc.answer},
 				ray.Head{UID: "train-uid", Namespace: "ml", Name: "train"})
 			message := gcs.Explain(err)
 			if got != tc.want || (err != nil) != (tc.wantErr != "") ||

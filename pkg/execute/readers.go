@@ -13,9 +13,6 @@ type readers struct {
 	hidden   map[*plan.Status]*plan.Status // by the status in the plan
 }
 
-// SetSnapshot passes the snapshot of the next plan, by which the names of queues and nodes in texts are recognized.
-func (e *Executor) SetSnapshot(s *snapshot.Snapshot) { e.readers.snapshot.Store(s) }
-
 // of returns the reader of the objects of a namespace.
 func (r *readers) of(namespace string) *plan.Reader {
 	return plan.ReaderOf(r.snapshot.Load(), namespace)

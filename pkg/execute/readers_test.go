@@ -12,7 +12,7 @@ import (
 
 func TestNamespacesReadOnlyTheirNames(t *testing.T) {
 	events := record.NewFakeRecorder(2)
-	e := &Executor{Events: events}
+	e := New(Config{Events: events})
 	e.SetSnapshot(&snapshot.Snapshot{Nodes: []*snapshot.Node{{Name: "secret-1"}}})
 	const text = "for job/red/secret"
 	blue := plan.Status{Gang: snapshot.ObjectRef{Namespace: "blue"}, Message: text, NextAction: text, Advice: text,

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -14,14 +13,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// updateRequest sets the state that a plan decided on. It returns false if the request is not in that state yet.
-func (e *Executor) updateRequest(
+// requestStatusWriter writes the status of CapacityRequests, and puts the result into the cache.
+type requestStatusWriter struct {
+	*environment
+	client client.Client
+}
+
+// update sets the state that a plan decided on. It returns false if the request is not in that state yet.
+func (w *requestStatusWriter) update(
 	ctx context.Context, r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest,
 ) (done bool, err error) {
 	if s.State != plan.RequestReady && !isTrue(r, v1alpha1.ConditionProvisioned) &&
@@ -30,9 +34,9 @@ func (e *Executor) updateRequest(
 		// instances of a partial launch.
 		return false, nil
 	}
-	e.reportFailure(r, s)
+	w.reportFailure(r, s)
 	change, conditions := RequestUpdate(r, s)
-	err = e.patchStatus(ctx, r, change, conditions...)
+	err = w.patch(ctx, r, change, conditions...)
 	if err != nil {
 		return false, err
 	}
@@ -40,16 +44,16 @@ func (e *Executor) updateRequest(
 	return true, nil
 }
 
-func (e *Executor) reportFailure(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) {
+func (w *requestStatusWriter) reportFailure(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) {
 	if s.State == plan.RequestFailed {
-		e.event(snapshot.ObjectRef{
+		request := snapshot.ObjectRef{
 			APIVersion: v1alpha1.GroupVersion.String(),
 			Kind:       "CapacityRequest",
 			Namespace:  r.Namespace,
 			Name:       r.Name,
 			UID:        string(r.UID),
-		},
-			"Warning", s.Reason, s.Message)
+		}
+		w.event(request, "Warning", s.Reason, s.Message)
 	}
 }
 
@@ -64,83 +68,50 @@ func closingConditions(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest
 			condition(v1alpha1.ConditionReleased, true, s.Reason, "The nodes are not reserved"),
 			condition(v1alpha1.ConditionReady, false, s.Reason, s.Message))
 	case plan.RequestReleased:
-		// Keeps whether the nodes became ready, with the latest reason.
+		// The condition still says whether the nodes became ready, but gets the latest reason.
 		conditions = append(conditions,
 			condition(v1alpha1.ConditionReady, isTrue(r, v1alpha1.ConditionReady), s.Reason, s.Message))
 	}
 	return conditions
 }
 
-func condition(kind string, is bool, reason, message string) metav1.Condition {
-	status := metav1.ConditionFalse
-	if is {
-		status = metav1.ConditionTrue
-	}
-	return metav1.Condition{Type: kind, Status: status, Reason: reason, Message: truncate(message)}
-}
-
-// truncate shortens a message to the length that the schema of CapacityRequests allows.
-func truncate(message string) string {
-	const maxLength = 1024
-	if len(message) <= maxLength {
-		return message
-	}
-	end := maxLength
-	for !utf8.RuneStart(message[end]) {
-		end--
-	}
-	return message[:end]
-}
-
 func isTrue(r *v1alpha1.CapacityRequest, condition string) bool {
 	return meta.IsStatusConditionTrue(r.Status.Conditions, condition)
 }
 
-// setStatus changes a request's status, and retries until that succeeds.
-func (e *Executor) setStatus(
+// patchUntilDone changes a request's status, and retries until that succeeds.
+func (w *requestStatusWriter) patchUntilDone(
 	ctx context.Context, r *v1alpha1.CapacityRequest,
 	change func(*v1alpha1.CapacityRequestStatus), conditions ...metav1.Condition,
 ) {
-	e.retry(ctx, func() error { return e.patchStatus(ctx, r, change, conditions...) },
+	w.tasks.retry(ctx, func() error { return w.patch(ctx, r, change, conditions...) },
 		"Failed to update CapacityRequest status; will retry", "request", keyOf(r))
 }
 
-// patchStatus changes the latest version of a request's status. A deleted request is not an error.
-func (e *Executor) patchStatus(
+// patch changes the latest version of a request's status. A deleted request is not an error.
+func (w *requestStatusWriter) patch(
 	ctx context.Context, r *v1alpha1.CapacityRequest,
 	change func(*v1alpha1.CapacityRequestStatus), conditions ...metav1.Condition,
 ) error {
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		latest := &v1alpha1.CapacityRequest{}
-		if err := e.Client.Get(ctx, client.ObjectKeyFromObject(r), latest); err != nil {
+		if err := w.client.Get(ctx, client.ObjectKeyFromObject(r), latest); err != nil {
 			return err
 		}
 		if latest.UID != r.UID {
 			return apierrors.NewNotFound(v1alpha1.GroupVersion.WithResource("capacityrequests").GroupResource(), r.Name)
 		}
-		SetRequestStatus(latest, e.Now(), change, conditions...)
-		if err := e.Client.Status().Update(ctx, latest); err != nil {
+		SetRequestStatus(latest, w.now(), change, conditions...)
+		if err := w.client.Status().Update(ctx, latest); err != nil {
 			return err
 		}
-		e.Cache.AssumeRequest(latest)
+		w.cache.AssumeRequest(latest)
 		return nil
 	})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("update status of CapacityRequest %s: %w", keyOf(r), err)
 	}
 	return nil
-}
-
-// deleteExpiredRequests deletes CapacityRequests that no decision reads again.
-func (e *Executor) deleteExpiredRequests(ctx context.Context) {
-	for _, r := range e.Cache.ExpiredRequests(e.Now()) {
-		e.startUnlessRunning("delete "+keyOf(r), func() {
-			err := e.Client.Delete(ctx, r.DeepCopy(), client.Preconditions{UID: &r.UID})
-			if client.IgnoreNotFound(err) != nil && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to delete expired CapacityRequest", "request", keyOf(r))
-			}
-		})
-	}
 }
 
 // groupStatus returns the status of one node group, and adds it if it is missing.
@@ -153,47 +124,9 @@ func groupStatus(st *v1alpha1.CapacityRequestStatus, group string) *v1alpha1.Nod
 	return &st.Nodes[k]
 }
 
-// acceptTimeout is how long a provider may take to accept a launch before the status reports it. Cluster Autoscaler
-// accepts one request every 10 seconds.
-const acceptTimeout = 2 * time.Minute
-
-// launchProgress is what the status of a request says about a pending launch.
-type launchProgress struct {
-	nodes   []string // that have registered
-	message string
-	reason  string // of the condition Ready
-}
-
-// recordProgress writes the progress of a pending launch if it differs from last, and returns what the status says now.
-func (e *Executor) recordProgress(ctx context.Context, r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest,
-	nodes []string, pending cloud.PendingError, last launchProgress,
-) launchProgress {
-	ready := launchingCondition
-	if pending.NotAccepted && e.Now().Sub(r.CreationTimestamp.Time) > acceptTimeout {
-		ready = condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonNotAccepted, pending.Message)
-	}
-	p := launchProgress{nodes, fmt.Sprintf("%d of %d nodes have registered", len(nodes), n.Count), ready.Reason}
-	if pending.Message != "" && (!pending.NotAccepted || p.reason == v1alpha1.ReasonNotAccepted) {
-		p.message += "; " + pending.Message
-	}
-	var conditions []metav1.Condition
-	if p.reason != last.reason { // the node groups of a request share the condition
-		conditions = append(conditions, ready)
-	} else if p.message == last.message && slices.Equal(nodes, last.nodes) {
-		return last
-	}
-	e.setStatus(ctx, r, func(st *v1alpha1.CapacityRequestStatus) {
-		group := groupStatus(st, n.NodeGroup)
-		// A node stays in the status after its deletion, so that the next plan finds it missing.
-		group.Instances = slices.Compact(slices.Sorted(slices.Values(slices.Concat(group.Instances, nodes))))
-		group.Message = truncate(p.message)
-	}, conditions...)
-	return p
-}
-
 var launchingCondition = condition(v1alpha1.ConditionReady, false, v1alpha1.ReasonRequested, "Nodes are being launched")
 
-// StatusChange changes fields of the status of a CapacityRequest; nil changes none.
+// StatusChange changes fields in the status of a CapacityRequest. It may be nil.
 type StatusChange = func(*v1alpha1.CapacityRequestStatus)
 
 // SetRequestStatus changes the status of a CapacityRequest in memory.
@@ -246,3 +179,5 @@ func NodesReturned() metav1.Condition {
 	return condition(v1alpha1.ConditionReleased, true, v1alpha1.ReasonNodesReturned,
 		"The launched instances on which no pods run are terminated")
 }
+
+func keyOf(r *v1alpha1.CapacityRequest) string { return r.Namespace + "/" + r.Name }

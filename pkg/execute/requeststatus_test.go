@@ -15,11 +15,7 @@ import (
 // A gang has one purchase at a time. The second one waits until the status of the first was updated.
 func TestOnePurchaseAtATime(t *testing.T) {
 	e, c := newExecutor(t, &fakeCloud{launches: 2})
-	if err := e.Execute(t.Context(), purchase(train, "team-a", 2)); err != nil {
-		t.Fatal(err)
-	}
-	e.Wait()
-	unavailable := true
+	unavailable := false
 	e.Client = interceptor.NewClient(c.(client.WithWatch), interceptor.Funcs{
 		SubResourceUpdate: func(
 			ctx context.Context, c client.Client, sub string, o client.Object, opts ...client.SubResourceUpdateOption,
@@ -29,6 +25,11 @@ func TestOnePurchaseAtATime(t *testing.T) {
 			}
 			return c.SubResource(sub).Update(ctx, o, opts...)
 		}})
+	if err := e.Execute(t.Context(), purchase(train, "team-a", 2)); err != nil {
+		t.Fatal(err)
+	}
+	e.Wait()
+	unavailable = true
 	next := plan.RequestedNodes{Group: "g5-a", Count: 2, Token: "another"}
 	p := &plan.Plan{Steps: []plan.Step{
 		plan.UpdateCapacityRequest{

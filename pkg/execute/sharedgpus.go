@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -27,15 +28,24 @@ const (
 	holderInterval = 250 * time.Millisecond
 )
 
-// holdGPUs creates the holders of the shared GPUs that pods get, and waits until all of them have their GPU: no pod of
-// a gang is bound before. It returns the GPUs by group, as the container runtime identifies them.
-func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
+// gpuHolders creates and deletes the pods that hold shared GPUs. A holder requests a whole GPU from the kubelet, so
+// that no other pod gets it, and reports which GPU that is.
+type gpuHolders struct {
+	*environment
+	kube   kubernetes.Interface
+	config sharing.HolderConfig
+}
+
+// hold creates the holders of the shared GPUs that the pods need, and waits until each holder has its GPU. It returns
+// the GPU of each group, as the container runtime identifies it.
+func (h *gpuHolders) hold(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
 	gpus, nodes := map[string]string{}, map[string]string{}
 	defer func() {
-		if err != nil { // until the cache has them, only the bind keeps the next decision from using their capacity
+		// Until the cache has the holders, only this bind keeps the next decision from using their capacity.
+		if err != nil {
 			briefly, cancel := context.WithTimeout(ctx, 8*holderInterval)
 			defer cancel()
-			_ = e.awaitHolders(briefly, gpus) // some may not have been created
+			_ = h.awaitCached(briefly, gpus) // Some of them may not have been created.
 		}
 	}()
 	for _, a := range pods {
@@ -44,78 +54,59 @@ func (e *Executor) holdGPUs(ctx context.Context, pods []plan.Assignment) (_ map[
 				continue
 			}
 			gpus[group], nodes[group] = "", a.Node
-			if err := e.createHolder(ctx, group, a.Node); err != nil {
+			if err := h.create(ctx, group, a.Node); err != nil {
 				return nil, err
 			}
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(gpus)) {
 		for gpus[group] == "" {
-			gpu, err := e.heldGPU(ctx, group, nodes[group])
+			gpu, err := h.heldGPU(ctx, group, nodes[group])
 			if err != nil {
 				return nil, err
 			}
 			gpus[group] = gpu
 			if gpu == "" && !clock.Sleep(ctx, holderInterval) {
-				return nil, fmt.Errorf("pod %s does not start: %w", e.GPUHolders.Holder(group, "").Name, ctx.Err())
+				return nil, fmt.Errorf("pod %s does not start: %w", h.config.Holder(group, "").Name, ctx.Err())
 			}
 		}
 	}
-	return gpus, e.awaitHolders(ctx, gpus)
+	return gpus, h.awaitCached(ctx, gpus)
 }
 
-// awaitHolders waits until the cache has the holders of shared GPUs. It then also has all pods that were created
+// awaitCached waits until the cache has the holders of shared GPUs. The cache then also has all pods that were created
 // earlier, so that checkNodes counts them.
-func (e *Executor) awaitHolders(ctx context.Context, gpus map[string]string) error {
+func (h *gpuHolders) awaitCached(ctx context.Context, gpus map[string]string) error {
 	for _, group := range slices.Sorted(maps.Keys(gpus)) {
-		for !e.Cache.HasGPUHolder(group) && e.Cache.ReservationPod(group) == nil {
+		for !h.cache.HasGPUHolder(group) && h.cache.ReservationPod(group) == nil {
 			if !clock.Sleep(ctx, holderInterval) {
-				return fmt.Errorf("watch pod %s: %w", e.GPUHolders.Holder(group, "").Name, ctx.Err())
+				return fmt.Errorf("watch pod %s: %w", h.config.Holder(group, "").Name, ctx.Err())
 			}
 		}
 	}
 	return nil
 }
 
-// checkNodes checks that the nodes still accept pods, and have enough capacity for them. Other schedulers may have used
-// it while the gang waited for shared GPUs or volumes.
-func (e *Executor) checkNodes(pods []plan.Assignment) error {
-	checked := map[string]bool{}
-	for _, a := range pods {
-		if checked[a.Node] {
-			continue
-		}
-		checked[a.Node] = true
-		if obstacle := e.Cache.NodeObstacle(a.Node); obstacle != "" {
-			return fmt.Errorf("bind to node %s: %s", a.Node, obstacle)
-		}
-		if e.Cache.IsOvercommitted(a.Node) {
-			return fmt.Errorf("other pods use the capacity of node %s since the decision", a.Node)
-		}
-	}
-	return nil
-}
-
-func (e *Executor) createHolder(ctx context.Context, group, node string) error {
-	if e.Cache.ReservationPod(group) != nil {
+func (h *gpuHolders) create(ctx context.Context, group, node string) error {
+	if h.cache.ReservationPod(group) != nil {
 		return nil
 	}
-	if e.GPUHolders.Image == "" {
+	if h.config.Image == "" {
 		return errors.New("capmgr was started without the flag --image, which the chart sets")
 	}
-	_, err := e.Kube.CoreV1().Pods(e.GPUHolders.Namespace).Create(ctx,
-		e.GPUHolders.Holder(group, node), metav1.CreateOptions{})
+	_, err := h.kube.CoreV1().Pods(h.config.Namespace).Create(ctx,
+		h.config.Holder(group, node), metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("create the pod that holds a shared GPU of node %s: %w", node, err)
 	}
 	return nil
 }
 
-// heldGPU returns the GPU that the holder of a group has on a node, "" while it is starting.
-func (e *Executor) heldGPU(ctx context.Context, group, node string) (string, error) {
-	holder := cmp.Or(e.Cache.ReservationPod(group), e.GPUHolders.Holder(group, ""))
+// heldGPU returns the GPU that the holder of a group has on a node, or "" while the holder is starting.
+func (h *gpuHolders) heldGPU(ctx context.Context, group, node string) (string, error) {
+	holder := cmp.Or(h.cache.ReservationPod(group), h.config.Holder(group, ""))
 	name := holder.Name
-	pod, err := e.Kube.CoreV1().Pods(holder.Namespace).Get(ctx, name, metav1.GetOptions{})
+	pod, err := h.kube.CoreV1().Pods(holder.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return "", err
 	}
@@ -130,8 +121,8 @@ func (e *Executor) heldGPU(ctx context.Context, group, node string) (string, err
 		return gpu, nil
 	}
 	err = fmt.Errorf("pod %s on node %s: %w", name, pod.Spec.NodeName, err)
-	if pod.Status.Phase != corev1.PodRunning { // the next bind tries again with another one
-		err = errors.Join(err, e.deleteHolder(ctx, pod))
+	if pod.Status.Phase != corev1.PodRunning { // The next bind tries again with a new holder.
+		err = errors.Join(err, h.delete(ctx, pod))
 	}
 	return "", err
 }
@@ -145,25 +136,25 @@ func visibleGPUs(groups []string, gpus map[string]string) string {
 	return strings.Join(list, ",")
 }
 
-// deleteUnusedHolders deletes the holders of GPUs that no pod shares any more. The kubelet gives these GPUs to other
-// pods when they are gone.
-func (e *Executor) deleteUnusedHolders(ctx context.Context) {
-	for _, holder := range e.Cache.UnusedGPUHolders() {
-		e.startUnlessRunning("delete "+string(holder.UID), func() {
-			e.retry(ctx, func() error {
-				return e.deleteHolder(ctx, holder)
+// deleteUnused deletes the holders of GPUs that no pod shares any more, so that the kubelet can allocate these GPUs to
+// other pods.
+func (h *gpuHolders) deleteUnused(ctx context.Context) {
+	for _, holder := range h.cache.UnusedGPUHolders() {
+		h.tasks.start("delete "+string(holder.UID), func() {
+			h.tasks.retry(ctx, func() error {
+				return h.delete(ctx, holder)
 			}, "Failed to delete the holder of a GPU that is no longer shared; will retry", "pod", holder.Name)
 		})
 	}
 }
 
-func (e *Executor) deleteHolder(ctx context.Context, holder *corev1.Pod) error {
-	err := e.Kube.CoreV1().Pods(holder.Namespace).Delete(ctx, holder.Name, metav1.DeleteOptions{
+func (h *gpuHolders) delete(ctx context.Context, holder *corev1.Pod) error {
+	err := h.kube.CoreV1().Pods(holder.Namespace).Delete(ctx, holder.Name, metav1.DeleteOptions{
 		Preconditions: metav1.NewUIDPreconditions(string(holder.UID)),
 	})
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 		return err
 	}
-	e.Cache.AssumeEvicted([]types.UID{holder.UID})
+	h.cache.AssumeEvicted([]types.UID{holder.UID})
 	return nil
 }

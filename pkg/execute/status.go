@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -21,36 +21,48 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// statusWriter writes the scheduling statuses of gangs to their owners in the background. Only the latest
-// status of each is written.
-type statusWriter struct {
-	mu      sync.Mutex
-	queue   []string               // owner UIDs
-	latest  map[string]plan.Status // by owner UID, to be written
-	written map[string]string      // text by owner UID
+// gangStatusWriter writes the scheduling statuses of gangs to their owners, one after the other in the background. If a
+// status changes while it is queued, only the latest one is written.
+type gangStatusWriter struct {
+	*environment
+	client     client.Client
+	conditions conditionApplier
 
-	// by owner UID, since the last write: an unchanged status is the same pointer in the next plan
+	// The queue and the maps identify a gang by the UID of its owner.
+	mu    sync.Mutex
+	queue []string
+	// latest has the statuses that are yet to be written.
+	latest map[string]plan.Status
+	// written has the text that was written last.
+	written map[string]string
+	// submitted has the status that was submitted since the last write. An unchanged status is the same pointer in the
+	// next plan, which saves encoding it again.
 	submitted map[string]*plan.Status
-
-	failed  failures // by owner UID
-	running bool
+	failed    failures
+	running   bool
 }
 
-// submit queues the statuses of a plan that differ from what was written, without those of the gangs in outdated.
-func (w *statusWriter) submit(ctx context.Context, e *Executor, statuses []*plan.Status, outdated map[string]bool) {
+func newGangStatusWriter(env *environment, c client.Client) *gangStatusWriter {
+	return &gangStatusWriter{
+		environment: env,
+		client:      c,
+		conditions:  conditionApplier{client: c, now: env.now, manager: marks.StatusFieldManager},
+		latest:      map[string]plan.Status{},
+		written:     map[string]string{},
+		submitted:   map[string]*plan.Status{},
+		failed:      failures{},
+	}
+}
+
+// submit queues the statuses that differ from what was written. It skips the gangs whose UIDs are in outdated.
+func (w *gangStatusWriter) submit(ctx context.Context, statuses []*plan.Status, outdated map[string]bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.latest == nil {
-		w.latest = map[string]plan.Status{}
-		w.written = map[string]string{}
-		w.submitted = map[string]*plan.Status{}
-		w.failed = failures{}
-	}
 	known := make(map[string]bool, len(statuses))
 	for _, s := range statuses {
 		uid := s.Gang.UID
 		known[uid] = true
-		if s.Provisional || outdated[uid] || w.submitted[uid] == s || w.failed.backsOff(uid, e.Now()) {
+		if s.Provisional || outdated[uid] || w.submitted[uid] == s || w.failed.backsOff(uid, w.now()) {
 			continue
 		}
 		w.submitted[uid] = s
@@ -67,24 +79,24 @@ func (w *statusWriter) submit(ctx context.Context, e *Executor, statuses []*plan
 	maps.DeleteFunc(w.submitted, func(uid string, _ *plan.Status) bool { return !known[uid] })
 	if !w.running && len(w.queue) > 0 {
 		w.running = true
-		e.background.Go(func() { w.writeAll(ctx, e) })
+		w.tasks.spawn(func() { w.writeAll(ctx) })
 	}
 }
 
 // writeAll writes until the queue is empty. A status that cannot be written is submitted again by the next plan.
-func (w *statusWriter) writeAll(ctx context.Context, e *Executor) {
+func (w *gangStatusWriter) writeAll(ctx context.Context) {
 	for {
 		s, ok := w.next()
 		if !ok {
 			return
 		}
-		err := guard.Run("write the status of "+s.Gang.String(), func() error { return e.writeStatus(ctx, s) })
+		err := guard.Run("write the status of "+s.Gang.String(), func() error { return w.write(ctx, s) })
 		if err != nil && ctx.Err() == nil {
-			e.Log.Error(err, "Failed to write scheduling status", "gang", s.Gang.String())
+			w.log.Error(err, "Failed to write scheduling status", "gang", s.Gang.String())
 		}
 		w.mu.Lock()
-		w.failed.record(s.Gang.UID, err, e.Now())
-		delete(w.submitted, s.Gang.UID) // it may have changed in the meantime
+		w.failed.record(s.Gang.UID, err, w.now())
+		delete(w.submitted, s.Gang.UID) // The status may have changed in the meantime.
 		if err == nil {
 			w.written[s.Gang.UID] = s.Text()
 		}
@@ -93,7 +105,7 @@ func (w *statusWriter) writeAll(ctx context.Context, e *Executor) {
 }
 
 // next removes the first status from the queue. Its LastWritten is what this process wrote last.
-func (w *statusWriter) next() (plan.Status, bool) {
+func (w *gangStatusWriter) next() (plan.Status, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for len(w.queue) > 0 {
@@ -111,36 +123,36 @@ func (w *statusWriter) next() (plan.Status, bool) {
 	return plan.Status{}, false
 }
 
-// writeStatus writes a status to the objects of a gang. A new reason is also written as condition and event.
-func (e *Executor) writeStatus(ctx context.Context, s plan.Status) error {
+// write writes a status to the objects of a gang. A new reason is also written as condition and event.
+func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	for _, o := range s.Objects() {
 		if o.Kind == "Pod" || o.APIVersion == "apps/v1" {
-			continue // see updatePodConditions
+			continue // podConditionWriter writes these statuses to the pods.
 		}
 		if o.Kind == "PodGroup" && strings.HasPrefix(o.APIVersion, "scheduling.k8s.io/") {
-			if err := e.setPodGroupConditions(ctx, o, s); err != nil {
+			if err := w.setPodGroupConditions(ctx, o, s); err != nil {
 				return err
 			}
 			continue
 		}
-		if err := e.setStatusAnnotations(ctx, o, s); err != nil && !apierrors.IsNotFound(err) {
+		if err := w.setStatusAnnotations(ctx, o, s); err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("write scheduling status of %s: %w", o, err)
 		}
 	}
 	if s.Warning != "" && !strings.Contains(s.LastWritten, s.Warning) {
 		for _, o := range s.Objects() {
-			e.event(o, "Warning", "UnhealthyGPU", s.Warning)
+			w.event(o, "Warning", "UnhealthyGPU", s.Warning)
 		}
 	}
 	if s.Reason == s.PreviousReason() {
 		return nil
 	}
 	for _, o := range s.Objects() {
-		if err := e.setScheduledCondition(ctx, o, s); err != nil {
+		if err := w.setScheduledCondition(ctx, o, s); err != nil {
 			return err
 		}
 	}
-	if s.Reason == plan.Running { // the bind has an event of its own
+	if s.Reason == plan.Running { // The bind has an event of its own.
 		return nil
 	}
 	kind := "Warning"
@@ -149,9 +161,9 @@ func (e *Executor) writeStatus(ctx context.Context, s plan.Status) error {
 		kind = "Normal"
 	}
 	for _, o := range s.Objects() {
-		e.event(o, kind, string(s.Reason), statusMessage(s))
+		w.event(o, kind, string(s.Reason), statusMessage(s))
 	}
-	e.reportFailedScheduling(s)
+	w.reportFailedScheduling(s)
 	return nil
 }
 
@@ -160,9 +172,9 @@ func statusMessage(s plan.Status) string {
 	return s.Sentence()[len(s.Reason)+len(": "):]
 }
 
-func (e *Executor) setStatusAnnotations(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
+func (w *gangStatusWriter) setStatusAnnotations(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
 	data, err := json.Marshal(map[string]any{"metadata": map[string]any{
-		"uid": o.UID, // the patch fails for a new object of the same name
+		"uid": o.UID, // The patch fails for a new object of the same name.
 		"annotations": map[string]any{
 			v1alpha1.StatusAnnotation:                     s.Text(),
 			v1alpha1.DetailsAnnotation:                    detailsValue(s.Details),
@@ -172,7 +184,7 @@ func (e *Executor) setStatusAnnotations(ctx context.Context, o snapshot.ObjectRe
 	if err != nil {
 		return err
 	}
-	return e.Client.Patch(ctx, unstructuredRef(o), client.RawPatch(types.MergePatchType, data))
+	return w.client.Patch(ctx, unstructuredRef(o), client.RawPatch(types.MergePatchType, data))
 }
 
 // detailsValue is the value of DetailsAnnotation in a patch: null removes it.
@@ -192,7 +204,7 @@ func conditionMessage(s plan.Status) string {
 
 // setScheduledCondition sets ConditionScheduled on RayClusters and RayServices, for kubectl wait. The other
 // kinds have no conditions of their own that capmgr could add to.
-func (e *Executor) setScheduledCondition(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
+func (w *gangStatusWriter) setScheduledCondition(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
 	if o.Kind != "RayCluster" && o.Kind != "RayService" {
 		return nil
 	}
@@ -205,38 +217,26 @@ func (e *Executor) setScheduledCondition(ctx context.Context, o snapshot.ObjectR
 	if s.Reason == plan.Running {
 		c.Status = metav1.ConditionTrue
 	}
-	return e.applyConditions(ctx, o, marks.StatusFieldManager, c)
+	return w.conditions.apply(ctx, o, c)
 }
 
-// applyConditions sets conditions by server-side apply, which leaves those of others as they are. Conditions that are
-// set separately need field managers of their own: an apply removes what it omits.
-func (e *Executor) applyConditions(
-	ctx context.Context, o snapshot.ObjectRef, owner client.FieldOwner, conditions ...metav1.Condition,
-) error {
-	u := unstructuredRef(o)
-	list := make([]any, 0, len(conditions))
-	for _, c := range conditions {
-		list = append(list, map[string]any{
-			"type":               c.Type,
-			"status":             string(c.Status),
-			"reason":             c.Reason,
-			"message":            truncate(c.Message),
-			"lastTransitionTime": e.Now().UTC().Format("2006-01-02T15:04:05Z"),
-		})
-	}
-	u.Object["status"] = map[string]any{"conditions": list}
-	err := e.Client.Status().Apply(ctx, client.ApplyConfigurationFromUnstructured(u), owner, client.ForceOwnership)
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("set condition %s of %s: %w", conditions[0].Type, o, err)
-	}
-	return nil
-}
+// maxPodEvents is how many pods of a gang get an event. The recorder drops events if there are too many at once.
+const maxPodEvents = 8
 
-func unstructuredRef(o snapshot.ObjectRef) *unstructured.Unstructured {
-	u := &unstructured.Unstructured{}
-	u.SetAPIVersion(o.APIVersion)
-	u.SetKind(o.Kind)
-	u.SetNamespace(o.Namespace)
-	u.SetName(o.Name)
-	return u
+// reportFailedScheduling records kube-scheduler's event on the waiting pods of a gang. Autoscalers do not act on it.
+func (w *gangStatusWriter) reportFailedScheduling(s plan.Status) {
+	pods := w.cache.PendingPods(types.UID(s.Gang.UID))
+	if single := w.cache.Pod(types.UID(s.Gang.UID)); single != nil {
+		pods = []*corev1.Pod{single}
+	}
+	for _, p := range pods[:min(len(pods), maxPodEvents)] {
+		ref := snapshot.ObjectRef{
+			APIVersion: "v1",
+			Kind:       "Pod",
+			Namespace:  p.Namespace,
+			Name:       p.Name,
+			UID:        string(p.UID),
+		}
+		w.event(ref, corev1.EventTypeWarning, "FailedScheduling", s.Sentence())
+	}
 }

@@ -33,22 +33,23 @@ func TestStatusOnRayCluster(t *testing.T) {
 	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}}
 	var conditions []string
 	events := record.NewFakeRecorder(10)
-	e := &Executor{
+	env := newEnvironment(Config{
 		Events: events, Cache: state.New(&v1alpha1.Config{}), Now: func() time.Time { return time.Unix(0, 0) },
-		Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).
-			WithInterceptorFuncs(interceptor.Funcs{
-				SubResourceApply: func(
-					_ context.Context, _ client.Client, _ string,
-					o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption,
-				) error {
-					list, _, _ := unstructured.NestedSlice(
-						o.(interface{ UnstructuredContent() map[string]any }).UnstructuredContent(),
-						"status", "conditions")
-					conditions = append(conditions, list[0].(map[string]any)["message"].(string))
-					return nil
-				},
-			}).Build(),
-	}
+	})
+	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).
+		WithInterceptorFuncs(interceptor.Funcs{
+			SubResourceApply: func(
+				_ context.Context, _ client.Client, _ string,
+				o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption,
+			) error {
+				list, _, _ := unstructured.NestedSlice(
+					o.(interface{ UnstructuredContent() map[string]any }).UnstructuredContent(),
+					"status", "conditions")
+				conditions = append(conditions, list[0].(map[string]any)["message"].(string))
+				return nil
+			},
+		}).Build()
+	w := newGangStatusWriter(env, c)
 	s := plan.Status{
 		Gang: snapshot.ObjectRef{
 			APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: "u",
@@ -58,10 +59,10 @@ func TestStatusOnRayCluster(t *testing.T) {
 	}
 	for _, place := range []string{"Third in queue team-a", "Second in queue team-a"} {
 		s.NextAction = place
-		if err := e.writeStatus(t.Context(), s); err != nil {
+		if err := w.write(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
-		if err := e.Client.Get(t.Context(), client.ObjectKeyFromObject(rc), rc); err != nil {
+		if err := c.Get(t.Context(), client.ObjectKeyFromObject(rc), rc); err != nil {
 			t.Fatal(err)
 		}
 		got := rc.Annotations
@@ -78,10 +79,10 @@ func TestStatusOnRayCluster(t *testing.T) {
 		t.Errorf("got event %q and %d more", first, len(events.Events))
 	}
 	s.Reason, s.Message, s.NextAction, s.Details = plan.Running, "its pod is scheduled", "", nil
-	if err := e.writeStatus(t.Context(), s); err != nil {
+	if err := w.write(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	if err := e.Client.Get(t.Context(), client.ObjectKeyFromObject(rc), rc); err != nil {
+	if err := c.Get(t.Context(), client.ObjectKeyFromObject(rc), rc); err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := rc.Annotations[v1alpha1.DetailsAnnotation]; ok || len(conditions) != 2 {
@@ -97,14 +98,14 @@ func TestDetailsOnPod(t *testing.T) {
 			Namespace: "ml", Name: "test", UID: "u", Annotations: map[string]string{"theirs": "kept"},
 		},
 	}
-	e := &Executor{Kube: kubefake.NewClientset(pod), Now: time.Now}
+	w := &podConditionWriter{environment: newEnvironment(Config{Now: time.Now}), kube: kubefake.NewClientset(pod)}
 	for _, details := range []*plan.Details{{Request: "1 GPU"}, nil} {
-		if err := e.setPodScheduled(t.Context(),
+		if err := w.write(t.Context(),
 			podScheduled{pod: pod, reason: "NoNodeFits", message: "needs 1 GPU", details: details}); err != nil {
 			t.Fatal(err)
 		}
 		var err error
-		if pod, err = e.Kube.CoreV1().Pods("ml").Get(t.Context(), "test", metav1.GetOptions{}); err != nil {
+		if pod, err = w.kube.CoreV1().Pods("ml").Get(t.Context(), "test", metav1.GetOptions{}); err != nil {
 			t.Fatal(err)
 		}
 		if pod.Annotations["theirs"] != "kept" ||

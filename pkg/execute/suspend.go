@@ -9,9 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
@@ -20,71 +18,80 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
+// suspender suspends and resumes RayClusters, RayJobs and RayServices. An annotation records that capmgr has suspended
+// an object, so that it never resumes one that the user has suspended.
+type suspender struct {
+	*environment
+	ray *rayClient
+	// heads is nil if Ray heads are not polled. No cluster counts as idle then.
+	heads RayHeads
+}
+
 // suspend sets the suspend field of a Ray object.
-func (e *Executor) suspend(ctx context.Context, s plan.Suspend) error {
-	u, err := e.readObject(ctx, s.Object)
+func (s *suspender) suspend(ctx context.Context, step plan.Suspend) error {
+	u, err := s.ray.read(ctx, step.Object)
 	if err == nil {
-		err = e.checkSuspendable(u, s.Mode)
+		err = s.checkSuspendable(u, step.Mode)
 	}
 	if err == nil {
-		err = e.patchSuspended(ctx, u, true, string(s.Mode))
+		err = s.patchSuspended(ctx, u, true, string(step.Mode))
 	}
-	if err == nil && s.Object.Kind == "RayService" {
-		err = e.setServedSuspended(ctx, s.Gang, true, string(s.Mode))
+	if err == nil && step.Object.Kind == "RayService" {
+		err = s.setServedSuspended(ctx, step.Gang, true, string(step.Mode))
 	}
 	if isStale(err) {
-		e.Log.V(1).Info("Skipped stale suspension", "object", s.Object.String(), "err", err)
+		s.log.V(1).Info("Skipped stale suspension", "object", step.Object.String(), "err", err)
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("suspend %s: %w", s.Object, err)
+		return fmt.Errorf("suspend %s: %w", step.Object, err)
 	}
-	e.Log.Info("Suspended workload", "gang", s.Gang.String(),
-		"object", s.Object.String(), "mode", string(s.Mode), "reason", s.Reason)
+	s.log.Info("Suspended workload", "gang", step.Gang.String(),
+		"object", step.Object.String(), "mode", string(step.Mode), "reason", step.Reason)
 	kind, reason := "Normal", "Suspended"
-	if s.Mode == snapshot.SuspendedByPreemption {
+	if step.Mode == snapshot.SuspendedByPreemption {
 		kind, reason = "Warning", "Preempted"
 	}
-	e.event(s.Object, kind, reason, "Suspended: "+s.Reason)
-	if s.Beneficiary.UID != "" {
-		e.Cache.RecordPreemption(s.Beneficiary.GangID(), e.Now())
+	s.event(step.Object, kind, reason, "Suspended: "+step.Reason)
+	if step.Beneficiary.UID != "" {
+		s.cache.RecordPreemption(step.Beneficiary.GangID(), s.now())
 	}
 	return nil
 }
 
 // resume unsets the suspend field of an object that capmgr suspended.
-func (e *Executor) resume(ctx context.Context, s plan.Resume) error {
-	u, err := e.readObject(ctx, s.Object)
+func (s *suspender) resume(ctx context.Context, step plan.Resume) error {
+	u, err := s.ray.read(ctx, step.Object)
 	if err == nil {
 		err = checkResumable(u)
 	}
 	switch {
 	case err != nil:
-	case s.Object.Kind == "RayService":
+	case step.Object.Kind == "RayService":
 		// The annotation stays until all its RayClusters are resumed, so that an attempt that fails in between is
 		// repeated.
-		err = e.patchSuspended(ctx, u, false, u.GetAnnotations()[v1alpha1.SuspensionAnnotation])
+		err = s.patchSuspended(ctx, u, false, u.GetAnnotations()[v1alpha1.SuspensionAnnotation])
 		if err == nil {
-			err = e.setServedSuspended(ctx, s.Gang, false, "")
+			err = s.setServedSuspended(ctx, step.Gang, false, "")
 		}
 	default:
-		err = e.patchSuspended(ctx, u, false, "")
+		err = s.patchSuspended(ctx, u, false, "")
 	}
 	if isStale(err) {
-		e.Log.V(1).Info("Skipped stale resumption", "object", s.Object.String(), "err", err)
+		s.log.V(1).Info("Skipped stale resumption", "object", step.Object.String(), "err", err)
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("resume %s: %w", s.Object, err)
+		return fmt.Errorf("resume %s: %w", step.Object, err)
 	}
-	e.Cache.RecordResume(s.Gang.GangID(), e.Now())
-	e.Log.Info("Resumed workload", "gang", s.Gang.String(), "object", s.Object.String(), "reason", s.Reason)
-	e.event(s.Object, "Normal", "Resumed", "Resumed: "+s.Reason)
+	s.cache.RecordResume(step.Gang.GangID(), s.now())
+	s.log.Info("Resumed workload", "gang", step.Gang.String(), "object", step.Object.String(), "reason", step.Reason)
+	s.event(step.Object, "Normal", "Resumed", "Resumed: "+step.Reason)
 	return nil
 }
 
 // checkSuspendable returns a stale error if capmgr must not suspend an object.
-func (e *Executor) checkSuspendable(u *unstructured.Unstructured, mode snapshot.Suspension) error {
+func (s *suspender) checkSuspendable(u *unstructured.Unstructured, mode snapshot.Suspension) error {
 	// A RayService does not say whether its RayClusters are suspended.
 	if marks.IsSuspended(u) && u.GetKind() != "RayService" || suspendedByRay(u) {
 		return stalef("already suspended")
@@ -97,7 +104,7 @@ func (e *Executor) checkSuspendable(u *unstructured.Unstructured, mode snapshot.
 			return err
 		}
 	}
-	if mode == snapshot.SuspendedIdle && !e.isClusterIdle(string(u.GetUID())) {
+	if mode == snapshot.SuspendedIdle && !s.isClusterIdle(string(u.GetUID())) {
 		return stalef("not idle, or the Ray head does not answer")
 	}
 	return nil
@@ -120,12 +127,12 @@ func checkJobSuspendable(u *unstructured.Unstructured) error {
 }
 
 // isClusterIdle reports whether the Ray head has recently answered that nothing runs or waits in its cluster.
-func (e *Executor) isClusterIdle(uid string) bool {
-	if e.Heads == nil {
+func (s *suspender) isClusterIdle(uid string) bool {
+	if s.heads == nil {
 		return false
 	}
-	status, ok := e.Heads.Last(uid)
-	return ok && status.Fresh(e.Now(), gcs.FreshWithin) && len(status.State.Nodes) > 0 &&
+	status, ok := s.heads.Last(uid)
+	return ok && status.Fresh(s.now(), gcs.FreshWithin) && len(status.State.Nodes) > 0 &&
 		!status.State.Waiting() && !status.State.HasWork()
 }
 
@@ -140,7 +147,7 @@ func checkResumable(u *unstructured.Unstructured) error {
 	case mode == snapshot.SuspendedUntilAdmitted, mode == snapshot.SuspendedByPreemption:
 		return nil
 	case mode == "" && !started && admission == v1alpha1.AdmissionSuspendUntilAdmitted:
-		return nil // created suspended, to wait for admission
+		return nil // It was created suspended, to wait for admission.
 	}
 	return stalef("not suspended by capmgr")
 }
@@ -154,20 +161,21 @@ func suspendedByRay(u *unstructured.Unstructured) bool {
 // setServedSuspended suspends or resumes a RayCluster of a RayService whose field has been changed before. Until
 // KubeRay 1.6 the operator copies the field, and would undo a change of the RayCluster alone. Since 1.7 it copies the
 // field only to new RayClusters.
-func (e *Executor) setServedSuspended(
+func (s *suspender) setServedSuspended(
 	ctx context.Context, cluster snapshot.ObjectRef, suspended bool, mode string,
 ) error {
-	return retry.OnError(retry.DefaultRetry, apierrors.IsInvalid, func() error { // Invalid: the operator was faster
-		u, err := e.readObject(ctx, cluster)
+	// The patch fails with Invalid if the operator was faster.
+	return retry.OnError(retry.DefaultRetry, apierrors.IsInvalid, func() error {
+		u, err := s.ray.read(ctx, cluster)
 		if err != nil || marks.IsSuspended(u) == suspended {
 			return err
 		}
-		return e.patchSuspended(ctx, u, suspended, mode)
+		return s.patchSuspended(ctx, u, suspended, mode)
 	})
 }
 
 // patchSuspended changes the suspend field, and records the mode as annotation.
-func (e *Executor) patchSuspended(
+func (s *suspender) patchSuspended(
 	ctx context.Context, u *unstructured.Unstructured, suspended bool, mode string,
 ) error {
 	path := marks.SuspendPath(u.GetKind())
@@ -181,34 +189,23 @@ func (e *Executor) patchSuspended(
 	}
 	p.set(pointer, suspended)
 	p.annotate(u.GetAnnotations(), map[string]string{v1alpha1.SuspensionAnnotation: mode})
-	data, err := p.encode()
-	if err != nil {
-		return err
-	}
-	u = u.DeepCopy()
-	if err := e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), marks.FieldManager); err != nil {
-		return err
-	}
-	if u.GetKind() == "RayCluster" {
-		e.Cache.AssumeCluster(u)
-	}
-	return nil
+	return s.ray.patchAndAssume(ctx, u, p)
 }
 
-// clearSuspensionAnnotations removes the suspension annotation from objects that have been resumed. Otherwise capmgr
+// clearAnnotations removes the suspension annotation from objects that have been resumed. Otherwise capmgr
 // would take the user's next suspension for its own.
-func (e *Executor) clearSuspensionAnnotations(ctx context.Context) {
-	for _, o := range e.Cache.Resumed() {
-		e.startUnlessRunning("suspension annotation "+o.UID, func() {
-			if err := e.clearSuspensionAnnotation(ctx, o); err != nil && !isStale(err) && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to remove suspension annotation", "object", o.String())
+func (s *suspender) clearAnnotations(ctx context.Context) {
+	for _, o := range s.cache.Resumed() {
+		s.tasks.start("suspension annotation "+o.UID, func() {
+			if err := s.clearAnnotation(ctx, o); err != nil && !isStale(err) && ctx.Err() == nil {
+				s.log.Error(err, "Failed to remove suspension annotation", "object", o.String())
 			}
 		})
 	}
 }
 
-func (e *Executor) clearSuspensionAnnotation(ctx context.Context, o snapshot.ObjectRef) error {
-	u, err := e.readObject(ctx, o)
+func (s *suspender) clearAnnotation(ctx context.Context, o snapshot.ObjectRef) error {
+	u, err := s.ray.read(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -222,29 +219,26 @@ func (e *Executor) clearSuspensionAnnotation(ctx context.Context, o snapshot.Obj
 		p.test("/"+strings.Join(path, "/"), false)
 	}
 	p.annotate(u.GetAnnotations(), map[string]string{v1alpha1.SuspensionAnnotation: ""})
-	data, err := p.encode()
-	if err != nil {
-		return err
-	}
-	return e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), marks.FieldManager)
+	_, err = s.ray.patch(ctx, u, p)
+	return err
 }
 
 // recreateDeletedClusters makes KubeRay create the RayClusters of preempted RayServices again, suspended, so that they
 // can be resumed like all others. Earlier versions of capmgr preempted RayServices by spec.suspend, which deletes the
 // RayClusters since KubeRay 1.7.
-func (e *Executor) recreateDeletedClusters(ctx context.Context) {
-	for _, o := range e.Cache.ServicesWithDeletedClusters() {
-		e.startUnlessRunning("deleted clusters "+o.UID, func() {
-			if err := e.recreateDeletedClustersOf(ctx, o); err != nil && !isStale(err) && ctx.Err() == nil {
-				e.Log.Error(err, "Failed to have the RayClusters of a preempted RayService created again",
+func (s *suspender) recreateDeletedClusters(ctx context.Context) {
+	for _, o := range s.cache.ServicesWithDeletedClusters() {
+		s.tasks.start("deleted clusters "+o.UID, func() {
+			if err := s.recreateClusters(ctx, o); err != nil && !isStale(err) && ctx.Err() == nil {
+				s.log.Error(err, "Failed to have the RayClusters of a preempted RayService created again",
 					"object", o.String())
 			}
 		})
 	}
 }
 
-func (e *Executor) recreateDeletedClustersOf(ctx context.Context, o snapshot.ObjectRef) error {
-	u, err := e.readObject(ctx, o)
+func (s *suspender) recreateClusters(ctx context.Context, o snapshot.ObjectRef) error {
+	u, err := s.ray.read(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -253,9 +247,6 @@ func (e *Executor) recreateDeletedClustersOf(ctx context.Context, o snapshot.Obj
 	p.test("/spec/suspend", true)
 	p.set("/spec/suspend", false)
 	p.set("/"+strings.Join(marks.SuspendPath(u.GetKind()), "/"), true)
-	data, err := p.encode()
-	if err != nil {
-		return err
-	}
-	return e.Client.Patch(ctx, u, client.RawPatch(types.JSONPatchType, data), marks.FieldManager)
+	_, err = s.ray.patch(ctx, u, p)
+	return err
 }

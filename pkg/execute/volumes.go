@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -20,19 +21,27 @@ import (
 )
 
 const (
-	// minVolumeTimeout is the shortest time that a gang waits for its volumes, with its capacity; see volumeTimeout.
+	// minVolumeTimeout is the shortest time that a gang keeps its capacity while it waits for volumes.
 	minVolumeTimeout = time.Minute
-	// volumeInterval is the time until the first look at what the provisioners report. It doubles, because a new status
-	// is written then.
+	// volumeInterval is the time until the reports of the provisioners are first read. Later intervals double, because
+	// each report causes a write of the status.
 	volumeInterval = 5 * time.Second
 	// maxVolumeEvents limits the events that are read to find out why a claim has no volume.
 	maxVolumeEvents = 500
 )
 
-// reserveVolumes chooses volumes for the claims of a gang that wait for their first consumer. It runs before the next
-// gang of the plan is bound, which must get others. It returns nil if no claim needs a volume.
-func (e *Executor) reserveVolumes(ctx context.Context, b plan.Bind) (*fit.PodVolumes, error) {
-	if e.Volumes == nil {
+// volumeBinder gets volumes for the PersistentVolumeClaims of a gang that wait for their first consumer.
+type volumeBinder struct {
+	*environment
+	kube kubernetes.Interface
+	// plugin is kube-scheduler's volume binder. If it is nil, pods are bound without waiting for their claims.
+	plugin *fit.VolumeBinder
+}
+
+// reserve chooses volumes for the claims of a gang, and returns nil if no claim needs one. It must not run in the
+// background, because the next gang of the plan has to get different volumes.
+func (v *volumeBinder) reserve(ctx context.Context, b plan.Bind) (*fit.PodVolumes, error) {
+	if v.plugin == nil {
 		return nil, nil
 	}
 	pods := make([]fit.PodOnNode, 0, len(b.Assignments))
@@ -43,25 +52,26 @@ func (e *Executor) reserveVolumes(ctx context.Context, b plan.Bind) (*fit.PodVol
 			Node: a.Node,
 		})
 	}
-	volumes, err := e.Volumes.Reserve(ctx, pods)
+	volumes, err := v.plugin.Reserve(ctx, pods)
 	if volumes != nil {
-		e.Cache.AwaitVolumes(b.Gang, claimsText(volumes.UnboundClaims()), "")
+		v.cache.AwaitVolumes(b.Gang, claimsText(volumes.UnboundClaims()), "")
 	}
 	return volumes, err
 }
 
-// bindVolumes waits until all claims of a gang have volumes. Meanwhile, the cache assumes that its pods are bound,
-// which holds their capacity. Pods beyond the minimum do not keep the others waiting for longer than minVolumeTimeout.
-func (e *Executor) bindVolumes(ctx context.Context, g *gangBind) error {
+// bind waits until all claims of a gang have volumes. Meanwhile, the cache assumes that its pods are bound, which holds
+// their capacity. Pods beyond the minimum do not keep the others waiting for longer than minVolumeTimeout. failures is
+// the number of binds of the gang that have failed in a row.
+func (v *volumeBinder) bind(ctx context.Context, g *gangBind, failures int) error {
 	if g.volumes == nil {
 		return g.volumeError
 	}
-	defer e.Cache.AwaitVolumes(g.Gang, "", "")
-	started, timeout := e.Now(), e.volumeTimeout(g)
+	defer v.cache.AwaitVolumes(g.Gang, "", "")
+	started, timeout := v.now(), v.timeout(g, failures)
 	bindCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	done := make(chan error, 1)
-	e.background.Go(func() {
+	v.tasks.spawn(func() {
 		done <- guard.Run("bind volumes of "+g.Gang.String(), func() error { return g.volumes.Bind(bindCtx) })
 	})
 	pauses := backoff.Doubling{First: volumeInterval, Max: timeout}
@@ -71,20 +81,20 @@ func (e *Executor) bindVolumes(ctx context.Context, g *gangBind) error {
 			if err == nil || ctx.Err() != nil {
 				return err
 			}
-			if e.leaveWithoutVolumes(ctx, g) {
+			if v.leaveWithoutVolumes(ctx, g) {
 				return nil
 			}
 			if bindCtx.Err() != nil {
 				err = fmt.Errorf("gave up after %s", timeout)
 			}
-			err = e.explainVolumes(ctx, g, started, err)
-			g.lacks = snapshot.StartFailure{Action: snapshot.BindVolume, Message: err.Error()}
+			err = v.explain(ctx, g, started, err)
+			g.missing = snapshot.StartFailure{Action: snapshot.BindVolume, Message: err.Error()}
 			return err
 		case <-time.After(pauses.After(check)):
 			if claims := g.volumes.UnboundClaims(); len(claims) > 0 {
-				e.Cache.AwaitVolumes(g.Gang, claimsText(claims), e.provisionerWarning(ctx, claims, started))
+				v.cache.AwaitVolumes(g.Gang, claimsText(claims), v.provisionerWarning(ctx, claims, started))
 			}
-			if e.Now().Sub(started) >= minVolumeTimeout && g.withVolumes(ctx) != nil {
+			if v.now().Sub(started) >= minVolumeTimeout && g.withVolumes(ctx) != nil {
 				cancel()
 			}
 		}
@@ -125,7 +135,7 @@ func (g *gangBind) withVolumes(ctx context.Context) map[string]bool {
 
 // leaveWithoutVolumes leaves the pods without volumes to a later bind. It returns false if the gang cannot run without
 // them.
-func (e *Executor) leaveWithoutVolumes(ctx context.Context, g *gangBind) bool {
+func (v *volumeBinder) leaveWithoutVolumes(ctx context.Context, g *gangBind) bool {
 	ready := g.withVolumes(ctx)
 	if ready == nil {
 		return false
@@ -133,7 +143,7 @@ func (e *Executor) leaveWithoutVolumes(ctx context.Context, g *gangBind) bool {
 	left := func(a plan.Assignment) bool { return !ready[a.UID] }
 	for _, a := range g.Assignments {
 		if left(a) {
-			e.Cache.ForgetAssumedBind(types.UID(a.UID))
+			v.cache.ForgetAssumedBind(types.UID(a.UID))
 		}
 	}
 	for k, round := range g.rounds {
@@ -143,33 +153,27 @@ func (e *Executor) leaveWithoutVolumes(ctx context.Context, g *gangBind) bool {
 	return true
 }
 
-// explainVolumes returns an error that names the claims without a volume, and what their provisioner reports or else
-// err.
-func (e *Executor) explainVolumes(ctx context.Context, g *gangBind, since time.Time, err error) error {
+// explain returns an error that names the claims without a volume. Its cause is the warning of their provisioner, or
+// err if there is no warning.
+func (v *volumeBinder) explain(ctx context.Context, g *gangBind, since time.Time, err error) error {
 	claims := g.volumes.UnboundClaims()
 	if len(claims) == 0 {
 		return err
 	}
-	if warning := e.provisionerWarning(ctx, claims, since); warning != "" {
+	if warning := v.provisionerWarning(ctx, claims, since); warning != "" {
 		return fmt.Errorf("%s: %s", claimsText(claims), warning)
 	}
 	return fmt.Errorf("%s: %w", claimsText(claims), err)
 }
 
-// volumeTimeout returns how long a gang waits for its volumes: as long as a pod of kube-scheduler, and half as long
-// after each failure. Provisioners continue after it stops waiting, and others can use its capacity meanwhile. Further
-// pods of a running gang wait only for minVolumeTimeout, because no others of the gang are bound then.
-func (e *Executor) volumeTimeout(g *gangBind) time.Duration {
+// timeout returns how long a gang waits for its volumes. At first it waits as long as a pod of kube-scheduler does, and
+// half as long after each failure: the provisioners continue anyway, and other gangs can use the capacity meanwhile.
+// Further pods of a running gang wait only for minVolumeTimeout, because they block all other binds of that gang.
+func (v *volumeBinder) timeout(g *gangBind, failures int) time.Duration {
 	if g.before != nil && hasMinimum(g.before) {
 		return minVolumeTimeout
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	timeout := e.Volumes.Timeout
-	if f := e.bindFailures[g.Gang.GangID()]; f != nil {
-		timeout >>= f.count
-	}
-	return max(minVolumeTimeout, timeout)
+	return max(minVolumeTimeout, v.plugin.Timeout>>failures)
 }
 
 // claimsText says which claims have no volume.
@@ -191,17 +195,17 @@ func claimsText(claims []*corev1.PersistentVolumeClaim) string {
 	return "claims " + strings.Join(names[:last], ", ") + " and " + names[last] + " have no volume"
 }
 
-// provisionerWarning returns the latest warning about claims of one namespace since a time, "" if there is none.
-// Provisioners report by events why they fail, and most of them keep trying.
-func (e *Executor) provisionerWarning(
+// provisionerWarning returns the latest warning since a time about claims in one namespace, or "" if there is none.
+// Provisioners use events to report why they fail, and most of them keep trying.
+func (v *volumeBinder) provisionerWarning(
 	ctx context.Context, claims []*corev1.PersistentVolumeClaim, since time.Time,
 ) string {
-	events, err := e.Kube.CoreV1().Events(claims[0].Namespace).List(ctx, metav1.ListOptions{
+	events, err := v.kube.CoreV1().Events(claims[0].Namespace).List(ctx, metav1.ListOptions{
 		FieldSelector: "involvedObject.kind=PersistentVolumeClaim,type=Warning",
 		Limit:         maxVolumeEvents,
 	})
 	if err != nil {
-		e.Log.Error(err, "Failed to read the events of claims", "namespace", claims[0].Namespace)
+		v.log.Error(err, "Failed to read the events of claims", "namespace", claims[0].Namespace)
 		return ""
 	}
 	var latest *corev1.Event

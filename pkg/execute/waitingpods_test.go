@@ -28,8 +28,9 @@ func TestWaitingPod(t *testing.T) {
 			config := &v1alpha1.Config{SchedulerNames: []string{"capmgr"}}
 			config.Scheduling.MarkUnschedulable = mark
 			events := record.NewFakeRecorder(10)
-			e := &Executor{Kube: fake.NewClientset(pod), Cache: state.New(config), Events: events, Now: time.Now}
-			e.Cache.Pods().OnAdd(pod, true)
+			kube, cache := fake.NewClientset(pod), state.New(config)
+			e := New(Config{Kube: kube, Cache: cache, Events: events, Now: time.Now})
+			cache.Pods().OnAdd(pod, true)
 			status := &plan.Status{Reason: plan.ExceedsLimit, Message: "too large",
 				Gang: snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "ml", Name: "p", UID: "p"}}
 			p := &plan.Plan{Statuses: []*plan.Status{status}, Nominations: map[string]string{"p": "a"}}
@@ -37,7 +38,7 @@ func TestWaitingPod(t *testing.T) {
 				t.Fatal(err)
 			}
 			e.Wait()
-			pod, err := e.Kube.CoreV1().Pods("ml").Get(t.Context(), "p", metav1.GetOptions{})
+			pod, err := kube.CoreV1().Pods("ml").Get(t.Context(), "p", metav1.GetOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -86,7 +86,7 @@ func (a *fakeAutoscaler) count() (requested, withdrawn int) {
 
 // externalEnv is an executor with a fake API server, a fake cloud provider and a fake external autoscaler.
 type externalEnv struct {
-	*execute.Executor
+	*testExecutor
 	t          *testing.T
 	cloud      *fakeCloud
 	autoscaler *fakeAutoscaler
@@ -139,13 +139,13 @@ func (b *externalEnv) restart() {
 		cloud.NodeGroup{
 			Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", CapacityType: "on-demand", Max: 16,
 		}))
-	b.Executor = &execute.Executor{
+	b.testExecutor = newTestExecutor(execute.Config{
 		Kube: b.kube, Client: b.objects, Cache: cache, Observe: func(context.Context) error { return nil },
 		Providers: map[v1alpha1.Provider]cloud.Provider{
 			v1alpha1.ProviderAWS: b.cloud, b.config.NodeGroups[0].Provider: b.autoscaler,
 		},
 		Events: record.NewFakeRecorder(1000), Log: logr.Discard(), Now: time.Now,
-	}
+	})
 	b.syncCache(ctx)
 	list := &v1alpha1.CapacityRequestList{}
 	if err := b.objects.List(ctx, list); err != nil {

@@ -13,139 +13,169 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// workerGroupRetryInterval is the time after an error until the worker group may be changed again.
-const workerGroupRetryInterval = time.Second
+const (
+	// workerGroupRetryInterval is the time after an error until the worker group may be changed again.
+	workerGroupRetryInterval = time.Second
+	// firstHeadStatusTimeout is how long after the first plan a resize waits for the first answer of a head.
+	firstHeadStatusTimeout = 10 * time.Second
+)
+
+// resizer writes replicas and maxReplicas of the worker groups of RayClusters.
+type resizer struct {
+	*environment
+	ray       *rayClient
+	drainer   *workerDrainer
+	conflicts *conflictDetector
+
+	// firstPlanAt is when this process executed its first plan.
+	firstPlanAt time.Time
+}
+
+// notePlan must be called before the steps of each plan.
+func (r *resizer) notePlan() {
+	if r.firstPlanAt.IsZero() {
+		r.firstPlanAt = r.now()
+	}
+}
 
 // startResize changes the replicas of a worker group in the background. Removed workers are drained first, which may
 // take until the step's deadline.
-func (e *Executor) startResize(ctx context.Context, s plan.ResizeWorkerGroup) {
-	e.startWorkerGroupChange(ctx, s.Cluster, s.Name, func() error { return e.resize(ctx, s) })
+func (r *resizer) startResize(ctx context.Context, s plan.ResizeWorkerGroup) {
+	r.startChange(ctx, s.Cluster, s.Name, func() error { return r.resize(ctx, s) })
 }
 
 // startSetMaxReplicas changes maxReplicas of a worker group whose replicas Ray's autoscaler writes.
-func (e *Executor) startSetMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) {
-	e.startWorkerGroupChange(ctx, s.Cluster, s.Name, func() error { return e.setMaxReplicas(ctx, s) })
+func (r *resizer) startSetMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) {
+	r.startChange(ctx, s.Cluster, s.Name, func() error { return r.setMaxReplicas(ctx, s) })
 }
 
-// startWorkerGroupChange runs one change of a worker group at a time. A stale change is skipped: the next plan
+// startChange runs one change of a worker group at a time. A stale change is skipped: the next plan
 // is based on the current state.
-func (e *Executor) startWorkerGroupChange(
+func (r *resizer) startChange(
 	ctx context.Context, cluster snapshot.ObjectRef, group string, change func() error,
 ) {
-	e.startUnlessRunning("worker group "+cluster.UID+"/"+group, func() {
+	r.tasks.start("worker group "+cluster.UID+"/"+group, func() {
 		switch err := change(); {
 		case err == nil || ctx.Err() != nil:
 		case isStale(err):
-			e.Log.V(1).Info("Skipped stale change of a worker group",
+			r.log.V(1).Info("Skipped stale change of a worker group",
 				"cluster", cluster.String(), "group", group, "err", err)
 		default:
-			e.Log.Error(err, "Failed to change worker group", "cluster", cluster.String(), "group", group)
+			r.log.Error(err, "Failed to change worker group", "cluster", cluster.String(), "group", group)
 			clock.Sleep(ctx, workerGroupRetryInterval)
 		}
 	})
 }
 
-func (e *Executor) resize(ctx context.Context, s plan.ResizeWorkerGroup) error {
-	if e.awaitsRayHead(s) {
+func (r *resizer) resize(ctx context.Context, s plan.ResizeWorkerGroup) error {
+	if r.awaitsRayHead(s) {
 		return stalef("the Ray head has not answered since the start")
 	}
-	if _, err := e.readForResize(ctx, s, s.RemovedWorkers); err != nil {
+	if _, err := r.readForResize(ctx, s, s.RemovedWorkers); err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
 	for _, o := range s.Beneficiaries {
-		e.Cache.RecordPreemption(o.GangID(), e.Now())
+		r.cache.RecordPreemption(o.GangID(), r.now())
 	}
-	staying := e.assumeEvictionRequested(s)
-	defer func() { e.Cache.AssumeEvictionWithdrawn(staying) }()
-	for _, r := range s.RemovedWorkers {
-		if !r.Bound && e.Cache.IsBound(types.UID(r.UID)) {
-			return stalef("pod %s is being bound", r.Name)
+	staying := r.assumeEvictionRequested(s)
+	defer func() { r.cache.AssumeEvictionWithdrawn(staying) }()
+	for _, worker := range s.RemovedWorkers {
+		if !worker.Bound && r.cache.IsBound(types.UID(worker.UID)) {
+			return stalef("pod %s is being bound", worker.Name)
 		}
 	}
-	removed, err := e.drainWorkers(ctx, drain{s.Cluster, s.RemovedWorkers, s.Deadline, s.Reason})
+	removed, err := r.drainer.drain(ctx, drainOrder{s.Cluster, s.RemovedWorkers, s.Deadline, s.Reason})
 	if err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
 	if s.To < s.From {
 		s.To = s.From - countReplicas(removed)
 		if s.To == s.From && len(s.CompletedDeletions) == 0 {
-			e.Log.V(1).Info("Canceled resize: the workers are busy again",
+			r.log.V(1).Info("Canceled resize: the workers are busy again",
 				"cluster", s.Cluster.String(), "group", s.Name)
 			return nil
 		}
 	}
-	w, err := e.readForResize(ctx, s, removed)
+	w, err := r.readForResize(ctx, s, removed)
 	if err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
-	annotations, err := ResizeAnnotations(w.cluster.GetAnnotations(), e.Now(), s, removed)
+	annotations, err := ResizeAnnotations(w.cluster.GetAnnotations(), r.now(), s, removed)
 	if err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
 	if s.To != s.From {
-		paused, err := e.checkFieldConflict(ctx, w, s.Gang, s.WorkerGroupRef, "replicas", s.From, annotations)
+		paused, err := r.conflicts.check(ctx, fieldWrite{gang: s.Gang, group: w, field: "replicas", current: s.From}, annotations)
 		if paused || err != nil {
 			return err
 		}
 	}
-	p := w.guardedPatch(s.WorkerGroupRef)
+	p := w.guardedPatch()
 	p.test(w.path+"/replicas", s.From)
 	if s.To != s.From {
 		p.set(w.path+"/replicas", s.To)
 	}
 	w.setWorkersToDelete(&p, s.NewWorkersToDelete(removed))
 	p.annotate(w.cluster.GetAnnotations(), annotations)
-	if err := e.patchWorkerGroup(ctx, w, p); err != nil {
+	if err := r.ray.patchAndAssume(ctx, w.cluster, p); err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
 	staying = slices.DeleteFunc(staying, func(uid types.UID) bool {
-		return slices.ContainsFunc(removed, func(r plan.RemovedWorker) bool { return r.UID == string(uid) })
+		return slices.ContainsFunc(removed, func(worker plan.RemovedWorker) bool { return worker.UID == string(uid) })
 	})
-	e.reportResize(s, removed)
+	r.reportResize(s, removed)
 	return nil
 }
 
-// assumeEvictionRequested makes the next plans count on the resources of workers that are being drained for
-// other gangs, and not bind pending workers that are being removed. It returns these workers.
-func (e *Executor) assumeEvictionRequested(s plan.ResizeWorkerGroup) (pods []types.UID) {
-	for _, r := range s.RemovedWorkers {
-		if !r.Bound || len(s.Beneficiaries) > 0 {
-			pods = append(pods, types.UID(r.UID))
+// awaitsRayHead reports whether a resize was planned without the first answer of the Ray head, shortly after this
+// process became the leader. Only the head knows which workers are draining, and until when.
+func (r *resizer) awaitsRayHead(s plan.ResizeWorkerGroup) bool {
+	if !r.drainer.isEnabled() || r.now().Sub(r.firstPlanAt) > firstHeadStatusTimeout {
+		return false
+	}
+	return slices.ContainsFunc(s.RemovedWorkers, func(w plan.RemovedWorker) bool { return w.Bound && w.RayNode == "" })
+}
+
+// assumeEvictionRequested tells the cache that workers are leaving, and returns their UIDs. The next plans then use the
+// resources of those that are drained for other gangs, and do not bind those that are pending.
+func (r *resizer) assumeEvictionRequested(s plan.ResizeWorkerGroup) (pods []types.UID) {
+	for _, worker := range s.RemovedWorkers {
+		if !worker.Bound || len(s.Beneficiaries) > 0 {
+			pods = append(pods, types.UID(worker.UID))
 		}
 	}
-	e.Cache.AssumeEvictionRequested(pods)
+	r.cache.AssumeEvictionRequested(pods)
 	return pods
 }
 
-func (e *Executor) reportResize(s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) {
+func (r *resizer) reportResize(s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) {
 	if s.From == s.To {
 		return
 	}
 	message := fmt.Sprintf("Resized worker group %s from %d to %d: %s", s.Name, s.From, s.To, s.Reason)
 	var names []string
-	for _, r := range removed {
-		names = append(names, r.Name)
+	for _, worker := range removed {
+		names = append(names, worker.Name)
 	}
 	if len(names) > 0 {
 		message += "; removed: " + strings.Join(names, ", ")
 	}
-	e.Log.Info("Resized worker group", "cluster", s.Cluster.String(), "group", s.Name,
+	r.log.Info("Resized worker group", "cluster", s.Cluster.String(), "group", s.Name,
 		"from", s.From, "to", s.To, "removed", names, "reason", s.Reason)
-	e.event(s.Cluster, "Normal", "WorkerGroupResized", message)
+	r.event(s.Cluster, "Normal", "WorkerGroupResized", message)
 }
 
 // readForResize reads the group and its pods, and checks everything that the step assumes.
-func (e *Executor) readForResize(
+func (r *resizer) readForResize(
 	ctx context.Context, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker,
 ) (*workerGroup, error) {
-	w, err := e.readWorkerGroup(ctx, s.Cluster, s.WorkerGroupRef)
+	w, err := r.ray.readWorkerGroup(ctx, s.Cluster, s.WorkerGroupRef)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +188,7 @@ func (e *Executor) readForResize(
 	if len(removed) == 0 && len(s.CompletedDeletions) == 0 {
 		return w, nil
 	}
-	pods, err := e.listClusterPods(ctx, s.Cluster)
+	pods, err := r.ray.listClusterPods(ctx, s.Cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -227,7 +257,7 @@ func countReplicas(workers []plan.RemovedWorker) int {
 	return len(replicas)
 }
 
-// replicaOf identifies the replica of a worker; without multi-host replicas, each pod is one.
+// replicaOf identifies the replica of a worker. Unless replicas have several hosts, each pod is its own replica.
 func replicaOf(r plan.RemovedWorker) string {
 	if r.Replica != "" {
 		return "replica " + r.Replica
@@ -235,8 +265,8 @@ func replicaOf(r plan.RemovedWorker) string {
 	return r.Name
 }
 
-func (e *Executor) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) error {
-	w, err := e.readWorkerGroup(ctx, s.Cluster, s.WorkerGroupRef)
+func (r *resizer) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) error {
+	w, err := r.ray.readWorkerGroup(ctx, s.Cluster, s.WorkerGroupRef)
 	if err != nil {
 		return fmt.Errorf("set maxReplicas of %s of %s: %w", s.Name, s.Cluster, err)
 	}
@@ -248,16 +278,16 @@ func (e *Executor) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) er
 	if current != s.From {
 		return stalef("maxReplicas is %d, not %d", current, s.From)
 	}
-	annotations, err := MaxReplicasAnnotations(w.cluster.GetAnnotations(), e.Now(), s)
+	annotations, err := MaxReplicasAnnotations(w.cluster.GetAnnotations(), r.now(), s)
 	if err != nil {
 		return fmt.Errorf("set maxReplicas of %s of %s: %w", s.Name, s.Cluster, err)
 	}
-	p := w.guardedPatch(s.WorkerGroupRef)
+	p := w.guardedPatch()
 	if isSet {
 		p.test(w.path+"/maxReplicas", s.From)
 	}
 	if s.To != s.From {
-		paused, err := e.checkFieldConflict(ctx, w, s.Gang, s.WorkerGroupRef, "maxReplicas", s.From, annotations)
+		paused, err := r.conflicts.check(ctx, fieldWrite{gang: s.Gang, group: w, field: "maxReplicas", current: s.From}, annotations)
 		if paused || err != nil {
 			return err
 		}
@@ -266,77 +296,17 @@ func (e *Executor) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) er
 	w.setScaleGate(&p, s.ScaleGate)
 	p.annotate(w.cluster.GetAnnotations(), annotations)
 	// CRDs before KubeRay 1.8 have no scale gates: the API server drops them, and must not warn about each.
-	if err := e.patchWorkerGroup(ctx, w, p, client.FieldValidation(metav1.FieldValidationIgnore)); err != nil {
+	if err := r.ray.patchAndAssume(ctx, w.cluster, p, client.FieldValidation(metav1.FieldValidationIgnore)); err != nil {
 		return fmt.Errorf("set maxReplicas of %s of %s: %w", s.Name, s.Cluster, err)
 	}
 	if s.To == s.From {
-		e.Log.V(1).Info("Changed scale gate of worker group",
+		r.log.V(1).Info("Changed scale gate of worker group",
 			"cluster", s.Cluster.String(), "group", s.Name, "gate", s.ScaleGate, "reason", s.Reason)
 		return nil
 	}
-	e.Log.Info("Changed maxReplicas of worker group",
+	r.log.Info("Changed maxReplicas of worker group",
 		"cluster", s.Cluster.String(), "group", s.Name, "from", s.From, "to", s.To, "reason", s.Reason)
-	e.event(s.Cluster, "Normal", "MaxReplicasChanged",
+	r.event(s.Cluster, "Normal", "MaxReplicasChanged",
 		fmt.Sprintf("Changed maxReplicas of worker group %s from %d to %d: %s", s.Name, s.From, s.To, s.Reason))
 	return nil
-}
-
-// ResizeAnnotations returns the annotations that record a resize on the RayCluster.
-func ResizeAnnotations(
-	annotations map[string]string, now time.Time, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker,
-) (map[string]string, error) {
-	list := s.NewWorkersToDelete(removed)
-	return updateRecord(annotations, now, v1alpha1.DesiredReplicasAnnotation, s.Name, s.To, s.DesiredReplicas, func(
-		g *ray.GroupRecord, now time.Time,
-	) {
-		if s.From != s.To || len(s.CompletedDeletions) == 0 { // otherwise only workersToDelete is written
-			g.Replicas = &s.To
-		}
-		for _, r := range removed {
-			g.Deleted = append(g.Deleted, r.Name)
-		}
-		g.Deleted = slices.DeleteFunc(g.Deleted, func(name string) bool { return !slices.Contains(list, name) })
-		if s.To > s.From || s.RemovesRunning(removed) {
-			g.RecordScaling(s.From, s.To, now)
-		}
-	})
-}
-
-// MaxReplicasAnnotations returns the annotations that record a change of maxReplicas on the RayCluster.
-func MaxReplicasAnnotations(
-	annotations map[string]string, now time.Time, s plan.SetMaxReplicas,
-) (map[string]string, error) {
-	return updateRecord(annotations, now, v1alpha1.DesiredMaxReplicasAnnotation, s.Name, s.To, s.UserMaxReplicas, func(
-		g *ray.GroupRecord, now time.Time,
-	) {
-		g.MaxReplicas, g.ScaleGate = &s.To, s.ScaleGate
-		g.RecordScaling(s.From, s.To, now)
-	})
-}
-
-// updateRecord changes the record of what capmgr wrote into one group. The user's own value is kept in
-// userValueAnnotation while the field has another one.
-func updateRecord(
-	annotations map[string]string, now time.Time, userValueAnnotation, group string,
-	to, userValue int, change func(*ray.GroupRecord, time.Time),
-) (map[string]string, error) {
-	record, err := ray.ReadRecord(annotations)
-	if err != nil {
-		return nil, err
-	}
-	userValues, err := ray.ParseCounts(annotations[userValueAnnotation])
-	if err != nil {
-		return nil, err
-	}
-	delete(userValues, group)
-	if to != userValue {
-		userValues[group] = userValue
-	}
-	g := record[group]
-	change(&g, now.UTC().Truncate(time.Second))
-	record[group] = g
-	return map[string]string{
-		userValueAnnotation:        ray.FormatCounts(userValues),
-		v1alpha1.WorkersAnnotation: record.String(),
-	}, nil
 }

@@ -11,17 +11,17 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/record"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlmanager "sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
-
-	"github.com/go-logr/logr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -32,6 +32,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/util/version"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
@@ -73,7 +74,11 @@ func Run(ctx context.Context, log logr.Logger, config *v1alpha1.Config, rc *rest
 	if err != nil {
 		return fmt.Errorf("create the manager: %w", err)
 	}
-	if err := addRunnables(ctx, mgr, config, rc, o.GPUHolders, lease, pages); err != nil {
+	r := replica{mgr: mgr, config: config, rc: rc, options: o}
+	if lease != nil {
+		r.checkLeader = lease.Check
+	}
+	if err := r.assemble(ctx, pages); err != nil {
 		return fmt.Errorf("set up the manager: %w", err)
 	}
 	log.Info("Starting", "version", version.Get(), "config", o.ConfigFile, "nodeGroups", len(config.NodeGroups))
@@ -83,48 +88,27 @@ func Run(ctx context.Context, log logr.Logger, config *v1alpha1.Config, rc *rest
 	return nil
 }
 
-// addRunnables adds everything that the manager runs, with its health checks. lease is nil without leader election.
-func addRunnables(
-	ctx context.Context, mgr ctrl.Manager, config *v1alpha1.Config, rc *rest.Config,
-	holders sharing.HolderConfig, lease *execute.LeaderLease, pages *uiServer,
-) error {
-	log := mgr.GetLogger()
-	holders.Namespace, holders.RuntimeClassName = config.LeaderElection.Namespace, config.GPUSharing.RuntimeClassName
-	var checkLeader func() error
-	if lease != nil {
-		checkLeader = lease.Check
-	}
-	cluster, err := newClusterState(ctx, config, rc, checkLeader)
+// replica has what is needed to assemble one replica of the manager.
+type replica struct {
+	mgr     ctrl.Manager
+	config  *v1alpha1.Config
+	rc      *rest.Config
+	options Options
+
+	// checkLeader returns an error unless this replica is the leader. It is nil without leader election.
+	checkLeader func() error
+}
+
+// assemble adds everything that the replica runs, with its health checks.
+func (r replica) assemble(ctx context.Context, pages *uiServer) error {
+	log, config := r.mgr.GetLogger(), r.config
+	cluster, err := r.watchCluster(ctx)
 	if err != nil {
 		return err
 	}
-	cluster.observer.OnError = func(err error) { log.Error(err, "Failed to list node groups") }
-	if err := cluster.watchCustomResources(ctx, mgr.GetCache()); err != nil {
-		return err
-	}
-	if config.Scheduling.WaitForConfigMaps {
-		if err := cluster.watchConfigMaps(); err != nil {
-			return err
-		}
-	}
-	uncached, err := NewClient(rc)
+	executor, err := r.addExecutor(cluster)
 	if err != nil {
 		return err
-	}
-	executor := &execute.Executor{
-		Kube:                           cluster.kube,
-		Client:                         uncached,
-		Cache:                          cluster.cache,
-		Observe:                        cluster.observer.Observe,
-		Providers:                      cluster.providers,
-		Volumes:                        cluster.volumes,
-		GPUHolders:                     holders,
-		StateConfigMap:                 stateConfigMap(config),
-		Log:                            log.WithName("execute"),
-		Now:                            time.Now,
-		EvictOnRebalanceRecommendation: config.AWS.EvictOnRebalanceRecommendation,
-		// The newer events API drops the message of an event if it has the same reason as the previous one.
-		Events: mgr.GetEventRecorderFor("capmgr"), //nolint:staticcheck // see above
 	}
 	scheduling := &loop.Loop{
 		Cache:        cluster.cache,
@@ -133,7 +117,7 @@ func addRunnables(
 		Log:          log.WithName("loop"),
 		Now:          time.Now,
 		Synced:       cluster.waitForSync,
-		CheckLeader:  checkLeader,
+		CheckLeader:  r.checkLeader,
 		CycleTimeout: config.Scheduling.CycleTimeout.Duration,
 	}
 	estimator := &loop.Estimator{
@@ -146,43 +130,86 @@ func addRunnables(
 	}
 	pages.snapshot = func() *simulate.ClusterSnapshot { return cluster.snapshot(config, time.Now()) }
 	pages.Advise = (&advisor.Advisor{Config: config, Snapshot: estimator.Snapshot, Now: time.Now}).Advise
-	runnables, err := optionalRunnables(config, cluster, executor)
-	if err != nil {
-		return err
-	}
 	standby := &loop.Standby{Cache: cluster.cache, Now: time.Now, Synced: cluster.waitForSync}
-	runnables = append(runnables, cluster, everyReplica(cluster.observer.Run), standby, scheduling, estimator)
-	for _, r := range runnables {
-		if err := mgr.Add(r); err != nil {
+	for _, runnable := range []ctrlmanager.Runnable{cluster, everyReplica(cluster.observer.Run), standby, scheduling, estimator} {
+		if err := r.mgr.Add(runnable); err != nil {
 			return err
 		}
 	}
-	certificate, err := addWebhook(mgr, config, cluster.kube, cluster.cache, log.WithName("webhook"))
+	certificate, err := addWebhook(r.mgr, config, cluster.kube, cluster.cache, log.WithName("webhook"))
 	if err != nil {
 		return err
 	}
-	return errors.Join(pages.add(mgr, scheduling, certificate),
-		mgr.AddHealthzCheck("scheduling", scheduling.Healthy), mgr.AddReadyzCheck("synced", cluster.ready))
+	return errors.Join(pages.add(r.mgr, scheduling, certificate),
+		r.mgr.AddHealthzCheck("scheduling", scheduling.Healthy), r.mgr.AddReadyzCheck("synced", cluster.ready))
 }
 
-// optionalRunnables returns what polls Ray heads and receives interruption notices, if these are configured.
-func optionalRunnables(
-	config *v1alpha1.Config, cluster *clusterState, executor *execute.Executor,
-) (runnables []ctrlmanager.Runnable, err error) {
-	if *config.Ray.QueryHeads {
-		heads, err := gcs.NewMonitor(cluster.cache, executor.RayToken, config.Ray.TLS, metrics.RecordRayHeadPoll)
-		if err != nil {
+// watchCluster returns the cache together with the informers that will fill it.
+func (r replica) watchCluster(ctx context.Context) (*clusterState, error) {
+	cluster, err := newClusterState(ctx, r.config, r.rc, r.checkLeader)
+	if err != nil {
+		return nil, err
+	}
+	cluster.observer.OnError = func(err error) { r.mgr.GetLogger().Error(err, "Failed to list node groups") }
+	if err := cluster.watchCustomResources(ctx, r.mgr.GetCache()); err != nil {
+		return nil, err
+	}
+	if r.config.Scheduling.WaitForConfigMaps {
+		if err := cluster.watchConfigMaps(); err != nil {
 			return nil, err
 		}
-		executor.Heads = heads
-		runnables = append(runnables, heads)
 	}
+	return cluster, nil
+}
+
+// addExecutor returns the executor. It adds the polling of Ray heads and the receiver of interruption notices, if these
+// are configured.
+func (r replica) addExecutor(cluster *clusterState) (*execute.Executor, error) {
+	uncached, err := NewClient(r.rc)
+	if err != nil {
+		return nil, err
+	}
+	heads, err := r.addRayMonitor(cluster, uncached)
+	if err != nil {
+		return nil, err
+	}
+	holders := r.options.GPUHolders
+	holders.Namespace, holders.RuntimeClassName = r.config.LeaderElection.Namespace, r.config.GPUSharing.RuntimeClassName
+	executor := execute.New(execute.Config{
+		Kube:                           cluster.kube,
+		Client:                         uncached,
+		Cache:                          cluster.cache,
+		Observe:                        cluster.observer.Observe,
+		Providers:                      cluster.providers,
+		Volumes:                        cluster.volumes,
+		Heads:                          heads,
+		GPUHolders:                     holders,
+		StateConfigMap:                 stateConfigMap(r.config),
+		Log:                            r.mgr.GetLogger().WithName("execute"),
+		Now:                            time.Now,
+		EvictOnRebalanceRecommendation: r.config.AWS.EvictOnRebalanceRecommendation,
+		// The newer events API drops the message of an event if it has the same reason as the previous one.
+		Events: r.mgr.GetEventRecorderFor("capmgr"), //nolint:staticcheck // see above
+	})
 	source, ok := cluster.providers[v1alpha1.ProviderAWS].(cloud.InterruptionSource)
-	if ok && config.AWS.InterruptionQueue != "" {
-		runnables = append(runnables,
-			ctrlmanager.RunnableFunc(func(ctx context.Context) error { return executor.WatchInterruptions(ctx, source) }))
+	if !ok || r.config.AWS.InterruptionQueue == "" {
+		return executor, nil
 	}
-	return runnables, nil
+	watch := func(ctx context.Context) error { return executor.WatchInterruptions(ctx, source) }
+	return executor, r.mgr.Add(ctrlmanager.RunnableFunc(watch))
+}
+
+// addRayMonitor adds the polling of Ray heads. It returns nil if the configuration turns that off.
+func (r replica) addRayMonitor(cluster *clusterState, uncached client.Client) (execute.RayHeads, error) {
+	if !*r.config.Ray.QueryHeads {
+		return nil, nil
+	}
+	readToken := func(ctx context.Context, head ray.Head) (string, error) { return execute.RayToken(ctx, uncached, head) }
+	monitor, err := gcs.NewMonitor(cluster.cache, readToken, r.config.Ray.TLS, metrics.RecordRayHeadPoll)
+	if err != nil {
+		return nil, err
+	}
+	return monitor, r.mgr.Add(monitor)
 }
 
 // stateConfigMap returns the name of the ConfigMap in which the leader persists state.

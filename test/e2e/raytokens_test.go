@@ -64,7 +64,7 @@ func TestRayTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	read := func(ctx context.Context, by client.Client, rc *rayv1.RayCluster) (string, error) {
-		return (&execute.Executor{Client: by}).RayToken(ctx, ray.Head{
+		return execute.RayToken(ctx, by, ray.Head{
 			UID: string(rc.UID), Namespace: rc.Namespace, Name: rc.Name,
 		})
 	}

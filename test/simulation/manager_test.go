@@ -129,10 +129,10 @@ func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker
 				return false
 			}
 		},
-		Executor: &execute.Executor{Kube: kube{l: l}, Client: objects{l: l}, Cache: cache, Observe: observer.Observe,
+		Executor: execute.New(execute.Config{Kube: kube{l: l}, Client: objects{l: l}, Cache: cache, Observe: observer.Observe,
 			GPUHolders:     sharing.HolderConfig{Namespace: systemNamespace, Image: "capmgr"},
 			StateConfigMap: types.NamespacedName{Namespace: systemNamespace, Name: "memory"},
-			Providers:      providers, Events: recorder{w: w}, Log: logr.Discard(), Now: l.now},
+			Providers:      providers, Events: recorder{w: w}, Log: logr.Discard(), Now: l.now}),
 	}
 	if err := main.Start(ctx); err != nil {
 		w.logf("the manager stopped: %v", err)

@@ -129,10 +129,10 @@ func (w *workersWorld) runManager(ctx context.Context) {
 		})
 		w.locked(func() { w.list(m) })
 		api := workersClient{w: w, ctx: living}
-		e := &execute.Executor{
+		e := execute.New(execute.Config{
 			Kube: api, Client: api, Cache: m, Heads: workersHeads{w},
 			Events: discardEvents{}, Log: logr.Discard(), Now: time.Now,
-		}
+		})
 		for living.Err() == nil {
 			m.Advance(time.Now())
 			s := m.Snapshot()

@@ -39,6 +39,14 @@ type cycleTest struct {
 	kube  *kubefake.Clientset
 	now   time.Time
 	plans []*plan.Plan
+
+	executorConfig execute.Config
+}
+
+// changeExecutor replaces the executor by one with a changed configuration.
+func (c *cycleTest) changeExecutor(change func(*execute.Config)) {
+	change(&c.executorConfig)
+	c.Executor = execute.New(c.executorConfig)
 }
 
 func newCycleTest(t *testing.T, funcs interceptor.Funcs, objects ...client.Object) *cycleTest {
@@ -62,14 +70,14 @@ func newCycleTest(t *testing.T, funcs interceptor.Funcs, objects ...client.Objec
 	cache.Queues().OnAdd(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "q", UID: "q"},
 		Spec: queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: free, CPU: free, Memory: free}}}, false)
 	cache.Nodes().OnAdd(testNode(), false)
-	executor := &execute.Executor{
+	c.executorConfig = execute.Config{
 		Kube: c.kube, Cache: cache, Events: record.NewFakeRecorder(1000), Log: logr.Discard(), Now: clock,
 		Client: interceptor.NewClient(fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build(),
 			funcs),
 		Observe: func(context.Context) error { return nil },
 	}
 	c.Loop = &Loop{
-		Cache: cache, Fit: checker, Executor: executor, Log: logr.Discard(),
+		Cache: cache, Fit: checker, Executor: execute.New(c.executorConfig), Log: logr.Discard(),
 		Now: clock, decider: decider{fit: checker, log: logr.Discard()},
 		Observe: func(_ *snapshot.Snapshot, p *plan.Plan) { c.plans = append(c.plans, p) },
 	}

@@ -67,11 +67,11 @@ func TestOneDeviceOnePod(t *testing.T) {
 		}
 		cache.ResourceSlices().OnAdd(slice, true)
 
-		executor := &execute.Executor{
+		executor := execute.New(execute.Config{
 			Kube: api, Client: fake.NewClientBuilder().Build(), Cache: cache, Events: record.NewFakeRecorder(100),
 			Log: logr.Discard(), Now: func() time.Time { return now },
 			Observe: func(context.Context) error { return nil },
-		}
+		})
 		d := &decider{fit: checker, log: logr.Discard()}
 		for k := range gpus {
 			pod := podWithGPU(namespace, fmt.Sprintf("pod-%d", k), now)

@@ -6,6 +6,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -46,7 +47,7 @@ func TestCycleDoesNotChangeSnapshot(t *testing.T) {
 // Not all that the executor does for a plan belongs to a step. A panic there fails the cycle, which is then repeated.
 func TestPanicInExecution(t *testing.T) {
 	c := newCycleTest(t, interceptor.Funcs{})
-	c.Executor.Now = func() time.Time { panic("broken") }
+	c.changeExecutor(func(config *execute.Config) { config.Now = func() time.Time { panic("broken") } })
 	if _, next := c.runCycle(t.Context()); next != errorRetryInterval {
 		t.Errorf("the next cycle is due after %s, want %s", next, errorRetryInterval)
 	}

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -53,7 +54,8 @@ func TestFirstDecisionKnowsRayHeads(t *testing.T) {
 		defer head.Stop()
 		head.Answer(&autoscalerpb.ClusterResourceState{})
 		c := newCycleTest(t, interceptor.Funcs{})
-		c.Now, c.Executor.Now, c.Synced = time.Now, time.Now, func(context.Context) bool { return true }
+		c.Now, c.Synced = time.Now, func(context.Context) bool { return true }
+		c.changeExecutor(func(config *execute.Config) { config.Now = time.Now })
 		monitor, err := gcs.NewMonitor(c.Cache, nil, nil, nil)
 		if err != nil {
 			t.Fatal(err)

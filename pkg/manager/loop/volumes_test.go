@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 )
@@ -299,11 +300,13 @@ func (w *volumeWorld) runManager(ctx context.Context, t *testing.T, done chan<- 
 		t.Error(err)
 		return
 	}
-	if c.Executor.Volumes, err = fit.NewVolumeBinder(factory, w); err != nil { //nolint:contextcheck // see above
+	volumes, err := fit.NewVolumeBinder(factory, w) //nolint:contextcheck // see above
+	if err != nil {
 		t.Error(err)
 		return
 	}
-	c.Fit, c.decider.fit, c.Executor.Kube, c.Now, c.Executor.Now = checker, checker, w, time.Now, time.Now
+	c.Fit, c.decider.fit, c.Now = checker, checker, time.Now
+	c.changeExecutor(func(config *execute.Config) { config.Kube, config.Volumes, config.Now = w, volumes, time.Now })
 	_, podsErr := factory.Core().V1().Pods().Informer().AddEventHandler(c.Cache.Pods())
 	_, nodesErr := factory.Core().V1().Nodes().Informer().AddEventHandler(c.Cache.Nodes())
 	_, jobsErr := factory.Batch().V1().Jobs().Informer().AddEventHandler(c.Cache.Jobs())

@@ -74,8 +74,8 @@ func newScheme(t *testing.T) *runtime.Scheme {
 	return s
 }
 
-// upgrade returns what the current manager sees of a state.yaml, and its executor.
-func upgrade(t *testing.T, path string) (*simulate.World, *execute.Executor) {
+// upgrade returns what the current manager sees of a state.yaml, and the configuration of its executor.
+func upgrade(t *testing.T, path string) (*simulate.World, execute.Config) {
 	t.Helper()
 	loaded, err := config.Decode([]byte(read(t, filepath.Join(filepath.Dir(path), "config-eks.yaml"))))
 	check(t, err)
@@ -96,7 +96,7 @@ func upgrade(t *testing.T, path string) (*simulate.World, *execute.Executor) {
 	}
 	world, err := cluster.NewWorld(loaded, nil)
 	check(t, err)
-	return world, &execute.Executor{
+	return world, execute.Config{
 		Kube: kube, Client: api.Build(), Cache: cache, Events: &record.FakeRecorder{},
 		Now:            func() time.Time { return noon },
 		StateConfigMap: client.ObjectKey{Namespace: "capmgr-system", Name: "capmgr-state"},
@@ -116,14 +116,15 @@ func TestConfigurationsAreValid(t *testing.T) {
 
 func TestSuspendedJobsStart(t *testing.T) {
 	forEach(t, "state.yaml", func(t *testing.T, path string) {
-		world, e := upgrade(t, path)
+		world, c := upgrade(t, path)
+		e := execute.New(c)
 		p := world.Decide()
 		steps := slices.DeleteFunc(slices.Clone(p.Steps), func(s plan.Step) bool { return s.Kind() != "Resume" })
 		check(t, e.Execute(t.Context(), &plan.Plan{Steps: steps}))
 		e.Wait()
 		for _, name := range []string{"queued", "created-suspended", "preempted"} {
 			j := &rayv1.RayJob{}
-			check(t, e.Client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, j))
+			check(t, c.Client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, j))
 			if j.Spec.Suspend {
 				t.Errorf("RayJob %s is still suspended after %v", name, p.Steps)
 			}
@@ -152,11 +153,12 @@ func TestAnnotationsAndLaunchFailuresCount(t *testing.T) {
 
 func TestProtectedNodesAreReleased(t *testing.T) {
 	forEach(t, "state.yaml", func(t *testing.T, path string) {
-		_, e := upgrade(t, path)
+		_, c := upgrade(t, path)
+		e := execute.New(c)
 		check(t, e.Execute(t.Context(), &plan.Plan{}))
 		e.Reconcile(t.Context())
 		e.Wait()
-		n, err := e.Kube.CoreV1().Nodes().Get(t.Context(), "protected", metav1.GetOptions{})
+		n, err := c.Kube.CoreV1().Nodes().Get(t.Context(), "protected", metav1.GetOptions{})
 		check(t, err)
 		if len(n.Annotations) > 0 {
 			t.Errorf("the node still has %v", n.Annotations)
@@ -166,14 +168,14 @@ func TestProtectedNodesAreReleased(t *testing.T) {
 
 func TestReleaseLeavesWhatUsersWrote(t *testing.T) {
 	forEach(t, "state.yaml", func(t *testing.T, path string) {
-		_, e := upgrade(t, path)
-		check(t, (&release.Release{Client: e.Client, Report: func(string, []string) {}}).Run(t.Context()))
+		_, c := upgrade(t, path)
+		check(t, (&release.Release{Client: c.Client, Report: func(string, []string) {}}).Run(t.Context()))
 		for o, want := range map[client.Object]int{
 			&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "protected"}}:                           0,
 			&rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "queued"}}:       0,
 			&rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "notebook"}}: 1,
 		} {
-			check(t, e.Client.Get(t.Context(), client.ObjectKeyFromObject(o), o))
+			check(t, c.Client.Get(t.Context(), client.ObjectKeyFromObject(o), o))
 			if len(o.GetAnnotations()) != want {
 				t.Errorf("%s has the annotations %v, want %d", o.GetName(), o.GetAnnotations(), want)
 			}
@@ -192,8 +194,8 @@ func TestSavedStateIsRead(t *testing.T) {
 		Preemptions: map[string]state.Preemption{"default/RayCluster/other/other": {At: at, Attempts: 2}},
 	}
 	forEach(t, "state.yaml", func(t *testing.T, path string) {
-		_, e := upgrade(t, path)
-		got, err := execute.ReadSavedState(t.Context(), e.Kube, e.StateConfigMap)
+		_, c := upgrade(t, path)
+		got, err := execute.ReadSavedState(t.Context(), c.Kube, c.StateConfigMap)
 		check(t, err)
 		// TestSavedStateLosesNothing checks the fields that only some versions have.
 		got = state.SavedState{Purchases: got.Purchases, NodeTemplates: got.NodeTemplates, Preemptions: got.Preemptions}
@@ -210,10 +212,10 @@ func TestSavedStateLosesNothing(t *testing.T) {
 		if filepath.Dir(path) == "c3e290f" {
 			return // it had another format, and there is no rollback to it
 		}
-		_, e := upgrade(t, path)
+		_, c := upgrade(t, path)
 		stored := &corev1.ConfigMap{}
-		check(t, e.Client.Get(t.Context(), e.StateConfigMap, stored))
-		saved, err := execute.ReadSavedState(t.Context(), e.Kube, e.StateConfigMap)
+		check(t, c.Client.Get(t.Context(), c.StateConfigMap, stored))
+		saved, err := execute.ReadSavedState(t.Context(), c.Kube, c.StateConfigMap)
 		check(t, err)
 		text, err := saved.Encode()
 		check(t, err)

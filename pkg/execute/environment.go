@@ -1,0 +1,47 @@
+package execute
+
+import (
+	"time"
+
+	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/record"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
+)
+
+// environment is what every part of the executor works with. It has no client for the API server or the cloud: a part
+// gets the clients that it needs as fields of its own.
+type environment struct {
+	cache   *state.Cache
+	log     logr.Logger
+	now     func() time.Time
+	tasks   *tasks
+	readers *readers
+	events  record.EventRecorder
+}
+
+func newEnvironment(c Config) *environment {
+	return &environment{
+		cache:   c.Cache,
+		log:     c.Log,
+		now:     c.Now,
+		tasks:   newTasks(c.Log, c.Now),
+		readers: &readers{},
+		events:  c.Events,
+	}
+}
+
+// event records an event on an object. kind is Normal or Warning.
+func (e *environment) event(o snapshot.ObjectRef, kind, reason, message string) {
+	ref := &corev1.ObjectReference{
+		APIVersion: o.APIVersion,
+		Kind:       o.Kind,
+		Namespace:  o.Namespace,
+		Name:       o.Name,
+		UID:        types.UID(o.UID),
+	}
+	e.events.Event(ref, kind, reason, e.readers.event(o, reason, message))
+}

@@ -1,0 +1,89 @@
+package execute
+
+import (
+	"context"
+	"fmt"
+	"time"
+	"unicode/utf8"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// conditionApplier sets conditions on custom resources by server-side apply, which leaves the conditions of other
+// controllers as they are. An apply removes what its field manager has set before and omits now, so conditions that are
+// set at different times need different field managers.
+type conditionApplier struct {
+	client  client.Client
+	now     func() time.Time
+	manager client.FieldOwner
+}
+
+// apply sets conditions on an object. A deleted object is not an error.
+func (a conditionApplier) apply(ctx context.Context, o snapshot.ObjectRef, conditions ...metav1.Condition) error {
+	u := unstructuredRef(o)
+	list := make([]any, 0, len(conditions))
+	for _, c := range conditions {
+		list = append(list, map[string]any{
+			"type":               c.Type,
+			"status":             string(c.Status),
+			"reason":             c.Reason,
+			"message":            truncate(c.Message),
+			"lastTransitionTime": a.now().UTC().Format("2006-01-02T15:04:05Z"),
+		})
+	}
+	u.Object["status"] = map[string]any{"conditions": list}
+	err := a.client.Status().Apply(ctx, client.ApplyConfigurationFromUnstructured(u), a.manager, client.ForceOwnership)
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("set condition %s of %s: %w", conditions[0].Type, o, err)
+	}
+	return nil
+}
+
+func condition(kind string, is bool, reason, message string) metav1.Condition {
+	status := metav1.ConditionFalse
+	if is {
+		status = metav1.ConditionTrue
+	}
+	return metav1.Condition{Type: kind, Status: status, Reason: reason, Message: truncate(message)}
+}
+
+// truncate shortens a message to the length that the schema of CapacityRequests allows.
+func truncate(message string) string {
+	const maxLength = 1024
+	if len(message) <= maxLength {
+		return message
+	}
+	end := maxLength
+	for !utf8.RuneStart(message[end]) {
+		end--
+	}
+	return message[:end]
+}
+
+func unstructuredRef(o snapshot.ObjectRef) *unstructured.Unstructured {
+	u := &unstructured.Unstructured{}
+	u.SetAPIVersion(o.APIVersion)
+	u.SetKind(o.Kind)
+	u.SetNamespace(o.Namespace)
+	u.SetName(o.Name)
+	return u
+}
+
+func refOf(u *unstructured.Unstructured) snapshot.ObjectRef {
+	return snapshot.ObjectRef{
+		APIVersion: u.GetAPIVersion(),
+		Kind:       u.GetKind(),
+		Namespace:  u.GetNamespace(),
+		Name:       u.GetName(),
+		UID:        string(u.GetUID()),
+	}
+}
+
+// nodeRef refers to a node as the kubelet does in its events.
+func nodeRef(name string) snapshot.ObjectRef {
+	return snapshot.ObjectRef{APIVersion: "v1", Kind: "Node", Name: name, UID: name}
+}

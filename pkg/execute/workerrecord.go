@@ -1,0 +1,68 @@
+package execute
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// ResizeAnnotations returns the annotations that record a resize on the RayCluster.
+func ResizeAnnotations(annotations map[string]string, now time.Time, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) (map[string]string, error) {
+	list := s.NewWorkersToDelete(removed)
+	field := scaledField{userValues: v1alpha1.DesiredReplicasAnnotation, group: s.Name, to: s.To, userValue: s.DesiredReplicas}
+	return updateRecord(annotations, field, func(g *ray.GroupRecord) {
+		if s.From != s.To || len(s.CompletedDeletions) == 0 { // Otherwise only workersToDelete is written.
+			g.Replicas = &s.To
+		}
+		for _, r := range removed {
+			g.Deleted = append(g.Deleted, r.Name)
+		}
+		g.Deleted = slices.DeleteFunc(g.Deleted, func(name string) bool { return !slices.Contains(list, name) })
+		if s.To > s.From || s.RemovesRunning(removed) {
+			g.RecordScaling(s.From, s.To, now.UTC().Truncate(time.Second))
+		}
+	})
+}
+
+// MaxReplicasAnnotations returns the annotations that record a change of maxReplicas on the RayCluster.
+func MaxReplicasAnnotations(annotations map[string]string, now time.Time, s plan.SetMaxReplicas) (map[string]string, error) {
+	field := scaledField{userValues: v1alpha1.DesiredMaxReplicasAnnotation, group: s.Name, to: s.To, userValue: s.UserMaxReplicas}
+	return updateRecord(annotations, field, func(g *ray.GroupRecord) {
+		g.MaxReplicas, g.ScaleGate = &s.To, s.ScaleGate
+		g.RecordScaling(s.From, s.To, now.UTC().Truncate(time.Second))
+	})
+}
+
+// scaledField is the field replicas or maxReplicas of a worker group, with the value that capmgr is about to write.
+type scaledField struct {
+	group         string
+	to, userValue int
+	// userValues is the annotation that keeps the user's value while the field has a different one.
+	userValues string
+}
+
+// updateRecord changes the record of what capmgr has written into one group, and returns the annotations to write.
+func updateRecord(annotations map[string]string, field scaledField, change func(*ray.GroupRecord)) (map[string]string, error) {
+	record, err := ray.ReadRecord(annotations)
+	if err != nil {
+		return nil, err
+	}
+	userValues, err := ray.ParseCounts(annotations[field.userValues])
+	if err != nil {
+		return nil, err
+	}
+	delete(userValues, field.group)
+	if field.to != field.userValue {
+		userValues[field.group] = field.userValue
+	}
+	g := record[field.group]
+	change(&g)
+	record[field.group] = g
+	return map[string]string{
+		field.userValues:           ray.FormatCounts(userValues),
+		v1alpha1.WorkersAnnotation: record.String(),
+	}, nil
+}
