@@ -14,7 +14,6 @@ package state
 import (
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -27,11 +26,9 @@ import (
 type Cache struct {
 	config         *v1alpha1.Config
 	schedulerNames map[string]bool
-	changed        chan struct{}
 
-	mu         sync.Mutex // guards the fields below
-	revision   uint64     // counts changes
-	restored   bool       // Restore has been called, so this replica is no longer a standby
+	*tracker        // Its lock guards the fields below.
+	restored   bool // Restore has been called, so this replica is no longer a standby
 	pods       podCache
 	nodes      nodeCache
 	owners     ownerCache
@@ -52,17 +49,17 @@ type Cache struct {
 	estimates  map[snapshot.GangID]snapshot.StartEstimate
 
 	queueHistory queueHistory
-	refusedBinds map[string]time.Time // by node
 
 	configMaps map[types.NamespacedName]bool // nil: they are not watched
 }
 
 // New returns an empty cache.
 func New(config *v1alpha1.Config) *Cache {
+	t := newTracker()
 	c := &Cache{
 		config:         config,
 		schedulerNames: map[string]bool{},
-		changed:        make(chan struct{}, 1),
+		tracker:        t,
 		pods:           newPodCache(),
 		nodes:          newNodeCache(),
 		owners:         newOwnerCache(config),
@@ -77,46 +74,12 @@ func New(config *v1alpha1.Config) *Cache {
 		groups:         newGroupHistory(),
 		gangs:          newGangHistory(),
 		shortLived:     newShortLivedPods(),
-		last:           newLastSnapshot(),
-		refusedBinds:   map[string]time.Time{},
+		last:           newLastSnapshot(t),
 	}
 	for _, name := range config.SchedulerNames {
 		c.schedulerNames[name] = true
 	}
 	return c
-}
-
-// Changed delivers a value after one or more changes since the last receive.
-func (c *Cache) Changed() <-chan struct{} { return c.changed }
-
-// change applies a change and signals it. The change marks in c.last what the next snapshot has to convert again.
-func (c *Cache) change(apply func()) {
-	c.changeIf(func() bool {
-		apply()
-		return true
-	})
-}
-
-// changeIf is change for one that may turn out to change nothing: apply returns false then.
-func (c *Cache) changeIf(apply func() bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock() // The manager goes on after a panic in apply.
-	if !apply() {
-		return
-	}
-	c.revision++
-	select {
-	case c.changed <- struct{}{}:
-	default:
-	}
-}
-
-// changeAll applies a change that may concern every gang and node: the next snapshot converts all of them.
-func (c *Cache) changeAll(apply func()) {
-	c.change(func() {
-		apply()
-		c.last.allChanged = true
-	})
 }
 
 // Advance brings the cache to a time: it converts the objects that have changed, starts and ends timers, and forgets
@@ -135,8 +98,8 @@ func (c *Cache) advance(now time.Time) {
 	b.addLimits()
 	b.addQueues()
 	b.addDevices()
-	b.findUnusedGPUs()
 	c.updateLeastGPUMemory()
+	c.fireTimers(now)
 
 	// Gangs. This also converts the changed pods, and marks their nodes as changed.
 	b.addGangs()
@@ -152,7 +115,6 @@ func (c *Cache) advance(now time.Time) {
 	b.addNodeGroups()
 
 	// Nodes, which need their pods and their node groups.
-	b.forgetRefusedBinds()
 	b.addFaults()
 	b.addNodes()
 	b.addArrivedNodes()
@@ -161,7 +123,7 @@ func (c *Cache) advance(now time.Time) {
 	b.addCapacityRequests()
 	b.addFailedPodSets()
 
-	c.last.clearChanges()
+	c.stale, c.last.copied = newStaleSet(), map[string]bool{}
 	c.current = b.snapshot
 }
 

@@ -29,7 +29,7 @@ func (c *Cache) ConfigMaps() cache.ResourceEventHandler {
 			}
 			for _, p := range c.pods.byNamespace[m.Namespace] {
 				if p.ours && p.object.Spec.NodeName == "" && slices.Contains(requiredConfigMaps(p.object), m.Name) {
-					c.last.markPod(p)
+					c.markPod(p)
 					changed = true
 				}
 			}

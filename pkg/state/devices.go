@@ -73,8 +73,8 @@ func (c *Cache) ResourceSlices() cache.ResourceEventHandler {
 			if len(c.devices.slices[node]) == 0 {
 				delete(c.devices.slices, node)
 			}
-			c.last.changedNodes[node] = true
-			c.last.allNodesChanged = c.last.allNodesChanged || node == ""
+			c.markNode(node)
+			c.stale.allNodes = c.stale.allNodes || node == ""
 		})
 	}
 	return handler(func(s *resourcev1.ResourceSlice) {
@@ -165,7 +165,7 @@ func (c *Cache) markPodsOf(claim *resourcev1.ResourceClaim) {
 	generated := func(s corev1.PodResourceClaimStatus) bool { return ptr.Deref(s.ResourceClaimName, "") == claim.Name }
 	for _, p := range c.pods.byNamespace[claim.Namespace] {
 		if namesClaim(p.object, claim.Name) || slices.ContainsFunc(p.object.Status.ResourceClaimStatuses, generated) {
-			c.last.markPod(p)
+			c.markPod(p)
 		}
 	}
 }

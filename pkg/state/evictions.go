@@ -48,7 +48,7 @@ func (c *Cache) setRemoval(pods []types.UID, how removal) {
 				c.pods.removals[uid] = max(c.pods.removals[uid], how)
 			}
 			if p != nil {
-				c.last.markPod(p)
+				c.markPod(p)
 			}
 		}
 	})

@@ -12,7 +12,6 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
-	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
 // gangHistory has what is remembered of gangs, by ID.
@@ -131,7 +130,7 @@ func (c *Cache) markOwner(uid types.UID) {
 	if p := c.pods.byUID[uid]; p != nil {
 		uid = p.workload()
 	}
-	c.last.changedWorkloads[uid] = true
+	c.markWorkload(uid)
 }
 
 // markTimeouts marks the gangs that may change with time alone, and forgets those that no longer exist.
@@ -144,7 +143,7 @@ func (b *builder) markTimeouts() {
 			switch g := b.cache.last.gang(id); {
 			case g != nil:
 				b.cache.markOwner(types.UID(g.UID))
-			case !b.cache.last.allChanged: // otherwise the gang may have been restored, and follows
+			case !b.cache.stale.all: // otherwise the gang may have been restored, and follows
 				history.forget(id)
 			}
 		}
@@ -152,7 +151,7 @@ func (b *builder) markTimeouts() {
 	for _, ids := range []iter.Seq[string]{maps.Keys(history.preemptedFor), maps.Keys(history.waitingSince),
 		maps.Keys(history.finishing), maps.Keys(history.restarts), maps.Keys(history.readmitted)} {
 		for id := range ids {
-			if b.cache.last.gang(id) == nil && !b.cache.last.allChanged {
+			if b.cache.last.gang(id) == nil && !b.cache.stale.all {
 				history.forget(id)
 			}
 		}
@@ -164,11 +163,6 @@ func (b *builder) markTimeouts() {
 	maps.DeleteFunc(history.resumed, func(_ string, at time.Time) bool {
 		return b.snapshot.Now.Sub(at) >= resumeTimeout
 	})
-	for uid, head := range b.cache.ray.heads {
-		if head.fresh != head.status.Fresh(b.snapshot.Now, gcs.FreshWithin) {
-			b.cache.last.changedWorkloads[uid] = true
-		}
-	}
 }
 
 const (

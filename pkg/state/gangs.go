@@ -27,13 +27,13 @@ func (b *builder) addGangs() {
 	b.cache.dropDeletedOwners()
 	b.cache.forgetSuccesses()
 	b.cache.regroupOwnedPods()
-	if last.allChanged {
-		last.allNodesChanged = true
+	if last.stale.all {
+		last.stale.allNodes = true
 		for _, keys := range []iter.Seq[types.UID]{
 			maps.Keys(last.workloads), maps.Keys(b.cache.ray.clusters), maps.Keys(b.cache.ray.jobs),
 		} {
 			for uid := range keys {
-				last.changedWorkloads[uid] = true
+				last.markWorkload(uid)
 			}
 		}
 	}

@@ -40,11 +40,11 @@ func (c *Cache) GPUNodes() cache.ResourceEventHandler {
 
 // markGPUNode marks a node, and its pods that begin or end to use GPUs.
 func (c *Cache) markGPUNode(name string) {
-	c.last.changedNodes[name] = true
+	c.markNode(name)
 	for _, published := range c.last.podsOnNode[name] {
 		p := c.pods.byUID[types.UID(published.UID)]
 		if p != nil && c.usesGPUs(p, name) != c.gpuNodes.unusedSince[p.object.UID].IsZero() {
-			c.last.markPod(p)
+			c.markPod(p)
 		}
 	}
 }
@@ -66,25 +66,16 @@ func (b *builder) gpusUnusedSince(p *pod, node string) (since time.Time) {
 	unused := b.cache.gpuNodes.unusedSince
 	if b.cache.usesGPUs(p, node) {
 		delete(unused, p.object.UID)
+		b.cache.timers.Remove(podTimer(p.object.UID))
 		return since
 	}
 	if unused[p.object.UID].IsZero() {
 		unused[p.object.UID] = b.snapshot.Now
 	}
-	if b.snapshot.Now.Sub(unused[p.object.UID]) >= unusedAfter {
+	if !b.cache.isBefore(b.snapshot.Now, unused[p.object.UID].Add(unusedAfter), podTimer(p.object.UID)) {
 		since = unused[p.object.UID]
 	}
 	return since
-}
-
-// findUnusedGPUs marks the pods that have not used their GPUs for long enough by now.
-func (b *builder) findUnusedGPUs() {
-	for uid, since := range b.cache.gpuNodes.unusedSince {
-		p := b.cache.pods.byUID[uid]
-		if p.published != nil && p.published.GPUsUnusedSince.IsZero() && b.snapshot.Now.Sub(since) >= unusedAfter {
-			b.cache.last.markPod(p)
-		}
-	}
 }
 
 // brokenNodes returns the nodes in node groups with autoRepair that have a GPU which needs repair.

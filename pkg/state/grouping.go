@@ -89,7 +89,7 @@ func (c *Cache) clusterSelectedBy(job types.UID) *rayv1.RayCluster {
 // again: the changed ones, with their old and new roots.
 func (b *builder) groupWorkloads() map[types.UID]bool {
 	last := &b.cache.last
-	convert := make(map[types.UID]bool, len(last.changedWorkloads))
+	convert := make(map[types.UID]bool, len(last.stale.workloads))
 	for key := range b.relatedWorkloads() {
 		w := last.workloads[key]
 		if w == nil {
@@ -115,8 +115,8 @@ func (b *builder) groupWorkloads() map[types.UID]bool {
 
 // relatedWorkloads returns the changed workloads and those whose root may have changed with them.
 func (b *builder) relatedWorkloads() map[types.UID]bool {
-	related := maps.Clone(b.cache.last.changedWorkloads)
-	for key := range b.cache.last.changedWorkloads {
+	related := maps.Clone(b.cache.stale.workloads)
+	for key := range b.cache.stale.workloads {
 		for _, below := range b.cache.last.byRoot[key] {
 			related[below] = true
 		}

@@ -12,10 +12,7 @@ import (
 // lastSnapshot is the content of the last snapshot, and what has changed since. The next one converts only that. What
 // has not changed has the same pointer in both, by which readers recognize it.
 type lastSnapshot struct {
-	allChanged       bool // every workload and node may have changed
-	allNodesChanged  bool
-	changedWorkloads map[types.UID]bool
-	changedNodes     map[string]bool
+	*tracker
 
 	workloads  map[types.UID]*workload
 	byRoot     workloadsByRoot
@@ -34,27 +31,15 @@ type workload struct {
 	root  types.UID // "" before the first snapshot
 }
 
-func newLastSnapshot() lastSnapshot {
+func newLastSnapshot(t *tracker) lastSnapshot {
 	return lastSnapshot{
-		allChanged:       true,
-		changedWorkloads: map[types.UID]bool{},
-		changedNodes:     map[string]bool{},
-		workloads:        map[types.UID]*workload{},
-		byRoot:           workloadsByRoot{},
-		podsOnNode:       map[string][]*snapshot.Pod{},
-		copied:           map[string]bool{},
+		tracker:    t,
+		workloads:  map[types.UID]*workload{},
+		byRoot:     workloadsByRoot{},
+		podsOnNode: map[string][]*snapshot.Pod{},
+		copied:     map[string]bool{},
 	}
 }
-
-// clearChanges is called when the snapshot has all changes.
-func (l *lastSnapshot) clearChanges() {
-	l.allChanged, l.allNodesChanged = false, false
-	// A map that is cleared keeps the size that it had after the start, and takes that long to read.
-	l.changedWorkloads, l.changedNodes, l.copied = map[types.UID]bool{}, map[string]bool{}, map[string]bool{}
-}
-
-// markPod marks the workload of a pod as changed.
-func (l *lastSnapshot) markPod(p *pod) { l.changedWorkloads[p.workload()] = true }
 
 // addPod adds a pod to its workload.
 func (l *lastSnapshot) addPod(p *pod) {
@@ -65,14 +50,14 @@ func (l *lastSnapshot) addPod(p *pod) {
 		l.workloads[key] = w
 	}
 	w.pods = append(w.pods, p)
-	l.changedWorkloads[key] = true
+	l.markWorkload(key)
 	l.markAsOwner(p)
 }
 
 // markAsOwner marks the workload of what a pod owns, whose root depends on the pod.
 func (l *lastSnapshot) markAsOwner(p *pod) {
 	if l.workloads[p.object.UID] != nil || l.byRoot[p.object.UID] != nil {
-		l.changedWorkloads[p.object.UID] = true
+		l.markWorkload(p.object.UID)
 	}
 }
 
@@ -107,7 +92,7 @@ func (l *lastSnapshot) publishPod(p *pod, published *snapshot.Pod) {
 
 // copyPodsOn copies the pods of a node, because the last snapshot shares them.
 func (l *lastSnapshot) copyPodsOn(node string) {
-	l.changedNodes[node] = true
+	l.markNode(node)
 	if !l.copied[node] {
 		l.copied[node] = true
 		l.podsOnNode[node] = slices.Clone(l.podsOnNode[node])

@@ -38,7 +38,7 @@ func TestIncrementalSnapshot(t *testing.T) {
 			e.now = e.now.Add(time.Second)
 			e.cache.Advance(e.now)
 			got := e.cache.Snapshot()
-			e.cache.last.allChanged = true
+			e.cache.stale.all = true
 			e.cache.Advance(e.now)
 			want := e.cache.Snapshot()
 			if !reflect.DeepEqual(want, got) { // much faster than cmp

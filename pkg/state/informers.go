@@ -105,12 +105,12 @@ func (c *Cache) RayServices() cache.ResourceEventHandler {
 	return handler(func(s *rayv1.RayService) {
 		c.change(func() {
 			c.ray.services[s.UID] = s
-			c.last.changedWorkloads[s.UID] = true
+			c.markWorkload(s.UID)
 		})
 	}, func(s *rayv1.RayService) {
 		c.change(func() {
 			delete(c.ray.services, s.UID)
-			c.last.changedWorkloads[s.UID] = true
+			c.markWorkload(s.UID)
 		})
 	})
 }

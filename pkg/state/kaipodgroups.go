@@ -49,7 +49,7 @@ func (c *Cache) setKAIGroup(g *owner) bool {
 	if g.equals(old) {
 		return false
 	}
-	c.last.changedWorkloads[uid] = true
+	c.markWorkload(uid)
 	if old == nil {
 		c.regroupPods(name)
 	}
@@ -60,7 +60,7 @@ func (c *Cache) removeKAIGroup(name types.NamespacedName) {
 	if g := c.podGroups.kaiByName[name]; g != nil {
 		delete(c.podGroups.kaiByName, name)
 		delete(c.podGroups.kaiByUID, types.UID(g.ref.UID))
-		c.last.changedWorkloads[types.UID(g.ref.UID)] = true
+		c.markWorkload(types.UID(g.ref.UID))
 		c.regroupPods(name)
 	}
 }

@@ -35,7 +35,7 @@ func (c *Cache) RecordRemedies(r snapshot.Remedies) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range slices.Concat(c.gpuNodes.repairs, r.Repairs) {
-		c.last.changedNodes[name] = true
+		c.markNode(name)
 	}
 	c.gpuNodes.repairs, c.rejections.backoffs = r.Repairs, r.Backoffs
 	c.rejections.pending = c.rejections.pending[min(r.Seen, len(c.rejections.pending)):]

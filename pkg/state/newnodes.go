@@ -41,6 +41,8 @@ func (b *builder) awaitNewNode(n *snapshot.Node, m member) {
 		lateResource(n.Object, expected, pods))
 	if n.UnusableReason != "" {
 		n.AwaitedUntil = until
+		// What the node has to wait for depends on gangs and purchases, whose changes do not mark it.
+		b.cache.fireAtOnce(nodeTimer(n.Name))
 	}
 }
 

@@ -41,14 +41,9 @@ func (b *builder) setNodeEnd(n *snapshot.Node, m member) {
 		replace = m.group != "" && !slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode })
 	}
 	n.DrainAt = drainBefore(end)
-	if replace || b.isDue(n) {
+	if replace || !n.DrainAt.IsZero() && !b.cache.isBefore(b.snapshot.Now, n.DrainAt, nodeTimer(n.Name)) {
 		n.Interruption = cmp.Or(n.Interruption, kind)
 	}
-}
-
-// isDue reports whether it is time to drain a node that is not being drained.
-func (b *builder) isDue(n *snapshot.Node) bool {
-	return !n.DrainAt.IsZero() && n.Interruption == "" && !b.snapshot.Now.Before(n.DrainAt)
 }
 
 // setReservations adds the reservations of a group that have not ended, and marks their instances.

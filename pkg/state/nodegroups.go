@@ -66,7 +66,7 @@ func (c *Cache) SetGroups(groups []cloud.NodeGroup) {
 			old, known := c.groups.observed[g.Name]
 			if !known || old.Template.GPUs != g.Template.GPUs || old.LaunchVersion != g.LaunchVersion ||
 				old.Template.GPUMemory != g.Template.GPUMemory {
-				c.last.allNodesChanged, c.nodes.gpuMemoryChanged = true, true
+				c.stale.allNodes, c.nodes.gpuMemoryChanged = true, true
 			}
 			c.groups.observed[g.Name] = g
 			c.groups.byID[g.Name] = slices.SortedFunc(slices.Values(g.Instances),
@@ -104,7 +104,7 @@ func (c *Cache) updateMembers() {
 // markInstance marks the node of an instance as changed, if it has registered.
 func (c *Cache) markInstance(id string) {
 	if node := c.nodes.byInstance[id]; node != "" {
-		c.last.changedNodes[node] = true
+		c.markNode(node)
 	}
 }
 

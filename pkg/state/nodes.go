@@ -52,7 +52,7 @@ func newNodeCache() nodeCache {
 func InstanceID(providerID string) string { return providerID[strings.LastIndex(providerID, "/")+1:] }
 
 func (c *Cache) setNode(n *corev1.Node) {
-	c.last.changedNodes[n.Name] = true
+	c.markNode(n.Name)
 	if old := c.nodes.byName[n.Name]; old == nil {
 		c.nodes.joined = append(c.nodes.joined, n)
 	} else if old.Labels[gpuMemoryLabel] != n.Labels[gpuMemoryLabel] {
@@ -69,7 +69,8 @@ func (c *Cache) setNode(n *corev1.Node) {
 }
 
 func (c *Cache) removeNode(n *corev1.Node) {
-	c.last.changedNodes[n.Name], c.nodes.gpuMemoryChanged = true, true
+	c.markNode(n.Name)
+	c.nodes.gpuMemoryChanged = true
 	if id := InstanceID(n.Spec.ProviderID); c.nodes.byInstance[id] == n.Name {
 		delete(c.nodes.byInstance, id)
 	}
@@ -84,7 +85,7 @@ func (c *Cache) removeNode(n *corev1.Node) {
 // is observed.
 func (c *Cache) AssumeDraining(node string, is bool) {
 	c.change(func() {
-		c.last.changedNodes[node] = true
+		c.markNode(node)
 		if is && c.nodes.byName[node] != nil { // otherwise, a later node of the same name would be draining
 			c.nodes.draining[node] = true
 		} else {
@@ -107,7 +108,7 @@ func (c *Cache) ForgetTerminating(instance string) {
 	c.changeIf(func() bool {
 		_, assumed := c.nodes.terminating[instance]
 		delete(c.nodes.terminating, instance)
-		c.last.allNodesChanged = c.last.allNodesChanged || assumed
+		c.stale.allNodes = c.stale.allNodes || assumed
 		return assumed
 	})
 }
@@ -119,25 +120,21 @@ func (c *nodeCache) isDraining(n *corev1.Node) bool {
 // addNodes converts the changed nodes.
 func (b *builder) addNodes() {
 	last := &b.cache.last
-	if last.allNodesChanged {
+	if last.stale.allNodes {
 		for name := range b.cache.nodes.byName {
-			last.changedNodes[name] = true
+			last.markNode(name)
 		}
 		for _, n := range last.nodes {
-			last.changedNodes[n.Name] = true
-		}
-	}
-	for _, n := range last.nodes {
-		if !n.AwaitedUntil.IsZero() || b.isDue(n) { // they change with the time
-			last.changedNodes[n.Name] = true
+			last.markNode(n.Name)
 		}
 	}
 	for name := range last.copied {
 		slices.SortFunc(last.podsOnNode[name], func(x, y *snapshot.Pod) int { return cmp.Compare(x.UID, y.UID) })
 	}
 	var removed, added []*snapshot.Node
-	for name := range last.changedNodes {
-		before, after := "", "" // its instance
+	for name := range last.stale.nodes {
+		b.cache.timers.Remove(nodeTimer(name))
+		before, after := "", "" // The IDs of its instance.
 		if n := last.node(name); n != nil {
 			removed, before = append(removed, n), n.InstanceID
 		}
@@ -207,7 +204,7 @@ func (b *builder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	n.UsableSince = b.usableSince(n)
 	n.NotReadySince = b.notReadySince(n)
 	n.IdleSince = b.idleSince(n)
-	n.RefusedBind = !b.cache.refusedBinds[n.Name].IsZero()
+	n.RefusedBind = b.cache.timers.Has(refusedBindTimer(n.Name))
 	return n
 }
 

@@ -168,7 +168,7 @@ func (c *Cache) setOwner(o *owner) bool {
 	if changed && o.kind == daemonSetKind { // its pods may have arrived first
 		for _, p := range c.pods.byNamespace[o.ref.Namespace] {
 			if p.owner == uid {
-				c.last.markPod(p)
+				c.markPod(p)
 			}
 		}
 	}
@@ -178,9 +178,9 @@ func (c *Cache) setOwner(o *owner) bool {
 // markChangedOwner is called before an owner is changed, because its workloads may get another root.
 func (c *Cache) markChangedOwner(o *owner) {
 	uid := types.UID(o.ref.UID)
-	c.last.changedWorkloads[uid] = true
+	c.markWorkload(uid)
 	if old := c.owners.apps[uid]; old != nil && old.controller.uid != "" {
-		c.last.changedWorkloads[c.rootOf(uid)] = true
+		c.markWorkload(c.rootOf(uid))
 	}
 	if c.podGroups.named {
 		c.owners.changed[uid] = o.ref.Namespace
@@ -216,7 +216,7 @@ func (c *Cache) setJob(j *batchv1.Job) {
 	o.end, o.survivesEvictions = endOfJob(j), survivesEvictions(j)
 	c.setOwner(o)
 	c.owners.jobs[j.UID] = j
-	c.last.changedWorkloads[j.UID] = true
+	c.markWorkload(j.UID)
 	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
 		c.ray.submittersByJob.add(rayJob, j.UID)
 	}
@@ -225,7 +225,7 @@ func (c *Cache) setJob(j *batchv1.Job) {
 func (c *Cache) removeJob(j *batchv1.Job) {
 	c.removeOwner(j.UID)
 	delete(c.owners.jobs, j.UID)
-	c.last.changedWorkloads[j.UID] = true
+	c.markWorkload(j.UID)
 	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
 		c.ray.submittersByJob.remove(rayJob, j.UID)
 	}
@@ -245,7 +245,7 @@ func keepDeleted[T metav1.Object](c *Cache, owners map[types.UID]T, o T, remove 
 		o.SetDeletionTimestamp(&now)
 	}
 	owners[o.GetUID()] = o
-	c.last.changedWorkloads[o.GetUID()] = true
+	c.markWorkload(o.GetUID())
 	c.owners.deleted[o.GetUID()] = remove
 }
 

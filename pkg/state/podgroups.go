@@ -63,7 +63,7 @@ func (c *Cache) setPodGroup(g *schedulingv1beta1.PodGroup) bool {
 		old.DeletionTimestamp.IsZero() == g.DeletionTimestamp.IsZero() {
 		return false
 	}
-	c.last.changedWorkloads[g.UID] = true
+	c.markWorkload(g.UID)
 	c.regroupPods(name)
 	return true
 }
@@ -72,7 +72,7 @@ func (c *Cache) removePodGroup(g *schedulingv1beta1.PodGroup) {
 	name := types.NamespacedName{Namespace: g.Namespace, Name: g.Name}
 	delete(c.podGroups.byName, name)
 	delete(c.podGroups.byUID, g.UID)
-	c.last.changedWorkloads[g.UID] = true
+	c.markWorkload(g.UID)
 	c.regroupPods(name)
 }
 
@@ -109,7 +109,7 @@ func (c *Cache) regroupOwnedPods() {
 			}
 		}
 	}
-	c.owners.changed = map[types.UID]string{} // see clearChanges
+	c.owners.changed = map[types.UID]string{} // See newStaleSet.
 }
 
 // setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods
@@ -141,7 +141,7 @@ func (c *Cache) recordSuccess(p *corev1.Pod) {
 			c.owners.succeeded[controller.uid] = succeededPods{}
 		}
 		c.owners.succeeded[controller.uid][p.UID] = p.Labels
-		c.last.changedWorkloads[controller.uid] = true
+		c.markWorkload(controller.uid)
 	}
 	name := cmp.Or(podGroupOf(p), kaiGroupOf(p))
 	if name.Name == "" || c.podGroups.succeeded[name] {
@@ -149,10 +149,10 @@ func (c *Cache) recordSuccess(p *corev1.Pod) {
 	}
 	c.podGroups.succeeded[name] = true
 	if g := c.podGroups.byName[name]; g != nil {
-		c.last.changedWorkloads[g.UID] = true
+		c.markWorkload(g.UID)
 	}
 	if g := c.podGroups.kaiByName[name]; g != nil {
-		c.last.changedWorkloads[types.UID(g.ref.UID)] = true
+		c.markWorkload(types.UID(g.ref.UID))
 	}
 }
 
@@ -161,7 +161,7 @@ func (c *Cache) forgetSuccess(p *corev1.Pod) {
 	controller := linkOf(p).uid
 	if pods := c.owners.succeeded[controller]; pods != nil {
 		delete(pods, p.UID)
-		c.last.changedWorkloads[controller] = true
+		c.markWorkload(controller)
 		if len(pods) == 0 {
 			delete(c.owners.succeeded, controller)
 		}

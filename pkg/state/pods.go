@@ -167,7 +167,7 @@ func (c *Cache) removePod(uid types.UID) {
 		c.last.removePod(p)
 		if node := cmp.Or(p.object.Spec.NodeName, c.pods.assumedNodes[uid]); node != "" && !c.belongsToNode(p.object) {
 			delete(c.nodes.idleSince, node) // it may have come and gone since the last snapshot
-			c.last.changedNodes[node] = true
+			c.markNode(node)
 		}
 		namespace := p.object.Namespace
 		if namespace == sharing.ReservationNamespace {
@@ -187,6 +187,7 @@ func (c *Cache) removePod(uid types.UID) {
 	delete(c.pods.removals, uid)
 	delete(c.pods.forAutoscalers, uid)
 	delete(c.gpuNodes.unusedSince, uid)
+	c.timers.Remove(podTimer(uid))
 }
 
 // updateEvictionGuards updates the pods that a PodDisruptionBudget selects.
@@ -199,7 +200,7 @@ func (c *Cache) updateEvictionGuards(b *policyv1.PodDisruptionBudget) {
 		blocks, guard := c.pods.drainRules.BlocksDrain(p.object), c.pods.drainRules.EvictionGuard(p.object)
 		if blocks != p.blocksDrain || guard != p.evictionGuard {
 			p.blocksDrain, p.evictionGuard = blocks, guard
-			c.last.markPod(p)
+			c.markPod(p)
 		}
 	}
 }
@@ -211,7 +212,7 @@ func (c *Cache) AssumeBound(uid types.UID, node string, gpuGroups ...string) {
 		if p := c.pods.byUID[uid]; p != nil && p.object.Spec.NodeName == "" {
 			c.pods.assumedNodes[uid] = node
 			c.pods.assumedGPUs[uid] = gpuGroups
-			c.last.markPod(p)
+			c.markPod(p)
 		}
 	})
 }
@@ -223,7 +224,7 @@ func (c *Cache) ForgetAssumedBind(uid types.UID) {
 		delete(c.pods.assumedGPUs, uid)
 		delete(c.devices.assumed, uid)
 		if p := c.pods.byUID[uid]; p != nil {
-			c.last.markPod(p)
+			c.markPod(p)
 		}
 	})
 }

@@ -40,7 +40,7 @@ func (c *Cache) removeQueue(q *queuev2.Queue) {
 // markRayJobs marks all RayJobs as changed: whether one starts suspended may depend on the ancestors of its queue.
 func (c *Cache) markRayJobs() {
 	for uid := range c.ray.jobs {
-		c.last.changedWorkloads[uid] = true
+		c.markWorkload(uid)
 	}
 }
 

@@ -22,11 +22,13 @@ import (
 type rayHead struct {
 	status    gcs.HeadStatus
 	idleSince map[string]time.Time // by Ray node ID; nodes that work are not in it
-	fresh     bool                 // in the last snapshot
 
 	groups   []demand.Group // for which demanded was computed
 	demanded map[string]demand.GroupSize
 }
+
+// staleAt returns the first moment at which the report is no longer fresh.
+func (h *rayHead) staleAt() time.Time { return h.status.At.Add(gcs.FreshWithin + time.Nanosecond) }
 
 // desiredReplicas returns the replicas that the demand needs. The head decides how much work that is, so that
 // SetHeadStatus computes it before the cache is locked. It is computed again only if the worker groups have changed.
@@ -56,7 +58,7 @@ func (c *Cache) Heads() []ray.Head {
 	for uid := range c.ray.heads {
 		if !queried[uid] {
 			delete(c.ray.heads, uid)
-			c.last.changedWorkloads[uid] = true
+			c.markWorkload(uid)
 		}
 	}
 	slices.SortFunc(heads, func(a, b ray.Head) int { return cmp.Compare(a.UID, b.UID) })
@@ -104,15 +106,17 @@ func (c *Cache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 		head.desiredReplicas(last.groups)
 	}
 	c.changeIf(func() bool {
-		if old != nil {
-			head.fresh = old.fresh
+		cluster := types.UID(uid)
+		c.ray.heads[cluster] = head
+		switch expiry := headTimer(cluster); {
+		case !same:
+			c.markWorkload(cluster)
+		case c.timers.Has(expiry): // The snapshot has this report, and it now stays fresh for longer.
+			c.timers.Set(expiry, head.staleAt())
+		case !status.At.Equal(last.status.At): // The report may have become fresh again.
+			c.markWorkload(cluster)
 		}
-		c.ray.heads[types.UID(uid)] = head
-		if same {
-			return false
-		}
-		c.last.changedWorkloads[types.UID(uid)] = true
-		return true
+		return !same
 	})
 }
 
@@ -165,9 +169,14 @@ func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 		}
 		return
 	}
-	head.fresh = head.status.Fresh(b.snapshot.Now, gcs.FreshWithin)
+	fresh := head.status.Fresh(b.snapshot.Now, gcs.FreshWithin)
+	if fresh {
+		b.cache.timers.Set(headTimer(rc.UID), head.staleAt())
+	} else {
+		b.cache.timers.Remove(headTimer(rc.UID))
+	}
 	g.Ray.Status = &snapshot.RayStatus{
-		Fresh:            head.fresh,
+		Fresh:            fresh,
 		HasPendingDemand: head.status.State.Waiting(),
 		HasWork:          head.status.State.HasWork(),
 		UnreachableSince: head.status.Failed,
@@ -185,7 +194,7 @@ func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 			}
 		}
 	}
-	if head.fresh {
+	if fresh {
 		setRayDemand(g, rc, head)
 	}
 }

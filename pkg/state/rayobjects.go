@@ -95,10 +95,10 @@ func (c *Cache) setCluster(rc *rayv1.RayCluster) bool {
 	c.ray.clusters[rc.UID] = rc
 	for k := range rc.Spec.WorkerGroupSpecs {
 		if !c.ray.storesScaleGates && ray.HasScaleGate(&rc.Spec.WorkerGroupSpecs[k]) {
-			c.ray.storesScaleGates, c.last.allChanged = true, true
+			c.ray.storesScaleGates, c.stale.all = true, true
 		}
 	}
-	c.last.changedWorkloads[rc.UID] = true
+	c.markWorkload(rc.UID)
 	c.ray.clustersByName.add(types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}, rc.UID)
 	if service := controllerOf(rc, "RayService"); service != "" {
 		c.ray.clustersByService.add(service, rc.UID)
@@ -109,7 +109,7 @@ func (c *Cache) setCluster(rc *rayv1.RayCluster) bool {
 func (c *Cache) removeCluster(rc *rayv1.RayCluster) {
 	delete(c.ray.clusters, rc.UID)
 	delete(c.ray.heads, rc.UID)
-	c.last.changedWorkloads[rc.UID] = true
+	c.markWorkload(rc.UID)
 	c.ray.clustersByName.remove(types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}, rc.UID)
 	if service := controllerOf(rc, "RayService"); service != "" {
 		c.ray.clustersByService.remove(service, rc.UID)
@@ -134,10 +134,10 @@ func (c *Cache) removeRayJob(j *rayv1.RayJob) {
 
 // markRayJob marks the gang of a RayJob as changed, which is that of the RayCluster that it selects, if any.
 func (c *Cache) markRayJob(j *rayv1.RayJob) {
-	c.last.changedWorkloads[j.UID] = true
+	c.markWorkload(j.UID)
 	if cluster, selects := selectedCluster(j); selects {
 		for uid := range c.ray.clustersByName[cluster] {
-			c.last.changedWorkloads[uid] = true
+			c.markWorkload(uid)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func (c *Cache) markRayObjects(namespace string) {
 	}
 	for uid, rc := range c.ray.clusters {
 		if namespace == "" || rc.Namespace == namespace {
-			c.last.changedWorkloads[uid] = true
+			c.markWorkload(uid)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (c *Cache) indexReservationPod(old, p *pod) {
 	for _, changed := range []*pod{old, p} {
 		for _, other := range c.pods.sharing {
 			if changed != nil && other != changed && other.object.Spec.NodeName == changed.object.Spec.NodeName {
-				c.last.markPod(other)
+				c.markPod(other)
 			}
 		}
 	}

@@ -202,11 +202,11 @@ func (c *Cache) updateLeastGPUMemory() {
 	}
 	c.nodes.gpuMemoryChanged, c.nodes.joined = false, nil
 	if least != c.nodes.leastGPUMemory {
-		c.nodes.leastGPUMemory, c.last.allChanged = least, true
+		c.nodes.leastGPUMemory, c.stale.all = least, true
 	}
 	for _, p := range c.pods.sharing {
 		if p.sharedGPUs.Memory > 0 {
-			c.last.markPod(p) // what is known of the GPUs of its node may have changed
+			c.markPod(p) // what is known of the GPUs of its node may have changed
 		}
 	}
 }

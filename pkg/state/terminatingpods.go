@@ -8,7 +8,7 @@ import (
 func (b *builder) markOverduePods() {
 	for _, p := range b.cache.pods.terminating {
 		if p.published != nil && p.published.Overdue != b.overdue(p.published) {
-			b.cache.last.markPod(p)
+			b.cache.markPod(p)
 		}
 	}
 }

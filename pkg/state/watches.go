@@ -88,7 +88,7 @@ func (c *Cache) SetWatchState(kind schema.GroupKind, state WatchState) {
 		if awaited == c.awaits(kind) {
 			return false
 		}
-		c.last.allChanged = true
+		c.stale.all = true
 		for _, p := range c.pods.byUID {
 			if p.namesKAIGroup() {
 				c.regroup(p)

@@ -1,0 +1,58 @@
+package state
+
+import (
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// A timer marks its owner as changed when a deadline passes. Whatever converts an object and compares the time with a
+// deadline calls isBefore, which sets the timer. Nothing else has to know about the timeout.
+type timer struct {
+	kind  timerKind
+	owner string
+}
+
+type timerKind int
+
+const (
+	forPod timerKind = iota
+	forNode
+	forHead
+	forRefusedBind
+)
+
+func podTimer(uid types.UID) timer { return timer{forPod, string(uid)} }
+
+func nodeTimer(name string) timer { return timer{forNode, name} }
+
+// headTimer runs for as long as the snapshot has a fresh report from the head of a RayCluster.
+func headTimer(cluster types.UID) timer { return timer{forHead, string(cluster)} }
+
+// refusedBindTimer runs for as long as the cache remembers that a bind to a node was refused.
+func refusedBindTimer(node string) timer { return timer{forRefusedBind, node} }
+
+// isBefore reports whether now is before a deadline. If it is, the answer is going to change, and so the owner of the
+// timer is converted again at the deadline.
+func (t *tracker) isBefore(now, deadline time.Time, owner timer) bool {
+	if !now.Before(deadline) {
+		return false
+	}
+	t.timers.SetIfEarlier(owner, deadline)
+	return true
+}
+
+// fireAtOnce makes a timer fire in the next snapshot, whatever its time is.
+func (t *tracker) fireAtOnce(owner timer) { t.timers.Set(owner, time.Time{}) }
+
+// fireTimers marks the owners of the timers that are due.
+func (c *Cache) fireTimers(now time.Time) {
+	for _, t := range c.timers.PopDue(now) {
+		switch t.kind {
+		case forPod, forHead:
+			c.markOwner(types.UID(t.owner))
+		case forNode, forRefusedBind:
+			c.markNode(t.owner)
+		}
+	}
+}
