@@ -6,20 +6,22 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// observeAdmission remembers how a running gang was admitted, when its labels ask for another queue or for protection
-// from preemption.
-func (b *builder) observeAdmission(g *snapshot.Gang) {
-	admissions, id := b.cache.gangs.admissions, string(g.ID)
-	a, known := admissions[id]
-	if !known {
-		before := b.cache.last.gang(id)
-		if before == nil && !b.cache.gangs.readmitted[id] {
-			before = b.cache.whenBound(g)
+// defaultQueues are the queues for workloads without a queue label, under this leader and under the previous one.
+type defaultQueues struct{ current, former string }
+
+// observeAdmission remembers how a running gang was admitted, if its labels now ask for another queue or for protection
+// from preemption. before is the gang in the last snapshot, or nil.
+func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults defaultQueues, now time.Time) {
+	a := r.saved.Admission
+	if a == (snapshot.Admission{}) {
+		if before == nil && !r.saved.Readmitted {
+			before = whenBound(g, defaults)
 		}
 		if before == nil || before.Ray.Surge || !runs(before) {
 			return
@@ -28,14 +30,13 @@ func (b *builder) observeAdmission(g *snapshot.Gang) {
 			Queue:          before.Queue,
 			Priority:       before.Priority,
 			NonPreemptible: before.NonPreemptible,
-			Changed:        b.snapshot.Now.Unix(),
+			Changed:        now.Unix(),
 		}
 	}
 	if !runs(g) || g.Queue == a.Queue && (a.NonPreemptible || !g.NonPreemptible) {
-		delete(admissions, id)
-		return
+		a = snapshot.Admission{}
 	}
-	admissions[id] = a
+	r.saved.Admission = a
 }
 
 // RightsOf returns the value of RightsWhenBoundAnnotation, "" if the rights of the gang change without a check.
@@ -50,7 +51,7 @@ func RightsOf(g *snapshot.Gang) string {
 }
 
 // whenBound returns a gang with the rights that its first running pod was bound with, nil if they are unknown.
-func (c *Cache) whenBound(g *snapshot.Gang) *snapshot.Gang {
+func whenBound(g *snapshot.Gang, defaults defaultQueues) *snapshot.Gang {
 	k := slices.IndexFunc(g.Members, isBound)
 	if k < 0 {
 		return nil
@@ -64,7 +65,7 @@ func (c *Cache) whenBound(g *snapshot.Gang) *snapshot.Gang {
 	// Users can edit their pods, so the annotation gives no more than the labels do, and charges no other queue
 	// than the former default, which needed no label.
 	charged := g.Queue
-	if queue != "" && queue == c.queueHistory.formerDefault && g.Queue == c.config.DefaultQueue {
+	if queue != "" && queue == defaults.former && g.Queue == defaults.current {
 		charged = queue
 	}
 	return &snapshot.Gang{
@@ -80,19 +81,22 @@ func runs(g *snapshot.Gang) bool {
 	return slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 }
 
-// addAdmissions adds what observeAdmission has found.
-func (b *builder) addAdmissions() {
-	for id, a := range b.cache.gangs.admissions {
-		a.Gang = snapshot.GangID(id)
-		if b.snapshot.Gang(a.Gang) == nil {
-			delete(b.cache.gangs.admissions, id)
-			continue
+// admissions returns what observeAdmission has found for the gangs of the snapshot, oldest first.
+func (all *gangRecords) admissions() (found []snapshot.Admission) {
+	for id, r := range all.toSave {
+		switch a := r.saved.Admission; {
+		case a == snapshot.Admission{}:
+		case all.last.gang(string(id)) == nil:
+			all.edit(id, func(r *gangRecord) { r.saved.Admission = snapshot.Admission{} })
+		default:
+			a.Gang = id
+			found = append(found, a)
 		}
-		b.snapshot.Admissions = append(b.snapshot.Admissions, a)
 	}
-	slices.SortFunc(b.snapshot.Admissions, func(x, y snapshot.Admission) int {
+	slices.SortFunc(found, func(x, y snapshot.Admission) int {
 		return cmp.Or(cmp.Compare(x.Changed, y.Changed), cmp.Compare(x.Gang, y.Gang))
 	})
+	return found
 }
 
 // RecordReadmitted records that the last decision has accepted the new labels of running gangs.
@@ -100,7 +104,6 @@ func (c *Cache) RecordReadmitted(gangs []snapshot.GangID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, id := range gangs {
-		delete(c.gangs.admissions, string(id))
-		c.gangs.readmitted[string(id)] = true
+		c.gangs.update(id, func(r *gangRecord) { r.saved.Admission, r.saved.Readmitted = snapshot.Admission{}, true })
 	}
 }

@@ -27,26 +27,27 @@ type Cache struct {
 	config         *v1alpha1.Config
 	schedulerNames map[string]bool
 
-	*tracker        // Its lock guards the fields below.
-	restored   bool // Restore has been called, so this replica is no longer a standby
-	pods       podCache
-	nodes      nodeCache
-	owners     ownerCache
-	podGroups  podGroupCache
-	buffers    bufferCache
-	runs       runHistory
-	ray        rayCache
-	queues     queueCache
-	devices    deviceCache
-	gpuNodes   gpuNodeCache
-	purchases  purchaseHistory
-	groups     groupHistory
-	gangs      gangHistory
-	rejections rejectionHistory
-	shortLived shortLivedPods
-	last       lastSnapshot
-	current    *snapshot.Snapshot
-	estimates  map[snapshot.GangID]snapshot.StartEstimate
+	*tracker         // Its lock guards the fields below.
+	restored    bool // Restore has been called, so this replica is no longer a standby
+	pods        podCache
+	nodes       nodeCache
+	owners      ownerCache
+	podGroups   podGroupCache
+	buffers     bufferCache
+	runs        runHistory
+	ray         rayCache
+	queues      queueCache
+	devices     deviceCache
+	gpuNodes    gpuNodeCache
+	purchases   purchaseHistory
+	groups      groupHistory
+	gangs       *gangRecords
+	relocations []*relocation
+	rejections  rejectionHistory
+	shortLived  shortLivedPods
+	last        lastSnapshot
+	current     *snapshot.Snapshot
+	estimates   map[snapshot.GangID]snapshot.StartEstimate
 
 	queueHistory queueHistory
 
@@ -72,10 +73,10 @@ func New(config *v1alpha1.Config) *Cache {
 		gpuNodes:       newGPUNodeCache(),
 		purchases:      newPurchaseHistory(),
 		groups:         newGroupHistory(),
-		gangs:          newGangHistory(),
 		shortLived:     newShortLivedPods(),
 		last:           newLastSnapshot(t),
 	}
+	c.gangs = newGangRecords(t, &c.last)
 	for _, name := range config.SchedulerNames {
 		c.schedulerNames[name] = true
 	}

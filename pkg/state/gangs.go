@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -37,7 +38,6 @@ func (b *builder) addGangs() {
 			}
 		}
 	}
-	b.markTimeouts()
 	b.markOverduePods()
 	attempts := b.cache.purchases.attempts()
 	changed := b.groupWorkloads()
@@ -59,11 +59,11 @@ func (b *builder) addGangs() {
 	b.snapshot.Gangs = last.gangs
 	b.observeRuns(removed, added)
 	b.addRecentStarts(added)
-	b.addAdmissions()
+	b.snapshot.Admissions = b.cache.gangs.admissions()
 	b.addQueueHistory(added)
 	for _, g := range removed {
 		if last.gang(string(g.ID)) == nil {
-			b.cache.gangs.forget(string(g.ID))
+			b.cache.gangs.forget(g.ID)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func (b *builder) convertGangs(root types.UID) []*snapshot.Gang {
 		validateSharing(g)
 		removeGatedPods(g)
 		b.setTopology(g)
-		b.setHistory(g)
+		b.finishGang(g)
 		b.setMissingWorkers(g)
 	}
 	return gangs
@@ -335,4 +335,16 @@ func removeGatedPods(g *snapshot.Gang) {
 	slices.Sort(g.SchedulingGates)
 	g.SchedulingGates = slices.Compact(g.SchedulingGates)
 	g.Members = slices.DeleteFunc(g.Members, isGated)
+}
+
+// defaultBelowMinimumGrace is how long a gang may run below its minimum unless an annotation says otherwise.
+const defaultBelowMinimumGrace = time.Minute
+
+// finishGang sets the defaults of a gang, and adds what the cache remembers about it.
+func (b *builder) finishGang(g *snapshot.Gang) {
+	defaults := defaultQueues{current: b.cache.config.DefaultQueue, former: b.cache.queueHistory.formerDefault}
+	g.Queue = cmp.Or(g.Queue, defaults.current)
+	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, defaultBelowMinimumGrace)
+	setExpectedEnd(g)
+	b.cache.gangs.complete(g, defaults, b.snapshot.Now)
 }

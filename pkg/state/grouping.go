@@ -199,3 +199,11 @@ func (b *builder) isSubmitter(p *pod, root types.UID) bool {
 	rayJob := b.cache.ray.jobs[controllerOf(job, "RayJob")]
 	return rayJob != nil && rayJob.Namespace == job.Namespace && job.Namespace == p.object.Namespace
 }
+
+// markOwner marks the gang of an owner as changed.
+func (c *Cache) markOwner(uid types.UID) {
+	if p := c.pods.byUID[uid]; p != nil {
+		uid = p.workload()
+	}
+	c.markWorkload(uid)
+}

@@ -87,10 +87,8 @@ func (b *builder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*snaps
 		return gangs
 	}
 	g := newGang(pg, members)
-	if b.cache.podGroups.succeeded[types.NamespacedName{Namespace: g.Namespace, Name: g.Name}] {
-		b.cache.gangs.finishing[string(g.ID)] = true
-	}
-	g.Finishing = g.Deleted || b.cache.gangs.finishing[string(g.ID)]
+	succeeded := b.cache.podGroups.succeeded[types.NamespacedName{Namespace: g.Namespace, Name: g.Name}]
+	g.Finishing = b.cache.gangs.isFinishing(g.ID, succeeded) || g.Deleted
 	left := map[string]int{}
 	if g.Finishing { // pods that have finished are not replaced
 		for _, part := range l.Parts {

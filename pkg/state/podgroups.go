@@ -180,9 +180,7 @@ func (c *Cache) forgetSuccesses() {
 // users need no permission to set labels of a PodGroup.
 func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapshot.Pod) *snapshot.Gang {
 	ref := podGroupRef(pg)
-	if b.cache.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}] {
-		b.cache.gangs.finishing[string(ref.GangID())] = true
-	}
+	succeeded := b.cache.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}]
 	slices.SortFunc(members, oldestFirst)
 	first, least := members[0].Object, members[0].Request
 	for _, p := range members {
@@ -199,7 +197,7 @@ func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapsh
 		Created:           pg.CreationTimestamp.Time,
 		Deleted:           pg.DeletionTimestamp != nil,
 		Members:           members,
-		Finishing:         pg.DeletionTimestamp != nil || b.cache.gangs.finishing[string(ref.GangID())],
+		Finishing:         b.cache.gangs.isFinishing(ref.GangID(), succeeded) || pg.DeletionTimestamp != nil,
 		BelowMinimumGrace: belowMinimumGrace(pg.Annotations),
 		Lifetime:          snapshot.Lifetime{ExpectedRuntime: expectedRuntime(pg.Annotations)},
 	}

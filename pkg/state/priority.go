@@ -132,3 +132,25 @@ func setPlacement(g *snapshot.Gang, annotations map[string]string) {
 	g.EqualNodes = annotations[v1alpha1.InstanceTypesAnnotation] == v1alpha1.InstanceTypesSingle
 	g.Topology = topologyOf("", annotations)
 }
+
+// setExpectedEnd sets when a running gang is expected to end: its expected runtime after its minimum was running.
+func setExpectedEnd(g *snapshot.Gang) {
+	if g.ExpectedRuntime == 0 || g.End != nil { // The pods that finished work leaves behind do not end by themselves.
+		return
+	}
+	var starts []time.Time
+	for _, p := range g.Members {
+		switch {
+		case p.Node == "" || p.Terminating:
+		case p.Started.IsZero():
+			return // the API server has not recorded the binding yet
+		default:
+			starts = append(starts, p.Started)
+		}
+	}
+	if len(starts) == 0 {
+		return
+	}
+	slices.SortFunc(starts, time.Time.Compare)
+	g.ExpectedEnd = starts[max(min(g.MinMember(), len(starts)), 1)-1].Add(g.ExpectedRuntime)
+}

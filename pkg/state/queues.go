@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"math"
 	"reflect"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -188,4 +190,26 @@ func (r resourceConverter) number(field string, value, unit float64) int64 {
 		return 0
 	}
 	return int64(math.Round(value * unit))
+}
+
+// Defaults of the protection of running work from gangs that are owed a fair share.
+const (
+	defaultReclaimWaitFactor = 3
+
+	// After the timeout, a gang evicts whatever its victims lose. In a long overload, many gangs wait for half a day,
+	// so a timeout of that order destroys a large part of all work.
+	defaultReclaimTimeout = 7 * 24 * time.Hour
+)
+
+// setReclaim sets that protection for a queue with valid ancestors: each field from the nearest one that has it.
+func (b *builder) setReclaim(out *snapshot.Queue) {
+	var factor *int32
+	var timeout *metav1.Duration
+	config, queues := b.cache.config, b.cache.queues.byName
+	for q := queues[out.Name]; q != nil; q = queues[q.Spec.ParentQueue] {
+		factor = cmp.Or(factor, config.Queues[q.Name].ReclaimWaitFactor)
+		timeout = cmp.Or(timeout, config.Queues[q.Name].ReclaimTimeout)
+	}
+	out.ReclaimWaitFactor = int(ptr.Deref(cmp.Or(factor, config.Defaults.ReclaimWaitFactor), defaultReclaimWaitFactor))
+	out.ReclaimTimeout = ptr.Deref(duration(cmp.Or(timeout, config.Defaults.ReclaimTimeout)), defaultReclaimTimeout)
 }

@@ -17,8 +17,7 @@ import (
 
 // runHistory has how long GPU work without a declared runtime has run. A series is the runs of the same work.
 type runHistory struct {
-	current map[snapshot.GangID]*run
-	series  map[string]Series // by seriesOf
+	series map[string]Series // by seriesOf
 }
 
 // run is what is remembered of a gang until it ends.
@@ -42,27 +41,27 @@ const (
 )
 
 func newRunHistory() runHistory {
-	return runHistory{current: map[snapshot.GangID]*run{}, series: map[string]Series{}}
+	return runHistory{series: map[string]Series{}}
 }
 
 // observeRuns records the starts and ends among the gangs that have changed, and sets their earlier runtimes.
 func (b *builder) observeRuns(removed, added []*snapshot.Gang) {
 	h := &b.cache.runs
 	for _, g := range removed {
-		if r := h.current[g.ID]; r != nil && b.cache.last.gang(string(g.ID)) == nil {
-			h.end(r, b.snapshot.Now)
-			delete(h.current, g.ID)
+		if record := b.cache.gangs.byID[g.ID]; record != nil && record.run != nil && b.cache.last.gang(string(g.ID)) == nil {
+			h.end(record.run, b.snapshot.Now)
 		}
 	}
 	for _, g := range added {
-		if h.current[g.ID] == nil {
+		record := b.cache.gangs.byID[g.ID]
+		if record.run == nil {
 			series := b.seriesOf(g)
 			if series == "" {
 				continue
 			}
-			h.current[g.ID] = &run{series: series, earlier: h.series[series].Runtimes}
+			record.run = &run{series: series, earlier: h.series[series].Runtimes}
 		}
-		r := h.current[g.ID]
+		r := record.run
 		g.EarlierRuntimes = r.earlier
 		running := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 		switch {

@@ -30,37 +30,6 @@ type SavedState struct {
 	DefaultQueue string `json:"defaultQueue,omitempty"`
 }
 
-// SavedGang is what follows neither from the objects of a gang nor from its pods.
-type SavedGang struct {
-	WaitingSince      time.Time `json:"waitingSince,omitzero"` // see snapshot.Gang
-	BelowMinimumSince time.Time `json:"belowMinimumSince,omitzero"`
-
-	// a pod of it has succeeded, and may have been removed since
-	Finishing bool `json:"finishing,omitempty"`
-
-	Restarts int  `json:"restarts,omitempty"`
-	Reserved bool `json:"reserved,omitempty"` // see snapshot.Gang.HasReservation
-
-	Admission   snapshot.Admission `json:"admission,omitzero"`
-	PartlyBound bool               `json:"partlyBound,omitempty"` // it never had its minimum
-	Readmitted  bool               `json:"readmitted,omitempty"`  // its labels count, although it was bound with others
-}
-
-func (g SavedGang) equal(o SavedGang) bool {
-	return g.WaitingSince.Equal(o.WaitingSince) && g.BelowMinimumSince.Equal(o.BelowMinimumSince) &&
-		g.Finishing == o.Finishing && g.Restarts == o.Restarts &&
-		g.Admission == o.Admission && g.Reserved == o.Reserved &&
-		g.Readmitted == o.Readmitted && g.PartlyBound == o.PartlyBound
-}
-
-const (
-	// saveAfter is how long something about a gang lasts before it is saved. Most waits are shorter.
-	saveAfter = time.Minute
-	// maxSavedGangs bounds the size of the ConfigMap. Gangs that are left out wait since the restart, as if they had
-	// just been preempted.
-	maxSavedGangs = 2000
-)
-
 // Encode returns the state as it is stored.
 func (s SavedState) Encode() (string, error) {
 	text, err := json.Marshal(s)
@@ -95,40 +64,10 @@ func (c *Cache) Restore(saved SavedState) {
 		}
 		maps.Copy(c.runs.series, saved.Series)
 		maps.Copy(c.groups.interrupted, saved.InterruptedPools)
-		maps.Copy(c.gangs.preemptions, saved.Preemptions)
 		c.queueHistory.missingSince, c.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
 		c.rejections.restore(saved.Rejections)
-		for id, g := range saved.Gangs {
-			c.gangs.restore(id, g)
-		}
+		c.gangs.restore(saved.Gangs, saved.Preemptions)
 	})
-}
-
-func (h *gangHistory) restore(id string, g SavedGang) {
-	if g.Admission != (snapshot.Admission{}) {
-		h.admissions[id] = g.Admission
-	}
-	if g.Readmitted {
-		h.readmitted[id] = true
-	}
-	if g.PartlyBound {
-		h.wasComplete[id] = false
-	}
-	if g.Reserved {
-		h.reservedFor = append(h.reservedFor, snapshot.GangID(id))
-	}
-	if g.Restarts > 0 {
-		h.restarts[id] = g.Restarts
-	}
-	if g.Finishing {
-		h.finishing[id] = true
-	}
-	if !g.WaitingSince.IsZero() {
-		h.waitingSince[id] = g.WaitingSince
-	}
-	if !g.BelowMinimumSince.IsZero() {
-		h.belowMinimumSince[id] = g.BelowMinimumSince
-	}
 }
 
 // SavedState returns what the next leader needs to know.
@@ -140,10 +79,9 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	saved := SavedState{
 		Purchases:     b.recentPurchases(),
 		NodeTemplates: maps.Clone(c.groups.templates),
-		Preemptions:   maps.Clone(c.gangs.preemptions),
-		Gangs:         c.savedGangs(now),
+		Preemptions:   c.gangs.savedPreemptions(now),
+		Gangs:         c.gangs.savedGangs(now),
 	}
-	maps.DeleteFunc(saved.Preemptions, func(_ string, p Preemption) bool { return now.Sub(p.At) >= preemptionsKeptFor })
 	saved.MissingQueues, saved.Rejections = c.queueHistory.missingSince, c.rejections.saved()
 	saved.DefaultQueue = c.config.DefaultQueue
 	if len(c.runs.series) > 0 {
@@ -155,41 +93,6 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	return saved
 }
 
-// savedGangs returns what the next leader needs to know of gangs.
-func (c *Cache) savedGangs(now time.Time) map[string]SavedGang {
-	saved := map[string]SavedGang{}
-	for _, id := range slices.Concat(slices.Sorted(maps.Keys(c.gangs.finishing)),
-		slices.Sorted(maps.Keys(c.gangs.waitingSince)),
-		slices.Sorted(maps.Keys(c.gangs.admissions)), slices.Sorted(maps.Keys(c.gangs.restarts)),
-		slices.Sorted(maps.Keys(c.gangs.readmitted)), slices.Sorted(maps.Keys(c.gangs.belowMinimumSince))) {
-		if len(saved) == maxSavedGangs {
-			break
-		}
-		g := SavedGang{
-			Finishing:  c.gangs.finishing[id],
-			Restarts:   c.gangs.restarts[id],
-			Admission:  c.gangs.admissions[id],
-			Readmitted: c.gangs.readmitted[id],
-		}
-		if since := c.gangs.waitingSince[id]; !since.IsZero() && now.Sub(since) >= saveAfter {
-			g.WaitingSince, g.BelowMinimumSince = since, c.gangs.belowMinimumSince[id]
-		}
-		g.PartlyBound = !c.gangs.belowMinimumSince[id].IsZero() && !c.gangs.wasComplete[id]
-		if g != (SavedGang{}) {
-			saved[id] = g
-		}
-	}
-	for _, id := range c.gangs.reservedFor {
-		waiting := c.last.gang(string(id))
-		if len(saved) < maxSavedGangs && waiting != nil && now.Sub(waiting.WaitingSince()) >= saveAfter {
-			g := saved[string(id)]
-			g.Reserved = true
-			saved[string(id)] = g
-		}
-	}
-	return saved
-}
-
 // IsSaved reports whether a saved state has what is not saved with a purchase: the node templates that have been
 // observed, and what is known of gangs.
 func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
@@ -197,7 +100,7 @@ func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 	defer c.mu.Unlock()
 	return maps.EqualFunc(c.groups.templates, saved.NodeTemplates, func(x, y ObservedNodeTemplate) bool {
 		return x.equal(y) && x.ObservedAt.Equal(y.ObservedAt)
-	}) && maps.EqualFunc(c.savedGangs(now), saved.Gangs, SavedGang.equal) &&
+	}) && maps.EqualFunc(c.gangs.savedGangs(now), saved.Gangs, SavedGang.equal) &&
 		maps.EqualFunc(c.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
 		c.runs.isSaved(saved.Series, now) &&
 		c.config.DefaultQueue == saved.DefaultQueue &&

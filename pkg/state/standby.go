@@ -26,7 +26,8 @@ func (c *Cache) Prune(now time.Time) (standby bool) {
 // the saved state, or fill in for an entry that the leader has removed from it.
 func (c *Cache) leaveStandby() {
 	c.restored = true
-	c.gangs, c.runs, c.shortLived = newGangHistory(), newRunHistory(), newShortLivedPods()
+	c.gangs, c.runs, c.shortLived = newGangRecords(c.tracker, &c.last), newRunHistory(), newShortLivedPods()
+	c.relocations = nil
 	c.queueHistory, c.rejections = queueHistory{}, rejectionHistory{}
 	c.buffers.starts, c.purchases.arrivedNodes = nil, nil
 	clear(c.groups.templates)

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // A timer marks its owner as changed when a deadline passes. Whatever converts an object and compares the time with a
@@ -16,11 +18,14 @@ type timer struct {
 type timerKind int
 
 const (
-	forPod timerKind = iota
+	forGang timerKind = iota
+	forPod
 	forNode
 	forHead
 	forRefusedBind
 )
+
+func gangTimer(id snapshot.GangID) timer { return timer{forGang, string(id)} }
 
 func podTimer(uid types.UID) timer { return timer{forPod, string(uid)} }
 
@@ -49,6 +54,15 @@ func (t *tracker) fireAtOnce(owner timer) { t.timers.Set(owner, time.Time{}) }
 func (c *Cache) fireTimers(now time.Time) {
 	for _, t := range c.timers.PopDue(now) {
 		switch t.kind {
+		case forGang:
+			switch g := c.last.gang(t.owner); {
+			case g != nil:
+				c.markOwner(types.UID(g.UID))
+			case c.stale.all: // The record may have been restored, and this snapshot is the first one with its gang.
+				c.fireAtOnce(t)
+			default:
+				c.gangs.forget(snapshot.GangID(t.owner))
+			}
 		case forPod, forHead:
 			c.markOwner(types.UID(t.owner))
 		case forNode, forRefusedBind:

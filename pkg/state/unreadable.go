@@ -15,6 +15,7 @@ func (b *builder) guardedGangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	if guard.Do("read the workload with UID "+string(root), func() { gangs = b.convertGangs(root) }) {
 		return gangs
 	}
+	b.cache.gangs.recheckUnpublished()
 	for _, cached := range b.podsOf(root) {
 		guard.Do("read the pod "+cached.object.Namespace+"/"+cached.object.Name, func() {
 			p := b.snapshotPod(cached)
@@ -22,7 +23,7 @@ func (b *builder) guardedGangsOf(root types.UID) (gangs []*snapshot.Gang) {
 			if cached.ours {
 				g := b.podGang(p, nil)
 				g.Invalid = unreadableWorkload
-				b.setHistory(g)
+				b.finishGang(g)
 				gangs = append(gangs, g)
 			}
 		})

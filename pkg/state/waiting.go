@@ -6,23 +6,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// setWaitingSince sets since when a gang waits for capacity: since its creation, or since it lost pods or asked for
-// more of them. Others must not be evicted for a gang that has just been preempted as if it had waited all the time
-// that it ran.
-func (b *builder) setWaitingSince(g *snapshot.Gang) {
-	history, id := &b.cache.gangs, string(g.ID)
+// setWaitingSince sets since when a gang has been waiting for capacity: since its creation, or since it lost pods or
+// asked for more of them. Otherwise, others would be evicted for a gang that has just been preempted, as if it had
+// waited for all the time that it ran. before is the gang in the last snapshot, or nil.
+func (r *gangRecord) setWaitingSince(g, before *snapshot.Gang, now time.Time) {
 	if !lacksPods(g) {
-		delete(history.waitingSince, id)
+		r.saved.WaitingSince = time.Time{}
 		return
 	}
-	_, restored := history.waitingSince[id]
-	switch before := b.cache.last.gang(id); {
-	case before == nil && (restored || boundPods(g) == 0 && g.PreemptedFor == ""): // it is new, or the manager is
-	case before != nil && lacksPods(before) && boundPods(g) >= boundPods(before):
-	default:
-		history.waitingSince[id] = b.snapshot.Now
+	var wasWaiting bool
+	if before == nil { // The gang is new, or the manager restarted.
+		wasWaiting = !r.saved.WaitingSince.IsZero() || boundPods(g) == 0 && g.PreemptedFor == ""
+	} else {
+		wasWaiting = lacksPods(before) && boundPods(g) >= boundPods(before)
 	}
-	g.PendingSince = history.waitingSince[id]
+	if !wasWaiting {
+		r.saved.WaitingSince = now
+	}
+	g.PendingSince = r.saved.WaitingSince
 	if created := firstPending(g); created.After(g.PendingSince) {
 		g.PendingSince = created
 	}

@@ -1,0 +1,146 @@
+package state
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// minimum is how many pods of each group a gang needs.
+type minimum []groupMinimum
+
+type groupMinimum struct {
+	group string
+	pods  int
+}
+
+// of returns the minimum of a group, or 0 if the group was added later.
+func (m minimum) of(group string) int {
+	if k := slices.IndexFunc(m, func(g groupMinimum) bool { return g.group == group }); k >= 0 {
+		return m[k].pods
+	}
+	return 0
+}
+
+// setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec
+// says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below
+// it. A gang that was only partly bound, because the manager was stopped, is below its minimum like one that has lost
+// pods.
+func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
+	bound, confirmed := map[string]int{}, true
+	for _, p := range g.Members {
+		if p.Node != "" && (!p.Terminating || p.EvictionRequested) { // A pod that was asked to leave still works.
+			bound[p.Group]++
+			confirmed = confirmed && p.Object.Spec.NodeName != ""
+		}
+	}
+	if len(bound) == 0 {
+		r.endRun()
+		return
+	}
+	before, known := r.minimum, r.minimum != nil
+	if !known {
+		before, known = minimumWhenBound(g)
+	}
+	complete, current := true, make(minimum, len(g.Groups))
+	for k := range g.Groups {
+		grp := &g.Groups[k]
+		if known {
+			grp.Min = min(grp.Min, before.of(grp.Name))
+		}
+		current[k] = groupMinimum{grp.Name, grp.Min}
+		complete = complete && bound[grp.Name] >= grp.Min
+	}
+	if !complete && !known {
+		return // Another scheduler bound the gang, and the minimum that it used is unknown.
+	}
+	r.minimum = current
+	if complete {
+		if confirmed { // Otherwise, each attempt to bind the missing pods would restart the grace period.
+			r.saved.BelowMinimumSince, r.saved.PartlyBound, r.wasComplete = time.Time{}, false, true
+		}
+		return
+	}
+	if !r.wasComplete && !r.saved.PartlyBound {
+		r.wasComplete = hasLostPods(g)
+		r.saved.PartlyBound = !r.wasComplete
+	}
+	r.saved.BelowMinimumSince = belowMinimumSince(g, r.saved.BelowMinimumSince, now)
+	g.BelowMinimumSince, g.WasComplete = r.saved.BelowMinimumSince, r.wasComplete
+}
+
+// endRun forgets what applies only while the gang has pods on nodes.
+func (r *gangRecord) endRun() {
+	r.minimum, r.wasComplete = nil, false
+	r.saved.BelowMinimumSince, r.saved.PartlyBound, r.saved.Readmitted = time.Time{}, false, false
+}
+
+// belowMinimumSince returns since when a gang has been below its minimum. before is the previous answer, or zero. The
+// time is not earlier than the expected end of the terminating pods, because their controller may wait for that end
+// before it replaces them.
+func belowMinimumSince(g *snapshot.Gang, before, now time.Time) time.Time {
+	since := now
+	if !before.IsZero() && before.Before(since) {
+		since = before
+	}
+	for _, p := range g.Members {
+		if p.TerminatesBy.After(since) {
+			since = p.TerminatesBy
+		}
+	}
+	return since
+}
+
+// hasLostPods reports whether a gang that is first seen below its minimum has run with it before. Otherwise, its bind
+// was not finished. All pods of the minimum exist when a gang is bound, so only elastic ones can have waited since.
+func hasLostPods(g *snapshot.Gang) (lost bool) {
+	var bound time.Time
+	for _, p := range g.Members {
+		if !p.Started.IsZero() && (bound.IsZero() || p.Started.Before(bound)) {
+			bound = p.Started
+		}
+	}
+	exist, waited := map[string]int{}, map[string]int{}
+	for _, p := range g.Members {
+		exist[p.Group]++
+		switch {
+		case p.Terminating, !bound.IsZero() && p.Created.After(bound):
+			lost = true
+		case p.Object.Spec.NodeName == "":
+			waited[p.Group]++
+		}
+	}
+	for _, grp := range g.Groups {
+		if grp.Min > 0 && waited[grp.Name] > grp.Desired-grp.Min {
+			return false
+		}
+		lost = lost || exist[grp.Name] < grp.Min
+	}
+	return lost
+}
+
+// minimumWhenBound reads the minimum of a gang from the annotations of its bound pods, and takes the lowest number for
+// each group. Pods that another scheduler bound have no annotation, and an invalid annotation is ignored.
+func minimumWhenBound(g *snapshot.Gang) (lowest minimum, known bool) {
+	for _, p := range g.Members {
+		if p.Object.Spec.NodeName == "" || p.Terminating {
+			continue
+		}
+		text := v1alpha1.Annotation(p.Object.Annotations, v1alpha1.MinimumWhenBoundAnnotation)
+		counts, err := ray.ParseCounts(text)
+		if text == "" || err != nil {
+			continue
+		}
+		for k, grp := range g.Groups {
+			if !known {
+				lowest = append(lowest, groupMinimum{grp.Name, counts[grp.Name]})
+			}
+			lowest[k].pods = min(lowest[k].pods, counts[grp.Name])
+		}
+		known = true
+	}
+	return lowest, known
+}

@@ -1,0 +1,134 @@
+package state
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Preemption records that pods were evicted for a gang that has not been scheduled since.
+type Preemption struct {
+	At       time.Time `json:"at"` // The time of the latest eviction.
+	Attempts int       `json:"attempts"`
+}
+
+const (
+	// victimsEvictedFor is how long a gang has a claim to the capacity of its victims.
+	victimsEvictedFor = 10 * time.Minute
+	// preemptionWindow is the time within which evictions for a gang are one preemption. Some victims leave only when
+	// they have finished their work, or at a second attempt.
+	preemptionWindow = time.Minute
+	// preemptionsKeptFor is how long the preemptions of a gang are remembered.
+	preemptionsKeptFor = time.Hour
+)
+
+// RecordPreemption records that pods are evicted for a gang. It returns what was recorded before.
+func (c *Cache) RecordPreemption(gang snapshot.GangID, at time.Time) (before Preemption) {
+	c.changeGang(gang, func(r *gangRecord) {
+		before = r.preemption
+		if before.Attempts == 0 || at.Sub(before.At) > preemptionWindow {
+			r.preemption.Attempts++
+		}
+		r.preemption.At = at
+	})
+	return before
+}
+
+// RestorePreemption reverts RecordPreemption, because no pod was evicted.
+func (c *Cache) RestorePreemption(gang snapshot.GangID, before Preemption) {
+	c.changeGang(gang, func(r *gangRecord) { r.preemption = before })
+}
+
+// ForgetPreemption records that a gang is scheduled. Pods may be evicted for it again when it needs more capacity.
+func (c *Cache) ForgetPreemption(gang snapshot.GangID) { c.RestorePreemption(gang, Preemption{}) }
+
+// RecordPreempted records for whom a gang was stopped. It must be called after the cache has been told that the pods
+// are leaving, because this is forgotten whenever the gang runs.
+func (c *Cache) RecordPreempted(gang snapshot.GangID, beneficiary snapshot.ObjectRef, at time.Time) {
+	c.changeGang(gang, func(r *gangRecord) {
+		if r.preemptedFor == "" {
+			r.saved.Restarts++
+			c.gangs.stopped.add(c.last.gang(string(gang)), r.saved.Restarts, at)
+		}
+		r.preemptedFor = beneficiary.String()
+	})
+}
+
+// setPreemption tells a gang about the recent evictions that were made for it.
+func (r *gangRecord) setPreemption(g *snapshot.Gang, isBefore func(time.Time) bool) {
+	if r.preemption == (Preemption{}) || !isBefore(r.preemption.At.Add(preemptionsKeptFor)) {
+		r.preemption = Preemption{}
+		return
+	}
+	if isBefore(r.preemption.At.Add(victimsEvictedFor)) {
+		g.VictimsEvictedAt = r.preemption.At
+	}
+	g.Preemptions = r.preemption.Attempts
+}
+
+// setPreemptedFor sets for whom a gang was stopped, until it runs again. A new leader reads it from the gang's status.
+func (r *gangRecord) setPreemptedFor(g *snapshot.Gang) {
+	if runs(g) {
+		r.preemptedFor = ""
+		return
+	}
+	g.PreemptedFor = cmp.Or(r.preemptedFor, writtenPreemptor(g.LastStatus))
+}
+
+// writtenPreemptor returns for whom a gang was stopped according to its status, "" if the status does not say so.
+func writtenPreemptor(status string) string {
+	if !strings.Contains(status, `"preemptedFor"`) { // most have none, and need not be parsed
+		return ""
+	}
+	var written struct {
+		PreemptedFor string `json:"preemptedFor"`
+	}
+	if err := json.Unmarshal([]byte(status), &written); err != nil { // another client changed it
+		return ""
+	}
+	return written.PreemptedFor
+}
+
+// stoppedControllers remembers, by UID, the controllers whose pods were recently stopped for other gangs. The pods that
+// replace them may form a new gang, which is the same work and therefore inherits the number of restarts.
+type stoppedControllers map[types.UID]stoppedPods
+
+type stoppedPods struct {
+	at       time.Time
+	restarts int
+}
+
+// add records that a gang was stopped. The gang may be nil.
+func (s stoppedControllers) add(g *snapshot.Gang, restarts int, at time.Time) {
+	maps.DeleteFunc(s, func(_ types.UID, p stoppedPods) bool { return at.Sub(p.at) > replacementTimeout })
+	if g == nil || len(g.Members) == 0 {
+		return
+	}
+	if owner := metav1.GetControllerOfNoCopy(g.Members[0].Object); owner != nil {
+		s[owner.UID] = stoppedPods{at.Truncate(time.Second), restarts}
+	}
+}
+
+// inheritedRestarts returns the restarts of the gang that g replaces, or 0 if it replaces none.
+func (s stoppedControllers) inheritedRestarts(g *snapshot.Gang) int {
+	if len(s) == 0 || len(g.Members) == 0 {
+		return 0
+	}
+	first := g.Members[0]
+	owner := metav1.GetControllerOfNoCopy(first.Object)
+	if owner == nil {
+		return 0
+	}
+	stopped := s[owner.UID]
+	if after := first.Created.Sub(stopped.at); after < 0 || after > replacementTimeout {
+		return 0
+	}
+	return stopped.restarts
+}
