@@ -100,10 +100,10 @@ func (all *gangRecords) admissions() (found []snapshot.Admission) {
 }
 
 // RecordReadmitted records that the last decision has accepted the new labels of running gangs.
-func (c *Cache) RecordReadmitted(gangs []snapshot.GangID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (h *history) RecordReadmitted(gangs []snapshot.GangID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	for _, id := range gangs {
-		c.gangs.update(id, func(r *gangRecord) { r.saved.Admission, r.saved.Readmitted = snapshot.Admission{}, true })
+		h.records.update(id, func(r *gangRecord) { r.saved.Admission, r.saved.Readmitted = snapshot.Admission{}, true })
 	}
 }

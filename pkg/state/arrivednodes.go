@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -15,17 +14,6 @@ import (
 
 // If a provider hides its instances, nodes stand in for them. The labels of a node identify its node group, and a
 // CapacityRequest gets the nodes that register after its creation.
-
-// groupByLabels returns the first node group whose labels a node has, "" if there is none.
-func (c *Cache) groupByLabels(n *corev1.Node) string {
-	for k := range c.config.NodeGroups {
-		if g := &c.config.NodeGroups[k]; len(g.NodeSelector()) > 0 &&
-			labels.SelectorFromSet(g.NodeSelector()).Matches(labels.Set(n.Labels)) {
-			return g.Name
-		}
-	}
-	return ""
-}
 
 // removalTaints are on nodes that another autoscaler is removing.
 var removalTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
@@ -41,8 +29,8 @@ func removalTaint(n *corev1.Node) string {
 }
 
 // awaitsNodes reports whether the launch of a request lasts until its nodes have registered.
-func (b *builder) awaitsNodes(r *v1alpha1.CapacityRequest) bool {
-	hidden := func(n v1alpha1.NodeRequest) bool { return b.cache.Traits(n.NodeGroup).HidesInstances }
+func (c *settings) awaitsNodes(r *v1alpha1.CapacityRequest) bool {
+	hidden := func(n v1alpha1.NodeRequest) bool { return c.Traits(n.NodeGroup).HidesInstances }
 	return slices.ContainsFunc(r.Spec.Nodes, hidden)
 }
 
@@ -53,8 +41,8 @@ type launchKey struct {
 }
 
 // addArrivedNodes adds nodes in place of hidden instances, and assigns them to requests.
-func (b *builder) addArrivedNodes() {
-	b.cache.purchases.arrivedNodes = map[launchKey][]string{}
+func (b *purchaseBuilder) addArrivedNodes() {
+	b.last.arrivedNodes = map[launchKey][]string{}
 	for _, g := range b.snapshot.NodeGroups {
 		if !g.HidesInstances {
 			continue
@@ -86,7 +74,7 @@ func (b *builder) addArrivedNodes() {
 // was requested. A request keeps the nodes that its status names. Each other node belongs to the oldest request that
 // was created before it and lacks one, unless pods of another gang run there. This follows from objects alone, so it is
 // the same after a restart.
-func (b *builder) assignNodes(group string, nodes []*snapshot.Node) map[string]time.Time {
+func (b *purchaseBuilder) assignNodes(group string, nodes []*snapshot.Node) map[string]time.Time {
 	requested, recorded := map[string]time.Time{}, map[string]bool{}
 	for _, r := range b.requests {
 		for _, name := range statusInstances(r, group) {
@@ -102,7 +90,7 @@ func (b *builder) assignNodes(group string, nodes []*snapshot.Node) map[string]t
 	slices.SortFunc(unassigned, byAge)
 	for _, r := range b.requests { // oldest first
 		k := slices.IndexFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return n.NodeGroup == group })
-		if k < 0 || isClosed(r) || r.DeletionTimestamp != nil || !b.exists(r) {
+		if k < 0 || isClosed(r) || r.DeletionTimestamp != nil || !b.purchases.exists(r) {
 			continue
 		}
 		named := statusInstances(r, group)
@@ -123,7 +111,7 @@ func (b *builder) assignNodes(group string, nodes []*snapshot.Node) map[string]t
 		slices.SortFunc(own, byAge)
 		key := launchKey{requestKey(r), group}
 		for _, n := range own {
-			b.cache.purchases.arrivedNodes[key] = append(b.cache.purchases.arrivedNodes[key], n.Name)
+			b.last.arrivedNodes[key] = append(b.last.arrivedNodes[key], n.Name)
 		}
 	}
 	return requested
@@ -146,10 +134,10 @@ type PendingLaunch struct {
 }
 
 // PendingLaunches returns the pending launches as of the last snapshot, oldest first.
-func (c *Cache) PendingLaunches() (pending []PendingLaunch) {
+func (c *purchaseCache) PendingLaunches() (pending []PendingLaunch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, r := range c.purchases.requests {
+	for _, r := range c.requests {
 		for _, n := range r.Spec.Nodes {
 			if !isClosed(r) && r.DeletionTimestamp == nil && c.Traits(n.NodeGroup).HidesInstances {
 				pending = append(pending, PendingLaunch{r, n, c.arrivedNodes(r, n.NodeGroup)})
@@ -162,16 +150,16 @@ func (c *Cache) PendingLaunches() (pending []PendingLaunch) {
 
 // ArrivedNodes returns the nodes of a group that were added for a request and exist, oldest first, as of the last
 // snapshot.
-func (c *Cache) ArrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
+func (c *purchaseCache) ArrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.arrivedNodes(r, group))
 }
 
 // arrivedNodes returns the nodes that the status names until there is a snapshot.
-func (c *Cache) arrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
-	if c.purchases.arrivedNodes != nil {
-		return c.purchases.arrivedNodes[launchKey{requestKey(r), group}]
+func (c *purchaseCache) arrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
+	if c.last.arrivedNodes != nil {
+		return c.last.arrivedNodes[launchKey{requestKey(r), group}]
 	}
 	return slices.DeleteFunc(slices.Clone(statusInstances(r, group)), func(name string) bool {
 		return c.nodes.byName[name] == nil

@@ -1,34 +1,30 @@
 package state
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
-	"math"
-	"slices"
-	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/cache"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// bufferCache has the CapacityBuffers for capmgr, and the PodTemplates that they may refer to.
+// bufferCache holds the CapacityBuffers for capmgr, and the PodTemplates that they may refer to.
 type bufferCache struct {
+	*tracker
+
 	byUID     map[types.UID]*capacityBuffer
 	templates map[types.NamespacedName]*corev1.PodTemplate
-	starts    map[string]snapshot.Start // by UID of the pod; nil while no CapacityBuffer has a spare factor
 }
 
-func newBufferCache() bufferCache {
-	return bufferCache{
+func newBufferCache(t *tracker) *bufferCache {
+	return &bufferCache{
+		tracker:   t,
 		byUID:     map[types.UID]*capacityBuffer{},
 		templates: map[types.NamespacedName]*corev1.PodTemplate{},
 	}
@@ -59,209 +55,54 @@ type capacityBuffer struct {
 
 // setBuffer adds or replaces a CapacityBuffer. Those with another provisioning strategy are for other autoscalers. It
 // returns false if only the status has changed.
-func (c *Cache) setBuffer(u *unstructured.Unstructured) bool {
-	o, old := &capacityBuffer{}, c.buffers.byUID[u.GetUID()]
+func (c *bufferCache) setBuffer(u *unstructured.Unstructured) bool {
+	o, old := &capacityBuffer{}, c.byUID[u.GetUID()]
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(ray.WithBoundQuantities(u.Object), o)
 	if err != nil || o.Spec.ProvisioningStrategy != v1alpha1.BufferStrategy {
-		delete(c.buffers.byUID, u.GetUID())
+		delete(c.byUID, u.GetUID())
 		return old != nil
 	}
-	c.buffers.byUID[o.UID] = o
+	c.byUID[o.UID] = o
 	return old == nil || old.Generation != o.Generation || !maps.Equal(old.Labels, o.Labels) ||
 		old.spareFactor() != o.spareFactor()
 }
 
 // BufferConditions returns the conditions of a CapacityBuffer.
-func (c *Cache) BufferConditions(uid types.UID) []metav1.Condition {
+func (c *bufferCache) BufferConditions(uid types.UID) []metav1.Condition {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if o := c.buffers.byUID[uid]; o != nil {
+	if o := c.byUID[uid]; o != nil {
 		return o.Status.Conditions
 	}
 	return nil
 }
 
-// addBuffers adds the CapacityBuffers. The queue is a label of the CapacityBuffer.
-func (b *builder) addBuffers() {
-	attempts := b.snapshot.WarmPurchaseAttempts
-	for _, o := range b.cache.buffers.byUID {
-		ref := snapshot.ObjectRef{
-			APIVersion: v1alpha1.BufferAPIVersion,
-			Kind:       v1alpha1.BufferKind,
-			Namespace:  o.Namespace,
-			Name:       o.Name,
-			UID:        string(o.UID),
-		}
-		g := &snapshot.Gang{
-			ID:          ref.GangID(),
-			APIVersion:  ref.APIVersion,
-			Kind:        ref.Kind,
-			Namespace:   ref.Namespace,
-			Name:        ref.Name,
-			UID:         ref.UID,
-			Queue:       cmp.Or(ray.Queue(o.Labels), b.cache.config.DefaultQueue),
-			GangHistory: snapshot.GangHistory{PurchaseAttempts: attempts[ref.UID]},
-		}
-		template, replicas, err := b.resolveBuffer(o)
-		buffer := snapshot.Buffer{Gang: g}
-		if err == nil && o.spareFactor() != "" {
-			err = o.setSpare(&buffer, b.podRequests(template))
-		}
-		if err != nil {
-			g.Invalid = err.Error()
-		} else {
-			g.Groups = []snapshot.Subgroup{
-				{
-					Name:     "buffer",
-					Desired:  replicas,
-					Request:  b.podRequests(template),
-					Template: b.plannedPod(template, "buffer"),
-				},
-			}
-			g.Groups[0].Template.Gang = g.ID
-			g.PodSetHash = podSetHash(g)
-		}
-		b.snapshot.Buffers = append(b.snapshot.Buffers, buffer)
-	}
-	slices.SortFunc(b.snapshot.Buffers, func(x, y snapshot.Buffer) int { return cmp.Compare(x.ID, y.ID) })
-}
-
-// maxBufferPods limits what one CapacityBuffer adds to the work of every decision.
-const maxBufferPods = 1000
-
-// resolveBuffer returns one of the pods that a CapacityBuffer stands for, and their number: the larger one of replicas
-// and percentage, within the limits.
-func (b *builder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, replicas int, err error) {
-	existing := 0
-	switch {
-	case o.Spec.PodTemplateRef != nil:
-		t := b.cache.buffers.templates[types.NamespacedName{Namespace: o.Namespace, Name: o.Spec.PodTemplateRef.Name}]
-		if t == nil {
-			return nil, 0, fmt.Errorf("spec.podTemplateRef: the PodTemplate %s does not exist",
-				o.Spec.PodTemplateRef.Name)
-		}
-		template = &corev1.Pod{ObjectMeta: *t.Template.ObjectMeta.DeepCopy(), Spec: *t.Template.Spec.DeepCopy()}
-		snapshot.SetDefaultRequests(&template.Spec)
-	case o.Spec.ScalableRef != nil:
-		ref := o.Spec.ScalableRef
-		if ref.APIGroup != "apps" || ref.Kind != Deployment && ref.Kind != StatefulSet {
-			return nil, 0, fmt.Errorf(
-				"spec.scalableRef: %s is not supported, only Deployment and StatefulSet of the group apps", ref.Kind)
-		}
-		template, existing = b.podsOfApp(o.Namespace, ref.Kind, ref.Name)
-		if template == nil {
-			return nil, 0, fmt.Errorf("spec.scalableRef: the %s %s has no pods", ref.Kind, ref.Name)
-		}
-	default:
-		return nil, 0, fmt.Errorf("spec: podTemplateRef or scalableRef is required")
-	}
-	template.Namespace, template.Name = o.Namespace, ""
-	limit, limited := podsWithin(o.Spec.Limits, b.podRequests(template))
-	if o.Spec.Replicas != nil {
-		replicas = int(*o.Spec.Replicas)
-	}
-	if o.Spec.Percentage != nil {
-		replicas = max(replicas, (existing*int(*o.Spec.Percentage)+99)/100)
-	}
-	sized := o.Spec.Replicas != nil || o.Spec.Percentage != nil || o.spareFactor() != ""
-	switch {
-	case !sized && !limited:
-		return nil, 0, fmt.Errorf(
-			"spec: replicas, percentage, or limits for a resource that the pods request are required")
-	case !sized:
-		replicas = limit
-	case limited:
-		replicas = min(replicas, limit)
-	}
-	if replicas > maxBufferPods {
-		return nil, 0, fmt.Errorf("spec: it asks for %d pods, more than %d", replicas, maxBufferPods)
-	}
-	return template, replicas, nil
-}
-
-// podsOfApp returns a copy of the youngest pod of a Deployment or StatefulSet without its node, and the number of pods.
-func (b *builder) podsOfApp(namespace, kind, name string) (youngest *corev1.Pod, n int) {
-	for _, p := range b.cache.pods.byNamespace[namespace] {
-		owners, _ := b.cache.lineageOf(p)
-		if app := owners.app(); app.Kind != kind || app.Name != name || p.object.DeletionTimestamp != nil {
-			continue
-		}
-		n++
-		if youngest == nil || cmp.Or(youngest.CreationTimestamp.Compare(p.object.CreationTimestamp.Time),
-			cmp.Compare(youngest.UID, p.object.UID)) < 0 {
-			youngest = p.object
-		}
-	}
-	if youngest == nil {
-		return nil, 0
-	}
-	return withoutNode(youngest), n
-}
-
-// podsWithin returns how many pods with a request fit into limits, and whether these limit them at all.
-func podsWithin(limits corev1.ResourceList, request snapshot.Resources) (n int, limited bool) {
-	most := fit.Requests(&corev1.Pod{
-		Spec: corev1.PodSpec{
-			Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: limits}}},
-		},
-	})
-	for name, d := range map[corev1.ResourceName]snapshot.Dimension{
-		corev1.ResourceCPU:    snapshot.CPU,
-		corev1.ResourceMemory: snapshot.Memory,
-		v1alpha1.GPUResource:  snapshot.GPU,
-	} {
-		if _, listed := limits[name]; !listed || d.Of(request) == 0 {
-			continue
-		}
-		if fitting := int(d.Of(most) / d.Of(request)); !limited || fitting < n {
-			n, limited = fitting, true
-		}
-	}
-	return n, limited
-}
-
 func (o *capacityBuffer) spareFactor() string { return o.Annotations[v1alpha1.SpareFactorAnnotation] }
 
-// setSpare sets how a CapacityBuffer whose pods have a request grows with demand.
-func (o *capacityBuffer) setSpare(buffer *snapshot.Buffer, request snapshot.Resources) error {
-	factor, err := strconv.ParseFloat(o.spareFactor(), 64)
-	if err != nil || math.IsNaN(factor) || factor < 0 || factor > 100 {
-		return fmt.Errorf("annotation %s: must be a number from 0 to 100", v1alpha1.SpareFactorAnnotation)
-	}
-	if request.MilliGPU == 0 {
-		return fmt.Errorf("annotation %s: the pods must request GPUs", v1alpha1.SpareFactorAnnotation)
-	}
-	buffer.SpareFactor, buffer.MaxPods = factor, maxBufferPods
-	if limit, limited := podsWithin(o.Spec.Limits, request); limited {
-		buffer.MaxPods = min(limit, maxBufferPods)
-	}
-	return nil
+// CapacityBuffers returns the event handler for CapacityBuffers.
+func (c *bufferCache) CapacityBuffers() cache.ResourceEventHandler {
+	return handler(func(o *unstructured.Unstructured) {
+		c.changeIf(func() bool { return c.setBuffer(o) })
+	}, func(o *unstructured.Unstructured) {
+		c.change(func() { delete(c.byUID, o.GetUID()) })
+	})
 }
 
-// addRecentStarts adds the demand that spare capacity follows. It counts starts, because work that may not run must not
-// cost a node.
-func (b *builder) addRecentStarts(changed []*snapshot.Gang) {
-	buffers, needed := &b.cache.buffers, false
-	for _, o := range buffers.byUID {
-		needed = needed || o.spareFactor() != ""
-	}
-	if !needed {
-		buffers.starts = nil
-		return
-	}
-	if buffers.starts == nil {
-		buffers.starts, changed = map[string]snapshot.Start{}, b.snapshot.Gangs
-	}
-	for _, g := range changed {
-		for _, p := range g.Members {
-			if p.Request.MilliGPU > 0 && !p.Started.IsZero() {
-				buffers.starts[p.UID] = snapshot.Start{At: p.Started, MilliGPU: p.Request.MilliGPU}
-			}
+// PodTemplates returns the event handler for the PodTemplates of CapacityBuffers.
+func (c *bufferCache) PodTemplates() cache.ResourceEventHandler {
+	return handler(func(t *corev1.PodTemplate) {
+		c.change(func() { c.templates[types.NamespacedName{Namespace: t.Namespace, Name: t.Name}] = t })
+	}, func(t *corev1.PodTemplate) {
+		c.change(func() { delete(c.templates, types.NamespacedName{Namespace: t.Namespace, Name: t.Name}) })
+	})
+}
+
+// followsDemand reports whether any CapacityBuffer grows with the demand.
+func (c *bufferCache) followsDemand() bool {
+	for _, o := range c.byUID {
+		if o.spareFactor() != "" {
+			return true
 		}
 	}
-	since := b.snapshot.Now.Add(-snapshot.DemandWindow)
-	maps.DeleteFunc(buffers.starts, func(_ string, s snapshot.Start) bool { return s.At.Before(since) })
-	b.snapshot.RecentStarts = slices.SortedFunc(maps.Values(buffers.starts), func(x, y snapshot.Start) int {
-		return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.MilliGPU, y.MilliGPU))
-	})
+	return false
 }

@@ -19,12 +19,12 @@ type ClaimedGPUs struct {
 func (c *Cache) ClaimedGPUsByQueue() map[string]ClaimedGPUs {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.devices.claims) == 0 {
+	if len(c.deviceCache.claims) == 0 {
 		return nil
 	}
-	byQueue, queues := map[string]ClaimedGPUs{}, c.queues.byName
-	classes := slices.Collect(maps.Values(c.devices.classes))
-	for _, g := range c.last.gangs {
+	byQueue, queues := map[string]ClaimedGPUs{}, c.queueCache.byName
+	classes := slices.Collect(maps.Values(c.deviceCache.classes))
+	for _, g := range c.lastSnapshot.gangs {
 		allocated, requested := claimedBy(g, classes)
 		// The length of the path is limited, because queues may form a cycle.
 		for q, depth := queues[g.Queue], 0; requested > 0 && q != nil && depth < len(queues); depth++ {

@@ -13,19 +13,27 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
+// configMapCache knows which ConfigMaps exist.
+type configMapCache struct {
+	*tracker
+	pods *podCache
+
+	existing map[types.NamespacedName]bool // This is nil if ConfigMaps are not watched.
+}
+
 // ConfigMaps returns the event handler for the metadata of ConfigMaps. From then on, a pod waits for those that it
 // requires. The informer of pods needs the transform TrimKeepingConfigMaps for that.
-func (c *Cache) ConfigMaps() cache.ResourceEventHandler {
-	c.changeAll(func() { c.configMaps = map[types.NamespacedName]bool{} })
+func (c *configMapCache) ConfigMaps() cache.ResourceEventHandler {
+	c.changeAll(func() { c.existing = map[types.NamespacedName]bool{} })
 	set := func(m *metav1.PartialObjectMetadata, exists bool) {
 		key := types.NamespacedName{Namespace: m.Namespace, Name: m.Name}
 		c.changeIf(func() (changed bool) {
-			if c.configMaps[key] == exists {
+			if c.existing[key] == exists {
 				return false
 			}
-			c.configMaps[key] = true
+			c.existing[key] = true
 			if !exists {
-				delete(c.configMaps, key)
+				delete(c.existing, key)
 			}
 			for _, p := range c.pods.byNamespace[m.Namespace] {
 				if p.ours && p.object.Spec.NodeName == "" && slices.Contains(requiredConfigMaps(p.object), m.Name) {
@@ -94,11 +102,11 @@ func requiredConfigMaps(p *corev1.Pod) (names []string) {
 // rootCAConfigMap is part of the volume for the token of a ServiceAccount. Kubernetes creates it in every namespace.
 const rootCAConfigMap = "kube-root-ca.crt"
 
-// checkConfigMaps makes a pending pod fit no node while it lacks a ConfigMap, so that nothing is evicted or bought for
+// check makes a pending pod fit no node while it lacks a ConfigMap, so that nothing is evicted or bought for
 // it.
-func (b *builder) checkConfigMaps(p *snapshot.Pod) {
+func (c *configMapCache) check(p *snapshot.Pod) {
 	for _, name := range requiredConfigMaps(p.Object) {
-		if !b.cache.configMaps[types.NamespacedName{Namespace: p.Namespace, Name: name}] {
+		if !c.existing[types.NamespacedName{Namespace: p.Namespace, Name: name}] {
 			p.DeviceError = cmp.Or(p.DeviceError, "ConfigMap "+name+" does not exist")
 			// Decisions share the results of equal pods. This class sorts first, and so stands for the group of the
 			// pod.

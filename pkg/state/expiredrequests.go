@@ -23,12 +23,12 @@ const (
 // first. The garbage collector deletes requests only with their owner, and a RayService or Queue may exist for years.
 // The latest request of each owner is kept: it counts the attempts, and the launch token of an attempt must not be used
 // twice.
-func (c *Cache) ExpiredRequests(now time.Time) []*v1alpha1.CapacityRequest {
+func (c *purchaseCache) ExpiredRequests(now time.Time) []*v1alpha1.CapacityRequest {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	latest := c.purchases.attempts()
+	latest := c.attempts()
 	var expired []*v1alpha1.CapacityRequest
-	for _, r := range c.purchases.requests {
+	for _, r := range c.requests {
 		if r.DeletionTimestamp == nil && r.Spec.Attempt < latest[r.Spec.Gang.UID] && isExpired(r, now) {
 			expired = append(expired, r)
 		}
@@ -51,9 +51,9 @@ func isExpired(r *v1alpha1.CapacityRequest, now time.Time) bool {
 }
 
 // attempts returns the number of purchases for each owner.
-func (p *purchaseHistory) attempts() map[types.UID]int32 {
+func (c *purchaseCache) attempts() map[types.UID]int32 {
 	latest := map[types.UID]int32{}
-	for _, r := range p.requests {
+	for _, r := range c.requests {
 		latest[r.Spec.Gang.UID] = max(latest[r.Spec.Gang.UID], r.Spec.Attempt)
 	}
 	return latest

@@ -13,14 +13,14 @@ import (
 
 // setEnd marks a gang as finished if its owners say so. The pods of a PodGroup can have different owners, and then all
 // of these must have finished.
-func (b *builder) setEnd(g *snapshot.Gang) {
-	if j := b.cache.ray.jobs[types.UID(g.UID)]; j != nil {
+func (b *gangBuilder) setEnd(g *snapshot.Gang) {
+	if j := b.ray.jobs[types.UID(g.UID)]; j != nil {
 		g.End = b.endOfRayJob(j, g.Ray.Cluster)
 		return
 	}
 	var end *snapshot.End
 	for _, p := range g.Members {
-		owners, _ := b.cache.lineageOf(b.cache.pods.byUID[types.UID(p.UID)])
+		owners, _ := b.owners.lineageOf(b.pods.byUID[types.UID(p.UID)])
 		if owners.end() == nil {
 			return
 		}
@@ -44,13 +44,13 @@ func (l lineage) end() *snapshot.End {
 
 // endOfRayJob returns how a RayJob has finished. It returns nil if it has not, or if other RayJobs still run on the
 // RayCluster that it has left behind.
-func (b *builder) endOfRayJob(j *rayv1.RayJob, cluster snapshot.ObjectRef) *snapshot.End {
+func (b *gangBuilder) endOfRayJob(j *rayv1.RayJob, cluster snapshot.ObjectRef) *snapshot.End {
 	if !rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) {
 		return nil
 	}
 	name := types.NamespacedName{Namespace: cluster.Namespace, Name: cluster.Name}
-	for uid := range b.cache.ray.jobsBySelector[name] {
-		other := b.cache.ray.jobs[uid]
+	for uid := range b.ray.jobsBySelector[name] {
+		other := b.ray.jobs[uid]
 		if other != nil && !rayv1.IsJobDeploymentTerminal(other.Status.JobDeploymentStatus) {
 			return nil
 		}

@@ -134,49 +134,49 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, now t
 }
 
 // changeGang changes the record of a gang, and asks for a scheduling cycle.
-func (c *Cache) changeGang(id snapshot.GangID, apply func(*gangRecord)) {
-	c.change(func() { c.gangs.update(id, apply) })
+func (h *history) changeGang(id snapshot.GangID, apply func(*gangRecord)) {
+	h.change(func() { h.records.update(id, apply) })
 }
 
 // BackOffStart keeps a gang from being started before a time, because the last attempt has failed.
-func (c *Cache) BackOffStart(gang snapshot.GangID, until time.Time, failure snapshot.StartFailure) {
-	c.changeGang(gang, func(r *gangRecord) { r.startBackoff = &startBackoff{until, failure} })
+func (h *history) BackOffStart(gang snapshot.GangID, until time.Time, failure snapshot.StartFailure) {
+	h.changeGang(gang, func(r *gangRecord) { r.startBackoff = &startBackoff{until, failure} })
 }
 
 // RecordResume records that capmgr resumed a suspended gang.
-func (c *Cache) RecordResume(gang snapshot.GangID, at time.Time) {
-	c.changeGang(gang, func(r *gangRecord) { r.resumedAt = at })
+func (h *history) RecordResume(gang snapshot.GangID, at time.Time) {
+	h.changeGang(gang, func(r *gangRecord) { r.resumedAt = at })
 }
 
 // AwaitVolumes records which claims of a gang that is being bound have no volume yet, and what their provisioner
 // reports. If claims is empty, the gang no longer waits.
-func (c *Cache) AwaitVolumes(gang snapshot.ObjectRef, claims, problem string) {
+func (h *history) AwaitVolumes(gang snapshot.ObjectRef, claims, problem string) {
 	var latest awaitedVolumes
 	if claims != "" {
 		latest = awaitedVolumes{claims, problem}
 	}
-	c.changeIf(func() bool {
-		if cmp.Or(c.gangs.byID[gang.GangID()], &gangRecord{}).volumes == latest {
+	h.changeIf(func() bool {
+		if cmp.Or(h.records.byID[gang.GangID()], &gangRecord{}).volumes == latest {
 			return false
 		}
-		c.gangs.update(gang.GangID(), func(r *gangRecord) { r.volumes = latest })
+		h.records.update(gang.GangID(), func(r *gangRecord) { r.volumes = latest })
 		return true
 	})
 }
 
 // RecordReservations records for which gangs the latest decision has reserved capacity. It does not ask for a
 // scheduling cycle, because that decision already knows.
-func (c *Cache) RecordReservations(gangs []snapshot.GangID) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for id, r := range c.gangs.toSave {
+func (h *history) RecordReservations(gangs []snapshot.GangID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for id, r := range h.records.toSave {
 		if r.saved.Reserved && !slices.Contains(gangs, id) {
-			c.gangs.update(id, func(r *gangRecord) { r.saved.Reserved = false })
+			h.records.update(id, func(r *gangRecord) { r.saved.Reserved = false })
 		}
 	}
 	for _, id := range gangs {
-		if r := c.gangs.byID[id]; r == nil || !r.saved.Reserved {
-			c.gangs.update(id, func(r *gangRecord) { r.saved.Reserved = true })
+		if r := h.records.byID[id]; r == nil || !r.saved.Reserved {
+			h.records.update(id, func(r *gangRecord) { r.saved.Reserved = true })
 		}
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"iter"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -22,28 +20,30 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// addGangs converts the changed pods and their gangs.
-func (b *builder) addGangs() {
-	last := &b.cache.last
-	b.cache.dropDeletedOwners()
-	b.cache.forgetSuccesses()
-	b.cache.regroupOwnedPods()
-	if last.stale.all {
-		last.stale.allNodes = true
-		for _, keys := range []iter.Seq[types.UID]{
-			maps.Keys(last.workloads), maps.Keys(b.cache.ray.clusters), maps.Keys(b.cache.ray.jobs),
-		} {
-			for uid := range keys {
-				last.markWorkload(uid)
-			}
-		}
-	}
-	b.markOverduePods()
-	attempts := b.cache.purchases.attempts()
+// gangBuilder converts the changed workloads into gangs.
+type gangBuilder struct {
+	*workloadTree
+	snapshot   *snapshot.Snapshot
+	last       *lastSnapshot
+	convert    *podConverter
+	rayGangs   *rayGangBuilder
+	priorities *priorityCache
+	topologies *topologyCache
+	records    *gangRecords
+	runs       *runHistory
+
+	defaultQueues    defaultQueues
+	purchaseAttempts map[types.UID]int32 // By the UID of the gang.
+}
+
+// addGangs converts the changed pods and their gangs. It returns the gangs that it has converted.
+func (b *gangBuilder) addGangs() []*snapshot.Gang {
+	b.prepare()
+	b.convert.markOverduePods()
 	changed := b.groupWorkloads()
 	var removed, added []*snapshot.Gang
 	for key := range changed {
-		w := last.workloads[key]
+		w := b.index.byKey[key]
 		removed = append(removed, w.gangs...)
 		w.gangs = nil
 		if w.root == key {
@@ -51,25 +51,24 @@ func (b *builder) addGangs() {
 		}
 		added = append(added, w.gangs...)
 		for _, g := range w.gangs {
-			g.PurchaseAttempts = attempts[types.UID(g.UID)]
+			g.PurchaseAttempts = b.purchaseAttempts[types.UID(g.UID)]
 		}
 	}
 	b.dropEmptyWorkloads(changed)
-	last.gangs = update(last.gangs, removed, added, gangName)
-	b.snapshot.Gangs = last.gangs
+	b.last.gangs = update(b.last.gangs, removed, added, gangName)
+	b.snapshot.Gangs = b.last.gangs
 	b.observeRuns(removed, added)
-	b.addRecentStarts(added)
-	b.snapshot.Admissions = b.cache.gangs.admissions()
-	b.addQueueHistory(added)
+	b.snapshot.Admissions = b.records.admissions()
 	for _, g := range removed {
-		if last.gang(string(g.ID)) == nil {
-			b.cache.gangs.forget(g.ID)
+		if b.last.gang(string(g.ID)) == nil {
+			b.records.forget(g.ID)
 		}
 	}
+	return added
 }
 
 // convertGangs returns the gangs of a root with everything that a snapshot says about them.
-func (b *builder) convertGangs(root types.UID) []*snapshot.Gang {
+func (b *gangBuilder) convertGangs(root types.UID) []*snapshot.Gang {
 	gangs := b.gangsOf(root)
 	for _, g := range gangs {
 		if len(g.Members) > 0 {
@@ -80,7 +79,7 @@ func (b *builder) convertGangs(root types.UID) []*snapshot.Gang {
 		removeGatedPods(g)
 		b.setTopology(g)
 		b.finishGang(g)
-		b.setMissingWorkers(g)
+		b.rayGangs.setMissingWorkers(g)
 	}
 	return gangs
 }
@@ -88,13 +87,13 @@ func (b *builder) convertGangs(root types.UID) []*snapshot.Gang {
 // gangsOf returns the gangs of the workloads with the same root. The gang of a pod follows from the UID of its
 // controller: users can set any label, and an owner reference only to an existing object. A PodGroup replaces the
 // controller.
-func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
+func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	cluster := b.clusterOf(root)
 	var members []*snapshot.Pod
 	owned := ownedGangs{}
-	for _, cached := range b.podsOf(root) {
-		p := b.snapshotPod(cached)
-		b.cache.last.publishPod(cached, p)
+	for _, cached := range b.index.podsOf(root) {
+		p := b.convert.snapshotPod(cached)
+		b.last.publishPod(cached, p)
 		switch {
 		case !cached.ours:
 		case cached.lacksPodGroup:
@@ -107,7 +106,7 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		case b.isSubmitter(cached, root):
 			p.Group = ray.SubmitterGroup
 			members = append(members, p)
-		case cached.ownerKind == "RayCluster", cached.owner != "" && b.cache.runsForRayJob(cached.owner):
+		case cached.ownerKind == "RayCluster", cached.owner != "" && b.runsForRayJob(cached.owner):
 			// Its RayCluster is not in the cache yet, was deleted before capmgr started, or was replaced by its RayJob.
 			// it uses the quota of its queue until it is deleted
 			if p.Node != "" && ray.Queue(cached.object.Labels) != "" {
@@ -122,7 +121,7 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		}
 	}
 	for _, o := range owned {
-		if job := b.cache.owners.jobs[types.UID(o.owners[0].ref.UID)]; job != nil {
+		if job := b.owners.jobs[types.UID(o.owners[0].ref.UID)]; job != nil {
 			gangs = append(gangs, b.jobGang(job, o.owners, o.members))
 		} else {
 			gangs = append(gangs, b.kindGang(o, root))
@@ -132,20 +131,20 @@ func (b *builder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 }
 
 // gangsOfRoot returns the gangs of a root that is a PodGroup or an object of Ray.
-func (b *builder) gangsOfRoot(
+func (b *gangBuilder) gangsOfRoot(
 	root types.UID, cluster *rayv1.RayCluster, members []*snapshot.Pod,
 ) (gangs []*snapshot.Gang) {
 	switch {
-	case b.cache.podGroups.byUID[root] != nil && len(members) > 0:
-		gangs = append(gangs, b.podGroupGang(b.cache.podGroups.byUID[root], members))
-	case b.cache.podGroups.kaiByUID[root] != nil:
-		gangs = b.kaiGroupGangs(b.cache.podGroups.kaiByUID[root], members)
-	case b.cache.ray.jobs[root] != nil:
-		if g := b.rayJobGang(b.cache.ray.jobs[root], cluster, members); g != nil {
+	case b.podGroups.byUID[root] != nil && len(members) > 0:
+		gangs = append(gangs, b.podGroupGang(b.podGroups.byUID[root], members))
+	case b.podGroups.kaiByUID[root] != nil:
+		gangs = b.kaiGroupGangs(b.podGroups.kaiByUID[root], members)
+	case b.ray.jobs[root] != nil:
+		if g := b.rayGangs.rayJobGang(b.ray.jobs[root], cluster, members); g != nil {
 			gangs = append(gangs, g)
 		}
 	case cluster != nil:
-		if g := b.rayClusterGang(cluster, members); g != nil {
+		if g := b.rayGangs.rayClusterGang(cluster, members); g != nil {
 			gangs = append(gangs, g)
 		}
 	}
@@ -154,12 +153,12 @@ func (b *builder) gangsOfRoot(
 
 // groupByOwners adds a pod to the gang that its owners describe. If they describe none, it returns the gang of the pod
 // alone. A pending pod has no gang while an owner is missing.
-func (b *builder) groupByOwners(p *snapshot.Pod, cached *pod, owned ownedGangs) *snapshot.Gang {
-	owners, complete := b.cache.lineageOf(cached)
-	job := b.cache.owners.jobs[cached.owner]
+func (b *gangBuilder) groupByOwners(p *snapshot.Pod, cached *pod, owned ownedGangs) *snapshot.Gang {
+	owners, complete := b.owners.lineageOf(cached)
+	job := b.owners.jobs[cached.owner]
 	switch index := owners.gangOwner(); {
 	case !complete && (p.Node == "" || cached.ofApps):
-	case index >= 0 && b.cache.gangPodGroup(cached.object) == nil:
+	case index >= 0 && b.podGroups.gangPodGroup(cached.object) == nil:
 		owned.add(p, owners, index)
 	case job != nil && len(owners) > 0 && b.minMember(job, cached.object) > 0:
 		owned.add(p, owners, 0)
@@ -174,8 +173,8 @@ func gangID(namespace, kind, name, uid string) snapshot.GangID {
 }
 
 // podGang returns the gang of a single pod. Labels of its owners take precedence, as in KAI.
-func (b *builder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
-	labels := b.cache.labelsOf(owners, p.Object)
+func (b *gangBuilder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
+	labels := b.labelsOf(owners, p.Object)
 	g := &snapshot.Gang{
 		ID:         gangID(p.Namespace, "Pod", p.Name, p.UID),
 		APIVersion: "v1",
@@ -199,7 +198,7 @@ func (b *builder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 		g.Controller = string(ref.UID)
 	}
 	p.Gang, p.Group = g.ID, "pod"
-	b.setRights(g, labels, p.Object, owners)
+	b.priorities.setRights(g, labels, p.Object, owners)
 	return g
 }
 
@@ -214,8 +213,8 @@ func podSetHashOf(p *snapshot.Pod, preemptibility string) string {
 
 // minMember returns how many pods of a Job must start together, 0 if it is no gang. For a Job with spec.scheduling, the
 // Job controller creates a PodGroup, which its pods name.
-func (b *builder) minMember(j *batchv1.Job, p *corev1.Pod) int {
-	if pg := b.cache.gangPodGroup(p); pg != nil {
+func (b *gangBuilder) minMember(j *batchv1.Job, p *corev1.Pod) int {
+	if pg := b.podGroups.gangPodGroup(p); pg != nil {
 		return minCount(pg)
 	}
 	n, err := strconv.ParseUint(j.Annotations[v1alpha1.BatchMinMemberAnnotation], 10, 31)
@@ -235,8 +234,8 @@ func zonesOf(annotations map[string]string, j *batchv1.Job) string {
 }
 
 // jobGang returns the gang of a batch Job whose pods must start together.
-func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
-	annotations := b.cache.annotationsOf(owners)
+func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
+	annotations := b.annotationsOf(owners)
 	g := &snapshot.Gang{
 		ID:         gangID(j.Namespace, "Job", j.Name, string(j.UID)),
 		APIVersion: "batch/v1",
@@ -250,7 +249,7 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 		LastStatus: j.Annotations[v1alpha1.StatusAnnotation],
 	}
 	// The Job controller counts a pod some time after it has succeeded.
-	g.Finishing = g.Deleted || j.Status.Succeeded > 0 || len(b.cache.owners.succeeded[j.UID]) > 0
+	g.Finishing = g.Deleted || j.Status.Succeeded > 0 || len(b.podGroups.succeededPods[j.UID]) > 0
 	setDelays(g, annotations)
 	setExpectedRuntime(g, annotations, j.Spec.ActiveDeadlineSeconds)
 	desired := int(ptr.Deref(j.Spec.Parallelism, 1))
@@ -261,7 +260,7 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 			Name:    "job",
 			Min:     min(b.minMember(j, members[0].Object), desired),
 			Desired: desired,
-			Request: b.podRequests(template),
+			Request: b.convert.podRequests(template),
 		},
 	}
 	lowerMinimum(g)
@@ -269,10 +268,10 @@ func (b *builder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Po
 		p.Gang, p.Group = g.ID, "job"
 	}
 	slices.SortFunc(members, oldestFirst)
-	b.setRights(g, b.cache.labelsOf(owners, members[0].Object), members[0].Object, owners)
+	b.priorities.setRights(g, b.labelsOf(owners, members[0].Object), members[0].Object, owners)
 	setPlacement(g, annotations)
 	g.SingleZone = zonesOf(annotations, j) == v1alpha1.ZonesSingle
-	if pg := b.cache.gangPodGroup(members[0].Object); pg != nil {
+	if pg := b.podGroups.gangPodGroup(members[0].Object); pg != nil {
 		g.PodGroup = podGroupRef(pg)
 		setConstraints(g, pg)
 	}
@@ -341,10 +340,9 @@ func removeGatedPods(g *snapshot.Gang) {
 const defaultBelowMinimumGrace = time.Minute
 
 // finishGang sets the defaults of a gang, and adds what the cache remembers about it.
-func (b *builder) finishGang(g *snapshot.Gang) {
-	defaults := defaultQueues{current: b.cache.config.DefaultQueue, former: b.cache.queueHistory.formerDefault}
-	g.Queue = cmp.Or(g.Queue, defaults.current)
+func (b *gangBuilder) finishGang(g *snapshot.Gang) {
+	g.Queue = cmp.Or(g.Queue, b.defaultQueues.current)
 	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, defaultBelowMinimumGrace)
 	setExpectedEnd(g)
-	b.cache.gangs.complete(g, defaults, b.snapshot.Now)
+	b.records.complete(g, b.defaultQueues, b.snapshot.Now)
 }

@@ -2,7 +2,6 @@ package state
 
 import (
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
@@ -11,76 +10,62 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// gpuNodeCache has what capmgr-agent reports about the GPUs of nodes. It is empty without the agent.
-type gpuNodeCache struct {
-	byName      map[string]*v1alpha1.GPUNode
-	repairs     []string                // see snapshot.Remedies
-	unusedSince map[types.UID]time.Time // when a running pod was first seen not to use its GPUs
+// gpuCache knows the health, the use and the memory of GPUs. Most of that comes from the reports of capmgr-agent.
+type gpuCache struct {
+	*tracker
+	*settings
+	last   *lastSnapshot
+	pods   *podCache
+	nodes  *nodeCache
+	groups *cloudCache
+
+	reports     map[string]*v1alpha1.GPUNode // By node. This is empty if the agent is not installed.
+	leastMemory int64                        // The memory of the smallest GPU in bytes, or 0 if it is unknown.
 }
 
-func newGPUNodeCache() gpuNodeCache {
-	return gpuNodeCache{byName: map[string]*v1alpha1.GPUNode{}, unusedSince: map[types.UID]time.Time{}}
+func newGPUCache(t *tracker, s *settings, last *lastSnapshot, pods *podCache, nodes *nodeCache, groups *cloudCache) *gpuCache {
+	return &gpuCache{
+		tracker: t, settings: s, last: last, pods: pods, nodes: nodes, groups: groups,
+		reports: map[string]*v1alpha1.GPUNode{},
+	}
 }
 
 // GPUNodes returns the event handler for GPUNodes.
-func (c *Cache) GPUNodes() cache.ResourceEventHandler {
+func (c *gpuCache) GPUNodes() cache.ResourceEventHandler {
 	return handler(func(n *v1alpha1.GPUNode) {
 		c.change(func() {
-			c.gpuNodes.byName[n.Name] = n
-			c.nodes.gpuMemoryChanged = true
-			c.markGPUNode(n.Name)
+			c.markNewReport(n.Name, n)
+			c.reports[n.Name], c.stale.gpuMemory = n, true
 		})
 	}, func(n *v1alpha1.GPUNode) {
 		c.change(func() {
-			delete(c.gpuNodes.byName, n.Name)
-			c.markGPUNode(n.Name)
+			c.markNewReport(n.Name, nil)
+			delete(c.reports, n.Name)
 		})
 	})
 }
 
-// markGPUNode marks a node, and its pods that begin or end to use GPUs.
-func (c *Cache) markGPUNode(name string) {
-	c.markNode(name)
-	for _, published := range c.last.podsOnNode[name] {
+// markNewReport marks a node whose report is about to be replaced, and the pods that start or stop using their GPUs.
+func (c *gpuCache) markNewReport(node string, report *v1alpha1.GPUNode) {
+	c.markNode(node)
+	for _, published := range c.last.podsOnNode[node] {
 		p := c.pods.byUID[types.UID(published.UID)]
-		if p != nil && c.usesGPUs(p, name) != c.gpuNodes.unusedSince[p.object.UID].IsZero() {
+		if p != nil && usesGPUs(p, report) != usesGPUs(p, c.reports[node]) {
 			c.markPod(p)
 		}
 	}
 }
 
-// usesGPUs reports whether a pod has used its GPUs in the last minutes. It is true if that is unknown, or if the pod
-// has none.
-func (c *Cache) usesGPUs(p *pod, node string) bool {
-	report := c.gpuNodes.byName[node]
+// usesGPUs reports whether a pod has used its GPUs in the last minutes, according to the report for its node. It
+// returns true if that is unknown, or if the pod has no GPUs.
+func usesGPUs(p *pod, report *v1alpha1.GPUNode) bool {
 	return report == nil || report.DriverError != "" || p.request.MilliGPU == 0 && p.sharedGPUs.GPUs == 0 ||
 		slices.Contains(report.ActivePods, p.object.UID)
 }
 
-// unusedAfter is how long a pod may hold GPUs that it does not use. Many load data first.
-const unusedAfter = 10 * time.Minute
-
-// gpusUnusedSince returns since when a pod has not used its GPUs; zero if it does, or has not for a short time only. It
-// starts again when the manager restarts.
-func (b *builder) gpusUnusedSince(p *pod, node string) (since time.Time) {
-	unused := b.cache.gpuNodes.unusedSince
-	if b.cache.usesGPUs(p, node) {
-		delete(unused, p.object.UID)
-		b.cache.timers.Remove(podTimer(p.object.UID))
-		return since
-	}
-	if unused[p.object.UID].IsZero() {
-		unused[p.object.UID] = b.snapshot.Now
-	}
-	if !b.cache.isBefore(b.snapshot.Now, unused[p.object.UID].Add(unusedAfter), podTimer(p.object.UID)) {
-		since = unused[p.object.UID]
-	}
-	return since
-}
-
 // brokenNodes returns the nodes in node groups with autoRepair that have a GPU which needs repair.
-func (c *Cache) brokenNodes() (names []string) {
-	for name, report := range c.gpuNodes.byName {
+func (c *gpuCache) brokenNodes() (names []string) {
+	for name, report := range c.reports {
 		node := c.nodes.byName[name]
 		if node == nil || !slices.ContainsFunc(report.GPUs, needsRepair) {
 			continue
@@ -100,8 +85,8 @@ func needsRepair(g v1alpha1.GPU) bool {
 }
 
 // setGPUHealth adds what capmgr-agent reports to a node.
-func (b *builder) setGPUHealth(n *snapshot.Node) {
-	report := b.cache.gpuNodes.byName[n.Name]
+func (c *gpuCache) setGPUHealth(n *snapshot.Node) {
+	report := c.reports[n.Name]
 	if report == nil {
 		return
 	}

@@ -1,41 +1,37 @@
 package state
 
 import (
-	"cmp"
+	"iter"
 	"maps"
-	"slices"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// A RayJob, its RayCluster and the batch Job that submits it own pods of one gang. Their workloads have the same root,
-// the RayJob. So do all workloads below one top owner, such as the ReplicaSets of a Deployment or the Jobs of a JobSet,
-// because its labels count for all pods.
+// workloadTree connects the workloads through their owners, and finds the root of each one.
+//
+// A RayJob, its RayCluster and the batch Job that submits it own the pods of one gang, so their workloads have the
+// RayJob as their root. In the same way, the ReplicaSets of a Deployment or the Jobs of a JobSet have their top owner as
+// their root, because its labels apply to all of their pods.
+type workloadTree struct {
+	*tracker
+	*settings
+	index     *workloadIndex
+	pods      *podCache
+	owners    *ownerCache
+	podGroups *podGroupCache
+	heads     *headCache
+	ray       *rayCache
 
-// workloadsByRoot has the sorted keys of the workloads of each root. Most roots have one, for which a set is too large.
-type workloadsByRoot map[types.UID][]types.UID
-
-func (m workloadsByRoot) add(root, key types.UID) {
-	if k, found := slices.BinarySearch(m[root], key); !found {
-		m[root] = slices.Insert(m[root], k, key)
-	}
-}
-
-func (m workloadsByRoot) remove(root, key types.UID) {
-	if k, found := slices.BinarySearch(m[root], key); found {
-		m[root] = slices.Delete(m[root], k, k+1)
-	}
-	if len(m[root]) == 0 {
-		delete(m, root)
-	}
+	// deleted has the deleted owners that still have pods, each with the function that removes it.
+	deleted map[types.UID]func()
 }
 
 // rootOf returns the root of a workload, which may be the workload itself.
-func (c *Cache) rootOf(key types.UID) types.UID {
+func (t *workloadTree) rootOf(key types.UID) types.UID {
 	root := key
 	for range maxOwners {
-		parent := c.parentOf(root)
+		parent := t.parentOf(root)
 		if parent == "" {
 			return root
 		}
@@ -45,86 +41,66 @@ func (c *Cache) rootOf(key types.UID) types.UID {
 }
 
 // parentOf returns the next object on the way from a workload to its root, "" if there is none.
-func (c *Cache) parentOf(key types.UID) types.UID {
-	if rc := c.ray.clusters[key]; rc != nil {
+func (t *workloadTree) parentOf(key types.UID) types.UID {
+	if rc := t.ray.clusters[key]; rc != nil {
 		return controllerOf(rc, "RayJob")
 	}
-	if job := c.owners.jobs[key]; job != nil {
+	if job := t.owners.jobs[key]; job != nil {
 		if rayJob := controllerOf(job, "RayJob"); rayJob != "" {
-			if rc := c.clusterSelectedBy(rayJob); rc != nil {
+			if rc := t.ray.clusterSelectedBy(rayJob); rc != nil {
 				return rc.UID
 			}
 			return rayJob
 		}
 	}
-	return c.controllerUID(key)
+	return t.owners.controllerUID(key)
 }
 
 // runsForRayJob reports whether an owner of pods is a batch Job that submits a RayJob.
-func (c *Cache) runsForRayJob(owner types.UID) bool {
-	job := c.owners.jobs[owner]
+func (t *workloadTree) runsForRayJob(owner types.UID) bool {
+	job := t.owners.jobs[owner]
 	return job != nil && controllerOf(job, "RayJob") != ""
-}
-
-// clusterSelectedBy returns the existing RayCluster that a RayJob runs on, nil if it creates its own or the cluster
-// does not exist.
-func (c *Cache) clusterSelectedBy(job types.UID) *rayv1.RayCluster {
-	j := c.ray.jobs[job]
-	if j == nil {
-		return nil
-	}
-	name, selects := selectedCluster(j)
-	if !selects {
-		return nil
-	}
-	for uid := range c.ray.clustersByName[name] {
-		if rc := c.ray.clusters[uid]; rc != nil && rc.DeletionTimestamp == nil {
-			return rc
-		}
-	}
-	return nil
 }
 
 // groupWorkloads updates the roots of the changed workloads. It returns the workloads whose gangs have to be converted
 // again: the changed ones, with their old and new roots.
-func (b *builder) groupWorkloads() map[types.UID]bool {
-	last := &b.cache.last
-	convert := make(map[types.UID]bool, len(last.stale.workloads))
-	for key := range b.relatedWorkloads() {
-		w := last.workloads[key]
+func (t *workloadTree) groupWorkloads() map[types.UID]bool {
+	convert := make(map[types.UID]bool, len(t.stale.workloads))
+	for key := range t.relatedWorkloads() {
+		w := t.index.byKey[key]
 		if w == nil {
 			w = &workload{}
-			last.workloads[key] = w
+			t.index.byKey[key] = w
 		}
-		root := b.cache.rootOf(key)
+		root := t.rootOf(key)
 		if w.root != root && w.root != "" {
 			convert[w.root] = true
-			last.byRoot.remove(w.root, key)
+			t.index.byRoot.remove(w.root, key)
 		}
 		w.root = root
-		last.byRoot.add(root, key)
+		t.index.byRoot.add(root, key)
 		convert[key], convert[root] = true, true
 	}
 	for key := range convert {
-		if last.workloads[key] == nil {
-			last.workloads[key] = &workload{root: b.cache.rootOf(key)}
+		if t.index.byKey[key] == nil {
+			t.index.byKey[key] = &workload{root: t.rootOf(key)}
 		}
 	}
 	return convert
 }
 
 // relatedWorkloads returns the changed workloads and those whose root may have changed with them.
-func (b *builder) relatedWorkloads() map[types.UID]bool {
-	related := maps.Clone(b.cache.stale.workloads)
-	for key := range b.cache.stale.workloads {
-		for _, below := range b.cache.last.byRoot[key] {
+func (t *workloadTree) relatedWorkloads() map[types.UID]bool {
+	related := maps.Clone(t.stale.workloads)
+	for key := range t.stale.workloads {
+		for _, below := range t.index.byRoot[key] {
 			related[below] = true
 		}
-		maps.Copy(related, b.cache.ray.submittersByJob[key])
-		maps.Copy(related, b.cache.ray.clustersByService[key])
-		if rc := b.cache.ray.clusters[key]; rc != nil {
-			for job := range b.cache.ray.jobsBySelector[types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}] {
-				maps.Copy(related, b.cache.ray.submittersByJob[job])
+		maps.Copy(related, t.ray.submittersByJob[key])
+		maps.Copy(related, t.ray.clustersByService[key])
+		if rc := t.ray.clusters[key]; rc != nil {
+			for job := range t.ray.jobsBySelector[types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}] {
+				maps.Copy(related, t.ray.submittersByJob[job])
 			}
 		}
 	}
@@ -132,43 +108,31 @@ func (b *builder) relatedWorkloads() map[types.UID]bool {
 }
 
 // dropEmptyWorkloads removes those of some workloads that have no pods, gangs and objects any more.
-func (b *builder) dropEmptyWorkloads(keys map[types.UID]bool) {
-	last := &b.cache.last
+func (t *workloadTree) dropEmptyWorkloads(keys map[types.UID]bool) {
 	for key := range keys {
-		w := last.workloads[key]
-		if len(w.pods)+len(w.gangs) > 0 || b.cache.ray.clusters[key] != nil ||
-			b.cache.owners.jobs[key] != nil || b.cache.ray.jobs[key] != nil {
+		w := t.index.byKey[key]
+		if len(w.pods)+len(w.gangs) > 0 || t.ray.clusters[key] != nil ||
+			t.owners.jobs[key] != nil || t.ray.jobs[key] != nil {
 			continue
 		}
-		delete(last.workloads, key)
-		last.byRoot.remove(w.root, key)
+		delete(t.index.byKey, key)
+		t.index.byRoot.remove(w.root, key)
 	}
-}
-
-// podsOf returns the pods of the workloads with a root, by UID.
-func (b *builder) podsOf(root types.UID) (pods []*pod) {
-	for _, key := range b.cache.last.byRoot[root] {
-		if w := b.cache.last.workloads[key]; w != nil {
-			pods = append(pods, w.pods...)
-		}
-	}
-	slices.SortFunc(pods, func(x, y *pod) int { return cmp.Compare(x.object.UID, y.object.UID) })
-	return pods
 }
 
 // clusterOf returns the RayCluster of a root, nil if there is none. A RayJob that is retried has several, and runs on
 // one.
-func (b *builder) clusterOf(root types.UID) *rayv1.RayCluster {
-	if rc := b.cache.ray.clusters[root]; rc != nil {
+func (t *workloadTree) clusterOf(root types.UID) *rayv1.RayCluster {
+	if rc := t.ray.clusters[root]; rc != nil {
 		return rc
 	}
-	job := b.cache.ray.jobs[root]
+	job := t.ray.jobs[root]
 	if job == nil {
 		return nil
 	}
 	var found *rayv1.RayCluster
-	for _, key := range b.cache.last.byRoot[root] {
-		rc := b.cache.ray.clusters[key]
+	for _, key := range t.index.byRoot[root] {
+		rc := t.ray.clusters[key]
 		switch {
 		case rc == nil || rc.Namespace != job.Namespace:
 		case rc.Name == job.Status.RayClusterName:
@@ -191,19 +155,28 @@ func isPreferred(a, b *rayv1.RayCluster) bool {
 }
 
 // isSubmitter reports whether a pod submits a RayJob to the RayCluster of a root.
-func (b *builder) isSubmitter(p *pod, root types.UID) bool {
-	if p.owner == root || !b.cache.runsForRayJob(p.owner) {
+func (t *workloadTree) isSubmitter(p *pod, root types.UID) bool {
+	if p.owner == root || !t.runsForRayJob(p.owner) {
 		return false
 	}
-	job := b.cache.owners.jobs[p.owner]
-	rayJob := b.cache.ray.jobs[controllerOf(job, "RayJob")]
+	job := t.owners.jobs[p.owner]
+	rayJob := t.ray.jobs[controllerOf(job, "RayJob")]
 	return rayJob != nil && rayJob.Namespace == job.Namespace && job.Namespace == p.object.Namespace
 }
 
-// markOwner marks the gang of an owner as changed.
-func (c *Cache) markOwner(uid types.UID) {
-	if p := c.pods.byUID[uid]; p != nil {
-		uid = p.workload()
+// prepare completes the marks for a snapshot, with the work that events have put off until then.
+func (t *workloadTree) prepare() {
+	t.dropDeletedOwners()
+	t.podGroups.forgetSuccesses()
+	t.podGroups.regroupOwnedPods()
+	if t.stale.all {
+		t.stale.allNodes = true
+		for _, keys := range []iter.Seq[types.UID]{
+			maps.Keys(t.index.byKey), maps.Keys(t.ray.clusters), maps.Keys(t.ray.jobs),
+		} {
+			for uid := range keys {
+				t.markWorkload(uid)
+			}
+		}
 	}
-	c.markWorkload(uid)
 }

@@ -1,76 +1,43 @@
 package state
 
 import (
-	"cmp"
 	"slices"
-
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// lastSnapshot is the content of the last snapshot, and what has changed since. The next one converts only that. What
-// has not changed has the same pointer in both, by which readers recognize it.
+// lastSnapshot holds the content of the last snapshot. The next one starts from it, and replaces only what has changed.
 type lastSnapshot struct {
 	*tracker
 
-	workloads  map[types.UID]*workload
-	byRoot     workloadsByRoot
-	gangs      []*snapshot.Gang           // by ID
-	nodes      []*snapshot.Node           // by name
-	podsOnNode map[string][]*snapshot.Pod // by UID; shared with the last snapshot, so copied before it is changed
-	byInstance map[string]string          // names of the nodes; nil: it has to be made again
-	copied     map[string]bool            // nodes whose pods have been copied
+	current   *snapshot.Snapshot // This is nil before the first snapshot.
+	estimates map[snapshot.GangID]snapshot.StartEstimate
+
+	gangs []*snapshot.Gang // Sorted by ID.
+	nodes []*snapshot.Node // Sorted by name.
+	// podsOnNode has the pods of each node, sorted by UID. Snapshots share the slices, so a slice is copied before its
+	// first change. copied has the nodes for which that has been done since the last snapshot.
+	podsOnNode map[string][]*snapshot.Pod
+	copied     map[string]bool
+	// byInstance has the name of each instance's node. It is nil if it has to be rebuilt.
+	byInstance map[string]string
+	// arrivedNodes has the nodes that stand in for the hidden instances of each launch.
+	arrivedNodes map[launchKey][]string
 }
 
-// workload is an owner or a PodGroup with its pods, or a pod without one. Workloads with the same root form gangs
-// together: see grouping.go.
-type workload struct {
-	pods  []*pod
-	gangs []*snapshot.Gang
-	root  types.UID // "" before the first snapshot
+func newLastSnapshot(t *tracker) *lastSnapshot {
+	return &lastSnapshot{tracker: t, podsOnNode: map[string][]*snapshot.Pod{}, copied: map[string]bool{}}
 }
 
-func newLastSnapshot(t *tracker) lastSnapshot {
-	return lastSnapshot{
-		tracker:    t,
-		workloads:  map[types.UID]*workload{},
-		byRoot:     workloadsByRoot{},
-		podsOnNode: map[string][]*snapshot.Pod{},
-		copied:     map[string]bool{},
-	}
+// publish makes a completed snapshot the current one. Until then the marks stay, so that a snapshot which ends in a
+// panic loses no change.
+func (l *lastSnapshot) publish(s *snapshot.Snapshot) {
+	l.current, l.stale, l.copied = s, newStaleSet(), map[string]bool{}
 }
 
-// addPod adds a pod to its workload.
-func (l *lastSnapshot) addPod(p *pod) {
-	key := p.workload()
-	w := l.workloads[key]
-	if w == nil {
-		w = &workload{}
-		l.workloads[key] = w
-	}
-	w.pods = append(w.pods, p)
-	l.markWorkload(key)
-	l.markAsOwner(p)
-}
-
-// markAsOwner marks the workload of what a pod owns, whose root depends on the pod.
-func (l *lastSnapshot) markAsOwner(p *pod) {
-	if l.workloads[p.object.UID] != nil || l.byRoot[p.object.UID] != nil {
-		l.markWorkload(p.object.UID)
-	}
-}
-
-// removePod removes a pod from its workload and node; nil has no effect.
-func (l *lastSnapshot) removePod(p *pod) {
-	if p == nil {
-		return
-	}
-	w := l.workloads[p.workload()]
-	w.pods = slices.DeleteFunc(w.pods, func(o *pod) bool { return o == p })
-	l.markPod(p)
-	l.markAsOwner(p)
-	l.publishPod(p, nil)
+// forget makes the next snapshot look like the first one to everything that compares it with its predecessor.
+func (l *lastSnapshot) forget() {
+	l.current, l.gangs, l.nodes, l.byInstance, l.arrivedNodes = nil, nil, nil, nil, nil
 }
 
 // publishPod replaces the pod in the snapshot; nil removes it.
@@ -105,46 +72,77 @@ func (l *lastSnapshot) gang(id string) *snapshot.Gang { return find(l.gangs, id,
 // node returns a node by name, nil if there is none.
 func (l *lastSnapshot) node(name string) *snapshot.Node { return find(l.nodes, name, nodeName) }
 
-// maxSingleUpdates limits how many changes are inserted one by one. For more, sorting the list again is cheaper.
-const maxSingleUpdates = 256
+// Snapshot returns the cluster as of the last Advance, nil before the first one. It only reads. The result must not be
+// changed: what has not changed is shared with later snapshots.
+func (l *lastSnapshot) Snapshot() *snapshot.Snapshot {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.current
+}
 
-// update returns a copy of a list sorted by name, without the removed elements and with the added ones.
-func update[T any](list, removed, added []*T, name func(*T) string) []*T {
-	list = slices.Clone(list)
-	if len(removed)+len(added) > maxSingleUpdates {
-		drop := make(map[*T]bool, len(removed))
-		for _, v := range removed {
-			drop[v] = true
+// SetStartEstimates replaces the estimated start times of waiting gangs. It does not signal a change: the next decision
+// reports them, and they call for none. The map must not be changed afterwards.
+func (l *lastSnapshot) SetStartEstimates(estimates map[snapshot.GangID]snapshot.StartEstimate) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.estimates = estimates
+}
+
+// StartEstimates returns what SetStartEstimates was last called with.
+func (l *lastSnapshot) StartEstimates() map[snapshot.GangID]snapshot.StartEstimate {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.estimates
+}
+
+// HasWaitingGangs reports whether a gang had pods without a node in the last snapshot, or waited suspended.
+func (l *lastSnapshot) HasWaitingGangs() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.gangs, func(g *snapshot.Gang) bool {
+		return g.Ray.SuspendedByCapmgr ||
+			slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node == "" })
+	})
+}
+
+// Gang returns a gang as the last snapshot has it, nil if there is none.
+func (l *lastSnapshot) Gang(id snapshot.GangID) *snapshot.Gang {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.gang(string(id))
+}
+
+// IsUsable reports whether pods could be bound to a node in the last snapshot.
+func (l *lastSnapshot) IsUsable(node string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	n := l.node(node)
+	return n != nil && n.Usable
+}
+
+// linkInstances sets the node of each instance.
+func (l *lastSnapshot) linkInstances(snap *snapshot.Snapshot) {
+	if l.byInstance == nil {
+		l.byInstance = make(map[string]string, len(l.nodes))
+		for _, n := range l.nodes {
+			l.byInstance[n.InstanceID] = n.Name
 		}
-		list = append(slices.DeleteFunc(list, func(v *T) bool { return drop[v] }), added...)
-		slices.SortFunc(list, func(x, y *T) int { return cmp.Compare(name(x), name(y)) })
-		return list
+		delete(l.byInstance, "")
 	}
-	for _, v := range removed {
-		if k, found := search(list, name(v), name); found {
-			list = slices.Delete(list, k, k+1)
+	for _, g := range snap.NodeGroups {
+		for k := range g.Instances {
+			g.Instances[k].Node = l.byInstance[g.Instances[k].ID]
 		}
 	}
-	for _, v := range added {
-		k, _ := search(list, name(v), name)
-		list = slices.Insert(list, k, v)
+}
+
+// moveInstance updates byInstance for a node that has another instance; "" is none.
+func (l *lastSnapshot) moveInstance(node, before, after string) {
+	switch {
+	case l.byInstance == nil:
+	case before != "" || l.byInstance[after] != "": // other nodes may have the same instance
+		l.byInstance = nil
+	default:
+		l.byInstance[after] = node
 	}
-	return list
 }
-
-func search[T any](list []*T, name string, nameOf func(*T) string) (index int, found bool) {
-	return slices.BinarySearchFunc(list, name, func(v *T, name string) int { return cmp.Compare(nameOf(v), name) })
-}
-
-func find[T any](list []*T, name string, nameOf func(*T) string) *T {
-	if k, found := search(list, name, nameOf); found {
-		return list[k]
-	}
-	return nil
-}
-
-func gangName(g *snapshot.Gang) string { return string(g.ID) }
-
-func nodeName(n *snapshot.Node) string { return n.Name }
-
-func queueName(q *snapshot.Queue) string { return q.Name }

@@ -171,7 +171,7 @@ func (e *events) executorEvent() string {
 		e.cache.AssumeDraining(e.name("n", 6), e.IntN(2) == 0)
 		return "draining"
 	}
-	if gangs := e.cache.last.gangs; len(gangs) > 0 {
+	if gangs := e.cache.lastSnapshot.gangs; len(gangs) > 0 {
 		e.cache.BackOffStart(gangs[e.IntN(len(gangs))].ID, e.now.Add(5*time.Second),
 			snapshot.StartFailure{Action: snapshot.BindPod})
 	}
@@ -213,7 +213,7 @@ func (e *events) cloudEvent() string {
 			},
 		}
 		r.UID = types.UID(r.Name + string(r.Spec.Gang.UID))
-		if old := e.cache.purchases.requests[requestKey(r)]; old != nil && e.IntN(2) == 0 {
+		if old := e.cache.purchaseCache.requests[requestKey(r)]; old != nil && e.IntN(2) == 0 {
 			e.cache.CapacityRequests().OnDelete(old)
 			return "request deleted"
 		} else if old != nil {
@@ -241,7 +241,7 @@ func (e *events) cloudEvent() string {
 // podGroupEvent creates, changes or deletes a PodGroup. Some belong to Jobs.
 func (e *events) podGroupEvent() string {
 	name := e.name("g", 3)
-	old := e.cache.podGroups.byName[types.NamespacedName{Namespace: "ns", Name: name}]
+	old := e.cache.podGroupCache.byName[types.NamespacedName{Namespace: "ns", Name: name}]
 	if old != nil && e.IntN(2) == 0 {
 		e.cache.PodGroups().OnDelete(old)
 		return "PodGroup deleted"
@@ -319,7 +319,7 @@ func (e *events) rayEvent() string {
 	switch e.IntN(10) {
 	case 0, 1:
 		rc := &rayv1.RayCluster{ObjectMeta: meta(name), Spec: spec}
-		if old := e.cache.ray.clusters[rc.UID]; old != nil {
+		if old := e.cache.rayCache.clusters[rc.UID]; old != nil {
 			rc.OwnerReferences = old.OwnerReferences
 		} else {
 			rc.OwnerReferences = controller()
@@ -327,7 +327,7 @@ func (e *events) rayEvent() string {
 		e.cache.RayClusters().OnAdd(rc, false)
 		return "RayCluster"
 	case 2:
-		if old := e.cache.ray.clusters[types.UID(name)]; old != nil {
+		if old := e.cache.rayCache.clusters[types.UID(name)]; old != nil {
 			e.cache.RayClusters().OnDelete(old)
 		}
 		return "RayCluster deleted"
@@ -338,20 +338,20 @@ func (e *events) rayEvent() string {
 		if e.IntN(3) == 0 {
 			j.Spec.RayClusterSpec, j.Spec.ClusterSelector = nil, map[string]string{"ray.io/cluster": name}
 		}
-		if old := e.cache.ray.jobs[j.UID]; old != nil {
+		if old := e.cache.rayCache.jobs[j.UID]; old != nil {
 			j.Spec.ClusterSelector, j.Spec.RayClusterSpec = old.Spec.ClusterSelector, old.Spec.RayClusterSpec
 		}
 		j.Spec.ShutdownAfterJobFinishes, j.Spec.Suspend, j.Status.RayClusterName = true, e.IntN(2) == 0, name
 		e.cache.RayJobs().OnAdd(j, false)
 		return "RayJob"
 	case 4:
-		if old := e.cache.ray.jobs[types.UID(e.name("RayJob", 3))]; old != nil {
+		if old := e.cache.rayCache.jobs[types.UID(e.name("RayJob", 3))]; old != nil {
 			e.cache.RayJobs().OnDelete(old)
 		}
 		return "RayJob deleted"
 	case 5:
 		job := &batchv1.Job{ObjectMeta: meta("s" + name)}
-		if old := e.cache.owners.jobs[job.UID]; old != nil {
+		if old := e.cache.ownerCache.jobs[job.UID]; old != nil {
 			job.OwnerReferences = old.OwnerReferences
 		} else {
 			job.OwnerReferences = controller()
@@ -471,11 +471,11 @@ func TestForgetTerminatedInstances(t *testing.T) {
 			{Name: "g", Instances: []cloud.Instance{{ID: fmt.Sprint("i-", hour)}, {ID: "i-permanent"}}},
 		})
 		c.Advance(now.Add(time.Duration(hour) * time.Hour))
-		if !c.groups.listed.has("i-permanent") || !c.groups.listed.has(fmt.Sprint("i-", max(0, hour-1))) {
+		if !c.cloudCache.listed.has("i-permanent") || !c.cloudCache.listed.has(fmt.Sprint("i-", max(0, hour-1))) {
 			t.Fatalf("hour %d: an instance that was listed within the last hour is forgotten", hour)
 		}
 	}
-	if got := len(c.groups.listed.current) + len(c.groups.listed.previous); got > 10 {
+	if got := len(c.cloudCache.listed.current) + len(c.cloudCache.listed.previous); got > 10 {
 		t.Errorf("%d instances are remembered after 1000 hours, want at most 10", got)
 	}
 }

@@ -46,7 +46,7 @@ func (all ownedGangs) add(p *snapshot.Pod, owners lineage, index int) {
 }
 
 // kindGang returns the gang of an object of a kind with roles. Its pods are evicted to stop it, as in KAI Scheduler.
-func (b *builder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang {
+func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang {
 	o := owned.owners[0]
 	g := newGang(cmp.Or(owned.leader, o), owned.members)
 	switch {
@@ -56,10 +56,10 @@ func (b *builder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang {
 		g.RootOwner = owned.owners[1].ref
 	}
 	g.Finishing = g.Deleted
-	describe(g, b.cache.annotationsOf(owned.owners))
+	describe(g, b.annotationsOf(owned.owners))
 	first := oldest(owned.members).Object
 	setParts(g, o.layout, b.podsLeft(o, root))
-	b.setRights(g, b.cache.labelsOf(owned.owners, first), first, owned.owners)
+	b.priorities.setRights(g, b.labelsOf(owned.owners, first), first, owned.owners)
 	return g
 }
 
@@ -92,7 +92,7 @@ func describe(g *snapshot.Gang, annotations map[string]string) {
 type succeededPods map[types.UID]map[string]string
 
 // podsLeft returns by role how many pods can still run at the same time. Roles in which none has finished are left out.
-func (b *builder) podsLeft(o *owner, root types.UID) map[string]int {
+func (b *gangBuilder) podsLeft(o *owner, root types.UID) map[string]int {
 	left, uid := map[string]int{}, types.UID(o.ref.UID)
 	subtract := func(labels map[string]string, finished int) {
 		part := o.layout.Part(o.layout.PartName(labels, false))
@@ -104,11 +104,11 @@ func (b *builder) podsLeft(o *owner, root types.UID) map[string]int {
 		}
 		left[part.Name] = max(0, left[part.Name]-finished)
 	}
-	for _, labels := range b.cache.owners.succeeded[uid] {
+	for _, labels := range b.podGroups.succeededPods[uid] {
 		subtract(labels, 1)
 	}
-	for _, key := range b.cache.last.byRoot[root] {
-		if j := b.cache.owners.jobs[key]; j != nil && b.cache.controllerUID(key) == uid {
+	for _, key := range b.index.byRoot[root] {
+		if j := b.owners.jobs[key]; j != nil && b.owners.controllerUID(key) == uid {
 			subtract(j.Spec.Template.Labels, unusedParallelism(j))
 		}
 	}

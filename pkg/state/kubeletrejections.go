@@ -10,15 +10,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// rejectionHistory has the pods that kubelets refused to run although they fit, and what decisions made of them.
-type rejectionHistory struct {
-	pending  []snapshot.RejectedPod // that no decision has seen
+// faultHistory holds the pods that kubelets refused to run although they fit, and the remedies that decisions have
+// chosen for such nodes and for nodes with broken GPUs.
+type faultHistory struct {
+	pending  []snapshot.RejectedPod // No decision has seen these yet.
 	backoffs []snapshot.RejectionBackoff
+	repairs  []string // See snapshot.Remedies.
 }
 
 // observe records a pod that its kubelet rejected: it has failed, and none of its containers was created. A pod that
 // was not in the cache failed before the manager started, or has been recorded.
-func (r *rejectionHistory) observe(cached *pod, now *corev1.Pod) {
+func (r *faultHistory) observe(cached *pod, now *corev1.Pod) {
 	if cached != nil && cached.ours && now.Status.Phase == corev1.PodFailed &&
 		now.Status.Reason != "" && now.Spec.NodeName != "" &&
 		len(now.Status.ContainerStatuses)+len(now.Status.InitContainerStatuses) == 0 {
@@ -31,21 +33,20 @@ func (r *rejectionHistory) observe(cached *pod, now *corev1.Pod) {
 }
 
 // RecordRemedies keeps what the last decision does about faulty nodes. That calls for no other decision.
-func (c *Cache) RecordRemedies(r snapshot.Remedies) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, name := range slices.Concat(c.gpuNodes.repairs, r.Repairs) {
-		c.markNode(name)
+func (h *history) RecordRemedies(r snapshot.Remedies) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, name := range slices.Concat(h.faults.repairs, r.Repairs) {
+		h.markNode(name)
 	}
-	c.gpuNodes.repairs, c.rejections.backoffs = r.Repairs, r.Backoffs
-	c.rejections.pending = c.rejections.pending[min(r.Seen, len(c.rejections.pending)):]
+	h.faults.repairs, h.faults.backoffs = r.Repairs, r.Backoffs
+	h.faults.pending = h.faults.pending[min(r.Seen, len(h.faults.pending)):]
 }
 
-// addFaults adds what is wrong with nodes, and the remedies so far.
-func (b *builder) addFaults() {
-	c, s := b.cache, b.snapshot
-	s.RejectedPods, s.BrokenNodes = c.rejections.pending, c.brokenNodes()
-	s.Remedies = snapshot.Remedies{Repairs: c.gpuNodes.repairs, Backoffs: c.rejections.backoffs}
+// addTo adds the new rejections and the current remedies to a snapshot.
+func (r *faultHistory) addTo(snap *snapshot.Snapshot) {
+	snap.RejectedPods = r.pending
+	snap.Remedies = snapshot.Remedies{Repairs: r.repairs, Backoffs: r.backoffs}
 }
 
 // SavedRejection is the back-off of a class of pods on a node, or in a node group. Times are in Unix seconds.
@@ -63,7 +64,7 @@ type SavedRejection struct {
 // maxSavedRejections bounds the size of the ConfigMap. The other nodes are tried once more after a restart.
 const maxSavedRejections = 200
 
-func (r *rejectionHistory) saved() (all []SavedRejection) {
+func (r *faultHistory) saved() (all []SavedRejection) {
 	for _, b := range r.backoffs[:min(len(r.backoffs), maxSavedRejections)] {
 		all = append(all, SavedRejection{b.Node, b.NodeGroup, b.Class, b.Reason, b.Failures,
 			b.Until.Unix(), b.Expires.Unix(), strings.Join(b.RejectedOn, ",")})
@@ -71,7 +72,7 @@ func (r *rejectionHistory) saved() (all []SavedRejection) {
 	return all
 }
 
-func (r *rejectionHistory) restore(saved []SavedRejection) {
+func (r *faultHistory) restore(saved []SavedRejection) {
 	r.backoffs = nil
 	for _, s := range saved {
 		r.backoffs = append(r.backoffs, snapshot.RejectionBackoff{

@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -34,10 +33,10 @@ func scopeOf(f *v1alpha1.LaunchFailure, group, quota string) launchScope {
 }
 
 // launchScopes returns the scopes that a group is in, in one of its zones; "": in its only one.
-func (b *builder) launchScopes(group, zone string) [3]launchScope {
-	g := b.cache.groups.observed[group]
+func (c *cloudCache) launchScopes(group, zone string) [3]launchScope {
+	g := c.observed[group]
 	return [3]launchScope{
-		{instanceType: g.InstanceType, zone: cmp.Or(zone, b.cache.zoneOf(group)), capacityType: g.CapacityType},
+		{instanceType: g.InstanceType, zone: cmp.Or(zone, c.zoneOf(group)), capacityType: g.CapacityType},
 		{quota: cmp.Or(g.Quota, g.InstanceType), capacityType: g.CapacityType},
 		{group: group},
 	}
@@ -45,7 +44,7 @@ func (b *builder) launchScopes(group, zone string) [3]launchScope {
 
 // findLaunchFailures reads the launch failures from CapacityRequests. Lost nodes and interrupted spot instances are no
 // launch failures.
-func (b *builder) findLaunchFailures() {
+func (b *groupBuilder) findLaunchFailures() {
 	b.launchFailures = map[launchScope]snapshot.LaunchFailure{}
 	for _, r := range b.requests { // oldest first
 		for _, st := range r.Status.Nodes {
@@ -63,7 +62,7 @@ func (b *builder) findLaunchFailures() {
 			continue
 		}
 		for _, n := range r.Spec.Nodes {
-			for _, scope := range b.launchScopes(n.NodeGroup, n.Zone) {
+			for _, scope := range b.groups.launchScopes(n.NodeGroup, n.Zone) {
 				if known, ok := b.launchFailures[scope]; ok && c.LastTransitionTime.After(known.Last) {
 					delete(b.launchFailures, scope)
 				}
@@ -73,8 +72,8 @@ func (b *builder) findLaunchFailures() {
 }
 
 // addLaunchFailure adds the failed launch of one node group to its series.
-func (b *builder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.NodeStatus) {
-	scope := scopeOf(st.LaunchFailure, st.NodeGroup, b.cache.groups.observed[st.NodeGroup].Quota)
+func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.NodeStatus) {
+	scope := scopeOf(st.LaunchFailure, st.NodeGroup, b.groups.observed[st.NodeGroup].Quota)
 	f, at := b.launchFailures[scope], st.LaunchFailure.At.Time
 	switch {
 	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:
@@ -95,8 +94,8 @@ func (b *builder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.Node
 }
 
 // launchFailuresOf returns the launch failures that apply to a node group in its Zone.
-func (b *builder) launchFailuresOf(g *snapshot.NodeGroup) (failures []snapshot.LaunchFailure) {
-	for _, scope := range b.launchScopes(g.Name, g.Zone) {
+func (b *groupBuilder) launchFailuresOf(g *snapshot.NodeGroup) (failures []snapshot.LaunchFailure) {
+	for _, scope := range b.groups.launchScopes(g.Name, g.Zone) {
 		f, found := b.launchFailures[scope]
 		if f.Cause == snapshot.InsufficientCapacity && scope.group != "" && !g.HidesInstances {
 			f.Cause = snapshot.NodeGroupFull
@@ -112,10 +111,10 @@ func (b *builder) launchFailuresOf(g *snapshot.NodeGroup) (failures []snapshot.L
 const interruptionRetention = time.Hour
 
 // markInterruptedGroups marks the groups and zones whose spot instances the cloud is taking back.
-func (b *builder) markInterruptedGroups(changed []*snapshot.Node) {
-	seen, now := b.cache.groups.interrupted, b.snapshot.Now
+func (b *groupBuilder) markInterruptedGroups(changed []*snapshot.Node) {
+	seen, now := b.groupHistory.interrupted, b.snapshot.Now
 	pool := func(group, zone string) string {
-		s := b.launchScopes(group, zone)[0]
+		s := b.groups.launchScopes(group, zone)[0]
 		return s.capacityType + "/" + s.instanceType + "/" + s.zone
 	}
 	for _, n := range changed {
@@ -132,39 +131,5 @@ func (b *builder) markInterruptedGroups(changed []*snapshot.Node) {
 		for k := range g.Zones {
 			g.Zones[k].InterruptedAt = seen[pool(g.Name, g.Zones[k].Name)]
 		}
-	}
-}
-
-// addFailedPodSets reads from failed CapacityRequests which pod sets the nodes of a group did not serve.
-func (b *builder) addFailedPodSets() {
-	type key struct{ group, podSet string }
-	failed := map[key]snapshot.FailedPodSet{}
-	for _, r := range b.cache.purchases.requests {
-		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
-		if c == nil || !slices.Contains([]string{
-			v1alpha1.ReasonNodeDidNotFit, v1alpha1.ReasonNodeFailed, v1alpha1.ReasonProvisionTimeout,
-		}, c.Reason) {
-			continue
-		}
-		for _, n := range r.Spec.Nodes {
-			k := key{n.NodeGroup, r.Labels[v1alpha1.PodSetLabel]}
-			h := failed[k]
-			h.PodSetHash = k.podSet
-			h.Count++
-			if c.LastTransitionTime.After(h.Last) {
-				h.Last, h.TimedOut = c.LastTransitionTime.Time, c.Reason != v1alpha1.ReasonNodeDidNotFit
-			}
-			failed[k] = h
-		}
-	}
-	for k, h := range failed {
-		if g := b.snapshot.NodeGroup(k.group); g != nil {
-			g.FailedPodSets = append(g.FailedPodSets, h)
-		}
-	}
-	for _, g := range b.snapshot.NodeGroups {
-		slices.SortFunc(g.FailedPodSets, func(x, y snapshot.FailedPodSet) int {
-			return cmp.Compare(x.PodSetHash, y.PodSetHash)
-		})
 	}
 }

@@ -12,18 +12,11 @@ import (
 )
 
 // addLimits adds the limits of the configuration.
-func (b *builder) addLimits() {
-	config := b.cache.config
-	b.snapshot.SystemNamespace = config.LeaderElection.Namespace
-	b.snapshot.CloudPollInterval = ptr.Deref(duration(config.CloudPollInterval), 0)
-	b.snapshot.WarmPurchaseAttempts = map[string]int32{}
-	for _, r := range b.requests {
-		if g := r.Spec.Gang; g.KeepsWarm() {
-			b.snapshot.WarmPurchaseAttempts[string(g.UID)] = max(b.snapshot.WarmPurchaseAttempts[string(g.UID)],
-				r.Spec.Attempt)
-		}
-	}
-	limits := &b.snapshot.Limits
+func (c *settings) addLimits(snap *snapshot.Snapshot) {
+	config := c.config
+	snap.SystemNamespace = config.LeaderElection.Namespace
+	snap.CloudPollInterval = ptr.Deref(duration(config.CloudPollInterval), 0)
+	limits := &snap.Limits
 	if consolidation := config.Scheduling.Consolidation; consolidation != nil {
 		limits.MinConsolidationPrice = snapshot.Dollars(consolidation.MinNodeHourlyCost)
 	}
@@ -41,12 +34,12 @@ func (b *builder) addLimits() {
 	}
 	if s := config.Defaults.Scaling; s != nil {
 		defaults := purchaseLimits(s)
-		b.snapshot.DefaultPurchaseLimits = &defaults
+		snap.DefaultPurchaseLimits = &defaults
 	}
-	b.snapshot.PurchaseLimits = map[string]snapshot.PurchaseLimits{}
+	snap.PurchaseLimits = map[string]snapshot.PurchaseLimits{}
 	for name, q := range config.Queues {
 		if q.Scaling != nil {
-			b.snapshot.PurchaseLimits[name] = purchaseLimits(q.Scaling)
+			snap.PurchaseLimits[name] = purchaseLimits(q.Scaling)
 		}
 	}
 }

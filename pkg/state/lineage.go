@@ -19,14 +19,14 @@ type lineage []*owner
 
 // lineageOf returns the owners of a pod. They are incomplete while one is not in the cache yet, and so the queue and
 // gang of the pod are unknown. As in KAI Scheduler, they end below an owner that capmgr cannot read.
-func (c *Cache) lineageOf(p *pod) (owners lineage, complete bool) {
+func (c *ownerCache) lineageOf(p *pod) (owners lineage, complete bool) {
 	return c.lineageFrom(p.controller(), p.object.Namespace)
 }
 
 // lineageFrom is lineageOf for any object with a controller.
-func (c *Cache) lineageFrom(next link, namespace string) (owners lineage, complete bool) {
+func (c *ownerCache) lineageFrom(next link, namespace string) (owners lineage, complete bool) {
 	for next.uid != "" && len(owners) < maxOwners {
-		o := c.owners.apps[next.uid]
+		o := c.byUID[next.uid]
 		if next.kind == podKind {
 			parent := c.pods.byUID[next.uid]
 			if parent == nil || !parent.ours {
@@ -44,8 +44,8 @@ func (c *Cache) lineageFrom(next link, namespace string) (owners lineage, comple
 }
 
 // controllerUID returns the controller of an owner other than Ray's, "" if it has none or is not in the cache.
-func (c *Cache) controllerUID(uid types.UID) types.UID {
-	if o := c.owners.apps[uid]; o != nil {
+func (c *ownerCache) controllerUID(uid types.UID) types.UID {
+	if o := c.byUID[uid]; o != nil {
 		return o.controller.uid
 	}
 	if p := c.pods.byUID[uid]; p != nil && p.ours {
@@ -55,7 +55,7 @@ func (c *Cache) controllerUID(uid types.UID) types.UID {
 }
 
 // isBelow reports whether an object is an owner, or is controlled by it, directly or through others.
-func (c *Cache) isBelow(uid, owner types.UID) bool {
+func (c *ownerCache) isBelow(uid, owner types.UID) bool {
 	for range maxOwners {
 		if uid == owner || uid == "" {
 			break
@@ -83,7 +83,7 @@ func (l lineage) app() snapshot.ObjectRef {
 
 // labelsOf returns the labels that count for a pod, those with the highest precedence first: of the top owner down to
 // the pod, then of wrappers from the bottom up.
-func (c *Cache) labelsOf(owners lineage, p *corev1.Pod) []map[string]string {
+func (c *settings) labelsOf(owners lineage, p *corev1.Pod) []map[string]string {
 	all := make([]map[string]string, 0, len(owners)+1)
 	for _, o := range slices.Backward(owners) {
 		if !c.isWrapper(o) {
@@ -101,7 +101,7 @@ func (c *Cache) labelsOf(owners lineage, p *corev1.Pod) []map[string]string {
 
 // annotationsOf returns the annotations of some owners, with the same precedence as labels. The result must not be
 // changed.
-func (c *Cache) annotationsOf(owners lineage) map[string]string {
+func (c *settings) annotationsOf(owners lineage) map[string]string {
 	if len(owners) == 1 {
 		return owners[0].annotations
 	}
@@ -119,8 +119,8 @@ func (c *Cache) annotationsOf(owners lineage) map[string]string {
 	return merged
 }
 
-func (c *Cache) isWrapper(o *owner) bool {
-	row := c.owners.table[o.kind]
+func (c *settings) isWrapper(o *owner) bool {
+	row := c.kinds[o.kind]
 	return row != nil && row.Wrapper
 }
 

@@ -20,7 +20,7 @@ import (
 
 // setMissingWorkers sets how many pods each worker group lacks, and since when. Gated pods have been removed from the
 // gang by now.
-func (b *builder) setMissingWorkers(g *snapshot.Gang) {
+func (b *rayGangBuilder) setMissingWorkers(g *snapshot.Gang) {
 	if g.Ray.Cluster.UID == "" || g.Suspended {
 		return
 	}
@@ -28,7 +28,7 @@ func (b *builder) setMissingWorkers(g *snapshot.Gang) {
 	for _, p := range g.Members {
 		existing[p.Group]++
 	}
-	before := b.cache.last.gang(string(g.ID))
+	before := b.last.gang(string(g.ID))
 	for k := range g.Groups {
 		grp, w := &g.Groups[k], g.Groups[k].Workers
 		if w == nil || existing[grp.Name] >= w.AskedReplicas()*w.Hosts {
@@ -47,8 +47,8 @@ func (b *builder) setMissingWorkers(g *snapshot.Gang) {
 
 // withholds reports whether the template of a worker group has scheduling gates, or another scheduler has one of its
 // pods.
-func (b *builder) withholds(cluster types.UID, index int) bool {
-	spec, w := &b.cache.ray.clusters[cluster].Spec.WorkerGroupSpecs[index], b.cache.last.workloads[cluster]
+func (b *rayGangBuilder) withholds(cluster types.UID, index int) bool {
+	spec, w := &b.ray.clusters[cluster].Spec.WorkerGroupSpecs[index], b.index.byKey[cluster]
 	return len(spec.Template.Spec.SchedulingGates) > 0 || w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool {
 		return !p.ours && p.object.Labels[ray.GroupLabel] == spec.GroupName
 	})

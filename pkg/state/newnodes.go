@@ -21,8 +21,8 @@ const settleTime = 5 * time.Minute
 
 // awaitNewNode keeps a new node unusable while it lacks what the gang needs for which it was bought. Otherwise
 // the purchase would fail, and other gangs would take the node. Gangs that can use it as it is do not wait.
-func (b *builder) awaitNewNode(n *snapshot.Node, m member) {
-	seen, known := b.cache.nodes.boots[n.Name]
+func (b *nodeBuilder) awaitNewNode(n *snapshot.Node, m member) {
+	seen, known := b.nodeHistory.boots[n.Name]
 	g := b.snapshot.NodeGroup(n.Group)
 	if n.UnusableReason != "" || g == nil || g.Template == nil || seen.wasUsable && seen.group != "" {
 		return
@@ -42,15 +42,15 @@ func (b *builder) awaitNewNode(n *snapshot.Node, m member) {
 	if n.UnusableReason != "" {
 		n.AwaitedUntil = until
 		// What the node has to wait for depends on gangs and purchases, whose changes do not mark it.
-		b.cache.fireAtOnce(nodeTimer(n.Name))
+		b.fireAtOnce(nodeTimer(n.Name))
 	}
 }
 
 // podsAwaiting returns one pod of each class for which a node may have been bought.
-func (b *builder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.Pod) {
+func (b *nodeBuilder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.Pod) {
 	classes := map[string]bool{}
 	for _, r := range b.requests {
-		if m.request != "" && m.request != r.Namespace+"/"+r.Name || isClosed(r) || !b.exists(r) ||
+		if m.request != "" && m.request != r.Namespace+"/"+r.Name || isClosed(r) || !b.purchases.exists(r) ||
 			!slices.ContainsFunc(r.Spec.Nodes,
 				func(part v1alpha1.NodeRequest) bool { return part.NodeGroup == n.Group }) {
 			continue
@@ -141,18 +141,4 @@ func missingResources(n *corev1.Node, expected corev1.ResourceList) []corev1.Res
 		want, got := expected[name], n.Status.Allocatable[name]
 		return want.IsZero() || !got.IsZero()
 	})
-}
-
-// isSettling reports whether a new node lacks labels or resources of an earlier one of its group, and may yet get them.
-func (b *builder) isSettling(n *snapshot.Node) bool {
-	if b.snapshot.Now.Sub(b.cache.nodes.boots[n.Name].readySince) >= settleTime {
-		return false
-	}
-	earlier := b.earlierTemplate(n.Group)
-	for key := range earlier.Labels {
-		if !metav1.HasLabel(n.Object.ObjectMeta, key) {
-			return true
-		}
-	}
-	return len(missingResources(n.Object, earlier.Allocatable)) > 0
 }

@@ -10,6 +10,7 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -53,7 +54,7 @@ func discoveredLabels(labels map[string]string) map[string]string {
 const templateRetention = 7 * 24 * time.Hour
 
 // observeNodeTemplates records what the first usable node of each group offers.
-func (b *builder) observeNodeTemplates() {
+func (b *groupBuilder) observeNodeTemplates() {
 	seen := map[string]bool{}
 	for _, n := range b.snapshot.Nodes {
 		if n.Group == "" || seen[n.Group] || !n.Usable || len(n.UnhealthyGPUs) > 0 || n.Object == nil {
@@ -64,13 +65,13 @@ func (b *builder) observeNodeTemplates() {
 		}
 		seen[n.Group] = true
 		t := ObservedNodeTemplate{
-			LaunchVersion: b.cache.groups.observed[n.Group].LaunchVersion,
+			LaunchVersion: b.groups.observed[n.Group].LaunchVersion,
 			Allocatable:   n.Object.Status.Allocatable,
 			Features:      n.Object.Status.DeclaredFeatures,
 			Labels:        discoveredLabels(n.Object.Labels),
 			ObservedAt:    b.snapshot.Now,
 		}
-		t.InstanceType = b.cache.groups.observed[n.Group].InstanceType
+		t.InstanceType = b.groups.observed[n.Group].InstanceType
 		if n.GPUsByClaim {
 			t.GPU = dra.Classes(b.snapshot.DeviceClasses).TemplateOf(n.Slices)
 		}
@@ -79,11 +80,11 @@ func (b *builder) observeNodeTemplates() {
 				t.DaemonPods = append(t.DaemonPods, p.Request)
 			}
 		}
-		old := b.cache.groups.templates[n.Group]
+		old := b.groupHistory.templates[n.Group]
 		if old.equal(t) && b.snapshot.Now.Sub(old.ObservedAt) < templateRetention/2 {
 			continue // a new time alone is not worth persisting
 		}
-		b.cache.groups.templates[n.Group] = t
+		b.groupHistory.templates[n.Group] = t
 	}
 }
 
@@ -95,8 +96,8 @@ func (t ObservedNodeTemplate) equal(o ObservedNodeTemplate) bool {
 }
 
 // observedTemplate returns the observed template of a group for nodes of a launch version, nil if there is none.
-func (b *builder) observedTemplate(group, launchVersion string) *ObservedNodeTemplate {
-	t, known := b.cache.groups.templates[group]
+func (b *groupBuilder) observedTemplate(group, launchVersion string) *ObservedNodeTemplate {
+	t, known := b.groupHistory.templates[group]
 	if !known || t.LaunchVersion != launchVersion ||
 		b.snapshot.Now.Sub(t.ObservedAt) > templateRetention || len(t.Allocatable) == 0 {
 		return nil
@@ -105,9 +106,9 @@ func (b *builder) observedTemplate(group, launchVersion string) *ObservedNodeTem
 }
 
 // earlierTemplate returns what a node of a group with its present instance type offered, whatever its launch version.
-func (b *builder) earlierTemplate(group string) ObservedNodeTemplate {
-	t := b.cache.groups.templates[group]
-	if t.InstanceType != "" && t.InstanceType != b.cache.groups.observed[group].InstanceType {
+func (b *groupBuilder) earlierTemplate(group string) ObservedNodeTemplate {
+	t := b.groupHistory.templates[group]
+	if t.InstanceType != "" && t.InstanceType != b.groups.observed[group].InstanceType {
 		return ObservedNodeTemplate{}
 	}
 	return t
@@ -115,7 +116,7 @@ func (b *builder) earlierTemplate(group string) ObservedNodeTemplate {
 
 // expectedResources returns what new nodes offer beside CPU, memory, GPUs and pods: by the configuration, else by the
 // cloud, else like an earlier node.
-func (b *builder) expectedResources(config *v1alpha1.NodeGroup, group cloud.NodeGroup) corev1.ResourceList {
+func (b *groupBuilder) expectedResources(config *v1alpha1.NodeGroup, group cloud.NodeGroup) corev1.ResourceList {
 	list := corev1.ResourceList{}
 	maps.Copy(list, b.earlierTemplate(group.Name).Allocatable)
 	for name, text := range group.Template.Resources {
@@ -133,10 +134,10 @@ var modelLabels = []string{"nvidia.com/gpu.present", "nvidia.com/gpu.product", "
 	"nvidia.com/gpu.compute.major", "nvidia.com/gpu.compute.minor"}
 
 // gpuLabels returns the modelLabels of an earlier node of a group, or else of another group with the same GPUs.
-func (b *builder) gpuLabels(group cloud.NodeGroup) map[string]string {
+func (b *groupBuilder) gpuLabels(group cloud.NodeGroup) map[string]string {
 	known, model := b.earlierTemplate(group.Name).Labels, group.Template.GPUModel
-	for k := 0; k < len(b.cache.config.NodeGroups) && len(known) == 0 && model != ""; k++ {
-		if other := b.cache.config.NodeGroups[k].Name; b.cache.groups.observed[other].Template.GPUModel == model {
+	for k := 0; k < len(b.config.NodeGroups) && len(known) == 0 && model != ""; k++ {
+		if other := b.config.NodeGroups[k].Name; b.groups.observed[other].Template.GPUModel == model {
 			known = b.earlierTemplate(other).Labels
 		}
 	}
@@ -147,7 +148,7 @@ func (b *builder) gpuLabels(group cloud.NodeGroup) map[string]string {
 
 // newTemplate returns a node of a group as it will be once it is usable: by what nodes of the group offered, or else by
 // what cloud and configuration declare.
-func (b *builder) newTemplate(
+func (b *groupBuilder) newTemplate(
 	g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.NodeGroup, observed *ObservedNodeTemplate,
 ) *snapshot.Node {
 	t := fit.NodeTemplate{
@@ -213,8 +214,22 @@ func (b *builder) newTemplate(
 		Pods:        daemonPods,
 		Slices:      slices,
 		Object:      object,
-		GPUMemory:   b.cache.gpuMemoryOf(object, g.Name),
+		GPUMemory:   b.gpus.gpuMemoryOf(object, g.Name),
 		GPUsByClaim: observed != nil && observed.GPU != nil,
 		HasMIG:      allocatable.MilliGPU > t.Allocatable.MilliGPU,
 	}
+}
+
+// isSettling reports whether a new node lacks labels or resources of an earlier one of its group, and may yet get them.
+func (b *groupBuilder) isSettling(n *snapshot.Node) bool {
+	if b.snapshot.Now.Sub(b.nodeHistory.boots[n.Name].readySince) >= settleTime {
+		return false
+	}
+	earlier := b.earlierTemplate(n.Group)
+	for key := range earlier.Labels {
+		if !metav1.HasLabel(n.Object.ObjectMeta, key) {
+			return true
+		}
+	}
+	return len(missingResources(n.Object, earlier.Allocatable)) > 0
 }

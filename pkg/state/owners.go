@@ -7,42 +7,37 @@ import (
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
-	schedulingv1 "k8s.io/api/scheduling/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// ownerCache has the owners of pods other than Ray's, and the priority classes.
+// ownerCache holds the owners of pods, except for Ray's objects. workloadTree changes it, because such a change can
+// move a workload to another root.
 type ownerCache struct {
-	table kinds.Table
-	apps  map[types.UID]*owner
-	jobs  map[types.UID]*batchv1.Job // they are in apps, too
+	*tracker
+	*settings
+	pods *podCache
 
-	// deleted owners that still have pods, with the function that removes them
-	deleted map[types.UID]func()
-
-	changed         map[types.UID]string // since the last snapshot, with their namespaces; see regroupOwnedPods
-	succeeded       map[types.UID]succeededPods
-	priorityClasses map[string]*schedulingv1.PriorityClass
-
+	byUID map[types.UID]*owner
+	jobs  map[types.UID]*batchv1.Job // Each of these is in byUID too.
 	watches
 }
 
-func newOwnerCache(config *v1alpha1.Config) ownerCache {
-	return ownerCache{
-		table:           kinds.BuiltIn().With(config.WorkloadKinds),
-		apps:            map[types.UID]*owner{},
-		jobs:            map[types.UID]*batchv1.Job{},
-		deleted:         map[types.UID]func(){},
-		changed:         map[types.UID]string{},
-		succeeded:       map[types.UID]succeededPods{},
-		priorityClasses: map[string]*schedulingv1.PriorityClass{},
-		watches:         newWatches(),
+func newOwnerCache(t *tracker, s *settings, pods *podCache) *ownerCache {
+	return &ownerCache{
+		tracker:  t,
+		settings: s,
+		pods:     pods,
+		byUID:    map[types.UID]*owner{},
+		jobs:     map[types.UID]*batchv1.Job{},
+		watches:  newWatches(),
 	}
 }
 
@@ -155,123 +150,27 @@ func (o *owner) equals(old *owner) bool {
 		reflect.DeepEqual(o.end, old.end) && o.survivesEvictions == old.survivesEvictions
 }
 
-// setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
-// a Deployment changes with each of them.
-func (c *Cache) setOwner(o *owner) bool {
-	uid := types.UID(o.ref.UID)
-	changed := !o.equals(c.owners.apps[uid])
-	if changed {
-		c.markChangedOwner(o)
-	}
-	c.owners.apps[uid] = o
-	c.need(o.controller.kind)
-	if changed && o.kind == daemonSetKind { // its pods may have arrived first
-		for _, p := range c.pods.byNamespace[o.ref.Namespace] {
-			if p.owner == uid {
-				c.markPod(p)
-			}
-		}
-	}
-	return changed
+// BelongsToNode reports whether a pod is part of its node: a mirror pod, or a pod of an existing DaemonSet.
+func (c *ownerCache) BelongsToNode(p *corev1.Pod) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.belongsToNode(p)
 }
 
-// markChangedOwner is called before an owner is changed, because its workloads may get another root.
-func (c *Cache) markChangedOwner(o *owner) {
-	uid := types.UID(o.ref.UID)
-	c.markWorkload(uid)
-	if old := c.owners.apps[uid]; old != nil && old.controller.uid != "" {
-		c.markWorkload(c.rootOf(uid))
-	}
-	if c.podGroups.named {
-		c.owners.changed[uid] = o.ref.Namespace
-	}
-	if c.ray.ownerKinds[o.kind] {
-		c.markRayObjects(o.ref.Namespace)
-	}
-}
-
-func (c *Cache) removeOwner(uid types.UID) {
-	if o := c.owners.apps[uid]; o != nil {
-		c.markChangedOwner(o)
-	}
-	delete(c.owners.apps, uid)
-}
-
-// deleteOwner removes an owner when it has no pods any more.
-func (c *Cache) deleteOwner(uid types.UID) {
-	o := c.owners.apps[uid]
-	if o == nil || !c.hasPods(uid) {
-		c.removeOwner(uid)
-		return
-	}
-	deleted := *o
-	deleted.deleted = true
-	c.setOwner(&deleted)
-	c.owners.deleted[uid] = func() { c.removeOwner(uid) }
-}
-
-// setJob adds or replaces a batch Job.
-func (c *Cache) setJob(j *batchv1.Job) {
-	o := newOwner(jobKind.WithVersion("v1"), j)
-	o.end, o.survivesEvictions = endOfJob(j), survivesEvictions(j)
-	c.setOwner(o)
-	c.owners.jobs[j.UID] = j
-	c.markWorkload(j.UID)
-	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
-		c.ray.submittersByJob.add(rayJob, j.UID)
-	}
-}
-
-func (c *Cache) removeJob(j *batchv1.Job) {
-	c.removeOwner(j.UID)
-	delete(c.owners.jobs, j.UID)
-	c.markWorkload(j.UID)
-	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
-		c.ray.submittersByJob.remove(rayJob, j.UID)
-	}
-}
-
-// The garbage collector deletes the pods of an owner some time after the owner is gone. Until then they run and use the
-// quota of their queue, so the Cache keeps the owner as one that is being deleted.
-
-// keepDeleted keeps a copy of a deleted owner as long as it has pods, and then removes it.
-func keepDeleted[T metav1.Object](c *Cache, owners map[types.UID]T, o T, remove func()) {
-	if !c.hasPods(o.GetUID()) {
-		remove()
-		return
-	}
-	if o.GetDeletionTimestamp() == nil {
-		now := metav1.Now()
-		o.SetDeletionTimestamp(&now)
-	}
-	owners[o.GetUID()] = o
-	c.markWorkload(o.GetUID())
-	c.owners.deleted[o.GetUID()] = remove
-}
-
-// hasPods reports whether an owner has pods, or an object that it controls has.
-func (c *Cache) hasPods(owner types.UID) bool {
-	if w := c.last.workloads[owner]; w != nil && len(w.pods) > 0 {
+// belongsToNode reports whether a pod is part of its node: a mirror pod, a pod of a DaemonSet, or one that holds a
+// shared GPU. The DaemonSet must exist: users can write any owner reference.
+func (c *ownerCache) belongsToNode(p *corev1.Pod) bool {
+	_, static := p.Annotations[corev1.MirrorPodAnnotationKey]
+	if static || sharing.HeldGroup(p, c.systemNamespace()) != "" {
 		return true
 	}
-	root := owner
-	if c.owners.apps[owner] != nil {
-		root = c.rootOf(owner)
+	if p.Namespace == sharing.ReservationNamespace && c.reservedGroup(p) != "" {
+		return true
 	}
-	for _, key := range c.last.byRoot[root] {
-		if w := c.last.workloads[key]; w != nil && len(w.pods) > 0 && (root == owner || c.isBelow(key, owner)) {
-			return true
-		}
+	ref := metav1.GetControllerOfNoCopy(p)
+	if ref == nil || ref.Kind != DaemonSet {
+		return false
 	}
-	return false
-}
-
-// dropDeletedOwners removes the deleted owners whose pods are gone.
-func (c *Cache) dropDeletedOwners() {
-	for uid, remove := range c.owners.deleted {
-		if !c.hasPods(uid) {
-			delete(c.owners.deleted, uid)
-			remove()
-		}
-	}
+	owner := c.byUID[ref.UID]
+	return owner != nil && owner.ref.Kind == DaemonSet && owner.ref.Namespace == p.Namespace
 }

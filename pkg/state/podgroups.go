@@ -2,8 +2,6 @@ package state
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -11,29 +9,48 @@ import (
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
-
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"k8s.io/client-go/tools/cache"
 )
 
-// podGroupCache has the PodGroups of Kubernetes, which pods name in spec.schedulingGroup, and those of KAI Scheduler.
+// podGroupCache holds the PodGroups of Kubernetes, which pods name in spec.schedulingGroup, and those of KAI Scheduler.
+// It moves pods into the workloads of their PodGroups, and remembers which gangs have pods that have succeeded.
 type podGroupCache struct {
-	served    bool // the API server has them; otherwise pods are in no PodGroup, whatever they name
+	*tracker
+	*settings
+	index  *workloadIndex
+	pods   *podCache
+	owners *ownerCache
+
+	// served is true if the API server serves PodGroups. Otherwise pods are in no PodGroup, whatever they name.
+	served    bool
 	byName    map[types.NamespacedName]*schedulingv1beta1.PodGroup
 	byUID     map[types.UID]*schedulingv1beta1.PodGroup
-	succeeded map[types.NamespacedName]bool // whether one of its pods has succeeded
-	named     bool                          // a pod has named a PodGroup
-
 	kaiByName map[types.NamespacedName]*owner
 	kaiByUID  map[types.UID]*owner
+
+	// named is true once any pod has named a PodGroup. From then on, changedOwners has the namespaces of the owners that
+	// have changed since the last snapshot.
+	named         bool
+	changedOwners map[types.UID]string
+
+	succeeded     map[types.NamespacedName]bool // The PodGroups in which a pod has succeeded.
+	succeededPods map[types.UID]succeededPods   // By controller.
 }
 
-func newPodGroupCache() podGroupCache {
-	return podGroupCache{
-		byName:    map[types.NamespacedName]*schedulingv1beta1.PodGroup{},
-		byUID:     map[types.UID]*schedulingv1beta1.PodGroup{},
-		succeeded: map[types.NamespacedName]bool{},
-		kaiByName: map[types.NamespacedName]*owner{},
-		kaiByUID:  map[types.UID]*owner{},
+func newPodGroupCache(t *tracker, s *settings, index *workloadIndex, pods *podCache, owners *ownerCache) *podGroupCache {
+	return &podGroupCache{
+		tracker:       t,
+		settings:      s,
+		index:         index,
+		pods:          pods,
+		owners:        owners,
+		byName:        map[types.NamespacedName]*schedulingv1beta1.PodGroup{},
+		byUID:         map[types.UID]*schedulingv1beta1.PodGroup{},
+		kaiByName:     map[types.NamespacedName]*owner{},
+		kaiByUID:      map[types.UID]*owner{},
+		changedOwners: map[types.UID]string{},
+		succeeded:     map[types.NamespacedName]bool{},
+		succeededPods: map[types.UID]succeededPods{},
 	}
 }
 
@@ -46,18 +63,18 @@ func podGroupOf(p *corev1.Pod) types.NamespacedName {
 }
 
 // gangPodGroup returns the PodGroup of a pod if it is a gang, otherwise nil.
-func (c *Cache) gangPodGroup(p *corev1.Pod) *schedulingv1beta1.PodGroup {
-	if g := c.podGroups.byName[podGroupOf(p)]; g != nil && minCount(g) > 0 {
+func (c *podGroupCache) gangPodGroup(p *corev1.Pod) *schedulingv1beta1.PodGroup {
+	if g := c.byName[podGroupOf(p)]; g != nil && minCount(g) > 0 {
 		return g
 	}
 	return nil
 }
 
 // setPodGroup adds or replaces a PodGroup. It returns false if nothing has changed that matters for its pods.
-func (c *Cache) setPodGroup(g *schedulingv1beta1.PodGroup) bool {
+func (c *podGroupCache) setPodGroup(g *schedulingv1beta1.PodGroup) bool {
 	name := types.NamespacedName{Namespace: g.Namespace, Name: g.Name}
-	old := c.podGroups.byName[name]
-	c.podGroups.byName[name], c.podGroups.byUID[g.UID] = g, g
+	old := c.byName[name]
+	c.byName[name], c.byUID[g.UID] = g, g
 	if old != nil && old.UID == g.UID && equality.Semantic.DeepEqual(old.Spec, g.Spec) &&
 		maps.Equal(old.Annotations, g.Annotations) &&
 		old.DeletionTimestamp.IsZero() == g.DeletionTimestamp.IsZero() {
@@ -68,16 +85,16 @@ func (c *Cache) setPodGroup(g *schedulingv1beta1.PodGroup) bool {
 	return true
 }
 
-func (c *Cache) removePodGroup(g *schedulingv1beta1.PodGroup) {
+func (c *podGroupCache) removePodGroup(g *schedulingv1beta1.PodGroup) {
 	name := types.NamespacedName{Namespace: g.Namespace, Name: g.Name}
-	delete(c.podGroups.byName, name)
-	delete(c.podGroups.byUID, g.UID)
+	delete(c.byName, name)
+	delete(c.byUID, g.UID)
 	c.markWorkload(g.UID)
 	c.regroupPods(name)
 }
 
 // regroupPods moves the pods that name a PodGroup to the workload that they belong to now.
-func (c *Cache) regroupPods(name types.NamespacedName) {
+func (c *podGroupCache) regroupPods(name types.NamespacedName) {
 	for _, p := range c.pods.byNamespace[name.Namespace] {
 		if podGroupOf(p.object) == name || kaiGroupOf(p.object) == name {
 			c.regroup(p)
@@ -85,193 +102,102 @@ func (c *Cache) regroupPods(name types.NamespacedName) {
 	}
 }
 
-func (c *Cache) regroup(p *pod) {
-	c.last.removePod(p)
+func (c *podGroupCache) regroup(p *pod) {
+	c.index.removePod(p)
 	c.setGroup(p)
-	c.last.addPod(p)
+	c.index.addPod(p)
+}
+
+// noteChangedOwner remembers an owner for regroupOwnedPods.
+func (c *podGroupCache) noteChangedOwner(o *owner) {
+	if c.named {
+		c.changedOwners[types.UID(o.ref.UID)] = o.ref.Namespace
+	}
 }
 
 // regroupOwnedPods updates the pods that name a PodGroup and whose owners have changed. They are not in the workloads
 // of these owners.
-func (c *Cache) regroupOwnedPods() {
+func (c *podGroupCache) regroupOwnedPods() {
 	hasChanged := func(uid types.UID) bool {
-		for k := 0; uid != "" && k < maxOwners; k, uid = k+1, c.controllerUID(uid) {
-			if c.owners.changed[uid] != "" {
+		for k := 0; uid != "" && k < maxOwners; k, uid = k+1, c.owners.controllerUID(uid) {
+			if c.changedOwners[uid] != "" {
 				return true
 			}
 		}
 		return false
 	}
-	for _, namespace := range slices.Compact(slices.Sorted(maps.Values(c.owners.changed))) {
+	for _, namespace := range slices.Compact(slices.Sorted(maps.Values(c.changedOwners))) {
 		for _, p := range c.pods.byNamespace[namespace] {
 			if (p.podGroup != "" || p.namesKAIGroup()) && hasChanged(p.controller().uid) {
 				c.regroup(p)
 			}
 		}
 	}
-	c.owners.changed = map[types.UID]string{} // See newStaleSet.
+	c.changedOwners = map[types.UID]string{} // See newStaleSet.
 }
 
 // setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods
 // of a RayCluster form its gang. The pods of a Job form the Job's gang if the Job controller has created the PodGroup.
-func (c *Cache) setGroup(p *pod) {
+func (c *podGroupCache) setGroup(p *pod) {
 	p.podGroup, p.lacksPodGroup = "", false
 	name := podGroupOf(p.object)
 	if !p.ours || p.ownerKind == "RayCluster" {
 		return
 	}
-	c.need(p.controller().kind)
-	if !c.podGroups.served || name.Name == "" {
+	c.owners.need(p.controller().kind)
+	if !c.served || name.Name == "" {
 		if p.namesKAIGroup() {
 			c.setKAIGroupOf(p)
 		}
 		return
 	}
-	p.lacksPodGroup = c.podGroups.byName[name] == nil
-	c.podGroups.named = true
+	p.lacksPodGroup = c.byName[name] == nil
+	c.named = true
 	if g := c.gangPodGroup(p.object); g != nil && (p.owner == "" || controllerOf(g, "Job") != p.owner) {
 		p.podGroup = g.UID
 	}
 }
 
 // recordSuccess records that a pod has succeeded: its gang may fall below the minimum from now on.
-func (c *Cache) recordSuccess(p *corev1.Pod) {
-	if controller := linkOf(p); controller.kind == jobKind || c.owners.table.IsGang(controller.kind) {
-		if c.owners.succeeded[controller.uid] == nil {
-			c.owners.succeeded[controller.uid] = succeededPods{}
+func (c *podGroupCache) recordSuccess(p *corev1.Pod) {
+	if controller := linkOf(p); controller.kind == jobKind || c.kinds.IsGang(controller.kind) {
+		if c.succeededPods[controller.uid] == nil {
+			c.succeededPods[controller.uid] = succeededPods{}
 		}
-		c.owners.succeeded[controller.uid][p.UID] = p.Labels
+		c.succeededPods[controller.uid][p.UID] = p.Labels
 		c.markWorkload(controller.uid)
 	}
 	name := cmp.Or(podGroupOf(p), kaiGroupOf(p))
-	if name.Name == "" || c.podGroups.succeeded[name] {
+	if name.Name == "" || c.succeeded[name] {
 		return
 	}
-	c.podGroups.succeeded[name] = true
-	if g := c.podGroups.byName[name]; g != nil {
+	c.succeeded[name] = true
+	if g := c.byName[name]; g != nil {
 		c.markWorkload(g.UID)
 	}
-	if g := c.podGroups.kaiByName[name]; g != nil {
+	if g := c.kaiByName[name]; g != nil {
 		c.markWorkload(types.UID(g.ref.UID))
 	}
 }
 
 // forgetSuccess is called when a pod is deleted. Operators create one again that had succeeded.
-func (c *Cache) forgetSuccess(p *corev1.Pod) {
+func (c *podGroupCache) forgetSuccess(p *corev1.Pod) {
 	controller := linkOf(p).uid
-	if pods := c.owners.succeeded[controller]; pods != nil {
+	if pods := c.succeededPods[controller]; pods != nil {
 		delete(pods, p.UID)
 		c.markWorkload(controller)
 		if len(pods) == 0 {
-			delete(c.owners.succeeded, controller)
+			delete(c.succeededPods, controller)
 		}
 	}
 }
 
 // forgetSuccesses forgets what is recorded for PodGroups that do not exist. After a start, pods may be listed before
 // them.
-func (c *Cache) forgetSuccesses() {
-	maps.DeleteFunc(c.podGroups.succeeded, func(name types.NamespacedName, _ bool) bool {
-		return c.podGroups.byName[name] == nil && c.podGroups.kaiByName[name] == nil
+func (c *podGroupCache) forgetSuccesses() {
+	maps.DeleteFunc(c.succeeded, func(name types.NamespacedName, _ bool) bool {
+		return c.byName[name] == nil && c.kaiByName[name] == nil
 	})
-}
-
-// podGroupGang returns the gang of a PodGroup. Queue and priority are those of its oldest pod and that pod's owners:
-// users need no permission to set labels of a PodGroup.
-func (b *builder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapshot.Pod) *snapshot.Gang {
-	ref := podGroupRef(pg)
-	succeeded := b.cache.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}]
-	slices.SortFunc(members, oldestFirst)
-	first, least := members[0].Object, members[0].Request
-	for _, p := range members {
-		p.Gang, p.Group = ref.GangID(), "pods"
-		least = least.Min(p.Request)
-	}
-	g := &snapshot.Gang{
-		ID:                ref.GangID(),
-		APIVersion:        ref.APIVersion,
-		Kind:              ref.Kind,
-		Namespace:         ref.Namespace,
-		Name:              ref.Name,
-		UID:               ref.UID,
-		Created:           pg.CreationTimestamp.Time,
-		Deleted:           pg.DeletionTimestamp != nil,
-		Members:           members,
-		Finishing:         b.cache.gangs.isFinishing(ref.GangID(), succeeded) || pg.DeletionTimestamp != nil,
-		BelowMinimumGrace: belowMinimumGrace(pg.Annotations),
-		Lifetime:          snapshot.Lifetime{ExpectedRuntime: expectedRuntime(pg.Annotations)},
-	}
-	setCheckpoints(g, pg.Annotations)
-	minimum := minCount(pg)
-	g.Groups = []snapshot.Subgroup{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
-	lowerMinimum(g)
-	owners, _ := b.cache.lineageOf(b.cache.pods.byUID[first.UID])
-	b.setRights(g, b.cache.labelsOf(owners, first), first, owners)
-	setPlacement(g, pg.Annotations)
-	setConstraints(g, pg)
-	g.PodSetHash = hashOfMinimum(g)
-	return g
-}
-
-// incompleteGang returns the gang of a pod whose PodGroup does not exist. It is not scheduled before it does.
-func (b *builder) incompleteGang(p *snapshot.Pod, cached *pod) *snapshot.Gang {
-	owners, _ := b.cache.lineageOf(cached)
-	g := b.podGang(p, owners)
-	if p.Node == "" {
-		g.Members, g.MissingPodGroup = nil, cmp.Or(podGroupOf(p.Object).Name, kaiGroupOf(p.Object).Name)
-	}
-	return g
-}
-
-func podGroupRef(pg *schedulingv1beta1.PodGroup) snapshot.ObjectRef {
-	return snapshot.ObjectRef{
-		APIVersion: schedulingv1beta1.SchemeGroupVersion.String(),
-		Kind:       "PodGroup",
-		Namespace:  pg.Namespace,
-		Name:       pg.Name,
-		UID:        string(pg.UID),
-	}
-}
-
-// setConstraints sets what a PodGroup demands of its gang, which has one group, beyond the minimum.
-func setConstraints(g *snapshot.Gang, pg *schedulingv1beta1.PodGroup) {
-	g.Groups[0].NotElastic = pg.Spec.DisruptionMode != nil && pg.Spec.DisruptionMode.All != nil
-	if pg.Spec.ParentCompositePodGroupName != nil {
-		g.Invalid = "spec.parentCompositePodGroupName: capmgr does not support CompositePodGroups"
-	}
-	if pg.Spec.SchedulingConstraints == nil {
-		return
-	}
-	for _, t := range pg.Spec.SchedulingConstraints.Topology {
-		if t.Key == corev1.LabelTopologyZone {
-			g.SingleZone = true
-			continue
-		}
-		g.Topology = &snapshot.TopologyConstraint{Levels: []string{t.Key}, Required: 1}
-	}
-}
-
-// hashOfMinimum returns the PodSetHash of a gang whose groups have pods that may differ: that of the pods which start
-// first.
-func hashOfMinimum(g *snapshot.Gang) string {
-	classes := map[string][]string{}
-	for _, p := range g.Members {
-		if len(p.Object.Spec.SchedulingGates) == 0 {
-			classes[p.Group] = append(classes[p.Group], p.Class)
-		}
-	}
-	var text []byte
-	for _, grp := range g.Groups {
-		first := classes[grp.Name][:min(grp.Min, len(classes[grp.Name]))]
-		slices.Sort(first)
-		text = fmt.Appendf(text, "%d:%q", grp.Min, first)
-	}
-	return formatPodSetHash(sha256.Sum256(text), g.SingleZone)
-}
-
-// oldestFirst orders pods by creation and name.
-func oldestFirst(a, b *snapshot.Pod) int {
-	return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
 }
 
 // minCount returns the minimum of a PodGroup, 0 if it is no gang. Pods that start one by one and are evicted together
@@ -284,4 +210,17 @@ func minCount(pg *schedulingv1beta1.PodGroup) int {
 		return 1
 	}
 	return 0
+}
+
+// PodGroups returns the event handler for PodGroups. Pods that arrive after this call wait for the PodGroup that they
+// name. It must not be called if the API server does not serve PodGroups.
+func (c *podGroupCache) PodGroups() cache.ResourceEventHandler {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.served = true
+	return handler(func(g *schedulingv1beta1.PodGroup) {
+		c.changeIf(func() bool { return c.setPodGroup(g) })
+	}, func(g *schedulingv1beta1.PodGroup) {
+		c.change(func() { c.removePodGroup(g) })
+	})
 }

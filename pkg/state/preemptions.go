@@ -30,8 +30,8 @@ const (
 )
 
 // RecordPreemption records that pods are evicted for a gang. It returns what was recorded before.
-func (c *Cache) RecordPreemption(gang snapshot.GangID, at time.Time) (before Preemption) {
-	c.changeGang(gang, func(r *gangRecord) {
+func (h *history) RecordPreemption(gang snapshot.GangID, at time.Time) (before Preemption) {
+	h.changeGang(gang, func(r *gangRecord) {
 		before = r.preemption
 		if before.Attempts == 0 || at.Sub(before.At) > preemptionWindow {
 			r.preemption.Attempts++
@@ -42,20 +42,20 @@ func (c *Cache) RecordPreemption(gang snapshot.GangID, at time.Time) (before Pre
 }
 
 // RestorePreemption reverts RecordPreemption, because no pod was evicted.
-func (c *Cache) RestorePreemption(gang snapshot.GangID, before Preemption) {
-	c.changeGang(gang, func(r *gangRecord) { r.preemption = before })
+func (h *history) RestorePreemption(gang snapshot.GangID, before Preemption) {
+	h.changeGang(gang, func(r *gangRecord) { r.preemption = before })
 }
 
 // ForgetPreemption records that a gang is scheduled. Pods may be evicted for it again when it needs more capacity.
-func (c *Cache) ForgetPreemption(gang snapshot.GangID) { c.RestorePreemption(gang, Preemption{}) }
+func (h *history) ForgetPreemption(gang snapshot.GangID) { h.RestorePreemption(gang, Preemption{}) }
 
 // RecordPreempted records for whom a gang was stopped. It must be called after the cache has been told that the pods
 // are leaving, because this is forgotten whenever the gang runs.
-func (c *Cache) RecordPreempted(gang snapshot.GangID, beneficiary snapshot.ObjectRef, at time.Time) {
-	c.changeGang(gang, func(r *gangRecord) {
+func (h *history) RecordPreempted(gang snapshot.GangID, beneficiary snapshot.ObjectRef, at time.Time) {
+	h.changeGang(gang, func(r *gangRecord) {
 		if r.preemptedFor == "" {
 			r.saved.Restarts++
-			c.gangs.stopped.add(c.last.gang(string(gang)), r.saved.Restarts, at)
+			h.records.stopped.add(h.last.gang(string(gang)), r.saved.Restarts, at)
 		}
 		r.preemptedFor = beneficiary.String()
 	})

@@ -53,7 +53,7 @@ var providerTraits = map[v1alpha1.Provider]snapshot.ProviderTraits{
 }
 
 // Traits returns the traits of the provider of a node group.
-func (c *Cache) Traits(group string) (traits snapshot.ProviderTraits) {
+func (c *settings) Traits(group string) (traits snapshot.ProviderTraits) {
 	if g := c.NodeGroup(group); g != nil {
 		traits = providerTraits[g.Provider]
 	}
@@ -61,7 +61,7 @@ func (c *Cache) Traits(group string) (traits snapshot.ProviderTraits) {
 }
 
 // UsesUnschedulablePods reports whether any provider adds nodes for unschedulable pods.
-func (c *Cache) UsesUnschedulablePods() bool {
+func (c *settings) UsesUnschedulablePods() bool {
 	watches := func(g v1alpha1.NodeGroup) bool { return providerTraits[g.Provider].WatchesPods }
 	return slices.ContainsFunc(c.config.NodeGroups, watches)
 }

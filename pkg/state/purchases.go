@@ -9,22 +9,36 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/cache"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// purchaseHistory has the purchases of nodes. CapacityRequests are persistent: what follows from them alone is the same
-// after a restart.
-type purchaseHistory struct {
-	requests     map[types.NamespacedName]*v1alpha1.CapacityRequest
-	deleted      map[types.UID]*v1alpha1.CapacityRequest // within requestRetention
-	recorded     []PurchaseRecord                        // by the previous leader, or before the request was created
-	arrivedNodes map[launchKey][]string                  // that stand in for hidden instances, as of the last snapshot
+// purchaseCache holds the CapacityRequests. They are persistent, so whatever follows from them alone is the same after
+// a restart.
+type purchaseCache struct {
+	*tracker
+	*settings
+	last  *lastSnapshot
+	pods  *podCache
+	nodes *nodeCache
+
+	requests map[types.NamespacedName]*v1alpha1.CapacityRequest
+	deleted  map[types.UID]*v1alpha1.CapacityRequest // These are kept for requestRetention.
+	// recorded has the purchases of the previous leader, and those that were recorded before their request was created.
+	recorded []PurchaseRecord
+	// releasing has the instances of failed purchases, which are about to be terminated.
+	releasing map[string]bool
 }
 
-func newPurchaseHistory() purchaseHistory {
-	return purchaseHistory{
+func newPurchaseCache(t *tracker, s *settings, last *lastSnapshot, pods *podCache, nodes *nodeCache) *purchaseCache {
+	return &purchaseCache{
+		tracker:  t,
+		settings: s,
+		last:     last,
+		pods:     pods,
+		nodes:    nodes,
 		requests: map[types.NamespacedName]*v1alpha1.CapacityRequest{},
 		deleted:  map[types.UID]*v1alpha1.CapacityRequest{},
 	}
@@ -60,35 +74,35 @@ func byCreation(x, y *v1alpha1.CapacityRequest) int {
 }
 
 // AssumeRequest records a CapacityRequest as the API server returned it.
-func (c *Cache) AssumeRequest(r *v1alpha1.CapacityRequest) {
+func (c *purchaseCache) AssumeRequest(r *v1alpha1.CapacityRequest) {
 	c.changeIf(func() bool {
-		old := c.purchases.requests[requestKey(r)]
+		old := c.requests[requestKey(r)]
 		isNew := old == nil || old.UID != r.UID
 		if !isNew && isKnown(old.ResourceVersion, r.ResourceVersion) {
 			return false
 		}
-		c.purchases.requests[requestKey(r)] = r.WithCurrentFields()
+		c.requests[requestKey(r)] = r.WithCurrentFields()
 		if isNew {
-			c.markOwner(r.Spec.Gang.UID) // it has one more purchase
+			c.pods.markOwner(r.Spec.Gang.UID) // it has one more purchase
 		}
 		return true
 	})
 }
 
-func (c *Cache) removeRequest(r *v1alpha1.CapacityRequest) {
-	delete(c.purchases.requests, requestKey(r))
-	c.purchases.deleted[r.UID] = r.WithCurrentFields()
-	c.markOwner(r.Spec.Gang.UID)
+func (c *purchaseCache) removeRequest(r *v1alpha1.CapacityRequest) {
+	delete(c.requests, requestKey(r))
+	c.deleted[r.UID] = r.WithCurrentFields()
+	c.pods.markOwner(r.Spec.Gang.UID)
 }
 
-// readRequests collects the existing and the recently deleted CapacityRequests.
-func (b *builder) readRequests() {
-	purchases := &b.cache.purchases
-	maps.DeleteFunc(purchases.deleted, func(_ types.UID, r *v1alpha1.CapacityRequest) bool {
-		return b.snapshot.Now.Sub(r.CreationTimestamp.Time) > requestRetention
+// readRequests returns the existing and the recently deleted CapacityRequests, oldest first.
+func (c *purchaseCache) readRequests(now time.Time) []*v1alpha1.CapacityRequest {
+	maps.DeleteFunc(c.deleted, func(_ types.UID, r *v1alpha1.CapacityRequest) bool {
+		return now.Sub(r.CreationTimestamp.Time) > requestRetention
 	})
-	b.requests = slices.AppendSeq(slices.Collect(maps.Values(purchases.requests)), maps.Values(purchases.deleted))
-	slices.SortFunc(b.requests, byCreation)
+	requests := slices.AppendSeq(slices.Collect(maps.Values(c.requests)), maps.Values(c.deleted))
+	slices.SortFunc(requests, byCreation)
+	return requests
 }
 
 // PurchaseRecord is a number of nodes that were bought together, for the limit on new nodes per hour.
@@ -101,9 +115,9 @@ type PurchaseRecord struct {
 }
 
 // RecordPurchase records a purchase whose CapacityRequest is about to be created. The request replaces it.
-func (c *Cache) RecordPurchase(p PurchaseRecord) {
+func (c *purchaseCache) RecordPurchase(p PurchaseRecord) {
 	c.change(func() {
-		c.purchases.recorded = append(slices.DeleteFunc(c.purchases.recorded, func(o PurchaseRecord) bool {
+		c.recorded = append(slices.DeleteFunc(c.recorded, func(o PurchaseRecord) bool {
 			return o.Request == p.Request
 		}), p)
 	})
@@ -111,19 +125,19 @@ func (c *Cache) RecordPurchase(p PurchaseRecord) {
 
 // recentPurchases returns the purchases within snapshot.PurchaseWindow, oldest first. A request that is still open
 // counts in full, and one that a provider did not fulfil with the nodes that were launched.
-func (b *builder) recentPurchases() []PurchaseRecord {
+func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.CapacityRequest) []PurchaseRecord {
 	var recent []PurchaseRecord
-	isRecent := func(p PurchaseRecord) bool { return b.snapshot.Now.Sub(p.At) < snapshot.PurchaseWindow }
+	isRecent := func(p PurchaseRecord) bool { return now.Sub(p.At) < snapshot.PurchaseWindow }
 	requested := map[string]bool{}
-	for _, r := range b.requests {
+	for _, r := range requests {
 		p := PurchaseRecord{
 			Request: r.Namespace + "/" + r.Name,
-			At:      b.launchedAt(r),
+			At:      c.launchedAt(now, r),
 			Nodes:   int(r.Spec.TotalNodes()),
 			Queue:   r.Spec.Queue,
 			Gang:    buyerOf(r),
 		}
-		if launchFailed(r) || isClosed(r) && b.awaitsNodes(r) {
+		if launchFailed(r) || isClosed(r) && c.awaitsNodes(r) {
 			p.Nodes = 0
 			for _, st := range r.Status.Nodes {
 				p.Nodes += len(st.Instances)
@@ -134,9 +148,9 @@ func (b *builder) recentPurchases() []PurchaseRecord {
 			recent = append(recent, p)
 		}
 	}
-	b.cache.purchases.recorded = slices.DeleteFunc(b.cache.purchases.recorded,
+	c.recorded = slices.DeleteFunc(c.recorded,
 		func(p PurchaseRecord) bool { return !isRecent(p) })
-	for _, p := range b.cache.purchases.recorded {
+	for _, p := range c.recorded {
 		if p.Nodes > 0 && !requested[p.Request] {
 			recent = append(recent, p)
 		}
@@ -149,90 +163,22 @@ func (b *builder) recentPurchases() []PurchaseRecord {
 
 // launchedAt returns the latest time at which the cloud may have launched the nodes of a request. The API server stores
 // whole seconds. While a launch is open, the time is in the purchase window however old the request is.
-func (b *builder) launchedAt(r *v1alpha1.CapacityRequest) time.Time {
+func (c *purchaseCache) launchedAt(now time.Time, r *v1alpha1.CapacityRequest) time.Time {
 	for _, kind := range []string{v1alpha1.ConditionProvisioned, v1alpha1.ConditionFailed, v1alpha1.ConditionReleased} {
 		if c := meta.FindStatusCondition(r.Status.Conditions, kind); c != nil && c.Status == metav1.ConditionTrue {
 			return c.LastTransitionTime.Add(time.Second)
 		}
 	}
 	at := r.CreationTimestamp.Add(time.Second)
-	if earliest := b.snapshot.Now.Add(time.Second - snapshot.PurchaseWindow); at.Before(earliest) && b.exists(r) {
+	if earliest := now.Add(time.Second - snapshot.PurchaseWindow); at.Before(earliest) && c.exists(r) {
 		return earliest
 	}
 	return at
 }
 
 // exists reports whether a request has not been deleted.
-func (b *builder) exists(r *v1alpha1.CapacityRequest) bool {
-	return b.cache.purchases.requests[requestKey(r)] == r
-}
-
-// addRecentPurchases adds the purchases that count for the limit on new nodes per hour. Instances that are tagged with
-// a request that is unknown count by themselves.
-func (b *builder) addRecentPurchases() {
-	known := map[string]bool{}
-	for _, r := range b.requests {
-		known[r.Namespace+"/"+r.Name] = true
-	}
-	for _, p := range b.recentPurchases() {
-		known[p.Request] = true
-		b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases, snapshot.RecentPurchase{
-			At:    p.At,
-			Nodes: p.Nodes,
-			Queue: p.Queue,
-			Gang:  p.Gang,
-		})
-	}
-	for _, g := range b.cache.groups.observed {
-		for _, i := range g.Instances {
-			if i.CapacityRequest != "" && !known[i.CapacityRequest] &&
-				b.snapshot.Now.Sub(i.Launched) < snapshot.PurchaseWindow {
-				b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases,
-					snapshot.RecentPurchase{At: i.Launched, Nodes: 1})
-			}
-		}
-	}
-	slices.SortFunc(b.snapshot.RecentPurchases, func(x, y snapshot.RecentPurchase) int {
-		return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.Nodes, y.Nodes), cmp.Compare(x.Queue, y.Queue))
-	})
-}
-
-// addCapacityRequests adds the open CapacityRequests.
-func (b *builder) addCapacityRequests() {
-	for _, r := range b.cache.purchases.requests {
-		if isClosed(r) || r.DeletionTimestamp != nil {
-			continue
-		}
-		request := &snapshot.CapacityRequest{
-			Gang:      gangOf(r),
-			Namespace: r.Namespace,
-			Request:   r.Name,
-			Attempt:   r.Spec.Attempt,
-			Created:   r.CreationTimestamp.Time,
-			Queue:     r.Spec.Queue,
-			Warm:      r.Spec.Gang.KeepsWarm(),
-		}
-		// Awaited nodes have already started by the time that they count as provisioned.
-		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
-		if c != nil && c.Status == metav1.ConditionTrue && !b.awaitsNodes(r) {
-			request.Launched = c.LastTransitionTime.Time
-		}
-		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); c != nil {
-			request.NotAccepted = c.Reason == v1alpha1.ReasonNotAccepted
-		}
-		for _, n := range r.Spec.Nodes {
-			request.Nodes = append(request.Nodes, snapshot.RequestedNodes{
-				Group:     n.NodeGroup,
-				Zone:      n.Zone,
-				Count:     int(n.Count),
-				Instances: b.requestedInstances(r, n.NodeGroup),
-			})
-		}
-		b.snapshot.CapacityRequests = append(b.snapshot.CapacityRequests, request)
-	}
-	slices.SortFunc(b.snapshot.CapacityRequests, func(x, y *snapshot.CapacityRequest) int {
-		return cmp.Or(cmp.Compare(x.Gang, y.Gang), cmp.Compare(x.Attempt, y.Attempt), cmp.Compare(x.Request, y.Request))
-	})
+func (c *purchaseCache) exists(r *v1alpha1.CapacityRequest) bool {
+	return c.requests[requestKey(r)] == r
 }
 
 // gangOf returns the ID of the gang that a request is for.
@@ -249,20 +195,6 @@ func buyerOf(r *v1alpha1.CapacityRequest) string {
 	return snapshot.ObjectRef{Kind: r.Spec.Gang.Kind, Namespace: r.Namespace, Name: r.Spec.Gang.Name}.String()
 }
 
-// requestedInstances returns the instances of a request in a group, sorted. The cloud may list an instance before the
-// request's status names it.
-func (b *builder) requestedInstances(r *v1alpha1.CapacityRequest, group string) []string {
-	instances := slices.Concat(statusInstances(r, group),
-		b.cache.purchases.arrivedNodes[launchKey{requestKey(r), group}])
-	for _, i := range b.cache.groups.observed[group].Instances {
-		if i.CapacityRequest == r.Namespace+"/"+r.Name {
-			instances = append(instances, i.ID)
-		}
-	}
-	slices.Sort(instances)
-	return slices.Compact(instances)
-}
-
 // statusInstances returns the instances of a group that the status of a request names. They may no longer exist.
 func statusInstances(r *v1alpha1.CapacityRequest, group string) []string {
 	for _, st := range r.Status.Nodes {
@@ -271,4 +203,64 @@ func statusInstances(r *v1alpha1.CapacityRequest, group string) []string {
 		}
 	}
 	return nil
+}
+
+// CapacityRequests returns the event handler for CapacityRequests.
+func (c *purchaseCache) CapacityRequests() cache.ResourceEventHandler {
+	return handler(c.AssumeRequest, func(r *v1alpha1.CapacityRequest) {
+		c.change(func() { c.removeRequest(r) })
+	})
+}
+
+// Request returns the latest known version of a CapacityRequest, nil if there is none.
+func (c *purchaseCache) Request(namespace, name string) *v1alpha1.CapacityRequest {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.requests[types.NamespacedName{Namespace: namespace, Name: name}]
+}
+
+// OpenRequests returns the CapacityRequests that the executor has to act on, oldest first: the outcome of their launch
+// is not recorded, or they have failed and their instances are not terminated.
+func (c *purchaseCache) OpenRequests() []*v1alpha1.CapacityRequest {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var open []*v1alpha1.CapacityRequest
+	for _, r := range c.requests {
+		if !isTrue(r, v1alpha1.ConditionReleased) &&
+			(isTrue(r, v1alpha1.ConditionFailed) || !isTrue(r, v1alpha1.ConditionProvisioned)) {
+			open = append(open, r)
+		}
+	}
+	slices.SortFunc(open, byCreation)
+	return open
+}
+
+// findReleasingInstances finds the instances of failed purchases that the executor is going to terminate. Until the
+// cloud lists them as terminating they cost, and nothing may run on them.
+func (c *purchaseCache) findReleasingInstances() {
+	releasing := map[string]bool{}
+	for _, r := range c.requests {
+		if !isTrue(r, v1alpha1.ConditionFailed) || isTrue(r, v1alpha1.ConditionReleased) {
+			continue
+		}
+		for _, n := range r.Status.Nodes {
+			if c.Traits(n.NodeGroup).RemovesNodes {
+				continue
+			}
+			for _, id := range n.Instances {
+				releasing[id] = true
+			}
+		}
+	}
+	for id := range releasing {
+		if !c.releasing[id] {
+			c.nodes.markInstance(id)
+		}
+	}
+	for id := range c.releasing {
+		if !releasing[id] {
+			c.nodes.markInstance(id)
+		}
+	}
+	c.releasing = releasing
 }

@@ -17,11 +17,11 @@ type queueHistory struct {
 	seen         []*snapshot.Queue // when missingSince was last updated
 }
 
-// addQueueHistory adds since when queues of running gangs are missing, and when each queue was last served.
-func (b *builder) addQueueHistory(changed []*snapshot.Gang) {
-	h, s := &b.cache.queueHistory, b.snapshot
-	if len(h.missingSince) > 0 || !slices.Equal(h.seen, s.Queues) || slices.ContainsFunc(changed, b.lacksQueue) {
-		h.missingSince, h.seen = b.missingQueues(), s.Queues
+// addTo adds since when queues of running gangs are missing, and when each queue was last served.
+func (h *queueHistory) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang) {
+	isOrphan := func(g *snapshot.Gang) bool { return lacksQueue(snap, g) }
+	if len(h.missingSince) > 0 || !slices.Equal(h.seen, snap.Queues) || slices.ContainsFunc(changed, isOrphan) {
+		h.missingSince, h.seen = h.missingQueues(snap), snap.Queues
 	}
 	starts := map[string]time.Time{}
 	for _, g := range changed {
@@ -33,36 +33,37 @@ func (b *builder) addQueueHistory(changed []*snapshot.Gang) {
 	}
 	if len(starts) > 0 {
 		for name, at := range h.lastStarts {
-			if starts[name].IsZero() && s.Queue(name) != nil {
+			if starts[name].IsZero() && snap.Queue(name) != nil {
 				starts[name] = at
 			}
 		}
 		h.lastStarts = starts
 	}
-	s.MissingQueues, s.LastStarts = h.missingSince, h.lastStarts
-}
-
-func (b *builder) lacksQueue(g *snapshot.Gang) bool {
-	return g.Queue != "" && b.cache.queues.byName[g.Queue] == nil && runs(g)
+	snap.MissingQueues, snap.LastStarts = h.missingSince, h.lastStarts
 }
 
 // missingQueues returns since when queues are missing that running gangs name or were admitted to; nil if none is.
-func (b *builder) missingQueues() (since map[string]time.Time) {
+func (h *queueHistory) missingQueues(snap *snapshot.Snapshot) (since map[string]time.Time) {
 	add := func(queue string) {
 		if since == nil {
 			since = map[string]time.Time{}
 		}
-		since[queue] = cmp.Or(b.cache.queueHistory.missingSince[queue], b.snapshot.Now)
+		since[queue] = cmp.Or(h.missingSince[queue], snap.Now)
 	}
-	for _, g := range b.snapshot.Gangs {
-		if b.lacksQueue(g) {
+	for _, g := range snap.Gangs {
+		if lacksQueue(snap, g) {
 			add(g.Queue)
 		}
 	}
-	for _, a := range b.snapshot.Admissions {
-		if a.Queue != "" && b.snapshot.Queue(a.Queue) == nil {
+	for _, a := range snap.Admissions {
+		if a.Queue != "" && snap.Queue(a.Queue) == nil {
 			add(a.Queue)
 		}
 	}
 	return since
+}
+
+// lacksQueue reports whether a running gang names a queue that does not exist.
+func lacksQueue(snap *snapshot.Snapshot, g *snapshot.Gang) bool {
+	return g.Queue != "" && snap.Queue(g.Queue) == nil && runs(g)
 }

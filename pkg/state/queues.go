@@ -9,6 +9,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
@@ -16,60 +17,58 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// queueCache has the queues.
+// queueCache holds the queues.
 type queueCache struct {
+	*tracker
+	*settings
+	ray *rayCache
+
 	byName    map[string]*queuev2.Queue
-	changed   bool
-	published []*snapshot.Queue // in the last snapshot, by name
+	published []*snapshot.Queue // The queues in the last snapshot, sorted by name.
+	outdated  bool              // A queue has changed since the last snapshot.
 }
 
-func newQueueCache() queueCache { return queueCache{byName: map[string]*queuev2.Queue{}} }
+func newQueueCache(t *tracker, s *settings, ray *rayCache) *queueCache {
+	return &queueCache{tracker: t, settings: s, ray: ray, byName: map[string]*queuev2.Queue{}}
+}
 
-func (c *Cache) setQueue(q *queuev2.Queue) {
-	old := c.queues.byName[q.Name]
-	c.queues.byName[q.Name], c.queues.changed = q, true
+func (c *queueCache) setQueue(q *queuev2.Queue) {
+	old := c.byName[q.Name]
+	c.byName[q.Name], c.outdated = q, true
 	if old == nil || old.Spec.ParentQueue != q.Spec.ParentQueue {
-		c.markRayJobs()
+		c.ray.markRayJobs()
 	}
 }
 
-func (c *Cache) removeQueue(q *queuev2.Queue) {
-	delete(c.queues.byName, q.Name)
-	c.queues.changed = true
-	c.markRayJobs()
+func (c *queueCache) removeQueue(q *queuev2.Queue) {
+	delete(c.byName, q.Name)
+	c.outdated = true
+	c.ray.markRayJobs()
 }
 
-// markRayJobs marks all RayJobs as changed: whether one starts suspended may depend on the ancestors of its queue.
-func (c *Cache) markRayJobs() {
-	for uid := range c.ray.jobs {
-		c.markWorkload(uid)
-	}
-}
-
-// addQueues adds the queues. Equal queues keep their pointers, and an equal list too: the scheduler starts over when
+// addTo adds the queues. Equal queues keep their pointers, and an equal list too: the scheduler starts over when
 // the list changes.
-func (b *builder) addQueues() {
-	queues := &b.cache.queues
-	if queues.changed {
-		queues.changed = false
-		list := b.convertQueues()
+func (c *queueCache) addTo(snap *snapshot.Snapshot) {
+	if c.outdated {
+		c.outdated = false
+		list := c.convertQueues()
 		for k, q := range list {
-			if old := find(queues.published, q.Name, queueName); old != nil && reflect.DeepEqual(old, q) {
+			if old := find(c.published, q.Name, queueName); old != nil && reflect.DeepEqual(old, q) {
 				list[k] = old
 			}
 		}
-		if !slices.Equal(queues.published, list) {
-			queues.published = list
+		if !slices.Equal(c.published, list) {
+			c.published = list
 		}
 	}
-	b.snapshot.Queues = queues.published
+	snap.Queues = c.published
 }
 
 // convertQueues converts the queues from KAI's units: GPUs, millicores and 10^6 bytes. -1 is unlimited. An unset field
 // is 0: a limit that allows nothing, or no quota or weight.
-func (b *builder) convertQueues() []*snapshot.Queue {
+func (c *queueCache) convertQueues() []*snapshot.Queue {
 	var queues []*snapshot.Queue
-	for name, q := range b.cache.queues.byName {
+	for name, q := range c.byName {
 		out := &snapshot.Queue{
 			Name:              name,
 			UID:               string(q.UID),
@@ -79,14 +78,14 @@ func (b *builder) convertQueues() []*snapshot.Queue {
 			PreemptMinRuntime: duration(q.Spec.PreemptMinRuntime),
 			ReclaimMinRuntime: duration(q.Spec.ReclaimMinRuntime),
 			Namespaces:        allowedNamespaces(q.Annotations),
-			Invalid:           b.invalidAncestors(q),
+			Invalid:           c.invalidAncestors(q),
 		}
-		out.Scaling = annotatedLimits(q.Annotations, b.cache.config.NodeGroups)
+		out.Scaling = annotatedLimits(q.Annotations, c.config.NodeGroups)
 		if out.Invalid == "" {
-			out.DisruptionBudgetTimeout = b.disruptionBudgetTimeout(q)
-			b.setReclaim(out)
+			out.DisruptionBudgetTimeout = c.disruptionBudgetTimeout(q)
+			c.setReclaim(out)
 		}
-		if c := b.cache.config.Queues[name]; c.ReserveAfter != nil && c.ReserveFor != nil {
+		if c := c.config.Queues[name]; c.ReserveAfter != nil && c.ReserveFor != nil {
 			out.ReserveAfter, out.ReserveFor = c.ReserveAfter.Duration, c.ReserveFor.Duration
 		}
 		if r := q.Spec.Resources; r == nil {
@@ -111,9 +110,9 @@ func (b *builder) convertQueues() []*snapshot.Queue {
 const defaultDisruptionBudgetTimeout = time.Hour
 
 // disruptionBudgetTimeout returns the value of a queue or of its nearest ancestor that has one.
-func (b *builder) disruptionBudgetTimeout(q *queuev2.Queue) *time.Duration {
-	for ; q != nil; q = b.cache.queues.byName[q.Spec.ParentQueue] {
-		if d := b.cache.config.Queues[q.Name].DisruptionBudgetTimeout; d != nil {
+func (c *queueCache) disruptionBudgetTimeout(q *queuev2.Queue) *time.Duration {
+	for ; q != nil; q = c.byName[q.Spec.ParentQueue] {
+		if d := c.config.Queues[q.Name].DisruptionBudgetTimeout; d != nil {
 			return &d.Duration
 		}
 	}
@@ -145,10 +144,10 @@ func duration(d *metav1.Duration) *time.Duration {
 }
 
 // invalidAncestors returns what is wrong with the ancestors of a queue, "" if nothing is.
-func (b *builder) invalidAncestors(q *queuev2.Queue) string {
+func (c *queueCache) invalidAncestors(q *queuev2.Queue) string {
 	seen := map[string]bool{q.Name: true}
 	for parent := q.Spec.ParentQueue; parent != ""; {
-		p := b.cache.queues.byName[parent]
+		p := c.byName[parent]
 		switch {
 		case p == nil:
 			return "its ancestor " + parent + " does not exist"
@@ -202,14 +201,75 @@ const (
 )
 
 // setReclaim sets that protection for a queue with valid ancestors: each field from the nearest one that has it.
-func (b *builder) setReclaim(out *snapshot.Queue) {
+func (c *queueCache) setReclaim(out *snapshot.Queue) {
 	var factor *int32
 	var timeout *metav1.Duration
-	config, queues := b.cache.config, b.cache.queues.byName
+	config, queues := c.config, c.byName
 	for q := queues[out.Name]; q != nil; q = queues[q.Spec.ParentQueue] {
 		factor = cmp.Or(factor, config.Queues[q.Name].ReclaimWaitFactor)
 		timeout = cmp.Or(timeout, config.Queues[q.Name].ReclaimTimeout)
 	}
 	out.ReclaimWaitFactor = int(ptr.Deref(cmp.Or(factor, config.Defaults.ReclaimWaitFactor), defaultReclaimWaitFactor))
 	out.ReclaimTimeout = ptr.Deref(duration(cmp.Or(timeout, config.Defaults.ReclaimTimeout)), defaultReclaimTimeout)
+}
+
+// Queues returns the event handler for queues.
+func (c *queueCache) Queues() cache.ResourceEventHandler {
+	return handler(func(q *queuev2.Queue) {
+		c.change(func() { c.setQueue(q) })
+	}, func(q *queuev2.Queue) {
+		c.change(func() { c.removeQueue(q) })
+	})
+}
+
+// Queue returns the latest known version of a queue, nil if there is none.
+func (c *queueCache) Queue(name string) *queuev2.Queue {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.byName[name]
+}
+
+// StartsSuspended reports whether a RayJob of a queue with these annotations waits suspended until it is admitted.
+func (c *queueCache) StartsSuspended(queue string, annotations map[string]string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.startsSuspended(queue, annotations)
+}
+
+// startsSuspended reads the annotation of the RayJob, or else the configuration of its queue and then of the queue's
+// ancestors.
+func (c *queueCache) startsSuspended(queue string, annotations map[string]string) bool {
+	admission := v1alpha1.Annotation(annotations, v1alpha1.AdmissionAnnotation)
+	if admission != v1alpha1.AdmissionImmediate && admission != v1alpha1.AdmissionSuspendUntilAdmitted {
+		admission = "" // the webhook warns about other values
+	}
+	queue = cmp.Or(queue, c.config.DefaultQueue)
+	for seen := map[string]bool{}; admission == "" && queue != "" && !seen[queue]; {
+		seen[queue] = true
+		admission = c.config.Queues[queue].Admission
+		q := c.byName[queue]
+		if q == nil {
+			break
+		}
+		queue = q.Spec.ParentQueue
+	}
+	return admission == v1alpha1.AdmissionSuspendUntilAdmitted
+}
+
+// LimitsNewNodes reports whether the number of new nodes per hour is limited, for the cluster or any queue.
+func (c *queueCache) LimitsNewNodes() bool {
+	limits := func(s *v1alpha1.Scaling) bool { return s != nil && s.MaxNewNodesPerHour != nil }
+	if c.config.Limits.MaxNewNodesPerHour != nil || limits(c.config.Defaults.Scaling) {
+		return true
+	}
+	for _, q := range c.config.Queues {
+		if limits(q.Scaling) {
+			return true
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.ContainsFunc(c.published, func(q *snapshot.Queue) bool {
+		return q.Scaling != nil && q.Scaling.MaxNewNodesPerHour != nil
+	})
 }

@@ -11,25 +11,25 @@ import (
 )
 
 // RayCronJobs returns the event handler for RayCronJobs. Their labels and annotations hold for their RayJobs.
-func (c *Cache) RayCronJobs() cache.ResourceEventHandler {
+func (c *rayCache) RayCronJobs() cache.ResourceEventHandler {
 	return handler(func(j *rayv1.RayCronJob) {
 		c.changeIf(func() bool {
-			old := c.ray.cronJobs[j.UID]
-			c.ray.cronJobs[j.UID] = j
+			old := c.cronJobs[j.UID]
+			c.cronJobs[j.UID] = j
 			same := old != nil && maps.Equal(old.Labels, j.Labels) && maps.Equal(old.Annotations, j.Annotations)
 			return !same && c.markJobsOf(j)
 		})
 	}, func(j *rayv1.RayCronJob) {
 		c.changeIf(func() bool {
-			delete(c.ray.cronJobs, j.UID)
+			delete(c.cronJobs, j.UID)
 			return c.markJobsOf(j)
 		})
 	})
 }
 
 // markJobsOf marks the RayJobs of a RayCronJob as changed, and reports whether it has any.
-func (c *Cache) markJobsOf(cronJob *rayv1.RayCronJob) (found bool) {
-	for _, j := range c.ray.jobs {
+func (c *rayCache) markJobsOf(cronJob *rayv1.RayCronJob) (found bool) {
+	for _, j := range c.jobs {
 		if controllerOf(j, "RayCronJob") == cronJob.UID {
 			c.markRayJob(j)
 			found = true
@@ -39,9 +39,9 @@ func (c *Cache) markJobsOf(cronJob *rayv1.RayCronJob) (found bool) {
 }
 
 // settingsOfJob returns what holds for a RayJob and its RayCluster, which may be nil. See raySettings.
-func (c *Cache) settingsOfJob(j *rayv1.RayJob, rc *rayv1.RayCluster) (s ray.Settings, complete bool) {
+func (c *rayCache) settingsOfJob(j *rayv1.RayJob, rc *rayv1.RayCluster) (s ray.Settings, complete bool) {
 	var owners []metav1.Object
-	if cronJob := c.ray.cronJobs[controllerOf(j, "RayCronJob")]; cronJob != nil && cronJob.Namespace == j.Namespace {
+	if cronJob := c.cronJobs[controllerOf(j, "RayCronJob")]; cronJob != nil && cronJob.Namespace == j.Namespace {
 		owners = append(owners, cronJob)
 	}
 	owners = append(owners, j)

@@ -10,25 +10,32 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
+// rayGangBuilder converts RayClusters and RayJobs into gangs.
+type rayGangBuilder struct {
+	*workloadTree
+	snapshot   *snapshot.Snapshot
+	last       *lastSnapshot
+	convert    *podConverter
+	priorities *priorityCache
+	queues     *queueCache
+}
+
 // rayClusterGang returns the gang of a RayCluster that no RayJob controls, nil if another scheduler is responsible for
 // it.
-func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
+func (b *rayGangBuilder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	owners, spec := []metav1.Object{rc}, &rc.Spec
-	service := b.cache.ray.services[controllerOf(rc, "RayService")]
+	service := b.ray.services[controllerOf(rc, "RayService")]
 	isServed := service != nil && service.Namespace == rc.Namespace
 	if isServed {
 		owners, spec = []metav1.Object{service, rc}, &service.Spec.RayClusterSpec
 	}
-	settings, hasOwners := b.cache.raySettings(owners, spec)
+	settings, hasOwners := b.ray.raySettings(owners, spec)
 	if !hasOwners && !slices.ContainsFunc(members, isBound) {
 		return nil
 	}
@@ -54,8 +61,8 @@ func (b *builder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) 
 
 // getsPods reports whether capmgr will schedule the first pods of a Ray object that has none yet. The object may need
 // capmgr before: to resume it, or to say why it has no pods.
-func (b *builder) getsPods(o metav1.Object, queue string, managedBy *string, spec *rayv1.RayClusterSpec) bool {
-	config, scheduler := b.cache.config, ""
+func (b *rayGangBuilder) getsPods(o metav1.Object, queue string, managedBy *string, spec *rayv1.RayClusterSpec) bool {
+	config, scheduler := b.config, ""
 	if spec != nil {
 		scheduler = spec.HeadGroupSpec.Template.Spec.SchedulerName
 	}
@@ -67,7 +74,7 @@ func (b *builder) getsPods(o metav1.Object, queue string, managedBy *string, spe
 		return true
 	}
 	getsDefaultQueue := config.Webhook != nil && config.DefaultQueue != "" && ray.ManagedByKubeRay(managedBy)
-	return getsDefaultQueue && spec != nil && len(b.podsOf(o.GetUID())) == 0 &&
+	return getsDefaultQueue && spec != nil && len(b.index.podsOf(o.GetUID())) == 0 &&
 		(named || scheduler == "" || scheduler == corev1.DefaultSchedulerName)
 }
 
@@ -86,9 +93,9 @@ func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 
 // rayJobGang returns the gang of a RayJob. While it has no RayCluster (nil), the job's spec has the template. It
 // returns nil if there is nothing to run.
-func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
+func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	finished := rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus)
-	settings, hasOwners := b.cache.settingsOfJob(j, rc)
+	settings, hasOwners := b.ray.settingsOfJob(j, rc)
 	if !hasOwners && !slices.ContainsFunc(members, isBound) {
 		return nil
 	}
@@ -112,7 +119,7 @@ func (b *builder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*s
 	switch {
 	case isSuspendable(j):
 		g.Ray.Suspendable = g.RootOwner
-		g.Ray.StartSuspended = b.cache.startsSuspended(settings.Queue, settings.Annotations)
+		g.Ray.StartSuspended = b.queues.startsSuspended(settings.Queue, settings.Annotations)
 	case finished && rc != nil:
 		g.Ray.Suspendable = rayRef("RayCluster", rc)
 		setIdleTimeout(g, rc)
@@ -165,7 +172,7 @@ func newRayGang(kind string, o metav1.Object) *snapshot.Gang {
 }
 
 // describeCluster sets what a RayCluster says of its gang. The RayCluster may not have been created yet.
-func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.Settings, members []*snapshot.Pod) {
+func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.Settings, members []*snapshot.Pod) {
 	annotations := s.Annotations
 	if rc.UID != "" {
 		g.Ray.Cluster = rayRef("RayCluster", rc)
@@ -181,7 +188,7 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.
 	if conflict := ray.ReadFieldConflict(rc.Annotations); conflict.Paused(b.snapshot.Now) {
 		g.Ray.FieldConflictUntil, g.Ray.FieldConflictManager = conflict.Until, conflict.Manager
 	}
-	groups, err := ray.Groups(rc, b.podRequests)
+	groups, err := ray.Groups(rc, b.convert.podRequests)
 	if err != nil {
 		g.Invalid = cmp.Or(g.Invalid, err.Error())
 	}
@@ -194,7 +201,7 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.
 	for k := range g.Groups {
 		b.setTemplate(g, &g.Groups[k])
 	}
-	for _, j := range b.jobsSelecting(rc) {
+	for _, j := range b.ray.jobsSelecting(rc) {
 		b.addSubmitter(g, ray.SubmitterTemplate(j))
 	}
 	complete(g)
@@ -202,7 +209,7 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.
 	if len(g.Members) > 0 {
 		first = g.Members[0].Object
 	}
-	b.setPriority(g, s.Labels, first)
+	b.priorities.setPriority(g, s.Labels, first)
 	if g.Ray.Surge { // the other cluster of the service uses the quota until it is deleted
 		g.NonPreemptible = false
 	}
@@ -214,9 +221,9 @@ func (b *builder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.
 }
 
 // checkScaleGates corrects capmgr's record of its scale gates: Ray's autoscaler replaces scaleStrategy as a whole.
-func (b *builder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster) {
+func (b *rayGangBuilder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	for k := range g.Groups {
-		if w := g.Groups[k].Workers; w != nil && b.cache.ray.storesScaleGates {
+		if w := g.Groups[k].Workers; w != nil && b.ray.storesScaleGates {
 			w.ScaleGate = ray.HasScaleGate(&rc.Spec.WorkerGroupSpecs[w.Index])
 		}
 	}
@@ -224,8 +231,8 @@ func (b *builder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster) {
 
 // unmanagedPods counts the pods of a RayCluster that have the default scheduler name. Another name is a choice of the
 // user.
-func (b *builder) unmanagedPods(rc *rayv1.RayCluster, queue string) (n int) {
-	w := b.cache.last.workloads[rc.UID]
+func (b *rayGangBuilder) unmanagedPods(rc *rayv1.RayCluster, queue string) (n int) {
+	w := b.index.byKey[rc.UID]
 	if w == nil || queue == "" {
 		return 0
 	}
@@ -251,22 +258,9 @@ func isWorkerToDelete(g *snapshot.Gang, p *snapshot.Pod) bool {
 		})
 }
 
-// jobsSelecting returns the unfinished RayJobs that run on an existing RayCluster by its name, and submit with a pod.
-func (b *builder) jobsSelecting(rc *rayv1.RayCluster) (jobs []*rayv1.RayJob) {
-	for uid := range b.cache.ray.jobsBySelector[types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}] {
-		j := b.cache.ray.jobs[uid]
-		if j != nil && rc.UID != "" && !rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) &&
-			ray.SubmitterTemplate(j) != nil {
-			jobs = append(jobs, j)
-		}
-	}
-	slices.SortFunc(jobs, func(x, y *rayv1.RayJob) int { return cmp.Compare(x.UID, y.UID) })
-	return jobs
-}
-
 // addSubmitter adds the pod that submits a job. KubeRay creates it when the cluster is ready, so it is not part of the
 // minimum.
-func (b *builder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
+func (b *rayGangBuilder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
 	if grp := g.Group(ray.SubmitterGroup); grp != nil {
 		grp.Desired++
 		return
@@ -275,20 +269,20 @@ func (b *builder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
 		Name:       ray.SubmitterGroup,
 		Desired:    1,
 		NotElastic: true,
-		Request:    b.podRequests(template),
-		Template:   b.plannedPod(template, ray.SubmitterGroup),
+		Request:    b.convert.podRequests(template),
+		Template:   b.convert.plannedPod(template, ray.SubmitterGroup),
 	})
 }
 
 // setTemplate completes the template of a group. An existing pod is the better template, because admission webhooks
 // have changed it.
-func (b *builder) setTemplate(g *snapshot.Gang, grp *snapshot.Subgroup) {
+func (b *rayGangBuilder) setTemplate(g *snapshot.Gang, grp *snapshot.Subgroup) {
 	object := grp.Template.Object
 	b.markOutdatedPods(g, grp.Name, object)
 	if k := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Group == grp.Name }); k >= 0 {
 		object = withoutNode(g.Members[k].Object)
 	}
-	grp.Template = b.plannedPod(object, grp.Name)
+	grp.Template = b.convert.plannedPod(object, grp.Name)
 }
 
 // withoutNode returns a shallow copy of a pod as it was before it was created.
@@ -297,22 +291,6 @@ func withoutNode(p *corev1.Pod) *corev1.Pod {
 	p.Name, p.UID, p.ResourceVersion, p.Spec.NodeName, p.Status = "", "", "", "", corev1.PodStatus{}
 	p.Annotations = maps.Clone(p.Annotations)
 	delete(p.Annotations, v1alpha1.GPUGroupsAnnotation)
-	return p
-}
-
-func (b *builder) plannedPod(object *corev1.Pod, group string) *snapshot.Pod {
-	class, needsPerNodeCheck := fit.PodClass(object)
-	p := &snapshot.Pod{
-		Namespace:         object.Namespace,
-		Group:             group,
-		Request:           fit.Requests(object),
-		Class:             class,
-		NeedsPerNodeCheck: needsPerNodeCheck,
-		Object:            object,
-	}
-	b.setClaims(p)
-	shared, _ := sharing.RequestOf(object) // validateSharing reports the error
-	b.setSharedGPUs(p, shared)
 	return p
 }
 

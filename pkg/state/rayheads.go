@@ -3,20 +3,28 @@ package state
 import (
 	"cmp"
 	"maps"
-	"math"
 	"reflect"
 	"slices"
 	"time"
 
-	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
+
+// headCache holds what the heads of RayClusters report.
+type headCache struct {
+	*tracker
+
+	byCluster map[types.UID]*rayHead
+}
+
+func newHeadCache(t *tracker) *headCache {
+	return &headCache{tracker: t, byCluster: map[types.UID]*rayHead{}}
+}
 
 // rayHead is what the head of a RayCluster reports.
 type rayHead struct {
@@ -42,23 +50,23 @@ func (h *rayHead) desiredReplicas(groups []demand.Group) map[string]demand.Group
 
 // Heads returns the Ray heads to query, by UID: those of RayClusters that capmgr schedules. The status of other heads
 // is removed.
-func (c *Cache) Heads() []ray.Head {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (t *workloadTree) Heads() []ray.Head {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	var heads []ray.Head
 	queried := map[types.UID]bool{}
-	for uid, rc := range c.ray.clusters {
-		w := c.last.workloads[c.rootOf(uid)]
-		head, ok := ray.HeadOf(rc, c.headIP(uid))
-		if ok && c.owners.deleted[uid] == nil && w != nil && len(w.gangs) > 0 {
+	for uid, rc := range t.ray.clusters {
+		w := t.index.byKey[t.rootOf(uid)]
+		head, ok := ray.HeadOf(rc, t.headIP(uid))
+		if ok && t.deleted[uid] == nil && w != nil && len(w.gangs) > 0 {
 			heads = append(heads, head)
 			queried[uid] = true
 		}
 	}
-	for uid := range c.ray.heads {
+	for uid := range t.heads.byCluster {
 		if !queried[uid] {
-			delete(c.ray.heads, uid)
-			c.markWorkload(uid)
+			delete(t.heads.byCluster, uid)
+			t.markWorkload(uid)
 		}
 	}
 	slices.SortFunc(heads, func(a, b ray.Head) int { return cmp.Compare(a.UID, b.UID) })
@@ -67,8 +75,8 @@ func (c *Cache) Heads() []ray.Head {
 
 // headIP returns the IP address of the head pod of a RayCluster, "" if it has none. Of an active and a passive head, it
 // prefers a ready one, and is the same each time.
-func (c *Cache) headIP(cluster types.UID) (ip string) {
-	w := c.last.workloads[cluster]
+func (t *workloadTree) headIP(cluster types.UID) (ip string) {
+	w := t.index.byKey[cluster]
 	if w == nil {
 		return ""
 	}
@@ -90,9 +98,9 @@ func (c *Cache) headIP(cluster types.UID) (ip string) {
 
 // SetHeadStatus records the status of a RayCluster's head. It signals a change only if more than the time has changed.
 // It is called one at a time for each head.
-func (c *Cache) SetHeadStatus(uid string, status gcs.HeadStatus) {
+func (c *headCache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 	c.mu.Lock()
-	old := c.ray.heads[types.UID(uid)]
+	old := c.byCluster[types.UID(uid)]
 	var last rayHead
 	if old != nil {
 		last = *old
@@ -107,7 +115,7 @@ func (c *Cache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 	}
 	c.changeIf(func() bool {
 		cluster := types.UID(uid)
-		c.ray.heads[cluster] = head
+		c.byCluster[cluster] = head
 		switch expiry := headTimer(cluster); {
 		case !same:
 			c.markWorkload(cluster)
@@ -157,81 +165,4 @@ func (h *rayHead) timeless() demand.State {
 		s.Nodes[k].IdleFor, s.Nodes[k].Activity = 0, nil
 	}
 	return s
-}
-
-// setRayStatus sets what the head reports of a gang, its pods and its worker groups.
-func (b *builder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
-	head := b.cache.ray.heads[rc.UID]
-	if head == nil {
-		query := b.cache.config.Ray.QueryHeads
-		if query != nil && *query && g.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
-			g.Ray.Status = &snapshot.RayStatus{} // no report yet
-		}
-		return
-	}
-	fresh := head.status.Fresh(b.snapshot.Now, gcs.FreshWithin)
-	if fresh {
-		b.cache.timers.Set(headTimer(rc.UID), head.staleAt())
-	} else {
-		b.cache.timers.Remove(headTimer(rc.UID))
-	}
-	g.Ray.Status = &snapshot.RayStatus{
-		Fresh:            fresh,
-		HasPendingDemand: head.status.State.Waiting(),
-		HasWork:          head.status.State.HasWork(),
-		UnreachableSince: head.status.Failed,
-	}
-	if head.status.Err != nil {
-		g.Ray.Status.Error = gcs.Explain(head.status.Err)
-		g.Ray.Status.Obstacle = gcs.Obstacle(head.status.Err, ray.DeniesIngress(rc))
-	}
-	for _, p := range g.Members {
-		if n, reported := head.status.State.Node(p.Name); reported {
-			p.RayNode = &snapshot.RayNode{
-				ID:        n.ID,
-				IdleSince: head.idleSince[n.ID],
-				Draining:  n.Status == demand.Draining,
-			}
-		}
-	}
-	if fresh {
-		setRayDemand(g, rc, head)
-	}
-}
-
-// setRayDemand sets how many replicas the demand of Ray would use, and which workers its program has asked for.
-func setRayDemand(g *snapshot.Gang, rc *rayv1.RayCluster, head *rayHead) {
-	nodes := head.status.State.Nodes
-	var groups []demand.Group
-	for _, grp := range g.Groups {
-		w := grp.Workers
-		if w == nil {
-			continue
-		}
-		host, labels := ray.HostOf(rc, w.Index)
-		// An existing node reports more than the spec says, such as the model of its GPU.
-		if k := slices.IndexFunc(nodes, func(n demand.Node) bool { return n.Group == grp.Name }); k >= 0 {
-			host = nodes[k].Total
-		}
-		groups = append(groups, demand.Group{
-			Name:     grp.Name,
-			Host:     host,
-			Labels:   labels,
-			Hosts:    w.Hosts,
-			Replicas: min(max(w.Replicas, w.MinReplicas), w.MaxReplicas),
-			Max:      min(w.UserMaxReplicas, math.MaxInt32),
-		})
-	}
-	demanded := head.desiredReplicas(groups)
-	for k := range g.Groups {
-		if w := g.Groups[k].Workers; w != nil {
-			growth := demanded[g.Groups[k].Name]
-			w.RayDemand, w.DemandBatches = &growth.Replicas, growth.Batches
-		}
-	}
-	for _, p := range g.Members {
-		if p.RayNode != nil {
-			_, p.RayNode.Requested = slices.BinarySearch(demanded[p.Group].Requested, p.Name)
-		}
-	}
 }

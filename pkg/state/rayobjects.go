@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -17,37 +18,44 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// rayCache has the objects of KubeRay, and the status that Ray heads report.
+// rayCache holds the objects of KubeRay.
 type rayCache struct {
+	*tracker
+	*settings
+	owners *ownerCache
+	heads  *headCache
+
 	clusters map[types.UID]*rayv1.RayCluster
 	jobs     map[types.UID]*rayv1.RayJob
 	services map[types.UID]*rayv1.RayService
 	cronJobs map[types.UID]*rayv1.RayCronJob
-	heads    map[types.UID]*rayHead // by RayCluster
 
-	// storesScaleGates says that a RayCluster had a scale gate. The API server drops them before KubeRay 1.8.
+	// storesScaleGates is true once a RayCluster has had a scale gate. The API server drops them before KubeRay 1.8.
 	storesScaleGates bool
-
-	ownerKinds map[schema.GroupKind]bool // that were seen above these objects, such as Argo's Workflow
+	// ownerKinds has the kinds that have been seen above these objects, such as Argo's Workflow.
+	ownerKinds map[schema.GroupKind]bool
 
 	clustersByName    index[types.NamespacedName]
 	clustersByService index[types.UID]
-	jobsBySelector    index[types.NamespacedName] // RayJobs that run on an existing RayCluster, by its name
-	submittersByJob   index[types.UID]            // batch Jobs by the RayJob that they submit
+	jobsBySelector    index[types.NamespacedName] // The RayJobs that run on an existing RayCluster, by its name.
+	submittersByJob   index[types.UID]            // The batch Jobs, by the RayJob that they submit.
 }
 
-func newRayCache() rayCache {
-	return rayCache{
+func newRayCache(t *tracker, s *settings, owners *ownerCache, heads *headCache) *rayCache {
+	return &rayCache{
+		tracker:           t,
+		settings:          s,
+		owners:            owners,
+		heads:             heads,
 		clusters:          map[types.UID]*rayv1.RayCluster{},
 		jobs:              map[types.UID]*rayv1.RayJob{},
 		services:          map[types.UID]*rayv1.RayService{},
+		cronJobs:          map[types.UID]*rayv1.RayCronJob{},
 		ownerKinds:        map[schema.GroupKind]bool{},
-		heads:             map[types.UID]*rayHead{},
 		clustersByName:    index[types.NamespacedName]{},
 		clustersByService: index[types.UID]{},
 		jobsBySelector:    index[types.NamespacedName]{},
 		submittersByJob:   index[types.UID]{},
-		cronJobs:          map[types.UID]*rayv1.RayCronJob{},
 	}
 }
 
@@ -77,66 +85,66 @@ func controllerOf(o metav1.Object, kind string) types.UID {
 }
 
 // AssumeCluster records a RayCluster as the API server returned it after a write.
-func (c *Cache) AssumeCluster(u *unstructured.Unstructured) {
+func (c *rayCache) AssumeCluster(u *unstructured.Unstructured) {
 	rc, err := ray.DecodeCluster(u)
 	if err != nil {
 		return // an informer delivers it
 	}
 	c.changeIf(func() bool {
-		return c.ray.clusters[rc.UID] != nil && c.setCluster(rc) // it may have been deleted meanwhile
+		return c.clusters[rc.UID] != nil && c.setCluster(rc) // it may have been deleted meanwhile
 	})
 }
 
 // setCluster adds or replaces a RayCluster. It returns false if the cache has that version or a newer one.
-func (c *Cache) setCluster(rc *rayv1.RayCluster) bool {
-	if old := c.ray.clusters[rc.UID]; old != nil && isKnown(old.ResourceVersion, rc.ResourceVersion) {
+func (c *rayCache) setCluster(rc *rayv1.RayCluster) bool {
+	if old := c.clusters[rc.UID]; old != nil && isKnown(old.ResourceVersion, rc.ResourceVersion) {
 		return false
 	}
-	c.ray.clusters[rc.UID] = rc
+	c.clusters[rc.UID] = rc
 	for k := range rc.Spec.WorkerGroupSpecs {
-		if !c.ray.storesScaleGates && ray.HasScaleGate(&rc.Spec.WorkerGroupSpecs[k]) {
-			c.ray.storesScaleGates, c.stale.all = true, true
+		if !c.storesScaleGates && ray.HasScaleGate(&rc.Spec.WorkerGroupSpecs[k]) {
+			c.storesScaleGates, c.stale.all = true, true
 		}
 	}
 	c.markWorkload(rc.UID)
-	c.ray.clustersByName.add(types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}, rc.UID)
+	c.clustersByName.add(types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}, rc.UID)
 	if service := controllerOf(rc, "RayService"); service != "" {
-		c.ray.clustersByService.add(service, rc.UID)
+		c.clustersByService.add(service, rc.UID)
 	}
 	return true
 }
 
-func (c *Cache) removeCluster(rc *rayv1.RayCluster) {
-	delete(c.ray.clusters, rc.UID)
-	delete(c.ray.heads, rc.UID)
+func (c *rayCache) removeCluster(rc *rayv1.RayCluster) {
+	delete(c.clusters, rc.UID)
+	delete(c.heads.byCluster, rc.UID)
 	c.markWorkload(rc.UID)
-	c.ray.clustersByName.remove(types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}, rc.UID)
+	c.clustersByName.remove(types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}, rc.UID)
 	if service := controllerOf(rc, "RayService"); service != "" {
-		c.ray.clustersByService.remove(service, rc.UID)
+		c.clustersByService.remove(service, rc.UID)
 	}
 }
 
-func (c *Cache) setRayJob(j *rayv1.RayJob) {
-	c.ray.jobs[j.UID] = j
+func (c *rayCache) setRayJob(j *rayv1.RayJob) {
+	c.jobs[j.UID] = j
 	if cluster, selects := selectedCluster(j); selects {
-		c.ray.jobsBySelector.add(cluster, j.UID)
+		c.jobsBySelector.add(cluster, j.UID)
 	}
 	c.markRayJob(j)
 }
 
-func (c *Cache) removeRayJob(j *rayv1.RayJob) {
-	delete(c.ray.jobs, j.UID)
+func (c *rayCache) removeRayJob(j *rayv1.RayJob) {
+	delete(c.jobs, j.UID)
 	if cluster, selects := selectedCluster(j); selects {
-		c.ray.jobsBySelector.remove(cluster, j.UID)
+		c.jobsBySelector.remove(cluster, j.UID)
 	}
 	c.markRayJob(j)
 }
 
 // markRayJob marks the gang of a RayJob as changed, which is that of the RayCluster that it selects, if any.
-func (c *Cache) markRayJob(j *rayv1.RayJob) {
+func (c *rayCache) markRayJob(j *rayv1.RayJob) {
 	c.markWorkload(j.UID)
 	if cluster, selects := selectedCluster(j); selects {
-		for uid := range c.ray.clustersByName[cluster] {
+		for uid := range c.clustersByName[cluster] {
 			c.markWorkload(uid)
 		}
 	}
@@ -151,39 +159,12 @@ func selectedCluster(j *rayv1.RayJob) (name types.NamespacedName, selects bool) 
 	}, len(j.Spec.ClusterSelector) > 0
 }
 
-// StartsSuspended reports whether a RayJob of a queue with these annotations waits suspended until it is admitted.
-func (c *Cache) StartsSuspended(queue string, annotations map[string]string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.startsSuspended(queue, annotations)
-}
-
-// startsSuspended reads the annotation of the RayJob, or else the configuration of its queue and then of the queue's
-// ancestors.
-func (c *Cache) startsSuspended(queue string, annotations map[string]string) bool {
-	admission := v1alpha1.Annotation(annotations, v1alpha1.AdmissionAnnotation)
-	if admission != v1alpha1.AdmissionImmediate && admission != v1alpha1.AdmissionSuspendUntilAdmitted {
-		admission = "" // the webhook warns about other values
-	}
-	queue = cmp.Or(queue, c.config.DefaultQueue)
-	for seen := map[string]bool{}; admission == "" && queue != "" && !seen[queue]; {
-		seen[queue] = true
-		admission = c.config.Queues[queue].Admission
-		q := c.queues.byName[queue]
-		if q == nil {
-			break
-		}
-		queue = q.Spec.ParentQueue
-	}
-	return admission == v1alpha1.AdmissionSuspendUntilAdmitted
-}
-
 // EndedFieldConflicts returns the RayClusters with the annotation of a field conflict that has ended.
-func (c *Cache) EndedFieldConflicts(now time.Time) []snapshot.ObjectRef {
+func (c *rayCache) EndedFieldConflicts(now time.Time) []snapshot.ObjectRef {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var ended []snapshot.ObjectRef
-	for _, rc := range c.ray.clusters {
+	for _, rc := range c.clusters {
 		if v1alpha1.Annotation(rc.Annotations, v1alpha1.FieldConflictAnnotation) != "" && rc.DeletionTimestamp == nil &&
 			ray.ReadFieldConflict(rc.Annotations).Ended(now) {
 			ended = append(ended, rayRef("RayCluster", rc))
@@ -195,23 +176,23 @@ func (c *Cache) EndedFieldConflicts(now time.Time) []snapshot.ObjectRef {
 // Resumed returns the objects that capmgr suspended and that have been resumed, by a user or, in case of a RayService,
 // by capmgr. Their suspension annotation must be removed: it would be taken for the reason of the user's next
 // suspension.
-func (c *Cache) Resumed() []snapshot.ObjectRef {
+func (c *rayCache) Resumed() []snapshot.ObjectRef {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var resumed []snapshot.ObjectRef
 	isAnnotated := func(o metav1.Object) bool { return o.GetAnnotations()[v1alpha1.SuspensionAnnotation] != "" }
-	for _, rc := range c.ray.clusters {
+	for _, rc := range c.clusters {
 		if isAnnotated(rc) && !ray.Suspended(rc) && controllerOf(rc, "RayJob")+controllerOf(rc, "RayService") == "" {
 			resumed = append(resumed, rayRef("RayCluster", rc))
 		}
 	}
-	for _, j := range c.ray.jobs {
+	for _, j := range c.jobs {
 		if isAnnotated(j) && !j.Spec.Suspend {
 			resumed = append(resumed, rayRef("RayJob", j))
 		}
 	}
-	for _, s := range c.ray.services {
-		if clusters := c.ray.clustersByService[s.UID]; isAnnotated(s) && !c.isServiceSuspended(s) && len(clusters) > 0 {
+	for _, s := range c.services {
+		if clusters := c.clustersByService[s.UID]; isAnnotated(s) && !c.isServiceSuspended(s) && len(clusters) > 0 {
 			resumed = append(resumed, rayRef("RayService", s))
 		}
 	}
@@ -219,11 +200,11 @@ func (c *Cache) Resumed() []snapshot.ObjectRef {
 }
 
 // ServicesWithDeletedClusters returns the RayServices that an earlier version of capmgr preempted by their own field.
-func (c *Cache) ServicesWithDeletedClusters() []snapshot.ObjectRef {
+func (c *rayCache) ServicesWithDeletedClusters() []snapshot.ObjectRef {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var found []snapshot.ObjectRef
-	for _, s := range c.ray.services {
+	for _, s := range c.services {
 		// With both fields, a user has suspended it since.
 		if s.Spec.Suspend && isSuspendedByCapmgr(s) &&
 			!ptr.Deref(s.Spec.RayClusterSpec.Suspend, false) && s.DeletionTimestamp == nil {
@@ -234,12 +215,12 @@ func (c *Cache) ServicesWithDeletedClusters() []snapshot.ObjectRef {
 }
 
 // isServiceSuspended reads the clusters as well: since KubeRay 1.7 they do not follow the field of their RayService.
-func (c *Cache) isServiceSuspended(s *rayv1.RayService) bool {
+func (c *rayCache) isServiceSuspended(s *rayv1.RayService) bool {
 	if s.Spec.Suspend || ptr.Deref(s.Spec.RayClusterSpec.Suspend, false) {
 		return true
 	}
-	for uid := range c.ray.clustersByService[s.UID] {
-		if ray.Suspended(c.ray.clusters[uid]) {
+	for uid := range c.clustersByService[s.UID] {
+		if ray.Suspended(c.clusters[uid]) {
 			return true
 		}
 	}
@@ -259,4 +240,58 @@ func rayRef(kind string, o metav1.Object) snapshot.ObjectRef {
 func sortRefs(refs []snapshot.ObjectRef) []snapshot.ObjectRef {
 	slices.SortFunc(refs, func(a, b snapshot.ObjectRef) int { return cmp.Compare(a.UID, b.UID) })
 	return refs
+}
+
+// RayServices returns the event handler for RayServices.
+func (c *rayCache) RayServices() cache.ResourceEventHandler {
+	return handler(func(s *rayv1.RayService) {
+		c.change(func() {
+			c.services[s.UID] = s
+			c.markWorkload(s.UID)
+		})
+	}, func(s *rayv1.RayService) {
+		c.change(func() {
+			delete(c.services, s.UID)
+			c.markWorkload(s.UID)
+		})
+	})
+}
+
+// markRayJobs marks all RayJobs as changed: whether one starts suspended may depend on the ancestors of its queue.
+func (c *rayCache) markRayJobs() {
+	for uid := range c.jobs {
+		c.markWorkload(uid)
+	}
+}
+
+// clusterSelectedBy returns the existing RayCluster that a RayJob runs on, nil if it creates its own or the cluster
+// does not exist.
+func (c *rayCache) clusterSelectedBy(job types.UID) *rayv1.RayCluster {
+	j := c.jobs[job]
+	if j == nil {
+		return nil
+	}
+	name, selects := selectedCluster(j)
+	if !selects {
+		return nil
+	}
+	for uid := range c.clustersByName[name] {
+		if rc := c.clusters[uid]; rc != nil && rc.DeletionTimestamp == nil {
+			return rc
+		}
+	}
+	return nil
+}
+
+// jobsSelecting returns the unfinished RayJobs that run on an existing RayCluster by its name, and submit with a pod.
+func (c *rayCache) jobsSelecting(rc *rayv1.RayCluster) (jobs []*rayv1.RayJob) {
+	for uid := range c.jobsBySelector[types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}] {
+		j := c.jobs[uid]
+		if j != nil && rc.UID != "" && !rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) &&
+			ray.SubmitterTemplate(j) != nil {
+			jobs = append(jobs, j)
+		}
+	}
+	slices.SortFunc(jobs, func(x, y *rayv1.RayJob) int { return cmp.Compare(x.UID, y.UID) })
+	return jobs
 }

@@ -11,13 +11,13 @@ import (
 
 // raySettings returns what holds for some of KubeRay's objects, the top one first, and the owners above them. They are
 // incomplete while an owner is not in the cache yet, as in lineageOf.
-func (c *Cache) raySettings(objects []metav1.Object, spec *rayv1.RayClusterSpec) (s ray.Settings, complete bool) {
+func (c *rayCache) raySettings(objects []metav1.Object, spec *rayv1.RayClusterSpec) (s ray.Settings, complete bool) {
 	controller, templates := linkOf(objects[0]), ray.Templates(spec)
-	c.need(controller.kind)
-	c.ray.ownerKinds[controller.kind] = true
-	owners, complete := c.lineageFrom(controller, objects[0].GetNamespace())
+	c.owners.need(controller.kind)
+	c.ownerKinds[controller.kind] = true
+	owners, complete := c.owners.lineageFrom(controller, objects[0].GetNamespace())
 	for _, o := range owners {
-		c.ray.ownerKinds[o.controller.kind] = true
+		c.ownerKinds[o.controller.kind] = true
 		meta := &metav1.ObjectMeta{Labels: o.labels, Annotations: o.annotations}
 		if c.isWrapper(o) {
 			templates = append(templates, meta)
@@ -29,13 +29,13 @@ func (c *Cache) raySettings(objects []metav1.Object, spec *rayv1.RayClusterSpec)
 }
 
 // markRayObjects marks the RayJobs and RayClusters as changed that an owner in a namespace may control; "": all.
-func (c *Cache) markRayObjects(namespace string) {
-	for _, j := range c.ray.jobs {
+func (c *rayCache) markRayObjects(namespace string) {
+	for _, j := range c.jobs {
 		if namespace == "" || j.Namespace == namespace {
 			c.markRayJob(j)
 		}
 	}
-	for uid, rc := range c.ray.clusters {
+	for uid, rc := range c.clusters {
 		if namespace == "" || rc.Namespace == namespace {
 			c.markWorkload(uid)
 		}

@@ -8,9 +8,9 @@ import (
 const refusedBindFor = 10 * time.Minute
 
 // RecordRefusedBind records that the API server refused to bind a pod to a node, as an admission policy does.
-func (c *Cache) RecordRefusedBind(node string, at time.Time) {
-	c.change(func() {
-		c.timers.Set(refusedBindTimer(node), at.Add(refusedBindFor))
-		c.markNode(node)
+func (h *history) RecordRefusedBind(node string, at time.Time) {
+	h.change(func() {
+		h.timers.Set(refusedBindTimer(node), at.Add(refusedBindFor))
+		h.markNode(node)
 	})
 }

@@ -9,7 +9,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// relocation is pods that were evicted because they fit on other nodes.
+// relocations holds the relocations whose replacements are not all running yet.
+type relocations []*relocation
+
+// relocation is a set of pods that were evicted because they fit on other nodes.
 type relocation struct {
 	snapshot.Relocation
 	at time.Time
@@ -23,44 +26,44 @@ const replacementTimeout = 5 * time.Minute
 const relocationTimeout = time.Hour
 
 // RecordRelocation records that pods of a gang are about to be evicted because they fit on other nodes.
-func (c *Cache) RecordRelocation(gang snapshot.GangID, pods []types.UID, at time.Time) {
-	c.change(func() {
-		g := c.last.gang(string(gang))
+func (h *history) RecordRelocation(gang snapshot.GangID, pods []types.UID, at time.Time) {
+	h.change(func() {
+		g := h.last.gang(string(gang))
 		if g == nil {
 			return
 		}
 		r := &relocation{at: at}
 		r.Owner = g.ReplacedBy()
 		for _, uid := range pods {
-			if p := c.pods.byUID[uid]; p != nil && p.published != nil {
+			if p := h.pods.byUID[uid]; p != nil && p.published != nil {
 				r.Pods = append(r.Pods, p.published)
 			}
 		}
-		c.relocations = append(c.relocations, r)
+		h.relocations = append(h.relocations, r)
 	})
 }
 
-// addRelocations adds the relocations whose replacements are not all running yet.
-func (b *builder) addRelocations() {
-	b.cache.relocations = slices.DeleteFunc(b.cache.relocations, func(r *relocation) bool {
-		running, pending := b.replacements(r)
-		age := b.snapshot.Now.Sub(r.at)
+// addTo drops the relocations that are complete or have timed out, and adds the others to a snapshot.
+func (all *relocations) addTo(snap *snapshot.Snapshot) {
+	*all = slices.DeleteFunc(*all, func(r *relocation) bool {
+		running, pending := r.replacements(snap.Gangs)
+		age := snap.Now.Sub(r.at)
 		return running >= len(r.Pods) || pending == 0 && age > replacementTimeout || age > relocationTimeout
 	})
-	for _, r := range b.cache.relocations {
-		b.snapshot.Relocations = append(b.snapshot.Relocations, &r.Relocation)
+	for _, r := range *all {
+		snap.Relocations = append(snap.Relocations, &r.Relocation)
 	}
 }
 
-// replacements counts the pods that were created since a relocation for the same owner.
-func (b *builder) replacements(r *relocation) (running, pending int) {
-	for _, g := range b.snapshot.Gangs {
+// replacements counts the pods that the same owner has created since the relocation.
+func (r *relocation) replacements(gangs []*snapshot.Gang) (running, pending int) {
+	for _, g := range gangs {
 		if g.ReplacedBy() != r.Owner {
 			continue
 		}
 		for _, p := range g.Members {
 			switch {
-			case p.Terminating || p.Created.Before(r.at.Truncate(time.Second)): // the API server stores whole seconds
+			case p.Terminating || p.Created.Before(r.at.Truncate(time.Second)): // The API server stores whole seconds.
 			case p.Node == "":
 				pending++
 			default:

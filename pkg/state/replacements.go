@@ -13,8 +13,8 @@ import (
 
 // isReplaced reports whether a pod is known to come back after an eviction. The operators of other kinds may count the
 // eviction as a failure of the whole workload, so their pods do not qualify.
-func (c *Cache) isReplaced(p *pod) bool {
-	o := c.owners.apps[p.owner]
+func (c *ownerCache) isReplaced(p *pod) bool {
+	o := c.byUID[p.owner]
 	switch {
 	case p.ownerKind == "RayCluster":
 		return true
@@ -70,8 +70,8 @@ func matchesEviction(c batchv1.PodFailurePolicyOnPodConditionsPattern) bool {
 
 // markOutdatedPods marks the pods of a Ray group if its template asks for more than they do. KubeRay leaves them
 // running after such a change, and a place that suits them need not suit their replacements.
-func (b *builder) markOutdatedPods(g *snapshot.Gang, group string, template *corev1.Pod) {
-	request, isPartOf := b.podRequests(template), equality.Semantic.DeepDerivative
+func (b *rayGangBuilder) markOutdatedPods(g *snapshot.Gang, group string, template *corev1.Pod) {
+	request, isPartOf := b.convert.podRequests(template), equality.Semantic.DeepDerivative
 	for _, p := range g.Members {
 		if p.Group == group && (!request.FitsIn(p.Request) ||
 			!isPartOf(template.Spec.NodeSelector, p.Object.Spec.NodeSelector) ||

@@ -45,15 +45,15 @@ func newRunHistory() runHistory {
 }
 
 // observeRuns records the starts and ends among the gangs that have changed, and sets their earlier runtimes.
-func (b *builder) observeRuns(removed, added []*snapshot.Gang) {
-	h := &b.cache.runs
+func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
+	h := b.runs
 	for _, g := range removed {
-		if record := b.cache.gangs.byID[g.ID]; record != nil && record.run != nil && b.cache.last.gang(string(g.ID)) == nil {
+		if record := b.records.byID[g.ID]; record != nil && record.run != nil && b.last.gang(string(g.ID)) == nil {
 			h.end(record.run, b.snapshot.Now)
 		}
 	}
 	for _, g := range added {
-		record := b.cache.gangs.byID[g.ID]
+		record := b.records.byID[g.ID]
 		if record.run == nil {
 			series := b.seriesOf(g)
 			if series == "" {
@@ -108,12 +108,12 @@ func (h *runHistory) isSaved(saved map[string]Series, now time.Time) bool {
 
 // seriesOf returns a key that is equal for runs of the same work with the same number of GPUs; "" if there is nothing
 // to learn. Without node groups, runtimes save no money.
-func (b *builder) seriesOf(g *snapshot.Gang) string {
+func (b *gangBuilder) seriesOf(g *snapshot.Gang) string {
 	gpus := int64(0)
 	for _, grp := range g.Groups {
 		gpus += int64(max(1, grp.Min)) * grp.Request.MilliGPU
 	}
-	if gpus == 0 || g.ExpectedRuntime > 0 && !g.EndsByDeadline || len(b.cache.config.NodeGroups) == 0 ||
+	if gpus == 0 || g.ExpectedRuntime > 0 && !g.EndsByDeadline || len(b.config.NodeGroups) == 0 ||
 		slices.Contains([]string{Deployment, StatefulSet, "RayService", "LeaderWorkerSet"}, g.RootOwner.Kind) {
 		return ""
 	}
@@ -127,17 +127,17 @@ func (b *builder) seriesOf(g *snapshot.Gang) string {
 
 // workOf names what a gang does: by the entrypoint and image of a RayJob, by its owner, such as a CronJob, or by its
 // name without a generated or numeric suffix.
-func (b *builder) workOf(g *snapshot.Gang) string {
+func (b *gangBuilder) workOf(g *snapshot.Gang) string {
 	uid, o := types.UID(cmp.Or(g.Controller, g.UID)), &metav1.ObjectMeta{Name: g.Name}
-	switch j := b.cache.ray.jobs[uid]; {
+	switch j := b.ray.jobs[uid]; {
 	case j != nil && j.Spec.Entrypoint != "" && j.Spec.RayClusterSpec != nil:
 		parts := []string{j.Spec.Entrypoint}
 		for _, c := range j.Spec.RayClusterSpec.HeadGroupSpec.Template.Spec.Containers {
 			parts = append(parts, c.Image)
 		}
 		return strings.Join(parts, "\n")
-	case b.cache.owners.jobs[uid] != nil:
-		o = &b.cache.owners.jobs[uid].ObjectMeta
+	case b.owners.jobs[uid] != nil:
+		o = &b.owners.jobs[uid].ObjectMeta
 	case g.Kind == "Pod" && len(g.Members) > 0:
 		o = &g.Members[0].Object.ObjectMeta
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // SavedState is what a leader persists for the next one, because no object of the cluster keeps it: a CapacityRequest
@@ -56,17 +56,8 @@ func ParseSavedState(text string) (SavedState, error) {
 func (c *Cache) Restore(saved SavedState) {
 	c.changeAll(func() {
 		c.leaveStandby()
-		c.purchases.recorded = slices.Clone(saved.Purchases)
-		for _, g := range c.config.NodeGroups { // those of former groups would fill the ConfigMap
-			if t, observed := saved.NodeTemplates[g.Name]; observed {
-				c.groups.templates[g.Name] = t
-			}
-		}
-		maps.Copy(c.runs.series, saved.Series)
-		maps.Copy(c.groups.interrupted, saved.InterruptedPools)
-		c.queueHistory.missingSince, c.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
-		c.rejections.restore(saved.Rejections)
-		c.gangs.restore(saved.Gangs, saved.Preemptions)
+		c.purchaseCache.recorded = slices.Clone(saved.Purchases)
+		c.history.restore(saved, c.config.NodeGroups)
 	})
 }
 
@@ -74,36 +65,56 @@ func (c *Cache) Restore(saved SavedState) {
 func (c *Cache) SavedState(now time.Time) SavedState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	b := &builder{cache: c, snapshot: &snapshot.Snapshot{Now: now}}
-	b.readRequests()
-	saved := SavedState{
-		Purchases:     b.recentPurchases(),
-		NodeTemplates: maps.Clone(c.groups.templates),
-		Preemptions:   c.gangs.savedPreemptions(now),
-		Gangs:         c.gangs.savedGangs(now),
-	}
-	saved.MissingQueues, saved.Rejections = c.queueHistory.missingSince, c.rejections.saved()
+	saved := c.history.save(now)
+	saved.Purchases = c.purchaseCache.recentPurchases(now, c.purchaseCache.readRequests(now))
 	saved.DefaultQueue = c.config.DefaultQueue
-	if len(c.runs.series) > 0 {
-		saved.Series = maps.Clone(c.runs.series)
+	return saved
+}
+
+// IsSaved reports whether a saved state is recent enough. It ignores purchases and preemptions, which do not call for a
+// write of their own here.
+func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.config.DefaultQueue == saved.DefaultQueue && c.history.isSaved(saved, now)
+}
+
+func (m *memories) restore(saved SavedState, groups []v1alpha1.NodeGroup) {
+	for _, g := range groups { // The templates of former groups would fill the ConfigMap.
+		if t, observed := saved.NodeTemplates[g.Name]; observed {
+			m.groupHistory.templates[g.Name] = t
+		}
 	}
-	if len(c.groups.interrupted) > 0 {
-		saved.InterruptedPools = maps.Clone(c.groups.interrupted)
+	maps.Copy(m.groupHistory.interrupted, saved.InterruptedPools)
+	maps.Copy(m.runs.series, saved.Series)
+	m.queueHistory.missingSince, m.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
+	m.faults.restore(saved.Rejections)
+	m.records.restore(saved.Gangs, saved.Preemptions)
+}
+
+func (m *memories) save(now time.Time) SavedState {
+	saved := SavedState{
+		NodeTemplates: maps.Clone(m.groupHistory.templates),
+		Preemptions:   m.records.savedPreemptions(now),
+		Gangs:         m.records.savedGangs(now),
+		MissingQueues: m.queueHistory.missingSince,
+		Rejections:    m.faults.saved(),
+	}
+	if len(m.runs.series) > 0 {
+		saved.Series = maps.Clone(m.runs.series)
+	}
+	if len(m.groupHistory.interrupted) > 0 {
+		saved.InterruptedPools = maps.Clone(m.groupHistory.interrupted)
 	}
 	return saved
 }
 
-// IsSaved reports whether a saved state has what is not saved with a purchase: the node templates that have been
-// observed, and what is known of gangs.
-func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return maps.EqualFunc(c.groups.templates, saved.NodeTemplates, func(x, y ObservedNodeTemplate) bool {
-		return x.equal(y) && x.ObservedAt.Equal(y.ObservedAt)
-	}) && maps.EqualFunc(c.gangs.savedGangs(now), saved.Gangs, SavedGang.equal) &&
-		maps.EqualFunc(c.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
-		c.runs.isSaved(saved.Series, now) &&
-		c.config.DefaultQueue == saved.DefaultQueue &&
-		maps.EqualFunc(c.groups.interrupted, saved.InterruptedPools, time.Time.Equal) &&
-		slices.Equal(c.rejections.saved(), saved.Rejections)
+func (m *memories) isSaved(saved SavedState, now time.Time) bool {
+	sameTemplate := func(x, y ObservedNodeTemplate) bool { return x.equal(y) && x.ObservedAt.Equal(y.ObservedAt) }
+	return maps.EqualFunc(m.groupHistory.templates, saved.NodeTemplates, sameTemplate) &&
+		maps.EqualFunc(m.groupHistory.interrupted, saved.InterruptedPools, time.Time.Equal) &&
+		maps.EqualFunc(m.records.savedGangs(now), saved.Gangs, SavedGang.equal) &&
+		maps.EqualFunc(m.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
+		m.runs.isSaved(saved.Series, now) &&
+		slices.Equal(m.faults.saved(), saved.Rejections)
 }

@@ -17,8 +17,6 @@ import (
 // gpuMemoryLabel is the memory of one GPU of a node in MiB. GPU Feature Discovery sets it.
 const gpuMemoryLabel = "nvidia.com/gpu.memory"
 
-func (c *Cache) systemNamespace() string { return c.config.LeaderElection.Namespace }
-
 // readSharing sets what the object says of shared GPUs.
 func (p *pod) readSharing(systemNamespace string) {
 	p.heldGPU = sharing.HeldGroup(p.object, systemNamespace)
@@ -50,15 +48,15 @@ func validateSharing(g *snapshot.Gang) {
 
 // setSharedGPUs adds what a pod requests of shared GPUs. Of its memory, a pending pod uses the part that it is of the
 // smallest GPU: that is the most which its queue may have to provide.
-func (b *builder) setSharedGPUs(p *snapshot.Pod, r sharing.Request) {
+func (c *gpuCache) setSharedGPUs(p *snapshot.Pod, r sharing.Request) {
 	if r.GPUs == 0 {
 		return
 	}
 	part := r.MilliGPU
 	if r.Memory > 0 {
-		ofGPU := b.cache.nodes.leastGPUMemory
-		if node := b.cache.nodes.byName[p.Node]; node != nil {
-			ofGPU = b.cache.gpuMemoryOf(node, b.cache.groups.memberOf(node).group)
+		ofGPU := c.leastMemory
+		if node := c.nodes.byName[p.Node]; node != nil {
+			ofGPU = c.gpuMemoryOf(node, c.groups.memberOf(node).group)
 		}
 		part = snapshot.PartOfGPU(r.Memory, ofGPU)
 	}
@@ -73,16 +71,16 @@ func (b *builder) setSharedGPUs(p *snapshot.Pod, r sharing.Request) {
 }
 
 // gpuGroupsOf returns the groups of the shared GPUs that a pod has, or is getting.
-func (c *Cache) gpuGroupsOf(p *pod) []string {
+func (a *assumptions) gpuGroupsOf(p *pod) []string {
 	switch groups := p.object.Annotations[v1alpha1.GPUGroupsAnnotation]; {
 	case p.sharedGPUs.GPUs == 0:
 		return nil
 	case p.object.Spec.NodeName == "":
-		return c.pods.assumedGPUs[p.object.UID]
+		return a.byPod[p.object.UID].gpuGroups
 	case groups != "":
 		return strings.SplitN(groups, ",", p.sharedGPUs.GPUs)
 	}
-	return c.reservedGroupsOf(p)
+	return a.pods.reservedGroupsOf(p)
 }
 
 // checkHolders returns the pods of a node with corrected holders of shared GPUs: one without pods that share its GPU
@@ -121,7 +119,7 @@ func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, star
 }
 
 // GPUPortion returns the part of each shared GPU that a pod gets on a node, such as "0.50".
-func (c *Cache) GPUPortion(pod types.UID, node string) string {
+func (c *gpuCache) GPUPortion(pod types.UID, node string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p, n := c.pods.sharing[pod], c.nodes.byName[node]
@@ -136,10 +134,10 @@ func (c *Cache) GPUPortion(pod types.UID, node string) string {
 }
 
 // HasGPUHolder reports whether a pod holds a shared GPU.
-func (c *Cache) HasGPUHolder(group string) bool {
+func (c *podCache) HasGPUHolder(group string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, p := range c.pods.sharing {
+	for _, p := range c.sharing {
 		if p.heldGPU == group {
 			return true
 		}
@@ -148,18 +146,18 @@ func (c *Cache) HasGPUHolder(group string) bool {
 }
 
 // UnusedGPUHolders returns the pods that hold GPUs which no pod shares any more.
-func (c *Cache) UnusedGPUHolders() (holders []*corev1.Pod) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (a *assumptions) UnusedGPUHolders() (holders []*corev1.Pod) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	used := map[string]bool{}
-	for _, p := range c.pods.sharing {
-		for _, group := range slices.Concat(c.gpuGroupsOf(p), c.reservedGroupsOf(p)) {
+	for _, p := range a.pods.sharing {
+		for _, group := range slices.Concat(a.gpuGroupsOf(p), a.pods.reservedGroupsOf(p)) {
 			used[group] = true
 		}
 	}
-	for _, p := range c.pods.sharing {
+	for _, p := range a.pods.sharing {
 		if p.heldGPU != "" && !used[p.heldGPU] && p.object.DeletionTimestamp == nil &&
-			c.pods.removals[p.object.UID] == notRemoved {
+			a.byPod[p.object.UID].removal == notRemoved {
 			holders = append(holders, p.object)
 		}
 	}
@@ -168,8 +166,8 @@ func (c *Cache) UnusedGPUHolders() (holders []*corev1.Pod) {
 
 // gpuMemoryOf returns the memory of one GPU of a node in bytes, 0 if it is unknown. group is the node group of the
 // node.
-func (c *Cache) gpuMemoryOf(node *corev1.Node, group string) int64 {
-	report := c.gpuNodes.byName[node.Name]
+func (c *gpuCache) gpuMemoryOf(node *corev1.Node, group string) int64 {
+	report := c.reports[node.Name]
 	if report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
 		return report.GPUs[0].Memory.Value()
 	}
@@ -179,14 +177,14 @@ func (c *Cache) gpuMemoryOf(node *corev1.Node, group string) int64 {
 	return c.groups.observed[group].Template.GPUMemory
 }
 
-// updateLeastGPUMemory finds the smallest GPU of nodes and node groups. All gangs may have pods that request a part of
+// updateLeastMemory finds the smallest GPU of nodes and node groups. All gangs may have pods that request a part of
 // it.
-func (c *Cache) updateLeastGPUMemory() {
-	if !c.nodes.gpuMemoryChanged && len(c.nodes.joined) == 0 {
+func (c *gpuCache) updateLeastMemory() {
+	if !c.stale.gpuMemory && len(c.stale.joinedNodes) == 0 {
 		return
 	}
-	least, nodes := c.nodes.leastGPUMemory, slices.Values(c.nodes.joined)
-	if c.nodes.gpuMemoryChanged {
+	least, nodes := c.leastMemory, slices.Values(c.stale.joinedNodes)
+	if c.stale.gpuMemory {
 		least, nodes = 0, maps.Values(c.nodes.byName)
 	}
 	add := func(memory int64) {
@@ -200,9 +198,8 @@ func (c *Cache) updateLeastGPUMemory() {
 	for _, g := range c.groups.observed {
 		add(g.Template.GPUMemory)
 	}
-	c.nodes.gpuMemoryChanged, c.nodes.joined = false, nil
-	if least != c.nodes.leastGPUMemory {
-		c.nodes.leastGPUMemory, c.stale.all = least, true
+	if least != c.leastMemory {
+		c.leastMemory, c.stale.all = least, true
 	}
 	for _, p := range c.pods.sharing {
 		if p.sharedGPUs.Memory > 0 {

@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 const (
@@ -32,12 +34,12 @@ type deletedPod struct {
 
 // observeDeletion counts a pod that was deleted although it had not finished. One that capmgr removed does not count.
 func (c *Cache) observeDeletion(deleted *corev1.Pod) {
-	p := c.pods.byUID[deleted.UID]
-	if p == nil || !p.ours || c.pods.removals[deleted.UID] != notRemoved {
+	p := c.podCache.byUID[deleted.UID]
+	if p == nil || !p.ours || c.assumptions.byPod[deleted.UID].removal != notRemoved {
 		return
 	}
 	started := startedAt(p.object)
-	if started.IsZero() && c.pods.assumedNodes[deleted.UID] == "" {
+	if started.IsZero() && c.assumptions.byPod[deleted.UID].node == "" {
 		return // it was never bound
 	}
 	d := deletedPod{namespace: deleted.Namespace, started: started}
@@ -45,27 +47,26 @@ func (c *Cache) observeDeletion(deleted *corev1.Pod) {
 		d.deleted = deleted.DeletionTimestamp.Add(
 			-time.Duration(ptr.Deref(deleted.DeletionGracePeriodSeconds, 0)) * time.Second)
 	}
-	c.shortLived.pending = append(c.shortLived.pending, d)
+	c.history.shortLived.pending = append(c.history.shortLived.pending, d)
 }
 
-// addShortLivedPods adds the new deletions, and forgets old ones.
-func (b *builder) addShortLivedPods() {
-	history := &b.cache.shortLived
-	for _, p := range history.pending {
+// addTo adds the new deletions, and forgets old ones.
+func (h *shortLivedPods) addTo(snap *snapshot.Snapshot) {
+	for _, p := range h.pending {
 		if p.deleted.IsZero() {
-			p.deleted = b.snapshot.Now
+			p.deleted = snap.Now
 		}
 		if p.started.IsZero() || p.deleted.Sub(p.started) < shortLife {
-			history.byNamespace[p.namespace] = append(history.byNamespace[p.namespace], b.snapshot.Now)
+			h.byNamespace[p.namespace] = append(h.byNamespace[p.namespace], snap.Now)
 		}
 	}
-	history.pending = nil
-	for namespace, deleted := range history.byNamespace {
-		first, _ := slices.BinarySearchFunc(deleted, b.snapshot.Now.Add(-shortLivedKeptFor), time.Time.Compare)
-		history.byNamespace[namespace] = deleted[first:]
+	h.pending = nil
+	for namespace, deleted := range h.byNamespace {
+		first, _ := slices.BinarySearchFunc(deleted, snap.Now.Add(-shortLivedKeptFor), time.Time.Compare)
+		h.byNamespace[namespace] = deleted[first:]
 		if first == len(deleted) {
-			delete(history.byNamespace, namespace)
+			delete(h.byNamespace, namespace)
 		}
 	}
-	b.snapshot.ShortLivedPods = maps.Clone(history.byNamespace)
+	snap.ShortLivedPods = maps.Clone(h.byNamespace)
 }

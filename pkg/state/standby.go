@@ -10,35 +10,24 @@ import "time"
 func (c *Cache) Prune(now time.Time) (standby bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.restored {
+	if c.isLeader {
 		return false
 	}
-	c.rejections.pending = nil // Only a decision consumes them, and the leader has its own copy.
+	c.history.faults.pending = nil // Only a decision consumes them, and the leader has its own copy.
 	c.advance(now)
 	return true
 }
 
-// leaveStandby discards the timers and histories that Prune has built up, so that the next snapshot is the same as if
-// it were the first one. Objects and the statuses of Ray heads stay.
+// leaveStandby discards the history that Prune has built up, so that the next snapshot is the same as if it were the
+// first one. Objects and the statuses of Ray heads stay.
 //
 // A standby sees objects change, but not why. It takes an eviction for a deletion by the user and a preempted run for a
 // complete one, and it never learns that the leader has accepted the new labels of a gang. None of that may override
 // the saved state, or fill in for an entry that the leader has removed from it.
 func (c *Cache) leaveStandby() {
-	c.restored = true
-	c.gangs, c.runs, c.shortLived = newGangRecords(c.tracker, &c.last), newRunHistory(), newShortLivedPods()
-	c.relocations = nil
-	c.queueHistory, c.rejections = queueHistory{}, rejectionHistory{}
-	c.buffers.starts, c.purchases.arrivedNodes = nil, nil
-	clear(c.groups.templates)
-	clear(c.groups.interrupted)
-	clear(c.groups.bootTimes)
-	clear(c.gpuNodes.unusedSince)
-	clear(c.nodes.boots)
-	clear(c.nodes.idleSince)
-	c.nodes.complete = false
-
-	// Histories also start from the differences to the last snapshot. The gangs in c.last.workloads stay until the next
+	c.isLeader = true
+	c.history.reset()
+	// The history also grows from the differences to the last snapshot. The workloads keep their gangs until the next
 	// snapshot replaces them, because Heads would otherwise drop the status of every head in the meantime.
-	c.current, c.last.gangs, c.last.nodes, c.last.byInstance = nil, nil, nil, nil
+	c.lastSnapshot.forget()
 }

@@ -55,16 +55,16 @@ func (c *Cache) fireTimers(now time.Time) {
 	for _, t := range c.timers.PopDue(now) {
 		switch t.kind {
 		case forGang:
-			switch g := c.last.gang(t.owner); {
+			switch g := c.lastSnapshot.gang(t.owner); {
 			case g != nil:
-				c.markOwner(types.UID(g.UID))
+				c.podCache.markOwner(types.UID(g.UID))
 			case c.stale.all: // The record may have been restored, and this snapshot is the first one with its gang.
 				c.fireAtOnce(t)
 			default:
-				c.gangs.forget(snapshot.GangID(t.owner))
+				c.history.records.forget(snapshot.GangID(t.owner))
 			}
 		case forPod, forHead:
-			c.markOwner(types.UID(t.owner))
+			c.podCache.markOwner(types.UID(t.owner))
 		case forNode, forRefusedBind:
 			c.markNode(t.owner)
 		}

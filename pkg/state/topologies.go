@@ -15,12 +15,23 @@ type topology struct {
 	aliases []string // "" for a level without one
 }
 
+// topologyCache holds the Topologies.
+type topologyCache struct {
+	*tracker
+
+	byName map[string]topology
+}
+
+func newTopologyCache(t *tracker) *topologyCache {
+	return &topologyCache{tracker: t, byName: map[string]topology{}}
+}
+
 // Topologies returns the event handler for Topologies.
-func (c *Cache) Topologies() cache.ResourceEventHandler {
+func (c *topologyCache) Topologies() cache.ResourceEventHandler {
 	return handler(func(o *unstructured.Unstructured) {
-		c.changeAll(func() { c.nodes.topologies[o.GetName()] = readTopology(o) })
+		c.changeAll(func() { c.byName[o.GetName()] = readTopology(o) })
 	}, func(o *unstructured.Unstructured) {
-		c.changeAll(func() { delete(c.nodes.topologies, o.GetName()) })
+		c.changeAll(func() { delete(c.byName, o.GetName()) })
 	})
 }
 

@@ -32,7 +32,7 @@ func topologyOf(subgroup string, annotations map[string]string) *snapshot.Topolo
 
 // setTopology completes the constraints that the builder of a gang has set, and adds those of pod templates.
 // Afterwards, either no pod has one, or all have one below the same root, and pods of a subgroup share theirs.
-func (b *builder) setTopology(g *snapshot.Gang) {
+func (b *gangBuilder) setTopology(g *snapshot.Gang) {
 	constrained := g.Topology != nil
 	for p := range podsAndTemplates(g) {
 		if p.Topology == nil && p.Object != nil {
@@ -43,7 +43,7 @@ func (b *builder) setTopology(g *snapshot.Gang) {
 	if !constrained {
 		return
 	}
-	tree := constraintTree{topologies: b.cache.nodes.topologies, bySubgroup: map[string]*snapshot.TopologyConstraint{}}
+	tree := constraintTree{topologies: b.topologies.byName, bySubgroup: map[string]*snapshot.TopologyConstraint{}}
 	tree.setRoot(g)
 	for p := range podsAndTemplates(g) {
 		if p.Group == ray.SubmitterGroup {

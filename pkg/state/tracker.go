@@ -3,6 +3,7 @@ package state
 import (
 	"sync"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/util/deadline"
@@ -30,6 +31,9 @@ type staleSet struct {
 	allNodes  bool
 	workloads map[types.UID]bool
 	nodes     map[string]bool
+
+	gpuMemory   bool           // The memory of the smallest GPU must be recomputed from all nodes.
+	joinedNodes []*corev1.Node // These new nodes may have a smaller GPU.
 }
 
 // newStaleSet returns an empty set. Each snapshot starts a new one, because a cleared map keeps the size that it had

@@ -11,15 +11,15 @@ const unreadableWorkload = "an internal error occurred when capmgr read its work
 
 // guardedGangsOf is convertGangs for a snapshot that must be completed even if one workload causes a panic. Each pod of
 // that workload then becomes an invalid gang: a pending one says why it waits, and a running one keeps its place.
-func (b *builder) guardedGangsOf(root types.UID) (gangs []*snapshot.Gang) {
+func (b *gangBuilder) guardedGangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	if guard.Do("read the workload with UID "+string(root), func() { gangs = b.convertGangs(root) }) {
 		return gangs
 	}
-	b.cache.gangs.recheckUnpublished()
-	for _, cached := range b.podsOf(root) {
+	b.records.recheckUnpublished()
+	for _, cached := range b.index.podsOf(root) {
 		guard.Do("read the pod "+cached.object.Namespace+"/"+cached.object.Name, func() {
-			p := b.snapshotPod(cached)
-			b.cache.last.publishPod(cached, p)
+			p := b.convert.snapshotPod(cached)
+			b.last.publishPod(cached, p)
 			if cached.ours {
 				g := b.podGang(p, nil)
 				g.Invalid = unreadableWorkload

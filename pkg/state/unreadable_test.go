@@ -42,7 +42,7 @@ func TestPanicInConversionExcludesOneWorkload(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("why gangs are invalid (-want +got):\n%s", diff)
 	}
-	if pods := c.last.podsOnNode["node"]; len(pods) != 1 {
+	if pods := c.lastSnapshot.podsOnNode["node"]; len(pods) != 1 {
 		t.Errorf("the node has %d pods, want the running one", len(pods))
 	}
 }

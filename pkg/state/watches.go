@@ -4,12 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/cache"
-
-	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
 // Any kind can own pods. The Cache notes those that owner references name, and an informer is started for each one. So
@@ -46,32 +41,32 @@ func newWatches() watches {
 
 // NeededKinds returns a channel that delivers a value when kinds have become Needed. From this call on, pods wait until
 // SetWatchState is called for the kinds of their owners.
-func (c *Cache) NeededKinds() <-chan struct{} {
+func (c *ownerCache) NeededKinds() <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.owners.needed == nil {
-		c.owners.needed = make(chan struct{}, 1)
+	if c.needed == nil {
+		c.needed = make(chan struct{}, 1)
 	}
-	return c.owners.needed
+	return c.needed
 }
 
 // need notes that an object has named a kind.
-func (c *Cache) need(kind schema.GroupKind) {
-	if c.owners.needed != nil && !kind.Empty() && c.owners.states[kind] == 0 {
+func (c *ownerCache) need(kind schema.GroupKind) {
+	if c.needed != nil && !kind.Empty() && c.states[kind] == 0 {
 		c.setWatchState(kind, Needed)
 	}
 }
 
 // awaits reports whether a missing object of a kind is going to be delivered, if it exists.
-func (c *Cache) awaits(kind schema.GroupKind) bool {
-	return c.owners.states[kind] == Needed || c.owners.states[kind] == Watched
+func (c *ownerCache) awaits(kind schema.GroupKind) bool {
+	return c.states[kind] == Needed || c.states[kind] == Watched
 }
 
 // KindsIn returns the kinds in a state, by name.
-func (c *Cache) KindsIn(state WatchState) (found []schema.GroupKind) {
+func (c *ownerCache) KindsIn(state WatchState) (found []schema.GroupKind) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for kind, s := range c.owners.states {
+	for kind, s := range c.states {
 		if s == state {
 			found = append(found, kind)
 		}
@@ -80,56 +75,12 @@ func (c *Cache) KindsIn(state WatchState) (found []schema.GroupKind) {
 	return found
 }
 
-// SetWatchState records what has become of the informer of a kind.
-func (c *Cache) SetWatchState(kind schema.GroupKind, state WatchState) {
-	c.changeIf(func() bool {
-		awaited := c.awaits(kind)
-		c.setWatchState(kind, state)
-		if awaited == c.awaits(kind) {
-			return false
-		}
-		c.stale.all = true
-		for _, p := range c.pods.byUID {
-			if p.namesKAIGroup() {
-				c.regroup(p)
-			}
-		}
-		return true
-	})
-}
-
-func (c *Cache) setWatchState(kind schema.GroupKind, state WatchState) {
-	c.owners.states[kind] = state
+func (c *ownerCache) setWatchState(kind schema.GroupKind, state WatchState) {
+	c.states[kind] = state
 	if state == Needed {
 		select {
-		case c.owners.needed <- struct{}{}:
+		case c.needed <- struct{}{}:
 		default:
 		}
 	}
-}
-
-// Kinds returns the built-in and configured kinds of workloads.
-func (c *Cache) Kinds() kinds.Table { return c.owners.table }
-
-// Objects returns the event handler for owners of any kind without a handler of its own, and for KAI's PodGroups.
-func (c *Cache) Objects() cache.ResourceEventHandler {
-	return handler(func(u *unstructured.Unstructured) {
-		o := newOwner(u.GroupVersionKind(), u)
-		o.layout, o.end = c.owners.table.Read(u), c.owners.table.End(u)
-		c.changeIf(func() bool {
-			if o.kind == kinds.PodGroup {
-				return c.setKAIGroup(o)
-			}
-			delete(c.owners.deleted, u.GetUID()) // its informer was replaced
-			return c.setOwner(o)
-		})
-	}, func(u *unstructured.Unstructured) {
-		c.change(func() {
-			if u.GroupVersionKind().GroupKind() == kinds.PodGroup {
-				c.removeKAIGroup(types.NamespacedName{Namespace: u.GetNamespace(), Name: u.GetName()})
-				return
-			}
-			c.deleteOwner(u.GetUID())
-		})
-	})
 }

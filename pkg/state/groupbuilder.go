@@ -1,0 +1,227 @@
+package state
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// groupBuilder converts the node groups, with their instances, templates and launch failures.
+type groupBuilder struct {
+	*settings
+	snapshot     *snapshot.Snapshot
+	requests     []*v1alpha1.CapacityRequest // See readRequests.
+	groups       *cloudCache
+	purchases    *purchaseCache
+	gpus         *gpuCache
+	groupHistory *groupHistory
+	nodeHistory  *nodeHistory
+
+	launchFailures map[launchScope]snapshot.LaunchFailure
+}
+
+// addNodeGroups adds the configured node groups with what the cloud lists of them.
+func (b *groupBuilder) addNodeGroups() {
+	b.findLaunchFailures()
+	b.groupHistory.observeBootTimes(b.requests)
+	b.groups.listed.expire(b.snapshot.Now)
+	for k := range b.config.NodeGroups {
+		config := &b.config.NodeGroups[k]
+		g := &snapshot.NodeGroup{
+			Name:             config.Name,
+			Provider:         string(config.Provider),
+			Zone:             config.Zone,
+			Min:              int(config.MinNodes),
+			ProviderTraits:   providerTraits[config.Provider],
+			ExpectedBootTime: config.ExpectedBootTime.Duration,
+			ProvisionTimeout: config.ProvisionTimeout.Duration,
+		}
+		if config.MaxNodes != nil {
+			g.Max = int(*config.MaxNodes)
+		}
+		if config.ScaleDownAfterIdle != nil {
+			g.ScaleDownAfterIdle = config.ScaleDownAfterIdle.Duration
+		}
+		switch observed, known := b.groups.observed[config.Name]; {
+		case !known:
+			g.ObservationError = "the cloud has not been read yet"
+		case observed.Err != nil:
+			g.ObservationError = observed.Err.Error()
+		default:
+			b.setObserved(g, config, observed)
+		}
+		g.LaunchFailures = b.launchFailuresOf(g)
+		b.groupHistory.setBootTime(g)
+		b.snapshot.NodeGroups = append(b.snapshot.NodeGroups, g)
+	}
+	slices.SortFunc(b.snapshot.NodeGroups, func(x, y *snapshot.NodeGroup) int { return cmp.Compare(x.Name, y.Name) })
+}
+
+// observeNodes learns from the nodes of the snapshot what new nodes will offer, and where instances are interrupted.
+func (b *groupBuilder) observeNodes(changed []*snapshot.Node) {
+	b.markInterruptedGroups(changed)
+	if len(changed) > 0 {
+		b.observeNodeTemplates()
+	}
+}
+
+// setObserved sets what the cloud lists of a group.
+func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
+	g.InstanceType, g.CapacityType = observed.InstanceType, observed.CapacityType
+	g.Zone = cmp.Or(config.Zone, observed.Zone)
+	g.PlacementGroup = observed.PlacementGroup
+	g.Desired, g.Updating = observed.Desired, observed.Updating
+	g.MaxIsOfCloud = observed.Max < g.Max
+	g.Min, g.Max = max(g.Min, observed.Min), min(g.Max, observed.Max)
+	g.Price = snapshot.Dollars(math.Round(observed.PricePerHour * 1e6))
+	if config.HourlyPrice != nil {
+		g.Price = snapshot.Dollars(config.HourlyPrice.Micros())
+	}
+	g.PriceUnknown = g.Price == 0 && config.HourlyPrice == nil
+	buyers := map[string]string{} // queues by CapacityRequest
+	for _, r := range b.requests {
+		buyers[r.Namespace+"/"+r.Name] = r.Spec.Queue
+	}
+	g.Instances = slices.Grow(g.Instances, len(observed.Instances))
+	for _, i := range b.groups.sortedInstances[g.Name] {
+		g.Instances = append(g.Instances, snapshot.Instance{
+			ID:       i.ID,
+			Zone:     i.Zone,
+			State:    b.instanceState(i),
+			Launched: i.Launched,
+			OrphanOf: b.orphanOf(i),
+			Queue:    buyers[i.CapacityRequest],
+		})
+	}
+	if !g.HidesInstances {
+		b.addUnlistedInstances(g)
+	}
+	if len(g.Instances) > len(observed.Instances) {
+		slices.SortFunc(g.Instances, func(x, y snapshot.Instance) int { return cmp.Compare(x.ID, y.ID) })
+	}
+	g.Template = b.newTemplate(g, config, observed, b.observedTemplate(config.Name, observed.LaunchVersion))
+	b.setReservations(g, observed)
+	b.addZones(g, config, observed)
+}
+
+// addZones adds what differs between the zones of a group that has several.
+func (b *groupBuilder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
+	if g.Zone != "" {
+		return
+	}
+	for _, zone := range observed.Zones {
+		in := *g
+		in.Zone = zone
+		template := b.newTemplate(&in, config, observed, b.observedTemplate(g.Name, observed.LaunchVersion))
+		template.DrainAt = g.Template.DrainAt
+		g.Zones = append(g.Zones, snapshot.GroupZone{
+			Name:           zone,
+			Template:       template.Named(template.Name+"-"+zone, ""),
+			LaunchFailures: b.launchFailuresOf(&in),
+		})
+	}
+}
+
+func (b *groupBuilder) instanceState(i cloud.Instance) snapshot.InstanceState {
+	switch {
+	case i.Terminating:
+		return snapshot.InstanceTerminating
+	case b.purchases.releasing[i.ID]:
+		return snapshot.InstanceReleasing
+	case i.InService:
+		return snapshot.InstanceRunning
+	}
+	return snapshot.InstancePending
+}
+
+// orphanOf returns the CapacityRequest that an instance is tagged with if it does not stand for the instance: it was
+// deleted with its owner, or all instances of the failed launch had been terminated before this one was listed. An
+// orphan that has registered is an ordinary node; nothing waits for one that has not.
+func (b *groupBuilder) orphanOf(i cloud.Instance) string {
+	namespace, name, tagged := strings.Cut(i.CapacityRequest, "/")
+	if !tagged {
+		return ""
+	}
+	r := b.purchases.requests[types.NamespacedName{Namespace: namespace, Name: name}]
+	if r == nil || launchFailed(r) && isTrue(r, v1alpha1.ConditionReleased) {
+		return i.CapacityRequest
+	}
+	return ""
+}
+
+// addUnlistedInstances adds the instances that the status of a request names and the cloud does not list yet, if no
+// request counts them. They cost from the first second on.
+func (b *groupBuilder) addUnlistedInstances(g *snapshot.NodeGroup) {
+	for _, r := range b.requests {
+		launched, state, counts := b.unlistedState(r)
+		if !counts {
+			continue
+		}
+		for _, id := range statusInstances(r, g.Name) {
+			// An instance that was listed before has been terminated.
+			if !b.groups.listed.has(id) && g.Instance(id) == nil {
+				g.Instances = append(g.Instances, snapshot.Instance{
+					ID:       id,
+					Zone:     g.Zone,
+					State:    state,
+					Launched: launched,
+				})
+			}
+		}
+	}
+}
+
+// unlistedState returns the state of the instances of a request that are not listed. They count if the launch has
+// failed and they have not been terminated, or if the request was closed or deleted shortly after the launch.
+func (b *groupBuilder) unlistedState(
+	r *v1alpha1.CapacityRequest,
+) (launched time.Time, state snapshot.InstanceState, counts bool) {
+	if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); c != nil && launchFailed(r) {
+		return c.LastTransitionTime.Time, snapshot.InstanceReleasing, !isTrue(r, v1alpha1.ConditionReleased)
+	}
+	c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
+	if c == nil { // closed while a launch was pending
+		c = meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)
+	}
+	if c == nil || c.Status != metav1.ConditionTrue ||
+		b.snapshot.Now.Sub(c.LastTransitionTime.Time) > b.snapshot.ListingDelay() {
+		return launched, state, false
+	}
+	return c.LastTransitionTime.Time, snapshot.InstancePending, isClosed(r) || !b.purchases.exists(r)
+}
+
+// setReservations adds the reservations of a group that have not ended, and marks their instances.
+func (b *groupBuilder) setReservations(g *snapshot.NodeGroup, observed cloud.NodeGroup) {
+	for _, r := range observed.Reservations {
+		if !r.End.IsZero() && !b.snapshot.Now.Before(r.End) {
+			continue
+		}
+		drainAt := drainBefore(r.ReclaimAt)
+		g.Reservations = append(g.Reservations,
+			snapshot.CapacityReservation{
+				ID:        r.ID,
+				Zone:      r.Zone,
+				Available: r.Available,
+				Start:     r.Start,
+				DrainAt:   drainAt,
+			})
+		if g.OnlyReserved() && drainAt.After(g.Template.DrainAt) {
+			g.Template.DrainAt = drainAt
+		}
+		for _, i := range observed.Instances {
+			if i.Reservation == r.ID {
+				g.Instance(i.ID).Reserved = true
+			}
+		}
+	}
+}

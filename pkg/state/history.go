@@ -1,0 +1,72 @@
+package state
+
+import (
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// history holds what no object says: what the cache has concluded from comparing snapshots, and what the executor and
+// earlier decisions have told it.
+type history struct {
+	*tracker
+	last *lastSnapshot
+	pods *podCache
+
+	memories
+}
+
+// memories is the state of history. A standby replaces it as a whole when it becomes the leader, so a new field needs
+// no code for that.
+type memories struct {
+	records      *gangRecords
+	relocations  relocations
+	runs         runHistory
+	recentStarts recentStarts
+	shortLived   shortLivedPods
+	queueHistory queueHistory
+	nodeHistory  nodeHistory
+	groupHistory groupHistory
+	faults       faultHistory
+	// unusedGPUs says for running pods since when they have not used their GPUs.
+	unusedGPUs map[types.UID]time.Time
+}
+
+func newHistory(t *tracker, last *lastSnapshot, pods *podCache) *history {
+	h := &history{tracker: t, last: last, pods: pods}
+	h.reset()
+	return h
+}
+
+// reset forgets everything.
+func (h *history) reset() {
+	h.memories = memories{
+		records:      newGangRecords(h.tracker, h.last),
+		runs:         newRunHistory(),
+		shortLived:   newShortLivedPods(),
+		nodeHistory:  newNodeHistory(),
+		groupHistory: newGroupHistory(),
+		unusedGPUs:   map[types.UID]time.Time{},
+	}
+}
+
+// forgetPod drops the history of a pod that has finished or was deleted.
+func (h *history) forgetPod(uid types.UID) {
+	delete(h.unusedGPUs, uid)
+	h.timers.Remove(podTimer(uid))
+}
+
+// groupHistory holds what has been observed about the nodes of each node group. It outlasts these nodes.
+type groupHistory struct {
+	templates   map[string]ObservedNodeTemplate
+	bootTimes   map[string][]bootTime // Oldest first.
+	interrupted map[string]time.Time  // See SavedState.InterruptedPools.
+}
+
+func newGroupHistory() groupHistory {
+	return groupHistory{
+		templates:   map[string]ObservedNodeTemplate{},
+		bootTimes:   map[string][]bootTime{},
+		interrupted: map[string]time.Time{},
+	}
+}

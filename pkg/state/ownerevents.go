@@ -1,0 +1,210 @@
+package state
+
+import (
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/cache"
+
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
+)
+
+// Owners returns the event handler for DaemonSets, Deployments, ReplicaSets or StatefulSets. Their metadata is enough.
+func (t *workloadTree) Owners(kind string) cache.ResourceEventHandler {
+	return handler(func(o metav1.Object) {
+		owner := newOwner(appsv1.SchemeGroupVersion.WithKind(kind), o)
+		t.changeIf(func() bool { return t.setOwner(owner) })
+	}, func(o metav1.Object) {
+		t.change(func() { t.deleteOwner(o.GetUID()) })
+	})
+}
+
+// Jobs returns the event handler for batch Jobs.
+func (t *workloadTree) Jobs() cache.ResourceEventHandler {
+	return handler(func(j *batchv1.Job) {
+		t.change(func() { t.setJob(j) })
+	}, func(j *batchv1.Job) {
+		t.change(func() { keepDeleted(t, t.owners.jobs, j.DeepCopy(), func() { t.removeJob(j) }) })
+	})
+}
+
+// RayClusters returns the event handler for RayClusters.
+func (t *workloadTree) RayClusters() cache.ResourceEventHandler {
+	return handler(func(rc *rayv1.RayCluster) {
+		t.changeIf(func() bool { return t.ray.setCluster(rc) })
+	}, func(rc *rayv1.RayCluster) {
+		t.change(func() { keepDeleted(t, t.ray.clusters, rc.DeepCopy(), func() { t.ray.removeCluster(rc) }) })
+	})
+}
+
+// RayJobs returns the event handler for RayJobs.
+func (t *workloadTree) RayJobs() cache.ResourceEventHandler {
+	return handler(func(j *rayv1.RayJob) {
+		t.change(func() { t.ray.setRayJob(j) })
+	}, func(j *rayv1.RayJob) {
+		t.change(func() { keepDeleted(t, t.ray.jobs, j.DeepCopy(), func() { t.ray.removeRayJob(j) }) })
+	})
+}
+
+// Objects returns the event handler for owners of any kind without a handler of its own, and for KAI's PodGroups.
+func (t *workloadTree) Objects() cache.ResourceEventHandler {
+	return handler(func(u *unstructured.Unstructured) {
+		o := newOwner(u.GroupVersionKind(), u)
+		o.layout, o.end = t.kinds.Read(u), t.kinds.End(u)
+		t.changeIf(func() bool {
+			if o.kind == kinds.PodGroup {
+				return t.podGroups.setKAIGroup(o)
+			}
+			delete(t.deleted, u.GetUID()) // its informer was replaced
+			return t.setOwner(o)
+		})
+	}, func(u *unstructured.Unstructured) {
+		t.change(func() {
+			if u.GroupVersionKind().GroupKind() == kinds.PodGroup {
+				t.podGroups.removeKAIGroup(types.NamespacedName{Namespace: u.GetNamespace(), Name: u.GetName()})
+				return
+			}
+			t.deleteOwner(u.GetUID())
+		})
+	})
+}
+
+// SetWatchState records what has become of the informer of a kind.
+func (t *workloadTree) SetWatchState(kind schema.GroupKind, state WatchState) {
+	t.changeIf(func() bool {
+		awaited := t.owners.awaits(kind)
+		t.owners.setWatchState(kind, state)
+		if awaited == t.owners.awaits(kind) {
+			return false
+		}
+		t.stale.all = true
+		for _, p := range t.pods.byUID {
+			if p.namesKAIGroup() {
+				t.podGroups.regroup(p)
+			}
+		}
+		return true
+	})
+}
+
+// setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
+// a Deployment changes with each of them.
+func (t *workloadTree) setOwner(o *owner) bool {
+	uid := types.UID(o.ref.UID)
+	changed := !o.equals(t.owners.byUID[uid])
+	if changed {
+		t.markChangedOwner(o)
+	}
+	t.owners.byUID[uid] = o
+	t.owners.need(o.controller.kind)
+	if changed && o.kind == daemonSetKind { // its pods may have arrived first
+		for _, p := range t.pods.byNamespace[o.ref.Namespace] {
+			if p.owner == uid {
+				t.markPod(p)
+			}
+		}
+	}
+	return changed
+}
+
+// markChangedOwner is called before an owner is changed, because its workloads may get another root.
+func (t *workloadTree) markChangedOwner(o *owner) {
+	uid := types.UID(o.ref.UID)
+	t.markWorkload(uid)
+	if old := t.owners.byUID[uid]; old != nil && old.controller.uid != "" {
+		t.markWorkload(t.rootOf(uid))
+	}
+	t.podGroups.noteChangedOwner(o)
+	if t.ray.ownerKinds[o.kind] {
+		t.ray.markRayObjects(o.ref.Namespace)
+	}
+}
+
+func (t *workloadTree) removeOwner(uid types.UID) {
+	if o := t.owners.byUID[uid]; o != nil {
+		t.markChangedOwner(o)
+	}
+	delete(t.owners.byUID, uid)
+}
+
+// deleteOwner removes an owner when it has no pods any more.
+func (t *workloadTree) deleteOwner(uid types.UID) {
+	o := t.owners.byUID[uid]
+	if o == nil || !t.hasPods(uid) {
+		t.removeOwner(uid)
+		return
+	}
+	deleted := *o
+	deleted.deleted = true
+	t.setOwner(&deleted)
+	t.deleted[uid] = func() { t.removeOwner(uid) }
+}
+
+// setJob adds or replaces a batch Job.
+func (t *workloadTree) setJob(j *batchv1.Job) {
+	o := newOwner(jobKind.WithVersion("v1"), j)
+	o.end, o.survivesEvictions = endOfJob(j), survivesEvictions(j)
+	t.setOwner(o)
+	t.owners.jobs[j.UID] = j
+	t.markWorkload(j.UID)
+	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
+		t.ray.submittersByJob.add(rayJob, j.UID)
+	}
+}
+
+func (t *workloadTree) removeJob(j *batchv1.Job) {
+	t.removeOwner(j.UID)
+	delete(t.owners.jobs, j.UID)
+	t.markWorkload(j.UID)
+	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
+		t.ray.submittersByJob.remove(rayJob, j.UID)
+	}
+}
+
+// keepDeleted keeps a copy of a deleted owner for as long as it has pods, and then removes it. The garbage collector
+// deletes the pods some time after their owner. Until then they run and use the quota of their queue, so the cache
+// treats the owner as one that is being deleted.
+func keepDeleted[T metav1.Object](t *workloadTree, owners map[types.UID]T, o T, remove func()) {
+	if !t.hasPods(o.GetUID()) {
+		remove()
+		return
+	}
+	if o.GetDeletionTimestamp() == nil {
+		now := metav1.Now()
+		o.SetDeletionTimestamp(&now)
+	}
+	owners[o.GetUID()] = o
+	t.markWorkload(o.GetUID())
+	t.deleted[o.GetUID()] = remove
+}
+
+// hasPods reports whether an owner has pods, or an object that it controls has.
+func (t *workloadTree) hasPods(owner types.UID) bool {
+	if w := t.index.byKey[owner]; w != nil && len(w.pods) > 0 {
+		return true
+	}
+	root := owner
+	if t.owners.byUID[owner] != nil {
+		root = t.rootOf(owner)
+	}
+	for _, key := range t.index.byRoot[root] {
+		if w := t.index.byKey[key]; w != nil && len(w.pods) > 0 && (root == owner || t.owners.isBelow(key, owner)) {
+			return true
+		}
+	}
+	return false
+}
+
+// dropDeletedOwners removes the deleted owners whose pods are gone.
+func (t *workloadTree) dropDeletedOwners() {
+	for uid, remove := range t.deleted {
+		if !t.hasPods(uid) {
+			delete(t.deleted, uid)
+			remove()
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package state
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// podConverter converts existing and planned pods for one snapshot.
+type podConverter struct {
+	*tracker
+	snapshot   *snapshot.Snapshot
+	pods       *podCache
+	owners     *ownerCache
+	assumed    *assumptions
+	devices    *deviceCache
+	gpus       *gpuCache
+	configMaps *configMapCache
+	unusedGPUs map[types.UID]time.Time // See memories.
+}
+
+// snapshotPod converts a pod. It returns nil for a pending pod of another scheduler without a nominated node.
+func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
+	uid := p.object.UID
+	assumed := b.assumed.byPod[uid]
+	node, removal := cmp.Or(p.object.Spec.NodeName, assumed.node), assumed.removal
+	if node == "" && !p.ours { // its scheduler would evict again if the place were taken
+		node = p.object.Status.NominatedNodeName
+	}
+	if node == "" && !p.ours {
+		return nil
+	}
+	out := &snapshot.Pod{
+		UID:                string(uid),
+		Namespace:          p.object.Namespace,
+		Name:               p.object.Name,
+		Replica:            p.object.Labels[ray.ReplicaLabel],
+		Request:            p.request,
+		Growth:             p.growth,
+		Class:              p.class,
+		NeedsPerNodeCheck:  p.needsPerNodeCheck,
+		Created:            p.object.CreationTimestamp.Time,
+		Node:               node,
+		Started:            startedAt(p.object),
+		Ready:              isReady(p.object),
+		BelongsToNode:      b.owners.belongsToNode(p.object),
+		Terminating:        p.object.DeletionTimestamp != nil || removal != notRemoved,
+		EvictionRequested:  p.object.DeletionTimestamp == nil && removal == askedToLeave && node != "",
+		BlocksNodeRemoval:  p.blocksDrain,
+		Irreplaceable:      p.ours && !b.owners.isReplaced(p),
+		EvictionBlocked:    p.evictionGuard.Blocked,
+		DisruptionBudget:   p.evictionGuard.Budget,
+		DisruptionsAllowed: p.evictionGuard.Allowed,
+		TaskPriority:       taskPriority(p.object),
+		Object:             p.object,
+	}
+	if deleted := p.object.DeletionTimestamp; deleted != nil {
+		out.TerminatesBy = deleted.Time
+		out.GracePeriod = time.Duration(ptr.Deref(p.object.DeletionGracePeriodSeconds, 0)) * time.Second
+		out.Overdue = b.overdue(out)
+	}
+	if node != "" {
+		out.GPUsUnusedSince = b.gpusUnusedSince(p, node)
+	}
+	b.devices.setClaims(b.snapshot, out)
+	b.gpus.setSharedGPUs(out, p.sharedGPUs)
+	out.Sharing.Groups, out.Sharing.HeldGroup = b.assumed.gpuGroupsOf(p), p.heldGPU
+	p.class = out.Class // kubelets reject pods by it
+	if b.configMaps.existing != nil && node == "" {
+		b.configMaps.check(out)
+	}
+	return out
+}
+
+func (b *podConverter) plannedPod(object *corev1.Pod, group string) *snapshot.Pod {
+	class, needsPerNodeCheck := fit.PodClass(object)
+	p := &snapshot.Pod{
+		Namespace:         object.Namespace,
+		Group:             group,
+		Request:           fit.Requests(object),
+		Class:             class,
+		NeedsPerNodeCheck: needsPerNodeCheck,
+		Object:            object,
+	}
+	b.devices.setClaims(b.snapshot, p)
+	shared, _ := sharing.RequestOf(object) // validateSharing reports the error
+	b.gpus.setSharedGPUs(p, shared)
+	return p
+}
+
+// podRequests returns what a pod uses, with the GPUs of its claims and those that it shares.
+func (b *podConverter) podRequests(pod *corev1.Pod) snapshot.Resources {
+	p := snapshot.Pod{Request: fit.Requests(dra.WithClaimedGPUs(pod, b.devices.claimsOf(b.snapshot, pod).gpus))}
+	shared, _ := sharing.RequestOf(pod) // validateSharing reports the error
+	b.gpus.setSharedGPUs(&p, shared)
+	return p.Request
+}
+
+// gpusUnusedSince returns since when a pod has not used its GPUs; zero if it does, or has not for a short time only. It
+// starts again when the manager restarts.
+func (b *podConverter) gpusUnusedSince(p *pod, node string) (since time.Time) {
+	unused := b.unusedGPUs
+	if usesGPUs(p, b.gpus.reports[node]) {
+		delete(unused, p.object.UID)
+		b.timers.Remove(podTimer(p.object.UID))
+		return since
+	}
+	if unused[p.object.UID].IsZero() {
+		unused[p.object.UID] = b.snapshot.Now
+	}
+	if !b.isBefore(b.snapshot.Now, unused[p.object.UID].Add(unusedAfter), podTimer(p.object.UID)) {
+		since = unused[p.object.UID]
+	}
+	return since
+}
+
+// markOverduePods marks the terminating pods that have become slow or stuck since the last snapshot.
+func (b *podConverter) markOverduePods() {
+	for _, p := range b.pods.terminating {
+		if p.published != nil && p.published.Overdue != b.overdue(p.published) {
+			b.markPod(p)
+		}
+	}
+}
+
+// overdue returns the stage of a terminating pod, and notes in the snapshot when that changes.
+func (b *podConverter) overdue(p *snapshot.Pod) snapshot.Overdue {
+	if p.Node == "" {
+		return snapshot.NotOverdue
+	}
+	s := b.snapshot
+	stage, next := p.OverdueAt(s.Now)
+	if !next.IsZero() && (s.NextOverdue.IsZero() || next.Before(s.NextOverdue)) {
+		s.NextOverdue = next
+	}
+	return stage
+}
+
+// taskPriority returns 0 for a pod without a valid label, which comes after one with the label 0.
+func taskPriority(p *corev1.Pod) int {
+	if label, found := p.Labels[v1alpha1.TaskPriorityLabel]; found {
+		if priority, err := strconv.ParseInt(label, 10, 32); err == nil {
+			return int(priority) + 1
+		}
+	}
+	return 0
+}
+
+// unusedAfter is how long a pod may hold GPUs that it does not use. Many load data first.
+const unusedAfter = 10 * time.Minute

@@ -1,0 +1,149 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// purchaseBuilder converts the open and the recent purchases.
+type purchaseBuilder struct {
+	*settings
+	snapshot  *snapshot.Snapshot
+	requests  []*v1alpha1.CapacityRequest // See readRequests.
+	last      *lastSnapshot
+	purchases *purchaseCache
+	groups    *cloudCache
+}
+
+// addWarmPurchaseAttempts adds how many purchases have been made for each object that keeps nodes warm.
+func (b *purchaseBuilder) addWarmPurchaseAttempts() {
+	attempts := map[string]int32{}
+	for _, r := range b.requests {
+		if g := r.Spec.Gang; g.KeepsWarm() {
+			attempts[string(g.UID)] = max(attempts[string(g.UID)], r.Spec.Attempt)
+		}
+	}
+	b.snapshot.WarmPurchaseAttempts = attempts
+}
+
+// addRecentPurchases adds the purchases that count for the limit on new nodes per hour. Instances that are tagged with
+// a request that is unknown count by themselves.
+func (b *purchaseBuilder) addRecentPurchases() {
+	known := map[string]bool{}
+	for _, r := range b.requests {
+		known[r.Namespace+"/"+r.Name] = true
+	}
+	for _, p := range b.purchases.recentPurchases(b.snapshot.Now, b.requests) {
+		known[p.Request] = true
+		b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases, snapshot.RecentPurchase{
+			At:    p.At,
+			Nodes: p.Nodes,
+			Queue: p.Queue,
+			Gang:  p.Gang,
+		})
+	}
+	for _, g := range b.groups.observed {
+		for _, i := range g.Instances {
+			if i.CapacityRequest != "" && !known[i.CapacityRequest] &&
+				b.snapshot.Now.Sub(i.Launched) < snapshot.PurchaseWindow {
+				b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases,
+					snapshot.RecentPurchase{At: i.Launched, Nodes: 1})
+			}
+		}
+	}
+	slices.SortFunc(b.snapshot.RecentPurchases, func(x, y snapshot.RecentPurchase) int {
+		return cmp.Or(x.At.Compare(y.At), cmp.Compare(x.Nodes, y.Nodes), cmp.Compare(x.Queue, y.Queue))
+	})
+}
+
+// addCapacityRequests adds the open CapacityRequests.
+func (b *purchaseBuilder) addCapacityRequests() {
+	for _, r := range b.purchases.requests {
+		if isClosed(r) || r.DeletionTimestamp != nil {
+			continue
+		}
+		request := &snapshot.CapacityRequest{
+			Gang:      gangOf(r),
+			Namespace: r.Namespace,
+			Request:   r.Name,
+			Attempt:   r.Spec.Attempt,
+			Created:   r.CreationTimestamp.Time,
+			Queue:     r.Spec.Queue,
+			Warm:      r.Spec.Gang.KeepsWarm(),
+		}
+		// Awaited nodes have already started by the time that they count as provisioned.
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
+		if c != nil && c.Status == metav1.ConditionTrue && !b.awaitsNodes(r) {
+			request.Launched = c.LastTransitionTime.Time
+		}
+		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); c != nil {
+			request.NotAccepted = c.Reason == v1alpha1.ReasonNotAccepted
+		}
+		for _, n := range r.Spec.Nodes {
+			request.Nodes = append(request.Nodes, snapshot.RequestedNodes{
+				Group:     n.NodeGroup,
+				Zone:      n.Zone,
+				Count:     int(n.Count),
+				Instances: b.requestedInstances(r, n.NodeGroup),
+			})
+		}
+		b.snapshot.CapacityRequests = append(b.snapshot.CapacityRequests, request)
+	}
+	slices.SortFunc(b.snapshot.CapacityRequests, func(x, y *snapshot.CapacityRequest) int {
+		return cmp.Or(cmp.Compare(x.Gang, y.Gang), cmp.Compare(x.Attempt, y.Attempt), cmp.Compare(x.Request, y.Request))
+	})
+}
+
+// requestedInstances returns the instances of a request in a group, sorted. The cloud may list an instance before the
+// request's status names it.
+func (b *purchaseBuilder) requestedInstances(r *v1alpha1.CapacityRequest, group string) []string {
+	instances := slices.Concat(statusInstances(r, group),
+		b.last.arrivedNodes[launchKey{requestKey(r), group}])
+	for _, i := range b.groups.observed[group].Instances {
+		if i.CapacityRequest == r.Namespace+"/"+r.Name {
+			instances = append(instances, i.ID)
+		}
+	}
+	slices.Sort(instances)
+	return slices.Compact(instances)
+}
+
+// addFailedPodSets reads from failed CapacityRequests which pod sets the nodes of a group did not serve.
+func (b *purchaseBuilder) addFailedPodSets() {
+	type key struct{ group, podSet string }
+	failed := map[key]snapshot.FailedPodSet{}
+	for _, r := range b.purchases.requests {
+		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
+		if c == nil || !slices.Contains([]string{
+			v1alpha1.ReasonNodeDidNotFit, v1alpha1.ReasonNodeFailed, v1alpha1.ReasonProvisionTimeout,
+		}, c.Reason) {
+			continue
+		}
+		for _, n := range r.Spec.Nodes {
+			k := key{n.NodeGroup, r.Labels[v1alpha1.PodSetLabel]}
+			h := failed[k]
+			h.PodSetHash = k.podSet
+			h.Count++
+			if c.LastTransitionTime.After(h.Last) {
+				h.Last, h.TimedOut = c.LastTransitionTime.Time, c.Reason != v1alpha1.ReasonNodeDidNotFit
+			}
+			failed[k] = h
+		}
+	}
+	for k, h := range failed {
+		if g := b.snapshot.NodeGroup(k.group); g != nil {
+			g.FailedPodSets = append(g.FailedPodSets, h)
+		}
+	}
+	for _, g := range b.snapshot.NodeGroups {
+		slices.SortFunc(g.FailedPodSets, func(x, y snapshot.FailedPodSet) int {
+			return cmp.Compare(x.PodSetHash, y.PodSetHash)
+		})
+	}
+}
