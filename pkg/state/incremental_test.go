@@ -35,7 +35,7 @@ func TestIncrementalSnapshot(t *testing.T) {
 		var beforeText string
 		for step := range 100 {
 			event := e.next()
-			e.now = e.now.Add(time.Second)
+			e.now = e.now.Add(e.pause())
 			e.cache.Advance(e.now)
 			got := e.cache.Snapshot()
 			e.cache.stale.all = true
@@ -96,8 +96,16 @@ func (e *events) of(values ...string) string { return values[e.IntN(len(values))
 
 func (e *events) name(prefix string, n int) string { return fmt.Sprint(prefix, e.IntN(n)) }
 
+// pause returns the time until the next snapshot. Some pauses are long enough for timeouts to pass.
+func (e *events) pause() time.Duration {
+	if e.IntN(8) > 0 {
+		return time.Second
+	}
+	return []time.Duration{15 * time.Second, 2 * time.Minute, 10 * time.Minute, time.Hour}[e.IntN(4)]
+}
+
 func (e *events) next() string {
-	switch n := e.IntN(12); {
+	switch n := e.IntN(14); {
 	case n < 4:
 		return e.rayEvent()
 	case n < 6:
@@ -106,6 +114,8 @@ func (e *events) next() string {
 		return e.cloudEvent()
 	case n < 9:
 		return e.executorEvent()
+	case n < 11:
+		return e.historyEvent()
 	}
 	return e.podEvent()
 }
@@ -125,8 +135,10 @@ func (e *events) podEvent() string {
 		Spec: corev1.PodSpec{SchedulerName: e.of("capmgr", "capmgr", "other")},
 	}
 	if e.IntN(3) > 0 {
+		kind := e.of("Job", "RayCluster", "ReplicaSet")
+		version := map[string]string{"Job": "batch/v1", "RayCluster": "ray.io/v1", "ReplicaSet": "apps/v1"}[kind]
 		p.OwnerReferences = []metav1.OwnerReference{
-			{Kind: e.of("Job", "RayCluster", "ReplicaSet"), UID: types.UID(owner), Controller: ptr.To(true)},
+			{APIVersion: version, Kind: kind, UID: types.UID(owner), Controller: ptr.To(true)},
 		}
 	}
 	if e.IntN(4) == 0 {
@@ -157,7 +169,7 @@ func (e *events) podEvent() string {
 // executorEvent is what the executor records before informers deliver it.
 func (e *events) executorEvent() string {
 	uid := types.UID(e.name("p", 20))
-	switch e.IntN(5) {
+	switch e.IntN(4) {
 	case 0:
 		e.cache.AssumeBound(uid, e.name("n", 6))
 		return "bound"
@@ -167,15 +179,51 @@ func (e *events) executorEvent() string {
 	case 2:
 		e.cache.AssumeEvicted([]types.UID{uid})
 		return "evicted"
+	}
+	e.cache.AssumeDraining(e.name("n", 6), e.IntN(2) == 0)
+	return "draining"
+}
+
+// historyEvent records something that no object says. Most of it expires after some time.
+func (e *events) historyEvent() string {
+	s := e.cache.Snapshot()
+	if s == nil || len(s.Gangs) == 0 || e.IntN(8) == 0 {
+		e.cache.RecordRefusedBind(e.name("n", 6), e.now)
+		return "bind refused"
+	}
+	g := s.Gangs[e.IntN(len(s.Gangs))]
+	switch e.IntN(8) {
+	case 0:
+		e.cache.BackOffStart(g.ID, e.now.Add(5*time.Second), snapshot.StartFailure{Action: snapshot.BindPod})
+		return "start back-off"
+	case 1:
+		e.cache.RecordResume(g.ID, e.now)
+		return "resumed"
+	case 2:
+		e.cache.RecordPreemption(g.ID, e.now)
+		return "preemption"
 	case 3:
-		e.cache.AssumeDraining(e.name("n", 6), e.IntN(2) == 0)
-		return "draining"
+		e.cache.RestorePreemption(g.ID, Preemption{})
+		return "preemption reverted"
+	case 4:
+		for _, p := range g.Members {
+			e.cache.AssumeEvictionRequested([]types.UID{types.UID(p.UID)})
+		}
+		if slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" }) {
+			e.cache.RecordPreempted(g.ID, s.Gangs[0].Ref(), e.now)
+		}
+		return "preempted"
+	case 5:
+		e.cache.RecordReservations([]snapshot.GangID{g.ID})
+		return "reservation"
+	case 6:
+		if runs(g) {
+			e.cache.RecordReadmitted([]snapshot.GangID{g.ID})
+		}
+		return "readmitted"
 	}
-	if gangs := e.cache.lastSnapshot.gangs; len(gangs) > 0 {
-		e.cache.BackOffStart(gangs[e.IntN(len(gangs))].ID, e.now.Add(5*time.Second),
-			snapshot.StartFailure{Action: snapshot.BindPod})
-	}
-	return "bind back-off"
+	e.cache.AwaitVolumes(g.Ref(), e.of("", "data"), "")
+	return "volumes"
 }
 
 // cloudEvent changes a node, what the cloud lists, or a CapacityRequest.
@@ -230,7 +278,12 @@ func (e *events) cloudEvent() string {
 		e.cache.AssumeRequest(r)
 		return "request"
 	}
-	e.cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name},
+	object := metav1.ObjectMeta{Name: name}
+	if e.IntN(4) == 0 {
+		maintenance := e.now.Add(drainTime + time.Minute).Format(time.RFC3339)
+		object.Annotations = map[string]string{v1alpha1.MaintenanceAnnotation: maintenance}
+	}
+	e.cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: object,
 		Spec: corev1.NodeSpec{Unschedulable: e.IntN(4) == 0, ProviderID: "aws:///a/i-" + name},
 		Status: corev1.NodeStatus{
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
