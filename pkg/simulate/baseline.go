@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
 // The baselines run the same jobs on the same node groups, in a simpler model: a scheduler without queues, beside an
@@ -39,7 +40,7 @@ type baseline struct {
 
 	gangs      bool
 	now        time.Time
-	events     events
+	events     timeline.Events
 	pools      []*pool
 	nodes      []*machine
 	pending    []*placement // the oldest first
@@ -101,7 +102,7 @@ func (r *Replay) baseline(name string, gangs bool) *Result {
 	for k := range r.Config.NodeGroups {
 		p := &pool{Group: groups[r.Config.NodeGroups[k].Name], config: &r.Config.NodeGroups[k]}
 		for _, reservation := range p.Reservations {
-			b.at(latest(b.now, reservation.Start), func() {})
+			b.at(timeline.Latest(b.now, reservation.Start), func() {})
 		}
 		p.slots = int(min(p.Shape.GPUs, p.Shape.MilliCPU/podMilliCPU, p.Shape.Memory/(podMemoryMiB<<20), p.Shape.Pods))
 		if p.slots > 0 {
@@ -116,19 +117,19 @@ func (r *Replay) baseline(name string, gangs bool) *Result {
 }
 
 func (b *baseline) at(at time.Time, do func()) {
-	b.events.add(at, func() error { do(); return nil })
+	b.events.Add(at, func() error { do(); return nil })
 }
 
 // step moves the clock to the next event or scan. It returns false if nothing happens any more.
 func (b *baseline) step() bool {
-	scan, event := b.nextScan(), b.events.next()
-	next := earliest(scan, event)
+	scan, event := b.nextScan(), b.events.Next()
+	next := timeline.Earliest(scan, event)
 	if b.isOver(next) {
 		return false
 	}
 	b.now = next
 	if next.Equal(event) {
-		_ = b.events.run(next) // see at
+		_ = b.events.Run(next) // see at
 		b.scanned = false
 		b.schedule()
 	}
@@ -146,7 +147,7 @@ func (b *baseline) nextScan() (next time.Time) {
 	}
 	for _, m := range b.nodes {
 		if due := b.removedAt(m); !due.IsZero() {
-			next = earliest(next, latest(b.now, due))
+			next = timeline.Earliest(next, timeline.Latest(b.now, due))
 		}
 	}
 	if next.IsZero() {
@@ -160,7 +161,7 @@ func (b *baseline) nextScan() (next time.Time) {
 func (b *baseline) removedAt(m *machine) (due time.Time) {
 	if m.ready && m.used == 0 && !m.reserved &&
 		len(m.pool.Instances) > int(m.pool.config.MinNodes) && len(b.pending) == 0 {
-		return latest(m.idleSince, b.calm).Add(idleTime(m.pool.config))
+		return timeline.Latest(m.idleSince, b.calm).Add(idleTime(m.pool.config))
 	}
 	return due
 }
@@ -206,7 +207,7 @@ func (b *baseline) release(p *placement) {
 // interrupt removes a node that the cloud takes back. Its jobs wait again.
 func (b *baseline) interrupt(m *machine) {
 	isLost := func(o *machine) bool { return o == m }
-	m.pool.removeInstance(m.ProviderID)
+	m.pool.RemoveInstance(m.ProviderID)
 	b.nodes = slices.DeleteFunc(b.nodes, isLost)
 	for _, p := range b.pending {
 		p.pods = slices.DeleteFunc(p.pods, isLost)
@@ -264,7 +265,7 @@ func (b *baseline) scan() {
 		due := b.removedAt(m)
 		idle := !due.IsZero() && !b.now.Before(due)
 		if idle {
-			m.pool.removeInstance(m.ProviderID)
+			m.pool.RemoveInstance(m.ProviderID)
 		}
 		return idle
 	})
@@ -278,8 +279,8 @@ func (b *baseline) scaleUp(g *pool, pods int, reserved bool) int {
 	}
 	for ; pods > 0 && b.hasRoom(g) && (reserved || !b.now.Before(g.retryAt)); pods -= g.slots {
 		k := slices.IndexFunc(zones, func(zone string) bool {
-			return g.reservationFor(zone, b.now) != "" ||
-				!reserved && g.CapacityType != cloud.Reserved && !g.refuses(zone, b.now)
+			return g.ReservationFor(zone, b.now) != "" ||
+				!reserved && g.CapacityType != cloud.Reserved && !g.Refuses(zone, b.now)
 		})
 		if k >= 0 {
 			b.launch(g, zones[k])
@@ -301,7 +302,7 @@ func (b *baseline) hasRoom(g *pool) bool {
 
 // launch adds an instance in a zone that has capacity.
 func (b *baseline) launch(g *pool, zone string) {
-	i := &Instance{ID: g.newID(), Launched: b.now, Reservation: g.reservationFor(zone, b.now)}
+	i := &Instance{ID: g.NewID(), Launched: b.now, Reservation: g.ReservationFor(zone, b.now)}
 	i.ProviderID = i.ID
 	m := &machine{Instance: i, pool: g, price: g.price(), reserved: i.Reservation != ""}
 	g.Instances, b.nodes = append(g.Instances, i), append(b.nodes, m)
@@ -314,7 +315,7 @@ func (b *baseline) launch(g *pool, zone string) {
 		}
 	}
 	if !end.IsZero() {
-		b.at(latest(b.now, end), func() { b.interrupt(m) })
+		b.at(timeline.Latest(b.now, end), func() { b.interrupt(m) })
 	}
 }
 

@@ -21,6 +21,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
 const churnConfig = `apiVersion: config.capmgr.io/v1alpha1
@@ -39,7 +41,7 @@ type churn struct {
 	b        testing.TB
 	random   *rand.Rand
 	history  overview.History
-	ends     events
+	ends     timeline.Events
 	queues   []string
 	services []func() error // end them, the oldest first
 	standbys []*standby     // follow the cluster before each decision
@@ -56,7 +58,7 @@ func newChurn(b testing.TB) *churn {
 	c.check(err)
 	c.World, err = New(loaded, groups, time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC))
 	c.check(err)
-	c.maxPods = 1 << 30
+	c.LimitPods(1<<30, nil)
 	c.putQueue("services")
 	for k := range 3 {
 		c.putQueue(fmt.Sprint("team-", k))
@@ -89,7 +91,7 @@ func (c *churn) day() {
 	for step := range 48 {
 		c.Advance(c.Now.Add(30 * time.Minute))
 		c.boot()
-		c.check(c.ends.run(c.Now))
+		c.check(c.ends.Run(c.Now))
 		if step < 40 {
 			for range c.random.IntN(5) {
 				c.submit()
@@ -108,7 +110,6 @@ func (c *churn) day() {
 	c.schedule()
 	for _, g := range c.Groups { // what the simulated cloud keeps
 		clear(g.tokens)
-		g.refusals = nil
 	}
 }
 
@@ -127,7 +128,7 @@ func (c *churn) boot() {
 			}))
 		}
 	}
-	c.refreshGroups()
+	c.manager.pollCloud()
 }
 
 // disturb loses nodes, refuses launches and backs off binds.
@@ -143,7 +144,7 @@ func (c *churn) disturb() {
 		}
 	case 2:
 		gangs := c.Snapshot().Gangs
-		c.cache.BackOffStart(gangs[c.random.IntN(len(gangs))].ID, c.Now.Add(time.Minute), snapshot.StartFailure{})
+		c.manager.cache.BackOffStart(gangs[c.random.IntN(len(gangs))].ID, c.Now.Add(time.Minute), snapshot.StartFailure{})
 	}
 }
 
@@ -159,7 +160,7 @@ func (c *churn) schedule() {
 			switch step := step.(type) {
 			case plan.Resume:
 				c.resumed++
-				c.cache.RecordResume(step.Gang.GangID(), c.Now) // as the executor does
+				c.manager.cache.RecordResume(step.Gang.GangID(), c.Now) // as the executor does
 			case plan.Evict:
 				c.evicted++
 			}
@@ -173,8 +174,8 @@ func (c *churn) schedule() {
 // compareWithNewScheduler checks that nothing which the scheduler keeps changes a plan.
 func (c *churn) compareWithNewScheduler() {
 	got := c.Decide()
-	c.fit.Begin(c.Decided())
-	want := scheduler.New(c.fit).Decide(c.Decided())
+	c.manager.fit.Begin(c.Decided())
+	want := scheduler.New(c.manager.fit).Decide(c.Decided())
 	if !slices.EqualFunc(got.Steps, want.Steps, func(a, b plan.Step) bool { return a.String() == b.String() }) {
 		c.b.Errorf("day %d: the steps are %v, and those of a new scheduler %v", c.days, got.Steps, want.Steps)
 	}
@@ -207,7 +208,7 @@ func (c *churn) submit() {
 	default:
 		end = c.putRayJob(meta, c.rayCluster(pods, 1), c.random.IntN(2) == 0)
 	}
-	c.ends.add(c.Now.Add(runtime), end)
+	c.ends.Add(c.Now.Add(runtime), end)
 }
 
 // putRayJob creates a RayJob, and returns the function that ends and deletes it.
@@ -219,10 +220,7 @@ func (c *churn) putRayJob(meta metav1.ObjectMeta, cluster *rayv1.RayClusterSpec,
 		Spec: rayv1.RayJobSpec{ShutdownAfterJobFinishes: true, RayClusterSpec: cluster, Suspend: suspended}})
 	return func() error {
 		err := c.EndRayJob(meta.Namespace, meta.Name, false)
-		j := c.rayJobs[keyOf(&meta)]
-		delete(c.rayJobs, keyOf(j))
-		c.deleted[j.UID] = c.Now
-		c.cache.RayJobs().OnDelete(j)
+		c.Delete(store.Get[*rayv1.RayJob](c.Objects, meta.Namespace, meta.Name))
 		return err
 	}
 }

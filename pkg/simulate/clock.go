@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
 // Clock moves a World from one event to the next, and runs scheduling cycles as the manager does: after each event, and
@@ -15,21 +16,23 @@ type Clock struct {
 	// BootTime returns how long an instance takes from its launch until the GPUs of its node are allocatable.
 	BootTime func(g *Group, i *Instance) time.Duration
 
-	// Applied is called with each plan that has been applied; may be nil.
+	// Applied is called with each plan that has been applied. It may be nil.
 	Applied func(*plan.Plan)
-	// Booted is called with each instance that has become a node; may be nil.
+	// Booted is called with each instance that has become a node. It may be nil.
 	Booted func(*Group, *Instance)
 
-	events    events
-	requeueAt time.Time // by the last plan
+	// Events is what has been scheduled with At.
+	Events timeline.Events
+
+	requeueAt time.Time // when the last plan asked for another cycle
 }
 
 // At lets something happen at a time. Events of the same time happen in the order of the calls.
-func (c *Clock) At(at time.Time, do func() error) { c.events.add(at, do) }
+func (c *Clock) At(at time.Time, do func() error) { c.Events.Add(at, do) }
 
-// Next returns when something happens next; zero: never.
+// Next returns when something happens next, or zero if nothing will.
 func (c *Clock) Next() time.Time {
-	next := earliest(c.requeueAt, c.World.nextChange(), c.nextBoot(), c.events.next())
+	next := timeline.Earliest(c.requeueAt, c.World.NextChange(), c.nextBoot(), c.Events.Next())
 	if !next.IsZero() && next.Before(c.World.Now) {
 		return c.World.Now
 	}
@@ -43,14 +46,15 @@ func (c *Clock) Step() (bool, error) {
 	if next.IsZero() {
 		return false, nil
 	}
-	return true, c.stepTo(next)
+	return true, c.StepTo(next)
 }
 
-func (c *Clock) stepTo(next time.Time) error {
+// StepTo is Step for a caller that has already asked Next for the time.
+func (c *Clock) StepTo(next time.Time) error {
 	c.requeueAt = time.Time{}
 	c.World.Advance(next)
 	c.boot()
-	if err := c.events.run(next); err != nil {
+	if err := c.Events.Run(next); err != nil {
 		return err
 	}
 	return c.Schedule()
@@ -63,7 +67,7 @@ const maxCycles = 20
 // Schedule runs scheduling cycles until a plan has no steps.
 func (c *Clock) Schedule() error {
 	for range maxCycles {
-		if err := c.World.tooLarge; err != nil {
+		if err := c.World.Overload(); err != nil {
 			return err
 		}
 		p := c.World.Decide()
@@ -75,7 +79,7 @@ func (c *Clock) Schedule() error {
 		}
 		if len(p.Steps) == 0 {
 			if !p.RequeueAt.IsZero() {
-				c.requeueAt = latest(p.RequeueAt, c.World.Now).Add(time.Millisecond)
+				c.requeueAt = timeline.Latest(p.RequeueAt, c.World.Now).Add(time.Millisecond)
 			}
 			return nil
 		}
@@ -84,17 +88,17 @@ func (c *Clock) Schedule() error {
 	return nil
 }
 
-// nextBoot returns when the next instance becomes a node; zero: none does.
+// nextBoot returns when the next instance becomes a node, or zero if none is booting.
 func (c *Clock) nextBoot() (next time.Time) {
 	for _, g := range c.World.Groups {
 		for _, i := range g.Instances {
 			if i.Node == "" && !i.Terminating && g.external == nil {
-				next = earliest(next, i.Launched.Add(c.BootTime(g, i)))
+				next = timeline.Earliest(next, i.Launched.Add(c.BootTime(g, i)))
 			}
 		}
 	}
 	for _, r := range c.World.requested() {
-		next = earliest(next, c.arrival(r))
+		next = timeline.Earliest(next, c.arrival(r))
 	}
 	return next
 }
@@ -123,45 +127,13 @@ func (c *Clock) boot() {
 		if w.Now.Before(c.arrival(r)) {
 			continue
 		}
-		r.group.addExternalNodes(w, r.count)
+		r.group.addExternalNodes(w.Now, r.count)
 		for _, i := range r.group.Instances[len(r.group.Instances)-r.count:] {
 			w.advertise(r.group, w.register(r.group, i, nil))
 		}
 		booted = true
 	}
 	if booted {
-		w.refreshGroups()
+		w.manager.pollCloud()
 	}
-}
-
-// nextChange returns when the garbage collector or a kubelet removes a pod next; zero: not before another event.
-func (w *World) nextChange() (next time.Time) {
-	for _, p := range w.terminating {
-		if w.terminates(p) {
-			next = earliest(next, p.DeletionTimestamp.Time)
-		}
-	}
-	for owner, at := range w.deleted {
-		if len(w.podsOf[owner]) > 0 {
-			next = earliest(next, at.Add(gcDelay))
-		}
-	}
-	return next
-}
-
-// earliest returns the first of some times. Zero is never.
-func earliest(times ...time.Time) (first time.Time) {
-	for _, t := range times {
-		if first.IsZero() || !t.IsZero() && t.Before(first) {
-			first = t
-		}
-	}
-	return first
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

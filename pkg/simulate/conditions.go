@@ -17,12 +17,32 @@ type Refusal struct {
 	From, Until time.Duration // since the start of the trace
 }
 
-// refuses reports whether the cloud has no capacity for the group in a zone.
-func (g *Group) refuses(zone string, now time.Time) bool {
+// refuses reports whether the cloud has no capacity for a node group in a zone.
+func (r *Replay) refuses(group, zone string, now time.Time) bool {
 	at := now.Sub(traceStart)
-	return slices.ContainsFunc(g.refusals, func(r Refusal) bool {
-		return (r.Where == zone || r.Where == g.Name) && r.From <= at && at < r.Until
+	return slices.ContainsFunc(r.Refusals, func(r Refusal) bool {
+		return (r.Where == zone || r.Where == group) && r.From <= at && at < r.Until
 	})
+}
+
+// TraceGroups is GroupsOf for a replay. A trace begins at the time of the snapshot, so the reservations of the snapshot
+// are moved to lie as far ahead of the start of the trace.
+func TraceGroups(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[string]string) (map[string]*Group, error) {
+	groups, err := GroupsOf(config, cluster, types)
+	if err != nil || cluster == nil {
+		return groups, err
+	}
+	for _, g := range groups {
+		for k := range g.Reservations {
+			r := &g.Reservations[k]
+			for _, at := range []*time.Time{&r.Start, &r.End, &r.ReclaimAt} {
+				if !at.IsZero() {
+					*at = at.Add(traceStart.Sub(cluster.Time))
+				}
+			}
+		}
+	}
+	return groups, nil
 }
 
 // spotNotice is the time from the announcement of a Spot interruption to the end of the instance.
@@ -44,7 +64,8 @@ func (r *Replay) interruptedAt(g *Group, i *Instance) time.Time {
 func (r *Replay) groups() map[string]*Group {
 	groups := r.Groups()
 	for name, g := range groups {
-		g.serial, g.refusals = firstSerial, r.Refusals
+		g.Serial = firstSerial
+		g.OutOfCapacity = func(zone string, at time.Time) bool { return r.refuses(g.Name, zone, at) }
 		if r.SpotLifetimes[name] > 0 {
 			g.CapacityType = "spot"
 		}

@@ -1,10 +1,19 @@
-// Package simulate runs scheduling cycles on a model of cluster, KubeRay and cloud provider, in virtual time.
+// Package simulate runs capmgr's scheduling cycles on a simulated cluster and cloud, in virtual time.
 //
-// A World has the objects of the API server and the node groups of the cloud provider. It calls the informer handlers
-// of a state.Cache, makes plans with the scheduler as the manager does, and applies them to itself. KubeRay, the
-// controllers of Kubernetes, the kubelets, the executor and the cloud provider are simulated: each does only what the
-// real component does. docs/simulate.md says what is simplified.
+// A World consists of four parts:
 //
-// The clock moves only when the caller moves it, and names are numbered, so that the same input always gives the same
-// result.
+//   - The cluster (package controlplane) is the API server with its controllers: the garbage collector, the kubelets,
+//     KubeRay and the controllers of other workloads. Its objects are in a store (package store), and package kuberay
+//     decides which pods a RayCluster gets.
+//   - The Cloud (cloud.go, group.go) has the node groups and their instances. It knows nothing about Kubernetes;
+//     nodes.go turns instances into nodes.
+//   - The manager (manager.go) is capmgr's real state.Cache and scheduler. It watches the store as informers would
+//     (informers.go), and makes the plans.
+//   - The executor (apply.go, purchases.go, workers.go) applies a plan to the cluster and the cloud.
+//
+// Time passes only when the caller advances it. A Clock does that from one event to the next, and runs the scheduling
+// cycles in between. Names are numbered instead of random, so the same input always gives the same result.
+//
+// A ClusterSnapshot saves and restores a World. Forecast and ClusterSnapshot.Try run a restored World to find out when
+// workloads will start. docs/simulate.md lists what is simplified.
 package simulate

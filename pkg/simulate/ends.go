@@ -2,11 +2,9 @@ package simulate
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -81,21 +79,9 @@ func (w *World) endGang(g *snapshot.Gang) error {
 		return w.DeleteRayCluster(o.Namespace, o.Name)
 	}
 	for _, p := range g.Members {
-		if err := w.succeed(types.NamespacedName{Namespace: p.Namespace, Name: p.Name}); err != nil {
+		if err := with(w, p.Namespace, p.Name, func(p *corev1.Pod) { w.CompletePod(p) }); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// succeed lets a pod finish.
-func (w *World) succeed(name types.NamespacedName) error {
-	p := w.pods[name]
-	if p == nil {
-		return fmt.Errorf("finish pod %s: not found", name)
-	}
-	p = p.DeepCopy()
-	p.Status.Phase = corev1.PodSucceeded
-	w.PutPod(p)
 	return nil
 }

@@ -27,5 +27,5 @@ func (s *ClusterSnapshot) EstimateStarts(
 
 // SetStartEstimates adds estimated start times to the next statuses.
 func (w *World) SetStartEstimates(estimates map[snapshot.GangID]snapshot.StartEstimate) {
-	w.cache.SetStartEstimates(estimates)
+	w.manager.cache.SetStartEstimates(estimates)
 }

@@ -3,13 +3,9 @@ package simulate
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -27,14 +23,14 @@ func (g *Group) setExternal(c v1alpha1.NodeGroup) {
 }
 
 // addExternalNodes lets the other autoscaler add instances.
-func (g *Group) addExternalNodes(w *World, count int) {
+func (g *Group) addExternalNodes(now time.Time, count int) {
 	for range count {
-		g.serial++
-		name := fmt.Sprintf("%s-%02d", g.Name, g.serial)
+		g.Serial++
+		name := fmt.Sprintf("%s-%02d", g.Name, g.Serial)
 		g.Instances = append(g.Instances, &Instance{
 			ID:         name,
 			ProviderID: "other:///" + g.Zone + "/" + name,
-			Launched:   w.Now,
+			Launched:   now,
 		})
 	}
 }
@@ -45,15 +41,6 @@ type requestedNodes struct {
 	at      time.Time
 	group   *Group
 	count   int
-}
-
-func (w *World) hasExternalGroups() bool {
-	for _, g := range w.Groups {
-		if g.external != nil {
-			return true
-		}
-	}
-	return false
 }
 
 // requested returns the nodes that other autoscalers will add.
@@ -67,44 +54,10 @@ func (w *World) requested() (list []requestedNodes) {
 			if g == nil || g.external == nil {
 				continue
 			}
-			if missing := int(part.Count) - len(w.cache.ArrivedNodes(r, g.Name)); missing > 0 {
+			if missing := int(part.Count) - len(w.manager.cache.ArrivedNodes(r, g.Name)); missing > 0 {
 				list = append(list, requestedNodes{r.Name, r.CreationTimestamp.Time, g, missing})
 			}
 		}
 	}
 	return list
-}
-
-// updateExternalRequests records the nodes that another autoscaler has added, as the executor does while it waits for
-// them.
-func (w *World) updateExternalRequests() {
-	for _, r := range w.OpenRequests() {
-		if meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned) {
-			continue
-		}
-		all, external := true, false
-		nodes := slices.Clone(r.Status.Nodes)
-		for _, part := range r.Spec.Nodes {
-			if g := w.Groups[part.NodeGroup]; g == nil || g.external == nil {
-				continue
-			}
-			came := w.cache.ArrivedNodes(r, part.NodeGroup)
-			all, external = all && len(came) >= int(part.Count), true
-			for k := range nodes {
-				if nodes[k].NodeGroup == part.NodeGroup {
-					nodes[k].Instances = slices.Compact(
-						slices.Sorted(slices.Values(append(slices.Clone(nodes[k].Instances), came...))))
-				}
-			}
-		}
-		switch {
-		case !external || len(nodes) == 0: // not launched
-		case all:
-			w.updateRequestStatus(r, nodes, execute.LaunchConditions(r, nil)...)
-		case !slices.EqualFunc(nodes, r.Status.Nodes, func(x, y v1alpha1.NodeStatus) bool {
-			return slices.Equal(x.Instances, y.Instances)
-		}):
-			w.updateRequestStatus(r, nodes)
-		}
-	}
 }

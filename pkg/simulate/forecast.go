@@ -6,6 +6,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
 )
 
 // Forecast simulates a cluster until all waiting gangs have started, or nothing more can happen. Nodes take the
@@ -60,10 +61,10 @@ func NewForecast(w *World) *Forecast {
 		ends:   map[snapshot.GangID]time.Time{},
 		limit:  w.Now.Add(horizon),
 	}
+	w.ExpectNodes()
 	began, expected := w.Now, map[string]time.Duration{}
 	for _, g := range w.Snapshot().NodeGroups {
 		expected[g.Name] = g.ExpectedBootTime
-		w.Groups[g.Name].expectNodes(g.Template)
 	}
 	f.Clock = &Clock{World: w, Applied: f.applied, BootTime: func(g *Group, i *Instance) time.Duration {
 		boot := expected[g.Name]
@@ -190,7 +191,7 @@ func (f *Forecast) start(id snapshot.GangID) {
 }
 
 // endDelay is how long it takes at most until the pods of a gang that has ended are gone.
-const endDelay = gcDelay + terminationGracePeriod
+const endDelay = controlplane.GCDelay + controlplane.DefaultGracePeriod
 
 // justEnded returns the gang whose end gives capacity to others now, zero if none does.
 func (f *Forecast) justEnded() knownEnd {

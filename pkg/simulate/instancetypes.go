@@ -76,7 +76,6 @@ func GroupsOf(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[strin
 		if g := cluster.group(c.Name); g != nil && g.Err == nil && types[c.Name] == "" {
 			groups[c.Name] = groupOf(*g, nil)
 			groups[c.Name].Instances = nil
-			groups[c.Name].shiftReservations(traceStart.Sub(cluster.Time)) // a trace begins at the time of the snapshot
 			continue
 		}
 		g := &Group{Name: c.Name, InstanceType: c.InstanceType, Zone: c.Zone, Max: int(*c.MaxNodes)}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
 // ledger records what becomes of the jobs of a trace. All systems use it, so that they are measured alike.
@@ -47,12 +48,12 @@ const (
 )
 
 // newLedger returns a ledger, and adds the submissions of the jobs to some events.
-func (r *Replay) newLedger(e *events, submit func(*run)) *ledger {
+func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
 	l := &ledger{meter: meter{at: traceStart}, traceEnd: traceStart}
 	for _, j := range r.Jobs {
 		state := &run{Job: j, submitted: traceStart.Add(j.Submit)}
-		l.runs, l.traceEnd = append(l.runs, state), latest(l.traceEnd, state.submitted)
-		e.add(state.submitted, func() error {
+		l.runs, l.traceEnd = append(l.runs, state), timeline.Latest(l.traceEnd, state.submitted)
+		e.Add(state.submitted, func() error {
 			l.advance(state.submitted, l.last)
 			l.waiting, l.traceDollars = l.waiting+j.GPUs, l.dollars
 			submit(state)
@@ -61,11 +62,11 @@ func (r *Replay) newLedger(e *events, submit func(*run)) *ledger {
 	}
 	l.busyUntil = l.traceEnd
 	for _, refusal := range r.Refusals {
-		l.busyUntil = latest(l.busyUntil, traceStart.Add(refusal.Until))
+		l.busyUntil = timeline.Latest(l.busyUntil, traceStart.Add(refusal.Until))
 	}
 	for _, g := range r.Groups() {
 		for _, reservation := range g.Reservations {
-			l.busyUntil = latest(l.busyUntil, reservation.Start)
+			l.busyUntil = timeline.Latest(l.busyUntil, reservation.Start)
 		}
 	}
 	for _, g := range r.Config.NodeGroups {
@@ -80,14 +81,14 @@ func (l *ledger) isOver(next time.Time) bool {
 }
 
 // start starts a job, and calls finish at its end unless it is stopped before.
-func (l *ledger) start(r *run, now time.Time, e *events, finish func() error) {
+func (l *ledger) start(r *run, now time.Time, e *timeline.Events, finish func() error) {
 	r.started, r.first = now, cmp.Or(r.first, now)
 	end, stops := now.Add(r.Duration-r.saved), r.evictions+r.interruptions
 	l.waiting -= r.GPUs
 	if r.interruptions < maxInterruptions {
-		l.busyUntil = latest(l.busyUntil, end)
+		l.busyUntil = timeline.Latest(l.busyUntil, end)
 	}
-	e.add(end, func() error {
+	e.Add(end, func() error {
 		if r.evictions+r.interruptions != stops {
 			return nil
 		}

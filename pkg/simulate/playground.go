@@ -5,9 +5,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
 // Playground is a World that runs indefinitely while a person changes it. Nodes take the expected time to boot, and
@@ -16,7 +17,7 @@ type Playground struct {
 	world *World
 	clock *Clock
 
-	manifests map[manifestKey]manifest      // as they were last applied
+	manifests map[manifestKey]store.Object  // as they were last applied
 	durations map[string]time.Duration      // of the jobs of a trace, by name
 	ended     map[snapshot.GangID]time.Time // a gang outlives its end until its pods have terminated
 }
@@ -29,7 +30,7 @@ func NewPlayground(start *ClusterSnapshot, observe func(*snapshot.Snapshot, *pla
 	}
 	p := &Playground{world: w, durations: map[string]time.Duration{}, ended: map[snapshot.GangID]time.Time{}}
 	p.clock = &Clock{World: w, BootTime: p.bootTime, Applied: func(done *plan.Plan) { observe(w.Decided(), done) }}
-	p.expectNodes()
+	w.ExpectNodes()
 	return p, nil
 }
 
@@ -48,12 +49,6 @@ func (p *Playground) bootTime(g *Group, _ *Instance) time.Duration {
 	return 0 // it was removed from the configuration
 }
 
-func (p *Playground) expectNodes() {
-	for _, g := range p.world.Snapshot().NodeGroups {
-		p.world.Groups[g.Name].expectNodes(g.Template)
-	}
-}
-
 // Submit lets the jobs of a trace be submitted from now on.
 func (p *Playground) Submit(jobs []Job) {
 	w := p.world
@@ -65,26 +60,12 @@ func (p *Playground) Submit(jobs []Job) {
 	}
 }
 
-// configure restarts the manager with another configuration. The cloud gets the node groups that it lacks.
-func (p *Playground) configure(config *v1alpha1.Config, groups map[string]*Group) {
-	w := p.world
-	for _, c := range config.NodeGroups {
-		g := cmp.Or(w.Groups[c.Name], groups[c.Name])
-		g.Max = max(g.Max, int(*c.MaxNodes))
-		g.setExternal(c)
-		w.Groups[c.Name] = g
-	}
-	w.Config = config
-	w.Restart()
-	p.expectNodes()
-}
-
 // Advance lets some time pass, or less if ctx is done before. It ends with a scheduling cycle.
 func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
 	for to := p.Now().Add(d); p.Now().Before(to) && ctx.Err() == nil; {
 		stop := to
 		for _, g := range p.world.Snapshot().Gangs {
-			stop = earliest(stop, p.endOf(g))
+			stop = timeline.Earliest(stop, p.endOf(g))
 		}
 		if next := p.clock.Next(); next.IsZero() || !next.Before(stop) {
 			p.clock.At(stop, p.endGangs)
@@ -105,7 +86,7 @@ func (p *Playground) endOf(g *snapshot.Gang) time.Time {
 		end = time.Time{}
 		for _, pod := range g.Members {
 			if pod.Node != "" && !pod.Terminating {
-				end = latest(end, pod.Started.Add(duration))
+				end = timeline.Latest(end, pod.Started.Add(duration))
 			}
 		}
 	}

@@ -12,21 +12,16 @@ import (
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
-
-// manifest is an object as a person has written it.
-type manifest interface {
-	runtime.Object
-	metav1.Object
-}
 
 type manifestKey struct {
 	kind string
@@ -35,7 +30,7 @@ type manifestKey struct {
 
 func (k manifestKey) String() string { return strings.ToLower(k.kind) + "/" + k.name.Name }
 
-func keyOfManifest(m manifest) manifestKey {
+func keyOfManifest(m store.Object) manifestKey {
 	return manifestKey{m.GetObjectKind().GroupVersionKind().Kind, types.NamespacedName{
 		Namespace: cmp.Or(m.GetNamespace(), corev1.NamespaceDefault),
 		Name:      cmp.Or(m.GetName(), m.GetGenerateName()+"new"),
@@ -54,23 +49,25 @@ func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (ch
 		return nil, err
 	}
 	if !reflect.DeepEqual(config, p.world.Config) {
-		p.configure(config, groups)
+		p.world.Reconfigure(config, groups)
+		p.world.ExpectNodes()
 		changes = append(changes, "configuration changed")
 	}
 	before, all := p.manifests, maps.Clone(manifests)
 	maps.Copy(all, before)
-	p.manifests, p.world.tooLarge = manifests, nil
+	p.manifests = manifests
+	p.world.ClearOverload()
 	byName := func(a, b manifestKey) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.name.String(), b.name.String()))
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(all), byName) {
 		switch old, m := before[key], manifests[key]; {
 		case m == nil:
-			changes, err = append(changes, key.String()+" deleted"), p.world.remove(key)
+			changes, err = append(changes, key.String()+" deleted"), remove(p.world, named(old))
 		case old == nil:
-			changes, err = append(changes, key.String()+" created"), p.world.replace(key, m)
+			changes, err = append(changes, key.String()+" created"), replace(p.world, m)
 		case !reflect.DeepEqual(old, m):
-			changes, err = append(changes, key.String()+" changed"), p.world.update(key, old, m)
+			changes, err = append(changes, key.String()+" changed"), patch(p.world, old, m)
 		}
 		if err != nil {
 			return changes, fmt.Errorf("%s: %w", key, err)
@@ -80,16 +77,16 @@ func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (ch
 }
 
 // checkManifests returns objects by key, after it has created them in an empty World.
-func (p *Playground) checkManifests(objects []runtime.Object) (map[manifestKey]manifest, error) {
+func (p *Playground) checkManifests(objects []runtime.Object) (map[manifestKey]store.Object, error) {
 	config := *p.world.Config
 	config.NodeGroups = nil
 	empty, err := New(&config, nil, p.Now())
 	if err != nil {
 		return nil, err
 	}
-	manifests := map[manifestKey]manifest{}
+	manifests := map[manifestKey]store.Object{}
 	for _, o := range objects {
-		m, ok := o.(manifest)
+		m, ok := o.(store.Object)
 		if !ok || m.GetName()+m.GetGenerateName() == "" {
 			return nil, fmt.Errorf("a %s lacks metadata.name", o.GetObjectKind().GroupVersionKind().Kind)
 		}
@@ -98,18 +95,19 @@ func (p *Playground) checkManifests(objects []runtime.Object) (map[manifestKey]m
 			return nil, fmt.Errorf("%s is there twice; rename or remove one", key)
 		}
 		manifests[key] = m
-		if err := cmp.Or(empty.replace(key, m), empty.tooLarge); err != nil {
+		if err := cmp.Or(replace(empty, m), empty.Overload()); err != nil {
 			return nil, fmt.Errorf("%s: %w", key, err)
 		}
 	}
 	return manifests, nil
 }
 
-// update patches a RayCluster, so that its pods and what capmgr has written stay. Other objects are replaced.
-func (w *World) update(key manifestKey, old, m manifest) error {
-	live := w.rayClusters[key.name]
-	if key.kind != "RayCluster" || live == nil {
-		return w.replace(key, m)
+// patch changes a RayCluster in place, so that it keeps its pods and what capmgr has written to it. Objects of other
+// kinds are replaced.
+func patch(w *World, old, m store.Object) error {
+	live, is := w.Objects.Find(named(m)).(*rayv1.RayCluster)
+	if !is {
+		return replace(w, m)
 	}
 	from, fromErr := json.Marshal(old)
 	to, toErr := json.Marshal(m)
@@ -117,11 +115,11 @@ func (w *World) update(key manifestKey, old, m manifest) error {
 	if err := errors.Join(fromErr, toErr, err); err != nil {
 		return err
 	}
-	patch, err := jsonpatch.CreateMergePatch(from, to)
+	difference, err := jsonpatch.CreateMergePatch(from, to)
 	if err != nil {
 		return err
 	}
-	patched, err := jsonpatch.MergePatch(text, patch)
+	patched, err := jsonpatch.MergePatch(text, difference)
 	if err != nil {
 		return err
 	}
@@ -134,94 +132,45 @@ func (w *World) update(key manifestKey, old, m manifest) error {
 	return nil
 }
 
-// replace creates an object, in the place of one with its name. A workload starts anew.
-func (w *World) replace(key manifestKey, m manifest) error {
-	switch o := m.DeepCopyObject().(type) {
-	case *queuev2.Queue:
-		o.Name = key.name.Name
-		w.PutQueue(o)
-		return nil
-	case *corev1.Node:
-		o.Name = key.name.Name
-		w.PutNode(o)
+// replace creates an object in place of the one with its name. A workload starts anew.
+func replace(w *World, m store.Object) error {
+	o := named(m)
+	switch o := o.(type) {
+	case *queuev2.Queue, *corev1.Node:
+		w.Put(o)
 		return nil
 	case *rayv1.RayJob:
 		if o.Spec.RayClusterSpec == nil && len(o.Spec.ClusterSelector) == 0 {
 			return errors.New("spec.rayClusterSpec or spec.clusterSelector is required")
 		}
 	}
-	if err := w.remove(key); err != nil {
+	if err := remove(w, o); err != nil {
 		return err
 	}
-	return w.Create(m.DeepCopyObject())
+	return w.Create(o)
 }
 
-// remove deletes an object if it exists.
-func (w *World) remove(key manifestKey) error {
-	switch name := key.name; {
-	case key.kind == "Queue" && w.queues[name.Name] != nil:
-		return w.DeleteQueue(name.Name)
-	case key.kind == "Node" && w.nodes[name.Name] != nil:
-		return w.DeleteNode(name.Name)
-	case key.kind == "RayCluster" && w.rayClusters[name] != nil:
-		return w.DeleteRayCluster(name.Namespace, name.Name)
-	case key.kind == "Job" && w.jobs[name] != nil:
-		return w.CompleteJob(name.Namespace, name.Name)
-	case key.kind == "Pod" && w.pods[name] != nil:
-		w.removePod(w.pods[name])
-	case key.kind == "PodGroup" && w.podGroups[name] != nil:
-		w.cache.PodGroups().OnDelete(w.podGroups[name])
-		delete(w.podGroups, name)
-	case key.kind == "RayJob" && w.rayJobs[name] != nil:
-		j := w.rayJobs[name]
-		delete(w.rayJobs, name)
-		w.cache.RayJobs().OnDelete(j)
-		w.deleted[j.UID] = w.Now
-		return w.deleteRayClusterOf(j.DeepCopy())
-	case key.kind == "RayService":
-		return w.removeRayService(name)
-	case w.ownerNamed(key.kind, name) != nil:
-		w.removeOwner(w.ownerNamed(key.kind, name))
+// remove deletes the object that has the kind and name of o, if there is one.
+func remove(w *World, o store.Object) error {
+	switch live := w.Objects.Find(o).(type) {
+	case nil:
+	case *corev1.Node:
+		return w.DeleteNode(live.Name)
+	case *batchv1.Job:
+		return w.CompleteJob(live.Namespace, live.Name)
 	default:
-		w.removeWorkload(key)
+		w.Delete(live)
 	}
 	return nil
 }
 
-// removeWorkload deletes a Deployment or StatefulSet. Its pods go at once, because a successor needs their names.
-func (w *World) removeWorkload(key manifestKey) {
-	k := slices.IndexFunc(w.workloads, func(m *workload) bool {
-		return m.kind == key.kind && keyOf(m.owner) == key.name
-	})
-	if k < 0 {
-		return
+// named returns a copy of a manifest with the namespace and the name that it has in the cluster.
+func named(m store.Object) store.Object {
+	o, _ := m.DeepCopyObject().(store.Object)
+	controlplane.DefaultName(o)
+	switch o.(type) {
+	case *queuev2.Queue, *corev1.Node:
+		o.SetNamespace("")
 	}
-	m := w.workloads[k]
-	w.workloads = slices.Delete(w.workloads, k, k+1)
-	creator, _ := m.controller()
-	for _, p := range values(w.podsOf[creator.UID]) {
-		w.removePod(p)
-	}
-	w.cache.Owners(m.kind).OnDelete(m.owner)
-	if m.replicaSet != nil {
-		w.cache.Owners(state.ReplicaSet).OnDelete(m.replicaSet)
-	}
-}
-
-// removeRayService deletes a RayService with its RayClusters.
-func (w *World) removeRayService(name types.NamespacedName) (err error) {
-	for k, o := range w.constant {
-		s, is := o.(*rayv1.RayService)
-		if !is || keyOf(s) != name {
-			continue
-		}
-		w.constant = slices.Delete(w.constant, k, k+1)
-		w.cache.RayServices().OnDelete(s)
-		for _, rc := range selected(w.rayClusters,
-			func(rc *rayv1.RayCluster) bool { return metav1.IsControlledBy(rc, s) }) {
-			err = errors.Join(err, w.DeleteRayCluster(rc.Namespace, rc.Name))
-		}
-		break
-	}
-	return err
+	return o
 }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
@@ -20,6 +21,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
 // Replay is what the jobs of a trace run on.
@@ -58,6 +60,9 @@ const (
 	podMemoryMiB = 12 << 10
 )
 
+// maxTracePods is far above the usual limit, because a replay has its process to itself, and may have a large backlog.
+const maxTracePods = 1_000_000
+
 // firstSerial gives the instances of all systems names of equal length, which are sorted faster.
 const firstSerial = 10000
 
@@ -83,13 +88,13 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 	if err != nil {
 		return nil, Announcements{}, err
 	}
-	w.replaysTrace = true
+	w.LimitPods(maxTracePods, fmt.Errorf("the jobs have more than %d pods at once; simulate a shorter trace", maxTracePods))
 	for _, q := range r.queues() {
 		w.PutQueue(q.DeepCopy())
 	}
 	c := &replay{Replay: r, world: w, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r)}
 	c.clock = &Clock{World: w, BootTime: r.BootTime, Applied: c.applied, Booted: c.booted}
-	c.ledger = r.newLedger(&c.clock.events, c.submit)
+	c.ledger = r.newLedger(&c.clock.Events, c.submit)
 	if r.SpareFactor > 0 {
 		c.createBuffer()
 	}
@@ -101,7 +106,7 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 // all runs until all jobs have finished and their nodes are terminated.
 func (r *replay) all(ctx context.Context) error {
 	for next := r.clock.Next(); ctx.Err() == nil && !r.isOver(next); next = r.clock.Next() {
-		if err := r.clock.stepTo(next); err != nil {
+		if err := r.clock.StepTo(next); err != nil {
 			return err
 		}
 		r.advance(r.world.Now, r.level())
@@ -232,8 +237,8 @@ func (r *replay) applied(p *plan.Plan) {
 			r.stop(r.byGang[s.Gang.GangID()], w.Now, s.Beneficiary.UID == "")
 		case plan.Bind:
 			job := r.byGang[s.Gang.GangID()]
-			if job.started.IsZero() && w.boundPods(jobNamespace, job.Name) >= job.GPUs {
-				r.start(job, w.Now, &r.clock.events, func() error { return w.CompleteJob(jobNamespace, job.Name) })
+			if job.started.IsZero() && r.boundPods(s.Gang) >= job.GPUs {
+				r.start(job, w.Now, &r.clock.Events, func() error { return w.CompleteJob(jobNamespace, job.Name) })
 			}
 		}
 	}
@@ -245,6 +250,16 @@ func (r *replay) applied(p *plan.Plan) {
 			r.announcer.tell(job, w.Now, s.ETA)
 		}
 	}
+}
+
+// boundPods returns how many pods of a Job have a node and are not being deleted.
+func (r *replay) boundPods(job snapshot.ObjectRef) (n int) {
+	for _, p := range store.Owned[*corev1.Pod](r.world.Objects, types.UID(job.UID)) {
+		if p.Spec.NodeName != "" && p.DeletionTimestamp == nil {
+			n++
+		}
+	}
+	return n
 }
 
 // level returns the present state of the cluster, which the last plan has not changed.

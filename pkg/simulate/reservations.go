@@ -20,24 +20,12 @@ func (g *Group) withInstances(reservations []cloud.Reservation, sign int) []clou
 	return reservations
 }
 
-// reservationFor returns the ID of the reservation in which a new instance runs, "" if there is none.
-func (g *Group) reservationFor(zone string, now time.Time) string {
+// ReservationFor returns the ID of the reservation in which a new instance would run, or "" if there is none.
+func (g *Group) ReservationFor(zone string, now time.Time) string {
 	for _, r := range g.withInstances(g.Reservations, -1) {
 		if r.Zone == zone && r.Available > 0 && !now.Before(r.Start) && (r.End.IsZero() || now.Before(r.End)) {
 			return r.ID
 		}
 	}
 	return ""
-}
-
-// shiftReservations moves the times of the reservations.
-func (g *Group) shiftReservations(by time.Duration) {
-	for k := range g.Reservations {
-		r := &g.Reservations[k]
-		for _, at := range []*time.Time{&r.Start, &r.End, &r.ReclaimAt} {
-			if !at.IsZero() {
-				*at = at.Add(by)
-			}
-		}
-	}
 }

@@ -15,7 +15,7 @@ func TestReservationsOfSnapshot(t *testing.T) {
 	s := &ClusterSnapshot{Time: now, NodeGroups: []cloud.NodeGroup{{Name: "g", CapacityType: cloud.Reserved,
 		Instances:    []cloud.Instance{{ID: "i-1", Reservation: "cr-1"}},
 		Reservations: []cloud.Reservation{{ID: "cr-1", Available: 1, End: now.Add(time.Hour)}}}}}
-	groups, err := GroupsOf(&v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "g"}}}, s, nil)
+	groups, err := TraceGroups(&v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "g"}}}, s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

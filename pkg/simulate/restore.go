@@ -2,32 +2,21 @@ package simulate
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
-	resourcev1 "k8s.io/api/resource/v1"
-	schedulingv1 "k8s.io/api/scheduling/v1"
-	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/fit"
-	"github.com/capmgr/capmgr/pkg/scheduler"
-	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
 // NewWorld returns a World as it was when the snapshot was made, with a manager that has just started. The
@@ -51,11 +40,9 @@ func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker
 	for _, o := range s.Objects {
 		w.restore(o)
 	}
-	w.restoredPods = len(w.pods)
-	w.cache, w.scheduler = state.New(config), scheduler.New(checker)
-	w.cache.Restore(s.SavedState)
-	w.notifyAll()
-	w.cache.SetGroups(s.observed(w)) // until something changes, exactly what the cloud has listed
+	w.startManager(s.SavedState)
+	// Until something changes, the manager sees exactly what the real cloud has listed.
+	w.manager.cache.SetGroups(s.observed(w))
 	return w, nil
 }
 
@@ -76,48 +63,13 @@ func (w *World) ClusterSnapshot() *ClusterSnapshot {
 	s := &ClusterSnapshot{
 		Time:       w.Now,
 		Config:     w.Config,
-		NodeGroups: w.cache.Groups(),
-		SavedState: w.cache.SavedState(w.Now),
-		Objects:    slices.Clone(w.constant),
+		NodeGroups: w.manager.cache.Groups(),
+		SavedState: w.manager.cache.SavedState(w.Now),
 	}
-	for _, name := range sorted(w.queues) {
-		s.Objects = append(s.Objects, w.queues[name])
+	for _, o := range w.Objects.Objects() {
+		s.Objects = append(s.Objects, o)
 	}
-	for _, n := range w.Nodes() {
-		s.Objects = append(s.Objects, n)
-	}
-	for _, name := range sorted(w.gpuNodes) {
-		s.Objects = append(s.Objects, w.gpuNodes[name])
-	}
-	for _, m := range w.workloads {
-		s.Objects = append(s.Objects, m.objects()...)
-	}
-	for _, name := range sorted(w.slices) {
-		s.Objects = append(s.Objects, deviceClass, w.slices[name])
-	}
-	for _, uid := range slices.Sorted(maps.Keys(w.claims)) {
-		s.Objects = append(s.Objects, w.claims[uid])
-	}
-	for _, u := range w.sortedOwners() {
-		s.Objects = append(s.Objects, u)
-	}
-	s.Objects = append(s.Objects, objects(w.podGroups)...)
-	s.Objects = append(s.Objects, objects(w.templates)...)
-	s.Objects = append(s.Objects, objects(w.buffers)...)
-	s.Objects = append(s.Objects, objects(w.rayClusters)...)
-	s.Objects = append(s.Objects, objects(w.rayJobs)...)
-	s.Objects = append(s.Objects, objects(w.jobs)...)
-	s.Objects = append(s.Objects, objects(w.requests)...)
-	s.Objects = append(s.Objects, objects(w.budgets)...)
-	s.Objects = append(s.Objects, objects(w.pods)...)
 	return s
-}
-
-func objects[T runtime.Object](m map[types.NamespacedName]T) (list []runtime.Object) {
-	for _, o := range values(m) {
-		list = append(list, o)
-	}
-	return list
 }
 
 // groups returns the configured node groups with the instances of the snapshot. Those that the snapshot lacks are new.
@@ -197,115 +149,38 @@ func groupOf(g cloud.NodeGroup, nodes map[string]string) *Group {
 	return out
 }
 
-// restore adds an object of a snapshot. Its controllers have done their work.
+// restore adds an object of a snapshot, in the form in which the simulation needs it.
 func (w *World) restore(o runtime.Object) {
-	if accessor, err := meta.Accessor(o); err == nil {
-		if version, err := strconv.ParseUint(accessor.GetResourceVersion(), 10, 64); err == nil {
-			w.serial = max(w.serial, version) // later versions are newer
-		}
-	}
 	switch o := o.(type) {
-	case *corev1.Pod:
-		w.indexPod(o)
-	case *corev1.Node:
-		w.nodes[o.Name] = o
-	case *queuev2.Queue:
-		w.queues[o.Name] = o
-	case *schedulingv1beta1.PodGroup:
-		w.podGroups[keyOf(o)] = o
-	case *corev1.PodTemplate:
-		w.templates[keyOf(o)] = o
-	case *unstructured.Unstructured:
-		w.restoreUnstructured(o)
 	case *batchv1.CronJob:
-		w.restoreOwner(o, &o.ObjectMeta)
+		w.Restore(asUnstructuredOwner(o))
 	case *corev1.ReplicationController:
-		w.restoreOwner(o, &o.ObjectMeta)
+		w.Restore(asUnstructuredOwner(o))
 	case *rayv1.RayCluster:
 		readFieldAnnotations(o)
-		w.rayClusters[keyOf(o)] = o
-	case *rayv1.RayJob:
-		w.rayJobs[keyOf(o)] = o
-	case *batchv1.Job:
-		w.jobs[keyOf(o)] = o
-	case *v1alpha1.CapacityRequest:
-		w.requests[keyOf(o)] = o
-	case *policyv1.PodDisruptionBudget:
-		w.budgets[keyOf(o)] = o
+		w.Restore(o)
 	case *v1alpha1.GPUNode:
-		if o.Problem != "" { // the others only say which pods use their GPUs, and simulated pods are not among them
-			w.gpuNodes[o.Name] = o
+		// The report of a healthy node only says which pods use its GPUs, and simulated pods would never be among them.
+		if o.Problem != "" {
+			w.Restore(o)
 		}
-	default:
-		w.constant = append(w.constant, o)
+	case store.Object:
+		w.Restore(o)
 	}
 }
 
-// notifyConstant tells the Cache of an object that nothing changes. Kinds that only the fit check reads are ignored.
-func (w *World) notifyConstant(o runtime.Object) {
-	switch o := o.(type) {
-	case *schedulingv1.PriorityClass:
-		w.cache.PriorityClasses().OnAdd(o, true)
-	case *appsv1.DaemonSet:
-		w.cache.Owners(state.DaemonSet).OnAdd(o, true)
-	case *appsv1.Deployment:
-		w.cache.Owners(state.Deployment).OnAdd(o, true)
-	case *appsv1.ReplicaSet:
-		w.cache.Owners(state.ReplicaSet).OnAdd(o, true)
-	case *appsv1.StatefulSet:
-		w.cache.Owners(state.StatefulSet).OnAdd(o, true)
-	case *rayv1.RayService:
-		w.cache.RayServices().OnAdd(o, true)
-	case *rayv1.RayCronJob:
-		w.cache.RayCronJobs().OnAdd(o, true)
-	case *unstructured.Unstructured: // the only such kind
-		w.cache.Topologies().OnAdd(o, true)
-	case *resourcev1.DeviceClass:
-		w.cache.DeviceClasses().OnAdd(o, true)
-	case *resourcev1.ResourceSlice:
-		w.cache.ResourceSlices().OnAdd(o, true)
-	case *resourcev1.ResourceClaim:
-		w.cache.ResourceClaims().OnAdd(o, true)
-		if len(o.Status.ReservedFor) == 1 { // released when the pod ends
-			w.claims[o.Status.ReservedFor[0].UID] = o
-		}
-	case *resourcev1.DeviceTaintRule:
-		w.cache.DeviceTaintRules().OnAdd(o, true)
-	case *resourcev1.ResourceClaimTemplate:
-		w.cache.ResourceClaimTemplates().OnAdd(o, true)
-	}
-}
-
-// ownsPods reports whether an object of the snapshot that nothing changes replaces its pods: a ReplicaSet or
-// StatefulSet.
-func (w *World) ownsPods(owner types.UID) bool {
-	return slices.ContainsFunc(w.constant, func(o runtime.Object) bool {
-		switch o := o.(type) {
-		case *appsv1.ReplicaSet:
-			return o.UID == owner
-		case *appsv1.StatefulSet:
-			return o.UID == owner
-		}
-		return false
-	})
-}
-
-// replaceAppPod creates a pod like one that a ReplicaSet or StatefulSet of the snapshot has lost.
-func (w *World) replaceAppPod(lost *corev1.Pod) {
-	if owner := metav1.GetControllerOf(lost); owner == nil || !w.ownsPods(owner.UID) {
-		return
-	}
-	p := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace:       lost.Namespace,
-			Name:            fmt.Sprintf("%s-%d", lost.Name, w.serial+1),
-			Labels:          lost.Labels,
-			OwnerReferences: lost.OwnerReferences,
-		},
-		Spec: *lost.Spec.DeepCopy(),
-	}
-	p.Spec.NodeName = ""
-	w.PutPod(p)
+// asUnstructuredOwner converts an owner that the manager watches as an unstructured object, but that was decoded into a
+// Go type when the snapshot file was read.
+func asUnstructuredOwner(o store.Object) *unstructured.Unstructured {
+	u := &unstructured.Unstructured{}
+	u.SetGroupVersionKind(o.GetObjectKind().GroupVersionKind())
+	u.SetNamespace(o.GetNamespace())
+	u.SetName(o.GetName())
+	u.SetUID(o.GetUID())
+	u.SetLabels(o.GetLabels())
+	u.SetAnnotations(o.GetAnnotations())
+	u.SetOwnerReferences(o.GetOwnerReferences())
+	return u
 }
 
 // readFieldAnnotations sets fields of KubeRay 1.8 that are annotations in snapshots of earlier versions of capmgr.

@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"errors"
 	"runtime"
 	"slices"
 	"strings"
@@ -75,7 +76,7 @@ func TestTooManyPods(t *testing.T) {
 			return err
 		}, `line 2: gpus: must be an integer from 1 to 10000; got "1000000"`},
 		"many large workloads": {func(w *World) error {
-			w.maxPods = 100 // instead of creating so many
+			w.LimitPods(100, errors.New("too many pods"))
 			for _, name := range []string{"a", "b"} {
 				o := named
 				o.Name = name
@@ -87,7 +88,7 @@ func TestTooManyPods(t *testing.T) {
 				}
 			}
 			return NewForecast(w).Run(t.Context())
-		}, "workloads create more than 20000 pods, which is too many for a simulation"},
+		}, "too many pods"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, err := New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}}, map[string]*Group{}, traceStart)
@@ -127,7 +128,7 @@ func TestLargeTemplate(t *testing.T) {
 	if err := w.Create(j); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(errorText(w.tooLarge), "more than 32 MiB of pods") || len(w.pods) > maxCreatedMiB {
-		t.Errorf("created %d pods, and got the error %v", len(w.pods), w.tooLarge)
+	if !strings.Contains(errorText(w.Overload()), "more than 32 MiB of pods") || len(w.Pods()) > 32 {
+		t.Errorf("created %d pods, and got the error %v", len(w.Pods()), w.Overload())
 	}
 }

@@ -12,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/utils/ptr"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -146,7 +146,7 @@ func TestSnapshotWithFieldAnnotations(t *testing.T) {
 				"spec.idleTerminationOptions.timeoutSeconds": "10m0s", "spec.idleTerminationOptions.policy": "Delete"},
 		},
 	})
-	rc := w.rayClusters[types.NamespacedName{Namespace: "ml", Name: "rc"}]
+	rc := store.Get[*rayv1.RayCluster](w.Objects, "ml", "rc")
 	rc.Spec.EnableInTreeAutoscaling = ptr.To(true)
 	want := (snapshot.IdleTermination{After: 10 * time.Minute, Deletes: true})
 	if !ray.IdleSuspended(rc) || ray.IdleTerminationOf(rc) != want {

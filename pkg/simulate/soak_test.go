@@ -93,7 +93,7 @@ func median(times []time.Duration) time.Duration {
 func (c *churn) reference() time.Duration {
 	p := &corev1.Pod{Spec: c.template(1000, 0).Spec}
 	p.Namespace, p.Name, p.Labels = "reference", "pod", inQueue(c.queues[0])
-	defer c.removePod(p)
+	defer c.Delete(p)
 	return usage.Thread(func() {
 		c.PutPod(p)
 		c.Decide()
@@ -102,11 +102,11 @@ func (c *churn) reference() time.Duration {
 
 // sizes returns the lengths of what lives as long as the process.
 func (c *churn) sizes() map[string]int {
-	saved, err := c.cache.SavedState(c.Now).Encode()
+	saved, err := c.manager.cache.SavedState(c.Now).Encode()
 	c.check(err)
 	sizes := map[string]int{"goroutines": runtime.NumGoroutine(), "KiB of saved state": len(saved) >> 10}
 	parts := map[string]any{
-		"cache": c.cache, "scheduler": c.scheduler, "fit": c.fit, "history": &c.history, "standby": c.standbys[0].cache,
+		"cache": c.manager.cache, "scheduler": c.manager.scheduler, "fit": c.manager.fit, "history": &c.history, "standby": c.standbys[0].cache,
 	}
 	for name, part := range parts {
 		const pointers = 4

@@ -9,30 +9,24 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/cache"
 
-	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
 // standby is a replica that is not the leader. It sees the objects of a World, but nothing that the leader decides.
 type standby struct {
-	t       testing.TB
 	cache   *state.Cache
-	objects []metav1.Object // as they were last delivered
+	objects []store.Object // as they were last delivered
 
 	neverPruned  bool
 	keepsRayJobs bool // deletions of RayJobs are not delivered
 }
 
 func newStandby(c *churn) *standby {
-	s := &standby{t: c.b, cache: state.New(c.Config)}
+	s := &standby{cache: state.New(c.Config)}
 	s.cache.Owners(state.DaemonSet).OnAdd(daemonSet, true)
 	return s
 }
@@ -40,47 +34,26 @@ func newStandby(c *churn) *standby {
 // follow delivers what has changed since the last call, as informers do, and prunes the cache. Owners are deleted
 // before their pods.
 func (s *standby) follow(w *World) {
-	before, exists := map[types.UID]metav1.Object{}, map[types.UID]bool{}
-	var objects []metav1.Object
+	before, exists := map[types.UID]store.Object{}, map[types.UID]bool{}
+	var objects []store.Object
 	for _, item := range w.ClusterSnapshot().Objects {
-		o := item.(metav1.Object)
+		o := item.(store.Object)
 		objects, exists[o.GetUID()] = append(objects, o), true
 	}
 	for _, o := range s.objects {
 		before[o.GetUID()] = o
 		if _, isRayJob := o.(*rayv1.RayJob); !exists[o.GetUID()] && (!isRayJob || !s.keepsRayJobs) {
-			s.handler(o).OnDelete(o)
+			handlerFor(s.cache, o).OnDelete(o)
 		}
 	}
 	for _, o := range objects {
-		s.handler(o).OnUpdate(before[o.GetUID()], o)
+		handlerFor(s.cache, o).OnUpdate(before[o.GetUID()], o)
 	}
 	s.objects = objects
-	s.cache.SetGroups(w.cache.Groups())
+	s.cache.SetGroups(w.manager.cache.Groups())
 	if !s.neverPruned {
 		s.cache.Prune(w.Now)
 	}
-}
-
-func (s *standby) handler(o metav1.Object) cache.ResourceEventHandler {
-	switch o.(type) {
-	case *corev1.Pod:
-		return s.cache.Pods()
-	case *corev1.Node:
-		return s.cache.Nodes()
-	case *queuev2.Queue:
-		return s.cache.Queues()
-	case *batchv1.Job:
-		return s.cache.Jobs()
-	case *rayv1.RayCluster:
-		return s.cache.RayClusters()
-	case *rayv1.RayJob:
-		return s.cache.RayJobs()
-	case *v1alpha1.CapacityRequest:
-		return s.cache.CapacityRequests()
-	}
-	s.t.Fatalf("the standby does not watch the kind %T", o)
-	return nil
 }
 
 // After a day of churn, no map or slice of a standby is longer than the leader's.
@@ -107,7 +80,7 @@ func TestTakeoverForgetsStandbyHistory(t *testing.T) {
 		// Only a cache that has made snapshots knows which pods a deleted RayJob had, so the two would rightly differ.
 		pruned.keepsRayJobs, untouched.keepsRayJobs = true, true
 		c.standbys = append(c.standbys, pruned, untouched)
-		c.ends.add(c.Now.Add(after), func() error {
+		c.ends.Add(c.Now.Add(after), func() error {
 			c.standbys = slices.DeleteFunc(c.standbys, func(s *standby) bool { return s == pruned || s == untouched })
 			want, got := untouched.takeOver(c.World), pruned.takeOver(c.World)
 			if !reflect.DeepEqual(want, got) {
@@ -126,7 +99,7 @@ func TestTakeoverForgetsStandbyHistory(t *testing.T) {
 // takeOver returns the first snapshot that the standby would decide on.
 func (s *standby) takeOver(w *World) *snapshot.Snapshot {
 	s.follow(w)
-	s.cache.Restore(w.cache.SavedState(w.Now))
+	s.cache.Restore(w.manager.cache.SavedState(w.Now))
 	s.cache.Advance(w.Now)
 	return s.cache.Snapshot()
 }

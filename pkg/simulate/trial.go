@@ -39,7 +39,7 @@ func (s *ClusterSnapshot) Try(
 			before[g.ID] = true
 		}
 		for _, o := range objects {
-			if err := errors.Join(w.Create(o.DeepCopyObject()), w.tooLarge); err != nil {
+			if err := errors.Join(w.Create(o.DeepCopyObject()), w.Overload()); err != nil {
 				return nil, err
 			}
 		}

@@ -6,13 +6,13 @@ import (
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -28,7 +28,7 @@ func workersOf(w *World, cluster string) (out []string) {
 // A grant changes the replicas of the worker group.
 func TestWorkerSteps(t *testing.T) {
 	w := newTestWorld(t)
-	elastic := values(w.rayClusters)[0].DeepCopy()
+	elastic := store.List[*rayv1.RayCluster](w.Objects)[0].DeepCopy()
 	group := &elastic.Spec.WorkerGroupSpecs[0]
 	group.MinReplicas, group.MaxReplicas = ptr.To[int32](1), ptr.To[int32](4)
 	w.PutRayCluster(elastic)
@@ -42,7 +42,7 @@ func TestWorkerSteps(t *testing.T) {
 		return len(steps)
 	}
 	grant(1)
-	rc := w.rayClusters[types.NamespacedName{Namespace: "ml", Name: "train"}]
+	rc := store.Get[*rayv1.RayCluster](w.Objects, "ml", "train")
 	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 1 || len(workersOf(w, "train")) != 1 ||
 		rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "w=2" {
 		t.Errorf("%+v, %v, %v", rc.Spec.WorkerGroupSpecs[0], workersOf(w, "train"), rc.Annotations)
@@ -50,7 +50,7 @@ func TestWorkerSteps(t *testing.T) {
 	w.Restart()
 	w.Now = w.Now.Add(time.Minute)
 	grant(2)
-	rc = w.rayClusters[types.NamespacedName{Namespace: "ml", Name: "train"}]
+	rc = store.Get[*rayv1.RayCluster](w.Objects, "ml", "train")
 	g := rc.Spec.WorkerGroupSpecs[0]
 	if *g.Replicas != 2 || len(g.ScaleStrategy.WorkersToDelete) > 0 || len(workersOf(w, "train")) != 2 {
 		t.Errorf("%+v, %v", g, workersOf(w, "train"))

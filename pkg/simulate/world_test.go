@@ -15,6 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
 var start = time.Date(2026, 1, 5, 9, 0, 0, 0, time.UTC)
@@ -77,7 +79,7 @@ func newTestWorld(t *testing.T) *World {
 }
 
 func (w *World) rayCluster() snapshot.ObjectRef {
-	rc := values(w.rayClusters)[0]
+	rc := store.List[*rayv1.RayCluster](w.Objects)[0]
 	return snapshot.ObjectRef{
 		APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: string(rc.UID),
 	}
@@ -147,7 +149,7 @@ func TestDeleteRayCluster(t *testing.T) {
 	for _, step := range []struct {
 		after             time.Duration
 		pods, terminating int
-	}{{0, 3, 0}, {gcDelay, 3, 3}, {terminationGracePeriod, 0, 0}} {
+	}{{0, 3, 0}, {controlplane.GCDelay, 3, 3}, {controlplane.DefaultGracePeriod, 0, 0}} {
 		w.Advance(w.Now.Add(step.after))
 		terminating := 0
 		for _, p := range w.Pods() {

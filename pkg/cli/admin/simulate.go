@@ -145,11 +145,11 @@ func (o simulateOptions) replay() (*simulate.Replay, error) {
 				"node group %s: nodes of external autoscalers are not simulated; use the provider aws", g.Name)
 		}
 	}
-	if _, err := simulate.GroupsOf(r.Config, cluster, o.types); err != nil {
+	if _, err := simulate.TraceGroups(r.Config, cluster, o.types); err != nil {
 		return nil, fmt.Errorf("%w; --instance-type sets it", err)
 	}
 	r.Groups = func() map[string]*simulate.Group {
-		groups, _ := simulate.GroupsOf(r.Config, cluster, o.types) // checked above
+		groups, _ := simulate.TraceGroups(r.Config, cluster, o.types) // checked above
 		return groups
 	}
 	r.BootTime = simulate.BootTimes(r.Config, o.bootVariation)

@@ -1,12 +1,13 @@
-package simulate
+// Package timeline orders the events of a simulation in virtual time. The zero time means never.
+package timeline
 
 import (
 	"container/heap"
 	"time"
 )
 
-// events are things that happen at a time. Those of the same time happen in the order in which they were added.
-type events struct {
+// Events is a queue of things that will happen. The zero value is an empty queue.
+type Events struct {
 	heap  eventHeap
 	added int
 }
@@ -17,21 +18,22 @@ type event struct {
 	do     func() error
 }
 
-func (e *events) add(at time.Time, do func() error) {
+// Add schedules an event. Events of the same time happen in the order in which they were added.
+func (e *Events) Add(at time.Time, do func() error) {
 	e.added++
 	heap.Push(&e.heap, event{at, e.added, do})
 }
 
-// next returns when the next event happens; zero: there is none.
-func (e *events) next() time.Time {
+// Next returns the time of the next event, or zero if there is none.
+func (e *Events) Next() time.Time {
 	if len(e.heap) == 0 {
 		return time.Time{}
 	}
 	return e.heap[0].at
 }
 
-// run lets everything happen that is due by a time, also what is added meanwhile.
-func (e *events) run(now time.Time) error {
+// Run runs all events that are due, including those that are added meanwhile. It stops at the first error.
+func (e *Events) Run(now time.Time) error {
 	for len(e.heap) > 0 && !e.heap[0].at.After(now) {
 		due, _ := heap.Pop(&e.heap).(event)
 		if err := due.do(); err != nil {
@@ -39,6 +41,24 @@ func (e *events) run(now time.Time) error {
 		}
 	}
 	return nil
+}
+
+// Earliest returns the first of the times that are not zero, or zero if there is none.
+func Earliest(times ...time.Time) (first time.Time) {
+	for _, t := range times {
+		if first.IsZero() || !t.IsZero() && t.Before(first) {
+			first = t
+		}
+	}
+	return first
+}
+
+// Latest returns the later of two times. Here, zero is before every other time.
+func Latest(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }
 
 // eventHeap implements heap.Interface.

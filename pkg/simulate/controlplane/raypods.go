@@ -1,4 +1,4 @@
-package simulate
+package controlplane
 
 import (
 	"cmp"
@@ -8,75 +8,34 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/simulate/kuberay"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // kaiScheduler is the scheduler name that KubeRay writes with batchScheduler.name=kai-scheduler.
 const kaiScheduler = "kai-scheduler"
 
-// PutRayCluster creates or replaces a RayCluster. KubeRay reconciles its pods.
-func (w *World) PutRayCluster(rc *rayv1.RayCluster) {
-	w.putRayCluster(rc)
-	w.Reconcile()
-}
-
-func (w *World) putRayCluster(rc *rayv1.RayCluster) {
-	old := w.rayClusters[keyOf(rc)]
-	if old != nil {
-		rc.UID, rc.CreationTimestamp = old.UID, old.CreationTimestamp
-	}
-	w.setMetadata(&rc.ObjectMeta, "raycluster")
-	w.rayClusters[keyOf(rc)] = rc
-	notify(w.cache.RayClusters(), old, rc)
-}
-
-// DeleteRayCluster deletes a RayCluster. The garbage collector deletes its pods and CapacityRequests later.
-func (w *World) DeleteRayCluster(namespace, name string) error {
-	key := types.NamespacedName{Namespace: namespace, Name: name}
-	rc := w.rayClusters[key]
-	if rc == nil {
-		return fmt.Errorf("delete raycluster %s: not found", key)
-	}
-	delete(w.rayClusters, key)
-	w.cache.RayClusters().OnDelete(rc)
-	w.deleted[rc.UID] = w.Now
-	return nil
-}
-
-// Reconcile lets KubeRay and the controllers of other workloads create and delete pods, and capmgr the holders of
-// shared GPUs.
-func (w *World) Reconcile() {
-	w.deleteUnusedHolders()
-	for _, m := range w.workloads {
-		w.createMissingPods(m)
-	}
-	if w.KubeRayStopped {
+// reconcilePods creates and deletes the pods of a RayCluster until KubeRay has nothing left to do, or has to wait for
+// terminating pods.
+func (c *kubeRayOperator) reconcilePods(rc *rayv1.RayCluster) {
+	if *c.stopped {
 		return
 	}
-	for _, rc := range values(w.rayClusters) {
-		w.reconcile(rc)
-	}
-}
-
-// reconcile creates and deletes the pods of a RayCluster until KubeRay has nothing left to do, or has to wait for
-// terminating pods.
-func (w *World) reconcile(rc *rayv1.RayCluster) {
 	// capmgr schedules no worker of a RayCluster that is too large, so the simulation does not create them.
 	tooLarge, waiting := checkWorkers(rc) != nil, map[string]bool{}
 	skip := func(group string) bool { return waiting[group] || tooLarge && group != ray.HeadGroup }
 	for again := true; again; {
-		pods := values(w.podsOf[rc.UID])
+		pods := c.api.ownedPods(rc)
 		changes := kuberay.Reconcile(withAutoscalerChoice(rc, pods), pods, skip)
 		for _, d := range changes.Delete {
-			w.deletePod(d.Pod, w.Now)
-			waiting[d.Group] = waiting[d.Group] || w.pods[keyOf(d.Pod)] != nil
+			c.api.deletePod(d.Pod, c.api.Now)
+			waiting[d.Group] = waiting[d.Group] || c.api.Objects.Find(d.Pod) != nil
 		}
-		w.createReplicas(rc, changes.Create)
+		c.createReplicas(rc, changes.Create)
 		again = changes.Requeue
 	}
 }
@@ -99,11 +58,11 @@ func withAutoscalerChoice(rc *rayv1.RayCluster, pods []*corev1.Pod) *rayv1.RayCl
 }
 
 // createReplicas creates the pods of new replicas. Each worker gets the lowest number that is free in its group.
-func (w *World) createReplicas(rc *rayv1.RayCluster, replicas []kuberay.Replica) {
-	taken := func(name string) bool { return w.pods[types.NamespacedName{Namespace: rc.Namespace, Name: name}] != nil }
+func (c *kubeRayOperator) createReplicas(rc *rayv1.RayCluster, replicas []kuberay.Replica) {
+	taken := func(name string) bool { return store.Get[*corev1.Pod](c.api.Objects, rc.Namespace, name) != nil }
 	numbers := map[string]int{}
 	for _, replica := range replicas {
-		replicaName := fmt.Sprintf("%s-%d", replica.Group, w.serial+1)
+		replicaName := c.api.generateName(replica.Group)
 		for range replica.Hosts {
 			p := newRayPod(rc, replica.Group)
 			if replica.Group == ray.HeadGroup {
@@ -118,10 +77,10 @@ func (w *World) createReplicas(rc *rayv1.RayCluster, replicas []kuberay.Replica)
 			if replica.Hosts > 1 {
 				p.Labels[ray.ReplicaLabel] = replicaName
 			}
-			if w.WebhookStopped {
+			if c.api.WebhookStopped {
 				p.Spec.SchedulerName = corev1.DefaultSchedulerName
 			}
-			if !w.createPod(p) {
+			if !c.api.createPod(p) {
 				return
 			}
 		}
@@ -136,15 +95,7 @@ func newRayPod(rc *rayv1.RayCluster, group string) *corev1.Pod {
 			template = &g.Template
 		}
 	}
-	p := &corev1.Pod{ObjectMeta: *template.ObjectMeta.DeepCopy(), Spec: *template.Spec.DeepCopy()}
-	p.Namespace, p.Name = rc.Namespace, ""
-	p.OwnerReferences = []metav1.OwnerReference{{
-		APIVersion: rayv1.GroupVersion.String(),
-		Kind:       "RayCluster",
-		Name:       rc.Name,
-		UID:        rc.UID,
-		Controller: new(true),
-	}}
+	p := newPod("", template, rc, rayv1.GroupVersion)
 	metav1.SetMetaDataLabel(&p.ObjectMeta, ray.ClusterLabel, rc.Name)
 	metav1.SetMetaDataLabel(&p.ObjectMeta, ray.GroupLabel, group)
 	if queue := rc.Labels[v1alpha1.QueueLabel]; queue != "" && !metav1.HasLabel(p.ObjectMeta, v1alpha1.QueueLabel) {

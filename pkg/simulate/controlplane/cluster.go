@@ -1,0 +1,103 @@
+package controlplane
+
+import (
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
+)
+
+// Cluster is an API server with its controllers. It is not safe for concurrent use.
+type Cluster struct {
+	*APIServer
+
+	// KubeRayStopped keeps KubeRay from creating and deleting the pods of RayClusters.
+	KubeRayStopped bool
+
+	capmgr    Capmgr
+	kubelets  *kubelets
+	devices   *draDriver
+	apps      *appsController
+	operators *genericOperator
+	kubeRay   *kubeRayOperator
+}
+
+// Capmgr is what the cluster needs to know from the manager that runs in it.
+type Capmgr interface {
+	// Kinds describes the custom workload kinds, whose operators are simulated.
+	Kinds() kinds.Table
+	// BelongsToNode reports whether a pod is part of its node, as the pods of a DaemonSet are.
+	BelongsToNode(p *corev1.Pod) bool
+	// UnusedGPUHolders returns the pods that hold a GPU which is no longer shared.
+	UnusedGPUHolders() []*corev1.Pod
+	// StartsSuspended reports whether the webhook suspends a new RayJob until capmgr admits it.
+	StartsSuspended(j *rayv1.RayJob) bool
+}
+
+// New returns a cluster without objects.
+func New(now time.Time, capmgr Capmgr) *Cluster {
+	api := &APIServer{Now: now, Objects: store.New(), limit: defaultPodLimit()}
+	c := &Cluster{
+		APIServer: api,
+		capmgr:    capmgr,
+		kubelets:  &kubelets{api: api, hanging: map[types.UID]bool{}},
+		devices:   newDRADriver(api),
+		apps:      &appsController{api: api},
+		operators: &genericOperator{api: api, kinds: capmgr.Kinds},
+	}
+	c.kubeRay = &kubeRayOperator{api: api, stopped: &c.KubeRayStopped}
+	// The controllers run in this order: first those that remove pods, then those that replace them.
+	api.controllers = []controller{
+		&garbageCollector{api: api, deletedAt: map[types.UID]time.Time{}},
+		&nodeController{api: api, belongsToNode: capmgr.BelongsToNode},
+		c.kubelets,
+		c.devices,
+		&holderCollector{api: api, unused: capmgr.UnusedGPUHolders},
+		&jobController{api: api},
+		c.apps,
+		c.operators,
+		c.kubeRay,
+	}
+	return c
+}
+
+// Restore adds an object from a snapshot as it is. No controller reacts, because the real ones already have.
+func (c *Cluster) Restore(o store.Object) {
+	c.Objects.Load(o)
+	switch o := o.(type) {
+	case *corev1.Pod:
+		c.limit.restored++
+	case *resourcev1.ResourceClaim:
+		c.devices.adopt(o)
+	}
+}
+
+// Advance moves the clock, and lets the controllers do what is due by then.
+func (c *Cluster) Advance(to time.Time) {
+	c.Now = to
+	for _, controller := range c.controllers {
+		controller.runDue()
+	}
+	c.Reconcile()
+}
+
+// NextChange returns when a controller acts next by itself, or zero if all of them wait for changes.
+func (c *Cluster) NextChange() (next time.Time) {
+	for _, controller := range c.controllers {
+		next = timeline.Earliest(next, controller.nextDue())
+	}
+	return next
+}
+
+// Reconcile lets all controllers create the pods that are missing, and delete those that are no longer wanted.
+func (c *Cluster) Reconcile() {
+	for _, controller := range c.controllers {
+		controller.resync()
+	}
+}

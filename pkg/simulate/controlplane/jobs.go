@@ -1,0 +1,61 @@
+package controlplane
+
+import (
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// jobController creates all pods of a Job at once, and replaces each lost pod without waiting until it is gone.
+type jobController struct {
+	passive
+
+	api *APIServer
+}
+
+func (c *jobController) written(o store.Object) {
+	j, is := o.(*batchv1.Job)
+	if !is {
+		return
+	}
+	wanted := int(min(ptr.Deref(j.Spec.Parallelism, 1), ray.MaxPods))
+	for range wanted - store.CountOwned[*corev1.Pod](c.api.Objects, j.UID) {
+		if !c.createPod(j) {
+			return
+		}
+	}
+}
+
+func (c *jobController) podLost(p *corev1.Pod) {
+	if j := controllerOf[*batchv1.Job](c.api, p); j != nil {
+		c.createPod(j)
+	}
+}
+
+func (c *jobController) createPod(j *batchv1.Job) bool {
+	return c.api.createPod(newPod(c.api.generateName(j.Name), &j.Spec.Template, j, batchv1.SchemeGroupVersion))
+}
+
+// CompleteJob lets all pods of a Job succeed, and deletes the Job at once, as if its ttlSecondsAfterFinished were 0.
+func (c *Cluster) CompleteJob(namespace, name string) error {
+	j, err := Lookup[*batchv1.Job](c.APIServer, namespace, name)
+	if err != nil {
+		return err
+	}
+	for _, p := range c.ownedPods(j) {
+		c.Delete(c.CompletePod(p))
+	}
+	c.Delete(j)
+	return nil
+}
+
+// CompletePod lets a pod succeed, and returns its new version.
+func (c *Cluster) CompletePod(p *corev1.Pod) *corev1.Pod {
+	p = p.DeepCopy()
+	p.Status.Phase = corev1.PodSucceeded
+	c.Put(p)
+	return p
+}

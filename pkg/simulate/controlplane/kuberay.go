@@ -1,0 +1,120 @@
+package controlplane
+
+import (
+	"fmt"
+	"maps"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+)
+
+// kubeRayOperator gives RayJobs and RayServices their RayClusters. raypods.go gives RayClusters their pods.
+type kubeRayOperator struct {
+	passive
+
+	api     *APIServer
+	stopped *bool
+}
+
+func (c *kubeRayOperator) written(o store.Object) {
+	switch o := o.(type) {
+	case *rayv1.RayCluster:
+		c.reconcilePods(o)
+	case *rayv1.RayJob:
+		c.reconcileJob(o)
+	case *rayv1.RayService:
+		c.reconcileService(o)
+	}
+}
+
+func (c *kubeRayOperator) deleted(o store.Object) {
+	for _, rc := range store.Owned[*rayv1.RayCluster](c.api.Objects, o.GetUID()) {
+		c.api.Delete(rc)
+	}
+}
+
+func (c *kubeRayOperator) resync() {
+	for _, rc := range store.List[*rayv1.RayCluster](c.api.Objects) {
+		c.reconcilePods(rc)
+	}
+}
+
+// reconcileJob creates the RayCluster of a RayJob that may run, and deletes that of a suspended one.
+func (c *kubeRayOperator) reconcileJob(j *rayv1.RayJob) {
+	switch {
+	case len(j.Spec.ClusterSelector) > 0 || rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus):
+	case j.Spec.Suspend && j.Status.RayClusterName != "":
+		j = j.DeepCopy()
+		j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusSuspended
+		if err := c.shutDown(j); err == nil {
+			c.api.Put(j)
+		}
+	case !j.Spec.Suspend && j.Status.RayClusterName == "":
+		j = j.DeepCopy()
+		j.Status.RayClusterName = fmt.Sprintf("%s-%d", j.Name, c.api.Objects.NextVersion())
+		j.Status.StartTime, j.Status.JobDeploymentStatus = new(metav1.NewTime(c.api.Now)), rayv1.JobDeploymentStatusInitializing
+		c.api.Put(j)
+		c.createCluster(j, j.Status.RayClusterName, j.Spec.RayClusterSpec)
+	}
+}
+
+// reconcileService creates the first RayCluster of a RayService. Upgrades are not simulated.
+func (c *kubeRayOperator) reconcileService(s *rayv1.RayService) {
+	if store.CountOwned[*rayv1.RayCluster](c.api.Objects, s.UID) > 0 {
+		return
+	}
+	s = s.DeepCopy()
+	s.Status.PendingServiceStatus.RayClusterName = s.Name + "-new"
+	c.createCluster(s, s.Status.PendingServiceStatus.RayClusterName, &s.Spec.RayClusterSpec)
+	c.api.Put(s)
+}
+
+// createCluster creates a RayCluster with the labels and annotations of its owner.
+func (c *kubeRayOperator) createCluster(owner store.Object, name string, spec *rayv1.RayClusterSpec) {
+	c.api.Put(&rayv1.RayCluster{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:       owner.GetNamespace(),
+			Name:            name,
+			Labels:          maps.Clone(owner.GetLabels()),
+			Annotations:     maps.Clone(owner.GetAnnotations()),
+			OwnerReferences: controlledBy(owner, rayv1.GroupVersion),
+		},
+		Spec: *spec.DeepCopy(),
+	})
+}
+
+// shutDown deletes the RayCluster of a RayJob, and removes it from the status of j, which the caller has copied.
+func (c *kubeRayOperator) shutDown(j *rayv1.RayJob) error {
+	name := j.Status.RayClusterName
+	if name == "" {
+		return nil
+	}
+	j.Status.RayClusterName = ""
+	rc, err := Lookup[*rayv1.RayCluster](c.api, j.Namespace, name)
+	if err == nil {
+		c.api.Delete(rc)
+	}
+	return err
+}
+
+// EndRayJob ends the job that a RayJob runs. KubeRay retries a failed job on a new RayCluster.
+func (c *Cluster) EndRayJob(namespace, name string, failed bool) error {
+	j, err := Lookup[*rayv1.RayJob](c.APIServer, namespace, name)
+	if err != nil {
+		return err
+	}
+	j = j.DeepCopy()
+	j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusComplete
+	if failed {
+		j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusRetrying
+	}
+	if failed || j.Spec.ShutdownAfterJobFinishes {
+		if err := c.kubeRay.shutDown(j); err != nil {
+			return err
+		}
+	}
+	c.Put(j)
+	return nil
+}

@@ -1,0 +1,208 @@
+package simulate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/pkg/cloud"
+)
+
+// Group is a node group of the cloud provider. Its first fields mean the same as in cloud.NodeGroup.
+type Group struct {
+	Name           string
+	InstanceType   string
+	Zone           string
+	Zones          []string
+	CapacityType   string
+	Quota          string
+	Min, Max       int
+	PricePerHour   float64
+	LaunchVersion  string
+	PlacementGroup string
+
+	// Shape describes the nodes of the group.
+	Shape cloud.NodeTemplate
+	// DRA is true if a DRA driver announces the GPUs instead of a device plugin.
+	DRA bool
+	// Daemons is what a DaemonSet requests on each node. If it is nil, no DaemonSet runs.
+	Daemons corev1.ResourceList
+
+	// Reservations count the Instances that run in them as available, unlike those that the cloud lists.
+	Reservations []cloud.Reservation
+	Instances    []*Instance
+	// Serial is the number in the newest instance ID.
+	Serial int
+
+	// LaunchError makes launches fail, once Available more instances have been launched. It is an error of pkg/cloud.
+	LaunchError       error
+	LaunchErrorDetail string
+	Available         int
+	// OutOfCapacity reports whether a zone has nothing but reserved instances at a time. It may be nil.
+	OutOfCapacity func(zone string, at time.Time) bool
+	// ListError makes listing the group fail.
+	ListError error
+	// Unlisted is how many of the newest instances the cloud does not list yet.
+	Unlisted int
+
+	expected *corev1.Node        // If it is set, new nodes are copies of it instead of following Shape.
+	external *cloud.GroupConfig  // It is set if another autoscaler adds the nodes.
+	tokens   map[string][]string // It has the instance IDs of earlier launches, by client token.
+	bought   int
+}
+
+// Instance is a machine of a node group.
+type Instance struct {
+	ID              string
+	ProviderID      string
+	CapacityRequest string
+	Launched        time.Time
+	Terminating     bool
+
+	// Node is empty until the node of the instance has registered.
+	Node string
+	// Zone may be empty if the group has only one.
+	Zone string
+	// Reservation is the ID of the reservation in which the instance runs, or empty.
+	Reservation string
+}
+
+// Launch adds instances. It returns the instances of an earlier call with the same token, if there was one.
+func (g *Group) Launch(now time.Time, count int, token, request string) ([]string, error) {
+	return g.launchIn(g.Zone, now, count, token, request)
+}
+
+func (g *Group) launchIn(zone string, now time.Time, count int, token, request string) ([]string, error) {
+	if ids, done := g.tokens[token]; done && token != "" {
+		return ids, nil
+	}
+	if g.external != nil { // The other autoscaler adds the nodes later.
+		if g.LaunchError == nil {
+			return nil, nil
+		}
+		return nil, &cloud.PartialLaunchError{
+			Group:  g.Name,
+			Asked:  count,
+			Detail: g.LaunchErrorDetail,
+			Err:    g.LaunchError,
+		}
+	}
+	got, err := count, error(nil)
+	if g.LaunchError != nil && count > g.Available {
+		got = g.Available
+		err = &cloud.PartialLaunchError{
+			Group:  g.Name,
+			Asked:  count,
+			Got:    got,
+			Detail: g.LaunchErrorDetail,
+			Err:    g.LaunchError,
+		}
+	}
+	if g.LaunchError != nil {
+		g.Available -= got
+	}
+	if token != "" {
+		g.bought += got
+	}
+	var ids []string
+	for range got {
+		i := &Instance{ID: g.NewID(), Launched: now, CapacityRequest: request}
+		i.ProviderID, i.Zone, i.Reservation = "aws:///"+zone+"/"+i.ID, zone, g.ReservationFor(zone, now)
+		if i.Reservation == "" && g.CapacityType == cloud.Reserved {
+			err = &cloud.PartialLaunchError{Group: g.Name, Asked: count, Got: len(ids), Err: cloud.ErrGroupFull}
+			break
+		}
+		if i.Reservation == "" && g.Refuses(zone, now) {
+			err = &cloud.PartialLaunchError{
+				Group: g.Name,
+				Asked: count,
+				Got:   len(ids),
+				Err:   cloud.ErrInsufficientCapacity,
+			}
+			break
+		}
+		g.Instances = append(g.Instances, i)
+		ids = append(ids, i.ID)
+	}
+	if g.tokens == nil {
+		g.tokens = map[string][]string{}
+	}
+	g.tokens[token] = ids
+	return ids, err
+}
+
+// NewID returns an ID that no instance has. It skips the IDs of instances from a snapshot, which may be numbered too.
+func (g *Group) NewID() string {
+	for {
+		g.Serial++
+		if id := fmt.Sprintf("i-%s-%02d", g.Name, g.Serial); g.Instance(id) == nil {
+			return id
+		}
+	}
+}
+
+// Bought returns how many instances were launched for the manager.
+func (g *Group) Bought() int { return g.bought }
+
+// Instance returns an instance by ID, or nil.
+func (g *Group) Instance(id string) *Instance {
+	for _, i := range g.Instances {
+		if i.ID == id {
+			return i
+		}
+	}
+	return nil
+}
+
+// RemoveInstance terminates the instance with a provider ID, if the group has it.
+func (g *Group) RemoveInstance(providerID string) {
+	g.Instances = slices.DeleteFunc(g.Instances, func(i *Instance) bool { return i.ProviderID == providerID })
+}
+
+// list returns the group as the cloud provider lists it.
+func (g *Group) list() cloud.NodeGroup {
+	if g.ListError != nil {
+		return cloud.NodeGroup{Name: g.Name, Err: g.ListError}
+	}
+	if g.external != nil {
+		return cloud.GroupsFromConfig([]cloud.GroupConfig{*g.external})[0]
+	}
+	out := cloud.NodeGroup{
+		Name:           g.Name,
+		InstanceType:   g.InstanceType,
+		Zone:           g.Zone,
+		CapacityType:   g.CapacityType,
+		Quota:          g.Quota,
+		Min:            g.Min,
+		Max:            g.Max,
+		Desired:        len(g.Instances),
+		Template:       g.Shape,
+		PricePerHour:   g.PricePerHour,
+		LaunchVersion:  g.LaunchVersion,
+		Zones:          g.Zones,
+		Reservations:   g.withInstances(g.Reservations, -1),
+		PlacementGroup: g.PlacementGroup,
+	}
+	out.Instances = slices.Grow(out.Instances, len(g.Instances))
+	for _, i := range g.Instances[:max(0, len(g.Instances)-g.Unlisted)] {
+		out.Instances = append(out.Instances, cloud.Instance{
+			ID:              i.ID,
+			ProviderID:      i.ProviderID,
+			Zone:            cmp.Or(i.Zone, g.Zone),
+			Reservation:     i.Reservation,
+			InService:       i.Node != "",
+			Terminating:     i.Terminating,
+			Launched:        i.Launched,
+			CapacityRequest: i.CapacityRequest,
+		})
+	}
+	return out
+}
+
+// Refuses reports whether a zone has no capacity for the group, other than reserved instances.
+func (g *Group) Refuses(zone string, now time.Time) bool {
+	return g.OutOfCapacity != nil && g.OutOfCapacity(zone, now)
+}

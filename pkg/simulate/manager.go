@@ -1,0 +1,71 @@
+package simulate
+
+import (
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// manager is the part of capmgr that observes and decides. Nothing in it is simulated.
+type manager struct {
+	cloud *Cloud
+	fit   *fit.Checker
+
+	// These fields are lost when the manager restarts.
+	config    *v1alpha1.Config
+	cache     *state.Cache
+	scheduler *scheduler.Scheduler
+
+	decided *snapshot.Snapshot
+}
+
+// start begins with an empty cache, and fills it from the saved state, the API server and the cloud.
+func (m *manager) start(config *v1alpha1.Config, saved state.SavedState, objects *store.Store) {
+	m.config, m.cache, m.scheduler = config, state.New(config), scheduler.New(m.fit)
+	m.cache.Restore(saved)
+	startInformers(m.cache, objects)
+	m.pollCloud()
+}
+
+// pollCloud lists the node groups. The real manager does so periodically, but here it is called after each change.
+func (m *manager) pollCloud() { m.cache.SetGroups(m.cloud.list()) }
+
+func (m *manager) snapshot(now time.Time) *snapshot.Snapshot {
+	m.cache.Advance(now)
+	return m.cache.Snapshot()
+}
+
+func (m *manager) decide(now time.Time) *plan.Plan {
+	m.decided = m.snapshot(now)
+	m.fit.Begin(m.decided)
+	return m.scheduler.Decide(m.decided)
+}
+
+// Kinds implements controlplane.Capmgr.
+func (m *manager) Kinds() kinds.Table { return m.cache.Kinds() }
+
+// BelongsToNode implements controlplane.Capmgr.
+func (m *manager) BelongsToNode(p *corev1.Pod) bool { return m.cache.BelongsToNode(p) }
+
+// UnusedGPUHolders implements controlplane.Capmgr.
+func (m *manager) UnusedGPUHolders() []*corev1.Pod { return m.cache.UnusedGPUHolders() }
+
+// StartsSuspended implements controlplane.Capmgr with the conditions of the webhook.
+func (m *manager) StartsSuspended(j *rayv1.RayJob) bool {
+	settings := ray.SettingsOf([]metav1.Object{j}, ray.Templates(j.Spec.RayClusterSpec))
+	return m.config.Webhook != nil && !j.Spec.Suspend &&
+		j.Spec.ShutdownAfterJobFinishes && len(j.Spec.ClusterSelector) == 0 &&
+		m.cache.StartsSuspended(settings.Queue, settings.Annotations)
+}
