@@ -61,7 +61,7 @@ func (l *LeaderLease) Update(ctx context.Context, r resourcelock.LeaderElectionR
 	sent := time.Now()
 	released := r.HolderIdentity == ""
 	if released && !l.held() {
-		return errNotLeader // client-go would release the Lease of the next leader
+		return errNotLeader // Otherwise client-go would release the Lease of the next leader.
 	}
 	err := l.Interface.Update(ctx, r)
 	if err == nil && !released {
@@ -108,7 +108,7 @@ func (t leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return t.RoundTripper.RoundTrip(r)
 	}
 	if r.Body != nil {
-		_ = r.Body.Close() // as every RoundTripper has to
+		_ = r.Body.Close() // Every RoundTripper has to close the body.
 	}
 	return nil, errNotLeader
 }

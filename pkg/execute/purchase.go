@@ -74,7 +74,7 @@ func NewCapacityRequest(s plan.CreateCapacityRequest) *v1alpha1.CapacityRequest 
 			HourlyCost: v1alpha1.Dollars(s.HourlyCost).String(),
 		},
 	}
-	if s.Gang.Kind != v1alpha1.NodeGroupKind { // a node group is part of the configuration, not an object
+	if s.Gang.Kind != v1alpha1.NodeGroupKind { // A node group is part of the configuration, and not an object.
 		r.OwnerReferences = []metav1.OwnerReference{{
 			APIVersion: s.Gang.APIVersion,
 			Kind:       s.Gang.Kind,

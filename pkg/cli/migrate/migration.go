@@ -36,8 +36,10 @@ const (
 
 // Migration takes the steps of the move from or to KAI Scheduler.
 type Migration struct {
-	Client client.Client // must not read from a cache
-	Target Target        // the same cluster, for Helm
+	// Client must not read from a cache.
+	Client client.Client
+	// Target names the same cluster for Helm.
+	Target Target
 }
 
 // Take performs the actions of a step, and ends at the first error. A step can be repeated.
@@ -161,10 +163,10 @@ func (m Migration) replacePod(ctx context.Context, a ReplacePod) error {
 		err = m.Client.Create(ctx, a.New.DeepCopy())
 		return !apierrors.IsAlreadyExists(err), nil
 	}
-	_ = wait.PollUntilContextTimeout(ctx, migrationInterval, replacementTimeout, true, create) // err says more
+	_ = wait.PollUntilContextTimeout(ctx, migrationInterval, replacementTimeout, true, create) // err says more than a timeout.
 	if err != nil {
 		a.New.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Pod"))
-		manifest, _ := yaml.Marshal(a.New) // a pod can be encoded
+		manifest, _ := yaml.Marshal(a.New) // A pod can always be encoded.
 		return fmt.Errorf("create %s again: %w; its manifest is:\n%s", name, err, manifest)
 	}
 	return nil

@@ -29,9 +29,11 @@ import (
 
 // Release removes the marks of capmgr from a cluster. It must not run beside a manager, which would write them again.
 type Release struct {
-	Client client.Client // must not read from a cache
+	// Client must not read from a cache.
+	Client client.Client
 	DryRun bool
-	Gangs  []schema.GroupKind // of operators and KAI Scheduler, on which the status is written
+	// Gangs are the kinds of operators and KAI Scheduler on which capmgr writes a status.
+	Gangs []schema.GroupKind
 	// Report is called with each object and what was undone, or would be.
 	Report func(object string, undone []string)
 }
@@ -39,12 +41,13 @@ type Release struct {
 // undoFunc undoes a part of what capmgr has written to an object, and returns what that was.
 type undoFunc func(*unstructured.Unstructured) ([]string, error)
 
-// released has for each kind what is undone. The first function changes the object itself, and the second one its
+// released lists what is undone for each kind. The first function changes the object itself, and the second one its
 // status.
 var released = []struct {
 	kind           schema.GroupVersionKind
 	object, status undoFunc
-	ownership      bool // of fields; it would cause conflicts when users apply the object again
+	// ownership removes capmgr's field managers, which would cause conflicts when users apply the object again.
+	ownership bool
 }{
 	{rayv1.GroupVersion.WithKind("RayCluster"), undoRayCluster, removeConditions, true},
 	{rayv1.GroupVersion.WithKind("RayJob"), undoSuspension, nil, true},
@@ -125,7 +128,7 @@ func (r *Release) releaseKind(ctx context.Context, kind schema.GroupVersionKind,
 	return errors.Join(errs...)
 }
 
-// releaseObject makes all steps, and starts again if another client has changed the object.
+// releaseObject takes all steps, and starts again if another client has changed the object.
 func (r *Release) releaseObject(ctx context.Context, u *unstructured.Unstructured, steps []undoStep) error {
 	var undone []string
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
@@ -152,7 +155,7 @@ func (r *Release) releaseObject(ctx context.Context, u *unstructured.Unstructure
 		return nil
 	})
 	if len(undone) > 0 {
-		r.Report(strings.Replace(nameOf(u), "//", "/", 1), undone) // nodes have no namespace
+		r.Report(strings.Replace(nameOf(u), "//", "/", 1), undone) // Nodes have no namespace.
 	}
 	return client.IgnoreNotFound(err)
 }
@@ -175,7 +178,7 @@ func removeKeys(u *unstructured.Unstructured, keys []string) (undone []string) {
 		}
 	}
 	if len(annotations) == 0 {
-		annotations = nil // otherwise an empty object would remain
+		annotations = nil // Otherwise an empty object would remain.
 	}
 	if len(undone) > 0 {
 		u.SetAnnotations(annotations)
@@ -250,7 +253,7 @@ func undoScaleStrategy(fields map[string]any, group string, deleted []string) (u
 	names, _, _ := unstructured.NestedStringSlice(strategy, "workersToDelete")
 	rest := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(deleted, name) })
 	if _, ok := strategy["workersToDelete"]; ok && (len(rest) < len(names) || len(rest) == 0) {
-		_ = unstructured.SetNestedStringSlice(strategy, rest, "workersToDelete") // the field has this type
+		_ = unstructured.SetNestedStringSlice(strategy, rest, "workersToDelete") // The field has this type.
 		undone = append(undone, "workersToDelete of "+group)
 	}
 	gates, _, _ := unstructured.NestedSlice(strategy, "scaleGate")

@@ -100,7 +100,7 @@ func (t Test) awaitNode(ctx context.Context, instance string) {
 	t.Report(step, fmt.Errorf("not within the provisionTimeout of %s: %w", t.Group.ProvisionTimeout.Duration, obstacle))
 }
 
-// observeNode returns the node of an instance as the manager sees it, nil if there is none.
+// observeNode returns the node of an instance as the manager sees it, or nil if there is none.
 func (t Test) observeNode(ctx context.Context, instance string) (*snapshot.Node, error) {
 	node, err := t.findNode(ctx, instance)
 	if node == nil {
@@ -120,7 +120,7 @@ func (t Test) observeNode(ctx context.Context, instance string) (*snapshot.Node,
 	for k := range classes.Items {
 		cache.DeviceClasses().OnAdd(&classes.Items[k], true)
 	}
-	devices, err := t.Kube.ResourceV1().ResourceSlices().List(ctx, ofNode(node.Name))
+	devices, err := t.Kube.ResourceV1().ResourceSlices().List(ctx, onNode(node.Name))
 	if err != nil {
 		return nil, fmt.Errorf("list ResourceSlices: %w", err)
 	}
@@ -128,13 +128,14 @@ func (t Test) observeNode(ctx context.Context, instance string) (*snapshot.Node,
 		cache.ResourceSlices().OnAdd(&devices.Items[k], true)
 	}
 	cache.Advance(time.Now())
-	if n := cache.Snapshot().Node(node.Name); n.Group != "" { // which says how many GPUs it must offer
+	// Only the node group says how many GPUs the node must offer to be usable.
+	if n := cache.Snapshot().Node(node.Name); n.Group != "" {
 		return n, nil
 	}
 	return nil, groups[0].Err
 }
 
-func ofNode(name string) metav1.ListOptions {
+func onNode(name string) metav1.ListOptions {
 	return metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector("spec.nodeName", name).String()}
 }
 
@@ -175,7 +176,7 @@ func (t Test) terminate(ctx context.Context, instance string) error {
 }
 
 func (t Test) checkUnused(ctx context.Context, node string) error {
-	pods, err := t.Kube.CoreV1().Pods("").List(ctx, ofNode(node))
+	pods, err := t.Kube.CoreV1().Pods("").List(ctx, onNode(node))
 	if err != nil {
 		return fmt.Errorf("list pods of node %s: %w", node, err)
 	}
