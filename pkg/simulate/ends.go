@@ -24,7 +24,7 @@ func (f *Forecast) scheduleEnds() {
 				return nil // it was evicted
 			}
 			f.lastEnd = knownEnd{plan.EndOf(g), end, g.Ref().String()}
-			return f.World.endGang(running)
+			return f.World.EndGang(running)
 		})
 	}
 }
@@ -34,7 +34,7 @@ func (f *Forecast) scheduleEnds() {
 func (f *Forecast) endUnknown() (bool, error) {
 	var oldest *snapshot.Gang
 	for _, g := range f.World.Snapshot().Gangs {
-		if _, tried := f.ends[g.ID]; !tried && mayEnd(g) && (oldest == nil || endsBefore(g, oldest)) {
+		if _, tried := f.ends[g.ID]; !tried && MayEnd(g) && (oldest == nil || endsBefore(g, oldest)) {
 			oldest = g
 		}
 	}
@@ -43,15 +43,15 @@ func (f *Forecast) endUnknown() (bool, error) {
 	}
 	f.ends[oldest.ID] = f.World.Now
 	f.unknownEnd, f.limit = oldest.Ref().String(), f.World.Now.Add(horizon)
-	if err := f.World.endGang(oldest); err != nil {
+	if err := f.World.EndGang(oldest); err != nil {
 		return false, err
 	}
 	err := f.Clock.Schedule()
 	return err == nil && f.waiting > 0, err
 }
 
-// mayEnd reports whether a gang runs and does so for a limited time. The pods of services are replaced.
-func mayEnd(g *snapshot.Gang) bool {
+// MayEnd reports whether a gang runs and does so for a limited time. The pods of services are replaced.
+func MayEnd(g *snapshot.Gang) bool {
 	return !slices.Contains([]string{"Deployment", "StatefulSet", "RayService", "LeaderWorkerSet"}, g.RootOwner.Kind) &&
 		slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 }
@@ -68,8 +68,8 @@ func endsBefore(a, b *snapshot.Gang) bool {
 	return cmp.Or(cmp.Compare(without(a), without(b)), a.Created.Compare(b.Created), cmp.Compare(a.ID, b.ID)) < 0
 }
 
-// endGang lets the work of a gang end.
-func (w *World) endGang(g *snapshot.Gang) error {
+// EndGang lets the work of a gang end.
+func (w *World) EndGang(g *snapshot.Gang) error {
 	switch o := g.Ref(); o.Kind {
 	case "Job":
 		return w.CompleteJob(o.Namespace, o.Name)

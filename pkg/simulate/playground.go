@@ -55,7 +55,7 @@ func (p *Playground) Submit(jobs []Job) {
 	for _, j := range jobs {
 		p.durations[j.Name] = j.Duration
 		p.clock.At(w.Now.Add(j.Submit), func() error {
-			return w.Create(j.object(cmp.Or(j.Queue, w.Config.DefaultQueue, "default"), w.Config.SchedulerNames[0]))
+			return w.Create(j.Manifest(cmp.Or(j.Queue, w.Config.DefaultQueue, "default"), w.Config.SchedulerNames[0]))
 		})
 	}
 }
@@ -82,7 +82,7 @@ func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
 // endOf returns when a gang ends; zero if it does not run, runs until it is deleted, or has ended.
 func (p *Playground) endOf(g *snapshot.Gang) time.Time {
 	end := g.ExpectedEnd
-	if duration, ofTrace := p.durations[g.Name]; ofTrace && g.Namespace == jobNamespace {
+	if duration, ofTrace := p.durations[g.Name]; ofTrace && g.Namespace == Namespace {
 		end = time.Time{}
 		for _, pod := range g.Members {
 			if pod.Node != "" && !pod.Terminating {
@@ -90,7 +90,7 @@ func (p *Playground) endOf(g *snapshot.Gang) time.Time {
 			}
 		}
 	}
-	if g.Deleted || !mayEnd(g) || p.ended[g.ID].Equal(end) {
+	if g.Deleted || !MayEnd(g) || p.ended[g.ID].Equal(end) {
 		return time.Time{}
 	}
 	return end
@@ -100,7 +100,7 @@ func (p *Playground) endGangs() error {
 	for _, g := range p.world.Snapshot().Gangs {
 		if end := p.endOf(g); !end.IsZero() && !end.After(p.Now()) {
 			p.ended[g.ID] = end
-			if err := p.world.endGang(g); err != nil {
+			if err := p.world.EndGang(g); err != nil {
 				return err
 			}
 		}

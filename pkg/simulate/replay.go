@@ -66,11 +66,11 @@ const maxTracePods = 1_000_000
 // firstSerial gives the instances of all systems names of equal length, which are sorted faster.
 const firstSerial = 10000
 
-// jobNamespace is the namespace of all jobs of a trace.
-const jobNamespace = "trace"
+// Namespace is the namespace of all jobs of a trace.
+const Namespace = "trace"
 
-// replay is one run of capmgr.
-type replay struct {
+// capmgrRun is the run of a trace with capmgr.
+type capmgrRun struct {
 	*Replay
 	*ledger
 
@@ -92,7 +92,7 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 	for _, q := range r.queues() {
 		w.PutQueue(q.DeepCopy())
 	}
-	c := &replay{Replay: r, world: w, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r)}
+	c := &capmgrRun{Replay: r, world: w, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r)}
 	c.clock = &Clock{World: w, BootTime: r.BootTime, Applied: c.applied, Booted: c.booted}
 	c.ledger = r.newLedger(&c.clock.Events, c.submit)
 	if r.SpareFactor > 0 {
@@ -104,7 +104,7 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 }
 
 // all runs until all jobs have finished and their nodes are terminated.
-func (r *replay) all(ctx context.Context) error {
+func (r *capmgrRun) all(ctx context.Context) error {
 	for next := r.clock.Next(); ctx.Err() == nil && !r.isOver(next); next = r.clock.Next() {
 		if err := r.clock.StepTo(next); err != nil {
 			return err
@@ -119,8 +119,8 @@ func (r *replay) all(ctx context.Context) error {
 }
 
 // createBuffer creates a CapacityBuffer with the spare factor, for pods like those of the jobs.
-func (r *replay) createBuffer() {
-	job := Job{Name: "spare"}.object(r.queueOf(r.Jobs[0]), r.Config.SchedulerNames[0])
+func (r *capmgrRun) createBuffer() {
+	job := Job{Name: "spare"}.Manifest(r.queueOf(r.Jobs[0]), r.Config.SchedulerNames[0])
 	r.world.PutPodTemplate(&corev1.PodTemplate{ObjectMeta: job.ObjectMeta, Template: job.Spec.Template})
 	buffer := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": v1alpha1.BufferAPIVersion,
@@ -137,7 +137,7 @@ func (r *replay) createBuffer() {
 }
 
 // booted schedules the interruption of a Spot instance. The executor taints its node when the notice arrives.
-func (r *replay) booted(g *Group, i *Instance) {
+func (r *capmgrRun) booted(g *Group, i *Instance) {
 	at, w := r.interruptedAt(g, i), r.world
 	if at.IsZero() {
 		return
@@ -187,10 +187,10 @@ func (r *Replay) queues() []*queuev2.Queue {
 
 func (r *Replay) queueOf(j Job) string { return cmp.Or(j.Queue, r.Config.DefaultQueue, "default") }
 
-// object returns a Job whose pods start together.
-func (j Job) object(queue, schedulerName string) *batchv1.Job {
+// Manifest returns a Kubernetes Job whose pods start together.
+func (j Job) Manifest(queue, schedulerName string) *batchv1.Job {
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
-		Namespace:   jobNamespace,
+		Namespace:   Namespace,
 		Name:        j.Name,
 		Labels:      map[string]string{v1alpha1.QueueLabel: queue},
 		Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: fmt.Sprint(j.GPUs)},
@@ -221,15 +221,15 @@ func (j Job) object(queue, schedulerName string) *batchv1.Job {
 }
 
 // submit creates the Job.
-func (r *replay) submit(state *run) {
-	job := state.object(r.queueOf(state.Job), r.Config.SchedulerNames[0])
+func (r *capmgrRun) submit(state *run) {
+	job := state.Manifest(r.queueOf(state.Job), r.Config.SchedulerNames[0])
 	r.world.PutJob(job)
-	state.gang = snapshot.ObjectRef{Kind: "Job", Namespace: jobNamespace, Name: job.Name, UID: string(job.UID)}.GangID()
+	state.gang = snapshot.ObjectRef{Kind: "Job", Namespace: Namespace, Name: job.Name, UID: string(job.UID)}.GangID()
 	r.byGang[state.gang], r.submitted = state, r.world.Now
 }
 
 // applied records which jobs a plan has started and stopped, and which start times it announces.
-func (r *replay) applied(p *plan.Plan) {
+func (r *capmgrRun) applied(p *plan.Plan) {
 	w := r.world
 	for _, step := range p.Steps {
 		switch s := step.(type) {
@@ -238,7 +238,7 @@ func (r *replay) applied(p *plan.Plan) {
 		case plan.Bind:
 			job := r.byGang[s.Gang.GangID()]
 			if job.started.IsZero() && r.boundPods(s.Gang) >= job.GPUs {
-				r.start(job, w.Now, &r.clock.Events, func() error { return w.CompleteJob(jobNamespace, job.Name) })
+				r.start(job, w.Now, &r.clock.Events, func() error { return w.CompleteJob(Namespace, job.Name) })
 			}
 		}
 	}
@@ -253,7 +253,7 @@ func (r *replay) applied(p *plan.Plan) {
 }
 
 // boundPods returns how many pods of a Job have a node and are not being deleted.
-func (r *replay) boundPods(job snapshot.ObjectRef) (n int) {
+func (r *capmgrRun) boundPods(job snapshot.ObjectRef) (n int) {
 	for _, p := range store.Owned[*corev1.Pod](r.world.Objects, types.UID(job.UID)) {
 		if p.Spec.NodeName != "" && p.DeletionTimestamp == nil {
 			n++
@@ -263,7 +263,7 @@ func (r *replay) boundPods(job snapshot.ObjectRef) (n int) {
 }
 
 // level returns the present state of the cluster, which the last plan has not changed.
-func (r *replay) level() level {
+func (r *capmgrRun) level() level {
 	s, l := r.world.Decided(), level{waiting: r.waiting}
 	for _, n := range s.Nodes {
 		running, incomplete := 0, 0
@@ -287,7 +287,7 @@ func (r *replay) level() level {
 	return l
 }
 
-func (r *replay) isRunning(p *snapshot.Pod) bool {
+func (r *capmgrRun) isRunning(p *snapshot.Pod) bool {
 	state := r.byGang[p.Gang]
 	return state != nil && !state.started.IsZero() && !p.Terminating
 }

@@ -14,28 +14,28 @@ import (
 type work func(w *World, name, identity string) (end func() error)
 
 func jobOfCronJob(w *World, name, identity string) func() error {
-	j := Job{Name: name, GPUs: 1}.object("q", w.Config.SchedulerNames[0])
+	j := newJob(name, 1)
 	j.OwnerReferences = []metav1.OwnerReference{
 		{APIVersion: "batch/v1", Kind: "CronJob", Name: identity, UID: "cron", Controller: new(true)}}
 	w.PutJob(j)
-	return func() error { return w.CompleteJob(jobNamespace, name) }
+	return func() error { return w.CompleteJob("ml", name) }
 }
 
 func jobWithGeneratedName(w *World, name, identity string) func() error {
-	j := Job{Name: identity + "-" + name, GPUs: 1}.object("q", w.Config.SchedulerNames[0])
+	j := newJob(identity+"-"+name, 1)
 	j.GenerateName = identity + "-"
 	w.PutJob(j)
-	return func() error { return w.CompleteJob(jobNamespace, j.Name) }
+	return func() error { return w.CompleteJob("ml", j.Name) }
 }
 
 func rayJobWithEntrypoint(w *World, name, identity string) func() error {
-	like := Job{Name: name}.object("q", w.Config.SchedulerNames[0])
+	like := newJob(name, 1)
 	like.Annotations = nil
 	cluster := &rayv1.RayClusterSpec{HeadGroupSpec: rayv1.HeadGroupSpec{Template: like.Spec.Template}}
 	w.PutRayJob(&rayv1.RayJob{ObjectMeta: like.ObjectMeta, Spec: rayv1.RayJobSpec{
 		Entrypoint: "python " + identity, SubmissionMode: rayv1.HTTPMode,
 		ShutdownAfterJobFinishes: true, RayClusterSpec: cluster}})
-	return func() error { return w.EndRayJob(jobNamespace, name, false) }
+	return func() error { return w.EndRayJob("ml", name, false) }
 }
 
 // TestRuntimesAreLearned runs the same work three times for an hour, and restarts the manager after each run.

@@ -71,10 +71,6 @@ func TestTooManyPods(t *testing.T) {
 			w.PutRayCluster(&rayv1.RayCluster{ObjectMeta: named, Spec: ray})
 			return NewForecast(w).Run(t.Context())
 		}, ""},
-		"trace": {func(*World) error {
-			_, err := ReadTrace(strings.NewReader("job,submit_s,duration_s,gpus\na,0,60,1000000\n"))
-			return err
-		}, `line 2: gpus: must be an integer from 1 to 10000; got "1000000"`},
 		"many large workloads": {func(w *World) error {
 			w.LimitPods(100, errors.New("too many pods"))
 			for _, name := range []string{"a", "b"} {
@@ -91,7 +87,7 @@ func TestTooManyPods(t *testing.T) {
 		}, "too many pods"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, err := New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}}, map[string]*Group{}, traceStart)
+			w, err := New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}}, map[string]*Group{}, start)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -118,7 +114,7 @@ func errorText(err error) string {
 
 // TestLargeTemplate: ten thousand copies of a megabyte are not made.
 func TestLargeTemplate(t *testing.T) {
-	w, err := New(&v1alpha1.Config{}, map[string]*Group{}, traceStart)
+	w, err := New(&v1alpha1.Config{}, map[string]*Group{}, start)
 	if err != nil {
 		t.Fatal(err)
 	}

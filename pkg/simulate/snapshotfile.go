@@ -9,6 +9,8 @@ import (
 	"io"
 	"time"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
@@ -113,7 +115,8 @@ func encode(o runtime.Object, scheme *runtime.Scheme) (json.RawMessage, error) {
 // ReadSnapshot reads what Write wrote.
 func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error) {
 	var file snapshotFile
-	documents := json.NewDecoder(asUTF8(in))
+	// A file that was saved on Windows may have a byte order mark, or be UTF-16.
+	documents := json.NewDecoder(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
 	switch err := documents.Decode(&file); { //nolint:musttag // see Write
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF):
 		return nil, errors.New("the file is cut short; copy it again, or write another one with capmgr snapshot")

@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -53,6 +54,7 @@ func TestReadTraceErrors(t *testing.T) {
 		{"Report\njob;gpus\na;1\n", "line 2: column submit_s is missing"},
 		{"gpus," + traceHeader, "line 1: there are two columns gpus"},
 		{"Report\n\n" + traceHeader + "\na,0,1,0\n", `line 5: gpus: must be an integer from 1 to 10000; got "0"`},
+		{traceHeader + "a,0,60,1000000\n", `line 2: gpus: must be an integer from 1 to 10000; got "1000000"`},
 		{cleanTrace + "a,0,1,2", "line 5: job: a is on another line, too"},
 		{cleanTrace + "d,x,1,1", `line 5: submit_s: must be an integer from 0 to 1073741824; got "x"`},
 		{cleanTrace + "d,1762387200,1,1",
@@ -68,7 +70,7 @@ func TestReadTraceErrors(t *testing.T) {
 		{cleanTrace + "Summe,14,780,7\n,,,\n", "line 5: its numbers are the totals of the lines above"},
 		{strings.Repeat("\n", maxTraceMiB<<20+1), "a trace may have at most 64 MiB"},
 	} {
-		if _, err := ReadTrace(strings.NewReader(c.in)); !strings.HasPrefix(errorText(err), c.want) {
+		if _, err := ReadTrace(strings.NewReader(c.in)); !strings.HasPrefix(fmt.Sprint(err), c.want) {
 			t.Errorf("%.100q: got %v, want %s", c.in, err, c.want)
 		}
 	}

@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -72,7 +73,7 @@ func TestTraceWarnings(t *testing.T) {
 	} {
 		jobs, warnings, err := ReadTraceWithWarnings(strings.NewReader(c.in))
 		if len(jobs) != c.jobs || strings.Join(warnings, "\n") != c.warning ||
-			!strings.HasPrefix(errorText(err), c.err) {
+			!strings.HasPrefix(fmt.Sprint(err), c.err) {
 			t.Errorf("%q: got %d jobs, the warnings %q and the error %v", c.in, len(jobs), warnings, err)
 		}
 	}

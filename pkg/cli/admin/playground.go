@@ -84,8 +84,8 @@ func (o playgroundOptions) defaultDirectory() string {
 	return dir
 }
 
-// playground keeps a simulated cluster like the files of a directory, and moves its clock.
-type playground struct {
+// playgroundSession keeps a simulated cluster in sync with the files of a directory, and moves its clock.
+type playgroundSession struct {
 	playgroundOptions
 
 	out  io.Writer
@@ -98,12 +98,12 @@ type playground struct {
 	invalid error             // why these are not applied
 }
 
-func newPlayground(o playgroundOptions, out io.Writer) (*playground, error) {
+func newPlayground(o playgroundOptions, out io.Writer) (*playgroundSession, error) {
 	start, jobs, err := o.prepare()
 	if err != nil {
 		return nil, err
 	}
-	p := &playground{playgroundOptions: o, out: out}
+	p := &playgroundSession{playgroundOptions: o, out: out}
 	p.setUpPage()
 	p.cluster, err = simulate.NewPlayground(start, func(s *snapshot.Snapshot, done *plan.Plan) {
 		p.now.Store(&s.Now)
@@ -117,7 +117,7 @@ func newPlayground(o playgroundOptions, out io.Writer) (*playground, error) {
 }
 
 // run serves the playground until ctx is done. page is the command ui, which is a client like the other commands.
-func (p *playground) run(ctx context.Context, page *cobra.Command) error {
+func (p *playgroundSession) run(ctx context.Context, page *cobra.Command) error {
 	server, err := p.serve(ctx)
 	if err != nil {
 		return err
@@ -144,7 +144,7 @@ Change, add or remove YAML files in %s, and capmgr decides anew. In another term
 }
 
 // exampleTarget returns something that can be explained.
-func (p *playground) exampleTarget() string {
+func (p *playgroundSession) exampleTarget() string {
 	target := "TYPE/NAME"
 	for _, o := range p.state().Objects {
 		if rc, is := o.(*rayv1.RayCluster); is && rc.Namespace == "default" {
@@ -156,7 +156,7 @@ func (p *playground) exampleTarget() string {
 
 // keepTime applies the files and moves the clock each second. It continues after an error, which the next edit of a
 // file may fix.
-func (p *playground) keepTime(ctx context.Context) {
+func (p *playgroundSession) keepTime(ctx context.Context) {
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()
 	for reported := ""; ; {
@@ -175,20 +175,20 @@ func (p *playground) keepTime(ctx context.Context) {
 	}
 }
 
-func (p *playground) advance(ctx context.Context, d time.Duration) error {
+func (p *playgroundSession) advance(ctx context.Context, d time.Duration) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.cluster.Advance(ctx, d)
 }
 
-func (p *playground) state() *simulate.ClusterSnapshot {
+func (p *playgroundSession) state() *simulate.ClusterSnapshot {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.cluster.Snapshot()
 }
 
 // reload applies the files if they have changed.
-func (p *playground) reload() error {
+func (p *playgroundSession) reload() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	files, err := p.readFiles()
@@ -202,7 +202,7 @@ func (p *playground) reload() error {
 	return nil
 }
 
-func (p *playground) apply(files map[string]string) error {
+func (p *playgroundSession) apply(files map[string]string) error {
 	loaded, err := config.Decode([]byte(files[p.configPath()]))
 	if err != nil {
 		return fmt.Errorf("configuration %s is invalid:\n%w", p.configPath(), err)

@@ -20,7 +20,7 @@ import (
 
 // testPlayground is a playground whose clock the test moves.
 type testPlayground struct {
-	*playground
+	*playgroundSession
 
 	t *testing.T
 }

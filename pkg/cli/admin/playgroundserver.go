@@ -21,7 +21,7 @@ import (
 )
 
 // setUpPage lets the page of the manager show the playground, all of it.
-func (p *playground) setUpPage() {
+func (p *playgroundSession) setUpPage() {
 	p.page.Cluster, p.page.Log = "playground", newLogger(errorsOnly)
 	p.page.Now = func() time.Time { return *p.now.Load() }
 	p.page.WebhookError = func() string { return "" }
@@ -41,7 +41,7 @@ func (p *playground) setUpPage() {
 
 // serve listens on this machine as a manager does, and writes the kubeconfig for the commands. A token keeps other
 // users of the machine from reading a snapshot of a real cluster.
-func (p *playground) serve(ctx context.Context) (*http.Server, error) {
+func (p *playgroundSession) serve(ctx context.Context) (*http.Server, error) {
 	path, err := playgroundKubeconfig()
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (p *playground) serve(ctx context.Context) (*http.Server, error) {
 	return server, nil
 }
 
-func (p *playground) handler(token string) http.Handler {
+func (p *playgroundSession) handler(token string) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", p.page.Handler())
 	mux.HandleFunc("GET /snapshot", func(w http.ResponseWriter, _ *http.Request) {

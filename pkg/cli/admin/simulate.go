@@ -95,17 +95,17 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 	case o.expect < 0 || o.expect > 100:
 		return fmt.Errorf("--expected-runtime must be from 0 to 100; got %g", o.expect)
 	}
-	replay, err := o.replay()
+	r, err := o.replay()
 	if err != nil {
 		return err
 	}
 	if isTerminal(progress) {
-		replay.Progress = func(finished int) {
-			fmt.Fprintf(progress, "\r%d of %d jobs have finished", finished, len(replay.Jobs))
+		r.Progress = func(finished int) {
+			fmt.Fprintf(progress, "\r%d of %d jobs have finished", finished, len(r.Jobs))
 		}
 	}
-	c, err := replay.Compare(ctx)
-	if replay.Progress != nil {
+	c, err := r.Compare(ctx)
+	if r.Progress != nil {
 		fmt.Fprint(progress, "\r\033[K")
 	}
 	if err != nil {
