@@ -15,7 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 )
 
@@ -153,7 +153,7 @@ func TestDocumentedFields(t *testing.T) {
 	}
 	for _, output := range []any{
 		trial.Trial{},
-		simulate.Comparison{},
+		replay.Comparison{},
 		plan.Status{},
 		plan.QueueStatus{},
 		plan.Reservation{},
@@ -175,7 +175,7 @@ func fieldNames(of reflect.Type) (names []string) {
 	default:
 		return nil
 	}
-	if !strings.HasSuffix(of.PkgPath(), "pkg/simulate") && !strings.HasSuffix(of.PkgPath(), "pkg/model/plan") {
+	if !strings.HasSuffix(of.PkgPath(), "pkg/simulate/replay") && !strings.HasSuffix(of.PkgPath(), "pkg/model/plan") {
 		return nil
 	}
 	for k := range of.NumField() {

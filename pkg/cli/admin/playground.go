@@ -25,6 +25,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/playground"
 )
 
 // maxSpeed is an hour per second.
@@ -93,7 +94,7 @@ type playgroundSession struct {
 	now  atomic.Pointer[time.Time] // of the last decision
 
 	mu      sync.Mutex
-	cluster *simulate.Playground
+	cluster *playground.Playground
 	files   map[string]string // as they were last read, by path
 	invalid error             // why these are not applied
 }
@@ -105,7 +106,7 @@ func newPlayground(o playgroundOptions, out io.Writer) (*playgroundSession, erro
 	}
 	p := &playgroundSession{playgroundOptions: o, out: out}
 	p.setUpPage()
-	p.cluster, err = simulate.NewPlayground(start, func(s *snapshot.Snapshot, done *plan.Plan) {
+	p.cluster, err = playground.New(start, func(s *snapshot.Snapshot, done *plan.Plan) {
 		p.now.Store(&s.Now)
 		p.page.Record(s, done)
 	})

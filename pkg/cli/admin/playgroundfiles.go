@@ -25,6 +25,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
@@ -39,7 +40,7 @@ func (o playgroundOptions) configPath() string {
 }
 
 // prepare returns the cluster to start with and the jobs of the trace. It fills a directory that has no YAML files.
-func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []simulate.Job, err error) {
+func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []replay.Job, err error) {
 	start = &simulate.ClusterSnapshot{Time: time.Now().UTC().Truncate(time.Minute)}
 	if o.snapshot != "" {
 		start, err = loadSnapshot(o.snapshot)
@@ -65,7 +66,7 @@ func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []si
 }
 
 // fill writes the initial files. The example provides any that the user has not supplied.
-func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []simulate.Job) error {
+func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []replay.Job) error {
 	files := map[string][]byte{}
 	names := []string{"config.yaml", "nodes.yaml", "queues.yaml", "workloads.yaml"}
 	var ofExample []string // queues
@@ -99,7 +100,7 @@ func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []simulate
 }
 
 // queuesOf returns the queues of a cluster, and one without limits for each other name in its configuration or a trace.
-func queuesOf(start *simulate.ClusterSnapshot, jobs []simulate.Job, except []string) (all []client.Object) {
+func queuesOf(start *simulate.ClusterSnapshot, jobs []replay.Job, except []string) (all []client.Object) {
 	fallback, names := "default", []string(nil)
 	if start.Config != nil {
 		fallback, names = cmp.Or(start.Config.DefaultQueue, fallback), slices.Collect(maps.Keys(start.Config.Queues))

@@ -22,6 +22,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/console/report"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 type simulateOptions struct {
@@ -124,8 +125,8 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 }
 
 // replay reads the files.
-func (o simulateOptions) replay() (*simulate.Replay, error) {
-	r := &simulate.Replay{SpareFactor: o.spareFactor, SpotLifetimes: map[string]time.Duration{}}
+func (o simulateOptions) replay() (*replay.Replay, error) {
+	r := &replay.Replay{SpareFactor: o.spareFactor, SpotLifetimes: map[string]time.Duration{}}
 	var cluster *simulate.ClusterSnapshot // nil: node groups are as their names say
 	var err error
 	if o.snapshot != "" {
@@ -145,14 +146,14 @@ func (o simulateOptions) replay() (*simulate.Replay, error) {
 				"node group %s: nodes of external autoscalers are not simulated; use the provider aws", g.Name)
 		}
 	}
-	if _, err := simulate.TraceGroups(r.Config, cluster, o.types); err != nil {
+	if _, err := replay.TraceGroups(r.Config, cluster, o.types); err != nil {
 		return nil, fmt.Errorf("%w; --instance-type sets it", err)
 	}
 	r.Groups = func() map[string]*simulate.Group {
-		groups, _ := simulate.TraceGroups(r.Config, cluster, o.types) // checked above
+		groups, _ := replay.TraceGroups(r.Config, cluster, o.types) // checked above
 		return groups
 	}
-	r.BootTime = simulate.BootTimes(r.Config, o.bootVariation)
+	r.BootTime = replay.BootTimes(r.Config, o.bootVariation)
 	if o.queues != "" {
 		if r.Queues, err = readQueues(o.queues); err != nil {
 			return nil, err
@@ -163,7 +164,7 @@ func (o simulateOptions) replay() (*simulate.Replay, error) {
 }
 
 // setCloud sets the refusals and Spot interruptions.
-func (o simulateOptions) setCloud(r *simulate.Replay) error {
+func (o simulateOptions) setCloud(r *replay.Replay) error {
 	const year = 365 * 24 * time.Hour
 	groups, places := r.Groups(), []string{}
 	for name, g := range groups {
@@ -181,7 +182,7 @@ func (o simulateOptions) setCloud(r *simulate.Replay) error {
 			return fmt.Errorf("--refuse %q: no node group has this name or zone; see nodeGroups in the configuration",
 				text)
 		}
-		r.Refusals = append(r.Refusals, simulate.Refusal{Where: where, From: from, Until: until})
+		r.Refusals = append(r.Refusals, replay.Refusal{Where: where, From: from, Until: until})
 	}
 	for name, text := range o.spot {
 		mean, err := time.ParseDuration(text)
@@ -194,7 +195,7 @@ func (o simulateOptions) setCloud(r *simulate.Replay) error {
 }
 
 // jobs reads the trace.
-func (o simulateOptions) jobs() ([]simulate.Job, error) {
+func (o simulateOptions) jobs() ([]replay.Job, error) {
 	file, err := os.Open(o.trace)
 	if err != nil {
 		return nil, fmt.Errorf("read the trace: %w", err)
@@ -212,11 +213,11 @@ func (o simulateOptions) jobs() ([]simulate.Job, error) {
 	return jobs, nil
 }
 
-func (o simulateOptions) readTrace(in io.Reader) ([]simulate.Job, error) {
+func (o simulateOptions) readTrace(in io.Reader) ([]replay.Job, error) {
 	if o.warnings == nil {
-		return simulate.ReadTrace(in)
+		return replay.ReadTrace(in)
 	}
-	jobs, warnings, err := simulate.ReadTraceWithWarnings(in)
+	jobs, warnings, err := replay.ReadTraceWithWarnings(in)
 	for _, warning := range warnings {
 		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
 	}
@@ -228,7 +229,7 @@ func isTerminal(out io.Writer) bool {
 	return ok && term.IsTerminal(int(file.Fd())) //nolint:gosec // a small number
 }
 
-func (o simulateOptions) writePage(c *simulate.Comparison) error {
+func (o simulateOptions) writePage(c *replay.Comparison) error {
 	file, err := os.Create(o.page)
 	if err != nil {
 		return fmt.Errorf("write the page: %w", err)
@@ -248,7 +249,7 @@ func (o simulateOptions) writePage(c *simulate.Comparison) error {
 	return nil
 }
 
-func printComparison(out io.Writer, c *simulate.Comparison) {
+func printComparison(out io.Writer, c *replay.Comparison) {
 	need, cost := report.Thousands(float64(c.Jobs))+" jobs need", "they cost"
 	if c.Jobs == 1 {
 		need, cost = "1 job needs", "it costs"
@@ -259,7 +260,7 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 	t.SetStyle(table.StyleLight)
 	t.Style().Options = table.OptionsNoBordersAndSeparators
 	t.Style().Format.Header = text.FormatDefault
-	row := func(name string, of func(*simulate.Result) string) {
+	row := func(name string, of func(*replay.Result) string) {
 		r := table.Row{name}
 		for _, s := range c.Systems {
 			r = append(r, of(s))
@@ -280,31 +281,31 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 	if caveat := c.Caveat(); caveat != "" {
 		fmt.Fprintf(out, "%s\n\n", caveat)
 	} else {
-		row("Dollars", func(s *simulate.Result) string { return "$" + report.Thousands(s.Dollars) })
-		row("  until the last submission", func(s *simulate.Result) string {
+		row("Dollars", func(s *replay.Result) string { return "$" + report.Thousands(s.Dollars) })
+		row("  until the last submission", func(s *replay.Result) string {
 			return "$" + report.Thousands(s.TraceDollars)
 		})
 	}
 	for _, part := range []struct {
 		name string
-		of   func(simulate.Usage) float64
+		of   func(replay.Usage) float64
 	}{
-		{"GPU-hours paid for", simulate.Usage.Total}, {"  wasted", simulate.Usage.Wasted},
-		{"    booting", func(u simulate.Usage) float64 { return u.Booting }},
-		{"    idle nodes", func(u simulate.Usage) float64 { return u.Idle }},
-		{"    fragments", func(u simulate.Usage) float64 { return u.Fragments }},
-		{"    incomplete gangs", func(u simulate.Usage) float64 { return u.Incomplete }},
-		{"    lost by evictions", func(u simulate.Usage) float64 { return u.Evicted }},
+		{"GPU-hours paid for", replay.Usage.Total}, {"  wasted", replay.Usage.Wasted},
+		{"    booting", func(u replay.Usage) float64 { return u.Booting }},
+		{"    idle nodes", func(u replay.Usage) float64 { return u.Idle }},
+		{"    fragments", func(u replay.Usage) float64 { return u.Fragments }},
+		{"    incomplete gangs", func(u replay.Usage) float64 { return u.Incomplete }},
+		{"    lost by evictions", func(u replay.Usage) float64 { return u.Evicted }},
 	} {
-		row(part.name, func(s *simulate.Result) string { return report.Thousands(part.of(s.GPUHours)) })
+		row(part.name, func(s *replay.Result) string { return report.Thousands(part.of(s.GPUHours)) })
 	}
-	row("Jobs evicted", func(s *simulate.Result) string { return fmt.Sprint(s.Evictions) })
-	row("Jobs interrupted", func(s *simulate.Result) string { return fmt.Sprint(s.Interruptions) })
-	row("Jobs that never finished", func(s *simulate.Result) string { return fmt.Sprint(s.Unfinished) })
-	row("Mean wait", func(s *simulate.Result) string { return report.Duration(s.MeanWait) })
-	row("Median wait, 9 in 10 at most", func(*simulate.Result) string { return "" })
+	row("Jobs evicted", func(s *replay.Result) string { return fmt.Sprint(s.Evictions) })
+	row("Jobs interrupted", func(s *replay.Result) string { return fmt.Sprint(s.Interruptions) })
+	row("Jobs that never finished", func(s *replay.Result) string { return fmt.Sprint(s.Unfinished) })
+	row("Mean wait", func(s *replay.Result) string { return report.Duration(s.MeanWait) })
+	row("Median wait, 9 in 10 at most", func(*replay.Result) string { return "" })
 	for k, w := range c.Systems[0].Waits {
-		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), report.Thousands(float64(w.Jobs))), func(s *simulate.Result) string {
+		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), report.Thousands(float64(w.Jobs))), func(s *replay.Result) string {
 			if k >= len(s.Waits) {
 				return ""
 			}
@@ -317,7 +318,7 @@ func printComparison(out io.Writer, c *simulate.Comparison) {
 	printAnnouncements(out, c.Announcements)
 }
 
-func printAnnouncements(out io.Writer, a simulate.Announcements) {
+func printAnnouncements(out io.Writer, a replay.Announcements) {
 	if a.Jobs > 0 {
 		fmt.Fprintf(out, "\ncapmgr announced a start time to %s waiting jobs. %.0f %% of them waited as long as "+
 			"announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 // Commit 0ba2030 ran these traces. Scripts that read the JSON must not see the warning.
@@ -35,7 +35,7 @@ func TestSimulateWarnsAboutFormerTraces(t *testing.T) {
 			if !strings.HasPrefix(stderr.String(), "Warning: trace "+path+": line ") {
 				t.Errorf("got %q on stderr, want a warning with the line", &stderr)
 			}
-			var c simulate.Comparison
+			var c replay.Comparison
 			if err := json.Unmarshal(stdout.Bytes(), &c); err != nil {
 				t.Fatalf("%v in the output:\n%s", err, &stdout)
 			}

@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 // view has the geometry of the pictures.
@@ -26,7 +26,7 @@ type Part struct {
 }
 
 // Parts returns the bar of a system: its GPU time by use, on one scale for all systems.
-func (v view) Parts(r *simulate.Result) []Part {
+func (v view) Parts(r *replay.Result) []Part {
 	most := 0.0
 	for _, s := range v.Systems {
 		most = max(most, s.GPUHours.Total())
@@ -54,12 +54,12 @@ type Area struct {
 }
 
 // Hours returns the state of a system over time, on one scale for all systems.
-func (v view) Hours(r *simulate.Result) []Area {
+func (v view) Hours(r *replay.Result) []Area {
 	hours, most := 1, v.MostGPUs()
 	for _, s := range v.Systems {
 		hours = max(hours, len(s.Hours))
 	}
-	path := func(of func(simulate.Hour) float64) string {
+	path := func(of func(replay.Hour) float64) string {
 		text := fmt.Sprintf("M0,%.0f", hourHeight)
 		for k, h := range r.Hours {
 			y := hourHeight - of(h)/most*hourHeight
@@ -68,8 +68,8 @@ func (v view) Hours(r *simulate.Result) []Area {
 		}
 		return text + fmt.Sprintf("L%.1f,%.0fZ", float64(len(r.Hours))/float64(hours)*width, hourHeight)
 	}
-	return []Area{{"wasted", path(func(h simulate.Hour) float64 { return h.Running + h.Wasted })},
-		{"running", path(func(h simulate.Hour) float64 { return h.Running })}}
+	return []Area{{"wasted", path(func(h replay.Hour) float64 { return h.Running + h.Wasted })},
+		{"running", path(func(h replay.Hour) float64 { return h.Running })}}
 }
 
 // MostGPUs returns the most GPUs that any system had in an hour.
@@ -118,7 +118,7 @@ func (v view) Dots() (dots []Dot) {
 // Ticks returns the marks of both axes of the announced start times.
 func (view) Ticks() (ticks []Day) {
 	for _, d := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
-		ticks = append(ticks, Day{Duration(simulate.Seconds(d)), position(d)})
+		ticks = append(ticks, Day{Duration(replay.Seconds(d)), position(d)})
 	}
 	return ticks
 }

@@ -13,7 +13,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/capmgr/capmgr/pkg/console/web/svg"
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 )
 
@@ -22,7 +22,7 @@ var style string
 
 // Input is what the page shows besides the result.
 type Input struct {
-	*simulate.Comparison
+	*replay.Comparison
 
 	Trace, Config string // names of the files
 	Setting       string // what was assumed, in one sentence
@@ -61,7 +61,7 @@ func (v view) document() g.Node {
 		h.H2(g.Text("Announced start times")), v.announcements()))
 }
 
-type system = *simulate.Result
+type system = *replay.Result
 
 func (v view) table() g.Node {
 	row := func(class, name string, value func(system) string) g.Node {
@@ -176,4 +176,4 @@ func Thousands(n float64) string {
 }
 
 // Duration prints a wait, such as 4m10s or 2h5m.
-func Duration(s simulate.Seconds) string { return trial.Duration(time.Duration(s)) }
+func Duration(s replay.Seconds) string { return trial.Duration(time.Duration(s)) }

@@ -14,6 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/playground"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 // The manager and the playground run simulations for as long as they live, so none may leave a goroutine behind.
@@ -41,18 +43,18 @@ func TestSimulationsLeaveNoGoroutines(t *testing.T) {
 			return err
 		},
 		"playground": func(t *testing.T, e *Estimator) error {
-			p, err := simulate.NewPlayground(e.Snapshot(e.Now()), func(*snapshot.Snapshot, *plan.Plan) {})
+			p, err := playground.New(e.Snapshot(e.Now()), func(*snapshot.Snapshot, *plan.Plan) {})
 			if err != nil {
 				return err
 			}
 			return p.Advance(t.Context(), time.Minute)
 		},
 		"simulate": func(t *testing.T, e *Estimator) error {
-			jobs := []simulate.Job{ // A replay makes forecasts only if some runtime is expected.
+			jobs := []replay.Job{ // A replay makes forecasts only if some runtime is expected.
 				{Name: "a", GPUs: 1, Duration: time.Hour, Expected: time.Hour},
 				{Name: "b", GPUs: 1, Duration: time.Hour, Submit: time.Minute},
 			}
-			replay := &simulate.Replay{
+			r := &replay.Replay{
 				Config: e.Config, Jobs: jobs,
 				BootTime: func(*simulate.Group, *simulate.Instance) time.Duration { return time.Minute },
 				Groups: func() map[string]*simulate.Group {
@@ -63,7 +65,7 @@ func TestSimulationsLeaveNoGoroutines(t *testing.T) {
 					return groups
 				},
 			}
-			_, err := replay.Compare(t.Context())
+			_, err := r.Compare(t.Context())
 			return err
 		},
 	} {

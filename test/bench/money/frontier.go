@@ -14,12 +14,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/capmgr/capmgr/pkg/console/report"
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 // point is the result of one system with one setting.
 type point struct {
-	*simulate.Result
+	*replay.Result
 	setting
 
 	excess float64 // dollars within the time of the trace, above the lower bound for the work that was done in it
@@ -31,12 +31,12 @@ func (p point) wait() float64 { return time.Duration(p.MeanWait).Seconds() }
 type frontier [3][]point
 
 // measure runs a workload with all systems and settings, on all processors.
-func (w workload) measure(ctx context.Context, trace []simulate.Job) (frontier, error) {
+func (w workload) measure(ctx context.Context, trace []replay.Job) (frontier, error) {
 	baselines := len(baselineIdleMinutes)
 	f := frontier{make([]point, len(w.settings)), make([]point, baselines), make([]point, baselines)}
 	runs, ctx := errgroup.WithContext(ctx)
 	runs.SetLimit(runtime.GOMAXPROCS(0))
-	start := func(p *point, s setting, system func(*simulate.Replay) (*simulate.Result, error)) {
+	start := func(p *point, s setting, system func(*replay.Replay) (*replay.Result, error)) {
 		runs.Go(func() error {
 			r, err := w.replay(trace, s)
 			if err != nil {
@@ -51,15 +51,15 @@ func (w workload) measure(ctx context.Context, trace []simulate.Job) (frontier, 
 		})
 	}
 	for k, s := range w.settings {
-		start(&f[0][k], s, func(r *simulate.Replay) (*simulate.Result, error) {
+		start(&f[0][k], s, func(r *replay.Replay) (*replay.Result, error) {
 			result, _, err := r.Capmgr(ctx)
 			return result, err
 		})
 	}
 	for k, minutes := range baselineIdleMinutes {
 		s := setting{idleMinutes: minutes}
-		start(&f[1][k], s, func(r *simulate.Replay) (*simulate.Result, error) { return r.GangsOnly(), nil })
-		start(&f[2][k], s, func(r *simulate.Replay) (*simulate.Result, error) { return r.PodByPod(), nil })
+		start(&f[1][k], s, func(r *replay.Replay) (*replay.Result, error) { return r.GangsOnly(), nil })
+		start(&f[2][k], s, func(r *replay.Replay) (*replay.Result, error) { return r.PodByPod(), nil })
 	}
 	return f, runs.Wait()
 }

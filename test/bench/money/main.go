@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 func main() {
@@ -33,7 +33,7 @@ func run(ctx context.Context, path, output, only string, short bool) error {
 	if err != nil {
 		return fmt.Errorf("read -trace: %w", err)
 	}
-	trace, err := simulate.ReadTrace(bytes.NewReader(data))
+	trace, err := replay.ReadTrace(bytes.NewReader(data))
 	if err != nil {
 		return fmt.Errorf("trace %s: %w", path, err)
 	}
@@ -55,7 +55,7 @@ func run(ctx context.Context, path, output, only string, short bool) error {
 	return errors.Join(errs...)
 }
 
-func (w workload) report(ctx context.Context, trace []simulate.Job, output string) error {
+func (w workload) report(ctx context.Context, trace []replay.Job, output string) error {
 	fmt.Fprintf(os.Stdout, "\n%s (%s, %.0f hours)\n", w.title, w.name, w.length.Hours())
 	f, err := w.measure(ctx, trace)
 	if err != nil {

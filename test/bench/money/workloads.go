@@ -10,6 +10,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 // workload is jobs on node groups, with what capmgr has to achieve there.
@@ -83,7 +84,7 @@ var (
 )
 
 // replay returns the workload with a setting.
-func (w workload) replay(trace []simulate.Job, s setting) (*simulate.Replay, error) {
+func (w workload) replay(trace []replay.Job, s setting) (*replay.Replay, error) {
 	text := []byte(`apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 defaults: {scaling: {preemptionDelay: 5m}}
@@ -101,7 +102,7 @@ nodeGroups:
 	for k := range c.NodeGroups {
 		c.NodeGroups[k].ScaleDownAfterIdle = &metav1.Duration{Duration: time.Duration(s.idleMinutes) * time.Minute}
 	}
-	r := &simulate.Replay{Config: c, BootTime: simulate.BootTimes(c, 20), SpareFactor: s.spareFactor,
+	r := &replay.Replay{Config: c, BootTime: replay.BootTimes(c, 20), SpareFactor: s.spareFactor,
 		WithoutForecasts: true}
 	r.Groups = func() map[string]*simulate.Group {
 		groups, _ := simulate.GroupsOf(c, nil, nil) // Capmgr reports a missing one
@@ -129,7 +130,7 @@ nodeGroups:
 
 // joinJobs joins the jobs of each queue until they have at least 8, 16, 32 or 64 GPUs, drawn with 50, 30, 15 and 5 %.
 // The gang is submitted with its last job, and needs the GPU time of all of them.
-func joinJobs(jobs []simulate.Job) (gangs []simulate.Job) {
+func joinJobs(jobs []replay.Job) (gangs []replay.Job) {
 	type partial struct {
 		size, gpus int
 		work       time.Duration
@@ -152,12 +153,12 @@ func joinJobs(jobs []simulate.Job) (gangs []simulate.Job) {
 }
 
 // refusals lets each zone refuse 30 % of the time, for two hours at once.
-func (w workload) refusals() (all []simulate.Refusal) {
+func (w workload) refusals() (all []replay.Refusal) {
 	random := seeded()
 	for from := time.Duration(0); from < w.length; from += 2 * time.Hour {
 		for _, g := range w.groups {
 			if random.Float64() < 0.3 {
-				all = append(all, simulate.Refusal{Where: g.zone, From: from, Until: from + 2*time.Hour})
+				all = append(all, replay.Refusal{Where: g.zone, From: from, Until: from + 2*time.Hour})
 			}
 		}
 	}

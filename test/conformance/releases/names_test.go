@@ -49,6 +49,7 @@ func namesIn(t *testing.T, root string) sets.Set[string] {
 		"api/queue/v2": "queue", "api/tags": "api", "api/v1alpha1": "api", "pkg/cli/doctor": "doctor",
 		"pkg/metrics": "metrics", "pkg/console/overview": "status", "pkg/model/plan": "plan", "pkg/model/snapshot": "plan",
 		"pkg/workload/ray": "annotations", "pkg/simulate": "simulate", "pkg/simulate/trial": "trial",
+		"pkg/simulate/replay": "simulate",
 	} {
 		paths, err := filepath.Glob(filepath.Join(root, dir, "*.go"))
 		check(t, err)

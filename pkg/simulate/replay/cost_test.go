@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
 func compare(t *testing.T, r *Replay) []*Result {
@@ -135,7 +136,7 @@ func TestSpotInterruptions(t *testing.T) {
 func TestAllSystemsUseReservations(t *testing.T) {
 	r := replayOf(t, "9", "job,submit_s,duration_s,gpus\na,0,3600,2\nb,9000,3600,1")
 	groups := r.Groups
-	r.Groups = func() map[string]*Group {
+	r.Groups = func() map[string]*simulate.Group {
 		all := groups()
 		all["g5-xlarge"].Reservations = []cloud.Reservation{{ID: "cr", Available: 1}}
 		return all

@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
 // announcer collects the start times that the jobs of a trace are told: those of statuses, and those of forecasts,
@@ -15,8 +16,8 @@ import (
 type announcer struct {
 	told map[*run]told // the first announcement in a status
 
-	states chan *ClusterSnapshot // to make a forecast of; nil if forecasts would find nothing
-	last   time.Time             // of the last of them
+	states chan *simulate.ClusterSnapshot // to make a forecast of; nil if forecasts would find nothing
+	last   time.Time                      // of the last of them
 
 	done      chan struct{}            // closed after the last forecast
 	forecasts map[snapshot.GangID]told // the first announcement by a forecast; not read before done
@@ -37,7 +38,7 @@ func newAnnouncer(r *Replay) *announcer {
 	a := &announcer{told: map[*run]told{}}
 	// otherwise, no end is known
 	if !r.WithoutForecasts && slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Expected > 0 }) {
-		a.states, a.done, a.forecasts = make(chan *ClusterSnapshot, 2), make(chan struct{}), map[snapshot.GangID]told{}
+		a.states, a.done, a.forecasts = make(chan *simulate.ClusterSnapshot, 2), make(chan struct{}), map[snapshot.GangID]told{}
 		go a.run()
 	}
 	return a
@@ -51,7 +52,7 @@ func (a *announcer) tell(r *run, at, start time.Time) {
 }
 
 // estimate lets a forecast be made if jobs wait that are in none.
-func (a *announcer) estimate(w *World, submitted time.Time, waiting bool) {
+func (a *announcer) estimate(w *simulate.World, submitted time.Time, waiting bool) {
 	if a.states != nil && waiting && submitted.After(a.last) && w.Now.Sub(a.last) >= forecastInterval {
 		a.last = w.Now
 		a.states <- w.ClusterSnapshot()
@@ -70,12 +71,12 @@ func (a *announcer) run() {
 	}
 }
 
-func (a *announcer) forecast(s *ClusterSnapshot, checker *fit.Checker) error {
+func (a *announcer) forecast(s *simulate.ClusterSnapshot, checker *fit.Checker) error {
 	w, err := s.NewWorld(s.Config, checker)
 	if err != nil {
 		return err
 	}
-	f := NewForecast(w)
+	f := simulate.NewForecast(w)
 	f.OnlyKnownEnds = true
 	for step, more := 0, true; more && step < maxForecastSteps; step++ {
 		if more, err = f.Step(); err != nil {

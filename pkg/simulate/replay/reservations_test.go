@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"errors"
@@ -7,12 +7,13 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
 // A trace is replayed with all instances of a block, which is as far ahead as in the snapshot.
 func TestReservationsOfSnapshot(t *testing.T) {
 	now := traceStart.Add(1000 * time.Hour)
-	s := &ClusterSnapshot{Time: now, NodeGroups: []cloud.NodeGroup{{Name: "g", CapacityType: cloud.Reserved,
+	s := &simulate.ClusterSnapshot{Time: now, NodeGroups: []cloud.NodeGroup{{Name: "g", CapacityType: cloud.Reserved,
 		Instances:    []cloud.Instance{{ID: "i-1", Reservation: "cr-1"}},
 		Reservations: []cloud.Reservation{{ID: "cr-1", Available: 1, End: now.Add(time.Hour)}}}}}
 	groups, err := TraceGroups(&v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "g"}}}, s, nil)

@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
@@ -52,7 +53,7 @@ type baseline struct {
 
 // pool is a node group.
 type pool struct {
-	*Group
+	*simulate.Group
 
 	config  *v1alpha1.NodeGroup
 	slots   int       // pods of jobs that fit on a node
@@ -70,7 +71,7 @@ func (p *pool) price() float64 {
 
 // machine is a node, or an instance that boots.
 type machine struct {
-	*Instance
+	*simulate.Instance
 
 	pool      *pool
 	price     float64
@@ -302,7 +303,7 @@ func (b *baseline) hasRoom(g *pool) bool {
 
 // launch adds an instance in a zone that has capacity.
 func (b *baseline) launch(g *pool, zone string) {
-	i := &Instance{ID: g.NewID(), Launched: b.now, Reservation: g.ReservationFor(zone, b.now)}
+	i := &simulate.Instance{ID: g.NewID(), Launched: b.now, Reservation: g.ReservationFor(zone, b.now)}
 	i.ProviderID = i.ID
 	m := &machine{Instance: i, pool: g, price: g.price(), reserved: i.Reservation != ""}
 	g.Instances, b.nodes = append(g.Instances, i), append(b.nodes, m)

@@ -1,4 +1,5 @@
-package simulate
+// Package playground keeps a simulated cluster running while a person edits its configuration and manifests.
+package playground
 
 import (
 	"cmp"
@@ -7,6 +8,8 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
@@ -14,22 +17,22 @@ import (
 // Playground is a World that runs indefinitely while a person changes it. Nodes take the expected time to boot, and
 // gangs end when they are expected to. It is not safe for concurrent use.
 type Playground struct {
-	world *World
-	clock *Clock
+	world *simulate.World
+	clock *simulate.Clock
 
 	manifests map[manifestKey]store.Object  // as they were last applied
 	durations map[string]time.Duration      // of the jobs of a trace, by name
 	ended     map[snapshot.GangID]time.Time // a gang outlives its end until its pods have terminated
 }
 
-// NewPlayground returns a Playground that starts with a cluster. observe is called after each scheduling cycle.
-func NewPlayground(start *ClusterSnapshot, observe func(*snapshot.Snapshot, *plan.Plan)) (*Playground, error) {
+// New returns a Playground that starts with a cluster. observe is called after each scheduling cycle.
+func New(start *simulate.ClusterSnapshot, observe func(*snapshot.Snapshot, *plan.Plan)) (*Playground, error) {
 	w, err := start.NewWorld(start.Config, nil)
 	if err != nil {
 		return nil, err
 	}
 	p := &Playground{world: w, durations: map[string]time.Duration{}, ended: map[snapshot.GangID]time.Time{}}
-	p.clock = &Clock{World: w, BootTime: p.bootTime, Applied: func(done *plan.Plan) { observe(w.Decided(), done) }}
+	p.clock = &simulate.Clock{World: w, BootTime: p.bootTime, Applied: func(done *plan.Plan) { observe(w.Decided(), done) }}
 	w.ExpectNodes()
 	return p, nil
 }
@@ -38,9 +41,9 @@ func NewPlayground(start *ClusterSnapshot, observe func(*snapshot.Snapshot, *pla
 func (p *Playground) Now() time.Time { return p.world.Now }
 
 // Snapshot returns the present state.
-func (p *Playground) Snapshot() *ClusterSnapshot { return p.world.ClusterSnapshot() }
+func (p *Playground) Snapshot() *simulate.ClusterSnapshot { return p.world.ClusterSnapshot() }
 
-func (p *Playground) bootTime(g *Group, _ *Instance) time.Duration {
+func (p *Playground) bootTime(g *simulate.Group, _ *simulate.Instance) time.Duration {
 	for _, c := range p.world.Config.NodeGroups {
 		if c.Name == g.Name {
 			return c.ExpectedBootTime.Duration
@@ -50,7 +53,7 @@ func (p *Playground) bootTime(g *Group, _ *Instance) time.Duration {
 }
 
 // Submit lets the jobs of a trace be submitted from now on.
-func (p *Playground) Submit(jobs []Job) {
+func (p *Playground) Submit(jobs []replay.Job) {
 	w := p.world
 	for _, j := range jobs {
 		p.durations[j.Name] = j.Duration
@@ -82,7 +85,7 @@ func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
 // endOf returns when a gang ends; zero if it does not run, runs until it is deleted, or has ended.
 func (p *Playground) endOf(g *snapshot.Gang) time.Time {
 	end := g.ExpectedEnd
-	if duration, ofTrace := p.durations[g.Name]; ofTrace && g.Namespace == Namespace {
+	if duration, ofTrace := p.durations[g.Name]; ofTrace && g.Namespace == replay.Namespace {
 		end = time.Time{}
 		for _, pod := range g.Members {
 			if pod.Node != "" && !pod.Terminating {
@@ -90,7 +93,7 @@ func (p *Playground) endOf(g *snapshot.Gang) time.Time {
 			}
 		}
 	}
-	if g.Deleted || !MayEnd(g) || p.ended[g.ID].Equal(end) {
+	if g.Deleted || !simulate.MayEnd(g) || p.ended[g.ID].Equal(end) {
 		return time.Time{}
 	}
 	return end

@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"flag"
@@ -16,7 +16,7 @@ var traceFile = flag.String("simulate.trace", "", "trace for TestWeek")
 // TestWeek runs the first two days of a trace on enough nodes. Every job must finish, for little more than the lower
 // bound, and most must start when capmgr has announced it. The trace is not part of the repository:
 //
-//	go test ./pkg/simulate -run TestWeek -simulate.trace week.csv -v
+//	go test ./pkg/simulate/replay -run TestWeek -simulate.trace week.csv -v
 func TestWeek(t *testing.T) {
 	t.Parallel()
 	r := replayOf(t, "2000", "job,submit_s,duration_s,gpus\na,0,1,1\n")

@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"math"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
 // replayOf returns jobs on nodes with one GPU for one dollar per hour, which boot within 4 minutes and are terminated
@@ -30,9 +31,9 @@ nodeGroups:
 		t.Fatal(err)
 	}
 	return &Replay{
-		Config: loaded, Jobs: jobs, BootTime: func(*Group, *Instance) time.Duration { return 4 * time.Minute },
-		Groups: func() map[string]*Group {
-			groups, err := GroupsOf(loaded, nil, nil)
+		Config: loaded, Jobs: jobs, BootTime: func(*simulate.Group, *simulate.Instance) time.Duration { return 4 * time.Minute },
+		Groups: func() map[string]*simulate.Group {
+			groups, err := simulate.GroupsOf(loaded, nil, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,4 +1,8 @@
-package simulate
+// Package replay runs the jobs of a trace with capmgr and with two baselines, and compares their costs and waits.
+//
+// capmgr runs in a simulate.World (replay.go), while the baselines have a much simpler model of their own
+// (baseline.go). All three record their jobs in a ledger, so that they are measured alike.
+package replay
 
 import (
 	"cmp"
@@ -21,13 +25,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
 // Replay is what the jobs of a trace run on.
 type Replay struct {
 	Config *v1alpha1.Config
-	Groups func() map[string]*Group // without instances, for each system anew
+	Groups func() map[string]*simulate.Group // without instances, for each system anew
 
 	// those that jobs name and that are missing here have no quota, no limit and equal weights
 	Queues []*queuev2.Queue
@@ -35,7 +40,7 @@ type Replay struct {
 	Jobs []Job
 
 	// BootTime is for all systems the same; see Clock.
-	BootTime func(g *Group, i *Instance) time.Duration
+	BootTime func(g *simulate.Group, i *simulate.Instance) time.Duration
 
 	// Progress is called with the number of finished jobs from time to time; may be nil.
 	Progress func(finished int)
@@ -74,8 +79,8 @@ type capmgrRun struct {
 	*Replay
 	*ledger
 
-	world *World
-	clock *Clock
+	world *simulate.World
+	clock *simulate.Clock
 
 	byGang    map[snapshot.GangID]*run
 	submitted time.Time // when the last job was
@@ -84,7 +89,7 @@ type capmgrRun struct {
 
 // Capmgr runs the jobs with the decision of capmgr.
 func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
-	w, err := New(r.Config, r.groups(), traceStart)
+	w, err := simulate.New(r.Config, r.groups(), traceStart)
 	if err != nil {
 		return nil, Announcements{}, err
 	}
@@ -93,7 +98,7 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 		w.PutQueue(q.DeepCopy())
 	}
 	c := &capmgrRun{Replay: r, world: w, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r)}
-	c.clock = &Clock{World: w, BootTime: r.BootTime, Applied: c.applied, Booted: c.booted}
+	c.clock = &simulate.Clock{World: w, BootTime: r.BootTime, Applied: c.applied, Booted: c.booted}
 	c.ledger = r.newLedger(&c.clock.Events, c.submit)
 	if r.SpareFactor > 0 {
 		c.createBuffer()
@@ -137,7 +142,7 @@ func (r *capmgrRun) createBuffer() {
 }
 
 // booted schedules the interruption of a Spot instance. The executor taints its node when the notice arrives.
-func (r *capmgrRun) booted(g *Group, i *Instance) {
+func (r *capmgrRun) booted(g *simulate.Group, i *simulate.Instance) {
 	at, w := r.interruptedAt(g, i), r.world
 	if at.IsZero() {
 		return

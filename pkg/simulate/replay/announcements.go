@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 // Announcement is the first start time that a waiting job was told, and what happened.
 type Announcement struct {

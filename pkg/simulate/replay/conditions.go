@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"crypto/sha256"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
 // Refusal is a time in which the cloud has no capacity other than reserved instances.
@@ -27,8 +28,8 @@ func (r *Replay) refuses(group, zone string, now time.Time) bool {
 
 // TraceGroups is GroupsOf for a replay. A trace begins at the time of the snapshot, so the reservations of the snapshot
 // are moved to lie as far ahead of the start of the trace.
-func TraceGroups(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[string]string) (map[string]*Group, error) {
-	groups, err := GroupsOf(config, cluster, types)
+func TraceGroups(config *v1alpha1.Config, cluster *simulate.ClusterSnapshot, types map[string]string) (map[string]*simulate.Group, error) {
+	groups, err := simulate.GroupsOf(config, cluster, types)
 	if err != nil || cluster == nil {
 		return groups, err
 	}
@@ -50,7 +51,7 @@ const spotNotice = 2 * time.Minute
 
 // interruptedAt returns when the cloud announces that it takes an instance back; zero: never. Lifetimes are
 // exponentially distributed.
-func (r *Replay) interruptedAt(g *Group, i *Instance) time.Time {
+func (r *Replay) interruptedAt(g *simulate.Group, i *simulate.Instance) time.Time {
 	mean := r.SpotLifetimes[g.Name]
 	if mean == 0 {
 		return time.Time{}
@@ -61,7 +62,7 @@ func (r *Replay) interruptedAt(g *Group, i *Instance) time.Time {
 }
 
 // groups returns the node groups for the run of one system.
-func (r *Replay) groups() map[string]*Group {
+func (r *Replay) groups() map[string]*simulate.Group {
 	groups := r.Groups()
 	for name, g := range groups {
 		g.Serial = firstSerial
@@ -75,12 +76,12 @@ func (r *Replay) groups() map[string]*Group {
 
 // BootTimes returns the boot times of instances: those of the configuration with a variation that depends on the name
 // of the instance.
-func BootTimes(config *v1alpha1.Config, percent int) func(*Group, *Instance) time.Duration {
+func BootTimes(config *v1alpha1.Config, percent int) func(*simulate.Group, *simulate.Instance) time.Duration {
 	expected := map[string]time.Duration{}
 	for _, g := range config.NodeGroups {
 		expected[g.Name] = g.ExpectedBootTime.Duration
 	}
-	return func(g *Group, i *Instance) time.Duration {
+	return func(g *simulate.Group, i *simulate.Instance) time.Duration {
 		h := fnv.New32a()
 		_, _ = h.Write([]byte(i.ID)) // never fails
 		deviation := (float64(h.Sum32()%2001)/1000 - 1) * float64(percent) / 100

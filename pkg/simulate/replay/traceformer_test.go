@@ -1,4 +1,4 @@
-package simulate
+package replay
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
 // Each of these traces ran with commit 0ba2030, which read these jobs from it.
@@ -88,7 +89,7 @@ func TestLargeFormerTraceRuns(t *testing.T) {
 	}
 	r := &Replay{
 		Config: &v1alpha1.Config{SchedulerNames: []string{"capmgr"}},
-		Groups: func() map[string]*Group { return map[string]*Group{} },
+		Groups: func() map[string]*simulate.Group { return map[string]*simulate.Group{} },
 		Jobs:   jobs, WithoutForecasts: true,
 	}
 	result, _, err := r.Capmgr(t.Context())

@@ -1,4 +1,4 @@
-package simulate
+package playground
 
 import (
 	"cmp"
@@ -19,6 +19,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
@@ -40,7 +41,7 @@ func keyOfManifest(m store.Object) manifestKey {
 // Sync applies the differences to the last call, as kubectl apply --prune does, and returns them. If anything is
 // invalid, nothing changes.
 func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (changes []string, _ error) {
-	groups, err := GroupsOf(config, p.Snapshot(), nil)
+	groups, err := simulate.GroupsOf(config, p.Snapshot(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +81,7 @@ func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (ch
 func (p *Playground) checkManifests(objects []runtime.Object) (map[manifestKey]store.Object, error) {
 	config := *p.world.Config
 	config.NodeGroups = nil
-	empty, err := New(&config, nil, p.Now())
+	empty, err := simulate.New(&config, nil, p.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +105,7 @@ func (p *Playground) checkManifests(objects []runtime.Object) (map[manifestKey]s
 
 // patch changes a RayCluster in place, so that it keeps its pods and what capmgr has written to it. Objects of other
 // kinds are replaced.
-func patch(w *World, old, m store.Object) error {
+func patch(w *simulate.World, old, m store.Object) error {
 	live, is := w.Objects.Find(named(m)).(*rayv1.RayCluster)
 	if !is {
 		return replace(w, m)
@@ -133,7 +134,7 @@ func patch(w *World, old, m store.Object) error {
 }
 
 // replace creates an object in place of the one with its name. A workload starts anew.
-func replace(w *World, m store.Object) error {
+func replace(w *simulate.World, m store.Object) error {
 	o := named(m)
 	switch o := o.(type) {
 	case *queuev2.Queue, *corev1.Node:
@@ -151,7 +152,7 @@ func replace(w *World, m store.Object) error {
 }
 
 // remove deletes the object that has the kind and name of o, if there is one.
-func remove(w *World, o store.Object) error {
+func remove(w *simulate.World, o store.Object) error {
 	switch live := w.Objects.Find(o).(type) {
 	case nil:
 	case *corev1.Node:
