@@ -124,7 +124,7 @@ func (b *bufferBuilder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, 
 // podsOfApp returns a copy of the youngest pod of a Deployment or StatefulSet without its node, and the number of pods.
 func (b *bufferBuilder) podsOfApp(namespace, kind, name string) (youngest *corev1.Pod, n int) {
 	for _, p := range b.pods.byNamespace[namespace] {
-		owners, _ := b.owners.lineageOf(p)
+		owners, _ := b.owners.lineageOf(p.object)
 		if app := owners.app(); app.Kind != kind || app.Name != name || p.object.DeletionTimestamp != nil {
 			continue
 		}

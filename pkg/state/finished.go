@@ -20,7 +20,7 @@ func (b *gangBuilder) setEnd(g *snapshot.Gang) {
 	}
 	var end *snapshot.End
 	for _, p := range g.Members {
-		owners, _ := b.owners.lineageOf(b.pods.byUID[types.UID(p.UID)])
+		owners, _ := b.owners.lineageOf(p.Object)
 		if owners.end() == nil {
 			return
 		}

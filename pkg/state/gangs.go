@@ -154,7 +154,7 @@ func (b *gangBuilder) gangsOfRoot(
 // groupByOwners adds a pod to the gang that its owners describe. If they describe none, it returns the gang of the pod
 // alone. A pending pod has no gang while an owner is missing.
 func (b *gangBuilder) groupByOwners(p *snapshot.Pod, cached *pod, owned ownedGangs) *snapshot.Gang {
-	owners, complete := b.owners.lineageOf(cached)
+	owners, complete := b.owners.lineageOf(cached.object)
 	job := b.owners.jobs[cached.owner]
 	switch index := owners.gangOwner(); {
 	case !complete && (p.Node == "" || cached.ofApps):

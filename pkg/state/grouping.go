@@ -6,6 +6,8 @@ import (
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
 // workloadTree connects the workloads through their owners, and finds the root of each one.
@@ -30,14 +32,14 @@ type workloadTree struct {
 // rootOf returns the root of a workload, which may be the workload itself.
 func (t *workloadTree) rootOf(key types.UID) types.UID {
 	root := key
-	for range maxOwners {
+	for range owners.MaxDepth {
 		parent := t.parentOf(root)
 		if parent == "" {
 			return root
 		}
 		root = parent
 	}
-	return key // the owner references form a circle
+	return key // The owner references form a cycle.
 }
 
 // parentOf returns the next object on the way from a workload to its root, "" if there is none.

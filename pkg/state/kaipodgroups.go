@@ -27,13 +27,13 @@ func (p *pod) namesKAIGroup() bool {
 func (c *podGroupCache) setKAIGroupOf(p *pod) {
 	c.named = true
 	if len(p.object.OwnerReferences) > 0 && p.object.Annotations[v1alpha1.SkipPodGrouperAnnotation] != "true" {
-		if owners, _ := c.owners.lineageOf(p); !owners.skipsGrouping() {
+		if owners, _ := c.owners.lineageOf(p.object); !owners.skipsGrouping() {
 			return
 		}
 	}
 	c.owners.need(kinds.PodGroup)
 	if g := c.kaiByName[kaiGroupOf(p.object)]; g != nil {
-		p.podGroup = types.UID(g.ref.UID)
+		p.podGroup = g.GetUID()
 		return
 	}
 	p.lacksPodGroup = c.owners.awaits(kinds.PodGroup)
@@ -41,7 +41,7 @@ func (c *podGroupCache) setKAIGroupOf(p *pod) {
 
 // setKAIGroup adds or replaces a PodGroup. It returns false if nothing has changed that matters for its pods.
 func (c *podGroupCache) setKAIGroup(g *owner) bool {
-	name, uid := types.NamespacedName{Namespace: g.ref.Namespace, Name: g.ref.Name}, types.UID(g.ref.UID)
+	name, uid := types.NamespacedName{Namespace: g.ref.Namespace, Name: g.ref.Name}, g.GetUID()
 	old := c.kaiByName[name]
 	c.kaiByName[name], c.kaiByUID[uid] = g, g
 	if g.equals(old) {
@@ -57,8 +57,8 @@ func (c *podGroupCache) setKAIGroup(g *owner) bool {
 func (c *podGroupCache) removeKAIGroup(name types.NamespacedName) {
 	if g := c.kaiByName[name]; g != nil {
 		delete(c.kaiByName, name)
-		delete(c.kaiByUID, types.UID(g.ref.UID))
-		c.markWorkload(types.UID(g.ref.UID))
+		delete(c.kaiByUID, g.GetUID())
+		c.markWorkload(g.GetUID())
 		c.regroupPods(name)
 	}
 }

@@ -93,7 +93,7 @@ type succeededPods map[types.UID]map[string]string
 
 // podsLeft returns by role how many pods can still run at the same time. Roles in which none has finished are left out.
 func (b *gangBuilder) podsLeft(o *owner, root types.UID) map[string]int {
-	left, uid := map[string]int{}, types.UID(o.ref.UID)
+	left, uid := map[string]int{}, o.GetUID()
 	subtract := func(labels map[string]string, finished int) {
 		part := o.layout.Part(o.layout.PartName(labels, false))
 		if part == nil || finished == 0 {

@@ -5,42 +5,52 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
-// maxOwners limits the owners above a pod. Users can write owner references that form a circle.
-const maxOwners = 16
-
-// lineage is the owners of a pod, from its controller to the top owner.
+// lineage lists the owners of a pod, from its controller up to the top owner.
 type lineage []*owner
 
-// lineageOf returns the owners of a pod. They are incomplete while one is not in the cache yet, and so the queue and
-// gang of the pod are unknown. As in KAI Scheduler, they end below an owner that capmgr cannot read.
-func (c *ownerCache) lineageOf(p *pod) (owners lineage, complete bool) {
-	return c.lineageFrom(p.controller(), p.object.Namespace)
+// lineageOf returns the owners of an object. They are incomplete while one of them has not reached the cache yet, and
+// the queue and gang of the object are unknown until then. As in KAI Scheduler, the lineage ends below an owner that
+// capmgr cannot read.
+func (c *ownerCache) lineageOf(o metav1.Object) (chain lineage, complete bool) {
+	complete = true
+	var below schema.GroupKind
+	chain, _ = owners.Walk(o, func(ref *metav1.OwnerReference) (*owner, error) { // This lookup never fails.
+		next := linkTo(ref)
+		found, awaited := c.findOwner(next, o.GetNamespace(), below)
+		complete, below = !awaited, next.kind
+		return found, nil
+	})
+	return chain, complete
 }
 
-// lineageFrom is lineageOf for any object with a controller.
-func (c *ownerCache) lineageFrom(next link, namespace string) (owners lineage, complete bool) {
-	for next.uid != "" && len(owners) < maxOwners {
-		o := c.byUID[next.uid]
-		if next.kind == podKind {
-			parent := c.pods.byUID[next.uid]
-			if parent == nil || !parent.ours {
-				// A pod may finish before what it owns, but the workers of a leader are deleted with it.
-				return owners, parent != nil || len(owners) == 0 || owners[len(owners)-1].kind != statefulSetKind
-			}
-			o = newOwner(podKind.WithVersion("v1"), parent.object)
-		}
-		if o == nil || o.kind != next.kind || o.ref.Namespace != namespace && o.ref.Namespace != "" {
-			return owners, !c.awaits(next.kind)
-		}
-		owners, next = append(owners, o), o.controller
+// findOwner returns the owner that a link leads to. If there is none, awaited says whether an informer may still
+// deliver it. below is the kind of the owner from which the link starts, if it starts from one.
+func (c *ownerCache) findOwner(to link, namespace string, below schema.GroupKind) (o *owner, awaited bool) {
+	if to.uid == "" {
+		return nil, false
 	}
-	return owners, true
+	o = c.byUID[to.uid]
+	if to.kind == podKind {
+		parent := c.pods.byUID[to.uid]
+		if parent == nil || !parent.ours {
+			// A pod may finish before what it owns, but the workers of a leader are deleted with it.
+			return nil, parent == nil && below == statefulSetKind
+		}
+		o = newOwner(podKind.WithVersion("v1"), parent.object)
+	}
+	if o == nil || o.kind != to.kind || o.ref.Namespace != namespace && o.ref.Namespace != "" {
+		return nil, c.awaits(to.kind)
+	}
+	return o, false
 }
 
 // controllerUID returns the controller of an owner other than Ray's, "" if it has none or is not in the cache.
@@ -54,15 +64,20 @@ func (c *ownerCache) controllerUID(uid types.UID) types.UID {
 	return ""
 }
 
-// isBelow reports whether an object is an owner, or is controlled by it, directly or through others.
+// isBelow reports whether an object is a given owner, or is controlled by it directly or indirectly.
 func (c *ownerCache) isBelow(uid, owner types.UID) bool {
-	for range maxOwners {
-		if uid == owner || uid == "" {
-			break
+	return c.isBelowAny(uid, func(above types.UID) bool { return above == owner })
+}
+
+// isBelowAny is like isBelow for any owner that matches. It also finds an owner that is not in the cache.
+func (c *ownerCache) isBelowAny(uid types.UID, matches func(types.UID) bool) bool {
+	for depth := 0; uid != "" && depth <= owners.MaxDepth; depth++ {
+		if matches(uid) {
+			return true
 		}
 		uid = c.controllerUID(uid)
 	}
-	return uid == owner
+	return false
 }
 
 // gangOwner returns the index of the lowest owner that describes a gang, -1 if none does.
@@ -81,40 +96,21 @@ func (l lineage) app() snapshot.ObjectRef {
 	return snapshot.ObjectRef{}
 }
 
-// labelsOf returns the labels that count for a pod, those with the highest precedence first: of the top owner down to
-// the pod, then of wrappers from the bottom up.
-func (c *settings) labelsOf(owners lineage, p *corev1.Pod) []map[string]string {
-	all := make([]map[string]string, 0, len(owners)+1)
-	for _, o := range slices.Backward(owners) {
-		if !c.isWrapper(o) {
-			all = append(all, o.labels)
-		}
-	}
-	all = append(all, p.Labels)
-	for _, o := range owners {
-		if c.isWrapper(o) {
-			all = append(all, o.labels)
-		}
-	}
-	return all
+// labelsOf returns the labels that apply to a pod, with the highest precedence first.
+func (c *settings) labelsOf(chain lineage, p *corev1.Pod) []map[string]string {
+	return owners.ByPrecedence(chain, c.isWrapper, func(o *owner) map[string]string { return o.labels }, p.Labels)
 }
 
-// annotationsOf returns the annotations of some owners, with the same precedence as labels. The result must not be
+// annotationsOf merges the annotations of some owners, with the same precedence as labels. The result must not be
 // changed.
-func (c *settings) annotationsOf(owners lineage) map[string]string {
-	if len(owners) == 1 {
-		return owners[0].annotations
+func (c *settings) annotationsOf(chain lineage) map[string]string {
+	if len(chain) == 1 {
+		return chain[0].annotations
 	}
+	all := owners.ByPrecedence(chain, c.isWrapper, func(o *owner) map[string]string { return o.annotations }, nil)
 	merged := map[string]string{}
-	for _, o := range slices.Backward(owners) {
-		if c.isWrapper(o) {
-			maps.Copy(merged, o.annotations)
-		}
-	}
-	for _, o := range owners {
-		if !c.isWrapper(o) {
-			maps.Copy(merged, o.annotations)
-		}
+	for _, annotations := range slices.Backward(all) {
+		maps.Copy(merged, annotations)
 	}
 	return merged
 }

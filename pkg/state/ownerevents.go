@@ -94,7 +94,7 @@ func (t *workloadTree) SetWatchState(kind schema.GroupKind, state WatchState) {
 // setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
 // a Deployment changes with each of them.
 func (t *workloadTree) setOwner(o *owner) bool {
-	uid := types.UID(o.ref.UID)
+	uid := o.GetUID()
 	changed := !o.equals(t.owners.byUID[uid])
 	if changed {
 		t.markChangedOwner(o)
@@ -113,7 +113,7 @@ func (t *workloadTree) setOwner(o *owner) bool {
 
 // markChangedOwner is called before an owner is changed, because its workloads may get another root.
 func (t *workloadTree) markChangedOwner(o *owner) {
-	uid := types.UID(o.ref.UID)
+	uid := o.GetUID()
 	t.markWorkload(uid)
 	if old := t.owners.byUID[uid]; old != nil && old.controller.uid != "" {
 		t.markWorkload(t.rootOf(uid))

@@ -62,17 +62,24 @@ var (
 type owner struct {
 	ref         snapshot.ObjectRef
 	kind        schema.GroupKind
+	references  []metav1.OwnerReference
 	controller  link
-	labels      map[string]string // only inheritedLabels count
-	annotations map[string]string // of capmgr and KAI Scheduler, without the status
-	layout      *kinds.Layout     // nil if its kind describes no gang
-	end         *snapshot.End     // nil unless its status says that it has finished
+	labels      map[string]string // Only inheritedLabels apply to pods.
+	annotations map[string]string // The annotations of capmgr and KAI Scheduler, without the status.
+	layout      *kinds.Layout     // This is nil if the kind does not describe a gang.
+	end         *snapshot.End     // This is nil unless the status says that the owner has finished.
 	created     metav1.Time
 	deleted     bool
 	lastStatus  string
 
 	survivesEvictions bool // This is true only for a Job that goes on if its pods are evicted.
 }
+
+// GetUID implements owners.Object.
+func (o *owner) GetUID() types.UID { return types.UID(o.ref.UID) }
+
+// GetOwnerReferences implements owners.Object.
+func (o *owner) GetOwnerReferences() []metav1.OwnerReference { return o.references }
 
 // link leads from an object to its controller. It is zero if there is none.
 type link struct {
@@ -87,10 +94,12 @@ var withoutWorkloads = []string{
 	"capmgr.io", "kai.scheduler", "scheduling.run.ai",
 }
 
-// linkOf returns the controller of an object. Ray's objects and PodGroups are read in other ways, and ConfigMaps or
-// Secrets own objects only so that these are deleted with them.
-func linkOf(o metav1.Object) link {
-	ref := metav1.GetControllerOfNoCopy(o)
+// linkOf returns the link to the controller of an object.
+func linkOf(o metav1.Object) link { return linkTo(metav1.GetControllerOfNoCopy(o)) }
+
+// linkTo returns the link for an owner reference, or zero if capmgr does not follow it. Ray's objects and PodGroups are
+// read in other ways, and ConfigMaps or Secrets own objects only so that these are deleted with them.
+func linkTo(ref *metav1.OwnerReference) link {
 	if ref == nil {
 		return link{}
 	}
@@ -125,6 +134,7 @@ func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {
 			UID:        string(o.GetUID()),
 		},
 		kind:        kind.GroupKind(),
+		references:  o.GetOwnerReferences(),
 		controller:  linkOf(o),
 		created:     o.GetCreationTimestamp(),
 		deleted:     o.GetDeletionTimestamp() != nil,

@@ -44,7 +44,7 @@ func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*sn
 	minimum := minCount(pg)
 	g.Groups = []snapshot.Subgroup{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
 	lowerMinimum(g)
-	owners, _ := b.owners.lineageOf(b.pods.byUID[first.UID])
+	owners, _ := b.owners.lineageOf(first)
 	b.priorities.setRights(g, b.labelsOf(owners, first), first, owners)
 	setPlacement(g, pg.Annotations)
 	setConstraints(g, pg)
@@ -54,7 +54,7 @@ func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*sn
 
 // incompleteGang returns the gang of a pod whose PodGroup does not exist. It is not scheduled before it does.
 func (b *gangBuilder) incompleteGang(p *snapshot.Pod, cached *pod) *snapshot.Gang {
-	owners, _ := b.owners.lineageOf(cached)
+	owners, _ := b.owners.lineageOf(cached.object)
 	g := b.podGang(p, owners)
 	if p.Node == "" {
 		g.Members, g.MissingPodGroup = nil, cmp.Or(podGroupOf(p.Object).Name, kaiGroupOf(p.Object).Name)
@@ -147,7 +147,7 @@ func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*s
 		}
 	}
 	first := oldest(members).Object
-	owners, _ := b.owners.lineageOf(b.pods.byUID[first.UID])
+	owners, _ := b.owners.lineageOf(first)
 	b.priorities.setRights(g, append([]map[string]string{l.Labels}, b.labelsOf(owners, first)...), first, nil)
 	describe(g, labels.Merge(pg.annotations, l.Annotations))
 	setParts(g, l, left)

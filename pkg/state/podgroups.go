@@ -111,24 +111,17 @@ func (c *podGroupCache) regroup(p *pod) {
 // noteChangedOwner remembers an owner for regroupOwnedPods.
 func (c *podGroupCache) noteChangedOwner(o *owner) {
 	if c.named {
-		c.changedOwners[types.UID(o.ref.UID)] = o.ref.Namespace
+		c.changedOwners[o.GetUID()] = o.ref.Namespace
 	}
 }
 
 // regroupOwnedPods updates the pods that name a PodGroup and whose owners have changed. They are not in the workloads
 // of these owners.
 func (c *podGroupCache) regroupOwnedPods() {
-	hasChanged := func(uid types.UID) bool {
-		for k := 0; uid != "" && k < maxOwners; k, uid = k+1, c.owners.controllerUID(uid) {
-			if c.changedOwners[uid] != "" {
-				return true
-			}
-		}
-		return false
-	}
+	hasChanged := func(uid types.UID) bool { return c.changedOwners[uid] != "" }
 	for _, namespace := range slices.Compact(slices.Sorted(maps.Values(c.changedOwners))) {
 		for _, p := range c.pods.byNamespace[namespace] {
-			if (p.podGroup != "" || p.namesKAIGroup()) && hasChanged(p.controller().uid) {
+			if (p.podGroup != "" || p.namesKAIGroup()) && c.owners.isBelowAny(p.controller().uid, hasChanged) {
 				c.regroup(p)
 			}
 		}
@@ -176,7 +169,7 @@ func (c *podGroupCache) recordSuccess(p *corev1.Pod) {
 		c.markWorkload(g.UID)
 	}
 	if g := c.kaiByName[name]; g != nil {
-		c.markWorkload(types.UID(g.ref.UID))
+		c.markWorkload(g.GetUID())
 	}
 }
 

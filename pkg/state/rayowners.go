@@ -15,7 +15,7 @@ func (c *rayCache) raySettings(objects []metav1.Object, spec *rayv1.RayClusterSp
 	controller, templates := linkOf(objects[0]), ray.Templates(spec)
 	c.owners.need(controller.kind)
 	c.ownerKinds[controller.kind] = true
-	owners, complete := c.owners.lineageFrom(controller, objects[0].GetNamespace())
+	owners, complete := c.owners.lineageOf(objects[0])
 	for _, o := range owners {
 		c.ownerKinds[o.controller.kind] = true
 		meta := &metav1.ObjectMeta{Labels: o.labels, Annotations: o.annotations}

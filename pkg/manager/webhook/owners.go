@@ -8,48 +8,49 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// GetOwner gets a Ray object by kind, namespace and name; nil if it does not exist.
+// GetOwner gets a Ray object by kind, namespace and name. It returns nil if the object does not exist.
 type GetOwner func(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error)
 
-// ownerKinds are the kinds that can control a Ray object of a kind.
+// ownerKinds lists, for each kind of Ray object, the kinds that can control it.
 var ownerKinds = map[string][]string{"RayCluster": {"RayJob", "RayService"}, "RayJob": {"RayCronJob"}}
 
-// controllerOf returns the Ray object of one of some kinds that controls o, nil if there is none. It must exist with
-// the UID of the reference, because users can write owner references.
-func (get GetOwner) controllerOf(
-	ctx context.Context, namespace string, o metav1.Object, kinds ...string,
-) (*unstructured.Unstructured, error) {
-	ref := metav1.GetControllerOf(o)
-	if ref == nil || !isRay(ref.APIVersion) || !slices.Contains(kinds, ref.Kind) {
-		return nil, nil
+// lookup finds a controller of one of the given kinds, and then the Ray objects that can control that controller. The
+// result is good for one walk.
+func (get GetOwner) lookup(ctx context.Context, namespace string, kinds []string) owners.Lookup[*unstructured.Unstructured] {
+	return func(ref *metav1.OwnerReference) (*unstructured.Unstructured, error) {
+		if !isRay(ref.APIVersion) || !slices.Contains(kinds, ref.Kind) {
+			return nil, nil
+		}
+		kinds = ownerKinds[ref.Kind]
+		owner, err := get(ctx, ref.Kind, namespace, ref.Name)
+		if err != nil {
+			return nil, fmt.Errorf("get %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
+		}
+		return owner, nil
 	}
-	owner, err := get(ctx, ref.Kind, namespace, ref.Name)
-	if err != nil {
-		return nil, fmt.Errorf("get %s %s/%s: %w", ref.Kind, namespace, ref.Name, err)
-	}
-	if owner == nil || owner.GetUID() != ref.UID {
-		return nil, nil
-	}
-	return owner, nil
 }
 
-// settingsOf returns what holds for a RayCluster or RayJob by its owners, itself and its pod templates.
-func (get GetOwner) settingsOf(
-	ctx context.Context, namespace string, o *unstructured.Unstructured,
-) (ray.Settings, error) {
-	var owners []metav1.Object
-	for next := o; next != nil; {
-		owners = slices.Insert(owners, 0, metav1.Object(next))
-		var err error
-		next, err = get.controllerOf(ctx, namespace, next, ownerKinds[next.GetKind()]...)
-		if err != nil {
-			return ray.Settings{}, err
-		}
+// controllerOf returns the controller of an object if it is a Ray object of the given kind, and nil otherwise.
+func (get GetOwner) controllerOf(ctx context.Context, namespace string, o metav1.Object, kind string) (*unstructured.Unstructured, error) {
+	return owners.Controller(o, get.lookup(ctx, namespace, []string{kind}))
+}
+
+// settingsOf returns the settings of a RayCluster or RayJob. They come from its owners, the object itself and its pod
+// templates.
+func (get GetOwner) settingsOf(ctx context.Context, namespace string, o *unstructured.Unstructured) (ray.Settings, error) {
+	chain, err := owners.Walk(o, get.lookup(ctx, namespace, ownerKinds[o.GetKind()]))
+	if err != nil {
+		return ray.Settings{}, err
 	}
-	return ray.SettingsOf(owners, templatesOf(o)), nil
+	var topDown []metav1.Object
+	for _, owner := range slices.Backward(chain) {
+		topDown = append(topDown, owner)
+	}
+	return ray.SettingsOf(append(topDown, o), templatesOf(o)), nil
 }
 
 // templatesOf returns the pod templates of a RayCluster or RayJob. They are not decoded, because decoding a quantity
