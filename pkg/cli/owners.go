@@ -18,69 +18,72 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// maxOwners limits the owners above a pod. Owner references can form a circle.
-const maxOwners = 16
-
-// ownerReader reads the metadata of the owners of pods, each one once.
+// ownerReader reads the metadata of the owners of pods. It reads each owner only once.
 type ownerReader struct {
 	client client.Client
-	read   map[types.UID]*metav1.PartialObjectMetadata // nil for those that are gone, or that the user may not read
+	read   map[types.UID]*metav1.PartialObjectMetadata // An entry is nil if the owner is gone or hidden from the user.
+	table  kinds.Table                                 // This is nil until workloadKinds is called.
 }
 
 func newOwnerReader(c client.Client) *ownerReader {
-	return &ownerReader{c, map[types.UID]*metav1.PartialObjectMetadata{}}
+	return &ownerReader{client: c, read: map[types.UID]*metav1.PartialObjectMetadata{}}
+}
+
+// workloadKinds returns the kinds that the manager knows. Many users may not read its configuration, so any failure to
+// read it leaves the built-in kinds.
+func (r *ownerReader) workloadKinds(ctx context.Context) kinds.Table {
+	if r.table == nil {
+		r.table = kinds.BuiltIn()
+		if config, err := InstalledConfig(ctx, r.client, "capmgr-system"); err == nil {
+			r.table = r.table.With(config.WorkloadKinds)
+		}
+	}
+	return r.table
 }
 
 // ownersOf returns the owners of a pod from its controller upwards, as far as the user may read them.
-func (r *ownerReader) ownersOf(ctx context.Context, pod *corev1.Pod) (owners []*metav1.PartialObjectMetadata, _ error) {
-	for ref := metav1.GetControllerOf(pod); ref != nil && len(owners) < maxOwners; {
-		o, known := r.read[ref.UID]
-		if !known {
-			kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind)
-			o = &metav1.PartialObjectMetadata{}
+func (r *ownerReader) ownersOf(ctx context.Context, pod *corev1.Pod) ([]*metav1.PartialObjectMetadata, error) {
+	return owners.Walk(pod, func(ref *metav1.OwnerReference) (*metav1.PartialObjectMetadata, error) {
+		if o, known := r.read[ref.UID]; known {
+			return o, nil
+		}
+		kind, o := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind), &metav1.PartialObjectMetadata{}
+		o.SetGroupVersionKind(kind)
+		switch err := r.client.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: ref.Name}, o); {
+		case isHidden(err), meta.IsNoMatchError(err):
+			o = nil
+		case err != nil:
+			return nil, fmt.Errorf("get %s %s/%s: %w", strings.ToLower(ref.Kind), pod.Namespace, ref.Name, err)
+		default:
 			o.SetGroupVersionKind(kind)
-			switch err := r.client.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: ref.Name}, o); {
-			case isHidden(err), meta.IsNoMatchError(err):
-				o = nil
-			case err != nil:
-				return nil, fmt.Errorf("get %s %s/%s: %w", strings.ToLower(ref.Kind), pod.Namespace, ref.Name, err)
-			default:
-				o.SetGroupVersionKind(kind)
-			}
-			r.read[ref.UID] = o
 		}
-		if o == nil {
-			break
-		}
-		owners, ref = append(owners, o), metav1.GetControllerOf(o)
-	}
-	return owners, nil
+		r.read[ref.UID] = o
+		return o, nil
+	})
 }
 
-// queueOf returns the queue of a pod that is scheduled alone: that of its owners from the top, or its own.
-func queueOf(pod *corev1.Pod, owners []*metav1.PartialObjectMetadata) string {
-	queue, fallback := ray.Queue(pod.Labels), ""
-	for _, o := range owners {
-		if row := kinds.BuiltIn()[o.GroupVersionKind().GroupKind()]; row != nil && row.Wrapper {
-			fallback = cmp.Or(fallback, ray.Queue(o.Labels))
-		} else {
-			queue = cmp.Or(ray.Queue(o.Labels), queue)
-		}
+// queueOf returns the queue of a pod that is scheduled alone, from its own labels and those of its owners.
+func (r *ownerReader) queueOf(ctx context.Context, pod *corev1.Pod, chain []*metav1.PartialObjectMetadata) string {
+	isWrapper := func(o *metav1.PartialObjectMetadata) bool {
+		row := r.workloadKinds(ctx)[o.GroupVersionKind().GroupKind()]
+		return row != nil && row.Wrapper
 	}
-	return cmp.Or(queue, fallback)
+	queue := func(o *metav1.PartialObjectMetadata) string { return ray.Queue(o.Labels) }
+	return cmp.Or(owners.ByPrecedence(chain, isWrapper, queue, ray.Queue(pod.Labels))...)
 }
 
 // gangObjectOf returns the object that has the status of a pod's gang: its PodGroup of KAI Scheduler, or one of its
 // owners. It returns nil if there is none.
 func (r *ownerReader) gangObjectOf(
-	ctx context.Context, pod *corev1.Pod, owners []*metav1.PartialObjectMetadata,
+	ctx context.Context, pod *corev1.Pod, chain []*metav1.PartialObjectMetadata,
 ) (*metav1.PartialObjectMetadata, error) {
 	hasStatus := func(o *metav1.PartialObjectMetadata) bool { return o.Annotations[v1alpha1.StatusAnnotation] != "" }
-	if k := slices.IndexFunc(owners, hasStatus); k >= 0 {
-		return owners[k], nil
+	if k := slices.IndexFunc(chain, hasStatus); k >= 0 {
+		return chain[k], nil
 	}
 	if name := pod.Annotations[v1alpha1.PodGroupAnnotation]; name != "" {
 		group, err := getMetadata(ctx, r.client, kinds.PodGroup, pod.Namespace, name)
@@ -121,14 +124,15 @@ func ofOwner(ctx context.Context, c client.Client, namespace string, target Targ
 		return nil, err
 	}
 	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), namespace, target.Name)
+	reader := newOwnerReader(c)
 	if o.Annotations[v1alpha1.StatusAnnotation] != "" {
 		v, err := stored(o.GroupVersionKind(), o)
 		if err == nil && v.Reason != plan.Finished {
-			err = checkUnfinished(ctx, c, o, what)
+			err = reader.checkUnfinished(ctx, o, what)
 		}
 		return []plan.Status{v}, err
 	}
-	all, pods, err := newOwnerReader(c).statusesBelow(ctx, o, what)
+	all, pods, err := reader.statusesBelow(ctx, o, what)
 	switch {
 	case err != nil:
 		return nil, err
@@ -147,13 +151,13 @@ func ofOwner(ctx context.Context, c client.Client, namespace string, target Targ
 
 // checkUnfinished returns an error if a workload has finished. Its annotation is out of date then, because the manager
 // stops updating it when the last pod has ended.
-func checkUnfinished(ctx context.Context, c client.Client, o *metav1.PartialObjectMetadata, what string) error {
+func (r *ownerReader) checkUnfinished(ctx context.Context, o *metav1.PartialObjectMetadata, what string) error {
 	u := &unstructured.Unstructured{}
 	u.SetGroupVersionKind(o.GroupVersionKind())
-	if err := c.Get(ctx, client.ObjectKeyFromObject(o), u); err != nil {
+	if err := r.client.Get(ctx, client.ObjectKeyFromObject(o), u); err != nil {
 		return fmt.Errorf("get %s: %w", what, err)
 	}
-	if end := kinds.BuiltIn().End(u); end != nil {
+	if end := r.workloadKinds(ctx).End(u); end != nil {
 		return fmt.Errorf("%s has finished: %s", what, end.State)
 	}
 	return nil
@@ -172,14 +176,14 @@ func (r *ownerReader) statusesBelow(
 	})
 	for k := range list.Items {
 		p := &list.Items[k]
-		owners, err := r.ownersOf(ctx, p)
+		chain, err := r.ownersOf(ctx, p)
 		if err != nil {
 			return nil, nil, err
 		}
-		if !slices.ContainsFunc(owners, func(o *metav1.PartialObjectMetadata) bool { return o.UID == top.UID }) {
+		if !slices.ContainsFunc(chain, func(o *metav1.PartialObjectMetadata) bool { return o.UID == top.UID }) {
 			continue
 		}
-		v, isGang, err := r.statusOf(ctx, p, owners, what, "spec.schedulerName in its pod templates")
+		v, isGang, err := r.statusOf(ctx, p, chain, what, "spec.schedulerName in its pod templates")
 		switch {
 		case err != nil:
 			return nil, nil, err
@@ -195,9 +199,9 @@ func (r *ownerReader) statusesBelow(
 
 // statusOf returns the status of the gang of a pod, or that in its condition. field is where users set its scheduler.
 func (r *ownerReader) statusOf(
-	ctx context.Context, pod *corev1.Pod, owners []*metav1.PartialObjectMetadata, what, field string,
+	ctx context.Context, pod *corev1.Pod, chain []*metav1.PartialObjectMetadata, what, field string,
 ) (v plan.Status, isGang bool, _ error) {
-	gang, err := r.gangObjectOf(ctx, pod, owners)
+	gang, err := r.gangObjectOf(ctx, pod, chain)
 	switch {
 	case err != nil:
 		return v, false, err
@@ -208,7 +212,7 @@ func (r *ownerReader) statusOf(
 		return v, false, fmt.Errorf("%s is for kube-scheduler, whatever its queue label says: set %s to capmgr",
 			what, field)
 	}
-	v = onPod(pod, queueOf(pod, owners))
+	v = onPod(pod, r.queueOf(ctx, pod, chain))
 	err = addDetails(&v, pod)
 	return v, false, err
 }
