@@ -39,7 +39,7 @@ func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults default
 	r.saved.Admission = a
 }
 
-// RightsOf returns the value of RightsWhenBoundAnnotation, "" if the rights of the gang change without a check.
+// RightsOf returns the value of RightsWhenBoundAnnotation, or "" if the rights of the gang change without a check.
 func RightsOf(g *snapshot.Gang) string {
 	switch {
 	case g == nil || g.Ray.Surge:
@@ -50,7 +50,7 @@ func RightsOf(g *snapshot.Gang) string {
 	return fmt.Sprintf("%s,%d,preemptible", g.Queue, g.Priority)
 }
 
-// whenBound returns a gang with the rights that its first running pod was bound with, nil if they are unknown.
+// whenBound returns a gang with the rights that its first running pod was bound with, or nil if they are unknown.
 func whenBound(g *snapshot.Gang, defaults defaultQueues) *snapshot.Gang {
 	k := slices.IndexFunc(g.Members, isBound)
 	if k < 0 {

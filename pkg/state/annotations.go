@@ -22,8 +22,8 @@ func setDelays(g *snapshot.Gang, annotations map[string]string) {
 	}
 }
 
-// belowMinimumGrace returns how long a gang may run below its minimum by the annotations of its owner, 0 if they do not
-// say.
+// belowMinimumGrace returns how long a gang may run below its minimum by the annotations of its owner, or 0 if they do
+// not say.
 func belowMinimumGrace(annotations map[string]string) time.Duration {
 	d, err := time.ParseDuration(annotations[v1alpha1.StalenessGraceAnnotation])
 	if err != nil {
@@ -42,7 +42,7 @@ func setExpectedRuntime[T int32 | int64](g *snapshot.Gang, annotations map[strin
 	}
 }
 
-// expectedRuntime returns how long a gang is expected to run by the annotations of its owner, 0 if they do not say.
+// expectedRuntime returns how long a gang is expected to run by the annotations of its owner, or 0 if they do not say.
 func expectedRuntime(annotations map[string]string) time.Duration {
 	d, err := time.ParseDuration(annotations[v1alpha1.ExpectedRuntimeAnnotation])
 	if err != nil {
@@ -61,7 +61,7 @@ func setExpectedEnd(g *snapshot.Gang) {
 		switch {
 		case p.Node == "" || p.Terminating:
 		case p.Started.IsZero():
-			return // the API server has not recorded the binding yet
+			return // The API server has not recorded the binding yet.
 		default:
 			starts = append(starts, p.Started)
 		}

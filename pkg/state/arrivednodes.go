@@ -18,7 +18,7 @@ import (
 // removalTaints are on nodes that another autoscaler is removing.
 var removalTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
 
-// removalTaint returns the taint of another autoscaler that is removing the node, "" if there is none.
+// removalTaint returns the taint of another autoscaler that is removing the node, or "" if there is none.
 func removalTaint(n *corev1.Node) string {
 	for _, key := range removalTaints {
 		if hasTaint(n, key) {
@@ -63,7 +63,7 @@ func (b *purchaseBuilder) addArrivedNodes() {
 				i.State = snapshot.InstanceTerminating
 			}
 			if at, ok := requested[n.Name]; ok {
-				i.Launched = at // the boot time is what the gang waits
+				i.Launched = at // The boot time should be the time that the gang waits.
 			}
 			g.Instances = append(g.Instances, i)
 		}
@@ -88,7 +88,7 @@ func (b *purchaseBuilder) assignNodes(group string, nodes []*snapshot.Node) map[
 		return recorded[n.Name] || removalTaint(n.Object) != ""
 	})
 	slices.SortFunc(unassigned, byAge)
-	for _, r := range b.requests { // oldest first
+	for _, r := range b.requests { // The oldest comes first.
 		k := slices.IndexFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return n.NodeGroup == group })
 		if k < 0 || isClosed(r) || r.DeletionTimestamp != nil || !b.purchases.exists(r) {
 			continue
@@ -130,7 +130,7 @@ func runsOthers(n *snapshot.Node, gang snapshot.GangID) bool {
 type PendingLaunch struct {
 	Request      *v1alpha1.CapacityRequest
 	Nodes        v1alpha1.NodeRequest
-	ArrivedNodes []string // that were added for the request and exist, oldest first
+	ArrivedNodes []string // The existing nodes that were added for the request, oldest first.
 }
 
 // PendingLaunches returns the pending launches as of the last snapshot, oldest first.

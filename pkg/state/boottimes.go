@@ -14,7 +14,7 @@ import (
 // bootTime is how long the slowest node of one purchase took from launch to usable.
 type bootTime struct {
 	request  types.UID
-	created  time.Time // the request
+	created  time.Time // When the request was created.
 	duration time.Duration
 }
 

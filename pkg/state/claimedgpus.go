@@ -10,9 +10,9 @@ import (
 
 // ClaimedGPUs are the GPUs that the pods of a queue request by ResourceClaims.
 type ClaimedGPUs struct {
-	Allocated      int64 // by bound pods that are not terminating
-	NonPreemptible int64 // the part of Allocated that may not be evicted
-	Requested      int64 // Allocated and pending
+	Allocated      int64 // The GPUs of bound pods that are not terminating.
+	NonPreemptible int64 // The part of Allocated whose pods may not be evicted.
+	Requested      int64 // Allocated plus the GPUs of pending pods.
 }
 
 // ClaimedGPUsByQueue returns them as of the last snapshot. Those of a queue also count for its ancestors.
@@ -47,7 +47,7 @@ func claimedBy(g *snapshot.Gang, classes dra.Classes) (allocated, requested int6
 			continue
 		}
 		for _, claim := range p.Claims {
-			gpus, _ := classes.GPUs(&claim.Spec) // pods have only claims that are supported
+			gpus, _ := classes.GPUs(&claim.Spec) // Pods in a snapshot have only supported claims.
 			requested += gpus
 			if p.Node != "" {
 				allocated += gpus

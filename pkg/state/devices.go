@@ -240,7 +240,7 @@ func (c *deviceCache) withDevices(snap *snapshot.Snapshot, node *corev1.Node) (_
 type claimedDevices struct {
 	claims []*resourcev1.ResourceClaim
 	gpus   int64
-	err    error // why capmgr does not support them
+	err    error // This says why capmgr does not support the claims.
 }
 
 // claimsOf returns the claims of a pod. Before kube-controller-manager has created them, and for a pod that does not

@@ -16,7 +16,7 @@ func (c *podCache) PodDisruptionBudgets() cache.ResourceEventHandler {
 		c.change(func() {
 			c.drainRules.SetBudget(b)
 			if old != nil && !equality.Semantic.DeepEqual(old.Spec.Selector, b.Spec.Selector) {
-				c.updateEvictionGuards(old) // the pods that it no longer selects
+				c.updateEvictionGuards(old) // The budget may no longer select these pods.
 			}
 			c.updateEvictionGuards(b)
 		})

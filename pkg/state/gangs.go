@@ -108,7 +108,7 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 			members = append(members, p)
 		case cached.ownerKind == "RayCluster", cached.owner != "" && b.runsForRayJob(cached.owner):
 			// Its RayCluster is not in the cache yet, was deleted before capmgr started, or was replaced by its RayJob.
-			// it uses the quota of its queue until it is deleted
+			// A running pod uses the quota of its queue until it is deleted.
 			if p.Node != "" && ray.Queue(cached.object.Labels) != "" {
 				g := b.podGang(p, nil)
 				g.Deleted = true
@@ -211,8 +211,8 @@ func podSetHashOf(p *snapshot.Pod, preemptibility string) string {
 	return p.Class
 }
 
-// minMember returns how many pods of a Job must start together, 0 if it is no gang. For a Job with spec.scheduling, the
-// Job controller creates a PodGroup, which its pods name.
+// minMember returns how many pods of a Job must start together, or 0 if it is not a gang. For a Job with spec.scheduling,
+// the Job controller creates a PodGroup, which its pods name.
 func (b *gangBuilder) minMember(j *batchv1.Job, p *corev1.Pod) int {
 	if pg := b.podGroups.gangPodGroup(p); pg != nil {
 		return minCount(pg)

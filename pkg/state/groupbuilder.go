@@ -88,7 +88,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 		g.Price = snapshot.Dollars(config.HourlyPrice.Micros())
 	}
 	g.PriceUnknown = g.Price == 0 && config.HourlyPrice == nil
-	buyers := map[string]string{} // queues by CapacityRequest
+	buyers := map[string]string{} // The queue of each CapacityRequest.
 	for _, r := range b.requests {
 		buyers[r.Namespace+"/"+r.Name] = r.Spec.Queue
 	}
@@ -190,7 +190,7 @@ func (b *groupBuilder) unlistedState(
 		return c.LastTransitionTime.Time, snapshot.InstanceReleasing, !isTrue(r, v1alpha1.ConditionReleased)
 	}
 	c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
-	if c == nil { // closed while a launch was pending
+	if c == nil { // The request may have been closed while a launch was pending.
 		c = meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)
 	}
 	if c == nil || c.Status != metav1.ConditionTrue ||

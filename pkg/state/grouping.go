@@ -42,7 +42,7 @@ func (t *workloadTree) rootOf(key types.UID) types.UID {
 	return key // The owner references form a cycle.
 }
 
-// parentOf returns the next object on the way from a workload to its root, "" if there is none.
+// parentOf returns the next object on the way from a workload to its root, or "" if there is none.
 func (t *workloadTree) parentOf(key types.UID) types.UID {
 	if rc := t.ray.clusters[key]; rc != nil {
 		return controllerOf(rc, "RayJob")
@@ -122,8 +122,8 @@ func (t *workloadTree) dropEmptyWorkloads(keys map[types.UID]bool) {
 	}
 }
 
-// clusterOf returns the RayCluster of a root, nil if there is none. A RayJob that is retried has several, and runs on
-// one.
+// clusterOf returns the RayCluster of a root, or nil if there is none. A RayJob that is retried has several, and runs
+// on one.
 func (t *workloadTree) clusterOf(root types.UID) *rayv1.RayCluster {
 	if rc := t.ray.clusters[root]; rc != nil {
 		return rc

@@ -66,10 +66,10 @@ func (l *lastSnapshot) copyPodsOn(node string) {
 	}
 }
 
-// gang returns a gang by ID, nil if there is none.
+// gang returns a gang by ID, or nil if there is none.
 func (l *lastSnapshot) gang(id string) *snapshot.Gang { return find(l.gangs, id, gangName) }
 
-// node returns a node by name, nil if there is none.
+// node returns a node by name, or nil if there is none.
 func (l *lastSnapshot) node(name string) *snapshot.Node { return find(l.nodes, name, nodeName) }
 
 // Snapshot returns the cluster as of the last Advance, nil before the first one. It only reads. The result must not be
@@ -105,7 +105,7 @@ func (l *lastSnapshot) HasWaitingGangs() bool {
 	})
 }
 
-// Gang returns a gang as the last snapshot has it, nil if there is none.
+// Gang returns a gang as the last snapshot has it, or nil if there is none.
 func (l *lastSnapshot) Gang(id snapshot.GangID) *snapshot.Gang {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -140,7 +140,7 @@ func (l *lastSnapshot) linkInstances(snap *snapshot.Snapshot) {
 func (l *lastSnapshot) moveInstance(node, before, after string) {
 	switch {
 	case l.byInstance == nil:
-	case before != "" || l.byInstance[after] != "": // other nodes may have the same instance
+	case before != "" || l.byInstance[after] != "": // Other nodes may have the same instance.
 		l.byInstance = nil
 	default:
 		l.byInstance[after] = node

@@ -16,8 +16,8 @@ import (
 
 // ownedGang collects the pods of a gang that an owner describes, such as a PyTorchJob, or of a Job.
 type ownedGang struct {
-	owners  lineage // from the one that describes the gang upwards
-	leader  *owner  // the pod that the gang is named after; nil if the kind has no leaders
+	owners  lineage // The first owner is the one that describes the gang.
+	leader  *owner  // The pod that the gang is named after, or nil if the kind has no leaders.
 	members []*snapshot.Pod
 }
 
@@ -125,7 +125,7 @@ func unusedParallelism(j *batchv1.Job) int {
 		return parallelism
 	case j.Spec.Completions != nil:
 		return min(parallelism, max(0, parallelism-int(*j.Spec.Completions-j.Status.Succeeded)))
-	case j.Status.Succeeded > 0: // no pod is replaced any more
+	case j.Status.Succeeded > 0: // The Job controller no longer replaces pods.
 		return max(0, parallelism-int(j.Status.Active))
 	}
 	return 0
@@ -133,10 +133,10 @@ func unusedParallelism(j *batchv1.Job) int {
 
 // partState is what a part of a gang has.
 type partState struct {
-	pods    []*snapshot.Pod // that are not terminating
+	pods    []*snapshot.Pod // The pods that are not terminating.
 	least   snapshot.Resources
 	min     int
-	started int64 // when its first pod was bound, in seconds; 0: none is bound
+	started int64 // When the first pod was bound, in Unix seconds, or 0 if no pod is bound.
 }
 
 // rank orders the parts of which only some are required: those that have run for longest, then those with all pods.
@@ -240,7 +240,7 @@ func (s *partState) add(p *snapshot.Pod) {
 	if p.Node == "" {
 		return
 	}
-	started := int64(math.MaxInt64 - 2) // the API server has not recorded the binding yet
+	started := int64(math.MaxInt64 - 2) // The API server has not recorded the binding yet.
 	if !p.Started.IsZero() {
 		started = p.Started.Unix()
 	}

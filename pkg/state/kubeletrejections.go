@@ -58,7 +58,7 @@ type SavedRejection struct {
 	Failures   int    `json:"failures"`
 	Until      int64  `json:"until"`
 	Expires    int64  `json:"expires"`
-	RejectedOn string `json:"rejectedOn,omitempty"` // nodes of the group, separated by commas
+	RejectedOn string `json:"rejectedOn,omitempty"` // Nodes of the group, separated by commas.
 }
 
 // maxSavedRejections bounds the size of the ConfigMap. The other nodes are tried once more after a restart.

@@ -46,7 +46,7 @@ func (c *cloudCache) launchScopes(group, zone string) [3]launchScope {
 // launch failures.
 func (b *groupBuilder) findLaunchFailures() {
 	b.launchFailures = map[launchScope]snapshot.LaunchFailure{}
-	for _, r := range b.requests { // oldest first
+	for _, r := range b.requests { // The oldest comes first.
 		for _, st := range r.Status.Nodes {
 			if st.LaunchFailure != nil {
 				b.addLaunchFailure(r, st)
@@ -78,7 +78,7 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1
 	switch {
 	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:
 		f.Count, f.First = 1, at
-	case r.CreationTimestamp.After(f.Last): // otherwise they were requested together, and count once
+	case r.CreationTimestamp.After(f.Last): // Launches that were requested together count once.
 		f.Count++
 	}
 	if !at.Before(f.Last) {

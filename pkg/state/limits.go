@@ -68,7 +68,7 @@ func purchaseLimits(s *v1alpha1.Scaling) snapshot.PurchaseLimits {
 	return limits
 }
 
-// annotatedLimits returns the limits in the annotations of a Queue, nil if it has none.
+// annotatedLimits returns the limits in the annotations of a Queue, or nil if it has none.
 func annotatedLimits(annotations map[string]string, groups []v1alpha1.NodeGroup) *snapshot.PurchaseLimits {
 	text, set := annotations[v1alpha1.ScalingAnnotation]
 	if !set {

@@ -53,7 +53,7 @@ func (c *ownerCache) findOwner(to link, namespace string, below schema.GroupKind
 	return o, false
 }
 
-// controllerUID returns the controller of an owner other than Ray's, "" if it has none or is not in the cache.
+// controllerUID returns the controller of an owner other than Ray's, or "" if it has none or is not in the cache.
 func (c *ownerCache) controllerUID(uid types.UID) types.UID {
 	if o := c.byUID[uid]; o != nil {
 		return o.controller.uid
@@ -80,12 +80,12 @@ func (c *ownerCache) isBelowAny(uid types.UID, matches func(types.UID) bool) boo
 	return false
 }
 
-// gangOwner returns the index of the lowest owner that describes a gang, -1 if none does.
+// gangOwner returns the index of the lowest owner that describes a gang, or -1 if none does.
 func (l lineage) gangOwner() int {
 	return slices.IndexFunc(l, func(o *owner) bool { return o.layout != nil })
 }
 
-// app returns the Deployment or StatefulSet that replaces the pod, zero if there is none.
+// app returns the Deployment or StatefulSet that replaces the pod, or zero if there is none.
 func (l lineage) app() snapshot.ObjectRef {
 	switch {
 	case len(l) > 0 && l[0].kind == statefulSetKind:

@@ -14,7 +14,7 @@ import (
 // Between snapshots, the executor checks whether its steps still hold. The answers combine what informers have delivered
 // with what the executor has assumed.
 
-// Pod returns the latest known version of a pod that waits to be bound, nil if there is none.
+// Pod returns the latest known version of a pod that waits to be bound, or nil if there is none.
 func (a *assumptions) Pod(uid types.UID) *corev1.Pod {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -66,7 +66,7 @@ func (a *assumptions) IsBindingTo(node string) bool {
 	return false
 }
 
-// BindObstacle returns why a pod cannot be bound to a node, "" if it can. Pod and node may have changed since the
+// BindObstacle returns why a pod cannot be bound to a node, or "" if it can. Pod and node may have changed since the
 // snapshot that the plan was made from.
 func (a *assumptions) BindObstacle(uid types.UID, node string) string {
 	a.mu.Lock()
@@ -86,7 +86,7 @@ func (a *assumptions) BindObstacle(uid types.UID, node string) string {
 	return a.nodeObstacle(node)
 }
 
-// NodeObstacle returns why a node accepts no pods, "" if it does.
+// NodeObstacle returns why a node accepts no pods, or "" if it does.
 func (a *assumptions) NodeObstacle(node string) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -27,7 +27,7 @@ func (b *nodeBuilder) awaitNewNode(n *snapshot.Node, m member) {
 	if n.UnusableReason != "" || g == nil || g.Template == nil || seen.wasUsable && seen.group != "" {
 		return
 	}
-	wait := min(settleTime, g.ProvisionTimeout/3) // a purchase that times out does not say what did not fit
+	wait := min(settleTime, g.ProvisionTimeout/3) // A purchase that times out would not say what did not fit.
 	until := b.snapshot.Now.Add(wait)
 	if known && !seen.readySince.IsZero() {
 		until = seen.readySince.Add(wait)

@@ -91,7 +91,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	}
 	var starting []string
 	n.Pods, n.UnheldGPUs, starting = checkHolders(n.Pods)
-	n.MaxPods -= len(starting) // for the holders
+	n.MaxPods -= len(starting) // These places are for the holders.
 	b.gpus.setGPUHealth(n)
 	if slices.Contains(b.snapshot.Remedies.Repairs, n.Name) && slices.Contains(b.snapshot.BrokenNodes, n.Name) {
 		n.Interruption = snapshot.UnhealthyGPUs
@@ -116,7 +116,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	return n
 }
 
-// unusableReason returns why no pods can be bound to a node, "" if they can.
+// unusableReason returns why no pods can be bound to a node, or "" if they can.
 func (b *nodeBuilder) unusableReason(object *corev1.Node, n *snapshot.Node) string {
 	switch removal := removalTaint(object); {
 	case object.DeletionTimestamp != nil:
@@ -142,7 +142,7 @@ func (b *nodeBuilder) unusableReason(object *corev1.Node, n *snapshot.Node) stri
 	return b.gpuProblem(object, n)
 }
 
-// gpuProblem returns why the GPUs of a node cannot be used, "" if they can.
+// gpuProblem returns why the GPUs of a node cannot be used, or "" if they can.
 func (b *nodeBuilder) gpuProblem(object *corev1.Node, n *snapshot.Node) string {
 	promised, unhealthy := b.groups.observed[n.Group].Template.GPUs, int64(len(n.UnhealthyGPUs))
 	announced := fit.WholeGPUs(object.Status.Allocatable) / 1000
@@ -160,7 +160,7 @@ func (b *nodeBuilder) gpuProblem(object *corev1.Node, n *snapshot.Node) string {
 	switch {
 	case n.DriverError != "":
 		return "NVIDIA's driver does not work: " + n.DriverError
-	case unhealthy > 0 && announced+unhealthy > promised: // a pod could get it
+	case unhealthy > 0 && announced+unhealthy > promised: // A pod could get the unhealthy GPU.
 		return n.UnhealthyGPUs[0].String() + ", and is still allocatable"
 	case unhealthy > 0 && announced == 0:
 		return n.UnhealthyGPUs[0].String()
@@ -170,7 +170,7 @@ func (b *nodeBuilder) gpuProblem(object *corev1.Node, n *snapshot.Node) string {
 	return ""
 }
 
-// startupTaint returns the first start-up taint of a node, "" if it has none.
+// startupTaint returns the first start-up taint of a node, or "" if it has none.
 func (b *nodeBuilder) startupTaint(object *corev1.Node, group string) string {
 	config := b.NodeGroup(group)
 	for _, t := range object.Spec.Taints {
@@ -208,7 +208,7 @@ func hasGPULabel(n *corev1.Node) bool {
 		n.Labels["nvidia.com/gpu.present"] == "true"
 }
 
-// interruptionOf returns the value of InterruptionTaint, "" if the node does not have it.
+// interruptionOf returns the value of InterruptionTaint, or "" if the node does not have it.
 func interruptionOf(n *corev1.Node) string {
 	for _, t := range n.Spec.Taints {
 		if t.Key == v1alpha1.InterruptionTaint {

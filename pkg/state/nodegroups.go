@@ -39,8 +39,8 @@ func newCloudCache(t *tracker, s *settings, nodes *nodeCache) *cloudCache {
 type member struct {
 	group, instance string
 	terminating     bool
-	request         string    // namespace/name of the CapacityRequest that it is tagged with
-	reclaimAt       time.Time // of its reservation
+	request         string    // The namespace/name of the CapacityRequest in the instance's tags.
+	reclaimAt       time.Time // When the cloud takes the instance back because its reservation ends.
 }
 
 // memberOf returns the instance of a node. The group of a node is the one that the cloud lists it in, because a kubelet
@@ -97,7 +97,7 @@ func (c *cloudCache) updateMembers() {
 // recentInstances remembers instances for one to two times requestRetention after they were last listed.
 type recentInstances struct {
 	current, previous map[string]bool
-	since             time.Time // of current
+	since             time.Time // When current was started.
 }
 
 func (r *recentInstances) has(id string) bool { return r.current[id] || r.previous[id] }

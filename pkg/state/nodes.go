@@ -62,7 +62,7 @@ func hasTaint(n *corev1.Node, key string) bool {
 	return slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == key })
 }
 
-// ScaleDownDisabledBy returns the annotation that forbids to terminate a node, "" if there is none. Annotations that
+// ScaleDownDisabledBy returns the annotation that forbids to terminate a node, or "" if there is none. Annotations that
 // capmgr added itself do not count.
 func ScaleDownDisabledBy(n *corev1.Node) string {
 	added := strings.Split(v1alpha1.Annotation(n.Annotations, v1alpha1.AddedAnnotationsAnnotation), ",")
@@ -81,14 +81,14 @@ func (c *nodeCache) markInstance(id string) {
 	}
 }
 
-// Node returns the latest known version of a node, nil if there is none.
+// Node returns the latest known version of a node, or nil if there is none.
 func (c *nodeCache) Node(name string) *corev1.Node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.byName[name]
 }
 
-// NodeOf returns the name of the node that an instance has registered as, "" if it has not.
+// NodeOf returns the name of the node that an instance has registered as, or "" if it has not.
 func (c *nodeCache) NodeOf(instance string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -22,14 +22,14 @@ import (
 // ObservedNodeTemplate is what a node of a group offered. An instance type often declares more: a gang that fits the
 // declared size and not the node would get new nodes after each back-off, if this were forgotten with the node.
 type ObservedNodeTemplate struct {
-	LaunchVersion string               `json:"launchVersion"` // of the launch template; nodes of another one may differ
+	LaunchVersion string               `json:"launchVersion"` // Nodes from another launch template may differ.
 	InstanceType  string               `json:"instanceType,omitempty"`
 	Allocatable   corev1.ResourceList  `json:"allocatable"`
-	Features      []string             `json:"features,omitempty"`   // that the kubelet declares
-	Labels        map[string]string    `json:"labels,omitempty"`     // of discoveryPrefixes
-	DaemonPods    []snapshot.Resources `json:"daemonPods,omitempty"` // requests of the pods that belong to the node
+	Features      []string             `json:"features,omitempty"`   // The features that the kubelet declares.
+	Labels        map[string]string    `json:"labels,omitempty"`     // Only labels with discoveryPrefixes.
+	DaemonPods    []snapshot.Resources `json:"daemonPods,omitempty"` // The requests of the node's own pods.
 
-	// as a DRA driver describes it; nil: a device plugin announces GPUs
+	// GPU is the description from a DRA driver. It is nil if a device plugin announces the GPUs.
 	GPU *dra.Template `json:"gpu,omitempty"`
 
 	ObservedAt time.Time `json:"observedAt"`
@@ -82,7 +82,7 @@ func (b *groupBuilder) observeNodeTemplates() {
 		}
 		old := b.groupHistory.templates[n.Group]
 		if old.equal(t) && b.snapshot.Now.Sub(old.ObservedAt) < templateRetention/2 {
-			continue // a new time alone is not worth persisting
+			continue // A new time alone is not worth saving.
 		}
 		b.groupHistory.templates[n.Group] = t
 	}
@@ -95,7 +95,7 @@ func (t ObservedNodeTemplate) equal(o ObservedNodeTemplate) bool {
 		maps.Equal(t.Labels, o.Labels) && equality.Semantic.DeepEqual(t.GPU, o.GPU)
 }
 
-// observedTemplate returns the observed template of a group for nodes of a launch version, nil if there is none.
+// observedTemplate returns the observed template of a group for nodes of a launch version, or nil if there is none.
 func (b *groupBuilder) observedTemplate(group, launchVersion string) *ObservedNodeTemplate {
 	t, known := b.groupHistory.templates[group]
 	if !known || t.LaunchVersion != launchVersion ||
@@ -180,7 +180,7 @@ func (b *groupBuilder) newTemplate(
 	var daemonPods []*snapshot.Pod
 	if observed != nil {
 		for name, amount := range observed.Allocatable {
-			if _, expected := t.Others[name]; !expected || !amount.IsZero() { // a device plugin may start with 0
+			if _, expected := t.Others[name]; !expected || !amount.IsZero() { // A device plugin may announce 0 at first.
 				t.Others[name] = amount
 			}
 		}
@@ -188,7 +188,7 @@ func (b *groupBuilder) newTemplate(
 		t.Allocatable, t.MaxPods = fit.Allocatable(&corev1.Node{
 			Status: corev1.NodeStatus{Allocatable: observed.Allocatable},
 		})
-		t.Allocatable.MilliGPU = fit.WholeGPUs(observed.Allocatable) // MIG devices are among the others
+		t.Allocatable.MilliGPU = fit.WholeGPUs(observed.Allocatable) // MIG devices are in t.Others.
 		maps.Copy(t.Labels, observed.Labels)
 		for _, request := range observed.DaemonPods {
 			daemonPods = append(daemonPods, &snapshot.Pod{Request: request, BelongsToNode: true})

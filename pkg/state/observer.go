@@ -19,13 +19,13 @@ type Observer struct {
 	Providers map[v1alpha1.Provider]cloud.Provider
 	Groups    []v1alpha1.NodeGroup
 	Interval  time.Duration
-	OnError   func(error) // called for failed reads at the interval; may be nil
+	OnError   func(error) // OnError is called when a periodic read fails. It may be nil.
 
-	calls    atomic.Uint64 // of Observe
+	calls    atomic.Uint64 // The number of calls to Observe.
 	start    sync.Once
-	reading  chan struct{} // has an element while a read is running
-	answered uint64        // the last call that the latest read answers
-	result   error         // of the latest read
+	reading  chan struct{} // This holds an element while a read is running.
+	answered uint64        // The last call that the latest read answers.
+	result   error         // The result of the latest read.
 }
 
 // Observe returns when all groups have been read after the call. Groups whose provider fails stay as they were, and the
@@ -46,7 +46,7 @@ func (o *Observer) Observe(ctx context.Context) error {
 	answers := o.calls.Load()
 	err := o.read(ctx)
 	if ctx.Err() != nil {
-		return err // the caller gave up, which says nothing about the cloud
+		return err // The caller gave up, which says nothing about the cloud.
 	}
 	o.answered, o.result = answers, err
 	return err
@@ -54,7 +54,7 @@ func (o *Observer) Observe(ctx context.Context) error {
 
 func (o *Observer) read(ctx context.Context) error {
 	groups := map[v1alpha1.Provider][]cloud.GroupConfig{}
-	var providers []v1alpha1.Provider // in the order of the configuration
+	var providers []v1alpha1.Provider // These keep the order of the configuration.
 	for _, g := range o.Groups {
 		if groups[g.Provider] == nil {
 			providers = append(providers, g.Provider)

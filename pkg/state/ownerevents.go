@@ -59,7 +59,7 @@ func (t *workloadTree) Objects() cache.ResourceEventHandler {
 			if o.kind == kinds.PodGroup {
 				return t.podGroups.setKAIGroup(o)
 			}
-			delete(t.deleted, u.GetUID()) // its informer was replaced
+			delete(t.deleted, u.GetUID()) // The deletion came from an informer that has since been replaced.
 			return t.setOwner(o)
 		})
 	}, func(u *unstructured.Unstructured) {
@@ -101,7 +101,7 @@ func (t *workloadTree) setOwner(o *owner) bool {
 	}
 	t.owners.byUID[uid] = o
 	t.owners.need(o.controller.kind)
-	if changed && o.kind == daemonSetKind { // its pods may have arrived first
+	if changed && o.kind == daemonSetKind { // Its pods may have arrived first.
 		for _, p := range t.pods.byNamespace[o.ref.Namespace] {
 			if p.owner == uid {
 				t.markPod(p)

@@ -35,7 +35,7 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 	uid := p.object.UID
 	assumed := b.assumed.byPod[uid]
 	node, removal := cmp.Or(p.object.Spec.NodeName, assumed.node), assumed.removal
-	if node == "" && !p.ours { // its scheduler would evict again if the place were taken
+	if node == "" && !p.ours { // The other scheduler would evict again if capmgr took the place.
 		node = p.object.Status.NominatedNodeName
 	}
 	if node == "" && !p.ours {
@@ -76,7 +76,7 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 	b.devices.setClaims(b.snapshot, out)
 	b.gpus.setSharedGPUs(out, p.sharedGPUs)
 	out.Sharing.Groups, out.Sharing.HeldGroup = b.assumed.gpuGroupsOf(p), p.heldGPU
-	p.class = out.Class // kubelets reject pods by it
+	p.class = out.Class // A rejection by a kubelet is recorded for this class.
 	if b.configMaps.existing != nil && node == "" {
 		b.configMaps.check(out)
 	}
@@ -94,7 +94,7 @@ func (b *podConverter) plannedPod(object *corev1.Pod, group string) *snapshot.Po
 		Object:            object,
 	}
 	b.devices.setClaims(b.snapshot, p)
-	shared, _ := sharing.RequestOf(object) // validateSharing reports the error
+	shared, _ := sharing.RequestOf(object) // validateSharing reports the error.
 	b.gpus.setSharedGPUs(p, shared)
 	return p
 }
@@ -102,13 +102,13 @@ func (b *podConverter) plannedPod(object *corev1.Pod, group string) *snapshot.Po
 // podRequests returns what a pod uses, with the GPUs of its claims and those that it shares.
 func (b *podConverter) podRequests(pod *corev1.Pod) snapshot.Resources {
 	p := snapshot.Pod{Request: fit.Requests(dra.WithClaimedGPUs(pod, b.devices.claimsOf(b.snapshot, pod).gpus))}
-	shared, _ := sharing.RequestOf(pod) // validateSharing reports the error
+	shared, _ := sharing.RequestOf(pod) // validateSharing reports the error.
 	b.gpus.setSharedGPUs(&p, shared)
 	return p.Request
 }
 
-// gpusUnusedSince returns since when a pod has not used its GPUs; zero if it does, or has not for a short time only. It
-// starts again when the manager restarts.
+// gpusUnusedSince returns since when a pod has not used its GPUs. It returns zero until that has lasted for unusedAfter.
+// The time starts again when the manager restarts.
 func (b *podConverter) gpusUnusedSince(p *pod, node string) (since time.Time) {
 	unused := b.unusedGPUs
 	if usesGPUs(p, b.gpus.reports[node]) {

@@ -138,7 +138,7 @@ func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*s
 	succeeded := b.podGroups.succeeded[types.NamespacedName{Namespace: g.Namespace, Name: g.Name}]
 	g.Finishing = b.records.isFinishing(g.ID, succeeded) || g.Deleted
 	left := map[string]int{}
-	if g.Finishing { // pods that have finished are not replaced
+	if g.Finishing { // Pods that have finished are not replaced.
 		for _, part := range l.Parts {
 			left[part.Name] = 0
 		}

@@ -54,7 +54,7 @@ func newPodGroupCache(t *tracker, s *settings, index *workloadIndex, pods *podCa
 	}
 }
 
-// podGroupOf returns the name of the PodGroup of a pod, zero if it has none.
+// podGroupOf returns the name of the PodGroup of a pod, or zero if it has none.
 func podGroupOf(p *corev1.Pod) types.NamespacedName {
 	if p.Spec.SchedulingGroup == nil || p.Spec.SchedulingGroup.PodGroupName == nil {
 		return types.NamespacedName{}
@@ -193,8 +193,8 @@ func (c *podGroupCache) forgetSuccesses() {
 	})
 }
 
-// minCount returns the minimum of a PodGroup, 0 if it is no gang. Pods that start one by one and are evicted together
-// are a gang with a minimum of one.
+// minCount returns the minimum of a PodGroup, or 0 if it is not a gang. Pods that start one by one and are evicted
+// together are a gang with a minimum of one.
 func minCount(pg *schedulingv1beta1.PodGroup) int {
 	switch {
 	case pg.Spec.SchedulingPolicy.Gang != nil:

@@ -68,7 +68,7 @@ type pod struct {
 func (c *settings) newPod(object *corev1.Pod) *pod {
 	p := &pod{object: object, request: fit.Requests(object), ours: c.schedulerNames[object.Spec.SchedulerName]}
 	p.class, p.needsPerNodeCheck = fit.PodClass(object)
-	p.class = unique.Make(p.class).Value() // one string for many pods
+	p.class = unique.Make(p.class).Value() // Many pods share one string.
 	p.readSharing(c.systemNamespace())
 	if object.Namespace == sharing.ReservationNamespace && c.reservedGroup(object) != "" {
 		p.heldGPU, p.request.MilliGPU = c.reservedGroup(object), 0
@@ -191,7 +191,7 @@ func growthOf(previous, p *pod) snapshot.Resources {
 	return growth
 }
 
-// PodScheduledCondition returns the condition PodScheduled of a pod, nil if it has none.
+// PodScheduledCondition returns the condition PodScheduled of a pod, or nil if it has none.
 func PodScheduledCondition(p *corev1.Pod) *corev1.PodCondition {
 	return podCondition(p, corev1.PodScheduled)
 }
@@ -205,7 +205,7 @@ func podCondition(p *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCondit
 	return nil
 }
 
-// startedAt returns when a pod was bound; zero if it is pending or the API server has not recorded the binding yet.
+// startedAt returns when a pod was bound, or zero if it is pending or the API server has not recorded the binding yet.
 func startedAt(p *corev1.Pod) time.Time {
 	if c := PodScheduledCondition(p); c != nil && c.Status == corev1.ConditionTrue {
 		return c.LastTransitionTime.Time

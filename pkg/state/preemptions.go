@@ -82,15 +82,15 @@ func (r *gangRecord) setPreemptedFor(g *snapshot.Gang) {
 	g.PreemptedFor = cmp.Or(r.preemptedFor, writtenPreemptor(g.LastStatus))
 }
 
-// writtenPreemptor returns for whom a gang was stopped according to its status, "" if the status does not say so.
+// writtenPreemptor returns for whom a gang was stopped according to its status, or "" if the status does not say so.
 func writtenPreemptor(status string) string {
-	if !strings.Contains(status, `"preemptedFor"`) { // most have none, and need not be parsed
+	if !strings.Contains(status, `"preemptedFor"`) { // Most statuses need not be parsed.
 		return ""
 	}
 	var written struct {
 		PreemptedFor string `json:"preemptedFor"`
 	}
-	if err := json.Unmarshal([]byte(status), &written); err != nil { // another client changed it
+	if err := json.Unmarshal([]byte(status), &written); err != nil { // Another client has changed the annotation.
 		return ""
 	}
 	return written.PreemptedFor

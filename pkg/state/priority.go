@@ -100,7 +100,7 @@ func (c *priorityCache) choosePriority(
 		preemptibility == "" && g.Priority >= v1alpha1.NonPreemptiblePriority
 }
 
-// preemptibilityOf returns the first valid preemptibility in some labels, "" if there is none.
+// preemptibilityOf returns the first valid preemptibility in some labels, or "" if there is none.
 func preemptibilityOf(labels []map[string]string) string {
 	for _, l := range labels {
 		if value := l[v1alpha1.PreemptibilityLabel]; value == v1alpha1.Preemptible || value == v1alpha1.NonPreemptible {

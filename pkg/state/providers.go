@@ -22,7 +22,7 @@ func GroupConfig(g v1alpha1.NodeGroup) cloud.GroupConfig {
 	if g.AWS != nil {
 		c.CloudName = g.AWS.AutoScalingGroup
 	}
-	if g.External() { // the configuration is validated: it has a capacity
+	if g.External() { // Validation ensures that such a group has a capacity.
 		c.External = &cloud.ExternalGroup{
 			Selector:     g.NodeSelector(),
 			InstanceType: g.InstanceType,

@@ -83,7 +83,7 @@ func (c *purchaseCache) AssumeRequest(r *v1alpha1.CapacityRequest) {
 		}
 		c.requests[requestKey(r)] = r.WithCurrentFields()
 		if isNew {
-			c.pods.markOwner(r.Spec.Gang.UID) // it has one more purchase
+			c.pods.markOwner(r.Spec.Gang.UID) // The gang has one more purchase attempt.
 		}
 		return true
 	})
@@ -111,7 +111,7 @@ type PurchaseRecord struct {
 	At      time.Time `json:"at"`
 	Nodes   int       `json:"nodes"`
 	Queue   string    `json:"queue,omitempty"`
-	Gang    string    `json:"gang,omitempty"` // see snapshot.RecentPurchase
+	Gang    string    `json:"gang,omitempty"` // See snapshot.RecentPurchase.
 }
 
 // RecordPurchase records a purchase whose CapacityRequest is about to be created. The request replaces it.
@@ -187,7 +187,7 @@ func gangOf(r *v1alpha1.CapacityRequest) snapshot.GangID {
 	return gangID(r.Namespace, g.Kind, g.Name, string(g.UID))
 }
 
-// buyerOf returns the name of the gang that a request is for; "" if it keeps nodes warm.
+// buyerOf returns the name of the gang that a request is for, or "" if it keeps nodes warm.
 func buyerOf(r *v1alpha1.CapacityRequest) string {
 	if r.Spec.Gang.KeepsWarm() {
 		return ""
@@ -212,7 +212,7 @@ func (c *purchaseCache) CapacityRequests() cache.ResourceEventHandler {
 	})
 }
 
-// Request returns the latest known version of a CapacityRequest, nil if there is none.
+// Request returns the latest known version of a CapacityRequest, or nil if there is none.
 func (c *purchaseCache) Request(namespace, name string) *v1alpha1.CapacityRequest {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,11 +10,11 @@ import (
 
 // queueHistory has what is remembered of queues, by name. Snapshots share the maps, which are replaced and not changed.
 type queueHistory struct {
-	formerDefault string // defaultQueue of the previous leader
+	formerDefault string // The default queue of the previous leader.
 
 	missingSince map[string]time.Time
 	lastStarts   map[string]time.Time
-	seen         []*snapshot.Queue // when missingSince was last updated
+	seen         []*snapshot.Queue // The queues at the last update of missingSince.
 }
 
 // addTo adds since when queues of running gangs are missing, and when each queue was last served.
@@ -42,7 +42,7 @@ func (h *queueHistory) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang) 
 	snap.MissingQueues, snap.LastStarts = h.missingSince, h.lastStarts
 }
 
-// missingQueues returns since when queues are missing that running gangs name or were admitted to; nil if none is.
+// missingQueues returns since when queues are missing that running gangs name or were admitted to, or nil if none is.
 func (h *queueHistory) missingQueues(snap *snapshot.Snapshot) (since map[string]time.Time) {
 	add := func(queue string) {
 		if since == nil {

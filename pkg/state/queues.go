@@ -143,7 +143,7 @@ func duration(d *metav1.Duration) *time.Duration {
 	return &d.Duration
 }
 
-// invalidAncestors returns what is wrong with the ancestors of a queue, "" if nothing is.
+// invalidAncestors returns what is wrong with the ancestors of a queue, or "" if nothing is.
 func (c *queueCache) invalidAncestors(q *queuev2.Queue) string {
 	seen := map[string]bool{q.Name: true}
 	for parent := q.Spec.ParentQueue; parent != ""; {
@@ -222,7 +222,7 @@ func (c *queueCache) Queues() cache.ResourceEventHandler {
 	})
 }
 
-// Queue returns the latest known version of a queue, nil if there is none.
+// Queue returns the latest known version of a queue, or nil if there is none.
 func (c *queueCache) Queue(name string) *queuev2.Queue {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -241,7 +241,7 @@ func (c *queueCache) StartsSuspended(queue string, annotations map[string]string
 func (c *queueCache) startsSuspended(queue string, annotations map[string]string) bool {
 	admission := v1alpha1.Annotation(annotations, v1alpha1.AdmissionAnnotation)
 	if admission != v1alpha1.AdmissionImmediate && admission != v1alpha1.AdmissionSuspendUntilAdmitted {
-		admission = "" // the webhook warns about other values
+		admission = "" // The webhook warns about other values.
 	}
 	queue = cmp.Or(queue, c.config.DefaultQueue)
 	for seen := map[string]bool{}; admission == "" && queue != "" && !seen[queue]; {

@@ -26,8 +26,8 @@ type rayGangBuilder struct {
 	queues     *queueCache
 }
 
-// rayClusterGang returns the gang of a RayCluster that no RayJob controls, nil if another scheduler is responsible for
-// it.
+// rayClusterGang returns the gang of a RayCluster that no RayJob controls, or nil if another scheduler is responsible
+// for it.
 func (b *rayGangBuilder) rayClusterGang(rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	owners, spec := []metav1.Object{rc}, &rc.Spec
 	service := b.ray.services[controllerOf(rc, "RayService")]
@@ -86,7 +86,7 @@ func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 	g.Ray.ServesTraffic = rc.Name == active
 	g.Ray.Surge = rc.Name == pending && active != ""
 	g.ReportsForRootOwner = rc.Name == cmp.Or(pending, active)
-	if !g.Ray.Surge || g.Suspended { // a new cluster that KubeRay created suspended must be resumed, too
+	if !g.Ray.Surge || g.Suspended { // A new cluster that KubeRay created suspended must be resumed too.
 		g.Ray.Suspendable = g.RootOwner
 	}
 }
@@ -205,16 +205,16 @@ func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster,
 		b.addSubmitter(g, ray.SubmitterTemplate(j))
 	}
 	complete(g)
-	first := &corev1.Pod{Spec: rc.Spec.HeadGroupSpec.Template.Spec} // so that it has the same priority without pods
+	first := &corev1.Pod{Spec: rc.Spec.HeadGroupSpec.Template.Spec} // A gang without pods has the same priority.
 	if len(g.Members) > 0 {
 		first = g.Members[0].Object
 	}
 	b.priorities.setPriority(g, s.Labels, first)
-	if g.Ray.Surge { // the other cluster of the service uses the quota until it is deleted
+	if g.Ray.Surge { // The other cluster of the service uses the quota until it is deleted.
 		g.NonPreemptible = false
 	}
 	for _, p := range g.Members {
-		if !p.Terminating && (g.Suspended || isWorkerToDelete(g, p)) { // KubeRay will delete it
+		if !p.Terminating && (g.Suspended || isWorkerToDelete(g, p)) { // KubeRay will delete the pod.
 			p.Terminating, p.EvictionRequested = true, p.Node != ""
 		}
 	}

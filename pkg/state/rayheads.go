@@ -29,9 +29,9 @@ func newHeadCache(t *tracker) *headCache {
 // rayHead is what the head of a RayCluster reports.
 type rayHead struct {
 	status    gcs.HeadStatus
-	idleSince map[string]time.Time // by Ray node ID; nodes that work are not in it
+	idleSince map[string]time.Time // By Ray node ID. Busy nodes have no entry.
 
-	groups   []demand.Group // for which demanded was computed
+	groups   []demand.Group // The groups for which demanded was computed.
 	demanded map[string]demand.GroupSize
 }
 
@@ -73,8 +73,8 @@ func (t *workloadTree) Heads() []ray.Head {
 	return heads
 }
 
-// headIP returns the IP address of the head pod of a RayCluster, "" if it has none. Of an active and a passive head, it
-// prefers a ready one, and is the same each time.
+// headIP returns the IP address of the head pod of a RayCluster, or "" if it has none. Of an active and a passive head,
+// it prefers a ready one, and is the same each time.
 func (t *workloadTree) headIP(cluster types.UID) (ip string) {
 	w := t.index.byKey[cluster]
 	if w == nil {
@@ -107,7 +107,7 @@ func (c *headCache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 	}
 	c.mu.Unlock()
 	head := &rayHead{status: status, idleSince: idleSince(old, status)}
-	same := old != nil && head.equal(old) // compared without the lock, because the head decides how much it reports
+	same := old != nil && head.equal(old) // A report can be large, so it is compared without the lock.
 	if same {
 		head.groups, head.demanded = last.groups, last.demanded
 	} else {

@@ -88,10 +88,10 @@ func controllerOf(o metav1.Object, kind string) types.UID {
 func (c *rayCache) AssumeCluster(u *unstructured.Unstructured) {
 	rc, err := ray.DecodeCluster(u)
 	if err != nil {
-		return // an informer delivers it
+		return // An informer will deliver the cluster.
 	}
 	c.changeIf(func() bool {
-		return c.clusters[rc.UID] != nil && c.setCluster(rc) // it may have been deleted meanwhile
+		return c.clusters[rc.UID] != nil && c.setCluster(rc) // The cluster may have been deleted meanwhile.
 	})
 }
 
@@ -264,7 +264,7 @@ func (c *rayCache) markRayJobs() {
 	}
 }
 
-// clusterSelectedBy returns the existing RayCluster that a RayJob runs on, nil if it creates its own or the cluster
+// clusterSelectedBy returns the existing RayCluster that a RayJob runs on, or nil if it creates its own or the cluster
 // does not exist.
 func (c *rayCache) clusterSelectedBy(job types.UID) *rayv1.RayCluster {
 	j := c.jobs[job]

@@ -18,7 +18,7 @@ func (b *rayGangBuilder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	if head == nil {
 		query := b.config.Ray.QueryHeads
 		if query != nil && *query && g.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
-			g.Ray.Status = &snapshot.RayStatus{} // no report yet
+			g.Ray.Status = &snapshot.RayStatus{} // The head has not reported yet.
 		}
 		return
 	}

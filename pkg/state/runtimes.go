@@ -17,20 +17,20 @@ import (
 
 // runHistory has how long GPU work without a declared runtime has run. A series is the runs of the same work.
 type runHistory struct {
-	series map[string]Series // by seriesOf
+	series map[string]Series // See seriesOf for the key.
 }
 
 // run is what is remembered of a gang until it ends.
 type run struct {
 	series  string
 	earlier snapshot.Runtimes
-	started time.Time // zero: it does not run
+	started time.Time // This is zero while the gang does not run.
 }
 
 // Series has the last runs of the same work.
 type Series struct {
 	Runtimes snapshot.Runtimes `json:"runtimes"`
-	Ended    time.Time         `json:"ended"` // the last one
+	Ended    time.Time         `json:"ended"` // When the last run ended.
 }
 
 const (
@@ -72,7 +72,7 @@ func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
 			r.started = cmp.Or(r.started, g.Members[running].Started)
 		case g.PreemptedFor != "" || g.Suspended ||
 			slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node == "" }):
-			r.started = time.Time{} // it was stopped, and starts again
+			r.started = time.Time{} // The gang was stopped, and will start from the beginning.
 		}
 	}
 }
@@ -106,8 +106,8 @@ func (h *runHistory) isSaved(saved map[string]Series, now time.Time) bool {
 	return true
 }
 
-// seriesOf returns a key that is equal for runs of the same work with the same number of GPUs; "" if there is nothing
-// to learn. Without node groups, runtimes save no money.
+// seriesOf returns a key that is equal for runs of the same work with the same number of GPUs, or "" if there is
+// nothing to learn. Without node groups, runtimes save no money.
 func (b *gangBuilder) seriesOf(g *snapshot.Gang) string {
 	gpus := int64(0)
 	for _, grp := range g.Groups {

@@ -13,13 +13,13 @@ import (
 // SavedState is what a leader persists for the next one, because no object of the cluster keeps it: a CapacityRequest
 // is deleted with its gang, and a node when it is idle.
 type SavedState struct {
-	// within snapshot.PurchaseWindow, oldest first
+	// Purchases has the purchases within snapshot.PurchaseWindow, oldest first.
 	Purchases []PurchaseRecord `json:"purchases,omitempty"`
 
-	NodeTemplates map[string]ObservedNodeTemplate `json:"nodeTemplates,omitempty"` // by node group
-	Preemptions   map[string]Preemption           `json:"preemptions,omitempty"`   // by gang
-	Gangs         map[string]SavedGang            `json:"gangs,omitempty"`         // that lost pods, or asked for more
-	MissingQueues map[string]time.Time            `json:"missingQueues,omitempty"` // see snapshot.Snapshot
+	NodeTemplates map[string]ObservedNodeTemplate `json:"nodeTemplates,omitempty"` // By node group.
+	Preemptions   map[string]Preemption           `json:"preemptions,omitempty"`   // By gang.
+	Gangs         map[string]SavedGang            `json:"gangs,omitempty"`         // By gang.
+	MissingQueues map[string]time.Time            `json:"missingQueues,omitempty"` // See snapshot.Snapshot.
 	Rejections    []SavedRejection                `json:"rejections,omitempty"`
 
 	// InterruptedPools has when an interrupted instance was last seen, by capacity type, instance type and zone.
@@ -71,8 +71,7 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	return saved
 }
 
-// IsSaved reports whether a saved state is recent enough. It ignores purchases and preemptions, which do not call for a
-// write of their own here.
+// IsSaved reports whether a saved state is recent enough. It does not compare purchases and preemptions.
 func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,7 +23,7 @@ func newSettings(config *v1alpha1.Config) *settings {
 	return s
 }
 
-// NodeGroup returns the configuration of a node group, nil if there is none.
+// NodeGroup returns the configuration of a node group, or nil if there is none.
 func (c *settings) NodeGroup(name string) *v1alpha1.NodeGroup {
 	for k := range c.config.NodeGroups {
 		if c.config.NodeGroups[k].Name == name {
@@ -41,7 +41,7 @@ func (c *settings) Kinds() kinds.Table { return c.kinds }
 
 func (c *settings) systemNamespace() string { return c.config.LeaderElection.Namespace }
 
-// groupByLabels returns the first node group whose labels a node has, "" if there is none.
+// groupByLabels returns the first node group whose labels a node has, or "" if there is none.
 func (c *settings) groupByLabels(n *corev1.Node) string {
 	for k := range c.config.NodeGroups {
 		if g := &c.config.NodeGroups[k]; len(g.NodeSelector()) > 0 &&

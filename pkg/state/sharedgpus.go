@@ -21,10 +21,10 @@ const gpuMemoryLabel = "nvidia.com/gpu.memory"
 func (p *pod) readSharing(systemNamespace string) {
 	p.heldGPU = sharing.HeldGroup(p.object, systemNamespace)
 	if p.heldGPU != "" {
-		p.request.MilliGPU = 0 // the pods that share the GPU use it
+		p.request.MilliGPU = 0 // The GPU is charged to the pods that share it.
 		return
 	}
-	p.sharedGPUs, _ = sharing.RequestOf(p.object) // validateSharing reports the error
+	p.sharedGPUs, _ = sharing.RequestOf(p.object) // validateSharing reports the error.
 }
 
 // validateSharing makes a gang invalid if one of its pods requests a part of a GPU in a wrong way, because the pod
@@ -130,7 +130,7 @@ func (c *gpuCache) GPUPortion(pod types.UID, node string) string {
 	if p.sharedGPUs.Memory > 0 {
 		part = snapshot.PartOfGPU(p.sharedGPUs.Memory, c.gpuMemoryOf(n, c.groups.memberOf(n).group))
 	}
-	return strconv.FormatFloat(float64(max(part, 10))/1000, 'f', 2, 64) // two digits, as in KAI Scheduler
+	return strconv.FormatFloat(float64(max(part, 10))/1000, 'f', 2, 64) // KAI Scheduler uses two digits too.
 }
 
 // HasGPUHolder reports whether a pod holds a shared GPU.
@@ -164,7 +164,7 @@ func (a *assumptions) UnusedGPUHolders() (holders []*corev1.Pod) {
 	return sortPods(holders)
 }
 
-// gpuMemoryOf returns the memory of one GPU of a node in bytes, 0 if it is unknown. group is the node group of the
+// gpuMemoryOf returns the memory of one GPU of a node in bytes, or 0 if it is unknown. group is the node group of the
 // node.
 func (c *gpuCache) gpuMemoryOf(node *corev1.Node, group string) int64 {
 	report := c.reports[node.Name]
@@ -203,7 +203,7 @@ func (c *gpuCache) updateLeastMemory() {
 	}
 	for _, p := range c.pods.sharing {
 		if p.sharedGPUs.Memory > 0 {
-			c.markPod(p) // what is known of the GPUs of its node may have changed
+			c.markPod(p) // What is known about the GPUs of its node may have changed.
 		}
 	}
 }

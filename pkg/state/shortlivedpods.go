@@ -18,8 +18,8 @@ const (
 
 // shortLivedPods has the pods that users deleted soon after capmgr had bound them.
 type shortLivedPods struct {
-	pending     []deletedPod           // since the last snapshot
-	byNamespace map[string][]time.Time // when they were deleted, oldest first
+	pending     []deletedPod           // The deletions since the last snapshot.
+	byNamespace map[string][]time.Time // The times of the deletions, oldest first.
 }
 
 func newShortLivedPods() shortLivedPods {
@@ -28,8 +28,8 @@ func newShortLivedPods() shortLivedPods {
 
 type deletedPod struct {
 	namespace string
-	started   time.Time // zero: just now
-	deleted   time.Time // when the deletion was requested, before the grace period; zero: just now
+	started   time.Time // This is zero if the pod has only just been bound.
+	deleted   time.Time // When the deletion was requested. This is zero if that was just now.
 }
 
 // observeDeletion counts a pod that was deleted although it had not finished. One that capmgr removed does not count.
@@ -40,7 +40,7 @@ func (c *Cache) observeDeletion(deleted *corev1.Pod) {
 	}
 	started := startedAt(p.object)
 	if started.IsZero() && c.assumptions.byPod[deleted.UID].node == "" {
-		return // it was never bound
+		return // The pod was never bound.
 	}
 	d := deletedPod{namespace: deleted.Namespace, started: started}
 	if deleted.DeletionTimestamp != nil {

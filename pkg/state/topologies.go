@@ -12,7 +12,7 @@ var TopologyKind = schema.GroupVersionKind{Group: "kai.scheduler", Version: "v1a
 // topology is the levels of a Topology, the widest first.
 type topology struct {
 	labels  []string
-	aliases []string // "" for a level without one
+	aliases []string // An entry is empty if its level has no alias.
 }
 
 // topologyCache holds the Topologies.

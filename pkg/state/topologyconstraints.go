@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// topologyOf returns the constraint in the annotations of an owner (subgroup "") or of a pod template, nil if they
+// topologyOf returns the constraint in the annotations of an owner (subgroup "") or of a pod template, or nil if they
 // have none.
 func topologyOf(subgroup string, annotations map[string]string) *snapshot.TopologyConstraint {
 	name := annotations[v1alpha1.TopologyAnnotation]
@@ -83,11 +83,11 @@ func podsAndTemplates(g *snapshot.Gang) iter.Seq[*snapshot.Pod] {
 // constraintTree has the constraints of one gang.
 type constraintTree struct {
 	topologies map[string]topology
-	top        *snapshot.TopologyConstraint // the constraint of the gang's owner
+	top        *snapshot.TopologyConstraint // The constraint of the gang's owner.
 	bySubgroup map[string]*snapshot.TopologyConstraint
 
-	levels  []string // the constraints that have a level, as text
-	invalid string   // why the first invalid one is
+	levels  []string // The constraints that have a level, as text.
+	invalid string   // What is wrong with the first invalid constraint.
 }
 
 // setRoot sets the constraint of the whole gang. The submitter of a RayJob is exempt from that of its owner: it does

@@ -45,7 +45,7 @@ func lacksPods(g *snapshot.Gang) bool {
 	for k := range g.Groups {
 		grp := &g.Groups[k]
 		wanted := grp.Min
-		if grp.Workers != nil && g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr { // capmgr removes pending workers
+		if grp.Workers != nil && g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr { // capmgr removes the workers that are pending.
 			wanted = max(wanted, grp.Workers.DesiredReplicas*grp.Workers.Hosts)
 		}
 		if bound[grp.Name] < wanted {
@@ -70,7 +70,7 @@ func boundPods(g *snapshot.Gang) (n int) {
 	return n
 }
 
-// firstPending returns when the oldest pending pod of a gang was created; zero if it has none.
+// firstPending returns when the oldest pending pod of a gang was created, or zero if it has none.
 func firstPending(g *snapshot.Gang) (created time.Time) {
 	for _, p := range g.Members {
 		if p.Node == "" && !p.Terminating && (created.IsZero() || p.Created.Before(created)) {

@@ -26,7 +26,7 @@ const (
 // watches has the states of kinds.
 type watches struct {
 	states map[schema.GroupKind]WatchState
-	needed chan struct{} // nil if no informers are started, as in a simulation
+	needed chan struct{} // This is nil if no informers are started, as in a simulation.
 }
 
 func newWatches() watches {
