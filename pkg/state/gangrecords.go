@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"time"
 
@@ -46,6 +47,7 @@ type gangRecords struct {
 	// toSave is the subset of byID with something to save. Every cycle reads it, and most running gangs are not in it.
 	toSave  map[snapshot.GangID]*gangRecord
 	stopped stoppedControllers
+	scratch gangRecord // See edit.
 }
 
 func newGangRecords(t *tracker, last *lastSnapshot) *gangRecords {
@@ -58,14 +60,21 @@ func newGangRecords(t *tracker, last *lastSnapshot) *gangRecords {
 	}
 }
 
-// edit changes the record of a gang that is being converted. It creates the record if there is none.
+// edit reads and changes the record of a gang that is being converted. The function must not keep the pointer.
 func (all *gangRecords) edit(id snapshot.GangID, apply func(*gangRecord)) {
 	r := all.byID[id]
 	if r == nil {
-		r = &gangRecord{}
+		// Most pending gangs have nothing to remember, so a record is allocated only when it gets some content.
+		all.scratch = gangRecord{}
+		apply(&all.scratch)
+		if reflect.ValueOf(&all.scratch).Elem().IsZero() {
+			return
+		}
+		r = new(all.scratch)
 		all.byID[id] = r
+	} else {
+		apply(r)
 	}
-	apply(r)
 	if r.saved == (SavedGang{}) && r.preemption == (Preemption{}) {
 		delete(all.toSave, id)
 	} else {

@@ -53,15 +53,10 @@ func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
 		}
 	}
 	for _, g := range added {
-		record := b.records.byID[g.ID]
-		if record.run == nil {
-			series := b.seriesOf(g)
-			if series == "" {
-				continue
-			}
-			record.run = &run{series: series, earlier: h.series[series].Runtimes}
+		r := b.runOf(g)
+		if r == nil {
+			continue
 		}
-		r := record.run
 		g.EarlierRuntimes = r.earlier
 		running := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 		switch {
@@ -75,6 +70,21 @@ func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
 			r.started = time.Time{} // The gang was stopped, and will start from the beginning.
 		}
 	}
+}
+
+// runOf returns the run of a gang, and starts to follow it if it is new. It returns nil if there is nothing to learn
+// from the gang.
+func (b *gangBuilder) runOf(g *snapshot.Gang) *run {
+	if record := b.records.byID[g.ID]; record != nil && record.run != nil {
+		return record.run
+	}
+	series := b.seriesOf(g)
+	if series == "" {
+		return nil
+	}
+	r := &run{series: series, earlier: b.runs.series[series].Runtimes}
+	b.records.edit(g.ID, func(record *gangRecord) { record.run = r })
+	return r
 }
 
 // end adds a run to its series.
