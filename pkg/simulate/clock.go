@@ -60,8 +60,7 @@ func (c *Clock) StepTo(next time.Time) error {
 	return c.Schedule()
 }
 
-// maxCycles is the number of scheduling cycles after which the manager should have done what there is to do after an
-// event.
+// maxCycles limits the scheduling cycles after one event, so that time passes even if the plans never settle.
 const maxCycles = 20
 
 // Schedule runs scheduling cycles until a plan has no steps.

@@ -15,5 +15,6 @@
 // cycles in between. Names are numbered instead of random, so the same input always gives the same result.
 //
 // A ClusterSnapshot saves and restores a World. Forecast and ClusterSnapshot.Try run a restored World to find out when
-// workloads will start. docs/simulate.md lists what is simplified.
+// workloads will start. Package replay runs traces in a World, and package playground lets a person edit one.
+// docs/simulate.md lists what is simplified.
 package simulate

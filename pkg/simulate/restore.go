@@ -46,7 +46,7 @@ func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker
 	return w, nil
 }
 
-// observed returns the node groups of a World as they are in the snapshot, and those that it lacks.
+// observed returns the node groups of a World as the snapshot lists them. New groups are listed by the simulated cloud.
 func (s *ClusterSnapshot) observed(w *World) (all []cloud.NodeGroup) {
 	for _, name := range sorted(w.Groups) {
 		if g := s.group(name); g != nil {
@@ -96,7 +96,7 @@ func (s *ClusterSnapshot) groups(config *v1alpha1.Config) (map[string]*Group, er
 	return groups, nil
 }
 
-// group returns a node group as the cloud has listed it, nil if it has not.
+// group returns a node group as the cloud has listed it, or nil if it has not.
 func (s *ClusterSnapshot) group(name string) *cloud.NodeGroup {
 	if s == nil {
 		return nil

@@ -21,6 +21,9 @@ const kaiScheduler = "kai-scheduler"
 
 // reconcilePods creates and deletes the pods of a RayCluster until KubeRay has nothing left to do, or has to wait for
 // terminating pods.
+//
+// The real operator leaves a group alone until the pods that it has deleted are gone. This one remembers that only
+// during a call, like an operator that restarts often, so it may grow a group up to one grace period earlier.
 func (c *kubeRayOperator) reconcilePods(rc *rayv1.RayCluster) {
 	if *c.stopped {
 		return

@@ -20,9 +20,12 @@ type Playground struct {
 	world *simulate.World
 	clock *simulate.Clock
 
-	manifests map[manifestKey]store.Object  // as they were last applied
-	durations map[string]time.Duration      // of the jobs of a trace, by name
-	ended     map[snapshot.GangID]time.Time // a gang outlives its end until its pods have terminated
+	// manifests has the objects of the last call to Sync.
+	manifests map[manifestKey]store.Object
+	// durations has the runtimes of the jobs that were submitted from a trace, by name.
+	durations map[string]time.Duration
+	// ended keeps a gang from being ended twice, because it exists until its pods have terminated.
+	ended map[snapshot.GangID]time.Time
 }
 
 // New returns a Playground that starts with a cluster. observe is called after each scheduling cycle.
@@ -49,7 +52,7 @@ func (p *Playground) bootTime(g *simulate.Group, _ *simulate.Instance) time.Dura
 			return c.ExpectedBootTime.Duration
 		}
 	}
-	return 0 // it was removed from the configuration
+	return 0 // The group was removed from the configuration.
 }
 
 // Submit lets the jobs of a trace be submitted from now on.
@@ -82,7 +85,7 @@ func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
 	return cmp.Or(p.clock.Schedule(), err)
 }
 
-// endOf returns when a gang ends; zero if it does not run, runs until it is deleted, or has ended.
+// endOf returns when a gang ends, or zero if it does not run, runs until it is deleted, or has ended.
 func (p *Playground) endOf(g *snapshot.Gang) time.Time {
 	end := g.ExpectedEnd
 	if duration, ofTrace := p.durations[g.Name]; ofTrace && g.Namespace == replay.Namespace {

@@ -38,8 +38,8 @@ func keyOfManifest(m store.Object) manifestKey {
 	}}
 }
 
-// Sync applies the differences to the last call, as kubectl apply --prune does, and returns them. If anything is
-// invalid, nothing changes.
+// Sync applies what has changed since the last call, as kubectl apply --prune does, and describes the changes. If
+// anything is invalid, nothing changes.
 func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (changes []string, _ error) {
 	groups, err := simulate.GroupsOf(config, p.Snapshot(), nil)
 	if err != nil {
@@ -77,7 +77,7 @@ func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (ch
 	return changes, p.clock.Schedule()
 }
 
-// checkManifests returns objects by key, after it has created them in an empty World.
+// checkManifests validates objects by creating them in an empty World, and returns them by key.
 func (p *Playground) checkManifests(objects []runtime.Object) (map[manifestKey]store.Object, error) {
 	config := *p.world.Config
 	config.NodeGroups = nil

@@ -11,17 +11,21 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// announcer collects the start times that the jobs of a trace are told: those of statuses, and those of forecasts,
-// which the manager makes in the background. A forecast only changes texts, so the replay does not wait for it.
+// announcer collects the start times that the jobs of a trace are told, either by a status or by one of the forecasts
+// that the manager makes in the background. A forecast only changes texts, so the replay does not wait for it.
 type announcer struct {
-	told map[*run]told // the first announcement in a status
+	// told has the first start time that a status has announced to each job.
+	told map[*run]told
 
-	states chan *simulate.ClusterSnapshot // to make a forecast of; nil if forecasts would find nothing
-	last   time.Time                      // of the last of them
+	// states passes snapshots to the goroutine that makes the forecasts. It is nil if no forecasts are made.
+	states chan *simulate.ClusterSnapshot
+	// last is the time of the last of these snapshots.
+	last time.Time
 
-	done      chan struct{}            // closed after the last forecast
-	forecasts map[snapshot.GangID]told // the first announcement by a forecast; not read before done
-	err       error                    // of a forecast; not read before done
+	// That goroutine owns forecasts and err until it closes done.
+	done      chan struct{}
+	forecasts map[snapshot.GangID]told
+	err       error
 }
 
 // told is an announced start.
@@ -36,7 +40,7 @@ const (
 
 func newAnnouncer(r *Replay) *announcer {
 	a := &announcer{told: map[*run]told{}}
-	// otherwise, no end is known
+	// A forecast finds nothing unless the end of some job is known.
 	if !r.WithoutForecasts && slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Expected > 0 }) {
 		a.states, a.done, a.forecasts = make(chan *simulate.ClusterSnapshot, 2), make(chan struct{}), map[snapshot.GangID]told{}
 		go a.run()
@@ -51,7 +55,7 @@ func (a *announcer) tell(r *run, at, start time.Time) {
 	}
 }
 
-// estimate lets a forecast be made if jobs wait that are in none.
+// estimate starts a forecast if jobs wait and one was submitted since the last forecast.
 func (a *announcer) estimate(w *simulate.World, submitted time.Time, waiting bool) {
 	if a.states != nil && waiting && submitted.After(a.last) && w.Now.Sub(a.last) >= forecastInterval {
 		a.last = w.Now
@@ -106,7 +110,7 @@ func (a *announcer) finish(runs []*run) (Announcements, error) {
 			t, known = f, true
 		}
 		switch {
-		case !r.first.After(r.submitted): // it did not wait, or never started
+		case !r.first.After(r.submitted): // The job did not wait, or never started.
 		case known:
 			all = append(all, Announcement{r.Name, Seconds(t.start.Sub(t.at)), Seconds(r.first.Sub(t.at))})
 		default:

@@ -26,8 +26,8 @@ func (r *Replay) refuses(group, zone string, now time.Time) bool {
 	})
 }
 
-// TraceGroups is GroupsOf for a replay. A trace begins at the time of the snapshot, so the reservations of the snapshot
-// are moved to lie as far ahead of the start of the trace.
+// TraceGroups is GroupsOf for a replay. A trace begins at the time of the snapshot, so its reservations are shifted by
+// the difference between that time and traceStart.
 func TraceGroups(config *v1alpha1.Config, cluster *simulate.ClusterSnapshot, types map[string]string) (map[string]*simulate.Group, error) {
 	groups, err := simulate.GroupsOf(config, cluster, types)
 	if err != nil || cluster == nil {
@@ -49,8 +49,8 @@ func TraceGroups(config *v1alpha1.Config, cluster *simulate.ClusterSnapshot, typ
 // spotNotice is the time from the announcement of a Spot interruption to the end of the instance.
 const spotNotice = 2 * time.Minute
 
-// interruptedAt returns when the cloud announces that it takes an instance back; zero: never. Lifetimes are
-// exponentially distributed.
+// interruptedAt returns when the cloud announces that it takes an instance back, or zero if it never does.
+// Lifetimes are exponentially distributed.
 func (r *Replay) interruptedAt(g *simulate.Group, i *simulate.Instance) time.Time {
 	mean := r.SpotLifetimes[g.Name]
 	if mean == 0 {

@@ -13,27 +13,37 @@ type ledger struct {
 	meter
 
 	runs     []*run
-	waiting  int // GPUs of the submitted jobs that do not run
 	finished int
+	// waiting is the number of GPUs that submitted jobs need and do not have.
+	waiting int
 
-	traceEnd      time.Time // when the last job is submitted
+	// traceEnd is when the last job is submitted. traceDollars and traceGPUHours only count the time until then.
+	traceEnd      time.Time
 	traceDollars  float64
 	traceGPUHours float64
 
-	busyUntil time.Time     // the last event that is known to come, and may let a job start
-	patience  time.Duration // the longest idle time of a node group
+	// busyUntil is the time of the last known event that may let a job start.
+	busyUntil time.Time
+	// patience is the longest time for which a node group keeps idle nodes.
+	patience time.Duration
 }
 
-// run is the history of a job.
+// run is the history of a job. A time is zero until its event has happened.
 type run struct {
 	Job
 
-	gang      snapshot.GangID // with capmgr
+	// gang is only set in the run with capmgr.
+	gang snapshot.GangID
+
 	submitted time.Time
-	first     time.Time     // when it started first; zero: it has not
-	started   time.Time     // zero: it does not run
-	finished  time.Time     // zero: it has not
-	saved     time.Duration // of its work, in checkpoints
+	// first is when the job started for the first time.
+	first time.Time
+	// started is when the current attempt started. It is reset when the attempt ends.
+	started  time.Time
+	finished time.Time
+
+	// saved is how much work earlier attempts have saved in checkpoints.
+	saved time.Duration
 
 	evictions, interruptions int
 }

@@ -29,37 +29,36 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// Replay is what the jobs of a trace run on.
+// Replay describes a trace and the cluster that it runs on. The same settings apply to capmgr and to the baselines.
 type Replay struct {
 	Config *v1alpha1.Config
-	Groups func() map[string]*simulate.Group // without instances, for each system anew
+	Jobs   []Job
 
-	// those that jobs name and that are missing here have no quota, no limit and equal weights
+	// Queues may lack queues that jobs name. These get no quota, no limit and equal weights.
 	Queues []*queuev2.Queue
-
-	Jobs []Job
-
-	// BootTime is for all systems the same; see Clock.
+	// Groups returns new node groups without instances. Each system calls it, because a run changes the groups.
+	Groups func() map[string]*simulate.Group
+	// BootTime is as in simulate.Clock.
 	BootTime func(g *simulate.Group, i *simulate.Instance) time.Duration
 
-	// Progress is called with the number of finished jobs from time to time; may be nil.
-	Progress func(finished int)
+	// Refusals are the times in which the cloud has no capacity.
+	Refusals []Refusal
+	// SpotLifetimes has the mean time until an instance is interrupted, for the node groups of Spot instances.
+	SpotLifetimes map[string]time.Duration
 
-	Refusals      []Refusal
-	SpotLifetimes map[string]time.Duration // mean time until an instance is interrupted, by node group
-
-	// of a CapacityBuffer for capmgr, in the queue of the first job; 0: there is none
+	// SpareFactor gives capmgr a CapacityBuffer with this factor in the queue of the first job, unless it is zero.
 	SpareFactor float64
-
 	// WithoutForecasts leaves out the forecasts of start times. They take most of the time, and change no decision.
 	WithoutForecasts bool
+	// Progress is called from time to time with the number of finished jobs. It may be nil.
+	Progress func(finished int)
 }
 
 // traceStart is the time at which a trace begins.
 var traceStart = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 
-// What each pod of a job requests besides one GPU. It fits a GPU's part of the usual instance types with one to eight
-// GPUs.
+// Each pod of a job requests this much besides one GPU. That is little enough to use every GPU of the usual instance
+// types.
 const (
 	podMilliCPU  = 3000
 	podMemoryMiB = 12 << 10
@@ -82,9 +81,9 @@ type capmgrRun struct {
 	world *simulate.World
 	clock *simulate.Clock
 
-	byGang    map[snapshot.GangID]*run
-	submitted time.Time // when the last job was
-	announcer *announcer
+	byGang         map[snapshot.GangID]*run
+	lastSubmission time.Time
+	announcer      *announcer
 }
 
 // Capmgr runs the jobs with the decision of capmgr.
@@ -103,19 +102,19 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 	if r.SpareFactor > 0 {
 		c.createBuffer()
 	}
-	err = c.all(ctx)
+	err = c.runToEnd(ctx)
 	announcements, forecastError := c.announcer.finish(c.runs)
 	return c.result("capmgr"), announcements, errors.Join(err, forecastError)
 }
 
-// all runs until all jobs have finished and their nodes are terminated.
-func (r *capmgrRun) all(ctx context.Context) error {
+// runToEnd runs until all jobs have finished and their nodes are terminated.
+func (r *capmgrRun) runToEnd(ctx context.Context) error {
 	for next := r.clock.Next(); ctx.Err() == nil && !r.isOver(next); next = r.clock.Next() {
 		if err := r.clock.StepTo(next); err != nil {
 			return err
 		}
 		r.advance(r.world.Now, r.level())
-		r.announcer.estimate(r.world, r.submitted, r.waiting > 0)
+		r.announcer.estimate(r.world, r.lastSubmission, r.waiting > 0)
 		if r.Progress != nil {
 			r.Progress(r.finished)
 		}
@@ -230,7 +229,7 @@ func (r *capmgrRun) submit(state *run) {
 	job := state.Manifest(r.queueOf(state.Job), r.Config.SchedulerNames[0])
 	r.world.PutJob(job)
 	state.gang = snapshot.ObjectRef{Kind: "Job", Namespace: Namespace, Name: job.Name, UID: string(job.UID)}.GangID()
-	r.byGang[state.gang], r.submitted = state, r.world.Now
+	r.byGang[state.gang], r.lastSubmission = state, r.world.Now
 }
 
 // applied records which jobs a plan has started and stopped, and which start times it announces.
@@ -297,7 +296,8 @@ func (r *capmgrRun) isRunning(p *snapshot.Pod) bool {
 	return state != nil && !state.started.IsZero() && !p.Terminating
 }
 
-// priceOf returns the hourly price of an instance. A reserved one is paid for whatever a scheduler does.
+// priceOf returns the hourly price of an instance. A reserved instance is free here, because no scheduler changes
+// what it costs.
 func priceOf(g *snapshot.NodeGroup, instance string) float64 {
 	if g == nil || g.IsReserved(instance) {
 		return 0
