@@ -25,9 +25,15 @@ const (
 	maxHeapGrowth = 4 << 20
 )
 
-// bounded has the structures that grow until they reach a limit, with that limit.
-var bounded = map[string]int{
-	"fit.answers": 1 << 16, "cache.runs.series": 500, "standby.runs.series": 500, "history.acts": 2000,
+// bound returns the limit of a structure that grows until it reaches one, and 0 for all others. It only looks at the end
+// of the path, because several parts of the cache may point to the same structure.
+func bound(path string) int {
+	for suffix, limit := range map[string]int{"fit.answers": 1 << 16, ".runs.series": 500, "history.acts": 2000} {
+		if strings.HasSuffix(path, suffix) {
+			return limit
+		}
+	}
+	return 0
 }
 
 // BenchmarkSoak fails if a leader or a standby is larger after weeks of churn than after its first days, or if the
@@ -53,11 +59,13 @@ func BenchmarkSoak(b *testing.B) {
 	}
 	last := old.sizes()
 	// The pods of the first days are in few namespaces. Later, each pod may have its own.
-	for _, name := range []string{"cache.pods.byNamespace", "standby.pods.byNamespace"} {
-		first[name] = max(first[name], last["cache.pods.byUID"]/2)
+	for name := range last {
+		if pods, is := strings.CutSuffix(name, ".byNamespace"); is {
+			first[name] = max(first[name], last[pods+".byUID"]/2)
+		}
 	}
 	for _, name := range sorted(last) {
-		if limit := max(2*first[name]+20, bounded[name]); last[name] > limit {
+		if limit := max(2*first[name]+20, bound(name)); last[name] > limit {
 			b.Errorf("%s has grown from %d to %d, want at most %d", name, first[name], last[name], limit)
 		}
 	}

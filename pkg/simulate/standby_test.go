@@ -64,7 +64,7 @@ func TestStandbyStaysSmall(t *testing.T) {
 	sizes := c.sizes()
 	for _, name := range sorted(sizes) {
 		field, ofStandby := strings.CutPrefix(name, "standby.")
-		if leader := sizes["cache."+field]; ofStandby && sizes[name] > max(leader, bounded[name]) {
+		if leader := sizes["cache."+field]; ofStandby && sizes[name] > max(leader, bound(name)) {
 			t.Errorf("%s has %d entries on the standby, and %d on the leader", field, sizes[name], leader)
 		}
 	}
