@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/kube"
@@ -80,17 +81,20 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	if target.Kind == "queue" {
 		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name)
 	}
-	return explain(cmd.Context(), PrinterOf(cmd, time.Now()), c, flags.userNamespace(), target)
-}
-
-// explain prints the scheduling status of a workload, and its CapacityRequests.
-func explain(ctx context.Context, p Printer, c client.Client, namespace string, target Target) error {
-	statuses, err := statusesOf(ctx, c, namespace, target)
+	statuses, err := statusesOf(cmd.Context(), c, flags.userNamespace(), target)
 	if err != nil {
 		return err
 	}
+	manager := managerIn(cmd.Flag("manager-namespace").Value.String(), c, rc)
+	manager.userNamespace = flags.userNamespace()
+	manager.withAllNames(cmd.Context(), statuses)
+	return printWithRequests(cmd.Context(), PrinterOf(cmd, time.Now()), c, flags.userNamespace(), statuses)
+}
+
+// printWithRequests prints the scheduling statuses of a workload with their CapacityRequests.
+func printWithRequests(ctx context.Context, p Printer, c client.Client, namespace string, statuses []plan.Status) error {
 	list := &v1alpha1.CapacityRequestList{}
-	err = c.List(ctx, list, client.InNamespace(namespace))
+	err := c.List(ctx, list, client.InNamespace(namespace))
 	if err != nil { // the statuses are useful without them
 		err = fmt.Errorf("list CapacityRequests: %w", err)
 	}
@@ -147,8 +151,8 @@ func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (pla
 		v, err := ofRayCluster(ctx, c, namespace, cluster)
 		if apierrors.IsNotFound(err) {
 			v, err = incomplete("RayJob", j), nil
-			v.Message = "RayCluster " + cluster + ", which it selects, does not exist"
-			v.Advice = "Create the RayCluster, or change spec.clusterSelector"
+			v.Message = message.Plain("RayCluster " + cluster + ", which it selects, does not exist")
+			v.Advice = message.Plain("Create the RayCluster, or change spec.clusterSelector")
 		}
 		return v, err
 	}
@@ -162,11 +166,11 @@ func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (pla
 		return plan.Status{}, fmt.Errorf("rayjob %s/%s has finished: %s", namespace, name, j.Status.JobDeploymentStatus)
 	}
 	v, err := withWarning(ctx, c, "RayJob", j, rc)
-	if rc == nil && isRefusedSilently(j) && (err != nil || v.Reason == plan.GangIncomplete && v.Advice != "") {
+	if rc == nil && isRefusedSilently(j) && (err != nil || v.Reason == plan.GangIncomplete && !v.Advice.IsZero()) {
 		if err != nil {
 			v = incomplete("RayJob", j)
 		}
-		v.Message, v.Advice = "KubeRay has not created its RayCluster", refusedSilently
+		v.Message, v.Advice = message.Plain("KubeRay has not created its RayCluster"), message.Plain(refusedSilently)
 		return v, nil
 	}
 	return v, err
@@ -184,8 +188,8 @@ func ofRayService(ctx context.Context, c client.Client, namespace, name string) 
 		v, err := withWarning(ctx, c, "RayService", s, nil)
 		if u := s.Spec.UpgradeStrategy; err != nil && u != nil && u.ClusterUpgradeOptions != nil {
 			v, err = incomplete("RayService", s), nil
-			v.Message = "KubeRay reports no RayCluster for it"
-			v.Advice = "If this lasts, check that the Gateway API is installed: incremental upgrades need it"
+			v.Message = message.Plain("KubeRay reports no RayCluster for it")
+			v.Advice = message.Plain("If this lasts, check that the Gateway API is installed: incremental upgrades need it")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("rayservice %s/%s has no RayCluster yet, and no warnings", namespace, name)
@@ -219,10 +223,7 @@ func stored(kind schema.GroupVersionKind, o client.Object) (plan.Status, error) 
 		return plan.Status{}, fmt.Errorf(
 			"%s has no scheduling status: capmgr is not running, or another scheduler is responsible", what)
 	}
-	v, err := plan.ParseStatus(text)
-	if err == nil {
-		v.Details, err = plan.ParseDetails(o.GetAnnotations()[v1alpha1.DetailsAnnotation])
-	}
+	v, err := plan.Annotations{Status: text, Details: o.GetAnnotations()[v1alpha1.DetailsAnnotation]}.Parse()
 	if err != nil {
 		return plan.Status{}, fmt.Errorf("%s: %w", what, err)
 	}
@@ -288,23 +289,27 @@ func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 	return nil
 }
 
-// onPod returns the status in the condition PodScheduled; without a reason if there is none.
+// onPod returns the status in the condition PodScheduled. It has no reason if there is no such condition.
 func onPod(pod *corev1.Pod, queue string) plan.Status {
-	v := plan.Status{Queue: queue, Gang: refOf(corev1.SchemeGroupVersion.WithKind("Pod"), pod)}
+	s := plan.Status{Queue: queue, Gang: refOf(corev1.SchemeGroupVersion.WithKind("Pod"), pod)}
 	if pod.Spec.NodeName != "" {
-		v.Reason, v.Message = plan.Running, "bound to "+pod.Spec.NodeName
-		return v
+		s.Reason, s.Message = plan.Running, message.Plain("bound to "+pod.Spec.NodeName)
+		return s
 	}
-	for _, cond := range pod.Status.Conditions {
-		if cond.Type == corev1.PodScheduled && cond.Reason != "" {
-			v.Reason, v.Message = plan.Reason(cond.Reason), strings.TrimSuffix(cond.Message, ".")
-			// With the reason Unschedulable, the message of capmgr begins with the actual one.
-			reason, message, found := strings.Cut(v.Message, ": ")
-			if found && cond.Reason == corev1.PodReasonUnschedulable && !strings.Contains(reason, " ") {
-				v.Reason, v.Message = plan.Reason(reason), message
-			}
-			break
+	for _, c := range pod.Status.Conditions {
+		if c.Type != corev1.PodScheduled || c.Reason == "" {
+			continue
 		}
+		reason, text := plan.Reason(c.Reason), c.Message
+		if c.Reason == corev1.PodReasonUnschedulable {
+			if own, rest, ok := plan.CutReason(text); ok {
+				reason, text = own, rest
+			}
+		}
+		s.Reason, s.Message = reason, fromCondition(text)
 	}
-	return v
+	return s
 }
+
+// fromCondition returns the message of a condition or an event, without the full stop that printing adds again.
+func fromCondition(text string) message.Text { return message.Plain(strings.TrimSuffix(text, ".")) }

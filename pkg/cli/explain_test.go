@@ -1,13 +1,16 @@
 package cli
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -42,7 +45,7 @@ func TestStateOfCapacityRequest(t *testing.T) {
 
 func TestStatusFitsTerminal(t *testing.T) {
 	var out strings.Builder
-	status := plan.Status{Reason: plan.NoNodeFits, Message: "needs 2 GPUs; pod/ml/serve is not evicted: same priority"}
+	status := plan.Status{Reason: plan.NoNodeFits, Message: message.Plain("needs 2 GPUs").And("pod/ml/serve is not evicted: same priority")}
 	printStatus(&out, status, time.Time{}, 50)
 	const want = `
   NoNodeFits       needs 2 GPUs;
@@ -52,4 +55,13 @@ func TestStatusFitsTerminal(t *testing.T) {
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant%s", &out, want)
 	}
+}
+
+// explain does what the command does if no manager answers.
+func explain(ctx context.Context, p Printer, c client.Client, namespace string, target Target) error {
+	statuses, err := statusesOf(ctx, c, namespace, target)
+	if err != nil {
+		return err
+	}
+	return printWithRequests(ctx, p, c, namespace, statuses)
 }

@@ -44,9 +44,9 @@ func TestExplainJob(t *testing.T) {
 		want string
 	}{
 		"pod of a plain Job": {"pod/sweep-1", job(""),
-			"NoNodeFits       needs 1 GPU;\n                   no node has any free.\n"},
+			"NoNodeFits       needs 1 GPU; no node has any free.\n"},
 		"plain Job": {"job/sweep", job(""),
-			"NoNodeFits       1 of 2 pods run;\n                   sweep-1: needs 1 GPU;\n"},
+			"NoNodeFits       1 of 2 pods run;\n                   sweep-1: needs 1 GPU; no node"},
 		"pod of a gang": {"pod/sweep-1", job(status), "WaitingForQuota  of the gang.\n"},
 		"gang":          {"job/sweep", job(status), "WaitingForQuota  of the gang.\n"},
 		"finished": {"job/sweep",

@@ -265,6 +265,11 @@ func (t *leaderTransport) ask(ctx context.Context, method, path string, body []b
 
 // AskManager posts an empty request to the manager in a namespace, and decodes its JSON answer into result.
 func AskManager(ctx context.Context, c client.Client, rc *rest.Config, namespace, path string, result any) error {
+	return managerIn(namespace, c, rc).ask(ctx, http.MethodPost, path, nil, result)
+}
+
+// managerIn returns a transport to the manager in a namespace, for commands that have no managerFlags.
+func managerIn(namespace string, c client.Client, rc *rest.Config) *leaderTransport {
 	at := managerFlags{namespace: namespace, address: os.Getenv("CAPMGR_MANAGER_ADDRESS")}
-	return (&leaderTransport{managerFlags: at, rc: rc, client: c}).ask(ctx, http.MethodPost, path, nil, result)
+	return &leaderTransport{managerFlags: at, rc: rc, client: c}
 }

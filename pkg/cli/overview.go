@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -141,7 +142,7 @@ func (s screen) printProblems() {
 	}
 }
 
-func sentences(texts ...overview.Text) string {
+func sentences(texts ...message.Spans) string {
 	var out []string
 	for _, t := range texts {
 		if text := t.String(); text != "" {

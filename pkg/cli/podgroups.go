@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
@@ -39,7 +38,7 @@ func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (p
 	}
 	if g.Spec.SchedulingPolicy.Gang == nil {
 		return plan.Status{}, fmt.Errorf(
-			"podgroup %s/%s is no gang, so that its pods are scheduled one by one: explain a pod", namespace, name)
+			"podgroup %s/%s is not a gang, so its pods are scheduled one by one: explain a pod", namespace, name)
 	}
 	scheduled := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.ConditionScheduled)
 	if scheduled == nil {
@@ -51,7 +50,7 @@ func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (p
 		Gang:    refOf(schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), g),
 		Queue:   queue,
 		Reason:  plan.Reason(scheduled.Reason),
-		Message: strings.TrimSuffix(scheduled.Message, "."),
+		Message: fromCondition(scheduled.Message),
 	}, err
 }
 

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -23,8 +24,14 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	fmt.Fprintf(out, "%s%s\n\n", v.Gang, where)
 	column := max(16, len(v.Reason)+1)
 	indent := column + 5
-	row := func(heading, text string) {
-		for _, line := range clauses(text + ".") {
+	row := func(heading string, text message.Text) {
+		clauses := text.Clauses()
+		for k, line := range clauses {
+			if k < len(clauses)-1 {
+				line += ";"
+			} else {
+				line += "."
+			}
 			if width > indent {
 				line = strings.Join(wrapWords(line, width-indent), "\n"+strings.Repeat(" ", indent))
 			}
@@ -33,34 +40,18 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 		}
 	}
 	row(string(v.Reason), v.Message)
-	if v.NextAction != "" {
+	if !v.NextAction.IsZero() {
 		eta := ""
 		if wait := v.ETA.Sub(now); wait > 0 {
 			eta = fmt.Sprintf(" (expected in %s)", wait.Round(time.Second))
 		} else if !v.ETA.IsZero() {
 			eta = fmt.Sprintf(" (was expected %s ago)", (-wait).Round(time.Second))
 		}
-		row("Action", v.NextAction+eta)
+		row("Action", message.Format("%s%s", v.NextAction, eta))
 	}
-	if v.Advice != "" {
+	if !v.Advice.IsZero() {
 		row("Next step", v.Advice)
 	}
-}
-
-// clauses splits a text after the semicolons between its obstacles, which are those outside of parentheses.
-func clauses(text string) (lines []string) {
-	depth, start := 0, 0
-	for k, r := range text {
-		switch {
-		case r == '(':
-			depth++
-		case r == ')':
-			depth--
-		case depth <= 0 && strings.HasPrefix(text[k:], "; "):
-			lines, start = append(lines, text[start:k+1]), k+2
-		}
-	}
-	return append(lines, text[start:])
 }
 
 // printDetails prints the nodes and node groups that were considered for a status.

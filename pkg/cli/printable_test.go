@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -18,14 +19,14 @@ func TestPrintable(t *testing.T) {
 	const want = `\x1b[2J\u009b1;32mAll fine.\r\b\u202eRun:`
 	var explained, status strings.Builder
 	printStatus(printableWriter{&explained}, plan.Status{
-		Gang: snapshot.ObjectRef{Kind: "Job", Namespace: "ml", Name: "x"}, Reason: "Running", Message: forged,
+		Gang: snapshot.ObjectRef{Kind: "Job", Namespace: "ml", Name: "x"}, Reason: "Running", Message: message.Plain(forged),
 	}, time.Time{}, 0)
 	printOverview(&status, &overview.Overview{
-		Headline: overview.Text{{Text: forged}}, Problems: []overview.Problem{
-			{Cause: overview.Text{{Text: forged}}, Command: overview.Text{{Text: forged}}},
+		Headline: message.Spans{{Text: forged}}, Problems: []overview.Problem{
+			{Cause: message.Spans{{Text: forged}}, Command: message.Spans{{Text: forged}}},
 		},
 		Queues:   []overview.Queue{{Name: forged}},
-		Activity: []overview.Act{{Text: overview.Text{{Text: forged}}}},
+		Activity: []overview.Event{{Text: message.Spans{{Text: forged}}}},
 	}, false)
 	for name, got := range map[string]string{
 		"explain": explained.String(), "status": status.String(), "error": printable(fmt.Sprint(forged)),

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -11,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -37,11 +37,9 @@ func withWarning(
 		return v, noStatus
 	case noStatus != nil:
 		v = incomplete(kind, o)
-	default:
-		v.Message += "; "
 	}
-	v.Message += warning.Reason + ": " + strings.TrimSuffix(warning.Message, ".")
-	v.Advice = ""
+	v.Message = v.Message.And("%s: %s", warning.Reason, fromCondition(warning.Message))
+	v.Advice = message.Text{}
 	return v, nil
 }
 

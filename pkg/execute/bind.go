@@ -17,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/metrics"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -261,11 +262,11 @@ func (b *binder) reportBound(step plan.Bind) {
 		pods = append(pods, a.Pod+" to "+a.Node)
 	}
 	b.log.Info("Bound pods", "gang", step.Gang.String(), "queue", step.Queue, "pods", len(step.Assignments))
-	message := fmt.Sprintf("Bound %s: %s", countPods(len(step.Assignments)), strings.Join(pods, ", "))
+	text := fmt.Sprintf("Bound %s: %s", countPods(len(step.Assignments)), strings.Join(pods, ", "))
 	if step.Gang.Kind == "Pod" { // These are the words of kube-scheduler.
-		message = fmt.Sprintf("Successfully assigned %s/%s", step.Gang.Namespace, strings.Join(pods, ", "))
+		text = fmt.Sprintf("Successfully assigned %s/%s", step.Gang.Namespace, strings.Join(pods, ", "))
 	}
-	b.event(step.Gang, "Normal", "Scheduled", message)
+	b.event(step.Gang, "Normal", "Scheduled", message.Plain(text))
 }
 
 // hasMinimum reports whether every group of a gang has its minimum of bound pods.

@@ -24,7 +24,7 @@ type bufferStatusWriter struct {
 // submit writes the conditions that have changed in the background.
 func (w *bufferStatusWriter) submit(ctx context.Context, reports []plan.BufferStatus) {
 	for _, r := range reports {
-		r.Message = w.readers.of(r.Buffer.Namespace).Hide(r.Message)
+		r.Message = r.Message.For(w.readers.of(r.Buffer.Namespace))
 		conditions := bufferConditions(r)
 		current := w.cache.BufferConditions(types.UID(r.Buffer.UID))
 		if !slices.ContainsFunc(conditions, func(c metav1.Condition) bool { return !hasCondition(current, c) }) {
@@ -53,12 +53,12 @@ func bufferConditions(r plan.BufferStatus) []metav1.Condition {
 		Message: "There is capacity for all pods, or nodes are booting for them",
 	}
 	if r.NotReady {
-		ready.Status, ready.Reason, ready.Message = metav1.ConditionFalse, string(r.Reason), truncate(r.Message)
+		ready.Status, ready.Reason, ready.Message = metav1.ConditionFalse, string(r.Reason), truncate(r.Message.String())
 	}
 	if r.Reason != "" {
 		provisioning.Status = metav1.ConditionFalse
 		provisioning.Reason = string(r.Reason)
-		provisioning.Message = truncate(r.Message)
+		provisioning.Message = truncate(r.Message.String())
 	}
 	if r.HourlyCost > 0 {
 		provisioning.Message += fmt.Sprintf("; the nodes that run only for it cost %s/h", r.HourlyCost)

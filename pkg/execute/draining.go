@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/clock"
@@ -40,7 +41,7 @@ type drainOrder struct {
 	cluster  snapshot.ObjectRef
 	workers  []plan.RemovedWorker
 	deadline time.Time
-	reason   string
+	reason   message.Text
 }
 
 // drain drains workers, and returns those that may be deleted. An idle worker that is busy again stays. A preempted
@@ -98,7 +99,7 @@ func (d *workerDrainer) drainRejoined(ctx context.Context, order drainOrder, r p
 
 // drainIdle drains a worker if it is still idle.
 func (d *workerDrainer) drainIdle(ctx context.Context, order drainOrder, r plan.RemovedWorker) bool {
-	answer, err := d.drainRayNode(ctx, order, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.IdleTermination, Message: order.reason})
+	answer, err := d.drainRayNode(ctx, order, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.IdleTermination})
 	switch {
 	case err != nil:
 		d.log.Error(err, "Failed to drain idle worker; keeping it", "pod", r.Name)
@@ -114,7 +115,6 @@ func (d *workerDrainer) drainPreempted(ctx context.Context, order drainOrder, r 
 		Node:     r.RayNode,
 		Reason:   gcs.Preemption,
 		Deadline: order.deadline,
-		Message:  order.reason,
 	})
 	if err != nil {
 		d.log.Error(err, "Failed to drain preempted worker", "pod", r.Name)
@@ -140,7 +140,7 @@ func (d *workerDrainer) drainRayNode(ctx context.Context, order drainOrder, r gc
 		return gcs.Drained{}, errNoRayHeads
 	}
 	// Ray shows the message to the users of the cluster.
-	r.Message = d.readers.of(order.cluster.Namespace).Hide(r.Message)
+	r.Message = order.reason.For(d.readers.of(order.cluster.Namespace)).String()
 	return d.heads.Drain(ctx, order.cluster.UID, r)
 }
 

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/record"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -34,8 +35,8 @@ func newEnvironment(c Config) *environment {
 	}
 }
 
-// event records an event on an object. kind is Normal or Warning.
-func (e *environment) event(o snapshot.ObjectRef, kind, reason, message string) {
+// event records an event on an object, rendered for the users of its namespace. kind is Normal or Warning.
+func (e *environment) event(o snapshot.ObjectRef, kind, reason string, text message.Text) {
 	ref := &corev1.ObjectReference{
 		APIVersion: o.APIVersion,
 		Kind:       o.Kind,
@@ -43,5 +44,7 @@ func (e *environment) event(o snapshot.ObjectRef, kind, reason, message string) 
 		Name:       o.Name,
 		UID:        types.UID(o.UID),
 	}
-	e.events.Event(ref, kind, reason, e.readers.event(o, reason, message))
+	reader := e.readers.of(o.Namespace)
+	reader.Nodes = o.Kind == "Node" && o.Namespace == ""
+	e.events.Event(ref, kind, reason, text.For(reader).String())
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -181,7 +182,7 @@ func (e *evictor) evictAndReport(ctx context.Context, s plan.Evict, p plan.PodRe
 func (e *evictor) reportEvicted(s plan.Evict, pods int) {
 	e.log.Info("Evicted pods", "gang", s.Gang.String(), "queue", s.Queue,
 		"pods", pods, "wholeGang", s.Whole, "reason", s.Reason)
-	e.event(s.Gang, "Warning", "Preempted", fmt.Sprintf("Evicted %s %s", countPods(pods), s.Reason))
+	e.event(s.Gang, "Warning", "Preempted", message.Format("Evicted %s %s", countPods(pods), s.Reason))
 }
 
 // evictPod evicts a pod through the Eviction API, which respects PodDisruptionBudgets.
@@ -229,7 +230,8 @@ func (e *evictor) reportBlocked(s plan.Evict, p plan.PodRef, err error) {
 	e.log.Info("Eviction blocked by PodDisruptionBudget", "pod", p.Namespace+"/"+p.Name,
 		"gang", s.Gang.String(), "preemptor", preemptor.String(), "err", err)
 	e.event(preemptor, "Warning", "EvictionBlocked",
-		fmt.Sprintf("A PodDisruptionBudget blocks the eviction of pod %s/%s of %s", p.Namespace, p.Name, s.Gang))
+		message.Format("A PodDisruptionBudget blocks the eviction of %s of %s",
+			message.Private(p.Namespace, message.Format("pod %s/%s", p.Namespace, p.Name)).Or(message.Plain("a pod")), s.Gang.Mention()))
 }
 
 func countPods(n int) string {

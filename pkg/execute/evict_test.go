@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -65,7 +66,7 @@ func TestEvictionEvents(t *testing.T) {
 				APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "serve", UID: "serve",
 			}
 			if err := e.Execute(t.Context(), &plan.Plan{
-				Steps: []plan.Step{plan.Evict{Gang: train, Beneficiary: serve, Reason: "for pod/default/serve",
+				Steps: []plan.Step{plan.Evict{Gang: train, Beneficiary: serve, Reason: message.Plain("for pod/default/serve"),
 					Pods: []plan.PodRef{{Namespace: "default", Name: "w-0", UID: "w-0"}}}},
 			}); err != nil {
 				t.Fatal(err)

@@ -113,7 +113,7 @@ func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, run
 		}
 		return err
 	case plan.UpdateCapacityRequest:
-		s.Message = e.readers.of(s.Namespace).Hide(s.Message)
+		s.Message = s.Message.For(e.readers.of(s.Namespace))
 		return e.executeUpdate(ctx, callCtx, s, run)
 	case plan.Suspend:
 		_, err := e.attempt("suspend "+s.Object.UID, func() error { return e.suspender.suspend(callCtx, s) })
@@ -216,7 +216,7 @@ func (e *Executor) WatchInterruptions(ctx context.Context, source cloud.Interrup
 	return nil
 }
 
-// SetSnapshot passes the snapshot of the next plan, by which the names of queues and nodes in texts are recognized.
+// SetSnapshot passes the snapshot of the next plan, which says whose queues and nodes a namespace may see.
 func (e *Executor) SetSnapshot(s *snapshot.Snapshot) { e.readers.snapshot.Store(s) }
 
 // RequeueAfter returns when Execute has to be called again for a write that it has postponed, or 0 if there is none.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -107,22 +108,22 @@ func (d *conflictDetector) pauseWrites(
 	if err := d.ray.patchAndAssume(ctx, u, p); err != nil {
 		return fmt.Errorf("record field conflict of %s with %s: %w", cluster, c.Manager, err)
 	}
-	message := fmt.Sprintf("%s overwrites %s; capmgr does not write the worker groups until %s. "+
+	text := fmt.Sprintf("%s overwrites %s; capmgr does not write the worker groups until %s. "+
 		"Let only one of the two own the field: see \"GitOps\" in capmgr's documentation",
 		c.Manager, c.Field, c.Until.UTC().Format("15:04:05 UTC"))
 	d.log.Info("Pausing writes: another field manager owns worker groups",
 		"cluster", cluster.String(), "fieldManager", c.Manager, "field", c.Field, "until", c.Until)
-	d.event(cluster, "Warning", "FieldConflict", message)
+	d.event(cluster, "Warning", "FieldConflict", message.Plain(text))
 	if gang.UID != cluster.UID {
-		d.event(gang, "Warning", "FieldConflict", message)
+		d.event(gang, "Warning", "FieldConflict", message.Plain(text))
 	}
 	return nil
 }
 
 func (d *conflictDetector) setCondition(
-	ctx context.Context, cluster snapshot.ObjectRef, status metav1.ConditionStatus, reason, message string,
+	ctx context.Context, cluster snapshot.ObjectRef, status metav1.ConditionStatus, reason, text string,
 ) error {
-	current := metav1.Condition{Type: v1alpha1.ConditionFieldConflict, Status: status, Reason: reason, Message: message}
+	current := metav1.Condition{Type: v1alpha1.ConditionFieldConflict, Status: status, Reason: reason, Message: text}
 	former := current
 	former.Type = marks.FormerConflictCondition
 	return d.conditions.apply(ctx, cluster, current, former)

@@ -14,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/metrics"
+	"github.com/capmgr/capmgr/pkg/model/message"
 )
 
 // interruptionHandler marks the nodes of instances that the cloud is going to take away. The next plan evicts their
@@ -47,7 +48,7 @@ func (h *interruptionHandler) handle(ctx context.Context, i cloud.Interruption) 
 		}
 		if i.Kind == cloud.RebalanceRecommendation && !h.evictOnRebalance {
 			h.event(nodeRef(node), "Normal", "RebalanceRecommendation",
-				"The cloud may interrupt instance "+instance+"; its pods keep running")
+				message.Plain("The cloud may interrupt instance "+instance+"; its pods keep running"))
 			continue
 		}
 		if i.At.After(h.now()) {
@@ -66,7 +67,7 @@ func (h *interruptionHandler) handle(ctx context.Context, i cloud.Interruption) 
 		}
 		h.log.Info("Instance will be interrupted", "node", node, "instance", instance, "notice", i.Kind)
 		h.event(nodeRef(node), "Warning", "Interruption",
-			fmt.Sprintf("The cloud will interrupt instance %s (%s)", instance, i.Kind))
+			message.Format("The cloud will interrupt instance %s (%s)", instance, i.Kind))
 	}
 	if later == nil {
 		metrics.RecordInterruption(i.Kind)
@@ -89,6 +90,7 @@ func (h *interruptionHandler) announceMaintenance(ctx context.Context, node stri
 	if err != nil {
 		return fmt.Errorf("annotate node %s with the time of its maintenance: %w", node, err)
 	}
-	h.event(nodeRef(node), "Warning", "Interruption", "The cloud has scheduled maintenance of its instance for "+text)
+	h.event(nodeRef(node), "Warning", "Interruption",
+		message.Plain("The cloud has scheduled maintenance of its instance for "+text))
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -130,7 +131,7 @@ func TestEvictDrainsWorkers(t *testing.T) {
 				Gang: owner, Queue: "q",
 				Pods: []plan.PodRef{{Namespace: "ml", Name: "a", UID: "uid-a"}}, Cluster: owner,
 				Drained:  []plan.RemovedWorker{removedWorker("a", plan.DrainPreempt)},
-				Deadline: noon.Add(30 * time.Second), Reason: "test",
+				Deadline: noon.Add(30 * time.Second), Reason: message.Plain("test"),
 			}
 			if err := s.run(t, step); err != nil {
 				t.Fatal(err)

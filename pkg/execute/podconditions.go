@@ -24,7 +24,7 @@ import (
 
 const (
 	// reasonWaiting is the reason on pods of a running gang, and on pods without a scheduling status.
-	reasonWaiting = "Waiting"
+	reasonWaiting = plan.PodWaiting
 	// maxConditionUpdates limits the updates between two plans, so that pods that need nodes never wait
 	// behind a thousand others.
 	maxConditionUpdates = 256
@@ -169,7 +169,7 @@ func (w *podConditionWriter) otherPendingPods(statuses []*plan.Status) []podSche
 				add(podScheduled{
 					pod:     pod,
 					reason:  string(st.Reason),
-					message: messageWithStart(*st),
+					message: st.WithStartTime("15:04").Paragraph().String(),
 					details: st.Details,
 				})
 			}
@@ -220,14 +220,6 @@ func (w *podConditionWriter) podsWithStatus(s *plan.Status) (pods []*corev1.Pod)
 		}
 	}
 	return pods
-}
-
-// messageWithStart is the message of a status with the expected start, for which a condition has no field.
-func messageWithStart(s plan.Status) string {
-	if s.NextAction != "" && !s.ETA.IsZero() {
-		s.NextAction += " (expected at " + s.ETA.UTC().Format("15:04") + " UTC)"
-	}
-	return statusMessage(s)
 }
 
 // write writes a condition unless the pod has changed since it was read, because it may be bound by now.

@@ -15,6 +15,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -64,9 +65,9 @@ func TestUnschedulablePods(t *testing.T) {
 		Gang: snapshot.ObjectRef{
 			APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "other", UID: "uid-u",
 		},
-		Reason: plan.WaitingForQuota, Message: "quota exceeded",
+		Reason: plan.WaitingForQuota, Message: message.Plain("quota exceeded"),
 	}
-	buys := &plan.Status{Gang: train, Reason: plan.WaitingForNodes, Message: "0 of 2 nodes are usable"}
+	buys := &plan.Status{Gang: train, Reason: plan.WaitingForNodes, Message: message.Plain("0 of 2 nodes are usable")}
 	statuses := []*plan.Status{waits, buys}
 	testExternal(t, v1alpha1.ProviderUnschedulablePods, func(b *externalEnv) {
 		b.pod("c", ownedBy("other"))
@@ -102,15 +103,15 @@ func TestUnschedulablePods(t *testing.T) {
 
 		b.runCycle(statuses, plan.UpdateCapacityRequest{
 			Namespace: "default", Request: "x", State: plan.RequestFailed,
-			Reason: v1alpha1.ReasonProvisionTimeout, Message: "late",
+			Reason: v1alpha1.ReasonProvisionTimeout, Message: message.Plain("late"),
 		})
-		buys.Reason, buys.Message = plan.BackingOff, "nodes were bought for it and did not become usable in time"
+		buys.Reason, buys.Message = plan.BackingOff, message.Plain("nodes were bought for it and did not become usable in time")
 		b.runCycle([]*plan.Status{waits, buys})
 		check("purchase failed", map[string]string{
 			"a": "False BackingOff", "b": "False BackingOff", "c": "False WaitingForQuota",
 		})
 
-		buys.Reason, buys.Message = plan.Running, "2 of 3 pods are bound"
+		buys.Reason, buys.Message = plan.Running, message.Plain("2 of 3 pods are bound")
 		b.runCycle([]*plan.Status{waits, buys})
 		check("pods above the minimum of a running gang", map[string]string{
 			"a": "False Waiting", "b": "False Waiting", "c": "False WaitingForQuota",
@@ -155,7 +156,7 @@ func TestUnschedulableSinglePod(t *testing.T) {
 		owner := snapshot.ObjectRef{
 			APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "single", UID: "uid-single",
 		}
-		buys := &plan.Status{Gang: owner, Reason: plan.WaitingForNodes, Message: "its node is not usable yet"}
+		buys := &plan.Status{Gang: owner, Reason: plan.WaitingForNodes, Message: message.Plain("its node is not usable yet")}
 		p := plan.RequestedNodes{
 			Group: "external", Count: 1, Token: "token",
 			Pods: []plan.PlannedPod{{PodRef: plan.PodRef{Namespace: "default", Name: "single", UID: "uid-single"}}},
@@ -169,7 +170,7 @@ func TestUnschedulableSinglePod(t *testing.T) {
 		}
 		b.runCycle([]*plan.Status{buys}, plan.UpdateCapacityRequest{
 			Namespace: "default", Request: "x", State: plan.RequestReleased,
-			Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+			Reason: v1alpha1.ReasonNotNeeded, Message: message.Plain("fits on existing nodes"),
 		})
 		b.runCycle([]*plan.Status{buys})
 		if got := b.podConditions()["single"]; got != "False WaitingForNodes" {
@@ -180,7 +181,7 @@ func TestUnschedulableSinglePod(t *testing.T) {
 
 // Without a node group for unschedulable pods, capmgr only replaces the reason Unschedulable of its pods.
 func TestPodConditionsWithoutExternalAutoscaler(t *testing.T) {
-	waits := &plan.Status{Gang: train, Reason: plan.WaitingForQuota, Message: "quota exceeded"}
+	waits := &plan.Status{Gang: train, Reason: plan.WaitingForQuota, Message: message.Plain("quota exceeded")}
 	testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
 		b.pod("unschedulable", unschedulable)
 		b.pod("unowned", unschedulable, ownedBy("unknown"))
@@ -203,7 +204,7 @@ func TestUnschedulablePodsFirst(t *testing.T) {
 		Gang: snapshot.ObjectRef{
 			APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "default", Name: "other", UID: "uid-u",
 		},
-		Reason: plan.WaitingForQuota, Message: "quota exceeded",
+		Reason: plan.WaitingForQuota, Message: message.Plain("quota exceeded"),
 	}
 	testExternal(t, v1alpha1.ProviderUnschedulablePods, func(b *externalEnv) {
 		for k := range 300 {
@@ -251,7 +252,7 @@ func TestPodConditionAfterBind(t *testing.T) {
 	e.Kube = kube
 	waits := &plan.Status{
 		Gang:   snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "default", Name: "single", UID: "single"},
-		Reason: plan.WaitingForQuota, Message: "quota exceeded",
+		Reason: plan.WaitingForQuota, Message: message.Plain("quota exceeded"),
 	}
 	if err := e.Execute(t.Context(), &plan.Plan{Statuses: []*plan.Status{waits}}); err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ func (w *gangStatusWriter) setPodGroupConditions(ctx context.Context, o snapshot
 		Type:    v1alpha1.ConditionScheduled,
 		Status:  metav1.ConditionFalse,
 		Reason:  string(s.Reason),
-		Message: truncate(statusMessage(s)),
+		Message: truncate(s.Paragraph().String()),
 	}
 	initially := metav1.Condition{
 		Type:    schedulingv1beta1.PodGroupInitiallyScheduled,

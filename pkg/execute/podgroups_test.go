@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -35,7 +36,7 @@ func TestPodGroupConditions(t *testing.T) {
 		{plan.Running, "True", "Scheduled"},
 		{plan.WaitingForQuota, "False", "Scheduled"}, // it was evicted
 	} {
-		s.Reason, s.Message = step.reason, "because"
+		s.Reason, s.Message = step.reason, message.Plain("because")
 		if err := w.write(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -50,7 +51,7 @@ func (c *requestCreator) create(ctx context.Context, s plan.CreateCapacityReques
 	c.cache.AssumeRequest(r)
 	c.log.Info("Created CapacityRequest", "gang", s.Gang.String(), "request", r.Name, "attempt", s.Attempt,
 		"nodeGroups", r.Spec.GroupNames(), "nodes", r.Spec.TotalNodes(), "hourlyCost", r.Spec.HourlyCost)
-	c.event(s.Gang, "Normal", "ScaleUpRequested", "Requested "+s.Nodes())
+	c.event(s.Gang, "Normal", "ScaleUpRequested", message.Format("Requested %s (%s/h)", s.Nodes(), s.HourlyCost))
 	return nil
 }
 

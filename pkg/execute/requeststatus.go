@@ -59,18 +59,18 @@ func (w *requestStatusWriter) reportFailure(r *v1alpha1.CapacityRequest, s plan.
 
 // closingConditions are the conditions for a state that a plan decided on.
 func closingConditions(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) []metav1.Condition {
-	conditions := []metav1.Condition{condition(string(s.State), true, s.Reason, s.Message)}
+	conditions := []metav1.Condition{condition(string(s.State), true, s.Reason, s.Message.String())}
 	switch s.State {
 	case plan.RequestReady:
 	case plan.RequestFailed:
 		// The nodes stay in their group, for other pods or for scale-down.
 		conditions = append(conditions,
 			condition(v1alpha1.ConditionReleased, true, s.Reason, "The nodes are not reserved"),
-			condition(v1alpha1.ConditionReady, false, s.Reason, s.Message))
+			condition(v1alpha1.ConditionReady, false, s.Reason, s.Message.String()))
 	case plan.RequestReleased:
 		// The condition still says whether the nodes became ready, but gets the latest reason.
 		conditions = append(conditions,
-			condition(v1alpha1.ConditionReady, isTrue(r, v1alpha1.ConditionReady), s.Reason, s.Message))
+			condition(v1alpha1.ConditionReady, isTrue(r, v1alpha1.ConditionReady), s.Reason, s.Message.String()))
 	}
 	return conditions
 }

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -33,7 +34,7 @@ func TestOnePurchaseAtATime(t *testing.T) {
 	next := plan.RequestedNodes{Group: "g5-a", Count: 2, Token: "another"}
 	p := &plan.Plan{Steps: []plan.Step{
 		plan.UpdateCapacityRequest{
-			Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: "NodeLost", Message: "gone",
+			Namespace: "default", Request: "x", State: plan.RequestFailed, Reason: "NodeLost", Message: message.Plain("gone"),
 		},
 		plan.CreateCapacityRequest{
 			Gang: train, Queue: "team-a", Request: "y", Attempt: 2, Purchases: []plan.RequestedNodes{next},

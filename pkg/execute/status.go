@@ -16,6 +16,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/guard"
@@ -139,12 +140,13 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 			return fmt.Errorf("write scheduling status of %s: %w", o, err)
 		}
 	}
-	if s.Warning != "" && !strings.Contains(s.LastWritten, s.Warning) {
+	previous := s.Previous()
+	if !s.Warning.IsZero() && !s.Warning.Equal(previous.Warning) {
 		for _, o := range s.Objects() {
 			w.event(o, "Warning", "UnhealthyGPU", s.Warning)
 		}
 	}
-	if s.Reason == s.PreviousReason() {
+	if s.Reason == previous.Reason {
 		return nil
 	}
 	for _, o := range s.Objects() {
@@ -161,15 +163,10 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 		kind = "Normal"
 	}
 	for _, o := range s.Objects() {
-		w.event(o, kind, string(s.Reason), statusMessage(s))
+		w.event(o, kind, string(s.Reason), s.Paragraph())
 	}
 	w.reportFailedScheduling(s)
 	return nil
-}
-
-// statusMessage is a status without its reason, which conditions and events have in a field of its own.
-func statusMessage(s plan.Status) string {
-	return s.Sentence()[len(s.Reason)+len(": "):]
 }
 
 func (w *gangStatusWriter) setStatusAnnotations(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
@@ -198,8 +195,8 @@ func detailsValue(d *plan.Details) any {
 // conditionMessage is a status without what happens next, such as the place in the queue: that changes often, and a
 // condition is written only with a new reason.
 func conditionMessage(s plan.Status) string {
-	s.NextAction = ""
-	return statusMessage(s)
+	s.NextAction = message.Text{}
+	return s.Paragraph().String()
 }
 
 // setScheduledCondition sets ConditionScheduled on RayClusters and RayServices, for kubectl wait. The other
@@ -237,6 +234,6 @@ func (w *gangStatusWriter) reportFailedScheduling(s plan.Status) {
 			Name:       p.Name,
 			UID:        string(p.UID),
 		}
-		w.event(ref, corev1.EventTypeWarning, "FailedScheduling", s.Sentence())
+		w.event(ref, corev1.EventTypeWarning, "FailedScheduling", message.Plain(s.Sentence()))
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -55,10 +56,10 @@ func TestStatusOnRayCluster(t *testing.T) {
 			APIVersion: "ray.io/v1", Kind: "RayCluster", Namespace: "ml", Name: "train", UID: "u",
 		},
 		Queue:  "team-a",
-		Reason: plan.WaitingForQuota, Message: "needs 1 GPU", Details: &plan.Details{Request: "1 GPU"},
+		Reason: plan.WaitingForQuota, Message: message.Plain("needs 1 GPU"), Details: &plan.Details{Request: "1 GPU"},
 	}
 	for _, place := range []string{"Third in queue team-a", "Second in queue team-a"} {
-		s.NextAction = place
+		s.NextAction = message.Plain(place)
 		if err := w.write(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +79,7 @@ func TestStatusOnRayCluster(t *testing.T) {
 	if first != "Warning WaitingForQuota needs 1 GPU. Third in queue team-a." || len(events.Events) > 0 {
 		t.Errorf("got event %q and %d more", first, len(events.Events))
 	}
-	s.Reason, s.Message, s.NextAction, s.Details = plan.Running, "its pod is scheduled", "", nil
+	s.Reason, s.Message, s.NextAction, s.Details = plan.Running, message.Plain("its pod is scheduled"), message.Plain(""), nil
 	if err := w.write(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}

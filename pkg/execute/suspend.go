@@ -13,6 +13,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
@@ -52,7 +53,7 @@ func (s *suspender) suspend(ctx context.Context, step plan.Suspend) error {
 	if step.Mode == snapshot.SuspendedByPreemption {
 		kind, reason = "Warning", "Preempted"
 	}
-	s.event(step.Object, kind, reason, "Suspended: "+step.Reason)
+	s.event(step.Object, kind, reason, message.Format("Suspended: %s", step.Reason))
 	if step.Beneficiary.UID != "" {
 		s.cache.RecordPreemption(step.Beneficiary.GangID(), s.now())
 	}
@@ -86,7 +87,7 @@ func (s *suspender) resume(ctx context.Context, step plan.Resume) error {
 	}
 	s.cache.RecordResume(step.Gang.GangID(), s.now())
 	s.log.Info("Resumed workload", "gang", step.Gang.String(), "object", step.Object.String(), "reason", step.Reason)
-	s.event(step.Object, "Normal", "Resumed", "Resumed: "+step.Reason)
+	s.event(step.Object, "Normal", "Resumed", message.Format("Resumed: %s", step.Reason))
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -31,8 +32,8 @@ func suspendedAs(mode string) func(*rayv1.RayJob) {
 func TestSuspendRayJob(t *testing.T) {
 	object := snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayJob", Namespace: "ml", Name: "job", UID: "job-uid"}
 	suspended := func(j *rayv1.RayJob) { j.Spec.Suspend = true }
-	suspend := plan.Suspend{Object: object, Mode: snapshot.SuspendedByPreemption, Reason: "test"}
-	resume := plan.Resume{Object: object, Reason: "test"}
+	suspend := plan.Suspend{Object: object, Mode: snapshot.SuspendedByPreemption, Reason: message.Plain("test")}
+	resume := plan.Resume{Object: object, Reason: message.Plain("test")}
 	cases := map[string]struct {
 		job  *rayv1.RayJob
 		step plan.Step
@@ -120,7 +121,7 @@ func TestSuspendRayCluster(t *testing.T) {
 			if tc.change != nil {
 				tc.change(s)
 			}
-			if err := s.run(t, plan.Suspend{Gang: owner, Object: owner, Mode: tc.mode, Reason: "test"}); err != nil {
+			if err := s.run(t, plan.Suspend{Gang: owner, Object: owner, Mode: tc.mode, Reason: message.Plain("test")}); err != nil {
 				t.Fatal(err)
 			}
 			rc := s.cluster(t)
@@ -136,8 +137,8 @@ func TestSuspendRayService(t *testing.T) {
 	object := snapshot.ObjectRef{
 		APIVersion: "ray.io/v1", Kind: "RayService", Namespace: "ml", Name: "svc", UID: "svc-uid",
 	}
-	suspend := plan.Suspend{Gang: owner, Object: object, Mode: snapshot.SuspendedByPreemption, Reason: "test"}
-	resume := plan.Resume{Gang: owner, Object: object, Reason: "test"}
+	suspend := plan.Suspend{Gang: owner, Object: object, Mode: snapshot.SuspendedByPreemption, Reason: message.Plain("test")}
+	resume := plan.Resume{Gang: owner, Object: object, Reason: message.Plain("test")}
 	type state struct {
 		Service, Cluster bool // whether their fields say that the cluster is suspended
 		Deleted          bool // whether KubeRay deletes the cluster

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/util/clock"
@@ -72,7 +73,8 @@ func (t *terminator) terminate(ctx context.Context, group string, steps []plan.T
 		t.log.Info("Terminated instance", "node", s.Node,
 			"instance", s.Instance, "nodeGroup", group, "reason", s.Reason)
 		if s.Node != "" {
-			t.event(nodeRef(s.Node), "Normal", "ScaleDown", fmt.Sprintf("Terminated instance %s: %s", s.Instance, s.Reason))
+			t.event(nodeRef(s.Node), "Normal", "ScaleDown",
+				message.Format("Terminated instance %s: %s", s.Instance, s.Reason))
 		}
 	}
 	if len(terminated) > 0 {
@@ -117,7 +119,7 @@ func (t *terminator) drainAndTerminate(
 	}
 	defer func() {
 		for _, s := range steps {
-			if !slices.Contains(terminated, s) {
+			if !slices.ContainsFunc(terminated, func(done plan.TerminateNode) bool { return done.Instance == s.Instance }) {
 				t.cache.ForgetTerminating(s.Instance)
 			}
 		}
@@ -209,7 +211,7 @@ func (t *terminator) nodeInUse(ctx context.Context, node string) (string, error)
 	case err != nil:
 		return "", fmt.Errorf("get node %s: %w", node, err)
 	case state.ScaleDownDisabledBy(n) != "":
-		return state.ScaleDownDisabledBy(n), nil
+		return "annotation " + state.ScaleDownDisabledBy(n), nil
 	}
 	pods, err := t.kube.CoreV1().Pods("").List(ctx, metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("spec.nodeName", node).String(),

@@ -20,6 +20,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -45,7 +46,7 @@ func idleNodes(n int) (objects []runtime.Object, steps []plan.Step) {
 		name := fmt.Sprintf("node-%d", k)
 		objects = append(objects, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}})
 		steps = append(steps, plan.TerminateNode{
-			Group: "g5-a", Node: name, Instance: fmt.Sprintf("i-%d", k), Reason: "idle",
+			Group: "g5-a", Node: name, Instance: fmt.Sprintf("i-%d", k), Reason: message.Plain("idle"),
 		})
 	}
 	return objects, steps
@@ -57,7 +58,7 @@ func TestTerminateBatches(t *testing.T) {
 	var steps []plan.Step
 	for k := range 150 {
 		steps = append(steps, plan.TerminateNode{
-			Group: "g5-a", Instance: fmt.Sprintf("i-%d", k), Reason: "never registered",
+			Group: "g5-a", Instance: fmt.Sprintf("i-%d", k), Reason: message.Plain("never registered"),
 		})
 	}
 	for _, remaining := range [][]plan.Step{steps, steps[100:]} {

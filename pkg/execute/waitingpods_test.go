@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/tools/record"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -31,7 +32,7 @@ func TestWaitingPod(t *testing.T) {
 			kube, cache := fake.NewClientset(pod), state.New(config)
 			e := New(Config{Kube: kube, Cache: cache, Events: events, Now: time.Now})
 			cache.Pods().OnAdd(pod, true)
-			status := &plan.Status{Reason: plan.ExceedsLimit, Message: "too large",
+			status := &plan.Status{Reason: plan.ExceedsLimit, Message: message.Plain("too large"),
 				Gang: snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "ml", Name: "p", UID: "p"}}
 			p := &plan.Plan{Statuses: []*plan.Status{status}, Nominations: map[string]string{"p": "a"}}
 			if err := e.Execute(t.Context(), p); err != nil {

@@ -26,6 +26,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -318,7 +319,7 @@ func TestExternalNodes(t *testing.T) {
 		}
 		done := plan.UpdateCapacityRequest{
 			Namespace: "default", Request: "x", State: plan.RequestReleased,
-			Reason: v1alpha1.ReasonGangPlaced, Message: "the gang runs",
+			Reason: v1alpha1.ReasonGangPlaced, Message: message.Plain("the gang runs"),
 		}
 		b.runCycle(nil, done)
 		b.runCycle(nil)
@@ -341,7 +342,7 @@ func TestNodesUsedAtOnce(t *testing.T) {
 		b.node("n2", nil)
 		done := plan.UpdateCapacityRequest{
 			Namespace: "default", Request: "x", State: plan.RequestReleased,
-			Reason: v1alpha1.ReasonGangPlaced, Message: "the gang runs",
+			Reason: v1alpha1.ReasonGangPlaced, Message: message.Plain("the gang runs"),
 		}
 		b.runCycle(nil, done)
 		b.runCycle(nil, done)
@@ -482,7 +483,7 @@ func TestMixedPurchases(t *testing.T) {
 			b.runCycle(nil, b.purchaseSteps(own)...)
 			b.runCycle(nil, plan.UpdateCapacityRequest{
 				Namespace: "default", Request: "x", State: plan.RequestReleased,
-				Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+				Reason: v1alpha1.ReasonNotNeeded, Message: message.Plain("fits on existing nodes"),
 			})
 			b.check("released", []string{"Released NotNeeded"})
 			if len(b.cloud.terminated) > 0 {
@@ -507,13 +508,13 @@ func TestCloseExternalRequest(t *testing.T) {
 	}{
 		"provision timeout": {
 			plan.UpdateCapacityRequest{
-				State: plan.RequestFailed, Reason: v1alpha1.ReasonProvisionTimeout, Message: "late",
+				State: plan.RequestFailed, Reason: v1alpha1.ReasonProvisionTimeout, Message: message.Plain("late"),
 			},
 			[]string{"Failed ProvisionTimeout", "Released ProvisionTimeout"},
 		},
 		"not needed": {
 			plan.UpdateCapacityRequest{
-				State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+				State: plan.RequestReleased, Reason: v1alpha1.ReasonNotNeeded, Message: message.Plain("fits on existing nodes"),
 			}, []string{"Released NotNeeded"},
 		},
 	}
@@ -545,7 +546,7 @@ func TestClosedExternalRequest(t *testing.T) {
 		b.runCycle(nil, b.purchaseSteps()...)
 		b.runCycle(nil, plan.UpdateCapacityRequest{
 			Namespace: "default", Request: "x", State: plan.RequestReleased,
-			Reason: v1alpha1.ReasonNotNeeded, Message: "fits on existing nodes",
+			Reason: v1alpha1.ReasonNotNeeded, Message: message.Plain("fits on existing nodes"),
 		})
 		b.runCycle(nil, b.purchaseSteps()...)
 		if requested, withdrawn := b.autoscaler.count(); requested != 1 || withdrawn != 1 {
@@ -638,7 +639,7 @@ func TestExternalRequestTimeout(t *testing.T) {
 		b.runCycle(nil, b.purchaseSteps()...)
 		b.runCycle(nil, plan.UpdateCapacityRequest{
 			Namespace: "default", Request: "x", State: plan.RequestFailed,
-			Reason: v1alpha1.ReasonProvisionTimeout, Message: "late",
+			Reason: v1alpha1.ReasonProvisionTimeout, Message: message.Plain("late"),
 		})
 		b.check("failed", []string{"Failed ProvisionTimeout", "Released ProvisionTimeout"})
 	})

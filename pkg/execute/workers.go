@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/clock"
@@ -158,17 +159,17 @@ func (r *resizer) reportResize(s plan.ResizeWorkerGroup, removed []plan.RemovedW
 	if s.From == s.To {
 		return
 	}
-	message := fmt.Sprintf("Resized worker group %s from %d to %d: %s", s.Name, s.From, s.To, s.Reason)
+	text := message.Format("Resized worker group %s from %d to %d: %s", s.Name, s.From, s.To, s.Reason)
 	var names []string
 	for _, worker := range removed {
 		names = append(names, worker.Name)
 	}
 	if len(names) > 0 {
-		message += "; removed: " + strings.Join(names, ", ")
+		text = text.And("removed: %s", strings.Join(names, ", "))
 	}
 	r.log.Info("Resized worker group", "cluster", s.Cluster.String(), "group", s.Name,
 		"from", s.From, "to", s.To, "removed", names, "reason", s.Reason)
-	r.event(s.Cluster, "Normal", "WorkerGroupResized", message)
+	r.event(s.Cluster, "Normal", "WorkerGroupResized", text)
 }
 
 // readForResize reads the group and its pods, and checks everything that the step assumes.
@@ -307,6 +308,6 @@ func (r *resizer) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) err
 	r.log.Info("Changed maxReplicas of worker group",
 		"cluster", s.Cluster.String(), "group", s.Name, "from", s.From, "to", s.To, "reason", s.Reason)
 	r.event(s.Cluster, "Normal", "MaxReplicasChanged",
-		fmt.Sprintf("Changed maxReplicas of worker group %s from %d to %d: %s", s.Name, s.From, s.To, s.Reason))
+		message.Format("Changed maxReplicas of worker group %s from %d to %d: %s", s.Name, s.From, s.To, s.Reason))
 	return nil
 }

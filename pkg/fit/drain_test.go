@@ -113,7 +113,7 @@ func TestEvictionGuard(t *testing.T) {
 		want   fit.EvictionGuard
 	}{
 		"budget allows no eviction": {
-			pod: running(true), want: fit.EvictionGuard{Blocked: "PodDisruptionBudget b allows no eviction"},
+			pod: running(true), want: fit.EvictionGuard{Blocked: true, Budget: "b"},
 		},
 		"budget allows one eviction": {
 			pod: running(true), budget: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: 1},
@@ -125,7 +125,7 @@ func TestEvictionGuard(t *testing.T) {
 		},
 		"unready pod, too few healthy pods": {
 			pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 1, DesiredHealthy: 2},
-			want: fit.EvictionGuard{Blocked: "PodDisruptionBudget b allows no eviction"},
+			want: fit.EvictionGuard{Blocked: true, Budget: "b"},
 		},
 		"unready pod, policy AlwaysAllow": {
 			pod: running(false), budget: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 1, DesiredHealthy: 2},
@@ -133,7 +133,7 @@ func TestEvictionGuard(t *testing.T) {
 		},
 		"two budgets": {
 			pod: running(true), budget: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: 1}, second: true,
-			want: fit.EvictionGuard{Blocked: "more than one PodDisruptionBudget selects it"},
+			want: fit.EvictionGuard{Blocked: true},
 		},
 	}
 	for name, c := range cases {

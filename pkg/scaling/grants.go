@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -16,7 +17,7 @@ type Grant struct {
 	Evicted  []string      // UIDs of pods whose capacity is needed: their replicas are removed first, busy or not
 	Bound    []string      // UIDs of pods that are bound now, so that they no longer wait
 	Grace    time.Duration // how long what runs on Evicted may continue
-	Reason   string        // of the number
+	Reason   message.Text  // of the number
 }
 
 const (

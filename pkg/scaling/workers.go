@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -61,7 +62,7 @@ func (r *resize) deletionPending() bool {
 // scale sets the number of replicas and the workers to remove, or returns when it can.
 func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 	to, cause := r.target()
-	reason := ""
+	var reason message.Text
 	if cause == plan.Granted && r.grant != nil {
 		reason = r.grant.Reason
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -80,7 +81,7 @@ func (c rayCluster) with(change func(rayCluster)) rayCluster {
 func (c rayCluster) workerSteps(replicas int, evicted ...string) ([]plan.Step, time.Time) {
 	return scaling.WorkerSteps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
 		[]scaling.Grant{
-			{Gang: "g", Group: "w", Replicas: replicas, Evicted: evicted, Grace: scaling.PreemptGrace, Reason: "test"},
+			{Gang: "g", Group: "w", Replicas: replicas, Evicted: evicted, Grace: scaling.PreemptGrace, Reason: message.Plain("test")},
 		})
 }
 
@@ -348,7 +349,7 @@ func TestResizeStep(t *testing.T) {
 			From: 3, To: 2, DesiredReplicas: 5, Min: 1,
 			RemovedWorkers:  []plan.RemovedWorker{{PodRef: plan.PodRef{Namespace: "ml", Name: "c", UID: "uid-c"}}},
 			WorkersToDelete: []string{"other", "gone"}, CompletedDeletions: []string{"gone"},
-			Cause: plan.Granted, Reason: "test",
+			Cause: plan.Granted, Reason: message.Plain("test"),
 		},
 	}
 	if diff := cmp.Diff(want, steps); diff != "" {

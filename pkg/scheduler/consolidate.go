@@ -40,8 +40,8 @@ func (d *decision) consolidate() {
 			d.journal.Rollback(checkpoint)
 			continue
 		}
-		reason := explain.ToConsolidate(n, d.snapshot.NodeGroup(n.Group).Price)
 		for _, v := range victims {
+			reason := explain.ToConsolidate(v.Gang, n, d.snapshot.NodeGroup(n.Group).Price)
 			d.evictions = append(d.evictions, facts.Eviction{Victim: v, Relocates: true, Reason: reason})
 		}
 		return

@@ -143,7 +143,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 			if diff := cmp.Diff(test.want, c.shortSteps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
-			if got := c.status("g"); got.Reason != plan.Running || got.Message != test.message {
+			if got := c.status("g"); got.Reason != plan.Running || got.Message.String() != test.message {
 				t.Errorf("got %s: %s\nwant %s: %s", got.Reason, got.Message, plan.Running, test.message)
 			}
 		})

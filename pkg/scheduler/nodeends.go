@@ -25,7 +25,7 @@ func (d *decision) evictForCheckpoints() {
 				continue
 			}
 			if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
-				reason := explain.ToSaveWork(n)
+				reason := explain.ToSaveWork(g, n)
 				d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
 			}
 		}

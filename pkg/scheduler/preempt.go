@@ -165,7 +165,7 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 			d.evictions = append(d.evictions, facts.Eviction{
 				Victim:      victim,
 				Interrupted: true,
-				Reason:      explain.Interrupted(n),
+				Reason:      explain.Interrupted(g, n),
 			})
 		}
 	}
@@ -202,7 +202,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 				continue
 			}
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
-			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked != ""
+			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked
 			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
 				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, d.now.Add(scaling.PreemptGrace)
 				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{

@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
+	"github.com/capmgr/capmgr/test/framework/tenancy"
 )
 
 // TestDecisionIsSafe: the plan for a random cluster violates no rule.
@@ -25,6 +26,9 @@ func TestDecisionIsSafe(t *testing.T) {
 		p := scheduler.New(taintFitter{}).Decide(s)
 		for _, v := range violations(s, p) {
 			t.Error(v)
+		}
+		if err := tenancy.Check(s, p); err != nil {
+			t.Error(err)
 		}
 		if t.Failed() {
 			t.Logf("plan:\n%s", planText(p))
@@ -109,8 +113,8 @@ func TestDecisionBindsGangsThatFit(t *testing.T) {
 		p := scheduler.New(taintFitter{}).Decide(s)
 		for _, v := range p.Statuses {
 			if v.Reason == plan.WaitingForNodes || v.Reason == plan.WaitingForPreemption ||
-				strings.Contains(v.Message, "created") ||
-				strings.Contains(v.Message, "with pods that are terminating") {
+				strings.Contains(v.Message.String(), "created") ||
+				strings.Contains(v.Message.String(), "with pods that are terminating") {
 				return // capacity may be reserved for them
 			}
 		}

@@ -191,7 +191,7 @@ func TestPurchaseInSeveralZones(t *testing.T) {
 	g.SingleZone = true
 	v := c.status("train")
 	if v.Reason != plan.NoMatchingNodeGroup ||
-		!strings.Contains(v.Message, "its GPU pods must share a zone; node group one-a would fit, but is in zone a") {
+		!strings.Contains(v.Message.String(), "its GPU pods must share a zone; node group one-a would fit, but is in zone a") {
 		t.Errorf("got %s: %s. %s", v.Reason, v.Message, v.Advice)
 	}
 }
@@ -212,7 +212,7 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 	v := c.status("train")
 	want := "0 of 2 pods fit; 3 of at most 4 nodes were purchased for the cluster within an hour (job/ml/other: " +
 		"2, kept free: 1); 2 more nodes with 1 GPU each are needed"
-	if v.Reason != plan.ScalingLimitReached || v.Message != want || !v.ETA.Equal(noon.Add(10*time.Minute)) {
+	if v.Reason != plan.ScalingLimitReached || v.Message.String() != want || !v.ETA.Equal(noon.Add(10*time.Minute)) {
 		t.Errorf("got %s: %s (%s)", v.Reason, v.Message, v.ETA)
 	}
 	if got := c.decide().RequeueAt; !got.Equal(noon.Add(10 * time.Minute)) {
@@ -448,7 +448,7 @@ func TestNotAcceptedRequest(t *testing.T) {
 	c.CapacityRequests[0].NotAccepted = true
 	got := c.status("train")
 	if got.Reason != plan.WaitingForNodes ||
-		got.Message != "0 of 2 nodes are usable; no autoscaler has accepted the request for them" || got.Advice == "" {
+		got.Message.String() != "0 of 2 nodes are usable; no autoscaler has accepted the request for them" || got.Advice.String() == "" {
 		t.Errorf("got %s", got.Sentence())
 	}
 }

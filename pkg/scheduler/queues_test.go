@@ -70,7 +70,7 @@ func TestAllowedNamespaces(t *testing.T) {
 			c.addQueue("q", "top", unlimited, unlimited)
 			c.addNodes(2, 1)
 			test.setup(c)
-			if got := c.status("g"); got.Reason != test.reason || got.Message != test.message {
+			if got := c.status("g"); got.Reason != test.reason || got.Message.String() != test.message {
 				t.Errorf("got %s: %s\nwant %s: %s", got.Reason, got.Message, test.reason, test.message)
 			}
 		})

@@ -286,7 +286,7 @@ func (g *generator) start(gang *snapshot.Gang) {
 			p.Node, p.Started = n.Name, noon.Add(-time.Duration(g.int("expected runtime", 0, 30))*time.Minute)
 			p.Terminating = g.chance("terminating", 5)
 			if protected {
-				p.EvictionBlocked = "disruption budget b allows no eviction of it"
+				p.EvictionBlocked = true
 			}
 			n.Pods, n.IdleSince = append(n.Pods, p), time.Time{}
 			break
@@ -443,9 +443,9 @@ func randomGang(r *rand.Rand, s *snapshot.Snapshot, i int, queue string) *snapsh
 		g.ExpectedRuntime = time.Duration(1+r.IntN(90)) * time.Minute
 	}
 	perNode := r.IntN(4) == 0
-	running, evictionBlocked := r.IntN(2) == 0, ""
+	running, evictionBlocked := r.IntN(2) == 0, false
 	if r.IntN(4) == 0 {
-		evictionBlocked = "disruption budget b allows no eviction of it"
+		evictionBlocked = true
 	}
 	for k := range minimum + r.IntN(3) {
 		p := &snapshot.Pod{

@@ -245,12 +245,12 @@ func TestReservationStatus(t *testing.T) {
 	c.addGang("pair", "q", 100, 2, 2)
 	c.addGang("next", "q", 100, 2, 2)
 	if v := c.status("pair"); v.Reason != plan.NoNodeFits ||
-		v.NextAction != "Starts when gang/default/run ends, by its expected runtime, on 2 nodes reserved for it" ||
+		v.NextAction.String() != "Starts when gang/default/run ends, by its expected runtime, on 2 nodes reserved for it" ||
 		!v.ETA.Equal(noon.Add(time.Hour)) {
 		t.Errorf("unexpected status of the gang with a reservation: %+v", v)
 	}
 	v := c.status("next")
-	if !v.ETA.IsZero() || v.NextAction != "Second in queue q. Starts when enough other work ends" {
+	if !v.ETA.IsZero() || v.NextAction.String() != "Second in queue q. Starts when enough other work ends" {
 		t.Errorf("unexpected status of the gang without a reservation: %+v", v)
 	}
 }

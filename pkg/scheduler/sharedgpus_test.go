@@ -255,7 +255,7 @@ func TestSharedGPUStatus(t *testing.T) {
 		"full":   "no GPU has 0.5 of it free (1 node)",
 		"failed": "it got no GPU to share: the device plugin does not answer",
 	} {
-		if got := c.status(name).Message; got != want {
+		if got := c.status(name).Message; got.String() != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}

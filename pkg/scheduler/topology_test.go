@@ -217,7 +217,7 @@ func TestTopologyPurchase(t *testing.T) {
 			if !strings.HasPrefix(steps, test.launch) || (steps == "") != (test.launch == "") {
 				t.Errorf("got steps %q, want %q", steps, test.launch)
 			}
-			if s := c.status("new"); !strings.HasSuffix(s.Message, test.status) {
+			if s := c.status("new"); !strings.HasSuffix(s.Message.String(), test.status) {
 				t.Errorf("got %s: %q, want the end %q", s.Reason, s.Message, test.status)
 			}
 		})

@@ -25,7 +25,7 @@ func TestUnhealthyGPUInStatus(t *testing.T) {
 	}{{healthy, ""}, {&unhealthy, "one of its nodes, node-00, has an unhealthy GPU: GPU-0 (XID 79)"}, {healthy, ""}} {
 		next := *c.Snapshot
 		next.Nodes = []*snapshot.Node{tt.node}
-		if got := s.Decide(&next).Statuses[0]; got.Warning != tt.want || !strings.HasSuffix(got.Message, tt.want) {
+		if got := s.Decide(&next).Statuses[0]; got.Warning.String() != tt.want || !strings.HasSuffix(got.Message.String(), tt.want) {
 			t.Errorf("got %q, want it to end with %q", got.Message, tt.want)
 		}
 	}

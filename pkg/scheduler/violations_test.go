@@ -337,8 +337,8 @@ func (c *planChecker) evictions() {
 		for _, ref := range e.Pods {
 			if m := c.pod(c.s, ref.UID); m == nil || m.Node == "" || m.Terminating {
 				c.errorf("%s is evicted, but does not run", ref.Name)
-			} else if m.EvictionBlocked != "" {
-				c.errorf("%s is evicted, but %s", ref.Name, m.EvictionBlocked)
+			} else if m.EvictionBlocked {
+				c.errorf("%s is evicted, but a PodDisruptionBudget forbids that", ref.Name)
 			}
 		}
 		for _, g := range c.after.Gangs {
@@ -420,7 +420,7 @@ func (c *planChecker) statuses() {
 		c.errorf("%d gangs have %d statuses", len(c.s.Gangs), len(c.p.Statuses))
 	}
 	for _, v := range c.p.Statuses {
-		if v.Reason == "" || v.Message == "" || strings.Contains(v.Message, "%!") {
+		if v.Reason == "" || v.Message.String() == "" || strings.Contains(v.Message.String(), "%!") {
 			c.errorf("%s has an incomplete status: %+v", v.Gang, v)
 		}
 		for _, g := range c.after.Gangs {

@@ -1,11 +1,11 @@
 package scheduler
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -23,7 +23,7 @@ type workerGroup struct {
 type removal struct {
 	pods          []string // UIDs
 	beneficiaries []snapshot.ObjectRef
-	reason        string
+	reason        message.Text
 	urgent        bool // for a non-preemptible gang, which does not wait for the workers to finish
 }
 
@@ -199,7 +199,7 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 			result = d.try(item, result, d.useFree, d.evictingFinished(d.awaitBooting), d.buy)
 		}
 		if !result.Holds {
-			grant.Reason = fmt.Sprintf("%s: %s", result.Reason, d.explainer.Text(&result))
+			grant.Reason = message.Format("%s: %s", result.Reason, d.explainer.Text(&result))
 			if wanted := grp.Workers.AutoscalerWants(); wanted > grant.Replicas {
 				o.Capped = append(o.Capped, facts.Cap{
 					WorkerGroup: grp.Name,

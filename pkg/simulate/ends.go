@@ -23,7 +23,7 @@ func (f *Forecast) scheduleEnds() {
 			if running == nil || !running.ExpectedEnd.Equal(end) {
 				return nil // it was evicted
 			}
-			f.lastEnd = knownEnd{plan.EndOf(g), end, g.Ref().String()}
+			f.lastEnd = knownEnd{plan.EndOf(g), end}
 			return f.World.EndGang(running)
 		})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
@@ -45,9 +46,8 @@ type Start struct {
 
 // knownEnd is the end of a gang.
 type knownEnd struct {
-	text     string // as in "starts when job/ml/sweep ends, by its deadline"
-	at       time.Time
-	workload string
+	text message.Text // as in "starts when job/ml/sweep ends, by its deadline"
+	at   time.Time
 }
 
 // horizon is how far a forecast looks ahead.
@@ -175,19 +175,18 @@ func (f *Forecast) start(id snapshot.GangID) {
 	s.At = f.World.Now
 	switch {
 	case s.Status == nil:
-	case s.Status.Reason == plan.WaitingForNodes && s.after.text != "":
-		s.After = s.after.text + ", and new nodes are usable"
+	case s.Status.Reason == plan.WaitingForNodes && !s.after.text.IsZero():
+		s.After = message.Format("%s, and new nodes are usable", s.after.text)
 	case s.Status.Reason == plan.WaitingForNodes:
-		s.After = "its nodes are usable"
-	case s.Status.Reason == plan.WaitingForPreemption && s.after.text == "":
-		s.After = "the evicted pods have terminated"
+		s.After = message.Plain("its nodes are usable")
+	case s.Status.Reason == plan.WaitingForPreemption && s.after.text.IsZero():
+		s.After = message.Plain("the evicted pods have terminated")
 	case s.Status.Reason == plan.WaitingForPreemption:
 		s.After = s.after.text
 	default:
 		s.after = f.justEnded()
 		s.After = s.after.text
 	}
-	s.Awaited = s.after.workload
 }
 
 // endDelay is how long it takes at most until the pods of a gang that has ended are gone.

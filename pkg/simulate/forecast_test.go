@@ -12,6 +12,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -77,14 +78,14 @@ func TestForecast(t *testing.T) {
 	}
 	began := start.Add(4 * time.Second)
 	for name, want := range map[string]snapshot.StartEstimate{
-		"a": {At: began.Add(4 * time.Minute), After: "its nodes are usable"},
-		"b": {At: began.Add(34 * time.Minute), After: "job/ml/a ends, by its expected runtime"},
-		"c": {At: began.Add(44 * time.Minute), After: "job/ml/b ends, by its expected runtime"},
+		"a": {At: began.Add(4 * time.Minute), After: message.Plain("its nodes are usable")},
+		"b": {At: began.Add(34 * time.Minute), After: message.Plain("job/ml/a ends, by its expected runtime")},
+		"c": {At: began.Add(44 * time.Minute), After: message.Plain("job/ml/b ends, by its expected runtime")},
 		"d": {UnknownEnd: "job/ml/c"},
 	} {
 		s := got[name]
 		if s == nil || s.At.Sub(want.At).Abs() > time.Second ||
-			s.After != want.After || s.UnknownEnd != want.UnknownEnd {
+			!s.After.Equal(want.After) || s.UnknownEnd != want.UnknownEnd {
 			t.Errorf("job %s: got %+v, want %+v", name, s, want)
 		}
 	}

@@ -148,7 +148,7 @@ func (e *executor) terminate(s plan.TerminateNode) error {
 	}
 	n := store.Get[*corev1.Node](e.cluster.Objects, "", i.Node)
 	if n != nil && state.ScaleDownDisabledBy(n) != "" {
-		e.skip(s, "%s", state.ScaleDownDisabledBy(n))
+		e.skip(s, "annotation %s", state.ScaleDownDisabledBy(n))
 		return nil
 	}
 	g.RemoveInstance(i.ProviderID)

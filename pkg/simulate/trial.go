@@ -13,6 +13,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
@@ -209,7 +210,7 @@ func (t *observed) addWorkload(s *plan.Status) {
 		Message:  s.Message,
 		Advice:   s.Advice,
 	}
-	if !slices.Contains(t.out.Workloads, added) {
+	if !slices.ContainsFunc(t.out.Workloads, added.Equal) {
 		t.out.Workloads = append(t.out.Workloads, added)
 	}
 }
@@ -218,9 +219,9 @@ func (t *observed) stop(victim snapshot.ObjectRef, whole bool, beneficiaries ...
 	if !slices.ContainsFunc(beneficiaries, func(o snapshot.ObjectRef) bool { return t.gangs[o.GangID()] }) {
 		return
 	}
-	k := slices.IndexFunc(t.out.Stops, func(s trial.Stopped) bool { return s.Workload == victim.String() })
+	k := slices.IndexFunc(t.out.Stops, func(s trial.Stopped) bool { return s.Workload.String() == victim.String() })
 	if k < 0 {
-		t.out.Stops = append(t.out.Stops, trial.Stopped{Workload: victim.String(), Whole: whole})
+		t.out.Stops = append(t.out.Stops, trial.Stopped{Workload: victim.Mention(), Whole: whole})
 		return
 	}
 	t.out.Stops[k].Whole = t.out.Stops[k].Whole || whole
@@ -252,7 +253,7 @@ func (t *observed) finish() {
 	for _, id := range slices.Sorted(maps.Keys(t.gangs)) {
 		s := t.forecast.Starts[id]
 		if s.UnknownEnd != "" {
-			t.out.Start, t.out.After, t.out.UnknownEnd = time.Time{}, "", s.UnknownEnd
+			t.out.Start, t.out.After, t.out.UnknownEnd = time.Time{}, message.Text{}, snapshot.Mention(s.UnknownEnd)
 			return
 		}
 		if s.At.After(t.out.Start) {

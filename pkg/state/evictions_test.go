@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -114,7 +115,7 @@ func TestPreemptedFor(t *testing.T) {
 
 // A new leader reads from the status of a gang for whom it was stopped.
 func TestPreemptedForAfterRestart(t *testing.T) {
-	written := plan.Status{Reason: plan.NoNodeFits, PreemptedFor: "job/ml/urgent"}
+	written := plan.Status{Reason: plan.NoNodeFits, PreemptedFor: message.Plain("job/ml/urgent")}
 	for text, want := range map[string]string{
 		written.Text():                         "job/ml/urgent",
 		plan.Status{Reason: "Running"}.Text():  "",

@@ -144,7 +144,7 @@ func FuzzObjects(f *testing.F) {
 			t.Errorf("got %d statuses for %d gangs", len(p.Statuses), len(s.Gangs))
 		}
 		for _, status := range p.Statuses {
-			if status.Reason == "" || status.Message == "" {
+			if status.Reason == "" || status.Message.String() == "" {
 				t.Errorf("got a status without reason or message: %+v", status)
 			}
 		}

@@ -137,6 +137,7 @@ func (b *nodeBuilder) unusableReason(object *corev1.Node, n *snapshot.Node) stri
 		return "its instance will be terminated"
 	}
 	if taint := b.startupTaint(object, n.Group); taint != "" {
+		n.StartupTaint = taint
 		return "it still has the start-up taint " + taint
 	}
 	return b.gpuProblem(object, n)

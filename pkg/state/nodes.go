@@ -68,7 +68,7 @@ func ScaleDownDisabledBy(n *corev1.Node) string {
 	added := strings.Split(v1alpha1.Annotation(n.Annotations, v1alpha1.AddedAnnotationsAnnotation), ",")
 	for _, key := range []string{v1alpha1.DoNotDisruptAnnotation, v1alpha1.ScaleDownDisabledAnnotation} {
 		if n.Annotations[key] == "true" && !slices.Contains(added, key) {
-			return "annotation " + key
+			return key
 		}
 	}
 	return ""

@@ -94,7 +94,7 @@ func TestSchedulingGates(t *testing.T) {
 		t.Errorf("steps for a gang whose minimum has a gated pod: got %v, want none", p.Steps)
 	}
 	want := "missing: the worker; pods have scheduling gates: example.com/quota"
-	if s := p.Statuses[0]; s.Reason != plan.GangIncomplete || s.Message != want {
+	if s := p.Statuses[0]; s.Reason != plan.GangIncomplete || s.Message.String() != want {
 		t.Errorf("status: got %s: %s, want %s: %s", s.Reason, s.Message, plan.GangIncomplete, want)
 	}
 

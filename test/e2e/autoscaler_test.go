@@ -569,7 +569,7 @@ func (b *autoscalerEnv) signalTimesOut(t *testing.T) {
 			}
 			text := rc.Annotations[v1alpha1.StatusAnnotation]
 			v, err := plan.ParseStatus(text)
-			return v.Reason == plan.BackingOff && v.NextAction != "" && !v.ETA.IsZero(), text, err
+			return v.Reason == plan.BackingOff && v.NextAction.String() != "" && !v.ETA.IsZero(), text, err
 		})
 }
 

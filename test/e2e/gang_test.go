@@ -47,7 +47,7 @@ func TestPartialGang(t *testing.T) {
 		t.Errorf("%d instances were launched, want 2", len(l.instances))
 	}
 	v := s.waitForReason(t, "sold-out", "train", 10*time.Second, plan.CapacityUnavailable)
-	if v.NextAction == "" || v.ETA.IsZero() {
+	if v.NextAction.String() == "" || v.ETA.IsZero() {
 		t.Errorf("the status lacks the next action or its time: %+v", v)
 	}
 	if tokens := l.tokens(); len(tokens) != 1 {
@@ -128,7 +128,7 @@ func TestNodeWithoutGPUs(t *testing.T) {
 	})
 	// The back-off lasts at least 5 minutes.
 	v := s.waitForReason(t, "broken", "train", 30*time.Second, plan.NoNodeFits, plan.BackingOff)
-	if v.NextAction == "" {
+	if v.NextAction.String() == "" {
 		t.Errorf("the status lacks the next action: %+v", v)
 	}
 	s.waitForEmptyGroup(t, "broken", time.Minute)
@@ -162,7 +162,7 @@ func TestNodeNeverFits(t *testing.T) {
 	}
 	v := s.waitForReason(t, "mislabeled", "train", 20*time.Second, plan.BackingOff)
 	s.waitForScheduled(t, "mislabeled", "train", "False", plan.BackingOff)
-	if v.NextAction == "" || v.Advice == "" {
+	if v.NextAction.String() == "" || v.Advice.String() == "" {
 		t.Errorf("the status lacks the next action or the advice: %+v", v)
 	}
 	s.waitForEmptyGroup(t, "mislabeled", time.Minute)

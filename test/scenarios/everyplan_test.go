@@ -5,13 +5,14 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/test/framework/tenancy"
 )
 
 // planChecks are called with every plan of every scenario and variant, and with the snapshot that the plan was made
 // for. An error fails the scenario at the current event. Scenarios run in parallel, so a check must not keep state.
 //
 // These checks are for what a plan says. What must hold after its steps were applied is in test/framework/invariants.
-var planChecks = []func(*snapshot.Snapshot, *plan.Plan) error{}
+var planChecks = []func(*snapshot.Snapshot, *plan.Plan) error{tenancy.Check}
 
 // nextPlan makes a decision, and records and checks its plan. All events decide through this method.
 func (s *scenario) nextPlan() *plan.Plan {

@@ -151,7 +151,7 @@ func (s *scenario) formatOutcome(p *plan.Plan) string {
 func formatStatus(s *plan.Status) string {
 	// The time in the status of a running gang is when its next elastic worker starts.
 	expected := ", " + when(s.Reason == plan.Running, "more pods ") + "expected at "
-	return string(s.Reason) + when(s.PreemptedFor != "", ", preempted for "+s.PreemptedFor) + formatTime(expected, s.ETA)
+	return string(s.Reason) + when(s.PreemptedFor.String() != "", ", preempted for "+s.PreemptedFor.String()) + formatTime(expected, s.ETA)
 }
 
 func formatBuffer(b plan.BufferStatus) string {

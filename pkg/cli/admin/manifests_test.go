@@ -99,7 +99,7 @@ func TestFilesAsSaved(t *testing.T) {
 		{"plan -f values.yaml", "values.yaml: document 2: must be an object of Kubernetes"},
 		{"plan -f typo.yaml", `error: job/a: strict decoding error: unknown field "spec.paralelism"`},
 		{"plan -f million.yaml", "spec.parallelism: a workload may have at most 10000 pods"},
-		{"plan -f exponent.yaml", "It would not start"},
+		{"plan -f exponent.yaml", "It is not expected to start"},
 		{"simulate --trace million.csv", "Costs are not compared"},
 		{"simulate --trace unfinished.csv --page page.html", "Costs are not compared"},
 	} {

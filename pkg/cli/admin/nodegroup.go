@@ -172,7 +172,7 @@ func holder(s *snapshot.Snapshot, i snapshot.Instance) string {
 		return strings.Join(who, ", ")
 	}
 	if n.RemovalBlocked != "" {
-		return "protected by " + n.RemovalBlocked
+		return "protected by annotation " + n.RemovalBlocked
 	}
 	return "unused"
 }

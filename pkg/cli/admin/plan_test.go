@@ -132,7 +132,7 @@ It would start in about 54m, when job/default/sweep ends, by its expected runtim
 			new:      job("train", "research", "2", "1h"),
 			exitCode: 2,
 			want: `
-It would wait. When it starts is not known, because the end of job/default/sweep is not known.
+It would wait for job/default/sweep, which has no known end.
 
   Now       job/default/train: ScalingLimitReached: 0 of 2 pods fit; node group g5-xlarge has 4 of at most 4 nodes (job/default/sweep: 4); 2 more nodes with 1 GPU each are needed; job/default/sweep is not evicted: same priority.
             The limit is maxNodes of node group g5-xlarge in the configuration.

@@ -30,8 +30,8 @@ func TestPlanWithNodesToCome(t *testing.T) {
 		requests, want string
 	}{
 		"a Capacity Block begins": {block(10 * time.Hour), "", "It would start in about 3h"},
-		"the block is too short":  {block(90 * time.Minute), "", "It would not start"},
-		"no EFA":                  {func(*simulate.ClusterSnapshot) {}, efa, "It would not start"},
+		"the block is too short":  {block(90 * time.Minute), "", "It is not expected to start"},
+		"no EFA":                  {func(*simulate.ClusterSnapshot) {}, efa, "It is not expected to start"},
 		"EFA in the launch template": {func(s *simulate.ClusterSnapshot) {
 			s.NodeGroups[0].Template.Resources = map[string]string{"vpc.amazonaws.com/efa": "1"}
 		}, efa, "It would start in about 4m"},

@@ -17,8 +17,10 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 )
@@ -89,7 +91,7 @@ func (a *Advisor) withoutLimits(
 		return nil, nil
 	}
 	t = t.WithoutLimits
-	c := &overview.Change{Name: "Allow more purchased nodes", Start: t.Start, Hourly: snapshot.Dollars(t.HourlyCost)}
+	c := &overview.Change{Name: message.Plain("Allow more purchased nodes"), Start: t.Start, Hourly: snapshot.Dollars(t.HourlyCost)}
 	var nodes []string
 	for _, n := range t.Launches {
 		nodes = append(nodes, fmt.Sprintf("%d x %s", n.Count, n.NodeGroup))
@@ -101,8 +103,8 @@ func (a *Advisor) withoutLimits(
 // outcome is what a simulation found out about a gang.
 type outcome struct {
 	starts  map[snapshot.GangID]snapshot.StartEstimate
-	hourly  snapshot.Dollars // of the gang when it runs
-	evicted []overview.Text  // for the gang
+	hourly  snapshot.Dollars     // of the gang when it runs
+	evicted []snapshot.ObjectRef // for the gang
 }
 
 // simulate simulates a cluster until nothing more is known to happen, or ctx is done.
@@ -119,9 +121,8 @@ func (a *Advisor) simulate(
 	f.Applied = func(p *plan.Plan) {
 		for _, step := range p.Steps {
 			if e, is := step.(plan.Evict); is && e.Beneficiary.GangID() == id {
-				victim := overview.WorkloadText(e.Gang)
-				if !slices.ContainsFunc(out.evicted, func(t overview.Text) bool { return t[0] == victim[0] }) {
-					out.evicted = append(out.evicted, victim)
+				if !slices.Contains(out.evicted, e.Gang) {
+					out.evicted = append(out.evicted, e.Gang)
 				}
 			}
 		}
@@ -151,9 +152,9 @@ func delays(
 		switch {
 		case g.ID == id || was.IsZero():
 		case is.IsZero():
-			delayed = append(delayed, overview.Delay{Workload: overview.WorkloadText(g.Ref())})
+			delayed = append(delayed, overview.Delay{Workload: g.Ref()})
 		case is.Sub(was) >= minGain:
-			delayed = append(delayed, overview.Delay{Workload: overview.WorkloadText(g.Ref()), By: is.Sub(was)})
+			delayed = append(delayed, overview.Delay{Workload: g.Ref(), By: is.Sub(was)})
 		}
 	}
 	slices.SortStableFunc(delayed, func(a, b overview.Delay) int { return cmp.Compare(b.By, a.By) })
@@ -162,10 +163,11 @@ func delays(
 
 // candidate is a change to an object of the cluster.
 type candidate struct {
-	name, setting string
-	uid           string // of the object
-	change        func(runtime.Object)
-	needs         []overview.Permission
+	name    message.Text
+	setting string
+	uid     string // of the object
+	change  func(runtime.Object)
+	needs   []overview.Permission
 }
 
 // apply returns a snapshot with the change.
@@ -187,10 +189,13 @@ func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
 	if g == nil {
 		return nil
 	}
-	if queue, limit := overview.ExceededLimit(in, g); queue != nil {
+	isGPULimit := func(r whatif.QueueRaise) bool { return r.Resource == snapshot.GPU && !r.IsQuota }
+	raises := whatif.QueueRaises(in.Snapshot, in.Plan, g)
+	if k := slices.IndexFunc(raises, isGPULimit); k >= 0 {
+		queue, limit := in.Snapshot.Queue(raises[k].Queue), raises[k].To
 		all = append(all, candidate{
-			name:    fmt.Sprintf("Raise the limit of queue %s to %s", queue.Name, snapshot.FormatGPUs(limit)),
-			setting: overview.LimitCommand(queue.Name, "limit", limit),
+			name:    message.Format("Raise the limit of %s to %s", message.Queue(queue.Name), snapshot.FormatGPUs(limit)),
+			setting: overview.PatchCommand(raises[k]),
 			uid:     queue.UID,
 			needs:   []overview.Permission{overview.QueuePermission("patch", queue.Name)},
 			change: func(o runtime.Object) {
@@ -221,7 +226,7 @@ func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
 		for _, workers := range slices.Compact([]int{group.Min / 2, 1}) {
 			value := fmt.Sprintf("%s=%d", group.Name, workers)
 			all = append(all, candidate{
-				name:    fmt.Sprintf("Begin with %s, and grow to %d", plan.Count(workers, "worker"), group.Desired),
+				name:    message.Format("Begin with %s, and grow to %d", plan.Count(workers, "worker"), group.Desired),
 				needs:   []overview.Permission{patch},
 				setting: command(v1alpha1.MinReplicasAnnotation+"="+value, "annotate"),
 				uid:     owner.UID,
@@ -231,7 +236,7 @@ func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
 	}
 	if g.Priority < v1alpha1.PriorityBuildPreemptible {
 		all = append(all, candidate{
-			name: "Give it the priority class " + v1alpha1.PriorityClassBuildPreemptible,
+			name: message.Plain("Give it the priority class " + v1alpha1.PriorityClassBuildPreemptible),
 			setting: command(v1alpha1.RayPriorityClassLabel+"="+v1alpha1.PriorityClassBuildPreemptible,
 				"label", "--overwrite"),
 			uid:    owner.UID,
@@ -241,7 +246,7 @@ func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
 	}
 	for _, queue := range overview.OtherQueues(in, g) {
 		all = append(all, candidate{
-			name:    "Move it to queue " + queue,
+			name:    message.Format("Move it to %s", message.Queue(queue)),
 			setting: command(v1alpha1.QueueLabel+"="+queue, "label", "--overwrite"),
 			uid:     owner.UID,
 			needs:   []overview.Permission{patch, overview.QueuePermission(overview.UseVerb, queue)},

@@ -64,12 +64,12 @@ func TestAdvise(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, c := range changes {
+	for _, c := range overview.ChangesFor(in, overview.Administrator(), changes) {
 		start := "not known"
 		if !c.Start.IsZero() {
 			start = c.Start.Format("15:04")
 		}
-		got = append(got, fmt.Sprintf("%s: %s, %s/h. %s. %s", c.Name, start, c.Hourly, c.Others(), c.Setting))
+		got = append(got, fmt.Sprintf("%s: %s, %s/h. %s. %s", c.Name, start, c.Hourly, c.Others, c.Setting))
 	}
 	want := []string{
 		": not known, $0.00/h. No other workload waits longer. ",

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -15,8 +16,8 @@ import (
 
 // waitForCloud is for gangs for which the cloud refuses to launch nodes.
 func (f *finder) waitForCloud(w waiter) {
-	g := f.refusedGroup(w)
-	if g == nil {
+	g := f.Snapshot.NodeGroup(w.status.Obstacle.RefusedNodeGroup)
+	if g == nil || !scaling.BackoffOf(g, f.Snapshot.Now).Active() {
 		f.waitForMessage(w)
 		return
 	}
@@ -30,41 +31,25 @@ func (f *finder) waitForCloud(w waiter) {
 	case snapshot.QuotaExceeded:
 		id, problem = "refused/"+b.Cause+"/"+familyOf(g)+"/"+g.CapacityType, f.noQuota
 	}
-	f.wait(id, w, func(all []waiter) Problem {
+	f.wait(id, w, func(all []waiter) finding {
 		p := problem(g, all)
-		p.Since, p.Action = b.First, Text{plain("Tries again at " + Clock(b.Until, f.Snapshot.Now))}
+		p.Since, p.Action = b.First, message.Format("Tries again at %s", Clock(b.Until, f.Snapshot.Now))
 		return p
 	})
 }
 
-// refusedGroup returns the first node group of a gang's queue that is large enough and that the cloud has refused.
-func (f *finder) refusedGroup(w waiter) (first *snapshot.NodeGroup) {
-	names, _ := f.nodeGroupsOf(w.Queue)
-	largest := largestPod(w.Gang)
-	for _, g := range f.Snapshot.NodeGroups {
-		if !scaling.BackoffOf(g, f.Snapshot.Now).Active() || len(names) > 0 && !slices.Contains(names, g.Name) ||
-			g.Template != nil && g.Template.Allocatable.MilliGPU < largest.MilliGPU {
-			continue
-		}
-		if first == nil || slices.Index(names, g.Name) < slices.Index(names, first.Name) {
-			first = g
-		}
-	}
-	return first
-}
-
-// nodeGroupsOf returns the node groups that are configured for a queue, nil for all, and the setting of the
-// configuration that has them, which may name a queue.
-func (f *finder) nodeGroupsOf(queue string) (names []string, setting Part) {
-	for q := range withAncestors(f.Snapshot, queue) {
+// nodeGroupsOf returns the node groups that the configuration allows a queue, or nil if it allows all. It also returns
+// the queue whose entry lists them, which is empty for the defaults.
+func (f *finder) nodeGroupsOf(queue string) (names []string, configuredFor string) {
+	for q := range f.Snapshot.Ancestry(queue) {
 		if limits, ok := f.Snapshot.PurchaseLimits[q.Name]; ok {
-			return limits.NodeGroups, onQueue(q.Name, "queues: {"+q.Name+": {scaling: {nodeGroups: [%s]}}}")
+			return limits.NodeGroups, q.Name
 		}
 	}
 	if d := f.Snapshot.DefaultPurchaseLimits; d != nil {
-		return d.NodeGroups, plain("defaults: {scaling: {nodeGroups: [%s]}}")
+		return d.NodeGroups, ""
 	}
-	return nil, Part{}
+	return nil, ""
 }
 
 // nodesFor returns how many nodes of a group have the GPUs that some gangs need.
@@ -76,7 +61,7 @@ func nodesFor(all []waiter, g *snapshot.NodeGroup) int {
 	return int((needed + perNode - 1) / perNode)
 }
 
-func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) Problem {
+func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) finding {
 	where := "The cloud"
 	if g.Zone != "" {
 		where = g.Zone
@@ -85,14 +70,14 @@ func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) Problem {
 	if g.CapacityType == "spot" {
 		instances += " spot"
 	}
-	p := Problem{Class: KeepsWaiting, Cause: Text{plain(where + " has no capacity for " + instances + " instances")}}
+	p := finding{Class: KeepsWaiting, Cause: message.Format("%s has no capacity for %s instances", where, instances)}
 	p.Help, p.Command = f.otherGroup(g, all)
 	return p
 }
 
 // otherGroup proposes a node group with GPUs that the cloud has not refused.
-func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (help, command Text) {
-	allowed, setting := f.nodeGroupsOf(all[0].Queue)
+func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.Text, suggestion) {
+	allowed, queue := f.nodeGroupsOf(all[0].Queue)
 	for _, g := range f.Snapshot.NodeGroups {
 		if g.Template == nil || refused.Template == nil ||
 			g.Template.Allocatable.MilliGPU < refused.Template.Allocatable.MilliGPU ||
@@ -105,18 +90,20 @@ func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (help, co
 			where += ", in " + g.Zone
 		}
 		if len(allowed) > 0 && !slices.Contains(allowed, g.Name) {
-			setting.Text = fmt.Sprintf(setting.Text, strings.Join(append(slices.Clone(allowed), g.Name), ", "))
-			return Text{forOperators("Let the queue use " + where)}, Text{setting.needing(ListNodes)}
+			groups := strings.Join(append(slices.Clone(allowed), g.Name), ", ")
+			setting := suggestToOperators("defaults: {scaling: {nodeGroups: [" + groups + "]}}")
+			if queue != "" {
+				setting = suggest("queues: {"+queue+": {scaling: {nodeGroups: ["+groups+"]}}}", queueObject(queue), ListNodes)
+			}
+			return forOperators("Let the queue use %s", where), setting
 		}
 		if nodes > g.Max {
-			return Text{forOperators("Allow " + plan.Count(nodes-g.Max, "more node") + " of " + where)},
-				Text{
-					forOperators(fmt.Sprintf("nodeGroups: [{name: %s, maxNodes: %d}]   # now %d",
-						g.Name, nodes, g.Max)),
-				}
+			return forOperators("Allow %s of %s", plan.Count(nodes-g.Max, "more node"), where),
+				suggestToOperators(fmt.Sprintf("nodeGroups: [{name: %s, maxNodes: %d}]   # now %d",
+					g.Name, nodes, g.Max))
 		}
 	}
-	return Text{plain("Configure a node group in another zone")}, f.initCommand()
+	return message.Plain("Configure a node group in another zone"), f.initCommand()
 }
 
 // ec2Quotas has the codes of the quotas on vCPUs by capacity type and the first letter of the instance type. Source:
@@ -128,15 +115,15 @@ var ec2Quotas = map[string]string{
 	"spot/p":      "L-7212CCBC",
 }
 
-func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) Problem {
+func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) finding {
 	family, kind := strings.ToUpper(familyOf(g)), "on-demand"
 	if g.CapacityType == "spot" {
 		kind = "spot"
 	}
-	p := Problem{
+	p := finding{
 		Class:   KeepsWaiting,
-		Cause:   Text{plain(fmt.Sprintf("The account's quota for %s %s instances is used up", kind, family))},
-		Help:    Text{plain("Have the quota raised")},
+		Cause:   message.Format("The account's quota for %s %s instances is used up", kind, family),
+		Help:    message.Plain("Have the quota raised"),
 		Command: explainCommand(all[0].Gang),
 	}
 	code := ec2Quotas[kind+"/"+familyOf(g)]
@@ -149,11 +136,9 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) Problem {
 			cpus += len(other.Instances) * cpusOf(other)
 		}
 	}
-	p.Help = Text{plain("Have the quota raised"), forOperators(fmt.Sprintf(" to %d vCPUs", cpus))}
-	p.Command = Text{
-		forOperators(fmt.Sprintf("aws service-quotas request-service-quota-increase --service-code ec2 --quota-code "+
-			"%s --desired-value %d", code, cpus)),
-	}
+	p.Help = message.Format("Have the quota raised%s", forOperators(" to %d vCPUs", cpus))
+	p.Command = suggestToOperators(fmt.Sprintf("aws service-quotas request-service-quota-increase --service-code ec2 --quota-code "+
+		"%s --desired-value %d", code, cpus))
 	return p
 }
 
@@ -168,27 +153,27 @@ func familyOf(g *snapshot.NodeGroup) string {
 // cpusOf returns the vCPUs of a node. The kubelet reserves less than one.
 func cpusOf(g *snapshot.NodeGroup) int { return int((g.Template.Allocatable.MilliCPU + 999) / 1000) }
 
-func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) Problem {
+func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
 	b := scaling.BackoffOf(g, f.Snapshot.Now)
 	list := Permission{Verb: "list", Group: "capmgr.io", Resource: "capacityrequests", Namespace: all[0].Namespace}
-	p := Problem{
+	p := finding{
 		Class:   KeepsWaiting,
-		Cause:   Text{plain("No nodes of " + g.Name + " can be launched: " + explain.Backoff(g, b))},
-		Help:    Text{plain("Fix the permission or launch template that the CapacityRequest names")},
+		Cause:   message.Format("No nodes of %s can be launched: %s", g.Name, explain.Backoff(g, b)),
+		Help:    message.Plain("Fix the permission or launch template that the CapacityRequest names"),
 		Command: kubectl(list, "describe", "capacityrequests"),
 	}
 	switch b.Cause {
 	case snapshot.Throttled, scaling.SpotInterrupted:
-		p.Class, p.Help, p.Command = ResolvesItself, nil, nil
+		p.Class, p.Help, p.Command = ResolvesItself, message.Text{}, nil
 	case snapshot.NodeGroupFull:
-		p.Help = Text{plain("Raise what the CapacityRequest names as used up")}
+		p.Help = message.Plain("Raise what the CapacityRequest names as used up")
 	}
 	return p
 }
 
 // fitsNowhere is for gangs with pods that would not even fit an empty node.
 func (f *finder) fitsNowhere(w waiter) {
-	f.wait("fit/"+w.Queue+"/"+w.PodSetHash+"/"+w.status.Message, w, func(all []waiter) Problem {
+	f.wait("fit/"+w.Queue+"/"+w.PodSetHash+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		first := all[0]
 		where := "node"
 		if first.status.Reason == plan.NoMatchingNodeGroup {
@@ -197,16 +182,16 @@ func (f *finder) fitsNowhere(w waiter) {
 		if first.status.Reason == plan.TopologyPlacementFailed {
 			where = "domain of its required topology level"
 		}
-		p := Problem{
+		p := finding{
 			Class:   KeepsWaiting,
-			Cause:   Text{workload(first.Ref()), plain(" fits no " + where)},
+			Cause:   message.Format("%s fits no %s", workload(first.Ref()), where),
 			Help:    statusText(first.status, first.status.Advice),
 			Effect:  statusText(first.status, first.status.Message),
 			Command: explainCommand(first.Gang),
 		}
-		if setting := f.fittingRequest(first.Gang); setting != "" {
-			p.Help = Text{plain("Request what the largest node offers")}
-			p.Command = Text{private(first.Namespace, setting)}
+		if setting := f.fittingRequest(first.Gang); setting != nil {
+			p.Help = message.Plain("Request what the largest node offers")
+			p.Command = setting
 		}
 		return p
 	})
@@ -222,9 +207,9 @@ func largestPod(g *snapshot.Gang) (largest snapshot.Resources) {
 	return largest
 }
 
-// fittingRequest returns the setting that makes the largest pod of a gang fit a node; "" if its size is not the
+// fittingRequest returns the setting that makes the largest pod of a gang fit a node, or nil if its size is not the
 // obstacle.
-func (f *finder) fittingRequest(g *snapshot.Gang) string {
+func (f *finder) fittingRequest(g *snapshot.Gang) suggestion {
 	request := largestPod(g)
 	var best *snapshot.Resources // what the node offers that lacks the fewest resources
 	fewest := int(snapshot.NumDimensions) + 1
@@ -248,7 +233,7 @@ func (f *finder) fittingRequest(g *snapshot.Gang) string {
 		consider(n.Allocatable)
 	}
 	if best == nil || fewest == 0 {
-		return ""
+		return nil
 	}
 	var fields, now []string
 	if request.MilliGPU > best.MilliGPU {
@@ -263,5 +248,6 @@ func (f *finder) fittingRequest(g *snapshot.Gang) string {
 		fields = append(fields, fmt.Sprintf("memory: %dMi", best.Memory>>20))
 		now = append(now, fmt.Sprintf("%dMi", request.Memory>>20))
 	}
-	return "requests: {" + strings.Join(fields, ", ") + "}   # now " + strings.Join(now, ", ")
+	setting := "requests: {" + strings.Join(fields, ", ") + "}   # now " + strings.Join(now, ", ")
+	return suggest(setting, message.Object{Namespace: g.Namespace}, Permission{})
 }

@@ -2,88 +2,92 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
 
 // Change is a change that starts a waiting workload sooner in a simulation.
 type Change struct {
-	Name    string           `json:"name"`               // as in "Begin with 2 of 4 workers"; "" for no change
-	Setting string           `json:"setting"`            // the command that makes it
-	Start   time.Time        `json:"start,omitzero"`     // zero: not known
-	Hourly  snapshot.Dollars `json:"hourlyMicroDollars"` // when it runs
-	Delayed []Delay          `json:"delayed,omitempty"`  // others that start later then, the longest delay first
-	Evicted []Text           `json:"evicted,omitempty"`  // other workloads that lose pods to it
+	// Name says what to change, as in "Begin with 2 of 4 workers". It is empty for the forecast without a change.
+	Name message.Text `json:"name"`
+	// Setting is the command that makes the change, and Needs has the permissions for it.
+	Setting string       `json:"setting"`
+	Needs   []Permission `json:"-"`
 
-	Launched string `json:"launched,omitempty"` // nodes that are launched for it, as in "2 x g5-12xlarge"
+	// Start is when the workload would start, or zero if that is not known.
+	Start time.Time `json:"start,omitzero"`
+	// Hourly is what the workload would cost while it runs.
+	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
 
-	Needs []Permission `json:"-"` // for the command
+	// Launched lists the nodes that would be launched, as in "2 x g5-12xlarge".
+	Launched string `json:"launched,omitempty"`
+	// Evicted has the workloads that would lose pods.
+	Evicted []snapshot.ObjectRef `json:"evicted,omitempty"`
+	// Delayed has the workloads that would start later, the longest delay first.
+	Delayed []Delay `json:"delayed,omitempty"`
+
+	// Others says the last three in words. ChangesFor sets it.
+	Others message.Spans `json:"-"`
 }
 
 // Delay is how much later a workload starts.
 type Delay struct {
-	Workload Text          `json:"workload"`
-	By       time.Duration `json:"byNanoseconds"` // 0: its start is not known any more
+	Workload snapshot.ObjectRef `json:"workload"`
+	By       time.Duration      `json:"byNanoseconds"` // 0 if its start is no longer known
 }
 
-// Others says what the change does to other workloads.
-func (c *Change) Others() (out Text) {
-	if len(c.Evicted) > 0 {
-		out = append(append(out, join(c.Evicted[:min(len(c.Evicted), maxNames)])...),
-			plain(" "+verb(len(c.Evicted), "is", "are")+" evicted"))
-		if more := len(c.Evicted) - maxNames; more > 0 {
-			out = append(out, plain(fmt.Sprintf(", and %d more", more)))
+// others says what the change does to other workloads.
+func (c *Change) others() message.Text {
+	var evicted, launched, delayed message.Text
+	if n := len(c.Evicted); n > 0 {
+		var names []message.Text
+		for _, o := range c.Evicted[:min(n, maxNames)] {
+			names = append(names, workload(o))
+		}
+		evicted = message.Format("%s %s evicted", message.List(names...), verb(n, "is", "are"))
+		if n > maxNames {
+			evicted = message.Format("%s, and %d more", evicted, n-maxNames)
+		}
+		if n > 1 {
+			evicted = evicted.Or(message.Format("%d workloads are evicted", n))
 		}
 	}
 	if c.Launched != "" {
-		out = sentences(out, Text{plain("Launches " + c.Launched)})
+		launched = message.Plain("Launches " + c.Launched)
 	}
 	switch {
-	case len(c.Delayed) == 0 && len(out) == 0:
-		return Text{plain("No other workload waits longer")}
-	case len(c.Delayed) == 0:
-		return out
-	}
-	first := c.Delayed[0]
-	var delay Text
-	switch {
+	case len(c.Delayed) == 0 && evicted.IsZero() && launched.IsZero():
+		return message.Plain("No other workload waits longer")
 	case len(c.Delayed) > 1:
-		delay = Text{plain(plan.Count(len(c.Delayed), "workload") + " start later, by up to " + Duration(first.By))}
-	case first.By == 0:
-		delay = append(slices.Clone(first.Workload), plain(" starts later"))
-	default:
-		delay = append(slices.Clone(first.Workload), plain(" starts "+Duration(first.By)+" later"))
+		delayed = message.Format("%d workloads start later, by up to %s", len(c.Delayed), Duration(c.Delayed[0].By))
+	case len(c.Delayed) == 1 && c.Delayed[0].By == 0:
+		delayed = message.Format("%s starts later", workload(c.Delayed[0].Workload))
+	case len(c.Delayed) == 1:
+		delayed = message.Format("%s starts %s later", workload(c.Delayed[0].Workload), Duration(c.Delayed[0].By))
 	}
-	return sentences(out, delay)
+	return message.Sentences(evicted.Capitalized(), launched, delayed.Capitalized())
 }
 
 // ChangesFor returns changes as a viewer may see them: without those that name a hidden queue, and without the
 // commands that they may not run.
-func ChangesFor(in Input, viewer Viewer, changes []Change) []Change {
+func ChangesFor(in Input, viewer Viewer, changes []Change) (out []Change) {
 	v := viewer.of(in)
-	out := slices.DeleteFunc(slices.Clone(changes), func(c Change) bool { return v.reader.Hide(c.Name) != c.Name })
-	for k := range out {
-		if !canBePasted(out[k].Setting) ||
-			slices.ContainsFunc(out[k].Needs, func(p Permission) bool { return !v.may(p) }) {
-			out[k].Setting = ""
+	for _, c := range changes {
+		if c.Name.Names(func(o message.Object) bool { return !v.reader.Sees(o) }) {
+			continue
 		}
-		out[k].Evicted, out[k].Delayed = slices.Clone(out[k].Evicted), slices.Clone(out[k].Delayed)
-		for j := range out[k].Evicted {
-			out[k].Evicted[j] = v.hide(out[k].Evicted[j])
+		if !canBePasted(c.Setting) || slices.ContainsFunc(c.Needs, func(p Permission) bool { return !v.may(p) }) {
+			c.Setting = ""
 		}
-		for j := range out[k].Delayed {
-			out[k].Delayed[j].Workload = v.hide(out[k].Delayed[j].Workload)
-		}
+		c.Others, c.Evicted, c.Delayed = v.render(c.others()), nil, nil
+		out = append(out, c)
 	}
 	return out
 }
-
-// WorkloadText is a text that names a workload.
-func WorkloadText(o snapshot.ObjectRef) Text { return Text{workload(o)} }
 
 // HourlyOf returns the price of what a gang uses of its nodes.
 func HourlyOf(s *snapshot.Snapshot, id snapshot.GangID) (hourly snapshot.Dollars) {
@@ -95,19 +99,6 @@ func HourlyOf(s *snapshot.Snapshot, id snapshot.GangID) (hourly snapshot.Dollars
 	return hourly
 }
 
-// LimitCommand returns the command that sets the limit or quota of a queue, in thousandths of a GPU.
-func LimitCommand(queue, field string, milli int64) string {
-	return patchQueue(queue, fmt.Sprintf(`"gpu":{%q:%s}`, field, snapshot.FormatMilli(milli)))
-}
-
-// ExceededLimit returns the queue whose limit a gang would exceed, and the limit that would let it start, in
-// thousandths of a GPU; nil if there is none.
-func ExceededLimit(in Input, g *snapshot.Gang) (queue *snapshot.Queue, limit int64) {
-	w := waiter{Gang: g}
-	queue, used, _ := in.exceededQueue(w, false)
-	return queue, used + w.gpus()
-}
-
 // OtherQueues returns the leaf queues that a gang may use instead of its own, and that have room for it: at most two,
 // the one with the most unused fair share first.
 func OtherQueues(in Input, g *snapshot.Gang) (names []string) {
@@ -117,7 +108,7 @@ func OtherQueues(in Input, g *snapshot.Gang) (names []string) {
 		parents[q.Parent] = true
 	}
 	unused := func(name string) int64 {
-		if status := queueStatus(in.Plan, name); status != nil {
+		if status := in.Plan.Queue(name); status != nil {
 			return status.FairShare.MilliGPU - status.Allocated.MilliGPU
 		}
 		return 0
@@ -125,9 +116,8 @@ func OtherQueues(in Input, g *snapshot.Gang) (names []string) {
 	for _, q := range in.Snapshot.Queues {
 		other := *g
 		other.Queue = q.Name
-		exceeded, _ := ExceededLimit(in, &other)
-		if q.Name != g.Queue && !parents[q.Name] && q.Invalid == "" && exceeded == nil &&
-			unused(q.Name) > 0 && mayUse(in.Snapshot, g.Namespace, q.Name) {
+		if q.Name != g.Queue && !parents[q.Name] && q.Invalid == "" && unused(q.Name) > 0 &&
+			mayUse(in.Snapshot, g.Namespace, q.Name) && len(whatif.QueueRaises(in.Snapshot, in.Plan, &other)) == 0 {
 			names = append(names, q.Name)
 		}
 	}
@@ -137,7 +127,7 @@ func OtherQueues(in Input, g *snapshot.Gang) (names []string) {
 
 // mayUse reports whether a queue and its ancestors allow a namespace.
 func mayUse(s *snapshot.Snapshot, namespace, queue string) bool {
-	for q := range withAncestors(s, queue) {
+	for q := range s.Ancestry(queue) {
 		if q.Namespaces != nil && !slices.Contains(q.Namespaces, namespace) {
 			return false
 		}

@@ -2,25 +2,13 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
-
-// Act is something that capmgr did.
-type Act struct {
-	Time   time.Time        `json:"time"`
-	Text   Text             `json:"text"`
-	Hourly snapshot.Dollars `json:"hourlyMicroDollars,omitempty"` // by which the cost changed
-
-	key        string // equal for a step that is planned again, because it was not finished
-	terminated int    // nodes
-}
 
 // Sample is what a queue and its descendants used at a time.
 type Sample struct {
@@ -31,7 +19,7 @@ type Sample struct {
 
 // The size of a History is bounded.
 const (
-	maxHistory     = 1000            // acts
+	maxHistory     = 1000            // records
 	sampleInterval = 5 * time.Minute // of queues
 	samplePeriod   = 24 * time.Hour  // that samples are kept
 )
@@ -41,7 +29,7 @@ const (
 // has ended.
 type History struct {
 	started      time.Time            // of the first cycle
-	acts         []Act                // the oldest first
+	records      []record             // the oldest first
 	seen         map[string]time.Time // when problems were first seen, by ID
 	healthySince time.Time            // zero: a user has to act
 	samples      map[string][]Sample  // by queue, the oldest first
@@ -56,9 +44,9 @@ func (h *History) Add(in Input) {
 		h.restore(in)
 	}
 	for _, step := range in.Plan.Steps {
-		if act := actOf(in.Snapshot, step); act.Text != nil {
-			act.Time = now
-			h.addAct(act)
+		if r := recordOf(in.Snapshot, step); !r.text.IsZero() {
+			r.time = now
+			h.add(r)
 		}
 	}
 	h.observeProblems(in)
@@ -74,15 +62,15 @@ func (h *History) Clone() *History {
 	return &out
 }
 
-func (h *History) addAct(act Act) {
-	const again = 100 // acts among which a repeated one is looked for
-	recent := h.acts[max(0, len(h.acts)-again):]
-	if slices.ContainsFunc(recent, func(a Act) bool { return a.key == act.key }) {
+func (h *History) add(r record) {
+	const again = 100 // records among which a repeated one is looked for
+	recent := h.records[max(0, len(h.records)-again):]
+	if slices.ContainsFunc(recent, func(a record) bool { return a.key == r.key }) {
 		return
 	}
-	h.acts = append(h.acts, act)
-	if len(h.acts) > 2*maxHistory {
-		h.acts = slices.Clone(h.acts[maxHistory:])
+	h.records = append(h.records, r)
+	if len(h.records) > 2*maxHistory {
+		h.records = slices.Clone(h.records[maxHistory:])
 	}
 }
 
@@ -111,125 +99,28 @@ func (h *History) firstSeen(id string, now time.Time) time.Time {
 	return now
 }
 
-// latest returns the last acts, the latest first.
-func (h *History) latest(n int) []Act {
-	out := slices.Clone(h.acts[max(0, len(h.acts)-n):])
+// latest returns the last records, the latest first.
+func (h *History) latest(n int) []record {
+	out := slices.Clone(h.records[max(0, len(h.records)-n):])
 	slices.Reverse(out)
 	return out
 }
 
 // Activity returns what capmgr did, the latest first, as far as the manager remembers it.
-func Activity(in Input, v Viewer) []Act {
-	return v.of(in).acts(in.History.latest(maxHistory), maxHistory)
+func Activity(in Input, v Viewer) []Event {
+	return v.of(in).events(in.History.latest(maxHistory), maxHistory)
 }
 
 func (h *History) terminatedWithinHour(now time.Time) (nodes int) {
-	for _, a := range h.acts {
-		if now.Sub(a.Time) <= time.Hour {
+	for _, a := range h.records {
+		if now.Sub(a.time) <= time.Hour {
 			nodes += a.terminated
 		}
 	}
 	return nodes
 }
 
-// actOf describes a step for people. Steps that only keep books have no text.
-func actOf(s *snapshot.Snapshot, step plan.Step) Act {
-	switch step := step.(type) {
-	case plan.CreateCapacityRequest:
-		nodes, _, _ := strings.Cut(step.Nodes(), " (") // without the price
-		return Act{
-			key:    "launch/" + step.Request,
-			Hourly: step.HourlyCost,
-			Text:   Text{plain("Requested " + nodes + " for "), workload(step.Gang)},
-		}
-	case plan.UpdateCapacityRequest:
-		if step.State != plan.RequestFailed {
-			return Act{}
-		}
-		return Act{
-			key:  "failed/" + step.Request,
-			Text: Text{plain("A purchase failed"), private(step.Namespace, " ("+step.Request+"): "+step.Message)},
-		}
-	case plan.Bind:
-		return bindAct(s, step)
-	case plan.Evict:
-		text := Text{plain("Evicted "), workload(step.Gang)}
-		if !step.Whole {
-			text = Text{plain("Evicted " + plan.Count(len(step.Pods), "pod") + " of "), workload(step.Gang)}
-		}
-		if step.Beneficiary.UID != "" {
-			return Act{
-				key:  "evict/" + string(step.Gang.GangID()) + step.Pods[0].UID,
-				Text: append(text, plain(" for "), workload(step.Beneficiary)),
-			}
-		}
-		return Act{
-			key:  "evict/" + string(step.Gang.GangID()) + step.Pods[0].UID,
-			Text: append(text, private(step.Gang.Namespace, ": "+step.Reason)),
-		}
-	case plan.Suspend:
-		if step.Beneficiary.UID != "" { // its pods are evicted as well
-			return Act{}
-		}
-		return Act{
-			key:  "suspend/" + step.Object.UID,
-			Text: Text{plain("Suspended "), workload(step.Object), private(step.Object.Namespace, ": "+step.Reason)},
-		}
-	case plan.Resume:
-		return Act{
-			key:  "resume/" + step.Object.UID + s.Now.Truncate(time.Minute).String(),
-			Text: Text{plain("Resumed "), workload(step.Object)},
-		}
-	case plan.ResizeWorkerGroup:
-		if step.From == step.To {
-			return Act{}
-		}
-		return Act{
-			key: fmt.Sprintf("resize/%s/%s/%d/%d", step.Cluster.UID, step.Name, step.From, step.To),
-			Text: Text{
-				plain("Scaled "), workload(step.Cluster),
-				plain(fmt.Sprintf(" from %d to %s", step.From, plan.Count(step.To, "worker"))),
-			},
-		}
-	case plan.TerminateNode:
-		act := Act{
-			key:        "terminate/" + step.Instance,
-			terminated: 1,
-			Text: Text{
-				plain("Terminated "), nodeName(cmp.Or(step.Node, step.Instance)), plain(": " + step.Reason),
-			},
-		}
-		if g := s.NodeGroup(step.Group); g != nil {
-			act.Hourly = -g.Price
-		}
-		return act
-	}
-	return Act{}
-}
-
-func bindAct(s *snapshot.Snapshot, step plan.Bind) Act {
-	gpus, g := int64(0), s.Gang(step.Gang.GangID())
-	act := Act{key: "bind/" + step.Assignments[0].UID, Text: Text{plain("Started "), workload(step.Gang)}}
-	if g == nil {
-		return act
-	}
-	running := false
-	for _, p := range g.Members {
-		running = running || p.Node != ""
-		if slices.ContainsFunc(step.Assignments, func(a plan.Assignment) bool { return a.UID == p.UID }) {
-			gpus += p.Request.MilliGPU
-		}
-	}
-	if running {
-		act.Text = Text{plain("Added " + plan.Count(len(step.Assignments), "pod") + " to "), workload(step.Gang)}
-	}
-	if gpus > 0 {
-		act.Text = append(act.Text, plain(" on "+snapshot.FormatGPUs(gpus)))
-	}
-	return act
-}
-
-// restoreLaunches adds the launches of the nodes of a group. Those of one minute are one act.
+// restoreLaunches adds the launches of the nodes of a group. Those of one minute are one record.
 func (h *History) restoreLaunches(g *snapshot.NodeGroup) {
 	launched := map[time.Time]int{}
 	for _, i := range g.Instances {
@@ -238,11 +129,11 @@ func (h *History) restoreLaunches(g *snapshot.NodeGroup) {
 		}
 	}
 	for at, nodes := range launched {
-		h.acts = append(h.acts, Act{
-			Time:   at,
+		h.records = append(h.records, record{
+			time:   at,
 			key:    "launched/" + g.Name + at.String(),
-			Hourly: g.Price * snapshot.Dollars(nodes),
-			Text:   Text{plain(fmt.Sprintf("Launched %d x %s", nodes, g.Name))},
+			hourly: g.Price * snapshot.Dollars(nodes),
+			text:   message.Format("Launched %d x %s", nodes, g.Name),
 		})
 	}
 }
@@ -262,18 +153,19 @@ func (h *History) restore(in Input) {
 			}
 		}
 		if gpus > 0 {
-			h.acts = append(h.acts, Act{
-				Time: started,
-				key:  "start/" + string(g.ID),
-				Text: Text{plain("Started "), workload(g.Ref()), plain(" on " + snapshot.FormatGPUs(gpus))},
+			h.records = append(h.records, record{
+				time:  started,
+				key:   "start/" + string(g.ID),
+				about: []message.Object{g.Ref().Object()},
+				text:  message.Format("Started %s on %s", workload(g.Ref()), snapshot.FormatGPUs(gpus)),
 			})
 		}
 	}
 	for _, g := range in.Snapshot.NodeGroups {
 		h.restoreLaunches(g)
 	}
-	slices.SortFunc(h.acts, func(a, b Act) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.key, b.key)) })
-	h.acts = slices.Clone(h.acts[max(0, len(h.acts)-maxHistory):])
+	slices.SortFunc(h.records, func(a, b record) int { return cmp.Or(a.time.Compare(b.time), cmp.Compare(a.key, b.key)) })
+	h.records = slices.Clone(h.records[max(0, len(h.records)-maxHistory):])
 	var times []time.Time
 	for at := in.Snapshot.Now.Add(-samplePeriod); at.Before(in.Snapshot.Now); at = at.Add(sampleInterval) {
 		times = append(times, at)
@@ -316,7 +208,7 @@ func (h *History) addSamples(s *snapshot.Snapshot, times []time.Time) {
 	use := map[string]Sample{}
 	for _, at := range times {
 		for len(pods) > 0 && !pods[0].Started.After(at) {
-			for q := range withAncestors(s, pods[0].queue) {
+			for q := range s.Ancestry(pods[0].queue) {
 				total := use[q.Name]
 				total.Used += pods[0].Request.MilliGPU
 				total.Hourly += priceOfPod(s, pods[0].Pod)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/test/framework/incidents"
@@ -18,7 +19,7 @@ func TestHistory(t *testing.T) {
 	in := incidents.Named("stuck-drain") // no object has the time at which it began
 	in.Plan = &plan.Plan{Statuses: in.Plan.Statuses, Queues: in.Plan.Queues,
 		Steps: []plan.Step{
-			plan.TerminateNode{Group: "g5-12xlarge-a", Instance: "i-1", Node: "old", Reason: "idle for 5m0s"},
+			plan.TerminateNode{Group: "g5-12xlarge-a", Instance: "i-1", Node: "old", Reason: message.Plain("idle for 5m0s")},
 		}}
 	for minute := range 12 {
 		s := *in.Snapshot
@@ -53,7 +54,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	in := incidents.Healthy()
 	for k := range 5000 {
 		in.Plan = &plan.Plan{Statuses: in.Plan.Statuses, Queues: in.Plan.Queues,
-			Steps: []plan.Step{plan.TerminateNode{Instance: fmt.Sprint(k), Reason: "idle"}}}
+			Steps: []plan.Step{plan.TerminateNode{Instance: fmt.Sprint(k), Reason: message.Plain("idle")}}}
 		in.History.Add(in)
 	}
 	if n := overview.Of(in).Money.Terminated; n < 1000 || n > 2000 {

@@ -29,7 +29,7 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 				"scaling.maxGPUs of queue research in the configuration to 20 and " +
 				"scaling.maxHourlyCost of queue research in the configuration to 28.36",
 			command: `kubectl patch queue research --type merge -p '{"spec":{"resources":{"gpu":{"limit":20}}}}' && ` +
-				`kubectl patch queue speech --type merge -p '{"spec":{"resources":{"gpu":{"limit":12},"cpu":{"limit":98000}}}}'`,
+				`kubectl patch queue speech --type merge -p '{"spec":{"resources":{"cpu":{"limit":98000},"gpu":{"limit":12}}}}'`,
 			suggested: func(s *snapshot.Snapshot) {
 				s.Queue("research").Limit.MilliGPU, s.NodeGroups[0].Max = 20_000, 5
 				s.Queue("speech").Limit.MilliGPU, s.Queue("speech").Limit.MilliCPU = 12_000, 98_000

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -13,13 +14,13 @@ type NodeDetails struct {
 	Node
 
 	Group     string           `json:"nodeGroup,omitempty"`
-	Headline  Text             `json:"headline"`
+	Headline  message.Spans    `json:"headline"`
 	Launched  time.Time        `json:"launched,omitzero"`
 	Cost      snapshot.Dollars `json:"costMicroDollars,omitempty"` // since its launch
 	Workloads []Workload       `json:"workloads"`                  // the largest first
-	History   []Act            `json:"history"`                    // the oldest first
-	Expected  []Act            `json:"expected,omitempty"`         // what capmgr is going to do
-	Command   Text             `json:"command"`                    // that says more
+	History   []Event          `json:"history"`                    // the oldest first
+	Expected  []Event          `json:"expected,omitempty"`         // what capmgr is going to do
+	Command   message.Spans    `json:"command"`                    // that says more
 }
 
 // NodeOf returns the details of a node; nil if it does not exist, or if the viewer may not see nodes.
@@ -36,47 +37,43 @@ func NodeOf(in Input, viewer Viewer, name string) *NodeDetails {
 		Workloads: workloadsOn(in, v, n, gangs),
 		Command:   v.command(kubectlOnNode(name, NodePermission("get", name), "describe", "node", name)),
 	}
-	out.Headline = out.sentence()
+	out.Headline = v.render(out.sentence())
 	if g != nil {
 		if i := g.Instance(n.InstanceID); i != nil && !i.Launched.IsZero() {
 			out.Launched, out.Cost = i.Launched, costOf(g.Price, s.Now.Sub(i.Launched))
-			out.History = append(out.History, Act{Time: i.Launched, Text: Text{plain("Launched")}})
+			out.History = append(out.History, Event{Time: i.Launched, Text: v.render(message.Plain("Launched"))})
 		}
 		if !n.IdleSince.IsZero() && n.RemovalBlocked == "" && len(g.Instances) > g.Min {
-			out.Expected = []Act{
-				{Time: n.IdleSince.Add(g.ScaleDownAfterIdle), Text: Text{plain("Terminated, if it stays idle")}},
+			out.Expected = []Event{
+				{Time: n.IdleSince.Add(g.ScaleDownAfterIdle), Text: v.render(message.Plain("Terminated, if it stays idle"))},
 			}
 		}
 	}
-	for _, act := range []Act{
-		{Time: n.UsableSince, Text: Text{plain("Usable")}},
-		{Time: n.NotReadySince, Text: Text{plain("Not ready any more")}},
-		{Time: n.IdleSince, Text: Text{plain("Idle")}},
+	for _, event := range []Event{
+		{Time: n.UsableSince, Text: v.render(message.Plain("Usable"))},
+		{Time: n.NotReadySince, Text: v.render(message.Plain("Not ready any more"))},
+		{Time: n.IdleSince, Text: v.render(message.Plain("Idle"))},
 	} {
-		if !act.Time.IsZero() {
-			out.History = append(out.History, act)
+		if !event.Time.IsZero() {
+			out.History = append(out.History, event)
 		}
 	}
 	for _, w := range out.Workloads {
-		out.History = append(out.History, Act{Time: w.Since, Text: append(Text{plain("Started ")}, w.Name...)})
+		out.History = append(out.History, Event{Time: w.Since, Text: append(message.Spans{{Text: "Started "}}, w.Name...)})
 	}
-	slices.SortStableFunc(out.History, func(a, b Act) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(out.History, func(a, b Event) int { return a.Time.Compare(b.Time) })
 	return out
 }
 
 // sentence says what the node does.
-func (n *NodeDetails) sentence() Text {
+func (n *NodeDetails) sentence() message.Text {
 	switch {
 	case n.State != NodeInUse:
-		note := slices.Clone(n.Note)
-		note[0].Text = upper(note[0].Text)
-		return note
+		return n.note.Capitalized()
 	case n.GPUs == 0:
-		return append(Text{plain("It has no GPUs, and runs ")}, n.Note...)
+		return message.Format("It has no GPUs, and runs %s", n.note)
 	}
-	return append(Text{
-		plain("It uses " + snapshot.GPU.FormatOf(int64(n.Used)*1000, int64(n.GPUs)*1000) + " for "),
-	}, n.Note...)
+	return message.Format("It uses %s for %s", snapshot.GPU.FormatOf(int64(n.Used)*1000, int64(n.GPUs)*1000), n.note)
 }
 
 // workloadsOn returns the workloads with pods on a node, with what they use of it.
@@ -86,14 +83,13 @@ func workloadsOn(in Input, v view, n *snapshot.Node, gangs map[snapshot.GangID]*
 		if p.BelongsToNode {
 			continue
 		}
-		w, key := Workload{Name: Text{pod(p)}, Running: true, Since: p.Started}, p.UID
+		w, key := Workload{Name: v.render(pod(p)), Running: true, Since: p.Started}, p.UID
 		if g := gangs[p.Gang]; g != nil {
-			w.Name, w.Expected, key = Text{workload(g.Ref())}, g.ExpectedEnd, string(g.ID)
+			w.Name, w.Expected, key = v.render(workload(g.Ref())), g.ExpectedEnd, string(g.ID)
 			if v.opensQueue(g.Queue) {
 				w.Queue = g.Queue
 			}
 		}
-		w.Name = v.hide(w.Name)
 		k, known := byName[key]
 		if !known {
 			k = len(out)

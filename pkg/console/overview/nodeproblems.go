@@ -3,13 +3,14 @@ package overview
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 )
 
 // This file finds what is wrong with nodes and node groups.
@@ -22,14 +23,14 @@ func (f *finder) findUnreadableGroups() {
 			groups[g.ObservationError] = append(groups[g.ObservationError], g.Name)
 		}
 	}
-	for message, names := range groups {
-		f.add("unreadable/"+message, Problem{
+	for failure, names := range groups {
+		f.add("unreadable/"+failure, finding{
 			Class:   Broken,
-			Cause:   Text{plain("The cloud cannot be read"), forOperators(": " + message)},
-			Effect:  Text{forOperators("No nodes are launched or terminated in " + someOf(names, "node group"))},
-			Help:    Text{plain("Check the permissions and the network of capmgr")},
-			Command: Text{forOperators("capmgr doctor")},
-			Action:  Text{plain("Tries again every minute")},
+			Cause:   message.Format("The cloud cannot be read%s", forOperators(": %s", failure)),
+			Effect:  forOperators("No nodes are launched or terminated in %s", someOf(names, "node group")),
+			Help:    message.Plain("Check the permissions and the network of capmgr"),
+			Command: suggestToOperators("capmgr doctor"),
+			Action:  message.Plain("Tries again every minute"),
 		})
 	}
 }
@@ -80,7 +81,7 @@ func (f *finder) findNodeProblems() {
 		}
 		f.causes["unusable/"+reason] = &cause{
 			waiters: waiting,
-			problem: func([]waiter) Problem { return f.unusableNodes(reason, set, len(waiting)) },
+			problem: func([]waiter) finding { return f.unusableNodes(reason, set, len(waiting)) },
 		}
 	}
 }
@@ -120,46 +121,39 @@ func isLate(g *snapshot.NodeGroup, i snapshot.Instance, now time.Time) bool {
 }
 
 // unusableNodes is for nodes that should be usable and are not, for which some gangs wait.
-func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) Problem {
+func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) finding {
 	names := make([]string, 0, len(set.nodes))
 	for _, n := range set.nodes {
 		names = append(names, n.Name)
 	}
-	p := Problem{
+	p := finding{
 		Class: Wastes,
 		Since: set.since,
-		Cause: append(Text{}, nodesText(set.nodes)...),
-		Help:  Text{plain("See which of its own pods does not run")},
+		Cause: nodesText(set.nodes),
+		Help:  message.Plain("See which of its own pods does not run"),
 		Command: kubectlOnNode(names[0], ListPods(""), "get", "pods", "-A", "-o", "wide",
 			"--field-selector", "spec.nodeName="+names[0]),
 	}
-	switch taint, found := strings.CutPrefix(reason, "it still has the start-up taint "); {
-	case found:
-		p.Cause = append(p.Cause, plain(" "+verb(len(names), "keeps", "keep")+" the start-up taint "+taint))
-		p.Help = Text{plain("See why the program that removes it does not run")}
-	case reason == neverJoined:
-		p.Cause = Text{
-			plain(plan.Count(len(names), "new instance") + " of " + set.nodes[0].Group +
-				" " + verb(len(names), "has", "have") + " not joined the cluster"),
-		}
-		p.Help = Text{plain("See why the kubelet does not start")}
-		p.Command = Text{
-			onNode(names[0], Command("aws", "ec2", "get-console-output",
-				"--latest", "--output", "text", "--instance-id", names[0])),
-		}
+	switch first := set.nodes[0]; {
+	case first.StartupTaint != "":
+		p.Cause = message.Format("%s %s the start-up taint %s", p.Cause, verb(len(names), "keeps", "keep"), first.StartupTaint)
+		p.Help = message.Plain("See why the program that removes it does not run")
+	case f.Snapshot.Node(first.Name) == nil:
+		p.Cause = message.Format("%s of %s %s not joined the cluster", plan.Count(len(names), "new instance"), set.nodes[0].Group, verb(len(names), "has", "have"))
+		p.Help = message.Plain("See why the kubelet does not start")
+		p.Command = suggest(Command("aws", "ec2", "get-console-output",
+			"--latest", "--output", "text", "--instance-id", names[0]), nodeObject(names[0]), Permission{})
 	default:
-		p.Cause = append(p.Cause, plain(" cannot be used: "+reason))
+		p.Cause = message.Format("%s cannot be used: %s", p.Cause, reason)
 	}
 	if set.hourly > 0 {
-		p.Effect = Text{
-			forOperators(verb(len(names), "The node costs ", "The nodes cost ") + Hourly(set.hourly) + "/h"),
-		}
+		p.Effect = forOperators("%s%s/h", verb(len(names), "The node costs ", "The nodes cost "), Hourly(set.hourly))
 	}
 	if waiting > 0 {
 		p.Class = KeepsWaiting
 	}
 	if set.until.After(f.Snapshot.Now) {
-		p.Action = Text{plain("Replaces " + verb(len(names), "it", "them") + " at " + Clock(set.until, f.Snapshot.Now))}
+		p.Action = message.Format("Replaces %s at %s", verb(len(names), "it", "them"), Clock(set.until, f.Snapshot.Now))
 	}
 	return p
 }
@@ -189,21 +183,21 @@ func (f *finder) checkGPUs(n *snapshot.Node, g *snapshot.NodeGroup) {
 	if problem == "" {
 		return
 	}
-	p := Problem{
+	p := finding{
 		Class:   Wastes,
 		Since:   n.DriverErrorSince,
-		Cause:   Text{plain("Node "), nodeName(n.Name), plain(" " + problem)},
-		Help:    Text{plain("Cordon it, and drain it when its users have saved their work")},
+		Cause:   message.Format("%s %s", message.Node(n.Name).Capitalized(), problem),
+		Help:    message.Plain("Cordon it, and drain it when its users have saved their work"),
 		Command: kubectlOnNode(n.Name, NodePermission("patch", n.Name), "cordon", n.Name),
 	}
 	if g == nil || g.RemovesNodes {
-		p.Help = Text{plain("Cordon it, and replace it when its users have saved their work")}
+		p.Help = message.Plain("Cordon it, and replace it when its users have saved their work")
 	}
 	if g != nil && g.Price > 0 {
-		p.Effect = Text{plain("It costs " + Hourly(g.Price) + "/h")}
+		p.Effect = message.Format("It costs %s/h", Hourly(g.Price))
 	}
 	if n.Interruption == snapshot.UnhealthyGPUs {
-		p.Class, p.Action = ResolvesItself, Text{plain("Replaces it")}
+		p.Class, p.Action = ResolvesItself, message.Plain("Replaces it")
 	}
 	f.add("gpu/"+n.Name, p)
 }
@@ -229,28 +223,27 @@ func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 		return
 	}
 	k := slices.IndexFunc(n.Pods, func(p *snapshot.Pod) bool {
-		return !p.BelongsToNode && !p.Terminating && p.EvictionBlocked != ""
+		return !p.BelongsToNode && !p.Terminating && p.EvictionBlocked
 	})
 	if k < 0 {
 		return
 	}
 	blocked := n.Pods[k]
-	p := Problem{
+	p := finding{
 		Class: Wastes,
-		Cause: Text{plain("Node "), nodeName(n.Name), plain(" cannot be drained")},
-		Effect: Text{
-			private(blocked.Namespace, fmt.Sprintf("%s, for pod %s", upper(blocked.EvictionBlocked), blocked.Name)),
-		},
-		Help:   Text{plain("Ask the users of the pod to run one more replica for a while, or to allow a disruption")},
-		Action: Text{plain("Waits for its pods")},
+		Cause: message.Format("%s cannot be drained", message.Node(n.Name).Capitalized()),
+		Effect: message.Private(blocked.Namespace,
+			message.Format("%s, for pod %s", explain.EvictionBlocked(blocked), blocked.Name).Capitalized()),
+		Help:   message.Plain("Ask the users of the pod to run one more replica for a while, or to allow a disruption"),
+		Action: message.Plain("Waits for its pods"),
 		Since:  cordonedSince(n),
 	}
-	if budget := budgetOf(blocked); budget != "" {
+	if budget := blocked.DisruptionBudget; budget != "" {
 		get := Permission{Verb: "get", Group: "policy", Resource: "poddisruptionbudgets", Namespace: blocked.Namespace}
 		p.Command = kubectl(get, "describe", "pdb/"+budget)
 	}
 	if g != nil && g.Price > 0 {
-		p.Effect = sentences(p.Effect, Text{plain("The node costs " + Hourly(g.Price) + "/h")})
+		p.Effect = message.Sentences(p.Effect, message.Format("The node costs %s/h", Hourly(g.Price)))
 	}
 	f.add("drain/"+n.Name, p)
 }
@@ -268,39 +261,29 @@ func cordonedSince(n *snapshot.Node) (since time.Time) {
 	return since
 }
 
-// budgetOf returns the PodDisruptionBudget that blocks an eviction, "" if it is not a single one.
-func budgetOf(p *snapshot.Pod) string {
-	name, found := strings.CutPrefix(p.EvictionBlocked, "PodDisruptionBudget ")
-	name, _, _ = strings.Cut(name, " ")
-	if !found {
-		return p.DisruptionBudget
-	}
-	return name
-}
-
 // checkKeptNode finds idle nodes that an annotation keeps from being terminated.
 func (f *finder) checkKeptNode(n *snapshot.Node, g *snapshot.NodeGroup) {
 	if g == nil || n.IdleSince.IsZero() || n.RemovalBlocked == "" ||
 		f.Snapshot.Now.Sub(n.IdleSince) <= g.ScaleDownAfterIdle {
 		return
 	}
-	key := strings.TrimPrefix(n.RemovalBlocked, "annotation ")
-	f.add("kept/"+n.Name, Problem{
+	key := n.RemovalBlocked
+	f.add("kept/"+n.Name, finding{
 		Class:   Wastes,
 		Since:   n.IdleSince,
-		Cause:   Text{plain("Node "), nodeName(n.Name), plain(" is idle and may not be terminated")},
-		Effect:  Text{plain(fmt.Sprintf("It has the annotation %s, and costs %s/h", key, Hourly(g.Price)))},
-		Help:    Text{plain("Remove the annotation")},
+		Cause:   message.Format("%s is idle and may not be terminated", message.Node(n.Name).Capitalized()),
+		Effect:  message.Format("It has the annotation %s, and costs %s/h", key, Hourly(g.Price)),
+		Help:    message.Plain("Remove the annotation"),
 		Command: kubectlOnNode(n.Name, NodePermission("patch", n.Name), "annotate", "node", n.Name, key+"-"),
 	})
 }
 
 // nodesText names one node, or counts several.
-func nodesText(nodes []*snapshot.Node) Text {
+func nodesText(nodes []*snapshot.Node) message.Text {
 	if len(nodes) == 1 {
-		return Text{plain("Node "), nodeName(nodes[0].Name)}
+		return message.Node(nodes[0].Name).Capitalized()
 	}
-	return Text{plain(plan.Count(len(nodes), "node"))}
+	return message.Plain(plan.Count(len(nodes), "node"))
 }
 
 // someOf names one thing, or counts several.

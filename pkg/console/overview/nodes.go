@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
@@ -55,8 +55,10 @@ type Node struct {
 	Used     int              `json:"usedGPUs"`
 	Queue    string           `json:"queue,omitempty"` // that uses most of it
 	Hourly   snapshot.Dollars `json:"hourlyMicroDollars"`
-	Note     Text             `json:"note,omitempty"`    // who uses it, or what happens to it
+	Note     message.Spans    `json:"note,omitempty"`    // who uses it, or what happens to it
 	UsableAt time.Time        `json:"usableAt,omitzero"` // when it is expected to be usable, if it is coming
+
+	note message.Text // Note before it is rendered
 }
 
 func nodeGroupsOf(in Input) (out []NodeGroup) {
@@ -79,11 +81,11 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 				State:    NodeComing,
 				GPUs:     gpusOfNode(g),
 				Hourly:   g.Price,
-				Note:     coming[i.ID].note,
+				note:     coming[i.ID].note,
 				UsableAt: coming[i.ID].at,
 			}
-			if n.Note == nil {
-				n.State, n.Note = NodeUnusable, Text{plain(neverJoined)}
+			if n.note.IsZero() {
+				n.State, n.note = NodeUnusable, message.Plain(neverJoined)
 			}
 			group.Nodes = append(group.Nodes, n)
 		}
@@ -141,7 +143,8 @@ func nodeOf(
 ) Node {
 	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000)}
 	used, byQueue := int64(0), map[string]int64{}
-	var users []Text
+	var users []message.Text
+	named := map[snapshot.GangID]bool{}
 	for _, p := range n.Pods {
 		if p.BelongsToNode {
 			continue
@@ -150,14 +153,13 @@ func nodeOf(
 		gang := gangs[p.Gang]
 		if gang == nil {
 			if p.Request.MilliGPU > 0 {
-				users = append(users, Text{pod(p)})
+				users = append(users, pod(p))
 			}
 			continue
 		}
 		byQueue[gang.Queue] += 1 + p.Request.MilliGPU
-		user := (Text{workload(gang.Ref())})
-		if !slices.ContainsFunc(users, func(t Text) bool { return t[0] == user[0] }) {
-			users = append(users, user)
+		if !named[gang.ID] {
+			named[gang.ID], users = true, append(users, workload(gang.Ref()))
 		}
 	}
 	out.Used = int((used + 999) / 1000)
@@ -170,36 +172,29 @@ func nodeOf(
 		out.Hourly = g.Price
 		out.GPUs = max(out.GPUs, gpusOfNode(g))
 	}
-	out.Note = join(users)
+	out.note = message.List(users...)
 	switch {
 	case !n.Usable && n.UsableSince.IsZero() && n.NotReadySince.IsZero() &&
-		!n.Cordoned && !n.Draining && coming[n.InstanceID].note != nil:
-		out.State, out.Note, out.UsableAt = NodeComing, coming[n.InstanceID].note, coming[n.InstanceID].at
+		!n.Cordoned && !n.Draining && !coming[n.InstanceID].note.IsZero():
+		out.State, out.note, out.UsableAt = NodeComing, coming[n.InstanceID].note, coming[n.InstanceID].at
 	case !n.Usable:
-		out.State, out.Note = NodeUnusable, append(Text{plain(n.UnusableReason)}, after("; runs ", out.Note)...)
+		out.State, out.note = NodeUnusable, message.Plain(n.UnusableReason)
+		if len(users) > 0 {
+			out.note = out.note.And("runs %s", message.List(users...))
+		}
 	case !n.IdleSince.IsZero():
-		out.State, out.Note = NodeIdle, Text{plain("idle since " + Clock(n.IdleSince, in.Snapshot.Now))}
+		out.State, out.note = NodeIdle, message.Format("idle since %s", Clock(n.IdleSince, in.Snapshot.Now))
 		if g != nil && n.RemovalBlocked == "" && len(g.Instances) > g.Min && !g.IsReserved(n.InstanceID) {
-			out.Note = Text{
-				plain("idle, to be terminated at " + Clock(n.IdleSince.Add(g.ScaleDownAfterIdle), in.Snapshot.Now)),
-			}
+			out.note = message.Format("idle, to be terminated at %s", Clock(n.IdleSince.Add(g.ScaleDownAfterIdle), in.Snapshot.Now))
 		}
 	}
 	return out
 }
 
-// after puts text in front of another one that is not empty.
-func after(text string, t Text) Text {
-	if len(t) == 0 {
-		return nil
-	}
-	return append(Text{plain(text)}, t...)
-}
-
 // arrival is what is known about an instance that is booting.
 type arrival struct {
 	at   time.Time
-	note Text // for whom it was launched, and when it will be usable
+	note message.Text // for whom it was launched, and when it will be usable
 }
 
 // comingFor returns the instances that are booting and not late, by ID.
@@ -218,14 +213,14 @@ func comingFor(in Input, gangs map[snapshot.GangID]*snapshot.Gang) map[string]ar
 			if isLate(g, i, now) {
 				continue
 			}
-			a := arrival{at: i.Launched.Add(g.ExpectedBootTime), note: Text{plain("coming")}}
+			a := arrival{at: i.Launched.Add(g.ExpectedBootTime), note: message.Plain("coming")}
 			if owner := owners[i.ID]; owner != nil {
-				a.note = Text{plain("coming for "), workload(owner.Ref())}
+				a.note = message.Format("coming for %s", workload(owner.Ref()))
 			}
 			if a.at.After(now) {
-				a.note = append(a.note, plain(", usable about "+Clock(a.at, now)))
+				a.note = message.Format("%s, usable about %s", a.note, Clock(a.at, now))
 			} else {
-				a.note = append(a.note, plain(", later than usual"))
+				a.note = message.Format("%s, later than usual", a.note)
 			}
 			out[i.ID] = a
 		}
@@ -280,15 +275,4 @@ func priceOfPod(s *snapshot.Snapshot, p *snapshot.Pod) snapshot.Dollars {
 		return 0
 	}
 	return g.Price * snapshot.Dollars(p.Request.MilliGPU) / snapshot.Dollars(n.Allocatable.MilliGPU)
-}
-
-// queueStatus returns what a queue uses, nil for an unknown queue.
-func queueStatus(p *plan.Plan, name string) *plan.QueueStatus {
-	k, found := slices.BinarySearchFunc(p.Queues, name, func(q plan.QueueStatus, name string) int {
-		return cmp.Compare(q.Name, name)
-	})
-	if !found {
-		return nil
-	}
-	return &p.Queues[k]
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -29,10 +30,10 @@ type Overview struct {
 	Time    time.Time `json:"time"` // of the snapshot
 	Cluster string    `json:"cluster,omitempty"`
 
-	Headline    Text `json:"headline"`              // the state in one sentence
-	Detail      Text `json:"detail"`                // what else there is
-	NeedsYou    bool `json:"needsYou"`              // a problem does not resolve itself
-	NotDeciding bool `json:"notDeciding,omitempty"` // there was no cycle for some time: everything below is old
+	Headline    message.Spans `json:"headline"`              // the state in one sentence
+	Detail      message.Spans `json:"detail"`                // what else there is
+	NeedsYou    bool          `json:"needsYou"`              // a problem does not resolve itself
+	NotDeciding bool          `json:"notDeciding,omitempty"` // there was no cycle for some time: everything below is old
 
 	Problems     []Problem   `json:"problems"`
 	MoreProblems int         `json:"moreProblems,omitempty"` // that are not listed
@@ -40,7 +41,7 @@ type Overview struct {
 	GPUs         Usage       `json:"gpus"`
 	Queues       []Queue     `json:"queues"`     // each parent before its children
 	NodeGroups   []NodeGroup `json:"nodeGroups"` // by name; nodes without a group are last
-	Activity     []Act       `json:"activity"`   // the latest first
+	Activity     []Event     `json:"activity"`   // the latest first
 
 	Hidden Hidden `json:"hidden,omitzero"`
 
@@ -50,13 +51,13 @@ type Overview struct {
 // cluster is what is computed once for all viewers.
 type cluster struct {
 	*finder
-	problems   []Problem // the worst first
+	problems   []finding // the worst first
 	namespaces []string
 	money      Money
 	gpus       Usage
 	queues     []Queue
 	nodeGroups []NodeGroup
-	acts       []Act // the latest first
+	history    []record // the latest first
 }
 
 // Money is the price of the nodes of all node groups.
@@ -95,7 +96,7 @@ func Of(in Input) *Overview {
 		gpus:       gpusOf(in.Snapshot),
 		queues:     queuesOf(in, f.waiting),
 		nodeGroups: nodeGroupsOf(in),
-		acts:       in.History.latest(maxHistory),
+		history:    in.History.latest(maxHistory),
 	}
 	for k := range min(len(c.problems), maxProblems) { // once for all who see them
 		c.problems[k].findRemedy()
@@ -112,7 +113,7 @@ func (o *Overview) For(viewer Viewer) *Overview {
 		Cluster:     c.Cluster,
 		NotDeciding: c.Now.Sub(c.Snapshot.Now) > staleAfter,
 		Queues:      v.queues(c.queues),
-		Activity:    v.acts(c.acts, maxActs),
+		Activity:    v.events(c.history, maxEvents),
 		Hidden:      o.HiddenFrom(viewer),
 		all:         c,
 	}
@@ -120,23 +121,24 @@ func (o *Overview) For(viewer Viewer) *Overview {
 		out.Money, out.GPUs, out.NodeGroups = c.money, c.gpus, v.nodeGroups(c.nodeGroups)
 	}
 	problems := v.problems(c)
-	listed := problems[:min(len(problems), maxProblems)]
-	for k, p := range listed {
-		listed[k] = v.problem(p)
+	out.Problems = []Problem{}
+	for _, p := range problems[:min(len(problems), maxProblems)] {
+		out.Problems = append(out.Problems, v.problem(p))
 	}
-	out.Problems, out.MoreProblems = append([]Problem{}, listed...), len(problems)-len(listed)
-	out.summarize(problems, c.expectedOf(viewer), c.History)
+	out.MoreProblems = len(problems) - len(out.Problems)
+	headline, detail := out.summarize(problems, c.expectedOf(viewer), c.History)
+	out.Headline, out.Detail = v.renderPast(headline), v.render(detail)
 	return out
 }
 
 // QueuesFor returns the queues of For.
 func (o *Overview) QueuesFor(v Viewer) []Queue { return v.of(o.all.Input).queues(o.all.queues) }
 
-// maxActs is how many acts an overview lists.
-const maxActs = 8
+// maxEvents is how many events an overview lists.
+const maxEvents = 8
 
-// summarize writes the sentences on top.
-func (o *Overview) summarize(problems []Problem, expected int, h *History) {
+// summarize returns the sentences at the top of the page, and sets NeedsYou.
+func (o *Overview) summarize(problems []finding, expected int, h *History) (headline, detail message.Text) {
 	needs, resolves, open := 0, 0, 0
 	for _, p := range problems {
 		switch {
@@ -149,39 +151,27 @@ func (o *Overview) summarize(problems []Problem, expected int, h *History) {
 		}
 	}
 	o.NeedsYou = needs > 0 || o.NotDeciding
-	waits := plan.Count(expected, "workload") + " " + verb(expected, "waits", "wait") + " as expected"
 	switch {
 	case o.NotDeciding:
-		o.Headline = Text{{Text: "capmgr has decided nothing since " + Clock(o.Time, o.Time) + " UTC"}}
-		o.Detail = Text{{Text: "Everything below is of that time. See the log of capmgr"}}
-		return
+		return message.Format("capmgr has decided nothing since %s UTC", Clock(o.Time, o.Time)),
+			message.Plain("The data below is stale. See the capmgr log")
 	case needs > 0:
-		o.Headline = problems[0].headline(o.Time)
-		o.Detail = Text{{Text: moreText(needs-1, resolves, open)}}
+		headline, detail = problems[0].headline(o.Time), message.Plain(moreText(needs-1, resolves, open))
 	case len(o.Queues) == 0 && !o.Hidden.Queues:
-		o.Headline = Text{{Text: "No queue exists yet"}}
-		o.Detail = Text{{Text: "Workloads run in queues. To create one: kubectl apply -f queues.yaml"}}
-		return
+		return message.Plain("No queue exists yet"), message.Plain("Workloads run in queues. To create one: kubectl apply -f queues.yaml")
 	default:
-		o.Headline = Text{{Text: "Healthy"}}
+		headline, detail = message.Plain("Healthy"), message.Plain("No action needed").And("%s", moreText(0, resolves, open))
 		if o.Hidden != (Hidden{}) {
-			o.Headline[0].Text += ", as far as you may see"
-		} else if since := h.healthySince; since.After(h.started) { // it is not known what was before
-			o.Headline[0].Text += " since " + Clock(since, o.Time)
-		}
-		o.Detail = Text{{Text: "Nothing needs you"}}
-		if resolves+open > 0 {
-			o.Detail[0].Text += "; " + moreText(0, resolves, open)
+			headline = message.Plain("Healthy, as far as you may see")
+		} else if since := h.healthySince; since.After(h.started) { // It is not known what was before the start.
+			headline = message.Plain("Healthy since " + Clock(since, o.Time))
 		}
 	}
-	switch {
-	case expected > 0 && o.Detail[0].Text != "":
-		o.Detail[0].Text += ". " + waits
-	case expected > 0:
-		o.Detail[0].Text = waits
-	case o.Detail[0].Text == "":
-		o.Detail = nil
+	if expected > 0 {
+		detail = message.Sentences(detail,
+			message.Format("%s %s as expected", plan.Count(expected, "workload"), verb(expected, "waits", "wait")))
 	}
+	return headline, detail
 }
 
 // moreText counts the problems other than the worst one.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -22,27 +23,42 @@ const (
 
 var classes = []Class{Broken, KeepsWaiting, Wastes, ResolvesItself}
 
-// Problem is one cause, with everything that it affects.
+// Problem is one cause with everything that it affects, rendered for a viewer.
 type Problem struct {
-	ID      string    `json:"-"` // the same as long as the cause lasts; it may have names that are hidden from viewers
-	Class   Class     `json:"class"`
-	Since   time.Time `json:"since"`
-	Cause   Text      `json:"cause"`
-	Effect  Text      `json:"effect,omitempty"`  // whom it keeps waiting, or what it costs
-	Help    Text      `json:"help,omitempty"`    // what a user can do
-	Command Text      `json:"command,omitempty"` // a command or setting that does it
-	Action  Text      `json:"action,omitempty"`  // what capmgr does
+	// ID stays the same as long as the cause lasts. It may contain names that the viewer must not see.
+	ID    string    `json:"-"`
+	Class Class     `json:"class"`
+	Since time.Time `json:"since"`
 
-	Waiting int   `json:"waiting,omitempty"`            // workloads
-	Needs   int64 `json:"waitingForMilliGPU,omitempty"` // that they need to start
+	Cause   message.Spans `json:"cause"`
+	Effect  message.Spans `json:"effect,omitempty"`  // whom it keeps waiting, or what it costs
+	Help    message.Spans `json:"help,omitempty"`    // what a user can do
+	Command message.Spans `json:"command,omitempty"` // a command or setting that does it
+	Action  message.Spans `json:"action,omitempty"`  // what capmgr does
 
-	endUnknown bool // it ends with other work, at a time that is not known
-
-	// remedy returns Help and Command where they take too long to find in every cycle; nil: they are set.
-	remedy func() (help, command Text)
+	Waiting int   `json:"waiting,omitempty"`            // the number of workloads that wait
+	Needs   int64 `json:"waitingForMilliGPU,omitempty"` // what they need to start
 }
 
-func (p *Problem) findRemedy() {
+// finding is a Problem with all names, before it is rendered.
+type finding struct {
+	ID    string
+	Class Class
+	Since time.Time
+
+	Cause, Effect, Help, Action message.Text
+	Command                     suggestion
+
+	Waiting int
+	Needs   int64
+
+	// endUnknown is true if the problem ends when other work does, at a time that is not known.
+	endUnknown bool
+	// remedy computes Help and Command, if that takes too long to do it in every cycle.
+	remedy func() (message.Text, suggestion)
+}
+
+func (p *finding) findRemedy() {
 	if p.remedy != nil {
 		p.Help, p.Command = p.remedy()
 		p.remedy = nil
@@ -50,22 +66,17 @@ func (p *Problem) findRemedy() {
 }
 
 // headline is the problem in one sentence.
-func (p *Problem) headline(now time.Time) Text {
-	text := " since " + Clock(p.Since, now)
-	if p.Waiting > 0 && !p.namesWaiter() {
-		text += "; " + plan.Count(p.Waiting, "workload") + " " + verb(p.Waiting, "waits", "wait")
-		if p.Needs > 0 {
-			text += " for " + snapshot.FormatGPUs(p.Needs)
-		}
+func (p *finding) headline(now time.Time) message.Text {
+	text := message.Format("%s since %s", p.Cause, Clock(p.Since, now))
+	namesWaiter := p.Waiting == 1 && p.Cause.Names(func(o message.Object) bool { return o.Namespace != "" })
+	if p.Waiting == 0 || namesWaiter {
+		return text
 	}
-	return append(slices.Clone(p.Cause), plain(text))
-}
-
-// namesWaiter reports whether the cause names the only workload that waits.
-func (p *Problem) namesWaiter() bool {
-	return p.Waiting == 1 && slices.ContainsFunc(p.Cause, func(part Part) bool {
-		return part.Namespace != "" && part.Name != ""
-	})
+	text = text.And("%s %s", plan.Count(p.Waiting, "workload"), verb(p.Waiting, "waits", "wait"))
+	if p.Needs > 0 {
+		return message.Format("%s for %s", text, snapshot.FormatGPUs(p.Needs))
+	}
+	return text
 }
 
 // waiter is a gang that does not start because of a problem.
@@ -88,7 +99,7 @@ func (w waiter) minimum() (total snapshot.Resources) {
 // cause is a problem before all that it affects is known.
 type cause struct {
 	waiters []waiter
-	problem func(waiters []waiter) Problem
+	problem func(waiters []waiter) finding
 }
 
 // finder collects causes in one pass over the cluster.
@@ -118,13 +129,13 @@ func findProblems(in Input) *finder {
 }
 
 // add adds a problem that no gang waits for.
-func (f *finder) add(id string, p Problem) {
-	f.causes[id] = &cause{problem: func([]waiter) Problem { return p }}
+func (f *finder) add(id string, p finding) {
+	f.causes[id] = &cause{problem: func([]waiter) finding { return p }}
 }
 
 // wait adds a gang that waits because of a problem. The gangs are known when problem is called, the longest waiting
 // first.
-func (f *finder) wait(id string, w waiter, problem func([]waiter) Problem) {
+func (f *finder) wait(id string, w waiter, problem func([]waiter) finding) {
 	c := f.causes[id]
 	if c == nil {
 		c = &cause{problem: problem}
@@ -134,15 +145,15 @@ func (f *finder) wait(id string, w waiter, problem func([]waiter) Problem) {
 }
 
 // sorted returns the problems, the worst first.
-func (f *finder) sorted() []Problem {
-	out := make([]Problem, 0, len(f.causes))
+func (f *finder) sorted() []finding {
+	out := make([]finding, 0, len(f.causes))
 	for id, c := range f.causes {
 		slices.SortFunc(c.waiters, func(a, b waiter) int {
 			return cmp.Or(a.WaitingSince().Compare(b.WaitingSince()), cmp.Compare(a.ID, b.ID))
 		})
 		out = append(out, f.problem(id, c.waiters))
 	}
-	slices.SortFunc(out, func(a, b Problem) int {
+	slices.SortFunc(out, func(a, b finding) int {
 		return cmp.Or(cmp.Compare(slices.Index(classes, a.Class), slices.Index(classes, b.Class)),
 			a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
 	})
@@ -150,14 +161,14 @@ func (f *finder) sorted() []Problem {
 }
 
 // problem describes a cause for some of the gangs that wait because of it, the longest waiting first.
-func (f *finder) problem(id string, waiters []waiter) Problem {
+func (f *finder) problem(id string, waiters []waiter) finding {
 	p := f.causes[id].problem(waiters)
 	p.ID, p.Waiting = id, len(waiters)
 	for _, w := range waiters {
 		p.Needs += w.gpus()
 		p.endUnknown = p.endUnknown || w.status.ETA.IsZero() && w.status.Reason != plan.CapacityUnavailable
 	}
-	p.Effect = sentences(waitersText(waiters, p.Cause), p.Effect)
+	p.Effect = message.Sentences(waitersText(waiters, p.Cause), p.Effect)
 	if p.Since.IsZero() {
 		p.Since = f.History.firstSeen(id, f.Snapshot.Now)
 		if len(waiters) > 0 && waiters[0].WaitingSince().Before(p.Since) {
@@ -182,31 +193,31 @@ const maxNames = 3
 
 // waitersText says who waits for how many GPUs, the largest first: "a waits for 32 GPUs, b for 8". The cause may name a
 // single one.
-func waitersText(waiters []waiter, cause Text) (out Text) {
-	if len(waiters) == 1 && slices.Contains(cause, workload(waiters[0].Ref())) {
+func waitersText(waiters []waiter, cause message.Text) message.Text {
+	if len(waiters) == 1 && cause.Names(func(o message.Object) bool { return o == waiters[0].Ref().Object() }) {
 		if gpus := waiters[0].gpus(); gpus > 0 {
-			return Text{plain("It waits for " + snapshot.FormatGPUs(gpus))}
+			return message.Plain("It waits for " + snapshot.FormatGPUs(gpus))
 		}
-		return nil
+		return message.Text{}
 	}
 	largest := slices.Clone(waiters)
 	slices.SortStableFunc(largest, func(a, b waiter) int { return cmp.Compare(b.gpus(), a.gpus()) })
+	var texts []message.Text
 	for k, w := range largest[:min(len(largest), maxNames)] {
-		gpus := w.gpus()
-		switch {
-		case k > 0:
-			out = append(out, plain(", "), workload(w.Ref()))
-			if gpus > 0 {
-				out = append(out, plain(" for "+snapshot.FormatMilli(gpus)))
-			}
+		text := workload(w.Ref())
+		switch gpus := w.gpus(); {
+		case k == 0 && gpus > 0:
+			text = message.Format("%s waits for %s", text, snapshot.FormatGPUs(gpus))
+		case k == 0:
+			text = message.Format("%s waits", text)
 		case gpus > 0:
-			out = append(out, workload(w.Ref()), plain(" waits for "+snapshot.FormatGPUs(gpus)))
-		default:
-			out = append(out, workload(w.Ref()), plain(" waits"))
+			text = message.Format("%s for %s", text, snapshot.FormatMilli(gpus))
 		}
+		texts = append(texts, text)
 	}
 	if more := len(largest) - maxNames; more > 0 {
-		out = append(out, plain(", and "+plan.Count(more, "other")))
+		texts = append(texts, message.Plain("and "+plan.Count(more, "other")))
 	}
-	return out
+	together := message.Format("%s %s", plan.Count(len(waiters), "workload"), verb(len(waiters), "waits", "wait"))
+	return message.Join(", ", texts...).Or(together)
 }

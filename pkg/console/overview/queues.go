@@ -3,7 +3,6 @@ package overview
 import (
 	"cmp"
 	"fmt"
-	"iter"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -84,7 +83,7 @@ func (t *tree) addChildren(parent string, depth int) (waiting int) {
 			Quota:    q.Quota.MilliGPU,
 			Limit:    q.Limit.MilliGPU,
 		}
-		if status := queueStatus(t.Plan, q.Name); status != nil {
+		if status := t.Plan.Queue(q.Name); status != nil {
 			out.Used, out.FairShare = status.Allocated.MilliGPU, status.FairShare.MilliGPU
 		}
 		t.queues = append(t.queues, out)
@@ -156,16 +155,3 @@ func lendingWith(q *Queue, queues []Queue) (out []Queue) {
 
 // maxLending is how many queues are listed that lend or borrow.
 const maxLending = 5
-
-// withAncestors returns a queue and its ancestors, the nearest first. Queues may form a cycle.
-func withAncestors(s *snapshot.Snapshot, name string) iter.Seq[*snapshot.Queue] {
-	return func(yield func(*snapshot.Queue) bool) {
-		q := s.Queue(name)
-		for range s.Queues {
-			if q == nil || !yield(q) {
-				return
-			}
-			q = s.Queue(q.Parent)
-		}
-	}
-}

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -14,22 +15,18 @@ func (f *finder) findUnusedReservations() {
 			continue
 		}
 		gpus := unused * gpusOfNode(g)
-		p := Problem{
+		p := finding{
 			Class: Wastes,
-			Cause: Text{
-				plain(plan.Count(gpus, "reserved GPU") + " of " + g.Name + verb(gpus, " is", " are") + " unused"),
-			},
-			Help: Text{plain("Let more queues use the node group, or reduce the reservation")},
-			Command: Text{plain(Command("aws", "ec2", "describe-capacity-reservations",
-				"--capacity-reservation-ids", g.Reservations[0].ID))},
+			Cause: message.Format("%s of %s%s unused", plan.Count(gpus, "reserved GPU"), g.Name, verb(gpus, " is", " are")),
+			Help:  message.Plain("Let more queues use the node group, or reduce the reservation"),
+			Command: suggestToAll(Command("aws", "ec2", "describe-capacity-reservations",
+				"--capacity-reservation-ids", g.Reservations[0].ID)),
 		}
 		if g.Price > 0 {
-			p.Effect = Text{plain("That costs " + Hourly(g.Price*snapshot.Dollars(unused)) + "/h")}
+			p.Effect = message.Format("That costs %s/h", Hourly(g.Price*snapshot.Dollars(unused)))
 		}
 		if ends {
-			p.Help = Text{
-				plain("Submit work with the annotation capmgr.io/expected-runtime or capmgr.io/checkpoint-time"),
-			}
+			p.Help = message.Plain("Submit work with the annotation capmgr.io/expected-runtime or capmgr.io/checkpoint-time")
 		}
 		f.add("reserved/"+g.Name, p)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -15,30 +16,30 @@ func (f *finder) findWebhookError() {
 	if f.WebhookError == "" {
 		return
 	}
-	f.add(webhookID, Problem{
+	f.add(webhookID, finding{
 		Class:   Broken,
-		Cause:   Text{plain("capmgr's webhook has no certificate")},
-		Effect:  Text{plain("kube-scheduler gets the pods of new Ray clusters, without regard to queues")},
-		Help:    Text{plain("Make the certificate again")},
-		Command: Text{forOperators("capmgr certificate --config config.yaml")},
-		Action:  Text{plain("Reads the Secret every minute")},
+		Cause:   message.Plain("capmgr's webhook has no certificate"),
+		Effect:  message.Plain("kube-scheduler gets the pods of new Ray clusters, without regard to queues"),
+		Help:    message.Plain("Regenerate the certificate"),
+		Command: suggestToOperators("capmgr certificate --config config.yaml"),
+		Action:  message.Plain("Reads the Secret every minute"),
 	})
 }
 
 // unmanagedPods is for Ray clusters whose pods kube-scheduler schedules although the webhook answers now.
-func unmanagedPods(all []waiter) Problem {
+func unmanagedPods(all []waiter) finding {
 	first := all[0]
-	return Problem{
+	return finding{
 		Class:  KeepsWaiting,
-		Cause:  Text{plain("capmgr's webhook did not answer when Ray pods were created")},
-		Effect: Text{plain("kube-scheduler schedules their pods, without regard to queues")},
-		Help:   Text{plain("When their work is saved, delete these pods: KubeRay creates them again")},
+		Cause:  message.Plain("capmgr's webhook did not answer when Ray pods were created"),
+		Effect: message.Plain("kube-scheduler schedules their pods, without regard to queues"),
+		Help:   message.Plain("When their work is saved, delete these pods: KubeRay creates them again"),
 		Command: kubectl(ListPods(first.Namespace), "get", "pods", "-l", "ray.io/cluster="+first.Ray.Cluster.Name,
 			"--field-selector", "spec.schedulerName=default-scheduler"),
 	}
 }
 
-// findOtherSchedulers finds GPUs that other schedulers give away. They count against no queue.
+// findOtherSchedulers finds GPUs that other schedulers allocate. They count against no queue.
 func (f *finder) findOtherSchedulers() {
 	type use struct {
 		gpus       int64
@@ -71,16 +72,14 @@ func (f *finder) findOtherSchedulers() {
 	}
 	for name, u := range schedulers {
 		slices.Sort(u.namespaces)
-		f.add("scheduler/"+name, Problem{
+		f.add("scheduler/"+name, finding{
 			Class: Wastes,
 			Since: u.since,
-			Cause: Text{plain("Two schedulers: " + name + " also gives away GPUs")},
-			Effect: Text{plain("Its pods use " + snapshot.FormatGPUs(u.gpus) + " that count against no queue"),
-				private(u.namespaces[0], ", in "+someOf(u.namespaces, "namespace"))},
-			Help: Text{plain("Have capmgr schedule these pods")},
-			Command: Text{
-				plain("spec: {schedulerName: capmgr}   # in the pod template, with the label kai.scheduler/queue"),
-			},
+			Cause: message.Format("Two schedulers: %s also allocates GPUs", name),
+			Effect: message.Format("Its pods use %s that count against no queue%s", snapshot.FormatGPUs(u.gpus),
+				message.Private(u.namespaces[0], message.Plain(", in "+someOf(u.namespaces, "namespace")))),
+			Help:    message.Plain("Have capmgr schedule these pods"),
+			Command: suggestToAll("spec: {schedulerName: capmgr}   # in the pod template, with the label kai.scheduler/queue"),
 		})
 	}
 }

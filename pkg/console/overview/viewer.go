@@ -2,8 +2,8 @@ package overview
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -22,7 +22,7 @@ func Administrator() Viewer {
 	return Viewer{Namespaces: func(string) bool { return true }, Nodes: true, Queues: true}
 }
 
-// Reader returns what hides names from the viewer.
+// Reader returns the viewer as a reader of messages.
 func (v Viewer) Reader(s *snapshot.Snapshot) *plan.Reader {
 	return &plan.Reader{Snapshot: s, Namespaces: v.Namespaces, Queues: v.Queues, Nodes: v.Nodes}
 }
@@ -61,98 +61,74 @@ func (v Viewer) of(in Input) view {
 // opensQueue reports whether the viewer may open the page of a queue.
 func (v view) opensQueue(name string) bool { return v.Queues || v.ownQueues[name] }
 
-// opens reports whether the viewer may open the page of the object that a part names, or is about.
-func (v view) opens(p Part) bool {
-	switch p.Kind {
-	case plan.QueueKind:
-		return v.opensQueue(p.Name)
-	case plan.NodeKind:
+// opens reports whether the viewer may open the page of an object.
+func (v view) opens(o message.Object) bool {
+	switch {
+	case o.Namespace != "":
+		return v.Namespaces(o.Namespace)
+	case o.Kind == message.QueueKind:
+		return v.opensQueue(o.Name)
+	case o.Kind == message.NodeKind:
 		return v.Nodes
 	}
-	return p.Namespace == "" || v.Namespaces(p.Namespace)
+	return true
 }
 
-// links reports whether a text names an object whose page the viewer may open.
-func (v view) links(t Text) bool {
-	return slices.ContainsFunc(t, func(p Part) bool { return p.Name != "" && v.opens(p) })
+// render returns a text about objects that exist, as the viewer may see it.
+func (v view) render(t message.Text) message.Spans { return t.For(v.reader).Spans(v.link) }
+
+// link keeps the link to an object only if the viewer may open its page.
+func (v view) link(s message.Span) message.Span {
+	if !v.opens(s.Object) {
+		return message.Span{Text: s.Text}
+	}
+	return s
 }
 
-// hide returns a text as the viewer may see it. Only objects whose page they may open stay marked.
-func (v view) hide(t Text) (out Text) {
-	for _, p := range t {
+// renderPast is like render, for a text that may name objects which no longer exist. It searches the snapshot for each
+// name, so it is too slow for long lists of workloads.
+func (v view) renderPast(t message.Text) message.Spans {
+	s := v.reader.Snapshot
+	return t.For(v.reader).Spans(func(name message.Span) message.Span {
 		switch {
-		case p.Name != "":
-			out = v.appendName(out, p)
-		case p == fullStop && (len(out) == 0 || out[len(out)-1] == fullStop):
-		case v.opens(p) && v.may(p.needs):
-			out = append(out, v.mark(p)...)
+		case name.Namespace != "":
+			name.Gone = gangIndex(s, name.Namespace, name.Kind, name.Name) < 0
+			if !name.Gone {
+				name.Text = name.Name // The link makes its kind and namespace unnecessary.
+			}
+		case name.Kind == message.QueueKind:
+			name.Gone = s.Queue(name.Name) == nil
+		default:
+			name.Gone = s.Node(name.Name) == nil
 		}
-	}
-	if len(out) > 0 && out[len(out)-1] == fullStop {
-		return out[:len(out)-1]
-	}
-	return out
+		return v.link(name)
+	})
 }
 
-func (v view) appendName(t Text, p Part) Text {
-	switch {
-	case v.opens(p):
-		return append(t, p)
-	case v.reader.Sees(plan.Mention{Kind: p.Kind, Namespace: p.Namespace, Name: p.Name}):
-		return append(t, plain(p.Text))
-	case len(t) == 0 || t[len(t)-1].Name != "" || t[len(t)-1] == fullStop:
-		return append(t, plain(plan.WithoutName("", p.Kind)))
-	}
-	t[len(t)-1].Text = plan.WithoutName(t[len(t)-1].Text, p.Kind)
-	return t
-}
-
-// sentence is hide for a text that stands alone: it does not begin with the small letter of a placeholder.
-func (v view) sentence(t Text) Text {
-	out := v.hide(t)
-	if len(out) > 0 && strings.HasPrefix(out[0].Text, "a ") {
-		out[0].Text = upper(out[0].Text)
-	}
-	return out
-}
-
-// command returns a command if the viewer may run it, and nil otherwise.
-func (v view) command(t Text) Text {
-	for _, p := range t {
-		if !v.opens(p) || !canBePasted(p.Text) || !v.may(p.needs) {
+// command returns a suggestion if the viewer may follow it, and nil otherwise.
+func (v view) command(s suggestion) (spans message.Spans) {
+	for _, part := range s {
+		if !v.opens(part.Object) || !canBePasted(part.Text) || !v.may(part.needs) {
 			return nil
 		}
+		spans = append(spans, part.Span)
 	}
-	return t
+	return spans
 }
 
-// acts returns the first of some acts that concern the viewer.
-func (v view) acts(all []Act, atMost int) []Act {
-	out := []Act{}
-	isOwn := func(p Part) bool { return p.Namespace != "" && v.Namespaces(p.Namespace) }
-	for _, act := range all {
-		if len(out) < atMost && (v.Nodes || slices.ContainsFunc(act.Text, isOwn)) {
-			act.Text = v.past(act.Text)
-			out = append(out, act)
+// events returns the first of some records that concern the viewer.
+func (v view) events(all []record, atMost int) []Event {
+	out := []Event{}
+	for _, r := range all {
+		if len(out) < atMost && (v.Nodes || slices.ContainsFunc(r.about, v.opens)) {
+			out = append(out, v.event(r))
 		}
 	}
 	return out
 }
 
-// past is hide for a text about the past: what does not exist any more has no page.
-func (v view) past(t Text) Text {
-	out, s := v.hide(t), v.reader.Snapshot
-	for k, p := range out {
-		switch {
-		case p.Kind == plan.NodeKind:
-			out[k].Gone = s.Node(p.Name) == nil
-		case p.Kind == plan.QueueKind:
-			out[k].Gone = s.Queue(p.Name) == nil
-		case p.Name != "":
-			out[k].Gone = gangIndex(s, p.Namespace, p.Kind, p.Name) < 0
-		}
-	}
-	return out
+func (v view) event(r record) Event {
+	return Event{Time: r.time, Text: v.renderPast(r.text), Hourly: r.hourly}
 }
 
 // queues returns the queues that the viewer may open. Without the others, they are no tree.
@@ -170,7 +146,7 @@ func (v view) queues(all []Queue) (out []Queue) {
 }
 
 func (v view) node(n Node) Node {
-	n.Note = v.hide(n.Note)
+	n.Note = v.render(n.note)
 	if !v.opensQueue(n.Queue) {
 		n.Queue = ""
 	}
@@ -189,31 +165,43 @@ func (v view) nodeGroups(all []NodeGroup) []NodeGroup {
 }
 
 // problems returns the problems that concern the viewer, as if only their own workloads waited.
-func (v view) problems(c *cluster) (out []Problem) {
+func (v view) problems(c *cluster) (out []finding) {
+	isClosed := func(o message.Object) bool { return !v.opens(o) }
 	for _, p := range c.problems {
 		own := slices.DeleteFunc(slices.Clone(c.causes[p.ID].waiters), func(w waiter) bool { return !v.sees(w.Gang) })
-		isHidden := slices.ContainsFunc(p.Cause, func(part Part) bool { return !v.opens(part) })
 		switch {
 		case len(own) > 0 && len(own) < p.Waiting:
 			out = append(out, c.problem(p.ID, own))
-		case len(own) > 0, !isHidden && (v.Nodes || p.Class == Broken || v.links(p.Cause)):
+		case len(own) > 0:
+			out = append(out, p)
+		case p.Cause.Names(isClosed) || p.Cause.For(v.reader).IsZero():
+		case v.Nodes || p.Class == Broken || p.Cause.Names(v.opens):
 			out = append(out, p)
 		}
 	}
 	return out
 }
 
-// problem hides the texts of a problem.
-func (v view) problem(p Problem) Problem {
+// problem renders a finding for the viewer.
+func (v view) problem(p finding) Problem {
 	p.findRemedy()
-	help, command := v.sentence(p.Help), v.command(p.Command)
+	help, command := p.Help.For(v.reader), v.command(p.Command)
 	switch {
-	case len(help) == 0 && len(p.Help) > 0:
-		help = Text{plain("Ask an administrator")}
+	case help.IsZero() && !p.Help.IsZero():
+		help = message.Plain("Ask an administrator")
 	case len(command) < len(p.Command):
-		help = append(help, fullStop, plain("An administrator sees the command"))
+		help = message.Sentences(help, message.Plain("An administrator sees the command"))
 	}
-	p.Help, p.Command = help, command
-	p.Cause, p.Effect, p.Action = v.sentence(p.Cause), v.sentence(p.Effect), v.sentence(p.Action)
-	return p
+	return Problem{
+		ID:      p.ID,
+		Class:   p.Class,
+		Since:   p.Since,
+		Cause:   v.renderPast(p.Cause),
+		Effect:  v.renderPast(p.Effect),
+		Help:    v.renderPast(help),
+		Command: command,
+		Action:  v.renderPast(p.Action),
+		Waiting: p.Waiting,
+		Needs:   p.Needs,
+	}
 }

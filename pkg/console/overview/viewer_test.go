@@ -9,6 +9,12 @@ import (
 	"unicode"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
@@ -50,7 +56,7 @@ func TestTextsOfTeams(t *testing.T) {
 		`^a |^\.|\. ?$|\. \.|[Qq]ueue another|[Nn]ode a node|vision|detector|12xlarge-b|kubectl`)
 	for _, incident := range append(incidents.All(), incidents.Incident{Name: "large", Stage: incidents.Large}) {
 		o := overview.Of(incident.Stage()).For(team)
-		texts := []overview.Text{o.Headline, o.Detail}
+		texts := []message.Spans{o.Headline, o.Detail}
 		for _, p := range o.Problems {
 			texts = append(texts, p.Cause, p.Effect, p.Help, p.Command, p.Action)
 		}
@@ -106,4 +112,56 @@ func FuzzCommandsWithGroupNames(f *testing.F) {
 			t.Errorf("%s: got %q, %v", command, got, err)
 		}
 	})
+}
+
+// A team shares a queue with a workload of a custom kind, whose name has a digit. That workload has evicted the team's
+// work, from a queue and on a node that have both been deleted since.
+func TestCustomKindsAndDeletedObjectsAreHidden(t *testing.T) {
+	s := incidents.Named("queue-at-limit").Snapshot
+	var secret, own *snapshot.Gang
+	for _, g := range s.Gangs {
+		switch {
+		case g.Queue == "speech" && g.Members[0].Node != "":
+			g.Kind, g.Namespace, g.Name, g.Ray = "H2OCluster", "secret-team", "secret-"+g.Name, snapshot.RayWorkload{}
+			for _, p := range g.Members {
+				p.Namespace = g.Namespace
+			}
+			secret = g
+		case g.Queue == "speech":
+			own = g
+		}
+	}
+	own.PreemptedFor = "h2ocluster/secret-team/secret-gone"
+	in := incidents.Decide(s)
+	past := *secret
+	past.Queue = "secret-queue"
+	pods := []plan.PodRef{{UID: "1"}}
+	in.Plan.Steps = []plan.Step{
+		plan.Evict{Gang: own.Ref(), Pods: pods, Reason: explain.ForPreemptor(&gang.Info{Gang: &past}, false)},
+		plan.Suspend{Object: own.Ref(), Reason: explain.OverLimit(&queue.Queue{Queue: &snapshot.Queue{Name: past.Queue}}, 0)},
+		plan.Evict{Gang: secret.Ref(), Pods: pods, Beneficiary: own.Ref()},
+		plan.TerminateNode{Node: "secret-node", Reason: message.Plain("idle")},
+	}
+	in.History.Add(in)
+
+	everything := func(v overview.Viewer) string {
+		text, err := json.Marshal([]any{
+			overview.Of(in).For(v), overview.Activity(in, v), overview.Workloads(in, v), overview.QueueOf(in, v, "speech"),
+			overview.WorkloadOf(in, v, own.Namespace, own.Kind, own.Name), overview.FullerStatus(in, v, own.Ref().Object()),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	team := overview.Viewer{Namespaces: func(namespace string) bool { return namespace == own.Namespace }}
+	if text := everything(team); strings.Contains(text, "secret") || !strings.Contains(text, message.OtherWorkload) {
+		t.Errorf("the team reads %s", text)
+	}
+	text := everything(overview.Administrator())
+	for _, name := range []string{secret.Ref().String(), "secret-gone", "secret-queue", "secret-node"} {
+		if !strings.Contains(text, name) {
+			t.Errorf("an administrator does not read %s", name)
+		}
+	}
 }

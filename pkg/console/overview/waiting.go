@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -35,13 +36,13 @@ func (f *finder) checkGang(w waiter) {
 	case plan.CapacityUnavailable:
 		f.waitForCloud(w)
 	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
-		if w.status.NextAction != "" {
+		if !w.status.Obstacle.NeedsAction {
 			f.waitForOthers(w)
 			return
 		}
 		f.fitsNowhere(w)
 	case plan.ScalingLimitReached, plan.BudgetExceeded:
-		if w.status.NextAction == "" {
+		if w.status.Obstacle.NeedsAction {
 			f.waitForAdvice(w)
 			return
 		}
@@ -49,7 +50,7 @@ func (f *finder) checkGang(w waiter) {
 	case plan.NoMatchingNodeGroup:
 		f.fitsNowhere(w)
 	default:
-		if w.status.Provisional || w.status.Advice == "" {
+		if w.status.Provisional || !w.status.Obstacle.NeedsAction {
 			f.expected[w.Gang] = true
 			return
 		}
@@ -62,9 +63,9 @@ func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempt
 
 // waitForAdvice is for reasons that only the user of the workload can remove, as its status advises.
 func (f *finder) waitForAdvice(w waiter) {
-	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
+	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		first := all[0]
-		return Problem{
+		return finding{
 			Class:   KeepsWaiting,
 			Cause:   statusText(first.status, first.status.Message),
 			Help:    statusText(first.status, first.status.Advice),
@@ -77,21 +78,21 @@ func (f *finder) waitForAdvice(w waiter) {
 // waitForOthers is for gangs that would fit if others ended.
 func (f *finder) waitForOthers(w waiter) {
 	if w.status.Reason == plan.PurchasesDisabled {
-		f.wait("full/"+w.Queue, w, func(all []waiter) Problem {
-			return Problem{
+		f.wait("full/"+w.Queue, w, func(all []waiter) finding {
+			return finding{
 				Class:  ResolvesItself,
-				Cause:  Text{plain("No capacity is free, and no nodes are bought for queue "), queueName(w.Queue)},
+				Cause:  message.Format("No capacity is free, and no nodes are bought for %s", message.Queue(w.Queue)),
 				remedy: f.allowPurchases(all),
 				Action: actionOf(all[0]),
 			}
 		})
 		return
 	}
-	f.wait("full", w, func(all []waiter) Problem {
-		return Problem{
+	f.wait("full", w, func(all []waiter) finding {
+		return finding{
 			Class:   ResolvesItself,
-			Cause:   Text{plain("No capacity is free, and no node group is configured")},
-			Help:    Text{plain("Add nodes, or have capmgr buy them")},
+			Cause:   message.Plain("No capacity is free, and no node group is configured"),
+			Help:    message.Plain("Add nodes, or have capmgr buy them"),
 			Command: f.initCommand(),
 			Action:  actionOf(all[0]),
 		}
@@ -99,36 +100,30 @@ func (f *finder) waitForOthers(w waiter) {
 }
 
 // initCommand prints a configuration with the node groups of the cluster.
-func (f *finder) initCommand() Text {
+func (f *finder) initCommand() suggestion {
 	cluster := f.Cluster
 	if cluster == "" {
 		cluster = "NAME"
 	}
-	return Text{forOperators(Command("capmgr", "eks", "init", "--cluster", cluster) + " >config.yaml")}
+	return suggestToOperators(Command("capmgr", "eks", "init", "--cluster", cluster) + " >config.yaml")
 }
 
 // exceedsLimit is for gangs that are larger than the limit of their queue.
 func (f *finder) exceedsLimit(w waiter) {
-	var q *snapshot.Queue
-	for a := range withAncestors(f.Snapshot, w.Queue) {
-		if a.Limit.MilliGPU != snapshot.Unlimited && w.gpus() > a.Limit.MilliGPU {
-			q = a
-			break
-		}
-	}
-	if q == nil { // a limit on CPU or memory
+	limit := w.status.Obstacle.Limit
+	if limit.Queue == "" || limit.Resource != snapshot.GPU {
 		f.waitForAdvice(w)
 		return
 	}
-	f.wait("exceeds/"+q.Name, w, func(all []waiter) Problem {
-		who := Text{plain(plan.Count(len(all), "workload") + " exceed")}
+	f.wait("exceeds/"+limit.Queue, w, func(all []waiter) finding {
+		who := message.Plain(plan.Count(len(all), "workload") + " exceed")
 		if len(all) == 1 {
-			who = Text{workload(all[0].Ref()), plain(" exceeds")}
+			who = message.Format("%s exceeds", workload(all[0].Ref()))
 		}
-		return Problem{
+		return finding{
 			Class:  KeepsWaiting,
-			Cause:  append(who, plain(" the limit of queue "), queueName(q.Name)),
-			Effect: Text{plain("The limit is " + snapshot.FormatGPUs(q.Limit.MilliGPU))},
+			Cause:  message.Format("%s the limit of %s", who, message.Queue(limit.Queue)),
+			Effect: message.Plain("The limit is " + snapshot.FormatGPUs(limit.Allowed)),
 			remedy: f.raiseLimits("Request less, or raise spec.resources.gpu.limit", all),
 		}
 	})
@@ -136,23 +131,23 @@ func (f *finder) exceedsLimit(w waiter) {
 
 // waitForLimit is for gangs that have to wait until others of their queue end.
 func (f *finder) waitForLimit(w waiter) {
-	quota := w.status.Reason == plan.NonPreemptibleOverQuota
-	q, used, allowed := f.exceededQueue(w, quota)
-	if q == nil { // a limit on CPU or memory
+	limit := w.status.Obstacle.Limit
+	use := f.Plan.Queue(limit.Queue)
+	if use == nil || limit.Resource != snapshot.GPU {
 		f.waitForMessage(w)
 		return
 	}
-	field, of := "limit", "uses "
-	if quota {
-		field, of = "quota", "uses non-preemptibly "
+	field, queue := "limit", message.Queue(limit.Queue)
+	cause := message.Format("%s uses %s of its limit", queue.Capitalized(), snapshot.GPU.FormatOf(use.Allocated.MilliGPU, limit.Allowed))
+	if limit.IsQuota {
+		field = "quota"
+		cause = message.Format("Non-preemptible workloads use %s of the quota of %s",
+			snapshot.GPU.FormatOf(use.NonPreemptible.MilliGPU, limit.Allowed), queue)
 	}
-	f.wait(field+"/"+q.Name, w, func(all []waiter) Problem {
-		return Problem{
-			Class: ResolvesItself,
-			Cause: Text{
-				plain("Queue "), queueName(q.Name),
-				plain(" " + of + snapshot.GPU.FormatOf(used, allowed) + " of its " + field),
-			},
+	f.wait(field+"/"+limit.Queue, w, func(all []waiter) finding {
+		return finding{
+			Class:  ResolvesItself,
+			Cause:  cause,
 			remedy: f.raiseLimits("Raise the "+field+", if they should run now", all),
 			Action: actionOf(all[0]),
 		}
@@ -161,33 +156,13 @@ func (f *finder) waitForLimit(w waiter) {
 
 // waitForMessage is for gangs whose status says what they wait for, and that no action is needed.
 func (f *finder) waitForMessage(w waiter) {
-	f.wait(string(w.status.Reason)+"/"+w.status.Message, w, func(all []waiter) Problem {
-		return Problem{
+	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
+		return finding{
 			Class:  ResolvesItself,
 			Cause:  statusText(all[0].status, all[0].status.Message),
 			Action: actionOf(all[0]),
 		}
 	})
-}
-
-// exceededQueue returns the first queue, from the gang's upwards, of whose GPUs the gang would exceed the limit or
-// quota, and what the queue uses of it; nil if there is none.
-func (in Input) exceededQueue(w waiter, quota bool) (exceeded *snapshot.Queue, used, allowed int64) {
-	need := w.gpus()
-	for q := range withAncestors(in.Snapshot, w.Queue) {
-		status := queueStatus(in.Plan, q.Name)
-		if status == nil {
-			return nil, 0, 0
-		}
-		used, allowed = status.Allocated.MilliGPU, q.Limit.MilliGPU
-		if quota {
-			used, allowed = status.NonPreemptible.MilliGPU, q.Quota.MilliGPU
-		}
-		if allowed != snapshot.Unlimited && need > 0 && used+need > allowed {
-			return q, used, allowed
-		}
-	}
-	return nil, 0, 0
 }
 
 // addFieldConflict is for a Ray cluster whose worker groups another client writes as well.
@@ -205,20 +180,18 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 			running++
 		}
 	}
-	p := Problem{
+	p := finding{
 		Class:  KeepsWaiting,
-		Cause:  Text{plain(g.Ray.FieldConflictManager + " keeps overwriting the replicas of "), workload(g.Ref())},
-		Effect: Text{plain(fmt.Sprintf("It runs with %d of %s", running, plan.Count(wanted, "worker")))},
-		Help:   Text{plain("Remove replicas from the manifest that it applies")},
+		Cause:  message.Format("%s keeps overwriting the replicas of %s", g.Ray.FieldConflictManager, workload(g.Ref())),
+		Effect: message.Format("It runs with %d of %s", running, plan.Count(wanted, "worker")),
+		Help:   message.Plain("Remove replicas from the manifest that it applies"),
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"--overwrite", "capmgr.io/desired-replicas="+strings.Join(replicas, ",")),
-		Action: Text{plain("Pauses until " + Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now))},
+		Action: message.Format("Pauses until %s", Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now)),
 	}
 	if strings.Contains(strings.ToLower(g.Ray.FieldConflictManager), "argo") {
-		p.Help = Text{plain("Have Argo CD ignore these fields")}
-		p.Command = Text{
-			plain("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]"),
-		}
+		p.Help = message.Plain("Have Argo CD ignore these fields")
+		p.Command = suggestToAll("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]")
 	}
 	f.add("conflict/"+string(g.ID), p)
 }
@@ -238,11 +211,11 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 	if gpus == 0 {
 		return
 	}
-	p := Problem{
+	p := finding{
 		Class: Wastes,
 		Since: since,
-		Cause: Text{workload(g.Ref()), plain(" holds " + snapshot.FormatGPUs(gpus) + " and runs nothing")},
-		Help:  Text{plain("Have it suspended when it is idle")},
+		Cause: message.Format("%s holds %s and runs nothing", workload(g.Ref()), snapshot.FormatGPUs(gpus)),
+		Help:  message.Plain("Have it suspended when it is idle"),
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"capmgr.io/idle-timeout=30m"),
 	}
@@ -256,19 +229,19 @@ func (f *finder) checkFinished(g *snapshot.Gang) {
 	if gpus == 0 {
 		return
 	}
-	p := Problem{
+	p := finding{
 		Class:   Wastes,
 		Since:   g.End.At,
-		Cause:   Text{workload(g.Ref()), plain(" has finished and has held " + snapshot.FormatGPUs(gpus))},
+		Cause:   message.Format("%s has finished and has held %s", workload(g.Ref()), snapshot.FormatGPUs(gpus)),
 		Effect:  f.costSince(hourly, g.End.At),
-		Help:    Text{plain("Delete it when its logs are no longer needed")},
+		Help:    message.Plain("Delete it when its logs are no longer needed"),
 		Command: explainCommand(g),
 	}
 	if g.Kind == "RayJob" {
-		p.Help = append(p.Help, plain(". With shutdownAfterJobFinishes, KubeRay frees the GPUs by itself"))
+		p.Help = message.Sentences(p.Help, message.Plain("With shutdownAfterJobFinishes, KubeRay frees the GPUs by itself"))
 	}
 	if !g.NonPreemptible {
-		p.Action = Text{plain("Evicts it as soon as another workload needs the GPUs")}
+		p.Action = message.Plain("Evicts it as soon as another workload needs the GPUs")
 	}
 	f.add("finished/"+string(g.ID), p)
 }
@@ -285,15 +258,15 @@ func (f *finder) heldBy(g *snapshot.Gang) (gpus int64, hourly snapshot.Dollars) 
 }
 
 // costSince says what a workload costs per hour, and what it has cost since a time, which may be unknown.
-func (f *finder) costSince(hourly snapshot.Dollars, since time.Time) Text {
+func (f *finder) costSince(hourly snapshot.Dollars, since time.Time) message.Text {
 	switch {
 	case hourly == 0:
-		return nil
+		return message.Text{}
 	case since.IsZero():
-		return Text{plain("It costs " + Hourly(hourly) + "/h")}
+		return message.Format("It costs %s/h", Hourly(hourly))
 	}
 	total := costOf(hourly, max(0, f.Snapshot.Now.Sub(since)))
-	return Text{plain(fmt.Sprintf("It costs %s/h, %s since then", Hourly(hourly), Hourly(total)))}
+	return message.Format("It costs %s/h, %s since then", Hourly(hourly), Hourly(total))
 }
 
 // checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. checkIdleCluster reports
@@ -320,20 +293,18 @@ func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
 	if unused == 0 {
 		return
 	}
-	p := Problem{
+	p := finding{
 		Class:   Wastes,
 		Since:   since,
-		Cause:   Text{workload(g.Ref()), plain(" does not use " + snapshot.GPU.FormatOf(unused, held))},
-		Help:    Text{plain("Ask its users in namespace " + g.Namespace + " whether they still need it")},
+		Cause:   message.Format("%s does not use %s", workload(g.Ref()), snapshot.GPU.FormatOf(unused, held)),
+		Help:    message.Format("Ask its users in namespace %s whether they still need it", g.Namespace),
 		Command: explainCommand(g),
 	}
 	if unused < held {
-		p.Help = Text{
-			plain("Ask its users in namespace " + g.Namespace + " to request " + snapshot.FormatGPUs(held-unused)),
-		}
+		p.Help = message.Format("Ask its users in namespace %s to request %s", g.Namespace, snapshot.FormatGPUs(held-unused))
 	}
 	if hourly > 0 {
-		p.Effect = Text{plain("They cost " + Hourly(hourly) + "/h")}
+		p.Effect = message.Format("They cost %s/h", Hourly(hourly))
 	}
 	f.add("unused/"+string(g.ID), p)
 }
@@ -343,14 +314,6 @@ func costOf(hourly snapshot.Dollars, d time.Duration) snapshot.Dollars {
 }
 
 // actionOf returns what happens next to a gang, by its status.
-func actionOf(w waiter) Text { return statusText(w.status, w.status.NextAction) }
-
-// upper returns a text with a capital first letter.
-func upper(text string) string {
-	if text == "" {
-		return ""
-	}
-	return strings.ToUpper(text[:1]) + text[1:]
-}
+func actionOf(w waiter) message.Text { return statusText(w.status, w.status.NextAction) }
 
 func kindOf(g *snapshot.Gang) string { return strings.ToLower(g.Kind) }

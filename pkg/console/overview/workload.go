@@ -7,17 +7,18 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Workload is a workload in one line.
 type Workload struct {
-	Name   Text        `json:"name"`
-	Queue  string      `json:"queue"`
-	Reason plan.Reason `json:"reason"`
-	GPUs   int64       `json:"milliGPU"` // that it uses, or needs to start
-	Since  time.Time   `json:"since"`    // since when it runs or waits
+	Name   message.Spans `json:"name"`
+	Queue  string        `json:"queue"`
+	Reason plan.Reason   `json:"reason"`
+	GPUs   int64         `json:"milliGPU"` // that it uses, or needs to start
+	Since  time.Time     `json:"since"`    // since when it runs or waits
 
 	// when it ends at the latest, or is expected to start; zero: unknown
 	Expected time.Time `json:"expected,omitzero"`
@@ -40,12 +41,12 @@ type WorkloadDetails struct {
 	Workload
 
 	Object  snapshot.ObjectRef `json:"object"`
-	Why     Text               `json:"why"`
-	When    Text               `json:"when"`
-	Help    Text               `json:"help,omitempty"`
+	Why     message.Spans      `json:"why"`
+	When    message.Spans      `json:"when"`
+	Help    message.Spans      `json:"help,omitempty"`
 	Groups  []Group            `json:"groups"`
 	Cost    snapshot.Dollars   `json:"costMicroDollars,omitempty"` // of the pods that run now, since they started
-	History []Act              `json:"history"`                    // the oldest first
+	History []Event            `json:"history"`                    // the oldest first
 	Queued  []Workload         `json:"queued"`                     // in the same queue: who runs, then who waits
 
 	OpensQueue bool `json:"-"` // the viewer may open the page of its queue
@@ -61,9 +62,9 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 		return nil
 	}
 	g, status, v := in.Snapshot.Gangs[k], in.Plan.Statuses[k], viewer.of(in)
-	w := &WorkloadDetails{Workload: workloadOf(in, g, status), Object: g.Ref(), Groups: groupsOf(g)}
-	w.Why, w.Help = v.hide(statusText(status, status.Message)), v.hide(statusText(status, status.Advice))
-	w.When = v.hide(in.whenOf(status, w.Workload))
+	w := &WorkloadDetails{Workload: workloadOf(in, v, g, status), Object: g.Ref(), Groups: groupsOf(g)}
+	w.Why, w.Help = v.renderPast(statusText(status, status.Message)), v.renderPast(statusText(status, status.Advice))
+	w.When = v.renderPast(in.whenOf(status, w.Workload))
 	w.Considered = v.reader.Details(status.Details)
 	w.OpensQueue = v.opensQueue(g.Queue) && in.Snapshot.Queue(g.Queue) != nil
 	for _, p := range g.Members {
@@ -87,21 +88,21 @@ func gangIndex(s *snapshot.Snapshot, namespace, kind, name string) int {
 }
 
 // whenOf says when a workload starts, as far as that is known.
-func (in Input) whenOf(status *plan.Status, w Workload) Text {
+func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 	now, next := in.Snapshot.Now, statusText(status, status.NextAction)
 	switch {
 	case status.Reason == plan.Finished:
-		return sentences(Text{plain("It does not run again")}, next)
+		return message.Sentences(message.Plain("It does not run again"), next)
 	case w.Running && !w.Expected.IsZero():
-		return Text{plain("It runs, and ends at " + Clock(w.Expected, now) + " at the latest")}
+		return message.Format("It runs, and ends at %s at the latest", Clock(w.Expected, now))
 	case w.Running:
-		return Text{plain("It has run since " + Clock(w.Since, now))}
+		return message.Format("It has run since %s", Clock(w.Since, now))
 	case !status.ETA.IsZero():
-		return sentences(Text{plain("About " + Clock(status.ETA, now))}, next)
-	case len(next) > 0:
+		return message.Sentences(message.Format("About %s", Clock(status.ETA, now)), next)
+	case !next.IsZero():
 		return next
 	}
-	return Text{plain("Not before something changes")}
+	return message.Plain("Not before something changes")
 }
 
 func groupsOf(g *snapshot.Gang) (out []Group) {
@@ -118,13 +119,11 @@ func groupsOf(g *snapshot.Gang) (out []Group) {
 }
 
 // historyOf returns what happened to a gang.
-func historyOf(in Input, v view, g *snapshot.Gang) []Act {
-	out := []Act{{Time: g.Created, Text: Text{plain("Created")}}}
-	for _, act := range in.History.acts {
-		names := func(p Part) bool { return p.Namespace == g.Namespace && p.Name == g.Name && p.Kind == g.Kind }
-		if slices.ContainsFunc(act.Text, names) && !act.Time.Before(g.Created) {
-			act.Text = v.past(act.Text)
-			out = append(out, act)
+func historyOf(in Input, v view, g *snapshot.Gang) []Event {
+	out := []Event{{Time: g.Created, Text: v.render(message.Plain("Created"))}}
+	for _, r := range in.History.records {
+		if slices.Contains(r.about, g.Ref().Object()) && !r.time.Before(g.Created) {
+			out = append(out, v.event(r))
 		}
 	}
 	return out
@@ -139,8 +138,7 @@ func workloadsOf(in Input, v view, include func(*snapshot.Gang) bool) (out []Wor
 		if status.Reason == plan.Suspended || isGone || !include(g) {
 			continue
 		}
-		w := workloadOf(in, g, status)
-		w.Name = v.hide(w.Name)
+		w := workloadOf(in, v, g, status)
 		if !v.Nodes && !v.sees(g) {
 			w.Hourly = 0
 		}
@@ -160,9 +158,9 @@ func workloadsOf(in Input, v view, include func(*snapshot.Gang) bool) (out []Wor
 	return out
 }
 
-func workloadOf(in Input, g *snapshot.Gang, status *plan.Status) Workload {
+func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status) Workload {
 	w := Workload{
-		Name:     Text{workload(g.Ref())},
+		Name:     v.render(workload(g.Ref())),
 		Queue:    g.Queue,
 		Reason:   status.Reason,
 		Since:    g.WaitingSince(),
@@ -211,7 +209,7 @@ type QueueDetails struct {
 	Hourly    snapshot.Dollars `json:"hourlyMicroDollars"`
 	Samples   []Sample         `json:"samples"`
 	Since     time.Time        `json:"since"` // before, samples have only what still runs
-	Activity  []Act            `json:"activity"`
+	Activity  []Event          `json:"activity"`
 }
 
 // QueueOf returns the details of a queue; nil if it does not exist, or if the viewer may not see it.
@@ -230,13 +228,13 @@ func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
 	}
 	below := map[string]bool{}
 	for _, q := range in.Snapshot.Queues {
-		for a := range withAncestors(in.Snapshot, q.Name) {
+		for a := range in.Snapshot.Ancestry(q.Name) {
 			below[q.Name] = below[q.Name] || a.Name == name
 		}
 	}
 	out := &QueueDetails{Queue: queues[k], Samples: in.History.samples[name], Since: in.History.started}
 	out.Workloads = workloadsOf(in, v, func(g *snapshot.Gang) bool { return below[g.Queue] })
-	for q := range withAncestors(in.Snapshot, queues[k].Parent) {
+	for q := range in.Snapshot.Ancestry(queues[k].Parent) {
 		out.Path = append(out.Path, q.Name)
 	}
 	slices.Reverse(out.Path)
@@ -258,13 +256,13 @@ func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
 	if !v.Nodes && !v.ownQueues[name] {
 		out.hideMoney()
 	}
-	for _, act := range in.History.latest(maxHistory) {
-		inQueue := func(p Part) bool {
-			return slices.ContainsFunc(out.Workloads, func(w Workload) bool { return p.Kind != "" && p == w.Name[0] })
-		}
-		if len(out.Activity) < maxActs && slices.ContainsFunc(act.Text, inQueue) {
-			act.Text = v.past(act.Text)
-			out.Activity = append(out.Activity, act)
+	inQueue := map[message.Object]bool{}
+	for _, w := range out.Workloads {
+		inQueue[w.Name[0].Object] = true
+	}
+	for _, r := range in.History.latest(maxHistory) {
+		if len(out.Activity) < maxEvents && slices.ContainsFunc(r.about, func(o message.Object) bool { return inQueue[o] }) {
+			out.Activity = append(out.Activity, v.event(r))
 		}
 	}
 	return out
@@ -298,3 +296,32 @@ func (q *Queue) sentence() string {
 // Workloads returns all workloads that a viewer may see: first those that run, the largest first, then those that wait,
 // the longest waiting first.
 func Workloads(in Input, v Viewer) []Workload { return workloadsOf(in, v.of(in), v.sees) }
+
+// FullerStatus returns the status of a workload if the viewer may see more of it than is written on the workload, where
+// all users of its namespace can read it. Otherwise it returns nil.
+func FullerStatus(in Input, viewer Viewer, o message.Object) *plan.Status {
+	if !viewer.Namespaces(o.Namespace) {
+		return nil
+	}
+	is := func(ref snapshot.ObjectRef) bool { return ref.Object() == o }
+	var status *plan.Status
+	var pods []*plan.Status
+	for _, s := range in.Plan.Statuses {
+		if is(s.Controller) {
+			pods = append(pods, s)
+		} else if is(s.Gang) {
+			status = s
+		}
+	}
+	if status == nil && len(pods) > 0 {
+		status = new(plan.ForController(pods[0].Controller, pods))
+	}
+	if status == nil {
+		return nil
+	}
+	fuller, written := viewer.Reader(in.Snapshot).Status(status), plan.ReaderOf(in.Snapshot, o.Namespace).Status(status)
+	if fuller.SameAs(written) && fuller.Details.Text() == written.Details.Text() {
+		return nil
+	}
+	return fuller
+}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/test/framework/incidents"
@@ -22,9 +23,9 @@ func TestWorkload(t *testing.T) {
 	if w == nil || w.Running || !strings.Contains(w.Why.String(), "whisper") {
 		t.Fatalf("got %+v", w)
 	}
-	for _, want := range []overview.Part{
-		{Text: "speech", Kind: "Queue", Name: "speech"},
-		{Text: "whisper", Kind: "raycluster", Namespace: "speech", Name: "whisper"},
+	for _, want := range []message.Span{
+		{Text: "speech", Object: message.Object{Kind: "Queue", Name: "speech"}},
+		{Text: "whisper", Object: message.Object{Kind: "RayCluster", Namespace: "speech", Name: "whisper"}},
 	} {
 		if !slices.Contains(w.Why, want) {
 			t.Errorf("%v does not name %+v", w.Why, want)

@@ -9,13 +9,13 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file has the elements that several pages use. Pages are Go code and not templates, because text/template calls
-// methods by name: the linker then keeps all exported methods of the program, which adds 30 MB. Texts and attributes
-// are escaped, and every link to an object is made by pathOf.
+// This file has the elements that several pages use. Texts and attributes are escaped by gomponents, and every
+// link to an object is made by pathOf.
 
 func div(class string, children ...g.Node) g.Node  { return h.Div(h.Class(class), g.Group(children)) }
 func span(class string, children ...g.Node) g.Node { return h.Span(h.Class(class), g.Group(children)) }
@@ -92,17 +92,17 @@ func pathOf(segments ...string) string {
 func linkTo(pages, name string) g.Node { return h.A(h.Href(pathOf(pages, name)), g.Text(name)) }
 
 // linked returns a text in which the names of objects are links.
-func linked(text overview.Text) g.Node {
-	return g.Map(text, func(p overview.Part) g.Node {
+func linked(text message.Spans) g.Node {
+	return g.Map(text, func(p message.Span) g.Node {
 		name := span("nowrap", g.Text(p.Text))
 		switch {
 		case p.Name == "":
 			return words(p.Text)
 		case p.Gone:
 			return name
-		case p.Kind == "Node":
+		case p.Namespace == "" && p.Kind == message.NodeKind:
 			return h.A(h.Href(pathOf("nodes", p.Name)), name)
-		case p.Kind == "Queue":
+		case p.Namespace == "":
 			return h.A(h.Href(pathOf("queues", p.Name)), name)
 		}
 		return h.A(h.Href(pathOf("workloads", p.Namespace, strings.ToLower(p.Kind), p.Name)), name)
@@ -145,8 +145,8 @@ func (f frame) lasting(since time.Time) string {
 }
 
 // acts lists what capmgr did, and how that changed the cost per hour.
-func (f frame) acts(acts []overview.Act) g.Node {
-	return h.Ol(h.Class("acts"), g.Map(acts, func(a overview.Act) g.Node {
+func (f frame) acts(acts []overview.Event) g.Node {
+	return h.Ol(h.Class("acts"), g.Map(acts, func(a overview.Event) g.Node {
 		return h.Li(h.Time(h.DateTime(a.Time.UTC().Format(time.RFC3339)), g.Text(f.clock(a.Time))),
 			h.Span(linked(a.Text)),
 			g.If(a.Hourly != 0, span("num", g.Text(choose(a.Hourly < 0, "−"+cost(-a.Hourly), "+"+cost(a.Hourly))))))
@@ -154,13 +154,13 @@ func (f frame) acts(acts []overview.Act) g.Node {
 }
 
 // timeline lists what has happened, what is the case now, and what is expected.
-func (f frame) timeline(history []overview.Act, now string, expected []overview.Act) element {
+func (f frame) timeline(history []overview.Event, now string, expected []overview.Event) element {
 	return section("h-time", true, heading("h-time", "What happened"), h.Ol(h.Class("time"),
-		g.Map(history, func(a overview.Act) g.Node {
+		g.Map(history, func(a overview.Event) g.Node {
 			return h.Li(h.Time(g.Text(f.clock(a.Time))), h.Span(linked(a.Text)))
 		}),
 		h.Li(h.Class("now-is"), h.Time(g.Text(f.clock(f.Time))), h.Span(h.B(g.Text(now)))),
-		g.Map(expected, func(a overview.Act) g.Node {
+		g.Map(expected, func(a overview.Event) g.Node {
 			return h.Li(h.Class("expected"), h.Time(g.Text(f.clock(a.Time))), span("quiet", linked(a.Text)))
 		})))
 }

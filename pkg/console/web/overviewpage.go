@@ -11,6 +11,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web/svg"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -58,7 +59,7 @@ func arrangeOverview(parts g.Group) g.Group {
 func (v overviewView) health() element {
 	about := g.Group{
 		h.H1(g.If(v.NeedsYou, h.Class("wrong-is")),
-			g.Map(v.Headline, func(p overview.Part) g.Node { return words(p.Text) })),
+			g.Map(v.Headline, func(p message.Span) g.Node { return words(p.Text) })),
 		g.If(len(v.Detail) > 0, para("quiet", linked(v.Detail))),
 	}
 	m := v.Money
@@ -131,7 +132,7 @@ func (v overviewView) nodes(f frame) element {
 		}))
 }
 
-type activityView []overview.Act
+type activityView []overview.Event
 
 func viewActivity(_ *http.Request, viewer overview.Viewer, in overview.Input, _ *overview.Overview) (view, error) {
 	return activityView(overview.Activity(in, viewer)), nil

@@ -153,6 +153,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle("GET /{$}", http.RedirectHandler("/ui/", http.StatusFound))
 	mux.Handle("GET /ui/assets/", http.StripPrefix("/ui/", http.FileServerFS(assets)))
 	mux.HandleFunc("GET /ui/overview.json", s.serveJSON)
+	mux.HandleFunc("GET /ui/statuses/{namespace}/{kind}/{name}", s.serveStatus)
 	if s.Try != nil {
 		s.trials = make(chan struct{}, 1)
 		mux.HandleFunc("POST /ui/trial", s.serveTrial)

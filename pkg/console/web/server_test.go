@@ -14,6 +14,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
@@ -132,7 +133,7 @@ func TestTextStaysText(t *testing.T) {
 	in := incidents.Named("no-capacity-in-zone")
 	in.Cluster += markup
 	for _, status := range in.Plan.Statuses {
-		status.Message += markup
+		status.Message = message.Format("%s%s", status.Message, markup)
 	}
 	s, url := start(t, in, nil)
 	s.Record(in.Snapshot, in.Plan)

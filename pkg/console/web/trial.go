@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
@@ -19,8 +18,8 @@ const maxManifests = 3 << 20
 // ErrInvalid is for requests that cannot be served as they are.
 var ErrInvalid = errors.New("invalid request")
 
-// serveTrial simulates that the client creates workloads. One simulation runs at a time, and as long again none does,
-// so that clients cannot use more than half a processor core.
+// serveTrial simulates that the client creates workloads. One simulation runs at a time, followed by an equally long
+// pause, so that clients cannot use more than half a processor core.
 func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
 	last, v, err := s.readFor(r) // before the request can take memory, or the only place for simulations
 	if err != nil {
@@ -42,7 +41,7 @@ func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	hideTrial(result, v.Reader(last.input.Snapshot))
+	result.Render(v.Reader(last.input.Snapshot))
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(result); err != nil {
 		s.Log.V(1).Info("Failed to send the result of a simulation", "err", err.Error())
@@ -54,19 +53,4 @@ func (s *Server) tryAndRelease(r *http.Request, manifests []byte) (*trial.Trial,
 	began := time.Now()
 	defer func() { time.AfterFunc(time.Since(began), func() { <-s.trials }) }()
 	return guard.Get("simulate new workloads", func() (*trial.Trial, error) { return s.Try(r, manifests) })
-}
-
-// hideTrial leaves what the sender would learn by creating the workloads.
-func hideTrial(t *trial.Trial, reader *plan.Reader) {
-	for ; t != nil; t = t.WithoutLimits {
-		for k := range t.Workloads {
-			w := &t.Workloads[k]
-			reader.AddQueue(w.Queue)
-			w.Message, w.Advice = reader.Hide(w.Message), reader.Hide(w.Advice)
-		}
-		for k := range t.Stops {
-			t.Stops[k].Workload = reader.Hide(t.Stops[k].Workload)
-		}
-		t.After, t.UnknownEnd = reader.Hide(t.After), reader.Hide(t.UnknownEnd)
-	}
 }

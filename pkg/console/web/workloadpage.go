@@ -9,6 +9,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -50,7 +51,7 @@ func (v workloadView) parts(f frame) []part {
 }
 
 func (v workloadView) answer(f frame) element {
-	line := func(name string, text overview.Text) g.Node { return g.Group{h.Dt(g.Text(name)), h.Dd(linked(text))} }
+	line := func(name string, text message.Spans) g.Node { return g.Group{h.Dt(g.Text(name)), h.Dd(linked(text))} }
 	about := g.Group{
 		h.H1(h.Class("path"), g.If(v.OpensQueue, g.Group{linkTo("queues", v.Queue), g.Text(" / ")}),
 			g.Text(v.Object.Kind+" "), h.B(g.Text(v.Object.Name)), g.Text(", namespace "+v.Object.Namespace)),
@@ -71,7 +72,7 @@ func (v workloadView) changes(f frame) element {
 		switch about := f.expected("about ", c.Start, ""); {
 		case !c.Start.IsZero() && !c.Start.After(f.Time):
 			return h.B(g.Text("at once"))
-		case !c.Start.IsZero() && c.Name != "":
+		case !c.Start.IsZero() && !c.Name.IsZero():
 			return h.B(about)
 		default:
 			return about
@@ -80,11 +81,11 @@ func (v workloadView) changes(f frame) element {
 	return section("h-changes", len(v.Changes) > 0,
 		heading("h-changes", "What would make it start sooner", note("By a simulation with what is known now")),
 		table("stack", v.Changes,
-			column[change]{"Change", "", func(c change) g.Node { return g.Text(cmp.Or(c.Name, "Leave it as it is")) }},
+			column[change]{"Change", "", func(c change) g.Node { return g.Text(cmp.Or(c.Name.String(), "Leave it as it is")) }},
 			column[change]{"Starts", "", start},
 			column[change]{"Costs", "num", func(c change) g.Node { return g.Text(cost(c.Hourly)) }},
 			column[change]{"Others", "", func(c change) g.Node {
-				return g.Group{g.If(c.Name == "", h.Class("quiet")), linked(c.Others())}
+				return g.Group{g.If(c.Name.IsZero(), h.Class("quiet")), linked(c.Others)}
 			}},
 			column[change]{"Command", "", func(c change) g.Node {
 				return choose(c.Setting == "" && len(c.Needs) > 0, quiet("Ask an administrator"), command(c.Setting))
@@ -92,10 +93,10 @@ func (v workloadView) changes(f frame) element {
 }
 
 func (v workloadView) history(f frame) element {
-	var expected []overview.Act
+	var expected []overview.Event
 	if !v.Expected.IsZero() {
-		text := overview.Text{{Text: "Expected to " + choose(v.Running, "end", "start")}}
-		expected = append(expected, overview.Act{Time: v.Expected, Text: text})
+		text := message.Spans{{Text: "Expected to " + choose(v.Running, "end", "start")}}
+		expected = append(expected, overview.Event{Time: v.Expected, Text: text})
 	}
 	type pods = overview.Group
 	return columns("", f.timeline(v.History, v.state(), expected),
@@ -118,11 +119,11 @@ func (v workloadView) considered(f frame) element {
 	d := cmp.Or(v.Considered, &plan.Details{})
 	var lines []line
 	for _, n := range d.Nodes {
-		lines = append(lines, line{strconv.Itoa(n.Count), n.FreeGPUs, n.GPUs, n.Obstacle,
-			g.Group{g.If(n.Example != "" && n.Count > 1, g.Text("such as ")), name("nodes", n.Example)}})
+		lines = append(lines, line{strconv.Itoa(n.Count), n.FreeGPUs, n.GPUs, n.Obstacle.String(),
+			g.Group{g.If(!n.Example.IsZero() && n.Count > 1, g.Text("such as ")), name("nodes", n.Example.String())}})
 	}
 	for _, n := range d.NodeGroups {
-		lines = append(lines, line{"new", n.GPUs, n.GPUs, n.Obstacle,
+		lines = append(lines, line{"new", n.GPUs, n.GPUs, n.Obstacle.String(),
 			g.Group{name("node-groups", n.Name), g.If(n.Price != "", g.Group{g.Text(" "), quiet(n.Price + "/h")})}})
 	}
 	return section("h-nodes", v.Considered != nil,

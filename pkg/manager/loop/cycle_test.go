@@ -181,7 +181,7 @@ func TestOneRefusedWrite(t *testing.T) {
 	}
 	status := c.plans[len(c.plans)-1].Statuses[0]
 	want := `the API server refused to resume its owner: rayjobs.ray.io "job" is forbidden: no changes on Friday`
-	if status.Reason != plan.BackingOff || status.Message != want {
+	if status.Reason != plan.BackingOff || status.Message.String() != want {
 		t.Errorf("got status %s: %s\nwant %s: %s", status.Reason, status.Message, plan.BackingOff, want)
 	}
 }

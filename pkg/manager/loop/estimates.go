@@ -91,7 +91,7 @@ func stable(
 			e.At = e.At.Truncate(time.Minute).Add(time.Minute)
 		}
 		before, known := last[id]
-		if known && before.After == e.After && !before.At.IsZero() &&
+		if known && before.After.Equal(e.After) && !before.At.IsZero() &&
 			before.At.Sub(e.At).Abs() <= max(time.Minute, e.At.Sub(now)/5) {
 			e = before
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/test/framework/incidents"
@@ -44,7 +45,7 @@ func TestEstimate(t *testing.T) {
 		for id, s := range estimates {
 			if strings.Contains(string(id), fmt.Sprintf("job-%03d", k)) {
 				found = true
-				if got := s.At.Format("15:04 ") + s.After; got != want {
+				if got := s.At.Format("15:04 ") + s.After.String(); got != want {
 					t.Errorf("job %d: got %s, want %s", k, got, want)
 				}
 			}
@@ -87,7 +88,7 @@ func TestEstimatorShare(t *testing.T) {
 func TestStableEstimates(t *testing.T) {
 	now := time.Date(2026, time.January, 5, 9, 0, 0, 0, time.UTC)
 	in := func(d time.Duration, after string) map[snapshot.GangID]snapshot.StartEstimate {
-		return map[snapshot.GangID]snapshot.StartEstimate{"a": {At: now.Add(d), After: after}}
+		return map[snapshot.GangID]snapshot.StartEstimate{"a": {At: now.Add(d), After: message.Plain(after)}}
 	}
 	for name, c := range map[string]struct {
 		last, next map[snapshot.GangID]snapshot.StartEstimate

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -15,7 +16,7 @@ type BufferStatus struct {
 	Free     int                `json:"free"`
 	NotReady bool               `json:"notReady,omitempty"` // no capacity is provided for it, whatever there is
 	Reason   Reason             `json:"reason,omitempty"`   // "" if there is capacity for all pods
-	Message  string             `json:"message,omitempty"`
+	Message  message.Text       `json:"message,omitzero"`
 
 	HourlyCost snapshot.Dollars `json:"hourlyCostMicroDollars,omitempty"` // of the nodes that run only for it
 }

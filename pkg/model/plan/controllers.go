@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -49,7 +50,7 @@ func ForController(controller snapshot.ObjectRef, pods []*Status) Status {
 			waiting = group
 		}
 	}
-	count := fmt.Sprintf("%d of %s run", running, Count(len(pods), "pod"))
+	count := message.Format("%d of %s run", running, Count(len(pods), "pod"))
 	if len(waiting) == 0 {
 		return Status{
 			Gang:        controller,
@@ -66,6 +67,6 @@ func ForController(controller snapshot.ObjectRef, pods []*Status) Status {
 	if more := len(waiting) - 1; more > 0 {
 		who = fmt.Sprintf("%s and %d more", first.Gang.Name, more)
 	}
-	s.Message = fmt.Sprintf("%s; %s: %s", count, who, first.Message)
+	s.Message = count.And("%s: %s", who, first.Message)
 	return s
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -16,7 +17,7 @@ func podOfDeployment(pod string, reason plan.Reason) *plan.Status {
 	return &plan.Status{
 		Gang:       snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "ml", Name: pod, UID: pod},
 		Controller: deployment,
-		Queue:      "q", Reason: reason, Message: "message of " + pod,
+		Queue:      "q", Reason: reason, Message: message.Plain("message of " + pod),
 	}
 }
 

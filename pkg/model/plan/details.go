@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/message"
 )
 
 // Details is the table behind a status: the nodes and node groups that were considered for a pod, and what keeps it
@@ -17,19 +19,19 @@ type Details struct {
 
 // NodeLine is nodes with the same GPUs and the same obstacle.
 type NodeLine struct {
-	Count    int    `json:"count"`
-	Example  string `json:"example,omitempty"` // the name of one of them; "" for the nodes of all further lines
-	FreeGPUs string `json:"freeGPUs,omitempty"`
-	GPUs     string `json:"gpus,omitempty"`
-	Obstacle string `json:"obstacle"` // "" if the pod fits
+	Count    int          `json:"count"`
+	Example  message.Text `json:"example,omitzero"` // one of them; empty in the line that sums up all further nodes
+	FreeGPUs string       `json:"freeGPUs,omitempty"`
+	GPUs     string       `json:"gpus,omitempty"`
+	Obstacle message.Text `json:"obstacle"`
 }
 
 // NodeGroupLine is a node group, and why no nodes of it are bought.
 type NodeGroupLine struct {
-	Name     string `json:"name"`
-	GPUs     string `json:"gpus,omitempty"`  // of one node
-	Price    string `json:"price,omitempty"` // of one node, per hour
-	Obstacle string `json:"obstacle"`
+	Name     string       `json:"name"`
+	GPUs     string       `json:"gpus,omitempty"`  // of one node
+	Price    string       `json:"price,omitempty"` // of one node, per hour
+	Obstacle message.Text `json:"obstacle"`
 }
 
 // Text is the table as it is written on the owner; "" for nil.

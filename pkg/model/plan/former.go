@@ -35,9 +35,9 @@ func (s Status) former() formerStatus {
 		Gang:     s.Gang,
 		Queue:    s.Queue,
 		Reason:   cmp.Or(formerReasons[s.Reason], s.Reason),
-		Message:  s.Message,
-		Doing:    s.NextAction,
-		Advice:   s.Advice,
+		Message:  s.Message.String(),
+		Doing:    s.NextAction.String(),
+		Advice:   s.Advice.String(),
 		ETA:      s.ETA.UTC().Truncate(time.Second),
 		Reserved: s.Reserved.UTC().Truncate(time.Second),
 	}

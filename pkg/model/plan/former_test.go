@@ -5,18 +5,19 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 func TestFormerNames(t *testing.T) {
-	status := &plan.Status{Queue: "a", Reason: plan.ScalingLimitReached, Message: "full", NextAction: "Waits"}
+	status := &plan.Status{Queue: "a", Reason: plan.ScalingLimitReached, Message: message.Plain("full"), NextAction: message.Plain("Waits")}
 	const former = `{"queue":"a","reason":"BoundReached","message":"full","doing":"Waits"}`
 	if got := status.FormerText(); got != former {
 		t.Errorf("got the annotation %s, want %s", got, former)
 	}
 	p := &plan.Plan{Statuses: []*plan.Status{status}, Truncated: true, Steps: []plan.Step{
 		plan.ResizeWorkerGroup{
-			DesiredReplicas: 7, Reason: "quota", RemovedWorkers: []plan.RemovedWorker{{Replica: "r"}},
+			DesiredReplicas: 7, Reason: message.Plain("quota"), RemovedWorkers: []plan.RemovedWorker{{Replica: "r"}},
 		},
 	}}
 	fields, err := p.WithFormerFields()

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -41,7 +42,7 @@ func TestStepString(t *testing.T) {
 		"update a capacity request": {
 			plan.UpdateCapacityRequest{
 				Namespace: "ml", Request: "train-1", State: plan.RequestFailed,
-				Reason: "NodeLost", Message: "lost 1 of 2 instances",
+				Reason: "NodeLost", Message: message.Plain("lost 1 of 2 instances"),
 			},
 			"UpdateCapacityRequest", "set capacity request ml/train-1 to Failed, NodeLost: lost 1 of 2 instances",
 		},
@@ -50,22 +51,22 @@ func TestStepString(t *testing.T) {
 		"evict a gang": {
 			plan.Evict{
 				Gang: train, Queue: "team-a", Whole: true, Pods: []plan.PodRef{{Name: "a"}, {Name: "b"}},
-				Beneficiary: serve, Reason: "for pod/ml/serve (queue team-b)",
+				Beneficiary: serve, Reason: message.Plain("for pod/ml/serve (queue team-b)"),
 			},
 			"Evict", "evict all pods of raycluster/ml/train (queue team-a) for pod/ml/serve (queue team-b): a, b",
 		},
 		"evict a part of a gang": {
-			plan.Evict{Gang: train, Queue: "team-a", Pods: []plan.PodRef{{Name: "b"}}, Reason: "for x"},
+			plan.Evict{Gang: train, Queue: "team-a", Pods: []plan.PodRef{{Name: "b"}}, Reason: message.Plain("for x")},
 			"Evict", "evict 1 pod of raycluster/ml/train (queue team-a) for x: b",
 		},
 		"scale up": {
-			plan.ResizeWorkerGroup{Cluster: train, WorkerGroupRef: gpu, From: 2, To: 4, Reason: "granted by queue a"},
+			plan.ResizeWorkerGroup{Cluster: train, WorkerGroupRef: gpu, From: 2, To: 4, Reason: message.Plain("granted by queue a")},
 			"ResizeWorkerGroup", "scale group gpu of raycluster/ml/train from 2 to 4: granted by queue a",
 		},
 		"scale down": {
 			plan.ResizeWorkerGroup{
 				Cluster: train, WorkerGroupRef: gpu, From: 2, To: 1,
-				RemovedWorkers: []plan.RemovedWorker{{PodRef: plan.PodRef{Name: "a"}}}, Reason: "for x",
+				RemovedWorkers: []plan.RemovedWorker{{PodRef: plan.PodRef{Name: "a"}}}, Reason: message.Plain("for x"),
 			},
 			"ResizeWorkerGroup", "scale group gpu of raycluster/ml/train from 2 to 1, removing a: for x",
 		},
@@ -76,24 +77,24 @@ func TestStepString(t *testing.T) {
 		},
 		"accept replicas": {
 			plan.ResizeWorkerGroup{
-				Cluster: train, WorkerGroupRef: gpu, From: 3, To: 3, Reason: "another client changed replicas",
+				Cluster: train, WorkerGroupRef: gpu, From: 3, To: 3, Reason: message.Plain("another client changed replicas"),
 			},
 			"ResizeWorkerGroup", "accept 3 as the desired replicas of group gpu of raycluster/ml/train: " +
 				"another client changed replicas",
 		},
 		"set maxReplicas": {
-			plan.SetMaxReplicas{Cluster: train, WorkerGroupRef: gpu, From: 8, To: 2, Reason: "limit of queue a"},
+			plan.SetMaxReplicas{Cluster: train, WorkerGroupRef: gpu, From: 8, To: 2, Reason: message.Plain("limit of queue a")},
 			"SetMaxReplicas", "set maxReplicas of group gpu of raycluster/ml/train from 8 to 2: limit of queue a",
 		},
-		"suspend": {plan.Suspend{Object: train, Reason: "for x"},
+		"suspend": {plan.Suspend{Object: train, Reason: message.Plain("for x")},
 			"Suspend", "suspend raycluster/ml/train: for x"},
-		"resume": {plan.Resume{Object: train, Reason: "admitted by queue a"},
+		"resume": {plan.Resume{Object: train, Reason: message.Plain("admitted by queue a")},
 			"Resume", "resume raycluster/ml/train: admitted by queue a"},
 		"terminate a node": {
-			plan.TerminateNode{Group: "g5", Instance: "i-1", Node: "n1", Reason: "idle for 5m0s"},
+			plan.TerminateNode{Group: "g5", Instance: "i-1", Node: "n1", Reason: message.Plain("idle for 5m0s")},
 			"TerminateNode", "terminate i-1 (n1) of g5: idle for 5m0s",
 		},
-		"terminate without a node": {plan.TerminateNode{Group: "g5", Instance: "i-1", Reason: "not registered"},
+		"terminate without a node": {plan.TerminateNode{Group: "g5", Instance: "i-1", Reason: message.Plain("not registered")},
 			"TerminateNode", "terminate i-1 (no node) of g5: not registered"},
 	}
 	for name, c := range cases {
@@ -107,11 +108,11 @@ func TestStepString(t *testing.T) {
 
 func TestFprint(t *testing.T) {
 	p := &plan.Plan{
-		Steps: []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-1", Node: "n1", Reason: "idle for 5m0s"}},
+		Steps: []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-1", Node: "n1", Reason: message.Plain("idle for 5m0s")}},
 		Statuses: []*plan.Status{
-			{Gang: train, Queue: "team-a", Reason: plan.WaitingForNodes, Message: "no free capacity for 5 pods",
-				NextAction: "Buying 4 x g5 ($4.02/h)", ETA: nine.Add(4 * time.Minute)},
-			{Gang: serve, Reason: plan.QueueNotFound, Message: "it names no queue", Advice: "Set the label"},
+			{Gang: train, Queue: "team-a", Reason: plan.WaitingForNodes, Message: message.Plain("no free capacity for 5 pods"),
+				NextAction: message.Plain("Buying 4 x g5 ($4.02/h)"), ETA: nine.Add(4 * time.Minute)},
+			{Gang: serve, Reason: plan.QueueNotFound, Message: message.Plain("it names no queue"), Advice: message.Plain("Set the label")},
 		},
 	}
 	want := `terminate i-1 (n1) of g5: idle for 5m0s
@@ -138,7 +139,7 @@ func TestMarshalJSON(t *testing.T) {
 		},
 		plan.UpdateCapacityRequest{Request: "r", State: plan.RequestReady},
 	}, Statuses: []*plan.Status{
-		{Gang: train, Reason: plan.Running, Message: "its pod is bound", LastWritten: "x", Provisional: true},
+		{Gang: train, Reason: plan.Running, Message: message.Plain("its pod is bound"), LastWritten: "x", Provisional: true},
 	}}
 	data, err := json.Marshal(p)
 	if err != nil {
@@ -179,9 +180,9 @@ func TestParseStatus(t *testing.T) {
 			Queue: rapid.String().Draw(t, "queue"),
 			Reason: plan.Reason(
 				rapid.SampledFrom([]string{"Running", "NoNodeFits", "BackingOff"}).Draw(t, "reason")),
-			Message:    rapid.String().Draw(t, "message"),
-			NextAction: rapid.String().Draw(t, "nextAction"),
-			Advice:     rapid.String().Draw(t, "advice"),
+			Message:    message.Plain(rapid.String().Draw(t, "message")),
+			NextAction: message.Plain(rapid.String().Draw(t, "nextAction")),
+			Advice:     message.Plain(rapid.String().Draw(t, "advice")),
 		}
 		if seconds := rapid.Int64Range(0, 1<<32).Draw(t, "eta"); seconds > 0 {
 			v.ETA = time.Unix(seconds, 0).UTC()
@@ -211,7 +212,7 @@ func TestPreviousReason(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			if got := (plan.Status{LastWritten: c.lastWritten}).PreviousReason(); got != c.want {
+			if got := (plan.Status{LastWritten: c.lastWritten}).Previous().Reason; got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"io"
+	"time"
 )
 
 // Fprint writes a plan for people: the steps in order, then the status of each gang. Equal plans print equal text.
@@ -24,13 +25,10 @@ func Fprint(w io.Writer, p *Plan) {
 		fmt.Fprintln(w, "truncated by cycleTimeout: the last gangs were placed on free capacity only")
 	}
 	for _, s := range p.Statuses {
-		status := *s
+		status := s.WithStartTime(time.TimeOnly)
 		queue := "no queue"
 		if status.Queue != "" {
 			queue = "queue " + status.Queue
-		}
-		if status.NextAction != "" && !status.ETA.IsZero() {
-			status.NextAction += " (expected at " + status.ETA.UTC().Format("15:04:05") + " UTC)"
 		}
 		fmt.Fprintf(w, "%s (%s): %s\n", status.Gang, queue, status.Sentence())
 	}

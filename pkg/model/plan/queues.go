@@ -1,6 +1,11 @@
 package plan
 
-import "github.com/capmgr/capmgr/pkg/model/snapshot"
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
 
 // QueueStatus is what a queue and its descendants use and request as of the snapshot.
 type QueueStatus struct {
@@ -13,4 +18,15 @@ type QueueStatus struct {
 	OverQuota      string             `json:"overQuota,omitempty"` // the first resource in which it exceeds its quota
 	OverLimit      string             `json:"overLimit,omitempty"` // why it stays above a limit
 	Invalid        string             `json:"invalid,omitempty"`   // why nothing can run in it
+}
+
+// Queue returns the status of a queue, or nil if there is no such queue.
+func (p *Plan) Queue(name string) *QueueStatus {
+	k, found := slices.BinarySearchFunc(p.Queues, name, func(q QueueStatus, name string) int {
+		return cmp.Compare(q.Name, name)
+	})
+	if !found {
+		return nil
+	}
+	return &p.Queues[k]
 }

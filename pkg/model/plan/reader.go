@@ -1,26 +1,28 @@
 package plan
 
 import (
-	"cmp"
-	"regexp"
 	"slices"
-	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Reader is a user or a namespace that gets a text. It keeps the rule of docs/tenancy.md: what they may not list is
-// not named, except for the queues and nodes of their own workloads. It belongs to one goroutine.
+// Reader is a user or a namespace for whom messages are rendered. It applies the rule of docs/tenancy.md: what they may
+// not list is not named, except for the queues and nodes of their own workloads. It is not safe for concurrent use.
 type Reader struct {
-	Snapshot      *snapshot.Snapshot
-	Namespaces    func(namespace string) bool // whether they may list its pods
-	Queues, Nodes bool                        // whether they may list all of them
+	Snapshot *snapshot.Snapshot
 
-	ownQueues, ownNodes map[string]bool // nil: not needed yet
+	// Namespaces reports whether the reader may list the pods of a namespace.
+	Namespaces func(namespace string) bool
+	// Queues and Nodes are true if the reader may list all of them.
+	Queues, Nodes bool
+
+	// These are computed when the first message needs them.
+	ownQueues, ownNodes map[string]bool
 }
 
-// ReaderOf returns the reader of what is written into the objects of a namespace. Without a snapshot, it recognizes
-// only workloads and pods.
+// ReaderOf returns the reader of what is written into the objects of a namespace. Without a snapshot, the namespace has
+// no queues and no nodes.
 func ReaderOf(s *snapshot.Snapshot, namespace string) *Reader {
 	if s == nil {
 		s = &snapshot.Snapshot{}
@@ -29,21 +31,25 @@ func ReaderOf(s *snapshot.Snapshot, namespace string) *Reader {
 }
 
 // Sees reports whether an object may be named.
-func (r *Reader) Sees(m Mention) bool {
-	switch m.Kind {
-	case QueueKind:
-		return r.Queues || r.queues()[m.Name]
-	case NodeKind:
-		return r.Nodes || r.nodes()[m.Name]
+func (r *Reader) Sees(o message.Object) bool {
+	switch {
+	case o.Namespace != "": // This comes first, because a custom kind of workload may be called Queue or Node too.
+		return r.Namespaces(o.Namespace)
+	case o.Kind == message.QueueKind:
+		return r.Queues || r.queues()[o.Name]
+	case o.Kind == message.NodeKind:
+		return r.Nodes || o.Name != "" && r.nodes()[o.Name]
 	}
-	return r.Namespaces(m.Namespace)
+	return false
 }
 
-// AddQueue lets a queue be named, and its ancestors, whose limits apply to it.
+// AddQueue lets a queue be named, whether it exists or not, and also its ancestors, whose limits apply to it.
 func (r *Reader) AddQueue(name string) {
-	own := r.queues()
-	for q := r.Snapshot.Queue(name); q != nil && !own[q.Name]; q = r.Snapshot.Queue(q.Parent) {
-		own[q.Name] = true
+	for own := r.queues(); name != "" && !own[name]; {
+		own[name] = true
+		if q := r.Snapshot.Queue(name); q != nil {
+			name = q.Parent
+		}
 	}
 }
 
@@ -57,6 +63,11 @@ func (r *Reader) queues() map[string]bool {
 			r.AddQueue(g.Queue)
 		}
 	}
+	for _, a := range r.Snapshot.Admissions { // A gang with a new label may still run in its former queue.
+		if g := r.Snapshot.Gang(a.Gang); g != nil && r.Namespaces(g.Namespace) {
+			r.AddQueue(a.Queue)
+		}
+	}
 	for _, b := range r.Snapshot.Buffers {
 		if r.Namespaces(b.Namespace) {
 			r.AddQueue(b.Queue)
@@ -65,7 +76,7 @@ func (r *Reader) queues() map[string]bool {
 	return r.ownQueues
 }
 
-// nodes returns those that the pods and CapacityRequests of the reader name.
+// nodes returns the nodes that run pods of the reader, or that were bought for them.
 func (r *Reader) nodes() map[string]bool {
 	if r.ownNodes != nil {
 		return r.ownNodes
@@ -88,87 +99,11 @@ func (r *Reader) nodes() map[string]bool {
 	return r.ownNodes
 }
 
-var (
-	// command matches a command up to the end of its sentence.
-	command       = regexp.MustCompile(`kubectl (?:[^;.]|\.[^ ])*`)
-	namespaceFlag = regexp.MustCompile(` (?:-n|--namespace)[ =](\S+)`)
-
-	// ofWorkload matches what may follow a workload, and is hidden with it: its queue or its cost.
-	ofWorkload = regexp.MustCompile(`^(?: \(queue [^ )]+\)|: \$[0-9.]+/h)`)
-	// amount matches what a workload uses, in a list of the users of a limit.
-	amount = regexp.MustCompile(`^: ([0-9.]+)[,;)]`)
-)
-
-// Hide returns a text without the names that the reader may not see. Every text passes it on its way to a user.
-func (r *Reader) Hide(text string) string {
-	if strings.Contains(text, "kubectl ") {
-		text = command.ReplaceAllStringFunc(text, r.hideCommand)
-	}
-	return r.hideNames(text)
-}
-
-// hideCommand hides a command as a whole, because a part of it is worse than none.
-func (r *Reader) hideCommand(text string) string {
-	flag := namespaceFlag.FindStringSubmatch(text)
-	if flag != nil && !r.Namespaces(flag[1]) || r.hideNames(text) != text {
-		return "ask an administrator"
-	}
-	return text
-}
-
-func (r *Reader) hideNames(text string) string {
-	out, end := "", 0
-	for m := range mentions(r.Snapshot, text) {
-		if m.Start < end || r.Sees(m) {
-			continue
-		}
-		before, after := out+text[end:m.Start], text[m.End:]
-		out, end = WithoutName(before, m.Kind), m.End
-		switch used := amount.FindStringSubmatch(after); {
-		case m.Kind == NodeKind && strings.HasSuffix(before, ", ") && strings.HasPrefix(after, ","):
-			out, end = strings.TrimSuffix(before, ", "), end+1 // as in "the best, gpu-1, has"
-		case m.Namespace == "":
-		case used != nil && strings.Contains(before[strings.LastIndex(before, ";")+1:], " GPU"):
-			out, end = out+": "+used[1]+" GPU", end+len(": ")+len(used[1])
-			if used[1] != "1" {
-				out += "s"
-			}
-		default:
-			end += len(ofWorkload.FindString(after))
-		}
-	}
-	return out + text[end:]
-}
-
-// placeholders stand for hidden objects, by kind.
-var placeholders = map[string]string{
-	QueueKind:  "another queue",
-	NodeKind:   "a node",
-	PodKind:    "a pod of another namespace",
-	BudgetKind: "its PodDisruptionBudget",
-}
-
-// WithoutName continues a text with the placeholder for an object, which also replaces a noun before the name: "the
-// limit of queue " becomes "the limit of another queue".
-func WithoutName(before, kind string) string {
-	placeholder := cmp.Or(placeholders[kind], "a workload of another namespace")
-	at := len(before) - len(kind+" ")
-	switch {
-	case at < 0 || !strings.EqualFold(before[at:], kind+" "):
-		return before + placeholder
-	case strings.HasSuffix(before[:at], "its "), strings.HasSuffix(before[:at], "the "):
-		return strings.TrimSuffix(before, " ")
-	case kind != BudgetKind && before[at] < 'a':
-		placeholder = "A" + placeholder[1:]
-	}
-	return before[:at] + placeholder
-}
-
-// Status returns a status with all of its texts hidden; the same pointer if that changes nothing.
+// Status returns a status as the reader may see it. It returns the same pointer if nothing is hidden.
 func (r *Reader) Status(s *Status) *Status {
 	out := *s
-	for _, text := range []*string{&out.Message, &out.NextAction, &out.Advice, &out.PreemptedFor, &out.Warning} {
-		*text = r.Hide(*text)
+	for _, text := range []*message.Text{&out.Message, &out.NextAction, &out.Advice, &out.PreemptedFor, &out.Warning} {
+		*text = text.For(r)
 	}
 	if s.Details == nil && out.SameAs(s) {
 		return s
@@ -177,22 +112,20 @@ func (r *Reader) Status(s *Status) *Status {
 	return &out
 }
 
-// Details returns a table without the names that the reader may not see.
+// Details returns a table as the reader may see it.
 func (r *Reader) Details(d *Details) *Details {
 	if d == nil {
 		return nil
 	}
 	out := *d
-	out.Nodes, out.NodeGroups = slices.Clone(d.Nodes), slices.Clone(d.NodeGroups)
+	out.Nodes = slices.Clone(d.Nodes)
 	for k := range out.Nodes {
 		line := &out.Nodes[k]
-		line.Obstacle = r.Hide(line.Obstacle)
-		if !r.Sees(Mention{Kind: NodeKind, Name: line.Example}) {
-			line.Example = ""
-		}
+		line.Example, line.Obstacle = line.Example.For(r), line.Obstacle.For(r)
 	}
+	out.NodeGroups = slices.Clone(d.NodeGroups)
 	for k := range out.NodeGroups {
-		out.NodeGroups[k].Obstacle = r.Hide(out.NodeGroups[k].Obstacle)
+		out.NodeGroups[k].Obstacle = out.NodeGroups[k].Obstacle.For(r)
 	}
 	return &out
 }

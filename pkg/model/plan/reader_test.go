@@ -1,9 +1,9 @@
 package plan_test
 
 import (
-	"strings"
 	"testing"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -20,52 +20,36 @@ func twoTeams() *snapshot.Snapshot {
 	}
 }
 
-func TestHide(t *testing.T) {
-	const other = "a workload of another namespace"
-	for _, c := range []struct{ text, want string }{ // want "": the same
-		{"queue fleet uses 12 of 16 GPUs (raycluster/red/x: 8, job/blue/y: 3, pod/red/z: 1; same priority)",
-			"queue fleet uses 12 of 16 GPUs (" + other +
-				": 8 GPUs, job/blue/y: 3, " + other + ": 1 GPU; same priority)"},
-		{"needs 1 GPU; it has 2 nodes (job/red/x: 2)", "needs 1 GPU; it has 2 nodes (" + other + ": 2)"},
-		{"(job/red/x: $4.024/h, job/blue/y: $1/h)", "(" + other + ", job/blue/y: $1/h)"},
-		{"evicted for newkind/red/x.y (queue deleted).", "evicted for " + other + "."},
-		{"although queue merger exceeds it: queue blue", "although another queue exceeds it: queue blue"},
-		{"Queue merger is full (queue/system/merger: 2)", "Another queue is full (another queue: 2)"},
-		{"job/red/x stays: PodDisruptionBudget x allows none", other + " stays: its PodDisruptionBudget allows none"},
-		{"job/blue/y stays: PodDisruptionBudget y allows none", ""},
-		{"pod red/x-0 on node gpu-2 hangs", "a pod of another namespace on a node hangs"},
-		{"the best, gpu-2, has 1 GPU; the largest, worker, has 2", "the best has 1 GPU; the largest has 2"},
-		{"its node gpu-2 is lost; gpu-2: not ready", "its node is lost; a node: not ready"},
-		{"1 worker runs on node gpu-1, and node gpu-3 boots", ""},
-		{"Remove it: kubectl delete pod x.y --namespace red --force. Wait", "Remove it: ask an administrator. Wait"},
-		{"Remove it: kubectl delete node gpu-2", "Remove it: ask an administrator"},
-		{"Remove it: kubectl delete pod y --namespace blue --force", ""},
-		{"queue typo does not exist; set kai.scheduler/queue, see deploy/eks/queues.yaml and /run/a/b", ""},
+func TestReaderSees(t *testing.T) {
+	queue := func(name string) message.Object { return message.Object{Kind: message.QueueKind, Name: name} }
+	node := func(name string) message.Object { return message.Object{Kind: message.NodeKind, Name: name} }
+	s := twoTeams()
+	s.Gangs = append(s.Gangs, &snapshot.Gang{Namespace: "blue", Queue: "typo"})
+	team := plan.ReaderOf(s, "blue")
+	operator := plan.ReaderOf(s, "blue")
+	operator.Queues, operator.Nodes = true, true
+	for _, c := range []struct {
+		object         message.Object
+		team, operator bool
+	}{
+		{message.Object{Kind: "Job", Namespace: "blue", Name: "y"}, true, true},
+		{message.Object{Namespace: "blue"}, true, true},
+		{message.Object{Kind: "H2OCluster", Namespace: "red", Name: "x"}, false, false},
+		{message.Object{Kind: message.QueueKind, Namespace: "red", Name: "blue"}, false, false}, // a custom kind of workload
+		{queue("blue"), true, true},
+		{queue("fleet"), true, true}, // its parent
+		{queue("typo"), true, true},  // named by its own workload
+		{queue("merger"), false, true},
+		{queue("deleted"), false, true},
+		{node("gpu-1"), true, true},
+		{node("gpu-3"), true, true},
+		{node("gpu-2"), false, true},
+		{node("terminated"), false, true},
+		{node(""), false, true}, // all nodes
+		{message.Object{Kind: "Unknown", Name: "x"}, false, false},
 	} {
-		if c.want == "" {
-			c.want = c.text
-		}
-		if got := plan.ReaderOf(twoTeams(), "blue").Hide(c.text); got != c.want {
-			t.Errorf("got  %s\nwant %s", got, c.want)
-		}
-		all := plan.Reader{
-			Snapshot: twoTeams(), Namespaces: func(string) bool { return true }, Queues: true, Nodes: true,
-		}
-		if got := all.Hide(c.text); got != c.text {
-			t.Errorf("an administrator gets %q for %q", got, c.text)
+		if team.Sees(c.object) != c.team || operator.Sees(c.object) != c.operator {
+			t.Errorf("%+v: the team sees it: %t, an operator: %t", c.object, team.Sees(c.object), operator.Sees(c.object))
 		}
 	}
-}
-
-// FuzzHide: whatever users have written into the rest of a text, the name of a workload does not get through.
-func FuzzHide(f *testing.F) {
-	for _, around := range []string{"", "queue", "pod", "kubectl -n blue", "job/blue/y PodDisruptionBudget", `("é/`} {
-		f.Add(around, around)
-	}
-	f.Fuzz(func(t *testing.T, before, after string) {
-		got := plan.ReaderOf(twoTeams(), "blue").Hide(before + " job/red/takeover " + after)
-		if strings.Contains(got, "takeover") && !strings.Contains(before+after, "takeover") {
-			t.Errorf("got %q", got)
-		}
-	})
 }

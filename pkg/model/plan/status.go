@@ -1,11 +1,9 @@
 package plan
 
 import (
-	"encoding/json"
-	"fmt"
-	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -57,40 +55,60 @@ func Reasons() []Reason {
 
 // Status says whether a gang runs, and if not, why.
 type Status struct {
-	Gang    snapshot.ObjectRef `json:"gang"`
-	Queue   string             `json:"queue"`
-	Reason  Reason             `json:"reason"`
-	Message string             `json:"message"` // the reason in numbers and names
+	Gang   snapshot.ObjectRef `json:"gang"`
+	Queue  string             `json:"queue"`
+	Reason Reason             `json:"reason"`
 
-	NextAction string `json:"nextAction,omitempty"` // what capmgr does about it
-	Advice     string `json:"advice,omitempty"`     // what the user can do
+	// Message gives the numbers and names behind the reason.
+	Message message.Text `json:"message"`
+	// NextAction says what capmgr does about it.
+	NextAction message.Text `json:"nextAction,omitzero"`
+	// Advice says what the user can do.
+	Advice message.Text `json:"advice,omitzero"`
 
-	ETA time.Time `json:"eta,omitzero"` // when the gang is expected to start; zero: unknown
+	// ETA is when the gang is expected to start, or zero if that is not known.
+	ETA time.Time `json:"eta,omitzero"`
+	// Reserved is when the gang's reservation starts. Only the former annotation has it.
+	Reserved time.Time `json:"-"`
 
-	Reserved time.Time `json:"-"` // the start of its reservation, for formerStatus; zero: none
+	// PreemptedFor names the gang for which this one was stopped, until this one runs again.
+	PreemptedFor message.Text `json:"preemptedFor,omitzero"`
 
-	// the gang for which it was stopped, while it does not run again; "" for none
-	PreemptedFor string `json:"preemptedFor,omitempty"`
+	Obstacle Obstacle `json:"-"`
 
-	// References has what the texts name besides the gang, its queue and the queue's ancestors; nil: nothing.
-	References *References `json:"-"`
-
-	// Details has the nodes and node groups that were considered, as they were when the status last changed; nil: none.
+	// Details has the nodes and node groups that were considered when the status last changed. It may be nil.
 	Details *Details `json:"-"`
 
-	OtherObjects [2]snapshot.ObjectRef `json:"-"` // on which the status is written as well; zero: none
-	Controller   snapshot.ObjectRef    `json:"-"` // the Deployment or StatefulSet of the gang's single pod; zero: none
+	// OtherObjects get the status as well, unless they are zero.
+	OtherObjects [2]snapshot.ObjectRef `json:"-"`
+	// Controller is the Deployment or StatefulSet of a gang that is a single pod.
+	Controller snapshot.ObjectRef `json:"-"`
 
-	Warning string `json:"-"` // part of the message of a running gang for which its owner gets an event; "" for none
+	// Warning is a part of the message of a running gang for which its owner also gets an event.
+	Warning message.Text `json:"-"`
 
-	Provisional bool   `json:"-"` // likely to change within seconds, so that it is not written on the owner
-	LastWritten string `json:"-"` // the status as it was last written on the owner
+	// Provisional is true if the status is likely to change within seconds, so that it is not worth writing.
+	Provisional bool `json:"-"`
+	// LastWritten is the status that the owner has now, in the form of Text.
+	LastWritten string `json:"-"`
 }
 
-// References are objects that a status refers to.
-type References struct {
-	Workloads []string // as snapshot.ObjectRef prints them
-	Queues    []string
+// Obstacle is what keeps a gang waiting, for programs. They read it instead of the messages.
+type Obstacle struct {
+	// NeedsAction is true if the wait does not end until somebody changes the workload, a setting or the cluster.
+	NeedsAction bool
+	// Limit is the limit or quota of a queue that the gang would exceed. It is zero if there is none.
+	Limit QueueLimit
+	// RefusedNodeGroup is the node group that the gang would buy from if the cloud had not refused to launch its nodes.
+	RefusedNodeGroup string
+}
+
+// QueueLimit is the limit or quota of one resource of a queue.
+type QueueLimit struct {
+	Queue    string
+	Resource snapshot.Dimension
+	IsQuota  bool
+	Allowed  int64
 }
 
 // StatusOf returns a status without a reason for a gang.
@@ -110,27 +128,39 @@ func StatusOf(g *snapshot.Gang) Status {
 	return s
 }
 
-// SameAs reports whether two statuses say the same, of whatever gangs.
+// SameAs reports whether two statuses say the same, even if they are about different gangs.
 func (s *Status) SameAs(o *Status) bool {
-	return s.Reason == o.Reason && s.Message == o.Message &&
-		s.NextAction == o.NextAction && s.Advice == o.Advice && s.ETA.Equal(o.ETA) &&
-		s.Provisional == o.Provisional && s.PreemptedFor == o.PreemptedFor
+	return s.Reason == o.Reason && s.Message.Equal(o.Message) && s.NextAction.Equal(o.NextAction) &&
+		s.Advice.Equal(o.Advice) && s.ETA.Equal(o.ETA) && s.Provisional == o.Provisional &&
+		s.PreemptedFor.Equal(o.PreemptedFor) && s.Obstacle == o.Obstacle
+}
+
+// Unchanged reports whether two statuses say the same about the same objects. It ignores their details.
+func (s *Status) Unchanged(o *Status) bool {
+	return s.SameAs(o) && s.Gang == o.Gang && s.Queue == o.Queue && s.Reserved.Equal(o.Reserved) &&
+		s.OtherObjects == o.OtherObjects && s.Controller == o.Controller && s.LastWritten == o.LastWritten
 }
 
 // For returns the status of another gang that says the same.
 func (s *Status) For(g *snapshot.Gang) Status {
 	out := StatusOf(g)
 	out.Reason, out.Message, out.NextAction, out.Advice, out.ETA = s.Reason, s.Message, s.NextAction, s.Advice, s.ETA
-	out.Provisional, out.PreemptedFor, out.References = s.Provisional, s.PreemptedFor, s.References
+	out.Provisional, out.PreemptedFor, out.Obstacle = s.Provisional, s.PreemptedFor, s.Obstacle
 	return out
 }
 
 // EndOf says that a running gang ends, and how that is known.
-func EndOf(g *snapshot.Gang) string {
+func EndOf(g *snapshot.Gang) message.Text {
 	if g.EndsByDeadline {
-		return g.Ref().String() + " ends, by its deadline"
+		return message.Format("%s ends, by its deadline", g.Ref().Mention())
 	}
-	return g.Ref().String() + " ends, by its expected runtime"
+	return message.Format("%s ends, by its expected runtime", g.Ref().Mention())
+}
+
+// UnknownEndOf says that it is not known when a workload ends. where continues its name, and may be empty.
+func UnknownEndOf(workload, where message.Text) message.Text {
+	return message.Format("the end of %s%s is not known", workload, where.Optional()).
+		Or(message.Plain("it is not known when the other work ends"))
 }
 
 // Objects returns all objects on which the status is written, the gang's owner first.
@@ -144,87 +174,24 @@ func (s Status) Objects() []snapshot.ObjectRef {
 	return out
 }
 
-// Sentence is the status in one paragraph.
-func (s Status) Sentence() string {
-	parts := []string{string(s.Reason) + ": " + s.Message + "."}
-	if s.NextAction != "" {
-		parts = append(parts, s.NextAction+".")
+// Paragraph returns the message, the next action and the advice as sentences.
+func (s Status) Paragraph() message.Text {
+	return message.Format("%s.", message.Sentences(s.Message, s.NextAction, s.Advice))
+}
+
+// Sentence returns the reason, followed by the paragraph.
+func (s Status) Sentence() string { return string(s.Reason) + ": " + s.Paragraph().String() }
+
+// WithStartTime returns the status with its expected start as a part of the next action, for output that has no field
+// for it. layout is a format of package time.
+func (s Status) WithStartTime(layout string) Status {
+	if !s.NextAction.IsZero() && !s.ETA.IsZero() {
+		s.NextAction = message.Format("%s (expected at %s UTC)", s.NextAction, s.ETA.UTC().Format(layout))
 	}
-	if s.Advice != "" {
-		parts = append(parts, s.Advice+".")
-	}
-	return strings.Join(parts, " ")
+	return s
 }
 
 // Pending reports whether the status is about work that waits to be scheduled.
 func (s Status) Pending() bool {
 	return s.Reason != Running && s.Reason != Suspended && s.Reason != Finished
-}
-
-// stored is the part of a status that is written on the owner. It has nothing that changes with time alone, so that
-// it is written only when something happened.
-type stored struct {
-	Queue      string `json:"queue"`
-	Reason     Reason `json:"reason"`
-	Message    string `json:"message"`
-	NextAction string `json:"nextAction,omitempty"`
-	Advice     string `json:"advice,omitempty"`
-	ETA        string `json:"eta,omitempty"` // RFC 3339, to the second
-
-	PreemptedFor string `json:"preemptedFor,omitempty"` // read back by a new leader
-}
-
-// Text is the status as it is written on the owner.
-func (s Status) Text() string {
-	out := stored{
-		Queue:        s.Queue,
-		Reason:       s.Reason,
-		Message:      s.Message,
-		NextAction:   s.NextAction,
-		Advice:       s.Advice,
-		PreemptedFor: s.PreemptedFor,
-	}
-	if !s.ETA.IsZero() {
-		out.ETA = s.ETA.UTC().Format(time.RFC3339)
-	}
-	text, err := json.Marshal(out)
-	if err != nil { // strings only: cannot happen
-		return fmt.Sprintf(`{"reason":%q}`, s.Reason)
-	}
-	return string(text)
-}
-
-// ParseStatus reads what Text wrote. It does not know the gang.
-func ParseStatus(text string) (Status, error) {
-	var in stored
-	if err := json.Unmarshal([]byte(text), &in); err != nil {
-		return Status{}, fmt.Errorf("parse status: %w", err)
-	}
-	s := Status{
-		Queue:        in.Queue,
-		Reason:       in.Reason,
-		Message:      in.Message,
-		NextAction:   in.NextAction,
-		Advice:       in.Advice,
-		PreemptedFor: in.PreemptedFor,
-	}
-	if in.ETA != "" {
-		var err error
-		if s.ETA, err = time.Parse(time.RFC3339, in.ETA); err != nil {
-			return Status{}, fmt.Errorf("parse status: eta: %w", err)
-		}
-	}
-	return s, nil
-}
-
-// PreviousReason returns the reason that was last written, "" if there is none.
-func (s Status) PreviousReason() Reason {
-	if s.LastWritten == "" {
-		return ""
-	}
-	last, err := ParseStatus(s.LastWritten)
-	if err != nil { // another client changed it: any reason is news
-		return ""
-	}
-	return last.Reason
 }

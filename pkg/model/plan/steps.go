@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -44,16 +45,16 @@ func (CreateCapacityRequest) Kind() string { return "CreateCapacityRequest" }
 
 // String is the step in one line.
 func (c CreateCapacityRequest) String() string {
-	return fmt.Sprintf("create capacity request %s for %s: %s", c.Request, c.Gang, c.Nodes())
+	return fmt.Sprintf("create capacity request %s for %s: %s (%s/h)", c.Request, c.Gang, c.Nodes(), c.HourlyCost)
 }
 
-// Nodes prints what is bought: "4 x g5-xlarge ($4.02/h)".
+// Nodes says what is bought, as in "4 x g5-xlarge, 1 x m5-large".
 func (c CreateCapacityRequest) Nodes() string {
 	var nodes []string
 	for _, p := range c.Purchases {
 		nodes = append(nodes, fmt.Sprintf("%d x %s", p.Count, p.Group))
 	}
-	return fmt.Sprintf("%s (%s/h)", strings.Join(nodes, ", "), c.HourlyCost)
+	return strings.Join(nodes, ", ")
 }
 
 // Assignment is a pod and the node to bind it to.
@@ -92,7 +93,7 @@ type Evict struct {
 	Relocates bool `json:"relocates,omitempty"`
 
 	Beneficiary snapshot.ObjectRef `json:"beneficiary,omitzero"` // the gang that they are evicted for; zero: none
-	Reason      string             `json:"reason"`               // for people, as in "evicted <reason>"
+	Reason      message.Text       `json:"reason"`               // for people, as in "evicted <reason>"
 
 	// IgnoresBudgets is set if PodDisruptionBudgets have protected the pods for as long as their queue allows.
 	IgnoresBudgets bool `json:"ignoresBudgets,omitempty"`
@@ -156,7 +157,7 @@ type UpdateCapacityRequest struct {
 	Request   string       `json:"request"`
 	State     RequestState `json:"state"`
 	Reason    string       `json:"reason"`
-	Message   string       `json:"message"`
+	Message   message.Text `json:"message"`
 	Boots     []Boot       `json:"boots,omitempty"` // how long the nodes took to boot, where that was observed
 }
 
@@ -178,11 +179,11 @@ func (u UpdateCapacityRequest) String() string {
 // Precondition: the node has no pods but its own, the instance is a member of the group, and the group keeps its
 // minimum size.
 type TerminateNode struct {
-	Group    string `json:"nodeGroup"`
-	Instance string `json:"instance"`
-	Node     string `json:"node,omitempty"` // "" if the instance never became a node
-	Cause    Cause  `json:"-"`
-	Reason   string `json:"reason"`
+	Group    string       `json:"nodeGroup"`
+	Instance string       `json:"instance"`
+	Node     string       `json:"node,omitempty"` // "" if the instance never became a node
+	Cause    Cause        `json:"-"`
+	Reason   message.Text `json:"reason"`
 
 	Interrupted bool `json:"interrupted,omitempty"` // the cloud would have terminated it: it was not too many
 

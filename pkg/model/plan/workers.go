@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -64,7 +65,7 @@ type ResizeWorkerGroup struct {
 
 	Beneficiaries []snapshot.ObjectRef `json:"beneficiaries,omitempty"` // gangs that workers are removed for
 	Cause         Cause                `json:"-"`
-	Reason        string               `json:"reason"`
+	Reason        message.Text         `json:"reason"`
 }
 
 // RemovesRunning reports whether one of the workers runs. Removing workers that never ran loses nothing.
@@ -92,7 +93,7 @@ func (r ResizeWorkerGroup) String() string {
 		}
 		text += ", removing " + strings.Join(names, ", ")
 	}
-	return text + ": " + r.Reason
+	return text + ": " + r.Reason.String()
 }
 
 // NewWorkersToDelete returns what workersToDelete becomes when some workers are removed: without the names of those
@@ -126,8 +127,8 @@ type SetMaxReplicas struct {
 	// the group has all replicas that it may have, and the user allows more
 	ScaleGate bool `json:"scaleGate"`
 
-	Cause  Cause  `json:"-"`
-	Reason string `json:"reason"`
+	Cause  Cause        `json:"-"`
+	Reason message.Text `json:"reason"`
 }
 
 // Kind is "SetMaxReplicas".
@@ -148,7 +149,7 @@ type Suspend struct {
 	Object      snapshot.ObjectRef  `json:"object"` // whose spec.suspend is set
 	Mode        snapshot.Suspension `json:"mode"`
 	Beneficiary snapshot.ObjectRef  `json:"beneficiary,omitzero"` // the gang that it is suspended for; zero: none
-	Reason      string              `json:"reason"`
+	Reason      message.Text        `json:"reason"`
 }
 
 // Kind is "Suspend".
@@ -162,7 +163,7 @@ func (s Suspend) String() string { return fmt.Sprintf("suspend %s: %s", s.Object
 type Resume struct {
 	Gang   snapshot.ObjectRef `json:"gang"`
 	Object snapshot.ObjectRef `json:"object"`
-	Reason string             `json:"reason"`
+	Reason message.Text       `json:"reason"`
 }
 
 // Kind is "Resume".

@@ -268,8 +268,8 @@ type Pod struct {
 	// Outdated is true if its template has changed, so that its replacement will ask for more than it does.
 	Outdated bool
 
-	EvictionBlocked    string // why the API server would refuse to evict it now; "" if it would not
-	DisruptionBudget   string // the PodDisruptionBudget that allows one eviction less once it is evicted; "" for none
+	EvictionBlocked    bool   // the API server would refuse to evict it now
+	DisruptionBudget   string // the PodDisruptionBudget that applies; empty if none or several do
 	DisruptionsAllowed int    // by that budget, now
 
 	Sharing GPUSharing // zero if it shares no GPU

@@ -27,11 +27,12 @@ type Node struct {
 	// advertises every GPU of its instance type.
 	Usable         bool
 	UnusableReason string    // "" if it is usable
+	StartupTaint   string    // the key of the taint that is the UnusableReason, if any
 	NotReadySince  time.Time // when a node that was Ready stopped being so; zero: it is Ready, or never was
 	Cordoned       bool
 	RefusedBind    bool   // the API server recently refused to bind a pod to it: other nodes come first
 	Draining       bool   // it has capmgr's taint for nodes that are about to be terminated
-	RemovalBlocked string // why it must not be terminated (annotation or pod); "" if it may
+	RemovalBlocked string // the annotation that forbids terminating it; empty if it may be terminated
 
 	// why its instance will be terminated soon: the notice of the cloud, or UnhealthyGPUs; "" if it will not
 	Interruption string

@@ -1,6 +1,9 @@
 package snapshot
 
-import "time"
+import (
+	"iter"
+	"time"
+)
 
 // Queue is a node of the queue tree, with the semantics of KAI Scheduler's Queue.
 type Queue struct {
@@ -35,4 +38,25 @@ type Queue struct {
 	Namespaces []string // that may use the queue and its descendants, sorted; nil: all
 
 	Invalid string // why the queue cannot be used (missing parent, cycle, invalid field)
+}
+
+// Ancestry returns a queue and its ancestors, the nearest first. It ends even if the parents form a cycle.
+func (s *Snapshot) Ancestry(name string) iter.Seq[*Queue] {
+	return func(yield func(*Queue) bool) {
+		q := s.Queue(name)
+		for range s.Queues {
+			if q == nil || !yield(q) {
+				return
+			}
+			q = s.Queue(q.Parent)
+		}
+	}
+}
+
+// Path returns the names of the queues in Ancestry.
+func (s *Snapshot) Path(name string) (path []string) {
+	for q := range s.Ancestry(name) {
+		path = append(path, q.Name)
+	}
+	return path
 }

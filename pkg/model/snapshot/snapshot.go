@@ -11,6 +11,8 @@ import (
 	"time"
 
 	resourcev1 "k8s.io/api/resource/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/message"
 )
 
 // Snapshot is one consistent view of cluster, queues, gangs and node groups.
@@ -78,11 +80,9 @@ type Snapshot struct {
 type StartEstimate struct {
 	At time.Time // zero: not known
 
-	// what has to happen before, as in "starts when job/ml/sweep ends, by its deadline"; "": only the time is known
-	After string
-
-	// Awaited is the workload that After names.
-	Awaited string
+	// After is what has to happen first, as in "starts when job/ml/sweep ends, by its deadline". It is empty if only
+	// the time is known.
+	After message.Text
 	// UnknownEnd is the running workload, such as "job/ml/sweep", that has to end before, if it is not known when it
 	// does.
 	UnknownEnd string

@@ -5,14 +5,16 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-const (
-	leafQueueAdvice    = "Set the label kai.scheduler/queue to a leaf queue"
-	missingQueueAdvice = "Create the queue, or set the label kai.scheduler/queue to an existing one"
-	invalidQueueAdvice = "Ask the queue's administrator to fix it"
+var (
+	leafQueueAdvice    = message.Plain("Set the label kai.scheduler/queue to a leaf queue")
+	missingQueueAdvice = message.Plain("Create the queue, or set the label kai.scheduler/queue to an existing one")
+	invalidQueueAdvice = message.Plain("Ask the queue's administrator to fix it")
 )
 
 // causeTexts returns the texts of a result with a cause.
@@ -20,37 +22,38 @@ func causeTexts(r *facts.Result) resultTexts {
 	g, q := r.Gang, r.Queue
 	switch r.Cause {
 	case facts.BeingEvicted:
-		return resultTexts{message: "being evicted"}
+		return resultTexts{message: message.Plain("being evicted")}
 	case facts.BeingDeleted:
-		return withStuckPod(g, resultTexts{message: "it is being deleted"})
+		return withStuckPod(g, resultTexts{message: message.Plain("it is being deleted")})
 	case facts.HasFinished:
 		return finishedTexts(g)
 	case facts.OldPodsTerminating:
-		return withStuckPod(g, resultTexts{message: "its old pods are still terminating"})
+		return withStuckPod(g, resultTexts{message: message.Plain("its old pods are still terminating")})
 	case facts.SuspendedWhenIdle:
 		return resultTexts{
-			message: "Ray's autoscaler suspended it, because it was idle",
-			advice:  "To resume it, set spec.idleSuspend to false",
+			message: message.Plain("Ray's autoscaler suspended it, because it was idle"),
+			advice:  message.Plain("To resume it, set spec.idleSuspend to false"),
 		}
 	case facts.OwnerSuspended:
-		return resultTexts{message: "its owner is suspended"}
+		return resultTexts{message: message.Plain("its owner is suspended")}
 	case facts.InvalidSpec:
-		return resultTexts{message: g.Invalid, advice: "Fix the spec"}
+		return resultTexts{message: message.Private(g.Namespace, message.Plain(g.Invalid)), advice: message.Plain("Fix the spec")}
 	case facts.NoQueue:
-		return resultTexts{message: "it names no queue", advice: leafQueueAdvice}
+		return resultTexts{message: message.Plain("it names no queue"), advice: leafQueueAdvice}
 	case facts.MissingQueue:
-		return resultTexts{message: "queue " + g.Queue + " does not exist", advice: missingQueueAdvice}
+		return resultTexts{message: message.Format("%s does not exist", message.Queue(g.Queue)), advice: missingQueueAdvice}
 	case facts.InvalidQueue:
-		return resultTexts{message: "queue " + q.Name + ": " + q.Invalid, advice: invalidQueueAdvice}
+		return resultTexts{message: invalidQueueText(q), advice: invalidQueueAdvice}
 	case facts.ParentQueue:
 		return resultTexts{
-			advice:  leafQueueAdvice,
-			message: "queue " + q.Name + " has " + children(len(q.Children)) + "; workloads run in leaf queues only",
+			advice: leafQueueAdvice,
+			message: message.Format("%s has %s", message.Queue(q.Name), children(len(q.Children))).
+				And("workloads run in leaf queues only"),
 		}
 	case facts.OtherNamespace:
 		return resultTexts{
-			message: "namespace " + g.Namespace + " may not use queue " + q.Name,
-			advice:  "Use another queue, or ask the queue's administrator to allow the namespace",
+			message: message.Format("namespace %s may not use %s", g.Namespace, message.Queue(q.Name)),
+			advice:  message.Plain("Use another queue, or ask the queue's administrator to allow the namespace"),
 		}
 	case facts.OtherScheduler:
 		return resultTexts{message: unmanagedText(g.Ray.UnmanagedPods), advice: unmanagedAdvice}
@@ -58,13 +61,13 @@ func causeTexts(r *facts.Result) resultTexts {
 		return withStuckPod(g, missingPodsTexts(g))
 	case facts.MissingClaim:
 		return resultTexts{
-			message: "a ResourceClaim has not been created from its template",
-			advice:  "Check the events of the pods, and the ResourceQuota of the namespace",
+			message: message.Plain("a ResourceClaim has not been created from its template"),
+			advice:  message.Plain("Check the events of the pods, and the ResourceQuota of the namespace"),
 		}
 	case facts.UnreleasedDevices:
 		return resultTexts{
-			message:    "its devices are still allocated to pods that have finished",
-			nextAction: "Starts when kube-controller-manager has released their ResourceClaims",
+			message:    message.Plain("its devices are still allocated to pods that have finished"),
+			nextAction: message.Plain("Starts when kube-controller-manager has released their ResourceClaims"),
 		}
 	case facts.StartFailed:
 		return startFailedTexts(g)
@@ -72,36 +75,48 @@ func causeTexts(r *facts.Result) resultTexts {
 		return shortLivedPodsTexts(g)
 	case facts.PurchaseFailed:
 		return resultTexts{
-			message:    "the purchase of nodes for it has just failed",
-			nextAction: "Retrying with the next scheduling cycle",
+			message:    message.Plain("the purchase of nodes for it has just failed"),
+			nextAction: message.Plain("Retrying with the next scheduling cycle"),
 		}
 	}
 	return resultTexts{}
 }
 
 func finishedTexts(g *gang.Info) resultTexts {
-	t := resultTexts{message: "it has finished"}
+	t := resultTexts{message: message.Plain("it has finished")}
 	if !g.End.At.IsZero() {
-		t.message = "it finished on " + date(g.End.At)
+		t.message = message.Plain("it finished on " + date(g.End.At))
 	}
 	if g.End.State != "" {
-		t.message += " (" + g.End.State + ")"
+		t.message = message.Format("%s (%s)", t.message, g.End.State)
 	}
 	if gpus := g.Allocated.MilliGPU; gpus > 0 {
-		t.message += ", and its pods still hold " + snapshot.FormatGPUs(gpus)
-		t.advice = "Delete it when you no longer need its logs"
+		t.message = message.Format("%s, and its pods still hold %s", t.message, snapshot.FormatGPUs(gpus))
+		t.advice = message.Plain("Delete it when you no longer need its logs")
 		if !g.NonPreemptible {
-			t.nextAction = "It will be evicted as soon as another workload needs its GPUs"
+			t.nextAction = message.Plain("It will be evicted as soon as another workload needs its GPUs")
 		}
 	}
 	return t
 }
 
+func invalidQueueText(q *queue.Queue) message.Text {
+	return message.Format("%s: %s", message.Queue(q.Name), q.Invalid)
+}
+
+// quote returns what another component says about the objects of a gang, as the end of a sentence.
+func quote(g *gang.Info, said string) message.Text {
+	if said == "" {
+		return message.Text{}
+	}
+	return message.Private(g.Namespace, message.Plain(": "+said))
+}
+
 func shortLivedPodsTexts(g *gang.Info) resultTexts {
 	return resultTexts{
-		nextAction: "Starts after a pause",
-		advice:     "Check what creates and deletes the pods",
-		message:    "many pods of namespace " + g.Namespace + " were deleted within seconds of their start",
+		nextAction: message.Plain("Starts after a pause"),
+		advice:     message.Plain("Check what creates and deletes the pods"),
+		message:    message.Format("many pods of namespace %s were deleted within seconds of their start", g.Namespace),
 	}
 }
 
@@ -113,24 +128,23 @@ func children(n int) string {
 }
 
 func startFailedTexts(g *gang.Info) resultTexts {
-	t := resultTexts{nextAction: "Retrying with back-off"}
+	t := resultTexts{nextAction: message.Plain("Retrying with back-off")}
 	switch f := g.StartFailure; f.Action {
 	case snapshot.ShareGPU:
-		t.message, t.advice = "it got no GPU to share: "+f.Message, "Check NVIDIA's device plugin on the node"
+		t.message = message.Format("it got no GPU to share%s", quote(g, f.Message))
+		t.advice = message.Plain("Check NVIDIA's device plugin on the node")
 	case snapshot.BindVolume:
-		t.message, t.advice = f.Message, volumeAdvice
+		t.message, t.advice = message.Private(g.Namespace, message.Plain(f.Message)), volumeAdvice
 	case snapshot.ResumeOwner:
-		t.message = "the API server refused to resume its owner: " + f.Message
-		t.advice = "Check the admission policies for " + g.Kind
+		t.message = message.Format("the API server refused to resume its owner%s", quote(g, f.Message))
+		t.advice = message.Plain("Check the admission policies for " + g.Kind)
 	case snapshot.BindPod:
-		t.message = "the API server refused to bind one of its pods"
+		var where message.Text
 		if f.Node != "" {
-			t.message += " to node " + f.Node
+			where = message.Format(" to node %s", message.NodeName(f.Node)).Optional()
 		}
-		if f.Message != "" {
-			t.message += ": " + f.Message
-		}
-		t.advice = "Check the admission policies for pods/binding"
+		t.message = message.Format("the API server refused to bind one of its pods%s%s", where, quote(g, f.Message))
+		t.advice = message.Plain("Check the admission policies for pods/binding")
 	}
 	return t
 }
@@ -151,18 +165,19 @@ func missingPodsTexts(g *gang.Info) (t resultTexts) {
 	if g.Kind == "PodGroup" { // it creates no pods
 		creator = "workload that creates the pods"
 	}
-	t.message, t.advice = "missing: "+strings.Join(missing, ", "), "If this lasts, check the events of the "+creator
+	t.message = message.Plain("missing: " + strings.Join(missing, ", "))
+	t.advice = message.Plain("If this lasts, check the events of the " + creator)
 	if p := lastToTerminate(g); p != nil {
-		t.message += fmt.Sprintf("; pod %s has until %s to terminate", p.Name, clock(p.TerminatesBy))
-		t.advice = "If it is not replaced then, check the events of the " + creator
+		t.message = t.message.And("pod %s has until %s to terminate", p.Name, clock(p.TerminatesBy))
+		t.advice = message.Plain("If it is not replaced then, check the events of the " + creator)
 	}
 	if g.MissingPodGroup != "" {
-		t.message = "its PodGroup " + g.MissingPodGroup + " does not exist"
-		t.advice = "Create the PodGroup, if no controller does"
+		t.message = message.Format("its PodGroup %s does not exist", g.MissingPodGroup)
+		t.advice = message.Plain("Create the PodGroup, if no controller does")
 	}
 	if len(g.SchedulingGates) > 0 {
-		t.message += "; pods have scheduling gates: " + strings.Join(g.SchedulingGates, ", ")
-		t.advice = "They are scheduled when the controller that set the gates removes them"
+		t.message = t.message.And("pods have scheduling gates: %s", strings.Join(g.SchedulingGates, ", "))
+		t.advice = message.Plain("They are scheduled when the controller that set the gates removes them")
 	}
 	return t
 }
@@ -170,9 +185,9 @@ func missingPodsTexts(g *gang.Info) (t resultTexts) {
 // withStuckPod names a pod that does not terminate, and how to remove it. Until then, it is not replaced.
 func withStuckPod(g *gang.Info, t resultTexts) resultTexts {
 	if p := g.StuckPod(); p != nil {
-		t.message += fmt.Sprintf("; pod %s/%s on node %s should have terminated at %s",
-			p.Namespace, p.Name, p.Node, clock(p.TerminatesBy))
-		t.advice = fmt.Sprintf("If the node is lost, remove the pod: kubectl delete pod %s --namespace %s --force",
+		t.message = t.message.And("pod %s/%s on %s should have terminated at %s",
+			p.Namespace, p.Name, message.NodeUsedBy(p.Namespace, p.Node), clock(p.TerminatesBy))
+		t.advice = message.Format("If the node is lost, remove the pod: kubectl delete pod %s --namespace %s --force",
 			p.Name, p.Namespace)
 	}
 	return t

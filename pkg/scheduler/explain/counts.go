@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -62,7 +63,7 @@ func fitText(r *facts.Result) string {
 }
 
 // partlyRunningText says how many pods run in each group that has waiting pods: "2 of 4 workers run; the minimum is 1".
-func partlyRunningText(o *facts.Outcome) string {
+func partlyRunningText(o *facts.Outcome) message.Text {
 	var texts []string
 	least := 0
 	for _, grp := range o.Groups {
@@ -83,9 +84,9 @@ func partlyRunningText(o *facts.Outcome) string {
 			texts, least = append(texts, fmt.Sprintf("%d of %d %s", running, running+waiting, several)), grp.Min
 		}
 	}
-	text := strings.Join(texts, " and ") + " run"
+	text := message.Plain(strings.Join(texts, " and ") + " run")
 	if len(texts) == 1 {
-		text += fmt.Sprintf("; the minimum is %d", least)
+		text = text.And("the minimum is %d", least)
 	}
 	return text
 }

@@ -3,6 +3,7 @@ package explain
 import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -49,37 +50,37 @@ func nodeLines(sets []cluster.NodeSet) (lines []plan.NodeLine) {
 		}
 		lines = append(lines, plan.NodeLine{
 			Count:    s.Nodes,
-			Example:  s.Nearest,
+			Example:  message.NodeName(s.Nearest).Optional(),
 			FreeGPUs: snapshot.FormatMilli(s.FreeGPUs),
 			GPUs:     snapshot.FormatMilli(s.GPUs),
 			Obstacle: nodeObstacleText(s),
 		})
 	}
 	if others > 0 {
-		lines = append(lines, plan.NodeLine{Count: others, Obstacle: "other reasons"})
+		lines = append(lines, plan.NodeLine{Count: others, Obstacle: message.Plain("other reasons")})
 	}
 	return lines
 }
 
 // nodeObstacleText says what keeps a pod from some nodes, beside their numbers of GPUs.
-func nodeObstacleText(s *cluster.NodeSet) string {
+func nodeObstacleText(s *cluster.NodeSet) message.Text {
 	switch {
 	case s.Fits:
-		return "none"
+		return message.Plain("none")
 	case s.Kind == cluster.WithoutGPUs:
-		return "no GPUs"
+		return message.Plain("no GPUs")
 	case s.Kind == cluster.Full && s.Resource == snapshot.GPU:
-		return "GPUs are in use"
+		return message.Plain("GPUs are in use")
 	case s.Kind == cluster.Full && s.Resource != snapshot.NumDimensions:
-		return "at most " + s.Resource.Format(s.Most) + " free"
+		return message.Format("at most %s free", s.Resource.Format(s.Most))
 	case s.Kind == cluster.TooSmall:
-		return "too small: at most " + s.Resource.Format(s.Most) + " in all"
+		return message.Format("too small: at most %s in all", s.Resource.Format(s.Most))
 	case s.Kind == cluster.Reserved:
-		return "reserved for " + s.Text
+		return message.Format("reserved for %s", snapshot.Mention(s.Text))
 	case s.Kind == cluster.RejectedByKubelet:
-		return "the kubelet recently rejected a similar pod: " + s.Text
+		return message.Plain("the kubelet recently rejected a similar pod: " + s.Text)
 	}
-	return ruleText(&s.Obstacle)
+	return message.Plain(ruleText(&s.Obstacle))
 }
 
 func nodeGroupLine(r *scaling.Refusal) plan.NodeGroupLine {

@@ -1,9 +1,8 @@
 package explain
 
 import (
-	"fmt"
-
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -13,56 +12,64 @@ import (
 // The functions in this file complete the sentence "It is being evicted".
 
 // ForPreemptor names the gang that gets the capacity.
-func ForPreemptor(g *gang.Info, relocates bool) string {
-	text := fmt.Sprintf("for %s (queue %s)", g.Ref(), g.Queue)
+func ForPreemptor(g *gang.Info, relocates bool) message.Text {
+	text := message.Format("for %s", withQueue(g))
 	if relocates {
-		text += "; its pods fit elsewhere"
+		return text.And("its pods fit elsewhere")
 	}
 	return text
 }
 
+// withQueue names a gang and its queue. A reader who may not see the gang does not learn its queue either.
+func withQueue(g *gang.Info) message.Text {
+	name := g.Ref().Mention()
+	return message.Format("%s (queue %s)", name, message.QueueName(g.Queue)).Or(name)
+}
+
 // AfterFinishing names the gang that gets the GPUs of finished work.
-func AfterFinishing(g *gang.Info) string {
-	return fmt.Sprintf("because it has finished and %s (queue %s) needs the capacity", g.Ref(), g.Queue)
+func AfterFinishing(g *gang.Info) message.Text {
+	return message.Format("because it has finished and %s needs the capacity", withQueue(g))
 }
 
 // ForReplacements names the gangs that start in the place of one below its minimum.
-func ForReplacements(started []facts.Result) string {
+func ForReplacements(started []facts.Result) message.Text {
 	text := ForPreemptor(started[0].Item.Gang, false)
 	if len(started) > 1 {
-		text += " and " + plan.Count(len(started)-1, "other workload")
+		text = message.Format("%s and %s", text, plan.Count(len(started)-1, "other workload"))
 	}
-	return text + "; it runs below its minimum, and there is no capacity for the rest"
+	return text.And("it runs below its minimum, and there is no capacity for the rest")
 }
 
 // BelowMinimum is for a gang that was only bound in part.
-func BelowMinimum(g *gang.Info) string {
-	return fmt.Sprintf("because it has been below its minimum for %s and cannot be completed", g.BelowMinimumGrace)
+func BelowMinimum(g *gang.Info) message.Text {
+	return message.Format("because it has been below its minimum for %s and cannot be completed", g.BelowMinimumGrace)
 }
 
 // OverLimit is for work of a queue whose limit was lowered.
-func OverLimit(q *queue.Queue, d snapshot.Dimension) string {
-	return fmt.Sprintf("because queue %s uses %s and is limited to %s",
-		q.Name, d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
+func OverLimit(q *queue.Queue, d snapshot.Dimension) message.Text {
+	return message.Format("because %s uses %s and is limited to %s",
+		message.Queue(q.Name), d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }
 
 // ToSaveWork is for a gang that writes a checkpoint before its node is drained.
-func ToSaveWork(n *snapshot.Node) string {
-	return fmt.Sprintf("to save its work before node %s is drained at %s", n.Name, clock(n.DrainAt))
+func ToSaveWork(g *gang.Info, n *snapshot.Node) message.Text {
+	return message.Format("to save its work before %s is drained at %s", message.NodeUsedBy(g.Namespace, n.Name), clock(n.DrainAt))
 }
 
 // ToConsolidate is for the pods of an expensive node.
-func ToConsolidate(n *snapshot.Node, price snapshot.Dollars) string {
-	return fmt.Sprintf("to terminate node %s, which costs %s/h; its pods fit elsewhere", n.Name, price)
+func ToConsolidate(g *gang.Info, n *snapshot.Node, price snapshot.Dollars) message.Text {
+	return message.Format("to terminate %s, which costs %s/h", message.NodeUsedBy(g.Namespace, n.Name), price).
+		And("its pods fit elsewhere")
 }
 
 // Interrupted is for pods that lose their node or their shared GPU.
-func Interrupted(n *snapshot.Node) string {
+func Interrupted(g *gang.Info, n *snapshot.Node) message.Text {
+	node := message.NodeUsedBy(g.Namespace, n.Name)
 	switch n.Interruption {
 	case "":
-		return "because the pod that held its shared GPU is gone"
+		return message.Plain("because the pod that held its shared GPU is gone")
 	case snapshot.UnhealthyGPUs:
-		return fmt.Sprintf("because node %s is replaced: %s", n.Name, n.UnhealthyText())
+		return message.Format("because %s is replaced: %s", node, n.UnhealthyText())
 	}
-	return fmt.Sprintf("because the instance of node %s will be interrupted", n.Name)
+	return message.Format("because the instance of %s will be interrupted", node)
 }

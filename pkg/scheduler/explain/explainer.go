@@ -4,6 +4,7 @@ package explain
 import (
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -34,15 +35,13 @@ type Decision struct {
 type Explainer struct {
 	Decision
 
-	named plan.References // by the status that is being written
-
 	users         map[*queue.Queue]*largestUsers
 	places        map[string][]*gang.Info // the first waiting gangs by queue
 	borrowers     [snapshot.NumDimensions][]*queue.Queue
 	limitUsers    map[limitKey][]scaling.User
 	obstacleTexts obstacleTexts
 	terminating   []*gang.Info // those with terminating pods; nil: not needed yet
-	nodesTexts    map[nodesKey]string
+	nodesTexts    map[nodesKey]message.Text
 	resultTexts   map[*facts.Outcome]*resultTexts // shared by equal gangs
 }
 
@@ -53,19 +52,15 @@ func New(d Decision) *Explainer {
 		places:        map[string][]*gang.Info{},
 		limitUsers:    map[limitKey][]scaling.User{},
 		obstacleTexts: obstacleTexts{},
-		nodesTexts:    map[nodesKey]string{},
+		nodesTexts:    map[nodesKey]message.Text{},
 		resultTexts:   map[*facts.Outcome]*resultTexts{},
 	}
 }
 
 // SetStatus sets the status of a gang. An unchanged status stays the same value, with the details of its time.
 func (x *Explainer) SetStatus(o *facts.Outcome) {
-	s := x.statusOf(o, o.Info)
-	if o.Status != nil {
-		s.Details, s.References = o.Status.Details, o.Status.References
-	}
-	if o.Status == nil || *o.Status != s {
-		s.References, s.Details = x.references(), x.detailsOf(o, o.Info)
+	if s := x.statusOf(o, o.Info); o.Status == nil || !o.Status.Unchanged(&s) {
+		s.Details = x.detailsOf(o, o.Info)
 		o.Status = new(s)
 	}
 }
@@ -82,7 +77,6 @@ func (x *Explainer) SetEquivalent(o *facts.Outcome, items []*queue.Item) {
 		status.ETA = x.estimatedStart(g, o.Result.ETA)
 		if shared.Reason == "" || g.PreemptedFor != "" {
 			status = x.statusOf(o, g)
-			status.References = x.references()
 			if g.Status != nil && g.Status.SameAs(&status) {
 				status = *g.Status // the same strings are compared faster
 			}

@@ -2,8 +2,8 @@ package explain
 
 import (
 	"fmt"
-	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -11,86 +11,82 @@ import (
 )
 
 // queueSetting returns the field of a Queue that has a limit or quota.
-func queueSetting(l *queue.Exceeded) string {
-	field := ".limit"
+func queueSetting(l *queue.Exceeded) message.Text {
+	field := "limit"
 	if l.Quota {
-		field = ".quota"
+		field = "quota"
 	}
-	return "spec.resources." + l.Resource.String() + field + " of queue " + l.Queue.Name
+	return message.Format("spec.resources.%s.%s of %s", l.Resource, field, message.Queue(l.Queue.Name))
 }
 
 // exceedsLimitAdvice names the limit that a gang exceeds, and the limits on purchases that would stop it next.
-func (x *Explainer) exceedsLimitAdvice(g *snapshot.Gang, l *queue.Exceeded) string {
-	var next []string
+func (x *Explainer) exceedsLimitAdvice(g *snapshot.Gang, l *queue.Exceeded) message.Text {
+	var next []message.Text
 	for limits := range scaling.AllLimitsOf(x.Snapshot, x.Queues.ByName[g.Queue].Path) {
 		if l.Resource == snapshot.GPU && limits.MaxGPUs != nil && *limits.MaxGPUs*1000 < l.Requested {
 			next = append(next, settingIn(limits.Source, limits.Queue, "maxGPUs"))
 		}
 	}
-	advice := "Request less, or have " + queueSetting(l) + " raised"
+	advice := message.Format("Request less, or ask an administrator to raise %s", queueSetting(l))
 	if len(next) > 0 {
-		advice += "; to buy its nodes, also " + strings.Join(next, " and ")
+		return advice.And("to buy its nodes, also %s", message.Join(" and ", next...))
 	}
 	return advice
 }
 
 // allowPurchasesAdvice says how nodes are bought for a queue for which none are.
-func (x *Explainer) allowPurchasesAdvice(l *scaling.ExceededLimit) string {
-	annotation := "the annotation capmgr.io/scaling of queue " + l.Queue
+func (x *Explainer) allowPurchasesAdvice(l *scaling.ExceededLimit) message.Text {
+	annotation := message.Format("the annotation capmgr.io/scaling of %s", message.Queue(l.Queue))
 	if l.Source == scaling.InAnnotation {
-		return "Correct " + annotation + ": " + x.Snapshot.Queue(l.Queue).Scaling.Invalid
+		return message.Format("Correct %s: %s", annotation, x.Snapshot.Queue(l.Queue).Scaling.Invalid)
 	}
-	return "To have nodes bought, set " + annotation + ", or its scaling in the configuration"
+	return message.Format("To have nodes bought, set %s, or its scaling in the configuration", annotation)
 }
 
-// limitText says which limit of a queue is in the way.
-func limitText(l *queue.Exceeded, alone bool) string {
-	d, whose := l.Resource, "queue "+l.Queue.Name
+// limitText says which limit of a queue is in the way. alone is true if the gang exceeds it without any other work.
+func limitText(l *queue.Exceeded, alone bool) message.Text {
+	d, whose := l.Resource, message.Queue(l.Queue.Name)
+	needs := message.Plain("needs " + d.Format(l.Requested))
 	switch {
 	case alone && l.Quota:
-		return fmt.Sprintf("needs %s; non-preemptible work may use at most the quota of %s, %s",
-			d.Format(l.Requested), whose, d.Format(l.Allowed))
+		return needs.And("non-preemptible work may use at most the quota of %s, %s", whose, d.Format(l.Allowed))
 	case alone:
-		return fmt.Sprintf("needs %s; %s is limited to %s", d.Format(l.Requested), whose, d.Format(l.Allowed))
+		return needs.And("%s is limited to %s", whose, d.Format(l.Allowed))
 	case l.Quota:
-		return fmt.Sprintf("needs %s; non-preemptible work uses %s of the quota of %s",
-			d.Format(l.Requested), d.FormatOf(l.Used, l.Allowed), whose)
+		return needs.And("non-preemptible work uses %s of the quota of %s", d.FormatOf(l.Used, l.Allowed), whose)
 	}
-	return fmt.Sprintf("needs %s; %s uses %s", d.Format(l.Requested), whose, d.FormatOf(l.Used, l.Allowed))
+	return needs.And("%s uses %s", whose, d.FormatOf(l.Used, l.Allowed))
 }
 
-// purchaseLimitText says which limit on purchases is in the way. users names who uses it, see purchaseUsersText.
-func purchaseLimitText(l *scaling.ExceededLimit, users string) string {
-	whose, more := "the cluster", "; "+moreNodesText(l)
+// purchaseLimitText says which limit on purchases is in the way, who uses it, and how many nodes are needed.
+func (x *Explainer) purchaseLimitText(l *scaling.ExceededLimit) message.Text {
+	whose, more := message.Plain("the cluster"), moreNodesText(l)
 	if l.Queue != "" {
-		whose = "queue " + l.Queue
+		whose = message.Queue(l.Queue)
 	}
+	var use message.Text
 	switch l.Kind {
 	case scaling.MaxNodesOfGroup:
-		return fmt.Sprintf("node group %s has %d of at most %s",
-			l.Group.Name, l.Used, plan.Count(int(l.Allowed), "node")) + users + more
+		use = message.Format("node group %s has %d of at most %s", l.Group.Name, l.Used, plan.Count(int(l.Allowed), "node"))
 	case scaling.MaxNodesOfCluster:
-		return fmt.Sprintf("the cluster has %d of at most %s",
-			l.Used, plan.Count(int(l.Allowed), "purchased node")) + users + more
+		use = message.Format("the cluster has %d of at most %s", l.Used, plan.Count(int(l.Allowed), "purchased node"))
 	case scaling.MaxNewNodesPerHour:
-		return fmt.Sprintf("%d of at most %s were purchased for %s within an hour",
-			l.Used, plan.Count(int(l.Allowed), "node"), whose) + users + more
+		use = message.Format("%d of at most %s were purchased for %s within an hour",
+			l.Used, plan.Count(int(l.Allowed), "node"), whose)
 	case scaling.MaxHourlyCost:
-		return fmt.Sprintf("%s costs %s/h of at most %s/h",
-			whose, snapshot.Dollars(l.Used), snapshot.Dollars(l.Allowed)) + users + more +
-			fmt.Sprintf(", at %s/h each", l.Group.Price)
+		use = message.Format("%s costs %s/h of at most %s/h", whose, snapshot.Dollars(l.Used), snapshot.Dollars(l.Allowed))
+		more += fmt.Sprintf(", at %s/h each", l.Group.Price)
 	case scaling.MaxGPUsOfQueue:
 		if l.Allowed == 0 {
-			return fmt.Sprintf("no GPUs may be purchased for %s", whose)
+			return message.Format("no GPUs may be purchased for %s", whose)
 		}
-		return fmt.Sprintf("%s uses %s of purchased nodes", whose, snapshot.GPU.FormatOf(l.Used, l.Allowed)) +
-			users + more
+		use = message.Format("%s uses %s of purchased nodes", whose, snapshot.GPU.FormatOf(l.Used, l.Allowed))
 	case scaling.MaxNodesOfQueue:
-		return fmt.Sprintf("%s has %d of at most %s of %s",
-			whose, l.Used, plan.Count(int(l.Allowed), "node"), l.Group.Name) + users + more
+		use = message.Format("%s has %d of at most %s of %s", whose, l.Used, plan.Count(int(l.Allowed), "node"), l.Group.Name)
 	default:
-		return whose + " is not configured to buy nodes"
+		return message.Format("%s is not configured to buy nodes", whose)
 	}
+	return message.Format("%s%s", use, x.purchaseUsersText(l)).And("%s", more)
 }
 
 // moreNodesText says how many nodes are needed, and how many GPUs each of them has.

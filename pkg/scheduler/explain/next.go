@@ -1,12 +1,12 @@
 package explain
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -17,61 +17,68 @@ import (
 // This file says what happens next to a gang that waits, when, and what its user can do.
 
 // nextSteps returns what capmgr does about a result, and what the user can do.
-func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice string) {
-	if r.Cause != 0 {
+func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice message.Text) {
+	switch {
+	case r.Cause != 0:
 		t := causeTexts(r)
 		return t.nextAction, t.advice
-	}
-	if r.MaxGPUs > 0 {
-		return "", "Request fewer GPUs, add nodes, or raise maxNodes of a node group"
-	}
-	if r.Terminating {
-		return "Starts when they have terminated" + x.untilTerminated(r.Limit.Queue), ""
-	}
-	if g.Topology != nil && r.Reason == plan.TopologyPlacementFailed {
-		return topologySteps(r)
+	case r.MaxGPUs > 0:
+		return plainSteps("", "Request fewer GPUs, add nodes, or raise maxNodes of a node group")
+	case r.Terminating:
+		return plainSteps("Starts when they have terminated"+x.untilTerminated(r.Limit.Queue), "")
+	case g.Topology != nil && r.Reason == plan.TopologyPlacementFailed:
+		return plainSteps(topologySteps(r))
 	}
 	switch r.Reason {
 	case plan.ExceedsLimit:
-		return "", x.exceedsLimitAdvice(g, r.Limit)
+		return action, x.exceedsLimitAdvice(g, r.Limit)
 	case plan.WaitingForQuota:
-		return "Starts when other work of queue " + r.Limit.Queue.Name + " ends",
-			"The limit is " + queueSetting(r.Limit)
+		return message.Format("Starts when other work of %s ends", message.Queue(r.Limit.Queue.Name)),
+			message.Format("The limit is %s", queueSetting(r.Limit))
 	case plan.NonPreemptibleOverQuota:
-		return "", "Use a priority class below 100, or have " + queueSetting(r.Limit) + " raised"
+		return action, message.Format("Use a priority class below 100, or ask an administrator to raise %s", queueSetting(r.Limit))
 	case plan.WaitingForPreemption:
-		return "Starts when the capacity is free" + x.untilGivenUp(r.Placed), ""
+		return plainSteps("Starts when the capacity is free"+x.untilGivenUp(r.Placed), "")
 	case plan.WaitingForNodes:
-		if r.Purchase != nil {
-			return buyingText(r.Purchase), ""
-		}
-		if r.Progress != nil && r.Progress.NotAccepted {
-			return "Starts when the nodes are usable", "Check that Cluster Autoscaler runs and processes " +
-				"ProvisioningRequests; see the status of the CapacityRequest"
-		}
-		return "Starts when the nodes are usable", ""
+		return plainSteps(waitingForNodesSteps(r))
 	case plan.NoNodeFits:
-		return noNodeFitsSteps(r)
+		return plainSteps(noNodeFitsSteps(r))
 	case plan.NoMatchingNodeGroup:
-		return "", noMatchingGroupAdvice(r.Unavailable)
+		return plainSteps("", noMatchingGroupAdvice(r.Unavailable))
 	case plan.PurchasesDisabled:
-		action, _ = noNodeFitsSteps(r)
+		action, _ = plainSteps(noNodeFitsSteps(r))
 		return action, x.allowPurchasesAdvice(r.Unavailable.Limit)
 	case plan.ScalingLimitReached, plan.BudgetExceeded:
-		advice = "The limit is " + Setting(r.Unavailable.Limit)
+		advice = message.Format("The limit is %s", Setting(r.Unavailable.Limit))
 		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count) <= l.Allowed {
-			return "Will buy when the hourly limit on new nodes allows it", advice
+			return message.Plain("Will buy when the hourly limit on new nodes allows it"), advice
 		}
-		return "Starts when capacity is free or the limit is raised", advice
+		return message.Plain("Starts when capacity is free or the limit is raised"), advice
 	case plan.CapacityUnavailable:
 		if !r.Unavailable.Offer.Begins.IsZero() {
-			return "Starts when the reserved nodes are usable", ""
+			return plainSteps("Starts when the reserved nodes are usable", "")
 		}
-		return "Will retry when the node group recovers, or start as soon as capacity is free", ""
+		return plainSteps("Will retry when the node group recovers, or start as soon as capacity is free", "")
 	case plan.BackingOff:
-		return backOffSteps(r)
+		return plainSteps(backOffSteps(r))
 	}
-	return "", ""
+	return action, advice
+}
+
+// plainSteps is for next steps that name no workload, queue or node.
+func plainSteps(action, advice string) (message.Text, message.Text) {
+	return message.Plain(action), message.Plain(advice)
+}
+
+func waitingForNodesSteps(r *facts.Result) (action, advice string) {
+	if r.Purchase != nil {
+		return buyingText(r.Purchase), ""
+	}
+	if r.Progress != nil && r.Progress.NotAccepted {
+		advice = "Check that Cluster Autoscaler runs and processes ProvisioningRequests; " +
+			"see the status of the CapacityRequest"
+	}
+	return "Starts when the nodes are usable", advice
 }
 
 func noMatchingGroupAdvice(u *scaling.Unavailable) string {
@@ -157,17 +164,18 @@ var ordinals = [maxPlaces + 1]string{
 func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) {
 	protected := o.Result.Protected
 	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // more nodes would not be needed
-		s.NextAction, s.Advice = "Tries to preempt it then", ""
+		s.NextAction, s.Advice = plainSteps("Tries to preempt it then", "")
 		return
 	}
 	x.addPlace(o, g, place, s)
 	if g.PreemptionDelay > 0 {
 		if until := g.WaitingSince().Add(g.PreemptionDelay); x.Snapshot.Now.Before(until) {
-			addNext(s, "Preempts nothing before "+clock(until)+" (kai.scheduler/preemption-delay)")
+			addNext(s, message.Format("Preempts nothing before %s (kai.scheduler/preemption-delay)", clock(until)))
 		}
 	}
 	if protected != nil && protected.LosesMore && o.Info == g {
-		s.NextAction += ". Tries to preempt on " + date(protected.Until) + " at the latest (reclaimTimeout)"
+		s.NextAction = message.Sentences(s.NextAction,
+			message.Format("Tries to preempt on %s at the latest (reclaimTimeout)", date(protected.Until)))
 	}
 }
 
@@ -176,23 +184,24 @@ func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.
 	estimated := x.addEstimate(o, g, place, s)
 	switch {
 	case place > maxPlaces:
-		addNext(s, "At least 10 others of queue "+o.Queue+" come first")
+		addNext(s, message.Format("At least %d others of %s come first", maxPlaces, message.Queue(o.Queue)))
 	case place > 1:
-		addNext(s, ordinals[place]+" in queue "+o.Queue)
+		addNext(s, message.Format("%s in %s", ordinals[place], message.Queue(o.Queue)))
 	case o.Reservation != nil && o.Result.Reason != plan.WaitingForQuota:
 		x.addReservation(o, s)
 	case estimated:
 	case o.Result.Reason == plan.WaitingForQuota:
 		if g := x.quotaFreedBy(o.Result.Limit); g != nil {
-			s.NextAction, s.ETA = "The limit allows it when "+x.endOf(g), g.ExpectedEnd
+			s.NextAction, s.ETA = message.Format("The limit allows it when %s", plan.EndOf(g.Gang)), g.ExpectedEnd
 		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 &&
 			users[0].gang.ExpectedEnd.IsZero() {
-			s.NextAction += "; the end of " + x.name(users[0].gang) + " is not known"
+			s.NextAction = message.Clauses(s.NextAction, plan.UnknownEndOf(users[0].gang.Ref().Mention(), message.Text{}))
 		}
 	case o.Result.Reason == plan.NoNodeFits:
 		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == cluster.Full {
 			if g := x.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
-				s.NextAction += fmt.Sprintf("; the end of %s on node %s is not known", x.name(g), nearest.Nearest)
+				where := message.Format(" on node %s", message.NodeName(nearest.Nearest))
+				s.NextAction = message.Clauses(s.NextAction, plan.UnknownEndOf(g.Ref().Mention(), where))
 			}
 		}
 	}
@@ -207,12 +216,12 @@ func (x *Explainer) addEstimate(o *facts.Outcome, g *gang.Info, place int, s *pl
 		return false // the simulation does not know when the cloud has capacity
 	case e.At.After(x.Snapshot.Now):
 		s.ETA = e.At
-		if place <= maxPlaces && e.After != "" {
-			s.NextAction = x.startsWhen(e)
+		if place <= maxPlaces && !e.After.IsZero() {
+			s.NextAction = startsWhen(e)
 		}
 		return true
 	case e.UnknownEnd != "" && place <= maxPlaces:
-		s.NextAction += "; the end of " + x.refer(e.UnknownEnd) + " is not known"
+		s.NextAction = message.Clauses(s.NextAction, plan.UnknownEndOf(snapshot.Mention(e.UnknownEnd), message.Text{}))
 		return true
 	}
 	return false
@@ -248,11 +257,8 @@ func (x *Explainer) largestOn(full *cluster.Obstacle, except *gang.Info) (larges
 }
 
 // addNext puts a sentence in front of what happens next.
-func addNext(s *plan.Status, text string) {
-	if s.NextAction != "" {
-		text += ". " + s.NextAction
-	}
-	s.NextAction = text
+func addNext(s *plan.Status, sentence message.Text) {
+	s.NextAction = message.Sentences(sentence, s.NextAction)
 }
 
 // quotaFreedBy returns the running gang with whose end a queue has enough left of its limit, nil if that is not known.
@@ -274,24 +280,18 @@ func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 	r, nodes := o.Reservation, plan.Count(len(o.Reservation.Nodes), "node")
 	if r.Start.IsZero() {
-		addNext(s, fmt.Sprintf(
+		addNext(s, message.Format(
 			"Has waited for more than %s: free capacity on %s is reserved for it until %s, or until it fits",
 			x.Queues.ByName[o.Queue].ReserveAfter, nodes, clock(r.Until)))
 		return
 	}
 	s.Reserved = r.Start
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
-		s.NextAction = fmt.Sprintf("Starts when %s, on %s reserved for it", x.endOf(o.StartsAfter), nodes)
+		s.NextAction = message.Format("Starts when %s, on %s reserved for it", plan.EndOf(o.StartsAfter.Gang), nodes)
 		s.ETA = r.Start
 	}
 }
 
-func (x *Explainer) startsWhen(e snapshot.StartEstimate) string {
-	x.refer(e.Awaited)
-	return "Starts when " + e.After
-}
-
-func (x *Explainer) endOf(g *gang.Info) string {
-	x.name(g)
-	return plan.EndOf(g.Gang)
+func startsWhen(e snapshot.StartEstimate) message.Text {
+	return message.Format("Starts when %s", e.After)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -16,17 +17,23 @@ import (
 type obstaclesKey struct {
 	obstacles [maxObstacles]cluster.Obstacle
 	needs     snapshot.Resources // that nodes are short of
-	free      string
+	wording   wording
+}
+
+// wording has the words that depend on how many pods there are, and on how many of them fit.
+type wording struct {
+	needs string // "needs", or "each needs"
+	free  string // the word for capacity that no pod uses
 }
 
 // obstacleTexts has the texts of a decision. Thousands of different pods may wait for the same reason.
-type obstacleTexts map[obstaclesKey]string
+type obstacleTexts map[obstaclesKey]message.Text
 
-func (t obstacleTexts) of(d *cluster.Diagnosis, free string) string {
+func (t obstacleTexts) of(d *cluster.Diagnosis, w wording) message.Text {
 	if len(d.Obstacles) > maxObstacles {
-		return obstaclesText(d, free)
+		return obstaclesText(d, w)
 	}
-	key := obstaclesKey{free: free}
+	key := obstaclesKey{wording: w}
 	for k := range d.Obstacles {
 		o := &d.Obstacles[k]
 		key.obstacles[k] = *o
@@ -36,37 +43,29 @@ func (t obstacleTexts) of(d *cluster.Diagnosis, free string) string {
 	}
 	text, known := t[key]
 	if !known {
-		text = obstaclesText(d, free)
+		text = obstaclesText(d, w)
 		t[key] = text
 	}
 	return text
 }
 
 // NodesText says how many pods fit the nodes, and what keeps the others from fitting.
-func (x *Explainer) NodesText(r *facts.Result) string {
+func (x *Explainer) NodesText(r *facts.Result) message.Text {
 	if r.Nodes.Domain != nil {
 		return shortageText(r.Nodes.Domain)
-	}
-	for k := range r.Nodes.Obstacles {
-		if o := &r.Nodes.Obstacles[k]; o.Kind == cluster.Reserved {
-			x.refer(o.Text)
-		}
 	}
 	key := nodesKey{r.Nodes, r.Fit}
 	if text, known := x.nodesTexts[key]; known {
 		return text
 	}
-	free := "free"
-	if r.Fit > 0 { // the pods that fit would use the rest
-		free = "left"
+	w, count := wording{needs: "needs", free: "free"}, fitText(r)
+	if r.Fit > 0 { // The pods that fit would use the rest.
+		w.free = "left"
 	}
-	text := x.obstacleTexts.of(r.Nodes, free)
-	if count := fitText(r); count != "" {
-		if strings.HasPrefix(text, "needs ") && countOf(r.Item.Pods, r.Nodes.Pod.Group) > 1 {
-			text = "each " + text
-		}
-		text = count + ": " + text
+	if count != "" && countOf(r.Item.Pods, r.Nodes.Pod.Group) > 1 {
+		w.needs = "each needs"
 	}
+	text := message.Join(": ", message.Plain(count), x.obstacleTexts.of(r.Nodes, w))
 	x.nodesTexts[key] = text
 	return text
 }
@@ -81,22 +80,23 @@ type nodesKey struct {
 // the pod.
 const maxObstacles = 4
 
-// obstaclesText names every obstacle and how many nodes it concerns. free is the word for capacity that no pod uses.
-func obstaclesText(d *cluster.Diagnosis, free string) string {
+// obstaclesText names every obstacle and how many nodes it concerns.
+func obstaclesText(d *cluster.Diagnosis, w wording) message.Text {
 	obstacles := slices.DeleteFunc(slices.Clone(d.Obstacles), func(o cluster.Obstacle) bool {
 		return o.Kind == cluster.WithoutGPUs
 	})
 	switch {
 	case len(d.Obstacles) == 0:
-		return "there are no nodes"
+		return message.Plain("there are no nodes")
 	case len(obstacles) == 0:
-		return "no node has GPUs"
+		return message.Plain("no node has GPUs")
 	case len(d.Obstacles) == 1 && obstacles[0].Kind == cluster.Mismatch:
-		return ruleText(&obstacles[0]) + " (all nodes)"
+		return message.Plain(ruleText(&obstacles[0]) + " (all nodes)")
 	case len(obstacles) == 1:
-		return onlyObstacleText(&obstacles[0], d.Pod.Request, free)
+		return onlyObstacleText(&obstacles[0], d.Pod.Request, w)
 	}
-	var needs, texts []string
+	var needs []string
+	var texts []message.Text
 	others := 0
 	for k := range obstacles {
 		o := &obstacles[k]
@@ -109,15 +109,15 @@ func obstaclesText(d *cluster.Diagnosis, free string) string {
 				needs = append(needs, need)
 			}
 		}
-		texts = append(texts, obstacleText(o, free))
+		texts = append(texts, obstacleText(o, w.free))
 	}
 	if others > 0 {
-		texts = append(texts, plan.Count(others, "more node")+" for other reasons")
+		texts = append(texts, message.Plain(plan.Count(others, "more node")+" for other reasons"))
 	}
 	if len(needs) > 0 {
-		texts = slices.Insert(texts, 0, "needs "+strings.Join(needs, " and "))
+		texts = slices.Insert(texts, 0, message.Format("%s %s", w.needs, strings.Join(needs, " and ")))
 	}
-	return strings.Join(texts, "; ")
+	return message.Clauses(texts...)
 }
 
 func isShortage(o *cluster.Obstacle) bool {
@@ -125,45 +125,47 @@ func isShortage(o *cluster.Obstacle) bool {
 }
 
 // onlyObstacleText describes an obstacle that concerns all nodes.
-func onlyObstacleText(o *cluster.Obstacle, request snapshot.Resources, free string) string {
+func onlyObstacleText(o *cluster.Obstacle, request snapshot.Resources, w wording) message.Text {
 	if !isShortage(o) {
-		return obstacleText(o, free)
+		return obstacleText(o, w.free)
 	}
-	d := o.Resource
-	need := "needs " + d.Format(d.Of(request))
+	d, nearest := o.Resource, aside(message.NodeName(o.Nearest))
+	need := w.needs + " " + d.Format(d.Of(request))
 	switch {
 	case o.Kind == cluster.TooSmall:
-		return fmt.Sprintf("%s on one node; the largest, %s, has %s", need, o.Nearest, d.Format(o.Most))
+		return message.Plain(need+" on one node").And("the largest%s has %s", nearest, d.Format(o.Most))
 	case o.Most == 0:
-		return fmt.Sprintf("%s; no node has any %s", need, free)
+		return message.Plain(need).And("no node has any %s", w.free)
 	}
-	return fmt.Sprintf("%s on one node; the best, %s, has %s %s", need, o.Nearest, d.Format(o.Most), free)
+	return message.Plain(need+" on one node").And("the best%s has %s %s", nearest, d.Format(o.Most), w.free)
 }
 
+// aside puts a name between commas, as in "the best, gpu-1, has". If the name is hidden, so are the commas.
+func aside(name message.Text) message.Text { return message.Format(", %s,", name).Optional() }
+
 // obstacleText describes an obstacle that concerns some of the nodes.
-func obstacleText(o *cluster.Obstacle, free string) string {
+func obstacleText(o *cluster.Obstacle, free string) message.Text {
 	nodes, have := plan.Count(o.Nodes, "node"), "have"
 	if o.Nodes == 1 {
 		have = "has"
 	}
 	switch {
 	case o.Kind == cluster.RejectedByKubelet && o.Nodes == 1:
-		return fmt.Sprintf("node %s has capacity, but its kubelet recently rejected a similar pod (%s)",
-			o.Nearest, o.Text)
+		return message.Format("%s has capacity, but its kubelet recently rejected a similar pod (%s)", message.Node(o.Nearest), o.Text)
 	case o.Kind == cluster.RejectedByKubelet:
-		return fmt.Sprintf("%s have capacity, but their kubelets recently rejected similar pods (%s)", nodes, o.Text)
+		return message.Format("%s have capacity, but their kubelets recently rejected similar pods (%s)", nodes, o.Text)
 	case o.Kind == cluster.Reserved:
-		return fmt.Sprintf("free capacity on %s is reserved for %s", nodes, o.Text)
+		return message.Format("free capacity on %s is reserved for %s", nodes, snapshot.Mention(o.Text))
 	case o.Kind == cluster.Unusable:
-		return fmt.Sprintf("%s cannot be used now: %s", nodes, ruleText(o))
+		return message.Format("%s cannot be used now: %s", nodes, ruleText(o))
 	case !isShortage(o):
-		return fmt.Sprintf("%s (%s)", ruleText(o), nodes)
+		return message.Format("%s (%s)", ruleText(o), nodes)
 	case o.Kind == cluster.TooSmall:
-		return fmt.Sprintf("%s %s at most %s in all", nodes, have, o.Resource.Format(o.Most))
+		return message.Format("%s %s at most %s in all", nodes, have, o.Resource.Format(o.Most))
 	case o.Most == 0:
-		return fmt.Sprintf("%s %s no %s %s", nodes, have, [...]string{"GPU", "memory", "CPU"}[o.Resource], free)
+		return message.Format("%s %s no %s %s", nodes, have, [...]string{"GPU", "memory", "CPU"}[o.Resource], free)
 	}
-	return fmt.Sprintf("%s %s at most %s %s", nodes, have, o.Resource.Format(o.Most), free)
+	return message.Format("%s %s at most %s %s", nodes, have, o.Resource.Format(o.Most), free)
 }
 
 // ruleText describes the rule of an obstacle. If it has none, it returns what another component says.

@@ -2,12 +2,11 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -17,55 +16,59 @@ import (
 
 // This file says why others do not have to make room for a gang. The rules are in preempt.
 
-// othersText names work that uses what a gang lacks, and what protects it; "" if nothing does.
-func (x *Explainer) othersText(r *facts.Result) string {
+// othersText names work that uses what a gang lacks, and what protects that work. It is empty if nothing does.
+func (x *Explainer) othersText(r *facts.Result) message.Text {
 	if r.Protected != nil {
-		return x.protectedText(r.Protected)
+		return protectedText(r.Protected)
 	}
 	if r.Nodes == nil || len(r.Nodes.Obstacles) == 0 || r.Item == nil {
-		return ""
+		return message.Text{}
 	}
 	full := &r.Nodes.Obstacles[0]
 	if full.Kind != cluster.Full || full.Resource == snapshot.NumDimensions {
-		return ""
+		return message.Text{}
 	}
-	if text := x.overdueText(full); text != "" {
+	if text := x.overdueText(full); !text.IsZero() {
 		return text
 	}
-	if text := x.borrowerText(r.Item, full.Resource); text != "" {
+	if text := x.borrowerText(r.Item, full.Resource); !text.IsZero() {
 		return text
 	}
 	if user := x.largestOn(full, r.Item.Gang); user != nil {
-		if protection := x.protectionFrom(user, r.Item.Gang, full.Resource); protection != "" {
-			return x.name(user) + " is not evicted: " + protection
+		if protection := x.protectionFrom(user, r.Item.Gang, full.Resource); !protection.IsZero() {
+			return message.Format("%s is not evicted: %s", user.Ref().Mention(), protection)
 		}
 	}
-	return ""
+	return message.Text{}
 }
 
-// borrowerText names a gang of the queue that uses most beyond its quota, and why another gang may not reclaim that; ""
-// if there is no such queue, or if it may.
-func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) string {
+// borrowerText names a gang of the queue that is furthest above its quota, and says why the item may not reclaim its
+// capacity. It is empty if there is no such queue, or if the item may.
+func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) message.Text {
 	own := x.Queues.ByName[item.Gang.Queue]
 	for _, q := range x.borrowersOf(resource) {
 		mine, theirs := queue.Branches(own, q)
-		// it borrows from a queue next to it
 		if mine == nil || resource.Of(theirs.Allocated) <= theirs.Quota.Of(resource) {
-			continue
+			continue // It only borrows from its siblings.
 		}
 		fair, quota := own.Within(item.Request, mine.Parent)
 		users := x.usersOf(theirs)[resource]
 		if quota || len(users) == 0 {
-			return ""
+			break
 		}
-		text := fmt.Sprintf("%s is not evicted, although %s exceeds its quota: ",
-			x.name(users[0].gang), x.queueName(theirs.Name))
-		if fair {
-			return text + "that is within its fair share"
+		why := message.Plain("that is within its fair share")
+		if !fair {
+			why = message.Format("%s would exceed its own quota and fair share", message.Queue(own.Name))
 		}
-		return text + "queue " + own.Name + " would exceed its own quota and fair share"
+		return message.Format("%s is not evicted, although %s exceeds its quota: %s",
+			users[0].gang.Ref().Mention(), queueOfVictim(theirs), why)
 	}
-	return ""
+	return message.Text{}
+}
+
+// queueOfVictim names the queue of the workload that a sentence has just mentioned.
+func queueOfVictim(q *queue.Queue) message.Text {
+	return message.Format("queue %s", message.QueueName(q.Name)).Or(message.Plain("its queue"))
 }
 
 // borrowersOf returns the leaf queues that use more than their quota of a resource, the one that exceeds it most first.
@@ -84,86 +87,95 @@ func (x *Explainer) borrowersOf(resource snapshot.Dimension) []*queue.Queue {
 	return x.borrowers[resource]
 }
 
-// protectionFrom says why a gang does not have to give a resource to another one, as far as priorities and quotas tell;
-// "" if it has to.
-func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimension) string {
+// protectionFrom says why a running gang does not have to give a resource to gang g, as far as priorities and quotas
+// tell. It is empty if they do not protect the running gang.
+func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimension) message.Text {
 	switch {
 	case user == g:
-		return ""
 	case user.NonPreemptible:
-		return "non-preemptible"
+		return message.Plain("non-preemptible")
 	case user.Queue != g.Queue:
 		if x.Queues.ByName[user.Queue] == nil {
-			return ""
+			break
 		}
 		_, theirs := queue.Branches(x.Queues.ByName[g.Queue], x.Queues.ByName[user.Queue])
-		if theirs == nil || resource.Of(theirs.Allocated) > theirs.Quota.Of(resource) {
-			return ""
+		if theirs != nil && resource.Of(theirs.Allocated) <= theirs.Quota.Of(resource) {
+			return message.Format("%s does not exceed its quota", queueOfVictim(theirs))
 		}
-		return x.queueName(theirs.Name) + " does not exceed its quota"
 	case user.Priority == g.Priority:
-		return "same priority"
+		return message.Plain("same priority")
 	case user.Priority > g.Priority:
-		return "higher priority"
+		return message.Plain("higher priority")
 	}
-	return ""
+	return message.Text{}
 }
 
-// overdueText names work that is being deleted and still uses what a gang lacks; "" if there is none.
-func (x *Explainer) overdueText(full *cluster.Obstacle) string {
+// overdueText names a pod that is being deleted and still uses what a gang lacks. It is empty if there is none.
+func (x *Explainer) overdueText(full *cluster.Obstacle) message.Text {
 	for _, p := range x.Snapshot.Node(full.Nearest).Pods {
 		if p.Overdue == snapshot.NotOverdue || full.Resource.Of(p.Request) == 0 {
 			continue
 		}
-		name := snapshot.ObjectRef{Kind: "Pod", Namespace: p.Namespace, Name: p.Name}.String()
+		name := snapshot.ObjectRef{Kind: "Pod", Namespace: p.Namespace, Name: p.Name}.Mention()
 		if p.Overdue == snapshot.Stuck {
-			return name + " should have terminated at " + clock(p.TerminatesBy)
+			return message.Format("%s should have terminated at %s", name, clock(p.TerminatesBy))
 		}
-		return name + " may take until " + clock(p.TerminatesBy) + " to terminate"
+		return message.Format("%s may take until %s to terminate", name, clock(p.TerminatesBy))
 	}
-	return ""
+	return message.Text{}
 }
 
-func (x *Explainer) victimsText(r *facts.Result) string {
+func victimsText(r *facts.Result) message.Text {
 	pods, gangs := 0, map[snapshot.GangID]bool{}
 	for _, v := range r.Victims {
 		pods += len(v.Pods)
 		gangs[v.Gang.ID] = true
 	}
 	if len(gangs) == 1 {
-		return fmt.Sprintf("%s of %s", plan.Count(pods, "pod"), x.name(r.Victims[0].Gang))
+		return message.Format("%s of %s", plan.Count(pods, "pod"), r.Victims[0].Gang.Ref().Mention())
 	}
-	return fmt.Sprintf("%s of %s", plan.Count(pods, "pod"), plan.Count(len(gangs), "workload"))
+	return message.Format("%s of %s", plan.Count(pods, "pod"), plan.Count(len(gangs), "workload"))
 }
 
-// protectedText names work that would be evicted, and what protects it until when.
-func (x *Explainer) protectedText(p *preempt.Protection) string {
-	text := x.name(p.Gang) + " is not evicted"
+// protectedText names work that would be evicted, and says what protects it until when.
+func protectedText(p *preempt.Protection) message.Text {
+	text := message.Format("%s is not evicted", p.Gang.Ref().Mention())
 	if p.LosesMore {
-		return text + " yet: it would lose more work than this wait justifies (reclaimWaitFactor)"
+		return message.Format("%s yet: it would lose more work than this wait justifies (reclaimWaitFactor)", text)
 	}
 	if !p.Until.IsZero() {
-		text += " before " + clock(p.Until)
+		text = message.Format("%s before %s", text, clock(p.Until))
 	}
 	if p.QueueError {
-		return text + ": its queue is invalid or missing"
+		return message.Format("%s: its queue is invalid or missing", text)
 	}
 	if p.MinRuntime > 0 {
-		return fmt.Sprintf("%s: minimum runtime of %s", text, p.MinRuntime)
+		return message.Format("%s: minimum runtime of %s", text, p.MinRuntime)
 	}
 	for _, pod := range p.Pods {
-		if pod.EvictionBlocked != "" {
-			return text + ": " + pod.EvictionBlocked
+		if pod.EvictionBlocked {
+			return message.Format("%s: %s", text, EvictionBlocked(pod))
 		}
 	}
-	return fmt.Sprintf("%s: PodDisruptionBudget %s allows %s",
-		text, p.Pods[0].DisruptionBudget, plan.Count(p.Pods[0].DisruptionsAllowed, "disruption"))
+	return message.Format("%s: %s allows %s", text, budgetText(p.Pods[0]), plan.Count(p.Pods[0].DisruptionsAllowed, "disruption"))
+}
+
+// EvictionBlocked says why the API server would refuse to evict a pod.
+func EvictionBlocked(p *snapshot.Pod) message.Text {
+	if p.DisruptionBudget == "" {
+		return message.Plain("more than one PodDisruptionBudget selects it")
+	}
+	return message.Format("%s allows no eviction", budgetText(p))
+}
+
+func budgetText(p *snapshot.Pod) message.Text {
+	return message.Private(p.Namespace, message.Plain("PodDisruptionBudget "+p.DisruptionBudget)).Or(message.Plain("its PodDisruptionBudget"))
 }
 
 // terminatingText names the gangs whose pods have to terminate before others can start in their place.
-func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) string {
-	var gangs []string
-	nodes := map[*snapshot.Node]bool{}
+func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) message.Text {
+	var names []message.Text
+	nodes, named := map[*snapshot.Node]bool{}, map[*gang.Info]bool{}
 	for _, c := range placed {
 		if nodes[c.Node] {
 			continue
@@ -171,24 +183,25 @@ func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) string {
 		nodes[c.Node] = true
 		for _, p := range c.Node.Pods {
 			g := x.Gangs[p.Gang]
-			if g == nil || !p.GoesSoon() {
+			if g == nil || !p.GoesSoon() || named[g] {
 				continue
 			}
-			name := g.Ref().String()
+			name := g.Ref().Mention()
 			if g.Kind != "Pod" {
-				name = "pods of " + name
+				name = message.Format("pods of %s", name)
 			}
-			if !slices.Contains(gangs, name) {
-				gangs = append(gangs, name)
-				x.name(g)
-			}
+			named[g], names = true, append(names, name)
 		}
 	}
-	switch {
-	case len(gangs) > 2:
-		return fmt.Sprintf("waiting for %s and %d other workloads to terminate", gangs[0], len(gangs)-1)
-	case len(gangs) > 0:
-		return fmt.Sprintf("waiting for %s to terminate", strings.Join(gangs, " and "))
+	switch len(names) {
+	case 0:
+		return message.Plain("waiting for terminating pods on " + plan.Count(len(nodes), "node"))
+	case 1:
+		return message.Format("waiting for %s to terminate", names[0])
 	}
-	return "waiting for terminating pods on " + plan.Count(len(nodes), "node")
+	who := message.List(names...)
+	if len(names) > 2 {
+		who = message.Format("%s and %d other workloads", names[0], len(names)-1)
+	}
+	return message.Format("waiting for %s to terminate", who.Or(message.Format("pods of %d other workloads", len(names))))
 }

@@ -2,11 +2,11 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -24,13 +24,13 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	s.Reason = plan.Running
 	switch {
 	case waiting <= 0 && running == 0:
-		s.Message = "it needs no pods"
+		s.Message = message.Plain("it needs no pods")
 	case waiting <= 0 && running == 1:
-		s.Message = "its pod is scheduled"
+		s.Message = message.Plain("its pod is scheduled")
 	case waiting <= 0:
-		s.Message = fmt.Sprintf("its %d pods are scheduled", running)
+		s.Message = message.Format("its %d pods are scheduled", running)
 	case waiting == o.PlannedPods:
-		s.Message = partlyRunningText(o) + "; capacity for the rest is reserved until KubeRay creates them"
+		s.Message = partlyRunningText(o).And("capacity for the rest is reserved until KubeRay creates them")
 	default:
 		s.Message = partlyRunningText(o)
 	}
@@ -39,24 +39,24 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	}
 	for _, c := range o.Capped {
 		if o.Next == nil {
-			s.Message += fmt.Sprintf("; Ray's autoscaler wants %d replicas of group %s and gets %d: %s",
+			s.Message = s.Message.And("Ray's autoscaler wants %d replicas of group %s and gets %d: %s",
 				c.Wanted, c.WorkerGroup, c.Granted, c.Why)
 		}
 	}
 	if !o.Settled && !o.Leaving.Add(o.Terminating).IsZero() {
 		if g := x.preemptorOf(o.Info); g != nil {
-			s.Message += "; its terminating pods make room for " + x.name(g)
+			s.Message = s.Message.And("its terminating pods make room for %s", g.Ref().Mention())
 		}
 	}
 	if o.AwaitedVolumes != "" {
-		s.Message += "; some are not bound yet: " + o.AwaitedVolumes
+		s.Message = s.Message.And("some are not bound yet: %s", o.AwaitedVolumes)
 	}
 	if o.Next != nil && waiting > o.PlannedPods {
-		message := x.Text(o.Next)
+		why := x.Text(o.Next)
 		if o.Next.WaitsForCapacity() {
-			message = joinTexts(message, x.othersText(o.Next))
+			why = message.Clauses(why, x.othersText(o.Next))
 		}
-		s.Message += fmt.Sprintf(". The next one waits: %s: %s", o.Next.Reason, message)
+		s.Message = message.Sentences(s.Message, message.Format("The next one waits: %s: %s", o.Next.Reason, why))
 		s.NextAction, s.Advice = x.nextSteps(o.Gang, o.Next)
 		s.ETA = o.Next.ETA
 	}
@@ -69,38 +69,38 @@ func addMissingWorkers(o *facts.Outcome, s *plan.Status) {
 	if !slices.ContainsFunc(o.Groups, lacksWorkers) {
 		return
 	}
-	s.Advice = "If this lasts, check the events of the RayCluster"
+	s.Advice = message.Plain("If this lasts, check the events of the RayCluster")
 	if o.Ray.CreationError != "" {
-		s.Message += "; KubeRay cannot create the others: " + o.Ray.CreationError
-		s.Advice = "Remove the cause, or lower the replicas"
+		s.Message = s.Message.And("KubeRay cannot create the others%s", quote(o.Info, o.Ray.CreationError))
+		s.Advice = message.Plain("Remove the cause, or lower the replicas")
 	}
 }
 
 // addRemarks adds what else the owner of a running gang should know.
 func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
-	if t := o.Ray.IdleTermination; t.After > 0 && s.NextAction == "" {
-		s.NextAction = fmt.Sprintf("Ray's autoscaler suspends it after %s without a driver", t.After)
+	if t := o.Ray.IdleTermination; t.After > 0 && s.NextAction.IsZero() {
+		s.NextAction = message.Format("Ray's autoscaler suspends it after %s without a driver", t.After)
 		if t.Deletes {
-			s.NextAction = fmt.Sprintf("Ray's autoscaler deletes it after %s without a driver", t.After)
+			s.NextAction = message.Format("Ray's autoscaler deletes it after %s without a driver", t.After)
 		}
 	}
 	if len(o.SchedulingGates) > 0 {
-		s.Message += "; other pods have scheduling gates: " + strings.Join(o.SchedulingGates, ", ")
+		s.Message = s.Message.And("other pods have scheduling gates: %s", strings.Join(o.SchedulingGates, ", "))
 	}
 	if !o.Ray.FieldConflictUntil.IsZero() { // see the condition FieldConflict for the fields
-		s.Message += fmt.Sprintf("; %s also resizes its worker groups", o.Ray.FieldConflictManager)
+		s.Message = s.Message.And("%s also resizes its worker groups", o.Ray.FieldConflictManager)
 	}
 	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.Sharing.Count > 0 }) {
-		s.Message += "; it uses parts of GPUs, and nothing keeps it from using more of their memory"
+		s.Message = s.Message.And("it uses parts of GPUs, and nothing keeps it from using more of their memory")
 	}
 	if o.Ray.Status != nil && o.Ray.Status.Obstacle != "" {
-		s.Message += "; capmgr neither sees its demand nor drains its workers: " + o.Ray.Status.Obstacle
+		s.Message = s.Message.And("capmgr neither sees its demand nor drains its workers: %s", o.Ray.Status.Obstacle)
 	}
 	if len(x.UnhealthyNodes) > 0 {
 		x.warnOfGPUs(o.Info, s)
 	}
 	if o.Ray.UnmanagedPods > 0 {
-		s.Message += "; " + unmanagedText(o.Ray.UnmanagedPods)
+		s.Message = message.Clauses(s.Message, unmanagedText(o.Ray.UnmanagedPods))
 		s.Advice = unmanagedAdvice
 	}
 }
@@ -123,15 +123,15 @@ func (x *Explainer) preemptorOf(g *gang.Info) (first *gang.Info) {
 // addQueueProblem says that a running gang does not have the queue or the rights that its labels state.
 func (x *Explainer) addQueueProblem(g *gang.Info, s *plan.Status) {
 	if r := x.NotReadmitted[g.ID]; r != nil {
-		s.Message += "; its new labels do not count yet: " + x.readmissionText(r)
+		s.Message = s.Message.And("its label changes have not taken effect: %s", x.readmissionText(r))
 	}
 	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {
-		s.Message += fmt.Sprintf("; queue %s does not exist, so no more pods start", g.Queue)
-		s.NextAction = "Other queues may preempt it from " + clock(since.Add(preempt.MissingQueueGrace)) + " on"
+		s.Message = s.Message.And("%s does not exist, so no more pods start", message.Queue(g.Queue))
+		s.NextAction = message.Plain("Other queues may preempt it from " + clock(since.Add(preempt.MissingQueueGrace)) + " on")
 		s.Advice = missingQueueAdvice
 	}
 	if q := x.Queues.ByName[g.Queue].Misconfigured(); q != nil && len(g.Elastic) == 0 {
-		s.Message += fmt.Sprintf("; queue %s: %s", q.Name, q.Invalid)
+		s.Message = message.Clauses(s.Message, invalidQueueText(q))
 		s.Advice = invalidQueueAdvice
 	}
 }
@@ -143,18 +143,18 @@ func (x *Explainer) warnOfGPUs(g *gang.Info, s *plan.Status) {
 		if !slices.ContainsFunc(n.Pods, usesGPUs) {
 			continue
 		}
-		its := "its node " + n.Name
+		its := message.Format("its node %s", message.NodeName(n.Name))
 		if len(g.Running) > 1 {
-			its = "one of its nodes, " + n.Name + ","
+			its = message.Format("one of its nodes%s", aside(message.NodeName(n.Name)))
 		}
-		s.Warning = fmt.Sprintf("%s has an unhealthy GPU: %s (%s)",
+		s.Warning = message.Format("%s has an unhealthy GPU: %s (%s)",
 			its, n.UnhealthyGPUs[0].UUID, n.UnhealthyGPUs[0].Problem)
-		s.Message += "; " + s.Warning
+		s.Message = message.Clauses(s.Message, s.Warning)
 		return
 	}
 }
 
-func (x *Explainer) readmissionText(r *facts.Result) string {
+func (x *Explainer) readmissionText(r *facts.Result) message.Text {
 	if r.Limit != nil {
 		return limitText(r.Limit, r.Limit.Used == 0)
 	}

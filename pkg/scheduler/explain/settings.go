@@ -1,19 +1,22 @@
 package explain
 
-import "github.com/capmgr/capmgr/pkg/scaling"
+import (
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/scaling"
+)
 
-// Setting returns the field of the limit, and where it is set.
-func Setting(e *scaling.ExceededLimit) string {
+// Setting names the field that sets a limit, and where that field is.
+func Setting(e *scaling.ExceededLimit) message.Text {
 	var field string
 	switch e.Kind {
 	case scaling.MaxNodesOfGroup:
 		if e.Group.MaxIsReserved {
-			return "the size of the capacity reservation of node group " + e.Group.Name
+			return message.Plain("the size of the capacity reservation of node group " + e.Group.Name)
 		}
 		if e.Group.MaxIsOfCloud {
-			return "the maximum size of the Auto Scaling group of node group " + e.Group.Name
+			return message.Plain("the maximum size of the Auto Scaling group of node group " + e.Group.Name)
 		}
-		return "maxNodes of node group " + e.Group.Name + " in the configuration"
+		return message.Format("maxNodes of node group %s in the configuration", e.Group.Name)
 	case scaling.MaxNodesOfCluster:
 		field = "maxNodes"
 	case scaling.MaxNodesOfQueue:
@@ -28,15 +31,15 @@ func Setting(e *scaling.ExceededLimit) string {
 	return settingIn(e.Source, e.Queue, field)
 }
 
-// settingIn says where a field of the limits of a queue is set; without a queue, of those of the cluster.
-func settingIn(s scaling.Source, queue, field string) string {
+// settingIn says where a field of a queue's limits is set. Without a queue, the field is one of the cluster's limits.
+func settingIn(s scaling.Source, queue, field string) message.Text {
 	switch {
 	case queue == "":
-		return "limits." + field + " in the configuration"
+		return message.Format("limits.%s in the configuration", field)
 	case s == scaling.InAnnotation:
-		return field + " in the annotation capmgr.io/scaling of queue " + queue
+		return message.Format("%s in the annotation capmgr.io/scaling of %s", field, message.Queue(queue))
 	case s == scaling.InDefaults:
-		return "defaults.scaling." + field + " in the configuration"
+		return message.Format("defaults.scaling.%s in the configuration", field)
 	}
-	return "scaling." + field + " of queue " + queue + " in the configuration"
+	return message.Format("scaling.%s of %s in the configuration", field, message.Queue(queue))
 }

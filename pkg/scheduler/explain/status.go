@@ -1,11 +1,11 @@
 package explain
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -15,18 +15,13 @@ import (
 // queue.
 func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 	s := plan.StatusOf(o.Gang)
-	x.named = plan.References{}
 	if e := o.Eviction; e != nil && o.Result.Reason == plan.Running {
-		s.Reason, s.Message = plan.Preempted, "being evicted "+e.Reason
-		if e.Beneficiary != nil {
-			x.name(e.Beneficiary)
-			x.queueName(e.Beneficiary.Queue)
-		}
+		s.Reason, s.Message = plan.Preempted, message.Format("being evicted %s", e.Reason)
 		if evicted := x.Victims.OfGang[o.ID]; evicted < len(o.Running) {
 			s.Reason = plan.Running
-			s.Message = fmt.Sprintf("%d of its %s are %s", evicted, plan.Count(len(o.Running), "pod"), s.Message)
+			s.Message = message.Format("%d of its %s are %s", evicted, plan.Count(len(o.Running), "pod"), s.Message)
 		} else if e.Beneficiary != nil {
-			s.PreemptedFor = e.Beneficiary.Ref().String()
+			s.PreemptedFor = e.Beneficiary.Ref().Mention()
 		}
 		return s
 	}
@@ -35,15 +30,15 @@ func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 	switch {
 	case r.Reason == plan.Running && len(o.Missing) > 0 && len(o.Bind) == 0: // its pods have to be created
 		s.Reason = plan.GangIncomplete
-		s.Message = "capacity is reserved; waiting for its pods to be created"
+		s.Message = message.Plain("capacity is reserved").And("waiting for its pods to be created")
 		s.Provisional = true
 		return s
 	case r.Reason == plan.Running && o.AwaitedVolumes != "" && !minimumStarted(o.Info):
 		s.Reason = plan.WaitingForVolumes
-		s.Message = o.AwaitedVolumes
-		s.NextAction = "Starts when all of its claims have volumes"
+		s.Message = message.Format("%s%s", o.AwaitedVolumes, quote(o.Info, o.VolumeProblem))
+		s.NextAction = message.Plain("Starts when all of its claims have volumes")
 		if o.VolumeProblem != "" {
-			s.Message, s.Advice = s.Message+": "+o.VolumeProblem, volumeAdvice
+			s.Advice, s.Obstacle.NeedsAction = volumeAdvice, true
 		}
 		return s
 	case r.Reason == plan.Running:
@@ -62,29 +57,29 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		t = x.textsOf(o.Gang, r)
 		x.resultTexts[o] = t
 	}
-	x.named = plan.References{Workloads: slices.Clip(t.named.Workloads), Queues: slices.Clip(t.named.Queues)}
 	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, t.message, t.nextAction, t.advice
+	s.Obstacle = r.Obstacle()
 	place := maxPlaces + 1
 	switch {
 	case !r.Holds && r.WaitsForCapacity():
 		place = x.placeOf(g)
 		x.addStart(o, g, place, &s)
 	case r.Reason == plan.WaitingForNodes: // others may end before the nodes are usable
-		if e := x.Snapshot.StartEstimates[g.ID]; e.After != "" && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
-			s.NextAction, s.ETA = x.startsWhen(e), e.At
+		if e := x.Snapshot.StartEstimates[g.ID]; !e.After.IsZero() && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
+			s.NextAction, s.ETA = startsWhen(e), e.At
 		}
 	}
 	if r.Protected != nil && !r.Holds || place <= maxPlaces {
 		s.Message = t.withOthers
 	}
-	s.PreemptedFor = g.PreemptedFor
-	if s.PreemptedFor != "" {
-		s.Message += "; it was preempted for " + x.refer(s.PreemptedFor)
+	if g.PreemptedFor != "" {
+		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
+		s.Message = s.Message.And("it was preempted for %s", s.PreemptedFor)
 	}
 	return s
 }
 
-const volumeAdvice = "Check the StorageClass and the events of the claim"
+var volumeAdvice = message.Plain("Check the StorageClass and the events of the claim")
 
 // minimumStarted reports whether the API server has bound the minimum of a gang. Elsewhere, pods that capmgr is still
 // binding also count as running.
@@ -97,9 +92,10 @@ func minimumStarted(g *gang.Info) bool {
 
 // resultTexts has the texts of a result.
 type resultTexts struct {
-	message, nextAction, advice string
-	withOthers                  string // message, and who uses what the gang lacks
-	named                       plan.References
+	message, nextAction, advice message.Text
+
+	// withOthers is the message, followed by who uses what the gang lacks.
+	withOthers message.Text
 }
 
 func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
@@ -109,56 +105,57 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 		x.addTopology(r, t)
 	}
 	if r.MaxGPUs > 0 {
-		t.message = fmt.Sprintf("needs %s, and all nodes that may exist have %s; %s",
-			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs), t.message)
+		t.message = message.Clauses(message.Format("needs %s, and all nodes that may exist have %s",
+			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs)), t.message)
 	}
 	if !r.Holds && (r.Protected != nil || r.WaitsForCapacity()) {
-		t.withOthers = joinTexts(t.message, x.othersText(r))
+		t.withOthers = message.Clauses(t.message, x.othersText(r))
 	}
-	t.named = x.named
 	return t
 }
 
 // unmanagedAdvice is for pods that kube-scheduler schedules: the scheduler name of a pod cannot be changed.
-const unmanagedAdvice = "Delete these pods, so that KubeRay creates them again"
+var unmanagedAdvice = message.Plain("Delete these pods, so that KubeRay creates them again")
 
-func unmanagedText(pods int) string {
-	return fmt.Sprintf("kube-scheduler schedules %d of its pods, "+
+func unmanagedText(pods int) message.Text {
+	return message.Format("kube-scheduler schedules %d of its pods, "+
 		"because capmgr's webhook was not available when they were created", pods)
 }
 
 // Text returns the facts behind the reason of a result in words.
-func (x *Explainer) Text(r *facts.Result) string {
+func (x *Explainer) Text(r *facts.Result) message.Text {
 	switch {
 	case r.Cause != 0:
 		return causeTexts(r).message
+	case r.Err != nil && r.Item != nil:
+		return message.Format("the fit check failed%s", quote(r.Item.Gang, r.Err.Error()))
 	case r.Err != nil:
-		return "the fit check failed: " + r.Err.Error()
+		return message.Format("the fit check failed%s", message.ForOperators(message.Plain(": "+r.Err.Error())))
 	case r.Victims != nil && r.Relocated:
-		return fmt.Sprintf("moving %s to other nodes", x.victimsText(r))
+		return message.Format("moving %s to other nodes", victimsText(r))
 	case r.Victims != nil:
-		return fmt.Sprintf("evicting %s", x.victimsText(r))
+		return message.Format("evicting %s", victimsText(r))
 	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:
-		return fmt.Sprintf("waiting for evicted pods of queue %s to terminate (needs %s)",
-			r.Limit.Queue.Name, r.Limit.Resource.Format(r.Limit.Requested))
+		return message.Format("waiting for evicted pods of %s to terminate (needs %s)",
+			message.Queue(r.Limit.Queue.Name), r.Limit.Resource.Format(r.Limit.Requested))
 	case r.Terminating:
-		return limitText(r.Limit, false) + ", with pods that are terminating"
+		return message.Format("%s, with pods that are terminating", limitText(r.Limit, false))
 	case r.Reason == plan.ExceedsLimit || r.Limit != nil && r.Item == nil:
 		return limitText(r.Limit, true)
 	case r.Limit != nil:
-		return limitText(r.Limit, false) + x.usersText(r.Limit, r.Item.Gang)
+		return message.Format("%s%s", limitText(r.Limit, false), x.usersText(r.Limit, r.Item.Gang))
 	case r.Progress != nil && r.Progress.NotAccepted:
-		return usableText(r.Progress) + "; no autoscaler has accepted the request for them"
+		return message.Plain(usableText(r.Progress)).And("no autoscaler has accepted the request for them")
 	case r.Progress != nil:
-		return joinTexts(usableText(r.Progress), awaitedText(r.Progress))
+		return message.Clauses(message.Plain(usableText(r.Progress)), awaitedText(r.Progress))
 	case r.Purchase != nil && r.Purchase.OwnNodes:
-		return "nodes of its own cost less than the free GPUs of nodes that would end earlier"
+		return message.Plain("new nodes are cheaper than keeping existing ones running")
 	case r.Purchase != nil:
-		return "no free capacity"
+		return message.Plain("no free capacity")
 	case r.Reason == plan.WaitingForPreemption:
 		return x.terminatingText(r.Placed)
 	case r.Reason == plan.WaitingForNodes:
-		return "nodes that are on their way have capacity for it"
+		return message.Plain("nodes that are on their way have capacity for it")
 	case r.Reason == plan.TopologyPlacementFailed:
 		return topologyText(r)
 	case r.Unavailable != nil:
@@ -166,7 +163,7 @@ func (x *Explainer) Text(r *facts.Result) string {
 	case r.Nodes != nil:
 		return x.NodesText(r)
 	}
-	return "no free capacity beyond the requested replicas"
+	return message.Plain("no free capacity beyond the requested replicas")
 }
 
 func clock(at time.Time) string { return at.UTC().Format("15:04") + " UTC" }

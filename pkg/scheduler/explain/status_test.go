@@ -96,7 +96,7 @@ func TestNodesText(t *testing.T) {
 		got := New(Decision{}).NodesText(&facts.Result{
 			Fit: test.fit, Item: item, Nodes: &cluster.Diagnosis{Pod: pod, Obstacles: test.obstacles},
 		})
-		if got != want {
+		if got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}
@@ -127,7 +127,7 @@ func TestLimitText(t *testing.T) {
 			queue.Exceeded{Queue: q, Resource: snapshot.Memory, Requested: 2 << 30, Allowed: 1 << 30}, false,
 		},
 	} {
-		if got := limitText(&test.limit, test.alone); got != want {
+		if got := limitText(&test.limit, test.alone); got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}
@@ -168,7 +168,9 @@ func TestPurchaseLimitText(t *testing.T) {
 		},
 	} {
 		l.Group = g
-		if got := purchaseLimitText(&l, ""); got != want {
+		x := New(Decision{})
+		x.limitUsers[limitKeyOf(&l)] = nil // Nobody in particular uses the limit.
+		if got := x.purchaseLimitText(&l); got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}

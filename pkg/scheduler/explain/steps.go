@@ -2,15 +2,16 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
+	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-const capacityAvailable = "capacity is available"
+var capacityAvailable = message.Plain("capacity is available")
 
 // SetReasons words the causes of steps.
 func SetReasons(s *snapshot.Snapshot, steps []plan.Step) {
@@ -20,68 +21,74 @@ func SetReasons(s *snapshot.Snapshot, steps []plan.Step) {
 			step.Reason = terminationText(s, &step)
 			steps[k] = step
 		case plan.ResizeWorkerGroup:
-			step.Reason = cmp.Or(step.Reason, resizeText(s.Gang(step.Gang.GangID()), step.Name, step.Cause))
+			step.Reason = resizeText(s.Gang(step.Gang.GangID()), step.Name, step.Cause, step.Reason)
 			steps[k] = step
 		case plan.SetMaxReplicas:
-			step.Reason = cmp.Or(step.Reason, resizeText(s.Gang(step.Gang.GangID()), step.Name, step.Cause))
+			step.Reason = resizeText(s.Gang(step.Gang.GangID()), step.Name, step.Cause, step.Reason)
 			steps[k] = step
 		case plan.Resume:
 			step.Reason = capacityAvailable
 			steps[k] = step
 		case plan.Suspend:
 			if step.Mode == snapshot.SuspendedIdle {
-				step.Reason = fmt.Sprintf("idle for %s", 2*s.Gang(step.Gang.GangID()).Ray.IdleTimeout)
+				step.Reason = message.Format("idle for %s", 2*s.Gang(step.Gang.GangID()).Ray.IdleTimeout)
 				steps[k] = step
 			}
 		}
 	}
 }
 
-func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) string {
+func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 	g, n := s.NodeGroup(t.Group), s.Node(t.Node)
 	switch t.Cause {
 	case plan.NodeOrphaned:
-		return fmt.Sprintf("launched for %s, which no longer exists; not registered after %s",
-			g.Instance(t.Instance).OrphanOf, scaling.OrphanTimeout)
+		request := g.Instance(t.Instance).OrphanOf
+		namespace, _, _ := strings.Cut(request, "/")
+		return message.Format("launched for %s, which no longer exists", message.Private(namespace, message.Plain(request)).Or(message.Plain("a CapacityRequest"))).
+			And("not registered after %s", scaling.OrphanTimeout)
 	case plan.NodeNotRegistered:
-		return fmt.Sprintf("not registered within %s of its launch", g.ProvisionTimeout)
+		return message.Format("not registered within %s of its launch", g.ProvisionTimeout)
 	case plan.NodeUnusable:
-		return "not usable: " + cmp.Or(n.UnusableReason, "unknown reason")
+		return message.Plain("not usable: " + cmp.Or(n.UnusableReason, "unknown reason"))
 	case plan.NodeCordoned:
-		return "cordoned and empty, and work waits for its replacement"
+		return message.Plain("cordoned and empty, and work waits for its replacement")
 	case plan.GPUsUnhealthy:
-		return n.UnhealthyText()
+		return message.Plain(n.UnhealthyText())
 	case plan.DriverFailed:
-		return "NVIDIA's driver does not work: " + n.DriverError
+		return message.Plain("NVIDIA's driver does not work: " + n.DriverError)
 	case plan.InstanceInterrupted:
-		return "its instance will be interrupted"
+		return message.Plain("its instance will be interrupted")
 	}
-	return fmt.Sprintf("idle for %s", g.ScaleDownAfterIdle)
+	return message.Format("idle for %s", g.ScaleDownAfterIdle)
 }
 
-// resizeText returns "" for a step that does not change the replicas.
-func resizeText(g *snapshot.Gang, workerGroup string, cause plan.Cause) string {
+// resizeText says why a worker group is resized. The reason of its grant takes precedence over the cause. The result is
+// empty for a step that does not change the replicas.
+func resizeText(g *snapshot.Gang, workerGroup string, cause plan.Cause, granted message.Text) message.Text {
+	if !granted.IsZero() {
+		return granted
+	}
 	switch cause {
 	case plan.Granted:
-		return "granted by queue " + g.Queue
+		return message.Format("granted by %s", message.Queue(g.Queue))
 	case plan.ClusterIdle:
-		return fmt.Sprintf("the cluster has been idle for %s", g.Ray.IdleTimeout)
+		return message.Format("the cluster has been idle for %s", g.Ray.IdleTimeout)
 	case plan.SurplusIdle:
-		return fmt.Sprintf("idle for %s and above the %d desired replicas",
+		return message.Format("idle for %s and above the %d desired replicas",
 			scaling.SurplusIdleTimeout, g.Group(workerGroup).Workers.DesiredReplicas)
 	case plan.ChangedByOthers:
-		return "another client changed replicas"
+		return message.Plain("another client changed replicas")
 	}
-	return ""
+	return message.Text{}
 }
 
 // Replicas says why the worker groups of a gang get the size that they get.
-func (x *Explainer) Replicas(o *facts.Outcome, grows bool) string {
+func (x *Explainer) Replicas(o *facts.Outcome, grows bool) message.Text {
 	switch {
 	case !grows && o.Next != nil:
-		return fmt.Sprintf("%s: %s", o.Next.Reason, x.Text(o.Next))
+		return message.Format("%s: %s", o.Next.Reason, x.Text(o.Next))
 	case !grows && o.Complete:
-		return "no more are wanted"
+		return message.Plain("no more are wanted")
 	}
 	return capacityAvailable
 }

@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -25,45 +26,38 @@ func requirementText(c *snapshot.TopologyConstraint) string {
 	return pods + " must share one " + c.RequiredLabel()
 }
 
-// domainText names a domain. A node is named so that it can be hidden from other teams.
-func domainText(c *snapshot.TopologyConstraint, name string) string {
-	if c.RequiredLabel() == corev1.LabelHostname {
-		return "node " + name
-	}
-	return name
-}
-
 // shortageText says why no domain holds some pods.
-func shortageText(s *cluster.DomainShortage) string {
-	text, need := requirementText(s.Constraint), plan.Count(s.Need, "pod")
+func shortageText(s *cluster.DomainShortage) message.Text {
+	text, need, best := message.Plain(requirementText(s.Constraint)), plan.Count(s.Need, "pod"), domainName(s.Constraint, s.Best)
 	switch {
 	case s.Best == "":
-		return text + "; no node has the labels down to that level"
+		return text.And("no node has the labels down to that level")
 	case s.Joins && s.Room < s.Need:
-		return fmt.Sprintf("%s; they are in %s, which has room for %d of %d more",
-			text, domainText(s.Constraint, s.Best),
-			s.Room, s.Need)
+		if s.Constraint.RequiredLabel() == corev1.LabelHostname {
+			best = message.Node(s.Best)
+		}
+		return text.And("they are in %s, which has room for %d of %d more", best, s.Room, s.Need)
 	case s.Largest < s.Need:
-		return fmt.Sprintf("%s; the largest holds %d of %s even when it is empty", text, s.Largest, need)
+		return text.And("the largest holds %d of %s even when it is empty", s.Largest, need)
 	case s.Room < s.Need:
-		return fmt.Sprintf("%s; the best, %s, has room for %d of %s", text, s.Best, s.Room, need)
+		return text.And("the best%s has room for %d of %s", aside(best), s.Room, need)
 	}
-	return text + "; none has room for all of them together with the other constraints of the gang"
+	return text.And("none has room for all of them together with the other constraints of the gang")
 }
 
 // topologyText says why neither existing nor new nodes provide a domain.
-func topologyText(r *facts.Result) string {
+func topologyText(r *facts.Result) message.Text {
 	var refusal *scaling.DomainRefusal
 	if r.Unavailable != nil {
 		refusal = r.Unavailable.Domain
 	}
 	switch {
 	case r.Nodes == nil || r.Nodes.Domain == nil:
-		return requirementText(refusal.Constraint) + "; " + domainRefusalText(refusal)
+		return message.Plain(requirementText(refusal.Constraint)).And("%s", domainRefusalText(refusal))
 	case refusal == nil:
 		return shortageText(r.Nodes.Domain)
 	}
-	return shortageText(r.Nodes.Domain) + "; " + domainRefusalText(refusal)
+	return shortageText(r.Nodes.Domain).And("%s", domainRefusalText(refusal))
 }
 
 func domainRefusalText(r *scaling.DomainRefusal) string {
@@ -108,10 +102,10 @@ func topologySteps(r *facts.Result) (action, advice string) {
 func (x *Explainer) addTopology(r *facts.Result, t *resultTexts) {
 	switch u := r.Unavailable; {
 	case r.Reason == plan.WaitingForNodes:
-		t.message = joinTexts(t.message, x.unpromisedText(r))
+		t.message = t.message.And("%s", x.unpromisedText(r))
 	case r.Reason == plan.BackingOff && u != nil && u.Failed != nil && !u.Failed.TimedOut && u.Pod.Requirement() != nil:
-		t.message = "purchased nodes did not fit; " + requirementText(u.Pod.Requirement())
-		t.advice = "The CapacityRequest says why. " + relaxAdvice
+		t.message = message.Plain("purchased nodes did not fit").And("%s", requirementText(u.Pod.Requirement()))
+		t.advice = message.Plain("The CapacityRequest says why. " + relaxAdvice)
 	}
 }
 
@@ -130,4 +124,12 @@ func (x *Explainer) unpromisedText(r *facts.Result) string {
 		}
 	}
 	return ""
+}
+
+// domainName names a domain of a constraint. At the lowest level, a domain is a node.
+func domainName(c *snapshot.TopologyConstraint, name string) message.Text {
+	if c.RequiredLabel() == corev1.LabelHostname {
+		return message.NodeName(name)
+	}
+	return message.Plain(name)
 }

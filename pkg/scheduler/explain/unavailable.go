@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -13,44 +14,38 @@ import (
 )
 
 // unavailableText says why no nodes are bought, and what keeps the other node groups from helping.
-func (x *Explainer) unavailableText(r *facts.Result) string {
-	u := r.Unavailable
+func (x *Explainer) unavailableText(r *facts.Result) message.Text {
+	u, fit := r.Unavailable, message.Plain(fitText(r))
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
-		// others may help
-		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)),
-			refusalsText(x.refusals(r, u.Limit.Group)))
+		// Other node groups might help, so the status says why they do not.
+		return message.Clauses(fit, x.purchaseLimitText(u.Limit), refusalsText(x.refusals(r, u.Limit.Group)))
 	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil:
-		// existing nodes are all that there is
-		return joinTexts(x.NodesText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
+		// The existing nodes are all that the queue can use.
+		return message.Clauses(x.NodesText(r), x.purchaseLimitText(u.Limit))
 	case u.Limit != nil:
-		return joinTexts(fitText(r), purchaseLimitText(u.Limit, x.purchaseUsersText(u.Limit)))
+		return message.Clauses(fit, x.purchaseLimitText(u.Limit))
 	case u.Offer != nil:
-		return joinTexts(fitText(r), refusalsText(x.refusals(r, nil)))
+		return message.Clauses(fit, refusalsText(x.refusals(r, nil)))
 	case u.Rejected != nil:
-		return fmt.Sprintf("kubelets of node group %s rejected similar pods (%s)",
+		return message.Format("kubelets of node group %s rejected similar pods (%s)",
 			u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
 	case u.Failed != nil && u.Failed.TimedOut:
-		return "purchased nodes did not become ready in time"
+		return message.Plain("purchased nodes did not become ready in time")
 	case u.Failed != nil:
-		return "purchased nodes did not fit: " + x.NodesText(r)
+		return message.Format("purchased nodes did not fit: %s", x.NodesText(r))
 	case u.Zone != nil:
-		return fmt.Sprintf("its GPU pods must share a zone; node group %s would fit, but is in zone %s",
-			u.Zone.Group.Name, u.Zone.Group.Zone)
+		return message.Plain("its GPU pods must share a zone").
+			And("node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
 	case u.Ambiguous[0] != "":
-		return fmt.Sprintf("its pods fit the node groups %s and %s, "+
+		return message.Format("its pods fit the node groups %s and %s, "+
 			"and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
 	}
 	return x.noGroupFitsText(r)
 }
 
-// joinTexts joins the texts that are not empty.
-func joinTexts(texts ...string) string {
-	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "; ")
-}
-
 // noGroupFitsText says why the nodes of no node group fit.
-func (x *Explainer) noGroupFitsText(r *facts.Result) string {
+func (x *Explainer) noGroupFitsText(r *facts.Result) message.Text {
 	one, refusals := "pod", x.refusals(r, nil)
 	if r.Item != nil {
 		one, _ = nounOf(r.Item.Gang.Gang, r.Unavailable.Pod.Group)
@@ -59,7 +54,7 @@ func (x *Explainer) noGroupFitsText(r *facts.Result) string {
 		slices.ContainsFunc(refusals, func(f scaling.Refusal) bool { return f.Resource != snapshot.NumDimensions }) {
 		one += fmt.Sprintf(" (%s)", r.Unavailable.Pod.Request)
 	}
-	return joinTexts(fmt.Sprintf("a %s fits no node group of its queue", one), refusalsText(refusals))
+	return message.Clauses(message.Format("a %s fits no node group of its queue", one), refusalsText(refusals))
 }
 
 // refusals returns why each node group but one, which may be nil, provides no nodes for the pods that do not fit.
@@ -84,54 +79,59 @@ const maxRefusals = 3
 
 // refusalsText lists the reasons of node groups, the most common reason first: "node groups g5 (1 GPU), g6
 // (4 GPUs): taint a is not tolerated".
-func refusalsText(refusals []scaling.Refusal) string {
-	var reasons []string
-	groups := map[string][]string{}
+func refusalsText(refusals []scaling.Refusal) message.Text {
+	type reason struct {
+		text   message.Text
+		groups []string
+	}
+	var reasons []reason
 	for _, r := range refusals {
 		text := refusalText(&r)
-		if groups[text] == nil {
-			reasons = append(reasons, text)
+		k := slices.IndexFunc(reasons, func(known reason) bool { return known.text.Equal(text) })
+		if k < 0 {
+			k, reasons = len(reasons), append(reasons, reason{text: text})
 		}
 		name := r.Offer.Group.Name
 		if t := r.Offer.Template; t != nil && t.Allocatable.MilliGPU > 0 && r.Resource != snapshot.GPU {
 			name += fmt.Sprintf(" (%s)", snapshot.GPU.Format(t.Allocatable.MilliGPU))
 		}
-		groups[text] = slices.Compact(append(groups[text], name)) // a group has an offer for each zone
+		reasons[k].groups = slices.Compact(append(reasons[k].groups, name)) // A group has an offer for each zone.
 	}
-	slices.SortStableFunc(reasons, func(a, b string) int { return cmp.Compare(len(groups[b]), len(groups[a])) })
-	for k, text := range reasons {
-		names := "node group " + groups[text][0]
-		if len(groups[text]) > 1 {
-			names = "node groups " + strings.Join(groups[text], ", ")
+	slices.SortStableFunc(reasons, func(a, b reason) int { return cmp.Compare(len(b.groups), len(a.groups)) })
+	var text message.Text
+	for _, r := range reasons[:min(len(reasons), maxRefusals)] {
+		noun := "node group"
+		if len(r.groups) > 1 {
+			noun = "node groups"
 		}
-		reasons[k] = names + ": " + text
+		text = text.And("%s %s: %s", noun, strings.Join(r.groups, ", "), r.text)
 	}
 	if more := len(reasons) - maxRefusals; more > 0 {
-		reasons = append(reasons[:maxRefusals], plan.Count(more, "more reason"))
+		return text.And("%s", plan.Count(more, "more reason"))
 	}
-	return strings.Join(reasons, "; ")
+	return text
 }
 
-func refusalText(r *scaling.Refusal) string {
+func refusalText(r *scaling.Refusal) message.Text {
 	switch {
 	case r.Resource == snapshot.GPU && r.Offer.Template.Allocatable.MilliGPU == 0:
-		return "no GPUs"
+		return message.Plain("no GPUs")
 	case r.Resource != snapshot.NumDimensions:
-		return fmt.Sprintf("only %s per node", r.Resource.Format(r.Resource.Of(r.Offer.Template.Free())))
+		return message.Format("only %s per node", r.Resource.Format(r.Resource.Of(r.Offer.Template.Free())))
 	case r.Mismatch != "":
-		return r.Mismatch
+		return message.Plain(r.Mismatch)
 	case r.Outlasts:
-		return outlastsText(r.Offer.Template.DrainAt)
+		return message.Plain(outlastsText(r.Offer.Template.DrainAt))
 	case r.Offer.Unavailable != scaling.Available:
-		return Unavailability(r.Offer)
+		return message.Plain(Unavailability(r.Offer))
 	case r.WastesGPUs:
-		return "not bought for pods without GPUs"
+		return message.Plain("not bought for pods without GPUs")
 	case r.Limit.Kind == scaling.MaxNodesOfGroup, r.Limit.Kind == scaling.MaxNodesOfQueue:
-		return fmt.Sprintf("%d of at most %s", r.Limit.Used, plan.Count(int(r.Limit.Allowed), "node"))
+		return message.Format("%d of at most %s", r.Limit.Used, plan.Count(int(r.Limit.Allowed), "node"))
 	case r.Limit.Kind == scaling.NotConfigured:
-		return "the queue is not configured to buy nodes"
+		return message.Plain("the queue is not configured to buy nodes")
 	case r.Limit.Kind == scaling.MaxHourlyCost:
-		return fmt.Sprintf("%s/h per node exceeds the limit on cost", r.Limit.Group.Price)
+		return message.Format("%s/h per node exceeds the limit on cost", r.Limit.Group.Price)
 	}
-	return "limited by " + Setting(r.Limit)
+	return message.Format("limited by %s", Setting(r.Limit))
 }

@@ -3,10 +3,10 @@ package explain
 import (
 	"cmp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -86,33 +86,38 @@ func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 
 // usersText names the largest users of a limit: " (raycluster/ml/train: 3, pod/ml/test: 1; same priority)". Small ones
 // are left out: they come and go, and the text would change each time.
-func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) string {
-	var names, protections []string
+func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
+	var uses, protections []message.Text
 	for _, u := range x.usersOf(l.Queue)[l.Resource] {
 		if u.used*10 < l.Used || l.Quota && !u.gang.NonPreemptible { // the quota limits non-preemptible work only
 			continue
 		}
-		name := "itself"
+		name := message.Plain("itself")
 		if u.gang != g {
-			name = x.name(u.gang)
+			name = u.gang.Ref().Mention()
 		}
-		names = append(names, name+": "+l.Resource.FormatAmount(u.used))
-		p := ""
+		uses = append(uses, useText(name, l.Resource, u.used))
+		var p message.Text
 		if u.gang.Queue == g.Queue || u.gang.NonPreemptible {
 			p = x.protectionFrom(u.gang, g, l.Resource)
 		}
-		if !l.Quota && !slices.Contains(protections, p) {
+		if !l.Quota && !slices.ContainsFunc(protections, p.Equal) {
 			protections = append(protections, p)
 		}
 	}
-	if len(names) == 0 {
-		return ""
+	switch {
+	case len(uses) == 0:
+		return message.Text{}
+	case len(protections) == 1 && !protections[0].IsZero():
+		return message.Format(" (%s; %s)", message.Join(", ", uses...), protections[0])
 	}
-	text := strings.Join(names, ", ")
-	if len(protections) == 1 && protections[0] != "" {
-		text += "; " + protections[0]
-	}
-	return " (" + text + ")"
+	return message.Format(" (%s)", message.Join(", ", uses...))
+}
+
+// useText says how much of a resource a workload uses. After a placeholder, a bare number would read like a count of
+// workloads, so it gets its unit.
+func useText(name message.Text, d snapshot.Dimension, used int64) message.Text {
+	return message.Format("%s: %s", name, d.FormatAmount(used)).Or(message.Format("%s: %s", name, d.Format(used)))
 }
 
 // limitKey identifies a limit on purchases.
@@ -122,41 +127,53 @@ type limitKey struct {
 	group string // "" if the limit is not for a node group
 }
 
-// purchaseUsersText names who uses up a limit on purchases: " (raycluster/ml/train: 3, unused: 1)".
-func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) string {
-	if l.Used == 0 || l.Kind == scaling.NotConfigured {
-		return ""
-	}
+func limitKeyOf(l *scaling.ExceededLimit) limitKey {
 	key := limitKey{kind: l.Kind, queue: l.Queue}
 	if l.Kind == scaling.MaxNodesOfGroup || l.Kind == scaling.MaxNodesOfQueue {
 		key.group = l.Group.Name
 	}
+	return key
+}
+
+// purchaseUsersText names who uses up a limit on purchases: " (raycluster/ml/train: 3, unused: 1)".
+func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
+	if l.Used == 0 || l.Kind == scaling.NotConfigured {
+		return message.Text{}
+	}
+	key := limitKeyOf(l)
 	if _, known := x.limitUsers[key]; !known {
 		x.limitUsers[key] = x.Market.Limits.Users(l)
 	}
-	var names []string
-	withoutGang := "unused"
-	if l.Kind == scaling.MaxNewNodesPerHour {
-		withoutGang = "kept free"
-	}
+	var uses []message.Text
 	for _, u := range x.limitUsers[key] {
-		if len(names) == maxUsers || u.Used*10 < l.Used { // see usersText
+		if len(uses) == maxUsers || u.Used*10 < l.Used { // see usersText
 			break
 		}
-		names = append(names, cmp.Or(x.refer(u.Gang), withoutGang)+": "+usedText(l.Kind, u.Used))
+		switch name := x.buyerName(u.Gang, l.Kind); l.Kind {
+		case scaling.MaxHourlyCost: // What another team pays is hidden with its name.
+			uses = append(uses, message.Format("%s: %s/h", name, snapshot.Dollars(u.Used)).Or(name))
+		case scaling.MaxGPUsOfQueue:
+			uses = append(uses, useText(name, snapshot.GPU, u.Used))
+		default:
+			uses = append(uses, message.Format("%s: %d", name, u.Used).Or(message.Format("%s: %s", name, plan.Count(int(u.Used), "node"))))
+		}
 	}
-	if len(names) == 0 {
-		return ""
+	if len(uses) == 0 {
+		return message.Text{}
 	}
-	return " (" + strings.Join(names, ", ") + ")"
+	return message.Format(" (%s)", message.Join(", ", uses...))
 }
 
-func usedText(kind scaling.LimitKind, used int64) string {
-	switch kind {
-	case scaling.MaxHourlyCost:
-		return snapshot.Dollars(used).String() + "/h"
-	case scaling.MaxGPUsOfQueue:
-		return snapshot.FormatMilli(used)
+// buyerName names what nodes were bought for.
+func (x *Explainer) buyerName(key string, kind scaling.LimitKind) message.Text {
+	o, _ := snapshot.ParseObjectRef(key)
+	switch owner := x.Snapshot.WarmOwner(o); {
+	case key == "" && kind == scaling.MaxNewNodesPerHour:
+		return message.Plain("kept free")
+	case key == "":
+		return message.Plain("unused")
+	case !owner.IsZero():
+		return owner
 	}
-	return strconv.FormatInt(used, 10)
+	return snapshot.Mention(key)
 }

@@ -26,6 +26,12 @@ const (
 	PurchaseFailed
 )
 
+// passes reports whether a cause goes away without anybody's help.
+func (c Cause) passes() bool {
+	return c == BeingEvicted || c == BeingDeleted || c == OldPodsTerminating || c == UnreleasedDevices ||
+		c == PurchaseFailed
+}
+
 // RequestCause is why a condition of a CapacityRequest is set.
 type RequestCause int
 

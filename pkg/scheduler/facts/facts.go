@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -59,6 +60,30 @@ func (r *Result) WaitsForCapacity() bool {
 	return false
 }
 
+// Obstacle returns what keeps the pods waiting, as far as programs need to know it.
+func (r *Result) Obstacle() plan.Obstacle {
+	o := plan.Obstacle{NeedsAction: r.needsAction()}
+	if l := r.Limit; l != nil && !r.Holds && !r.Terminating {
+		o.Limit = plan.QueueLimit{Queue: l.Queue.Name, Resource: l.Resource, IsQuota: l.Quota, Allowed: l.Allowed}
+	}
+	if u := r.Unavailable; u != nil && u.Offer != nil && u.Offer.Unavailable == scaling.BackingOff {
+		o.RefusedNodeGroup = u.Offer.Group.Name
+	}
+	return o
+}
+
+func (r *Result) needsAction() bool {
+	switch {
+	case r.Cause != 0:
+		return !r.Cause.passes()
+	case r.Holds:
+		return r.Purchase == nil && r.Progress != nil && r.Progress.NotAccepted
+	case r.Reason == plan.BackingOff: // Nodes or kubelets have failed, unless the next decision simply tries again.
+		return r.Unavailable != nil || !r.ETA.IsZero()
+	}
+	return !r.Terminating && r.Reason != plan.WaitingForPreemption && !r.WaitsForCapacity()
+}
+
 // Outcome is what a decision does with one gang.
 type Outcome struct {
 	*gang.Info
@@ -84,14 +109,14 @@ type Outcome struct {
 type Cap struct {
 	WorkerGroup     string
 	Wanted, Granted int
-	Why             string // see Explainer.Text
+	Why             message.Text
 }
 
 // Eviction is pods of one gang that a decision evicts.
 type Eviction struct {
 	*preempt.Victim
-	Beneficiary *gang.Info // nil: none
-	Relocates   bool       // they fit elsewhere
-	Interrupted bool       // their instance will be interrupted
-	Reason      string     // see evictions.go
+	Beneficiary *gang.Info   // nil: none
+	Relocates   bool         // they fit elsewhere
+	Interrupted bool         // their instance will be interrupted
+	Reason      message.Text // completes the sentence "It is being evicted"
 }

@@ -164,7 +164,7 @@ func (x *Index) remaining(v *Victim) *Victim {
 func (x *Index) blocked(pods []*snapshot.Pod) bool {
 	budgets := map[string]int{}
 	for _, p := range pods {
-		if p.EvictionBlocked != "" {
+		if p.EvictionBlocked {
 			return true
 		}
 		if p.DisruptionBudget == "" {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -18,12 +19,12 @@ type Trial struct {
 	Workloads []Workload `json:"workloads"`
 	LeftOut   []string   `json:"leftOut,omitempty"` // objects of the files that were not simulated
 
-	RunsNow bool      `json:"runsNow"`         // on free capacity
-	Start   time.Time `json:"start,omitzero"`  // when all of it is expected to run; zero: not known
-	After   string    `json:"after,omitempty"` // what has to happen before the start
+	RunsNow bool         `json:"runsNow"`        // on free capacity
+	Start   time.Time    `json:"start,omitzero"` // when all of it is expected to run; zero: not known
+	After   message.Text `json:"after,omitzero"` // what has to happen before the start
 
 	// the workload that has to end before, if it is not known when it does
-	UnknownEnd string `json:"unknownEnd,omitempty"`
+	UnknownEnd message.Text `json:"unknownEnd,omitzero"`
 
 	Stops    []Stopped  `json:"stops,omitempty"`    // workloads that would lose pods to it
 	Launches []NewNodes `json:"launches,omitempty"` // nodes that would be launched for it
@@ -40,23 +41,44 @@ type Trial struct {
 
 // Workload is one workload of a Trial, with its status after the first scheduling cycle.
 type Workload struct {
-	Workload string      `json:"workload"` // kind/namespace/name
-	Queue    string      `json:"queue"`
-	Reason   plan.Reason `json:"reason"`
-	Message  string      `json:"message"`
-	Advice   string      `json:"advice,omitempty"`
+	Workload string       `json:"workload"` // kind/namespace/name
+	Queue    string       `json:"queue"`
+	Reason   plan.Reason  `json:"reason"`
+	Message  message.Text `json:"message"`
+	Advice   message.Text `json:"advice,omitzero"`
+}
+
+// Equal reports whether two workloads have the same name and status.
+func (w Workload) Equal(other Workload) bool {
+	return w.Workload == other.Workload && w.Queue == other.Queue && w.Reason == other.Reason &&
+		w.Message.Equal(other.Message) && w.Advice.Equal(other.Advice)
 }
 
 // Stopped is a workload that would lose pods.
 type Stopped struct {
-	Workload string `json:"workload"`
-	Whole    bool   `json:"whole"` // it stops; otherwise it continues with fewer pods
+	Workload message.Text `json:"workload"`
+	Whole    bool         `json:"whole"` // it stops; otherwise it continues with fewer pods
 }
 
 // NewNodes are nodes that would be launched.
 type NewNodes struct {
 	NodeGroup string `json:"nodeGroup"`
 	Count     int    `json:"count"`
+}
+
+// Render changes the result into what a reader would learn by creating the workloads.
+func (t *Trial) Render(r *plan.Reader) {
+	for ; t != nil; t = t.WithoutLimits {
+		for k := range t.Workloads {
+			w := &t.Workloads[k]
+			r.AddQueue(w.Queue)
+			w.Message, w.Advice = w.Message.For(r), w.Advice.For(r)
+		}
+		for k := range t.Stops {
+			t.Stops[k].Workload = t.Stops[k].Workload.For(r)
+		}
+		t.After, t.UnknownEnd = t.After.For(r), t.UnknownEnd.For(r)
+	}
 }
 
 // Fprint prints first whether and when the workload would run, then why.
@@ -68,7 +90,7 @@ func (t *Trial) Fprint(out io.Writer) {
 	}
 	for _, w := range t.Workloads {
 		line("Now", "%s: %s: %s.", w.Workload, w.Reason, w.Message)
-		if w.Advice != "" {
+		if !w.Advice.IsZero() {
 			line("", "%s.", w.Advice)
 		}
 	}
@@ -107,12 +129,11 @@ func (t *Trial) startText() string {
 	switch {
 	case t.RunsNow:
 		return "It would run at once."
-	case t.UnknownEnd != "":
-		return fmt.Sprintf("It would wait. When it starts is not known, because the end of %s is not known.",
-			t.UnknownEnd)
+	case !t.UnknownEnd.IsZero():
+		return fmt.Sprintf("It would wait for %s, which has no known end.", t.UnknownEnd)
 	case t.Start.IsZero():
-		return "It would not start, as far as that is known."
-	case t.After == "":
+		return "It is not expected to start."
+	case t.After.IsZero():
 		return fmt.Sprintf("It would start in about %s.", wait)
 	}
 	return fmt.Sprintf("It would start in about %s, when %s.", wait, t.After)

@@ -48,7 +48,8 @@ func namesIn(t *testing.T, root string) sets.Set[string] {
 	for dir, area := range map[string]string{
 		"api/queue/v2": "queue", "api/tags": "api", "api/v1alpha1": "api", "pkg/cli/doctor": "doctor",
 		"pkg/metrics": "metrics", "pkg/console/overview": "status", "pkg/model/plan": "plan", "pkg/model/snapshot": "plan",
-		"pkg/workload/ray": "annotations", "pkg/simulate": "simulate", "pkg/simulate/trial": "trial",
+		"pkg/model/message": "status",
+		"pkg/workload/ray":  "annotations", "pkg/simulate": "simulate", "pkg/simulate/trial": "trial",
 		"pkg/simulate/replay": "simulate",
 	} {
 		paths, err := filepath.Glob(filepath.Join(root, dir, "*.go"))

@@ -23,7 +23,7 @@ func All() []Incident {
 		{"queue-at-limit", "Queue speech uses 8 of 8 GPUs of its limit", in(queueAtLimit)},
 		{"startup-taint", "keeps the start-up taint node.cilium.io/agent-not-ready", in(startupTaint)},
 		{"webhook-without-certificate", "webhook has no certificate", in(webhookWithoutCertificate)},
-		{"two-schedulers", "default-scheduler also gives away GPUs", in(twoSchedulers)},
+		{"two-schedulers", "default-scheduler also allocates GPUs", in(twoSchedulers)},
 		{"idle-cluster", "notebook holds 8 GPUs and runs nothing", in(idleCluster)},
 		{"finished-job", "finetune has finished and has held 8 GPUs", in(finishedJob)},
 		{"stuck-drain", "cannot be drained", in(stuckDrain)},
@@ -86,6 +86,7 @@ func startupTaint(c *cluster) {
 	gang := c.addGang("rerank", "speech", 1, 4, 16*time.Minute)
 	n := c.addNodes(g, 1)[0]
 	n.Usable, n.UnusableReason = false, "it still has the start-up taint node.cilium.io/agent-not-ready"
+	n.StartupTaint = "node.cilium.io/agent-not-ready"
 	const ago = 13 * time.Minute
 	g.Instances[len(g.Instances)-1].Launched = Now.Add(-ago)
 	c.addRequest(gang, snapshot.RequestedNodes{Group: g.Name, Count: 1, Instances: []string{n.InstanceID}}, ago)
@@ -117,7 +118,8 @@ func idleCluster(c *cluster) {
 func stuckDrain(c *cluster) {
 	n := c.Nodes[0]
 	n.Cordoned, n.Usable, n.UnusableReason = true, false, "it is cordoned"
-	n.Pods[len(n.Pods)-1].EvictionBlocked = "PodDisruptionBudget detector allows no eviction"
+	protected := n.Pods[len(n.Pods)-1]
+	protected.EvictionBlocked, protected.DisruptionBudget = true, "detector"
 }
 
 func accountQuota(c *cluster) {

@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+// fullerStatusTimeout limits how long capmgr explain waits for the manager. It must stay useful when the manager hangs.
+const fullerStatusTimeout = 3 * time.Second
+
+// withAllNames replaces statuses with the versions that the manager renders for this user. The status on a workload is
+// rendered for its whole namespace, so it hides other teams even from an administrator. If the manager cannot be asked,
+// or has nothing to add, a status stays as it is.
+func (t *leaderTransport) withAllNames(ctx context.Context, statuses []plan.Status) {
+	ctx, cancel := context.WithTimeout(ctx, fullerStatusTimeout)
+	defer cancel()
+	for k, written := range statuses {
+		if written.Reason == plan.GangIncomplete { // Its message may have been completed from events.
+			continue
+		}
+		g := written.Gang
+		path := "/ui/statuses/" + url.PathEscape(g.Namespace) + "/" + url.PathEscape(g.Kind) + "/" + url.PathEscape(g.Name)
+		var answer plan.Annotations
+		if t.ask(ctx, http.MethodGet, path, nil, &answer) != nil {
+			continue
+		}
+		if fuller, err := answer.Parse(); err == nil && fuller.Reason == written.Reason {
+			fuller.Gang = g
+			statuses[k] = fuller
+		}
+	}
+}

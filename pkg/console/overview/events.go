@@ -1,0 +1,130 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Event is something that capmgr did, rendered for a viewer.
+type Event struct {
+	Time time.Time     `json:"time"`
+	Text message.Spans `json:"text"`
+
+	// Hourly is by how much the event changed the cost per hour.
+	Hourly snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
+}
+
+// record is an Event as the history keeps it, with all names.
+type record struct {
+	time   time.Time
+	text   message.Text
+	hourly snapshot.Dollars
+
+	// about has the workloads and namespaces that the event concerns.
+	about []message.Object
+	// key is the same for a step that is planned again because it has not finished.
+	key string
+	// terminated is the number of nodes that were terminated.
+	terminated int
+}
+
+// recordAbout returns a record that concerns one workload.
+func recordAbout(o snapshot.ObjectRef, key string, text message.Text) record {
+	return record{key: key, text: text, about: []message.Object{o.Object()}}
+}
+
+// because appends the reason of a step, which only the namespace of the workload may read.
+func because(o snapshot.ObjectRef, reason message.Text) message.Text {
+	return message.Private(o.Namespace, message.Format(": %s", reason))
+}
+
+// recordOf describes a step for people. Steps that only keep books have an empty text.
+func recordOf(s *snapshot.Snapshot, step plan.Step) record {
+	switch step := step.(type) {
+	case plan.CreateCapacityRequest:
+		buyer := s.WarmOwner(step.Gang)
+		if buyer.IsZero() {
+			buyer = workload(step.Gang)
+		}
+		r := recordAbout(step.Gang, "launch/"+step.Request, message.Format("Requested %s for %s", step.Nodes(), buyer))
+		r.hourly = step.HourlyCost
+		return r
+	case plan.UpdateCapacityRequest:
+		if step.State == plan.RequestFailed {
+			why := message.Private(step.Namespace, message.Format(" (%s): %s", step.Request, step.Message))
+			return recordAbout(snapshot.ObjectRef{Namespace: step.Namespace}, "failed/"+step.Request,
+				message.Format("A purchase failed%s", why))
+		}
+	case plan.Bind:
+		return bindRecord(s, step)
+	case plan.Evict:
+		return evictionRecord(step)
+	case plan.Suspend:
+		if step.Beneficiary.UID == "" { // Otherwise, the eviction of its pods has a record.
+			return recordAbout(step.Object, "suspend/"+step.Object.UID,
+				message.Format("Suspended %s%s", workload(step.Object), because(step.Object, step.Reason)))
+		}
+	case plan.Resume:
+		key := "resume/" + step.Object.UID + s.Now.Truncate(time.Minute).String()
+		return recordAbout(step.Object, key, message.Format("Resumed %s", workload(step.Object)))
+	case plan.ResizeWorkerGroup:
+		if step.From != step.To {
+			key := fmt.Sprintf("resize/%s/%s/%d/%d", step.Cluster.UID, step.Name, step.From, step.To)
+			return recordAbout(step.Cluster, key,
+				message.Format("Scaled %s from %d to %s", workload(step.Cluster), step.From, plan.Count(step.To, "worker")))
+		}
+	case plan.TerminateNode:
+		r := record{
+			key:        "terminate/" + step.Instance,
+			text:       message.Format("Terminated %s: %s", message.NodeName(cmp.Or(step.Node, step.Instance)), step.Reason),
+			terminated: 1,
+		}
+		if g := s.NodeGroup(step.Group); g != nil {
+			r.hourly = -g.Price
+		}
+		return r
+	}
+	return record{}
+}
+
+func evictionRecord(step plan.Evict) record {
+	what := workload(step.Gang)
+	if !step.Whole {
+		what = message.Format("%s of %s", plan.Count(len(step.Pods), "pod"), what)
+	}
+	r := recordAbout(step.Gang, "evict/"+string(step.Gang.GangID())+step.Pods[0].UID,
+		message.Format("Evicted %s%s", what, because(step.Gang, step.Reason)))
+	if step.Beneficiary.UID != "" {
+		r.text = message.Format("Evicted %s for %s", what, workload(step.Beneficiary))
+		r.about = append(r.about, step.Beneficiary.Object())
+	}
+	return r
+}
+
+func bindRecord(s *snapshot.Snapshot, step plan.Bind) record {
+	r := recordAbout(step.Gang, "bind/"+step.Assignments[0].UID, message.Format("Started %s", workload(step.Gang)))
+	g := s.Gang(step.Gang.GangID())
+	if g == nil {
+		return r
+	}
+	gpus, running := int64(0), false
+	for _, p := range g.Members {
+		running = running || p.Node != ""
+		if slices.ContainsFunc(step.Assignments, func(a plan.Assignment) bool { return a.UID == p.UID }) {
+			gpus += p.Request.MilliGPU
+		}
+	}
+	if running {
+		r.text = message.Format("Added %s to %s", plan.Count(len(step.Assignments), "pod"), workload(step.Gang))
+	}
+	if gpus > 0 {
+		r.text = message.Format("%s on %s", r.text, snapshot.FormatGPUs(gpus))
+	}
+	return r
+}
