@@ -175,18 +175,16 @@ func queueGauges(queues []plan.QueueStatus) (gauges []prometheus.Metric) {
 func nodeGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 	for _, g := range s.NodeGroups {
 		count := map[string]int{}
-		total := 0
 		for _, i := range g.Instances {
 			if i.State != snapshot.InstanceTerminating {
 				count[stateOf(s, g, i)]++
-				total++
 			}
 		}
 		for _, state := range []string{"booting", "usable", "unusable"} {
 			gauges = append(gauges, gauge(nodes, float64(count[state]), g.Name, state))
 		}
 		if !g.PriceUnknown {
-			gauges = append(gauges, gauge(nodesCost, float64(g.Price)*float64(total)/1e6, g.Name))
+			gauges = append(gauges, gauge(nodesCost, float64(g.Cost().Billed)/1e6, g.Name))
 		}
 	}
 	return gauges

@@ -77,7 +77,8 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 	}
 	for _, g := range s.NodeGroups {
 		l.cluster.add(g, memberCount(s, g))
-		l.cluster.cost -= g.Price * snapshot.Dollars(reservedMembers(g))
+		listed := g.Cost() // The members that the cloud does not list yet count with their full price.
+		l.cluster.cost -= listed.Billed - listed.Limited
 	}
 	l.addRecentPurchases()
 	for _, b := range s.CapacityRequests {

@@ -42,9 +42,10 @@ func (o *Offer) addReservations(now time.Time) {
 	}
 }
 
+// withoutPrice returns a group as it counts against limits if its nodes are reserved.
 func withoutPrice(g *snapshot.NodeGroup) *snapshot.NodeGroup {
 	paid := *g
-	paid.Price = 0
+	paid.Price = g.NodeCost(true).Limited
 	return &paid
 }
 
@@ -62,16 +63,6 @@ func chargedAs(g *snapshot.NodeGroup, instance string) *snapshot.NodeGroup {
 		return withoutPrice(g)
 	}
 	return g
-}
-
-// reservedMembers returns how many of the members of a group are known to be reserved.
-func reservedMembers(g *snapshot.NodeGroup) (n int) {
-	for _, i := range g.Instances {
-		if i.Reserved && i.State != snapshot.InstanceTerminating {
-			n++
-		}
-	}
-	return n
 }
 
 // reservedOf returns how many of some requested nodes are known to be reserved.

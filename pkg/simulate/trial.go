@@ -262,15 +262,7 @@ func (t *observed) finish() {
 	}
 	t.out.RunsNow = t.out.Start.Equal(t.began)
 	s := t.forecast.World.Snapshot()
-	for _, n := range s.Nodes {
-		g := s.NodeGroup(n.Group)
-		if g == nil || n.Allocatable.MilliGPU == 0 {
-			continue
-		}
-		for _, p := range n.Pods {
-			if t.gangs[p.Gang] {
-				t.out.HourlyCost += v1alpha1.Dollars(int64(g.Price) * p.Request.MilliGPU / n.Allocatable.MilliGPU)
-			}
-		}
+	for id := range t.gangs {
+		t.out.HourlyCost += v1alpha1.Dollars(s.GangCost(id))
 	}
 }

@@ -59,7 +59,7 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	for _, text := range awaited(s, g) {
 		line("", "%s", text)
 	}
-	line("Price", "%s/h each, %s/h now", g.Price, g.Price*snapshot.Dollars(count[ready]+count[upcoming]))
+	line("Price", "%s/h each, %s/h now", g.Price, g.Cost().Billed)
 	for _, r := range g.Reservations {
 		line("Reserved", "%d free in %s from %s; its nodes stay when idle", r.Available, r.ID, date(r.Start))
 		if !r.DrainAt.IsZero() {

@@ -132,7 +132,7 @@ func (a *Advisor) simulate(
 			return out, fmt.Errorf("simulate the cluster: %w", err)
 		}
 		if out.hourly == 0 && !f.Estimates()[id].At.IsZero() {
-			out.hourly = overview.HourlyOf(w.Snapshot(), id)
+			out.hourly = w.Snapshot().GangCost(id)
 		}
 		if !clock.Sleep(ctx, time.Duration(float64(a.Now().Sub(began))*(1/advisorShare-1))) {
 			break // what is not known by now stays unknown

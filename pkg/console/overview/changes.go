@@ -89,16 +89,6 @@ func ChangesFor(in Input, viewer Viewer, changes []Change) (out []Change) {
 	return out
 }
 
-// HourlyOf returns the price of what a gang uses of its nodes.
-func HourlyOf(s *snapshot.Snapshot, id snapshot.GangID) (hourly snapshot.Dollars) {
-	if g := s.Gang(id); g != nil {
-		for _, p := range g.Members {
-			hourly += priceOfPod(s, p)
-		}
-	}
-	return hourly
-}
-
 // OtherQueues returns the leaf queues that a gang may use instead of its own, and that have room for it: at most two,
 // the one with the most unused fair share first.
 func OtherQueues(in Input, g *snapshot.Gang) (names []string) {

@@ -211,7 +211,7 @@ func (h *History) addSamples(s *snapshot.Snapshot, times []time.Time) {
 			for q := range s.Ancestry(pods[0].queue) {
 				total := use[q.Name]
 				total.Used += pods[0].Request.MilliGPU
-				total.Hourly += priceOfPod(s, pods[0].Pod)
+				total.Hourly += s.PodCost(pods[0].Pod)
 				use[q.Name] = total
 			}
 			pods = pods[1:]

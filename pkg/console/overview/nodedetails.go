@@ -96,7 +96,7 @@ func workloadsOn(in Input, v view, n *snapshot.Node, gangs map[snapshot.GangID]*
 			byName[key], out = k, append(out, w)
 		}
 		out[k].GPUs += p.Request.MilliGPU
-		out[k].Hourly += priceOfPod(in.Snapshot, p)
+		out[k].Hourly += in.Snapshot.PodCost(p)
 	}
 	slices.SortStableFunc(out, func(a, b Workload) int { return cmp.Compare(b.GPUs, a.GPUs) })
 	return out

@@ -80,7 +80,7 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 			n := Node{
 				State:    NodeComing,
 				GPUs:     gpusOfNode(g),
-				Hourly:   g.Price,
+				Hourly:   g.InstanceCost(i).Billed,
 				note:     coming[i.ID].note,
 				UsableAt: coming[i.ID].at,
 			}
@@ -169,7 +169,7 @@ func nodeOf(
 		}
 	}
 	if g != nil {
-		out.Hourly = g.Price
+		out.Hourly = g.NodeCost(g.IsReserved(n.InstanceID)).Billed
 		out.GPUs = max(out.GPUs, gpusOfNode(g))
 	}
 	out.note = message.List(users...)
@@ -239,10 +239,11 @@ func moneyOf(in Input) Money {
 			if g.PriceUnknown {
 				m.Unknown++
 			}
-			m.Hourly += g.Price
+			billed := g.InstanceCost(i).Billed
+			m.Hourly += billed
 			if n := in.Snapshot.Node(i.Node); n != nil && !n.IdleSince.IsZero() {
 				m.IdleNodes++
-				m.IdleHourly += g.Price
+				m.IdleHourly += billed
 			}
 		}
 	}
@@ -262,17 +263,4 @@ func gpusOf(s *snapshot.Snapshot) (u Usage) {
 		}
 	}
 	return u
-}
-
-// priceOfPod returns the part of the price of its node that a pod uses, by its GPUs.
-func priceOfPod(s *snapshot.Snapshot, p *snapshot.Pod) snapshot.Dollars {
-	n := s.Node(p.Node)
-	if n == nil || n.Allocatable.MilliGPU == 0 {
-		return 0
-	}
-	g := s.NodeGroup(n.Group)
-	if g == nil {
-		return 0
-	}
-	return g.Price * snapshot.Dollars(p.Request.MilliGPU) / snapshot.Dollars(n.Allocatable.MilliGPU)
 }

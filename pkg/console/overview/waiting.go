@@ -251,7 +251,7 @@ func (f *finder) heldBy(g *snapshot.Gang) (gpus int64, hourly snapshot.Dollars) 
 	for _, p := range g.Members {
 		if p.Node != "" && !p.Terminating {
 			gpus += p.Request.MilliGPU
-			hourly += priceOfPod(f.Snapshot, p)
+			hourly += f.Snapshot.PodCost(p)
 		}
 	}
 	return gpus, hourly
@@ -285,7 +285,7 @@ func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
 			continue
 		}
 		unused += p.Request.MilliGPU
-		hourly += priceOfPod(f.Snapshot, p)
+		hourly += f.Snapshot.PodCost(p)
 		if p.GPUsUnusedSince.After(since) {
 			since = p.GPUsUnusedSince
 		}

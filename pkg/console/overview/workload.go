@@ -69,7 +69,7 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	w.OpensQueue = v.opensQueue(g.Queue) && in.Snapshot.Queue(g.Queue) != nil
 	for _, p := range g.Members {
 		if p.Node != "" && !p.Started.IsZero() {
-			w.Cost += costOf(priceOfPod(in.Snapshot, p), in.Snapshot.Now.Sub(p.Started))
+			w.Cost += costOf(in.Snapshot.PodCost(p), in.Snapshot.Now.Sub(p.Started))
 		}
 	}
 	w.History = historyOf(in, v, g)
@@ -174,7 +174,7 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status) Workloa
 		}
 		w.Running = true
 		w.GPUs += p.Request.MilliGPU
-		w.Hourly += priceOfPod(in.Snapshot, p)
+		w.Hourly += in.Snapshot.PodCost(p)
 		if !p.Started.IsZero() && (started.IsZero() || p.Started.Before(started)) {
 			started = p.Started
 		}
@@ -240,7 +240,7 @@ func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
 	slices.Reverse(out.Path)
 	for _, g := range in.Snapshot.Gangs {
 		if below[g.Queue] {
-			out.Hourly += HourlyOf(in.Snapshot, g.ID)
+			out.Hourly += in.Snapshot.GangCost(g.ID)
 		}
 	}
 	if limits := in.Snapshot.PurchaseLimits[name]; limits.MaxHourlyCost != nil {

@@ -1,0 +1,61 @@
+package snapshot
+
+// Cost is what nodes cost per hour.
+type Cost struct {
+	// Billed is what the cloud charges. It is the amount that users see.
+	Billed Dollars
+	// Limited is the part that counts against limits on cost. Reserved capacity is billed whether it is used or not, so
+	// using it costs nothing more.
+	Limited Dollars
+}
+
+// NodeCost returns what one node of a group costs. Every other cost of running nodes is derived from it.
+func (g *NodeGroup) NodeCost(reserved bool) Cost {
+	if reserved {
+		return Cost{Billed: g.Price}
+	}
+	return Cost{Billed: g.Price, Limited: g.Price}
+}
+
+// InstanceCost returns what an instance of a group costs. The cloud stops billing as soon as it begins to terminate.
+func (g *NodeGroup) InstanceCost(i Instance) Cost {
+	if i.State == InstanceTerminating {
+		return Cost{}
+	}
+	return g.NodeCost(i.Reserved)
+}
+
+// Cost returns what all instances of a group cost together.
+func (g *NodeGroup) Cost() (total Cost) {
+	for _, i := range g.Instances {
+		c := g.InstanceCost(i)
+		total.Billed += c.Billed
+		total.Limited += c.Limited
+	}
+	return total
+}
+
+// PodCost returns the part of its node's bill that falls to a pod, in proportion to its GPUs. It is 0 for a pod that
+// has no node, or whose node belongs to no node group.
+func (s *Snapshot) PodCost(p *Pod) Dollars {
+	n := s.Node(p.Node)
+	if n == nil || n.Allocatable.MilliGPU == 0 {
+		return 0
+	}
+	g := s.NodeGroup(n.Group)
+	if g == nil {
+		return 0
+	}
+	billed := g.NodeCost(g.IsReserved(n.InstanceID)).Billed
+	return billed * Dollars(p.Request.MilliGPU) / Dollars(n.Allocatable.MilliGPU)
+}
+
+// GangCost returns the sum of PodCost for the pods of a gang, or 0 if there is no such gang.
+func (s *Snapshot) GangCost(id GangID) (hourly Dollars) {
+	if g := s.Gang(id); g != nil {
+		for _, p := range g.Members {
+			hourly += s.PodCost(p)
+		}
+	}
+	return hourly
+}
