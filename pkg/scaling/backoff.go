@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
 // Backoff is a time in which no nodes of a node group are bought. The zero value is none.
@@ -47,19 +48,13 @@ func pauseAfter(f snapshot.LaunchFailure) time.Duration {
 	switch f.Cause {
 	case snapshot.InsufficientCapacity, snapshot.NodeGroupFull:
 		if f.Launched > 0 { // each attempt pays for instances that are terminated again
-			return doubled(capacityPause, 4*capacityPause, f.Count)
+			return backoff.Doubling{First: capacityPause, Max: 4 * capacityPause}.After(max(1, f.Count))
 		}
 		return capacityPause
 	case snapshot.Throttled:
-		return doubled(time.Minute, 10*time.Minute, f.Count)
+		return backoff.Doubling{First: time.Minute, Max: 10 * time.Minute}.After(max(1, f.Count))
 	}
-	return doubled(15*time.Minute, time.Hour, f.Count) // quotas and permissions are changed by people
-}
-
-// doubled returns a pause that doubles with each failure after the first.
-func doubled(first, longest time.Duration, failures int) time.Duration {
-	const maxDoublings = 10
-	return min(longest, first<<min(max(0, failures-1), maxDoublings))
+	return backoff.Doubling{First: 15 * time.Minute, Max: time.Hour}.After(max(1, f.Count)) // quotas and permissions are changed by people
 }
 
 // backOff makes an offer unavailable during the back-off of its node group. Its reserved instances stay on offer if
@@ -105,7 +100,8 @@ type PodSetBackoff struct {
 // PodSetBackoffs returns those that apply to a node group now.
 func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBackoff) {
 	for _, f := range g.FailedPodSets {
-		if until := f.Last.Add(doubled(5*time.Minute, time.Hour, f.Count)); now.Before(until) {
+		pause := backoff.Doubling{First: 5 * time.Minute, Max: time.Hour}.After(max(1, f.Count))
+		if until := f.Last.Add(pause); now.Before(until) {
 			backoffs = append(backoffs, PodSetBackoff{f, until})
 		}
 	}

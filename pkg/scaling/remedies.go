@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
 // WithRemedies decides which broken nodes are replaced, and which pods are kept from nodes whose kubelets reject them.
@@ -102,7 +103,7 @@ func (all *rejectionBackoffs) find(node, nodeGroup string, p snapshot.RejectedPo
 
 // extendRejection starts the next back-off, which is twice as long as the last one.
 func extendRejection(b *snapshot.RejectionBackoff, now time.Time, first, longest time.Duration) {
-	wait := min(longest, first<<min(b.Failures, 10))
+	wait := backoff.Doubling{First: first, Max: longest}.After(b.Failures + 1)
 	b.Failures, b.Until, b.Expires = b.Failures+1, now.Add(wait), now.Add(2*wait+longest)
 }
 

@@ -21,7 +21,7 @@ var stricterImports = []struct {
 	{"pkg/model/...", []string{"pkg/model/..."}},
 	{"pkg/cloud/...", []string{"pkg/cloud", "pkg/util/...", "api/tags"}},
 	{"pkg/gpu/agent/...", []string{"pkg/util/...", "api/v1alpha1"}},
-	{"pkg/scaling", []string{"pkg/model/..."}},
+	{"pkg/scaling", []string{"pkg/model/...", "pkg/util/backoff"}},
 	{"pkg/scheduler/...", []string{"pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
 	{"cmd/capmgr", []string{"pkg/cli", "pkg/cli/admin"}},
 	{"cmd/kubectl-capmgr", []string{"pkg/cli"}},
@@ -58,13 +58,13 @@ var clients = []string{
 
 const (
 	schedulerReason = "these packages change with each release of Kubernetes, and one package has to follow"
-	clientReason    = "only pkg/execute writes to the cluster"
+	clientReason    = "in the running manager, only pkg/execute writes to the cluster"
 )
 
 // deciding are the packages that compute a plan from a snapshot, or say what both mean. They are pure functions: the
 // same snapshot gives the same result.
 var deciding = []string{
-	"pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/console/overview",
+	"pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/console/overview", "pkg/util/backoff",
 }
 
 // forbiddenDependencies has the packages that a package may not depend on, directly or through others.
@@ -91,6 +91,7 @@ var forbiddenDependencies = []struct {
 		"the rest of Cluster Autoscaler compiles only with its own release of Kubernetes"},
 	{[]string{"cmd/..."}, []string{
 		"github.com/onsi/...", "github.com/stretchr/...", "pgregory.net/...", "go.uber.org/goleak/...",
+		"github.com/chromedp/...", "sigs.k8s.io/controller-runtime/pkg/envtest/...",
 	},
 		nil, "users do not need test frameworks"},
 	{[]string{"pkg/cli", "cmd/kubectl-capmgr"},
