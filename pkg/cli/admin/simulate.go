@@ -20,6 +20,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/report"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
@@ -250,12 +251,12 @@ func (o simulateOptions) writePage(c *replay.Comparison) error {
 }
 
 func printComparison(out io.Writer, c *replay.Comparison) {
-	need, cost := report.Thousands(float64(c.Jobs))+" jobs need", "they cost"
+	need, cost := overview.Thousands(c.Jobs)+" jobs need", "they cost"
 	if c.Jobs == 1 {
 		need, cost = "1 job needs", "it costs"
 	}
 	fmt.Fprintf(out, "%s %s GPU-hours. Without any waste %s $%s.\n\n",
-		need, report.Thousands(c.GPUHours), cost, report.Thousands(c.LowerBound))
+		need, overview.Thousands(c.GPUHours), cost, overview.Thousands(c.LowerBound))
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.Style().Options = table.OptionsNoBordersAndSeparators
@@ -281,9 +282,9 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 	if caveat := c.Caveat(); caveat != "" {
 		fmt.Fprintf(out, "%s\n\n", caveat)
 	} else {
-		row("Dollars", func(s *replay.Result) string { return "$" + report.Thousands(s.Dollars) })
+		row("Dollars", func(s *replay.Result) string { return "$" + overview.Thousands(s.Dollars) })
 		row("  until the last submission", func(s *replay.Result) string {
-			return "$" + report.Thousands(s.TraceDollars)
+			return "$" + overview.Thousands(s.TraceDollars)
 		})
 	}
 	for _, part := range []struct {
@@ -297,7 +298,7 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 		{"    incomplete gangs", func(u replay.Usage) float64 { return u.Incomplete }},
 		{"    lost by evictions", func(u replay.Usage) float64 { return u.Evicted }},
 	} {
-		row(part.name, func(s *replay.Result) string { return report.Thousands(part.of(s.GPUHours)) })
+		row(part.name, func(s *replay.Result) string { return overview.Thousands(part.of(s.GPUHours)) })
 	}
 	row("Jobs evicted", func(s *replay.Result) string { return fmt.Sprint(s.Evictions) })
 	row("Jobs interrupted", func(s *replay.Result) string { return fmt.Sprint(s.Interruptions) })
@@ -305,7 +306,7 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 	row("Mean wait", func(s *replay.Result) string { return report.Duration(s.MeanWait) })
 	row("Median wait, 9 in 10 at most", func(*replay.Result) string { return "" })
 	for k, w := range c.Systems[0].Waits {
-		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), report.Thousands(float64(w.Jobs))), func(s *replay.Result) string {
+		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), overview.Thousands(w.Jobs)), func(s *replay.Result) string {
 			if k >= len(s.Waits) {
 				return ""
 			}
@@ -322,10 +323,10 @@ func printAnnouncements(out io.Writer, a replay.Announcements) {
 	if a.Jobs > 0 {
 		fmt.Fprintf(out, "\ncapmgr announced a start time to %s waiting jobs. %.0f %% of them waited as long as "+
 			"announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",
-			report.Thousands(float64(a.Jobs)), a.Within20*100, a.WithinTwice*100)
+			overview.Thousands(a.Jobs), a.Within20*100, a.WithinTwice*100)
 	}
 	if a.Unknown > 0 {
-		fmt.Fprintf(out, "\nFor %s waiting jobs, the start time was not known.", report.Thousands(float64(a.Unknown)))
+		fmt.Fprintf(out, "\nFor %s waiting jobs, the start time was not known.", overview.Thousands(a.Unknown))
 	}
 	if a.Jobs+a.Unknown > 0 {
 		fmt.Fprintln(out)

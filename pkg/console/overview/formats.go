@@ -1,6 +1,11 @@
 package overview
 
 import (
+	"fmt"
+
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
+
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -32,40 +37,25 @@ func Duration(d time.Duration) string {
 	minutes, hours := int(d/time.Minute), int(d/time.Hour)
 	switch {
 	case d < time.Minute:
-		return count(int(d/time.Second)) + " s"
+		return Thousands(int(d/time.Second)) + " s"
 	case d < time.Hour:
-		return count(minutes) + " min"
+		return Thousands(minutes) + " min"
 	case d < 10*time.Hour && minutes%60 > 0:
-		return count(hours) + " h " + count(minutes%60) + " min"
+		return Thousands(hours) + " h " + Thousands(minutes%60) + " min"
 	case d < 3*day:
-		return count(hours) + " h"
+		return Thousands(hours) + " h"
 	}
-	return count(int(d/day)) + " days"
+	return Thousands(int(d/day)) + " days"
 }
 
-// count prints a number with separators: "3,150".
-func count(n int) string { return Thousands(int64(n)) }
+// english prints numbers with a comma between thousands.
+var english = message.NewPrinter(language.English)
 
-// Thousands prints a number with separators: "3,150".
-func Thousands(n int64) string {
-	digits := []byte{}
-	for k, rest := 0, max(n, -n); k == 0 || rest > 0; k, rest = k+1, rest/10 {
-		if k > 0 && k%3 == 0 {
-			digits = append(digits, ',')
-		}
-		digits = append(digits, byte('0'+rest%10)) //nolint:gosec // a digit
-	}
-	if n < 0 {
-		digits = append(digits, '-')
-	}
-	for i, j := 0, len(digits)-1; i < j; i, j = i+1, j-1 {
-		digits[i], digits[j] = digits[j], digits[i]
-	}
-	return string(digits)
-}
+// Thousands prints a number with separators, as in "3,150". It rounds to a whole number.
+func Thousands[N ~int | ~int64 | ~float64](n N) string { return english.Sprintf("%.0f", float64(n)) }
 
-// Hourly prints a price per hour in cents: "$4,918.06".
+// Hourly prints a price per hour, rounded to cents, as in "$4,918.06".
 func Hourly(d snapshot.Dollars) string {
 	cents := (int64(d) + 5_000) / 10_000
-	return "$" + Thousands(cents/100) + "." + string([]byte{byte('0' + cents%100/10), byte('0' + cents%10)}) //nolint:gosec // digits
+	return fmt.Sprintf("$%s.%02d", Thousands(cents/100), cents%100)
 }

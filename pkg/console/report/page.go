@@ -12,6 +12,7 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web/svg"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
@@ -37,11 +38,11 @@ func Write(out io.Writer, in Input) error {
 }
 
 func (v view) document() g.Node {
-	title := dollars(v.Systems[0].Dollars) + " for " + Thousands(v.GPUHours) + " GPU-hours"
+	title := dollars(v.Systems[0].Dollars) + " for " + overview.Thousands(v.GPUHours) + " GPU-hours"
 	if v.Caveat() != "" {
 		title = "Some jobs never finished"
 	}
-	headline := "capmgr runs " + Thousands(v.GPUHours) + " GPU-hours for " + dollars(v.Systems[0].Dollars)
+	headline := "capmgr runs " + overview.Thousands(v.GPUHours) + " GPU-hours for " + dollars(v.Systems[0].Dollars)
 	for _, s := range v.Systems[1:] {
 		headline += ", " + s.Name + " for " + dollars(s.Dollars)
 	}
@@ -54,7 +55,7 @@ func (v view) document() g.Node {
 		h.P(g.Textf("The lower bound is %s: all jobs on the node group that is cheapest per GPU, without any waste.",
 			dollars(v.LowerBound))),
 		h.P(h.Class("quiet"),
-			g.Textf("%s jobs of %s on the node groups of %s. %s", number(v.Jobs), v.Trace, v.Config, v.Setting)),
+			g.Textf("%s jobs of %s on the node groups of %s. %s", overview.Thousands(v.Jobs), v.Trace, v.Config, v.Setting)),
 		h.H2(g.Text("Cost and waits")), v.table(),
 		h.H2(g.Text("What became of the GPU time")), v.bars(),
 		h.H2(g.Text("GPUs over time")), v.timelines(),
@@ -70,14 +71,14 @@ func (v view) table() g.Node {
 	}
 	rows := g.Group{
 		g.If(v.Caveat() == "", row("", "Dollars", func(s system) string { return dollars(s.Dollars) })),
-		row("", "GPU-hours paid for", func(s system) string { return Thousands(s.GPUHours.Total()) }),
-		row("part", "of them wasted", func(s system) string { return Thousands(s.GPUHours.Wasted()) }),
+		row("", "GPU-hours paid for", func(s system) string { return overview.Thousands(s.GPUHours.Total()) }),
+		row("part", "of them wasted", func(s system) string { return overview.Thousands(s.GPUHours.Wasted()) }),
 		row("", "Jobs evicted", func(s system) string { return strconv.Itoa(s.Evictions) }),
 		row("", "Jobs that never finished", func(s system) string { return strconv.Itoa(s.Unfinished) }),
 		row("quiet", "Wait: the median, and what 9 in 10 wait at most", func(system) string { return "" }),
 	}
 	for k, w := range v.Systems[0].Waits {
-		rows = append(rows, row("part", fmt.Sprintf("%s (%s jobs)", w.Sizes(), number(w.Jobs)), func(s system) string {
+		rows = append(rows, row("part", fmt.Sprintf("%s (%s jobs)", w.Sizes(), overview.Thousands(w.Jobs)), func(s system) string {
 			if k >= len(s.Waits) {
 				return ""
 			}
@@ -101,7 +102,7 @@ func (v view) bars() g.Node {
 	for _, s := range v.Systems {
 		label, shapes := "", g.Group{}
 		for _, p := range v.Parts(s) {
-			text := p.Name + ": " + Thousands(p.Hours) + " GPU-hours"
+			text := p.Name + ": " + overview.Thousands(p.Hours) + " GPU-hours"
 			label += text + ". "
 			box := svg.Attrs{"class": p.Class, "x": p.X, "width": p.Width, "height": 24}
 			shapes = append(shapes, svg.El("rect", box, svg.El("title", nil, g.Text(text))))
@@ -117,7 +118,7 @@ func (v view) timelines() g.Node {
 			g.If(d.Fits(), svg.Text(d.Name, svg.Attrs{"x": d.X, "y": 124, "dx": 4}))}
 	})
 	out := g.Group{h.P(h.Class("legend"), key("running", "running"), key("wasted", "paid for and not used"),
-		h.Span(h.Class("quiet"), g.Textf("The scale ends at %s GPUs.", Thousands(v.MostGPUs()))))}
+		h.Span(h.Class("quiet"), g.Textf("The scale ends at %s GPUs.", overview.Thousands(v.MostGPUs()))))}
 	for _, s := range v.Systems {
 		areas := g.Map(v.Hours(s), func(a Area) g.Node {
 			return svg.El("path", svg.Attrs{"class": a.Class, "d": a.Path})
@@ -132,15 +133,15 @@ func (v view) announcements() g.Node {
 	a := v.Announcements
 	switch {
 	case a.Jobs == 0 && a.Unknown > 0:
-		return h.P(g.Textf("%s jobs waited, and none could be told when it would start.", number(a.Unknown)))
+		return h.P(g.Textf("%s jobs waited, and none could be told when it would start.", overview.Thousands(a.Unknown)))
 	case a.Jobs == 0:
 		return h.P(g.Text("No job waited."))
 	}
 	return g.Group{
 		h.P(g.Textf("%s jobs that waited were told when they would start: %.0f %% of them waited as long as "+
 			"announced, give or take 20 %%, and %.0f %% between half and twice as long.",
-			number(a.Jobs), a.Within20*100, a.WithinTwice*100),
-			g.If(a.Unknown > 0, g.Textf(" For %s others, it was not known.", number(a.Unknown)))),
+			overview.Thousands(a.Jobs), a.Within20*100, a.WithinTwice*100),
+			g.If(a.Unknown > 0, g.Textf(" For %s others, it was not known.", overview.Thousands(a.Unknown)))),
 		picture("-50 -10 390 370", fmt.Sprintf("Announced and actual waits of %d jobs", a.Jobs), h.Class("plot"),
 			svg.El("clipPath", svg.Attrs{"id": "plot"}, svg.El("path", svg.Attrs{"d": "M0,0H320V320H0Z"})),
 			svg.El("path", svg.Attrs{
@@ -162,18 +163,7 @@ func (v view) announcements() g.Node {
 	}
 }
 
-func dollars(d float64) string { return "$" + Thousands(d) }
-
-func number(n int) string { return Thousands(float64(n)) }
-
-// Thousands prints a whole number with separators.
-func Thousands(n float64) string {
-	text := fmt.Sprintf("%.0f", n)
-	for k := len(text) - 3; k > 0; k -= 3 {
-		text = text[:k] + "," + text[k:]
-	}
-	return text
-}
+func dollars(d float64) string { return "$" + overview.Thousands(d) }
 
 // Duration prints a wait, such as 4m10s or 2h5m.
 func Duration(s replay.Seconds) string { return trial.Duration(time.Duration(s)) }

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/console/report"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 )
 
 // The area of the plot, in pixels.
@@ -30,7 +30,7 @@ func (f frontier) draw(title string) []byte {
 	add(`<text x="16" y="78">Cost above the lower bound</text><text x="350" y="408">Mean wait</text>`)
 	for v := 0.0; v <= highest; v += tick(highest) {
 		add(`<path d="M%g %.0fH%g" stroke="#ddd"/>`, left, y(v), right)
-		add(`<text x="%g" y="%.0f" text-anchor="end">$%s</text>`, left-8, y(v)+4, report.Thousands(v))
+		add(`<text x="%g" y="%.0f" text-anchor="end">$%s</text>`, left-8, y(v)+4, overview.Thousands(v))
 	}
 	for v := 0.0; v <= longest; v += tick(longest) {
 		add(`<text x="%.0f" y="%g" text-anchor="middle">%g s</text>`, x(v), bottom+18, v)

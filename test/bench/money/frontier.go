@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/report"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
@@ -118,13 +119,13 @@ func (f frontier) print(out io.Writer) error {
 			ratio, evictions := "", "0"
 			if system == 0 {
 				rival := f.rival(p)
-				ratio = fmt.Sprintf("%.2f of $%s at %.0f s", f.ratio(p), report.Thousands(rival.excess), rival.wait())
+				ratio = fmt.Sprintf("%.2f of $%s at %.0f s", f.ratio(p), overview.Thousands(rival.excess), rival.wait())
 			}
 			if p.Evictions > 0 {
 				evictions = fmt.Sprintf("%d, up to %d of a job", p.Evictions, p.MostEvictions)
 			}
 			fmt.Fprintf(t, "  %s\t$%s\t$%s\t%.0f s\t%s\t%s\t%.0f\t%s\n",
-				p.setting, report.Thousands(p.TraceDollars), report.Thousands(p.excess), p.wait(),
+				p.setting, overview.Thousands(p.TraceDollars), overview.Thousands(p.excess), p.wait(),
 				report.Duration(p.WorstQueueWait), evictions, p.GPUHours.Evicted, ratio)
 		}
 	}
