@@ -140,11 +140,7 @@ Save the configuration as config.yaml. Then see what to change in AWS and in the
 func (o eksInit) reasonToSkip(g aws.GroupSettings) string {
 	switch {
 	case g.Err != nil:
-		text := g.Err.Error()
-		if _, reason, found := strings.Cut(text, fmt.Sprintf("auto scaling group %q ", g.Name)); found {
-			return reason
-		}
-		return text
+		return g.Err.Error()
 	case g.ClusterAutoscaler && !o.takeOver:
 		return "has the tag " + tags.ClusterAutoscaler +
 			", which EKS adds to all managed node groups: pass --from-cluster-autoscaler to include it"
