@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
 
 // This file finds out why the cloud provides no nodes for a gang, and why no node is large enough.
@@ -52,15 +53,6 @@ func (f *finder) nodeGroupsOf(queue string) (names []string, configuredFor strin
 	return nil, ""
 }
 
-// nodesFor returns how many nodes of a group have the GPUs that some gangs need.
-func nodesFor(all []waiter, g *snapshot.NodeGroup) int {
-	needed, perNode := int64(0), max(1, g.Template.Allocatable.MilliGPU)
-	for _, w := range all {
-		needed += w.gpus()
-	}
-	return int((needed + perNode - 1) / perNode)
-}
-
 func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) finding {
 	where := "The cloud"
 	if g.Zone != "" {
@@ -71,7 +63,7 @@ func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) finding {
 		instances += " spot"
 	}
 	p := finding{Class: KeepsWaiting, Cause: message.Format("%s has no capacity for %s instances", where, instances)}
-	p.Help, p.Command = f.otherGroup(g, all)
+	p.remedy = func() (message.Text, suggestion) { return f.otherGroup(g, all) }
 	return p
 }
 
@@ -84,7 +76,11 @@ func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.
 			scaling.BackoffOf(g, f.Snapshot.Now).Active() || g.ObservationError != "" {
 			continue
 		}
-		nodes := len(g.Instances) + nodesFor(all, g)
+		needed, suffices := whatif.NodesFor(f.Snapshot, gangsOf(all), g)
+		if !suffices {
+			continue
+		}
+		nodes := len(g.Instances) + needed
 		where := g.Name
 		if g.Zone != "" && g.Zone != refused.Zone {
 			where += ", in " + g.Zone
@@ -130,15 +126,18 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) finding {
 	if code == "" || g.Provider != "aws" || g.Template == nil {
 		return p
 	}
-	cpus := nodesFor(all, g) * cpusOf(g)
-	for _, other := range f.Snapshot.NodeGroups {
-		if familyOf(other) == familyOf(g) && other.CapacityType == g.CapacityType && other.Template != nil {
-			cpus += len(other.Instances) * cpusOf(other)
+	p.remedy = func() (message.Text, suggestion) {
+		nodes, _ := whatif.NodesFor(f.Snapshot, gangsOf(all), g)
+		cpus := nodes * cpusOf(g)
+		for _, other := range f.Snapshot.NodeGroups {
+			if familyOf(other) == familyOf(g) && other.CapacityType == g.CapacityType && other.Template != nil {
+				cpus += len(other.Instances) * cpusOf(other)
+			}
 		}
+		return message.Format("Have the quota raised%s", forOperators(" to %d vCPUs", cpus)), suggestToOperators(fmt.Sprintf(
+			"aws service-quotas request-service-quota-increase --service-code ec2 --quota-code %s --desired-value %d",
+			code, cpus))
 	}
-	p.Help = message.Format("Have the quota raised%s", forOperators(" to %d vCPUs", cpus))
-	p.Command = suggestToOperators(fmt.Sprintf("aws service-quotas request-service-quota-increase --service-code ec2 --quota-code "+
-		"%s --desired-value %d", code, cpus))
 	return p
 }
 

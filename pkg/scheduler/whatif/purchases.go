@@ -23,7 +23,7 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) (fewest []scali
 		if !hasGPUs(g) || len(allowed.NodeGroups) > 0 && !slices.Contains(allowed.NodeGroups, g.Name) {
 			continue
 		}
-		nodes, suffices := nodesFor(s, gangs, g)
+		nodes, suffices := NodesFor(s, gangs, g)
 		if !suffices {
 			continue
 		}
@@ -42,9 +42,9 @@ func hasGPUs(g *snapshot.NodeGroup) bool {
 	return g.Template != nil && g.Template.Allocatable.MilliGPU > 0
 }
 
-// nodesFor asks the scheduler how many nodes of a group it would buy for some gangs if no limit stood in the way.
+// NodesFor asks the scheduler how many nodes of a group it would buy for some gangs if no limit stood in the way.
 // suffices is false if the gangs would not all start with nodes of that group.
-func nodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) (nodes int, suffices bool) {
+func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) (nodes int, suffices bool) {
 	p := scheduler.New(bySize{}).Decide(withoutLimits(s, gangs, group))
 	for _, step := range p.Steps {
 		request, _ := step.(plan.CreateCapacityRequest)
@@ -68,14 +68,16 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot
 		Now:                   s.Now,
 		Nodes:                 s.Nodes,
 		Queues:                []*snapshot.Queue{queue},
-		Gangs:                 slices.Clone(gangs),
 		DefaultPurchaseLimits: &snapshot.PurchaseLimits{},
 	}
-	slices.SortFunc(out.Gangs, func(a, b *snapshot.Gang) int { return cmp.Compare(a.ID, b.ID) })
 	queue.Limit.MilliGPU = 0
 	for _, g := range gangs {
 		queue.Limit.MilliGPU += gang.New(g).Minimum.MilliGPU
+		moved := *g
+		moved.Queue = queue.Name
+		out.Gangs = append(out.Gangs, &moved)
 	}
+	slices.SortFunc(out.Gangs, func(a, b *snapshot.Gang) int { return cmp.Compare(a.ID, b.ID) })
 	for _, g := range s.NodeGroups {
 		if g == group || !hasGPUs(g) {
 			open := *g
