@@ -1308,7 +1308,7 @@ const file_autoscaler_proto_rawDesc = "" +
 	"\x1cDRAIN_NODE_REASON_PREEMPTION\x10\x022\xdb\x01\n" +
 	"\x16AutoscalerStateService\x12j\n" +
 	"\x10GetClusterStatus\x12+.ray.rpc.autoscaler.GetClusterStatusRequest\x1a).ray.rpc.autoscaler.GetClusterStatusReply\x12U\n" +
-	"\tDrainNode\x12$.ray.rpc.autoscaler.DrainNodeRequest\x1a\".ray.rpc.autoscaler.DrainNodeReplyB3Z1github.com/capmgr/capmgr/pkg/ray/gcs/autoscalerpbb\x06proto3"
+	"\tDrainNode\x12$.ray.rpc.autoscaler.DrainNodeRequest\x1a\".ray.rpc.autoscaler.DrainNodeReplyB<Z:github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpbb\x06proto3"
 
 var (
 	file_autoscaler_proto_rawDescOnce sync.Once
