@@ -16,6 +16,9 @@ type Clock struct {
 	// BootTime returns how long an instance takes from its launch until the GPUs of its node are allocatable.
 	BootTime func(g *Group, i *Instance) time.Duration
 
+	// Cycle decides and applies one plan, for callers that check each of them. If it is nil, the World does both.
+	Cycle func() (*plan.Plan, error)
+
 	// Applied is called with each plan that has been applied. It may be nil.
 	Applied func(*plan.Plan)
 	// Booted is called with each instance that has become a node. It may be nil.
@@ -51,27 +54,68 @@ func (c *Clock) Step() (bool, error) {
 
 // StepTo is Step for a caller that has already asked Next for the time.
 func (c *Clock) StepTo(next time.Time) error {
-	c.requeueAt = time.Time{}
-	c.World.Advance(next)
-	c.boot()
-	if err := c.Events.Run(next); err != nil {
+	if err := c.advance(next); err != nil {
 		return err
 	}
 	return c.Schedule()
 }
 
+// RunUntil handles all events from now until a time, and leaves the clock there. Unlike Step, it returns an error if
+// the cluster does not come to rest at some instant.
+func (c *Clock) RunUntil(end time.Time) error {
+	for now, repeats := c.World.Now, 0; repeats < maxCycles; {
+		if err := c.advance(now); err != nil {
+			return err
+		}
+		settled, err := c.settle()
+		if err != nil {
+			return err
+		}
+		if !settled {
+			break
+		}
+		switch next := c.Next(); {
+		case next.Equal(now):
+			repeats++
+		case now.Before(end):
+			now, repeats = timeline.Earliest(next, end), 0
+		default:
+			return nil
+		}
+	}
+	return fmt.Errorf("the cluster does not come to rest at %s: it still changes after %d scheduling cycles",
+		c.World.Now.Format(time.RFC3339), maxCycles)
+}
+
+// advance moves the clock, and lets everything happen that is due by then, except for scheduling cycles.
+func (c *Clock) advance(to time.Time) error {
+	c.requeueAt = time.Time{}
+	c.World.Advance(to)
+	c.boot()
+	return c.Events.Run(to)
+}
+
 // maxCycles limits the scheduling cycles after one event, so that time passes even if the plans never settle.
 const maxCycles = 20
 
-// Schedule runs scheduling cycles until a plan has no steps.
+// Schedule runs scheduling cycles until a plan has no steps. If the plans do not settle, it continues a second later.
 func (c *Clock) Schedule() error {
+	settled, err := c.settle()
+	if err == nil && !settled {
+		c.requeueAt = c.World.Now.Add(time.Second)
+	}
+	return err
+}
+
+// settle runs scheduling cycles, and reports whether they have ended with a plan without steps.
+func (c *Clock) settle() (bool, error) {
 	for range maxCycles {
 		if err := c.World.Overload(); err != nil {
-			return err
+			return false, err
 		}
-		p := c.World.Decide()
-		if err := c.World.Apply(p); err != nil {
-			return fmt.Errorf("apply a plan at %s: %w", c.World.Now.Format(time.RFC3339), err)
+		p, err := c.cycle()
+		if err != nil {
+			return false, fmt.Errorf("apply a plan at %s: %w", c.World.Now.Format(time.RFC3339), err)
 		}
 		if c.Applied != nil {
 			c.Applied(p)
@@ -80,11 +124,18 @@ func (c *Clock) Schedule() error {
 			if !p.RequeueAt.IsZero() {
 				c.requeueAt = timeline.Latest(p.RequeueAt, c.World.Now).Add(time.Millisecond)
 			}
-			return nil
+			return true, nil
 		}
 	}
-	c.requeueAt = c.World.Now.Add(time.Second)
-	return nil
+	return false, nil
+}
+
+func (c *Clock) cycle() (*plan.Plan, error) {
+	if c.Cycle != nil {
+		return c.Cycle()
+	}
+	p := c.World.Decide()
+	return p, c.World.Apply(p)
 }
 
 // nextBoot returns when the next instance becomes a node, or zero if none is booting.

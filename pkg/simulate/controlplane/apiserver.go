@@ -30,6 +30,8 @@ type APIServer struct {
 	// WebhookStopped keeps capmgr's webhook from preparing new pods. The pods of RayClusters then get the scheduler
 	// name default-scheduler.
 	WebhookStopped bool
+	// PodInterval is the pause between two pods of one workload. If it is zero, controllers create their pods at once.
+	PodInterval time.Duration
 
 	controllers []controller
 	limit       podLimit

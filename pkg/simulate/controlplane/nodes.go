@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
 // unreachableToleration is how long a pod tolerates an unreachable node. The admission plugin DefaultTolerationSeconds
@@ -35,15 +37,31 @@ func (c *nodeController) deleted(o store.Object) {
 	}
 }
 
+func (c *nodeController) nextDue() (next time.Time) {
+	for _, at := range c.strandedPods() {
+		next = timeline.Earliest(next, at)
+	}
+	return next
+}
+
 func (c *nodeController) runDue() {
-	for _, n := range store.Select(c.api.Objects, func(n *corev1.Node) bool { return unreachableTaint(n) != nil }) {
-		since := unreachableTaint(n).TimeAdded
-		if since == nil || c.api.Now.Before(since.Add(unreachableToleration)) {
-			continue
+	for p, at := range c.strandedPods() {
+		if !c.api.Now.Before(at) {
+			c.api.deletePod(p, at)
 		}
-		for _, p := range c.api.PodsOn(n.Name) {
-			if !c.belongsToNode(p) {
-				c.api.deletePod(p, since.Add(unreachableToleration))
+	}
+}
+
+// strandedPods yields the pods of unreachable nodes that are still to be deleted, each with the time of its deletion.
+func (c *nodeController) strandedPods() iter.Seq2[*corev1.Pod, time.Time] {
+	unreachable := func(n *corev1.Node) bool { return unreachableTaint(n) != nil && unreachableTaint(n).TimeAdded != nil }
+	return func(yield func(*corev1.Pod, time.Time) bool) {
+		for _, n := range store.Select(c.api.Objects, unreachable) {
+			at := unreachableTaint(n).TimeAdded.Add(unreachableToleration)
+			for _, p := range c.api.PodsOn(n.Name) {
+				if p.DeletionTimestamp == nil && !c.belongsToNode(p) && !yield(p, at) {
+					return
+				}
 			}
 		}
 	}
