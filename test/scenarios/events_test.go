@@ -34,6 +34,8 @@ type scenario struct {
 	printed      statusLines
 	failedChecks error // the errors of planChecks
 
+	bootTimes map[string]time.Duration // how long instances need during the event pass, by node group
+
 	foreignPods int            // number of pods of another scheduler
 	rejected    map[string]int // number of pods that the kubelet has rejected, by node
 }
@@ -67,7 +69,6 @@ var events = map[string]struct {
 	"expect-no-text":   {2, "GANG TEXT: fail if its status contains the text", expectText(false)},
 	"expect-step-text": {1, "TEXT: fail unless a step of any plan so far contains the text", expectStepText},
 	"expect-nodes":     {1, "N: fail unless there are N nodes", expectNodes},
-	"expect-bound":     {2, "PREFIX N: fail unless N pods whose names begin so have a node", expectBound},
 	"expect-replicas": {3,
 		"GANG GROUP N: fail unless replicas and maxReplicas let KubeRay create N replicas", expectReplicas},
 	"expect-requests": {0,
@@ -79,15 +80,20 @@ var events = map[string]struct {
 
 	"at":    {1, "TIME since the start: move the clock", at},
 	"after": {1, "DURATION: move the clock", after},
+	"pass": {1, "DURATION: let the cluster run, with the manager, booting instances and all controllers; print as run does",
+		pass},
+	"boot-time":    {2, "GROUP DURATION: how long its instances need during pass, including those that are booting", bootTime},
+	"pod-interval": {1, "DURATION: controllers create the pods of a workload one by one, with this pause", podInterval},
 
 	"create": {1, "FILE: create the objects of another file of the scenario", createFile},
 	"delete": {1, "raycluster/NAME|pod/NAME|queue/NAME: delete it; its pods need half a minute to terminate",
 		deleteObject},
 	"hang": {1, "pod/NAME [DURATION]: delete it; it needs that long to terminate, and never does without a duration",
 		hang},
-	"finish":  {1, "pod/NAME: it succeeds", finish},
-	"succeed": {1, "rayjob/NAME: its job succeeds", endRayJob(false)},
-	"fail":    {1, "rayjob/NAME: its job fails, and KubeRay retries it on a new RayCluster", endRayJob(true)},
+	"complete": {1, "KIND/NAME: a workload of any kind succeeds, and its pods go away", complete},
+	"finish":   {1, "pod/NAME: it succeeds", finish},
+	"succeed":  {1, "rayjob/NAME: its job succeeds", endRayJob(false)},
+	"fail":     {1, "rayjob/NAME: its job fails, and KubeRay retries it on a new RayCluster", endRayJob(true)},
 	"end-job": {2, "rayjob/NAME Complete|Failed: its job ends for good, and KubeRay leaves its RayCluster in place",
 		leaveCluster},
 	"label": {2, "raycluster/NAME|rayjob/NAME|pod/NAME|NODE KEY=VALUE: set a label; an empty value removes it",
@@ -529,6 +535,10 @@ func label(s *scenario, args []string) (string, error) {
 		return "", s.world.ChangeNode(name, func(n *corev1.Node) { set(&n.ObjectMeta) })
 	}
 	return "", fmt.Errorf("cannot label %q", args[0])
+}
+
+func complete(s *scenario, args []string) (string, error) {
+	return "", s.world.Complete(parseObject(args[0]))
 }
 
 func finish(s *scenario, args []string) (string, error) {

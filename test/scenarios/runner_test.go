@@ -27,7 +27,9 @@ var startTime = time.Date(2026, time.January, 5, 9, 0, 0, 0, time.UTC)
 
 // newScenario creates the cluster of a scenario.
 func newScenario(a *txtar.Archive) (*scenario, error) {
-	s := &scenario{start: startTime, files: map[string][]byte{}, rejected: map[string]int{}}
+	s := &scenario{
+		start: startTime, files: map[string][]byte{}, rejected: map[string]int{}, bootTimes: map[string]time.Duration{},
+	}
 	for _, f := range a.Files {
 		if _, twice := s.files[f.Name]; twice {
 			return nil, fmt.Errorf("duplicate file %s", f.Name)

@@ -1,0 +1,69 @@
+package scenarios
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// pass lets time pass as in a running cluster. It prints all steps, but only the outcome of the last plan.
+func pass(s *scenario, args []string) (string, error) {
+	d, err := parseDuration(args[0])
+	if err != nil {
+		return "", err
+	}
+	// The default is read only once, because the manager changes what it expects when it sees nodes boot.
+	for _, g := range s.world.Snapshot().NodeGroups {
+		if _, known := s.bootTimes[g.Name]; !known {
+			s.bootTimes[g.Name] = g.ExpectedBootTime
+		}
+	}
+	var output strings.Builder
+	var last *plan.Plan
+	clock := simulate.Clock{
+		World:    s.world.World,
+		BootTime: func(g *simulate.Group, _ *simulate.Instance) time.Duration { return s.bootTimes[g.Name] },
+		Cycle: func() (*plan.Plan, error) {
+			last = s.nextPlan()
+			output.WriteString(formatSteps(last))
+			err := errors.Join(s.failedChecks, s.world.Apply(last))
+			s.failedChecks = nil
+			if len(last.Steps) > 0 {
+				s.world.Reconcile()
+			} else {
+				s.plans = s.plans[:len(s.plans)-1] // A long run has thousands of these plans.
+			}
+			return last, err
+		},
+	}
+	if err := clock.RunUntil(s.world.Now.Add(d)); err != nil {
+		return output.String(), err
+	}
+	s.plans = append(s.plans, last)
+	return output.String() + s.formatOutcome(last), nil
+}
+
+func bootTime(s *scenario, args []string) (_ string, err error) {
+	if s.world.Groups[args[0]] == nil {
+		return "", fmt.Errorf("no node group %s", args[0])
+	}
+	s.bootTimes[args[0]], err = parseDuration(args[1])
+	return "", err
+}
+
+func podInterval(s *scenario, args []string) (_ string, err error) {
+	s.world.PodInterval, err = parseDuration(args[0])
+	return "", err
+}
+
+func parseDuration(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(text)
+	if err == nil && d < 0 {
+		err = fmt.Errorf("the duration %s is negative", text)
+	}
+	return d, err
+}
