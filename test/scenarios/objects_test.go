@@ -79,7 +79,7 @@ type nodeGroupSpec struct {
 	Daemons *requests         `json:"daemons,omitempty"` // requests of a DaemonSet
 
 	Resources corev1.ResourceList `json:"resources,omitempty"` // that follow from its launch template
-	Zones     []string            `json:"zones,omitempty"`     // instead of zone
+	Zones     []string            `json:"zones,omitempty"`     // With these, zone is only where the reservation is.
 	Reserved  *reservationSpec    `json:"reserved,omitempty"`
 
 	PlacementGroup string `json:"placementGroup,omitempty"`
@@ -91,7 +91,7 @@ func (f nodeGroupSpec) group(name string) (*simulate.Group, error) {
 		return nil, fmt.Errorf("node group %s: the instance type %q is unknown", name, f.Type)
 	}
 	g := &simulate.Group{
-		Name: name, InstanceType: f.Type, Quota: f.Type[:1], Zone: f.Zone,
+		Name: name, InstanceType: f.Type, Quota: f.Type[:1], Zone: orDefault(f.Zone, "us-east-1a"),
 		CapacityType: "on-demand", Min: f.Min, Max: f.Max,
 		PricePerHour: shape.OnDemandPrice, DRA: f.DRA,
 		Shape: cloud.NodeTemplate{
@@ -99,11 +99,11 @@ func (f nodeGroupSpec) group(name string) (*simulate.Group, error) {
 			GPUs: int64(shape.GPUs), Pods: int64(shape.MaxPods), Labels: f.Labels,
 		},
 	}
-	if g.Zone == "" && len(f.Zones) == 0 {
-		g.Zone = "us-east-1a"
-	}
 	g.Zones, g.PlacementGroup = f.Zones, f.PlacementGroup
 	f.Reserved.addTo(g)
+	if len(f.Zones) > 0 {
+		g.Zone = ""
+	}
 	if g.Max == 0 {
 		g.Max = 100
 	}
@@ -179,14 +179,15 @@ func (f nodeSpec) node() (*corev1.Node, error) {
 	return n, nil
 }
 
-// queueSpec is a queue. Unlike in a Queue, a missing limit means unlimited.
+// queueSpec is a queue. Unlike in a Queue, a missing limit or quota means unlimited.
 type queueSpec struct {
 	Name     string   `json:"name"`
 	Parent   string   `json:"parent,omitempty"`
 	GPUs     *float64 `json:"gpus,omitempty"`     // limit
 	CPUs     *float64 `json:"cpus,omitempty"`     // limit in cores
 	MemoryGB *float64 `json:"memoryGB,omitempty"` // limit in 10^9 bytes
-	Quota    *float64 `json:"quota,omitempty"`    // of GPUs; unlimited for other resources
+	Quota    *float64 `json:"quota,omitempty"`    // of GPUs
+	CPUQuota *float64 `json:"cpuQuota,omitempty"` // in cores
 	Weight   *float64 `json:"weight,omitempty"`   // over-quota weight of all resources; 1 by default
 	Priority *int     `json:"priority,omitempty"`
 	Scaling  string   `json:"scaling,omitempty"` // the annotation
@@ -215,6 +216,9 @@ func (f queueSpec) queue() *queuev2.Queue {
 		GPU: limit(f.GPUs, 1), CPU: limit(f.CPUs, 1000), Memory: limit(f.MemoryGB, 1000),
 	}
 	q.Spec.Resources.GPU.Quota = ptr.Deref(f.Quota, queuev2.Unlimited)
+	if f.CPUQuota != nil {
+		q.Spec.Resources.CPU.Quota = *f.CPUQuota * 1000
+	}
 	q.Spec.Priority, q.Spec.ReclaimMinRuntime = f.Priority, f.ReclaimMinRuntime
 	q.Spec.PreemptMinRuntime = f.PreemptMinRuntime
 	return q
@@ -520,7 +524,7 @@ func createObject(w *simulate.World, document []byte) error {
 		}
 		u.SetNamespace(orDefault(u.GetNamespace(), namespace))
 		w.PutBuffer(u)
-	case "PyTorchJob", "MPIJob", "JobSet":
+	case "PyTorchJob", "MPIJob", "JobSet", "LeaderWorkerSet":
 		u := &unstructured.Unstructured{}
 		if err := read(u); err != nil {
 			return err
