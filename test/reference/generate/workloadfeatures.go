@@ -1,0 +1,93 @@
+package generate
+
+import (
+	corev1 "k8s.io/api/core/v1"
+)
+
+// This file has the features that change what a workload consists of, what it requests, and what happens to it.
+
+// unequalRoles makes the leader larger than the workers in at least one resource, or smaller.
+func unequalRoles(_ *scene, g *gang, d dice) bool {
+	leader, worker := g.leader, g.worker()
+	switch d.between(1, 4) {
+	case 1:
+		leader.gpus = worker.gpus + 1
+	case 2:
+		leader.cpus = worker.cpus + 3
+	case 3: // Only some nodes have this much memory, and the pod with more GPUs competes for them.
+		leader.gpus, leader.memoryGi = max(worker.gpus-1, 0), 24
+	case 4:
+		leader.cpus, leader.gpus, worker.gpus = 1, 0, worker.gpus+1
+	}
+	return true
+}
+
+func laterRoles(_ *scene, g *gang, _ dice) bool {
+	g.staged = true
+	return true
+}
+
+func multiHostReplicas(_ *scene, g *gang, _ dice) bool {
+	w := g.worker()
+	w.hosts, w.replicas = 2, min(w.replicas, 2)
+	w.minimum = w.replicas
+	return true
+}
+
+func elasticGroup(_ *scene, g *gang, d dice) bool {
+	w := g.worker()
+	w.replicas = max(w.replicas, 2)
+	w.minimum = d.between(1, w.replicas-1)
+	return true
+}
+
+// severalElasticGroups adds a worker group before or after the first one, often without GPUs as for Ray Data.
+func severalElasticGroups(_ *scene, g *gang, d dice) bool {
+	first, second := g.worker(), newRole("extra", 2, d.between(1, 3), oneOf(d, 0, 0, 1))
+	second.minimum = d.between(0, 1)
+	first.replicas = min(first.replicas, 2/first.hosts)
+	first.minimum = min(first.minimum, first.replicas-1)
+	g.workerGroups = oneOf(d, []*role{first, second}, []*role{second, first})
+	return true
+}
+
+// rayAutoscaler starts each worker group at its minimum. The autoscaler then asks for the other replicas, at once or
+// one by one.
+func rayAutoscaler(s *scene, g *gang, d dice) bool {
+	g.autoscaling = true
+	for _, r := range g.workerGroups {
+		d := d.about(r.name)
+		r.minimum = min(r.minimum, r.replicas-1, d.between(0, 1))
+		for replicas := oneOf(d, r.minimum+1, r.replicas); replicas <= r.replicas; replicas++ {
+			s.at(g.nextEvent(d), "scale %s %s %d", g.ref(), r.name, replicas)
+		}
+	}
+	return true
+}
+
+func sharedGPUs(_ *scene, g *gang, d dice) bool {
+	w := g.worker()
+	w.gpus, w.annotations["gpu-fraction"] = 0, oneOf(d, "0.25", "0.5", "0.5", "0.7")
+	return true
+}
+
+// hostPorts uses the same port in every workload, so that pods conflict within a gang and between gangs.
+func hostPorts(_ *scene, g *gang, d dice) bool {
+	for _, r := range someRoles(g, d) {
+		r.container.Ports = []corev1.ContainerPort{{ContainerPort: 8080, HostPort: 8080, Protocol: corev1.ProtocolTCP}}
+	}
+	return true
+}
+
+// someRoles returns all roles of a gang, or a single one.
+func someRoles(g *gang, d dice) []*role {
+	roles := g.roles()
+	return oneOf(d, roles, roles[:1], roles[len(roles)-1:])
+}
+
+func disruptionBudget(s *scene, g *gang, d dice) bool {
+	s.budgets = append(s.budgets, object{
+		"name": g.name, "selector": object{workloadLabel: g.name}, "allows": oneOf(d, 0, 0, 1),
+	})
+	return true
+}
