@@ -13,6 +13,7 @@ import (
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/informers"
 	"k8s.io/client-go/tools/cache"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
@@ -21,11 +22,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// startInformers delivers all objects to a cache, and from then on every change.
-func startInformers(c *state.Cache, objects *store.Store) {
+// startInformers delivers all objects to a cache, and from then on every change. Volumes go to the informers of the fit
+// check, unless those are nil.
+func startInformers(c *state.Cache, fitInformers informers.SharedInformerFactory, objects *store.Store) {
 	c.PodGroups() // Asking for the handler tells the cache that the API server has this kind.
 	c.Owners(state.DaemonSet).OnAdd(daemonSet, true)
 	objects.Watch(func(before, after store.Object) {
+		if fitInformers != nil {
+			updateVolumes(fitInformers, before, after)
+		}
 		switch h := handlerFor(c, cmp.Or(after, before)); {
 		case h == nil:
 		case before == nil:
@@ -38,6 +43,25 @@ func startInformers(c *state.Cache, objects *store.Store) {
 	})
 }
 
+// updateVolumes passes a change of a volume or its claim on to the informers that kube-scheduler's plugins read.
+func updateVolumes(factory informers.SharedInformerFactory, before, after store.Object) {
+	var objects cache.Store
+	switch cmp.Or(after, before).(type) {
+	case *corev1.PersistentVolume:
+		objects = factory.Core().V1().PersistentVolumes().Informer().GetStore()
+	case *corev1.PersistentVolumeClaim:
+		objects = factory.Core().V1().PersistentVolumeClaims().Informer().GetStore()
+	default:
+		return
+	}
+	// These calls fail only for objects without metadata.
+	if after == nil {
+		_ = objects.Delete(before)
+	} else {
+		_ = objects.Update(after)
+	}
+}
+
 // handlerFor returns the event handler for the kind of an object. It returns nil for the kinds that only the fit check
 // reads.
 func handlerFor(c *state.Cache, o store.Object) cache.ResourceEventHandler {
@@ -46,6 +70,8 @@ func handlerFor(c *state.Cache, o store.Object) cache.ResourceEventHandler {
 		return c.Pods()
 	case *corev1.Node:
 		return c.Nodes()
+	case *corev1.PersistentVolumeClaim:
+		return c.PersistentVolumeClaims()
 	case *corev1.PodTemplate:
 		return c.PodTemplates()
 	case *queuev2.Queue:

@@ -6,6 +6,7 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/informers"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
@@ -22,6 +23,8 @@ import (
 type manager struct {
 	cloud *Cloud
 	fit   *fit.Checker
+	// fitInformers are the informers that fit reads. They are nil in a World from a snapshot, whose volumes are fixed.
+	fitInformers informers.SharedInformerFactory
 
 	// These fields are lost when the manager restarts.
 	config    *v1alpha1.Config
@@ -35,7 +38,7 @@ type manager struct {
 func (m *manager) start(config *v1alpha1.Config, saved state.SavedState, objects *store.Store) {
 	m.config, m.cache, m.scheduler = config, state.New(config), scheduler.New(m.fit)
 	m.cache.Restore(saved)
-	startInformers(m.cache, objects)
+	startInformers(m.cache, m.fitInformers, objects)
 	m.pollCloud()
 }
 

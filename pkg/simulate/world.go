@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/informers"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
@@ -31,7 +32,8 @@ type World struct {
 
 // New returns a World without objects. groups must have every node group of the configuration.
 func New(config *v1alpha1.Config, groups map[string]*Group, start time.Time) (*World, error) {
-	checker, err := fit.NewStatic(nil)
+	factory := informers.NewSharedInformerFactory(nil, 0) // It is never started, because the World fills its stores.
+	checker, err := fit.New(factory)
 	if err != nil {
 		return nil, fmt.Errorf("create model: %w", err)
 	}
@@ -39,6 +41,7 @@ func New(config *v1alpha1.Config, groups map[string]*Group, start time.Time) (*W
 	if err != nil {
 		return nil, err
 	}
+	w.manager.fitInformers = factory
 	w.startManager(state.SavedState{})
 	return w, nil
 }

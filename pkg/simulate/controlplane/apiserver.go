@@ -83,6 +83,9 @@ func (a *APIServer) putPod(p *corev1.Pod) {
 		}
 	}
 	a.Objects.Put(p, a.Now)
+	for _, c := range a.controllers {
+		c.podWritten(p)
+	}
 }
 
 // TerminatePod deletes a pod as of a time, with a grace period. A pod that runs stays until its kubelet has stopped it.

@@ -63,6 +63,7 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 		c.apps,
 		c.operators,
 		c.kubeRay,
+		&claimController{api: api},
 	}
 	return c
 }

@@ -15,6 +15,8 @@ import (
 type controller interface {
 	// written is called after an object other than a pod was created or updated.
 	written(o store.Object)
+	// podWritten is called after a pod was created or updated.
+	podWritten(p *corev1.Pod)
 	// deleted is called after an object has left the API server.
 	deleted(o store.Object)
 	// podLost is called once for a pod that is deleted before it has finished, when the deletion begins.
@@ -31,9 +33,10 @@ type controller interface {
 // passive ignores everything. A controller embeds it, and overrides the methods that it needs.
 type passive struct{}
 
-func (passive) written(store.Object) {}
-func (passive) deleted(store.Object) {}
-func (passive) podLost(*corev1.Pod)  {}
-func (passive) resync()              {}
-func (passive) nextDue() time.Time   { return time.Time{} }
-func (passive) runDue()              {}
+func (passive) written(store.Object)   {}
+func (passive) podWritten(*corev1.Pod) {}
+func (passive) deleted(store.Object)   {}
+func (passive) podLost(*corev1.Pod)    {}
+func (passive) resync()                {}
+func (passive) nextDue() time.Time     { return time.Time{} }
+func (passive) runDue()                {}

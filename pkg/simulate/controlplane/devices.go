@@ -62,6 +62,10 @@ func (d *draDriver) deleted(o store.Object) {
 			delete(d.slices, o.Name)
 			d.api.Delete(s)
 		}
+	case *resourcev1.ResourceClaim:
+		for _, user := range o.Status.ReservedFor {
+			delete(d.claims, user.UID)
+		}
 	case *corev1.Pod:
 		if claim := d.claims[o.UID]; claim != nil {
 			delete(d.claims, o.UID)
@@ -117,17 +121,19 @@ func (c *Cluster) AllocateDevices(a plan.Assignment, p *corev1.Pod) error {
 					a.Pod, device.Device, device.Pool, user)
 			}
 		}
-		claim := &resourcev1.ResourceClaim{
-			ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: a.Pod + "-gpus"},
-			Status: resourcev1.ResourceClaimStatus{
-				Allocation:  &allocation.Allocation,
-				ReservedFor: []resourcev1.ResourceClaimConsumerReference{{Resource: "pods", Name: a.Pod, UID: p.UID}},
-			},
+		claim := store.Get[*resourcev1.ResourceClaim](c.Objects, a.Namespace, allocation.Claim).DeepCopy()
+		if claim == nil { // The pod requests its GPUs as an extended resource.
+			claim = &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: a.Namespace, Name: a.Pod + "-gpus"}}
+		}
+		claim.Status = resourcev1.ResourceClaimStatus{
+			Allocation:  &allocation.Allocation,
+			ReservedFor: []resourcev1.ResourceClaimConsumerReference{{Resource: "pods", Name: a.Pod, UID: p.UID}},
 		}
 		d.claims[p.UID] = claim
 		c.Put(claim)
 	}
-	if gpus := p.Spec.Containers[0].Resources.Requests[v1alpha1.GPUResource]; got != gpus.Value() {
+	gpus := p.Spec.Containers[0].Resources.Requests[v1alpha1.GPUResource]
+	if len(p.Spec.ResourceClaims) == 0 && got != gpus.Value() {
 		return fmt.Errorf("pod %s gets %d devices of %s, and requests %d GPUs", a.Pod, got, a.Node, gpus.Value())
 	}
 	return nil
