@@ -35,6 +35,7 @@ type scenario struct {
 	failedChecks error // the errors of planChecks
 
 	bootTimes map[string]time.Duration // how long instances need during the event pass, by node group
+	ungated   []string                 // prefixes of the names of the pods whose scheduling gates are removed
 
 	foreignPods int            // number of pods of another scheduler
 	rejected    map[string]int // number of pods that the kubelet has rejected, by node
@@ -103,6 +104,12 @@ var events = map[string]struct {
 	"resume":  {1, "raycluster/NAME", suspend(false)},
 	"limit":   {3, "QUEUE gpus|cpus N: set a limit", limit},
 
+	"resize": {2, "pod/NAME cpu|memory=QUANTITY...: resize its first container in place, if it runs and its node has room",
+		resize},
+	"ungate":         {1, "PREFIX...: from now on, remove the scheduling gates of the pods whose names begin so", ungate},
+	"volume":         {2, "CLAIM ZONE [LABEL]: create a PersistentVolumeClaim that is bound to a volume in that zone", volume},
+	"claim-template": {2, "NAME GPUS: create a ResourceClaimTemplate for GPUs of the DRA driver", claimTemplate},
+
 	"launch": {2, "GROUP N: add N instances that capmgr did not launch", launch},
 	"boot": {2, "GROUP N [memory=QUANTITY] [taint=TAINT] [label=KEY=VALUE]: " +
 		"register nodes for the oldest N instances, Ready but without GPUs", boot},
@@ -154,6 +161,7 @@ func (s *scenario) runEvent(line string) (string, error) {
 		return "", fmt.Errorf("usage: %s %s", words[0], e.usage)
 	}
 	output, err := e.do(s, words[1:])
+	s.removeGates()
 	return output, errors.Join(err, s.failedChecks)
 }
 
@@ -201,6 +209,7 @@ func run(s *scenario, _ []string) (string, error) {
 	var b strings.Builder
 	const rounds = 8
 	for range rounds {
+		s.removeGates()
 		p := s.nextPlan()
 		if len(p.Steps) == 0 {
 			b.WriteString(s.formatOutcome(p))

@@ -28,6 +28,7 @@ func pass(s *scenario, args []string) (string, error) {
 		World:    s.world.World,
 		BootTime: func(g *simulate.Group, _ *simulate.Instance) time.Duration { return s.bootTimes[g.Name] },
 		Cycle: func() (*plan.Plan, error) {
+			s.removeGates()
 			last = s.nextPlan()
 			output.WriteString(formatSteps(last))
 			err := errors.Join(s.failedChecks, s.world.Apply(last))
