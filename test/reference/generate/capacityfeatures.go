@@ -9,6 +9,8 @@ import (
 
 // This file has the features of queues, node groups and nodes, and the faults of the cluster.
 
+const parentQueue = "department"
+
 func queueLimit(_ *scene, q object, d dice) bool {
 	if d.chance(0.5) {
 		q["gpus"] = oneOf(d, 1, 2, 3, 4, 6)
@@ -25,13 +27,13 @@ func cpuQuota(_ *scene, q object, d dice) bool {
 
 // queueHierarchy puts the first queue and some of the others below a parent.
 func queueHierarchy(s *scene, d dice) bool {
-	parent := object{"name": "department", "quota": oneOf(d, 0, 2, 4, 6)}
+	parent := object{"name": parentQueue, "quota": oneOf(d, 0, 2, 4, 6)}
 	if d.chance(0.5) {
 		queueLimit(s, parent, d)
 	}
 	for k, q := range s.queues {
 		if k == 0 || d.about(nameOf(q)).chance(0.6) {
-			q["parent"] = parent["name"]
+			q["parent"] = parentQueue
 		}
 	}
 	s.queues = append(s.queues, parent)
@@ -83,7 +85,8 @@ func spot(s *scene, g *sceneGroup, d dice) bool {
 
 // drawQueue returns the name of a leaf queue.
 func drawQueue(s *scene, d dice) string {
-	if q, ok := find(s.queues, func(q object) bool { return d.about(nameOf(q)).chance(0.5) }); ok {
+	chosen := func(q object) bool { return nameOf(q) != parentQueue && d.about(nameOf(q)).chance(0.5) }
+	if q, ok := find(s.queues, chosen); ok {
 		return nameOf(q)
 	}
 	return nameOf(s.queues[0])

@@ -25,22 +25,22 @@ var arrivals = []time.Duration{0, 0, 0, 2 * time.Minute, 10 * time.Minute, 10 * 
 // Draw returns the cluster for a seed. The same seed always gives the same cluster.
 func Draw(seed uint64) *Cluster {
 	c, d := &Cluster{seed: seed}, newDice(seed, "base")
-	for range oneOf(d, 0, 1, 1, 2, 2, 3) {
+	for range oneOf(d, 0, 0, 1, 1, 1, 2, 2, 3) {
 		c.addGroup(d)
 	}
-	for range d.between(1, 4) - min(len(c.groups), 1) {
+	for range max(oneOf(d, 2, 2, 3, 4)-len(c.groups), 0) {
 		c.addNode(d)
 	}
 	for range oneOf(d, 1, 2, 2, 3) {
 		c.addQueue(d)
 	}
-	for range d.between(2, 5) {
+	for range oneOf(d, 3, 4, 4, 5, 5) {
 		c.addWorkload(d, allKinds)
 	}
 
 	// Most clusters have few features, so that a failure is easy to understand. Some have many, so that rare
 	// combinations occur.
-	probability := oneOf(d, 0.05, 0.07, 0.1, 0.3)
+	probability := oneOf(d, 0.05, 0.06, 0.08, 0.12, 0.28)
 	for index, f := range features {
 		if d := newDice(seed, string(f.name)); d.chance(probability) {
 			for _, target := range c.drawTargets(d, f) {
@@ -88,7 +88,7 @@ func (c *Cluster) addNode(d dice) {
 		name:     fmt.Sprintf("node-%d", len(c.nodes)+1),
 		cpus:     oneOf(d, 4, 8, 8, 16),
 		memoryGi: oneOf(d, 16, 64),
-		gpus:     oneOf(d, 0, 1, 2, 2, 4, 4),
+		gpus:     oneOf(d, 0, 1, 2, 2, 3, 4, 4),
 	})
 }
 
@@ -106,28 +106,31 @@ func (c *Cluster) addGroup(d dice) {
 func (c *Cluster) addQueue(d dice) {
 	c.queues = append(c.queues, queue{
 		name:     fmt.Sprintf("team-%c", 'a'+len(c.queues)),
-		gpuQuota: oneOf(d, unlimited, 0, 1, 2, 2, 4, 4),
+		gpuQuota: oneOf(d, unlimited, unlimited, 0, 1, 2, 3, 4, 4, 6),
 	})
 }
 
 func (c *Cluster) addWorkload(d dice, kinds []kind) {
 	w := workload{
-		name:  fmt.Sprintf("work-%c", 'a'+len(c.workloads)),
-		kind:  oneOf(d, kinds...),
-		queue: oneOf(d, c.queues...).name,
-		priority: oneOf(d, "", "", "", "", v1alpha1.PriorityClassBuildPreemptible,
-			v1alpha1.PriorityClassBuildPreemptible, v1alpha1.PriorityClassBuild, v1alpha1.PriorityClassInference),
+		name:    fmt.Sprintf("work-%c", 'a'+len(c.workloads)),
+		kind:    oneOf(d, kinds...),
+		queue:   oneOf(d, c.queues...).name,
 		arrival: oneOf(d, arrivals...),
 		gangs:   1,
-		workers: oneOf(d, 1, 2, 2, 3),
-		cpus:    oneOf(d, 1, 1, 1, 2, 3),
+		workers: oneOf(d, 1, 1, 2, 2, 3),
+		cpus:    oneOf(d, 1, 1, 1, 1, 2, 3),
 		gpus:    oneOf(d, 0, 1, 1, 1, 1, 1, 1, 2),
+	}
+	// Work that comes later is more often urgent, because it then finds something to evict.
+	if d.chance(0.1) || w.arrival > 0 && d.chance(0.5) {
+		w.priority = oneOf(d, v1alpha1.PriorityClassBuildPreemptible, v1alpha1.PriorityClassBuildPreemptible,
+			v1alpha1.PriorityClassBuild, v1alpha1.PriorityClassInference)
 	}
 	switch w.kind {
 	case pod:
 		w.workers, w.gpus = 1, oneOf(d, 0, 1, 1, 2, 4)
 	case job:
-		w.workers = d.between(2, 4)
+		w.workers = oneOf(d, 2, 2, 3, 4)
 	case leaderWorkerSet:
 		if w.workers == 1 {
 			w.gangs = d.between(1, 3)

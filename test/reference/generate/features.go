@@ -18,6 +18,7 @@ var features = []feature{
 
 	// What its pods request.
 	onWorkload("shared-gpus", sharedGPUs, allKinds...),
+	onWorkload("device-claims", deviceClaims, allKinds...),
 	onWorkload("host-ports", hostPorts, allKinds...),
 
 	// Where its pods may run.
@@ -30,9 +31,13 @@ var features = []feature{
 	onWorkload("pod-anti-affinity", podAntiAffinity, gangKinds...),
 	onWorkload("topology-spread", topologySpread, gangKinds...),
 	onWorkload("node-selector", nodeSelector, allKinds...),
+	onWorkload("volumes", volumes, allKinds...),
 
 	// What happens to it.
 	onWorkload("disruption-budget", disruptionBudget, allKinds...),
+	onWorkload("scheduling-gates", schedulingGates, allKinds...),
+	onWorkload("resize-in-place", resizeInPlace, pod, rayCluster),
+	onWorkload("early-end", earlyEnd, gangKinds...), // An evicted Pod would be gone before its end.
 
 	// Queues.
 	onQueue("queue-limit", queueLimit),
@@ -47,6 +52,7 @@ var features = []feature{
 	onGroup("warm-minimum", warmMinimum),
 	onGroup("buffer", buffer),
 	onGroup("scaling-limit", scalingLimit),
+	onWorkload("ebs-volumes", ebsVolumes, allKinds...), // It needs to know the zones of all node groups.
 
 	// Faults and delays.
 	onGroup("cloud-refusal", cloudRefusal),

@@ -1,6 +1,8 @@
 package generate
 
 import (
+	"fmt"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -129,4 +131,36 @@ func nodeSelector(_ *scene, g *gang, d dice) bool {
 		}...)
 	}
 	return true
+}
+
+func volumes(s *scene, g *gang, d dice) bool {
+	mountVolumes(s, g, d, "data", corev1.LabelTopologyZone)
+	return true
+}
+
+// ebsVolumes uses the label that the EBS driver puts on nodes and into the affinity of its volumes.
+func ebsVolumes(s *scene, g *gang, d dice) bool {
+	const label = "topology.ebs.csi.aws.com/zone"
+	mountVolumes(s, g, d, "ebs", label)
+	for _, n := range s.nodes {
+		labels := child(n, "labels")
+		labels[label] = labels[corev1.LabelTopologyZone]
+	}
+	for _, group := range s.groups {
+		if !group.spansZones() {
+			child(group.cloud, "labels")[label] = group.zone
+		}
+	}
+	return true
+}
+
+// mountVolumes gives each of some roles a volume that exists in one zone.
+func mountVolumes(s *scene, g *gang, d dice, volume, zoneLabel string) {
+	for _, r := range someRoles(g, d) {
+		claim := fmt.Sprintf("%s-%s-%s", g.name, r.name, volume)
+		s.setup = append(s.setup, fmt.Sprintf("volume %s %s %s", claim, drawPlace(d.about(r.name)).zone, zoneLabel))
+		r.spec.Volumes = append(r.spec.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim},
+		}})
+	}
 }

@@ -1,10 +1,16 @@
 package generate
 
 import (
+	"fmt"
+	"slices"
+	"time"
+
 	corev1 "k8s.io/api/core/v1"
 )
 
 // This file has the features that change what a workload consists of, what it requests, and what happens to it.
+
+const gpuFractionAnnotation = "gpu-fraction"
 
 // unequalRoles makes the leader larger than the workers in at least one resource, or smaller.
 func unequalRoles(_ *scene, g *gang, d dice) bool {
@@ -67,7 +73,25 @@ func rayAutoscaler(s *scene, g *gang, d dice) bool {
 
 func sharedGPUs(_ *scene, g *gang, d dice) bool {
 	w := g.worker()
-	w.gpus, w.annotations["gpu-fraction"] = 0, oneOf(d, "0.25", "0.5", "0.5", "0.7")
+	w.gpus, w.annotations[gpuFractionAnnotation] = 0, oneOf(d, "0.25", "0.5", "0.5", "0.7")
+	return true
+}
+
+// deviceClaims lets one role ask for its GPUs with a ResourceClaim. It also installs the DRA driver in a node group, if
+// one has GPUs, because no other node can serve the claim.
+func deviceClaims(s *scene, g *gang, d dice) bool {
+	wholeGPUs := func(r *role) bool { return r != nil && r.annotations[gpuFractionAnnotation] == "" }
+	r, ok := find([]*role{g.worker(), g.leader}, wholeGPUs)
+	if !ok {
+		return false
+	}
+	s.setup = append(s.setup, fmt.Sprintf("claim-template %s %d", g.name, max(r.gpus, 1)))
+	r.gpus = 0
+	r.spec.ResourceClaims = []corev1.PodResourceClaim{{Name: "gpus", ResourceClaimTemplateName: &g.name}}
+	r.container.Resources.Claims = []corev1.ResourceClaim{{Name: "gpus"}}
+	if k := slices.IndexFunc(s.groups, (*sceneGroup).hasGPUs); k >= 0 {
+		dra(s, s.groups[k], d)
+	}
 	return true
 }
 
@@ -89,5 +113,30 @@ func disruptionBudget(s *scene, g *gang, d dice) bool {
 	s.budgets = append(s.budgets, object{
 		"name": g.name, "selector": object{workloadLabel: g.name}, "allows": oneOf(d, 0, 0, 1),
 	})
+	return true
+}
+
+func schedulingGates(s *scene, g *gang, d dice) bool {
+	for _, r := range someRoles(g, d) {
+		r.spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/admission"}}
+	}
+	s.at(g.nextEvent(d), "ungate %s", g.name)
+	return true
+}
+
+// resizeInPlace gives more CPUs to a Pod or to a Ray head, whose names are known in advance.
+func resizeInPlace(s *scene, g *gang, d dice) bool {
+	name := g.name
+	if g.kind == rayCluster {
+		name += "-head"
+	}
+	at := g.nextEvent(d) + oneOf(d, 0, time.Hour, 5*time.Hour) // By then, other work may have filled the queue.
+	s.at(at, "resize pod/%s cpu=%d", name, g.roles()[0].cpus+d.between(1, 3))
+	return true
+}
+
+// earlyEnd ends a workload while others still arrive. If it has not started by then, its user has given up.
+func earlyEnd(s *scene, g *gang, d dice) bool {
+	s.at(g.nextEvent(d), "complete %s", g.ref())
 	return true
 }
