@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -124,7 +126,7 @@ func (f *Forecast) Estimates() map[snapshot.GangID]snapshot.StartEstimate {
 func (f *Forecast) applied(p *plan.Plan) {
 	for _, step := range p.Steps {
 		if b, is := step.(plan.Bind); is {
-			f.start(b.Gang.GangID())
+			f.bound(b.Gang)
 		}
 	}
 	for _, s := range p.Statuses {
@@ -158,12 +160,14 @@ func hasCapacity(s *plan.Status) bool {
 	return s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption
 }
 
-func (f *Forecast) start(id snapshot.GangID) {
+// bound records the start of a gang. If its operator creates pods in stages, the gang starts with the last stage.
+func (f *Forecast) bound(gang snapshot.ObjectRef) {
+	id := gang.GangID()
 	s := f.Starts[id]
 	if s == nil { // in the first plan
 		s = f.wait(id)
 	}
-	if s.started {
+	if s.started || f.World.IsStarting(types.UID(gang.UID)) {
 		return
 	}
 	s.started = true

@@ -30,10 +30,11 @@ type APIServer struct {
 	// WebhookStopped keeps capmgr's webhook from preparing new pods. The pods of RayClusters then get the scheduler
 	// name default-scheduler.
 	WebhookStopped bool
-	// PodInterval is the pause between two pods of one workload. If it is zero, controllers create their pods at once.
+	// PodInterval is the pause between two pods of one owner. If it is zero, controllers create their pods at once.
 	PodInterval time.Duration
 
 	controllers []controller
+	pacer       *pacer
 	limit       podLimit
 }
 

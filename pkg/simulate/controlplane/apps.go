@@ -50,7 +50,9 @@ func (c *Cluster) PutWorkload(kind string, meta metav1.ObjectMeta, replicas int,
 
 func (c *appsController) resync() {
 	for _, spec := range c.specs {
-		c.createMissingPods(spec)
+		if c.api.pacer.waiting(spec.owner) == 0 {
+			c.createMissingPods(spec)
+		}
 	}
 }
 

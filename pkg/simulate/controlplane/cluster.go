@@ -43,13 +43,14 @@ type Capmgr interface {
 // New returns a cluster without objects.
 func New(now time.Time, capmgr Capmgr) *Cluster {
 	api := &APIServer{Now: now, Objects: store.New(), limit: defaultPodLimit()}
+	api.pacer = &pacer{api: api, backlogs: map[types.UID]*backlog{}}
 	c := &Cluster{
 		APIServer: api,
 		capmgr:    capmgr,
 		kubelets:  &kubelets{api: api, hanging: map[types.UID]bool{}},
 		devices:   newDRADriver(api),
 		apps:      &appsController{api: api},
-		operators: &genericOperator{api: api, kinds: capmgr.Kinds},
+		operators: newGenericOperator(api, capmgr.Kinds),
 	}
 	c.kubeRay = &kubeRayOperator{api: api, stopped: &c.KubeRayStopped}
 	// The controllers run in this order: first those that remove pods, then those that replace them.
@@ -59,9 +60,11 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 		c.kubelets,
 		c.devices,
 		&holderCollector{api: api, unused: capmgr.UnusedGPUHolders},
+		api.pacer,
 		&jobController{api: api},
 		c.apps,
 		c.operators,
+		&podCopier{api: api, operator: c.operators},
 		c.kubeRay,
 		&claimController{api: api},
 	}

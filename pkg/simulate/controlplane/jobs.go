@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// jobController creates all pods of a Job at once, and replaces each lost pod without waiting until it is gone.
+// jobController creates the pods of a Job, and replaces each lost pod without waiting until it is gone.
 type jobController struct {
 	passive
 
@@ -22,7 +22,7 @@ func (c *jobController) written(o store.Object) {
 		return
 	}
 	wanted := int(min(ptr.Deref(j.Spec.Parallelism, 1), ray.MaxPods))
-	for range wanted - store.CountOwned[*corev1.Pod](c.api.Objects, j.UID) {
+	for range wanted - store.CountOwned[*corev1.Pod](c.api.Objects, j.UID) - c.api.pacer.waiting(j) {
 		if !c.createPod(j) {
 			return
 		}
@@ -53,9 +53,9 @@ func (c *Cluster) CompleteJob(namespace, name string) error {
 }
 
 // CompletePod lets a pod succeed, and returns its new version.
-func (c *Cluster) CompletePod(p *corev1.Pod) *corev1.Pod {
+func (a *APIServer) CompletePod(p *corev1.Pod) *corev1.Pod {
 	p = p.DeepCopy()
 	p.Status.Phase = corev1.PodSucceeded
-	c.Put(p)
+	a.Put(p)
 	return p
 }

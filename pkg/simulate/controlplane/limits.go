@@ -54,8 +54,12 @@ func (a *APIServer) Overload() error { return a.limit.exceeded }
 // ClearOverload lets the controllers try again to create pods.
 func (a *APIServer) ClearOverload() { a.limit.exceeded = nil }
 
-// createPod creates a pod for a controller. It returns false if the simulation has become too large.
-func (a *APIServer) createPod(p *corev1.Pod) bool {
+// createPod creates a pod for a controller, now or after the pods that wait for PodInterval. It returns false if the
+// simulation has become too large.
+func (a *APIServer) createPod(p *corev1.Pod) bool { return a.pacer.delay(p) || a.admitPod(p) }
+
+// admitPod stores a new pod, unless the simulation has become too large.
+func (a *APIServer) admitPod(p *corev1.Pod) bool {
 	state.TrimPodSpec(&p.Spec)
 	l := &a.limit
 	switch created := store.Count[*corev1.Pod](a.Objects) - l.restored; {

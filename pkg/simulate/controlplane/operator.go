@@ -2,30 +2,47 @@ package controlplane
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// genericOperator stands for the operators of all kinds without a Go type, such as PyTorchJob and JobSet. It creates all
-// pods of a workload at once, including those that a real operator would start later, and replaces lost pods until the
-// workload has ended.
+// AwaitedRuntime is how long a pod runs if other pods wait for its success, as they do for the download of a data set.
+const AwaitedRuntime = time.Minute
+
+// genericOperator stands for the operators of all kinds without a Go type, such as PyTorchJob and JobSet. It creates the
+// pods of a workload stage by stage, and replaces lost pods until the workload has ended. The differences between the
+// operators are in startup.go.
 type genericOperator struct {
 	passive
 
 	api   *APIServer
 	kinds func() kinds.Table
+
+	gangs map[types.UID][]*gang          // by the UID of their workload
+	slots map[types.NamespacedName]*slot // by the name of their pod
+
+	// later has the work that ends pods. It is not done in reaction to a write, because the same step of a plan may be
+	// about to bind or evict these pods.
+	later timeline.Events
 }
 
-// create stores a workload as capmgr's informers would trim it, and creates its pods. A PodGroup of KAI Scheduler counts
-// as a workload without pods.
+func newGenericOperator(api *APIServer, table func() kinds.Table) *genericOperator {
+	return &genericOperator{api: api, kinds: table, gangs: map[types.UID][]*gang{}, slots: map[types.NamespacedName]*slot{}}
+}
+
+// create stores a workload as capmgr's informers would trim it, and creates its first pods. A PodGroup of KAI Scheduler
+// counts as a workload without pods.
 func (c *genericOperator) create(u *unstructured.Unstructured) error {
 	what := strings.ToLower(u.GetKind()) + "/" + u.GetName()
 	layout, sets, err := c.kinds().PodSets(u)
@@ -37,10 +54,19 @@ func (c *genericOperator) create(u *unstructured.Unstructured) error {
 	case layout.Gangs*countPods(sets) > ray.MaxPods:
 		return fmt.Errorf("%s: a workload may have at most %d pods; got %d", what, ray.MaxPods, layout.Gangs*countPods(sets))
 	}
-	u = c.kinds().Trim(u)
-	c.api.Put(u)
-	for gang := range layout.Gangs {
-		c.createGang(u, layout, sets, gang)
+	stored := c.kinds().Trim(u)
+	c.api.Put(stored)
+	for index := range layout.Gangs {
+		g := newGang(stored, layout, sets, index)
+		applyOperatorRules(g, u)
+		c.gangs[stored.GetUID()] = append(c.gangs[stored.GetUID()], g)
+		for _, s := range g.slots() {
+			if c.slots[s.key()] != nil || c.isTaken(s) { // A workload of another kind has the same name.
+				s.name += fmt.Sprintf("-%d", c.api.Objects.NextVersion())
+			}
+			c.slots[s.key()] = s
+		}
+		c.createMissingPods(g)
 	}
 	return nil
 }
@@ -52,71 +78,141 @@ func countPods(sets []kinds.PodSet) (n int) {
 	return n
 }
 
-// createGang creates the pods of one gang. If the kind has leaders, the leader pod owns the other pods of its gang.
-func (c *genericOperator) createGang(u *unstructured.Unstructured, layout *kinds.Layout, sets []kinds.PodSet, gang int) {
-	owner := *metav1.NewControllerRef(u, u.GroupVersionKind())
-	for role, set := range sets {
-		for k := range set.Pods {
-			p := set.Pod(k)
-			p.Name = fmt.Sprintf("%s-%s-%d", u.GetName(), set.Name, k)
-			if layout.HasLeaders {
-				p = set.Pod(k + role)
-				p.Name = fmt.Sprintf("%s-%d-%d", u.GetName(), gang, k+role)
+// reconcile continues with a gang after something has changed, unless its workload has ended.
+func (c *genericOperator) reconcile(g *gang) {
+	u := store.ByUID[*unstructured.Unstructured](c.api.Objects, g.workload.GetUID())
+	if !g.creating && !g.restarting && u != nil && c.kinds().End(u) == nil {
+		c.createMissingPods(g)
+	}
+}
+
+// createMissingPods creates the pods of a gang that have nothing to wait for.
+func (c *genericOperator) createMissingPods(g *gang) {
+	g.creating = true
+	defer func() { g.creating = false }()
+	for _, st := range g.stages {
+		if !st.begin() {
+			continue
+		}
+		for _, s := range st.slots {
+			if s.requested || c.isTaken(s) {
+				continue
 			}
-			p.Namespace, p.OwnerReferences = u.GetNamespace(), []metav1.OwnerReference{owner}
-			if c.api.Objects.Find(p) != nil { // A workload of another kind has the same name.
-				p.Name += fmt.Sprintf("-%d", c.api.Objects.Version())
-			}
-			if !c.api.createPod(p) {
-				return
-			}
-			if layout.HasLeaders && role == 0 {
-				owner = leaderReference(p)
+			if p := s.newPod(c.api.Objects); p != nil {
+				s.requested = true
+				if !c.api.createPod(p) {
+					s.requested = false
+					return
+				}
 			}
 		}
 	}
 }
 
-// podLost replaces a pod with a copy. A new leader also gets new workers, because the old ones go with their owner.
+func (c *genericOperator) isTaken(s *slot) bool {
+	return store.Get[*corev1.Pod](c.api.Objects, s.gang.workload.GetNamespace(), s.name) != nil
+}
+
+func (c *genericOperator) podWritten(p *corev1.Pod) {
+	s := c.slots[nameOf(p)]
+	if s == nil || !s.requested || p.DeletionTimestamp != nil {
+		return
+	}
+	wasBound := s.isBound()
+	s.pod = p
+	if s.stage.awaited && s.isBound() && !wasBound {
+		c.after(AwaitedRuntime, func() {
+			if s.pod != nil && s.pod.UID == p.UID && c.slots[s.key()] == s && !Terminated(s.pod) {
+				c.api.CompletePod(s.pod)
+			}
+		})
+	}
+	if e := s.exclusive; e != nil && len(e.strays(c.api.Objects)) > 0 {
+		c.after(0, func() {
+			for _, stray := range e.strays(c.api.Objects) {
+				c.api.deletePod(stray, c.api.Now)
+			}
+		})
+	}
+	c.reconcile(s.gang)
+}
+
 func (c *genericOperator) podLost(lost *corev1.Pod) {
-	if u := controllerOf[*unstructured.Unstructured](c.api, lost); u == nil || c.kinds().End(u) != nil {
+	s := c.slots[nameOf(lost)]
+	if s == nil || s.pod == nil || s.pod.UID != lost.UID {
 		return
 	}
-	p := c.copyPod(lost)
-	c.api.Put(p)
-	for _, old := range c.api.ownedPods(lost) {
-		worker := c.copyPod(old)
-		worker.OwnerReferences = []metav1.OwnerReference{leaderReference(p)}
-		c.api.Put(worker)
+	s.requested, s.pod = false, nil
+	if !s.stage.keepsNames {
+		delete(c.slots, s.key())
+		s.name = c.api.generateName(s.name)
+		c.slots[s.key()] = s
 	}
+	if g := s.gang; s.stage.vital && !g.restarting {
+		g.restarting = true
+		c.after(0, func() { c.restart(g) })
+	}
+	c.reconcile(s.gang)
 }
 
-// copyPod returns a pending pod like p, with a new name.
-func (c *genericOperator) copyPod(p *corev1.Pod) *corev1.Pod {
-	m := p.ObjectMeta.DeepCopy()
-	delete(m.Annotations, v1alpha1.GPUGroupsAnnotation)
-	out := &corev1.Pod{Spec: *p.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
-		Namespace:       m.Namespace,
-		Name:            c.api.generateName(m.Name),
-		Labels:          m.Labels,
-		Annotations:     m.Annotations,
-		OwnerReferences: m.OwnerReferences,
-	}}
-	out.Spec.NodeName = ""
-	return out
+// restart deletes the remaining pods of a gang, and begins again with its first stage.
+func (c *genericOperator) restart(g *gang) {
+	for _, s := range g.slots() {
+		if s.pod != nil {
+			c.api.deletePod(s.pod, c.api.Now)
+		} else if s.requested {
+			c.api.pacer.cancel(s.key())
+		}
+		s.requested, s.pod, s.stage.begun = false, nil, false
+	}
+	g.restarting = false
+	c.reconcile(g)
 }
 
-// deleted removes the pods of a workload without a grace period, because a successor needs their names.
 func (c *genericOperator) deleted(o store.Object) {
-	if _, is := o.(*unstructured.Unstructured); !is {
-		return
+	switch o := o.(type) {
+	case *corev1.Pod:
+		if s := c.slots[nameOf(o)]; s != nil {
+			c.reconcile(s.gang) // The replacement may have waited for the name.
+		}
+	case *unstructured.Unstructured:
+		c.deleteWorkload(o)
 	}
-	for _, p := range c.api.ownedPods(o) {
+}
+
+// deleteWorkload removes the pods of a workload without a grace period, because a successor needs their names.
+func (c *genericOperator) deleteWorkload(u *unstructured.Unstructured) {
+	for _, g := range c.gangs[u.GetUID()] {
+		for _, s := range g.slots() {
+			delete(c.slots, s.key())
+			s.pod = nil
+		}
+	}
+	delete(c.gangs, u.GetUID())
+	for _, p := range c.api.ownedPods(u) {
 		for _, worker := range c.api.ownedPods(p) {
 			c.api.Delete(worker)
 		}
 		c.api.Delete(p)
 	}
+}
+
+func (c *genericOperator) after(delay time.Duration, do func()) {
+	c.later.Add(c.api.Now.Add(delay), func() error { do(); return nil })
+}
+
+func (c *genericOperator) nextDue() time.Time { return c.later.Next() }
+
+func (c *genericOperator) resync() { _ = c.later.Run(c.api.Now) } // None of the work can fail.
+
+// IsStarting reports whether a gang, given by the UID of its workload or leader pod, has a later stage of which no pod
+// has a node yet. It only knows the workloads that were created during the simulation.
+func (c *Cluster) IsStarting(uid types.UID) bool {
+	if leader := store.ByUID[*corev1.Pod](c.Objects, uid); leader != nil {
+		s := c.operators.slots[nameOf(leader)]
+		return s != nil && s.gang.isStarting()
+	}
+	return slices.ContainsFunc(c.operators.gangs[uid], (*gang).isStarting)
 }
 
 func leaderReference(leader *corev1.Pod) metav1.OwnerReference {

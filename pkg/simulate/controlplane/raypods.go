@@ -25,7 +25,7 @@ const kaiScheduler = "kai-scheduler"
 // The real operator leaves a group alone until the pods that it has deleted are gone. This one remembers that only
 // during a call, like an operator that restarts often, so it may grow a group up to one grace period earlier.
 func (c *kubeRayOperator) reconcilePods(rc *rayv1.RayCluster) {
-	if *c.stopped {
+	if *c.stopped || c.api.pacer.waiting(rc) > 0 {
 		return
 	}
 	// capmgr schedules no worker of a RayCluster that is too large, so the simulation does not create them.
@@ -39,7 +39,7 @@ func (c *kubeRayOperator) reconcilePods(rc *rayv1.RayCluster) {
 			waiting[d.Group] = waiting[d.Group] || c.api.Objects.Find(d.Pod) != nil
 		}
 		c.createReplicas(rc, changes.Create)
-		again = changes.Requeue
+		again = changes.Requeue && c.api.pacer.waiting(rc) == 0
 	}
 }
 

@@ -1,0 +1,49 @@
+package simulate
+
+import (
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
+)
+
+// TestTrialCoversLaterStages tries workloads of three pods, each of which needs a new node.
+func TestTrialCoversLaterStages(t *testing.T) {
+	const (
+		labels = `{kai.scheduler/queue: q}`
+		spec   = `{schedulerName: capmgr, tolerations: [{operator: Exists}], ` +
+			`containers: [{name: main, resources: {limits: {nvidia.com/gpu: 1}}}]}`
+		pod = `{metadata: {labels: ` + labels + `}, spec: ` + spec + `}`
+	)
+	for kind, text := range map[string]string{
+		"MPIJob": `apiVersion: kubeflow.org/v2beta1
+spec:
+  launcherCreationPolicy: WaitForWorkersReady
+  mpiReplicaSpecs: {Launcher: {template: POD}, Worker: {replicas: 2, template: POD}}`,
+		"LeaderWorkerSet": `apiVersion: leaderworkerset.x-k8s.io/v1
+spec: {startupPolicy: LeaderReady, leaderWorkerTemplate: {size: 3, workerTemplate: POD}}`,
+		"SparkApplication": `apiVersion: sparkoperator.k8s.io/v1beta2
+spec: {driver: {template: POD}, executor: {instances: 2, template: POD}}`,
+		"JobSet": `apiVersion: jobset.x-k8s.io/v1alpha2
+spec:
+  replicatedJobs:
+  - {name: fetch, template: {spec: {template: POD}}}
+  - {name: train, dependsOn: [{name: fetch, status: Complete}], template: {spec: {parallelism: 3, template: POD}}}`,
+	} {
+		t.Run(kind, func(t *testing.T) {
+			u := &unstructured.Unstructured{}
+			check(t, yaml.Unmarshal([]byte("kind: "+kind+"\nmetadata: {name: w}\n"+strings.ReplaceAll(text, "POD", pod)), u))
+			w := newEmptyWorld(t, "maxNodes: 8")
+			result, err := w.ClusterSnapshot().Try(t.Context(), w.Config, []runtime.Object{u})
+			check(t, err)
+			if result.Start.IsZero() || len(result.Launches) != 1 || result.Launches[0].Count != 3 {
+				t.Errorf("got the start %v and the launches %v, want a start on three new nodes", result.Start, result.Launches)
+			}
+			if result.HourlyCost != result.HourlyCostOfNewNodes {
+				t.Errorf("the workload costs %v, but its nodes cost %v", result.HourlyCost, result.HourlyCostOfNewNodes)
+			}
+		})
+	}
+}
