@@ -48,16 +48,12 @@ func (f *finder) scalingRaises(all []waiter) []scaling.Raise {
 	return whatif.ScalingRaises(f.Snapshot, slices.DeleteFunc(gangsOf(all), inOtherQueue))
 }
 
-// gangsOf returns the gangs that a remedy is for: the maxRemedied that have waited longest.
 func gangsOf(all []waiter) (gangs []*snapshot.Gang) {
-	for _, w := range all[:min(len(all), maxRemedied)] {
+	for _, w := range all {
 		gangs = append(gangs, w.Gang)
 	}
 	return gangs
 }
-
-// maxRemedied limits the time that a page spends on one remedy, which is a decision for each node group.
-const maxRemedied = 200
 
 func settingsText(namespace, begin string, raises []scaling.Raise) message.Text {
 	if len(raises) == 0 {

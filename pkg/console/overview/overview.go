@@ -6,6 +6,7 @@ package overview
 
 import (
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -98,8 +99,10 @@ func Of(in Input) *Overview {
 		nodeGroups: nodeGroupsOf(in),
 		history:    in.History.latest(maxHistory),
 	}
-	for k := range min(len(c.problems), maxProblems) { // once for all who see them
-		c.problems[k].findRemedy()
+	for k, p := range c.problems {
+		if p.remedy != nil { // All viewers share the result.
+			c.problems[k].remedy = sync.OnceValues(p.remedy)
+		}
 	}
 	return (&Overview{all: c}).For(Administrator())
 }

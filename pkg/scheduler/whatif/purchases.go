@@ -12,40 +12,79 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
+// maxGangs limits the size of a decision. For more gangs, the number of nodes is extrapolated from the first ones.
+const maxGangs = 200
+
 // ScalingRaises returns the limits on purchases that are too low for the nodes that some gangs of one queue need. Among
 // the node groups of the queue, it chooses the one that needs the fewest changes, and then the cheapest.
-func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) (fewest []scaling.Raise) {
+func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise {
 	path := s.Path(gangs[0].Queue)
 	allowed := cmp.Or(scaling.LimitsOf(s, path), &snapshot.PurchaseLimits{})
 	limits := scaling.NewLimits(s, nil, s.Path, &scaling.Occupancy{})
-	var cheapest snapshot.Dollars
+	purchaseOf := func(g *snapshot.NodeGroup, nodes int) purchase {
+		return purchase{g, limits.Raises(path, g, nodes), g.Price * snapshot.Dollars(nodes)}
+	}
+
+	// A decision for each node group would make a page slow. No group can do better than if its GPUs were packed
+	// perfectly, so the groups are tried in that order until none is left that could win.
+	var bounds []purchase
+	lacking := lackingGPUs(s, gangs)
 	for _, g := range s.NodeGroups {
-		if !hasGPUs(g) || len(allowed.NodeGroups) > 0 && !slices.Contains(allowed.NodeGroups, g.Name) {
-			continue
+		if hasGPUs(g) && (len(allowed.NodeGroups) == 0 || slices.Contains(allowed.NodeGroups, g.Name)) {
+			bounds = append(bounds, purchaseOf(g, max(1, int(lacking/g.Template.Allocatable.MilliGPU))))
 		}
-		nodes, suffices := NodesFor(s, gangs, g)
+	}
+	slices.SortStableFunc(bounds, purchase.compare)
+	var best purchase
+	for _, bound := range bounds {
+		if best.group != nil && best.compare(bound) <= 0 {
+			break
+		}
+		nodes, suffices := NodesFor(s, gangs, bound.group)
 		if !suffices {
 			continue
 		}
-		raises, cost := limits.Raises(path, g, nodes), g.Price*snapshot.Dollars(nodes)
-		if nodes == 0 || len(raises) == 0 {
+		if nodes == 0 {
 			return nil
 		}
-		if fewest == nil || cmp.Or(cmp.Compare(len(raises), len(fewest)), cmp.Compare(cost, cheapest)) < 0 {
-			fewest, cheapest = raises, cost
+		if p := purchaseOf(bound.group, nodes); best.group == nil || p.compare(best) < 0 {
+			best = p
 		}
 	}
-	return fewest
+	return best.raises
+}
+
+// purchase is some nodes of a group, with the limits that they exceed.
+type purchase struct {
+	group  *snapshot.NodeGroup
+	raises []scaling.Raise
+	cost   snapshot.Dollars
+}
+
+func (p purchase) compare(other purchase) int {
+	return cmp.Or(cmp.Compare(len(p.raises), len(other.raises)), cmp.Compare(p.cost, other.cost))
 }
 
 func hasGPUs(g *snapshot.NodeGroup) bool {
 	return g.Template != nil && g.Template.Allocatable.MilliGPU > 0
 }
 
+// lackingGPUs returns how many more thousandths of GPUs some gangs need than are free.
+func lackingGPUs(s *snapshot.Snapshot, gangs []*snapshot.Gang) (lacking int64) {
+	for _, g := range gangs {
+		lacking += gang.New(g).Minimum.MilliGPU
+	}
+	for _, n := range s.Nodes {
+		lacking -= max(0, n.Free().MilliGPU)
+	}
+	return lacking
+}
+
 // NodesFor asks the scheduler how many nodes of a group it would buy for some gangs if no limit stood in the way.
 // suffices is false if the gangs would not all start with nodes of that group.
 func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) (nodes int, suffices bool) {
-	p := scheduler.New(bySize{}).Decide(withoutLimits(s, gangs, group))
+	decided := gangs[:min(len(gangs), maxGangs)]
+	p := scheduler.New(bySize{}).Decide(withoutLimits(s, decided, group))
 	for _, step := range p.Steps {
 		request, _ := step.(plan.CreateCapacityRequest)
 		for _, purchase := range request.Purchases {
@@ -54,10 +93,34 @@ func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.Node
 			}
 		}
 	}
-	return nodes, !slices.ContainsFunc(p.Statuses, func(s *plan.Status) bool { return s.Reason == plan.NoMatchingNodeGroup })
+	hasNoPlace := func(s *plan.Status) bool {
+		return slices.Contains([]plan.Reason{plan.NoNodeFits, plan.NoMatchingNodeGroup, plan.TopologyPlacementFailed}, s.Reason)
+	}
+	return (nodes*len(gangs) + len(decided) - 1) / len(decided), !slices.ContainsFunc(p.Statuses, hasNoPlace)
 }
 
-// withoutLimits returns a cluster with the same nodes in which only some gangs wait, in a queue that has just enough
+// nodesThatMatter returns the nodes that have a pod of some gangs, or room for one. Nothing is evicted for these gangs,
+// so the others would only make the decision slower.
+func nodesThatMatter(s *snapshot.Snapshot, gangs []*snapshot.Gang) []*snapshot.Node {
+	used, sizes := map[string]bool{}, map[snapshot.Resources]bool{}
+	for _, g := range gangs {
+		info := gang.New(g)
+		for _, p := range slices.Concat(g.Members, info.Missing) {
+			used[p.Node], sizes[p.Request] = true, true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(s.Nodes), func(n *snapshot.Node) bool {
+		free := n.Free()
+		for size := range sizes {
+			if size.FitsIn(free) {
+				return false
+			}
+		}
+		return !used[n.Name]
+	})
+}
+
+// withoutLimits returns a cluster in which only some gangs wait, in a queue that has just enough
 // room for their minimums. It can buy any number of nodes of one group, and of the groups without GPUs.
 func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) *snapshot.Snapshot {
 	unlimited := snapshot.ResourceLimit{
@@ -66,7 +129,7 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot
 	queue := &snapshot.Queue{Name: gangs[0].Queue, Quota: unlimited, Limit: unlimited}
 	out := &snapshot.Snapshot{
 		Now:                   s.Now,
-		Nodes:                 s.Nodes,
+		Nodes:                 nodesThatMatter(s, gangs),
 		Queues:                []*snapshot.Queue{queue},
 		DefaultPurchaseLimits: &snapshot.PurchaseLimits{},
 	}

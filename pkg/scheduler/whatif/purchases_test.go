@@ -1,0 +1,65 @@
+package whatif_test
+
+import (
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
+	"github.com/capmgr/capmgr/test/framework/incidents"
+)
+
+func waitingIn(s *snapshot.Snapshot) []*snapshot.Gang {
+	return slices.DeleteFunc(slices.Clone(s.Gangs), func(g *snapshot.Gang) bool { return g.Members[0].Node != "" })
+}
+
+func TestNodesForCountsEveryGang(t *testing.T) {
+	for _, gangs := range []int{1, 40, 500} {
+		s := incidents.Crowded(1, 1, 1, gangs)
+		if nodes, suffices := whatif.NodesFor(s, waitingIn(s), s.NodeGroups[0]); nodes != gangs || !suffices {
+			t.Errorf("%d gangs that each fill a node need %d nodes (suffices: %t)", gangs, nodes, suffices)
+		}
+	}
+}
+
+func TestNodesForUsesFreeNodesFirst(t *testing.T) {
+	s := incidents.Crowded(1, 1, 2, 3)
+	s.Gangs, s.Nodes[0].Pods = s.Gangs[1:], nil
+	if nodes, _ := whatif.NodesFor(s, waitingIn(s), s.NodeGroups[0]); nodes != 2 {
+		t.Errorf("three gangs beside one free node need %d more nodes, want 2", nodes)
+	}
+}
+
+// Each worker fits the small and cheap nodes, but all of them must share one host.
+func TestScalingRaisesSkipsAGroupWhoseNodesHaveNoDomainForTheGang(t *testing.T) {
+	s := incidents.Crowded(2, 1, 2, 1)
+	small, g := s.NodeGroups[0], waitingIn(s)[0]
+	small.Price, small.Template.Allocatable.MilliGPU = 1_000_000, 1000
+	for _, group := range s.NodeGroups {
+		group.Template.Object = &corev1.Node{}
+		group.Template.Object.Labels = map[string]string{corev1.LabelHostname: group.Template.Name}
+	}
+	g.Topology = &snapshot.TopologyConstraint{
+		Topology: "hosts", RequiredLevel: corev1.LabelHostname, Levels: []string{corev1.LabelHostname}, Required: 1,
+	}
+	workers := &g.Groups[1]
+	workers.Min, workers.Desired, workers.Workers = 2, 2, nil
+	workers.Request = snapshot.Resources{MilliGPU: 1000}
+	second := *g.Members[1]
+	second.UID, second.Name = "uid-second", "second"
+	g.Members = append(g.Members, &second)
+	for k, p := range g.Members {
+		if p.Topology = g.Topology; k > 0 {
+			p.Request = workers.Request
+		}
+	}
+
+	if _, suffices := whatif.NodesFor(s, waitingIn(s), small); suffices {
+		t.Error("nodes with one GPU suffice for two GPUs on one host")
+	}
+	if raises := whatif.ScalingRaises(s, waitingIn(s)); len(raises) != 1 || raises[0].Group != s.NodeGroups[1] {
+		t.Errorf("got %+v, want a larger size for %s", raises, s.NodeGroups[1].Name)
+	}
+}
