@@ -70,3 +70,26 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 		})
 	}
 }
+
+func TestSuggestionCoversAllWaitingWorkloads(t *testing.T) {
+	problem := overview.Of(incidents.Decide(incidents.Crowded(1, 1, 1, 300))).Problems[0]
+	// One gang runs and 300 wait, each with a node of 4 GPUs.
+	if help, command := problem.Help.String(), problem.Command.String(); !strings.HasSuffix(help, " to 301") ||
+		!strings.Contains(command, `"limit":1204`) {
+		t.Errorf("got %q and %q", help, command)
+	}
+}
+
+// The condition of a pod has its status as one sentence, so the manager has more to offer even to its owner.
+func TestFullerStatusOfAPendingPod(t *testing.T) {
+	s := incidents.Crowded(1, 1, 1, 1)
+	pod := s.Gangs[1]
+	pod.Kind, pod.Ray = "Pod", snapshot.RayWorkload{}
+	pod.ID = pod.Ref().GangID()
+	pod.Groups, pod.Members = pod.Groups[1:], pod.Members[1:]
+	pod.Groups[0].Workers, pod.Members[0].Gang = nil, pod.ID
+	owner := overview.Viewer{Namespaces: func(name string) bool { return name == pod.Namespace }}
+	if status := overview.FullerStatus(incidents.Decide(s), owner, pod.Ref().Object()); status == nil || !status.Pending() {
+		t.Errorf("got %v", status)
+	}
+}

@@ -297,8 +297,9 @@ func (q *Queue) sentence() string {
 // the longest waiting first.
 func Workloads(in Input, v Viewer) []Workload { return workloadsOf(in, v.of(in), v.sees) }
 
-// FullerStatus returns the status of a workload if the viewer may see more of it than is written on the workload, where
-// all users of its namespace can read it. Otherwise it returns nil.
+// FullerStatus returns the status of a workload if it has more to offer than the one that is written on the workload.
+// Otherwise it returns nil. The written one lacks the names that not all users of its namespace may see. If it is the
+// condition of a pod, it also lacks its structure.
 func FullerStatus(in Input, viewer Viewer, o message.Object) *plan.Status {
 	if !viewer.Namespaces(o.Namespace) {
 		return nil
@@ -320,7 +321,8 @@ func FullerStatus(in Input, viewer Viewer, o message.Object) *plan.Status {
 		return nil
 	}
 	fuller, written := viewer.Reader(in.Snapshot).Status(status), plan.ReaderOf(in.Snapshot, o.Namespace).Status(status)
-	if fuller.SameAs(written) && fuller.Details.Text() == written.Details.Text() {
+	isCondition := status.Pending() && (o.Kind == "Pod" || len(pods) > 0)
+	if !isCondition && fuller.SameAs(written) && fuller.Details.Text() == written.Details.Text() {
 		return nil
 	}
 	return fuller
