@@ -14,6 +14,7 @@ package message
 import (
 	"fmt"
 	"strings"
+	"unicode"
 )
 
 // Text is an immutable message. The zero value is empty.
@@ -48,8 +49,8 @@ type choice struct{ preferred, otherwise Text }
 // Plain returns a text that everybody may read.
 func Plain(s string) Text { return Text{full: s} }
 
-// Format is like fmt.Sprintf, but arguments of type Text keep their structure. Each verb takes the next argument;
-// argument indexes and * are not supported.
+// Format is like fmt.Sprintf, but arguments of type Text keep their structure. Their verb should be %s: quotes
+// and padding would not survive rendering, so they are ignored. Argument indexes and * are not supported.
 func Format(format string, args ...any) Text {
 	var parts []Text
 	start, first, next := 0, 0, 0 // the part of format and of args that has not been printed yet
@@ -63,7 +64,7 @@ func Format(format string, args ...any) Text {
 		}
 		if t, ok := args[next].(Text); ok && t.structure != nil {
 			parts = append(parts, Plain(fmt.Sprintf(format[start:at], args[first:next]...)), t)
-			start, first = at+len("%s"), next+1
+			start, first = at+strings.IndexFunc(format[at:], unicode.IsLetter)+1, next+1
 		}
 		next++
 	}

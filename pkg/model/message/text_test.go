@@ -31,6 +31,9 @@ func TestRendering(t *testing.T) {
 			"50% of ml/train use 1.5 GPUs of queue a", "50% of ml/train use 1.5 GPUs of queue a",
 			"50% of a workload of another namespace use 1.5 GPUs of another queue",
 		},
+		{
+			Format("%-12s waits", QueueName("a")), "a waits", "a waits", "another queue waits",
+		},
 		{ // Users' text is never taken for a verb or a name.
 			Format("%s: %s", "100%s of registry/ml/train", Queue("a")),
 			"100%s of registry/ml/train: queue a", "100%s of registry/ml/train: queue a",
