@@ -101,7 +101,7 @@ func finishedTexts(g *gang.Info) resultTexts {
 }
 
 func invalidQueueText(q *queue.Queue) message.Text {
-	return message.Format("%s: %s", message.Queue(q.Name), q.Invalid)
+	return message.Format("queue %s: %s", message.QueueName(q.Name), q.Invalid).Or(message.Plain("another queue is invalid"))
 }
 
 // quote returns what another component says about the objects of a gang, as the end of a sentence.

@@ -24,7 +24,17 @@ const (
 	StartFailed
 	ShortLivedPods
 	PurchaseFailed
+
+	endOfCauses
 )
+
+// Causes returns all causes.
+func Causes() (all []Cause) {
+	for c := BeingEvicted; c < endOfCauses; c++ {
+		all = append(all, c)
+	}
+	return all
+}
 
 // passes reports whether a cause goes away without anybody's help.
 func (c Cause) passes() bool {

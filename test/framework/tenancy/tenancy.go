@@ -143,11 +143,12 @@ func (o *owner) inspect(text string) error {
 // names that are also English words, so these count only after their noun.
 func (o *owner) isForeign(before, word string) bool {
 	if workload, ok := snapshot.ParseObjectRef(word); ok {
-		return slices.ContainsFunc(o.snapshot.Gangs, func(g *snapshot.Gang) bool {
+		return workload.Namespace != o.gang.Namespace || slices.ContainsFunc(o.snapshot.Gangs, func(g *snapshot.Gang) bool {
 			return g.Name != o.gang.Name && g.Name == workload.Name && g.Namespace == workload.Namespace
 		})
 	}
-	if before == "queue" && o.snapshot.Queue(word) != nil {
+	// The name of a deleted queue is not in the snapshot, but a hyphen or a digit gives it away.
+	if before == "queue" && (o.snapshot.Queue(word) != nil || strings.ContainsAny(word, "-0123456789")) {
 		return !slices.Contains(o.queues, word)
 	}
 	isNode := o.snapshot.Node(word) != nil && o.snapshot.NodeGroup(word) == nil &&
