@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
@@ -21,6 +22,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -419,9 +421,16 @@ func (w *objects) queueAndAncestors(queue string) []string {
 	return names
 }
 
-// usageOf returns what a pod uses, with its part of shared GPUs.
+// usageOf returns what a pod uses, with its part of shared GPUs and the GPUs that it claims from templates.
 func (w *objects) usageOf(p *corev1.Pod) snapshot.Resources {
 	r := fit.Requests(p)
+	for _, claim := range store.Owned[*resourcev1.ResourceClaim](w.Objects, p.UID) {
+		for _, request := range claim.Spec.Devices.Requests {
+			if len(p.Spec.ResourceClaims) > 0 && request.Exactly != nil {
+				r.MilliGPU += 1000 * max(1, request.Exactly.Count)
+			}
+		}
+	}
 	if sharing.HeldGroup(p, w.Config.LeaderElection.Namespace) != "" {
 		r.MilliGPU = 0
 	}
