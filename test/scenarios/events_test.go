@@ -37,6 +37,8 @@ type scenario struct {
 	bootTimes map[string]time.Duration // how long instances need during the event pass, by node group
 	ungated   []string                 // prefixes of the names of the pods whose scheduling gates are removed
 
+	withheld []*corev1.Pod // the pods that their operator has not created yet
+
 	foreignPods int            // number of pods of another scheduler
 	rejected    map[string]int // number of pods that the kubelet has rejected, by node
 }
@@ -70,6 +72,7 @@ var events = map[string]struct {
 	"expect-no-text":   {2, "GANG TEXT: fail if its status contains the text", expectText(false)},
 	"expect-step-text": {1, "TEXT: fail unless a step of any plan so far contains the text", expectStepText},
 	"expect-nodes":     {1, "N: fail unless there are N nodes", expectNodes},
+	"expect-bound":     {2, "PREFIX N: fail unless N pods whose names begin so have a node", expectBound},
 	"expect-replicas": {3,
 		"GANG GROUP N: fail unless replicas and maxReplicas let KubeRay create N replicas", expectReplicas},
 	"expect-requests": {0,
@@ -86,7 +89,10 @@ var events = map[string]struct {
 	"boot-time":    {2, "GROUP DURATION: how long its instances need during pass, including those that are booting", bootTime},
 	"pod-interval": {1, "DURATION: controllers create the pods of a workload one by one, with this pause", podInterval},
 
-	"create": {1, "FILE: create the objects of another file of the scenario", createFile},
+	"create":   {1, "FILE: create the objects of another file of the scenario", createFile},
+	"submit":   {1, "FILE: create workloads of any kind with roles, such as a JobSet", submit},
+	"withhold": {1, "PREFIX...: the pending pods whose names begin so have not been created yet", withhold},
+	"release":  {1, "PREFIX...: the operator creates the withheld pods whose names begin so", release},
 	"delete": {1, "raycluster/NAME|pod/NAME|queue/NAME: delete it; its pods need half a minute to terminate",
 		deleteObject},
 	"hang": {1, "pod/NAME [DURATION]: delete it; it needs that long to terminate, and never does without a duration",
