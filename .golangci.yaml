@@ -113,6 +113,10 @@ linters:
       - linters: [dupword]
         path: _test\.go$
         source: '"'
+      # The cache embeds its parts to offer their exported methods. Within the package, a call names the part that it uses.
+      - linters: [staticcheck]
+        path: ^pkg/state/
+        text: QF1008
       # What go list and the like print has Go's own names.
       - linters: [musttag]
         path: ^tools/

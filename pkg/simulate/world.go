@@ -31,6 +31,8 @@ type World struct {
 }
 
 // New returns a World without objects. groups must have every node group of the configuration.
+//
+//nolint:contextcheck // The filters live as long as the World, and do not stop with a request.
 func New(config *v1alpha1.Config, groups map[string]*Group, start time.Time) (*World, error) {
 	factory := informers.NewSharedInformerFactory(nil, 0) // It is never started, because the World fills its stores.
 	checker, err := fit.New(factory)

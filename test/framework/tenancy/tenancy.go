@@ -39,7 +39,7 @@ func Check(s *snapshot.Snapshot, p *plan.Plan) error {
 	}
 	for _, step := range p.Steps {
 		if field := reflect.ValueOf(step).FieldByName("Gang"); field.IsValid() {
-			about, _ := field.Interface().(snapshot.ObjectRef)
+			about, _ := reflect.TypeAssert[snapshot.ObjectRef](field)
 			check(about, step)
 		}
 		if update, ok := step.(plan.UpdateCapacityRequest); ok {
@@ -58,7 +58,7 @@ func textsIn(v reflect.Value) (texts []message.Text) {
 	if !v.CanInterface() {
 		return nil
 	}
-	if text, ok := v.Interface().(message.Text); ok {
+	if text, ok := reflect.TypeAssert[message.Text](v); ok {
 		return []message.Text{text}
 	}
 	switch v.Kind() {

@@ -14,7 +14,7 @@ type dice struct {
 // newDice returns dice that are independent of those with another seed or topic.
 func newDice(seed uint64, topic string) dice {
 	hash := fnv.New64a()
-	hash.Write([]byte(topic))
+	_, _ = hash.Write([]byte(topic))                             // Writing to a hash never fails.
 	return dice{seed, rand.New(rand.NewPCG(seed, hash.Sum64()))} //nolint:gosec // The numbers must be repeatable.
 }
 
