@@ -6,7 +6,6 @@ package overview
 
 import (
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -99,10 +98,8 @@ func Of(in Input) *Overview {
 		nodeGroups: nodeGroupsOf(in),
 		history:    in.History.latest(maxHistory),
 	}
-	for k, p := range c.problems {
-		if p.remedy != nil { // All viewers share the result.
-			c.problems[k].remedy = sync.OnceValues(p.remedy)
-		}
+	for k := range min(len(c.problems), maxProblems) { // All viewers of these problems share the result.
+		c.problems[k].findRemedy()
 	}
 	return (&Overview{all: c}).For(Administrator())
 }
