@@ -25,6 +25,10 @@ var stricterImports = []struct {
 	{"pkg/scheduler/...", []string{"pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
 	{"cmd/capmgr", []string{"pkg/cli", "pkg/cli/admin"}},
 	{"cmd/kubectl-capmgr", []string{"pkg/cli"}},
+	// The reference would repeat the mistakes of any code that it shared with the decision.
+	{"test/reference", []string{
+		"api/...", "pkg/cloud", "pkg/fit", "pkg/model/plan", "pkg/model/snapshot", "pkg/simulate", "pkg/simulate/store",
+	}},
 }
 
 // allowedImporters has the packages that may import a package directly. The first row that matches an import applies.

@@ -1,0 +1,312 @@
+package reference
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	resourcehelper "k8s.io/component-helpers/resource"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+)
+
+// amount is millicores, bytes of memory, and thousandths of GPUs.
+type amount struct{ cpu, memory, gpu int64 }
+
+func (a amount) plus(b amount) amount {
+	return amount{a.cpu + b.cpu, a.memory + b.memory, a.gpu + b.gpu}
+}
+
+const wholeGPU = 1000
+
+func amountOf(list corev1.ResourceList) amount {
+	return amount{
+		cpu:    list.Cpu().MilliValue(),
+		memory: list.Memory().Value(),
+		gpu:    list.Name(v1alpha1.GPUResource, resource.DecimalSI).MilliValue(),
+	}
+}
+
+// pod is a pod that exists, or that its operator will create.
+type pod struct {
+	object *corev1.Pod
+	needs  amount
+
+	// role is nil for a pod that capmgr does not schedule.
+	role *role
+	// node is nil unless the pod runs.
+	node *node
+	// segment is the number of the pod's segment within its role.
+	segment int
+
+	// sharesGPU is true if needs.gpu is a part of one GPU. If the pod runs, sharedGPU names that GPU.
+	sharesGPU bool
+	sharedGPU string
+	// claimsGPUs is true if the pod gets its GPUs through a ResourceClaim.
+	claimsGPUs bool
+}
+
+// node is a node that exists, that boots, or that could be bought.
+type node struct {
+	object   *corev1.Node
+	capacity amount
+	usable   bool
+	hasDRA   bool
+
+	// group is nil for a node outside the node groups, and instance is nil until the node has been launched.
+	group    *simulate.Group
+	instance *simulate.Instance
+	booting  bool
+}
+
+func (n *node) name() string { return n.object.Name }
+func (n *node) zone() string { return n.object.Labels[corev1.LabelTopologyZone] }
+
+// isNew reports whether the node has yet to be bought.
+func (n *node) isNew() bool { return n.group != nil && n.instance == nil && !n.booting }
+
+// isBilled reports whether the bill would be lower without the node.
+func (n *node) isBilled() bool {
+	return n.group != nil && (n.instance == nil || n.instance.Reservation == "")
+}
+
+// cluster is the state of a world at one time. Terminating pods count as gone.
+type cluster struct {
+	world   *simulate.World
+	filters *fit.Checker
+	// violations receives what the checks find.
+	violations *[]Violation
+
+	nodes   []*node
+	running []*pod
+	gangs   []*gang
+
+	// roleFinders has an entry for the UID of each workload.
+	roleFinders map[types.UID]roleFinder
+}
+
+// read returns the present state of the world.
+func (j *Judge) read() (*cluster, error) {
+	w := j.World
+	var objects []runtime.Object
+	for _, o := range w.Objects.Objects() {
+		objects = append(objects, o)
+	}
+	filters, err := fit.NewStatic(objects)
+	if err != nil {
+		return nil, fmt.Errorf("set up the filters: %w", err)
+	}
+	c := &cluster{world: w, filters: filters, violations: &j.Violations}
+	c.readNodes()
+	if err := c.readGangs(j.Manifests); err != nil {
+		return nil, err
+	}
+	c.readPods()
+	for _, g := range c.gangs {
+		for _, r := range g.roles {
+			c.addAbsentPods(r)
+		}
+	}
+	return c, nil
+}
+
+func (c *cluster) readNodes() {
+	devices := map[string]int64{}
+	for _, slice := range store.List[*resourcev1.ResourceSlice](c.world.Objects) {
+		if slice.Spec.NodeName != nil {
+			devices[*slice.Spec.NodeName] += int64(len(slice.Spec.Devices))
+		}
+	}
+	for _, object := range c.world.Nodes() {
+		n := newNode(object.DeepCopy(), devices[object.Name])
+		n.usable = !object.Spec.Unschedulable && slices.ContainsFunc(object.Status.Conditions,
+			func(c corev1.NodeCondition) bool {
+				return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+			})
+		if n.group = c.world.GroupOf(object.Name); n.group != nil {
+			n.instance = n.group.Instance("i-" + object.Name)
+			n.usable = n.usable && n.capacity.gpu >= n.group.Shape.GPUs*wholeGPU
+		}
+		c.nodes = append(c.nodes, n)
+	}
+	for _, g := range c.groups() {
+		for _, i := range g.Instances {
+			if i.Node == "" {
+				n := templateNode(g, cmp.Or(i.Zone, g.Zone), i.ID)
+				n.instance, n.booting = i, true
+				c.nodes = append(c.nodes, n)
+			}
+		}
+	}
+}
+
+// newNode returns a node with some GPUs from a DRA driver. The filters get these as an extended resource, because the
+// search counts devices by itself.
+func newNode(object *corev1.Node, devices int64) *node {
+	if devices > 0 {
+		object.Status.Allocatable[v1alpha1.GPUResource] = *resource.NewQuantity(devices, resource.DecimalSI)
+	}
+	return &node{object: object, capacity: amountOf(object.Status.Allocatable), hasDRA: devices > 0}
+}
+
+// templateNode returns a node of a group as it will be when it has booted, without what its DaemonSet uses.
+func templateNode(g *simulate.Group, zone, name string) *node {
+	daemons := amountOf(g.Daemons)
+	object := &corev1.Node{}
+	object.Name, object.Labels = name, map[string]string{
+		corev1.LabelHostname:           name,
+		corev1.LabelTopologyZone:       zone,
+		corev1.LabelInstanceTypeStable: g.InstanceType,
+		corev1.LabelOSStable:           "linux",
+		corev1.LabelArchStable:         "amd64",
+	}
+	maps.Copy(object.Labels, g.Shape.Labels)
+	for _, t := range g.Shape.Taints {
+		object.Spec.Taints = append(object.Spec.Taints,
+			corev1.Taint{Key: t.Key, Value: t.Value, Effect: corev1.TaintEffect(t.Effect)})
+	}
+	object.Status.Allocatable = corev1.ResourceList{
+		corev1.ResourceCPU:    *resource.NewMilliQuantity(g.Shape.MilliCPU-daemons.cpu, resource.DecimalSI),
+		corev1.ResourceMemory: *resource.NewQuantity(g.Shape.Memory-daemons.memory, resource.BinarySI),
+		corev1.ResourcePods:   *resource.NewQuantity(g.Shape.Pods, resource.DecimalSI),
+		v1alpha1.GPUResource:  *resource.NewQuantity(g.Shape.GPUs, resource.DecimalSI),
+	}
+	n := newNode(object, 0)
+	n.group, n.usable, n.hasDRA = g, true, g.DRA
+	return n
+}
+
+// groups returns the node groups in the order of the configuration.
+func (c *cluster) groups() (groups []*simulate.Group) {
+	for _, configured := range c.world.Config.NodeGroups {
+		groups = append(groups, c.world.Groups[configured.Name])
+	}
+	return groups
+}
+
+// zonesOnOffer returns the zones in which the cloud launches nodes of a group now.
+func (c *cluster) zonesOnOffer(g *simulate.Group) []string {
+	zones := slices.Clone(g.Zones)
+	if len(zones) == 0 {
+		zones = []string{g.Zone}
+	}
+	return slices.DeleteFunc(zones, func(zone string) bool {
+		return g.LaunchError != nil || g.ListError != nil || g.Refuses(zone, c.world.Now) ||
+			g.CapacityType == cloud.Reserved && g.ReservationFor(zone, c.world.Now) == ""
+	})
+}
+
+func (c *cluster) node(name string) *node {
+	if k := slices.IndexFunc(c.nodes, func(n *node) bool { return n.name() == name }); k >= 0 {
+		return c.nodes[k]
+	}
+	return nil
+}
+
+func (c *cluster) readPods() {
+	for _, object := range c.world.Pods() {
+		ended := object.Status.Phase == corev1.PodSucceeded || object.Status.Phase == corev1.PodFailed
+		// The pods that hold shared GPUs are left out, because the search counts those GPUs through their users.
+		if ended || object.DeletionTimestamp != nil || object.Namespace == c.world.Config.LeaderElection.Namespace {
+			continue
+		}
+		p := c.newPod(object)
+		p.role, p.node = c.roleOf(object), c.node(object.Spec.NodeName)
+		if p.role != nil {
+			p.segment = p.role.segmentOf(object)
+		}
+		switch {
+		case p.node != nil:
+			c.running = append(c.running, p)
+			if p.role != nil {
+				p.role.running = append(p.role.running, p)
+			}
+		case p.role != nil && object.Spec.NodeName == "":
+			p.role.pending = append(p.role.pending, p)
+		}
+	}
+}
+
+// newPod returns a pod without a role and a node.
+func (c *cluster) newPod(object *corev1.Pod) *pod {
+	p := &pod{object: object.DeepCopy(), sharedGPU: object.Annotations[v1alpha1.GPUGroupsAnnotation]}
+	for k := range p.object.Spec.Containers { // The API server sets missing requests to the limits.
+		resources := &p.object.Spec.Containers[k].Resources
+		requests := corev1.ResourceList{}
+		maps.Copy(requests, resources.Limits)
+		maps.Copy(requests, resources.Requests)
+		resources.Requests = requests
+	}
+	p.needs = amountOf(resourcehelper.PodRequests(p.object, resourcehelper.PodResourcesOptions{UseStatusResources: true}))
+	if part, err := strconv.ParseFloat(object.Annotations["gpu-fraction"], 64); err == nil {
+		p.needs.gpu, p.sharesGPU = int64(part*wholeGPU+0.5), true
+		p.object.Spec.Tolerations = append(p.object.Spec.Tolerations, // The webhook adds this.
+			corev1.Toleration{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists})
+	}
+	for _, claim := range object.Spec.ResourceClaims {
+		p.needs.gpu += c.claimedGPUs(object.Namespace, claim) * wholeGPU
+		p.claimsGPUs = true
+	}
+	p.object.Spec.ResourceClaims = nil
+	return p
+}
+
+// claimedGPUs returns the number of devices that a claim of a pod asks for.
+func (c *cluster) claimedGPUs(namespace string, claim corev1.PodResourceClaim) (gpus int64) {
+	var spec resourcev1.ResourceClaimSpec
+	if name := claim.ResourceClaimTemplateName; name != nil {
+		if t := store.Get[*resourcev1.ResourceClaimTemplate](c.world.Objects, namespace, *name); t != nil {
+			spec = t.Spec.Spec
+		}
+	} else if own := store.Get[*resourcev1.ResourceClaim](c.world.Objects, namespace, *claim.ResourceClaimName); own != nil {
+		spec = own.Spec
+	}
+	for _, request := range spec.Devices.Requests {
+		if request.Exactly != nil {
+			gpus += max(1, request.Exactly.Count)
+		}
+	}
+	return gpus
+}
+
+// path returns a queue and its ancestors. It is empty if one of them is missing.
+func (c *cluster) path(name string) (path []*queuev2.Queue) {
+	for name != "" {
+		q := store.Get[*queuev2.Queue](c.world.Objects, "", name)
+		if q == nil || slices.Contains(path, q) {
+			return nil
+		}
+		path, name = append(path, q), q.Spec.ParentQueue
+	}
+	return path
+}
+
+// isIn reports whether a pod belongs to a queue or to one of its descendants.
+func (c *cluster) isIn(p *pod, q *queuev2.Queue) bool {
+	return p.role != nil && slices.Contains(c.path(p.role.gang.queue), q)
+}
+
+func without(pods, removed []*pod) []*pod {
+	return slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool { return slices.Contains(removed, p) })
+}
+
+func podNames(pods []*pod) string {
+	var names []string
+	for _, p := range pods {
+		names = append(names, p.object.Name)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,225 @@
+package reference
+
+import (
+	"fmt"
+	"slices"
+
+	policyv1 "k8s.io/api/policy/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+)
+
+// decision is a plan in the terms of the reference.
+type decision struct {
+	*cluster
+
+	plan *plan.Plan
+	// evictions has those that are made for another gang, and leaving has the pods of all evictions.
+	evictions []eviction
+	leaving   []*pod
+	// bound has the pods that the plan binds.
+	bound placement
+}
+
+type eviction struct {
+	victim
+
+	beneficiary *gang
+	relocates   bool
+}
+
+func newDecision(c *cluster, p *plan.Plan) *decision {
+	d := &decision{cluster: c, plan: p}
+	for _, step := range p.Steps {
+		switch s := step.(type) {
+		case plan.Evict:
+			d.addEviction(s.Gang, s.Pods, s.Relocates, s.Beneficiary)
+		case plan.ResizeWorkerGroup:
+			var pods []plan.PodRef
+			for _, w := range s.RemovedWorkers {
+				pods = append(pods, w.PodRef)
+			}
+			d.addEviction(s.Gang, pods, false, s.Beneficiaries...)
+		case plan.Bind:
+			for _, a := range s.Assignments {
+				if pod := c.pendingPod(a.UID); pod != nil {
+					d.bound = append(d.bound, assignment{pod: pod, node: c.node(a.Node)})
+				}
+			}
+		}
+	}
+	return d
+}
+
+func (d *decision) addEviction(of snapshot.ObjectRef, refs []plan.PodRef, relocates bool, beneficiaries ...snapshot.ObjectRef) {
+	pods := slices.DeleteFunc(slices.Clone(d.running), func(p *pod) bool {
+		return !slices.ContainsFunc(refs, func(ref plan.PodRef) bool { return ref.UID == string(p.object.UID) })
+	})
+	d.leaving = append(d.leaving, pods...)
+	for _, b := range beneficiaries {
+		if g, beneficiary := d.gang(of), d.gang(b); len(pods) > 0 && g != nil && beneficiary != nil {
+			d.evictions = append(d.evictions, eviction{victim{g, pods}, beneficiary, relocates})
+		}
+	}
+}
+
+// isHolding reports whether the plan gives capacity to a gang, or keeps some for it.
+func (d *decision) isHolding(g *gang) bool {
+	status := g.statusIn(d.plan)
+	if status == nil {
+		return false
+	}
+	return slices.Contains([]plan.Reason{
+		plan.Running, plan.GangIncomplete, plan.WaitingForPreemption, plan.WaitingForNodes, plan.WaitingForVolumes,
+	}, status.Reason) || slices.ContainsFunc(d.plan.Reservations, func(r plan.Reservation) bool { return g.is(r.Gang) })
+}
+
+// everythingHeld asks for a place for all pods that the plan may be keeping capacity for. A plan does not say how many
+// elastic pods these are, so all count. That can only make the reference find fewer faults.
+func (d *decision) everythingHeld() question {
+	q := question{staying: without(d.running, d.leaving)}
+	for _, g := range d.gangs {
+		isVictim := slices.ContainsFunc(g.running(), func(p *pod) bool { return slices.Contains(d.leaving, p) })
+		if d.isHolding(g) && !isVictim {
+			q.pods = append(q.pods, g.wanted()...)
+		}
+	}
+	return q
+}
+
+// checkNecessary finds a violation if all gangs of the plan would also get their capacity without an eviction.
+func (d *decision) checkNecessary(e eviction) {
+	q := d.everythingHeld()
+	q.staying = append(q.staying, e.pods...)
+	for _, other := range d.evictions {
+		if other.relocates && other.gang != e.gang {
+			q.pods = append(q.pods, other.pods...)
+		}
+	}
+	if p, ok := d.place(q); ok {
+		d.violated(LeastHarm, "a victim is superfluous", "%s could stay: %s", podNames(e.pods), p)
+	}
+}
+
+// checkEnough finds a violation if the beneficiary of an eviction cannot start in spite of it, or if pods that are
+// evicted because they fit elsewhere do not.
+func (d *decision) checkEnough(e eviction) {
+	q := question{
+		pods: e.beneficiary.missing(), staying: without(d.running, d.leaving), buyer: e.beneficiary,
+		allows: func(*pod, *node) bool { return true },
+	}
+	if _, ok := d.place(q); !ok {
+		d.violated(LeastHarm, "an eviction does not let its beneficiary start",
+			"%s still has no place without %s", e.beneficiary, podNames(d.leaving))
+		return
+	}
+	if !e.relocates {
+		return
+	}
+	q.pods, q.buyer = append(q.pods, e.pods...), nil
+	if _, ok := d.place(q); !ok {
+		d.violated(LeastHarm, "moved pods have no other place", "%s do not fit beside %s", podNames(e.pods), e.beneficiary)
+	}
+}
+
+// checkQuotaOfVictim finds a violation if a team within its quota loses work, although teams above theirs would do.
+func (d *decision) checkQuotaOfVictim(e eviction) {
+	isBorrower := func(g *gang) bool {
+		path := d.path(g.queue)
+		return len(path) > 0 && d.isAboveQuota(path[0], d.running)
+	}
+	if e.relocates || e.gang.queue == e.beneficiary.queue || isBorrower(e.gang) {
+		return
+	}
+	q := d.everythingHeld()
+	q.staying = append(q.staying, e.pods...)
+	sets := d.victimSets(e.beneficiary, e.beneficiary.wanted(), func(g *gang) bool {
+		return isBorrower(g) && !d.mayBeProtected(g)
+	})
+	if w, ok := d.withEvictions(q, sets[1:]); ok {
+		d.violated(LeastHarm, "a team within its quota is evicted", "%s could stay: %s", podNames(e.pods), w)
+	}
+}
+
+// mayBeProtected reports whether a waiting period may keep a gang from being evicted now.
+func (c *cluster) mayBeProtected(g *gang) bool {
+	for _, q := range c.path(g.queue) {
+		if q.Spec.ReclaimMinRuntime != nil || q.Spec.PreemptMinRuntime != nil {
+			return true
+		}
+	}
+	return slices.ContainsFunc(store.List[*policyv1.PodDisruptionBudget](c.world.Objects),
+		func(b *policyv1.PodDisruptionBudget) bool { return b.Namespace == g.namespace })
+}
+
+// checkPurchases finds a violation for nodes that are bought for a gang which fits without them, or which does not
+// fit even with them. Nodes for buffers and warm minimums are demand of their own.
+func (d *decision) checkPurchases() {
+	for _, step := range d.plan.Steps {
+		request, _ := step.(plan.CreateCapacityRequest)
+		g := d.gang(request.Gang)
+		if g == nil {
+			continue
+		}
+		if p, ok := d.place(d.everythingHeld()); ok && len(g.wanted()) > 0 {
+			d.violated(NoWaste, "nodes are bought although the gang fits", "%s: %s", g, p)
+		}
+		if _, ok := d.place(question{pods: g.minimum(), buyer: g, allows: func(*pod, *node) bool { return true }}); !ok {
+			d.checkFitsWith(g, request)
+		}
+	}
+}
+
+// checkFitsWith finds a violation unless the minimum of a gang fits an empty cluster that has the nodes of a request.
+func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
+	larger := *d.cluster
+	larger.nodes = slices.Clone(d.nodes)
+	for _, part := range request.Purchases {
+		group := d.world.Groups[part.Group]
+		for k := range part.Count {
+			zone := part.Zone
+			if zone == "" {
+				zone = group.Zone
+			}
+			n := templateNode(group, zone, fmt.Sprintf("requested-%s-%d", part.Group, k))
+			// Until a node has registered, nobody knows whether a DRA driver runs on it.
+			n.booting, n.hasDRA = true, slices.ContainsFunc(g.minimum(), func(p *pod) bool { return p.claimsGPUs })
+			larger.nodes = append(larger.nodes, n)
+		}
+	}
+	if _, ok := larger.place(question{pods: g.minimum(), allows: func(*pod, *node) bool { return true }}); !ok {
+		d.violated(NoWaste, "nodes are bought for a gang that cannot run", "%s does not fit with %s", g, request.Nodes())
+	}
+}
+
+// checkBinds finds a violation if a billed node gets its first work, although nodes that stay anyway have room for it.
+func (d *decision) checkBinds() {
+	for _, a := range d.bound {
+		if a.node == nil || a.pod.needs.gpu == 0 || !d.couldBeTerminated(a.node) {
+			continue
+		}
+		q := d.everythingHeld()
+		q.staying = d.running
+		q.allows = func(p *pod, n *node) bool {
+			keepsPlace := slices.ContainsFunc(d.bound, func(b assignment) bool { return b.node == n })
+			// A gang prefers one zone, and a pod without GPUs stays off other nodes that have some.
+			isAsGood := n.zone() == a.node.zone() && (p.needs.gpu > 0 || n.capacity.gpu == 0)
+			return n != a.node && !n.booting && (keepsPlace || !n.isBilled() && isAsGood)
+		}
+		if p, ok := d.place(q); ok {
+			d.violated(NoWaste, "a billed node is used before capacity that is paid for",
+				"%s could stay empty: %s", a.node.name(), p)
+		}
+	}
+}
+
+// couldBeTerminated reports whether a node is billed, empty and not needed for a minimum, a buffer or an open request.
+func (d *decision) couldBeTerminated(n *node) bool {
+	var now placement
+	for _, p := range d.running {
+		now = append(now, assignment{pod: p, node: p.node})
+	}
+	return n.isBilled() && len(d.plan.Buffers) == 0 && len(d.world.OpenRequests()) == 0 && !slices.Contains(d.keptNodes(now), n)
+}

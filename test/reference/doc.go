@@ -1,0 +1,22 @@
+// Package reference judges capmgr's decisions for small clusters by trying every placement, every set of victims and
+// every purchase.
+//
+// It is written to be obviously right, not to be fast. It reads the Kubernetes objects of a simulated world by itself,
+// and shares no code with the decision except kube-scheduler's filters. In particular, it takes the shape of a gang from
+// the spec of its owner and not from the pods that exist, so it also sees the mistakes of capmgr's cache.
+//
+// The files build on each other in this order:
+//
+//   - cluster.go reads nodes, pods and queues.
+//   - shapes.go and domains.go read workloads into the gangs of gangs.go.
+//   - search.go finds a placement for some pods.
+//   - limits.go and victims.go say what a gang may use, buy and evict.
+//   - judge.go has the properties.
+//
+// A violation is meant to be a fault of capmgr, so where the documentation leaves room, the reference demands less. It
+// demands evictions for a quota or a priority, but not for a fair share or to move a victim, and it counts whole nodes
+// against a queue's limits on nodes and cost.
+//
+// It knows the kinds and features that package generate draws. Of a node that has yet to boot, it knows the labels,
+// taints, CPUs, memory and GPUs, but no other resources.
+package reference

@@ -1,0 +1,112 @@
+package reference
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+const (
+	topologyAnnotation      = "kai.scheduler/topology"
+	requiredLevelAnnotation = "kai.scheduler/topology-required-placement"
+)
+
+// domain requires that some pods of a gang run on nodes that have the same values for some labels. Zones, instance
+// types, topology levels, segments and exclusive topologies all come down to this.
+type domain struct {
+	labels []string
+	has    func(*pod) bool
+	// If exclusiveBy is not empty, the other pods of all gangs with the same exclusiveBy must stay out.
+	exclusiveBy string
+}
+
+func (d domain) isLabeled(n *node) bool {
+	return !slices.ContainsFunc(d.labels, func(label string) bool { return n.object.Labels[label] == "" })
+}
+
+func (d domain) isSame(a, b *node) bool {
+	return !slices.ContainsFunc(d.labels, func(label string) bool { return a.object.Labels[label] != b.object.Labels[label] })
+}
+
+// excludes reports whether a pod must stay out of the domain.
+func (d domain) excludes(p *pod) bool {
+	return d.exclusiveBy != "" && !d.has(p) && p.role != nil && p.role.gang.exclusiveBy == d.exclusiveBy
+}
+
+// addGangDomains adds what the annotations of a workload require of all its pods.
+func (c *cluster) addGangDomains(g *gang, annotations map[string]string) {
+	isMember := func(p *pod) bool { return p.role != nil && p.role.gang == g }
+	hasGPUs := func(p *pod) bool { return isMember(p) && p.needs.gpu > 0 }
+	if annotations["capmgr.io/zones"] == "single" {
+		g.domains = append(g.domains, domain{labels: []string{corev1.LabelTopologyZone}, has: hasGPUs})
+	}
+	if annotations["capmgr.io/instance-types"] == "single" {
+		g.domains = append(g.domains, domain{labels: []string{corev1.LabelInstanceTypeStable}, has: hasGPUs})
+	}
+	c.addLevel(g, annotations[topologyAnnotation], annotations[requiredLevelAnnotation], isMember)
+}
+
+// addRoleDomains adds what the annotations of a template require of its pods.
+func (c *cluster) addRoleDomains(r *role, ofOwner map[string]string) {
+	own := r.template.Annotations
+	c.addLevel(r.gang, cmp.Or(own[topologyAnnotation], ofOwner[topologyAnnotation]), own[requiredLevelAnnotation],
+		func(p *pod) bool { return p.role == r })
+}
+
+// addSegments divides a role into segments if its template asks for that.
+func (c *cluster) addSegments(r *role, ofOwner map[string]string, indexLabel string) {
+	own := r.template.Annotations
+	size := number(own["kai.scheduler/segment-size"], 0)
+	if size == 0 {
+		return
+	}
+	r.segmentSize, r.unit, r.indexLabel = size, size, indexLabel
+	for segment := range (r.desired + size - 1) / size {
+		c.addLevel(r.gang, cmp.Or(own[topologyAnnotation], ofOwner[topologyAnnotation]),
+			own["kai.scheduler/segment-topology-required-placement"],
+			func(p *pod) bool { return p.role == r && p.segment == segment })
+	}
+}
+
+// addLevel requires one domain of a level of a Topology. Two racks with the same name in different zones are different
+// domains, so the labels of all wider levels must be equal as well.
+func (c *cluster) addLevel(g *gang, topology, level string, has func(*pod) bool) {
+	if topology == "" || level == "" {
+		return
+	}
+	var labels []string
+	for _, each := range c.levelsOf(topology) {
+		label, _ := each["nodeLabel"].(string)
+		if labels = append(labels, label); label == level || each["alias"] == level {
+			g.domains = append(g.domains, domain{labels: labels, has: has})
+			return
+		}
+	}
+	g.domains = append(g.domains, domain{labels: []string{"no node has the label of an unknown level"}, has: has})
+}
+
+func (c *cluster) levelsOf(topology string) (levels []map[string]any) {
+	for _, o := range c.world.Objects.Objects() {
+		if u, is := o.(*unstructured.Unstructured); is && u.GetKind() == "Topology" && u.GetName() == topology {
+			list, _, _ := unstructured.NestedSlice(u.Object, "spec", "levels")
+			for _, level := range list {
+				fields, _ := level.(map[string]any)
+				levels = append(levels, fields)
+			}
+		}
+	}
+	return levels
+}
+
+// addExclusiveDomain keeps some roles in one domain, and the other pods of the same operator out of it. The operator
+// does this with affinities, which the pods that it has yet to create do not show.
+func (g *gang) addExclusiveDomain(annotations map[string]string, key string, roles ...*role) {
+	if label := annotations[key]; label != "" {
+		g.exclusiveBy = key
+		g.domains = append(g.domains, domain{
+			labels: []string{label}, exclusiveBy: key, has: func(p *pod) bool { return slices.Contains(roles, p.role) },
+		})
+	}
+}

@@ -1,0 +1,159 @@
+package reference
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// gang is a set of roles whose minimums must run together, including roles whose pods are created later.
+type gang struct {
+	// kind and name are those of the object that has the gang's status.
+	kind, namespace, name string
+	// workload is the object that the user has created, as kind/namespace/name.
+	workload string
+
+	queue       string
+	priority    int
+	preemptible bool
+
+	roles   []*role
+	domains []domain
+	// exclusiveBy is the annotation with which the workload asks for domains of its own, if it does.
+	exclusiveBy string
+}
+
+// role is the pods of one template.
+type role struct {
+	gang     *gang
+	name     string
+	template corev1.PodTemplateSpec
+
+	// These are numbers of pods. Beyond its minimum, a role grows and shrinks by whole units.
+	minimum, desired, unit int
+
+	// If segmentSize is not 0, the pods form segments of that size by the number in their indexLabel.
+	segmentSize int
+	indexLabel  string
+
+	// running and pending have the pods that exist, and absent has those that the operator has yet to create.
+	running, pending, absent []*pod
+}
+
+func (g *gang) String() string { return strings.ToLower(g.kind) + "/" + g.name }
+
+func (g *gang) is(ref snapshot.ObjectRef) bool {
+	return ref.Kind == g.kind && ref.Namespace == g.namespace && ref.Name == g.name
+}
+
+func (g *gang) statusIn(p *plan.Plan) *plan.Status {
+	for _, status := range p.Statuses {
+		if g.is(status.Gang) {
+			return status
+		}
+	}
+	return nil
+}
+
+func (g *gang) collect(of func(*role) []*pod) (pods []*pod) {
+	for _, r := range g.roles {
+		pods = append(pods, of(r)...)
+	}
+	return pods
+}
+
+func (g *gang) running() []*pod { return g.collect(func(r *role) []*pod { return r.running }) }
+
+// missing returns the pods that the gang lacks for its minimum.
+func (g *gang) missing() []*pod {
+	return g.collect(func(r *role) []*pod { return r.next(r.minimum - len(r.running)) })
+}
+
+// wanted returns all pods that do not run, including the elastic ones.
+func (g *gang) wanted() []*pod {
+	return g.collect(func(r *role) []*pod { return r.next(r.desired - len(r.running)) })
+}
+
+// minimum returns the pods that the gang would need if it started again.
+func (g *gang) minimum() []*pod {
+	return g.collect(func(r *role) []*pod {
+		all := slices.Concat(r.running, r.pending, r.absent)
+		slices.SortStableFunc(all, func(a, b *pod) int { return cmp.Compare(a.segment, b.segment) })
+		var pods []*pod
+		for _, p := range all[:min(r.minimum, len(all))] {
+			successor := *p
+			successor.node = nil
+			pods = append(pods, &successor)
+		}
+		return pods
+	})
+}
+
+// next returns up to n pods that do not run. Those that complete a segment come first.
+func (r *role) next(n int) []*pod {
+	runningIn := map[int]int{}
+	for _, p := range r.running {
+		runningIn[p.segment]++
+	}
+	pods := slices.Concat(r.pending, r.absent)
+	slices.SortStableFunc(pods, func(a, b *pod) int {
+		return cmp.Or(cmp.Compare(runningIn[b.segment], runningIn[a.segment]), cmp.Compare(a.segment, b.segment))
+	})
+	return pods[:max(0, min(n, len(pods)))]
+}
+
+func (r *role) segmentOf(object *corev1.Pod) int {
+	if r.segmentSize == 0 {
+		return 0
+	}
+	index, _ := strconv.Atoi(object.Labels[r.indexLabel])
+	return index / r.segmentSize
+}
+
+// addAbsentPods fills a role up to its desired size. It is called when the pods that exist have been read.
+func (c *cluster) addAbsentPods(r *role) {
+	existing := map[int]int{}
+	for _, p := range slices.Concat(r.running, r.pending) {
+		existing[p.segment]++
+	}
+	for index := range r.desired {
+		object := &corev1.Pod{ObjectMeta: *r.template.ObjectMeta.DeepCopy(), Spec: r.template.Spec}
+		object.Namespace, object.Name = r.gang.namespace, fmt.Sprintf("%s-%s-future-%d", r.gang.name, r.name, index)
+		object.UID = types.UID(object.Namespace + "/" + object.Name)
+		p := c.newPod(object)
+		if p.role = r; r.segmentSize > 0 {
+			p.segment = index / r.segmentSize
+		}
+		if existing[p.segment]--; existing[p.segment] < 0 {
+			r.absent = append(r.absent, p)
+		}
+	}
+}
+
+func (c *cluster) gang(ref snapshot.ObjectRef) *gang {
+	for _, g := range c.gangs {
+		if g.is(ref) {
+			return g
+		}
+	}
+	return nil
+}
+
+func (c *cluster) pendingPod(uid string) *pod {
+	for _, g := range c.gangs {
+		for _, p := range g.collect(func(r *role) []*pod { return r.pending }) {
+			if string(p.object.UID) == uid {
+				return p
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,196 @@
+package reference
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// Property is something that must hold for every cluster.
+type Property string
+
+// The properties.
+const (
+	Complete   Property = "complete"    // A gang starts if there is a permitted way.
+	NoDeadlock Property = "no deadlock" // If workloads end by themselves, all that fit alone get their turn.
+	LeastHarm  Property = "least harm"  // Every eviction is necessary, and enough.
+	NoWaste    Property = "no waste"    // Nothing is bought or billed that was not needed.
+	TrueStatus Property = "true status" // Running means that the whole minimum runs.
+)
+
+// Violation is a property that does not hold.
+type Violation struct {
+	Property Property
+	// Rule tells the violations of one property apart, and Evidence says what the reference has found instead.
+	Rule, Evidence string
+	// Time is when the plan was made, or when the world was at rest.
+	Time time.Time
+}
+
+func (v Violation) String() string {
+	return fmt.Sprintf("%s: %s: %s: %s", v.Time.Format(time.DateTime), v.Property, v.Rule, v.Evidence)
+}
+
+// violated records a violation, unless the same one is known already.
+func (c *cluster) violated(p Property, rule, format string, args ...any) {
+	v := Violation{p, rule, fmt.Sprintf(format, args...), c.world.Now}
+	if !slices.ContainsFunc(*c.violations, func(old Violation) bool { return old.Rule == v.Rule && old.Evidence == v.Evidence }) {
+		*c.violations = append(*c.violations, v)
+	}
+}
+
+// Judge follows a world, and checks its plans and the state in which it comes to rest. Its methods return an
+// error only if they cannot read the world, so that one violation does not hide the next.
+type Judge struct {
+	World *simulate.World
+	// Manifests has the workloads without a Go type as their users wrote them.
+	Manifests []*unstructured.Unstructured
+
+	// Violations has everything that was found so far.
+	Violations []Violation
+
+	terminations int
+}
+
+// maxTerminations is far more than the faults of a small cluster can justify.
+const maxTerminations = 200
+
+// ErrNoRest says that a world keeps buying and terminating nodes, so that there is no point in following it any longer.
+var ErrNoRest = errors.New("nodes are bought and terminated without end")
+
+// CheckPlan judges the evictions, purchases and binds of a plan by the state for which it was made. It must be called
+// before the plan is applied.
+func (j *Judge) CheckPlan(p *plan.Plan) error {
+	isJudged := false
+	for _, step := range p.Steps {
+		switch step.(type) {
+		case plan.Bind, plan.Evict, plan.ResizeWorkerGroup, plan.CreateCapacityRequest:
+			isJudged = true
+		case plan.TerminateNode:
+			j.terminations++
+		}
+	}
+	if j.terminations > maxTerminations {
+		j.Violations = append(j.Violations, Violation{NoWaste, ErrNoRest.Error(), "the scenario was stopped", j.World.Now})
+		return ErrNoRest
+	}
+	if !isJudged {
+		return nil
+	}
+	c, err := j.read()
+	if err != nil {
+		return err
+	}
+	d := newDecision(c, p)
+	for _, e := range d.evictions {
+		d.checkNecessary(e)
+		d.checkEnough(e)
+		d.checkQuotaOfVictim(e)
+	}
+	d.checkPurchases()
+	d.checkBinds()
+	return nil
+}
+
+// CheckRest judges a world in which all faults have stopped and every waiting period has passed. p is its latest plan.
+func (j *Judge) CheckRest(p *plan.Plan) error {
+	c, err := j.read()
+	if err != nil {
+		return err
+	}
+	for _, g := range c.gangs {
+		status := g.statusIn(p)
+		if missing := g.missing(); len(missing) > 0 && status != nil && status.Reason == plan.Running {
+			c.violated(TrueStatus, "Running without the minimum", "%s lacks %s", g, podNames(missing))
+		}
+		c.checkStarts(g)
+		c.checkGrows(g)
+	}
+	return nil
+}
+
+// checkStarts finds a violation if a gang lacks a part of its minimum although it could have it. A gang that runs in
+// part may also start again somewhere else.
+func (c *cluster) checkStarts(g *gang) {
+	if len(g.missing()) == 0 {
+		return
+	}
+	everyone := func(*gang) bool { return true }
+	rule, q := "a gang could start", question{pods: g.missing(), staying: c.running, buyer: g}
+	if len(g.running()) > 0 {
+		rule = "a gang could regain its minimum"
+	}
+	w, ok := c.withEvictions(q, c.victimSets(g, q.pods, everyone))
+	if !ok && len(g.running()) > 0 {
+		rule = "a gang could restart elsewhere"
+		w, ok = c.withEvictions(question{pods: g.minimum(), staying: without(c.running, g.running()), buyer: g}, [][]victim{nil})
+	}
+	if !ok {
+		return
+	}
+	switch {
+	case len(w.evicted) > 0 && len(w.placement.newNodes()) > 0:
+		rule += " by evicting and buying"
+	case len(w.evicted) > 0:
+		rule += " by evicting"
+	case len(w.placement.newNodes()) > 0:
+		rule += " by buying"
+	}
+	c.violated(Complete, rule, "%s: %s", g, w)
+}
+
+// checkGrows finds a violation if a running gang wants another elastic unit, and could have it without an eviction.
+func (c *cluster) checkGrows(g *gang) {
+	if len(g.missing()) > 0 {
+		return
+	}
+	for _, r := range g.roles {
+		if len(r.running)+r.unit > r.desired {
+			continue
+		}
+		if p, ok := c.place(question{pods: r.next(r.unit), staying: c.running, buyer: g}); ok {
+			c.violated(Complete, "an elastic role could grow", "%s: %s", g, p)
+		}
+	}
+}
+
+// Working returns the workloads that can do their work and end, as kind/namespace/name.
+func (j *Judge) Working() ([]string, error) {
+	c, err := j.read()
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, g := range c.gangs {
+		if len(g.missing()) == 0 && !slices.Contains(names, g.workload) {
+			names = append(names, g.workload)
+		}
+	}
+	return names, nil
+}
+
+// CheckEnd judges a world at rest in which Working is empty. Whatever remains must be unable to run even alone.
+func (j *Judge) CheckEnd() error {
+	c, err := j.read()
+	if err != nil {
+		return err
+	}
+	foreign := slices.DeleteFunc(slices.Clone(c.running), func(p *pod) bool { return p.role != nil })
+	var stuck []string
+	for _, g := range c.gangs {
+		if p, ok := c.place(question{pods: g.minimum(), staying: foreign, buyer: g}); ok {
+			stuck = append(stuck, fmt.Sprintf("%s (%s)", g, p))
+		}
+	}
+	if len(stuck) > 0 {
+		c.violated(NoDeadlock, "gangs that fit alone never run", "%s", strings.Join(stuck, "; "))
+	}
+	return nil
+}

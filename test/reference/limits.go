@@ -1,0 +1,188 @@
+package reference
+
+import (
+	"slices"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// usage returns what those of some pods use that belong to a queue.
+func (c *cluster) usage(q *queuev2.Queue, pods []*pod) (used amount) {
+	for _, p := range pods {
+		if c.isIn(p, q) {
+			used = used.plus(p.needs)
+		}
+	}
+	return used
+}
+
+func limitOf(r queuev2.QueueResource) float64 { return r.Limit }
+func quotaOf(r queuev2.QueueResource) float64 { return r.Quota }
+
+// staysWithin reports whether a queue can use more without exceeding its limit or quota. A resource of which it wants
+// no more does not count, even if it is exceeded already.
+func staysWithin(q *queuev2.Queue, bound func(queuev2.QueueResource) float64, used, more amount) bool {
+	within := func(r queuev2.QueueResource, unit float64, used, more int64) bool {
+		return more == 0 || bound(r) == queuev2.Unlimited || float64(used+more) <= bound(r)*unit
+	}
+	r := q.Spec.Resources
+	return r != nil && within(r.GPU, wholeGPU, used.gpu, more.gpu) && within(r.CPU, 1, used.cpu, more.cpu) &&
+		within(r.Memory, 1e6, used.memory, more.memory)
+}
+
+// withinQueueLimits reports whether some pods may start beside others. Non-preemptible work is confined to the quota.
+func (c *cluster) withinQueueLimits(starting, staying []*pod) bool {
+	nonPreemptible := func(pods []*pod) []*pod {
+		return slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool { return p.role == nil || p.role.gang.preemptible })
+	}
+	for _, p := range starting {
+		path := c.path(p.role.gang.queue)
+		if len(path) == 0 {
+			return false
+		}
+		for _, q := range path {
+			if !staysWithin(q, limitOf, c.usage(q, staying), c.usage(q, starting)) ||
+				!staysWithin(q, quotaOf, c.usage(q, nonPreemptible(staying)), c.usage(q, nonPreemptible(starting))) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (c *cluster) configOf(g *simulate.Group) v1alpha1.NodeGroup {
+	groups := c.world.Config.NodeGroups
+	return groups[slices.IndexFunc(groups, func(configured v1alpha1.NodeGroup) bool { return configured.Name == g.Name })]
+}
+
+func (c *cluster) maxNodes(g *simulate.Group) int {
+	most := min(g.Max, int(*c.configOf(g).MaxNodes))
+	if g.CapacityType == cloud.Reserved { // The world counts the instances that run in a reservation as available.
+		reserved := 0
+		for _, r := range g.Reservations {
+			reserved += r.Available
+		}
+		most = min(most, reserved)
+	}
+	return most
+}
+
+// scalingLimit is one set of limits on the purchases for a queue.
+type scalingLimit struct {
+	*v1alpha1.Scaling
+
+	queue *queuev2.Queue
+}
+
+// scalingLimits returns all limits on the purchases for a gang. Without any, nothing may be bought.
+func (c *cluster) scalingLimits(g *gang) (limits []scalingLimit) {
+	path := c.path(g.queue)
+	for _, q := range path {
+		if s := c.world.Config.Queues[q.Name].Scaling; s != nil {
+			limits = append(limits, scalingLimit{s, q})
+		}
+		if text, annotated := q.Annotations[v1alpha1.ScalingAnnotation]; annotated {
+			s, err := v1alpha1.ParseScalingAnnotation(text)
+			if err != nil {
+				return nil
+			}
+			limits = append(limits, scalingLimit{s, q})
+		}
+	}
+	if s := c.world.Config.Defaults.Scaling; len(limits) == 0 && s != nil {
+		limits = append(limits, scalingLimit{s, path[0]})
+	}
+	return limits
+}
+
+// mayBuy reports whether the new nodes of a placement may be bought for a gang. all has the places of all pods.
+func (c *cluster) mayBuy(g *gang, all placement) bool {
+	added := all.newNodes()
+	if len(added) == 0 {
+		return true
+	}
+	for _, n := range added {
+		usesGPU := func(a assignment) bool { return a.node == n && a.pod.needs.gpu > 0 }
+		if n.capacity.gpu > 0 && !slices.ContainsFunc(all, usesGPU) {
+			return false // Nodes with GPUs are not bought for pods without.
+		}
+	}
+	kept := c.keptNodes(all)
+	limits := c.world.Config.Limits
+	if limits.MaxNodes != nil && len(kept)+len(added) > int(*limits.MaxNodes) ||
+		exceedsCost(limits.MaxHourlyCost, slices.Concat(kept, added)) || exceedsRate(limits.MaxNewNodesPerHour, added) {
+		return false
+	}
+	own := c.scalingLimits(g)
+	return len(own) > 0 && !slices.ContainsFunc(own, func(l scalingLimit) bool { return c.exceeds(l, kept, all) })
+}
+
+// keptNodes returns the existing nodes of node groups that cannot be terminated to make room within a limit. A node
+// that only a buffer keeps is not among them, because buffers give way to real work.
+func (c *cluster) keptNodes(all placement) (kept []*node) {
+	keepsWarm := c.world.Config.Defaults.Scaling != nil && c.world.Config.Defaults.Scaling.MinGPUs > 0
+	for _, q := range c.world.Config.Queues {
+		keepsWarm = keepsWarm || q.Scaling != nil && q.Scaling.MinGPUs > 0
+	}
+	for _, n := range c.nodes {
+		if n.group == nil {
+			continue
+		}
+		isUsed := slices.ContainsFunc(all, func(a assignment) bool { return a.node == n && a.pod.role != nil }) ||
+			slices.ContainsFunc(c.running, func(p *pod) bool { return p.node == n && !c.world.BelongsToNode(p.object) })
+		isProtected := n.object.Annotations["cluster-autoscaler.kubernetes.io/scale-down-disabled"] == "true"
+		if isUsed || isProtected || keepsWarm || !n.isBilled() || !n.usable || max(n.group.Min, int(c.configOf(n.group).MinNodes)) > 0 {
+			kept = append(kept, n)
+		}
+	}
+	return kept
+}
+
+// exceeds reports whether the new nodes of a placement exceed the limits of a queue. An empty node counts for every
+// queue, because it is charged to the one that bought it.
+func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
+	added := all.newNodes()
+	charged, gpus := slices.Clone(added), int64(0)
+	for _, n := range added {
+		gpus += n.capacity.gpu
+	}
+	buysGPUs := gpus > 0
+	for _, n := range kept {
+		work := slices.DeleteFunc(slices.Clone(all), func(a assignment) bool { return a.node != n || a.pod.role == nil })
+		own := slices.DeleteFunc(slices.Clone(work), func(a assignment) bool { return !c.isIn(a.pod, l.queue) })
+		if len(work) == 0 {
+			gpus += n.capacity.gpu
+		}
+		for _, a := range own {
+			gpus += a.pod.needs.gpu
+		}
+		if len(work) == 0 || len(own) > 0 {
+			charged = append(charged, n)
+		}
+	}
+	for _, n := range added {
+		inGroup := slices.DeleteFunc(slices.Clone(charged), func(other *node) bool { return other.group != n.group })
+		most, isLimited := l.MaxNodes[n.group.Name]
+		if isLimited && len(inGroup) > int(most) || len(l.NodeGroups) > 0 && !slices.Contains(l.NodeGroups, n.group.Name) {
+			return true
+		}
+	}
+	return l.MaxGPUs != nil && (*l.MaxGPUs == 0 || buysGPUs && gpus > int64(*l.MaxGPUs)*wholeGPU) ||
+		exceedsCost(l.MaxHourlyCost, charged) || exceedsRate(l.MaxNewNodesPerHour, added)
+}
+
+func exceedsCost(limit *v1alpha1.Dollars, nodes []*node) bool {
+	var dollars float64
+	for _, n := range nodes {
+		if n.isBilled() {
+			dollars += n.group.PricePerHour
+		}
+	}
+	return limit != nil && int64(dollars*1e6+0.5) > limit.Micros()
+}
+
+// exceedsRate reports whether a purchase is too large for any hour. Earlier purchases only delay it.
+func exceedsRate(limit *int32, added []*node) bool { return limit != nil && len(added) > int(*limit) }

@@ -1,0 +1,267 @@
+package reference
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// question asks whether some pods can all be placed.
+type question struct {
+	pods []*pod
+	// staying has the pods that keep their places.
+	staying []*pod
+
+	// allows reports whether a pod may go to a node. If it is nil, pods may use all nodes that are usable now.
+	allows func(*pod, *node) bool
+	// buyer is the gang within whose limits nodes may be bought. If it is nil, none may.
+	buyer *gang
+}
+
+// assignment is the place of a pod.
+type assignment struct {
+	pod  *pod
+	node *node
+	// sharedGPU names the GPU of a pod that gets a part of one.
+	sharedGPU string
+}
+
+// placement is an answer to a question.
+type placement []assignment
+
+func (p placement) String() string {
+	var texts []string
+	for _, a := range p {
+		texts = append(texts, a.pod.object.Name+" on "+a.node.name())
+	}
+	return strings.Join(texts, ", ")
+}
+
+// newNodes returns the nodes of a placement that have to be bought.
+func (p placement) newNodes() (nodes []*node) {
+	for _, a := range p {
+		if a.node.isNew() && !slices.Contains(nodes, a.node) {
+			nodes = append(nodes, a.node)
+		}
+	}
+	return nodes
+}
+
+// search is a depth-first search over all orders of the pods and all nodes. The order matters because kube-scheduler's
+// filters see only the pods that have been placed before: a pod with an affinity has to follow its partner.
+type search struct {
+	*cluster
+	question
+
+	// placed begins with the staying pods, and the rest of it is the answer so far.
+	placed placement
+	// failed has the states that are known to lead nowhere. Many orders reach the same state.
+	failed map[string]bool
+}
+
+// place answers a question. It returns false if there is no placement.
+func (c *cluster) place(q question) (placement, bool) {
+	if !c.withinQueueLimits(q.pods, q.staying) {
+		return nil, false
+	}
+	s := &search{cluster: c, question: q, failed: map[string]bool{}}
+	for _, p := range q.staying {
+		s.placed = append(s.placed, assignment{p, p.node, p.sharedGPU})
+	}
+	if !s.placeAll(q.pods) {
+		return nil, false
+	}
+	return s.answer(), true
+}
+
+func (s *search) answer() placement { return s.placed[len(s.staying):] }
+
+func (s *search) placeAll(pods []*pod) bool {
+	if len(pods) == 0 {
+		return s.mayBuy(s.buyer, s.placed)
+	}
+	state := s.state()
+	if s.failed[state] {
+		return false
+	}
+	for k, p := range pods {
+		if slices.ContainsFunc(pods[:k], p.isLike) {
+			continue
+		}
+		for _, a := range s.candidates(p) {
+			s.placed = append(s.placed, a)
+			if s.placeAll(slices.Delete(slices.Clone(pods), k, k+1)) {
+				return true
+			}
+			s.placed = s.placed[:len(s.placed)-1]
+		}
+	}
+	s.failed[state] = true
+	return false
+}
+
+// isLike reports whether two pods can change places.
+func (p *pod) isLike(other *pod) bool {
+	return p.role == other.role && p.segment == other.segment && p.needs == other.needs && len(p.object.Spec.Volumes) == 0
+}
+
+// state is equal for answers that differ only in the order of their assignments, or in pods that are alike.
+func (s *search) state() string {
+	var keys []string
+	for _, a := range s.answer() {
+		first := slices.IndexFunc(s.pods, func(p *pod) bool { return p == a.pod || p.isLike(a.pod) })
+		keys = append(keys, fmt.Sprint(first, a.node.name(), "/", a.sharedGPU))
+	}
+	slices.Sort(keys)
+	return strings.Join(keys, " ")
+}
+
+// candidates returns every place that a pod can take next.
+func (s *search) candidates(p *pod) (places []assignment) {
+	if len(p.object.Spec.SchedulingGates) > 0 {
+		return nil
+	}
+	for _, n := range s.nodesFor(p) {
+		gpus := s.gpusFor(p, n)
+		if len(gpus) > 0 && s.hasRoom(p, n) && s.keepsDomains(p, n) && s.passesFilters(p, n) {
+			for _, gpu := range gpus {
+				places = append(places, assignment{p, n, gpu})
+			}
+		}
+	}
+	return places
+}
+
+// nodesFor returns the nodes that exist or have been added, and one more of each node group in each zone.
+func (s *search) nodesFor(p *pod) []*node {
+	nodes := slices.DeleteFunc(slices.Clone(s.nodes), func(n *node) bool {
+		if s.allows != nil {
+			return !n.usable || !s.allows(p, n)
+		}
+		return !n.usable || n.booting
+	})
+	if s.buyer == nil {
+		return nodes
+	}
+	added := s.placed.newNodes()
+	nodes = append(nodes, added...)
+	for _, g := range s.groups() {
+		count := len(slices.DeleteFunc(slices.Clone(added), func(n *node) bool { return n.group != g }))
+		if len(g.Instances)+count >= s.maxNodes(g) {
+			continue
+		}
+		for _, zone := range s.zonesOnOffer(g) {
+			nodes = append(nodes, templateNode(g, zone, fmt.Sprintf("new-%s-%d-in-%s", g.Name, count+1, zone)))
+		}
+	}
+	return nodes
+}
+
+func (s *search) hasRoom(p *pod, n *node) bool {
+	used := p.needs
+	for _, a := range s.placed {
+		if a.node == n {
+			used = used.plus(a.pod.needs)
+		}
+	}
+	return used.cpu <= n.capacity.cpu && used.memory <= n.capacity.memory
+}
+
+// gpusFor returns the names of the shared GPUs of a node that have room for a pod. For a pod that shares none, it
+// returns one empty name if the node has enough whole GPUs.
+func (s *search) gpusFor(p *pod, n *node) (names []string) {
+	if p.claimsGPUs && !n.hasDRA || p.sharesGPU && n.hasDRA {
+		return nil
+	}
+	free, shared := n.capacity.gpu, map[string]int64{}
+	for _, a := range s.placed {
+		switch {
+		case a.node != n:
+		case !a.pod.sharesGPU:
+			free -= a.pod.needs.gpu
+		default:
+			if shared[a.sharedGPU] == 0 {
+				free, names = free-wholeGPU, append(names, a.sharedGPU)
+			}
+			shared[a.sharedGPU] += a.pod.needs.gpu
+		}
+	}
+	if !p.sharesGPU {
+		if p.needs.gpu > max(0, free) {
+			return nil
+		}
+		return []string{""}
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return shared[name]+p.needs.gpu > wholeGPU })
+	if free >= wholeGPU {
+		names = append(names, fmt.Sprint("new-", len(shared)))
+	}
+	return names
+}
+
+// keepsDomains reports whether a pod on a node satisfies the constraints of its gang, and those of others that exclude
+// it.
+func (s *search) keepsDomains(p *pod, n *node) bool {
+	for _, d := range p.role.gang.domains {
+		if !d.has(p) {
+			continue
+		}
+		if !d.isLabeled(n) {
+			return false
+		}
+		for _, a := range s.placed {
+			if d.has(a.pod) && !d.isSame(a.node, n) || d.excludes(a.pod) && d.isSame(a.node, n) {
+				return false
+			}
+		}
+	}
+	for _, a := range s.placed {
+		if a.pod.role == nil {
+			continue
+		}
+		for _, d := range a.pod.role.gang.domains {
+			if d.has(a.pod) && d.excludes(p) && d.isSame(a.node, n) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// passesFilters runs kube-scheduler's filters on a cluster that is built anew, and without the classes by which the
+// decision remembers their answers.
+func (s *search) passesFilters(p *pod, n *node) bool {
+	state := &snapshot.Snapshot{Now: s.world.Now}
+	var target *snapshot.Node
+	for _, each := range slices.Concat(s.nodes, s.placed.newNodes(), []*node{n}) {
+		if each == n && target != nil {
+			continue
+		}
+		built := &snapshot.Node{Name: each.name(), Object: each.object}
+		for _, a := range s.placed {
+			if a.node == each {
+				built.Pods = append(built.Pods, forFilters(a.pod.object, each.name()))
+			}
+		}
+		state.Nodes = append(state.Nodes, built)
+		if each == n {
+			target = built
+		}
+	}
+	s.filters.Begin(state)
+	reason, err := s.filters.Fits(forFilters(p.object, ""), target, nil, false)
+	return reason == "" && err == nil
+}
+
+func forFilters(object *corev1.Pod, node string) *snapshot.Pod {
+	bound := *object
+	bound.Spec.NodeName = node
+	return &snapshot.Pod{
+		UID: string(object.UID), Namespace: object.Namespace, Name: object.Name,
+		Node: node, Object: &bound, NeedsPerNodeCheck: true,
+	}
+}

@@ -1,0 +1,265 @@
+package reference
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+)
+
+// ErrUnknownWorkload says that a cluster has a workload whose shape the reference cannot read.
+var ErrUnknownWorkload = errors.New("the reference does not know this kind of workload")
+
+const minMemberAnnotation = "kai.scheduler/batch-min-member"
+
+// priorities has the priority classes that capmgr installs. From 100 on, work is not preemptible.
+var priorities = map[string]int{"": 50, "train": 50, "build-preemptible": 75, "build": 100, "inference": 125}
+
+// roleFinder returns the role of a pod that a workload owns, directly or not.
+type roleFinder func(*corev1.Pod) *role
+
+// readGangs reads the gangs from the objects that users have created, and not from their pods.
+func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
+	c.roleFinders = map[types.UID]roleFinder{}
+	for _, o := range c.world.Objects.Objects() {
+		if o.GetLabels()[v1alpha1.QueueLabel] == "" || metav1.GetControllerOf(o) != nil || o.GetDeletionTimestamp() != nil {
+			continue
+		}
+		var err error
+		switch o := o.(type) {
+		case *corev1.Pod:
+			c.readPod(o)
+		case *batchv1.Job:
+			c.readJob(o)
+		case *rayv1.RayCluster:
+			c.readRayCluster(o)
+		case *unstructured.Unstructured:
+			err = c.readManifest(o, manifests)
+		default:
+			err = ErrUnknownWorkload
+		}
+		if err != nil {
+			return fmt.Errorf("%s %s: %w", store.Kind(o), o.GetName(), err)
+		}
+	}
+	return nil
+}
+
+// roleOf returns the role of a pod, or nil if none of its owners is a known workload.
+func (c *cluster) roleOf(p *corev1.Pod) *role {
+	all := c.world.Objects.Objects()
+	for o := metav1.Object(p); ; {
+		if find := c.roleFinders[o.GetUID()]; find != nil {
+			return find(p)
+		}
+		owner := metav1.GetControllerOf(o)
+		k := slices.IndexFunc(all, func(o store.Object) bool { return owner != nil && o.GetUID() == owner.UID })
+		if k < 0 {
+			return nil
+		}
+		o = all[k]
+	}
+}
+
+func (c *cluster) addGang(owner store.Object) *gang {
+	labels, kind := owner.GetLabels(), store.Kind(owner)
+	g := &gang{
+		kind: kind, namespace: owner.GetNamespace(), name: owner.GetName(),
+		workload: strings.ToLower(kind) + "/" + owner.GetNamespace() + "/" + owner.GetName(),
+		queue:    labels[v1alpha1.QueueLabel], priority: priorities[labels[v1alpha1.PriorityClassLabel]],
+	}
+	g.preemptible = g.priority < 100
+	if explicit := labels["kai.scheduler/preemptibility"]; explicit != "" {
+		g.preemptible = explicit == "preemptible"
+	}
+	c.gangs = append(c.gangs, g)
+	c.addGangDomains(g, owner.GetAnnotations())
+	c.roleFinders[owner.GetUID()] = func(*corev1.Pod) *role { return g.roles[0] }
+	return g
+}
+
+func (c *cluster) addRole(g *gang, owner metav1.Object, name string, template corev1.PodTemplateSpec, minimum, desired int) *role {
+	r := &role{gang: g, name: name, template: template, minimum: min(minimum, desired), desired: desired, unit: 1}
+	g.roles = append(g.roles, r)
+	c.addRoleDomains(r, owner.GetAnnotations())
+	return r
+}
+
+// byLabel finds a role by the label in which its operator writes its name.
+func (g *gang) byLabel(label string) roleFinder {
+	return func(p *corev1.Pod) *role {
+		for _, r := range g.roles {
+			if strings.EqualFold(r.name, p.Labels[label]) {
+				return r
+			}
+		}
+		return nil
+	}
+}
+
+func (c *cluster) readPod(p *corev1.Pod) {
+	if p.Status.Phase != corev1.PodSucceeded && p.Status.Phase != corev1.PodFailed {
+		c.addRole(c.addGang(p), p, "pod", corev1.PodTemplateSpec{ObjectMeta: p.ObjectMeta, Spec: p.Spec}, 1, 1)
+	}
+}
+
+func (c *cluster) readJob(j *batchv1.Job) {
+	c.addRole(c.addGang(j), j, "pod", j.Spec.Template, number(j.Annotations[minMemberAnnotation], 1), int(ptr.Deref(j.Spec.Parallelism, 1)))
+}
+
+func (c *cluster) readRayCluster(rc *rayv1.RayCluster) {
+	g := c.addGang(rc)
+	c.roleFinders[rc.UID] = g.byLabel("ray.io/group")
+	c.addRole(g, rc, "headgroup", rc.Spec.HeadGroupSpec.Template, 1, 1)
+
+	// While capmgr sets the replicas, an annotation has those that the user or Ray's autoscaler wants.
+	preserved := map[string]string{}
+	for entry := range strings.SplitSeq(rc.Annotations["capmgr.io/desired-replicas"], ",") {
+		group, replicas, _ := strings.Cut(entry, "=")
+		preserved[group] = replicas
+	}
+	for _, w := range rc.Spec.WorkerGroupSpecs {
+		hosts, minimum := max(1, int(w.NumOfHosts)), int(ptr.Deref(w.MinReplicas, 0))
+		desired := max(minimum, number(preserved[w.GroupName], int(ptr.Deref(w.Replicas, 0))))
+		if minimum == 0 && !ptr.Deref(rc.Spec.EnableInTreeAutoscaling, false) {
+			minimum = desired
+		}
+		c.addRole(g, rc, w.GroupName, w.Template, minimum*hosts, desired*hosts).unit = hosts
+	}
+}
+
+// operatorSpec has the fields that matter of all kinds without a Go type.
+type operatorSpec struct {
+	PyTorchReplicaSpecs map[string]replicaSpec `json:"pytorchReplicaSpecs"`
+	MPIReplicaSpecs     map[string]replicaSpec `json:"mpiReplicaSpecs"`
+	ElasticPolicy       struct {
+		MinReplicas *int `json:"minReplicas"`
+	} `json:"elasticPolicy"`
+
+	ReplicatedJobs []struct {
+		Name     string                  `json:"name"`
+		Replicas *int                    `json:"replicas"`
+		Template batchv1.JobTemplateSpec `json:"template"`
+	} `json:"replicatedJobs"`
+
+	Replicas             *int `json:"replicas"`
+	LeaderWorkerTemplate struct {
+		Size           int                     `json:"size"`
+		LeaderTemplate *corev1.PodTemplateSpec `json:"leaderTemplate"`
+		WorkerTemplate corev1.PodTemplateSpec  `json:"workerTemplate"`
+	} `json:"leaderWorkerTemplate"`
+}
+
+type replicaSpec struct {
+	Replicas *int                   `json:"replicas"`
+	Template corev1.PodTemplateSpec `json:"template"`
+}
+
+// readManifest reads a workload from its manifest, because the world stores it without its templates.
+func (c *cluster) readManifest(u *unstructured.Unstructured, manifests []*unstructured.Unstructured) error {
+	read, known := map[string]func(*unstructured.Unstructured, operatorSpec){
+		"PyTorchJob": c.readKubeflowJob, "MPIJob": c.readKubeflowJob,
+		"JobSet": c.readJobSet, "LeaderWorkerSet": c.readLeaderWorkerSet,
+	}[u.GetKind()]
+	k := slices.IndexFunc(manifests, func(m *unstructured.Unstructured) bool {
+		return m.GetKind() == u.GetKind() && m.GetName() == u.GetName()
+	})
+	switch {
+	case u.GetKind() == "CapacityBuffer":
+		return nil
+	case !known || k < 0:
+		return ErrUnknownWorkload
+	}
+	var spec operatorSpec
+	fields, _ := manifests[k].Object["spec"].(map[string]any)
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &spec); err != nil {
+		return err
+	}
+	complete := manifests[k].DeepCopy()
+	complete.SetNamespace(u.GetNamespace())
+	complete.SetUID(u.GetUID())
+	read(complete, spec)
+	return nil
+}
+
+func (c *cluster) readKubeflowJob(u *unstructured.Unstructured, spec operatorSpec) {
+	g := c.addGang(u)
+	c.roleFinders[u.GetUID()] = g.byLabel("training.kubeflow.org/replica-type")
+	specs := spec.PyTorchReplicaSpecs
+	if specs == nil {
+		specs = spec.MPIReplicaSpecs
+	}
+	others := 0
+	for _, name := range slices.Sorted(maps.Keys(specs)) { // Worker comes last.
+		desired := ptr.Deref(specs[name].Replicas, 1)
+		minimum := desired
+		if total := spec.ElasticPolicy.MinReplicas; total != nil && name == "Worker" {
+			minimum = *total - others
+		}
+		others += desired
+		r := c.addRole(g, u, strings.ToLower(name), specs[name].Template, minimum, desired)
+		c.addSegments(r, u.GetAnnotations(), "training.kubeflow.org/replica-index")
+	}
+}
+
+func (c *cluster) readJobSet(u *unstructured.Unstructured, spec operatorSpec) {
+	g := c.addGang(u)
+	for _, replicated := range spec.ReplicatedJobs {
+		job := replicated.Template
+		desired := int(ptr.Deref(job.Spec.Parallelism, 1))
+		for index := range ptr.Deref(replicated.Replicas, 1) {
+			name := fmt.Sprintf("%s-%d", replicated.Name, index)
+			r := c.addRole(g, u, name, job.Spec.Template, number(job.Annotations[minMemberAnnotation], desired), desired)
+			g.addExclusiveDomain(u.GetAnnotations(), "alpha.jobset.sigs.k8s.io/exclusive-topology", r)
+		}
+	}
+	c.roleFinders[u.GetUID()] = func(p *corev1.Pod) *role {
+		name := p.Labels["jobset.sigs.k8s.io/replicatedjob-name"] + "-" + p.Labels["jobset.sigs.k8s.io/job-index"]
+		return g.roles[slices.IndexFunc(g.roles, func(r *role) bool { return r.name == name })]
+	}
+}
+
+// readLeaderWorkerSet adds a gang for each replica. It is named after its leader pod, which also has its status.
+func (c *cluster) readLeaderWorkerSet(u *unstructured.Unstructured, spec operatorSpec) {
+	t := spec.LeaderWorkerTemplate
+	var gangs []*gang
+	for index := range ptr.Deref(spec.Replicas, 1) {
+		g := c.addGang(u)
+		g.kind, g.name = "Pod", fmt.Sprintf("%s-%d-0", u.GetName(), index)
+		leader := c.addRole(g, u, "leader", ptr.Deref(t.LeaderTemplate, t.WorkerTemplate), 1, 1)
+		workers := c.addRole(g, u, "worker", t.WorkerTemplate, t.Size-1, t.Size-1)
+		g.addExclusiveDomain(u.GetAnnotations(), "leaderworkerset.sigs.k8s.io/exclusive-topology", leader, workers)
+		gangs = append(gangs, g)
+	}
+	c.roleFinders[u.GetUID()] = func(p *corev1.Pod) *role {
+		for _, g := range gangs {
+			switch g.name {
+			case p.Name:
+				return g.roles[0]
+			case metav1.GetControllerOf(p).Name:
+				return g.roles[1]
+			}
+		}
+		return nil
+	}
+}
+
+func number(text string, otherwise int) int {
+	n, _ := strconv.Atoi(cmp.Or(text, strconv.Itoa(otherwise)))
+	return n
+}

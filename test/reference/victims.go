@@ -1,0 +1,135 @@
+package reference
+
+import (
+	"slices"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+)
+
+// victim is the pods that one gang loses.
+type victim struct {
+	gang *gang
+	pods []*pod
+}
+
+// losses returns every way in which a gang can lose pods: any of its elastic units, or everything.
+func (g *gang) losses() (losses []victim) {
+	some := [][]*pod{nil}
+	for _, r := range g.roles {
+		var more [][]*pod
+		for _, lost := range some {
+			for _, leaving := range r.dispensable() {
+				more = append(more, slices.Concat(lost, leaving))
+			}
+		}
+		some = append(some, more...)
+	}
+	for _, pods := range append(some[1:], g.running()) {
+		if len(pods) > 0 {
+			losses = append(losses, victim{g, pods})
+		}
+	}
+	return losses
+}
+
+// dispensable returns the sets of pods that a role can lose while its minimum keeps running. Which pods make up the
+// minimum is capmgr's choice, so only those count that every rule regards as elastic: the youngest ones.
+func (r *role) dispensable() (sets [][]*pod) {
+	youngestLast := slices.SortedStableFunc(slices.Values(r.running), func(a, b *pod) int {
+		return a.object.CreationTimestamp.Compare(b.object.CreationTimestamp.Time)
+	})
+	for keep := len(youngestLast) - r.unit; keep >= r.minimum; keep -= r.unit {
+		sets = append(sets, youngestLast[keep:])
+	}
+	return sets
+}
+
+// victimSets returns every set of victims that some pods of a gang may evict, beginning with the empty one. Only gangs
+// for which isCandidate returns true are considered.
+func (c *cluster) victimSets(g *gang, pods []*pod, isCandidate func(*gang) bool) [][]victim {
+	sets := [][]victim{nil}
+	for _, other := range c.gangs {
+		if other == g || !other.preemptible || !isCandidate(other) {
+			continue
+		}
+		var more [][]victim
+		for _, set := range sets {
+			for _, v := range other.losses() {
+				// A part of a permitted set is permitted too, so a forbidden one need not be extended.
+				if larger := append(slices.Clone(set), v); c.mayEvict(g, pods, larger) {
+					more = append(more, larger)
+				}
+			}
+		}
+		sets = append(sets, more...)
+	}
+	return sets
+}
+
+// mayEvict reports whether some pods of a gang may evict a set of victims, once all waiting periods have passed.
+func (c *cluster) mayEvict(g *gang, pods []*pod, victims []victim) bool {
+	for _, v := range victims {
+		if v.gang.queue == g.queue {
+			if v.gang.priority >= g.priority {
+				return false
+			}
+		} else if !c.mayReclaim(g, pods, v, victims) {
+			return false
+		}
+	}
+	return true
+}
+
+// mayReclaim reports whether pods may take GPUs from another queue. Below the common ancestor, their own queues must stay
+// within their quotas. The victim's side must be above its quota until this victim goes, whichever others go first.
+func (c *cluster) mayReclaim(g *gang, pods []*pod, v victim, victims []victim) bool {
+	mine, theirs := c.path(g.queue), c.path(v.gang.queue)
+	isCommon := func(q *queuev2.Queue) bool { return slices.Contains(mine, q) && slices.Contains(theirs, q) }
+	mine, theirs = slices.DeleteFunc(slices.Clone(mine), isCommon), slices.DeleteFunc(slices.Clone(theirs), isCommon)
+	if len(mine) == 0 || len(theirs) == 0 || c.usage(mine[0], pods).gpu == 0 || c.usage(theirs[0], v.pods).gpu == 0 {
+		return false
+	}
+	for _, q := range mine {
+		if !staysWithin(q, quotaOf, c.usage(q, c.running), c.usage(q, pods)) {
+			return false
+		}
+	}
+	others := without(podsOf(victims), v.pods)
+	return c.isAboveQuota(theirs[len(theirs)-1], without(c.running, others))
+}
+
+func (c *cluster) isAboveQuota(q *queuev2.Queue, pods []*pod) bool {
+	return !staysWithin(q, quotaOf, amount{}, amount{gpu: c.usage(q, pods).gpu})
+}
+
+func podsOf(victims []victim) (pods []*pod) {
+	for _, v := range victims {
+		pods = append(pods, v.pods...)
+	}
+	return pods
+}
+
+// way is how some pods can start.
+type way struct {
+	placement placement
+	evicted   []*pod
+}
+
+func (w way) String() string {
+	if len(w.evicted) == 0 {
+		return w.placement.String()
+	}
+	return w.placement.String() + ", after evicting " + podNames(w.evicted)
+}
+
+// withEvictions answers a question for the first set of victims with which it has an answer.
+func (c *cluster) withEvictions(q question, sets [][]victim) (way, bool) {
+	staying := q.staying
+	for _, set := range sets {
+		q.staying = without(staying, podsOf(set))
+		if p, ok := c.place(q); ok {
+			return way{p, podsOf(set)}, true
+		}
+	}
+	return way{}, false
+}
