@@ -21,6 +21,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/test/framework/invariants"
+	"github.com/capmgr/capmgr/test/reference"
 )
 
 // scenario is the state of a running scenario.
@@ -33,6 +34,8 @@ type scenario struct {
 	plans        []*plan.Plan // all plans so far
 	printed      statusLines
 	failedChecks error // the errors of planChecks
+
+	judge *reference.Judge // If it is not nil, it checks every plan.
 
 	bootTimes map[string]time.Duration // how long instances need during the event pass, by node group
 	ungated   []string                 // prefixes of the names of the pods whose scheduling gates are removed
@@ -81,6 +84,10 @@ var events = map[string]struct {
 		"requests|pods|nodes|next: print the objects, or the time of the next scheduling cycle", show},
 	"explain": {1,
 		"GANG: print the nodes and node groups that its last status is based on, as capmgr explain -v does", explain},
+
+	"judge": {0, ": let the reference judge all later plans; what it finds fails the scenario after the last event", startJudging},
+	"judge-to-the-end": {0, ": complete the running workloads one by one, and let the reference judge each state of rest",
+		judgeToTheEnd},
 
 	"at":    {1, "TIME since the start: move the clock", at},
 	"after": {1, "DURATION: move the clock", after},

@@ -21,5 +21,8 @@ func (s *scenario) nextPlan() *plan.Plan {
 	for _, check := range planChecks {
 		s.failedChecks = errors.Join(s.failedChecks, check(s.world.Decided(), p))
 	}
+	if s.judge != nil {
+		s.failedChecks = errors.Join(s.failedChecks, s.judge.CheckPlan(p))
+	}
 	return p
 }

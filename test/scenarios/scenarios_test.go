@@ -87,6 +87,9 @@ func runScenario(t *testing.T, a *txtar.Archive) (*scenario, []byte) {
 	if *logTexts {
 		t.Logf("texts:\n%s", strings.Join(s.texts(), ""))
 	}
+	for _, v := range s.violations() {
+		t.Error(v)
+	}
 	if err != nil {
 		t.Fatalf("%v\noutput:\n%s", err, output)
 	}

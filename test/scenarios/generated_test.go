@@ -1,0 +1,90 @@
+package scenarios
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"github.com/capmgr/capmgr/test/reference"
+	"github.com/capmgr/capmgr/test/reference/generate"
+)
+
+var (
+	generatedRuns = flag.Uint64("generated.runs", 0, "the number of generated clusters that the reference judges")
+	generatedFrom = flag.Uint64("generated.from", 1, "the seed of the first generated cluster")
+	shrinkEach    = flag.Int("generated.shrink", 1, "how many of the clusters that break the same rule are shrunk and printed")
+)
+
+// TestGeneratedClusters lets the reference judge generated clusters. It prints a failing cluster as a scenario file,
+// after making it as small as possible.
+func TestGeneratedClusters(t *testing.T) {
+	if *generatedRuns == 0 {
+		t.Skip("-generated.runs is not set")
+	}
+	var mu sync.Mutex
+	failures := map[string]int{}
+	isAmongFirst := func(rule string) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		failures[rule]++
+		return failures[rule] <= *shrinkEach
+	}
+	for seed := *generatedFrom; seed < *generatedFrom+*generatedRuns; seed++ {
+		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
+			t.Parallel()
+			cluster := generate.Draw(seed)
+			_, found := runJudged(cluster)
+			for _, rule := range slices.Sorted(maps.Keys(found)) {
+				if !isAmongFirst(rule) {
+					t.Errorf("%s\n%s", rule, found[rule])
+					continue
+				}
+				archive, remaining := runJudged(shrink(cluster, rule))
+				t.Errorf("%s\n%s\n\n%s", rule, remaining[rule], txtar.Format(archive))
+			}
+		})
+	}
+}
+
+// runJudged runs a cluster while the reference judges it. It returns the scenario with its output, and for each broken
+// rule the first evidence.
+func runJudged(c *generate.Cluster) (archive *txtar.Archive, found map[string]string) {
+	archive, found = c.Scenario(), map[string]string{}
+	events := slices.Concat([]byte("judge\n"), eventsOf(archive), []byte("judge-to-the-end\n"))
+	archive = withEvents(archive, events)
+	defer func() {
+		if cause := recover(); cause != nil {
+			found["no panic"] = fmt.Sprintf("%v\n%s", cause, debug.Stack())
+		}
+	}()
+	s, err := newScenario(archive)
+	if err != nil {
+		return archive, map[string]string{"the cluster is valid": err.Error()}
+	}
+	output, err := s.runAll(events)
+	if err != nil && !errors.Is(err, reference.ErrNoRest) {
+		found["no event or invariant fails"] = err.Error()
+	}
+	for _, v := range slices.Backward(s.violations()) {
+		found[string(v.Property)+": "+v.Rule] = v.String()
+	}
+	return withEvents(archive, output), found
+}
+
+// shrink returns a cluster that breaks the same rule, and from which nothing can be removed without repairing it.
+func shrink(c *generate.Cluster, rule string) *generate.Cluster {
+	for smaller := range c.Smaller() {
+		if _, found := runJudged(smaller); found[rule] != "" {
+			return shrink(smaller, rule)
+		}
+	}
+	return c
+}

@@ -1,0 +1,63 @@
+package scenarios
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"github.com/capmgr/capmgr/test/reference"
+)
+
+// settlingTime is longer than every timeout of capmgr, so each wait that has an end is over afterwards.
+const settlingTime = "200h"
+
+func startJudging(s *scenario, _ []string) (string, error) {
+	s.judge = &reference.Judge{World: s.world.World}
+	for _, name := range slices.Sorted(maps.Keys(s.files)) {
+		for document := range bytes.SplitSeq(s.files[name], []byte("\n---\n")) {
+			// This leaves out the events and the short forms of objects, which have no kind.
+			if u := new(unstructured.Unstructured); yaml.Unmarshal(document, u) == nil {
+				s.judge.Manifests = append(s.judge.Manifests, u)
+			}
+		}
+	}
+	return "", nil
+}
+
+// judgeToTheEnd completes the workloads that run, until none is left that can end.
+func judgeToTheEnd(s *scenario, _ []string) (output string, _ error) {
+	if s.judge == nil {
+		return "", errors.New("the event judge must come first")
+	}
+	for {
+		if err := s.judge.CheckRest(s.nextPlan()); err != nil {
+			return output, err
+		}
+		working, err := s.judge.Working()
+		if err != nil {
+			return output, err
+		}
+		if len(working) == 0 {
+			return output, s.judge.CheckEnd()
+		}
+		if _, err := complete(s, working[:1]); err != nil {
+			return output, err
+		}
+		printed, err := pass(s, []string{settlingTime})
+		if output += working[0] + " is complete\n" + printed; err != nil {
+			return output, err
+		}
+	}
+}
+
+// violations returns what the reference has found, if the scenario has asked for its judgment.
+func (s *scenario) violations() []reference.Violation {
+	if s.judge == nil {
+		return nil
+	}
+	return s.judge.Violations
+}
