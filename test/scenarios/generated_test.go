@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"golang.org/x/tools/txtar"
+	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/capmgr/capmgr/test/reference"
 	"github.com/capmgr/capmgr/test/reference/generate"
