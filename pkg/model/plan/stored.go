@@ -23,8 +23,14 @@ type stored struct {
 	PreemptedFor message.Text `json:"preemptedFor,omitzero"`
 	Warning      message.Text `json:"warning,omitzero"`
 
-	// ClauseLengths lets capmgr explain print each clause of Message on a line of its own.
-	ClauseLengths []int `json:"clauseLengths,omitempty"`
+	ClauseLengths clauseLengths `json:"clauseLengths,omitzero"`
+}
+
+// clauseLengths lets capmgr explain print each clause of a text on a line of its own.
+type clauseLengths struct {
+	Message    []int `json:"message,omitempty"`
+	NextAction []int `json:"nextAction,omitempty"`
+	Advice     []int `json:"advice,omitempty"`
 }
 
 // Text is the status as it is written on the owner.
@@ -37,7 +43,7 @@ func (s Status) Text() string {
 		Advice:        s.Advice,
 		PreemptedFor:  s.PreemptedFor,
 		Warning:       s.Warning,
-		ClauseLengths: s.Message.ClauseLengths(),
+		ClauseLengths: clauseLengths{s.Message.ClauseLengths(), s.NextAction.ClauseLengths(), s.Advice.ClauseLengths()},
 	}
 	if !s.ETA.IsZero() {
 		out.ETA = s.ETA.UTC().Format(time.RFC3339)
@@ -58,9 +64,9 @@ func ParseStatus(text string) (Status, error) {
 	s := Status{
 		Queue:        in.Queue,
 		Reason:       in.Reason,
-		Message:      message.Restore(in.Message.String(), in.ClauseLengths),
-		NextAction:   in.NextAction,
-		Advice:       in.Advice,
+		Message:      message.Restore(in.Message.String(), in.ClauseLengths.Message),
+		NextAction:   message.Restore(in.NextAction.String(), in.ClauseLengths.NextAction),
+		Advice:       message.Restore(in.Advice.String(), in.ClauseLengths.Advice),
 		PreemptedFor: in.PreemptedFor,
 		Warning:      in.Warning,
 	}
