@@ -66,7 +66,7 @@ func (r *ownerReader) ownersOf(ctx context.Context, pod *corev1.Pod) ([]*metav1.
 	})
 }
 
-// queueOf returns the queue of a pod that is scheduled alone, from its own labels and those of its owners.
+// queueOf returns the queue of a pod that is scheduled alone. It reads the labels of the pod and its owners.
 func (r *ownerReader) queueOf(ctx context.Context, pod *corev1.Pod, chain []*metav1.PartialObjectMetadata) string {
 	isWrapper := func(o *metav1.PartialObjectMetadata) bool {
 		row := r.workloadKinds(ctx)[o.GroupVersionKind().GroupKind()]

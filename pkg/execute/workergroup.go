@@ -59,7 +59,7 @@ func (w *workerGroup) setWorkersToDelete(p *jsonPatch, names []string) {
 	}
 }
 
-// setScaleGate adds or removes capmgr's scale gate. Those of other controllers remain.
+// setScaleGate adds or removes capmgr's scale gate. It leaves other controllers' gates in place.
 func (w *workerGroup) setScaleGate(p *jsonPatch, gated bool) {
 	old, _, _ := unstructured.NestedSlice(w.fields, "scaleStrategy", "scaleGate")
 	gates := marks.WithoutOwnGate(old)

@@ -85,7 +85,7 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	return use(cluster)
 }
 
-// snapshot returns what a manager that starts now would know. The objects are those of the informers.
+// snapshot returns what a manager that starts now would know. It takes the objects from the informers.
 func (c *clusterState) snapshot(config *v1alpha1.Config, now time.Time) *simulate.ClusterSnapshot {
 	s := &simulate.ClusterSnapshot{
 		Time:       now,

@@ -27,7 +27,7 @@ var (
 // after making it as small as possible.
 func TestGeneratedClusters(t *testing.T) {
 	if *generatedRuns == 0 {
-		t.Skip("-generated.runs is not set")
+		t.Skip("-generated.runs is not set: run make test-generated")
 	}
 	var mu sync.Mutex
 	failures := map[string]int{}

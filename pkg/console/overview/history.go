@@ -120,7 +120,7 @@ func (h *History) terminatedWithinHour(now time.Time) (nodes int) {
 	return nodes
 }
 
-// restoreLaunches adds the launches of the nodes of a group. Those of one minute are one record.
+// restoreLaunches records when the nodes of a group were launched. Launches in the same minute share a record.
 func (h *History) restoreLaunches(g *snapshot.NodeGroup) {
 	launched := map[time.Time]int{}
 	for _, i := range g.Instances {

@@ -15,8 +15,8 @@ import (
 // appsController stands for the controllers of Deployments, ReplicaSets and StatefulSets.
 //
 // capmgr only watches the metadata of these kinds, so that is all that the API server and snapshots have. The
-// controller remembers the specs of the workloads that are created during the simulation. For those of a snapshot, it
-// can only copy the pods that get lost.
+// controller remembers the specs of the workloads that are created during the simulation. If a workload comes from
+// a snapshot, it can only copy the pods that get lost.
 type appsController struct {
 	passive
 

@@ -34,7 +34,7 @@ type draDriver struct {
 	passive
 
 	api *APIServer
-	// slices has the ResourceSlices of simulated nodes by node name. Those of a snapshot are left alone.
+	// slices has the ResourceSlices of simulated nodes by node name. Slices from a snapshot are left alone.
 	slices map[string]*resourcev1.ResourceSlice
 	// claims has the allocated ResourceClaims by the UID of their pod.
 	claims map[types.UID]*resourcev1.ResourceClaim

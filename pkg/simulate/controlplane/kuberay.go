@@ -41,7 +41,7 @@ func (c *kubeRayOperator) resync() {
 	}
 }
 
-// reconcileJob creates the RayCluster of a RayJob that may run, and deletes that of a suspended one.
+// reconcileJob creates the RayCluster of a RayJob that may run, and deletes it when the RayJob is suspended.
 func (c *kubeRayOperator) reconcileJob(j *rayv1.RayJob) {
 	switch {
 	case len(j.Spec.ClusterSelector) > 0 || rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus):

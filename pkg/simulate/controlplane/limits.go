@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// maxCreatedPods limits the pods that exist at once, in addition to those of the snapshot. Each pod needs about
+	// maxCreatedPods limits the pods that exist at once, not counting the snapshot's pods. Each pod needs about
 	// 12 KB of memory, and the manager simulates alongside its other work.
 	maxCreatedPods = 2 * ray.MaxPods
 	// maxCreatedMiB limits the total size of these pods, because even a template of one megabyte is copied for each pod.
