@@ -116,6 +116,7 @@ func connect(cfg awssdk.Config, endpoint string) clients {
 		cfg.BaseEndpoint = &endpoint
 		cfg.ConfigSources = nil // They could override the endpoint for single services.
 	}
+	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), PlainRequestBodies)
 	groups := autoscaling.NewFromConfig(cfg)
 	machines := ec2.NewFromConfig(cfg)
 	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) { o.Region = pricingRegion(cfg.Region) })

@@ -80,6 +80,7 @@ func connect(t *testing.T, endpoint string) *account {
 		Region: "us-east-1", BaseEndpoint: &endpoint,
 		Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),
 	}
+	cfg.APIOptions = append(cfg.APIOptions, aws.PlainRequestBodies)
 	a := &account{
 		errors: map[string]error{}, asg: autoscaling.NewFromConfig(cfg),
 		ec2: ec2.NewFromConfig(cfg), eks: eks.NewFromConfig(cfg), sqs: sqs.NewFromConfig(cfg),

@@ -18,6 +18,8 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+
+	provider "github.com/capmgr/capmgr/pkg/cloud/aws"
 )
 
 var epoch = time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -92,6 +94,7 @@ func startWith(t *testing.T, nodes Nodes, change ...func(*Config)) *harness {
 }
 
 func (h *harness) connect(cfg aws.Config) {
+	cfg.APIOptions = append(cfg.APIOptions, provider.PlainRequestBodies)
 	h.asg, h.ec2, h.eks = autoscaling.NewFromConfig(cfg), ec2.NewFromConfig(cfg), eks.NewFromConfig(cfg)
 	h.prices, h.sqs = pricing.NewFromConfig(cfg), sqs.NewFromConfig(cfg)
 }
