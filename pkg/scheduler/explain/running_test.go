@@ -1,0 +1,78 @@
+package explain
+
+import (
+	"testing"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
+
+func TestRunningStatus(t *testing.T) {
+	makeGPUUnhealthy := func(f *fixture) {
+		f.node.UnhealthyGPUs = []snapshot.UnhealthyGPU{{UUID: "GPU-0", Problem: "XID 79"}}
+		f.x.UnhealthyNodes = []*snapshot.Node{f.node}
+	}
+	for _, test := range []struct {
+		change func(*fixture)
+		want   string
+	}{
+		{func(*fixture) {}, "Running: its pod is scheduled."},
+		{(*fixture).addRunningPod, "Running: its 2 pods are scheduled."},
+		{func(f *fixture) { f.Running = nil }, "Running: it needs no pods."},
+		{
+			func(f *fixture) {
+				f.addWaitingPod()
+				f.addWaitingPod()
+				f.Next = &facts.Result{Reason: plan.WaitingForNodes, Progress: &scaling.Progress{Requested: 1}}
+			},
+			"Running: 1 of 3 pods run; the minimum is 1. The next one waits: WaitingForNodes: " +
+				"its node is not usable yet. Starts when the nodes are usable.",
+		},
+		{
+			func(f *fixture) {
+				f.addWaitingPod()
+				f.PlannedPods = 1
+			},
+			"Running: 1 of 2 pods run; the minimum is 1; capacity for the rest is reserved until KubeRay creates them.",
+		},
+		{
+			func(f *fixture) { f.AwaitedVolumes = "claim data-1 has no volume" },
+			"Running: its pod is scheduled; some are not bound yet: claim data-1 has no volume.",
+		},
+		{
+			func(f *fixture) { f.Ray.IdleTermination.After = 10 * time.Minute },
+			"Running: its pod is scheduled. Ray's autoscaler suspends it after 10m0s without a driver.",
+		},
+		{
+			func(f *fixture) { f.Ray.IdleTermination = snapshot.IdleTermination{After: time.Hour, Deletes: true} },
+			"Running: its pod is scheduled. Ray's autoscaler deletes it after 1h0m0s without a driver.",
+		},
+		{
+			func(f *fixture) { f.Ray.FieldConflictUntil, f.Ray.FieldConflictManager = noon, "argocd-controller" },
+			"Running: its pod is scheduled; argocd-controller also resizes its worker groups.",
+		},
+		{
+			func(f *fixture) { f.Ray.Status = &snapshot.RayStatus{Obstacle: "no token"} },
+			"Running: its pod is scheduled; capmgr neither sees its demand nor drains its workers: no token.",
+		},
+		{
+			func(f *fixture) { f.Running[0].Sharing.Count = 1 },
+			"Running: its pod is scheduled; it uses parts of GPUs, and nothing keeps it from using more of their memory.",
+		},
+		{makeGPUUnhealthy, "Running: its pod is scheduled; its node gpu-1 has an unhealthy GPU: GPU-0 (XID 79)."},
+		{
+			func(f *fixture) {
+				f.addRunningPod()
+				makeGPUUnhealthy(f)
+			},
+			"Running: its 2 pods are scheduled; one of its nodes, gpu-1, has an unhealthy GPU: GPU-0 (XID 79).",
+		},
+	} {
+		f := newFixture()
+		test.change(f)
+		checkWording(t, f.status(), test.want)
+	}
+}

@@ -1,0 +1,209 @@
+package explain
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// findNoNode records that a new pod of the gang fits no node.
+func (f *fixture) findNoNode(obstacle cluster.Obstacle) {
+	item := f.item(1)
+	f.Result = facts.Result{
+		Reason: plan.NoNodeFits, Item: item,
+		Nodes: &cluster.Diagnosis{Pod: item.Pods[0], Obstacles: []cluster.Obstacle{obstacle}},
+	}
+}
+
+func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
+	full := cluster.Obstacle{Kind: cluster.Full, Nodes: 1, Nearest: "gpu-1"}
+	const noNode = "NoNodeFits: needs 1 GPU; no node has any free. "
+	const untilWorkEnds = "Starts when enough other work ends. Add nodes, or configure a node group."
+	for _, test := range []struct {
+		change func(*fixture)
+		want   string
+	}{
+		{func(*fixture) {}, noNode + untilWorkEnds},
+		{func(f *fixture) { f.setPlace(2) }, noNode + "Second in queue team-a. " + untilWorkEnds},
+		{
+			func(f *fixture) { f.setPlace(maxPlaces + 1) },
+			noNode + "At least 10 others of queue team-a come first. " + untilWorkEnds,
+		},
+		{
+			func(f *fixture) {
+				f.Reservation = &plan.Reservation{Start: noon.Add(time.Hour), Nodes: []string{"gpu-1", "gpu-2"}}
+				f.StartsAfter = f.other
+			},
+			noNode + "Starts when job/vision/serve ends, by its expected runtime, on 2 nodes reserved for it. " +
+				"Add nodes, or configure a node group.",
+		},
+		{
+			func(f *fixture) {
+				f.findNoNode(cluster.Obstacle{
+					Kind: cluster.Full, Nodes: 1, Resource: snapshot.NumDimensions,
+					Rule: cluster.Rule{Kind: cluster.NoPartFree, GPUs: 1, Part: 500},
+				})
+			},
+			"NoNodeFits: no GPU has 0.5 of it free (1 node). " + untilWorkEnds,
+		},
+	} {
+		f := newFixture()
+		f.findNoNode(full)
+		test.change(f)
+		checkWording(t, f.status(), test.want)
+	}
+}
+
+func TestStatusOfGangThatCannotStartYet(t *testing.T) {
+	awaitVolumes := func(problem string) func(*fixture) {
+		return func(f *fixture) {
+			f.Running[0].Started = time.Time{}
+			f.AwaitedVolumes, f.VolumeProblem = "claim data-1 has no volume", problem
+		}
+	}
+	failStart := func(reason plan.Reason, action snapshot.StartAction) func(*fixture) {
+		return func(f *fixture) {
+			f.StartFailure = snapshot.StartFailure{Action: action, Message: "denied"}
+			f.Result = facts.Result{Reason: reason, Cause: facts.StartFailed, Gang: f.Info}
+		}
+	}
+	block := func(reason plan.Reason, cause facts.Cause) func(*fixture) {
+		return func(f *fixture) {
+			f.Ray.UnmanagedPods = 3
+			f.Result = facts.Result{Reason: reason, Cause: cause, Gang: f.Info, Queue: f.queue}
+		}
+	}
+	for _, test := range []struct {
+		change func(*fixture)
+		want   string
+	}{
+		{
+			func(f *fixture) { f.Missing = f.item(1).Pods },
+			"GangIncomplete: capacity is reserved; waiting for its pods to be created.",
+		},
+		{awaitVolumes(""), "WaitingForVolumes: claim data-1 has no volume. Starts when all of its claims have volumes."},
+		{
+			awaitVolumes("ProvisioningFailed: no permission"),
+			"WaitingForVolumes: claim data-1 has no volume: ProvisioningFailed: no permission. " +
+				"Starts when all of its claims have volumes. Check the StorageClass and the events of the claim.",
+		},
+		{
+			failStart(plan.BindRejected, snapshot.BindPod),
+			"BindRejected: the API server refused to bind one of its pods: denied. " +
+				"Retrying with back-off. Check the admission policies for pods/binding.",
+		},
+		{
+			failStart(plan.BackingOff, snapshot.ResumeOwner),
+			"BackingOff: the API server refused to resume its owner: denied. " +
+				"Retrying with back-off. Check the admission policies for Job.",
+		},
+		{
+			failStart(plan.BackingOff, snapshot.BindVolume),
+			"BackingOff: denied. Retrying with back-off. Check the StorageClass and the events of the claim.",
+		},
+		{
+			failStart(plan.BackingOff, snapshot.ShareGPU),
+			"BackingOff: it got no GPU to share: denied. Retrying with back-off. Check NVIDIA's device plugin on the node.",
+		},
+		{
+			block(plan.Suspended, facts.SuspendedWhenIdle),
+			"Suspended: Ray's autoscaler suspended it, because it was idle. To resume it, set spec.idleSuspend to false.",
+		},
+		{
+			block(plan.NotPermitted, facts.OtherNamespace),
+			"NotPermitted: namespace ml may not use queue team-a. " +
+				"Use another queue, or ask the queue's administrator to allow the namespace.",
+		},
+		{
+			block(plan.UnmanagedPods, facts.OtherScheduler),
+			"UnmanagedPods: kube-scheduler schedules 3 of its pods, because capmgr's webhook was not available " +
+				"when they were created. Delete these pods, so that KubeRay creates them again.",
+		},
+	} {
+		f := newFixture()
+		test.change(f)
+		checkWording(t, f.status(), test.want)
+	}
+}
+
+func TestResultText(t *testing.T) {
+	f := newFixture()
+	g5 := &scaling.Offer{Group: &snapshot.NodeGroup{
+		Name: "g5", Zone: "a", Template: &snapshot.Node{Allocatable: snapshot.Resources{MilliGPU: 1000}},
+	}}
+	victims := []*preempt.Victim{{Gang: f.other, Pods: make([]*snapshot.Pod, 1)}}
+	withoutDomain := func(refusal scaling.DomainRefusal) facts.Result {
+		refusal.Offer, refusal.Constraint = g5, &snapshot.TopologyConstraint{Levels: []string{"rack"}, Required: 1}
+		return facts.Result{Reason: plan.TopologyPlacementFailed, Unavailable: &scaling.Unavailable{Domain: &refusal}}
+	}
+	hourly := &scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Group: g5.Group, Count: 2, Used: 3, Allowed: 4}
+	f.x.limitUsers[limitKeyOf(hourly)] = []scaling.User{{Gang: "job/vision/serve", Used: 2}, {Used: 1}}
+	f.x.users = map[*queue.Queue]*largestUsers{f.queue: {snapshot.GPU: {{f.Info, 2000}}}}
+	block := &scaling.Offer{Group: g5.Group, Unavailable: scaling.ReservationBegins, Begins: noon}
+	for _, test := range []struct {
+		result facts.Result
+		want   string
+	}{
+		{facts.Result{Purchase: &scaling.Purchase{}}, "no free capacity"},
+		{facts.Result{Victims: victims}, "evicting 1 pod of job/vision/serve"},
+		{facts.Result{Victims: victims, Relocated: true}, "moving 1 pod of job/vision/serve to other nodes"},
+		{facts.Result{Err: errors.New("no volume"), Item: f.item(1)}, "the fit check failed: no volume"},
+		{
+			facts.Result{Progress: &scaling.Progress{Requested: 2, NotAccepted: true}},
+			"0 of 2 nodes are usable; no autoscaler has accepted the request for them",
+		},
+		{
+			facts.Result{Item: f.item(1), Limit: &queue.Exceeded{Queue: f.queue, Requested: 1000, Used: 3000, Allowed: 3000}},
+			"needs 1 GPU; queue team-a uses 3 of 3 GPUs (itself: 2)",
+		},
+		{
+			facts.Result{Unavailable: &scaling.Unavailable{Limit: hourly}},
+			"3 of at most 4 nodes were purchased for the cluster within an hour (job/vision/serve: 2, kept free: 1); " +
+				"2 more nodes with 1 GPU each are needed",
+		},
+		{
+			facts.Result{Unavailable: &scaling.Unavailable{Zone: g5}},
+			"its GPU pods must share a zone; node group g5 would fit, but is in zone a",
+		},
+		{
+			facts.Result{Unavailable: &scaling.Unavailable{Offer: block}},
+			"node group g5: its capacity reservation begins on Jan 1 at 12:00 UTC",
+		},
+		{
+			withoutDomain(scaling.DomainRefusal{ChosenAtLaunch: true}),
+			"its pods must share one rack; " +
+				"the cloud cannot promise that for new nodes of node group g5, which has no placement group",
+		},
+		{
+			withoutDomain(scaling.DomainRefusal{MissingLabel: "rack"}),
+			"its pods must share one rack; new nodes of node group g5 would not have the label rack",
+		},
+	} {
+		checkWording(t, f.x.Text(&test.result), test.want)
+	}
+}
+
+func TestSetting(t *testing.T) {
+	g5 := &snapshot.NodeGroup{Name: "g5"}
+	for want, limit := range map[string]scaling.ExceededLimit{
+		"maxNodes of node group g5 in the configuration":  {Kind: scaling.MaxNodesOfGroup, Group: g5},
+		"limits.maxNodes in the configuration":            {Kind: scaling.MaxNodesOfCluster},
+		"scaling.maxGPUs of queue q in the configuration": {Kind: scaling.MaxGPUsOfQueue, Queue: "q"},
+		"defaults.scaling.maxNodes.g5 in the configuration": {
+			Kind: scaling.MaxNodesOfQueue, Group: g5, Queue: "q", Source: scaling.InDefaults,
+		},
+		"maxHourlyCost in the annotation capmgr.io/scaling of queue q": {
+			Kind: scaling.MaxHourlyCost, Queue: "q", Source: scaling.InAnnotation,
+		},
+	} {
+		checkWording(t, Setting(&limit), want)
+	}
+}
