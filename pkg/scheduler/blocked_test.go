@@ -1,9 +1,11 @@
 package scheduler_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -28,11 +30,9 @@ func TestBindBackoff(t *testing.T) {
 
 // TestStartFailure: the status has the words of the component that refused the start.
 func TestStartFailure(t *testing.T) {
-	for action, want := range map[snapshot.StartAction]string{
-		snapshot.BindPod: "BindRejected: the API server refused to bind one of its pods: denied. " +
-			"Retrying with back-off. Check the admission policies for pods/binding.",
-		snapshot.ResumeOwner: "BackingOff: the API server refused to resume its owner: denied. " +
-			"Retrying with back-off. Check the admission policies for Gang.",
+	for action, want := range map[snapshot.StartAction]plan.Reason{
+		snapshot.BindPod:     plan.BindRejected,
+		snapshot.ResumeOwner: plan.BackingOff,
 	} {
 		c := newTestCluster(t)
 		c.addQueue("q", "", unlimited, unlimited)
@@ -40,8 +40,8 @@ func TestStartFailure(t *testing.T) {
 		g := c.addGang("train", "q", 50, 1, 1)
 		g.StartBackoffUntil = noon.Add(time.Minute)
 		g.StartFailure = snapshot.StartFailure{Action: action, Message: "denied"}
-		if got := c.status("train").Sentence(); got != want {
-			t.Errorf("got %q, want %q", got, want)
+		if got := c.status("train"); got.Reason != want || !strings.Contains(got.Message.String(), "denied") {
+			t.Errorf("got %q, want %s with the refusal", got.Sentence(), want)
 		}
 	}
 }

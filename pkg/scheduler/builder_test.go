@@ -223,13 +223,13 @@ func (c *testCluster) makeNodesReady(g *snapshot.NodeGroup, n int) {
 // decide returns the plan for the snapshot.
 func (c *testCluster) decide() *plan.Plan { return scheduler.New(anyNodeFits{}).Decide(c.Snapshot) }
 
-// steps decides and returns the steps as text.
+// steps decides and returns the steps as stepText prints them.
 func (c *testCluster) steps() []string { return c.stepsWith(anyNodeFits{}) }
 
 // stepsWith is steps with another Fitter.
 func (c *testCluster) stepsWith(fit cluster.Fitter) (out []string) {
 	for _, s := range scheduler.New(fit).Decide(c.Snapshot).ReportedSteps() {
-		out = append(out, s.String())
+		out = append(out, stepText(s))
 	}
 	return out
 }
@@ -239,7 +239,7 @@ func (c *testCluster) shortSteps() []string {
 	var out []string
 	for _, s := range c.decide().ReportedSteps() {
 		if s.Kind() != "CreateCapacityRequest" {
-			text := s.String()
+			text := stepText(s)
 			if s.Kind() == "LaunchNodes" {
 				text = text[:strings.LastIndex(text, "-")]
 			}

@@ -12,10 +12,7 @@ import (
 // TestConsolidation: the pods of an expensive node are evicted if they fit other nodes, so that it can be terminated.
 func TestConsolidation(t *testing.T) {
 	const train, build, dollar = 50, 100, 1_000_000
-	evicted := []string{
-		"evict 1 pod of gang/default/wide (queue q) to terminate node node-00, which costs $4.00/h; " +
-			"its pods fit elsewhere: wide-1",
-	}
+	evicted := []string{"evict 1 pod of gang/default/wide (queue q) because of node-00, to move them: wide-1"}
 	cases := map[string]struct {
 		change func(*testCluster)
 		want   []string
@@ -79,10 +76,7 @@ func TestConsolidationOfSinglePods(t *testing.T) {
 					g.Ray.Cluster = snapshot.ObjectRef{UID: name}
 				}
 			}
-			want := []string{
-				"evict all pods of gang/default/one (queue q) to terminate node node-00, which costs $4.00/h; " +
-					"its pods fit elsewhere: one-0",
-			}
+			want := []string{"evict all pods of gang/default/one (queue q) because of node-00, to move them: one-0"}
 			if head {
 				want = nil
 			}

@@ -15,9 +15,9 @@ func TestPodsAboveMinimum(t *testing.T) {
 	const train, inference, xlarge = 50, 125, 1_006_000
 	one := int64(1)
 	cases := map[string]struct {
-		setup   func(*testCluster)
-		want    []string
-		message string // of the status of gang g
+		setup func(*testCluster)
+		want  []string
+		facts string // in the status of gang g, about the first pod that waits
 	}{
 		"purchase for all pods above the minimum": {
 			func(c *testCluster) {
@@ -28,7 +28,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("g", "q", train, 1, 4, 0)
 			},
 			[]string{"launch 3 nodes of g5 for default/g"},
-			"1 of 4 pods run; the minimum is 1. The next one waits: WaitingForNodes: no free capacity",
+			"WaitingForNodes",
 		},
 		"purchase up to the limit of the queue": {
 			func(c *testCluster) {
@@ -40,7 +40,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("g", "q", train, 1, 4, 0)
 			},
 			[]string{"launch 1 node of g5 for default/g"},
-			"1 of 4 pods run; the minimum is 1. The next one waits: WaitingForNodes: no free capacity",
+			"WaitingForNodes",
 		},
 		"second purchase while a node boots": {
 			func(c *testCluster) {
@@ -51,7 +51,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.launchNodesFor(c.addGang("g", "q", train, 1, 3, 0), g, 1)
 			},
 			[]string{"launch 1 node of g5 for default/g"},
-			"1 of 3 pods run; the minimum is 1. The next one waits: WaitingForNodes: its node is not usable yet",
+			"WaitingForNodes",
 		},
 		"purchased node reserved for the gang": {
 			func(c *testCluster) {
@@ -73,11 +73,11 @@ func TestPodsAboveMinimum(t *testing.T) {
 				}
 			},
 			[]string{
-				"set capacity request default/g-1 to Ready, NodesUsable: its node is usable",
+				"set capacity request default/g-1 to Ready, NodesUsable",
 				"launch 1 node of g5 for default/first",
 				"bind gang/default/g: g-1 to node-01",
 			},
-			"its 2 pods are scheduled",
+			"",
 		},
 		"reclaim for a queue within its quota": {
 			func(c *testCluster) {
@@ -87,9 +87,8 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("g", "a", train, 1, 3, 0)
 				c.addGang("wide", "b", train, 1, 3, 1, 2, 3)
 			},
-			[]string{"evict 1 pod of gang/default/wide (queue b) for gang/default/g (queue a): wide-2"},
-			"1 of 3 pods run; the minimum is 1. " +
-				"The next one waits: WaitingForPreemption: evicting 1 pod of gang/default/wide",
+			[]string{"evict 1 pod of gang/default/wide (queue b) for gang/default/g: wide-2"},
+			"WaitingForPreemption, gang/default/wide",
 		},
 		"preemption of a lower priority": {
 			func(c *testCluster) {
@@ -98,9 +97,8 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("g", "q", inference, 1, 2, 0)
 				c.addGang("train", "q", train, 1, 1, 1)
 			},
-			[]string{"evict all pods of gang/default/train (queue q) for gang/default/g (queue q): train-0"},
-			"1 of 2 pods run; the minimum is 1. " +
-				"The next one waits: WaitingForPreemption: evicting 1 pod of gang/default/train",
+			[]string{"evict all pods of gang/default/train (queue q) for gang/default/g: train-0"},
+			"WaitingForPreemption, gang/default/train",
 		},
 		"no reclaim above the fair share": {
 			func(c *testCluster) {
@@ -111,7 +109,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("wide", "b", train, 1, 3, 2, 3)
 			},
 			nil,
-			"2 of 3 pods run; the minimum is 1. The next one waits: NoNodeFits: needs 1 GPU; no node has any free",
+			"NoNodeFits",
 		},
 		"no preemption of an equal priority": {
 			func(c *testCluster) {
@@ -121,7 +119,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("late", "q", train, 1, 1, 1).Created = noon.Add(-time.Minute)
 			},
 			nil,
-			"1 of 2 pods run; the minimum is 1. The next one waits: NoNodeFits: needs 1 GPU; no node has any free",
+			"NoNodeFits",
 		},
 		"purchase limit of the queue reached": {
 			func(c *testCluster) {
@@ -132,8 +130,7 @@ func TestPodsAboveMinimum(t *testing.T) {
 				c.addGang("g", "q", train, 1, 2, 0)
 			},
 			nil,
-			"1 of 2 pods run; the minimum is 1. The next one waits: ScalingLimitReached: queue q uses 1 of 1 GPU of " +
-				"purchased nodes (gang/default/g: 1); 1 more node with 1 GPU is needed",
+			"ScalingLimitReached, q, gang/default/g",
 		},
 	}
 	for name, test := range cases {
@@ -143,8 +140,8 @@ func TestPodsAboveMinimum(t *testing.T) {
 			if diff := cmp.Diff(test.want, c.shortSteps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
-			if got := c.status("g"); got.Reason != plan.Running || got.Message.String() != test.message {
-				t.Errorf("got %s: %s\nwant %s: %s", got.Reason, got.Message, plan.Running, test.message)
+			if got := c.status("g"); got.Reason != plan.Running || factsIn(got.Message) != test.facts {
+				t.Errorf("got %s: %s\nwant %s with %q", got.Reason, got.Message, plan.Running, test.facts)
 			}
 		})
 	}

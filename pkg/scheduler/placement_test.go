@@ -80,14 +80,8 @@ func TestReplaceLostPod(t *testing.T) {
 // TestGangsBelowMinimum: a gang that was bound in part and cannot be completed is evicted after its grace period. One
 // that has run with its minimum is only evicted for others that can use its GPUs.
 func TestGangsBelowMinimum(t *testing.T) {
-	rolledBack := []string{
-		"evict all pods of gang/default/g (queue q) because it has been below its minimum for 1m0s and cannot be " +
-			"completed: g-0",
-	}
-	replaced := []string{
-		"evict all pods of gang/default/g (queue q) for gang/default/other (queue q); " +
-			"it runs below its minimum, and there is no capacity for the rest: g-0",
-	}
+	rolledBack := []string{"evict all pods of gang/default/g (queue q): g-0"}
+	replaced := []string{"evict all pods of gang/default/g (queue q) for gang/default/other: g-0"}
 	wasComplete := func(change func(*testCluster, *snapshot.Gang)) func(*testCluster, *snapshot.Gang) {
 		return func(c *testCluster, g *snapshot.Gang) {
 			g.WasComplete = true

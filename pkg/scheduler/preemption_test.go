@@ -26,7 +26,7 @@ func TestPreemption(t *testing.T) {
 				c.addGang("train", "test", train, 1, 1, 0)
 				c.addGang("build", "test", 100, 1, 1)
 			},
-			[]string{"evict all pods of gang/default/train (queue test) for gang/default/build (queue test): train-0"},
+			[]string{"evict all pods of gang/default/train (queue test) for gang/default/build: train-0"},
 		},
 		"whole training gang evicted for inference": {
 			func(c *testCluster) {
@@ -36,8 +36,7 @@ func TestPreemption(t *testing.T) {
 				c.addGang("serve", "team-a", inference, 1, 1)
 			},
 			[]string{
-				"evict all pods of gang/default/train (queue team-a) for gang/default/serve (queue team-a): " +
-					"train-0, train-1",
+				"evict all pods of gang/default/train (queue team-a) for gang/default/serve: train-0, train-1",
 			},
 		},
 		"pod above the minimum evicted before a whole gang": {
@@ -48,7 +47,7 @@ func TestPreemption(t *testing.T) {
 				c.addGang("wide", "team-a", train, 1, 3, 1, 2, 3)
 				c.addGang("serve", "team-a", inference, 1, 1)
 			},
-			[]string{"evict 1 pod of gang/default/wide (queue team-a) for gang/default/serve (queue team-a): wide-2"},
+			[]string{"evict 1 pod of gang/default/wide (queue team-a) for gang/default/serve: wide-2"},
 		},
 		"equal priority in one queue": {
 			func(c *testCluster) {
@@ -69,7 +68,7 @@ func TestPreemption(t *testing.T) {
 				}
 				c.addGang("a0", "a", train, 1, 1)
 			},
-			[]string{"evict all pods of gang/default/b3 (queue b) for gang/default/a0 (queue a): b3-0"},
+			[]string{"evict all pods of gang/default/b3 (queue b) for gang/default/a0: b3-0"},
 		},
 		"no reclaim from a queue within its quota": {
 			func(c *testCluster) {
@@ -94,7 +93,7 @@ func TestPreemption(t *testing.T) {
 				c.addGang("a0", "a", train, 1, 1, 7)
 				c.addGang("a1", "a", train, 1, 1)
 			},
-			[]string{"evict all pods of gang/default/one (queue b) for gang/default/a1 (queue a): one-0"},
+			[]string{"evict all pods of gang/default/one (queue b) for gang/default/a1: one-0"},
 		},
 		"victim protected by reclaimMinRuntime": {
 			func(c *testCluster) {
@@ -137,8 +136,7 @@ func TestPreemption(t *testing.T) {
 				pair.Members[0].Request.MilliGPU = 2000
 			},
 			[]string{
-				"evict all pods of gang/default/y (queue q) for gang/default/pair (queue q); " +
-					"its pods fit elsewhere: y-0",
+				"evict all pods of gang/default/y (queue q) for gang/default/pair, to move them: y-0",
 			},
 		},
 		"pod within its quota not relocated for a queue beyond its own": {
@@ -163,7 +161,7 @@ func TestPreemption(t *testing.T) {
 				c.addGang("serve", "q", inference, 1, 1, 1)
 				setRequest(c.addGang("pair", "q", 75, 1, 1), 0, "c", two)
 			},
-			[]string{"evict all pods of gang/default/victim (queue q) for gang/default/partial (queue q): victim-0"},
+			[]string{"evict all pods of gang/default/victim (queue q) for gang/default/partial: victim-0"},
 		},
 		"no free capacity to relocate a pod to": {
 			func(c *testCluster) {
@@ -184,10 +182,8 @@ func TestPreemption(t *testing.T) {
 				c.addGang("serve", "q", inference, 1, 1, 4)
 			},
 			[]string{
-				"evict 2 pods of gang/default/wide (queue q) because queue q uses 5 GPUs and is limited to 2 GPUs: " +
-					"wide-2, wide-1",
-				"evict all pods of gang/default/one (queue q) because queue q uses 3 GPUs and is limited to 2 " +
-					"GPUs: one-0",
+				"evict 2 pods of gang/default/wide (queue q) because of q: wide-2, wide-1",
+				"evict all pods of gang/default/one (queue q) because of q: one-0",
 			},
 		},
 		"idle Ray workers evicted before busy ones": {
@@ -204,8 +200,7 @@ func TestPreemption(t *testing.T) {
 				}
 			},
 			[]string{
-				"evict 2 pods of gang/default/wide (queue q) because queue q uses 4 GPUs and is limited to 2 GPUs: " +
-					"wide-1, wide-0",
+				"evict 2 pods of gang/default/wide (queue q) because of q: wide-1, wide-0",
 			},
 		},
 		"disruption budget for part of a gang": {
@@ -221,7 +216,7 @@ func TestPreemption(t *testing.T) {
 				c.addGang("serve", "q", inference, 2, 2)
 			},
 			[]string{
-				"evict all pods of gang/default/older (queue q) for gang/default/serve (queue q): older-0, older-1",
+				"evict all pods of gang/default/older (queue q) for gang/default/serve: older-0, older-1",
 			},
 		},
 		"preemptionPolicy Never": {
@@ -305,7 +300,7 @@ func TestNoPurchaseOnQuotaOfVictims(t *testing.T) {
 	other := c.addGang("other", "q", 50, 1, 1)
 	other.Members[0].Class = "other" // does not fit the existing nodes
 	want := []string{
-		"evict all pods of gang/default/train (queue q) for gang/default/serve (queue q): train-0, train-1, train-2",
+		"evict all pods of gang/default/train (queue q) for gang/default/serve: train-0, train-1, train-2",
 	}
 	if diff := cmp.Diff(want, c.stepsWith(refuseClass{"other", "n"})); diff != "" {
 		t.Errorf("unexpected steps (-want +got):\n%s", diff)
@@ -335,7 +330,7 @@ func TestNoPurchaseWhileVictimsTerminate(t *testing.T) {
 	c.addGang("serve", "b", 50, 1, 1)
 	c.addGang("late", "c", 50, 1, 1).NeverPreempts = true
 	want := []string{
-		"evict all pods of gang/default/victim (queue v) for gang/default/serve (queue b): victim-0, victim-1",
+		"evict all pods of gang/default/victim (queue v) for gang/default/serve: victim-0, victim-1",
 	}
 	if diff := cmp.Diff(want, c.steps()); diff != "" {
 		t.Errorf("unexpected steps (-want +got):\n%s", diff)

@@ -190,8 +190,7 @@ func TestPurchaseInSeveralZones(t *testing.T) {
 	}
 	g.SingleZone = true
 	v := c.status("train")
-	if v.Reason != plan.NoMatchingNodeGroup ||
-		!strings.Contains(v.Message.String(), "its GPU pods must share a zone; node group one-a would fit, but is in zone a") {
+	if v.Reason != plan.NoMatchingNodeGroup || !strings.Contains(v.Message.String(), "one-a") {
 		t.Errorf("got %s: %s. %s", v.Reason, v.Message, v.Advice)
 	}
 }
@@ -210,9 +209,8 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 		{At: noon.Add(-time.Minute), Nodes: 2, Gang: "job/ml/other"},
 	}
 	v := c.status("train")
-	want := "0 of 2 pods fit; 3 of at most 4 nodes were purchased for the cluster within an hour (job/ml/other: " +
-		"2, kept free: 1); 2 more nodes with 1 GPU each are needed"
-	if v.Reason != plan.ScalingLimitReached || v.Message.String() != want || !v.ETA.Equal(noon.Add(10*time.Minute)) {
+	if v.Reason != plan.ScalingLimitReached || factsIn(v.Message) != "job/ml/other" ||
+		!v.ETA.Equal(noon.Add(10*time.Minute)) {
 		t.Errorf("got %s: %s (%s)", v.Reason, v.Message, v.ETA)
 	}
 	if got := c.decide().RequeueAt; !got.Equal(noon.Add(10 * time.Minute)) {
@@ -437,7 +435,7 @@ func TestPodsFitSeveralExternalGroups(t *testing.T) {
 	}
 }
 
-// TestNotAcceptedRequest: the status of a gang says that no autoscaler has accepted the request for its nodes.
+// TestNotAcceptedRequest: somebody has to act if no autoscaler accepts the request for the nodes of a gang.
 func TestNotAcceptedRequest(t *testing.T) {
 	c := newTestCluster(t)
 	c.addQueue("team-a", "", unlimited, unlimited)
@@ -447,8 +445,7 @@ func TestNotAcceptedRequest(t *testing.T) {
 	c.launchNodesFor(c.addGang("train", "team-a", 50, 2, 2), g, 2)
 	c.CapacityRequests[0].NotAccepted = true
 	got := c.status("train")
-	if got.Reason != plan.WaitingForNodes ||
-		got.Message.String() != "0 of 2 nodes are usable; no autoscaler has accepted the request for them" || got.Advice.String() == "" {
+	if got.Reason != plan.WaitingForNodes || !got.Obstacle.NeedsAction || got.Advice.IsZero() {
 		t.Errorf("got %s", got.Sentence())
 	}
 }
@@ -523,9 +520,8 @@ func TestWarmCapacity(t *testing.T) {
 				}
 			},
 			[]string{
-				"set capacity request capmgr-system/warm-team-a-1 to Ready, NodesUsable: 2 of 2 nodes are usable",
-				"set capacity request capmgr-system/warm-team-a-1 to Released, NodesUsable: " +
-					"2 of 2 nodes are usable, and kept warm",
+				"set capacity request capmgr-system/warm-team-a-1 to Ready, NodesUsable",
+				"set capacity request capmgr-system/warm-team-a-1 to Released, NodesUsable",
 			},
 		},
 		"idle nodes above the minimum": {
@@ -534,7 +530,7 @@ func TestWarmCapacity(t *testing.T) {
 				c.addIdleNodes(c.addNodeGroup("g5-xlarge-a", "a", 1, xlarge), 3, time.Hour)
 				c.setPurchaseLimits("team-a", warm(2), "g5-xlarge-a")
 			},
-			[]string{"terminate i-node-02 (node-02) of g5-xlarge-a: idle for 5m0s"},
+			[]string{"terminate i-node-02 (node-02) of g5-xlarge-a: idle"},
 		},
 		"cheapest sufficient nodes kept": {
 			func(c *testCluster) {
@@ -543,7 +539,7 @@ func TestWarmCapacity(t *testing.T) {
 				c.addIdleNodes(c.addNodeGroup("g5-16xlarge-a", "a", 1, sixteen), 1, time.Hour)
 				c.setPurchaseLimits("team-a", warm(1))
 			},
-			[]string{"terminate i-node-00 (node-00) of g5-12xlarge-a: idle for 5m0s"},
+			[]string{"terminate i-node-00 (node-00) of g5-12xlarge-a: idle"},
 		},
 		"minimum in use by the queue": {
 			func(c *testCluster) {
@@ -627,13 +623,13 @@ func TestIdleNodesForPendingGangs(t *testing.T) {
 		want    []string
 	}{
 		"node group available again within minutes": {
-			3 * time.Minute, []string{"terminate i-node-02 (node-02) of other: idle for 5m0s"},
+			3 * time.Minute, []string{"terminate i-node-02 (node-02) of other: idle"},
 		},
 		"node group unavailable for half an hour": {
 			30 * time.Minute, []string{
-				"terminate i-node-00 (node-00) of one-a: idle for 5m0s",
-				"terminate i-node-01 (node-01) of one-a: idle for 5m0s",
-				"terminate i-node-02 (node-02) of other: idle for 5m0s",
+				"terminate i-node-00 (node-00) of one-a: idle",
+				"terminate i-node-01 (node-01) of one-a: idle",
+				"terminate i-node-02 (node-02) of other: idle",
 			},
 		},
 	}

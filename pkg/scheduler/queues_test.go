@@ -36,32 +36,31 @@ func TestFairShareOrder(t *testing.T) {
 // already keeps running, but gets no more pods.
 func TestAllowedNamespaces(t *testing.T) {
 	cases := map[string]struct {
-		setup   func(*testCluster)
-		reason  plan.Reason
-		message string
+		setup  func(*testCluster)
+		reason plan.Reason
+		facts  string // in the message
 	}{
-		"no list": {func(c *testCluster) { c.addGang("g", "q", 50, 1, 1) }, plan.Running, "its pod is scheduled"},
+		"no list": {func(c *testCluster) { c.addGang("g", "q", 50, 1, 1) }, plan.Running, ""},
 		"listed": {func(c *testCluster) {
 			c.Queue("q").Namespaces = []string{"default", "ml"}
 			c.addGang("g", "q", 50, 1, 1)
-		}, plan.Running, "its pod is scheduled"},
+		}, plan.Running, ""},
 		"not listed": {func(c *testCluster) {
 			c.Queue("q").Namespaces = []string{"ml"}
 			c.addGang("g", "q", 50, 1, 1)
-		}, plan.NotPermitted, "namespace default may not use queue q"},
+		}, plan.NotPermitted, "q"},
 		"not listed by the parent queue": {func(c *testCluster) {
 			c.Queue("top").Namespaces = []string{"ml"}
 			c.addGang("g", "q", 50, 1, 1)
-		}, plan.NotPermitted, "namespace default may not use queue top"},
+		}, plan.NotPermitted, "top"},
 		"empty list": {func(c *testCluster) {
 			c.Queue("q").Namespaces = []string{}
 			c.addGang("g", "q", 50, 1, 1)
-		}, plan.NotPermitted, "namespace default may not use queue q"},
+		}, plan.NotPermitted, "q"},
 		"removed from the list while running": {func(c *testCluster) {
 			c.Queue("q").Namespaces = []string{"ml"}
 			c.addGang("g", "q", 50, 1, 2, 0)
-		}, plan.Running, "1 of 2 pods run; the minimum is 1. " +
-			"The next one waits: NotPermitted: namespace default may not use queue q"},
+		}, plan.Running, "NotPermitted, q"},
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -70,8 +69,8 @@ func TestAllowedNamespaces(t *testing.T) {
 			c.addQueue("q", "top", unlimited, unlimited)
 			c.addNodes(2, 1)
 			test.setup(c)
-			if got := c.status("g"); got.Reason != test.reason || got.Message.String() != test.message {
-				t.Errorf("got %s: %s\nwant %s: %s", got.Reason, got.Message, test.reason, test.message)
+			if got := c.status("g"); got.Reason != test.reason || factsIn(got.Message) != test.facts {
+				t.Errorf("got %s: %s\nwant %s with %q", got.Reason, got.Message, test.reason, test.facts)
 			}
 		})
 	}

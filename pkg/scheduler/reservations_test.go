@@ -245,12 +245,12 @@ func TestReservationStatus(t *testing.T) {
 	c.addGang("pair", "q", 100, 2, 2)
 	c.addGang("next", "q", 100, 2, 2)
 	if v := c.status("pair"); v.Reason != plan.NoNodeFits ||
-		v.NextAction.String() != "Starts when gang/default/run ends, by its expected runtime, on 2 nodes reserved for it" ||
-		!v.ETA.Equal(noon.Add(time.Hour)) {
+		factsIn(v.NextAction) != "gang/default/run" ||
+		!v.ETA.Equal(noon.Add(time.Hour)) || !v.Reserved.Equal(v.ETA) {
 		t.Errorf("unexpected status of the gang with a reservation: %+v", v)
 	}
 	v := c.status("next")
-	if !v.ETA.IsZero() || v.NextAction.String() != "Second in queue q. Starts when enough other work ends" {
+	if !v.ETA.IsZero() || !v.Reserved.IsZero() || factsIn(v.NextAction) != "q" {
 		t.Errorf("unexpected status of the gang without a reservation: %+v", v)
 	}
 }

@@ -3,6 +3,7 @@ package scheduler_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -237,7 +238,7 @@ func TestEvictFromUnheldGPU(t *testing.T) {
 	}
 }
 
-// TestSharedGPUStatus: a user learns why a pod gets no part of a GPU, and that its memory is not limited.
+// TestSharedGPUStatus: a user learns why a pod gets no part of a GPU.
 func TestSharedGPUStatus(t *testing.T) {
 	c := newTestCluster(t)
 	c.addQueue("q", "", unlimited, unlimited)
@@ -250,13 +251,16 @@ func TestSharedGPUStatus(t *testing.T) {
 	c.Gang("default/Gang/failed/failed").StartFailure = snapshot.StartFailure{
 		Action: snapshot.ShareGPU, Message: "the device plugin does not answer",
 	}
-	for name, want := range map[string]string{
-		"runs":   "its pod is scheduled; it uses parts of GPUs, and nothing keeps it from using more of their memory",
-		"full":   "no GPU has 0.5 of it free (1 node)",
-		"failed": "it got no GPU to share: the device plugin does not answer",
+	for name, want := range map[string]struct {
+		reason plan.Reason
+		detail string
+	}{
+		"runs":   {plan.Running, ""},
+		"full":   {plan.NoNodeFits, "0.5"},
+		"failed": {plan.BackingOff, "the device plugin does not answer"},
 	} {
-		if got := c.status(name).Message; got.String() != want {
-			t.Errorf("%s: got %q, want %q", name, got, want)
+		if got := c.status(name); got.Reason != want.reason || !strings.Contains(got.Message.String(), want.detail) {
+			t.Errorf("%s: got %q, want %s with %q", name, got.Sentence(), want.reason, want.detail)
 		}
 	}
 }

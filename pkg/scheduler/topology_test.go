@@ -196,14 +196,15 @@ func TestTopologyPurchase(t *testing.T) {
 		label          string
 		placementGroup string
 		pods           int
-		launch, status string
+		launch         string
+		reason         plan.Reason
+		mentions       string
 	}{
-		"the rest of a rack whose label is known": {"rack", "", 3, "launch 2 nodes of dear", "no free capacity"},
-		"a placement group": {layer, "pg", 3,
-			"launch 3 nodes of dear", "the cloud does not promise"},
-		"no placement group":          {layer, "", 3, "", "which has no placement group"},
-		"one node needs no promise":   {layer, "", 1, "launch 1 node of cheap", "no free capacity"},
-		"a label that new nodes lack": {"row", "pg", 3, "", "would not have the label row"},
+		"the rest of a rack whose label is known": {"rack", "", 3, "launch 2 nodes of dear", plan.WaitingForNodes, ""},
+		"a placement group":                       {layer, "pg", 3, "launch 3 nodes of dear", plan.WaitingForNodes, "placement group"},
+		"no placement group":                      {layer, "", 3, "", plan.TopologyPlacementFailed, "placement group"},
+		"one node needs no promise":               {layer, "", 1, "launch 1 node of cheap", plan.WaitingForNodes, ""},
+		"a label that new nodes lack":             {"row", "pg", 3, "", plan.TopologyPlacementFailed, "label row"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRackCluster(t, map[string][]int64{"a1": {1}, "a2": {2}})
@@ -217,8 +218,12 @@ func TestTopologyPurchase(t *testing.T) {
 			if !strings.HasPrefix(steps, test.launch) || (steps == "") != (test.launch == "") {
 				t.Errorf("got steps %q, want %q", steps, test.launch)
 			}
-			if s := c.status("new"); !strings.HasSuffix(s.Message.String(), test.status) {
-				t.Errorf("got %s: %q, want the end %q", s.Reason, s.Message, test.status)
+			s := c.status("new")
+			if s.Reason != test.reason || !strings.Contains(s.Message.String(), test.mentions) {
+				t.Errorf("got %s: %q, want %s with %q", s.Reason, s.Message, test.reason, test.mentions)
+			}
+			if test.mentions == "" && strings.Contains(s.Message.String(), test.label) {
+				t.Errorf("got %q, although the level is not in doubt", s.Message)
 			}
 		})
 	}

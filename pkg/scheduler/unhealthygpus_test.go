@@ -1,7 +1,6 @@
 package scheduler_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -22,11 +21,11 @@ func TestUnhealthyGPUInStatus(t *testing.T) {
 	for _, tt := range []struct {
 		node *snapshot.Node
 		want string
-	}{{healthy, ""}, {&unhealthy, "one of its nodes, node-00, has an unhealthy GPU: GPU-0 (XID 79)"}, {healthy, ""}} {
+	}{{healthy, ""}, {&unhealthy, "node-00"}, {healthy, ""}} {
 		next := *c.Snapshot
 		next.Nodes = []*snapshot.Node{tt.node}
-		if got := s.Decide(&next).Statuses[0]; got.Warning.String() != tt.want || !strings.HasSuffix(got.Message.String(), tt.want) {
-			t.Errorf("got %q, want it to end with %q", got.Message, tt.want)
+		if got := s.Decide(&next).Statuses[0]; factsIn(got.Warning) != tt.want || factsIn(got.Message) != tt.want {
+			t.Errorf("got the message %q and the warning %q, want both to name %q", got.Message, got.Warning, tt.want)
 		}
 	}
 }

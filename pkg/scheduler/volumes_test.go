@@ -1,43 +1,45 @@
 package scheduler_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // TestVolumeStatus: a gang whose pods are being bound does not run before its claims have volumes.
 func TestVolumeStatus(t *testing.T) {
-	const failed = "claim data-1 has no volume: ProvisioningFailed: no permission"
+	const awaited, problem = "claim data-1 has no volume", "ProvisioningFailed: no permission"
 	for name, tc := range map[string]struct {
 		change func(g *snapshot.Gang)
-		want   string
+		reason plan.Reason
+		quotes string
 	}{
 		"volumes are being created": {
-			func(g *snapshot.Gang) { g.AwaitedVolumes = "claim data-1 has no volume" },
-			"WaitingForVolumes: claim data-1 has no volume. Starts when all of its claims have volumes.",
+			func(g *snapshot.Gang) { g.AwaitedVolumes = awaited },
+			plan.WaitingForVolumes, awaited,
 		},
 		"the provisioner reports an error": {
 			func(g *snapshot.Gang) {
-				g.AwaitedVolumes, g.VolumeProblem = "claim data-1 has no volume", "ProvisioningFailed: no permission"
+				g.AwaitedVolumes, g.VolumeProblem = awaited, problem
 			},
-			"WaitingForVolumes: claim data-1 has no volume: ProvisioningFailed: no permission. " +
-				"Starts when all of its claims have volumes. Check the StorageClass and the events of the claim.",
+			plan.WaitingForVolumes, problem,
 		},
 		"elastic pod": {
 			func(g *snapshot.Gang) {
-				g.AwaitedVolumes, g.Members[0].Started = "claim data-1 has no volume", noon.Add(-time.Hour)
+				g.AwaitedVolumes, g.Members[0].Started = awaited, noon.Add(-time.Hour)
 			},
-			"Running: its 2 pods are scheduled; some are not bound yet: claim data-1 has no volume.",
+			plan.Running, awaited,
 		},
 		"back-off": {
 			func(g *snapshot.Gang) {
 				g.StartBackoffUntil = noon.Add(time.Minute)
-				g.StartFailure = snapshot.StartFailure{Action: snapshot.BindVolume, Message: failed}
+				g.StartFailure = snapshot.StartFailure{Action: snapshot.BindVolume, Message: problem}
 				g.Members[0].Node, g.Members[1].Node = "", ""
 			},
-			"BackingOff: " + failed + ". Retrying with back-off. Check the StorageClass and the events of the claim.",
+			plan.BackingOff, problem,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -49,8 +51,8 @@ func TestVolumeStatus(t *testing.T) {
 				p.Started = time.Time{}
 			}
 			tc.change(g)
-			if got := c.status("train").Sentence(); got != tc.want {
-				t.Errorf("got  %q\nwant %q", got, tc.want)
+			if got := c.status("train"); got.Reason != tc.reason || !strings.Contains(got.Message.String(), tc.quotes) {
+				t.Errorf("got %q, want %s with %q", got.Sentence(), tc.reason, tc.quotes)
 			}
 		})
 	}

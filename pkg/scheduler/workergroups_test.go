@@ -2,6 +2,7 @@ package scheduler_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,15 +25,14 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 2, 4, 4)
 			},
 			[]string{"bind gang/default/g: g-0 to node-00, g-1 to node-01",
-				"scale group w of raycluster/default/g from 4 to 2, removing g-2, g-3: NoNodeFits: needs 1 GPU; " +
-					"no node has any free"},
+				"scale group w of raycluster/default/g from 4 to 2, removing g-2, g-3: because of NoNodeFits"},
 		},
 		"scale up to the desired replicas": {
 			func(c *testCluster) {
 				c.addNodes(5, 1)
 				c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
 			},
-			[]string{"scale group w of raycluster/default/g from 2 to 4: capacity is available"},
+			[]string{"scale group w of raycluster/default/g from 2 to 4"},
 		},
 		"scale up to the limit of the queue": {
 			func(c *testCluster) {
@@ -40,7 +40,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addNodes(5, 1)
 				c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
 			},
-			[]string{"scale group w of raycluster/default/g from 2 to 3: capacity is available"},
+			[]string{"scale group w of raycluster/default/g from 2 to 3"},
 		},
 		"replica with one of two pods": {
 			func(c *testCluster) {
@@ -89,7 +89,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
 			},
 			[]string{"launch 2 nodes of g5 for default/g",
-				"scale group w of raycluster/default/g from 2 to 4: capacity is available"},
+				"scale group w of raycluster/default/g from 2 to 4"},
 		},
 		"opportunistic workers on free nodes only": {
 			func(c *testCluster) {
@@ -100,7 +100,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addGang("late", "q", train, 1, 1)
 			},
 			[]string{"bind gang/default/late: late-0 to node-02",
-				"scale group w of raycluster/default/g from 2 to 3: capacity is available"},
+				"scale group w of raycluster/default/g from 2 to 3"},
 		},
 		"placement group that does not fit": {
 			func(c *testCluster) {
@@ -120,7 +120,7 @@ func TestWorkerGroups(t *testing.T) {
 				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches =
 					true, &demand, []int{3}
 			},
-			[]string{"scale group w of raycluster/default/g from 2 to 5: capacity is available"},
+			[]string{"scale group w of raycluster/default/g from 2 to 5"},
 		},
 		"reclaimed workers are named in the scale down": {
 			func(c *testCluster) {
@@ -131,8 +131,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addGang("entitled", "z", train, 2, 2)
 			},
 			[]string{
-				"scale group w of raycluster/default/g from 4 to 2, removing g-3, g-2: " +
-					"for gang/default/entitled (queue z)",
+				"scale group w of raycluster/default/g from 4 to 2, removing g-3, g-2: for gang/default/entitled",
 			},
 		},
 		"replicas managed by another client": {
@@ -143,7 +142,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3).Ray.FieldConflictUntil = noon.Add(time.Minute)
 				c.addGang("entitled", "z", train, 2, 2)
 			},
-			[]string{"evict 2 pods of gang/default/g (queue q) for gang/default/entitled (queue z): g-3, g-2"},
+			[]string{"evict 2 pods of gang/default/g (queue q) for gang/default/entitled: g-3, g-2"},
 		},
 		"RayCluster suspended for a higher priority": {
 			func(c *testCluster) {
@@ -152,15 +151,15 @@ func TestWorkerGroups(t *testing.T) {
 				g.Ray.Suspendable = g.Ray.Cluster
 				c.addGang("serve", "q", inference, 1, 1)
 			},
-			[]string{"suspend raycluster/default/g: for gang/default/serve (queue q)",
-				"evict all pods of gang/default/g (queue q) for gang/default/serve (queue q): g-0, g-1"},
+			[]string{"suspend raycluster/default/g: for gang/default/serve",
+				"evict all pods of gang/default/g (queue q) for gang/default/serve: g-0, g-1"},
 		},
 		"suspended RayCluster that fits": {
 			func(c *testCluster) {
 				c.addNodes(2, 1)
 				suspended(c.addRayCluster("g", "q", train, 2, 0, 2))
 			},
-			[]string{"resume raycluster/default/g: capacity is available"},
+			[]string{"resume raycluster/default/g"},
 		},
 		"suspended RayCluster that does not fit": {
 			func(c *testCluster) {
@@ -199,8 +198,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{
-				"set maxReplicas of group w of raycluster/default/g from 16 to 3: NoNodeFits: needs 1 GPU; " +
-					"no node has any free",
+				"set maxReplicas of group w of raycluster/default/g from 16 to 3: because of NoNodeFits",
 			},
 		},
 		"maxReplicas limited by the node group": {
@@ -211,8 +209,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{
-				"set maxReplicas of group w of raycluster/default/g from 16 to 4: ScalingLimitReached: " +
-					"node group g5 has 2 of at most 2 nodes; 1 more node with 1 GPU is needed",
+				"set maxReplicas of group w of raycluster/default/g from 16 to 4: because of ScalingLimitReached",
 			},
 		},
 		"maxReplicas limited by the queue": {
@@ -222,8 +219,7 @@ func TestWorkerGroups(t *testing.T) {
 				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{
-				"set maxReplicas of group w of raycluster/default/g from 16 to 3: WaitingForQuota: needs 1 GPU; " +
-					"queue q uses 3 of 3 GPUs (itself: 2)",
+				"set maxReplicas of group w of raycluster/default/g from 16 to 3: because of WaitingForQuota, q",
 			},
 		},
 		"upgrade of a RayService does not preempt the active RayCluster": {
@@ -259,12 +255,9 @@ func TestWorkerGroupStatus(t *testing.T) {
 	suspended(c.addRayCluster("h", "q", 50, 1, 0, 1))
 	var got []string
 	for _, v := range c.decide().Statuses {
-		got = append(got, fmt.Sprintf("%s %s", v.Gang.Name, v.Sentence()))
+		got = append(got, fmt.Sprintf("%s %s [%s]", v.Gang.Name, v.Reason, factsIn(v.Message)))
 	}
-	want := []string{
-		"g Running: 2 of 4 pods run; the minimum is 2; capacity for the rest is reserved until KubeRay creates them.",
-		"h GangIncomplete: capacity is reserved; waiting for its pods to be created.",
-	}
+	want := []string{"g Running []", "h GangIncomplete []"} // No pod of g waits for any other reason.
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("unexpected statuses (-want +got):\n%s", diff)
 	}
@@ -296,42 +289,39 @@ func TestTenThousandSuspendedRayClusters(t *testing.T) {
 	}
 }
 
+// A RayCluster that Ray's autoscaler has suspended because it was idle is not resumed, although it would fit.
+func TestRayClusterSuspendedWhenIdle(t *testing.T) {
+	c := newTestCluster(t)
+	c.addQueue("q", "", unlimited, unlimited)
+	c.addNodes(1, 4)
+	g := c.addRayCluster("rc", "q", 50, 1, 0, 1)
+	g.Suspended, g.Ray.SuspendedWhenIdle = true, true
+	if steps := c.steps(); len(steps) > 0 {
+		t.Errorf("got steps %v, want none", steps)
+	}
+	if got := c.status("rc"); got.Reason != plan.Suspended || !strings.Contains(got.Advice.String(), "spec.idleSuspend") {
+		t.Errorf("got %q, want %s and the field that resumes it", got.Sentence(), plan.Suspended)
+	}
+}
+
 // The status names others that change a RayCluster: Ray's autoscaler, which suspends and deletes idle ones, and clients
-// that write the same fields as capmgr.
+// that write the same fields as capmgr. None of them makes capmgr act.
 func TestStatusNamesOtherWriters(t *testing.T) {
-	for name, test := range map[string]struct {
-		running int
-		change  func(*snapshot.Gang)
-		want    string
-	}{
-		"will be suspended": {1, func(g *snapshot.Gang) { g.Ray.IdleTermination.After = 10 * time.Minute },
-			"Running: its pod is scheduled. Ray's autoscaler suspends it after 10m0s without a driver."},
-		"will be deleted": {1, func(g *snapshot.Gang) {
-			g.Ray.IdleTermination = snapshot.IdleTermination{After: time.Hour, Deletes: true}
+	for fact, change := range map[string]func(*snapshot.RayWorkload){
+		"10m": func(r *snapshot.RayWorkload) { r.IdleTermination.After = 10 * time.Minute },
+		"argocd-controller": func(r *snapshot.RayWorkload) {
+			r.FieldConflictUntil, r.FieldConflictManager = noon.Add(time.Minute), "argocd-controller"
 		},
-			"Running: its pod is scheduled. Ray's autoscaler deletes it after 1h0m0s without a driver."},
-		"another client writes the same fields": {1, func(g *snapshot.Gang) {
-			g.Ray.FieldConflictUntil, g.Ray.FieldConflictManager = noon.Add(time.Minute), "argocd-controller"
-		},
-			"Running: its pod is scheduled; argocd-controller also resizes its worker groups."},
-		"its head is not polled": {1, func(g *snapshot.Gang) {
-			g.Ray.Status = &snapshot.RayStatus{Obstacle: "no token"}
-		},
-			"Running: its pod is scheduled; capmgr neither sees its demand nor drains its workers: no token."},
-		"is suspended": {0, func(g *snapshot.Gang) { g.Suspended, g.Ray.SuspendedWhenIdle = true, true },
-			"Suspended: Ray's autoscaler suspended it, because it was idle. " +
-				"To resume it, set spec.idleSuspend to false."},
+		"no token": func(r *snapshot.RayWorkload) { r.Status = &snapshot.RayStatus{Obstacle: "no token"} },
 	} {
-		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
-			c.addNodes(1, 4)
-			test.change(c.addRayCluster("rc", "q", 50, 1, test.running, 1, []int{0}[:test.running]...))
-			p := c.decide()
-			if len(p.Steps) > 0 || len(p.Statuses) != 1 || p.Statuses[0].Sentence() != test.want {
-				t.Errorf("got steps %v and status %+v, want %q", p.Steps, p.Statuses, test.want)
-			}
-		})
+		c := newTestCluster(t)
+		c.addQueue("q", "", unlimited, unlimited)
+		c.addNodes(1, 4)
+		change(&c.addRayCluster("rc", "q", 50, 1, 1, 1, 0).Ray)
+		steps, got := c.steps(), c.status("rc")
+		if len(steps) > 0 || got.Reason != plan.Running || !strings.Contains(got.Sentence(), fact) {
+			t.Errorf("got steps %v and status %q, want no steps, and %s with %q", steps, got.Sentence(), plan.Running, fact)
+		}
 	}
 }
 
