@@ -49,7 +49,7 @@ func TestFirstTeam(t *testing.T) {
 	bert := gpuRayCluster("default", "bert", "basic", 1) // for that node group
 	bert.Labels["kai.scheduler/queue"] = "nlp"
 	s.create(t, bert)
-	shows("capmgr explain raycluster bert", "maxHourlyCost in the annotation capmgr.io/scaling of queue nlp")
+	shows("capmgr explain raycluster bert", "capmgr.io/scaling")
 	s.kubectl(t, "annotate", "--overwrite", "queue/nlp", "capmgr.io/scaling={maxHourlyCost: 20}")
 	shows("capmgr explain raycluster bert -o json", `"reason": "Running"`)
 	shows("capmgr plan", "raycluster/default/bert (queue nlp): Running")

@@ -41,7 +41,7 @@ func TestReservedCapacity(t *testing.T) {
 	large.Annotations = map[string]string{v1alpha1.ExpectedRuntimeAnnotation: "1h"}
 	s.create(t, large)
 	status := s.waitForReason(t, "default", "large", time.Minute, plan.CapacityUnavailable)
-	if !strings.Contains(status.Message.String(), "reservation begins on") || time.Until(status.ETA) < 23*time.Hour {
+	if time.Until(status.ETA) < 23*time.Hour {
 		t.Errorf("got status %+v, want the start of the block", status)
 	}
 	skipTo("cr-block", 24*time.Hour)

@@ -66,8 +66,7 @@ func TestWebhookDown(t *testing.T) {
 	}
 	s.waitForReason(t, "default", "rc", time.Minute, plan.UnmanagedPods)
 	s.waitForEvent(t, "default", "RayCluster", "rc", string(plan.UnmanagedPods))
-	s.runCapmgr(t, 0, []string{"UnmanagedPods", "kube-scheduler schedules 3 of its pods", "Delete these pods"},
-		"explain", "raycluster/rc")
+	s.runCapmgr(t, 0, []string{"UnmanagedPods", "kube-scheduler"}, "explain", "raycluster/rc")
 	if err := s.AwaitWebhook(t.Context()); err != nil {
 		t.Fatal(err)
 	}

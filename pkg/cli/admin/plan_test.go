@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -95,6 +96,10 @@ func newWorld(t *testing.T, configuration string, workloads ...string) *simulate
 	return w
 }
 
+// statusWording matches the message after the reason of a status, and the advice on the next line. Package explain
+// tests these sentences.
+var statusWording = regexp.MustCompile(`(?m)^(  Now +\S+ \w+: | {12})\S.*$`)
+
 // TestPlanNewWorkload compares the output for a new workload in several situations.
 func TestPlanNewWorkload(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -109,7 +114,7 @@ func TestPlanNewWorkload(t *testing.T) {
 			want: `
 It would start in about 4m, when its nodes are usable.
 
-  Now       job/default/train: WaitingForNodes: no free capacity.
+  Now       job/default/train: WaitingForNodes: ...
   Launches  2 x g5-xlarge for $2.012/h
   Costs     $2.012/h while it runs, its part of the nodes that it uses
 `,
@@ -121,8 +126,8 @@ It would start in about 4m, when its nodes are usable.
 			want: `
 It would start in about 54m, when job/default/sweep ends, by its expected runtime.
 
-  Now       job/default/train: ScalingLimitReached: 0 of 2 pods fit; node group g5-xlarge has 4 of at most 4 nodes (job/default/sweep: 4); 2 more nodes with 1 GPU each are needed; job/default/sweep is not evicted: same priority.
-            The limit is maxNodes of node group g5-xlarge in the configuration.
+  Now       job/default/train: ScalingLimitReached: ...
+            ...
   Costs     $2.012/h while it runs, its part of the nodes that it uses
   Sooner    in about 4m if the limits allowed 2 x g5-xlarge for $2.012/h
 `,
@@ -134,8 +139,8 @@ It would start in about 54m, when job/default/sweep ends, by its expected runtim
 			want: `
 It would wait for job/default/sweep, which has no known end.
 
-  Now       job/default/train: ScalingLimitReached: 0 of 2 pods fit; node group g5-xlarge has 4 of at most 4 nodes (job/default/sweep: 4); 2 more nodes with 1 GPU each are needed; job/default/sweep is not evicted: same priority.
-            The limit is maxNodes of node group g5-xlarge in the configuration.
+  Now       job/default/train: ScalingLimitReached: ...
+            ...
   Sooner    in about 4m if the limits allowed 2 x g5-xlarge for $2.012/h
 `,
 		},
@@ -146,7 +151,7 @@ It would wait for job/default/sweep, which has no known end.
 			want: `
 It would start in about 30s, when the evicted pods have terminated.
 
-  Now       job/default/train: WaitingForPreemption: evicting 4 pods of job/default/sweep.
+  Now       job/default/train: WaitingForPreemption: ...
   Stops     job/default/sweep
   Costs     $2.012/h while it runs, its part of the nodes that it uses
 `,
@@ -158,7 +163,7 @@ It would start in about 30s, when the evicted pods have terminated.
 			want: `
 It would run at once.
 
-  Now       job/default/train: Running: its 2 pods are scheduled.
+  Now       job/default/train: Running: ...
   Costs     $2.012/h while it runs, its part of the nodes that it uses
 `,
 		},
@@ -179,7 +184,7 @@ It would run at once.
 			if int(code) != c.exitCode {
 				t.Errorf("got exit status %d, want %d", code, c.exitCode)
 			}
-			if diff := cmp.Diff(c.want, "\n"+out.String()); diff != "" {
+			if diff := cmp.Diff(c.want, "\n"+statusWording.ReplaceAllString(out.String(), "$1...")); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 		})

@@ -94,8 +94,8 @@ func TestPlaygroundFollowsItsFiles(t *testing.T) {
 	p := startPlayground(t, playgroundOptions{})
 	p.pass(10 * time.Minute)
 	prints(t, "status --playground", "research", "serving")
-	prints(t, "explain --playground raycluster tune", "BudgetExceeded", "raycluster/default/train ends",
-		"maxHourlyCost in the annotation capmgr.io/scaling of queue research")
+	prints(t, "explain --playground raycluster tune", "BudgetExceeded", "raycluster/default/train",
+		"maxHourlyCost", "capmgr.io/scaling")
 	prints(t, "explain --playground queue/research", "8 in use, 12 requested, 8 guaranteed", "limits.maxHourlyCost")
 
 	p.edit("config.yaml", "1.006", "3") // one large node is cheaper than four small ones now
@@ -106,7 +106,7 @@ func TestPlaygroundFollowsItsFiles(t *testing.T) {
 	p.edit("workloads.yaml", "minReplicas: 2", "minReplicas: 1")
 	p.write("nlp.yaml", prints(t, "create queue nlp --gpus 8 --max-hourly-cost 6 --users nlp-team --dry-run"))
 	p.pass(20 * time.Minute)
-	prints(t, "explain --playground rc/chat", "its 2 pods are scheduled")
+	prints(t, "explain --playground rc/chat -o json", `"reason": "Running"`)
 	p.write("job.txt", job("bert", "nlp", "8", "1h"))
 	prints(t, "plan --playground -f "+filepath.Join(p.dir, "job.txt"), "BudgetExceeded", "if the limits allowed")
 

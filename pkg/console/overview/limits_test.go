@@ -14,7 +14,8 @@ import (
 func TestSuggestionsLeadToWork(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, suggested func(*snapshot.Snapshot)
-		help, command     string
+		help              []string // parts of the text, in their order
+		command           string
 	}{
 		"limits of queue, parent and purchases": {
 			before: func(s *snapshot.Snapshot) {
@@ -24,10 +25,9 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 				s.PurchaseLimits["research"] = snapshot.PurchaseLimits{NodeGroups: []string{"g5-12xlarge-a"},
 					MaxGPUs: new(int64(16)), MaxHourlyCost: new(snapshot.Dollars(25e6))}
 			},
-			help: "Raise the limit, if they should run now. For the nodes, also set " +
-				"maxNodes of node group g5-12xlarge-a in the configuration to 5, " +
-				"scaling.maxGPUs of queue research in the configuration to 20 and " +
-				"scaling.maxHourlyCost of queue research in the configuration to 28.36",
+			help: []string{"Raise the limit, if they should run now. For the nodes, also set ",
+				"maxNodes", "g5-12xlarge-a", " to 5, ", "scaling.maxGPUs", "research", " to 20 and ",
+				"scaling.maxHourlyCost", "research", " to 28.36"},
 			command: `kubectl patch queue research --type merge -p '{"spec":{"resources":{"gpu":{"limit":20}}}}' && ` +
 				`kubectl patch queue speech --type merge -p '{"spec":{"resources":{"cpu":{"limit":98000},"gpu":{"limit":12}}}}'`,
 			suggested: func(s *snapshot.Snapshot) {
@@ -38,14 +38,14 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 		},
 		"no node is large enough": {
 			before: func(s *snapshot.Snapshot) { s.Gangs[0].Groups[1].Request.MilliGPU = 6000 },
-			help:   "No node is large enough either", command: "requests: {nvidia.com/gpu: 4}   # now 6",
+			help:   []string{"No node is large enough either"}, command: "requests: {nvidia.com/gpu: 4}   # now 6",
 		},
 		"no purchases, and the queue uses nodes already": {
 			before: func(s *snapshot.Snapshot) {
 				s.Queue("speech").Limit.MilliGPU, s.Limits.MaxNodes = 24_000, new(5)
 				clear(s.PurchaseLimits)
 			},
-			help: "To have nodes bought", command: "queues: {speech: {scaling: {maxGPUs: 12}}}",
+			help: []string{"capmgr.io/scaling", "speech"}, command: "queues: {speech: {scaling: {maxGPUs: 12}}}",
 			suggested: func(s *snapshot.Snapshot) {
 				s.PurchaseLimits["speech"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(12))}
 			},
@@ -55,7 +55,7 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 			s := incidents.Named("queue-at-limit").Snapshot
 			c.before(s)
 			problems := overview.Of(incidents.Decide(s)).Problems
-			if len(problems) != 1 || !strings.HasPrefix(problems[0].Help.String(), c.help) ||
+			if len(problems) != 1 || !containsInOrder(problems[0].Help.String(), c.help) ||
 				problems[0].Command.String() != c.command {
 				t.Fatalf("got %+v", problems)
 			}
@@ -69,6 +69,16 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 			}
 		})
 	}
+}
+
+func containsInOrder(text string, parts []string) bool {
+	for _, part := range parts {
+		var found bool
+		if _, text, found = strings.Cut(text, part); !found {
+			return false
+		}
+	}
+	return true
 }
 
 func TestSuggestionCoversAllWaitingWorkloads(t *testing.T) {
