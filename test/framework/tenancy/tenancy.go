@@ -1,5 +1,8 @@
 // Package tenancy checks that the messages of a plan keep the promise of docs/tenancy.md. The scenarios and the random
 // clusters run it on every plan, so it sees every kind of message that they produce.
+//
+// Two other tests complete it. Those of pkg/scheduler/explain render the messages that no scenario reaches, and
+// TestNothingWrittenNamesOtherTeams in pkg/execute follows messages into events, conditions and annotations.
 package tenancy
 
 import (
@@ -15,15 +18,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Check renders the messages about each gang as if that gang were alone in its namespace. It returns an error if one of
-// them still has the name of another workload, queue or node, or if a placeholder has spoiled its grammar.
+// Check renders the messages about each gang and CapacityBuffer as if it were alone in its namespace. It returns an
+// error if one of them still has the name of another workload, queue or node, or if a placeholder has spoiled its
+// grammar.
 //
 // It searches the finished sentences, which the product must never do. That is how it finds a name that was put into a
 // message as a plain string.
 func Check(s *snapshot.Snapshot, p *plan.Plan) error {
 	var errs []error
-	check := func(about snapshot.ObjectRef, value any) {
-		g := s.Gang(about.GangID())
+	check := func(about snapshot.GangID, value any) {
+		g := gangOrBuffer(s, about)
 		if g == nil {
 			return
 		}
@@ -35,22 +39,35 @@ func Check(s *snapshot.Snapshot, p *plan.Plan) error {
 		}
 	}
 	for _, status := range p.Statuses {
-		check(status.Gang, status)
+		check(status.Gang.GangID(), status)
+	}
+	for _, status := range p.Buffers {
+		check(status.Buffer.GangID(), status)
 	}
 	for _, step := range p.Steps {
 		if field := reflect.ValueOf(step).FieldByName("Gang"); field.IsValid() {
 			about, _ := reflect.TypeAssert[snapshot.ObjectRef](field)
-			check(about, step)
+			check(about.GangID(), step)
 		}
 		if update, ok := step.(plan.UpdateCapacityRequest); ok {
 			for _, request := range s.CapacityRequests {
-				if g := s.Gang(request.Gang); g != nil && request.Request == update.Request {
-					check(g.Ref(), step)
+				if request.Namespace == update.Namespace && request.Request == update.Request {
+					check(request.Gang, step)
 				}
 			}
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// gangOrBuffer returns a gang, or the gang that a CapacityBuffer stands for. It returns nil if neither exists.
+func gangOrBuffer(s *snapshot.Snapshot, id snapshot.GangID) *snapshot.Gang {
+	for _, b := range s.Buffers {
+		if b.Ref().GangID() == id {
+			return b.Gang
+		}
+	}
+	return s.Gang(id)
 }
 
 // textsIn returns all messages in a value, so that a new field is checked without a change here.

@@ -11,10 +11,17 @@ import (
 func TestCheckFindsNamesInPlainStrings(t *testing.T) {
 	own := snapshot.ObjectRef{Kind: "Job", Namespace: "ml", Name: "own"}
 	other := snapshot.ObjectRef{Kind: "H2OCluster", Namespace: "ml", Name: "other"}
+	spare := &snapshot.Gang{Kind: "CapacityBuffer", Namespace: "ml", Name: "spare", Queue: "a"}
+	spare.ID = spare.Ref().GangID()
 	s := &snapshot.Snapshot{
 		Gangs: []*snapshot.Gang{
 			{ID: other.GangID(), Kind: other.Kind, Namespace: "ml", Name: "other"},
 			{ID: own.GangID(), Kind: own.Kind, Namespace: "ml", Name: "own", Queue: "a"},
+		},
+		Buffers: []snapshot.Buffer{{Gang: spare}},
+		CapacityRequests: []*snapshot.CapacityRequest{
+			{Gang: own.GangID(), Namespace: "ml", Request: "own-1"},
+			{Gang: spare.ID, Namespace: "ml", Request: "spare-1"},
 		},
 		Queues: []*snapshot.Queue{{Name: "a"}, {Name: "b"}},
 		Nodes:  []*snapshot.Node{{Name: "gpu-1"}},
@@ -34,6 +41,9 @@ func TestCheckFindsNamesInPlainStrings(t *testing.T) {
 		for _, p := range []*plan.Plan{
 			{Statuses: []*plan.Status{{Gang: own, Details: details}}},
 			{Steps: []plan.Step{plan.Evict{Gang: own, Reason: c.text}}},
+			{Steps: []plan.Step{plan.UpdateCapacityRequest{Namespace: "ml", Request: "own-1", Message: c.text}}},
+			{Steps: []plan.Step{plan.UpdateCapacityRequest{Namespace: "ml", Request: "spare-1", Message: c.text}}},
+			{Buffers: []plan.BufferStatus{{Buffer: spare.Ref(), Message: c.text}}},
 		} {
 			if err := Check(s, p); (err == nil) != c.ok {
 				t.Errorf("%s: got %v", c.text, err)
