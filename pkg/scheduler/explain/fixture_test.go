@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"regexp"
 	"testing"
 	"time"
 
@@ -88,10 +89,17 @@ func (f *fixture) status() message.Text {
 	return message.Format("%s: %s", s.Reason, s.Paragraph())
 }
 
-// checkWording compares a text with the sentence that a reader gets who may see all names.
+// fixtureNames matches the names of the workloads, queues and nodes of a fixture.
+var fixtureNames = regexp.MustCompile(`\b(train|serve|vision)\b|team-|gpu-\d`)
+
+// checkWording compares a text with the sentence that a reader gets who may see all names. It also checks that a reader
+// from another namespace gets none of the names.
 func checkWording(t *testing.T, got message.Text, want string) {
 	t.Helper()
 	if got.String() != want {
 		t.Errorf("got  %q\nwant %q", got, want)
+	}
+	if shown := got.For(stranger{}).String(); fixtureNames.MatchString(shown) {
+		t.Errorf("a stranger reads %q", shown)
 	}
 }

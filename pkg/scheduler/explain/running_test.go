@@ -10,11 +10,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
+func makeGPUUnhealthy(f *fixture) {
+	f.node.UnhealthyGPUs = []snapshot.UnhealthyGPU{{UUID: "GPU-0", Problem: "XID 79"}}
+	f.x.UnhealthyNodes = []*snapshot.Node{f.node}
+}
+
 func TestRunningStatus(t *testing.T) {
-	makeGPUUnhealthy := func(f *fixture) {
-		f.node.UnhealthyGPUs = []snapshot.UnhealthyGPU{{UUID: "GPU-0", Problem: "XID 79"}}
-		f.x.UnhealthyNodes = []*snapshot.Node{f.node}
-	}
 	for _, test := range []struct {
 		change func(*fixture)
 		want   string

@@ -14,6 +14,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
+// awaitVolumes records that the pod of the gang is not bound yet, because its claim has no volume.
+func awaitVolumes(problem string) func(*fixture) {
+	return func(f *fixture) {
+		f.Running[0].Started = time.Time{}
+		f.AwaitedVolumes, f.VolumeProblem = "claim data-1 has no volume", problem
+	}
+}
+
 // findNoNode records that a new pod of the gang fits no node.
 func (f *fixture) findNoNode(obstacle cluster.Obstacle) {
 	item := f.item(1)
@@ -63,12 +71,6 @@ func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
 }
 
 func TestStatusOfGangThatCannotStartYet(t *testing.T) {
-	awaitVolumes := func(problem string) func(*fixture) {
-		return func(f *fixture) {
-			f.Running[0].Started = time.Time{}
-			f.AwaitedVolumes, f.VolumeProblem = "claim data-1 has no volume", problem
-		}
-	}
 	failStart := func(reason plan.Reason, action snapshot.StartAction) func(*fixture) {
 		return func(f *fixture) {
 			f.StartFailure = snapshot.StartFailure{Action: action, Message: "denied"}
@@ -194,14 +196,14 @@ func TestResultText(t *testing.T) {
 func TestSetting(t *testing.T) {
 	g5 := &snapshot.NodeGroup{Name: "g5"}
 	for want, limit := range map[string]scaling.ExceededLimit{
-		"maxNodes of node group g5 in the configuration":  {Kind: scaling.MaxNodesOfGroup, Group: g5},
-		"limits.maxNodes in the configuration":            {Kind: scaling.MaxNodesOfCluster},
-		"scaling.maxGPUs of queue q in the configuration": {Kind: scaling.MaxGPUsOfQueue, Queue: "q"},
+		"maxNodes of node group g5 in the configuration":       {Kind: scaling.MaxNodesOfGroup, Group: g5},
+		"limits.maxNodes in the configuration":                 {Kind: scaling.MaxNodesOfCluster},
+		"scaling.maxGPUs of queue team-a in the configuration": {Kind: scaling.MaxGPUsOfQueue, Queue: "team-a"},
 		"defaults.scaling.maxNodes.g5 in the configuration": {
-			Kind: scaling.MaxNodesOfQueue, Group: g5, Queue: "q", Source: scaling.InDefaults,
+			Kind: scaling.MaxNodesOfQueue, Group: g5, Queue: "team-a", Source: scaling.InDefaults,
 		},
-		"maxHourlyCost in the annotation capmgr.io/scaling of queue q": {
-			Kind: scaling.MaxHourlyCost, Queue: "q", Source: scaling.InAnnotation,
+		"maxHourlyCost in the annotation capmgr.io/scaling of queue team-a": {
+			Kind: scaling.MaxHourlyCost, Queue: "team-a", Source: scaling.InAnnotation,
 		},
 	} {
 		checkWording(t, Setting(&limit), want)
