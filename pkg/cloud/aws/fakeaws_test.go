@@ -129,6 +129,30 @@ func TestLaunchWithExpiredToken(t *testing.T) {
 	}
 }
 
+// Launches of one request in two zones use the same tag. A late repetition must find only the instances of its zone.
+func TestRepeatLaunchesInTwoZones(t *testing.T) {
+	g := fakeGroup("g")
+	g.MoreZones, g.SuspendedProcesses = []string{"us-east-1b"}, []string{"AZRebalance"}
+	a := newAccount(t, g)
+	p, created := a.provider(), a.clock.Now()
+	launch := func(zone string) []string {
+		ids, err := p.Launch(t.Context(), cloud.LaunchRequest{Group: configOf("g"), Count: 1, Zone: zone, Token: zone,
+			CapacityRequest: "team-a/train-1", Created: created})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return ids
+	}
+	first := launch("us-east-1a")
+	a.clock.Advance(8 * time.Hour)
+	if second := launch("us-east-1b"); len(second) != 1 || slices.Equal(first, second) {
+		t.Errorf("launched %v in the first zone, and %v in the second", first, second)
+	}
+	if again := launch("us-east-1a"); !slices.Equal(first, again) {
+		t.Errorf("launched %v, then %v", first, again)
+	}
+}
+
 func TestLifecycleHooks(t *testing.T) {
 	g := fakeGroup("g")
 	g.LifecycleHooks = fakeaws.For(5 * time.Minute)

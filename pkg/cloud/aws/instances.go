@@ -70,15 +70,21 @@ func (p *Provider) describeInstances(
 	return found, nil
 }
 
-// describeTagged returns the instances of a group with the tag of a CapacityRequest, by ID.
-func (p *Provider) describeTagged(ctx context.Context, group, request string) ([]string, error) {
+// describeTagged returns the sorted IDs of the instances that an earlier call for a launch has tagged. Other launches
+// of the same CapacityRequest use the same tag, but another group or zone.
+func (p *Provider) describeTagged(ctx context.Context, launch cloud.LaunchRequest) ([]string, error) {
 	filter := func(name string, values ...string) ec2types.Filter {
 		return ec2types.Filter{Name: &name, Values: values}
 	}
-	pages := ec2.NewDescribeInstancesPaginator(p.api.instances, &ec2.DescribeInstancesInput{Filters: []ec2types.Filter{
-		filter("tag:"+tags.CapacityRequest, request), filter("tag:aws:autoscaling:groupName", group),
+	filters := []ec2types.Filter{
+		filter("tag:"+tags.CapacityRequest, launch.CapacityRequest),
+		filter("tag:aws:autoscaling:groupName", launch.Group.CloudName),
 		filter("instance-state-name", "pending", "running"),
-	}})
+	}
+	if launch.Zone != "" {
+		filters = append(filters, filter("availability-zone", launch.Zone))
+	}
+	pages := ec2.NewDescribeInstancesPaginator(p.api.instances, &ec2.DescribeInstancesInput{Filters: filters})
 	var ids []string
 	for pages.HasMorePages() {
 		page, err := call(ctx, p.describes, describeTimeout, func(

@@ -67,7 +67,7 @@ func (p *Provider) isOld(r cloud.LaunchRequest) bool {
 // launchedBefore returns the existing instances with the tag of a request. After a long outage, its token may have
 // expired, and would launch them again.
 func (p *Provider) launchedBefore(ctx context.Context, r cloud.LaunchRequest) ([]string, error) {
-	found, err := p.describeTagged(ctx, r.Group.CloudName, r.CapacityRequest)
+	found, err := p.describeTagged(ctx, r)
 	if err != nil {
 		return nil, fmt.Errorf("find instances of %s in %s: %w: %w",
 			r.CapacityRequest, r.Group.Name, cloud.ErrUnknownOutcome, err)
