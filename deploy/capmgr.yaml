@@ -190,10 +190,45 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     zone:
-                      description: 'Zone is the zone of the nodes. Default: the node
-                        group decides.'
+                      description: 'Zone is the zone of the nodes. It is empty if
+                        zones is set. Default: the node group decides.'
                       maxLength: 63
                       type: string
+                    zones:
+                      description: |-
+                        Zones divide the nodes among several zones, with one launch for each. Count is then their sum, and clientToken is
+                        the token of the first zone. Empty if all nodes are in one zone.
+                      items:
+                        description: ZoneRequest describes the nodes to launch in
+                          one of several zones of a node group.
+                        properties:
+                          clientToken:
+                            description: ClientToken makes the call to the cloud idempotent.
+                            maxLength: 64
+                            minLength: 1
+                            pattern: ^[!-~]+$
+                            type: string
+                          count:
+                            description: Count is the number of nodes.
+                            format: int32
+                            maximum: 1000
+                            minimum: 1
+                            type: integer
+                          zone:
+                            description: Zone such as us-east-1a.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                        required:
+                        - clientToken
+                        - count
+                        - zone
+                        type: object
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - zone
+                      x-kubernetes-list-type: map
                   required:
                   - clientToken
                   - count
@@ -378,6 +413,63 @@ spec:
                       - at
                       - reason
                       type: object
+                    zones:
+                      description: |-
+                        Zones are the outcomes of the launches, if the nodes were requested in several zones. The other fields then
+                        describe all zones together, and launchFailure is the first failure.
+                      items:
+                        description: ZoneStatus is the outcome of the launch in one
+                          of several zones of a node group.
+                        properties:
+                          launchFailure:
+                            description: LaunchFailure is set if the cloud did not
+                              launch all instances in this zone.
+                            properties:
+                              at:
+                                description: At is the time of the failure.
+                                format: date-time
+                                type: string
+                              capacityType:
+                                description: CapacityType is on-demand or spot.
+                                maxLength: 63
+                                type: string
+                              instanceType:
+                                description: InstanceType such as g5.xlarge.
+                                maxLength: 63
+                                type: string
+                              reason:
+                                description: Reason is InsufficientCapacity, QuotaExceeded,
+                                  Throttled or ProviderRefused.
+                                maxLength: 63
+                                type: string
+                              zone:
+                                description: Zone such as us-east-1a. Empty for a
+                                  node group with several zones.
+                                maxLength: 63
+                                type: string
+                            required:
+                            - at
+                            - reason
+                            type: object
+                          launched:
+                            description: Launched is the number of instances that
+                              were launched.
+                            format: int32
+                            minimum: 0
+                            type: integer
+                          zone:
+                            description: Zone such as us-east-1a.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                        required:
+                        - zone
+                        type: object
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - zone
+                      x-kubernetes-list-type: map
                   required:
                   - nodeGroup
                   type: object

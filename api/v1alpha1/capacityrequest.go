@@ -134,7 +134,7 @@ type NodeRequest struct {
 	// +kubebuilder:validation:Maximum=1000
 	Count int32 `json:"count"`
 
-	// Zone is the zone of the nodes. Default: the node group decides.
+	// Zone is the zone of the nodes. It is empty if zones is set. Default: the node group decides.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	Zone string `json:"zone,omitempty"`
@@ -151,6 +151,36 @@ type NodeRequest struct {
 	// +kubebuilder:validation:MaxItems=4096
 	// +listType=atomic
 	Pods []PodReference `json:"pods,omitempty"`
+
+	// Zones divide the nodes among several zones, with one launch for each. Count is then their sum, and clientToken is
+	// the token of the first zone. Empty if all nodes are in one zone.
+	//
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=map
+	// +listMapKey=zone
+	Zones []ZoneRequest `json:"zones,omitempty"`
+}
+
+// ZoneRequest describes the nodes to launch in one of several zones of a node group.
+type ZoneRequest struct {
+	// Zone such as us-east-1a.
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	Zone string `json:"zone"`
+
+	// Count is the number of nodes.
+	//
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=1000
+	Count int32 `json:"count"`
+
+	// ClientToken makes the call to the cloud idempotent.
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=64
+	// +kubebuilder:validation:Pattern=`^[!-~]+$`
+	ClientToken string `json:"clientToken"`
 }
 
 // PodReference is a reference to a pod in the namespace of the CapacityRequest.
@@ -265,6 +295,31 @@ type NodeStatus struct {
 	// BootTime is the longest time from launch until a node was ready. It is absent if capmgr did not run during the
 	// whole time.
 	BootTime *metav1.Duration `json:"bootTime,omitempty"`
+
+	// Zones are the outcomes of the launches, if the nodes were requested in several zones. The other fields then
+	// describe all zones together, and launchFailure is the first failure.
+	//
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=map
+	// +listMapKey=zone
+	Zones []ZoneStatus `json:"zones,omitempty"`
+}
+
+// ZoneStatus is the outcome of the launch in one of several zones of a node group.
+type ZoneStatus struct {
+	// Zone such as us-east-1a.
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	Zone string `json:"zone"`
+
+	// Launched is the number of instances that were launched.
+	//
+	// +kubebuilder:validation:Minimum=0
+	Launched int32 `json:"launched,omitempty"`
+
+	// LaunchFailure is set if the cloud did not launch all instances in this zone.
+	LaunchFailure *LaunchFailure `json:"launchFailure,omitempty"`
 }
 
 // LaunchFailure describes the instances that the cloud did not launch.
