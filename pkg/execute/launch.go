@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -59,13 +58,6 @@ func (l *launcher) continueOpenRequests(ctx context.Context) {
 	}
 }
 
-// groupLaunch is the outcome of a launch in one node group.
-type groupLaunch struct {
-	group, zone string
-	instances   []string
-	err         error
-}
-
 // start launches the nodes of a request in the background and records the outcome.
 func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest) {
 	l.tasks.start(launchKey(r), func() {
@@ -84,7 +76,7 @@ func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest) {
 		launches := l.launchAll(ctx, waitCtx, cancel, r)
 		var errs []error
 		for _, launch := range launches {
-			errs = append(errs, launch.err)
+			errs = append(errs, launch.Err)
 		}
 		var closed closedError
 		switch {
@@ -97,15 +89,16 @@ func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest) {
 	})
 }
 
-// launchAll launches in all node groups of a request in parallel. A failure in one group ends the wait for the others,
-// because a gang cannot use only some of its nodes.
+// launchAll launches in all node groups and zones of a request in parallel. A failure in one ends the wait for the
+// others, because a gang cannot use only some of its nodes.
 func (l *launcher) launchAll(
 	ctx, waitCtx context.Context, cancel context.CancelCauseFunc, r *v1alpha1.CapacityRequest,
-) []groupLaunch {
-	launches := make([]groupLaunch, len(r.Spec.Nodes))
+) []LaunchOutcome {
+	parts := r.Spec.Launches()
+	launches := make([]LaunchOutcome, len(parts))
 	var all sync.WaitGroup
 	var first firstLaunch
-	for k, n := range r.Spec.Nodes {
+	for k, n := range parts {
 		all.Go(func() {
 			until := ctx // A launch that cannot be withdrawn is repeated until its outcome is known.
 			if l.withdrawer(n.NodeGroup) != nil {
@@ -117,7 +110,7 @@ func (l *launcher) launchAll(
 			if err != nil {
 				cancel(errOtherGroupFailed)
 			}
-			launches[k] = groupLaunch{n.NodeGroup, n.Zone, slices.Sorted(slices.Values(ids)), err}
+			launches[k] = LaunchOutcome{n, ids, err}
 		})
 	}
 	all.Wait()
@@ -185,8 +178,7 @@ func isRetriable(err error) bool {
 	return !final && (errors.Is(err, cloud.ErrThrottled) || errors.Is(err, cloud.ErrUnknownOutcome))
 }
 
-// launchRequest converts the part of a CapacityRequest that concerns one node group for its provider. The node group
-// must be configured.
+// launchRequest converts one launch of a CapacityRequest for its provider. The node group must be configured.
 func (l *launcher) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest) cloud.LaunchRequest {
 	out := cloud.LaunchRequest{
 		Group:              state.GroupConfig(*l.cache.NodeGroup(n.NodeGroup)),
@@ -210,7 +202,7 @@ func (l *launcher) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeReq
 	return out
 }
 
-// maxPartialAge is how long a throttled launch is retried after another group of the request has launched
+// maxPartialAge is how long a throttled launch is retried after another launch of the request has returned
 // instances. They cost money and cannot be used alone.
 const maxPartialAge = 30 * time.Second
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,15 +15,21 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
+// LaunchOutcome is the outcome of a launch in one node group and zone.
+type LaunchOutcome struct {
+	Request   v1alpha1.NodeRequest
+	Instances []string
+	Err       error
+}
+
 // recordLaunches sets Provisioned if all instances exist. Otherwise it sets Failed, and terminates what
 // was launched.
-func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityRequest, launches []groupLaunch) {
-	var nodes []v1alpha1.NodeStatus
+func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityRequest, launches []LaunchOutcome) {
+	nodes := NodeStatuses(l.cache, launches, l.now())
 	var failure error
 	for _, launch := range launches {
-		nodes = append(nodes, l.nodeStatus(launch))
-		if !errors.Is(launch.err, errOtherGroupFailed) {
-			failure = errors.Join(failure, launch.err)
+		if !errors.Is(launch.Err, errOtherGroupFailed) {
+			failure = errors.Join(failure, launch.Err)
 		}
 	}
 	setNodes := func(s *v1alpha1.CapacityRequestStatus) { s.Nodes = nodes }
@@ -44,19 +51,50 @@ func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityReque
 	}
 }
 
-// nodeStatus describes the outcome of a launch in one node group.
-func (l *launcher) nodeStatus(launch groupLaunch) v1alpha1.NodeStatus {
-	st := v1alpha1.NodeStatus{NodeGroup: launch.group, Instances: launch.instances}
-	var closed closedError
-	switch {
-	case launch.err == nil, errors.As(launch.err, &closed):
-	case errors.Is(launch.err, errOtherGroupFailed), errors.Is(launch.err, errGangGone), errors.Is(launch.err, cloud.ErrStale):
-		st.Message = truncate(launch.err.Error())
-	default:
-		st.Message = truncate(launch.err.Error())
-		st.SetLaunchFailure(LaunchFailure(l.cache, launch.group, launch.zone, launch.err, l.now()))
+// NodeStatuses describes the outcomes of a request's launches, with one status for each node group.
+func NodeStatuses(c *state.Cache, launches []LaunchOutcome, at time.Time) []v1alpha1.NodeStatus {
+	var status v1alpha1.CapacityRequestStatus
+	for _, launch := range launches {
+		st, failure := groupStatus(&status, launch.Request.NodeGroup), launch.failure(c, at)
+		st.Instances = slices.Sorted(slices.Values(slices.Concat(st.Instances, launch.Instances)))
+		st.Message = cmp.Or(st.Message, launch.message())
+		st.SetLaunchFailure(cmp.Or(st.LaunchFailure, failure))
+		st.Zones = append(st.Zones, v1alpha1.ZoneStatus{
+			Zone:          launch.Request.Zone,
+			Launched:      int32(len(launch.Instances)), //nolint:gosec // at most the requested count
+			LaunchFailure: failure,
+		})
 	}
-	return st
+	for k, st := range status.Nodes {
+		if len(st.Zones) == 1 { // The other fields already describe the only launch.
+			status.Nodes[k].Zones = nil
+		}
+	}
+	return status.Nodes
+}
+
+// message returns the error of the launch. It is empty if the launch succeeded, or if a plan closed the request.
+func (o LaunchOutcome) message() string {
+	if o.Err == nil || errors.As(o.Err, &closedError{}) {
+		return ""
+	}
+	return truncate(o.Err.Error())
+}
+
+// failure describes why the cloud refused the launch. It names the market of the node group, so that all groups of that
+// market back off. It is nil if the launch succeeded or ended for a reason that is not the cloud's.
+func (o LaunchOutcome) failure(c *state.Cache, at time.Time) *v1alpha1.LaunchFailure {
+	if o.message() == "" || errors.Is(o.Err, errOtherGroupFailed) || errors.Is(o.Err, errGangGone) ||
+		errors.Is(o.Err, cloud.ErrStale) {
+		return nil
+	}
+	out := &v1alpha1.LaunchFailure{Reason: launchErrorReason(o.Err), At: metav1.NewTime(at)}
+	if errors.Is(o.Err, cloud.ErrGroupFull) || c.Traits(o.Request.NodeGroup).HidesInstances {
+		return out // The error says nothing about other groups of the same market.
+	}
+	out.InstanceType, out.Zone, out.CapacityType = c.Market(o.Request.NodeGroup)
+	out.Zone = cmp.Or(o.Request.Zone, out.Zone)
+	return out
 }
 
 // releaseRequest withdraws the launches of a failed request, or else terminates their instances. An instance that has
@@ -78,18 +116,6 @@ func (l *launcher) releaseRequest(ctx context.Context, r *v1alpha1.CapacityReque
 	}
 	l.cloud.observe(ctx) // Once the request is released, its instances count as the cloud lists them.
 	l.status.patchUntilDone(ctx, r, nil, NodesReturned())
-}
-
-// LaunchFailure describes a failed launch. It names the market of the node group, so that all groups of that
-// market back off.
-func LaunchFailure(c *state.Cache, group, zone string, err error, at time.Time) *v1alpha1.LaunchFailure {
-	out := &v1alpha1.LaunchFailure{Reason: launchErrorReason(err), At: metav1.NewTime(at)}
-	if errors.Is(err, cloud.ErrGroupFull) || c.Traits(group).HidesInstances {
-		return out // The error says nothing about other groups of the same market.
-	}
-	out.InstanceType, out.Zone, out.CapacityType = c.Market(group)
-	out.Zone = cmp.Or(zone, out.Zone)
-	return out
 }
 
 // failureReason returns the reason of the condition Failed for the errors of a request's launches.

@@ -94,7 +94,7 @@ func NewCapacityRequest(s plan.CreateCapacityRequest) *v1alpha1.CapacityRequest 
 				ExistingNode: pod.ExistingNode,
 			})
 		}
-		r.Spec.Nodes = append(r.Spec.Nodes, n)
+		r.Spec.AddLaunch(n)
 	}
 	return r
 }

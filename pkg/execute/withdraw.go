@@ -42,7 +42,7 @@ func (l *launcher) startWithdrawal(ctx context.Context, r *v1alpha1.CapacityRequ
 
 // withdrawAndClose withdraws the launches of a request and closes it. The status is written last, because a new leader
 // ignores closed requests.
-func (l *launcher) withdrawAndClose(ctx context.Context, r *v1alpha1.CapacityRequest, launches []groupLaunch,
+func (l *launcher) withdrawAndClose(ctx context.Context, r *v1alpha1.CapacityRequest, launches []LaunchOutcome,
 	s plan.UpdateCapacityRequest,
 ) {
 	l.withdraw(ctx, r)
@@ -51,8 +51,8 @@ func (l *launcher) withdrawAndClose(ctx context.Context, r *v1alpha1.CapacityReq
 	}
 	l.status.reportFailure(r, s)
 	l.status.patchUntilDone(ctx, r, func(st *v1alpha1.CapacityRequestStatus) {
-		for _, launch := range launches {
-			*groupStatus(st, launch.group) = l.nodeStatus(launch)
+		for _, n := range NodeStatuses(l.cache, launches, l.now()) {
+			*groupStatus(st, n.NodeGroup) = n
 		}
 	}, closingConditions(r, s)...)
 	l.log.Info("Closed CapacityRequest", "request", keyOf(r), "state", s.State, "reason", s.Reason)

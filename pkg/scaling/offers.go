@@ -145,13 +145,21 @@ func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
 					continue
 				}
 				for k := range unlisted(s, g, b, part) {
-					add(fmt.Sprintf("%s/%s/%d", b.Request, g.Name, k),
-						"", part.Zone, b.BootingSince().Add(g.ExpectedBootTime))
+					add(requestedNodeName(b.Request, g, part.Zone, k), "", part.Zone, b.BootingSince().Add(g.ExpectedBootTime))
 				}
 			}
 		}
 	}
 	return upcoming
+}
+
+// requestedNodeName names a node of a request that the cloud does not list yet. The name starts with the request, and
+// includes the zone if the request may have nodes of the group in several.
+func requestedNodeName(request string, g *snapshot.NodeGroup, zone string, index int) string {
+	if len(g.Zones) > 0 {
+		return fmt.Sprintf("%s/%s/%s/%d", request, g.Name, zone, index)
+	}
+	return fmt.Sprintf("%s/%s/%d", request, g.Name, index)
 }
 
 // isBooting reports whether an instance is expected to become usable by itself.

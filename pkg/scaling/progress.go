@@ -106,13 +106,15 @@ func isUsable(s *snapshot.Snapshot, i *snapshot.Instance) bool {
 // observed since their launch.
 func Boots(s *snapshot.Snapshot, b *snapshot.CapacityRequest) []plan.Boot {
 	var boots []plan.Boot
-	for _, part := range b.Nodes {
-		g := s.NodeGroup(part.Group)
-		if g == nil || len(part.Instances) == 0 {
-			continue
+	for _, g := range s.NodeGroups {
+		var instances []string
+		for _, part := range b.Nodes {
+			if part.Group == g.Name {
+				instances = append(instances, part.Instances...)
+			}
 		}
-		slowest, observed := time.Duration(0), true
-		for _, id := range part.Instances {
+		slowest, observed := time.Duration(0), len(instances) > 0
+		for _, id := range instances {
 			took, ok := bootTime(s, g.Instance(id))
 			slowest, observed = max(slowest, took), observed && ok
 		}

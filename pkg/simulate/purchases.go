@@ -45,18 +45,14 @@ func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 		return // An earlier plan has launched the nodes.
 	}
 	var failure error
-	var nodes []v1alpha1.NodeStatus
-	for _, n := range r.Spec.Nodes {
+	var launches []execute.LaunchOutcome
+	for _, n := range r.Spec.Launches() {
 		g := e.cloud.Groups[n.NodeGroup]
 		ids, err := g.launchIn(cmp.Or(g.Zone, n.Zone), e.cluster.Now, int(n.Count), n.ClientToken, r.Namespace+"/"+r.Name)
-		st := v1alpha1.NodeStatus{NodeGroup: n.NodeGroup, Instances: slices.Sorted(slices.Values(ids))}
-		if err != nil {
-			st.Message = err.Error()
-			failure = errors.Join(failure, err)
-			st.LaunchFailure = execute.LaunchFailure(e.manager.cache, n.NodeGroup, n.Zone, err, e.cluster.Now)
-		}
-		nodes = append(nodes, st)
+		failure = errors.Join(failure, err)
+		launches = append(launches, execute.LaunchOutcome{Request: n, Instances: ids, Err: err})
 	}
+	nodes := execute.NodeStatuses(e.manager.cache, launches, e.cluster.Now)
 	conditions := execute.LaunchConditions(r, failure)
 	if failure != nil {
 		for _, st := range nodes {

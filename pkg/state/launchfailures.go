@@ -48,8 +48,10 @@ func (b *groupBuilder) findLaunchFailures() {
 	b.launchFailures = map[launchScope]snapshot.LaunchFailure{}
 	for _, r := range b.requests { // The oldest comes first.
 		for _, st := range r.Status.Nodes {
-			if st.LaunchFailure != nil {
-				b.addLaunchFailure(r, st)
+			for _, launch := range launchOutcomes(st) {
+				if launch.LaunchFailure != nil {
+					b.addLaunchFailure(r, st.NodeGroup, launch)
+				}
 			}
 		}
 	}
@@ -61,7 +63,7 @@ func (b *groupBuilder) findLaunchFailures() {
 		if c == nil || !isTrue(r, v1alpha1.ConditionProvisioned) {
 			continue
 		}
-		for _, n := range r.Spec.Nodes {
+		for _, n := range r.Spec.Launches() {
 			for _, scope := range b.groups.launchScopes(n.NodeGroup, n.Zone) {
 				if known, ok := b.launchFailures[scope]; ok && c.LastTransitionTime.After(known.Last) {
 					delete(b.launchFailures, scope)
@@ -71,10 +73,19 @@ func (b *groupBuilder) findLaunchFailures() {
 	}
 }
 
-// addLaunchFailure adds the failed launch of one node group to its series.
-func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.NodeStatus) {
-	scope := scopeOf(st.LaunchFailure, st.NodeGroup, b.groups.observed[st.NodeGroup].Quota)
-	f, at := b.launchFailures[scope], st.LaunchFailure.At.Time
+// launchOutcomes returns the outcome of each launch in a node group. If the status does not list zones, it has one
+// outcome without a zone.
+func launchOutcomes(st v1alpha1.NodeStatus) []v1alpha1.ZoneStatus {
+	if len(st.Zones) > 0 {
+		return st.Zones
+	}
+	return []v1alpha1.ZoneStatus{{Launched: int32(len(st.Instances)), LaunchFailure: st.LaunchFailure}} //nolint:gosec // at most 1000
+}
+
+// addLaunchFailure adds a failed launch to its series.
+func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, group string, launch v1alpha1.ZoneStatus) {
+	scope := scopeOf(launch.LaunchFailure, group, b.groups.observed[group].Quota)
+	f, at := b.launchFailures[scope], launch.LaunchFailure.At.Time
 	switch {
 	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:
 		f.Count, f.First = 1, at
@@ -82,11 +93,12 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1
 		f.Count++
 	}
 	if !at.Before(f.Last) {
-		f.InstanceType = st.LaunchFailure.InstanceType
-		f.Cause, f.Last, f.Launched = st.LaunchFailure.Reason, at, len(st.Instances)
-		for _, n := range r.Spec.Nodes {
-			if n.NodeGroup == st.NodeGroup {
-				f.Requested = int(n.Count)
+		f.InstanceType = launch.LaunchFailure.InstanceType
+		f.Cause, f.Last = launch.LaunchFailure.Reason, at
+		f.Launched, f.Requested = int(launch.Launched), 0
+		for _, n := range r.Spec.Launches() {
+			if n.NodeGroup == group && (launch.Zone == "" || n.Zone == launch.Zone) {
+				f.Requested += int(n.Count)
 			}
 		}
 	}

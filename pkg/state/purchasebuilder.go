@@ -86,18 +86,47 @@ func (b *purchaseBuilder) addCapacityRequests() {
 			request.NotAccepted = c.Reason == v1alpha1.ReasonNotAccepted
 		}
 		for _, n := range r.Spec.Nodes {
-			request.Nodes = append(request.Nodes, snapshot.RequestedNodes{
-				Group:     n.NodeGroup,
-				Zone:      n.Zone,
-				Count:     int(n.Count),
-				Instances: b.requestedInstances(r, n.NodeGroup),
-			})
+			request.Nodes = append(request.Nodes, b.requestedNodes(r, n)...)
 		}
 		b.snapshot.CapacityRequests = append(b.snapshot.CapacityRequests, request)
 	}
 	slices.SortFunc(b.snapshot.CapacityRequests, func(x, y *snapshot.CapacityRequest) int {
 		return cmp.Or(cmp.Compare(x.Gang, y.Gang), cmp.Compare(x.Attempt, y.Attempt), cmp.Compare(x.Request, y.Request))
 	})
+}
+
+// requestedNodes converts the nodes that a request has in one node group, with one part for each zone.
+//
+// An instance belongs to the zone in which the cloud lists it. The zone of any other instance is unknown, because it
+// is not listed yet or is gone. Such instances fill the parts that still lack some, so that each is counted once.
+func (b *purchaseBuilder) requestedNodes(r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest) []snapshot.RequestedNodes {
+	var parts []snapshot.RequestedNodes
+	for _, launch := range n.Launches() {
+		parts = append(parts, snapshot.RequestedNodes{Group: n.NodeGroup, Zone: launch.Zone, Count: int(launch.Count)})
+	}
+	instances := b.requestedInstances(r, n.NodeGroup)
+	if len(parts) == 1 {
+		parts[0].Instances = instances
+		return parts
+	}
+	zones := map[string]string{} // by instance
+	for _, i := range b.groups.observed[n.NodeGroup].Instances {
+		zones[i.ID] = i.Zone
+	}
+	var unknown []string
+	for _, id := range instances {
+		if k := slices.IndexFunc(parts, func(p snapshot.RequestedNodes) bool { return p.Zone == zones[id] }); k >= 0 {
+			parts[k].Instances = append(parts[k].Instances, id)
+		} else {
+			unknown = append(unknown, id)
+		}
+	}
+	for _, id := range unknown {
+		k := max(0, slices.IndexFunc(parts, func(p snapshot.RequestedNodes) bool { return len(p.Instances) < p.Count }))
+		parts[k].Instances = append(parts[k].Instances, id)
+		slices.Sort(parts[k].Instances)
+	}
+	return parts
 }
 
 // requestedInstances returns the instances of a request in a group, sorted. The cloud may list an instance before the

@@ -17,7 +17,7 @@ func (p *Plan) ReportedSteps() (steps []Step) {
 	return steps
 }
 
-// LaunchNodes reports what a CreateCapacityRequest launches in one node group. It is never in Plan.Steps.
+// LaunchNodes reports what a CreateCapacityRequest launches in one node group and zone. It is never in Plan.Steps.
 type LaunchNodes struct {
 	Namespace string         `json:"namespace"`
 	Request   string         `json:"request"`

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,7 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// RequestedNodes is the part of a CapacityRequest that one node group provides.
+// RequestedNodes is the part of a CapacityRequest that one node group provides in one zone. A request may have
+// several parts of the same node group, each with another zone and token.
 type RequestedNodes struct {
 	Group string `json:"nodeGroup"`
 	Count int    `json:"count"`
@@ -48,11 +50,16 @@ func (c CreateCapacityRequest) String() string {
 	return fmt.Sprintf("create capacity request %s for %s: %s (%s/h)", c.Request, c.Gang, c.Nodes(), c.HourlyCost)
 }
 
-// Nodes says what is bought, as in "4 x g5-xlarge, 1 x m5-large".
+// Nodes says what is bought, as in "4 x g5-xlarge, 1 x m5-large". It names the zones of a node group whose nodes are
+// bought in several.
 func (c CreateCapacityRequest) Nodes() string {
 	var nodes []string
 	for _, p := range c.Purchases {
-		nodes = append(nodes, fmt.Sprintf("%d x %s", p.Count, p.Group))
+		text := fmt.Sprintf("%d x %s", p.Count, p.Group)
+		if slices.ContainsFunc(c.Purchases, func(o RequestedNodes) bool { return o.Group == p.Group && o.Zone != p.Zone }) {
+			text += " in " + p.Zone
+		}
+		nodes = append(nodes, text)
 	}
 	return strings.Join(nodes, ", ")
 }
