@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -12,20 +11,20 @@ import (
 // fail because the cloud lacks capacity for pods that the gang can do without.
 
 // nextAhead returns the next elastic unit of a gang that waits for the nodes of its minimum, or nil if there is none.
-func (d *decision) nextAhead(o *facts.Outcome) *queue.Item {
-	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil || o.Units == len(o.Elastic) {
+// It starts at a position in Info.Elastic.
+func (d *decision) nextAhead(o *facts.Outcome, position int) *queue.Item {
+	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil {
 		return nil
 	}
-	u := &o.Elastic[o.Units]
-	if u.Opportunistic || u.Incomplete || !d.wanted(o.Info, u) {
-		return nil
+	if item := d.nextUnit(o, position); item != nil && !item.Unit.Opportunistic {
+		return item
 	}
-	return &queue.Item{Gang: o.Info, Pods: u.Pods, Request: gang.Sum(u.Pods), Unit: u, Grown: o.Units > 0}
+	return nil
 }
 
 // pushAhead makes that unit pending.
 func (d *decision) pushAhead(o *facts.Outcome) {
-	if item := d.nextAhead(o); item != nil {
+	if item := d.nextAhead(o, 0); item != nil {
 		d.queues.Push(item)
 	}
 }
@@ -33,15 +32,15 @@ func (d *decision) pushAhead(o *facts.Outcome) {
 // holdAhead keeps the nodes that have been bought ahead for their units. These will get them when they are usable, so
 // other gangs must not count on them, or on that part of the queue's limit.
 func (d *decision) holdAhead(o *facts.Outcome) {
-	for item := d.nextAhead(o); item != nil && d.scheduleAhead(item, d.awaitOwn); {
-		item = d.nextAhead(o)
+	for item := d.nextAhead(o, 0); item != nil; item = d.nextAhead(o, item.Unit.Order+1) {
+		d.scheduleAhead(item, d.awaitOwn)
 	}
 }
 
 // scheduleAhead holds capacity for such a unit, and reports whether there was any. Nothing is bound or evicted for it
 // before the minimum runs.
 func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool {
-	if d.blocked(item) != nil || d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+	if !d.isPermitted(item) {
 		return false
 	}
 	result := d.try(item, facts.Result{}, strategies...)

@@ -103,10 +103,10 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		d.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
 		return
 	}
-	item, runs := d.nextItem(g), d.runsOn(b, g)
-	if item == nil || d.blocked(item) != nil || d.queues.Exceeded(g, item.Request, queue.Allocated) != nil {
+	item, runs := d.itemForPurchase(g), d.runsOn(b, g)
+	if item == nil {
 		switch {
-		case item == nil || runs:
+		case d.nextItem(g) == nil || runs:
 			d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		case d.now.After(progress.Deadline):
 			d.updateRequest(b, plan.RequestReleased, facts.NodesUnused, nil)
@@ -131,13 +131,13 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		d.abandonPurchase(b, result)
 		return
 	}
-	for item = d.nextItem(g); item != nil &&
-		d.queues.Exceeded(g, item.Request, queue.Allocated) == nil; item = d.nextItem(g) {
-		result := d.try(item, facts.Result{}, d.useOwn)
-		if !result.Holds {
-			return
+	for item := range d.itemsOf(g) {
+		if d.queues.Exceeded(g, item.Request, queue.Allocated) != nil {
+			continue
 		}
-		d.record(item, result)
+		if result := d.try(item, facts.Result{}, d.useOwn); result.Holds {
+			d.record(item, result)
+		}
 	}
 }
 

@@ -93,12 +93,14 @@ func (d *decision) scheduleClaims() {
 
 // satisfy gives a gang what it has a claim to.
 func (d *decision) satisfy(c claim, g *gang.Info) {
-	if item := d.nextItem(g); c == purchased && item != nil &&
-		(d.blocked(item) != nil || d.queues.Exceeded(g, item.Request, queue.Allocated) != nil) {
+	if c == purchased && d.nextItem(g) != nil && d.itemForPurchase(g) == nil {
 		d.reserveBoughtNodes(g)
 		return
 	}
-	for item := d.nextItem(g); item != nil && d.blocked(item) == nil; item = d.nextItem(g) {
+	for item := range d.itemsOf(g) {
+		if d.blocked(item) != nil {
+			continue
+		}
 		var result facts.Result
 		switch {
 		case d.queues.Exceeded(g, item.Request, queue.Allocated) != nil:
@@ -120,7 +122,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 			if c == planned {
 				d.reserve(item)
 			}
-			break
+			continue
 		}
 		d.record(item, result)
 		if c != purchased && c != granted { // a claim to one thing at a time

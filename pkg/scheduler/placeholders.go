@@ -1,8 +1,11 @@
 package scheduler
 
 import (
+	"slices"
+
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -19,28 +22,59 @@ func (d *decision) placeholdersOfGang(g *gang.Info) []snapshot.PlannedChange {
 			d.placeOnOwn(g, []*snapshot.Pod{p})
 		}
 	}
-	d.placeUnitsOnOwn(g, d.outcome(g).Units, func(u *gang.Unit) bool { return u.Pods[0].Request.MilliGPU > 0 })
+	d.placeUnitsOnOwn(g, func(u *gang.Unit) bool { return u.Pods[0].Request.MilliGPU > 0 })
 	return d.nodes.Changes[before:]
 }
 
 // placeholdersOfLargerUnits does the same for the units of a gang that come after an item and have larger pods.
 // Otherwise a worker with one GPU would take the only node that suits a worker with four.
 func (d *decision) placeholdersOfLargerUnits(item *queue.Item) []snapshot.PlannedChange {
-	if item.Unit == nil || !d.buyers[item.Gang.ID] {
+	if !d.buyers[item.Gang.ID] {
 		return nil
 	}
+	if item.Unit == nil {
+		return d.placeholdersBesideMinimum(item)
+	}
 	before := len(d.nodes.Changes)
-	d.placeUnitsOnOwn(item.Gang, d.outcome(item.Gang).Units+1, func(u *gang.Unit) bool {
+	d.placeUnitsOnOwn(item.Gang, func(u *gang.Unit) bool {
 		return u.Group != item.Unit.Group && u.Pods[0].Request.Compare(item.Pods[0].Request) > 0
 	})
 	return d.nodes.Changes[before:]
 }
 
-// placeUnitsOnOwn places the chosen elastic units from an index on, until one of them does not fit.
-func (d *decision) placeUnitsOnOwn(g *gang.Info, from int, chosen func(*gang.Unit) bool) {
-	for k := from; k < len(g.Elastic); k++ {
-		if u := &g.Elastic[k]; chosen(u) && !u.Opportunistic && d.wanted(g, u) && !d.placeOnOwn(g, u.Pods) {
-			return
+// placeholdersBesideMinimum puts the elastic units of a gang on its nodes, unless that delays its minimum. Otherwise a
+// small pod of the minimum that also fits elsewhere, such as a Ray head, would take a node that was bought for a worker.
+func (d *decision) placeholdersBesideMinimum(item *queue.Item) []snapshot.PlannedChange {
+	isAtRisk := func(u *gang.Unit) bool {
+		request := u.Pods[0].Request
+		return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { // Pods without GPUs avoid GPU nodes anyway.
+			return p.Request.Compare(request) < 0 && (p.Request.MilliGPU > 0 || request.MilliGPU == 0)
+		})
+	}
+	if !slices.ContainsFunc(d.outcome(item.Gang).Open, isAtRisk) {
+		return nil
+	}
+	fits := func(search cluster.Search) bool {
+		defer d.journal.Rollback(d.journal.Checkpoint())
+		return d.await(item, search, plan.WaitingForNodes).Holds
+	}
+	search := cluster.Search{UpTo: cluster.Free}
+	if !fits(search) {
+		search.UpTo = cluster.Booting
+	}
+	checkpoint, before := d.journal.Checkpoint(), len(d.nodes.Changes)
+	d.placeUnitsOnOwn(item.Gang, isAtRisk)
+	if !fits(search) {
+		d.journal.Rollback(checkpoint)
+	}
+	return d.nodes.Changes[before:]
+}
+
+// placeUnitsOnOwn places the chosen elastic units that have no result yet, in each group until one does not fit.
+func (d *decision) placeUnitsOnOwn(g *gang.Info, chosen func(*gang.Unit) bool) {
+	for _, u := range d.outcome(g).Open {
+		for u != nil && chosen(u) && !u.Opportunistic && d.wanted(g, u) && d.placeOnOwn(g, u.Pods) {
+			u = u.Next
 		}
 	}
 }

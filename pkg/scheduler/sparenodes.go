@@ -1,11 +1,11 @@
 package scheduler
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // keepOrTerminateNodes buys nodes that are kept warm, and terminates idle ones that are not needed: those on which no
@@ -45,9 +45,15 @@ func (d *decision) keepOrTerminateNodes() {
 
 // reachedLimits returns the scaling limits for which pods wait.
 func (d *decision) reachedLimits() (limits []*scaling.ExceededLimit) {
-	for _, o := range d.outcomes {
-		if r := cmp.Or(o.Next, &o.Result); r.Unavailable != nil && r.Unavailable.Limit != nil && r.MaxGPUs == 0 {
+	add := func(r *facts.Result) {
+		if r.Unavailable != nil && r.Unavailable.Limit != nil && r.MaxGPUs == 0 {
 			limits = append(limits, r.Unavailable.Limit)
+		}
+	}
+	for _, o := range d.outcomes {
+		add(&o.Result)
+		for _, r := range o.Waits {
+			add(r)
 		}
 	}
 	return limits

@@ -123,7 +123,7 @@ func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal
 func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *scaling.Grant {
 	o := d.outcomes[g]
 	if o == nil {
-		o = &facts.Outcome{Info: g, Result: facts.Result{Reason: plan.Running}}
+		o = &facts.Outcome{Info: g, Open: g.FirstUnits, Result: facts.Result{Reason: plan.Running}}
 	}
 	if o.Result.Reason != plan.Running || g.End != nil ||
 		!g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.Ray.FieldConflictUntil) {
@@ -133,9 +133,9 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 		return nil // Its workers stay, so that the next decision can buy other nodes or evict for them.
 	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
-	if o.Units == len(o.Elastic) || o.Next != nil || o.Complete {
+	if isDecided(o, grp.Name) {
 		grant.Replicas = d.remainingReplicas(o, grp) + o.Replicas[grp.Name]
-		grant.Reason = d.explainer.Replicas(o, grant.Replicas > grp.Workers.Replicas)
+		grant.Reason = d.explainer.Replicas(o, grp.Name, grant.Replicas > grp.Workers.Replicas)
 		switch {
 		case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
 			d.addPossibleReplicas(o, grp, &grant)

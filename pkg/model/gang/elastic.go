@@ -1,6 +1,8 @@
 package gang
 
 import (
+	"slices"
+
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -75,6 +77,32 @@ func (i *Info) planReplicas(grp *snapshot.Subgroup) {
 			Opportunistic: n >= desired,
 		})
 		n += batch
+	}
+}
+
+// linkUnits orders the elastic units, and chains those of each group. Opportunistic units come last, so that they do
+// not delay the desired replicas of other groups.
+func (i *Info) linkUnits() {
+	if len(i.Elastic) == 0 {
+		return
+	}
+	var opportunistic []Unit
+	for _, u := range i.Elastic {
+		if u.Opportunistic {
+			opportunistic = append(opportunistic, u)
+		}
+	}
+	i.Elastic = append(slices.DeleteFunc(i.Elastic, func(u Unit) bool { return u.Opportunistic }), opportunistic...)
+
+	last := map[string]*Unit{}
+	for k := range i.Elastic {
+		u := &i.Elastic[k]
+		if before := last[u.Group]; before != nil {
+			before.Next = u
+		} else {
+			i.FirstUnits = append(i.FirstUnits, u)
+		}
+		u.Order, last[u.Group] = k, u
 	}
 }
 

@@ -27,6 +27,9 @@ type Info struct {
 	Missing []*snapshot.Pod // needed for the minimum, the largest first; some may not have been created
 	Elastic []Unit          // beyond the minimum, in the order in which they are scheduled
 
+	// FirstUnits has the first elastic unit of each group, in the order of Elastic.
+	FirstUnits []*Unit
+
 	// NotCreated counts by group the pods of the minimum that do not exist, and that KubeRay or a controller is
 	// expected to create by itself.
 	NotCreated map[string]int
@@ -68,6 +71,9 @@ type Unit struct {
 	First         int  // the index of the first of them among the group's replicas
 	Opportunistic bool // beyond the desired replicas: it uses only capacity that is free anyway
 	Incomplete    bool // hosts of its replica have not been created yet
+
+	Order int   // Order is the index of the unit in Info.Elastic.
+	Next  *Unit // Next is the following unit of the same group, or nil.
 }
 
 // Exists reports whether the unit's pods have been created.
@@ -85,6 +91,7 @@ func New(g *snapshot.Gang) *Info {
 			i.planReplicas(&g.Groups[k])
 		}
 	}
+	i.linkUnits()
 	slices.SortStableFunc(i.Missing, func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) })
 	if g.ExpectedRuntime > 0 || g.EarlierRuntimes[0] > 0 {
 		i.Runtime = LikelyRuntime(g)

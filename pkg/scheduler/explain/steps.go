@@ -2,6 +2,7 @@ package explain
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -82,12 +83,12 @@ func resizeText(g *snapshot.Gang, workerGroup string, cause plan.Cause, granted 
 	return message.Text{}
 }
 
-// Replicas says why the worker groups of a gang get the size that they get.
-func (x *Explainer) Replicas(o *facts.Outcome, grows bool) message.Text {
-	switch {
-	case !grows && o.Next != nil:
-		return message.Format("%s: %s", o.Next.Reason, x.Text(o.Next))
-	case !grows && o.Complete:
+// Replicas says why a worker group gets the size that it gets.
+func (x *Explainer) Replicas(o *facts.Outcome, group string, grows bool) message.Text {
+	switch waits := o.Waits[group]; {
+	case !grows && waits != nil:
+		return message.Format("%s: %s", waits.Reason, x.Text(waits))
+	case !grows && slices.Contains(o.Unwanted, group):
 		return message.Plain("no more are wanted")
 	}
 	return capacityAvailable

@@ -17,7 +17,7 @@ func TestReasonsOfSteps(t *testing.T) {
 	f.BelowMinimumGrace = time.Minute
 	f.queue.Allocated.MilliGPU, f.queue.Limit.MilliGPU = 5000, 2000
 	f.x.Snapshot.NodeGroups = []*snapshot.NodeGroup{{Name: "g5", ScaleDownAfterIdle: 5 * time.Minute}}
-	f.Next = &facts.Result{Reason: plan.WaitingForNodes, Purchase: &scaling.Purchase{}}
+	f.Waits = map[string]*facts.Result{"w": &facts.Result{Reason: plan.WaitingForNodes, Purchase: &scaling.Purchase{}}}
 	_, keptWarm := f.x.Condition(facts.KeptWarm, &scaling.Progress{Requested: 2, Usable: 2}, nil)
 	for _, test := range []struct {
 		got  message.Text
@@ -32,8 +32,8 @@ func TestReasonsOfSteps(t *testing.T) {
 		{BelowMinimum(f.Info), "because it has been below its minimum for 1m0s and cannot be completed"},
 		{OverLimit(f.queue, snapshot.GPU), "because queue team-a uses 5 GPUs and is limited to 2 GPUs"},
 		{ToConsolidate(f.Info, f.node, 4_000_000), "to terminate node gpu-1, which costs $4.00/h; its pods fit elsewhere"},
-		{f.x.Replicas(f.Outcome, true), "capacity is available"},
-		{f.x.Replicas(f.Outcome, false), "WaitingForNodes: no free capacity"},
+		{f.x.Replicas(f.Outcome, "w", true), "capacity is available"},
+		{f.x.Replicas(f.Outcome, "w", false), "WaitingForNodes: no free capacity"},
 		{resizeText(f.Gang, "w", plan.Granted, message.Text{}), "granted by queue team-a"},
 		{terminationText(f.x.Snapshot, &plan.TerminateNode{Group: "g5", Cause: plan.NodeIdle}), "idle for 5m0s"},
 		{keptWarm, "2 of 2 nodes are usable, and kept warm"},

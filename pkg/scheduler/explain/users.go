@@ -78,10 +78,7 @@ func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	if o.Result.Holds {
 		used = used.Add(g.MissingRequest)
 	}
-	for k := range o.Units {
-		used = used.Add(gang.Sum(g.Elastic[k].Pods))
-	}
-	return used
+	return used.Add(o.Grown)
 }
 
 // usersText names the largest users of a limit: " (raycluster/ml/train: 3, pod/ml/test: 1; same priority)". Small ones

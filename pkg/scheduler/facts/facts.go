@@ -89,15 +89,23 @@ type Outcome struct {
 	*gang.Info
 	Result Result // of its minimum
 
-	Bind        []snapshot.PlannedChange // pods that are bound now
-	Units       int                      // elastic units that have capacity
-	ElasticPods int                      // pods of those units that are bound now
-	PlannedPods int                      // pods of those units that have to be created
-	Replicas    map[string]int           // of those units, by worker group
-	Next        *Result                  // of the first unit without capacity
-	Stuck       bool                     // a unit was tried and got no capacity
-	Complete    bool                     // the remaining units are not wanted
-	Capped      []Cap
+	Bind []snapshot.PlannedChange // Bind has the pods that are bound now.
+
+	// Open has the next elastic unit of each group that may still grow in this decision, in the order of Info.Elastic.
+	// It starts as Info.FirstUnits, so it must be replaced and not modified.
+	Open []*gang.Unit
+
+	Grown       snapshot.Resources // Grown is the request of the elastic units that have capacity.
+	Units       int                // Units is the number of those units.
+	ElasticPods int                // ElasticPods counts their pods that are bound now.
+	PlannedPods int                // PlannedPods counts their pods that have to be created.
+	Replicas    map[string]int     // Replicas counts their replicas by worker group.
+
+	Next     *Result            // Next is the result of the first unit that has to wait.
+	Waits    map[string]*Result // Waits has the same for each group.
+	Unwanted []string           // Unwanted names the groups that need none of their remaining units.
+
+	Capped []Cap
 
 	Purchase    *scaling.Purchase // nil: none was considered
 	Reservation *plan.Reservation // nil: no capacity is reserved for the gang

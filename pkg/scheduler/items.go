@@ -1,0 +1,138 @@
+package scheduler
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A gang is scheduled in items: first the pods that its minimum lacks, and then its elastic units. Each group grows
+// until one of its own units finds no capacity, so workers that wait for GPUs do not hold back those that need none.
+
+// nextItem returns the pods of a gang to schedule next, or nil if there are no more.
+func (d *decision) nextItem(g *gang.Info) *queue.Item { return d.nextItemFrom(g, 0) }
+
+// nextItemFrom is like nextItem, but leaves out the groups whose next unit comes before a position in Info.Elastic.
+func (d *decision) nextItemFrom(g *gang.Info, position int) *queue.Item {
+	o := d.outcome(g)
+	if !g.HasMinimum && !o.Result.Holds {
+		return &queue.Item{Gang: g, Pods: g.Missing, Request: g.MissingRequest}
+	}
+	if o.Result.Reason != plan.Running || d.queues.ByName[g.Queue] == nil {
+		return nil
+	}
+	return d.nextUnit(o, position)
+}
+
+// nextUnit returns the first open unit from a position on that can be scheduled, or nil if there is none. It closes
+// the groups that need no more units.
+func (d *decision) nextUnit(o *facts.Outcome, position int) *queue.Item {
+	for _, u := range o.Open {
+		switch {
+		case u.Order < position:
+		case !d.wanted(o.Info, u):
+			o.Unwanted = append(o.Unwanted, u.Group)
+			replaceOpen(o, u, nil)
+		case !u.Incomplete:
+			grown := o.Units > 0 || len(o.Running) > o.MinMember()
+			return &queue.Item{Gang: o.Info, Pods: u.Pods, Request: gang.Sum(u.Pods), Unit: u, Grown: grown}
+		}
+	}
+	return nil
+}
+
+// itemsOf yields the items of a gang one after the other. If the caller records no result for a unit, the rest of its
+// group is left out. If it records none for the minimum, the sequence ends.
+func (d *decision) itemsOf(g *gang.Info) iter.Seq[*queue.Item] {
+	return func(yield func(*queue.Item) bool) {
+		position := 0
+		for item := d.nextItem(g); item != nil && yield(item); item = d.nextItemFrom(g, position) {
+			if item.Unit != nil {
+				position = item.Unit.Order + 1
+			} else if !d.outcome(g).Result.Holds {
+				return
+			}
+		}
+	}
+}
+
+// isPermitted reports whether an item could start if it had capacity.
+func (d *decision) isPermitted(item *queue.Item) bool {
+	return d.blocked(item) == nil && d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) == nil
+}
+
+// itemForPurchase returns the item for which the nodes of a gang were bought, or nil if no item is permitted. A request
+// does not record its group, so this is the first one that fits the nodes, or else the first permitted one.
+func (d *decision) itemForPurchase(g *gang.Info) (first *queue.Item) {
+	defer d.journal.Rollback(d.journal.Checkpoint())
+	for item := range d.itemsOf(g) {
+		if !d.isPermitted(item) {
+			continue
+		}
+		if item.Unit == nil || len(d.outcome(g).Open) == 1 || d.placeOnOwn(g, item.Pods) {
+			return item
+		}
+		first = cmp.Or(first, item)
+	}
+	return first
+}
+
+// pushNextUnit adds the next elastic unit of a gang to its queue. The gang runs, or is about to.
+func (d *decision) pushNextUnit(o *facts.Outcome) {
+	switch item := d.nextItem(o.Info); {
+	case item == nil || item.Unit == nil || d.victims.OfGang[o.ID] > 0:
+	case item.Unit.Opportunistic:
+		d.opportunistic = append(d.opportunistic, item)
+	default:
+		d.queues.Push(item)
+	}
+}
+
+// tried reports whether an elastic unit has its result already. A gang with a claim gets some of its units before the
+// turn of its queue.
+func tried(o *facts.Outcome, u *gang.Unit) bool { return !slices.Contains(o.Open, u) }
+
+// isDecided reports whether the decision has found out how many units of a group can run.
+func isDecided(o *facts.Outcome, group string) bool {
+	return o.Waits[group] != nil || !slices.ContainsFunc(o.Open, func(u *gang.Unit) bool { return u.Group == group })
+}
+
+// recordUnit stores the result of an elastic unit.
+func recordUnit(o *facts.Outcome, u *gang.Unit, result facts.Result) {
+	switch {
+	case result.Reason == plan.Running && !u.Exists():
+		o.PlannedPods += len(u.Pods)
+	case result.Reason == plan.Running:
+		o.ElasticPods += len(u.Pods)
+	case o.Waits == nil:
+		o.Next, o.Waits = &result, map[string]*facts.Result{u.Group: &result}
+	case o.Waits[u.Group] == nil:
+		o.Waits[u.Group] = &result
+	}
+	if !result.Holds {
+		replaceOpen(o, u, nil)
+		return
+	}
+	replaceOpen(o, u, u.Next)
+	o.Units, o.Grown = o.Units+1, o.Grown.Add(gang.Sum(u.Pods))
+	if u.Replicas > 0 {
+		if o.Replicas == nil {
+			o.Replicas = map[string]int{}
+		}
+		o.Replicas[u.Group] += u.Replicas
+	}
+}
+
+// replaceOpen replaces an open unit with the next one of its group. If that is nil, the group grows no further.
+func replaceOpen(o *facts.Outcome, u, next *gang.Unit) {
+	o.Open = slices.DeleteFunc(slices.Clone(o.Open), func(open *gang.Unit) bool { return open == u })
+	if next != nil {
+		at, _ := slices.BinarySearchFunc(o.Open, next, func(a, b *gang.Unit) int { return a.Order - b.Order })
+		o.Open = slices.Insert(o.Open, at, next)
+	}
+}
