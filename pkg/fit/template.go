@@ -25,17 +25,29 @@ type NodeTemplate struct {
 	DeclaredFeatures []string // of the kubelet
 }
 
+// ZoneLabels returns the well-known labels that name the zone of a node.
+//
+// The EBS CSI driver adds its own label to every node, and the volumes that it created before version 1.33 require it.
+// A pod with such a volume may be waiting for the first node, so the label cannot be learned from existing ones.
+func ZoneLabels(zone string) map[string]string {
+	return map[string]string{
+		corev1.LabelTopologyZone:          zone,
+		corev1.LabelFailureDomainBetaZone: zone,
+		"topology.ebs.csi.aws.com/zone":   zone,
+	}
+}
+
 // Template returns a usable node. It is the same for the same name and template: unlike a template node of Cluster
 // Autoscaler it has no random name or UID, so that a plan can be reproduced.
 func Template(name string, t NodeTemplate) *corev1.Node {
 	labels := map[string]string{
-		corev1.LabelOSStable:              "linux",
-		corev1.LabelArchStable:            "amd64",
-		corev1.LabelInstanceTypeStable:    t.InstanceType,
-		corev1.LabelInstanceType:          t.InstanceType,
-		corev1.LabelTopologyZone:          t.Zone,
-		corev1.LabelFailureDomainBetaZone: t.Zone,
+		corev1.LabelOSStable:                "linux",
+		corev1.LabelArchStable:              "amd64",
+		corev1.LabelInstanceTypeStable:      t.InstanceType,
+		corev1.LabelInstanceType:            t.InstanceType,
+		corev1.LabelFailureDomainBetaRegion: t.Labels[corev1.LabelTopologyRegion],
 	}
+	maps.Copy(labels, ZoneLabels(t.Zone))
 	maps.DeleteFunc(labels, func(_, value string) bool { return value == "" })
 	maps.Copy(labels, t.Labels)
 	labels[corev1.LabelHostname] = name

@@ -29,6 +29,7 @@ func TestTemplate(t *testing.T) {
 		"kubernetes.io/hostname": "g5-0", "kubernetes.io/os": "linux", "kubernetes.io/arch": "arm64", "team": "ray",
 		"node.kubernetes.io/instance-type": "g5.xlarge", "beta.kubernetes.io/instance-type": "g5.xlarge",
 		"topology.kubernetes.io/zone": "us-east-1a", "failure-domain.beta.kubernetes.io/zone": "us-east-1a",
+		"topology.ebs.csi.aws.com/zone": "us-east-1a",
 	}
 	if diff := cmp.Diff(want, n.Labels); diff != "" {
 		t.Errorf("labels (-want +got):\n%s", diff)

@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -53,7 +54,7 @@ func (w *World) register(g *Group, i *Instance, adjust func(*corev1.Node)) strin
 	i.Node = strings.TrimPrefix(i.ID, "i-")
 	n := g.node(i)
 	if len(g.Zones) > 0 {
-		n.Labels[corev1.LabelTopologyZone] = i.Zone
+		maps.Copy(n.Labels, fit.ZoneLabels(i.Zone))
 	}
 	if adjust != nil {
 		adjust(n)

@@ -45,7 +45,7 @@ func (c *Cache) newNodeBuilder(s *snapshot.Snapshot, requests []*v1alpha1.Capaci
 	return &nodeBuilder{
 		tracker: c.tracker, settings: c.settings, snapshot: s, requests: requests, last: c.lastSnapshot,
 		nodes: c.nodeCache, groups: c.cloudCache, purchases: c.purchaseCache, gpus: c.gpuCache, devices: c.deviceCache,
-		assumed: c.assumptions, nodeHistory: &c.history.nodeHistory,
+		assumed: c.assumptions, nodeHistory: &c.history.nodeHistory, zoneLabels: c.history.groupHistory.zoneLabels,
 	}
 }
 

@@ -116,6 +116,7 @@ func (c *Cache) advance(now time.Time) {
 	groups := c.newGroupBuilder(s, requests)
 	c.purchaseCache.findReleasingInstances()
 	purchases.addRecentPurchases()
+	groups.observeZoneLabels(c.nodeCache)
 	groups.addNodeGroups()
 
 	// Nodes need their pods and their node groups.

@@ -61,6 +61,7 @@ type groupHistory struct {
 	templates   map[string]ObservedNodeTemplate
 	bootTimes   map[string][]bootTime // Oldest first.
 	interrupted map[string]time.Time  // See SavedState.InterruptedPools.
+	zoneLabels  zoneLabels
 }
 
 func newGroupHistory() groupHistory {
@@ -68,5 +69,6 @@ func newGroupHistory() groupHistory {
 		templates:   map[string]ObservedNodeTemplate{},
 		bootTimes:   map[string][]bootTime{},
 		interrupted: map[string]time.Time{},
+		zoneLabels:  newZoneLabels(),
 	}
 }

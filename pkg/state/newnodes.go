@@ -35,10 +35,10 @@ func (b *nodeBuilder) awaitNewNode(n *snapshot.Node, m member) {
 	if !b.snapshot.Now.Before(until) {
 		return
 	}
-	pods, expected := b.podsAwaiting(n, m), g.Template.Object
+	pods, expected := b.podsAwaiting(n, m), g.In(n.Zone).Template.Object
 	n.UnusableReason = cmp.Or(
 		lateTaint(n.Object, expected, pods), lateLabel(n.Object, expected, pods),
-		lateResource(n.Object, expected, pods))
+		lateResource(n.Object, expected, pods), b.lateVolumeLabel(n, pods))
 	if n.UnusableReason != "" {
 		n.AwaitedUntil = until
 		// What the node has to wait for depends on gangs and purchases, whose changes do not mark it.
@@ -115,6 +115,17 @@ func lateLabel(n, expected *corev1.Node, pods []*corev1.Pod) string {
 				return "it does not have the label " + key + " yet"
 			}
 		}
+	}
+	return ""
+}
+
+// lateVolumeLabel names a zone label that the volumes of a pod may require, and that a storage driver has yet to add.
+// Only a label that earlier nodes of the group had is awaited, because the driver may not run on these nodes at all.
+func (b *nodeBuilder) lateVolumeLabel(n *snapshot.Node, pods []*corev1.Pod) string {
+	isClaim := func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
+	hasClaim := func(p *corev1.Pod) bool { return slices.ContainsFunc(p.Spec.Volumes, isClaim) }
+	if key := b.zoneLabels.missingOn(n); key != "" && slices.ContainsFunc(pods, hasClaim) {
+		return "it does not have the label " + key + " yet"
 	}
 	return ""
 }

@@ -27,6 +27,7 @@ type nodeBuilder struct {
 	devices     *deviceCache
 	assumed     *assumptions
 	nodeHistory *nodeHistory
+	zoneLabels  zoneLabels
 }
 
 // addNodes converts the changed nodes, and returns them.

@@ -154,7 +154,7 @@ func (b *groupBuilder) newTemplate(
 	t := fit.NodeTemplate{
 		InstanceType: group.InstanceType,
 		Zone:         g.Zone,
-		Labels:       map[string]string{},
+		Labels:       b.groupHistory.zoneLabels.of(g.Zone),
 		Allocatable: snapshot.Resources{
 			MilliCPU: group.Template.MilliCPU,
 			Memory:   group.Template.Memory,

@@ -104,3 +104,23 @@ func TestGPULabelsOfOtherGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelsThatFollowTheZone(t *testing.T) {
+	const ebs, driver, id = "topology.ebs.csi.aws.com/zone", "topology.disk.example.com/zone", "topology.k8s.aws/zone-id"
+	c, n := newCache(), node("outside-of-all-groups")
+	n.Labels = map[string]string{corev1.LabelTopologyZone: "us-east-1a", driver: "us-east-1a", id: "use1-az4", "pool": "us-east-1a"}
+	c.Nodes().OnAdd(n, false)
+	c.Advance(noon)
+	c.Nodes().OnDelete(n)
+	c.Advance(noon)
+	for group, want := range map[string]map[string]string{
+		"g5-a": {ebs: "us-east-1a", driver: "us-east-1a", id: "use1-az4", "pool": ""},
+		"g5-b": {ebs: "us-east-1b", driver: "us-east-1b", id: "", "pool": ""},
+	} {
+		for key, value := range want {
+			if got := c.Snapshot().NodeGroup(group).Template.Object.Labels[key]; got != value {
+				t.Errorf("%s: got %s=%q, want %q", group, key, got, value)
+			}
+		}
+	}
+}

@@ -167,11 +167,12 @@ func templateNode(g *simulate.Group, zone, name string) *node {
 	daemons := amountOf(g.Daemons)
 	object := &corev1.Node{}
 	object.Name, object.Labels = name, map[string]string{
-		corev1.LabelHostname:           name,
-		corev1.LabelTopologyZone:       zone,
-		corev1.LabelInstanceTypeStable: g.InstanceType,
-		corev1.LabelOSStable:           "linux",
-		corev1.LabelArchStable:         "amd64",
+		corev1.LabelHostname:            name,
+		corev1.LabelTopologyZone:        zone,
+		"topology.ebs.csi.aws.com/zone": zone,
+		corev1.LabelInstanceTypeStable:  g.InstanceType,
+		corev1.LabelOSStable:            "linux",
+		corev1.LabelArchStable:          "amd64",
 	}
 	maps.Copy(object.Labels, g.Shape.Labels)
 	for _, t := range g.Shape.Taints {

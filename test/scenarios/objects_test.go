@@ -170,7 +170,8 @@ func (f nodeSpec) node() (*corev1.Node, error) {
 		taints = append(taints, t)
 	}
 	n := fit.Template(f.Name, fit.NodeTemplate{
-		InstanceType: f.Type, Labels: f.Labels, Taints: taints, Allocatable: allocatable, MaxPods: maxPods,
+		InstanceType: f.Type, Zone: f.Labels[corev1.LabelTopologyZone], Labels: f.Labels, Taints: taints,
+		Allocatable: allocatable, MaxPods: maxPods,
 	})
 	n.UID = ""
 	if f.NotReady {

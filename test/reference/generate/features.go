@@ -52,7 +52,7 @@ var features = []feature{
 	onGroup("warm-minimum", warmMinimum),
 	onGroup("buffer", buffer),
 	onGroup("scaling-limit", scalingLimit),
-	onWorkload("ebs-volumes", ebsVolumes, allKinds...), // It needs to know the zones of all node groups.
+	onWorkload("ebs-volumes", ebsVolumes, allKinds...),
 
 	// Faults and delays.
 	onGroup("cloud-refusal", cloudRefusal),

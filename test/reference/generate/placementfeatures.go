@@ -138,19 +138,10 @@ func volumes(s *scene, g *gang, d dice) bool {
 	return true
 }
 
-// ebsVolumes uses the label that the EBS driver puts on nodes and into the affinity of its volumes.
+// ebsVolumes uses the label that the EBS driver puts into the affinity of its volumes. Simulated nodes get it from the
+// driver, and not from their node group.
 func ebsVolumes(s *scene, g *gang, d dice) bool {
-	const label = "topology.ebs.csi.aws.com/zone"
-	mountVolumes(s, g, d, "ebs", label)
-	for _, n := range s.nodes {
-		labels := child(n, "labels")
-		labels[label] = labels[corev1.LabelTopologyZone]
-	}
-	for _, group := range s.groups {
-		if !group.spansZones() {
-			child(group.cloud, "labels")[label] = group.zone
-		}
-	}
+	mountVolumes(s, g, d, "ebs", "topology.ebs.csi.aws.com/zone")
 	return true
 }
 
