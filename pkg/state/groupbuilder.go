@@ -28,6 +28,8 @@ type groupBuilder struct {
 	nodeHistory  *nodeHistory
 
 	launchFailures map[launchScope]snapshot.LaunchFailure
+	// templatesByProfile has the observed templates by daemonProfile. It is nil until it is needed.
+	templatesByProfile map[string][]*ObservedNodeTemplate
 }
 
 // addNodeGroups adds the configured node groups with what the cloud lists of them.

@@ -95,6 +95,42 @@ func (t ObservedNodeTemplate) equal(o ObservedNodeTemplate) bool {
 		maps.Equal(t.Labels, o.Labels) && equality.Semantic.DeepEqual(t.GPU, o.GPU)
 }
 
+// applyTo replaces what a node group declares by what its node offered.
+func (t ObservedNodeTemplate) applyTo(declared *fit.NodeTemplate) {
+	for name, amount := range t.Allocatable {
+		if _, expected := declared.Others[name]; !expected || !amount.IsZero() { // A device plugin may announce 0 at first.
+			declared.Others[name] = amount
+		}
+	}
+	declared.DeclaredFeatures = t.Features
+	declared.Allocatable, declared.MaxPods = t.allocatable()
+	declared.Allocatable.MilliGPU = fit.WholeGPUs(t.Allocatable) // MIG devices are in Others.
+	maps.Copy(declared.Labels, t.Labels)
+}
+
+// limit lowers the CPU and memory that another node group declares to what this node offered, if both have the same
+// instance type. Everything else may depend on the launch template.
+func (t ObservedNodeTemplate) limit(declared *fit.NodeTemplate) {
+	if t.InstanceType == "" || t.InstanceType != declared.InstanceType {
+		return
+	}
+	offered, _ := t.allocatable()
+	declared.Allocatable.MilliCPU = min(declared.Allocatable.MilliCPU, offered.MilliCPU)
+	declared.Allocatable.Memory = min(declared.Allocatable.Memory, offered.Memory)
+}
+
+func (t ObservedNodeTemplate) allocatable() (resources snapshot.Resources, maxPods int) {
+	return fit.Allocatable(&corev1.Node{Status: corev1.NodeStatus{Allocatable: t.Allocatable}})
+}
+
+// daemonPods returns stand-ins for the pods that every new node will run.
+func (t ObservedNodeTemplate) daemonPods() (pods []*snapshot.Pod) {
+	for _, request := range t.DaemonPods {
+		pods = append(pods, &snapshot.Pod{Request: request, BelongsToNode: true})
+	}
+	return pods
+}
+
 // observedTemplate returns the observed template of a group for nodes of a launch version, or nil if there is none.
 func (b *groupBuilder) observedTemplate(group, launchVersion string) *ObservedNodeTemplate {
 	t, known := b.groupHistory.templates[group]
@@ -146,8 +182,8 @@ func (b *groupBuilder) gpuLabels(group cloud.NodeGroup) map[string]string {
 	return labels
 }
 
-// newTemplate returns a node of a group as it will be once it is usable: by what nodes of the group offered, or else by
-// what cloud and configuration declare.
+// newTemplate returns a node of a group as it will be once it is usable: from what nodes of the group offered, or else
+// from what the cloud and the configuration declare and what similar groups have shown.
 func (b *groupBuilder) newTemplate(
 	g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.NodeGroup, observed *ObservedNodeTemplate,
 ) *snapshot.Node {
@@ -179,20 +215,11 @@ func (b *groupBuilder) newTemplate(
 	t.Others = b.expectedResources(config, group)
 	var daemonPods []*snapshot.Pod
 	if observed != nil {
-		for name, amount := range observed.Allocatable {
-			if _, expected := t.Others[name]; !expected || !amount.IsZero() { // A device plugin may announce 0 at first.
-				t.Others[name] = amount
-			}
-		}
-		t.DeclaredFeatures = observed.Features
-		t.Allocatable, t.MaxPods = fit.Allocatable(&corev1.Node{
-			Status: corev1.NodeStatus{Allocatable: observed.Allocatable},
-		})
-		t.Allocatable.MilliGPU = fit.WholeGPUs(observed.Allocatable) // MIG devices are in t.Others.
-		maps.Copy(t.Labels, observed.Labels)
-		for _, request := range observed.DaemonPods {
-			daemonPods = append(daemonPods, &snapshot.Pod{Request: request, BelongsToNode: true})
-		}
+		observed.applyTo(&t)
+		daemonPods = observed.daemonPods()
+	} else if similar := b.similarTemplate(config, group); similar != nil {
+		similar.limit(&t)
+		daemonPods = similar.daemonPods()
 	}
 	object := fit.Template(g.Name+"-template", t)
 	allocatable, maxPods := fit.Allocatable(object)

@@ -87,6 +87,37 @@ func TestObservedNodeTemplate(t *testing.T) {
 	}
 }
 
+func TestTemplateOfSimilarGroup(t *testing.T) {
+	declared := snapshot.Resources{MilliCPU: 3920, Memory: 14 << 30, MilliGPU: 1000}
+	observed := snapshot.Resources{MilliCPU: 3500, Memory: 10 << 30, MilliGPU: 1000}
+	cases := map[string]struct {
+		change func(*cloud.NodeGroup)
+		want   snapshot.Resources
+	}{
+		"another zone and name": {func(g *cloud.NodeGroup) {
+			g.Template.Labels = map[string]string{corev1.LabelTopologyZone: g.Zone, "eks.amazonaws.com/nodegroup": g.Name}
+		}, observed},
+		"another instance type": {
+			func(g *cloud.NodeGroup) { g.InstanceType = "g6.xlarge" },
+			snapshot.Resources{MilliCPU: 3520, Memory: 14 << 30, MilliGPU: 1000},
+		},
+		"another label": {func(g *cloud.NodeGroup) { g.Template.Labels = map[string]string{"team": "a"} }, declared},
+		"another taint": {func(g *cloud.NodeGroup) { g.Template.Taints = []cloud.Taint{{Key: "a", Effect: "NoSchedule"}} }, declared},
+		"no GPUs":       {func(g *cloud.NodeGroup) { g.Template.GPUs = 0 }, snapshot.Resources{MilliCPU: 3920, Memory: 14 << 30}},
+	}
+	for name, tc := range cases {
+		t.Run(name, func(t *testing.T) {
+			c, g := newCacheAfterNode(true), group("g5-b", "us-east-1b")
+			tc.change(&g)
+			c.SetGroups([]cloud.NodeGroup{g})
+			c.Advance(noon)
+			if got := c.Snapshot().NodeGroup("g5-b").Template.Free(); got != tc.want {
+				t.Errorf("got %s, want %s", got, tc.want)
+			}
+		})
+	}
+}
+
 // Feature discovery runs on the nodes of all groups, or on none.
 func TestGPULabelsOfOtherGroup(t *testing.T) {
 	for model, want := range map[string]string{"A10G": "NVIDIA-A10G", "L4": ""} {
