@@ -1,7 +1,6 @@
 package scaling
 
 import (
-	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -72,22 +71,6 @@ func (o *Offer) backOff(now time.Time) {
 	case b.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
 		o.reserved, o.Until = nil, retry
 	}
-}
-
-// addDespiteInterruptions also buys from Spot pools that are left alone. It is the last resort of a running gang that
-// would be stopped without replacements.
-func (p *Purchase) addDespiteInterruptions(pods []*snapshot.Pod) (*Unavailable, error) {
-	offers := p.offers
-	defer func() { p.offers = offers }()
-	p.offers = slices.Clone(offers)
-	for k, o := range offers {
-		if !o.Group.InterruptedAt.IsZero() {
-			g := *o.Group
-			g.InterruptedAt = time.Time{}
-			p.offers[k] = offerOf(p.Snapshot.Now, &g, p.Snapshot.LimitsCost())
-		}
-	}
-	return p.addInOneZone(pods)
 }
 
 // PodSetBackoff is a time in which no nodes of a node group are bought for pods that its nodes did not serve.

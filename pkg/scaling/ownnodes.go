@@ -3,7 +3,6 @@ package scaling
 import (
 	"math"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -22,20 +21,11 @@ func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 			continue
 		}
 		waiting := float64(request.MilliGPU) / float64(o.Template.Allocatable.MilliGPU)
-		hours := float64(nodes)*(p.gang.Runtime+o.BootTime).Hours() + waitWeight*waiting*o.BootTime.Hours()
+		hours := float64(nodes)*(p.gang.Runtime+o.BootTime).Hours() + WaitWeight*waiting*o.BootTime.Hours()
 		least = min(least, hours*float64(o.Group.Price)/1e6)
 	}
 	return least
 }
 
-// waitWeight is how many times its price a GPU costs while a gang waits for it.
-const waitWeight = 4
-
-// search returns the capacity that the pods of the purchase may use in a zone.
-func (p *Purchase) search(zone string) cluster.Search {
-	search := cluster.Search{UpTo: cluster.Purchased, Zone: zone, Gang: p.gang}
-	if p.OwnNodes {
-		search.Accept = func(n *cluster.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
-	}
-	return search
-}
+// WaitWeight is how many times its price a GPU costs while a gang waits for it.
+const WaitWeight = 4

@@ -8,6 +8,8 @@ import (
 // pool is where nodes are launched.
 type pool struct{ group, zone string }
 
+func (o *Offer) pool() pool { return pool{o.Group.Name, o.Group.Zone} }
+
 // AwaitingProbe returns those of a decision's purchases that are not made yet. After the cloud has refused a launch,
 // the smallest purchase finds out for all whether it still does. Otherwise, each waiting gang would make a
 // CapacityRequest whenever a back-off ends.
@@ -42,7 +44,7 @@ func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
 func (p *Purchase) refusedPools() (pools []pool) {
 	for _, o := range p.Offers {
 		if p.countOf(o) > 0 && len(o.Group.LaunchFailures) > 0 && !o.Group.HidesInstances {
-			pools = append(pools, pool{o.Group.Name, o.Group.Zone})
+			pools = append(pools, o.pool())
 		}
 	}
 	return pools

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -73,51 +72,6 @@ func reservedOf(g *snapshot.NodeGroup, part snapshot.RequestedNodes) (n int) {
 		}
 	}
 	return n
-}
-
-// addReserved places as many pods as possible on new reserved nodes of one offer, and the others wherever they fit in
-// the same zone. It returns false, having changed nothing, if that is not possible.
-func (p *Purchase) addReserved(pods []*snapshot.Pod) (bool, error) {
-	for _, o := range p.offers {
-		if o.reserved == nil || p.zone != "" && p.zone != o.Group.Zone {
-			continue
-		}
-		o.Group, o.Unavailable = o.reserved, Available
-		checkpoint, zone := p.Journal.Checkpoint(), p.zone
-		if ok, err := p.fill(o, pods); ok || err != nil {
-			return ok, err
-		}
-		p.Journal.Rollback(checkpoint)
-		p.zone = zone
-	}
-	return false, nil
-}
-
-func (p *Purchase) fill(o Offer, pods []*snapshot.Pod) (bool, error) {
-	var rest []*snapshot.Pod
-	before, search := p.count(), cluster.Search{UpTo: cluster.Purchased, Zone: o.Group.Zone, Gang: p.gang}
-	for k, pod := range pods {
-		if wastesGPUs(pod, o) {
-			rest = append(rest, pod)
-			continue
-		}
-		checkpoint := p.Journal.Checkpoint()
-		ok, err := p.buy(pods[k:k+1], o, search, &Unavailable{})
-		if err != nil {
-			return false, err
-		}
-		if ok {
-			p.zone = cmp.Or(p.zoneOf(pods[k:], o), p.zone)
-		} else {
-			p.Journal.Rollback(checkpoint)
-			rest = append(rest, pod)
-		}
-	}
-	if p.count() == before || len(rest) == 0 {
-		return p.count() > before, nil
-	}
-	why, err := p.addInOneZone(rest)
-	return why == nil && err == nil, err
 }
 
 func wastesGPUs(pod *snapshot.Pod, o Offer) bool {

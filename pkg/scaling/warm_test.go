@@ -28,7 +28,7 @@ func (f fixture) warm(placed ...*snapshot.Pod) *scaling.Warm {
 	model := cluster.New(resourcesOnly{}, j)
 	model.Update(f.Snapshot, scaling.Upcoming(f.Snapshot))
 	for _, p := range placed {
-		if unplaced, err := model.PlaceAll([]*snapshot.Pod{p}, cluster.Search{}); unplaced != nil || err != nil {
+		if ok, _ := model.Place([]*snapshot.Pod{p}, cluster.Search{}); !ok {
 			panic("no capacity for pod " + p.Name)
 		}
 	}

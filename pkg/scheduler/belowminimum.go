@@ -103,7 +103,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result)
 		var result facts.Result
 		if d.queues.Exceeded(g, item.Request, queue.Allocated) == nil {
 			result = d.try(item, facts.Result{}, func(item *queue.Item) facts.Result {
-				return d.await(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption)
+				return d.place(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption)
 			})
 		}
 		if !result.Holds {

@@ -30,7 +30,7 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) plan.BufferStatus {
 		return s
 	}
 	s.Pods, s.Free = len(pods), len(pods)
-	purchase := d.market.NewPurchase(b, d.queues.Path(b.Queue), "")
+	purchase := d.market.NewPurchase(b, d.queues.Path(b.Queue))
 	why, err := purchase.Add(pods)
 	if why != nil || err != nil { // capacity for some of them is useful as well
 		s.Free, why, err = addEach(purchase, pods)

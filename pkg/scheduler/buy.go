@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -66,30 +65,26 @@ func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeG
 	return groups
 }
 
-// newPurchase returns an empty purchase for a gang. Its GPU nodes will be in the zone in which the gang runs, or else
-// in the zone of the GPU nodes that are on their way for it.
+// newPurchase returns an empty purchase for a gang.
 func (d *decision) newPurchase(g *gang.Info) *scaling.Purchase {
-	zone := d.homeZone(g)
-	if zone == "" && d.purchases[g.ID] != nil {
-		for _, n := range d.gpuNodesOf(g) {
-			if n != nil && n.Allocatable.MilliGPU > 0 {
-				zone = cmp.Or(zone, n.Zone)
-			}
-		}
+	return d.market.NewPurchase(g, d.queues.Path(g.Queue))
+}
+
+// purchaseOf returns the purchase that the decision makes for a gang, which may still be empty.
+func (d *decision) purchaseOf(g *gang.Info) *scaling.Purchase {
+	o := d.outcome(g)
+	if o.Purchase == nil {
+		o.Purchase = d.newPurchase(g)
 	}
-	return d.market.NewPurchase(g, d.queues.Path(g.Queue), zone)
+	return o.Purchase
 }
 
 // addToPurchase adds nodes for the pods to the purchase of their gang, within the scaling limits.
 func (d *decision) addToPurchase(item *queue.Item) facts.Result {
-	o := d.outcome(item.Gang)
 	if d.market == nil {
 		return facts.Result{}
 	}
-	if o.Purchase == nil {
-		o.Purchase = d.newPurchase(item.Gang)
-	}
-	unavailable, err := o.Purchase.Add(item.Pods)
+	unavailable, err := d.purchaseOf(item.Gang).Add(item.Pods)
 	switch {
 	case err != nil:
 		return failure(err)
@@ -97,14 +92,20 @@ func (d *decision) addToPurchase(item *queue.Item) facts.Result {
 		d.requeueAt(unavailable.Until())
 		return facts.Result{Reason: reasonOfUnavailable(unavailable), Unavailable: unavailable, ETA: unavailable.Until()}
 	}
-	orders, ready := o.Purchase.Orders()
+	return d.awaitPurchase(item)
+}
+
+// awaitPurchase is the result for pods that were placed together with the nodes that their gang buys.
+func (d *decision) awaitPurchase(item *queue.Item) facts.Result {
+	purchase := d.purchaseOf(item.Gang)
+	orders, ready := purchase.Orders()
 	if len(orders) == 0 { // those that the decision buys for others have room
 		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
 	if retry := d.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {
 		return facts.Result{Reason: plan.BackingOff, ETA: retry}
 	}
-	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: o.Purchase, ETA: ready}
+	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: purchase, ETA: ready}
 }
 
 // retryOnRejected returns when pods can be tried again on a node whose kubelet recently rejected similar ones; zero:

@@ -187,42 +187,46 @@ func (d *decision) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 
 // useOwn places pods on the nodes that were bought for their gang, as soon as those are usable.
 func (d *decision) useOwn(item *queue.Item) facts.Result {
-	search := cluster.Search{Gang: item.Gang, Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }}
-	if unplaced, err := d.nodes.PlaceAll(item.Pods, search); unplaced != nil || err != nil {
-		return facts.Result{}
-	}
-	return facts.Result{Reason: plan.Running, Holds: true}
+	return d.place(item, cluster.Search{Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }}, plan.Running)
 }
 
-// holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes first, then
-// other capacity. If that is not enough, as when the gang has grown since, it buys the rest.
+// holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes if they are
+// enough, and otherwise other capacity too. If the gang has grown since its purchase, it buys the rest.
 func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 	progress := d.purchases[item.Gang.ID]
-	own := func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
+	waits := facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+	anywhere := cluster.Search{UpTo: cluster.Booting, Gang: item.Gang}
 	// Whether the nodes share a topology domain is known only when all of them have registered.
-	bought := cluster.Search{UpTo: cluster.Booting, Accept: own, AnyDomain: true}
-	result := facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
-	for k, p := range item.Pods {
-		one := []*snapshot.Pod{p}
-		unplaced := p
-		if p.Request.MilliGPU > 0 || item.Request.MilliGPU == 0 {
-			unplaced, _ = d.nodes.PlaceAll(one, bought)
-		}
-		if unplaced != nil {
-			unplaced, _ = d.nodes.PlaceAll(one, cluster.Search{UpTo: cluster.Booting, Gang: item.Gang})
-		}
-		if unplaced == nil {
-			continue
-		}
-		rest, checkpoint := *item, d.journal.Checkpoint()
-		rest.Pods = item.Pods[k:]
-		if more := d.buy(&rest); more.Holds && more.Purchase != nil {
-			return more
-		}
-		d.journal.Rollback(checkpoint)
-		break
+	own := cluster.Search{UpTo: cluster.Booting, Gang: item.Gang, AnyDomain: true}
+	own.Accept = func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
+
+	checkpoint, rest := d.journal.Checkpoint(), *item
+	placeEach := func() {
+		rest.Pods = slices.DeleteFunc(slices.Clone(item.Pods), func(p *snapshot.Pod) bool {
+			ok := false
+			if p.Request.MilliGPU > 0 || item.Request.MilliGPU == 0 {
+				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, own)
+			}
+			if !ok {
+				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, anywhere)
+			}
+			return ok
+		})
 	}
-	return result
+	if placeEach(); len(rest.Pods) == 0 {
+		return waits
+	}
+	d.journal.Rollback(checkpoint)
+	if d.place(item, anywhere, plan.WaitingForNodes).Holds {
+		return waits
+	}
+	placeEach()
+	checkpoint = d.journal.Checkpoint()
+	if more := d.buy(&rest); more.Holds && more.Purchase != nil {
+		return more
+	}
+	d.journal.Rollback(checkpoint)
+	return waits
 }
 
 // boughtFor reports whether a node was bought for a gang.

@@ -142,11 +142,8 @@ func (d *decision) awaitOwn(item *queue.Item) facts.Result {
 	if progress == nil {
 		return facts.Result{}
 	}
-	unplaced, err := d.nodes.PlaceAll(item.Pods, cluster.Search{
-		UpTo:   cluster.Booting,
-		Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) },
-	})
-	if unplaced != nil || err != nil {
+	own := cluster.Search{UpTo: cluster.Booting, Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }}
+	if !d.place(item, own, plan.WaitingForNodes).Holds {
 		return facts.Result{}
 	}
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
@@ -160,7 +157,7 @@ func (d *decision) useElsewhere(item *queue.Item) facts.Result {
 // awaitElsewhere is like useElsewhere, but also uses the capacity of terminating pods.
 func (d *decision) awaitElsewhere(item *queue.Item) facts.Result {
 	search := cluster.Search{UpTo: cluster.Terminating, Accept: d.elsewhere(item.Gang)}
-	return d.await(item, search, plan.WaitingForPreemption)
+	return d.place(item, search, plan.WaitingForPreemption)
 }
 
 // elsewhere returns a function that accepts the nodes which a relocated gang has not left for others.
@@ -191,7 +188,7 @@ func (d *decision) holdForRelocated() {
 		for _, p := range r.Pods {
 			replacement := *p
 			replacement.Node, replacement.Terminating = "", false
-			if _, err := d.nodes.PlaceAll([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
+			if _, err := d.nodes.Place([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
 				return // the gang is told so when it is scheduled
 			}
 		}

@@ -136,7 +136,7 @@ func (d *decision) staysWarmWithout(n *snapshot.Node) bool {
 		if b.Invalid != "" {
 			continue
 		}
-		if unplaced, _ := d.nodes.PlaceAll(d.podsOfBuffer(b), cluster.Search{}); unplaced != nil {
+		if ok, _ := d.nodes.Place(d.podsOfBuffer(b), cluster.Search{}); !ok {
 			return false
 		}
 	}

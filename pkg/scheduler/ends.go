@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -44,8 +45,7 @@ func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spar
 func (d *decision) placedSoon(item *queue.Item) spareCapacity {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	changes := len(d.nodes.Changes)
-	unplaced, err := d.nodes.PlaceAll(item.Pods, cluster.Search{UpTo: cluster.Terminating, Gang: item.Gang})
-	if unplaced != nil || err != nil {
+	if !d.place(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption).Holds {
 		return nil
 	}
 	return d.spare(changes, (*cluster.Node).FreeSoon)

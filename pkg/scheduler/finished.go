@@ -1,9 +1,9 @@
 package scheduler
 
 import (
+	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -20,15 +20,15 @@ func (d *decision) evictingFinished(find strategy) strategy {
 		if !found.Holds {
 			return found
 		}
-		victims, err := d.preemption.Needed(
-			preempt.Preemptor{Gang: item.Gang, Pods: item.Pods, Request: item.Request}, victims)
+		nowhereElse := cluster.Search{Accept: func(*cluster.Node) bool { return false }}
+		victims, err := d.preemption.Needed(preemptorOf(item, nowhereElse), victims)
 		switch {
 		case err != nil:
 			return failure(err)
 		case len(victims) > 0 && d.evictsTooMany(before):
 			return facts.Result{}
 		case len(victims) > 0:
-			d.recordEvictions(item.Gang, victims, false)
+			d.recordEvictions(item.Gang, nil, victims, false)
 			found.Victims = victims
 		}
 		return found

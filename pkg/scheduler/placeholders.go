@@ -56,7 +56,7 @@ func (d *decision) placeholdersBesideMinimum(item *queue.Item) []snapshot.Planne
 	}
 	fits := func(search cluster.Search) bool {
 		defer d.journal.Rollback(d.journal.Checkpoint())
-		return d.await(item, search, plan.WaitingForNodes).Holds
+		return d.place(item, search, plan.WaitingForNodes).Holds
 	}
 	search := cluster.Search{UpTo: cluster.Free}
 	if !fits(search) {
@@ -81,15 +81,7 @@ func (d *decision) placeUnitsOnOwn(g *gang.Info, chosen func(*gang.Unit) bool) {
 
 // placeOnOwn places all pods or none on the nodes that were bought for their gang, whether these are usable or not.
 func (d *decision) placeOnOwn(g *gang.Info, pods []*snapshot.Pod) bool {
-	checkpoint := d.journal.Checkpoint()
-	unplaced, err := d.nodes.PlaceAll(pods, cluster.Search{
-		UpTo:   cluster.Booting,
-		Gang:   g,
-		Accept: func(n *cluster.Node) bool { return d.boughtFor(g, n) },
-	})
-	if unplaced != nil || err != nil { // The turn of these pods reports the error.
-		d.journal.Rollback(checkpoint)
-		return false
-	}
-	return true
+	own := cluster.Search{UpTo: cluster.Booting, Gang: g, Accept: func(n *cluster.Node) bool { return d.boughtFor(g, n) }}
+	ok, _ := d.nodes.Place(pods, own) // The turn of these pods reports an error.
+	return ok
 }

@@ -41,31 +41,25 @@ func (d *decision) mayEvict(item *queue.Item) bool {
 	return item.Pods[0].DeviceError == "" // Otherwise it fits no node, whatever is evicted.
 }
 
+// preemptorOf returns an item as the search for victims takes it.
+func preemptorOf(item *queue.Item, search cluster.Search) preempt.Preemptor {
+	search.Gang = item.Gang
+	return preempt.Preemptor{Gang: item.Gang, Pods: item.Pods, Request: item.Request, Search: search}
+}
+
 // evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be
 // preempted.
 func (d *decision) evict(item *queue.Item) facts.Result {
-	g := item.Gang
 	if !d.mayStopWork(item) {
 		return facts.Result{}
 	}
-	before := d.victims.Evicted
-	p := preempt.Preemptor{
-		Gang:     g,
-		Pods:     item.Pods,
-		Request:  item.Request,
-		Search:   cluster.Search{UpTo: cluster.Terminating, Gang: g},
-		Relocate: true,
-	}
-	find := d.preemption.Evict
-	if g.SingleZone {
-		find = d.inOneZone(item, find)
-	}
-	victims, _, err := find(p)
-	relocated := victims != nil
+	before, p := d.victims.Evicted, preemptorOf(item, cluster.Search{UpTo: cluster.Terminating})
+	p.Relocate = true
+	victims, _, err := d.preemption.Evict(p)
 	var protected *preempt.Protection
-	if !relocated && err == nil {
+	if victims == nil && err == nil {
 		p.Relocate = false
-		victims, protected, err = find(p)
+		victims, protected, err = d.preemption.Evict(p)
 	}
 	switch {
 	case err != nil:
@@ -73,8 +67,55 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 	case victims == nil || d.evictsTooMany(before):
 		return facts.Result{Protected: protected}
 	}
-	d.recordEvictions(g, victims, relocated)
-	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: relocated}
+	d.recordEvictions(item.Gang, item, victims, p.Relocate)
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: p.Relocate}
+}
+
+// withVictims places pods on new nodes together with the capacity of victims, and returns those. It returns nil if
+// that is not possible. An error is left to the other strategies, which meet it too.
+func (d *decision) withVictims(item *queue.Item) (victims []*preempt.Victim) {
+	if d.market == nil || d.failed[item.Gang.ID] || d.purchases[item.Gang.ID] != nil || !d.mayStopWork(item) {
+		return nil
+	}
+	if purchase := d.purchaseOf(item.Gang); len(d.nodes.Upcoming) > 0 || purchase.CanBuyAny() {
+		_, _ = purchase.AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
+			victims, _, err = d.preemption.Evict(preemptorOf(item, s))
+			return victims != nil, err
+		})
+	}
+	return victims
+}
+
+// buyToEvict is for pods that need both new nodes and victims. It only buys. The victims keep working while the nodes
+// boot, and lose nothing if the cloud refuses them. A later decision evicts when the nodes are there.
+func (d *decision) buyToEvict(item *queue.Item) facts.Result {
+	if len(item.Pods) == 1 || d.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving) != nil {
+		return facts.Result{}
+	}
+	victims := d.withVictims(item)
+	if victims == nil {
+		return facts.Result{}
+	}
+	for _, v := range victims {
+		d.preemption.Spare(v)
+	}
+	return d.awaitPurchase(item)
+}
+
+// evictToBuy is for pods that need victims to be within a limit of their queue, and new nodes too. It only evicts,
+// because nothing is bought on the quota of a victim that may still refuse to go.
+func (d *decision) evictToBuy(item *queue.Item) facts.Result {
+	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
+	victims := d.withVictims(item)
+	if victims == nil || d.evictsTooMany(before) {
+		return facts.Result{}
+	}
+	d.journal.Rollback(checkpoint)
+	for _, v := range victims {
+		d.preemption.Stop(v)
+	}
+	d.recordEvictions(item.Gang, nil, victims, false)
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
 }
 
 // evictsTooMany reports whether the decision has passed its limit on evictions since it had evicted some pods. The
@@ -84,8 +125,8 @@ func (d *decision) evictsTooMany(before int) bool {
 	return most > 0 && before > 0 && d.victims.Evicted > most
 }
 
-// recordEvictions adds the victims of a gang to the plan.
-func (d *decision) recordEvictions(g *gang.Info, victims []*preempt.Victim, relocated bool) {
+// recordEvictions adds the victims of a gang to the plan. placed is the item that takes their place, or nil if it is not only theirs.
+func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*preempt.Victim, relocated bool) {
 	clear(d.unschedulable) // The victims may leave more capacity than the preemptor needs.
 	before := len(d.evictions)
 	d.journal.Record(func() { d.evictions = d.evictions[:before] })
@@ -94,7 +135,7 @@ func (d *decision) recordEvictions(g *gang.Info, victims []*preempt.Victim, relo
 		if v.Gang.End != nil {
 			reason = explain.AfterFinishing(g)
 		}
-		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Beneficiary: g, Relocates: relocated, Reason: reason})
+		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason})
 	}
 }
 

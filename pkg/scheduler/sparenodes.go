@@ -71,7 +71,7 @@ func (d *decision) placeForRetry() {
 			continue
 		}
 		if wait := o.Result.Unavailable.Until().Sub(d.now); wait > 0 && wait <= retryWindow {
-			_, _ = d.nodes.PlaceAll(o.Missing, cluster.Search{Gang: o.Info}) // as many as fit
+			_, _ = d.nodes.PlaceSome(o.Missing, cluster.Search{Gang: o.Info}) // as many as fit
 		}
 	}
 }

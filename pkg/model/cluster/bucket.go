@@ -16,15 +16,20 @@ type bucket struct {
 	freeGPUs int64              // of all, in thousandths
 	total    snapshot.Resources // allocatable
 	runs     map[int64]*nodeRun // by free GPUs; each is computed when needed
+
+	// isBilled is true if the nodes could be terminated, so that work on them costs money.
+	isBilled bool
 }
 
 type bucketKey struct {
-	class, zone        string
-	name               string // of the node, where its class is unknown
-	milliGPU, milliCPU int64  // allocatable; not the memory, in which instances of one type differ by some kilobytes
-	gpuMemory          int64  // of one GPU
-	availability       Availability
-	refusedBind        bool
+	class, zone         string
+	group, instanceType string
+	isReserved          bool
+	name                string // of the node, where its class is unknown
+	milliGPU, milliCPU  int64  // allocatable; not the memory, in which instances of one type differ by some kilobytes
+	gpuMemory           int64  // of one GPU
+	availability        Availability
+	refusedBind         bool
 }
 
 // compareNodes orders the nodes of a bucket. It is called for each step of a binary search, so it compares names only
@@ -42,13 +47,13 @@ func compareNodes(a, b *Node) int {
 
 func (b *bucket) insert(n *Node) {
 	b.nodes.Insert(b.nodes.Find(0, b.nodes.Len(), n, compareNodes), n)
-	b.freeGPUs += n.free.MilliGPU
+	b.freeGPUs += max(0, n.free.MilliGPU)
 	b.total = b.total.Add(n.Allocatable)
 }
 
 func (b *bucket) remove(n *Node) {
 	b.nodes.Delete(b.nodes.Find(0, b.nodes.Len(), n, compareNodes))
-	b.freeGPUs -= n.free.MilliGPU
+	b.freeGPUs -= max(0, n.free.MilliGPU)
 	b.total = b.total.Sub(n.Allocatable)
 }
 
@@ -63,7 +68,7 @@ func (m *Model) setCapacity(n *Node, c capacity) {
 	}
 	b := n.bucket
 	at := b.nodes.Find(0, b.nodes.Len(), n, compareNodes)
-	b.freeGPUs += c.free.MilliGPU - n.free.MilliGPU
+	b.freeGPUs += max(0, c.free.MilliGPU) - max(0, n.free.MilliGPU)
 	n.capacity = c
 	to := b.nodes.Find(0, at, n, compareNodes)
 	if to == at {

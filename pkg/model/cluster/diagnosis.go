@@ -14,6 +14,8 @@ type Diagnosis struct {
 	Pod       *snapshot.Pod
 	Obstacles []Obstacle // one for each reason, the nodes that come nearest to fitting first
 
+	Placed int // This is how many pods of the gang got a node before it.
+
 	Domain *DomainShortage // nil unless a required topology level is all that is in the way
 }
 
@@ -47,14 +49,13 @@ const (
 const transient = 30 * time.Second
 
 type diagnosisKey struct {
-	version  uint64
-	pod      *snapshot.Pod // nil for pods that their class and request describe
-	class    string
-	request  snapshot.Resources
-	upTo     Availability
-	zone     string
-	confined Confinement
-	gang     snapshot.GangID // "" while nothing is reserved
+	version uint64
+	pod     *snapshot.Pod // nil for pods that their class and request describe
+	class   string
+	request snapshot.Resources
+	upTo    Availability
+	domains [2]string       // These are the zone and the instance type that the search is confined to.
+	gang    snapshot.GangID // "" while nothing is reserved
 }
 
 // Diagnose returns why a pod that find did not place fits no node.
@@ -88,12 +89,17 @@ func (m *Model) Diagnose(p *snapshot.Pod, s Search) (d *Diagnosis, err error) {
 
 func (m *Model) diagnosisKeyOf(p *snapshot.Pod, s *Search) diagnosisKey {
 	key := diagnosisKey{
-		version:  m.version,
-		class:    p.Class,
-		request:  p.Request,
-		upTo:     s.UpTo,
-		zone:     s.Zone,
-		confined: m.Confined,
+		version: m.version,
+		class:   p.Class,
+		request: p.Request,
+		upTo:    s.UpTo,
+	}
+	for _, r := range s.regions {
+		if r.constraint == snapshot.OneZone {
+			key.domains[0] = "=" + r.keys[0]
+		} else if r.constraint == snapshot.OneInstanceType {
+			key.domains[1] = "=" + r.keys[0]
+		}
 	}
 	if p.Class == "" || p.NeedsPerNodeCheck {
 		key.pod = p
@@ -169,15 +175,16 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 	m.Evaluated++
 	request := p.RequestOn(n.Node)
 	short, tooSmall := request.ShortOf(n.free), request.ShortOf(n.Allocatable)
+	outside := m.excluding(p, n, s)
 	switch {
 	case request.MilliGPU > 0 && n.Allocatable.MilliGPU == 0:
 		return Obstacle{Kind: WithoutGPUs}, nil
 	case tooSmall != snapshot.NumDimensions:
 		return Obstacle{Kind: TooSmall, Resource: tooSmall, Most: tooSmall.Of(n.Allocatable)}, nil
-	case m.Confined.Gang != "" && m.Confined.excludes(p, n):
+	case outside != nil && outside.constraint == snapshot.OneInstanceType:
 		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherInstanceType}}, nil
-	case !s.inZone(p, n.Zone):
-		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherZone, Zone: s.Zone}}, nil
+	case outside != nil:
+		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherZone, Zone: outside.keys[0]}}, nil
 	case short != snapshot.NumDimensions && mismatch != "":
 		return Obstacle{Kind: Mismatch, Text: mismatch}, nil
 	case short != snapshot.NumDimensions:

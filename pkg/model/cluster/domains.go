@@ -2,34 +2,19 @@ package cluster
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file chooses the topology domains that may hold some pods. It only counts capacity: placing the pods tells
-// whether they fit.
+// This file chooses the domains of a Topology that may hold some pods. It only counts capacity. Whether the pods fit
+// shows when they are placed.
 
-// Region is the nodes of some domains of one level. The zero value is all nodes.
-type Region struct {
-	depth int // the number of levels down to theirs
-	keys  map[string]bool
-}
-
-// Demand is pods that a constraint covers, and the capacity that they may use.
-type Demand struct {
-	Constraint *snapshot.TopologyConstraint
-	Pods       []*snapshot.Pod // the largest first
-	Search     Search
-
-	// Room returns the most that the pods can get of a node; nil: what Search.UpTo allows.
-	Room func(*Node) snapshot.Resources
-}
-
-// amount is a demand, or the capacity for it.
+// amount is what a demand needs, or the capacity for it.
 type amount struct {
-	slots     int // pods like the largest one
+	slots     int // This counts pods like the largest one.
 	resources snapshot.Resources
 }
 
@@ -39,11 +24,39 @@ func (a amount) holds(need amount) bool {
 	return a.slots >= need.slots && need.resources.FitsIn(a.resources)
 }
 
-// domain is the nodes whose labels are equal down to one level, with their capacity for a demand.
+// need returns the least that holds the pods.
+func (d *demand) need() (need amount) {
+	for _, p := range d.pods {
+		if isLike(p, d.pods[0]) {
+			need.slots++
+		}
+		if p.Sharing.Memory == 0 { // Otherwise, its request depends on the node.
+			need.resources = need.resources.Add(p.Request)
+		}
+	}
+	return need
+}
+
+// room is what some nodes offer to a demand.
+type room struct {
+	free, most amount // The most includes what suppliers could free.
+	whenEmpty  int    // This counts the slots if nothing ran there.
+	forGrowth  int    // This counts the slots for the pods that the gang may get later; see growth.
+	canGrow    bool   // A supplier can add nodes.
+	isHome     bool   // Other pods of the constraint run there, or are placed there.
+}
+
+func (r room) plus(o room) room {
+	return room{
+		r.free.plus(o.free), r.most.plus(o.most), r.whenEmpty + o.whenEmpty, r.forGrowth + o.forGrowth,
+		r.canGrow || o.canGrow, r.isHome || o.isHome,
+	}
+}
+
+// domain is the nodes whose labels are equal down to one level.
 type domain struct {
-	amount
+	room
 	key      string
-	home     bool // pods of the subgroup run there, or are placed there
 	children []*domain
 }
 
@@ -61,177 +74,151 @@ func (d *domain) below(levels int) (domains []*domain) {
 	return domains
 }
 
-// Regions returns the regions that have enough capacity for a demand, in the order in which to try them: from the
-// preferred level up to the required one, and within a level the fullest domain first, so that large ones stay free.
-// Pods join the others of their subgroup. Without prefer, only the required level counts.
-func (m *Model) Regions(d Demand, prefer bool) (regions []Region) {
-	c, narrowest := d.Constraint, d.Constraint.Required
-	if prefer {
+// topologyRegions returns the regions that have enough capacity for a demand: from the preferred level up to the
+// required one, and within a level the fullest domain first, so that large ones stay free. Pods join the others of their
+// subgroup. Nothing is evicted or bought for a preference.
+func (p *placer) topologyRegions(d demand) (regions []region) {
+	c, narrowest := d.constraint, d.constraint.Required
+	if len(p.search.Suppliers) == 0 && !p.isThorough {
 		narrowest = max(narrowest, c.Preferred)
 	}
 	if narrowest == 0 {
-		return []Region{{}}
+		return []region{{}}
 	}
-	all, need := m.domainTree(d, narrowest), d.need()
-	all.sort(need.slots + d.elasticSlots())
-	joins := slices.ContainsFunc(all.below(max(1, c.Required)), func(o *domain) bool { return o.home })
+	later, need := growthOf(p.gang, d), d.need()
+	all := p.domainTree(d, narrowest, later)
+	all.sort(need.slots, later)
+	joins := slices.ContainsFunc(all.below(max(1, c.Required)), func(o *domain) bool { return o.isHome })
 	for depth := narrowest; depth >= c.Required; depth-- {
 		for _, o := range all.below(depth) {
-			if !o.holds(need) || joins && !o.home {
+			if !o.most.holds(need) && !o.canGrow || joins && !o.isHome {
 				continue
 			}
 			if depth < narrowest {
 				if keys := fewest(o.below(narrowest-depth), need); keys != nil {
-					regions = append(regions, Region{narrowest, keys})
+					regions = append(regions, region{c, narrowest, keys})
 				}
 			}
-			regions = append(regions, Region{depth, map[string]bool{o.key: true}})
+			regions = append(regions, region{c, depth, []string{o.key}})
 		}
 	}
 	return regions
 }
 
-// sort orders the domains below one. Those that also hold the pods which follow come before fuller ones: with a
-// required level, these pods cannot go elsewhere.
-func (d *domain) sort(wanted int) {
+// sort orders the domains below one. Those that also hold the pods which follow come before fuller ones, because with a
+// required level, these pods cannot go anywhere else.
+func (d *domain) sort(need int, later growth) {
+	rank := func(o *domain) (now, then int) {
+		if later.isAlike {
+			return min(o.free.slots, need+later.count), min(o.forGrowth, need+later.count)
+		}
+		return min(o.free.slots, need), min(o.forGrowth, later.count)
+	}
 	slices.SortFunc(d.children, func(a, b *domain) int {
-		return cmp.Or(cmp.Compare(min(b.slots, wanted), min(a.slots, wanted)), cmp.Compare(a.slots, b.slots),
-			a.resources.Compare(b.resources), cmp.Compare(a.key, b.key))
+		aNow, aThen := rank(a)
+		bNow, bThen := rank(b)
+		return cmp.Or(cmp.Compare(bNow, aNow), cmp.Compare(bThen, aThen), cmp.Compare(a.free.slots, b.free.slots),
+			a.free.resources.Compare(b.free.resources), cmp.Compare(a.key, b.key))
 	})
 	for _, child := range d.children {
-		child.sort(wanted)
+		child.sort(need, later)
 	}
 }
 
-// fewest returns the keys of as few domains as hold a demand, nil if all of them do not.
-func fewest(domains []*domain, need amount) map[string]bool {
+// fewest returns the keys of as few domains as hold a demand, or nil if all of them together do not.
+func fewest(domains []*domain, need amount) []string {
 	keys, sum := map[string]bool{}, amount{}
 	for _, d := range domains {
-		if d.home {
-			keys[d.key], sum = true, sum.plus(d.amount)
+		if d.isHome {
+			keys[d.key], sum = true, sum.plus(d.free)
 		}
 	}
-	domains = slices.DeleteFunc(domains, func(d *domain) bool { return d.home })
-	slices.SortStableFunc(domains, func(a, b *domain) int { return cmp.Compare(b.slots, a.slots) })
+	domains = slices.DeleteFunc(domains, func(d *domain) bool { return d.isHome })
+	slices.SortStableFunc(domains, func(a, b *domain) int { return cmp.Compare(b.free.slots, a.free.slots) })
 	for k := 0; k < len(domains) && !sum.holds(need); k++ {
 		next := domains[k]
-		for _, d := range domains[k+1:] { // the last one is the fullest that is enough
-			if d.slots < next.slots && sum.plus(d.amount).holds(need) {
+		for _, d := range domains[k+1:] { // The last one is the fullest that is enough.
+			if d.free.slots < next.free.slots && sum.plus(d.free).holds(need) {
 				next = d
 			}
 		}
-		keys[next.key], sum = true, sum.plus(next.amount)
+		keys[next.key], sum = true, sum.plus(next.free)
 	}
 	if !sum.holds(need) {
 		return nil
 	}
-	return keys
+	return slices.Sorted(maps.Keys(keys))
 }
 
 // domainTree returns the domain of all nodes, with the others below it down to a depth.
-func (m *Model) domainTree(d Demand, depth int) *domain {
-	all, byKey := &domain{}, map[string]*domain{}
-	visit := func(keys []string, room amount, home bool) {
+func (p *placer) domainTree(d demand, depth int, later growth) *domain {
+	all, byKey, levels := &domain{}, map[string]*domain{}, d.constraint.Levels
+	visit := func(keys []string, r room) {
 		parent := all
-		all.amount, all.home = all.plus(room), all.home || home
+		all.room = all.plus(r)
 		for _, key := range keys[:min(len(keys), depth)] {
 			o := byKey[key]
 			if o == nil {
 				o = &domain{key: key}
 				byKey[key], parent.children = o, append(parent.children, o)
 			}
-			o.amount, o.home, parent = o.plus(room), o.home || home, o
+			o.room, parent = o.plus(r), o
 		}
 	}
-	for _, b := range m.sorted {
+	for _, b := range p.sorted {
+		p.Evaluated += int64(b.nodes.Len())
 		for n := range b.nodes.From(0) {
-			if room, open := m.roomOn(n, &d); open {
-				visit(m.domainsOf(n, d.Constraint.Levels), room, false)
+			if n.Availability <= p.search.UpTo && (p.search.Accept == nil || p.search.Accept(n)) && p.isWithinOuter(n) {
+				visit(p.domainsOf(n, levels), p.roomOn(n, d, later))
 			}
 		}
 	}
-	for _, n := range m.nodesOf(d.Pods[0].Gang, d.Constraint) {
-		visit(m.keysOf(n, d.Constraint.Levels), amount{}, true)
+	for _, s := range p.search.Suppliers {
+		for _, n := range s.Prospects() {
+			if p.isWithinOuter(&Node{Node: n}) {
+				visit(p.keysOf(n, levels), room{canGrow: true})
+			}
+		}
+	}
+	for _, n := range p.templatesFor(later) {
+		visit(p.keysOf(n, levels), room{forGrowth: later.count + len(d.pods)})
+	}
+	for _, n := range p.nodesOf(d.pods[0].Gang, d.constraint, d.pods) {
+		visit(p.keysOf(n, levels), room{isHome: true})
 	}
 	return all
 }
 
-// roomOn returns the capacity of a node for a demand, and whether its pods may use the node at all.
-func (m *Model) roomOn(n *Node, d *Demand) (room amount, open bool) {
-	s, largest := &d.Search, d.Pods[0]
-	if n.Availability > s.UpTo || s.Accept != nil && !s.Accept(n) || m.isOutside(largest, n) {
-		return room, false
+// isWithinOuter reports whether a node is in the regions of the subgroups that enclose the current one.
+func (p *placer) isWithinOuter(n *Node) bool { return !p.Excludes(&snapshot.Pod{}, n, &p.search) }
+
+// roomOn returns the capacity of a node for a demand.
+func (p *placer) roomOn(n *Node, d demand, later growth) (r room) {
+	if r.free.resources = n.free; p.search.UpTo > Free {
+		r.free.resources = n.FreeSoon()
 	}
-	switch {
-	case d.Room != nil:
-		room.resources = d.Room(n)
-	case s.UpTo == Free:
-		room.resources = n.free
-	default:
-		room.resources = n.FreeSoon()
+	r.most.resources = r.free.resources
+	for _, s := range p.search.Suppliers {
+		r.most.resources = r.most.resources.Add(s.Room(n))
 	}
-	room.resources = room.resources.Max(snapshot.Resources{})
-	request, slots := largest.RequestOn(n.Node), int64(n.MaxPods)
-	for r := range snapshot.NumDimensions {
-		if r.Of(request) > 0 {
-			slots = min(slots, r.Of(room.resources)/r.Of(request))
-		}
+	r.free.resources, r.most.resources = r.free.resources.Max(snapshot.Resources{}), r.most.resources.Max(snapshot.Resources{})
+	if pod := d.pods[0]; !p.search.excludesBucket(pod, n) && (p.explains || slots(pod, n, r.most.resources) > 0) && p.Suits(pod, n.Node) {
+		r.free.slots, r.most.slots = slots(pod, n, r.free.resources), slots(pod, n, r.most.resources)
+		r.whenEmpty = slots(pod, n, n.Allocatable)
 	}
-	if slots > 0 && !m.Excludes(largest, n, s) && m.Suits(largest, n.Node) {
-		room.slots = int(slots)
+	if later.count > 0 && slots(later.pod, n, r.free.resources) > 0 && p.Suits(later.pod, n.Node) {
+		r.forGrowth = slots(later.pod, n, r.free.resources)
 	}
-	return room, true
+	return r
 }
 
-// need returns the least that holds the pods.
-func (d *Demand) need() (need amount) {
-	for _, p := range d.Pods {
-		if isLike(p, d.Pods[0]) {
-			need.slots++
-		}
-		if p.Sharing.Memory == 0 { // otherwise its request depends on the node
-			need.resources = need.resources.Add(p.Request)
+// slots returns how many equal pods some resources of a node are enough for.
+func slots(p *snapshot.Pod, n *Node, free snapshot.Resources) int {
+	request, slots := p.RequestOn(n.Node), int64(n.MaxPods)
+	for d := range snapshot.NumDimensions {
+		if d.Of(request) > 0 {
+			slots = min(slots, d.Of(free)/d.Of(request))
 		}
 	}
-	return need
-}
-
-// elasticSlots counts the elastic pods of the subgroup that are like the largest pod.
-func (d *Demand) elasticSlots() (n int) {
-	if d.Search.Gang == nil {
-		return 0
-	}
-	for _, u := range d.Search.Gang.Elastic {
-		if p := u.Pods[0]; !u.Opportunistic && p.Request == d.Pods[0].Request && d.Constraint.Covers(p) {
-			n += len(u.Pods)
-		}
-	}
-	return n
-}
-
-func isLike(a, b *snapshot.Pod) bool { return a.Class == b.Class && a.Request == b.Request }
-
-// nodesOf returns the nodes on which the pods of a subgroup run or are placed.
-func (m *Model) nodesOf(id snapshot.GangID, c *snapshot.TopologyConstraint) (nodes []*snapshot.Node) {
-	changed := map[*snapshot.Pod]bool{}
-	for _, change := range slices.Backward(m.Changes) {
-		p := change.Pod
-		if p.Gang != id || changed[p] {
-			continue
-		}
-		changed[p] = true
-		if change.Node != nil && c.Covers(p) {
-			nodes = append(nodes, change.Node)
-		}
-	}
-	g := m.snapshot.Gang(id)
-	if g == nil {
-		return nodes
-	}
-	for _, p := range g.Members {
-		if n := m.snapshot.Node(p.Node); n != nil && !p.Terminating && !changed[p] && c.Covers(p) {
-			nodes = append(nodes, n)
-		}
-	}
-	return nodes
+	return int(slots)
 }

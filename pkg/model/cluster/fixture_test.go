@@ -74,7 +74,7 @@ func newModel(nodes []*snapshot.Node, upcoming ...cluster.Upcoming) (*cluster.Mo
 
 // place places a pod and returns the name of its node, "" if it fits none.
 func place(m *cluster.Model, p *snapshot.Pod, s cluster.Search) string {
-	if unplaced, err := m.PlaceAll([]*snapshot.Pod{p}, s); unplaced != nil || err != nil {
+	if ok, _ := m.Place([]*snapshot.Pod{p}, s); !ok {
 		return ""
 	}
 	changes := m.Changes

@@ -25,6 +25,11 @@ type pricedNode struct {
 	cost float64
 }
 
+// placesByEnd reports whether the runtime of a gang decides about its nodes.
+func (m *Model) placesByEnd(s *Search) bool {
+	return s.Gang != nil && s.Gang.Runtime > 0 && len(m.snapshot.NodeGroups) > 0
+}
+
 // cheapest returns the node on which the first of some pods costs least, of those that are available as soon as the
 // fullest one.
 func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
@@ -37,7 +42,7 @@ func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
 		return fullest
 	}
 	for _, b := range m.sorted {
-		if b.availability != fullest.Availability || b.refusedBind || !s.inZone(p, b.zone) {
+		if b.availability != fullest.Availability || b.refusedBind || b.nodes.Len() == 0 || s.excludesBucket(p, b.nodes.At(0)) {
 			continue
 		}
 		for n := range b.sample(p) {

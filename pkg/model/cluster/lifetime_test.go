@@ -33,7 +33,7 @@ func BenchmarkPlaceByEnd(b *testing.B) {
 			m.Update(s, nil)
 			for b.Loop() {
 				m.Update(s, nil)
-				if unplaced, err := m.PlaceAll(pods, search); unplaced != nil {
+				if ok, err := m.Place(pods, search); !ok {
 					b.Fatalf("a pod was not placed: %v", err)
 				}
 				j.Rollback(0)

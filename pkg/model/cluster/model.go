@@ -59,6 +59,9 @@ type Model struct {
 	version uint64 // of the last change, and of all before it
 	latest  uint64 // the highest version that was ever given
 
+	changesOf  map[snapshot.GangID][]int // These are the indices in Changes for each gang.
+	repairWork int64                     // This is the part of Evaluated that failed searches have spent on backtracking.
+
 	diagnoses map[diagnosisKey]*Diagnosis
 	surveys   map[diagnosisKey][]NodeSet
 	unusable  []*snapshot.Node // that take no pods now
@@ -66,10 +69,6 @@ type Model struct {
 	// Reservations is how many nodes are reserved: their capacity is open to some gangs and not to others.
 	Reservations int
 
-	// Confined restricts the GPU pods of one gang to an instance type; zero: none.
-	Confined Confinement
-	// regions has the topology domains that pods are being placed in; see Confine.
-	regions map[*snapshot.TopologyConstraint]Region
 	// Ending are the nodes with a DrainAt.
 	Ending []*snapshot.Node
 
@@ -149,6 +148,7 @@ func New(fit Fitter, j *journal.Journal) *Model {
 		chooser:   chooser,
 		snapshot:  &snapshot.Snapshot{},
 		ByName:    map[string]*Node{},
+		changesOf: map[snapshot.GangID][]int{},
 		buckets:   map[bucketKey]*bucket{},
 		diagnoses: map[diagnosisKey]*Diagnosis{},
 		surveys:   map[diagnosisKey][]NodeSet{},
@@ -163,7 +163,9 @@ type Upcoming struct {
 
 // Update brings the model to a snapshot. Nodes that are the same value as before stay as they are.
 func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
-	snapshot.Diff(m.snapshot.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, m.remove, func(
+	before := m.snapshot
+	m.snapshot, m.Evaluated, m.repairWork = s, 0, 0
+	snapshot.Diff(before.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, m.remove, func(
 		n *snapshot.Node,
 	) {
 		defer n.BlamePanic()
@@ -171,6 +173,7 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 			m.ByName[n.Name] = m.add(&Node{Node: n})
 		}
 	})
+	m.updateReserved(before)
 	for _, n := range m.Upcoming {
 		n.bucket.remove(n)
 	}
@@ -182,9 +185,8 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	m.sorted = slices.DeleteFunc(m.sorted, func(b *bucket) bool { return b.nodes.Len() == 0 })
 	m.Total = snapshot.Resources{}
 	for _, b := range m.sorted {
-		m.Total = m.Total.Add(b.total)
+		m.Total, b.isBilled = m.Total.Add(b.total), m.isBilled(b)
 	}
-	m.snapshot, m.Evaluated = s, 0
 	m.version, m.latest = m.latest+1, m.latest+1
 	m.updates++
 	clear(m.diagnoses)
@@ -214,6 +216,9 @@ func (m *Model) add(n *Node) *Node {
 	key := bucketKey{
 		class:        n.Class,
 		zone:         n.Zone,
+		group:        n.Group,
+		instanceType: n.InstanceType(),
+		isReserved:   m.isReserved(n.Node),
 		milliGPU:     n.Allocatable.MilliGPU,
 		milliCPU:     n.Allocatable.MilliCPU,
 		gpuMemory:    n.GPUMemory,
@@ -226,7 +231,7 @@ func (m *Model) add(n *Node) *Node {
 	n.bucket = m.buckets[key]
 	if n.bucket == nil {
 		n.bucket = &bucket{bucketKey: key, runs: map[int64]*nodeRun{}}
-		m.buckets[key] = n.bucket
+		m.buckets[key], n.bucket.isBilled = n.bucket, m.isBilled(n.bucket)
 		m.sorted = append(m.sorted, n.bucket)
 	}
 	n.bucket.insert(n)
@@ -240,7 +245,7 @@ func (m *Model) rank(n *Node, sign int64, sameRun bool) {
 	if n.Availability != Free {
 		return
 	}
-	m.GPUsFreeSoon += sign * n.FreeSoon().MilliGPU
+	m.GPUsFreeSoon += sign * max(0, n.FreeSoon().MilliGPU)
 	switch run := n.bucket.runs[n.free.MilliGPU]; {
 	case run == nil || sameRun:
 	case sign > 0:
@@ -301,17 +306,31 @@ func (m *Model) NodeOf(p *snapshot.Pod) *Node {
 	return nil
 }
 
+// PlacedSince returns where the pods of a gang are that were placed after the model had some number of changes.
+func (m *Model) PlacedSince(changes int, id snapshot.GangID) (placed []snapshot.PlannedChange) {
+	for _, c := range m.Changes[changes:] {
+		switch {
+		case c.Pod.Gang != id:
+		case c.Node != nil:
+			placed = append(placed, c)
+		default: // The pod was taken off its node again.
+			placed = slices.DeleteFunc(placed, func(o snapshot.PlannedChange) bool { return o.Pod == c.Pod })
+		}
+	}
+	return placed
+}
+
 // placementOf returns the last change of a pod, a zero one if there is none.
 func (m *Model) placementOf(p *snapshot.Pod) (last snapshot.PlannedChange) {
-	for _, c := range slices.Backward(m.Changes) {
-		if c.Pod == p {
-			return c
+	for _, k := range slices.Backward(m.changesOf[p.Gang]) {
+		if m.Changes[k].Pod == p {
+			return m.Changes[k]
 		}
 	}
 	return last
 }
 
-// Unplace takes a pod off the node that PlaceAll put it on.
+// Unplace takes a pod off the node that Place put it on.
 func (m *Model) Unplace(p *snapshot.Pod, n *Node) {
 	c, request := n.capacity, p.RequestOn(n.Node)
 	c.free, c.freePods = c.free.Add(request), c.freePods+1
@@ -356,21 +375,21 @@ func (m *Model) change(planned snapshot.PlannedChange, n *Node, c capacity) {
 	m.version = m.latest
 	planned.Version = m.version
 	m.Changes = append(m.Changes, planned)
+	id := planned.Pod.Gang
+	earlier := m.changesOf[id]
+	m.changesOf[id] = append(earlier, changes)
 	m.journal.Record(func() {
+		if m.changesOf[id] = earlier; len(earlier) == 0 {
+			delete(m.changesOf, id)
+		}
 		m.setCapacity(n, before)
 		m.Changes, m.version = m.Changes[:changes], version
 	})
 }
 
-// FreeGPUs returns how many thousandths of GPUs are free on usable nodes, by zone.
-func (m *Model) FreeGPUs() map[string]int64 {
-	free := map[string]int64{}
-	for _, b := range m.sorted {
-		if b.availability == Free && b.nodes.Len() > 0 {
-			free[b.zone] += b.freeGPUs
-		}
-	}
-	return free
+// isShortOfTime reports whether the decision has spent half of its work budget, so that it does without refinements.
+func (m *Model) isShortOfTime() bool {
+	return m.snapshot.WorkBudget > 0 && m.Evaluated > m.snapshot.WorkBudget/2
 }
 
 // IsOverBudget reports whether the decision has evaluated as many nodes as it may.

@@ -41,9 +41,9 @@ func drawPod(t *rapid.T) *snapshot.Pod {
 
 func drawSearch(t *rapid.T) cluster.Search {
 	g := &gang.Info{Gang: &snapshot.Gang{ID: rapid.SampledFrom([]snapshot.GangID{"", "owner"}).Draw(t, "gang")}}
+	g.SingleZone = rapid.Bool().Draw(t, "single zone")
 	return cluster.Search{
 		Gang: g, UpTo: cluster.Availability(rapid.IntRange(0, 3).Draw(t, "availability")),
-		Zone: rapid.SampledFrom([]string{"", "z1"}).Draw(t, "zone of the search"),
 	}
 }
 
@@ -93,7 +93,7 @@ func changeModel(t *rapid.T, models []*cluster.Model, nodes []*snapshot.Node) {
 type state struct {
 	Free, FreeSoon map[string]snapshot.Resources
 	Reserved       []string
-	FreeGPUs       map[string]int64
+	FreeGPUs       int64
 	Changes        []snapshot.PlannedChange
 	Total          snapshot.Resources
 }
@@ -101,7 +101,7 @@ type state struct {
 func stateOf(m *cluster.Model, nodes []*snapshot.Node) state {
 	s := state{
 		Free: map[string]snapshot.Resources{}, FreeSoon: map[string]snapshot.Resources{},
-		FreeGPUs: m.FreeGPUs(), Changes: slices.Clone(m.Changes), Total: m.Total,
+		FreeGPUs: m.GPUsFreeSoon, Changes: slices.Clone(m.Changes), Total: m.Total,
 	}
 	all := slices.Clone(m.Upcoming)
 	for _, n := range nodes {

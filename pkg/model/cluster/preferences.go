@@ -23,8 +23,8 @@ const maxScored = 100
 // preferred returns the node that a pod prefers among those that pack GPUs as well as the fullest one. Preferences
 // never keep a pod from running: after an error, or when half of the work budget is spent, they are ignored.
 func (m *Model) preferred(p *snapshot.Pod, s *Search, fullest *Node) *Node {
-	switch budget := m.snapshot.WorkBudget; {
-	case s.UpTo > Free, p.Sharing.Count > 0, budget > 0 && m.Evaluated > budget/2:
+	switch {
+	case s.UpTo > Free, p.Sharing.Count > 0, m.isShortOfTime():
 		return fullest
 	case !m.chooser.MayPreferOthers(p, fullest.Node):
 		return fullest
@@ -49,10 +49,11 @@ func (m *Model) preferred(p *snapshot.Pod, s *Search, fullest *Node) *Node {
 func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes []*Node) {
 	least := snapshot.Resources{MilliGPU: fullest.free.MilliGPU, MilliCPU: p.Request.MilliCPU}
 	// a zone only keeps the pods of a gang together
-	alone := s.Gang != nil && s.Gang.Kind == "Pod" && len(s.Gang.Groups) == 1 && !s.Gang.SingleZone
+	alone := s.Gang != nil && s.Gang.Kind == "Pod" && len(s.Gang.Groups) == 1 && !s.Gang.RequiresDomain()
 	for _, b := range m.sorted {
 		hasGPUs := b.milliGPU > 0
-		if b.availability != Free || b.refusedBind || !alone && !s.inZone(p, b.zone) ||
+		if b.availability != Free || b.refusedBind || b.nodes.Len() == 0 || !alone && s.excludesBucket(p, b.nodes.At(0)) ||
+			b.isBilled && !fullest.bucket.isBilled ||
 			hasGPUs != (fullest.Allocatable.MilliGPU > 0) {
 			continue
 		}

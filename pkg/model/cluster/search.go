@@ -1,220 +1,124 @@
 package cluster
 
 import (
-	"cmp"
-	"slices"
+	"iter"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Search says which capacity pods may be placed on. The zero value is free capacity that is not reserved.
+// Search says which capacity pods may be placed on. The zero value allows free capacity that is not reserved. It does
+// not mention the constraints of the pods, because Place reads them from the pods and their gang.
 type Search struct {
-	UpTo   Availability     // the least available capacity to use
-	Zone   string           // for pods that request GPUs; "": any
-	Accept func(*Node) bool // nil: every node
-	Gang   *gang.Info       // whose pods are placed: it decides about reserved capacity; nil: no such capacity
+	// UpTo is the least available capacity that may be used.
+	UpTo Availability
+	// Accept limits the search to some nodes, unless it is nil.
+	Accept func(*Node) bool
+	// Gang is the gang that may use capacity which is reserved for it, or backfill what is reserved for others.
+	Gang *gang.Info
 
-	AnyDomain bool // the topology constraints of pods are ignored
+	// Suppliers are asked in this order to make room for a pod that fits no node.
+	Suppliers []Supplier
+	// Finish is called when all pods have a node, unless it is nil. It may refine the placement, or reject it.
+	Finish func() (bool, error)
 
-	packed bool // the preferences of pods are ignored
+	// AnyDomain ignores the constraints that keep the pods together.
+	AnyDomain bool
+
+	// regions has the domains that the pods are being placed in, the outermost first.
+	regions []region
 }
 
-// inZone reports whether a pod may be placed in a zone. A node whose zone is unknown may be in any.
-func (s *Search) inZone(p *snapshot.Pod, zone string) bool {
-	return s.Zone == "" || zone == "" || s.Zone == zone || p.Request.MilliGPU == 0
+// Supplier makes room for pods, by evicting others or by buying nodes. It records all of its changes in the journal.
+type Supplier interface {
+	// Room returns an upper bound for what the supplier could free on a node.
+	Room(n *Node) snapshot.Resources
+	// Prospects returns one node of each kind that the supplier could add next.
+	Prospects() []*snapshot.Node
+	// Options yields the ways to make room for the first of some equal pods, the most promising one first.
+	Options(pods []*snapshot.Pod, s *Search) iter.Seq[Option]
+	// Cost returns what everything costs that it has supplied so far. The first difference between two costs decides.
+	Cost() []int64
 }
 
-// Confinement restricts the GPU pods of a gang to equal nodes.
-type Confinement struct {
-	Gang         snapshot.GangID
-	InstanceType string
+// Option is one way to make room for a pod.
+type Option struct {
+	// Apply makes the room. It returns false if that turns out to be impossible.
+	Apply func() (bool, error)
+	// Doubt says when the options after this one are worth trying, although this one gave the pod a node.
+	Doubt Doubt
 }
 
-func (c Confinement) excludes(p *snapshot.Pod, n *Node) bool {
-	return c.Gang == p.Gang && p.Request.MilliGPU > 0 && n.InstanceType() != c.InstanceType
-}
+// Doubt is the reason to try other options than one that has worked.
+type Doubt int
 
-// PlaceAll places pods in order until one fits no node, and returns that one; nil if all are placed. Of pods with
-// topology constraints, which belong to one gang, it places all or none.
-func (m *Model) PlaceAll(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) {
-	if len(pods) > 0 && pods[0].Topology != nil && !s.AnyDomain && !m.isConfined(pods[0]) {
-		return m.placeConstrained(pods, s)
+// The reasons, from the weakest to the strongest.
+const (
+	MayObstruct Doubt = iota // Another option helps only if the pods of the gang get in each other's way.
+	MayRunOut                // Another option may leave enough for the pods that follow.
+	MayCostMore              // Another option may also be cheaper in the end.
+)
+
+// These limits on backtracking count evaluated nodes and victims. The first attempt of a search is not counted.
+const (
+	// maxRepairWork is for one search that has not found a placement yet.
+	maxRepairWork = 4_000
+	// maxRepairWorkOfDecision is for all of these searches together, because gangs that do not fit are tried in every decision.
+	maxRepairWorkOfDecision = 10 * maxRepairWork
+	// maxImprovementWork is for one search that is looking for a cheaper placement.
+	maxImprovementWork = 20_000
+)
+
+// Place places all of some pods of one gang within their constraints, or changes nothing. It is the only way in which
+// pods get nodes. The first attempt is greedy, and for equal pods on free nodes it is also the last one. Further
+// attempts choose other domains, another order of the roles, other victims and node groups, and finally other nodes.
+func (m *Model) Place(pods []*snapshot.Pod, s Search) (bool, error) {
+	if len(pods) == 0 {
+		return true, nil
 	}
-	checkpoint, scattered := m.journal.Checkpoint(), false
-	byEnd := s.Gang != nil && s.Gang.Runtime > 0 && len(m.snapshot.NodeGroups) > 0
-	for k, p := range pods {
-		n, err := m.find(p, &s)
-		if n == nil && scattered { // the preferences of earlier pods may be in the way
-			m.journal.Rollback(checkpoint)
-			s.packed = true
-			return m.PlaceAll(pods, s)
-		}
-		if err != nil || n == nil {
-			return p, err
-		}
-		fullest := n
-		if byEnd && !s.packed {
-			n = m.cheapest(pods[k:], &s, n)
-		}
-		if m.chooser != nil && !s.packed {
-			n = m.preferred(p, &s, n)
-		}
-		scattered = scattered || n != fullest
-		c, request := n.capacity, p.RequestOn(n.Node)
-		c.free, c.freePods = c.free.Sub(request), c.freePods-1
-		placement := snapshot.PlannedChange{Pod: p, Node: n.Node}
-		if p.Sharing.Count > 0 {
-			placement.GPUGroups = m.chooseGPUs(p, n, request.MilliGPU)
-			holders := len(c.shared)
-			c.shared = withPod(c.shared, p, placement.GPUGroups, request, 1)
-			c.freePods -= len(c.shared) - holders
-		}
-		if m.chooser != nil && len(n.Slices) > 0 {
-			placement.Devices, err = m.chooser.ChooseDevices(p, n.Node, m.Changes)
-			if err != nil {
-				return p, err
-			}
-		}
-		if byEnd && request.MilliGPU > 0 {
-			m.extend(n, &c, s.Gang.Runtime)
-		}
-		m.change(placement, n, c)
+	if len(s.Suppliers) == 0 && !m.hasGPUsFor(pods, s.UpTo) {
+		return false, nil
 	}
-	return nil, nil
+	p := m.newPlacer(pods, s)
+	ok := p.run()
+	return ok, p.err
 }
 
-// placeConstrained is PlaceAll for pods with topology constraints.
-func (m *Model) placeConstrained(pods []*snapshot.Pod, s Search) (*snapshot.Pod, error) {
-	unmet, err := m.placeInDomains(pods, s)
-	if unmet != nil {
-		return unmet.Pods[0], err
+// PlaceSome places as many pods as fit, in their order, and returns their number. If the pods have to share a domain,
+// it places all of them or none, because the first ones would choose it without regard to the others.
+func (m *Model) PlaceSome(pods []*snapshot.Pod, s Search) (placed int, err error) {
+	if len(pods) == 0 {
+		return 0, nil
 	}
-	return nil, err
+	p := m.newPlacer(pods, s)
+	if p.gang == nil || !p.gang.RequiresDomain() {
+		placed = p.placeInOrder(pods)
+		return placed, p.err
+	}
+	if ok, err := m.Place(pods, s); !ok {
+		return 0, err
+	}
+	return len(pods), nil
 }
 
-// candidate is the best node for a pod so far.
-type candidate struct {
-	*Node
-	at Availability // of the capacity that the pod would use
-}
-
-// find returns the best node for a pod, nil if it fits none.
-func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
-	if p.Sharing.Count > 0 {
-		if n, err := m.findSharing(p, s); n != nil || err != nil {
-			return n, err
-		}
+// hasGPUsFor reports whether all nodes together have enough free GPUs for some pods.
+func (m *Model) hasGPUsFor(pods []*snapshot.Pod, upTo Availability) bool {
+	missing := -m.GPUsFreeSoon
+	for _, p := range pods {
+		missing += leastGPUs(p)
 	}
-	var best candidate
-	var refused []candidate // by a predicate, although they have enough capacity
-	for _, b := range m.sorted {
-		if b.availability > s.UpTo || !s.inZone(p, b.zone) || b.nodes.Len() == 0 {
-			continue
-		}
-		request := p.RequestOn(b.nodes.At(0).Node)
-		for k := b.next(0, request); k < b.nodes.Len(); k = b.next(k+1, request) {
-			n := candidate{b.nodes.At(k), b.availability}
-			if best.Node != nil && !n.betterThan(&best, p) {
-				break // the others are worse still
-			}
-			if !n.suffices(p, request, false) {
-				continue
-			}
-			switch reason, err := m.fits(p, n.Node, s, false); {
-			case err != nil:
-				return nil, err
-			case reason == "":
-				best, k = n, b.nodes.Len() // the others are worse
-			case p.NeedsPerNodeCheck || m.fit.FitsClass(p, n.Node.Node) == "":
-				refused = append(refused, candidate{n.Node, max(n.at, Terminating)})
-			default:
-				k = b.nodes.Len() // nor does it fit the others
-			}
+	for k := 0; missing > 0 && upTo >= Booting && k < len(m.sorted); k++ {
+		if b := m.sorted[k]; b.availability != Free {
+			missing -= b.freeGPUs
 		}
 	}
-	if s.UpTo < Terminating || m.Drained.Len() == 0 {
-		return best.Node, nil
+	return missing <= 0
+}
+
+// gangOf returns the gang of a pod. It is nil if the gang no longer exists.
+func (m *Model) gangOf(p *snapshot.Pod, s *Search) *snapshot.Gang {
+	if s.Gang != nil {
+		return s.Gang.Gang
 	}
-	return m.findTerminating(p, s, best, refused)
-}
-
-// findTerminating returns a node on which a pod fits when others have terminated, if that is better than the best one
-// so far. They may run on the same node, or have kept the pod from nodes that it was refused, such as all those of a
-// zone.
-func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refused []candidate) (*Node, error) {
-	candidates := refused
-	for r := range m.Drained.atLeast(leastGPUs(p)) {
-		candidates = append(candidates, candidate{r.node, Terminating})
-	}
-	for _, n := range candidates {
-		if !n.suffices(p, p.RequestOn(n.Node.Node), true) ||
-			!s.inZone(p, n.Zone) || best.Node != nil && !n.betterThan(&best, p) {
-			continue
-		}
-		reason, err := m.fits(p, n.Node, s, true)
-		if err != nil {
-			return nil, err
-		}
-		if reason == "" {
-			best = n
-		}
-	}
-	return best.Node, nil
-}
-
-// fits returns why a pod cannot be placed on a node that has enough capacity for it, "" if it can. See Fitter for soon.
-func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, error) {
-	m.Evaluated++
-	if s.Accept != nil && !s.Accept(n) ||
-		!n.DrainAt.IsZero() && m.outlasts(p, n) ||
-		p.Topology != nil && m.isOutside(p, n) ||
-		m.Confined.Gang != "" && m.Confined.excludes(p, n) ||
-		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
-		return "excluded", nil // Diagnose finds the rule
-	}
-	return m.fit.Fits(p, n.Node, m.Changes, soon)
-}
-
-// betterThan orders nodes for a pod: those with GPUs are kept for pods that request GPUs, capacity that is available
-// sooner comes first, then the fullest node, so that whole nodes stay free.
-func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
-	keepsGPUs := func(n *Node) bool { return p.Request.MilliGPU > 0 || n.Allocatable.MilliGPU == 0 }
-	if keepsGPUs(a.Node) != keepsGPUs(b.Node) {
-		return keepsGPUs(a.Node)
-	}
-	if a.at == b.at && a.RefusedBind != b.RefusedBind {
-		return b.RefusedBind
-	}
-	return cmp.Or(cmp.Compare(a.at, b.at), compareNodes(a.Node, b.Node)) < 0
-}
-
-// FitsEmpty returns why a pod does not fit an empty node, resources aside; "" if it does. Most of them do not exist
-// yet, so pods that are terminating do not count.
-func (m *Model) FitsEmpty(p *snapshot.Pod, n *snapshot.Node) (string, error) {
-	m.Evaluated++
-	return m.fit.Fits(p, n, nil, true)
-}
-
-// MayFit reports whether a pod may fit one of the nodes when nothing else runs there.
-func (m *Model) MayFit(p *snapshot.Pod) bool {
-	return slices.ContainsFunc(m.sorted, func(b *bucket) bool {
-		for n := range b.nodes.From(0) {
-			if p.Request.Memory <= n.Allocatable.Memory {
-				return m.Suits(p, n.Node)
-			}
-		}
-		return false
-	}) || slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return unusable(p, n).Kind == Unusable })
-}
-
-// Suits reports whether a node is of a size and a class that a pod can use.
-func (m *Model) Suits(p *snapshot.Pod, n *snapshot.Node) bool {
-	return p.RequestOn(n).FitsIn(n.Allocatable) && m.fit.FitsClass(p, n) == ""
-}
-
-// FitsSoon reports whether a pod may use a node with enough capacity when the terminating pods are gone.
-func (m *Model) FitsSoon(p *snapshot.Pod, n *Node, s Search) (bool, error) {
-	reason, err := m.fits(p, n, &s, true)
-	return reason == "" && err == nil, err
+	return m.snapshot.Gang(p.Gang)
 }

@@ -10,12 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-func TestPlaceAll(t *testing.T) {
-	zoned := func(name, zone string) *snapshot.Node {
-		n := newNode(name, 4)
-		n.Zone = zone
-		return n
-	}
+func TestPlaceChoosesNode(t *testing.T) {
 	with := func(n *snapshot.Node, gpus int64) *snapshot.Node {
 		running(n, "other-"+n.Name, gpus)
 		return n
@@ -78,16 +73,6 @@ func TestPlaceAll(t *testing.T) {
 			upcoming: []cluster.Upcoming{booting("a", time.Minute), booting("b", 0)},
 			gpus:     1, search: cluster.Search{UpTo: cluster.Booting}, want: "b",
 		},
-		"GPU pods in the zone": {
-			nodes: []*snapshot.Node{zoned("a", "z1"), zoned("b", "z2")},
-			gpus:  1, search: cluster.Search{Zone: "z2"}, want: "b",
-		},
-		"a node without a zone may be in any": {
-			nodes: []*snapshot.Node{newNode("a", 4)}, gpus: 1, search: cluster.Search{Zone: "z2"}, want: "a",
-		},
-		"pods without GPUs in any zone": {
-			nodes: []*snapshot.Node{zoned("a", "z1")}, search: cluster.Search{Zone: "z2"}, want: "a",
-		},
 		"only accepted nodes": {
 			nodes: []*snapshot.Node{newNode("a", 4), newNode("b", 4)}, gpus: 1,
 			search: cluster.Search{Accept: func(n *cluster.Node) bool { return n.Name == "b" }}, want: "b",
@@ -123,16 +108,20 @@ func TestWhereTerminatingPodsExclude(t *testing.T) {
 	}
 }
 
-func TestPlaceAllReturnsFirstUnplaced(t *testing.T) {
+func TestPlacePlacesAllOrNone(t *testing.T) {
 	m, _ := newModel([]*snapshot.Node{newNode("a", 2)})
 	pods := []*snapshot.Pod{{Request: resources(1, 1)}, {Request: resources(1, 1)}, {Request: resources(1, 1)}}
-	if unplaced, err := m.PlaceAll(pods, cluster.Search{}); unplaced != pods[2] || err != nil {
-		t.Errorf("got %v and error %v, want the third pod", unplaced, err)
+	if ok, err := m.Place(pods, cluster.Search{}); ok || err != nil || len(m.Changes) > 0 {
+		t.Errorf("got %t, error %v and %d changes for three pods on two GPUs", ok, err, len(m.Changes))
 	}
-	failing := &snapshot.Pod{Class: "error"}
-	unplaced, err := m.PlaceAll([]*snapshot.Pod{failing}, cluster.Search{})
-	if unplaced != failing || !errors.Is(err, errFit) {
-		t.Errorf("got %v and error %v, want the pod and the fitter's error", unplaced, err)
+	if why, err := m.Explain(pods, cluster.Search{}); err != nil || why.Pod != pods[2] || why.Placed != 2 {
+		t.Errorf("got %+v and error %v, want the third pod", why, err)
+	}
+	if ok, err := m.Place([]*snapshot.Pod{{Class: "error"}}, cluster.Search{}); ok || !errors.Is(err, errFit) {
+		t.Errorf("got %t and error %v, want the fitter's error", ok, err)
+	}
+	if placed, err := m.PlaceSome(pods, cluster.Search{}); placed != 2 || err != nil {
+		t.Errorf("PlaceSome placed %d pods with error %v, want 2", placed, err)
 	}
 }
 

@@ -172,7 +172,7 @@ func (m *Model) findSharing(p *snapshot.Pod, s *Search) (*Node, error) {
 	var best candidate
 	for r := range m.sharing.atLeast(max(1, partOf(p, leastGPUs(p)))) {
 		n, request := candidate{r.node, Free}, p.RequestOn(r.node.Node)
-		if !n.suffices(p, request, false) || n.newHolders(p, request.MilliGPU, false) > 0 || !s.inZone(p, n.Zone) ||
+		if !n.suffices(p, request, false) || n.newHolders(p, request.MilliGPU, false) > 0 || s.excludesBucket(p, r.node) ||
 			best.Node != nil && !n.betterThan(&best, p) {
 			continue
 		}

@@ -26,6 +26,7 @@ func (s *NodeSet) rank() int {
 // Survey returns all nodes with what keeps a pod from each of them, those that come nearest to fitting first. Unlike
 // Diagnose, it also tells nodes apart by their free GPUs.
 func (m *Model) Survey(p *snapshot.Pod, s Search) (sets []NodeSet, err error) {
+	s = m.atHome(p, s)
 	key := m.diagnosisKeyOf(p, &s)
 	if known, ok := m.surveys[key]; ok {
 		return known, nil

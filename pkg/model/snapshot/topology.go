@@ -1,6 +1,6 @@
 package snapshot
 
-import "slices"
+import corev1 "k8s.io/api/core/v1"
 
 // TopologyConstraint keeps the pods of a gang, or of one of its subgroups, close to each other. The constraints of a
 // gang form a tree, and a subgroup is placed within the domain of its parent. A domain is the nodes whose labels are
@@ -17,6 +17,9 @@ type TopologyConstraint struct {
 	Levels    []string // node labels of the Topology, the widest first
 	Required  int      // how many of Levels must be equal for the nodes of all pods
 	Preferred int      // how many of Levels should be
+
+	// OnlyGPUPods is true for a constraint outside of the tree, which covers all pods of the gang that request GPUs.
+	OnlyGPUPods bool
 }
 
 // Root returns the constraint of the whole gang.
@@ -29,6 +32,9 @@ func (c *TopologyConstraint) Root() *TopologyConstraint {
 
 // Covers reports whether the constraint applies to a pod of its gang.
 func (c *TopologyConstraint) Covers(p *Pod) bool {
+	if c.OnlyGPUPods {
+		return p.Request.MilliGPU > 0
+	}
 	for o := p.Topology; o != nil; o = o.Parent {
 		if o.Subgroup == c.Subgroup {
 			return true
@@ -54,7 +60,32 @@ func (p *Pod) Requirement() *TopologyConstraint {
 	return c
 }
 
-// RequireDomain reports whether a level is required for any of some pods.
-func RequireDomain(pods []*Pod) bool {
-	return slices.ContainsFunc(pods, func(p *Pod) bool { return p.Requirement() != nil })
+// DependsOnOthers reports whether other pods decide if a pod can run on a node that has enough CPU, memory and GPUs.
+func (p *Pod) DependsOnOthers() bool { return p.NeedsPerNodeCheck || len(p.Claims) > 0 }
+
+// The constraints for the GPU pods of a gang. They need no Topology, and they apply beside the tree of the gang.
+var (
+	OneZone           = &TopologyConstraint{Levels: []string{corev1.LabelTopologyZone}, Required: 1, OnlyGPUPods: true}
+	PreferablyOneZone = &TopologyConstraint{Levels: []string{corev1.LabelTopologyZone}, Preferred: 1, OnlyGPUPods: true}
+	OneInstanceType   = &TopologyConstraint{Levels: []string{corev1.LabelInstanceTypeStable}, Required: 1, OnlyGPUPods: true}
+)
+
+// GPUConstraints returns the constraints for the GPU pods of the gang. One zone is preferred by default, unless the
+// gang has a topology of its own.
+func (g *Gang) GPUConstraints() (constraints []*TopologyConstraint) {
+	if g.EqualNodes {
+		constraints = append(constraints, OneInstanceType)
+	}
+	switch {
+	case g.SingleZone:
+		return append(constraints, OneZone)
+	case g.Topology == nil:
+		return append(constraints, PreferablyOneZone)
+	}
+	return constraints
+}
+
+// RequiresDomain reports whether the place of some pods of the gang restricts where the others can run.
+func (g *Gang) RequiresDomain() bool {
+	return g.SingleZone || g.EqualNodes || g.Topology != nil
 }

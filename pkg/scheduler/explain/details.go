@@ -26,7 +26,7 @@ func (x *Explainer) detailsOf(o *facts.Outcome, g *gang.Info) *plan.Details {
 		return nil
 	}
 	pod := r.Nodes.Pod
-	sets, err := x.Nodes.Survey(pod, cluster.Search{Zone: x.HomeZone(r.Item.Gang), Gang: r.Item.Gang})
+	sets, err := x.Nodes.Survey(pod, cluster.Search{Gang: r.Item.Gang})
 	if err != nil { // the next decision meets it as well, and its status says so
 		return nil
 	}

@@ -27,8 +27,7 @@ type Decision struct {
 	NotReadmitted  map[snapshot.GangID]*facts.Result // why the new labels of running gangs do not count
 	UnhealthyNodes []*snapshot.Node
 
-	HomeZone    func(*gang.Info) string // of its running GPU pods
-	EndingGangs func() []*gang.Info     // those with a known end, the earliest first
+	EndingGangs func() []*gang.Info // those with a known end, the earliest first
 }
 
 // Explainer explains one decision. It computes what statuses share when the first one needs it.

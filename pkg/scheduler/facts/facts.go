@@ -36,6 +36,8 @@ type Result struct {
 	Relocated   bool                 // Victims fit elsewhere
 	Protected   *preempt.Protection  // of work that would be evicted otherwise
 
+	Choice *Choice // This is nil unless both waiting for nodes and evicting were possible.
+
 	Cause Cause // why Gang is not scheduled whatever the capacity
 	Gang  *gang.Info
 	Queue *queue.Queue // that Cause is about
@@ -43,6 +45,12 @@ type Result struct {
 	Err error // of the fit check
 
 	Provisional bool // likely to change within seconds
+}
+
+// Choice is what the two ways to make room for a gang cost, in dollars. The cheaper one was taken.
+type Choice struct {
+	Waiting  float64 // This is the cost of waiting for new nodes.
+	Evicting float64 // This includes the lost work. It is infinite if a victim may never come back.
 }
 
 // WaitsForCapacity reports whether a gang without capacity waits for others to end, or for more nodes.
@@ -124,6 +132,7 @@ type Cap struct {
 type Eviction struct {
 	*preempt.Victim
 	Beneficiary *gang.Info   // nil: none
+	Item        *queue.Item  // These pods of the beneficiary are placed where the victim runs. It is nil if they are not known.
 	Relocates   bool         // they fit elsewhere
 	Interrupted bool         // their instance will be interrupted
 	Reason      message.Text // completes the sentence "It is being evicted"

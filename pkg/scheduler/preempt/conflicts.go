@@ -1,24 +1,35 @@
 package preempt
 
 import (
+	"iter"
+
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // maxConflictChecks limits how often the predicates run to find victims for one pod. Each run may look at all pods.
 const maxConflictChecks = 500
 
-// evictConflicting places a pod that lacks something other than CPU, memory and GPUs: another resource, a host port, or
-// a node without certain pods. Only the predicates can tell which victims help.
-func (s *search) evictConflicting(p *snapshot.Pod) (ok bool, err error) {
-	if s.Relocate {
-		return false, nil
+// conflictingVictims yields victims for a pod that lacks something other than CPU, memory and GPUs: another resource, a
+// host port, or a node without certain pods. Only the filters can tell which victims help.
+func (s *search) conflictingVictims(p needyPod) iter.Seq2[[]*Victim, error] {
+	return func(yield func([]*Victim, error) bool) {
+		if s.Relocate {
+			return
+		}
+		if victims, err := s.cheapestConflicting(p); victims != nil || err != nil {
+			s.conflicts = true
+			yield(victims, err)
+		}
 	}
+}
+
+func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 	var best victimSet
 	checks := 0
 	for _, node := range s.Victims.byNode.names {
 		n := s.Nodes.ByName[node]
-		if n == nil || !dependsOnOthers(p) && !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) || !s.Nodes.Suits(p, n.Node) {
+		if n == nil || !p.DependsOnOthers() && !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) ||
+			s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
 			continue
 		}
 		// Queues have no fair share of these, so other queues lose only what they borrow.
@@ -39,22 +50,15 @@ func (s *search) evictConflicting(p *snapshot.Pod) (ok bool, err error) {
 			break
 		}
 	}
-	if best.victims == nil || err != nil {
-		return false, err
-	}
-	s.conflicts = true
-	return s.try(p, best.victims)
+	return best.victims, err
 }
 
-// dependsOnOthers reports whether other pods can keep a pod from a node on which it has enough CPU, memory and GPUs.
-func dependsOnOthers(p *snapshot.Pod) bool { return p.NeedsPerNodeCheck || len(p.Claims) > 0 }
-
-func (s *search) fitsWithout(p *snapshot.Pod, n *cluster.Node, victims []*Victim) (bool, error) {
+func (s *search) fitsWithout(p needyPod, n *cluster.Node, victims []*Victim) (bool, error) {
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
 	for _, v := range victims {
 		for _, victim := range v.Pods {
 			s.Nodes.Evict(victim, 1)
 		}
 	}
-	return s.Nodes.FitsSoon(p, n, s.Search)
+	return s.Nodes.FitsSoon(p.Pod, n, *p.in)
 }

@@ -1,7 +1,5 @@
 package preempt
 
-import "github.com/capmgr/capmgr/pkg/model/cluster"
-
 // Work that has finished loses nothing by an eviction. If it still holds GPUs, any gang that needs GPUs may evict it,
 // whatever their queues and priorities are. Non-preemptible gangs are never victims, so they stay.
 
@@ -18,18 +16,9 @@ func (c Cluster) EvictFinished() (victims []*Victim) {
 	for _, v := range c.Victims.finished {
 		v = c.Victims.remaining(v)
 		if v != nil && !c.Victims.blocked(v.Pods) {
-			c.evict(v)
+			c.Stop(v)
 			victims = append(victims, v)
 		}
 	}
 	return victims
-}
-
-// Needed takes back the eviction of those victims that a preemptor, whose pods have been placed, does not need. It
-// returns the others.
-func (c Cluster) Needed(p Preemptor, victims []*Victim) ([]*Victim, error) {
-	p.Search = cluster.Search{Accept: func(*cluster.Node) bool { return false }} // Its pods stay where they are.
-	s := &search{Cluster: c, Preemptor: p, victims: victims}
-	err := s.restoreUnneeded()
-	return s.victims, err
 }

@@ -69,16 +69,34 @@ func (s *search) waitFor(v *Victim) wait {
 	return w
 }
 
+// HoursLost returns for how long a victim has to run again to be where it is now. It is infinite for work that may never
+// come back.
+func (c Cluster) HoursLost(v *Victim) float64 {
+	if v.Gang.End != nil {
+		return 0
+	}
+	if !c.comesBack(v) {
+		return math.Inf(1)
+	}
+	var most time.Duration
+	for _, p := range v.Pods {
+		if lost, _ := c.lossOf(v.Gang, p); v.cost.busy > 0 {
+			most = max(most, lost)
+		}
+	}
+	return (restartTime + most).Hours()
+}
+
 // lossOf returns the work that a pod loses if it is evicted now, and by how much that grows per second.
-func (s *search) lossOf(g *gang.Info, p *snapshot.Pod) (lost time.Duration, growth float64) {
-	ran := s.Now.Sub(cmp.Or(p.Started, s.Now))
+func (c Cluster) lossOf(g *gang.Info, p *snapshot.Pod) (lost time.Duration, growth float64) {
+	ran := c.Now.Sub(cmp.Or(p.Started, c.Now))
 	switch {
 	case savesWhenEvicted(g, p):
 		return g.CheckpointTime, 0
 	case g.CheckpointInterval == 0:
 		return ran, 1
 	case ran < g.CheckpointInterval:
-		s.RequeueAt(s.Now.Add(g.CheckpointInterval - ran))
+		c.RequeueAt(c.Now.Add(g.CheckpointInterval - ran))
 		return ran, 1
 	}
 	return g.CheckpointInterval, 0 // it is not known when the last one was saved

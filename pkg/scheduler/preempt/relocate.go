@@ -1,7 +1,6 @@
 package preempt
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -69,58 +68,8 @@ func (s *search) placeVictims() (ok bool, err error) {
 	return true, nil
 }
 
-// PlaceAgain places the pods of a victim as their replacements will be placed: the largest first, and in one zone or
-// on one instance type if their gang asks for that. It changes nothing if they do not fit.
+// PlaceAgain places the pods of a victim as their replacements will be placed. It changes nothing if they do not fit.
 func (c Cluster) PlaceAgain(v *Victim, search cluster.Search) (ok bool, err error) {
-	pods := slices.SortedStableFunc(slices.Values(v.Pods), func(a, b *snapshot.Pod) int {
-		return b.Request.Compare(a.Request)
-	})
-	defer func(before cluster.Confinement) { c.Nodes.Confined = before }(c.Nodes.Confined)
-	for _, home := range c.homesFor(v) {
-		search.Zone, c.Nodes.Confined = home.zone, cluster.Confinement{}
-		if v.Gang.EqualNodes {
-			c.Nodes.Confined = cluster.Confinement{Gang: v.Gang.ID, InstanceType: home.instanceType}
-		}
-		checkpoint := c.Journal.Checkpoint()
-		unplaced, err := c.Nodes.PlaceAll(pods, search)
-		if unplaced == nil && err == nil {
-			return true, nil
-		}
-		c.Journal.Rollback(checkpoint)
-		if err != nil {
-			return false, err
-		}
-	}
-	return false, nil
-}
-
-// home is what the nodes of a gang's GPU pods must have in common. A field is empty if the gang does not ask for it.
-type home struct{ zone, instanceType string }
-
-// homesFor returns the homes that the pods of a victim may get. Only a whole gang can leave its present one.
-func (c Cluster) homesFor(v *Victim) (homes []home) {
-	g := v.Gang
-	if !g.SingleZone && !g.EqualNodes || v.Request.MilliGPU == 0 {
-		return []home{{}}
-	}
-	for _, n := range c.Nodes.ByName {
-		usesGPUs := func(p *snapshot.Pod) bool { return p.Gang == g.ID && p.Request.MilliGPU > 0 }
-		if n.Allocatable.MilliGPU == 0 || !v.Whole && !slices.ContainsFunc(n.Pods, usesGPUs) {
-			continue
-		}
-		var h home
-		if g.SingleZone {
-			h.zone = n.Zone
-		}
-		if g.EqualNodes {
-			h.instanceType = n.InstanceType()
-		}
-		if !slices.Contains(homes, h) {
-			homes = append(homes, h)
-		}
-	}
-	slices.SortFunc(homes, func(a, b home) int {
-		return cmp.Or(cmp.Compare(a.zone, b.zone), cmp.Compare(a.instanceType, b.instanceType))
-	})
-	return homes
+	largestFirst := func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) }
+	return c.Nodes.Place(slices.SortedStableFunc(slices.Values(v.Pods), largestFirst), search)
 }

@@ -1,6 +1,8 @@
 package preempt
 
 import (
+	"iter"
+	"math"
 	"slices"
 	"time"
 
@@ -34,7 +36,7 @@ type Preemptor struct {
 	Gang    *gang.Info
 	Pods    []*snapshot.Pod
 	Request snapshot.Resources
-	Search  cluster.Search // for the capacity of terminating pods
+	Search  cluster.Search // It must allow the capacity of terminating pods. Its suppliers are asked before anything is evicted.
 
 	// Relocate is for capacity that is free in the wrong places: the victims must fit on other nodes, where their
 	// capacity is held for them.
@@ -50,18 +52,21 @@ type Protection struct {
 	Until      time.Time // zero: unknown
 }
 
-// search is the search for one preemptor.
+// search finds the victims of one preemptor. It is the cluster.Supplier of the preemptor's placement, which tells it for
+// which pod, and in which domains, room is needed.
 type search struct {
 	Cluster
 	Preemptor
-	victims   []*Victim
-	protected *Protection // of the first victim that the preemptor may not evict yet
-	spent     wait        // that the victims require
-	sets      nodeSets
-	conflicts bool // victims were evicted for something that the model does not count
 
-	confined bool      // to some nodes; see cluster.Model.Excludes
-	inRegion []*Victim // on the nodes of the topology domains that are being tried, sorted; nil: there is no such limit
+	victims   []*Victim
+	protected *Protection // This is for the first victim that the preemptor may not evict yet.
+	spent     wait        // The victims so far require this wait.
+	conflicts bool        // Victims were evicted for something that the model does not count.
+
+	// Teams within their quotas lose work only if teams above theirs have none that helps. So each choice of victims is
+	// first made with onlyBorrowers, and repeated without it if that has kept a victim from being chosen.
+	onlyBorrowers, hasSparedSome bool
+	sets                         map[bool]*nodeSets // The key is onlyBorrowers.
 }
 
 // maxDisruption is how many times the GPUs of the preemptor are evicted at most, unless its queue is entitled to them
@@ -72,26 +77,37 @@ const maxDisruption = 4
 // returns nil, having changed nothing, if there is none. protected is work that has to give way as well, but not yet.
 func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, err error) {
 	s := &search{Cluster: c, Preemptor: p}
-	s.confined = p.Gang.Topology != nil || p.Gang.SingleZone || p.Gang.EqualNodes
 	if !s.mayEvictAny() {
 		return nil, nil, nil
 	}
 	checkpoint := c.Journal.Checkpoint()
 	ok := p.Relocate || s.evictForLimits()
-	switch {
-	case !ok:
-	case p.Gang.Topology != nil:
-		defer c.Nodes.Release(p.Pods)
-		ok, err = s.evictInDomains()
-	default:
-		ok, err = s.evictForNodes(p.Pods)
-	}
 	if ok {
-		err = s.restoreUnneeded()
+		search := p.Search
+		search.Suppliers, search.Finish = append(slices.Clip(search.Suppliers), s), s.finish
+		s.Search.Suppliers = nil
+		ok, err = c.Nodes.Place(p.Pods, search)
 	}
-	if ok && err == nil && p.Relocate {
-		ok, err = s.placeVictims()
+	if !ok {
+		c.Journal.Rollback(checkpoint)
+		return nil, s.protected, err
 	}
+	return s.victims, s.protected, nil
+}
+
+// finish completes a placement of all pods, or rejects it.
+func (s *search) finish() (ok bool, err error) {
+	if err := s.spareUnneeded(); err != nil || len(s.victims) == 0 || s.isDisproportionate() {
+		return false, err
+	}
+	if s.Relocate {
+		return s.placeVictims()
+	}
+	return true, nil
+}
+
+// isDisproportionate reports whether the victims exceed maxDisruption.
+func (s *search) isDisproportionate() bool {
 	evicted := int64(0)
 	for _, v := range s.victims {
 		if s.Relocate || v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil && !s.hasTimedOut(v) {
@@ -99,12 +115,7 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 		}
 	}
 	_, quota := s.entitled(nil)
-	disproportionate := evicted > maxDisruption*max(1000, s.Request.MilliGPU) && (!quota || s.Relocate)
-	if err != nil || !ok || len(s.victims) == 0 || disproportionate {
-		c.Journal.Rollback(checkpoint)
-		return nil, s.protected, err
-	}
-	return s.victims, s.protected, nil
+	return evicted > maxDisruption*max(1000, s.Request.MilliGPU) && (!quota || s.Relocate)
 }
 
 // evictForLimits evicts until no limit of the preemptor's queues is in the way.
@@ -114,13 +125,27 @@ func (s *search) evictForLimits() bool {
 		if exceeded == nil {
 			return true
 		}
-		victim := s.cheapest(exceeded.Resource.Only(s.Request), func(v *Victim) bool {
-			return !exceeded.Quota && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
-		})
+		var victim *Victim
+		for range s.rounds {
+			victim = s.cheapest(exceeded.Resource.Only(s.Request), func(v *Victim) bool {
+				return !exceeded.Quota && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
+			})
+			if victim != nil {
+				break
+			}
+		}
 		if victim == nil {
 			return false
 		}
 		s.evict(victim)
+	}
+}
+
+// rounds yields once for the teams above their quotas, and again for all teams if that may find more.
+func (s *search) rounds(yield func() bool) {
+	if s.onlyBorrowers = true; yield() && s.hasSparedSome {
+		s.onlyBorrowers = false
+		yield()
 	}
 }
 
@@ -146,45 +171,90 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 	return best
 }
 
-// evictForNodes places pods of the preemptor. Those for which there is no capacity get that of one victim if it is
-// enough, otherwise that of several on one node.
-func (s *search) evictForNodes(pods []*snapshot.Pod) (ok bool, err error) {
-	for _, p := range pods {
-		ok, err = s.try(p, nil)
-		for _, evictFor := range [...]func(*snapshot.Pod) (bool, error){s.evictOne, s.evictSet, s.evictConflicting} {
-			if !ok && err == nil {
-				ok, err = evictFor(p)
+// Options implements cluster.Supplier. A pod gets the capacity of one victim if that is enough, and otherwise the
+// capacity of several on one node.
+func (s *search) Options(pods []*snapshot.Pod, in *cluster.Search) iter.Seq[cluster.Option] {
+	return func(yield func(cluster.Option) bool) {
+		p := needyPod{pods[0], in}
+		for range s.rounds {
+			for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.singleVictims, s.victimSets, s.conflictingVictims} {
+				for victims, err := range find(p) {
+					evict := func() (bool, error) {
+						for _, v := range victims {
+							s.evict(v)
+						}
+						return err == nil, err
+					}
+					if !yield(cluster.Option{Apply: evict, Doubt: cluster.MayRunOut}) {
+						return
+					}
+				}
 			}
 		}
-		if !ok {
-			return false, err
-		}
 	}
-	return true, nil
 }
 
-// evictOne places a pod on the capacity of a single victim.
-func (s *search) evictOne(p *snapshot.Pod) (bool, error) {
-	// If there was none for an equal pod, the sets have those that suffice since.
-	if s.sets.pod != nil && s.sets.areFor(p) {
-		return false, nil
+// needyPod is a pod that needs room within the domains that a placement has chosen.
+type needyPod struct {
+	*snapshot.Pod
+	in *cluster.Search
+}
+
+// Room implements cluster.Supplier. It counts all pods that the preemptor may have a right to by queue and priority alone.
+func (s *search) Room(n *cluster.Node) (room snapshot.Resources) {
+	for _, v := range s.Victims.byNode.of[n.Name] {
+		outranks := v.Gang.Queue == s.Gang.Queue && v.Gang.Priority >= s.Gang.Priority && !s.isFreeToTake(v)
+		if !v.Whole || !s.Relocate && outranks {
+			continue
+		}
+		for _, p := range n.Pods {
+			if p.Gang == v.Gang.ID && !p.Terminating && !s.Victims.IsEvicted(p) {
+				room = room.Add(p.Request)
+			}
+		}
 	}
-	cheapest := s.cheapest
-	if s.inRegion != nil {
-		cheapest = s.cheapestInRegion
+	return room
+}
+
+// Prospects implements cluster.Supplier. An eviction adds no nodes.
+func (*search) Prospects() []*snapshot.Node { return nil }
+
+// Cost implements cluster.Supplier.
+func (s *search) Cost() []int64 {
+	lost, withinQuota := cost{queuePriority: math.MinInt}, int64(0)
+	for _, v := range s.victims {
+		lost = lost.plus(v.cost)
+		if own := s.Queues.Of(v.Gang.Queue); v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil &&
+			own.Quota.Exceeded(own.Allocated.Add(own.Leaving), v.Request.Dominant().Only(v.Request)) == snapshot.NumDimensions {
+			withinQuota++
+		}
 	}
-	one := cheapest(p.Request, func(v *Victim) bool {
-		return slices.ContainsFunc(v.nodes, func(node string) bool { return s.suffices(p, s.Nodes.ByName[node], v) })
-	})
-	if one == nil {
-		return false, nil
+	return append([]int64{withinQuota}, lost.order()...)
+}
+
+// singleVictims yields victims that make room for a pod by themselves, the cheapest first.
+func (s *search) singleVictims(p needyPod) iter.Seq2[[]*Victim, error] {
+	return func(yield func([]*Victim, error) bool) {
+		// The sets of nodes have such victims too. They are the faster way once they exist, and within a small domain.
+		if s.sets[s.onlyBorrowers].areFor(p) || p.Requirement() != nil {
+			return
+		}
+		for tried := []*Victim(nil); len(tried) < maxSets; {
+			one := s.cheapest(p.Request, func(v *Victim) bool {
+				return !slices.ContainsFunc(tried, v.isSame) &&
+					slices.ContainsFunc(v.nodes, func(node string) bool { return s.suffices(p, s.Nodes.ByName[node], v) })
+			})
+			if one == nil || !yield([]*Victim{one}, nil) {
+				return
+			}
+			tried = append(tried, one)
+		}
 	}
-	return s.try(p, []*Victim{one})
 }
 
 // suffices reports whether a pod has enough capacity on a node when some victims have gone.
-func (s *search) suffices(p *snapshot.Pod, n *cluster.Node, victims ...*Victim) bool {
-	if n == nil || s.confined && s.Nodes.Excludes(p, n, &s.Search) {
+func (s *search) suffices(p needyPod, n *cluster.Node, victims ...*Victim) bool {
+	if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) {
 		return false
 	}
 	vacated := n.Vacated()
@@ -195,22 +265,7 @@ func (s *search) suffices(p *snapshot.Pod, n *cluster.Node, victims ...*Victim) 
 			}
 		}
 	}
-	return vacated.Suffices(p)
-}
-
-// try evicts victims and places a pod, or changes nothing.
-func (s *search) try(p *snapshot.Pod, victims []*Victim) (ok bool, err error) {
-	checkpoint, before := s.Journal.Checkpoint(), len(s.victims)
-	for _, v := range victims {
-		s.evict(v)
-	}
-	unplaced, err := s.Nodes.PlaceAll([]*snapshot.Pod{p}, s.Search)
-	if unplaced != nil || err != nil {
-		s.Journal.Rollback(checkpoint)
-		s.victims = s.victims[:before]
-		return false, err
-	}
-	return true, nil
+	return vacated.Suffices(p.Pod)
 }
 
 // evict plans the eviction of a victim.
@@ -220,7 +275,13 @@ func (s *search) evict(v *Victim) {
 		s.Nodes.Evict(p, 1)
 	}
 	s.charge(v)
-	s.victims = append(s.victims, v)
+	s.setVictims(append(s.victims, v))
+}
+
+func (s *search) setVictims(victims []*Victim) {
+	before := s.victims
+	s.victims = victims
+	s.Journal.Record(func() { s.victims = before })
 }
 
 // charge counts a victim in what decides about the right to the next one.
@@ -232,73 +293,4 @@ func (s *search) charge(v *Victim) {
 	if !s.Relocate {
 		s.Queues.Use(v.Gang, v.Request.Times(-1), v.Request)
 	}
-}
-
-// restoreUnneeded takes back the eviction of victims that turned out not to be needed, the largest first: a later
-// victim may have freed enough for several pods.
-func (s *search) restoreUnneeded() error {
-	var unused snapshot.Resources // by the preemptor, where its victims run
-	counted := map[string]bool{}
-	for _, v := range s.victims {
-		for _, p := range v.Pods {
-			switch n := s.Nodes.ByName[p.Node]; {
-			case n == nil: // it takes no pods
-				unused = unused.Add(p.Request)
-			case !counted[p.Node]:
-				unused, counted[p.Node] = unused.Add(n.FreeSoon()), true
-			}
-		}
-	}
-	bySize := slices.Clone(s.victims)
-	slices.SortStableFunc(bySize, func(a, b *Victim) int { return compareVictims(b, a) })
-	for _, v := range bySize {
-		if !v.Request.FitsIn(unused) {
-			continue
-		}
-		checkpoint := s.Journal.Checkpoint()
-		// Only the predicates can tell whether these fit beside the victim.
-		moved := s.unplace(v.nodes, func(p *snapshot.Pod) bool { return s.conflicts || dependsOnOthers(p) })
-		s.Victims.mark(v, -1)
-		for _, p := range v.Pods {
-			s.Nodes.Evict(p, -1)
-		}
-		if !s.Relocate {
-			s.Queues.Use(v.Gang, v.Request, v.Request.Times(-1))
-		}
-		ok, err := s.placeElsewhere(v.nodes, moved)
-		if err != nil {
-			return err
-		}
-		if !ok || s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated) != nil {
-			s.Journal.Rollback(checkpoint)
-			continue
-		}
-		s.victims = slices.DeleteFunc(s.victims, func(o *Victim) bool { return o == v })
-		unused = unused.Sub(v.Request)
-	}
-	return nil
-}
-
-// placeElsewhere places some of the preemptor's pods again, and those on nodes without enough capacity for them.
-func (s *search) placeElsewhere(nodes []string, moved []*snapshot.Pod) (ok bool, err error) {
-	overcommitted := slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
-		return s.Nodes.ByName[name] == nil || !s.Nodes.ByName[name].IsOvercommitted()
-	})
-	moved = append(moved, s.unplace(overcommitted, func(*snapshot.Pod) bool { return true })...)
-	unplaced, err := s.Nodes.PlaceAll(moved, s.Search)
-	return unplaced == nil, err
-}
-
-// unplace takes the selected pods of the preemptor off some nodes, and returns them.
-func (s *search) unplace(nodes []string, selected func(*snapshot.Pod) bool) (moved []*snapshot.Pod) {
-	for _, name := range nodes {
-		n := s.Nodes.ByName[name]
-		for _, p := range s.Pods {
-			if n != nil && selected(p) && s.Nodes.NodeOf(p) == n {
-				s.Nodes.Unplace(p, n)
-				moved = append(moved, p)
-			}
-		}
-	}
-	return moved
 }

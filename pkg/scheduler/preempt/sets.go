@@ -2,10 +2,12 @@ package preempt
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -30,8 +32,8 @@ type nodeSets struct {
 	evicted int // how many victims the search had when they were last updated
 }
 
-func (n *nodeSets) areFor(p *snapshot.Pod) bool {
-	return n.pod.Class == p.Class && n.pod.Request == p.Request
+func (n *nodeSets) areFor(p needyPod) bool {
+	return n != nil && n.pod.Class == p.Class && n.pod.Request == p.Request && n.pod.Topology == p.Topology
 }
 
 // replace replaces the set of a node.
@@ -49,49 +51,56 @@ func (n *nodeSets) replace(set victimSet) {
 	}
 }
 
-// evictSet places a pod on the capacity of the victims of one node, those that lose least.
-func (s *search) evictSet(p *snapshot.Pod) (bool, error) {
-	s.updateSets(p)
-	for k := 0; k < min(maxSets, len(s.sets.sorted)); {
-		set := s.setOn(p, s.sets.sorted[k].node) // evictions on other nodes may have ended the right to some victims
-		if set.victims == nil || set.cost != s.sets.sorted[k].cost {
-			s.sets.replace(set)
-			continue
-		}
-		if ok, err := s.try(p, set.victims); ok || err != nil {
-			return ok, err
-		}
-		k++
-	}
-	return false, nil
-}
-
-// updateSets finds the sets for a pod: after an equal one, only on the nodes of the victims since.
-func (s *search) updateSets(p *snapshot.Pod) {
-	if s.sets.pod == nil || !s.sets.areFor(p) {
-		s.sets = nodeSets{pod: p, evicted: len(s.victims)}
-		for _, node := range s.Victims.byNode.names {
-			if set := s.setOn(p, node); set.victims != nil {
-				s.sets.sorted = append(s.sets.sorted, set)
+// victimSets yields the victims of one node after the other that make room for a pod, those that lose least first.
+func (s *search) victimSets(p needyPod) iter.Seq2[[]*Victim, error] {
+	return func(yield func([]*Victim, error) bool) {
+		sets := s.updateSets(p)
+		for k := 0; k < min(maxSets, len(sets.sorted)); {
+			set := s.setOn(p, sets.sorted[k].node) // Evictions on other nodes may have ended the right to some victims.
+			if set.victims == nil || set.cost != sets.sorted[k].cost {
+				sets.replace(set)
+				continue
+			}
+			if k++; !yield(set.victims, nil) {
+				return
 			}
 		}
-		slices.SortFunc(s.sets.sorted, compareSets)
+	}
+}
+
+// updateSets returns the sets for a pod. After an equal pod, it looks only at the nodes of the victims since.
+func (s *search) updateSets(p needyPod) *nodeSets {
+	s.Journal.Record(func() { s.sets = nil }) // They do not describe any earlier state.
+	sets := s.sets[s.onlyBorrowers]
+	if !sets.areFor(p) {
+		sets = &nodeSets{pod: p.Pod, evicted: len(s.victims)}
+		for _, node := range s.Victims.byNode.names {
+			if set := s.setOn(p, node); set.victims != nil {
+				sets.sorted = append(sets.sorted, set)
+			}
+		}
+		slices.SortFunc(sets.sorted, compareSets)
+		if s.sets == nil {
+			s.sets = map[bool]*nodeSets{}
+		}
+		s.sets[s.onlyBorrowers] = sets
 	}
 	var changed []string
-	for _, v := range s.victims[s.sets.evicted:] {
+	for _, v := range s.victims[sets.evicted:] {
 		changed = append(changed, v.nodes...)
 	}
 	slices.Sort(changed)
 	for _, node := range slices.Compact(changed) {
-		s.sets.replace(s.setOn(p, node))
+		sets.replace(s.setOn(p, node))
 	}
-	s.sets.evicted = len(s.victims)
+	sets.evicted = len(s.victims)
+	return sets
 }
 
 // setOn returns the smallest set that was found to free enough resources on a node.
-func (s *search) setOn(p *snapshot.Pod, node string) victimSet {
+func (s *search) setOn(p needyPod, node string) victimSet {
 	n := s.Nodes.ByName[node]
-	if n == nil || s.confined && s.Nodes.Excludes(p, n, &s.Search) || !s.Nodes.Suits(p, n.Node) {
+	if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
 		return victimSet{node: node}
 	}
 	contested := contestedOn(n, p.RequestOn(n.Node))
@@ -100,8 +109,26 @@ func (s *search) setOn(p *snapshot.Pod, node string) victimSet {
 		func(victims []*Victim) bool { return s.suffices(p, n, victims...) })
 }
 
-// smallestSet adds the allowed victims of a node, those that lose least first, until they are enough.
+// smallestSet returns allowed victims of a node that are enough. If elastic replicas are not, their gangs go as a whole.
 func (s *search) smallestSet(node string, allowed func(*Victim) bool, enough func([]*Victim) bool) victimSet {
+	set := s.firstSufficient(node, allowed, enough)
+	if set.victims != nil || !slices.ContainsFunc(s.Victims.byNode.of[node], func(v *Victim) bool { return !v.Whole }) {
+		return set
+	}
+	mayStop := map[*gang.Info]bool{}
+	for _, v := range s.Victims.byNode.of[node] {
+		if rest := s.Victims.remaining(v); v.Whole && rest != nil && allowed(rest) {
+			mayStop[v.Gang] = true
+		}
+	}
+	if len(mayStop) == 0 {
+		return set
+	}
+	return s.firstSufficient(node, func(v *Victim) bool { return (v.Whole || !mayStop[v.Gang]) && allowed(v) }, enough)
+}
+
+// firstSufficient adds the allowed victims of a node, those that lose least first, until they are enough.
+func (s *search) firstSufficient(node string, allowed func(*Victim) bool, enough func([]*Victim) bool) victimSet {
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
 	set := victimSet{node: node, cost: cost{queuePriority: math.MinInt}}
 	var chosen []*Victim

@@ -100,6 +100,12 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 	return v
 }
 
+// RunsOn reports whether the victim has a pod on a node.
+func (v *Victim) RunsOn(node string) bool { return slices.Contains(v.nodes, node) }
+
+// isSame reports whether two victims stand for the same pods. Index.remaining makes copies, so pointers do not tell.
+func (v *Victim) isSame(o *Victim) bool { return v.Whole == o.Whole && v.Pods[0] == o.Pods[0] }
+
 // cost orders victims and sets of them by what is lost; the first difference decides.
 type cost struct {
 	unfinished    int   // 0 if all victims have finished, otherwise 1
@@ -120,6 +126,14 @@ func (c cost) compare(o cost) int {
 		cmp.Compare(c.queuePriority, o.queuePriority), cmp.Compare(c.milliGPU, o.milliGPU),
 		cmp.Compare(c.milliCPU, o.milliCPU), cmp.Compare(c.priority, o.priority), cmp.Compare(c.restarts, o.restarts),
 		cmp.Compare(c.youngest, o.youngest))
+}
+
+// order returns the fields in the order in which compare looks at them.
+func (c cost) order() []int64 {
+	return []int64{
+		int64(c.unfinished), int64(c.overRestarts), int64(c.whole), int64(c.busy), int64(c.queuePriority),
+		c.milliGPU, c.milliCPU, c.priority, int64(c.restarts), c.youngest,
+	}
 }
 
 func (c cost) plus(o cost) cost {

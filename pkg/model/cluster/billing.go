@@ -1,0 +1,37 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Work goes to nodes that are paid for anyway, so that the others become idle and can be terminated.
+
+// isBilled reports whether the nodes of a bucket could be terminated to save money.
+func (m *Model) isBilled(b *bucket) bool {
+	g := m.snapshot.NodeGroup(b.group)
+	return g != nil && !b.isReserved && (b.availability != Free || len(g.Instances) > g.Min)
+}
+
+func (m *Model) isReserved(n *snapshot.Node) bool {
+	g := m.snapshot.NodeGroup(n.Group)
+	return g != nil && (g.OnlyReserved() || g.IsReserved(n.InstanceID))
+}
+
+// updateReserved moves the nodes to another bucket whose instances have entered or left a capacity reservation. The
+// cloud reports this, so their Node objects do not change.
+func (m *Model) updateReserved(before *snapshot.Snapshot) {
+	for _, g := range m.snapshot.NodeGroups {
+		hasReserved := func(b *bucket) bool { return b.group == g.Name && b.isReserved }
+		if g == before.NodeGroup(g.Name) || !g.OnlyReserved() && len(g.Reservations) == 0 && !slices.ContainsFunc(m.sorted, hasReserved) {
+			continue
+		}
+		for _, i := range g.Instances {
+			if n := m.ByName[i.Node]; n != nil && n.bucket.isReserved != (g.OnlyReserved() || i.Reserved && len(g.Reservations) > 0) {
+				m.remove(n.Node)
+				m.ByName[n.Name] = m.add(&Node{Node: n.Node})
+			}
+		}
+	}
+}

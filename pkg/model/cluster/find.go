@@ -1,0 +1,166 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// put places a pod on a node that it fits.
+func (m *Model) put(p *snapshot.Pod, n *Node, s *Search) (err error) {
+	c, request := n.capacity, p.RequestOn(n.Node)
+	c.free, c.freePods = c.free.Sub(request), c.freePods-1
+	placement := snapshot.PlannedChange{Pod: p, Node: n.Node}
+	if p.Sharing.Count > 0 {
+		placement.GPUGroups = m.chooseGPUs(p, n, request.MilliGPU)
+		holders := len(c.shared)
+		c.shared = withPod(c.shared, p, placement.GPUGroups, request, 1)
+		c.freePods -= len(c.shared) - holders
+	}
+	if m.chooser != nil && len(n.Slices) > 0 {
+		if placement.Devices, err = m.chooser.ChooseDevices(p, n.Node, m.Changes); err != nil {
+			return err
+		}
+	}
+	if m.placesByEnd(s) && request.MilliGPU > 0 {
+		m.extend(n, &c, s.Gang.Runtime)
+	}
+	m.change(placement, n, c)
+	return nil
+}
+
+// candidate is the best node for a pod so far.
+type candidate struct {
+	*Node
+	at Availability // of the capacity that the pod would use
+}
+
+// find returns the best node for a pod, nil if it fits none.
+func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
+	if p.Sharing.Count > 0 {
+		if n, err := m.findSharing(p, s); n != nil || err != nil {
+			return n, err
+		}
+	}
+	var best candidate
+	var refused []candidate // by a predicate, although they have enough capacity
+	for _, b := range m.sorted {
+		if b.availability > s.UpTo || b.nodes.Len() == 0 || s.excludesBucket(p, b.nodes.At(0)) {
+			continue
+		}
+		request := p.RequestOn(b.nodes.At(0).Node)
+		for k := b.next(0, request); k < b.nodes.Len(); k = b.next(k+1, request) {
+			n := candidate{b.nodes.At(k), b.availability}
+			if best.Node != nil && !n.betterThan(&best, p) {
+				break // the others are worse still
+			}
+			if !n.suffices(p, request, false) || p.Topology != nil && m.Excludes(p, n.Node, s) {
+				continue
+			}
+			switch reason, err := m.fits(p, n.Node, s, false); {
+			case err != nil:
+				return nil, err
+			case reason == "":
+				best, k = n, b.nodes.Len() // the others are worse
+			case p.NeedsPerNodeCheck || m.fit.FitsClass(p, n.Node.Node) == "":
+				refused = append(refused, candidate{n.Node, max(n.at, Terminating)})
+			default:
+				k = b.nodes.Len() // nor does it fit the others
+			}
+		}
+	}
+	if s.UpTo < Terminating || m.Drained.Len() == 0 {
+		return best.Node, nil
+	}
+	return m.findTerminating(p, s, best, refused)
+}
+
+// findTerminating returns a node on which a pod fits when others have terminated, if that is better than the best one
+// so far. They may run on the same node, or have kept the pod from nodes that it was refused, such as all those of a
+// zone.
+func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refused []candidate) (*Node, error) {
+	candidates := refused
+	for r := range m.Drained.atLeast(leastGPUs(p)) {
+		candidates = append(candidates, candidate{r.node, Terminating})
+	}
+	for _, n := range candidates {
+		if !n.suffices(p, p.RequestOn(n.Node.Node), true) ||
+			s.excludesBucket(p, n.Node) || best.Node != nil && !n.betterThan(&best, p) {
+			continue
+		}
+		reason, err := m.fits(p, n.Node, s, true)
+		if err != nil {
+			return nil, err
+		}
+		if reason == "" {
+			best = n
+		}
+	}
+	return best.Node, nil
+}
+
+// fits returns why a pod cannot be placed on a node that has enough capacity for it, "" if it can. See Fitter for soon.
+func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, error) {
+	m.Evaluated++
+	if s.Accept != nil && !s.Accept(n) ||
+		!n.DrainAt.IsZero() && m.outlasts(p, n) ||
+		p.Topology != nil && m.Excludes(p, n, s) ||
+		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
+		return "excluded", nil // Diagnose finds the rule
+	}
+	return m.fit.Fits(p, n.Node, m.Changes, soon)
+}
+
+// betterThan orders nodes for a pod: those with GPUs are kept for pods that request GPUs, capacity that is available
+// sooner comes first, then nodes that are paid for anyway, and then the fullest node, so that whole nodes stay free.
+func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
+	keepsGPUs := func(n *Node) bool { return p.Request.MilliGPU > 0 || n.Allocatable.MilliGPU == 0 }
+	if keepsGPUs(a.Node) != keepsGPUs(b.Node) {
+		return keepsGPUs(a.Node)
+	}
+	if a.at == b.at && a.RefusedBind != b.RefusedBind {
+		return b.RefusedBind
+	}
+	if a.at == b.at && a.bucket.isBilled != b.bucket.isBilled {
+		return b.bucket.isBilled
+	}
+	return cmp.Or(cmp.Compare(a.at, b.at), compareNodes(a.Node, b.Node)) < 0
+}
+
+// FitsEmpty returns why a pod does not fit an empty node, resources aside; "" if it does. Most of them do not exist
+// yet, so pods that are terminating do not count.
+func (m *Model) FitsEmpty(p *snapshot.Pod, n *snapshot.Node) (string, error) {
+	m.Evaluated++
+	return m.fit.Fits(p, n, nil, true)
+}
+
+// FitsNew returns why a pod does not fit a node that could be bought, beside the pods that the decision has placed. It
+// returns "" if the pod fits.
+func (m *Model) FitsNew(p *snapshot.Pod, n *snapshot.Node) (string, error) {
+	m.Evaluated++
+	return m.fit.Fits(p, n, m.Changes, true)
+}
+
+// MayFit reports whether a pod may fit one of the nodes when nothing else runs there.
+func (m *Model) MayFit(p *snapshot.Pod) bool {
+	return slices.ContainsFunc(m.sorted, func(b *bucket) bool {
+		for n := range b.nodes.From(0) {
+			if p.Request.Memory <= n.Allocatable.Memory {
+				return m.Suits(p, n.Node)
+			}
+		}
+		return false
+	}) || slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return unusable(p, n).Kind == Unusable })
+}
+
+// Suits reports whether a node is of a size and a class that a pod can use.
+func (m *Model) Suits(p *snapshot.Pod, n *snapshot.Node) bool {
+	return p.RequestOn(n).FitsIn(n.Allocatable) && m.fit.FitsClass(p, n) == ""
+}
+
+// FitsSoon reports whether a pod may use a node with enough capacity when the terminating pods are gone.
+func (m *Model) FitsSoon(p *snapshot.Pod, n *Node, s Search) (bool, error) {
+	reason, err := m.fits(p, n, &s, true)
+	return reason == "" && err == nil, err
+}

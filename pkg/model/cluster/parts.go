@@ -1,0 +1,73 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// part is pods that are placed in one go: those of a subgroup with a constraint, or else equal pods.
+type part struct{ demand }
+
+// split divides the pods of a constraint, or of a whole gang for nil, into the parts directly below it. Subgroups come
+// first, the largest first, because they have the least freedom. The other pods keep their order.
+func split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint, ignoresSubgroups bool) []*part {
+	type key struct {
+		constraint *snapshot.TopologyConstraint
+		class      string
+		request    snapshot.Resources
+	}
+	keyOf := func(p *snapshot.Pod) key {
+		if p.Topology == parent || p.Topology == nil || ignoresSubgroups {
+			return key{class: p.Class, request: p.Request}
+		}
+		c := p.Topology
+		for c.Parent != parent {
+			c = c.Parent
+		}
+		return key{constraint: c}
+	}
+	var subgroups, roles []*part
+	byKey := map[key]*part{}
+	for len(pods) > 0 {
+		k, n := keyOf(pods[0]), 1
+		for n < len(pods) && keyOf(pods[n]) == k {
+			n++
+		}
+		if t := byKey[k]; t != nil {
+			t.pods = append(t.pods, pods[:n]...)
+		} else if byKey[k] = (&part{demand{k.constraint, pods[:n:n]}}); k.constraint != nil {
+			subgroups = append(subgroups, byKey[k])
+		} else {
+			roles = append(roles, byKey[k])
+		}
+		pods = pods[n:]
+	}
+	slices.SortStableFunc(subgroups, func(a, b *part) int { return gang.Sum(b.pods).Compare(gang.Sum(a.pods)) })
+	return append(subgroups, roles...)
+}
+
+// isSelfContained reports whether other pods of the gang can only take capacity from a part, and never help it.
+func (t *part) isSelfContained() bool {
+	return !slices.ContainsFunc(t.pods, (*snapshot.Pod).DependsOnOthers)
+}
+
+// equals reports whether two parts have as many pods, and all of them are alike. Their order then makes no difference.
+func (t *part) equals(o *part) bool {
+	return len(t.pods) == len(o.pods) && allAlike(slices.Concat(t.pods, o.pods))
+}
+
+// without returns the parts but one.
+func without(parts []*part, k int) []*part {
+	if k == 0 {
+		return parts[1:]
+	}
+	return slices.Concat(parts[:k], parts[k+1:])
+}
+
+func isLike(a, b *snapshot.Pod) bool { return a.Class == b.Class && a.Request == b.Request }
+
+func allAlike(pods []*snapshot.Pod) bool {
+	return !slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return !isLike(p, pods[0]) })
+}

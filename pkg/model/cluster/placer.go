@@ -1,0 +1,289 @@
+package cluster
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// placer is one search for the nodes of some pods. Its methods make one greedy attempt, and the explorer repeats them
+// with other choices. After an error of the fit check, all of them fail.
+type placer struct {
+	*Model
+	explorer explorer
+	search   Search
+	pods     []*snapshot.Pod
+	gang     *snapshot.Gang // It is nil if the gang no longer exists.
+	err      error
+
+	// isContested is set when there is evidence that the pods get in each other's way. Only then does a second round of
+	// attempts follow, in which isThorough is set and the node of each single pod is a choice.
+	isContested, isThorough bool
+	// explains is true if the search has already failed, and is repeated to find out why.
+	explains bool
+
+	work     int64 // This is the value of Model.Evaluated after the first attempt.
+	supplied int   // This counts the options of suppliers that were taken.
+
+	regionsAt map[*step][]region // Attempts that have made the same choices so far have the same regions to choose from.
+	stuck     *part              // This is the part that failed last.
+	unmet     *demand            // This is the first demand for which no domain of its required level was found.
+}
+
+func (m *Model) newPlacer(pods []*snapshot.Pod, s Search) *placer {
+	return &placer{
+		Model: m, explorer: explorer{journal: m.journal}, search: s,
+		pods: pods, gang: m.gangOf(pods[0], &s),
+	}
+}
+
+// run places all pods or none.
+func (p *placer) run() bool {
+	if p.explorer.explore(p.attempt, p.hasBudget) {
+		return true
+	}
+	ok := false
+	if p.isContested && p.err == nil {
+		p.isThorough, p.regionsAt = true, nil
+		ok = p.explorer.explore(p.attempt, p.hasBudget)
+	}
+	p.repairWork += p.Evaluated - p.work
+	return ok
+}
+
+// hasBudget reports whether the search may make another attempt.
+func (p *placer) hasBudget(succeeded bool) bool {
+	work := p.Evaluated - p.work
+	switch {
+	case p.err != nil || p.isShortOfTime():
+		return false
+	case succeeded:
+		return work < maxImprovementWork
+	}
+	return work < maxRepairWork && p.repairWork+work < maxRepairWorkOfDecision
+}
+
+// attempt places all pods, and returns what the suppliers charge for that.
+func (p *placer) attempt() (cost []int64, ok bool) {
+	supplied := p.supplied
+	if len(p.explorer.prescribed) > 0 {
+		p.Evaluated += int64(len(p.explorer.prescribed)) // Even an attempt that fails at once must use up the budget.
+	} else if !p.isThorough {
+		p.work = p.Evaluated
+		defer func() { p.work = p.Evaluated }()
+	}
+	ok = p.placeWithin(p.gpuConstraints())
+	if ok && p.search.Finish != nil {
+		ok, p.err = p.search.Finish()
+	}
+	if ok && p.supplied > supplied {
+		for _, s := range p.search.Suppliers {
+			cost = append(cost, s.Cost()...)
+		}
+	}
+	return cost, ok && p.err == nil
+}
+
+// gpuConstraints returns the constraints that apply to the GPU pods among the pods.
+func (p *placer) gpuConstraints() []*snapshot.TopologyConstraint {
+	if p.gang == nil || p.search.AnyDomain || !slices.ContainsFunc(p.pods, snapshot.OneZone.Covers) {
+		return nil
+	}
+	return p.gang.GPUConstraints()
+}
+
+// placeWithin chooses a region for each of some constraints of the whole gang, and then places all pods.
+func (p *placer) placeWithin(constraints []*snapshot.TopologyConstraint) bool {
+	if len(constraints) == 0 {
+		return p.placeParts(split(p.pods, nil, p.search.AnyDomain))
+	}
+	return p.inSomeRegion(demand{constraints[0], p.pods}, func() bool { return p.placeWithin(constraints[1:]) })
+}
+
+// inSomeRegion confines the pods of a demand to one region after the other, until place succeeds.
+func (p *placer) inSomeRegion(d demand, place func() bool) bool {
+	regions, known := p.regionsAt[p.explorer.path]
+	if !known {
+		regions = p.regionsFor(d)
+	}
+	if len(p.search.Suppliers) > 0 || p.isThorough {
+		if p.regionsAt == nil {
+			p.regionsAt = map[*step][]region{}
+		}
+		p.regionsAt[p.explorer.path] = regions
+	}
+	outer := p.search.regions
+	defer func() { p.search.regions = outer }()
+	for step, r := range choose(&p.explorer, slices.Values(regions)) {
+		supplied := p.supplied
+		p.search.regions = append(outer, r)
+		if place() {
+			if step.option+1 < len(regions) {
+				p.explorer.reconsider(step, p.supplied > supplied)
+			}
+			return true
+		}
+		if p.err != nil || len(p.search.Suppliers) > 0 && p.IsOverBudget() {
+			break
+		}
+	}
+	if p.unmet == nil && d.constraint.Required > 0 && !d.constraint.OnlyGPUPods {
+		p.unmet = &d
+	}
+	return false
+}
+
+// placeParts places the parts in their order. A part that does not fit after the others is moved forward, and one that
+// may need other pods beside it is moved back.
+func (p *placer) placeParts(parts []*part) bool {
+	if len(parts) == 1 {
+		return p.placePart(parts[0])
+	}
+	var stuck *part // This part did not fit after another one. While it is nil, no part has been able to go first.
+	older := len(p.explorer.alternatives)
+	for step, next := range choose(&p.explorer, slices.Values(parts)) {
+		mayHelp := stuck == nil || next == stuck && !next.equals(parts[0])
+		if step.option > 0 && !p.explorer.isPrescribed(step) && !(mayHelp && p.hasBudget(false)) {
+			continue
+		}
+		newer := len(p.explorer.alternatives)
+		if !p.placePart(next) {
+			if !next.isSelfContained() {
+				continue
+			}
+			// It fails even without the other parts, so no other choice for those can help.
+			p.explorer.alternatives = slices.Delete(p.explorer.alternatives, older, newer)
+			return false
+		}
+		if p.isThorough {
+			p.explorer.reconsider(step, false)
+		}
+		if p.placeParts(without(parts, step.option)) {
+			return true
+		}
+		stuck = p.stuck
+		p.isContested = p.isContested || step.option > 0 || !stuck.isSelfContained() || stuck.equals(next)
+	}
+	return false
+}
+
+// placePart places a subgroup in one of its domains, or equal pods one after the other.
+func (p *placer) placePart(t *part) (ok bool) {
+	if t.constraint != nil {
+		ok = p.inSomeRegion(t.demand, func() bool { return p.placeParts(split(t.pods, t.constraint, false)) })
+	} else {
+		placed := p.placeInOrder(t.pods)
+		ok = placed == len(t.pods)
+		p.isContested = p.isContested || !ok && placed > 0 && !t.isSelfContained()
+	}
+	if !ok {
+		p.stuck = t
+	}
+	return ok
+}
+
+// placeInOrder places pods until one gets no node, and returns how many did.
+func (p *placer) placeInOrder(pods []*snapshot.Pod) (placed int) {
+	for placed < len(pods) && p.err == nil && p.placeFirst(pods[placed:]) {
+		placed++
+	}
+	return placed
+}
+
+// placeFirst places the first of some equal pods on a node that has room, or else has a supplier make room.
+func (p *placer) placeFirst(pods []*snapshot.Pod) bool {
+	if !p.isThorough {
+		return p.placeOnBest(pods, &p.search) || p.supply(pods, &p.search)
+	}
+	var refused []*Node
+	others := p.search
+	others.Accept = func(n *Node) bool {
+		return (p.search.Accept == nil || p.search.Accept(n)) &&
+			!slices.ContainsFunc(refused, func(r *Node) bool { return p.areInterchangeable(r, n) })
+	}
+	nodes := func(yield func(*Node) bool) {
+		for {
+			n, err := p.find(pods[0], &others)
+			if p.fail(err) || !yield(n) || n == nil {
+				return
+			}
+			refused = append(refused, n)
+		}
+	}
+	for step, n := range choose(&p.explorer, nodes) {
+		if n == nil {
+			return p.supply(pods, &others)
+		}
+		if !p.fail(p.put(pods[0], n, &p.search)) {
+			p.explorer.reconsider(step, false)
+			return true
+		}
+	}
+	return false
+}
+
+// areInterchangeable reports whether two nodes are the same for all pods of the search.
+func (p *placer) areInterchangeable(a, b *Node) bool {
+	return a == b || a.bucket == b.bucket && a.free == b.free && a.terminating == b.terminating &&
+		len(a.shared)+len(b.shared) == 0 && !slices.ContainsFunc(p.pods, (*snapshot.Pod).DependsOnOthers)
+}
+
+// placeOnBest places the first of some equal pods on the fullest node that fits, or on one that it likes better.
+func (p *placer) placeOnBest(pods []*snapshot.Pod, s *Search) bool {
+	fullest, err := p.find(pods[0], s)
+	if p.fail(err) || fullest == nil {
+		return false
+	}
+	n := fullest
+	if !p.isThorough && p.placesByEnd(s) {
+		n = p.cheapest(pods, s, n)
+	}
+	if !p.isThorough && p.chooser != nil {
+		n = p.preferred(pods[0], s, n)
+	}
+	p.isContested = p.isContested || n != fullest && !allAlike(p.pods) // The preference may be in the way of a later pod.
+	return !p.fail(p.put(pods[0], n, s))
+}
+
+// supply has a supplier make room for the first of some equal pods, and places it there.
+func (p *placer) supply(pods []*snapshot.Pod, s *Search) bool {
+	if len(s.Suppliers) == 0 || p.err != nil {
+		return false
+	}
+	for step, o := range choose(&p.explorer, optionsFor(pods, s)) {
+		ok, err := o.Apply()
+		if ok && err == nil && p.placeOnBest(pods, s) {
+			if o.Doubt > MayObstruct || p.isThorough {
+				p.explorer.reconsider(step, o.Doubt == MayCostMore)
+			}
+			p.supplied++
+			return true
+		}
+		if p.fail(err) {
+			break
+		}
+	}
+	return false
+}
+
+// optionsFor yields the options of all suppliers.
+func optionsFor(pods []*snapshot.Pod, s *Search) iter.Seq[Option] {
+	return func(yield func(Option) bool) {
+		for _, supplier := range s.Suppliers {
+			for o := range supplier.Options(pods, s) {
+				if !yield(o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// fail records an error, and reports whether the search has met one.
+func (p *placer) fail(err error) bool {
+	if p.err == nil {
+		p.err = err
+	}
+	return p.err != nil
+}

@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// demand is the pods that are to be placed within a constraint. The largest pod comes first.
+type demand struct {
+	constraint *snapshot.TopologyConstraint
+	pods       []*snapshot.Pod
+}
+
+// region is the nodes that the pods of a constraint are confined to: some domains of one level.
+type region struct {
+	constraint *snapshot.TopologyConstraint
+	depth      int      // This is the number of levels down to the domains. With 0, the region has all nodes.
+	keys       []string // They are sorted.
+}
+
+// regionsFor returns the regions that may hold a demand, in the order in which to try them.
+func (p *placer) regionsFor(d demand) []region {
+	if d.constraint.OnlyGPUPods {
+		return p.gpuRegions(d)
+	}
+	return p.topologyRegions(d)
+}
+
+// Excludes reports whether a pod is kept off a node, which may not exist yet, by the regions that a search has chosen.
+func (m *Model) Excludes(p *snapshot.Pod, n *Node, s *Search) bool {
+	return m.excluding(p, n, s) != nil
+}
+
+// excluding returns the first region that keeps a pod off a node, or nil if there is none.
+func (m *Model) excluding(p *snapshot.Pod, n *Node, s *Search) *region {
+	for k := range s.regions {
+		switch r := &s.regions[k]; {
+		case r.depth == 0:
+		case r.constraint.OnlyGPUPods:
+			if r.excludesGPUPod(p, n.Node) {
+				return r
+			}
+		default:
+			keys := m.domainsOf(n, r.constraint.Levels)
+			if len(keys) < r.depth {
+				return r
+			}
+			if _, found := slices.BinarySearch(r.keys, keys[r.depth-1]); !found {
+				return r
+			}
+		}
+	}
+	return nil
+}
+
+// excludesBucket reports whether a pod is kept off all nodes that have the zone and the instance type of a node.
+func (s *Search) excludesBucket(p *snapshot.Pod, n *Node) bool {
+	for k := range s.regions {
+		if r := &s.regions[k]; r.depth > 0 && r.constraint.OnlyGPUPods && r.excludesGPUPod(p, n.Node) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *region) excludesGPUPod(p *snapshot.Pod, n *snapshot.Node) bool {
+	key, isKnown := gpuDomainOf(n, r.constraint)
+	return p.Request.MilliGPU > 0 && isKnown && key != r.keys[0]
+}
+
+// gpuDomainOf returns the domain of a node for a constraint of GPU pods. A node whose zone is unknown may be in any.
+func gpuDomainOf(n *snapshot.Node, c *snapshot.TopologyConstraint) (key string, isKnown bool) {
+	if c == snapshot.OneInstanceType {
+		return n.InstanceType(), true
+	}
+	return n.Zone, n.Zone != ""
+}
+
+// gpuDomain is the nodes of one zone or of one instance type. They are counted bucket by bucket, so that the zone which
+// nearly every gang prefers costs no time.
+type gpuDomain struct {
+	key          string
+	free, unpaid int64 // These are thousandths of GPUs. The unpaid ones are on nodes that could be terminated.
+	canGrow      bool
+}
+
+// gpuRegions returns the zones or instance types for the GPU pods of a demand. A gang stays where it is. Otherwise,
+// domains that are paid for anyway come first, and then the fullest, so that large ones stay free for large gangs.
+func (p *placer) gpuRegions(d demand) (regions []region) {
+	c, need := d.constraint, int64(0)
+	for _, pod := range d.pods {
+		need += leastGPUs(pod)
+	}
+	// A preference is a reason to buy other nodes, but not to evict more.
+	isBuying := slices.ContainsFunc(p.search.Suppliers, func(s Supplier) bool { return len(s.Prospects()) > 0 })
+	if c.Required == 0 && len(p.search.Suppliers) > 0 && (!isBuying || len(p.search.Suppliers) > 1) {
+		return []region{{}}
+	}
+	keys := p.gpuHomes(p.gang.ID, c, d.pods)
+	if len(keys) == 0 {
+		domains := p.gpuDomains(c)
+		if len(domains) == 0 || len(domains) == 1 && c.Required == 0 {
+			return []region{{}}
+		}
+		slices.SortStableFunc(domains, func(a, b gpuDomain) int {
+			return cmp.Or(cmp.Compare(min(b.free, need), min(a.free, need)),
+				cmp.Compare(min(b.free-b.unpaid, need), min(a.free-a.unpaid, need)), cmp.Compare(a.free, b.free))
+		})
+		for _, o := range domains {
+			if o.free >= need || o.canGrow || c.Required > 0 {
+				keys = append(keys, o.key)
+			}
+		}
+	}
+	for k := range keys {
+		regions = append(regions, region{c, 1, keys[k : k+1]})
+	}
+	if c.Required == 0 {
+		return append(regions, region{})
+	}
+	return regions
+}
+
+// gpuDomains returns the domains in which suppliers can add nodes, in their order, and then the others by name.
+func (p *placer) gpuDomains(c *snapshot.TopologyConstraint) (domains []gpuDomain) {
+	add := func(n *snapshot.Node) *gpuDomain {
+		key, isKnown := gpuDomainOf(n, c)
+		if !isKnown && c.Required == 0 || n.Allocatable.MilliGPU == 0 {
+			return &gpuDomain{}
+		}
+		k := slices.IndexFunc(domains, func(o gpuDomain) bool { return o.key == key })
+		if k < 0 {
+			k, domains = len(domains), append(domains, gpuDomain{key: key})
+		}
+		return &domains[k]
+	}
+	for _, s := range p.search.Suppliers {
+		for _, n := range s.Prospects() {
+			add(n).canGrow = true
+		}
+	}
+	growing := len(domains)
+	for _, b := range p.sorted {
+		if b.availability <= p.search.UpTo && b.nodes.Len() > 0 {
+			o := add(b.nodes.At(0).Node)
+			if o.free += b.freeGPUs; b.isBilled {
+				o.unpaid += b.freeGPUs
+			}
+		}
+	}
+	slices.SortFunc(domains[growing:], func(a, b gpuDomain) int { return cmp.Compare(a.key, b.key) })
+	return domains
+}
+
+// gpuHomes returns the zones or instance types that a gang has GPU pods in, apart from some pods that are being placed.
+func (m *Model) gpuHomes(id snapshot.GangID, c *snapshot.TopologyConstraint, except []*snapshot.Pod) (keys []string) {
+	for _, n := range m.nodesOf(id, c, except) {
+		if key, isKnown := gpuDomainOf(n, c); isKnown && !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// Zones returns the zones in which the GPU pods of a gang run or are placed.
+func (m *Model) Zones(id snapshot.GangID) []string { return m.gpuHomes(id, snapshot.OneZone, nil) }
+
+// nodesOf returns the nodes on which the pods of a constraint run or are placed, apart from some pods that are being placed.
+func (m *Model) nodesOf(id snapshot.GangID, c *snapshot.TopologyConstraint, except []*snapshot.Pod) (nodes []*snapshot.Node) {
+	changed := map[*snapshot.Pod]bool{}
+	for _, p := range except {
+		if p.Node != "" { // It is being moved.
+			changed[p] = true
+		}
+	}
+	for _, k := range slices.Backward(m.changesOf[id]) {
+		change := &m.Changes[k]
+		if !changed[change.Pod] && change.Node != nil && c.Covers(change.Pod) {
+			nodes = append(nodes, change.Node)
+		}
+		if change.Node == nil || change.Pod.Node != "" { // Only then can the pod have had another node before.
+			changed[change.Pod] = true
+		}
+	}
+	if g := m.snapshot.Gang(id); g != nil {
+		for _, p := range g.Members {
+			if p.Node == "" || p.Terminating || changed[p] || !c.Covers(p) {
+				continue
+			}
+			if n := m.snapshot.Node(p.Node); n != nil {
+				nodes = append(nodes, n)
+			}
+		}
+	}
+	return nodes
+}

@@ -1,0 +1,220 @@
+package scaling
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Add places pods of the gang together with new nodes. It returns nil, or else why that is not possible, having changed nothing.
+func (p *Purchase) Add(pods []*snapshot.Pod) (*Unavailable, error) {
+	return p.AddWith(pods, func(s cluster.Search) (bool, error) { return p.Nodes.Place(pods, s) })
+}
+
+// AddWith is like Add, but leaves the placement to a function, which may add suppliers of its own to the search.
+func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (bool, error)) (*Unavailable, error) {
+	b := &buyer{Purchase: p, choices: p.choices(), setbacks: map[role]*setback{}}
+	search := cluster.Search{UpTo: cluster.Purchased, Gang: p.gang, Suppliers: []cluster.Supplier{b}}
+	if p.OwnNodes {
+		search.Accept = func(n *cluster.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
+	}
+	switch ok, err := place(search); {
+	case err != nil:
+		return nil, err
+	case !ok:
+		return b.unavailable(pods), nil
+	}
+	p.pods = append(p.pods, pods...)
+	p.Journal.Record(func() { p.pods = p.pods[:len(p.pods)-len(pods)] })
+	return nil, nil
+}
+
+// buyer supplies one placement with new nodes. The placement decides where a node is needed, and the buyer decides
+// which node groups may provide it and what that costs.
+type buyer struct {
+	*Purchase
+	choices []choice
+	bought  []boughtNode
+
+	// What has gone wrong outlives the attempts of the placement, so that the status can say why none succeeded.
+	setbacks map[role]*setback
+	stuck    *setback
+}
+
+// choice is an offer with its rank in the order of preference.
+type choice struct {
+	Offer
+	tier tier
+	rank int
+}
+
+// tier orders the kinds of offers, whatever their prices are.
+type tier int
+
+const (
+	reservedTier   tier = iota // The instances are paid for already.
+	regularTier                // The instances are billed from their launch on.
+	lastResortTier             // The Spot pool is being left alone after an interruption.
+)
+
+// role identifies pods that should get nodes of one group.
+type role struct {
+	group   string
+	request snapshot.Resources
+}
+
+func roleOf(p *snapshot.Pod) role { return role{p.Group, p.Request} }
+
+type boughtNode struct {
+	role role
+	*choice
+}
+
+// choices returns the offers of the purchase in all tiers. Only a running gang that would be stopped without
+// replacements gets a last resort.
+func (p *Purchase) choices() (choices []choice) {
+	for rank, o := range p.offers {
+		choices = append(choices, choice{o, regularTier, rank})
+		if reserved := o; o.reserved != nil {
+			reserved.Group, reserved.Unavailable = o.reserved, Available
+			choices = append(choices, choice{reserved, reservedTier, rank})
+		}
+		if o.Backoff.Cause == SpotInterrupted && len(p.gang.Running) > 0 && !p.gang.HasMinimum {
+			g := *o.Group
+			g.InterruptedAt = time.Time{}
+			choices = append(choices, choice{offerOf(p.Snapshot.Now, &g, p.Snapshot.LimitsCost()), lastResortTier, rank})
+		}
+	}
+	return choices
+}
+
+// Room implements cluster.Supplier. A purchase frees nothing on existing nodes.
+func (*buyer) Room(*cluster.Node) snapshot.Resources { return snapshot.Resources{} }
+
+// Prospects implements cluster.Supplier. It includes offers that are unavailable, so that the status can name them.
+func (b *buyer) Prospects() (nodes []*snapshot.Node) {
+	for _, o := range b.offers {
+		if o.Template != nil {
+			nodes = append(nodes, b.expectedNode(o))
+		}
+	}
+	return nodes
+}
+
+// Options implements cluster.Supplier. A role stays with the node group that it got last for as long as that works.
+func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluster.Option] {
+	return func(yield func(cluster.Option) bool) {
+		var last *choice
+		for _, n := range slices.Backward(b.bought) {
+			if last = n.choice; n.role == roleOf(pods[0]) {
+				break
+			}
+			last = nil
+		}
+		why := b.setbackOf(pods, last == nil)
+		option := func(c *choice, doubt cluster.Doubt) cluster.Option {
+			noted := why
+			if last != nil && last.tier != reservedTier && c != last || c.tier != regularTier {
+				noted = &setback{} // A failed attempt to fill up from elsewhere says nothing new.
+			}
+			return cluster.Option{Doubt: doubt, Apply: func() (bool, error) { return b.buy(pods, c, s, noted) }}
+		}
+		if last != nil && !yield(option(last, cluster.MayObstruct)) {
+			return
+		}
+		for _, c := range b.inOrder(pods) {
+			if c != last && !yield(option(c, cluster.MayCostMore)) {
+				return
+			}
+		}
+		if why.progress = max(why.progress, len(b.Nodes.Changes)); b.stuck == nil || why.progress > b.stuck.progress {
+			b.stuck = why
+		}
+	}
+}
+
+// inOrder returns the choices for some equal pods: by tier, and then as the queue ranks them or by their least price.
+func (b *buyer) inOrder(pods []*snapshot.Pod) (choices []*choice) {
+	request := gang.Sum(pods)
+	for k := range b.choices {
+		if c := &b.choices[k]; c.tier != reservedTier || !wastesGPUs(pods[0], c.Offer) {
+			choices = append(choices, c)
+		}
+	}
+	least := func(c *choice) (price snapshot.Dollars, nodes int) {
+		if c.Template != nil && !b.ranked {
+			nodes = leastNodes(request, c.Offer)
+		}
+		return c.Group.Price * snapshot.Dollars(nodes), nodes
+	}
+	slices.SortStableFunc(choices, func(x, y *choice) int {
+		xPrice, xNodes := least(x)
+		yPrice, yNodes := least(y)
+		return cmp.Or(cmp.Compare(x.tier, y.tier), cmp.Compare(xPrice, yPrice), cmp.Compare(xNodes, yNodes))
+	})
+	return choices
+}
+
+// buy adds a node for the first of some equal pods, or notes why that is not possible.
+func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *setback) (bool, error) {
+	if c.Template != nil && b.Nodes.Excludes(pods[0], &cluster.Node{Node: b.expectedNode(c.Offer)}, s) {
+		return false, nil
+	}
+	if ok, err := b.mayServe(pods, c.Offer, &why.Unavailable); !ok {
+		return false, err
+	}
+	if limit := b.Limits.Take(b.queues, c.Group, 1); limit != nil {
+		why.Limit, why.limited = limit, &c.Offer
+		return false, nil
+	}
+	b.Nodes.AddPurchased(b.expectedNode(c.Offer))
+	b.nodes[c.pool()]++
+	b.bought = append(b.bought, boughtNode{roleOf(pods[0]), c})
+	b.Journal.Record(func() {
+		b.nodes[c.pool()]--
+		b.bought = b.bought[:len(b.bought)-1]
+	})
+	return true, nil
+}
+
+// Cost implements cluster.Supplier. In this order, a purchase should avoid interrupted Spot pools, keep the GPU pods in
+// one zone, use reserved instances, give equal pods equal nodes, follow the ranks of the queue, and cost little.
+func (b *buyer) Cost() []int64 {
+	var lastResorts, reserved, mixed, preference, price, rank int64
+	first := map[role]*choice{}
+	for _, n := range b.bought {
+		price, rank = price+int64(n.Group.Price), rank+int64(n.rank)
+		switch {
+		case n.tier == reservedTier:
+			reserved = 1
+		case first[n.role] == nil:
+			first[n.role] = n.choice
+			if b.ranked {
+				preference += int64(n.rank)
+			}
+		case first[n.role] != n.choice:
+			mixed++
+		}
+		if n.tier == lastResortTier {
+			lastResorts = 1
+		}
+	}
+	zones := int64(len(b.Nodes.Zones(b.gang.ID)))
+	return []int64{lastResorts, min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought)), rank}
+}
+
+// leastNodes returns how many nodes of an offer a request needs at least, by the sums alone.
+func leastNodes(request snapshot.Resources, o Offer) int {
+	n, each := int64(0), o.Template.Free()
+	for d := range snapshot.NumDimensions {
+		if d.Of(request) > 0 && d.Of(each) > 0 {
+			n = max(n, (d.Of(request)+d.Of(each)-1)/d.Of(each))
+		}
+	}
+	return int(n)
+}

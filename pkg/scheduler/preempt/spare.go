@@ -1,0 +1,105 @@
+package preempt
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// Victims are chosen pod by pod, so a later one may free enough to make an earlier one unnecessary. This file takes such
+// evictions back.
+
+// maxRearranged is the size up to which all pods of a preemptor are placed anew to spare a victim.
+const maxRearranged = 16
+
+// Needed takes back the eviction of those victims that a preemptor, whose pods have been placed, does not need. It
+// returns the others. The pods may move to any capacity that the search of the preemptor allows.
+func (c Cluster) Needed(p Preemptor, victims []*Victim) ([]*Victim, error) {
+	s := &search{Cluster: c, Preemptor: p, victims: victims}
+	err := s.spareUnneeded()
+	return s.victims, err
+}
+
+// Spare takes back the eviction of a victim.
+func (c Cluster) Spare(v *Victim) {
+	c.unmark(v)
+	c.Queues.Use(v.Gang, v.Request, v.Request.Times(-1))
+}
+
+func (c Cluster) unmark(v *Victim) {
+	c.Victims.mark(v, -1)
+	for _, p := range v.Pods {
+		c.Nodes.Evict(p, -1)
+	}
+}
+
+// spareUnneeded takes back the evictions that the preemptor can do without, those that lose most first.
+func (s *search) spareUnneeded() error {
+	unused := s.unusedOnVacatedNodes()
+	for _, v := range slices.SortedStableFunc(slices.Values(s.victims), func(a, b *Victim) int { return compareVictims(b, a) }) {
+		isSmall := len(s.Pods) <= maxRearranged
+		stopsAnyway := !v.Whole && slices.ContainsFunc(s.victims, func(o *Victim) bool { return o.Whole && o.Gang == v.Gang })
+		if stopsAnyway || !isSmall && !v.Request.FitsIn(unused) {
+			continue
+		}
+		ok, err := s.spare(v, func(p *snapshot.Pod, n *cluster.Node) bool {
+			// Only the filters can tell whether a pod that depends on others fits beside the victim.
+			return slices.Contains(v.nodes, n.Name) && (s.conflicts || p.DependsOnOthers() || n.IsOvercommitted())
+		})
+		if !ok && err == nil && isSmall && len(s.Pods) > 1 {
+			ok, err = s.spare(v, func(*snapshot.Pod, *cluster.Node) bool { return true })
+		}
+		if err != nil {
+			return err
+		}
+		if ok {
+			unused = unused.Sub(v.Request)
+		}
+	}
+	return nil
+}
+
+// unusedOnVacatedNodes returns what the preemptor leaves of the nodes on which its victims run.
+func (s *search) unusedOnVacatedNodes() (unused snapshot.Resources) {
+	counted := map[string]bool{}
+	for _, v := range s.victims {
+		for _, p := range v.Pods {
+			switch n := s.Nodes.ByName[p.Node]; {
+			case n == nil: // The node takes no pods.
+				unused = unused.Add(p.Request)
+			case !counted[p.Node]:
+				unused, counted[p.Node] = unused.Add(n.FreeSoon()), true
+			}
+		}
+	}
+	return unused
+}
+
+// spare takes back one eviction if the pods of the preemptor that have to move then find other places. Otherwise, it
+// changes nothing.
+func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *cluster.Node) bool) (ok bool, err error) {
+	checkpoint := s.Journal.Checkpoint()
+	if s.Relocate {
+		s.unmark(v)
+	} else {
+		s.Spare(v)
+	}
+	if s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated) == nil {
+		moved := slices.DeleteFunc(slices.Clone(s.Pods), func(p *snapshot.Pod) bool {
+			n := s.Nodes.NodeOf(p)
+			return n == nil || !hasToMove(p, n)
+		})
+		for _, p := range moved {
+			s.Nodes.Unplace(p, s.Nodes.NodeOf(p))
+		}
+		ok, err = s.Nodes.Place(moved, s.Search)
+	}
+	if !ok {
+		s.Journal.Rollback(checkpoint)
+		return false, err
+	}
+	s.setVictims(slices.DeleteFunc(slices.Clone(s.victims), func(o *Victim) bool { return o == v }))
+	return true, nil
+}
