@@ -2,7 +2,6 @@ package reference
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,14 +10,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	resourcehelper "k8s.io/component-helpers/resource"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
@@ -42,8 +40,9 @@ func amountOf(list corev1.ResourceList) amount {
 
 // pod is a pod that exists, or that its operator will create.
 type pod struct {
-	object *corev1.Pod
-	needs  amount
+	object     *corev1.Pod
+	needs      amount
+	forFilters *snapshot.Pod
 
 	// role is nil for a pod that capmgr does not schedule.
 	role *role
@@ -86,7 +85,8 @@ func (n *node) isBilled() bool {
 // cluster is the state of a world at one time. Terminating pods count as gone.
 type cluster struct {
 	world   *simulate.World
-	filters *fit.Checker
+	objects []store.Object
+	filters *filters
 	// violations receives what the checks find.
 	violations *[]Violation
 
@@ -101,15 +101,10 @@ type cluster struct {
 // read returns the present state of the world.
 func (j *Judge) read() (*cluster, error) {
 	w := j.World
-	var objects []runtime.Object
-	for _, o := range w.Objects.Objects() {
-		objects = append(objects, o)
+	if err := j.filters.update(w.Objects); err != nil {
+		return nil, err
 	}
-	filters, err := fit.NewStatic(objects)
-	if err != nil {
-		return nil, fmt.Errorf("set up the filters: %w", err)
-	}
-	c := &cluster{world: w, filters: filters, violations: &j.Violations}
+	c := &cluster{world: w, objects: w.Objects.Objects(), filters: &j.filters, violations: &j.Violations}
 	c.readNodes()
 	if err := c.readGangs(j.Manifests); err != nil {
 		return nil, err
@@ -262,6 +257,7 @@ func (c *cluster) newPod(object *corev1.Pod) *pod {
 		p.claimsGPUs = true
 	}
 	p.object.Spec.ResourceClaims = nil
+	p.forFilters = c.filters.newPod(p.object)
 	return p
 }
 

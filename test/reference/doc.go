@@ -9,7 +9,7 @@
 //
 //   - cluster.go reads nodes, pods and queues.
 //   - shapes.go and domains.go read workloads into the gangs of gangs.go.
-//   - search.go finds a placement for some pods.
+//   - search.go finds a placement for some pods, and filters.go runs kube-scheduler's filters for it.
 //   - limits.go and victims.go say what a gang may use, buy and evict.
 //   - judge.go has the properties.
 //

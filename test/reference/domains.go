@@ -88,7 +88,7 @@ func (c *cluster) addLevel(g *gang, topology, level string, has func(*pod) bool)
 }
 
 func (c *cluster) levelsOf(topology string) (levels []map[string]any) {
-	for _, o := range c.world.Objects.Objects() {
+	for _, o := range c.objects {
 		if u, is := o.(*unstructured.Unstructured); is && u.GetKind() == "Topology" && u.GetName() == topology {
 			list, _, _ := unstructured.NestedSlice(u.Object, "spec", "levels")
 			for _, level := range list {

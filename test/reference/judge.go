@@ -56,6 +56,7 @@ type Judge struct {
 	// Violations has everything that was found so far.
 	Violations []Violation
 
+	filters      filters
 	terminations int
 }
 

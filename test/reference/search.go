@@ -4,10 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // question asks whether some pods can all be placed.
@@ -88,20 +84,59 @@ func (s *search) placeAll(pods []*pod) bool {
 	if s.failed[state] {
 		return false
 	}
+	for _, a := range s.nextSteps(pods) {
+		s.placed = append(s.placed, a)
+		if s.placeAll(without(pods, []*pod{a.pod})) {
+			return true
+		}
+		s.placed = s.placed[:len(s.placed)-1]
+	}
+	s.failed[state] = true
+	return false
+}
+
+// nextSteps returns the assignments that are worth trying next. It leaves out only what cannot change the answer.
+func (s *search) nextSteps(pods []*pod) (steps []assignment) {
+	if s.buyer == nil && !s.haveRoomInTotal(pods) {
+		return nil
+	}
+	isOrderFree := !slices.ContainsFunc(pods, (*pod).dependsOnOrder)
 	for k, p := range pods {
 		if slices.ContainsFunc(pods[:k], p.isLike) {
 			continue
 		}
-		for _, a := range s.candidates(p) {
-			s.placed = append(s.placed, a)
-			if s.placeAll(slices.Delete(slices.Clone(pods), k, k+1)) {
-				return true
-			}
-			s.placed = s.placed[:len(s.placed)-1]
+		switch places := s.candidates(p); {
+		case len(places) == 0 && !p.dependsOnOrder():
+			return nil
+		case !isOrderFree:
+			steps = append(steps, places...)
+		case steps == nil || len(places) < len(steps): // Any order will do, and this one branches least.
+			steps = places
 		}
 	}
-	s.failed[state] = true
-	return false
+	return steps
+}
+
+// dependsOnOrder reports whether placing other pods first can open a node to a pod. For all other pods it can only
+// close nodes.
+func (p *pod) dependsOnOrder() bool {
+	spec := &p.object.Spec
+	return len(spec.TopologySpreadConstraints) > 0 || spec.Affinity != nil && spec.Affinity.PodAffinity != nil
+}
+
+// haveRoomInTotal reports whether the nodes that exist would have room for some pods if these could be split at will.
+func (s *search) haveRoomInTotal(pods []*pod) bool {
+	var needed, free amount
+	for _, p := range pods {
+		needed = needed.plus(p.needs)
+	}
+	for _, n := range s.nodes {
+		if slices.ContainsFunc(pods, func(p *pod) bool { return s.mayUse(p, n) }) {
+			has, used := n.capacity, s.usedOn(n)
+			free = free.plus(amount{max(0, has.cpu-used.cpu), max(0, has.memory-used.memory), max(0, has.gpu-used.gpu)})
+		}
+	}
+	return needed.cpu <= free.cpu && needed.memory <= free.memory && needed.gpu <= free.gpu
 }
 
 // isLike reports whether two pods can change places.
@@ -125,9 +160,10 @@ func (s *search) candidates(p *pod) (places []assignment) {
 	if len(p.object.Spec.SchedulingGates) > 0 {
 		return nil
 	}
+	s.filters.begin(s.world.Now, slices.Concat(s.nodes, s.placed.newNodes()), s.placed)
 	for _, n := range s.nodesFor(p) {
 		gpus := s.gpusFor(p, n)
-		if len(gpus) > 0 && s.hasRoom(p, n) && s.keepsDomains(p, n) && s.passesFilters(p, n) {
+		if len(gpus) > 0 && s.hasRoom(p, n) && s.keepsDomains(p, n) && s.filters.pass(p, n) {
 			for _, gpu := range gpus {
 				places = append(places, assignment{p, n, gpu})
 			}
@@ -138,12 +174,7 @@ func (s *search) candidates(p *pod) (places []assignment) {
 
 // nodesFor returns the nodes that exist or have been added, and one more of each node group in each zone.
 func (s *search) nodesFor(p *pod) []*node {
-	nodes := slices.DeleteFunc(slices.Clone(s.nodes), func(n *node) bool {
-		if s.allows != nil {
-			return !n.usable || !s.allows(p, n)
-		}
-		return !n.usable || n.booting
-	})
+	nodes := slices.DeleteFunc(slices.Clone(s.nodes), func(n *node) bool { return !s.mayUse(p, n) })
 	if s.buyer == nil {
 		return nodes
 	}
@@ -161,13 +192,24 @@ func (s *search) nodesFor(p *pod) []*node {
 	return nodes
 }
 
-func (s *search) hasRoom(p *pod, n *node) bool {
-	used := p.needs
+func (q question) mayUse(p *pod, n *node) bool {
+	if q.allows != nil {
+		return n.usable && q.allows(p, n)
+	}
+	return n.usable && !n.booting
+}
+
+func (s *search) usedOn(n *node) (used amount) {
 	for _, a := range s.placed {
 		if a.node == n {
 			used = used.plus(a.pod.needs)
 		}
 	}
+	return used
+}
+
+func (s *search) hasRoom(p *pod, n *node) bool {
+	used := s.usedOn(n).plus(p.needs)
 	return used.cpu <= n.capacity.cpu && used.memory <= n.capacity.memory
 }
 
@@ -230,38 +272,4 @@ func (s *search) keepsDomains(p *pod, n *node) bool {
 		}
 	}
 	return true
-}
-
-// passesFilters runs kube-scheduler's filters on a cluster that is built anew, and without the classes by which the
-// decision remembers their answers.
-func (s *search) passesFilters(p *pod, n *node) bool {
-	state := &snapshot.Snapshot{Now: s.world.Now}
-	var target *snapshot.Node
-	for _, each := range slices.Concat(s.nodes, s.placed.newNodes(), []*node{n}) {
-		if each == n && target != nil {
-			continue
-		}
-		built := &snapshot.Node{Name: each.name(), Object: each.object}
-		for _, a := range s.placed {
-			if a.node == each {
-				built.Pods = append(built.Pods, forFilters(a.pod.object, each.name()))
-			}
-		}
-		state.Nodes = append(state.Nodes, built)
-		if each == n {
-			target = built
-		}
-	}
-	s.filters.Begin(state)
-	reason, err := s.filters.Fits(forFilters(p.object, ""), target, nil, false)
-	return reason == "" && err == nil
-}
-
-func forFilters(object *corev1.Pod, node string) *snapshot.Pod {
-	bound := *object
-	bound.Spec.NodeName = node
-	return &snapshot.Pod{
-		UID: string(object.UID), Namespace: object.Namespace, Name: object.Name,
-		Node: node, Object: &bound, NeedsPerNodeCheck: true,
-	}
 }

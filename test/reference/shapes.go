@@ -36,7 +36,7 @@ type roleFinder func(*corev1.Pod) *role
 // readGangs reads the gangs from the objects that users have created, and not from their pods.
 func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
 	c.roleFinders = map[types.UID]roleFinder{}
-	for _, o := range c.world.Objects.Objects() {
+	for _, o := range c.objects {
 		if o.GetLabels()[v1alpha1.QueueLabel] == "" || metav1.GetControllerOf(o) != nil || o.GetDeletionTimestamp() != nil {
 			continue
 		}
@@ -62,17 +62,16 @@ func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
 
 // roleOf returns the role of a pod, or nil if none of its owners is a known workload.
 func (c *cluster) roleOf(p *corev1.Pod) *role {
-	all := c.world.Objects.Objects()
 	for o := metav1.Object(p); ; {
 		if find := c.roleFinders[o.GetUID()]; find != nil {
 			return find(p)
 		}
 		owner := metav1.GetControllerOf(o)
-		k := slices.IndexFunc(all, func(o store.Object) bool { return owner != nil && o.GetUID() == owner.UID })
+		k := slices.IndexFunc(c.objects, func(o store.Object) bool { return owner != nil && o.GetUID() == owner.UID })
 		if k < 0 {
 			return nil
 		}
-		o = all[k]
+		o = c.objects[k]
 	}
 }
 
