@@ -169,7 +169,7 @@ func (w *podConditionWriter) otherPendingPods(statuses []*plan.Status) []podSche
 				add(podScheduled{
 					pod:     pod,
 					reason:  string(st.Reason),
-					message: st.WithStartTime("15:04").Paragraph().String(),
+					message: st.WithStartTime(w.now(), "15:04").Paragraph().String(),
 					details: st.Details,
 				})
 			}

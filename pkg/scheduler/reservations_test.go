@@ -224,7 +224,7 @@ func TestBackfill(t *testing.T) {
 			test.change(c)
 			var reservations []string
 			for _, r := range c.decide().Reservations {
-				reservations = append(reservations, r.String())
+				reservations = append(reservations, r.Describe(noon))
 			}
 			if diff := cmp.Diff(test.want, c.steps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)

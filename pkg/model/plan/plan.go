@@ -17,6 +17,7 @@ import (
 // Plan is one decision.
 type Plan struct {
 	Rev      uint64        `json:"rev"`      // of the snapshot
+	Now      time.Time     `json:"-"`        // of the snapshot
 	Steps    []Step        `json:"-"`        // in the order in which they are carried out
 	Statuses []*Status     `json:"statuses"` // by gang ID; an unchanged one may be the same pointer as in the last plan
 	Queues   []QueueStatus `json:"queues"`   // by name

@@ -108,6 +108,7 @@ func TestStepString(t *testing.T) {
 
 func TestFprint(t *testing.T) {
 	p := &plan.Plan{
+		Now:   nine,
 		Steps: []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-1", Node: "n1", Reason: message.Plain("idle for 5m0s")}},
 		Statuses: []*plan.Status{
 			{Gang: train, Queue: "team-a", Reason: plan.WaitingForNodes, Message: message.Plain("no free capacity for 5 pods"),

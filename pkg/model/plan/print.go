@@ -19,13 +19,13 @@ func Fprint(w io.Writer, p *Plan) {
 		fmt.Fprintln(w, s)
 	}
 	for _, r := range p.Reservations {
-		fmt.Fprintln(w, r)
+		fmt.Fprintln(w, r.Describe(p.Now))
 	}
 	if p.Truncated {
 		fmt.Fprintln(w, "truncated by cycleTimeout: the last gangs were placed on free capacity only")
 	}
 	for _, s := range p.Statuses {
-		status := s.WithStartTime(time.TimeOnly)
+		status := s.WithStartTime(p.Now, time.TimeOnly)
 		queue := "no queue"
 		if status.Queue != "" {
 			queue = "queue " + status.Queue

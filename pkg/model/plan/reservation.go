@@ -17,14 +17,14 @@ type Reservation struct {
 	Nodes []string           `json:"nodes"`          // by name
 }
 
-// String is the reservation in one line.
-func (r Reservation) String() string {
+// Describe returns the reservation in one line, for somebody who reads it now.
+func (r Reservation) Describe(now time.Time) string {
 	text := fmt.Sprintf("reserve %s for %s", strings.Join(r.Nodes, ", "), r.Gang)
 	if !r.Start.IsZero() {
-		text += ", which starts at " + r.Start.UTC().Format(time.TimeOnly) + " UTC"
+		text += ", which starts at " + Clock(r.Start, now, time.TimeOnly)
 	}
 	if !r.Until.IsZero() {
-		text += ", until " + r.Until.UTC().Format(time.TimeOnly) + " UTC"
+		text += ", until " + Clock(r.Until, now, time.TimeOnly)
 	}
 	return text
 }

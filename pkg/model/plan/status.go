@@ -183,10 +183,10 @@ func (s Status) Paragraph() message.Text {
 func (s Status) Sentence() string { return string(s.Reason) + ": " + s.Paragraph().String() }
 
 // WithStartTime returns the status with its expected start as a part of the next action, for output that has no field
-// for it. layout is a format of package time.
-func (s Status) WithStartTime(layout string) Status {
+// for it. See Clock for now and layout.
+func (s Status) WithStartTime(now time.Time, layout string) Status {
 	if !s.NextAction.IsZero() && !s.ETA.IsZero() {
-		s.NextAction = message.Format("%s (expected at %s UTC)", s.NextAction, s.ETA.UTC().Format(layout))
+		s.NextAction = message.Format("%s (expected at %s)", s.NextAction, Clock(s.ETA, now, layout))
 	}
 	return s
 }

@@ -170,7 +170,7 @@ func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.
 	x.addPlace(o, g, place, s)
 	if g.PreemptionDelay > 0 {
 		if until := g.WaitingSince().Add(g.PreemptionDelay); x.Snapshot.Now.Before(until) {
-			addNext(s, message.Format("Preempts nothing before %s (kai.scheduler/preemption-delay)", clock(until)))
+			addNext(s, message.Format("Preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(until)))
 		}
 	}
 	if protected != nil && protected.LosesMore && o.Info == g {
@@ -282,7 +282,7 @@ func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 	if r.Start.IsZero() {
 		addNext(s, message.Format(
 			"Has waited for more than %s: free capacity on %s is reserved for it until %s, or until it fits",
-			x.Queues.ByName[o.Queue].ReserveAfter, nodes, clock(r.Until)))
+			x.Queues.ByName[o.Queue].ReserveAfter, nodes, x.clock(r.Until)))
 		return
 	}
 	s.Reserved = r.Start

@@ -19,7 +19,7 @@ import (
 // othersText names work that uses what a gang lacks, and what protects that work. It is empty if nothing does.
 func (x *Explainer) othersText(r *facts.Result) message.Text {
 	if r.Protected != nil {
-		return protectedText(r.Protected)
+		return x.protectedText(r.Protected)
 	}
 	if r.Nodes == nil || len(r.Nodes.Obstacles) == 0 || r.Item == nil {
 		return message.Text{}
@@ -118,9 +118,9 @@ func (x *Explainer) overdueText(full *cluster.Obstacle) message.Text {
 		}
 		name := snapshot.ObjectRef{Kind: "Pod", Namespace: p.Namespace, Name: p.Name}.Mention()
 		if p.Overdue == snapshot.Stuck {
-			return message.Format("%s should have terminated at %s", name, clock(p.TerminatesBy))
+			return message.Format("%s should have terminated at %s", name, x.clock(p.TerminatesBy))
 		}
-		return message.Format("%s may take until %s to terminate", name, clock(p.TerminatesBy))
+		return message.Format("%s may take until %s to terminate", name, x.clock(p.TerminatesBy))
 	}
 	return message.Text{}
 }
@@ -138,13 +138,13 @@ func victimsText(r *facts.Result) message.Text {
 }
 
 // protectedText names work that would be evicted, and says what protects it until when.
-func protectedText(p *preempt.Protection) message.Text {
+func (x *Explainer) protectedText(p *preempt.Protection) message.Text {
 	text := message.Format("%s is not evicted", p.Gang.Ref().Mention())
 	if p.LosesMore {
 		return message.Format("%s yet: it would lose more work than this wait justifies (reclaimWaitFactor)", text)
 	}
 	if !p.Until.IsZero() {
-		text = message.Format("%s before %s", text, clock(p.Until))
+		text = message.Format("%s before %s", text, x.clock(p.Until))
 	}
 	if p.QueueError {
 		return message.Format("%s: its queue is invalid or missing", text)

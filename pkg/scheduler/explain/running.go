@@ -127,7 +127,7 @@ func (x *Explainer) addQueueProblem(g *gang.Info, s *plan.Status) {
 	}
 	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {
 		s.Message = s.Message.And("%s does not exist, so no more pods start", message.Queue(g.Queue))
-		s.NextAction = message.Plain("Other queues may preempt it from " + clock(since.Add(preempt.MissingQueueGrace)) + " on")
+		s.NextAction = message.Plain("Other queues may preempt it from " + x.clock(since.Add(preempt.MissingQueueGrace)) + " on")
 		s.Advice = missingQueueAdvice
 	}
 	if q := x.Queues.ByName[g.Queue].Misconfigured(); q != nil && len(g.Elastic) == 0 {

@@ -166,6 +166,10 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 	return message.Plain("no free capacity beyond the requested replicas")
 }
 
+// clock prints a time, with its date if that is not today.
+func (x *Explainer) clock(at time.Time) string { return plan.Clock(at, x.Snapshot.Now, "15:04") }
+
+// clock is for times that are usually minutes away.
 func clock(at time.Time) string { return at.UTC().Format("15:04") + " UTC" }
 
 // date is for times that may be days away.

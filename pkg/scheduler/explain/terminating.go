@@ -26,7 +26,7 @@ func (x *Explainer) untilGivenUp(placed []snapshot.PlannedChange) string {
 	if first.IsZero() {
 		return ""
 	}
-	return ", or looks for other capacity at " + clock(first)
+	return ", or looks for other capacity at " + x.clock(first)
 }
 
 // untilTerminated says when the deleted pods of a queue stop counting for its limit, "" if that is unknown.
@@ -49,7 +49,7 @@ func (x *Explainer) untilTerminated(q *queue.Queue) string {
 	if last.IsZero() {
 		return ""
 	}
-	return "; they count until " + clock(last) + " at most"
+	return "; they count until " + x.clock(last) + " at most"
 }
 
 // lastToTerminate returns the deleted pod of a gang whose grace period ends last, nil if none is within it.
