@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -51,20 +52,31 @@ func (d *decision) placedSoon(item *queue.Item) spareCapacity {
 	return d.spare(changes, (*cluster.Node).FreeSoon)
 }
 
-// endingGangs returns the running gangs of which it is known when they end, in that order, without those of which pods
-// are evicted. The result must not be changed.
+// Runtimes are estimates, so a gang still counts as ending for a while after its expected end. Otherwise, a small delay
+// would hand the capacity that has been reserved for hours to the next long job. The wait is limited because the
+// reserved capacity is idle meanwhile.
+const (
+	minOverdue      = 15 * time.Minute
+	maxOverdue      = 2 * time.Hour
+	overdueFraction = 4 // Between these limits, a gang may be late by a quarter of its expected runtime.
+)
+
+// awaitedUntil returns until when others count on the end of a gang.
+func awaitedUntil(g *gang.Info) time.Time {
+	return g.ExpectedEnd.Add(min(max(g.ExpectedRuntime/overdueFraction, minOverdue), maxOverdue))
+}
+
+// endingGangs returns the running gangs with a known end, in the order in which they end. It leaves out gangs that are
+// long overdue, and gangs that lose pods in this decision. The result must not be changed.
 func (d *decision) endingGangs() []*gang.Info {
 	if d.byEnd == nil {
 		d.byEnd = slices.SortedFunc(maps.Values(d.ending), compareEnds)
 	}
 	if d.toEnd == nil || d.toEndEvicted != d.victims.Evicted {
 		gangs := d.byEnd
-		for len(gangs) > 0 && !gangs[0].ExpectedEnd.After(d.now) {
-			gangs = gangs[1:]
-		}
-		if d.victims.Evicted > 0 {
+		if d.victims.Evicted > 0 || len(gangs) > 0 && !gangs[0].ExpectedEnd.After(d.now) {
 			gangs = slices.DeleteFunc(slices.Clone(gangs), func(g *gang.Info) bool {
-				return d.victims.OfGang[g.ID] > 0
+				return d.victims.OfGang[g.ID] > 0 || !g.ExpectedEnd.After(d.now) && d.hasPassed(awaitedUntil(g))
 			})
 		}
 		d.toEnd, d.toEndEvicted = gangs, d.victims.Evicted

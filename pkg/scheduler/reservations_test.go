@@ -186,6 +186,18 @@ func TestBackfill(t *testing.T) {
 			},
 			[]string{"bind gang/default/late: late-0 to node-01"}, nil,
 		},
+		"running gang is a little overdue": {
+			func(c *backfill) { c.run.ExpectedEnd, c.late.ExpectedRuntime = noon.Add(-10*time.Minute), time.Minute },
+			nil, []string{"reserve node-00, node-01 for gang/default/pair, until 12:05:00 UTC"},
+		},
+		"long gang is overdue by a small part of its runtime": {
+			func(c *backfill) { c.run.ExpectedEnd, c.run.ExpectedRuntime = noon.Add(-time.Hour), 24*time.Hour },
+			nil, []string{"reserve node-00, node-01 for gang/default/pair, until 13:00:00 UTC"},
+		},
+		"running gang is long overdue": {
+			func(c *backfill) { c.run.ExpectedEnd = noon.Add(-15 * time.Minute) },
+			[]string{"bind gang/default/late: late-0 to node-01"}, nil,
+		},
 		"reserveAfter has passed": {
 			func(c *backfill) {
 				c.run.ExpectedEnd, c.run.NonPreemptible = time.Time{}, false

@@ -20,7 +20,7 @@ type Reservation struct {
 // Describe returns the reservation in one line, for somebody who reads it now.
 func (r Reservation) Describe(now time.Time) string {
 	text := fmt.Sprintf("reserve %s for %s", strings.Join(r.Nodes, ", "), r.Gang)
-	if !r.Start.IsZero() {
+	if r.Start.After(now) {
 		text += ", which starts at " + Clock(r.Start, now, time.TimeOnly)
 	}
 	if !r.Until.IsZero() {

@@ -191,7 +191,7 @@ func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.
 		x.addReservation(o, s)
 	case estimated:
 	case o.Result.Reason == plan.WaitingForQuota:
-		if g := x.quotaFreedBy(o.Result.Limit); g != nil {
+		if g := x.quotaFreedBy(o.Result.Limit); g != nil && g.ExpectedEnd.After(x.Snapshot.Now) {
 			s.NextAction, s.ETA = message.Format("The limit allows it when %s", plan.EndOf(g.Gang)), g.ExpectedEnd
 		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 &&
 			users[0].gang.ExpectedEnd.IsZero() {
@@ -286,6 +286,11 @@ func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 		return
 	}
 	s.Reserved = r.Start
+	if !r.Until.IsZero() {
+		s.ETA, s.NextAction = time.Time{}, message.Format("Starts when %s ends, which is overdue. Capacity on %s stays reserved until %s",
+			o.StartsAfter.Ref().Mention(), nodes, x.clock(r.Until))
+		return
+	}
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
 		s.NextAction = message.Format("Starts when %s, on %s reserved for it", plan.EndOf(o.StartsAfter.Gang), nodes)
 		s.ETA = r.Start
