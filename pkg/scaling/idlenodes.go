@@ -24,7 +24,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 		}
 	}
 	for _, g := range s.NodeGroups {
-		if g.ObservationError != "" || g.RemovesNodes || g.Updating {
+		if !mayShrink(g) {
 			continue
 		}
 		candidates, removable := candidatesOf(s, g, notWorking)
@@ -54,6 +54,11 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 		}
 	}
 	return steps, next
+}
+
+// mayShrink reports whether capmgr may terminate nodes of a group now.
+func mayShrink(g *snapshot.NodeGroup) bool {
+	return g.ObservationError == "" && !g.RemovesNodes && !g.Updating
 }
 
 // candidatesOf returns the instances of a group that run no work, and how many instances it has above its minimum.

@@ -9,25 +9,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// fillBuffers places the pods that CapacityBuffers stand for on capacity that is left, and buys nodes for the others.
-// The nodes are not reserved: the next gang may use them, and others are bought then.
-func (d *decision) fillBuffers() {
-	for _, b := range d.snapshot.Buffers {
-		d.plan.Buffers = append(d.plan.Buffers, d.fillBuffer(b))
-	}
-}
-
-// fillBuffer returns the status of a CapacityBuffer. It buys nothing if the decision is out of budget.
-func (d *decision) fillBuffer(buffer snapshot.Buffer) plan.BufferStatus {
+// fillBuffer places the pods that a CapacityBuffer stands for on capacity that is left, and buys nodes for the others.
+// It buys nothing if the decision is out of budget.
+func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan.Step) {
 	b := gang.New(buffer.Gang)
 	s := plan.BufferStatus{Buffer: b.Ref(), Queue: b.Queue}
 	if r := d.notAdmitted(b); r != nil {
 		s.NotReady, s.Reason, s.Message = true, r.Reason, d.explainer.Text(r)
-		return s
+		return s, nil
 	}
 	pods, changes := d.podsOfBuffer(buffer), len(d.nodes.Changes)
 	if len(pods) == 0 {
-		return s
+		return s, nil
 	}
 	s.Pods, s.Free = len(pods), len(pods)
 	purchase := d.market.NewPurchase(b, d.queues.Path(b.Queue))
@@ -45,10 +38,10 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) plan.BufferStatus {
 		s.Reason, s.Message = r.Reason, d.explainer.Text(&r)
 	}
 	s.HourlyCost = d.market.HourlyCostSince(changes)
-	if !d.outOfBudget() {
-		d.plan.Steps = append(d.plan.Steps, purchase.Steps()...)
+	if d.outOfBudget() {
+		return s, nil
 	}
-	return s
+	return s, purchase.Steps()
 }
 
 // addEach adds one pod after the other until one cannot be added. It returns how many were, and why the next one was

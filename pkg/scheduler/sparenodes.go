@@ -1,22 +1,60 @@
 package scheduler
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// keepOrTerminateNodes buys nodes that are kept warm, and terminates idle ones that are not needed: those on which no
-// pod was placed, and that are not reserved.
+// keepOrTerminateNodes decides about the nodes that no gang uses. It keeps and buys those that CapacityBuffers and warm
+// minimums ask for, and terminates those that have been idle for too long or are in the way of a gang.
 func (d *decision) keepOrTerminateNodes() {
 	if d.market == nil {
 		return
 	}
 	d.placeForRetry()
-	d.fillBuffers()
-	used := map[string]bool{} // by name and instance
+	room := d.makeRoom()
+	spare := d.keepSpareCapacity()
+	d.plan.Buffers = spare.buffers
+	terminations, next := scaling.IdleNodesToTerminate(d.snapshot, func(name string) bool {
+		return spare.kept[name] || room.Needed[name]
+	})
+	d.requeueAt(next)
+	early := scaling.NodesToTerminateEarly(d.snapshot, room, d.reachedLimits(), terminations)
+	d.plan.Steps = append(d.plan.Steps, slices.Concat(spare.purchases, terminations, early)...)
+}
+
+// spareNodes is what a decision does for CapacityBuffers and warm minimums.
+type spareNodes struct {
+	kept      map[string]bool // kept has the nodes that they or gangs use, by name and by instance.
+	purchases []plan.Step
+	buffers   []plan.BufferStatus
+}
+
+// keepSpareCapacity fills the CapacityBuffers, and then the warm minimums. Their nodes are not reserved: the next gang
+// may use them, and others are bought then.
+func (d *decision) keepSpareCapacity() (spare spareNodes) {
+	for _, b := range d.snapshot.Buffers {
+		status, purchase := d.fillBuffer(b)
+		spare.buffers, spare.purchases = append(spare.buffers, status), append(spare.purchases, purchase...)
+	}
+	spare.kept = d.usedNodes()
+	warm := scaling.Warm{Market: d.market, Used: func(name string) bool { return spare.kept[name] }}
+	kept, purchases, next := warm.Keep(d.snapshot.Queues, d.queues.Path)
+	d.requeueAt(next)
+	maps.Copy(spare.kept, kept)
+	spare.purchases = append(spare.purchases, purchases...)
+	return spare
+}
+
+// usedNodes returns the nodes that the decision has placed pods on or reserved so far, by name and by instance.
+func (d *decision) usedNodes() map[string]bool {
+	used := map[string]bool{}
 	for _, c := range d.nodes.Changes {
 		if c.Node != nil {
 			used[c.Node.Name], used[c.Node.InstanceID] = true, true
@@ -30,17 +68,8 @@ func (d *decision) keepOrTerminateNodes() {
 			}
 		}
 	}
-	delete(used, "") // nodes without an instance
-	warm := scaling.Warm{Market: d.market, Used: func(name string) bool { return used[name] }}
-	kept, purchases, next := warm.Keep(d.snapshot.Queues, d.queues.Path)
-	d.plan.Steps = append(d.plan.Steps, purchases...)
-	d.requeueAt(next)
-	terminations, next := scaling.IdleNodesToTerminate(d.snapshot, func(name string) bool {
-		return used[name] || kept[name]
-	})
-	d.plan.Steps = append(d.plan.Steps, terminations...)
-	d.plan.Steps = append(d.plan.Steps, scaling.DrainedNodesToTerminate(d.snapshot, d.reachedLimits(), terminations)...)
-	d.requeueAt(next)
+	delete(used, "") // Some nodes have no instance.
+	return used
 }
 
 // reachedLimits returns the scaling limits for which pods wait.

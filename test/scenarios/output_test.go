@@ -87,6 +87,7 @@ var causeNames = map[plan.Cause]string{
 	plan.NodeNotRegistered:   "NodeNotRegistered",
 	plan.NodeUnusable:        "NodeUnusable",
 	plan.NodeCordoned:        "NodeCordoned",
+	plan.NodeGivesWay:        "NodeGivesWay",
 	plan.GPUsUnhealthy:       "GPUsUnhealthy",
 	plan.DriverFailed:        "DriverFailed",
 	plan.InstanceInterrupted: "InstanceInterrupted",

@@ -10,6 +10,7 @@ const (
 	NodeNotRegistered
 	NodeUnusable
 	NodeCordoned // and empty, and work waits for its replacement
+	NodeGivesWay // It is empty, and counts against a scaling limit for which work waits.
 	GPUsUnhealthy
 	DriverFailed
 	InstanceInterrupted

@@ -53,6 +53,8 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 		return message.Plain("not usable: " + cmp.Or(n.UnusableReason, "unknown reason"))
 	case plan.NodeCordoned:
 		return message.Plain("cordoned and empty, and work waits for its replacement")
+	case plan.NodeGivesWay:
+		return message.Plain("empty, and it counts against a scaling limit for which work waits")
 	case plan.GPUsUnhealthy:
 		return message.Plain(n.UnhealthyText())
 	case plan.DriverFailed:

@@ -1,0 +1,56 @@
+package scaling
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// NodesToTerminateEarly returns the empty nodes that go before their idle time is over, because they count against a
+// limit for which work waits. These are the nodes of a Room, and the cordoned nodes of a group whose limit is reached.
+// planned are the other terminations of the decision.
+func NodesToTerminateEarly(s *snapshot.Snapshot, room Room, reached []*ExceededLimit, planned []plan.Step) (steps []plan.Step) {
+	if len(room.Freed) == 0 && !slices.ContainsFunc(s.Nodes, func(n *snapshot.Node) bool { return n.Cordoned }) {
+		return nil
+	}
+	isPlanned := map[string]bool{} // by instance
+	for _, step := range planned {
+		if t, ok := step.(plan.TerminateNode); ok {
+			isPlanned[t.Instance] = true
+		}
+	}
+	for _, g := range s.NodeGroups {
+		if !mayShrink(g) {
+			continue
+		}
+		isAtLimit := slices.ContainsFunc(reached, func(l *ExceededLimit) bool {
+			return l.Group != nil && l.Group.Name == g.Name && l.countsExistingNodes()
+		})
+		left := slices.DeleteFunc(slices.Clone(g.Instances), func(i snapshot.Instance) bool { return i.IsGoing() || isPlanned[i.ID] })
+		removable := len(left) - g.Min
+		for _, i := range left {
+			n := s.Node(i.Node)
+			if removable <= 0 || n == nil {
+				continue
+			}
+			step := plan.TerminateNode{Group: g.Name, Instance: i.ID, Node: i.Node, Unusable: n.Cordoned || !n.Usable}
+			switch {
+			case isAtLimit && n.Cordoned && isRemovable(n) && !isRequested(s, i.ID):
+				step.Cause = plan.NodeCordoned
+			case room.Freed[i.ID]:
+				step.Cause = plan.NodeGivesWay
+			default:
+				continue
+			}
+			removable--
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+// countsExistingNodes reports whether terminating nodes could bring a purchase within the limit.
+func (e *ExceededLimit) countsExistingNodes() bool {
+	return e.Kind != MaxNewNodesPerHour && e.Kind != NotConfigured && e.Allowed > 0
+}

@@ -1,0 +1,192 @@
+package scaling
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Room is what brings a purchase within the scaling limits, when empty nodes use these limits up. Empty nodes are kept
+// for pods that may come, by a CapacityBuffer, a warm minimum or the idle time. Pods that exist go first.
+type Room struct {
+	Freed  map[string]bool // Freed has the instances that have to be terminated.
+	Needed map[string]bool // Needed has the empty instances that the pods will use beside the new nodes.
+}
+
+// EmptyNode is an instance that runs no work and could be terminated to make room.
+type EmptyNode struct {
+	snapshot.Instance
+	group     *snapshot.NodeGroup
+	isLeaving bool // Its termination has begun, but it still counts against the limits.
+}
+
+// EmptyNodes returns the nodes that could make room. It leaves out those that the decision uses for gangs, by node
+// name or instance ID, and those that are paid for anyway.
+func EmptyNodes(s *snapshot.Snapshot, inUse func(name string) bool) (nodes []EmptyNode) {
+	idle := map[string]*snapshot.Node{} // These are few, which saves a search for the node of each instance.
+	for _, n := range s.Nodes {
+		if !n.IdleSince.IsZero() {
+			idle[n.Name] = n
+		}
+	}
+	for _, g := range s.NodeGroups {
+		if !mayShrink(g) {
+			continue
+		}
+		for _, i := range g.Instances {
+			switch n := idle[i.Node]; {
+			case i.State == snapshot.InstanceReleasing:
+				nodes = append(nodes, EmptyNode{i, g, true})
+			case i.IsGoing() || i.Reserved || n == nil:
+			case isRemovable(n) && !isRequested(s, i.ID) && !inUse(i.ID) && !inUse(i.Node):
+				nodes = append(nodes, EmptyNode{i, g, n.Draining || n.Cordoned})
+			}
+		}
+	}
+	return nodes
+}
+
+// SortByUse orders empty nodes so that the ones which are missed least come first: those that are leaving anyway, then
+// those that nothing keeps, and then the others. Among equals, the most expensive node is first.
+func SortByUse(nodes []EmptyNode, isKept func(name string) bool) {
+	rank := func(n EmptyNode) int {
+		switch {
+		case n.isLeaving:
+			return 0
+		case !isKept(n.Node):
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(nodes, func(a, b EmptyNode) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.group.Price, a.group.Price))
+	})
+}
+
+// WaitsForRoom reports whether pods lack new nodes because of a limit that terminations could lift.
+func (u *Unavailable) WaitsForRoom() bool { return u.Limit != nil && u.Limit.countsExistingNodes() }
+
+// MakeRoom finds empty nodes whose termination lets the purchase buy nodes for some pods, and prefers the first ones.
+// It returns false if there are none. Otherwise the new nodes count against the limits for the rest of the decision, so
+// that nothing else takes the room while the terminations are under way.
+//
+// The purchase must be empty, and is only tried out. The pods buy their nodes in a later decision.
+func (p *Purchase) MakeRoom(pods []*snapshot.Pod, empty []EmptyNode) (Room, bool) {
+	empty = aboveMinimum(empty)
+	// The pods should use the empty nodes that suit them. But a small pod, such as a Ray head, may then hold on to the
+	// very node that has to go, so the second attempt does without them.
+	for _, usesEmpty := range []bool{true, false} {
+		checkpoint := p.Journal.Checkpoint()
+		room, ok := p.tryWithout(pods, empty, usesEmpty)
+		orders, _ := p.Orders()
+		p.Journal.Rollback(checkpoint)
+		if ok {
+			p.charge(orders)
+			return room, true
+		}
+	}
+	return Room{}, false
+}
+
+// KeepRoom lets the nodes for some pods count against the limits while the cloud refuses to launch them. Otherwise a
+// CapacityBuffer would fill the room during each back-off, and its new nodes would be terminated after it. The purchase
+// must be empty, and is only tried out.
+func (p *Purchase) KeepRoom(pods []*snapshot.Pod) {
+	p.offers = slices.Clone(p.offers)
+	for k := range p.offers {
+		if p.offers[k].Unavailable == BackingOff {
+			p.offers[k].Unavailable = Available
+		}
+	}
+	checkpoint := p.Journal.Checkpoint()
+	_, _ = p.Add(pods) // If this fails, there are no orders.
+	orders, _ := p.Orders()
+	p.Journal.Rollback(checkpoint)
+	p.charge(orders)
+}
+
+// tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. Then it counts as many of
+// these nodes again as the limits allow, so that none is terminated in vain. The caller rolls back.
+func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty bool) (Room, bool) {
+	nobody := &gang.Info{Gang: &snapshot.Gang{}}
+	for _, n := range empty {
+		p.Limits.countEmpty(n, -1)
+		if node := p.Nodes.ByName[n.Node]; node != nil && !usesEmpty {
+			p.Nodes.Reserve(node, cluster.Reservation{Gang: nobody})
+		}
+	}
+	changes := len(p.Nodes.Changes)
+	if why, err := p.Add(pods); why != nil || err != nil {
+		return Room{}, false
+	}
+	room := Room{Freed: map[string]bool{}, Needed: map[string]bool{}}
+	for _, c := range p.Nodes.Changes[changes:] {
+		if c.Node != nil && c.Node.InstanceID != "" {
+			room.Needed[c.Node.InstanceID] = true
+		}
+	}
+	for _, n := range empty {
+		if room.Needed[n.ID] {
+			p.Limits.countEmpty(n, 1)
+		}
+	}
+	orders, _ := p.Orders()
+	if p.exceedsLimits(orders) {
+		return Room{}, false
+	}
+	for _, n := range slices.Backward(empty) {
+		if room.Needed[n.ID] {
+			continue
+		}
+		if p.Limits.countEmpty(n, 1); p.exceedsLimits(orders) {
+			p.Limits.countEmpty(n, -1)
+			room.Freed[n.ID] = true
+		}
+	}
+	return room, true
+}
+
+// aboveMinimum returns the first empty nodes of each node group, as far as the group has more than its minimum.
+func aboveMinimum(empty []EmptyNode) []EmptyNode {
+	removable := map[*snapshot.NodeGroup]int{}
+	return slices.DeleteFunc(slices.Clone(empty), func(n EmptyNode) bool {
+		if _, known := removable[n.group]; !known {
+			removable[n.group] = liveInstances(n.group) - n.group.Min
+		}
+		removable[n.group]--
+		return removable[n.group] < 0
+	})
+}
+
+// exceedsLimits reports whether orders that the limits already count go beyond one of them.
+func (p *Purchase) exceedsLimits(orders []Order) bool {
+	return slices.ContainsFunc(orders, func(o Order) bool {
+		p.Limits.add(p.queues, o.Group, -1)
+		defer p.Limits.add(p.queues, o.Group, 1)
+		return p.Limits.exceeded(p.queues, o.Group, 1) != nil
+	})
+}
+
+// charge counts orders against the limits, even if that exceeds them.
+func (p *Purchase) charge(orders []Order) {
+	for _, o := range orders {
+		p.Limits.add(p.queues, o.Group, o.Count)
+		p.Journal.Record(func() { p.Limits.add(p.queues, o.Group, -o.Count) })
+	}
+}
+
+// countEmpty adds an empty node to the usage of the cluster and of the queue that it was bought for. A count of -1
+// takes it out.
+func (l *Limits) countEmpty(n EmptyNode, count int) {
+	add := func(count int) {
+		l.cluster.add(chargedAs(n.group, n.ID), count)
+		for _, q := range l.pathOf(n.Queue) {
+			l.used(q).add(n.group, count)
+		}
+	}
+	add(count)
+	l.journal.Record(func() { add(-count) })
+}

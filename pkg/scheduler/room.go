@@ -1,0 +1,96 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
+
+// makeRoom lets spare capacity give way to gangs that wait for new nodes. Spare capacity is bought after all gangs have
+// had their turn, but nodes that it got earlier count against the same scaling limits.
+//
+// It returns the room for the first gang that terminations would help. The next one has its turn when that gang has
+// bought its nodes.
+func (d *decision) makeRoom() scaling.Room {
+	waiting := d.unavailable()
+	helped, room := d.roomForFirst(waiting)
+	if d.buysSpareCapacity() {
+		for _, r := range waiting {
+			if r != helped && r.Unavailable.Offer != nil && !d.outOfBudget() {
+				d.trialPurchase(r).KeepRoom(r.Item.Pods)
+			}
+		}
+	}
+	return room
+}
+
+// unavailable returns the results of the pods that wait because no nodes can be bought for them. Minimums come before
+// elastic pods, and then the order is by priority and waiting time.
+func (d *decision) unavailable() []*facts.Result {
+	var minimums, units []*facts.Result
+	lacksNodes := func(r *facts.Result) bool { return r.Unavailable != nil && r.Item != nil && !r.Holds && r.MaxGPUs == 0 }
+	for _, o := range d.outcomes {
+		if lacksNodes(&o.Result) {
+			minimums = append(minimums, &o.Result)
+		}
+		for k := range o.Groups {
+			if r := o.Waits[o.Groups[k].Name]; r != nil && lacksNodes(r) {
+				units = append(units, r)
+			}
+		}
+	}
+	byUrgency := func(a, b *facts.Result) int {
+		x, y := a.Item.Gang, b.Item.Gang
+		return cmp.Or(cmp.Compare(y.Priority, x.Priority), x.WaitingSince().Compare(y.WaitingSince()), cmp.Compare(x.ID, y.ID))
+	}
+	slices.SortFunc(minimums, byUrgency)
+	slices.SortStableFunc(units, byUrgency)
+	return append(minimums, units...)
+}
+
+// roomForFirst returns the first result whose pods could buy nodes if empty ones were terminated, and the room for them.
+func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling.Room) {
+	limited := slices.DeleteFunc(slices.Clone(waiting), func(r *facts.Result) bool { return !r.Unavailable.WaitsForRoom() })
+	if len(limited) == 0 {
+		return nil, scaling.Room{}
+	}
+	used := d.usedNodes()
+	empty := scaling.EmptyNodes(d.snapshot, func(name string) bool { return used[name] })
+	if len(empty) == 0 {
+		return nil, scaling.Room{}
+	}
+	checkpoint := d.journal.Checkpoint()
+	kept := d.keepSpareCapacity().kept
+	d.journal.Rollback(checkpoint)
+	scaling.SortByUse(empty, func(name string) bool { return kept[name] })
+
+	for _, r := range limited {
+		if d.outOfBudget() {
+			break
+		}
+		if room, ok := d.trialPurchase(r).MakeRoom(r.Item.Pods, empty); ok {
+			return r, room
+		}
+	}
+	return nil, scaling.Room{}
+}
+
+// trialPurchase returns an empty purchase for the gang of a result, which is only tried out.
+func (d *decision) trialPurchase(r *facts.Result) *scaling.Purchase {
+	d.current = r.Item.Gang.Gang
+	p := d.newPurchase(r.Item.Gang)
+	p.Hypothetical = true
+	return p
+}
+
+// buysSpareCapacity reports whether there is a CapacityBuffer, or a queue with a warm minimum.
+func (d *decision) buysSpareCapacity() bool {
+	for _, limits := range d.snapshot.PurchaseLimits {
+		if limits.MinGPUs > 0 {
+			return true
+		}
+	}
+	return len(d.snapshot.Buffers) > 0
+}
