@@ -8,6 +8,25 @@ import (
 
 // Work goes to nodes that are paid for anyway, so that the others become idle and can be terminated.
 
+// expense orders nodes by what more work on them adds to the bill. Within a bucket, it grows with the free GPUs.
+type expense int
+
+const (
+	paidAnyway expense = iota // The node is reserved, part of a minimum, or not capmgr's to terminate.
+	inUse                     // Other work keeps the node for now.
+	keptAlive                 // The node could be terminated.
+)
+
+func (n *Node) expense() expense {
+	switch {
+	case !n.bucket.isBilled:
+		return paidAnyway
+	case n.free.MilliGPU < n.Allocatable.MilliGPU:
+		return inUse
+	}
+	return keptAlive
+}
+
 // isBilled reports whether the nodes of a bucket could be terminated to save money.
 func (m *Model) isBilled(b *bucket) bool {
 	g := m.snapshot.NodeGroup(b.group)

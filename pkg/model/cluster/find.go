@@ -113,7 +113,7 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 }
 
 // betterThan orders nodes for a pod: those with GPUs are kept for pods that request GPUs, capacity that is available
-// sooner comes first, then nodes that are paid for anyway, and then the fullest node, so that whole nodes stay free.
+// sooner comes first, then nodes that stay anyway, and then the fullest node, so that whole nodes stay free.
 func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
 	keepsGPUs := func(n *Node) bool { return p.Request.MilliGPU > 0 || n.Allocatable.MilliGPU == 0 }
 	if keepsGPUs(a.Node) != keepsGPUs(b.Node) {
@@ -122,10 +122,7 @@ func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
 	if a.at == b.at && a.RefusedBind != b.RefusedBind {
 		return b.RefusedBind
 	}
-	if a.at == b.at && a.bucket.isBilled != b.bucket.isBilled {
-		return b.bucket.isBilled
-	}
-	return cmp.Or(cmp.Compare(a.at, b.at), compareNodes(a.Node, b.Node)) < 0
+	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.expense(), b.expense()), compareNodes(a.Node, b.Node)) < 0
 }
 
 // FitsEmpty returns why a pod does not fit an empty node, resources aside; "" if it does. Most of them do not exist

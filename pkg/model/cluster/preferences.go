@@ -53,7 +53,6 @@ func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes [
 	for _, b := range m.sorted {
 		hasGPUs := b.milliGPU > 0
 		if b.availability != Free || b.refusedBind || b.nodes.Len() == 0 || !alone && s.excludesBucket(p, b.nodes.At(0)) ||
-			b.isBilled && !fullest.bucket.isBilled ||
 			hasGPUs != (fullest.Allocatable.MilliGPU > 0) {
 			continue
 		}
@@ -63,7 +62,7 @@ func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes [
 				break
 			}
 			billsGPUs := hasGPUs && p.Request.MilliGPU == 0 && n.Group != "" // the pod would keep the node running
-			if n == fullest || billsGPUs || !n.suffices(p, p.Request, false) {
+			if n == fullest || billsGPUs || n.expense() > fullest.expense() || !n.suffices(p, p.Request, false) {
 				continue
 			}
 			if reason, err := m.fits(p, n, s, false); reason == "" && err == nil {
