@@ -1,65 +1,100 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// spareVictims takes back the evictions that later ones have made unnecessary. A large victim of one gang may leave
-// enough for the gangs before it too.
+// maxSparingPods limits the pods that are placed anew for each victim that may be spared.
+const maxSparingPods = 64
+
+// spareVictims takes back the evictions that others have made unnecessary. The large victim of one gang may leave enough
+// for the gangs before it too.
 func (d *decision) spareVictims() {
 	if len(d.evictions) < 2 {
 		return
 	}
-	last := d.evictions[len(d.evictions)-1].Item // Nothing has been freed since its victims were chosen.
+	waiting, pods := d.waitingForVictims(), 0
+	for _, item := range waiting {
+		pods += len(item.Pods)
+	}
+	if len(waiting) < 2 || pods > maxSparingPods {
+		return
+	}
 	for _, e := range slices.Clone(d.evictions) {
-		if e.Item != nil && e.Item != last && !e.Relocates && !d.outOfBudget() && d.maySpare(e) {
-			d.spareVictim(e)
+		checkpoint := d.journal.Checkpoint()
+		if e.Item == nil || e.Relocates || !d.canDoWithout(e, waiting) {
+			d.journal.Rollback(checkpoint)
+			continue
+		}
+		d.evictions = slices.DeleteFunc(slices.Clone(d.evictions), func(o facts.Eviction) bool { return o.Victim == e.Victim })
+		for _, item := range waiting {
+			d.updatePlacement(item, e.Victim)
 		}
 	}
 }
 
-// maySpare reports whether only its beneficiary counts on an eviction: on the nodes of the victim, or on its part of a limit.
-func (d *decision) maySpare(e facts.Eviction) bool {
-	if d.queues.Exceeded(e.Gang, e.Request, queue.Allocated) != nil || !e.Whole && d.victims.OfGang[e.Gang.ID] == len(e.Gang.Running) {
+// waitingForVictims returns the items that are placed on the capacity of pods which have not terminated yet.
+func (d *decision) waitingForVictims() (items []*queue.Item) {
+	for _, e := range d.evictions {
+		if e.Item != nil && !slices.Contains(items, e.Item) {
+			items = append(items, e.Item)
+		}
+	}
+	evicting := len(items)
+	for _, o := range d.outcomes {
+		if r := &o.Result; r.Reason == plan.WaitingForPreemption && len(r.Placed) > 0 && !slices.Contains(items, r.Item) {
+			items = append(items, r.Item)
+		}
+	}
+	slices.SortFunc(items[evicting:], func(a, b *queue.Item) int { return cmp.Compare(a.Gang.ID, b.Gang.ID) })
+	return items
+}
+
+// canDoWithout takes back an eviction and places the waiting items anew. If it returns false, the caller rolls back.
+func (d *decision) canDoWithout(e facts.Eviction, waiting []*queue.Item) bool {
+	stopsAnyway := !e.Whole && d.victims.OfGang[e.Gang.ID] == len(e.Gang.Running)
+	if stopsAnyway || d.queues.Exceeded(e.Gang, e.Request, queue.Allocated) != nil {
 		return false
 	}
-	return !slices.ContainsFunc(d.nodes.Changes, func(c snapshot.PlannedChange) bool {
-		return c.Node != nil && e.RunsOn(c.Node.Name) && c.Pod.Gang != e.Gang.ID &&
-			!slices.Contains(e.Item.Pods, c.Pod)
+	for _, item := range waiting {
+		for _, p := range item.Pods {
+			if n := d.nodes.NodeOf(p); n != nil {
+				d.nodes.Unplace(p, n)
+			}
+		}
+	}
+	d.preemption.Spare(e.Victim)
+	isNeeded := slices.ContainsFunc(e.Pods, func(p *snapshot.Pod) bool { // Other pods have been placed there too.
+		return d.nodes.ByName[p.Node] != nil && d.nodes.ByName[p.Node].IsOvercommitted()
+	})
+	return !isNeeded && !slices.ContainsFunc(waiting, func(item *queue.Item) bool {
+		return !d.place(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption).Holds
 	})
 }
 
-// spareVictim takes back an eviction if its beneficiary finds another place.
-func (d *decision) spareVictim(e facts.Eviction) {
-	item, checkpoint := e.Item, d.journal.Checkpoint()
-	d.queues.Use(item.Gang, item.Request.Times(-1), snapshot.Resources{})
-	p := preemptorOf(item, cluster.Search{UpTo: cluster.Terminating})
-	if needed, err := d.preemption.Needed(p, []*preempt.Victim{e.Victim}); len(needed) > 0 || err != nil {
-		d.journal.Rollback(checkpoint)
-		return
-	}
-	d.queues.Use(item.Gang, item.Request, snapshot.Resources{})
-	d.evictions = slices.DeleteFunc(slices.Clone(d.evictions), func(o facts.Eviction) bool { return o.Victim == e.Victim })
-
+// updatePlacement brings the results of an item up to date after its pods have moved, and a victim was spared.
+func (d *decision) updatePlacement(item *queue.Item, spared *preempt.Victim) {
 	var placed []snapshot.PlannedChange
-	for _, pod := range item.Pods {
-		n := d.nodes.NodeOf(pod)
-		placed = append(placed, snapshot.PlannedChange{Pod: pod, Node: n.Node})
-		if pod.Exists() {
-			d.plan.Nominations[pod.UID] = n.Name
+	for _, p := range item.Pods {
+		n := d.nodes.NodeOf(p)
+		placed = append(placed, snapshot.PlannedChange{Pod: p, Node: n.Node})
+		if _, isNominated := d.plan.Nominations[p.UID]; isNominated {
+			d.plan.Nominations[p.UID] = n.Name
 		}
 	}
 	o := d.outcome(item.Gang)
 	for _, r := range []*facts.Result{&o.Result, o.Next} {
 		if r != nil && r.Item == item {
-			r.Placed = placed
-			if r.Victims = slices.DeleteFunc(slices.Clone(r.Victims), func(v *preempt.Victim) bool { return v == e.Victim }); len(r.Victims) == 0 {
+			r.Placed, r.Victims = placed, slices.DeleteFunc(slices.Clone(r.Victims), func(v *preempt.Victim) bool { return v == spared })
+			if len(r.Victims) == 0 {
 				r.Victims = nil
 			}
 		}
