@@ -71,51 +71,31 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: p.Relocate}
 }
 
-// withVictims places pods on new nodes together with the capacity of victims, and returns those. It returns nil if
-// that is not possible. An error is left to the other strategies, which meet it too.
-func (d *decision) withVictims(item *queue.Item) (victims []*preempt.Victim) {
-	if d.market == nil || d.failed[item.Gang.ID] || d.purchases[item.Gang.ID] != nil || !d.mayStopWork(item) {
-		return nil
-	}
-	if purchase := d.purchaseOf(item.Gang); len(d.nodes.Upcoming) > 0 || purchase.CanBuyAny() {
-		_, _ = purchase.AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
-			victims, _, err = d.preemption.Evict(preemptorOf(item, s))
-			return victims != nil, err
-		})
-	}
-	return victims
-}
-
 // buyToEvict is for pods that need both new nodes and victims. It only buys. The victims keep working while the nodes
-// boot, and lose nothing if the cloud refuses them. A later decision evicts when the nodes are there.
+// boot, and lose nothing if the cloud refuses them. A later decision evicts when the nodes are usable.
 func (d *decision) buyToEvict(item *queue.Item) facts.Result {
-	if len(item.Pods) == 1 || d.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving) != nil {
+	g := item.Gang
+	if d.market == nil || d.failed[g.ID] || d.purchases[g.ID] != nil || !d.mayStopWork(item) ||
+		len(d.nodes.Upcoming) == 0 && !d.purchaseOf(g).CanBuyAny() {
 		return facts.Result{}
 	}
-	victims := d.withVictims(item)
-	if victims == nil {
+	var victims []*preempt.Victim
+	_, err := d.purchaseOf(g).AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
+		victims, _, err = d.preemption.Evict(preemptorOf(item, s))
+		return victims != nil, err
+	})
+	switch {
+	case err != nil:
+		return failure(err)
+	case victims == nil:
 		return facts.Result{}
 	}
 	for _, v := range victims {
 		d.preemption.Spare(v)
 	}
-	return d.awaitPurchase(item)
-}
-
-// evictToBuy is for pods that need victims to be within a limit of their queue, and new nodes too. It only evicts,
-// because nothing is bought on the quota of a victim that may still refuse to go.
-func (d *decision) evictToBuy(item *queue.Item) facts.Result {
-	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
-	victims := d.withVictims(item)
-	if victims == nil || d.evictsTooMany(before) {
-		return facts.Result{}
-	}
-	d.journal.Rollback(checkpoint)
-	for _, v := range victims {
-		d.preemption.Stop(v)
-	}
-	d.recordEvictions(item.Gang, nil, victims, false)
-	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
+	result := d.awaitPurchase(item)
+	result.EvictsLater = true
+	return result
 }
 
 // evictsTooMany reports whether the decision has passed its limit on evictions since it had evicted some pods. The

@@ -104,6 +104,9 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 	if g.Topology != nil {
 		x.addTopology(r, t)
 	}
+	if r.Holds {
+		t.message = message.Clauses(t.message, choiceText(r))
+	}
 	if r.MaxGPUs > 0 {
 		t.message = message.Clauses(message.Format("needs %s, and all nodes that may exist have %s",
 			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs)), t.message)

@@ -36,7 +36,8 @@ type Result struct {
 	Relocated   bool                 // Victims fit elsewhere
 	Protected   *preempt.Protection  // of work that would be evicted otherwise
 
-	Choice *Choice // This is nil unless both waiting for nodes and evicting were possible.
+	EvictsLater bool    // The pods also need victims, which are evicted when the nodes are usable.
+	Choice      *Choice // This is nil unless both waiting for nodes and evicting were possible.
 
 	Cause Cause // why Gang is not scheduled whatever the capacity
 	Gang  *gang.Info

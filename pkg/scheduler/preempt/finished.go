@@ -16,7 +16,7 @@ func (c Cluster) EvictFinished() (victims []*Victim) {
 	for _, v := range c.Victims.finished {
 		v = c.Victims.remaining(v)
 		if v != nil && !c.Victims.blocked(v.Pods) {
-			c.Stop(v)
+			c.evict(v)
 			victims = append(victims, v)
 		}
 	}

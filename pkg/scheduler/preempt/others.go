@@ -27,7 +27,7 @@ func (c Cluster) EvictFrom(q *queue.Queue, d snapshot.Dimension) (best *Victim) 
 		}
 	}
 	if best != nil {
-		c.Stop(best)
+		c.evict(best)
 	}
 	return best
 }
@@ -51,7 +51,7 @@ func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Vict
 		return nil
 	}
 	v := newVictim(g, pods, whole)
-	c.Stop(v)
+	c.evict(v)
 	return v
 }
 
@@ -88,8 +88,8 @@ func (c Cluster) Move(victims []*Victim) bool {
 	return true
 }
 
-// Stop plans the eviction of a victim, without asking for the right to it.
-func (c Cluster) Stop(v *Victim) {
+// evict plans the eviction of a victim, without asking for the right to it.
+func (c Cluster) evict(v *Victim) {
 	c.Victims.mark(v, 1)
 	for _, p := range v.Pods {
 		c.Nodes.Evict(p, 1)
