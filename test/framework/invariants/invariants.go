@@ -110,17 +110,25 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 	return nil
 }
 
-// leavesTooLittle reports whether the pending pods of a CapacityRequest's gang need more than is free on a node.
+// leavesTooLittle reports whether the gang of a CapacityRequest has lost a node: none of its pending pods that the node
+// could be for fits there any longer. Others may use what the gang leaves, and its other pods go to other nodes.
 func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) bool {
-	free, _ := fit.Allocatable(w.withDevices(n))
-	exist := false
+	all, _ := fit.Allocatable(w.withDevices(n))
+	free := all
+	var pending []snapshot.Resources
 	for _, p := range w.pods {
-		exist = exist || w.owns(r, p)
-		if !terminated(p) && (p.Spec.NodeName == n.Name || p.Spec.NodeName == "" && w.owns(r, p)) {
+		switch {
+		case terminated(p):
+		case p.Spec.NodeName == n.Name && w.owns(r, p):
+			return false
+		case p.Spec.NodeName == n.Name:
 			free = free.Sub(fit.Requests(p))
+		case p.Spec.NodeName == "" && w.owns(r, p):
+			pending = append(pending, fit.Requests(p))
 		}
 	}
-	return !exist || free.IsNegative()
+	needsGPUs := all.MilliGPU > 0 && slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.MilliGPU > 0 })
+	return !slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.FitsIn(free) && (r.MilliGPU > 0 || !needsGPUs) })
 }
 
 // checkGang checks that a gang that has just started has its minimum. The minimum of a gang that runs already does not
