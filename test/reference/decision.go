@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -78,8 +79,12 @@ func (d *decision) isHolding(g *gang) bool {
 
 // everythingHeld asks for a place for all pods that the plan may be keeping capacity for. A plan does not say how many
 // elastic pods these are, so all count. That can only make the reference find fewer faults.
+//
+// Gangs get capacity one after the other, and a gang that starts chooses its nodes without regard to those behind it, just
+// as if it had come a second earlier. So the pods that the plan binds keep their nodes. All that wait may be rearranged.
 func (d *decision) everythingHeld() question {
 	q := question{staying: without(d.running, d.leaving)}
+	q.allows = func(p *pod, n *node) bool { return cmp.Or(d.nodeOf(p), n) == n && !n.booting }
 	for _, g := range d.gangs {
 		isVictim := slices.ContainsFunc(g.running(), func(p *pod) bool { return slices.Contains(d.leaving, p) })
 		if d.isHolding(g) && !isVictim {
@@ -87,6 +92,14 @@ func (d *decision) everythingHeld() question {
 		}
 	}
 	return q
+}
+
+// nodeOf returns the node to which the plan binds a pod, or nil if it does not.
+func (d *decision) nodeOf(p *pod) *node {
+	if k := slices.IndexFunc(d.bound, func(a assignment) bool { return a.pod == p }); k >= 0 {
+		return d.bound[k].node
+	}
+	return nil
 }
 
 // checkNecessary finds a violation if all gangs of the plan would also get their capacity without an eviction.
@@ -176,14 +189,19 @@ func (d *decision) checkPurchases() {
 func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
 	larger := *d.cluster
 	larger.nodes = slices.Clone(d.nodes)
-	for _, part := range request.Purchases {
+	var parts []plan.RequestedNodes
+	for _, step := range d.plan.Steps { // A gang may also count on what others leave of their new nodes.
+		other, _ := step.(plan.CreateCapacityRequest)
+		parts = append(parts, other.Purchases...)
+	}
+	for at, part := range parts {
 		group := d.world.Groups[part.Group]
 		for k := range part.Count {
 			zone := part.Zone
 			if zone == "" {
 				zone = group.Zone
 			}
-			n := templateNode(group, zone, fmt.Sprintf("requested-%s-%d", part.Group, k))
+			n := templateNode(group, zone, fmt.Sprintf("requested-%d-%d", at, k))
 			// Until a node has registered, nobody knows whether a DRA driver runs on it.
 			n.booting, n.hasDRA = true, slices.ContainsFunc(g.minimum(), func(p *pod) bool { return p.claimsGPUs })
 			larger.nodes = append(larger.nodes, n)
@@ -203,10 +221,12 @@ func (d *decision) checkBinds() {
 		q := d.everythingHeld()
 		q.staying = d.running
 		q.allows = func(p *pod, n *node) bool {
-			keepsPlace := slices.ContainsFunc(d.bound, func(b assignment) bool { return b.node == n })
+			if d.nodeOf(p) != a.node || p.role.gang != a.pod.role.gang {
+				return cmp.Or(d.nodeOf(p), n) == n && !n.booting
+			}
 			// A gang prefers one zone, and a pod without GPUs stays off other nodes that have some.
 			isAsGood := n.zone() == a.node.zone() && (p.needs.gpu > 0 || n.capacity.gpu == 0)
-			return n != a.node && !n.booting && (keepsPlace || !n.isBilled() && isAsGood)
+			return n != a.node && !n.booting && !n.isBilled() && isAsGood
 		}
 		if p, ok := d.place(q); ok {
 			d.violated(NoWaste, "a billed node is used before capacity that is paid for",
