@@ -63,7 +63,8 @@ type WorkloadRole struct {
 	// PodsPerReplica is the path of the number of pods of each replica. An object without that field has one.
 	PodsPerReplica string `json:"podsPerReplica,omitempty"`
 
-	// Template are paths of the pod template, for capmgr plan. The first one that is set counts.
+	// Template are paths of the pod template. The first one that is set counts. capmgr needs it to plan pods that do
+	// not exist yet.
 	Template []string `json:"template,omitempty"`
 
 	// Annotations is the path of the annotations with the role's topology, segment size and minimum per replica.
@@ -76,11 +77,29 @@ type WorkloadRole struct {
 	// SegmentSize is the path of the number of replicas in a segment. Default: that in the annotations.
 	SegmentSize string `json:"segmentSize,omitempty"`
 
-	// StartsLater are conditions under which the pods are created only when those of an earlier role run or have
-	// finished: a path that is set, or path=value. Until then, the role is not part of the minimum.
+	// StartsWhenReady are conditions under which the pods are created only when those of earlier roles are ready: a
+	// path that is set, or path=value. The role is part of the minimum from the start, and capacity is held for it.
+	StartsWhenReady []string `json:"startsWhenReady,omitempty"`
+
+	// StartsLater are conditions under which the pods are created at some later time, for example when an earlier role
+	// has finished. The role joins the minimum when its pods exist. These conditions override startsWhenReady.
 	StartsLater []string `json:"startsLater,omitempty"`
 
-	// Elastic says that no pod of the role is part of the minimum. Default: false.
+	// DependsOn is the path of the names of the roles for which startsWhenReady waits. Default: all earlier roles.
+	DependsOn string `json:"dependsOn,omitempty"`
+
+	// ExclusiveTopology are paths of the name of a node label. If one is set, each replica has a domain of that label
+	// to itself, and its other pods are created only when its first pod has a node.
+	ExclusiveTopology []string `json:"exclusiveTopology,omitempty"`
+
+	// NotExclusive are conditions under which exclusiveTopology does not apply.
+	NotExclusive []string `json:"notExclusive,omitempty"`
+
+	// ExclusiveLabel is the label of pods by which the operator keeps such replicas apart.
+	ExclusiveLabel string `json:"exclusiveLabel,omitempty"`
+
+	// Elastic says that no pod of the role is part of the minimum, or only the first one if the role starts when
+	// others are ready. Default: false.
 	Elastic bool `json:"elastic,omitempty"`
 
 	// Leader says that each replica is a pod that owns the pods of the next role, and forms a gang of its own with

@@ -6,7 +6,7 @@ package v1alpha1
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1"
+	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -970,8 +970,23 @@ func (in *WorkloadRole) DeepCopyInto(out *WorkloadRole) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.StartsWhenReady != nil {
+		in, out := &in.StartsWhenReady, &out.StartsWhenReady
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.StartsLater != nil {
 		in, out := &in.StartsLater, &out.StartsLater
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
+	if in.ExclusiveTopology != nil {
+		in, out := &in.ExclusiveTopology, &out.ExclusiveTopology
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
+	if in.NotExclusive != nil {
+		in, out := &in.NotExclusive, &out.NotExclusive
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}

@@ -269,7 +269,8 @@ func (b *binder) reportBound(step plan.Bind) {
 	b.event(step.Gang, "Normal", "Scheduled", message.Plain(text))
 }
 
-// hasMinimum reports whether every group of a gang has its minimum of bound pods.
+// hasMinimum reports whether every group of a gang has its minimum of bound pods, apart from the pods that cannot be
+// created yet.
 func hasMinimum(g *snapshot.Gang) bool {
 	bound := map[string]int{}
 	for _, p := range g.Members {
@@ -277,7 +278,9 @@ func hasMinimum(g *snapshot.Gang) bool {
 			bound[p.Group]++
 		}
 	}
-	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool { return bound[grp.Name] < grp.Min })
+	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
+		return bound[grp.Name]+len(grp.Expected) < grp.Min
+	})
 }
 
 // checkNodes checks that the nodes still accept pods and have enough capacity for them. Other schedulers may have used

@@ -286,6 +286,9 @@ func (d *decision) startEarly(o *facts.Outcome, item *queue.Item) {
 func (d *decision) updateRequest(
 	b *snapshot.CapacityRequest, state plan.RequestState, cause facts.RequestCause, result *facts.Result,
 ) {
+	if state == plan.RequestReady && b.Ready { // It stays open until the later pods of its gang exist.
+		return
+	}
 	if state != plan.RequestReady {
 		d.nodes.RemoveUpcoming(b.Request + "/") // what has not been launched will not be
 	}

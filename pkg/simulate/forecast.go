@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -126,7 +127,7 @@ func (f *Forecast) Estimates() map[snapshot.GangID]snapshot.StartEstimate {
 func (f *Forecast) applied(p *plan.Plan) {
 	for _, step := range p.Steps {
 		if b, is := step.(plan.Bind); is {
-			f.bound(b.Gang)
+			f.bound(b.Gang, p)
 		}
 	}
 	for _, s := range p.Statuses {
@@ -160,14 +161,25 @@ func hasCapacity(s *plan.Status) bool {
 	return s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption
 }
 
+// isStarting reports whether a plan that binds pods of a gang leaves out some of a later stage that are going to run.
+func (f *Forecast) isStarting(gang snapshot.ObjectRef, p *plan.Plan) bool {
+	uid := types.UID(gang.UID)
+	if !f.World.IsStarting(uid, true) { // Most gangs have no stages, and need no search for their status.
+		return false
+	}
+	return f.World.IsStarting(uid, slices.ContainsFunc(p.Statuses, func(s *plan.Status) bool {
+		return s.Gang == gang && (s.Reason == plan.GangIncomplete || !s.ETA.IsZero())
+	}))
+}
+
 // bound records the start of a gang. If its operator creates pods in stages, the gang starts with the last stage.
-func (f *Forecast) bound(gang snapshot.ObjectRef) {
+func (f *Forecast) bound(gang snapshot.ObjectRef, p *plan.Plan) {
 	id := gang.GangID()
 	s := f.Starts[id]
 	if s == nil { // in the first plan
 		s = f.wait(id)
 	}
-	if s.started || f.World.IsStarting(types.UID(gang.UID)) {
+	if s.started || f.isStarting(gang, p) {
 		return
 	}
 	s.started = true

@@ -17,7 +17,7 @@ func (c *Cache) newPodConverter(s *snapshot.Snapshot) *podConverter {
 
 func (c *Cache) newGangBuilder(s *snapshot.Snapshot, convert *podConverter) *gangBuilder {
 	return &gangBuilder{
-		workloadTree: c.workloadTree, snapshot: s, last: c.lastSnapshot, convert: convert,
+		workloadTree: c.workloadTree, snapshot: s, last: c.lastSnapshot, convert: convert, nodes: c.nodeCache,
 		priorities: c.priorityCache, topologies: c.topologyCache, records: c.history.records, runs: &c.history.runs,
 		defaultQueues:    defaultQueues{current: c.config.DefaultQueue, former: c.history.queueHistory.formerDefault},
 		purchaseAttempts: c.purchaseCache.attempts(),

@@ -28,7 +28,7 @@ func (m minimum) of(group string) int {
 // setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec
 // says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below
 // it. A gang that was only partly bound, because the manager was stopped, is below its minimum like one that has lost
-// pods.
+// pods. Expected pods do not count as lacking, because nothing can be done for them before they exist.
 func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
 	bound, confirmed := map[string]int{}, true
 	for _, p := range g.Members {
@@ -48,11 +48,11 @@ func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
 	complete, current := true, make(minimum, len(g.Groups))
 	for k := range g.Groups {
 		grp := &g.Groups[k]
-		if known {
+		if known && (!grp.StartsLater || before.of(grp.Name) > 0) { // A later stage joins the minimum when it begins.
 			grp.Min = min(grp.Min, before.of(grp.Name))
 		}
 		current[k] = groupMinimum{grp.Name, grp.Min}
-		complete = complete && bound[grp.Name] >= grp.Min
+		complete = complete && bound[grp.Name]+len(grp.Expected) >= grp.Min
 	}
 	if !complete && !known {
 		return // Another scheduler bound the gang, and the minimum that it used is unknown.

@@ -122,6 +122,10 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, now t
 	timer, before := gangTimer(g.ID), all.last.gang(string(g.ID))
 	all.tracker.timers.Remove(timer)
 	isBefore := func(deadline time.Time) bool { return all.tracker.isBefore(now, deadline, timer) }
+	if !g.ExpectedUntil.IsZero() {
+		isBefore(g.ExpectedUntil) // This sets the timer, so that the gang is converted again when its wait ends.
+	}
+
 	all.edit(g.ID, func(r *gangRecord) {
 		if r.startBackoff != nil && isBefore(r.startBackoff.until) {
 			g.StartBackoffUntil, g.StartFailure = r.startBackoff.until, r.startBackoff.failure

@@ -26,6 +26,7 @@ type gangBuilder struct {
 	snapshot   *snapshot.Snapshot
 	last       *lastSnapshot
 	convert    *podConverter
+	nodes      *nodeCache
 	rayGangs   *rayGangBuilder
 	priorities *priorityCache
 	topologies *topologyCache
@@ -314,12 +315,13 @@ func formatPodSetHash(sum [sha256.Size]byte, singleZone bool) string {
 	return hash
 }
 
+func isGated(p *snapshot.Pod) bool {
+	return p.Node == "" && !p.Terminating && len(p.Object.Spec.SchedulingGates) > 0
+}
+
 // removeGatedPods removes the pods with scheduling gates from a gang, because the API server rejects their bindings.
 // They count as pods that have not been created.
 func removeGatedPods(g *snapshot.Gang) {
-	isGated := func(p *snapshot.Pod) bool {
-		return p.Node == "" && !p.Terminating && len(p.Object.Spec.SchedulingGates) > 0
-	}
 	for _, p := range g.Members {
 		if !isGated(p) {
 			continue

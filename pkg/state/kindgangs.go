@@ -12,6 +12,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // ownedGang collects the pods of a gang that an owner describes, such as a PyTorchJob, or of a Job.
@@ -58,7 +59,7 @@ func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang 
 	g.Finishing = g.Deleted
 	describe(g, b.annotationsOf(owned.owners))
 	first := oldest(owned.members).Object
-	setParts(g, o.layout, b.podsLeft(o, root))
+	b.setParts(g, o.layout, b.podsLeft(o, root))
 	b.priorities.setRights(g, b.labelsOf(owned.owners, first), first, owned.owners)
 	return g
 }
@@ -151,33 +152,34 @@ func (s *partState) rank() int64 {
 }
 
 // setParts sets the groups of a gang whose members have their Group. left limits the minimum of some parts.
-//
-// A part that is not required, or that starts when the gang runs already, is not in the minimum that the gang was bound
-// with. Its pods are one replica, so that they start and leave together.
-func setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
+func (b *gangBuilder) setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
 	g.Invalid = l.Invalid
+	dropStrayFollowers(g, l)
 	states := statesOfParts(g, l, left)
 	required := l.Required(func(p *kinds.Part) int64 { return states[p.Name].rank() })
-	running, held := runs(g), map[*snapshot.Pod]bool{}
+	due := b.dueParts(l, states)
+	held := map[*snapshot.Pod]bool{}
 	for k := range l.Parts {
 		part, s := &l.Parts[k], states[l.Parts[k].Name]
 		if part.HasParts {
 			continue
 		}
-		grp := snapshot.Subgroup{Name: part.Name, Request: s.least, NotElastic: part.StartsLater && s.min == part.Pods}
-		if required[part.Name] && (!part.StartsLater || len(s.pods) > 0) {
+		grp := snapshot.Subgroup{Name: part.Name, Request: s.least, StartsLater: l.StartsLater(part)}
+		if required[part.Name] && due[part.Name] {
 			grp.Min = s.min
 		}
 		grp.Desired = max(grp.Min, len(s.pods))
 		g.Groups = append(g.Groups, grp)
-		if required[part.Name] && !part.StartsLater {
-			continue
-		}
-		for _, p := range s.pods[:min(s.min, len(s.pods))] {
-			p.Replica = part.Name
-			held[p] = len(s.pods) < s.min && s.started == 0 && (running || grp.Min == 0)
+
+		if _, someFinished := left[part.Name]; required[part.Name] && part.HasElasticSegments() && !someFinished {
+			joinSegments(part, s.pods, held)
+		} else if !required[part.Name] { // The pods of an optional part start and leave together.
+			for _, p := range s.pods[:min(s.min, len(s.pods))] {
+				p.Replica, held[p] = part.Name, len(s.pods) < s.min && s.started == 0
+			}
 		}
 	}
+	b.expectLaterPods(g, l, states)
 	g.Members = slices.DeleteFunc(g.Members, func(p *snapshot.Pod) bool { return held[p] })
 	for _, p := range g.Members {
 		if g.Group(p.Group) == nil {
@@ -185,6 +187,24 @@ func setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
 		}
 	}
 	g.PodSetHash = hashOfMinimum(g)
+}
+
+// joinSegments makes one replica of each elastic segment, because half a segment would tie the other half to a domain
+// that may have no room for it. It marks the pods of a segment as held until all of them can be scheduled.
+func joinSegments(part *kinds.Part, pods []*snapshot.Pod, held map[*snapshot.Pod]bool) {
+	schedulable, started := map[string]int{}, map[string]bool{}
+	for _, p := range pods {
+		p.Replica, _ = part.ElasticSegment(p.Object.Labels)
+		started[p.Replica] = started[p.Replica] || p.Node != ""
+		if !isGated(p) {
+			schedulable[p.Replica]++
+		}
+	}
+	for _, p := range pods {
+		if name, size := part.ElasticSegment(p.Object.Labels); schedulable[name] < size && !started[name] && !isGated(p) {
+			held[p] = true
+		}
+	}
 }
 
 // otherPods is the group of the pods that are in no part of their gang.
@@ -217,6 +237,9 @@ func statesOfParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) map[s
 		}
 		if seen[at] > part.MinPerReplica() {
 			at.beyondMinimum = 1
+		}
+		if part.HasIndexes() {
+			p.Rank = at.beyondMinimum*ray.MaxPods + at.index
 		}
 		places[p] = at
 	}

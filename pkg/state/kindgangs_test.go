@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -215,8 +216,8 @@ func TestTrainJobWithStages(t *testing.T) {
 	top := thing("TrainJob.trainer.kubeflow.org",
 		"t", nil, "", v1alpha1.QueueLabel, "q", v1alpha1.PriorityClassLabel, "build")
 	set := thing(jobSet, "t", top,
-		`{replicatedJobs: [{name: init}, {name: node, dependsOn: [{name: init}], template: {spec: {parallelism: 2}}},
-		{name: launcher, dependsOn: [{name: node}], template: {spec: {parallelism: 2}}}]}`,
+		`{replicatedJobs: [{name: init}, {name: node, dependsOn: [{name: init, status: Complete}], template: {spec: {parallelism: 2}}},
+		{name: launcher, dependsOn: [{name: node, status: Ready}], template: {spec: {parallelism: 2}}}]}`,
 		v1alpha1.PriorityClassLabel, "build-preemptible")
 	jobs, pods := map[string]*unstructured.Unstructured{}, map[string]*unstructured.Unstructured{}
 	for _, role := range []string{"init", "node", "launcher"} {
@@ -232,7 +233,7 @@ func TestTrainJobWithStages(t *testing.T) {
 	c.Jobs().OnAdd(asJob(jobs["init"], 1, 1, 1), false)
 	c.Jobs().OnAdd(asJob(jobs["node"], 2, 2, 0), false)
 	c.deliver(pods["n0"])
-	c.expectMinimums("second stage", "JobSet/t q 75: init=0[] node=2[n0*] launcher=0[]")
+	c.expectMinimums("second stage", "JobSet/t q 75: init=0[] node=2[n0] launcher=2[]")
 	if got := c.PendingPods(set.GetUID()); len(got) != 1 {
 		t.Errorf("got %d pending pods of the JobSet, want 1", len(got))
 	}
@@ -241,9 +242,52 @@ func TestTrainJobWithStages(t *testing.T) {
 	c.Advance(c.now)
 	c.Jobs().OnAdd(asJob(jobs["launcher"], 2, 2, 0), false)
 	c.deliver(pods["l0"])
-	c.expectMinimums("a part of the third stage", "JobSet/t q 75: init=0[] node=2[n0* n1*] launcher=0[]")
+	c.expectMinimums("a part of the third stage", "JobSet/t q 75: init=0[] node=2[n0 n1] launcher=2[l0]")
 	c.deliver(pods["l1"])
-	c.expectMinimums("third stage", "JobSet/t q 75: init=0[] node=2[n0* n1*] launcher=0[l0* l1*]")
+	c.expectMinimums("third stage", "JobSet/t q 75: init=0[] node=2[n0 n1] launcher=2[l0 l1]")
+}
+
+func TestWaitForLaterPodsEnds(t *testing.T) {
+	const spec = `{launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: {Launcher: {}, Worker: {}}}`
+	for ready, timeout := range map[corev1.ConditionStatus]time.Duration{
+		corev1.ConditionFalse: time.Hour, corev1.ConditionTrue: 10 * time.Minute,
+	} {
+		c := newWatchingCluster(t)
+		job := thing("MPIJob.kubeflow.org", "ring", nil, spec)
+		worker := asPod(thing("Pod", "w", job, "", replicaType, "worker"), "n", corev1.PodRunning)
+		worker.Status.Conditions = []corev1.PodCondition{
+			{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(c.now)},
+			{Type: corev1.PodReady, Status: ready, LastTransitionTime: metav1.NewTime(c.now)},
+		}
+		c.deliver(job)
+		c.Pods().OnAdd(worker, false)
+
+		c.now = c.now.Add(timeout - time.Second)
+		if g := c.only(); len(g.Group("launcher").Expected) == 0 || !g.BelowMinimumSince.IsZero() {
+			t.Errorf("ready is %s: the launcher is not expected just before the timeout", ready)
+		}
+		c.now = c.now.Add(time.Second)
+		if g := c.only(); len(g.Group("launcher").Expected) > 0 || g.BelowMinimumSince.IsZero() {
+			t.Errorf("ready is %s: the gang is not below its minimum after the timeout", ready)
+		}
+	}
+}
+
+func TestLaterPodsThatAreNotExpected(t *testing.T) {
+	const spec = `{launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: {
+		Worker: {template: {spec: {schedulerName: capmgr, containers: [{name: main}]}}},
+		Launcher: {template: {spec: {schedulerName: %s, containers: [{name: main}]}}}}}`
+	karpenter := func(c *v1alpha1.Config) {
+		c.NodeGroups = []v1alpha1.NodeGroup{{Name: "gpu", Provider: v1alpha1.ProviderUnschedulablePods}}
+		v1alpha1.SetDefaults(c)
+	}
+	for scheduler, c := range map[string]*testCluster{
+		"default-scheduler": newWatchingCluster(t), "capmgr": newWatchingCluster(t, karpenter),
+	} {
+		job := thing("MPIJob.kubeflow.org", "ring", nil, fmt.Sprintf(spec, scheduler))
+		c.deliver(job, thing("Pod", "w", job, "", replicaType, "worker"))
+		c.expectMinimums(scheduler, "MPIJob/ring  50: worker=1[w] launcher=0[]")
+	}
 }
 
 func TestLastPodOfJobSet(t *testing.T) {

@@ -101,6 +101,9 @@ func hashOfMinimum(g *snapshot.Gang) string {
 	}
 	var text []byte
 	for _, grp := range g.Groups {
+		for _, p := range grp.Expected {
+			classes[grp.Name] = append(classes[grp.Name], p.Class)
+		}
 		first := classes[grp.Name][:min(grp.Min, len(classes[grp.Name]))]
 		slices.Sort(first)
 		text = fmt.Appendf(text, "%d:%q", grp.Min, first)
@@ -150,6 +153,6 @@ func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*s
 	owners, _ := b.owners.lineageOf(first)
 	b.priorities.setRights(g, append([]map[string]string{l.Labels}, b.labelsOf(owners, first)...), first, nil)
 	describe(g, labels.Merge(pg.annotations, l.Annotations))
-	setParts(g, l, left)
+	b.setParts(g, l, left)
 	return append(gangs, g)
 }

@@ -83,6 +83,7 @@ func (b *purchaseBuilder) addCapacityRequests() {
 			request.Launched = c.LastTransitionTime.Time
 		}
 		if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady); c != nil {
+			request.Ready = c.Status == metav1.ConditionTrue
 			request.NotAccepted = c.Reason == v1alpha1.ReasonNotAccepted
 		}
 		for _, n := range r.Spec.Nodes {

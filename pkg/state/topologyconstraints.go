@@ -76,6 +76,11 @@ func podsAndTemplates(g *snapshot.Gang) iter.Seq[*snapshot.Pod] {
 			if p := g.Groups[k].Template; p != nil && !yield(p) {
 				return
 			}
+			for _, p := range g.Groups[k].Expected {
+				if !yield(p) {
+					return
+				}
+			}
 		}
 	}
 }

@@ -164,6 +164,9 @@ func (i *Info) classify(grp *snapshot.Subgroup) {
 			i.Elastic = append(i.Elastic, i.unitOf(grp, replica))
 		}
 	}
+	expected := grp.Expected[:max(0, min(missing, len(grp.Expected)))]
+	i.Missing, missing = append(i.Missing, expected...), missing-len(expected)
+
 	switch {
 	case missing <= 0:
 	case grp.Template != nil && !grp.Gated && (i.AwaitsResume || !i.Suspended && !i.Ray.ResumedAt.IsZero()):

@@ -71,6 +71,13 @@ type Gang struct {
 	// existing pods that have not finished, by group, creation and name; without pending pods with scheduling gates
 	Members []*Pod
 
+	// ExpectedUntil is when the gang stops waiting for the Expected pods of its groups. It is zero if there are none,
+	// and while they cannot be created because other pods of the minimum have no node.
+	ExpectedUntil time.Time
+
+	// Restartable is true if the gang's controller creates its pods again after all of them were evicted.
+	Restartable bool
+
 	SchedulingGates []string // of the pods that are not in Members because of them
 	MissingPodGroup string   // the PodGroup that its pod names and that does not exist; "" if there is none
 
@@ -208,6 +215,14 @@ type Subgroup struct {
 
 	NotElastic bool // pods beyond the minimum leave only with the whole gang
 
+	// StartsLater is true if the pods are created only when those of other groups are ready or have finished.
+	StartsLater bool
+
+	// Expected has pods of the minimum that their controller cannot create yet: those of a later stage, and the
+	// replacements of pods whose node is about to be lost. They are scheduled together with the pods that exist, and
+	// their capacity is held in every decision.
+	Expected []*Pod
+
 	// Gated is true if some pods of the group have scheduling gates. They are not members of the gang, and no pods are
 	// planned in their place.
 	Gated bool
@@ -239,6 +254,12 @@ type Pod struct {
 	Replica string
 	// TaskPriority orders the pods of a group: higher ones start first and are evicted last. 0: it has none.
 	TaskPriority int
+
+	// Rank orders the pods of a group whose pods are numbered. The lowest ranks are kept as the minimum.
+	Rank int
+
+	// Expected is true for the pods in Subgroup.Expected.
+	Expected bool
 
 	// Topology is the constraint of its innermost subgroup that has one, or that of its gang; nil if the gang has none.
 	Topology *TopologyConstraint

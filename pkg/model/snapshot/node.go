@@ -263,6 +263,9 @@ type CapacityRequest struct {
 
 	Nodes []RequestedNodes // by node group
 
+	// Ready is true if the request already says that all of its nodes are usable.
+	Ready bool
+
 	NotAccepted bool // the provider has not accepted the request for some minutes
 }
 

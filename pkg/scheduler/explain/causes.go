@@ -151,21 +151,11 @@ func startFailedTexts(g *gang.Info) resultTexts {
 
 // missingPodsTexts names the pods of the minimum that have not been created.
 func missingPodsTexts(g *gang.Info) (t resultTexts) {
-	var missing []string
-	for _, grp := range g.Groups {
-		one, several := nounOf(g.Gang, grp.Name)
-		switch n := g.NotCreated[grp.Name]; {
-		case n > 0 && grp.Min == 1:
-			missing = append(missing, "the "+one)
-		case n > 0:
-			missing = append(missing, fmt.Sprintf("%d of %d %s", n, grp.Min, several))
-		}
-	}
 	creator := g.Kind
 	if g.Kind == "PodGroup" { // it creates no pods
 		creator = "workload that creates the pods"
 	}
-	t.message = message.Plain("missing: " + strings.Join(missing, ", "))
+	t.message = message.Plain("missing: " + podsText(g.Gang, func(group string) int { return g.NotCreated[group] }))
 	t.advice = message.Plain("If this lasts, check the events of the " + creator)
 	if p := lastToTerminate(g); p != nil {
 		t.message = t.message.And("pod %s has until %s to terminate", p.Name, clock(p.TerminatesBy))

@@ -41,6 +41,21 @@ func countOf(pods []*snapshot.Pod, group string) (n int) {
 	return n
 }
 
+// podsText names some pods of the minimum, given their number in each group: "the head, 2 of 4 workers".
+func podsText(g *snapshot.Gang, count func(group string) int) string {
+	var texts []string
+	for _, grp := range g.Groups {
+		one, several := nounOf(g, grp.Name)
+		switch n := count(grp.Name); {
+		case n > 0 && grp.Min == 1:
+			texts = append(texts, "the "+one)
+		case n > 0:
+			texts = append(texts, fmt.Sprintf("%d of %d %s", n, grp.Min, several))
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
 // fitText says how many pods fit of the group that does not fit completely: "2 of 4 workers fit". It is "" for a single
 // pod.
 func fitText(r *facts.Result) string {

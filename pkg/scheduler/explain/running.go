@@ -63,6 +63,23 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	x.addRemarks(o, s)
 }
 
+func isExpected(p *snapshot.Pod) bool { return p.Expected }
+
+// expectingStatus is for a gang whose whole minimum has capacity, but whose controller cannot create all of it yet.
+func expectingStatus(o *facts.Outcome, s *plan.Status) {
+	expected := slices.DeleteFunc(slices.Clone(o.Missing), func(p *snapshot.Pod) bool { return !p.Expected })
+	pods := podsText(o.Gang, func(group string) int { return countOf(expected, group) })
+	s.Reason, s.Provisional = plan.GangIncomplete, len(o.Bind) > 0
+	s.Message = message.Format("capacity is reserved for pods that have not been created yet: %s", pods)
+	s.NextAction = message.Plain("They are created when the pods before them have started")
+	if p := lastToTerminate(o.Info); p != nil {
+		s.NextAction = message.Format("Pod %s has until %s to terminate, and is replaced then", p.Name, clock(p.TerminatesBy))
+	} else if !o.ExpectedUntil.IsZero() {
+		s.Advice = message.Format("If this lasts, check why its pods are not ready. The reservation ends at %s",
+			clock(o.ExpectedUntil))
+	}
+}
+
 // addMissingWorkers says where to look if KubeRay has not created workers that the RayCluster asks for.
 func addMissingWorkers(o *facts.Outcome, s *plan.Status) {
 	lacksWorkers := func(g snapshot.Subgroup) bool { return g.Workers != nil && g.Workers.Missing > 0 }

@@ -28,6 +28,9 @@ func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 	r := &o.Result
 	s.Provisional, s.ETA = r.Provisional, r.ETA
 	switch {
+	case r.Reason == plan.Running && slices.ContainsFunc(o.Missing, isExpected):
+		expectingStatus(o, &s)
+		return s
 	case r.Reason == plan.Running && len(o.Missing) > 0 && len(o.Bind) == 0: // its pods have to be created
 		s.Reason = plan.GangIncomplete
 		s.Message = message.Plain("capacity is reserved").And("waiting for its pods to be created")

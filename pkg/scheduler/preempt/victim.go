@@ -38,10 +38,11 @@ func victimsOf(g *gang.Info) (victims []*Victim) {
 			func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }) {
 			replicas = append(replicas, newVictim(g, pods, false))
 		}
-		// The minimum is kept by task priority, then by the replicas that work, and of those by the oldest.
+		// The minimum is kept by task priority, then by the lowest index, because worker 0 often coordinates the others.
+		// Among pods without an index, those that work are kept, and of those the oldest.
 		slices.SortStableFunc(replicas, func(a, b *Victim) int {
 			return cmp.Or(cmp.Compare(b.Pods[0].TaskPriority, a.Pods[0].TaskPriority),
-				cmp.Compare(b.cost.busy, a.cost.busy), a.Started.Compare(b.Started))
+				cmp.Compare(a.Pods[0].Rank, b.Pods[0].Rank), cmp.Compare(b.cost.busy, a.cost.busy), a.Started.Compare(b.Started))
 		})
 		kept := 0
 		for _, v := range replicas {

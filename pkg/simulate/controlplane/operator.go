@@ -206,13 +206,18 @@ func (c *genericOperator) nextDue() time.Time { return c.later.Next() }
 func (c *genericOperator) resync() { _ = c.later.Run(c.api.Now) } // None of the work can fail.
 
 // IsStarting reports whether a gang, given by the UID of its workload or leader pod, has a later stage of which no pod
-// has a node yet. It only knows the workloads that were created during the simulation.
-func (c *Cluster) IsStarting(uid types.UID) bool {
+// has a node yet. If capacity is on its way for the gang, one such pod is enough. It only knows the workloads that were
+// created during the simulation.
+func (c *Cluster) IsStarting(uid types.UID, awaitsCapacity bool) bool {
+	isStarting := func(g *gang) bool {
+		some, wholeStage := g.unboundLaterPods()
+		return wholeStage || some && awaitsCapacity
+	}
 	if leader := store.ByUID[*corev1.Pod](c.Objects, uid); leader != nil {
 		s := c.operators.slots[nameOf(leader)]
-		return s != nil && s.gang.isStarting()
+		return s != nil && isStarting(s.gang)
 	}
-	return slices.ContainsFunc(c.operators.gangs[uid], (*gang).isStarting)
+	return slices.ContainsFunc(c.operators.gangs[uid], isStarting)
 }
 
 func leaderReference(leader *corev1.Pod) metav1.OwnerReference {

@@ -101,12 +101,15 @@ func (g *gang) slots() (all []*slot) {
 	return all
 }
 
-// isStarting reports whether there are pods that had to wait for others, and of which none has a node yet.
-func (g *gang) isStarting() bool {
-	return slices.ContainsFunc(g.stages, func(st *stage) bool {
+// unboundLaterPods looks at the pods that have to wait for others. It reports whether some of them have no node, and
+// whether there is a whole stage of which none has one.
+func (g *gang) unboundLaterPods() (some, wholeStage bool) {
+	for _, st := range g.stages {
 		later := slices.DeleteFunc(slices.Clone(st.slots), func(s *slot) bool { return len(st.after) == 0 && !s.follows() })
-		return len(later) > 0 && !slices.ContainsFunc(later, (*slot).isBound)
-	})
+		unbound := slices.DeleteFunc(slices.Clone(later), (*slot).isBound)
+		some, wholeStage = some || len(unbound) > 0, wholeStage || len(unbound) > 0 && len(unbound) == len(later)
+	}
+	return some, wholeStage
 }
 
 // waitFor makes the stage wait until all pods of another one, which may be nil, have reached a state.

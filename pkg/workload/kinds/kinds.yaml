@@ -30,7 +30,7 @@
   - {<<: *replicaSpec, path: .spec.mpiReplicaSpecs.Worker}
   - <<: *replicaSpec
     path: .spec.mpiReplicaSpecs.Launcher
-    startsLater: [.spec.launcherCreationPolicy=WaitForWorkersReady]
+    startsWhenReady: [.spec.launcherCreationPolicy=WaitForWorkersReady]
 - group: jobset.x-k8s.io
   kind: JobSet
   minRoles: .metadata.annotations.kai\.scheduler/batch-min-member
@@ -42,7 +42,16 @@
     template: [template.spec.template]
     annotations: template.metadata.annotations
     indexLabel: jobset.sigs.k8s.io/job-index
-    startsLater: [dependsOn, .spec.startupPolicy.startupPolicyOrder=InOrder]
+    startsWhenReady: [dependsOn, .spec.startupPolicy.startupPolicyOrder=InOrder]
+    startsLater: [dependsOn.*.status=Complete]
+    dependsOn: dependsOn.*.name
+    exclusiveTopology:
+    - template.metadata.annotations.alpha\.jobset\.sigs\.k8s\.io/exclusive-topology
+    - .metadata.annotations.alpha\.jobset\.sigs\.k8s\.io/exclusive-topology
+    notExclusive:
+    - template.metadata.annotations.alpha\.jobset\.sigs\.k8s\.io/node-selector
+    - .metadata.annotations.alpha\.jobset\.sigs\.k8s\.io/node-selector
+    exclusiveLabel: jobset.sigs.k8s.io/job-key
 - group: leaderworkerset.x-k8s.io
   kind: LeaderWorkerSet
   roles:
@@ -59,16 +68,17 @@
     annotations: workerTemplate.metadata.annotations
     indexLabel: leaderworkerset.sigs.k8s.io/worker-index
     segmentSize: subGroupPolicy.subGroupSize
-    startsLater:
-    - .spec.startupPolicy=LeaderReady
-    - .metadata.annotations.leaderworkerset\.sigs\.k8s\.io/exclusive-topology
+    startsWhenReady: [.spec.startupPolicy=LeaderReady]
+    exclusiveTopology: [.metadata.annotations.leaderworkerset\.sigs\.k8s\.io/exclusive-topology]
+    exclusiveLabel: leaderworkerset.sigs.k8s.io/group-key
 - group: sparkoperator.k8s.io
   kind: SparkApplication
   roleLabels: [spark-role]
   finished: [.status.applicationState.state=COMPLETED, .status.applicationState.state=FAILED]
   roles:
   - {path: .spec.driver, template: [template]}
-  - {path: .spec.executor, template: [template], replicas: instances, elastic: true}
+  # The driver always creates the executors, and .kind is always set.
+  - {path: .spec.executor, template: [template], replicas: instances, elastic: true, startsWhenReady: [.kind]}
 
 # Owners of gangs and pods.
 - {group: trainer.kubeflow.org, kind: TrainJob, wrapper: true}

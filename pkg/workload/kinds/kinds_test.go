@@ -41,9 +41,7 @@ func describe(l *kinds.Layout) string {
 	parts := []string{}
 	for _, p := range l.Parts {
 		text := fmt.Sprintf("%s %d/%d", p.Name, p.Min, p.Pods)
-		if p.StartsLater {
-			text += " later"
-		}
+		text += map[kinds.Stage]string{kinds.AfterReady: " when ready", kinds.AfterFinished: " later"}[p.Stage]
 		parts = append(parts, text)
 	}
 	return strings.Join(parts, ", ") + l.Invalid
@@ -74,18 +72,25 @@ func TestRead(t *testing.T) {
 		{"MPIJob.kubeflow.org", `{mpiReplicaSpecs: {Launcher: {}, Worker: {replicas: 2}}}`, "worker 2/2, launcher 1/1"},
 		{"MPIJob.kubeflow.org",
 			`{launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: {Launcher: {}, Worker: {}}}`,
-			"worker 1/1, launcher 1/1 later"},
+			"worker 1/1, launcher 1/1 when ready"},
 		{jobSet,
 			`{replicatedJobs: [{name: a, dependsOn: []}, {name: b, replicas: 2, template: {spec: {parallelism: 3}}}]}`,
 			"a 1/1, b 6/6"},
-		{jobSet, `{replicatedJobs: [{name: a}, {name: b, dependsOn: [{name: a}]}]}`, "a 1/1, b 1/1 later"},
-		{jobSet, `{startupPolicy: {startupPolicyOrder: InOrder}, replicatedJobs: [{name: a}, {name: b}]}`,
+		{jobSet, `{replicatedJobs: [{name: a}, {name: b, dependsOn: [{name: a}]}]}`, "a 1/1, b 1/1 when ready"},
+		{jobSet, `{replicatedJobs: [{name: a}, {name: b, dependsOn: [{name: a, status: Complete}]}]}`,
 			"a 1/1, b 1/1 later"},
+		{jobSet, `{replicatedJobs: [{name: a, template: {spec: {template: TEMPLATE}}},
+			{name: b, dependsOn: [{name: a, status: Ready}], template: {spec: {template: TEMPLATE}}}]}`,
+			"a 1/1, b 1/1 when ready"},
+		{spark, `{driver: {env: [{name: secret}]}, executor: {sidecars: [{name: log, args: [secret]}],
+			annotations: {note: secret}, template: TEMPLATE}}`, "driver 1/1, executor 1/1 when ready"},
+		{jobSet, `{startupPolicy: {startupPolicyOrder: InOrder}, replicatedJobs: [{name: a}, {name: b}]}`,
+			"a 1/1, b 1/1 when ready"},
 		{jobSet, `{replicatedJobs: [{name: a, replicas: 2, template: {spec: {parallelism: 3},
 			metadata: {annotations: {kai.scheduler/batch-min-member: "2"}}}}]}`, "a 4/6"},
 		{lws, `{replicas: 3, leaderWorkerTemplate: {size: 4, workerTemplate: TEMPLATE}}`, "leader 1/1, worker 3/3"},
-		{lws, `{startupPolicy: LeaderReady, leaderWorkerTemplate: {size: 2}}`, "leader 1/1, worker 1/1 later"},
-		{spark, `{driver: {cores: 1}, executor: {instances: 5}}`, "driver 1/1, executor 0/5"},
+		{lws, `{startupPolicy: LeaderReady, leaderWorkerTemplate: {size: 2}}`, "leader 1/1, worker 1/1 when ready"},
+		{spark, `{driver: {cores: 1}, executor: {instances: 5}}`, "driver 1/1, executor 1/5 when ready"},
 		{podGroup, `{minMember: 3}`, "pods 3/0"},
 		{podGroup, `{minMember: 9, subGroups: [{name: a, minMember: 2}]}`, "a 2/0"},
 
@@ -261,7 +266,7 @@ func TestJobSetOf(t *testing.T) {
 	spec := sets[0].Template.Spec
 	got := fmt.Sprintf("%s; %s %d %s", describe(l), spec.SchedulerName,
 		len(spec.Containers), spec.Containers[0].Resources.Limits.Name("nvidia.com/gpu", ""))
-	if want := "node 3/3, launcher 1/1 later; capmgr 1 8"; got != want {
+	if want := "node 3/3, launcher 1/1 when ready; capmgr 1 8"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -34,10 +36,22 @@ type Part struct {
 	HasParts bool // it is the parent of other parts, and has no pods of its own
 	MinParts int  // how many of those must start together
 
-	Pods        int  // that the object asks for; 0 if it does not say
-	Min         int  // pods that must start together
-	StartsLater bool // its pods are created when those of other parts run or have finished
+	Pods int // Pods is the number that the object asks for, or 0 if it does not say.
+	Min  int // Min is the number of pods that must start together.
 
+	// Elastic is true if the workload also works without any of these pods.
+	Elastic bool
+
+	// Stage says when the pods are created.
+	Stage Stage
+
+	// DependsOn names the parts that must be ready first. If it is empty, all earlier parts must be.
+	DependsOn []string
+
+	// Template is set only if some pods of the gang are created later than others, and the object has a valid one.
+	Template *corev1.PodTemplateSpec
+
+	exclusive      exclusive
 	podsPerReplica int // 0: the part is not divided into replicas of several pods
 	minPerReplica  int
 	indexLabel     string
@@ -54,6 +68,26 @@ type segments struct {
 
 	size  int // 0: there are none
 	first int // the lowest index that counts towards the size of the first segment
+}
+
+func (s segments) name(role string, index int) string {
+	return fmt.Sprintf("%s-segment-%d", role, max(0, index-s.first)/s.size)
+}
+
+// HasElasticSegments reports whether pods beyond the minimum form segments that each have to stay in one domain.
+func (p *Part) HasElasticSegments() bool {
+	return p.segments.size > 0 && p.segments.required != "" && p.podsPerReplica == 0 && p.Min < p.Pods
+}
+
+// ElasticSegment returns the name of the segment of a pod beyond the minimum, and how many such pods the segment has.
+// The name is empty for other pods.
+func (p *Part) ElasticSegment(labels map[string]string) (name string, pods int) {
+	s, index := p.segments, p.Index(labels)
+	if !p.HasElasticSegments() || index < p.Min {
+		return "", 0
+	}
+	first := index / s.size * s.size
+	return s.name(p.Name, index), min(first+s.size, p.Pods) - max(first, p.Min)
 }
 
 // Part returns a part by name, nil if there is none.
@@ -86,6 +120,9 @@ func (p *Part) Index(labels map[string]string) int {
 	return int(index)
 }
 
+// HasIndexes reports whether the pods of the part are numbered.
+func (p *Part) HasIndexes() bool { return p.indexLabel != "" }
+
 // MinPerReplica returns how many pods of each replica belong to the minimum.
 func (p *Part) MinPerReplica() int { return cmp.Or(p.minPerReplica, p.Min) }
 
@@ -99,13 +136,19 @@ func (l *Layout) Topology(p *Part, labels map[string]string) *snapshot.TopologyC
 	if p.podsPerReplica > 0 {
 		name = fmt.Sprintf("%s-replica-%d", p.Name, index)
 	}
+	if l.HasLeaders {
+		parent = p.exclusive.below(parent, "replica")
+	} else {
+		parent = p.exclusive.below(parent, name)
+	}
+	domain := parent
 	parent = p.levels.below(parent, name)
 	if s := p.segments; s.size > 0 && (s.required != "" || s.preferred != "") {
 		role := p.Name
 		if l.HasLeaders {
-			role, parent = l.Parts[1].Name, nil // the leader and the first workers have to name the same subgroup
+			role, parent = l.Parts[1].Name, domain // The leader and the first workers have to name the same subgroup.
 		}
-		return s.below(parent, fmt.Sprintf("%s-segment-%d", role, max(0, index-s.first)/s.size))
+		return s.below(parent, s.name(role, index))
 	}
 	return parent
 }

@@ -54,13 +54,26 @@ func (f field) child(key string) field {
 	return field{object: f.object, value: values[key], path: strings.TrimPrefix(f.path+"."+key, "."), key: key}
 }
 
-// all returns the fields at a path that may end with everyEntry.
+// all returns the fields that are set at a path, in which everyEntry may occur.
 func (f field) all(path string) (found []field) {
-	path, each := strings.CutSuffix(path, "."+everyEntry)
-	f = f.at(path)
-	if !each && f.value != nil {
+	list, rest, each := strings.Cut(path, "."+everyEntry)
+	f = f.at(list)
+	switch {
+	case f.value == nil:
+		return nil
+	case !each:
 		return []field{f}
+	case rest == "":
+		return f.entries()
 	}
+	for _, entry := range f.entries() {
+		found = append(found, entry.all(strings.TrimPrefix(rest, "."))...)
+	}
+	return found
+}
+
+// entries returns the entries of a map or list.
+func (f field) entries() (found []field) {
 	switch entries := f.value.(type) {
 	case map[string]any:
 		for _, key := range slices.Sorted(maps.Keys(entries)) {
@@ -96,11 +109,12 @@ func (f field) count(unset int) (int, error) {
 // holds reports whether a condition is true: a path that is set and not empty, or path=value.
 func (f field) holds(condition string) bool {
 	path, want, compares := strings.Cut(condition, "=")
-	value := f.at(path).value
-	if list, is := value.([]any); is {
-		return !compares && len(list) > 0
-	}
-	return value != nil && (!compares || fmt.Sprint(value) == want)
+	return slices.ContainsFunc(f.all(path), func(found field) bool {
+		if list, is := found.value.([]any); is {
+			return !compares && len(list) > 0
+		}
+		return !compares || fmt.Sprint(found.value) == want
+	})
 }
 
 // prune returns the parts of a value that are at some paths, or on the way to them. It shares them with the value.

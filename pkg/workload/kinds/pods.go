@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -31,25 +32,49 @@ func (t Table) PodSets(u *unstructured.Unstructured) (*Layout, []PodSet, error) 
 	object := ray.WithBoundQuantities(u.Object)
 	var sets []PodSet
 	for k, role := range rolesOf(t[kind], field{object: object, value: object}) {
-		set, template := PodSet{Part: &l.Parts[k]}, role.at(role.Template...)
-		values, _ := template.value.(map[string]any)
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(values, &set.Template); err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", template.path, err)
+		template, err := templateOf(kind, role)
+		if err != nil {
+			return nil, nil, err
 		}
-		if kind == sparkApplication {
-			if err := addSparkFields(&set.Template, role.field); err != nil {
-				return nil, nil, err
-			}
-		}
-		if len(set.Template.Spec.Containers) == 0 {
-			return nil, nil, fmt.Errorf("%s: a pod template with containers is required", role.path)
-		}
+		set := PodSet{Part: &l.Parts[k], Template: *template}
 		if len(l.partLabels) > 0 {
 			metav1.SetMetaDataLabel(&set.Template.ObjectMeta, l.partLabels[0], set.Name)
 		}
 		sets = append(sets, set)
 	}
 	return l, sets, nil
+}
+
+// templateOf returns the pod template of a role.
+func templateOf(kind schema.GroupKind, role role) (*corev1.PodTemplateSpec, error) {
+	template, found := &corev1.PodTemplateSpec{}, role.at(role.Template...)
+	values, _ := found.value.(map[string]any)
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(values, template); err != nil {
+		return nil, fmt.Errorf("%s: %w", found.path, err)
+	}
+	if kind == sparkApplication {
+		if err := addSparkFields(template, role.field); err != nil {
+			return nil, err
+		}
+	}
+	if len(template.Spec.Containers) == 0 {
+		return nil, fmt.Errorf("%s: a pod template with containers is required", role.path)
+	}
+	return template, nil
+}
+
+// addTemplates gives the parts their templates if some pods have to be planned. A template that cannot be read is left
+// out and does not make the gang invalid, because only its operator knows what it accepts.
+func (t Table) addTemplates(l *Layout, u *unstructured.Unstructured) {
+	kind := u.GroupVersionKind().GroupKind()
+	if !plansPods(rolesOf(t[kind], field{object: u.Object, value: u.Object})) {
+		return
+	}
+	trimmed := ray.WithBoundQuantities(t.Trim(u).Object)
+	roles := rolesOf(t[kind], field{object: trimmed, value: trimmed})
+	for k := range min(len(roles), len(l.Parts)) {
+		l.Parts[k].Template, _ = templateOf(kind, roles[k])
+	}
 }
 
 // Pod returns one pod of the set. They are numbered from 0, and from 1 if a leader owns them.

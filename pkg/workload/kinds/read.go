@@ -35,6 +35,7 @@ func (t Table) Read(u *unstructured.Unstructured) *Layout {
 		l = r.podGroup()
 	} else {
 		l = r.workload(t[kind])
+		t.addTemplates(l, u)
 	}
 	if r.err != nil {
 		return &Layout{Invalid: r.err.Error(), Labels: l.Labels}
@@ -86,8 +87,7 @@ func (r *reader) workload(kind *v1alpha1.WorkloadKind) *Layout {
 	}
 	pods := 0
 	for k, role := range roles {
-		p := r.part(role)
-		p.StartsLater = k > 0 && slices.ContainsFunc(role.StartsLater, role.holds)
+		p := r.part(role, k == 0)
 		if p.Name == "" || l.Part(p.Name) != nil {
 			r.fail("%s: each role needs a name of its own", role.path)
 		}
@@ -106,7 +106,7 @@ func (r *reader) workload(kind *v1alpha1.WorkloadKind) *Layout {
 	return l
 }
 
-func (r *reader) part(role role) Part {
+func (r *reader) part(role role, isFirst bool) Part {
 	annotations := role.at(role.Annotations)
 	text := func(key string) string { return annotations.child(key).text() }
 	topology := text(v1alpha1.TopologyAnnotation)
@@ -127,7 +127,10 @@ func (r *reader) part(role role) Part {
 			size: r.count(role.at(role.SegmentSize), r.count(annotations.child(v1alpha1.SegmentSizeAnnotation), 0)),
 		}
 	}
-	if role.Elastic {
+	p.readStage(role, isFirst)
+	if p.Elastic = role.Elastic; p.Elastic && p.Stage == AfterReady {
+		p.Min = min(p.Min, 1) // Otherwise, Spark drivers could take all capacity, and none would get an executor.
+	} else if p.Elastic {
 		p.Min = 0
 	}
 	return p
@@ -138,7 +141,7 @@ func (r *reader) part(role role) Part {
 func (l *Layout) divideByLeaders(excluded bool) {
 	leader, workers := &l.Parts[0], &l.Parts[1]
 	l.Gangs = leader.Pods
-	leader.Pods, leader.Min = 1, 1
+	leader.Pods, leader.Min, leader.exclusive = 1, 1, workers.exclusive
 	workers.Pods, workers.Min = max(0, workers.Pods-1), max(0, workers.Min-1)
 	if size := workers.segments.size; size > 0 && workers.Pods%size == 0 {
 		workers.segments.first = 1

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// sparkApplication has fields of its own for what other kinds have in pod templates. Only simulations need them.
+// sparkApplication has fields of its own for what other kinds have in pod templates.
 var sparkApplication = schema.GroupKind{Group: "sparkoperator.k8s.io", Kind: "SparkApplication"}
 
 // sparkPod is the part of spec.driver and spec.executor that decides where their pods can run.
@@ -37,6 +37,10 @@ type sparkPod struct {
 	PriorityClassName string              `json:"priorityClassName"`
 	Sidecars          []corev1.Container  `json:"sidecars"`
 }
+
+// sparkFields are the paths that addSparkFields reads, apart from annotations and sidecars.
+var sparkFields = strings.Fields(`cores coreRequest memory memoryOverhead gpu labels affinity tolerations nodeSelector
+	schedulerName priorityClassName .spec.nodeSelector .spec.batchScheduler .spec.memoryOverheadFactor .spec.type`)
 
 // addSparkFields adds to the template of a role what Spark and its operator add.
 func addSparkFields(t *corev1.PodTemplateSpec, role field) error {

@@ -1,0 +1,72 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// The capacity for the expected pods of a running gang is held before the turn of any queue, for up to an hour. That
+// must not protect the gang better than if these pods ran, so it gives way to gangs that could evict it.
+
+// onlyHolds reports whether a gang has got capacity for expected pods, and for no others.
+func onlyHolds(o *facts.Outcome) bool {
+	return o.Result.Reason == plan.Running && len(o.Running) > 0 && len(o.Missing) > 0 &&
+		!slices.ContainsFunc(o.Missing, func(p *snapshot.Pod) bool { return !p.Expected })
+}
+
+// scheduleOverHolders schedules a gang once more, after the holders that it outranks have given up their capacity. If
+// that does not help, nothing changes, and it returns the earlier result.
+func (d *decision) scheduleOverHolders(item *queue.Item, earlier facts.Result) facts.Result {
+	if !d.mayStopWork(item) {
+		return earlier
+	}
+	checkpoint, unschedulable := d.journal.Checkpoint(), d.unschedulable
+	var outranked []*facts.Outcome
+	for _, h := range d.holders {
+		if len(h.Bind) > 0 || !d.outranks(item, h.Info) {
+			continue
+		}
+		outranked = append(outranked, h)
+		d.unplace(h.Result.Placed)
+		d.queues.Use(h.Info, h.MissingRequest.Times(-1), snapshot.Resources{})
+		delete(d.scheduled, h.ID)
+		d.journal.Record(func() { d.scheduled[h.ID] = true })
+	}
+	if len(outranked) == 0 {
+		return earlier
+	}
+
+	d.unschedulable = map[podSet]facts.Result{}
+	result := d.schedule(item)
+	if !result.Holds {
+		d.journal.Rollback(checkpoint)
+		d.unschedulable = unschedulable
+		return earlier
+	}
+	d.holders = slices.DeleteFunc(d.holders, func(h *facts.Outcome) bool { return slices.Contains(outranked, h) })
+	for _, h := range outranked { // They may still fit beside the gang. They do not grow in this decision.
+		h.Result, h.Open = facts.Result{}, nil
+		d.queues.Push(d.nextItem(h.Info))
+	}
+	return result
+}
+
+// outranks reports whether an item has a better right to some capacity than the gang that holds it: by its priority
+// within a queue, or by its quota against a queue that exceeds its own.
+func (d *decision) outranks(item *queue.Item, holder *gang.Info) bool {
+	if holder.NonPreemptible {
+		return false
+	}
+	own, other := d.queues.ByName[item.Gang.Queue], d.queues.ByName[holder.Queue]
+	if own == other {
+		return item.Gang.Priority > holder.Priority
+	}
+	branch, _ := queue.Branches(own, other)
+	_, withinQuota := own.Within(item.Request, branch.Parent)
+	return withinQuota && other.Quota.Exceeded(other.Allocated, item.Request) != snapshot.NumDimensions
+}
