@@ -78,6 +78,7 @@ func (b *gangBuilder) convertGangs(root types.UID) []*snapshot.Gang {
 		b.setEnd(g)
 		validateSharing(g)
 		removeGatedPods(g)
+		b.expectReplacements(g)
 		b.setTopology(g)
 		b.finishGang(g)
 		b.rayGangs.setMissingWorkers(g)

@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // isReplaced reports whether a pod is known to come back after an eviction. The operators of other kinds may count the
@@ -79,4 +80,55 @@ func (b *rayGangBuilder) markOutdatedPods(g *snapshot.Gang, group string, templa
 			p.Outdated = true
 		}
 	}
+}
+
+// isRecreated reports whether the controller of a pod can be expected to create it again once it is lost. This is a
+// weaker promise than isReplaced: an operator that describes a gang replaces its pods unless it gives up altogether.
+func (b *gangBuilder) isRecreated(p *snapshot.Pod) bool {
+	if !p.Irreplaceable {
+		return true
+	}
+	owners, _ := b.owners.lineageOf(p.Object)
+	return owners.gangOwner() >= 0 && owners[0].kind != jobKind
+}
+
+// expectReplacements plans the successors of the terminating pods of a gang that is about to lose a node. Most
+// controllers create them only when the old pods are gone, and a new node can boot in the meantime.
+func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
+	if g.Deleted || g.Finishing || g.Suspended || g.End != nil || g.Kind == "Pod" && len(g.Groups) == 1 {
+		return
+	}
+	g.Restartable = (g.Kind != "RayJob" || g.Ray.Suspendable.UID != "") &&
+		!slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return !b.isRecreated(p) })
+	if !slices.ContainsFunc(g.Members, b.losesNode) {
+		return
+	}
+	lacking := map[string]int{}
+	for _, grp := range g.Groups {
+		lacking[grp.Name] = grp.Min - len(grp.Expected)
+	}
+	for _, p := range g.Members {
+		if !p.Terminating {
+			lacking[p.Group]--
+		}
+	}
+	for _, p := range g.Members {
+		endsJob := g.Kind == "RayJob" && p.Group == ray.HeadGroup
+		if p.Terminating && lacking[p.Group] > 0 && p.Overdue != snapshot.Stuck && !endsJob && b.isRecreated(p) {
+			lacking[p.Group]--
+			grp, successor := g.Group(p.Group), b.expectedPod(g, p.Group, b.blueprintOf(p))
+			successor.Topology = p.Topology
+			grp.Expected = append(grp.Expected, successor)
+		}
+	}
+}
+
+// losesNode reports whether a pod is terminating on a node whose end has been announced. The last snapshot also knows
+// the ends that no taint announces, such as that of a Capacity Block.
+func (b *gangBuilder) losesNode(p *snapshot.Pod) bool {
+	if !p.Terminating || p.Node == "" {
+		return false
+	}
+	object, before := b.nodes.byName[p.Node], b.last.node(p.Node)
+	return object != nil && (interruptionOf(object) != "" || before != nil && before.Interruption != "")
 }
