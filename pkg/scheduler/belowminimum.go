@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -15,8 +16,8 @@ import (
 )
 
 // stopBelowMinimum decides about a gang that runs with fewer pods than its minimum, and for whose missing pods nothing
-// is free. If it never had its minimum, it does no work, and is stopped. Otherwise it continues, unless others can use
-// its capacity better.
+// is free. If it never had its minimum, it does no work, and is stopped. Otherwise it continues, unless it can start again
+// elsewhere, or others can use its capacity better.
 func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 	if o.BelowMinimumGrace < 0 || o.Finishing || o.End != nil ||
 		len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
@@ -27,7 +28,9 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 		return
 	}
 	if o.WasComplete {
-		d.replace(o)
+		if !d.restart(o) {
+			d.replace(o)
+		}
 		return
 	}
 	if victim := d.preemption.EvictGang(o.Info); victim != nil {
@@ -59,6 +62,39 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 		n := d.snapshot.Node(i.Node)
 		return i.IsGoing() || n != nil && (n.Cordoned || n.Draining || n.Interruption != "") && n.RemovalBlocked == ""
 	})
+}
+
+// restart evicts a gang whose running pods tie it to a place where the others do not fit, such as a full rack or a zone
+// that is sold out. It does so only if the whole minimum has a place afterwards, and reports whether it did.
+func (d *decision) restart(o *facts.Outcome) bool {
+	if !o.Restartable || o.Result.Cause != 0 || o.Result.Provisional || o.Result.Err != nil || d.outOfBudget() {
+		return false
+	}
+	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
+	victim := d.preemption.EvictGang(o.Info)
+	if victim == nil || d.evictsTooMany(before) || !d.holdForRestart(o.Info) {
+		d.journal.Rollback(checkpoint)
+		return false
+	}
+	d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Relocates: true, Reason: explain.ToRestart()})
+	return true
+}
+
+// holdForRestart holds capacity for the successors of an evicted gang, and reports whether there is any. Nodes are
+// only tried out here. They are bought when the new pods exist.
+func (d *decision) holdForRestart(g *gang.Info) bool {
+	again := g.Restarted()
+	item := &queue.Item{Gang: again, Pods: again.Missing, Request: again.MissingRequest}
+	if d.queues.Exceeded(again, item.Request, queue.Allocated) != nil {
+		return false
+	}
+	o := d.outcome(again)
+	defer delete(d.outcomes, again)
+	if d.market != nil {
+		o.Purchase = d.newPurchase(again)
+		o.Purchase.Hypothetical = true
+	}
+	return d.try(item, facts.Result{}, d.awaitTerminating, d.awaitBooting, d.addToPurchase).Holds
 }
 
 // replace stops a gang if waiting gangs can start on its capacity that use at least as much. They get it in the order

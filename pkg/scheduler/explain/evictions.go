@@ -45,6 +45,11 @@ func BelowMinimum(g *gang.Info) message.Text {
 	return message.Format("because it has been below its minimum for %s and cannot be completed", g.BelowMinimumGrace)
 }
 
+// ToRestart is for a gang that cannot regain its minimum where it runs.
+func ToRestart() message.Text {
+	return message.Plain("to start again elsewhere").And("it runs below its minimum, and the rest does not fit beside it")
+}
+
 // OverLimit is for work of a queue whose limit was lowered.
 func OverLimit(q *queue.Queue, d snapshot.Dimension) message.Text {
 	return message.Format("because %s uses %s and is limited to %s",

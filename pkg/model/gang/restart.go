@@ -1,0 +1,28 @@
+package gang
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Restarted returns the gang as it would be if all of its pods were evicted and created again. It has another ID, so
+// that the present pods do not tie it to their zone or domain.
+func (i *Info) Restarted() *Info {
+	g := *i.Gang
+	g.ID, g.Members, g.Groups = g.ID+"/restarted", nil, slices.Clone(g.Groups)
+	for k := range g.Groups {
+		g.Groups[k].Expected = nil
+	}
+	for _, p := range slices.Concat(i.Running, i.Missing) {
+		successor := *p
+		successor.Gang, successor.Node, successor.Sharing.Groups = g.ID, "", nil
+		if p.Object != nil {
+			successor.Object = new(*p.Object)
+			successor.Object.UID, successor.Object.Spec.NodeName = "", ""
+		}
+		g.Members = append(g.Members, &successor)
+	}
+	slices.SortStableFunc(g.Members, func(a, b *snapshot.Pod) int { return a.Rank - b.Rank })
+	return New(&g)
+}
