@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -139,8 +140,10 @@ const maxPlaces = 10
 func (x *Explainer) placeOf(g *gang.Info) int {
 	places, known := x.places[g.Queue]
 	if !known {
+		var o *facts.Outcome
 		for _, waiting := range x.Queues.Waiting(g.Queue) {
-			if o := x.Outcomes[waiting.Gang]; o == nil || !o.Result.Holds && o.Result.WaitsForCapacity() {
+			// A gang that was not tried is equal to the one before it, and waits for the same reason.
+			if o = cmp.Or(x.Outcomes[waiting.Gang], o); o == nil || !o.Result.Holds && o.Result.WaitsForCapacity() {
 				places = append(places, waiting.Gang)
 			}
 			if len(places) == maxPlaces {
