@@ -75,6 +75,23 @@ func runtimes(_ context.Context, b *bench) ([]measure, error) {
 		over("known / unknown", "ratio", 1.25, ratios)}, nil
 }
 
+// racks measures the hard case of a placement.
+func racks(_ context.Context, b *bench) (out []measure, err error) {
+	for _, family := range decision.RackFamilies {
+		var totals, decisions []float64
+		for range b.rounds {
+			r, err := cold(family.Of(1000))
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", family.Name, err)
+			}
+			totals, decisions = append(totals, milli(r.Total())), append(decisions, milli(r.Decide))
+		}
+		out = append(out, over(family.Name+": from objects to the plan", "CPU ms", 0, totals),
+			over(family.Name+": the decision alone", "CPU ms", 0, decisions))
+	}
+	return out, nil
+}
+
 // events measures the time from an event in a full cluster to the plan.
 func events(context.Context, *bench) ([]measure, error) {
 	out, _, err := eventsWith(false, 20, 50)

@@ -28,6 +28,7 @@ var benchmarks = []benchmark{
 	{name: "kai-short", about: "the same on small clusters, compared with the documented ratios", run: shortRun},
 	{name: "growth", about: "the first decision on ten times the nodes and pods", run: growth},
 	{name: "runtimes", about: "12,500 pods on 5,000 nodes, with and without known runtimes", run: runtimes},
+	{name: "racks", about: "gangs with unequal roles and a required rack, on 1,000 nodes", run: racks},
 	{name: "events", about: "single events in a full cluster of 5,000 nodes and 50,000 pods", run: events},
 	{name: "events-runtimes", about: "the same where all runtimes are known", run: eventsWithRuntimes},
 	{name: "scale-up", about: "200 pending gangs and 20 node groups", run: scaleUp},

@@ -12,7 +12,7 @@ var purchased = []Family{
 }
 
 func TestTopologies(t *testing.T) {
-	for _, family := range slices.Concat(Families, purchased) {
+	for _, family := range slices.Concat(Families, purchased, RackFamilies) {
 		topology := family.Of(52)
 		if got, err := Cold(topology, topology.Objects()); err != nil || got.Work != topology.Want {
 			t.Errorf("%s: got %+v and error %v, want %+v", family.Name, got.Work, err, topology.Want)
@@ -36,7 +36,7 @@ func TestEvents(t *testing.T) {
 }
 
 func BenchmarkCold(b *testing.B) {
-	for _, family := range slices.Concat(Families, purchased) {
+	for _, family := range slices.Concat(Families, purchased, RackFamilies) {
 		for _, nodes := range []int{100, 1000, 5000} {
 			b.Run(fmt.Sprint(family.Name, "/", nodes), func(b *testing.B) {
 				topology := family.Of(nodes)

@@ -96,7 +96,7 @@ func (f *Full) populate() []metav1.Object {
 			t.addJob(team, 1, pods[:gpusPerNode/2]...)
 		}
 		for d := range daemons {
-			p := &corev1.Pod{ObjectMeta: metaOf(set.Namespace, fmt.Sprint(node, "-", d), epoch), Spec: template(0).Spec}
+			p := &corev1.Pod{ObjectMeta: metaOf(set.Namespace, fmt.Sprint(node, "-", d), epoch), Spec: Role{GPUs: 0}.template().Spec}
 			p.OwnerReferences, p.Spec.SchedulerName = []metav1.OwnerReference{*owner}, corev1.DefaultSchedulerName
 			bind(p, node, epoch)
 			objects = append(objects, p)

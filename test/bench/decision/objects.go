@@ -27,7 +27,14 @@ func (t *Topology) Objects() (objects []metav1.Object) {
 		objects = append(objects, q.object())
 	}
 	for k, name := range t.Nodes {
-		objects = append(objects, newNode(name, k))
+		n := newNode(name, k)
+		if t.HasRacks {
+			n.Labels[rackLabel] = rackOf(k)
+		}
+		objects = append(objects, n)
+	}
+	if t.HasRacks {
+		objects = append(objects, rackTopology())
 	}
 	for k, j := range t.Jobs {
 		objects = append(objects, j.objects(epoch.Add(time.Duration(k-len(t.Jobs))*time.Second))...)
@@ -82,15 +89,12 @@ func (j Job) objects(created time.Time) []metav1.Object {
 	owner, ref := j.owner(created)
 	objects := []metav1.Object{owner}
 	for k, node := range j.Pods {
-		gpus, group := j.GPUs, "workers"
-		if j.Ray && k == 0 {
-			gpus, group = 0, ray.HeadGroup
-		}
-		t := template(gpus)
+		role := j.roleOf(k)
+		t := role.template()
 		p := &corev1.Pod{ObjectMeta: metaOf(j.Queue, fmt.Sprint(j.Name, "-", k), created), Spec: t.Spec}
 		p.Annotations, p.OwnerReferences = t.Annotations, []metav1.OwnerReference{*ref}
 		if j.Ray {
-			p.Labels[ray.GroupLabel] = group
+			p.Labels[ray.GroupLabel] = role.Name
 		}
 		if node != "" {
 			bind(p, node, created)
@@ -98,6 +102,28 @@ func (j Job) objects(created time.Time) []metav1.Object {
 		objects = append(objects, p)
 	}
 	return objects
+}
+
+// roles returns the roles in the order of the pods.
+func (j Job) roles() []Role {
+	all, head := Role{Name: "workers", Pods: len(j.Pods), GPUs: j.GPUs, elastic: len(j.Pods) - j.Min}, Role{Name: ray.HeadGroup, Pods: 1}
+	switch {
+	case !j.Ray:
+		return []Role{all}
+	case j.Roles != nil:
+		return append([]Role{head}, j.Roles...)
+	}
+	all.Pods--
+	return []Role{head, all}
+}
+
+func (j Job) roleOf(pod int) (role Role) {
+	for _, role = range j.roles() {
+		if pod -= role.Pods; pod < 0 {
+			break
+		}
+	}
+	return role
 }
 
 func (j Job) owner(created time.Time) (metav1.Object, *metav1.OwnerReference) {
@@ -110,27 +136,36 @@ func (j Job) owner(created time.Time) (metav1.Object, *metav1.OwnerReference) {
 	if j.Urgent {
 		meta.Labels[v1alpha1.PriorityClassLabel] = v1alpha1.PriorityClassBuildPreemptible
 	}
-	pods, least := int32(len(j.Pods)), int32(j.Min) //nolint:gosec // a few hundred
+	if j.InOneRack {
+		meta.Annotations[v1alpha1.TopologyAnnotation] = topologyName
+		meta.Annotations[v1alpha1.TopologyRequiredAnnotation] = rackLabel
+	}
+	roles := j.roles()
 	if !j.Ray {
 		meta.Annotations[v1alpha1.BatchMinMemberAnnotation] = strconv.Itoa(j.Min)
-		job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Parallelism: &pods, Template: template(j.GPUs)}}
+		pods := int32(len(j.Pods)) //nolint:gosec // a few hundred
+		job := &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Parallelism: &pods, Template: roles[0].template()}}
 		return job, metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))
 	}
 	cluster := &rayv1.RayCluster{ObjectMeta: meta}
-	cluster.Spec.HeadGroupSpec.Template = template(0)
-	cluster.Spec.WorkerGroupSpecs = []rayv1.WorkerGroupSpec{{GroupName: "workers", Template: template(j.GPUs),
-		Replicas: new(pods - 1), MinReplicas: new(least - 1), MaxReplicas: new(pods - 1)}}
+	cluster.Spec.HeadGroupSpec.Template = roles[0].template()
+	for _, r := range roles[1:] {
+		pods, least := int32(r.Pods), int32(r.Pods-r.elastic) //nolint:gosec // a few hundred
+		cluster.Spec.WorkerGroupSpecs = append(cluster.Spec.WorkerGroupSpecs, rayv1.WorkerGroupSpec{
+			GroupName: r.Name, Template: r.template(), Replicas: new(pods), MinReplicas: new(least), MaxReplicas: new(pods),
+		})
+	}
 	return cluster, metav1.NewControllerRef(cluster, rayv1.GroupVersion.WithKind("RayCluster"))
 }
 
-func template(gpus float64) (t corev1.PodTemplateSpec) {
-	if gpus > 0 && gpus < 1 {
+func (r Role) template() (t corev1.PodTemplateSpec) {
+	if r.GPUs > 0 && r.GPUs < 1 {
 		t.Annotations = map[string]string{
-			v1alpha1.GPUFractionAnnotation: fmt.Sprint(gpus),
+			v1alpha1.GPUFractionAnnotation: fmt.Sprint(r.GPUs),
 			v1alpha1.VisibleGPUsAnnotation: "",
 		}
 	}
-	resources := amounts(1, 1e9, int64(gpus))
+	resources := amounts(1, 1e9+r.ExtraMemory, int64(r.GPUs))
 	t.Spec = corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{
 		{Name: "main", Resources: corev1.ResourceRequirements{Requests: resources, Limits: resources}}}}
 	return t

@@ -18,6 +18,8 @@ type Topology struct {
 	OnlyReclaim bool `json:"onlyReclaim"`
 	// Purchased puts the nodes into a node group that has its maximum size. KAI Scheduler has none.
 	Purchased bool `json:"-"`
+	// HasRacks divides the nodes into racks.
+	HasRacks bool `json:"-"`
 	// Want is what one decision has to do.
 	Want Work `json:"-"`
 }
@@ -42,6 +44,22 @@ type Job struct {
 	// KAI Scheduler does not get these.
 	Runtime time.Duration `json:"-"` // expected; 0: unknown
 	Urgent  bool          `json:"-"` // it has a higher priority than the others
+	// InOneRack requires that all pods run in the same rack.
+	InOneRack bool `json:"-"`
+	// Roles has the worker groups of a RayCluster whose workers differ. It replaces GPUs and Min.
+	Roles []Role `json:"-"`
+}
+
+// Role is the equal workers of a Job.
+type Role struct {
+	Name string
+	Pods int
+	// GPUs and ExtraMemory are those of each pod. The memory is in bytes, beyond what all pods request.
+	GPUs        float64
+	ExtraMemory int64
+
+	// elastic is how many of the pods are beyond the minimum.
+	elastic int
 }
 
 // Work counts pods.
