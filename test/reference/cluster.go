@@ -87,12 +87,14 @@ type cluster struct {
 	world   *simulate.World
 	objects []store.Object
 	filters *filters
-	// violations receives what the checks find.
-	violations *[]Violation
+	// violated receives what the checks find.
+	violated func(p Property, rule, format string, args ...any)
 
 	nodes   []*node
 	running []*pod
 	gangs   []*gang
+	// terminating is what the pods still use that are terminating, or whose workloads have been deleted.
+	terminating amount
 
 	// roleFinders has an entry for the UID of each workload.
 	roleFinders map[types.UID]roleFinder
@@ -104,7 +106,7 @@ func (j *Judge) read() (*cluster, error) {
 	if err := j.filters.update(w.Objects); err != nil {
 		return nil, err
 	}
-	c := &cluster{world: w, objects: w.Objects.Objects(), filters: &j.filters, violations: &j.Violations}
+	c := &cluster{world: w, objects: w.Objects.Objects(), filters: &j.filters, violated: j.violated}
 	c.readNodes()
 	if err := c.readGangs(j.Manifests); err != nil {
 		return nil, err
@@ -216,13 +218,19 @@ func (c *cluster) readPods() {
 	for _, object := range c.world.Pods() {
 		ended := object.Status.Phase == corev1.PodSucceeded || object.Status.Phase == corev1.PodFailed
 		// The pods that hold shared GPUs are left out, because the search counts those GPUs through their users.
-		if ended || object.DeletionTimestamp != nil || object.Namespace == c.world.Config.LeaderElection.Namespace {
+		if ended || object.Namespace == c.world.Config.LeaderElection.Namespace {
 			continue
 		}
 		p := c.newPod(object)
+		if object.DeletionTimestamp != nil {
+			c.terminating = c.terminating.plus(p.needs)
+			continue
+		}
 		p.role, p.node = c.roleOf(object), c.node(object.Spec.NodeName)
 		if p.role != nil {
 			p.segment = p.role.segmentOf(object)
+		} else if p.node != nil && object.Labels[v1alpha1.QueueLabel] != "" {
+			c.terminating = c.terminating.plus(p.needs)
 		}
 		switch {
 		case p.node != nil:
@@ -298,6 +306,13 @@ func (c *cluster) isIn(p *pod, q *queuev2.Queue) bool {
 
 func without(pods, removed []*pod) []*pod {
 	return slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool { return slices.Contains(removed, p) })
+}
+
+func sum(pods []*pod) (needs amount) {
+	for _, p := range pods {
+		needs = needs.plus(p.needs)
+	}
+	return needs
 }
 
 func podNames(pods []*pod) string {

@@ -11,7 +11,9 @@
 //   - shapes.go and domains.go read workloads into the gangs of gangs.go.
 //   - search.go finds a placement for some pods, and filters.go runs kube-scheduler's filters for it.
 //   - limits.go and victims.go say what a gang may use, buy and evict.
-//   - judge.go has the properties.
+//   - judge.go and decision.go have the properties.
+//   - statuses.go checks the numbers in statuses, with the phrases of podphrases.go, queuephrases.go and nodephrases.go.
+//   - shortcuts.go is the one check that runs the decision itself: once more, without its caches and classes.
 //
 // A violation is meant to be a fault of capmgr, so where the documentation leaves room, the reference demands less. It
 // demands evictions for a quota or a priority, but not for a fair share or to move a victim, and it counts whole nodes

@@ -3,6 +3,7 @@ package reference
 import (
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 	"strings"
 	"time"
@@ -22,7 +23,9 @@ const (
 	NoDeadlock Property = "no deadlock" // If workloads end by themselves, all that fit alone get their turn.
 	LeastHarm  Property = "least harm"  // Every eviction is necessary, and enough.
 	NoWaste    Property = "no waste"    // Nothing is bought or billed that was not needed.
-	TrueStatus Property = "true status" // Running means that the whole minimum runs.
+	TrueStatus Property = "true status" // Running means that the whole minimum runs, and all numbers are right.
+
+	InvisibleShortcuts Property = "shortcuts are invisible" // Caches and classes do not change a plan.
 )
 
 // Violation is a property that does not hold.
@@ -38,14 +41,6 @@ func (v Violation) String() string {
 	return fmt.Sprintf("%s: %s: %s: %s", v.Time.Format(time.DateTime), v.Property, v.Rule, v.Evidence)
 }
 
-// violated records a violation, unless the same one is known already.
-func (c *cluster) violated(p Property, rule, format string, args ...any) {
-	v := Violation{p, rule, fmt.Sprintf(format, args...), c.world.Now}
-	if !slices.ContainsFunc(*c.violations, func(old Violation) bool { return old.Rule == v.Rule && old.Evidence == v.Evidence }) {
-		*c.violations = append(*c.violations, v)
-	}
-}
-
 // Judge follows a world, and checks its plans and the state in which it comes to rest. Its methods return an
 // error only if they cannot read the world, so that one violation does not hide the next.
 type Judge struct {
@@ -58,6 +53,16 @@ type Judge struct {
 
 	filters      filters
 	terminations int
+	// situations counts the plans by their reasons and the kinds of their steps.
+	situations map[string]uint
+}
+
+// violated records a violation, unless the same one is known already.
+func (j *Judge) violated(p Property, rule, format string, args ...any) {
+	v := Violation{p, rule, fmt.Sprintf(format, args...), j.World.Now}
+	if !slices.ContainsFunc(j.Violations, func(old Violation) bool { return old.Rule == v.Rule && old.Evidence == v.Evidence }) {
+		j.Violations = append(j.Violations, v)
+	}
 }
 
 // maxTerminations is far more than the faults of a small cluster can justify.
@@ -65,6 +70,31 @@ const maxTerminations = 200
 
 // ErrNoRest says that a world keeps buying and terminating nodes, so that there is no point in following it any longer.
 var ErrNoRest = errors.New("nodes are bought and terminated without end")
+
+// Check judges the plan that the world has just made, before it is applied.
+func (j *Judge) Check(p *plan.Plan) error {
+	if err := j.CheckPlan(p); err != nil || !j.isSampled(p) {
+		return err
+	}
+	return errors.Join(j.CheckStatuses(p), j.CheckShortcuts(j.World.Decided(), p))
+}
+
+// isSampled reports whether a plan gets the checks that take longest. All plans that bind or evict pods do. The others
+// mostly repeat themselves while time passes, so the first, second, fourth, eighth and so on of each kind are chosen.
+func (j *Judge) isSampled(p *plan.Plan) bool {
+	kinds := linesOf(p.Steps, plan.Step.Kind)
+	if slices.Contains(kinds, plan.Bind{}.Kind()) || slices.Contains(kinds, plan.Evict{}.Kind()) {
+		return true
+	}
+	if j.situations == nil {
+		j.situations = map[string]uint{}
+	}
+	situation := fmt.Sprint(kinds, linesOf(p.Statuses, reasonOf))
+	j.situations[situation]++
+	return bits.OnesCount(j.situations[situation]) == 1
+}
+
+func reasonOf(s *plan.Status) string { return s.Gang.String() + " " + string(s.Reason) }
 
 // CheckPlan judges the evictions, purchases and binds of a plan by the state for which it was made. It must be called
 // before the plan is applied.

@@ -58,8 +58,12 @@ func (c *cluster) configOf(g *simulate.Group) v1alpha1.NodeGroup {
 	return groups[slices.IndexFunc(groups, func(configured v1alpha1.NodeGroup) bool { return configured.Name == g.Name })]
 }
 
+func (c *cluster) configuredMax(g *simulate.Group) int {
+	return min(g.Max, int(*c.configOf(g).MaxNodes))
+}
+
 func (c *cluster) maxNodes(g *simulate.Group) int {
-	most := min(g.Max, int(*c.configOf(g).MaxNodes))
+	most := c.configuredMax(g)
 	if g.CapacityType == cloud.Reserved { // The world counts the instances that run in a reservation as available.
 		reserved := 0
 		for _, r := range g.Reservations {

@@ -64,6 +64,11 @@ func (c *cluster) place(q question) (placement, bool) {
 	if !c.withinQueueLimits(q.pods, q.staying) {
 		return nil, false
 	}
+	return c.placeBeyondLimits(q)
+}
+
+// placeBeyondLimits answers a question as if queues had no limits.
+func (c *cluster) placeBeyondLimits(q question) (placement, bool) {
 	s := &search{cluster: c, question: q, failed: map[string]bool{}}
 	for _, p := range q.staying {
 		s.placed = append(s.placed, assignment{p, p.node, p.sharedGPU})
@@ -126,10 +131,7 @@ func (p *pod) dependsOnOrder() bool {
 
 // haveRoomInTotal reports whether the nodes that exist would have room for some pods if these could be split at will.
 func (s *search) haveRoomInTotal(pods []*pod) bool {
-	var needed, free amount
-	for _, p := range pods {
-		needed = needed.plus(p.needs)
-	}
+	needed, free := sum(pods), amount{}
 	for _, n := range s.nodes {
 		if slices.ContainsFunc(pods, func(p *pod) bool { return s.mayUse(p, n) }) {
 			has, used := n.capacity, s.usedOn(n)

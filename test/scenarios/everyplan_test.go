@@ -22,7 +22,7 @@ func (s *scenario) nextPlan() *plan.Plan {
 		s.failedChecks = errors.Join(s.failedChecks, check(s.world.Decided(), p))
 	}
 	if s.judge != nil {
-		s.failedChecks = errors.Join(s.failedChecks, s.judge.CheckPlan(p))
+		s.failedChecks = errors.Join(s.failedChecks, s.judge.Check(p))
 	}
 	return p
 }

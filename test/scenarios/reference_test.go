@@ -18,8 +18,8 @@ import (
 const twoZones = `
 cloud: {g5: {type: g5.xlarge, zone: us-east-1b}}
 nodes:
-- {name: a, cpu: 8, memory: 32Gi, gpus: 2, labels: {topology.kubernetes.io/zone: us-east-1a}}
-- {name: b, cpu: 8, memory: 32Gi, gpus: 1, labels: {topology.kubernetes.io/zone: us-east-1b}}
+- {name: node-a, cpu: 8, memory: 32Gi, gpus: 2, labels: {topology.kubernetes.io/zone: us-east-1a}}
+- {name: node-b, cpu: 8, memory: 32Gi, gpus: 1, labels: {topology.kubernetes.io/zone: us-east-1b}}
 queues: [{name: vision, quota: 2}, {name: speech, quota: 0}, {name: small, gpus: 1}]
 `
 

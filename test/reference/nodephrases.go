@@ -1,0 +1,198 @@
+package reference
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+// nodePhrases are about nodes, purchases and the limits on them.
+var nodePhrases = []phrase{
+	newPhrase("the size of a node group", `node group <name> has <n> of at most <n> nodes?(?: \(([^)]*)\))?`, func(s statement) {
+		g := s.world.Groups[s.words[1]]
+		least, most := s.total(oneNode, g)
+		isBetween(s, 2, least, most)
+		isOneOf(s, 3, s.maxNodes(g), s.configuredMax(g))
+		for _, s.words = range userOfLimit.FindAllStringSubmatch(s.words[4], -1) {
+			isBetween(s, 2, 1, most)
+		}
+	}),
+	newPhrase("the size of the cluster", `the cluster has <n> of at most <n> purchased node`, func(s statement) {
+		least, most := s.total(oneNode, s.groups()...)
+		isBetween(s, 1, least, most)
+		isOneOf(s, 2, *s.world.Config.Limits.MaxNodes)
+	}),
+	newPhrase("the cost of the cluster", `the cluster costs \$<n>/h of at most \$<n>/h`, func(s statement) {
+		least, most := s.total(priceOf, s.groups()...)
+		isBetween(s, 1, least, most)
+		isOneOf(s, 2, float64(s.world.Config.Limits.MaxHourlyCost.Micros())/1e6)
+	}),
+	newPhrase("the purchased GPUs of a queue", `queue <name> uses <n> of <amount> of purchased nodes`, func(s statement) {
+		_, most := s.total(gpusOf, s.groups()...)
+		isBetween(s, 2, s.purchasedGPUs(s.words[1]), most)
+		var limits []int32
+		for _, l := range s.scalingLimits(s.gang) {
+			if l.MaxGPUs != nil {
+				limits = append(limits, *l.MaxGPUs)
+			}
+		}
+		isOneOf(s, 3, limits...)
+	}),
+	newPhrase("the GPUs of a node group", `<name> \(<n> GPUs?\)[:,]`, func(s statement) {
+		if g := s.world.Groups[s.words[1]]; g != nil {
+			isOneOf(s, 2, gpusOf(g))
+		}
+	}),
+	newPhrase("the GPUs of a node", `the largest, <name>, has <n> GPU`, func(s statement) {
+		isOneOf(s, 2, s.node(s.words[1]).capacity.in("GPU"))
+	}),
+	newPhrase("the nodes that are needed", `<n> more nodes?(?: with <n> GPUs?)?(?: each)? (?:is|are) needed`, func(s statement) {
+		isBetween(s, 1, 1, max(len(s.gang.wanted()), len(s.gang.minimum())))
+		var gpus []float64
+		for _, g := range s.groups() {
+			gpus = append(gpus, gpusOf(g))
+		}
+		isOneOf(s, 2, gpus...)
+	}),
+	newPhrase("the free GPUs of a node", `the best, <name>, has <n> GPUs? (free|left)`, checkFree),
+	newPhrase("the nodes with an obstacle", `<n> nodes? (?:has|have|cannot) `, func(s statement) {
+		isBetween(s, 1, 1, len(s.nodes))
+	}),
+	newPhrase("the GPUs that may exist", `all nodes that may exist have <n>`, checkMostGPUs),
+	newPhrase("the usable nodes", `<n> of <n> nodes are usable`, checkUsable),
+	newPhrase("a purchase", `Buying (.*?) for \$<n>/h`, checkBuying),
+}
+
+func oneNode(*simulate.Group) float64   { return 1 }
+func gpusOf(g *simulate.Group) float64  { return float64(g.Shape.GPUs) }
+func priceOf(g *simulate.Group) float64 { return g.PricePerHour }
+
+// total returns the least and the most that the nodes of some groups count for in the course of the decision.
+func (d *decision) total(of func(*simulate.Group) float64, groups ...*simulate.Group) (least, most float64) {
+	for _, g := range groups {
+		for _, i := range g.Instances {
+			if most += of(g); !i.Terminating {
+				least += of(g)
+			}
+		}
+		most += float64(d.ordered(g)) * of(g)
+	}
+	return least, most
+}
+
+// ordered returns how many nodes of a group the plan may be buying, or have been requested and not launched.
+func (d *decision) ordered(g *simulate.Group) (nodes int) {
+	for _, status := range d.plan.Statuses {
+		for _, words := range purchasePart.FindAllStringSubmatch(status.Paragraph().String(), -1) {
+			if words[2] == g.Name {
+				nodes += number(words[1], 0)
+			}
+		}
+	}
+	for _, step := range d.plan.Steps {
+		if r, _ := step.(plan.CreateCapacityRequest); d.gang(r.Gang) == nil { // Buffers and warm nodes have no status.
+			for _, part := range r.Purchases {
+				if part.Group == g.Name {
+					nodes += part.Count
+				}
+			}
+		}
+	}
+	for _, r := range d.world.OpenRequests() {
+		for _, part := range r.Spec.Nodes {
+			if part.NodeGroup == g.Name {
+				nodes += int(part.Count)
+			}
+		}
+		for _, i := range g.Instances {
+			if i.CapacityRequest == r.Namespace+"/"+r.Name {
+				nodes--
+			}
+		}
+	}
+	return nodes
+}
+
+// purchasedGPUs returns the GPUs that the pods of a queue which stay use on the nodes of node groups.
+func (d *decision) purchasedGPUs(queue string) (gpus float64) {
+	for _, p := range without(d.running, d.leaving) {
+		if p.role != nil && p.node.group != nil && d.isBelow(p.role.gang, queue) {
+			gpus += p.needs.in("GPU")
+		}
+	}
+	return gpus
+}
+
+func checkFree(s statement) {
+	n := s.node(s.words[1])
+	most := n.capacity.in("GPU") - sum(slices.DeleteFunc(without(s.running, s.leaving), func(p *pod) bool { return p.node != n })).in("GPU")
+	least := most - s.terminating.in("GPU")
+	for _, g := range s.gangs {
+		low, high := s.useOf(g)
+		least -= high.in("GPU") - low.in("GPU")
+	}
+	if s.words[3] == "left" { // The pods of the gang that fit have taken some.
+		least = 0
+	}
+	isBetween(s, 2, least, most)
+}
+
+func checkMostGPUs(s statement) {
+	var gpus float64
+	for _, g := range s.groups() {
+		gpus += gpusOf(g) * float64(max(s.configuredMax(g), len(g.Instances)))
+	}
+	for _, n := range s.nodes {
+		if n.group == nil {
+			gpus += n.capacity.in("GPU")
+		}
+	}
+	isOneOf(s, 1, gpus)
+}
+
+func checkUsable(s statement) {
+	usable, requested := 0, 0
+	for _, r := range s.world.OpenRequests() {
+		if r.Namespace != s.gang.namespace || r.Spec.Gang.Kind != s.gang.kind || r.Spec.Gang.Name != s.gang.name {
+			continue
+		}
+		for _, part := range r.Spec.Nodes {
+			requested += int(part.Count)
+		}
+		for _, n := range s.nodes {
+			if n.instance != nil && n.instance.CapacityRequest == r.Namespace+"/"+r.Name && n.usable && !n.booting {
+				usable++
+			}
+		}
+	}
+	isOneOf(s, 1, usable)
+	isOneOf(s, 2, requested)
+}
+
+var purchasePart = newPhrase("", `<n> x <name>`, nil).pattern
+
+// checkBuying compares the nodes with those that the plan requests, unless the purchase waits for the result of another.
+func checkBuying(s statement) {
+	stated, price, reserved := map[string]int{}, 0.0, 0.0
+	for _, words := range purchasePart.FindAllStringSubmatch(s.words[1], -1) {
+		g, nodes := s.world.Groups[words[2]], number(words[1], 0)
+		stated[g.Name] += nodes
+		if price += float64(nodes) * g.PricePerHour; len(g.Reservations) > 0 {
+			reserved += float64(nodes) * g.PricePerHour
+		}
+	}
+	isBetween(s, 2, price-reserved, price)
+	requested := map[string]int{}
+	for _, step := range s.plan.Steps {
+		if r, _ := step.(plan.CreateCapacityRequest); s.gang.is(r.Gang) {
+			for _, part := range r.Purchases {
+				requested[part.Group] += part.Count
+			}
+		}
+	}
+	if !maps.Equal(stated, requested) && !s.status.Provisional {
+		s.isWrong("the plan buys %v", requested)
+	}
+}

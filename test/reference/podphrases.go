@@ -1,0 +1,133 @@
+package reference
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+// podPhrases count the pods of a gang, and say what they need.
+var podPhrases = []phrase{
+	newPhrase("the scheduled pods", `its <n> pods are scheduled`, func(s statement) {
+		isOneOf(s, 1, len(s.scheduled(s.gang.roles)))
+	}),
+	newPhrase("the running pods", `<n> of <n> <pods>(?: and | run\b)`, func(s statement) {
+		roles := s.gang.rolesCalled(s.words[3])
+		isOneOf(s, 1, len(s.scheduled(roles)))
+		// Pods beyond the minimum need not count before they have been created.
+		isBetween(s, 2, count(roles, (*role).members), count(roles, func(r *role) int { return max(r.desired, r.members()) }))
+	}),
+	newPhrase("the minimum", `\d <pods> run; the minimum is <n>`, func(s statement) {
+		isOneOf(s, 2, count(s.gang.rolesCalled(s.words[1]), func(r *role) int { return r.minimum }))
+	}),
+	newPhrase("the missing pods", `missing: [^;.]*`, checkMissing),
+	newPhrase("the pods that fit", `<n> of <n> (?:missing )?<pods> fit`, checkFit),
+	newPhrase("the needs of a pod", `(?:needs |(?:pod|worker|head) \()<amount>(?: on one node|; no node|; \d+ node| and|, \d|\) fits)`,
+		func(s statement) {
+			var needs []float64
+			for _, p := range s.gang.collect(func(r *role) []*pod { return slices.Concat(r.running, r.pending, r.absent) }) {
+				needs = append(needs, p.needs.in(s.words[2]))
+			}
+			isOneOf(s, 1, needs...)
+		}),
+	newPhrase("the needs of the gang", `needs <amount>(?:; queue|; non-preemptible work|, and all nodes|\))`, func(s statement) {
+		var needs []float64
+		for _, pods := range s.requests() {
+			needs = append(needs, sum(pods).in(s.words[2]))
+		}
+		isOneOf(s, 1, needs...)
+	}),
+	newPhrase("its victims", `evicting <n> pods? of`, func(s statement) {
+		var evicted []*pod
+		for _, e := range s.evictions {
+			if e.beneficiary == s.gang {
+				evicted = append(evicted, e.pods...)
+			}
+		}
+		isOneOf(s, 1, len(evicted))
+	}),
+	newPhrase("its evicted pods", `<n> of its <n> pods are being evicted`, func(s statement) {
+		running := s.gang.running()
+		isOneOf(s, 1, len(running)-len(without(running, s.leaving)))
+		isOneOf(s, 2, len(running))
+	}),
+}
+
+// rolesCalled returns the roles that a status means by a noun. It does not tell the Jobs of a JobSet apart.
+func (g *gang) rolesCalled(noun string) []*role {
+	noun = strings.Replace(strings.TrimSuffix(noun, "s"), "workers ", "worker ", 1)
+	return slices.DeleteFunc(slices.Clone(g.roles), func(r *role) bool {
+		isMeant := noun == "pod" || noun == r.name+" pod" || noun == "worker of group "+r.name ||
+			noun == "head" && r == g.roles[0] || noun == "worker" && r != g.roles[0] ||
+			g.kind == "JobSet" && noun == r.name[:strings.LastIndex(r.name, "-")]+" pod"
+		return !isMeant
+	})
+}
+
+// members counts the pods of a role that exist and have no scheduling gates.
+func (r *role) members() int {
+	isGated := func(p *pod) bool { return len(p.object.Spec.SchedulingGates) > 0 }
+	return len(r.running) + len(slices.DeleteFunc(slices.Clone(r.pending), isGated))
+}
+
+func count(roles []*role, of func(*role) int) (n int) {
+	for _, r := range roles {
+		n += of(r)
+	}
+	return n
+}
+
+func ofRoles(pods []*pod, roles []*role) []*pod {
+	return slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool { return !slices.Contains(roles, p.role) })
+}
+
+// scheduled returns the pods of some roles that run, or that the plan binds.
+func (d *decision) scheduled(roles []*role) []*pod {
+	pods := slices.Clone(d.running)
+	for _, a := range d.bound {
+		pods = append(pods, a.pod)
+	}
+	return ofRoles(pods, roles)
+}
+
+// requests returns the sets of pods that a status can be about: the minimum of the gang, what it lacks of that, or the
+// next unit of one of its roles.
+func (s statement) requests() [][]*pod {
+	if s.status.Reason != plan.Running {
+		return [][]*pod{s.gang.missing(), s.gang.minimum()}
+	}
+	var units [][]*pod
+	for _, r := range s.gang.roles {
+		for size := 1; size <= r.unit; size++ { // A part of the unit may run.
+			units = append(units, r.next(size))
+		}
+	}
+	return units
+}
+
+var missingPods = newPhrase("", `<n> of <n> <pods>`, nil).pattern
+
+func checkMissing(s statement) {
+	for _, s.words = range missingPods.FindAllStringSubmatch(s.words[0], -1) {
+		roles := s.gang.rolesCalled(s.words[3])
+		isOneOf(s, 1, count(roles, func(r *role) int { return max(0, r.minimum-r.members()) }))
+		isOneOf(s, 2, count(roles, func(r *role) int { return r.minimum }))
+	}
+}
+
+// checkFit does not demand that no more pods fit, because the other roles of the gang need room as well.
+func checkFit(s statement) {
+	if s.status.Reason == plan.Running {
+		return
+	}
+	missing := ofRoles(s.gang.missing(), s.gang.rolesCalled(s.words[3]))
+	isBetween(s, 1, 0, len(missing)-1)
+	isOneOf(s, 2, len(missing))
+	q := question{staying: without(s.running, s.leaving), allows: func(*pod, *node) bool { return true }}
+	if q.pods = missing[:min(int(s.number(1)), len(missing))]; !slices.ContainsFunc(q.pods, (*pod).dependsOnOrder) {
+		if _, fits := s.placeBeyondLimits(q); !fits {
+			s.isWrong("fewer fit")
+		}
+	}
+}
