@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
-	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -18,7 +17,7 @@ func (p *Purchase) Add(pods []*snapshot.Pod) (*Unavailable, error) {
 
 // AddWith is like Add, but leaves the placement to a function, which may add suppliers of its own to the search.
 func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (bool, error)) (*Unavailable, error) {
-	b := &buyer{Purchase: p, choices: p.choices(), setbacks: map[role]*setback{}}
+	b := &buyer{Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(), setbacks: map[role]*setback{}}
 	search := cluster.Search{UpTo: cluster.Purchased, Gang: p.gang, Suppliers: []cluster.Supplier{b}}
 	if p.OwnNodes {
 		search.Accept = func(n *cluster.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
@@ -38,6 +37,8 @@ func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (boo
 // which node groups may provide it and what that costs.
 type buyer struct {
 	*Purchase
+	pods    []*snapshot.Pod
+	began   int // This is the number of changes in the model before the placement.
 	choices []choice
 	bought  []boughtNode
 
@@ -116,7 +117,7 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 			}
 			last = nil
 		}
-		why := b.setbackOf(pods, last == nil)
+		why := b.setbackOf(pods[0], last == nil)
 		option := func(c *choice, doubt cluster.Doubt) cluster.Option {
 			noted := why
 			if last != nil && last.tier != reservedTier && c != last || c.tier != regularTier {
@@ -127,7 +128,7 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 		if last != nil && !yield(option(last, cluster.MayObstruct)) {
 			return
 		}
-		for _, c := range b.inOrder(pods) {
+		for _, c := range b.inOrder(pods[0]) {
 			if c != last && !yield(option(c, cluster.MayCostMore)) {
 				return
 			}
@@ -138,11 +139,27 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 	}
 }
 
-// inOrder returns the choices for some equal pods: by tier, and then as the queue ranks them or by their least price.
-func (b *buyer) inOrder(pods []*snapshot.Pod) (choices []*choice) {
-	request := gang.Sum(pods)
+// missing returns what the pods of a role request that have no node yet.
+func (b *buyer) missing(r role) snapshot.Resources {
+	n := int64(0)
+	for _, p := range b.pods {
+		if roleOf(p) == r {
+			n++
+		}
+	}
+	for _, c := range b.Nodes.PlacedSince(b.began, b.gang.ID) {
+		if roleOf(c.Pod) == r {
+			n--
+		}
+	}
+	return r.request.Times(n)
+}
+
+// inOrder returns the choices for the role of a pod: by tier, and then as the queue ranks them or by their least price.
+func (b *buyer) inOrder(pod *snapshot.Pod) (choices []*choice) {
+	request := b.missing(roleOf(pod))
 	for k := range b.choices {
-		if c := &b.choices[k]; c.tier != reservedTier || !wastesGPUs(pods[0], c.Offer) {
+		if c := &b.choices[k]; c.tier != reservedTier || !wastesGPUs(pod, c.Offer) {
 			choices = append(choices, c)
 		}
 	}

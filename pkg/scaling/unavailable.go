@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -61,15 +60,14 @@ type setback struct {
 	progress int                // This is the most changes in the model with which the role got stuck.
 }
 
-// setbackOf returns the record for some equal pods that fit no node.
-func (b *buyer) setbackOf(pods []*snapshot.Pod, isFirstNode bool) *setback {
-	why := b.setbacks[roleOf(pods[0])]
+// setbackOf returns the record for the role of a pod that fits no node.
+func (b *buyer) setbackOf(p *snapshot.Pod, isFirstNode bool) *setback {
+	why := b.setbacks[roleOf(p)]
 	if why == nil {
-		why = &setback{Unavailable: Unavailable{Pod: pods[0]}}
-		b.setbacks[roleOf(pods[0])] = why
-	}
-	if missing := gang.Sum(pods); isFirstNode && (why.missing.IsZero() || missing.Compare(why.missing) < 0) {
-		why.missing = missing
+		why = &setback{Unavailable: Unavailable{Pod: p}, missing: b.missing(roleOf(p))}
+		b.setbacks[roleOf(p)] = why
+	} else if isFirstNode {
+		why.missing = why.missing.Min(b.missing(roleOf(p)))
 	}
 	return why
 }

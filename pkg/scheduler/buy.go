@@ -53,7 +53,7 @@ func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeG
 		for _, part := range b.Nodes {
 			used := map[string]bool{}
 			for _, n := range nodes {
-				if n.Group == part.Group && isOfRequest(n, b) {
+				if n.Group == part.Group && (part.Zone == "" || n.Zone == part.Zone) && isOfRequest(n, b) {
 					used[n.Name] = true
 				}
 			}

@@ -207,7 +207,9 @@ func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
 			larger.nodes = append(larger.nodes, n)
 		}
 	}
-	if _, ok := larger.place(question{pods: g.minimum(), allows: func(*pod, *node) bool { return true }}); !ok {
+	// The gates of pods that do not exist yet may be removed as soon as they do.
+	q := question{pods: g.minimum(), allows: func(*pod, *node) bool { return true }, liftsGates: true}
+	if _, ok := larger.place(q); !ok {
 		d.violated(NoWaste, "nodes are bought for a gang that cannot run", "%s does not fit with %s", g, request.Nodes())
 	}
 }

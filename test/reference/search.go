@@ -16,6 +16,8 @@ type question struct {
 	allows func(*pod, *node) bool
 	// buyer is the gang within whose limits nodes may be bought. If it is nil, none may.
 	buyer *gang
+	// liftsGates places pods as if their scheduling gates had been removed.
+	liftsGates bool
 }
 
 // assignment is the place of a pod.
@@ -159,7 +161,7 @@ func (s *search) state() string {
 
 // candidates returns every place that a pod can take next.
 func (s *search) candidates(p *pod) (places []assignment) {
-	if len(p.object.Spec.SchedulingGates) > 0 {
+	if len(p.object.Spec.SchedulingGates) > 0 && !s.liftsGates {
 		return nil
 	}
 	s.filters.begin(s.world.Now, slices.Concat(s.nodes, s.placed.newNodes()), s.placed)

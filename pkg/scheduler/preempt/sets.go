@@ -103,9 +103,15 @@ func (s *search) setOn(p needyPod, node string) victimSet {
 	if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
 		return victimSet{node: node}
 	}
-	contested := contestedOn(n, p.RequestOn(n.Node))
+	contested, isShort := contestedOn(n, p.RequestOn(n.Node))
 	return s.smallestSet(node,
-		func(v *Victim) bool { return s.mayEvict(v, contested) },
+		func(v *Victim) bool {
+			short := contested
+			if v.Request.MilliGPU == 0 && isShort { // It may hold the CPUs or the memory that the pod needs beside the GPUs.
+				short.MilliGPU = 0
+			}
+			return s.mayEvict(v, short)
+		},
 		func(victims []*Victim) bool { return s.suffices(p, n, victims...) })
 }
 
@@ -184,14 +190,14 @@ func overlaps(victims []*Victim, v *Victim) bool {
 }
 
 // contestedOn returns the part of a request that a node is short of; all of it if it is short of nothing.
-func contestedOn(n *cluster.Node, request snapshot.Resources) (short snapshot.Resources) {
+func contestedOn(n *cluster.Node, request snapshot.Resources) (short snapshot.Resources, isShort bool) {
 	for d := range snapshot.NumDimensions {
 		if d.Of(request) > d.Of(n.FreeSoon()) {
 			d.Set(&short, d.Of(request))
 		}
 	}
 	if short.IsZero() {
-		return request
+		return request, false
 	}
-	return short
+	return short, true
 }

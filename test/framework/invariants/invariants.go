@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
@@ -98,7 +99,9 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 		}
 	}
 	for _, r := range w.OpenRequests() {
-		if !w.owns(r, p) && w.leavesTooLittle(r, n) &&
+		// The plan that makes a request ready serves its gang first, wherever the bind stands among the steps.
+		isReady := meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReady)
+		if !isReady && !w.owns(r, p) && w.leavesTooLittle(r, n) &&
 			slices.ContainsFunc(r.Status.Nodes, func(s v1alpha1.NodeStatus) bool {
 				return slices.ContainsFunc(s.Instances, func(id string) bool {
 					return w.nodeOf(s.NodeGroup, id) == n.Name
