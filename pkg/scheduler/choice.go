@@ -13,55 +13,58 @@ import (
 
 // Permissions say what a gang may evict and buy. This file decides between the two by what they cost, in dollars.
 
-// cheaperOf returns a strategy that waits for nodes or evicts, whichever is possible and costs less.
-func (d *decision) cheaperOf(nodes, evict strategy) strategy {
+// orEvict returns a strategy that evicts instead of waiting for the nodes that another one finds, if that costs less.
+func (d *decision) orEvict(awaitNodes strategy) strategy {
 	return func(item *queue.Item) facts.Result {
-		checkpoint := d.journal.Checkpoint()
-		var victims []*preempt.Victim
-		if d.evictionMayCostLess(item) {
-			victims = evict(item).Victims
-			d.journal.Rollback(checkpoint)
-		}
-		changes := len(d.nodes.Changes)
-		found := nodes(item)
-		if !found.Holds || victims == nil {
+		checkpoint, changes := d.journal.Checkpoint(), len(d.nodes.Changes)
+		// Victims have to wait for nodes in place of the gang. So evicting can win only if they are smaller than the gang,
+		// which means that free GPUs make up the difference.
+		mayWin := item.Request.MilliGPU > 1000 && d.nodes.GPUsFreeSoon > 0
+		found := awaitNodes(item)
+		if !found.Holds || found.LaterVictims == nil && !(mayWin && d.mayStopWork(item)) {
 			return found
 		}
-		choice := d.compare(item, found, d.nodes.Changes[changes:], victims)
-		if choice.Evicting < choice.Waiting {
+		prices := prices{d.worthOn(d.nodes.Changes[changes:]), max(0, found.ETA.Sub(d.now))}
+		d.journal.Rollback(checkpoint)
+		choice := facts.Choice{Waiting: prices.ofBoot(item.Request) + d.costOfVictims(item, found.LaterVictims, prices)}
+		if found = d.evict(item); !found.Holds {
 			d.journal.Rollback(checkpoint)
-			found = evict(item)
+			return awaitNodes(item)
+		}
+		d.journal.Rollback(checkpoint)
+		choice.Evicting = d.costOfVictims(item, found.Victims, prices)
+		if choice.Evicting < choice.Waiting {
+			found = d.evict(item)
+		} else {
+			found = awaitNodes(item)
 		}
 		found.Choice = &choice
 		return found
 	}
 }
 
-// evictionMayCostLess reports whether a comparison is worth its time. Victims have to wait for nodes in place of the
-// gang, so evicting can win only if they are smaller than the gang, which means that free GPUs make up the difference.
-func (d *decision) evictionMayCostLess(item *queue.Item) bool {
-	return d.market != nil && item.Request.MilliGPU > 1000 && d.nodes.GPUsFreeSoon > 0 && d.mayStopWork(item) &&
-		(len(d.nodes.Upcoming) > 0 || d.purchaseOf(item.Gang).CanBuyAny())
+// prices turns time into dollars.
+type prices struct {
+	worth func(snapshot.Resources) float64 // It returns the hourly price of resources.
+	boot  time.Duration                    // New nodes take this long.
 }
 
-// compare prices both ways. Resources are worth their share of the node that the gang would wait for.
-func (d *decision) compare(item *queue.Item, nodes facts.Result, placed []snapshot.PlannedChange, victims []*preempt.Victim) facts.Choice {
-	worth := d.worthOn(placed)
-	boot := max(0, nodes.ETA.Sub(d.now))
-	// Whoever gets new nodes waits for them, and they are billed while they boot.
-	costOfBoot := func(r snapshot.Resources) float64 { return (scaling.WaitWeight + 1) * worth(r) * boot.Hours() }
+// ofBoot returns the cost of new nodes for some resources. Their user waits for them, and they are billed meanwhile.
+func (p prices) ofBoot(r snapshot.Resources) float64 {
+	return (scaling.WaitWeight + 1) * p.worth(r) * p.boot.Hours()
+}
 
-	choice := facts.Choice{Waiting: costOfBoot(item.Request)}
+// costOfVictims returns what evictions cost. The gang waits for the victims to terminate. These need new nodes in its
+// place, and their lost work is paid for twice and delays their owners.
+func (d *decision) costOfVictims(item *queue.Item, victims []*preempt.Victim, p prices) (dollars float64) {
 	var grace time.Duration
 	for _, v := range victims {
-		// Lost work is paid for twice, and its owner waits that much longer.
-		choice.Evicting += costOfBoot(v.Request) + (scaling.WaitWeight+1)*worth(v.Request)*d.preemption.HoursLost(v)
-		for _, p := range v.Pods {
-			grace = max(grace, p.TerminationGracePeriod())
+		dollars += p.ofBoot(v.Request) + (scaling.WaitWeight+1)*p.worth(v.Request)*d.preemption.TimeLost(v).Hours()
+		for _, pod := range v.Pods {
+			grace = max(grace, pod.TerminationGracePeriod())
 		}
 	}
-	choice.Evicting += scaling.WaitWeight * worth(item.Request) * grace.Hours()
-	return choice
+	return dollars + scaling.WaitWeight*p.worth(item.Request)*grace.Hours()
 }
 
 // worthOn returns the hourly price of resources on the first new node that pods were placed on, by their largest share of it.

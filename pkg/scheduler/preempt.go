@@ -94,7 +94,7 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 		d.preemption.Spare(v)
 	}
 	result := d.awaitPurchase(item)
-	result.EvictsLater = true
+	result.LaterVictims = victims
 	return result
 }
 

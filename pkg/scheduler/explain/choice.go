@@ -2,7 +2,6 @@ package explain
 
 import (
 	"fmt"
-	"math"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -11,12 +10,10 @@ import (
 // choiceText says why a gang gets its capacity in one way and not in another. It is empty if there was only one way.
 func choiceText(r *facts.Result) message.Text {
 	switch c := r.Choice; {
-	case r.EvictsLater:
+	case r.LaterVictims != nil:
 		return message.Plain("new nodes alone are not enough, so other work is evicted when they are usable")
 	case c == nil:
 		return message.Text{}
-	case math.IsInf(c.Evicting, 1):
-		return message.Plain("it waits for new nodes, because the work that it could evict might not come back")
 	case c.Evicting < c.Waiting:
 		return message.Format("this costs about %s, and waiting for new nodes would cost %s", estimate(c.Evicting), estimate(c.Waiting))
 	default:

@@ -36,8 +36,8 @@ type Result struct {
 	Relocated   bool                 // Victims fit elsewhere
 	Protected   *preempt.Protection  // of work that would be evicted otherwise
 
-	EvictsLater bool    // The pods also need victims, which are evicted when the nodes are usable.
-	Choice      *Choice // This is nil unless both waiting for nodes and evicting were possible.
+	LaterVictims []*preempt.Victim // The pods also need these, which are evicted only when the nodes are usable.
+	Choice       *Choice           // This is nil unless both waiting for nodes and evicting were possible.
 
 	Cause Cause // why Gang is not scheduled whatever the capacity
 	Gang  *gang.Info
@@ -51,7 +51,7 @@ type Result struct {
 // Choice is what the two ways to make room for a gang cost, in dollars. The cheaper one was taken.
 type Choice struct {
 	Waiting  float64 // This is the cost of waiting for new nodes.
-	Evicting float64 // This includes the lost work. It is infinite if a victim may never come back.
+	Evicting float64 // This includes the lost work.
 }
 
 // WaitsForCapacity reports whether a gang without capacity waits for others to end, or for more nodes.

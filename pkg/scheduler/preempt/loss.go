@@ -69,22 +69,23 @@ func (s *search) waitFor(v *Victim) wait {
 	return w
 }
 
-// HoursLost returns for how long a victim has to run again to be where it is now. It is infinite for work that may never
-// come back.
-func (c Cluster) HoursLost(v *Victim) float64 {
+// resubmissionTime is how long it may take a person to notice that work has not come back, and to submit it again.
+const resubmissionTime = 12 * time.Hour
+
+// TimeLost returns how much later a victim ends because of its eviction, apart from its wait for capacity.
+func (c Cluster) TimeLost(v *Victim) (most time.Duration) {
 	if v.Gang.End != nil {
 		return 0
 	}
-	if !c.comesBack(v) {
-		return math.Inf(1)
-	}
-	var most time.Duration
 	for _, p := range v.Pods {
 		if lost, _ := c.lossOf(v.Gang, p); v.cost.busy > 0 {
 			most = max(most, lost)
 		}
 	}
-	return (restartTime + most).Hours()
+	if !c.comesBack(v) {
+		return most + resubmissionTime
+	}
+	return most + restartTime
 }
 
 // lossOf returns the work that a pod loses if it is evicted now, and by how much that grows per second.
