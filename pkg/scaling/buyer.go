@@ -37,10 +37,11 @@ func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (boo
 // which node groups may provide it and what that costs.
 type buyer struct {
 	*Purchase
-	pods    []*snapshot.Pod
-	began   int // This is the number of changes in the model before the placement.
-	choices []choice
-	bought  []boughtNode
+	pods      []*snapshot.Pod
+	began     int // This is the number of changes in the model before the placement.
+	choices   []choice
+	prospects []cluster.Prospect
+	bought    []boughtNode
 
 	// What has gone wrong outlives the attempts of the placement, so that the status can say why none succeeded.
 	setbacks map[role]*setback
@@ -98,13 +99,15 @@ func (p *Purchase) choices() (choices []choice) {
 func (*buyer) Room(*cluster.Node) snapshot.Resources { return snapshot.Resources{} }
 
 // Prospects implements cluster.Supplier. It includes offers that are unavailable, so that the status can name them.
-func (b *buyer) Prospects() (nodes []*snapshot.Node) {
-	for _, o := range b.offers {
-		if o.Template != nil {
-			nodes = append(nodes, b.expectedNode(o))
+func (b *buyer) Prospects() []cluster.Prospect {
+	if b.prospects == nil {
+		for k := range b.offers {
+			if o := &b.offers[k]; o.Template != nil {
+				b.prospects = append(b.prospects, cluster.Prospect{Template: o.Template, Next: func() *snapshot.Node { return b.expectedNode(*o) }})
+			}
 		}
 	}
-	return nodes
+	return b.prospects
 }
 
 // Options implements cluster.Supplier. A role stays with the node group that it got last for as long as that works.
@@ -179,7 +182,11 @@ func (b *buyer) inOrder(pod *snapshot.Pod) (choices []*choice) {
 
 // buy adds a node for the first of some equal pods, or notes why that is not possible.
 func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *setback) (bool, error) {
-	if c.Template != nil && b.Nodes.Excludes(pods[0], &cluster.Node{Node: b.expectedNode(c.Offer)}, s) {
+	next := c.Template
+	if next != nil && pods[0].Topology != nil { // Only a Topology can tell the nodes of one offer apart.
+		next = b.expectedNode(c.Offer)
+	}
+	if next != nil && b.Nodes.Excludes(pods[0], &cluster.Node{Node: next}, s) {
 		return false, nil
 	}
 	if ok, err := b.mayServe(pods, c.Offer, &why.Unavailable); !ok {

@@ -174,8 +174,8 @@ func (p *placer) domainTree(d demand, depth int, later growth) *domain {
 		}
 	}
 	for _, s := range p.search.Suppliers {
-		for _, n := range s.Prospects() {
-			if p.isWithinOuter(&Node{Node: n}) {
+		for _, prospect := range s.Prospects() {
+			if n := prospect.Next(); p.isWithinOuter(&Node{Node: n}) {
 				visit(p.keysOf(n, levels), room{canGrow: true})
 			}
 		}

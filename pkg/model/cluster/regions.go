@@ -137,8 +137,8 @@ func (p *placer) gpuDomains(c *snapshot.TopologyConstraint) (domains []gpuDomain
 		return &domains[k]
 	}
 	for _, s := range p.search.Suppliers {
-		for _, n := range s.Prospects() {
-			add(n).canGrow = true
+		for _, prospect := range s.Prospects() {
+			add(prospect.Template).canGrow = true
 		}
 	}
 	growing := len(domains)

@@ -33,12 +33,19 @@ type Search struct {
 type Supplier interface {
 	// Room returns an upper bound for what the supplier could free on a node.
 	Room(n *Node) snapshot.Resources
-	// Prospects returns one node of each kind that the supplier could add next.
-	Prospects() []*snapshot.Node
+	// Prospects returns the kinds of nodes that the supplier could add.
+	Prospects() []Prospect
 	// Options yields the ways to make room for the first of some equal pods, the most promising one first.
 	Options(pods []*snapshot.Pod, s *Search) iter.Seq[Option]
 	// Cost returns what everything costs that it has supplied so far. The first difference between two costs decides.
 	Cost() []int64
+}
+
+// Prospect is a kind of node that could be added.
+type Prospect struct {
+	Template *snapshot.Node
+	// Next returns the next such node with its name, which matters where each node is a domain of its own.
+	Next func() *snapshot.Node
 }
 
 // Option is one way to make room for a pod.

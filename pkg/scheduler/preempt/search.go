@@ -217,7 +217,7 @@ func (s *search) Room(n *cluster.Node) (room snapshot.Resources) {
 }
 
 // Prospects implements cluster.Supplier. An eviction adds no nodes.
-func (*search) Prospects() []*snapshot.Node { return nil }
+func (*search) Prospects() []cluster.Prospect { return nil }
 
 // Cost implements cluster.Supplier.
 func (s *search) Cost() []int64 {
