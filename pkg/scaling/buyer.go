@@ -120,7 +120,7 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 			}
 			last = nil
 		}
-		why := b.setbackOf(pods[0], last == nil)
+		why := b.setbackOf(pods[0])
 		option := func(c *choice, doubt cluster.Doubt) cluster.Option {
 			noted := why
 			if last != nil && last.tier != reservedTier && c != last || c.tier != regularTier {

@@ -61,12 +61,12 @@ type setback struct {
 }
 
 // setbackOf returns the record for the role of a pod that fits no node.
-func (b *buyer) setbackOf(p *snapshot.Pod, isFirstNode bool) *setback {
+func (b *buyer) setbackOf(p *snapshot.Pod) *setback {
 	why := b.setbacks[roleOf(p)]
 	if why == nil {
 		why = &setback{Unavailable: Unavailable{Pod: p}, missing: b.missing(roleOf(p))}
 		b.setbacks[roleOf(p)] = why
-	} else if isFirstNode {
+	} else if len(b.bought) == 0 {
 		why.missing = why.missing.Min(b.missing(roleOf(p)))
 	}
 	return why

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
@@ -81,7 +82,7 @@ func (d *decision) worthOn(placed []snapshot.PlannedChange) func(snapshot.Resour
 	return func(r snapshot.Resources) (dollars float64) {
 		for dim := range snapshot.NumDimensions {
 			if node != nil && dim.Of(node.Allocatable) > 0 {
-				price := float64(d.snapshot.NodeGroup(node.Group).Price) / 1e6
+				price := cmp.Or(float64(d.snapshot.NodeGroup(node.Group).Price)/1e6, 1) // If it is unknown, any price will do.
 				dollars = max(dollars, price*float64(dim.Of(r))/float64(dim.Of(node.Allocatable)))
 			}
 		}

@@ -79,6 +79,7 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 		len(d.nodes.Upcoming) == 0 && !d.purchaseOf(g).CanBuyAny() {
 		return facts.Result{}
 	}
+	isOnNewNode := func(p *snapshot.Pod) bool { return d.nodes.NodeOf(p).Availability >= cluster.Booting }
 	var victims []*preempt.Victim
 	_, err := d.purchaseOf(g).AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
 		victims, _, err = d.preemption.Evict(preemptorOf(item, s))
@@ -87,7 +88,7 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 	switch {
 	case err != nil:
 		return failure(err)
-	case victims == nil:
+	case victims == nil || !slices.ContainsFunc(item.Pods, isOnNewNode):
 		return facts.Result{}
 	}
 	for _, v := range victims {
