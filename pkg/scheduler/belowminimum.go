@@ -67,7 +67,7 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 // restart evicts a gang whose running pods tie it to a place where the others do not fit, such as a full rack or a zone
 // that is sold out. It does so only if the whole minimum has a place afterwards, and reports whether it did.
 func (d *decision) restart(o *facts.Outcome) bool {
-	if !o.Restartable || o.Result.Cause != 0 || o.Result.Provisional || o.Result.Err != nil || d.outOfBudget() {
+	if !o.Restartable || o.Result.Cause != 0 || o.Result.Provisional || o.Result.Reason == plan.BackingOff || d.outOfBudget() {
 		return false
 	}
 	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
