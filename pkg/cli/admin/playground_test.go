@@ -108,6 +108,8 @@ func TestPlaygroundFollowsItsFiles(t *testing.T) {
 	p.pass(20 * time.Minute)
 	prints(t, "explain --playground rc/chat -o json", `"reason": "Running"`)
 	p.write("job.txt", job("bert", "nlp", "8", "1h"))
+	prints(t, "plan --playground -f "+filepath.Join(p.dir, "job.txt"), "WaitingForPreemption", "raycluster/default/train")
+	p.write("job.txt", job("bert", "research", "4", "1h"))
 	prints(t, "plan --playground -f "+filepath.Join(p.dir, "job.txt"), "BudgetExceeded", "if the limits allowed")
 
 	p.write("job.yaml", job("bert", "nlp", "4", "1h"))
