@@ -68,7 +68,10 @@ func (s statement) checkUse(k int, unit, users string, counts func(*gang) bool) 
 // useOf returns the least and the most that a gang counts for in the course of the decision.
 func (d *decision) useOf(g *gang) (least, most amount) {
 	least, most = sum(without(g.running(), d.leaving)), sum(d.scheduled(g.roles))
-	if !d.isHolding(g) {
+	// A gang that waits only for terminating pods to leave the limit has its share of the limit already.
+	status := g.statusIn(d.plan)
+	awaitsLimit := status != nil && status.Reason == plan.WaitingForQuota && d.terminating != amount{}
+	if !d.isHolding(g) && !awaitsLimit {
 		return least, most
 	}
 	isComing := slices.ContainsFunc(d.nodes, func(n *node) bool { return n.booting || !n.usable }) || d.terminating != amount{} ||

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
@@ -48,7 +49,7 @@ type partOfPlan struct {
 
 // decidedParts is what a plan decides. A difference in one part usually causes some in the later ones.
 var decidedParts = []partOfPlan{
-	{"steps", func(p *plan.Plan) []string { return linesOf(p.Steps, plan.Step.String) }},
+	{"steps", func(p *plan.Plan) []string { return linesOf(p.Steps, withoutMessage) }},
 	{"held nodes", func(p *plan.Plan) []string {
 		return []string{fmt.Sprint(p.Reservations), fmt.Sprint(p.Nominations, p.HeldNodes, p.AwaitingNodes)}
 	}},
@@ -64,7 +65,16 @@ var incidentalParts = []partOfPlan{
 			return fmt.Sprint(s.Gang, " ", s.Sentence(), " ", s.ETA)
 		})
 	}},
+	{"messages of steps", func(p *plan.Plan) []string { return linesOf(p.Steps, plan.Step.String) }},
 	{"times of the next decision", func(p *plan.Plan) []string { return []string{p.RequeueAt.String()} }},
+}
+
+func withoutMessage(step plan.Step) string {
+	if update, is := step.(plan.UpdateCapacityRequest); is {
+		update.Message = message.Text{}
+		return update.String()
+	}
+	return step.String()
 }
 
 func linesOf[T any](values []T, line func(T) string) (lines []string) {
