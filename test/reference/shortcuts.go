@@ -3,6 +3,7 @@ package reference
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -51,7 +52,7 @@ type partOfPlan struct {
 var decidedParts = []partOfPlan{
 	{"steps", func(p *plan.Plan) []string { return linesOf(p.Steps, withoutMessage) }},
 	{"held nodes", func(p *plan.Plan) []string {
-		return []string{fmt.Sprint(p.Reservations), fmt.Sprint(p.Nominations, p.HeldNodes, p.AwaitingNodes)}
+		return []string{fmt.Sprint(p.Reservations), fmt.Sprint(slices.Sorted(maps.Keys(p.Nominations)), p.HeldNodes, p.AwaitingNodes)}
 	}},
 	{"reasons", func(p *plan.Plan) []string { return linesOf(p.Statuses, reasonOf) }},
 	{"queues and buffers", func(p *plan.Plan) []string { return []string{fmt.Sprint(p.Queues), fmt.Sprint(p.Buffers)} }},
@@ -65,6 +66,7 @@ var incidentalParts = []partOfPlan{
 			return fmt.Sprint(s.Gang, " ", s.Sentence(), " ", s.ETA)
 		})
 	}},
+	{"nominated nodes", func(p *plan.Plan) []string { return []string{fmt.Sprint(p.Nominations)} }},
 	{"messages of steps", func(p *plan.Plan) []string { return linesOf(p.Steps, plan.Step.String) }},
 	{"times of the next decision", func(p *plan.Plan) []string { return []string{p.RequeueAt.String()} }},
 }
