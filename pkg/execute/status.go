@@ -157,15 +157,19 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	if s.Reason == plan.Running { // The bind has an event of its own.
 		return nil
 	}
+	// A gang whose later pods have capacity is starting as it should.
+	isStarting := s.Reason == plan.GangIncomplete && !s.Obstacle.NeedsAction
 	kind := "Warning"
 	if s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption ||
-		s.Reason == plan.WaitingForVolumes || !s.Pending() {
+		s.Reason == plan.WaitingForVolumes || isStarting || !s.Pending() {
 		kind = "Normal"
 	}
 	for _, o := range s.Objects() {
 		w.event(o, kind, string(s.Reason), s.Paragraph())
 	}
-	w.reportFailedScheduling(s)
+	if !isStarting {
+		w.reportFailedScheduling(s)
+	}
 	return nil
 }
 
