@@ -95,6 +95,9 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	owned := ownedGangs{}
 	for _, cached := range b.index.podsOf(root) {
 		p := b.convert.snapshotPod(cached)
+		if cached.ours && p.Terminating {
+			p.LosesNode = b.losesNode(p, cached.published)
+		}
 		b.last.publishPod(cached, p)
 		switch {
 		case !cached.ours:
@@ -348,4 +351,5 @@ func (b *gangBuilder) finishGang(g *snapshot.Gang) {
 	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, defaultBelowMinimumGrace)
 	setExpectedEnd(g)
 	b.records.complete(g, b.defaultQueues, b.snapshot.Now)
+	g.Restartable = !g.BelowMinimumSince.IsZero() && b.isRestartable(g)
 }

@@ -92,15 +92,21 @@ func (b *gangBuilder) isRecreated(p *snapshot.Pod) bool {
 	return owners.gangOwner() >= 0 && owners[0].kind != jobKind
 }
 
+// isRestartable reports whether a gang comes back after all of its pods were evicted. A RayJob fails with its head,
+// unless capmgr can suspend it.
+func (b *gangBuilder) isRestartable(g *snapshot.Gang) bool {
+	if g.Ray.Suspendable.UID != "" {
+		return true
+	}
+	return g.Kind != "RayJob" && !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return !b.isRecreated(p) })
+}
+
 // expectReplacements plans the successors of the terminating pods of a gang that is about to lose a node. Most
 // controllers create them only when the old pods are gone, and a new node can boot in the meantime.
 func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
-	if g.Deleted || g.Finishing || g.Suspended || g.End != nil || g.Kind == "Pod" && len(g.Groups) == 1 {
-		return
-	}
-	g.Restartable = (g.Kind != "RayJob" || g.Ray.Suspendable.UID != "") &&
-		!slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return !b.isRecreated(p) })
-	if !slices.ContainsFunc(g.Members, b.losesNode) {
+	isSinglePod := g.Kind == "Pod" && len(g.Groups) == 1 // Its successor is another gang.
+	if isSinglePod || g.Deleted || g.Finishing || g.Suspended || g.End != nil ||
+		!slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.LosesNode }) {
 		return
 	}
 	lacking := map[string]int{}
@@ -123,12 +129,13 @@ func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
 	}
 }
 
-// losesNode reports whether a pod is terminating on a node whose end has been announced. The last snapshot also knows
-// the ends that no taint announces, such as that of a Capacity Block.
-func (b *gangBuilder) losesNode(p *snapshot.Pod) bool {
-	if !p.Terminating || p.Node == "" {
-		return false
+// losesNode reports whether the end of its node had been announced when a pod began to terminate. before is the pod in
+// the last snapshot, or nil. The answer does not change later, so that no event of a node has to mark a gang.
+func (b *gangBuilder) losesNode(p, before *snapshot.Pod) bool {
+	if before != nil && before.Terminating {
+		return before.LosesNode
 	}
-	object, before := b.nodes.byName[p.Node], b.last.node(p.Node)
-	return object != nil && (interruptionOf(object) != "" || before != nil && before.Interruption != "")
+	// The last snapshot also knows the ends that no taint announces, such as that of a Capacity Block.
+	object, node := b.nodes.byName[p.Node], b.last.node(p.Node)
+	return object != nil && interruptionOf(object) != "" || node != nil && node.Interruption != ""
 }

@@ -75,7 +75,7 @@ type Gang struct {
 	// and while they cannot be created because other pods of the minimum have no node.
 	ExpectedUntil time.Time
 
-	// Restartable is true if the gang's controller creates its pods again after all of them were evicted.
+	// Restartable is true if the gang runs below its minimum, and would come back after an eviction of all its pods.
 	Restartable bool
 
 	SchedulingGates []string // of the pods that are not in Members because of them
@@ -282,6 +282,9 @@ type Pod struct {
 	Ready             bool
 	BelongsToNode     bool   // of a DaemonSet, or a mirror pod: it does not keep its node from being idle
 	BlocksNodeRemoval string // why its node must not be terminated; "" if it may
+
+	// LosesNode is true for a pod that is terminating on a node whose end has been announced.
+	LosesNode bool
 
 	// Irreplaceable is true unless a controller is known to create an equal pod after an eviction, without failing the
 	// workload.
