@@ -109,7 +109,7 @@ func TestPlaygroundFollowsItsFiles(t *testing.T) {
 	prints(t, "explain --playground rc/chat -o json", `"reason": "Running"`)
 	p.write("job.txt", job("bert", "nlp", "8", "1h"))
 	prints(t, "plan --playground -f "+filepath.Join(p.dir, "job.txt"), "WaitingForPreemption", "raycluster/default/train")
-	p.write("job.txt", job("bert", "research", "4", "1h"))
+	p.write("job.txt", strings.Replace(job("bert", "nlp", "8", "1h"), "annotations: {", "annotations: {kai.scheduler/preemption-delay: 24h, ", 1))
 	prints(t, "plan --playground -f "+filepath.Join(p.dir, "job.txt"), "BudgetExceeded", "if the limits allowed")
 
 	p.write("job.yaml", job("bert", "nlp", "4", "1h"))
