@@ -75,9 +75,7 @@ func (b *buyer) setbackOf(p *snapshot.Pod) *setback {
 // unavailable returns why a placement has failed: the setbacks of the role that stopped the most successful attempt.
 func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 	why := cmp.Or(b.stuck, &setback{Unavailable: Unavailable{Pod: pods[0]}})
-	if o := why.limited; o != nil { // The status names the limit for all nodes that are needed, not for the last one.
-		why.Limit = cmp.Or(b.Limits.exceeded(b.queues, o.Group, max(1, leastNodes(why.missing, *o))), why.Limit)
-	}
+	why.Limit = b.limitFor(why)
 	// An offer that nothing else stands in the way of is in the wrong place.
 	pod := why.Pod
 	for k := range b.offers {
@@ -96,6 +94,23 @@ func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 		}
 	}
 	return &why.Unavailable
+}
+
+// limitFor returns the limit of a setback as it stands without the nodes that were only tried, for all nodes that are needed.
+func (b *buyer) limitFor(why *setback) *ExceededLimit {
+	if why.Limit == nil {
+		return nil
+	}
+	g, nodes := why.Limit.Group, 1
+	if g.Template != nil {
+		nodes = max(1, leastNodes(why.missing, Offer{Template: g.Template}))
+	}
+	limit := b.Limits.exceeded(b.queues, g, nodes)
+	// The sum of the requests underestimates the nodes if the pods pack badly, or if other roles need nodes too.
+	for ; limit == nil && why.limited != nil && nodes <= g.Max; nodes++ {
+		limit = b.Limits.exceeded(b.queues, g, nodes+1)
+	}
+	return limit
 }
 
 // domainRefusal returns why new nodes of an offer may not be in the domain that a constraint requires.
