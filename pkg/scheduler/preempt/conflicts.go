@@ -28,8 +28,11 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 	checks := 0
 	for _, node := range s.Victims.byNode.names {
 		n := s.Nodes.ByName[node]
-		if n == nil || !p.DependsOnOthers() && !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) ||
-			s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
+		if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
+			continue
+		}
+		// A conflict gives no right to the resources that the pod lacks besides.
+		if !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) && (!p.DependsOnOthers() || s.setOn(p, node).victims == nil) {
 			continue
 		}
 		// Queues have no fair share of these, so other queues lose only what they borrow.
