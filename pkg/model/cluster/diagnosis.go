@@ -14,7 +14,8 @@ type Diagnosis struct {
 	Pod       *snapshot.Pod
 	Obstacles []Obstacle // one for each reason, the nodes that come nearest to fitting first
 
-	Placed int // This is how many pods of the gang got a node before it.
+	Version uint64 // This is the version of the model for which Explain has made the diagnosis.
+	Placed  int    // This is how many pods of the gang got a node before it.
 
 	Domain *DomainShortage // nil unless a required topology level is all that is in the way
 }

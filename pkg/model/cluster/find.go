@@ -109,7 +109,16 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
 		return "excluded", nil // Diagnose finds the rule
 	}
-	return m.fit.Fits(p, n.Node, m.Changes, soon)
+	return m.filter(p, n.Node, soon)
+}
+
+// filter asks the Fitter about a pod beside the pods that the decision has placed, and counts its refusals.
+func (m *Model) filter(p *snapshot.Pod, n *snapshot.Node, soon bool) (string, error) {
+	reason, err := m.fit.Fits(p, n, m.Changes, soon)
+	if reason != "" {
+		m.refusals++
+	}
+	return reason, err
 }
 
 // betterThan orders nodes for a pod: those with GPUs are kept for pods that request GPUs, capacity that is available
@@ -136,7 +145,7 @@ func (m *Model) FitsEmpty(p *snapshot.Pod, n *snapshot.Node) (string, error) {
 // returns "" if the pod fits.
 func (m *Model) FitsNew(p *snapshot.Pod, n *snapshot.Node) (string, error) {
 	m.Evaluated++
-	return m.fit.Fits(p, n, m.Changes, true)
+	return m.filter(p, n, true)
 }
 
 // MayFit reports whether a pod may fit one of the nodes when nothing else runs there.

@@ -60,6 +60,7 @@ type Model struct {
 	latest  uint64 // the highest version that was ever given
 
 	changesOf  map[snapshot.GangID][]int // These are the indices in Changes for each gang.
+	refusals   int                       // This counts the answers of the Fitter that a pod does not fit.
 	repairWork int64                     // This is the part of Evaluated that failed searches have spent on backtracking.
 
 	diagnoses map[diagnosisKey]*Diagnosis
@@ -305,6 +306,9 @@ func (m *Model) NodeOf(p *snapshot.Pod) *Node {
 	}
 	return nil
 }
+
+// Version returns a number that is equal for two moments only if the same pods were placed and evicted at both.
+func (m *Model) Version() uint64 { return m.version }
 
 // PlacedSince returns where the pods of a gang are that were placed after the model had some number of changes.
 func (m *Model) PlacedSince(changes int, id snapshot.GangID) (placed []snapshot.PlannedChange) {

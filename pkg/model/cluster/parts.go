@@ -7,22 +7,31 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// part is pods that are placed in one go: those of a subgroup with a constraint, or else equal pods.
-type part struct{ demand }
+// part is pods that are placed in one go: the pods of a subgroup with a constraint, or else of one role.
+type part struct {
+	demand
+	// wasRefused is true if a filter refused a node with enough capacity while the part was last placed.
+	wasRefused bool
+}
 
 // split divides the pods of a constraint, or of a whole gang for nil, into the parts directly below it. Subgroups come
-// first, the largest first, because they have the least freedom. The other pods keep their order.
-func split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint, ignoresSubgroups bool) []*part {
+// first, the largest first, because they have the least freedom. The other pods keep their order. The pods of a role may
+// differ in their volumes or labels, which only a thorough search tells apart.
+func (p *placer) split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint) []*part {
 	type key struct {
-		constraint *snapshot.TopologyConstraint
-		class      string
-		request    snapshot.Resources
+		constraint  *snapshot.TopologyConstraint
+		role, class string
+		request     snapshot.Resources
 	}
-	keyOf := func(p *snapshot.Pod) key {
-		if p.Topology == parent || p.Topology == nil || ignoresSubgroups {
-			return key{class: p.Class, request: p.Request}
+	keyOf := func(pod *snapshot.Pod) key {
+		c := pod.Topology
+		if c == parent || c == nil || p.search.AnyDomain {
+			k := key{role: pod.Group, request: pod.Request}
+			if p.isThorough {
+				k.class = pod.Class
+			}
+			return k
 		}
-		c := p.Topology
 		for c.Parent != parent {
 			c = c.Parent
 		}
@@ -37,7 +46,7 @@ func split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint, ignoresSub
 		}
 		if t := byKey[k]; t != nil {
 			t.pods = append(t.pods, pods[:n]...)
-		} else if byKey[k] = (&part{demand{k.constraint, pods[:n:n]}}); k.constraint != nil {
+		} else if byKey[k] = (&part{demand: demand{k.constraint, pods[:n:n]}}); k.constraint != nil {
 			subgroups = append(subgroups, byKey[k])
 		} else {
 			roles = append(roles, byKey[k])
@@ -48,9 +57,10 @@ func split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint, ignoresSub
 	return append(subgroups, roles...)
 }
 
-// isSelfContained reports whether other pods of the gang can only take capacity from a part, and never help it.
-func (t *part) isSelfContained() bool {
-	return !slices.ContainsFunc(t.pods, (*snapshot.Pod).DependsOnOthers)
+// lacksOnlyRoom reports whether a part that has failed would also fail in any other order. Then other pods of the gang can
+// only take capacity from it, and never help it.
+func (t *part) lacksOnlyRoom() bool {
+	return !t.wasRefused || !slices.ContainsFunc(t.pods, (*snapshot.Pod).DependsOnOthers) && (t.constraint != nil || allAlike(t.pods))
 }
 
 // equals reports whether two parts have as many pods, and all of them are alike. Their order then makes no difference.

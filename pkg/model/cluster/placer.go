@@ -96,7 +96,7 @@ func (p *placer) gpuConstraints() []*snapshot.TopologyConstraint {
 // placeWithin chooses a region for each of some constraints of the whole gang, and then places all pods.
 func (p *placer) placeWithin(constraints []*snapshot.TopologyConstraint) bool {
 	if len(constraints) == 0 {
-		return p.placeParts(split(p.pods, nil, p.search.AnyDomain))
+		return p.placeParts(p.split(p.pods, nil))
 	}
 	return p.inSomeRegion(demand{constraints[0], p.pods}, func() bool { return p.placeWithin(constraints[1:]) })
 }
@@ -149,7 +149,7 @@ func (p *placer) placeParts(parts []*part) bool {
 		}
 		newer := len(p.explorer.alternatives)
 		if !p.placePart(next) {
-			if !next.isSelfContained() {
+			if !next.lacksOnlyRoom() {
 				continue
 			}
 			// It fails even without the other parts, so no other choice for those can help.
@@ -163,22 +163,21 @@ func (p *placer) placeParts(parts []*part) bool {
 			return true
 		}
 		stuck = p.stuck
-		p.isContested = p.isContested || step.option > 0 || !stuck.isSelfContained() || stuck.equals(next)
+		p.isContested = p.isContested || step.option > 0 || stuck.equals(next)
 	}
 	return false
 }
 
-// placePart places a subgroup in one of its domains, or equal pods one after the other.
+// placePart places a subgroup in one of its domains, or the pods of a role one after the other.
 func (p *placer) placePart(t *part) (ok bool) {
+	refusals := p.refusals
 	if t.constraint != nil {
-		ok = p.inSomeRegion(t.demand, func() bool { return p.placeParts(split(t.pods, t.constraint, false)) })
+		ok = p.inSomeRegion(t.demand, func() bool { return p.placeParts(p.split(t.pods, t.constraint)) })
 	} else {
-		placed := p.placeInOrder(t.pods)
-		ok = placed == len(t.pods)
-		p.isContested = p.isContested || !ok && placed > 0 && !t.isSelfContained()
+		ok = p.placeInOrder(t.pods) == len(t.pods)
 	}
-	if !ok {
-		p.stuck = t
+	if t.wasRefused = p.refusals > refusals; !ok {
+		p.stuck, p.isContested = t, p.isContested || len(p.pods) > 1 && !t.lacksOnlyRoom()
 	}
 	return ok
 }

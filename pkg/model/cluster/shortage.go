@@ -22,6 +22,11 @@ type DomainShortage struct {
 // Explain returns why Place did not place some pods. It changes nothing. If they do not even fit without their topology,
 // it diagnoses the first pod that gets no node, in the zone and on the instance type where most of the others do.
 func (m *Model) Explain(pods []*snapshot.Pod, s Search) (why *Diagnosis, err error) {
+	defer func() {
+		if why != nil {
+			why.Version = m.version
+		}
+	}()
 	p := m.newPlacer(pods, s)
 	p.explains = true
 	required := slices.DeleteFunc(p.gpuConstraints(), func(c *snapshot.TopologyConstraint) bool { return c.Required == 0 })
