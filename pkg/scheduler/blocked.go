@@ -32,7 +32,11 @@ func (d *decision) blocked(item *queue.Item) *facts.Result {
 		return r
 	}
 	if item.Unit == nil {
-		switch limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); {
+		var limit *queue.Exceeded
+		if knowsMinimum(g) {
+			limit = d.queues.Exceeded(g, g.Minimum, queue.Nothing)
+		}
+		switch {
 		case limit != nil && limit.Quota:
 			return &facts.Result{Reason: plan.NonPreemptibleOverQuota, Limit: limit}
 		case limit != nil:
@@ -66,6 +70,14 @@ func (d *decision) blocked(item *queue.Item) *facts.Result {
 		}
 	}
 	return nil
+}
+
+// knowsMinimum reports whether the request of the whole minimum is known. That of a role without a template is not,
+// until it has a pod.
+func knowsMinimum(g *gang.Info) bool {
+	return len(g.NotCreated) == 0 || !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
+		return g.NotCreated[grp.Name] > 0 && grp.Template == nil && grp.Request.IsZero()
+	})
 }
 
 // notAdmitted returns why no pod of a gang may run, nil if they may.

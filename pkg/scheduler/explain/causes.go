@@ -155,7 +155,12 @@ func missingPodsTexts(g *gang.Info) (t resultTexts) {
 	if g.Kind == "PodGroup" { // it creates no pods
 		creator = "workload that creates the pods"
 	}
-	t.message = message.Plain("missing: " + podsText(g.Gang, func(group string) int { return g.NotCreated[group] }))
+	t.message = message.Plain("missing: " + podsText(g.Gang, func(group string) int {
+		if g.NotCreated[group] == 0 {
+			return 0 // Its pods are not overdue if they only wait for others.
+		}
+		return g.NotCreated[group] + len(g.Group(group).Expected)
+	}))
 	t.advice = message.Plain("If this lasts, check the events of the " + creator)
 	if p := lastToTerminate(g); p != nil {
 		t.message = t.message.And("pod %s has until %s to terminate", p.Name, clock(p.TerminatesBy))
