@@ -121,7 +121,7 @@ func (d *decision) checkNecessary(e eviction) {
 func (d *decision) checkEnough(e eviction) {
 	q := question{
 		pods: e.beneficiary.missing(), staying: without(d.running, d.leaving), buyer: e.beneficiary,
-		allows: func(*pod, *node) bool { return true },
+		allows: func(*pod, *node) bool { return true }, liftsGates: true, // Only pods that do not exist yet can have any.
 	}
 	if _, ok := d.place(q); !ok {
 		d.violated(LeastHarm, "an eviction does not let its beneficiary start",

@@ -20,6 +20,8 @@ type domain struct {
 	has    func(*pod) bool
 	// If exclusiveBy is not empty, the other pods of all gangs with the same exclusiveBy must stay out.
 	exclusiveBy string
+	// isOfTopology is false for the zone and the instance type that GPU pods must share.
+	isOfTopology bool
 }
 
 func (d domain) isLabeled(n *node) bool {
@@ -80,11 +82,11 @@ func (c *cluster) addLevel(g *gang, topology, level string, has func(*pod) bool)
 	for _, each := range c.levelsOf(topology) {
 		label, _ := each["nodeLabel"].(string)
 		if labels = append(labels, label); label == level || each["alias"] == level {
-			g.domains = append(g.domains, domain{labels: labels, has: has})
+			g.domains = append(g.domains, domain{labels: labels, has: has, isOfTopology: true})
 			return
 		}
 	}
-	g.domains = append(g.domains, domain{labels: []string{"no node has the label of an unknown level"}, has: has})
+	g.domains = append(g.domains, domain{labels: []string{"no node has the label of an unknown level"}, has: has, isOfTopology: true})
 }
 
 func (c *cluster) levelsOf(topology string) (levels []map[string]any) {
@@ -106,7 +108,8 @@ func (g *gang) addExclusiveDomain(annotations map[string]string, key string, rol
 	if label := annotations[key]; label != "" {
 		g.exclusiveBy = key
 		g.domains = append(g.domains, domain{
-			labels: []string{label}, exclusiveBy: key, has: func(p *pod) bool { return slices.Contains(roles, p.role) },
+			isOfTopology: true,
+			labels:       []string{label}, exclusiveBy: key, has: func(p *pod) bool { return slices.Contains(roles, p.role) },
 		})
 	}
 }

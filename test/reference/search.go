@@ -18,6 +18,8 @@ type question struct {
 	buyer *gang
 	// liftsGates places pods as if their scheduling gates had been removed.
 	liftsGates bool
+	// ignoresTopology places pods without the levels of their Topology. One zone and one instance type still hold.
+	ignoresTopology bool
 }
 
 // assignment is the place of a pod.
@@ -253,7 +255,7 @@ func (s *search) gpusFor(p *pod, n *node) (names []string) {
 // it.
 func (s *search) keepsDomains(p *pod, n *node) bool {
 	for _, d := range p.role.gang.domains {
-		if !d.has(p) {
+		if !d.has(p) || s.ignoresTopology && d.isOfTopology {
 			continue
 		}
 		if !d.isLabeled(n) {
