@@ -228,7 +228,7 @@ func (b *buyer) Cost() []int64 {
 			lastResorts = 1
 		}
 	}
-	zones := int64(len(b.Nodes.Zones(b.gang.ID)))
+	zones := int64(len(b.Nodes.Zones(b.gang.Gang)))
 	return []int64{lastResorts, min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought)), rank}
 }
 

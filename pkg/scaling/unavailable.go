@@ -86,7 +86,7 @@ func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 		if ok, _ := b.mayServe([]*snapshot.Pod{pod}, *o, &Unavailable{}); !ok {
 			continue
 		}
-		if zones := b.Nodes.Zones(b.gang.ID); b.gang.SingleZone && snapshot.OneZone.Covers(pod) && !slices.Contains(zones, o.Group.Zone) {
+		if zones := b.Nodes.Zones(b.gang.Gang); b.gang.SingleZone && snapshot.OneZone.Covers(pod) && !slices.Contains(zones, o.Group.Zone) {
 			why.Zone = cmp.Or(why.Zone, o)
 		}
 		if why.Domain == nil && pod.Requirement() != nil {
@@ -115,7 +115,7 @@ func (b *buyer) limitFor(why *setback) *ExceededLimit {
 
 // domainRefusal returns why new nodes of an offer may not be in the domain that a constraint requires.
 func (p *Purchase) domainRefusal(o *Offer, c *snapshot.TopologyConstraint) *DomainRefusal {
-	r := &DomainRefusal{Offer: o, Constraint: c, Home: p.Nodes.HomeDomain(p.gang.ID, c)}
+	r := &DomainRefusal{Offer: o, Constraint: c, Home: p.Nodes.HomeDomain(p.gang.Gang, c)}
 	for _, label := range slices.Backward(c.Levels[:c.Required]) {
 		if !p.Nodes.GetsLabel(o.Group, label) {
 			r.MissingLabel = label

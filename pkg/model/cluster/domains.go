@@ -83,7 +83,7 @@ func (p *placer) topologyRegions(d demand) (regions []region) {
 		narrowest = max(narrowest, c.Preferred)
 	}
 	if narrowest == 0 {
-		return []region{{}}
+		return anywhere
 	}
 	later, need := growthOf(p.gang, d), d.need()
 	all := p.domainTree(d, narrowest, later)
@@ -183,7 +183,7 @@ func (p *placer) domainTree(d demand, depth int, later growth) *domain {
 	for _, n := range p.templatesFor(later) {
 		visit(p.keysOf(n, levels), room{forGrowth: later.count + len(d.pods)})
 	}
-	for _, n := range p.nodesOf(d.pods[0].Gang, d.constraint, d.pods) {
+	for n := range p.nodesOf(p.gang, d.constraint, d.pods) {
 		visit(p.keysOf(n, levels), room{isHome: true})
 	}
 	return all

@@ -26,9 +26,15 @@ type placer struct {
 	work     int64 // This is the value of Model.Evaluated after the first attempt.
 	supplied int   // This counts the options of suppliers that were taken.
 
-	regionsAt map[*step][]region // Attempts that have made the same choices so far have the same regions to choose from.
-	stuck     *part              // This is the part that failed last.
-	unmet     *demand            // This is the first demand for which no domain of its required level was found.
+	regionsAt map[choicePoint][]region // Attempts that have made the same choices so far have the same regions to choose from.
+	stuck     *part                    // This is the part that failed last.
+	unmet     *demand                  // This is the first demand for which no domain of its required level was found.
+}
+
+// choicePoint identifies the choice of a region.
+type choicePoint struct {
+	after      *step
+	constraint *snapshot.TopologyConstraint
 }
 
 func (m *Model) newPlacer(pods []*snapshot.Pod, s Search) *placer {
@@ -95,7 +101,11 @@ func (p *placer) gpuConstraints() []*snapshot.TopologyConstraint {
 
 // placeWithin chooses a region for each of some constraints of the whole gang, and then places all pods.
 func (p *placer) placeWithin(constraints []*snapshot.TopologyConstraint) bool {
-	if len(constraints) == 0 {
+	switch {
+	case len(constraints) > 0:
+	case len(p.pods) == 1 && p.pods[0].Topology == nil: // This is by far the most common case, and it has no parts.
+		return p.placeFirst(p.pods)
+	default:
 		return p.placeParts(p.split(p.pods, nil))
 	}
 	return p.inSomeRegion(demand{constraints[0], p.pods}, func() bool { return p.placeWithin(constraints[1:]) })
@@ -103,15 +113,19 @@ func (p *placer) placeWithin(constraints []*snapshot.TopologyConstraint) bool {
 
 // inSomeRegion confines the pods of a demand to one region after the other, until place succeeds.
 func (p *placer) inSomeRegion(d demand, place func() bool) bool {
-	regions, known := p.regionsAt[p.explorer.path]
+	at := choicePoint{p.explorer.path, d.constraint}
+	regions, known := p.regionsAt[at]
 	if !known {
 		regions = p.regionsFor(d)
 	}
 	if len(p.search.Suppliers) > 0 || p.isThorough {
 		if p.regionsAt == nil {
-			p.regionsAt = map[*step][]region{}
+			p.regionsAt = map[choicePoint][]region{}
 		}
-		p.regionsAt[p.explorer.path] = regions
+		p.regionsAt[at] = regions
+	}
+	if len(regions) == 1 && regions[0].depth == 0 { // There is nothing to choose.
+		return place()
 	}
 	outer := p.search.regions
 	defer func() { p.search.regions = outer }()

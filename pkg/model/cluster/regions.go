@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -19,6 +20,9 @@ type region struct {
 	depth      int      // This is the number of levels down to the domains. With 0, the region has all nodes.
 	keys       []string // They are sorted.
 }
+
+// anywhere is the list of regions that confines nothing. It must not be changed.
+var anywhere = []region{{}}
 
 // regionsFor returns the regions that may hold a demand, in the order in which to try them.
 func (p *placer) regionsFor(d demand) []region {
@@ -96,13 +100,13 @@ func (p *placer) gpuRegions(d demand) (regions []region) {
 	// A preference is a reason to buy other nodes, but not to evict more.
 	isBuying := slices.ContainsFunc(p.search.Suppliers, func(s Supplier) bool { return len(s.Prospects()) > 0 })
 	if c.Required == 0 && len(p.search.Suppliers) > 0 && (!isBuying || len(p.search.Suppliers) > 1) {
-		return []region{{}}
+		return anywhere
 	}
-	keys := p.gpuHomes(p.gang.ID, c, d.pods)
+	keys := p.gpuHome(p.gang, c, d.pods)
 	if len(keys) == 0 {
 		domains := p.gpuDomains(c)
 		if len(domains) == 0 || len(domains) == 1 && c.Required == 0 {
-			return []region{{}}
+			return anywhere
 		}
 		slices.SortStableFunc(domains, func(a, b gpuDomain) int {
 			return cmp.Or(cmp.Compare(min(b.free, need), min(a.free, need)),
@@ -154,45 +158,56 @@ func (p *placer) gpuDomains(c *snapshot.TopologyConstraint) (domains []gpuDomain
 	return domains
 }
 
-// gpuHomes returns the zones or instance types that a gang has GPU pods in, apart from some pods that are being placed.
-func (m *Model) gpuHomes(id snapshot.GangID, c *snapshot.TopologyConstraint, except []*snapshot.Pod) (keys []string) {
-	for _, n := range m.nodesOf(id, c, except) {
-		if key, isKnown := gpuDomainOf(n, c); isKnown && !slices.Contains(keys, key) {
-			keys = append(keys, key)
+// gpuHome returns the zone or instance type of the GPU pods that a gang has besides some that are being placed, or nil if
+// it has none. If they are spread, the pod that was placed last decides.
+func (m *Model) gpuHome(g *snapshot.Gang, c *snapshot.TopologyConstraint, placing []*snapshot.Pod) []string {
+	for n := range m.nodesOf(g, c, placing) {
+		if key, isKnown := gpuDomainOf(n, c); isKnown {
+			return []string{key}
 		}
 	}
-	return keys
+	return nil
 }
 
 // Zones returns the zones in which the GPU pods of a gang run or are placed.
-func (m *Model) Zones(id snapshot.GangID) []string { return m.gpuHomes(id, snapshot.OneZone, nil) }
+func (m *Model) Zones(g *snapshot.Gang) (zones []string) {
+	for n := range m.nodesOf(g, snapshot.OneZone, nil) {
+		if n.Zone != "" && !slices.Contains(zones, n.Zone) {
+			zones = append(zones, n.Zone)
+		}
+	}
+	return zones
+}
 
-// nodesOf returns the nodes on which the pods of a constraint run or are placed, apart from some pods that are being placed.
-func (m *Model) nodesOf(id snapshot.GangID, c *snapshot.TopologyConstraint, except []*snapshot.Pod) (nodes []*snapshot.Node) {
-	changed := map[*snapshot.Pod]bool{}
-	for _, p := range except {
-		if p.Node != "" { // It is being moved.
-			changed[p] = true
+// nodesOf yields the nodes on which the pods of a constraint are placed or run, apart from some pods that are being
+// placed. The gang may be nil.
+func (m *Model) nodesOf(g *snapshot.Gang, c *snapshot.TopologyConstraint, placing []*snapshot.Pod) iter.Seq[*snapshot.Node] {
+	return func(yield func(*snapshot.Node) bool) {
+		if g == nil {
+			return
 		}
-	}
-	for _, k := range slices.Backward(m.changesOf[id]) {
-		change := &m.Changes[k]
-		if !changed[change.Pod] && change.Node != nil && c.Covers(change.Pod) {
-			nodes = append(nodes, change.Node)
+		hasLeft := map[*snapshot.Pod]bool{}
+		for _, p := range placing {
+			if p.Node != "" { // It is being moved.
+				hasLeft[p] = true
+			}
 		}
-		if change.Node == nil || change.Pod.Node != "" { // Only then can the pod have had another node before.
-			changed[change.Pod] = true
+		for _, k := range slices.Backward(m.changesOf[g.ID]) {
+			change := &m.Changes[k]
+			if change.Node != nil && !hasLeft[change.Pod] && c.Covers(change.Pod) && !yield(change.Node) {
+				return
+			}
+			if change.Node == nil || change.Pod.Node != "" { // Only then can the pod have had another node before.
+				hasLeft[change.Pod] = true
+			}
 		}
-	}
-	if g := m.snapshot.Gang(id); g != nil {
 		for _, p := range g.Members {
-			if p.Node == "" || p.Terminating || changed[p] || !c.Covers(p) {
+			if p.Node == "" || p.Terminating || hasLeft[p] || !c.Covers(p) {
 				continue
 			}
-			if n := m.snapshot.Node(p.Node); n != nil {
-				nodes = append(nodes, n)
+			if n := m.snapshot.Node(p.Node); n != nil && !yield(n) {
+				return
 			}
 		}
 	}
-	return nodes
 }

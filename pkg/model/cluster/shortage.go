@@ -96,8 +96,8 @@ func (p *placer) explainShortage(d demand) *Diagnosis {
 }
 
 // HomeDomain returns the name of the required domain in which the pods of a subgroup are, or "" if there are none.
-func (m *Model) HomeDomain(id snapshot.GangID, c *snapshot.TopologyConstraint) string {
-	for _, n := range m.nodesOf(id, c, nil) {
+func (m *Model) HomeDomain(g *snapshot.Gang, c *snapshot.TopologyConstraint) string {
+	for n := range m.nodesOf(g, c, nil) {
 		if value := labelOf(n, c.RequiredLabel()); value != "" {
 			return value
 		}
@@ -109,8 +109,8 @@ func (m *Model) HomeDomain(id snapshot.GangID, c *snapshot.TopologyConstraint) s
 func (m *Model) atHome(p *snapshot.Pod, s Search) Search {
 	if g := m.gangOf(p, &s); g != nil {
 		for _, c := range g.GPUConstraints() {
-			if keys := m.gpuHomes(g.ID, c, nil); c.Required > 0 && len(keys) > 0 {
-				s.regions = append(s.regions, region{c, 1, keys[:1]})
+			if keys := m.gpuHome(g, c, nil); c.Required > 0 && len(keys) > 0 {
+				s.regions = append(s.regions, region{c, 1, keys})
 			}
 		}
 	}
