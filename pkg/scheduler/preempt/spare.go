@@ -39,16 +39,16 @@ func (c Cluster) unmark(v *Victim) {
 func (s *search) spareUnneeded() error {
 	unused := s.unusedOnVacatedNodes()
 	for _, v := range slices.SortedStableFunc(slices.Values(s.victims), func(a, b *Victim) int { return compareVictims(b, a) }) {
-		isSmall := len(s.Pods) <= maxRearranged
+		mayRearrange := len(s.Pods) > 1 && len(s.Pods) <= maxRearranged && v.Request.MilliGPU <= s.Nodes.GPUsFreeSoon
 		stopsAnyway := !v.Whole && slices.ContainsFunc(s.victims, func(o *Victim) bool { return o.Whole && o.Gang == v.Gang })
-		if stopsAnyway || !isSmall && !v.Request.FitsIn(unused) {
+		if stopsAnyway || !mayRearrange && !v.Request.FitsIn(unused) {
 			continue
 		}
 		ok, err := s.spare(v, func(p *snapshot.Pod, n *cluster.Node) bool {
 			// Only the filters can tell whether a pod that depends on others fits beside the victim.
 			return slices.Contains(v.nodes, n.Name) && (s.conflicts || p.DependsOnOthers() || n.IsOvercommitted())
 		})
-		if !ok && err == nil && isSmall && len(s.Pods) > 1 {
+		if !ok && err == nil && mayRearrange {
 			ok, err = s.spare(v, func(*snapshot.Pod, *cluster.Node) bool { return true })
 		}
 		if err != nil {
