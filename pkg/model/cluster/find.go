@@ -26,7 +26,7 @@ func (m *Model) put(p *snapshot.Pod, n *Node, s *Search) (err error) {
 	if m.placesByEnd(s) && request.MilliGPU > 0 {
 		m.extend(n, &c, s.Gang.Runtime)
 	}
-	m.change(placement, n, c)
+	m.changePlacement(placement, n, c)
 	return nil
 }
 

@@ -59,7 +59,7 @@ type Model struct {
 	version uint64 // of the last change, and of all before it
 	latest  uint64 // the highest version that was ever given
 
-	changesOf  map[snapshot.GangID][]int // These are the indices in Changes for each gang.
+	placements map[snapshot.GangID][]int // These are the indices in Changes for each gang, without evictions.
 	refusals   int                       // This counts the answers of the Fitter that a pod does not fit.
 	repairWork int64                     // This is the part of Evaluated that failed searches have spent on backtracking.
 
@@ -144,15 +144,15 @@ func (c *capacity) suffices(p *snapshot.Pod, request snapshot.Resources, soon bo
 func New(fit Fitter, j *journal.Journal) *Model {
 	chooser, _ := fit.(Chooser)
 	return &Model{
-		journal:   j,
-		fit:       fit,
-		chooser:   chooser,
-		snapshot:  &snapshot.Snapshot{},
-		ByName:    map[string]*Node{},
-		changesOf: map[snapshot.GangID][]int{},
-		buckets:   map[bucketKey]*bucket{},
-		diagnoses: map[diagnosisKey]*Diagnosis{},
-		surveys:   map[diagnosisKey][]NodeSet{},
+		journal:    j,
+		fit:        fit,
+		chooser:    chooser,
+		snapshot:   &snapshot.Snapshot{},
+		ByName:     map[string]*Node{},
+		placements: map[snapshot.GangID][]int{},
+		buckets:    map[bucketKey]*bucket{},
+		diagnoses:  map[diagnosisKey]*Diagnosis{},
+		surveys:    map[diagnosisKey][]NodeSet{},
 	}
 }
 
@@ -326,7 +326,7 @@ func (m *Model) PlacedSince(changes int, id snapshot.GangID) (placed []snapshot.
 
 // placementOf returns the last change of a pod, a zero one if there is none.
 func (m *Model) placementOf(p *snapshot.Pod) (last snapshot.PlannedChange) {
-	for _, k := range slices.Backward(m.changesOf[p.Gang]) {
+	for _, k := range slices.Backward(m.placements[p.Gang]) {
 		if m.Changes[k].Pod == p {
 			return m.Changes[k]
 		}
@@ -343,7 +343,7 @@ func (m *Model) Unplace(p *snapshot.Pod, n *Node) {
 		c.shared = withPod(c.shared, p, m.placementOf(p).GPUGroups, request, -1)
 		c.freePods += holders - len(c.shared)
 	}
-	m.change(snapshot.PlannedChange{Pod: p}, n, c)
+	m.changePlacement(snapshot.PlannedChange{Pod: p}, n, c)
 }
 
 // Fill uses all free capacity of a node.
@@ -371,6 +371,34 @@ func (m *Model) Evict(p *snapshot.Pod, sign int) {
 	m.change(change, n, c)
 }
 
+// changePlacement is change for a pod that is placed or taken off its node again, so that its gang can find it.
+func (m *Model) changePlacement(planned snapshot.PlannedChange, n *Node, c capacity) {
+	id := planned.Pod.Gang
+	earlier := m.placements[id]
+	m.placements[id] = append(earlier, len(m.Changes))
+	m.journal.Record(func() {
+		if len(earlier) == 0 {
+			delete(m.placements, id)
+		} else {
+			m.placements[id] = earlier
+		}
+	})
+	m.change(planned, n, c)
+}
+
+// isEvicted reports whether the decision evicts a bound pod.
+func (m *Model) isEvicted(p *snapshot.Pod) bool {
+	if n := m.ByName[p.Node]; n == nil || n.terminatingPods == 0 {
+		return false
+	}
+	for _, c := range slices.Backward(m.Changes) {
+		if c.Pod == p {
+			return c.Node == nil
+		}
+	}
+	return false
+}
+
 // change sets the capacity of a node, and tells the Fitter where a pod is now.
 func (m *Model) change(planned snapshot.PlannedChange, n *Node, c capacity) {
 	before, changes, version := n.capacity, len(m.Changes), m.version
@@ -379,13 +407,7 @@ func (m *Model) change(planned snapshot.PlannedChange, n *Node, c capacity) {
 	m.version = m.latest
 	planned.Version = m.version
 	m.Changes = append(m.Changes, planned)
-	id := planned.Pod.Gang
-	earlier := m.changesOf[id]
-	m.changesOf[id] = append(earlier, changes)
 	m.journal.Record(func() {
-		if m.changesOf[id] = earlier; len(earlier) == 0 {
-			delete(m.changesOf, id)
-		}
 		m.setCapacity(n, before)
 		m.Changes, m.version = m.Changes[:changes], version
 	})

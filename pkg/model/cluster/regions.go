@@ -192,7 +192,7 @@ func (m *Model) nodesOf(g *snapshot.Gang, c *snapshot.TopologyConstraint, placin
 				hasLeft[p] = true
 			}
 		}
-		for _, k := range slices.Backward(m.changesOf[g.ID]) {
+		for _, k := range slices.Backward(m.placements[g.ID]) {
 			change := &m.Changes[k]
 			if change.Node != nil && !hasLeft[change.Pod] && c.Covers(change.Pod) && !yield(change.Node) {
 				return
@@ -202,7 +202,7 @@ func (m *Model) nodesOf(g *snapshot.Gang, c *snapshot.TopologyConstraint, placin
 			}
 		}
 		for _, p := range g.Members {
-			if p.Node == "" || p.Terminating || hasLeft[p] || !c.Covers(p) {
+			if p.Node == "" || p.Terminating || hasLeft[p] || !c.Covers(p) || m.isEvicted(p) {
 				continue
 			}
 			if n := m.snapshot.Node(p.Node); n != nil && !yield(n) {

@@ -37,6 +37,7 @@ type Explainer struct {
 	users         map[*queue.Queue]*largestUsers
 	places        map[string][]*gang.Info // the first waiting gangs by queue
 	borrowers     [snapshot.NumDimensions][]*queue.Queue
+	borrowerTexts map[borrowerKey]message.Text
 	limitUsers    map[limitKey][]scaling.User
 	obstacleTexts obstacleTexts
 	terminating   []*gang.Info // those with terminating pods; nil: not needed yet
@@ -49,6 +50,7 @@ func New(d Decision) *Explainer {
 	return &Explainer{
 		Decision:      d,
 		places:        map[string][]*gang.Info{},
+		borrowerTexts: map[borrowerKey]message.Text{},
 		limitUsers:    map[limitKey][]scaling.User{},
 		obstacleTexts: obstacleTexts{},
 		nodesTexts:    map[nodesKey]message.Text{},

@@ -60,10 +60,19 @@ func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) 
 		if !fair {
 			why = message.Format("%s would exceed its own quota and fair share", message.Queue(own.Name))
 		}
-		return message.Format("%s is not evicted, although %s exceeds its quota: %s",
-			users[0].gang.Ref().Mention(), queueOfVictim(theirs), why)
+		key := borrowerKey{theirs, resource}
+		if _, isKnown := x.borrowerTexts[key]; !isKnown { // Most waiting gangs name the same borrower.
+			x.borrowerTexts[key] = message.Format("%s is not evicted, although %s exceeds its quota",
+				users[0].gang.Ref().Mention(), queueOfVictim(theirs))
+		}
+		return message.Format("%s: %s", x.borrowerTexts[key], why)
 	}
 	return message.Text{}
+}
+
+type borrowerKey struct {
+	queue    *queue.Queue
+	resource snapshot.Dimension
 }
 
 // queueOfVictim names the queue of the workload that a sentence has just mentioned.
