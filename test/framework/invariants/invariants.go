@@ -315,8 +315,9 @@ func (w *objects) provisionTimedOut(g *simulate.Group, i *simulate.Instance) boo
 	return true
 }
 
-// checkPurchaseLimits checks the limits on purchases of node groups, the cluster and queues.
-func (w *objects) checkPurchaseLimits() error {
+// checkPurchaseLimits checks the limits on purchases of node groups, the cluster, and the queues that are charged for a
+// purchase. Other queues may be beyond theirs, because anybody may use idle nodes.
+func (w *objects) checkPurchaseLimits(buyer string) error {
 	var errs []error
 	total, cost := 0, int64(0)
 	for _, c := range w.Config.NodeGroups {
@@ -336,7 +337,7 @@ func (w *objects) checkPurchaseLimits() error {
 		errs = append(errs, fmt.Errorf("the cluster costs %d micro-dollars per hour of at most %d",
 			cost, l.MaxHourlyCost.Micros()))
 	}
-	for _, name := range slices.Sorted(maps.Keys(w.Config.Queues)) {
+	for _, name := range w.queueAndAncestors(buyer) {
 		if s := w.Config.Queues[name].Scaling; s != nil {
 			errs = append(errs, w.checkQueuePurchaseLimits(name, s))
 		}

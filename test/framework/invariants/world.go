@@ -59,7 +59,7 @@ func (w *World) applyStep(p *plan.Plan, step plan.Step) error {
 	skipped = len(w.Skipped()) - skipped
 	switch s := step.(type) {
 	case plan.CreateCapacityRequest:
-		violation = w.list().checkPurchaseLimits()
+		violation = w.list().checkPurchaseLimits(s.Queue)
 	case plan.Bind:
 		if skipped > 0 {
 			return err
