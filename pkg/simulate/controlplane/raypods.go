@@ -90,17 +90,16 @@ func (c *kubeRayOperator) createReplicas(rc *rayv1.RayCluster, replicas []kubera
 	}
 }
 
-// newRayPod returns a pod of a group, without a name.
+// newRayPod returns a pod of a group, without a name. It has the containers that KubeRay adds to the template, such as
+// Ray's autoscaler, because their requests count like any others.
 func newRayPod(rc *rayv1.RayCluster, group string) *corev1.Pod {
-	template := &rc.Spec.HeadGroupSpec.Template
-	for i := range rc.Spec.WorkerGroupSpecs {
-		if g := &rc.Spec.WorkerGroupSpecs[i]; g.GroupName == group {
-			template = &g.Template
-		}
+	var p *corev1.Pod
+	if i := slices.IndexFunc(rc.Spec.WorkerGroupSpecs, func(g rayv1.WorkerGroupSpec) bool { return g.GroupName == group }); i >= 0 {
+		p = ray.WorkerTemplate(rc, i)
+	} else {
+		p = ray.HeadTemplate(rc)
 	}
-	p := newPod("", template, rc, rayv1.GroupVersion)
-	metav1.SetMetaDataLabel(&p.ObjectMeta, ray.ClusterLabel, rc.Name)
-	metav1.SetMetaDataLabel(&p.ObjectMeta, ray.GroupLabel, group)
+	p = newPod("", &corev1.PodTemplateSpec{ObjectMeta: p.ObjectMeta, Spec: p.Spec}, rc, rayv1.GroupVersion)
 	if queue := rc.Labels[v1alpha1.QueueLabel]; queue != "" && !metav1.HasLabel(p.ObjectMeta, v1alpha1.QueueLabel) {
 		p.Labels[v1alpha1.QueueLabel] = queue
 	}
