@@ -168,6 +168,10 @@ func (b *gangBuilder) setParts(g *snapshot.Gang, l *kinds.Layout, left map[strin
 		if required[part.Name] && due[part.Name] {
 			grp.Min = s.min
 		}
+		if grp.Min > 0 && len(s.pods) == 0 && part.Template != nil {
+			// The template counts only until the part has a pod, because a webhook may change the requests.
+			grp.Request = b.convert.plannedPod(blueprintOfTemplate(part.Template, g.Namespace), part.Name).Request
+		}
 		grp.Desired = max(grp.Min, len(s.pods))
 		g.Groups = append(g.Groups, grp)
 

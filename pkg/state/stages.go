@@ -173,9 +173,14 @@ func (b *gangBuilder) blueprintOfPart(part *kinds.Part, existing []*snapshot.Pod
 	case part.Template == nil:
 		return b.blueprintOf(other)
 	}
-	template := part.Template.DeepCopy()
+	return blueprintOfTemplate(part.Template, other.Namespace)
+}
+
+// blueprintOfTemplate returns the pod that a template is expected to become.
+func blueprintOfTemplate(template *corev1.PodTemplateSpec, namespace string) *corev1.Pod {
+	template = template.DeepCopy()
 	p := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
-	p.Namespace = other.Namespace
+	p.Namespace = namespace
 	p.Spec.Volumes = slices.DeleteFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim == nil })
 	snapshot.SetDefaultRequests(&p.Spec)
 	if fit.Requests(p).MilliGPU > 0 { // EKS and GKE add this toleration when the pod is created.
