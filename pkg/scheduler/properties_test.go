@@ -111,12 +111,8 @@ func TestDecisionBindsGangsThatFit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSnapshot(t)
 		p := scheduler.New(taintFitter{}).Decide(s)
-		for _, v := range p.Statuses {
-			if v.Reason == plan.WaitingForNodes || v.Reason == plan.WaitingForPreemption ||
-				strings.Contains(v.Message.String(), "created") ||
-				strings.Contains(v.Message.String(), "with pods that are terminating") {
-				return // capacity may be reserved for them
-			}
+		if slices.ContainsFunc(p.Statuses, mayHoldCapacity) {
+			return
 		}
 		if slices.ContainsFunc(stepsOf[plan.ResizeWorkerGroup](p),
 			func(r plan.ResizeWorkerGroup) bool { return r.To > r.From }) {
@@ -133,6 +129,19 @@ func TestDecisionBindsGangsThatFit(t *testing.T) {
 			}
 		}
 	})
+}
+
+// mayHoldCapacity reports whether capacity that looks free may be held for a gang that does not run yet.
+func mayHoldCapacity(s *plan.Status) bool {
+	switch s.Reason {
+	case plan.WaitingForNodes, plan.WaitingForPreemption:
+		return true
+	case plan.GangIncomplete: // Its pods are about to be created.
+		return !s.Obstacle.NeedsAction
+	case plan.WaitingForQuota: // The limit is no obstacle if only terminating pods use it up.
+		return s.Obstacle.Limit == plan.QueueLimit{}
+	}
+	return false
 }
 
 // TestDecisionSchedulesPreemptors: a gang for which pods were evicted is scheduled as soon as they have terminated.
