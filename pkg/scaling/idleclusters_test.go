@@ -6,19 +6,19 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 )
 
 func TestIdleClustersToSuspend(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(rayCluster)
-		want   string
-		next   time.Duration // from now; 0: never by time alone
+		change   func(rayCluster)
+		suspends bool
+		next     time.Duration // from now; 0: never by time alone
 	}{
 		"idle for twice the timeout": {
-			change: func(rayCluster) {}, want: "suspend raycluster/ml/rc: idle for 8m0s",
+			change: func(rayCluster) {}, suspends: true,
 		},
 		"idle for the timeout": {
 			change: func(c rayCluster) { c.Ray.IdleTimeout = 6 * time.Minute }, next: 2*time.Minute + time.Second,
@@ -47,8 +47,11 @@ func TestIdleClustersToSuspend(t *testing.T) {
 			test.change(c)
 			s := &snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}}
 			steps, next := scaling.IdleClustersToSuspend(s)
-			explain.SetReasons(s, steps)
-			if diff := cmp.Diff(test.want, summary(steps)); diff != "" {
+			var wantSteps []plan.Step
+			if test.suspends {
+				wantSteps = append(wantSteps, plan.Suspend{Gang: c.Ref(), Object: c.Ray.Cluster, Mode: snapshot.SuspendedIdle})
+			}
+			if diff := cmp.Diff(wantSteps, steps); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			want := time.Time{}

@@ -12,19 +12,23 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 )
 
 func TestIdleNodesToTerminate(t *testing.T) {
-	const idleNode = "terminate i-g5-0 (g5-0) of g5: idle for 5m0s"
+	type termination struct {
+		Group, Instance, Node string
+		Cause                 plan.Cause
+	}
+	terminates := func(node string, cause plan.Cause) []termination { return []termination{{"g5", "i-g5-0", node, cause}} }
+	idleNode := terminates("g5-0", plan.NodeIdle)
 	for name, test := range map[string]struct {
 		build func(fixture)
 		inUse string
-		want  []string
+		want  []termination
 		next  time.Duration // from now; 0: never by time alone
 	}{
 		"idle for long enough": {
-			build: func(f fixture) { f.node(f.group("g5", 0, 4)) }, want: []string{idleNode},
+			build: func(f fixture) { f.node(f.group("g5", 0, 4)) }, want: idleNode,
 		},
 		"idle for a minute": {
 			build: func(f fixture) { f.node(f.group("g5", 0, 4)).IdleSince = now.Add(-time.Minute) },
@@ -41,7 +45,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		"only pods that belong to the node": {build: func(f fixture) {
 			n := f.node(f.group("g5", 0, 4))
 			n.Pods = append(n.Pods, &snapshot.Pod{BelongsToNode: true})
-		}, want: []string{idleNode}},
+		}, want: idleNode},
 		"an annotation of the node forbids it": {
 			build: func(f fixture) { f.node(f.group("g5", 0, 4)).RemovalBlocked = "annotation" },
 		},
@@ -58,7 +62,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 			g := f.group("g5", 1, 4)
 			f.node(g)
 			f.node(g)
-		}, want: []string{idleNode}},
+		}, want: idleNode},
 		"terminating instances do not count for the minimum": {build: func(f fixture) {
 			g := f.group("g5", 1, 4)
 			f.instance(g, 0).State = snapshot.InstanceTerminating
@@ -69,7 +73,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		},
 		"not registered at the provision timeout": {
 			build: func(f fixture) { f.instance(f.group("g5", 0, 4), provisionTimeout+time.Second) },
-			want:  []string{"terminate i-g5-0 (no node) of g5: not registered within 15m0s of its launch"},
+			want:  terminates("", plan.NodeNotRegistered),
 		},
 		"launched at an unknown time": {
 			build: func(f fixture) { f.instance(f.group("g5", 0, 4), 0).Launched = time.Time{} },
@@ -77,7 +81,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		"never became usable": {build: func(f fixture) {
 			n := f.node(f.group("g5", 0, 4))
 			n.Usable, n.UnusableReason, n.IdleSince = false, "advertises no GPUs", time.Time{}
-		}, want: []string{"terminate i-g5-0 (g5-0) of g5: not usable: advertises no GPUs"}},
+		}, want: terminates("g5-0", plan.NodeUnusable)},
 		"not ready for a short time": {build: func(f fixture) {
 			n := f.node(f.group("g5", 0, 4))
 			n.Usable, n.IdleSince = false, now.Add(-10*time.Second)
@@ -118,10 +122,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		},
 		"without its CapacityRequest, not registered after 5 minutes": {
 			build: func(f fixture) { f.instance(f.group("g5", 0, 9), 5*time.Minute).OrphanOf = "ml/x" },
-			want: []string{
-				"terminate i-g5-0 (no node) of g5: launched for ml/x, which no longer exists; " +
-					"not registered after 5m0s",
-			},
+			want:  terminates("", plan.NodeOrphaned),
 		},
 		"without its CapacityRequest, with pods": {build: func(f fixture) {
 			f.gang("x", "a", f.node(f.group("g5", 0, 9)))
@@ -130,7 +131,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		"without its CapacityRequest, idle": {build: func(f fixture) {
 			f.node(f.group("g5", 0, 9))
 			f.NodeGroups[0].Instances[0].OrphanOf = "ml/x"
-		}, want: []string{idleNode}},
+		}, want: idleNode},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture()
@@ -138,10 +139,10 @@ func TestIdleNodesToTerminate(t *testing.T) {
 			steps, next := scaling.IdleNodesToTerminate(f.Snapshot, func(name string) bool {
 				return test.inUse != "" && name == test.inUse
 			})
-			explain.SetReasons(f.Snapshot, steps)
-			var got []string
-			for _, s := range steps {
-				got = append(got, s.String())
+			var got []termination
+			for _, step := range steps {
+				s := step.(plan.TerminateNode)
+				got = append(got, termination{s.Group, s.Instance, s.Node, s.Cause})
 			}
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)

@@ -8,12 +8,12 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 )
 
 func TestOffers(t *testing.T) {
 	type offer struct {
-		Unavailable string
+		Unavailable scaling.Unavailability
+		Cause       string // This is the cause of the back-off.
 		Until       time.Time
 	}
 	for name, test := range map[string]struct {
@@ -23,7 +23,7 @@ func TestOffers(t *testing.T) {
 		"available": {func(*snapshot.NodeGroup) {}, offer{}},
 		"in back-off": {func(g *snapshot.NodeGroup) {
 			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.Throttled, Last: now}}
-		}, offer{"the cloud refused: too many API calls", now.Add(time.Minute)}},
+		}, offer{scaling.BackingOff, snapshot.Throttled, now.Add(time.Minute)}},
 		"back-off ends now": {func(g *snapshot.NodeGroup) {
 			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.Throttled, Last: now.Add(-time.Minute)}}
 		}, offer{}},
@@ -32,21 +32,21 @@ func TestOffers(t *testing.T) {
 			g.LaunchFailures = []snapshot.LaunchFailure{
 				{Cause: snapshot.InsufficientCapacity, Last: now, Count: 9, Launched: 1},
 			}
-		}, offer{"its autoscaler refused: insufficient capacity, 9 times in a row", now.Add(12 * time.Minute)}},
+		}, offer{scaling.BackingOff, snapshot.InsufficientCapacity, now.Add(12 * time.Minute)}},
 		"interrupted": {func(g *snapshot.NodeGroup) { g.InterruptedAt = now },
-			offer{"the cloud is taking back its Spot instances", now.Add(10 * time.Minute)}},
+			offer{scaling.BackingOff, scaling.SpotInterrupted, now.Add(10 * time.Minute)}},
 		"not observed": {func(g *snapshot.NodeGroup) {
 			g.ObservationError = "access denied"
-		}, offer{Unavailable: "access denied"}},
+		}, offer{Unavailable: scaling.NotObserved}},
 		"without template": {func(g *snapshot.NodeGroup) { g.Template = nil },
-			offer{Unavailable: "its instance type is not known yet"}},
+			offer{Unavailable: scaling.UnknownType}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture()
 			g := f.group("g5", 0, 4)
 			test.change(g)
 			o := scaling.Offers(f.Snapshot)[0]
-			if diff := cmp.Diff(test.want, offer{explain.Unavailability(&o), o.Until}); diff != "" {
+			if diff := cmp.Diff(test.want, offer{o.Unavailable, o.Backoff.Cause, o.Until}); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			if o.Group != g || o.Template != g.Template || o.BootTime != bootTime {

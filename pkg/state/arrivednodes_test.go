@@ -18,7 +18,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -257,9 +256,11 @@ func TestLaunchFailureOfExternalGroup(t *testing.T) {
 	c.Advance(noon)
 	g := c.Snapshot().NodeGroup("external")
 	b := scaling.BackoffOf(g, noon)
-	want := "its autoscaler refused: insufficient capacity"
-	if got := explain.Backoff(g, b); !b.Until.Equal(noon.Add(3*time.Minute)) || got != want {
-		t.Errorf("got back-off until %s: %q, want 3m: %q", b.Until, got, want)
+	if !b.Until.Equal(noon.Add(3*time.Minute)) || b.Cause != snapshot.InsufficientCapacity {
+		t.Errorf("got a back-off until %s for %s, want 3m for %s", b.Until, b.Cause, snapshot.InsufficientCapacity)
+	}
+	if !g.HidesInstances {
+		t.Error("the group of an external autoscaler does not hide its instances")
 	}
 }
 

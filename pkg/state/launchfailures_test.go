@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -134,9 +134,7 @@ func TestLaunchBackoffDoesNotGrow(t *testing.T) {
 	if backoff != 3*time.Minute {
 		t.Errorf("after 8 failures in a row: got a back-off of %s, want 3m", backoff)
 	}
-	want := "the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row"
-	reason := explain.Backoff(c.Snapshot().NodeGroup("g5-a"), b)
-	if reason != want {
-		t.Errorf("reason: got %q, want %q", reason, want)
+	if b.Cause != snapshot.InsufficientCapacity || b.Count != 8 {
+		t.Errorf("got %d failures with the cause %s, want 8 with %s", b.Count, b.Cause, snapshot.InsufficientCapacity)
 	}
 }

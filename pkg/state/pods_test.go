@@ -93,9 +93,11 @@ func TestSchedulingGates(t *testing.T) {
 	if len(p.Steps) != 0 {
 		t.Errorf("steps for a gang whose minimum has a gated pod: got %v, want none", p.Steps)
 	}
-	want := "missing: the worker; pods have scheduling gates: example.com/quota"
-	if s := p.Statuses[0]; s.Reason != plan.GangIncomplete || s.Message.String() != want {
-		t.Errorf("status: got %s: %s, want %s: %s", s.Reason, s.Message, plan.GangIncomplete, want)
+	if got := p.Statuses[0].Reason; got != plan.GangIncomplete {
+		t.Errorf("reason: got %s, want %s", got, plan.GangIncomplete)
+	}
+	if got := w.only().SchedulingGates; !slices.Equal(got, []string{"example.com/quota"}) {
+		t.Errorf("scheduling gates of the gang: got %v, want the gate of its pod", got)
 	}
 
 	ungated := gated.DeepCopy()

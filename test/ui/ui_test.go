@@ -66,7 +66,7 @@ func TestManager(t *testing.T) {
 	p.picture(t, "ui-workload")
 
 	p.show(t, page+"workloads/default/pod/"+pod.Name, desktop)
-	const explained = `document.querySelector(".answer").innerText.includes("queue team-b is limited to 4 GPUs")`
+	const explained = `["team-b", "4 GPUs"].every(fact => document.querySelector(".answer").innerText.includes(fact))`
 	p.await(t, "the explanation", explained)
 
 	p.execute(t, `document.notReloaded = true`)

@@ -2,6 +2,7 @@ package loop
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -180,9 +181,11 @@ func TestOneRefusedWrite(t *testing.T) {
 		t.Errorf("patches that resume the RayJob and that write its status, in %d s (-want +got):\n%s", cycles, diff)
 	}
 	status := c.plans[len(c.plans)-1].Statuses[0]
-	want := `the API server refused to resume its owner: rayjobs.ray.io "job" is forbidden: no changes on Friday`
-	if status.Reason != plan.BackingOff || status.Message.String() != want {
-		t.Errorf("got status %s: %s\nwant %s: %s", status.Reason, status.Message, plan.BackingOff, want)
+	if status.Reason != plan.BackingOff || !strings.Contains(status.Message.String(), errNotOnFriday.Error()) {
+		t.Errorf("got status %s: %s\nwant %s, with the error %q", status.Reason, status.Message, plan.BackingOff, errNotOnFriday)
+	}
+	if got := c.Cache.Snapshot().Gang(status.Gang.GangID()).StartFailure.Action; got != snapshot.ResumeOwner {
+		t.Errorf("the action that failed: got %v, want %v", got, snapshot.ResumeOwner)
 	}
 }
 

@@ -16,7 +16,6 @@ func TestReasonsOfSteps(t *testing.T) {
 	f := newFixture()
 	f.BelowMinimumGrace = time.Minute
 	f.queue.Allocated.MilliGPU, f.queue.Limit.MilliGPU = 5000, 2000
-	f.x.Snapshot.NodeGroups = []*snapshot.NodeGroup{{Name: "g5", ScaleDownAfterIdle: 5 * time.Minute}}
 	f.Waits = map[string]*facts.Result{"w": &facts.Result{Reason: plan.WaitingForNodes, Purchase: &scaling.Purchase{}}}
 	_, keptWarm := f.x.Condition(facts.KeptWarm, &scaling.Progress{Requested: 2, Usable: 2}, nil)
 	for _, test := range []struct {
@@ -35,9 +34,41 @@ func TestReasonsOfSteps(t *testing.T) {
 		{f.x.Replicas(f.Outcome, "w", true), "capacity is available"},
 		{f.x.Replicas(f.Outcome, "w", false), "WaitingForNodes: no free capacity"},
 		{resizeText(f.Gang, "w", plan.Granted, message.Text{}), "granted by queue team-a"},
-		{terminationText(f.x.Snapshot, &plan.TerminateNode{Group: "g5", Cause: plan.NodeIdle}), "idle for 5m0s"},
 		{keptWarm, "2 of 2 nodes are usable, and kept warm"},
 	} {
 		checkWording(t, test.got, test.want)
 	}
+}
+
+func TestReasonsOfTerminations(t *testing.T) {
+	f := newFixture()
+	f.node.UnusableReason, f.node.DriverError = "advertises no GPUs", "no devices were found"
+	makeGPUUnhealthy(f)
+	f.x.Snapshot.NodeGroups = []*snapshot.NodeGroup{{
+		Name: "g5", ScaleDownAfterIdle: 5 * time.Minute, ProvisionTimeout: 15 * time.Minute,
+		Instances: []snapshot.Instance{{ID: "i-1", OrphanOf: "vision/serve-1"}},
+	}}
+	for cause, want := range map[plan.Cause]string{
+		plan.NodeIdle:            "idle for 5m0s",
+		plan.NodeOrphaned:        "launched for vision/serve-1, which no longer exists; not registered after 5m0s",
+		plan.NodeNotRegistered:   "not registered within 15m0s of its launch",
+		plan.NodeUnusable:        "not usable: advertises no GPUs",
+		plan.NodeCordoned:        "cordoned and empty, and work waits for its replacement",
+		plan.NodeGivesWay:        "empty, and it counts against a scaling limit for which work waits",
+		plan.GPUsUnhealthy:       "GPU-0 is unhealthy (XID 79)",
+		plan.DriverFailed:        "NVIDIA's driver does not work: no devices were found",
+		plan.InstanceInterrupted: "its instance will be interrupted",
+	} {
+		steps := []plan.Step{plan.TerminateNode{Group: "g5", Instance: "i-1", Node: f.node.Name, Cause: cause}}
+		SetReasons(f.x.Snapshot, steps)
+		checkWording(t, steps[0].(plan.TerminateNode).Reason, want)
+	}
+}
+
+func TestReasonOfSuspendingIdleCluster(t *testing.T) {
+	f := newFixture()
+	f.Ray.IdleTimeout = 4 * time.Minute
+	steps := []plan.Step{plan.Suspend{Gang: f.Ref(), Mode: snapshot.SuspendedIdle}}
+	SetReasons(f.x.Snapshot, steps)
+	checkWording(t, steps[0].(plan.Suspend).Reason, "idle for 8m0s")
 }

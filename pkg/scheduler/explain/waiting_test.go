@@ -91,6 +91,15 @@ func TestStatusOfGangThatCannotStartYet(t *testing.T) {
 			func(f *fixture) { f.Missing = f.item(1).Pods },
 			"GangIncomplete: capacity is reserved; waiting for its pods to be created.",
 		},
+		{
+			func(f *fixture) {
+				f.Kind, f.Groups = "RayCluster", []snapshot.Subgroup{{Name: "headgroup", Min: 1}, {Name: "w", Min: 1}}
+				f.NotCreated, f.SchedulingGates = map[string]int{"w": 1}, []string{"example.com/quota"}
+				block(plan.GangIncomplete, facts.MissingPods)(f)
+			},
+			"GangIncomplete: missing: the worker; pods have scheduling gates: example.com/quota. " +
+				"They are scheduled when the controller that set the gates removes them.",
+		},
 		{awaitVolumes(""), "WaitingForVolumes: claim data-1 has no volume. Starts when all of its claims have volumes."},
 		{
 			awaitVolumes("ProvisioningFailed: no permission"),
@@ -165,6 +174,10 @@ func TestResultText(t *testing.T) {
 		{
 			facts.Result{Item: f.item(1), Limit: &queue.Exceeded{Queue: f.queue, Requested: 1000, Used: 3000, Allowed: 3000}},
 			"needs 1 GPU; queue team-a uses 3 of 3 GPUs (itself: 2)",
+		},
+		{
+			facts.Result{Terminating: true, Limit: &queue.Exceeded{Queue: f.queue, Requested: 1000, Used: 3000, Allowed: 3000}},
+			"needs 1 GPU; queue team-a uses 3 of 3 GPUs, with pods that are terminating",
 		},
 		{
 			facts.Result{Unavailable: &scaling.Unavailable{Limit: hourly}},

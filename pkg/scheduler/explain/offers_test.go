@@ -1,0 +1,42 @@
+package explain
+
+import (
+	"testing"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+)
+
+func TestUnavailability(t *testing.T) {
+	g5 := &snapshot.NodeGroup{
+		InstanceType: "g5.xlarge", CapacityType: "on-demand", Zone: "us-east-1a", ObservationError: "access denied",
+	}
+	external := &snapshot.NodeGroup{Zone: "us-east-1a"}
+	external.HidesInstances = true
+	unavailable := func(why scaling.Unavailability) scaling.Offer { return scaling.Offer{Group: g5, Unavailable: why} }
+	refused := func(g *snapshot.NodeGroup, cause string, times int) scaling.Offer {
+		failure := snapshot.LaunchFailure{Cause: cause, Count: times}
+		return scaling.Offer{Group: g, Unavailable: scaling.BackingOff, Backoff: scaling.Backoff{LaunchFailure: failure}}
+	}
+	for _, test := range []struct {
+		offer scaling.Offer
+		want  string
+	}{
+		{unavailable(scaling.Available), ""},
+		{unavailable(scaling.NotObserved), "access denied"},
+		{unavailable(scaling.UnknownType), "its instance type is not known yet"},
+		{refused(g5, snapshot.Throttled, 1), "the cloud refused: too many API calls"},
+		{refused(g5, snapshot.QuotaExceeded, 1), "the cloud refused: quota exceeded for on-demand g5.xlarge"},
+		{
+			refused(g5, snapshot.InsufficientCapacity, 8),
+			"the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row",
+		},
+		{refused(g5, scaling.SpotInterrupted, 0), "the cloud is taking back its Spot instances"},
+		{refused(external, snapshot.InsufficientCapacity, 1), "its autoscaler refused: insufficient capacity"},
+		{refused(external, snapshot.InsufficientCapacity, 9), "its autoscaler refused: insufficient capacity, 9 times in a row"},
+	} {
+		if got := Unavailability(&test.offer); got != test.want {
+			t.Errorf("got  %q\nwant %q", got, test.want)
+		}
+	}
+}
