@@ -10,7 +10,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
@@ -48,6 +50,8 @@ type Judge struct {
 	// Manifests has the workloads without a Go type as their users wrote them.
 	Manifests []*unstructured.Unstructured
 
+	// DecideAnew makes a plan with a scheduler that remembers nothing. The reference itself may not import one.
+	DecideAnew func(*fit.Checker, *snapshot.Snapshot) *plan.Plan
 	// Violations has everything that was found so far.
 	Violations []Violation
 

@@ -6,16 +6,14 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
 // CheckShortcuts decides a snapshot again, without the shortcuts that make a decision fast, and finds a violation if
 // the result is not the plan p. It must be called before the plan is applied.
 //
-// Unlike the other checks, it runs the scheduler itself. It is a new one, so it remembers nothing of earlier snapshots.
+// Unlike the other checks, it needs the decision itself, which it gets from DecideAnew.
 func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 	if p.Truncated { // Such a plan depends on how much work the shortcuts have saved.
 		return nil
@@ -26,7 +24,7 @@ func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 	for _, isPerNode := range []bool{false, true} {
 		plain := newSeparator(s, j.filters.newClass, isPerNode).snapshot(s)
 		j.filters.Begin(plain)
-		slow := scheduler.New(j.filters.Checker).Decide(plain)
+		slow := j.DecideAnew(j.filters.Checker, plain)
 		parts := decidedParts
 		if !isPerNode {
 			parts = slices.Concat(decidedParts, incidentalParts)
@@ -73,8 +71,7 @@ var incidentalParts = []partOfPlan{
 
 func withoutMessage(step plan.Step) string {
 	if update, is := step.(plan.UpdateCapacityRequest); is {
-		update.Message = message.Text{}
-		return update.String()
+		return fmt.Sprint(update.Namespace, "/", update.Request, " ", update.State, " ", update.Reason)
 	}
 	return step.String()
 }

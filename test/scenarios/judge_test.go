@@ -9,6 +9,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler"
 	"github.com/capmgr/capmgr/test/reference"
 )
 
@@ -16,7 +20,7 @@ import (
 const settlingTime = "200h"
 
 func startJudging(s *scenario, _ []string) (string, error) {
-	s.judge = &reference.Judge{World: s.world.World}
+	s.judge = &reference.Judge{DecideAnew: decideAnew, World: s.world.World}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		for document := range bytes.SplitSeq(s.files[name], []byte("\n---\n")) {
 			// This leaves out the events and the short forms of objects, which have no kind.
@@ -60,4 +64,8 @@ func (s *scenario) violations() []reference.Violation {
 		return nil
 	}
 	return s.judge.Violations
+}
+
+func decideAnew(checker *fit.Checker, s *snapshot.Snapshot) *plan.Plan {
+	return scheduler.New(checker).Decide(s)
 }
