@@ -183,7 +183,7 @@ func (b *buyer) inOrder(pod *snapshot.Pod) (choices []*choice) {
 // buy adds a node for the first of some equal pods, or notes why that is not possible.
 func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *setback) (bool, error) {
 	next := c.Template
-	if next != nil && pods[0].Topology != nil { // Only a Topology can tell the nodes of one offer apart.
+	if next != nil && s.HasTopology() { // Only a Topology can tell the nodes of one offer apart.
 		next = b.expectedNode(c.Offer)
 	}
 	if next != nil && b.Nodes.Excludes(pods[0], &cluster.Node{Node: next}, s) {
@@ -209,10 +209,10 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 // Cost implements cluster.Supplier. In this order, a purchase should avoid interrupted Spot pools, keep the GPU pods in
 // one zone, use reserved instances, give equal pods equal nodes, follow the ranks of the queue, and cost little.
 func (b *buyer) Cost() []int64 {
-	var lastResorts, reserved, mixed, preference, price, rank int64
+	var lastResorts, reserved, mixed, preference, price int64
 	first := map[role]*choice{}
 	for _, n := range b.bought {
-		price, rank = price+int64(n.Group.Price), rank+int64(n.rank)
+		price += int64(n.Group.Price)
 		switch {
 		case n.tier == reservedTier:
 			reserved = 1
@@ -229,7 +229,7 @@ func (b *buyer) Cost() []int64 {
 		}
 	}
 	zones := int64(len(b.Nodes.Zones(b.gang.Gang)))
-	return []int64{lastResorts, min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought)), rank}
+	return []int64{lastResorts, min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought))}
 }
 
 // leastNodes returns how many nodes of an offer a request needs at least, by the sums alone.

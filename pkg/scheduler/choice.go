@@ -22,7 +22,7 @@ func (d *decision) orEvict(awaitNodes strategy) strategy {
 		// which means that free GPUs make up the difference.
 		mayWin := item.Request.MilliGPU > 1000 && d.nodes.GPUsFreeSoon > 0
 		found := awaitNodes(item)
-		if !found.Holds || found.LaterVictims == nil && !(mayWin && d.mayStopWork(item)) {
+		if !found.Holds || found.LaterVictims == nil && (!mayWin || !d.mayStopWork(item)) {
 			return found
 		}
 		prices := prices{d.worthOn(d.nodes.Changes[changes:]), max(0, found.ETA.Sub(d.now))}

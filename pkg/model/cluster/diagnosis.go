@@ -96,9 +96,10 @@ func (m *Model) diagnosisKeyOf(p *snapshot.Pod, s *Search) diagnosisKey {
 		upTo:    s.UpTo,
 	}
 	for _, r := range s.regions {
-		if r.constraint == snapshot.OneZone {
+		switch r.constraint {
+		case snapshot.OneZone:
 			key.domains[0] = "=" + r.keys[0]
-		} else if r.constraint == snapshot.OneInstanceType {
+		case snapshot.OneInstanceType:
 			key.domains[1] = "=" + r.keys[0]
 		}
 	}

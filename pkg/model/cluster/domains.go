@@ -96,10 +96,10 @@ func (p *placer) topologyRegions(d demand) (regions []region) {
 			}
 			if depth < narrowest {
 				if keys := fewest(o.below(narrowest-depth), need); keys != nil {
-					regions = append(regions, region{c, narrowest, keys})
+					regions = append(regions, region{constraint: c, depth: narrowest, keys: keys})
 				}
 			}
-			regions = append(regions, region{c, depth, []string{o.key}})
+			regions = append(regions, region{constraint: c, depth: depth, keys: []string{o.key}})
 		}
 	}
 	return regions
@@ -180,8 +180,8 @@ func (p *placer) domainTree(d demand, depth int, later growth) *domain {
 			}
 		}
 	}
-	for _, n := range p.templatesFor(later) {
-		visit(p.keysOf(n, levels), room{forGrowth: later.count + len(d.pods)})
+	for n, count := range p.templatesFor(later) {
+		visit(p.keysOf(n, levels), room{forGrowth: count * slots(later.pod, &Node{Node: n}, n.Free())})
 	}
 	for n := range p.nodesOf(p.gang, d.constraint, d.pods) {
 		visit(p.keysOf(n, levels), room{isHome: true})

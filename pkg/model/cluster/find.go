@@ -55,7 +55,7 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 			if best.Node != nil && !n.betterThan(&best, p) {
 				break // the others are worse still
 			}
-			if !n.suffices(p, request, false) || p.Topology != nil && m.Excludes(p, n.Node, s) {
+			if !n.suffices(p, request, false) || s.HasTopology() && m.Excludes(p, n.Node, s) {
 				continue
 			}
 			switch reason, err := m.fits(p, n.Node, s, false); {
@@ -105,7 +105,7 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 	m.Evaluated++
 	if s.Accept != nil && !s.Accept(n) ||
 		!n.DrainAt.IsZero() && m.outlasts(p, n) ||
-		p.Topology != nil && m.Excludes(p, n, s) ||
+		s.HasTopology() && m.Excludes(p, n, s) ||
 		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
 		return "excluded", nil // Diagnose finds the rule
 	}

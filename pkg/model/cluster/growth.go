@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -35,18 +36,30 @@ func growthOf(g *snapshot.Gang, d demand) (later growth) {
 	return later
 }
 
-// templatesFor returns a node for each zone of each node group that could provide nodes for the later pods.
-func (m *Model) templatesFor(later growth) (nodes []*snapshot.Node) {
-	for _, g := range m.snapshot.NodeGroups {
-		if later.count == 0 || g.Template == nil || len(g.Instances) >= g.Max {
-			continue
-		}
-		if len(g.Zones) == 0 {
-			nodes = append(nodes, g.Template)
-		}
-		for _, zone := range g.Zones {
-			nodes = append(nodes, g.In(zone.Name).Template)
+// gpus returns the thousandths of GPUs that the later pods need.
+func (g growth) gpus() int64 {
+	if g.count == 0 {
+		return 0
+	}
+	return leastGPUs(g.pod) * int64(g.count)
+}
+
+// templatesFor yields a node for each zone of each node group that suits the later pods, and how many more the group may have.
+func (m *Model) templatesFor(later growth) iter.Seq2[*snapshot.Node, int] {
+	return func(yield func(*snapshot.Node, int) bool) {
+		for _, g := range m.snapshot.NodeGroups {
+			templates, more := []*snapshot.Node{g.Template}, g.Max-len(g.Instances)
+			if len(g.Zones) > 0 {
+				templates = nil
+			}
+			for _, zone := range g.Zones {
+				templates = append(templates, zone.Template)
+			}
+			for _, n := range templates {
+				if later.count > 0 && more > 0 && n != nil && m.Suits(later.pod, n) && !yield(n, more) {
+					return
+				}
+			}
 		}
 	}
-	return slices.DeleteFunc(nodes, func(n *snapshot.Node) bool { return n == nil || !m.Suits(later.pod, n) })
 }

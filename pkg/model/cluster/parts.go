@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -66,6 +67,34 @@ func (t *part) lacksOnlyRoom() bool {
 // equals reports whether two parts have as many pods, and all of them are alike. Their order then makes no difference.
 func (t *part) equals(o *part) bool {
 	return len(t.pods) == len(o.pods) && allAlike(slices.Concat(t.pods, o.pods))
+}
+
+// mayInterleave reports whether there are at least two roles with several pods each.
+func mayInterleave(parts []*part) bool {
+	roles := 0
+	for _, t := range parts {
+		if t.constraint == nil && len(t.pods) > 1 {
+			roles++
+		}
+	}
+	return roles > 1
+}
+
+// interleaved merges the roles into one part, in which each stretch has them in about the proportions of the whole.
+func interleaved(parts []*part) (merged []*part) {
+	mixed, position := &part{}, map[*snapshot.Pod]float64{}
+	for _, t := range parts {
+		if t.constraint != nil {
+			merged = append(merged, t)
+			continue
+		}
+		mixed.pods = append(mixed.pods, t.pods...)
+		for k, p := range t.pods {
+			position[p] = float64(k) / float64(len(t.pods))
+		}
+	}
+	slices.SortStableFunc(mixed.pods, func(a, b *snapshot.Pod) int { return cmp.Compare(position[a], position[b]) })
+	return append(merged, mixed)
 }
 
 // without returns the parts but one.

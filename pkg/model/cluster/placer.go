@@ -20,10 +20,12 @@ type placer struct {
 	// isContested is set when there is evidence that the pods get in each other's way. Only then does a second round of
 	// attempts follow, in which isThorough is set and the node of each single pod is a choice.
 	isContested, isThorough bool
+	// affinity is a constraint that the current round assumes for all pods, or nil.
+	affinity *snapshot.TopologyConstraint
 	// explains is true if the search has already failed, and is repeated to find out why.
 	explains bool
 
-	work     int64 // This is the value of Model.Evaluated after the first attempt.
+	work     int64 // This is the value of Model.Evaluated after the first attempt of the round.
 	supplied int   // This counts the options of suppliers that were taken.
 
 	regionsAt map[choicePoint][]region // Attempts that have made the same choices so far have the same regions to choose from.
@@ -44,18 +46,42 @@ func (m *Model) newPlacer(pods []*snapshot.Pod, s Search) *placer {
 	}
 }
 
-// run places all pods or none.
+// run places all pods or none. Each round of attempts follows only if the earlier ones have failed.
 func (p *placer) run() bool {
 	if p.explorer.explore(p.attempt, p.hasBudget) {
 		return true
 	}
-	ok := false
-	if p.isContested && p.err == nil {
-		p.isThorough, p.regionsAt = true, nil
-		ok = p.explorer.explore(p.attempt, p.hasBudget)
+	defer func() { p.repairWork += p.Evaluated - p.work }()
+	if !p.isContested {
+		return false
 	}
+	// An affinity among the pods lets the first one choose a domain blindly, so they get a domain with room for all.
+	for _, p.affinity = range affinitiesOf(p.pods) {
+		if p.nextRound() {
+			return true
+		}
+	}
+	p.affinity, p.isThorough = nil, true
+	return p.nextRound()
+}
+
+func (p *placer) nextRound() bool {
 	p.repairWork += p.Evaluated - p.work
-	return ok
+	p.regionsAt = nil
+	return p.err == nil && p.explorer.explore(p.attempt, p.hasBudget)
+}
+
+// affinitiesOf returns a constraint for each node label that the pods have a required affinity in.
+func affinitiesOf(pods []*snapshot.Pod) (constraints []*snapshot.TopologyConstraint) {
+	var labels []string
+	for _, p := range pods {
+		labels = append(labels, p.AffinityLabels()...)
+	}
+	slices.Sort(labels)
+	for _, label := range slices.Compact(labels) {
+		constraints = append(constraints, &snapshot.TopologyConstraint{Levels: []string{label}, Required: 1})
+	}
+	return constraints
 }
 
 // hasBudget reports whether the search may make another attempt.
@@ -67,7 +93,7 @@ func (p *placer) hasBudget(succeeded bool) bool {
 	case succeeded:
 		return work < maxImprovementWork
 	}
-	return work < maxRepairWork && p.repairWork+work < maxRepairWorkOfDecision
+	return work < minRepairWork || work < maxRepairWork && p.repairWork+work < maxRepairWorkOfDecision
 }
 
 // attempt places all pods, and returns what the suppliers charge for that.
@@ -75,16 +101,20 @@ func (p *placer) attempt() (cost []int64, ok bool) {
 	supplied := p.supplied
 	if len(p.explorer.prescribed) > 0 {
 		p.Evaluated += int64(len(p.explorer.prescribed)) // Even an attempt that fails at once must use up the budget.
-	} else if !p.isThorough {
+	} else {
 		p.work = p.Evaluated
 		defer func() { p.work = p.Evaluated }()
 	}
-	ok = p.placeWithin(p.gpuConstraints())
+	constraints := p.gpuConstraints()
+	if p.affinity != nil {
+		constraints = append(constraints, p.affinity)
+	}
+	ok = p.placeWithin(constraints)
 	if ok && p.search.Finish != nil {
 		ok, p.err = p.search.Finish()
 	}
 	if ok && p.supplied > supplied {
-		for _, s := range p.search.Suppliers {
+		for _, s := range slices.Backward(p.search.Suppliers) { // The last resort weighs most.
 			cost = append(cost, s.Cost()...)
 		}
 	}
@@ -106,7 +136,7 @@ func (p *placer) placeWithin(constraints []*snapshot.TopologyConstraint) bool {
 	case len(p.pods) == 1 && p.pods[0].Topology == nil: // This is by far the most common case, and it has no parts.
 		return p.placeFirst(p.pods)
 	default:
-		return p.placeParts(p.split(p.pods, nil))
+		return p.placeBelow(nil, p.pods)
 	}
 	return p.inSomeRegion(demand{constraints[0], p.pods}, func() bool { return p.placeWithin(constraints[1:]) })
 }
@@ -131,10 +161,10 @@ func (p *placer) inSomeRegion(d demand, place func() bool) bool {
 	defer func() { p.search.regions = outer }()
 	for step, r := range choose(&p.explorer, slices.Values(regions)) {
 		supplied := p.supplied
-		p.search.regions = append(outer, r)
+		p.search.regions = append(p.search.regions[:len(outer)], r)
 		if place() {
 			if step.option+1 < len(regions) {
-				p.explorer.reconsider(step, p.supplied > supplied)
+				p.explorer.reconsider(step, p.supplied > supplied && (r.isCramped || !regions[step.option+1].isCramped))
 			}
 			return true
 		}
@@ -142,11 +172,38 @@ func (p *placer) inSomeRegion(d demand, place func() bool) bool {
 			break
 		}
 	}
-	if p.unmet == nil && d.constraint.Required > 0 && !d.constraint.OnlyGPUPods {
+	if p.unmet == nil && d.constraint.Required > 0 && !d.constraint.OnlyGPUPods && d.constraint != p.affinity {
 		p.unmet = &d
 	}
 	return false
 }
+
+// placeBelow places the pods of a constraint, or of the whole gang for nil: role by role, or else with the roles
+// interleaved. That packs better if each node should get some pods of each role.
+func (p *placer) placeBelow(parent *snapshot.TopologyConstraint, pods []*snapshot.Pod) bool {
+	parts := p.split(pods, parent)
+	if !mayInterleave(parts) || p.isThorough {
+		return p.placeParts(parts)
+	}
+	for step, interleaves := range choose(&p.explorer, slices.Values([]bool{false, true})) {
+		supplied := p.supplied
+		switch {
+		case interleaves:
+			if (p.isContested || p.explorer.isPrescribed(step)) && p.placeParts(interleaved(parts)) {
+				return true
+			}
+		case p.placeParts(parts):
+			if p.supplied > supplied {
+				p.explorer.reconsider(step, true)
+			}
+			return true
+		}
+	}
+	return false
+}
+
+// maxFreelyOrdered is the number of parts whose orders are so few that trying them needs no budget.
+const maxFreelyOrdered = 3
 
 // placeParts places the parts in their order. A part that does not fit after the others is moved forward, and one that
 // may need other pods beside it is moved back.
@@ -158,7 +215,8 @@ func (p *placer) placeParts(parts []*part) bool {
 	older := len(p.explorer.alternatives)
 	for step, next := range choose(&p.explorer, slices.Values(parts)) {
 		mayHelp := stuck == nil || next == stuck && !next.equals(parts[0])
-		if step.option > 0 && !p.explorer.isPrescribed(step) && !(mayHelp && p.hasBudget(false)) {
+		isWorthIt := mayHelp && (len(parts) <= maxFreelyOrdered || p.hasBudget(false))
+		if step.option > 0 && !isWorthIt && !p.explorer.isPrescribed(step) {
 			continue
 		}
 		newer := len(p.explorer.alternatives)
@@ -186,7 +244,7 @@ func (p *placer) placeParts(parts []*part) bool {
 func (p *placer) placePart(t *part) (ok bool) {
 	refusals := p.refusals
 	if t.constraint != nil {
-		ok = p.inSomeRegion(t.demand, func() bool { return p.placeParts(p.split(t.pods, t.constraint)) })
+		ok = p.inSomeRegion(t.demand, func() bool { return p.placeBelow(t.constraint, t.pods) })
 	} else {
 		ok = p.placeInOrder(t.pods) == len(t.pods)
 	}

@@ -19,6 +19,10 @@ type region struct {
 	constraint *snapshot.TopologyConstraint
 	depth      int      // This is the number of levels down to the domains. With 0, the region has all nodes.
 	keys       []string // They are sorted.
+
+	// isCramped is true if nodes are being bought, and the gang could grow further in an earlier region. A lower price
+	// does not make up for that.
+	isCramped bool
 }
 
 // anywhere is the list of regions that confines nothing. It must not be changed.
@@ -59,6 +63,11 @@ func (m *Model) excluding(p *snapshot.Pod, n *Node, s *Search) *region {
 	return nil
 }
 
+// HasTopology reports whether the search is confined to a region that may tell the nodes of one bucket apart.
+func (s *Search) HasTopology() bool {
+	return len(s.regions) > 0 && slices.ContainsFunc(s.regions, func(r region) bool { return r.depth > 0 && !r.constraint.OnlyGPUPods })
+}
+
 // excludesBucket reports whether a pod is kept off all nodes that have the zone and the instance type of a node.
 func (s *Search) excludesBucket(p *snapshot.Pod, n *Node) bool {
 	for k := range s.regions {
@@ -87,48 +96,62 @@ func gpuDomainOf(n *snapshot.Node, c *snapshot.TopologyConstraint) (key string, 
 type gpuDomain struct {
 	key          string
 	free, unpaid int64 // These are thousandths of GPUs. The unpaid ones are on nodes that could be terminated.
+	forGrowth    int64 // These could be bought for the pods that the gang may get later.
 	canGrow      bool
 }
 
-// gpuRegions returns the zones or instance types for the GPU pods of a demand. A gang stays where it is. Otherwise,
-// domains that are paid for anyway come first, and then the fullest, so that large ones stay free for large gangs.
+// gpuRegions returns the zones or instance types for the GPU pods of a demand. A gang stays where it is.
 func (p *placer) gpuRegions(d demand) (regions []region) {
-	c, need := d.constraint, int64(0)
-	for _, pod := range d.pods {
-		need += leastGPUs(pod)
-	}
+	c := d.constraint
 	// A preference is a reason to buy other nodes, but not to evict more.
 	isBuying := slices.ContainsFunc(p.search.Suppliers, func(s Supplier) bool { return len(s.Prospects()) > 0 })
 	if c.Required == 0 && len(p.search.Suppliers) > 0 && (!isBuying || len(p.search.Suppliers) > 1) {
 		return anywhere
 	}
-	keys := p.gpuHome(p.gang, c, d.pods)
-	if len(keys) == 0 {
-		domains := p.gpuDomains(c)
-		if len(domains) == 0 || len(domains) == 1 && c.Required == 0 {
-			return anywhere
-		}
-		slices.SortStableFunc(domains, func(a, b gpuDomain) int {
-			return cmp.Or(cmp.Compare(min(b.free, need), min(a.free, need)),
-				cmp.Compare(min(b.free-b.unpaid, need), min(a.free-a.unpaid, need)), cmp.Compare(a.free, b.free))
-		})
-		for _, o := range domains {
-			if o.free >= need || o.canGrow || c.Required > 0 {
-				keys = append(keys, o.key)
-			}
-		}
+	if home := p.gpuHome(p.gang, c, d.pods); home != nil {
+		regions = append(regions, region{constraint: c, depth: 1, keys: home})
+	} else {
+		regions = p.newGPURegions(d, isBuying)
 	}
-	for k := range keys {
-		regions = append(regions, region{c, 1, keys[k : k+1]})
-	}
-	if c.Required == 0 {
+	switch {
+	case len(regions) == 0:
+		return anywhere
+	case c.Required == 0:
 		return append(regions, region{})
 	}
 	return regions
 }
 
+// newGPURegions returns the regions for a gang that has no GPU pods yet. Domains in which it can grow come first, then
+// those that are paid for anyway, and then the fullest, so that large ones stay free for large gangs.
+func (p *placer) newGPURegions(d demand, isBuying bool) (regions []region) {
+	c, need, later := d.constraint, int64(0), growth{}
+	for _, pod := range d.pods {
+		need += leastGPUs(pod)
+	}
+	if c.Required > 0 {
+		later = growthOf(p.gang, d)
+	}
+	domains := p.gpuDomains(c, later)
+	if len(domains) == 1 && c.Required == 0 {
+		return nil
+	}
+	room := func(o gpuDomain) int64 { return min(o.free+o.forGrowth, need+later.gpus()) }
+	slices.SortStableFunc(domains, func(a, b gpuDomain) int {
+		return cmp.Or(cmp.Compare(room(b), room(a)), cmp.Compare(min(b.free, need), min(a.free, need)),
+			cmp.Compare(min(b.free-b.unpaid, need), min(a.free-a.unpaid, need)), cmp.Compare(a.free, b.free))
+	})
+	for _, o := range domains {
+		if o.free >= need || o.canGrow || c.Required > 0 {
+			isCramped := isBuying && later.count > 0 && room(o) < room(domains[0])
+			regions = append(regions, region{c, 1, []string{o.key}, isCramped})
+		}
+	}
+	return regions
+}
+
 // gpuDomains returns the domains in which suppliers can add nodes, in their order, and then the others by name.
-func (p *placer) gpuDomains(c *snapshot.TopologyConstraint) (domains []gpuDomain) {
+func (p *placer) gpuDomains(c *snapshot.TopologyConstraint, later growth) (domains []gpuDomain) {
 	add := func(n *snapshot.Node) *gpuDomain {
 		key, isKnown := gpuDomainOf(n, c)
 		if !isKnown && c.Required == 0 || n.Allocatable.MilliGPU == 0 {
@@ -153,6 +176,9 @@ func (p *placer) gpuDomains(c *snapshot.TopologyConstraint) (domains []gpuDomain
 				o.unpaid += b.freeGPUs
 			}
 		}
+	}
+	for n, count := range p.templatesFor(later) {
+		add(n).forGrowth += n.Allocatable.MilliGPU * int64(count)
 	}
 	slices.SortFunc(domains[growing:], func(a, b gpuDomain) int { return cmp.Compare(a.key, b.key) })
 	return domains

@@ -66,12 +66,14 @@ const (
 	MayCostMore              // Another option may also be cheaper in the end.
 )
 
-// These limits on backtracking count evaluated nodes and victims. The first attempt of a search is not counted.
+// These limits on backtracking count evaluated nodes and victims. The first attempt of a round is not counted.
 const (
-	// maxRepairWork is for one search that has not found a placement yet.
+	// maxRepairWork is for one round of a search that has not found a placement yet.
 	maxRepairWork = 4_000
 	// maxRepairWorkOfDecision is for all of these searches together, because gangs that do not fit are tried in every decision.
 	maxRepairWorkOfDecision = 10 * maxRepairWork
+	// minRepairWork is left to each search even then, so that gangs which never fit do not starve the small ones behind them.
+	minRepairWork = maxRepairWork / 4
 	// maxImprovementWork is for one search that is looking for a cheaper placement.
 	maxImprovementWork = 20_000
 )

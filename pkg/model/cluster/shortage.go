@@ -62,7 +62,7 @@ func (p *placer) explainWithin(constraints []*snapshot.TopologyConstraint) (near
 	outer := p.search.regions
 	defer func() { p.search.regions = outer }()
 	for _, r := range p.gpuRegions(demand{constraints[0], p.pods}) {
-		p.search.regions = append(outer, r)
+		p.search.regions = append(p.search.regions[:len(outer)], r)
 		why := p.explainWithin(constraints[1:])
 		if why == nil {
 			return nil
@@ -110,7 +110,7 @@ func (m *Model) atHome(p *snapshot.Pod, s Search) Search {
 	if g := m.gangOf(p, &s); g != nil {
 		for _, c := range g.GPUConstraints() {
 			if keys := m.gpuHome(g, c, nil); c.Required > 0 && len(keys) > 0 {
-				s.regions = append(s.regions, region{c, 1, keys})
+				s.regions = append(s.regions, region{constraint: c, depth: 1, keys: keys})
 			}
 		}
 	}

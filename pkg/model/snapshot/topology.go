@@ -89,3 +89,14 @@ func (g *Gang) GPUConstraints() (constraints []*TopologyConstraint) {
 func (g *Gang) RequiresDomain() bool {
 	return g.SingleZone || g.EqualNodes || g.Topology != nil
 }
+
+// AffinityLabels returns the node labels whose values a pod must share with some other pods.
+func (p *Pod) AffinityLabels() (labels []string) {
+	if p.Object == nil || p.Object.Spec.Affinity == nil || p.Object.Spec.Affinity.PodAffinity == nil {
+		return nil
+	}
+	for _, term := range p.Object.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
+		labels = append(labels, term.TopologyKey)
+	}
+	return labels
+}

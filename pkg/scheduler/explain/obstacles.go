@@ -174,7 +174,7 @@ func ruleText(o *cluster.Obstacle) string {
 	case cluster.OtherInstanceType:
 		return "its GPU pods must share an instance type"
 	case cluster.OtherZone:
-		return "the gang's GPU pods run in zone " + r.Zone
+		return "its GPU pods must share a zone, and these nodes are outside of " + r.Zone
 	case cluster.Outlasts:
 		return outlastsText(r.DrainAt)
 	case cluster.TooManyPods:

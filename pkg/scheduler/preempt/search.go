@@ -219,17 +219,25 @@ func (s *search) Room(n *cluster.Node) (room snapshot.Resources) {
 // Prospects implements cluster.Supplier. An eviction adds no nodes.
 func (*search) Prospects() []cluster.Prospect { return nil }
 
-// Cost implements cluster.Supplier.
+// Cost implements cluster.Supplier. Sets of victims are compared by the worst kind of victim that they have, and then by
+// the work that they lose, so that one large gang does not count for less than a few small ones.
 func (s *search) Cost() []int64 {
-	lost, withinQuota := cost{queuePriority: math.MinInt}, int64(0)
+	all, withinQuota, busy, work := cost{queuePriority: math.MinInt}, int64(0), 0, int64(0)
 	for _, v := range s.victims {
-		lost = lost.plus(v.cost)
+		all, busy = all.plus(v.cost), max(busy, v.cost.busy)
 		if own := s.Queues.Of(v.Gang.Queue); v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil &&
 			own.Quota.Exceeded(own.Allocated.Add(own.Leaving), v.Request.Dominant().Only(v.Request)) == snapshot.NumDimensions {
 			withinQuota++
 		}
+		for _, p := range v.Pods {
+			lost, _ := s.lossOf(v.Gang, p)
+			work += p.Request.MilliGPU * int64((restartTime + lost).Seconds())
+		}
 	}
-	return append([]int64{withinQuota}, lost.order()...)
+	return []int64{
+		withinQuota, int64(all.unfinished), int64(all.overRestarts), int64(min(all.whole, 1)), int64(busy), int64(all.queuePriority),
+		work, int64(all.whole), all.milliCPU, all.priority, int64(all.restarts),
+	}
 }
 
 // singleVictims yields victims that make room for a pod by themselves, the cheapest first.

@@ -129,14 +129,6 @@ func (c cost) compare(o cost) int {
 		cmp.Compare(c.youngest, o.youngest))
 }
 
-// order returns the fields in the order in which compare looks at them.
-func (c cost) order() []int64 {
-	return []int64{
-		int64(c.unfinished), int64(c.overRestarts), int64(c.whole), int64(c.busy), int64(c.queuePriority),
-		c.milliGPU, c.milliCPU, c.priority, int64(c.restarts), c.youngest,
-	}
-}
-
 func (c cost) plus(o cost) cost {
 	return cost{max(c.unfinished, o.unfinished), c.overRestarts + o.overRestarts, c.whole + o.whole, c.busy + o.busy,
 		max(c.queuePriority, o.queuePriority), c.milliGPU + o.milliGPU, c.milliCPU + o.milliCPU,
