@@ -98,6 +98,9 @@ func (p *Purchase) choices() (choices []choice) {
 // Room implements cluster.Supplier. A purchase frees nothing on existing nodes.
 func (*buyer) Room(*cluster.Node) snapshot.Resources { return snapshot.Resources{} }
 
+// HasRegrets implements cluster.Supplier. Other node groups are tried anyway, because they may cost less.
+func (*buyer) HasRegrets() bool { return false }
+
 // Prospects implements cluster.Supplier. It includes offers that are unavailable, so that the status can name them.
 func (b *buyer) Prospects() []cluster.Prospect {
 	if b.prospects == nil {
@@ -121,18 +124,18 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 			last = nil
 		}
 		why := b.setbackOf(pods[0])
-		option := func(c *choice, doubt cluster.Doubt) cluster.Option {
+		option := func(c *choice, mayCostMore bool) cluster.Option {
 			noted := why
 			if last != nil && last.tier != reservedTier && c != last || c.tier != regularTier {
 				noted = &setback{} // A failed attempt to fill up from elsewhere says nothing new.
 			}
-			return cluster.Option{Doubt: doubt, Apply: func() (bool, error) { return b.buy(pods, c, s, noted) }}
+			return cluster.Option{MayCostMore: mayCostMore, Apply: func() (bool, error) { return b.buy(pods, c, s, noted) }}
 		}
-		if last != nil && !yield(option(last, cluster.MayObstruct)) {
+		if last != nil && !yield(option(last, false)) {
 			return
 		}
 		for _, c := range b.inOrder(pods[0]) {
-			if c != last && !yield(option(c, cluster.MayCostMore)) {
+			if c != last && !yield(option(c, true)) {
 				return
 			}
 		}

@@ -76,9 +76,11 @@ func (b *buyer) setbackOf(p *snapshot.Pod) *setback {
 func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 	why := cmp.Or(b.stuck, &setback{Unavailable: Unavailable{Pod: pods[0]}})
 	why.Limit = b.limitFor(why)
-	// An offer that nothing else stands in the way of is in the wrong place.
 	pod := why.Pod
-	for k := range b.offers {
+	if !b.gang.RequiresDomain() {
+		return &why.Unavailable
+	}
+	for k := range b.offers { // An offer that nothing else stands in the way of is in the wrong place.
 		o := &b.offers[k]
 		if o.Template == nil || why.limited != nil && o.pool() == why.limited.pool() {
 			continue

@@ -52,7 +52,7 @@ func (p *placer) run() bool {
 		return true
 	}
 	defer func() { p.repairWork += p.Evaluated - p.work }()
-	if !p.isContested {
+	if !p.isContested && !slices.ContainsFunc(p.search.Suppliers, Supplier.HasRegrets) {
 		return false
 	}
 	// An affinity among the pods lets the first one choose a domain blindly, so they get a domain with room for all.
@@ -325,8 +325,8 @@ func (p *placer) supply(pods []*snapshot.Pod, s *Search) bool {
 	for step, o := range choose(&p.explorer, optionsFor(pods, s)) {
 		ok, err := o.Apply()
 		if ok && err == nil && p.placeOnBest(pods, s) {
-			if o.Doubt > MayObstruct || p.isThorough {
-				p.explorer.reconsider(step, o.Doubt == MayCostMore)
+			if o.MayCostMore || p.isThorough {
+				p.explorer.reconsider(step, o.MayCostMore)
 			}
 			p.supplied++
 			return true

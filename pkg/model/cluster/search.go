@@ -37,6 +37,8 @@ type Supplier interface {
 	Prospects() []Prospect
 	// Options yields the ways to make room for the first of some equal pods, the most promising one first.
 	Options(pods []*snapshot.Pod, s *Search) iter.Seq[Option]
+	// HasRegrets reports whether an option that was taken may have kept the supplier from making more room later.
+	HasRegrets() bool
 	// Cost returns what everything costs that it has supplied so far. The first difference between two costs decides.
 	Cost() []int64
 }
@@ -52,19 +54,9 @@ type Prospect struct {
 type Option struct {
 	// Apply makes the room. It returns false if that turns out to be impossible.
 	Apply func() (bool, error)
-	// Doubt says when the options after this one are worth trying, although this one gave the pod a node.
-	Doubt Doubt
+	// MayCostMore is true if a later option may turn out to be cheaper in the end.
+	MayCostMore bool
 }
-
-// Doubt is the reason to try other options than one that has worked.
-type Doubt int
-
-// The reasons, from the weakest to the strongest.
-const (
-	MayObstruct Doubt = iota // Another option helps only if the pods of the gang get in each other's way.
-	MayRunOut                // Another option may leave enough for the pods that follow.
-	MayCostMore              // Another option may also be cheaper in the end.
-)
 
 // These limits on backtracking count evaluated nodes and victims. The first attempt of a round is not counted.
 const (

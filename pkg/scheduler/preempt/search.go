@@ -58,10 +58,11 @@ type search struct {
 	Cluster
 	Preemptor
 
-	victims   []*Victim
-	protected *Protection // This is for the first victim that the preemptor may not evict yet.
-	spent     wait        // The victims so far require this wait.
-	conflicts bool        // Victims were evicted for something that the model does not count.
+	victims    []*Victim
+	protected  *Protection // This is for the first victim that the preemptor may not evict yet.
+	spent      wait        // The victims so far require this wait.
+	hasRegrets bool        // Other victims might have led further.
+	conflicts  bool        // Victims were evicted for something that the model does not count.
 
 	// Teams within their quotas lose work only if teams above theirs have none that helps. So each choice of victims is
 	// first made with onlyBorrowers, and repeated without it if that has kept a victim from being chosen.
@@ -97,13 +98,14 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 
 // finish completes a placement of all pods, or rejects it.
 func (s *search) finish() (ok bool, err error) {
-	if err := s.spareUnneeded(); err != nil || len(s.victims) == 0 || s.isDisproportionate() {
+	if err := s.spareUnneeded(); err != nil || len(s.victims) == 0 {
 		return false, err
 	}
-	if s.Relocate {
-		return s.placeVictims()
+	if ok = !s.isDisproportionate(); ok && s.Relocate {
+		ok, err = s.placeVictims()
 	}
-	return true, nil
+	s.hasRegrets = s.hasRegrets || !ok
+	return ok, err
 }
 
 // isDisproportionate reports whether the victims exceed maxDisruption.
@@ -185,7 +187,7 @@ func (s *search) Options(pods []*snapshot.Pod, in *cluster.Search) iter.Seq[clus
 						}
 						return err == nil, err
 					}
-					if !yield(cluster.Option{Apply: evict, Doubt: cluster.MayRunOut}) {
+					if !yield(cluster.Option{Apply: evict}) {
 						return
 					}
 				}
@@ -215,6 +217,9 @@ func (s *search) Room(n *cluster.Node) (room snapshot.Resources) {
 	}
 	return room
 }
+
+// HasRegrets implements cluster.Supplier.
+func (s *search) HasRegrets() bool { return s.hasRegrets }
 
 // Prospects implements cluster.Supplier. An eviction adds no nodes.
 func (*search) Prospects() []cluster.Prospect { return nil }
