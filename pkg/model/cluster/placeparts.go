@@ -1,0 +1,83 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// placeBelow places the pods of a constraint, or of the whole gang for nil: role by role, or else with the roles
+// interleaved. That packs better if each node should get some pods of each role.
+func (p *placer) placeBelow(parent *snapshot.TopologyConstraint, pods []*snapshot.Pod) bool {
+	parts := p.split(pods, parent)
+	if !mayInterleave(parts) || p.isThorough {
+		return p.placeParts(parts)
+	}
+	for step, interleaves := range choose(&p.explorer, slices.Values([]bool{false, true})) {
+		supplied := p.supplied
+		switch {
+		case interleaves:
+			if (p.isContested || p.explorer.isPrescribed(step)) && p.placeParts(interleaved(parts)) {
+				return true
+			}
+		case p.placeParts(parts):
+			if p.supplied > supplied {
+				p.explorer.reconsider(step, true)
+			}
+			return true
+		}
+	}
+	return false
+}
+
+// maxFreelyOrdered is the number of parts whose orders are so few that trying them needs no budget.
+const maxFreelyOrdered = 3
+
+// placeParts places the parts in their order. A part that does not fit after the others is moved forward, and one that
+// may need other pods beside it is moved back.
+func (p *placer) placeParts(parts []*part) bool {
+	if len(parts) == 1 {
+		return p.placePart(parts[0])
+	}
+	var stuck *part // This part did not fit after another one. While it is nil, no part has been able to go first.
+	older := len(p.explorer.alternatives)
+	for step, next := range choose(&p.explorer, slices.Values(parts)) {
+		mayHelp := stuck == nil || next == stuck && !next.equals(parts[0])
+		isWorthIt := mayHelp && (len(parts) <= maxFreelyOrdered || p.hasBudget(false))
+		if step.option > 0 && !isWorthIt && !p.explorer.isPrescribed(step) {
+			continue
+		}
+		newer := len(p.explorer.alternatives)
+		if !p.placePart(next) {
+			if !next.lacksOnlyRoom() {
+				continue
+			}
+			// It fails even without the other parts, so no other choice for those can help.
+			p.explorer.alternatives = slices.Delete(p.explorer.alternatives, older, newer)
+			return false
+		}
+		if p.isThorough {
+			p.explorer.reconsider(step, false)
+		}
+		if p.placeParts(without(parts, step.option)) {
+			return true
+		}
+		stuck = p.stuck
+		p.isContested = p.isContested || step.option > 0 || stuck.equals(next)
+	}
+	return false
+}
+
+// placePart places a subgroup in one of its domains, or the pods of a role one after the other.
+func (p *placer) placePart(t *part) (ok bool) {
+	refusals := p.refusals
+	if t.constraint != nil {
+		ok = p.inSomeRegion(t.demand, func() bool { return p.placeBelow(t.constraint, t.pods) })
+	} else {
+		ok = p.placeInOrder(t.pods) == len(t.pods)
+	}
+	if t.wasRefused = p.refusals > refusals; !ok {
+		p.stuck, p.isContested = t, p.isContested || len(p.pods) > 1 && !t.lacksOnlyRoom()
+	}
+	return ok
+}
