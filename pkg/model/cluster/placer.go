@@ -16,8 +16,8 @@ type placer struct {
 	gang     *snapshot.Gang // It is nil if the gang no longer exists.
 	err      error
 
-	// isContested is set when there is evidence that the pods get in each other's way. Only then does a second round of
-	// attempts follow, in which isThorough is set and the node of each single pod is a choice.
+	// isContested is set when there is evidence that the pods get in each other's way. Only then do further rounds of
+	// attempts follow. In the last one, isThorough is set and the node of each single pod is a choice.
 	isContested, isThorough bool
 	// affinity is a constraint that the current round assumes for all pods, or nil.
 	affinity *snapshot.TopologyConstraint
