@@ -125,7 +125,7 @@ func checkFit(s statement) {
 	isBetween(s, 1, 0, len(missing)-1)
 	isOneOf(s, 2, len(missing))
 	// The count is about the nodes. A status mentions the topology only once they have room for all pods.
-	q := question{staying: without(s.running, s.leaving), allows: func(*pod, *node) bool { return true }, ignoresTopology: true}
+	q := question{staying: without(s.running, s.leaving), allows: func(*pod, *node) bool { return true }, ignoresTopology: true, liftsGates: true}
 	if q.pods = missing[:min(int(s.number(1)), len(missing))]; !slices.ContainsFunc(q.pods, (*pod).dependsOnOrder) {
 		if _, fits := s.placeBeyondLimits(q); !fits {
 			s.isWrong("fewer fit")
