@@ -19,6 +19,7 @@ type gang struct {
 	uid            types.UID
 	name, queue    string
 	nonPreemptible bool           // its priority class does not allow preemption; it must stay within the quota
+	rank           int            // This orders the priority classes.
 	suspended      bool           // suspended by its user
 	min            map[string]int // minimum number of pods, by group
 	gpus           int64          // requested by the minimum, in thousandths
@@ -55,7 +56,7 @@ func (w *world) gangs() []*gang {
 	byOwner := map[types.UID]*gang{}
 	for _, rc := range w.clusters.list() {
 		g := &gang{
-			uid: rc.UID, name: rc.Name, queue: queueOf(rc), nonPreemptible: nonPreemptible(rc),
+			uid: rc.UID, name: rc.Name, queue: queueOf(rc), nonPreemptible: nonPreemptible(rc), rank: rankOf(rc),
 			suspended: ray.Suspended(rc) && rc.Annotations[v1alpha1.SuspensionAnnotation] == "",
 			min:       map[string]int{}, bound: map[string]int{},
 		}
@@ -85,7 +86,7 @@ func (w *world) gangs() []*gang {
 			g = byOwner[ref.UID]
 		} else if queueOf(p) != "" && !terminated(p) {
 			g = &gang{
-				uid: p.UID, name: p.Name, queue: queueOf(p), nonPreemptible: nonPreemptible(p),
+				uid: p.UID, name: p.Name, queue: queueOf(p), nonPreemptible: nonPreemptible(p), rank: rankOf(p),
 				min: map[string]int{"": 1}, bound: map[string]int{},
 			}
 			g.gpus = w.podGPUs.of(p, gpusOf)
@@ -126,6 +127,12 @@ func nonPreemptible(o metav1.Object) bool {
 	return class == v1alpha1.PriorityClassBuild || class == v1alpha1.PriorityClassInference
 }
 
+// rankOf returns -1 for the default priority class, and more for higher ones.
+func rankOf(o metav1.Object) int {
+	classes := []string{v1alpha1.PriorityClassBuildPreemptible, v1alpha1.PriorityClassBuild, v1alpha1.PriorityClassInference}
+	return slices.Index(classes, o.GetLabels()[v1alpha1.PriorityClassLabel])
+}
+
 func terminated(p *corev1.Pod) bool {
 	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 }
@@ -144,6 +151,22 @@ func (w *world) use(queue string, but types.UID, onlyFixed bool) (milliGPU int64
 			continue
 		}
 		milliGPU += w.podGPUs.of(p, gpusOf)
+	}
+	return milliGPU
+}
+
+// evictableFor returns the GPUs, in thousandths, that a gang may take from preemptible work in a queue and its descendants:
+// from lower priorities in its own queue, and from other queues that are above their quotas.
+func (w *world) evictableFor(g *gang, queue string) (milliGPU int64) {
+	for _, other := range w.gangs() {
+		if other.nonPreemptible || !w.isBelow(other.queue, queue) {
+			continue
+		}
+		used := w.use(other.queue, "", false)
+		quota := w.queues.get("/" + other.queue).Spec.Resources.GPU.Quota
+		if other.queue == g.queue && other.rank < g.rank || other.queue != g.queue && quota >= 0 && float64(used) > quota*1000 {
+			milliGPU += used - w.use(other.queue, other.uid, false)
+		}
 	}
 	return milliGPU
 }

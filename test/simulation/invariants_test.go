@@ -124,6 +124,8 @@ func (w *world) checkTerminate(g *group, i *instance) {
 	case !i.lastUsedOrReady.IsZero() && quiet >= idleAfter:
 	case w.cordoned(i.node) && time.Since(latest(i.lastUsed, i.joined))+2*second >= idleAfter: // it cannot be used
 	case w.cordoned(i.node) && w.hasWaitedSince(time.Now().Add(-maxDraining), ""): // for its replacement
+	case time.Since(w.gaveWay[i.id]) < maxDraining && w.hasWaitedSince(w.gaveWay[i.id].Add(-watchLag), ""):
+		// An empty node that counts against a scaling limit gives way to work that waits.
 	default:
 		w.violation("terminated %s, which was idle for only %s (launched %s ago)",
 			i.id, quiet.Truncate(second), age.Truncate(second))

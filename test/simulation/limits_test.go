@@ -49,7 +49,8 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	}
 	for _, q := range w.queueAndAncestors(g.queue) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
-		if used := w.use(q, g.uid, false); gpu.Limit >= 0 && float64(used+g.gpus) > gpu.Limit*1000 {
+		// A gang that needs both victims and new nodes gets the nodes first.
+		if used := w.use(q, g.uid, false) - w.evictableFor(g, q); gpu.Limit >= 0 && float64(used+g.gpus) > gpu.Limit*1000 {
 			w.overLimit = append(w.overLimit, limitViolation{time.Now(), q, fmt.Sprintf(
 				"%s is created for %s, which exceeds the limit of queue %s: %d used, %d requested, limit %g",
 				r.Name, g.name, q, used, g.gpus, gpu.Limit)})

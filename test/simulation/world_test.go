@@ -68,6 +68,7 @@ type world struct {
 	wasComplete  map[types.UID]bool          // gangs that were complete before
 	overLimit    []limitViolation
 	lastEviction map[string]time.Time // when pods of a queue were last evicted
+	gaveWay      map[string]time.Time // This has when a plan last let an instance give way to waiting work.
 	evictions    map[types.UID]int    // by gang
 	launches     []time.Time          // when the manager launched instances
 
@@ -96,7 +97,8 @@ func emptyWorld(d *faultSource) *world {
 		lastPods: map[types.UID]string{}, partialFor: map[types.UID]time.Duration{},
 		unusedFor:   map[string]time.Duration{},
 		drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
-		lastEviction: map[string]time.Time{}, evictions: map[types.UID]int{}, calls: map[string]repeats{}}
+		lastEviction: map[string]time.Time{}, gaveWay: map[string]time.Time{},
+		evictions: map[types.UID]int{}, calls: map[string]repeats{}}
 	w.pods, w.nodes, w.queues =
 		newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
 	w.budgets = newStore[*policyv1.PodDisruptionBudget](w, "budget")
