@@ -72,7 +72,7 @@ func (d *decision) blocked(item *queue.Item) *facts.Result {
 	return nil
 }
 
-// knowsMinimum reports whether the request of the whole minimum is known. That of a role without a template is not,
+// knowsMinimum reports whether the request of the whole minimum is known. A role without a template has none,
 // until it has a pod.
 func knowsMinimum(g *gang.Info) bool {
 	return len(g.NotCreated) == 0 || !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {

@@ -135,7 +135,7 @@ func (b *gangBuilder) losesNode(p, before *snapshot.Pod) bool {
 	if before != nil && before.Terminating {
 		return before.LosesNode
 	}
-	// The last snapshot also knows the ends that no taint announces, such as that of a Capacity Block.
+	// The last snapshot also knows the ends that no taint announces, such as the end of a Capacity Block.
 	object, node := b.nodes.byName[p.Node], b.last.node(p.Node)
 	return object != nil && interruptionOf(object) != "" || node != nil && node.Interruption != ""
 }
