@@ -76,17 +76,38 @@ func (d *decision) scheduleClaims() {
 			}
 		}
 	}
+	var turns []turn
 	for c, gangs := range claims {
 		slices.SortStableFunc(gangs, func(a, b *gang.Info) int {
 			return cmp.Or(cmp.Compare(b.Priority, a.Priority), a.Created.Compare(b.Created), cmp.Compare(a.ID, b.ID))
 		})
-		placeholders := make([][]snapshot.PlannedChange, len(gangs))
-		for k := 1; k < len(gangs) && claim(c) == purchased; k++ {
-			placeholders[k] = d.placeholdersOfGang(gangs[k])
+		for _, g := range gangs {
+			turns = append(turns, turn{claim(c), g})
 		}
-		for k, g := range gangs {
-			d.unplace(placeholders[k])
-			d.satisfy(claim(c), g)
+	}
+	d.satisfyInTurn(turns)
+}
+
+// turn is a gang with one of its claims.
+type turn struct {
+	claim claim
+	gang  *gang.Info
+}
+
+// satisfyInTurn satisfies claims one after the other. No claim extends to the nodes that were bought for another gang, so
+// placeholders keep these nodes until the turn of their gang.
+func (d *decision) satisfyInTurn(turns []turn) {
+	placeholders := map[*gang.Info][]snapshot.PlannedChange{}
+	for _, t := range turns {
+		if t.claim == purchased && t.gang != turns[0].gang {
+			placeholders[t.gang] = d.placeholdersOfGang(t.gang)
+		}
+	}
+	for _, t := range turns {
+		d.unplace(placeholders[t.gang])
+		d.satisfy(t.claim, t.gang)
+		if t.claim < purchased && d.purchases[t.gang.ID] != nil { // It has another turn for its other pods.
+			placeholders[t.gang] = d.placeholdersOfGang(t.gang)
 		}
 	}
 }
