@@ -164,8 +164,20 @@ func (w *world) evictableFor(g *gang, queue string) (milliGPU int64) {
 		}
 		used := w.use(other.queue, "", false)
 		quota := w.queues.get("/" + other.queue).Spec.Resources.GPU.Quota
-		if other.queue == g.queue && other.rank < g.rank || other.queue != g.queue && quota >= 0 && float64(used) > quota*1000 {
+		isAboveQuota := quota >= 0 && float64(used+w.awaitedBy(other.queue)) > quota*1000
+		if other.queue == g.queue && other.rank < g.rank || other.queue != g.queue && isAboveQuota {
 			milliGPU += used - w.use(other.queue, other.uid, false)
+		}
+	}
+	return milliGPU
+}
+
+// awaitedBy returns the GPUs, in thousandths, of the gangs of a queue that start when their new nodes are usable. They count
+// against its quota, because they will run by the time that a gang which buys nodes now evicts anything.
+func (w *world) awaitedBy(queue string) (milliGPU int64) {
+	for _, g := range w.gangs() {
+		if g.queue == queue && g.boundPods == 0 && w.pendingGPUs(g) > 0 {
+			milliGPU += g.gpus
 		}
 	}
 	return milliGPU
