@@ -1,8 +1,9 @@
 package web
 
 import (
+	"fmt"
+	"hash/fnv"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
@@ -51,12 +52,32 @@ type frame struct {
 	Page    view
 }
 
-// version is different for each cycle.
-func (f frame) version() string { return strconv.FormatInt(f.Time.UnixNano(), 10) }
+// rendered is a part as HTML.
+type rendered struct{ id, html string }
+
+func (p part) rendered() rendered {
+	var out strings.Builder
+	_ = p.Render(&out) // Only a writer can fail.
+	return rendered{p.id, out.String()}
+}
+
+// render returns the parts of the main area, and a version that differs whenever one of them does. The time of the cycle would
+// not be enough, because a page also changes between cycles, for example when advice has been simulated.
+func (f frame) render() (parts []rendered, version string) {
+	digest := fnv.New64a()
+	for _, p := range append(f.Page.parts(f), f.hidden()) {
+		r := p.rendered()
+		parts = append(parts, r)
+		_, _ = io.WriteString(digest, r.html) // A hash never fails.
+	}
+	return parts, fmt.Sprintf("%d-%x", f.Time.UnixNano(), digest.Sum64())
+}
 
 // document returns the whole page.
 func (f frame) document() g.Node {
-	content := g.Map(f.Page.parts(f), func(p part) g.Node { return p })
+	parts, version := f.render()
+	nodes := g.Map(parts, func(r rendered) g.Node { return g.Raw(r.html) })
+	content, hidden := nodes[:len(nodes)-1], nodes[len(nodes)-1]
 	if _, ok := f.Page.(overviewView); ok {
 		content = arrangeOverview(content)
 	}
@@ -70,12 +91,12 @@ func (f frame) document() g.Node {
 			h.Script(h.Src("/ui/assets/live.js"), h.Defer())),
 		h.Body(h.Data("page", f.Path),
 			h.A(h.Class("skip"), h.Href("#main"), g.Text("Skip to the content")),
-			f.header(),
+			f.header(version),
 			patterns(),
-			h.Main(h.ID("main"), content, f.hidden()))))
+			h.Main(h.ID("main"), content, hidden))))
 }
 
-func (f frame) header() g.Node {
+func (f frame) header(version string) g.Node {
 	tab := func(name, path string, current bool) g.Node {
 		return h.A(h.Href("/ui/"+path), g.If(current, h.Aria("current", "page")), g.Text(name))
 	}
@@ -89,7 +110,7 @@ func (f frame) header() g.Node {
 		h.Form(h.Class("find"), h.Role("search"), h.Action("/ui/workloads/"),
 			h.Input(h.Type("search"), h.Name("q"), h.Aria("label", "Find a workload, queue or node"),
 				h.Placeholder("Find a workload, queue, node   /"))),
-		f.live())
+		f.live(version))
 }
 
 // patterns defines the fills of the pictures.
@@ -118,10 +139,10 @@ func (f frame) hidden() part {
 		g.If(grant != "", h.P(g.Text("An administrator can show you nodes and queues: "), h.Code(g.Text(grant))))}}}
 }
 
-// live has the time and the version of the cycle.
-func (f frame) live() part {
+// live has the time of the cycle and the version of the page.
+func (f frame) live(version string) part {
 	at := f.Time.UTC().Format(time.TimeOnly)
 	return part{"live", element{"span", g.Group{
-		h.Class("live small quiet"), h.Role("status"), h.Data("time", at), h.Data("version", f.version()),
+		h.Class("live small quiet"), h.Role("status"), h.Data("time", at), h.Data("version", version),
 		span("wide", g.Text("Live, ")), g.Text(at), span("wide", g.Text(" UTC"))}}}
 }

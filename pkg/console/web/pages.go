@@ -61,7 +61,8 @@ func (s *Server) servePage(w http.ResponseWriter, r *http.Request, p page) {
 // minUpdateInterval is the pause between two updates of a page. People do not read faster.
 const minUpdateInterval = 250 * time.Millisecond
 
-// serveEvents sends the parts of a page that change, until the browser goes. It has those of the cycle that it names.
+// serveEvents sends the parts of a page that change, until the browser goes. The request names the version of the page that the
+// browser already has.
 func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	sent := map[string]string{} // by part
@@ -75,16 +76,15 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 		if err != nil {
 			return // the browser tries again
 		}
-		for _, part := range append(f.Page.parts(f), f.hidden(), f.live()) {
-			var out strings.Builder
-			_ = part.Render(&out) // only a writer can fail
-			// The last part has the version, and says that there is a connection.
-			known := sent[part.id] == out.String() || f.version() == current && part.id != "live"
-			sent[part.id] = out.String()
+		parts, version := f.render()
+		// The last part has the version, and says that there is a connection.
+		for _, part := range append(parts, f.live(version).rendered()) {
+			known := sent[part.id] == part.html || version == current && part.id != "live"
+			sent[part.id] = part.html
 			if known {
 				continue
 			}
-			data, err := json.Marshal(map[string]string{"id": part.id, "title": f.Page.title(), "html": out.String()})
+			data, err := json.Marshal(map[string]string{"id": part.id, "title": f.Page.title(), "html": part.html})
 			if err != nil { // strings only: cannot happen
 				return
 			}

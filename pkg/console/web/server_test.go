@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -168,32 +169,7 @@ func TestEvents(t *testing.T) {
 	before, after := incidents.Healthy(), incidents.Named("no-capacity-in-zone")
 	s, url := start(t, before, nil)
 	s.Record(before.Snapshot, before.Plan)
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url+"/ui/events/", http.NoBody)
-	if err != nil {
-		t.Fatal(err)
-	}
-	response, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	if !response.Uncompressed { // The client sets this field when it has decompressed the body.
-		t.Error("the events are not compressed")
-	}
-	lines := bufio.NewScanner(response.Body)
-	lines.Buffer(nil, 1<<20)
-	next := func() (part struct{ ID, HTML, Title string }) {
-		for lines.Scan() {
-			if data, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
-				if err := json.Unmarshal([]byte(data), &part); err != nil {
-					t.Fatal(err)
-				}
-				return part
-			}
-		}
-		t.Fatalf("the events ended: %v", lines.Err())
-		return part
-	}
+	next := listen(t, url+"/ui/events/")
 	for _, want := range []string{"health", "problems", "queues", "activity", "nodes", "hidden", "live"} {
 		if got := next(); got.ID != want {
 			t.Errorf("got part %s, want %s", got.ID, want)
@@ -204,6 +180,68 @@ func TestEvents(t *testing.T) {
 	if got.ID != "health" || !strings.Contains(got.HTML, "has no capacity") ||
 		!strings.Contains(got.Title, "has no capacity") {
 		t.Errorf("got part %+v", got)
+	}
+}
+
+// TestEventsAfterThePage: a browser gets what has changed between its request for a page and its request for the events, also if
+// the snapshot is still the same. It does not get again what it has.
+func TestEventsAfterThePage(t *testing.T) {
+	in := incidents.Healthy()
+	s, url := start(t, in, nil)
+	s.Record(in.Snapshot, in.Plan)
+	_, page := get(t, url+"/ui/")
+	_, version, _ := strings.Cut(page, `data-version="`)
+	version, _, _ = strings.Cut(version, `"`)
+	events := url + "/ui/events/?version=" + version
+	if got := listen(t, events)(); got.ID != "live" {
+		t.Errorf("got the part %s, although nothing has changed", got.ID)
+	}
+
+	changed := *in.Plan
+	changed.Queues = slices.Clone(changed.Queues)
+	for k := range changed.Queues {
+		changed.Queues[k].Allocated.MilliGPU += 1000
+	}
+	s.Record(in.Snapshot, &changed)
+	next := listen(t, events)
+	for got := next(); got.ID != "queues"; got = next() {
+		if got.ID == "live" {
+			t.Fatal("the update ended without the changed queues")
+		}
+	}
+}
+
+// event replaces a part of a page.
+type event struct{ ID, HTML, Title string }
+
+// listen requests the events of a page. It returns a function that waits for the next one.
+func listen(t *testing.T, url string) func() event {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { response.Body.Close() })
+	if !response.Uncompressed { // The client sets this field when it has decompressed the body.
+		t.Error("the events are not compressed")
+	}
+	lines := bufio.NewScanner(response.Body)
+	lines.Buffer(nil, 1<<20)
+	return func() (part event) {
+		for lines.Scan() {
+			if data, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
+				if err := json.Unmarshal([]byte(data), &part); err != nil {
+					t.Fatal(err)
+				}
+				return part
+			}
+		}
+		t.Fatalf("the events ended: %v", lines.Err())
+		return part
 	}
 }
 
