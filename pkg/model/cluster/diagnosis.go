@@ -198,7 +198,7 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 	if r := n.RejectionOf(p.Class); r != nil {
 		return Obstacle{Kind: RejectedByKubelet, Text: r.Reason, Until: r.Until}, nil
 	}
-	reason, err := m.fit.Fits(p, n.Node, m.Changes, false)
+	reason, err := m.ask(p, n.Node, false)
 	switch {
 	case err != nil:
 		return Obstacle{}, err

@@ -114,7 +114,7 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 
 // filter asks the Fitter about a pod beside the pods that the decision has placed, and counts its refusals.
 func (m *Model) filter(p *snapshot.Pod, n *snapshot.Node, soon bool) (string, error) {
-	reason, err := m.fit.Fits(p, n, m.Changes, soon)
+	reason, err := m.ask(p, n, soon)
 	if reason != "" {
 		m.refusals++
 	}

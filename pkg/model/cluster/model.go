@@ -63,6 +63,7 @@ type Model struct {
 	refusals   int                       // This counts the answers of the Fitter that a pod does not fit.
 	repairWork int64                     // This is the part of Evaluated that failed searches have spent on backtracking.
 
+	answers   answers
 	diagnoses map[diagnosisKey]*Diagnosis
 	surveys   map[diagnosisKey][]NodeSet
 	unusable  []*snapshot.Node // that take no pods now
@@ -165,7 +166,7 @@ type Upcoming struct {
 // Update brings the model to a snapshot. Nodes that are the same value as before stay as they are.
 func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	before := m.snapshot
-	m.snapshot, m.Evaluated, m.repairWork = s, 0, 0
+	m.snapshot, m.Evaluated, m.repairWork, m.answers = s, 0, 0, answers{}
 	snapshot.Diff(before.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, m.remove, func(
 		n *snapshot.Node,
 	) {
