@@ -43,9 +43,9 @@ func newSimulateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate --trace FILE --config FILE",
 		Short: "Simulate the jobs of a trace, and compare cost and waits with other schedulers",
-		Long: `Runs the jobs of a trace in virtual time with the decisions of capmgr, and on the same node groups with two other
-systems: kube-scheduler, which binds each pod alone, and a gang scheduler, both beside Cluster Autoscaler. It needs no
-cluster and no cloud. docs/simulate.md describes what is simulated, and the columns of a trace.`,
+		Long: `Runs the jobs of a trace in virtual time with the decisions of capmgr, and on the same node groups with three other
+systems: a gang scheduler beside Cluster Autoscaler, kube-scheduler beside Cluster Autoscaler, and a gang scheduler beside
+Karpenter. It needs no cluster and no cloud. docs/simulate.md describes what is simulated, and the columns of a trace.`,
 		Example: `  capmgr simulate --trace week.csv --config config.yaml --page week.html
   capmgr simulate --trace week.csv --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,
@@ -250,13 +250,22 @@ func (o simulateOptions) writePage(c *replay.Comparison) error {
 	return nil
 }
 
-func printComparison(out io.Writer, c *replay.Comparison) {
+// printBound prints the size of the trace, and what it costs at least.
+func printBound(out io.Writer, c *replay.Comparison) {
 	need, cost := overview.Thousands(c.Jobs)+" jobs need", "they cost"
 	if c.Jobs == 1 {
 		need, cost = "1 job needs", "it costs"
 	}
-	fmt.Fprintf(out, "%s %s GPU-hours. Without any waste %s $%s.\n\n",
+	fmt.Fprintf(out, "%s %s GPU-hours. Without any waste %s $%s.\n",
 		need, overview.Thousands(c.GPUHours), cost, overview.Thousands(c.LowerBound))
+	if sentence := report.Surcharge(c); sentence != "" {
+		fmt.Fprintln(out, sentence)
+	}
+	fmt.Fprintln(out)
+}
+
+func printComparison(out io.Writer, c *replay.Comparison) {
+	printBound(out, c)
 	t := table.NewWriter()
 	t.SetStyle(table.StyleLight)
 	t.Style().Options = table.OptionsNoBordersAndSeparators
@@ -304,6 +313,9 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 	row("Jobs interrupted", func(s *replay.Result) string { return fmt.Sprint(s.Interruptions) })
 	row("Jobs that never finished", func(s *replay.Result) string { return fmt.Sprint(s.Unfinished) })
 	row("Mean wait", func(s *replay.Result) string { return report.Duration(s.MeanWait) })
+	row("  pending", func(s *replay.Result) string { return report.Duration(s.MeanPending) })
+	row("  doing work that was lost", func(s *replay.Result) string { return report.Duration(s.MeanLostWork) })
+	row("Mean wait, weighted by GPUs", func(s *replay.Result) string { return report.Duration(s.MeanWaitPerGPU) })
 	row("Median wait, 9 in 10 at most", func(*replay.Result) string { return "" })
 	for k, w := range c.Systems[0].Waits {
 		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), overview.Thousands(w.Jobs)), func(s *replay.Result) string {

@@ -52,8 +52,8 @@ func (v view) document() g.Node {
 		h.TitleEl(g.Text(title+" - capmgr simulate")),
 		h.StyleEl(g.Raw(style)),
 		h.H1(g.Text(cmp.Or(v.Caveat(), headline))),
-		h.P(g.Textf("The lower bound is %s: all jobs on the node group that is cheapest per GPU, without any waste.",
-			dollars(v.LowerBound))),
+		h.P(g.Textf("The lower bound is %s: all jobs on the node group that is cheapest per GPU, without any waste. %s",
+			dollars(v.LowerBound), Surcharge(v.Comparison))),
 		h.P(h.Class("quiet"),
 			g.Textf("%s jobs of %s on the node groups of %s. %s", overview.Thousands(v.Jobs), v.Trace, v.Config, v.Setting)),
 		h.H2(g.Text("Cost and waits")), v.table(),
@@ -75,6 +75,10 @@ func (v view) table() g.Node {
 		row("part", "of them wasted", func(s system) string { return overview.Thousands(s.GPUHours.Wasted()) }),
 		row("", "Jobs evicted", func(s system) string { return strconv.Itoa(s.Evictions) }),
 		row("", "Jobs that never finished", func(s system) string { return strconv.Itoa(s.Unfinished) }),
+		row("", "Mean wait", func(s system) string { return Duration(s.MeanWait) }),
+		row("part", "pending", func(s system) string { return Duration(s.MeanPending) }),
+		row("part", "doing work that was lost", func(s system) string { return Duration(s.MeanLostWork) }),
+		row("", "Mean wait, weighted by GPUs", func(s system) string { return Duration(s.MeanWaitPerGPU) }),
 		row("quiet", "Wait: the median, and what 9 in 10 wait at most", func(system) string { return "" }),
 	}
 	for k, w := range v.Systems[0].Waits {
@@ -164,6 +168,14 @@ func (v view) announcements() g.Node {
 }
 
 func dollars(d float64) string { return "$" + overview.Thousands(d) }
+
+// Surcharge says what the jobs cost above the lower bound even without waste. It returns "" if that is less than a dollar.
+func Surcharge(c *replay.Comparison) string {
+	if c.Surcharge < 1 {
+		return ""
+	}
+	return "If no job waits, dearer nodes add " + dollars(c.Surcharge) + ", because not all pods fit on the cheapest node group."
+}
 
 // Duration prints a wait, such as 4m10s or 2h5m.
 func Duration(s replay.Seconds) string { return trial.Duration(time.Duration(s)) }

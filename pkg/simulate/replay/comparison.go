@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -9,27 +10,30 @@ import (
 
 // Comparison is how capmgr and the baselines ran the jobs of a trace.
 type Comparison struct {
-	Jobs       int       `json:"jobs"`
-	GPUHours   float64   `json:"gpuHours"`          // that the jobs need
-	LowerBound float64   `json:"lowerBoundDollars"` // see Replay.LowerBound
-	Systems    []*Result `json:"systems"`           // capmgr first
+	// Jobs and GPUHours are the size of the trace.
+	Jobs     int     `json:"jobs"`
+	GPUHours float64 `json:"gpuHours"`
 
+	// LowerBound and Surcharge are the results of the methods of Replay with these names.
+	LowerBound float64 `json:"lowerBoundDollars"`
+	Surcharge  float64 `json:"surchargeDollars"`
+
+	// Systems has the results of Capmgr, GangsOnly, PodByPod and Consolidating. Scripts rely on this order.
+	Systems       []*Result     `json:"systems"`
 	Announcements Announcements `json:"announcements"`
 }
 
 // Compare runs the jobs with capmgr and the baselines, at the same time. It returns an error if ctx is done before.
 func (r *Replay) Compare(ctx context.Context) (*Comparison, error) {
-	c := &Comparison{Jobs: len(r.Jobs), LowerBound: r.LowerBound(), Systems: make([]*Result, 3)}
-	for _, j := range r.Jobs {
-		c.GPUHours += float64(j.GPUs) * j.Duration.Hours()
-	}
+	c := &Comparison{Jobs: len(r.Jobs), GPUHours: r.gpuHours(), LowerBound: r.LowerBound(), Systems: make([]*Result, 4)}
+	_, c.Surcharge = r.Surcharge()
 	var runs errgroup.Group
 	runs.Go(func() (err error) {
 		c.Systems[0], c.Announcements, err = r.Capmgr(ctx)
 		return err
 	})
 	runs.Go(func() error {
-		c.Systems[1], c.Systems[2] = r.GangsOnly(), r.PodByPod()
+		c.Systems[1], c.Systems[2], c.Systems[3] = r.GangsOnly(), r.PodByPod(), r.Consolidating()
 		return nil
 	})
 	return c, runs.Wait()
@@ -40,5 +44,6 @@ func (c *Comparison) Caveat() string {
 	if !slices.ContainsFunc(c.Systems, func(r *Result) bool { return r.Unfinished > 0 }) {
 		return ""
 	}
-	return "Costs are not compared, because some jobs never finished. Raise the limits, or remove the largest jobs."
+	return "Costs are not compared, because some jobs never finished. " +
+		cmp.Or(c.Systems[0].Obstacle, "Raise the limits, or remove the largest jobs.")
 }

@@ -44,6 +44,8 @@ type run struct {
 
 	// saved is how much work earlier attempts have saved in checkpoints.
 	saved time.Duration
+	// lost is how much work they have not saved.
+	lost time.Duration
 
 	evictions, interruptions int
 }
@@ -123,6 +125,7 @@ func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
 		lost %= r.CheckpointInterval
 	}
 	l.keep(r, ran-lost)
+	r.lost += lost
 	l.usage.Running -= float64(r.GPUs) * lost.Hours()
 	l.usage.Evicted += float64(r.GPUs) * lost.Hours()
 	l.waiting += r.GPUs

@@ -1,7 +1,7 @@
-// Package replay runs the jobs of a trace with capmgr and with two baselines, and compares their costs and waits.
+// Package replay runs the jobs of a trace with capmgr and with three baselines, and compares their costs and waits.
 //
 // capmgr runs in a simulate.World (replay.go), while the baselines have a much simpler model of their own
-// (baseline.go). All three record their jobs in a ledger, so that they are measured alike.
+// (baseline.go). All systems record their jobs in a ledger, so that they are measured alike.
 package replay
 
 import (
@@ -57,11 +57,10 @@ type Replay struct {
 // traceStart is the time at which a trace begins.
 var traceStart = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 
-// Each pod of a job requests this much besides one GPU. That is little enough to use every GPU of the usual instance
-// types.
+// A pod requests this much for each of its GPUs. That is little enough to use every GPU of the usual instance types.
 const (
-	podMilliCPU  = 3000
-	podMemoryMiB = 12 << 10
+	milliCPUPerGPU  = 3000
+	memoryMiBPerGPU = 12 << 10
 )
 
 // maxTracePods is far above the usual limit, because a replay has its process to itself, and may have a large backlog.
@@ -84,6 +83,8 @@ type capmgrRun struct {
 	byGang         map[snapshot.GangID]*run
 	lastSubmission time.Time
 	announcer      *announcer
+	// statuses come from the last plan.
+	statuses []*plan.Status
 }
 
 // Capmgr runs the jobs with the decision of capmgr.
@@ -104,7 +105,19 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 	}
 	err = c.runToEnd(ctx)
 	announcements, forecastError := c.announcer.finish(c.runs)
-	return c.result("capmgr"), announcements, errors.Join(err, forecastError)
+	result := c.result("capmgr")
+	result.Obstacle = c.obstacle()
+	return result, announcements, errors.Join(err, forecastError)
+}
+
+// obstacle says why a job still waits at the end of the run, or returns "" if no job does.
+func (r *capmgrRun) obstacle() string {
+	for _, s := range r.statuses {
+		if job := r.byGang[s.Gang.GangID()]; job != nil && job.finished.IsZero() && s.Pending() {
+			return fmt.Sprintf("The status of job %s is %s", job.Name, s.Sentence())
+		}
+	}
+	return ""
 }
 
 // runToEnd runs until all jobs have finished and their nodes are terminated.
@@ -197,20 +210,21 @@ func (j Job) Manifest(queue, schedulerName string) *batchv1.Job {
 		Namespace:   Namespace,
 		Name:        j.Name,
 		Labels:      map[string]string{v1alpha1.QueueLabel: queue},
-		Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: fmt.Sprint(j.GPUs)},
+		Annotations: map[string]string{v1alpha1.BatchMinMemberAnnotation: fmt.Sprint(j.pods())},
 	}}
 	if j.Expected > 0 {
 		job.Annotations[v1alpha1.ExpectedRuntimeAnnotation] = j.Expected.String()
 	}
-	job.Spec.Parallelism = ptr.To(int32(j.GPUs)) //nolint:gosec // ReadTrace limits it
+	job.Spec.Parallelism = ptr.To(int32(j.pods())) //nolint:gosec // ReadTrace limits it
+	gpus := int64(j.podSize())
 	job.Spec.Template.Spec = corev1.PodSpec{
 		SchedulerName: schedulerName,
 		Tolerations:   []corev1.Toleration{{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists}},
 		Containers: []corev1.Container{
 			{Name: "main", Resources: corev1.ResourceRequirements{Requests: corev1.ResourceList{
-				corev1.ResourceCPU:    *resource.NewMilliQuantity(podMilliCPU, resource.DecimalSI),
-				corev1.ResourceMemory: *resource.NewQuantity(podMemoryMiB<<20, resource.BinarySI),
-				v1alpha1.GPUResource:  *resource.NewQuantity(1, resource.DecimalSI),
+				corev1.ResourceCPU:    *resource.NewMilliQuantity(gpus*milliCPUPerGPU, resource.DecimalSI),
+				corev1.ResourceMemory: *resource.NewQuantity(gpus*memoryMiBPerGPU<<20, resource.BinarySI),
+				v1alpha1.GPUResource:  *resource.NewQuantity(gpus, resource.DecimalSI),
 			}}},
 		},
 	}
@@ -235,13 +249,14 @@ func (r *capmgrRun) submit(state *run) {
 // applied records which jobs a plan has started and stopped, and which start times it announces.
 func (r *capmgrRun) applied(p *plan.Plan) {
 	w := r.world
+	r.statuses = p.Statuses
 	for _, step := range p.Steps {
 		switch s := step.(type) {
 		case plan.Evict:
 			r.stop(r.byGang[s.Gang.GangID()], w.Now, s.Beneficiary.UID == "")
 		case plan.Bind:
 			job := r.byGang[s.Gang.GangID()]
-			if job.started.IsZero() && r.boundPods(s.Gang) >= job.GPUs {
+			if job.started.IsZero() && r.boundPods(s.Gang) >= job.pods() {
 				r.start(job, w.Now, &r.clock.Events, func() error { return w.CompleteJob(Namespace, job.Name) })
 			}
 		}

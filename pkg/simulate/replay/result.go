@@ -7,34 +7,58 @@ import (
 )
 
 // Result is how one system ran the jobs of a trace.
+//
+// The wait of a job is the time from its submission to its end, without its duration. It has two parts: the time in which the job is
+// pending, and the time in which it does work that an eviction or an interruption destroys later.
 type Result struct {
-	Name       string  `json:"name"`
-	Dollars    float64 `json:"dollars"`  // for nodes of node groups, from the launch to the termination
-	GPUHours   Usage   `json:"gpuHours"` // of all nodes
-	Evictions  int     `json:"evictions"`
-	Unfinished int     `json:"unfinished"` // jobs that never ran to their end
-	Waits      []Waits `json:"waits"`      // by the size of the gang
-	Hours      []Hour  `json:"hours"`      // since the first job was submitted
+	Name string `json:"name"`
 
-	// Until the last job was submitted. Afterwards, long jobs keep nodes that no new job fills.
+	// Dollars is the price of all nodes, from their launch to their termination, and GPUHours is what became of their time.
+	Dollars  float64 `json:"dollars"`
+	GPUHours Usage   `json:"gpuHours"`
+
+	Evictions int `json:"evictions"`
+	// Unfinished counts the jobs that never ran to their end. Obstacle says why one of them waits, which only capmgr can tell.
+	Unfinished int    `json:"unfinished"`
+	Obstacle   string `json:"obstacle,omitempty"`
+
+	// Waits has one entry for each range of gang sizes, and Hours one for each hour since the start of the trace.
+	Waits []Waits `json:"waits"`
+	Hours []Hour  `json:"hours"`
+
+	// TraceDollars and TraceGPUHours are the cost and the lasting work until the last job was submitted. After that, long jobs keep
+	// nodes that no new job fills.
 	TraceDollars  float64 `json:"traceDollars"`
-	TraceGPUHours float64 `json:"traceGPUHours"` // of work that was not lost
+	TraceGPUHours float64 `json:"traceGPUHours"`
 
-	Interruptions  int     `json:"interruptions"` // of jobs, by the cloud
-	MostEvictions  int     `json:"mostEvictions"` // of one job
-	MeanWait       Seconds `json:"meanWaitSeconds"`
-	WorstQueueWait Seconds `json:"worstQueueWaitSeconds"` // the longest mean wait of a queue
+	// Interruptions counts how often jobs lost a node to the cloud.
+	Interruptions int `json:"interruptions"`
+	// MostEvictions is the highest number of evictions of one job.
+	MostEvictions int `json:"mostEvictions"`
+
+	// MeanWait is the sum of MeanPending and MeanLostWork.
+	MeanWait     Seconds `json:"meanWaitSeconds"`
+	MeanPending  Seconds `json:"meanPendingSeconds"`
+	MeanLostWork Seconds `json:"meanLostWorkSeconds"`
+	// MeanWaitPerGPU weights the jobs by their GPUs. In the mean over jobs, the few large gangs hardly count.
+	MeanWaitPerGPU Seconds `json:"meanWaitPerGPUSeconds"`
+	// WorstQueueWait is the longest mean wait of a queue.
+	WorstQueueWait Seconds `json:"worstQueueWaitSeconds"`
 }
 
-// Waits is how long jobs of similar size waited: from submission to end, without the time of the run that finished.
+// Waits is how long the finished jobs of similar size waited.
 type Waits struct {
-	MinGPUs int     `json:"minGPUs"`
-	MaxGPUs int     `json:"maxGPUs"` // 0: no limit
-	Jobs    int     `json:"jobs"`
+	// MaxGPUs is zero for the largest gangs.
+	MinGPUs int `json:"minGPUs"`
+	MaxGPUs int `json:"maxGPUs"`
+	Jobs    int `json:"jobs"`
+
 	Mean    Seconds `json:"meanSeconds"`
 	Median  Seconds `json:"medianSeconds"`
 	P90     Seconds `json:"p90Seconds"`
 	Longest Seconds `json:"longestSeconds"`
+	// LongestPending is the longest wait if lost work is left out.
+	LongestPending Seconds `json:"longestPendingSeconds"`
 }
 
 // Seconds is a duration that is written as a number of seconds.
@@ -69,7 +93,8 @@ func (l *ledger) result(name string) *Result {
 		TraceDollars:  l.traceDollars,
 		TraceGPUHours: l.traceGPUHours,
 	}
-	bySize, byQueue := make([][]time.Duration, len(sizes)+1), map[string][]time.Duration{}
+	var finished []*run
+	bySize, byQueue := make([][]*run, len(sizes)+1), map[string][]*run{}
 	for _, r := range l.runs {
 		out.Evictions += r.evictions
 		out.Interruptions += r.interruptions
@@ -79,30 +104,42 @@ func (l *ledger) result(name string) *Result {
 			continue
 		}
 		k, _ := slices.BinarySearch(sizes, r.GPUs)
-		wait := r.finished.Sub(r.submitted) - r.Duration
-		bySize[k], byQueue[r.Queue] = append(bySize[k], wait), append(byQueue[r.Queue], wait)
+		finished, bySize[k], byQueue[r.Queue] = append(finished, r), append(bySize[k], r), append(byQueue[r.Queue], r)
 	}
-	for _, waits := range byQueue {
-		out.WorstQueueWait = max(out.WorstQueueWait, mean(waits))
+	out.MeanWait, out.MeanPending = mean(finished, (*run).wait), mean(finished, (*run).pendingTime)
+	out.MeanLostWork = out.MeanWait - out.MeanPending
+	out.MeanWaitPerGPU = weightedMean(finished, (*run).wait, func(r *run) int { return r.GPUs })
+	for _, runs := range byQueue {
+		out.WorstQueueWait = max(out.WorstQueueWait, mean(runs, (*run).wait))
 	}
-	out.MeanWait = mean(slices.Concat(bySize...))
 	least := 1
-	for k, of := range bySize {
-		w := Waits{MinGPUs: least, Jobs: len(of)}
+	for k, runs := range bySize {
+		w := Waits{MinGPUs: least}
 		if k < len(sizes) {
 			w.MaxGPUs, least = sizes[k], sizes[k]+1
 		}
-		if len(of) == 0 {
-			continue
+		if len(runs) > 0 {
+			w.measure(runs)
+			out.Waits = append(out.Waits, w)
 		}
-		slices.Sort(of)
-		w.Mean = mean(of)
-		w.Median = Seconds(quantile(of, 0.5))
-		w.P90 = Seconds(quantile(of, 0.9))
-		w.Longest = Seconds(of[len(of)-1])
-		out.Waits = append(out.Waits, w)
 	}
 	return out
+}
+
+func (r *run) wait() time.Duration { return r.finished.Sub(r.submitted) - r.Duration }
+
+func (r *run) pendingTime() time.Duration { return r.wait() - r.lost }
+
+// measure fills in the waits of at least one job.
+func (w *Waits) measure(runs []*run) {
+	var waits []Seconds
+	for _, r := range runs {
+		waits = append(waits, Seconds(r.wait()))
+		w.LongestPending = max(w.LongestPending, Seconds(r.pendingTime()))
+	}
+	slices.Sort(waits)
+	w.Jobs, w.Mean = len(runs), mean(runs, (*run).wait)
+	w.Median, w.P90, w.Longest = quantile(waits, 0.5), quantile(waits, 0.9), waits[len(waits)-1]
 }
 
 // quantile returns the smallest value of a sorted list that a part of the values does not exceed.
@@ -111,10 +148,15 @@ func quantile[T any](sorted []T, part float64) T {
 	return sorted[max(0, min(k, len(sorted)-1))]
 }
 
-func mean(waits []time.Duration) Seconds {
-	sum := 0.0
-	for _, d := range waits {
-		sum += float64(d)
+func mean(runs []*run, value func(*run) time.Duration) Seconds {
+	return weightedMean(runs, value, func(*run) int { return 1 })
+}
+
+func weightedMean(runs []*run, value func(*run) time.Duration, weight func(*run) int) Seconds {
+	sum, weights := 0.0, 0
+	for _, r := range runs {
+		sum += float64(value(r)) * float64(weight(r))
+		weights += weight(r)
 	}
-	return Seconds(sum / float64(max(1, len(waits))))
+	return Seconds(sum / float64(max(1, weights)))
 }

@@ -14,18 +14,30 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// Job is one job of a trace: a gang of pods with one GPU each, which all run for the same time.
+// Job is one job of a trace: a gang of equal pods, which all run for the same time.
 type Job struct {
-	Name     string
-	Queue    string
-	GPUs     int
-	Submit   time.Duration // since the start of the trace
-	Duration time.Duration
-	Expected time.Duration // runtime that its user declares; 0: none
+	Name  string
+	Queue string
 
-	CheckpointTime     time.Duration // that it needs to save its work when it is evicted; 0: it cannot
-	CheckpointInterval time.Duration // at which it saves its work anyway; 0: it does not
+	// GPUs is the size of the whole gang. It is a multiple of GPUsPerPod, for which zero means one.
+	GPUs, GPUsPerPod int
+
+	// Submit is the time since the start of the trace.
+	Submit   time.Duration
+	Duration time.Duration
+	// Expected is the runtime that its user declares, or zero.
+	Expected time.Duration
+
+	// CheckpointTime is how long it needs to save its work when it is evicted. It is zero if the job cannot do that.
+	CheckpointTime time.Duration
+	// CheckpointInterval is how often it saves its work anyway. It is zero if the job does not do that.
+	CheckpointInterval time.Duration
 }
+
+// podSize returns the GPUs of each pod.
+func (j Job) podSize() int { return max(1, j.GPUsPerPod) }
+
+func (j Job) pods() int { return j.GPUs / j.podSize() }
 
 // Limits of a trace. A year of a large cluster has some hundred thousand jobs.
 const (
@@ -36,7 +48,7 @@ const (
 
 var (
 	requiredColumns = []string{"job", "submit_s", "duration_s", "gpus"}
-	optionalColumns = []string{"queue", "vc", "expected_s", "checkpoint_s", "checkpoint_interval_s"}
+	optionalColumns = []string{"queue", "vc", "gpus_per_pod", "expected_s", "checkpoint_s", "checkpoint_interval_s"}
 )
 
 // ReadTrace reads jobs from CSV as spreadsheets and scripts save it, and refuses rows that look like mistakes. The jobs
@@ -172,6 +184,12 @@ func parseJob(row *table) (j Job, err error) {
 	}
 	j.Expected = optional("expected_s")
 	j.CheckpointTime, j.CheckpointInterval = optional("checkpoint_s"), optional("checkpoint_interval_s")
+	if row.cell("gpus_per_pod") != "" {
+		j.GPUsPerPod = number("gpus_per_pod", 1, ray.MaxPods)
+	}
+	if err == nil && j.GPUs%j.podSize() != 0 {
+		err = fmt.Errorf("gpus_per_pod: must divide gpus, which counts all pods of the job; got %d and %d", j.GPUsPerPod, j.GPUs)
+	}
 	return j, err
 }
 

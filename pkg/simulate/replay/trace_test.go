@@ -64,6 +64,8 @@ func TestReadTraceErrors(t *testing.T) {
 		{cleanTrace + "d,0,1,200,1,nlp", "line 5: has 6 cells, and the header 5"},
 		{cleanTrace + "d,0,1", `line 5: gpus: must be an integer from 1 to 10000; got ""`},
 		{cleanTrace + "\"d,0,1,1\ne,0,1,1\n", `line 5: extraneous or missing "`},
+		{"job,submit_s,duration_s,gpus,gpus_per_pod\na,0,1,8,0", "line 2: gpus_per_pod: must be an integer from 1"},
+		{"job,submit_s,duration_s,gpus,gpus_per_pod\na,0,1,2,8", "line 2: gpus_per_pod: must divide gpus"},
 		{cleanTrace + ",0,1,1", "line 5: job: must not be empty"},
 		{cleanTrace + "d,0,1,1,NLP", `line 5: queue: "NLP" is spelled "nlp" above`},
 		{cleanTrace + "Total,14,999,7", `line 5: job: "Total" looks like a row of totals`},

@@ -28,7 +28,7 @@ func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err err
 		return nil, nil, refusal
 	}
 	return jobs, []string{fmt.Sprintf("%v. Earlier versions accepted this trace, so it is read as they read it: "+
-		"every row is a job, names are taken exactly as written, and checkpoint columns are ignored.", refusal)}, nil
+		"every row is a job, names are taken exactly as written, and gpus_per_pod and the checkpoint columns are ignored.", refusal)}, nil
 }
 
 // readFormerTrace reads the first format of traces: plain CSV with commas, with the header in the first line. Traces

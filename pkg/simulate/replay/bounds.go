@@ -1,0 +1,79 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// GPUPrice returns the price of a GPU-hour on the node group that is cheapest per GPU.
+func (r *Replay) GPUPrice() float64 {
+	cheapest, groups := 0.0, r.Groups()
+	for k := range r.Config.NodeGroups {
+		config := &r.Config.NodeGroups[k]
+		g := groups[config.Name]
+		if g == nil || g.Shape.GPUs == 0 {
+			continue
+		}
+		if price := hourlyPrice(g, config) / float64(g.Shape.GPUs); cheapest == 0 || price < cheapest {
+			cheapest = price
+		}
+	}
+	return cheapest
+}
+
+// gpuHours returns the GPU time that the jobs need.
+func (r *Replay) gpuHours() (hours float64) {
+	for _, j := range r.Jobs {
+		hours += float64(j.GPUs) * j.Duration.Hours()
+	}
+	return hours
+}
+
+// LowerBound returns what the GPU time of the jobs costs at the GPUPrice, without any waste.
+func (r *Replay) LowerBound() float64 { return r.gpuHours() * r.GPUPrice() }
+
+// Surcharge returns what the jobs cost above the lower bound even without any waste, because the cheapest node group has too few
+// nodes or too small ones. It assumes that no job waits. The first result covers the time until the last submission, and the second
+// one covers all time.
+func (r *Replay) Surcharge() (inTrace, total float64) {
+	type change struct {
+		at         time.Duration
+		size, pods int
+	}
+	var changes []change
+	var traceEnd, last time.Duration
+	for _, j := range r.Jobs {
+		changes = append(changes, change{j.Submit, j.podSize(), j.pods()}, change{j.Submit + j.Duration, j.podSize(), -j.pods()})
+		traceEnd = max(traceEnd, j.Submit)
+	}
+	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })
+	var running demand
+	pools, cheapest := r.pools(), r.GPUPrice()
+	for _, c := range changes {
+		total += hourlySurcharge(running, pools, cheapest) * (c.at - last).Hours()
+		if c.at <= traceEnd {
+			inTrace = total
+		}
+		running.add(c.size, c.pods)
+		last = c.at
+	}
+	return inTrace, total
+}
+
+// hourlySurcharge gives pods the cheapest GPUs that suit them, and returns what these cost above a price per GPU. The pods for which
+// no GPUs are left add nothing.
+func hourlySurcharge(pods demand, pools []*pool, cheapest float64) (dollars float64) {
+	left := slices.Clone(pods)
+	for _, g := range pools {
+		free := g.maxNodes() * g.slots
+		for k, c := range left {
+			if c.size <= g.slots {
+				taken := left[k : k+1].fill(free)
+				free -= taken
+				dollars += float64(taken) * (g.pricePerSlot() - cheapest)
+			}
+		}
+	}
+	return dollars
+}

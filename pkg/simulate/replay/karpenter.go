@@ -1,0 +1,246 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
+)
+
+// These are the defaults and constants of Karpenter 1.14, whose package pkg/controllers/disruption has the rules of this file.
+const (
+	// batchIdleDuration is how long Karpenter waits for further pods before it launches nodes.
+	batchIdleDuration = time.Second
+	// pollingPeriod is the time between two searches for nodes to disrupt.
+	pollingPeriod = 10 * time.Second
+	// validationDelay passes between the choice of a command and its execution. No other command is chosen meanwhile.
+	validationDelay = 15 * time.Second
+	// budgetPercent is the part of a NodePool that may be disrupted at once. It is rounded up to whole nodes.
+	budgetPercent = 10
+	// maxBatch is the most nodes that one command consolidates.
+	maxBatch = 100
+)
+
+// karpenter has the rules of Karpenter with the policy WhenEmptyOrUnderutilized, and with scaleDownAfterIdle as consolidateAfter.
+// Jobs that cannot save a checkpoint when they are evicted have the annotation karpenter.sh/do-not-disrupt.
+type karpenter struct {
+	*baseline
+
+	// provisionAt and disruptAt are when these two loops run next. They are zero while a loop has nothing to do.
+	provisionAt, disruptAt time.Time
+	// proposed is the command that waits for its validation.
+	proposed *command
+}
+
+// command removes some nodes.
+type command struct {
+	nodes []*machine
+	// movesPods is false if the nodes are empty.
+	movesPods bool
+	// replacement is the pool that gets a new node for the pods, or nil if they fit on the other nodes.
+	replacement *pool
+}
+
+func (k *karpenter) notice() {
+	k.terminateIf(func(m *machine) bool { return m.cordoned && m.used == 0 })
+	if len(k.pending) > 0 && k.provisionAt.IsZero() {
+		k.provisionAt = k.now.Add(batchIdleDuration)
+	}
+	if k.proposed == nil {
+		k.disruptAt = timeline.Earliest(k.disruptAt, tickAfter(k.now, pollingPeriod))
+	}
+}
+
+func (k *karpenter) next() time.Time { return timeline.Earliest(k.provisionAt, k.disruptAt) }
+
+func (k *karpenter) act() {
+	if k.now.Equal(k.provisionAt) {
+		k.provisionAt = time.Time{}
+		k.scaleUp()
+	}
+	if k.now.Equal(k.disruptAt) {
+		k.disrupt()
+	}
+}
+
+// disrupt executes the proposed command if it is still valid, and proposes the next one.
+func (k *karpenter) disrupt() {
+	if k.proposed != nil {
+		k.execute(k.survey().validate(k.proposed))
+	}
+	if k.proposed = k.survey().choose(); k.proposed != nil {
+		k.disruptAt = k.now.Add(validationDelay)
+		return
+	}
+	var next time.Time
+	for _, m := range k.nodes {
+		if at := m.consolidatableAt(); m.ready && at.After(k.now) {
+			next = timeline.Earliest(next, at)
+		}
+	}
+	k.disruptAt = tickAfter(next, pollingPeriod)
+}
+
+// execute cordons the nodes of a command, and drains them as soon as their replacement is ready. The command may be nil.
+func (k *karpenter) execute(c *command) {
+	if c == nil {
+		return
+	}
+	drainAt := k.now
+	if c.replacement != nil {
+		replacement := k.launch(c.replacement, false)
+		if replacement == nil {
+			return
+		}
+		drainAt = replacement.readyAt
+	}
+	for _, m := range c.nodes {
+		m.cordoned = true
+		k.at(drainAt, func() { k.drain(m) })
+	}
+}
+
+// consolidatableAt returns when consolidateAfter ends for a node. Until then, consolidation neither removes it nor counts on it.
+func (m *machine) consolidatableAt() time.Time { return m.lastPodEvent.Add(idleTime(m.pool.config)) }
+
+// survey is the state of the cluster as one search for a command sees it.
+type survey struct {
+	*baseline
+
+	// candidates may be disrupted. The nodes that save most for each evicted pod come first.
+	candidates []*machine
+	// budgets has the number of nodes that may still be disrupted in each pool.
+	budgets map[*pool]int
+	// nominated has the slots that pending pods are expected to take.
+	nominated map[*machine]int
+	// targets have free slots for the pods of candidates.
+	targets []*machine
+}
+
+func (k *karpenter) survey() *survey {
+	s := &survey{baseline: k.baseline, budgets: map[*pool]int{}}
+	s.nominated, _ = k.project()
+	ready, cordoned := map[*pool]int{}, map[*pool]int{}
+	for _, m := range k.nodes {
+		if m.ready {
+			ready[m.pool]++
+		}
+		if m.cordoned {
+			cordoned[m.pool]++
+		}
+		if !m.ready || m.cordoned || m.consolidatableAt().After(k.now) {
+			continue
+		}
+		if m.free() > s.nominated[m] {
+			s.targets = append(s.targets, m)
+		}
+		isPinned := slices.ContainsFunc(m.pods, func(p *placement) bool { return p.CheckpointTime == 0 })
+		if !isPinned && !m.reserved && s.nominated[m] == 0 {
+			s.candidates = append(s.candidates, m)
+		}
+	}
+	for _, g := range k.pools {
+		s.budgets[g] = min((ready[g]*budgetPercent+99)/100, len(g.Instances)-int(g.config.MinNodes)) - cordoned[g]
+	}
+	savingsRatio := func(m *machine) float64 { return m.pool.price / float64(1+len(m.pods)) }
+	slices.SortStableFunc(s.candidates, func(x, y *machine) int { return cmp.Compare(savingsRatio(y), savingsRatio(x)) })
+	return s
+}
+
+// choose returns the command of the first method that finds one: empty nodes, several nodes together, or a single node.
+func (s *survey) choose() *command {
+	var empty, used []*machine
+	for _, m := range s.candidates {
+		switch {
+		case s.budgets[m.pool] <= 0:
+		case m.used == 0:
+			empty = append(empty, m)
+		default:
+			used = append(used, m)
+		}
+	}
+	if len(empty) > 0 {
+		return &command{nodes: s.withinBudgets(empty)}
+	}
+	if c := s.consolidateFirst(s.withinBudgets(used)); c != nil {
+		return c
+	}
+	for _, m := range used {
+		if c := s.consolidate([]*machine{m}); c != nil {
+			return c
+		}
+	}
+	return nil
+}
+
+// withinBudgets returns the first nodes of each pool that its budget allows.
+func (s *survey) withinBudgets(nodes []*machine) (allowed []*machine) {
+	count := map[*pool]int{}
+	for _, m := range nodes {
+		if count[m.pool]++; count[m.pool] <= s.budgets[m.pool] {
+			allowed = append(allowed, m)
+		}
+	}
+	return allowed
+}
+
+// consolidateFirst finds by binary search how many of the first nodes can be consolidated together. It returns nil if two cannot.
+func (s *survey) consolidateFirst(nodes []*machine) (best *command) {
+	for least, most := 2, min(len(nodes), maxBatch); least <= most; {
+		n := (least + most) / 2
+		if c := s.consolidate(nodes[:n]); c != nil {
+			best, least = c, n+1
+		} else {
+			most = n - 1
+		}
+	}
+	return best
+}
+
+// consolidate returns the command that removes some nodes, if their pods fit on the other nodes and at most one cheaper new node.
+// Otherwise it returns nil.
+func (s *survey) consolidate(nodes []*machine) *command {
+	var pods demand
+	price := 0.0
+	for _, m := range nodes {
+		pods.addPodsOf(m)
+		price += m.pool.price
+	}
+	for _, m := range s.targets {
+		if !slices.Contains(nodes, m) {
+			pods.fill(m.free() - s.nominated[m])
+		}
+	}
+	if pods.slots() == 0 {
+		return &command{nodes: nodes, movesPods: true}
+	}
+	k := slices.IndexFunc(s.pools, func(g *pool) bool { return pods.fits(g.slots) && s.mayLaunch(g, false) })
+	if k < 0 {
+		return nil
+	}
+	g := s.pools[k]
+	// To replace a node with an equal one would evict its pods for nothing.
+	replacesItself := slices.ContainsFunc(nodes, func(m *machine) bool { return m.pool == g })
+	if pods.slots() > g.slots || g.price >= price || replacesItself {
+		return nil
+	}
+	return &command{nodes: nodes, movesPods: true, replacement: g}
+}
+
+// validate returns what is still valid of a command, or nil. Empty nodes are judged one by one, and other nodes only together.
+func (s *survey) validate(c *command) *command {
+	nodes := s.withinBudgets(slices.DeleteFunc(slices.Clone(c.nodes), func(m *machine) bool {
+		return !slices.Contains(s.candidates, m) || !c.movesPods && m.used > 0
+	}))
+	if !c.movesPods {
+		return &command{nodes: nodes}
+	}
+	if len(nodes) < len(c.nodes) {
+		return nil
+	}
+	if again := s.consolidate(nodes); again == nil || again.replacement != c.replacement {
+		return nil
+	}
+	return c
+}

@@ -1,0 +1,199 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/timeline"
+)
+
+// Both autoscalers of the baselines buy nodes alike. They use reserved instances first and keep them, and otherwise buy from the
+// node group that is cheapest per GPU. Cluster Autoscaler does so with its priority expander, and Karpenter with one weighted
+// NodePool for each node group.
+
+// groupBackoff follows a refused launch, and does not grow. It is --initial-node-group-backoff-duration of Cluster Autoscaler.
+const groupBackoff = 5 * time.Minute
+
+// pool is a node group.
+type pool struct {
+	*simulate.Group
+	config *v1alpha1.NodeGroup
+
+	// price is what a node costs per hour.
+	price float64
+	// slots is how many GPUs of a node the jobs can use, given the CPU and memory that they request for each GPU.
+	slots int
+	// retryAt is the end of its back-off.
+	retryAt time.Time
+}
+
+// pools returns the node groups on which jobs can run, the cheapest per GPU first.
+func (r *Replay) pools() (pools []*pool) {
+	groups := r.groups()
+	for k := range r.Config.NodeGroups {
+		config := &r.Config.NodeGroups[k]
+		g := groups[config.Name]
+		slots := int(min(g.Shape.GPUs, g.Shape.MilliCPU/milliCPUPerGPU, g.Shape.Memory/(memoryMiBPerGPU<<20), g.Shape.Pods))
+		if slots > 0 {
+			pools = append(pools, &pool{Group: g, config: config, price: hourlyPrice(g, config), slots: slots})
+		}
+	}
+	slices.SortStableFunc(pools, func(x, y *pool) int { return cmp.Compare(x.pricePerSlot(), y.pricePerSlot()) })
+	return pools
+}
+
+func hourlyPrice(g *simulate.Group, config *v1alpha1.NodeGroup) float64 {
+	if config.HourlyPrice != nil {
+		return float64(config.HourlyPrice.Micros()) / 1e6
+	}
+	return g.PricePerHour
+}
+
+func (p *pool) pricePerSlot() float64 { return p.price / float64(p.slots) }
+
+func (p *pool) maxNodes() int { return min(int(*p.config.MaxNodes), p.Max) }
+
+// idleTime returns how long the nodes of a group stay idle. Groups of external autoscalers have no setting of their own, and
+// --scale-down-unneeded-time of Cluster Autoscaler is 10 minutes by default.
+func idleTime(g *v1alpha1.NodeGroup) time.Duration {
+	if g.ScaleDownAfterIdle != nil {
+		return g.ScaleDownAfterIdle.Duration
+	}
+	return 10 * time.Minute
+}
+
+// machine is a node, or an instance that boots.
+type machine struct {
+	*simulate.Instance
+	pool     *pool
+	reserved bool
+	readyAt  time.Time
+	ready    bool
+	// cordoned is set if the node gets no more pods because it is about to be removed.
+	cordoned bool
+
+	// pods has the job of each pod on the node.
+	pods []*placement
+	// used counts the slots of all pods, and held counts the slots of the pods whose job does not run.
+	used, held int
+	// lastPodEvent is when a pod was last bound or has last ended, or else when the node became ready.
+	lastPodEvent time.Time
+}
+
+// free returns the slots that the scheduler can use now.
+func (m *machine) free() int {
+	if !m.ready || m.cordoned {
+		return 0
+	}
+	return m.pool.slots - m.used
+}
+
+// pendingPods returns the pods that have no node.
+func (b *baseline) pendingPods() (d demand) {
+	for _, p := range b.pending {
+		d.add(p.podSize(), p.pods()-len(p.nodes))
+	}
+	return d
+}
+
+// project places the pods that need a node as an autoscaler expects them to be placed: first on the nodes that are ready, and then
+// on the nodes that boot. It returns the slots that they take on each node, and the pods that fit nowhere.
+func (b *baseline) project() (taken map[*machine]int, left demand) {
+	taken, left = map[*machine]int{}, b.pendingPods()
+	for _, m := range b.nodes {
+		if m.cordoned {
+			left.addPodsOf(m)
+		}
+	}
+	for _, ready := range []bool{true, false} {
+		for _, m := range b.nodes {
+			if m.ready != ready || m.cordoned {
+				continue
+			}
+			if slots := left.fill(m.pool.slots - m.used); slots > 0 {
+				taken[m] = slots
+			}
+		}
+	}
+	return taken, left
+}
+
+// scaleUp launches nodes for the pods that fit neither on free capacity nor on the nodes that boot.
+func (b *baseline) scaleUp() {
+	_, pods := b.project()
+	for _, reserved := range []bool{true, false} {
+		for _, g := range b.pools {
+			for pods.fits(g.slots) && b.launch(g, reserved) != nil {
+				pods.fill(g.slots)
+			}
+		}
+	}
+}
+
+// mayLaunch reports whether the limits and the back-off of a node group allow another node.
+func (b *baseline) mayLaunch(g *pool, reserved bool) bool {
+	most := b.Config.Limits.MaxNodes
+	return len(g.Instances) < g.maxNodes() && (most == nil || len(b.nodes) < int(*most)) && (reserved || !b.now.Before(g.retryAt))
+}
+
+// launch adds an instance, which has to be a reserved one if reserved is set. It returns nil if that is not possible.
+func (b *baseline) launch(g *pool, reserved bool) *machine {
+	if !b.mayLaunch(g, reserved) {
+		return nil
+	}
+	zones := g.Zones
+	if len(zones) == 0 {
+		zones = []string{g.Zone}
+	}
+	for _, zone := range zones {
+		if g.ReservationFor(zone, b.now) != "" || !reserved && g.CapacityType != cloud.Reserved && !g.Refuses(zone, b.now) {
+			return b.launchIn(g, zone)
+		}
+	}
+	if !reserved {
+		g.retryAt = b.now.Add(groupBackoff)
+		b.wakeAt(g.retryAt)
+	}
+	return nil
+}
+
+// launchIn adds an instance in a zone that has capacity.
+func (b *baseline) launchIn(g *pool, zone string) *machine {
+	i := &simulate.Instance{ID: g.NewID(), Launched: b.now, Reservation: g.ReservationFor(zone, b.now)}
+	i.ProviderID = i.ID
+	m := &machine{Instance: i, pool: g, reserved: i.Reservation != "", readyAt: b.now.Add(b.BootTime(g.Group, i))}
+	g.Instances, b.nodes = append(g.Instances, i), append(b.nodes, m)
+	b.at(m.readyAt, func() { m.ready, m.lastPodEvent = true, b.now })
+	end := b.interruptedAt(g.Group, i)
+	for _, r := range g.Reservations {
+		if r.ID == i.Reservation && !r.End.IsZero() {
+			end = r.ReclaimAt
+			b.at(r.End, func() { m.reserved = false })
+		}
+	}
+	if !end.IsZero() {
+		b.at(timeline.Latest(b.now, end), func() { b.interrupt(m) })
+	}
+	return m
+}
+
+func (b *baseline) terminate(m *machine) {
+	b.terminateIf(func(o *machine) bool { return o == m })
+}
+
+// terminateIf terminates the nodes that meet a condition, one after the other, and reports whether there were any.
+func (b *baseline) terminateIf(condition func(*machine) bool) bool {
+	before := len(b.nodes)
+	b.nodes = slices.DeleteFunc(b.nodes, func(m *machine) bool {
+		if !condition(m) {
+			return false
+		}
+		m.pool.RemoveInstance(m.ProviderID)
+		return true
+	})
+	return len(b.nodes) < before
+}
