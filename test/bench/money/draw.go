@@ -1,79 +1,106 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
-
-	"github.com/capmgr/capmgr/pkg/console/overview"
+	"strings"
 )
 
-// The area of the plot, in pixels.
-const left, right, top, bottom = 80.0, 690.0, 90.0, 370.0
+// The picture has one panel for each experiment with enough nodes. These are its measures in pixels.
+const (
+	panelsPerRow            = 3
+	panelWidth, panelHeight = 290, 230
+	plotWidth, plotHeight   = 220, 150
+	plotLeft, plotTop       = 52, 30
+	headerHeight            = 90
+)
 
-var colors = [...]string{"#0072b2", "#d55e00", "#767676"}
+const capmgrColor = "#0072b2"
 
-// draw returns the frontier as SVG.
-func (f frontier) draw(title string) []byte {
-	var svg []byte
-	add := func(format string, args ...any) { svg = fmt.Appendf(svg, format+"\n", args...) }
-	longest, highest := 1.0, 1.0
-	for _, p := range slices.Concat(f[:]...) {
-		longest, highest = max(longest, p.wait()*1.15), max(highest, p.excess*1.05)
+var baselineColors = [baselines]string{gangScheduler: "#d55e00", kubeScheduler: "#767676", karpenter: "#009e73"}
+
+// dot is the mean of one system with one setting over all workloads. Its waste is in percent of the bill of the reference.
+type dot struct{ wait, waste float64 }
+
+func (s series) dotOf(of func(*measurement) point) dot {
+	return dot{
+		s.mean(func(m *measurement) float64 { return of(m).wait }),
+		s.mean(func(m *measurement) float64 { return 100 * of(m).waste / m.reference.TraceDollars }),
 	}
-	x := func(wait float64) float64 { return left + (right-left)*wait/longest }
-	y := func(dollars float64) float64 { return bottom - (bottom-top)*dollars/highest }
-	add(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 720 420" font-family="sans-serif" font-size="12">`)
-	add(`<title>%s</title><rect width="720" height="420" fill="#fff"/>`, title)
-	add(`<text x="16" y="26" font-size="16" font-weight="bold">%s</text>`, title)
-	add(`<text x="16" y="78">Cost above the lower bound</text><text x="350" y="408">Mean wait</text>`)
-	for v := 0.0; v <= highest; v += tick(highest) {
-		add(`<path d="M%g %.0fH%g" stroke="#ddd"/>`, left, y(v), right)
-		add(`<text x="%g" y="%.0f" text-anchor="end">$%s</text>`, left-8, y(v)+4, overview.Thousands(v))
-	}
-	for v := 0.0; v <= longest; v += tick(longest) {
-		add(`<text x="%.0f" y="%g" text-anchor="middle">%g s</text>`, x(v), bottom+18, v)
-	}
-	for system, points := range f {
-		add(`<g fill="%s"><text x="%d" y="50">● %s</text>`,
-			colors[system], [...]int{16, 110, 380}[system], points[0].Name)
-		var line []byte
-		for _, p := range slices.SortedFunc(slices.Values(points), bySetting) {
-			add(`<circle cx="%.0f" cy="%.0f" r="4"/>`, x(p.wait()), y(p.excess))
-			if !p.undeclared {
-				line = fmt.Appendf(line, "%.0f,%.0f ", x(p.wait()), y(p.excess))
-			}
-			if system == 0 {
-				add(`<text x="%.0f" y="%.0f" text-anchor="middle">%s</text>`, x(p.wait()), y(p.excess)+18, p.label())
+}
+
+type picture struct{ strings.Builder }
+
+func (p *picture) add(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
+
+// draw returns a picture of waste against wait as SVG.
+func draw(all []series) string {
+	const title = "Waste and mean wait of capmgr as installed, and of other systems with idle times from 0 to 120 minutes"
+	all = slices.DeleteFunc(slices.Clone(all), func(s series) bool { return s.scarce })
+	width, height := panelsPerRow*panelWidth, headerHeight+(len(all)+panelsPerRow-1)/panelsPerRow*panelHeight
+	var p picture
+	p.add(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">`, width, height)
+	p.add(`<title>%s</title><rect width="%d" height="%d" fill="#fff"/>`, title, width, height)
+	p.add(`<text x="16" y="26" font-size="14" font-weight="bold">%s</text>`, title)
+	p.add(`<text x="16" y="46">Waste is a share of the whole bill of the gang scheduler with Cluster Autoscaler. ` +
+		`Points are means over workloads. Lower left is better.</text>`)
+	p.add(`<text x="16" y="72" fill="%s">◆ capmgr</text>`, capmgrColor)
+	for k, s := range all {
+		if k == 0 {
+			for b, f := range s.cases[0].frontiers {
+				p.add(`<text x="%d" y="72" fill="%s">● %s</text>`, 110+b*255, baselineColors[b], f[0].Name)
 			}
 		}
-		add(`<polyline points="%s" fill="none" stroke="%s"/></g>`, line, colors[system])
+		p.add(`<g transform="translate(%d,%d)">`, k%panelsPerRow*panelWidth+plotLeft, headerHeight+k/panelsPerRow*panelHeight+plotTop)
+		p.addPanel(s)
+		p.add(`</g>`)
 	}
-	add(`</svg>`)
-	return svg
+	p.add(`</svg>`)
+	return p.String()
 }
 
-func bySetting(a, b point) int {
-	return cmp.Or(cmp.Compare(a.spareFactor, b.spareFactor), cmp.Compare(a.idleMinutes, b.idleMinutes))
+func (p *picture) addPanel(s series) {
+	capmgr := s.dotOf(func(m *measurement) point { return m.capmgr[undeclared] })
+	var lines [baselines][]dot
+	most := capmgr
+	for b := range baselines {
+		for _, minutes := range idleMinutes {
+			d := s.dotOf(func(m *measurement) point { return m.at(b, minutes) })
+			lines[b], most = append(lines[b], d), dot{max(most.wait, d.wait), max(most.waste, d.waste)}
+		}
+	}
+	most = dot{most.wait * 1.05, most.waste * 1.05}
+	x := func(wait float64) float64 { return plotWidth * wait / most.wait }
+	y := func(waste float64) float64 { return plotHeight * (1 - waste/most.waste) }
+	p.add(`<text x="-36" y="-14" font-weight="bold">%s</text>`, s.title)
+	for _, v := range ticks(most.waste) {
+		p.add(`<path d="M0 %.0fH%d" stroke="#ddd"/><text x="-6" y="%.0f" text-anchor="end">%.3g %%</text>`, y(v), plotWidth, y(v)+4, v)
+	}
+	for _, v := range ticks(most.wait) {
+		p.add(`<text x="%.0f" y="%d" text-anchor="middle">%.6g s</text>`, x(v), plotHeight+18, v)
+	}
+	for b, line := range lines {
+		var points []string
+		for _, d := range line {
+			p.add(`<circle cx="%.0f" cy="%.0f" r="2.5" fill="%s"/>`, x(d.wait), y(d.waste), baselineColors[b])
+			points = append(points, fmt.Sprintf("%.0f,%.0f", x(d.wait), y(d.waste)))
+		}
+		p.add(`<polyline points="%s" fill="none" stroke="%s"/>`, strings.Join(points, " "), baselineColors[b])
+	}
+	p.add(`<path d="M%.0f %.0fm0 -7l7 7l-7 7l-7 -7z" fill="%s" stroke="#fff"/>`, x(capmgr.wait), y(capmgr.waste), capmgrColor)
 }
 
-// label names a point of capmgr.
-func (s setting) label() string {
-	switch {
-	case s.undeclared:
-		return "no runtimes"
-	case s.spareFactor == 0:
-		return "no spare GPUs"
+// ticks returns at most five round values from zero to the end of an axis.
+func ticks(most float64) (values []float64) {
+	power := math.Pow10(int(math.Floor(math.Log10(most / 5))))
+	for _, step := range []float64{2 * power, 5 * power, 10 * power} {
+		if most < 5*step {
+			for v := 0.0; v <= most; v += step {
+				values = append(values, v)
+			}
+			break
+		}
 	}
-	return fmt.Sprintf("spare factor %g", s.spareFactor)
-}
-
-// tick returns a round distance between the labels of an axis.
-func tick(most float64) float64 {
-	step := math.Pow10(int(math.Log10(most)))
-	if most < 3*step {
-		return step / 2
-	}
-	return step
+	return values
 }

@@ -1,66 +1,88 @@
-// Command money compares cost and waits of capmgr with those of two baselines, in workloads that it makes from a trace.
-// It prints and draws the frontiers, and fails if capmgr misses a goal. See docs/cost.md.
+// Command money compares the cost and the waits of capmgr, as installed, with the baselines of package replay. It prints its results
+// as Markdown, draws the picture of docs/cost.md, and fails if capmgr misses a goal.
+//
+//	money [flags] FOLDER    measures the five published workloads, whose traces are in the folder
+//	money [flags] FILE...   measures other traces
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"math"
+	"io"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
-
-	"github.com/capmgr/capmgr/pkg/simulate/replay"
+	"strings"
 )
 
+type options struct {
+	traces       []string
+	output, only string
+	short        bool
+}
+
 func main() {
-	trace := flag.String("trace", "", "CSV file with a week of jobs")
-	output := flag.String("output", "_output/money", "folder for the pictures")
-	only := flag.String("workload", "", "name of the only workload to run")
-	short := flag.Bool("short", false, "run a part of the trace with one setting; capmgr only has to be ahead")
+	var o options
+	flag.StringVar(&o.output, "output", "_output/money", "folder for the results and the picture")
+	flag.StringVar(&o.only, "only", "", "names of the experiments to run, separated by commas (default: all)")
+	flag.BoolVar(&o.short, "short", false, "run two workloads without declared runtimes; capmgr only has to be ahead")
 	flag.Parse()
-	if err := run(context.Background(), *trace, *output, *only, *short); err != nil {
+	o.traces = flag.Args()
+	debug.SetGCPercent(800) // A simulation makes much garbage, and keeps little.
+	if err := o.run(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, path, output, only string, short bool) error {
-	data, err := os.ReadFile(filepath.Clean(path))
+func (o options) run(ctx context.Context) error {
+	workloads, err := readWorkloads(o.traces)
 	if err != nil {
-		return fmt.Errorf("read -trace: %w", err)
+		return err
 	}
-	trace, err := replay.ReadTrace(bytes.NewReader(data))
+	selected, err := o.experiments()
 	if err != nil {
-		return fmt.Errorf("trace %s: %w", path, err)
+		return err
 	}
-	selected := slices.DeleteFunc(slices.Clone(workloads), func(w workload) bool {
-		return only != "" && w.name != only
-	})
-	if len(selected) == 0 {
-		return fmt.Errorf("unknown -workload %q", only)
+	if o.short && len(workloads) > 2 {
+		workloads = []workload{workloads[0], workloads[len(workloads)/2]}
 	}
-	errs := []error{os.MkdirAll(output, 0o750)}
-	for _, w := range selected {
-		if short {
-			w.length, w.settings, w.maxRatio = w.short, w.settings[:1], math.Ceil(w.maxRatio)
-		}
-		if err := w.report(ctx, trace, output); err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", w.name, err))
-		}
+	all, err := measure(ctx, selected, workloads)
+	if err != nil {
+		return err
+	}
+	var results, points strings.Builder
+	missed := printResults(io.MultiWriter(os.Stdout, &results), all)
+	printPoints(&points, all)
+	errs := []error{missed, os.MkdirAll(o.output, 0o750)}
+	for name, text := range map[string]string{"results.md": results.String(), "baselines.md": points.String(), "cost.svg": draw(all)} {
+		errs = append(errs, os.WriteFile(filepath.Join(o.output, name), []byte(text), 0o600))
 	}
 	return errors.Join(errs...)
 }
 
-func (w workload) report(ctx context.Context, trace []replay.Job, output string) error {
-	fmt.Fprintf(os.Stdout, "\n%s (%s, %.0f hours)\n", w.title, w.name, w.length.Hours())
-	f, err := w.measure(ctx, trace)
-	if err != nil {
-		return err
+// experiments returns the experiments that the flags select.
+func (o options) experiments() (selected []experiment, err error) {
+	var names []string
+	only := strings.FieldsFunc(o.only, func(r rune) bool { return r == ',' })
+	for _, e := range experiments {
+		names = append(names, e.name)
+		if len(only) > 0 && !slices.Contains(only, e.name) || len(only) == 0 && o.short && e.goal == 0 {
+			continue
+		}
+		if o.short && e.goal > 0 {
+			// The goals are meant for means over five workloads. The mean of two scatters too much for them.
+			e.goal, e.hasConditions = 1, false
+		}
+		selected = append(selected, e)
 	}
-	picture := filepath.Join(output, w.name+".svg")
-	return errors.Join(f.print(os.Stdout), os.WriteFile(picture, f.draw(w.title), 0o600), f.judge(w.maxRatio))
+	for _, name := range only {
+		if !slices.Contains(names, name) {
+			return nil, fmt.Errorf("unknown experiment %q; there are %s", name, strings.Join(names, ", "))
+		}
+	}
+	return selected, nil
 }

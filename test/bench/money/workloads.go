@@ -1,168 +1,113 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
-	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/capmgr/capmgr/pkg/cli/config"
-	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
-// workload is jobs on node groups, with what capmgr has to achieve there.
+// workload is a part of a trace that is run from an empty cluster.
 type workload struct {
-	name, title string
-	groups      []group
-	length      time.Duration // of the part of the trace that it uses
-	short       time.Duration // the same with -short
-	joined      bool          // see joinJobs
-	refused     bool          // see refusals
-
-	settings []setting // of capmgr; the first one is judged
-	maxRatio float64   // see frontier.ratio; 0: nodes are scarce, and the waits are judged instead
+	name string
+	jobs []replay.Job
+	// scarceNodes is a number of nodes with 8 GPUs for which the jobs have to compete.
+	scarceNodes int
+	// skipsSmallNodes is set for the published workloads that were never run on nodes with one GPU.
+	skipsSmallNodes bool
 }
 
-type group struct {
-	instanceType, zone string
-	maxNodes           int
+// published are the workloads of docs/cost.md. Each has a CSV file with its name.
+var published = []workload{
+	{name: "philly-oct", scarceNodes: 40},
+	{name: "philly-dec", scarceNodes: 40},
+	{name: "helios-may", scarceNodes: 40},
+	{name: "helios-aug", scarceNodes: 50, skipsSmallNodes: true},
+	{name: "pai", scarceNodes: 0, skipsSmallNodes: true},
 }
 
-// setting is one point of a frontier.
-type setting struct {
-	idleMinutes int
-	spareFactor float64
-	undeclared  bool // the jobs do not declare their runtime
+// workloadJobs is the number of jobs in each published workload.
+const workloadJobs = 1200
+
+// readWorkloads returns the published workloads for the path of a folder, and the parts of a trace for the path of a file.
+func readWorkloads(paths []string) (all []workload, err error) {
+	if len(paths) == 0 {
+		return nil, errors.New("name the folder with the published traces, or the CSV files of other traces")
+	}
+	for _, path := range paths {
+		if info, err := os.Stat(path); err != nil || !info.IsDir() {
+			jobs, err := readTrace(path)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, cut(strings.TrimSuffix(filepath.Base(path), ".csv"), jobs)...)
+			continue
+		}
+		for _, w := range published {
+			if w.jobs, err = readTrace(filepath.Join(path, w.name+".csv")); err != nil {
+				return nil, err
+			}
+			all = append(all, w)
+		}
+	}
+	return all, nil
 }
 
-func (s setting) String() string {
-	text := fmt.Sprintf("idle %d min", s.idleMinutes)
-	if s.spareFactor > 0 {
-		text += fmt.Sprintf(", spare factor %g", s.spareFactor)
-	}
-	if s.undeclared {
-		text += ", no runtimes"
-	}
-	return text
-}
-
-// spare returns a setting for each spare factor.
-func spare(idleMinutes int, factors ...float64) (settings []setting) {
-	for _, factor := range factors {
-		settings = append(settings, setting{idleMinutes: idleMinutes, spareFactor: factor})
-	}
-	return settings
-}
-
-const day = 24 * time.Hour
-
-var (
-	large = []group{{"p4d-24xlarge", "a", 1000}}
-
-	baselineIdleMinutes = []int{0, 2, 5, 10, 15, 20, 30, 60, 120}
-
-	workloads = []workload{
-		{name: "8-gpu", title: "The week on nodes with 8 GPUs", groups: large,
-			length: 7 * day, short: 2 * day, maxRatio: 0.5,
-			settings: append(spare(2, 5, 0, 10), setting{idleMinutes: 2, spareFactor: 5, undeclared: true})},
-		{name: "1-gpu", title: "The week on nodes with 1 GPU", groups: []group{{"g5-xlarge", "a", 1000}},
-			length: 7 * day, short: 2 * day, maxRatio: 0.5, settings: spare(1, 4.5, 0)},
-		{name: "gangs", title: "Large gangs", groups: large, joined: true,
-			length: 7 * day, short: 7 * day, maxRatio: 0.7, settings: spare(2, 9, 0, 16)},
-		{name: "refusals", title: "Large gangs, with refusals", joined: true, refused: true,
-			groups: []group{{"p4d-24xlarge", "a", 1000}, {"p4d-24xlarge", "b", 1000}},
-			length: 7 * day, short: 7 * day, maxRatio: 0.7, settings: spare(2, 5, 0, 16)},
-		{name: "types", title: "Three node types",
-			groups: []group{{"g5-xlarge", "a", 150}, {"g5-12xlarge", "a", 50}, {"g5-48xlarge", "a", 100}},
-			length: 100 * time.Hour, short: 2 * day, maxRatio: 1, settings: spare(2, 2, 0)},
-		{name: "limit", title: "At most 30 nodes with 8 GPUs", groups: []group{{"p4d-24xlarge", "a", 30}},
-			length: 42 * time.Hour, short: 42 * time.Hour, settings: spare(5, 0)},
-	}
-)
-
-// replay returns the workload with a setting.
-func (w workload) replay(trace []replay.Job, s setting) (*replay.Replay, error) {
-	text := []byte(`apiVersion: config.capmgr.io/v1alpha1
-kind: CapacityManagerConfiguration
-defaults: {scaling: {preemptionDelay: 5m}}
-nodeGroups:
-`)
-	for _, g := range w.groups {
-		text = fmt.Appendf(text,
-			"- {name: %s, provider: aws, aws: {autoScalingGroup: %[1]s}, zone: %s, maxNodes: %d}\n",
-			g.instanceType+"-"+g.zone, g.zone, g.maxNodes)
-	}
-	c, err := config.Decode(text)
+func readTrace(path string) ([]replay.Job, error) {
+	file, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read a trace: %w", err)
 	}
-	for k := range c.NodeGroups {
-		c.NodeGroups[k].ScaleDownAfterIdle = &metav1.Duration{Duration: time.Duration(s.idleMinutes) * time.Minute}
+	defer file.Close()
+	jobs, err := replay.ReadTrace(file)
+	if err != nil {
+		return nil, fmt.Errorf("trace %s: %w", path, err)
 	}
-	r := &replay.Replay{Config: c, BootTime: replay.BootTimes(c, 20), SpareFactor: s.spareFactor,
-		WithoutForecasts: true}
-	r.Groups = func() map[string]*simulate.Group {
-		groups, _ := simulate.GroupsOf(c, nil, nil) // Capmgr reports a missing one
-		return groups
-	}
-	if w.joined {
-		trace = joinJobs(trace)
-	}
-	for _, j := range trace {
-		if !s.undeclared {
-			j.Expected = j.Duration
-		}
-		if j.Submit < w.length {
-			r.Jobs = append(r.Jobs, j)
-		}
-	}
-	if len(r.Jobs) == 0 {
-		return nil, fmt.Errorf("the trace has too few jobs in its first %s", w.length)
-	}
-	if w.refused {
-		r.Refusals = w.refusals()
-	}
-	return r, nil
+	return jobs, nil
 }
 
-// joinJobs joins the jobs of each queue until they have at least 8, 16, 32 or 64 GPUs, drawn with 50, 30, 15 and 5 %.
-// The gang is submitted with its last job, and needs the GPU time of all of them.
-func joinJobs(jobs []replay.Job) (gangs []replay.Job) {
-	type partial struct {
-		size, gpus int
-		work       time.Duration
-	}
-	random, open := seeded(), map[string]partial{}
-	for _, j := range jobs {
-		p := open[j.Queue]
-		if p.size == 0 {
-			k, _ := slices.BinarySearch([]float64{0.5, 0.8, 0.95}, random.Float64())
-			p.size = 8 << k
+// cut divides a trace into workloads as long as the published ones, so that their results can be compared. It leaves out a shorter
+// rest, unless that is the whole trace.
+func cut(name string, jobs []replay.Job) (parts []workload) {
+	count := max(1, len(jobs)/workloadJobs)
+	for k := range count {
+		w := workload{name: name, jobs: slices.Clone(jobs[k*workloadJobs : min(len(jobs), (k+1)*workloadJobs)])}
+		if count > 1 {
+			w.name = fmt.Sprintf("%s/%d", name, k+1)
 		}
-		p.gpus, p.work = p.gpus+j.GPUs, p.work+time.Duration(j.GPUs)*j.Duration
-		if p.gpus >= p.size {
-			j.GPUs, j.Duration = p.gpus, (p.work / time.Duration(p.gpus)).Round(time.Second)
-			gangs, p = append(gangs, j), partial{}
-		}
-		open[j.Queue] = p
-	}
-	return gangs
-}
-
-// refusals lets each zone refuse 30 % of the time, for two hours at once.
-func (w workload) refusals() (all []replay.Refusal) {
-	random := seeded()
-	for from := time.Duration(0); from < w.length; from += 2 * time.Hour {
-		for _, g := range w.groups {
-			if random.Float64() < 0.3 {
-				all = append(all, replay.Refusal{Where: g.zone, From: from, Until: from + 2*time.Hour})
+		if k > 0 {
+			for i := range w.jobs {
+				w.jobs[i].Submit -= jobs[k*workloadJobs-1].Submit
 			}
 		}
+		w.scarceNodes = scarceNodesFor(w.jobs)
+		parts = append(parts, w)
 	}
-	return all
+	return parts
 }
 
-func seeded() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) } //nolint:gosec // every run has the same workload
+// scarceNodesFor returns enough nodes with 8 GPUs for the largest gang, and for two thirds of the peak demand. The published workloads
+// get between 55 and 71 % of theirs.
+func scarceNodesFor(jobs []replay.Job) int {
+	type change struct {
+		at   time.Duration
+		gpus int
+	}
+	var changes []change
+	demand, peak, largest := 0, 0, 0
+	for _, j := range jobs {
+		changes, largest = append(changes, change{j.Submit, j.GPUs}, change{j.Submit + j.Duration, -j.GPUs}), max(largest, j.GPUs)
+	}
+	slices.SortFunc(changes, func(a, b change) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.gpus, b.gpus)) })
+	for _, c := range changes {
+		demand += c.gpus
+		peak = max(peak, demand)
+	}
+	return (max(largest, peak*2/3) + 7) / 8
+}
