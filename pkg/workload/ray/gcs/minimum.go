@@ -3,6 +3,9 @@ package gcs
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
 
 	"google.golang.org/grpc"
 
@@ -15,7 +18,7 @@ import (
 const (
 	getValueMethod = "/ray.rpc.InternalKVGcsService/InternalKVGet"
 	minimumKey     = "autoscaler_resource_request"
-	// maxMinimumSize is enough for request_resources(num_cpus=150_000), which writes a bundle for each CPU.
+	// maxMinimumSize is enough for request_resources(num_cpus=40_000), which writes up to 50 bytes for each CPU.
 	maxMinimumSize = 2 << 20
 )
 
@@ -46,12 +49,48 @@ func readStoredMinimum(value []byte) ([]demand.Request, error) {
 	}
 	var requests []*autoscalerpb.ResourceRequestByCount
 	for text, count := range counts {
-		request := &autoscalerpb.ResourceRequest{}
-		if json.Unmarshal([]byte(text), &request.ResourcesBundle) == nil {
+		if request := decodeBundle([]byte(text)); request != nil {
 			requests = append(requests, &autoscalerpb.ResourceRequestByCount{Request: request, Count: count})
 		}
 	}
 	return readMinimum(requests), nil
+}
+
+// decodeBundle returns nil if an element of the stored list is not a bundle. Most versions of Ray store only the resources.
+// Ray 2.52 and 2.53 wrap them in an object that also has a label selector.
+func decodeBundle(element []byte) *autoscalerpb.ResourceRequest {
+	var resources map[string]float64
+	if json.Unmarshal(element, &resources) == nil {
+		return &autoscalerpb.ResourceRequest{ResourcesBundle: resources}
+	}
+	var wrapped struct {
+		Resources map[string]float64 `json:"resources"`
+		Selector  map[string]string  `json:"label_selector"`
+	}
+	if json.Unmarshal(element, &wrapped) != nil {
+		return nil
+	}
+	selector := &autoscalerpb.LabelSelector{}
+	for _, key := range slices.Sorted(maps.Keys(wrapped.Selector)) {
+		selector.LabelConstraints = append(selector.LabelConstraints, parseConstraint(key, wrapped.Selector[key]))
+	}
+	return &autoscalerpb.ResourceRequest{ResourcesBundle: wrapped.Resources, LabelSelectors: []*autoscalerpb.LabelSelector{selector}}
+}
+
+// parseConstraint parses a value in a label selector of Ray: "a", "!a", "in(a,b)" or "!in(a,b)".
+func parseConstraint(key, text string) *autoscalerpb.LabelSelectorConstraint {
+	c := &autoscalerpb.LabelSelectorConstraint{LabelKey: key, Operator: autoscalerpb.LabelSelectorOperator_LABEL_OPERATOR_IN}
+	text, negated := strings.CutPrefix(text, "!")
+	if negated {
+		c.Operator = autoscalerpb.LabelSelectorOperator_LABEL_OPERATOR_NOT_IN
+	}
+	if list, ok := strings.CutPrefix(text, "in("); ok {
+		text = strings.TrimSuffix(list, ")")
+	}
+	for value := range strings.SplitSeq(text, ",") {
+		c.LabelValues = append(c.LabelValues, strings.TrimSpace(value))
+	}
+	return c
 }
 
 // countElements counts the equal elements of a JSON list, so that each is decoded once.

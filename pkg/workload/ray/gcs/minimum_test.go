@@ -25,9 +25,22 @@ func TestMinimum(t *testing.T) {
 		want        []demand.Request
 		err         error
 	}{
-		"none":             {},
-		"in the state":     {constraints: constraints, want: twoGPUs},
-		"in the store":     {stored: `[{"GPU": 1}, {}, {"GPU": 1.0}]`, want: twoGPUs},
+		"none":         {},
+		"in the state": {constraints: constraints, want: twoGPUs},
+		"in the store": {stored: `[{"GPU": 1}, {}, {"GPU": 1.0}]`, want: twoGPUs},
+		"as Ray 2.52 stores it": {
+			stored: `[{"resources": {"GPU": 1}, "label_selector": {}}, {"resources": {"GPU": 1}, "label_selector": null}]`, want: twoGPUs,
+		},
+		"with a label selector": {
+			stored: `[{"resources": {"GPU": 1}, "label_selector": {"zone": "in(b, a)", "market": "!spot"}}]`,
+			want: []demand.Request{{Count: 1, Shape: demand.Shape{Resources: twoGPUs[0].Shape.Resources, Selector: []demand.Selector{
+				{Key: "market", Not: true, Values: []string{"spot"}}, {Key: "zone", Values: []string{"a", "b"}},
+			}}}},
+		},
+		"a custom resource named resources": {
+			stored: `[{"resources": 1}]`,
+			want:   []demand.Request{{Count: 1, Shape: demand.Shape{Custom: []demand.Custom{{Name: "resources", Milli: 1000}}}}},
+		},
 		"withdrawn":        {stored: `[]`},
 		"not a list":       {stored: `{"GPU": 1}`},
 		"not only bundles": {stored: `[{"GPU": 1}, {"GPU": "x"}, 3, {"GPU": 1}]`, want: twoGPUs},
