@@ -31,21 +31,66 @@ type rayHead struct {
 	status    gcs.HeadStatus
 	idleSince map[string]time.Time // By Ray node ID. Busy nodes have no entry.
 
-	groups   []demand.Group // The groups for which demanded was computed.
-	demanded map[string]demand.GroupSize
+	// busySince is when the head node stopped being idle. It is zero if the node is idle, or was never seen idle.
+	busySince time.Time
+	// waitingSince is since when every report has had waiting work. It is zero if the last one had none.
+	waitingSince time.Time
+
+	// samples has the last node that was seen of each worker group. All reports of a head share the map, so it may only be
+	// used under the lock of the cache.
+	samples map[string]groupSample
+
+	assessment
+}
+
+// assessment is what the demand in a report means for some worker groups.
+type assessment struct {
+	groups  []demand.Group
+	sizes   map[string]demand.GroupSize
+	backlog demand.Backlog
+}
+
+// newRayHead returns what is known after a report. last is what was known before, or the zero value.
+func newRayHead(last *rayHead, status gcs.HeadStatus) *rayHead {
+	h := &rayHead{status: status, idleSince: idleSince(last, status), samples: last.samples}
+	if h.samples == nil {
+		h.samples = map[string]groupSample{}
+	}
+	if status.State.Waiting() {
+		h.waitingSince = cmp.Or(last.waitingSince, status.At)
+	}
+	switch {
+	case h.hasIdleHeadNode():
+	case last.hasIdleHeadNode():
+		h.busySince = status.At
+	default:
+		h.busySince = last.busySince
+	}
+	return h
+}
+
+func (h *rayHead) hasIdleHeadNode() bool {
+	return slices.ContainsFunc(h.status.State.Nodes, func(n demand.Node) bool { return n.Group == ray.HeadGroup && n.Status == demand.Idle })
+}
+
+// briefWait is how long Ray work may wait without being mentioned. Tasks often wait for a moment, and each mention is a
+// write to the API server.
+const briefWait = 10 * time.Second
+
+func (h *rayHead) hasWaitedLong() bool {
+	return !h.waitingSince.IsZero() && h.status.At.Sub(h.waitingSince) >= briefWait
 }
 
 // staleAt returns the first moment at which the report is no longer fresh.
 func (h *rayHead) staleAt() time.Time { return h.status.At.Add(gcs.FreshWithin + time.Nanosecond) }
 
-// desiredReplicas returns the replicas that the demand needs. The head decides how much work that is, so that
-// SetHeadStatus computes it before the cache is locked. It is computed again only if the worker groups have changed.
-func (h *rayHead) desiredReplicas(groups []demand.Group) map[string]demand.GroupSize {
-	if !reflect.DeepEqual(h.groups, groups) {
-		h.groups = groups
-		h.demanded, _ = demand.DesiredReplicas(&h.status.State, groups)
+// assess updates the assessment, unless it was made for the same groups. The head decides how much work that is, so
+// SetHeadStatus does it before the cache is locked.
+func (h *rayHead) assess(groups []demand.Group) {
+	if h.sizes == nil || !reflect.DeepEqual(h.groups, groups) {
+		sizes, _ := demand.DesiredReplicas(&h.status.State, groups)
+		h.assessment = assessment{groups: groups, sizes: sizes, backlog: demand.BacklogOf(&h.status.State, groups)}
 	}
-	return h.demanded
 }
 
 // Heads returns the Ray heads to query, by UID: those of RayClusters that capmgr schedules. The status of other heads
@@ -106,12 +151,12 @@ func (c *headCache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 		last = *old
 	}
 	c.mu.Unlock()
-	head := &rayHead{status: status, idleSince: idleSince(old, status)}
+	head := newRayHead(&last, status)
 	same := old != nil && head.equal(old) // A report can be large, so it is compared without the lock.
 	if same {
-		head.groups, head.demanded = last.groups, last.demanded
+		head.assessment = last.assessment
 	} else {
-		head.desiredReplicas(last.groups)
+		head.assess(last.groups)
 	}
 	c.changeIf(func() bool {
 		cluster := types.UID(uid)
@@ -140,9 +185,6 @@ func idleSince(old *rayHead, status gcs.HeadStatus) map[string]time.Time {
 			continue
 		}
 		idle[n.ID] = status.At.Add(-n.IdleFor)
-		if old == nil {
-			continue
-		}
 		if before, known := old.idleSince[n.ID]; known && idle[n.ID].Sub(before).Abs() <= idleJitter {
 			idle[n.ID] = before
 		}
@@ -153,7 +195,7 @@ func idleSince(old *rayHead, status gcs.HeadStatus) map[string]time.Time {
 // equal reports whether two reports differ in time only.
 func (h *rayHead) equal(o *rayHead) bool {
 	return h.status.Failed.Equal(o.status.Failed) && gcs.Explain(h.status.Err) == gcs.Explain(o.status.Err) &&
-		h.status.Known() == o.status.Known() && maps.Equal(h.idleSince, o.idleSince) &&
+		h.status.Known() == o.status.Known() && maps.Equal(h.idleSince, o.idleSince) && h.hasWaitedLong() == o.hasWaitedLong() &&
 		reflect.DeepEqual(h.timeless(), o.timeless())
 }
 

@@ -1,7 +1,9 @@
 package state
 
 import (
+	"maps"
 	"math"
+	"reflect"
 	"slices"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -29,10 +31,11 @@ func (b *rayGangBuilder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 		b.timers.Remove(headTimer(rc.UID))
 	}
 	g.Ray.Status = &snapshot.RayStatus{
-		Fresh:            fresh,
-		HasPendingDemand: head.status.State.Waiting(),
-		HasWork:          head.status.State.HasWork(),
-		UnreachableSince: head.status.Failed,
+		Fresh:             fresh,
+		RequestsResources: len(head.status.State.Minimum) > 0,
+		HasWork:           head.status.State.HasWork(),
+		HeadBusySince:     head.busySince,
+		UnreachableSince:  head.status.Failed,
 	}
 	if head.status.Err != nil {
 		g.Ray.Status.Error = gcs.Explain(head.status.Err)
@@ -52,39 +55,63 @@ func (b *rayGangBuilder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	}
 }
 
-// setRayDemand sets how many replicas the demand of Ray would use, and which workers its program has asked for.
+// setRayDemand sets which work is waiting, how many replicas it would use, and which workers the program has asked for.
 func setRayDemand(g *snapshot.Gang, rc *rayv1.RayCluster, head *rayHead) {
-	nodes := head.status.State.Nodes
 	var groups []demand.Group
 	for _, grp := range g.Groups {
-		w := grp.Workers
-		if w == nil {
-			continue
+		if grp.Workers != nil {
+			groups = append(groups, head.demandGroup(rc, grp.Workers))
 		}
-		host, labels := ray.HostOf(rc, w.Index)
-		// An existing node reports more than the spec says, such as the model of its GPU.
-		if k := slices.IndexFunc(nodes, func(n demand.Node) bool { return n.Group == grp.Name }); k >= 0 {
-			host = nodes[k].Total
-		}
-		groups = append(groups, demand.Group{
-			Name:     grp.Name,
-			Host:     host,
-			Labels:   labels,
-			Hosts:    w.Hosts,
-			Replicas: min(max(w.Replicas, w.MinReplicas), w.MaxReplicas),
-			Max:      min(w.UserMaxReplicas, math.MaxInt32),
-		})
 	}
-	demanded := head.desiredReplicas(groups)
-	for k := range g.Groups {
-		if w := g.Groups[k].Workers; w != nil {
-			growth := demanded[g.Groups[k].Name]
-			w.RayDemand, w.DemandBatches = &growth.Replicas, growth.Batches
+	maps.DeleteFunc(head.samples, func(name string, _ groupSample) bool { return g.Group(name) == nil })
+	head.assess(groups)
+
+	status := g.Ray.Status
+	status.HasPendingDemand, status.InfeasibleDemand = head.backlog.Feasible != "", head.backlog.Infeasible
+	if head.hasWaitedLong() {
+		status.PendingDemand = head.backlog.Feasible
+	}
+	for _, grp := range g.Groups {
+		if w := grp.Workers; w != nil {
+			size := head.sizes[grp.Name]
+			w.RayDemand, w.DemandBatches = &size.Replicas, size.Batches
+			w.FitsNoPendingDemand = status.HasPendingDemand && !head.backlog.Groups[grp.Name]
 		}
 	}
 	for _, p := range g.Members {
 		if p.RayNode != nil {
-			_, p.RayNode.Requested = slices.BinarySearch(demanded[p.Group].Requested, p.Name)
+			_, p.RayNode.Requested = slices.BinarySearch(head.sizes[p.Group].Requested, p.Name)
 		}
 	}
+}
+
+// groupSample is a Ray node, with the spec that its worker group had when the node was last seen.
+type groupSample struct {
+	node demand.Node
+	spec *rayv1.WorkerGroupSpec
+}
+
+// describes reports whether new workers with a spec would be like the sample.
+func (s groupSample) describes(spec *rayv1.WorkerGroupSpec) bool {
+	return s.spec != nil && maps.Equal(s.spec.RayStartParams, spec.RayStartParams) && maps.Equal(s.spec.Resources, spec.Resources) &&
+		maps.Equal(s.spec.Labels, spec.Labels) && reflect.DeepEqual(&s.spec.Template, &spec.Template)
+}
+
+// demandGroup describes the next worker of a group. A node reports more than the spec says, such as the model of its GPU.
+// That is remembered when the last node is gone, or else the group would be tried again and again for work that it cannot
+// run.
+func (h *rayHead) demandGroup(rc *rayv1.RayCluster, w *snapshot.WorkerGroup) demand.Group {
+	spec, nodes := &rc.Spec.WorkerGroupSpecs[w.Index], h.status.State.Nodes
+	group := demand.Group{
+		Name: spec.GroupName, Hosts: w.Hosts, Replicas: w.AskedReplicas(), Max: min(w.UserMaxReplicas, math.MaxInt32), Unobserved: true,
+	}
+	group.Host, group.Labels = ray.HostOf(rc, w.Index)
+	if k := slices.IndexFunc(nodes, func(n demand.Node) bool { return n.Group == group.Name }); k >= 0 {
+		h.samples[group.Name] = groupSample{nodes[k], spec}
+		return group.Like(&nodes[k])
+	}
+	if sample := h.samples[group.Name]; sample.describes(spec) {
+		return group.Like(&sample.node)
+	}
+	return group
 }

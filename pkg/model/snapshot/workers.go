@@ -36,6 +36,8 @@ type WorkerGroup struct {
 	// DemandBatches are the replicas from Replicas to RayDemand that help only together, in this order: each holds
 	// the rest of a placement group. The remaining ones help one by one.
 	DemandBatches []int
+	// FitsNoPendingDemand is true if none of the waiting Ray work could run on a worker of this group.
+	FitsNoPendingDemand bool
 
 	// Missing is the number of pods that the spec asks for and that the gang does not have.
 	Missing int
@@ -80,9 +82,21 @@ func (w *WorkerGroup) NextBatch(n int) int {
 // without news is the same value.
 type RayStatus struct {
 	// Fresh says that the report is recent enough to remove workers by it.
-	Fresh            bool
-	HasPendingDemand bool      // the program waits for more than the cluster has
-	HasWork          bool      // a node of Ray is not idle, even one whose pod is terminating or gone
+	Fresh bool
+	// HasPendingDemand is true if tasks, actors or placement groups are waiting that the cluster could run.
+	HasPendingDemand bool
+	// PendingDemand describes one of them. It is empty until work has been waiting for some seconds.
+	PendingDemand string
+	// InfeasibleDemand describes waiting work that fits no worker group, even at the user's maxReplicas. Such work keeps
+	// no workers. It is empty if there is none.
+	InfeasibleDemand string
+	// RequestsResources is true if a program has asked for a minimum of resources with request_resources.
+	RequestsResources bool
+	// HasWork is true if any Ray node is not idle, even one whose pod is terminating or gone.
+	HasWork bool
+	// HeadBusySince is when the head stopped being idle. It is zero if the head is idle, or was never seen idle.
+	HeadBusySince time.Time
+
 	UnreachableSince time.Time // zero while the head answers
 	Error            string    // why it does not answer; "" while it does
 	Obstacle         string    // Error with its remedy, if a setting is the cause; otherwise ""

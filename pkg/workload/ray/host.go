@@ -1,6 +1,7 @@
 package ray
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"math"
@@ -50,8 +51,37 @@ func HostOf(rc *rayv1.RayCluster, i int) (demand.Shape, map[string]string) {
 			Milli: int64(math.Round(min(custom[name], maxAmount) * 1000)),
 		})
 	}
-	return shape, g.Labels
+	labels := declaredLabels(g)
+	shape.Accelerator = cmp.Or(shape.Accelerator, labels[demand.AcceleratorLabel])
+	if labels[demand.AcceleratorLabel] == "" && shape.Accelerator != "" {
+		labels[demand.AcceleratorLabel] = shape.Accelerator
+	}
+	return shape, labels
 }
+
+// declaredLabels returns the Ray labels that the spec of a worker group gives its nodes. The field labels replaces the
+// start parameter of the same name, which is a list such as "a=b,c=d" or a JSON object.
+func declaredLabels(g *rayv1.WorkerGroupSpec) map[string]string {
+	labels := map[string]string{demand.GroupLabel: g.GroupName}
+	if len(g.Labels) > 0 {
+		maps.Copy(labels, g.Labels)
+		return labels
+	}
+	text := unquote(g.RayStartParams["labels"])
+	if strings.HasPrefix(text, "{") {
+		_ = json.Unmarshal([]byte(text), &labels) // If the text is invalid, ray start fails too.
+		return labels
+	}
+	for pair := range strings.SplitSeq(text, ",") {
+		if key, value, ok := strings.Cut(pair, "="); ok {
+			labels[strings.TrimSpace(key)] = strings.TrimSpace(value)
+		}
+	}
+	return labels
+}
+
+// unquote removes the quotes with which a start parameter is protected from the shell.
+func unquote(text string) string { return strings.ReplaceAll(strings.Trim(text, `'"`), `\"`, `"`) }
 
 // maxAmount is more than any node has; thousandths of it do not overflow.
 const maxAmount = 1 << 40
@@ -82,10 +112,8 @@ func overridden(params map[string]string, own map[string]string) (custom map[str
 
 // parseCustom parses the start parameter resources: JSON with shell quotes, such as '"{\"x\": 1}"'.
 func parseCustom(text string) map[string]float64 {
-	text = strings.Trim(text, `'"`)
-	text = strings.ReplaceAll(text, `\"`, `"`)
 	var custom map[string]float64
-	if json.Unmarshal([]byte(text), &custom) != nil {
+	if json.Unmarshal([]byte(unquote(text)), &custom) != nil {
 		return nil // ray start fails, too
 	}
 	maps.DeleteFunc(custom, func(_ string, amount float64) bool { return !(amount > 0) })

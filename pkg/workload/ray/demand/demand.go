@@ -106,6 +106,7 @@ type Node struct {
 	Activity []string      // why it is busy, as reported by Ray
 	Total    Shape         // declared resources
 	Free     Shape
+	Labels   map[string]string // including the labels that Ray sets itself
 }
 
 // Node returns the Ray node of a pod. If its container has restarted, it may have two: the old one is still draining.
@@ -130,6 +131,26 @@ func (s *State) HasWork() bool {
 	return slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.Status != Idle })
 }
 
+// emptied returns the nodes as they would be if nothing ran on them.
+func (s *State) emptied() *State {
+	empty := &State{Nodes: slices.Clone(s.Nodes)}
+	for k := range empty.Nodes {
+		empty.Nodes[k].Free = empty.Nodes[k].Total
+	}
+	return empty
+}
+
+// String describes one of the requests for messages. It leaves out their number, which changes all the time.
+func (r Request) String() string { return "a task or actor that needs " + r.Shape.String() }
+
+// String describes a placement group for messages.
+func (g Gang) String() string {
+	if len(g.Bundles) == 1 {
+		return "a placement group that needs " + g.Bundles[0].String()
+	}
+	return fmt.Sprintf("a placement group of %d bundles, the largest of which needs %s", len(g.Bundles), slices.MinFunc(g.Bundles, Compare))
+}
+
 // String formats a shape for messages: "1 GPU, 4 CPUs, A10G, license 1".
 func (s Shape) String() string {
 	var parts []string
@@ -140,7 +161,7 @@ func (s Shape) String() string {
 		parts = append(parts, s.Accelerator)
 	}
 	for _, c := range s.Custom {
-		parts = append(parts, c.Name+" "+snapshot.FormatMilli(c.Milli))
+		parts = append(parts, strings.Replace(c.Name, ImplicitPrefix, "node share of ", 1)+" "+snapshot.FormatMilli(c.Milli))
 	}
 	for _, sel := range s.Selector {
 		parts = append(parts, sel.String())

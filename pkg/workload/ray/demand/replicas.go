@@ -2,7 +2,6 @@ package demand
 
 import (
 	"cmp"
-	"math"
 	"slices"
 )
 
@@ -14,6 +13,10 @@ type Group struct {
 	Hosts    int               // nodes per replica; 0 means 1
 	Replicas int               // running and pending ones
 	Max      int               // maximum replicas
+
+	// Unobserved is true if no node of the group has been seen. Ray detects the GPU model and some labels only when a node
+	// starts. Work that requires them and fits no other group is assumed to fit, because only a new worker can tell.
+	Unobserved bool
 }
 
 // Unmet is demand that does not fit even with the maximum replicas of every group. One of its fields is set.
@@ -76,14 +79,11 @@ func (p *simulation) growToMinimum(s *State) map[string][]string {
 	if len(s.Minimum) == 0 {
 		return nil
 	}
-	groups, empty := slices.Clone(p.groups), State{Nodes: slices.Clone(s.Nodes)}
+	groups := slices.Clone(p.groups)
 	for i := range groups {
 		groups[i].Replicas = p.replicas[i]
 	}
-	for k := range empty.Nodes {
-		empty.Nodes[k].Free = empty.Nodes[k].Total
-	}
-	m := newSimulation(&empty, groups)
+	m := newSimulation(s.emptied(), groups)
 	slices.SortStableFunc(m.hosts, func(a, b host) int { return cmp.Compare(m.rankOf(a), m.rankOf(b)) })
 	for _, r := range s.Minimum {
 		m.placeLoose(r)
@@ -122,23 +122,6 @@ type simulation struct {
 	checks   *int // remaining fit checks
 }
 
-// host is a node with its free resources.
-type host struct {
-	free   Shape
-	labels map[string]string
-	memory bool  // whether it declares memory; Ray ignores memory otherwise
-	node   *Node // nil: it has not started
-	used   bool  // something was placed on it
-}
-
-func newHost(total Shape, labels map[string]string) host {
-	return host{free: total, labels: labels, memory: total.Memory > 0}
-}
-
-func hostOf(n *Node, labels map[string]string) host {
-	return host{free: n.Free, labels: labels, memory: n.Total.Memory > 0, node: n}
-}
-
 const (
 	// maxFitChecks take tens of milliseconds. One for a custom resource or a selector counts as well.
 	maxFitChecks = 1_000_000
@@ -160,17 +143,17 @@ func newSimulation(s *State, groups []Group) *simulation {
 			pending--
 			// A draining node accepts no work, but is one of the replicas until it exits.
 			if n.Status != Draining {
-				p.hosts = append(p.hosts, hostOf(&s.Nodes[k], g.Labels))
+				p.hosts = append(p.hosts, hostOf(&s.Nodes[k]))
 			}
 		}
 		for range pending {
-			p.hosts = append(p.hosts, newHost(g.Host, g.Labels))
+			p.hosts = append(p.hosts, g.newHost())
 		}
 	}
 	for k, n := range s.Nodes {
 		// Nodes of the head group and of deleted groups have free resources, too.
 		if n.Status != Draining && !slices.ContainsFunc(groups, func(g Group) bool { return g.Name == n.Group }) {
-			p.hosts = append(p.hosts, hostOf(&s.Nodes[k], nil))
+			p.hosts = append(p.hosts, hostOf(&s.Nodes[k]))
 		}
 	}
 	return p
@@ -267,29 +250,38 @@ func (p *simulation) place(s Shape, used map[int]bool) bool {
 			return true
 		}
 	}
-	for gi, g := range p.groups {
-		fresh := newHost(g.Host, g.Labels)
-		if p.replicas[gi] >= g.Max || !fresh.fits(s) {
-			continue
-		}
-		if s.MilliGPU == 0 && g.Host.MilliGPU > 0 && p.fitsWithoutGPUs(s) {
-			continue
-		}
-		first := len(p.hosts)
-		p.replicas[gi]++
-		for range g.hosts() {
-			p.hosts = append(p.hosts, fresh)
-		}
-		p.take(first, s, used)
-		return true
+	gi := p.groupToGrow(s, false)
+	if gi < 0 {
+		gi = p.groupToGrow(s, true)
 	}
-	return false
+	if gi < 0 {
+		return false
+	}
+	first := len(p.hosts)
+	p.replicas[gi]++
+	for range p.groups[gi].hosts() {
+		p.hosts = append(p.hosts, p.groups[gi].newHost())
+	}
+	p.take(first, s, used)
+	return true
+}
+
+// groupToGrow returns the index of the first group whose next replica fits a request, or -1. If mayGuess is false, the
+// replica must be known to fit.
+func (p *simulation) groupToGrow(s Shape, mayGuess bool) int {
+	for gi, g := range p.groups {
+		g.Unobserved = g.Unobserved && mayGuess
+		if p.replicas[gi] < g.Max && g.newHost().fits(s) && (s.MilliGPU > 0 || g.Host.MilliGPU == 0 || !p.fitsWithoutGPUs(s)) {
+			return gi
+		}
+	}
+	return -1
 }
 
 // fitsWithoutGPUs reports whether a group without GPUs can grow for a request.
 func (p *simulation) fitsWithoutGPUs(s Shape) bool {
 	for gi, g := range p.groups {
-		if g.Host.MilliGPU == 0 && p.replicas[gi] < g.Max && newHost(g.Host, g.Labels).fits(s) {
+		if g.Host.MilliGPU == 0 && p.replicas[gi] < g.Max && g.newHost().fits(s) {
 			return true
 		}
 	}
@@ -303,67 +295,12 @@ func (p *simulation) take(i int, s Shape, used map[int]bool) {
 	}
 }
 
-// fits reports whether a node has the free resources, the GPU model and the labels of a request.
-func (h host) fits(s Shape) bool {
-	need := s.Resources
-	if !h.memory {
-		need.Memory = 0
-	}
-	if !need.FitsIn(h.free.Resources) || s.Accelerator != "" && s.Accelerator != h.free.Accelerator {
-		return false
-	}
-	for _, c := range s.Custom {
-		if c.Milli > milli(h.free.Custom, c.Name) {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(s.Selector, func(sel Selector) bool {
-		value, has := h.labels[sel.Key]
-		return (has && slices.Contains(sel.Values, value)) == sel.Not
-	})
-}
-
-// times returns how many requests of a shape fit; unlimited for an empty shape.
-func (h host) times(s Shape) int64 {
-	n := int64(math.MaxInt64)
-	count := func(asked, free int64) {
-		if asked > 0 {
-			n = min(n, free/asked)
-		}
-	}
-	count(s.MilliCPU, h.free.MilliCPU)
-	count(s.MilliGPU, h.free.MilliGPU)
-	if h.memory {
-		count(s.Memory, h.free.Memory)
-	}
-	for _, c := range s.Custom {
-		count(c.Milli, milli(h.free.Custom, c.Name))
-	}
-	return n
-}
-
 // times returns the resources of n requests.
 func (s Shape) times(n int64) Shape {
 	s.MilliCPU, s.MilliGPU, s.Memory = s.MilliCPU*n, s.MilliGPU*n, s.Memory*n
 	s.Custom = slices.Clone(s.Custom)
 	for i := range s.Custom {
 		s.Custom[i].Milli *= n
-	}
-	return s
-}
-
-// minus subtracts the resources of o.
-func (s Shape) minus(o Shape) Shape {
-	s.Resources = s.Sub(o.Resources)
-	if len(o.Custom) > 0 {
-		s.Custom = slices.Clone(s.Custom) // shared with other hosts
-	}
-	for _, c := range o.Custom {
-		for i := range s.Custom {
-			if s.Custom[i].Name == c.Name {
-				s.Custom[i].Milli -= c.Milli
-			}
-		}
 	}
 	return s
 }
@@ -389,12 +326,4 @@ func sum(bundles []Shape) (whole Shape, ok bool) {
 		}
 	}
 	return whole, true
-}
-
-func milli(custom []Custom, name string) int64 {
-	i := slices.IndexFunc(custom, func(c Custom) bool { return c.Name == name })
-	if i < 0 {
-		return 0
-	}
-	return custom[i].Milli
 }

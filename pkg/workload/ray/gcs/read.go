@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
 )
 
-// Read converts the answer of a head. It omits placed bundles, Ray's internal resources, empty placement groups and
-// dead nodes.
+// Read converts the answer of a head. It omits placed bundles, the object store, the resources of placement groups,
+// empty placement groups and dead nodes.
 func Read(reply *autoscalerpb.GetClusterStatusReply) demand.State {
 	in := reply.GetClusterResourceState()
 	var minimum []*autoscalerpb.ResourceRequestByCount
@@ -99,6 +99,7 @@ func readNodes(in []*autoscalerpb.NodeState) []demand.Node {
 			Activity: slices.Clone(n.GetNodeActivity()),
 			Total:    readBundle(n.GetTotalResources()),
 			Free:     readBundle(n.GetAvailableResources()),
+			Labels:   n.GetLabels(),
 		})
 	}
 	slices.SortFunc(nodes, func(a, b demand.Node) int {
@@ -140,6 +141,9 @@ func readBundle(bundle map[string]float64) demand.Shape {
 		amount := min(bundle[name], maxAmount)
 		model, isModel := strings.CutPrefix(name, demand.AcceleratorPrefix)
 		switch {
+		case strings.HasPrefix(name, demand.ImplicitPrefix) && amount >= 0:
+			// A zero is kept, because an absent resource of this kind counts as 1. Rounding down lets three thirds fit.
+			shape.Custom = append(shape.Custom, demand.Custom{Name: name, Milli: int64(math.Round(amount*10_000) / 10)})
 		case !(amount > 0) || isInternal(name): // also excludes NaN
 		case isModel:
 			shape.Accelerator = model
@@ -163,9 +167,9 @@ func milli(amount float64) int64 { return int64(math.Ceil(math.Round(amount*10_0
 // maxAmount is more than any node has; thousandths of it do not overflow.
 const maxAmount = 1 << 50
 
-// isInternal reports whether a resource is internal to Ray: the ID of a node, the object store, or a placement group.
+// isInternal reports whether a resource is internal to Ray: the object store, or a resource of a placement group.
 func isInternal(name string) bool {
-	return strings.HasPrefix(name, "node:") || name == "object_store_memory" || isGroupResource(name)
+	return name == "object_store_memory" || isGroupResource(name)
 }
 
 // inGroup reports whether a request is made inside a placement group.

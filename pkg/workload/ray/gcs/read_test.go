@@ -146,8 +146,9 @@ func TestShapes(t *testing.T) {
 			[]demand.Request{{Shape: demand.Shape{Resources: snapshot.Resources{Memory: 4096}}, Count: 2}}},
 		"accelerator type": {map[string]float64{"GPU": 1, "accelerator_type:A10G": 0.001},
 			[]demand.Request{{Shape: demand.Shape{Resources: gpu(1).Resources, Accelerator: "A10G"}, Count: 2}}},
-		"node resource": {map[string]float64{"GPU": 1, "node:10.0.0.7": 0.001},
-			[]demand.Request{{Shape: gpu(1), Count: 2}}},
+		"node resource": {map[string]float64{"GPU": 1, "node:10.0.0.7": 0.001}, []demand.Request{
+			{Shape: demand.Shape{Resources: gpu(1).Resources, Custom: []demand.Custom{{Name: "node:10.0.0.7", Milli: 1}}}, Count: 2},
+		}},
 		"resources of a placement group": {map[string]float64{"GPU": 1, "GPU_group_0_" + hex: 1}, nil},
 		"wildcard resources of a placement group": {
 			map[string]float64{"CPU_group_" + hex: 1, "bundle_group_" + hex: 0.001}, nil,
