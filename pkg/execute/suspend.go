@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
@@ -127,14 +128,15 @@ func checkJobSuspendable(u *unstructured.Unstructured) error {
 	return nil
 }
 
-// isClusterIdle reports whether the Ray head has recently answered that nothing runs or waits in its cluster.
+// isClusterIdle reports whether the Ray head has recently answered that nothing runs in its cluster, and that nothing is
+// about to start there. Whether waiting work would fit on new workers is for the plan to judge.
 func (s *suspender) isClusterIdle(uid string) bool {
 	if s.heads == nil {
 		return false
 	}
 	status, ok := s.heads.Last(uid)
 	return ok && status.Fresh(s.now(), gcs.FreshWithin) && len(status.State.Nodes) > 0 &&
-		!status.State.Waiting() && !status.State.HasWork()
+		!status.State.HasWork() && demand.BacklogOf(&status.State, nil).Feasible == ""
 }
 
 // checkResumable returns a stale error for an object that its user suspended.

@@ -8,25 +8,27 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// isIdle reports whether nothing has run in a gang's Ray cluster for its idle timeout.
+// isIdle reports whether a gang's Ray cluster has had no use for its workers for its idle timeout.
 func isIdle(g *snapshot.Gang, now time.Time) bool {
-	since := g.RayIdleSince()
-	return g.Ray.IdleTimeout > 0 && !since.IsZero() && now.Sub(since) >= g.Ray.IdleTimeout
+	since, use := g.RayWorkersIdleSince()
+	return g.Ray.IdleTimeout > 0 && use == snapshot.RayUnused && now.Sub(since) >= g.Ray.IdleTimeout
 }
 
-// IdleClustersToSuspend returns the gangs that have been idle for twice their idle timeout and are scaled down to their
-// minimum, and when the next one is due (zero: never by time alone). Their users resume them.
+// IdleClustersToSuspend suspends the gangs that have been idle for twice their idle timeout and are scaled down to their
+// minimum. Their users resume them. It also returns when the next scale-down or suspension is due, or zero if none is.
+//
+// Unlike a scale-down, a suspension requires an idle head, because it destroys whatever runs there.
 func IdleClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.Time) {
 	for _, g := range s.Gangs {
-		if g.Ray.IdleTimeout <= 0 {
+		if g.Ray.IdleTimeout <= 0 || g.Ray.Suspendable.UID == "" || g.Suspended || g.Finishing {
+			continue
+		}
+		if since, use := g.RayWorkersIdleSince(); use == snapshot.RayUnused && !isIdle(g, s.Now) {
+			next = earliest(next, since.Add(g.Ray.IdleTimeout))
 			continue
 		}
 		since := g.RayIdleSince()
-		if since.IsZero() || g.Ray.Suspendable.UID == "" || g.Suspended || g.Finishing {
-			continue
-		}
-		if scaleDown := since.Add(g.Ray.IdleTimeout); s.Now.Before(scaleDown) {
-			next = earliest(next, scaleDown)
+		if since.IsZero() {
 			continue
 		}
 		if due := since.Add(2 * g.Ray.IdleTimeout); s.Now.Before(due) {

@@ -30,6 +30,10 @@ func TestIdleClustersToSuspend(t *testing.T) {
 		"the head is busy": {
 			change: func(c rayCluster) { c.Members[0].RayNode.IdleSince = time.Time{} },
 		},
+		"the head is busy, and the workers are due to be scaled down": {
+			change: func(c rayCluster) { c.Members[0].RayNode.IdleSince, c.Ray.IdleTimeout = time.Time{}, 15*time.Minute },
+			next:   5*time.Minute + time.Second,
+		},
 		"a removed worker still drains": {change: func(c rayCluster) { c.Ray.Status.HasWork = true }},
 		"not scaled down yet":           {change: func(c rayCluster) { c.workers.Replicas = 2 }},
 		"workers are being deleted":     {change: func(c rayCluster) { c.workers.DeletedByCapmgr = []string{"b"} }},

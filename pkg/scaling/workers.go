@@ -133,11 +133,11 @@ func (r *resize) surplusDue() (due time.Time) {
 }
 
 // idleTimes returns since when replicas are idle that the program has not asked for, if the group has more than the
-// desired ones.
+// desired ones. It returns none while work is waiting that these replicas could run, such as a placement group.
 func (r *resize) idleTimes() (times []time.Time) {
 	status := r.gang.Ray.Status
 	if !r.gang.Ray.Opportunistic || status == nil || !status.Fresh ||
-		status.HasPendingDemand || r.Replicas <= r.DesiredReplicas {
+		status.HasPendingDemand && !r.FitsNoPendingDemand || r.Replicas <= r.DesiredReplicas {
 		return nil
 	}
 	for _, replica := range replicasOf(r.gang, r.group.Name) {

@@ -71,6 +71,13 @@ func (c rayCluster) pods(workers ...string) rayCluster {
 	return c
 }
 
+// withBusyHead adds a head on which actors run.
+func (c rayCluster) withBusyHead() rayCluster {
+	c.pods("head")
+	c.Members[len(c.Members)-1].Group, c.Ray.Status.HasWork = "headgroup", true
+	return c
+}
+
 // with returns the gang after a change.
 func (c rayCluster) with(change func(rayCluster)) rayCluster {
 	change(c)
@@ -310,6 +317,30 @@ func TestIdleWorkers(t *testing.T) {
 			cluster: newRayCluster(4, 1, 8).pods("a", "b idle", "c idle", "d idle").with(surplus),
 			granted: 4, want: "4>3 -b(idle)",
 		},
+		"although Ray Data has left actors on the head": {
+			cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").withBusyHead().with(idleAfter(time.Minute)),
+			granted: 2, want: "2>1 -a(idle)",
+		},
+		"not if the head has only just become busy": {
+			cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").withBusyHead().with(idleAfter(time.Minute)).
+				with(func(c rayCluster) { c.Ray.Status.HeadBusySince = now.Add(-time.Second) }),
+			granted: 2,
+		},
+		"not if a program on the head requests resources": {
+			cluster: newRayCluster(2, 1, 8).pods("a idle", "b idle").withBusyHead().with(idleAfter(time.Minute)).
+				with(func(c rayCluster) { c.Ray.Status.RequestsResources = true }),
+			granted: 2,
+		},
+		"beyond the desired ones, while work waits for another group": {
+			cluster: newRayCluster(4, 1, 8).pods("a", "b", "c", "d idle").with(surplus).
+				with(func(c rayCluster) { c.Ray.Status.HasPendingDemand, c.workers.FitsNoPendingDemand = true, true }),
+			granted: 4, want: "4>3 -d(idle)",
+		},
+		"beyond the desired ones, while work waits for this group": {
+			cluster: newRayCluster(4, 1, 8).pods("a", "b", "c", "d idle").with(surplus).
+				with(func(c rayCluster) { c.Ray.Status.HasPendingDemand = true }),
+			granted: 4,
+		},
 		"beyond the desired ones, idle for a minute": {
 			cluster: newRayCluster(4, 1, 8).pods("a", "b", "c", "d idle").with(surplus).with(func(c rayCluster) {
 				c.Members[3].RayNode.IdleSince = now.Add(-time.Minute)
@@ -482,5 +513,14 @@ func TestOrderOfGrants(t *testing.T) {
 	got, _ := scaling.WorkerSteps(s, grants)
 	if diff := cmp.Diff(want, got); diff != "" || len(want) != 3 {
 		t.Errorf("got other steps for the reverse order of %d grants (-want +got):\n%s", len(want), diff)
+	}
+}
+
+// A cluster that was scaled down to no workers stays there, although its head is never idle.
+func TestIdleClusterWithoutWorkers(t *testing.T) {
+	c := newRayCluster(2, 0, 8).withBusyHead()
+	c.workers.Replicas, c.Ray.IdleTimeout = 0, time.Minute
+	if got := scaling.WantedReplicas(c.Gang, &c.Groups[1], now); got != 0 {
+		t.Errorf("got %d wanted replicas, want 0", got)
 	}
 }

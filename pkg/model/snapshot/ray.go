@@ -40,20 +40,79 @@ type IdleTermination struct {
 	Deletes bool          // instead of suspending it
 }
 
-// RayIdleSince returns since when nothing runs in the gang's Ray cluster, the head included, by what the head reports;
-// zero if something runs, or if the head does not answer.
-func (g *Gang) RayIdleSince() (since time.Time) {
-	if g.Ray.Status == nil || !g.Ray.Status.Fresh || g.Ray.Status.HasPendingDemand {
+// RayUse is what keeps the workers of a Ray cluster from being idle.
+type RayUse int
+
+// A cluster that cannot be observed counts as in use.
+const (
+	RayUnused RayUse = iota
+	RayHeadSilent
+	RayPodUnreported
+	RayWorkWaiting
+	RayWorkersBusy
+	RayResourcesRequested
+)
+
+// RayWorkersIdleSince returns since when the gang's Ray cluster has had no use for its workers. If it has one, the time is
+// zero.
+//
+// What runs on the head does not count, because libraries such as Ray Data leave actors there for good. A program on the
+// head shows that it needs workers by starting, by waiting for them, or by requesting resources.
+func (g *Gang) RayWorkersIdleSince() (since time.Time, use RayUse) {
+	status := g.Ray.Status
+	switch {
+	case status == nil || !status.Fresh:
+		return time.Time{}, RayHeadSilent
+	case status.HasPendingDemand:
+		return time.Time{}, RayWorkWaiting
+	}
+	since = status.HeadBusySince
+	for _, p := range g.Members {
+		if p.Node == "" || p.Terminating {
+			continue
+		}
+		if p.RayNode == nil {
+			return time.Time{}, RayPodUnreported
+		}
+		idleSince, isHead := p.RayNode.IdleSince, g.isRayHead(p)
+		switch {
+		case idleSince.IsZero() && !isHead:
+			return time.Time{}, RayWorkersBusy
+		case idleSince.IsZero() && status.RequestsResources:
+			return time.Time{}, RayResourcesRequested
+		case isHead:
+			idleSince = p.Started // This gives a time to a cluster without workers.
+		}
+		if idleSince.After(since) {
+			since = idleSince
+		}
+	}
+	if since.IsZero() {
+		return since, RayPodUnreported
+	}
+	return since, RayUnused
+}
+
+// RayIdleSince returns since when nothing has run in the gang's Ray cluster, not even on the head. The time is zero if
+// something runs, or if the head does not answer.
+func (g *Gang) RayIdleSince() time.Time {
+	since, use := g.RayWorkersIdleSince()
+	if use != RayUnused {
 		return time.Time{}
 	}
 	for _, p := range g.Members {
 		switch {
-		case p.Node == "" || p.Terminating:
-		case p.RayNode == nil || p.RayNode.IdleSince.IsZero():
+		case p.Node == "" || p.Terminating || !g.isRayHead(p):
+		case p.RayNode.IdleSince.IsZero():
 			return time.Time{}
 		case p.RayNode.IdleSince.After(since):
 			since = p.RayNode.IdleSince
 		}
 	}
 	return since
+}
+
+// isRayHead reports whether a member is in the head group, which comes first in the gang of a Ray cluster.
+func (g *Gang) isRayHead(p *Pod) bool {
+	return len(g.Groups) > 0 && g.Groups[0].Workers == nil && p.Group == g.Groups[0].Name
 }
