@@ -192,24 +192,33 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 			Request: gang.Sum(pods),
 			Unit:    &gang.Unit{Group: grp.Name, Pods: pods},
 		}
-		result := facts.Result{}
-		if limit := d.queues.Exceeded(o.Info, item.Request, queue.Allocated); limit != nil {
-			result = d.try(item, facts.Result{Reason: reasonOf(limit), Limit: limit}, d.evictingFinished(d.awaitFreedLimit))
-		} else {
-			result = d.try(item, result, d.useFree, d.evictingFinished(d.awaitBooting), d.buy)
-		}
+		wanted := grp.Workers.AutoscalerWants()
+		result := d.tryPossibleReplica(item, wanted > grant.Replicas)
 		if !result.Holds {
-			grant.Reason = message.Format("%s: %s", result.Reason, d.explainer.Text(&result))
-			if wanted := grp.Workers.AutoscalerWants(); wanted > grant.Replicas {
-				o.Capped = append(o.Capped, facts.Cap{
-					WorkerGroup: grp.Name,
-					Wanted:      wanted,
-					Granted:     grant.Replicas,
-					Why:         d.explainer.Text(&result),
-				})
+			why := d.explainer.Text(&result)
+			if n > 0 {
+				why = d.explainer.CeilingText(&result)
+			}
+			grant.Reason = message.Format("%s: %s", result.Reason, why)
+			if wanted > grant.Replicas {
+				o.Capped = append(o.Capped, facts.Cap{WorkerGroup: grp.Name, Wanted: wanted, Granted: grant.Replicas, Why: why, Result: &result})
 			}
 			return
 		}
 		grant.Replicas++
 	}
+}
+
+// tryPossibleReplica finds capacity for a replica that Ray's autoscaler has not created. A replica that the Ray program
+// wants may also preempt others, as its pod will. The search for victims is too expensive to run for the other replicas.
+func (d *decision) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Result {
+	var refusal facts.Result
+	strategies := []strategy{d.useFree, d.evictingFinished(d.awaitBooting), d.buy}
+	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
+		refusal, strategies = facts.Result{Reason: reasonOf(limit), Limit: limit}, []strategy{d.evictingFinished(d.awaitFreedLimit)}
+	}
+	if isWanted {
+		strategies = append(strategies, d.evict)
+	}
+	return d.try(item, refusal, strategies...)
 }

@@ -37,13 +37,9 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	if waiting > 0 && o.Next == nil {
 		addMissingWorkers(o, s)
 	}
-	for _, c := range o.Capped {
-		if o.Next == nil {
-			s.Message = s.Message.And("Ray's autoscaler wants %d replicas of group %s and gets %d: %s",
-				c.Wanted, c.WorkerGroup, c.Granted, c.Why)
-		}
-	}
-	if !o.Settled && !o.Leaving.Add(o.Terminating).IsZero() {
+	x.addRayWork(o, s)
+	// KubeRay does not replace a worker of Ray's autoscaler while it is drained, so the gang is settled for that time.
+	if (!o.Settled || o.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay) && !o.Leaving.Add(o.Terminating).IsZero() {
 		if g := x.preemptorOf(o.Info); g != nil {
 			s.Message = s.Message.And("its terminating pods make room for %s", g.Ref().Mention())
 		}
@@ -60,6 +56,8 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 		s.NextAction, s.Advice = x.nextSteps(o.Gang, o.Next)
 		s.ETA = o.Next.ETA
 	}
+	x.addUpgradeOfRunning(o, s)
+	addIdleness(o.Gang, s)
 	x.addRemarks(o, s)
 }
 

@@ -75,6 +75,9 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	if r.Protected != nil && !r.Holds || place <= maxPlaces {
 		s.Message = t.withOthers
 	}
+	if place <= maxPlaces { // The gangs behind these places share one status.
+		x.addUpgrade(g, r, g.Minimum, &s)
+	}
 	if g.PreemptedFor != "" {
 		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
 		s.Message = s.Message.And("it was preempted for %s", s.PreemptedFor)

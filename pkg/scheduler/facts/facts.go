@@ -127,6 +127,7 @@ type Cap struct {
 	WorkerGroup     string
 	Wanted, Granted int
 	Why             message.Text
+	Result          *Result // Result says why the next replica would wait.
 }
 
 // Eviction is pods of one gang that a decision evicts.

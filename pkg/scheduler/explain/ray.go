@@ -1,0 +1,114 @@
+package explain
+
+import (
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
+
+// This file says what the program in a running Ray cluster waits for, and whether the cluster is idle.
+
+// addRayWork says which work waits in a Ray cluster, and why its worker groups do not grow for it.
+func (x *Explainer) addRayWork(o *facts.Outcome, s *plan.Status) {
+	if status := o.Ray.Status; status != nil && status.Fresh {
+		if status.PendingDemand != "" {
+			s.Message = s.Message.And("Ray work is waiting for resources%s", quote(o.Info, status.PendingDemand))
+		}
+		if status.InfeasibleDemand != "" {
+			s.Message = s.Message.And("some Ray work fits no worker group, even at maxReplicas%s", quote(o.Info, status.InfeasibleDemand))
+			s.Advice = message.Plain("Change what that work requests, or the worker groups")
+		}
+	}
+	if o.Next == nil {
+		for _, c := range o.Capped {
+			s.Message = s.Message.And("Ray's autoscaler wants %d replicas of group %s and may have %d: %s",
+				c.Wanted, c.WorkerGroup, c.Granted, c.Why)
+		}
+	}
+	for k := range o.Groups {
+		x.addOpportunisticWait(o, &o.Groups[k], s)
+	}
+}
+
+// addOpportunisticWait says why a group does not get the further replicas for which its program has a use. Their pods are
+// not created before there is capacity, so no waiting pod tells of them.
+func (x *Explainer) addOpportunisticWait(o *facts.Outcome, grp *snapshot.Subgroup, s *plan.Status) {
+	r := o.Waits[grp.Name]
+	if r == nil || r.Item == nil || !r.Item.Unit.Opportunistic || r.Item.Unit.Exists() || grp.Workers.RayDemand == nil {
+		return
+	}
+	s.Message = s.Message.And("its program has a use for %d replicas of group %s and gets %d: %s",
+		gang.MostReplicas(o.Gang, grp), grp.Name, r.Item.Unit.First, x.Text(r))
+	s.NextAction = message.Plain("Grows when capacity is free")
+	s.Advice = message.Plain("To let it buy nodes or preempt other work, raise replicas")
+}
+
+// CeilingText says what stops a worker group after further replicas that were only tried out. Unlike Text, it does not say
+// how much of a limit is used, because that amount includes these replicas and their nodes, which do not exist.
+func (x *Explainer) CeilingText(r *facts.Result) message.Text {
+	switch {
+	case r.Limit != nil && r.Limit.Quota:
+		return message.Format("non-preemptible work may use at most the quota of %s, %s",
+			message.Queue(r.Limit.Queue.Name), r.Limit.Resource.Format(r.Limit.Allowed))
+	case r.Limit != nil:
+		return message.Format("%s is limited to %s", message.Queue(r.Limit.Queue.Name), r.Limit.Resource.Format(r.Limit.Allowed))
+	case r.Unavailable != nil && r.Unavailable.Limit != nil && r.Unavailable.Limit.Kind != scaling.NotConfigured:
+		return allowanceText(r.Unavailable.Limit)
+	}
+	return message.Format("with that many, the next one would wait: %s", x.Text(r))
+}
+
+// allowanceText says how much a limit on purchases allows.
+func allowanceText(l *scaling.ExceededLimit) message.Text {
+	whose, nodes := message.Plain("the cluster"), plan.Count(int(l.Allowed), "node")
+	if l.Queue != "" {
+		whose = message.Queue(l.Queue)
+	}
+	switch l.Kind {
+	case scaling.MaxNodesOfGroup:
+		return message.Format("node group %s allows at most %s", l.Group.Name, nodes)
+	case scaling.MaxNodesOfQueue:
+		return message.Format("%s may buy at most %s of %s", whose, nodes, l.Group.Name)
+	case scaling.MaxNewNodesPerHour:
+		return message.Format("%s may buy at most %s per hour", whose, nodes)
+	case scaling.MaxHourlyCost:
+		return message.Format("%s may cost at most %s/h", whose, snapshot.Dollars(l.Allowed))
+	case scaling.MaxGPUsOfQueue:
+		return message.Format("%s may buy at most %s", whose, snapshot.GPU.Format(l.Allowed))
+	}
+	return message.Format("%s may buy at most %s", whose, nodes)
+}
+
+var rayUseTexts = map[snapshot.RayUse]string{
+	snapshot.RayHeadSilent:         "capmgr has no recent report from its head",
+	snapshot.RayPodUnreported:      "its head does not report on all of its pods",
+	snapshot.RayWorkWaiting:        "Ray work is waiting",
+	snapshot.RayWorkersBusy:        "its workers are in use",
+	snapshot.RayResourcesRequested: "a program has asked for workers with request_resources",
+}
+
+// addIdleness says what keeps a Ray cluster with an idle timeout from being idle, or what happens because it is. The text
+// does not depend on the present time, because a status is only written again when the gang changes.
+func addIdleness(g *snapshot.Gang, s *plan.Status) {
+	if g.Ray.IdleTimeout <= 0 {
+		return
+	}
+	since, use := g.RayWorkersIdleSince()
+	if use != snapshot.RayUnused {
+		s.Message = s.Message.And("it is not idle, because %s", rayUseTexts[use])
+		return
+	}
+	s.Message = s.Message.And("its workers have been idle since %s", clock(since))
+	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr {
+		s.NextAction = message.Format("It is scaled down to its minimum after %s without work", g.Ray.IdleTimeout)
+	}
+	if g.RayIdleSince().IsZero() {
+		s.NextAction = message.Sentences(s.NextAction, message.Plain("It is not suspended while tasks or actors run on its head"))
+		s.Advice = message.Plain(`Run "ray list actors" to see them. Ray Data leaves some behind`)
+		return
+	}
+	s.NextAction = message.Sentences(s.NextAction, message.Format("It is suspended after %s without work", 2*g.Ray.IdleTimeout))
+}
