@@ -201,7 +201,9 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 			}
 			grant.Reason = message.Format("%s: %s", result.Reason, why)
 			if wanted > grant.Replicas {
-				o.Capped = append(o.Capped, facts.Cap{WorkerGroup: grp.Name, Wanted: wanted, Granted: grant.Replicas, Why: why, Result: &result})
+				o.Capped = append(o.Capped, facts.Cap{
+					WorkerGroup: grp.Name, Wanted: wanted, Granted: grant.Replicas, Why: why, Result: &result,
+				})
 			}
 			return
 		}

@@ -198,7 +198,8 @@ func TestHeadBusySince(t *testing.T) {
 		head.Status = status
 		return d.poll(time.Second).Ray.Status.HeadBusySince
 	}
-	if first, idle := busySince(autoscalerpb.NodeStatus_RUNNING), busySince(autoscalerpb.NodeStatus_IDLE); !first.IsZero() || !idle.IsZero() {
+	first, idle := busySince(autoscalerpb.NodeStatus_RUNNING), busySince(autoscalerpb.NodeStatus_IDLE)
+	if !first.IsZero() || !idle.IsZero() {
 		t.Errorf("got %s at first and %s while it is idle, want no time", first, idle)
 	}
 	want := d.now.Add(time.Second)

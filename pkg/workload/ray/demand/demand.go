@@ -145,7 +145,10 @@ func (r Request) String() string { return "a task or actor that needs " + r.Shap
 
 // String describes a placement group for messages.
 func (g Gang) String() string {
-	if len(g.Bundles) == 1 {
+	switch len(g.Bundles) {
+	case 0:
+		return "an empty placement group"
+	case 1:
 		return "a placement group that needs " + g.Bundles[0].String()
 	}
 	return fmt.Sprintf("a placement group of %d bundles, the largest of which needs %s", len(g.Bundles), slices.MinFunc(g.Bundles, Compare))
