@@ -3,6 +3,9 @@ package podrunner
 import (
 	"context"
 	"fmt"
+	"net"
+	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -39,8 +42,8 @@ func (c *container) run(ctx context.Context) (succeeded bool, err error) {
 	if len(c.spec.Command) == 0 {
 		return false, fmt.Errorf("container %s has no command, and there is no image to provide one", c.spec.Name)
 	}
-	if probe := c.spec.ReadinessProbe; probe != nil && probe.Exec == nil {
-		return false, fmt.Errorf("container %s has a readiness probe without a command", c.spec.Name)
+	if probe := c.spec.ReadinessProbe; probe != nil && probe.Exec == nil && probe.HTTPGet == nil {
+		return false, fmt.Errorf("container %s has a readiness probe with neither a command nor a URL", c.spec.Name)
 	}
 	policy := c.pod.object.Spec.RestartPolicy
 	for ; c.pod.terminating.Err() == nil; c.restarts++ {
@@ -118,7 +121,7 @@ func (c *container) reportRunning(ctx, alive context.Context, join execFunc, sta
 		if err := c.setStatus(ctx, false, running); err != nil {
 			return err
 		}
-		for join(probe.Exec.Command).Run() != nil {
+		for !c.passes(alive, probe, join) {
 			select {
 			case <-alive.Done():
 				return nil
@@ -127,6 +130,27 @@ func (c *container) reportRunning(ctx, alive context.Context, join execFunc, sta
 		}
 	}
 	return c.setStatus(ctx, !c.init, running)
+}
+
+// passes runs a probe once.
+func (c *container) passes(ctx context.Context, probe *corev1.Probe, join execFunc) bool {
+	if probe.Exec != nil {
+		return join(probe.Exec.Command).Run() == nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(probe.TimeoutSeconds)*time.Second)
+	defer cancel()
+	target := url.URL{Scheme: "http", Host: net.JoinHostPort(c.sandbox.address, probe.HTTPGet.Port.String()), Path: probe.HTTPGet.Path}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
+	if err != nil {
+		return false
+	}
+	// Unlike the default transport, this one ignores any proxy that the environment names.
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	return response.StatusCode < http.StatusBadRequest
 }
 
 func (c *container) setStatus(ctx context.Context, ready bool, state corev1.ContainerState) error {

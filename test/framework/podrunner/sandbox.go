@@ -67,11 +67,12 @@ func startSandbox(n *network, name, dir string) (*sandbox, error) {
 }
 
 // container returns the command of a container, which is killed when ctx ends. It is the first process of a new PID
-// namespace, so the kernel kills all other processes of the container when it exits.
+// namespace, so the kernel kills all other processes of the container when it exits. As with a container runtime, it also
+// leads a new session, which gives it its own share of the processors.
 func (s *sandbox) container(ctx context.Context, env, args []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "nsenter", s.enter(args)...)
 	cmd.Env = env
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Setsid: true}
 	return cmd
 }
 

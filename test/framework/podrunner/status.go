@@ -33,6 +33,7 @@ func (s *status) setAddress(ctx context.Context, address string) error {
 		status.StartTime = ptr.To(metav1.Now())
 		status.InitContainerStatuses = waiting(s.object.Spec.InitContainers)
 		status.ContainerStatuses = waiting(s.object.Spec.Containers)
+		setCondition(status, corev1.PodReady, false) // KubeRay takes a running pod without this condition for ready.
 	})
 }
 
