@@ -1,28 +1,30 @@
 #!/usr/bin/env bash
-# Installs Ray's wheel into an environment of its own below _output. Says why, and fails, where that cannot be.
+# Installs Ray from PyPI into an environment of its own, _output/ray/NAME. If that is not possible, it says why and fails.
 #
-#   test/conformance/ray/install.sh 2.60.0   once
-#   test/conformance/ray/install.sh newest   and again when there is a newer one
+#   test/conformance/ray/install.sh 2.60.0                 installs that version, without its libraries
+#   test/conformance/ray/install.sh newest                 also upgrades it when there is a newer version
+#   test/conformance/ray/install.sh NAME ARGUMENTS...      passes the arguments to pip install, each time that it runs
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../../.."
-version=$1
-home=$PWD/_output/ray/$version
+name=$1
+shift
+home=$PWD/_output/ray/$name
 
-skip() {
-  echo "skipped    tests on a real Ray: $1"
+fail() {
+  echo "cannot install Ray: $1" >&2
   exit 1
 }
 
 if [[ ! -e $home/complete ]]; then
-  command -v python3 >/dev/null || skip 'python3 is missing'
+  command -v python3 >/dev/null || fail 'python3 is missing'
   rm -rf "$home"; mkdir -p "${home%/*}"
-  python3 -m venv "$home" >"$home.log" 2>&1 || skip "python3 makes no virtual environment; see $home.log"
+  python3 -m venv "$home" >"$home.log" 2>&1 || fail "python3 cannot create a virtual environment; see $home.log"
+  (($#)) || set -- "ray==$name"
 fi
-if [[ $version == newest || ! -e $home/complete ]]; then
-  package=ray==$version
-  [[ $version == newest ]] && package=ray
-  "$home/bin/pip" install --quiet --disable-pip-version-check --upgrade "$package" >"$home.log" 2>&1 \
-    || skip "pip does not install $package; see $home.log"
+[[ $name != newest ]] || set -- --upgrade ray
+if (($#)); then
+  "$home/bin/pip" install --quiet --disable-pip-version-check "$@" >"$home.log" 2>&1 ||
+    fail "pip install $* failed: $(tail -n 5 "$home.log")"
   touch "$home/complete"
 fi
-"$home/bin/python" -c 'import ray' 2>"$home.log" || skip "ray cannot be imported; see $home.log"
+"$home/bin/python" -c 'import ray' 2>"$home.log" || fail "ray cannot be imported; see $home.log"

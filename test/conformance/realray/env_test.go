@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +14,6 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/capmgr/capmgr/test/fakes/fakeaws"
-	"github.com/capmgr/capmgr/test/framework/localcluster"
 	"github.com/capmgr/capmgr/test/framework/podrunner"
 	"github.com/capmgr/capmgr/test/framework/stack"
 )
@@ -21,11 +21,30 @@ import (
 // timeout limits each wait. It is long because Ray starts slowly on a busy machine.
 const timeout = 15 * time.Minute
 
-// env is a cluster with a manager and one CPU node, whose pods really run. Its GPU nodes take a minute to boot. Only
-// one can exist at a time, so the tests do not run in parallel.
+// patientRay has the settings for Ray nodes that all share the processors of one machine: they do less, and wait longer.
+var patientRay = []string{
+	"RAY_enable_worker_prestart=0", "RAY_prestart_worker_first_driver=0", "RAY_enable_metrics_collection=0",
+	"RAY_worker_niceness=0", "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1",
+
+	"RAY_agent_register_timeout_ms=300000", "RAY_worker_register_timeout_seconds=300", "RAY_NUM_REDIS_GET_RETRIES=150",
+	"RAY_health_check_failure_threshold=30", "RAY_TRAIN_WORKER_GROUP_START_TIMEOUT_S=300",
+	"RAY_DASHBOARD_STARTUP_TIMEOUT_S=300", "RAY_DASHBOARD_SUBPROCESS_MODULE_WAIT_READY_TIMEOUT=300",
+	"RAY_SERVE_PROXY_HEALTH_CHECK_TIMEOUT_S=120", "RAY_SERVE_PROXY_READY_CHECK_TIMEOUT_S=120",
+}
+
+// env is a cluster with a manager and one CPU node, whose pods really run. Its GPU nodes take over half a minute to boot.
+// Only one can exist at a time, so the tests do not run in parallel.
 type env struct {
 	*stack.Stack
 	pods *podrunner.Runner
+	// storage is a directory that all pods share with the test, like a network file system.
+	storage string
+}
+
+// withAndWithoutAutoscaler runs a test twice: with Ray's autoscaler, and with capmgr setting the replicas.
+func withAndWithoutAutoscaler(t *testing.T, test func(t *testing.T, e *env, autoscaler bool)) {
+	t.Run("autoscaler", func(t *testing.T) { test(t, newEnv(t), true) })
+	t.Run("plain", func(t *testing.T) { test(t, newEnv(t), false) })
 }
 
 func newEnv(t *testing.T) *env {
@@ -38,26 +57,22 @@ func newEnv(t *testing.T) *env {
 	must(t, podrunner.Isolate())
 	config, err := filepath.Abs("testdata/config.yaml")
 	must(t, err)
+	programs, err := filepath.Abs("programs")
+	must(t, err)
 	aws := stack.AWSConfig()
-	aws.Delays.Launch, aws.Delays.Ready = fakeaws.For(5*time.Second), fakeaws.For(45*time.Second)
-	aws.Delays.GPU = fakeaws.For(10 * time.Second)
+	aws.Delays.Launch, aws.Delays.Ready = fakeaws.For(5*time.Second), fakeaws.For(22*time.Second)
+	aws.Delays.GPU = fakeaws.For(5 * time.Second)
 
-	e := &env{}
+	e := &env{storage: t.TempDir()}
 	e.Stack, err = stack.Start(t.Context(), stack.Options{
 		Dir: filepath.Join(t.TempDir(), "stack"), Config: config, AWS: aws, RealPods: true,
-		KubeRay: localcluster.KubeRay{Env: []string{"ENABLE_PROBES_INJECTION=false"}},
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, e.Stop()) })
 	e.pods, err = podrunner.Start(podrunner.Options{
 		Config: e.Config, Dir: filepath.Join(e.Dir, "pods"),
-		Env: []string{
-			"PATH=" + bin + ":/usr/bin:/bin",
-			// All Ray nodes share the processors of this machine, so they start no workers in advance and wait longer.
-			"RAY_enable_worker_prestart=0", "RAY_prestart_worker_first_driver=0",
-			"RAY_agent_register_timeout_ms=300000", "RAY_worker_register_timeout_seconds=300",
-		},
-		Logf: func(format string, args ...any) { t.Logf(time.Now().Format("15:04:05 ")+format, args...) },
+		Env:  append([]string{"PATH=" + bin + ":/usr/bin:/bin", "PYTHONPATH=" + programs, "PYTHONDONTWRITEBYTECODE=1"}, patientRay...),
+		Logf: func(format string, args ...any) { t.Logf(time.Now().Format(time.TimeOnly)+" "+format, args...) },
 	})
 	must(t, err)
 	t.Cleanup(func() {
@@ -75,7 +90,7 @@ func newEnv(t *testing.T) *env {
 // await polls until done returns true. It fails at once if done returns an error or a pod cannot be run.
 func (e *env) await(t *testing.T, what string, done func(context.Context) (bool, error)) {
 	t.Helper()
-	err := wait.PollUntilContextTimeout(t.Context(), 250*time.Millisecond, timeout, true,
+	err := wait.PollUntilContextTimeout(t.Context(), time.Second, timeout, true,
 		func(ctx context.Context) (bool, error) {
 			if err := e.pods.Err(); err != nil {
 				return false, err
@@ -85,21 +100,23 @@ func (e *env) await(t *testing.T, what string, done func(context.Context) (bool,
 	if err != nil {
 		t.Fatalf("wait for %s: %v", what, err)
 	}
+	t.Logf("%s waited for %s", time.Now().Format(time.TimeOnly), what)
 }
 
-// logState logs the objects of the cluster, and the last lines of the logs of the manager and of all containers.
+// logState logs the objects of the cluster, and the last lines of the logs of the manager, containers and jobs.
 func (e *env) logState(t *testing.T) {
 	t.Helper()
-	objects, err := e.Kubectl(context.Background(), nil, "get", "rayclusters,pods,nodes,capacityrequests", "-o", "wide")
+	objects, err := e.Kubectl(context.Background(), nil, "get", "rayjobs,rayservices,rayclusters,pods,nodes,capacityrequests", "-o", "wide")
 	if err != nil {
 		t.Log(err)
 	}
 	t.Logf("objects:\n%s", objects)
 	logs, _ := filepath.Glob(filepath.Join(e.Dir, "pods", "*", "*.log"))
-	for _, path := range append(logs, filepath.Join(e.Dir, "logs", stack.ManagerProcess+".log")) {
+	drivers, _ := filepath.Glob(filepath.Join(e.Dir, "pods", "*", "tmp", "ray", "session_2*", "logs", "job-driver-*.log"))
+	for _, path := range append(slices.Concat(logs, drivers), filepath.Join(e.Dir, "logs", stack.ManagerProcess+".log")) {
 		text, _ := os.ReadFile(path)
 		lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-		t.Logf("%s ends with:\n%s", strings.TrimPrefix(path, e.Dir), strings.Join(lines[max(0, len(lines)-30):], "\n"))
+		t.Logf("%s ends with:\n%s", strings.TrimPrefix(path, e.Dir), strings.Join(lines[max(0, len(lines)-20):], "\n"))
 	}
 }
 

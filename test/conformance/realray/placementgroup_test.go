@@ -6,66 +6,25 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
-// placementGroupProgram waits for a placement group of four GPUs, runs a task in each bundle, and then keeps the group
-// so that Ray's autoscaler has no reason to remove workers.
-const placementGroupProgram = `
-import signal, ray
-from ray.util.scheduling_strategies import PlacementGroupSchedulingStrategy
-
-@ray.remote(num_cpus=0, num_gpus=1)
-def node():
-    return ray.get_runtime_context().get_node_id()
-
-ray.init(address="auto", log_to_driver=False)
-group = ray.util.placement_group([{"GPU": 1}] * 4)
-print("requested")
-ray.get(group.ready())
-print("ready")
-tasks = [node.options(scheduling_strategy=PlacementGroupSchedulingStrategy(group, k)).remote() for k in range(4)]
-print("ran on", len(set(ray.get(tasks))), "nodes")
-signal.pause()
-`
-
-// TestPlacementGroupWithAutoscaler lets Ray's autoscaler ask for the workers of a placement group.
-func TestPlacementGroupWithAutoscaler(t *testing.T) {
-	e := newEnv(t)
-	rc := newRayCluster(t)
-	rc.Spec.EnableInTreeAutoscaling = ptr.To(true)
-	rc.Spec.AutoscalerOptions = &rayv1.AutoscalerOptions{
-		Version: ptr.To(rayv1.AutoscalerVersionV2),
-		// On a busy machine, the first worker could otherwise be removed as idle before the last one has started.
-		IdleTimeoutSeconds: ptr.To(int32(timeout.Seconds())),
-	}
-	e.checkPlacementGroup(t, rc, func() {})
-}
-
-// TestPlacementGroupWithoutAutoscaler has a user raise replicas for a placement group.
-func TestPlacementGroupWithoutAutoscaler(t *testing.T) {
-	e := newEnv(t)
-	rc := newRayCluster(t)
-	e.checkPlacementGroup(t, rc, func() {
-		patch := []byte(`[{"op":"replace","path":"/spec/workerGroupSpecs/0/replicas","value":4}]`)
-		must(t, e.Client.Patch(t.Context(), rc, client.RawPatch(types.JSONPatchType, patch)))
-	})
-}
-
-// checkPlacementGroup runs placementGroupProgram in a new RayCluster, and calls addWorkers when the program waits for
-// its GPUs. The placement group must start after one boot time. That is checked by the order of events, because
+// TestPlacementGroup runs a program that waits for a placement group of four GPUs. Either Ray's autoscaler or the user
+// asks for the workers. The group must start after one boot time. That is checked by the order of events, because
 // durations depend on the load of the machine.
-func (e *env) checkPlacementGroup(t *testing.T, rc *rayv1.RayCluster, addWorkers func()) {
-	t.Helper()
+func TestPlacementGroup(t *testing.T) { withAndWithoutAutoscaler(t, testPlacementGroup) }
+
+func testPlacementGroup(t *testing.T, e *env, autoscaler bool) {
+	rc := &rayv1.RayCluster{ObjectMeta: inTeamA("group"), Spec: clusterSpec(t, autoscaler, 0, 4)}
 	growth, err := e.RecordGrowth(t.Context(), client.ObjectKeyFromObject(rc))
 	must(t, err)
-	program := e.startProgram(t, e.startRayCluster(t, rc), placementGroupProgram)
+	program := e.startProgram(t, e.startRayCluster(t, rc), "placement_group")
 	requested := e.awaitLine(t, program, "requested")
-	addWorkers()
+	if !autoscaler {
+		e.setReplicas(t, rc, 4)
+	}
 	ready := e.awaitLine(t, program, "ready")
 	e.awaitLine(t, program, "ran on 4 nodes")
 

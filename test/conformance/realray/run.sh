@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the tests of this directory with the Ray of test/conformance/ray/version. Arguments are passed to go test. It fails if Ray
-# cannot be installed or if namespaces cannot be created.
+# Runs the tests of this directory with the Ray of test/conformance/ray/version. CASES is a pattern for go test -run, and TESTFLAGS
+# has further flags. The script fails if Ray cannot be installed, if namespaces cannot be created, or if no test matches.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../../.."
 . test/conformance/ray/version
@@ -16,11 +16,17 @@ isolate='unshare --net --pid --fork --kill-child --mount-proc'
 ((EUID == 0)) || isolate+=' --map-root-user'
 
 PATH=$PATH:/usr/sbin:/sbin
-for program in ip nsenter unshare; do
-  command -v "$program" >/dev/null || fail "$program is missing; on Debian, install iproute2 and util-linux"
+for program in ip nsenter unshare wget; do
+  command -v "$program" >/dev/null || fail "$program is missing; on Debian, install iproute2, util-linux and wget"
 done
 $isolate true || fail 'namespaces cannot be created; run as root'
-test/conformance/ray/install.sh "$ray" || fail "Ray $ray cannot be installed"
+test/conformance/ray/install.sh "$ray-libraries" "ray[data,serve,train]==$ray" --constraint test/conformance/realray/constraints.txt
 
-CAPMGR_RAY=$PWD/_output/ray/$ray/bin CAPMGR_RAY_VERSION=$ray \
-  go test -vet=off -count=1 -v -timeout 60m -exec "$isolate" ${TESTFLAGS:-} ./test/conformance/realray "$@"
+# A raylet that is not told the ports of its agents waits 15 seconds for them and then crashes, which happens on a busy machine.
+# No setting changes that time. testdata/cluster.yaml fixes all the ports, but ray start fails to pass one of them on.
+sed -i '/f"--metrics_export_port={metrics_export_port}",$/s/$/ f"--dashboard_agent_listen_port={dashboard_agent_listen_port}",/' \
+  "_output/ray/$ray-libraries"/lib/python*/site-packages/ray/_private/services.py
+
+CAPMGR_RAY=$PWD/_output/ray/$ray-libraries/bin CAPMGR_RAY_VERSION=$ray \
+  go test -vet=off -count=1 -v -timeout 3h -exec "$isolate" -run "${CASES:-}" ${TESTFLAGS:-} ./test/conformance/realray |
+  awk '{ print; fflush() } /no tests to run/ { exit 1 }'

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 
@@ -95,15 +94,38 @@ func (g *Growth) record(o runtime.Object) {
 // with a single CapacityRequest. It is also an error if replicas was ever lowered, or if maxReplicas was ever below
 // that number, because Ray then cancels workers that it has asked for.
 func (g *Growth) CheckOnePurchase(ctx context.Context, workers int32) error {
+	return g.check(ctx, workers, func() int { return 1 })
+}
+
+// CheckOnePurchaseForEachRaise is like CheckOnePurchase, but allows a further CapacityRequest each time that replicas was
+// raised again. Ray's autoscaler asks in two steps if it happens to look at a program that is halfway through creating its
+// actors.
+func (g *Growth) CheckOnePurchaseForEachRaise(ctx context.Context, workers int32) error {
+	return g.check(ctx, workers, func() int {
+		asked := map[int32]bool{}
+		for _, size := range g.sizes {
+			asked[size.replicas] = true
+		}
+		delete(asked, 0)
+		return len(asked)
+	})
+}
+
+// check calls maxRequests when the record is complete and locked.
+func (g *Growth) check(ctx context.Context, workers int32, maxRequests func() int) error {
 	if err := g.catchUp(ctx); err != nil {
 		return err
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var errs []error
-	if nodes := slices.Collect(maps.Values(g.requests)); !slices.Equal(nodes, []int32{workers}) {
-		errs = append(errs, fmt.Errorf("got %d CapacityRequests with these numbers of nodes: %v; want one with %d",
-			len(g.requests), g.requests, workers))
+	var nodes int32
+	for _, n := range g.requests {
+		nodes += n
+	}
+	if nodes != workers || len(g.requests) > maxRequests() {
+		errs = append(errs, fmt.Errorf("got CapacityRequests with these numbers of nodes: %v; want at most %d, with %d nodes in total",
+			g.requests, maxRequests(), workers))
 	}
 	grew := slices.IsSortedFunc(g.sizes, func(a, b groupSize) int { return int(a.replicas - b.replicas) })
 	limited := slices.ContainsFunc(g.sizes, func(s groupSize) bool { return s.maxReplicas < workers })
@@ -114,10 +136,10 @@ func (g *Growth) CheckOnePurchase(ctx context.Context, workers int32) error {
 	return errors.Join(errs...)
 }
 
-// catchUp waits until the record includes the present state of the cluster.
+// catchUp waits until the record includes the present state of the cluster, unless the RayCluster is gone.
 func (g *Growth) catchUp(ctx context.Context) error {
 	cluster, requests := &rayv1.RayCluster{}, &v1alpha1.CapacityRequestList{}
-	if err := g.client.Get(ctx, g.cluster, cluster); err != nil {
+	if err := g.client.Get(ctx, g.cluster, cluster); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get the RayCluster: %w", err)
 	}
 	if err := g.client.List(ctx, requests, client.InNamespace(g.cluster.Namespace)); err != nil {
@@ -131,4 +153,11 @@ func (g *Growth) catchUp(ctx context.Context) error {
 		defer g.mu.Unlock()
 		return g.generation >= cluster.Generation, g.broken
 	})
+}
+
+// String returns the record for logs.
+func (g *Growth) String() string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return fmt.Sprintf("replicas/maxReplicas: %v; nodes by CapacityRequest: %v", g.sizes, g.requests)
 }

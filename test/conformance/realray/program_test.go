@@ -15,19 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
 )
-
-// newRayCluster returns the RayCluster of testdata for the installed version of Ray.
-func newRayCluster(t *testing.T) *rayv1.RayCluster {
-	t.Helper()
-	text, err := os.ReadFile("testdata/raycluster.yaml")
-	must(t, err)
-	rc := &rayv1.RayCluster{}
-	must(t, yaml.UnmarshalStrict(text, rc))
-	rc.Spec.RayVersion = os.Getenv("CAPMGR_RAY_VERSION")
-	return rc
-}
 
 // startRayCluster creates a RayCluster, waits until its head is ready, and returns the head.
 func (e *env) startRayCluster(t *testing.T, rc *rayv1.RayCluster) *corev1.Pod {
@@ -48,14 +36,14 @@ type program struct {
 	exited chan struct{}
 }
 
-// startProgram runs Python source code in a pod. It runs until it exits or the pod ends.
-func (e *env) startProgram(t *testing.T, pod *corev1.Pod, source string) *program {
+// startProgram runs a module of the directory programs in a pod. It runs until it exits or the pod ends.
+func (e *env) startProgram(t *testing.T, pod *corev1.Pod, module string) *program {
 	t.Helper()
 	p := &program{output: filepath.Join(t.TempDir(), "output"), exited: make(chan struct{})}
 	output, err := os.Create(p.output)
 	must(t, err)
 	defer output.Close()
-	cmd, err := e.pods.Command(pod, "python", "-u", "-c", source)
+	cmd, err := e.pods.Command(pod, "python", "-u", "-m", module)
 	must(t, err)
 	cmd.Stdout, cmd.Stderr = output, output
 	must(t, cmd.Start())
