@@ -2,6 +2,7 @@ package kubelet
 
 import (
 	"context"
+	_ "embed"
 	"fmt"
 	"os"
 	"os/exec"
@@ -40,21 +41,8 @@ spec:
   resources: {gpu: {quota: -1, limit: -1}, cpu: {quota: -1, limit: -1}, memory: {quota: -1, limit: -1}}
 `
 
-// program waits for a placement group with four GPUs, and runs a task on each.
-const program = `
-import ray, sys
-from ray.util.placement_group import placement_group
-from ray.util.scheduling_strategies import PlacementGroupSchedulingStrategy
-ray.init(address="auto", log_to_driver=False, logging_level="ERROR")
-@ray.remote(num_cpus=0, num_gpus=1)
-def work(n):
-    return n * n
-pg = placement_group([{"GPU": 1}] * 4, strategy="PACK")
-print("requested", flush=True)
-ray.get(pg.ready())
-inside = PlacementGroupSchedulingStrategy(placement_group=pg)
-print("sum", sum(ray.get([work.options(scheduling_strategy=inside).remote(n) for n in range(4)])), flush=True)
-`
+//go:embed squares.py
+var program string
 
 // capmgr adds a worker for a pending placement group, and removes it when it is idle. It reads both from the Ray head.
 func TestRayCluster(t *testing.T) {

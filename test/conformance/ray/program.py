@@ -4,6 +4,7 @@ program.py ADDRESS prints "waiting" when all is asked for, and ends when its inp
 """
 
 import sys
+import time
 
 import ray
 from ray.util.placement_group import placement_group
@@ -12,23 +13,25 @@ from ray.util.scheduling_strategies import PlacementGroupSchedulingStrategy
 ray.init(address=sys.argv[1], log_to_driver=False, logging_level="ERROR")
 
 
-@ray.remote
 class Actor:
-    def here(self):
+    """Holds the resources that it is created with."""
+
+    def here(self) -> bool:
+        """Answer as soon as the actor runs."""
         return True
 
 
 @ray.remote
-def task():
-    import time
-
+def task() -> None:
+    """Hold resources for longer than the test lasts."""
     time.sleep(3600)
 
 
-kept = []
+actor = ray.remote(Actor)
+kept: list[object] = []
 
 # One worker is busy: an actor and a placement group hold what only it has.
-busy = Actor.options(num_cpus=0, resources={"busy": 1}).remote()
+busy = actor.options(num_cpus=0, resources={"busy": 1}).remote()
 ray.get(busy.here.remote())
 placed = placement_group([{"CPU": 1, "busy": 1}], strategy="PACK")
 ray.get(placed.ready())
@@ -40,7 +43,7 @@ kept += [task.options(num_cpus=1, num_gpus=4).remote() for _ in range(5)]
 kept += [task.options(num_cpus=1, num_gpus=1, accelerator_type="A10G").remote() for _ in range(2)]
 kept += [task.options(num_cpus=1, resources={"license": 0.5}).remote()]
 kept += [task.options(num_cpus=1, num_gpus=1, label_selector={"zone": "in(a,b)"}).remote()]
-kept += [Actor.options(num_cpus=16, memory=2**40).remote()]
+kept += [actor.options(num_cpus=16, memory=2**40).remote()]
 
 # Placement groups that wait.
 kept += [
