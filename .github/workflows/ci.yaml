@@ -17,4 +17,6 @@ jobs:
         with: {fetch-depth: 0} # the upgrade tests build earlier versions
       - uses: actions/setup-go@v5
         with: {go-version-file: go.mod, cache-dependency-path: "**/go.sum"}
+      # The tests with real Ray need user namespaces, which Ubuntu restricts.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run
