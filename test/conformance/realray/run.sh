@@ -29,4 +29,4 @@ sed -i '/f"--metrics_export_port={metrics_export_port}",$/s/$/ f"--dashboard_age
 
 CAPMGR_RAY=$PWD/_output/ray/$ray-libraries/bin CAPMGR_RAY_VERSION=$ray \
   go test -vet=off -count=1 -v -timeout 3h -exec "$isolate" -run "${CASES:-}" ${TESTFLAGS:-} ./test/conformance/realray |
-  awk '{ print; fflush() } /no tests to run/ { exit 1 }'
+  sed --unbuffered '/no tests to run/ q 1'

@@ -9,6 +9,8 @@ headGroupSpec:
     runtime-env-agent-port: "52367"
   template:
     spec:
+      # The webhook would set this too, but on a busy machine the API server may stop waiting for it.
+      schedulerName: capmgr
       nodeSelector: {kubernetes.io/hostname: cpu-1}
       terminationGracePeriodSeconds: 5
       containers:
@@ -27,6 +29,7 @@ workerGroupSpecs:
     runtime-env-agent-port: "52367"
   template:
     spec:
+      schedulerName: capmgr
       terminationGracePeriodSeconds: 5
       containers:
       - name: worker
