@@ -11,15 +11,22 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/client-go/informers"
 	"k8s.io/client-go/kubernetes"
+	corelisters "k8s.io/client-go/listers/core/v1"
 )
 
 // Serve answers the queries that arrive at conn. When ctx ends, it closes conn and returns.
+//
+// The answers come from informers. Ray gives up on a name after 5 seconds, and a busy API server can take longer than that.
 func Serve(ctx context.Context, conn net.PacketConn, kube kubernetes.Interface) {
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
+	factory := informers.NewSharedInformerFactory(kube, 0)
+	r := resolver{services: factory.Core().V1().Services().Lister(), pods: factory.Core().V1().Pods().Lister()}
+	factory.Start(ctx.Done())
+	factory.WaitForCacheSync(ctx.Done())
 	buffer := make([]byte, 1500)
 	for {
 		n, from, err := conn.ReadFrom(buffer)
@@ -29,13 +36,18 @@ func Serve(ctx context.Context, conn net.PacketConn, kube kubernetes.Interface) 
 		if err != nil {
 			continue
 		}
-		if answer := answerTo(ctx, kube, buffer[:n]); answer != nil {
+		if answer := r.answerTo(buffer[:n]); answer != nil {
 			_, _ = conn.WriteTo(answer, from)
 		}
 	}
 }
 
-func answerTo(ctx context.Context, kube kubernetes.Interface, query []byte) []byte {
+type resolver struct {
+	services corelisters.ServiceLister
+	pods     corelisters.PodLister
+}
+
+func (r resolver) answerTo(query []byte) []byte {
 	var m dnsmessage.Message
 	if m.Unpack(query) != nil || len(m.Questions) != 1 {
 		return nil
@@ -43,7 +55,7 @@ func answerTo(ctx context.Context, kube kubernetes.Interface, query []byte) []by
 	q := m.Questions[0]
 	m.Response, m.Authoritative, m.RecursionAvailable = true, true, false
 	m.Answers, m.Authorities, m.Additionals = nil, nil, nil
-	addresses := podsBehind(ctx, kube, q.Name.String())
+	addresses := r.podsBehind(q.Name.String())
 	if addresses == nil {
 		m.RCode = dnsmessage.RCodeNameError
 	}
@@ -64,23 +76,21 @@ func answerTo(ctx context.Context, kube kubernetes.Interface, query []byte) []by
 }
 
 // podsBehind returns the addresses of the pods of a Service, or nil if it does not exist.
-func podsBehind(ctx context.Context, kube kubernetes.Interface, name string) []string {
+func (r resolver) podsBehind(name string) []string {
 	parts := strings.SplitN(strings.TrimSuffix(name, "."), ".", 3)
 	if len(parts) != 3 || parts[2] != "svc.cluster.local" {
 		return nil
 	}
-	s, err := kube.CoreV1().Services(parts[1]).Get(ctx, parts[0], metav1.GetOptions{})
+	s, err := r.services.Services(parts[1]).Get(parts[0])
 	if err != nil {
 		return nil
 	}
-	pods, err := kube.CoreV1().Pods(parts[1]).List(ctx, metav1.ListOptions{
-		LabelSelector: labels.Set(s.Spec.Selector).String(),
-	})
+	pods, err := r.pods.Pods(parts[1]).List(labels.SelectorFromSet(s.Spec.Selector))
 	if err != nil {
 		return nil
 	}
 	out := []string{}
-	for _, p := range pods.Items {
+	for _, p := range pods {
 		if p.Status.Phase == corev1.PodRunning {
 			out = append(out, p.Status.PodIP)
 		}
