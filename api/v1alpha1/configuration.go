@@ -19,7 +19,8 @@ type Config = CapacityManagerConfiguration
 // CapacityManagerConfiguration configures capmgr: which pods it schedules, which node groups it scales, and the
 // scaling limits of each queue. It is read from a file and never stored in the cluster.
 //
-// Fields with a documented default are set after SetDefaults. All other nil pointers mean "no limit" or "off".
+// SetDefaults sets most fields that have a documented default. It leaves out those that an earlier release does not know, so
+// that a stored configuration still opens after a rollback. All other nil pointers mean "no limit" or "off".
 type CapacityManagerConfiguration struct {
 	metav1.TypeMeta `json:",inline"`
 
@@ -86,6 +87,10 @@ type Scheduling struct {
 	// ConfigMaps of all namespaces. Default: false.
 	WaitForConfigMaps bool `json:"waitForConfigMaps,omitempty"`
 
+	// QueueOrder is the order of the gangs that have the same queue and priority. With SmallFirst, a gang counts as created
+	// one hour later for each GPU-hour that it is expected to use, but at most 24 hours later. FIFO is the order of KAI
+	// Scheduler. Default: SmallFirst.
+	QueueOrder QueueOrder `json:"queueOrder,omitempty"`
 	// MaxEvictionsPerCycle is the number of pods that one cycle evicts at most. The evictions for one gang are not
 	// split: a cycle exceeds the limit if a single gang needs more. Default: 256.
 	MaxEvictionsPerCycle *int32 `json:"maxEvictionsPerCycle,omitempty"`
@@ -100,12 +105,25 @@ type Scheduling struct {
 	// Deprecated: Use CycleTimeout.
 	DecisionBudget *metav1.Duration `json:"decisionBudget,omitempty" renamedTo:"cycleTimeout"`
 
+	// MoveCheckpointedWork lets capmgr restart preemptible workloads with the annotation capmgr.io/checkpoint-time on other
+	// nodes, if that empties a node and saves more than the restart costs. Default: true.
+	MoveCheckpointedWork *bool `json:"moveCheckpointedWork,omitempty"`
 	// Consolidation moves pods off expensive nodes so that the nodes can be removed. Default: disabled.
 	Consolidation *Consolidation `json:"consolidation,omitempty"`
 
 	// Deprecated: Use Consolidation.
 	ConsolidateAbove *Dollars `json:"consolidateAbove,omitempty" renamedTo:"consolidation.minNodeHourlyCost"`
 }
+
+// QueueOrder is an order of the gangs within a queue.
+type QueueOrder string
+
+const (
+	// SmallFirst lets small gangs pass large ones that were created a little earlier.
+	SmallFirst QueueOrder = "SmallFirst"
+	// FIFO tries gangs in the order of their creation.
+	FIFO QueueOrder = "FIFO"
+)
 
 // Consolidation moves elastic workers and preemptible single pods that will be replaced off a node if other nodes have
 // capacity for all of them. Moved pods are restarted.
@@ -125,6 +143,9 @@ type ClusterLimits struct {
 	// MaxNewNodesPerHour is the maximum number of nodes launched within 60 minutes, including those that failed or
 	// were removed again. Default: no limit.
 	MaxNewNodesPerHour *int32 `json:"maxNewNodesPerHour,omitempty"`
+	// MaxSparePercent is the largest share of the hourly cost that spare GPUs may have at any moment. capmgr keeps a few
+	// GPUs free while work keeps arriving, unless the cluster has a CapacityBuffer. 0 turns that off. Default: 20.
+	MaxSparePercent *int32 `json:"maxSparePercent,omitempty"`
 }
 
 // RayConfiguration says which Ray workloads capmgr schedules, and configures the connection to Ray head nodes.

@@ -9,7 +9,7 @@ type QueueDefaults struct {
 	// Scaling are the scaling limits of such a queue. Default: no nodes are launched for it.
 	Scaling *Scaling `json:"scaling,omitempty"`
 
-	// ReclaimWaitFactor is the reclaimWaitFactor of such a queue. Default: 3.
+	// ReclaimWaitFactor is the reclaimWaitFactor of such a queue. Default: 10.
 	ReclaimWaitFactor *int32 `json:"reclaimWaitFactor,omitempty"`
 
 	// ReclaimTimeout is the reclaimTimeout of such a queue. Default: 168h.

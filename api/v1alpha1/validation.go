@@ -77,6 +77,9 @@ func (v *validator) scheduling(path *field.Path) {
 		v.invalid(path.Child("consolidation", "minNodeHourlyCost"), c.MinNodeHourlyCost,
 			"must be more than 0; omit consolidation to disable it")
 	}
+	if o := s.QueueOrder; o != "" && o != SmallFirst && o != FIFO {
+		v.invalid(path.Child("queueOrder"), o, "must be %s or %s; got %q", SmallFirst, FIFO, o)
+	}
 	if n := s.MaxEvictionsPerCycle; n != nil && *n < 1 {
 		v.invalid(path.Child("maxEvictionsPerCycle"), *n, "must be at least 1; got %d", *n)
 	}
@@ -86,6 +89,9 @@ func (v *validator) limits(path *field.Path) {
 	limits := v.config.Limits
 	v.notNegative(limits.MaxNodes, path.Child("maxNodes"))
 	v.notNegative(limits.MaxNewNodesPerHour, path.Child("maxNewNodesPerHour"))
+	if percent := limits.MaxSparePercent; percent != nil {
+		v.between(int64(*percent), 0, 100, path.Child("maxSparePercent"))
+	}
 
 	var nodes int64
 	var cost Dollars

@@ -6,7 +6,7 @@ package v1alpha1
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1"
+	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 )
@@ -231,6 +231,11 @@ func (in *ClusterLimits) DeepCopyInto(out *ClusterLimits) {
 	}
 	if in.MaxNewNodesPerHour != nil {
 		in, out := &in.MaxNewNodesPerHour, &out.MaxNewNodesPerHour
+		*out = new(int32)
+		**out = **in
+	}
+	if in.MaxSparePercent != nil {
+		in, out := &in.MaxSparePercent, &out.MaxSparePercent
 		*out = new(int32)
 		**out = **in
 	}
@@ -859,6 +864,11 @@ func (in *Scheduling) DeepCopyInto(out *Scheduling) {
 	if in.DecisionBudget != nil {
 		in, out := &in.DecisionBudget, &out.DecisionBudget
 		*out = new(v1.Duration)
+		**out = **in
+	}
+	if in.MoveCheckpointedWork != nil {
+		in, out := &in.MoveCheckpointedWork, &out.MoveCheckpointedWork
+		*out = new(bool)
 		**out = **in
 	}
 	if in.Consolidation != nil {

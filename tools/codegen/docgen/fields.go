@@ -104,6 +104,7 @@ var typeNames = map[string]string{
 	"bool":         "`true` or `false`",
 	"string":       "text",
 	"Provider":     "text",
+	"QueueOrder":   "`SmallFirst` or `FIFO`",
 	"Duration":     "duration",
 	"Quantity":     "quantity",
 	"Dollars":      "dollars",
