@@ -24,7 +24,7 @@ func (m *Model) put(p *snapshot.Pod, n *Node, s *Search) (err error) {
 		}
 	}
 	if m.placesByEnd(s) && request.MilliGPU > 0 {
-		m.extend(n, &c, s.Gang.Runtime)
+		m.extend(n, &c, s.Gang)
 	}
 	m.changePlacement(placement, n, c)
 	return nil

@@ -1,15 +1,15 @@
 package cluster
 
 import (
+	"cmp"
 	"iter"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// A node is paid for until its last pod ends. A pod with a known runtime therefore goes to the node on which it adds
-// least to the bill, so that pods that end together share nodes.
+// A node is paid for until its last pod ends. Each pod therefore goes to the node on which it is expected to keep the fewest
+// GPUs empty for the shortest time. The pods of a gang end together, so they waste nothing on a node that they fill.
 
 // maxPriced is how many nodes of a bucket with equally many free GPUs are compared, however large the cluster is.
 const maxPriced = 16
@@ -18,27 +18,35 @@ const maxPriced = 16
 // longer pods.
 const slackWeight = 0.1
 
-// pricedNode is a node with the cost of one more pod there, in dollars.
+// pricedNode is a node with the waste that one more pod would cause there, in dollars.
 type pricedNode struct {
 	*Node
 
 	cost float64
 }
 
-// placesByEnd reports whether the runtime of a gang decides about its nodes.
+// placesByEnd reports whether it matters when pods end. It does not in a cluster whose nodes stay anyway.
 func (m *Model) placesByEnd(s *Search) bool {
-	return s.Gang != nil && s.Gang.Runtime > 0 && len(m.snapshot.NodeGroups) > 0
+	return s.Gang != nil && len(m.snapshot.NodeGroups) > 0
 }
 
 // cheapest returns the node on which the first of some pods costs least, of those that are available as soon as the
 // fullest one.
 func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
-	p, runtime := pods[0], s.Gang.Runtime
+	p := pods[0]
 	if p.Request.MilliGPU == 0 || p.Sharing.Count > 0 || !fullest.suffices(p, p.Request, false) {
 		return fullest
 	}
-	best := m.priced(fullest, pods, runtime)
-	if best.cost == 0 { // as for the next pod of a gang on the same node
+	fits := func(n *Node) bool {
+		reason, err := m.fits(p, n, s, false)
+		return reason == "" && err == nil
+	}
+	if n := m.lastNodeOf(p.Gang); n != nil && n.Availability == fullest.Availability &&
+		n.suffices(p, p.Request, false) && !s.excludesBucket(p, n) && fits(n) {
+		return n // The price of this node was compared for all the pods that it has room for.
+	}
+	best := m.priced(fullest, pods, s.Gang)
+	if best.cost == 0 {
 		return fullest
 	}
 	for _, b := range m.sorted {
@@ -46,11 +54,8 @@ func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
 			continue
 		}
 		for n := range b.sample(p) {
-			c := m.priced(n, pods, runtime)
-			if c.cost > best.cost || c.cost == best.cost && compareNodes(n, best.Node) >= 0 {
-				continue
-			}
-			if reason, err := m.fits(p, n, s, false); reason == "" && err == nil {
+			c := m.priced(n, pods, s.Gang)
+			if cmp.Or(cmp.Compare(c.cost, best.cost), compareNodes(n, best.Node)) < 0 && fits(n) {
 				best = c
 			}
 		}
@@ -78,22 +83,38 @@ func (b *bucket) sample(p *snapshot.Pod) iter.Seq[*Node] {
 	}
 }
 
-// priced divides what a node costs for some pods by the number of them that it has room for.
-func (m *Model) priced(n *Node, pods []*snapshot.Pod, runtime time.Duration) pricedNode {
-	bill := m.billOf(n)
-	longer := runtime.Hours() - max(bill.hours, n.placedHours)
-	sharing := min(int64(len(pods)), n.free.MilliGPU/pods[0].Request.MilliGPU)
-	return pricedNode{n, bill.price * max(longer, -longer*slackWeight) / float64(max(1, sharing))}
+// lastNodeOf returns the node of the latest change, if that has placed a pod of a gang.
+func (m *Model) lastNodeOf(id snapshot.GangID) *Node {
+	if k := len(m.Changes) - 1; k >= 0 && m.Changes[k].Pod.Gang == id && m.Changes[k].Node != nil {
+		return m.Find(m.Changes[k].Node)
+	}
+	return nil
 }
 
-// extend records in the new capacity of a node that a pod with a runtime is placed there, and adds the cost to Spent.
-func (m *Model) extend(n *Node, c *capacity, runtime time.Duration) {
+// priced returns what some pods would waste on a node, for each GPU that they can use there. That is the price of the rest of
+// the node, for the time by which they outlive the work that it has.
+func (m *Model) priced(n *Node, pods []*snapshot.Pod, g *gang.Info) pricedNode {
+	bill := m.billOf(n)
+	own, others := g.RuntimeOrGuess().Hours(), max(bill.hours, n.placedHours)
+	longer := max(own-others, (others-own)*slackWeight)
+	if g.Runtime == 0 { // This is the expected time if both durations are exponentially distributed.
+		longer = own * own / (own + others)
+	}
+	each := pods[0].Request.MilliGPU
+	used := float64(each * max(1, min(int64(len(pods)), n.free.MilliGPU/each)))
+	rest := 1 - used/float64(n.Allocatable.MilliGPU)
+	return pricedNode{n, bill.price * rest * longer / used}
+}
+
+// extend records in the new capacity of a node that a pod of a gang is placed there. If the runtime of the gang is known, it
+// adds the cost to Spent.
+func (m *Model) extend(n *Node, c *capacity, g *gang.Info) {
 	bill, before := m.billOf(n), m.Spent
-	if longer := runtime.Hours() - max(bill.hours, c.placedHours); longer > 0 {
-		c.placedHours = runtime.Hours()
+	if longer := g.Runtime.Hours() - max(bill.hours, c.placedHours); longer > 0 {
 		m.Spent += bill.price * longer
 		m.journal.Record(func() { m.Spent = before })
 	}
+	c.placedHours = max(c.placedHours, g.RuntimeOrGuess().Hours())
 }
 
 // bill is what a node will cost for the pods that run there.

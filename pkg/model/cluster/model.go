@@ -104,7 +104,7 @@ type capacity struct {
 	shared          []sharedGPU // never changed
 	terminating     snapshot.Resources
 	terminatingPods int
-	placedHours     float64 // the longest known runtime of the pods that were placed
+	placedHours     float64 // the longest likely runtime of the pods that were placed
 }
 
 // capacityOf returns the capacity of a node beside the pods that run there.

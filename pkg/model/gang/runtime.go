@@ -8,6 +8,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
+// guessedRuntime stands in for the runtime of new work about which nothing is known.
+const guessedRuntime = time.Hour
+
+// RuntimeOrGuess returns the likely runtime of a gang, or an hour if that is unknown.
+func (i *Info) RuntimeOrGuess() time.Duration { return cmp.Or(i.Runtime, guessedRuntime) }
+
 // LikelyRuntime returns how long a gang will probably run, 0 if that is unknown. Earlier runs count only if each would
 // have predicted the others within a factor of 1.5. Unlike ExpectedRuntime it is no promise, so it only chooses nodes.
 func LikelyRuntime(g *snapshot.Gang) time.Duration {
@@ -24,7 +30,7 @@ func Remaining(g *snapshot.Gang, p *snapshot.Pod, now time.Time) time.Duration {
 	runtime, ran := LikelyRuntime(g), now.Sub(cmp.Or(p.Started, now))
 	switch {
 	case runtime == 0:
-		return max(time.Hour, ran)
+		return max(guessedRuntime, ran)
 	case !g.ExpectedEnd.IsZero(): // the pod may have joined the gang later
 		ran = g.ExpectedRuntime - g.ExpectedEnd.Sub(now)
 	}

@@ -42,11 +42,11 @@ func TestPackingByEnd(t *testing.T) {
 		dollars float64
 	}{
 		"declared": {twoNodes + "c,201800,30000,1,30000", 1.15 + 10.15},
-		"unknown":  {twoNodes + "c,201800,36000,1,", 10.58 + 10.15},
+		"unknown":  {twoNodes + "c,201800,36000,1,", 1.15 + 10.42}, // It joins the work that will run longest.
 		"learned": {earlier + "c-3,100000,36000,1,\n" + twoNodes + "c-4,201800,30000,1,",
 			3*10.15 + 1.15 + 10.15},
 		"erratic": {earlier + "c-3,100000,3600,1,\n" + twoNodes + "c-4,201800,36000,1,",
-			3*10.15 + 1.15 + 10.58},
+			2*10.15 + 1.15 + 1.15 + 10.42},
 		"own node": {"a,0,3600,2,3600\nfill,0,900,2,900\nb,600,3600,2,3600\nc,1800,36000,4,36000",
 			2*1.15 + 10.15},
 		"too short for an own node": {"a,0,3600,2,3600\nfill,0,900,2,900\nb,600,3600,2,3600\nc,1800,600,4,600",
@@ -74,6 +74,7 @@ func TestCheckpoints(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := replayOf(t, "2", "job,submit_s,duration_s,gpus,queue,checkpoint_s,checkpoint_interval_s\n"+
 				fmt.Sprintf("a,0,18000,1,x,%s\nb,0,18000,1,x,%[1]s\nc,9240,600,1,y,,", c.columns))
+			r.Config.Defaults.ReclaimWaitFactor = new(int32(3))
 			got := compare(t, r)[0]
 			checkNear(t, "evictions", float64(got.Evictions), float64(c.evictions))
 			checkNear(t, "lost GPU-hours", got.GPUHours.Evicted, c.lost)
