@@ -207,6 +207,9 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 			if p.Request.MilliGPU > 0 || item.Request.MilliGPU == 0 {
 				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, own)
 			}
+			if !ok && p.Request.MilliGPU > 0 {
+				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, leavingFreeGPUs)
+			}
 			if !ok {
 				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, anywhere)
 			}
