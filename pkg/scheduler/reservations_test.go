@@ -139,8 +139,8 @@ func TestBackfill(t *testing.T) {
 			[]string{"bind gang/default/late: late-0 to node-01"},
 			[]string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
-		"ends after the reserved start": {
-			func(c *backfill) { c.late.ExpectedRuntime = 61 * time.Minute }, nil,
+		"delays the gang more than it would wait itself": {
+			func(c *backfill) { c.late.ExpectedRuntime = 91 * time.Minute }, nil,
 			[]string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
 		"preemptible": {

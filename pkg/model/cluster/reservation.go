@@ -7,13 +7,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Reservation is capacity of a node that is kept for a gang. Other work may use it as long as that does not delay the
-// gang (EASY backfill).
+// Reservation is capacity of a node that is kept for a gang. Other work may use it if it ends early enough, or can be
+// evicted (backfill).
 type Reservation struct {
-	Gang     *gang.Info
-	Start    time.Time          // when the gang is expected to start; zero: unknown
-	Spare    snapshot.Resources // of the node, beside the gang
-	Preempts bool               // the gang can evict work of its queue with a lower priority at any time
+	Gang      *gang.Info
+	Start     time.Time          // when the gang is expected to start; zero: unknown
+	LatestEnd time.Time          // Work that ends by then may use the capacity.
+	Spare     snapshot.Resources // of the node, beside the gang
+	Preempts  bool               // the gang can evict work of its queue with a lower priority at any time
 }
 
 // isOpenTo reports whether a pod may use the node beside its reservation.
@@ -25,7 +26,7 @@ func (n *Node) isOpenTo(p *snapshot.Pod, s *Search, now time.Time) bool {
 	case g == nil || s.UpTo == Purchased: // such work starts when its nodes have booted
 		return false
 	}
-	return g.ExpectedRuntime > 0 && !r.Start.IsZero() && !now.Add(g.ExpectedRuntime).After(r.Start) ||
+	return g.ExpectedRuntime > 0 && !now.Add(g.ExpectedRuntime).After(r.LatestEnd) ||
 		r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && g.Priority < r.Gang.Priority
 }
 

@@ -167,7 +167,7 @@ func TestBackfill(t *testing.T) {
 			m, j := newModel([]*snapshot.Node{newNode("a", 4)})
 			reservation := cluster.Reservation{Gang: owner, Spare: resources(1, 16), Preempts: !test.delayed}
 			if test.start > 0 {
-				reservation.Start = now.Add(test.start)
+				reservation.Start, reservation.LatestEnd = now.Add(test.start), now.Add(test.start)
 			}
 			m.Reserve(m.ByName["a"], reservation)
 			p := &snapshot.Pod{Request: resources(test.gpus, 1)}
