@@ -79,6 +79,7 @@ func (c *queueCache) convertQueues() []*snapshot.Queue {
 			ReclaimMinRuntime: duration(q.Spec.ReclaimMinRuntime),
 			Namespaces:        allowedNamespaces(q.Annotations),
 			Invalid:           c.invalidAncestors(q),
+			SmallFirst:        c.config.Scheduling.QueueOrder != v1alpha1.FIFO,
 		}
 		out.Scaling = annotatedLimits(q.Annotations, c.config.NodeGroups)
 		if out.Invalid == "" {
@@ -193,7 +194,9 @@ func (r resourceConverter) number(field string, value, unit float64) int64 {
 
 // Defaults of the protection of running work from gangs that are owed a fair share.
 const (
-	defaultReclaimWaitFactor = 3
+	// Lost work is paid for twice, and its owner waits again in a cluster that is already full. With a factor of 3, a long
+	// overload destroys more than one percent of all work, and the mean wait grows as well.
+	defaultReclaimWaitFactor = 10
 
 	// After the timeout, a gang evicts whatever its victims lose. In a long overload, many gangs wait for half a day,
 	// so a timeout of that order destroys a large part of all work.

@@ -29,6 +29,9 @@ type Queue struct {
 	ReclaimWaitFactor int
 	ReclaimTimeout    time.Duration
 
+	// SmallFirst lets small gangs pass large ones of the same priority that were created a little earlier.
+	SmallFirst bool
+
 	// ReserveAfter is how long the first gang of the queue waits before free capacity is reserved for it, and
 	// ReserveFor for how long. Zero: nothing is reserved.
 	ReserveAfter, ReserveFor time.Duration

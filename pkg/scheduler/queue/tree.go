@@ -152,7 +152,7 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 		return
 	}
 	item := &Item{Gang: g, Pods: g.Missing, Request: g.MissingRequest}
-	at, _ := slices.BinarySearchFunc(leaf.waiting, item, compareItems)
+	at, _ := slices.BinarySearchFunc(leaf.waiting, item, leaf.compareItems)
 	if sign > 0 {
 		leaf.waiting = slices.Insert(leaf.waiting, at, item)
 	} else {
