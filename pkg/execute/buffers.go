@@ -24,6 +24,9 @@ type bufferStatusWriter struct {
 // submit writes the conditions that have changed in the background.
 func (w *bufferStatusWriter) submit(ctx context.Context, reports []plan.BufferStatus) {
 	for _, r := range reports {
+		if r.Default {
+			continue
+		}
 		r.Message = r.Message.For(w.readers.of(r.Buffer.Namespace))
 		conditions := bufferConditions(r)
 		current := w.cache.BufferConditions(types.UID(r.Buffer.UID))

@@ -36,6 +36,8 @@ var (
 			"A node that is not usable by the provision timeout is unusable.", []string{"node_group", "state"}, nil)
 	nodesCost = prometheus.NewDesc("capmgr_nodes_cost_dollars_per_hour",
 		"Price of the nodes of a node group. Missing if it is unknown.", []string{"node_group"}, nil)
+	spareCost = prometheus.NewDesc("capmgr_spare_cost_dollars_per_hour",
+		"Price of the nodes that run only for spare GPUs and CapacityBuffers.", nil, nil)
 )
 
 // cycleGauges exports the gauges of the last scheduling cycle. Before the first cycle, and so on replicas that are not
@@ -53,7 +55,7 @@ type cycle struct {
 func (*cycleGauges) Describe(descs chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		lastCycleTimestamp, pendingGangs, pendingGPUs, unmanagedPods,
-		unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, nodes, nodesCost,
+		unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, nodes, nodesCost, spareCost,
 	} {
 		descs <- d
 	}
@@ -75,7 +77,11 @@ func gauge(d *prometheus.Desc, value float64, labels ...string) prometheus.Metri
 // gaugesOf returns the gauges for a snapshot and its plan.
 func gaugesOf(s *snapshot.Snapshot, p *plan.Plan) []prometheus.Metric {
 	timestamp := gauge(lastCycleTimestamp, float64(s.Now.UnixMilli())/1000)
-	return slices.Concat([]prometheus.Metric{timestamp}, pendingGauges(s, p),
+	var spare snapshot.Dollars
+	for _, b := range p.Buffers {
+		spare += b.HourlyCost
+	}
+	return slices.Concat([]prometheus.Metric{timestamp, gauge(spareCost, float64(spare)/1e6)}, pendingGauges(s, p),
 		unmanagedGauges(s), deviceGauges(s), queueGauges(p.Queues), nodeGauges(s))
 }
 

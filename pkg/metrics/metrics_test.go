@@ -111,6 +111,9 @@ capmgr_pending_gpus{queue="team",reason="NoNodeFits"} 4
 capmgr_queue_gpus{kind="allocated",queue="team"} 2
 capmgr_queue_gpus{kind="fair_share",queue="team"} 2.5
 capmgr_queue_gpus{kind="requested",queue="team"} 6
+# HELP capmgr_spare_cost_dollars_per_hour Price of the nodes that run only for spare GPUs and CapacityBuffers.
+# TYPE capmgr_spare_cost_dollars_per_hour gauge
+capmgr_spare_cost_dollars_per_hour 0
 # HELP capmgr_unhealthy_gpus Unhealthy GPUs of a node group, as capmgr-agent reports.
 # TYPE capmgr_unhealthy_gpus gauge
 capmgr_unhealthy_gpus{node_group="g5"} 2

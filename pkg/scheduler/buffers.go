@@ -13,7 +13,7 @@ import (
 // It buys nothing if the decision is out of budget.
 func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan.Step) {
 	b := gang.New(buffer.Gang)
-	s := plan.BufferStatus{Buffer: b.Ref(), Queue: b.Queue}
+	s := plan.BufferStatus{Buffer: b.Ref(), Queue: b.Queue, Default: buffer.IsDefault()}
 	if r := d.notAdmitted(b); r != nil {
 		s.NotReady, s.Reason, s.Message = true, r.Reason, d.explainer.Text(r)
 		return s, nil
@@ -24,9 +24,15 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 	}
 	s.Pods, s.Free = len(pods), len(pods)
 	purchase := d.market.NewPurchase(b, d.queues.Path(b.Queue))
+	isAffordable := func() bool { return d.market.MayCost(buffer, d.market.HourlyCostSince(changes)) }
+	checkpoint := d.journal.Checkpoint()
 	why, err := purchase.Add(pods)
-	if why != nil || err != nil { // capacity for some of them is useful as well
-		s.Free, why, err = addEach(purchase, pods)
+	if why != nil || err != nil || !isAffordable() { // Capacity for some of the pods is useful as well.
+		d.journal.Rollback(checkpoint)
+		s.Free, why, err = d.addEach(purchase, pods, isAffordable)
+	}
+	if why == nil && err == nil {
+		s.Pods = s.Free
 	}
 	if why != nil || err != nil {
 		r := facts.Result{Reason: plan.BackingOff, Err: err}
@@ -44,15 +50,17 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 	return s, purchase.Steps()
 }
 
-// addEach adds one pod after the other until one cannot be added. It returns how many were, and why the next one was
-// not.
-func addEach(p *scaling.Purchase, pods []*snapshot.Pod) (added int, why *scaling.Unavailable, err error) {
-	for ; added < len(pods); added++ {
-		if why, err = p.Add(pods[added : added+1]); why != nil || err != nil {
-			return added, why, err
+// addEach adds one pod after the other while that is possible and affordable. It returns how many it has added, and why
+// the next one was not possible.
+func (d *decision) addEach(p *scaling.Purchase, pods []*snapshot.Pod, isAffordable func() bool) (int, *scaling.Unavailable, error) {
+	for k := range pods {
+		checkpoint := d.journal.Checkpoint()
+		if why, err := p.Add(pods[k : k+1]); why != nil || err != nil || !isAffordable() {
+			d.journal.Rollback(checkpoint)
+			return k, why, err
 		}
 	}
-	return added, nil, nil
+	return len(pods), nil, nil
 }
 
 func (d *decision) podsOfBuffer(b snapshot.Buffer) []*snapshot.Pod {

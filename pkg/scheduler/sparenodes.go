@@ -41,7 +41,9 @@ type spareNodes struct {
 func (d *decision) keepSpareCapacity() (spare spareNodes) {
 	for _, b := range d.snapshot.Buffers {
 		status, purchase := d.fillBuffer(b)
-		spare.buffers, spare.purchases = append(spare.buffers, status), append(spare.purchases, purchase...)
+		if spare.purchases = append(spare.purchases, purchase...); status.Pods > 0 || !b.IsDefault() {
+			spare.buffers = append(spare.buffers, status)
+		}
 	}
 	spare.kept = d.usedNodes()
 	warm := scaling.Warm{Market: d.market, Used: func(name string) bool { return spare.kept[name] }}

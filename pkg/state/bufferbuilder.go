@@ -28,25 +28,8 @@ type bufferBuilder struct {
 
 // addBuffers adds the CapacityBuffers. The queue is a label of the CapacityBuffer.
 func (b *bufferBuilder) addBuffers() {
-	attempts := b.snapshot.WarmPurchaseAttempts
 	for _, o := range b.buffers.byUID {
-		ref := snapshot.ObjectRef{
-			APIVersion: v1alpha1.BufferAPIVersion,
-			Kind:       v1alpha1.BufferKind,
-			Namespace:  o.Namespace,
-			Name:       o.Name,
-			UID:        string(o.UID),
-		}
-		g := &snapshot.Gang{
-			ID:          ref.GangID(),
-			APIVersion:  ref.APIVersion,
-			Kind:        ref.Kind,
-			Namespace:   ref.Namespace,
-			Name:        ref.Name,
-			UID:         ref.UID,
-			Queue:       cmp.Or(ray.Queue(o.Labels), b.config.DefaultQueue),
-			GangHistory: snapshot.GangHistory{PurchaseAttempts: attempts[ref.UID]},
-		}
+		g := b.gangOfBuffer(o.Namespace, o.Name, string(o.UID), cmp.Or(ray.Queue(o.Labels), b.config.DefaultQueue))
 		template, replicas, err := b.resolveBuffer(o)
 		buffer := snapshot.Buffer{Gang: g}
 		if err == nil && o.spareFactor() != "" {
@@ -55,20 +38,29 @@ func (b *bufferBuilder) addBuffers() {
 		if err != nil {
 			g.Invalid = err.Error()
 		} else {
-			g.Groups = []snapshot.Subgroup{
-				{
-					Name:     "buffer",
-					Desired:  replicas,
-					Request:  b.convert.podRequests(template),
-					Template: b.convert.plannedPod(template, "buffer"),
-				},
-			}
-			g.Groups[0].Template.Gang = g.ID
-			g.PodSetHash = podSetHash(g)
+			b.setPods(g, template, replicas)
 		}
 		b.snapshot.Buffers = append(b.snapshot.Buffers, buffer)
 	}
 	slices.SortFunc(b.snapshot.Buffers, func(x, y snapshot.Buffer) int { return cmp.Compare(x.ID, y.ID) })
+}
+
+// gangOfBuffer returns the gang that a buffer stands for, without its pods.
+func (b *bufferBuilder) gangOfBuffer(namespace, name, uid, queue string) *snapshot.Gang {
+	g := &snapshot.Gang{
+		APIVersion: v1alpha1.BufferAPIVersion, Kind: v1alpha1.BufferKind, Namespace: namespace, Name: name, UID: uid,
+		Queue:       queue,
+		GangHistory: snapshot.GangHistory{PurchaseAttempts: b.snapshot.WarmPurchaseAttempts[uid]},
+	}
+	g.ID = g.Ref().GangID()
+	return g
+}
+
+func (b *bufferBuilder) setPods(g *snapshot.Gang, template *corev1.Pod, replicas int) {
+	pod := b.convert.plannedPod(template, "buffer")
+	pod.Gang = g.ID
+	g.Groups = []snapshot.Subgroup{{Name: pod.Group, Desired: replicas, Request: b.convert.podRequests(template), Template: pod}}
+	g.PodSetHash = podSetHash(g)
 }
 
 // resolveBuffer returns one of the pods that a CapacityBuffer stands for, and their number: the larger one of replicas

@@ -106,8 +106,8 @@ func (c *Cache) advance(now time.Time) {
 
 	// Converting a gang also converts its pods, which marks their nodes as changed.
 	changedGangs := c.newGangBuilder(s, pods).addGangs()
-	c.newBufferBuilder(s, pods).addBuffers()
-	c.history.recentStarts.addTo(s, changedGangs, c.bufferCache.followsDemand())
+	buffers := c.newBufferBuilder(s, pods)
+	buffers.addBuffers()
 	c.history.queueHistory.addTo(s, changedGangs)
 	c.history.relocations.addTo(s)
 	c.history.shortLived.addTo(s)
@@ -124,6 +124,10 @@ func (c *Cache) advance(now time.Time) {
 	c.history.faults.addTo(s)
 	changedNodes := c.newNodeBuilder(s, requests).addNodes()
 	groups.observeNodes(changedNodes)
+
+	// Spare capacity follows the pods that have started on those nodes.
+	c.history.recentStarts.addTo(s, changedGangs, c.bufferCache.followsDemand() || buffers.keepsSpareGPUs())
+	buffers.addSpareGPUs(&c.history.recentStarts)
 
 	// Purchases need their nodes.
 	purchases.addArrivedNodes()

@@ -18,12 +18,18 @@ type BufferStatus struct {
 	Reason   Reason             `json:"reason,omitempty"`   // "" if there is capacity for all pods
 	Message  message.Text       `json:"message,omitzero"`
 
+	// Default is true for the spare GPUs that capmgr keeps by itself. No CapacityBuffer exists for them.
+	Default bool `json:"default,omitempty"`
+
 	HourlyCost snapshot.Dollars `json:"hourlyCostMicroDollars,omitempty"` // of the nodes that run only for it
 }
 
 // String is the status in one line for people.
 func (s BufferStatus) String() string {
 	text := fmt.Sprintf("%s (queue %s): ", s.Buffer, s.Queue)
+	if s.Default {
+		text = fmt.Sprintf("spare GPUs (queue %s): ", s.Queue)
+	}
 	if s.NotReady {
 		return text + fmt.Sprintf("%s: %s", s.Reason, s.Message)
 	}

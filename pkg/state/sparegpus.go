@@ -1,0 +1,78 @@
+package state
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// A cluster without a CapacityBuffer keeps a few GPUs free while work keeps arriving. That shortens waits for less money
+// than a long idle time does, because the number follows the demand.
+
+const (
+	// spareFactor is how many standard deviations of the demand during one boot are kept free. That covers about nine in
+	// ten of such periods.
+	spareFactor = 1.5
+	// minBusyMinutes is in how many minutes of the last hour pods must have started. A few jobs do not show that more follow.
+	minBusyMinutes = 4
+	spareName      = "spare-gpus"
+)
+
+// keepsSpareGPUs reports whether the default buffer applies.
+func (b *bufferBuilder) keepsSpareGPUs() bool {
+	return len(b.buffers.byUID) == 0 && len(b.config.NodeGroups) > 0 && b.maxSparePercent() > 0
+}
+
+func (b *bufferBuilder) maxSparePercent() int64 {
+	return int64(ptr.Deref(b.config.Limits.MaxSparePercent, v1alpha1.DefaultMaxSparePercent))
+}
+
+// addSpareGPUs adds the default buffer. It stands for the kind of pod that has started most often lately. The queue of
+// the latest such pod pays for new nodes within its limits, so each team replaces the spare GPUs that it has used.
+func (b *bufferBuilder) addSpareGPUs(starts *recentStarts) {
+	if !b.keepsSpareGPUs() || starts.busyMinutes() < minBusyMinutes {
+		return
+	}
+	typical := starts.typical(func(s *startBatch) bool {
+		g := b.snapshot.NodeGroup(s.nodeGroup)
+		return g != nil && !g.NeedsPods && s.first.Sharing.Count == 0 && len(s.first.Object.Spec.ResourceClaims) == 0
+	})
+	if typical == nil {
+		return
+	}
+	percent, gpus := b.maxSparePercent(), int64(0)
+	for _, g := range b.snapshot.NodeGroups {
+		if g.Template != nil {
+			gpus += g.Template.Allocatable.MilliGPU * int64(len(g.Instances))
+		}
+	}
+	most := min(maxBufferPods, int(gpus*percent/100/typical.request.MilliGPU))
+	if most == 0 {
+		return
+	}
+	g := b.gangOfBuffer(typical.first.Namespace, spareName, spareName, typical.queue)
+	b.setPods(g, standInFor(typical.first.Object), 0)
+	b.snapshot.Buffers = []snapshot.Buffer{{Gang: g, SpareFactor: spareFactor, MaxPods: most, MaxPercent: percent}}
+}
+
+// standInFor returns a pod that needs the same nodes as another one, but none of its volumes, ports or neighbors.
+func standInFor(p *corev1.Pod) *corev1.Pod {
+	bare := func(containers []corev1.Container) (out []corev1.Container) {
+		for _, c := range containers {
+			out = append(out, corev1.Container{Name: c.Name, Resources: c.Resources, RestartPolicy: c.RestartPolicy})
+		}
+		return out
+	}
+	standIn := &corev1.Pod{Spec: corev1.PodSpec{
+		Containers: bare(p.Spec.Containers), InitContainers: bare(p.Spec.InitContainers),
+		Resources: p.Spec.Resources, Overhead: p.Spec.Overhead,
+		NodeSelector: p.Spec.NodeSelector, Tolerations: p.Spec.Tolerations,
+	}}
+	standIn.Namespace = p.Namespace
+	if a := p.Spec.Affinity; a != nil && a.NodeAffinity != nil {
+		standIn.Spec.Affinity = &corev1.Affinity{NodeAffinity: a.NodeAffinity}
+	}
+	return standIn
+}
