@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -23,20 +24,25 @@ const (
 	maxConsolidatedPods = 16
 )
 
-// consolidate evicts all pods of one expensive node that fit on others, so that it becomes idle and is terminated. Only
-// elastic replicas and single pods are moved, and only while nothing is pending or on its way: what is free now may be
-// needed in a moment.
+// consolidate evicts all pods of one node if they fit on others, so that it becomes idle and is terminated. It does so only
+// while nothing is pending or on its way, because what is free now may be needed in a moment.
+//
+// Gangs that save their work when they are evicted are moved if that saves money. If consolidation is configured, elastic
+// replicas and single pods are moved off expensive nodes as well, whatever they lose.
 func (d *decision) consolidate() {
-	if d.snapshot.Limits.MinConsolidationPrice <= 0 || !d.calm() {
+	limits := d.snapshot.Limits
+	isWanted := limits.MinConsolidationPrice > 0 || limits.MovesCheckpointedWork && d.checkpointing > 0
+	if !isWanted || d.market == nil || !d.calm() {
 		return
 	}
 	for _, n := range d.consolidationCandidates() {
-		victims := d.preemption.VictimsOn(n)
+		victims := d.preemption.VictimsOn(n, d.isCheapToMove)
 		if len(victims) == 0 || !d.oldEnough(n, victims) {
 			continue
 		}
-		checkpoint := d.journal.Checkpoint()
-		if !d.fitElsewhere(n, victims) || !d.staysWarmWithout(n) || !d.preemption.Move(victims) {
+		checkpoint, changes := d.journal.Checkpoint(), len(d.nodes.Changes)
+		if !d.fitElsewhere(n, victims) || !d.isExpensive(n) && !d.savesMoney(n, victims, d.market.HourlyCostSince(changes)) ||
+			!d.staysWarmWithout(n) || !d.preemption.Move(victims) {
 			d.journal.Rollback(checkpoint)
 			continue
 		}
@@ -46,6 +52,35 @@ func (d *decision) consolidate() {
 		}
 		return
 	}
+}
+
+// isExpensive reports whether the configured consolidation applies to a node.
+func (d *decision) isExpensive(n *snapshot.Node) bool {
+	least := d.snapshot.Limits.MinConsolidationPrice
+	return least > 0 && d.snapshot.NodeGroup(n.Group).Price >= least
+}
+
+// isCheapToMove reports whether a pod saves its work when it is evicted, and may be moved for that reason.
+func (d *decision) isCheapToMove(p *snapshot.Pod) bool {
+	g := d.gangs[p.Gang]
+	return d.snapshot.Limits.MovesCheckpointedWork && g != nil && preempt.SavesWhenEvicted(g, p)
+}
+
+// savesMoney reports whether emptying a node saves more than its victims lose. They need other nodes with some hourly price
+// that could be terminated otherwise.
+func (d *decision) savesMoney(n *snapshot.Node, victims []*preempt.Victim, others snapshot.Dollars) bool {
+	price := d.snapshot.NodeGroup(n.Group).Price
+	var remaining time.Duration
+	var lost float64
+	for _, v := range victims {
+		remaining = max(remaining, gang.Remaining(v.Gang.Gang, v.Pods[0], d.now))
+		share := 1.0
+		if n.Allocatable.MilliGPU > 0 {
+			share = float64(v.Request.MilliGPU) / float64(n.Allocatable.MilliGPU)
+		}
+		lost += (scaling.WaitWeight + 1) * share * float64(price) * d.preemption.TimeLost(v).Hours()
+	}
+	return float64(price-others)*(remaining-d.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle).Hours() > lost && price > others
 }
 
 // calm reports whether no gang could use free capacity, and nothing is on its way.
@@ -75,11 +110,11 @@ func cannotUseFreeNodes(r plan.Reason) bool {
 	return false
 }
 
-// consolidationCandidates returns nodes that are worth emptying, the most expensive first, and of those the emptiest.
+// consolidationCandidates returns nodes that are worth emptying, the most expensive first, and then the emptiest.
 func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
+	hasToStay := func(p *snapshot.Pod) bool { return !p.BelongsToNode && !d.isCheapToMove(p) }
 	for _, g := range d.snapshot.NodeGroups {
-		if g.Price < d.snapshot.Limits.MinConsolidationPrice || g.RemovesNodes ||
-			g.ObservationError != "" || len(g.Instances) <= g.Min {
+		if g.RemovesNodes || g.ObservationError != "" || len(g.Instances) <= g.Min {
 			continue
 		}
 		for _, i := range g.Instances {
@@ -87,7 +122,8 @@ func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 				continue
 			}
 			n := d.snapshot.Node(i.Node)
-			if n != nil && n.Usable && !n.Draining && n.RemovalBlocked == "" && n.IdleSince.IsZero() {
+			if n != nil && n.Usable && !n.Draining && n.RemovalBlocked == "" && n.IdleSince.IsZero() &&
+				(d.isExpensive(n) || !slices.ContainsFunc(n.Pods, hasToStay)) {
 				nodes = append(nodes, n)
 			}
 		}
@@ -118,7 +154,7 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
 	for _, v := range victims {
 		ok, _ := d.preemption.PlaceAgain(v, cluster.Search{ // An error only keeps the node.
-			Accept: func(o *cluster.Node) bool { return o.Name != n.Name && o.Zone == n.Zone },
+			Accept: func(o *cluster.Node) bool { return !v.RunsOn(o.Name) && o.Zone == n.Zone },
 		})
 		if !ok {
 			return false

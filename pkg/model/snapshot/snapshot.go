@@ -96,6 +96,8 @@ type ClusterLimits struct {
 	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on
 	// other nodes. Zero: consolidation is off.
 	MinConsolidationPrice Dollars
+	// MovesCheckpointedWork allows emptying any node whose gangs save their work when they are evicted.
+	MovesCheckpointedWork bool
 
 	// MaxEvictions is how many pods one decision evicts; 0: no limit. The eviction for a single gang is never split by
 	// it.

@@ -56,7 +56,7 @@ func (s *search) waitFor(v *Victim) wait {
 	}
 	resource := v.Request.Dominant()
 	// A restarted gang without checkpoints is young only because it has lost its work before.
-	saves := v.Gang.CheckpointInterval > 0 || savesWhenEvicted(v.Gang, v.Pods[0])
+	saves := v.Gang.CheckpointInterval > 0 || SavesWhenEvicted(v.Gang, v.Pods[0])
 	if v.Gang.Restarts > 0 && !saves || v.Gang.Restarts >= maxRestarts || resource.Of(s.Request) == 0 {
 		return wait{seconds: math.Inf(1)}
 	}
@@ -92,7 +92,7 @@ func (c Cluster) TimeLost(v *Victim) (most time.Duration) {
 func (c Cluster) lossOf(g *gang.Info, p *snapshot.Pod) (lost time.Duration, growth float64) {
 	ran := c.Now.Sub(cmp.Or(p.Started, c.Now))
 	switch {
-	case savesWhenEvicted(g, p):
+	case SavesWhenEvicted(g, p):
 		return g.CheckpointTime, 0
 	case g.CheckpointInterval == 0:
 		return ran, 1
@@ -103,8 +103,8 @@ func (c Cluster) lossOf(g *gang.Info, p *snapshot.Pod) (lost time.Duration, grow
 	return g.CheckpointInterval, 0 // it is not known when the last one was saved
 }
 
-// savesWhenEvicted reports whether the grace period of a pod is long enough for the checkpoint of its gang.
-func savesWhenEvicted(g *gang.Info, p *snapshot.Pod) bool {
+// SavesWhenEvicted reports whether the grace period of a pod is long enough for the checkpoint of its gang.
+func SavesWhenEvicted(g *gang.Info, p *snapshot.Pod) bool {
 	return g.CheckpointTime > 0 && g.CheckpointTime <= p.TerminationGracePeriod()
 }
 

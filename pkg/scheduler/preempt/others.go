@@ -55,25 +55,28 @@ func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Vict
 	return v
 }
 
-// VictimsOn returns what can be evicted from a node to move it elsewhere, nil if that is not all that runs there:
-// elastic replicas, and gangs of a single pod that no RayCluster owns, if they come back.
-func (c Cluster) VictimsOn(n *snapshot.Node) (victims []*Victim) {
+// VictimsOn returns what has to be moved to empty a node, or nil if something there cannot be moved. Victims must come back
+// after their eviction. A whole gang is moved only if that is cheap, or if it is a single pod that no RayCluster owns.
+func (c Cluster) VictimsOn(n *snapshot.Node, isCheap func(*snapshot.Pod) bool) (victims []*Victim) {
+	all := c.Victims.byNode.of[n.Name]
 	for _, p := range n.Pods {
 		if p.BelongsToNode {
 			continue
 		}
-		k := slices.IndexFunc(c.Victims.byNode.of[n.Name], func(v *Victim) bool {
-			return slices.Contains(v.Pods, p) && len(v.nodes) == 1 &&
-				(!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
+		k := slices.IndexFunc(all, func(v *Victim) bool {
+			isSmall := len(v.nodes) == 1 && (!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
+			return slices.Contains(v.Pods, p) && (isSmall || isCheap(p))
 		})
-		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" || !c.comesBack(c.Victims.byNode.of[n.Name][k]) {
+		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" || !c.comesBack(all[k]) {
 			return nil
 		}
-		if v := c.Victims.byNode.of[n.Name][k]; !slices.Contains(victims, v) {
-			victims = append(victims, v)
+		if !slices.Contains(victims, all[k]) {
+			victims = append(victims, all[k])
 		}
 	}
-	return victims
+	return slices.DeleteFunc(slices.Clone(victims), func(v *Victim) bool { // A whole gang includes its elastic replicas.
+		return !v.Whole && slices.ContainsFunc(victims, func(o *Victim) bool { return o.Whole && o.Gang == v.Gang })
+	})
 }
 
 // Move evicts victims from a node whose pods have a place elsewhere. It returns false if PodDisruptionBudgets do not

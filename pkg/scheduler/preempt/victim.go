@@ -95,7 +95,7 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 		v.cost.overRestarts = 1
 	}
 	// which loses as little as a new one
-	if !v.Started.IsZero() && (g.CheckpointTime == 0 || !savesWhenEvicted(g, pods[0])) {
+	if !v.Started.IsZero() && (g.CheckpointTime == 0 || !SavesWhenEvicted(g, pods[0])) {
 		v.cost.youngest = -v.Started.Unix()
 	}
 	return v

@@ -253,7 +253,7 @@ func (r *capmgrRun) applied(p *plan.Plan) {
 	for _, step := range p.Steps {
 		switch s := step.(type) {
 		case plan.Evict:
-			r.stop(r.byGang[s.Gang.GangID()], w.Now, s.Beneficiary.UID == "")
+			r.stop(r.byGang[s.Gang.GangID()], w.Now, s.Beneficiary.UID == "" && !s.Relocates)
 		case plan.Bind:
 			job := r.byGang[s.Gang.GangID()]
 			if job.started.IsZero() && r.boundPods(s.Gang) >= job.pods() {
