@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/tags"
@@ -111,10 +110,8 @@ func (g *gangBench) prepare(ctx, watch context.Context) error {
 	if err := g.s.AddNode(ctx, g.bindNode, "64", "256Gi", 0); err != nil {
 		return err
 	}
-	client := rest.CopyConfig(g.s.Config)
-	client.QPS = -1
 	var err error
-	if g.client, err = kubernetes.NewForConfig(client); err != nil {
+	if g.client, err = unlimitedClient(g.s); err != nil {
 		return err
 	}
 	if g.seen, err = g.s.Record(watch); err != nil {

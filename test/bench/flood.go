@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -13,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/test/framework/stack"
@@ -48,9 +46,8 @@ spec:
 // flood measures how long the pods of a team wait, from their creation to their binding, while another tenant creates
 // and deletes 10,000 pods in a loop, in another namespace.
 func flood(ctx context.Context, b *bench) (_ []measure, err error) {
-	config := filepath.Join(b.dir, "config.yaml")
-	if err := os.WriteFile(config,
-		[]byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
+	config, err := b.defaultConfig()
+	if err != nil {
 		return nil, err
 	}
 	b.say("starting the control plane")
@@ -65,9 +62,7 @@ func flood(ctx context.Context, b *bench) (_ []measure, err error) {
 	if f.seen, err = s.Record(watch); err != nil {
 		return nil, err
 	}
-	unlimited := rest.CopyConfig(s.Config)
-	unlimited.QPS = -1
-	if f.client, err = kubernetes.NewForConfig(unlimited); err != nil {
+	if f.client, err = unlimitedClient(s); err != nil {
 		return nil, err
 	}
 	for k := range 4 {
@@ -185,7 +180,7 @@ func (f *floodBench) wait(ctx context.Context, prefix string, more func(pods int
 func (f *floodBench) create(ctx context.Context, namespace, name, queue string) error {
 	_, err := f.client.CoreV1().Pods(namespace).Create(ctx, &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{v1alpha1.QueueLabel: queue}},
-		Spec:       thousandSpec("capmgr")}, metav1.CreateOptions{})
+		Spec:       podSpec("capmgr", 1)}, metav1.CreateOptions{})
 	return err
 }
 

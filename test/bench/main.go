@@ -40,7 +40,8 @@ var benchmarks = []benchmark{
 	},
 	{name: "start-50000", about: "capmgr starts on a cluster with 50,000 pods and 5,000 nodes", run: start},
 	{name: "flood", about: "pods of a team, while another tenant creates and deletes 10,000 pods", run: flood},
-	{name: "bind-1000", about: "1,000 pods in gangs of 20 on 200 nodes", run: bindThousand},
+	{name: "throughput", about: "1,000 single pods through the API server, beside kube-scheduler", run: singlePods.measure},
+	{name: "throughput-gangs", about: "the same with 500 gangs of 20 pods", run: gangsOfTwenty.measure},
 }
 
 // benchmark measures one thing, over several rounds.
@@ -51,11 +52,10 @@ type benchmark struct {
 
 // bench is what a benchmark is given.
 type bench struct {
-	dir    string // of its own, and empty
-	rounds int
-	nodes  map[string]int                   // see --nodes
-	update bool                             // see --update
-	say    func(format string, args ...any) // prints progress
+	options
+
+	dir string                           // of its own, and empty
+	say func(format string, args ...any) // prints progress
 }
 
 // measure is one quantity with a value per round.
@@ -97,13 +97,16 @@ type outcome struct {
 	Measures []measure `json:"measures"`
 }
 
+// options are the flags of the command.
 type options struct {
-	output string
-	only   []string
-	rounds int
-	nodes  map[string]int
-	noFail bool
-	update bool
+	output  string
+	only    []string
+	rounds  int
+	nodes   map[string]int
+	noFail  bool
+	update  bool
+	percent int
+	compare string
 }
 
 func main() {
@@ -123,6 +126,8 @@ func main() {
 	cmd.Flags().IntVar(&o.rounds, "rounds", 5, "rounds of each benchmark")
 	cmd.Flags().StringToIntVar(&o.nodes, "nodes", nil,
 		"topologies and their sizes for the benchmark kai, such as cycle=1000; by default all, as large as KAI allows")
+	cmd.Flags().IntVar(&o.percent, "percent", 100, "size of the throughput benchmarks, in percent of their pods and nodes")
+	cmd.Flags().StringVar(&o.compare, "compare", "", "path of another build of capmgr that takes part in the throughput benchmarks")
 	cmd.Flags().BoolVar(&o.update, "update", false, "write the ratios of kai-short into "+recordedPage)
 	cmd.Flags().BoolVar(&o.noFail, "no-fail", false, "succeed even if a result exceeds its limit")
 	cmd.AddCommand(newInformersCommand())
@@ -141,6 +146,9 @@ func main() {
 func run(ctx context.Context, o options) error {
 	if o.rounds < 1 {
 		return fmt.Errorf("--rounds must be at least 1, not %d", o.rounds)
+	}
+	if o.percent < 1 {
+		return fmt.Errorf("--percent must be at least 1, not %d", o.percent)
 	}
 	if err := checkSizes(o.nodes); err != nil {
 		return err
@@ -191,7 +199,7 @@ func measured(ctx context.Context, b benchmark, o options) (outcome, error) {
 	started := time.Now()
 	fmt.Printf("%s: %s\n", b.name, b.about)
 	say := func(format string, args ...any) { fmt.Printf("  "+format+"\n", args...) }
-	measures, err := b.run(ctx, &bench{dir: dir, rounds: o.rounds, nodes: o.nodes, update: o.update, say: say})
+	measures, err := b.run(ctx, &bench{options: o, dir: dir, say: say})
 	if err != nil {
 		return outcome{}, fmt.Errorf("%w (its files are in %s)", err, dir)
 	}

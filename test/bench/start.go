@@ -38,9 +38,8 @@ const (
 // start measures the first decision of a manager that is started on a large cluster, and its memory. In the same run, a
 // process that only has informers of pods and nodes is measured.
 func start(ctx context.Context, b *bench) (_ []measure, err error) {
-	config := filepath.Join(b.dir, "config.yaml")
-	if err := os.WriteFile(config,
-		[]byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"), 0o600); err != nil {
+	config, err := b.defaultConfig()
+	if err != nil {
 		return nil, err
 	}
 	b.say("starting the control plane")
@@ -101,7 +100,7 @@ func measureStart(ctx context.Context, s *stack.Stack) (took time.Duration, peak
 	pods := s.Kube.CoreV1().Pods(metav1.NamespaceDefault)
 	pending := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: "pending", Labels: map[string]string{v1alpha1.QueueLabel: startQueue}},
-		Spec:       thousandSpec("capmgr"),
+		Spec:       podSpec("capmgr", 1),
 	}
 	if _, err := pods.Create(ctx, pending, metav1.CreateOptions{}); err != nil {
 		return 0, 0, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	_ "embed"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -30,19 +31,15 @@ import (
 var workerPod []byte
 
 // startQueue is the name of a queue without limits.
-const startQueue = "thousand-0"
+const startQueue = "start"
 
 // fill creates running RayClusters, their pods and the nodes. Pods and nodes are written to etcd, encoded as the API
 // server does it, because creating them through its API takes minutes.
 func fill(ctx context.Context, s *stack.Stack) error {
-	// Its controllers would evict the pods, because no kubelet renews the leases of the nodes. Nor is there a node
-	// group.
-	for _, name := range []string{"kube-controller-manager", stack.FakeAWSProcess} {
-		if err := s.Process(name).Stop(ctx); err != nil {
-			return err
-		}
+	if err := stopControllers(ctx, s); err != nil {
+		return err
 	}
-	if err := s.ApplyText(ctx, fmt.Sprintf(thousandQueue, 0)); err != nil {
+	if err := s.ApplyText(ctx, fmt.Sprintf(unlimitedQueue, startQueue)); err != nil {
 		return err
 	}
 	template := &corev1.Pod{}
@@ -92,6 +89,12 @@ func fill(ctx context.Context, s *stack.Stack) error {
 	})
 }
 
+// stopControllers stops kube-controller-manager, which would evict the pods because no kubelet renews the leases of the
+// nodes. It also stops the fake AWS, because the nodes belong to no node group.
+func stopControllers(ctx context.Context, s *stack.Stack) error {
+	return errors.Join(s.Process("kube-controller-manager").Stop(ctx), s.Process(stack.FakeAWSProcess).Stop(ctx))
+}
+
 // runningCluster returns a RayCluster with one worker group.
 func runningCluster(name string, worker *corev1.Pod) *rayv1.RayCluster {
 	c := &rayv1.RayCluster{
@@ -135,19 +138,17 @@ func clusterName(k int) string { return fmt.Sprintf("train-%03d", k) }
 
 func nodeName(k int) string { return fmt.Sprintf("ip-10-0-%d-%d.ec2.internal", k/256, k%256) }
 
-// runningNode returns a node with 16 GPUs and the names of 50 images.
-func runningNode(k int) *corev1.Node {
+// readyNode returns a node that accepts pods.
+func readyNode(k int, gpus int64) *corev1.Node {
 	allocatable := corev1.ResourceList{
 		corev1.ResourceCPU:    resource.MustParse("96"),
 		corev1.ResourceMemory: resource.MustParse("768Gi"),
 		corev1.ResourcePods:   resource.MustParse("110"),
-		v1alpha1.GPUResource:  resource.MustParse("16"),
+		v1alpha1.GPUResource:  *resource.NewQuantity(gpus, resource.DecimalSI),
 	}
 	n := &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{
-			Name:              nodeName(k),
-			UID:               types.UID(fmt.Sprintf("node-%05d", k)),
-			CreationTimestamp: metav1.Now(),
+			Name: nodeName(k),
 			Labels: map[string]string{
 				corev1.LabelHostname:           nodeName(k),
 				corev1.LabelTopologyZone:       "us-east-1a",
@@ -160,6 +161,13 @@ func runningNode(k int) *corev1.Node {
 		Conditions: []corev1.NodeCondition{
 			{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady"},
 		}}
+	return n
+}
+
+// runningNode returns a node as etcd stores it, with 16 GPUs and the names of 50 images.
+func runningNode(k int) *corev1.Node {
+	n := readyNode(k, 16)
+	n.UID, n.CreationTimestamp = types.UID(fmt.Sprintf("node-%05d", k)), metav1.Now()
 	for i := range 50 {
 		n.Status.Images = append(n.Status.Images, corev1.ContainerImage{
 			SizeBytes: 1 << 30,

@@ -35,3 +35,17 @@ func timeOn(clock int32, f func()) time.Duration {
 	_ = unix.ClockGettime(clock, &after)
 	return time.Duration(after.Nano() - before.Nano())
 }
+
+// OfProcess returns the processor time that another process has used so far, or 0 if there is no such process.
+func OfProcess(pid int) time.Duration {
+	if pid == 0 {
+		return 0
+	}
+	// This is how clock_getcpuclockid(3) makes the ID of the clock on Linux.
+	const scheduled = 2
+	var t unix.Timespec
+	if unix.ClockGettime(int32(^pid<<3|scheduled), &t) != nil { //nolint:gosec // Process IDs have at most 22 bits.
+		return 0
+	}
+	return time.Duration(t.Nano())
+}
