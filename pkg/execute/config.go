@@ -49,7 +49,7 @@ type Config struct {
 // New returns an executor. Each part gets the clients and the other parts that it needs, and no others.
 func New(c Config) *Executor {
 	env := newEnvironment(c)
-	store := &stateStore{environment: env, kube: c.Kube, configMap: c.StateConfigMap}
+	store := newStateStore(env, c.Kube, c.StateConfigMap)
 
 	holders := &gpuHolders{environment: env, kube: c.Kube, config: c.GPUHolders}
 	drainer := &workerDrainer{environment: env, heads: c.Heads}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -29,6 +30,18 @@ type stateStore struct {
 
 	mu    sync.Mutex
 	saved state.SavedState
+
+	// calls counts the calls of save.
+	calls atomic.Int64
+	// turn has one value, unless a call of save has taken it in order to write. The value is the number of calls that the
+	// last successful write has served.
+	turn chan int64
+}
+
+func newStateStore(env *environment, kube kubernetes.Interface, configMap types.NamespacedName) *stateStore {
+	s := &stateStore{environment: env, kube: kube, configMap: configMap, turn: make(chan int64, 1)}
+	s.turn <- 0
+	return s
 }
 
 // lastSaved returns the state as it was last read from the ConfigMap or written to it.
@@ -104,8 +117,31 @@ func readFormerState(
 	return state.ParseFormerState(object.Data["memory.json"]), nil
 }
 
-// save persists the current state for the next leader.
+// save persists the current state for the next leader. Parallel writes would only conflict with each other, so calls
+// take turns, and one write serves all calls that were waiting when it began.
 func (s *stateStore) save(ctx context.Context) error {
+	call := s.calls.Add(1)
+	var served int64
+	select {
+	case served = <-s.turn:
+	case <-ctx.Done():
+		return fmt.Errorf("write ConfigMap %s: %w", s.configMap, ctx.Err())
+	}
+	defer func() { s.turn <- served }()
+	if call <= served {
+		return nil
+	}
+	waiting := s.calls.Load()
+	if err := s.write(ctx); err != nil {
+		return err
+	}
+	served = waiting
+	return nil
+}
+
+func (s *stateStore) write(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, executeTimeout) // A request without an answer must not keep the turn.
+	defer cancel()
 	configMaps := s.kube.CoreV1().ConfigMaps(s.configMap.Namespace)
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		object, err := configMaps.Get(ctx, s.configMap.Name, metav1.GetOptions{})
