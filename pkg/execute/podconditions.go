@@ -91,17 +91,23 @@ func (w *podConditionWriter) submit(ctx context.Context, statuses []*plan.Status
 	if len(others) > 0 {
 		w.tasks.start("pod conditions", func() {
 			if clock.Sleep(ctx, conditionDelay) {
-				latest := *w.delayed.Load()
-				w.writeAll(ctx, slices.DeleteFunc(slices.Clone(latest), func(s podScheduled) bool {
-					return w.cache.Pod(s.pod.UID) == nil
-				}))
+				w.writeAll(ctx, *w.delayed.Load())
 			}
 		})
 	}
 }
 
+// writeAll writes up to maxConditionUpdates conditions. It skips the pods that have been bound, deleted or otherwise
+// changed since the plan, because the API server would reject these writes.
 func (w *podConditionWriter) writeAll(ctx context.Context, updates []podScheduled) {
-	for _, s := range updates[:min(len(updates), maxConditionUpdates)] {
+	written := 0
+	for _, s := range updates {
+		if current := w.cache.Pod(s.pod.UID); current == nil || current.ResourceVersion != s.pod.ResourceVersion {
+			continue
+		}
+		if written++; written > maxConditionUpdates {
+			return
+		}
 		pod := s.pod.Namespace + "/" + s.pod.Name
 		err := guard.Run("set the condition of pod "+pod, func() error { return w.write(ctx, s) })
 		if err != nil && ctx.Err() == nil {
