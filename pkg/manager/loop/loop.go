@@ -48,10 +48,8 @@ type Loop struct {
 const (
 	// maxInterval is the time between two cycles without a change.
 	maxInterval = 10 * time.Second
-	// minIdleRatio is the pause after a cycle relative to the time that its decision took, up to maxPause. It leaves
-	// processor time to the informers.
-	minIdleRatio = 1
-	maxPause     = time.Second
+	// maxPause is the longest pause after a cycle.
+	maxPause = time.Second
 	// errorRetryInterval is the time until the next cycle after an error.
 	errorRetryInterval = time.Second
 	// maxCycleAge is how old the last cycle may be before the loop is unhealthy.
@@ -86,11 +84,21 @@ func (l *Loop) Start(ctx context.Context) error {
 		deciding, next := l.runCycle(ctx)
 		ended := l.Now()
 		l.lastCycle.Store(&ended)
-		if !clock.Sleep(ctx, min(maxPause, minIdleRatio*deciding)) {
+		if !clock.Sleep(ctx, pauseAfter(deciding)) {
 			return nil
 		}
 		timer.Reset(next)
 	}
+}
+
+// pauseAfter returns the pause after a decision that took some time.
+//
+// While changes keep arriving, the pause lets one cycle handle several of them, and leaves processor time to the informers
+// and to the requests that are under way. Decisions get a quarter of the time if that delays nothing noticeably, and up to
+// half of it otherwise.
+func pauseAfter(deciding time.Duration) time.Duration {
+	const unnoticed = 20 * time.Millisecond
+	return min(maxPause, max(deciding, min(3*deciding, unnoticed)))
 }
 
 // Healthy is a liveness check: it fails if a cycle hangs. It succeeds where no cycle has started, as on replicas that
