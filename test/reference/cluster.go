@@ -64,6 +64,8 @@ type node struct {
 	capacity amount
 	usable   bool
 	hasDRA   bool
+	// mayHaveAnyDriver is true if nobody can know yet whether the node gets a DRA driver, a device plugin or both.
+	mayHaveAnyDriver bool
 
 	// group is nil for a node outside the node groups, and instance is nil until the node has been launched.
 	group    *simulate.Group
@@ -217,12 +219,13 @@ func (c *cluster) node(name string) *node {
 func (c *cluster) readPods() {
 	for _, object := range c.world.Pods() {
 		ended := object.Status.Phase == corev1.PodSucceeded || object.Status.Phase == corev1.PodFailed
-		// The pods that hold shared GPUs are left out, because the search counts those GPUs through their users.
-		if ended || object.Namespace == c.world.Config.LeaderElection.Namespace {
+		// The search counts a shared GPU through its users. After them, the pod that holds the GPU is about to go.
+		isHolder := object.Namespace == c.world.Config.LeaderElection.Namespace
+		if ended || isHolder && c.isShared(object.Labels[v1alpha1.GPUGroupLabel]) {
 			continue
 		}
 		p := c.newPod(object)
-		if object.DeletionTimestamp != nil {
+		if object.DeletionTimestamp != nil || isHolder {
 			c.terminating = c.terminating.plus(p.needs)
 			continue
 		}
@@ -242,6 +245,13 @@ func (c *cluster) readPods() {
 			p.role.pending = append(p.role.pending, p)
 		}
 	}
+}
+
+// isShared reports whether a pod that stays uses a shared GPU.
+func (c *cluster) isShared(gpu string) bool {
+	return slices.ContainsFunc(c.world.Pods(), func(p *corev1.Pod) bool {
+		return p.Annotations[v1alpha1.GPUGroupsAnnotation] == gpu && p.DeletionTimestamp == nil && p.Status.Phase != corev1.PodSucceeded
+	})
 }
 
 // newPod returns a pod without a role and a node.

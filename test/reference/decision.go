@@ -202,8 +202,8 @@ func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
 				zone = group.Zone
 			}
 			n := templateNode(group, zone, fmt.Sprintf("requested-%d-%d", at, k))
-			// Until a node has registered, nobody knows whether a DRA driver runs on it.
-			n.booting, n.hasDRA = true, slices.ContainsFunc(g.minimum(), func(p *pod) bool { return p.claimsGPUs })
+			n.booting = true
+			n.mayHaveAnyDriver = !slices.ContainsFunc(d.nodes, func(o *node) bool { return o.group == group && o.usable && !o.booting })
 			larger.nodes = append(larger.nodes, n)
 		}
 	}

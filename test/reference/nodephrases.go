@@ -85,14 +85,18 @@ func (d *decision) total(of func(*simulate.Group) float64, groups ...*simulate.G
 // ordered returns how many nodes of a group the plan may be buying, or have been requested and not launched.
 func (d *decision) ordered(g *simulate.Group) (nodes int) {
 	for _, status := range d.plan.Statuses {
+		isMade := slices.ContainsFunc(d.plan.Steps, func(step plan.Step) bool {
+			r, _ := step.(plan.CreateCapacityRequest)
+			return r.Gang == status.Gang
+		})
 		for _, words := range purchasePart.FindAllStringSubmatch(status.Paragraph().String(), -1) {
-			if words[2] == g.Name {
+			if words[2] == g.Name && !isMade { // The purchase waits for the result of another one.
 				nodes += number(words[1], 0)
 			}
 		}
 	}
 	for _, step := range d.plan.Steps {
-		if r, _ := step.(plan.CreateCapacityRequest); d.gang(r.Gang) == nil { // Buffers and warm nodes have no status.
+		if r, is := step.(plan.CreateCapacityRequest); is {
 			for _, part := range r.Purchases {
 				if part.Group == g.Name {
 					nodes += part.Count
@@ -152,23 +156,29 @@ func checkMostGPUs(s statement) {
 	isOneOf(s, 1, gpus)
 }
 
+// checkUsable counts the open requests of a gang. A gang that runs need not count the requests that are complete, because
+// its next pod waits for the others.
 func checkUsable(s statement) {
-	usable, requested := 0, 0
+	usable, requested, complete := 0, 0, 0
 	for _, r := range s.world.OpenRequests() {
 		if r.Namespace != s.gang.namespace || r.Spec.Gang.Kind != s.gang.kind || r.Spec.Gang.Name != s.gang.name {
 			continue
 		}
+		wants, has := 0, 0
 		for _, part := range r.Spec.Nodes {
-			requested += int(part.Count)
+			wants += int(part.Count)
 		}
 		for _, n := range s.nodes {
 			if n.instance != nil && n.instance.CapacityRequest == r.Namespace+"/"+r.Name && n.usable && !n.booting {
-				usable++
+				has++
 			}
 		}
+		if usable, requested = usable+has, requested+wants; has == wants && s.status.Reason == plan.Running {
+			complete += has
+		}
 	}
-	isOneOf(s, 1, usable)
-	isOneOf(s, 2, requested)
+	isBetween(s, 1, usable-complete, usable)
+	isOneOf(s, 2, requested-usable+int(s.number(1)))
 }
 
 var purchasePart = newPhrase("", `<n> x <name>`, nil).pattern

@@ -222,7 +222,7 @@ func (s *search) hasRoom(p *pod, n *node) bool {
 // gpusFor returns the names of the shared GPUs of a node that have room for a pod. For a pod that shares none, it
 // returns one empty name if the node has enough whole GPUs.
 func (s *search) gpusFor(p *pod, n *node) (names []string) {
-	if p.claimsGPUs && !n.hasDRA || p.sharesGPU && n.hasDRA {
+	if !n.mayHaveAnyDriver && (p.claimsGPUs && !n.hasDRA || p.sharesGPU && n.hasDRA) {
 		return nil
 	}
 	free, shared := n.capacity.gpu, map[string]int64{}

@@ -12,6 +12,7 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -124,7 +125,13 @@ func (c *cluster) readJob(j *batchv1.Job) {
 func (c *cluster) readRayCluster(rc *rayv1.RayCluster) {
 	g := c.addGang(rc)
 	c.roleFinders[rc.UID] = g.byLabel("ray.io/group")
-	c.addRole(g, rc, "headgroup", rc.Spec.HeadGroupSpec.Template, 1, 1)
+	head := rc.Spec.HeadGroupSpec.Template.DeepCopy()
+	if ptr.Deref(rc.Spec.EnableInTreeAutoscaling, false) { // KubeRay adds this container.
+		requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("512Mi")}
+		autoscaler := corev1.Container{Name: "autoscaler", Resources: corev1.ResourceRequirements{Requests: requests}}
+		head.Spec.Containers = append(head.Spec.Containers, autoscaler)
+	}
+	c.addRole(g, rc, "headgroup", *head, 1, 1)
 
 	// While capmgr sets the replicas, an annotation has those that the user or Ray's autoscaler wants.
 	preserved := map[string]string{}
