@@ -9,6 +9,7 @@ import (
 	"k8s.io/component-helpers/resource"
 
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // PodClass returns a hash that is equal for pods of a namespace that no Filter plugin can tell apart. It covers
@@ -190,4 +191,19 @@ func addPerNodeInputs(d *digest, pod *corev1.Pod) {
 	if slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Ephemeral != nil }) {
 		d.set("name", []string{quoted(pod.Name)}) // the claims of such volumes are named after the pod
 	}
+}
+
+// classInputsOf returns the object of a pod without the requirements that the class of a node cannot answer.
+func classInputsOf(p *snapshot.Pod) *corev1.Pod {
+	if !p.NeedsPerNodeCheck {
+		return p.Object
+	}
+	pod := new(*p.Object)
+	pod.Spec.Affinity, pod.Spec.TopologySpreadConstraints, pod.Spec.Volumes = nil, nil, nil
+	if selectsPerNodeLabel(p.Object) {
+		pod.Spec.NodeSelector = nil
+	} else if a := p.Object.Spec.Affinity; a != nil {
+		pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: a.NodeAffinity}
+	}
+	return pod
 }
