@@ -79,7 +79,7 @@ func (d *domain) below(levels int) (domains []*domain) {
 // subgroup. Nothing is evicted or bought for a preference.
 func (p *placer) topologyRegions(d demand) (regions []region) {
 	c, narrowest := d.constraint, d.constraint.Required
-	if len(p.search.Suppliers) == 0 && !p.isThorough {
+	if len(p.search.Suppliers) == 0 && !p.search.isThorough {
 		narrowest = max(narrowest, c.Preferred)
 	}
 	if narrowest == 0 {

@@ -117,6 +117,9 @@ func (m *Model) filter(p *snapshot.Pod, n *snapshot.Node, soon bool) (string, er
 	reason, err := m.ask(p, n, soon)
 	if reason != "" {
 		m.refusals++
+		if m.fit.FitsClass(p, n) == "" {
+			m.conflicts++
+		}
 	}
 	return reason, err
 }

@@ -61,6 +61,7 @@ type Model struct {
 
 	placements map[snapshot.GangID][]int // These are the indices in Changes for each gang, without evictions.
 	refusals   int                       // This counts the answers of the Fitter that a pod does not fit.
+	conflicts  int                       // This counts the refusals that the classes of the pod and the node do not explain.
 	repairWork int64                     // This is the part of Evaluated that failed searches have spent on backtracking.
 
 	answers   answers

@@ -13,6 +13,8 @@ type part struct {
 	demand
 	// wasRefused is true if a filter refused a node with enough capacity while the part was last placed.
 	wasRefused bool
+	// hadConflict is true if the filters might have accepted such a node beside other pods.
+	hadConflict bool
 }
 
 // split divides the pods of a constraint, or of a whole gang for nil, into the parts directly below it. Subgroups come
@@ -28,7 +30,7 @@ func (p *placer) split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint
 		c := pod.Topology
 		if c == parent || c == nil || p.search.AnyDomain {
 			k := key{role: pod.Group, request: pod.Request}
-			if p.isThorough {
+			if p.search.isThorough {
 				k.class = pod.Class
 			}
 			return k
@@ -61,7 +63,10 @@ func (p *placer) split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint
 // lacksOnlyRoom reports whether a part that has failed would also fail in any other order. Then other pods of the gang can
 // only take capacity from it, and never help it.
 func (t *part) lacksOnlyRoom() bool {
-	return !t.wasRefused || !slices.ContainsFunc(t.pods, (*snapshot.Pod).DependsOnOthers) && (t.constraint != nil || allAlike(t.pods))
+	if t.wasRefused && t.constraint == nil && !allAlike(t.pods) {
+		return false
+	}
+	return !t.hadConflict || !slices.ContainsFunc(t.pods, (*snapshot.Pod).DependsOnOthers)
 }
 
 // equals reports whether two parts have as many pods, and all of them are alike. Their order then makes no difference.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -10,7 +11,7 @@ import (
 // interleaved. That packs better if each node should get some pods of each role.
 func (p *placer) placeBelow(parent *snapshot.TopologyConstraint, pods []*snapshot.Pod) bool {
 	parts := p.split(pods, parent)
-	if !mayInterleave(parts) || p.isThorough {
+	if !mayInterleave(parts) || p.search.isThorough {
 		return p.placeParts(parts)
 	}
 	for step, interleaves := range choose(&p.explorer, slices.Values([]bool{false, true})) {
@@ -56,13 +57,13 @@ func (p *placer) placeParts(parts []*part) bool {
 			p.explorer.alternatives = slices.Delete(p.explorer.alternatives, older, newer)
 			return false
 		}
-		if p.isThorough {
+		if p.search.isThorough && step.option+1 < len(parts) {
 			p.explorer.reconsider(step, false)
 		}
 		if p.placeParts(without(parts, step.option)) {
 			return true
 		}
-		stuck = p.stuck
+		stuck = cmp.Or(p.stuck, next) // A prescribed path may end without trying a part.
 		p.isContested = p.isContested || step.option > 0 || stuck.equals(next)
 	}
 	return false
@@ -70,13 +71,13 @@ func (p *placer) placeParts(parts []*part) bool {
 
 // placePart places a subgroup in one of its domains, or the pods of a role one after the other.
 func (p *placer) placePart(t *part) (ok bool) {
-	refusals := p.refusals
+	refusals, conflicts := p.refusals, p.conflicts
 	if t.constraint != nil {
 		ok = p.inSomeRegion(t.demand, func() bool { return p.placeBelow(t.constraint, t.pods) })
 	} else {
 		ok = p.placeInOrder(t.pods) == len(t.pods)
 	}
-	if t.wasRefused = p.refusals > refusals; !ok {
+	if t.wasRefused, t.hadConflict = p.refusals > refusals, p.conflicts > conflicts; !ok {
 		p.stuck, p.isContested = t, p.isContested || len(p.pods) > 1 && !t.lacksOnlyRoom()
 	}
 	return ok

@@ -17,7 +17,7 @@ func (p *placer) placeInOrder(pods []*snapshot.Pod) (placed int) {
 
 // placeFirst places the first of some equal pods on a node that has room, or else has a supplier make room.
 func (p *placer) placeFirst(pods []*snapshot.Pod) bool {
-	if !p.isThorough {
+	if !p.search.isThorough {
 		return p.placeOnBest(pods, &p.search) || p.supply(pods, &p.search)
 	}
 	var refused []*Node
@@ -60,10 +60,10 @@ func (p *placer) placeOnBest(pods []*snapshot.Pod, s *Search) bool {
 		return false
 	}
 	n := fullest
-	if !p.isThorough && p.placesByEnd(s) {
+	if !p.search.isThorough && p.placesByEnd(s) {
 		n = p.cheapest(pods, s, n)
 	}
-	if !p.isThorough && p.chooser != nil {
+	if !p.search.isThorough && p.chooser != nil {
 		n = p.preferred(pods[0], s, n)
 	}
 	p.isContested = p.isContested || n != fullest && !allAlike(p.pods) // The preference may be in the way of a later pod.
@@ -78,7 +78,7 @@ func (p *placer) supply(pods []*snapshot.Pod, s *Search) bool {
 	for step, o := range choose(&p.explorer, optionsFor(pods, s)) {
 		ok, err := o.Apply()
 		if ok && err == nil && p.placeOnBest(pods, s) {
-			if o.MayCostMore || p.isThorough {
+			if o.MayCostMore || p.search.isThorough {
 				p.explorer.reconsider(step, o.MayCostMore)
 			}
 			p.supplied++

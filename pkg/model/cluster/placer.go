@@ -17,8 +17,8 @@ type placer struct {
 	err      error
 
 	// isContested is set when there is evidence that the pods get in each other's way. Only then do further rounds of
-	// attempts follow. In the last one, isThorough is set and the node of each single pod is a choice.
-	isContested, isThorough bool
+	// attempts follow.
+	isContested bool
 	// affinity is a constraint that the current round assumes for all pods, or nil.
 	affinity *snapshot.TopologyConstraint
 	// explains is true if the search has already failed, and is repeated to find out why.
@@ -60,7 +60,7 @@ func (p *placer) run() bool {
 			return true
 		}
 	}
-	p.affinity, p.isThorough = nil, true
+	p.affinity, p.search.isThorough = nil, true
 	return p.nextRound()
 }
 
@@ -147,7 +147,7 @@ func (p *placer) inSomeRegion(d demand, place func() bool) bool {
 	if !known {
 		regions = p.regionsFor(d)
 	}
-	if len(p.search.Suppliers) > 0 || p.isThorough {
+	if len(p.search.Suppliers) > 0 || p.search.isThorough {
 		if p.regionsAt == nil {
 			p.regionsAt = map[choicePoint][]region{}
 		}

@@ -26,8 +26,13 @@ type Search struct {
 	AnyDomain bool
 
 	// regions has the domains that the pods are being placed in, the outermost first.
-	regions []region
+	regions    []region
+	isThorough bool
 }
+
+// IsThorough reports whether this is the last round of attempts, in which the node of each single pod is a choice.
+// Suppliers should then offer all of their options.
+func (s *Search) IsThorough() bool { return s.isThorough }
 
 // Supplier makes room for pods, by evicting others or by buying nodes. It records all of its changes in the journal.
 type Supplier interface {
