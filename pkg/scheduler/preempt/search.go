@@ -248,8 +248,8 @@ func (s *search) Cost() []int64 {
 // singleVictims yields victims that make room for a pod by themselves, the cheapest first.
 func (s *search) singleVictims(p needyPod) iter.Seq2[[]*Victim, error] {
 	return func(yield func([]*Victim, error) bool) {
-		// The sets of nodes have such victims too. They are the faster way once they exist, and within a small domain.
-		if s.sets[s.onlyBorrowers].areFor(p) || p.Requirement() != nil {
+		// The sets of nodes are the faster way once they exist, and within a small domain. But each node has only one set.
+		if (s.sets[s.onlyBorrowers].areFor(p) || p.Requirement() != nil) && !p.in.IsThorough() {
 			return
 		}
 		for tried := []*Victim(nil); len(tried) < maxSets; {

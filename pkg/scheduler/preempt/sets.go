@@ -107,7 +107,10 @@ func (s *search) setOn(p needyPod, node string) victimSet {
 	return s.smallestSet(node,
 		func(v *Victim) bool {
 			short := contested
-			if v.Request.MilliGPU == 0 && isShort { // It may hold the CPUs or the memory that the pod needs beside the GPUs.
+			switch {
+			case v.Request.MilliGPU > 0: // Free GPUs are of no use to the pod while the victim holds the CPUs beside them.
+				short.MilliGPU = p.Request.MilliGPU
+			case isShort: // It may hold the CPUs or the memory that the pod needs beside the GPUs.
 				short.MilliGPU = 0
 			}
 			return s.mayEvict(v, short)
