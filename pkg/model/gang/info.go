@@ -53,7 +53,7 @@ type Info struct {
 
 // PodSet is the same for equivalent pending gangs of a queue: if one cannot be scheduled, none can.
 type PodSet struct {
-	Hash            string // of the pods
+	Hash            string // It covers the pods and the names of their roles, because equivalent gangs share a status.
 	Priority        int32
 	NonPreemptible  bool
 	NeverPreempts   bool
@@ -107,7 +107,11 @@ func New(g *snapshot.Gang) *Info {
 		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() &&
 		i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
 		i.PreemptionDelay == 0 && !i.HasPreemptionDelay && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
-		i.PodSet = unique.Make(PodSet{i.PodSetHash, i.Priority, i.NonPreemptible, i.NeverPreempts, i.SingleZone,
+		hash := i.PodSetHash
+		for k := range g.Groups {
+			hash += " " + g.Groups[k].Name
+		}
+		i.PodSet = unique.Make(PodSet{hash, i.Priority, i.NonPreemptible, i.NeverPreempts, i.SingleZone,
 			i.ExpectedRuntime, i.CheckpointTime})
 	}
 	for _, p := range i.Members {

@@ -12,6 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -176,9 +177,9 @@ func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.
 			addNext(s, message.Format("Preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(until)))
 		}
 	}
-	if protected != nil && protected.LosesMore && o.Info == g {
-		s.NextAction = message.Sentences(s.NextAction,
-			message.Format("Tries to preempt on %s at the latest (reclaimTimeout)", date(protected.Until)))
+	if protected != nil && protected.LosesMore && place <= maxPlaces {
+		until := preempt.ReclaimsFrom(x.Queues, g, protected.Victim, x.Snapshot.Now)
+		s.NextAction = message.Sentences(s.NextAction, message.Format("Tries to preempt on %s at the latest (reclaimTimeout)", date(until)))
 	}
 }
 

@@ -111,15 +111,17 @@ func SavesWhenEvicted(g *gang.Info, p *snapshot.Pod) bool {
 // maxRestarts is how often a gang is stopped for the fair share of others within its own length.
 const maxRestarts = 2
 
-// reclaimsFrom returns from when on the loss of a victim no longer counts. After maxRestarts, it first runs to its end,
-// or for the timeout if its runtime is unknown.
-func (s *search) reclaimsFrom(v *Victim) time.Time {
-	timeout := s.Queues.Of(v.Gang.Queue).ReclaimTimeout
-	from := s.Gang.WaitingSince().Add(timeout)
+func (s *search) reclaimsFrom(v *Victim) time.Time { return ReclaimsFrom(s.Queues, s.Gang, v, s.Now) }
+
+// ReclaimsFrom returns from when on the loss of a victim no longer counts against a gang. After maxRestarts, the victim
+// first runs to its end, or for the timeout if its runtime is unknown.
+func ReclaimsFrom(queues *queue.Tree, g *gang.Info, v *Victim, now time.Time) time.Time {
+	timeout := queues.Of(v.Gang.Queue).ReclaimTimeout
+	from := g.WaitingSince().Add(timeout)
 	if v.Gang.Restarts < maxRestarts || !v.Whole {
 		return from
 	}
-	if end := cmp.Or(v.Started, s.Now).Add(cmp.Or(v.Gang.Runtime, timeout)); end.After(from) {
+	if end := cmp.Or(v.Started, now).Add(cmp.Or(v.Gang.Runtime, timeout)); end.After(from) {
 		return end
 	}
 	return from
