@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
 // buyingText is "Buying 2 x g5-xlarge for $2.01/h".
 func buyingText(p *scaling.Purchase) string {
-	var parts []string
+	var parts []message.Text
 	var price snapshot.Dollars
 	orders, _ := p.Orders()
 	for _, o := range orders {
@@ -19,9 +20,9 @@ func buyingText(p *scaling.Purchase) string {
 		if len(o.Group.Zones) > 0 {
 			part += " in " + o.Group.Zone
 		}
-		parts, price = append(parts, part), price+o.Price
+		parts, price = append(parts, message.Plain(part)), price+o.Price
 	}
-	return fmt.Sprintf("Buying %s for %s/h", strings.Join(parts, " and "), price)
+	return fmt.Sprintf("Buying %s for %s/h", message.List(parts...).String(), price)
 }
 
 // Unavailability says why no nodes of an offer can be launched; "" if they can.

@@ -140,8 +140,11 @@ func victimsText(r *facts.Result) message.Text {
 		pods += len(v.Pods)
 		gangs[v.Gang.ID] = true
 	}
-	if len(gangs) == 1 {
-		return message.Format("%s of %s", plan.Count(pods, "pod"), r.Victims[0].Gang.Ref().Mention())
+	switch first := r.Victims[0].Gang; {
+	case pods == 1 && first.Kind == "Pod" && first.Name == r.Victims[0].Pods[0].Name:
+		return first.Ref().Mention()
+	case len(gangs) == 1:
+		return message.Format("%s of %s", plan.Count(pods, "pod"), first.Ref().Mention())
 	}
 	return message.Format("%s of %s", plan.Count(pods, "pod"), plan.Count(len(gangs), "workload"))
 }

@@ -160,7 +160,7 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 	case r.Purchase != nil && r.Purchase.OwnNodes:
 		return message.Plain("new nodes are cheaper than keeping existing ones running")
 	case r.Purchase != nil:
-		return message.Plain("no free capacity")
+		return message.Plain("it does not fit the free capacity")
 	case r.Reason == plan.WaitingForPreemption:
 		return x.terminatingText(r.Placed)
 	case r.Reason == plan.WaitingForNodes:

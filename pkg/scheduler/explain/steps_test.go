@@ -32,7 +32,7 @@ func TestReasonsOfSteps(t *testing.T) {
 		{OverLimit(f.queue, snapshot.GPU), "because queue team-a uses 5 GPUs and is limited to 2 GPUs"},
 		{ToConsolidate(f.Info, f.node, 4_000_000), "to terminate node gpu-1, which costs $4.00/h; its pods fit elsewhere"},
 		{f.x.Replicas(f.Outcome, "w", true), "capacity is available"},
-		{f.x.Replicas(f.Outcome, "w", false), "WaitingForNodes: no free capacity"},
+		{f.x.Replicas(f.Outcome, "w", false), "WaitingForNodes: it does not fit the free capacity"},
 		{resizeText(f.Gang, "w", plan.Granted, message.Text{}), "granted by queue team-a"},
 		{keptWarm, "2 of 2 nodes are usable, and kept warm"},
 	} {

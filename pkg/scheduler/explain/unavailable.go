@@ -16,6 +16,9 @@ import (
 // unavailableText says why no nodes are bought, and what keeps the other node groups from helping.
 func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 	u, fit := r.Unavailable, message.Plain(fitText(r))
+	if r.Item != nil && r.Item.Gang.SingleZone && snapshot.OneZone.Covers(u.Pod) { // That is why other zones do not help.
+		fit = fit.And("its GPU pods must share a zone")
+	}
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
 		// Other node groups might help, so the status says why they do not.

@@ -163,7 +163,7 @@ func TestResultText(t *testing.T) {
 		result facts.Result
 		want   string
 	}{
-		{facts.Result{Purchase: &scaling.Purchase{}}, "no free capacity"},
+		{facts.Result{Purchase: &scaling.Purchase{}}, "it does not fit the free capacity"},
 		{facts.Result{Victims: victims}, "evicting 1 pod of job/vision/serve"},
 		{facts.Result{Victims: victims, Relocated: true}, "moving 1 pod of job/vision/serve to other nodes"},
 		{facts.Result{Err: errors.New("no volume"), Item: f.item(1)}, "the fit check failed: no volume"},
