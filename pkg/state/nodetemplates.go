@@ -134,8 +134,9 @@ func (t ObservedNodeTemplate) daemonPods() (pods []*snapshot.Pod) {
 // observedTemplate returns the observed template of a group for nodes of a launch version, or nil if there is none.
 func (b *groupBuilder) observedTemplate(group, launchVersion string) *ObservedNodeTemplate {
 	t, known := b.groupHistory.templates[group]
-	if !known || t.LaunchVersion != launchVersion ||
-		b.snapshot.Now.Sub(t.ObservedAt) > templateRetention || len(t.Allocatable) == 0 {
+	// Nodes are observed only when they change, so the age says nothing while the group has some.
+	isOutdated := b.snapshot.Now.Sub(t.ObservedAt) > templateRetention && len(b.groups.observed[group].Instances) == 0
+	if !known || t.LaunchVersion != launchVersion || isOutdated || len(t.Allocatable) == 0 {
 		return nil
 	}
 	return &t
