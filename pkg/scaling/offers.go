@@ -171,7 +171,8 @@ func isBooting(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 		return true
 	}
 	n := s.Node(i.Node)
-	return n != nil && !n.Usable && !n.Draining && !n.Cordoned && !DriverFailed(n, s.Now)
+	hasWork := func(p *snapshot.Pod) bool { return p.Gang != "" } // Such a node has failed, and will not come back empty.
+	return n != nil && !n.Usable && !n.Draining && !n.Cordoned && !DriverFailed(n, s.Now) && !slices.ContainsFunc(n.Pods, hasWork)
 }
 
 // isOverdue reports whether the provision timeout of an instance has passed.
