@@ -196,7 +196,7 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 		return false, err
 	}
 	if limit := b.Limits.Take(b.queues, c.Group, 1); limit != nil {
-		why.Limit, why.limited = limit, &c.Offer
+		why.noteLimit(limit, c)
 		return false, nil
 	}
 	b.Nodes.AddPurchased(b.expectedNode(c.Offer))

@@ -11,6 +11,9 @@ import (
 
 // Limits checks purchases against the limits of queues, node groups and the cluster, and counts what a decision buys.
 type Limits struct {
+	// RetryAt is when time first lifts one of the limits that Take has met. It is zero if it lifts none.
+	RetryAt time.Time
+
 	snapshot  *snapshot.Snapshot
 	journal   *journal.Journal
 	occupancy *Occupancy
@@ -225,6 +228,7 @@ func (l *Limits) Nodes(group string) int { return l.cluster.nodes[group] }
 // Take counts nodes that are bought for a queue, or returns a limit that they would exceed.
 func (l *Limits) Take(queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
 	if e := l.exceeded(queues, g, count); e != nil {
+		l.RetryAt = earliest(l.RetryAt, e.Until)
 		return e
 	}
 	l.add(queues, g, count)

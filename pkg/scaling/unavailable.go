@@ -56,8 +56,16 @@ type DomainRefusal struct {
 type setback struct {
 	Unavailable
 	missing  snapshot.Resources // This is the least that the role requested beyond the nodes that are there.
-	limited  *Offer             // Limit was met while nodes of this offer were being added.
+	limited  *choice            // Limit was met while nodes of this offer were being added.
 	progress int                // This is the most changes in the model with which the role got stuck.
+}
+
+// noteLimit keeps one of the limits that were met, whatever their order was. One that ends by itself says most.
+func (why *setback) noteLimit(limit *ExceededLimit, c *choice) {
+	ends := !limit.Until.IsZero()
+	if why.limited == nil || ends && why.Limit.Until.IsZero() || ends != why.Limit.Until.IsZero() && c.rank >= why.limited.rank {
+		why.Limit, why.limited = limit, c
+	}
 }
 
 // setbackOf returns the record for the role of a pod that fits no node.

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -32,14 +31,10 @@ type Warm struct {
 	counted   map[string]bool  // nodes that count for some queue already, by name
 	milliGPUs map[string]int64 // by queue, descendants included: free GPUs that count for its minimum
 	steps     []plan.Step
-	requeueAt time.Time
 }
 
-// Keep returns the idle nodes that are kept, by name, the purchases that are needed, and when another one may be
-// possible.
-func (w *Warm) Keep(
-	queues []*snapshot.Queue, pathOf func(string) []string,
-) (kept map[string]bool, steps []plan.Step, requeueAt time.Time) {
+// Keep returns the idle nodes that are kept, by name, and the purchases that are needed.
+func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kept map[string]bool, steps []plan.Step) {
 	w.kept, w.counted, w.milliGPUs = map[string]bool{}, map[string]bool{}, map[string]int64{}
 	for _, o := range w.Offers {
 		count := w.take(nil, o, o.Group.Min-w.Limits.Nodes(o.Group.Name))
@@ -63,7 +58,7 @@ func (w *Warm) Keep(
 	for _, q := range queues {
 		w.keepQueue(q, pathOf(q.Name))
 	}
-	return w.kept, w.steps, w.requeueAt
+	return w.kept, w.steps
 }
 
 // keepQueue counts what a queue has and free GPUs that no other queue counts, keeps idle nodes, the cheapest first, and
@@ -186,8 +181,7 @@ func (w *Warm) take(queues []string, o Offer, count int) int {
 		return 0
 	}
 	for n := range count {
-		if e := w.Limits.Take(queues, o.Group, 1); e != nil {
-			w.requeueAt = earliest(w.requeueAt, e.Until)
+		if w.Limits.Take(queues, o.Group, 1) != nil {
 			return n
 		}
 	}

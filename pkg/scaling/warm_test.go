@@ -55,7 +55,7 @@ func keptNodes(nodes []idleNode, minGPUs int64) (kept []int) {
 		g.Price = n.price
 		f.node(g).Allocatable.MilliGPU = n.gpus * 1000
 	}
-	names, _, _ := f.warm().Keep(f.Queues, pathOf)
+	names, _ := f.warm().Keep(f.Queues, pathOf)
 	for k, n := range f.Nodes {
 		if names[n.Name] {
 			kept = append(kept, k)
@@ -134,7 +134,7 @@ func TestMinNodes(t *testing.T) {
 			test.build(f, g)
 			warm := f.warm()
 			before := warm.Limits.Nodes("g5")
-			_, steps, _ := warm.Keep(nil, pathOf)
+			_, steps := warm.Keep(nil, pathOf)
 			if got := warm.Limits.Nodes("g5") - before; got != test.want || len(steps) != min(1, test.want) {
 				t.Errorf("bought %d nodes in %d steps, want %d", got, len(steps), test.want)
 			}

@@ -25,6 +25,7 @@ func (d *decision) keepOrTerminateNodes() {
 		return spare.kept[name] || room.Needed[name]
 	})
 	d.requeueAt(next)
+	d.requeueAt(d.market.Limits.RetryAt)
 	early := scaling.NodesToTerminateEarly(d.snapshot, room, d.reachedLimits(), terminations)
 	d.plan.Steps = append(d.plan.Steps, slices.Concat(spare.purchases, terminations, early)...)
 }
@@ -34,24 +35,67 @@ type spareNodes struct {
 	kept      map[string]bool // kept has the nodes that they or gangs use, by name and by instance.
 	purchases []plan.Step
 	buffers   []plan.BufferStatus
+	lacking   []int // These are the demands for which the existing nodes are not enough; see fillSpare.
 }
 
 // keepSpareCapacity fills the CapacityBuffers, and then the warm minimums. Their nodes are not reserved: the next gang
 // may use them, and others are bought then.
-func (d *decision) keepSpareCapacity() (spare spareNodes) {
-	for _, b := range d.snapshot.Buffers {
-		status, purchase := d.fillBuffer(b)
-		if spare.purchases = append(spare.purchases, purchase...); status.Pods > 0 || !b.IsDefault() {
-			spare.buffers = append(spare.buffers, status)
+//
+// One demand may take the only nodes that suit a later one, so nothing is bought if everything fits with the later one
+// first. Otherwise, the new nodes could change the choice of the first demand, become idle, and be bought again without end.
+func (d *decision) keepSpareCapacity() spareNodes {
+	order := make([]int, len(d.snapshot.Buffers)+1)
+	for k := range order {
+		order[k] = k
+	}
+	checkpoint := d.journal.Checkpoint()
+	spare := d.fillSpare(order)
+	if slices.Equal(spare.lacking, order[:len(spare.lacking)]) {
+		return spare
+	}
+	d.journal.Rollback(checkpoint)
+	others := slices.DeleteFunc(slices.Clone(order), func(k int) bool { return slices.Contains(spare.lacking, k) })
+	if spare = d.fillSpare(append(spare.lacking, others...)); len(spare.lacking) == 0 {
+		return spare
+	}
+	d.journal.Rollback(checkpoint)
+	return d.fillSpare(order)
+}
+
+// fillSpare serves the demands for spare capacity in an order. A demand is the index of a CapacityBuffer, and the
+// number after the last index stands for the warm minimums.
+func (d *decision) fillSpare(order []int) spareNodes {
+	spare := spareNodes{buffers: make([]plan.BufferStatus, len(d.snapshot.Buffers))}
+	for at, k := range order {
+		var purchases []plan.Step
+		var lacks bool
+		if k < len(spare.buffers) {
+			spare.buffers[k], purchases = d.fillBuffer(d.snapshot.Buffers[k])
+			lacks = len(purchases) > 0 || spare.buffers[k].Free < spare.buffers[k].Pods
+		} else {
+			spare.kept, purchases, lacks = d.keepWarm(at < len(order)-1)
+		}
+		if spare.purchases = append(spare.purchases, purchases...); lacks {
+			spare.lacking = append(spare.lacking, k)
 		}
 	}
-	spare.kept = d.usedNodes()
-	warm := scaling.Warm{Market: d.market, Used: func(name string) bool { return spare.kept[name] }}
-	kept, purchases, next := warm.Keep(d.snapshot.Queues, d.queues.Path)
-	d.requeueAt(next)
-	maps.Copy(spare.kept, kept)
-	spare.purchases = append(spare.purchases, purchases...)
+	maps.Copy(spare.kept, d.usedNodes())
+	spare.buffers = slices.DeleteFunc(spare.buffers, func(s plan.BufferStatus) bool { return s.Default && s.Pods == 0 })
 	return spare
+}
+
+// keepWarm returns the nodes that the warm minimums keep and buy, and whether the existing ones are too few. If
+// isExclusive is true, nothing else can be placed on these nodes afterwards.
+func (d *decision) keepWarm(isExclusive bool) (kept map[string]bool, purchases []plan.Step, lacks bool) {
+	used := d.usedNodes()
+	warm := scaling.Warm{Market: d.market, Used: func(name string) bool { return used[name] }}
+	kept, purchases = warm.Keep(d.snapshot.Queues, d.queues.Path)
+	for name := range kept {
+		if n := d.nodes.ByName[name]; n != nil && isExclusive {
+			d.nodes.Fill(n)
+		}
+	}
+	return kept, purchases, warm.Lacks
 }
 
 // usedNodes returns the nodes that the decision has placed pods on or reserved so far, by name and by instance.
