@@ -10,11 +10,11 @@ import (
 	"testing"
 )
 
-// TestModulesAreShared compares the versions of the modules that capmgr, the local control plane and the KubeRay
-// operator are built from. With the same versions, Go compiles their packages once.
+// TestModulesAreShared compares the versions of the modules that capmgr, the local control plane and the
+// operators are built from. With the same versions, Go compiles their packages once.
 func TestModulesAreShared(t *testing.T) {
 	product := moduleVersions(t, "../..", "./...")
-	for _, tool := range []string{"controlplane", "kuberay", "kuberay-1.6"} {
+	for _, tool := range []string{"controlplane", "kuberay", "kuberay-1.6", "operators"} {
 		versions := moduleVersions(t, "../../tools/"+tool, "tool")
 		if tool == "kuberay-1.6" {
 			delete(versions, "github.com/ray-project/kuberay/ray-operator") // the other operator
