@@ -106,6 +106,10 @@ type WorkloadRole struct {
 	// them. The replicas of the next role include the leader. Default: false.
 	Leader bool `json:"leader,omitempty"`
 
+	// SizeAnnotation is the annotation in which the pods of a leader's gang state how many they are. It overrides the
+	// replicas of the next role, because a gang keeps its size until a rolling update replaces it.
+	SizeAnnotation string `json:"sizeAnnotation,omitempty"`
+
 	// Excluded is the condition under which a leader is not part of the first segment of the next role.
 	Excluded string `json:"excluded,omitempty"`
 }

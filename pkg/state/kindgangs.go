@@ -46,6 +46,17 @@ func (all ownedGangs) add(p *snapshot.Pod, owners lineage, index int) {
 	all[key].members = append(all[key].members, p)
 }
 
+// layout returns the layout of the gang. A replica with a leader has the size that its pods state. The workers know it
+// better than the leader, because some releases of LeaderWorkerSet give an old leader the new number of workers.
+func (g *ownedGang) layout() *kinds.Layout {
+	l := g.owners[0].layout
+	if g.leader == nil {
+		return l
+	}
+	worker := slices.IndexFunc(g.members, func(p *snapshot.Pod) bool { return p.UID != g.leader.ref.UID })
+	return l.WithSizeOf(g.members[max(0, worker)].Object.Annotations)
+}
+
 // kindGang returns the gang of an object of a kind with roles. Its pods are evicted to stop it, as in KAI Scheduler.
 func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang {
 	o := owned.owners[0]
@@ -59,7 +70,7 @@ func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang 
 	g.Finishing = g.Deleted
 	describe(g, b.annotationsOf(owned.owners))
 	first := oldest(owned.members).Object
-	b.setParts(g, o.layout, b.podsLeft(o, root))
+	b.setParts(g, owned.layout(), b.podsLeft(o, root))
 	b.priorities.setRights(g, b.labelsOf(owned.owners, first), first, owned.owners)
 	return g
 }

@@ -444,3 +444,28 @@ func TestDeliveryOrderOfOwners(t *testing.T) {
 		}
 	})
 }
+
+// replicaOf returns the leader pod of a LeaderWorkerSet and one worker, and delivers the objects above them.
+func (c *testCluster) replicaOf(spec string) (leader, worker *unstructured.Unstructured) {
+	const index = "leaderworkerset.sigs.k8s.io/worker-index"
+	set := thing(leaderWorkerSet, "llm", nil, spec)
+	leaders := thing("StatefulSet.apps", "llm", set, "")
+	leader = thing("Pod", "llm-0", leaders, "", index, "0")
+	workers := thing("StatefulSet.apps", "llm-0", leader, "")
+	c.deliver(set, leaders, workers)
+	return leader, thing("Pod", "llm-0-1", workers, "", index, "1")
+}
+
+func TestReplicaOfAnEarlierSize(t *testing.T) {
+	const size = "leaderworkerset.sigs.k8s.io/size"
+	c := newWatchingCluster(t)
+	leader, worker := c.replicaOf("leaderWorkerTemplate: {size: 4}")
+	for _, invalid := range []string{"", "0", "many", "2000000000"} {
+		c.deliver(annotate(leader, size, invalid))
+		c.expectMinimums("with the size "+invalid, "Pod/llm-0  50: leader=1[llm-0] worker=3[]")
+	}
+	c.deliver(annotate(leader, size, "6"))
+	c.expectMinimums("without workers", "Pod/llm-0  50: leader=1[llm-0] worker=5[]")
+	c.deliver(annotate(worker, size, "2"))
+	c.expectMinimums("with a worker of another size", "Pod/llm-0  50: leader=1[llm-0] worker=1[llm-0-1]")
+}

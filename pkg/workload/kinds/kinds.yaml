@@ -58,6 +58,7 @@
   - path: .spec.leaderWorkerTemplate
     name: leader
     leader: true
+    sizeAnnotation: leaderworkerset.sigs.k8s.io/size
     replicas: .spec.replicas
     template: [leaderTemplate, workerTemplate]
     excluded: subGroupPolicy.subGroupPolicyType=LeaderExcluded

@@ -26,6 +26,10 @@ type Layout struct {
 	Invalid string // why the object describes no gang; "" if it does
 
 	partLabels []string
+
+	// These fields are set only if the layout has leaders.
+	sizeAnnotation string
+	leaderExcluded bool // The leader belongs to no segment.
 }
 
 // Part is a role of a workload, or a subgroup of a PodGroup.

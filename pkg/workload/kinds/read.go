@@ -99,7 +99,7 @@ func (r *reader) workload(kind *v1alpha1.WorkloadKind) *Layout {
 		}
 	}
 	if l.HasLeaders {
-		l.divideByLeaders(roles[0].holds(roles[0].Excluded))
+		l.divideByLeaders(roles[0])
 	}
 	l.MinParts = max(1, r.count(r.top.at(kind.MinRoles), len(l.Parts)))
 	l.lowerMinimum(r.count(r.top.at(kind.MinMember...), pods))
@@ -134,21 +134,6 @@ func (r *reader) part(role role, isFirst bool) Part {
 		p.Min = 0
 	}
 	return p
-}
-
-// divideByLeaders turns the layout of all replicas into that of one. If the workers fill their segments without the
-// leader, it is an extra pod of the first one.
-func (l *Layout) divideByLeaders(excluded bool) {
-	leader, workers := &l.Parts[0], &l.Parts[1]
-	l.Gangs = leader.Pods
-	leader.Pods, leader.Min, leader.exclusive = 1, 1, workers.exclusive
-	workers.Pods, workers.Min = max(0, workers.Pods-1), max(0, workers.Min-1)
-	if size := workers.segments.size; size > 0 && workers.Pods%size == 0 {
-		workers.segments.first = 1
-	}
-	if !excluded {
-		leader.segments = workers.segments
-	}
 }
 
 // lowerMinimum divides the minimum of the gang among its roles. The small ones come first: a master or launcher.
