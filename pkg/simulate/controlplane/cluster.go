@@ -61,7 +61,7 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 		c.devices,
 		&holderCollector{api: api, unused: capmgr.UnusedGPUHolders},
 		api.pacer,
-		&jobController{api: api},
+		&jobController{api: api, operator: c.operators},
 		c.apps,
 		c.operators,
 		&podCopier{api: api, operator: c.operators},

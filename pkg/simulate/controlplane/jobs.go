@@ -13,12 +13,13 @@ import (
 type jobController struct {
 	passive
 
-	api *APIServer
+	api      *APIServer
+	operator *genericOperator // It serves its own child Jobs.
 }
 
 func (c *jobController) written(o store.Object) {
 	j, is := o.(*batchv1.Job)
-	if !is {
+	if !is || c.operator.createsPodsOf(j) {
 		return
 	}
 	wanted := int(min(ptr.Deref(j.Spec.Parallelism, 1), ray.MaxPods))
@@ -30,7 +31,7 @@ func (c *jobController) written(o store.Object) {
 }
 
 func (c *jobController) podLost(p *corev1.Pod) {
-	if j := controllerOf[*batchv1.Job](c.api, p); j != nil {
+	if j := controllerOf[*batchv1.Job](c.api, p); j != nil && !c.operator.createsPodsOf(j) {
 		c.createPod(j)
 	}
 }

@@ -7,7 +7,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/simulate/store"
@@ -56,7 +58,14 @@ func (a *APIServer) ClearOverload() { a.limit.exceeded = nil }
 
 // createPod creates a pod for a controller, now or after the pods that wait for PodInterval. It returns false if the
 // simulation has become too large.
-func (a *APIServer) createPod(p *corev1.Pod) bool { return a.pacer.delay(p) || a.admitPod(p) }
+func (a *APIServer) createPod(p *corev1.Pod) bool {
+	return a.createPodOf(metav1.GetControllerOfNoCopy(p).UID, p)
+}
+
+// createPodOf is like createPod, but the pod takes its turn among the pods of an owner that need not be its controller.
+func (a *APIServer) createPodOf(owner types.UID, p *corev1.Pod) bool {
+	return a.pacer.delay(owner, p) || a.admitPod(p)
+}
 
 // admitPod stores a new pod, unless the simulation has become too large.
 func (a *APIServer) admitPod(p *corev1.Pod) bool {

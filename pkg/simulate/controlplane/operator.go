@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -95,18 +96,26 @@ func (c *genericOperator) createMissingPods(g *gang) {
 			continue
 		}
 		for _, s := range st.slots {
-			if s.requested || c.isTaken(s) {
-				continue
-			}
-			if p := s.newPod(c.api.Objects); p != nil {
-				s.requested = true
-				if !c.api.createPod(p) {
-					s.requested = false
-					return
-				}
+			if !s.requested && !c.isTaken(s) && !c.createPod(s) {
+				return
 			}
 		}
 	}
+}
+
+// createPod creates the pod of a slot unless it has to wait. It returns false if the simulation has become too large.
+func (c *genericOperator) createPod(s *slot) bool {
+	p := s.newPod(c.api.Objects)
+	if p == nil {
+		return true
+	}
+	owner := metav1.GetControllerOfNoCopy(p).UID // One controller serves all Jobs of a workload, so they share its pace.
+	if s.job != nil {
+		s.job.adopt(c.api, p)
+	}
+	s.requested = true // The operator hears of the pod before the next call returns.
+	s.requested = c.api.createPodOf(owner, p)
+	return s.requested
 }
 
 func (c *genericOperator) isTaken(s *slot) bool {
@@ -118,8 +127,11 @@ func (c *genericOperator) podWritten(p *corev1.Pod) {
 	if s == nil || !s.requested || p.DeletionTimestamp != nil {
 		return
 	}
-	wasBound := s.isBound()
+	wasBound, hadSucceeded := s.isBound(), s.pod != nil && hasSucceeded(s.pod)
 	s.pod = p
+	if s.job != nil && hasSucceeded(p) && !hadSucceeded {
+		s.job.countSuccess(c.api)
+	}
 	if s.stage.awaited && s.isBound() && !wasBound {
 		c.after(AwaitedRuntime, func() {
 			if s.pod != nil && s.pod.UID == p.UID && c.slots[s.key()] == s && !Terminated(s.pod) {
@@ -189,12 +201,23 @@ func (c *genericOperator) deleteWorkload(u *unstructured.Unstructured) {
 		}
 	}
 	delete(c.gangs, u.GetUID())
-	for _, p := range c.api.ownedPods(u) {
+	pods := c.api.ownedPods(u)
+	for _, j := range store.Owned[*batchv1.Job](c.api.Objects, u.GetUID()) {
+		pods = append(pods, c.api.ownedPods(j)...)
+		c.api.Delete(j)
+	}
+	for _, p := range pods {
 		for _, worker := range c.api.ownedPods(p) {
 			c.api.Delete(worker)
 		}
 		c.api.Delete(p)
 	}
+}
+
+// createsPodsOf reports whether a Job is a child of one of the operator's workloads.
+func (c *genericOperator) createsPodsOf(j *batchv1.Job) bool {
+	owner := metav1.GetControllerOfNoCopy(j)
+	return owner != nil && c.gangs[owner.UID] != nil
 }
 
 func (c *genericOperator) after(delay time.Duration, do func()) {

@@ -29,8 +29,7 @@ type backlog struct {
 }
 
 // delay puts a pod into the backlog of its owner. It returns false if the pod can be created at once.
-func (c *pacer) delay(p *corev1.Pod) bool {
-	owner := metav1.GetControllerOfNoCopy(p).UID
+func (c *pacer) delay(owner types.UID, p *corev1.Pod) bool {
 	if b := c.backlogs[owner]; b != nil {
 		b.pods = append(b.pods, p)
 		c.api.Objects.NextVersion() // This keeps generateName from returning the name of the pod again.

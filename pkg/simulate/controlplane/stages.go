@@ -59,6 +59,9 @@ type slot struct {
 	// exclusive is nil unless the pod shares a topology domain with some others, and with nobody else.
 	exclusive *exclusiveGroup
 
+	// job is nil unless the pod belongs to a Job.
+	job *childJob
+
 	// requested is true from when the operator decides to create the pod until the pod is lost.
 	requested bool
 	// pod is the latest version of the pod. It is nil if the pod has not been created yet, or was lost.

@@ -2,6 +2,7 @@ package controlplane
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -49,20 +50,26 @@ func applyJobSetRules(g *gang, jobSet map[string]any) {
 			key = "alpha.jobset.sigs.k8s.io/" + key
 			return cmp.Or(text(job, "template", "metadata", "annotations", key), text(jobSet, "metadata", "annotations", key))
 		}
-		if key := annotation("exclusive-topology"); key != "" && annotation("node-selector") == "" {
-			for _, slots := range slotsByJob(st) {
+		template, _ := job["template"].(map[string]any)
+		blueprint, jobs := readJobTemplate(template), slotsByJob(st)
+		st.slots = nil
+		for index, slots := range jobs {
+			slots = addChildJob(blueprint, fmt.Sprintf("%s-%s-%d", g.workload.GetName(), st.set.Name, index), slots)
+			st.slots = append(st.slots, slots...)
+			if key := annotation("exclusive-topology"); key != "" && annotation("node-selector") == "" && len(slots) > 0 {
 				makeExclusive(slots, key, jobSetJobLabel)
 			}
 		}
 	}
 }
 
-// slotsByJob divides the slots of a replicated job by the index of their Job.
-func slotsByJob(st *stage) map[int][]*slot {
-	jobs := map[int][]*slot{}
+// slotsByJob divides the slots of a replicated job among its Jobs.
+func slotsByJob(st *stage) (jobs [][]*slot) {
 	for _, s := range st.slots {
-		index := st.set.Index(st.set.Pod(s.number).Labels)
-		jobs[index] = append(jobs[index], s)
+		if st.set.Index(st.set.Pod(s.number).Labels) >= len(jobs) {
+			jobs = append(jobs, nil)
+		}
+		jobs[len(jobs)-1] = append(jobs[len(jobs)-1], s)
 	}
 	return jobs
 }
