@@ -92,6 +92,7 @@ func (b *gangBuilder) convertGangs(root types.UID) []*snapshot.Gang {
 func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	cluster := b.clusterOf(root)
 	var members []*snapshot.Pod
+	var ofOtherSchedulers []*corev1.Pod
 	owned := ownedGangs{}
 	for _, cached := range b.index.podsOf(root) {
 		p := b.convert.snapshotPod(cached)
@@ -100,6 +101,8 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		}
 		b.last.publishPod(cached, p)
 		switch {
+		case cached.hasRole:
+			ofOtherSchedulers = append(ofOtherSchedulers, cached.object)
 		case !cached.ours:
 		case cached.lacksPodGroup:
 			gangs = append(gangs, b.incompleteGang(p, cached))
@@ -125,6 +128,7 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 			}
 		}
 	}
+	b.addSplitPods(owned, ofOtherSchedulers)
 	for _, o := range owned {
 		if job := b.owners.jobs[types.UID(o.owners[0].ref.UID)]; job != nil {
 			gangs = append(gangs, b.jobGang(job, o.owners, o.members))

@@ -20,6 +20,10 @@ type ownedGang struct {
 	owners  lineage // The first owner is the one that describes the gang.
 	leader  *owner  // The pod that the gang is named after, or nil if the kind has no leaders.
 	members []*snapshot.Pod
+
+	split snapshot.Split
+	// runElsewhere counts by part the pods to which another scheduler has given a node.
+	runElsewhere map[string]int
 }
 
 // ownedGangs are the gangs below one root, by the UID of their object.
@@ -27,23 +31,29 @@ type ownedGangs map[string]*ownedGang
 
 // add adds a pod to the gang that one of its owners describes.
 func (all ownedGangs) add(p *snapshot.Pod, owners lineage, index int) {
-	key, layout := owners[index].ref.UID, owners[index].layout
-	var leader *owner
-	if layout != nil {
-		k := slices.IndexFunc(owners[:index], func(o *owner) bool { return o.kind == podKind })
-		p.Group = layout.PartName(p.Object.Labels, k < 0)
-		switch {
-		case !layout.HasLeaders:
-		case k < 0:
-			leader, key = newOwner(podKind.WithVersion("v1"), p.Object), p.UID
-		default:
-			leader, key = owners[k], owners[k].ref.UID
-		}
-	}
+	key, leader, part := placeInGang(p.Object, owners, index)
 	if all[key] == nil {
-		all[key] = &ownedGang{owners: owners[index:], leader: leader}
+		all[key] = &ownedGang{owners: owners[index:], leader: leader, runElsewhere: map[string]int{}}
 	}
-	all[key].members = append(all[key].members, p)
+	p.Group, all[key].members = part, append(all[key].members, p)
+}
+
+// placeInGang returns the key of a pod's gang, the leader of that gang, and the name of the pod's part. The owner with the
+// index describes the gang.
+func placeInGang(p *corev1.Pod, owners lineage, index int) (key string, leader *owner, part string) {
+	key, layout := owners[index].ref.UID, owners[index].layout
+	if layout == nil {
+		return key, nil, ""
+	}
+	k := slices.IndexFunc(owners[:index], func(o *owner) bool { return o.kind == podKind })
+	part = layout.PartName(p.Labels, k < 0)
+	switch {
+	case !layout.HasLeaders:
+		return key, nil, part
+	case k < 0:
+		return string(p.UID), newOwner(podKind.WithVersion("v1"), p), part
+	}
+	return owners[k].ref.UID, owners[k], part
 }
 
 // layout returns the layout of the gang. A replica with a leader has the size that its pods state. The workers know it
@@ -67,10 +77,11 @@ func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang 
 	case len(owned.owners) > 1:
 		g.RootOwner = owned.owners[1].ref
 	}
-	g.Finishing = g.Deleted
+	g.Finishing, g.Split = g.Deleted, owned.split
 	describe(g, b.annotationsOf(owned.owners))
 	first := oldest(owned.members).Object
-	b.setParts(g, owned.layout(), b.podsLeft(o, root))
+	layout := owned.layout()
+	b.setParts(g, layout, b.podsLeft(owned, layout, root))
 	b.priorities.setRights(g, b.labelsOf(owned.owners, first), first, owned.owners)
 	return g
 }
@@ -103,25 +114,29 @@ func describe(g *snapshot.Gang, annotations map[string]string) {
 // succeededPods has the labels of the pods that have succeeded and still exist, by UID.
 type succeededPods map[types.UID]map[string]string
 
-// podsLeft returns by role how many pods can still run at the same time. Roles in which none has finished are left out.
-func (b *gangBuilder) podsLeft(o *owner, root types.UID) map[string]int {
-	left, uid := map[string]int{}, o.GetUID()
-	subtract := func(labels map[string]string, finished int) {
-		part := o.layout.Part(o.layout.PartName(labels, false))
-		if part == nil || finished == 0 {
+// podsLeft returns by role how many pods capmgr may still have to run at the same time. It leaves out the roles in which
+// no pod has finished or was started by another scheduler.
+func (b *gangBuilder) podsLeft(g *ownedGang, l *kinds.Layout, root types.UID) map[string]int {
+	left, uid := map[string]int{}, g.owners[0].GetUID()
+	subtract := func(role string, pods int) {
+		part := l.Part(role)
+		if part == nil || pods == 0 {
 			return
 		}
 		if _, known := left[part.Name]; !known {
 			left[part.Name] = part.Pods
 		}
-		left[part.Name] = max(0, left[part.Name]-finished)
+		left[part.Name] = max(0, left[part.Name]-pods)
+	}
+	for role, pods := range g.runElsewhere {
+		subtract(role, pods)
 	}
 	for _, labels := range b.podGroups.succeededPods[uid] {
-		subtract(labels, 1)
+		subtract(l.PartName(labels, false), 1)
 	}
 	for _, key := range b.index.byRoot[root] {
 		if j := b.owners.jobs[key]; j != nil && b.owners.controllerUID(key) == uid {
-			subtract(j.Spec.Template.Labels, unusedParallelism(j))
+			subtract(l.PartName(j.Spec.Template.Labels, false), unusedParallelism(j))
 		}
 	}
 	return left

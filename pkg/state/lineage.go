@@ -41,7 +41,7 @@ func (c *ownerCache) findOwner(to link, namespace string, below schema.GroupKind
 	o = c.byUID[to.uid]
 	if to.kind == podKind {
 		parent := c.pods.byUID[to.uid]
-		if parent == nil || !parent.ours {
+		if parent == nil || !parent.followsOwners() {
 			// A pod may finish before what it owns, but the workers of a leader are deleted with it.
 			return nil, parent == nil && below == statefulSetKind
 		}
@@ -58,7 +58,7 @@ func (c *ownerCache) controllerUID(uid types.UID) types.UID {
 	if o := c.byUID[uid]; o != nil {
 		return o.controller.uid
 	}
-	if p := c.pods.byUID[uid]; p != nil && p.ours {
+	if p := c.pods.byUID[uid]; p != nil && p.followsOwners() {
 		return p.controller().uid
 	}
 	return ""

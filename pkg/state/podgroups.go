@@ -134,10 +134,12 @@ func (c *podGroupCache) regroupOwnedPods() {
 func (c *podGroupCache) setGroup(p *pod) {
 	p.podGroup, p.lacksPodGroup = "", false
 	name := podGroupOf(p.object)
+	if p.followsOwners() {
+		c.owners.need(p.controller().kind)
+	}
 	if !p.ours || p.ownerKind == "RayCluster" {
 		return
 	}
-	c.owners.need(p.controller().kind)
 	if !c.served || name.Name == "" {
 		if p.namesKAIGroup() {
 			c.setKAIGroupOf(p)

@@ -50,6 +50,7 @@ type pod struct {
 	class             string
 	needsPerNodeCheck bool
 	ours              bool // The pod is scheduled by capmgr.
+	hasRole           bool // The pod names another scheduler, but an operator may have created it for a gang.
 	sharedGPUs        sharing.Request
 	heldGPU           string            // See snapshot.Pod.
 	blocksDrain       string            // Why the pod's node must not be terminated. See fit.DrainRules.
@@ -75,17 +76,21 @@ func (c *settings) newPod(object *corev1.Pod) *pod {
 	}
 	if ref := metav1.GetControllerOfNoCopy(object); ref != nil {
 		p.owner, p.ownerKind, p.ofApps = ref.UID, ref.Kind, isOfApps(ref)
+		p.hasRole = !p.ours && (c.kinds.IsGang(linkTo(ref).kind) || c.kinds.NamesRole(object.Labels))
 	}
 	return p
 }
 
-// workload returns the key of the pod's workload: its PodGroup, its controller, or the pod itself. Those of other
-// schedulers have one of their own, except for Ray pods.
+// followsOwners reports whether the owners of the pod matter for a gang.
+func (p *pod) followsOwners() bool { return p.ours || p.hasRole }
+
+// workload returns the key of the pod's workload: its PodGroup, its controller, or the pod itself. A pod of another
+// scheduler is a workload of its own, unless a gang may be waiting for it.
 func (p *pod) workload() types.UID {
 	if p.podGroup != "" {
 		return p.podGroup
 	}
-	if (p.ours || p.ownerKind == "RayCluster") && p.owner != "" {
+	if (p.followsOwners() || p.ownerKind == "RayCluster") && p.owner != "" {
 		return p.owner
 	}
 	return p.object.UID

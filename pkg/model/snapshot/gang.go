@@ -81,6 +81,9 @@ type Gang struct {
 	SchedulingGates []string // of the pods that are not in Members because of them
 	MissingPodGroup string   // the PodGroup that its pod names and that does not exist; "" if there is none
 
+	// Split is zero unless the operator of the gang has created some of its pods for another scheduler.
+	Split Split
+
 	BelowMinimumGrace time.Duration // how long it may run with fewer pods than its minimum; negative: forever
 	PreemptionDelay   time.Duration // how long it waits before it evicts others, whatever its queue says
 
@@ -99,6 +102,13 @@ type Gang struct {
 	GangHistory             // zero for a new gang
 	Lifetime                // zero if nothing says how long it runs
 	Ray         RayWorkload // zero for other workloads
+}
+
+// Split describes the pods of a workload that name another scheduler. They are not members of its gang.
+type Split struct {
+	Scheduler string // If the pods name several schedulers, this is one of them.
+	Pods      int
+	Pending   int // This many of the pods have no node.
 }
 
 // End describes how a workload has finished.

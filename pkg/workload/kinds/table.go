@@ -62,6 +62,19 @@ func (t Table) IsGang(kind schema.GroupKind) bool {
 	return kind == PodGroup || t[kind] != nil && len(t[kind].Roles) > 0
 }
 
+// NamesRole reports whether the labels of a pod state its role or its index, in the way of some kind with gangs. It is a
+// quick way to rule out most pods without looking at their owners.
+func (t Table) NamesRole(labels map[string]string) bool {
+	has := func(key string) bool { return key != "" && labels[key] != "" }
+	hasIndex := func(r v1alpha1.WorkloadRole) bool { return has(r.IndexLabel) }
+	for _, kind := range t {
+		if slices.ContainsFunc(kind.RoleLabels, has) || slices.ContainsFunc(kind.Roles, hasIndex) {
+			return true
+		}
+	}
+	return false
+}
+
 // Gangs returns the kinds whose objects describe gangs, by name.
 func (t Table) Gangs() []schema.GroupKind {
 	all := []schema.GroupKind{PodGroup}
