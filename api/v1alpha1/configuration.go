@@ -193,6 +193,15 @@ type WebhookConfiguration struct {
 
 	// Hosts are additional DNS names or IP addresses for the certificate.
 	Hosts []string `json:"hosts,omitempty"`
+
+	// ScheduleByQueueLabel lets capmgr schedule every workload whose top object has a queue label, such as a TrainJob. Pods
+	// that name another scheduler keep it. Set it through the chart, which then registers another webhook. Default: false.
+	ScheduleByQueueLabel bool `json:"scheduleByQueueLabel,omitempty"`
+}
+
+// SchedulesByQueueLabel reports whether the webhook is enabled, and hands workloads with a queue label to capmgr.
+func (w *WebhookConfiguration) SchedulesByQueueLabel() bool {
+	return w != nil && w.ScheduleByQueueLabel
 }
 
 // GPUSharing configures pods that use a part of a GPU.

@@ -167,6 +167,10 @@ func (r *ownerReader) checkUnfinished(ctx context.Context, o *metav1.PartialObje
 func (r *ownerReader) statusesBelow(
 	ctx context.Context, top *metav1.PartialObjectMetadata, what string,
 ) (gangs []plan.Status, pods []*plan.Status, _ error) {
+	field := "spec.schedulerName in its pod templates"
+	if top.GroupVersionKind().GroupKind() == kinds.TrainJob {
+		field = "webhook.scheduleByQueueLabel in the configuration to true, or spec.schedulerName in its training runtime"
+	}
 	list := &corev1.PodList{}
 	if err := r.client.List(ctx, list, client.InNamespace(top.Namespace)); err != nil {
 		return nil, nil, fmt.Errorf("list the pods of %s: %w", what, err)
@@ -183,7 +187,7 @@ func (r *ownerReader) statusesBelow(
 		if !slices.ContainsFunc(chain, func(o *metav1.PartialObjectMetadata) bool { return o.UID == top.UID }) {
 			continue
 		}
-		v, isGang, err := r.statusOf(ctx, p, chain, what, "spec.schedulerName in its pod templates")
+		v, isGang, err := r.statusOf(ctx, p, chain, what, field)
 		switch {
 		case err != nil:
 			return nil, nil, err

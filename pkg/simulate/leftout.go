@@ -7,11 +7,13 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
 // withoutOtherKinds separates the objects of kinds that the configuration does not describe.
@@ -29,12 +31,14 @@ func withoutOtherKinds(config *v1alpha1.Config, objects []runtime.Object) (known
 
 // ofOtherSchedulers names the workloads whose pods capmgr does not schedule.
 func ofOtherSchedulers(config *v1alpha1.Config, objects []runtime.Object) (names []string) {
-	add := func(name string, spec *corev1.PodSpec) {
-		if !slices.Contains(config.SchedulerNames, spec.SchedulerName) {
-			names = append(names, name+" (another scheduler)")
-		}
-	}
 	for _, o := range objects {
+		top, _ := o.(metav1.Object)
+		add := func(name string, spec *corev1.PodSpec) {
+			handedOver := config.Webhook.SchedulesByQueueLabel() && owners.HasQueue(top.GetLabels()) && owners.LeavesSchedulerOpen(spec)
+			if !handedOver && !slices.Contains(config.SchedulerNames, spec.SchedulerName) {
+				names = append(names, name+" (another scheduler)")
+			}
+		}
 		switch o := o.(type) {
 		case *corev1.Pod:
 			add("pod/"+o.Name, &o.Spec)

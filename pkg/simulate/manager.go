@@ -72,3 +72,11 @@ func (m *manager) StartsSuspended(j *rayv1.RayJob) bool {
 		j.Spec.ShutdownAfterJobFinishes && len(j.Spec.ClusterSelector) == 0 &&
 		m.cache.StartsSuspended(settings.Queue, settings.Annotations)
 }
+
+// SchedulerForQueueLabel implements controlplane.Capmgr.
+func (m *manager) SchedulerForQueueLabel() string {
+	if !m.config.Webhook.SchedulesByQueueLabel() {
+		return ""
+	}
+	return m.config.SchedulerNames[0]
+}

@@ -50,8 +50,8 @@ func (s *ClusterSnapshot) Try(
 			}
 		}
 		if len(gangs) == 0 {
-			return nil, fmt.Errorf("capmgr does not schedule these pods: set spec.schedulerName of the pods to %s",
-				config.SchedulerNames[0])
+			return nil, fmt.Errorf("capmgr does not schedule these pods: set spec.schedulerName of the pods to %s, "+
+				"or use a queue label with the setting webhook.scheduleByQueueLabel", config.SchedulerNames[0])
 		}
 		return gangs, nil
 	})

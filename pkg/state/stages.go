@@ -14,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
 // Some operators create a part of a gang only when another part runs. If the first pods were scheduled alone, the first
@@ -54,6 +55,7 @@ func (b *gangBuilder) dueParts(l *kinds.Layout, states map[string]*partState) ma
 func (b *gangBuilder) willSchedule(l *kinds.Layout, part *kinds.Part) bool {
 	own, first := part.Template, l.Parts[0].Template
 	return own == nil || b.schedulerNames[own.Spec.SchedulerName] ||
+		b.config.Webhook.SchedulesByQueueLabel() && owners.LeavesSchedulerOpen(&own.Spec) ||
 		first != nil && first.Spec.SchedulerName == own.Spec.SchedulerName
 }
 

@@ -28,6 +28,25 @@ webhooks:
     matchLabels: {ray.io/is-ray-node: "yes"}
   rules:
   - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
+{{- if dig "scheduleByQueueLabel" false ($config.webhook | default dict) }}
+# This comes before the webhooks for shared GPUs, which select pods by the scheduler name that it sets.
+- name: queue-label.capmgr.io
+  admissionReviewVersions: [v1]
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
+  reinvocationPolicy: Never
+  clientConfig:
+    service: {namespace: {{ .Release.Namespace }}, name: capmgr-webhook, path: /queue-label}
+  namespaceSelector:
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: NotIn, values: {{ toJson $others }}}
+  matchConditions:
+  - name: names-no-scheduler
+    expression: "object.spec.?schedulerName.orValue('') in ['', 'default-scheduler']"
+  rules:
+  - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
+{{- end }}
 # capmgr schedules pods that use a part of a GPU only with these changes: without them, they could use all GPUs of their
 # node. Their controllers create them again when the webhook is available.
 - name: shared-gpus.capmgr.io

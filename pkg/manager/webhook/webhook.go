@@ -1,5 +1,6 @@
 // Package webhook is capmgr's mutating admission webhook. It sets scheduler and queue on the pods that KubeRay
-// creates, and suspends RayJobs until they are admitted.
+// creates, and suspends RayJobs until they are admitted. If the administrator wants it to, it also sets the scheduler on
+// the pods of other workloads with a queue label.
 //
 // It fails open and is not a security boundary: scheduling takes the queue of a gang from its owners and their
 // pod templates, whatever the label of a pod says.

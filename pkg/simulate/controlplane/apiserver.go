@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
 // DefaultGracePeriod is the time that a deleted pod has to stop, unless its spec says otherwise. Simulated pods need
@@ -33,6 +34,7 @@ type APIServer struct {
 	// PodInterval is the pause between two pods of one owner. If it is zero, controllers create their pods at once.
 	PodInterval time.Duration
 
+	capmgr      Capmgr
 	controllers []controller
 	pacer       *pacer
 	limit       podLimit
@@ -66,6 +68,7 @@ func (a *APIServer) putPod(p *corev1.Pod) {
 	old := store.Get[*corev1.Pod](a.Objects, p.Namespace, p.Name)
 	if old == nil {
 		if !a.WebhookStopped {
+			a.handOver(p)
 			admitSharing(p)
 		}
 		snapshot.SetDefaultRequests(&p.Spec)
@@ -86,6 +89,20 @@ func (a *APIServer) putPod(p *corev1.Pod) {
 	a.Objects.Put(p, a.Now)
 	for _, c := range a.controllers {
 		c.podWritten(p)
+	}
+}
+
+// handOver does what capmgr's webhook does with the setting scheduleByQueueLabel.
+func (a *APIServer) handOver(p *corev1.Pod) {
+	name := a.capmgr.SchedulerForQueueLabel()
+	if name == "" {
+		return
+	}
+	lookup := func(ref *metav1.OwnerReference) (store.Object, error) {
+		return store.ByUID[store.Object](a.Objects, ref.UID), nil
+	}
+	if isOurs, _ := owners.IsHandedOver(p, lookup); isOurs { // This lookup never fails.
+		p.Spec.SchedulerName = name
 	}
 }
 

@@ -20,7 +20,6 @@ type Cluster struct {
 	// KubeRayStopped keeps KubeRay from creating and deleting the pods of RayClusters.
 	KubeRayStopped bool
 
-	capmgr    Capmgr
 	kubelets  *kubelets
 	devices   *draDriver
 	apps      *appsController
@@ -38,15 +37,17 @@ type Capmgr interface {
 	UnusedGPUHolders() []*corev1.Pod
 	// StartsSuspended reports whether the webhook suspends a new RayJob until capmgr admits it.
 	StartsSuspended(j *rayv1.RayJob) bool
+	// SchedulerForQueueLabel returns the scheduler name that the webhook gives to the pods of workloads with a queue label.
+	// It is empty if the webhook leaves them alone.
+	SchedulerForQueueLabel() string
 }
 
 // New returns a cluster without objects.
 func New(now time.Time, capmgr Capmgr) *Cluster {
-	api := &APIServer{Now: now, Objects: store.New(), limit: defaultPodLimit()}
+	api := &APIServer{Now: now, Objects: store.New(), capmgr: capmgr, limit: defaultPodLimit()}
 	api.pacer = &pacer{api: api, backlogs: map[types.UID]*backlog{}}
 	c := &Cluster{
 		APIServer: api,
-		capmgr:    capmgr,
 		kubelets:  &kubelets{api: api, hanging: map[types.UID]bool{}},
 		devices:   newDRADriver(api),
 		apps:      &appsController{api: api},

@@ -20,6 +20,7 @@ type idleCapmgr struct{}
 func (idleCapmgr) Kinds() kinds.Table                 { return kinds.BuiltIn() }
 func (idleCapmgr) BelongsToNode(*corev1.Pod) bool     { return false }
 func (idleCapmgr) UnusedGPUHolders() []*corev1.Pod    { return nil }
+func (idleCapmgr) SchedulerForQueueLabel() string     { return "" }
 func (idleCapmgr) StartsSuspended(*rayv1.RayJob) bool { return false }
 
 type testCluster struct {
