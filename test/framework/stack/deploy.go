@@ -83,18 +83,23 @@ func (s *Stack) Manifests(selected func(kind string) bool) (string, error) {
 
 // EnforcePolicies applies the admission policies of the chart with the value policies.enforce=true.
 func (s *Stack) EnforcePolicies(ctx context.Context) error {
-	//nolint:gosec // Helm with the chart of this repository
-	cmd := exec.CommandContext(ctx, filepath.Join(s.bin, "helm"), "template", "capmgr",
-		filepath.Join(s.Root, "deploy", "chart"), "--namespace=capmgr-system", "--set=policies.enforce=true")
-	text, err := cmd.Output()
-	if err != nil {
-		return fmt.Errorf("render the chart: %w", err)
-	}
-	policies, err := selectKinds(text, isPolicy)
+	policies, err := s.render(ctx, "policies.enforce=true", isPolicy)
 	if err != nil {
 		return err
 	}
 	return s.ApplyText(ctx, policies)
+}
+
+// render returns the objects whose kind is selected, as the chart makes them with a value such as policies.enforce=true.
+func (s *Stack) render(ctx context.Context, value string, selected func(kind string) bool) (string, error) {
+	//nolint:gosec // Helm with the chart of this repository
+	cmd := exec.CommandContext(ctx, filepath.Join(s.bin, "helm"), "template", "capmgr",
+		filepath.Join(s.Root, "deploy", "chart"), "--namespace=capmgr-system", "--set="+value)
+	text, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("render the chart: %w", err)
+	}
+	return selectKinds(text, selected)
 }
 
 // selectKinds returns the manifests whose kind is selected.

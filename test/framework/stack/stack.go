@@ -77,6 +77,8 @@ type Stack struct {
 	bin, share  string
 	awsURL      string
 	account     string // kubeconfig of capmgr's service account
+
+	schedulesByLabel bool // The configuration has webhook.scheduleByQueueLabel.
 }
 
 // Names of processes.

@@ -34,7 +34,13 @@ func (s *Stack) configureWebhook() error {
 	if s.webhookPort, err = localcluster.FreePort(); err != nil {
 		return err
 	}
-	config["webhook"] = map[string]any{"port": s.webhookPort, "hosts": []string{"127.0.0.1"}}
+	webhook, _ := config["webhook"].(map[string]any)
+	s.schedulesByLabel, _ = webhook["scheduleByQueueLabel"].(bool)
+	local := map[string]any{"port": s.webhookPort, "hosts": []string{"127.0.0.1"}}
+	if s.schedulesByLabel { // Earlier releases, which the tests of upgrades run, do not know this field.
+		local["scheduleByQueueLabel"] = true
+	}
+	config["webhook"] = local
 	if text, err = yaml.Marshal(config); err != nil {
 		return err
 	}
@@ -47,7 +53,11 @@ func (s *Stack) installWebhook(ctx context.Context) error {
 	if s.webhookPort == 0 {
 		return nil
 	}
-	manifest, err := s.Manifests(func(kind string) bool { return kind == "MutatingWebhookConfiguration" })
+	isWebhook := func(kind string) bool { return kind == "MutatingWebhookConfiguration" }
+	manifest, err := s.Manifests(isWebhook)
+	if s.schedulesByLabel {
+		manifest, err = s.render(ctx, "configOverrides.webhook.scheduleByQueueLabel=true", isWebhook)
+	}
 	if err != nil {
 		return err
 	}
