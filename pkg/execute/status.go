@@ -127,7 +127,7 @@ func (w *gangStatusWriter) next() (plan.Status, bool) {
 // write writes a status to the objects of a gang. A new reason is also written as condition and event.
 func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	for _, o := range s.Objects() {
-		if o.Kind == "Pod" || o.APIVersion == "apps/v1" {
+		if o.Kind == "Pod" || o.APIVersion == "apps/v1" || o.Kind == "LeaderWorkerSet" {
 			continue // podConditionWriter writes these statuses to the pods.
 		}
 		if o.Kind == "PodGroup" && strings.HasPrefix(o.APIVersion, "scheduling.k8s.io/") {
