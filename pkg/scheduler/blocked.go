@@ -41,7 +41,7 @@ func (d *decision) blocked(item *queue.Item) *facts.Result {
 			return &facts.Result{Reason: plan.NonPreemptibleOverQuota, Limit: limit}
 		case limit != nil:
 			return &facts.Result{Reason: plan.ExceedsLimit, Limit: limit}
-		case len(g.NotCreated) > 0 && g.Ray.UnmanagedPods > 0:
+		case len(g.NotCreated) > 0 && g.Ray.UnmanagedPods+g.Split.Pending > 0:
 			return &facts.Result{Reason: plan.UnmanagedPods, Cause: facts.OtherScheduler, Gang: g}
 		case len(g.NotCreated) > 0:
 			isNew := g.LastStatus == "" && !d.hasPassed(g.Created.Add(podCreationGrace))

@@ -28,6 +28,10 @@ func (f *finder) checkGang(w waiter) {
 	f.waiting[w.Queue]++
 	switch w.status.Reason {
 	case plan.UnmanagedPods:
+		if w.Split.Pods > 0 {
+			f.waitForAdvice(w)
+			return
+		}
 		f.wait(webhookID, w, unmanagedPods)
 	case plan.ExceedsLimit:
 		f.exceedsLimit(w)

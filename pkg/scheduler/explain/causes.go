@@ -56,6 +56,9 @@ func causeTexts(r *facts.Result) resultTexts {
 			advice:  message.Plain("Use another queue, or ask the queue's administrator to allow the namespace"),
 		}
 	case facts.OtherScheduler:
+		if g.Split.Pods > 0 {
+			return splitTexts(g.Gang)
+		}
 		return resultTexts{message: unmanagedText(g.Ray.UnmanagedPods), advice: unmanagedAdvice}
 	case facts.MissingPods:
 		return withStuckPod(g, missingPodsTexts(g))

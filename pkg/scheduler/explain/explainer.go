@@ -76,12 +76,13 @@ func (x *Explainer) SetEquivalent(o *facts.Outcome, items []*queue.Item) {
 		}
 		status := shared
 		status.ETA = x.estimatedStart(g, o.Result.ETA)
-		if shared.Reason == "" || g.PreemptedFor != "" {
+		hasOwnText := g.PreemptedFor != "" || g.Split.Pods > 0
+		if shared.Reason == "" || hasOwnText {
 			status = x.statusOf(o, g)
 			if g.Status != nil && g.Status.SameAs(&status) {
 				status = *g.Status // the same strings are compared faster
 			}
-			if g.PreemptedFor == "" && x.placeOf(g) > maxPlaces {
+			if !hasOwnText && x.placeOf(g) > maxPlaces {
 				shared = status
 			}
 		}

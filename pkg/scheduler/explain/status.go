@@ -11,9 +11,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// statusOf returns the status of a gang with an outcome. It may be that of an equal gang, apart from its place in the
-// queue.
+// statusOf returns the status of a gang. The outcome may belong to an equal gang that was tried in its place.
 func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
+	s := x.outcomeStatus(o, g)
+	if g.Split.Pods > 0 && s.Reason != plan.UnmanagedPods {
+		s.Message = message.Clauses(s.Message, splitText(g.Gang))
+	}
+	return s
+}
+
+// outcomeStatus says what the decision has done with a gang.
+func (x *Explainer) outcomeStatus(o *facts.Outcome, g *gang.Info) plan.Status {
 	s := plan.StatusOf(o.Gang)
 	if e := o.Eviction; e != nil && o.Result.Reason == plan.Running {
 		s.Reason, s.Message = plan.Preempted, message.Format("being evicted %s", e.Reason)
@@ -67,6 +75,9 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	case !r.Holds && r.WaitsForCapacity():
 		place = x.placeOf(g)
 		x.addStart(o, g, place, &s)
+		if place <= maxPlaces {
+			x.addRollout(g, r.Limit, &s)
+		}
 	case r.Reason == plan.WaitingForNodes: // others may end before the nodes are usable
 		if e := x.Snapshot.StartEstimates[g.ID]; !e.After.IsZero() && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
 			s.NextAction, s.ETA = startsWhen(e), e.At

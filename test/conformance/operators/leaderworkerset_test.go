@@ -59,6 +59,30 @@ func TestLeaderWorkerSetIsUpdatedAtTheQuota(t *testing.T) {
 	m.awaitPods("llm", "2 new-leader running, 2 new-worker running")
 }
 
+func TestLeaderWorkerSetWithSurgeWaitsForItself(t *testing.T) {
+	belongsTo(t, "kubernetes")
+	m := newTeam(t, "lws-surge", 4, 6)
+	llm := m.create(servers("rolloutStrategy: {type: RollingUpdate, rollingUpdateConfiguration: {maxSurge: 1, maxUnavailable: 0}}"))
+	m.awaitPods("llm", "2 leader running, 2 worker running")
+	m.patch(llm, newVersion)
+	m.awaitStatus("leaderworkerset/llm", plan.WaitingForQuota, "waits for itself", "maxSurge: 0 and maxUnavailable: 1")
+	m.patch(llm, "spec: {rolloutStrategy: {rollingUpdateConfiguration: {maxSurge: 0, maxUnavailable: 1}}}")
+	m.awaitPods("llm", "2 new-leader running, 2 new-worker running")
+}
+
+func TestDeploymentWithSurgeWaitsForItself(t *testing.T) {
+	belongsTo(t, "kubernetes")
+	m := newTeam(t, "deployment-surge", 2, 3)
+	web := m.create(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {QUEUE}},
+  spec: {replicas: 2, selector: {matchLabels: {role: web}}, template: POD(web)}}`)
+	m.awaitPods("web", "2 web running")
+	m.patch(web, `spec: {template: {metadata: {annotations: {version: "2"}}}}`)
+	m.awaitStatus("deployment/web", plan.WaitingForQuota, "waits for itself", "maxSurge: 0 and maxUnavailable: 1")
+	m.patch(web, "spec: {strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}")
+	_, err := cluster.Kubectl(t.Context(), nil, "rollout", "status", "deployment/web", "--namespace", m.name, "--timeout", patience.String())
+	m.check(err)
+}
+
 // A replica that the update has not reached yet is created again from its old revision. Releases of the operator differ
 // in whether it then gets the old or the new number of workers, and it must start with either.
 func TestLeaderWorkerSetChangesItsSize(t *testing.T) {

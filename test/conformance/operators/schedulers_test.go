@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
 // expectScheduler checks the scheduler name of some pods.
@@ -56,8 +58,12 @@ func TestWorkloadIsSplitBetweenSchedulers(t *testing.T) {
 			m := newTeam(t, name+"-split", 3, 3)
 			m.create(test.manifest)
 			pods := m.awaitPods("w", "1 first pending, 2 worker pending")
+			m.awaitStatus(test.workload, plan.UnmanagedPods, "split between schedulers", "volcano")
 			m.bind(pods[0], m.name+"-0-0")
 			m.awaitPods("w", "1 first running, 2 worker running")
+			if name != "lws" { // The status of a replica is on its pending pods only.
+				m.awaitStatus(test.workload, plan.Running, "split between schedulers", "volcano")
+			}
 		})
 	}
 }
