@@ -25,7 +25,7 @@ apiserver_response_sizes_count{resource="pods",scope="resource",subresource="bin
 
 // A ratio above 1 means that capmgr is faster, whether the phase measures a rate or a time.
 func TestRatiosAreTakenWithinRounds(t *testing.T) {
-	took := func(seconds time.Duration) sample { return sample{pods: 1, elapsed: seconds * time.Second} }
+	took := func(seconds int) sample { return sample{pods: 1, elapsed: time.Duration(seconds) * time.Second} }
 	for _, p := range []phase{fillPhase, onePodPhase} {
 		all := results{{p.name, "capmgr"}: {took(1), took(10)}, {p.name, "peer"}: {took(2), took(30)}}
 		measures := all.summarize(p, []contender{{name: "capmgr"}, {name: "peer"}, {name: "absent"}})

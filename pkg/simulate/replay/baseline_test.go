@@ -110,7 +110,8 @@ func TestPartsOfTheWait(t *testing.T) {
 	r := replayOf(t, "9", "job,submit_s,duration_s,gpus\nlarge,0,3600,3\nsmall,0,3600,1")
 	var events timeline.Events
 	l := r.newLedger(&events, func(*run) {})
-	large, small, at := l.runs[0], l.runs[1], func(minutes time.Duration) time.Time { return traceStart.Add(minutes * time.Minute) }
+	large, small := l.runs[0], l.runs[1]
+	at := func(minutes int) time.Time { return traceStart.Add(time.Duration(minutes) * time.Minute) }
 	l.start(large, at(4), &events, func() error { return nil })
 	l.start(small, at(4), &events, nil)
 	l.stop(small, at(34), true)
