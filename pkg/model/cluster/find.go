@@ -77,7 +77,7 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 }
 
 // findTerminating returns a node on which a pod fits when others have terminated, if that is better than the best one
-// so far. They may run on the same node, or have kept the pod from nodes that it was refused, such as all those of a
+// so far. They may run on the same node, or have kept the pod from nodes that it was refused, such as all nodes of a
 // zone.
 func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refused []candidate) (*Node, error) {
 	candidates := refused

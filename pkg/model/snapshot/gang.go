@@ -225,10 +225,10 @@ type Subgroup struct {
 
 	NotElastic bool // pods beyond the minimum leave only with the whole gang
 
-	// StartsLater is true if the pods are created only when those of other groups are ready or have finished.
+	// StartsLater is true if the pods are created only when the pods of other groups are ready or have finished.
 	StartsLater bool
 
-	// Expected has pods of the minimum that their controller cannot create yet: those of a later stage, and the
+	// Expected has pods of the minimum that their controller cannot create yet: the pods of a later stage, and the
 	// replacements of pods whose node is about to be lost. They are scheduled together with the pods that exist, and
 	// their capacity is held in every decision.
 	Expected []*Pod
