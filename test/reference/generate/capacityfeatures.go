@@ -121,6 +121,14 @@ func buffer(s *scene, g *sceneGroup, d dice) bool {
 	return true
 }
 
+// spareGPUs raises the cap on spare GPUs, which allows hardly any in so small a cluster.
+func spareGPUs(s *scene, g *sceneGroup, _ dice) bool {
+	if g.hasGPUs() {
+		child(s.config, "limits")["maxSparePercent"] = 100
+	}
+	return g.hasGPUs()
+}
+
 // scalingLimit sets one limit of the cluster or of a queue.
 func scalingLimit(s *scene, g *sceneGroup, d dice) bool {
 	queueScaling := func() object { return child(s.config, "queues", drawQueue(s, d), "scaling") }

@@ -37,6 +37,8 @@ var features = []feature{
 	onWorkload("disruption-budget", disruptionBudget, allKinds...),
 	onWorkload("scheduling-gates", schedulingGates, allKinds...),
 	onWorkload("resize-in-place", resizeInPlace, pod, rayCluster),
+	onWorkload("declared-runtime", declaredRuntime, allKinds...),
+	onWorkload("checkpoints", checkpoints, allKinds...),
 	onWorkload("early-end", earlyEnd, gangKinds...), // An evicted Pod would be gone before its end.
 
 	// Queues.
@@ -51,6 +53,7 @@ var features = []feature{
 	onGroup("spot", spot),
 	onGroup("warm-minimum", warmMinimum),
 	onGroup("buffer", buffer),
+	onGroup("spare-gpus", spareGPUs),
 	onGroup("scaling-limit", scalingLimit),
 	onWorkload("ebs-volumes", ebsVolumes, allKinds...),
 

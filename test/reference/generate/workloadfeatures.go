@@ -116,6 +116,19 @@ func disruptionBudget(s *scene, g *gang, d dice) bool {
 	return true
 }
 
+// declaredRuntime promises an end that the workload may keep or miss. That changes its place in the queue and its nodes, and
+// lets others reserve its capacity.
+func declaredRuntime(_ *scene, g *gang, d dice) bool {
+	g.annotations["capmgr.io/expected-runtime"] = oneOf(d, "10m", "2h", "48h")
+	return true
+}
+
+// checkpoints lets a workload save its work within the default grace period, so that it may be moved.
+func checkpoints(_ *scene, g *gang, _ dice) bool {
+	g.annotations["capmgr.io/checkpoint-time"] = "20s"
+	return true
+}
+
 func schedulingGates(s *scene, g *gang, d dice) bool {
 	for _, r := range someRoles(g, d) {
 		r.spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/admission"}}
