@@ -130,7 +130,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == purchased:
 			result = d.try(item, facts.Result{}, d.useOwn, d.awaitOwn)
 		case c == relocated:
-			result = d.try(item, facts.Result{}, d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
+			result = d.try(item, facts.Result{}, d.useGapsElsewhere, d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
 		case c == granted && !d.isGranted(g, item.Unit):
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
 			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
@@ -168,6 +168,15 @@ func (d *decision) awaitOwn(item *queue.Item) facts.Result {
 		return facts.Result{}
 	}
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
+}
+
+// useGapsElsewhere is like useElsewhere, but leaves out the idle nodes of node groups. A gang that was moved to empty a node
+// would otherwise fill another empty one, and be moved again.
+func (d *decision) useGapsElsewhere(item *queue.Item) facts.Result {
+	isElsewhere := d.elsewhere(item.Gang)
+	return d.useOnly(item, func(n *cluster.Node) bool {
+		return isElsewhere(n) && (n.Group == "" || n.IdleSince.IsZero())
+	})
 }
 
 // useElsewhere places the replacements of relocated pods, but not on the nodes that these have left for others.
