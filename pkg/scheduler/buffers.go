@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // fillBuffer places the pods that a CapacityBuffer stands for on capacity that is left, and buys nodes for the others.
@@ -24,7 +25,11 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 	}
 	s.Pods, s.Free = len(pods), len(pods)
 	purchase := d.market.NewPurchase(b, d.queues.Path(b.Queue))
-	isAffordable := func() bool { return d.market.MayCost(buffer, d.market.HourlyCostSince(changes)) }
+	mayBuy := d.mayBuyFor(buffer, b)
+	isAffordable := func() bool {
+		orders, _ := purchase.Orders()
+		return (mayBuy || len(orders) == 0) && d.market.MayCost(buffer, d.market.HourlyCostSince(changes))
+	}
 	checkpoint := d.journal.Checkpoint()
 	why, err := purchase.Add(pods)
 	if why != nil || err != nil || !isAffordable() { // Capacity for some of the pods is useful as well.
@@ -48,6 +53,20 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 		return s, nil
 	}
 	return s, purchase.Steps()
+}
+
+// mayBuyFor reports whether a buffer may get new nodes, and not only keep idle ones. Nobody has asked for the default buffer.
+// So it buys nothing that its queue could not use, and does not use up a limit per hour, which it could not give back.
+func (d *decision) mayBuyFor(buffer snapshot.Buffer, b *gang.Info) bool {
+	if !buffer.IsDefault() {
+		return true
+	}
+	for limits := range scaling.AllLimitsOf(d.snapshot, d.queues.Path(b.Queue)) {
+		if limits.MaxNewNodesPerHour != nil {
+			return false
+		}
+	}
+	return d.snapshot.Limits.MaxNewNodesPerHour == nil && d.queues.Exceeded(b, b.Groups[0].Request, queue.Allocated) == nil
 }
 
 // addEach adds one pod after the other while that is possible and affordable. It returns how many it has added, and why

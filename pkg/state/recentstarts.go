@@ -97,13 +97,13 @@ func (h *recentStarts) busyMinutes() (minutes int) {
 	return minutes
 }
 
-// typical returns the latest batch of the kind that has started the most GPUs, among the accepted ones. It returns nil if
+// typical returns the latest batch of the kind that has started most often, among the accepted ones. It returns nil if
 // there is none.
 func (h *recentStarts) typical(accept func(*startBatch) bool) (typical *startBatch) {
-	gpus := map[startKind]int64{}
+	starts := map[startKind]int{}
 	for k := range h.batches {
 		if b := &h.batches[k]; accept(b) {
-			if gpus[b.startKind] += b.milliGPU(); typical == nil || gpus[b.startKind] >= gpus[typical.startKind] {
+			if starts[b.startKind]++; typical == nil || starts[b.startKind] >= starts[typical.startKind] {
 				typical = b
 			}
 		}
