@@ -1,6 +1,7 @@
 package fit
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -201,7 +202,8 @@ func classInputsOf(p *snapshot.Pod) *corev1.Pod {
 	pod := new(*p.Object)
 	pod.Spec.Affinity, pod.Spec.TopologySpreadConstraints, pod.Spec.Volumes = nil, nil, nil
 	if selectsPerNodeLabel(p.Object) {
-		pod.Spec.NodeSelector = nil
+		pod.Spec.NodeSelector = maps.Clone(pod.Spec.NodeSelector)
+		maps.DeleteFunc(pod.Spec.NodeSelector, func(key, _ string) bool { return isPerNodeLabel(key) })
 	} else if a := p.Object.Spec.Affinity; a != nil {
 		pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: a.NodeAffinity}
 	}
