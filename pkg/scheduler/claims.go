@@ -265,11 +265,19 @@ func (d *decision) isGranted(g *gang.Info, u *gang.Unit) bool {
 // claimAfter is how long a gang may be overtaken on nodes that were bought for others. It is longer than most boots.
 const claimAfter = 5 * time.Minute
 
-// claimBooting gives a gang that has waited long for nodes of others a claim to them in the next decision.
+// claimBooting gives a gang that waits for the nodes of others a claim to them in the next decision. It has to wait long
+// for that, unless they are spare nodes. Those take the place of its own purchase, which nobody could have taken from it.
 func (d *decision) claimBooting(o *facts.Outcome) {
 	r := &o.Result
-	if r.Holds && r.Purchase == nil && r.Progress == nil &&
-		d.hasPassed(o.WaitingSince().Add(min(claimAfter, cmp.Or(d.preemptionDelay(o.Info), claimAfter)))) {
+	if r.Holds && r.Purchase == nil && r.Progress == nil && (slices.ContainsFunc(r.Placed, d.isOnSpareNode) ||
+		d.hasPassed(o.WaitingSince().Add(min(claimAfter, cmp.Or(d.preemptionDelay(o.Info), claimAfter))))) {
 		d.plan.AwaitingNodes = append(d.plan.AwaitingNodes, o.ID)
 	}
+}
+
+// isOnSpareNode reports whether a pod is placed on a node that is being bought for no gang.
+func (d *decision) isOnSpareNode(c snapshot.PlannedChange) bool {
+	return slices.ContainsFunc(d.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
+		return b.Warm && isOfRequest(c.Node, b)
+	})
 }
