@@ -1,5 +1,5 @@
-// Package cloud defines how node groups are read, scaled up and scaled down. EC2 Auto Scaling, Cluster
-// Autoscaler and Karpenter are providers behind one interface. The package knows nothing of gangs or queues.
+// Package cloud defines how node groups are read, scaled up and scaled down. EC2 Auto Scaling, Cluster Autoscaler and Karpenter
+// are providers behind one interface. The package knows nothing about gangs or queues.
 package cloud
 
 import (
@@ -11,20 +11,20 @@ import (
 
 // Provider scales node groups. Implementations are safe for concurrent use.
 type Provider interface {
-	// Observe reads the groups from the cloud. A group that does not exist, or that must not be used, has Err.
+	// Observe reads the current state of node groups. If a group does not exist or must not be used, its Err says why.
 	Observe(ctx context.Context, groups []GroupConfig) ([]NodeGroup, error)
 
-	// Launch launches r.Count instances in a group, and returns their IDs when they exist. If it launches fewer, it
-	// returns them with an error that wraps one of the errors below, and the caller keeps or terminates them. A
-	// repeated token returns the same instances. A launch that takes longer than one call returns a PendingError.
+	// Launch launches r.Count instances in a group, and returns their IDs as soon as they exist. If it launches fewer, it returns
+	// their IDs together with an error that wraps one of the errors of this package, and the caller decides whether to keep them.
+	// A call with the same token returns the same instances. A launch that takes longer than one call returns a PendingError.
 	Launch(ctx context.Context, r LaunchRequest) ([]string, error)
 
-	// Terminate terminates instances and decrements the desired size of the group for each. Instances that do not exist
-	// are not an error.
+	// Terminate terminates instances, and lowers the desired size of the group by one for each of them. It ignores instances that
+	// do not exist.
 	Terminate(ctx context.Context, g GroupConfig, instances []string) error
 }
 
-// Withdrawer is a provider whose launches stay in effect until they are withdrawn, which is safe at any time.
+// Withdrawer is a provider whose launches stay in effect until they are withdrawn. It is safe to withdraw a launch at any time.
 type Withdrawer interface {
 	// Withdraw ends a launch. The provider removes its nodes once they are idle. An unknown launch is not an error.
 	Withdraw(ctx context.Context, r LaunchRequest) error
@@ -32,75 +32,105 @@ type Withdrawer interface {
 
 // SizeMatcher is a provider whose groups have a desired size that may differ from the number of their instances.
 type SizeMatcher interface {
-	// MatchDesiredSize sets the desired size of a group to the number of its instances. It fails if that could
-	// terminate one.
+	// MatchDesiredSize sets the desired size of a group to the number of its instances. It fails if the change could terminate an
+	// instance.
 	MatchDesiredSize(ctx context.Context, g GroupConfig) error
 }
 
 // GroupConfig is the configuration of a node group.
 type GroupConfig struct {
-	Name        string // as configured
-	CloudName   string // of the Auto Scaling group
-	Zone        string // to which launches are confined; "": any of the group
-	AllowShared bool   // use the group although it is tagged for Cluster Autoscaler
+	// Name is the name of the node group in the configuration.
+	Name string
+	// CloudName is the name of the Auto Scaling group.
+	CloudName string
+	// Zone restricts launches to one zone. If it is empty, all zones of the group are used.
+	Zone string
+	// AllowShared allows a group that is tagged for Cluster Autoscaler.
+	AllowShared bool
 
-	PriceConfigured bool // NodeGroup.PricePerHour is not needed
+	// PriceConfigured is true if the configuration has a price, so that the provider does not need to look one up.
+	PriceConfigured bool
 
-	External *ExternalGroup // set for groups of external autoscalers
-	Pool     *PoolGroup     // set for groups whose nodes are made from a NodePool of Karpenter
+	// External is set if another autoscaler manages the group.
+	External *ExternalGroup
+	// Pool is set if the nodes come from a Karpenter NodePool.
+	Pool *PoolGroup
 }
 
 // LaunchRequest is a request for instances of one group.
 type LaunchRequest struct {
-	Group           GroupConfig
-	Count           int
-	Zone            string    // "": the only zone of the group
-	Token           string    // idempotency token, at most 64 ASCII characters
-	CapacityRequest string    // namespace/name of the CapacityRequest; becomes a tag of each instance
-	Created         time.Time // of the CapacityRequest; zero: unknown
+	Group GroupConfig
+	Count int
+	// Zone may be empty if the group has only one zone.
+	Zone string
+	// Token makes the launch idempotent. It has at most 64 ASCII characters.
+	Token string
+	// CapacityRequest is the namespace/name of the CapacityRequest. Each instance is tagged with it.
+	CapacityRequest string
+	// Created is when the CapacityRequest was created. It is zero if that is unknown.
+	Created time.Time
 
-	CapacityRequestUID string   // the CapacityRequest owns all objects that are created for it
-	Pods               []Pod    // that the nodes are for, if the provider needs them
-	Registered         []string // nodes that have registered for the launch, if the provider lists no instances
-	Pending            bool     // an earlier call returned a PendingError
+	// CapacityRequestUID identifies the owner of all objects that the provider creates for the launch.
+	CapacityRequestUID string
+	// Pods are the pods that the nodes are for. They are set only if the provider needs them.
+	Pods []Pod
+	// Registered has the nodes that have registered for the launch. It is set only if the provider cannot list instances.
+	Registered []string
+	// Pending is true if an earlier call returned a PendingError.
+	Pending bool
 }
 
 // Pod is a pod that a launch is for.
 type Pod struct {
 	Namespace, Name, UID string
-	Waiting              bool // it exists and has no node
-	Deleted              bool
+	// Waiting is true if the pod exists and has no node yet.
+	Waiting bool
+	Deleted bool
 }
 
 // NodeGroup is the state of a node group in the cloud.
 type NodeGroup struct {
-	Name          string // as in GroupConfig
-	Err           error  // why the group cannot be used; all other fields are zero then
-	InstanceType  string
-	Zone          string
-	CapacityType  string // "on-demand", "spot" or Reserved
-	Quota         string // the account's quota that the instances count towards; "" if unknown
-	Min, Max      int
-	Desired       int
-	Updating      bool // the cloud replaces instances of the group, and launches and terminates some for that
-	Template      NodeTemplate
-	PricePerHour  float64 // US dollars; 0 when unknown
-	Instances     []Instance
-	LaunchVersion string // launch template version; node capacity observed with another one is stale
+	// Name is the name from the GroupConfig.
+	Name string
+	// Err says why the group cannot be used. If it is set, all other fields except for Name are zero.
+	Err          error
+	InstanceType string
+	Zone         string
+	// CapacityType is "on-demand", "spot" or Reserved.
+	CapacityType string
+	// Quota names the account quota that the instances count towards. It is empty if that is unknown.
+	Quota    string
+	Min, Max int
+	Desired  int
+	// Updating is true while the cloud replaces the instances of the group, and therefore launches and terminates some itself.
+	Updating bool
+	Template NodeTemplate
+	// PricePerHour is in US dollars. It is 0 if the price is unknown.
+	PricePerHour float64
+	Instances    []Instance
+	// LaunchVersion identifies the settings for new instances, such as a launch template version. When it changes, earlier nodes
+	// no longer show what new nodes will offer.
+	LaunchVersion string
 
-	// PlacementGroup is the name or ID of the one that keeps its instances close to each other; "" if there is none.
+	// PlacementGroup is the name or ID of the placement group that keeps the instances close to each other, if there is one.
 	PlacementGroup string `json:",omitempty"`
 
-	Zones        []string      `json:",omitempty"` // sorted, if each launch has to name one; Zone is "" then
-	Reservations []Reservation `json:",omitempty"` // that its instances run in, now or later; by ID
-	Limits       []Limit       `json:",omitempty"` // apply in addition to Max
+	// Zones has the sorted zones of a group that has several. Each launch must then name one of them, and Zone is empty.
+	Zones []string `json:",omitempty"`
+	// Reservations are the reservations in which the instances run or will run, sorted by ID.
+	Reservations []Reservation `json:",omitempty"`
+	// Limits apply in addition to Max.
+	Limits []Limit `json:",omitempty"`
 }
 
-// Limit is a limit for several groups together. All of them have a limit with the same name.
+// Limit is a limit that several groups share. Each of these groups has a Limit with the same name.
 type Limit struct {
-	Name    string // tells users where the limit is set
-	Max     int64  // for the instances of all these groups
-	PerNode int64  // what one instance of this group uses; more than 0
+	// Name tells users where the limit is set.
+	Name string
+	// Max is how much the instances of all these groups may use together.
+	Max int64
+	// PerNode is how much one instance of this group uses. It is greater than 0.
+	PerNode int64
 }
 
 // Reserved is the capacity type of groups that launch instances only in their Reservations.
@@ -108,29 +138,39 @@ const Reserved = "reserved"
 
 // Reservation is a number of instances that are billed whether they run or not.
 type Reservation struct {
-	ID        string
-	Zone      string
-	Available int       // instances that can be launched, from Start on
+	ID   string
+	Zone string
+	// Available is the number of instances that can be launched once the reservation has started.
+	Available int
 	Start     time.Time `json:",omitzero"`
-	End       time.Time `json:",omitzero"` // zero: never
-	ReclaimAt time.Time `json:",omitzero"` // when the cloud begins to terminate its instances; zero: they outlive it
+	// End is zero if the reservation never ends.
+	End time.Time `json:",omitzero"`
+	// ReclaimAt is when the cloud begins to terminate the instances. It is zero if they keep running after the end.
+	ReclaimAt time.Time `json:",omitzero"`
 }
 
 // NodeTemplate describes a new node of a group.
 type NodeTemplate struct {
-	MilliCPU  int64  // allocatable, thousandths of a core
-	Memory    int64  // allocatable, bytes
-	GPUs      int64  // devices
-	GPUModel  string // such as "A10G"
-	GPUMemory int64  // of one device, bytes
+	// MilliCPU is the allocatable CPU in thousandths of a core.
+	MilliCPU int64
+	// Memory is the allocatable memory in bytes.
+	Memory int64
+	// GPUs is the number of GPU devices.
+	GPUs int64
+	// GPUModel is a name such as "A10G".
+	GPUModel string
+	// GPUMemory is the memory of one GPU in bytes.
+	GPUMemory int64
 	Pods      int64
-	Labels    map[string]string // only those that every node has
-	Taints    []Taint           // only those that every node has, sorted
+	// Labels are the labels that every node has.
+	Labels map[string]string
+	// Taints are the sorted taints that every node has.
+	Taints []Taint
 
 	// StartupTaints are the keys of the taints that a node has only until it is ready.
 	StartupTaints []string `json:",omitempty"`
 
-	// Resources are the other allocatable resources, such as ephemeral storage, as quantities of Kubernetes.
+	// Resources are the other allocatable resources, such as ephemeral storage, as Kubernetes quantities.
 	Resources map[string]string `json:",omitempty"`
 }
 
@@ -142,43 +182,49 @@ type Taint struct {
 
 // Instance is an instance of a group.
 type Instance struct {
-	ID              string
-	ProviderID      string // spec.providerID of the node: "aws:///us-east-1a/i-0abc"
-	Zone            string
-	InService       bool
-	Terminating     bool
-	Launched        time.Time
-	CapacityRequest string // tag from LaunchRequest.CapacityRequest, if any
-	Reservation     string `json:",omitempty"` // ID of the one that it runs in
+	ID string
+	// ProviderID is spec.providerID of the node, such as "aws:///us-east-1a/i-0abc".
+	ProviderID  string
+	Zone        string
+	InService   bool
+	Terminating bool
+	Launched    time.Time
+	// CapacityRequest is the value from the LaunchRequest. It is empty if the instance has no such tag.
+	CapacityRequest string
+	// Reservation is the ID of the reservation in which the instance runs, if any.
+	Reservation string `json:",omitempty"`
 
 	// OutdatedAt is the time from which the instance should be replaced, as soon as it runs no work. Zero means never.
 	OutdatedAt time.Time `json:",omitzero"`
 }
 
-// Errors of providers. What to do next follows from the error alone; test with errors.Is.
+// Providers wrap one of these errors, which alone tells the caller what to do next. Test for them with errors.Is.
 var (
-	// ErrInsufficientCapacity: the cloud has no capacity of this instance type, zone and capacity type. Use another
-	// group for some minutes.
+	// ErrInsufficientCapacity means that the cloud has no capacity for this instance type, zone and capacity type. The caller
+	// should use another group for some minutes.
 	ErrInsufficientCapacity = errors.New("insufficient capacity")
-	// ErrGroupFull: the group has no room for more instances: its maximum size, the addresses of its subnet or its
-	// capacity reservation are used up. Other groups are not affected.
+	// ErrGroupFull means that the group has reached its maximum size, or has used up its subnet or its capacity reservation.
+	// Other groups are not affected.
 	ErrGroupFull = errors.New("node group is full")
-	// ErrQuota: the account's quota is reached. Other zones do not help.
+	// ErrQuota means that a quota of the account is reached. Other zones do not help.
 	ErrQuota = errors.New("quota exceeded")
-	// ErrThrottled: too many calls. Nothing was changed; retry later.
+	// ErrThrottled means that there were too many calls. Nothing was changed, and the caller can retry later.
 	ErrThrottled = errors.New("throttled")
-	// ErrUnknownOutcome: the request was sent, but there is no answer. Retry with the same token.
+	// ErrUnknownOutcome means that the request was sent, but no answer arrived. The caller must retry with the same token.
 	ErrUnknownOutcome = errors.New("unknown outcome")
-	// ErrStale: the pods of the request have changed. Make a new plan.
+	// ErrStale means that the pods of the request have changed, so that a new plan is needed.
 	ErrStale = errors.New("stale")
-	// ErrRejected: the request cannot succeed (permissions, a missing group, a reused token). A user has to act.
+	// ErrRejected means that the request cannot succeed until a user acts, for example because a permission or the group is
+	// missing.
 	ErrRejected = errors.New("rejected")
 )
 
 // PendingError means that a launch is in progress. Repeat the call to follow it.
 type PendingError struct {
-	NotAccepted bool   // nothing works on the launch yet
-	Message     string // the provider's latest answer, if any
+	// NotAccepted is true as long as nothing has begun to work on the launch.
+	NotAccepted bool
+	// Message is the provider's latest answer, if any.
+	Message string
 }
 
 // Error returns the provider's latest answer.
@@ -188,9 +234,11 @@ func (p PendingError) Error() string { return "launch is pending: " + p.Message 
 type PartialLaunchError struct {
 	Group      string
 	Asked, Got int
-	Detail     string // message of the cloud
-	Err        error  // one of the errors above
-	// Final says that the cloud repeats this answer for the same token, even if it was throttled.
+	// Detail is the cloud's own message.
+	Detail string
+	// Err is one of the errors of this package.
+	Err error
+	// Final is true if the cloud will give the same answer for this token again, even if the reason was throttling.
 	Final bool
 }
 

@@ -4,16 +4,20 @@ import (
 	"math"
 )
 
-// ExternalGroup is the configuration of a node group that an external autoscaler manages. There is no API to read it
-// from.
+// ExternalGroup describes a node group that another autoscaler manages. These autoscalers have no API for their groups, so
+// everything comes from the configuration.
 type ExternalGroup struct {
-	Selector     map[string]string // labels that identify the nodes of the group
-	Class        string            // provisioning class, if the autoscaler has classes
-	Parameters   map[string]string // of the class
+	// Selector has the labels that identify the nodes of the group.
+	Selector map[string]string
+	// Class is the provisioning class, if the autoscaler has classes.
+	Class string
+	// Parameters are passed to the provisioning class.
+	Parameters   map[string]string
 	InstanceType string
 	Zone         string
 	Template     NodeTemplate
-	PricePerHour float64 // the list price of the instance type in US dollars; 0 if it is unknown
+	// PricePerHour is the list price of the instance type in US dollars. It is 0 if the price is unknown.
+	PricePerHour float64
 }
 
 // GroupsFromConfig returns external groups as configured. They have no list of instances and no maximum size.

@@ -8,26 +8,34 @@ import (
 
 // Interruption is a notice that the cloud will terminate instances, or that this is likely.
 type Interruption struct {
-	Kind      string    // a valid value of a label; "" for messages that are no such notice
-	Instances []string  // by ID
-	At        time.Time // of a ScheduledChange; zero: unknown
+	// Kind is one of the constants below, all of which are valid label values. It is empty if a message was not such a notice.
+	Kind string
+	// Instances has the IDs of the affected instances.
+	Instances []string
+	// At is when a ScheduledChange begins. It is zero if that is unknown.
+	At time.Time
 }
 
 // Kinds of interruptions.
 const (
-	SpotInterruption        = "spot-interruption"        // in two minutes
-	RebalanceRecommendation = "rebalance-recommendation" // likely soon
-	ScheduledChange         = "scheduled-change"         // maintenance of the hardware
-	ReservationEnd          = "reservation-end"          // of a Capacity Block or an interruptible reservation
-	NodeDeletion            = "node-deletion"            // the provider drains the node, and then terminates its instance
+	// SpotInterruption means that the instance is terminated in two minutes.
+	SpotInterruption = "spot-interruption"
+	// RebalanceRecommendation means that a Spot interruption has become more likely.
+	RebalanceRecommendation = "rebalance-recommendation"
+	// ScheduledChange announces maintenance of the hardware.
+	ScheduledChange = "scheduled-change"
+	// ReservationEnd announces the end of a Capacity Block or of an interruptible reservation.
+	ReservationEnd = "reservation-end"
+	// NodeDeletion means that the provider drains the node, and then terminates its instance.
+	NodeDeletion = "node-deletion"
 )
 
-// ErrNotYet is returned for a notice that is to be received again, although nothing has failed.
+// ErrNotYet asks for a notice to be delivered again later, although nothing has failed.
 var ErrNotYet = errors.New("the instance has no node yet")
 
 // InterruptionSource receives notices of interruptions.
 type InterruptionSource interface {
-	// ReceiveInterruptions waits for messages, for some seconds, and calls handle for each. A message for which handle
-	// returns an error is received again later.
+	// ReceiveInterruptions waits some seconds for messages, and calls handle for each of them. If handle returns an error, the
+	// message is delivered again later.
 	ReceiveInterruptions(ctx context.Context, handle func(context.Context, Interruption) error) error
 }

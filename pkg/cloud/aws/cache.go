@@ -9,11 +9,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// maxCacheAge is much longer than the time after which a value that is in use is fetched again.
+// maxCacheAge is the age at which an entry is dropped. Entries that are in use are refreshed much sooner.
 const maxCacheAge = 7 * 24 * time.Hour
 
-// cache stores answers of AWS that rarely change. The lock is not held during a call, so concurrent callers may fetch
-// the same key.
+// cache stores AWS responses that rarely change. The lock is not held during a call, so concurrent callers may fetch the same
+// key.
 type cache[V any] struct {
 	now     func() time.Time
 	mu      sync.Mutex
@@ -29,8 +29,8 @@ func newCache[V any](now func() time.Time) *cache[V] {
 	return &cache[V]{now: now, entries: map[string]cached[V]{}}
 }
 
-// get returns the stored value if it is younger than ttl, or else fetches it. After a failed fetch, the old value is
-// used unless AWS rejected the call: a throttled read must not make a group with running instances unusable.
+// get returns the stored value if it is younger than ttl, and otherwise fetches it. If the fetch fails, get returns the old value
+// unless AWS rejected the call, because a throttled read must not make a group with running instances unusable.
 func (c *cache[V]) get(key string, ttl time.Duration, fetch func() (V, error)) (V, error) {
 	old, known := c.lookup(key)
 	if known && c.now().Sub(old.at) < ttl {
@@ -57,7 +57,7 @@ func (c *cache[V]) lookup(key string) (cached[V], bool) {
 func (c *cache[V]) store(key string, v V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	// Otherwise, every version of a launch template would stay.
+	// Without this cleanup, the cache would keep every version of a launch template forever.
 	maps.DeleteFunc(c.entries, func(_ string, e cached[V]) bool { return c.now().Sub(e.at) > maxCacheAge })
 	c.entries[key] = cached[V]{value: v, at: c.now()}
 }

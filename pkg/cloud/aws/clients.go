@@ -16,8 +16,8 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// The interfaces in this file list every operation of AWS that this package can call. A test in deploy reads them from
-// this file and compares them with the IAM policies, so declare each new operation here.
+// The interfaces in this file list every AWS operation that this package can call. A test in deploy reads them from this file and
+// compares them with the IAM policies, so declare each new operation here.
 
 type groupReader interface {
 	DescribeAutoScalingGroups(context.Context, *autoscaling.DescribeAutoScalingGroupsInput, ...func(*autoscaling.Options)) (*autoscaling.DescribeAutoScalingGroupsOutput, error)
@@ -140,7 +140,7 @@ func connect(cfg awssdk.Config, endpoint string) clients {
 	}
 }
 
-// reportRequests returns an option of the SDK that calls report after each request.
+// reportRequests returns an SDK option that calls report after each request.
 func reportRequests(report func(operation string, err error)) func(*middleware.Stack) error {
 	reporter := middleware.FinalizeMiddlewareFunc("ReportRequest",
 		func(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (
@@ -157,8 +157,8 @@ func reportRequests(report func(operation string, err error)) func(*middleware.S
 	return func(s *middleware.Stack) error { return s.Finalize.Insert(reporter, "Retry", middleware.After) }
 }
 
-// checkChanges returns an option of the SDK that calls check before each request that changes something. The request is
-// not sent if that fails, and its outcome counts as unknown, because an earlier attempt may have been made.
+// checkChanges returns an SDK option that calls check before each request that changes something. If the check fails, the request
+// is not sent. Its outcome still counts as unknown, because an earlier attempt may have reached AWS.
 func checkChanges(check func() error) func(*middleware.Stack) error {
 	checker := middleware.FinalizeMiddlewareFunc("CheckChange",
 		func(ctx context.Context, in middleware.FinalizeInput, next middleware.FinalizeHandler) (

@@ -14,11 +14,11 @@ import (
 	"github.com/aws/smithy-go/logging"
 )
 
-// loadConfig reads region and credentials from the environment, as other AWS tools do. Both are required.
+// loadConfig reads the region and the credentials from the environment, as other AWS tools do. Both are required.
 func loadConfig(ctx context.Context, o Options) (awssdk.Config, error) {
 	load := []func(*config.LoadOptions) error{
 		config.WithAppID("capmgr"),
-		config.WithLogger(logging.Nop{}), // errors are returned, and commands print nothing else
+		config.WithLogger(logging.Nop{}), // The commands print errors themselves.
 		config.WithRetryer(func() awssdk.Retryer { return newRetryer(retry.DefaultMaxBackoff) }),
 	}
 	if o.Region != "" {
@@ -34,8 +34,7 @@ func loadConfig(ctx context.Context, o Options) (awssdk.Config, error) {
 	return cfg, checkCredentials(ctx, cfg.Credentials, os.Getenv)
 }
 
-// newRetryer returns an adaptive retryer. Each client needs its own, so that a throttled service does not slow down
-// others.
+// newRetryer returns an adaptive retryer. Each client needs its own, so that a throttled service does not slow down the others.
 func newRetryer(maxBackoff time.Duration) awssdk.Retryer {
 	return retry.NewAdaptiveMode(func(o *retry.AdaptiveModeOptions) {
 		o.StandardOptions = append(o.StandardOptions, func(s *retry.StandardOptions) {
@@ -54,7 +53,7 @@ func checkCredentials(ctx context.Context, from awssdk.CredentialsProvider, env 
 	switch _, err := from.Retrieve(ctx); {
 	case err == nil:
 	case strings.Contains(err.Error(), "no EC2 IMDS role found"):
-		// from the last source that the SDK tries
+		// This error comes from the last source that the SDK tries, so all other sources have failed too.
 		return fmt.Errorf("aws credentials: none in the environment, and the instance gives none: %s",
 			credentialsRemedy(env))
 	default:
@@ -63,8 +62,8 @@ func checkCredentials(ctx context.Context, from awssdk.CredentialsProvider, env 
 	return nil
 }
 
-// credentialsRemedy returns which variables of the environment are missing. For an incomplete pair, the SDK itself
-// reports only that every source has failed.
+// credentialsRemedy says which environment variables are missing. If only one variable of a pair is set, the SDK itself reports
+// only that every source has failed.
 func credentialsRemedy(env func(string) string) string {
 	for _, pair := range [][2]string{
 		{"AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"},

@@ -20,15 +20,16 @@ var errLaunching = errors.New("instances are being launched")
 // MatchDesiredSize sets the desired size of a group to the number of its instances. Auto Scaling keeps the size when an
 // instance dies or is interrupted, and tries to replace it for as long as there is no capacity.
 //
-// This is the only absolute write of a size. All instances must be protected from scale-in, and new ones as well: a
-// launch by another client between read and write then cannot cost one, and the second read corrects the size.
+// This is the only place that writes an absolute size. It lowers the size only if existing and new instances are protected from
+// scale-in. If another client launches an instance between the read and the write, that instance then survives, and the next read
+// corrects the size.
 func (p *Provider) MatchDesiredSize(ctx context.Context, g cloud.GroupConfig) error {
 	launching := p.launching.of(g.CloudName)
 	if !launching.TryLock() {
 		return fmt.Errorf("match the desired size of %s: %w", g.Name, errLaunching)
 	}
 	defer launching.Unlock()
-	const maxWrites = 5 // more are only needed if other clients change the group all the time
+	const maxWrites = 5 // More are needed only if other clients keep changing the group.
 	for writes := 0; ; writes++ {
 		size, err := p.mismatch(ctx, g)
 		if err == nil && size != nil && writes == maxWrites {
@@ -46,8 +47,8 @@ func (p *Provider) MatchDesiredSize(ctx context.Context, g cloud.GroupConfig) er
 	}
 }
 
-// mismatch reads a group, and returns the number of its instances if the desired size differs; nil if it does not, or
-// must not be changed.
+// mismatch reads a group, and returns the number of its instances if the desired size differs from it. It returns nil if the
+// desired size is correct or must not be changed.
 func (p *Provider) mismatch(ctx context.Context, g cloud.GroupConfig) (*int32, error) {
 	found, err := p.autoScalingGroups(ctx, []cloud.GroupConfig{g})
 	if err != nil {
@@ -95,7 +96,8 @@ func (p *Provider) setDesiredSize(ctx context.Context, g cloud.GroupConfig, size
 	return err
 }
 
-// groupLocks has a lock for each Auto Scaling group. Launches share it, and exclude a change of the desired size.
+// groupLocks has a lock for each Auto Scaling group. Launches share the lock, and a change of the desired size needs it
+// exclusively.
 type groupLocks struct {
 	mu     sync.Mutex
 	byName map[string]*sync.RWMutex

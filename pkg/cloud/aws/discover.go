@@ -17,13 +17,13 @@ import (
 // Cluster has the Auto Scaling groups of a cluster.
 type Cluster struct {
 	Region string
-	// Groups are the groups with GPUs, sorted by name, which is that of the Auto Scaling group. Err is set if capmgr
-	// cannot scale a group, and LaunchError never.
+	// Groups are the Auto Scaling groups with GPUs, sorted by name. Err is set for groups that capmgr cannot scale. LaunchError
+	// is never set.
 	Groups []GroupSettings
 	// WithoutGPUs are the names of the other groups, sorted.
 	WithoutGPUs []string
-	// Subnets has a subnet for each zone of the cluster, or "" if no node runs there. It is only set if there are no
-	// Groups.
+	// Subnets has a subnet for each zone of the cluster, which is empty if no node runs in that zone. The map is set only if
+	// Groups is empty.
 	Subnets map[string]string
 }
 
@@ -63,7 +63,7 @@ func (p *Provider) Discover(ctx context.Context, cluster string) (Cluster, error
 	return c, nil
 }
 
-// belongsTo reports whether an Auto Scaling group has a tag of EKS, Kubernetes or capmgr for a cluster.
+// belongsTo reports whether EKS, Kubernetes or capmgr has tagged an Auto Scaling group for a cluster.
 func belongsTo(asg *astypes.AutoScalingGroup, cluster string) bool {
 	for _, key := range []string{nodegroupClusterTag, tags.Cluster} {
 		if name, tagged := tag(asg, key); tagged && name == cluster {
@@ -73,8 +73,8 @@ func belongsTo(asg *astypes.AutoScalingGroup, cluster string) bool {
 	return hasTag(asg, "kubernetes.io/cluster/"+cluster)
 }
 
-// lacksGPUs reports whether no instance type of a group has GPUs. It is false if the types cannot be read: Observe says
-// why.
+// lacksGPUs reports whether none of the instance types of a group has GPUs. It returns false if the types cannot be read, so that
+// Observe reports the error later.
 func (p *Provider) lacksGPUs(ctx context.Context, asg *astypes.AutoScalingGroup) bool {
 	types, err := p.instanceTypesOf(ctx, asg)
 	for _, name := range types {
@@ -86,8 +86,8 @@ func (p *Provider) lacksGPUs(ctx context.Context, asg *astypes.AutoScalingGroup)
 	return err == nil && len(types) > 0
 }
 
-// instanceTypesOf returns the instance types that a group may launch, none if it selects them by attributes. Unlike
-// launchSpecOf, it accepts groups with several.
+// instanceTypesOf returns the instance types that a group may launch, or nil if the group selects them by attributes. Unlike
+// launchSpecOf, it accepts groups with several types.
 func (p *Provider) instanceTypesOf(ctx context.Context, asg *astypes.AutoScalingGroup) ([]string, error) {
 	spec := asg.LaunchTemplate
 	var types []string
@@ -119,7 +119,7 @@ func (p *Provider) instanceTypesOf(ctx context.Context, asg *astypes.AutoScaling
 	return []string{r.instanceType}, nil
 }
 
-// subnetsOf returns a subnet with nodes for each zone of some groups, or "" if no node runs there.
+// subnetsOf returns a subnet with nodes for each zone of the groups. The subnet is empty if no node runs in that zone.
 func (p *Provider) subnetsOf(
 	ctx context.Context, groups map[string]*astypes.AutoScalingGroup,
 ) (map[string]string, error) {

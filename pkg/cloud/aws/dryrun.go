@@ -68,7 +68,7 @@ func (p *Provider) dryRunLaunch(ctx context.Context, asg *astypes.AutoScalingGro
 		SubnetId:          &subnet,
 		TagSpecifications: tags,
 	}
-	if data.hasInterfaces { // EC2 takes no subnet of the instance beside them
+	if data.hasInterfaces { // EC2 rejects a subnet for the instance if the template has network interfaces.
 		run.SubnetId = nil
 		run.NetworkInterfaces = []ec2types.InstanceNetworkInterfaceSpecification{
 			{DeviceIndex: new(int32(0)), SubnetId: &subnet}}
@@ -83,7 +83,7 @@ func (p *Provider) dryRunLaunch(ctx context.Context, asg *astypes.AutoScalingGro
 func instanceTags(ofGroup map[string]string) []ec2types.TagSpecification {
 	spec := ec2types.TagSpecification{ResourceType: ec2types.ResourceTypeInstance}
 	for _, key := range slices.Sorted(maps.Keys(ofGroup)) {
-		if !strings.HasPrefix(key, "aws:") { // only AWS sets those
+		if !strings.HasPrefix(key, "aws:") { // Only AWS may set these tags.
 			spec.Tags = append(spec.Tags, newTag(key, ofGroup[key]))
 		}
 	}

@@ -16,7 +16,7 @@ import (
 
 // policies maps the error codes of EC2, Auto Scaling and EKS to the errors of package cloud.
 var policies = map[string]error{
-	// No capacity.
+	// The cloud has no capacity.
 	"InsufficientInstanceCapacity": cloud.ErrInsufficientCapacity,
 	"InsufficientHostCapacity":     cloud.ErrInsufficientCapacity,
 	"InsufficientCapacity":         cloud.ErrInsufficientCapacity,
@@ -24,11 +24,11 @@ var policies = map[string]error{
 	"UnfulfillableCapacity":        cloud.ErrInsufficientCapacity,
 	"Unsupported":                  cloud.ErrInsufficientCapacity,
 
-	// No room in this group.
+	// Only this group is full.
 	"InsufficientFreeAddressesInSubnet": cloud.ErrGroupFull,
 	"ReservationCapacityExceeded":       cloud.ErrGroupFull,
 
-	// A quota of the account, in any zone.
+	// A quota of the account is reached, which affects all zones.
 	"VcpuLimitExceeded":            cloud.ErrQuota,
 	"InstanceLimitExceeded":        cloud.ErrQuota,
 	"LimitExceeded":                cloud.ErrQuota,
@@ -49,12 +49,13 @@ var policies = map[string]error{
 	"IdempotentParameterMismatch": cloud.ErrRejected,
 }
 
-// classify wraps an error of the SDK with one of package cloud.
+// classify wraps an SDK error with one of the errors of package cloud.
 func classify(err error) error {
 	return fmt.Errorf("%w: %w", policyOf(err), err)
 }
 
-// policyOf returns ErrUnknownOutcome in case of doubt: a repeated launch with another token would cost money.
+// policyOf returns the error of package cloud for an SDK error. In case of doubt that is ErrUnknownOutcome, because repeating a
+// successful launch with another token would cost money.
 func policyOf(err error) error {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		if policy, known := codePolicy(api.ErrorCode(), api.ErrorMessage()); known {
@@ -73,10 +74,10 @@ func policyOf(err error) error {
 	if wasSent(err) {
 		return cloud.ErrUnknownOutcome
 	}
-	return cloud.ErrRejected // not sent: credentials, endpoint or parameters
+	return cloud.ErrRejected // The request was not sent, because of its credentials, endpoint or parameters.
 }
 
-// codePolicy returns the error for a code; false if the code is unknown.
+// codePolicy returns the error of package cloud for an AWS error code, and whether the code is known.
 func codePolicy(code, message string) (policy error, known bool) { //nolint:revive // the error is the result
 	if policy, ok := policies[code]; ok {
 		return policy, true
@@ -91,8 +92,7 @@ func codePolicy(code, message string) (policy error, known bool) { //nolint:revi
 	return nil, false
 }
 
-// violatesMin reports whether a termination failed because of the minimum size of the group, which has no code of its
-// own.
+// violatesMin reports whether a termination failed because of the minimum size of the group. AWS has no error code for that.
 func violatesMin(message string) bool {
 	return mentions(message, "min size", "minsize", "minimum", "below min")
 }

@@ -12,26 +12,34 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// GroupSettings are the settings of an Auto Scaling group that capmgr does not need to scale it, but to do so safely.
+// GroupSettings are the settings of an Auto Scaling group that decide whether capmgr can scale it safely.
 type GroupSettings struct {
-	cloud.NodeGroup // without settings if Err is set
+	// If NodeGroup.Err is set, the other fields may be missing.
+	cloud.NodeGroup
 
-	Tags                 map[string]string // only those that are propagated to instances
-	ClusterAutoscaler    bool              // tagged for Cluster Autoscaler
-	RebalancesCapacity   bool              // Auto Scaling replaces spot instances that may be interrupted
-	RepairedByEKS        bool
-	TemplateID           string
-	TemplateTags         map[string]string // of the launch template itself; nil: unknown
-	ReservationsError    error             // why capacity reservations cannot be read
-	ProtectsNewInstances bool              // from scale-in
-	Unprotected          []string          // IDs of instances without scale-in protection
+	// Tags has only the tags that are propagated to instances.
+	Tags map[string]string
+	// ClusterAutoscaler is true if the group is tagged for Cluster Autoscaler.
+	ClusterAutoscaler bool
+	// RebalancesCapacity is true if Auto Scaling replaces Spot instances that may be interrupted.
+	RebalancesCapacity bool
+	RepairedByEKS      bool
+	TemplateID         string
+	// TemplateTags are the tags on the launch template itself. The map is nil if they cannot be read.
+	TemplateTags map[string]string
+	// ReservationsError says why capacity reservations cannot be read.
+	ReservationsError error
+	// ProtectsNewInstances is true if new instances are protected from scale-in.
+	ProtectsNewInstances bool
+	// Unprotected has the IDs of the instances without scale-in protection.
+	Unprotected []string
 
-	// LaunchError is why the credentials may not launch instances of the group; nil if they may. It wraps ErrDenied if
-	// a permission is missing; otherwise AWS did not say.
+	// LaunchError is the error from a dry run of a launch. It wraps ErrDenied if a permission is missing. After any other error,
+	// it is unknown whether the credentials may launch instances.
 	LaunchError error
 }
 
-// Inspect reads the settings of groups, in the given order. It changes nothing.
+// Inspect reads the settings of groups, and returns them in the same order. It changes nothing.
 func (p *Provider) Inspect(ctx context.Context, groups []cloud.GroupConfig) ([]GroupSettings, error) {
 	observed, err := p.Observe(ctx, groups)
 	if err != nil {
@@ -77,7 +85,7 @@ func (p *Provider) inspect(ctx context.Context, s *GroupSettings, asg *astypes.A
 	}
 }
 
-// templateTags returns the tags of a launch template, nil if they cannot be read.
+// templateTags returns the tags of a launch template, or nil if they cannot be read.
 func (p *Provider) templateTags(ctx context.Context, id string) map[string]string {
 	read := func(ctx context.Context) (*ec2.DescribeLaunchTemplatesOutput, error) {
 		return p.api.templateTags.DescribeLaunchTemplates(ctx, &ec2.DescribeLaunchTemplatesInput{

@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// ec2Instance has what only EC2 knows of an instance.
+// ec2Instance has the facts about an instance that EC2 knows and Auto Scaling does not.
 type ec2Instance struct {
 	launched    time.Time
 	request     string
@@ -22,7 +22,7 @@ type ec2Instance struct {
 	reservation string
 }
 
-// idsPerCall is the maximum number of values of a filter.
+// idsPerCall is the maximum number of values in a filter.
 const idsPerCall = 200
 
 // describeInstances reads the instances of all groups by ID. It uses a filter, because a call with explicit IDs fails
@@ -70,8 +70,8 @@ func (p *Provider) describeInstances(
 	return found, nil
 }
 
-// describeTagged returns the sorted IDs of the instances that an earlier call for a launch has tagged. Other launches
-// of the same CapacityRequest use the same tag, but another group or zone.
+// describeTagged returns the sorted IDs of the instances that an earlier call has launched and tagged for the same launch. Other
+// launches of the CapacityRequest use the same tag, but another group or zone.
 func (p *Provider) describeTagged(ctx context.Context, launch cloud.LaunchRequest) ([]string, error) {
 	filter := func(name string, values ...string) ec2types.Filter {
 		return ec2types.Filter{Name: &name, Values: values}
@@ -114,7 +114,7 @@ func requestOf(found []ec2types.Tag) string {
 	return ""
 }
 
-// instancesOf returns the instances of a group by ID. An instance that EC2 does not list yet has just been launched.
+// instancesOf returns the instances of a group, sorted by ID. If EC2 does not list an instance yet, it has just been launched.
 func (p *Provider) instancesOf(asg *astypes.AutoScalingGroup, instances map[string]ec2Instance) []cloud.Instance {
 	var out []cloud.Instance
 	for _, i := range asg.Instances {
@@ -141,7 +141,7 @@ func (p *Provider) instancesOf(asg *astypes.AutoScalingGroup, instances map[stri
 	return out
 }
 
-// isMember reports whether an instance is capacity of its group. Instances of warm pools are not.
+// isMember reports whether an instance counts towards the capacity of its group. Instances in warm pools do not.
 func isMember(s astypes.LifecycleState) bool {
 	return s != astypes.LifecycleStateTerminated && s != astypes.LifecycleStateDetached &&
 		!strings.HasPrefix(string(s), "Warmed:")

@@ -17,18 +17,18 @@ var _ cloud.InterruptionSource = (*Provider)(nil)
 
 const (
 	queueURLTTL = time.Hour
-	// receiveWait and maxMessages are the maximum of SQS.
+	// receiveWait and maxMessages are the largest values that SQS allows.
 	receiveWait = 20 * time.Second
 	maxMessages = 10
-	// visibilityTimeout is how long SQS waits before it delivers a message again that was not handled. The default of
-	// 30 seconds is long for a notice of two minutes.
+	// visibilityTimeout is how long SQS waits before it delivers an unhandled message again. The default of 30 seconds would use
+	// up too much of a two-minute notice.
 	visibilityTimeout = 10 * time.Second
-	// receiveTimeout is longer than receiveWait, which begins when the request arrives.
+	// receiveTimeout must be longer than receiveWait, which begins only when the request has reached SQS.
 	receiveTimeout = 40 * time.Second
 )
 
-// ReceiveInterruptions waits for messages of the queue in Options, and deletes those that were handled. EventBridge
-// sends them there.
+// ReceiveInterruptions waits for the messages that EventBridge sends to the interruption queue, and deletes each message after it
+// has been handled.
 func (p *Provider) ReceiveInterruptions(
 	ctx context.Context, handle func(context.Context, cloud.Interruption) error,
 ) error {
@@ -55,7 +55,7 @@ func (p *Provider) ReceiveInterruptions(
 	return errors.Join(errs...)
 }
 
-// FindQueue returns the URL of the queue in Options.
+// FindQueue returns the URL of the interruption queue.
 func (p *Provider) FindQueue(ctx context.Context) (string, error) {
 	name := p.opts.InterruptionQueue
 	url, err := p.queues.get(name, queueURLTTL, func() (string, error) {
@@ -92,14 +92,14 @@ func (p *Provider) handleMessage(
 	return nil
 }
 
-// parseEvent reads an event of EventBridge. Its Kind is "" if it is no notice of an interruption.
+// parseEvent reads an EventBridge event. The Kind of the result is empty if the event does not announce an interruption.
 func parseEvent(body string) cloud.Interruption {
 	var event struct {
 		DetailType string `json:"detail-type"`
 		Detail     struct {
 			InstanceID string `json:"instance-id"`
 
-			// Only in events of AWS Health.
+			// Only AWS Health events have the remaining fields.
 			Service  string `json:"service"`
 			Category string `json:"eventTypeCategory"`
 			Status   string `json:"statusCode"`
@@ -119,7 +119,7 @@ func parseEvent(body string) cloud.Interruption {
 		return cloud.Interruption{Kind: cloud.ReservationEnd, Instances: []string{detail.InstanceID}}
 	case event.DetailType == "EC2 Instance Rebalance Recommendation":
 		return cloud.Interruption{Kind: cloud.RebalanceRecommendation, Instances: []string{detail.InstanceID}}
-	case detail.Status == "closed": // the maintenance is over, or was called off
+	case detail.Status == "closed": // The maintenance is over, or was called off.
 	case event.DetailType == "AWS Health Event" && detail.Service == "EC2" && detail.Category == "scheduledChange":
 		i := cloud.Interruption{Kind: cloud.ScheduledChange}
 		for _, layout := range []string{"Mon, 2 Jan 2006 15:04:05 GMT", time.RFC3339} {

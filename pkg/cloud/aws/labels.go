@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// Tags that describe new nodes to Cluster Autoscaler.
+// Tags with these prefixes describe new nodes to Cluster Autoscaler.
 const (
 	labelTagPrefix    = "k8s.io/cluster-autoscaler/node-template/label/"
 	taintTagPrefix    = "k8s.io/cluster-autoscaler/node-template/taint/"
@@ -50,7 +50,7 @@ func (p *Provider) labelsOf(
 	return labels
 }
 
-// taintsOf returns the taints of the user data, of tags and of the EKS node group, sorted. Later ones have precedence.
+// taintsOf returns the sorted taints from the user data, the tags and the EKS node group. Later sources overwrite earlier ones.
 func taintsOf(asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec) ([]cloud.Taint, error) {
 	type slot struct{ key, effect string }
 	bySlot := map[slot]cloud.Taint{}

@@ -19,16 +19,18 @@ import (
 )
 
 const (
-	maxLaunch = 100 // instances per call of LaunchInstances
-	maxToken  = 64  // characters of a client token
+	// maxLaunch is the maximum number of instances in one call of LaunchInstances.
+	maxLaunch = 100
+	// maxToken is the maximum length of a client token.
+	maxToken = 64
 )
 
 var tokenPattern = regexp.MustCompile(`^[A-Za-z0-9_/-]+$`)
 
-// Launch launches r.Count instances and tags them. It makes several calls for more than 100, each with a token derived
-// from r.Token, and stops at the first that launches fewer: a part of a gang's nodes is useless.
+// Launch launches r.Count instances and tags them. More than 100 instances take several calls, whose tokens are derived from
+// r.Token. Launch stops at the first call that falls short, because a gang cannot use only some of its nodes.
 //
-// Instances that cannot be tagged are returned like the others; see Options.OnTagFailure.
+// Instances that cannot be tagged are still returned. See Options.OnTagFailure.
 func (p *Provider) Launch(ctx context.Context, r cloud.LaunchRequest) ([]string, error) {
 	if err := checkLaunch(r); err != nil {
 		return nil, fmt.Errorf("launch %d of %s: %w", r.Count, r.Group.Name, err)
@@ -56,16 +58,16 @@ func (p *Provider) Launch(ctx context.Context, r cloud.LaunchRequest) ([]string,
 	return ids, err
 }
 
-// oldRequest is the age from which a request is not repeated blindly. AWS recognizes a client token for 8 hours; a
-// launch takes seconds.
+// oldRequest is the age from which Launch looks for existing instances before it repeats a request. A launch takes seconds, and
+// AWS remembers a client token for only 8 hours.
 const oldRequest = 10 * time.Minute
 
 func (p *Provider) isOld(r cloud.LaunchRequest) bool {
 	return !r.Created.IsZero() && p.opts.Now().Sub(r.Created) > oldRequest
 }
 
-// launchedBefore returns the existing instances with the tag of a request. After a long outage, its token may have
-// expired, and would launch them again.
+// launchedBefore returns the existing instances that are tagged for a request. After a long outage, the token may have expired,
+// so that repeating the request would launch them again.
 func (p *Provider) launchedBefore(ctx context.Context, r cloud.LaunchRequest) ([]string, error) {
 	found, err := p.describeTagged(ctx, r)
 	if err != nil {
@@ -84,8 +86,8 @@ func (p *Provider) launchedBefore(ctx context.Context, r cloud.LaunchRequest) ([
 	return found, nil
 }
 
-// checkLaunch rejects requests that AWS would misinterpret: without a token, the SDK generates one, and a repeated
-// launch would launch again.
+// checkLaunch rejects requests that AWS would misinterpret. For example, the SDK generates a token if there is none, and a
+// repeated request would then launch more instances.
 func checkLaunch(r cloud.LaunchRequest) error {
 	switch {
 	case r.Count < 1:
@@ -125,7 +127,7 @@ func partToken(token string, n int) string {
 	return hex.EncodeToString(sum[:])[:maxToken-len(suffix)] + suffix
 }
 
-// launchPart makes one call. If it launches fewer instances, the error is a *partial.
+// launchPart makes one call. If the call succeeds but launches too few instances, the error is a *partial.
 func (p *Provider) launchPart(ctx context.Context, r cloud.LaunchRequest) ([]string, error) {
 	count := int32(r.Count) //nolint:gosec // at most maxLaunch
 	in := &autoscaling.LaunchInstancesInput{
@@ -154,16 +156,15 @@ func (p *Provider) launchPart(ctx context.Context, r cloud.LaunchRequest) ([]str
 	case len(ids) == r.Count:
 		return ids, nil
 	case len(ids) == 0 && len(out.Errors) == 0 && !p.isOld(r):
-		// After a timeout, AWS returns only the token. The launch continues, and its result is the answer to the same
-		// token.
+		// After a timeout, AWS returns only the token. The launch continues, and a later call with the same token gets its
+		// result.
 		return nil, fmt.Errorf("%w: AWS has neither launched instances nor returned an error yet",
 			cloud.ErrUnknownOutcome)
 	}
 	return ids, whyPartial(out.Errors)
 }
 
-// partial is the reason for a successful call that launched fewer instances. AWS stores the answer with the token for 8
-// hours.
+// partial says why a successful call launched too few instances. AWS repeats this answer for the same token for 8 hours.
 type partial struct {
 	policy error
 	detail string
@@ -172,7 +173,7 @@ type partial struct {
 func (e *partial) Error() string { return e.detail }
 func (e *partial) Unwrap() error { return e.policy }
 
-// shortfall returns the error of Launch. An error of the first call is wrapped as it is.
+// shortfall returns the error of Launch. If the first call has failed outright, its error is only wrapped.
 func shortfall(r cloud.LaunchRequest, got int, err error) error {
 	s := &cloud.PartialLaunchError{Group: r.Group.Name, Asked: r.Count, Got: got}
 	if why, ok := errors.AsType[*partial](err); ok {
@@ -186,7 +187,7 @@ func shortfall(r cloud.LaunchRequest, got int, err error) error {
 	return s
 }
 
-// whyPartial returns the most severe reason with all messages.
+// whyPartial returns the most severe reason, together with the messages of all errors.
 func whyPartial(errs []astypes.LaunchInstancesError) error {
 	why := &partial{policy: cloud.ErrInsufficientCapacity, detail: "no reason given"}
 	var words []string
@@ -203,8 +204,8 @@ func whyPartial(errs []astypes.LaunchInstancesError) error {
 	return why
 }
 
-// launchErrorPolicy returns the error for a code in a successful answer. An internal error of AWS is treated as missing
-// capacity: the same token fails again, and another group may succeed.
+// launchErrorPolicy classifies an error code in a successful response. An internal AWS error counts as missing capacity, because
+// the same token would fail again, while another group may succeed.
 func launchErrorPolicy(code, message string) error {
 	switch code {
 	case "InternalError", "InternalFailure", "ServerInternal", "ServiceUnavailable", "Unavailable":

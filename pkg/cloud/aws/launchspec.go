@@ -16,12 +16,13 @@ const (
 type launchSpec struct {
 	instanceType string
 	capacityType string
-	version      string // launch template and version, "lt-0abc:7"
-	template     template
+	// version names the launch template and its version, such as "lt-0abc:7".
+	version  string
+	template template
 }
 
-// launchSpecOf returns the launch specification of a group. It rejects groups with several instance types or capacity
-// types, because the fit check needs to know the next node.
+// launchSpecOf returns the launch specification of a group. It rejects groups with several instance types or capacity types,
+// because capmgr must know the next node to check that pods will fit on it.
 func (p *Provider) launchSpecOf(
 	ctx context.Context, asg *astypes.AutoScalingGroup, managed *nodegroup,
 ) (launchSpec, error) {
@@ -87,7 +88,7 @@ func mixedLaunchSpec(
 	return spec, err
 }
 
-// market returns the capacity type. The default of AWS is on-demand.
+// market returns the capacity type of a mixed instances policy. AWS defaults to on-demand.
 func market(name string, d *astypes.InstancesDistribution) (string, error) {
 	if d != nil && len(d.DistributionSegments) > 0 {
 		return "", reject("auto scaling group %q has distribution segments: make one group per kind of capacity", name)

@@ -15,18 +15,22 @@ import (
 type template struct {
 	userData
 
-	version      string // the number, also for an alias
+	// version is always a number, even if the template was requested by an alias.
+	version      string
 	instanceType string
 	capacityType string
-	volumeGiB    int64 // of the volume with the data of the kubelet; 0: as in the image
-	efas         int64 // network interfaces
-	target       reservationTarget
+	// volumeGiB is the size of the volume with the kubelet's data. It is 0 if the image decides the size.
+	volumeGiB int64
+	// efas is the number of Elastic Fabric Adapters.
+	efas   int64
+	target reservationTarget
 
-	hasInterfaces  bool
-	placementGroup string // name or ID
+	hasInterfaces bool
+	// placementGroup is a name or an ID.
+	placementGroup string
 }
 
-// A numbered version never changes; an alias such as $Latest does.
+// A numbered version never changes, so it can be cached for longer than an alias such as $Latest.
 const (
 	numberedTemplateTTL = time.Hour
 	aliasedTemplateTTL  = time.Minute
@@ -69,7 +73,7 @@ func (p *Provider) template(
 			LaunchTemplateId: spec.LaunchTemplateId,
 			Versions:         []string{version},
 		}
-		if spec.LaunchTemplateId == nil { // AWS takes the one or the other
+		if spec.LaunchTemplateId == nil { // AWS accepts the ID or the name, but not both.
 			in.LaunchTemplateName = spec.LaunchTemplateName
 		}
 		out, err := call(ctx, p.describes, describeTimeout, func(

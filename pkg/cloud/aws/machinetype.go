@@ -13,7 +13,8 @@ import (
 
 const machineTypeTTL = time.Hour
 
-// machineType describes one instance type. A call for several types fails if one is unknown.
+// machineType describes an instance type. It asks for one type at a time, because a call for several fails if any of them is
+// unknown.
 func (p *Provider) machineType(ctx context.Context, name string) (catalog.InstanceType, error) {
 	return p.types.get(name, machineTypeTTL, func() (catalog.InstanceType, error) {
 		out, err := call(ctx, p.describes, describeTimeout, func(
@@ -62,17 +63,17 @@ func readMachineType(i ec2types.InstanceTypeInfo) catalog.InstanceType {
 	return m
 }
 
-// kubeletMaxPods is the default of the kubelet.
+// kubeletMaxPods is the kubelet's default limit on pods.
 const kubeletMaxPods = 110
 
-// maxPods returns how many pods the AWS VPC CNI plugin supports: all addresses but the first of each network interface,
-// and two pods on the host network. It returns 0 if EC2 does not describe the interfaces.
+// maxPods returns how many pods the Amazon VPC CNI plugin supports. Pods can use all addresses of each network interface except
+// for the first, and two more pods run on the host network. It returns 0 if EC2 does not describe the interfaces.
 func maxPods(n *ec2types.NetworkInfo) int64 {
 	if n == nil {
 		return 0
 	}
 	interfaces := int64(value(n.MaximumNetworkInterfaces))
-	for _, card := range n.NetworkCards { // the plugin uses only the default card
+	for _, card := range n.NetworkCards { // The plugin uses only the default card.
 		if value(card.NetworkCardIndex) == value(n.DefaultNetworkCardIndex) && card.MaximumNetworkInterfaces != nil {
 			interfaces = int64(*card.MaximumNetworkInterfaces)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// Tags of EKS on the Auto Scaling group of a managed node group.
+// EKS puts these tags on the Auto Scaling group of a managed node group.
 const (
 	nodegroupNameTag    = "eks:nodegroup-name"
 	nodegroupClusterTag = "eks:cluster-name"
@@ -20,21 +20,26 @@ const (
 
 const nodegroupTTL = time.Minute
 
-// nodegroup is a managed node group of EKS. Its labels and taints are not in the launch template.
+// nodegroup is an EKS managed node group. Its labels and taints are not in the launch template.
 type nodegroup struct {
 	name          string
 	labels        map[string]string
 	taints        []cloud.Taint
 	instanceTypes []string
-	capacityType  string // "" if unknown
-	capacityLabel string // value of the label eks.amazonaws.com/capacityType
+	// capacityType is empty if it is unknown.
+	capacityType string
+	// capacityLabel is the value of the label eks.amazonaws.com/capacityType.
+	capacityLabel string
 	windows       bool
-	ownImage      bool // custom AMI; EKS does not limit its pods
-	updating      bool // EKS replaces its instances, or changes its configuration
-	repairs       bool // EKS replaces unhealthy nodes
+	// ownImage is true for a custom AMI, on which EKS does not limit the number of pods.
+	ownImage bool
+	// updating is true while EKS replaces the instances or changes the configuration.
+	updating bool
+	// repairs is true if EKS replaces unhealthy nodes.
+	repairs bool
 }
 
-// nodegroupOf returns the managed node group of an Auto Scaling group; nil if EKS does not manage it.
+// nodegroupOf returns the managed node group of an Auto Scaling group, or nil if EKS does not manage it.
 func (p *Provider) nodegroupOf(ctx context.Context, asg *astypes.AutoScalingGroup) (*nodegroup, error) {
 	cluster, name := nodegroupName(asg)
 	if name == "" {
@@ -50,7 +55,8 @@ func (p *Provider) nodegroupOf(ctx context.Context, asg *astypes.AutoScalingGrou
 	return &ng, err
 }
 
-// nodegroupName returns the managed node group of an Auto Scaling group and its cluster; "" if EKS does not manage it.
+// nodegroupName returns the names of the cluster and the managed node group of an Auto Scaling group. Both are empty if EKS does
+// not manage it.
 func nodegroupName(asg *astypes.AutoScalingGroup) (cluster, name string) {
 	name, named := tag(asg, nodegroupNameTag)
 	cluster, owned := tag(asg, nodegroupClusterTag)
@@ -60,7 +66,7 @@ func nodegroupName(asg *astypes.AutoScalingGroup) (cluster, name string) {
 	return cluster, name
 }
 
-// readNodegroup reads the managed node group of an Auto Scaling group; nil if EKS does not manage it.
+// readNodegroup is like nodegroupOf, but bypasses the cache.
 func (p *Provider) readNodegroup(ctx context.Context, asg *astypes.AutoScalingGroup) (*nodegroup, error) {
 	cluster, name := nodegroupName(asg)
 	if name == "" {
@@ -109,7 +115,7 @@ func newNodegroup(name string, n *ekstypes.Nodegroup) nodegroup {
 	return ng
 }
 
-// taintEffect converts an effect of EKS to that of Kubernetes.
+// taintEffect converts a taint effect from the spelling of EKS to the spelling of Kubernetes.
 func taintEffect(e ekstypes.TaintEffect) string {
 	switch e {
 	case ekstypes.TaintEffectNoSchedule:

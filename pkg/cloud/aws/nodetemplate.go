@@ -7,8 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// templateOf returns the template of new nodes. It must not have more capacity than the kubelet will report, or pods
-// would not fit on the new node.
+// templateOf describes the new nodes of a group. It must not promise more capacity than the kubelet will report, or pods would
+// not fit on the node that was bought for them.
 func (p *Provider) templateOf(
 	asg *astypes.AutoScalingGroup, managed *nodegroup, r launchSpec, m catalog.InstanceType,
 ) (cloud.NodeTemplate, error) {
@@ -25,7 +25,7 @@ func (p *Provider) templateOf(
 	return s, nil
 }
 
-// managedMaxPods returns the maximum number of pods on nodes of managed node groups.
+// managedMaxPods returns the limit on pods that EKS sets for each node of a managed node group.
 func managedMaxPods(vcpus int64) int64 {
 	if vcpus < 30 {
 		return 110

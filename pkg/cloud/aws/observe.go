@@ -15,7 +15,7 @@ import (
 // namesPerCall is the maximum number of names for DescribeAutoScalingGroups.
 const namesPerCall = 50
 
-// Observe reads the groups in the given order. An error that concerns one group is in Group.Err.
+// Observe reads the groups, and returns them in the same order. An error that concerns only one group is in its Err.
 func (p *Provider) Observe(ctx context.Context, groups []cloud.GroupConfig) ([]cloud.NodeGroup, error) {
 	found, err := p.autoScalingGroups(ctx, groups)
 	if err != nil {
@@ -123,14 +123,14 @@ func (p *Provider) observeGroup(ctx context.Context, g cloud.GroupConfig, asg *a
 		Instances:     p.instancesOf(asg, instances),
 		LaunchVersion: spec.version,
 	}
-	if len(asg.AvailabilityZones) == 1 { // a placement group with several zones spreads its instances
+	if len(asg.AvailabilityZones) == 1 { // With several zones, a placement group spreads its instances.
 		out.PlacementGroup = cmp.Or(value(asg.PlacementGroup), spec.template.placementGroup)
 	}
 	err = reserved.addTo(ctx, &out, asg, spec.template)
 	return out, err
 }
 
-// zoneOf returns the zone of a group, or "" if it has several. Launches must name one then.
+// zoneOf returns the only zone of a group, or "" if it has several.
 func zoneOf(asg *astypes.AutoScalingGroup) string {
 	if len(asg.AvailabilityZones) == 1 {
 		return asg.AvailabilityZones[0]
@@ -138,7 +138,7 @@ func zoneOf(asg *astypes.AutoScalingGroup) string {
 	return ""
 }
 
-// value dereferences an optional field; nil is the zero value.
+// value dereferences an optional field, and returns the zero value for nil.
 func value[T any](p *T) T {
 	if p == nil {
 		var zero T

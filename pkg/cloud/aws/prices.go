@@ -22,23 +22,25 @@ import (
 const (
 	onDemandPriceTTL = 24 * time.Hour
 	spotPriceTTL     = time.Hour
-	priceRetry       = 10 * time.Minute // after a failure
-	pricesTimeout    = 5 * time.Second  // that one Observe waits
+	// priceRetry is the pause after a failed read.
+	priceRetry = 10 * time.Minute
+	// pricesTimeout is how long one call of Observe waits for prices.
+	pricesTimeout = 5 * time.Second
 )
 
-// price is a price in US dollars per hour, 0 if it is unknown.
+// price is in US dollars per hour. It is 0 if it is unknown.
 type price struct {
 	dollars float64
 	expires time.Time
 }
 
-// setPrices sets the prices of groups without a configured one. Those that AWS does not tell in time are read in the
-// background, so that the price list, which is not reachable from every VPC, does not delay Observe.
+// setPrices sets the prices of the groups that have none in the configuration. The price list is not reachable from every VPC and
+// must not delay Observe, so slow reads continue in the background.
 func (p *Provider) setPrices(ctx context.Context, configs []cloud.GroupConfig, groups []cloud.NodeGroup) {
 	ctx, cancel := context.WithTimeout(ctx, pricesTimeout)
 	defer cancel()
 	var errs []error
-	for _, capacityType := range []string{spot, onDemand} { // the on-demand price is the limit of an unknown spot price
+	for _, capacityType := range []string{spot, onDemand} { // An unknown Spot price falls back to the on-demand price.
 		keys := map[*cloud.NodeGroup]string{}
 		var reads []<-chan error
 		for i := range groups {
@@ -77,15 +79,15 @@ func awaitPrices(ctx context.Context, reads []<-chan error) (err error) {
 	return err
 }
 
-// OnDemandPrice returns the price of a Linux instance in US dollars per hour, 0 if it is unknown.
+// OnDemandPrice returns the price of a Linux instance in US dollars per hour, or 0 if it is unknown.
 func (p *Provider) OnDemandPrice(ctx context.Context, instanceType string) float64 {
 	groups := []cloud.NodeGroup{{InstanceType: instanceType, CapacityType: onDemand}}
 	p.setPrices(ctx, make([]cloud.GroupConfig, 1), groups)
 	return groups[0].PricePerHour
 }
 
-// refreshPrice reads a price in the background if it has expired, and returns its key in the cache and the outcome.
-// Meanwhile, and after an error, the previous price stays.
+// refreshPrice reads a price in the background if it has expired. It returns the cache key, and a channel that receives the
+// outcome. The previous price stays in the cache until a read succeeds.
 func (p *Provider) refreshPrice(ctx context.Context, capacityType, instanceType, zone string) (string, <-chan error) {
 	ctx = context.WithoutCancel(ctx)
 	key, ttl := instanceType, onDemandPriceTTL
@@ -111,7 +113,7 @@ func (p *Provider) refreshPrice(ctx context.Context, capacityType, instanceType,
 	return key, done
 }
 
-// onDemandPrice reads the price of a Linux instance with shared tenancy, 0 if the price list has none.
+// onDemandPrice reads the price of a Linux instance with shared tenancy. It returns 0 if the price list has none.
 func (p *Provider) onDemandPrice(ctx context.Context, instanceType string) (float64, error) {
 	var filters []pricingtypes.Filter
 	for _, f := range [][2]string{
@@ -143,8 +145,8 @@ func (p *Provider) onDemandPrice(ctx context.Context, instanceType string) (floa
 	return highest, nil
 }
 
-// parseProduct returns the highest on-demand price per hour in a document of the price list. Its terms and price
-// dimensions are maps by code.
+// parseProduct returns the highest on-demand price per hour in a price list document, whose terms and price dimensions are maps
+// with codes as keys.
 func parseProduct(document string) (float64, error) {
 	var product struct {
 		Terms struct {
@@ -163,7 +165,7 @@ func parseProduct(document string) (float64, error) {
 	for _, term := range product.Terms.OnDemand {
 		for _, dimension := range term.PriceDimensions {
 			text := dimension.PricePerUnit["USD"]
-			if dimension.Unit != "Hrs" || text == "" { // regions in China have prices in CNY
+			if dimension.Unit != "Hrs" || text == "" { // Regions in China have their prices in CNY.
 				continue
 			}
 			dollars, err := strconv.ParseFloat(text, 64)
@@ -176,13 +178,16 @@ func parseProduct(document string) (float64, error) {
 	return highest, nil
 }
 
-// spotPrice reads the current spot price of a Linux instance in a zone, or the highest of all zones if zone is "".
+// spotPrice reads the current Spot price of a Linux instance in a zone. Without a zone, it returns the highest price of all
+// zones.
 func (p *Provider) spotPrice(ctx context.Context, instanceType, zone string) (float64, error) {
 	now := p.opts.Now()
 	in := &ec2.DescribeSpotPriceHistoryInput{
-		InstanceTypes:       []ec2types.InstanceType{ec2types.InstanceType(instanceType)},
-		ProductDescriptions: []string{"Linux/UNIX", "Linux/UNIX (Amazon VPC)"}, // depending on the age of the account
-		StartTime:           &now,                                              // only the price that is valid now
+		InstanceTypes: []ec2types.InstanceType{ec2types.InstanceType(instanceType)},
+		// The name of the product depends on the age of the account.
+		ProductDescriptions: []string{"Linux/UNIX", "Linux/UNIX (Amazon VPC)"},
+		// This asks only for the current price.
+		StartTime: &now,
 	}
 	if zone != "" {
 		in.AvailabilityZone = &zone
@@ -206,8 +211,8 @@ func (p *Provider) spotPrice(ctx context.Context, instanceType, zone string) (fl
 	return highest, nil
 }
 
-// pricingRegion returns the region whose endpoint has the prices of a region. Few regions have one; see "AWS Billing
-// and Cost Management endpoints" in the AWS General Reference.
+// pricingRegion returns the region whose endpoint has the prices for a region. Only a few regions have such an endpoint. See "AWS
+// Billing and Cost Management endpoints" in the AWS General Reference.
 func pricingRegion(region string) string {
 	switch {
 	case strings.HasPrefix(region, "cn-"):

@@ -1,5 +1,6 @@
-// Package aws implements cloud.Provider with EC2 Auto Scaling groups, managed by EKS or not. Instances are launched by
-// LaunchInstances, which returns them at once, and terminated by ID, which decrements the desired size of the group.
+// Package aws implements cloud.Provider with EC2 Auto Scaling groups, including the groups behind EKS managed node groups. It
+// launches instances with LaunchInstances, which returns their IDs at once. It terminates them by ID, which also lowers the
+// desired size of the group.
 package aws
 
 import (
@@ -17,30 +18,34 @@ var _ cloud.Provider = (*Provider)(nil)
 
 // Options configures a Provider. The zero value uses the environment, as other AWS tools do.
 type Options struct {
-	Region      string // default: from the environment
-	Endpoint    string // replaces the endpoints of all services
-	ClusterName string // value of the tag capmgr.io/cluster on instances
+	// Region defaults to the region from the environment.
+	Region string
+	// Endpoint replaces the endpoints of all services.
+	Endpoint string
+	// ClusterName is the value of the tag capmgr.io/cluster on new instances.
+	ClusterName string
 
 	// InterruptionQueue is the name of the SQS queue for ReceiveInterruptions.
 	InterruptionQueue string
 
-	// OnTagFailure is called with instances that were launched but could not be tagged; it may be nil. If the manager
-	// restarts before it has recorded them, it does not find them by tag.
+	// OnTagFailure, if set, is called with instances that were launched but could not be tagged. If the manager restarts before
+	// it has recorded them, it cannot find them by their tags.
 	OnTagFailure func(group string, instances []string, err error)
 
-	// OnPriceFailure is called if prices could not be read; it may be nil. The last known or built-in ones are used
-	// then.
+	// OnPriceFailure, if set, is called when prices could not be read. The provider then uses the last known or the built-in
+	// prices.
 	OnPriceFailure func(error)
 
-	// OnRequest is called after each request to AWS, also after those that the SDK retries; it may be nil. Errors wrap
-	// one of package cloud.
+	// OnRequest, if set, is called after each request to AWS, including each retry. An error wraps one of the errors of package
+	// cloud.
 	OnRequest func(operation string, err error)
 
-	// BeforeChange is called before each request that changes something, also before each retry; it may be nil. If it
-	// returns an error, the request is not sent.
+	// BeforeChange, if set, is called before each request that changes something, including each retry. If it returns an error,
+	// the request is not sent.
 	BeforeChange func() error
 
-	Now func() time.Time // default: time.Now
+	// Now defaults to time.Now.
+	Now func() time.Time
 }
 
 // Provider implements cloud.Provider.
@@ -48,8 +53,8 @@ type Provider struct {
 	api  clients
 	opts Options
 
-	// The limits stay below the throttles of an account, which other clients share. Each kind of call has its own, so
-	// that neither reads nor terminations delay a launch.
+	// These rate limits stay below the limits of an AWS account, which other clients share. Each kind of call has its own
+	// limiter, so that neither reads nor terminations delay a launch.
 	describes    *rate.Limiter
 	launches     *rate.Limiter
 	pricing      *rate.Limiter
@@ -63,11 +68,11 @@ type Provider struct {
 	templates    *cache[template]
 	prices       *cache[price]
 	reservations *cache[reservationList]
-	memberships  *cache[membership] // by reservation
-	queues       *cache[string]     // URLs by name
+	memberships  *cache[membership] // The keys are reservation IDs.
+	queues       *cache[string]     // This maps names to URLs.
 }
 
-// New returns a provider, or an error if region or credentials are missing. It does not call AWS.
+// New returns a provider, or an error if the region or the credentials are missing. It does not call AWS.
 func New(ctx context.Context, o Options) (*Provider, error) {
 	cfg, err := loadConfig(ctx, o)
 	if err != nil {
@@ -105,7 +110,8 @@ func newProvider(api clients, o Options) *Provider {
 	}
 }
 
-// Time limits of calls, with the retries of the SDK. LaunchInstances returns when EC2 has launched the instances.
+// These timeouts include the SDK's retries. A launch needs longer, because LaunchInstances waits until EC2 has launched the
+// instances.
 const (
 	describeTimeout  = time.Minute
 	launchTimeout    = 2 * time.Minute
@@ -113,7 +119,7 @@ const (
 	tagTimeout       = 10 * time.Second
 )
 
-// call waits for the rate limiter and makes one call. Errors wrap one of package cloud.
+// call waits for the rate limiter and makes one call. An error wraps one of the errors of package cloud.
 func call[O any](
 	ctx context.Context, limiter *rate.Limiter, timeout time.Duration, send func(context.Context) (O, error),
 ) (O, error) {

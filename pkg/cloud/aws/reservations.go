@@ -18,19 +18,22 @@ import (
 
 const (
 	reservationsTimeout = 5 * time.Second
-	reservationsRetry   = time.Minute // after a failure
+	// reservationsRetry is the pause after a failed read.
+	reservationsRetry = time.Minute
 
-	// sizeTag has the number of instances of a Capacity Block, whose counts are 0 before it begins.
+	// sizeTag has the number of instances in a Capacity Block, whose own counts are 0 until it begins.
 	sizeTag = "aws:ec2capacityreservation:incrementalRequestedQuantity"
 )
 
-// reservationTarget says in which capacity reservations the instances of a group run. The zero value: in any open one.
+// reservationTarget says in which capacity reservations the instances of a group run. The zero value allows any open reservation.
 type reservationTarget struct {
-	ids            []string
-	resourceGroups []string // ARNs
-	only           bool     // otherwise they are on-demand instances if the reservations are full
-	none           bool
-	block          bool
+	ids []string
+	// resourceGroups has ARNs.
+	resourceGroups []string
+	// only is true if launches fail when the reservations are full. Otherwise, they fall back to on-demand instances.
+	only  bool
+	none  bool
+	block bool
 }
 
 func targetOfTemplate(data *ec2types.ResponseLaunchTemplateData) reservationTarget {
@@ -49,7 +52,7 @@ func targetOfTemplate(data *ec2types.ResponseLaunchTemplateData) reservationTarg
 	return t
 }
 
-// in returns the target in an Auto Scaling group, whose own settings replace those of its launch template.
+// in returns the target that applies in an Auto Scaling group, whose own settings replace the settings of its launch template.
 func (t reservationTarget) in(asg *astypes.AutoScalingGroup) reservationTarget {
 	spec := value(asg.CapacityReservationSpecification)
 	switch spec.CapacityReservationPreference {
@@ -71,12 +74,16 @@ func (t reservationTarget) in(asg *astypes.AutoScalingGroup) reservationTarget {
 
 // reservationList has the capacity reservations of the account.
 type reservationList struct {
-	all   []ec2types.CapacityReservation // by ID
-	known bool                           // they have been read at some time
-	err   error                          // of the last read
+	// all is sorted by ID.
+	all []ec2types.CapacityReservation
+	// known is true if any read has succeeded.
+	known bool
+	// err is the error of the last read.
+	err error
 }
 
-// readReservations returns the last known reservations if they cannot be read: roles may lack the permission.
+// readReservations reads the reservations of the account. If that fails, it returns the last known ones, because the role may
+// lack the permission.
 func (p *Provider) readReservations(ctx context.Context) reservationList {
 	last, _ := p.reservations.lookup("")
 	if last.value.err != nil && p.opts.Now().Sub(last.at) < reservationsRetry {
@@ -104,12 +111,14 @@ func (p *Provider) readReservations(ctx context.Context) reservationList {
 	return list
 }
 
-// reservationFinder finds the reservations of the groups of one Observe. It reads them after the instances, so that
-// the place of a new instance does not count as available.
+// reservationFinder finds the reservations of the groups during one call of Observe. It reads them after the instances, so that
+// the slot of a new instance does not count as available.
 type reservationFinder struct {
 	provider *Provider
-	list     *reservationList // nil until a group needs it
-	counted  map[string]bool  // by ID
+	// list is nil until a group needs it.
+	list *reservationList
+	// counted has the IDs of the reservations whose free slots an earlier group has been given.
+	counted map[string]bool
 }
 
 func (p *Provider) newReservationFinder() *reservationFinder {
@@ -130,7 +139,7 @@ func (f *reservationFinder) addTo(ctx context.Context, g *cloud.NodeGroup, asg *
 	if f.list == nil {
 		f.list = new(f.provider.readReservations(ctx))
 	}
-	if !f.list.known && target.block { // its end is not known
+	if !f.list.known && target.block { // Without the list, the end of the block is unknown.
 		return f.list.err
 	}
 	if f.list.known && target.only {
@@ -138,7 +147,7 @@ func (f *reservationFinder) addTo(ctx context.Context, g *cloud.NodeGroup, asg *
 	}
 	for k := range f.list.all {
 		r := &f.list.all[k]
-		// An instance of an earlier version of the launch template may run in another one.
+		// An instance from an earlier version of the launch template may run in a reservation that no longer matches.
 		used := slices.ContainsFunc(g.Instances, func(i cloud.Instance) bool {
 			return i.Reservation == value(r.CapacityReservationId)
 		})
@@ -151,7 +160,8 @@ func (f *reservationFinder) addTo(ctx context.Context, g *cloud.NodeGroup, asg *
 				"set the market type capacity-block in its launch template", name)
 		}
 		found := reservationOf(r, hasTag(asg, nodegroupNameTag), f.provider.opts.Now())
-		// Where a launch may become an on-demand instance, only places that are certain pass the limits on cost.
+		// Reserved instances are exempt from the limits on cost. If a launch can fall back to on-demand instances, a slot
+		// therefore counts only if it is certainly free.
 		if !matches || !target.only && (f.counted[found.ID] || f.list.err != nil) {
 			found.Available = 0
 		}
@@ -173,27 +183,29 @@ func (f *reservationFinder) matches(ctx context.Context, t reservationTarget, g 
 		return slices.Contains(t.ids, id)
 	case r.InstancePlatform != ec2types.CapacityReservationInstancePlatformLinuxUnix,
 		r.Tenancy != ec2types.CapacityReservationTenancyDefault,
-		// other market types
+		// These two need another market type.
 		r.ReservationType == ec2types.CapacityReservationTypeCapacityBlock, value(r.Interruptible),
-		value(r.PlacementGroupArn) != "" && !t.only: // a launch outside the placement group would be billed
+		value(r.PlacementGroupArn) != "" && !t.only: // A launch outside the placement group would be billed.
 		return false
 	case len(t.resourceGroups) == 0:
 		return r.InstanceMatchCriteria == ec2types.InstanceMatchCriteriaOpen
 	}
 	m := f.provider.membershipOf(ctx, id)
 	if m.err != nil && m.groups == nil {
-		g.CapacityType = onDemand // the group stays usable, at its list price
+		g.CapacityType = onDemand // The group stays usable, at its list price.
 	}
 	return slices.ContainsFunc(m.groups, func(arn string) bool { return slices.Contains(t.resourceGroups, arn) })
 }
 
 // membership has the resource groups of a reservation.
 type membership struct {
-	groups []string // ARNs, as last read
-	err    error    // of the last read
+	// groups has the ARNs from the last successful read.
+	groups []string
+	// err is the error of the last read.
+	err error
 }
 
-// membershipOf reads the resource groups of a reservation, at most once a minute and at most 1,000 of them.
+// membershipOf reads up to 1,000 resource groups of a reservation, at most once a minute.
 func (p *Provider) membershipOf(ctx context.Context, id string) membership {
 	last, _ := p.memberships.lookup(id)
 	if p.opts.Now().Sub(last.at) < time.Minute {
@@ -215,7 +227,7 @@ func (p *Provider) membershipOf(ctx context.Context, id string) membership {
 	return m
 }
 
-// reservationsError returns why the last Observe could not read all that it needs of reservations, or nil.
+// reservationsError says why the last call of Observe could not read everything about reservations. It returns nil if it could.
 func (p *Provider) reservationsError() error {
 	list, _ := p.reservations.lookup("")
 	for _, r := range list.value.all {
@@ -226,7 +238,7 @@ func (p *Provider) reservationsError() error {
 	return list.value.err
 }
 
-// liveStates are those of reservations that are active or will be.
+// liveStates are the states of reservations that are active or will become active.
 var liveStates = []ec2types.CapacityReservationState{
 	ec2types.CapacityReservationStateActive, ec2types.CapacityReservationStateScheduled,
 }
@@ -241,7 +253,7 @@ func reservationOf(r *ec2types.CapacityReservation, managed bool, now time.Time)
 	switch {
 	case r.State == ec2types.CapacityReservationStateActive:
 		out.Available = int(value(r.AvailableInstanceCount))
-	case out.Start.Sub(now) > time.Minute: // from then on its state says when it begins, and not the clock
+	case out.Start.Sub(now) > time.Minute: // Close to the start, only the state says whether it has begun.
 		out.Available = int(value(r.TotalInstanceCount))
 		for _, t := range r.Tags {
 			if size, err := strconv.Atoi(value(t.Value)); value(t.Key) == sizeTag && err == nil {
@@ -251,9 +263,9 @@ func reservationOf(r *ec2types.CapacityReservation, managed bool, now time.Time)
 	}
 	switch instanceType := value(r.InstanceType); {
 	case r.ReservationType != ec2types.CapacityReservationTypeCapacityBlock:
-	case strings.HasPrefix(instanceType, "p6e-") || strings.HasPrefix(instanceType, "trn2u."): // UltraServers
+	case strings.HasPrefix(instanceType, "p6e-") || strings.HasPrefix(instanceType, "trn2u."): // These are UltraServers.
 		out.ReclaimAt = out.End.Add(-time.Hour)
-	case managed: // EKS scales the group down
+	case managed: // EKS scales the group down earlier.
 		out.ReclaimAt = out.End.Add(-40 * time.Minute)
 	default:
 		out.ReclaimAt = out.End.Add(-30 * time.Minute)

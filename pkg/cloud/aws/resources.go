@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// imageVolumeGiB is the size of the volume in the images of EKS.
+	// imageVolumeGiB is the default volume size of the EKS images.
 	imageVolumeGiB = 20
 	// efaResource is announced by the device plugin for Elastic Fabric Adapters.
 	efaResource = "vpc.amazonaws.com/efa"
 )
 
-// resourcesOf returns what new nodes offer beside CPU, memory, GPUs and pods.
+// resourcesOf returns what new nodes offer besides CPU, memory, GPUs and pods.
 func resourcesOf(asg *astypes.AutoScalingGroup, t template) map[string]string {
-	// The kubelet of EKS keeps 10 % free and reserves 1 GiB. The file system takes less than 1 %.
+	// On EKS, the kubelet keeps 10 % free and reserves 1 GiB. The file system takes less than 1 %.
 	storage := max(0, cmp.Or(t.volumeGiB, imageVolumeGiB)*89/100-1)
 	resources := map[string]string{"ephemeral-storage": fmt.Sprintf("%dGi", storage)}
 	if t.efas > 0 {
@@ -33,8 +33,8 @@ func resourcesOf(asg *astypes.AutoScalingGroup, t template) map[string]string {
 	return resources
 }
 
-// kubeletVolume returns the size of the volume with the data of the kubelet in GiB, 0 if the template does not say. It
-// is the root volume, unless that is too small for any image but Bottlerocket, which has a second one.
+// kubeletVolume returns the size in GiB of the volume with the kubelet's data, or 0 if the template does not say. That is usually
+// the root volume. A very small root volume indicates Bottlerocket, which keeps the data on a second volume.
 func kubeletVolume(data *ec2types.ResponseLaunchTemplateData) int64 {
 	sizes := map[string]int64{}
 	for _, m := range data.BlockDeviceMappings {

@@ -15,8 +15,8 @@ import (
 // maxTerminate is the maximum number of instances per call.
 const maxTerminate = 100
 
-// Terminate terminates the instances that are in the group. It reads the group first: another termination of an
-// instance that is already terminating would decrement the desired size again.
+// Terminate terminates the given instances if they are still in the group. It reads the group first, because terminating an
+// instance that is already terminating would lower the desired size a second time.
 func (p *Provider) Terminate(ctx context.Context, g cloud.GroupConfig, instances []string) error {
 	if err := p.terminateAll(ctx, g, instances); err != nil {
 		return fmt.Errorf("terminate %d instances of %s: %w", len(instances), g.Name, err)
@@ -24,10 +24,10 @@ func (p *Provider) Terminate(ctx context.Context, g cloud.GroupConfig, instances
 	return nil
 }
 
-// terminateAll retries a rejected call while the number of remaining instances decreases: AWS rejects a call if one of
+// terminateAll retries a rejected call as long as the number of remaining instances decreases. AWS rejects a whole call if one of
 // its instances has left the group since it was read.
 func (p *Provider) terminateAll(ctx context.Context, g cloud.GroupConfig, instances []string) error {
-	terminated := map[string]bool{} // by ID; a read may not show it yet
+	terminated := map[string]bool{} // A read may not show these terminations yet.
 	left, err := p.presentInstances(ctx, g, instances, terminated)
 	for err == nil && len(left) > 0 {
 		rejected := p.terminateBatches(ctx, g, left, terminated)
@@ -37,13 +37,13 @@ func (p *Provider) terminateAll(ctx context.Context, g cloud.GroupConfig, instan
 		left = slices.DeleteFunc(left, func(id string) bool { return terminated[id] })
 		before := len(left)
 		if left, err = p.presentInstances(ctx, g, instances, terminated); err == nil && len(left) >= before {
-			return rejected // the rejection has another cause
+			return rejected // The rejection has another cause.
 		}
 	}
 	return err
 }
 
-// presentInstances returns those of the instances that are in the group and not terminating.
+// presentInstances returns the given instances that are still in the group and not terminating.
 func (p *Provider) presentInstances(
 	ctx context.Context, g cloud.GroupConfig, instances []string, terminated map[string]bool,
 ) ([]string, error) {

@@ -33,7 +33,7 @@ func (p *Provider) validate(g cloud.GroupConfig, asg *astypes.AutoScalingGroup) 
 	return nil
 }
 
-// zonesOf returns the zone in which a group launches, or else the zones that each launch has to choose from.
+// zonesOf returns the only zone in which a group launches instances. If there are several, it returns them as a list instead.
 func zonesOf(g cloud.GroupConfig, asg *astypes.AutoScalingGroup, updating bool) (string, []string, error) {
 	zones := slices.Sorted(slices.Values(asg.AvailabilityZones))
 	switch {
@@ -42,7 +42,7 @@ func zonesOf(g cloud.GroupConfig, asg *astypes.AutoScalingGroup, updating bool) 
 			g.CloudName, strings.Join(zones, ", "), g.Zone)
 	case len(zones) < 2:
 		return zoneOf(asg), nil, nil
-	case !isSuspended(asg, "AZRebalance") && !updating: // EKS uses the process for updates
+	case !isSuspended(asg, "AZRebalance") && !updating: // EKS resumes the process during an update.
 		return "", nil, reject(
 			"auto scaling group %q has the zones %s, and would launch more instances to balance them: "+
 				"run aws autoscaling suspend-processes --auto-scaling-group-name %s --scaling-processes AZRebalance",

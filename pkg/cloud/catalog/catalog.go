@@ -11,14 +11,20 @@ import (
 
 // InstanceType is the hardware of an instance type.
 type InstanceType struct {
-	Name      string // such as "g5.xlarge"
-	Arch      string // the label kubernetes.io/arch
-	VCPUs     int64
-	Memory    int64 // of the machine, in bytes
-	GPUs      int64
-	GPUModel  string // as EC2 spells it, such as "A10G"
-	GPUMemory int64  // of one GPU, in bytes
-	Pods      int64  // how many pods get an address from the Amazon VPC CNI plugin
+	// Name is a name such as "g5.xlarge".
+	Name string
+	// Arch is the value of the label kubernetes.io/arch.
+	Arch  string
+	VCPUs int64
+	// Memory is the memory of the machine in bytes.
+	Memory int64
+	GPUs   int64
+	// GPUModel is spelled as in EC2, such as "A10G".
+	GPUModel string
+	// GPUMemory is the memory of one GPU in bytes.
+	GPUMemory int64
+	// Pods is how many pods can get an address from the Amazon VPC CNI plugin.
+	Pods int64
 
 	// PricePerHour is the on-demand price of a Linux instance in PriceRegion, in US dollars. It is 0 if it is unknown.
 	PricePerHour float64

@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// ProvisioningRequestKind is the kind that the API server must have for ProvisioningRequests. They are unstructured
-// objects here, because the package of their Go types imports Ginkgo and Gomega. The tests use those types.
+// ProvisioningRequestKind is the kind that the API server must serve for this provider. The requests are unstructured objects
+// here, because the package with their Go types imports Ginkgo and Gomega. The tests use these types.
 var ProvisioningRequestKind = schema.GroupVersionKind{
 	Group:   "autoscaling.x-k8s.io",
 	Version: "v1",
@@ -24,7 +24,7 @@ const (
 	conditionBookingExpired  = "BookingExpired"
 )
 
-// Annotations of the pods that use the capacity of a ProvisioningRequest.
+// These annotations mark the pods that use the capacity of a ProvisioningRequest.
 const (
 	consumeAnnotation = "autoscaling.x-k8s.io/consume-provisioning-request"
 	classAnnotation   = "autoscaling.x-k8s.io/provisioning-class-name"
@@ -47,7 +47,7 @@ func conditionsOf(request *unstructured.Unstructured) []metav1.Condition {
 			Conditions []metav1.Condition `json:"conditions"`
 		} `json:"status"`
 	}
-	// the API server has validated them
+	// The conversion cannot fail, because the API server has validated the conditions.
 	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(request.Object, &typed)
 	return typed.Status.Conditions
 }

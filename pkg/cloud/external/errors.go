@@ -11,15 +11,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// Condition reasons of Cluster Autoscaler.
+// Cluster Autoscaler uses the first reason with Provisioned=False, after which it retries. The others come with the condition
+// Failed.
 const (
-	capacityIsNotFound   = "CapacityIsNotFound"   // Provisioned=False; it retries later
-	failedToCreatePods   = "FailedToCreatePods"   // Failed
-	failedToBookCapacity = "FailedToBookCapacity" // Failed
+	capacityIsNotFound   = "CapacityIsNotFound"
+	failedToCreatePods   = "FailedToCreatePods"
+	failedToBookCapacity = "FailedToBookCapacity"
 )
 
-// requestError returns a PendingError while a ProvisioningRequest may still succeed. Cluster Autoscaler would retry
-// after CapacityIsNotFound with increasing delays, but the gang tries another node group instead.
+// requestError says why a ProvisioningRequest has failed, or returns a PendingError while it may still succeed.
+// CapacityIsNotFound counts as a failure. Cluster Autoscaler would retry with increasing delays, but the gang should try another
+// node group.
 func requestError(r *unstructured.Unstructured) error {
 	for _, kind := range []string{conditionFailed, conditionCapacityRevoked, conditionBookingExpired} {
 		c := meta.FindStatusCondition(conditionsOf(r), kind)
@@ -39,7 +41,7 @@ func requestError(r *unstructured.Unstructured) error {
 	return answerOf(r)
 }
 
-// answerOf returns the latest answer of Cluster Autoscaler in its own words. It sets Accepted first.
+// answerOf returns Cluster Autoscaler's latest answer in its own words. It sets Accepted before Provisioned.
 func answerOf(r *unstructured.Unstructured) cloud.PendingError {
 	for _, kind := range []string{conditionProvisioned, conditionAccepted} {
 		if c := meta.FindStatusCondition(conditionsOf(r), kind); c != nil {
@@ -54,12 +56,12 @@ func answerOf(r *unstructured.Unstructured) cloud.PendingError {
 	}
 }
 
-// conditionError wraps a policy with a condition of Cluster Autoscaler.
+// conditionError wraps an error of package cloud with the text of a condition.
 func conditionError(c *metav1.Condition, policy error) error {
 	return fmt.Errorf("%w: %s is %s, %s: %s", policy, c.Type, c.Status, c.Reason, c.Message)
 }
 
-// apiError wraps an error of the API server in the error of package cloud that says what to do next.
+// apiError wraps an error from the API server with the error of package cloud that says what to do next.
 func apiError(err error) error {
 	switch {
 	case apierrors.IsTooManyRequests(err):

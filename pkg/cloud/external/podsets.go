@@ -49,8 +49,8 @@ func podSets(r cloud.LaunchRequest, pods []*corev1.Pod) ([]podSet, error) {
 	return sets, nil
 }
 
-// templateOf returns the fields of a pod that matter for scheduling, with a node selector for the group. The others are
-// omitted: they often differ between equal pods, and may have secrets.
+// templateOf returns the fields of a pod that matter for scheduling, with a node selector for the group. It omits all other
+// fields, because they often differ between otherwise equal pods, and may contain secrets.
 func templateOf(r cloud.LaunchRequest, pod *corev1.Pod) corev1.PodTemplateSpec {
 	from := &pod.Spec
 	spec := corev1.PodSpec{

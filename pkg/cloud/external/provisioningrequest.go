@@ -34,14 +34,14 @@ const (
 	ownerKind       = "CapacityRequest"
 )
 
-// ProvisioningRequests launches nodes through Cluster Autoscaler's ProvisioningRequest API
-// (autoscaling.x-k8s.io/v1; flag --enable-provisioning-requests, off by default).
+// ProvisioningRequests launches nodes through Cluster Autoscaler's ProvisioningRequest API, autoscaling.x-k8s.io/v1. That API is
+// off unless Cluster Autoscaler runs with --enable-provisioning-requests.
 //
 // Each LaunchRequest becomes one ProvisioningRequest, with a PodTemplate for each kind of pod. On AWS, all pods of a
 // ProvisioningRequest must fit into one node group.
 //
-// Cluster Autoscaler sets Provisioned when it has called its cloud provider, before any machine exists, and ignores the
-// request from then on. So a launch is pending until its nodes have registered.
+// Cluster Autoscaler sets Provisioned as soon as it has called its cloud provider, before any machine exists, and ignores the
+// request from then on. A launch is therefore pending until its nodes have registered.
 type ProvisioningRequests struct {
 	common
 
@@ -69,7 +69,7 @@ func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest
 		err = cmp.Or[error](p.create(ctx, r, request), answerOf(request))
 	case err != nil:
 		err = apiError(err)
-	case !isOwnedBy(found, r.CapacityRequestUID): // it is about to be garbage-collected
+	case !isOwnedBy(found, r.CapacityRequestUID): // It is about to be garbage-collected.
 		err = fmt.Errorf("ProvisioningRequest %s has another owner or is being deleted: %w",
 			key, cloud.ErrUnknownOutcome)
 	default:
@@ -78,7 +78,8 @@ func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest
 	return r.Registered, launchError(r, err)
 }
 
-// create creates a ProvisioningRequest. Its PodTemplates come first: without them, it would fail permanently.
+// create creates a ProvisioningRequest. It creates the PodTemplates first, because the request would fail permanently without
+// them.
 func (p *ProvisioningRequests) create(
 	ctx context.Context, r cloud.LaunchRequest, request *unstructured.Unstructured,
 ) error {
@@ -175,7 +176,7 @@ func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchReque
 	if client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
 		return fmt.Errorf("delete ProvisioningRequest %s/%s: %w", meta.Namespace, meta.Name, err)
 	}
-	for k := range maxPodSets { // created in this order
+	for k := range maxPodSets { // They were created in this order, so the first missing one ends the list.
 		template := metav1.ObjectMeta{Namespace: meta.Namespace, Name: templateName(meta.Name, k)}
 		err := p.client.Delete(ctx, &corev1.PodTemplate{ObjectMeta: template})
 		if apierrors.IsNotFound(err) {
@@ -190,7 +191,7 @@ func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchReque
 			continue
 		}
 		_, err := p.patchPod(ctx, ref, func(pod *metav1.ObjectMeta) {
-			if pod.Annotations[consumeAnnotation] == meta.Name { // and not a later request
+			if pod.Annotations[consumeAnnotation] == meta.Name { // The pod may belong to a later request by now.
 				delete(pod.Annotations, consumeAnnotation)
 				delete(pod.Annotations, classAnnotation)
 			}
@@ -206,7 +207,7 @@ func (p *ProvisioningRequests) Withdraw(ctx context.Context, r cloud.LaunchReque
 // group.
 func metaOf(r cloud.LaunchRequest) metav1.ObjectMeta {
 	namespace, name, _ := strings.Cut(r.CapacityRequest, "/")
-	const tokenLength = 8 // enough, because the name of the CapacityRequest has the attempt
+	const tokenLength = 8 // This is enough, because the name of the CapacityRequest includes the attempt.
 	return metav1.ObjectMeta{
 		Namespace: namespace,
 		Name:      name + "-" + r.Token[:min(len(r.Token), tokenLength)],

@@ -4,7 +4,7 @@
 //     Karpenter.
 //   - ProvisioningRequests uses Cluster Autoscaler's ProvisioningRequest API.
 //
-// pkg/execute drives them. It also sets the condition PodScheduled, which the first one is based on.
+// pkg/execute calls both providers. It also sets the condition PodScheduled, on which UnschedulablePods depends.
 package external
 
 import (
@@ -44,7 +44,7 @@ func (common) Observe(_ context.Context, groups []cloud.GroupConfig) ([]cloud.No
 	return cloud.GroupsFromConfig(groups), nil
 }
 
-// Terminate returns ErrRejected: the other autoscaler removes its nodes.
+// Terminate always returns ErrRejected, because the other autoscaler removes its own nodes.
 func (common) Terminate(_ context.Context, g cloud.GroupConfig, instances []string) error {
 	return fmt.Errorf("terminate %v of %s: an external autoscaler manages the node group: %w",
 		instances, g.Name, cloud.ErrRejected)
