@@ -59,7 +59,7 @@ var rules = []struct {
 // Place returns the test that runs a command, or Nowhere with the reason. The place is "" if there is no rule for the
 // command.
 func (c Command) Place() (place Place, reason string) {
-	if c.Page == "CHANGELOG.md" || c.Section == "Without Helm" {
+	if c.Page == "docs/upgrade.md" || c.Section == "Without Helm" {
 		return Upgrade, ""
 	}
 	for _, r := range rules {
