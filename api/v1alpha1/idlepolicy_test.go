@@ -13,7 +13,7 @@ func TestParseIdlePolicyAnnotation(t *testing.T) {
 		"{action: Delete}":  "action: must be Report, ReclaimWhenNeeded or Reclaim",
 		"{after: 0s}":       "after: must be longer than 0s",
 		"{maxRuntime: -1h}": "maxRuntime: must be 0s or longer",
-		"{timeout: 1h}":     "must be like {action: Reclaim, after: 1h}",
+		"{timeout: 1h}":     "timeout: unknown field; known fields: action, after, maxRuntime",
 		"Reclaim":           "must be like",
 	} {
 		_, err := v1alpha1.ParseIdlePolicyAnnotation(text)

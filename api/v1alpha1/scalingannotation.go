@@ -7,6 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/yaml"
+
+	"github.com/capmgr/capmgr/api/internal/decode"
 )
 
 // ParseScalingAnnotation returns the limits in the value of ScalingAnnotation.
@@ -38,20 +40,23 @@ func ParseScalingAnnotation(text string) (*Scaling, error) {
 // maxAnnotationBytes limits the annotations that hold settings. It is enough for maxNodes of a hundred node groups.
 const maxAnnotationBytes = 4096
 
-// parseAnnotation decodes the YAML in an annotation. Unknown fields are errors, and the error shows an example.
+// parseAnnotation decodes the YAML in an annotation. Unknown fields are errors.
 func parseAnnotation(text string, into any, example string) error {
 	if len(text) > maxAnnotationBytes {
 		return fmt.Errorf("must have at most %d bytes; got %d", maxAnnotationBytes, len(text))
 	}
-	err := yaml.UnmarshalStrict([]byte(text), into)
-	if err == nil {
+	// Earlier releases used only this parser, which ignores the letter case of fields. What they accepted must stay valid.
+	if yaml.UnmarshalStrict([]byte(text), into) == nil {
 		return nil
 	}
-	for errors.Unwrap(err) != nil { // The outer errors are about JSON, which the user has not written.
-		err = errors.Unwrap(err)
+	d := &decode.Decoder{}
+	switch err := d.Document([]byte(text), into); {
+	case errors.Is(err, decode.ErrNoFields):
+		return fmt.Errorf("must be like %s", example)
+	case err != nil:
+		return fmt.Errorf("must be like %s (%s)", example, strings.Join(strings.Fields(err.Error()), " "))
 	}
-	cause := strings.Join(strings.Fields(strings.TrimPrefix(err.Error(), "json: ")), " ")
-	return fmt.Errorf("must be like %s (%s)", example, cause)
+	return (&validator{errs: d.Errors}).firstError()
 }
 
 // firstError returns the first error that the validator has found, or nil if there is none.

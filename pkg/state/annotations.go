@@ -9,31 +9,29 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// setDelays sets the staleness grace period and the preemption delay of a gang by annotations, unless it has them. It
-// is called for the owners first, and then for a pod. Invalid values are ignored, as in KAI Scheduler.
+// setDelays reads the staleness grace period and the preemption delay from annotations. It keeps values that are already set, so
+// callers pass the annotations of the owners before the annotations of a pod. Invalid values are ignored, as in KAI Scheduler.
 func setDelays(g *snapshot.Gang, annotations map[string]string) {
 	if annotations[v1alpha1.StalenessGraceAnnotation] != "" {
 		g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, belowMinimumGrace(annotations))
 	}
 	if text := annotations[v1alpha1.PreemptionDelayAnnotation]; text != "" && g.PreemptionDelay == 0 {
-		if delay, err := time.ParseDuration(text); err == nil && delay >= 0 {
+		if delay, err := v1alpha1.ParseDuration(text); err == nil && delay >= 0 {
 			g.PreemptionDelay, g.HasPreemptionDelay = delay, true
 		}
 	}
 }
 
-// belowMinimumGrace returns how long a gang may run below its minimum by the annotations of its owner, or 0 if they do
-// not say.
+// belowMinimumGrace returns how long a gang may run below its minimum, or 0 if the annotation is missing or invalid.
 func belowMinimumGrace(annotations map[string]string) time.Duration {
-	d, err := time.ParseDuration(annotations[v1alpha1.StalenessGraceAnnotation])
+	d, err := v1alpha1.ParseDuration(annotations[v1alpha1.StalenessGraceAnnotation])
 	if err != nil {
 		return 0
 	}
 	return d
 }
 
-// setExpectedRuntime sets how long a gang is expected to run: by an annotation of its owner, or else until its
-// deadline.
+// setExpectedRuntime sets how long a gang is expected to run. Without the annotation, it is assumed to run until its deadline.
 func setExpectedRuntime[T int32 | int64](g *snapshot.Gang, annotations map[string]string, deadlineSeconds *T) {
 	setCheckpoints(g, annotations)
 	g.ExpectedRuntime = expectedRuntime(annotations)
@@ -42,16 +40,16 @@ func setExpectedRuntime[T int32 | int64](g *snapshot.Gang, annotations map[strin
 	}
 }
 
-// expectedRuntime returns how long a gang is expected to run by the annotations of its owner, or 0 if they do not say.
+// expectedRuntime returns the runtime that the user has declared, or 0 if the annotation is missing or invalid.
 func expectedRuntime(annotations map[string]string) time.Duration {
-	d, err := time.ParseDuration(annotations[v1alpha1.ExpectedRuntimeAnnotation])
+	d, err := v1alpha1.ParseDuration(annotations[v1alpha1.ExpectedRuntimeAnnotation])
 	if err != nil {
 		return 0
 	}
 	return max(0, d)
 }
 
-// setExpectedEnd sets when a running gang is expected to end: its expected runtime after its minimum was running.
+// setExpectedEnd sets when a running gang is expected to end. The runtime counts from the start of the last pod of its minimum.
 func setExpectedEnd(g *snapshot.Gang) {
 	if g.ExpectedRuntime == 0 || g.End != nil { // The pods that finished work leaves behind do not end by themselves.
 		return
@@ -73,16 +71,16 @@ func setExpectedEnd(g *snapshot.Gang) {
 	g.ExpectedEnd = starts[max(min(g.MinMember(), len(starts)), 1)-1].Add(g.ExpectedRuntime)
 }
 
-// setPlacement sets what the annotations of its owner require of the nodes of a gang.
+// setPlacement reads the annotations that restrict which nodes a gang may use together.
 func setPlacement(g *snapshot.Gang, annotations map[string]string) {
 	g.SingleZone = annotations[v1alpha1.ZonesAnnotation] == v1alpha1.ZonesSingle
 	g.EqualNodes = annotations[v1alpha1.InstanceTypesAnnotation] == v1alpha1.InstanceTypesSingle
 	g.Topology = topologyOf("", annotations)
 }
 
-// setCheckpoints sets what the annotations of its owner say about the checkpoints of a gang. Invalid values count as 0.
+// setCheckpoints reads the annotations about checkpoints. Invalid values are ignored.
 func setCheckpoints(g *snapshot.Gang, annotations map[string]string) {
-	takes, _ := time.ParseDuration(annotations[v1alpha1.CheckpointTimeAnnotation])
-	every, _ := time.ParseDuration(annotations[v1alpha1.CheckpointIntervalAnnotation])
+	takes, _ := v1alpha1.ParseDuration(annotations[v1alpha1.CheckpointTimeAnnotation])
+	every, _ := v1alpha1.ParseDuration(annotations[v1alpha1.CheckpointIntervalAnnotation])
 	g.CheckpointTime, g.CheckpointInterval = max(0, takes), max(0, every)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -328,7 +327,7 @@ func setIdleTimeout(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	if text == "" || g.Ray.IdleTermination.After > 0 {
 		return
 	}
-	d, err := time.ParseDuration(text)
+	d, err := v1alpha1.ParseDuration(text)
 	if err != nil || d <= 0 {
 		g.Invalid = fmt.Sprintf("annotation %s: %q is not a duration such as 30m",
 			v1alpha1.KeyIn(rc.Annotations, v1alpha1.IdleTimeoutAnnotation), text)

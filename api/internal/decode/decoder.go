@@ -13,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/capmgr/capmgr/api/spelling"
 )
 
 // Decoder decodes one document. Unlike encoding/json, it continues after an error and reports the path of each invalid
@@ -99,7 +101,7 @@ func contradicts(in map[string]any, former, current string) bool {
 }
 
 func (d *Decoder) unknownField(name string, known []string, path *field.Path) {
-	near := nearest(name, known)
+	near := spelling.Nearest(name, known)
 	if near == "" {
 		d.report(path.Child(name), "unknown field; known fields: "+strings.Join(known, ", "))
 		return
@@ -133,6 +135,11 @@ func (d *Decoder) scalar(in any, out reflect.Value, path *field.Path) {
 			in = value
 		}
 	}
+	if text, ok := in.(string); ok && out.Type() == reflect.TypeFor[metav1.Duration]() {
+		if duration, err := Duration(text); err == nil {
+			in = duration.String() // metav1.Duration does not know days.
+		}
+	}
 	data, err := json.Marshal(in)
 	if err == nil {
 		decoded := reflect.New(out.Type())
@@ -144,7 +151,7 @@ func (d *Decoder) scalar(in any, out reflect.Value, path *field.Path) {
 	}
 	switch out.Interface().(type) {
 	case metav1.Duration:
-		d.wrongType(in, "a duration with a unit, such as 30s, 5m or 1h30m", path)
+		d.wrongType(in, "a duration with a unit, such as 30s, 1h30m or 2d", path)
 		return
 	case resource.Quantity:
 		d.wrongType(in, "a quantity, such as 4, 3920m or 14162Mi", path)

@@ -119,9 +119,9 @@ func TestDecodeErrors(t *testing.T) {
 		"IntegerKey": {header + "queues: {5: {}}\n", "queues: must be an object with names as keys; " +
 			"got an object with keys that are not strings; add quotes to the keys"},
 		"NumberForDuration": {group + "  scaleDownAfterIdle: 300\n",
-			"nodeGroups[0].scaleDownAfterIdle: must be a duration with a unit, such as 30s, 5m or 1h30m; got 300"},
+			"nodeGroups[0].scaleDownAfterIdle: must be a duration with a unit, such as 30s, 1h30m or 2d; got 300"},
 		"TextForDuration": {group + "  scaleDownAfterIdle: 5 minutes\n",
-			`nodeGroups[0].scaleDownAfterIdle: must be a duration with a unit, such as 30s, 5m or 1h30m; got "5 minutes"`},
+			`nodeGroups[0].scaleDownAfterIdle: must be a duration with a unit, such as 30s, 1h30m or 2d; got "5 minutes"`},
 		"TextForQuantity": {group + "  capacity: {cpu: lots}\n",
 			`nodeGroups[0].capacity.cpu: must be a quantity, such as 4, 3920m or 14162Mi; got "lots"` +
 				"\nnodeGroups[0].capacity: not supported by the provider aws; remove it"},
@@ -131,7 +131,7 @@ func TestDecodeErrors(t *testing.T) {
 			group + "  scaleDownAfterIdle: soon\n  minNodes: 20\nlimit: {}\n" +
 				"queues: {team-a: {scaling: {nodeGroups: [nope]}}}\n",
 			"limit: unknown field; did you mean limits?\n" +
-				`nodeGroups[0].scaleDownAfterIdle: must be a duration with a unit, such as 30s, 5m or 1h30m; got "soon"` + "\n" +
+				`nodeGroups[0].scaleDownAfterIdle: must be a duration with a unit, such as 30s, 1h30m or 2d; got "soon"` + "\n" +
 				"nodeGroups[0].minNodes: must be at most maxNodes, 16; got 20\n" +
 				`queues.team-a.scaling.nodeGroups[0]: node group "nope" is not in nodeGroups, which has: g5-xlarge-a`,
 		},

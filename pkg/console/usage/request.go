@@ -4,10 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
-	"strconv"
 	"time"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/ledger"
 )
 
@@ -52,9 +51,6 @@ func (r Request) query(now time.Time) (q ledger.Query, err error) {
 	return q.Rounded(ledger.Day), nil
 }
 
-// withDays matches a duration that begins with days. Four digits cannot overflow a time.Duration.
-var withDays = regexp.MustCompile(`^(\d{1,4})d(\d.*)?$`)
-
 func parseTime(text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -62,12 +58,7 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	if date, err := time.Parse(time.DateOnly, text); err == nil {
 		return date, nil
 	}
-	duration := text
-	if m := withDays.FindStringSubmatch(text); m != nil {
-		days, _ := strconv.Atoi(m[1]) // The pattern allows only digits.
-		duration = fmt.Sprintf("%dh%s", 24*days, m[2])
-	}
-	ago, err := time.ParseDuration(duration)
+	ago, err := v1alpha1.ParseDuration(text)
 	if err != nil || ago < 0 {
 		return time.Time{}, fmt.Errorf("must be a duration such as 30d or 12h, or a date such as 2026-11-01; got %.40q", text)
 	}

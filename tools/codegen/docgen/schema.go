@@ -89,7 +89,7 @@ var otherSchemas = map[string]schema{
 	"Provider":     {"enum": []string{"aws", "karpenter", "provisioning-request", "unschedulable-pods", "signal"}},
 	"QueueOrder":   {"enum": []string{"SmallFirst", "FIFO"}},
 	"IdleAction":   {"enum": []string{"Report", "ReclaimWhenNeeded", "Reclaim"}},
-	"Duration":     {"type": "string", "pattern": `^-?(0|([0-9.]+(ns|us|µs|ms|s|m|h))+)$`},
+	"Duration":     {"type": "string", "pattern": `^-?(0|[0-9.]+d|([0-9.]+d)?([0-9.]+(ns|us|µs|ms|s|m|h))+)$`},
 	"Quantity":     {"type": []string{"string", "number"}},
 	"Dollars":      {"type": []string{"string", "number"}, "minimum": 0, "pattern": `^[0-9]+(\.[0-9]{1,6})?$`},
 	"ResourceList": {"type": "object", "additionalProperties": schema{"type": []string{"string", "number"}}},
