@@ -45,6 +45,9 @@ type Queue struct {
 
 	Namespaces []string // that may use the queue and its descendants, sorted; nil: all
 
+	// Warnings describe the labels and annotations of the queue that are ignored, for example because they are misspelled.
+	Warnings []string
+
 	Invalid string // why the queue cannot be used (missing parent, cycle, invalid field)
 }
 
