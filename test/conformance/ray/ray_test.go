@@ -162,6 +162,17 @@ func TestRequestResources(t *testing.T) {
 	}
 }
 
+func TestFallbackSelectors(t *testing.T) {
+	ray := startHead(t)
+	head := ray.client(t, token)
+	defer ray.run(t, "fallback.py")()
+	inZone := func(zone string) []demand.Selector { return []demand.Selector{{Key: "zone", Values: []string{zone}}} }
+	want := []demand.Request{{Count: 1, Shape: demand.Shape{
+		Resources: snapshot.Resources{MilliGPU: 1000}, Selector: inZone("a"), Fallbacks: [][]demand.Selector{inZone("b")},
+	}}}
+	within(t, "the task", func() string { return cmp.Diff(want, status(t, head).Requests) })
+}
+
 // A head with a token rejects all calls without it. From version 2.61 on, Ray requires a token by default.
 func TestToken(t *testing.T) {
 	const token = "another-token-of-more-than-thirty-two-characters"
