@@ -52,7 +52,7 @@ func Plain(s string) Text { return Text{full: s} }
 // Format is like fmt.Sprintf, but arguments of type Text keep their structure. Their verb should be %s: quotes
 // and padding would not survive rendering, so they are ignored. Argument indexes and * are not supported.
 func Format(format string, args ...any) Text {
-	var parts []Text
+	parts := make([]Text, 0, 8)
 	start, first, next := 0, 0, 0 // start and first mark the parts of format and args that have not been printed yet.
 	for at := 0; at < len(format) && next < len(args); at++ {
 		if format[at] != '%' {
@@ -63,32 +63,48 @@ func Format(format string, args ...any) Text {
 			continue
 		}
 		if t, ok := args[next].(Text); ok && t.structure != nil {
-			parts = append(parts, Plain(fmt.Sprintf(format[start:at], args[first:next]...)), t)
+			parts = append(parts, sprintf(format[start:at], args[first:next]), t)
 			start, first = at+strings.IndexFunc(format[at:], unicode.IsLetter)+1, next+1
 		}
 		next++
 	}
-	if parts == nil {
-		return Plain(fmt.Sprintf(format, args...))
+	return Join("", append(parts, sprintf(format[start:], args[first:]))...)
+}
+
+// sprintf formats a piece of a text. Most pieces have no verb, and need no new string.
+func sprintf(format string, args []any) Text {
+	if len(args) == 0 && !strings.Contains(format, "%") {
+		return Plain(format)
 	}
-	return Join("", append(parts, Plain(fmt.Sprintf(format[start:], args[first:]...)))...)
+	return Plain(fmt.Sprintf(format, args...))
 }
 
 // Join joins the texts that are not empty. If a text is hidden from a reader, so is its separator.
 func Join(separator string, texts ...Text) Text {
-	parts, full := make([]Text, 0, len(texts)), make([]string, 0, len(texts))
+	var last Text
+	count, length := 0, 0
 	for _, t := range texts {
 		if !t.IsZero() {
-			parts, full = append(parts, t), append(full, t.full)
+			last, count, length = t, count+1, length+len(t.full)
 		}
 	}
-	switch len(parts) {
-	case 0:
-		return Text{}
-	case 1:
-		return parts[0]
+	if count < 2 {
+		return last
 	}
-	return Text{full: strings.Join(full, separator), structure: &sequence{separator, parts}}
+	var full strings.Builder
+	full.Grow(length + (count-1)*len(separator))
+	parts := make([]Text, 0, count)
+	for _, t := range texts {
+		if t.IsZero() {
+			continue
+		}
+		if len(parts) > 0 {
+			full.WriteString(separator)
+		}
+		full.WriteString(t.full)
+		parts = append(parts, t)
+	}
+	return Text{full: full.String(), structure: &sequence{separator, parts}}
 }
 
 const clauseSeparator = "; "
