@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -13,8 +14,11 @@ import (
 type recentStarts struct {
 	counted map[string]bool // This has the UIDs of all pods in batches. It is nil while nothing follows the demand.
 	batches []startBatch    // They are sorted.
-	// published has one entry for each batch. Snapshots share it, so it is never changed.
+	// batchesOfKind counts the batches of each kind, so that no cycle has to read all of them.
+	batchesOfKind map[startKind]int
+	// published has one entry for each batch. Snapshots share it, so it is copied before it is changed.
 	published []snapshot.Start
+	isShared  bool
 }
 
 // startBatch is equal pods that started in the same second. A large cluster has far fewer batches than pods.
@@ -30,6 +34,8 @@ type startBatch struct {
 type startKind struct {
 	nodeGroup string
 	request   snapshot.Resources
+	// needsDevices is true if the pods share GPUs or have resource claims, for which no spare GPUs are kept.
+	needsDevices bool
 }
 
 func (b startBatch) compare(o startBatch) int {
@@ -44,7 +50,7 @@ func (h *recentStarts) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang, 
 		return
 	}
 	if h.counted == nil {
-		h.counted, changed = map[string]bool{}, snap.Gangs
+		h.counted, h.batchesOfKind, changed = map[string]bool{}, map[startKind]int{}, snap.Gangs
 	}
 	since := snap.Now.Add(-snapshot.DemandWindow)
 	for _, g := range changed {
@@ -58,55 +64,59 @@ func (h *recentStarts) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang, 
 		for _, uid := range h.batches[0].uids {
 			delete(h.counted, uid)
 		}
-		h.batches[0] = startBatch{}
-		h.batches, h.published = h.batches[1:], nil
-	}
-	if h.published == nil {
-		h.published = slices.Grow(h.published, len(h.batches))
-		for _, b := range h.batches {
-			h.published = append(h.published, snapshot.Start{At: b.first.Started, MilliGPU: b.milliGPU()})
+		kind := h.batches[0].startKind
+		if h.batchesOfKind[kind]--; h.batchesOfKind[kind] == 0 {
+			delete(h.batchesOfKind, kind)
 		}
+		h.batches[0] = startBatch{}
+		h.batches, h.published = h.batches[1:], h.published[1:]
 	}
-	snap.RecentStarts = h.published
+	snap.RecentStarts, h.isShared = h.published, true
 }
-
-func (b *startBatch) milliGPU() int64 { return b.request.MilliGPU * int64(len(b.uids)) }
 
 // add counts the start of a pod on a node, which is nil if it no longer exists.
 func (h *recentStarts) add(p *snapshot.Pod, queue string, n *snapshot.Node) {
 	batch := startBatch{startKind: startKind{request: p.Request}, first: p, queue: queue}
+	batch.needsDevices = p.Sharing.Count > 0 || len(p.Object.Spec.ResourceClaims) > 0
 	if n != nil {
 		batch.nodeGroup = n.Group
+	}
+	if h.isShared {
+		h.published, h.isShared = slices.Clone(h.published), false
 	}
 	at, found := slices.BinarySearchFunc(h.batches, batch, startBatch.compare)
 	if !found {
 		h.batches = slices.Insert(h.batches, at, batch)
+		h.published = slices.Insert(h.published, at, snapshot.Start{At: p.Started})
+		h.batchesOfKind[batch.startKind]++
 	}
 	h.batches[at].uids = append(h.batches[at].uids, p.UID)
-	h.counted[p.UID], h.published = true, nil
+	h.published[at].MilliGPU += p.Request.MilliGPU
+	h.counted[p.UID] = true
 }
 
-// busyMinutes returns in how many different minutes pods have started.
-func (h *recentStarts) busyMinutes() (minutes int) {
-	var last time.Time
-	for _, b := range h.batches {
-		if minute := b.first.Started.Truncate(time.Minute); !minute.Equal(last) {
-			minutes, last = minutes+1, minute
-		}
+// spansMinutes reports whether pods have started in at least the given number of different minutes.
+func (h *recentStarts) spansMinutes(minutes int) bool {
+	for rest := h.published; len(rest) > 0 && minutes > 0; minutes-- {
+		next := rest[0].At.Truncate(time.Minute).Add(time.Minute)
+		rest = rest[sort.Search(len(rest), func(k int) bool { return !rest[k].At.Before(next) }):]
 	}
-	return minutes
+	return minutes <= 0
 }
 
-// typical returns the latest batch of the kind that has started most often, among the accepted ones. It returns nil if
+// typical returns the latest batch of the kind that has started most often, among the accepted kinds. It returns nil if
 // there is none.
-func (h *recentStarts) typical(accept func(*startBatch) bool) (typical *startBatch) {
-	starts := map[startKind]int{}
-	for k := range h.batches {
-		if b := &h.batches[k]; accept(b) {
-			if starts[b.startKind]++; typical == nil || starts[b.startKind] >= starts[typical.startKind] {
-				typical = b
-			}
+func (h *recentStarts) typical(accept func(startKind) bool) *startBatch {
+	most := 0
+	for kind, batches := range h.batchesOfKind {
+		if accept(kind) {
+			most = max(most, batches)
 		}
 	}
-	return typical
+	for k := len(h.batches) - 1; k >= 0 && most > 0; k-- {
+		if b := &h.batches[k]; h.batchesOfKind[b.startKind] == most && accept(b.startKind) {
+			return b
+		}
+	}
+	return nil
 }

@@ -32,12 +32,12 @@ func (b *bufferBuilder) maxSparePercent() int64 {
 // addSpareGPUs adds the default buffer. It stands for the kind of pod that has started most often lately. The queue of
 // the latest such pod pays for new nodes within its limits, so each team replaces the spare GPUs that it has used.
 func (b *bufferBuilder) addSpareGPUs(starts *recentStarts) {
-	if !b.keepsSpareGPUs() || starts.busyMinutes() < minBusyMinutes {
+	if !b.keepsSpareGPUs() || !starts.spansMinutes(minBusyMinutes) {
 		return
 	}
-	typical := starts.typical(func(s *startBatch) bool {
+	typical := starts.typical(func(s startKind) bool {
 		g := b.snapshot.NodeGroup(s.nodeGroup)
-		return g != nil && !g.NeedsPods && s.first.Sharing.Count == 0 && len(s.first.Object.Spec.ResourceClaims) == 0
+		return g != nil && !g.NeedsPods && !s.needsDevices
 	})
 	if typical == nil {
 		return
