@@ -25,23 +25,30 @@ func StaysIdle(g *snapshot.Gang, policy snapshot.IdlePolicy, now time.Time) bool
 	return !since.IsZero() && now.Sub(since) >= policy.After
 }
 
-// ClustersToSuspend suspends the Ray workloads that have been idle or have run for too long. Their users resume them. It also
+// SuspendsByTime reports whether an idle timeout or the policy of its queue may suspend a gang some day.
+func SuspendsByTime(g *snapshot.Gang, policy snapshot.IdlePolicy) bool {
+	return g.Ray.Suspendable.UID != "" && !g.Suspended && !g.Finishing &&
+		(g.Ray.IdleTimeout > 0 || policy.MaxRuntime > 0 || policy.Action == snapshot.ReclaimAlways)
+}
+
+// ClustersToSuspend suspends the gangs that have been idle or have run for too long. Their users resume them. It also
 // returns when the next scale-down or suspension is due, or zero if none is.
-func ClustersToSuspend(s *snapshot.Snapshot) (steps []plan.Step, next time.Time) {
+func ClustersToSuspend(s *snapshot.Snapshot, gangs []*snapshot.Gang) (steps []plan.Step, next time.Time) {
 	hasPassed := func(at time.Time) bool {
 		if at.After(s.Now) {
 			next = earliest(next, at)
 		}
 		return !at.IsZero() && !at.After(s.Now)
 	}
-	for _, g := range s.Gangs {
-		if g.Ray.Suspendable.UID == "" || g.Suspended || g.Finishing {
+	for _, g := range gangs {
+		policy := IdlePolicyOf(s, g)
+		if !SuspendsByTime(g, policy) {
 			continue
 		}
 		if since, use := g.RayWorkersIdleSince(); g.Ray.IdleTimeout > 0 && use == snapshot.RayUnused {
 			hasPassed(since.Add(g.Ray.IdleTimeout))
 		}
-		step, policy := plan.Suspend{Gang: g.Ref(), Object: g.Ray.Suspendable}, IdlePolicyOf(s, g)
+		step := plan.Suspend{Gang: g.Ref(), Object: g.Ray.Suspendable}
 		switch {
 		case hasPassed(policy.RunsUntil(g)):
 			step.Mode = snapshot.SuspendedAtMaxRuntime

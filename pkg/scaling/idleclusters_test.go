@@ -50,7 +50,7 @@ func TestClustersToSuspend(t *testing.T) {
 			c.Ray.Suspendable, c.Ray.IdleTimeout = c.Ray.Cluster, 4*time.Minute
 			test.change(c)
 			s := &snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}}
-			steps, next := scaling.ClustersToSuspend(s)
+			steps, next := scaling.ClustersToSuspend(s, s.Gangs)
 			var wantSteps []plan.Step
 			if test.suspends {
 				wantSteps = append(wantSteps, plan.Suspend{Gang: c.Ref(), Object: c.Ray.Cluster, Mode: snapshot.SuspendedIdle})

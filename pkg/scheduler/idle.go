@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -68,10 +69,8 @@ func (d *decision) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, gran
 
 // suspendClusters suspends the Ray workloads that have been idle or have run for too long.
 func (d *decision) suspendClusters() {
-	if len(d.rayClusters) == 0 { // The search reads every gang, and there may be 50,000 single pods.
-		return
-	}
-	steps, next := scaling.ClustersToSuspend(d.snapshot)
+	gangs := slices.SortedFunc(maps.Values(d.expiring), func(a, b *snapshot.Gang) int { return cmp.Compare(a.ID, b.ID) })
+	steps, next := scaling.ClustersToSuspend(d.snapshot, gangs)
 	d.requeueAt(next)
 	for _, step := range steps {
 		s, _ := step.(plan.Suspend)

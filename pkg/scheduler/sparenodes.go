@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -140,13 +141,14 @@ const retryWindow = 10 * time.Minute
 // placeForRetry places pods of gangs that wait for nodes which cannot be bought for a short time. Idle nodes that they
 // would also use are not terminated: they would have to be bought again.
 func (d *decision) placeForRetry() {
-	for _, g := range d.ordered {
-		o := d.outcomes[g]
-		if o == nil || o.Result.Unavailable == nil {
-			continue
+	var retrying []*facts.Outcome
+	for _, o := range d.outcomes {
+		if u := o.Result.Unavailable; u != nil && u.Until().After(d.now) && u.Until().Sub(d.now) <= retryWindow {
+			retrying = append(retrying, o)
 		}
-		if wait := o.Result.Unavailable.Until().Sub(d.now); wait > 0 && wait <= retryWindow {
-			_, _ = d.nodes.PlaceSome(o.Missing, cluster.Search{Gang: o.Info}) // as many as fit
-		}
+	}
+	slices.SortFunc(retrying, func(a, b *facts.Outcome) int { return cmp.Compare(a.ID, b.ID) })
+	for _, o := range retrying {
+		_, _ = d.nodes.PlaceSome(o.Missing, cluster.Search{Gang: o.Info}) // This places as many as fit.
 	}
 }
