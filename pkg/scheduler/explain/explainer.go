@@ -2,6 +2,8 @@
 package explain
 
 import (
+	"cmp"
+
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -20,6 +22,7 @@ type Decision struct {
 	Nodes    *cluster.Model
 	Victims  *preempt.Index
 	Market   *scaling.Market // nil if there are no node groups
+	Phrases  *Phrases        // A new one is used if it is nil.
 	Gangs    map[snapshot.GangID]*gang.Info
 	Ordered  []*gang.Info // the same, by ID
 
@@ -47,6 +50,7 @@ type Explainer struct {
 
 // New returns an Explainer.
 func New(d Decision) *Explainer {
+	d.Phrases = cmp.Or(d.Phrases, &Phrases{})
 	return &Explainer{
 		Decision:      d,
 		places:        map[string][]*gang.Info{},

@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -61,8 +62,18 @@ func limitText(l *queue.Exceeded, alone bool) message.Text {
 	return needs.And("%s uses %s", whose, d.FormatOf(l.Used, l.Allowed))
 }
 
+// exceededLimitText describes the limit that keeps nodes from being bought. Finding its users reads all nodes, which is worth the
+// time for a waiting gang, but not for spare capacity.
+func (x *Explainer) exceededLimitText(r *facts.Result) message.Text {
+	l := r.Unavailable.Limit
+	if r.Item == nil {
+		return purchaseLimitText(l, message.Text{})
+	}
+	return purchaseLimitText(l, x.purchaseUsersText(l))
+}
+
 // purchaseLimitText says which limit on purchases is in the way, who uses it, and how many nodes are needed.
-func (x *Explainer) purchaseLimitText(l *scaling.ExceededLimit) message.Text {
+func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Text {
 	whose, more := message.Plain("the cluster"), moreNodesText(l)
 	if l.Queue != "" {
 		whose = message.Queue(l.Queue)
@@ -91,7 +102,7 @@ func (x *Explainer) purchaseLimitText(l *scaling.ExceededLimit) message.Text {
 	default:
 		return message.Format("%s is not configured to buy nodes", whose)
 	}
-	return message.Format("%s%s", use, x.purchaseUsersText(l)).And("%s", more)
+	return message.Format("%s%s", use, users).And("%s", more)
 }
 
 // moreNodesText says how many nodes are needed, and how many GPUs each of them has.

@@ -192,10 +192,8 @@ func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.
 func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) {
 	estimated := x.addEstimate(o, g, place, s)
 	switch {
-	case place > maxPlaces:
-		addNext(s, message.Format("At least %d others of %s come first", maxPlaces, message.Queue(o.Queue)))
 	case place > 1:
-		addNext(s, message.Format("%s in %s", ordinals[place], message.Queue(o.Queue)))
+		addNext(s, x.Phrases.place(o.Queue, place))
 	case o.Reservation != nil && o.Result.Reason != plan.WaitingForQuota:
 		x.addReservation(o, s)
 	case estimated:

@@ -170,7 +170,7 @@ func TestPurchaseLimitText(t *testing.T) {
 		l.Group = g
 		x := New(Decision{})
 		x.limitUsers[limitKeyOf(&l)] = nil // Nobody in particular uses the limit.
-		if got := x.purchaseLimitText(&l); got.String() != want {
+		if got := purchaseLimitText(&l, x.purchaseUsersText(&l)); got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}

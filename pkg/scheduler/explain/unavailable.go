@@ -22,12 +22,12 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
 		// Other node groups might help, so the status says why they do not.
-		return message.Clauses(fit, x.purchaseLimitText(u.Limit), refusalsText(x.refusals(r, u.Limit.Group)))
+		return message.Clauses(fit, x.exceededLimitText(r), refusalsText(x.refusals(r, u.Limit.Group)))
 	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil:
 		// The existing nodes are all that the queue can use.
-		return message.Clauses(x.NodesText(r), x.purchaseLimitText(u.Limit))
+		return message.Clauses(x.NodesText(r), x.exceededLimitText(r))
 	case u.Limit != nil:
-		return message.Clauses(fit, x.purchaseLimitText(u.Limit))
+		return message.Clauses(fit, x.exceededLimitText(r))
 	case u.Offer != nil:
 		return message.Clauses(fit, refusalsText(x.refusals(r, nil)))
 	case u.Rejected != nil:

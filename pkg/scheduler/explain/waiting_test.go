@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -180,7 +181,7 @@ func TestResultText(t *testing.T) {
 			"needs 1 GPU; queue team-a uses 3 of 3 GPUs, with pods that are terminating",
 		},
 		{
-			facts.Result{Unavailable: &scaling.Unavailable{Limit: hourly}},
+			facts.Result{Unavailable: &scaling.Unavailable{Limit: hourly}, Item: &queue.Item{Gang: &gang.Info{Gang: &snapshot.Gang{}}}},
 			"3 of at most 4 nodes were purchased for the cluster within an hour (job/vision/serve: 2, kept free: 1); " +
 				"2 more nodes with 1 GPU each are needed",
 		},
