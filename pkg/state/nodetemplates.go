@@ -57,6 +57,9 @@ const templateRetention = 7 * 24 * time.Hour
 func (b *groupBuilder) observeNodeTemplates() (hasLearned bool) {
 	seen := map[string]bool{}
 	for _, n := range b.snapshot.Nodes {
+		if len(seen) == len(b.snapshot.NodeGroups) {
+			break
+		}
 		if n.Group == "" || seen[n.Group] || !n.Usable || len(n.UnhealthyGPUs) > 0 || n.Object == nil {
 			continue
 		}
