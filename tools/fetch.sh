@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Finds the control plane for the demo without compiling it, and links it into _output/bin. It takes the first of
+# Finds the control plane for the demo and the tests without compiling it, and links it into _output/bin. It takes the first of
 #
 #   1. programs of a supported version in KUBEBUILDER_ASSETS or the PATH,
 #   2. the official release for Linux, with its checksum from the changelog of Kubernetes (kubernetes.sha512),
@@ -26,7 +26,7 @@ has() {
   for name; do [[ -x $output/bin/$name ]] || return 1; done
 }
 
-# Without its stamp, tools/build.sh replaces the link by the version that the tests need.
+# Without its stamp, tools/build.sh replaces the link by the newest supported version.
 link() {
   rm -f "$output/stamps/${1##*/}"
   [[ $1 -ef $output/bin/${1##*/} ]] || ln -sf "$(realpath "$1")" "$output/bin/${1##*/}"
