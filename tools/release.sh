@@ -18,6 +18,10 @@ if [[ $version != "v$chart" ]]; then
   echo "deploy/chart/Chart.yaml has version $chart: set version and appVersion for $version, and run make generate" >&2
   exit 1
 fi
+if ! grep -q -F "const next = \"$version\"" pkg/util/version/version.go; then
+  echo "pkg/util/version/version.go expects another release: set the constant next to $version" >&2
+  exit 1
+fi
 if [[ ! -d test/conformance/releases/$version ]]; then
   echo "test/conformance/releases/$version is missing: run test/conformance/releases/record.sh $version, and commit it" >&2
   exit 1
