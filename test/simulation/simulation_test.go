@@ -76,8 +76,12 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
+// seedsIn returns the seeds in a file of testdata. A short run leaves them out, and has only the seeds that the flags select.
 func seedsIn(t *testing.T, file, text string) (seeds []uint64) {
 	t.Helper()
+	if testing.Short() {
+		return nil
+	}
 	for _, line := range strings.Split(text, "\n") {
 		word, _, _ := strings.Cut(line, " ")
 		if word == "" || word == "#" {
