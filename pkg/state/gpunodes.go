@@ -53,7 +53,7 @@ func (c *gpuCache) markNewReport(node string, report *v1alpha1.GPUNode) {
 	c.markNode(node)
 	for _, published := range c.last.podsOnNode[node] {
 		p := c.pods.byUID[types.UID(published.UID)]
-		if p != nil && usesGPUs(p, report) != usesGPUs(p, c.reports[node]) {
+		if p != nil && usesGPUs(published, report) != usesGPUs(published, c.reports[node]) {
 			c.markPod(p)
 		}
 	}
@@ -80,9 +80,8 @@ func (c *gpuCache) observeAgent(p *corev1.Pod, runs bool) {
 
 // usesGPUs reports whether a pod has used its GPUs in the last minutes, according to the report for its node. It
 // returns true if that is unknown, or if the pod has no GPUs.
-func usesGPUs(p *pod, report *v1alpha1.GPUNode) bool {
-	return report == nil || report.DriverError != "" || p.request.MilliGPU == 0 && p.sharedGPUs.GPUs == 0 ||
-		slices.Contains(report.ActivePods, p.object.UID)
+func usesGPUs(p *snapshot.Pod, report *v1alpha1.GPUNode) bool {
+	return report == nil || report.DriverError != "" || p.Request.MilliGPU == 0 || slices.Contains(report.ActivePods, types.UID(p.UID))
 }
 
 // brokenNodes returns the nodes in node groups with autoRepair that have a GPU which needs repair.

@@ -70,11 +70,11 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 		out.GracePeriod = time.Duration(ptr.Deref(p.object.DeletionGracePeriodSeconds, 0)) * time.Second
 		out.Overdue = b.overdue(out)
 	}
-	if node != "" {
-		out.GPUsUnusedSince = b.gpusUnusedSince(p, node)
-	}
 	b.devices.setClaims(b.snapshot, out)
 	b.gpus.setSharedGPUs(out, p.sharedGPUs)
+	if node != "" {
+		out.GPUsUnusedSince = b.gpusUnusedSince(out)
+	}
 	out.Sharing.Groups, out.Sharing.HeldGroup = b.assumed.gpuGroupsOf(p), p.heldGPU
 	p.class = out.Class // A rejection by a kubelet is recorded for this class.
 	if b.configMaps.existing != nil && node == "" {
@@ -109,18 +109,18 @@ func (b *podConverter) podRequests(pod *corev1.Pod) snapshot.Resources {
 
 // gpusUnusedSince returns since when a pod has not used its GPUs. It returns zero until that has lasted for unusedAfter.
 // The time starts again when the manager restarts.
-func (b *podConverter) gpusUnusedSince(p *pod, node string) (since time.Time) {
-	unused := b.unusedGPUs
-	if b.gpus.silent[node] || usesGPUs(p, b.gpus.reports[node]) {
-		delete(unused, p.object.UID)
-		b.timers.Remove(podTimer(p.object.UID))
+func (b *podConverter) gpusUnusedSince(p *snapshot.Pod) (since time.Time) {
+	unused, uid := b.unusedGPUs, p.Object.UID
+	if b.gpus.silent[p.Node] || usesGPUs(p, b.gpus.reports[p.Node]) {
+		delete(unused, uid)
+		b.timers.Remove(podTimer(uid))
 		return since
 	}
-	if unused[p.object.UID].IsZero() {
-		unused[p.object.UID] = b.snapshot.Now
+	if unused[uid].IsZero() {
+		unused[uid] = b.snapshot.Now
 	}
-	if !b.isBefore(b.snapshot.Now, unused[p.object.UID].Add(unusedAfter), podTimer(p.object.UID)) {
-		since = unused[p.object.UID]
+	if !b.isBefore(b.snapshot.Now, unused[uid].Add(unusedAfter), podTimer(uid)) {
+		since = unused[uid]
 	}
 	return since
 }
