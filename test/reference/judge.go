@@ -113,14 +113,19 @@ func reasonOf(s *plan.Status) string { return s.Gang.String() + " " + string(s.R
 func (j *Judge) CheckPlan(p *plan.Plan) error {
 	isJudged := false
 	for _, step := range p.Steps {
-		switch step.(type) {
+		switch step := step.(type) {
 		case plan.Bind, plan.CreateCapacityRequest, plan.Suspend:
 			isJudged = true
 		case plan.Evict, plan.ResizeWorkerGroup:
 			isJudged = true
 			j.changes++
-		case plan.TerminateNode, plan.SetMaxReplicas:
+		case plan.TerminateNode:
 			j.changes++
+		case plan.SetMaxReplicas:
+			// While the cloud refuses, each retry lifts the cap of Ray's autoscaler, and the next refusal lowers it again.
+			if step.To < step.From && !slices.ContainsFunc(j.World.Decided().NodeGroups, j.hasJustRefused) {
+				j.changes++
+			}
 		}
 	}
 	if j.changes > maxChanges {
@@ -146,6 +151,10 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 	d.checkBudgets(func(g *gang) bool { return j.prepared[g.String()] })
 	j.notePreparations(d)
 	return nil
+}
+
+func (j *Judge) hasJustRefused(g *snapshot.NodeGroup) bool {
+	return slices.ContainsFunc(g.LaunchFailures, func(f snapshot.LaunchFailure) bool { return j.World.Now.Sub(f.Last) < time.Hour })
 }
 
 // CheckRest judges a world in which all faults have stopped and every waiting period has passed. p is its latest plan.

@@ -38,7 +38,16 @@ func judgeToTheEnd(s *scenario, _ []string) (output string, _ error) {
 		return "", errors.New("the event judge must come first")
 	}
 	for {
-		if err := s.judge.CheckRest(s.nextPlan()); err != nil {
+		p := s.nextPlan()
+		// A fair share that follows past use keeps moving, so an eviction can begin in the very last moment of the settling time.
+		if slices.ContainsFunc(p.Statuses, func(s *plan.Status) bool { return s.Reason == plan.WaitingForPreemption }) {
+			printed, err := pass(s, []string{"1h"})
+			if output += printed; err != nil {
+				return output, err
+			}
+			p = s.nextPlan()
+		}
+		if err := s.judge.CheckRest(p); err != nil {
 			return output, err
 		}
 		working, err := s.judge.Working()
