@@ -33,7 +33,11 @@ func (d *decision) evictingFinished(find strategy) strategy {
 		case len(victims) > 0 && d.evictsTooMany(before):
 			return facts.Result{}
 		case len(victims) > 0:
-			d.recordEvictions(item.Gang, nil, victims, false)
+			placed := item
+			if found.Reason != plan.WaitingForPreemption || used[nil] { // It needs new nodes as well.
+				placed = nil
+			}
+			d.recordEvictions(item.Gang, placed, victims, false)
 			found.Victims = victims
 		}
 		return found
