@@ -1,5 +1,9 @@
 # Values of the capmgr chart. All of them are optional.
 
+# Installs capmgr as an observer beside another scheduler and autoscaler: see docs/observer.md. It then only reports what the
+# cluster costs, and gets no webhook, policies, priority classes, queue or permission to change workloads and nodes.
+observeOnly: false
+
 # The configuration file of capmgr, as text. `--set-file config=FILE` reads it from a file, which `capmgr check FILE` can check
 # before. The default schedules on the existing nodes, and launches none.
 config: |

@@ -12,7 +12,10 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 {{ .Values.image.repository }}{{ with .Values.image.digest }}@{{ . }}{{ else }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ end }}
 {{- end }}
 
-{{- /* The configuration file. It keeps its text unless it has overrides, or needs the namespace of the release. */}}
+{{- /*
+The configuration file. It keeps its text unless it has overrides, needs the namespace of the release, or is for an observer.
+An observer has no webhook, so the templates that ask for this field make nothing for it.
+*/}}
 {{- define "capmgr.config" -}}
 {{- $file := fromYaml .Values.config }}
 {{- with $file.Error }}{{ fail (printf "config is not valid YAML: %s" .) }}{{ end }}
@@ -25,12 +28,13 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 {{- if ne .Release.Namespace "capmgr-system" }}
 {{- $_ := set $config "leaderElection" (set $election "namespace" .Release.Namespace) }}
 {{- end }}
+{{- if .Values.observeOnly }}{{ $_ := unset $config "webhook" }}{{ end }}
 {{- if deepEqual $config $file }}{{ .Values.config }}{{ else }}{{ toYaml $config }}{{ end }}
 {{- end }}
 
-{{- /* Not empty unless policies.enabled is false. */}}
+{{- /* Not empty unless policies.enabled is false, or capmgr only observes. */}}
 {{- define "capmgr.hasPolicies" -}}
-{{- if ne (toString .Values.policies.enabled) "false" }}true{{ end }}
+{{- if and (not .Values.observeOnly) (ne (toString .Values.policies.enabled) "false") }}true{{ end }}
 {{- end }}
 
 {{- /*

@@ -20,7 +20,9 @@ spec:
         app.kubernetes.io/name: capmgr-agent
     spec:
       serviceAccountName: capmgr-agent
+      {{- if not $.Values.observeOnly }}{{/* The pods of an observer must not preempt others. */}}
       priorityClassName: system-node-critical
+      {{- end }}
       {{- with .runtimeClassName }}
       runtimeClassName: {{ . }}
       {{- end }}

@@ -1,4 +1,4 @@
-{{- if and .Values.defaultQueue .Values.defaultQueueJob }}
+{{- if and (not .Values.observeOnly) .Values.defaultQueue .Values.defaultQueueJob }}
 # Creates the Queue `default`, without limits, unless it exists. kubectl cannot create a custom resource in the same
 # command as its definition.
 apiVersion: batch/v1

@@ -1,4 +1,4 @@
-{{- if and .Values.defaultQueue (not .Values.defaultQueueJob) }}
+{{- if and (not .Values.observeOnly) .Values.defaultQueue (not .Values.defaultQueueJob) }}
 # For workloads without a queue label. Units: GPUs in devices, CPU in millicores, memory in megabytes; -1 is unlimited.
 apiVersion: scheduling.run.ai/v2
 kind: Queue

@@ -27,7 +27,9 @@ spec:
         checksum/config: {{ (include "capmgr.config" .) | sha256sum }}
     spec:
       serviceAccountName: capmgr
+      {{- if not .Values.observeOnly }}{{/* The pods of an observer must not preempt others. */}}
       priorityClassName: system-cluster-critical
+      {{- end }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 6 }}
       {{- end }}
@@ -39,6 +41,9 @@ spec:
         args:
         - run
         - --config=/etc/capmgr/config.yaml
+        {{- if .Values.observeOnly }}
+        - --observe-only
+        {{- end }}
         - --image={{ include "capmgr.image" . }}
         {{- range .Values.imagePullSecrets }}
         - --image-pull-secrets={{ .name }}

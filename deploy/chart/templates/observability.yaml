@@ -5,7 +5,17 @@ metadata:
   name: capmgr
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}
+{{- if .Values.observeOnly }}{{/* The other alerts are about scheduling, and one of them fires if there is none. */}}
+spec:
+  groups:
+  - name: capmgr
+    rules:
+    {{- range (first (.Files.Get "files/alerts.yaml" | fromYaml).groups).rules }}
+    {{- if hasPrefix "CapmgrLedger" .alert }}{{ list . | toYaml | nindent 4 }}{{ end }}
+    {{- end }}
+{{- else }}
 spec: {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
+{{- end }}
 ---
 {{- end }}
 {{- if .Values.observability.dashboard }}

@@ -1,4 +1,4 @@
-{{- if semverCompare ">=1.36-0" .Capabilities.KubeVersion.Version }}
+{{- if and (not .Values.observeOnly) (semverCompare ">=1.36-0" .Capabilities.KubeVersion.Version) }}
 # The heads of RayClusters with token authentication answer only with the token, which is in a Secret of KubeRay. capmgr has no
 # permission for Secrets. It sends an empty patch of the RayCluster as a dry run, and the API server adds the token to the answer.
 apiVersion: admissionregistration.k8s.io/v1

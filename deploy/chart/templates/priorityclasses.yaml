@@ -1,4 +1,4 @@
-{{- if .Values.priorityClasses }}
+{{- if and (not .Values.observeOnly) .Values.priorityClasses }}
 # The PriorityClasses of KAI Scheduler. Workloads with a priority of 100 or more are not preemptible and can only use the quota
 # of their queue.
 apiVersion: scheduling.k8s.io/v1

@@ -1,5 +1,5 @@
 {{- $scheduling := (include "capmgr.config" . | fromYaml).scheduling | default dict }}
-{{- if $scheduling.waitForConfigMaps }}
+{{- if and (not .Values.observeOnly) $scheduling.waitForConfigMaps }}
 # capmgr requests only the metadata of ConfigMaps, but RBAC cannot limit it to that.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

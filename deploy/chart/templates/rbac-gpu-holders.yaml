@@ -1,3 +1,4 @@
+{{- if not .Values.observeOnly }}
 # capmgr creates the pods that take shared GPUs from the kubelets. Who creates pods can use all ServiceAccounts and Secrets of their
 # namespace, so that an admission policy allows only these pods.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -57,3 +58,4 @@ metadata:
 spec:
   policyName: capmgr-gpu-holders
   validationActions: [Deny]
+{{- end }}

@@ -1,3 +1,4 @@
+{{- if not .Values.observeOnly }}
 # Permissions for the provider karpenter: create and delete NodeClaims, and read what they are made from.
 # The chart binds the role if a node group has this provider.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -35,4 +36,5 @@ subjects:
 - kind: ServiceAccount
   name: capmgr
   namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- end }}

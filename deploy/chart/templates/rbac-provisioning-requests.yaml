@@ -1,3 +1,4 @@
+{{- if not .Values.observeOnly }}
 # Permissions for the provider provisioning-request: create ProvisioningRequests and their PodTemplates, and annotate the
 # pods that use them. The value provisioningRequests binds the role.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -30,4 +31,5 @@ subjects:
 - kind: ServiceAccount
   name: capmgr
   namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- end }}

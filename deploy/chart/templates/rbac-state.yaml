@@ -1,3 +1,4 @@
+{{- if not .Values.observeOnly }}
 # The ConfigMap that preserves capmgr's state across restarts. RBAC cannot restrict create by name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -33,3 +34,4 @@ subjects:
 - kind: ServiceAccount
   name: capmgr
   namespace: {{ .Release.Namespace }}
+{{- end }}

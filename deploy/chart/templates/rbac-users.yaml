@@ -1,3 +1,4 @@
+{{- if not .Values.observeOnly }}
 # Aggregated to the roles view, edit and admin. Queues are cluster-scoped, so that reading them requires a
 # ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -27,3 +28,4 @@ rules:
 - apiGroups: [scheduling.run.ai]
   resources: [queues]
   verbs: [create, update, patch, delete, use]
+{{- end }}

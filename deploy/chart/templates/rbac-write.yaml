@@ -1,3 +1,4 @@
+{{- if not .Values.observeOnly }}
 # Resources that capmgr changes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -91,3 +92,4 @@ subjects:
 - kind: ServiceAccount
   name: capmgr
   namespace: {{ .Release.Namespace }}
+{{- end }}
