@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,11 @@ func printUsageTable(out io.Writer, r *usage.Report) {
 	if r.By == ledger.ByWorkload {
 		names, details = table.Row{"Workload", "Namespace", "Queue"}, table.Row{"Wasted", "Wait", "Ran", "Restarts", "Ended"}
 	}
-	header := append(append(names, "GPU-hours", "Cost"), details...)
+	header := slices.Concat(names, table.Row{"GPU-hours", "Cost"})
+	if hasReclaimable(r) {
+		header = append(header, "Reclaimable")
+	}
+	header = append(header, details...)
 	t := NewTable(header...)
 	var numbers []table.ColumnConfig
 	for k := len(names); k < len(header); k++ {
@@ -37,10 +42,10 @@ func printUsageTable(out io.Writer, r *usage.Report) {
 	}
 	t.SetColumnConfigs(numbers)
 	for _, row := range r.Rows {
-		t.AppendRow(append(nameCells(r.By, &row), amountCells(r.By, &row)...))
+		t.AppendRow(append(nameCells(r.By, &row), amountCells(r, &row)...))
 	}
 	total := table.Row{"TOTAL", "", ""}[:len(names)]
-	t.AppendRow(append(total, amountCells(r.By, &usage.Row{Amounts: r.Total})...))
+	t.AppendRow(append(total, amountCells(r, &usage.Row{Amounts: r.Total})...))
 	fmt.Fprintf(out, "From %s to %s UTC\n\n%s\n", r.From.UTC().Format(minutes), r.To.UTC().Format(minutes), t.Render())
 }
 
@@ -62,13 +67,19 @@ func nameCells(by ledger.Grouping, row *usage.Row) table.Row {
 	return table.Row{cell(workload), cell(row.Namespace), cell(row.Queue)}
 }
 
-func amountCells(by ledger.Grouping, row *usage.Row) table.Row {
+// hasReclaimable reports whether the table has a column for what an idle policy would have saved. Most clusters have nothing there.
+func hasReclaimable(r *usage.Report) bool { return r.Total.Reclaimable != usage.Amount{} }
+
+func amountCells(r *usage.Report, row *usage.Row) table.Row {
 	cost := overview.Hourly(row.Cost)
 	if row.Estimated != (usage.Amount{}) {
 		cost = "~" + cost
 	}
 	cells := table.Row{fmt.Sprintf("%.1f", row.GPUHours), cost}
-	if by != ledger.ByWorkload {
+	if hasReclaimable(r) {
+		cells = append(cells, overview.Hourly(row.Reclaimable.Cost))
+	}
+	if r.By != ledger.ByWorkload {
 		for c := range ledger.NumCategories {
 			cells = append(cells, overview.Hourly(row.Categories[c.String()].Cost))
 		}

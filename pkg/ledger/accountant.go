@@ -115,17 +115,19 @@ func (a *Accountant) totals() *Ledger {
 	return l
 }
 
-// Counts is what has been booked for one queue. Unlike the ledger, it is never corrected, so that it can feed counters.
+// Counts is what has been booked for one account. Unlike the ledger, it is never corrected, so that it can feed counters.
 type Counts struct {
 	// Parts is indexed by the Category that the time had when it passed.
 	Parts [NumCategories]Amount
 	// Destroyed is how much of Used has turned out to be Lost.
 	Destroyed Amount
+	// Reclaimable is how much of Idle an idle policy could have taken back.
+	Reclaimable Amount
 }
 
-// TakeCounts returns what has been booked since the last call, by queue.
-func (a *Accountant) TakeCounts() map[string]*Counts {
+// TakeCounts returns what has been booked since the last call.
+func (a *Accountant) TakeCounts() map[Account]*Counts {
 	counts := a.books.counts
-	a.books.counts = map[string]*Counts{}
+	a.books.counts = map[Account]*Counts{}
 	return counts
 }

@@ -18,7 +18,7 @@ type books struct {
 	journal  journal
 	payers   map[owner]*payer
 	finished []*record
-	counts   map[string]*Counts
+	counts   map[Account]*Counts
 }
 
 // payer has the sums of the charges of one owner.
@@ -32,6 +32,7 @@ type payer struct {
 
 	charges, runningPods int
 	rates                [NumCategories]rate
+	reclaimable          rate
 	allocated, capacity  snapshot.Resources
 }
 
@@ -43,12 +44,14 @@ type charge struct {
 	pod      *snapshot.Pod
 	// isRunning is true for a pod that counts as runtime of its workload.
 	isRunning bool
+	// reclaimable is either zero or equal to rate.
+	reclaimable rate
 }
 
 func openBooks(l *Ledger) *books {
 	b := &books{
 		since: l.Since, archive: l.archive, today: l.today.Start,
-		journal: journal{}, payers: map[owner]*payer{}, counts: map[string]*Counts{},
+		journal: journal{}, payers: map[owner]*payer{}, counts: map[Account]*Counts{},
 	}
 	for _, e := range l.today.Entries {
 		b.journal.add(e)
@@ -81,8 +84,11 @@ func (b *books) payerOf(o owner, now time.Time) *payer {
 func (b *books) begin(s share, now time.Time) charge {
 	p := b.payerOf(s.owner, now)
 	c := charge{payer: p, category: s.category, rate: s.rate, pod: s.pod}
+	if s.isReclaimable {
+		c.reclaimable = c.rate
+	}
 	p.charges++
-	p.rates[c.category] = p.rates[c.category].add(c.rate)
+	p.rates[c.category], p.reclaimable = p.rates[c.category].add(c.rate), p.reclaimable.add(c.reclaimable)
 	if c.pod != nil {
 		p.allocated = p.allocated.Add(c.pod.Request)
 	}
@@ -103,7 +109,7 @@ func (b *books) stop(c charge, now time.Time) {
 	p := c.payer
 	b.book(p, now)
 	p.charges--
-	p.rates[c.category] = p.rates[c.category].sub(c.rate)
+	p.rates[c.category], p.reclaimable = p.rates[c.category].sub(c.rate), p.reclaimable.sub(c.reclaimable)
 	if c.pod != nil {
 		p.allocated = p.allocated.Sub(c.pod.Request)
 	}
@@ -131,7 +137,7 @@ func (b *books) book(p *payer, until time.Time) {
 	if p.charges == 0 {
 		return
 	}
-	b.post(p, flow{rates: p.rates, allocated: p.allocated, capacity: p.capacity}, s)
+	b.post(p, flow{rates: p.rates, reclaimable: p.reclaimable, allocated: p.allocated, capacity: p.capacity}, s)
 	if r := p.record; r != nil {
 		r.MilliGPUs = max(r.MilliGPUs, p.allocated.MilliGPU)
 		if p.runningPods > 0 {
@@ -147,6 +153,7 @@ func (b *books) book(p *payer, until time.Time) {
 // flow is what accrues in each second of a span.
 type flow struct {
 	rates               [NumCategories]rate
+	reclaimable         rate
 	allocated, capacity snapshot.Resources
 	isEstimate          bool
 }
@@ -159,6 +166,8 @@ func (b *books) post(p *payer, f flow, s span) {
 			e.Usage.Parts[c] = r.over(hour)
 			counts.Parts[c] = counts.Parts[c].Add(e.Usage.Parts[c])
 		}
+		e.Usage.Reclaimable = f.reclaimable.over(hour)
+		counts.Reclaimable = counts.Reclaimable.Add(e.Usage.Reclaimable)
 		if f.isEstimate {
 			e.Usage.Estimated = e.Usage.Total()
 		}
@@ -186,10 +195,10 @@ func (b *books) enter(p *payer, hour span, e entry) {
 }
 
 func (b *books) countsOf(p *payer) *Counts {
-	if b.counts[p.account.Queue] == nil {
-		b.counts[p.account.Queue] = &Counts{}
+	if b.counts[p.account] == nil {
+		b.counts[p.account] = &Counts{}
 	}
-	return b.counts[p.account.Queue]
+	return b.counts[p.account]
 }
 
 // finishAfter is how long a workload must be gone until it has finished. A gang may be missing while its pods are replaced.

@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
@@ -11,8 +13,10 @@ import (
 
 // fleet follows the machines of a cluster from one snapshot to the next, so that only the ones that have changed are divided again.
 type fleet struct {
-	prices   []v1alpha1.NodePrice
-	snapshot *snapshot.Snapshot
+	prices []v1alpha1.NodePrice
+	// idleAfter is the time in the idle policy for workloads without a Queue.
+	idleAfter time.Duration
+	snapshot  *snapshot.Snapshot
 
 	machines map[string]*machine
 	// groups has each node group as the cloud last listed it without an error.
@@ -52,6 +56,7 @@ type note struct {
 func newFleet(prices []v1alpha1.NodePrice) *fleet {
 	return &fleet{
 		prices:      prices,
+		idleAfter:   v1alpha1.DefaultIdlePolicyAfter,
 		snapshot:    &snapshot.Snapshot{},
 		machines:    map[string]*machine{},
 		due:         map[string]time.Time{},
@@ -78,7 +83,8 @@ func (f *fleet) update(s *snapshot.Snapshot) map[string]bool {
 		}
 	})
 
-	if f.updateGroups() {
+	// A queue says which namespaces may be charged to it, and how long their GPUs may be idle.
+	if f.updateGroups() || !slices.Equal(before.Queues, s.Queues) {
 		for name := range f.machines {
 			changed[name] = true
 		}
@@ -99,6 +105,15 @@ func (f *fleet) update(s *snapshot.Snapshot) map[string]bool {
 		}
 	}
 	return changed
+}
+
+// isBefore reports whether a time is still to come. If so, the machine is divided again when it has come.
+func (f *fleet) isBefore(m *machine, t time.Time) bool {
+	if !f.snapshot.Now.Before(t) {
+		return false
+	}
+	f.due[m.name] = earlier(cmp.Or(f.due[m.name], t), t)
+	return true
 }
 
 func gangID(g *snapshot.Gang) snapshot.GangID { return g.ID }

@@ -22,11 +22,14 @@ type Recorder struct {
 	Store  Store
 	Prices []v1alpha1.NodePrice
 	Log    logr.Logger
+
+	// IdlePolicy is the policy for workloads without a Queue. It may be nil.
+	IdlePolicy *v1alpha1.IdlePolicy
 	// Updated is called about once a minute with the latest ledger, even if that cannot be saved. It may be nil.
 	Updated func(*Ledger)
 	// Saved is called after each attempt to save. The counts are nil after an error, and are then part of the next ones. It
 	// may be nil.
-	Saved func(counts map[string]*Counts, damage []Damage, err error)
+	Saved func(counts map[Account]*Counts, damage []Damage, err error)
 
 	mu    sync.Mutex
 	inbox []observation
@@ -148,6 +151,9 @@ func (r *Recorder) open(ctx context.Context) bool {
 		return false
 	}
 	r.accountant, r.writer = NewAccountant(l, r.Prices), writer
+	if p := r.IdlePolicy; p != nil && p.After != nil {
+		r.accountant.fleet.idleAfter = p.After.Duration
+	}
 	r.logDamage(nil, l.Damage)
 	if !l.AsOf.IsZero() {
 		r.publish(l)
@@ -167,7 +173,7 @@ func (r *Recorder) save(ctx context.Context) {
 	l.Damage = known
 	r.publish(l)
 
-	var counts map[string]*Counts
+	var counts map[Account]*Counts
 	err := r.writer.Save(ctx, l)
 	switch {
 	case err == nil:
@@ -184,7 +190,7 @@ func (r *Recorder) save(ctx context.Context) {
 	r.report(counts, r.writer.Damage(), err)
 }
 
-func (r *Recorder) report(counts map[string]*Counts, damage []Damage, err error) {
+func (r *Recorder) report(counts map[Account]*Counts, damage []Damage, err error) {
 	if r.Saved != nil {
 		r.Saved(counts, damage, err)
 	}

@@ -12,8 +12,8 @@ import (
 
 // lead runs a Recorder for some time, with ten cycles a second, and then shuts it down. It returns what was counted as used.
 func (c *cluster) lead(store Store, d time.Duration) (used Amount) {
-	r := &Recorder{Store: store, Log: logr.Discard(), Saved: func(counts map[string]*Counts, _ []Damage, _ error) {
-		if a := counts["a"]; a != nil {
+	r := &Recorder{Store: store, Log: logr.Discard(), Saved: func(counts map[Account]*Counts, _ []Damage, _ error) {
+		if a := counts[Account{"a", "a"}]; a != nil {
 			used = used.Add(a.Parts[Used])
 		}
 	}}

@@ -26,6 +26,8 @@ type share struct {
 	owner    owner
 	category Category
 	rate     rate
+	// isReclaimable is true for an idle share that an idle policy could have taken back by now.
+	isReclaimable bool
 	// pod is nil for the part that no pod holds.
 	pod *snapshot.Pod
 	// gang is the gang that holds or has bought the share. It may be nil.
@@ -52,6 +54,7 @@ func (f *fleet) shares(m *machine) (shares []share) {
 			free -= held
 			s.rate = rate{whole.MilliGPU * held / size, left.Hourly - part(whole.Hourly, free, size)}
 			left = left.sub(s.rate)
+			s.isReclaimable = f.isReclaimable(m, s)
 			if s.rate == (rate{}) {
 				s.owner.workload = snapshot.ObjectRef{} // Workloads that cost nothing need no record.
 			} else {
@@ -124,8 +127,7 @@ func (f *fleet) unheldShare(m *machine) share {
 		return share{owner: last, category: ScaleDown}
 	}
 	// A node that outlasts its idle time is kept on purpose: by a minimum, a buffer, a reservation or an annotation.
-	if due := m.node.IdleSince.Add(g.ScaleDownAfterIdle + terminationTime); f.snapshot.Now.Before(due) {
-		f.due[m.name] = due
+	if due := m.node.IdleSince.Add(g.ScaleDownAfterIdle + terminationTime); f.isBefore(m, due) {
 		return share{owner: last, category: ScaleDown}
 	}
 	return share{category: Spare}

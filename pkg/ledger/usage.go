@@ -76,6 +76,8 @@ type Usage struct {
 	Parts [NumCategories]Amount `json:"parts,omitzero"`
 	// Estimated is how much of the total was filled in for times in which no manager ran.
 	Estimated Amount `json:"estimated,omitzero"`
+	// Reclaimable is how much of the category Idle would have been taken back by an idle policy with the action Reclaim.
+	Reclaimable Amount `json:"reclaimable,omitzero"`
 }
 
 // Total returns the sum of all categories.
@@ -96,7 +98,7 @@ func (u Usage) combine(o Usage, operator func(Amount, Amount) Amount) Usage {
 	for c := range u.Parts {
 		u.Parts[c] = operator(u.Parts[c], o.Parts[c])
 	}
-	u.Estimated = operator(u.Estimated, o.Estimated)
+	u.Estimated, u.Reclaimable = operator(u.Estimated, o.Estimated), operator(u.Reclaimable, o.Reclaimable)
 	return u
 }
 

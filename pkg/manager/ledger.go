@@ -13,11 +13,12 @@ import (
 // newRecorder returns the part of the leader that keeps the ledger.
 func (r replica) newRecorder(cluster *clusterState) *ledger.Recorder {
 	return &ledger.Recorder{
-		Store:   ledger.InConfigMaps(cluster.kube.CoreV1(), r.config.LeaderElection),
-		Prices:  r.config.Pricing.Nodes,
-		Log:     r.mgr.GetLogger().WithName("ledger"),
-		Updated: func(l *ledger.Ledger) { cluster.setLedger(l, r.config) },
-		Saved:   metrics.RecordLedger,
+		Store:      ledger.InConfigMaps(cluster.kube.CoreV1(), r.config.LeaderElection),
+		Prices:     r.config.Pricing.Nodes,
+		IdlePolicy: r.config.Defaults.IdlePolicy,
+		Log:        r.mgr.GetLogger().WithName("ledger"),
+		Updated:    func(l *ledger.Ledger) { cluster.setLedger(l, r.config) },
+		Saved:      metrics.RecordLedger,
 	}
 }
 

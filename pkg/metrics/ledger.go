@@ -12,23 +12,33 @@ var (
 	cost = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_cost_dollars_total",
 		Help: "Cost of nodes by category: used, idle, booting, scale_down, spare or lost. " +
-			"A queue does not include its descendants, and is empty for the cost that has no owner.",
-	}, []string{"queue", "category"}))
+			"A queue does not include its descendants. Queue and namespace are empty for the cost that has no such owner.",
+	}, []string{"queue", "namespace", "category"}))
 
 	gpuTime = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_gpu_seconds_total",
 		Help: "GPU time of all nodes, with the same labels as the cost. Divide it by 3600 for GPU-hours.",
-	}, []string{"queue", "category"}))
+	}, []string{"queue", "namespace", "category"}))
 
 	destroyedCost = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_destroyed_cost_dollars_total",
 		Help: "Cost that was counted as used, and whose work an eviction or the loss of a node has destroyed later.",
-	}, []string{"queue"}))
+	}, []string{"queue", "namespace"}))
 
 	destroyedGPUTime = register(prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "capmgr_destroyed_gpu_seconds_total",
 		Help: "GPU time that was counted as used, and whose work was destroyed later.",
-	}, []string{"queue"}))
+	}, []string{"queue", "namespace"}))
+
+	reclaimableCost = register(prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "capmgr_reclaimable_cost_dollars_total",
+		Help: "Cost that was counted as idle, and that the idle policy Reclaim would have saved.",
+	}, []string{"queue", "namespace"}))
+
+	reclaimableGPUTime = register(prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "capmgr_reclaimable_gpu_seconds_total",
+		Help: "GPU time that was counted as idle, and that the idle policy Reclaim would have taken back.",
+	}, []string{"queue", "namespace"}))
 
 	ledgerErrors = register(prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "capmgr_ledger_errors_total",
@@ -41,27 +51,28 @@ var (
 	}))
 )
 
-// maxLedgerQueues limits the series, because the pods of other schedulers can name any queue.
-const maxLedgerQueues = 1000
+// maxLedgerAccounts limits the series, because the pods of other schedulers can name any queue, and namespaces come and go.
+const maxLedgerAccounts = 1000
 
-var ledgerQueues = struct {
+var ledgerAccounts = struct {
 	sync.Mutex
-	known map[string]bool
-}{known: map[string]bool{}}
+	known map[ledger.Account]bool
+}{known: map[ledger.Account]bool{}}
 
 // RecordLedger records an attempt to save the ledger. Only saved amounts are counted, so that the counters of the next
 // leader continue where these end.
-func RecordLedger(counts map[string]*ledger.Counts, damage []ledger.Damage, err error) {
+func RecordLedger(counts map[ledger.Account]*ledger.Counts, damage []ledger.Damage, err error) {
 	if err != nil {
 		ledgerErrors.Inc()
 	}
 	ledgerDamage.Set(float64(len(damage)))
-	for queue, c := range counts {
-		queue = queueLabel(queue)
+	for account, c := range counts {
+		a := labeled(account)
 		for category := range ledger.NumCategories {
-			addAmount(c.Parts[category], cost, gpuTime, queue, category.String())
+			addAmount(c.Parts[category], cost, gpuTime, a.Queue, a.Namespace, category.String())
 		}
-		addAmount(c.Destroyed, destroyedCost, destroyedGPUTime, queue)
+		addAmount(c.Destroyed, destroyedCost, destroyedGPUTime, a.Queue, a.Namespace)
+		addAmount(c.Reclaimable, reclaimableCost, reclaimableGPUTime, a.Queue, a.Namespace)
 	}
 }
 
@@ -70,12 +81,16 @@ func addAmount(a ledger.Amount, dollars, seconds *prometheus.CounterVec, labels 
 	seconds.WithLabelValues(labels...).Add(float64(a.MilliGPUSeconds) / 1000)
 }
 
-func queueLabel(queue string) string {
-	ledgerQueues.Lock()
-	defer ledgerQueues.Unlock()
-	if !ledgerQueues.known[queue] && len(ledgerQueues.known) >= maxLedgerQueues {
-		return ledger.Other
+// labeled returns the names under which an account is counted. Once there are too many, a new namespace loses its name. Its queue
+// keeps the name for longer, because budgets are set for queues.
+func labeled(a ledger.Account) ledger.Account {
+	ledgerAccounts.Lock()
+	defer ledgerAccounts.Unlock()
+	for k, choice := range []ledger.Account{a, {Queue: a.Queue, Namespace: ledger.Other}} {
+		if ledgerAccounts.known[choice] || len(ledgerAccounts.known) < (k+1)*maxLedgerAccounts {
+			ledgerAccounts.known[choice] = true
+			return choice
+		}
 	}
-	ledgerQueues.known[queue] = true
-	return queue
+	return ledger.Account{Queue: ledger.Other, Namespace: ledger.Other}
 }

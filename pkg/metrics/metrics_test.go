@@ -190,7 +190,7 @@ func TestNames(t *testing.T) {
 	RecordScheduledGang("team", time.Minute)
 	RecordCloudRequest("LaunchInstances", nil)
 	RecordRayHeadPoll(nil)
-	RecordLedger(map[string]*ledger.Counts{"team": {}}, nil, nil)
+	RecordLedger(map[ledger.Account]*ledger.Counts{{Queue: "team"}: {}}, nil, nil)
 	RecordInterruption(cloud.SpotInterruption)
 	RecordNodeStartups([]plan.Boot{{Group: "g5", Duration: time.Minute}})
 	families, err := metrics.Registry.Gather()
@@ -251,12 +251,32 @@ func TestSeriesOfDeletedQueuesAreRemoved(t *testing.T) {
 }
 
 func TestRecordLedger(t *testing.T) {
-	dollars, seconds := cost.WithLabelValues("ledger", "idle"), gpuTime.WithLabelValues("ledger", "idle")
+	dollars, seconds := cost.WithLabelValues("ledger", "ml", "idle"), gpuTime.WithLabelValues("ledger", "ml", "idle")
 	before := [2]float64{testutil.ToFloat64(dollars), testutil.ToFloat64(seconds)}
 	counts := &ledger.Counts{}
 	counts.Parts[ledger.Idle] = ledger.Amount{MilliGPUSeconds: 60_000, Cost: 2_500_000}
-	RecordLedger(map[string]*ledger.Counts{"ledger": counts}, nil, nil)
+	RecordLedger(map[ledger.Account]*ledger.Counts{{Queue: "ledger", Namespace: "ml"}: counts}, nil, nil)
 	if d, s := testutil.ToFloat64(dollars)-before[0], testutil.ToFloat64(seconds)-before[1]; d != 2.5 || s != 60 {
 		t.Errorf("got $%g and %g GPU-seconds, want $2.5 and 60", d, s)
+	}
+}
+
+func TestLedgerSeriesAreLimited(t *testing.T) {
+	t.Cleanup(func() { clear(ledgerAccounts.known) })
+	for _, want := range []ledger.Account{{Queue: "new", Namespace: ledger.Other}, {Queue: ledger.Other, Namespace: ledger.Other}} {
+		clear(ledgerAccounts.known)
+		accounts := maxLedgerAccounts
+		if want.Queue == ledger.Other {
+			accounts *= 2
+		}
+		for k := range accounts {
+			labeled(ledger.Account{Queue: fmt.Sprint(k)})
+		}
+		if got := labeled(ledger.Account{Queue: "new", Namespace: "ml"}); got != want {
+			t.Errorf("after %d accounts, a new one is counted as %v, want %v", accounts, got, want)
+		}
+		if first := (ledger.Account{Queue: "0"}); labeled(first) != first {
+			t.Errorf("after %d accounts, the first one has lost its names", accounts)
+		}
 	}
 }

@@ -30,6 +30,11 @@ type Month struct {
 	byQueue []ledger.Row
 }
 
+// Notes returns the sentences that go with the month, given how much of its total is an estimate.
+func (m *Month) Notes(estimated snapshot.Dollars) []string {
+	return m.notes(estimated, amountOf(m.Total.Reclaimable))
+}
+
 // Spending compares the cost of a month with its budget.
 type Spending struct {
 	ledger.Usage

@@ -52,6 +52,8 @@ type Amounts struct {
 	Categories map[string]Amount `json:"categories"`
 	// Estimated is how much of the total was filled in for times in which no manager ran.
 	Estimated Amount `json:"estimated,omitzero"`
+	// Reclaimable is how much of the category idle would have been saved by the idle policy Reclaim.
+	Reclaimable Amount `json:"reclaimable,omitzero"`
 }
 
 // Amount is GPU time and what it has cost.
@@ -117,8 +119,17 @@ func caveatsOf(l *ledger.Ledger, v overview.Viewer) Caveats {
 	return c
 }
 
-// Notes returns the caveats as sentences, for a total of which some amount is an estimate.
-func (c Caveats) Notes(estimated snapshot.Dollars) (notes []string) {
+// Notes returns the sentences that go with the report, given how much of its total is an estimate.
+func (r *Report) Notes(estimated snapshot.Dollars) []string {
+	return r.notes(estimated, r.Total.Reclaimable)
+}
+
+// notes says what could have been saved, and why the amounts may be incomplete.
+func (c Caveats) notes(estimated snapshot.Dollars, reclaimable Amount) (notes []string) {
+	if reclaimable != (Amount{}) {
+		notes = append(notes, fmt.Sprintf("The idle policy Reclaim would have freed %.1f GPU-hours, worth %s.",
+			reclaimable.GPUHours, overview.Hourly(reclaimable.Cost)))
+	}
 	if len(c.Damaged) > 0 {
 		notes = append(notes, fmt.Sprintf("The ledger has damaged data, so some amounts may be missing: %s.", strings.Join(c.Damaged, ", ")))
 	}
@@ -134,7 +145,10 @@ func (c Caveats) Notes(estimated snapshot.Dollars) (notes []string) {
 func amountOf(a ledger.Amount) Amount { return Amount{a.GPUHours(), a.Cost} }
 
 func amountsOf(u ledger.Usage) Amounts {
-	a := Amounts{Amount: amountOf(u.Total()), Categories: map[string]Amount{}, Estimated: amountOf(u.Estimated)}
+	a := Amounts{
+		Amount: amountOf(u.Total()), Categories: map[string]Amount{},
+		Estimated: amountOf(u.Estimated), Reclaimable: amountOf(u.Reclaimable),
+	}
 	for c := range ledger.NumCategories {
 		a.Categories[c.String()] = amountOf(u.Parts[c])
 	}
