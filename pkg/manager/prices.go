@@ -1,0 +1,29 @@
+package manager
+
+import (
+	"math"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
+)
+
+// withListPrices returns a configuration in which the nodes outside of the node groups have the discounted list price of their
+// instance type. The first price that matches a node applies, so the configured ones win.
+//
+// The result must not be stored, because earlier releases refuse a configuration with prices.
+func withListPrices(config *v1alpha1.Config) *v1alpha1.Config {
+	config = new(*config)
+	pricing := &config.Pricing
+	pricing.Nodes = slices.Clone(pricing.Nodes)
+	for _, t := range catalog.All() {
+		pricing.Nodes = append(pricing.Nodes, v1alpha1.NodePrice{
+			NodeSelector: map[string]string{corev1.LabelInstanceTypeStable: t.Name},
+			HourlyPrice:  v1alpha1.Dollars(math.Round(t.PricePerHour * ptr.Deref(pricing.DiscountFactor, 1) * float64(v1alpha1.Dollar))),
+		})
+	}
+	return config
+}
