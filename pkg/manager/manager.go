@@ -1,5 +1,5 @@
 // Package manager is the running process. It connects the informers, the cache, the scheduling loop, the executor, the
-// webhook and the web page, and runs them under leader election.
+// webhook and the web page, and runs them under leader election. An observer is the same process without the parts that act.
 package manager
 
 import (
@@ -18,21 +18,16 @@ import (
 	"k8s.io/client-go/tools/record"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrlmanager "sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/cloud"
-	"github.com/capmgr/capmgr/pkg/console/advisor"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/manager/loop"
 	"github.com/capmgr/capmgr/pkg/metrics"
-	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/util/version"
-	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
@@ -49,6 +44,9 @@ type Options struct {
 	LeaderElect     bool
 	GPUHolders      sharing.HolderConfig
 
+	// ObserveOnly leaves out everything that acts. The process then only keeps the ledger, and reports from it.
+	ObserveOnly bool
+
 	// CheckCloudAccess tests the manager's cloud permissions for capmgr doctor. Its result is sent as JSON.
 	CheckCloudAccess func(context.Context) any
 }
@@ -56,6 +54,10 @@ type Options struct {
 // Run runs one replica of the manager until ctx is done.
 func Run(ctx context.Context, log logr.Logger, file *v1alpha1.Config, rc *rest.Config, o Options) error {
 	reportPanics(log)
+	addRole := replica.addScheduler
+	if o.ObserveOnly {
+		file, addRole = observerConfig(file), replica.addObserver
+	}
 	err := cmp.Or(checkServer(rc, file),
 		checkAddress(ctx, "--metrics-bind-address", o.MetricsAddress), checkAddress(ctx, "--ui-bind-address", o.UIAddress))
 	if err != nil {
@@ -84,10 +86,11 @@ func Run(ctx context.Context, log logr.Logger, file *v1alpha1.Config, rc *rest.C
 		r.checkLeader = lease.Check
 	}
 	watchNodePools := everyReplica(func(ctx context.Context) error { return r.watchNodePools(ctx, file) })
-	if err := errors.Join(r.assemble(ctx, pages), mgr.Add(watchNodePools)); err != nil {
+	if err := errors.Join(r.assemble(ctx, pages, addRole), mgr.Add(watchNodePools)); err != nil {
 		return fmt.Errorf("set up the manager: %w", err)
 	}
-	log.Info("Starting", "version", version.Get(), "config", o.ConfigFile, "nodeGroups", len(config.NodeGroups))
+	log.Info("Starting", "version", version.Get(), "config", o.ConfigFile, "nodeGroups", len(config.NodeGroups),
+		"observeOnly", o.ObserveOnly)
 	if err := mgr.Start(ctx); err != nil {
 		return fmt.Errorf("run the manager: %w", err)
 	}
@@ -105,51 +108,19 @@ type replica struct {
 	checkLeader func() error
 }
 
-// assemble adds everything that the replica runs, with its health checks.
-func (r replica) assemble(ctx context.Context, pages *uiServer) error {
-	log, config := r.mgr.GetLogger(), r.config
+// role adds the parts that make a replica a scheduler or an observer. They feed the recorder and the pages with snapshots.
+type role func(r replica, cluster *clusterState, recorder *ledger.Recorder, pages *uiServer) error
+
+// assemble adds the parts that watch the cluster and report on it, and then the parts of a role.
+func (r replica) assemble(ctx context.Context, pages *uiServer, addRole role) error {
 	cluster, err := r.watchCluster(ctx)
 	if err != nil {
 		return err
 	}
-	executor, err := r.addExecutor(cluster)
-	if err != nil {
-		return err
-	}
 	recorder := r.newRecorder(cluster)
-	scheduling := &loop.Loop{
-		Ledger:       recorder,
-		Cache:        cluster.cache,
-		Fit:          cluster.fit,
-		Executor:     executor,
-		Log:          log.WithName("loop"),
-		Now:          time.Now,
-		Synced:       cluster.waitForSync,
-		CheckLeader:  r.checkLeader,
-		CycleTimeout: config.Scheduling.CycleTimeout.Duration,
-	}
-	estimator := &loop.Estimator{
-		Config:   config,
-		Cache:    cluster.cache,
-		Fit:      cluster.simulationFit,
-		Log:      log.WithName("estimate"),
-		Now:      time.Now,
-		Snapshot: func(now time.Time) *simulate.ClusterSnapshot { return cluster.snapshot(now) },
-	}
-	pages.snapshot = func() *simulate.ClusterSnapshot { return cluster.snapshot(time.Now()) }
-	pages.Advise = (&advisor.Advisor{Config: config, Snapshot: estimator.Snapshot, Now: time.Now}).Advise
 	standby := &loop.Standby{Cache: cluster.cache, Now: time.Now, Synced: cluster.waitForSync}
-	for _, runnable := range []ctrlmanager.Runnable{cluster, everyReplica(cluster.observer.Run), standby, scheduling, estimator, recorder} {
-		if err := r.mgr.Add(runnable); err != nil {
-			return err
-		}
-	}
-	certificate, err := addWebhook(r.mgr, config, cluster.kube, cluster.cache, log.WithName("webhook"))
-	if err != nil {
-		return err
-	}
-	return errors.Join(pages.add(r.mgr, scheduling, certificate),
-		r.mgr.AddHealthzCheck("scheduling", scheduling.Healthy), r.mgr.AddReadyzCheck("synced", cluster.ready))
+	return errors.Join(r.mgr.Add(cluster), r.mgr.Add(standby), r.mgr.Add(recorder), pages.add(r.mgr, recorder),
+		r.mgr.AddReadyzCheck("synced", cluster.ready), addRole(r, cluster, recorder, pages))
 }
 
 // watchCluster returns the cache together with the informers that will fill it.
@@ -170,49 +141,11 @@ func (r replica) watchCluster(ctx context.Context) (*clusterState, error) {
 	return cluster, nil
 }
 
-// addExecutor returns the executor. It adds the polling of Ray heads and the receiver of interruption notices, if these
-// are configured.
-func (r replica) addExecutor(cluster *clusterState) (*execute.Executor, error) {
-	uncached, err := NewClient(r.rc)
-	if err != nil {
-		return nil, err
-	}
-	heads, err := r.addRayMonitor(cluster, uncached)
-	if err != nil {
-		return nil, err
-	}
-	holders := r.options.GPUHolders
-	holders.Namespace, holders.RuntimeClassName = r.config.LeaderElection.Namespace, r.config.GPUSharing.RuntimeClassName
-	executor := execute.New(execute.Config{
-		Kube:                           cluster.kube,
-		Client:                         uncached,
-		Cache:                          cluster.cache,
-		Observe:                        cluster.observer.Observe,
-		Providers:                      cluster.providers,
-		Volumes:                        cluster.volumes,
-		Heads:                          heads,
-		GPUHolders:                     holders,
-		StateConfigMap:                 stateConfigMap(r.config),
-		Log:                            r.mgr.GetLogger().WithName("execute"),
-		Now:                            time.Now,
-		EvictOnRebalanceRecommendation: r.config.AWS.EvictOnRebalanceRecommendation,
-		// The newer events API drops the message of an event if it has the same reason as the previous one.
-		Events: r.mgr.GetEventRecorderFor("capmgr"), //nolint:staticcheck // see above
-	})
-	source, ok := cluster.providers[v1alpha1.ProviderAWS].(cloud.InterruptionSource)
-	if !ok || r.config.AWS.InterruptionQueue == "" {
-		return executor, nil
-	}
-	watch := func(ctx context.Context) error { return executor.WatchInterruptions(ctx, source) }
-	return executor, r.mgr.Add(ctrlmanager.RunnableFunc(watch))
-}
-
 // addRayMonitor adds the polling of Ray heads. It returns nil if the configuration turns that off.
-func (r replica) addRayMonitor(cluster *clusterState, uncached client.Client) (execute.RayHeads, error) {
+func (r replica) addRayMonitor(cluster *clusterState, readToken gcs.TokenReader) (execute.RayHeads, error) {
 	if !*r.config.Ray.QueryHeads {
 		return nil, nil
 	}
-	readToken := func(ctx context.Context, head ray.Head) (string, error) { return execute.RayToken(ctx, uncached, head) }
 	monitor, err := gcs.NewMonitor(cluster.cache, readToken, r.config.Ray.TLS, metrics.RecordRayHeadPoll)
 	if err != nil {
 		return nil, err

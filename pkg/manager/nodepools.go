@@ -42,7 +42,7 @@ func (r replica) watchNodePools(ctx context.Context, file *v1alpha1.Config) erro
 	for clock.Sleep(ctx, nodePoolInterval); ctx.Err() == nil; clock.Sleep(ctx, nodePoolInterval) {
 		now, err := ExpandNodePools(ctx, file, r.rc)
 		if err != nil {
-			continue // The observer reads the same objects, and reports the error.
+			continue // The poll of the cloud reads the same objects, and reports the error.
 		}
 		for _, g := range now.NodeGroups {
 			if g.Karpenter != nil && !g.IsWholeNodePool() && !slices.ContainsFunc(r.config.NodeGroups, g.Overlaps) {

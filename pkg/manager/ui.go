@@ -17,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/access"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web"
+	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/manager/loop"
 	"github.com/capmgr/capmgr/pkg/manager/webhook"
 	"github.com/capmgr/capmgr/pkg/simulate"
@@ -27,6 +28,7 @@ import (
 type uiServer struct {
 	web.Server
 	address  string
+	routes   http.ServeMux
 	rc       *rest.Config
 	config   *v1alpha1.Config
 	reviewer *reviewer                        // since Start
@@ -42,12 +44,20 @@ func newUIServer(o Options, rc *rest.Config, config *v1alpha1.Config) *uiServer 
 	return u
 }
 
-// add adds the server to a manager. certificate is the webhook's certificate, or nil if there is no webhook.
-func (u *uiServer) add(mgr ctrl.Manager, scheduling *loop.Loop, certificate *webhook.Certificate) error {
+// add adds the server to a manager, unless it is turned off. The role of the replica sets its routes.
+func (u *uiServer) add(mgr ctrl.Manager, recorder *ledger.Recorder) error {
+	u.Log, u.Ledger = mgr.GetLogger().WithName("ui"), recorder.Ledger
 	if u.address == "0" {
 		return nil
 	}
-	u.Log = mgr.GetLogger().WithName("ui")
+	return mgr.Add(u)
+}
+
+// showScheduling serves all pages, with the cycles of a loop. The certificate is nil if there is no webhook.
+func (u *uiServer) showScheduling(scheduling *loop.Loop, certificate *webhook.Certificate) {
+	if u.address == "0" {
+		return
+	}
 	u.WebhookError = func() string {
 		if certificate == nil {
 			return ""
@@ -57,8 +67,9 @@ func (u *uiServer) add(mgr ctrl.Manager, scheduling *loop.Loop, certificate *web
 		}
 		return ""
 	}
-	scheduling.Observe, u.Ledger = u.Record, scheduling.Ledger.Ledger
-	return mgr.Add(u)
+	scheduling.Observe, u.Try = u.Record, u.try
+	u.routes.Handle("/", u.Handler())
+	u.routes.HandleFunc("POST "+AWSAccessPath, u.serveAWSAccess)
 }
 
 // Start serves until ctx is done.
@@ -71,18 +82,15 @@ func (u *uiServer) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	u.reviewer, u.Viewer, u.Try = reviewer, u.viewer, u.try
+	u.reviewer, u.Viewer = reviewer, u.viewer
 	u.access = access.New(ctx, clientset, reviewer.authorizer, u.Log)
 	_, pair, err := LocalCertificate()
 	if err != nil {
 		return fmt.Errorf("make a certificate for /ui: %w", err)
 	}
-	mux := http.NewServeMux()
-	mux.Handle("/", u.Handler())
-	mux.HandleFunc("POST "+AWSAccessPath, u.serveAWSAccess)
 	server := &http.Server{
 		Addr:              u.address,
-		Handler:           mux,
+		Handler:           &u.routes,
 		ReadHeaderTimeout: 10 * time.Second,
 		// Clients are recognized by a certificate or a token of the API server.
 		TLSConfig: &tls.Config{

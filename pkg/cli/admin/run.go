@@ -48,6 +48,7 @@ func newRunCommand() *cobra.Command {
 		"image", "", "container image of capmgr, for the pods that hold shared GPUs; required to share GPUs")
 	f.StringSliceVar(&o.GPUHolders.ImagePullSecrets, "image-pull-secrets", nil, "names of the Secrets for --image")
 	f.BoolVar(&o.LeaderElect, "leader-elect", true, "enable leader election")
+	f.BoolVar(&o.ObserveOnly, "observe-only", false, "only record what the pods of other schedulers cost; schedule and buy nothing")
 	f.IntVarP(&verbosity, "verbosity", "v", 0, "log verbosity: 0 actions, 1 scheduling cycles and retries, 2 debug")
 	f.Var(cli.NewChoice(&logFormat, "json", "text"), "log-format", "log format")
 	return cmd

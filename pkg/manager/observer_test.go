@@ -1,0 +1,79 @@
+package manager
+
+import (
+	"testing"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/ledger"
+	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
+)
+
+// idleRayCluster returns the cache of an observer with a Ray cluster of another scheduler. Its head leaves the only GPU unused.
+func idleRayCluster(t *testing.T, config *v1alpha1.Config) *state.Cache {
+	t.Helper()
+	cache := state.New(config)
+	gpu := corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}
+	cache.Nodes().OnAdd(&corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: "n", Labels: map[string]string{corev1.LabelInstanceTypeStable: "g5.xlarge"}},
+		Status:     corev1.NodeStatus{Allocatable: gpu},
+	}, false)
+	cache.GPUNodes().OnAdd(&v1alpha1.GPUNode{ObjectMeta: metav1.ObjectMeta{Name: "n"}}, false)
+
+	spec := corev1.PodSpec{SchedulerName: "volcano", Containers: []corev1.Container{
+		{Name: "ray", Resources: corev1.ResourceRequirements{Requests: gpu, Limits: gpu}},
+	}}
+	cluster := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "notebook", UID: "notebook"}}
+	cluster.Spec.HeadGroupSpec.Template.Spec = spec
+	cache.RayClusters().OnAdd(cluster, false)
+	spec.NodeName = "n"
+	head, err := adoptRayPods(config.SchedulerNames[0])(&corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ml", Name: "head", UID: "head", Labels: map[string]string{ray.GroupLabel: ray.HeadGroup},
+			OwnerReferences: []metav1.OwnerReference{{Kind: "RayCluster", UID: cluster.UID, Controller: new(true)}},
+		},
+		Spec: spec,
+		Status: corev1.PodStatus{Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{
+			{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(observedSince)},
+		}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache.Pods().OnAdd(head, false)
+	return cache
+}
+
+var observedSince = time.Date(2026, 3, 10, 8, 0, 0, 0, time.UTC)
+
+func TestObserverReportsWhatTheIdlePolicyWouldSave(t *testing.T) {
+	file := &v1alpha1.Config{DefaultQueue: "default"}
+	v1alpha1.SetDefaults(file)
+	config := withListPrices(observerConfig(file))
+	cache, accountant := idleRayCluster(t, config), ledger.NewAccountant(&ledger.Ledger{}, config.Pricing.Nodes)
+	for passed := time.Duration(0); passed <= 110*time.Minute; passed += time.Minute {
+		now := observedSince.Add(passed)
+		cache.SetHeadStatus("notebook", gcs.HeadStatus{At: now, State: demand.State{Nodes: []demand.Node{
+			{ID: "head", Pod: "head", Group: ray.HeadGroup, Status: demand.Idle, IdleFor: passed},
+		}}})
+		cache.Prune(now)
+		accountant.Observe(cache.Snapshot(), nil)
+	}
+
+	// The cluster would have been suspended after 50 minutes, which leaves one hour at the list price.
+	rows := accountant.Ledger().Rows(ledger.Query{}, ledger.ByWorkload)
+	if len(rows) != 1 || rows[0].Account != (ledger.Account{Namespace: "ml"}) || rows[0].Workload.Name != "notebook" {
+		t.Fatalf("got the rows %+v, want one for the RayCluster, without a queue", rows)
+	}
+	if got := rows[0].Usage.Reclaimable; got.GPUHours() != 1 || got.Cost == 0 {
+		t.Errorf("got %+v as reclaimable, want one GPU-hour with a price", got)
+	}
+}
