@@ -28,6 +28,7 @@ cd "$root"
   autoscaler.proto
 
 "$generators/docgen" .
+go run ./tools/keys >deploy/chart/files/keys.json
 
 "$here/../build.sh" helm >/dev/null
 {

@@ -13,7 +13,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -43,7 +42,6 @@ func generate(root string) error {
 	}
 	docs := filepath.Join(root, "docs")
 	resources := filepath.Join(docs, "resources.md")
-	annotations := strings.Join(slices.Sorted(slices.Values(configuration.annotations)), "\n") + "\n"
 	return errors.Join(
 		replace(filepath.Join(docs, "configuration.md"), "configuration",
 			configuration.fieldTables("CapacityManagerConfiguration", "")),
@@ -51,7 +49,6 @@ func generate(root string) error {
 		replace(resources, "capacityrequests", configuration.fieldTables("CapacityRequestSpec", "capacityrequest.spec")+
 			configuration.fieldTables("CapacityRequestStatus", "capacityrequest.status")),
 		replace(resources, "gpunodes", configuration.fieldTables("GPUNodeReport", "gpunode")),
-		os.WriteFile(filepath.Join(root, "deploy", "chart", "files", "annotations.txt"), []byte(annotations), 0o644),
 		replace(filepath.Join(docs, "labels.md"), "labels", configuration.keyTables()),
 		replace(filepath.Join(docs, "metrics.md"), "metrics", metrics.metricsTable()),
 		linkPages(docs),

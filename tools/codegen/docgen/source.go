@@ -18,8 +18,6 @@ type source struct {
 	files     []*ast.File
 	structs   map[string]*structType
 	constants map[string]string // string constants
-
-	annotations []string // keys of capmgr, former ones included
 }
 
 type structType struct {
@@ -41,14 +39,6 @@ func readPackage(dir string) (*source, error) {
 		f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
 			return nil, err
-		}
-		for n := range ast.Preorder(f) {
-			v, ok := n.(*ast.ValueSpec)
-			if ok && strings.HasSuffix(v.Names[0].Name, "Annotation") && len(v.Values) > 0 {
-				if key, _ := literal(v.Values[0]); strings.HasPrefix(key, "capmgr.io/") {
-					s.annotations = append(s.annotations, key)
-				}
-			}
 		}
 		if filepath.Base(name) != "deprecated.go" {
 			s.files = append(s.files, f)
