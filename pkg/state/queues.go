@@ -15,6 +15,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // queueCache holds the queues.
@@ -46,8 +47,8 @@ func (c *queueCache) removeQueue(q *queuev2.Queue) {
 	c.ray.markRayJobs()
 }
 
-// addTo adds the queues. Equal queues keep their pointers, and an equal list too: the scheduler starts over when
-// the list changes.
+// addTo adds the queues to a snapshot. The scheduler starts over whenever the list changes, so queues that are unchanged keep
+// their pointers, and so does the list.
 func (c *queueCache) addTo(snap *snapshot.Snapshot) {
 	if c.outdated {
 		c.outdated = false
@@ -64,8 +65,8 @@ func (c *queueCache) addTo(snap *snapshot.Snapshot) {
 	snap.Queues = c.published
 }
 
-// convertQueues converts the queues from KAI's units: GPUs, millicores and 10^6 bytes. -1 is unlimited. An unset field
-// is 0: a limit that allows nothing, or no quota or weight.
+// convertQueues converts the queues from the units of KAI Scheduler, which are GPUs, millicores and 10^6 bytes. As there, -1 means
+// unlimited and a missing field means 0, so a missing limit allows nothing.
 func (c *queueCache) convertQueues(now time.Time) []*snapshot.Queue {
 	var queues []*snapshot.Queue
 	for name, q := range c.byName {
@@ -78,6 +79,7 @@ func (c *queueCache) convertQueues(now time.Time) []*snapshot.Queue {
 			PreemptMinRuntime: duration(q.Spec.PreemptMinRuntime),
 			ReclaimMinRuntime: duration(q.Spec.ReclaimMinRuntime),
 			Namespaces:        allowedNamespaces(q.Annotations),
+			Warnings:          lint.QueueKeys(q),
 			Invalid:           c.invalidAncestors(q),
 			SmallFirst:        c.config.Scheduling.QueueOrder != v1alpha1.FIFO,
 		}
@@ -122,7 +124,7 @@ func (c *queueCache) disruptionBudgetTimeout(q *queuev2.Queue) *time.Duration {
 	return new(defaultDisruptionBudgetTimeout)
 }
 
-// allowedNamespaces returns the namespaces that may use a queue, sorted; nil for all.
+// allowedNamespaces returns the namespaces that may use a queue in sorted order, or nil if all may use it.
 func allowedNamespaces(annotations map[string]string) []string {
 	text, set := annotations[v1alpha1.AllowedNamespacesAnnotation]
 	if !set {
@@ -153,7 +155,7 @@ func (c *queueCache) invalidAncestors(q *queuev2.Queue) string {
 		p := c.byName[parent]
 		switch {
 		case p == nil:
-			return "its ancestor " + parent + " does not exist"
+			return "its ancestor " + lint.QuoteIfInvalid(parent) + " does not exist"
 		case seen[parent]:
 			return "its parents form a cycle through " + parent
 		}
@@ -194,7 +196,7 @@ func (r resourceConverter) number(field string, value, unit float64) int64 {
 	return int64(math.Round(value * unit))
 }
 
-// Defaults of the protection of running work from gangs that are owed a fair share.
+// These defaults protect running work from gangs whose queue is below its fair share.
 const (
 	// Lost work is paid for twice, and its owner waits again in a cluster that is already full. With a factor of 3, a long
 	// overload destroys more than one percent of all work, and the mean wait grows as well.
@@ -205,7 +207,7 @@ const (
 	defaultReclaimTimeout = 7 * 24 * time.Hour
 )
 
-// setReclaim sets that protection for a queue with valid ancestors: each field from the nearest one that has it.
+// setReclaim sets ReclaimWaitFactor and ReclaimTimeout. Each comes from the nearest queue that has it, so the ancestors must be valid.
 func (c *queueCache) setReclaim(out *snapshot.Queue) {
 	var factor *int32
 	var timeout *metav1.Duration

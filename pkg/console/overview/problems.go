@@ -124,6 +124,7 @@ func findProblems(in Input) *finder {
 	f.findUnreadableGroups()
 	f.findNodeProblems()
 	f.findPolicyProblems()
+	f.findQueueMistakes()
 	f.findUnusedReservations()
 	f.findOtherSchedulers()
 	return f

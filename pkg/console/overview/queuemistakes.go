@@ -1,0 +1,108 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// queueMistake is the prefix of the IDs of the problems in this file.
+const queueMistake = "queue-mistake/"
+
+// findQueueMistakes reports what is wrong with the definition of a queue, even if no workload waits because of it yet.
+// It must run after the gangs have been checked.
+func (f *finder) findQueueMistakes() {
+	for _, q := range f.Snapshot.Queues {
+		f.checkQueueSpec(q)
+		f.checkLimitAnnotation(q, v1alpha1.ScalingAnnotation, q.Scaling)
+		f.checkLimitAnnotation(q, v1alpha1.MaxMonthlyCostAnnotation, q.MonthlyBudget)
+		f.checkQuota(q)
+		for _, warning := range q.Warnings {
+			f.add(queueMistake+"key/"+q.Name+"/"+warning, finding{
+				Class:   Wastes,
+				Cause:   message.Format("A setting of %s has no effect", message.Queue(q.Name)),
+				Help:    message.Plain(warning),
+				Command: editQueue(q.Name),
+			})
+		}
+	}
+}
+
+func (f *finder) checkQueueSpec(q *snapshot.Queue) {
+	if parent := f.Snapshot.Queue(q.Parent); q.Invalid == "" || parent != nil && parent != q && parent.Invalid == q.Invalid {
+		return // A mistake that the queue inherits is reported for the ancestor.
+	}
+	f.addQueueMistake(queueMistake+"spec/"+q.Name, q, plan.Misconfigured, finding{
+		Cause:  message.Format("%s is invalid", message.Queue(q.Name).Capitalized()),
+		Effect: message.Plain("No workload can start in it"),
+		Help:   message.Format("Correct %s: %s", message.Queue(q.Name), q.Invalid).Optional(),
+	})
+}
+
+func (f *finder) checkLimitAnnotation(q *snapshot.Queue, key string, limits *snapshot.PurchaseLimits) {
+	if limits == nil || limits.Invalid == "" {
+		return
+	}
+	f.addQueueMistake(queueMistake+"limits/"+q.Name+"/"+key, q, plan.PurchasesDisabled, finding{
+		Cause:  message.Format("The annotation %s of %s is invalid", key, message.Queue(q.Name)),
+		Effect: message.Plain("No nodes are bought for the queue"),
+		Help:   message.Format("Correct the annotation of %s: %s", message.Queue(q.Name), limits.Invalid).Optional(),
+	})
+}
+
+// checkQuota reports a quota that the queue can never get. Quotas that exceed a limit only together are often
+// intended, so they are not a problem.
+func (f *finder) checkQuota(q *snapshot.Queue) {
+	quota := q.Quota.MilliGPU
+	if quota == snapshot.Unlimited || q.Invalid != "" {
+		return
+	}
+	for ancestor := range f.Snapshot.Ancestry(q.Parent) {
+		if limit := ancestor.Limit.MilliGPU; limit != snapshot.Unlimited && limit < quota {
+			f.add(queueMistake+"quota/"+q.Name, finding{
+				Class: KeepsWaiting,
+				Cause: message.Format("%s cannot get its quota of %s", message.Queue(q.Name).Capitalized(), snapshot.FormatGPUs(quota)),
+				Help: message.Format("Lower the quota, or raise the limit of %s, which is %s",
+					message.Queue(ancestor.Name), snapshot.FormatGPUs(limit)).Optional(),
+				Command: editQueue(q.Name),
+			})
+			return
+		}
+	}
+}
+
+// addQueueMistake adds a problem, and takes over the gangs that wait in the queue or below it for a reason that the mistake
+// explains. They would otherwise appear in a second problem, which suggests the wrong remedy.
+func (f *finder) addQueueMistake(id string, q *snapshot.Queue, reason plan.Reason, p finding) {
+	p.Class, p.Command = KeepsWaiting, editQueue(q.Name)
+	isAffected := func(w waiter) bool {
+		return w.status.Reason == reason && w.Invalid == "" && slices.Contains(f.Snapshot.Path(w.Queue), q.Name)
+	}
+	var affected []waiter
+	for otherID, other := range f.causes {
+		if strings.HasPrefix(otherID, queueMistake) || len(other.waiters) == 0 {
+			continue
+		}
+		var others []waiter
+		for _, w := range other.waiters {
+			if isAffected(w) {
+				affected = append(affected, w)
+			} else {
+				others = append(others, w)
+			}
+		}
+		if other.waiters = others; len(others) == 0 {
+			delete(f.causes, otherID)
+		}
+	}
+	f.add(id, p)
+	f.causes[id].waiters = affected
+}
+
+func editQueue(name string) suggestion {
+	return suggest(Command("kubectl", "edit", "queue", name), queueObject(name), QueuePermission("patch", name))
+}

@@ -1,0 +1,43 @@
+package overview_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/test/framework/incidents"
+)
+
+// A mistake in a queue is one problem, which includes the workloads that wait because of it.
+func TestQueueMistakes(t *testing.T) {
+	invalid := &snapshot.PurchaseLimits{Invalid: "it has a typo"}
+	for name, c := range map[string]struct {
+		change      func(speech, research *snapshot.Queue)
+		cause, help string
+		isWaitedFor bool
+	}{
+		"scaling": {func(q, _ *snapshot.Queue) { q.Scaling = invalid }, "capmgr.io/scaling", "it has a typo", true},
+		"budget of the parent": {func(_, parent *snapshot.Queue) { parent.MonthlyBudget = invalid },
+			"capmgr.io/max-monthly-cost", "it has a typo", true},
+		"spec": {func(q, _ *snapshot.Queue) { q.Invalid = "its parent is missing" }, "is invalid", "its parent is missing", true},
+		"misspelled key": {func(q, _ *snapshot.Queue) { q.Warnings = []string{"did you mean this?"} },
+			"has no effect", "did you mean this?", false},
+		"quota": {func(q, parent *snapshot.Queue) { q.Quota.MilliGPU, parent.Limit.MilliGPU = 100_000, 64_000 },
+			"cannot get its quota of 100 GPUs", "which is 64 GPUs", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := incidents.Named("queue-at-limit").Snapshot
+			s.Queue("speech").Limit.MilliGPU = snapshot.Unlimited
+			c.change(s.Queue("speech"), s.Queue("research"))
+			problems := overview.Of(incidents.Decide(s)).Problems
+			if len(problems) != 1 {
+				t.Fatalf("got %+v, want one problem", problems)
+			}
+			p := problems[0]
+			if !strings.Contains(p.Cause.String(), c.cause) || !strings.Contains(p.Help.String(), c.help) || (p.Waiting > 0) != c.isWaitedFor {
+				t.Errorf("got %+v", p)
+			}
+		})
+	}
+}
