@@ -82,12 +82,12 @@ func (b *baseline) at(at time.Time, do func()) {
 // wakeAt lets the autoscaler notice something that changes only with time.
 func (b *baseline) wakeAt(at time.Time) { b.at(at, func() {}) }
 
-// runWith runs until nothing happens any more.
+// runWith runs until nothing happens any more, or until the comparison is canceled.
 func (b *baseline) runWith(a autoscaler, name string) *Result {
 	for {
 		action, event := a.next(), b.events.Next()
 		next := timeline.Earliest(action, event)
-		if b.isOver(next) {
+		if b.isOver(next) || b.isCanceled != nil && b.isCanceled() {
 			return b.result(name)
 		}
 		b.now = next

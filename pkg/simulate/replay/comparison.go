@@ -23,23 +23,25 @@ type Comparison struct {
 	Announcements Announcements `json:"announcements"`
 }
 
-// Compare runs the jobs with capmgr and the baselines, at the same time. It returns an error if ctx is done before.
+// Compare runs the jobs with capmgr and the baselines, at the same time. It stops with an error when ctx is done.
 func (r *Replay) Compare(ctx context.Context) (*Comparison, error) {
 	c := &Comparison{Jobs: len(r.Jobs), GPUHours: r.gpuHours(), LowerBound: r.LowerBound(), Systems: make([]*Result, 4)}
 	_, c.Surcharge = r.Surcharge()
-	var runs errgroup.Group
+	runs, ctx := errgroup.WithContext(ctx)
 	runs.Go(func() (err error) {
 		c.Systems[0], c.Announcements, err = r.Capmgr(ctx)
 		return err
 	})
 	runs.Go(func() error {
-		c.Systems[1], c.Systems[2], c.Systems[3] = r.GangsOnly(), r.PodByPod(), r.Consolidating()
-		return nil
+		others := *r
+		others.isCanceled = func() bool { return ctx.Err() != nil }
+		c.Systems[1], c.Systems[2], c.Systems[3] = others.GangsOnly(), others.PodByPod(), others.Consolidating()
+		return ctx.Err()
 	})
 	return c, runs.Wait()
 }
 
-// Caveat says why the costs cannot be compared, "" if they can.
+// Caveat says why the costs cannot be compared, or returns "" if they can.
 func (c *Comparison) Caveat() string {
 	if !slices.ContainsFunc(c.Systems, func(r *Result) bool { return r.Unfinished > 0 }) {
 		return ""

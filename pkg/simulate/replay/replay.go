@@ -38,7 +38,7 @@ type Replay struct {
 	Queues []*queuev2.Queue
 	// Groups returns new node groups without instances. Each system calls it, because a run changes the groups.
 	Groups func() map[string]*simulate.Group
-	// BootTime is as in simulate.Clock.
+	// BootTime returns how long an instance takes from its launch until its GPUs can be used.
 	BootTime func(g *simulate.Group, i *simulate.Instance) time.Duration
 
 	// Refusals are the times in which the cloud has no capacity.
@@ -52,6 +52,9 @@ type Replay struct {
 	WithoutForecasts bool
 	// Progress is called from time to time with the number of finished jobs. It may be nil.
 	Progress func(finished int)
+
+	// isCanceled stops the baselines early. Only Compare sets it.
+	isCanceled func() bool
 }
 
 // traceStart is the time at which a trace begins.

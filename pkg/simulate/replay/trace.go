@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/util/input"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -41,9 +43,11 @@ func (j Job) pods() int { return j.GPUs / j.podSize() }
 
 // Limits of a trace. A year of a large cluster has some hundred thousand jobs.
 const (
-	maxTraceMiB   = 64
-	maxTraceJobs  = 1_000_000
-	maxTitleLines = 100 // above the header
+	maxTraceSize input.MiB = 64
+
+	maxTraceJobs = 1_000_000
+	// maxTitleLines is how many lines may stand above the header.
+	maxTitleLines = 100
 )
 
 var (
@@ -62,22 +66,19 @@ func ReadTrace(in io.Reader) ([]Job, error) {
 }
 
 func readTrace(in io.Reader) (*trace, error) {
-	data, err := io.ReadAll(io.LimitReader(asUTF8(in), maxTraceMiB<<20+1))
+	data, err := input.ReadText(in, maxTraceSize)
 	if err != nil {
-		return nil, fmt.Errorf("read the trace: %w", err)
-	}
-	if len(data) > maxTraceMiB<<20 {
-		return nil, fmt.Errorf("a trace may have at most %d MiB; simulate a shorter time", maxTraceMiB)
+		return nil, err
 	}
 	rows, err := openTable(string(data))
 	if err != nil {
 		return nil, err
 	}
-	t := &trace{names: map[string]bool{}, queues: map[string]string{}}
+	t := &trace{times: newTimeReader(), uses: map[string]int{}, queues: map[string]string{}}
 	for {
 		err := rows.next()
 		if errors.Is(err, io.EOF) {
-			break
+			return t, t.finish()
 		}
 		if err == nil {
 			err = t.add(rows)
@@ -86,15 +87,6 @@ func readTrace(in io.Reader) (*trace, error) {
 			return nil, fmt.Errorf("line %d: %w", rows.line, err)
 		}
 	}
-	if len(t.jobs) == 0 {
-		return nil, errors.New("the trace has no jobs")
-	}
-	if t.sumsIn > 0 {
-		return nil, fmt.Errorf("line %d: its numbers are the totals of the lines above; remove it unless it is a job",
-			t.sumsIn)
-	}
-	sortBySubmission(t.jobs)
-	return t, nil
 }
 
 func sortBySubmission(jobs []Job) {
@@ -103,101 +95,144 @@ func sortBySubmission(jobs []Job) {
 
 // trace has the rows that were read so far.
 type trace struct {
-	jobs   []Job
-	names  map[string]bool
-	queues map[string]string // as they are spelled, by their names in lower case
+	jobs  []Job
+	times *timeReader
+	// uses counts how often each name of a job has occurred.
+	uses map[string]int
+	// queues maps the name of each queue in lower case to its spelling in the trace.
+	queues map[string]string
 
-	seconds, gpus int // of all jobs
-	sumsIn        int // line of the last job if it has the sums of the others; otherwise 0
+	// seconds and gpus are the sums of their columns, by which a row of totals is recognized.
+	seconds, gpus float64
+	// sumsIn is the line of the last job if its numbers are the sums of all others, and 0 otherwise.
+	sumsIn int
 
-	warnings []string
+	// withoutGPUs and renamed are the lines of the jobs that were left out, and of the jobs that got another name.
+	withoutGPUs, renamed []int
+	warnings             []string
 }
 
 var totalsLabel = regexp.MustCompile(`(?i)^(grand |sub)?totals?:?$`)
 
 func (t *trace) add(row *table) error {
-	name := row.cell("job")
-	hasSum := func(column string, sum int) bool {
-		n, err := parseWhole(row.cell(column))
-		return row.cell(column) == "" || err == nil && n == sum
-	}
-	hasSums, isTotal := hasSum("duration_s", t.seconds) && hasSum("gpus", t.gpus), totalsLabel.MatchString(name)
-	switch {
+	name, hasSums := row.cell("job"), t.addToSums(row)
+	switch isTotal := totalsLabel.MatchString(name); {
 	case isTotal && hasSums:
-		t.warnings = append(t.warnings,
-			fmt.Sprintf("line %d: %q is skipped as a row of totals; rename it if it is a job", row.line, name))
+		t.warnings = append(t.warnings, fmt.Sprintf("line %d: %q is skipped as a row of totals; rename it if it is a job", row.line, name))
 		return nil
 	case isTotal:
 		return fmt.Errorf("job: %q looks like a row of totals; remove it, or rename the job", name)
 	case name == "":
 		return errors.New("job: must not be empty; name the job, or remove the line")
-	case t.names[name]:
-		return fmt.Errorf("job: %s is on another line, too", name)
 	case len(t.jobs) == maxTraceJobs:
 		return fmt.Errorf("a trace may have at most %d jobs; simulate a shorter time", maxTraceJobs)
 	}
-	j, err := parseJob(row)
+	j, err := t.parseJob(row)
 	if err != nil {
 		return err
+	}
+	if j.GPUs == 0 {
+		t.withoutGPUs = append(t.withoutGPUs, row.line)
+		return nil
 	}
 	if other, ok := t.queues[strings.ToLower(j.Queue)]; ok && other != j.Queue {
 		return fmt.Errorf("queue: %q is spelled %q above; use one spelling", j.Queue, other)
 	}
+	if j.Name = t.uniqueName(name); j.Name != name {
+		t.renamed = append(t.renamed, row.line)
+	}
 	t.sumsIn = 0
-	if hasSums && len(t.jobs) >= 3 { // with fewer, it may be chance
+	if hasSums && len(t.jobs) >= 3 { // With fewer jobs, equal numbers may be a coincidence.
 		t.sumsIn = row.line
 	}
-	t.jobs, t.names[name], t.queues[strings.ToLower(j.Queue)] = append(t.jobs, j), true, j.Queue
-	t.seconds += int(j.Duration / time.Second)
-	t.gpus += j.GPUs
+	t.jobs, t.queues[strings.ToLower(j.Queue)] = append(t.jobs, j), j.Queue
 	return nil
 }
 
-func parseJob(row *table) (j Job, err error) {
-	number := func(column string, least, most int) int {
-		n, invalid := parseWhole(row.cell(column))
-		if err == nil && (invalid != nil || n < least || n > most) {
-			err = fmt.Errorf("%s: must be an integer from %d to %d; got %q", column, least, most, row.cell(column))
+// addToSums reports whether the numbers of a row are the sums of the rows above, and then adds them unless the row is labeled as totals.
+func (t *trace) addToSums(row *table) (hasSums bool) {
+	hasSums = true
+	for column, sum := range map[string]*float64{"duration_s": &t.seconds, "gpus": &t.gpus} {
+		value, err := strconv.ParseFloat(strings.Replace(row.cell(column), ",", ".", 1), 64)
+		hasSums = hasSums && (row.cell(column) == "" || err == nil && math.Abs(value-*sum) < 1)
+		if !totalsLabel.MatchString(row.cell("job")) {
+			*sum += value
+		}
+	}
+	return hasSums
+}
+
+// uniqueName adds a number to a name that has occurred before. Recurring jobs have the same name in most exports.
+func (t *trace) uniqueName(name string) string {
+	unique := name
+	for t.uses[unique] > 0 {
+		t.uses[name]++
+		unique = fmt.Sprintf("%s-%d", name, t.uses[name])
+	}
+	t.uses[unique] = 1
+	return unique
+}
+
+// finish makes the checks that need all rows, and sorts the jobs.
+func (t *trace) finish() error {
+	switch {
+	case len(t.jobs) == 0 && len(t.withoutGPUs) > 0:
+		return errors.New("the trace has no jobs with GPUs")
+	case len(t.jobs) == 0:
+		return errors.New("the trace has no jobs")
+	case t.sumsIn > 0:
+		return fmt.Errorf("line %d: its numbers are the totals of the lines above; remove it unless it is a job", t.sumsIn)
+	}
+	t.warnAbout(t.withoutGPUs, "the job has no GPUs, so it is left out")
+	t.warnAbout(t.renamed, "an earlier job has the same name, so a number is added to it")
+	sortBySubmission(t.jobs)
+	return t.times.finish(t.jobs)
+}
+
+// warnAbout adds one warning for any number of lines.
+func (t *trace) warnAbout(lines []int, what string) {
+	switch {
+	case len(lines) == 1:
+		t.warnings = append(t.warnings, fmt.Sprintf("line %d: %s", lines[0], what))
+	case len(lines) > 1:
+		t.warnings = append(t.warnings, fmt.Sprintf("line %d and %d more: %s", lines[0], len(lines)-1, what))
+	}
+}
+
+// parseJob reads all cells of a row except the name. It returns the first error.
+func (t *trace) parseJob(row *table) (j Job, err error) {
+	count := func(column string, least int) int {
+		n, invalid := parseWhole(cmp.Or(row.cell(column), "0"))
+		if err == nil && row.cell(column) != "" && (invalid != nil || n < least || n > ray.MaxPods) {
+			err = fmt.Errorf("%s: must be an integer from %d to %d; got %.60q", column, least, ray.MaxPods, row.cell(column))
 		}
 		return n
 	}
-	seconds := func(column string) time.Duration {
-		valid := err == nil
-		n := number(column, 0, 1<<30)
-		if valid && err != nil {
-			err = fmt.Errorf("%w; write %s", err, unitOf(column))
-		}
-		return time.Duration(n) * time.Second
-	}
-	j = Job{
-		Name:     row.cell("job"),
-		Queue:    cmp.Or(row.cell("queue"), row.cell("vc")),
-		GPUs:     number("gpus", 1, ray.MaxPods),
-		Submit:   seconds("submit_s"),
-		Duration: seconds("duration_s"),
-	}
-	optional := func(column string) time.Duration {
-		if row.cell(column) == "" {
+	read := func(column string, parse func(string) (time.Duration, error)) time.Duration {
+		if row.cell(column) == "" && !slices.Contains(requiredColumns, column) {
 			return 0
 		}
-		return seconds(column)
+		t.times.line, t.times.column = row.line, column
+		d, invalid := parse(row.cell(column))
+		if err == nil && invalid != nil {
+			err = fmt.Errorf("%s: %w", column, invalid)
+		}
+		return d
 	}
-	j.Expected = optional("expected_s")
-	j.CheckpointTime, j.CheckpointInterval = optional("checkpoint_s"), optional("checkpoint_interval_s")
-	if row.cell("gpus_per_pod") != "" {
-		j.GPUsPerPod = number("gpus_per_pod", 1, ray.MaxPods)
+	j = Job{
+		Queue:              cmp.Or(row.cell("queue"), row.cell("vc")),
+		GPUs:               count("gpus", 0),
+		Submit:             read("submit_s", t.times.submission),
+		Duration:           read("duration_s", t.times.duration),
+		Expected:           read("expected_s", t.times.duration),
+		CheckpointTime:     read("checkpoint_s", t.times.duration),
+		CheckpointInterval: read("checkpoint_interval_s", t.times.duration),
 	}
+	j.GPUsPerPod = count("gpus_per_pod", min(1, j.GPUs))
 	if err == nil && j.GPUs%j.podSize() != 0 {
 		err = fmt.Errorf("gpus_per_pod: must divide gpus, which counts all pods of the job; got %d and %d", j.GPUsPerPod, j.GPUs)
 	}
 	return j, err
-}
-
-func unitOf(column string) string {
-	if column == "submit_s" {
-		return "the seconds since the first job, not a date or Unix time"
-	}
-	return "seconds, without a unit or separators"
 }
 
 // exponent matches numbers as R and spreadsheets write them, such as 1e+05.
@@ -208,7 +243,7 @@ var zeroDecimals = regexp.MustCompile(`[.,]00?$`)
 
 func parseWhole(cell string) (int, error) {
 	if exponent.MatchString(cell) {
-		number, _ := strconv.ParseFloat(cell, 64) // the pattern is valid
+		number, _ := strconv.ParseFloat(cell, 64) // The pattern matches only valid numbers.
 		cell = strconv.FormatFloat(number, 'f', -1, 64)
 	}
 	return strconv.Atoi(zeroDecimals.ReplaceAllString(cell, ""))

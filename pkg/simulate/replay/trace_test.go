@@ -16,6 +16,7 @@ const (
 
 func TestReadTraceAsSaved(t *testing.T) {
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(cleanTrace) }
+	submittedAt := func(a, b, c string) string { return with("a,0,", "a,"+a+",", "b,5,", "b,"+b+",", "c,9,", "c,"+c+",") }
 	want := []Job{
 		{Name: "a", Queue: "nlp", GPUs: 1, Duration: time.Minute},
 		{Name: "b", GPUs: 2, Submit: 5 * time.Second, Duration: 2 * time.Minute},
@@ -37,6 +38,15 @@ func TestReadTraceAsSaved(t *testing.T) {
 		"one total":           cleanTrace + "GRAND TOTAL,,,7,\n",
 		"decimals":            with("120", "120.0"),
 		"exponents":           with("120", "1.2E+02", "600", "6e+02"),
+		"fractions":           with("60,", "60.4,", "120", "119.999", ",5,", ",5.001,"),
+		"decimal commas":      with(",", ";", "120", "119,9"),
+		"units":               with("a,0,60", "a,0,1m", "120", "0:02:00", "600", "0-00:10:00"),
+		"Unix times":          submittedAt("1762387200", "1762387205.2", "1762387209"),
+		"Unix milliseconds":   submittedAt("1762387200000", "1762387205000", "1762387209000"),
+		"dates":               submittedAt("2026-01-31", "2026-01-31 00:00:05", "2026/1/31 0:00:09.2"),
+		"dates with zones":    submittedAt("2026-01-31T00:00:00Z", "2026-01-31T01:00:05+01:00", "2026-01-30 19:00:09 -0500 EST"),
+		"dates in UTC":        submittedAt("2026-01-31 00:00", "2026-01-31 00:00:05 UTC", "2026-01-31 00:00:09.123456+00"),
+		"jobs without GPUs":   cleanTrace + "d,1,60,0,nlp\ne,1,60,,nlp\nTotal,,900,7\n",
 		"empty expected_s":    with("queue", "queue,expected_s"),
 		"empty queue with vc": with("queue", "vc,queue"),
 	} {
@@ -53,16 +63,20 @@ func TestReadTraceErrors(t *testing.T) {
 		{traceHeader, "the trace has no jobs"},
 		{"Report\njob;gpus\na;1\n", "line 2: column submit_s is missing"},
 		{"gpus," + traceHeader, "line 1: there are two columns gpus"},
-		{"Report\n\n" + traceHeader + "\na,0,1,0\n", `line 5: gpus: must be an integer from 1 to 10000; got "0"`},
-		{traceHeader + "a,0,60,1000000\n", `line 2: gpus: must be an integer from 1 to 10000; got "1000000"`},
-		{cleanTrace + "a,0,1,2", "line 5: job: a is on another line, too"},
-		{cleanTrace + "d,x,1,1", `line 5: submit_s: must be an integer from 0 to 1073741824; got "x"`},
-		{cleanTrace + "d,1762387200,1,1",
-			`line 5: submit_s: must be an integer from 0 to 1073741824; got "1762387200"; write the seconds since`},
-		{cleanTrace + "d,0,1.25e+01,1", "line 5: duration_s: must be an integer"},
-		{cleanTrace + "d,0,1.000,1", "line 5: duration_s: must be an integer"},
+		{"Report\n\n" + traceHeader + "\na,0,1,-1\n", `line 5: gpus: must be an integer from 0 to 10000; got "-1"`},
+		{traceHeader + "a,0,60,1000000\n", `line 2: gpus: must be an integer from 0 to 10000; got "1000000"`},
+		{traceHeader + "a,0,60,0\n", "the trace has no jobs with GPUs"},
+		{cleanTrace + "d,x,1,1", "line 5: submit_s: must be the seconds since the start of the trace, or a time"},
+		{cleanTrace + "d,01/02/2026,1,1", "line 5: submit_s: must be the seconds since"},
+		{cleanTrace + "d,1762387200000000,1,1", "line 5: submit_s: must be the seconds since"},
+		{cleanTrace + "d,1762387200,1,1", "line 2: submit_s: is the time since the start of the trace, but line 5 has a date"},
+		{traceHeader + "a,2026-01-01,1,1\nb,2206-01-01,1,1", "submit_s: the first and the last job are decades apart"},
+		{cleanTrace + "d,0,-5s,1", "line 5: duration_s: must be seconds"},
+		{cleanTrace + "d,0,1:30,1", "line 5: duration_s: must be seconds"},
+		{cleanTrace + "d,0,1.000,1", `line 5: duration_s: "1.000" may have a fraction or a thousands separator`},
+		{cleanTrace + `d,0.5,"1,400",1`, `line 5: duration_s: "1,400" may have a fraction or a thousands separator`},
 		{cleanTrace + "d,0,1,200,1,nlp", "line 5: has 6 cells, and the header 5"},
-		{cleanTrace + "d,0,1", `line 5: gpus: must be an integer from 1 to 10000; got ""`},
+		{cleanTrace + "d,0", "line 5: duration_s: must be seconds"},
 		{cleanTrace + "\"d,0,1,1\ne,0,1,1\n", `line 5: extraneous or missing "`},
 		{"job,submit_s,duration_s,gpus,gpus_per_pod\na,0,1,8,0", "line 2: gpus_per_pod: must be an integer from 1"},
 		{"job,submit_s,duration_s,gpus,gpus_per_pod\na,0,1,2,8", "line 2: gpus_per_pod: must divide gpus"},
@@ -70,10 +84,21 @@ func TestReadTraceErrors(t *testing.T) {
 		{cleanTrace + "d,0,1,1,NLP", `line 5: queue: "NLP" is spelled "nlp" above`},
 		{cleanTrace + "Total,14,999,7", `line 5: job: "Total" looks like a row of totals`},
 		{cleanTrace + "Summe,14,780,7\n,,,\n", "line 5: its numbers are the totals of the lines above"},
-		{strings.Repeat("\n", maxTraceMiB<<20+1), "a trace may have at most 64 MiB"},
+		{strings.Repeat("\n", int(maxTraceSize)<<20+1), "it is larger than the limit of 64 MiB"},
 	} {
 		if _, err := ReadTrace(strings.NewReader(c.in)); !strings.HasPrefix(fmt.Sprint(err), c.want) {
 			t.Errorf("%.100q: got %v, want %s", c.in, err, c.want)
 		}
+	}
+}
+
+func TestRepeatedNamesBecomeUnique(t *testing.T) {
+	jobs, err := ReadTrace(strings.NewReader(traceHeader + "a,0,9,1\na-2,0,9,1\na,0,9,1\na,0,9,1\na-3,0,9,1\n"))
+	var names []string
+	for _, j := range jobs {
+		names = append(names, j.Name)
+	}
+	if got, want := strings.Join(names, " "), "a a-2 a-3 a-4 a-3-2"; got != want {
+		t.Errorf("got the names %q and the error %v, want %q", got, err, want)
 	}
 }

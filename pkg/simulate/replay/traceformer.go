@@ -8,18 +8,23 @@ import (
 	"io"
 	"strconv"
 	"time"
+
+	"github.com/capmgr/capmgr/pkg/util/input"
 )
+
+// maxFormerTraceSize is several million jobs. Earlier versions had no limit, but could not simulate as many.
+const maxFormerTraceSize input.MiB = 256
 
 // ReadTraceWithWarnings is like ReadTrace, but also accepts the traces that earlier versions ran and ReadTrace refuses.
 // It reads them as those versions did, and returns the reason for the refusal as a warning.
 func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err error) {
-	var seen bytes.Buffer // in may be a pipe, which cannot be read twice
+	in = input.Limit(in, maxFormerTraceSize)
+	var seen bytes.Buffer // The input may be a pipe, which cannot be read twice.
 	t, refusal := readTrace(io.TeeReader(in, &seen))
 	if refusal == nil {
 		return t.jobs, t.warnings, nil
 	}
-	// The former format has no limit on size. The header must be in what was read so far, so that a large file that is
-	// no trace is not read to its end.
+	// The header must be in what was read so far, so that a large file that is not a trace is not read to its end.
 	if _, ok := formerColumns(csv.NewReader(bytes.NewReader(seen.Bytes()))); !ok {
 		return nil, nil, refusal
 	}

@@ -32,21 +32,21 @@ func TestFormerTracesAreAccepted(t *testing.T) {
 			[]Job{a, job("total", "", 2, 1)}},
 		"a job without a name": {first + ",0,60,1,\n", "line 3: job: must not be empty",
 			[]Job{a, job("", "", 1, 1)}},
-		"names that differ in spaces": {first + "a ,0,60,1,\n", "line 3: job: a is on another line",
-			[]Job{a, job("a ", "", 1, 1)}},
+		"names that differ in spaces": {first + "a ,0,60,1,\n", "line 3: an earlier job has the same name",
+			[]Job{a, job("a-2", "", 1, 1)}},
 		"a column twice": {"gpus," + columns + "\n8,a,0,60,1,nlp\n", "line 1: there are two columns gpus", []Job{a}},
 		"a column in another case": {columns + ",Queue\na,0,60,1,nlp,other\n",
 			"line 1: there are two columns queue", []Job{a}},
 		"text in a column that was ignored": {columns + ",checkpoint_s\na,0,60,1,nlp,never\n",
-			"line 2: checkpoint_s: must be an integer", []Job{a}},
+			"line 2: checkpoint_s: must be seconds", []Job{a}},
 		"a column without a name":       {columns + ",\na,0,60,1,nlp,note\n", "line 2: has 6 cells", []Job{a}},
 		"a line break in the header":    {"\"my\nnote\"," + columns + "\n,a,0,60,1,nlp\n", "line ", []Job{a}},
 		"a carriage return in a cell":   {columns + ",note\na,0,60,1,nlp,x\ry\n", "line 3: ", []Job{a}},
 		"empty lines before the header": {strings.Repeat("\n", maxTitleLines+1) + first, "line 1: column", []Job{a}},
 		"an empty queue beside vc": {"vc," + columns + "\nx,a,0,60,1,nlp\nx,,0,60,1,\n", "line 3: job: must not",
 			[]Job{a, job("", "", 1, 1)}},
-		"more than the largest size": {columns + ",note\na,0,60,1,nlp," + strings.Repeat("x", maxTraceMiB<<20+8192) +
-			"\nb,0,60,1,,\n", "a trace may have at most", []Job{a, job("b", "", 1, 1)}},
+		"more than the largest size": {columns + ",note\na,0,60,1,nlp," + strings.Repeat("x", int(maxTraceSize)<<20+8192) +
+			"\nb,0,60,1,,\n", "it is larger than the limit", []Job{a, job("b", "", 1, 1)}},
 	} {
 		got, warnings, err := ReadTraceWithWarnings(strings.NewReader(c.in))
 		if diff := cmp.Diff(c.want, got); diff != "" {
@@ -66,10 +66,10 @@ func TestTraceWarnings(t *testing.T) {
 		{in: cleanTrace, jobs: 3},
 		{in: cleanTrace + "Total,14,780,7,\n", jobs: 3,
 			warning: `line 5: "Total" is skipped as a row of totals; rename it if it is a job`},
+		{in: cleanTrace + "a,0,1,2,\n", jobs: 4, warning: "line 5: an earlier job has the same name, so a number is added to it"},
+		{in: cleanTrace + "d,0,1,0,\ne,0,1,,\n", jobs: 3, warning: "line 5 and 1 more: the job has no GPUs, so it is left out"},
 		// No version accepted these.
 		{in: traceHeader, err: "the trace has no jobs"},
-		{in: cleanTrace + "a,0,1,2,\n", err: "line 5: job: a is on another line"},
-		{in: cleanTrace + "d,0,1,0,\n", err: "line 5: gpus: must be an integer"},
 		{in: strings.ReplaceAll(cleanTrace+"Total,14,999,7,\n", ",", ";"), err: `line 5: job: "Total" looks like`},
 	} {
 		jobs, warnings, err := ReadTraceWithWarnings(strings.NewReader(c.in))

@@ -4,27 +4,18 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
-
-// asUTF8 removes a byte order mark, and converts UTF-16, which programs on Windows write.
-func asUTF8(in io.Reader) io.Reader {
-	return transform.NewReader(in, unicode.BOMOverride(transform.Nop))
-}
 
 // table reads the rows of a trace.
 type table struct {
-	header     []string // in lower case
+	header     []string // The names are in lower case.
 	headerLine int
 	rows       *csv.Reader
 
 	row  []string
-	line int // of row
+	line int // This is the line of row in the file.
 }
 
 // openTable finds the header and its separator.
@@ -37,7 +28,7 @@ func openTable(text string) (*table, error) {
 	for number := 1; number <= maxTitleLines+1 && text != ""; number++ {
 		line, rest, _ := strings.Cut(text, "\n")
 		for _, separator := range ",;\t" {
-			header, _ := readCells(newCSVReader(strings.ToLower(line), separator)) // a title need not be CSV
+			header, _ := readCells(newCSVReader(strings.ToLower(line), separator)) // A title need not be valid CSV.
 			missing := slices.DeleteFunc(slices.Clone(requiredColumns), func(name string) bool {
 				return slices.Contains(header, name)
 			})
@@ -107,7 +98,7 @@ func (t *table) next() error {
 	}
 }
 
-// cell returns a cell of the current row, "" if the table or the row lacks the column.
+// cell returns a cell of the current row, or "" if the table or the row lacks the column.
 func (t *table) cell(column string) string {
 	if k := slices.Index(t.header, column); k >= 0 && k < len(t.row) {
 		return t.row[k]

@@ -1,0 +1,41 @@
+package replay
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/capmgr/capmgr/api/spelling"
+)
+
+// QueueWarnings names the queues of the trace that do not match the given Queues. Call it before a run, which may take long
+// and whose result would be misleading.
+func (r *Replay) QueueWarnings() (warnings []string) {
+	if len(r.Queues) == 0 {
+		return nil
+	}
+	var known []string
+	children, jobs := map[string][]string{}, map[string]int{}
+	for _, q := range r.Queues {
+		known, children[q.Spec.ParentQueue] = append(known, q.Name), append(children[q.Spec.ParentQueue], q.Name)
+	}
+	for _, j := range r.Jobs {
+		jobs[r.queueOf(j)]++
+	}
+	for _, name := range slices.Sorted(maps.Keys(jobs)) {
+		which := fmt.Sprintf("queue %q, which has %d of the %d jobs,", name, jobs[name], len(r.Jobs))
+		switch {
+		case !slices.Contains(known, name):
+			warning := which + " is not among the given Queues, so it is simulated without a quota, a limit or a budget of its own"
+			if near := spelling.Nearest(name, known); near != "" {
+				warning += "; did you mean " + near + "?"
+			}
+			warnings = append(warnings, warning)
+		case len(children[name]) > 0:
+			warnings = append(warnings, which+" is a parent, so capmgr starts no jobs in it; use one of its children: "+
+				strings.Join(children[name], ", "))
+		}
+	}
+	return warnings
+}

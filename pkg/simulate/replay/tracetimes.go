@@ -1,0 +1,153 @@
+package replay
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+const (
+	// maxSeconds limits all times in a trace to about 34 years. A larger submission time is a Unix time after January 2004.
+	maxSeconds = 1 << 30
+	// minUnixMillis is a time in 1973 if it counts milliseconds, and in the year 5138 if it counts seconds.
+	minUnixMillis = 1e11
+	// maxUnixSeconds is a time in the year 2242.
+	maxUnixSeconds = 1 << 33
+)
+
+var (
+	// decimalNumber accepts a point or a comma as the decimal mark, and the exponents that R and spreadsheets write.
+	decimalNumber = regexp.MustCompile(`^(\d+|\d*([.,])\d+)([eE][+-]?\d\d?)?$`)
+	// maybeThousands matches numbers such as 1,400 and 1.400, whose value depends on the country.
+	maybeThousands = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
+	// clockDuration matches durations as Slurm and spreadsheets write them, such as 1:30:00 and 2-12:00:00.
+	clockDuration = regexp.MustCompile(`^(?:(\d+)-)?(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$`)
+)
+
+// dateLayouts all begin with the year, because 01/02/2026 has two meanings. A date without a zone is read as UTC.
+var dateLayouts = []string{
+	"2006-1-2 15:04:05Z07:00", "2006-1-2 15:04:05Z0700", "2006-1-2 15:04:05Z07", "2006-1-2 15:04:05 Z07:00", "2006-1-2 15:04:05 Z0700",
+	"2006-1-2 15:04:05 Z0700 MST", "2006-1-2 15:04:05 UTC", "2006-1-2 15:04:05", "2006-1-2 15:04Z07:00", "2006-1-2 15:04", "2006-1-2",
+}
+
+// timeReader reads the times of one trace. Some of them can be understood only when all rows have been read.
+type timeReader struct {
+	// line and column say which cell is being read.
+	line   int
+	column string
+
+	// decimalMarks has the marks that the trace certainly uses before a fraction, as in 12.5.
+	decimalMarks map[string]bool
+	// ambiguous has, for each mark, an error about the first number in which it could also separate thousands.
+	ambiguous map[string]error
+
+	// firstDate and firstOffset are the first lines with each kind of submission time, or 0.
+	firstDate, firstOffset int
+}
+
+func newTimeReader() *timeReader {
+	return &timeReader{decimalMarks: map[string]bool{}, ambiguous: map[string]error{}}
+}
+
+// number reads a number that is not negative.
+func (r *timeReader) number(cell string) (value float64, ok bool) {
+	m := decimalNumber.FindStringSubmatch(cell)
+	if m == nil {
+		return 0, false
+	}
+	if mark := m[2]; !maybeThousands.MatchString(cell) {
+		r.decimalMarks[mark] = true
+	} else if r.ambiguous[mark] == nil {
+		r.ambiguous[mark] = fmt.Errorf("line %d: %s: %q may have a fraction or a thousands separator; write %s, or %s0 for the fraction",
+			r.line, r.column, cell, strings.Replace(cell, mark, "", 1), cell)
+	}
+	value, err := strconv.ParseFloat(strings.Replace(cell, ",", ".", 1), 64)
+	return value, err == nil
+}
+
+// duration reads a number of seconds, or a duration such as 1h30m or 1:30:00.
+func (r *timeReader) duration(cell string) (time.Duration, error) {
+	seconds, ok := r.number(cell)
+	if !ok {
+		text := cell
+		if m := clockDuration.FindStringSubmatch(cell); m != nil {
+			text = cmp.Or(m[1], "0") + "d" + m[2] + "h" + m[3] + "m" + m[4] + "s"
+		}
+		d, err := v1alpha1.ParseDuration(text)
+		seconds, ok = d.Seconds(), err == nil
+	}
+	if !ok || seconds < 0 || seconds > maxSeconds {
+		return 0, fmt.Errorf("must be seconds from 0 to %d, or a duration such as 1h30m or 1:30:00; got %.60q", maxSeconds, cell)
+	}
+	return wholeSeconds(seconds), nil
+}
+
+// submission reads the time since the start of the trace, or a date or Unix time. Those are returned as the time since 1970.
+func (r *timeReader) submission(cell string) (time.Duration, error) {
+	if offset, err := r.duration(cell); err == nil {
+		r.firstOffset = cmp.Or(r.firstOffset, r.line)
+		return offset, nil
+	}
+	seconds, ok := r.number(cell)
+	if !ok {
+		seconds, ok = parseDate(cell)
+	} else if seconds >= minUnixMillis {
+		seconds /= 1000
+	}
+	if !ok || seconds <= maxSeconds || seconds > maxUnixSeconds {
+		return 0, fmt.Errorf("must be the seconds since the start of the trace, or a time after 2004, either as Unix time in "+
+			"seconds or milliseconds, or like 2026-01-31 14:30:00; got %.60q", cell)
+	}
+	r.firstDate = cmp.Or(r.firstDate, r.line)
+	return wholeSeconds(seconds), nil
+}
+
+// beforeTime matches the T between the date and the time in ISO 8601.
+var beforeTime = regexp.MustCompile(`(\d)T`)
+
+func parseDate(cell string) (unixSeconds float64, ok bool) {
+	cell = beforeTime.ReplaceAllString(strings.ReplaceAll(cell, "/", "-"), "$1 ")
+	for _, layout := range dateLayouts {
+		if t, err := time.Parse(layout, cell); err == nil {
+			return float64(t.UnixMilli()) / 1000, true
+		}
+	}
+	return 0, false
+}
+
+// wholeSeconds rounds a time. Every distinct instant costs a scheduling cycle, and fractions of a second change no result.
+func wholeSeconds(seconds float64) time.Duration {
+	return time.Duration(math.Round(seconds)) * time.Second
+}
+
+// finish checks that the times of all rows fit together. If they are dates, it lets the trace start with its first job.
+// The jobs must be sorted.
+func (r *timeReader) finish(jobs []Job) error {
+	for _, mark := range []string{".", ","} {
+		if err := r.ambiguous[mark]; err != nil && !r.decimalMarks[mark] {
+			return err
+		}
+	}
+	if r.firstDate == 0 {
+		return nil
+	}
+	if r.firstOffset > 0 {
+		return fmt.Errorf("line %d: submit_s: is the time since the start of the trace, but line %d has a date; use one kind in all rows",
+			r.firstOffset, r.firstDate)
+	}
+	start := jobs[0].Submit
+	for k := range jobs {
+		jobs[k].Submit -= start
+	}
+	if jobs[len(jobs)-1].Submit > maxSeconds*time.Second {
+		return errors.New("submit_s: the first and the last job are decades apart; correct their dates")
+	}
+	return nil
+}
