@@ -15,15 +15,15 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/yaml"
+
+	"github.com/capmgr/capmgr/pkg/util/input"
 )
 
-// maxManifestMiB limits the size of one manifest file. For comparison, the API server accepts objects of up to 3 MiB.
-const maxManifestMiB = 16
+// maxFileSize limits the size of one manifest file. For comparison, the API server accepts objects of up to 3 MiB.
+const maxFileSize input.MiB = 16
 
 // ReadObjects reads files and directories as kubectl does. The path "-" stands for standard input.
 func ReadObjects(stdin io.Reader, paths []string, recursive bool) (all []*unstructured.Unstructured, err error) {
@@ -82,13 +82,9 @@ func readObjectsOf(stdin io.Reader, path string) ([]*unstructured.Unstructured, 
 
 // DecodeObjects decodes YAML or JSON documents in UTF-8 or UTF-16. Lists are replaced by their items.
 func DecodeObjects(in io.Reader) (objects []*unstructured.Unstructured, err error) {
-	in = transform.NewReader(in, unicode.BOMOverride(transform.Nop))
-	text, err := io.ReadAll(io.LimitReader(in, maxManifestMiB<<20+1))
+	text, err := input.ReadText(in, maxFileSize)
 	if err != nil {
 		return nil, err
-	}
-	if len(text) > maxManifestMiB<<20 {
-		return nil, fmt.Errorf("a file may have at most %d MiB", maxManifestMiB)
 	}
 	documents := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(separateJSON(text))))
 	for number := 1; ; number++ {
@@ -138,7 +134,7 @@ func appendDocument(objects []*unstructured.Unstructured, document []byte) ([]*u
 	}
 	switch object := object.(type) {
 	case *unstructured.Unstructured:
-		objects = append(objects, object)
+		return append(objects, object), checkKind(object)
 	case *unstructured.UnstructuredList:
 		for k := range object.Items {
 			objects = append(objects, &object.Items[k])

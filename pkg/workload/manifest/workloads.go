@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -14,16 +15,41 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/capmgr/capmgr/api/spelling"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
+// simulatedKinds are the kinds that simulations create.
+var simulatedKinds = append([]schema.GroupKind{
+	{Kind: "Pod"}, {Group: "batch", Kind: "Job"}, {Group: "apps", Kind: "Deployment"}, {Group: "apps", Kind: "StatefulSet"},
+	{Group: "scheduling.k8s.io", Kind: "PodGroup"},
+	{Group: "ray.io", Kind: "RayCluster"}, {Group: "ray.io", Kind: "RayJob"}, {Group: "ray.io", Kind: "RayService"},
+}, kinds.BuiltIn().Gangs()...)
+
 // CanSimulate reports whether an object is of a kind that simulations create.
 func CanSimulate(u *unstructured.Unstructured) bool {
-	return slices.Contains([]string{
-		"Pod", "Job.batch", "Deployment.apps", "StatefulSet.apps", "PodGroup.scheduling.k8s.io",
-		"RayCluster.ray.io", "RayJob.ray.io", "RayService.ray.io",
-	}, u.GroupVersionKind().GroupKind().String()) || kinds.BuiltIn().IsGang(u.GroupVersionKind().GroupKind())
+	return slices.Contains(simulatedKinds, u.GroupVersionKind().GroupKind())
+}
+
+// checkKind returns an error for a kind that is a misspelling of a known one. The object would otherwise be left out
+// like any unrelated one.
+func checkKind(u *unstructured.Unstructured) error {
+	others := []schema.GroupKind{
+		{Group: "batch", Kind: "CronJob"}, {Group: "ray.io", Kind: "RayCronJob"}, {Group: "scheduling.run.ai", Kind: "Queue"}, kinds.TrainJob,
+	}
+	var known []string
+	for _, kind := range slices.Concat(simulatedKinds, others) {
+		if kind.Group == u.GroupVersionKind().Group {
+			known = append(known, kind.Kind)
+		}
+	}
+	if near := spelling.Nearest(u.GetKind(), known); near != "" && near != u.GetKind() {
+		return fmt.Errorf("kind: %s has no kind %s; did you mean %s?", u.GetAPIVersion(), u.GetKind(), near)
+	}
+	return nil
 }
 
 // HasNoGoType reports whether an object has to stay unstructured. That applies to the built-in kinds of other operators, and to any
@@ -79,11 +105,35 @@ func Typed(read []*unstructured.Unstructured, scheme *runtime.Scheme) (objects [
 		}
 		object, _, err := decoder.Decode(text, nil, nil)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", NameOf(u), err)
+			return nil, fmt.Errorf("%s: %w", NameOf(u), withoutGoTypes(err))
 		}
 		objects = append(objects, object)
 	}
 	return objects, nil
+}
+
+// withoutGoTypes rewords an error about a value of the wrong type, which the decoder describes in terms of Go.
+func withoutGoTypes(err error) error {
+	var wrong *json.UnmarshalTypeError
+	if !errors.As(err, &wrong) {
+		return err
+	}
+	var want string
+	switch wrong.Type.Kind() {
+	case reflect.Int, reflect.Int32, reflect.Int64:
+		want = "a whole number without quotes"
+	case reflect.Bool:
+		want = "true or false without quotes"
+	case reflect.String:
+		want = "a string in quotes"
+	case reflect.Slice:
+		want = "a list"
+	case reflect.Map, reflect.Struct:
+		want = "an object"
+	default:
+		return err
+	}
+	return fmt.Errorf("%s: must be %s; got %s", wrong.Field, want, wrong.Value)
 }
 
 // SetNamespace sets the namespace of the objects that have none.
