@@ -15,6 +15,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // Remedies for missing custom resources.
@@ -29,7 +30,7 @@ const (
 // customResource is a CustomResourceDefinition that capmgr needs.
 type customResource struct {
 	name, version string
-	fields        [][]string // that older versions lack
+	fields        [][]string // Older versions lack these fields.
 	remedy        string
 }
 
@@ -72,7 +73,7 @@ func (d *Doctor) checkCustomResources(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-// difference returns what a CustomResourceDefinition lacks; "" if it has everything.
+// difference returns what a CustomResourceDefinition lacks, or "" if it has everything.
 func (r customResource) difference(crd *apiextensionsv1.CustomResourceDefinition) (string, error) {
 	if crd.Name == "" {
 		return "is not installed", nil
@@ -101,7 +102,7 @@ func (r customResource) difference(crd *apiextensionsv1.CustomResourceDefinition
 	return "", nil
 }
 
-// schemaOf returns the schema of a served version; nil if it is not served.
+// schemaOf returns the schema of a served version, or nil if the version is not served.
 func schemaOf(crd *apiextensionsv1.CustomResourceDefinition, version string) *apiextensionsv1.JSONSchemaProps {
 	for _, v := range crd.Spec.Versions {
 		if v.Name == version && v.Served && v.Schema != nil {
@@ -161,11 +162,11 @@ func (d *Doctor) checkPriorityClasses(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-// checkQueues looks for queues that the configuration or other queues name, and that do not exist.
+// checkQueues looks for mistakes in the Queues, and for queues in the configuration that do not exist.
 func (d *Doctor) checkQueues(ctx context.Context) ([]Finding, error) {
 	list := &queuev2.QueueList{}
 	if err := d.API.List(ctx, list); meta.IsNoMatchError(err) {
-		return nil, nil // checkCustomResources reports that
+		return nil, nil // checkCustomResources reports the missing CustomResourceDefinition.
 	} else if err != nil {
 		return nil, fmt.Errorf("list Queues: %w", err)
 	}
@@ -190,16 +191,7 @@ func (d *Doctor) checkQueues(ctx context.Context) ([]Finding, error) {
 			Remedy: "Create the Queue, or correct defaultQueue",
 		})
 	}
-	for _, q := range list.Items {
-		if parent := q.Spec.ParentQueue; parent != "" && !exists[parent] {
-			findings = append(findings, Finding{
-				Severity: Error,
-				Object:   "queue/" + q.Name,
-				Message:  fmt.Sprintf("its parent %s does not exist: its workloads stay pending", parent),
-				Remedy:   "Create the Queue " + parent + ", or correct spec.parentQueue",
-			})
-		}
-	}
+	findings = append(findings, mistakesInQueues(lint.ByName(list))...)
 	for _, name := range slices.Sorted(maps.Keys(d.Config.Queues)) {
 		if !exists[name] {
 			findings = append(findings, Finding{

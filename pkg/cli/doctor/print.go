@@ -3,11 +3,17 @@ package doctor
 import (
 	"fmt"
 	"io"
+	"regexp"
 )
+
+// repositoryPath matches the files that have no address of their own, so that a command can use them only in a checkout.
+var repositoryPath = regexp.MustCompile(`(^|\s)deploy/(chart|eks)\b`)
 
 // Fprint writes a report for people: the findings with their remedies, and a line for each check that passed.
 func Fprint(w io.Writer, r Report) {
+	needsCheckout := false
 	for _, f := range r.Findings {
+		needsCheckout = needsCheckout || repositoryPath.MatchString(f.Message+" "+f.Remedy)
 		text := f.Message
 		if f.Object != "" {
 			text = f.Object + ": " + text
@@ -19,5 +25,9 @@ func Fprint(w io.Writer, r Report) {
 	}
 	for _, name := range r.Passed {
 		fmt.Fprintf(w, "%-8s %s\n", "ok", name)
+	}
+	if needsCheckout {
+		fmt.Fprintln(w, "\nPaths that begin with deploy/ are in capmgr's repository. To get it, run:\n"+
+			"  git clone https://github.com/capmgr/capmgr && cd capmgr")
 	}
 }

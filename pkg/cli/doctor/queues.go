@@ -1,0 +1,62 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
+)
+
+// mistakesInQueues finds what the API server accepts in a Queue although it cannot work as intended.
+func mistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
+	oversubscribed := map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(queues)) {
+		q := queues[name]
+		add := func(severity Severity, message, remedy string) {
+			findings = append(findings, Finding{Severity: severity, Object: "queue/" + name, Message: message, Remedy: remedy})
+		}
+		if parent := q.Spec.ParentQueue; parent != "" && queues[parent] == nil {
+			parent = lint.QuoteIfInvalid(parent)
+			add(Error, "its parent "+parent+" does not exist: its workloads stay pending", "Create the Queue "+parent+", or correct spec.parentQueue")
+		}
+		for _, a := range queueAnnotations {
+			if text, set := q.Annotations[a.key]; set {
+				if err := a.check(text); err != nil {
+					add(Error, fmt.Sprintf("%s, because its annotation %s is invalid: %v", a.effect, a.key, err), "kubectl edit queue "+name)
+				}
+			}
+		}
+		for _, warning := range lint.QueueKeys(q) {
+			add(Warning, warning, "kubectl edit queue "+name)
+		}
+		switch c := lint.CheckQuota(q, queues); {
+		case c == nil:
+		case !c.IsSum:
+			add(Warning, c.String(), "Lower its quota, or raise the limit of queue "+c.Ancestor)
+		case !oversubscribed[c.Ancestor]: // This is often intended, and all children have the same conflict.
+			oversubscribed[c.Ancestor] = true
+			findings = append(findings, Finding{Severity: Info, Object: "queue/" + c.Ancestor, Message: c.String()})
+		}
+	}
+	return findings
+}
+
+// queueAnnotations are the annotations of a Queue that can be invalid, with what follows from that.
+var queueAnnotations = []struct {
+	key, effect string
+	check       func(string) error
+}{
+	{v1alpha1.ScalingAnnotation, "no nodes are bought for it", errorOf(v1alpha1.ParseScalingAnnotation)},
+	{v1alpha1.MaxMonthlyCostAnnotation, "no nodes are bought for it", errorOf(v1alpha1.ParseDollars)},
+	{v1alpha1.IdlePolicyAnnotation, "its idle GPUs are only reported", errorOf(v1alpha1.ParseIdlePolicyAnnotation)},
+}
+
+func errorOf[T any](parse func(string) (T, error)) func(string) error {
+	return func(text string) error {
+		_, err := parse(text)
+		return err
+	}
+}
