@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -13,11 +15,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// ofDeployment returns the status of the pods of a Deployment, with those of earlier revisions.
+// ofDeployment returns the status of the pods of a Deployment, including the pods of earlier revisions.
 func ofDeployment(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
 	d, err := get(ctx, c, namespace, name, &appsv1.Deployment{})
 	if err != nil {
@@ -74,14 +78,14 @@ func ofController(
 			return plan.Status{}, err
 		}
 		v, isGang, err := reader.statusOf(ctx, p, above, what, "spec.template.spec.schedulerName")
-		if err != nil || isGang { // such as the JobSet of a Job
+		if err != nil || isGang { // For example, the Job belongs to a JobSet.
 			return v, err
 		}
 		v.Queue, v.Provisional = cmp.Or(v.Queue, ray.Queue(o.GetLabels())), v.Reason == ""
 		pods = append(pods, &v)
 	}
 	if len(pods) == 0 {
-		return plan.Status{}, fmt.Errorf("%s has no pods: see its events, or scale it up", what)
+		return withoutPods(ctx, c, refOf(kind, o), ray.Queue(o.GetLabels()), slices.Sorted(maps.Keys(owners)))
 	}
 	v := plan.ForController(refOf(kind, o), pods)
 	if v.Provisional {
@@ -89,4 +93,17 @@ func ofController(
 			"capmgr is not running, or another scheduler is responsible", what, v.Message)
 	}
 	return v, nil
+}
+
+// withoutPods explains a controller that has no pods by the latest warning about the objects that should create them, such as FailedCreate.
+func withoutPods(ctx context.Context, c client.Client, o snapshot.ObjectRef, queue string, creators []types.UID) (plan.Status, error) {
+	warning, err := latestWarning(ctx, c, o.Namespace, creators)
+	if err != nil {
+		return plan.Status{}, err
+	}
+	if warning == nil {
+		return plan.Status{}, fmt.Errorf("%s %s/%s has no pods: see its events, or scale it up", strings.ToLower(o.Kind), o.Namespace, o.Name)
+	}
+	text := message.Plain("it has no pods").And("%s: %s", warning.Reason, fromCondition(warning.Message))
+	return plan.Status{Gang: o, Queue: queue, Reason: plan.GangIncomplete, Message: text}, nil
 }

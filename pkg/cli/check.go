@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
 )
 
@@ -13,16 +14,36 @@ func NewCheckCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE",
 		Short: "Validate a configuration file",
-		Long: `Validates a configuration file as the manager does when it starts, and prints every invalid field. It needs no cluster.
+		Long: `Validates a configuration file in the same way as the manager, and prints every invalid field. It also warns about
+settings that are valid but rarely intended. It needs no cluster.
 
-Exit status: 0 the file is valid, 255 it is not.`,
+The exit status is 0 if the file is valid, even with warnings, and 255 if it is not.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if _, err := config.Load(args[0]); err != nil {
+			warn := func(warning string) { Warn(cmd, args[0]+": "+warning) }
+			loaded, err := config.Read(args[0], warn)
+			if err != nil {
 				return err
 			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", args[0])
+			for _, warning := range droppedDefaults(loaded) {
+				warn(warning)
+			}
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", args[0])
 			return err
 		},
 	}
+}
+
+// droppedDefaults warns about settings that the chart's default configuration has and a file lacks. The file replaces
+// that configuration as a whole, which is easy to overlook.
+func droppedDefaults(c *v1alpha1.Config) (warnings []string) {
+	if c.Webhook == nil {
+		warnings = append(warnings, "webhook is not set, so the chart installs no webhook and Ray pods go to kube-scheduler. "+
+			`Add "webhook: {}" unless KubeRay runs with batchScheduler.name=kai-scheduler`)
+	}
+	if c.DefaultQueue == "" {
+		warnings = append(warnings, "defaultQueue is not set, so capmgr does not schedule workloads without a queue label. "+
+			`Add "defaultQueue: default" unless that is intended`)
+	}
+	return warnings
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -28,6 +29,28 @@ func TestCheck(t *testing.T) {
 		}
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("check %s: got %q, want %q", file, out, want)
+		}
+	}
+}
+
+func TestCheckWarnsAboutDroppedDefaults(t *testing.T) {
+	for settings, want := range map[string]string{
+		"webhook: {}\ndefaultQueue: default": "",
+		"defaultQueue: default":              "webhook is not set",
+		"webhook: {}":                        "defaultQueue is not set",
+	} {
+		file := filepath.Join(t.TempDir(), "config.yaml")
+		text := "apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n" + settings
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		cmd, warnings := NewRoot(nil), &strings.Builder{}
+		cmd.SetOut(io.Discard)
+		cmd.SetErr(warnings)
+		cmd.SetArgs([]string{"check", file})
+		err := cmd.ExecuteContext(t.Context())
+		if got := warnings.String(); err != nil || (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%q: got the warnings %q and the error %v, want %q", settings, got, err, want)
 		}
 	}
 }

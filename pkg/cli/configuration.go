@@ -17,18 +17,18 @@ import (
 // mountedConfig is where the pods of the manager have its configuration.
 const mountedConfig = "/etc/capmgr/config.yaml"
 
-// AddConfigFlags adds the flags that ConfigOf reads, beside those of AddClusterFlags.
+// AddConfigFlags adds the flags that ConfigOf reads in addition to the flags of AddClusterFlags.
 func AddConfigFlags(cmd *cobra.Command) {
-	cmd.Flags().String("config", "", "configuration file (default: that of the manager in the cluster)")
+	cmd.Flags().String("config", "", "configuration file (default: the configuration of the manager in the cluster)")
 	cmd.Flags().String("manager-namespace", "capmgr-system", "namespace of capmgr")
 }
 
-// ConfigOf returns the configuration in the file of --config, or else that of the manager.
+// ConfigOf returns the configuration in the file that --config names, or else the manager's configuration.
 func ConfigOf(cmd *cobra.Command) (*v1alpha1.Config, error) {
 	if path := cmd.Flag("config").Value.String(); path != "" {
 		loaded, err := config.Load(path)
 		if f := cmd.Flag("manager-namespace"); err == nil && f != nil && f.Changed {
-			loaded.LeaderElection.Namespace = f.Value.String() // as the chart does
+			loaded.LeaderElection.Namespace = f.Value.String() // The chart does the same.
 		}
 		return loaded, err
 	}

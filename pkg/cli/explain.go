@@ -32,15 +32,16 @@ func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *c
 	cmd := &cobra.Command{
 		Use:   "explain (TYPE/NAME | TYPE NAME)",
 		Short: "Show why a workload waits, and what happens next",
-		Long: `Prints the scheduling status of a workload and its CapacityRequests. For a RayService that is being upgraded,
-the pending cluster comes first. For a Deployment or StatefulSet, it prints how many pods run, and the most
-common reason of the others.
+		Long: `For a workload, explain prints why it waits, what happens next, what you can do, and which nodes were requested for it.
+It also warns about labels and annotations that capmgr ignores. With --verbose, it lists the nodes and node groups that
+were considered when the status last changed, and why the pods do not fit on each.
 
-With --verbose, it also prints which nodes and node groups were considered when the status last changed, and what
-keeps the pods from each of them.
+For a Deployment or StatefulSet, it prints how many pods run, and the most common reason why the others wait. For a
+RayService that is being upgraded, the new cluster comes first.
 
-For a queue, it prints the GPUs in use, and each limit with the place where it is set. For a node group, it prints
-nodes, limits, price, boot time and launch failures, for which it reads cluster and cloud.
+For a queue, it prints the GPUs in use, every limit that applies and where it is set, and mistakes in the queue.
+
+For a node group, it prints the nodes, limits, price, boot time and launch failures. This needs access to the cloud.
 
 Types: ` + strings.Join(kindNames(), ", "),
 		Example: `  capmgr explain raycluster/train
@@ -82,12 +83,14 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name)
 	}
 	statuses, err := statusesOf(cmd.Context(), c, flags.userNamespace(), target)
+	defer Warn(cmd, mistakesIn(cmd.Context(), c, flags.userNamespace(), target, statuses)...)
 	if err != nil {
 		return err
 	}
 	manager := managerIn(cmd.Flag("manager-namespace").Value.String(), c, rc)
 	manager.userNamespace = flags.userNamespace()
 	manager.withAllNames(cmd.Context(), statuses)
+	manager.withAllLimits(cmd.Context(), statuses)
 	return printWithRequests(cmd.Context(), PrinterOf(cmd, time.Now()), c, flags.userNamespace(), statuses)
 }
 
@@ -95,7 +98,7 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 func printWithRequests(ctx context.Context, p Printer, c client.Client, namespace string, statuses []plan.Status) error {
 	list := &v1alpha1.CapacityRequestList{}
 	err := c.List(ctx, list, client.InNamespace(namespace))
-	if err != nil { // the statuses are useful without them
+	if err != nil { // The statuses are useful even without them.
 		err = fmt.Errorf("list CapacityRequests: %w", err)
 	}
 	return errors.Join(p.Statuses(statuses, list.Items), err)
@@ -160,9 +163,9 @@ func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (pla
 	if err != nil {
 		return plan.Status{}, err
 	}
-	// The manager stops updating the annotation when the RayCluster is gone.
-	if rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) &&
-		(rc == nil || j.Annotations[v1alpha1.StatusAnnotation] == "") {
+	// The manager stops updating the annotation when the RayCluster is gone, so it may still say that the job runs or waits.
+	last, _ := plan.ParseStatus(j.Annotations[v1alpha1.StatusAnnotation])
+	if rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) && (rc == nil || last.Reason != plan.Finished) {
 		return plan.Status{}, fmt.Errorf("rayjob %s/%s has finished: %s", namespace, name, j.Status.JobDeploymentStatus)
 	}
 	v, err := withWarning(ctx, c, "RayJob", j, rc)
@@ -281,7 +284,7 @@ func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.S
 	return v, err
 }
 
-// addDetails adds the details of a pending pod: the details of a running pod are out of date.
+// addDetails adds the details from a pod's annotation, unless the pod runs and they are out of date.
 func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 	if v.Reason == plan.Running {
 		return nil
@@ -293,7 +296,7 @@ func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 	return nil
 }
 
-// onPod returns the status in the condition PodScheduled. It has no reason if there is no such condition.
+// onPod returns the status in a pod's condition PodScheduled. Its reason is empty if the pod has no such condition.
 func onPod(pod *corev1.Pod, queue string) plan.Status {
 	s := plan.Status{Queue: queue, Gang: refOf(corev1.SchemeGroupVersion.WithKind("Pod"), pod)}
 	if pod.Spec.NodeName != "" {

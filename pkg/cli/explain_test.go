@@ -10,8 +10,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 func TestStateOfCapacityRequest(t *testing.T) {
@@ -24,6 +26,8 @@ func TestStateOfCapacityRequest(t *testing.T) {
 			is(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, "2 instances exist"),
 		},
 		"Released: the workload no longer exists": {
+			is(v1alpha1.ConditionProvisioned, v1alpha1.ReasonLaunched, "2 instances exist"),
+			is(v1alpha1.ConditionReady, v1alpha1.ReasonNodesUsable, "2 nodes are ready"),
 			is(v1alpha1.ConditionReleased, v1alpha1.ReasonNotNeeded, "the workload no longer exists"),
 		},
 		"Failed: ProvisionTimeout, 1 of 2 launched": {
@@ -54,6 +58,33 @@ func TestStatusFitsTerminal(t *testing.T) {
 `
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant%s", &out, want)
+	}
+}
+
+func TestPodStatusHasOneSentencePerLine(t *testing.T) {
+	var out strings.Builder
+	paragraph := fromCondition("needs 1.5 CPUs; none is free. Starts when job/ml/a ends. Request less.")
+	printStatus(&out, plan.Status{Reason: plan.NoNodeFits, Message: paragraph}, time.Time{}, 0)
+	const want = `
+  NoNodeFits       needs 1.5 CPUs; none is free.
+                   Starts when job/ml/a ends.
+                   Request less.
+`
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got\n%s\nwant%s", &out, want)
+	}
+}
+
+func TestExplainAdoptsTheAdviceOfStatus(t *testing.T) {
+	tooBig := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "too-big"}
+	other := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "other"}
+	statuses := []plan.Status{{Gang: tooBig, Reason: plan.ExceedsLimit}, {Gang: other, Reason: plan.ExceedsLimit}}
+	adoptAdvice(statuses, []overview.Problem{{
+		Class: overview.KeepsWaiting, Cause: message.Spans{{Object: tooBig.Object()}},
+		Help: message.Spans{{Text: "Raise three limits"}}, Command: message.Spans{{Text: "kubectl patch"}},
+	}})
+	if statuses[0].Advice.String() != "Raise three limits" || !statuses[1].Advice.IsZero() {
+		t.Errorf("got %+v", statuses)
 	}
 }
 

@@ -14,9 +14,11 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
-// queueExplanation is what a queue uses, and all that limits it.
+// queueExplanation has the usage of a queue and every limit that applies to it.
 type queueExplanation struct {
 	Name          string       `json:"name"`
 	AllocatedGPUs float64      `json:"allocatedGPUs"`
@@ -56,7 +58,7 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string) e
 
 func isHidden(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
 
-// Queue prints what one of some queues uses, and its limits and those of its ancestors. config may be nil.
+// Queue prints the usage and the limits of a queue, including the limits of its ancestors. config may be nil.
 func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) error {
 	q := queues[name]
 	e := &queueExplanation{
@@ -70,25 +72,29 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	for next := name; next != "" && !slices.Contains(path, next); next = queues[next].Spec.ParentQueue {
 		path = append(path, next)
 		if queues[next] == nil {
-			e.Notes = append(e.Notes, "Its ancestor "+next+" does not exist, or you may not read it")
+			e.Notes = append(e.Notes, "Its ancestor "+lint.QuoteIfInvalid(next)+" does not exist, or you may not read it")
 			break
 		}
 		annotated = e.addQueue(queues[next]) || annotated
 		hasBudget = e.addBudget(queues[next]) || hasBudget
 		e.addIdlePolicy(queues[next])
 	}
+	e.addMistakes(q, queues)
 	e.addConfiguration(config, path, annotated, hasBudget)
 	if p.JSON {
 		return PrintJSON(p.Out, e)
 	}
-	out, quota := printableWriter{p.Out}, fmt.Sprint(e.QuotaGPUs)
+	out, quota := p.Out, fmt.Sprint(e.QuotaGPUs)
 	if e.QuotaGPUs == queuev2.Unlimited {
 		quota = "all"
 	}
 	fmt.Fprintf(out, "queue/%s\n\n  GPUs: %.6g in use, %.6g requested, %s guaranteed.\n", name, e.AllocatedGPUs,
 		e.RequestedGPUs, quota)
 	for _, note := range e.Notes {
-		fmt.Fprintf(out, "  %s.\n", note)
+		if !strings.HasSuffix(note, "?") {
+			note += "."
+		}
+		fmt.Fprintf(out, "  %s\n", note)
 	}
 	if len(e.Limits) > 0 {
 		t := NewTable("Limit", "Value", "Set in")
@@ -100,7 +106,15 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	return nil
 }
 
-// addQueue adds the limits in a Queue, and reports whether it has any on purchases.
+// addMistakes adds notes about the mistakes that do not show in a single limit.
+func (e *queueExplanation) addMistakes(q *queuev2.Queue, queues map[string]*queuev2.Queue) {
+	e.Notes = append(e.Notes, lint.QueueKeys(q)...)
+	if conflict := lint.CheckQuota(q, queues); conflict != nil {
+		e.Notes = append(e.Notes, message.Plain(conflict.String()).Capitalized().String())
+	}
+}
+
+// addQueue adds the limits in a Queue, and reports whether it has the annotation that limits purchases.
 func (e *queueExplanation) addQueue(q *queuev2.Queue) bool {
 	r := ptr.Deref(q.Spec.Resources, queuev2.QueueResources{})
 	for k, limit := range []float64{r.GPU.Limit, r.CPU.Limit, r.Memory.Limit} {

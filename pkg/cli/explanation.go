@@ -11,6 +11,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
 // Printer prints what the command explain has found.
@@ -38,7 +39,7 @@ type explanation struct {
 	Requests   []v1alpha1.CapacityRequest `json:"capacityRequests,omitempty"`
 }
 
-// Statuses prints the statuses of a workload, each with those of the CapacityRequests that are for its gang.
+// Statuses prints the statuses of a workload. Each is followed by the CapacityRequests that were made for its gang.
 func (p Printer) Statuses(statuses []plan.Status, requests []v1alpha1.CapacityRequest) error {
 	var all []explanation
 	for _, s := range statuses {
@@ -56,12 +57,12 @@ func (p Printer) Statuses(statuses []plan.Status, requests []v1alpha1.CapacityRe
 	if p.JSON {
 		return PrintJSON(p.Out, map[string]any{"statuses": all})
 	}
-	out := printableWriter{p.Out}
+	out := p.Out
 	for k, e := range all {
 		if k > 0 {
 			fmt.Fprintln(out)
 		}
-		printStatus(out, e.Status, p.Now, terminalWidth(p.Out))
+		printStatus(out, e.Status, p.Now, terminal.Width(out))
 		if p.Verbose {
 			printDetails(out, e.Status)
 		}

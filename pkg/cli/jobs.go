@@ -15,15 +15,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// isGang reports whether the pods of a Job start together, so that the Job has a status. Those of other Jobs are
-// scheduled one by one.
+// isGang reports whether the pods of a Job start together, so that the Job has a status. The pods of other Jobs
+// are scheduled one by one.
 func isGang(j *batchv1.Job) bool {
 	ref := metav1.GetControllerOf(j)
 	return ref != nil && ref.Kind == "RayJob" || j.Annotations[v1alpha1.BatchMinMemberAnnotation] != "" ||
 		j.Annotations[v1alpha1.StatusAnnotation] != ""
 }
 
-// ofJob returns the status of a Job, of the RayJob that created it, or of the pods of a Job that is no gang.
+// ofJob returns the status of a Job, of the RayJob that created it, or of the pods of a Job that is not a gang.
 func ofJob(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
 	j, err := get(ctx, c, namespace, name, &batchv1.Job{})
 	if err != nil {
@@ -32,14 +32,14 @@ func ofJob(ctx context.Context, c client.Client, namespace, name string) (plan.S
 	if ref := metav1.GetControllerOf(j); ref != nil && ref.Kind == "RayJob" {
 		return ofRayJob(ctx, c, namespace, ref.Name)
 	}
-	for _, end := range j.Status.Conditions { // the annotation of a gang keeps its last status
+	for _, end := range j.Status.Conditions { // The annotation is not updated after the Job has ended.
 		if end.Status == corev1.ConditionTrue && (end.Type == batchv1.JobComplete || end.Type == batchv1.JobFailed) {
 			return plan.Status{}, fmt.Errorf("job %s/%s has finished: %s", namespace, name, end.Type)
 		}
 	}
 	kind := batchv1.SchemeGroupVersion.WithKind("Job")
 	if isGang(j) {
-		v, err := stored(kind, j)
+		v, err := storedWithWarning(ctx, c, kind, j, []types.UID{j.UID})
 		if err != nil {
 			err = cmp.Or(checkScheduler("job "+namespace+"/"+name, "spec.template.spec", &j.Spec.Template.Spec), err)
 		}

@@ -27,6 +27,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/util/input"
 )
 
 // managerFlags say where the manager runs.
@@ -40,14 +41,17 @@ func (f *managerFlags) add(flags *pflag.FlagSet) {
 	f.kube.addTo(flags)
 	flags.StringVar(&f.namespace, "manager-namespace", "capmgr-system", "namespace of capmgr")
 	flags.StringVar(&f.address, "manager-address", os.Getenv("CAPMGR_MANAGER_ADDRESS"),
-		"host and port of /ui of a manager that runs outside of the cluster "+
-			"(default: CAPMGR_MANAGER_ADDRESS, or its pod, through the API server)")
+		"host and port of a manager that runs outside the cluster "+
+			"(default: CAPMGR_MANAGER_ADDRESS, or else connect to its pod through the API server)")
 }
 
 const managerPort = "8444"
 
-// leaderTransport sends requests to the leader among the replicas of the manager, through the API server and with the
-// credentials of the user. The others do not listen.
+// maxAnswerSize is enough for the usage of hundreds of thousands of workloads.
+const maxAnswerSize input.MiB = 512
+
+// leaderTransport sends requests to the manager, through the API server and with the user's credentials. Only the leader
+// listens, so it tries the replicas until one answers.
 type leaderTransport struct {
 	managerFlags
 	rc            *rest.Config
@@ -55,7 +59,7 @@ type leaderTransport struct {
 	userNamespace string
 
 	mu     sync.Mutex
-	leader http.RoundTripper // that answered last; nil: unknown
+	leader http.RoundTripper // This is the replica that answered last, or nil.
 }
 
 // transportToLeader returns a transport with the credentials of the user.
@@ -104,7 +108,7 @@ func (t *leaderTransport) prepare(r *http.Request) *http.Request {
 	out := r.Clone(r.Context())
 	out.Header.Set(overview.NamespaceHeader, t.userNamespace)
 	if r.GetBody != nil {
-		out.Body, _ = r.GetBody() // never fails for a buffer
+		out.Body, _ = r.GetBody() // This never fails for a buffer.
 	}
 	return out
 }
@@ -143,8 +147,8 @@ func (t *leaderTransport) dialers(ctx context.Context) ([]dialFunc, error) {
 	return out, nil
 }
 
-// transport returns a transport with the user's credentials. The certificate of the manager is its own; the API server
-// tells that the connection is to the right pod.
+// transport returns a transport with the user's credentials. It does not verify the manager's self-signed certificate,
+// because the API server already guarantees that the connection goes to the right pod.
 func (t *leaderTransport) transport(dial dialFunc) (http.RoundTripper, error) {
 	rc := rest.CopyConfig(t.rc)
 	rc.Host, rc.Dial = "https://capmgr", dial
@@ -161,7 +165,7 @@ func (t *leaderTransport) transport(dial dialFunc) (http.RoundTripper, error) {
 type podConn struct {
 	httpstream.Stream
 	connection httpstream.Connection
-	failed     <-chan string // what the kubelet reports, when the connection ends
+	failed     <-chan string // It receives the kubelet's error message when the connection ends.
 }
 
 // dialPod connects to the manager in a pod, as `kubectl port-forward` does.
@@ -188,7 +192,7 @@ func dialPod(rc *rest.Config, namespace, name string) (net.Conn, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("connect to pod %s/%s: %w", namespace, name, err), connection.Close())
 	}
-	_ = problems.Close() // only the kubelet writes there
+	_ = problems.Close() // Only the kubelet writes to this stream.
 	headers.Set(corev1.StreamType, corev1.StreamTypeData)
 	data, err := connection.CreateStream(headers)
 	if err != nil {
@@ -196,7 +200,7 @@ func dialPod(rc *rest.Config, namespace, name string) (net.Conn, error) {
 	}
 	failed := make(chan string, 1)
 	go func() {
-		text, _ := io.ReadAll(problems) // it ends with the connection
+		text, _ := input.ReadText(problems, 1) // The stream ends with the connection.
 		failed <- strings.TrimSpace(string(text))
 	}()
 	return &podConn{data, connection, failed}, nil
@@ -218,7 +222,7 @@ func dialerFor(rc *rest.Config, at *url.URL) (httpstream.Dialer, error) {
 	}), nil
 }
 
-// Read reads, and returns what the kubelet reports when the connection ends.
+// Read returns the kubelet's error message, if there is one, instead of a plain end of the stream.
 func (c *podConn) Read(b []byte) (int, error) {
 	n, err := c.Stream.Read(b)
 	if n == 0 && err != nil {
@@ -227,7 +231,7 @@ func (c *podConn) Read(b []byte) (int, error) {
 			if text != "" {
 				return 0, errors.New(text)
 			}
-		case <-time.After(time.Second): // nothing was wrong
+		case <-time.After(time.Second): // The kubelet has reported no error.
 		}
 	}
 	return n, err
@@ -238,7 +242,7 @@ func (c *podConn) Close() error { return c.connection.Close() }
 
 func (*podConn) LocalAddr() net.Addr              { return &net.TCPAddr{} }
 func (*podConn) RemoteAddr() net.Addr             { return &net.TCPAddr{} }
-func (*podConn) SetDeadline(time.Time) error      { return nil } // requests end with their context
+func (*podConn) SetDeadline(time.Time) error      { return nil } // Requests end with their context.
 func (*podConn) SetReadDeadline(time.Time) error  { return nil }
 func (*podConn) SetWriteDeadline(time.Time) error { return nil }
 
@@ -250,14 +254,14 @@ func (t *leaderTransport) ask(ctx context.Context, method, path string, body []b
 	}
 	response, err := (&http.Client{Transport: t, Timeout: time.Minute}).Do(r)
 	if err != nil {
-		return errors.Unwrap(err) // without the address, which is not a real one
+		return errors.Unwrap(err) // The outer error has the made-up address.
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10))
 		return fmt.Errorf("capmgr answered: %s", cmp.Or(strings.TrimSpace(string(text)), response.Status))
 	}
-	if err := json.NewDecoder(response.Body).Decode(result); err != nil {
+	if err := json.NewDecoder(input.Limit(response.Body, maxAnswerSize)).Decode(result); err != nil {
 		return fmt.Errorf("read the answer of capmgr: %w", err)
 	}
 	return nil

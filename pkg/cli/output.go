@@ -4,15 +4,13 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 )
 
-// Choice is the value of a flag that takes one of some words.
+// Choice is the value of a flag that accepts one of a few words.
 type Choice struct {
 	value *string
 	words []string
@@ -50,10 +48,9 @@ func PrintJSON(out io.Writer, value any) error {
 	return enc.Encode(value)
 }
 
-// terminalWidth returns the columns of a terminal, and 0 for a file or pipe.
-func terminalWidth(out io.Writer) (width int) {
-	if file, ok := out.(*os.File); ok {
-		width, _, _ = term.GetSize(int(file.Fd()))
+// Warn prints warnings to standard error, as kubectl does, so that they do not disturb output that scripts read.
+func Warn(cmd *cobra.Command, warnings ...string) {
+	for _, warning := range warnings {
+		cmd.PrintErrln("Warning:", warning)
 	}
-	return width
 }

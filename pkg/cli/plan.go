@@ -17,12 +17,14 @@ func NewPlanCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan",
 		Short: "Show what would happen to a new workload",
-		Long: `With --filename, the manager simulates the workload without creating it. The output says when it would start,
-what would be stopped for it, which nodes would be launched, and what it would cost. You need permission to create the
-workload and to connect to capmgr's pods: see docs/ui.md.
+		Long: `With --filename, the manager simulates the workload without creating it. The output says when the workload would
+start, what would be stopped for it, which nodes would be launched, and what it would cost. It also warns about labels and
+annotations that capmgr would ignore.
 
-Exit status with --filename: 0 the workload would run at once, 1 it would start later, 2 it is not known when or whether
-it would start, 255 error.`,
+You need permission to create the workload and to connect to capmgr's pods: see docs/ui.md.
+
+With --filename, the exit status is 0 if the workload would run at once, 1 if it would start later, 2 if it is not known
+when or whether it would start, and 255 after an error.`,
 		Example: `  capmgr plan -f job.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -57,7 +59,7 @@ func PrintTrial(out io.Writer, t *trial.Trial, output string) error {
 			return err
 		}
 	} else {
-		t.Fprint(printableWriter{out})
+		t.Fprint(out)
 	}
 	switch {
 	case t.RunsNow:

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// printStatus prints one obstacle per line. On a terminal of some width, long ones continue with an indent.
+// printStatus prints one obstacle per line. Lines that exceed the width continue with an indent, unless the width is 0.
 func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	where := ""
 	if v.Queue != "" {
@@ -25,13 +26,7 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	column := max(16, len(v.Reason)+1)
 	indent := column + 5
 	row := func(heading string, text message.Text) {
-		clauses := text.Clauses()
-		for k, line := range clauses {
-			if k < len(clauses)-1 {
-				line += ";"
-			} else {
-				line += "."
-			}
+		for _, line := range linesOf(text, v.NextAction.IsZero() && v.Advice.IsZero()) {
 			if width > indent {
 				line = strings.Join(wrapWords(line, width-indent), "\n"+strings.Repeat(" ", indent))
 			}
@@ -52,6 +47,19 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	if !v.Advice.IsZero() {
 		row("Next step", v.Advice)
 	}
+}
+
+// sentenceEnd finds the place between two sentences.
+var sentenceEnd = regexp.MustCompile(`\. ([A-Z])`)
+
+// linesOf returns one line for each clause of a text. The condition of a single pod has the message, the next action and the
+// advice in one paragraph, so the lines of a paragraph also end with each sentence.
+func linesOf(text message.Text, isParagraph bool) []string {
+	lines := strings.Join(text.Clauses(), ";\n") + "."
+	if isParagraph {
+		lines = sentenceEnd.ReplaceAllString(lines, ".\n$1")
+	}
+	return strings.Split(lines, "\n")
 }
 
 // printDetails prints the nodes and node groups that were considered for a status.
@@ -107,7 +115,8 @@ func stateOf(r *v1alpha1.CapacityRequest) string {
 		}
 		return fmt.Sprintf("Failed: %s, %d of %d launched", cond.Reason, came, r.Spec.TotalNodes())
 	}
-	for _, kind := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionProvisioned, v1alpha1.ConditionReleased} {
+	// Earlier conditions stay true, so the latest one comes first.
+	for _, kind := range []string{v1alpha1.ConditionReleased, v1alpha1.ConditionReady, v1alpha1.ConditionProvisioned} {
 		cond := meta.FindStatusCondition(r.Status.Conditions, kind)
 		if cond != nil && cond.Status == metav1.ConditionTrue {
 			return kind + ": " + cond.Message

@@ -1,32 +1,25 @@
 package cli
 
 import (
-	"io"
-	"strconv"
-	"strings"
-	"unicode"
+	"github.com/spf13/cobra"
+
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
-// printable escapes control characters, which would let one user's text change what another user's terminal shows. Line
-// breaks and tabs stay. (WriteEscaped of k8s.io/cli-runtime knows only two of these characters.)
-func printable(text string) string {
-	var out strings.Builder
-	for _, r := range text {
-		if unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.Is(unicode.Bidi_Control, r) {
-			out.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
-			continue
+// printable escapes control characters. Main does that for all output, so it is needed only where a text is measured
+// or mixed with colors.
+func printable(text string) string { return terminal.Escape(text) }
+
+// withColors lets a command write directly to the terminal, so that its colors and cursor movements are not escaped. The
+// command must pass all other text through printable.
+func withColors(cmd *cobra.Command) *cobra.Command {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if file := terminal.File(cmd.OutOrStdout()); file != nil && cmd.Flag("output").Value.String() != "json" {
+			terminal.HideProgress()
+			cmd.SetOut(file)
 		}
-		out.WriteRune(r)
+		return run(cmd, args)
 	}
-	return out.String()
-}
-
-// printableWriter escapes what is written to it. Each Write must have whole characters, as those of package fmt do.
-type printableWriter struct{ io.Writer }
-
-func (w printableWriter) Write(text []byte) (int, error) {
-	if _, err := io.WriteString(w.Writer, printable(string(text))); err != nil {
-		return 0, err
-	}
-	return len(text), nil
+	return cmd
 }

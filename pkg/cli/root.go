@@ -1,5 +1,5 @@
-// Package cli has the commands of capmgr that need neither the scheduler nor a cloud, so that they fit into a small
-// program.
+// Package cli has the commands that the program capmgr shares with the kubectl plugin. They need neither the scheduler
+// nor a cloud SDK, which keeps the plugin small.
 package cli
 
 import (
@@ -8,16 +8,16 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
 // NewRoot returns the root command with the commands of this package. For nodeGroup, see NewExplainCommand.
@@ -37,39 +37,52 @@ func NewRoot(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Comma
 	root.SetVersionTemplate("{{.Version}}")
 	root.InitDefaultVersionFlag() // Cobra would add it only when the command runs.
 	listClusterFlagsSeparately(root)
-	AddGroup(root, "Run workloads", NewExplainCommand(nodeGroup), NewPlanCommand(), NewStatusCommand(), NewUICommand(), NewUsageCommand())
+	AddGroup(root, "Run workloads", NewExplainCommand(nodeGroup), NewPlanCommand(), withColors(NewStatusCommand()), NewUICommand(),
+		NewUsageCommand())
 	AddGroup(root, Administration, NewCheckCommand())
 	root.AddCommand(NewVersionCommand())
 	return root
 }
 
-// ExitCode is an exit status that is a result, not an error.
+// ExitCode is returned by a command whose exit status is part of its result. Main prints no message for it.
 type ExitCode int
 
 func (c ExitCode) Error() string { return fmt.Sprintf("exit status %d", int(c)) }
 
-// Main runs a command until it ends or is interrupted, prints its error in one line, and exits.
+// Main runs a command and exits. It gives all commands the same handling of errors, signals, progress and control characters.
 func Main(root *cobra.Command) {
+	root.SetErr(terminal.Stderr)
 	// kubectl asks a program of this name to complete the arguments of the plugin. A link to the plugin is enough.
 	if strings.HasPrefix(filepath.Base(os.Args[0]), "kubectl_complete-") {
 		root.SetArgs(append([]string{cobra.ShellCompRequestCmd}, os.Args[1:]...))
 		root.SetErr(io.Discard)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	root.SetOut(terminal.Stdout)
+	ctx := cancelOnSignal(root)
+	go terminal.ShowProgress(ctx)
 	err := root.ExecuteContext(ctx)
-	stop()
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		err = errors.New(strings.ReplaceAll(err.Error(), context.Canceled.Error(), errInterrupted.Error()))
+	}
+	exit(err)
+}
+
+// exit ends the process with the exit status for the result of a command.
+func exit(err error) {
+	terminal.HideProgress()
 	var code ExitCode
 	switch {
 	case err == nil:
+		os.Exit(0)
 	case errors.As(err, &code):
 		os.Exit(int(code))
 	default:
-		fmt.Fprintln(os.Stderr, "capmgr:", oneLine(err))
+		fmt.Fprintln(terminal.Stderr, "capmgr:", oneLine(err))
 		os.Exit(255)
 	}
 }
 
-// oneLine returns an error as one line. Cobra's suggestions for an unknown command have several.
+// oneLine returns the text of an error. It joins the several lines in which Cobra suggests commands.
 func oneLine(err error) string {
 	text, suggestions, found := strings.Cut(strings.TrimSpace(err.Error()), "\n\nDid you mean this?\n")
 	if found {

@@ -10,33 +10,42 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// withWarning returns the status of a Ray object. If pods are missing, or if there is no status, the latest warning
-// about the object or its RayCluster, which may be nil, says why: KubeRay reports there what it rejects itself, and
-// what the API server refuses.
-func withWarning(
-	ctx context.Context, c client.Client, kind string, o client.Object, cluster *rayv1.RayCluster,
+// withWarning returns the status of a Ray object. KubeRay reports its own refusals and the API server's as events on the
+// object or on its RayCluster, which may be nil.
+func withWarning(ctx context.Context, c client.Client, kind string, o client.Object, cluster *rayv1.RayCluster) (plan.Status, error) {
+	sources := []types.UID{o.GetUID()}
+	if cluster != nil {
+		sources = append(sources, cluster.UID)
+	}
+	return storedWithWarning(ctx, c, rayv1.GroupVersion.WithKind(kind), o, sources)
+}
+
+// storedWithWarning returns the status in the annotation of an object. If pods are missing, or if there is no status, it adds
+// the latest warning about one of the sources, which usually says why the pods could not be created.
+func storedWithWarning(
+	ctx context.Context, c client.Client, kind schema.GroupVersionKind, o client.Object, sources []types.UID,
 ) (plan.Status, error) {
-	v, noStatus := stored(rayv1.GroupVersion.WithKind(kind), o)
+	v, noStatus := stored(kind, o)
 	if noStatus == nil && v.Reason != plan.GangIncomplete {
 		return v, nil
 	}
-	objects := []client.Object{o}
-	if cluster != nil {
-		objects = append(objects, cluster)
-	}
-	warning, err := latestWarning(ctx, c, objects)
+	warning, err := latestWarning(ctx, c, o.GetNamespace(), sources)
 	switch {
 	case err != nil:
 		return v, err
 	case warning == nil:
 		return v, noStatus
 	case noStatus != nil:
-		v = incomplete(kind, o)
+		v = incomplete(kind.Kind, o)
+		v.Gang = refOf(kind, o)
 	}
 	v.Message = v.Message.And("%s: %s", warning.Reason, fromCondition(warning.Message))
 	v.Advice = message.Text{}
@@ -52,18 +61,18 @@ func incomplete(kind string, o client.Object) plan.Status {
 	}
 }
 
-// latestWarning returns the latest warning of other programs about some objects of a namespace, nil if there is none or
-// if the user may not read events.
-func latestWarning(ctx context.Context, c client.Client, objects []client.Object) (latest *corev1.Event, err error) {
-	for _, o := range objects {
+// latestWarning returns the latest warning that another program has recorded about one of the objects. It returns nil if there is
+// none, or if the user may not read events.
+func latestWarning(ctx context.Context, c client.Client, namespace string, objects []types.UID) (latest *corev1.Event, err error) {
+	for _, uid := range objects {
 		list := &corev1.EventList{}
-		err := c.List(ctx, list, client.InNamespace(o.GetNamespace()),
-			client.MatchingFields{"involvedObject.uid": string(o.GetUID()), "type": corev1.EventTypeWarning})
+		err := c.List(ctx, list, client.InNamespace(namespace),
+			client.MatchingFields{"involvedObject.uid": string(uid), "type": corev1.EventTypeWarning})
 		if apierrors.IsForbidden(err) {
 			return nil, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("list the events of %s/%s: %w", o.GetNamespace(), o.GetName(), err)
+			return nil, fmt.Errorf("list the events in namespace %s: %w", namespace, err)
 		}
 		for k := range list.Items {
 			e := &list.Items[k]
@@ -82,7 +91,7 @@ func lastSeen(e *corev1.Event) time.Time {
 	return e.EventTime.Time
 }
 
-// clusterOf returns the RayCluster that KubeRay has created for a RayJob, nil if there is none.
+// clusterOf returns the RayCluster that KubeRay has created for a RayJob, or nil if there is none.
 func clusterOf(ctx context.Context, c client.Client, j *rayv1.RayJob) (*rayv1.RayCluster, error) {
 	if j.Status.RayClusterName == "" {
 		return nil, nil

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -36,7 +37,7 @@ func warning(about, source, reason, message string, minutes int) *corev1.Event {
 	}
 }
 
-// TestExplainWithoutPods: what KubeRay or the API server said is more useful than that capmgr knows nothing.
+// If pods could not be created, explain repeats what their controller or the API server said.
 func TestExplainWithoutPods(t *testing.T) {
 	const incomplete = `{"queue":"default","reason":"GangIncomplete","message":"missing pods: 1 of 1 in group headgroup","advice":"Check the events"}`
 	spec := &rayv1.RayClusterSpec{}
@@ -80,6 +81,12 @@ func TestExplainWithoutPods(t *testing.T) {
 			[]client.Object{&rayv1.RayJob{ObjectMeta: metaOf("job", incomplete),
 				Spec:   rayv1.RayJobSpec{RayClusterSpec: spec, SubmissionMode: rayv1.K8sJobMode},
 				Status: initializing}}, "unset batchScheduler"},
+		"Job that is a gang": {"job/sweep", []client.Object{
+			&batchv1.Job{ObjectMeta: metaOf("sweep", incomplete)}, warning("sweep", "job-controller", "FailedCreate", "exceeded quota", 1),
+		}, "FailedCreate: exceeded quota."},
+		"plain Job": {"job/sweep", []client.Object{
+			&batchv1.Job{ObjectMeta: metaOf("sweep", "")}, warning("sweep", "job-controller", "FailedCreate", "exceeded quota", 1),
+		}, "FailedCreate: exceeded quota."},
 		"invalid RayService": {"rayservice/svc", []client.Object{
 			&rayv1.RayService{ObjectMeta: metaOf("svc", "")},
 			warning("svc", "rayservice-controller", "InvalidRayServiceSpec", "no gateway", 1),

@@ -1,11 +1,13 @@
 package simulate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
@@ -17,7 +19,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // maxTriedObjects limits the time in which they are created, which nothing interrupts.
@@ -35,6 +39,7 @@ func (s *ClusterSnapshot) Try(
 		return nil, fmt.Errorf("%s cannot be simulated: describe its kind in workloadKinds of the configuration",
 			others[0])
 	}
+	warnings := s.warningsAbout(objects)
 	t, err := s.follow(ctx, config, func(w *World) (map[snapshot.GangID]bool, error) {
 		before, gangs := map[snapshot.GangID]bool{}, map[snapshot.GangID]bool{}
 		for _, g := range w.Snapshot().Gangs {
@@ -56,10 +61,28 @@ func (s *ClusterSnapshot) Try(
 		}
 		return gangs, nil
 	})
-	if err == nil {
-		t.LeftOut = append(ofOtherSchedulers(config, objects), others...)
+	if err != nil { // A misspelled label may be the cause.
+		for _, warning := range warnings {
+			err = fmt.Errorf("%w\nWarning: %s", err, warning)
+		}
+		return nil, err
 	}
-	return t, err
+	t.LeftOut, t.Warnings = append(ofOtherSchedulers(config, objects), others...), warnings
+	return t, nil
+}
+
+// warningsAbout returns the mistakes in the labels and annotations of new workloads.
+func (s *ClusterSnapshot) warningsAbout(objects []runtime.Object) (warnings []string) {
+	classes := lint.PriorityClassesIn(s.Objects)
+	for _, o := range objects {
+		if named, is := o.(store.Object); is {
+			for _, warning := range lint.Workload(o, classes) {
+				name := cmp.Or(named.GetName(), named.GetGenerateName())
+				warnings = append(warnings, strings.ToLower(store.Kind(named))+"/"+name+": "+warning)
+			}
+		}
+	}
+	return warnings
 }
 
 // Follow is like Try, for a workload that waits already.
@@ -211,6 +234,9 @@ func (t *observed) addWorkload(s *plan.Status) {
 		Reason:   s.Reason,
 		Message:  s.Message,
 		Advice:   s.Advice,
+	}
+	if g := t.forecast.World.Decided().Gang(s.Gang.GangID()); g != nil {
+		added.Priority, added.NonPreemptible = new(g.Priority), g.NonPreemptible
 	}
 	if !slices.ContainsFunc(t.out.Workloads, added.Equal) {
 		t.out.Workloads = append(t.out.Workloads, added)

@@ -81,6 +81,25 @@ func TestFirstTeam(t *testing.T) {
 	shows("kubectl create --dry-run=server -f "+naive, "spec.resources.gpu.limit is not set")
 	shows("kubectl delete --dry-run=server queue/nlp", "the queue has workloads")
 	s.kubectl(t, "--warnings-as-errors", "label", "queue/nlp", "complete=yes")
+
+	// Mistakes are reported wherever the user looks.
+	for change, want := range map[string]string{
+		"label raycluster/bert kai.scheduler/qeue=nlp":           "ignores unknown labels: kai.scheduler/qeue",
+		"label raycluster/bert capmgr.io/expected-runtime=2h":    "must be annotations: capmgr.io/expected-runtime",
+		"annotate raycluster/bert capmgr.io/expected-runtime=30": "must be a duration with a unit",
+		"annotate queue/nlp capmgr.io/max-monthly-cost=5,000":    "must be a plain number of dollars",
+	} {
+		shows("kubectl --dry-run=server "+change, want)
+	}
+	s.kubectl(t, "--warnings-as-errors", "annotate", "raycluster/bert", "capmgr.io/expected-runtime=2d")
+	s.kubectl(t, "label", "raycluster/bert", "priorityClassName=inferense")
+	shows("capmgr explain raycluster/bert", "did you mean inference?")
+	shows("kubectl annotate --overwrite queue/nlp 'capmgr.io/scaling={maxHourlyCosts: 10}'", "capmgr.io/scaling must be like")
+	for _, command := range []string{status, "capmgr doctor", "capmgr explain queue/nlp"} {
+		shows(command, "did you mean maxHourlyCost?")
+	}
+	s.runCapmgr(t, 0, nil, strings.Fields("create queue research --gpus 12")...)
+	shows("capmgr create queue y --gpus 100 --parent research --dry-run=server", "cannot be guaranteed")
 }
 
 // publishConfig puts the configuration of the manager, which runs as a process, where the chart has it.

@@ -16,9 +16,9 @@ func newCertificateCommand() *cobra.Command {
 	var configPath, kubeconfig string
 	cmd := &cobra.Command{
 		Use:   "certificate",
-		Short: "Make the serving certificate of the webhook, unless it has a valid one",
-		Long: `Writes a certificate to the Secret capmgr-webhook, and its CA to the MutatingWebhookConfiguration capmgr. The chart runs this in a
-Job of its own, so that the manager needs no permission to change the webhook configuration.`,
+		Short: "Create the webhook's certificate if it has no valid one",
+		Long: `Writes a certificate to the Secret capmgr-webhook, and its CA to the MutatingWebhookConfiguration capmgr. The chart runs
+this command in a separate Job, so that the manager needs no permission to change the webhook configuration.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setLogger(errorsOnly)

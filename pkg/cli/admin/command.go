@@ -3,8 +3,6 @@
 package admin
 
 import (
-	"os"
-
 	"github.com/go-logr/logr"
 	"github.com/go-logr/zapr"
 	"github.com/spf13/cobra"
@@ -16,6 +14,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
 // NewCommand returns the root command of the program capmgr.
@@ -33,21 +32,21 @@ func NewCommand() *cobra.Command {
 		}
 	}
 	cli.AddGroup(root, cli.Administration,
-		newCreateCommand(), newDoctorCommand(), newSnapshotCommand(), newReleaseCommand(), newEKSCommand(),
-		newMigrateCommand())
-	cli.AddGroup(root, "Try it without a cluster", newPlaygroundCommand(), newSimulateCommand())
-	cli.AddGroup(root, "Run by the chart", newRunCommand(), newCertificateCommand(), newGPUHolderCommand())
+		cli.CleansUp(newCreateCommand()), newDoctorCommand(), newSnapshotCommand(), cli.CleansUp(newReleaseCommand()),
+		cli.CleansUp(newEKSCommand()), cli.CleansUp(newMigrateCommand()))
+	cli.AddGroup(root, "Try it without a cluster", cli.CleansUp(newPlaygroundCommand()), newSimulateCommand())
+	cli.AddGroup(root, "Run by the chart", cli.CleansUp(newRunCommand()), newCertificateCommand(), newGPUHolderCommand())
 	return root
 }
 
 // errorsOnly is the verbosity for commands that print a result.
 const errorsOnly = -int(zapcore.ErrorLevel)
 
-// setLogger writes all logs, also those of libraries, to standard error in one format.
+// setLogger sends capmgr's logs and the logs of its libraries to standard error, in the same format.
 func setLogger(verbosity int, options ...zap.Opts) logr.Logger {
-	log := newLogger(verbosity, append(options, zap.WriteTo(os.Stderr))...)
+	log := newLogger(verbosity, append(options, zap.WriteTo(terminal.Stderr))...)
 	ctrl.SetLogger(log)
-	klog.SetLogger(log.WithName("kubernetes").V(2)) // level 0 of libraries is verbose
+	klog.SetLogger(log.WithName("kubernetes").V(2)) // Libraries are verbose even at level 0.
 	return log
 }
 

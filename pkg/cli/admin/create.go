@@ -19,6 +19,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // queueOptions describe the queue of a team.
@@ -47,8 +48,11 @@ func newCreateQueueCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "queue NAME --gpus N",
 		Short: "Give a team GPUs and a budget",
-		Long: `Creates a Queue, and with --users a ClusterRole and its binding that allow them to use it.
-CPU and memory are not limited. If one of the objects exists or is refused, none is created.`,
+		Long: `Creates a Queue with a quota of GPUs and no limits on CPU and memory. With --users, it also creates a ClusterRole and a
+binding that allow those users to submit workloads to the queue.
+
+If one of these objects exists or is refused, none of them is created. You get a warning if the limit of the parent
+queue is too low to guarantee the quota.`,
 		Example: `  capmgr create queue nlp --gpus 8 --max-hourly-cost 20 --users nlp-team
   capmgr create queue nlp --gpus 8 --gpu-limit 16 --dry-run=client -o yaml >nlp.yaml`,
 		Args: cobra.ExactArgs(1),
@@ -82,11 +86,11 @@ CPU and memory are not limited. If one of the objects exists or is refused, none
 	}
 	cli.AddClusterFlags(cmd)
 	f := cmd.Flags()
-	f.Int32Var(&o.gpus, "gpus", 0, "GPUs that are guaranteed to the queue: its quota")
-	f.Int32Var(&o.limit, "gpu-limit", 0, "GPUs that it may use at most; -1 for no limit (default: --gpus)")
-	f.Func("max-hourly-cost", "`dollars` per hour up to which nodes are bought for it", setDollars(&o.hourlyCost))
-	f.Func("max-monthly-cost", "`dollars` that it may spend in a calendar month", setDollars(&o.monthlyCost))
-	f.StringSliceVar(&o.users, "users", nil, "names of the groups or users that may use it")
+	f.Int32Var(&o.gpus, "gpus", 0, "quota: the number of GPUs that are guaranteed to the queue")
+	f.Int32Var(&o.limit, "gpu-limit", 0, "the most GPUs that the queue may use, or -1 for no limit (default: --gpus)")
+	f.Func("max-hourly-cost", "`dollars` per hour that the nodes bought for the queue may cost", setDollars(&o.hourlyCost))
+	f.Func("max-monthly-cost", "`dollars` that the queue may spend in a calendar month", setDollars(&o.monthlyCost))
+	f.StringSliceVar(&o.users, "users", nil, "names of the groups or users that may use the queue")
 	f.StringVar(&o.parent, "parent", "", "parent queue; workloads run only in queues without children")
 	f.BoolVar(&ifNotExists, "if-not-exists", false, "succeed, and change nothing, if one of the objects exists")
 	f.Var(cli.NewChoice(&dryRun, "none", "client", "server"), "dry-run",
@@ -106,7 +110,7 @@ func setDollars(amount **v1alpha1.Dollars) func(string) error {
 }
 
 func (o queueOptions) validate() error {
-	switch { // workloads name their queue in a label
+	switch { // The name must fit into the value of a label.
 	case len(validation.IsDNS1123Subdomain(o.name)) > 0 || len(o.name) > validation.LabelValueMaxLength:
 		return fmt.Errorf("the name of a queue has at most 63 lower case letters, digits, - and .; got %q", o.name)
 	case o.parent == o.name:
@@ -159,7 +163,7 @@ func (o queueOptions) objects() []client.Object {
 	}
 	binding.SetGroupVersionKind(rbacv1.SchemeGroupVersion.WithKind("ClusterRoleBinding"))
 	for _, name := range o.users {
-		// Kubernetes has no objects for users and groups, from which to tell what a name is.
+		// Kubernetes has no objects for users and groups, so there is no way to find out which of the two a name is.
 		for _, kind := range []string{rbacv1.GroupKind, rbacv1.UserKind} {
 			subject := rbacv1.Subject{APIGroup: rbacv1.GroupName, Kind: kind, Name: strings.TrimSpace(name)}
 			binding.Subjects = append(binding.Subjects, subject)
@@ -190,6 +194,12 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	err = createAll(cmd.Context(), c, o.objects(), dryRun)
 	if apimeta.IsNoMatchError(err) {
 		return fmt.Errorf("%w: install capmgr first", err)
+	}
+	// The queue has been created, so a failure to list the others only means that there is no warning.
+	if all := (&queuev2.QueueList{}); err == nil && o.parent != "" && c.List(cmd.Context(), all) == nil {
+		if conflict := lint.CheckQuota(o.queue(), lint.ByName(all)); conflict != nil {
+			cli.Warn(cmd, fmt.Sprintf("queue %s: %s", o.name, conflict))
+		}
 	}
 	return err
 }

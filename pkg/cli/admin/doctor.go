@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
@@ -20,18 +22,21 @@ func newDoctorCommand() *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check the setup of cluster and AWS account",
-		Long: `Checks whether the cluster and the AWS account are set up as the guides require, and prints what is wrong and what to do.
-It changes nothing. The running manager checks the AWS permissions with its own role, as dry runs. If it cannot be
-asked, they are checked with your AWS credentials.
+		Short: "Check the setup of the cluster and the AWS account",
+		Long: `Checks whether the cluster, its queues and the AWS account are set up as the guides describe. For each problem, it
+prints what is wrong and how to fix it. It changes nothing.
 
-Exit status: 0 all checks passed, 1 something is wrong or could not be checked, 255 error.`,
+The running manager checks its own AWS permissions with dry runs. If the manager cannot be reached, your AWS credentials
+are checked instead.
+
+The exit status is 0 if all checks passed, 1 if something is wrong or could not be checked, and 255 after an error.`,
 		Args: cobra.NoArgs,
 	}
 	cli.AddOutputFlag(cmd, &output, "text", "json")
 	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
+		terminal.SetProgress("Checking...")
 		report, err := examine(cmd.Context(), config, rc)
-		if err != nil {
+		if err = cmp.Or(cmd.Context().Err(), err); err != nil {
 			return err
 		}
 		for k := range report.Findings {

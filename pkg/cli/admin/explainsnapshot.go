@@ -18,13 +18,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // addSnapshotFlag lets the command explain read a snapshot file. It is added here because the kubectl plugin has no
 // scheduler.
 func addSnapshotFlag(explain *cobra.Command) {
 	var file string
-	explain.Flags().StringVar(&file, "snapshot", "", "file of the command snapshot, instead of the cluster")
+	explain.Flags().StringVar(&file, "snapshot", "", "read the cluster from this file of capmgr snapshot")
 	ofCluster := explain.RunE
 	explain.RunE = func(cmd *cobra.Command, args []string) error {
 		if file == "" {
@@ -41,11 +43,23 @@ func addSnapshotFlag(explain *cobra.Command) {
 		}
 		s.Config = config
 		namespace := cmp.Or(cmd.Flag("namespace").Value.String(), "default")
+		defer cli.Warn(cmd, mistakesInSnapshot(s, namespace, target)...)
 		return explainSnapshot(cmd.Context(), cli.PrinterOf(cmd, s.Time), s, namespace, target)
 	}
 }
 
-// explainSnapshot prints the status that a workload of a snapshot gets by the next decision.
+// mistakesInSnapshot returns warnings about the labels and annotations of a workload.
+func mistakesInSnapshot(s *simulate.ClusterSnapshot, namespace string, t cli.Target) []string {
+	kind, _, _ := strings.Cut(t.Kind, ".")
+	for _, object := range s.Objects {
+		if o, is := object.(store.Object); is && o.GetName() == t.Name && o.GetNamespace() == namespace && strings.EqualFold(store.Kind(o), kind) {
+			return lint.Workload(o, lint.PriorityClassesIn(s.Objects))
+		}
+	}
+	return nil
+}
+
+// explainSnapshot prints the status that the next decision would give to a workload in a snapshot.
 func explainSnapshot(
 	ctx context.Context, p cli.Printer, s *simulate.ClusterSnapshot, namespace string, t cli.Target,
 ) error {
@@ -78,7 +92,7 @@ func explainSnapshot(
 	return p.Statuses(statuses, requests)
 }
 
-// explainQueue prints a queue of a snapshot, with what it uses by a plan.
+// explainQueue prints a queue of a snapshot, with its usage taken from a plan.
 func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, name string) error {
 	queues := map[string]*queuev2.Queue{}
 	for _, q := range s.Queues() {
@@ -112,7 +126,7 @@ func gangOf(s *snapshot.Snapshot, workload string) string {
 	return workload
 }
 
-// concerns reports whether a status is one of a workload, by "kind/namespace/name".
+// concerns reports whether a status belongs to a workload, which is given as "kind/namespace/name".
 func concerns(s *plan.Status, workload string) bool {
 	return slices.ContainsFunc(append(s.Objects(), s.Controller), func(o snapshot.ObjectRef) bool {
 		return o.String() == workload

@@ -22,11 +22,13 @@ func newMigrateCommand() *cobra.Command {
 	kai := &cobra.Command{
 		Use:   "kai",
 		Short: "Move a cluster from KAI Scheduler to capmgr, or back",
-		Long: `Shows what the cluster has, what works unchanged with capmgr and what does not, and the steps that
-remain, with their commands. With --apply, it takes the steps, and asks before each one. That needs helm in the PATH.
-It can be repeated, and continues with what remains.
+		Long: `Inspects the cluster, and reports what will work unchanged with capmgr and what will not. Then it lists the remaining
+steps of the move, with their commands.
 
-Exit status: 0 no steps remain, 1 some do, 255 error.`,
+With --apply, it carries out the steps and asks you before each one. That needs helm in the PATH. You can stop at any time
+and run the command again later to continue.
+
+The exit status is 0 if no steps remain, 1 if some do, and 255 after an error.`,
 		Example: `  capmgr migrate kai
   capmgr migrate kai --apply --config config.yaml --set image.repository=registry.example.com/capmgr
   capmgr migrate kai --back --apply`,

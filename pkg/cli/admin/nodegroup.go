@@ -3,6 +3,7 @@ package admin
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -15,14 +16,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
-// explainNodeGroupOf reads cluster and cloud, and prints the state of a node group.
+// explainNodeGroupOf reads the cluster and the cloud, and prints the state of a node group.
 func explainNodeGroupOf(cmd *cobra.Command, name string) error {
 	config, rc, err := configAndCluster(cmd)
 	if err != nil {
 		return err
 	}
+	terminal.SetProgress(readingCluster)
 	s, err := manager.ReadState(cmd.Context(), config, rc)
 	if err != nil {
 		return err
@@ -45,7 +48,7 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	}
 	fmt.Fprintf(out, "nodegroup/%s: %s\n\n", g.Name, kindOf(g))
 	t := cli.NewTable("Instance", "Node", "State", "Age", "Used by")
-	count := map[string]int{}
+	count, keepers := map[string]int{}, keepersOf(s, g)
 	for _, i := range g.Instances {
 		state, why := memberState(s, i)
 		count[state]++
@@ -74,6 +77,8 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	switch {
 	case g.HidesInstances:
 		line("Idle", "nodes are removed by their autoscaler")
+	case len(keepers) > 0:
+		line("Idle", "nodes are terminated after %s, unless they are kept for %s", g.ScaleDownAfterIdle, strings.Join(keepers, " or "))
 	default:
 		line("Idle", "nodes are terminated after %s", g.ScaleDownAfterIdle)
 	}
@@ -85,16 +90,48 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 			explain.Backoff(g, b), clock(b.Until), b.Until.Sub(s.Now).Round(time.Second))
 	}
 	for _, u := range scaling.PodSetBackoffs(g, s.Now) {
-		why := "pods did not fit on its nodes"
-		if u.TimedOut {
-			why = "its nodes did not become ready in time"
-		}
-		line("Unfit", "%s for pod set %s; next try at %s", why, u.PodSetHash, clock(u.Until))
+		line("Unfit", "%s; next try at %s", failureOf(s, g, u.FailedPodSet), clock(u.Until))
 	}
 	if t.Length() > 0 {
 		fmt.Fprintf(out, "\n%s\n", t.Render())
 	}
 	return nil
+}
+
+// keepersOf returns the settings for which idle nodes of a group may be kept.
+func keepersOf(s *snapshot.Snapshot, g *snapshot.NodeGroup) (settings []string) {
+	if g.Min > 0 {
+		settings = append(settings, fmt.Sprintf("the group's minimum of %d", g.Min))
+	}
+	for _, queue := range slices.Sorted(maps.Keys(s.PurchaseLimits)) {
+		if l := s.PurchaseLimits[queue]; l.MinGPUs > 0 && (len(l.NodeGroups) == 0 || slices.Contains(l.NodeGroups, g.Name)) {
+			settings = append(settings, fmt.Sprintf("minGPUs of queue %s (%d)", queue, l.MinGPUs))
+		}
+	}
+	switch {
+	case slices.ContainsFunc(s.Buffers, snapshot.Buffer.IsDefault):
+		settings = append(settings, "spare GPUs (limits.maxSparePercent)")
+	case len(s.Buffers) > 0:
+		settings = append(settings, "a CapacityBuffer")
+	}
+	return settings
+}
+
+// failureOf says for which workloads the nodes of a group were bought in vain, and what these nodes really offer.
+func failureOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, f snapshot.FailedPodSet) string {
+	who := "an earlier workload"
+	if k := slices.IndexFunc(s.Gangs, func(gang *snapshot.Gang) bool { return gang.PodSetHash == f.PodSetHash }); k >= 0 {
+		who = s.Gangs[k].Ref().String()
+	} else if f.PodSetHash == scaling.WarmPodSet {
+		who = "spare capacity"
+	}
+	switch {
+	case f.TimedOut:
+		return "the nodes for " + who + " did not become ready in time"
+	case g.Template == nil:
+		return "the pods of " + who + " did not fit on the new nodes"
+	}
+	return fmt.Sprintf("the pods of %s did not fit on the new nodes, each of which has room for %s", who, g.Template.Free())
 }
 
 // kindOf describes the instances of a group.
@@ -126,7 +163,7 @@ const (
 	terminating = "terminating"
 )
 
-// memberState returns the state of an instance, and what it is missing.
+// memberState returns the state of an instance, and why it is not ready yet.
 func memberState(s *snapshot.Snapshot, i snapshot.Instance) (state, why string) {
 	n := s.Node(i.Node)
 	switch {
@@ -140,7 +177,7 @@ func memberState(s *snapshot.Snapshot, i snapshot.Instance) (state, why string) 
 	return ready, ""
 }
 
-// holder returns which gangs use an instance, or what keeps it.
+// holder says which workloads use an instance, or what else keeps it.
 func holder(s *snapshot.Snapshot, i snapshot.Instance) string {
 	for _, b := range s.CapacityRequests {
 		for _, part := range b.Nodes {
@@ -174,7 +211,7 @@ func holder(s *snapshot.Snapshot, i snapshot.Instance) string {
 	if n.RemovalBlocked != "" {
 		return "protected by annotation " + n.RemovalBlocked
 	}
-	return "unused"
+	return "no workload"
 }
 
 // gangName returns kind/namespace/name of a gang.

@@ -87,3 +87,26 @@ func TestExplainUnknownNodeGroup(t *testing.T) {
 		t.Errorf("got error %v, want one with the known node groups", err)
 	}
 }
+
+func TestExplainKeptAndUnfitNodes(t *testing.T) {
+	s, g := newNodeGroup()
+	s.Nodes[0].Pods, g.Min = nil, 0
+	s.PurchaseLimits = map[string]snapshot.PurchaseLimits{"serving": {MinGPUs: 1}, "other": {MinGPUs: 1, NodeGroups: []string{"g6"}}}
+	gang := &snapshot.Gang{PodSetHash: "abc"}
+	gang.Kind, gang.Namespace, gang.Name = "Job", "ml", "big"
+	s.Gangs = []*snapshot.Gang{gang}
+	g.FailedPodSets = []snapshot.FailedPodSet{{PodSetHash: "abc", Last: s.Now}}
+	g.Template = &snapshot.Node{Allocatable: snapshot.Resources{MilliGPU: 1000, Memory: 14 << 30}}
+	var out strings.Builder
+	if err := explainNodeGroup(&out, s, "g5"); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		"unless they are kept for minGPUs of queue serving (1).", "no workload", "the pods of job/ml/big did not fit",
+		"has room for " + g.Template.Allocatable.String(),
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no %q in\n%s", want, &out)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -18,15 +19,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
-// localPlan is for plans that are made here, from the state of cluster and cloud or of a snapshot.
+// localPlan has the options for a plan that this process makes by itself instead of asking the manager.
 type localPlan struct {
 	config, snapshot string
-	connect          func() (*v1alpha1.Config, *rest.Config, error) // without a snapshot
+	connect          func() (*v1alpha1.Config, *rest.Config, error) // This is not called if there is a snapshot.
 
-	namespace, output string // see cli.NewPlanCommand
+	namespace, output string // These come from the flags of cli.NewPlanCommand.
 }
 
 // addLocalPlans lets the command plan work without the manager: with a configuration or a snapshot, and for the next
@@ -36,18 +38,17 @@ func addLocalPlans(cmd *cobra.Command) {
 	cmd.Short = "Show the next plan, or what would happen to a new workload, without executing it"
 	cmd.Long += `
 
-Without --filename, it makes a plan for the current state of cluster and cloud, as the manager does, and prints it. With another
-configuration file, it shows what capmgr would do with that configuration. Both need the permissions of an administrator.
+Without --filename, it prints what capmgr would do next in the cluster, and why each workload waits. Add --config to see
+what would change with another configuration. Both need the permissions of an administrator. With --snapshot, it reads
+a file from capmgr snapshot and needs no cluster.
 
-With --snapshot, it needs no cluster: it reads a file of the command snapshot.
-
-Exit status without --filename: 0 the plan has no steps, 1 it has steps, 255 error.`
+Without --filename, the exit status is 0 if there is nothing to do, 1 if the plan has steps, and 255 after an error.`
 	cmd.Example += `
   capmgr plan --config new.yaml
   capmgr plan --snapshot cluster.json.gz --config new.yaml`
 	f := cmd.Flags()
-	f.StringVar(&o.config, "config", "", "configuration file (default: that of the manager, or of the snapshot)")
-	f.StringVar(&o.snapshot, "snapshot", "", "file of the command snapshot, instead of cluster and cloud")
+	f.StringVar(&o.config, "config", "", "configuration file (default: the configuration of the manager or in the snapshot)")
+	f.StringVar(&o.snapshot, "snapshot", "", "read the cluster and the cloud from this file of capmgr snapshot")
 	askManager := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		text := func(flag string) string { return f.Lookup(flag).Value.String() }
@@ -78,6 +79,9 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	w.SetStartEstimates(estimateStarts(ctx, s, loaded))
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	p := w.Decide()
 	if o.output == "json" {
 		err = printPlanJSON(out, p)
@@ -94,10 +98,11 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 func estimateStarts(
 	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config,
 ) map[snapshot.GangID]snapshot.StartEstimate {
+	terminal.SetProgress("Estimating start times...")
 	ctx, cancel := context.WithTimeout(ctx, trial.Timeout)
 	defer cancel()
 	estimates, err := s.EstimateStarts(ctx, config, nil)
-	if err != nil {
+	if err != nil && !errors.Is(err, context.Canceled) {
 		ctrl.Log.Error(err, "Some start times are missing")
 	}
 	return estimates
@@ -114,19 +119,23 @@ func (o localPlan) try(ctx context.Context, out io.Writer, workloads cli.Workloa
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, trial.Timeout)
+	terminal.SetProgress("Simulating...")
+	limited, cancel := context.WithTimeout(ctx, trial.Timeout)
 	defer cancel()
-	t, err := s.Try(ctx, loaded, objects)
-	if err != nil {
+	t, err := s.Try(limited, loaded, objects)
+	if err = cmp.Or(ctx.Err(), err); err != nil { // After Ctrl-C, the result would wrongly say that the workload does not start.
 		return err
 	}
 	t.LeftOut = append(t.LeftOut, workloads.LeftOut...)
 	return cli.PrintTrial(out, t, o.output)
 }
 
+const readingCluster = "Reading the cluster and the cloud..."
+
 // read returns the configuration and the current state, from the cluster or from a snapshot file.
 func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alpha1.Config, error) {
 	if o.snapshot == "" {
+		terminal.SetProgress(readingCluster)
 		loaded, rc, err := o.connect()
 		if err != nil {
 			return nil, nil, err

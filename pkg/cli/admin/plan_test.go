@@ -115,6 +115,7 @@ func TestPlanNewWorkload(t *testing.T) {
 It would start in about 4m, when its nodes are usable.
 
   Now       job/default/train: WaitingForNodes: ...
+  Queue     research, with priority 50, preemptible
   Launches  2 x g5-xlarge for $2.012/h
   Costs     $2.012/h while it runs, its part of the nodes that it uses
   Total     $2.01 in its declared runtime
@@ -129,6 +130,7 @@ It would start in about 54m, when job/default/sweep ends, by its expected runtim
 
   Now       job/default/train: ScalingLimitReached: ...
             ...
+  Queue     research, with priority 50, preemptible
   Costs     $2.012/h while it runs, its part of the nodes that it uses
   Total     $2.01 in its declared runtime
   Sooner    in about 4m if the limits allowed 2 x g5-xlarge for $2.012/h
@@ -143,6 +145,7 @@ It would wait for job/default/sweep, which has no known end.
 
   Now       job/default/train: ScalingLimitReached: ...
             ...
+  Queue     research, with priority 50, preemptible
   Sooner    in about 4m if the limits allowed 2 x g5-xlarge for $2.012/h
 `,
 		},
@@ -154,6 +157,7 @@ It would wait for job/default/sweep, which has no known end.
 It would start in about 30s, when the evicted pods have terminated.
 
   Now       job/default/train: WaitingForPreemption: ...
+  Queue     serving, with priority 50, preemptible
   Stops     job/default/sweep
   Costs     $2.012/h while it runs, its part of the nodes that it uses
   Total     $2.01 in its declared runtime
@@ -167,6 +171,7 @@ It would start in about 30s, when the evicted pods have terminated.
 It would run at once.
 
   Now       job/default/train: Running: ...
+  Queue     research, with priority 50, preemptible
   Costs     $2.012/h while it runs, its part of the nodes that it uses
   Total     $2.01 in its declared runtime
 `,

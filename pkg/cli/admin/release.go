@@ -34,14 +34,15 @@ func newReleaseCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "release",
 		Short: "Undo changes to workloads and nodes before capmgr is uninstalled",
-		Long: `Restores replicas and maxReplicas of RayClusters, resumes what capmgr has suspended, and removes capmgr's taints, annotations
-and conditions. Then it lists what remains, and the command to remove it. It can be repeated.
+		Long: `Undoes what capmgr has changed, so that it can be uninstalled. It restores replicas and maxReplicas of RayClusters,
+resumes the workloads that capmgr has suspended, and removes capmgr's taints, annotations and conditions. Then it lists
+what is left, with the command to remove it. It is safe to run more than once.
 
 Stop the manager first: kubectl -n capmgr-system scale deployment/capmgr --replicas=0`,
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only print what would be undone")
-	cmd.Flags().BoolVar(&force, "force", false, "run although the manager is running, which may repeat its changes")
+	cmd.Flags().BoolVar(&force, "force", false, "continue even if the manager is running, although it may make its changes again")
 	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
 		return runRelease(cmd.Context(), cmd.OutOrStdout(), config, rc, dryRun, force)
 	})

@@ -16,7 +16,6 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
@@ -25,6 +24,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/report"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
 type simulateOptions struct {
@@ -35,7 +35,7 @@ type simulateOptions struct {
 	refusals                                      []string
 	spot                                          map[string]string
 
-	// warnings receives what is doubtful about the trace. If it is nil, a doubtful trace is refused.
+	// warnings receives the warnings about the trace. If it is nil, a doubtful trace is refused.
 	warnings io.Writer
 }
 
@@ -44,19 +44,21 @@ func newSimulateCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "simulate --trace FILE --config FILE",
 		Short: "Simulate the jobs of a trace, and compare cost and waits with other schedulers",
-		Long: `Runs the jobs of a trace in virtual time with the decisions of capmgr, and on the same node groups with three other
-systems: a gang scheduler beside Cluster Autoscaler, kube-scheduler beside Cluster Autoscaler, and a gang scheduler beside
-Karpenter. It needs no cluster and no cloud. docs/simulate.md describes what is simulated, and the columns of a trace.`,
+		Long: `Replays the jobs of a trace in simulated time, and prints what they cost and how long they wait. It compares capmgr
+with three other systems on the same node groups: a gang scheduler with Cluster Autoscaler, kube-scheduler with Cluster
+Autoscaler, and a gang scheduler with Karpenter.
+
+It needs no cluster and no cloud account. For the columns of a trace and what is simulated, see docs/simulate.md.`,
 		Example: `  capmgr simulate --trace week.csv --config config.yaml --page week.html
   capmgr simulate --trace week.csv --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setLogger(errorsOnly)
 			if o.snapshot != "" && !cmd.Flags().Changed("config") {
-				o.config = "" // that of the snapshot
+				o.config = "" // Use the snapshot's configuration.
 			}
 			o.warnings = cmd.ErrOrStderr()
-			return o.run(cmd.Context(), cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return o.run(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
 	f := cmd.Flags()
@@ -64,30 +66,30 @@ Karpenter. It needs no cluster and no cloud. docs/simulate.md describes what is 
 	f.StringVar(&o.config, "config", "/etc/capmgr/config.yaml",
 		"configuration file (default with --snapshot: the configuration in the snapshot)")
 	f.StringVar(&o.snapshot,
-		"snapshot", "", "file of the command snapshot, for configuration, Queues, instance types and prices")
+		"snapshot", "", "take the configuration, Queues, instance types and prices from this file of capmgr snapshot")
 	f.StringVar(&o.queues, "queues", "",
 		"YAML file with Queues (default: one for each name in the trace, with equal weights and no limits)")
-	f.Float64Var(&o.expect, "expected-runtime", 0, "assume that users declare this multiple of a job's duration as "+
-		"its expected runtime, where the trace has none; 0: they declare nothing")
+	f.Float64Var(&o.expect, "expected-runtime", 0, "for jobs without expected_s, assume that their users declare "+
+		"this multiple of the real duration (default: they declare nothing)")
 	f.StringToStringVar(&o.types, "instance-type", nil,
 		"instance types of node groups whose name does not contain them, such as workers=g5.xlarge, or of a NodePool, such as gpu=g5+g6.xlarge")
 	f.IntVar(&o.bootVariation, "boot-variation", 20,
 		"boot times differ from expectedBootTime by up to this many percent")
 	f.StringSliceVar(&o.refusals, "refuse", nil,
-		"times since the start of the trace in which a zone or node group has no capacity, such as us-east-1a=2h-4h")
+		"let a zone or node group have no capacity during a part of the trace, such as us-east-1a=2h-4h")
 	f.StringToStringVar(&o.spot, "spot", nil,
-		"node groups of Spot instances with the mean time until one is interrupted, such as workers=24h")
+		"treat a node group as Spot instances with this mean time until an interruption, such as workers=1d")
 	f.Float64Var(&o.spareFactor, "spare-factor", 0,
 		"let capmgr keep spare GPUs, as a CapacityBuffer with this "+v1alpha1.SpareFactorAnnotation+" does")
-	f.StringVar(&o.page, "page", "", "write an HTML page with pictures to this file")
+	f.StringVar(&o.page, "page", "", "write an HTML page with charts to this file")
 	f.StringVarP(&o.output, "output", "o", "text", "text or json")
 	if err := cmd.MarkFlagRequired("trace"); err != nil {
-		panic(err) // the flag is defined above
+		panic(err) // The flag is defined above.
 	}
 	return cmd
 }
 
-func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error {
+func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 	switch {
 	case o.output != "text" && o.output != "json":
 		return fmt.Errorf("unknown --output %q: text or json", o.output)
@@ -102,15 +104,14 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 	if err != nil {
 		return err
 	}
-	if isTerminal(progress) {
-		r.Progress = func(finished int) {
-			fmt.Fprintf(progress, "\r%d of %d jobs have finished", finished, len(r.Jobs))
-		}
+	for _, warning := range r.QueueWarnings() {
+		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
 	}
+	r.Progress = func(finished int) {
+		terminal.SetProgress(fmt.Sprintf("%d of %d jobs have finished", finished, len(r.Jobs)))
+	}
+	r.Progress(0)
 	c, err := r.Compare(ctx)
-	if r.Progress != nil {
-		fmt.Fprint(progress, "\r\033[K")
-	}
 	if err != nil {
 		return err
 	}
@@ -126,10 +127,10 @@ func (o simulateOptions) run(ctx context.Context, out, progress io.Writer) error
 	return nil
 }
 
-// replay reads the files.
+// replay reads the trace, the configuration and the other files that the flags name.
 func (o simulateOptions) replay() (*replay.Replay, error) {
 	r := &replay.Replay{SpareFactor: o.spareFactor, SpotLifetimes: map[string]time.Duration{}}
-	var cluster *simulate.ClusterSnapshot // nil: node groups are as their names say
+	var cluster *simulate.ClusterSnapshot // Without a snapshot, instance types follow from the names of the node groups.
 	var err error
 	if o.snapshot != "" {
 		if cluster, err = loadSnapshot(o.snapshot); err != nil {
@@ -156,7 +157,7 @@ func (o simulateOptions) replay() (*replay.Replay, error) {
 		return nil, fmt.Errorf("%w; --instance-type sets it", err)
 	}
 	r.Groups = func() map[string]*simulate.Group {
-		groups, _ := replay.TraceGroups(r.Config, cluster, o.types) // checked above
+		groups, _ := replay.TraceGroups(r.Config, cluster, o.types) // The same call has succeeded above.
 		return groups
 	}
 	r.BootTime = replay.BootTimes(r.Config, o.bootVariation)
@@ -179,8 +180,8 @@ func (o simulateOptions) setCloud(r *replay.Replay) error {
 	for _, text := range o.refusals {
 		where, times, _ := strings.Cut(text, "=")
 		first, second, _ := strings.Cut(times, "-")
-		from, fromErr := time.ParseDuration(first)
-		until, err := time.ParseDuration(second)
+		from, fromErr := v1alpha1.ParseDuration(first)
+		until, err := v1alpha1.ParseDuration(second)
 		if fromErr != nil || err != nil || until <= from || until > year {
 			return fmt.Errorf("--refuse %q: want a start and a later end within a year, such as us-east-1a=2h-4h", text)
 		}
@@ -191,9 +192,9 @@ func (o simulateOptions) setCloud(r *replay.Replay) error {
 		r.Refusals = append(r.Refusals, replay.Refusal{Where: where, From: from, Until: until})
 	}
 	for name, text := range o.spot {
-		mean, err := time.ParseDuration(text)
+		mean, err := v1alpha1.ParseDuration(text)
 		if err != nil || mean < time.Minute || mean > year || groups[name] == nil {
-			return fmt.Errorf("--spot %s=%s: want a configured node group and a duration from 1m to 8760h", name, text)
+			return fmt.Errorf("--spot %s=%s: want a configured node group and a duration from 1m to 365d", name, text)
 		}
 		r.SpotLifetimes[name] = mean
 	}
@@ -228,11 +229,6 @@ func (o simulateOptions) readTrace(in io.Reader) ([]replay.Job, error) {
 		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
 	}
 	return jobs, err
-}
-
-func isTerminal(out io.Writer) bool {
-	file, ok := out.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd())) //nolint:gosec // a small number
 }
 
 func (o simulateOptions) writePage(c *replay.Comparison) error {
@@ -321,7 +317,7 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 	row("  pending", func(s *replay.Result) string { return report.Duration(s.MeanPending) })
 	row("  doing work that was lost", func(s *replay.Result) string { return report.Duration(s.MeanLostWork) })
 	row("Mean wait, weighted by GPUs", func(s *replay.Result) string { return report.Duration(s.MeanWaitPerGPU) })
-	row("Median wait, 9 in 10 at most", func(*replay.Result) string { return "" })
+	row("Wait (median, 90th percentile)", func(*replay.Result) string { return "" })
 	for k, w := range c.Systems[0].Waits {
 		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), overview.Thousands(w.Jobs)), func(s *replay.Result) string {
 			if k >= len(s.Waits) {

@@ -15,16 +15,20 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/util/input"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
 func newSnapshotCommand() *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
 		Use:   "snapshot",
-		Short: "Write everything that a decision depends on to a file",
-		Long: `Writes the objects of the cluster that capmgr reads, the node groups in the cloud, and the configuration to one file.
-The commands plan and explain read it with --snapshot. Attach it to a bug report: it has no environment variables,
-commands, Secrets and ConfigMaps, and only the annotations that capmgr reads. It does have names, labels and images.`,
+		Short: "Save the state of the cluster to a file, for bug reports and experiments",
+		Long: `Saves everything that capmgr's decisions depend on in one file: the objects that it reads from the cluster, the node
+groups in the cloud, and the configuration. The commands plan, explain and simulate read that file with --snapshot.
+
+The file is meant to be attached to bug reports. It contains names, labels and images. It leaves out Secrets, ConfigMaps,
+environment variables, commands, and the annotations of other tools.`,
 		Example: `  capmgr snapshot -o cluster.json.gz
   capmgr plan --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,
@@ -32,6 +36,7 @@ commands, Secrets and ConfigMaps, and only the annotations that capmgr reads. It
 	cmd.Flags().StringVarP(&output,
 		"output", "o", "-", "file to write, compressed if its name ends with .gz; - is standard output")
 	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
+		terminal.SetProgress(readingCluster)
 		s, err := manager.ReadSnapshot(cmd.Context(), config, rc)
 		if err != nil {
 			return err
@@ -57,6 +62,9 @@ func writeSnapshot(stdout io.Writer, name string, s *simulate.ClusterSnapshot) e
 	return errors.Join(err, file.Close())
 }
 
+// maxSnapshotSize applies before and after decompression. It leaves room for a hundred thousand pods.
+const maxSnapshotSize input.MiB = 1024
+
 // loadSnapshot reads a file that the command snapshot has written.
 func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 	file, err := os.Open(name)
@@ -64,7 +72,7 @@ func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 		return nil, fmt.Errorf("read the snapshot: %w", err)
 	}
 	defer file.Close()
-	buffered := bufio.NewReader(file)
+	buffered := bufio.NewReader(input.Limit(file, maxSnapshotSize))
 	var in io.Reader = buffered
 	if magic, err := buffered.Peek(2); err == nil && string(magic) == "\x1f\x8b" {
 		in, err = gzip.NewReader(buffered)
@@ -72,7 +80,10 @@ func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 			return nil, fmt.Errorf("read the snapshot %s: %w", name, err)
 		}
 	}
-	s, err := simulate.ReadSnapshot(in, manager.Scheme())
+	s, err := simulate.ReadSnapshot(input.Limit(in, maxSnapshotSize), manager.Scheme())
+	if tooLarge := (*input.TooLargeError)(nil); errors.As(err, &tooLarge) {
+		err = tooLarge // The rest of the message would blame the format.
+	}
 	if err != nil {
 		return nil, fmt.Errorf("snapshot %s: %w", name, err)
 	}

@@ -3,21 +3,25 @@ package config
 
 import (
 	"fmt"
-	"os"
 
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/util/input"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
+
+// maxSize is far above what fits into the ConfigMap of the chart.
+const maxSize input.MiB = 16
 
 // Load is Read for commands: it prints warnings to standard error, as kubectl does.
 func Load(path string) (*v1alpha1.Config, error) {
-	return Read(path, func(warning string) { fmt.Fprintf(os.Stderr, "Warning: %s: %s\n", path, warning) })
+	return Read(path, func(warning string) { fmt.Fprintf(terminal.Stderr, "Warning: %s: %s\n", path, warning) })
 }
 
 // Read reads the configuration file at path, sets defaults and validates it.
 func Read(path string, warn func(string)) (*v1alpha1.Config, error) {
-	data, err := os.ReadFile(path)
+	data, err := input.ReadFile(path, maxSize)
 	if err != nil {
 		return nil, fmt.Errorf("read configuration: %w", err)
 	}
@@ -37,7 +41,8 @@ func Read(path string, warn func(string)) (*v1alpha1.Config, error) {
 	return config, nil
 }
 
-// embeddedAt says where a file has the configuration as a text; "" if it has none.
+// embeddedAt recognizes files that users confuse with the configuration because they contain it. It returns a description
+// of such a file, or "" for any other.
 func embeddedAt(data []byte) string {
 	var file struct {
 		Kind   string `json:"kind"`

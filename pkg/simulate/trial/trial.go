@@ -3,6 +3,7 @@
 package trial
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -18,6 +19,9 @@ type Trial struct {
 	Time      time.Time  `json:"time"` // of the state that was simulated
 	Workloads []Workload `json:"workloads"`
 	LeftOut   []string   `json:"leftOut,omitempty"` // objects of the files that were not simulated
+
+	// Warnings are about labels and annotations that capmgr would ignore.
+	Warnings []string `json:"warnings,omitempty"`
 
 	RunsNow bool         `json:"runsNow"`        // on free capacity
 	Start   time.Time    `json:"start,omitzero"` // when all of it is expected to run; zero: not known
@@ -48,6 +52,22 @@ type Workload struct {
 	Reason   plan.Reason  `json:"reason"`
 	Message  message.Text `json:"message"`
 	Advice   message.Text `json:"advice,omitzero"`
+
+	// Priority is nil in the answers of earlier versions of the manager.
+	Priority       *int32 `json:"priority,omitempty"`
+	NonPreemptible bool   `json:"nonPreemptible,omitempty"`
+}
+
+// queueText shows which queue and priority the labels of the workload have led to.
+func (w Workload) queueText() string {
+	queue := cmp.Or(w.Queue, "none")
+	switch {
+	case w.Priority == nil:
+		return queue
+	case w.NonPreemptible:
+		return fmt.Sprintf("%s, with priority %d, not preemptible", queue, *w.Priority)
+	}
+	return fmt.Sprintf("%s, with priority %d, preemptible", queue, *w.Priority)
 }
 
 // Equal reports whether two workloads have the same name and status.
@@ -95,6 +115,7 @@ func (t *Trial) Fprint(out io.Writer) {
 		if !w.Advice.IsZero() {
 			line("", "%s.", w.Advice)
 		}
+		line("Queue", "%s", w.queueText())
 	}
 	for _, s := range t.Stops {
 		if s.Whole {
@@ -114,6 +135,9 @@ func (t *Trial) Fprint(out io.Writer) {
 	}
 	if more := t.WithoutLimits; more != nil && len(more.Launches) > 0 {
 		line("Sooner", "in about %s if the limits allowed %s", Duration(more.Start.Sub(t.Time)), more.launchesText())
+	}
+	for _, warning := range t.Warnings {
+		line("Warning", "%s", warning)
 	}
 	for _, object := range t.LeftOut {
 		line("Left out", "%s", object)
