@@ -127,6 +127,9 @@ func List(texts ...Text) Text {
 // And returns the text with one more clause.
 func (t Text) And(format string, args ...any) Text { return Clauses(t, Format(format, args...)) }
 
+// Then returns the text with one more sentence. The caller capitalizes that sentence.
+func (t Text) Then(format string, args ...any) Text { return Sentences(t, Format(format, args...)) }
+
 // Or gives a text a second wording, which is used if any name in it is hidden from the reader. Use it where a placeholder would not
 // make a good sentence.
 func (t Text) Or(otherwise Text) Text {
