@@ -18,6 +18,9 @@ type gangRecord struct {
 	// preemption is saved too, but the format of SavedState has a separate map for it.
 	preemption Preemption
 
+	// These complete the fields of the same names in saved.
+	lostPods, preempted preemptionDetails
+
 	preemptedFor string // See snapshot.Gang.
 	resumedAt    time.Time
 	startBackoff *startBackoff
@@ -140,6 +143,7 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, now t
 		g.HasReservation, g.Restarts = r.saved.Reserved, r.saved.Restarts
 		r.setPreemption(g, isBefore)
 		r.setPreemptedFor(g)
+		r.setRecentPreemptions(g, isBefore)
 		r.observeAdmission(g, before, defaults, now)
 		r.setMinimum(g, now)
 		r.setWaitingSince(g, before, now)

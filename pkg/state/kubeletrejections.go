@@ -32,13 +32,14 @@ func (r *faultHistory) observe(cached *pod, now *corev1.Pod) {
 	}
 }
 
-// RecordRemedies keeps what the last decision does about faulty nodes. That calls for no other decision.
+// RecordRemedies keeps what the last decision does about faulty nodes, and whom it preempts. That calls for no other decision.
 func (h *history) RecordRemedies(r snapshot.Remedies) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, name := range slices.Concat(h.faults.repairs, r.Repairs) {
 		h.markNode(name)
 	}
+	h.records.addDisplacements(r.Displacements)
 	h.faults.repairs, h.faults.backoffs = r.Repairs, r.Backoffs
 	h.faults.pending = h.faults.pending[min(r.Seen, len(h.faults.pending)):]
 }

@@ -50,7 +50,7 @@ func (b *groupBuilder) findLaunchFailures() {
 		for _, st := range r.Status.Nodes {
 			for _, launch := range launchOutcomes(st) {
 				if launch.LaunchFailure != nil {
-					b.addLaunchFailure(r, st.NodeGroup, launch)
+					b.addLaunchFailure(r, st, launch)
 				}
 			}
 		}
@@ -83,7 +83,8 @@ func launchOutcomes(st v1alpha1.NodeStatus) []v1alpha1.ZoneStatus {
 }
 
 // addLaunchFailure adds a failed launch to its series.
-func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, group string, launch v1alpha1.ZoneStatus) {
+func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.NodeStatus, launch v1alpha1.ZoneStatus) {
+	group := st.NodeGroup
 	scope := scopeOf(launch.LaunchFailure, group, b.groups.observed[group].Quota)
 	f, at := b.launchFailures[scope], launch.LaunchFailure.At.Time
 	switch {
@@ -96,6 +97,11 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, group strin
 		f.InstanceType = launch.LaunchFailure.InstanceType
 		f.Cause, f.Last = launch.LaunchFailure.Reason, at
 		f.Launched, f.Requested = int(launch.Launched), 0
+		f.Said = snapshot.Quotation{}
+		// If several zones have failed, the request has only the message of the first one.
+		if first := st.LaunchFailure; first != nil && first.Zone == launch.LaunchFailure.Zone {
+			f.Said = snapshot.Quotation{Namespace: r.Namespace, Text: st.Message}
+		}
 		for _, n := range r.Spec.Launches() {
 			if n.NodeGroup == group && (launch.Zone == "" || n.Zone == launch.Zone) {
 				f.Requested += int(n.Count)

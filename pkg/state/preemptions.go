@@ -43,11 +43,13 @@ func (h *history) RecordPreemption(gang snapshot.GangID, at time.Time) (before P
 
 // RestorePreemption reverts RecordPreemption, because no pod was evicted.
 func (h *history) RestorePreemption(gang snapshot.GangID, before Preemption) {
-	h.changeGang(gang, func(r *gangRecord) { r.preemption = before })
+	h.changeGang(gang, func(r *gangRecord) { r.preemption, r.saved.Preempted = before, snapshot.RecentPreemption{} })
 }
 
 // ForgetPreemption records that a gang is scheduled. Pods may be evicted for it again when it needs more capacity.
-func (h *history) ForgetPreemption(gang snapshot.GangID) { h.RestorePreemption(gang, Preemption{}) }
+func (h *history) ForgetPreemption(gang snapshot.GangID) {
+	h.changeGang(gang, func(r *gangRecord) { r.preemption = Preemption{} })
+}
 
 // RecordPreempted records for whom a gang was stopped. It must be called after the cache has been told that the pods
 // are leaving, because this is forgotten whenever the gang runs.

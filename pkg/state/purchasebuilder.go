@@ -158,10 +158,11 @@ func (b *purchaseBuilder) addFailedPodSets() {
 		for _, n := range r.Spec.Nodes {
 			k := key{n.NodeGroup, r.Labels[v1alpha1.PodSetLabel]}
 			h := failed[k]
-			h.PodSetHash = k.podSet
+			h.PodSetHash, h.Group = k.podSet, k.group
 			h.Count++
 			if c.LastTransitionTime.After(h.Last) {
 				h.Last, h.TimedOut = c.LastTransitionTime.Time, c.Reason != v1alpha1.ReasonNodeDidNotFit
+				h.Said = snapshot.Quotation{Namespace: r.Namespace, Text: c.Message}
 			}
 			failed[k] = h
 		}

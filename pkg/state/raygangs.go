@@ -195,7 +195,7 @@ func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster,
 	g.Ray.Opportunistic = annotations[v1alpha1.ElasticAnnotation] == v1alpha1.ElasticOpportunistic
 	setPlacement(g, annotations)
 	if conflict := ray.ReadFieldConflict(rc.Annotations); conflict.Paused(b.snapshot.Now) {
-		g.Ray.FieldConflictUntil, g.Ray.FieldConflictManager = conflict.Until, conflict.Manager
+		g.Ray.FieldConflictUntil, g.Ray.FieldConflictManager, g.Ray.FieldConflictField = conflict.Until, conflict.Manager, conflict.Field
 	}
 	groups, err := ray.Groups(rc, b.convert.podRequests)
 	if err != nil {

@@ -30,6 +30,9 @@ type SavedGang struct {
 	PartlyBound bool `json:"partlyBound,omitempty"`
 	// Readmitted is true if a decision has accepted labels that differ from those with which the gang was bound.
 	Readmitted bool `json:"readmitted,omitempty"`
+	// LostPods and Preempted are the fields of the same names in snapshot.GangHistory.
+	LostPods  snapshot.RecentPreemption `json:"lostPods,omitzero"`
+	Preempted snapshot.RecentPreemption `json:"preempted,omitzero"`
 }
 
 // equal reports whether two values are stored in the same way. The operator == is not enough, because it tells a time
@@ -75,6 +78,7 @@ func (all *gangRecords) savedGangs(now time.Time) map[string]SavedGang {
 			saved[string(id)] = g
 		}
 	}
+	dropOldDisplacements(saved)
 	if len(saved) > maxSavedGangs {
 		ids := slices.SortedFunc(maps.Keys(saved), func(x, y string) int {
 			return cmp.Or(cmp.Compare(saved[x].rank(), saved[y].rank()), cmp.Compare(x, y))

@@ -21,7 +21,12 @@ type LaunchFailure struct {
 	First, Last         time.Time
 	Count               int
 	Requested, Launched int // instances, in the last launch
+
+	Said Quotation // This is the error of the last launch.
 }
+
+// Quotation is a message that was read from a CapacityRequest. It may name anything in the namespace of that request.
+type Quotation struct{ Namespace, Text string }
 
 // Causes of a LaunchFailure.
 const (

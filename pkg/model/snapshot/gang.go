@@ -125,6 +125,9 @@ type GangHistory struct {
 	PreemptedFor string // the gang for which all of its pods were evicted, until it runs again; "" for none
 	Restarts     int    // how often it was stopped for others
 
+	LostPods  RecentPreemption // This is zero unless the gang has recently given up pods for others.
+	Preempted RecentPreemption // This is zero unless other gangs have recently made room for it.
+
 	BelowMinimumSince time.Time // since when it runs with fewer pods than its minimum; zero: it does not
 	WasComplete       bool      // it had its minimum before that; otherwise it was only bound in part
 

@@ -254,6 +254,9 @@ type FailedPodSet struct {
 	Last       time.Time
 	Count      int  // of failed purchases
 	TimedOut   bool // the nodes did not become usable in time; otherwise the pods did not fit them
+
+	Group string    // This is the name of the node group.
+	Said  Quotation // This is why the last purchase failed.
 }
 
 // CapacityRequest is capacity that was bought for a gang, from the purchase until the gang runs.

@@ -22,6 +22,7 @@ type RayWorkload struct {
 	FieldConflictUntil time.Time
 
 	FieldConflictManager string    // the other client's field manager
+	FieldConflictField   string    // the field that it wrote last
 	StartSuspended       bool      // it waits suspended, without pods, until it is admitted
 	SuspendedByCapmgr    bool      // capmgr suspended it and will resume it; false if its user did
 	Suspendable          ObjectRef // the object to suspend in order to stop it; zero: its pods are evicted

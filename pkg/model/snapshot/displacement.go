@@ -1,0 +1,23 @@
+package snapshot
+
+import "time"
+
+// Displacement says that a decision takes pods from one gang to make room for another.
+type Displacement struct {
+	Victim, Beneficiary ObjectRef
+	// Pods has the UIDs of the victim's pods.
+	Pods []string
+	At   time.Time
+}
+
+// RecentPreemption is what one side of a preemption remembers of it, so that its status can mention it. No decision
+// depends on it. It is a part of the saved state.
+type RecentPreemption struct {
+	// Other is the first gang on the other side, in the form of ObjectRef.String.
+	Other string `json:"other"`
+	// More counts the further gangs on the other side.
+	More int `json:"more,omitempty"`
+	// Pods counts the pods that a victim has given up.
+	Pods int       `json:"pods,omitempty"`
+	At   time.Time `json:"at"`
+}

@@ -1,0 +1,87 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+const (
+	// preemptionsToldFor is how long the statuses of both sides mention a preemption.
+	preemptionsToldFor = time.Hour
+	// maxSavedDisplacements bounds the size of the ConfigMap. After a restart, the other gangs no longer mention theirs.
+	maxSavedDisplacements = 200
+)
+
+// preemptionDetails has the parts of a snapshot.RecentPreemption that are too large to save. The next leader gets only their numbers.
+type preemptionDetails struct {
+	others map[snapshot.ObjectRef]bool
+	pods   map[string]bool // These are the UIDs of the pods that a victim was asked to give up.
+}
+
+// addDisplacements makes both sides remember the preemptions of a decision.
+func (all *gangRecords) addDisplacements(displacements []snapshot.Displacement) {
+	for _, d := range displacements {
+		all.update(d.Beneficiary.GangID(), func(r *gangRecord) { r.preempted.add(&r.saved.Preempted, d.Victim, d.At) })
+		all.update(d.Victim.GangID(), func(r *gangRecord) {
+			r.lostPods.add(&r.saved.LostPods, d.Beneficiary, d.At)
+			for _, uid := range d.Pods {
+				r.lostPods.pods[uid] = true
+			}
+		})
+	}
+}
+
+// add adds a gang to the other side of a preemption. It starts a new preemption if the last one is over.
+func (d *preemptionDetails) add(p *snapshot.RecentPreemption, other snapshot.ObjectRef, at time.Time) {
+	if d.others == nil || at.Sub(p.At) > preemptionWindow {
+		*d = preemptionDetails{others: map[snapshot.ObjectRef]bool{}, pods: map[string]bool{}}
+		*p = snapshot.RecentPreemption{Other: other.String(), At: at}
+	}
+	d.others[other] = true
+	p.More = len(d.others) - 1
+}
+
+// setRecentPreemptions tells a gang about the preemptions that it has taken part in, until they expire.
+func (r *gangRecord) setRecentPreemptions(g *snapshot.Gang, isBefore func(time.Time) bool) {
+	expire := func(p *snapshot.RecentPreemption, details *preemptionDetails) {
+		if p.Other == "" || !isBefore(p.At.Add(preemptionsToldFor)) {
+			*p, *details = snapshot.RecentPreemption{}, preemptionDetails{}
+		}
+	}
+	expire(&r.saved.LostPods, &r.lostPods)
+	expire(&r.saved.Preempted, &r.preempted)
+	if asked := r.lostPods.pods; asked != nil {
+		r.saved.LostPods.Pods = len(asked)
+		for _, p := range g.Members {
+			if asked[p.UID] && !p.Terminating { // The eviction has failed, or has not begun.
+				r.saved.LostPods.Pods--
+			}
+		}
+	}
+	g.LostPods, g.Preempted = r.saved.LostPods, r.saved.Preempted
+}
+
+// dropOldDisplacements removes the recent preemptions from all but the maxSavedDisplacements gangs with the latest ones.
+func dropOldDisplacements(saved map[string]SavedGang) {
+	var ids []string
+	for id, g := range saved {
+		if g.LostPods.Other != "" || g.Preempted.Other != "" {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) <= maxSavedDisplacements {
+		return
+	}
+	latest := func(id string) int64 { return max(saved[id].LostPods.At.Unix(), saved[id].Preempted.At.Unix()) }
+	slices.SortFunc(ids, func(x, y string) int { return cmp.Or(cmp.Compare(latest(y), latest(x)), cmp.Compare(x, y)) })
+	for _, id := range ids[maxSavedDisplacements:] {
+		g := saved[id]
+		g.LostPods, g.Preempted = snapshot.RecentPreemption{}, snapshot.RecentPreemption{}
+		if saved[id] = g; g == (SavedGang{}) {
+			delete(saved, id)
+		}
+	}
+}
