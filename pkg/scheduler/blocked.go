@@ -44,7 +44,8 @@ func (d *decision) blocked(item *queue.Item) *facts.Result {
 		case len(g.NotCreated) > 0 && g.Ray.UnmanagedPods+g.Split.Pending > 0:
 			return &facts.Result{Reason: plan.UnmanagedPods, Cause: facts.OtherScheduler, Gang: g}
 		case len(g.NotCreated) > 0:
-			isNew := g.LastStatus == "" && !d.hasPassed(g.Created.Add(podCreationGrace))
+			// KubeRay copies the annotations of a RayService to each new cluster, so that one starts with the status of the last.
+			isNew := (g.LastStatus == "" || g.RootOwner.Kind == "RayService") && !d.hasPassed(g.Created.Add(podCreationGrace))
 			return &facts.Result{Reason: plan.GangIncomplete, Cause: facts.MissingPods, Gang: g, Provisional: isNew}
 		}
 	}

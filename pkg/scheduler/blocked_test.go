@@ -45,3 +45,17 @@ func TestStartFailure(t *testing.T) {
 		}
 	}
 }
+
+// KubeRay creates the second cluster of a RayService with the annotations of the service, which include its status.
+func TestNewClusterOfServiceHasTimeToCreatePods(t *testing.T) {
+	for age, provisional := range map[time.Duration]bool{time.Second: true, time.Minute: false} {
+		c := newTestCluster(t)
+		c.addQueue("q", "", unlimited, unlimited)
+		g := c.addGang("serve", "q", 50, 1, 1)
+		g.Members, g.Created, g.RootOwner.Kind = nil, noon.Add(-age), "RayService"
+		g.LastStatus = plan.Status{Reason: plan.Running}.Text()
+		if got := c.status("serve"); got.Reason != plan.GangIncomplete || got.Provisional != provisional {
+			t.Errorf("after %s, got %s and provisional %t, want GangIncomplete and %t", age, got.Reason, got.Provisional, provisional)
+		}
+	}
+}
