@@ -86,14 +86,14 @@ func (p *placer) hasBudget(succeeded bool) bool {
 
 // attempt places all pods, and returns what the suppliers charge for that.
 func (p *placer) attempt() (cost []int64, ok bool) {
-	supplied := p.supplied
+	supplied, changes := p.supplied, len(p.Changes)
 	if len(p.explorer.prescribed) > 0 {
 		p.Evaluated += int64(len(p.explorer.prescribed)) // Even an attempt that fails at once must use up the budget.
 	} else {
 		p.work = p.Evaluated
 		defer func() { p.work = p.Evaluated }()
 	}
-	ok = p.placeWithin(p.gpuConstraints())
+	ok = p.placeWithin(p.gpuConstraints()) && p.staysSpread(changes)
 	if ok && p.search.Finish != nil {
 		ok, p.err = p.search.Finish()
 	}
