@@ -70,7 +70,7 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 			}
 		}
 	}
-	if s.UpTo < Terminating || m.Drained.Len() == 0 {
+	if s.UpTo < Terminating || !m.HasTerminatingPods() {
 		return best.Node, nil
 	}
 	return m.findTerminating(p, s, best, refused)

@@ -72,6 +72,8 @@ type Model struct {
 	diagnoses map[diagnosisKey]*Diagnosis
 	surveys   map[diagnosisKey][]NodeSet
 	unusable  []*snapshot.Node // These nodes currently accept no pods.
+	// isUnusableDrained is true if one of the unusable nodes has terminating pods.
+	isUnusableDrained bool
 
 	// Reservations is the number of reserved nodes. Their capacity is open to some gangs but not to others.
 	Reservations int
@@ -207,7 +209,12 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 			m.unusable = append(m.unusable, n)
 		}
 	}
+	m.isUnusableDrained = slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return capacityOf(n).terminatingPods > 0 })
 }
+
+// HasTerminatingPods reports whether waiting for pods to terminate may help another pod. The pods of an unusable node free no capacity,
+// but their anti-affinity may exclude other nodes.
+func (m *Model) HasTerminatingPods() bool { return m.Drained.Len() > 0 || m.isUnusableDrained }
 
 func (m *Model) remove(n *snapshot.Node) {
 	if node := m.ByName[n.Name]; node != nil {
