@@ -75,9 +75,25 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []*queue.Item) bool {
 	isNeeded := slices.ContainsFunc(e.Pods, func(p *snapshot.Pod) bool { // Other pods have been placed there too.
 		return d.nodes.ByName[p.Node] != nil && d.nodes.ByName[p.Node].IsOvercommitted()
 	})
-	return !isNeeded && !slices.ContainsFunc(waiting, func(item *queue.Item) bool {
-		return !d.place(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption).Holds
-	})
+	return !isNeeded && d.placeTogether(waiting)
+}
+
+// placeTogether places items on free and terminating capacity, and reports whether all of them fit. An item that does not fit after
+// the others goes first in the next attempt, because they may have more choices.
+func (d *decision) placeTogether(items []*queue.Item) bool {
+	items = slices.Clone(items)
+	for range items {
+		checkpoint := d.journal.Checkpoint()
+		failed := slices.IndexFunc(items, func(item *queue.Item) bool {
+			return !d.place(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption).Holds
+		})
+		if failed <= 0 {
+			return failed < 0
+		}
+		d.journal.Rollback(checkpoint)
+		items = slices.Concat(items[failed:failed+1], items[:failed], items[failed+1:])
+	}
+	return false
 }
 
 // updatePlacement brings the results of an item up to date after its pods have moved, and a victim was spared.
