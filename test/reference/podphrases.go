@@ -45,6 +45,14 @@ var podPhrases = []phrase{
 				evicted = append(evicted, e.pods...)
 			}
 		}
+		if len(evicted) == 0 { // A gang below its minimum may give way to several others, but the step names only the first.
+			for _, e := range s.evictions {
+				if len(e.gang.missing()) > 0 {
+					isBetween(s, 1, 1, len(s.leaving))
+					return
+				}
+			}
+		}
 		if len(s.gang.missing()) == 0 { // The status is about one elastic unit, and the others may have victims too.
 			isBetween(s, 1, 1, len(evicted))
 		} else {
