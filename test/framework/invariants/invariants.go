@@ -396,17 +396,12 @@ func (w *objects) owns(r *v1alpha1.CapacityRequest, p *corev1.Pod) bool {
 	if s := p.Spec.SchedulingGroup; s != nil && r.Spec.Gang.Kind == "PodGroup" {
 		return r.Namespace == p.Namespace && r.Spec.Gang.Name == *s.PodGroupName
 	}
-	owner := metav1.GetControllerOf(p)
-	if owner == nil {
-		return r.Spec.Gang.UID == p.UID
-	}
-	rc := w.rayClusters[types.NamespacedName{Namespace: p.Namespace, Name: owner.Name}]
-	if rc != nil && rc.UID == owner.UID {
-		if job := metav1.GetControllerOf(rc); job != nil && job.UID == r.Spec.Gang.UID {
+	for uid := p.UID; uid != ""; uid = w.controllers[uid] {
+		if uid == r.Spec.Gang.UID {
 			return true
 		}
 	}
-	return r.Spec.Gang.UID == p.UID || r.Spec.Gang.UID == owner.UID
+	return false
 }
 
 func (w *objects) nodeOf(group, instance string) string {

@@ -30,12 +30,18 @@ type objects struct {
 	gpuNodes    map[string]*v1alpha1.GPUNode
 	devices     map[string]int              // that a DRA driver announces, by node
 	owners      map[types.UID]metav1.Object // whose labels name the queue of their pods
+	controllers map[types.UID]types.UID // The controller of each object that has one.
 }
 
 func (w *World) list() *objects {
 	all := &objects{w.World, map[types.NamespacedName]*corev1.Pod{}, map[types.NamespacedName]*rayv1.RayCluster{},
-		map[string]*queuev2.Queue{}, map[string]*v1alpha1.GPUNode{}, map[string]int{}, map[types.UID]metav1.Object{}}
+		map[string]*queuev2.Queue{}, map[string]*v1alpha1.GPUNode{}, map[string]int{}, map[types.UID]metav1.Object{}, map[types.UID]types.UID{}}
 	for _, o := range w.ClusterSnapshot().Objects {
+		if object, ok := o.(metav1.Object); ok {
+			if controller := metav1.GetControllerOfNoCopy(object); controller != nil {
+				all.controllers[object.GetUID()] = controller.UID
+			}
+		}
 		switch o := o.(type) {
 		case *corev1.Pod:
 			all.pods[types.NamespacedName{Namespace: o.Namespace, Name: o.Name}] = o
