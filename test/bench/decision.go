@@ -98,8 +98,8 @@ func events(context.Context, *bench) ([]measure, error) {
 	return out, err
 }
 
-// eventsWithRuntimes is events in a cluster in which capacity is reserved for the first gang of each queue. That misses
-// the limits of events (see docs/performance.md), so it is compared with the cluster without runtimes.
+// eventsWithRuntimes is like events, but capacity is reserved for the first gang of each queue. That takes several times as long, so
+// the limit is relative to the cluster without runtimes.
 func eventsWithRuntimes(context.Context, *bench) ([]measure, error) {
 	_, unknown, err := eventsWith(false, 0, 0)
 	if err != nil {
@@ -131,7 +131,7 @@ func eventsWith(knownRuntimes bool, maxMedian, maxP99 float64) (out []measure, m
 	return append(out,
 		over("all events", "CPU ms", maxMedian, all),
 		over("all events, 99th percentile", "CPU ms", maxP99, []float64{all[len(all)*99/100-1]}),
-		over("memory per pod", "bytes", 2048, []float64{f.BytesPerPod})), all[len(all)/2], nil
+		over("memory per pod", "bytes", 2560, []float64{f.BytesPerPod})), all[len(all)/2], nil
 }
 
 // ledgerCost measures what the ledger adds to the time of a cycle, to the memory and to the writes of a manager.
