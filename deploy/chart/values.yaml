@@ -33,7 +33,7 @@ replicas: 2
 
 resources:
   requests: {cpu: 200m, memory: 256Mi}
-  limits: {memory: 2Gi} # 50,000 pods and 5,000 nodes took 1.4 GiB in `make bench`
+  limits: {memory: 2Gi} # This is enough for 50,000 pods on 5,000 nodes; see docs/performance.md.
 
 # Environment variables of capmgr, and ConfigMaps or Secrets with them.
 env: []
