@@ -17,7 +17,7 @@ import (
 // screenWidth is the number of columns. Only commands may be longer, because they are copied.
 const screenWidth = 100
 
-// How many lines each part has at most. `capmgr ui` shows all.
+// These constants limit the lines of each part. `capmgr ui` shows everything.
 const (
 	maxShownQueues     = 12
 	maxShownNodeGroups = 8
@@ -35,6 +35,7 @@ func printOverview(out io.Writer, o *overview.Overview, color bool) {
 	s := screen{out, color, o}
 	s.printTop()
 	s.printProblems()
+	s.printWaiting()
 	s.printQueues()
 	s.printNodeGroups()
 	s.printActivity()
@@ -102,14 +103,14 @@ func (s screen) printTop() {
 	if m := s.Money; m.Hourly > 0 {
 		money := overview.Hourly(m.Hourly) + "/h now"
 		if m.IdleNodes > 0 {
-			money += fmt.Sprintf(", of it %s/h for %s without work",
-				overview.Hourly(m.IdleHourly), plan.Count(m.IdleNodes, "node"))
+			money += fmt.Sprintf(", including %s/h for %s",
+				overview.Hourly(m.IdleHourly), plan.Count(m.IdleNodes, "idle node"))
 		}
 		if m.Launched+m.Terminated > 0 {
-			money += fmt.Sprintf("; last hour +%d −%d nodes", m.Launched, m.Terminated)
+			money += fmt.Sprintf(". Last hour: %s launched, %d terminated", plan.Count(m.Launched, "node"), m.Terminated)
 		}
 		if m.Unknown > 0 {
-			money += fmt.Sprintf("; without %s of unknown price", plan.Count(m.Unknown, "node"))
+			money += fmt.Sprintf(". Not included: %s of unknown price", plan.Count(m.Unknown, "node"))
 		}
 		s.wrap(money, 0)
 	}
@@ -128,17 +129,17 @@ func (s screen) printProblems() {
 		inner.wrap(sentences(p.Cause, p.Effect), indent)
 		fmt.Fprintf(s, "\n%s%s", since, strings.TrimPrefix(text.String(), strings.Repeat(" ", indent)))
 		if p.Action != nil {
-			s.wrap("capmgr: "+p.Action.String(), indent)
+			s.wrap("Next step: "+p.Action.String(), indent)
 		}
 		if p.Help != nil {
-			s.wrap("Helps: "+p.Help.String(), indent)
+			s.wrap("To fix it: "+p.Help.String(), indent)
 		}
 		if p.Command != nil {
 			fmt.Fprintf(s, "%*s%s\n", indent+2, "", printable(p.Command.String()))
 		}
 	}
 	if s.MoreProblems > 0 {
-		fmt.Fprintf(s, "\n%s: capmgr ui\n", plan.Count(s.MoreProblems, "more problem"))
+		fmt.Fprintf(s, "\nand %s\n", plan.Count(s.MoreProblems, "more problem"))
 	}
 }
 
@@ -152,30 +153,51 @@ func sentences(texts ...message.Spans) string {
 	return strings.Join(out, ". ")
 }
 
-// printQueues prints one bar per queue. The mark is the fair share, in the same column for all.
+// printWaiting prints one line for each workload that waits. `capmgr explain` has the details.
+func (s screen) printWaiting() {
+	if len(s.Waiting) == 0 {
+		return
+	}
+	const format = "%-26s %-18s %4s  %-11s %-10s %s"
+	fmt.Fprintf(s, "\n"+format+"\n", "WAITING", "QUEUE", "GPUS", "FOR", "STARTS", "REASON")
+	for _, w := range s.Waiting {
+		starts := "-"
+		if !w.Expected.IsZero() {
+			starts = overview.Clock(w.Expected, s.Time)
+		}
+		fmt.Fprintln(s, cut(fmt.Sprintf(format, cut(w.Name.String(), 26), cut(w.Queue, 18), snapshot.FormatMilli(w.GPUs),
+			overview.Duration(max(0, s.Time.Sub(w.Since))), starts, w.Reason), screenWidth))
+	}
+	if s.MoreWaiting > 0 {
+		fmt.Fprintln(s, plan.Count(s.MoreWaiting, "more workload"))
+	}
+}
+
+// printQueues prints one bar for each queue, all on the same scale.
 func (s screen) printQueues() {
 	if len(s.Queues) == 0 {
 		return
 	}
-	fmt.Fprintf(s, "\n%-26s %-*s %6s %6s %6s %6s\n", "QUEUE", barWidth, "GPUS", "USED", "SHARE", "QUOTA", "LIMIT")
-	for _, k := range shownQueues(s.Queues) {
-		q := &s.Queues[k]
-		state := cmp.Or(q.StateText(), waitingText(q.Waiting))
-		if q.Borrowed() > 0 && len(q.Lenders) > 0 {
-			state = strings.TrimPrefix(state+", borrows from "+q.Lenders[0], ", ")
-		}
-		line := fmt.Sprintf("%-26s %s %6s %6s %6s %6s  %s", cut(strings.Repeat("  ", q.Depth)+q.Name, 26), queueBar(q),
-			snapshot.FormatMilli(q.Used), snapshot.FormatMilli(q.FairShare),
-			amountText(q.Quota), amountText(q.Limit), state)
+	const format = "%-24s %-*s %5s %5s %5s %5s  %s"
+	row := func(name, bar, used, share, quota, limit, remark string) {
+		line := fmt.Sprintf(format, cut(name, 24), barWidth, bar, used, share, quota, limit, remark)
 		fmt.Fprintln(s, cut(strings.TrimRight(line, " "), screenWidth))
 	}
+	fmt.Fprintln(s)
+	row("QUEUE", "GPUS", "USED", "SHARE", "QUOTA", "LIMIT", "")
+	scale := overview.ScaleOf(s.Queues)
+	for _, k := range shownQueues(s.Queues) {
+		q := &s.Queues[k]
+		row(strings.Repeat("  ", q.Depth)+q.Name, queueBar(q, scale), snapshot.FormatMilli(q.Used), snapshot.FormatMilli(q.FairShare),
+			amountText(q.Quota), amountText(q.Limit), q.Remark())
+	}
 	if more := len(s.Queues) - maxShownQueues; more > 0 {
-		fmt.Fprintf(s, "%s\n", plan.Count(more, "more queue"))
+		fmt.Fprintln(s, plan.Count(more, "more queue"))
 	}
 }
 
-// shownQueues returns the indices of the queues for which there is room, in the order of the tree: first those at the
-// top, then those that something is to be said about, and of these the ones where most work waits.
+// shownQueues returns the indices of the queues for which there is room, in the order of the tree. It prefers top-level queues,
+// then queues in a notable state, and among equals the queues in which most workloads wait.
 func shownQueues(queues []overview.Queue) []int {
 	order := make([]int, len(queues))
 	for k := range order {
@@ -199,13 +221,6 @@ func shownQueues(queues []overview.Queue) []int {
 	return shown
 }
 
-func waitingText(n int) string {
-	if n == 0 {
-		return ""
-	}
-	return fmt.Sprintf("%d wait", n)
-}
-
 func amountText(v int64) string {
 	if v == snapshot.Unlimited {
 		return "-"
@@ -213,36 +228,20 @@ func amountText(v int64) string {
 	return snapshot.FormatMilli(v)
 }
 
-// A bar has the fair share at shareAt.
-const barWidth, shareAt = 18, 12
+const barWidth = 16
 
-// queueBar draws what a queue uses: within its quota, borrowed, and the part of its quota that others may use.
-func queueBar(q *overview.Queue) string {
-	whole := cmp.Or(q.FairShare, max(q.Quota, 0), q.Used, 1)
-	at := func(v int64) int { return int(min(barWidth, (v*shareAt+whole/2)/whole)) }
-	var bar strings.Builder
-	for column := range barWidth {
-		switch {
-		case column < at(q.Used-q.Borrowed()):
-			bar.WriteRune('█')
-		case column < at(q.Used):
-			bar.WriteRune('▒')
-		case column == shareAt:
-			bar.WriteRune('│')
-		case column < at(q.Quota):
-			bar.WriteRune('·')
-		default:
-			bar.WriteRune(' ')
-		}
-	}
-	return bar.String()
+// queueBar draws what a queue uses within its quota, what it uses beyond that, and its unused quota. A full bar stands for scale.
+func queueBar(q *overview.Queue, scale int64) string {
+	columns := func(amount int64) int { return int((max(0, amount)*barWidth + scale - 1) / scale) }
+	within, used := columns(q.Used-q.OverQuota()), columns(q.Used)
+	return strings.Repeat("█", within) + strings.Repeat("▒", used-within) + strings.Repeat("·", max(0, columns(q.Quota)-used))
 }
 
 func (s screen) printNodeGroups() {
 	if len(s.NodeGroups) == 0 {
 		return
 	}
-	fmt.Fprintf(s, "\n%-26s %6s %6s %6s %8s %11s\n", "NODE GROUP", "USABLE", "IDLE", "COMING", "UNUSABLE", "$/H")
+	fmt.Fprintf(s, "\n%-26s %6s %6s %7s %8s %11s\n", "NODE GROUP", "USABLE", "IDLE", "BOOTING", "UNUSABLE", "$/H")
 	for _, g := range s.NodeGroups[:min(len(s.NodeGroups), maxShownNodeGroups)] {
 		price := "-"
 		if g.Hourly > 0 {
@@ -250,12 +249,12 @@ func (s screen) printNodeGroups() {
 		}
 		notes := []string{}
 		if !g.ComingBy.IsZero() {
-			notes = append(notes, "coming by "+overview.Clock(g.ComingBy, s.Time))
+			notes = append(notes, "ready by "+overview.Clock(g.ComingBy, s.Time))
 		}
 		if g.Refusal != "" {
 			notes = append(notes, "refused until "+overview.Clock(g.RefusedUntil, s.Time))
 		}
-		line := fmt.Sprintf("%-26s %6d %6d %6d %8d %11s  %s",
+		line := fmt.Sprintf("%-26s %6d %6d %7d %8d %11s  %s",
 			cut(cmp.Or(g.Name, "(no group)"), 26), g.Usable, g.Idle, g.Coming, g.Unusable, price,
 			strings.Join(notes, ", "))
 		fmt.Fprintln(s, cut(strings.TrimRight(line, " "), screenWidth))

@@ -38,3 +38,12 @@ func TestPrintOverview(t *testing.T) {
 		})
 	}
 }
+
+func TestQueueBarsShareOneScale(t *testing.T) {
+	queues := []overview.Queue{{Used: 8000, Quota: 8000}, {Used: 2000, Quota: 4000}, {Used: 4000, Quota: 2000}}
+	for k, want := range []string{"████████████████", "████····", "████▒▒▒▒"} {
+		if got := queueBar(&queues[k], overview.ScaleOf(queues)); got != want {
+			t.Errorf("queue %d: got %q, want %q", k, got, want)
+		}
+	}
+}

@@ -15,7 +15,7 @@ import (
 
 // This file finds out why the cloud provides no nodes for a gang, and why no node is large enough.
 
-// waitForCloud is for gangs for which the cloud refuses to launch nodes.
+// waitForCloud reports a gang for which the cloud refuses to launch nodes.
 func (f *finder) waitForCloud(w waiter) {
 	g := f.Snapshot.NodeGroup(w.status.Obstacle.RefusedNodeGroup)
 	if g == nil || !scaling.BackoffOf(g, f.Snapshot.Now).Active() {
@@ -34,7 +34,7 @@ func (f *finder) waitForCloud(w waiter) {
 	}
 	f.wait(id, w, func(all []waiter) finding {
 		p := problem(g, all)
-		p.Since, p.Action = b.First, message.Format("Tries again at %s", Clock(b.Until, f.Snapshot.Now))
+		p.Since, p.Action = b.First, message.Format("capmgr tries again at %s", Clock(b.Until, f.Snapshot.Now))
 		return p
 	})
 }
@@ -119,7 +119,7 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) finding {
 	p := finding{
 		Class:   KeepsWaiting,
 		Cause:   message.Format("The account's quota for %s %s instances is used up", kind, family),
-		Help:    message.Plain("Have the quota raised"),
+		Help:    message.Plain("Request a higher quota"),
 		Command: explainCommand(all[0].Gang),
 	}
 	code := ec2Quotas[kind+"/"+familyOf(g)]
@@ -134,14 +134,14 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) finding {
 				cpus += len(other.Instances) * cpusOf(other)
 			}
 		}
-		return message.Format("Have the quota raised%s", forOperators(" to %d vCPUs", cpus)), suggestToOperators(fmt.Sprintf(
+		return message.Format("Request a higher quota%s", forOperators(" of %d vCPUs", cpus)), suggestToOperators(fmt.Sprintf(
 			"aws service-quotas request-service-quota-increase --service-code ec2 --quota-code %s --desired-value %d",
 			code, cpus))
 	}
 	return p
 }
 
-// familyOf returns the first letter of an instance type: families with the same letter share a quota.
+// familyOf returns the first letter of an instance type, because families with the same letter share a quota.
 func familyOf(g *snapshot.NodeGroup) string {
 	if g.InstanceType == "" {
 		return ""
@@ -170,7 +170,7 @@ func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
 	return p
 }
 
-// fitsNowhere is for gangs with pods that would not even fit an empty node.
+// fitsNowhere reports a gang with pods that would not even fit an empty node.
 func (f *finder) fitsNowhere(w waiter) {
 	f.wait("fit/"+w.Queue+"/"+w.PodSetHash+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		first := all[0]
@@ -210,7 +210,7 @@ func largestPod(g *snapshot.Gang) (largest snapshot.Resources) {
 // obstacle.
 func (f *finder) fittingRequest(g *snapshot.Gang) suggestion {
 	request := largestPod(g)
-	var best *snapshot.Resources // what the node offers that lacks the fewest resources
+	var best *snapshot.Resources // This is what the node that comes closest offers.
 	fewest := int(snapshot.NumDimensions) + 1
 	consider := func(offered snapshot.Resources) {
 		lacks := 0

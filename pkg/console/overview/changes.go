@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
@@ -17,6 +18,8 @@ type Change struct {
 	// Setting is the command that makes the change, and Needs has the permissions for it.
 	Setting string       `json:"setting"`
 	Needs   []Permission `json:"-"`
+	// Where names the settings to change if no command can do that.
+	Where message.Text `json:"where,omitzero"`
 
 	// Start is when the workload would start, or zero if that is not known.
 	Start time.Time `json:"start,omitzero"`
@@ -30,14 +33,36 @@ type Change struct {
 	// Delayed has the workloads that would start later, the longest delay first.
 	Delayed []Delay `json:"delayed,omitempty"`
 
-	// Others says the last three in words. ChangesFor sets it.
+	// Others describes Launched, Evicted and Delayed in words, and Harm sums them up. ChangesFor sets both.
 	Others message.Spans `json:"-"`
+	Harm   Harm          `json:"-"`
+}
+
+// Harm is the worst that a change does to other workloads. A higher value is worse.
+type Harm int
+
+// These are the degrees of harm.
+const (
+	Harmless Harm = iota
+	DelaysOthers
+	EvictsOthers
+)
+
+// HarmOf returns the worst that a change does to other workloads.
+func HarmOf(c Change) Harm {
+	switch {
+	case len(c.Evicted) > 0:
+		return EvictsOthers
+	case len(c.Delayed) > 0:
+		return DelaysOthers
+	}
+	return Harmless
 }
 
 // Delay is how much later a workload starts.
 type Delay struct {
 	Workload snapshot.ObjectRef `json:"workload"`
-	By       time.Duration      `json:"byNanoseconds"` // 0 if its start is no longer known
+	By       time.Duration      `json:"byNanoseconds"` // This is zero if its start is no longer known.
 }
 
 // others says what the change does to other workloads.
@@ -48,20 +73,20 @@ func (c *Change) others() message.Text {
 		for _, o := range c.Evicted[:min(n, maxNames)] {
 			names = append(names, workload(o))
 		}
-		evicted = message.Format("%s %s evicted", message.List(names...), verb(n, "is", "are"))
 		if n > maxNames {
-			evicted = message.Format("%s, and %d more", evicted, n-maxNames)
+			names = append(names, message.Plain(plan.Count(n-maxNames, "other")))
 		}
+		evicted = message.Format("It evicts pods of %s", message.List(names...))
 		if n > 1 {
-			evicted = evicted.Or(message.Format("%d workloads are evicted", n))
+			evicted = evicted.Or(message.Format("It evicts pods of %d workloads", n))
 		}
 	}
 	if c.Launched != "" {
-		launched = message.Plain("Launches " + c.Launched)
+		launched = message.Plain("capmgr buys " + c.Launched)
 	}
 	switch {
-	case len(c.Delayed) == 0 && evicted.IsZero() && launched.IsZero():
-		return message.Plain("No other workload waits longer")
+	case HarmOf(*c) == Harmless:
+		return message.Sentences(launched, message.Plain("No other workload is affected"))
 	case len(c.Delayed) > 1:
 		delayed = message.Format("%d workloads start later, by up to %s", len(c.Delayed), Duration(c.Delayed[0].By))
 	case len(c.Delayed) == 1 && c.Delayed[0].By == 0:
@@ -72,25 +97,27 @@ func (c *Change) others() message.Text {
 	return message.Sentences(evicted.Capitalized(), launched, delayed.Capitalized())
 }
 
-// ChangesFor returns changes as a viewer may see them: without those that name a hidden queue, and without the
-// commands that they may not run.
+// ChangesFor returns changes as a viewer may see them. It leaves out the changes that name a hidden queue, and the commands that
+// the viewer may not run.
 func ChangesFor(in Input, viewer Viewer, changes []Change) (out []Change) {
 	v := viewer.of(in)
 	for _, c := range changes {
-		if c.Name.Names(func(o message.Object) bool { return !v.reader.Sees(o) }) {
+		isHidden := func(o message.Object) bool { return !v.reader.Sees(o) }
+		if c.Name.Names(isHidden) || c.Where.Names(isHidden) {
 			continue
 		}
 		if !canBePasted(c.Setting) || slices.ContainsFunc(c.Needs, func(p Permission) bool { return !v.may(p) }) {
 			c.Setting = ""
 		}
-		c.Others, c.Evicted, c.Delayed = v.render(c.others()), nil, nil
+		c.Others, c.Harm = v.render(c.others()), HarmOf(c)
+		c.Evicted, c.Delayed = nil, nil
 		out = append(out, c)
 	}
 	return out
 }
 
-// OtherQueues returns the leaf queues that a gang may use instead of its own, and that have room for it: at most two,
-// the one with the most unused fair share first.
+// OtherQueues returns up to two leaf queues that a gang may use instead of its own, and that have room for it. The queue with
+// the most unused fair share is first.
 func OtherQueues(in Input, g *snapshot.Gang) (names []string) {
 	const atMost = 2
 	parents := map[string]bool{}

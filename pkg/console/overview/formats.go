@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Clock prints a time in UTC as one reads it now: the time of today, or with the day of the week, or the date.
+// Clock prints a time in UTC as briefly as is clear now. It adds the weekday for other days, and uses the date beyond a week.
 func Clock(at, now time.Time) string {
 	at, now = at.UTC(), now.UTC()
 	switch distance := now.Sub(at).Abs(); {
@@ -23,7 +23,7 @@ func Clock(at, now time.Time) string {
 	return at.Format("Jan 2")
 }
 
-// Since prints how long something lasts, "now" if it has just begun.
+// Since prints how long something has lasted, or "now" if it has just begun.
 func Since(at, now time.Time) string {
 	if d := now.Sub(at); d >= 10*time.Second {
 		return Duration(d)

@@ -11,9 +11,11 @@ import (
 
 // Hidden is what the viewer may not see.
 type Hidden struct {
-	Namespaces int  `json:"namespaces,omitempty"` // with workloads
+	// Namespaces counts the hidden namespaces that have workloads.
+	Namespaces int  `json:"namespaces,omitempty"`
 	Nodes      bool `json:"nodes,omitempty"`
-	Queues     bool `json:"queues,omitempty"` // other than those of their workloads
+	// Queues is true if the viewer sees only the queues of their own workloads.
+	Queues bool `json:"queues,omitempty"`
 }
 
 // HiddenFrom returns what a viewer may not see.
@@ -30,14 +32,14 @@ func (o *Overview) HiddenFrom(v Viewer) Hidden {
 // Namespaces returns all namespaces with workloads, sorted.
 func (o *Overview) Namespaces() []string { return o.all.namespaces }
 
-// Sentence says what is hidden; "" if nothing is.
+// Sentence says what is hidden. It is empty if nothing is.
 func (h Hidden) Sentence() string {
 	var hidden []string
 	if h.Nodes {
 		hidden = append(hidden, "nodes and their costs")
 	}
 	if h.Queues {
-		hidden = append(hidden, "queues without workloads of yours")
+		hidden = append(hidden, "queues in which you have no workloads")
 	}
 	if h.Namespaces > 0 {
 		hidden = append(hidden, "the workloads of "+plan.Count(h.Namespaces, "namespace"))
@@ -48,7 +50,7 @@ func (h Hidden) Sentence() string {
 	return "Hidden from you: " + strings.Join(hidden, ", ")
 }
 
-// Grant returns the command that an administrator runs to show nodes and queues to a user; "" if they see both.
+// Grant returns the command that an administrator runs to show nodes and queues to a user. It is empty if they see both.
 func (h Hidden) Grant() string {
 	if !h.Nodes && !h.Queues {
 		return ""

@@ -17,23 +17,27 @@ type Sample struct {
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
 }
 
-// The size of a History is bounded.
+// These constants bound the size of a History.
 const (
-	maxHistory     = 1000            // records
-	sampleInterval = 5 * time.Minute // of queues
-	samplePeriod   = 24 * time.Hour  // that samples are kept
+	maxHistory     = 1000
+	sampleInterval = 5 * time.Minute
+	samplePeriod   = 24 * time.Hour
 )
 
-// History is what a single cycle does not tell: what capmgr did, since when problems last, and what queues used over
-// the last day. It starts with what the objects of the cluster tell, so that a restart of the manager loses only what
-// has ended.
+// History has what a single cycle cannot tell: what capmgr has done, how long problems have lasted, and what queues have used
+// during the last day. It is initialised from the objects of the cluster, so a restart of the manager loses only what has ended.
 type History struct {
-	started      time.Time            // of the first cycle
-	records      []record             // the oldest first
-	seen         map[string]time.Time // when problems were first seen, by ID
-	healthySince time.Time            // zero: a user has to act
-	samples      map[string][]Sample  // by queue, the oldest first
-	sampled      time.Time
+	// started is the time of the first cycle.
+	started time.Time
+	// records has the oldest record first.
+	records []record
+	// seen has the time at which each current problem was first seen, by its ID.
+	seen map[string]time.Time
+	// healthySince is zero while a problem needs attention.
+	healthySince time.Time
+	// samples has the samples of each queue, the oldest first. sampled is the time of the latest one.
+	samples map[string][]Sample
+	sampled time.Time
 }
 
 // Add adds a cycle.
@@ -63,7 +67,7 @@ func (h *History) Clone() *History {
 }
 
 func (h *History) add(r record) {
-	const again = 100 // records among which a repeated one is looked for
+	const again = 100 // A step that is planned again is among this many recent records.
 	recent := h.records[max(0, len(h.records)-again):]
 	if slices.ContainsFunc(recent, func(a record) bool { return a.key == r.key }) {
 		return
@@ -74,7 +78,7 @@ func (h *History) add(r record) {
 	}
 }
 
-// observeProblems keeps since when problems last.
+// observeProblems records when each problem began.
 func (h *History) observeProblems(in Input) {
 	seen := map[string]time.Time{}
 	healthy := true
@@ -91,7 +95,7 @@ func (h *History) observeProblems(in Input) {
 	}
 }
 
-// firstSeen returns since when there is a problem, by what was observed.
+// firstSeen returns when a problem was first observed, which is now for a new one.
 func (h *History) firstSeen(id string, now time.Time) time.Time {
 	if at, ok := h.seen[id]; ok {
 		return at

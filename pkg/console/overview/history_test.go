@@ -65,7 +65,7 @@ func TestHistoryIsBounded(t *testing.T) {
 func TestStaleDecisions(t *testing.T) {
 	in := incidents.Healthy()
 	in.Now = in.Now.Add(3 * time.Minute)
-	if o := overview.Of(in); !o.NotDeciding || !strings.Contains(o.Headline.String(), "decided nothing since 03:12") {
+	if o := overview.Of(in); !o.NotDeciding || !strings.Contains(o.Headline.String(), "no scheduling decision since 03:12") {
 		t.Errorf("got %q", o.Headline)
 	}
 }

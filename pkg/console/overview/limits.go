@@ -19,9 +19,9 @@ func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, 
 	return func() (message.Text, suggestion) {
 		first := all[0]
 		if setting := f.fittingRequest(first.Gang); setting != nil && len(all) == 1 {
-			return message.Plain("No node is large enough either: request what the largest one offers"), setting
+			return message.Plain("No node is large enough either, so request what the largest one offers"), setting
 		}
-		settings := settingsText(first.Namespace, "For the nodes, also set", f.scalingRaises(all))
+		settings := settingsText(first.Namespace, "To buy the nodes, also set", f.scalingRaises(all))
 		return message.Sentences(message.Plain(advice), settings), patchQueues(whatif.QueueRaises(f.Snapshot, f.Plan, gangsOf(all)...))
 	}
 }
@@ -59,11 +59,16 @@ func settingsText(namespace, begin string, raises []scaling.Raise) message.Text 
 	if len(raises) == 0 {
 		return message.Text{}
 	}
+	return message.Private(namespace, message.Format("%s %s", begin, Settings(raises)))
+}
+
+// Settings says where some limits on purchases are set and which values they need, as in "maxNodes of ... to 5".
+func Settings(raises []scaling.Raise) message.Text {
 	var settings []message.Text
 	for _, r := range raises {
-		settings = append(settings, message.Format("%s to %s", explain.Setting(&r.ExceededLimit), r.Value()))
+		settings = append(settings, message.Format("%s to %s", explain.Setting(&r.ExceededLimit), whatif.Value(r)))
 	}
-	return message.Private(namespace, message.Format("%s %s", begin, message.List(settings...)))
+	return message.List(settings...)
 }
 
 // patchQueues returns the commands that raise limits and quotas, one command for each queue.
@@ -82,7 +87,7 @@ func patchQueues(raises []whatif.QueueRaise) (commands suggestion) {
 		if len(commands) > 0 {
 			commands = append(commands, suggestToAll(" && ")...)
 		}
-		patch, _ := json.Marshal(map[string]any{"spec": map[string]any{"resources": resources}}) //nolint:errchkjson // only strings and valid numbers
+		patch, _ := json.Marshal(map[string]any{"spec": map[string]any{"resources": resources}}) //nolint:errchkjson // It has only strings and valid numbers.
 		command := Command("kubectl", "patch", "queue", queue, "--type", "merge", "-p", string(patch))
 		commands = append(commands, suggest(command, queueObject(queue), QueuePermission("patch", queue))...)
 	}

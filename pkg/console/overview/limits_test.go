@@ -25,7 +25,7 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 				s.PurchaseLimits["research"] = snapshot.PurchaseLimits{NodeGroups: []string{"g5-12xlarge-a"},
 					MaxGPUs: new(int64(16)), MaxHourlyCost: new(snapshot.Dollars(25e6))}
 			},
-			help: []string{"Raise the limit, if they should run now. For the nodes, also set ",
+			help: []string{"raise the limit. To buy the nodes, also set ",
 				"maxNodes", "g5-12xlarge-a", " to 5, ", "scaling.maxGPUs", "research", " to 20 and ",
 				"scaling.maxHourlyCost", "research", " to 28.36"},
 			command: `kubectl patch queue research --type merge -p '{"spec":{"resources":{"gpu":{"limit":20}}}}' && ` +

@@ -13,17 +13,21 @@ import (
 type NodeDetails struct {
 	Node
 
-	Group     string           `json:"nodeGroup,omitempty"`
-	Headline  message.Spans    `json:"headline"`
-	Launched  time.Time        `json:"launched,omitzero"`
-	Cost      snapshot.Dollars `json:"costMicroDollars,omitempty"` // since its launch
-	Workloads []Workload       `json:"workloads"`                  // the largest first
-	History   []Event          `json:"history"`                    // the oldest first
-	Expected  []Event          `json:"expected,omitempty"`         // what capmgr is going to do
-	Command   message.Spans    `json:"command"`                    // that says more
+	Group    string        `json:"nodeGroup,omitempty"`
+	Headline message.Spans `json:"headline"`
+	// Cost is what the node has cost since it was launched.
+	Launched time.Time        `json:"launched,omitzero"`
+	Cost     snapshot.Dollars `json:"costMicroDollars,omitempty"`
+	// Workloads has the largest workload first.
+	Workloads []Workload `json:"workloads"`
+	// History has the oldest event first, and Expected says what capmgr is going to do.
+	History  []Event `json:"history"`
+	Expected []Event `json:"expected,omitempty"`
+	// Command prints more about the node.
+	Command message.Spans `json:"command"`
 }
 
-// NodeOf returns the details of a node; nil if it does not exist, or if the viewer may not see nodes.
+// NodeOf returns the details of a node. It returns nil if the node does not exist, or if the viewer may not see nodes.
 func NodeOf(in Input, viewer Viewer, name string) *NodeDetails {
 	s := in.Snapshot
 	n := s.Node(name)
@@ -50,9 +54,9 @@ func NodeOf(in Input, viewer Viewer, name string) *NodeDetails {
 		}
 	}
 	for _, event := range []Event{
-		{Time: n.UsableSince, Text: v.render(message.Plain("Usable"))},
-		{Time: n.NotReadySince, Text: v.render(message.Plain("Not ready any more"))},
-		{Time: n.IdleSince, Text: v.render(message.Plain("Idle"))},
+		{Time: n.UsableSince, Text: v.render(message.Plain("Became usable"))},
+		{Time: n.NotReadySince, Text: v.render(message.Plain("Stopped being ready"))},
+		{Time: n.IdleSince, Text: v.render(message.Plain("Became idle"))},
 	} {
 		if !event.Time.IsZero() {
 			out.History = append(out.History, event)

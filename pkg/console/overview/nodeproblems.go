@@ -30,21 +30,21 @@ func (f *finder) findUnreadableGroups() {
 			Effect:  forOperators("No nodes are launched or terminated in %s", someOf(names, "node group")),
 			Help:    message.Plain("Check the permissions and the network of capmgr"),
 			Command: suggestToOperators("capmgr doctor"),
-			Action:  message.Plain("Tries again every minute"),
+			Action:  message.Plain("capmgr tries again every minute"),
 		})
 	}
 }
 
-// nodeSet is nodes with the same problem.
+// nodeSet is a set of nodes that have the same problem.
 type nodeSet struct {
 	nodes  []*snapshot.Node
 	since  time.Time
-	until  time.Time // when they are terminated; zero: not by capmgr
+	until  time.Time // This is when capmgr terminates them, or zero if it will not.
 	hourly snapshot.Dollars
 }
 
 func (f *finder) findNodeProblems() {
-	unusable := map[string]*nodeSet{} // by reason
+	unusable := map[string]*nodeSet{} // The key is the reason.
 	instances := map[string]snapshot.Instance{}
 	check := func(n *snapshot.Node, g *snapshot.NodeGroup, i snapshot.Instance) {
 		since, until := f.unusableSince(n, g, i)
@@ -99,8 +99,8 @@ func (s *nodeSet) add(n *snapshot.Node, g *snapshot.NodeGroup, since time.Time) 
 	}
 }
 
-// unusableSince returns since when a node should be usable and is not, and when capmgr replaces it. Booting nodes have
-// half as long again as usual. Cordoned and terminating nodes are not meant to be usable.
+// unusableSince returns since when a node should be usable and is not, and when capmgr replaces it. A booting node gets
+// 50% more than the usual time. Cordoned and terminating nodes are not meant to be usable.
 func (f *finder) unusableSince(n *snapshot.Node, g *snapshot.NodeGroup, i snapshot.Instance) (since, until time.Time) {
 	const grace = time.Minute
 	now := f.Snapshot.Now
@@ -115,12 +115,12 @@ func (f *finder) unusableSince(n *snapshot.Node, g *snapshot.NodeGroup, i snapsh
 	return since, until
 }
 
-// isLate reports whether an instance has been booting for half as long again as usual.
+// isLate reports whether an instance has been booting 50% longer than usual.
 func isLate(g *snapshot.NodeGroup, i snapshot.Instance, now time.Time) bool {
 	return !i.Launched.IsZero() && now.Sub(i.Launched) > g.ExpectedBootTime*3/2
 }
 
-// unusableNodes is for nodes that should be usable and are not, for which some gangs wait.
+// unusableNodes describes nodes that should be usable and are not. waiting is the number of gangs that wait for them.
 func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) finding {
 	names := make([]string, 0, len(set.nodes))
 	for _, n := range set.nodes {
@@ -130,17 +130,17 @@ func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) finding
 		Class: Wastes,
 		Since: set.since,
 		Cause: nodesText(set.nodes),
-		Help:  message.Plain("See which of its own pods does not run"),
+		Help:  message.Plain("Check which of the system pods on the node does not run"),
 		Command: kubectlOnNode(names[0], ListPods(""), "get", "pods", "-A", "-o", "wide",
 			"--field-selector", "spec.nodeName="+names[0]),
 	}
 	switch first := set.nodes[0]; {
 	case first.StartupTaint != "":
 		p.Cause = message.Format("%s %s the start-up taint %s", p.Cause, verb(len(names), "keeps", "keep"), first.StartupTaint)
-		p.Help = message.Plain("See why the program that removes it does not run")
+		p.Help = message.Plain("Check why the program that removes the taint does not run")
 	case f.Snapshot.Node(first.Name) == nil:
 		p.Cause = message.Format("%s of %s %s not joined the cluster", plan.Count(len(names), "new instance"), set.nodes[0].Group, verb(len(names), "has", "have"))
-		p.Help = message.Plain("See why the kubelet does not start")
+		p.Help = message.Plain("Check why the kubelet does not start")
 		p.Command = suggest(Command("aws", "ec2", "get-console-output",
 			"--latest", "--output", "text", "--instance-id", names[0]), nodeObject(names[0]), Permission{})
 	default:
@@ -153,7 +153,7 @@ func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) finding
 		p.Class = KeepsWaiting
 	}
 	if set.until.After(f.Snapshot.Now) {
-		p.Action = message.Format("Replaces %s at %s", verb(len(names), "it", "them"), Clock(set.until, f.Snapshot.Now))
+		p.Action = message.Format("capmgr replaces %s at %s", verb(len(names), "it", "them"), Clock(set.until, f.Snapshot.Now))
 	}
 	return p
 }
@@ -197,12 +197,12 @@ func (f *finder) checkGPUs(n *snapshot.Node, g *snapshot.NodeGroup) {
 		p.Effect = message.Format("It costs %s/h", Hourly(g.Price))
 	}
 	if n.Interruption == snapshot.UnhealthyGPUs {
-		p.Class, p.Action = ResolvesItself, message.Plain("Replaces it")
+		p.Class, p.Action = ResolvesItself, message.Plain("capmgr replaces it")
 	}
 	f.add("gpu/"+n.Name, p)
 }
 
-// gpuProblem returns what capmgr-agent reports about a node, "" if all is well.
+// gpuProblem returns what capmgr-agent reports about a node. It is empty if all is well.
 func gpuProblem(n *snapshot.Node) string {
 	switch len(n.UnhealthyGPUs) {
 	case 0:
@@ -235,7 +235,7 @@ func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 		Effect: message.Private(blocked.Namespace,
 			message.Format("%s, for pod %s", explain.EvictionBlocked(blocked), blocked.Name).Capitalized()),
 		Help:   message.Plain("Ask the users of the pod to run one more replica for a while, or to allow a disruption"),
-		Action: message.Plain("Waits for its pods"),
+		Action: message.Plain("capmgr waits for its pods"),
 		Since:  cordonedSince(n),
 	}
 	if budget := blocked.DisruptionBudget; budget != "" {
@@ -248,7 +248,7 @@ func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 	f.add("drain/"+n.Name, p)
 }
 
-// cordonedSince returns since when a node is cordoned, zero if its taint does not say so.
+// cordonedSince returns since when a node is cordoned, or zero if its taint does not say so.
 func cordonedSince(n *snapshot.Node) (since time.Time) {
 	if n.Object == nil {
 		return since

@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 )
 
-// NodeGroup is the nodes of a group. Nodes outside of the node groups are in one without a name.
+// NodeGroup sums up the nodes of a group. The nodes outside of all node groups form a group without a name.
 type NodeGroup struct {
 	Name         string           `json:"name,omitempty"`
 	InstanceType string           `json:"instanceType,omitempty"`
@@ -19,19 +19,24 @@ type NodeGroup struct {
 	Max          int              `json:"maxNodes,omitempty"`
 	Hourly       snapshot.Dollars `json:"hourlyMicroDollars"`
 
-	Usable   int       `json:"usable"`
-	Idle     int       `json:"idle"` // part of Usable
+	// Usable includes the Idle nodes.
+	Usable int `json:"usable"`
+	Idle   int `json:"idle"`
+	// Coming counts the booting nodes. The last of them is expected to be usable at ComingBy.
 	Coming   int       `json:"coming"`
-	ComingBy time.Time `json:"comingBy,omitzero"` // when the last of Coming is expected to be usable
+	ComingBy time.Time `json:"comingBy,omitzero"`
 	Unusable int       `json:"unusable"`
 
-	IdleHourly     snapshot.Dollars `json:"idleHourlyMicroDollars"`     // part of Hourly
-	UnusableHourly snapshot.Dollars `json:"unusableHourlyMicroDollars"` // part of Hourly
+	// IdleHourly and UnusableHourly are parts of Hourly.
+	IdleHourly     snapshot.Dollars `json:"idleHourlyMicroDollars"`
+	UnusableHourly snapshot.Dollars `json:"unusableHourlyMicroDollars"`
 
-	RefusedUntil time.Time `json:"refusedUntil,omitzero"` // nothing is launched before
-	Refusal      string    `json:"refusal,omitempty"`     // why
+	// Refusal says why the cloud has refused a launch. capmgr does not ask again before RefusedUntil.
+	RefusedUntil time.Time `json:"refusedUntil,omitzero"`
+	Refusal      string    `json:"refusal,omitempty"`
 
-	Nodes []Node `json:"nodes"` // the unusable ones first, then those that are coming, idle, and in use
+	// Nodes is sorted by state.
+	Nodes []Node `json:"nodes"`
 }
 
 // NodeState says what a node does.
@@ -47,18 +52,23 @@ const (
 
 var nodeStates = []NodeState{NodeUnusable, NodeComing, NodeIdle, NodeInUse}
 
-// Node is one node, or one that is on its way.
+// Node is a node, or an instance that is going to become one.
 type Node struct {
-	Name     string           `json:"name,omitempty"` // "" until it registers
-	State    NodeState        `json:"state"`
-	GPUs     int              `json:"gpus"`
-	Used     int              `json:"usedGPUs"`
-	Queue    string           `json:"queue,omitempty"` // that uses most of it
-	Hourly   snapshot.Dollars `json:"hourlyMicroDollars"`
-	Note     message.Spans    `json:"note,omitempty"`    // who uses it, or what happens to it
-	UsableAt time.Time        `json:"usableAt,omitzero"` // when it is expected to be usable, if it is coming
+	// Name is empty until the node has registered.
+	Name  string    `json:"name,omitempty"`
+	State NodeState `json:"state"`
+	GPUs  int       `json:"gpus"`
+	Used  int       `json:"usedGPUs"`
+	// Queue is the queue that uses most of the node.
+	Queue  string           `json:"queue,omitempty"`
+	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
+	// Note says who uses the node, or what happens to it.
+	Note message.Spans `json:"note,omitempty"`
+	// UsableAt is when a booting node is expected to be usable.
+	UsableAt time.Time `json:"usableAt,omitzero"`
 
-	note message.Text // Note before it is rendered
+	// note is Note before it is rendered for a viewer.
+	note message.Text
 }
 
 func nodeGroupsOf(in Input) (out []NodeGroup) {
@@ -194,7 +204,7 @@ func nodeOf(
 // arrival is what is known about an instance that is booting.
 type arrival struct {
 	at   time.Time
-	note message.Text // for whom it was launched, and when it will be usable
+	note message.Text // This says for whom it was launched, and when it will be usable.
 }
 
 // comingFor returns the instances that are booting and not late, by ID.
@@ -213,12 +223,12 @@ func comingFor(in Input, gangs map[snapshot.GangID]*snapshot.Gang) map[string]ar
 			if isLate(g, i, now) {
 				continue
 			}
-			a := arrival{at: i.Launched.Add(g.ExpectedBootTime), note: message.Plain("coming")}
+			a := arrival{at: i.Launched.Add(g.ExpectedBootTime), note: message.Plain("booting")}
 			if owner := owners[i.ID]; owner != nil {
-				a.note = message.Format("coming for %s", workload(owner.Ref()))
+				a.note = message.Format("booting for %s", workload(owner.Ref()))
 			}
 			if a.at.After(now) {
-				a.note = message.Format("%s, usable about %s", a.note, Clock(a.at, now))
+				a.note = message.Format("%s, ready at about %s", a.note, Clock(a.at, now))
 			} else {
 				a.note = message.Format("%s, later than usual", a.note)
 			}

@@ -1,10 +1,11 @@
-// Package overview sums up a cluster for people: what is wrong and what helps, what it costs, who uses it, and what
-// capmgr did. `capmgr status` and the web page show the same values.
+// Package overview sums up a cluster for people: what is wrong and how to fix it, what it costs, who uses it, and what capmgr
+// has done. `capmgr status` and the web page show the same values.
 //
-// It derives everything from the last scheduling cycle and a History, and reads no clock.
+// The package derives everything from the last scheduling cycle and a History. It reads no clock.
 package overview
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -15,60 +16,80 @@ import (
 
 // Input is what the manager knows.
 type Input struct {
-	Now      time.Time
-	Cluster  string             // its name; "" if the configuration has none
-	Snapshot *snapshot.Snapshot // of the last cycle
-	Plan     *plan.Plan         // of the last cycle
+	Now time.Time
+	// Cluster is the name of the cluster. It is empty if the configuration has none.
+	Cluster string
+	// Snapshot and Plan are from the last cycle.
+	Snapshot *snapshot.Snapshot
+	Plan     *plan.Plan
 	History  *History
 
-	// WebhookError is why the webhook cannot serve requests, "" if it can or is not configured.
+	// WebhookError says why the webhook cannot serve requests. It is empty if the webhook works or is not configured.
 	WebhookError string
 }
 
-// Overview is the state of a cluster, the worst first.
+// Overview is the state of a cluster.
 type Overview struct {
-	Time    time.Time `json:"time"` // of the snapshot
+	// Time is the time of the snapshot.
+	Time    time.Time `json:"time"`
 	Cluster string    `json:"cluster,omitempty"`
 
-	Headline    message.Spans `json:"headline"`              // the state in one sentence
-	Detail      message.Spans `json:"detail"`                // what else there is
-	NeedsYou    bool          `json:"needsYou"`              // a problem does not resolve itself
-	NotDeciding bool          `json:"notDeciding,omitempty"` // there was no cycle for some time: everything below is old
+	// Headline states the worst problem in one sentence, and Detail sums up the rest.
+	Headline message.Spans `json:"headline"`
+	Detail   message.Spans `json:"detail"`
+	// NeedsYou is true if there is a problem that does not resolve itself.
+	NeedsYou bool `json:"needsYou"`
+	// NotDeciding is true if the last cycle is so old that all other fields are stale.
+	NotDeciding bool `json:"notDeciding,omitempty"`
 
-	Problems     []Problem   `json:"problems"`
-	MoreProblems int         `json:"moreProblems,omitempty"` // that are not listed
-	Money        Money       `json:"money"`
-	GPUs         Usage       `json:"gpus"`
-	Queues       []Queue     `json:"queues"`     // each parent before its children
-	NodeGroups   []NodeGroup `json:"nodeGroups"` // by name; nodes without a group are last
-	Activity     []Event     `json:"activity"`   // the latest first
+	// Problems has the worst problems, and MoreProblems counts the others.
+	Problems     []Problem `json:"problems"`
+	MoreProblems int       `json:"moreProblems,omitempty"`
+	// Waiting has the workloads that have waited longest, and MoreWaiting counts the others.
+	Waiting     []WaitingWorkload `json:"waiting"`
+	MoreWaiting int               `json:"moreWaiting,omitempty"`
+
+	Money Money `json:"money"`
+	GPUs  Usage `json:"gpus"`
+	// Queues has each parent before its children.
+	Queues []Queue `json:"queues"`
+	// NodeGroups is sorted by name. The nodes without a group come last.
+	NodeGroups []NodeGroup `json:"nodeGroups"`
+	// Activity has the latest event first.
+	Activity []Event `json:"activity"`
 
 	Hidden Hidden `json:"hidden,omitzero"`
 
-	all *cluster // before anything was hidden
+	// all has the state before anything was hidden.
+	all *cluster
 }
 
-// cluster is what is computed once for all viewers.
+// cluster is what is computed once for all viewers. Its lists are in the order in which they are shown.
 type cluster struct {
 	*finder
-	problems   []finding // the worst first
+
+	problems   []finding
+	waiters    []waiter
 	namespaces []string
 	money      Money
 	gpus       Usage
 	queues     []Queue
 	nodeGroups []NodeGroup
-	history    []record // the latest first
+	history    []record
 }
 
 // Money is the price of the nodes of all node groups.
 type Money struct {
-	Hourly     snapshot.Dollars `json:"hourlyMicroDollars"`
-	IdleHourly snapshot.Dollars `json:"idleHourlyMicroDollars"` // part of Hourly for nodes on which nothing runs
+	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
+	// IdleHourly is the part of Hourly that is spent on the IdleNodes, on which nothing runs.
+	IdleHourly snapshot.Dollars `json:"idleHourlyMicroDollars"`
 	IdleNodes  int              `json:"idleNodes"`
-	Unknown    int              `json:"unknown,omitempty"` // nodes without a known price, which are not included
+	// Unknown counts the nodes that are left out because their price is not known.
+	Unknown int `json:"unknown,omitempty"`
 
-	Launched   int `json:"launched"`   // nodes within the last hour
-	Terminated int `json:"terminated"` // nodes within the last hour, since the manager started
+	// Launched and Terminated count nodes within the last hour. Terminations before the manager started are not known.
+	Launched   int `json:"launched"`
+	Terminated int `json:"terminated"`
 }
 
 // Usage is a number of GPUs, in thousandths, and the part of them that pods use.
@@ -80,8 +101,8 @@ type Usage struct {
 const (
 	// maxProblems is how many problems are listed, so that the first screen does not grow with the cluster.
 	maxProblems = 8
-	// staleAfter is how old the last cycle may be before capmgr counts as stalled. Cycles are at most ten seconds
-	// apart, and a long one may take longer.
+	// staleAfter is how old the last cycle may be before capmgr counts as stalled. Cycles begin at most ten seconds apart, but
+	// a single one may take longer than that.
 	staleAfter = time.Minute
 )
 
@@ -91,10 +112,11 @@ func Of(in Input) *Overview {
 	c := &cluster{
 		finder:     f,
 		problems:   f.sorted(),
+		waiters:    slices.SortedFunc(slices.Values(waitersOf(in)), longestWaitingFirst),
 		namespaces: namespacesOf(in.Snapshot),
 		money:      moneyOf(in),
 		gpus:       gpusOf(in.Snapshot),
-		queues:     queuesOf(in, f.waiting),
+		queues:     queuesOf(in),
 		nodeGroups: nodeGroupsOf(in),
 		history:    in.History.latest(maxHistory),
 	}
@@ -126,12 +148,13 @@ func (o *Overview) For(viewer Viewer) *Overview {
 		out.Problems = append(out.Problems, v.problem(p))
 	}
 	out.MoreProblems = len(problems) - len(out.Problems)
+	out.Waiting, out.MoreWaiting = v.waiting(c)
 	headline, detail := out.summarize(problems, c.expectedOf(viewer), c.History)
 	out.Headline, out.Detail = v.renderPast(headline), v.render(detail)
 	return out
 }
 
-// QueuesFor returns the queues of For.
+// QueuesFor returns only the queues of For, which is cheaper.
 func (o *Overview) QueuesFor(v Viewer) []Queue { return v.of(o.all.Input).queues(o.all.queues) }
 
 // maxEvents is how many events an overview lists.
@@ -153,23 +176,23 @@ func (o *Overview) summarize(problems []finding, expected int, h *History) (head
 	o.NeedsYou = needs > 0 || o.NotDeciding
 	switch {
 	case o.NotDeciding:
-		return message.Format("capmgr has decided nothing since %s UTC", Clock(o.Time, o.Time)),
+		return message.Format("capmgr has made no scheduling decision since %s UTC", Clock(o.Time, o.Time)),
 			message.Plain("The data below is stale. See the capmgr log")
 	case needs > 0:
 		headline, detail = problems[0].headline(o.Time), message.Plain(moreText(needs-1, resolves, open))
 	case len(o.Queues) == 0 && !o.Hidden.Queues:
 		return message.Plain("No queue exists yet"), message.Plain("Workloads run in queues. To create one: kubectl apply -f queues.yaml")
 	default:
-		headline, detail = message.Plain("Healthy"), message.Plain("No action needed").And("%s", moreText(0, resolves, open))
+		headline, detail = message.Plain("Healthy"), message.Sentences(message.Plain("No action needed"), message.Plain(moreText(0, resolves, open)))
 		if o.Hidden != (Hidden{}) {
-			headline = message.Plain("Healthy, as far as you may see")
+			headline = message.Plain("Healthy, as far as you can see")
 		} else if since := h.healthySince; since.After(h.started) { // It is not known what was before the start.
 			headline = message.Plain("Healthy since " + Clock(since, o.Time))
 		}
 	}
 	if expected > 0 {
 		detail = message.Sentences(detail,
-			message.Format("%s %s as expected", plan.Count(expected, "workload"), verb(expected, "waits", "wait")))
+			message.Format("%s %s waiting as expected", plan.Count(expected, "workload"), verb(expected, "is", "are")))
 	}
 	return headline, detail
 }
@@ -178,13 +201,13 @@ func (o *Overview) summarize(problems []finding, expected int, h *History) (head
 func moreText(needs, resolves, open int) string {
 	var texts []string
 	if needs > 0 {
-		texts = append(texts, plan.Count(needs, "more problem")+" "+verb(needs, "needs", "need")+" you")
+		texts = append(texts, plan.Count(needs, "more problem")+" "+verb(needs, "needs", "need")+" attention")
 	}
 	if resolves > 0 {
 		texts = append(texts, plan.Count(resolves, "problem")+" will resolve "+verb(resolves, "itself", "themselves"))
 	}
 	if open > 0 {
-		texts = append(texts, plan.Count(open, "problem")+" "+verb(open, "lasts", "last")+" until other work ends")
+		texts = append(texts, plan.Count(open, "problem")+" will last until other workloads end")
 	}
 	return strings.Join(texts, ", ")
 }
@@ -199,3 +222,6 @@ func verb(n int, one, several string) string {
 // NamespaceHeader has the namespace of the user. The manager reviews their access to it, even if no RoleBinding there
 // names them.
 const NamespaceHeader = "Capmgr-Namespace"
+
+// ExperimentsPath is where the buttons of the playground's page post to. The manager of a real cluster has no such route.
+const ExperimentsPath = "/ui/experiments/"

@@ -41,3 +41,24 @@ func TestHealthy(t *testing.T) {
 		t.Errorf("got %q, %+v", o.Headline, o.Problems)
 	}
 }
+
+func TestWaitingWorkloadsAreListed(t *testing.T) {
+	o := overview.Of(incidents.Decide(incidents.Crowded(1, 1, 1, 30)))
+	if len(o.Waiting) == 0 || len(o.Waiting)+o.MoreWaiting != 30 || len(o.Waiting[0].Why) == 0 {
+		t.Errorf("got %+v and %d more, want 30 workloads in all, each with a reason", o.Waiting, o.MoreWaiting)
+	}
+}
+
+// A queue does not count as below its fair share for a workload that cannot start anyway.
+func TestWorkloadThatCannotStartIsOwedNothing(t *testing.T) {
+	in := incidents.Named("queue-at-limit")
+	in.Snapshot.Queue("speech").Limit.MilliGPU, in.Plan.Queue("speech").FairShare.MilliGPU = 64_000, 12_000
+	for needsAction, want := range map[bool]string{false: "4 below fair share, 1 waiting", true: "1 waiting"} {
+		for _, status := range in.Plan.Statuses {
+			status.Obstacle.NeedsAction = needsAction
+		}
+		if got := overview.QueueOf(in, overview.Administrator(), "speech").Remark(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -9,27 +9,27 @@ import (
 // Permission is a request that the API server allows to a user or not.
 type Permission struct{ Verb, Group, Resource, Namespace, Name string }
 
-// ListNodes is the permission of those who operate the cluster. They also see its costs, its cloud and its settings.
+// ListNodes is the permission that marks an operator of the cluster. Operators also see its costs, its cloud and its settings.
 var ListNodes = NodePermission("list", "")
 
-// NodePermission is for a node; "" for all.
+// NodePermission returns a permission for a node, or for all nodes if the name is empty.
 func NodePermission(verb, name string) Permission {
 	return Permission{Verb: verb, Resource: "nodes", Name: name}
 }
 
-// QueuePermission is for a queue; "" for all.
+// QueuePermission returns a permission for a queue, or for all queues if the name is empty.
 func QueuePermission(verb, name string) Permission {
 	return Permission{Verb: verb, Group: "scheduling.run.ai", Resource: "queues", Name: name}
 }
 
-// WorkloadPermission is for a workload.
+// WorkloadPermission returns a permission for a workload.
 func WorkloadPermission(verb string, o snapshot.ObjectRef) Permission {
 	group := o.APIVersion[:max(0, strings.Index(o.APIVersion, "/"))]
 	resource := strings.ToLower(o.Kind) + "s"
 	return Permission{Verb: verb, Group: group, Resource: resource, Namespace: o.Namespace, Name: o.Name}
 }
 
-// ListPods is for the pods of a namespace; "" for all.
+// ListPods returns the permission to list the pods of a namespace, or of all namespaces if it is empty.
 func ListPods(namespace string) Permission {
 	return Permission{Verb: "list", Resource: "pods", Namespace: namespace}
 }

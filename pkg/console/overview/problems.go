@@ -10,15 +10,19 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Class says what a problem does. The first one is the worst.
+// Class says how serious a problem is.
 type Class string
 
-// The classes of problems, in the order in which they are listed.
+// These are the classes of problems, with the worst first.
 const (
-	Broken         Class = "Broken"         // capmgr cannot do its work
-	KeepsWaiting   Class = "KeepsWaiting"   // workloads do not start until a user acts
-	Wastes         Class = "Wastes"         // GPUs or money
-	ResolvesItself Class = "ResolvesItself" // no action is needed
+	// Broken means that capmgr cannot do its work.
+	Broken Class = "Broken"
+	// KeepsWaiting means that workloads do not start until a user acts.
+	KeepsWaiting Class = "KeepsWaiting"
+	// Wastes means that GPUs or money are wasted.
+	Wastes Class = "Wastes"
+	// ResolvesItself means that no action is needed.
+	ResolvesItself Class = "ResolvesItself"
 )
 
 var classes = []Class{Broken, KeepsWaiting, Wastes, ResolvesItself}
@@ -30,14 +34,18 @@ type Problem struct {
 	Class Class     `json:"class"`
 	Since time.Time `json:"since"`
 
-	Cause   message.Spans `json:"cause"`
-	Effect  message.Spans `json:"effect,omitempty"`  // whom it keeps waiting, or what it costs
-	Help    message.Spans `json:"help,omitempty"`    // what a user can do
-	Command message.Spans `json:"command,omitempty"` // a command or setting that does it
-	Action  message.Spans `json:"action,omitempty"`  // what capmgr does
+	Cause message.Spans `json:"cause"`
+	// Effect says who has to wait, or what the problem costs.
+	Effect message.Spans `json:"effect,omitempty"`
+	// Help says what a user can do, and Command is a command or setting that does it.
+	Help    message.Spans `json:"help,omitempty"`
+	Command message.Spans `json:"command,omitempty"`
+	// Action says what happens next without the user.
+	Action message.Spans `json:"action,omitempty"`
 
-	Waiting int   `json:"waiting,omitempty"`            // the number of workloads that wait
-	Needs   int64 `json:"waitingForMilliGPU,omitempty"` // what they need to start
+	// Waiting is the number of workloads that wait, and Needs is the GPUs that they need to start.
+	Waiting int   `json:"waiting,omitempty"`
+	Needs   int64 `json:"waitingForMilliGPU,omitempty"`
 }
 
 // finding is a Problem with all names, before it is rendered.
@@ -72,17 +80,21 @@ func (p *finding) headline(now time.Time) message.Text {
 	if p.Waiting == 0 || namesWaiter {
 		return text
 	}
-	text = text.And("%s %s", plan.Count(p.Waiting, "workload"), verb(p.Waiting, "waits", "wait"))
+	text = message.Format("%s, and %s %s waiting", text, plan.Count(p.Waiting, "workload"), verb(p.Waiting, "is", "are"))
 	if p.Needs > 0 {
 		return message.Format("%s for %s", text, snapshot.FormatGPUs(p.Needs))
 	}
 	return text
 }
 
-// waiter is a gang that does not start because of a problem.
+// waiter is a gang that waits to start.
 type waiter struct {
 	*snapshot.Gang
 	status *plan.Status
+}
+
+func longestWaitingFirst(a, b waiter) int {
+	return cmp.Or(a.WaitingSince().Compare(b.WaitingSince()), cmp.Compare(a.ID, b.ID))
 }
 
 // gpus returns the GPUs that the gang needs to start, in thousandths.
@@ -105,21 +117,18 @@ type cause struct {
 // finder collects causes in one pass over the cluster.
 type finder struct {
 	Input
-	causes   map[string]*cause       // by ID of the problem
-	expected map[*snapshot.Gang]bool // gangs that wait without a problem
-	waiting  map[string]int          // gangs by queue
+
+	// causes has the ID of each problem as its key.
+	causes map[string]*cause
+	// expected has the gangs that wait for an ordinary reason, such as a booting node.
+	expected map[*snapshot.Gang]bool
 }
 
 func findProblems(in Input) *finder {
-	f := &finder{
-		Input:    in,
-		causes:   map[string]*cause{},
-		waiting:  map[string]int{},
-		expected: map[*snapshot.Gang]bool{},
-	}
+	f := &finder{Input: in, causes: map[string]*cause{}, expected: map[*snapshot.Gang]bool{}}
 	f.findWebhookError()
 	for k, g := range in.Snapshot.Gangs {
-		f.checkGang(waiter{g, in.Plan.Statuses[k]}) // both lists are sorted by gang ID
+		f.checkGang(waiter{g, in.Plan.Statuses[k]}) // Both lists are sorted by gang ID.
 	}
 	f.findUnreadableGroups()
 	f.findNodeProblems()
@@ -135,8 +144,8 @@ func (f *finder) add(id string, p finding) {
 	f.causes[id] = &cause{problem: func([]waiter) finding { return p }}
 }
 
-// wait adds a gang that waits because of a problem. The gangs are known when problem is called, the longest waiting
-// first.
+// wait adds a gang that waits because of a problem. problem is called later with all of these gangs, the longest
+// waiting first.
 func (f *finder) wait(id string, w waiter, problem func([]waiter) finding) {
 	c := f.causes[id]
 	if c == nil {
@@ -150,9 +159,7 @@ func (f *finder) wait(id string, w waiter, problem func([]waiter) finding) {
 func (f *finder) sorted() []finding {
 	out := make([]finding, 0, len(f.causes))
 	for id, c := range f.causes {
-		slices.SortFunc(c.waiters, func(a, b waiter) int {
-			return cmp.Or(a.WaitingSince().Compare(b.WaitingSince()), cmp.Compare(a.ID, b.ID))
-		})
+		slices.SortFunc(c.waiters, longestWaitingFirst)
 		out = append(out, f.problem(id, c.waiters))
 	}
 	slices.SortFunc(out, func(a, b finding) int {
@@ -193,12 +200,12 @@ func (f *finder) expectedOf(v Viewer) (n int) {
 // maxNames is how many workloads a problem names.
 const maxNames = 3
 
-// waitersText says who waits for how many GPUs, the largest first: "a waits for 32 GPUs, b for 8". The cause may name a
-// single one.
+// waitersText says who waits for how many GPUs, the largest first: "a is waiting for 32 GPUs, b for 8". It does not
+// repeat the name of a single gang that the cause has named.
 func waitersText(waiters []waiter, cause message.Text) message.Text {
 	if len(waiters) == 1 && cause.Names(func(o message.Object) bool { return o == waiters[0].Ref().Object() }) {
 		if gpus := waiters[0].gpus(); gpus > 0 {
-			return message.Plain("It waits for " + snapshot.FormatGPUs(gpus))
+			return message.Plain("It is waiting for " + snapshot.FormatGPUs(gpus))
 		}
 		return message.Text{}
 	}
@@ -209,9 +216,9 @@ func waitersText(waiters []waiter, cause message.Text) message.Text {
 		text := workload(w.Ref())
 		switch gpus := w.gpus(); {
 		case k == 0 && gpus > 0:
-			text = message.Format("%s waits for %s", text, snapshot.FormatGPUs(gpus))
+			text = message.Format("%s is waiting for %s", text, snapshot.FormatGPUs(gpus))
 		case k == 0:
-			text = message.Format("%s waits", text)
+			text = message.Format("%s is waiting", text)
 		case gpus > 0:
 			text = message.Format("%s for %s", text, snapshot.FormatMilli(gpus))
 		}
@@ -220,6 +227,6 @@ func waitersText(waiters []waiter, cause message.Text) message.Text {
 	if more := len(largest) - maxNames; more > 0 {
 		texts = append(texts, message.Plain("and "+plan.Count(more, "other")))
 	}
-	together := message.Format("%s %s", plan.Count(len(waiters), "workload"), verb(len(waiters), "waits", "wait"))
+	together := message.Format("%s %s waiting", plan.Count(len(waiters), "workload"), verb(len(waiters), "is", "are"))
 	return message.Join(", ", texts...).Or(together)
 }

@@ -4,11 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Queue is a queue with the GPUs that it and its descendants use, in thousandths.
+// Queue is a queue with the GPUs that it and its descendants use. All amounts are thousandths of a GPU.
 type Queue struct {
 	Name     string `json:"name"`
 	Parent   string `json:"parent,omitempty"`
@@ -17,57 +18,110 @@ type Queue struct {
 
 	Used      int64 `json:"usedMilliGPU"`
 	FairShare int64 `json:"fairShareMilliGPU"`
-	Quota     int64 `json:"quotaMilliGPU"` // -1: unlimited
-	Limit     int64 `json:"limitMilliGPU"` // -1: unlimited
+	// Quota and Limit are -1 if they are unlimited.
+	Quota int64 `json:"quotaMilliGPU"`
+	Limit int64 `json:"limitMilliGPU"`
 
-	Waiting int      `json:"waiting,omitempty"` // workloads
-	Lenders []string `json:"lenders,omitempty"` // siblings whose unused quota it borrows, the largest lender first
-	State   string   `json:"state,omitempty"`   // "owed", "over" or "at limit"; "" if there is nothing to say
+	// Waiting is the number of workloads that wait.
+	Waiting int `json:"waiting,omitempty"`
+	// Lenders is set if the queue is over its quota. It lists the siblings with unused quota, the one with the most first.
+	Lenders []string `json:"lenders,omitempty"`
+	// State is "at limit", "owed" (below its fair share) or "over" (above it). It is empty if none of these applies.
+	State string `json:"state,omitempty"`
 }
 
-// Borrowed returns what the queue uses beyond its quota.
-func (q *Queue) Borrowed() int64 {
+// These are the values of Queue.State.
+const (
+	atLimit        = "at limit"
+	belowFairShare = "owed"
+	aboveFairShare = "over"
+)
+
+// OverQuota returns how much the queue uses beyond its quota.
+func (q *Queue) OverQuota() int64 {
 	if q.Quota == snapshot.Unlimited {
 		return 0
 	}
 	return max(0, q.Used-q.Quota)
 }
 
-// Lent returns the part of the quota that others may use.
-func (q *Queue) Lent() int64 {
-	if q.Quota == snapshot.Unlimited {
-		return 0
+func (q *Queue) unusedQuota() int64 { return max(0, q.Quota-q.Used) }
+
+// Remark says in a few words what is notable about the queue, as in "2 over quota, 1 waiting". It may be empty.
+func (q *Queue) Remark() string {
+	var remarks []string
+	switch {
+	case q.State == atLimit:
+		remarks = append(remarks, "at limit")
+	case q.State == belowFairShare:
+		remarks = append(remarks, snapshot.FormatMilli(q.FairShare-q.Used)+" below fair share")
+	case q.OverQuota() > 0:
+		remarks = append(remarks, snapshot.FormatMilli(q.OverQuota())+" over quota")
+	case q.State == aboveFairShare:
+		remarks = append(remarks, snapshot.FormatMilli(q.Used-q.FairShare)+" above fair share")
 	}
-	return max(0, q.Quota-q.Used)
+	if q.Waiting > 0 {
+		remarks = append(remarks, fmt.Sprint(q.Waiting, " waiting"))
+	}
+	return strings.Join(remarks, ", ")
 }
 
-// queuesOf returns the queue tree. waiting has the waiting gangs by leaf queue.
-func queuesOf(in Input, waiting map[string]int) []Queue {
-	children := map[string][]*snapshot.Queue{}
+// ScaleOf returns the number of GPUs that the longest bar stands for, so that the bars of some queues can be compared.
+func ScaleOf(queues []Queue) int64 {
+	scale := int64(1000)
+	for _, q := range queues {
+		scale = max(scale, q.Used, q.Quota)
+	}
+	return scale
+}
+
+// backlog counts the workloads that wait in a queue.
+type backlog struct {
+	waiting int
+	// startable leaves out the workloads that cannot start until somebody changes something.
+	startable int
+}
+
+func (b backlog) add(other backlog) backlog {
+	return backlog{b.waiting + other.waiting, b.startable + other.startable}
+}
+
+// queuesOf returns the queue tree, with each parent before its children.
+func queuesOf(in Input) []Queue {
+	t := tree{in, map[string][]*snapshot.Queue{}, map[string]backlog{}, make([]Queue, 0, len(in.Snapshot.Queues))}
 	for _, q := range in.Snapshot.Queues {
 		parent := q.Parent
 		if in.Snapshot.Queue(parent) == nil || parent == q.Name {
 			parent = ""
 		}
-		children[parent] = append(children[parent], q)
+		t.children[parent] = append(t.children[parent], q)
 	}
-	t := tree{in, children, waiting, make([]Queue, 0, len(in.Snapshot.Queues))}
+	for _, w := range waitersOf(in) {
+		b := t.backlogs[w.Queue]
+		b.waiting++
+		if !w.status.Obstacle.NeedsAction {
+			b.startable++
+		}
+		t.backlogs[w.Queue] = b
+	}
 	t.addChildren("", 0)
 	return t.queues
 }
 
 type tree struct {
 	Input
+
 	children map[string][]*snapshot.Queue
-	waiting  map[string]int
+	backlogs map[string]backlog
 	queues   []Queue
 }
 
-// addChildren adds the descendants of a queue, and returns how many gangs wait there. Queues in a cycle have no
-// ancestor at the top and are left out: their workloads say so.
-func (t *tree) addChildren(parent string, depth int) (waiting int) {
+// addChildren adds the descendants of a queue, and returns what waits in them. Queues whose parents form a cycle cannot be
+// reached from the top and are left out. The statuses of their workloads report the cycle.
+func (t *tree) addChildren(parent string, depth int) (total backlog) {
 	siblings := t.children[parent]
-	slices.SortFunc(siblings, func(a, b *snapshot.Queue) int { // an order that does not change with use
+	// The order does not depend on usage, so that rows keep their places and colours.
+	slices.SortFunc(siblings, func(a, b *snapshot.Queue) int {
 		return cmp.Or(cmp.Compare(b.Quota.MilliGPU, a.Quota.MilliGPU), cmp.Compare(a.Name, b.Name))
 	})
 	first := len(t.queues)
@@ -87,71 +141,42 @@ func (t *tree) addChildren(parent string, depth int) (waiting int) {
 			out.Used, out.FairShare = status.Allocated.MilliGPU, status.FairShare.MilliGPU
 		}
 		t.queues = append(t.queues, out)
-		below := t.waiting[q.Name] + t.addChildren(q.Name, depth+1)
-		t.queues[at].Waiting = below
-		t.queues[at].State = t.queues[at].state()
-		waiting += below
+		b := t.backlogs[q.Name].add(t.addChildren(q.Name, depth+1))
+		t.queues[at].Waiting, t.queues[at].State = b.waiting, out.state(b)
+		total = total.add(b)
 	}
 	for _, at := range positions {
-		if t.queues[at].Borrowed() > 0 {
+		if t.queues[at].OverQuota() > 0 {
 			t.queues[at].Lenders = lenders(t.queues[first:], parent)
 		}
 	}
-	return waiting
+	return total
 }
 
-// StateText is State with its amount, as in "owed 24".
-func (q *Queue) StateText() string {
-	switch difference := (q.Used - q.FairShare) / 1000; q.State {
-	case "owed":
-		return fmt.Sprint("owed ", -difference)
-	case "over":
-		return fmt.Sprint(difference, " over")
-	}
-	return q.State
-}
-
-func (q *Queue) state() string {
+// state ignores differences of less than a tenth, because workloads rarely add up to exactly the fair share.
+func (q *Queue) state(b backlog) string {
 	switch {
-	case q.Limit != snapshot.Unlimited && q.Waiting > 0 && q.Used >= q.Limit:
-		return "at limit"
-	case q.Waiting > 0 && q.Used*10 < q.FairShare*9: // workloads are not as small as shares
-		return "owed"
+	case q.Limit != snapshot.Unlimited && b.waiting > 0 && q.Used >= q.Limit:
+		return atLimit
+	case b.startable > 0 && q.Used*10 < q.FairShare*9:
+		return belowFairShare
 	case q.Used*10 > q.FairShare*11:
-		return "over"
+		return aboveFairShare
 	}
 	return ""
 }
 
-// lenders returns the queues with a parent that use less than their quota, the largest lender first.
+// lenders returns the children of a queue that have unused quota, the one with the most first.
 func lenders(queues []Queue, parent string) (names []string) {
 	var lending []*Queue
 	for k := range queues {
-		if q := &queues[k]; q.Parent == parent && q.Lent() > 0 {
+		if q := &queues[k]; q.Parent == parent && q.unusedQuota() > 0 {
 			lending = append(lending, q)
 		}
 	}
-	slices.SortStableFunc(lending, func(a, b *Queue) int { return cmp.Compare(b.Lent(), a.Lent()) })
+	slices.SortStableFunc(lending, func(a, b *Queue) int { return cmp.Compare(b.unusedQuota(), a.unusedQuota()) })
 	for _, q := range lending {
 		names = append(names, q.Name)
 	}
 	return names
 }
-
-// lendingWith returns the siblings that lend quota to a queue or borrow from it.
-func lendingWith(q *Queue, queues []Queue) (out []Queue) {
-	amount := (*Queue).Lent
-	if q.Borrowed() == 0 {
-		amount = (*Queue).Borrowed
-	}
-	for _, other := range queues {
-		if other.Parent == q.Parent && other.Name != q.Name && amount(&other) > 0 && q.Borrowed()+q.Lent() > 0 {
-			out = append(out, other)
-		}
-	}
-	slices.SortStableFunc(out, func(a, b Queue) int { return cmp.Compare(amount(&b), amount(&a)) })
-	return out[:min(len(out), maxLending)]
-}
-
-// maxLending is how many queues are listed that lend or borrow.
-const maxLending = 5

@@ -8,7 +8,7 @@ import (
 
 // findUnusedReservations finds reserved GPUs that are billed and have no work.
 func (f *finder) findUnusedReservations() {
-	counted := map[string]bool{} // groups may share a reservation
+	counted := map[string]bool{} // Node groups may share a reservation.
 	for _, g := range f.Snapshot.NodeGroups {
 		unused, ends := f.unusedReserved(g, counted)
 		if unused == 0 || gpusOfNode(g) == 0 {

@@ -19,21 +19,21 @@ func (f *finder) findWebhookError() {
 	f.add(webhookID, finding{
 		Class:   Broken,
 		Cause:   message.Plain("capmgr's webhook has no certificate"),
-		Effect:  message.Plain("kube-scheduler gets the pods of new Ray clusters, without regard to queues"),
+		Effect:  message.Plain("The pods of new Ray clusters go to kube-scheduler and bypass the queues"),
 		Help:    message.Plain("Regenerate the certificate"),
 		Command: suggestToOperators("capmgr certificate --config config.yaml"),
-		Action:  message.Plain("Reads the Secret every minute"),
+		Action:  message.Plain("capmgr reads the Secret again every minute"),
 	})
 }
 
-// unmanagedPods is for Ray clusters whose pods kube-scheduler schedules although the webhook answers now.
+// unmanagedPods describes Ray clusters whose pods went to kube-scheduler while the webhook was down.
 func unmanagedPods(all []waiter) finding {
 	first := all[0]
 	return finding{
 		Class:  KeepsWaiting,
 		Cause:  message.Plain("capmgr's webhook did not answer when Ray pods were created"),
-		Effect: message.Plain("kube-scheduler schedules their pods, without regard to queues"),
-		Help:   message.Plain("When their work is saved, delete these pods: KubeRay creates them again"),
+		Effect: message.Plain("Their pods went to kube-scheduler and bypass the queues"),
+		Help:   message.Plain("When their work is saved, delete these pods. KubeRay then creates them again"),
 		Command: kubectl(ListPods(first.Namespace), "get", "pods", "-l", "ray.io/cluster="+first.Ray.Cluster.Name,
 			"--field-selector", "spec.schedulerName=default-scheduler"),
 	}
@@ -43,7 +43,7 @@ func unmanagedPods(all []waiter) finding {
 func (f *finder) findOtherSchedulers() {
 	type use struct {
 		gpus       int64
-		since      time.Time // the first pod
+		since      time.Time // This is when its first pod started.
 		namespaces []string
 	}
 	schedulers := map[string]*use{}
@@ -78,7 +78,7 @@ func (f *finder) findOtherSchedulers() {
 			Cause: message.Format("Two schedulers: %s also allocates GPUs", name),
 			Effect: message.Format("Its pods use %s that count against no queue%s", snapshot.FormatGPUs(u.gpus),
 				message.Private(u.namespaces[0], message.Plain(", in "+someOf(u.namespaces, "namespace")))),
-			Help:    message.Plain("Have capmgr schedule these pods"),
+			Help:    message.Plain("Let capmgr schedule these pods"),
 			Command: suggestToAll("spec: {schedulerName: capmgr}   # in the pod template, with the label kai.scheduler/queue"),
 		})
 	}

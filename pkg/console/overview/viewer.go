@@ -8,12 +8,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Viewer is what a user may do at the API server. docs/tenancy.md says what they see by that.
+// Viewer is what a user may do at the API server. docs/tenancy.md says what that lets them see.
 type Viewer struct {
-	Namespaces    func(namespace string) bool // whether they may list its pods
-	Nodes, Queues bool                        // whether they may list them
+	// Namespaces reports whether they may list the pods of a namespace.
+	Namespaces func(namespace string) bool
+	// Nodes and Queues are true if they may list these objects.
+	Nodes, Queues bool
 
-	// May reports whether they have another permission; nil: they have all. It may ask the API server.
+	// May reports whether they have another permission, and may ask the API server. If it is nil, they have all.
 	May func(Permission) bool
 }
 
@@ -44,7 +46,7 @@ func (v Viewer) may(p Permission) bool {
 type view struct {
 	Viewer
 	reader    *plan.Reader
-	ownQueues map[string]bool // that accept workloads of the viewer
+	ownQueues map[string]bool // These queues accept the viewer's workloads.
 }
 
 func (v Viewer) of(in Input) view {
@@ -134,7 +136,7 @@ func (v view) event(r record) Event {
 	return Event{Time: r.time, Text: v.renderPast(r.text), Hourly: r.hourly}
 }
 
-// queues returns the queues that the viewer may open. Without the others, they are no tree.
+// queues returns the queues that the viewer may open. If some are hidden, the rest becomes a flat list.
 func (v view) queues(all []Queue) (out []Queue) {
 	if v.Queues {
 		return all
@@ -193,7 +195,7 @@ func (v view) problem(p finding) Problem {
 	case help.IsZero() && !p.Help.IsZero():
 		help = message.Plain("Ask an administrator")
 	case len(command) < len(p.Command):
-		help = message.Sentences(help, message.Plain("An administrator sees the command"))
+		help = message.Sentences(help, message.Plain("Only an administrator can see the command"))
 	}
 	return Problem{
 		ID:      p.ID,

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file finds why gangs wait, and Ray clusters that are wrong although they run.
+// This file finds out why gangs wait, and finds running workloads that waste GPUs or are in conflict with another client.
 
 func (f *finder) checkGang(w waiter) {
 	if f.Snapshot.Now.Before(w.Ray.FieldConflictUntil) {
@@ -25,7 +25,6 @@ func (f *finder) checkGang(w waiter) {
 	if !waits(w.status) {
 		return
 	}
-	f.waiting[w.Queue]++
 	switch w.status.Reason {
 	case plan.UnmanagedPods:
 		if w.Split.Pods > 0 {
@@ -50,7 +49,7 @@ func (f *finder) checkGang(w waiter) {
 			f.waitForAdvice(w)
 			return
 		}
-		f.expected[w.Gang] = true // the limit does what it is for
+		f.expected[w.Gang] = true // The limit is doing its job.
 	case plan.NoMatchingNodeGroup:
 		f.fitsNowhere(w)
 	default:
@@ -65,7 +64,7 @@ func (f *finder) checkGang(w waiter) {
 // waits reports whether a gang waits to be scheduled. One that is being evicted still runs.
 func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempted }
 
-// waitForAdvice is for reasons that only the user of the workload can remove, as its status advises.
+// waitForAdvice reports a wait that only a user can end, with the advice from the gang's status.
 func (f *finder) waitForAdvice(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		first := all[0]
@@ -79,7 +78,7 @@ func (f *finder) waitForAdvice(w waiter) {
 	})
 }
 
-// waitForOthers is for gangs that would fit if others ended.
+// waitForOthers reports a gang that will fit when other gangs have ended.
 func (f *finder) waitForOthers(w waiter) {
 	if w.status.Reason == plan.PurchasesDisabled {
 		f.wait("full/"+w.Queue, w, func(all []waiter) finding {
@@ -96,14 +95,14 @@ func (f *finder) waitForOthers(w waiter) {
 		return finding{
 			Class:   ResolvesItself,
 			Cause:   message.Plain("No capacity is free, and no node group is configured"),
-			Help:    message.Plain("Add nodes, or have capmgr buy them"),
+			Help:    message.Plain("Add nodes, or let capmgr buy them"),
 			Command: f.initCommand(),
 			Action:  actionOf(all[0]),
 		}
 	})
 }
 
-// initCommand prints a configuration with the node groups of the cluster.
+// initCommand returns the command that writes a configuration with the node groups of the cluster.
 func (f *finder) initCommand() suggestion {
 	cluster := f.Cluster
 	if cluster == "" {
@@ -112,7 +111,7 @@ func (f *finder) initCommand() suggestion {
 	return suggestToOperators(Command("capmgr", "eks", "init", "--cluster", cluster) + " >config.yaml")
 }
 
-// exceedsLimit is for gangs that are larger than the limit of their queue.
+// exceedsLimit reports a gang that is larger than the limit of its queue.
 func (f *finder) exceedsLimit(w waiter) {
 	limit := w.status.Obstacle.Limit
 	if limit.Queue == "" || limit.Resource != snapshot.GPU {
@@ -133,7 +132,7 @@ func (f *finder) exceedsLimit(w waiter) {
 	})
 }
 
-// waitForLimit is for gangs that have to wait until others of their queue end.
+// waitForLimit reports a gang that has to wait until other gangs of its queue have ended.
 func (f *finder) waitForLimit(w waiter) {
 	limit := w.status.Obstacle.Limit
 	use := f.Plan.Queue(limit.Queue)
@@ -152,13 +151,13 @@ func (f *finder) waitForLimit(w waiter) {
 		return finding{
 			Class:  ResolvesItself,
 			Cause:  cause,
-			remedy: f.raiseLimits("Raise the "+field+", if they should run now", all),
+			remedy: f.raiseLimits("To end the wait sooner, raise the "+field, all),
 			Action: actionOf(all[0]),
 		}
 	})
 }
 
-// waitForMessage is for gangs whose status says what they wait for, and that no action is needed.
+// waitForMessage reports a wait that needs no action, in the words of the gang's status.
 func (f *finder) waitForMessage(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		return finding{
@@ -169,7 +168,7 @@ func (f *finder) waitForMessage(w waiter) {
 	})
 }
 
-// addFieldConflict is for a Ray cluster whose worker groups another client writes as well.
+// addFieldConflict reports a Ray cluster whose worker groups are also written by another client.
 func (f *finder) addFieldConflict(g *snapshot.Gang) {
 	running, wanted := 0, 0
 	var replicas []string
@@ -191,17 +190,17 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 		Help:   message.Plain("Remove replicas from the manifest that it applies"),
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"--overwrite", "capmgr.io/desired-replicas="+strings.Join(replicas, ",")),
-		Action: message.Format("Pauses until %s", Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now)),
+		Action: message.Format("capmgr does not resize it until %s", Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now)),
 	}
 	if strings.Contains(strings.ToLower(g.Ray.FieldConflictManager), "argo") {
-		p.Help = message.Plain("Have Argo CD ignore these fields")
+		p.Help = message.Plain("Tell Argo CD to ignore these fields")
 		p.Command = suggestToAll("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]")
 	}
 	f.add("conflict/"+string(g.ID), p)
 }
 
-// idleClusterAfter is how long nothing has to run in a Ray cluster before it is reported. People who work interactively
-// take breaks.
+// idleClusterAfter is how long a Ray cluster must have been idle before it is reported. It leaves people who work interactively
+// time for a break.
 const idleClusterAfter = 30 * time.Minute
 
 // checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and have no idle timeout.
@@ -219,7 +218,7 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 		Class: Wastes,
 		Since: since,
 		Cause: message.Format("%s holds %s and runs nothing", workload(g.Ref()), snapshot.FormatGPUs(gpus)),
-		Help:  message.Plain("Have it suspended when it is idle"),
+		Help:  message.Plain("Give it an idle timeout, so that capmgr suspends it"),
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"capmgr.io/idle-timeout=30m"),
 	}
@@ -245,7 +244,7 @@ func (f *finder) checkFinished(g *snapshot.Gang) {
 		p.Help = message.Sentences(p.Help, message.Plain("With shutdownAfterJobFinishes, KubeRay frees the GPUs by itself"))
 	}
 	if !g.NonPreemptible {
-		p.Action = message.Plain("Evicts it as soon as another workload needs the GPUs")
+		p.Action = message.Plain("capmgr evicts it as soon as another workload needs the GPUs")
 	}
 	f.add("finished/"+string(g.ID), p)
 }
@@ -273,8 +272,8 @@ func (f *finder) costSince(hourly snapshot.Dollars, since time.Time) message.Tex
 	return message.Format("It costs %s/h, %s since then", Hourly(hourly), Hourly(total))
 }
 
-// checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. checkIdleCluster reports
-// those in which nothing runs.
+// checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. It skips the Ray clusters
+// that checkIdleCluster has already reported.
 func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
 	if f.causes["idle/"+string(g.ID)] != nil || g.Ray.ServesTraffic {
 		return
@@ -301,11 +300,11 @@ func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
 		Class:   Wastes,
 		Since:   since,
 		Cause:   message.Format("%s does not use %s", workload(g.Ref()), snapshot.GPU.FormatOf(unused, held)),
-		Help:    message.Format("Ask its users in namespace %s whether they still need it", g.Namespace),
+		Help:    message.Format("Ask its owners in namespace %s whether they still need it", g.Namespace),
 		Command: explainCommand(g),
 	}
 	if unused < held {
-		p.Help = message.Format("Ask its users in namespace %s to request %s", g.Namespace, snapshot.FormatGPUs(held-unused))
+		p.Help = message.Format("Ask its owners in namespace %s to request %s", g.Namespace, snapshot.FormatGPUs(held-unused))
 	}
 	if hourly > 0 {
 		p.Effect = message.Format("They cost %s/h", Hourly(hourly))

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,20 +11,32 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Workload is a workload in one line.
+// Workload is a workload as one row of a table.
 type Workload struct {
-	Name   message.Spans `json:"name"`
-	Queue  string        `json:"queue"`
-	Reason plan.Reason   `json:"reason"`
-	GPUs   int64         `json:"milliGPU"` // that it uses, or needs to start
-	Since  time.Time     `json:"since"`    // since when it runs or waits
+	Name    message.Spans `json:"name"`
+	Queue   string        `json:"queue"`
+	Reason  plan.Reason   `json:"reason"`
+	Running bool          `json:"running"`
+	// GPUs is what it uses, or what it needs to start, in thousandths.
+	GPUs   int64            `json:"milliGPU"`
+	Hourly snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
 
-	// when it ends at the latest, or is expected to start; zero: unknown
+	// Since is when it began to run or to wait, or when it finished.
+	Since time.Time `json:"since"`
+	// Expected is when it is expected to end if it runs, and to start if it waits. It is zero if that is not known.
 	Expected time.Time `json:"expected,omitzero"`
+	// Runtime is its declared runtime or deadline, or zero if it has none.
+	Runtime time.Duration `json:"runtimeNanoseconds,omitempty"`
 
-	Hourly  snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
-	Running bool             `json:"running"`
-	Runtime time.Duration    `json:"runtimeNanoseconds,omitempty"` // at most, by its spec; 0: unknown
+	// HasDashboard is true if it has a running Ray head.
+	HasDashboard bool `json:"-"`
+}
+
+// WaitingWorkload is a workload that waits, with the explanation from its status.
+type WaitingWorkload struct {
+	Workload
+
+	Why message.Spans `json:"why"`
 }
 
 // Group is a group of pods of a workload.
@@ -36,26 +47,31 @@ type Group struct {
 	Desired int    `json:"desired"`
 }
 
-// WorkloadDetails answers why a workload waits, when it runs, and what it costs.
+// WorkloadDetails says why a workload waits, when it runs, and what it costs.
 type WorkloadDetails struct {
 	Workload
 
-	Object  snapshot.ObjectRef `json:"object"`
-	Why     message.Spans      `json:"why"`
-	When    message.Spans      `json:"when"`
-	Help    message.Spans      `json:"help,omitempty"`
-	Groups  []Group            `json:"groups"`
-	Cost    snapshot.Dollars   `json:"costMicroDollars,omitempty"` // of the pods that run now, since they started
-	History []Event            `json:"history"`                    // the oldest first
-	Queued  []Workload         `json:"queued"`                     // in the same queue: who runs, then who waits
-
-	OpensQueue bool `json:"-"` // the viewer may open the page of its queue
-
-	// nodes and node groups for the pods that wait; nil: there are none
+	Object snapshot.ObjectRef `json:"object"`
+	Why    message.Spans      `json:"why"`
+	When   message.Spans      `json:"when"`
+	Help   message.Spans      `json:"help,omitempty"`
+	Groups []Group            `json:"groups"`
+	// Cost is what its running pods have cost since they started.
+	Cost snapshot.Dollars `json:"costMicroDollars,omitempty"`
+	// History has the oldest event first.
+	History []Event `json:"history"`
+	// Queued lists the workloads of its queue: first the running ones, then the waiting ones.
+	Queued []Workload `json:"queued"`
+	// Considered says why its waiting pods do not fit the nodes and node groups. It is nil if the status does not say.
 	Considered *plan.Details `json:"considered,omitempty"`
+
+	// OpensQueue is true if the viewer may open the page of its queue.
+	OpensQueue bool `json:"-"`
+	// ForwardDashboard is the command that forwards a local port to its Ray dashboard. It is empty if there is none.
+	ForwardDashboard string `json:"-"`
 }
 
-// WorkloadOf returns the details of a workload; nil if it does not exist, or if the viewer may not see it.
+// WorkloadOf returns the details of a workload. It returns nil if the workload does not exist, or if the viewer may not see it.
 func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *WorkloadDetails {
 	k := gangIndex(in.Snapshot, namespace, kind, name)
 	if k < 0 || !viewer.sees(in.Snapshot.Gangs[k]) {
@@ -72,6 +88,9 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 			w.Cost += costOf(in.Snapshot.PodCost(p), in.Snapshot.Now.Sub(p.Started))
 		}
 	}
+	if head := rayHead(g); head != nil {
+		w.ForwardDashboard = forwardDashboard(head)
+	}
 	w.History = historyOf(in, v, g)
 	w.Queued = workloadsOf(in, v, func(other *snapshot.Gang) bool {
 		return other.Queue == g.Queue && (w.OpensQueue || v.sees(other))
@@ -79,7 +98,7 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	return w
 }
 
-// gangIndex returns the index of the first gang of a workload, -1 if there is none.
+// gangIndex returns the index of the first gang of a workload, or -1 if there is none.
 func gangIndex(s *snapshot.Snapshot, namespace, kind, name string) int {
 	is := func(o snapshot.ObjectRef) bool { return o.Name == name && strings.EqualFold(o.Kind, kind) }
 	return slices.IndexFunc(s.Gangs, func(g *snapshot.Gang) bool {
@@ -92,17 +111,17 @@ func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 	now, next := in.Snapshot.Now, statusText(status, status.NextAction)
 	switch {
 	case status.Reason == plan.Finished:
-		return message.Sentences(message.Plain("It does not run again"), next)
+		return message.Sentences(message.Plain("It will not run again"), next)
 	case w.Running && !w.Expected.IsZero():
-		return message.Format("It runs, and ends at %s at the latest", Clock(w.Expected, now))
+		return message.Format("It is expected to end at %s", Clock(w.Expected, now))
 	case w.Running:
-		return message.Format("It has run since %s", Clock(w.Since, now))
+		return message.Format("It has been running since %s", Clock(w.Since, now))
 	case !status.ETA.IsZero():
-		return message.Sentences(message.Format("About %s", Clock(status.ETA, now)), next)
+		return message.Sentences(message.Format("At about %s", Clock(status.ETA, now)), next)
 	case !next.IsZero():
 		return next
 	}
-	return message.Plain("Not before something changes")
+	return message.Plain("It will not start until something changes")
 }
 
 func groupsOf(g *snapshot.Gang) (out []Group) {
@@ -129,8 +148,8 @@ func historyOf(in Input, v view, g *snapshot.Gang) []Event {
 	return out
 }
 
-// workloadsOf returns the workloads for which include is true: first those that run, the largest first, then those that
-// wait, the longest waiting first.
+// workloadsOf returns the workloads for which include is true. Running workloads come first, sorted by size. Waiting ones follow,
+// sorted by how long they have waited.
 func workloadsOf(in Input, v view, include func(*snapshot.Gang) bool) (out []Workload) {
 	for k, g := range in.Snapshot.Gangs {
 		status := in.Plan.Statuses[k]
@@ -166,10 +185,12 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status) Workloa
 		Since:    g.WaitingSince(),
 		Expected: status.ETA,
 		Runtime:  g.ExpectedRuntime,
+
+		HasDashboard: rayHead(g) != nil,
 	}
 	started := time.Time{}
 	for _, p := range g.Members {
-		if p.Node == "" || status.Reason == plan.WaitingForVolumes { // its capacity is held
+		if p.Node == "" || status.Reason == plan.WaitingForVolumes { // Its capacity is held, but the pods do not run yet.
 			continue
 		}
 		w.Running = true
@@ -184,7 +205,7 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status) Workloa
 		w.Since = cmp.Or(g.End.At, started, w.Since)
 	case w.Running:
 		w.Since, w.Expected = started, g.ExpectedEnd
-	case status.Reason == plan.Running: // its pods are being bound
+	case status.Reason == plan.Running: // Its pods are being bound.
 		w.Running, w.Since, w.GPUs = true, in.Snapshot.Now, waiter{g, status}.gpus()
 	default:
 		w.GPUs = waiter{g, status}.gpus()
@@ -192,109 +213,39 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status) Workloa
 	return w
 }
 
-// QueueDetails is a queue with its workloads, and what it used over the last day.
-type QueueDetails struct {
-	Queue
-
-	Budget snapshot.Dollars `json:"budgetMicroDollars,omitempty"` // per hour, of purchased nodes; 0: unlimited
-
-	// siblings that lend to it, or borrow from it, the largest amount first
-	Lending []Queue `json:"lending,omitempty"`
-
-	MoneyHidden bool `json:"moneyHidden,omitempty"`
-
-	Path      []string         `json:"path"` // its ancestors, the highest first
-	Headline  string           `json:"headline"`
-	Workloads []Workload       `json:"workloads"` // of the queue and its descendants
-	Hourly    snapshot.Dollars `json:"hourlyMicroDollars"`
-	Samples   []Sample         `json:"samples"`
-	Since     time.Time        `json:"since"` // before, samples have only what still runs
-	Activity  []Event          `json:"activity"`
-}
-
-// QueueOf returns the details of a queue; nil if it does not exist, or if the viewer may not see it.
-func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
-	v := viewer.of(in)
-	waiting := map[string]int{}
+// waitersOf returns the gangs that wait to start, in the order of the snapshot.
+func waitersOf(in Input) (all []waiter) {
 	for k, g := range in.Snapshot.Gangs {
-		if waits(in.Plan.Statuses[k]) {
-			waiting[g.Queue]++
+		if status := in.Plan.Statuses[k]; g.End == nil && waits(status) {
+			all = append(all, waiter{g, status})
 		}
 	}
-	queues := v.queues(queuesOf(in, waiting))
-	k := slices.IndexFunc(queues, func(q Queue) bool { return q.Name == name })
-	if k < 0 {
-		return nil
-	}
-	below := map[string]bool{}
-	for _, q := range in.Snapshot.Queues {
-		for a := range in.Snapshot.Ancestry(q.Name) {
-			below[q.Name] = below[q.Name] || a.Name == name
-		}
-	}
-	out := &QueueDetails{Queue: queues[k], Samples: in.History.samples[name], Since: in.History.started}
-	out.Workloads = workloadsOf(in, v, func(g *snapshot.Gang) bool { return below[g.Queue] })
-	for q := range in.Snapshot.Ancestry(queues[k].Parent) {
-		out.Path = append(out.Path, q.Name)
-	}
-	slices.Reverse(out.Path)
-	for _, g := range in.Snapshot.Gangs {
-		if below[g.Queue] {
-			out.Hourly += in.Snapshot.GangCost(g.ID)
-		}
-	}
-	if limits := in.Snapshot.PurchaseLimits[name]; limits.MaxHourlyCost != nil {
-		out.Budget = *limits.MaxHourlyCost
-	}
-	if l := in.Snapshot.Queue(name).Scaling; l != nil && l.MaxHourlyCost != nil {
-		out.Budget = min(*l.MaxHourlyCost, cmp.Or(out.Budget, *l.MaxHourlyCost))
-	}
-	out.Headline = out.sentence()
-	if v.Queues {
-		out.Lending = lendingWith(&out.Queue, queues)
-	}
-	if !v.Nodes && !v.ownQueues[name] {
-		out.hideMoney()
-	}
-	inQueue := map[message.Object]bool{}
-	for _, w := range out.Workloads {
-		inQueue[w.Name[0].Object] = true
-	}
-	for _, r := range in.History.latest(maxHistory) {
-		if len(out.Activity) < maxEvents && slices.ContainsFunc(r.about, func(o message.Object) bool { return inQueue[o] }) {
-			out.Activity = append(out.Activity, v.event(r))
-		}
-	}
-	return out
+	return all
 }
 
-func (q *QueueDetails) hideMoney() {
-	q.MoneyHidden, q.Budget, q.Hourly, q.Samples = true, 0, 0, slices.Clone(q.Samples)
-	for k := range q.Samples {
-		q.Samples[k].Hourly = 0
+// maxWaiting is how many waiting workloads an overview lists.
+const maxWaiting = 5
+
+// waiting returns the viewer's workloads that have waited longest, and the number of their other waiting workloads.
+func (v view) waiting(c *cluster) (listed []WaitingWorkload, more int) {
+	listed = []WaitingWorkload{}
+	for _, w := range c.waiters {
+		switch {
+		case !v.sees(w.Gang):
+		case len(listed) == maxWaiting:
+			more++
+		default:
+			row := workloadOf(c.Input, v, w.Gang, w.status)
+			if row.Running { // Some of its pods have nodes, but the list is about the wait.
+				row.Since, row.Expected, row.GPUs = w.WaitingSince(), w.status.ETA, w.gpus()
+			}
+			listed = append(listed, WaitingWorkload{row, v.renderPast(statusText(w.status, w.status.Message))})
+		}
 	}
+	return listed, more
 }
 
-// sentence says how much the queue uses, and who waits.
-func (q *Queue) sentence() string {
-	text := "It uses " + snapshot.FormatGPUs(q.Used)
-	switch {
-	case q.Limit != snapshot.Unlimited && q.Used >= q.Limit && q.Used > 0:
-		text = "It uses all " + snapshot.FormatGPUs(q.Limit) + " of its limit"
-	case q.Quota > 0:
-		text += fmt.Sprintf(", with a quota of %s", snapshot.FormatMilli(q.Quota))
-	}
-	if borrowed := q.Borrowed(); borrowed > 0 {
-		text += ", " + snapshot.FormatMilli(borrowed) + " of them borrowed"
-	}
-	if q.Waiting > 0 {
-		return text + "; " + plan.Count(q.Waiting, "workload") + " " + verb(q.Waiting, "waits", "wait")
-	}
-	return text + "; nothing waits"
-}
-
-// Workloads returns all workloads that a viewer may see: first those that run, the largest first, then those that wait,
-// the longest waiting first.
+// Workloads returns all workloads that a viewer may see, with the running ones first.
 func Workloads(in Input, v Viewer) []Workload { return workloadsOf(in, v.of(in), v.sees) }
 
 // FullerStatus returns the status of a workload if it has more to offer than the one that is written on the workload.

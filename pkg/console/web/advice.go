@@ -16,7 +16,8 @@ const adviceAge = time.Minute
 type advice struct {
 	mu      sync.Mutex
 	changes map[snapshot.GangID]simulated
-	running bool // one simulation at a time
+	// running keeps a second simulation from starting before the first one has ended.
+	running bool
 }
 
 type simulated struct {
@@ -48,7 +49,7 @@ func (s *Server) simulate(in overview.Input, id snapshot.GangID) {
 	a := &s.advice
 	a.mu.Lock()
 	for old, known := range a.changes {
-		if in.Now.Sub(known.at) > 2*adviceAge { // no page shows it any more
+		if in.Now.Sub(known.at) > 2*adviceAge { // No page shows it any more.
 			delete(a.changes, old)
 		}
 	}

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -10,118 +9,96 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web/svg"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// chart is a picture of the last day, 288 units wide and 100 high.
+// A chart has a fixed height in pixels, and is as wide as its card.
+const plotTop, plotHeight = 8, 150
+
+// chart is a picture over time. All labels are outside of the plot, so that they cannot collide with the data.
 type chart struct {
-	Edge, Area string // paths
-	Total      string // in words
-	Sum        string
-	Bounds     []bound
-	Hours      []hour
+	// label describes the chart to screen readers.
+	label string
+	// top is the value at the upper edge, and format prints the values on the vertical axis.
+	top    float64
+	format func(float64) string
+	// bound is the value of a dashed line. There is none if it is zero.
+	bound  float64
+	ticks  []tick
+	shapes g.Node
 }
 
-// bound is a horizontal line.
-type bound struct {
-	Y     float64
-	Label string
+// tick is a label on a time axis. Its position is in percent.
+type tick struct {
+	at    float64
+	label string
 }
 
-// hour is a label of a time axis.
-type hour struct {
-	At    string // in percent
-	Label string
-}
-
-// gpusChart draws the GPUs that the queue used.
-func (v queueView) gpusChart(now time.Time) chart {
-	c := chartOf(now, v.Samples, []int64{v.Quota, v.Limit}, []string{
-		"quota " + gpus(v.Quota), "limit " + gpus(v.Limit),
-	},
-		func(s overview.Sample) int64 { return s.Used })
-	c.Total = overview.Thousands(int64(hoursOf(v.Samples, func(s overview.Sample) int64 { return s.Used })/1000)) +
-		" GPU-hours"
-	return c
-}
-
-// moneyChart draws what the queue cost.
-func (v queueView) moneyChart(now time.Time) chart {
-	value := func(s overview.Sample) int64 { return int64(s.Hourly) }
-	c := chartOf(now, v.Samples, []int64{int64(v.Hourly)}, []string{overview.Hourly(v.Hourly) + "/h"}, value)
-	if sum := snapshot.Dollars(hoursOf(v.Samples, value)); sum > 0 {
-		c.Sum = overview.Hourly(sum)
+// roundTop returns a round number that is at least v, and half of which is round as well.
+func roundTop(v float64) float64 {
+	for unit := 1.0; ; unit *= 10 {
+		for _, factor := range []float64{2, 4, 6, 8, 10, 12, 16, 20, 30, 40, 50} {
+			if factor*unit >= v {
+				return factor * unit
+			}
+		}
 	}
-	c.Total = cmp.Or(c.Sum, "$0.00") + " in all"
-	return c
 }
 
-// hoursOf sums a value per hour over time.
-func hoursOf(samples []overview.Sample, value func(overview.Sample) int64) (total float64) {
-	for k, s := range samples[:max(0, len(samples)-1)] {
-		total += float64(value(s)) * samples[k+1].Time.Sub(s.Time).Hours()
+func (c chart) y(v float64) float64 { return plotTop + plotHeight*(1-v/c.top) }
+
+func (c chart) picture() g.Node {
+	line := func(class string, v float64) g.Node {
+		return svg.El("line", svg.Attrs{"class": class, "x2": "100%", "y1": c.y(v), "y2": c.y(v)})
 	}
-	return total
+	return div("chart", svg.El("svg", svg.Attrs{"role": "img", "aria-label": c.label},
+		g.Map([]float64{0, c.top / 2, c.top}, func(v float64) g.Node {
+			return g.Group{line("grid", v), svg.Text(c.format(v), svg.Attrs{"x": -8, "y": c.y(v) + 4, "text-anchor": "end"})}
+		}),
+		c.shapes,
+		g.If(c.bound > 0, line("bound", c.bound)),
+		g.Map(c.ticks, func(t tick) g.Node { return t.text(plotTop + plotHeight + 20) })))
 }
 
-// chartOf draws values, with lines at those bounds that are near them.
-func chartOf(
-	now time.Time, samples []overview.Sample, bounds []int64, labels []string, value func(overview.Sample) int64,
-) (c chart) {
-	const width, height, period = 288.0, 100.0, 24 * time.Hour
-	most := int64(0)
+// text centres a label on its position, except near the edges, where half of it would stick out.
+func (t tick) text(y int) g.Node {
+	anchor := choose(t.at < 5, "start", choose(t.at > 95, "end", "middle"))
+	return svg.Text(t.label, svg.Attrs{"x": svg.Percent(t.at), "y": y, "text-anchor": anchor})
+}
+
+// dayChart draws the samples of the last day as steps. It leaves out a bound that is so high that it would flatten them.
+func dayChart(now time.Time, samples []overview.Sample, value func(overview.Sample) float64, bound float64, color string) (c chart) {
+	const width, period = 288.0, 24 * time.Hour
+	most := 0.0
 	for _, s := range samples {
 		most = max(most, value(s))
 	}
-	top := most
-	for _, b := range bounds {
-		if b > 0 && b <= 2*most {
-			top = max(top, b)
+	if bound > 0 && bound <= 3*most {
+		c.bound = bound
+	}
+	c.top = roundTop(max(most, c.bound))
+	share := func(at time.Time) float64 { return max(0, 1-float64(now.Sub(at))/float64(period)) }
+	for at := now.UTC().Truncate(6 * time.Hour); share(at) > 0; at = at.Add(-6 * time.Hour) {
+		if share(at) > 0.08 && share(at) < 0.78 { // The rest is kept free for "now".
+			c.ticks = append(c.ticks, tick{100 * share(at), at.Format("15:04")})
 		}
 	}
-	y := func(v int64) float64 { return height * (1 - float64(v)/(1.1*float64(max(top, 1)))) }
-	x := func(at time.Time) float64 { return max(0, width*(1-float64(now.Sub(at))/float64(period))) }
-	for k, b := range bounds {
-		if b > 0 && b <= top {
-			c.Bounds = append(c.Bounds, bound{12 + y(b), labels[k]})
-		}
+	c.ticks = append(c.ticks, tick{100, "now"})
+	if len(samples) == 0 {
+		return c
 	}
 	var path strings.Builder
-	for k, s := range samples {
-		if k == 0 {
-			fmt.Fprintf(&path, "M%.0f %.1f", x(s.Time), y(value(s)))
-		} else if value(s) != value(samples[k-1]) {
-			fmt.Fprintf(&path, "H%.0fV%.1f", x(s.Time), y(value(s)))
+	start := width * share(samples[0].Time)
+	fmt.Fprintf(&path, "M%.0f %.1f", start, c.y(value(samples[0])))
+	for k, s := range samples[1:] {
+		if value(s) != value(samples[k]) {
+			fmt.Fprintf(&path, "H%.0fV%.1f", width*share(s.Time), c.y(value(s)))
 		}
 	}
-	if len(samples) > 0 {
-		fmt.Fprintf(&path, "H%.0f", width)
-		c.Edge = path.String()
-		c.Area = fmt.Sprintf("%sV%.0fH%.0fZ", c.Edge, height, x(samples[0].Time))
-	}
-	for at := now.UTC().Truncate(3 * time.Hour); now.Sub(at) < 23*time.Hour; at = at.Add(-3 * time.Hour) {
-		if now.Sub(at) > time.Hour {
-			c.Hours = append(c.Hours, hour{svg.Percent(100 * x(at) / width), at.Format("15:04")})
-		}
-	}
+	fmt.Fprintf(&path, "H%.0f", width)
+	const height = plotTop + plotHeight
+	plot := svg.Attrs{"class": color, "height": height, "viewBox": fmt.Sprint("0 0 ", width, height), "preserveAspectRatio": "none"}
+	c.shapes = svg.El("svg", plot,
+		svg.El("path", svg.Attrs{"class": "area", "d": fmt.Sprintf("%sV%dH%.0fZ", &path, height, start)}),
+		svg.El("path", svg.Attrs{"class": "edge", "d": path.String()}))
 	return c
-}
-
-func (c chart) picture() g.Node {
-	plot := svg.Attrs{"y": 12, "width": "100%", "height": 100, "viewBox": "0 0 288 100", "preserveAspectRatio": "none"}
-	return svg.El("svg", svg.Attrs{"class": "chart", "role": "img", "aria-label": c.Total + " within the last day"},
-		svg.El("line", svg.Attrs{"class": "grid", "x2": "100%", "y1": 112, "y2": 112}),
-		svg.El("svg", plot,
-			svg.El("path", svg.Attrs{"class": "area", "d": c.Area}),
-			svg.El("path", svg.Attrs{"class": "edge", "d": c.Edge})),
-		g.Map(c.Bounds, func(b bound) g.Node {
-			return g.Group{
-				svg.El("line", svg.Attrs{"class": "bound", "x2": "100%", "y1": b.Y, "y2": b.Y}),
-				svg.Text(b.Label, svg.Attrs{"y": b.Y, "dy": -4}),
-			}
-		}),
-		g.Map(c.Hours, func(at hour) g.Node {
-			return svg.Text(at.Label, svg.Attrs{"x": at.At, "y": 128, "text-anchor": "middle"})
-		}),
-		svg.Text("now", svg.Attrs{"x": "100%", "y": 128, "text-anchor": "end"}))
 }

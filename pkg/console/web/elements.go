@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file has the elements that several pages use. Texts and attributes are escaped by gomponents, and every
-// link to an object is made by pathOf.
+// This file has the elements that several pages use. gomponents escapes all texts and attributes, and pathOf makes every link
+// to an object.
 
 func div(class string, children ...g.Node) g.Node  { return h.Div(h.Class(class), g.Group(children)) }
 func span(class string, children ...g.Node) g.Node { return h.Span(h.Class(class), g.Group(children)) }
@@ -34,48 +34,68 @@ func choose[T any](first bool, a, b T) T {
 	return b
 }
 
-// heading is the first line of a section that is labelled by id.
+// heading returns the first line of a section, with optional remarks or links at its right end.
 func heading(id, text string, beside ...g.Node) g.Node {
 	return div("head", h.H2(h.ID(id), g.Text(text)), g.Group(beside))
 }
 
-// section returns a section with a heading. If it has nothing to show, it is hidden and empty, so that an update can
-// replace it.
+// moreLink leads from a section to the page that has the rest.
+func moreLink(path, text string) g.Node { return h.A(h.Class("more"), h.Href(path), g.Text(text)) }
+
+// section returns a card. If it is not shown, it is still there, hidden and empty, so that an update can replace it.
 func section(labelledBy string, shown bool, children ...g.Node) element {
 	if !shown {
 		children = []g.Node{g.Attr("hidden")}
 	}
-	return element{"section", append(g.Group{h.Aria("labelledby", labelledBy)}, children...)}
+	return element{"section", "card", append(g.Group{h.Aria("labelledby", labelledBy)}, children...)}
 }
 
-// banner returns the first section of a page: what it is about, and figures beside that.
+// banner returns the first section of a page: what the page is about, and its key figures.
 func banner(label string, about []g.Node, figures ...g.Node) element {
-	return element{"section", g.Group{h.Class("health"), h.Aria("label", label), h.Div(about...),
-		g.If(len(figures) > 0, h.Dl(h.Class("money"), g.Group(figures)))}}
+	return element{"section", "banner", g.Group{
+		h.Aria("label", label), h.Div(about...), g.If(len(figures) > 0, h.Dl(h.Class("figures"), g.Group(figures))),
+	}}
 }
 
-func figure(name string, value ...g.Node) g.Node { return h.Div(h.Dt(g.Text(name)), h.Dd(value...)) }
-
-func perHour(d snapshot.Dollars) g.Node {
-	return g.Group{g.Text(overview.Hourly(d)), h.Small(g.Text("/h"))}
+// figure returns a key figure. The hint below it may be empty.
+func figure(name string, value g.Node, hint string) g.Node {
+	return h.Div(h.Dt(g.Text(name)), h.Dd(value), g.If(hint != "", h.Dd(h.Class("hint"), g.Text(hint))))
 }
 
-// cost is the cost per hour, "" if there is none.
+// withUnit returns a value that is followed by a smaller text.
+func withUnit(value, unit string) g.Node { return g.Group{g.Text(value), h.Small(g.Text(unit))} }
+
+func perHour(d snapshot.Dollars) g.Node { return withUnit(overview.Hourly(d), "/h") }
+
+// cost formats a cost per hour. It is empty for zero.
 func cost(d snapshot.Dollars) string { return choose(d != 0, overview.Hourly(d)+"/h", "") }
 
-// column is a column of a table.
+// pill returns a short label on a coloured background. The tone is good, warn, bad or empty.
+func pill(tone, text string) g.Node { return span("pill "+tone, g.Text(text)) }
+
+// column is a column of a table. The class "num" aligns it to the right, and "wide" hides it on a phone.
 type column[T any] struct {
 	name, class string
 	cell        func(T) g.Node
 }
 
-// table returns a table with a row for each value.
+func textColumn[T any](name, class string, text func(T) string) column[T] {
+	return column[T]{name, class, func(row T) g.Node { return g.Text(text(row)) }}
+}
+
+// table returns a table with a row for each value. The class "stack" turns its rows into blocks on a phone.
 func table[T any](class string, rows []T, columns ...column[T]) g.Node {
+	return tableWithHeaders(class, rows, func(c column[T]) g.Node { return g.Text(c.name) }, columns...)
+}
+
+func tableWithHeaders[T any](class string, rows []T, header func(column[T]) g.Node, columns ...column[T]) g.Node {
 	classOf := func(name string) g.Node { return g.If(name != "", h.Class(name)) }
 	return h.Table(classOf(class),
-		h.THead(h.Tr(g.Map(columns, func(c column[T]) g.Node { return h.Th(classOf(c.class), g.Text(c.name)) }))),
+		h.THead(h.Tr(g.Map(columns, func(c column[T]) g.Node { return h.Th(classOf(c.class), header(c)) }))),
 		h.TBody(g.Map(rows, func(row T) g.Node {
-			return h.Tr(g.Map(columns, func(c column[T]) g.Node { return h.Td(classOf(c.class), c.cell(row)) }))
+			return h.Tr(g.Map(columns, func(c column[T]) g.Node {
+				return h.Td(classOf(c.class), g.If(class == "stack", h.Data("label", c.name)), c.cell(row))
+			}))
 		})))
 }
 
@@ -111,7 +131,7 @@ func linked(text message.Spans) g.Node {
 
 // words returns a text in which names do not break at hyphens.
 func words(text string) g.Node {
-	const longest = 32 // a phone has room for it
+	const longest = 32 // A longer word would not fit a phone.
 	return g.Map(strings.SplitAfter(text, " "), func(w string) g.Node {
 		if strings.Contains(strings.Trim(w, "- "), "-") && len(w) <= longest {
 			return span("nowrap", g.Text(w))
@@ -120,20 +140,22 @@ func words(text string) g.Node {
 	})
 }
 
-// command returns a command with a button that copies it, nothing for "".
-func command(text string) g.Node {
-	return g.If(text != "", div("cmd", h.Code(g.Text(text)), h.Button(h.Type("button"), g.Text("Copy"))))
+// command returns a command with a button that copies it. It returns nothing for an empty command.
+func command(text string) g.Node { return g.If(text != "", div("cmd", copyable(text))) }
+
+func copyable(text string) g.Node {
+	return g.Group{h.Code(g.Text(text)), h.Button(h.Type("button"), g.Text("Copy"))}
 }
 
 // clock formats a time as of the cycle that the page shows.
 func (f frame) clock(at time.Time) string { return overview.Clock(at, f.Time) }
 
-// expected returns a time between two words, or says that it is not known.
-func (f frame) expected(before string, at time.Time, after string) g.Node {
+// about formats an estimated time, which may be unknown.
+func (f frame) about(at time.Time) g.Node {
 	if at.IsZero() {
-		return quiet("not known")
+		return quiet("unknown")
 	}
-	return g.Text(before + f.clock(at) + after)
+	return span("nowrap", g.Text("about "+f.clock(at)))
 }
 
 // lasting formats how long a workload runs or waits.
@@ -144,18 +166,18 @@ func (f frame) lasting(since time.Time) string {
 	return "< 1 min"
 }
 
-// acts lists what capmgr did, and how that changed the cost per hour.
-func (f frame) acts(acts []overview.Event) g.Node {
-	return h.Ol(h.Class("acts"), g.Map(acts, func(a overview.Event) g.Node {
+// events lists what capmgr has done, and how that has changed the cost per hour.
+func (f frame) events(all []overview.Event) g.Node {
+	return h.Ol(h.Class("events"), g.Map(all, func(a overview.Event) g.Node {
 		return h.Li(h.Time(h.DateTime(a.Time.UTC().Format(time.RFC3339)), g.Text(f.clock(a.Time))),
 			h.Span(linked(a.Text)),
-			g.If(a.Hourly != 0, span("num", g.Text(choose(a.Hourly < 0, "−"+cost(-a.Hourly), "+"+cost(a.Hourly))))))
+			g.If(a.Hourly != 0, span("num quiet", g.Text(choose(a.Hourly < 0, "−"+cost(-a.Hourly), "+"+cost(a.Hourly))))))
 	}))
 }
 
 // timeline lists what has happened, what is the case now, and what is expected.
 func (f frame) timeline(history []overview.Event, now string, expected []overview.Event) element {
-	return section("h-time", true, heading("h-time", "What happened"), h.Ol(h.Class("time"),
+	return section("h-time", true, heading("h-time", "History"), h.Ol(h.Class("timeline"),
 		g.Map(history, func(a overview.Event) g.Node {
 			return h.Li(h.Time(g.Text(f.clock(a.Time))), h.Span(linked(a.Text)))
 		}),

@@ -6,148 +6,90 @@ import (
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web/svg"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 )
-
-// lanes is the future of a queue: a lane for each workload that runs or waits.
-type lanes struct {
-	Now   float64 // in percent, as all positions
-	Hours []hour
-	Rows  []lane
-	More  int // workloads without a lane
-}
-
-// lane is a workload over time.
-type lane struct {
-	overview.Workload
-	This    bool    // the workload of the page
-	Place   int     // among the lanes of those that wait; 0: it runs
-	From    float64 // of the bar
-	Solid   float64 // width of what is certain
-	Striped float64 // width of what may be
-	Fades   bool    // the end is unknown
-	Text    string
-	Short   string  // on a phone
-	TextAt  float64 // where the text begins, or ends if it stands before the bar
-	Before  bool
-}
 
 const (
-	laneBefore  = 12 * time.Minute // of the past
-	laneHorizon = 6 * time.Hour    // at least
-	maxLanes    = 12
+	// The lanes look far enough ahead for the last known start or end, within these bounds.
+	minHorizon, maxHorizon = 4 * time.Hour, 48 * time.Hour
+	maxLanes               = 12
 )
 
-// lanesOf draws the workloads of a queue. Nothing that is not known is drawn as if it were.
-func lanesOf(now time.Time, w workloadView) lanes {
-	horizon := laneHorizon
-	for _, other := range w.Queued {
-		horizon = max(horizon, min(48*time.Hour, other.Expected.Sub(now)*6/5))
-	}
-	start, whole := now.Add(-laneBefore), float64(horizon+laneBefore)
-	at := func(t time.Time) float64 { return max(0, min(100, 100*float64(t.Sub(start))/whole)) }
-	out := lanes{Now: at(now)}
-	step := max(time.Hour, (horizon / 6).Round(time.Hour))
-	for t := now.UTC().Truncate(step).Add(step); t.Before(now.Add(horizon - step/4)); t = t.Add(step) {
-		if t.Sub(now) > step/3 { // the label "now" needs room
-			out.Hours = append(out.Hours, hour{svg.Percent(at(t)), t.Format("15:04")})
-		}
-	}
-	place := 0
-	for _, other := range w.Queued {
-		l := lane{
-			Workload: other,
-			This:     len(other.Name) > 0 && other.Name[0].Kind == w.Object.Kind && other.Name[0].Name == w.Object.Name,
-		}
-		if !other.Running {
-			place++
-			l.Place = place
-		}
-		if len(out.Rows) >= maxLanes && !l.This {
-			out.More++
-			continue
-		}
-		l.draw(now, at)
-		out.Rows = append(out.Rows, l)
-	}
-	return out
+// timeAxis places times between now and a horizon.
+type timeAxis struct {
+	frame
+
+	horizon time.Duration
 }
 
-// draw places the bar and its text.
-func (l *lane) draw(now time.Time, at func(time.Time) float64) {
-	const fading = 80.0
-	until := l.Expected
-	if until.After(now) {
-		l.Short = overview.Clock(until, now)
-	}
-	switch {
-	case l.Running && until.IsZero():
-		l.Solid, l.Striped, l.Fades = at(now), fading, true
-		l.Text, l.TextAt = "end not known", at(now)+fading
-	case l.Running:
-		l.Solid, l.Striped = at(now), at(until)-at(now)
-		l.Text, l.TextAt = "ends "+overview.Clock(until, now)+" at the latest", at(until)
-		l.Before = l.TextAt > 75
-	case until.IsZero():
-		l.Text, l.TextAt = "start not known", at(now)
-	case !until.After(now):
-		l.Text, l.TextAt = "was expected to start at "+overview.Clock(until, now), at(now)
-	default:
-		l.From, l.Fades = at(until), l.Runtime == 0
-		end := until.Add(l.Runtime)
-		if l.Fades {
-			end = now.Add(1000 * time.Hour)
-		}
-		l.Solid = max(0.5, at(end)-l.From)
-		l.Text, l.TextAt, l.Before = "starts about "+overview.Clock(until, now), l.From, l.From > 25
-		if !l.Before && !l.Fades {
-			l.TextAt = l.From + l.Solid
-		}
-	}
+// at returns the position of a time in percent.
+func (a timeAxis) at(t time.Time) float64 {
+	return max(0, min(100, 100*float64(t.Sub(a.Time))/float64(a.horizon)))
 }
 
-func (l lanes) picture() g.Node {
-	labels := g.Group{svg.Text("now", svg.Attrs{"x": svg.Percent(l.Now), "y": 17, "text-anchor": "middle"})}
-	var grid g.Group
-	for k, at := range l.Hours {
-		labels = append(labels, svg.Text(at.Label,
-			svg.Attrs{"x": at.At, "y": 17, "text-anchor": "middle", "class": choose(k%2 == 1, "wide", "")}))
-		grid = append(grid, svg.El("line", svg.Attrs{"class": "hour", "x1": at.At, "x2": at.At, "y2": 24}))
+// ticks returns labels at full hours that are at least a quarter of the axis apart, which leaves room for them on a phone.
+func (a timeAxis) ticks() (ticks []tick) {
+	step := (a.horizon/4 + time.Hour - 1).Truncate(time.Hour)
+	for t := a.Time.Add(step).Round(time.Hour); a.at(t) < 90; t = t.Add(step) {
+		if a.at(t) > 20 { // The label "now" needs room.
+			ticks = append(ticks, tick{a.at(t), a.clock(t)})
+		}
 	}
-	now := svg.Percent(l.Now)
-	grid = append(grid, svg.El("line", svg.Attrs{"class": "now", "x1": now, "x2": now, "y2": 24}))
+	return ticks
+}
+
+// lanes draws the future of a queue, with one lane for each workload that runs or waits.
+func lanes(f frame, v workloadView) g.Node {
+	axis := timeAxis{f, minHorizon}
+	for _, w := range v.Queued {
+		axis.horizon = max(axis.horizon, min(maxHorizon, w.Expected.Sub(f.Time).Truncate(time.Hour)/4*5+time.Hour))
+	}
+	labels := g.Group{tick{0, "now"}.text(14)}
+	var grid, rows g.Group
+	for _, t := range axis.ticks() {
+		x := svg.Percent(t.at)
+		labels = append(labels, t.text(14))
+		grid = append(grid, svg.El("line", svg.Attrs{"class": "grid", "x1": x, "x2": x, "y2": "100%"}))
+	}
+	for _, w := range v.Queued {
+		isThis := len(w.Name) > 0 && w.Name[0].Object == v.Object.Object()
+		if len(rows) < maxLanes || isThis {
+			bar, outlook := axis.lane(w)
+			rows = append(rows, h.Li(g.If(isThis, h.Class("this")),
+				span("name", linked(w.Name)), span("num", g.Text(gpus(w.GPUs))), span("quiet", g.Text(outlook)),
+				svg.El("svg", svg.Attrs{"aria-hidden": true}, grid, bar)))
+		}
+	}
+	more := len(v.Queued) - len(rows)
 	return g.Group{
-		h.Ol(h.Class("lanes"),
-			h.Li(h.Class("labels"), h.Span(), h.Span(), span("num", g.Text("GPUs")),
-				svg.El("svg", svg.Attrs{"aria-hidden": true}, labels)),
-			g.Map(l.Rows, func(row lane) g.Node { return row.line(grid) })),
-		g.If(l.More > 0, para("quiet after", count(l.More, "more workload"))),
+		h.Ol(h.Class("lanes"), h.Li(h.Class("labels"), h.Span(g.Text("Workload")), span("num", g.Text("GPUs")), h.Span(),
+			svg.El("svg", svg.Attrs{"aria-hidden": true}, labels)), rows),
+		g.If(more > 0, para("after quiet", g.Text("and "+plan.Count(more, "more workload")))),
 	}
 }
 
-func (l *lane) line(grid g.Node) g.Node {
-	rect := func(class, fill string, from, width float64) g.Node {
-		return g.If(width != 0, svg.El("rect", svg.Attrs{
-			"class": class, "fill": fill, "x": svg.Percent(from), "y": 7, "width": svg.Percent(width), "height": 10,
-		}))
+// lane returns the bar of a workload, and says the same in words. A bar is pale if its end is not known.
+func (a timeAxis) lane(w workload) (bar g.Node, outlook string) {
+	rect := func(class string, from, until time.Time) g.Node {
+		end := choose(until.IsZero(), 100, a.at(until))
+		return svg.El("rect", svg.Attrs{
+			"class": class + choose(until.IsZero(), " pale", " solid"), "y": 9, "height": 10, "rx": 2,
+			"x": svg.Percent(min(99.5, a.at(from))), "width": svg.Percent(max(0.5, end-a.at(from))),
+		})
 	}
-	fade := svg.Attrs{
-		"fill": choose(l.This, "url(#fade-this)", "url(#fade)"), "x": "50%", "y": 6, "width": "50%", "height": 12,
+	switch when := a.clock(w.Expected); {
+	case w.Reason == plan.Finished:
+		return rect("finished", a.Time, time.Time{}), "has finished"
+	case w.Running && w.Expected.IsZero():
+		return rect("running", a.Time, time.Time{}), "has no known end"
+	case w.Running:
+		return rect("running", a.Time, w.Expected), "ends at about " + when
+	case w.Expected.IsZero():
+		return nil, "has no known start"
+	case !w.Expected.After(a.Time):
+		return nil, "was expected at " + when
+	default:
+		return rect("waiting", w.Expected, choose(w.Runtime > 0, w.Expected.Add(w.Runtime), time.Time{})), "starts at about " + when
 	}
-	text := svg.Attrs{
-		"x": svg.Percent(l.TextAt), "dx": choose(l.Before, -8, 8), "y": 16, "text-anchor": choose(l.Before, "end", ""),
-	}
-	return h.Li(g.If(l.This, h.Class("this")),
-		span("quiet", span("wide", g.Text(choose(l.Place > 0, "waits", "runs")))),
-		h.Span(linked(l.Name)),
-		span("num", g.Text(gpus(l.GPUs))),
-		svg.El("svg", svg.Attrs{"role": "img", "aria-label": l.Text}, grid,
-			rect(choose(l.Running, "runs", "next"), "", l.From, l.Solid),
-			rect("runs", "", l.Solid, l.Striped),
-			rect("", hatched, l.Solid, l.Striped),
-			g.If(l.Fades, svg.El("rect", fade)),
-			svg.El("text", text,
-				svg.El("tspan", svg.Attrs{"class": "wide"}, g.Text(l.Text)),
-				svg.El("tspan", svg.Attrs{"class": "narrow"}, g.Text(l.Short)))))
 }

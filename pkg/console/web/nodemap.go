@@ -19,19 +19,23 @@ type groupView struct {
 	Cells []cell
 }
 
+func (v groupView) link() g.Node {
+	return choose(v.Name != "", linkTo("node-groups", v.Name), g.Text("Other nodes"))
+}
+
 // header says what the nodes of a group cost, and which of them do not work. It needs at least one node.
 func (v groupView) header(f frame) g.Node {
 	some := func(nodes int, class, text string) g.Node {
 		return g.If(nodes > 0, span("note", h.I(h.Class(v.Cells[0].shape()+" "+class)), g.Textf("%d %s", nodes, text)))
 	}
 	return h.Header(
-		h.H3(choose(v.Name != "", linkTo("node-groups", v.Name), g.Text("Other nodes"))),
+		h.H3(v.link()),
 		note(plan.Count(len(v.Cells), "node")+choose(v.Hourly != 0, ", "+cost(v.Hourly), "")),
 		span("small",
 			g.If(v.Refusal != "",
-				span("note you", h.Title(v.Refusal), g.Text("refused until "+f.clock(v.RefusedUntil)))),
+				span("note bad", h.Title(v.Refusal), g.Text("launches refused until "+f.clock(v.RefusedUntil)))),
 			some(v.Unusable, "broken", "unusable"),
-			some(v.Coming, "coming", "coming "+f.clock(v.ComingBy)),
+			some(v.Coming, "coming", "booting until about "+f.clock(v.ComingBy)),
 			some(v.Idle, "idle", strings.TrimSpace("idle "+cost(v.IdleHourly)))))
 }
 
@@ -39,7 +43,7 @@ func (v groupView) header(f frame) g.Node {
 func nodeLines(cells []cell) g.Node {
 	return h.Ul(h.Class("few"), g.Map(cells, func(c cell) g.Node {
 		return h.Li(h.Span(choose(c.Name != "", linkTo("nodes", c.Name), g.Text("new node"))),
-			h.Span(h.I(h.Class(c.class()))), h.Span(linked(c.Note)), span("num quiet", g.Text(cost(c.Hourly))))
+			h.Span(h.I(h.Class(c.class()))), span("about", linked(c.Note)), span("num quiet", g.Text(cost(c.Hourly))))
 	}))
 }
 
@@ -47,7 +51,8 @@ func nodeLines(cells []cell) g.Node {
 type cell struct {
 	overview.Node
 	place
-	Key string // letter of the queue, on the first node of each colour
+	// Key is the first letter of the queue. Only the first node of each colour has it.
+	Key string
 }
 
 func (c cell) onMap() g.Node {
@@ -98,7 +103,7 @@ func newGroupView(group overview.NodeGroup, places map[string]place) groupView {
 	for _, n := range group.Nodes {
 		v.Cells = append(v.Cells, newCell(n, places))
 	}
-	rank := func(c cell) int { // nodes in use by colour, after all others
+	rank := func(c cell) int { // Nodes in use come last, sorted by colour.
 		if c.State == overview.NodeInUse {
 			return c.Color
 		}

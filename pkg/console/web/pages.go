@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -23,12 +24,14 @@ type page func(r *http.Request, v overview.Viewer, in overview.Input, o *overvie
 // pages returns the pages by their path below /ui/.
 func (s *Server) pages() map[string]page {
 	return map[string]page{
-		"{$}":                viewOverview,
-		"queues/{name}":      viewQueue,
+		"{$}":                s.viewOverview,
+		"queues/{$}":         viewQueues,
+		"queues/{name}":      s.viewQueue,
+		"nodes/{$}":          viewNodes,
 		"nodes/{name}":       viewNode,
 		"node-groups/{name}": viewNodeGroup,
 		"activity/{$}":       viewActivity,
-		"workloads/{$}":      viewWorkloads,
+		"workloads/{$}":      s.viewWorkloads,
 		"spending/{$}":       s.viewSpending,
 
 		"workloads/{namespace}/{kind}/{name}": s.viewWorkload,
@@ -41,12 +44,8 @@ func (s *Server) show(r *http.Request, p page) (f frame, err error) {
 	if err != nil {
 		return f, err
 	}
-	f = frame{Cluster: last.input.Cluster, Time: last.input.Snapshot.Now, Hidden: last.overview.HiddenFrom(v)}
+	f = frame{Cluster: last.input.Cluster, Time: last.input.Snapshot.Now, Hidden: last.overview.HiddenFrom(v), Playground: s.Playground}
 	f.Page, err = p(r, v, last.input, last.overview)
-	if w, ok := f.Page.(workloadView); ok && !w.Running && s.Advise != nil {
-		w.Changes = overview.ChangesFor(last.input, v, s.changesFor(last.input, w.Object.GangID()))
-		f.Page = w
-	}
 	return f, err
 }
 
@@ -58,7 +57,7 @@ func (s *Server) servePage(w http.ResponseWriter, r *http.Request, p page) {
 	}
 	f.Path = strings.TrimPrefix(r.URL.RequestURI(), "/ui/")
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_ = f.document().Render(w) // the browser has gone
+	_, _ = io.WriteString(w, htmlOf(f.document())) // An error means that the browser has gone.
 }
 
 // minUpdateInterval is the pause between two updates of a page. People do not read faster.
@@ -68,7 +67,7 @@ const minUpdateInterval = 250 * time.Millisecond
 // browser already has.
 func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 	w.Header().Set("Content-Type", "text/event-stream")
-	sent := map[string]string{} // by part
+	sent := map[string]string{} // This has the HTML of each part.
 	current := r.URL.Query().Get("version")
 	for {
 		next := s.next()
@@ -77,7 +76,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 			s.fail(w, r, err)
 		}
 		if err != nil {
-			return // the browser tries again
+			return // The browser connects again.
 		}
 		parts, version := f.render()
 		// The last part has the version, and says that there is a connection.
@@ -87,8 +86,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 			if known {
 				continue
 			}
-			data, err := json.Marshal(map[string]string{"id": part.id, "title": f.Page.title(), "html": part.html})
-			if err != nil { // strings only: cannot happen
+			data, err := json.Marshal(map[string]string{"id": part.id, "title": f.title(), "html": part.html})
+			if err != nil { // Strings can always be encoded.
 				return
 			}
 			if _, err := fmt.Fprintf(w, "data: %s\n\n", data); err != nil {
@@ -99,14 +98,14 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 		if err := http.NewResponseController(w).Flush(); err != nil {
 			return
 		}
-		// Without cycles, the page has to say so, and has to follow the permissions of its viewer.
+		// The page is also refreshed without a cycle, to report that cycles have stopped and to follow changed permissions.
 		if !await(r, nil, minUpdateInterval) || !await(r, next, 15*time.Second) {
 			return
 		}
 	}
 }
 
-// await waits for an event for some time. It returns false when the browser has gone.
+// await waits for an event or a timeout. It returns false if the browser has gone.
 func await(r *http.Request, event <-chan struct{}, atMost time.Duration) bool {
 	timer := time.NewTimer(atMost)
 	defer timer.Stop()

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -10,98 +9,112 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
-	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/console/usage"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
+
+// queuesView shows the whole queue tree.
+type queuesView []overview.Queue
+
+func viewQueues(_ *http.Request, viewer overview.Viewer, _ overview.Input, o *overview.Overview) (view, error) {
+	return queuesView(o.QueuesFor(viewer)), nil
+}
+
+func (v queuesView) title() string { return "Queues" }
+
+func (v queuesView) parts(frame) []part {
+	const terms = "The quota is guaranteed. The fair share is what a queue may use right now: as much of its quota as it needs, plus a " +
+		"part of the GPUs that others leave unused. A queue never exceeds its limit."
+	return []part{
+		{"queues-title", banner("Queues", g.Group{h.H1(g.Text(v.title())), para("quiet", g.Text(terms))})},
+		{"queues", section("h-queues", len(v) > 0, heading("h-queues", "GPUs by queue"), queueTable{v, placesOf(v), true}.node())},
+	}
+}
 
 type queueView struct {
 	*overview.QueueDetails
-	Color int
+
+	// subtree has the queue and its descendants.
+	subtree  queueTable
+	spending spendingView
 }
 
-func (v queueView) title() string { return v.Name + ": " + v.Headline }
+func (v queueView) title() string { return "Queue " + v.Name }
 
-func viewQueue(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
+func (s *Server) viewQueue(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
 	q := overview.QueueOf(in, viewer, r.PathValue("name"))
 	if q == nil {
 		return nil, errNotFound
 	}
-	return queueView{q, placesOf(o.QueuesFor(viewer))[q.Name].Color}, nil
-}
-
-// nextStart returns when the next workload is expected to start, zero if that is not known.
-func (v queueView) nextStart() (next time.Time) {
-	for _, w := range v.waits() {
-		if next.IsZero() || !w.Expected.IsZero() && w.Expected.Before(next) {
-			next = w.Expected
-		}
+	queues, below := o.QueuesFor(viewer), overview.Subtree(in.Snapshot, q.Name)
+	subtree := slices.DeleteFunc(slices.Clone(queues), func(other overview.Queue) bool { return !below[other.Name] })
+	for k := range subtree {
+		subtree[k].Depth -= q.Depth
 	}
-	return next
-}
-
-// runs returns the workloads that run, the largest first.
-func (v queueView) runs() []overview.Workload { return v.Workloads[:v.firstWaiting()] }
-
-// waits returns the workloads that wait, the longest waiting first.
-func (v queueView) waits() []overview.Workload { return v.Workloads[v.firstWaiting():] }
-
-func (v queueView) firstWaiting() int {
-	k := slices.IndexFunc(v.Workloads, func(w overview.Workload) bool { return !w.Running })
-	if k < 0 {
-		return len(v.Workloads)
-	}
-	return k
+	spending, err := s.spendingFor(r, in, o)
+	return queueView{q, queueTable{subtree, placesOf(queues), true}, spending}, err
 }
 
 func (v queueView) parts(f frame) []part {
-	money, used, next := v.moneyChart(f.Time), v.gpusChart(f.Time), v.nextStart()
-	about := g.Group{
-		para("path", g.Map(v.Path, func(name string) g.Node { return g.Group{linkTo("queues", name), g.Text(" / ")} }),
-			h.B(g.Text(v.Name))),
-		h.H1(g.Text(v.Headline)),
-		g.If(!next.IsZero(), para("quiet", g.Text("The next one starts about "+f.clock(next)))),
+	color := v.subtree.places[v.Name].colorClass()
+	running := slices.DeleteFunc(slices.Clone(v.Workloads), func(w workload) bool { return !w.Running })
+	waiting := slices.DeleteFunc(slices.Clone(v.Workloads), func(w workload) bool { return w.Running })
+	month := section("h-month", false)
+	if !v.MoneyHidden {
+		month = v.spending.chartOfQueue(v.Name, color)
 	}
 	return []part{
-		{"queue-health", banner("Use and money", about,
-			g.If(v.Hourly != 0, figure("Now", perHour(v.Hourly))),
-			g.If(v.Budget != 0, figure("Budget", perHour(v.Budget))),
-			g.If(money.Sum != "", figure("Last 24 h", g.Text(money.Sum))))},
-		{"queue-use", section("h-use", true,
-			heading("h-use", "Use against share", note("GPUs; striped is borrowed")),
-			v.use().picture(v.Color, v.Headline))},
-		{"queue-workloads", v.workloads(f)},
-		{"queue-charts", columns(fmt.Sprint("q", v.Color),
-			g.If(!v.MoneyHidden,
-				section("h-money", true, heading("h-money", "Money, last 24 h", note(money.Total)), money.picture())),
-			section("h-gpus", true, heading("h-gpus", "GPUs, last 24 h", note(used.Total)), used.picture()),
-			para("small quiet after",
-				g.Text("Before "+f.clock(v.Since)+", when the manager started, only what still runs")))},
-		{"queue-activity", columns("", v.lending(), section("h-activity", len(v.Activity) > 0,
-			heading("h-activity", "Recent activity"), f.acts(v.Activity)))},
+		{"queue-health", v.banner()},
+		{"queue-use", section("h-use", true, heading("h-use", "GPUs"), v.subtree.node())},
+		{"queue-running", section("h-running", len(running) > 0, heading("h-running", "Running"), table("", running,
+			nameColumn, gpusColumn, f.ageColumn("For", "wide"), f.expectedColumn("Ends", ""), costColumn)).half()},
+		{"queue-waiting", section("h-waiting", len(waiting) > 0, heading("h-waiting", "Waiting"), table("", waiting,
+			nameColumn, gpusColumn, f.ageColumn("For", ""), f.expectedColumn("Starts", ""),
+			textColumn("Reason", "wide quiet", func(w workload) string { return string(w.Reason) }))).half()},
+		{"queue-month", month},
+		{"queue-gpus", v.gpusChart(f, color).half()},
+		{"queue-cost", v.costChart(f, color).half()},
+		{"queue-activity", section("h-activity", len(v.Activity) > 0, heading("h-activity", "Recent activity"), f.events(v.Activity))},
 	}
 }
 
-func (v queueView) workloads(f frame) element {
-	runs, waits := v.runs(), v.waits()
-	return columns("",
-		section("h-runs", true, heading("h-runs", fmt.Sprint(len(runs), " run")),
-			g.If(len(runs) > 0, table("", runs, nameColumn, gpusColumn, f.sinceColumn(), f.endsColumn(), costColumn))),
-		section("h-waits", true, heading("h-waits", fmt.Sprint(len(waits), choose(len(waits) == 1, " waits", " wait"))),
-			g.If(len(waits) > 0, table("", waits, nameColumn, gpusColumn,
-				column[workload]{"Waits", "", func(w workload) g.Node { return g.Text(f.lasting(w.Since)) }},
-				column[workload]{"Starts", "", func(w workload) g.Node { return f.expected("about ", w.Expected, "") }},
-				column[workload]{"Reason", "wide", func(w workload) g.Node { return quiet(string(w.Reason)) }}))))
+func (v queueView) banner() element {
+	about := g.Group{
+		para("path", moreLink("/ui/queues/", "Queues"),
+			g.Map(v.Path, func(name string) g.Node { return g.Group{g.Text(" / "), linkTo("queues", name)} })),
+		h.H1(g.Text(v.Name)),
+	}
+	figures := g.Group{
+		figure("GPUs in use", g.Text(gpus(v.Used)), choose(v.Quota == snapshot.Unlimited, "unlimited quota", "with a quota of "+gpus(v.Quota))),
+		figure("Waiting", withUnit(overview.Thousands(v.Waiting), choose(v.Waiting == 1, " workload", " workloads")), ""),
+	}
+	if !v.MoneyHidden {
+		figures = append(figures, figure("Cost now", perHour(v.Hourly), choose(v.Budget != 0, "of a budget of "+cost(v.Budget), "")))
+		if k := slices.IndexFunc(v.spending.Teams, func(t usage.Team) bool { return t.Queue == v.Name }); k >= 0 {
+			month := v.spending.Teams[k].Spending
+			figures = append(figures, v.spending.spentFigure(month, ""), v.spending.forecastFigure(month))
+		}
+	}
+	return banner("Use and cost", about, figures...)
 }
 
-// lending lists the queues that this one borrows from, or lends to.
-func (v queueView) lending() element {
-	type queue = overview.Queue
-	borrows := v.Borrowed() > 0
-	title := choose(borrows, "Borrows "+gpus(v.Borrowed()), "Lends up to "+gpus(v.Lent())) + " GPUs"
-	return section("h-lending", len(v.Lending) > 0, heading("h-lending", title), table("", v.Lending,
-		column[queue]{choose(borrows, "From", "To"), "", func(q queue) g.Node { return linkTo("queues", q.Name) }},
-		column[queue]{"Uses", "num", func(q queue) g.Node { return g.Text(gpus(q.Used)) }},
-		column[queue]{"Quota", "num", func(q queue) g.Node { return g.Text(gpus(q.Quota)) }},
-		column[queue]{"Waits there", "", func(q queue) g.Node {
-			return quiet(choose(q.Waiting > 0, plan.Count(q.Waiting, "workload"), "nothing"))
-		}}))
+func (v queueView) gpusChart(f frame, color string) element {
+	inGPUs := func(s overview.Sample) float64 { return float64(s.Used) / 1000 }
+	c := dayChart(f.Time, v.Samples, inGPUs, float64(v.Quota)/1000, color)
+	c.label, c.format = "GPUs in the last 24 hours", overview.Thousands[float64]
+	return section("h-gpus", true, heading("h-gpus", c.label, g.If(c.bound > 0, para("legend", legendKey("dashed", "quota")))),
+		c.picture(), v.samplesNote(f))
+}
+
+func (v queueView) costChart(f frame, color string) element {
+	c := dayChart(f.Time, v.Samples, func(s overview.Sample) float64 { return inDollars(s.Hourly) }, inDollars(v.Budget), color)
+	c.label, c.format = "Cost per hour in the last 24 hours", wholeDollars
+	return section("h-cost", !v.MoneyHidden, heading("h-cost", c.label, g.If(c.bound > 0, para("legend", legendKey("dashed", "budget")))),
+		c.picture(), v.samplesNote(f))
+}
+
+// samplesNote explains why the charts are incomplete after a restart of the manager.
+func (v queueView) samplesNote(f frame) g.Node {
+	return g.If(f.Time.Sub(v.Since) < 24*time.Hour, para("after small quiet",
+		g.Textf("capmgr started at %s. Workloads that ended before then are missing.", f.clock(v.Since))))
 }

@@ -1,5 +1,5 @@
-// Package web serves the overview of a cluster: as web pages that update themselves, and as JSON for `capmgr status`. It
-// changes nothing, and shows to each viewer only what they may see at the API server.
+// Package web serves the overview of a cluster, as web pages that update themselves and as JSON for `capmgr status`. It changes
+// nothing in the cluster, and shows each viewer only what the API server would let them see.
 package web
 
 import (
@@ -26,9 +26,10 @@ import (
 var ErrUnauthorized = errors.New(
 	"unauthorized: pass a token or client certificate of the Kubernetes API server, as `capmgr ui` does")
 
-// Server has the state that the pages show. Set the fields before its first use.
+// Server has the state that the pages show. Set the exported fields before its first use.
 type Server struct {
-	Cluster      string // its name, for headings
+	// Cluster is the name of the cluster, for the header.
+	Cluster      string
 	WebhookError func() string
 	Now          func() time.Time
 	Log          logr.Logger
@@ -37,29 +38,37 @@ type Server struct {
 	// request without valid credentials.
 	Viewer func(r *http.Request, namespaces []string) (overview.Viewer, error)
 
-	// Advise simulates changes that start a waiting gang sooner. The first entry changes nothing. It may take some
-	// seconds. nil: pages do not say it.
+	// Advise simulates changes that start a waiting gang sooner, which may take some seconds. The first entry is the forecast
+	// without a change. If Advise is nil, pages suggest no changes.
 	Advise func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
 	advice advice
 
-	// Try simulates that the sender of a request creates workloads, given as YAML. nil: not supported.
-	Try    func(r *http.Request, manifests []byte) (*trial.Trial, error)
-	trials chan struct{} // has an element while a simulation runs
+	// Try simulates that the sender of a request creates the workloads in some YAML. It may be nil.
+	Try func(r *http.Request, manifests []byte) (*trial.Trial, error)
+	// trials has an element while a simulation runs.
+	trials chan struct{}
 
 	// Ledger returns the latest ledger, or nil if there is none yet. It should return the same pointer until the ledger changes.
 	Ledger   func() *ledger.Ledger
 	reporter usage.Reporter
+	answers  ledgerAnswers
+
+	// Playground is set only if the cluster is simulated.
+	Playground *Playground
 
 	// The scheduling loop takes mu in Record, so nothing slow may be done while it is held.
 	mu      sync.Mutex
 	history overview.History
-	last    *overview.Input // of the last cycle; nil: this replica has not decided anything
-	changed chan struct{}   // closed when there is something new; nil: no request waits
+	// last is the last cycle. It is nil until this replica has made a decision.
+	last *overview.Input
+	// changed is closed when there is something new. It is nil while no request waits for that.
+	changed chan struct{}
 
 	// summaryMu is held while a summary is computed, so that concurrent requests share the work. It is taken before mu.
-	summaryMu  sync.Mutex
-	summary    summary
-	summarized *overview.Input // the value of last that summary was computed from
+	summaryMu sync.Mutex
+	summary   summary
+	// summarized is the value of last from which summary was computed.
+	summarized *overview.Input
 }
 
 // summarize is a variable so that a test can make it slow.
@@ -112,7 +121,7 @@ func (s *Server) next() <-chan struct{} {
 var errNotLeader = errors.New(
 	"this replica of capmgr has not decided anything: it is not the leader, or has just started")
 
-// read returns the last cycle. Later ones do not change it, so that no page holds up a cycle, or another page.
+// read returns the last cycle. Later cycles do not change the result, so a slow page holds up neither a cycle nor another page.
 func (s *Server) read() (summary, error) {
 	s.summaryMu.Lock()
 	defer s.summaryMu.Unlock()
@@ -165,6 +174,9 @@ func (s *Server) Handler() http.Handler {
 		s.trials = make(chan struct{}, 1)
 		mux.HandleFunc("POST /ui/trial", s.serveTrial)
 	}
+	if s.Playground != nil {
+		mux.HandleFunc("POST "+overview.ExperimentsPath+"{id}", s.serveExperiment)
+	}
 	for path, p := range s.pages() {
 		mux.HandleFunc("GET /ui/"+path, func(w http.ResponseWriter, r *http.Request) { s.servePage(w, r, p) })
 		mux.HandleFunc("GET /ui/events/"+path, func(w http.ResponseWriter, r *http.Request) { s.serveEvents(w, r, p) })
@@ -173,8 +185,7 @@ func (s *Server) Handler() http.Handler {
 	return secure(gzhttp.GzipHandler(mux))
 }
 
-// secure sets the headers that keep a browser from running other scripts than ours, and from sending anything
-// elsewhere.
+// secure sets the headers that keep a browser from running foreign scripts, and from sending data to other sites.
 func secure(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -208,7 +219,7 @@ func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 		status = http.StatusUnauthorized
 	case errors.Is(err, errNotLeader), errors.Is(err, errNoLedger):
 		status = http.StatusServiceUnavailable
-		w.Header().Set("Refresh", "1") // a browser tries again
+		w.Header().Set("Refresh", "1") // This makes a browser try again.
 	case errors.Is(err, ErrInvalid):
 		status = http.StatusBadRequest
 	case errors.Is(err, errNotFound):

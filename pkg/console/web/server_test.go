@@ -71,7 +71,7 @@ func TestPages(t *testing.T) {
 			for _, path := range []string{
 				"/ui/", "/ui/workloads/", "/ui/workloads/?q=det",
 				"/ui/queues/vision", "/ui/workloads/vision/raycluster/detector",
-				"/ui/nodes/ip-10-1-0-4", "/ui/node-groups/g5-12xlarge-a", "/ui/activity/",
+				"/ui/nodes/ip-10-1-0-4", "/ui/node-groups/g5-12xlarge-a", "/ui/activity/", "/ui/queues/", "/ui/nodes/",
 			} {
 				status, page := get(t, url+path)
 				if status != http.StatusOK || !strings.HasSuffix(strings.TrimSpace(page), "</html>") {
@@ -101,7 +101,7 @@ func TestHiddenNames(t *testing.T) {
 	in := incidents.Large()
 	s, url := start(t, in, func(namespace string) bool { return namespace == "speech" })
 	s.Record(in.Snapshot, in.Plan)
-	for _, path := range []string{"/ui/", "/ui/overview.json", "/ui/workloads/", "/ui/activity/"} {
+	for _, path := range []string{"/ui/", "/ui/overview.json", "/ui/workloads/", "/ui/activity/", "/ui/queues/"} {
 		_, page := get(t, url+path)
 		for _, name := range []string{
 			"detector", "job-0", "sweep-0", "ip-10-1-0-4", "ip-10-2-", "vision", "g5-48xlarge",
@@ -120,7 +120,7 @@ func TestHiddenNames(t *testing.T) {
 	}
 	for _, path := range []string{
 		"/ui/workloads/vision/raycluster/detector", "/ui/queues/vision", "/ui/nodes/ip-10-1-0-4",
-		"/ui/node-groups/g5-12xlarge-a",
+		"/ui/node-groups/g5-12xlarge-a", "/ui/nodes/",
 	} {
 		if status, _ := get(t, url+path); status != http.StatusNotFound {
 			t.Errorf("%s: got status %d", path, status)
@@ -142,6 +142,35 @@ func TestTextStaysText(t *testing.T) {
 		if _, page := get(t, url+path); strings.Contains(page, "<mark") || !strings.Contains(page, "&lt;mark&gt;") {
 			t.Errorf("%s does not show the markup as text:\n%s", path, page)
 		}
+	}
+}
+
+// A browser would show the rest of a sentence backwards after U+202E.
+func TestTextKeepsItsDirection(t *testing.T) {
+	const override = "\u202e"
+	in := incidents.Named("gitops-conflict")
+	in.Cluster += override
+	for _, g := range in.Snapshot.Gangs {
+		g.Ray.FieldConflictManager += override
+	}
+	s, url := start(t, in, nil)
+	s.Record(in.Snapshot, in.Plan)
+	_, page := get(t, url+"/ui/")
+	next := listen(t, url+"/ui/events/")
+	for e := next(); e.ID != "live"; e = next() {
+		page += e.Title + e.HTML
+	}
+	if strings.Contains(page, override) || !strings.Contains(page, `\u202e keeps overwriting`) {
+		t.Errorf("the character is not spelled out:\n%+q", page)
+	}
+}
+
+func TestRealClusterHasNoExperiments(t *testing.T) {
+	s, _ := start(t, incidents.Healthy(), nil)
+	w := httptest.NewRecorder()
+	s.Handler().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, overview.ExperimentsPath+"budget", http.NoBody))
+	if w.Code != http.StatusNotFound {
+		t.Errorf("got status %d", w.Code)
 	}
 }
 
@@ -170,7 +199,9 @@ func TestEvents(t *testing.T) {
 	s, url := start(t, before, nil)
 	s.Record(before.Snapshot, before.Plan)
 	next := listen(t, url+"/ui/events/")
-	for _, want := range []string{"health", "problems", "queues", "activity", "nodes", "hidden", "live"} {
+	for _, want := range []string{
+		"playground", "health", "problems", "waiting", "over-time", "teams", "queues", "activity", "nodes", "hidden", "live",
+	} {
 		if got := next(); got.ID != want {
 			t.Errorf("got part %s, want %s", got.ID, want)
 		}

@@ -20,7 +20,7 @@ func TestSpending(t *testing.T) {
 		namespaces    func(string) bool
 		shown, hidden []string
 	}{
-		{nil, []string{"spent in March", "exceeds the budget of vision", "$1,234", "detector", "sweep", "held but idle", "each day"}, nil},
+		{nil, []string{"Spent in March", "exceeds the budget of vision", "$1,234", "detector", "sweep", "held but idle", "Daily cost by team"}, nil},
 		{func(n string) bool { return n == "speech" }, []string{"sweep", "You see only"}, []string{"vision", "detector", "research", "1,234"}},
 	} {
 		s, url := start(t, in, c.namespaces)
@@ -29,6 +29,10 @@ func TestSpending(t *testing.T) {
 		s.Record(in.Snapshot, in.Plan)
 		_, page := get(t, url+"/ui/spending/")
 		_, report := get(t, url+usageByWorkload)
+		for _, path := range []string{"/ui/", "/ui/queues/speech", "/ui/workloads/?state=finished"} {
+			_, other := get(t, url+path)
+			report += other
+		}
 		for _, want := range c.shown {
 			if !strings.Contains(page, want) {
 				t.Errorf("the page lacks %q:\n%s", want, textOf(page))

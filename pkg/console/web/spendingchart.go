@@ -1,60 +1,133 @@
 package web
 
 import (
-	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	g "maragu.dev/gomponents"
-	h "maragu.dev/gomponents/html"
 
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/web/svg"
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// overTime draws a bar for each day or hour, with what was wasted on top of what was used.
-func (v spendingView) overTime() element {
-	var most snapshot.Dollars
-	for _, p := range v.Series {
-		most = max(most, p.Usage.Total().Cost)
+func inDollars(d snapshot.Dollars) float64 { return float64(d) / 1e6 }
+
+func wholeDollars(v float64) string {
+	if v >= 10_000 {
+		return "$" + overview.Thousands(v/1000) + "k"
 	}
-	if most == 0 {
-		return section("h-over-time", false)
+	return "$" + overview.Thousands(v)
+}
+
+// layer is one colour of a stacked chart.
+type layer struct {
+	name, color string
+	// costs has the start of each step as its key, in Unix seconds.
+	costs map[int64]snapshot.Dollars
+}
+
+func layerOf(name, color string, series []ledger.Point, amount func(ledger.Usage) ledger.Amount) layer {
+	l := layer{name, color, map[int64]snapshot.Dollars{}}
+	for _, p := range series {
+		if cost := amount(p.Usage).Cost; cost > 0 {
+			l.costs[p.Start.Unix()] = cost
+		}
+	}
+	return l
+}
+
+// layerOfQueue has the cost of a queue and its descendants. The caller checks that the viewer may see all of it.
+func (v spendingView) layerOfQueue(name, color string) layer {
+	series := v.answers.series(v.ledger, v.Start, v.Step, slices.Sorted(maps.Keys(overview.Subtree(v.snapshot, name))))
+	return layerOf(name, color, series, ledger.Usage.Total)
+}
+
+func (v spendingView) chartOfQueue(name, color string) element {
+	if v.Start.IsZero() {
+		return section("h-month", false)
+	}
+	return v.stacked("h-month", "in "+v.Start.Month().String(), v.layerOfQueue(name, color))
+}
+
+// chartByTeam has a layer for each top-level queue that has its own colour, and one for all other cost.
+func (v spendingView) chartByTeam() element {
+	if !v.seesAll {
+		return section("h-by-team", false)
+	}
+	var layers []layer
+	places, other := placesOf(v.queues), layerOf("other", place{}.colorClass(), v.Series, ledger.Usage.Total)
+	for _, q := range v.queues {
+		if at := places[q.Name]; q.Depth == 0 && at.Color < maxColor {
+			l := v.layerOfQueue(q.Name, at.colorClass())
+			for step, cost := range l.costs {
+				other.costs[step] -= cost
+			}
+			layers = append(layers, l)
+		}
+	}
+	maps.DeleteFunc(other.costs, func(_ int64, cost snapshot.Dollars) bool { return cost <= 0 })
+	return v.stacked("h-by-team", "by team", append(layers, other)...)
+}
+
+func (v spendingView) chartOfWaste() element {
+	used := func(u ledger.Usage) ledger.Amount { return u.Parts[ledger.Used] }
+	return v.stacked("h-waste", "and waste",
+		layerOf("used", "useful", v.Series, used), layerOf("wasted", "wasted", v.Series, ledger.Usage.Wasted))
+}
+
+// stacked draws a bar for each day or hour. It is hidden if nothing has been spent.
+func (v spendingView) stacked(id, subject string, layers ...layer) element {
+	layers = slices.DeleteFunc(layers, func(l layer) bool { return len(l.costs) == 0 })
+	if len(layers) == 0 || len(v.Series) == 0 {
+		return section(id, false)
 	}
 	// Days are drawn for the whole month, and hours for at least a day, so that the first bars are not oversized.
-	const minHours, labels, slotWidth, plotTop, plotHeight = 24, 4, 10, 16, 96
-	unit, format, first, slots := "day", "Jan 2", v.Start, int(v.End.Sub(v.Start)/ledger.Day)
+	const minHours, ticks = 24, 4
+	unit, format, first, slots := "Daily", "Jan 2", v.Start, int(v.End.Sub(v.Start)/ledger.Day)
 	if v.Step < ledger.Day {
-		unit, format, first, slots = "hour", "Mon 15:04", v.Series[0].Start, max(minHours, len(v.Series))
+		unit, format, first, slots = "Hourly", "Mon 15h", v.Series[0].Start, max(minHours, len(v.Series))
 	}
-	height := func(d snapshot.Dollars) float64 { return plotHeight * float64(d) / float64(most) }
-	bars := g.Map(v.Series, func(p ledger.Point) g.Node {
-		used, wasted := p.Usage.Parts[ledger.Used].Cost, p.Usage.Wasted().Cost
-		rect := func(class string, top, size snapshot.Dollars) g.Node {
-			x := slotWidth*int(p.Start.Sub(first)/v.Step) + 1
-			return svg.El("rect", svg.Attrs{"class": class, "x": x, "width": slotWidth - 2, "y": plotHeight - height(top), "height": height(size)})
+	c, width := chart{label: unit + " cost " + subject, format: wholeDollars}, 100/float64(slots)
+	for k := range ticks {
+		slot := k * slots / ticks
+		c.ticks = append(c.ticks, tick{choose(k == 0, 0, width*(float64(slot)+0.5)), first.Add(time.Duration(slot) * v.Step).Format(format)})
+	}
+	totals := map[int64]snapshot.Dollars{}
+	for _, l := range layers {
+		for step, cost := range l.costs {
+			totals[step] += cost
+			c.top = max(c.top, roundTop(inDollars(totals[step])))
 		}
-		text := fmt.Sprintf("%s: %s used, %s wasted", p.Start.Format(format), money(used), money(wasted))
-		if p.Usage.Estimated.Cost > 0 {
-			text += ", of which " + money(p.Usage.Estimated.Cost) + " is an estimate"
-		}
-		return svg.El("g", nil, svg.El("title", nil, g.Text(text)), rect("used", used, used), rect("wasted", used+wasted, wasted))
+	}
+	c.shapes = g.Map(v.Series, func(p ledger.Point) g.Node {
+		return c.stack(p, format, layers, width*float64(p.Start.Sub(first)/v.Step), width)
 	})
-	var axis g.Group
-	for k := range labels {
-		slot := k * slots / labels
-		at := svg.Attrs{"x": svg.Percent(100 * float64(slot) / float64(slots)), "y": 128}
-		axis = append(axis, svg.Text(first.Add(time.Duration(slot)*v.Step).Format(format), at))
+	return section(id, true, heading(id, c.label), c.picture(), g.If(len(layers) > 1,
+		para("legend", g.Map(layers, func(l layer) g.Node { return legendKey("solid "+l.color, l.name) }))))
+}
+
+// stack draws the bar of one step. Its position and width are in percent, and its tooltip has the amounts.
+func (c chart) stack(p ledger.Point, format string, layers []layer, x, width float64) g.Node {
+	var rects g.Group
+	var total snapshot.Dollars
+	tooltip := ""
+	for _, l := range layers {
+		cost := l.costs[p.Start.Unix()]
+		if cost == 0 {
+			continue
+		}
+		below := c.y(inDollars(total))
+		total, tooltip = total+cost, tooltip+"\n"+l.name+": "+money(cost)
+		top := c.y(inDollars(total))
+		rects = append(rects, svg.El("rect", svg.Attrs{
+			"class": "solid " + l.color, "x": svg.Percent(x + width/8), "width": svg.Percent(width * 3 / 4), "y": top, "height": below - top,
+		}))
 	}
-	plot := svg.Attrs{
-		"y": plotTop, "width": "100%", "height": plotHeight,
-		"viewBox": fmt.Sprint("0 0 ", slots*slotWidth, plotHeight), "preserveAspectRatio": "none",
+	if p.Usage.Estimated.Cost > 0 {
+		tooltip += "\nA part of this is an estimate."
 	}
-	line := func(y int) g.Node { return svg.El("line", svg.Attrs{"class": "grid", "x2": "100%", "y1": y, "y2": y}) }
-	key := func(class string) g.Node { return g.Group{h.I(h.Class("swatch " + class)), g.Text(class)} }
-	label := fmt.Sprintf("Cost for each %s, up to %s", unit, money(most))
-	return section("h-over-time", true,
-		heading("h-over-time", "Cost for each "+unit, span("small quiet", key("used"), key("wasted"))),
-		svg.El("svg", svg.Attrs{"class": "chart spending", "role": "img", "aria-label": label},
-			line(plotTop), line(plotTop+plotHeight), svg.Text(money(most), svg.Attrs{"y": plotTop - 4}), svg.El("svg", plot, bars), axis))
+	return svg.El("g", nil, svg.El("title", nil, g.Text(p.Start.Format(format)+": "+money(total)+tooltip)), rects)
 }

@@ -13,44 +13,54 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/usage"
-	"github.com/capmgr/capmgr/pkg/console/web/svg"
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// spendingView shows the current month.
+// spendingView shows the current month. Its Month is empty until the manager has read the ledger.
 type spendingView struct {
 	*usage.Month
+
+	ledger  *ledger.Ledger
+	answers *ledgerAnswers
 	// snapshot tells which workloads still have a page.
 	snapshot *snapshot.Snapshot
+	// queues are the queues that the viewer may see, and seesAll is true if they may see the cost of all of them.
+	queues  []overview.Queue
+	seesAll bool
 	// showsAll is true if the viewer has asked for all queues of a large tree.
 	showsAll bool
 }
 
-func (s *Server) viewSpending(r *http.Request, _ overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
+func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Overview) (spendingView, error) {
 	l, v, err := s.ledgerFor(r, o)
 	if errors.Is(err, errNoLedger) { // The page fills itself as soon as there is a ledger.
 		return spendingView{Month: &usage.Month{}}, nil
 	}
 	if err != nil {
-		return nil, err
+		return spendingView{}, err
 	}
-	return spendingView{s.reporter.Month(l, in, v), in.Snapshot, r.URL.Query().Has("all")}, nil
+	return spendingView{
+		Month: s.reporter.Month(l, in, v), ledger: l, answers: &s.answers, snapshot: in.Snapshot,
+		queues: o.QueuesFor(v), seesAll: v.Nodes && v.Queues, showsAll: r.URL.Query().Has("all"),
+	}, nil
 }
 
-func (v spendingView) title() string {
-	if v.Start.IsZero() {
-		return "capmgr has not read its ledger yet"
-	}
-	return money(v.Total.Total().Cost) + " spent in " + v.Start.Month().String()
+func (s *Server) viewSpending(r *http.Request, _ overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
+	return s.spendingFor(r, in, o)
 }
+
+func (v spendingView) title() string { return "Spending" }
 
 func (v spendingView) parts(frame) []part {
+	shown := choose(v.showsAll, v.Teams, mainTeams(v.Teams))
 	return []part{
 		{"spending", v.summary()},
-		{"spending-chart", v.overTime()},
-		{"spending-teams", v.teams()},
-		{"spending-waste", columns("", v.wasters(), v.categories())},
+		{"spending-by-team", v.chartByTeam().half()},
+		{"spending-chart", v.chartOfWaste().half()},
+		{"spending-teams", v.teams(shown, g.If(len(shown) < len(v.Teams), moreLink("/ui/spending/?all", "Show all queues")), true)},
+		{"spending-wasters", v.wasters().half()},
+		{"spending-categories", v.categories().half()},
 	}
 }
 
@@ -79,7 +89,7 @@ func percentOf(part, whole ledger.Amount) string {
 func exceedsBudget(s usage.Spending) bool { return s.Budget != nil && s.Forecast > *s.Budget }
 
 func forecastOf(s usage.Spending) g.Node {
-	return h.Span(g.If(exceedsBudget(s), h.Class("you")), g.Text(money(s.Forecast)))
+	return h.Span(g.If(exceedsBudget(s), h.Class("bad")), g.Text(money(s.Forecast)))
 }
 
 func budgetOf(s usage.Spending) g.Node {
@@ -89,10 +99,28 @@ func budgetOf(s usage.Spending) g.Node {
 	return g.Text(money(*s.Budget))
 }
 
+// spentFigure shows what has been spent in this month.
+func (v spendingView) spentFigure(s usage.Spending, hint string) g.Node {
+	return g.If(!v.Start.IsZero(), figure("Spent in "+v.Start.Month().String(), spent(s.Usage), hint))
+}
+
+func (v spendingView) forecastFigure(s usage.Spending) g.Node {
+	hint := "for the whole month"
+	if s.Budget != nil {
+		hint = "of a budget of " + money(*s.Budget)
+	}
+	return g.If(!v.Start.IsZero(), figure("Forecast", forecastOf(s), hint))
+}
+
+func (v spendingView) wasteFigure() g.Node {
+	wasted := v.Total.Wasted()
+	return g.If(!v.Start.IsZero(), figure("Wasted", g.Text(money(wasted.Cost)), percentOf(wasted, v.Total.Total())+" of the spending"))
+}
+
 func (v spendingView) summary() element {
 	about := g.Group{h.H1(g.Text(v.title()))}
 	if v.Start.IsZero() {
-		return banner("Spending", about)
+		return banner("Spending", append(about, para("quiet", g.Text("capmgr has not read its ledger yet."))))
 	}
 	var over []string
 	if exceedsBudget(v.Total) {
@@ -112,12 +140,10 @@ func (v spendingView) summary() element {
 		notes = append(notes, "capmgr began to count on "+v.LedgerBegan.Format("January 2 at 15:04")+" UTC.")
 	}
 	about = append(about,
-		g.If(len(over) > 0, para("you", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+"."))),
-		g.If(len(notes) > 0, para(choose(len(v.Damaged) > 0, "you", "quiet"), g.Text(strings.Join(notes, " ")))))
-	return banner("Spending", about,
-		figure("Wasted", g.Text(money(v.Total.Wasted().Cost)+" "), h.Small(g.Text(percentOf(v.Total.Wasted(), v.Total.Total())))),
-		figure("Forecast", forecastOf(v.Total)),
-		g.If(v.Total.Budget != nil, figure("Budget", budgetOf(v.Total))))
+		g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+"."))),
+		g.If(len(notes) > 0, para(choose(len(v.Damaged) > 0, "bad", "quiet"), g.Text(strings.Join(notes, " ")))))
+	return banner("Spending", about, v.spentFigure(v.Total, "so far"), v.forecastFigure(v.Total), v.wasteFigure(),
+		figure("GPU-hours", g.Text(overview.Thousands(v.Total.Total().GPUHours())), "in this month"))
 }
 
 // mainTeams shortens a large tree to its top level, the queues with a budget, and their ancestors.
@@ -136,42 +162,38 @@ func mainTeams(all []usage.Team) (kept []usage.Team) {
 	return kept
 }
 
-func (v spendingView) teams() element {
+// teams lists what some queues have spent. The detailed table has more columns, and explains the forecast.
+func (v spendingView) teams(shown []usage.Team, more g.Node, isDetailed bool) element {
 	type team = usage.Team
-	const maxIndent = 3
-	name := func(t team) g.Node {
-		text := choose(t.HasPage, linkTo("queues", t.Queue), quiet(cmp.Or(t.Queue, "no queue")))
-		return div(fmt.Sprint("indent", min(t.Depth, maxIndent)), text)
+	places, scale := placesOf(v.queues), snapshot.Dollars(1)
+	for _, t := range shown {
+		scale = max(scale, t.Total().Cost, t.Forecast, *cmp.Or(t.Budget, &scale))
 	}
-	hasBudgets := slices.ContainsFunc(v.Teams, func(t team) bool { return t.Budget != nil })
-	shown := choose(v.showsAll, v.Teams, mainTeams(v.Teams))
-	return section("h-teams", len(v.Teams) > 0,
-		heading("h-teams", "By queue",
-			g.If(len(shown) < len(v.Teams), h.A(h.Class("small quiet"), h.Href("/ui/spending/?all"), g.Text("Show all")))),
-		table("spending", shown,
-			column[team]{"Queue", "name", name},
-			column[team]{"Spent", "num", func(t team) g.Node { return spent(t.Usage) }},
-			column[team]{"Wasted", "num wide", func(t team) g.Node { return quiet(percentOf(t.Wasted(), t.Total())) }},
-			column[team]{"Forecast", "num", func(t team) g.Node { return forecastOf(t.Spending) }},
-			column[team]{"Budget", "num", func(t team) g.Node { return budgetOf(t.Spending) }},
-			column[team]{"", "gauge wide", func(t team) g.Node { return budgetGauge(t.Spending) }}),
-		para("after small quiet", g.Text("The forecast continues the average of the last week until the month ends, in UTC."),
-			g.If(hasBudgets, span("wide", g.Text(" The bar shows what was spent, its outline the forecast, and the line the budget.")))))
+	columns := []column[team]{
+		{"Queue", "name", func(t team) g.Node {
+			name := choose(t.HasPage, linkTo("queues", t.Queue), quiet(cmp.Or(t.Queue, "no queue")))
+			return queueName(name, t.Depth, places[t.Queue])
+		}},
+		{"", "gauge wide", func(t team) g.Node { return spendingBar(t.Spending, scale, places[t.Queue]) }},
+		{"Spent", "num", func(t team) g.Node { return spent(t.Usage) }},
+		{"Forecast", "num", func(t team) g.Node { return forecastOf(t.Spending) }},
+		{"Budget", "num", func(t team) g.Node { return budgetOf(t.Spending) }},
+	}
+	if isDetailed {
+		columns = append(columns, textColumn("Wasted", "num wide", func(t team) string { return percentOf(t.Wasted(), t.Total()) }))
+	}
+	return section("h-teams", len(shown) > 0, heading("h-teams", "Spending by team", more), table("", shown, columns...),
+		para("legend wide", legendKey("solid", "spent"), legendKey("pale", "forecast"), legendKey("tick", "monthly budget")),
+		g.If(isDetailed, para("after small quiet", g.Text("The forecast assumes that the average of the last week continues."))))
 }
 
-// budgetGauge draws spending against a budget. All gauges have the budget at the same place, so that they can be compared.
-func budgetGauge(s usage.Spending) g.Node {
-	if s.Budget == nil {
-		return nil
+// spendingBar draws spending, forecast and budget. The full width stands for scale.
+func spendingBar(s usage.Spending, scale snapshot.Dollars, at place) g.Node {
+	b := bar{scale: int64(scale), solid: int64(s.Total().Cost), pale: int64(s.Forecast)}
+	if s.Budget != nil {
+		b.tick = int64(*s.Budget)
 	}
-	const budgetAt = 75.0
-	width := func(d snapshot.Dollars) string {
-		return svg.Percent(min(100, budgetAt*float64(d)/float64(max(1, *s.Budget))))
-	}
-	return svg.El("svg", svg.Attrs{"class": choose(exceedsBudget(s), "bar over", "bar"), "aria-hidden": true},
-		svg.El("rect", svg.Attrs{"class": "lent", "y": 6.5, "height": 9, "width": width(s.Forecast)}),
-		svg.El("rect", svg.Attrs{"class": "used", "y": 6, "height": 10, "width": width(s.Total().Cost)}),
-		svg.El("line", svg.Attrs{"class": "limit", "x1": svg.Percent(budgetAt), "x2": svg.Percent(budgetAt), "y1": 2, "y2": 20}))
+	return b.picture(at)
 }
 
 // categoryTexts name the categories of the ledger for people who have not read about them.
@@ -203,12 +225,12 @@ func (v spendingView) wasters() element {
 		if v.snapshot.Gang(w.GangID()) != nil {
 			text = h.A(h.Href(pathOf("workloads", w.Namespace, strings.ToLower(w.Kind), w.Name)), text)
 		}
-		return g.Group{quiet(w.Namespace + "/"), text}
+		return g.Group{span("quiet wide", g.Text(w.Namespace+"/")), text}
 	}
-	return section("h-wasters", len(v.Wasters) > 0, heading("h-wasters", "Workloads that waste most"),
-		table("spending", v.Wasters,
+	return section("h-wasters", len(v.Wasters) > 0, heading("h-wasters", "Most wasteful workloads"),
+		table("", v.Wasters,
 			column[row]{"Workload", "name", name},
-			column[row]{"Mostly", "", func(r row) g.Node { return quiet(categoryTexts[mainWaste(r.Usage)]) }},
+			column[row]{"Main cause", "", func(r row) g.Node { return quiet(categoryTexts[mainWaste(r.Usage)]) }},
 			column[row]{"Wasted", "num", func(r row) g.Node { return g.Text(money(r.Usage.Wasted().Cost)) }},
 			column[row]{"Spent", "num wide", func(r row) g.Node { return spent(r.Usage) }}))
 }
@@ -221,10 +243,10 @@ func (v spendingView) categories() element {
 	}
 	parts := v.Total.Parts
 	return section("h-categories", len(v.Teams) > 0, heading("h-categories", "Where the money went"),
-		table("spending", all,
+		table("", all,
 			column[category]{"Category", "", func(c category) g.Node { return g.Text(categoryTexts[c]) }},
-			column[category]{"GPU-hours", "num", func(c category) g.Node { return g.Text(overview.Thousands(parts[c].GPUHours())) }},
+			column[category]{"GPU-hours", "num wide", func(c category) g.Node { return g.Text(overview.Thousands(parts[c].GPUHours())) }},
 			column[category]{"Cost", "num", func(c category) g.Node { return g.Text(money(parts[c].Cost)) }},
 			column[category]{"Share", "num", func(c category) g.Node { return quiet(percentOf(parts[c], v.Total.Total())) }}),
-		para("after small quiet", g.Text("For other periods, namespaces and finished workloads, run "), h.Code(g.Text("capmgr usage"))))
+		para("after small quiet", g.Text("For other periods, or by namespace, run "), h.Code(g.Text("capmgr usage"))))
 }

@@ -1,69 +1,109 @@
 package web
 
 import (
-	"fmt"
+	"cmp"
+	"errors"
+	"maps"
+	"math"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// workload is a row of the tables of workloads, which have some columns in common.
-type workload = overview.Workload
+// maxListed limits the rows of the list, which is sent again whenever one of them changes.
+const maxListed = 500
 
-var (
-	nameColumn = column[workload]{"Workload", "", func(w workload) g.Node { return linked(w.Name) }}
-	gpusColumn = column[workload]{"GPUs", "num", func(w workload) g.Node { return g.Text(gpus(w.GPUs)) }}
-	costColumn = column[workload]{"Costs", "num", func(w workload) g.Node { return g.Text(cost(w.Hourly)) }}
-)
+// listed is a row of the list of workloads.
+type listed struct {
+	workload
 
-func (f frame) sinceColumn() column[workload] {
-	return column[workload]{"Since", "", func(w workload) g.Node { return g.Text(f.clock(w.Since)) }}
+	// waited and total are known only for the workloads that come from the ledger.
+	waited time.Duration
+	total  snapshot.Dollars
 }
 
-func (f frame) endsColumn() column[workload] {
-	return column[workload]{"Ends", "", func(w workload) g.Node { return f.expected("by ", w.Expected, "") }}
-}
+func (w listed) object() message.Object { return w.Name[0].Object }
 
+// workloadsView lists workloads. Its address has the filters q, queue and state, and the column to sort by.
 type workloadsView struct {
-	Query     string
-	Workloads []overview.Workload
-	Queues    []string
-	Nodes     []string
+	query  url.Values
+	rows   []listed
+	places map[string]place
+	// queues and nodes are the other objects whose names match the search.
+	queues, nodes []string
 }
 
-func (v workloadsView) title() string { return fmt.Sprintf("%d workloads", len(v.Workloads)) }
+func (v workloadsView) title() string { return "Workloads" }
 
-// viewWorkloads lists the workloads, queues and nodes whose name contains the query.
-func viewWorkloads(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
-	query := strings.ToLower(strings.TrimSpace(r.URL.Query().Get("q")))
-	v := workloadsView{Query: query, Workloads: overview.Workloads(in, viewer)}
-	// those that wait first
-	if k := slices.IndexFunc(v.Workloads, func(w overview.Workload) bool { return !w.Running }); k >= 0 {
-		v.Workloads = append(slices.Clone(v.Workloads[k:]), v.Workloads[:k]...)
+func (v workloadsView) showsFinished() bool { return v.query.Get("state") == "finished" }
+
+func (s *Server) viewWorkloads(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
+	v := workloadsView{query: r.URL.Query(), places: placesOf(o.QueuesFor(viewer))}
+	v.query.Del("version") // The request for updates adds it, and links must be the same with and without it.
+	var err error
+	if v.showsFinished() {
+		v.rows, err = s.finishedFor(r, o)
+	} else {
+		v.rows = currentFor(in, viewer)
 	}
-	v.Workloads = slices.DeleteFunc(v.Workloads, func(w overview.Workload) bool {
-		return !strings.Contains(strings.ToLower(w.Name.String()+" "+w.Queue), query)
+	search := strings.ToLower(strings.TrimSpace(v.query.Get("q")))
+	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), search) }
+	queue, state := v.query.Get("queue"), v.query.Get("state")
+	v.rows = slices.DeleteFunc(v.rows, func(w listed) bool {
+		return !slices.ContainsFunc([]string{w.object().Name, w.object().Namespace, w.object().Kind, w.Queue}, matches) ||
+			queue != "" && !slices.Contains(strings.Fields(v.places[w.Queue].Path), queue) ||
+			state != "" && !strings.EqualFold(stateOf(w.workload), state)
 	})
-	if query != "" {
-		for _, q := range o.QueuesFor(viewer) {
-			if strings.Contains(strings.ToLower(q.Name), query) {
-				v.Queues = append(v.Queues, q.Name)
-			}
+	if search == "" {
+		return v, err
+	}
+	v.queues = slices.DeleteFunc(slices.Sorted(maps.Keys(v.places)), func(name string) bool { return !matches(name) })
+	for _, n := range in.Snapshot.Nodes {
+		if viewer.Nodes && matches(n.Name) && len(v.nodes) < fewNodes {
+			v.nodes = append(v.nodes, n.Name)
 		}
 	}
-	if query != "" && viewer.Nodes {
-		for _, n := range in.Snapshot.Nodes {
-			if strings.Contains(n.Name, query) && len(v.Nodes) < fewNodes {
-				v.Nodes = append(v.Nodes, n.Name)
-			}
+	return v, err
+}
+
+// currentFor returns the workloads that exist, with the waiting ones first.
+func currentFor(in overview.Input, viewer overview.Viewer) []listed {
+	var waiting, others []listed
+	for _, w := range overview.Workloads(in, viewer) {
+		if w.Running {
+			others = append(others, listed{workload: w})
+		} else {
+			waiting = append(waiting, listed{workload: w})
 		}
 	}
-	return v, nil
+	return append(waiting, others...)
+}
+
+// finishedFor returns the workloads of the viewer that have finished recently, the latest first.
+func (s *Server) finishedFor(r *http.Request, o *overview.Overview) (rows []listed, _ error) {
+	l, viewer, err := s.ledgerFor(r, o)
+	if err != nil {
+		return nil, choose(errors.Is(err, errNoLedger), nil, err)
+	}
+	for _, w := range s.answers.finished(l) {
+		if viewer.Namespaces(w.Ref.Namespace) {
+			name := message.Spans{{Text: w.Ref.Name, Object: w.Ref.Object(), Gone: true}}
+			row := workload{Name: name, Queue: w.Queue, Reason: plan.Finished, GPUs: w.MilliGPUs, Since: w.Ended, Runtime: w.Runtime}
+			rows = append(rows, listed{row, w.Wait, w.Usage.Total().Cost})
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b listed) int { return b.Since.Compare(a.Since) })
+	return rows, nil
 }
 
 func (v workloadsView) parts(f frame) []part {
@@ -72,23 +112,111 @@ func (v workloadsView) parts(f frame) []part {
 		for k, name := range names {
 			links = append(links, g.Text(choose(k == 0, label+": ", ", ")), linkTo(pages, name))
 		}
-		return g.If(len(names) > 0, para("after", links))
+		return g.If(len(names) > 0, para("found", links))
 	}
-	return []part{{"workload-list", section("h-list", true,
-		div("head", h.H1(h.ID("h-list"), count(len(v.Workloads), "workload"),
-			g.If(v.Query != "", g.Text(" for “"+v.Query+"”")))),
-		found("Queues", "queues", v.Queues),
-		found("Nodes", "nodes", v.Nodes),
-		table("stack", v.Workloads, nameColumn, gpusColumn,
-			column[workload]{"State", "", func(w workload) g.Node {
-				return choose[g.Node](w.Running, g.Group{h.Class("quiet"), g.Text("runs")}, g.Text(string(w.Reason)))
-			}},
-			f.sinceColumn(),
-			column[workload]{"Ends or starts", "", func(w workload) g.Node {
-				if w.Running {
-					return f.expected("", w.Expected, " at the latest")
-				}
-				return f.expected("about ", w.Expected, "")
-			}},
-			costColumn))}}
+	title := plan.Count(len(v.rows), "workload") + choose(v.showsFinished(), " finished in the last 7 days", "")
+	return []part{
+		{"workload-filters", banner("Filters", g.Group{h.H1(g.Text(v.title())), v.filters()})},
+		{"workload-list", section("h-list", true,
+			heading("h-list", title, g.If(len(v.rows) > maxListed, note("Only the first "+overview.Thousands(maxListed)+" are shown"))),
+			found("Matching queues", "queues", v.queues), found("Matching nodes", "nodes", v.nodes),
+			g.If(len(v.rows) > 0, v.table(f)))},
+	}
+}
+
+// link returns the address of the list with one parameter changed.
+func (v workloadsView) link(key, value string) g.Node {
+	query := maps.Clone(v.query)
+	query.Set(key, value)
+	maps.DeleteFunc(query, func(_ string, values []string) bool { return values[0] == "" })
+	return h.Href("?" + query.Encode())
+}
+
+func (v workloadsView) filters() g.Node {
+	tab := func(name, state string) g.Node {
+		return h.A(v.link("state", state), g.If(v.query.Get("state") == state, h.Aria("current", "true")), g.Text(name))
+	}
+	keep := func(key string) g.Node { return h.Input(h.Type("hidden"), h.Name(key), h.Value(v.query.Get(key))) }
+	return h.Form(h.Class("filters"), h.Action("/ui/workloads/"), keep("state"), keep("sort"),
+		div("tabs", tab("Current", ""), tab("Waiting", "waiting"), tab("Running", "running"), tab("Finished", "finished")),
+		h.Select(h.Name("queue"), h.Aria("label", "Queue"), h.Option(h.Value(""), g.Text("All queues")),
+			g.Map(slices.Sorted(maps.Keys(v.places)), func(name string) g.Node {
+				return h.Option(g.If(name == v.query.Get("queue"), h.Selected()), g.Text(name))
+			})),
+		h.Input(h.Type("search"), h.Name("q"), h.Value(v.query.Get("q")), h.Aria("label", "Filter"),
+			h.Placeholder("Name, namespace, kind")))
+}
+
+// sortable is a column by which the list can be sorted. Its order puts the most interesting rows first.
+type sortable struct {
+	column[listed]
+
+	key   string
+	order func(a, b listed) int
+}
+
+func by[T cmp.Ordered](value func(listed) T) func(a, b listed) int {
+	return func(a, b listed) int { return cmp.Compare(value(a), value(b)) }
+}
+
+func (v workloadsView) columns(f frame) []sortable {
+	of := func(c column[workload]) column[listed] {
+		return column[listed]{c.name, c.class, func(w listed) g.Node { return c.cell(w.workload) }}
+	}
+	text := func(name string, value func(listed) string) sortable {
+		return sortable{textColumn(name, "wide quiet", value), strings.ToLower(name), by(value)}
+	}
+	duration := func(name string, value func(listed) time.Duration) sortable {
+		cell := textColumn(name, "nowrap wide", func(w listed) string { return overview.Duration(value(w)) })
+		return sortable{cell, strings.ToLower(name), by(func(w listed) time.Duration { return -value(w) })}
+	}
+	all := []sortable{
+		{of(nameColumn), "name", by(func(w listed) string { return w.object().Name })},
+		{of(queueColumn(v.places, "wide")), "queue", by(func(w listed) string { return w.Queue })},
+		text("Namespace", func(w listed) string { return w.object().Namespace }),
+		text("Kind", func(w listed) string { return w.object().Kind }),
+		{of(gpusColumn), "gpus", by(func(w listed) int64 { return -w.GPUs })},
+	}
+	since := by(func(w listed) int64 { return w.Since.Unix() })
+	if v.showsFinished() {
+		return append(all,
+			duration("Waited", func(w listed) time.Duration { return w.waited }),
+			duration("Ran", func(w listed) time.Duration { return w.Runtime }),
+			sortable{textColumn("Ended", "nowrap", func(w listed) string { return f.clock(w.Since) }), "since", since},
+			sortable{textColumn("Cost", "num", func(w listed) string { return money(w.total) }), "cost",
+				by(func(w listed) snapshot.Dollars { return -w.total })})
+	}
+	state := func(w listed) g.Node { return h.Span(h.Title(string(w.Reason)), statePill(w.workload)) }
+	return append(all,
+		sortable{column[listed]{"State", "", state}, "state", by(func(w listed) string { return stateOf(w.workload) })},
+		sortable{of(f.ageColumn("For", "wide")), "since", since},
+		sortable{of(f.expectedColumn("Starts or ends", "wide")), "expected",
+			by(func(w listed) int64 { return choose(w.Expected.IsZero(), math.MaxInt64, w.Expected.Unix()) })},
+		sortable{of(costColumn), "cost", by(func(w listed) snapshot.Dollars { return -w.Hourly })},
+		sortable{column: column[listed]{"", "wide nowrap", dashboardLink}})
+}
+
+func dashboardLink(w listed) g.Node {
+	o := w.object()
+	return g.If(w.HasDashboard, moreLink(pathOf("workloads", o.Namespace, strings.ToLower(o.Kind), o.Name)+"#dashboard", "Ray dashboard"))
+}
+
+// table sorts the rows by the column that the address names. A minus before its key reverses the order.
+func (v workloadsView) table(f frame) g.Node {
+	key, isReversed := strings.CutPrefix(v.query.Get("sort"), "-")
+	rows, headers := slices.Clone(v.rows), map[string]g.Node{}
+	var columns []column[listed]
+	for _, c := range v.columns(f) {
+		columns = append(columns, c.column)
+		if c.order == nil {
+			continue
+		}
+		headers[c.name] = h.A(v.link("sort", c.key), g.Text(c.name))
+		if c.key == key {
+			slices.SortStableFunc(rows, func(a, b listed) int { return choose(isReversed, -1, 1) * c.order(a, b) })
+			headers[c.name] = h.A(h.Class(choose(isReversed, "sorted reversed", "sorted")),
+				v.link("sort", choose(isReversed, "", "-")+key), g.Text(c.name))
+		}
+	}
+	return tableWithHeaders("", rows[:min(len(rows), maxListed)], func(c column[listed]) g.Node { return headers[c.name] }, columns...)
 }

@@ -2,8 +2,10 @@ package web
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"strconv"
+	"time"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -18,7 +20,9 @@ import (
 
 type workloadView struct {
 	*overview.WorkloadDetails
-	Changes []overview.Change // that start it sooner; the first entry changes nothing
+
+	// Changes would start it sooner. The first entry is the forecast without a change.
+	Changes []overview.Change
 	// Lost is the cost of the work that restarts have destroyed.
 	Lost snapshot.Dollars
 }
@@ -34,73 +38,94 @@ func (s *Server) viewWorkload(r *http.Request, viewer overview.Viewer, in overvi
 		charged := usage.ChargedTo(l, in.Snapshot, w.Object.GangID())
 		v.Cost, v.Lost = max(v.Cost, charged.Total().Cost), charged.Parts[ledger.Lost].Cost
 	}
+	if !w.Running && s.Advise != nil {
+		v.Changes = overview.ChangesFor(in, viewer, s.changesFor(in, w.Object.GangID()))
+	}
 	return v, nil
 }
 
-func (v workloadView) title() string {
-	if v.Reason == plan.Finished {
-		return v.Object.Name + " has finished"
-	}
-	return v.Object.Name + choose(v.Running, " runs", " waits: "+string(v.Reason))
-}
-
-// state is the label of the time since which the workload is in its present state.
-func (v workloadView) state() string {
-	return choose(v.Reason == plan.Finished, "Finished", choose(v.Running, "Runs", "Waits"))
-}
+func (v workloadView) title() string { return v.Object.Name + ": " + stateOf(v.Workload) }
 
 func (v workloadView) parts(f frame) []part {
 	return []part{
-		{"workload-answer", v.answer(f)},
-		{"workload-queue", section("h-queue", true,
-			heading("h-queue", "In queue "+v.Queue, note("By stated run times, deadlines and the start of nodes")),
-			lanesOf(f.Time, v).picture())},
+		{"workload-title", v.banner(f)},
+		{"workload-answer", v.answer()},
 		{"workload-changes", v.changes(f)},
-		{"workload-history", v.history(f)},
+		{"dashboard", v.dashboard(f)},
+		{"workload-queue", section("h-queue", len(v.Queued) > 0,
+			heading("h-queue", "Queue "+v.Queue+" over time", note("Based on declared runtimes and deadlines")), lanes(f, v))},
+		{"workload-history", v.history(f).half()},
+		{"workload-pods", v.pods().half()},
 		{"workload-nodes", v.considered(f)},
 	}
 }
 
-func (v workloadView) answer(f frame) element {
-	line := func(name string, text message.Spans) g.Node { return g.Group{h.Dt(g.Text(name)), h.Dd(linked(text))} }
+func (v workloadView) banner(f frame) element {
+	queue := choose(v.OpensQueue, linkTo("queues", v.Queue), g.Text(v.Queue))
 	about := g.Group{
-		h.H1(h.Class("path"), g.If(v.OpensQueue, g.Group{linkTo("queues", v.Queue), g.Text(" / ")}),
-			g.Text(v.Object.Kind+" "), h.B(g.Text(v.Object.Name)), g.Text(", namespace "+v.Object.Namespace)),
-		h.Dl(h.Class("answer"), line(choose(v.Running, "State", "Why"), v.Why), line("When", v.When),
-			g.If(len(v.Help) > 0, line("Helps", v.Help))),
+		para("path", moreLink("/ui/workloads/", "Workloads")),
+		h.H1(g.Text(v.Object.Name), statePill(v.Workload)),
+		para("quiet", g.Text(v.Object.Kind+" in namespace "+v.Object.Namespace), g.If(v.Queue != "", g.Group{g.Text(", queue "), queue})),
 	}
-	return banner("Why, when, and what helps", about,
-		figure(v.state(), g.Text(f.lasting(v.Since))),
-		figure("GPUs", g.Text(gpus(v.GPUs))),
-		g.If(v.Hourly != 0, figure("Now", perHour(v.Hourly))),
-		g.If(v.Hourly != 0 || v.Cost != 0, figure("Cost so far", g.Text(overview.Hourly(v.Cost)))),
-		g.If(v.Lost > 0, figure("Lost in restarts", g.Text(overview.Hourly(v.Lost)))))
+	return banner("State and cost", about,
+		figure(stateOf(v.Workload)+" for", g.Text(f.lasting(v.Since)), "since "+f.clock(v.Since)),
+		g.If(!v.Expected.IsZero() && v.Reason != plan.Finished,
+			figure(choose(v.Running, "Ends", "Starts"), g.Text(f.clock(v.Expected)), "estimated")),
+		figure("GPUs", g.Text(gpus(v.GPUs)), choose(v.Running, "allocated", "needed to start")),
+		g.If(v.Hourly != 0, figure("Cost now", perHour(v.Hourly), "")),
+		g.If(v.Hourly != 0 || v.Cost != 0, figure("Cost so far", g.Text(overview.Hourly(v.Cost)), "in all runs")),
+		g.If(v.Lost > 0, figure("Lost in restarts", g.Text(overview.Hourly(v.Lost)), "")))
+}
+
+func (v workloadView) answer() element {
+	line := func(name string, text message.Spans) g.Node {
+		return g.If(len(text) > 0, g.Group{h.Dt(g.Text(name)), h.Dd(linked(text), g.Text("."))})
+	}
+	return section("h-status", true, heading("h-status", "Status", h.Code(h.Class("quiet"), g.Text(string(v.Reason)))),
+		h.Dl(h.Class("answer"), line(choose(v.Running, "Now", "Why it waits"), v.Why),
+			line(choose(v.Running, "What comes next", "When it starts"), v.When), line("What you can do", v.Help)))
 }
 
 func (v workloadView) changes(f frame) element {
-	type change = overview.Change
-	start := func(c change) g.Node {
-		switch about := f.expected("about ", c.Start, ""); {
-		case !c.Start.IsZero() && !c.Start.After(f.Time):
-			return h.B(g.Text("at once"))
-		case !c.Start.IsZero() && !c.Name.IsZero():
-			return h.B(about)
-		default:
-			return about
-		}
+	if len(v.Changes) < 2 { // Only the forecast without a change is known.
+		return section("h-changes", false)
 	}
-	return section("h-changes", len(v.Changes) > 0,
-		heading("h-changes", "What would make it start sooner", note("By a simulation with what is known now")),
-		table("stack", v.Changes,
-			column[change]{"Change", "", func(c change) g.Node { return g.Text(cmp.Or(c.Name.String(), "Leave it as it is")) }},
-			column[change]{"Starts", "", start},
-			column[change]{"Costs", "num", func(c change) g.Node { return g.Text(cost(c.Hourly)) }},
-			column[change]{"Others", "", func(c change) g.Node {
-				return g.Group{g.If(c.Name.IsZero(), h.Class("quiet")), linked(c.Others)}
-			}},
-			column[change]{"Command", "", func(c change) g.Node {
-				return choose(c.Setting == "" && len(c.Needs) > 0, quiet("Ask an administrator"), command(c.Setting))
-			}}))
+	return section("h-changes", true,
+		heading("h-changes", "What would make it start sooner", note("Each change was simulated on the current cluster")),
+		h.Ol(h.Class("changes"), g.Map(v.Changes[1:], f.change)),
+		g.If(f.Playground != nil, para("after small quiet",
+			g.Text("The playground has no API server. Instead of running a command, make the same change in its files."))))
+}
+
+// change shows one suggestion. If it evicts another workload, the command is folded away, so that nobody copies it by mistake.
+func (f frame) change(c overview.Change) g.Node {
+	starts := choose(c.Start.After(f.Time.Add(time.Minute)), "Starts at about "+f.clock(c.Start), "Starts at once")
+	how := command(c.Setting)
+	switch {
+	case !c.Where.IsZero():
+		how = g.Group{h.P(g.Text(c.Where.String() + ".")), how}
+	case c.Setting == "" && len(c.Needs) > 0:
+		how = para("quiet", g.Text("Ask an administrator to make this change."))
+	case c.Harm == overview.EvictsOthers:
+		how = h.Details(h.Summary(g.Text("Show the command")), how)
+	}
+	harm := map[overview.Harm]g.Node{
+		overview.Harmless:     pill("good", "Harms nobody"),
+		overview.DelaysOthers: pill("warn", "Delays others"),
+		overview.EvictsOthers: pill("bad", "Evicts others"),
+	}
+	return h.Li(
+		h.Div(h.P(h.B(g.Text(c.Name.String())), harm[c.Harm]),
+			para("quiet", g.Text(starts), g.If(c.Hourly != 0, g.Text(" and costs "+cost(c.Hourly))), g.Text(". "), linked(c.Others), g.Text("."))),
+		h.Div(how))
+}
+
+func (v workloadView) dashboard(f frame) element {
+	address := fmt.Sprintf("http://localhost:%d", overview.DashboardPort)
+	return section("h-dashboard", v.ForwardDashboard != "", heading("h-dashboard", "Ray dashboard"),
+		h.P(g.Text("Run this command, and then open "), h.A(h.Href(address), h.Target("_blank"), h.Rel("noreferrer"), g.Text(address)),
+			g.Text("."), g.If(f.Playground != nil, quiet(" That needs a real cluster, because the playground does not run Ray."))),
+		div("cmd forward", copyable(v.ForwardDashboard)))
 }
 
 func (v workloadView) history(f frame) element {
@@ -109,20 +134,23 @@ func (v workloadView) history(f frame) element {
 		text := message.Spans{{Text: "Expected to " + choose(v.Running, "end", "start")}}
 		expected = append(expected, overview.Event{Time: v.Expected, Text: text})
 	}
-	type pods = overview.Group
-	return columns("", f.timeline(v.History, v.state(), expected),
-		section("h-pods", true, heading("h-pods", "Its pods"), table("", v.Groups,
-			column[pods]{"Group", "", func(p pods) g.Node { return g.Text(p.Name) }},
-			column[pods]{"Running", "num", func(p pods) g.Node { return g.Textf("%d", p.Running) }},
-			column[pods]{"Needs to start", "num", func(p pods) g.Node { return g.Textf("%d", p.Minimum) }},
-			column[pods]{"Wants", "num", func(p pods) g.Node { return g.Textf("%d", p.Desired) }})))
+	return f.timeline(v.History, stateOf(v.Workload), expected)
+}
+
+func (v workloadView) pods() element {
+	type group = overview.Group
+	return section("h-pods", true, heading("h-pods", "Pods"), table("", v.Groups,
+		textColumn("Group", "name", func(p group) string { return p.Name }),
+		textColumn("Running", "num", func(p group) string { return strconv.Itoa(p.Running) }),
+		textColumn("Minimum", "num", func(p group) string { return strconv.Itoa(p.Minimum) }),
+		textColumn("Desired", "num", func(p group) string { return strconv.Itoa(p.Desired) })))
 }
 
 // considered lists the nodes and node groups on which a pod does not fit.
 func (v workloadView) considered(f frame) element {
 	type line struct {
-		nodes, free, gpus, obstacle string
-		name                        g.Node
+		nodes          g.Node
+		free, obstacle string
 	}
 	name := func(pages, name string) g.Node {
 		return choose(f.Hidden.Nodes || name == "", g.Text(name), linkTo(pages, name))
@@ -130,19 +158,20 @@ func (v workloadView) considered(f frame) element {
 	d := cmp.Or(v.Considered, &plan.Details{})
 	var lines []line
 	for _, n := range d.Nodes {
-		lines = append(lines, line{strconv.Itoa(n.Count), n.FreeGPUs, n.GPUs, n.Obstacle.String(),
-			g.Group{g.If(!n.Example.IsZero() && n.Count > 1, g.Text("such as ")), name("nodes", n.Example.String())}})
+		nodes := g.Group{count(n.Count, "node"), g.If(!n.Example.IsZero(), g.Group{g.Text(", such as "), name("nodes", n.Example.String())})}
+		if n.Count == 1 && !n.Example.IsZero() {
+			nodes = g.Group{name("nodes", n.Example.String())}
+		}
+		lines = append(lines, line{nodes, n.FreeGPUs + " of " + n.GPUs, n.Obstacle.String()})
 	}
 	for _, n := range d.NodeGroups {
-		lines = append(lines, line{"new", n.GPUs, n.GPUs, n.Obstacle.String(),
-			g.Group{name("node-groups", n.Name), g.If(n.Price != "", g.Group{g.Text(" "), quiet(n.Price + "/h")})}})
+		nodes := g.Group{g.Text("New nodes of "), name("node-groups", n.Name), g.If(n.Price != "", quiet(" "+n.Price+"/h"))}
+		lines = append(lines, line{nodes, n.GPUs + " of " + n.GPUs, n.Obstacle.String()})
 	}
 	return section("h-nodes", v.Considered != nil,
 		heading("h-nodes", "Where a pod with "+d.Request+" could run", note("As of "+f.clock(d.At))),
-		table("", lines,
-			column[line]{"Nodes", "num", func(l line) g.Node { return g.Text(l.nodes) }},
-			column[line]{"", "", func(l line) g.Node { return l.name }},
-			column[line]{"Free GPUs", "num", func(l line) g.Node { return g.Text(l.free) }},
-			column[line]{"GPUs", "num", func(l line) g.Node { return g.Text(l.gpus) }},
-			column[line]{"What is in the way", "", func(l line) g.Node { return g.Text(l.obstacle) }}))
+		table("stack", lines,
+			column[line]{"Nodes", "", func(l line) g.Node { return l.nodes }},
+			textColumn("Free GPUs", "nowrap", func(l line) string { return l.free }),
+			textColumn("What is in the way", "long", func(l line) string { return l.obstacle })))
 }

@@ -1,4 +1,4 @@
-// Keeps a page up to date. The server renders the parts of a page, and sends those that change; each replaces the element with its ID.
+// This script keeps a page up to date. The server sends the parts that have changed, and each replaces the element with its ID.
 const all = (selector, within = document) => [...within.querySelectorAll(selector)];
 
 // Queues that somebody has opened stay open when their part is replaced.
@@ -8,14 +8,15 @@ const show = (list, open) => {
   all(`[aria-controls="${CSS.escape(list.id)}"]`).forEach(b => b.setAttribute('aria-expanded', open));
 };
 
-// Nothing moves while somebody aims at it or has selected it: such a part is replaced soon after.
+// A part is not replaced while the user points at it, types in it or has selected text in it. It waits until they have finished.
 const waiting = new Map();
 let aimed = 0;
 document.addEventListener('pointermove', () => aimed = Date.now());
 const busy = part => part.matches(':hover') && Date.now() - aimed < 2000 ||
+  part.querySelector('input:focus, select:focus') ||
   !getSelection().isCollapsed && part.contains(getSelection().anchorNode);
 
-// What has the focus keeps it.
+// The focused link or button keeps the focus, and unfolded commands stay unfolded.
 const keyOf = element => ['href', 'aria-controls', 'aria-label'].map(name => element.getAttribute(name)) + element.textContent;
 const replace = ({id, html}) => {
   const part = document.getElementById(id);
@@ -23,13 +24,15 @@ const replace = ({id, html}) => {
   if (busy(part)) return waiting.set(id, {id, html});
   waiting.delete(id);
   const focused = part.contains(document.activeElement) && keyOf(document.activeElement);
+  const unfolded = all('details[open]', part).map(d => d.textContent);
   part.outerHTML = html;
+  all('details', document.getElementById(id)).forEach(d => d.open = unfolded.includes(d.textContent));
   opened.forEach(name => { const list = document.getElementById(name); if (list) show(list, true); });
-  if (focused) all('a, button, .map', document.getElementById(id)).find(e => keyOf(e) === focused)?.focus({preventScroll: true});
+  if (focused) all('a, button, summary, .map', document.getElementById(id)).find(e => keyOf(e) === focused)?.focus({preventScroll: true});
 };
 setInterval(() => [...waiting.values()].forEach(replace), 500);
 
-// A page that nobody sees does not listen: browsers allow few connections to one address.
+// A hidden tab does not listen, because browsers allow only a few connections to one address.
 let events;
 const connect = () => {
   events?.close();
@@ -45,15 +48,15 @@ const connect = () => {
     const live = document.getElementById('live');
     if (!live.classList.contains('lost')) {
       live.classList.add('lost');
-      live.textContent = `Not live since ${live.dataset.time} UTC; trying again`;
+      live.textContent = `Not live since ${live.dataset.time} UTC. Reconnecting…`;
     }
-    if (events.readyState === EventSource.CLOSED) setTimeout(connect, 1000); // an error status ends an EventSource
+    if (events.readyState === EventSource.CLOSED) setTimeout(connect, 1000); // An error status closes it for good.
   };
 };
 document.addEventListener('visibilitychange', connect);
 connect();
 
-// Copy a command; where the browser forbids it, select it.
+// If the browser does not allow copying a command, it is selected instead.
 const copy = async button => {
   const code = button.previousElementSibling;
   try {
@@ -76,17 +79,19 @@ document.addEventListener('click', e => {
   }
 });
 
-// A queue that is pointed at or focused shows its nodes; a node says what it is.
+document.addEventListener('change', e => e.target.matches('.filters select') && e.target.form.submit());
+
+// Pointing at a queue highlights its nodes on the map, and pointing at a node shows what it does.
 const light = queue => {
   const nodes = document.getElementById('nodes');
-  nodes?.classList.toggle('dim', !!queue);
+  nodes?.classList.toggle('dim', !!queue && !!nodes.querySelector('.map'));
   all('.map .n').forEach(n => n.classList.toggle('lit', !!queue && (` ${n.dataset.queues} `).includes(` ${queue} `)));
 };
 for (const event of ['pointerover', 'focusin']) {
   document.addEventListener(event, e => {
     light(e.target.closest?.('[data-queue]')?.dataset.queue);
     const readout = document.getElementById('readout');
-    if (readout) readout.textContent = e.target.closest?.('.map .n')?.title ?? readout.dataset.text;
+    if (readout) readout.textContent = e.target.closest?.('.map .n')?.title ?? '';
   });
 }
 
@@ -95,7 +100,7 @@ const step = {ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDow
 const move = (map, [across, down]) => {
   const nodes = all('.n', map), old = map.querySelector('.marked'), box = old?.getBoundingClientRect();
   const next = !old ? nodes[0] : across ? nodes[nodes.indexOf(old) + across]
-    : document.elementFromPoint(box.left + 1, box.top + box.height / 2 + down * 9)?.closest('.map .n'); // the next row
+    : document.elementFromPoint(box.left + 1, box.top + box.height / 2 + down * 13)?.closest('.map .n'); // Rows are 13 pixels apart.
   if (!next) return;
   old?.classList.remove('marked');
   next.classList.add('marked');
@@ -104,7 +109,7 @@ const move = (map, [across, down]) => {
 };
 const openNode = node => {
   const name = node?.title.split(': ')[0];
-  if (name && !name.includes(' ')) location = '/ui/nodes/' + encodeURIComponent(name); // one that is coming has no name yet
+  if (name && !name.includes(' ')) location = '/ui/nodes/' + encodeURIComponent(name); // A booting node has no name yet.
 };
 document.addEventListener('click', e => openNode(e.target.closest('.map .n')));
 

@@ -29,4 +29,4 @@ func El(name string, attrs Attrs, children ...g.Node) g.Node {
 func Text(text string, attrs Attrs) g.Node { return El("text", attrs, g.Text(text)) }
 
 // Percent formats a position relative to the size of the picture.
-func Percent(v float64) string { return fmt.Sprintf("%.1f%%", v) }
+func Percent(v float64) string { return fmt.Sprintf("%.2f%%", v) }

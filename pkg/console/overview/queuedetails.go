@@ -1,0 +1,92 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// QueueDetails is a queue with its workloads, and what it has used during the last day.
+type QueueDetails struct {
+	Queue
+
+	// Path lists the ancestors of the queue, from the top down.
+	Path []string `json:"path"`
+	// Workloads includes the workloads of its descendants.
+	Workloads []Workload `json:"workloads"`
+
+	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
+	// Budget is the most that its purchased nodes may cost per hour. It is zero if there is no such limit.
+	Budget snapshot.Dollars `json:"budgetMicroDollars,omitempty"`
+	// MoneyHidden is true if the viewer may not see what the queue costs.
+	MoneyHidden bool `json:"moneyHidden,omitempty"`
+
+	Samples []Sample `json:"samples"`
+	// Since is when the manager started. Earlier samples include only the workloads that were still running then.
+	Since    time.Time `json:"since"`
+	Activity []Event   `json:"activity"`
+}
+
+// QueueOf returns the details of a queue. It returns nil if the queue does not exist, or if the viewer may not see it.
+func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
+	v := viewer.of(in)
+	queues := v.queues(queuesOf(in))
+	k := slices.IndexFunc(queues, func(q Queue) bool { return q.Name == name })
+	if k < 0 {
+		return nil
+	}
+	below := Subtree(in.Snapshot, name)
+	out := &QueueDetails{Queue: queues[k], Samples: in.History.samples[name], Since: in.History.started}
+	out.Workloads = workloadsOf(in, v, func(g *snapshot.Gang) bool { return below[g.Queue] })
+	for q := range in.Snapshot.Ancestry(queues[k].Parent) {
+		out.Path = append(out.Path, q.Name)
+	}
+	slices.Reverse(out.Path)
+	for _, g := range in.Snapshot.Gangs {
+		if below[g.Queue] {
+			out.Hourly += in.Snapshot.GangCost(g.ID)
+		}
+	}
+	if limits := in.Snapshot.PurchaseLimits[name]; limits.MaxHourlyCost != nil {
+		out.Budget = *limits.MaxHourlyCost
+	}
+	if l := in.Snapshot.Queue(name).Scaling; l != nil && l.MaxHourlyCost != nil {
+		out.Budget = min(*l.MaxHourlyCost, cmp.Or(out.Budget, *l.MaxHourlyCost))
+	}
+	if !v.Nodes && !v.ownQueues[name] {
+		out.hideMoney()
+	}
+	inQueue := map[message.Object]bool{}
+	for _, w := range out.Workloads {
+		inQueue[w.Name[0].Object] = true
+	}
+	for _, r := range in.History.latest(maxHistory) {
+		if len(out.Activity) < maxEvents && slices.ContainsFunc(r.about, func(o message.Object) bool { return inQueue[o] }) {
+			out.Activity = append(out.Activity, v.event(r))
+		}
+	}
+	return out
+}
+
+// Subtree returns the names of a queue and its descendants.
+func Subtree(s *snapshot.Snapshot, name string) map[string]bool {
+	names := map[string]bool{}
+	for _, q := range s.Queues {
+		for ancestor := range s.Ancestry(q.Name) {
+			if ancestor.Name == name {
+				names[q.Name] = true
+			}
+		}
+	}
+	return names
+}
+
+func (q *QueueDetails) hideMoney() {
+	q.MoneyHidden, q.Budget, q.Hourly, q.Samples = true, 0, 0, slices.Clone(q.Samples)
+	for k := range q.Samples {
+		q.Samples[k].Hourly = 0
+	}
+}

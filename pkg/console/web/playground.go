@@ -1,0 +1,63 @@
+package web
+
+import (
+	"fmt"
+	"net/http"
+
+	g "maragu.dev/gomponents"
+	h "maragu.dev/gomponents/html"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+)
+
+// Playground describes a simulated cluster, whose overview says what to try.
+type Playground struct {
+	// Speed is the number of simulated seconds per second.
+	Speed int
+	// Directory has the files that define the cluster.
+	Directory string
+	// Experiments returns what the user can try. It must not wait for the simulation.
+	Experiments func() []Experiment
+	// Run makes the change of an experiment.
+	Run func(id string) error
+}
+
+// Experiment is a change to the files of a playground.
+type Experiment struct {
+	ID, Title string
+	// Before describes the situation, and After says what the change does.
+	Before, After string
+	// File is the name of the file that it changes.
+	File string
+	Done bool
+}
+
+// card introduces the playground. It is hidden in a real cluster, where p is nil.
+func (p *Playground) card() element {
+	if p == nil {
+		return section("h-playground", false)
+	}
+	clock := choose(p.Speed == 0, "Its clock is stopped.", fmt.Sprintf("Its clock runs at %d times real time.", p.Speed))
+	experiments := p.Experiments()
+	card := section("h-playground", true,
+		div("head", h.H2(h.ID("h-playground"), g.Text(choose(len(experiments) > 0, "Things to try", "Playground"))),
+			span("small quiet", g.Text("This cluster is simulated, and buys nothing. "+clock+" To change it, edit the files in "),
+				h.Code(g.Text(p.Directory)))),
+		g.If(len(experiments) > 0, h.Ol(h.Class("experiments"), g.Map(experiments, Experiment.node))))
+	card.class += " playground"
+	return card
+}
+
+func (e Experiment) node() g.Node {
+	action := h.Form(h.Method("post"), h.Action(overview.ExperimentsPath+e.ID), h.Button(h.Title("This changes "+e.File), g.Text("Try it")))
+	return h.Li(h.Div(h.H3(g.Text(e.Title)), para("small quiet", g.Text(choose(e.Done, e.After, e.Before)))),
+		choose(e.Done, pill("good", "Done"), action))
+}
+
+func (s *Server) serveExperiment(w http.ResponseWriter, r *http.Request) {
+	if err := s.Playground.Run(r.PathValue("id")); err != nil {
+		s.fail(w, r, fmt.Errorf("%w: %w", ErrInvalid, err))
+		return
+	}
+	http.Redirect(w, r, "/ui/", http.StatusSeeOther)
+}

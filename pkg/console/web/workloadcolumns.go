@@ -1,0 +1,53 @@
+package web
+
+import (
+	g "maragu.dev/gomponents"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+)
+
+// This file has the columns that the tables of workloads have in common.
+
+type workload = overview.Workload
+
+var (
+	nameColumn = column[workload]{"Workload", "name", func(w workload) g.Node { return linked(w.Name) }}
+	gpusColumn = textColumn("GPUs", "num", func(w workload) string { return gpus(w.GPUs) })
+	costColumn = textColumn("Cost", "num", func(w workload) string { return cost(w.Hourly) })
+)
+
+// queueColumn links to the queues that have a place, because these are the ones that the viewer may open.
+func queueColumn(places map[string]place, class string) column[workload] {
+	return column[workload]{"Queue", class, func(w workload) g.Node {
+		at, opens := places[w.Queue]
+		return choose(opens, queueName(linkTo("queues", w.Queue), 0, at), g.Text(w.Queue))
+	}}
+}
+
+// ageColumn says how long each workload has been in its present state.
+func (f frame) ageColumn(name, class string) column[workload] {
+	return textColumn(name, "nowrap "+class, func(w workload) string { return f.lasting(w.Since) })
+}
+
+// expectedColumn says when each workload is expected to start or to end.
+func (f frame) expectedColumn(name, class string) column[workload] {
+	return column[workload]{name, class, func(w workload) g.Node {
+		return choose(w.Reason == plan.Finished, quiet("ended"), f.about(w.Expected))
+	}}
+}
+
+// These are the states of a workload.
+const (
+	isWaiting  = "Waiting"
+	isRunning  = "Running"
+	isFinished = "Finished"
+)
+
+func stateOf(w workload) string {
+	return choose(w.Reason == plan.Finished, isFinished, choose(w.Running, isRunning, isWaiting))
+}
+
+func statePill(w workload) g.Node {
+	return pill(map[string]string{isWaiting: "warn", isRunning: "good"}[stateOf(w)], stateOf(w))
+}
