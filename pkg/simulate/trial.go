@@ -24,7 +24,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
-// maxTriedObjects limits the time in which they are created, which nothing interrupts.
+// maxTriedObjects limits the time that it takes to create the objects of a trial, because that step cannot be interrupted.
 const maxTriedObjects = 1000
 
 // Try creates workloads, and simulates until they run, nothing more can happen, or ctx is done.
@@ -85,17 +85,8 @@ func (s *ClusterSnapshot) warningsAbout(objects []runtime.Object) (warnings []st
 	return warnings
 }
 
-// Follow is like Try, for a workload that waits already.
-func (s *ClusterSnapshot) Follow(
-	ctx context.Context, config *v1alpha1.Config, gang snapshot.GangID,
-) (*trial.Trial, error) {
-	return s.follow(ctx, config, func(*World) (map[snapshot.GangID]bool, error) {
-		return map[snapshot.GangID]bool{gang: true}, nil
-	})
-}
-
-// follow simulates until the gangs that prepare returns run. If limits on purchases delay them, it does so without
-// them, too.
+// follow simulates until the gangs that prepare returns run. If limits on purchases delay these gangs, it also simulates the
+// cluster without those limits.
 func (s *ClusterSnapshot) follow(
 	ctx context.Context, config *v1alpha1.Config, prepare func(*World) (map[snapshot.GangID]bool, error),
 ) (*trial.Trial, error) {
@@ -114,7 +105,7 @@ func (s *ClusterSnapshot) follow(
 	if err != nil || !slices.ContainsFunc(t.Workloads, reachesLimit) {
 		return t, err
 	}
-	more, err := run(s.withoutLimits(config))
+	more, err := run(s.WithoutLimits(config))
 	if err != nil {
 		return nil, err
 	}
@@ -129,9 +120,9 @@ func reachesLimit(w trial.Workload) bool {
 	return w.Reason == plan.ScalingLimitReached || w.Reason == plan.BudgetExceeded || w.Reason == plan.PurchasesDisabled
 }
 
-// withoutLimits returns the cluster and its configuration without any limits on the number and cost of nodes.
-func (s *ClusterSnapshot) withoutLimits(config *v1alpha1.Config) (*ClusterSnapshot, *v1alpha1.Config) {
-	const nodes = 10_000 // per node group
+// WithoutLimits returns the cluster and its configuration without any limits on the number and cost of nodes.
+func (s *ClusterSnapshot) WithoutLimits(config *v1alpha1.Config) (*ClusterSnapshot, *v1alpha1.Config) {
+	const nodes = 10_000 // This is the size of each node group.
 	cluster := *s
 	cluster.NodeGroups = slices.Clone(s.NodeGroups)
 	for k := range cluster.NodeGroups {
@@ -199,7 +190,7 @@ func (t *observed) applied(p *plan.Plan) {
 			}
 		}
 	}
-	if t.forecast.unknownEnd != "" { // what happens then depends on what else is submitted
+	if t.forecast.unknownEnd != "" { // What happens after an unknown end depends on what else is submitted.
 		return
 	}
 	for _, step := range p.Steps {
@@ -218,8 +209,8 @@ func (t *observed) applied(p *plan.Plan) {
 	}
 }
 
-// addWorkload adds the status of a gang. The pods of a Deployment or StatefulSet are gangs of their own, and most have
-// the same.
+// addWorkload adds the status of a gang. The pods of a Deployment or StatefulSet are gangs of their own, and equal statuses
+// of these pods are listed once.
 func (t *observed) addWorkload(s *plan.Status) {
 	workload := s.Gang
 	if s.Controller.UID != "" {

@@ -9,18 +9,10 @@ import (
 	"strings"
 	"time"
 
-	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-
-	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
-	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 )
@@ -41,92 +33,96 @@ const (
 	minGain = time.Minute
 )
 
-// Advise returns what happens without a change, and the changes that would start a gang sooner, the soonest first.
+// Advise returns the forecast without a change, followed by the changes that would start a gang sooner. The changes that harm
+// other workloads least come first, and among equals the ones with the earliest start.
 func (a *Advisor) Advise(in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(float64(maxAdviceTime)/advisorShare))
 	defer cancel()
 	s := a.Snapshot(a.Now())
-	before, err := a.simulate(ctx, s, id)
+	before, err := a.simulate(ctx, s, a.Config, id)
 	if err != nil {
 		return nil, err
 	}
-	none := overview.Change{Start: before.starts[id].At, Hourly: before.hourly, Evicted: before.evicted}
-	changes := []overview.Change{}
-	for _, c := range candidatesFor(in, id) {
-		after, err := a.simulate(ctx, c.apply(s), id)
-		if err != nil {
-			return nil, err
+	none := before.change(id)
+	var changes []overview.Change
+	try := func(c candidate) (helps bool, err error) {
+		cluster, config := c.apply(s, a.Config)
+		after, err := a.simulate(ctx, cluster, config, id)
+		change := after.change(id)
+		if err != nil || change.Start.IsZero() || !none.Start.IsZero() && none.Start.Sub(change.Start) < minGain {
+			return false, err
 		}
-		change := overview.Change{
-			Name:    c.name,
-			Setting: c.setting,
-			Start:   after.starts[id].At,
-			Hourly:  after.hourly,
-			Evicted: after.evicted,
-			Delayed: delays(in.Snapshot, id, before.starts, after.starts),
-			Needs:   c.needs,
-		}
-		if !change.Start.IsZero() && (none.Start.IsZero() || none.Start.Sub(change.Start) >= minGain) {
-			changes = append(changes, change)
+		change.Name, change.Setting, change.Where, change.Needs = c.name, strings.Join(c.commands, " && "), c.where, c.needs
+		change.Delayed = delays(in.Snapshot, id, before.starts, after.starts)
+		changes = append(changes, change)
+		return true, nil
+	}
+	for _, alternatives := range candidatesFor(in, s, id) {
+		for _, c := range alternatives {
+			if helps, err := try(c); err != nil {
+				return nil, err
+			} else if helps {
+				break
+			}
 		}
 	}
-	if more, err := a.withoutLimits(ctx, s, id); err != nil {
-		return nil, err
-	} else if more != nil {
-		changes = append(changes, *more)
-	}
-	slices.SortStableFunc(changes, func(a, b overview.Change) int { return a.Start.Compare(b.Start) })
+	slices.SortStableFunc(changes, func(a, b overview.Change) int {
+		return cmp.Or(cmp.Compare(overview.HarmOf(a), overview.HarmOf(b)), a.Start.Compare(b.Start))
+	})
 	return append([]overview.Change{none}, changes...), nil
 }
 
-// withoutLimits returns what happens if more nodes may be purchased, nil if that does not help.
-func (a *Advisor) withoutLimits(
-	ctx context.Context, s *simulate.ClusterSnapshot, id snapshot.GangID,
-) (*overview.Change, error) {
-	t, err := s.Follow(ctx, a.Config, id)
-	if err != nil {
-		return nil, fmt.Errorf("simulate the cluster: %w", err)
-	}
-	if t.WithoutLimits == nil {
-		return nil, nil
-	}
-	t = t.WithoutLimits
-	c := &overview.Change{Name: message.Plain("Allow more purchased nodes"), Start: t.Start, Hourly: snapshot.Dollars(t.HourlyCost)}
-	var nodes []string
-	for _, n := range t.Launches {
-		nodes = append(nodes, fmt.Sprintf("%d x %s", n.Count, n.NodeGroup))
-	}
-	c.Launched = strings.Join(nodes, ", ")
-	return c, nil
-}
-
-// outcome is what a simulation found out about a gang.
+// outcome is what a simulation has found out about a gang.
 type outcome struct {
-	starts  map[snapshot.GangID]snapshot.StartEstimate
-	hourly  snapshot.Dollars     // of the gang when it runs
-	evicted []snapshot.ObjectRef // for the gang
+	starts map[snapshot.GangID]snapshot.StartEstimate
+	// hourly is what the gang costs while it runs.
+	hourly snapshot.Dollars
+	// evicted has the workloads that lose pods to the gang, and launched describes the nodes that are bought for it.
+	evicted  []snapshot.ObjectRef
+	launched []string
 }
 
-// simulate simulates a cluster until nothing more is known to happen, or ctx is done.
+func (o *outcome) change(id snapshot.GangID) overview.Change {
+	return overview.Change{Start: o.starts[id].At, Hourly: o.hourly, Evicted: o.evicted, Launched: strings.Join(o.launched, ", ")}
+}
+
+// observe records the steps of a plan that are taken for a gang.
+func (o *outcome) observe(p *plan.Plan, id snapshot.GangID) {
+	stop := func(victim snapshot.ObjectRef, beneficiaries ...snapshot.ObjectRef) {
+		isGang := func(b snapshot.ObjectRef) bool { return b.GangID() == id }
+		if slices.ContainsFunc(beneficiaries, isGang) && !slices.Contains(o.evicted, victim) {
+			o.evicted = append(o.evicted, victim)
+		}
+	}
+	for _, step := range p.Steps {
+		switch step := step.(type) {
+		case plan.Evict:
+			stop(step.Gang, step.Beneficiary)
+		case plan.Suspend:
+			stop(step.Gang, step.Beneficiary)
+		case plan.ResizeWorkerGroup:
+			stop(step.Gang, step.Beneficiaries...)
+		case plan.CreateCapacityRequest:
+			if step.Gang.GangID() == id {
+				o.launched = append(o.launched, step.Nodes())
+			}
+		}
+	}
+}
+
+// simulate runs a cluster until nothing more is known to happen, or ctx is done. It pauses after each step to stay within
+// advisorShare.
 func (a *Advisor) simulate(
-	ctx context.Context, s *simulate.ClusterSnapshot, id snapshot.GangID,
+	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config, id snapshot.GangID,
 ) (out outcome, err error) {
 	began := a.Now()
-	w, err := s.NewWorld(a.Config, nil)
+	w, err := s.NewWorld(config, nil)
 	if err != nil {
 		return out, err
 	}
 	f := simulate.NewForecast(w)
 	f.OnlyKnownEnds = true
-	f.Applied = func(p *plan.Plan) {
-		for _, step := range p.Steps {
-			if e, is := step.(plan.Evict); is && e.Beneficiary.GangID() == id {
-				if !slices.Contains(out.evicted, e.Gang) {
-					out.evicted = append(out.evicted, e.Gang)
-				}
-			}
-		}
-	}
+	f.Applied = func(p *plan.Plan) { out.observe(p, id) }
 	for more := true; more; {
 		if more, err = f.Step(); err != nil {
 			return out, fmt.Errorf("simulate the cluster: %w", err)
@@ -135,7 +131,7 @@ func (a *Advisor) simulate(
 			out.hourly = w.Snapshot().GangCost(id)
 		}
 		if !clock.Sleep(ctx, time.Duration(float64(a.Now().Sub(began))*(1/advisorShare-1))) {
-			break // what is not known by now stays unknown
+			break // What is not known by now stays unknown.
 		}
 		began = a.Now()
 	}
@@ -159,123 +155,4 @@ func delays(
 	}
 	slices.SortStableFunc(delayed, func(a, b overview.Delay) int { return cmp.Compare(b.By, a.By) })
 	return delayed
-}
-
-// candidate is a change to an object of the cluster.
-type candidate struct {
-	name    message.Text
-	setting string
-	uid     string // of the object
-	change  func(runtime.Object)
-	needs   []overview.Permission
-}
-
-// apply returns a snapshot with the change.
-func (c *candidate) apply(s *simulate.ClusterSnapshot) *simulate.ClusterSnapshot {
-	changed := *s
-	changed.Objects = slices.Clone(s.Objects)
-	for k, o := range changed.Objects {
-		if accessor, err := meta.Accessor(o); err == nil && string(accessor.GetUID()) == c.uid {
-			changed.Objects[k] = o.DeepCopyObject()
-			c.change(changed.Objects[k])
-		}
-	}
-	return &changed
-}
-
-// candidatesFor returns the changes that are worth a simulation. Only Ray workloads can be changed while they wait.
-func candidatesFor(in overview.Input, id snapshot.GangID) (all []candidate) {
-	g := in.Snapshot.Gang(id)
-	if g == nil {
-		return nil
-	}
-	isGPULimit := func(r whatif.QueueRaise) bool { return r.Resource == snapshot.GPU && !r.IsQuota }
-	raises := whatif.QueueRaises(in.Snapshot, in.Plan, g)
-	if k := slices.IndexFunc(raises, isGPULimit); k >= 0 {
-		queue, limit := in.Snapshot.Queue(raises[k].Queue), raises[k].To
-		all = append(all, candidate{
-			name:    message.Format("Raise the limit of %s to %s", message.Queue(queue.Name), snapshot.FormatGPUs(limit)),
-			setting: overview.PatchCommand(raises[k]),
-			uid:     queue.UID,
-			needs:   []overview.Permission{overview.QueuePermission("patch", queue.Name)},
-			change: func(o runtime.Object) {
-				if q, is := o.(*queuev2.Queue); is {
-					q.Spec.Resources.GPU.Limit = float64(limit) / 1000
-				}
-			},
-		})
-	}
-	owner := g.Ref()
-	if g.Ray.Cluster.UID != "" {
-		owner = g.Ray.Cluster
-	}
-	if owner.Kind != "RayCluster" && owner.Kind != "RayJob" {
-		return all
-	}
-	command := func(setting string, verb ...string) string {
-		return overview.Command(slices.Concat([]string{"kubectl", "-n", owner.Namespace},
-			verb, []string{strings.ToLower(owner.Kind), owner.Name, setting})...)
-	}
-	patch := overview.WorkloadPermission("patch", owner)
-	for _, group := range g.Groups {
-		// The annotation cannot name a group that has one of its separators.
-		if group.Workers == nil || group.Min < 2 || group.Request.MilliGPU == 0 ||
-			strings.ContainsAny(group.Name, ",=") {
-			continue
-		}
-		for _, workers := range slices.Compact([]int{group.Min / 2, 1}) {
-			value := fmt.Sprintf("%s=%d", group.Name, workers)
-			all = append(all, candidate{
-				name:    message.Format("Begin with %s, and grow to %d", plan.Count(workers, "worker"), group.Desired),
-				needs:   []overview.Permission{patch},
-				setting: command(v1alpha1.MinReplicasAnnotation+"="+value, "annotate"),
-				uid:     owner.UID,
-				change:  annotate(v1alpha1.MinReplicasAnnotation, value),
-			})
-		}
-	}
-	if g.Priority < v1alpha1.PriorityBuildPreemptible {
-		all = append(all, candidate{
-			name: message.Plain("Give it the priority class " + v1alpha1.PriorityClassBuildPreemptible),
-			setting: command(v1alpha1.RayPriorityClassLabel+"="+v1alpha1.PriorityClassBuildPreemptible,
-				"label", "--overwrite"),
-			uid:    owner.UID,
-			needs:  []overview.Permission{patch, overview.UsePriorityClass(v1alpha1.PriorityClassBuildPreemptible)},
-			change: label(v1alpha1.RayPriorityClassLabel, v1alpha1.PriorityClassBuildPreemptible),
-		})
-	}
-	for _, queue := range overview.OtherQueues(in, g) {
-		all = append(all, candidate{
-			name:    message.Format("Move it to %s", message.Queue(queue)),
-			setting: command(v1alpha1.QueueLabel+"="+queue, "label", "--overwrite"),
-			uid:     owner.UID,
-			needs:   []overview.Permission{patch, overview.QueuePermission(overview.UseVerb, queue)},
-			change:  label(v1alpha1.QueueLabel, queue),
-		})
-	}
-	return all
-}
-
-func annotate(key, value string) func(runtime.Object) {
-	return func(o runtime.Object) {
-		switch o := o.(type) {
-		case *rayv1.RayCluster:
-			metav1.SetMetaDataAnnotation(&o.ObjectMeta, key, value)
-		case *rayv1.RayJob:
-			metav1.SetMetaDataAnnotation(&o.ObjectMeta, key, value)
-		}
-	}
-}
-
-func label(key, value string) func(runtime.Object) {
-	return func(o runtime.Object) {
-		if accessor, err := meta.Accessor(o); err == nil {
-			labels := accessor.GetLabels()
-			if labels == nil {
-				labels = map[string]string{}
-			}
-			labels[key] = value
-			accessor.SetLabels(labels)
-		}
-	}
 }

@@ -1,8 +1,6 @@
 package advisor
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,12 +14,12 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
-// TestAdvise: a RayCluster with two workers does not start on the only node that may be purchased. With one worker, it
-// starts when the job that has the node ends; with more nodes, it starts before that.
+// A RayCluster with two workers cannot start, because only one node may be bought, and a Job is ahead of it.
 func TestAdvise(t *testing.T) {
 	backlog := incidents.Backlog(t, 1)
 	w, err := backlog.NewWorld(backlog.Config, nil)
@@ -50,6 +48,10 @@ func TestAdvise(t *testing.T) {
 			}},
 	})
 	w.Reconcile()
+	for _, group := range w.Groups {
+		group.Max = 10 // Only the configuration limits the nodes.
+	}
+	w.Restart()
 	state := w.ClusterSnapshot()
 	a := &Advisor{Config: backlog.Config, Now: time.Now, Snapshot: func(time.Time) *simulate.ClusterSnapshot { return state }}
 	in := overview.Input{Now: w.Now, Snapshot: w.Snapshot(), Plan: w.Decide(), History: &overview.History{}}
@@ -63,21 +65,40 @@ func TestAdvise(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got []string
+	byName := map[string]overview.Change{}
 	for _, c := range overview.ChangesFor(in, overview.Administrator(), changes) {
-		start := "not known"
-		if !c.Start.IsZero() {
-			start = c.Start.Format("15:04")
+		byName[c.Name.String()] = c
+	}
+	if none := changes[0]; !none.Name.IsZero() || !none.Start.IsZero() {
+		t.Errorf("without a change, got %+v", none)
+	}
+	fewer := byName["Begin with 1 worker, and grow to 2"]
+	if fewer.Start.Format("15:04") != "10:04" || fewer.Harm != overview.Harmless ||
+		fewer.Setting != "kubectl -n ml annotate raycluster train capmgr.io/min-replicas=gpu=1" {
+		t.Errorf("with fewer workers, got %+v", fewer)
+	}
+	// Two nodes are not enough for both workloads, so the simulation must show that one of them waits.
+	more := byName["Let node group g5-xlarge grow to 2 nodes"]
+	if !strings.Contains(more.Where.String(), "maxNodes") || more.Start.Sub(w.Now) < time.Hour && more.Harm == overview.Harmless {
+		t.Errorf("with more nodes, got %+v among %+v", more, changes)
+	}
+}
+
+func TestRaiseKeepsTheOtherLimitsOfAnAnnotation(t *testing.T) {
+	const before = "{maxGPUs: 8, maxHourlyCost: 12, maxNodes: {a: 1, b: 2}}"
+	for _, c := range []struct {
+		kind scaling.LimitKind
+		to   int64
+		want string
+	}{
+		{scaling.MaxHourlyCost, 15_368_000, `{maxGPUs: 8, maxHourlyCost: 15.37, maxNodes: {"a":1,"b":2}}`},
+		{scaling.MaxGPUsOfQueue, 12_000, `{maxGPUs: 12, maxHourlyCost: 12, maxNodes: {"a":1,"b":2}}`},
+		{scaling.MaxNodesOfQueue, 5, `{maxGPUs: 8, maxHourlyCost: 12, maxNodes: {"a":1,"b":5}}`},
+	} {
+		limit := scaling.ExceededLimit{Kind: c.kind, Group: &snapshot.NodeGroup{Name: "b"}}
+		got := withRaise(before, scaling.Raise{ExceededLimit: limit, To: c.to})
+		if _, err := v1alpha1.ParseScalingAnnotation(got); got != c.want || err != nil {
+			t.Errorf("got %s (error %v), want %s", got, err, c.want)
 		}
-		got = append(got, fmt.Sprintf("%s: %s, %s/h. %s. %s", c.Name, start, c.Hourly, c.Others, c.Setting))
-	}
-	want := []string{
-		": not known, $0.00/h. No other workload waits longer. ",
-		"Allow more purchased nodes: 09:04, $2.012/h. Launches 2 x g5-xlarge. ",
-		"Begin with 1 worker, and grow to 2: 10:04, $1.006/h. No other workload waits longer. " +
-			"kubectl -n ml annotate raycluster train capmgr.io/min-replicas=gpu=1",
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }

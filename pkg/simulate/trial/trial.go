@@ -16,38 +16,42 @@ import (
 
 // Trial is what would happen to a workload if it were created. docs/json.md describes its JSON.
 type Trial struct {
-	Time      time.Time  `json:"time"` // of the state that was simulated
+	// Time is the time of the state that was simulated.
+	Time      time.Time  `json:"time"`
 	Workloads []Workload `json:"workloads"`
-	LeftOut   []string   `json:"leftOut,omitempty"` // objects of the files that were not simulated
+	// LeftOut names the objects in the files that were not simulated.
+	LeftOut []string `json:"leftOut,omitempty"`
 
 	// Warnings are about labels and annotations that capmgr would ignore.
 	Warnings []string `json:"warnings,omitempty"`
 
-	RunsNow bool         `json:"runsNow"`        // on free capacity
-	Start   time.Time    `json:"start,omitzero"` // when all of it is expected to run; zero: not known
-	After   message.Text `json:"after,omitzero"` // what has to happen before the start
-
-	// the workload that has to end before, if it is not known when it does
+	// RunsNow is true if it starts at once, on free capacity.
+	RunsNow bool `json:"runsNow"`
+	// Start is when all of it is expected to run, or zero if that is not known. After says what has to happen first.
+	Start time.Time    `json:"start,omitzero"`
+	After message.Text `json:"after,omitzero"`
+	// UnknownEnd names the workload that has to end first, if it is not known when that will be.
 	UnknownEnd message.Text `json:"unknownEnd,omitzero"`
 
-	Stops    []Stopped  `json:"stops,omitempty"`    // workloads that would lose pods to it
-	Launches []NewNodes `json:"launches,omitempty"` // nodes that would be launched for it
+	// Stops has the workloads that would lose pods to it, and Launches the nodes that would be bought for it.
+	Stops    []Stopped  `json:"stops,omitempty"`
+	Launches []NewNodes `json:"launches,omitempty"`
 
 	HourlyCostOfNewNodes v1alpha1.Dollars `json:"hourlyCostOfNewNodes"`
 
-	// its part of the nodes that it runs on, by GPUs; 0 if it does not start
+	// HourlyCost is its share of the price of its nodes, by GPUs. It is 0 if the workload does not start.
 	HourlyCost v1alpha1.Dollars `json:"hourlyCost"`
 	// TotalCost is what it costs in its declared runtime. It is 0 if a workload declares none.
 	TotalCost v1alpha1.Dollars `json:"totalCost,omitempty"`
 
-	// WithoutLimits is what would happen if nothing limited the number and cost of nodes; nil if it would not start
-	// sooner.
+	// WithoutLimits is what would happen if nothing limited the number and cost of nodes. It is nil if the workload
+	// would not start sooner.
 	WithoutLimits *Trial `json:"withoutLimits,omitempty"`
 }
 
 // Workload is one workload of a Trial, with its status after the first scheduling cycle.
 type Workload struct {
-	Workload string       `json:"workload"` // kind/namespace/name
+	Workload string       `json:"workload"` // This has the form kind/namespace/name.
 	Queue    string       `json:"queue"`
 	Reason   plan.Reason  `json:"reason"`
 	Message  message.Text `json:"message"`
@@ -79,7 +83,7 @@ func (w Workload) Equal(other Workload) bool {
 // Stopped is a workload that would lose pods.
 type Stopped struct {
 	Workload message.Text `json:"workload"`
-	Whole    bool         `json:"whole"` // it stops; otherwise it continues with fewer pods
+	Whole    bool         `json:"whole"` // If this is false, it continues with fewer pods.
 }
 
 // NewNodes are nodes that would be launched.
