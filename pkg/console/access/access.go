@@ -25,7 +25,7 @@ type Reviewer struct {
 	kube       kubernetes.Interface
 	authorizer authorizer.UnconditionalAuthorizer
 	log        logr.Logger
-	bindings   func() *bindings // watched from the first user on who may not see all namespaces
+	bindings   func() *bindings // The watch starts with the first user who may not see all namespaces.
 }
 
 // New returns a Reviewer that works until ctx is done. The authorizer should cache its answers.
@@ -35,7 +35,7 @@ func New(
 	return &Reviewer{kube, a, log, sync.OnceValue(func() *bindings { return watchBindings(ctx, kube) })}
 }
 
-// Viewer returns what a user may see of some namespaces. named are those that their request names.
+// Viewer returns what a user may see of some namespaces. named has the namespaces that their request mentions.
 func (r *Reviewer) Viewer(ctx context.Context, who user.Info, namespaces, named []string) (overview.Viewer, error) {
 	allowed, err := r.review(ctx, who, overview.ListNodes, overview.QueuePermission("list", ""), overview.ListPods(""))
 	if err != nil {
@@ -94,7 +94,7 @@ func (r *Reviewer) reviewNamespaces(ctx context.Context, who user.Info, namespac
 // parallelReviews is how many reviews one request has under way at most.
 const parallelReviews = 8
 
-// review returns for each permission whether a user has it; false if the review failed.
+// review returns for each permission whether a user has it. A failed review counts as a refusal.
 func (r *Reviewer) review(ctx context.Context, who user.Info, permissions ...overview.Permission) ([]bool, error) {
 	allowed := make([]bool, len(permissions))
 	group, ctx := errgroup.WithContext(ctx)
@@ -122,7 +122,7 @@ func (r *Reviewer) review(ctx context.Context, who user.Info, permissions ...ove
 	return allowed, group.Wait()
 }
 
-// CheckReader returns an error if a client may not read the whole cluster. Informers would try until their time is up.
+// CheckReader returns an error if a client may not read the whole cluster. Without this check, informers would retry until they time out.
 func CheckReader(ctx context.Context, kube kubernetes.Interface) error {
 	_, err := kube.CoreV1().Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{Limit: 1})
 	if err == nil {

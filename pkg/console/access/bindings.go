@@ -16,10 +16,10 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// bindings has the RoleBindings of the cluster by subject. They never decide what a user sees: reviews do.
+// bindings has the RoleBindings of the cluster by subject. They only tell which reviews are worth making, and never grant access.
 type bindings struct {
 	informer cache.SharedIndexInformer
-	complete bool // no other authorizer gives access to namespaces, as the access policies of EKS do
+	complete bool // This is false if another authorizer, such as the access policies of EKS, may grant access.
 }
 
 const (
@@ -42,7 +42,7 @@ func watchBindings(ctx context.Context, kube kubernetes.Interface) *bindings {
 	return &bindings{informer, err == nil && !rules.Status.Incomplete}
 }
 
-// subjectsOf returns the users and groups of a RoleBinding. Equal names of both only cost a review.
+// subjectsOf returns the users and groups of a RoleBinding. If a user and a group have the same name, that costs only a needless review.
 func subjectsOf(object any) (names []string, _ error) {
 	binding, ok := object.(*rbacv1.RoleBinding)
 	if !ok {
@@ -61,7 +61,7 @@ func subjectsOf(object any) (names []string, _ error) {
 func (b *bindings) namespacesOf(who user.Info) sets.Set[string] {
 	namespaces := sets.New[string]()
 	for _, name := range append([]string{who.GetName()}, who.GetGroups()...) {
-		objects, _ := b.informer.GetIndexer().ByIndex(bySubject, name) // the index exists
+		objects, _ := b.informer.GetIndexer().ByIndex(bySubject, name) // The only error is a missing index.
 		for _, object := range objects {
 			if binding, ok := object.(*rbacv1.RoleBinding); ok {
 				namespaces.Insert(binding.Namespace)

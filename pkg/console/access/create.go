@@ -27,8 +27,8 @@ const (
 	maxPermissions = 100
 )
 
-// Refusal returns why the API server would refuse workloads of a user, or the pods that they need to start; "" if it
-// would not.
+// Refusal returns why the API server would refuse workloads of a user, or the pods that they need to start. It is
+// empty if the API server would accept them.
 func (r *Reviewer) Refusal(
 	ctx context.Context, who user.Info, objects []runtime.Object, table kinds.Table,
 ) (string, error) {
@@ -37,7 +37,7 @@ func (r *Reviewer) Refusal(
 		return "", err
 	}
 	var needed []overview.Permission
-	pods := map[string][]podSet{} // by namespace
+	pods := map[string][]podSet{} // The key is the namespace.
 	for _, object := range objects {
 		o, err := meta.Accessor(object)
 		if err != nil {

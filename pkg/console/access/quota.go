@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// exceededQuota says which ResourceQuota of a namespace has no room for some pods; "" if all have. Those with scopes
-// are not checked.
+// exceededQuota says which ResourceQuota of a namespace has no room for some pods. It is empty if all have room.
+// ResourceQuotas with scopes are not checked.
 func (r *Reviewer) exceededQuota(ctx context.Context, namespace string, sets []podSet) (string, error) {
 	quotas, err := r.kube.CoreV1().ResourceQuotas(namespace).List(ctx, metav1.ListOptions{})
 	if lacksRole(err) {
@@ -42,7 +42,7 @@ func (r *Reviewer) exceededQuota(ctx context.Context, namespace string, sets []p
 	return "", nil
 }
 
-// usage returns what the containers of a pod count against an entry of a quota. It is no Quantity, because exact sums
+// usage returns what the containers of a pod count against an entry of a quota. The result is not a Quantity, because exact sums
 // with values such as 1E2000000000 take all memory.
 func usage(pod *corev1.PodSpec, entry corev1.ResourceName) (sum float64) {
 	if entry == corev1.ResourcePods || entry == "count/pods" {
@@ -50,11 +50,11 @@ func usage(pod *corev1.PodSpec, entry corev1.ResourceName) (sum float64) {
 	}
 	name, ofLimits := strings.CutPrefix(strings.TrimPrefix(string(entry), "requests."), "limits.")
 	if strings.Contains(name, "/") && !strings.HasPrefix(string(entry), "requests.") {
-		return 0 // Kubernetes counts extended resources by their requests only
+		return 0 // Kubernetes counts extended resources only by their requests.
 	}
 	for _, c := range pod.Containers {
 		amount, requested := c.Resources.Requests[corev1.ResourceName(name)]
-		if ofLimits || !requested { // the limit is the default of the request
+		if ofLimits || !requested { // A missing request defaults to the limit.
 			amount = c.Resources.Limits[corev1.ResourceName(name)]
 		}
 		sum += amount.AsApproximateFloat64()
