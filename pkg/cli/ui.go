@@ -10,9 +10,12 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"os"
+	"path"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
 )
 
 // NewUICommand returns the command that opens the web page.
@@ -32,7 +35,7 @@ see docs/ui.md.`,
 			if err != nil {
 				return err
 			}
-			if _, err := leader.dialers(cmd.Context()); err != nil { // the page would only show this error
+			if _, err := leader.dialers(cmd.Context()); err != nil { // The page would show nothing but this error.
 				return err
 			}
 			listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", port))
@@ -43,12 +46,12 @@ see docs/ui.md.`,
 			url := "http://" + listener.Addr().String() + "/ui/?" + keyParameter + "=" + key
 			fmt.Fprintf(cmd.OutOrStdout(), "The page is at %s until you press Ctrl-C.\n", url)
 			if !quiet {
-				path, err := writeRedirect(url)
+				file, err := writeRedirect(url)
 				if err != nil {
 					return fmt.Errorf("write a file for the browser, which --no-browser does not need: %w", err)
 				}
-				defer os.Remove(path)
-				openBrowser(cmd.Context(), path)
+				defer os.Remove(file)
+				openBrowser(cmd.Context(), file)
 			}
 			return serveLocally(cmd.Context(), listener, key, leader)
 		},
@@ -59,19 +62,26 @@ see docs/ui.md.`,
 	return cmd
 }
 
+// isExperiment reports whether a request comes from a button on the playground's own page. The cookie alone does not prove that,
+// because a browser also sends it for pages on other ports of this machine.
+func isExperiment(r *http.Request) bool {
+	return r.Method == http.MethodPost && path.Dir(r.URL.Path)+"/" == overview.ExperimentsPath &&
+		http.NewCrossOriginProtection().Check(r) == nil
+}
+
 // keyParameter is the query parameter with the key of the page.
 const keyParameter = "key"
 
-// serveLocally forwards requests to the manager until ctx is done. Other users of this machine reach the address as
-// well, and would see what this one may see. So the first request needs the key, and the browser keeps it as a cookie.
+// serveLocally forwards requests to the manager until ctx is done. Other users of this machine can reach the address too,
+// and would see the page with this user's permissions. The first request therefore needs the key, which the browser keeps as a cookie.
 func serveLocally(ctx context.Context, listener net.Listener, key string, transport http.RoundTripper) error {
 	_, port, err := net.SplitHostPort(listener.Addr().String())
 	if err != nil {
 		return fmt.Errorf("serve the page: %w", err)
 	}
-	// All ports share cookies. It is sent to this machine only, so it need not be secure. A strict one would not
-	// be sent after the redirect from a file.
-	//nolint:gosec // see above
+	// All ports share their cookies, so the name has the port. With SameSiteStrictMode, the browser would not send the cookie after
+	// the redirect from a file.
+	//nolint:gosec // The cookie never leaves this machine, so it need not be secure.
 	cookie := http.Cookie{
 		Name:     "capmgr-ui-" + port,
 		Value:    key,
@@ -85,10 +95,10 @@ func serveLocally(ctx context.Context, listener net.Listener, key string, transp
 	}
 	proxy := &httputil.ReverseProxy{
 		Transport:     transport,
-		FlushInterval: -1, // events arrive at once
+		FlushInterval: -1, // Updates have to arrive at once.
 		Rewrite:       func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "https", "capmgr" },
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			w.Header().Set("Refresh", "2") // the browser tries again: capmgr may be starting
+			w.Header().Set("Refresh", "2") // capmgr may be starting, so the browser tries again.
 			http.Error(w, err.Error(), http.StatusBadGateway)
 		},
 	}
@@ -96,13 +106,13 @@ func serveLocally(ctx context.Context, listener net.Listener, key string, transp
 		ReadHeaderTimeout: 10 * time.Second,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch {
-			case r.Host != listener.Addr().String(): // another website, by DNS rebinding
+			case r.Host != listener.Addr().String(): // This is another website that uses DNS rebinding.
 				http.Error(w, "open the page at http://"+listener.Addr().String(), http.StatusForbidden)
-			case r.Method != http.MethodGet:
+			case r.Method != http.MethodGet && !isExperiment(r):
 				http.Error(w, "the page changes nothing", http.StatusMethodNotAllowed)
 			case subtle.ConstantTimeCompare([]byte(r.URL.Query().Get(keyParameter)), []byte(key)) == 1:
 				http.SetCookie(w, &cookie)
-				// without the key, which would stay in the history of the browser
+				// The redirect keeps the key out of the browser's history.
 				http.Redirect(w, r, "/ui/", http.StatusSeeOther)
 			case !knowsKey(r):
 				http.Error(w, "open the address that capmgr ui has printed: it has the key of the page",

@@ -61,3 +61,21 @@ func TestServeLocally(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyThePageItselfMayPost(t *testing.T) {
+	for _, c := range []struct {
+		path, site string
+		want       bool
+	}{
+		{"/ui/experiments/budget", "same-origin", true},
+		{"/ui/experiments/budget", "same-site", false}, // This is a page on another port.
+		{"/ui/experiments/../trial", "same-origin", false},
+		{"/ui/trial", "same-origin", false},
+	} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, c.path, http.NoBody)
+		r.Header.Set("Sec-Fetch-Site", c.site)
+		if got := isExperiment(r); got != c.want {
+			t.Errorf("%s from a page of the %s: got %t", c.path, c.site, got)
+		}
+	}
+}

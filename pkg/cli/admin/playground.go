@@ -45,9 +45,9 @@ func newPlaygroundCommand() *cobra.Command {
 		Short: "Run capmgr on a simulated cluster, with nothing else installed",
 		Long: `Runs the decisions of capmgr on a simulated cluster and cloud, faster than real time, and opens the web page.
 
-Configuration, queues and workloads are the YAML files of a directory, ./playground by default. If it has none, an
-example is written there. Each change to the files is applied within a second. The commands status, explain, plan,
-usage and ui answer from the playground with --playground.`,
+The cluster is defined by the YAML files in a directory, ./playground by default. If there are none, an example with
+four teams and a month of spending is written there. Each change to the files is applied within a second. To ask the
+playground instead of a real cluster, pass --playground to status, explain, plan, usage or ui.`,
 		Example: `  capmgr playground
   capmgr playground --config config.yaml --trace week.csv --speed 600
   capmgr playground --snapshot cluster.json.gz`,
@@ -58,7 +58,7 @@ usage and ui answer from the playground with --playground.`,
 				return fmt.Errorf("--speed must be from 0 to %d; got %d", maxSpeed, o.speed)
 			}
 			o.dir = cmp.Or(strings.Join(args, ""), o.defaultDirectory())
-			p, err := newPlayground(o, cmd.OutOrStdout())
+			p, err := newPlayground(cmd.Context(), o, cmd.OutOrStdout())
 			if err != nil {
 				return err
 			}
@@ -75,7 +75,7 @@ usage and ui answer from the playground with --playground.`,
 	return cmd
 }
 
-// defaultDirectory depends on the start, so that the example of an earlier run is not added to a user's cluster.
+// defaultDirectory depends on the flags, so that the example of an earlier run is not added to a user's cluster.
 func (o playgroundOptions) defaultDirectory() string {
 	dir := "playground"
 	for _, file := range []string{o.snapshot, o.trace, o.config} {
@@ -92,22 +92,29 @@ type playgroundSession struct {
 
 	out  io.Writer
 	page web.Server
-	now  atomic.Pointer[time.Time] // of the last decision
+	// isExample is true if the cluster is the example with its past.
+	isExample bool
+	// now is the time of the last decision.
+	now atomic.Pointer[time.Time]
 	// ledger is replaced whenever the clock has moved, so that pages need not wait for the simulation.
 	ledger atomic.Pointer[ledger.Ledger]
 
 	mu      sync.Mutex
 	cluster *playground.Playground
-	files   map[string]string // as they were last read, by path
-	invalid error             // why these are not applied
+	// files has the text that was last read from each path. If that could not be applied, invalid says why.
+	files   map[string]string
+	invalid error
 }
 
-func newPlayground(o playgroundOptions, out io.Writer) (*playgroundSession, error) {
+func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*playgroundSession, error) {
 	start, jobs, err := o.prepare()
 	if err != nil {
 		return nil, err
 	}
-	p := &playgroundSession{playgroundOptions: o, out: out}
+	p := &playgroundSession{playgroundOptions: o, out: out, isExample: o.hasPast()}
+	if p.isExample {
+		start.Time = exampleBegins
+	}
 	p.setUpPage()
 	p.cluster, err = playground.New(start, func(s *snapshot.Snapshot, done *plan.Plan) {
 		p.now.Store(&s.Now)
@@ -116,10 +123,19 @@ func newPlayground(o playgroundOptions, out io.Writer) (*playgroundSession, erro
 	if err != nil {
 		return nil, err
 	}
+	if p.isExample {
+		fmt.Fprintln(out, "Simulating a month of example jobs...")
+		if err := livePast(ctx, p.cluster); err != nil {
+			return nil, fmt.Errorf("simulate the past of the example: %w", err)
+		}
+	}
 	p.cluster.Submit(jobs)
-	err = p.reload()
-	p.ledger.Store(p.cluster.Ledger())
-	return p, err
+	if err := p.reload(); err != nil {
+		return nil, err
+	}
+	limited, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	return p, p.advance(limited, 0) // This gives the first page its start times and its ledger.
 }
 
 // run serves the playground until ctx is done. page is the command ui, which is a client like the other commands.
@@ -132,9 +148,9 @@ func (p *playgroundSession) run(ctx context.Context, page *cobra.Command) error 
 	if err := connectToPlayground(page); err != nil {
 		return err
 	}
-	fmt.Fprintf(p.out, `A simulated cluster runs at %d times real time. Nothing is bought.
+	fmt.Fprintf(p.out, `The cluster is simulated, and nothing is bought. Its clock moves %d seconds in each second.
 
-Change, add or remove YAML files in %s, and capmgr decides anew. In another terminal:
+To change it, edit the YAML files in %s. To ask it, run these in another terminal:
 
   capmgr status --playground
   capmgr usage --playground
@@ -150,11 +166,11 @@ Change, add or remove YAML files in %s, and capmgr decides anew. In another term
 	return group.Wait()
 }
 
-// exampleTarget returns something that can be explained.
+// exampleTarget returns an argument for capmgr explain.
 func (p *playgroundSession) exampleTarget() string {
 	target := "TYPE/NAME"
 	for _, o := range p.state().Objects {
-		if rc, is := o.(*rayv1.RayCluster); is && rc.Namespace == "default" {
+		if rc, is := o.(*rayv1.RayCluster); is && rc.Namespace == "default" && len(rc.OwnerReferences) == 0 {
 			target = "raycluster/" + rc.Name
 		}
 	}
@@ -172,7 +188,7 @@ func (p *playgroundSession) keepTime(ctx context.Context) {
 			return
 		case <-ticks.C:
 		}
-		limited, cancel := context.WithTimeout(ctx, time.Second/2) // the clock of a large cluster is slower
+		limited, cancel := context.WithTimeout(ctx, time.Second/2) // A large cluster gets a slower clock instead of a stalled page.
 		err := errors.Join(p.reload(), p.advance(limited, time.Duration(p.speed)*time.Second))
 		cancel()
 		if err != nil && err.Error() != reported {

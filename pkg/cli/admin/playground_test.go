@@ -33,10 +33,21 @@ func newHome(t *testing.T) {
 	t.Setenv("KUBECONFIG", filepath.Join(dir, "none"))
 }
 
+// startPlayground starts with the user's own files if the options name any, and otherwise with a small cluster without a past.
 func startPlayground(t *testing.T, o playgroundOptions) testPlayground {
+	dir := t.TempDir()
+	if o == (playgroundOptions{}) {
+		if err := os.CopyFS(dir, os.DirFS("testdata/playground")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	o.dir = dir
+	return openPlayground(t, o)
+}
+
+func openPlayground(t *testing.T, o playgroundOptions) testPlayground {
 	newHome(t)
-	o.dir = t.TempDir()
-	p, err := newPlayground(o, io.Discard)
+	p, err := newPlayground(t.Context(), o, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +172,7 @@ func TestPlaygroundSurvivesInvalidFiles(t *testing.T) {
 		p.write("workloads.yaml", text)
 		prints(t, "status --playground", "not applied", want)
 	}
-	original, _ := example.ReadFile("example/workloads.yaml")
+	original, _ := os.ReadFile("testdata/playground/workloads.yaml")
 	p.write("workloads.yaml", string(original))
 	prints(t, "plan --playground", before)
 }
@@ -184,7 +195,7 @@ func TestPlaygroundStartsWithOwnFiles(t *testing.T) {
 func TestPlaygroundKeepsFilesAndNeedsItsToken(t *testing.T) {
 	p := startPlayground(t, playgroundOptions{})
 	p.write("workloads.yaml", "# mine")
-	if _, err := newPlayground(p.playgroundOptions, io.Discard); err != nil {
+	if _, err := newPlayground(t.Context(), p.playgroundOptions, io.Discard); err != nil {
 		t.Fatal(err)
 	}
 	p.edit("workloads.yaml", "# mine", "")

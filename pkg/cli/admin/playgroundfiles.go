@@ -32,7 +32,16 @@ import (
 //go:embed example
 var example embed.FS
 
-// maxPlaygroundFiles is the size of all files of a playground, which are read each second.
+// exampleFile returns a file of the built-in example, whose name is a constant of this package.
+func exampleFile(name string) []byte {
+	text, err := example.ReadFile("example/" + name)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
+
+// maxPlaygroundFiles limits the total size of a playground's files, because they are read every second.
 const maxPlaygroundFiles = 16 << 20
 
 func (o playgroundOptions) configPath() string {
@@ -76,7 +85,7 @@ func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []re
 func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []replay.Job) error {
 	files := map[string][]byte{}
 	names := []string{"config.yaml", "nodes.yaml", "queues.yaml", "workloads.yaml"}
-	var ofExample []string // queues
+	var exampleQueues []string
 	var err error
 	switch {
 	case o.snapshot != "":
@@ -84,15 +93,17 @@ func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []replay.J
 		files["config.yaml"], err = yaml.Marshal(start.Config)
 	case o.trace != "":
 		names = []string{"config.yaml", "nodes.yaml"}
+	case o.config == "":
+		names = append(names, "benchmark.yaml", pastMarker)
+		fallthrough
 	default:
-		ofExample = []string{"research", "serving"}
+		exampleQueues = []string{"research", "serving", "speech", "vision"}
 	}
 	for _, name := range names {
-		text, readErr := example.ReadFile("example/" + name)
-		files[name], err = text, errors.Join(err, readErr)
+		files[name] = exampleFile(name)
 	}
 	queues := bytes.NewBuffer(append(files["queues.yaml"], "---\n"...))
-	err = errors.Join(err, printManifests(queues, queuesOf(start, jobs, ofExample)), os.MkdirAll(o.dir, 0o750))
+	err = errors.Join(err, printManifests(queues, queuesOf(start, jobs, exampleQueues)), os.MkdirAll(o.dir, 0o750))
 	if err != nil {
 		return err
 	}
@@ -106,14 +117,14 @@ func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []replay.J
 	return err
 }
 
-// queuesOf returns the queues of a cluster, and one without limits for each other name in its configuration or a trace.
+// queuesOf returns the queues of a cluster. It adds a queue without limits for each other name in the configuration or the trace.
 func queuesOf(start *simulate.ClusterSnapshot, jobs []replay.Job, except []string) (all []client.Object) {
 	fallback, names := "default", []string(nil)
 	if start.Config != nil {
 		fallback, names = cmp.Or(start.Config.DefaultQueue, fallback), slices.Collect(maps.Keys(start.Config.Queues))
 	}
 	names = append(names, fallback)
-	if len(start.Queues()) > 0 { // a real cluster keeps what it lacks
+	if len(start.Queues()) > 0 { // A queue that is missing in a real cluster stays missing.
 		names = nil
 	}
 	for _, j := range jobs {
@@ -184,7 +195,7 @@ func playgroundObjects(text string) (objects []runtime.Object, leftOut []string,
 	var simulated []*unstructured.Unstructured
 	for _, u := range all {
 		switch {
-		case u.GetKind() == "Node": // unlike the others, it needs its status
+		case u.GetKind() == "Node": // Unlike the other kinds, a Node needs its status.
 			n := &corev1.Node{}
 			err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, n, true)
 			if err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"path/filepath"
 	"time"
 
 	"k8s.io/client-go/tools/clientcmd"
@@ -15,16 +16,20 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/advisor"
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/web"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// setUpPage lets the page of the manager show the playground, all of it.
+// setUpPage connects the manager's web page to the playground. Its only user may see everything.
 func (p *playgroundSession) setUpPage() {
 	p.page.Cluster, p.page.Log = "playground", newLogger(errorsOnly)
 	p.page.Now = func() time.Time { return *p.now.Load() }
 	p.page.Ledger = p.ledger.Load
+	p.page.Playground = &web.Playground{
+		Speed: p.speed, Directory: p.dir + string(filepath.Separator), Experiments: p.experiments, Run: p.runExperiment,
+	}
 	p.page.WebhookError = func() string { return "" }
 	p.page.Viewer = func(*http.Request, []string) (overview.Viewer, error) {
 		return overview.Administrator(), nil
@@ -72,7 +77,7 @@ func (p *playgroundSession) serve(ctx context.Context) (*http.Server, error) {
 		ReadHeaderTimeout: 10 * time.Second,
 		TLSConfig:         &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS13},
 	}
-	go func() { _ = server.ServeTLS(listener, "", "") }() // until it is closed
+	go func() { _ = server.ServeTLS(listener, "", "") }() // It returns when the server is closed.
 	return server, nil
 }
 
@@ -80,7 +85,7 @@ func (p *playgroundSession) handler(token string) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", p.page.Handler())
 	mux.HandleFunc("GET /snapshot", func(w http.ResponseWriter, _ *http.Request) {
-		err := p.reload() // a command sees what was saved before it
+		err := p.reload() // A command has to see the files that were saved just before it.
 		if err == nil {
 			err = writeSnapshot(w, "-", p.state())
 		}

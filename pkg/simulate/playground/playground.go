@@ -2,6 +2,10 @@
 package playground
 
 import (
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"cmp"
 	"context"
 	"time"
@@ -10,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
@@ -70,9 +75,28 @@ func (p *Playground) Submit(jobs []replay.Job) {
 	}
 }
 
-// Advance lets some time pass, or less if ctx is done before. It ends with a scheduling cycle.
+// CreateAt creates a workload at a later time. Sync does not know about it, and so never deletes it.
+func (p *Playground) CreateAt(at time.Time, workload runtime.Object) {
+	p.clock.At(at, func() error { return p.world.Create(workload) })
+}
+
+// WakeAt runs a scheduling cycle at a later time, even if nothing has happened.
+func (p *Playground) WakeAt(at time.Time) { p.clock.At(at, func() error { return nil }) }
+
+// Advance lets some time pass, or less if ctx is done before. It then estimates when the waiting workloads will start, and ends
+// with a scheduling cycle.
 func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
-	for to := p.Now().Add(d); p.Now().Before(to) && ctx.Err() == nil; {
+	if err := p.RunUntil(ctx, p.Now().Add(d)); err != nil {
+		return err
+	}
+	estimates, err := p.Snapshot().EstimateStarts(ctx, p.world.Config, nil)
+	p.world.SetStartEstimates(estimates)
+	return cmp.Or(p.clock.Schedule(), err)
+}
+
+// RunUntil moves the clock to a time, or less far if ctx is done before.
+func (p *Playground) RunUntil(ctx context.Context, to time.Time) error {
+	for p.Now().Before(to) && ctx.Err() == nil {
 		stop := to
 		for _, g := range p.world.Snapshot().Gangs {
 			stop = timeline.Earliest(stop, p.endOf(g))
@@ -84,9 +108,7 @@ func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
 			return err
 		}
 	}
-	estimates, err := p.Snapshot().EstimateStarts(ctx, p.world.Config, nil)
-	p.world.SetStartEstimates(estimates)
-	return cmp.Or(p.clock.Schedule(), err)
+	return nil
 }
 
 // endOf returns when a gang ends, or zero if it does not run, runs until it is deleted, or has ended.
@@ -113,7 +135,17 @@ func (p *Playground) endGangs() error {
 			if err := p.world.EndGang(g); err != nil {
 				return err
 			}
+			p.recordEnd(g)
 		}
 	}
 	return nil
+}
+
+// recordEnd gives a RayJob its end time, as KubeRay does. The page needs it to say what the job has cost since.
+func (p *Playground) recordEnd(g *snapshot.Gang) {
+	if j, err := controlplane.Lookup[*rayv1.RayJob](p.world.APIServer, g.Namespace, g.Name); err == nil && g.Kind == "RayJob" {
+		j = j.DeepCopy()
+		j.Status.EndTime = &metav1.Time{Time: p.Now()}
+		p.world.Put(j)
+	}
 }

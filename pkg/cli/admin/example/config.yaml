@@ -1,10 +1,10 @@
-# The configuration of capmgr. Change a price or a limit, and save the file.
+# This is the configuration of capmgr. Change a price or a limit, and save the file.
 apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 defaultQueue: default
 limits:
   maxHourlyCost: 60 # dollars, for the whole cluster
-nodeGroups: # the playground takes the instance type from the name
+nodeGroups: # The playground takes the instance type from the name.
 - name: g5-xlarge # 1 GPU
   provider: aws
   aws: {autoScalingGroup: g5-xlarge}
@@ -16,4 +16,4 @@ nodeGroups: # the playground takes the instance type from the name
   maxNodes: 6
   hourlyPrice: 5.672
 defaults:
-  scaling: {preemptionDelay: 5m} # every queue may buy nodes, and does so before it preempts
+  scaling: {} # Queues without a budget of their own may buy nodes too.

@@ -1,4 +1,4 @@
-# Is never preempted, and runs until you remove it from this file.
+# chat serves requests. It is never preempted, and runs until you remove it from this file.
 apiVersion: ray.io/v1
 kind: RayCluster
 metadata:
@@ -20,7 +20,82 @@ spec:
         containers:
         - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
 ---
-# Uses the budget of its team, and ends after its expected runtime.
+# detector is elastic. It needs two workers, and has four more while there is room for them.
+apiVersion: ray.io/v1
+kind: RayCluster
+metadata:
+  name: detector
+  labels: {kai.scheduler/queue: vision}
+  annotations: {capmgr.io/expected-runtime: 30h}
+spec:
+  headGroupSpec:
+    template:
+      spec:
+        containers:
+        - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
+  workerGroupSpecs:
+  - groupName: gpu
+    replicas: 6
+    minReplicas: 2
+    maxReplicas: 16
+    template:
+      spec:
+        containers:
+        - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
+---
+# whisper uses four of the six GPUs that its team may have.
+apiVersion: ray.io/v1
+kind: RayJob
+metadata:
+  name: whisper
+  labels: {kai.scheduler/queue: speech}
+  annotations: {capmgr.io/expected-runtime: 16h}
+spec:
+  entrypoint: python whisper.py
+  shutdownAfterJobFinishes: true
+  rayClusterSpec:
+    headGroupSpec:
+      template:
+        spec:
+          containers:
+          - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
+    workerGroupSpecs:
+    - groupName: gpu
+      replicas: 4
+      minReplicas: 4
+      maxReplicas: 16
+      template:
+        spec:
+          containers:
+          - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
+---
+# transcribe waits, because its team is at its limit.
+apiVersion: ray.io/v1
+kind: RayJob
+metadata:
+  name: transcribe
+  labels: {kai.scheduler/queue: speech}
+  annotations: {capmgr.io/expected-runtime: 5h}
+spec:
+  entrypoint: python transcribe.py
+  shutdownAfterJobFinishes: true
+  rayClusterSpec:
+    headGroupSpec:
+      template:
+        spec:
+          containers:
+          - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
+    workerGroupSpecs:
+    - groupName: gpu
+      replicas: 2
+      minReplicas: 2
+      maxReplicas: 16
+      template:
+        spec:
+          containers:
+          - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
+---
+# train uses almost all of the hourly budget of its team, and ends after its expected runtime.
 apiVersion: ray.io/v1
 kind: RayCluster
 metadata:
@@ -43,7 +118,7 @@ spec:
         containers:
         - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 4}}}
 ---
-# Waits until train ends, or until you raise the budget in queues.yaml.
+# tune waits until train ends, or until you raise the budget in queues.yaml.
 apiVersion: ray.io/v1
 kind: RayCluster
 metadata:

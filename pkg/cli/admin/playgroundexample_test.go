@@ -1,0 +1,129 @@
+package admin
+
+import (
+	"html"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/console/overview"
+)
+
+func startExample(t *testing.T) testPlayground {
+	return openPlayground(t, playgroundOptions{dir: t.TempDir()})
+}
+
+var tag = regexp.MustCompile(`<[^>]*>`)
+
+// request returns the status and the visible text of an answer of the web page.
+func (p testPlayground) request(method, path string) (status int, text string) {
+	w := httptest.NewRecorder()
+	p.page.Handler().ServeHTTP(w, httptest.NewRequestWithContext(p.t.Context(), method, path, http.NoBody))
+	return w.Code, strings.Join(strings.Fields(html.UnescapeString(tag.ReplaceAllString(w.Body.String(), " "))), " ")
+}
+
+func (p testPlayground) shows(path string, texts ...string) {
+	p.t.Helper()
+	_, page := p.request(http.MethodGet, path)
+	for _, text := range texts {
+		if !strings.Contains(page, text) {
+			p.t.Errorf("%s lacks %q:\n%s", path, text, page)
+		}
+	}
+}
+
+func TestExampleOpensWithAPast(t *testing.T) {
+	p := startExample(t)
+	p.shows("/ui/", "Things to try", "benchmark has finished", "Waiting workloads", "tune", "transcribe", "Spent in October", "Daily cost")
+	p.shows("/ui/workloads/?state=finished&q=pretrain", "pretrain-")
+	p.shows("/ui/workloads/default/raycluster/train", "port-forward pod/train-head", "http://localhost:8265")
+	month := p.ledger.Load().Month()
+	for _, team := range []string{"research", "serving", "speech", "vision"} {
+		if spent := month.ToDate[team]; spent < 500e6 {
+			t.Errorf("%s has spent only %s", team, spent)
+		}
+	}
+	prints(t, "usage --playground --since 7d --by workload", "rayjob/benchmark")
+
+	// A second start has the same past, and then applies what the user has changed.
+	p.edit("queues.yaml", "maxHourlyCost: 12", "maxHourlyCost: 30")
+	again := openPlayground(t, p.playgroundOptions)
+	if got, want := again.ledger.Load().Month().ToDate["vision"], month.ToDate["vision"]; got != want {
+		t.Errorf("vision has spent %s after a second start, and %s after the first", got, want)
+	}
+	again.shows("/ui/workloads/default/raycluster/tune", "WaitingForNodes")
+}
+
+// Each suggestion has the effect that the page promises, alone and after the others.
+func TestEachSuggestionChangesThePage(t *testing.T) {
+	effects := map[string][]string{
+		"budget":  {"Requested 4 x g5-xlarge for tune", "Started tune"},
+		"waste":   {"transcribe on 2 GPUs"},
+		"preempt": {"Scaled detector from 6 to 4 workers", "Started assistant"},
+	}
+	try := func(p testPlayground, e experiment) {
+		_, before := p.request(http.MethodGet, "/ui/activity/")
+		if len(effects[e.ID]) == 0 || strings.Contains(before, effects[e.ID][0]) {
+			p.t.Fatalf("%s has no effect to look for, or the page shows it already:\n%s", e.ID, before)
+		}
+		p.shows("/ui/", e.Title, e.Before)
+		if status, text := p.request(http.MethodPost, overview.ExperimentsPath+e.ID); status != http.StatusSeeOther {
+			p.t.Fatalf("%s: got status %d: %s", e.ID, status, text)
+		}
+		p.pass(6 * time.Minute)
+		p.shows("/ui/", e.After)
+		p.shows("/ui/activity/", effects[e.ID]...)
+	}
+	for k, first := range experiments {
+		t.Run("beginning with "+first.ID, func(t *testing.T) {
+			p := startExample(t)
+			for n := range experiments {
+				try(p, experiments[(k+n)%len(experiments)])
+			}
+		})
+	}
+}
+
+// advice returns the suggestions for a waiting workload, without the forecast that comes first.
+func (p testPlayground) advice(name string) []overview.Change {
+	p.t.Helper()
+	state := p.state()
+	w, err := state.NewWorld(state.Config, nil)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	in := overview.Input{Now: w.Now, Plan: w.Decide(), Snapshot: w.Decided(), History: &overview.History{}}
+	for _, g := range in.Snapshot.Gangs {
+		if g.Name != name {
+			continue
+		}
+		if changes, err := p.page.Advise(in, g.ID); err == nil && len(changes) > 1 {
+			return changes[1:]
+		}
+	}
+	p.t.Fatalf("there is no advice for %s", name)
+	return nil
+}
+
+func TestFirstSuggestionHarmsNobody(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.pass(time.Hour)
+	changes := p.advice("tune")
+	first, last := changes[0], changes[len(changes)-1]
+	if first.Name.String() != "Raise the budget of queue research to $15.37/h" || overview.HarmOf(first) != overview.Harmless ||
+		first.Setting != "kubectl annotate --overwrite queue research 'capmgr.io/scaling={maxHourlyCost: 15.37}'" {
+		t.Errorf("the first suggestion is %+v", first)
+	}
+	if overview.HarmOf(last) != overview.EvictsOthers || !last.Start.Before(first.Start) {
+		t.Errorf("the last suggestion should be the faster one that evicts train, and is %+v", last)
+	}
+
+	p.edit("queues.yaml", `"9000"`, `"5"`)
+	p.pass(time.Minute)
+	if first := p.advice("tune")[0]; !strings.Contains(first.Setting, "15.37") || !strings.Contains(first.Setting, "max-monthly-cost=") {
+		t.Errorf("both budgets are in the way, but the first suggestion is %+v", first)
+	}
+}

@@ -1,0 +1,19 @@
+# The configuration of capmgr. Change a price or a limit, and save the file.
+apiVersion: config.capmgr.io/v1alpha1
+kind: CapacityManagerConfiguration
+defaultQueue: default
+limits:
+  maxHourlyCost: 60 # dollars, for the whole cluster
+nodeGroups: # the playground takes the instance type from the name
+- name: g5-xlarge # 1 GPU
+  provider: aws
+  aws: {autoScalingGroup: g5-xlarge}
+  maxNodes: 24
+  hourlyPrice: 1.006
+- name: g5-12xlarge # 4 GPUs
+  provider: aws
+  aws: {autoScalingGroup: g5-12xlarge}
+  maxNodes: 6
+  hourlyPrice: 5.672
+defaults:
+  scaling: {preemptionDelay: 5m} # every queue may buy nodes, and does so before it preempts
