@@ -3,6 +3,7 @@ package ui
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,6 +33,8 @@ var (
 	desktop = screen{width: 1280, height: 900, scale: 1, colorScheme: "light"}
 	night   = screen{width: 1280, height: 900, scale: 1, colorScheme: "dark"}
 	phone   = screen{width: 390, height: 844, scale: 2, colorScheme: "light", mobile: true}
+
+	phoneAtNight = screen{width: 360, height: 780, scale: 2, colorScheme: "dark", mobile: true}
 )
 
 // tab is a tab of Chromium. Its methods fail the test if the browser reports an error.
@@ -146,17 +149,17 @@ func (p tab) await(t *testing.T, what, expression string) {
 	}
 }
 
-// picture saves a screenshot in the folder CAPMGR_SCREENSHOTS, if that variable is set. It leaves out the empty space
-// below the content.
-func (p tab) picture(t *testing.T, name string) {
+// picture saves a screenshot in the folder CAPMGR_SCREENSHOTS, if that variable is set. It ends below the element that a
+// selector finds.
+func (p tab) picture(t *testing.T, name, lastElement string) {
 	t.Helper()
 	dir := os.Getenv("CAPMGR_SCREENSHOTS")
 	if dir == "" {
 		return
 	}
-	clip := evaluate[page.Viewport](t, p, `({scale: 1, width: innerWidth,
-		height: Math.min(innerHeight, document.querySelector("main").getBoundingClientRect().bottom)})`)
-	screenshot, err := chromedp.Call(p.ctx, page.CaptureScreenshot, page.CaptureScreenshotParams{Clip: &clip})
+	clip := evaluate[page.Viewport](t, p, fmt.Sprintf(`({scale: 1, width: innerWidth,
+		height: Math.min(4000, document.querySelector(%q).getBoundingClientRect().bottom + 15)})`, lastElement))
+	screenshot, err := chromedp.Call(p.ctx, page.CaptureScreenshot, page.CaptureScreenshotParams{Clip: &clip, CaptureBeyondViewport: new(true)})
 	if err != nil {
 		t.Fatal(err)
 	}

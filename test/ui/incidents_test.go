@@ -56,12 +56,12 @@ func TestIncidents(t *testing.T) {
 			if at.Bottom > at.Screen {
 				t.Errorf("%q ends at pixel %.0f of %.0f", incident.Cause, at.Bottom, at.Screen)
 			}
-			p.picture(t, incident.Name)
+			p.picture(t, incident.Name, "main")
 		})
 	}
 }
 
-// TestScreens: all pages fit the width of their screen, also on a phone.
+// TestScreens checks the layout of all pages for a large cluster.
 func TestScreens(t *testing.T) {
 	p := openTab(t)
 	in := incidents.Large()
@@ -74,20 +74,12 @@ func TestScreens(t *testing.T) {
 	pages := map[string]string{
 		"healthy": small, "overview": url, "queue": url + "queues/llm", "leaf-queue": url + "queues/llm-01",
 		"node": url + "nodes/ip-10-1-0-4", "node-group": url + "node-groups/g5-xlarge-a",
+		"queues": url + "queues/", "nodes": url + "nodes/",
 		"activity": url + "activity/", "workloads": url + "workloads/", "spending": url + "spending/",
 		"waiting": url + "workloads/speech/raycluster/llama", "running": url + "workloads/speech/raycluster/notebook",
 	}
 	for name, url := range pages {
-		for kind, screen := range map[string]screen{"desktop": desktop, "night": night, "phone": phone} {
-			p.show(t, url, screen)
-			widths := evaluate[struct{ Page, Screen int64 }](t, p,
-				`({Page: document.documentElement.scrollWidth, Screen: innerWidth})`)
-			if widths.Page > screen.width || widths.Screen != screen.width {
-				t.Errorf("%s is %d pixels wide, in a window of %d, on a %s of %d",
-					name, widths.Page, widths.Screen, kind, screen.width)
-			}
-			p.picture(t, name+"-"+kind)
-		}
+		p.checkScreens(t, name, url)
 	}
 }
 

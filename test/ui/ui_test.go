@@ -45,7 +45,7 @@ func TestManager(t *testing.T) {
 		}
 	}
 	apply(string(raycluster))
-	p.await(t, "the nodes that are launched", `document.getElementById("nodes").innerText.includes("coming for train")`)
+	p.await(t, "the nodes that are launched", `document.getElementById("nodes").innerText.includes("booting for train")`)
 	p.await(t, "the start of the RayCluster",
 		`document.getElementById("activity").innerText.includes("Started train on 4 GPUs")`)
 
@@ -53,7 +53,6 @@ func TestManager(t *testing.T) {
 	apply(strings.NewReplacer("name: train", "name: evaluate", "eplicas: 4", "eplicas: 6").Replace(string(raycluster)))
 	p.await(t, "the second RayCluster to wait",
 		`document.getElementById("problems").innerText.includes("Queue team-a uses 4 of 8 GPUs of its limit")`)
-	p.picture(t, "ui-overview")
 	status, problem, code, err := s.Capmgr(t.Context(), "status", "--manager-address="+address)
 	if err != nil || code != 0 || !strings.Contains(status, pod.Name+" exceeds the limit of queue team-b") {
 		t.Errorf("capmgr status: %v, status %d, %s\n%s", err, code, problem, status)
@@ -63,7 +62,6 @@ func TestManager(t *testing.T) {
 	p.show(t, page+"workloads/default/raycluster/evaluate", desktop)
 	p.await(t, "what would make it start sooner",
 		`document.getElementById("workload-changes").innerText.includes("Begin with 3 workers")`)
-	p.picture(t, "ui-workload")
 
 	p.show(t, page+"workloads/default/pod/"+pod.Name, desktop)
 	const explained = `["team-b", "4 GPUs"].every(fact => document.querySelector(".answer").innerText.includes(fact))`

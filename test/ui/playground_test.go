@@ -1,0 +1,111 @@
+package ui
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"k8s.io/apimachinery/pkg/util/wait"
+)
+
+// startPlayground runs the example with a stopped clock, lets the tab open it, and returns the address of the overview.
+func startPlayground(t *testing.T, p tab) string {
+	t.Helper()
+	program, err := filepath.Abs("../../_output/bin/capmgr")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), program, "playground", "--no-browser", "--speed=0")
+	cmd.Dir, cmd.Stderr = t.TempDir(), os.Stderr
+	cmd.Env = append(os.Environ(), "HOME="+cmd.Dir, "XDG_CACHE_HOME="+cmd.Dir)
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		if address := regexp.MustCompile(`http://\S+`).FindString(lines.Text()); address != "" {
+			p.show(t, address, desktop) // The browser gets its cookie here.
+			overview, _, _ := strings.Cut(address, "?")
+			return overview
+		}
+	}
+	t.Fatal("the playground has ended without printing an address")
+	return ""
+}
+
+// TestPlaygroundScreens also takes the pictures of the documentation, whose names begin with "ui-".
+func TestPlaygroundScreens(t *testing.T) {
+	p := openTab(t)
+	url := startPlayground(t, p)
+	sharp := screen{width: 1280, height: 900, scale: 1.5, colorScheme: "light"}
+	p.show(t, url, sharp)
+	p.picture(t, "ui-overview", "#waiting")
+	p.show(t, url+"workloads/default/raycluster/tune", sharp)
+	p.await(t, "the first suggestion", `document.querySelector(".changes li")?.innerText.includes("$15.37")`)
+	p.picture(t, "ui-workload", "#workload-queue")
+	for name, path := range map[string]string{
+		"overview": "", "workloads": "workloads/", "finished": "workloads/?state=finished", "queues": "queues/", "queue": "queues/research",
+		"spending": "spending/", "nodes": "nodes/", "node-group": "node-groups/g5-xlarge", "activity": "activity/",
+		"waiting": "workloads/default/raycluster/tune", "running": "workloads/default/raycluster/train",
+		"wasteful": "workloads/default/rayjob/benchmark",
+	} {
+		p.checkScreens(t, "playground-"+name, url+path)
+	}
+}
+
+// click activates the element that a selector finds, and waits until the next page has loaded.
+func (p tab) click(t *testing.T, selector string) {
+	t.Helper()
+	p.loadBy(t, fmt.Sprintf(`document.querySelector(%q).click()`, selector))
+}
+
+// loadBy runs a script that leads to another page, and waits until that page has loaded.
+func (p tab) loadBy(t *testing.T, script string) {
+	t.Helper()
+	p.execute(t, `window.isOld = true; `+script)
+	hasLoaded := func(ctx context.Context) (bool, error) {
+		// The evaluation fails if the old page goes away during it.
+		loaded, err := chromedp.Run(ctx, chromedp.Evaluate[bool](`!window.isOld && document.readyState === "complete"`))
+		return err == nil && loaded, nil
+	}
+	if err := wait.PollUntilContextTimeout(p.ctx, 10*time.Millisecond, timeout, true, hasLoaded); err != nil {
+		t.Fatalf("wait for the page after %s: %v", script, err)
+	}
+}
+
+func TestPlaygroundButton(t *testing.T) {
+	p := openTab(t)
+	startPlayground(t, p)
+	p.click(t, ".experiments button")
+	p.await(t, "the experiment to be done, and its nodes to be requested",
+		`document.querySelector(".experiments .pill") && document.getElementById("nodes").innerText.includes("for tune")`)
+}
+
+func TestFilterAndSort(t *testing.T) {
+	p := openTab(t)
+	p.show(t, startPlayground(t, p)+"workloads/", desktop)
+	expect := func(names string) {
+		t.Helper()
+		p.await(t, "the rows "+names, fmt.Sprintf(`[...document.querySelectorAll("td.name")].map(c => c.innerText).join(" ") === %q`, names))
+	}
+	p.loadBy(t, `(s => { s.value = "research"; s.dispatchEvent(new Event("change", {bubbles: true})) })(document.querySelector("select"))`)
+	expect("tune train")
+	p.click(t, `th a[href*="sort=gpus"]`)
+	expect("train tune")
+	p.click(t, `th a.sorted`)
+	expect("tune train")
+	p.click(t, `.tabs a[href*="running"]`)
+	expect("train")
+}
