@@ -87,7 +87,8 @@ func patchQueues(raises []whatif.QueueRaise) (commands suggestion) {
 		if len(commands) > 0 {
 			commands = append(commands, suggestToAll(" && ")...)
 		}
-		patch, _ := json.Marshal(map[string]any{"spec": map[string]any{"resources": resources}}) //nolint:errchkjson // It has only strings and valid numbers.
+		//nolint:errchkjson // It has only strings and valid numbers.
+		patch, _ := json.Marshal(map[string]any{"spec": map[string]any{"resources": resources}})
 		command := Command("kubectl", "patch", "queue", queue, "--type", "merge", "-p", string(patch))
 		commands = append(commands, suggest(command, queueObject(queue), QueuePermission("patch", queue))...)
 	}

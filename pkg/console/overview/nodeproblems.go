@@ -139,7 +139,8 @@ func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) finding
 		p.Cause = message.Format("%s %s the start-up taint %s", p.Cause, verb(len(names), "keeps", "keep"), first.StartupTaint)
 		p.Help = message.Plain("Check why the program that removes the taint does not run")
 	case f.Snapshot.Node(first.Name) == nil:
-		p.Cause = message.Format("%s of %s %s not joined the cluster", plan.Count(len(names), "new instance"), set.nodes[0].Group, verb(len(names), "has", "have"))
+		p.Cause = message.Format("%s of %s %s not joined the cluster",
+			plan.Count(len(names), "new instance"), set.nodes[0].Group, verb(len(names), "has", "have"))
 		p.Help = message.Plain("Check why the kubelet does not start")
 		p.Command = suggest(Command("aws", "ec2", "get-console-output",
 			"--latest", "--output", "text", "--instance-id", names[0]), nodeObject(names[0]), Permission{})

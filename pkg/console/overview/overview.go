@@ -183,7 +183,8 @@ func (o *Overview) summarize(problems []finding, expected int, h *History) (head
 	case len(o.Queues) == 0 && !o.Hidden.Queues:
 		return message.Plain("No queue exists yet"), message.Plain("Workloads run in queues. To create one: kubectl apply -f queues.yaml")
 	default:
-		headline, detail = message.Plain("Healthy"), message.Sentences(message.Plain("No action needed"), message.Plain(moreText(0, resolves, open)))
+		headline = message.Plain("Healthy")
+		detail = message.Sentences(message.Plain("No action needed"), message.Plain(moreText(0, resolves, open)))
 		if o.Hidden != (Hidden{}) {
 			headline = message.Plain("Healthy, as far as you can see")
 		} else if since := h.healthySince; since.After(h.started) { // It is not known what was before the start.

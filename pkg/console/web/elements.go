@@ -181,7 +181,7 @@ func (f frame) timeline(history []overview.Event, now string, expected []overvie
 		g.Map(history, func(a overview.Event) g.Node {
 			return h.Li(h.Time(g.Text(f.clock(a.Time))), h.Span(linked(a.Text)))
 		}),
-		h.Li(h.Class("now-is"), h.Time(g.Text(f.clock(f.Time))), h.Span(h.B(g.Text(now)))),
+		h.Li(h.Class("now-is"), h.Time(g.Text("now")), h.Span(h.B(g.Text(now)))),
 		g.Map(expected, func(a overview.Event) g.Node {
 			return h.Li(h.Class("expected"), h.Time(g.Text(f.clock(a.Time))), span("quiet", linked(a.Text)))
 		})))

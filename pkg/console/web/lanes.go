@@ -43,7 +43,10 @@ func (a timeAxis) ticks() (ticks []tick) {
 func lanes(f frame, v workloadView) g.Node {
 	axis := timeAxis{f, minHorizon}
 	for _, w := range v.Queued {
-		axis.horizon = max(axis.horizon, min(maxHorizon, w.Expected.Sub(f.Time).Truncate(time.Hour)/4*5+time.Hour))
+		if w.Expected.After(f.Time) {
+			ahead := min(maxHorizon, w.Expected.Sub(f.Time)).Truncate(time.Hour)
+			axis.horizon = max(axis.horizon, min(maxHorizon, ahead*5/4+time.Hour))
+		}
 	}
 	labels := g.Group{tick{0, "now"}.text(14)}
 	var grid, rows g.Group

@@ -48,8 +48,9 @@ func (v nodeView) parts(f frame) []part {
 		{"node-workloads", section("h-runs", len(v.Workloads) > 0,
 			heading("h-runs", plan.Count(len(v.Workloads), "workload")),
 			table("", v.Workloads, nameColumn, column[workload]{"Queue", "", queue},
-				column[workload]{"GPUs here", "num", gpusColumn.cell}, f.ageColumn("Running for", "wide"), f.expectedColumn("Ends", "wide"), costColumn))},
-		{"node-history", f.timeline(v.History, "Now", v.Expected)},
+				column[workload]{"GPUs here", "num", gpusColumn.cell},
+				f.ageColumn("Running for", "wide"), f.expectedColumn("Ends", "wide"), costColumn))},
+		{"node-history", f.timeline(v.History, v.Headline.String(), v.Expected)},
 	}
 }
 

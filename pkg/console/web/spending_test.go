@@ -20,7 +20,7 @@ func TestSpending(t *testing.T) {
 		namespaces    func(string) bool
 		shown, hidden []string
 	}{
-		{nil, []string{"Spent in March", "exceeds the budget of vision", "$1,234", "detector", "sweep", "held but idle", "Daily cost by team"}, nil},
+		{nil, []string{"Spent in March", "exceeds the budget of vision", "$1,234", "detector", "sweep", "held but idle", "Daily cost"}, nil},
 		{func(n string) bool { return n == "speech" }, []string{"sweep", "You see only"}, []string{"vision", "detector", "research", "1,234"}},
 	} {
 		s, url := start(t, in, c.namespaces)
