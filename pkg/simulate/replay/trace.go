@@ -186,6 +186,10 @@ func (t *trace) finish() error {
 	t.warnAbout(t.withoutGPUs, "the job has no GPUs, so it is left out")
 	t.warnAbout(t.renamed, "an earlier job has the same name, so a number is added to it")
 	sortBySubmission(t.jobs)
+	if looksLikeSerialDates(t.jobs) {
+		t.warnings = append(t.warnings, "submit_s is read as seconds, but its numbers look like the dates of a spreadsheet; "+
+			"if they are, format the column like 2026-01-31 14:30:00")
+	}
 	return t.times.finish(t.jobs)
 }
 

@@ -68,6 +68,8 @@ func TestTraceWarnings(t *testing.T) {
 			warning: `line 5: "Total" is skipped as a row of totals; rename it if it is a job`},
 		{in: cleanTrace + "a,0,1,2,\n", jobs: 4, warning: "line 5: an earlier job has the same name, so a number is added to it"},
 		{in: cleanTrace + "d,0,1,0,\ne,0,1,,\n", jobs: 3, warning: "line 5 and 1 more: the job has no GPUs, so it is left out"},
+		{in: traceHeader + "a,46035.39,60,1\nb,46036.04,60,1\n", jobs: 2, warning: "submit_s is read as seconds, but its numbers look " +
+			"like the dates of a spreadsheet; if they are, format the column like 2026-01-31 14:30:00"},
 		// No version accepted these.
 		{in: traceHeader, err: "the trace has no jobs"},
 		{in: strings.ReplaceAll(cleanTrace+"Total,14,999,7,\n", ",", ";"), err: `line 5: job: "Total" looks like`},

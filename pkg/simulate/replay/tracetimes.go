@@ -127,6 +127,12 @@ func wholeSeconds(seconds float64) time.Duration {
 	return time.Duration(math.Round(seconds)) * time.Second
 }
 
+// looksLikeSerialDates reports whether the submission times of sorted jobs could be the days since 1900, as spreadsheets store
+// dates. The range covers the years from 2009 to 2050. A real trace begins near 0.
+func looksLikeSerialDates(jobs []Job) bool {
+	return jobs[0].Submit >= 40_000*time.Second && jobs[len(jobs)-1].Submit <= 55_000*time.Second
+}
+
 // finish checks that the times of all rows fit together. If they are dates, it lets the trace start with its first job.
 // The jobs must be sorted.
 func (r *timeReader) finish(jobs []Job) error {
