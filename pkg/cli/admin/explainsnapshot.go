@@ -52,7 +52,8 @@ func addSnapshotFlag(explain *cobra.Command) {
 func mistakesInSnapshot(s *simulate.ClusterSnapshot, namespace string, t cli.Target) []string {
 	kind, _, _ := strings.Cut(t.Kind, ".")
 	for _, object := range s.Objects {
-		if o, is := object.(store.Object); is && o.GetName() == t.Name && o.GetNamespace() == namespace && strings.EqualFold(store.Kind(o), kind) {
+		o, is := object.(store.Object)
+		if is && o.GetName() == t.Name && o.GetNamespace() == namespace && strings.EqualFold(store.Kind(o), kind) {
 			return lint.Workload(o, lint.PriorityClassesIn(s.Objects))
 		}
 	}

@@ -20,7 +20,8 @@ func mistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
 		}
 		if parent := q.Spec.ParentQueue; parent != "" && queues[parent] == nil {
 			parent = lint.QuoteIfInvalid(parent)
-			add(Error, "its parent "+parent+" does not exist: its workloads stay pending", "Create the Queue "+parent+", or correct spec.parentQueue")
+			add(Error, "its parent "+parent+" does not exist: its workloads stay pending",
+				"Create the Queue "+parent+", or correct spec.parentQueue")
 		}
 		for _, a := range queueAnnotations {
 			if text, set := q.Annotations[a.key]; set {
