@@ -172,9 +172,18 @@ func (b *gangBuilder) groupByOwners(p *snapshot.Pod, cached *pod, owned ownedGan
 	case job != nil && len(owners) > 0 && b.minMember(job, cached.object) > 0:
 		owned.add(p, owners, 0)
 	default:
-		return b.podGang(p, owners)
+		g := b.podGang(p, owners)
+		if job != nil && g.ExpectedRuntime == 0 && runsAllPodsAtOnce(job) {
+			setExpectedRuntime(g, b.annotationsOf(owners), job.Spec.ActiveDeadlineSeconds)
+		}
+		return g
 	}
 	return nil
+}
+
+// runsAllPodsAtOnce reports whether each pod of a Job is expected to run for as long as the Job does.
+func runsAllPodsAtOnce(j *batchv1.Job) bool {
+	return ptr.Deref(j.Spec.Completions, 0) <= ptr.Deref(j.Spec.Parallelism, 1)
 }
 
 func gangID(namespace, kind, name, uid string) snapshot.GangID {
