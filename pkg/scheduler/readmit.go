@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -50,6 +52,11 @@ func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *facts.Result {
 	admitted, asked := s.gangs[g.ID], gang.New(g)
 	if r := s.notAdmitted(asked); r != nil {
 		return r
+	}
+	if g.Queue != admitted.Queue && !g.NonPreemptible {
+		if spent := scaling.NewBudgets(s.snapshot).Spent(g.Queue); spent != nil {
+			return &facts.Result{Reason: plan.BudgetExceeded, OverBudget: &facts.OverBudget{Budget: *spent}}
+		}
 	}
 	s.queues.Use(admitted, admitted.Allocated.Times(-1), snapshot.Resources{})
 	if limit := s.queues.Exceeded(asked, asked.Allocated, queue.Allocated); limit != nil {
