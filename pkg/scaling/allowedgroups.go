@@ -42,7 +42,7 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer) string {
 // isTooSmall reports whether all nodes that a queue may have of a group are too few for the pods without GPUs.
 func (p *Purchase) isTooSmall(o Offer) bool {
 	most := o.Group.Max
-	if limits := LimitsOf(p.Snapshot, p.queues); limits != nil {
+	for limits := range AllLimitsOf(p.Snapshot, p.queues) {
 		if n, limited := limits.MaxNodes[o.Group.Name]; limited {
 			most = min(most, n)
 		}
