@@ -21,7 +21,7 @@ func NodesToTerminateEarly(s *snapshot.Snapshot, room Room, reached []*ExceededL
 		}
 	}
 	for _, g := range s.NodeGroups {
-		if !mayShrink(g) {
+		if !MayShrink(g) {
 			continue
 		}
 		isAtLimit := slices.ContainsFunc(reached, func(l *ExceededLimit) bool {

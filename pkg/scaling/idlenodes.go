@@ -24,7 +24,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 		}
 	}
 	for _, g := range s.NodeGroups {
-		if !mayShrink(g) {
+		if !MayShrink(g) {
 			continue
 		}
 		candidates, removable := candidatesOf(s, g, notWorking)
@@ -56,8 +56,8 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (s
 	return steps, next
 }
 
-// mayShrink reports whether capmgr may terminate nodes of a group now.
-func mayShrink(g *snapshot.NodeGroup) bool {
+// MayShrink reports whether capmgr may terminate nodes of a group now.
+func MayShrink(g *snapshot.NodeGroup) bool {
 	return g.ObservationError == "" && !g.RemovesNodes && !g.Updating
 }
 

@@ -33,7 +33,7 @@ func EmptyNodes(s *snapshot.Snapshot, inUse func(name string) bool) (nodes []Emp
 		}
 	}
 	for _, g := range s.NodeGroups {
-		if !mayShrink(g) {
+		if !MayShrink(g) {
 			continue
 		}
 		for _, i := range g.Instances {

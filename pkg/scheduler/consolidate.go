@@ -114,7 +114,7 @@ func cannotUseFreeNodes(r plan.Reason) bool {
 func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 	hasToStay := func(p *snapshot.Pod) bool { return !p.BelongsToNode && !d.isCheapToMove(p) }
 	for _, g := range d.snapshot.NodeGroups {
-		if g.RemovesNodes || g.ObservationError != "" || len(g.Instances) <= g.Min {
+		if !scaling.MayShrink(g) || len(g.Instances) <= g.Min {
 			continue
 		}
 		for _, i := range g.Instances {
