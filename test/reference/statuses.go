@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
@@ -17,13 +18,14 @@ type phrase struct {
 	name    string
 	pattern *regexp.Regexp
 	check   func(statement)
+	wasSeen *atomic.Bool
 }
 
 // newPhrase returns a phrase whose pattern may contain <n> for a number, <amount> for a number of GPUs or CPUs with its
 // unit, <name> for the name of an object, and <pods> for the noun by which a status calls the pods of a role. Each of
 // them is a submatch, and <amount> is two.
 func newPhrase(name, pattern string, check func(statement)) phrase {
-	return phrase{name, regexp.MustCompile(placeholders.Replace(pattern)), check}
+	return phrase{name, regexp.MustCompile(placeholders.Replace(pattern)), check, new(atomic.Bool)}
 }
 
 var placeholders = strings.NewReplacer(
@@ -34,6 +36,17 @@ var placeholders = strings.NewReplacer(
 )
 
 var phrases = slices.Concat(podPhrases, queuePhrases, nodePhrases)
+
+// UnseenPhrases returns the patterns that no status has matched so far, in any world of this process. If a sentence is reworded, the
+// check of its numbers would otherwise stop without notice.
+func UnseenPhrases() (patterns []string) {
+	for _, p := range phrases {
+		if !p.wasSeen.Load() {
+			patterns = append(patterns, p.pattern.String())
+		}
+	}
+	return patterns
+}
 
 // statement is a phrase in the status of a gang.
 type statement struct {
@@ -62,6 +75,7 @@ func (j *Judge) CheckStatuses(p *plan.Plan) error {
 		text := status.Paragraph().String()
 		for k := range phrases {
 			for _, words := range phrases[k].pattern.FindAllStringSubmatch(text, -1) {
+				phrases[k].wasSeen.Store(true)
 				phrases[k].check(statement{d, g, status, &phrases[k], words})
 			}
 		}

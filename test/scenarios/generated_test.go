@@ -8,7 +8,9 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
@@ -22,6 +24,9 @@ var (
 	generatedFrom = flag.Uint64("generated.from", 1, "the seed of the first generated cluster")
 	shrinkEach    = flag.Int("generated.shrink", 1, "how many of the clusters that break the same rule are shrunk and printed")
 )
+
+// clustersWithAllPhrases is how many of the first clusters it takes for each phrase that the reference knows to occur.
+const clustersWithAllPhrases = 400
 
 // TestGeneratedClusters lets the reference judge generated clusters. It prints a failing cluster as a scenario file,
 // after making it as small as possible.
@@ -37,11 +42,18 @@ func TestGeneratedClusters(t *testing.T) {
 		failures[rule]++
 		return failures[rule] <= *shrinkEach
 	}
+	var judged atomic.Int64
+	t.Cleanup(func() {
+		if unseen := reference.UnseenPhrases(); len(unseen) > 0 && *generatedFrom == 1 && judged.Load() >= clustersWithAllPhrases {
+			t.Errorf("no status has these phrases any more, so adapt them in test/reference:\n%s", strings.Join(unseen, "\n"))
+		}
+	})
 	for seed := *generatedFrom; seed < *generatedFrom+*generatedRuns; seed++ {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			cluster := generate.Draw(seed)
 			_, found := runJudged(cluster)
+			judged.Add(1)
 			for _, rule := range slices.Sorted(maps.Keys(found)) {
 				if !isAmongFirst(rule) {
 					t.Errorf("%s\n%s", rule, found[rule])
