@@ -52,6 +52,9 @@ func (b *groupBuilder) addNodeGroups() {
 		if config.MaxNodes != nil {
 			g.Max = int(*config.MaxNodes)
 		}
+		if config.IsWholeNodePool() { // Its NodePool offers nothing, and the status should blame that and not a limit.
+			g.Max = maxNodesOfMarket
+		}
 		if config.ScaleDownAfterIdle != nil {
 			g.ScaleDownAfterIdle = config.ScaleDownAfterIdle.Duration
 		}
