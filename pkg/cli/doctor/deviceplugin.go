@@ -97,6 +97,9 @@ func untolerated(tolerations []corev1.Toleration, taints []corev1.Taint) string 
 
 // addGPULabel says how nodes of the same group get gpuPresentLabel.
 func addGPULabel(n *corev1.Node) string {
+	if pool := n.Labels["karpenter.sh/nodepool"]; pool != "" {
+		return "Add the label " + gpuPresentLabel + `: "true" to spec.template.metadata.labels of NodePool ` + pool
+	}
 	if group := n.Labels["eks.amazonaws.com/nodegroup"]; group != "" {
 		return fmt.Sprintf("aws eks update-nodegroup-config --cluster-name CLUSTER --nodegroup-name %s --labels "+
 			"addOrUpdateLabels={%s=true}", group, gpuPresentLabel)
