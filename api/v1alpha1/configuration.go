@@ -167,7 +167,7 @@ type Pricing struct {
 	DiscountFactor *float64 `json:"discountFactor,omitempty"`
 
 	// Nodes are the prices that the ledger uses for nodes outside of the node groups. The first entry that matches a node
-	// applies. Default: such nodes cost nothing.
+	// applies. Default: the on-demand price in us-east-1 for EC2 instance types with GPUs, and no cost for other nodes.
 	Nodes []NodePrice `json:"nodes,omitempty"`
 }
 

@@ -1,6 +1,6 @@
 package v1alpha1
 
-// Labels and annotations of KAI Scheduler for PodGroups and segments.
+// Labels and annotations of KAI Scheduler that capmgr reads for PodGroups and segments.
 const (
 	// PodGroupAnnotation, on a pod, is the name of its PodGroup of KAI Scheduler. A pod with an owner also needs
 	// SkipPodGrouperAnnotation.
