@@ -115,7 +115,7 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 	if p.isExample {
 		start.Time = exampleBegins
 	}
-	p.setUpPage()
+	p.setUpPage() //nolint:contextcheck // Advice is computed later, within its own time limit.
 	p.cluster, err = playground.New(start, func(s *snapshot.Snapshot, done *plan.Plan) {
 		p.now.Store(&s.Now)
 		p.page.Record(s, done)
