@@ -93,11 +93,15 @@ func (b *Budgets) Spent(queue string) *Budget {
 // Forecast returns what will have been spent of a budget at the end of the month, according to the ledger.
 func (b *Budgets) Forecast(of Budget) snapshot.Dollars { return max(of.Spent, b.forecast[of.Queue]) }
 
-// HourlyCharge returns what the ledger charges for a pod on a node, which may not exist yet.
-func HourlyCharge(s *snapshot.Snapshot, p *snapshot.Pod, n *snapshot.Node) snapshot.Dollars {
-	price := n.Price
+// HourlyPrice returns what the ledger charges for a whole node, which may not exist yet.
+func HourlyPrice(s *snapshot.Snapshot, n *snapshot.Node) snapshot.Dollars {
 	if g := s.NodeGroup(n.Group); g != nil {
-		price = g.Price
+		return g.Price
 	}
-	return price * snapshot.Dollars(shareOf(p.RequestOn(n), n.Allocatable)) / 1000
+	return n.Price
+}
+
+// HourlyCharge returns the part of a node's HourlyPrice that the ledger charges for a pod.
+func HourlyCharge(s *snapshot.Snapshot, p *snapshot.Pod, n *snapshot.Node) snapshot.Dollars {
+	return HourlyPrice(s, n) * snapshot.Dollars(shareOf(p.RequestOn(n), n.Allocatable)) / 1000
 }

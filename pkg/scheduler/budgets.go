@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,8 +20,26 @@ import (
 type commitments struct {
 	// byQueue includes the descendants of each queue, and has the cluster under the empty name.
 	byQueue map[string]snapshot.Dollars
+	// byNode has how long each of the pods on a node will run.
+	byNode map[*snapshot.Node][]time.Duration
 	// byItem lets an item that is placed a second time replace its first commitment.
-	byItem map[itemKey]snapshot.Dollars
+	byItem map[itemKey]commitment
+}
+
+// commitment is the use of some nodes until the declared end of a gang.
+type commitment struct {
+	pods     []snapshot.PlannedChange
+	duration time.Duration
+}
+
+// charge is what a commitment counts against the budgets. A queue pays for the share of its pods, but the cluster pays for whole nodes.
+type charge struct{ queue, cluster snapshot.Dollars }
+
+func (c charge) against(b scaling.Budget) snapshot.Dollars {
+	if b.Queue == "" {
+		return c.cluster
+	}
+	return c.queue
 }
 
 type itemKey struct {
@@ -52,33 +71,32 @@ func (d *decision) overBudget(over facts.OverBudget) *facts.Result {
 }
 
 // commitCost sets aside what an item that has been placed will cost until its declared end. If a budget does not cover
-// that, it returns why the item has to wait.
+// that, it returns why the item has to wait, and the caller has to roll back the journal.
 func (d *decision) commitCost(item *queue.Item, found *facts.Result) *facts.Result {
 	g := item.Gang
 	if r := d.budgetSpent(g, item.Unit); r != nil || g.ExpectedRuntime == 0 || len(d.budgets.Of(g.Queue)) == 0 {
 		return r
 	}
-	duration := d.declaredRest(g)
+	next := commitment{found.Placed, d.declaredRest(g)}
 	if found.Reason == plan.WaitingForNodes { // Nodes are billed while they boot.
-		duration += max(0, found.ETA.Sub(d.now))
-	}
-	var cost snapshot.Dollars
-	for _, c := range found.Placed {
-		cost += scaling.HourlyCharge(d.snapshot, c.Pod, c.Node).For(duration)
+		next.duration += max(0, found.ETA.Sub(d.now))
 	}
 	committed, key := d.committed(), itemKey{g, item.Unit}
-	more := cost - committed.byItem[key]
+	replace := func(with commitment) (freed, added charge) {
+		freed, added = d.removeCommitment(g, committed.byItem[key]), d.addCommitment(g, with)
+		committed.byItem[key] = with
+		return freed, added
+	}
+	previous := committed.byItem[key]
+	freed, added := replace(next)
+	d.journal.Record(func() { replace(previous) })
 	for _, b := range d.budgets.Of(g.Queue) {
-		if left := b.Allowed - b.Spent - committed.byQueue[b.Queue]; more > max(0, left) && !d.isUnderWay(item, found) {
-			return d.overBudget(facts.OverBudget{Budget: b, Cost: cost, Committed: committed.byQueue[b.Queue]})
+		cost := added.against(b)
+		others := committed.byQueue[b.Queue] - cost
+		if cost > max(freed.against(b), b.Allowed-b.Spent-others) && !d.isUnderWay(item, found) {
+			return d.overBudget(facts.OverBudget{Budget: b, Cost: cost, Committed: others})
 		}
 	}
-	add := func(amount snapshot.Dollars) {
-		committed.byItem[key] += amount
-		d.addCommitment(g, amount)
-	}
-	add(more)
-	d.journal.Record(func() { add(-more) })
 	return nil
 }
 
@@ -108,24 +126,72 @@ func (d *decision) committed() *commitments {
 	if d.commitments != nil {
 		return d.commitments
 	}
-	d.commitments = &commitments{byQueue: map[string]snapshot.Dollars{}, byItem: map[itemKey]snapshot.Dollars{}}
+	d.commitments = &commitments{
+		byQueue: map[string]snapshot.Dollars{},
+		byNode:  map[*snapshot.Node][]time.Duration{},
+		byItem:  map[itemKey]commitment{},
+	}
 	for _, g := range d.ordered {
 		if g.ExpectedRuntime == 0 || g.End != nil {
 			continue
 		}
+		running := commitment{duration: d.declaredRest(g)}
 		for _, p := range g.Running {
 			if n := d.snapshot.Node(p.Node); n != nil {
-				d.addCommitment(g, scaling.HourlyCharge(d.snapshot, p, n).For(d.declaredRest(g)))
+				running.pods = append(running.pods, snapshot.PlannedChange{Pod: p, Node: n})
 			}
 		}
+		d.addCommitment(g, running)
 	}
 	return d.commitments
 }
 
-func (d *decision) addCommitment(g *gang.Info, amount snapshot.Dollars) {
-	d.commitments.byQueue[""] += amount
+// addCommitment sets aside what a commitment adds to the others, and returns that amount.
+func (d *decision) addCommitment(g *gang.Info, c commitment) charge {
+	var added charge
+	for _, p := range c.pods {
+		n := d.commitmentKey(p.Node)
+		added.queue += scaling.HourlyCharge(d.snapshot, p.Pod, n).For(c.duration)
+		added.cluster += d.extraCostOf(n, c.duration)
+		d.commitments.byNode[n] = append(d.commitments.byNode[n], c.duration)
+	}
+	d.setAside(g, added)
+	return added
+}
+
+// removeCommitment is the inverse of addCommitment.
+func (d *decision) removeCommitment(g *gang.Info, c commitment) charge {
+	var freed charge
+	for _, p := range c.pods {
+		n := d.commitmentKey(p.Node)
+		k := slices.Index(d.commitments.byNode[n], c.duration)
+		d.commitments.byNode[n] = slices.Delete(d.commitments.byNode[n], k, k+1)
+		freed.queue += scaling.HourlyCharge(d.snapshot, p.Pod, n).For(c.duration)
+		freed.cluster += d.extraCostOf(n, c.duration)
+	}
+	d.setAside(g, charge{-freed.queue, -freed.cluster})
+	return freed
+}
+
+// commitmentKey returns the same pointer for all copies of a node. A node that does not exist yet has no copies.
+func (d *decision) commitmentKey(n *snapshot.Node) *snapshot.Node {
+	return cmp.Or(d.snapshot.Node(n.Name), n)
+}
+
+// extraCostOf returns what it costs to keep a node for some time, beyond the time for which the commitments keep it anyway.
+func (d *decision) extraCostOf(n *snapshot.Node, duration time.Duration) snapshot.Dollars {
+	var kept time.Duration
+	for _, other := range d.commitments.byNode[n] {
+		kept = max(kept, other)
+	}
+	price := scaling.HourlyPrice(d.snapshot, n)
+	return price.For(max(duration, kept)) - price.For(kept)
+}
+
+func (d *decision) setAside(g *gang.Info, amount charge) {
+	d.commitments.byQueue[""] += amount.cluster
 	for _, name := range d.queues.Path(g.Queue) {
-		d.commitments.byQueue[name] += amount
+		d.commitments.byQueue[name] += amount.queue
 	}
 }
 
