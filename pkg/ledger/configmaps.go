@@ -37,7 +37,7 @@ func (s configMaps) Read(ctx context.Context, name string) (Object, error) {
 	if err != nil {
 		return Object{}, fmt.Errorf("get ConfigMap %s/%s: %w", s.namespace, s.prefix+name, err)
 	}
-	return Object{m.BinaryData[dataKey], m.ResourceVersion}, nil
+	return Object{Data: m.BinaryData[dataKey], Version: m.ResourceVersion, FullName: s.prefix + name}, nil
 }
 
 // Write implements Store.

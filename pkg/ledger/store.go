@@ -19,6 +19,8 @@ type Store interface {
 type Object struct {
 	Data    []byte
 	Version string
+	// FullName is the name by which an administrator finds the object. Read sets it if the store adds something to the names.
+	FullName string
 }
 
 // ErrConflict means that somebody else has written the ledger.

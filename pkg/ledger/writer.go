@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
@@ -15,7 +16,7 @@ import (
 
 // Damage is an object with data that cannot be read.
 type Damage struct {
-	// Object is its name in the Store.
+	// Object is the name by which an administrator finds it.
 	Object  string
 	Problem string
 }
@@ -87,7 +88,8 @@ type knownObject struct {
 	digest  digest
 	isValid bool
 	// problem is empty unless the object has damaged data.
-	problem string
+	problem  string
+	fullName string
 	// attempts are the writes since then that have failed. One of them may have taken effect nevertheless.
 	attempts []digest
 }
@@ -106,7 +108,7 @@ func (w *Writer) read(ctx context.Context, name string) (Object, error) {
 
 // examine remembers an object. It returns its content, or nil if the object is missing or damaged.
 func (w *Writer) examine(name string, o Object) *document {
-	known := &knownObject{version: o.Version, digest: sha256.Sum256(o.Data)}
+	known := &knownObject{version: o.Version, digest: sha256.Sum256(o.Data), fullName: cmp.Or(o.FullName, name)}
 	w.objects[name] = known
 	if len(o.Data) == 0 {
 		return nil
@@ -127,8 +129,8 @@ func (w *Writer) examine(name string, o Object) *document {
 // Damage lists the objects that had damaged data when the Writer last saw them.
 func (w *Writer) Damage() (damage []Damage) {
 	for _, name := range slices.Sorted(maps.Keys(w.objects)) {
-		if problem := w.objects[name].problem; problem != "" {
-			damage = append(damage, Damage{name, problem})
+		if known := w.objects[name]; known.problem != "" {
+			damage = append(damage, Damage{known.fullName, known.problem})
 		}
 	}
 	return damage
@@ -151,9 +153,12 @@ func (w *Writer) Save(ctx context.Context, l *Ledger) error {
 	if err := w.write(ctx, headName, head.encode(gzip.BestSpeed)); err != nil {
 		return err
 	}
-	for _, d := range w.Damage() { // An administrator may have deleted it.
-		if o, err := w.store.Read(ctx, d.Object); err == nil && len(o.Data) == 0 {
-			w.objects[d.Object] = &knownObject{version: o.Version}
+	for _, name := range ObjectNames() {
+		if w.objects[name].problem == "" {
+			continue
+		}
+		if o, err := w.store.Read(ctx, name); err == nil && len(o.Data) == 0 { // An administrator has deleted it.
+			w.objects[name] = &knownObject{version: o.Version}
 		}
 	}
 	return nil
@@ -184,7 +189,7 @@ func (w *Writer) write(ctx context.Context, name string, data []byte) error {
 
 func (w *Writer) tryWrite(ctx context.Context, name string, data []byte) error {
 	known, sum := w.objects[name], sha256.Sum256(data)
-	version, err := w.store.Write(ctx, name, Object{data, known.version})
+	version, err := w.store.Write(ctx, name, Object{Data: data, Version: known.version})
 	if err == nil {
 		w.objects[name] = &knownObject{version: version, digest: sum, isValid: true}
 	} else if len(known.attempts) < maxAttempts {
@@ -201,12 +206,13 @@ func (w *Writer) keep(ctx context.Context, data []byte) error {
 			return err
 		}
 		if len(o.Data) == 0 {
-			if _, err := w.store.Write(ctx, name, Object{data, o.Version}); err != nil {
+			if _, err := w.store.Write(ctx, name, Object{Data: data, Version: o.Version}); err != nil {
 				return err
 			}
 			_, err = w.read(ctx, name)
 			return err
 		}
 	}
-	return fmt.Errorf("all %d places for it are taken; save and delete one of the objects ledger-damaged-N", damagedCopies)
+	return fmt.Errorf("all %d places for it are taken; save and delete one of them, such as %s",
+		damagedCopies, w.objects[damagedNames[0]].fullName)
 }

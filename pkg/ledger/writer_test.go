@@ -112,7 +112,7 @@ func TestDamageIsReportedAndKept(t *testing.T) {
 				c.pass(Day)
 				c.save()
 				damaged := flipBit(c.store[name].Data)
-				c.store[name] = Object{damaged, "100"}
+				c.store[name] = Object{Data: damaged, Version: "100"}
 				if damage := c.stored().Damage; len(damage) != 1 || damage[0].Object != name {
 					t.Errorf("got the damage %v", damage)
 				}
@@ -137,7 +137,7 @@ func TestDamageIsReportedAndKept(t *testing.T) {
 func TestDamageIsNeverOverwritten(t *testing.T) {
 	c := busyCluster(t)
 	for _, name := range append(slices.Clone(damagedNames), headName) {
-		c.store[name] = Object{[]byte(name), "1"}
+		c.store[name] = Object{Data: []byte(name), Version: "1"}
 	}
 	c.open()
 	c.pass(time.Hour)
