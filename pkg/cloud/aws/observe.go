@@ -10,6 +10,7 @@ import (
 	astypes "github.com/aws/aws-sdk-go-v2/service/autoscaling/types"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
 // namesPerCall is the maximum number of names for DescribeAutoScalingGroups.
@@ -114,7 +115,7 @@ func (p *Provider) observeGroup(ctx context.Context, g cloud.GroupConfig, asg *a
 		Zone:          zone,
 		Zones:         zones,
 		CapacityType:  spec.capacityType,
-		Quota:         vcpuQuotaOf(spec.instanceType),
+		Quota:         catalog.QuotaOf(spec.instanceType),
 		Min:           int(value(asg.MinSize)),
 		Max:           int(value(asg.MaxSize)),
 		Desired:       int(value(asg.DesiredCapacity)),

@@ -11,6 +11,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
 // Observe reads the NodePools of the groups, and their NodeClaims.
@@ -81,6 +82,7 @@ func (p *observedPool) describe(g cloud.GroupConfig) cloud.NodeGroup {
 		Name:          g.Name,
 		InstanceType:  g.Pool.InstanceType,
 		CapacityType:  g.Pool.CapacityType,
+		Quota:         catalog.QuotaOf(g.Pool.InstanceType),
 		Max:           math.MaxInt,
 		Limits:        p.limits(g.Pool),
 		Template:      p.template(g.Pool),

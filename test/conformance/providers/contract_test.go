@@ -115,6 +115,11 @@ var cases = map[string]func(c contract){
 			c.Errorf("launched %v, %v", ids, err)
 		}
 	},
+	"instance types name the quota that they share": func(c contract) {
+		if g5, g6 := c.observe("g5").Quota, c.observe("g6").Quota; g5 == "" || g5 != g6 {
+			c.Errorf("the quotas are %q and %q", g5, g6)
+		}
+	},
 	"only the named instances are terminated, and nothing replaces them": func(c contract) {
 		ids := c.mustLaunch("g5", zoneA, 3, "a")
 		c.pass(2 * time.Minute)

@@ -1,9 +1,9 @@
-package aws
+package catalog
 
 import "strings"
 
-// vcpuQuotas has the quotas on vCPUs that several instance families share, as Service Quotas names them, by the letters
-// that an instance type begins with. Source: "Amazon EC2 instance type quotas" in the Amazon EC2 User Guide.
+// vcpuQuotas maps the letters at the start of an instance type to the name of its vCPU quota. It lists only the quotas that
+// several families share. The source is "Amazon EC2 instance type quotas" in the Amazon EC2 User Guide.
 var vcpuQuotas = map[string]string{
 	"a":  "Standard",
 	"c":  "Standard",
@@ -21,8 +21,8 @@ var vcpuQuotas = map[string]string{
 	"vt": "G and VT",
 }
 
-// vcpuQuotaOf returns the quota on vCPUs that instances of a type count towards.
-func vcpuQuotaOf(instanceType string) string {
+// QuotaOf returns the vCPU quota that any EC2 instance type counts towards.
+func QuotaOf(instanceType string) string {
 	family := instanceType[:max(0, strings.IndexAny(instanceType, "0123456789-"))]
 	if quota := vcpuQuotas[family]; quota != "" {
 		return quota
