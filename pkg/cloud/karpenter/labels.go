@@ -19,10 +19,11 @@ import (
 func (p *nodePool) claimLabels() map[string]string {
 	spec := &p.Spec.Template.Spec
 	labels := map[string]string{}
-	for _, r := range spec.Requirements {
+	all := p.requirements()
+	for _, r := range all {
 		// Nothing else sets a label that users have invented, and a node without it would count as drifted.
-		if !p.isSetByKarpenter(r.Key) && (r.Operator == corev1.NodeSelectorOpIn || r.Operator == corev1.NodeSelectorOpExists) {
-			labels[r.Key] = cmp.Or(spec.Requirements.first(r.Key), "true")
+		if !p.isSetByKarpenter(r.Key) && needsLabel(r) {
+			labels[r.Key] = all.anyValue(r.Key)
 		}
 	}
 	maps.Copy(labels, p.Spec.Template.Metadata.Labels)
@@ -34,10 +35,21 @@ func (p *nodePool) claimLabels() map[string]string {
 // isSetByKarpenter reports whether a label describes the instance, so that its value is known only after the launch.
 func (p *nodePool) isSetByKarpenter(key string) bool {
 	domain, _, _ := strings.Cut(key, "/")
-	return slices.Contains([]string{
-		p.Spec.Template.Spec.NodeClassRef.Group, "karpenter.sh", "topology.k8s.aws", "kubernetes.io", "beta.kubernetes.io",
-		"node.kubernetes.io", "topology.kubernetes.io", "failure-domain.beta.kubernetes.io",
-	}, domain)
+	return slices.Contains([]string{p.Spec.Template.Spec.NodeClassRef.Group, "karpenter.sh", "topology.k8s.aws"}, domain) ||
+		slices.Contains([]string{
+			corev1.LabelTopologyZone, corev1.LabelTopologyRegion, corev1.LabelInstanceTypeStable,
+			corev1.LabelArchStable, corev1.LabelOSStable, corev1.LabelWindowsBuild,
+		}, key)
+}
+
+// aliases maps the other names that Karpenter accepts for a label to its usual name.
+var aliases = map[string]string{
+	corev1.LabelFailureDomainBetaZone:   corev1.LabelTopologyZone,
+	"topology.ebs.csi.aws.com/zone":     corev1.LabelTopologyZone,
+	corev1.LabelFailureDomainBetaRegion: corev1.LabelTopologyRegion,
+	corev1.LabelInstanceType:            corev1.LabelInstanceTypeStable,
+	"beta.kubernetes.io/arch":           corev1.LabelArchStable,
+	"beta.kubernetes.io/os":             corev1.LabelOSStable,
 }
 
 // instanceTypeName matches the category, the generation and the size in a name such as g4dn.xlarge.
@@ -69,14 +81,30 @@ func (p *nodePool) instanceLabels(m cloud.Market) map[string]string {
 	return labels
 }
 
-// requirements returns all requirements of the NodePool. For Karpenter, the labels of its template are requirements too.
+// requirements returns all requirements of the NodePool, with the usual name of each label. For Karpenter, the labels of its
+// template are requirements too.
 func (p *nodePool) requirements() requirements {
 	all, labels := slices.Clone(p.Spec.Template.Spec.Requirements), p.Spec.Template.Metadata.Labels
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		all = append(all, corev1.NodeSelectorRequirement{Key: key, Operator: corev1.NodeSelectorOpIn, Values: []string{labels[key]}})
 	}
+	for k, r := range all {
+		all[k].Key = cmp.Or(aliases[r.Key], r.Key)
+	}
 	return all
 }
 
 // allows reports whether the NodePool's requirements allow an instance type and capacity type.
-func (p *nodePool) allows(m cloud.Market) bool { return p.requirements().allow(p.instanceLabels(m)) }
+func (p *nodePool) allows(m cloud.Market) bool {
+	all := p.requirements()
+	needsMissingLabel := func(r corev1.NodeSelectorRequirement) bool { return needsLabel(r) && p.lacksLabel(m, r.Key) }
+	return all.allow(p.instanceLabels(m)) && !slices.ContainsFunc(all, needsMissingLabel)
+}
+
+// lacksLabel reports whether the instances of a market are known not to have a label. capmgr launches no reserved instances, and
+// for Karpenter, "accelerators" are Trainium and Inferentia chips, which no instance type with GPUs has.
+func (p *nodePool) lacksLabel(m cloud.Market, key string) bool {
+	name, _ := strings.CutPrefix(key, p.Spec.Template.Spec.NodeClassRef.Group+"/")
+	_, hasGPUs := catalog.Lookup(m.InstanceType)
+	return strings.HasPrefix(name, "capacity-reservation-") || hasGPUs && strings.HasPrefix(name, "instance-accelerator-")
+}

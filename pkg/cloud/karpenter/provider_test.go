@@ -157,6 +157,26 @@ spec:
 	})
 }
 
+// A node drifts from its launch on if it lacks a label that its NodePool requires, or has a value that the NodePool forbids.
+func TestNodeClaimHasTheRequiredLabels(t *testing.T) {
+	for key, tc := range map[string]struct{ requirement, want string }{
+		"node.kubernetes.io/lifecycle":  {"operator: In, values: [normal]", "normal"},
+		"example.com/any":               {"operator: Exists", "true"},
+		"example.com/rank":              {"operator: Gt, values: ['3']", "4"},
+		"example.com/size":              {"operator: Lte, values: ['3']", "3"},
+		"example.com/none":              {"operator: NotIn, values: [a]", ""},
+		"topology.ebs.csi.aws.com/zone": {"operator: In, values: [us-east-1a, us-east-1b]", ""},
+	} {
+		inCluster(t, key, func(c *cluster) {
+			c.require("{key: " + key + ", " + tc.requirement + "}")
+			c.mustLaunch("g5.xlarge", 1)
+			if got := c.karpenter.Claims()[0].GetLabels()[key]; got != tc.want {
+				c.Errorf("the label is %q, want %q", got, tc.want)
+			}
+		})
+	}
+}
+
 func TestNewNodesAreDescribed(t *testing.T) {
 	inCluster(t, "by NodePool, node class and catalog", func(c *cluster) {
 		g := c.observe(group("g5.xlarge"))[0]
@@ -177,6 +197,8 @@ func TestNewNodesAreDescribed(t *testing.T) {
 		"{key: topology.kubernetes.io/zone, operator: In, values: [us-east-1b, us-east-1c]}",
 		"{key: topology.kubernetes.io/zone, operator: NotIn, values: [us-east-1a]}",
 		"{key: topology.k8s.aws/zone-id, operator: In, values: [use1-az2]}",
+		"{key: topology.ebs.csi.aws.com/zone, operator: In, values: [us-east-1b]}",
+		"{key: failure-domain.beta.kubernetes.io/zone, operator: NotIn, values: [us-east-1a]}",
 	} {
 		inCluster(t, requirement, func(c *cluster) {
 			c.require(requirement)
@@ -191,6 +213,10 @@ func TestMarkets(t *testing.T) {
 	const prefix, small = "{key: karpenter.k8s.aws/instance-", "{key: karpenter.k8s.aws/instance-cpu, operator: Lt, values: ['8']}"
 	for requirement, want := range map[string]string{
 		small: "[{g5.xlarge on-demand} {g6.xlarge on-demand}]",
+		"{key: beta.kubernetes.io/instance-type, operator: In, values: [g6.xlarge]}":        "[{g6.xlarge on-demand}]",
+		prefix + "accelerator-manufacturer, operator: In, values: [aws]}":                   "[]",
+		"{key: karpenter.k8s.aws/capacity-reservation-id, operator: Exists}":                "[]",
+		small + "\n      - " + prefix + "accelerator-count, operator: DoesNotExist}":        "[{g5.xlarge on-demand} {g6.xlarge on-demand}]",
 		prefix + "gpu-count, operator: Gte, values: ['8']}":                                 "[{g5.48xlarge on-demand} {g6.48xlarge on-demand}]",
 		prefix + "gpu-count, operator: DoesNotExist}":                                       "[]",
 		prefix + "category, operator: In, values: [c, m, r]}":                               "[]",

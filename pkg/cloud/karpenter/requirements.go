@@ -50,6 +50,11 @@ func allows(r corev1.NodeSelectorRequirement, value string) bool {
 	return false
 }
 
+// needsLabel reports whether a requirement rules out the nodes that lack its label.
+func needsLabel(r corev1.NodeSelectorRequirement) bool {
+	return r.Operator != corev1.NodeSelectorOpNotIn && r.Operator != corev1.NodeSelectorOpDoesNotExist
+}
+
 // restrict reports whether there is any requirement on a label.
 func (all requirements) restrict(key string) bool {
 	return slices.ContainsFunc(all, func(r corev1.NodeSelectorRequirement) bool { return r.Key == key })
@@ -69,6 +74,24 @@ func (all requirements) values(key string) (values []string) {
 func (all requirements) first(key string) string {
 	if values := all.values(key); len(values) > 0 {
 		return values[0]
+	}
+	return ""
+}
+
+// anyValue returns a value that the requirements allow for a label, or "" if they contradict each other.
+func (all requirements) anyValue(key string) string {
+	candidates := []string{all.first(key), "true"}
+	for _, r := range all {
+		if r.Key == key && len(r.Values) == 1 {
+			if bound, err := strconv.Atoi(r.Values[0]); err == nil {
+				candidates = append(candidates, strconv.Itoa(bound), strconv.Itoa(bound+1), strconv.Itoa(bound-1))
+			}
+		}
+	}
+	for _, value := range candidates {
+		if value != "" && all.allow(map[string]string{key: value}) {
+			return value
+		}
 	}
 	return ""
 }
