@@ -1,6 +1,7 @@
 package karpenter
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -24,11 +25,13 @@ type blueprint struct {
 	defect string
 }
 
+const defectMissing = "does not exist"
+
 // readBlueprint reads a NodePool and its node class. A missing object is a defect, and not an error.
 func (p *Provider) readBlueprint(ctx context.Context, name string) (*blueprint, error) {
 	pool, err := get[nodePool](ctx, p.client, NodePoolKind, name)
 	if apierrors.IsNotFound(err) {
-		return &blueprint{nodePool: nodePool{ObjectMeta: metav1.ObjectMeta{Name: name}}, defect: "does not exist"}, nil
+		return &blueprint{nodePool: nodePool{ObjectMeta: metav1.ObjectMeta{Name: name}}, defect: defectMissing}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -50,24 +53,19 @@ func (p *Provider) readBlueprint(ctx context.Context, name string) (*blueprint, 
 	if b.Spec.Replicas != nil { // Karpenter would remove every node beyond that number.
 		b.defect = "has a fixed number of replicas"
 	}
+	if b.DeletionTimestamp != nil {
+		b.defect = "is being deleted"
+	}
 	return b, nil
 }
 
-// obstacle says why no nodes of a group can be launched, as the continuation of "the NodePool". It is empty if they can.
-func (b *blueprint) obstacle(g cloud.GroupConfig) string {
-	switch m := g.Pool.Market; {
-	case b.defect != "":
-		return b.defect
-	case m.InstanceType == "":
-		return "allows none of the GPU instance types that capmgr knows (set instanceType in the node group)"
-	case !b.allows(m):
-		return fmt.Sprintf("does not allow %s instances of type %s", m.CapacityType, m.InstanceType)
-	case len(b.zones(g)) > 0:
-		return ""
-	case g.Zone != "":
-		return "cannot launch nodes in zone " + g.Zone
-	}
-	return "has no known zone (list its zones in a requirement on " + corev1.LabelTopologyZone + ")"
+// recoverTemplate restores the labels and taints of a deleted NodePool from one of its NodeClaims. They still describe the nodes
+// that are booting, and they show which waiting gangs the NodePool could have served.
+func (b *blueprint) recoverTemplate(c *nodeClaim) {
+	t := &b.Spec.Template
+	t.Spec = claimSpec{NodeClassRef: c.Spec.NodeClassRef, Taints: c.Spec.Taints, StartupTaints: c.Spec.StartupTaints}
+	t.Metadata.Labels = maps.Clone(c.Labels)
+	maps.DeleteFunc(t.Metadata.Labels, func(key, _ string) bool { return b.isSetByKarpenter(cmp.Or(aliases[key], key)) })
 }
 
 // zones returns the sorted zones in which nodes of a group can be launched. The subnets of the node class say which zones exist.

@@ -111,7 +111,7 @@ func (l launch) createMissing(ctx context.Context) error {
 		return err
 	}
 	if obstacle := b.obstacle(group); obstacle != "" {
-		return obstacleError("NodePool " + b.Name + " " + obstacle)
+		return obstacleError{b.Name, obstacle}
 	}
 	zone := b.zones(group)[0]
 	return writeAll(missing, func(name string) error { return l.createClaim(ctx, b.newClaim(name, zone, l.request)) })
@@ -134,13 +134,8 @@ func (l launch) awaitAnswers(ctx context.Context) ([]nodeClaim, error) {
 // isWaiting reports whether Karpenter still has to launch or refuse a NodeClaim.
 func isWaiting(c *nodeClaim) bool { return !c.isLaunched() && !c.isDeleted() }
 
-// obstacleError says that a NodePool does not allow a launch.
-type obstacleError string
-
-func (e obstacleError) Error() string { return string(e) }
-
 // isRejection reports whether a call will fail again until a user acts.
 func isRejection(err error) bool {
-	return errors.As(err, new(obstacleError)) || errors.Is(err, guard.ErrPanic) || meta.IsNoMatchError(err) ||
+	return errors.Is(err, cloud.ErrRejected) || errors.Is(err, guard.ErrPanic) || meta.IsNoMatchError(err) ||
 		apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsNotFound(err)
 }

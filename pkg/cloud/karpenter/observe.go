@@ -2,8 +2,8 @@ package karpenter
 
 import (
 	"context"
-	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -48,6 +48,9 @@ func (p *Provider) observePool(ctx context.Context, name string, groups []cloud.
 	claims, err := p.listClaims(ctx, client.MatchingLabels{nodePoolLabel: name})
 	if err != nil {
 		return nil, err
+	}
+	if k := slices.IndexFunc(claims, func(c nodeClaim) bool { return groupOf(&c, groups) != "" }); k >= 0 && b.defect == defectMissing {
+		b.recoverTemplate(&claims[k])
 	}
 	pool := &observedPool{blueprint: b, members: map[string][]nodeClaim{}}
 	for _, c := range claims {
@@ -98,13 +101,16 @@ func (p *observedPool) describe(g cloud.GroupConfig) cloud.NodeGroup {
 			out.Desired++
 		}
 	}
-	switch obstacle := p.obstacle(g); {
-	case obstacle == "":
-	case len(out.Instances) == 0:
-		return cloud.NodeGroup{Name: g.Name, Err: fmt.Errorf("%w: NodePool %s %s", cloud.ErrRejected, p.Name, obstacle)}
-	default: // Nothing is terminated in a group with an error, so a group with nodes gets a limit of 0 instead.
-		out.Limits = []cloud.Limit{{Name: fmt.Sprintf("NodePool %s, which %s", p.Name, obstacle), PerNode: 1}}
+	obstacle := p.obstacle(g)
+	if obstacle == "" {
+		return out
 	}
+	// An error would be wrong in two cases, which get a limit of 0 instead. Nothing is terminated in a group with an error, so
+	// its nodes would stay forever. And removing an instance type from a NodePool is an ordinary change that breaks nothing.
+	if len(out.Instances) == 0 && !p.excludes(g.Pool.Market) {
+		return cloud.NodeGroup{Name: g.Name, Err: obstacleError{p.Name, obstacle}}
+	}
+	out.Limits = slices.Insert(out.Limits, 0, cloud.Limit{Name: "NodePool " + p.Name + obstacleSeparator + obstacle, PerNode: 1})
 	return out
 }
 

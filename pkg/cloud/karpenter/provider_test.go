@@ -242,11 +242,11 @@ func TestMarkets(t *testing.T) {
 
 func TestObstacles(t *testing.T) {
 	for want, obstruct := range map[string]func(*cluster){
-		"does not exist":                        func(c *cluster) { c.karpenter.Remove("NodePool", "gpu") },
-		"refers to the missing EC2NodeClass":    func(c *cluster) { c.karpenter.Remove("EC2NodeClass", "default") },
-		"waits for its EC2NodeClass":            func(c *cluster) { c.change(`status: "True"`, `status: "False"`) },
-		"has a fixed number of replicas":        func(c *cluster) { c.change("limits:", "replicas: 2\n  limits:") },
-		"does not allow on-demand instances of": func(c *cluster) { c.change("[g5, g6]", "[p5]") },
+		"does not exist":                     func(c *cluster) { c.karpenter.Remove("NodePool", "gpu") },
+		"refers to the missing EC2NodeClass": func(c *cluster) { c.karpenter.Remove("EC2NodeClass", "default") },
+		"waits for its EC2NodeClass":         func(c *cluster) { c.change(`status: "True"`, `status: "False"`) },
+		"has a fixed number of replicas":     func(c *cluster) { c.change("limits:", "replicas: 2\n  limits:") },
+		"is being deleted":                   func(c *cluster) { c.change("name: gpu", "name: gpu\n  deletionTimestamp: 2000-01-01T00:00:00Z") },
 	} {
 		inCluster(t, want, func(c *cluster) {
 			c.mustLaunch("g5.xlarge", 1)
@@ -256,6 +256,10 @@ func TestObstacles(t *testing.T) {
 			if g := groups[0]; g.Err != nil || len(g.Instances) != 1 || g.Limits[0].Max != 0 || !strings.Contains(g.Limits[0].Name, want) {
 				c.Errorf("the group with a node is %+v", g)
 			}
+			// Without its labels, a waiting gang would be told that its node selector is wrong.
+			if n := groups[0].Template; n.Labels["team"] != "ml" || len(n.Taints) != 1 {
+				c.Errorf("its nodes are described as %+v", n)
+			}
 			_, err := c.launch("g6.xlarge", 1)
 			for _, err := range []error{groups[1].Err, err} {
 				if !errors.Is(err, cloud.ErrRejected) || !strings.Contains(err.Error(), "NodePool gpu "+want) {
@@ -264,6 +268,26 @@ func TestObstacles(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNodePoolThatNoLongerAllowsAnInstanceType(t *testing.T) {
+	inCluster(t, "with and without nodes", func(c *cluster) {
+		c.mustLaunch("g5.xlarge", 1)
+		c.change("[g5, g6]", "[g6]")
+		for _, g := range c.observe(group("g5.xlarge"), group("g5.2xlarge")) {
+			// The existing node still uses a GPU of the limit, which the node groups for g6 must not get as well.
+			want := []cloud.Limit{
+				{Name: "NodePool gpu, which does not allow on-demand instances of type " + g.Name, PerNode: 1},
+				{Name: "limits.nvidia.com/gpu of NodePool gpu", Max: 16, PerNode: 1},
+			}
+			if diff := cmp.Diff(want, g.Limits); diff != "" || g.Err != nil {
+				c.Errorf("%s has the error %v and the limits (-want +got):\n%s", g.Name, g.Err, diff)
+			}
+		}
+		if _, err := c.launch("g5.2xlarge", 1); !errors.Is(err, cloud.ErrRejected) {
+			c.Errorf("error %v, want a rejection", err)
+		}
+	})
 }
 
 func TestLimitsLeaveRoomForOtherNodesOfThePool(t *testing.T) {
