@@ -15,6 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -75,14 +76,15 @@ func (d *Doctor) checkNodePools(ctx context.Context) ([]Finding, error) {
 	tried := map[string]bool{}
 	for _, g := range groups {
 		pool := g.config.Karpenter.NodePool
-		switch {
-		case g.Err != nil:
-			findings = append(findings, Finding{
-				Severity: Error,
-				Object:   "nodegroup/" + g.Name,
-				Message:  "capmgr does not use it: " + g.Err.Error(),
-				Remedy:   "kubectl describe nodepool " + pool,
-			})
+		switch obstacle := karpenter.Obstacle(g.NodeGroup); {
+		case obstacle != "":
+			f := Finding{Severity: Error, Object: g.object(), Message: obstacle, Remedy: "kubectl describe nodepool " + pool}
+			if len(g.Instances) > 0 { // The group may exist only for the sake of these nodes.
+				f.Severity, f.Message = Warning, obstacle+". The nodes of "+g.Name+" keep running until they are idle"
+			}
+			if !slices.Contains(findings, f) { // Most obstacles affect all groups of a NodePool.
+				findings = append(findings, f)
+			}
 		case !tried[pool]:
 			tried[pool] = true
 			findings = slices.Concat(findings, CheckNodePool(pool, g.NodeGroup), d.tryNodeClaim(ctx, g))

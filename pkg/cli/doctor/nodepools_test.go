@@ -81,7 +81,11 @@ func TestNodePools(t *testing.T) {
 		want          []string // the beginning of each finding
 	}{
 		"no mistake":       {},
-		"missing NodePool": {replace: []string{"{name: gpu}", "{name: other}"}, want: []string{"error nodegroup/g5", "error nodegroup/g6"}},
+		"missing NodePool": {replace: []string{"{name: gpu}", "{name: other}"}, want: []string{"error nodepool/gpu does not exist"}},
+		"instance type that the NodePool forbids": {
+			replace: []string{"taints:", "requirements: [{key: karpenter.k8s.aws/instance-family, operator: In, values: [g6]}]\n      taints:"},
+			want:    []string{"error nodepool/gpu does not allow on-demand instances of type g5.xlarge"},
+		},
 		"no taint":         {replace: []string{"NoSchedule", "PreferNoSchedule"}, want: []string{"info nodepool/gpu has no taint"}},
 		"other region":     {replace: []string{"us-east-1a", "eu-west-1a"}, want: []string{"info nodegroup/g5 is in eu-west-1a"}},
 		"no device plugin": {withoutPlugin: true, want: []string{"warning  there is neither"}},
