@@ -48,12 +48,16 @@ func marketsNamed(names, capacityType string) (markets []cloud.Market, _ error) 
 	for _, name := range strings.Split(names, "+") {
 		before := len(markets)
 		for _, t := range catalog.All() {
-			if t.Name == name || catalog.Family(t.Name) == name {
-				markets = append(markets, cloud.Market{InstanceType: t.Name, CapacityType: capacityType})
+			if t.Name != name && catalog.Family(t.Name) != name {
+				continue
 			}
+			if t.PricePerHour == 0 {
+				return nil, fmt.Errorf("the price of %s is unknown; add a node group with instanceType and hourlyPrice for it", t.Name)
+			}
+			markets = append(markets, cloud.Market{InstanceType: t.Name, CapacityType: capacityType})
 		}
 		if len(markets) == before {
-			return nil, fmt.Errorf("%s is no known instance type or family; the families are %s", name, strings.Join(catalog.Families(), ", "))
+			return nil, fmt.Errorf("%s is not a known instance type or family; the families are %s", name, strings.Join(catalog.Families(), ", "))
 		}
 	}
 	return markets, nil

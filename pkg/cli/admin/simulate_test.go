@@ -38,7 +38,8 @@ func TestSimulateANodePool(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--refuse=gpu-g5-xlarge=0-1h":         "",
 		"--instance-type=gpu=g6e+g5.12xlarge": "",
-		"--instance-type=gpu=m5":              "m5 is no known instance type or family",
+		"--instance-type=gpu=m5":              "m5 is not a known instance type or family",
+		"--instance-type=gpu=p5e":             "the price of p5e.48xlarge is unknown",
 	} {
 		cmd := newSimulateCommand()
 		cmd.SetOut(io.Discard)
