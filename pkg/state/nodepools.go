@@ -43,6 +43,16 @@ func ExpandNodePools(config *v1alpha1.Config, marketsOf func(*v1alpha1.NodeGroup
 	return out, nil
 }
 
+// StandsFor reports whether an entry for a whole NodePool includes the nodes of a node group.
+func StandsFor(entry, g *v1alpha1.NodeGroup) bool {
+	if !entry.IsWholeNodePool() || g.Karpenter == nil {
+		return false
+	}
+	narrowed := entry.DeepCopy()
+	narrowed.InstanceType, narrowed.Karpenter.CapacityType = g.InstanceType, cmp.Or(entry.Karpenter.CapacityType, g.Karpenter.CapacityType)
+	return narrowed.Overlaps(*g)
+}
+
 // byPricePerGPU orders markets as a queue without a list of node groups prefers them.
 func byPricePerGPU(a, b cloud.Market) int {
 	price := func(m cloud.Market) float64 {

@@ -54,12 +54,14 @@ func (o eksInit) runForKarpenter(ctx context.Context) error {
 	return o.configureNodePools(ctx, karpenter.New(c), names)
 }
 
-// gpuPool is a NodePool that allows instance types with GPUs.
+// gpuPool describes the instance types with GPUs that a NodePool allows.
 type gpuPool struct {
 	name     string
 	families []string
 	// cheapest is the node group of its cheapest instance type.
 	cheapest cloud.NodeGroup
+	// obstacle says why the NodePool can launch no GPU nodes. It is empty if it can.
+	obstacle string
 }
 
 // configureNodePools prints a configuration for the usable ones of some NodePools, and what to do with it.
@@ -71,10 +73,8 @@ func (o eksInit) configureNodePools(ctx context.Context, provider *karpenter.Pro
 		switch {
 		case err != nil:
 			return err
-		case len(pool.families) == 0:
-			notes = append(notes, "NodePool "+name+" is skipped, because it allows none of the GPU instance types that capmgr knows.")
-		case pool.cheapest.Err != nil:
-			notes = append(notes, fmt.Sprintf("NodePool %s is skipped: %v.", name, pool.cheapest.Err))
+		case pool.obstacle != "":
+			notes = append(notes, "NodePool "+name+" is skipped, because it "+pool.obstacle+".")
 		default:
 			pools = append(pools, pool)
 			for _, f := range doctor.CheckNodePool(name, pool.cheapest) {
@@ -100,28 +100,32 @@ func readGPUPool(ctx context.Context, provider *karpenter.Provider, name string)
 	if err != nil {
 		return gpuPool{}, err
 	}
-	pool := gpuPool{name: name}
 	var configs []cloud.GroupConfig
 	for _, m := range markets {
 		if _, known := catalog.Lookup(m.InstanceType); known {
-			pool.families = append(pool.families, catalog.Family(m.InstanceType))
 			configs = append(configs, state.GroupConfig(v1alpha1.NodeGroup{
 				InstanceType: m.InstanceType,
 				Karpenter:    &v1alpha1.KarpenterNodeGroup{NodePool: name, CapacityType: m.CapacityType},
 			}))
 		}
 	}
-	if len(configs) == 0 {
-		return pool, nil
-	}
-	slices.Sort(pool.families)
-	pool.families = slices.Compact(pool.families)
-	cheapest := slices.MinFunc(configs, func(a, b cloud.GroupConfig) int { return cmp.Compare(a.Pool.PricePerHour, b.Pool.PricePerHour) })
-	observed, err := provider.Observe(ctx, []cloud.GroupConfig{cheapest})
+	groups, err := provider.Observe(ctx, configs)
 	if err != nil {
 		return gpuPool{}, err
 	}
-	pool.cheapest = observed[0]
+	pool := gpuPool{name: name, obstacle: "allows none of the GPU instance types that capmgr knows"}
+	var usable []cloud.NodeGroup
+	for _, g := range groups {
+		if obstacle := karpenter.Obstacle(g); obstacle != "" {
+			pool.obstacle = obstacle
+			continue
+		}
+		usable, pool.families = append(usable, g), append(pool.families, catalog.Family(g.InstanceType))
+	}
+	if len(usable) > 0 {
+		pool.obstacle, pool.families = "", slices.Compact(pool.families)
+		pool.cheapest = slices.MinFunc(usable, func(a, b cloud.NodeGroup) int { return cmp.Compare(a.PricePerHour, b.PricePerHour) })
+	}
 	return pool, nil
 }
 

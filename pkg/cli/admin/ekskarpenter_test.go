@@ -75,19 +75,22 @@ func TestEKSTestLaunchWithKarpenter(t *testing.T) {
 		refusal             error
 		ends, succeeds      bool
 	}{
-		"cheapest type":     {want: "One g6.xlarge of node group gpu-g6-xlarge", succeeds: true},
-		"name of the entry": {group: "gpu", want: "new is usable", succeeds: true},
-		"name of a group":   {group: "gpu-g5-xlarge", want: "One g5.xlarge", succeeds: true},
-		"limit is used up":  {limits: "limits: {cpu: 2},", want: "would exceed limits.cpu of NodePool gpu"},
-		"refused":           {refusal: errors.New("not authorized"), want: "not authorized"},
-		"instance ends":     {ends: true, want: "its NodeClaim was deleted"},
+		"cheapest type":      {want: "One g6.xlarge of node group ml-small-g6-xlarge", succeeds: true},
+		"name of the entry":  {group: "ml-small", want: "new is usable", succeeds: true},
+		"prefix of an entry": {group: "ml", want: "One g6e.xlarge", succeeds: true},
+		"name of a group":    {group: "ml-small-g5-xlarge", want: "One g5.xlarge", succeeds: true},
+		"limit is used up":   {limits: "limits: {cpu: 2},", want: "would exceed limits.cpu of NodePool gpu"},
+		"static NodePool":    {limits: "replicas: 2,", want: "its NodePool has a fixed number of replicas"},
+		"refused":            {refusal: errors.New("not authorized"), want: "not authorized"},
+		"instance ends":      {ends: true, want: "its NodeClaim was deleted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				instances := &fakekarpenter.SimpleCloud{Refuse: func(*fakekarpenter.Claim) error { return tc.refusal }}
-				k := newKarpenter(instances, nodePool("gpu", "g5, g6", tc.limits))
+				k := newKarpenter(instances, nodePool("gpu", "g5, g6", tc.limits), nodePool("large", "g6e", tc.limits))
 				c, err := config.Decode([]byte("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n" +
-					"nodeGroups: [{name: gpu, provider: karpenter, karpenter: {nodePool: gpu}}]"))
+					"nodeGroups:\n- {name: ml-small, provider: karpenter, karpenter: {nodePool: gpu}}\n" +
+					"- {name: ml, provider: karpenter, karpenter: {nodePool: large}}"))
 				if err != nil {
 					t.Fatal(err)
 				}

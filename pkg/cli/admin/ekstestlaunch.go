@@ -138,10 +138,9 @@ func (o *testLaunch) candidates(ctx context.Context, file *v1alpha1.Config) (*v1
 	if err != nil {
 		return nil, err
 	}
-	isWholePool := slices.ContainsFunc(file.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Name == o.group && g.IsWholeNodePool() })
 	c.NodeGroups = slices.DeleteFunc(c.NodeGroups, func(g v1alpha1.NodeGroup) bool {
-		isOfPool := isWholePool && g.Karpenter != nil && strings.HasPrefix(g.Name, o.group+"-")
-		return g.External() || o.group != "" && g.Name != o.group && !isOfPool
+		standsFor := func(entry v1alpha1.NodeGroup) bool { return entry.Name == o.group && state.StandsFor(&entry, &g) }
+		return g.External() || o.group != "" && g.Name != o.group && !slices.ContainsFunc(file.NodeGroups, standsFor)
 	})
 	return c, nil
 }
@@ -161,6 +160,11 @@ func chooseGroup(
 		observed, err := providers[name].Observe(ctx, groups)
 		if err != nil {
 			return nil, err
+		}
+		for k, g := range observed {
+			if obstacle := karpenter.Obstacle(g); obstacle != "" {
+				observed[k] = cloud.NodeGroup{Name: g.Name, Err: errors.New("its NodePool " + obstacle)}
+			}
 		}
 		cache.SetGroups(observed)
 	}
