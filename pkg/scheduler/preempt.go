@@ -15,10 +15,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// preemptionRetry is how long a gang for which others were evicted waits before it may evict again: if that did not
-// help, evicting more does not either.
-const preemptionRetry = 5 * time.Minute
-
 // mayStopWork reports whether work that has not finished may be evicted for an item now.
 func (d *decision) mayStopWork(item *queue.Item) bool {
 	g := item.Gang
@@ -26,7 +22,7 @@ func (d *decision) mayStopWork(item *queue.Item) bool {
 		return false
 	}
 	return g.VictimsEvictedAt.IsZero() || len(d.outcome(g).Bind) > 0 ||
-		d.hasPassed(g.VictimsEvictedAt.Add(preemptionRetry))
+		d.hasPassed(g.VictimsEvictedAt.Add(preempt.RetryPause))
 }
 
 // mayEvict reports whether anything at all may be evicted for an item now.

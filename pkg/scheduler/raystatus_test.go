@@ -66,8 +66,9 @@ func TestStatusOfRayClusters(t *testing.T) {
 		"a worker of Ray's autoscaler that is drained for another gang": {
 			setup: func(c *testCluster) {
 				c.addNodes(2, 1)
-				victim := withAutoscaler(c.addRayCluster("rc", "q", 50, 1, 2, 2, 0, 1), 2).Members[1]
-				victim.Terminating, victim.EvictionRequested = true, true
+				g := withAutoscaler(c.addRayCluster("rc", "q", 50, 1, 2, 2, 0, 1), 2)
+				g.Members[1].Terminating, g.Members[1].EvictionRequested = true, true
+				g.LostPods = snapshot.RecentPreemption{Other: "gang/default/urgent", Pods: 1, At: noon}
 				c.addGang("urgent", "q", 75, 1, 1).VictimsEvictedAt = noon.Add(-time.Second)
 			},
 			want: []string{"default/urgent"},

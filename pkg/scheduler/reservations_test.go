@@ -257,7 +257,7 @@ func TestReservationStatus(t *testing.T) {
 	c.addGang("pair", "q", 100, 2, 2)
 	c.addGang("next", "q", 100, 2, 2)
 	if v := c.status("pair"); v.Reason != plan.NoNodeFits ||
-		factsIn(v.NextAction) != "gang/default/run" ||
+		factsIn(v.NextAction) != "node-00, node-01, gang/default/run" ||
 		!v.ETA.Equal(noon.Add(time.Hour)) || !v.Reserved.Equal(v.ETA) {
 		t.Errorf("unexpected status of the gang with a reservation: %+v", v)
 	}

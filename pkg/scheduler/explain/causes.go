@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -46,7 +47,7 @@ func causeTexts(r *facts.Result) resultTexts {
 		return resultTexts{message: invalidQueueText(q), advice: invalidQueueAdvice}
 	case facts.ParentQueue:
 		return resultTexts{
-			advice: leafQueueAdvice,
+			advice: chooseLeafAdvice(q, g.Namespace),
 			message: message.Format("%s has %s", message.Queue(q.Name), children(len(q.Children))).
 				And("workloads run in leaf queues only"),
 		}
@@ -83,6 +84,41 @@ func causeTexts(r *facts.Result) resultTexts {
 		}
 	}
 	return resultTexts{}
+}
+
+// maxLeaves is how many leaf queues an advice names.
+const maxLeaves = 5
+
+// chooseLeafAdvice names the leaves below a queue that a namespace may use. Its users may not be allowed to list queues,
+// so they would have no other way to find them.
+func chooseLeafAdvice(q *queue.Queue, namespace string) message.Text {
+	excludes := func(q *queue.Queue) bool { return q.Namespaces != nil && !slices.Contains(q.Namespaces, namespace) }
+	for above := q; above != nil; above = above.Parent {
+		if excludes(above) {
+			return leafQueueAdvice
+		}
+	}
+	var names []message.Text
+	var visit func(*queue.Queue)
+	visit = func(parent *queue.Queue) {
+		for _, child := range parent.Children {
+			switch {
+			case len(names) == maxLeaves:
+				return
+			case excludes(child):
+			case len(child.Children) > 0:
+				visit(child)
+			default:
+				names = append(names, message.Plain(child.Name))
+			}
+		}
+	}
+	if visit(q); len(names) == 0 {
+		return leafQueueAdvice
+	}
+	last := len(names) - 1
+	choices := message.Join(" or ", message.Join(", ", names[:last]...), names[last])
+	return message.Format("%s%s", leafQueueAdvice, message.Private(namespace, message.Format(", such as %s", choices)))
 }
 
 func finishedTexts(g *gang.Info) resultTexts {

@@ -72,9 +72,26 @@ func fitText(r *facts.Result) string {
 	}
 	total := countOf(r.Item.Pods, group)
 	if total == 1 {
-		return "the " + one + " does not fit"
+		return restFitsText(r) + "the " + one + " does not fit"
 	}
 	return fmt.Sprintf("%d of %d %s fit", countOf(r.Item.Pods[:r.Fit], group), total, several)
+}
+
+// restFitsText begins a sentence about the only pod of a gang that does not fit: "all 3 workers fit, but ". It is empty unless all
+// the other pods have been placed.
+func restFitsText(r *facts.Result) string {
+	rest := r.Item.Pods[:r.Fit]
+	if len(rest) != len(r.Item.Pods)-1 || countOf(rest, r.Nodes.Pod.Group) > 0 {
+		return ""
+	}
+	one, several := nounOf(r.Item.Gang.Gang, rest[0].Group)
+	switch {
+	case len(rest) == 1:
+		return "the " + one + " fits, but "
+	case countOf(rest, rest[0].Group) < len(rest):
+		several = "other pods"
+	}
+	return fmt.Sprintf("all %d %s fit, but ", len(rest), several)
 }
 
 // partlyRunningText says how many pods run in each group that has waiting pods: "2 of 4 workers run; the minimum is 1".

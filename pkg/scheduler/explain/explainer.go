@@ -3,6 +3,7 @@ package explain
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -31,6 +32,9 @@ type Decision struct {
 	UnhealthyNodes []*snapshot.Node
 
 	EndingGangs func() []*gang.Info // those with a known end, the earliest first
+
+	// PreemptionDelay returns how long the queue of a gang lets it wait for new nodes before it preempts.
+	PreemptionDelay func(*gang.Info) time.Duration
 }
 
 // Explainer explains one decision. It computes what statuses share when the first one needs it.
@@ -46,6 +50,8 @@ type Explainer struct {
 	terminating   []*gang.Info // those with terminating pods; nil: not needed yet
 	nodesTexts    map[nodesKey]message.Text
 	resultTexts   map[*facts.Outcome]*resultTexts // shared by equal gangs
+
+	requestedGroups map[snapshot.GangID][]string // This is nil until it is needed.
 }
 
 // New returns an Explainer.

@@ -12,7 +12,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -26,6 +25,8 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		return t.nextAction, t.advice
 	case r.OverBudget != nil:
 		return overBudgetSteps(r.OverBudget)
+	case r.MaxGPUs > 0 && x.Market == nil:
+		return plainSteps("", "Request fewer GPUs, add nodes, or configure a node group")
 	case r.MaxGPUs > 0:
 		return plainSteps("", "Request fewer GPUs, add nodes, or raise maxNodes of a node group")
 	case r.Terminating:
@@ -65,7 +66,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		if !r.Unavailable.Offer.Begins.IsZero() {
 			return plainSteps("Starts when the reserved nodes are usable", "")
 		}
-		return plainSteps("Will retry when the node group recovers, or start as soon as capacity is free", "")
+		return plainSteps("Will retry when the node group recovers, or start as soon as capacity is free", refusalAdvice(r.Unavailable.Offer))
 	case plan.BackingOff:
 		return plainSteps(backOffSteps(r))
 	}
@@ -113,7 +114,7 @@ func backOffSteps(r *facts.Result) (action, advice string) {
 			"Check the events of the failed pods, and the kubelet and device plugin of their nodes"
 	case r.Unavailable.Failed.TimedOut:
 		return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until),
-			"Check why nodes of these groups do not become ready"
+			"Check why the nodes of node group " + r.Unavailable.Failed.Group + " do not become usable"
 	}
 	return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until),
 		"Compare the pod's request with what the nodes offer"
@@ -177,14 +178,9 @@ func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.
 		return
 	}
 	x.addPlace(o, g, place, s)
-	if g.PreemptionDelay > 0 {
-		if until := g.WaitingSince().Add(g.PreemptionDelay); x.Snapshot.Now.Before(until) {
-			addNext(s, message.Format("Preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(until)))
-		}
-	}
-	if protected != nil && protected.LosesMore && place <= maxPlaces {
-		until := preempt.ReclaimsFrom(x.Queues, g, protected.Victim, x.Snapshot.Now)
-		s.NextAction = message.Sentences(s.NextAction, message.Format("Tries to preempt on %s at the latest (reclaimTimeout)", date(until)))
+	x.addPreemptionPause(g, &o.Result, s)
+	if place <= maxPlaces {
+		x.addReclaimTimeout(g, protected, s)
 	}
 }
 
@@ -285,7 +281,7 @@ func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 
 // addReservation says that capacity is reserved for a gang.
 func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
-	r, nodes := o.Reservation, plan.Count(len(o.Reservation.Nodes), "node")
+	r, nodes := o.Reservation, nodesText(o.Reservation.Nodes)
 	if r.Start.IsZero() {
 		addNext(s, message.Format(
 			"Has waited for more than %s: free capacity on %s is reserved for it until %s, or until it fits",
@@ -299,9 +295,21 @@ func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 		return
 	}
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
-		s.NextAction = message.Format("Starts when %s, on %s reserved for it", plan.EndOf(o.StartsAfter.Gang), nodes)
+		s.NextAction = message.Format("Capacity on %s is reserved for it. Starts when %s", nodes, plan.EndOf(o.StartsAfter.Gang))
 		s.ETA = r.Start
 	}
+}
+
+// nodesText names a few nodes. It counts them if there are more, or if the reader may not see one of them.
+func nodesText(names []string) message.Text {
+	count := message.Plain(plan.Count(len(names), "node"))
+	switch len(names) {
+	case 1:
+		return message.Format("node %s", message.NodeName(names[0])).Or(count)
+	case 2:
+		return message.Format("nodes %s and %s", message.NodeName(names[0]), message.NodeName(names[1])).Or(count)
+	}
+	return count
 }
 
 func startsWhen(e snapshot.StartEstimate) message.Text {

@@ -77,3 +77,16 @@ func Backoff(g *snapshot.NodeGroup, f scaling.Backoff) string {
 	}
 	return provider + " refused: " + text
 }
+
+// refusalAdvice says who can help if the cloud will keep refusing the nodes of an offer. It is empty if waiting may be enough.
+func refusalAdvice(o *scaling.Offer) string {
+	switch o.Backoff.Cause {
+	case "", scaling.SpotInterrupted, snapshot.InsufficientCapacity, snapshot.Throttled:
+		return ""
+	case snapshot.QuotaExceeded:
+		return "Ask an administrator to have the quota of the cloud account raised"
+	case snapshot.NodeGroupFull:
+		return "Ask an administrator to make room for more instances in node group " + o.Group.Name
+	}
+	return "Ask an administrator to check the settings and permissions of node group " + o.Group.Name
+}

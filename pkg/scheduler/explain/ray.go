@@ -26,6 +26,9 @@ func (x *Explainer) addRayWork(o *facts.Outcome, s *plan.Status) {
 		for _, c := range o.Capped {
 			s.Message = s.Message.And("Ray's autoscaler wants %d replicas of group %s and may have %d: %s",
 				c.Wanted, c.WorkerGroup, c.Granted, c.Why)
+			if s.Advice.IsZero() {
+				_, s.Advice = x.nextSteps(o.Gang, c.Result)
+			}
 		}
 	}
 	for k := range o.Groups {

@@ -2,10 +2,14 @@ package explain
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -29,13 +33,26 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 		return "NodeLost", message.Format("lost %d of %s", len(p.Lost), plan.Count(p.Requested, "instance"))
 	case facts.DriverFailed:
 		return "NodeFailed",
-			message.Format("NVIDIA's driver does not work on %s: %s", message.Node(p.DriverFailed.Name), p.DriverFailed.DriverError)
+			message.Format("NVIDIA's driver does not work on a new node of node group %s: %s", p.DriverFailed.Group, p.DriverFailed.DriverError)
 	case facts.TimedOut:
-		return "ProvisionTimeout", message.Format("%s at the end of the provision timeout of %s", usableText(p), p.TimedOut)
+		return "ProvisionTimeout", timedOutText(p)
 	case facts.NodesDoNotFit:
 		return "NodeDidNotFit", message.Format("the purchased nodes are up, but the gang still does not fit: %s", x.NodesText(r))
 	}
 	return "NodesUsable", message.Plain(usableText(p))
+}
+
+// timedOutText says what was wrong with the nodes when their time was up. Later statuses quote it, when the nodes are gone.
+func timedOutText(p *scaling.Progress) message.Text {
+	nodes := "the node"
+	if p.Requested > 1 {
+		nodes = fmt.Sprintf("%d of the %d nodes", p.Requested-p.Usable, p.Requested)
+	}
+	text := message.Format("%s did not become usable within the provision timeout of node group %s", nodes, p.TimedOut)
+	if n := p.Unusable; n != nil && n.UnusableReason != "" {
+		return message.Format("%s (%s)", text, n.UnusableReason)
+	}
+	return text
 }
 
 // usableText is "2 of 4 nodes are usable".
@@ -58,4 +75,32 @@ func awaitedText(p *scaling.Progress) message.Text {
 	}
 	return message.Format("waiting until %s UTC for %s: %s",
 		p.AwaitedUntil().UTC().Format(time.TimeOnly), message.Node(n.Name), n.UnusableReason)
+}
+
+// addNodeGroups says from which node groups a gang has bought the nodes that it waits for.
+func (x *Explainer) addNodeGroups(g *gang.Info, r *facts.Result, s *plan.Status) {
+	if r.Progress == nil {
+		return
+	}
+	switch groups := x.groupsOfRequests()[g.ID]; {
+	case len(groups) == 1:
+		s.Message = s.Message.Then("The purchase is from node group %s", groups[0])
+	case len(groups) > 1:
+		s.Message = s.Message.Then("The purchase is from the node groups %s", strings.Join(groups, ", "))
+	}
+}
+
+// groupsOfRequests returns the node groups in the open CapacityRequests of each gang.
+func (x *Explainer) groupsOfRequests() map[snapshot.GangID][]string {
+	if x.requestedGroups == nil {
+		x.requestedGroups = map[snapshot.GangID][]string{}
+		for _, request := range x.Snapshot.CapacityRequests {
+			for _, nodes := range request.Nodes {
+				if groups := x.requestedGroups[request.Gang]; !slices.Contains(groups, nodes.Group) {
+					x.requestedGroups[request.Gang] = append(groups, nodes.Group)
+				}
+			}
+		}
+	}
+	return x.requestedGroups
 }

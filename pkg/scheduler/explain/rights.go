@@ -53,8 +53,8 @@ func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) 
 		}
 		fair, quota := own.Within(item.Request, mine.Parent)
 		users := x.usersOf(theirs)[resource]
-		if quota || len(users) == 0 {
-			break
+		if quota || len(users) == 0 || fair && resource.Of(theirs.Allocated) > resource.Of(theirs.Keeps) {
+			break // The shares do not protect that queue.
 		}
 		why := message.Plain("that is within its fair share")
 		if !fair {
@@ -154,6 +154,9 @@ func (x *Explainer) protectedText(p *preempt.Protection) message.Text {
 	text := message.Format("%s is not evicted", p.Gang.Ref().Mention())
 	if p.LosesMore {
 		return message.Format("%s yet: it would lose more work than this wait justifies (reclaimWaitFactor)", text)
+	}
+	if p.TooLarge {
+		return message.Format("%s: that would stop more than %d times the GPUs that this workload needs", text, preempt.MaxDisruption)
 	}
 	if !p.Until.IsZero() {
 		text = message.Format("%s before %s", text, x.clock(p.Until))

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -38,12 +37,6 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 		addMissingWorkers(o, s)
 	}
 	x.addRayWork(o, s)
-	// KubeRay does not replace a worker of Ray's autoscaler while it is drained, so the gang is settled for that time.
-	if (!o.Settled || o.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay) && !o.Leaving.Add(o.Terminating).IsZero() {
-		if g := x.preemptorOf(o.Info); g != nil {
-			s.Message = s.Message.And("its terminating pods make room for %s", g.Ref().Mention())
-		}
-	}
 	if o.AwaitedVolumes != "" {
 		s.Message = s.Message.And("some are not bound yet: %s", o.AwaitedVolumes)
 	}
@@ -59,6 +52,8 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	x.addUpgradeOfRunning(o, s)
 	addIdleness(o.Gang, s)
 	x.addRemarks(o, s)
+	addRecentPreemptions(o.Info, s)
+	x.addBorrowing(o, s)
 }
 
 func isExpected(p *snapshot.Pod) bool { return p.Expected }
@@ -102,8 +97,11 @@ func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 	if len(o.SchedulingGates) > 0 {
 		s.Message = s.Message.And("other pods have scheduling gates: %s", strings.Join(o.SchedulingGates, ", "))
 	}
-	if !o.Ray.FieldConflictUntil.IsZero() { // see the condition FieldConflict for the fields
-		s.Message = s.Message.And("%s also resizes its worker groups", o.Ray.FieldConflictManager)
+	if !o.Ray.FieldConflictUntil.IsZero() {
+		s.Message = s.Message.Then("Another client, %s, overwrites the field %s of its worker groups",
+			o.Ray.FieldConflictManager, o.Ray.FieldConflictField)
+		s.NextAction = message.Format("capmgr does not resize them until %s", clock(o.Ray.FieldConflictUntil))
+		s.Advice = message.Plain(`Let only one of the two own the field, as "GitOps" in the capmgr documentation describes`)
 	}
 	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.Sharing.Count > 0 }) {
 		s.Message = s.Message.And("it uses parts of GPUs, and nothing keeps it from using more of their memory")
@@ -118,21 +116,6 @@ func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 		s.Message = message.Clauses(s.Message, unmanagedText(o.Ray.UnmanagedPods))
 		s.Advice = unmanagedAdvice
 	}
-}
-
-// preemptorOf returns the gang that has evicted pods and waits for those of another one, nil if none does.
-func (x *Explainer) preemptorOf(g *gang.Info) (first *gang.Info) {
-	onNodeOfVictim := func(c snapshot.PlannedChange) bool {
-		return slices.ContainsFunc(c.Node.Pods, func(p *snapshot.Pod) bool { return p.Gang == g.ID && p.Terminating })
-	}
-	for other, o := range x.Outcomes {
-		r := cmp.Or(o.Next, &o.Result)
-		if other != g && !other.VictimsEvictedAt.IsZero() && r.Reason == plan.WaitingForPreemption &&
-			slices.ContainsFunc(r.Placed, onNodeOfVictim) && (first == nil || other.ID < first.ID) {
-			first = other
-		}
-	}
-	return first
 }
 
 // addQueueProblem says that a running gang does not have the queue or the rights that its labels state.

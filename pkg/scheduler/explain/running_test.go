@@ -52,8 +52,12 @@ func TestRunningStatus(t *testing.T) {
 			"Running: its pod is scheduled. Ray's autoscaler deletes it after 1h0m0s without a driver.",
 		},
 		{
-			func(f *fixture) { f.Ray.FieldConflictUntil, f.Ray.FieldConflictManager = noon, "argocd-controller" },
-			"Running: its pod is scheduled; argocd-controller also resizes its worker groups.",
+			func(f *fixture) {
+				f.Ray.FieldConflictUntil, f.Ray.FieldConflictManager, f.Ray.FieldConflictField = noon, "argocd-controller", "replicas"
+			},
+			"Running: its pod is scheduled. Another client, argocd-controller, overwrites the field replicas of its worker groups. " +
+				"capmgr does not resize them until 12:00 UTC. " +
+				`Let only one of the two own the field, as "GitOps" in the capmgr documentation describes.`,
 		},
 		{
 			func(f *fixture) { f.Ray.Status = &snapshot.RayStatus{Obstacle: "no token"} },

@@ -85,9 +85,15 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		if e := x.Snapshot.StartEstimates[g.ID]; !e.After.IsZero() && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
 			s.NextAction, s.ETA = startsWhen(e), e.At
 		}
+		x.addPreemptionPause(g, r, &s)
+		x.addNodeGroups(g, r, &s)
+		x.addUnusableGPUs(r, &s)
 	}
 	if r.Protected != nil && !r.Holds || place <= maxPlaces {
 		s.Message = t.withOthers
+	}
+	if place == 1 {
+		x.addFragmentation(r, &s)
 	}
 	if place <= maxPlaces { // The gangs behind these places share one status.
 		x.addUpgrade(g, r, g.Minimum, &s)
@@ -119,6 +125,9 @@ type resultTexts struct {
 }
 
 func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
+	if t := x.podProblemTexts(r); t != nil {
+		return t
+	}
 	t := &resultTexts{message: x.Text(r)}
 	t.nextAction, t.advice = x.nextSteps(g, r)
 	if g.Topology != nil {

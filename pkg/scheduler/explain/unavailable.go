@@ -34,7 +34,7 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 		return message.Format("kubelets of node group %s rejected similar pods (%s)",
 			u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
 	case u.Failed != nil && u.Failed.TimedOut:
-		return message.Plain("purchased nodes did not become ready in time")
+		return failedPurchaseText(u.Failed.FailedPodSet)
 	case u.Failed != nil:
 		return message.Format("purchased nodes did not fit: %s", x.NodesText(r))
 	case u.Zone != nil:
@@ -45,6 +45,23 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 			"and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
 	}
 	return x.noGroupFitsText(r)
+}
+
+// failedPurchaseText says why the nodes that were last bought for such pods did not become usable. These nodes are gone, so
+// only their CapacityRequest still knows.
+func failedPurchaseText(f snapshot.FailedPodSet) message.Text {
+	text := message.Format("purchased nodes of node group %s did not become usable", f.Group)
+	if f.Said.Text == "" {
+		return text
+	}
+	return quotation(f.Said, "the last purchase failed, because %s", text)
+}
+
+// quotation puts the message of a CapacityRequest into a format, for the namespace of that request and for operators. All
+// other readers get the alternative.
+func quotation(q snapshot.Quotation, format string, otherwise message.Text) message.Text {
+	text := message.Format(format, q.Text)
+	return message.Private(q.Namespace, text).Or(message.ForOperators(text).Or(otherwise))
 }
 
 // noGroupFitsText says why the nodes of no node group fit.
@@ -126,6 +143,9 @@ func refusalText(r *scaling.Refusal) message.Text {
 	case r.Outlasts:
 		return message.Plain(outlastsText(r.Offer.Template.DrainAt))
 	case r.Offer.Unavailable != scaling.Available:
+		if said := r.Offer.Backoff.Said; r.Offer.Unavailable == scaling.BackingOff && said.Text != "" {
+			return message.Format("%s%s", Unavailability(r.Offer), quotation(said, " (%s)", message.Text{}))
+		}
 		return message.Plain(Unavailability(r.Offer))
 	case r.WastesGPUs:
 		return message.Plain("not bought for pods without GPUs")

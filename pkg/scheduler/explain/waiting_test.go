@@ -51,7 +51,7 @@ func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
 				f.Reservation = &plan.Reservation{Start: noon.Add(time.Hour), Nodes: []string{"gpu-1", "gpu-2"}}
 				f.StartsAfter = f.other
 			},
-			noNode + "Starts when job/vision/serve ends, by its expected runtime, on 2 nodes reserved for it. " +
+			noNode + "Capacity on nodes gpu-1 and gpu-2 is reserved for it. Starts when job/vision/serve ends, by its expected runtime. " +
 				"Add nodes, or configure a node group.",
 		},
 		{

@@ -49,6 +49,7 @@ type Protection struct {
 	*Victim
 	MinRuntime time.Duration
 	LosesMore  bool      // The victim would lose more than the preemptor's wait justifies. This may end before Until.
+	TooLarge   bool      // The victims have more than MaxDisruption times the GPUs of the preemptor.
 	QueueError bool      // The victim's queue is invalid or missing.
 	Until      time.Time // This is when the protection ends, or zero if that is unknown.
 }
@@ -72,10 +73,14 @@ type search struct {
 	sets                         map[bool]*nodeSets // The key is onlyBorrowers.
 }
 
-// maxDisruption limits the GPUs that are evicted to this multiple of the GPUs that the preemptor needs. The limit does not apply if the
+// MaxDisruption limits the GPUs that are evicted to this multiple of the GPUs that the preemptor needs. The limit does not apply if the
 // preemptor stays within its quota, if the victims are lower-priority work in its own queue, or if it has waited for their
 // reclaimTimeout. It always applies to relocations.
-const maxDisruption = 4
+const MaxDisruption = 4
+
+// RetryPause is how long a gang for which others were evicted waits before it may evict again. If the first eviction did
+// not help, evicting more is unlikely to.
+const RetryPause = 5 * time.Minute
 
 // Evict evicts the smallest sufficient set of pods that the preemptor is allowed to evict, and places the preemptor's pods in the freed
 // capacity. If there is no such set, it changes nothing and returns no victims. protected describes a victim that would also have to
@@ -112,16 +117,24 @@ func (s *search) finish() (ok bool, err error) {
 	return ok, err
 }
 
-// isDisproportionate reports whether the victims exceed maxDisruption.
+// isDisproportionate reports whether the victims exceed MaxDisruption. If they do, it records the largest one as protected.
 func (s *search) isDisproportionate() bool {
-	evicted := int64(0)
+	evicted, largest := int64(0), (*Victim)(nil)
 	for _, v := range s.victims {
 		if s.Relocate || v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil && !s.hasTimedOut(v) {
 			evicted += v.Request.MilliGPU
+			if largest == nil || v.Request.MilliGPU > largest.Request.MilliGPU {
+				largest = v
+			}
 		}
 	}
-	_, quota := s.entitled(nil)
-	return evicted > maxDisruption*max(1000, s.Request.MilliGPU) && (!quota || s.Relocate)
+	if _, quota := s.entitled(nil); evicted <= MaxDisruption*max(1000, s.Request.MilliGPU) || quota && !s.Relocate {
+		return false
+	}
+	if s.protected == nil {
+		s.protected = &Protection{Victim: largest, TooLarge: true}
+	}
+	return true
 }
 
 // evictForLimits evicts victims until the preemptor fits within the limits of its queues, and reports whether that was possible.
