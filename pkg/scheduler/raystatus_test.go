@@ -53,7 +53,7 @@ func TestStatusOfRayClusters(t *testing.T) {
 				c.setPurchaseLimits("q", nil)
 				withAutoscaler(c.addRayCluster("rc", "q", 50, 1, 1, 1, 0), 4)
 			},
-			want: []string{"4 replicas", "g5 allows at most 2 nodes"}, absent: []string{"has 2"},
+			want: []string{"4 replicas", "g5 may have at most 2 nodes"}, absent: []string{"has 2"},
 		},
 		"a limit of the queue that is not used up yet": {
 			setup: func(c *testCluster) {

@@ -21,7 +21,7 @@ func factsIn(text message.Text) string {
 			continue
 		}
 		for _, word := range strings.Fields(span.Text) {
-			if word = strings.Trim(word, ".,:;"); slices.Contains(plan.Reasons(), plan.Reason(word)) {
+			if word = strings.Trim(word, ".,:;()"); slices.Contains(plan.Reasons(), plan.Reason(word)) {
 				facts = append(facts, word)
 			}
 		}

@@ -247,7 +247,7 @@ func (u *teamUser) checkOwnView(t *testing.T) {
 	_, workload := u.get(t, "/ui/workloads/blue/raycluster/vision-sweep")
 	t.Log(status, explained, trial)
 	for _, c := range []struct{ text, want string }{
-		{explained, "a workload of another namespace: 3 GPUs"},
+		{explained, "3 GPUs for a workload of another namespace"},
 		{u.objects(t, "blue"), "Evicted 1 pod for a workload of another namespace"},
 		{trial, "Stops a workload of another namespace"},
 		{status, "the workloads of 1 namespace"}, {status, "--clusterrole=capmgr-view-cluster"},

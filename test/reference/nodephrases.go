@@ -10,45 +10,45 @@ import (
 
 // nodePhrases are about nodes, purchases and the limits on them.
 var nodePhrases = []phrase{
-	newPhrase("the size of a node group", `node group <name> has <n> of at most <n> nodes?(?: \(([^)]*)\))?`, func(s statement) {
+	newPhrase("the size of a node group", `node group <name> may have at most <n> nodes?(?: and already has <n><users>)?`, func(s statement) {
 		g := s.world.Groups[s.words[1]]
 		least, most := s.total(oneNode, g)
-		isBetween(s, 2, least, most)
-		isOneOf(s, 3, s.maxNodes(g), s.configuredMax(g))
-		for _, s.words = range userOfLimit.FindAllStringSubmatch(s.words[4], -1) {
-			isBetween(s, 2, 1, most)
+		isOneOf(s, 2, s.maxNodes(g), s.configuredMax(g))
+		isUseBetween(s, 3, least, most)
+		for _, s.words = range userOfNodes.FindAllStringSubmatch(s.words[4], -1) {
+			isBetween(s, 1, 1, most)
 		}
 	}),
-	newPhrase("the size of the cluster", `the cluster has <n> of at most <n> purchased node`, func(s statement) {
+	newPhrase("the size of the cluster", `the cluster may have at most <n> purchased nodes?(?: and already has <n>)?`, func(s statement) {
 		least, most := s.total(oneNode, s.groups()...)
-		isBetween(s, 1, least, most)
-		isOneOf(s, 2, *s.world.Config.Limits.MaxNodes)
+		isOneOf(s, 1, *s.world.Config.Limits.MaxNodes)
+		isUseBetween(s, 2, least, most)
 	}),
-	newPhrase("the cost of the cluster", `the cluster costs \$<n>/h of at most \$<n>/h`, func(s statement) {
+	newPhrase("the cost of the cluster", `the cluster may spend at most \$<n>/h(?: and already spends \$<n>/h)?`, func(s statement) {
 		least, most := s.total(priceOf, s.groups()...)
-		isBetween(s, 1, least, most)
-		isOneOf(s, 2, float64(s.world.Config.Limits.MaxHourlyCost.Micros())/1e6)
+		isOneOf(s, 1, float64(s.world.Config.Limits.MaxHourlyCost.Micros())/1e6)
+		isUseBetween(s, 2, least, most)
 	}),
-	newPhrase("the purchased GPUs of a queue", `queue <name> uses <n> of <amount> of purchased nodes`, func(s statement) {
+	newPhrase("the purchased GPUs", `queue <name> may use at most <n> GPUs? of purchased nodes(?: and already uses <n>)?`, func(s statement) {
 		_, most := s.total(gpusOf, s.groups()...)
-		isBetween(s, 2, s.purchasedGPUs(s.words[1]), most)
+		isUseBetween(s, 3, s.purchasedGPUs(s.words[1]), most)
 		var limits []int32
 		for _, l := range s.scalingLimits(s.gang) {
 			if l.MaxGPUs != nil {
 				limits = append(limits, *l.MaxGPUs)
 			}
 		}
-		isOneOf(s, 3, limits...)
+		isOneOf(s, 2, limits...)
 	}),
-	newPhrase("the GPUs of a node group", `<name> \(<n> GPUs?\)[:,]`, func(s statement) {
+	newPhrase("the GPUs of a node group", `<name> \(<n> GPUs?\)(?:,| cannot help)`, func(s statement) {
 		if g := s.world.Groups[s.words[1]]; g != nil {
 			isOneOf(s, 2, gpusOf(g))
 		}
 	}),
-	newPhrase("the GPUs of a node", `the largest, <name>, has <n> GPU`, func(s statement) {
+	newPhrase("the GPUs of a node", `the largest node, <name>, has only <n> GPU`, func(s statement) {
 		isOneOf(s, 2, s.node(s.words[1]).capacity.in("GPU"))
 	}),
-	newPhrase("the nodes that are needed", `<n> more nodes?(?: with <n> GPUs?)?(?: each)? (?:is|are) needed`, func(s statement) {
+	newPhrase("the nodes that are needed", `needs <n> more nodes?(?: with <n> GPUs?)?`, func(s statement) {
 		isBetween(s, 1, 1, max(len(s.gang.wanted()), len(s.gang.minimum())))
 		var gpus []float64
 		for _, g := range s.groups() {
@@ -56,13 +56,22 @@ var nodePhrases = []phrase{
 		}
 		isOneOf(s, 2, gpus...)
 	}),
-	newPhrase("the free GPUs of a node", `the best, <name>, has <n> GPUs? (free|left)`, checkFree),
-	newPhrase("the nodes with an obstacle", `<n> nodes? (?:has|have|cannot) `, func(s statement) {
+	newPhrase("the free GPUs of a node", `the best node, <name>, has only <n> GPUs? (free|left)`, checkFree),
+	newPhrase("the nodes with an obstacle", `<n> nodes? (?:has|have|cannot|is ruled|are ruled) `, func(s statement) {
 		isBetween(s, 1, 1, len(s.nodes))
 	}),
-	newPhrase("the GPUs that may exist", `all nodes that may exist have <n>`, checkMostGPUs),
+	newPhrase("the GPUs that may exist", `all nodes that may exist have only <n>`, checkMostGPUs),
 	newPhrase("the usable nodes", `<n> of <n> nodes are usable`, checkUsable),
-	newPhrase("a purchase", `Buying (.*?) for \$<n>/h`, checkBuying),
+	newPhrase("a purchase", `is buying (.*?) for \$<n>/h`, checkBuying),
+}
+
+var userOfNodes = newPhrase("", `<n> nodes? for `, nil).pattern
+
+// isUseBetween is like isBetween for the use of a limit, which a status may leave out.
+func isUseBetween(s statement, k int, least, most float64) {
+	if s.words[k] != "" {
+		isBetween(s, k, least, most)
+	}
 }
 
 func oneNode(*simulate.Group) float64   { return 1 }

@@ -18,12 +18,12 @@ var podPhrases = []phrase{
 		// Pods beyond the minimum need not count before they have been created.
 		isBetween(s, 2, count(roles, (*role).members), count(roles, func(r *role) int { return max(r.desired, r.members()) }))
 	}),
-	newPhrase("the minimum", `\d <pods> run; the minimum is <n>`, func(s statement) {
+	newPhrase("the minimum", `\d <pods> run, and the minimum is <n>`, func(s statement) {
 		isOneOf(s, 2, count(s.gang.rolesCalled(s.words[1]), func(r *role) int { return r.minimum }))
 	}),
-	newPhrase("the missing pods", `missing: [^;.]*`, checkMissing),
+	newPhrase("the missing pods", `some of its pods have not been created: [^.]*`, checkMissing),
 	newPhrase("the pods that fit", `<n> of <n> (?:missing )?<pods> fit`, checkFit),
-	newPhrase("the needs of a pod", `(?:needs |(?:pod|worker|head) \()<amount>(?: on one node|; no node|; \d+ node| and|, \d|\) fits)`,
+	newPhrase("the needs of a pod", `(?:needs |(?:pod|worker|head) \()<amount>(?: on one node|, but no node|, but \d+ node| and|, \d|\) fits)`,
 		func(s statement) {
 			var needs []float64
 			for _, p := range s.gang.collect(func(r *role) []*pod { return slices.Concat(r.running, r.pending, r.absent) }) {
@@ -31,7 +31,7 @@ var podPhrases = []phrase{
 			}
 			isOneOf(s, 1, needs...)
 		}),
-	newPhrase("the needs of the gang", `needs <amount>(?:; queue|; non-preemptible work|, and all nodes|\))`, func(s statement) {
+	newPhrase("the needs of the gang", `needs <amount>(?:, but (?:queue|non-preemptible|all nodes)|, and is waiting)`, func(s statement) {
 		var needs []float64
 		for _, pods := range s.requests() {
 			needs = append(needs, sum(pods).in(s.words[2]))

@@ -8,21 +8,22 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
+// usedAmount matches how much of a limit is used, and by whom. Only CPUs have a unit there.
+const usedAmount = `(\d+(?:\.\d+)?m?)(?: CPUs?)?<users>`
+
 // queuePhrases say what a queue may use, who uses it, and who comes first.
 var queuePhrases = []phrase{
 	newPhrase("a limit", `queue <name> is limited to <amount>`, func(s statement) {
 		isOneOf(s, 2, s.allowed(s.words[1], limitOf, s.words[3]))
 	}),
-	newPhrase("a quota", `at most the quota of queue <name>, <amount>`, func(s statement) {
+	newPhrase("a quota", `at most the quota of queue <name>, which is <amount>`, func(s statement) {
 		isOneOf(s, 2, s.allowed(s.words[1], quotaOf, s.words[3]))
 	}),
-	newPhrase("the use of a limit", `queue <name> uses <n> of <amount>(?: \(([^)]*)\)|[,;.])`, func(s statement) {
-		isOneOf(s, 3, s.allowed(s.words[1], limitOf, s.words[4]))
-		s.checkUse(2, s.words[4], s.words[5], func(g *gang) bool { return s.isBelow(g, s.words[1]) })
+	newPhrase("the use of a limit", `queue <name> is limited to <amount> and already uses `+usedAmount, func(s statement) {
+		s.checkUse(4, s.words[3], s.words[5], func(g *gang) bool { return s.isBelow(g, s.words[1]) })
 	}),
-	newPhrase("the use of a quota", `work uses <n> of <amount> of the quota of queue <name>(?: \(([^)]*)\))?`, func(s statement) {
-		isOneOf(s, 2, s.allowed(s.words[4], quotaOf, s.words[3]))
-		s.checkUse(1, s.words[3], s.words[5], func(g *gang) bool { return !g.preemptible && s.isBelow(g, s.words[4]) })
+	newPhrase("the use of a quota", `the quota of queue <name>, which is <amount>, and already use `+usedAmount, func(s statement) {
+		s.checkUse(4, s.words[3], s.words[5], func(g *gang) bool { return !g.preemptible && s.isBelow(g, s.words[1]) })
 	}),
 	newPhrase("the place in the queue", "("+strings.Join(places, "|")+") in queue", checkPlace),
 }
@@ -43,7 +44,7 @@ func (c *cluster) isBelow(g *gang, queue string) bool {
 	return slices.ContainsFunc(c.path(g.queue), func(q *queuev2.Queue) bool { return q.Name == queue })
 }
 
-var userOfLimit = newPhrase("", `<name>: <n>`, nil).pattern
+var userOfLimit = newPhrase("", `<amount> for (this workload|[\w/-]+)`, nil).pattern
 
 // checkUse checks the submatch k, which is what some gangs use together, and the list that names the largest of them.
 func (s statement) checkUse(k int, unit, users string, counts func(*gang) bool) {
@@ -57,9 +58,9 @@ func (s statement) checkUse(k int, unit, users string, counts func(*gang) bool) 
 	isBetween(s, k, least, most)
 	for _, s.words = range userOfLimit.FindAllStringSubmatch(users, -1) {
 		for _, g := range s.gangs {
-			if s.words[1] == "itself" && g == s.gang || s.words[1] == strings.ToLower(g.kind)+"/"+g.namespace+"/"+g.name {
+			if s.words[3] == "this workload" && g == s.gang || s.words[3] == strings.ToLower(g.kind)+"/"+g.namespace+"/"+g.name {
 				low, high := s.useOf(g)
-				isBetween(s, 2, low.in(unit), high.in(unit)+s.terminating.in(unit))
+				isBetween(s, 1, low.in(unit), high.in(unit)+s.terminating.in(unit))
 			}
 		}
 	}
@@ -82,7 +83,7 @@ func (d *decision) useOf(g *gang) (least, most amount) {
 	return least, most
 }
 
-var places = []string{"Second", "Third", "Fourth", "Fifth", "Sixth", "Seventh", "Eighth", "Ninth", "Tenth"}
+var places = []string{"second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth"}
 
 // checkPlace checks that the place of a gang follows from the priorities of the gangs that wait in its queue, and that
 // no other gang is told the same place.

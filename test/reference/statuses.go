@@ -22,8 +22,8 @@ type phrase struct {
 }
 
 // newPhrase returns a phrase whose pattern may contain <n> for a number, <amount> for a number of GPUs or CPUs with its
-// unit, <name> for the name of an object, and <pods> for the noun by which a status calls the pods of a role. Each of
-// them is a submatch, and <amount> is two.
+// unit, <name> for the name of an object, <pods> for the noun by which a status calls the pods of a role, and <users> for the
+// optional list of who uses a limit. Each of them is a submatch, and <amount> is two.
 func newPhrase(name, pattern string, check func(statement)) phrase {
 	return phrase{name, regexp.MustCompile(placeholders.Replace(pattern)), check, new(atomic.Bool)}
 }
@@ -31,6 +31,7 @@ func newPhrase(name, pattern string, check func(statement)) phrase {
 var placeholders = strings.NewReplacer(
 	"<n>", `(\d+(?:\.\d+)?)`,
 	"<amount>", `(\d+(?:\.\d+)?m?) (GPU|CPU)s?`,
+	"<users>", `(?:\. That includes ((?:[^.]|\.\d)*))?`,
 	"<name>", `([\w/-]+)`,
 	"<pods>", `((?:[a-z][\w-]* )?pods?|workers?(?: of group [\w-]+)?|head)`,
 )

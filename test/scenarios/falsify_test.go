@@ -65,7 +65,7 @@ func TestReferenceFindsAWrongPlaceInTheQueue(t *testing.T) {
 	waiting := gpuJob("one", "small", 1, "") + "---\n" + gpuJob("two", "small", 1, "")
 	s := judged(t, "create first\nrun\ncreate second", gpuJob("running", "small", 1, ""), waiting)
 	p := s.world.Decide()
-	for place, want := range map[string][]string{"Second": nil, "Third": {"a status is wrong about the place in the queue"}} {
+	for place, want := range map[string][]string{"second": nil, "third": {"a status is wrong about the place in the queue"}} {
 		p.Statuses[2].NextAction, s.judge.Violations = message.Plain(place+" in queue small"), nil
 		if err := s.judge.CheckStatuses(p); err != nil || !slices.Equal(rulesOf(s.violations()), want) {
 			t.Errorf("for %s, got %v and error %v, want %q", place, s.violations(), err, want)

@@ -27,7 +27,7 @@ func BudgetStatus(b scaling.Budget, forecast snapshot.Dollars) *plan.BudgetStatu
 	default:
 		return s
 	}
-	s.Warning = s.Warning.And("the budget resets on %s", date(b.Resets))
+	s.Warning = s.Warning.Then("The budget resets on %s", date(b.Resets))
 	s.Advice = raiseBudgetAdvice(b.Limit())
 	return s
 }
@@ -54,7 +54,7 @@ func overBudgetText(o *facts.OverBudget) message.Text {
 	text := message.Format("%s, but %s has only about %s left of its monthly budget of %s",
 		costs, payer(o.Queue), roughly(max(0, o.Allowed-o.Spent-o.Committed)), o.Allowed)
 	if o.Committed > 0 {
-		return text.And("that excludes what other workloads need to finish")
+		return text.Then("That amount excludes what other workloads need to finish")
 	}
 	return text
 }
@@ -65,14 +65,14 @@ func overBudgetSteps(o *facts.OverBudget) (action, advice message.Text) {
 		advice = message.Sentences(message.Plain("Declare a shorter runtime, or request less"), advice)
 	}
 	if o.EndsWithMonth() {
-		action = message.Format("Can start when the budget resets on %s", date(o.Resets))
+		action = message.Format("It can start when the budget resets on %s", date(o.Resets))
 	}
 	return action, advice
 }
 
 // buyAfterResetSteps is for non-preemptible work, which may still use existing nodes when a budget is spent.
 func buyAfterResetSteps(l *scaling.ExceededLimit) (action, advice message.Text) {
-	action = message.Plain("Starts when capacity is free")
+	action = message.Plain("It starts when capacity is free")
 	if !l.Until.IsZero() {
 		action = message.Format("%s, or buys nodes when the budget resets on %s", action, date(l.Until))
 	}

@@ -23,7 +23,7 @@ func causeTexts(r *facts.Result) resultTexts {
 	g, q := r.Gang, r.Queue
 	switch r.Cause {
 	case facts.BeingEvicted:
-		return resultTexts{message: message.Plain("being evicted")}
+		return resultTexts{message: message.Plain("it is being evicted")}
 	case facts.BeingDeleted:
 		return withStuckPod(g, resultTexts{message: message.Plain("it is being deleted")})
 	case facts.HasFinished:
@@ -38,7 +38,7 @@ func causeTexts(r *facts.Result) resultTexts {
 	case facts.OwnerSuspended:
 		return suspendedTexts(g)
 	case facts.InvalidSpec:
-		return resultTexts{message: message.Private(g.Namespace, message.Plain(g.Invalid)), advice: message.Plain("Fix the spec")}
+		return resultTexts{message: message.Private(g.Namespace, message.Plain(g.Invalid)), advice: message.Plain("Correct the spec")}
 	case facts.NoQueue:
 		return resultTexts{message: message.Plain("it names no queue"), advice: leafQueueAdvice}
 	case facts.MissingQueue:
@@ -47,9 +47,8 @@ func causeTexts(r *facts.Result) resultTexts {
 		return resultTexts{message: invalidQueueText(q), advice: invalidQueueAdvice}
 	case facts.ParentQueue:
 		return resultTexts{
-			advice: chooseLeafAdvice(q, g.Namespace),
-			message: message.Format("%s has %s", message.Queue(q.Name), children(len(q.Children))).
-				And("workloads run in leaf queues only"),
+			advice:  chooseLeafAdvice(q, g.Namespace),
+			message: message.Format("%s has %s, and workloads can run only in leaf queues", message.Queue(q.Name), children(len(q.Children))),
 		}
 	case facts.OtherNamespace:
 		return resultTexts{
@@ -71,7 +70,7 @@ func causeTexts(r *facts.Result) resultTexts {
 	case facts.UnreleasedDevices:
 		return resultTexts{
 			message:    message.Plain("its devices are still allocated to pods that have finished"),
-			nextAction: message.Plain("Starts when kube-controller-manager has released their ResourceClaims"),
+			nextAction: message.Plain("It starts when kube-controller-manager has released their ResourceClaims"),
 		}
 	case facts.StartFailed:
 		return startFailedTexts(g)
@@ -80,7 +79,7 @@ func causeTexts(r *facts.Result) resultTexts {
 	case facts.PurchaseFailed:
 		return resultTexts{
 			message:    message.Plain("the purchase of nodes for it has just failed"),
-			nextAction: message.Plain("Retrying with the next scheduling cycle"),
+			nextAction: message.Plain("capmgr tries again in the next scheduling cycle"),
 		}
 	}
 	return resultTexts{}
@@ -140,7 +139,7 @@ func finishedTexts(g *gang.Info) resultTexts {
 }
 
 func invalidQueueText(q *queue.Queue) message.Text {
-	return message.Format("queue %s: %s", message.QueueName(q.Name), q.Invalid).Or(message.Plain("another queue is invalid"))
+	return message.Format("queue %s is invalid: %s", message.QueueName(q.Name), q.Invalid).Or(message.Plain("another queue is invalid"))
 }
 
 // quote returns what another component says about the objects of a gang, as the end of a sentence.
@@ -153,7 +152,7 @@ func quote(g *gang.Info, said string) message.Text {
 
 func shortLivedPodsTexts(g *gang.Info) resultTexts {
 	return resultTexts{
-		nextAction: message.Plain("Starts after a pause"),
+		nextAction: message.Plain("It starts after a pause"),
 		advice:     message.Plain("Check what creates and deletes the pods"),
 		message:    message.Format("many pods of namespace %s were deleted within seconds of their start", g.Namespace),
 	}
@@ -161,13 +160,13 @@ func shortLivedPodsTexts(g *gang.Info) resultTexts {
 
 func children(n int) string {
 	if n == 1 {
-		return "1 child"
+		return "1 child queue"
 	}
-	return fmt.Sprintf("%d children", n)
+	return fmt.Sprintf("%d child queues", n)
 }
 
 func startFailedTexts(g *gang.Info) resultTexts {
-	t := resultTexts{nextAction: message.Plain("Retrying with back-off")}
+	t := resultTexts{nextAction: message.Plain("capmgr tries again after a pause")}
 	switch f := g.StartFailure; f.Action {
 	case snapshot.ShareGPU:
 		t.message = message.Format("it got no GPU to share%s", quote(g, f.Message))
@@ -191,10 +190,10 @@ func startFailedTexts(g *gang.Info) resultTexts {
 // missingPodsTexts names the pods of the minimum that have not been created.
 func missingPodsTexts(g *gang.Info) (t resultTexts) {
 	creator := g.Kind
-	if g.Kind == "PodGroup" { // it creates no pods
+	if g.Kind == "PodGroup" { // A PodGroup creates no pods itself.
 		creator = "workload that creates the pods"
 	}
-	t.message = message.Plain("missing: " + podsText(g.Gang, func(group string) int {
+	t.message = message.Plain("some of its pods have not been created: " + podsText(g.Gang, func(group string) int {
 		if g.NotCreated[group] == 0 {
 			return 0 // Its pods are not overdue if they only wait for others.
 		}
@@ -202,15 +201,15 @@ func missingPodsTexts(g *gang.Info) (t resultTexts) {
 	}))
 	t.advice = message.Plain("If this lasts, check the events of the " + creator)
 	if p := lastToTerminate(g); p != nil {
-		t.message = t.message.And("pod %s has until %s to terminate", p.Name, clock(p.TerminatesBy))
+		t.message = t.message.Then("Pod %s has until %s to terminate", p.Name, clock(p.TerminatesBy))
 		t.advice = message.Plain("If it is not replaced then, check the events of the " + creator)
 	}
 	if g.MissingPodGroup != "" {
 		t.message = message.Format("its PodGroup %s does not exist", g.MissingPodGroup)
-		t.advice = message.Plain("Create the PodGroup, if no controller does")
+		t.advice = message.Plain("Create the PodGroup, unless a controller is about to")
 	}
 	if len(g.SchedulingGates) > 0 {
-		t.message = t.message.And("pods have scheduling gates: %s", strings.Join(g.SchedulingGates, ", "))
+		t.message = t.message.Then("Its pods have scheduling gates: %s", strings.Join(g.SchedulingGates, ", "))
 		t.advice = message.Plain("They are scheduled when the controller that set the gates removes them")
 	}
 	return t
@@ -219,7 +218,7 @@ func missingPodsTexts(g *gang.Info) (t resultTexts) {
 // withStuckPod names a pod that does not terminate, and how to remove it. Until then, it is not replaced.
 func withStuckPod(g *gang.Info, t resultTexts) resultTexts {
 	if p := g.StuckPod(); p != nil {
-		t.message = t.message.And("pod %s/%s on %s should have terminated at %s",
+		t.message = t.message.Then("Pod %s/%s on %s should have terminated at %s",
 			p.Namespace, p.Name, message.NodeUsedBy(p.Namespace, p.Node), clock(p.TerminatesBy))
 		t.advice = message.Format("If the node is lost, remove the pod: kubectl delete pod %s --namespace %s --force",
 			p.Name, p.Namespace)

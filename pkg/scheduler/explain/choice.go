@@ -15,7 +15,7 @@ func choiceText(r *facts.Result) message.Text {
 	case c == nil:
 		return message.Text{}
 	case c.Evicting < c.Waiting:
-		return message.Format("this costs about %s, and waiting for new nodes would cost %s", estimate(c.Evicting), estimate(c.Waiting))
+		return message.Format("evicting costs about %s, and waiting for new nodes would cost %s", estimate(c.Evicting), estimate(c.Waiting))
 	default:
 		return message.Format("waiting for new nodes costs about %s, and evicting other work would cost %s",
 			estimate(c.Waiting), estimate(c.Evicting))

@@ -22,7 +22,7 @@ func TestStatusSaysWhyOneWayWasChosen(t *testing.T) {
 			Choice: choice, LaterVictims: later,
 		}
 	}
-	const evicting, waiting = "evicting 1 pod of job/vision/serve", "0 of 2 nodes are usable"
+	const evicting, waiting = "capmgr is evicting 1 pod of job/vision/serve to make room for it", "0 of 2 nodes are usable"
 	for _, test := range []struct {
 		result facts.Result
 		want   string
@@ -31,19 +31,19 @@ func TestStatusSaysWhyOneWayWasChosen(t *testing.T) {
 		{waits(nil, nil), waiting},
 		{
 			evicts(&facts.Choice{Evicting: 0.126, Waiting: 3}),
-			evicting + "; this costs about $0.13, and waiting for new nodes would cost $3.00",
+			evicting + ". Evicting costs about $0.13, and waiting for new nodes would cost $3.00",
 		},
 		{
 			waits(&facts.Choice{Evicting: 12.5, Waiting: 3}, nil),
-			waiting + "; waiting for new nodes costs about $3.00, and evicting other work would cost $12.50",
+			waiting + ". Waiting for new nodes costs about $3.00, and evicting other work would cost $12.50",
 		},
 		{
 			waits(&facts.Choice{Evicting: 3, Waiting: 3}, nil),
-			waiting + "; waiting for new nodes costs about $3.00, and evicting other work would cost $3.00",
+			waiting + ". Waiting for new nodes costs about $3.00, and evicting other work would cost $3.00",
 		},
 		{
 			waits(&facts.Choice{Evicting: 12.5, Waiting: 3}, victims),
-			waiting + "; new nodes alone are not enough, so other work is evicted when they are usable",
+			waiting + ". New nodes alone are not enough, so other work is evicted when they are usable",
 		},
 	} {
 		checkWording(t, f.x.textsOf(f.Gang, &test.result).message, test.want)

@@ -56,8 +56,8 @@ func podsText(g *snapshot.Gang, count func(group string) int) string {
 	return strings.Join(texts, ", ")
 }
 
-// fitText says how many pods fit of the group that does not fit completely: "2 of 4 workers fit". It is "" for a single
-// pod.
+// fitText counts the pods that fit, in the first group that does not fit completely: "2 of 4 workers fit". It is empty if
+// only one pod was to be placed.
 func fitText(r *facts.Result) string {
 	if r.Item == nil || r.Nodes == nil || len(r.Item.Pods) <= 1 {
 		return ""
@@ -65,7 +65,7 @@ func fitText(r *facts.Result) string {
 	g, group := r.Item.Gang, r.Nodes.Pod.Group
 	one, several := nounOf(g.Gang, group)
 	switch {
-	case r.Item.Unit != nil: // a replica of several hosts
+	case r.Item.Unit != nil: // The unit is a replica with several hosts.
 		several = "pods of the next replica"
 	case countOf(g.Running, group) > 0:
 		one, several = "missing "+one, "missing "+several
@@ -94,7 +94,7 @@ func restFitsText(r *facts.Result) string {
 	return fmt.Sprintf("all %d %s fit, but ", len(rest), several)
 }
 
-// partlyRunningText says how many pods run in each group that has waiting pods: "2 of 4 workers run; the minimum is 1".
+// partlyRunningText counts the running pods of each group that has waiting pods: "2 of 4 workers run, and the minimum is 1".
 func partlyRunningText(o *facts.Outcome) message.Text {
 	var texts []string
 	least := 0
@@ -118,7 +118,7 @@ func partlyRunningText(o *facts.Outcome) message.Text {
 	}
 	text := message.Plain(strings.Join(texts, " and ") + " run")
 	if len(texts) == 1 {
-		text = text.And("the minimum is %d", least)
+		text = message.Format("%s, and the minimum is %d", text, least)
 	}
 	return text
 }

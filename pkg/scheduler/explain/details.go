@@ -13,9 +13,10 @@ import (
 // maxDetails is how many lines the tables of nodes and node groups have at most.
 const maxDetails = 20
 
-// detailsOf returns the nodes and node groups that were considered for the pods of a gang that do not fit; nil if none
-// were, or if at least maxPlaces others of the queue come first. The outcome may be that of an equal gang. It looks at
-// all nodes, and is called only when a status has changed.
+// detailsOf returns the nodes and node groups that were considered for the pods of a gang that do not fit. It returns nil
+// if none were, or if at least maxPlaces gangs of the queue come first. The outcome may belong to an equal gang.
+//
+// It looks at all nodes, so it is called only when a status has changed.
 func (x *Explainer) detailsOf(o *facts.Outcome, g *gang.Info) *plan.Details {
 	r := &o.Result
 	if r.Reason == plan.Running && o.Next != nil {
@@ -27,7 +28,7 @@ func (x *Explainer) detailsOf(o *facts.Outcome, g *gang.Info) *plan.Details {
 	}
 	pod := r.Nodes.Pod
 	sets, err := x.Nodes.Survey(pod, cluster.Search{Gang: r.Item.Gang})
-	if err != nil { // the next decision meets it as well, and its status says so
+	if err != nil { // The next decision gets the same error, and reports it in the status.
 		return nil
 	}
 	details := &plan.Details{At: x.Snapshot.Now, Request: pod.Request.String(), Nodes: nodeLines(sets)}
@@ -62,7 +63,7 @@ func nodeLines(sets []cluster.NodeSet) (lines []plan.NodeLine) {
 	return lines
 }
 
-// nodeObstacleText says what keeps a pod from some nodes, beside their numbers of GPUs.
+// nodeObstacleText says what keeps a pod off some nodes. It leaves out their GPUs, which the table has in other columns.
 func nodeObstacleText(s *cluster.NodeSet) message.Text {
 	switch {
 	case s.Fits:

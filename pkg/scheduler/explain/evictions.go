@@ -15,7 +15,7 @@ import (
 func ForPreemptor(g *gang.Info, relocates bool) message.Text {
 	text := message.Format("for %s", withQueue(g))
 	if relocates {
-		return text.And("its pods fit elsewhere")
+		return message.Format("%s, because its pods fit elsewhere", text)
 	}
 	return text
 }
@@ -37,7 +37,7 @@ func ForReplacements(started []facts.Result) message.Text {
 	if len(started) > 1 {
 		text = message.Format("%s and %s", text, plan.Count(len(started)-1, "other workload"))
 	}
-	return text.And("it runs below its minimum, and there is no capacity for the rest")
+	return message.Format("%s, because it runs below its minimum, and there is no capacity for the rest", text)
 }
 
 // BelowMinimum is for a gang that was only bound in part.
@@ -47,7 +47,7 @@ func BelowMinimum(g *gang.Info) message.Text {
 
 // ToRestart is for a gang that cannot regain its minimum where it runs.
 func ToRestart() message.Text {
-	return message.Plain("to start again elsewhere").And("it runs below its minimum, and the rest does not fit beside it")
+	return message.Plain("to start again elsewhere, because it runs below its minimum, and the rest does not fit beside it")
 }
 
 // OverLimit is for work of a queue whose limit was lowered.
@@ -63,8 +63,7 @@ func ToSaveWork(g *gang.Info, n *snapshot.Node) message.Text {
 
 // ToConsolidate is for the pods of an expensive node.
 func ToConsolidate(g *gang.Info, n *snapshot.Node, price snapshot.Dollars) message.Text {
-	return message.Format("to terminate %s, which costs %s/h", message.NodeUsedBy(g.Namespace, n.Name), price).
-		And("its pods fit elsewhere")
+	return message.Format("to terminate %s, which costs %s/h, because its pods fit elsewhere", message.NodeUsedBy(g.Namespace, n.Name), price)
 }
 
 // Interrupted is for pods that lose their node or their shared GPU.

@@ -1,4 +1,8 @@
 // Package explain turns the facts of a decision into the sentences that users read. It decides nothing.
+//
+// A status has three parts: what is in the way, what happens next, and what the user can do. The first part starts in lower
+// case, because it follows the reason. Every status that changes is written to the API server, so the texts avoid numbers
+// that change all the time.
 package explain
 
 import (
@@ -22,36 +26,37 @@ type Decision struct {
 	Queues   *queue.Tree
 	Nodes    *cluster.Model
 	Victims  *preempt.Index
-	Market   *scaling.Market // nil if there are no node groups
-	Phrases  *Phrases        // A new one is used if it is nil.
+	Market   *scaling.Market // Market is nil if there are no node groups.
+	Phrases *Phrases // A new one is used if it is nil.
 	Gangs    map[snapshot.GangID]*gang.Info
-	Ordered  []*gang.Info // the same, by ID
+	Ordered  []*gang.Info // Ordered has the same gangs, sorted by ID.
 
-	Outcomes       map[*gang.Info]*facts.Outcome     // of the gangs that were tried
-	NotReadmitted  map[snapshot.GangID]*facts.Result // why the new labels of running gangs do not count
+	// Outcomes has an entry for each gang that the decision has tried to schedule.
+	Outcomes map[*gang.Info]*facts.Outcome
+	// NotReadmitted says why the new labels of running gangs have not taken effect.
+	NotReadmitted  map[snapshot.GangID]*facts.Result
 	UnhealthyNodes []*snapshot.Node
 
-	EndingGangs func() []*gang.Info // those with a known end, the earliest first
-
+	// EndingGangs returns the running gangs with a known end, the earliest first.
+	EndingGangs func() []*gang.Info
 	// PreemptionDelay returns how long the queue of a gang lets it wait for new nodes before it preempts.
 	PreemptionDelay func(*gang.Info) time.Duration
 }
 
-// Explainer explains one decision. It computes what statuses share when the first one needs it.
+// Explainer explains one decision. Its other fields cache what many statuses share, and are filled on first use.
 type Explainer struct {
 	Decision
 
-	users         map[*queue.Queue]*largestUsers
-	places        map[string][]*gang.Info // the first waiting gangs by queue
-	borrowers     [snapshot.NumDimensions][]*queue.Queue
-	borrowerTexts map[borrowerKey]message.Text
-	limitUsers    map[limitKey][]scaling.User
-	obstacleTexts obstacleTexts
-	terminating   []*gang.Info // those with terminating pods; nil: not needed yet
-	nodesTexts    map[nodesKey]message.Text
-	resultTexts   map[*facts.Outcome]*resultTexts // shared by equal gangs
-
-	requestedGroups map[snapshot.GangID][]string // This is nil until it is needed.
+	users           map[*queue.Queue]*largestUsers
+	places          map[string][]*gang.Info // This has the first waiting gangs of each queue.
+	borrowers       [snapshot.NumDimensions][]*queue.Queue
+	borrowerTexts   map[borrowerKey]message.Text
+	limitUsers      map[limitKey][]scaling.User
+	obstacleTexts   obstacleTexts
+	terminating     []*gang.Info // These gangs have terminating pods.
+	nodesTexts      map[nodesKey]message.Text
+	resultTexts     map[*facts.Outcome]*resultTexts
+	requestedGroups map[snapshot.GangID][]string
 }
 
 // New returns an Explainer.
@@ -68,7 +73,7 @@ func New(d Decision) *Explainer {
 	}
 }
 
-// SetStatus sets the status of a gang. An unchanged status stays the same value, with the details of its time.
+// SetStatus sets the status of a gang. If nothing has changed, the gang keeps its old status and that one's details.
 func (x *Explainer) SetStatus(o *facts.Outcome) {
 	if s := x.statusOf(o, o.Info); o.Status == nil || !o.Status.Unchanged(&s) {
 		s.Details = x.detailsOf(o, o.Info)
@@ -78,7 +83,7 @@ func (x *Explainer) SetStatus(o *facts.Outcome) {
 
 // SetEquivalent sets the statuses of gangs that were not tried, from the outcome of an equal one.
 func (x *Explainer) SetEquivalent(o *facts.Outcome, items []*queue.Item) {
-	shared := plan.Status{} // by all that are not told their place
+	shared := plan.Status{} // All gangs that are not told their place get this status.
 	for _, item := range items {
 		g := item.Gang
 		if x.Outcomes[g] != nil {
@@ -90,7 +95,7 @@ func (x *Explainer) SetEquivalent(o *facts.Outcome, items []*queue.Item) {
 		if shared.Reason == "" || hasOwnText {
 			status = x.statusOf(o, g)
 			if g.Status != nil && g.Status.SameAs(&status) {
-				status = *g.Status // the same strings are compared faster
+				status = *g.Status // Strings with the same address are compared faster.
 			}
 			if !hasOwnText && x.placeOf(g) > maxPlaces {
 				shared = status

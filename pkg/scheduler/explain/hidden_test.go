@@ -16,7 +16,7 @@ import (
 func TestWordingForStrangers(t *testing.T) {
 	fitError := errors.New("volume secret-data not found")
 	for want, text := range map[string]func(*fixture) message.Text{
-		"At least 10 others of another queue come first": func(f *fixture) message.Text {
+		"At least 10 other workloads of another queue come first": func(f *fixture) message.Text {
 			f.findNoNode(cluster.Obstacle{Kind: cluster.Full})
 			var s plan.Status
 			f.x.addPlace(f.Outcome, f.Info, maxPlaces+1, &s)

@@ -19,7 +19,7 @@ const (
 
 // warn adds a warning to a status. The event has all warnings, and the reason of the last one.
 func warn(s *plan.Status, reason string, warning message.Text) {
-	s.Message, s.Warning, s.WarningReason = message.Clauses(s.Message, warning), message.Clauses(s.Warning, warning), reason
+	s.Message, s.Warning, s.WarningReason = followedBy(s.Message, warning), followedBy(s.Warning, warning), reason
 }
 
 // addIdlePolicy warns the owner of a running gang of what the policy of its queue is about to do.
@@ -30,14 +30,14 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 		if g.Ray.Suspendable.UID == "" {
 			outcome = "please end it by " + date(until) + ", because capmgr cannot suspend it"
 		}
-		warn(s, MaxRuntime, message.Format("%s allows a runtime of %s", message.Queue(g.Queue), policy.MaxRuntime).And("%s", outcome))
+		warn(s, MaxRuntime, message.Format("%s allows a runtime of %s, so %s", message.Queue(g.Queue), policy.MaxRuntime, outcome))
 	}
 	idle := g.Idleness()
 	if at := policy.ReportAt(idle); !at.IsZero() && !now.Before(at) {
-		warn(s, IdleGPUs, message.Clauses(message.Format("its GPUs have been idle since %s", date(idle.Since)), reclaimText(g, policy, idle)))
+		warn(s, IdleGPUs, followedBy(message.Format("its GPUs have been idle since %s", date(idle.Since)), reclaimText(g, policy, idle)))
 		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
 	} else if len(g.Elastic) > 0 && scaling.StaysIdle(g.Gang, policy, now) {
-		s.Message = s.Message.And("it gets its other workers when Ray has work for them")
+		s.Message = s.Message.Then("It gets its other workers when Ray has work for them")
 	}
 }
 

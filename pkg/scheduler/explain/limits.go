@@ -30,12 +30,12 @@ func (x *Explainer) exceedsLimitAdvice(g *snapshot.Gang, l *queue.Exceeded) mess
 	}
 	advice := message.Format("Request less, or ask an administrator to raise %s", queueSetting(l))
 	if len(next) > 0 {
-		return advice.And("to buy its nodes, also %s", message.Join(" and ", next...))
+		return advice.Then("To buy nodes for it, they also have to raise %s", message.Join(" and ", next...))
 	}
 	return advice
 }
 
-// allowPurchasesAdvice says how nodes are bought for a queue for which none are.
+// allowPurchasesAdvice says how to let a queue buy nodes.
 func (x *Explainer) allowPurchasesAdvice(l *scaling.ExceededLimit) message.Text {
 	annotation := message.Format("the annotation capmgr.io/scaling of %s", message.Queue(l.Queue))
 	if l.Source == scaling.InAnnotation {
@@ -44,22 +44,32 @@ func (x *Explainer) allowPurchasesAdvice(l *scaling.ExceededLimit) message.Text 
 	if l.Source == scaling.InBudgetAnnotation {
 		return message.Format("Correct %s: %s", Setting(l), x.Snapshot.Queue(l.Queue).MonthlyBudget.Invalid)
 	}
-	return message.Format("To have nodes bought, set %s, or its scaling in the configuration", annotation)
+	return message.Format("To let it buy nodes, set %s, or give the queue scaling limits in the configuration", annotation)
 }
 
 // limitText says which limit of a queue is in the way. alone is true if the gang exceeds it without any other work.
 func limitText(l *queue.Exceeded, alone bool) message.Text {
-	d, whose := l.Resource, message.Queue(l.Queue.Name)
-	needs := message.Plain("needs " + d.Format(l.Requested))
-	switch {
-	case alone && l.Quota:
-		return needs.And("non-preemptible work may use at most the quota of %s, %s", whose, d.Format(l.Allowed))
-	case alone:
-		return needs.And("%s is limited to %s", whose, d.Format(l.Allowed))
-	case l.Quota:
-		return needs.And("non-preemptible work uses %s of the quota of %s", d.FormatOf(l.Used, l.Allowed), whose)
+	d, amount, used := l.Resource, l.Resource.FormatAmount(l.Used), ""
+	if d == snapshot.CPU { // The limit may be printed in thousandths, so a bare number would be ambiguous.
+		amount = d.Format(l.Used)
 	}
-	return needs.And("%s uses %s", whose, d.FormatOf(l.Used, l.Allowed))
+	switch {
+	case alone:
+	case l.Quota:
+		used = ", and already use " + amount
+	default:
+		used = " and already uses " + amount
+	}
+	return message.Format("it needs %s, but %s%s", d.Format(l.Requested), queueAllowanceText(l), used)
+}
+
+// queueAllowanceText says how much the limit or the quota of a queue allows.
+func queueAllowanceText(l *queue.Exceeded) message.Text {
+	whose, allowed := message.Queue(l.Queue.Name), l.Resource.Format(l.Allowed)
+	if l.Quota {
+		return message.Format("non-preemptible workloads may use at most the quota of %s, which is %s", whose, allowed)
+	}
+	return message.Format("%s is limited to %s", whose, allowed)
 }
 
 // exceededLimitText describes the limit that keeps nodes from being bought. Finding its users reads all nodes, which is worth the
@@ -72,52 +82,64 @@ func (x *Explainer) exceededLimitText(r *facts.Result) message.Text {
 	return purchaseLimitText(l, x.purchaseUsersText(l))
 }
 
-// purchaseLimitText says which limit on purchases is in the way, who uses it, and how many nodes are needed.
+// purchaseLimitText says how many nodes are needed, which limit on purchases is in the way, and who uses it.
 func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Text {
-	whose, more := message.Plain("the cluster"), moreNodesText(l)
-	if l.Queue != "" {
-		whose = message.Queue(l.Queue)
+	more, used := moreNodesText(l), ""
+	switch {
+	case l.Kind == scaling.NotConfigured:
+		return message.Format("%s is not configured to buy nodes", payer(l.Queue))
+	case l.Kind == scaling.MaxGPUsOfQueue && l.Allowed == 0:
+		return message.Format("no GPUs may be purchased for %s", payer(l.Queue))
+	case l.Kind == scaling.MaxMonthlyCost:
+		return message.Format("it needs %s, but %s", more, spentText(l))
+	case l.Kind == scaling.MaxHourlyCost:
+		more += fmt.Sprintf(" at %s/h per node", l.Group.Price)
 	}
-	var use message.Text
-	switch l.Kind {
-	case scaling.MaxNodesOfGroup:
-		use = message.Format("node group %s has %d of at most %s", l.Group.Name, l.Used, plan.Count(int(l.Allowed), "node"))
-	case scaling.MaxNodesOfCluster:
-		use = message.Format("the cluster has %d of at most %s", l.Used, plan.Count(int(l.Allowed), "purchased node"))
-	case scaling.MaxNewNodesPerHour:
-		use = message.Format("%d of at most %s were purchased for %s within an hour",
-			l.Used, plan.Count(int(l.Allowed), "node"), whose)
-	case scaling.MaxHourlyCost:
-		use = message.Format("%s costs %s/h of at most %s/h", whose, snapshot.Dollars(l.Used), snapshot.Dollars(l.Allowed))
-		more += fmt.Sprintf(", at %s/h each", l.Group.Price)
-	case scaling.MaxMonthlyCost:
-		return spentText(l).And("%s", more)
-	case scaling.MaxGPUsOfQueue:
-		if l.Allowed == 0 {
-			return message.Format("no GPUs may be purchased for %s", whose)
-		}
-		use = message.Format("%s uses %s of purchased nodes", whose, snapshot.GPU.FormatOf(l.Used, l.Allowed))
-	case scaling.MaxNodesOfQueue:
-		use = message.Format("%s has %d of at most %s of %s", whose, l.Used, plan.Count(int(l.Allowed), "node"), l.Group.Name)
+	switch {
+	case l.Used == 0:
+	case l.Kind == scaling.MaxHourlyCost:
+		used = fmt.Sprintf(" and already spends %s/h", snapshot.Dollars(l.Used))
+	case l.Kind == scaling.MaxGPUsOfQueue:
+		used = " and already uses " + snapshot.FormatMilli(l.Used)
+	case l.Kind == scaling.MaxNewNodesPerHour:
+		used = fmt.Sprintf(" and has already bought %d", l.Used)
 	default:
-		return message.Format("%s is not configured to buy nodes", whose)
+		used = fmt.Sprintf(" and already has %d", l.Used)
 	}
-	return message.Format("%s%s", use, users).And("%s", more)
+	return message.Sentences(message.Format("it needs %s, but %s%s", more, allowanceText(l), used), users)
 }
 
-// moreNodesText says how many nodes are needed, and how many GPUs each of them has.
+// allowanceText says how much a limit on purchases allows.
+func allowanceText(l *scaling.ExceededLimit) message.Text {
+	whose, nodes := payer(l.Queue), plan.Count(int(l.Allowed), "node")
+	switch l.Kind {
+	case scaling.MaxNodesOfGroup:
+		return message.Format("node group %s may have at most %s", l.Group.Name, nodes)
+	case scaling.MaxNodesOfQueue:
+		return message.Format("%s may have at most %s of %s", whose, nodes, l.Group.Name)
+	case scaling.MaxNewNodesPerHour:
+		return message.Format("%s may buy at most %s per hour", whose, nodes)
+	case scaling.MaxHourlyCost:
+		return message.Format("%s may spend at most %s/h", whose, snapshot.Dollars(l.Allowed))
+	case scaling.MaxMonthlyCost:
+		return spentText(l)
+	case scaling.MaxGPUsOfQueue:
+		return message.Format("%s may use at most %s of purchased nodes", whose, snapshot.GPU.Format(l.Allowed))
+	}
+	return message.Format("%s may have at most %s", whose, plan.Count(int(l.Allowed), "purchased node"))
+}
+
+// moreNodesText counts the nodes that are needed, as in "2 more nodes with 4 GPUs each".
 func moreNodesText(l *scaling.ExceededLimit) string {
-	gpus := ""
-	if t := l.Group.Template; t != nil && t.Allocatable.MilliGPU > 0 {
-		gpus = " with " + snapshot.GPU.Format(t.Allocatable.MilliGPU)
+	nodes := plan.Count(l.Count, "more node")
+	switch t := l.Group.Template; {
+	case t == nil || t.Allocatable.MilliGPU == 0:
+		return nodes
+	case l.Count == 1:
+		return nodes + " with " + snapshot.GPU.Format(t.Allocatable.MilliGPU)
+	default:
+		return nodes + " with " + snapshot.GPU.Format(t.Allocatable.MilliGPU) + " each"
 	}
-	if l.Count == 1 {
-		return fmt.Sprintf("1 more node%s is needed", gpus)
-	}
-	if gpus != "" {
-		gpus += " each"
-	}
-	return fmt.Sprintf("%d more nodes%s are needed", l.Count, gpus)
 }
 
 // StaysOverLimit is for the status of a queue that uses more than its limit.
@@ -128,6 +150,6 @@ func StaysOverLimit(q *queue.Queue, d snapshot.Dimension) string {
 
 // GrownOverLimit is for the status of a queue whose pods have been resized beyond its limit.
 func GrownOverLimit(q *queue.Queue, d snapshot.Dimension) string {
-	return fmt.Sprintf("it uses %s of at most %s, because pods were resized in place; nothing is evicted for that",
+	return fmt.Sprintf("it uses %s of at most %s, because pods were resized in place. Nothing is evicted for that",
 		d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }

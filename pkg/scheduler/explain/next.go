@@ -30,7 +30,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 	case r.MaxGPUs > 0:
 		return plainSteps("", "Request fewer GPUs, add nodes, or raise maxNodes of a node group")
 	case r.Terminating:
-		return plainSteps("Starts when they have terminated"+x.untilTerminated(r.Limit.Queue), "")
+		return plainSteps("It starts when they have terminated"+x.untilTerminated(r.Limit.Queue), "")
 	case g.Topology != nil && r.Reason == plan.TopologyPlacementFailed:
 		return plainSteps(topologySteps(r))
 	}
@@ -38,12 +38,12 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 	case plan.ExceedsLimit:
 		return action, x.exceedsLimitAdvice(g, r.Limit)
 	case plan.WaitingForQuota:
-		return message.Format("Starts when other work of %s ends", message.Queue(r.Limit.Queue.Name)),
-			message.Format("The limit is %s", queueSetting(r.Limit))
+		return message.Format("It starts when other workloads of %s end", message.Queue(r.Limit.Queue.Name)),
+			message.Format("An administrator can raise %s", queueSetting(r.Limit))
 	case plan.NonPreemptibleOverQuota:
 		return action, message.Format("Use a priority class below 100, or ask an administrator to raise %s", queueSetting(r.Limit))
 	case plan.WaitingForPreemption:
-		return plainSteps("Starts when the capacity is free"+x.untilGivenUp(r.Placed), "")
+		return plainSteps("It starts when the capacity is free"+x.untilGivenUp(r.Placed), "")
 	case plan.WaitingForNodes:
 		return plainSteps(waitingForNodesSteps(r))
 	case plan.NoNodeFits:
@@ -57,16 +57,16 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		if l := r.Unavailable.Limit; l.Kind == scaling.MaxMonthlyCost {
 			return buyAfterResetSteps(l)
 		}
-		advice = message.Format("The limit is %s", Setting(r.Unavailable.Limit))
+		advice = message.Format("An administrator can raise %s", Setting(r.Unavailable.Limit))
 		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count) <= l.Allowed {
-			return message.Plain("Will buy when the hourly limit on new nodes allows it"), advice
+			return message.Plain("capmgr buys the nodes when the hourly limit allows it"), advice
 		}
-		return message.Plain("Starts when capacity is free or the limit is raised"), advice
+		return message.Plain("It starts when capacity is free or the limit is raised"), advice
 	case plan.CapacityUnavailable:
 		if !r.Unavailable.Offer.Begins.IsZero() {
-			return plainSteps("Starts when the reserved nodes are usable", "")
+			return plainSteps("It starts when the reserved nodes are usable", "")
 		}
-		return plainSteps("Will retry when the node group recovers, or start as soon as capacity is free", refusalAdvice(r.Unavailable.Offer))
+		return plainSteps("It starts when capacity is free or the node group can launch nodes again", refusalAdvice(r.Unavailable.Offer))
 	case plan.BackingOff:
 		return plainSteps(backOffSteps(r))
 	}
@@ -83,10 +83,10 @@ func waitingForNodesSteps(r *facts.Result) (action, advice string) {
 		return buyingText(r.Purchase), ""
 	}
 	if r.Progress != nil && r.Progress.NotAccepted {
-		advice = "Check that Cluster Autoscaler runs and processes ProvisioningRequests; " +
-			"see the status of the CapacityRequest"
+		advice = "Check that Cluster Autoscaler runs and processes ProvisioningRequests. " +
+			"The status of the CapacityRequest has the details"
 	}
-	return "Starts when the nodes are usable", advice
+	return "It starts when the nodes are usable", advice
 }
 
 func noMatchingGroupAdvice(u *scaling.Unavailable) string {
@@ -99,29 +99,29 @@ func noMatchingGroupAdvice(u *scaling.Unavailable) string {
 	if u.Ambiguous[0] != "" {
 		return "Select the labels of one node group in the pod template"
 	}
-	return "Change the pod template, or have a suitable node group configured for the queue"
+	return "Change the pod template, or ask an administrator for a suitable node group"
 }
 
 func backOffSteps(r *facts.Result) (action, advice string) {
 	switch {
 	case r.Unavailable == nil && !r.ETA.IsZero():
-		return "Retrying there later, or starting as soon as other capacity is free",
+		return "It starts when other capacity is free or capmgr tries those nodes again",
 			"Check the events of the failed pods, and the kubelet and device plugin of their nodes"
 	case r.Unavailable == nil:
-		return "Retrying with the next scheduling cycle", ""
+		return "capmgr tries again in the next scheduling cycle", ""
 	case r.Unavailable.Rejected != nil:
-		return "Buys these nodes again later, or starts as soon as other capacity is free",
+		return "It starts when other capacity is free or capmgr buys such nodes again",
 			"Check the events of the failed pods, and the kubelet and device plugin of their nodes"
 	case r.Unavailable.Failed.TimedOut:
-		return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until),
+		return "capmgr does not buy such nodes again before " + clock(r.Unavailable.Failed.Until),
 			"Check why the nodes of node group " + r.Unavailable.Failed.Group + " do not become usable"
 	}
-	return "Not buying these nodes again before " + clock(r.Unavailable.Failed.Until),
+	return "capmgr does not buy such nodes again before " + clock(r.Unavailable.Failed.Until),
 		"Compare the pod's request with what the nodes offer"
 }
 
-// noNodeFitsSteps returns what helps pods that fit no node. Nodes like the existing ones help only where others use
-// them.
+// noNodeFitsSteps returns what helps pods that fit no node. More nodes of the same kind help only if the existing ones
+// are merely full.
 func noNodeFitsSteps(r *facts.Result) (action, advice string) {
 	if r.Nodes == nil || len(r.Nodes.Obstacles) == 0 {
 		return "", "Add nodes, or configure a node group"
@@ -134,13 +134,13 @@ func noNodeFitsSteps(r *facts.Result) (action, advice string) {
 	case cluster.WithoutGPUs:
 		return "", "Add nodes with GPUs, or configure a node group"
 	case cluster.Unusable:
-		return "Starts when the nodes can be used again", "Check the nodes"
+		return "It starts when the nodes can be used again", "Check the nodes"
 	}
-	return "Starts when enough other work ends", "Add nodes, or configure a node group"
+	return "It starts when enough other workloads end", "Add nodes, or configure a node group"
 }
 
-// maxPlaces is how many waiting gangs of a queue are told their place. The texts of the others do not change whenever
-// one starts.
+// maxPlaces is how many waiting gangs of a queue are told their place. Without this limit, every start would change the
+// statuses of all gangs behind it.
 const maxPlaces = 10
 
 // placeOf returns the place of a gang among the waiting gangs of its queue, from 1 on, or maxPlaces+1 for all others.
@@ -166,15 +166,15 @@ func (x *Explainer) placeOf(g *gang.Info) int {
 }
 
 var ordinals = [maxPlaces + 1]string{
-	"", "First", "Second", "Third", "Fourth", "Fifth", "Sixth", "Seventh", "Eighth", "Ninth", "Tenth",
+	"", "first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth",
 }
 
-// addStart says when a gang starts as far as it is known: after others of its queue, or when work ends whose end is
-// known. o is its outcome, or that of an equal gang.
+// addStart says what is known about when a gang starts: how many gangs of its queue come first, and which workload has to
+// end. The outcome may belong to an equal gang.
 func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) {
 	protected := o.Result.Protected
-	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // more nodes would not be needed
-		s.NextAction, s.Advice = plainSteps("Tries to preempt it then", "")
+	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // The usual advice to add nodes does not apply.
+		s.NextAction, s.Advice = plainSteps("It tries to preempt that workload then", "")
 		return
 	}
 	x.addPlace(o, g, place, s)
@@ -195,16 +195,16 @@ func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.
 	case estimated:
 	case o.Result.Reason == plan.WaitingForQuota:
 		if g := x.quotaFreedBy(o.Result.Limit); g != nil && g.ExpectedEnd.After(x.Snapshot.Now) {
-			s.NextAction, s.ETA = message.Format("The limit allows it when %s", plan.EndOf(g.Gang)), g.ExpectedEnd
+			s.NextAction, s.ETA = message.Format("It fits within the limit when %s", plan.EndOf(g.Gang)), g.ExpectedEnd
 		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 &&
 			users[0].gang.ExpectedEnd.IsZero() {
-			s.NextAction = message.Clauses(s.NextAction, plan.UnknownEndOf(users[0].gang.Ref().Mention(), message.Text{}))
+			s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(users[0].gang.Ref().Mention(), message.Text{}))
 		}
 	case o.Result.Reason == plan.NoNodeFits:
 		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == cluster.Full {
 			if g := x.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
 				where := message.Format(" on node %s", message.NodeName(nearest.Nearest))
-				s.NextAction = message.Clauses(s.NextAction, plan.UnknownEndOf(g.Ref().Mention(), where))
+				s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(g.Ref().Mention(), where))
 			}
 		}
 	}
@@ -216,7 +216,7 @@ func (x *Explainer) addEstimate(o *facts.Outcome, g *gang.Info, place int, s *pl
 	e := x.Snapshot.StartEstimates[g.ID]
 	switch {
 	case o.Result.Reason == plan.CapacityUnavailable && !o.Result.Unavailable.Offer.Group.OnlyReserved():
-		return false // the simulation does not know when the cloud has capacity
+		return false // The forecast cannot know when the cloud will have capacity.
 	case e.At.After(x.Snapshot.Now):
 		s.ETA = e.At
 		if place <= maxPlaces && !e.After.IsZero() {
@@ -224,14 +224,13 @@ func (x *Explainer) addEstimate(o *facts.Outcome, g *gang.Info, place int, s *pl
 		}
 		return true
 	case e.UnknownEnd != "" && place <= maxPlaces:
-		s.NextAction = message.Clauses(s.NextAction, plan.UnknownEndOf(snapshot.Mention(e.UnknownEnd), message.Text{}))
+		s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(snapshot.Mention(e.UnknownEnd), message.Text{}))
 		return true
 	}
 	return false
 }
 
-// estimatedStart returns the estimated start of a gang that is not told its place, or else a time that is known without
-// it.
+// estimatedStart returns when the last forecast expects a gang to start. If there is no such estimate, it returns otherwise.
 func (x *Explainer) estimatedStart(g *gang.Info, otherwise time.Time) time.Time {
 	if e := x.Snapshot.StartEstimates[g.ID]; e.At.After(x.Snapshot.Now) {
 		return e.At
@@ -239,8 +238,8 @@ func (x *Explainer) estimatedStart(g *gang.Info, otherwise time.Time) time.Time 
 	return otherwise
 }
 
-// largestOn returns the gang that uses most of the missing resource on the node that comes nearest to fitting, nil if
-// no other gang does.
+// largestOn returns the gang that uses most of the missing resource on the node that comes nearest to fitting. It returns
+// nil if no other gang uses any.
 func (x *Explainer) largestOn(full *cluster.Obstacle, except *gang.Info) (largest *gang.Info) {
 	n, used, most, resource := x.Snapshot.Node(full.Nearest), map[snapshot.GangID]int64{}, int64(0), full.Resource
 	if n == nil || resource == snapshot.NumDimensions {
@@ -264,7 +263,7 @@ func addNext(s *plan.Status, sentence message.Text) {
 	s.NextAction = message.Sentences(sentence, s.NextAction)
 }
 
-// quotaFreedBy returns the running gang with whose end a queue has enough left of its limit, nil if that is not known.
+// quotaFreedBy returns the running gang after whose end enough of a limit is free. It returns nil if that is not known.
 func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 	excess := l.Used + l.Requested - l.Allowed
 	for _, g := range x.EndingGangs() {
@@ -284,18 +283,18 @@ func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 	r, nodes := o.Reservation, nodesText(o.Reservation.Nodes)
 	if r.Start.IsZero() {
 		addNext(s, message.Format(
-			"Has waited for more than %s: free capacity on %s is reserved for it until %s, or until it fits",
+			"It has waited for more than %s, so free capacity on %s is reserved for it until it fits, or until %s",
 			x.Queues.ByName[o.Queue].ReserveAfter, nodes, x.clock(r.Until)))
 		return
 	}
 	s.Reserved = r.Start
 	if !r.Until.IsZero() {
-		s.ETA, s.NextAction = time.Time{}, message.Format("Starts when %s ends, which is overdue. Capacity on %s stays reserved until %s",
+		s.ETA, s.NextAction = time.Time{}, message.Format("It starts when %s ends, which is overdue. Capacity on %s stays reserved until %s",
 			o.StartsAfter.Ref().Mention(), nodes, x.clock(r.Until))
 		return
 	}
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
-		s.NextAction = message.Format("Capacity on %s is reserved for it. Starts when %s", nodes, plan.EndOf(o.StartsAfter.Gang))
+		s.NextAction = message.Format("Capacity on %s is reserved for it. It starts when %s", nodes, plan.EndOf(o.StartsAfter.Gang))
 		s.ETA = r.Start
 	}
 }
@@ -313,5 +312,5 @@ func nodesText(names []string) message.Text {
 }
 
 func startsWhen(e snapshot.StartEstimate) message.Text {
-	return message.Format("Starts when %s", e.After)
+	return message.Format("It starts when %s", e.After)
 }

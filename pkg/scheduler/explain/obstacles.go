@@ -16,14 +16,14 @@ import (
 // obstaclesKey has all that the text for a diagnosis depends on.
 type obstaclesKey struct {
 	obstacles [maxObstacles]cluster.Obstacle
-	needs     snapshot.Resources // that nodes are short of
+	needs     snapshot.Resources // This has the pod's requests for the resources that nodes are short of.
 	wording   wording
 }
 
 // wording has the words that depend on how many pods there are, and on how many of them fit.
 type wording struct {
-	needs string // "needs", or "each needs"
-	free  string // the word for capacity that no pod uses
+	needs string // This is "it needs" or "each needs".
+	free  string // This is the word for capacity that no pod uses.
 }
 
 // obstacleTexts has the texts of a decision. Thousands of different pods may wait for the same reason.
@@ -58,14 +58,14 @@ func (x *Explainer) NodesText(r *facts.Result) message.Text {
 	if text, known := x.nodesTexts[key]; known {
 		return text
 	}
-	w, count := wording{needs: "needs", free: "free"}, fitText(r)
+	w, count := wording{needs: "it needs", free: "free"}, fitText(r)
 	if r.Fit > 0 { // The pods that fit would use the rest.
 		w.free = "left"
 	}
 	if count != "" && countOf(r.Item.Pods, r.Nodes.Pod.Group) > 1 {
 		w.needs = "each needs"
 	}
-	text := message.Join(": ", message.Plain(count), x.obstacleTexts.of(r.Nodes, w))
+	text := followedBy(message.Plain(count), x.obstacleTexts.of(r.Nodes, w))
 	x.nodesTexts[key] = text
 	return text
 }
@@ -76,8 +76,8 @@ type nodesKey struct {
 	fit       int
 }
 
-// maxObstacles is how many obstacles a status names. More are a sign of as many kinds of nodes that are not meant for
-// the pod.
+// maxObstacles is how many obstacles a status names. If there are more, most of them are kinds of nodes that were never
+// meant for the pod.
 const maxObstacles = 4
 
 // obstaclesText names every obstacle and how many nodes it concerns.
@@ -91,7 +91,7 @@ func obstaclesText(d *cluster.Diagnosis, w wording) message.Text {
 	case len(obstacles) == 0:
 		return message.Plain("no node has GPUs")
 	case len(d.Obstacles) == 1 && obstacles[0].Kind == cluster.Mismatch:
-		return message.Plain(ruleText(&obstacles[0]) + " (all nodes)")
+		return message.Plain("all nodes are ruled out: " + ruleText(&obstacles[0]))
 	case len(obstacles) == 1:
 		return onlyObstacleText(&obstacles[0], d.Pod.Request, w)
 	}
@@ -112,12 +112,12 @@ func obstaclesText(d *cluster.Diagnosis, w wording) message.Text {
 		texts = append(texts, obstacleText(o, w.free))
 	}
 	if others > 0 {
-		texts = append(texts, message.Plain(plan.Count(others, "more node")+" for other reasons"))
+		texts = append(texts, message.Plain("there are other obstacles on "+plan.Count(others, "node")))
 	}
 	if len(needs) > 0 {
-		texts = slices.Insert(texts, 0, message.Format("%s %s", w.needs, strings.Join(needs, " and ")))
+		return message.Format("%s %s, but %s", w.needs, strings.Join(needs, " and "), message.List(texts...))
 	}
-	return message.Clauses(texts...)
+	return message.List(texts...)
 }
 
 func isShortage(o *cluster.Obstacle) bool {
@@ -133,33 +133,33 @@ func onlyObstacleText(o *cluster.Obstacle, request snapshot.Resources, w wording
 	need := w.needs + " " + d.Format(d.Of(request))
 	switch {
 	case o.Kind == cluster.TooSmall:
-		return message.Plain(need+" on one node").And("the largest%s has %s", nearest, d.Format(o.Most))
+		return message.Format("%s on one node, but the largest node%s has only %s", need, nearest, d.Format(o.Most))
 	case o.Most == 0:
-		return message.Plain(need).And("no node has any %s", w.free)
+		return message.Format("%s, but no node has any %s", need, w.free)
 	}
-	return message.Plain(need+" on one node").And("the best%s has %s %s", nearest, d.Format(o.Most), w.free)
+	return message.Format("%s on one node, but the best node%s has only %s %s", need, nearest, d.Format(o.Most), w.free)
 }
 
-// aside puts a name between commas, as in "the best, gpu-1, has". If the name is hidden, so are the commas.
+// aside puts a name between commas, as in "the best node, gpu-1, has". If the name is hidden, so are the commas.
 func aside(name message.Text) message.Text { return message.Format(", %s,", name).Optional() }
 
 // obstacleText describes an obstacle that concerns some of the nodes.
 func obstacleText(o *cluster.Obstacle, free string) message.Text {
-	nodes, have := plan.Count(o.Nodes, "node"), "have"
+	nodes, have, are := plan.Count(o.Nodes, "node"), "have", "are"
 	if o.Nodes == 1 {
-		have = "has"
+		have, are = "has", "is"
 	}
 	switch {
 	case o.Kind == cluster.RejectedByKubelet && o.Nodes == 1:
-		return message.Format("%s has capacity, but its kubelet recently rejected a similar pod (%s)", message.Node(o.Nearest), o.Text)
+		return message.Format("the kubelet of %s recently rejected a similar pod (%s)", message.Node(o.Nearest), o.Text)
 	case o.Kind == cluster.RejectedByKubelet:
-		return message.Format("%s have capacity, but their kubelets recently rejected similar pods (%s)", nodes, o.Text)
+		return message.Format("the kubelets of %s recently rejected similar pods (%s)", nodes, o.Text)
 	case o.Kind == cluster.Reserved:
-		return message.Format("free capacity on %s is reserved for %s", nodes, snapshot.Mention(o.Text))
+		return message.Format("the free capacity on %s is reserved for %s", nodes, snapshot.Mention(o.Text))
 	case o.Kind == cluster.Unusable:
-		return message.Format("%s cannot be used now: %s", nodes, ruleText(o))
+		return message.Format("%s cannot be used now (%s)", nodes, ruleText(o))
 	case !isShortage(o):
-		return message.Format("%s (%s)", ruleText(o), nodes)
+		return message.Format("%s %s ruled out (%s)", nodes, are, ruleText(o))
 	case o.Kind == cluster.TooSmall:
 		return message.Format("%s %s at most %s in all", nodes, have, o.Resource.Format(o.Most))
 	case o.Most == 0:

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
-// buyingText is "Buying 2 x g5-xlarge for $2.01/h".
+// buyingText describes a purchase, as in "capmgr is buying 2 x g5-xlarge for $2.01/h".
 func buyingText(p *scaling.Purchase) string {
 	var parts []message.Text
 	var price snapshot.Dollars
@@ -22,10 +22,10 @@ func buyingText(p *scaling.Purchase) string {
 		}
 		parts, price = append(parts, message.Plain(part)), price+o.Price
 	}
-	return fmt.Sprintf("Buying %s for %s/h", message.List(parts...).String(), price)
+	return fmt.Sprintf("capmgr is buying %s for %s/h", message.List(parts...).String(), price)
 }
 
-// Unavailability says why no nodes of an offer can be launched; "" if they can.
+// Unavailability says why no nodes of an offer can be launched. It is empty if they can.
 func Unavailability(o *scaling.Offer) string {
 	switch o.Unavailable {
 	case scaling.NotObserved:
@@ -50,7 +50,7 @@ func Unavailability(o *scaling.Offer) string {
 
 // Backoff says why no nodes of a node group are bought for some time.
 func Backoff(g *snapshot.NodeGroup, f scaling.Backoff) string {
-	provider, instances, zone := "its autoscaler", "", "" // which does not say what it lacks
+	provider, instances, zone := "its autoscaler", "", "" // An autoscaler does not say what it lacks.
 	if !g.HidesInstances {
 		provider = "the cloud"
 		instances = " for " + strings.TrimSpace(g.CapacityType+" "+cmp.Or(f.InstanceType, g.InstanceType))
@@ -58,7 +58,7 @@ func Backoff(g *snapshot.NodeGroup, f scaling.Backoff) string {
 	if !g.HidesInstances && g.Zone != "" {
 		zone = " in " + g.Zone
 	}
-	text := "invalid request or missing permission"
+	text := "an invalid request or a missing permission"
 	switch f.Cause {
 	case scaling.SpotInterrupted:
 		return "the cloud is taking back its Spot instances"
@@ -68,14 +68,14 @@ func Backoff(g *snapshot.NodeGroup, f scaling.Backoff) string {
 	case snapshot.InsufficientCapacity:
 		text = "insufficient capacity" + instances + zone
 	case snapshot.QuotaExceeded:
-		text = "quota exceeded" + instances
+		text = "an exceeded account quota" + instances
 	case snapshot.Throttled:
 		text = "too many API calls"
 	}
 	if f.Count > 1 {
 		text += fmt.Sprintf(", %d times in a row", f.Count)
 	}
-	return provider + " refused: " + text
+	return provider + " reports " + text
 }
 
 // refusalAdvice says who can help if the cloud will keep refusing the nodes of an offer. It is empty if waiting may be enough.

@@ -25,15 +25,15 @@ func TestUnavailability(t *testing.T) {
 		{unavailable(scaling.Available), ""},
 		{unavailable(scaling.NotObserved), "access denied"},
 		{unavailable(scaling.UnknownType), "its instance type is not known yet"},
-		{refused(g5, snapshot.Throttled, 1), "the cloud refused: too many API calls"},
-		{refused(g5, snapshot.QuotaExceeded, 1), "the cloud refused: quota exceeded for on-demand g5.xlarge"},
+		{refused(g5, snapshot.Throttled, 1), "the cloud reports too many API calls"},
+		{refused(g5, snapshot.QuotaExceeded, 1), "the cloud reports an exceeded account quota for on-demand g5.xlarge"},
 		{
 			refused(g5, snapshot.InsufficientCapacity, 8),
-			"the cloud refused: insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row",
+			"the cloud reports insufficient capacity for on-demand g5.xlarge in us-east-1a, 8 times in a row",
 		},
 		{refused(g5, scaling.SpotInterrupted, 0), "the cloud is taking back its Spot instances"},
-		{refused(external, snapshot.InsufficientCapacity, 1), "its autoscaler refused: insufficient capacity"},
-		{refused(external, snapshot.InsufficientCapacity, 9), "its autoscaler refused: insufficient capacity, 9 times in a row"},
+		{refused(external, snapshot.InsufficientCapacity, 1), "its autoscaler reports insufficient capacity"},
+		{refused(external, snapshot.InsufficientCapacity, 9), "its autoscaler reports insufficient capacity, 9 times in a row"},
 	} {
 		if got := Unavailability(&test.offer); got != test.want {
 			t.Errorf("got  %q\nwant %q", got, test.want)

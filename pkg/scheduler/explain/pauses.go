@@ -19,17 +19,17 @@ func (x *Explainer) addPreemptionPause(g *gang.Info, r *facts.Result, s *plan.St
 	switch {
 	case g.NeverPreempts:
 	case !g.MayPreempt:
-		addNext(s, message.Plain("Preempts nothing for an hour after its last attempt, because two attempts have not made room for it"))
+		addNext(s, message.Plain("It preempts nothing for an hour after its last attempt, because two attempts have not made room for it"))
 	case now.Before(retry):
 		if r.Reason == plan.NoNodeFits { // Neither more nodes nor the end of other work may be needed.
 			s.NextAction, s.Advice = message.Text{}, message.Text{}
 		}
-		addNext(s, message.Format("May preempt again at %s, because its last attempt has not made room for it", x.clock(retry)))
+		addNext(s, message.Format("It may preempt again at %s, because its last attempt has not made room for it", x.clock(retry)))
 	case g.PreemptionDelay > 0 && now.Before(ownDelay):
-		addNext(s, message.Format("Preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(ownDelay)))
+		addNext(s, message.Format("It preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(ownDelay)))
 	case r.Reason == plan.WaitingForNodes && len(x.Victims.ByGang) > 0:
 		if until := x.endOfQueueDelay(g, r); now.Before(until) {
-			addNext(s, message.Format("Preempts nothing before %s (preemptionDelay of its queue)", x.clock(until)))
+			addNext(s, message.Format("It preempts nothing before %s (preemptionDelay of its queue)", x.clock(until)))
 		}
 	}
 }
@@ -53,6 +53,6 @@ func (x *Explainer) endOfQueueDelay(g *gang.Info, r *facts.Result) time.Time {
 func (x *Explainer) addReclaimTimeout(g *gang.Info, p *preempt.Protection, s *plan.Status) {
 	if p != nil && (p.LosesMore || p.TooLarge) && x.Queues.Of(p.Gang.Queue).ReclaimTimeout > 0 {
 		until := preempt.ReclaimsFrom(x.Queues, g, p.Victim, x.Snapshot.Now)
-		s.NextAction = s.NextAction.Then("Tries to preempt on %s at the latest (reclaimTimeout)", date(until))
+		s.NextAction = s.NextAction.Then("It tries to preempt on %s at the latest (reclaimTimeout)", date(until))
 	}
 }

@@ -20,9 +20,9 @@ func (p *Phrases) place(queue string, place int) message.Text {
 	switch {
 	case !text.IsZero():
 	case place > maxPlaces:
-		*text = message.Format("At least %d others of %s come first", maxPlaces, message.Queue(queue))
+		*text = message.Format("At least %d other workloads of %s come first", maxPlaces, message.Queue(queue))
 	default:
-		*text = message.Format("%s in %s", ordinals[place], message.Queue(queue))
+		*text = message.Format("It is %s in %s", ordinals[place], message.Queue(queue))
 	}
 	return *text
 }

@@ -15,16 +15,16 @@ import (
 func (x *Explainer) addRayWork(o *facts.Outcome, s *plan.Status) {
 	if status := o.Ray.Status; status != nil && status.Fresh {
 		if status.PendingDemand != "" {
-			s.Message = s.Message.And("Ray work is waiting for resources%s", quote(o.Info, status.PendingDemand))
+			s.Message = s.Message.Then("Ray work is waiting for resources%s", quote(o.Info, status.PendingDemand))
 		}
 		if status.InfeasibleDemand != "" {
-			s.Message = s.Message.And("some Ray work fits no worker group, even at maxReplicas%s", quote(o.Info, status.InfeasibleDemand))
+			s.Message = s.Message.Then("Some Ray work fits no worker group, even at maxReplicas%s", quote(o.Info, status.InfeasibleDemand))
 			s.Advice = message.Plain("Change what that work requests, or the worker groups")
 		}
 	}
 	if o.Next == nil {
 		for _, c := range o.Capped {
-			s.Message = s.Message.And("Ray's autoscaler wants %d replicas of group %s and may have %d: %s",
+			s.Message = s.Message.Then("Ray's autoscaler wants %d replicas of group %s, but may have only %d: %s",
 				c.Wanted, c.WorkerGroup, c.Granted, c.Why)
 			if s.Advice.IsZero() {
 				_, s.Advice = x.nextSteps(o.Gang, c.Result)
@@ -43,9 +43,9 @@ func (x *Explainer) addOpportunisticWait(o *facts.Outcome, grp *snapshot.Subgrou
 	if r == nil || r.Item == nil || !r.Item.Unit.Opportunistic || r.Item.Unit.Exists() || grp.Workers.RayDemand == nil {
 		return
 	}
-	s.Message = s.Message.And("its program has a use for %d replicas of group %s and gets %d: %s",
+	s.Message = s.Message.Then("Its program has a use for %d replicas of group %s, but gets only %d: %s",
 		gang.MostReplicas(o.Gang, grp), grp.Name, r.Item.Unit.First, x.Text(r))
-	s.NextAction = message.Plain("Grows when capacity is free")
+	s.NextAction = message.Plain("It grows when capacity is free")
 	s.Advice = message.Plain("To let it buy nodes or preempt other work, raise replicas")
 }
 
@@ -53,38 +53,12 @@ func (x *Explainer) addOpportunisticWait(o *facts.Outcome, grp *snapshot.Subgrou
 // how much of a limit is used, because that amount includes these replicas and their nodes, which do not exist.
 func (x *Explainer) CeilingText(r *facts.Result) message.Text {
 	switch {
-	case r.Limit != nil && r.Limit.Quota:
-		return message.Format("non-preemptible work may use at most the quota of %s, %s",
-			message.Queue(r.Limit.Queue.Name), r.Limit.Resource.Format(r.Limit.Allowed))
 	case r.Limit != nil:
-		return message.Format("%s is limited to %s", message.Queue(r.Limit.Queue.Name), r.Limit.Resource.Format(r.Limit.Allowed))
+		return queueAllowanceText(r.Limit)
 	case r.Unavailable != nil && r.Unavailable.Limit != nil && r.Unavailable.Limit.Kind != scaling.NotConfigured:
 		return allowanceText(r.Unavailable.Limit)
 	}
 	return message.Format("with that many, the next one would wait: %s", x.Text(r))
-}
-
-// allowanceText says how much a limit on purchases allows.
-func allowanceText(l *scaling.ExceededLimit) message.Text {
-	whose, nodes := message.Plain("the cluster"), plan.Count(int(l.Allowed), "node")
-	if l.Queue != "" {
-		whose = message.Queue(l.Queue)
-	}
-	switch l.Kind {
-	case scaling.MaxNodesOfGroup:
-		return message.Format("node group %s allows at most %s", l.Group.Name, nodes)
-	case scaling.MaxNodesOfQueue:
-		return message.Format("%s may buy at most %s of %s", whose, nodes, l.Group.Name)
-	case scaling.MaxNewNodesPerHour:
-		return message.Format("%s may buy at most %s per hour", whose, nodes)
-	case scaling.MaxHourlyCost:
-		return message.Format("%s may cost at most %s/h", whose, snapshot.Dollars(l.Allowed))
-	case scaling.MaxMonthlyCost:
-		return spentText(l)
-	case scaling.MaxGPUsOfQueue:
-		return message.Format("%s may buy at most %s", whose, snapshot.GPU.Format(l.Allowed))
-	}
-	return message.Format("%s may buy at most %s", whose, nodes)
 }
 
 var rayUseTexts = map[snapshot.RayUse]string{
@@ -103,10 +77,10 @@ func addIdleness(g *snapshot.Gang, s *plan.Status) {
 	}
 	since, use := g.RayWorkersIdleSince()
 	if use != snapshot.RayUnused {
-		s.Message = s.Message.And("it is not idle, because %s", rayUseTexts[use])
+		s.Message = s.Message.Then("It is not idle, because %s", rayUseTexts[use])
 		return
 	}
-	s.Message = s.Message.And("its workers have been idle since %s", clock(since))
+	s.Message = s.Message.Then("Its workers have been idle since %s", clock(since))
 	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr {
 		s.NextAction = message.Format("It is scaled down to its minimum after %s without work", g.Ray.IdleTimeout)
 	}

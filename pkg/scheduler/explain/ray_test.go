@@ -22,10 +22,10 @@ func newRayFixture() (f *fixture, head, worker *snapshot.Pod) {
 
 func TestWaitingRayWork(t *testing.T) {
 	for want, status := range map[string]snapshot.RayStatus{
-		"Running: its 2 pods are scheduled; Ray work is waiting for resources: a task or actor that needs 1 GPU.": {
+		"Running: its 2 pods are scheduled. Ray work is waiting for resources: a task or actor that needs 1 GPU.": {
 			Fresh: true, PendingDemand: "a task or actor that needs 1 GPU",
 		},
-		"Running: its 2 pods are scheduled; some Ray work fits no worker group, even at maxReplicas: a task or actor that " +
+		"Running: its 2 pods are scheduled. Some Ray work fits no worker group, even at maxReplicas: a task or actor that " +
 			"needs 2 GPUs. Change what that work requests, or the worker groups.": {
 			Fresh: true, InfeasibleDemand: "a task or actor that needs 2 GPUs",
 		},
@@ -39,31 +39,31 @@ func TestWaitingRayWork(t *testing.T) {
 
 func TestIdleRayCluster(t *testing.T) {
 	for want, change := range map[string]func(f *fixture, head, worker *snapshot.Pod){
-		"its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m0s without work. " +
+		"Its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m0s without work. " +
 			"It is suspended after 1h0m0s without work.": func(*fixture, *snapshot.Pod, *snapshot.Pod) {},
-		"its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m0s without work. " +
+		"Its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m0s without work. " +
 			"It is not suspended while tasks or actors run on its head. " +
 			"Run \"ray list actors\" to see them. Ray Data leaves some behind.": func(_ *fixture, head, _ *snapshot.Pod) {
 			head.RayNode.IdleSince = time.Time{}
 		},
-		"its workers have been idle since 11:50 UTC. It is suspended after 1h0m0s without work.": func(f *fixture, _, _ *snapshot.Pod) {
+		"Its workers have been idle since 11:50 UTC. It is suspended after 1h0m0s without work.": func(f *fixture, _, _ *snapshot.Pod) {
 			f.Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 		},
-		"it is not idle, because its workers are in use.": func(_ *fixture, _, worker *snapshot.Pod) {
+		"It is not idle, because its workers are in use.": func(_ *fixture, _, worker *snapshot.Pod) {
 			worker.RayNode.IdleSince = time.Time{}
 		},
-		"it is not idle, because Ray work is waiting.": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status.HasPendingDemand = true },
-		"it is not idle, because a program has asked for workers with request_resources.": func(f *fixture, head, _ *snapshot.Pod) {
+		"It is not idle, because Ray work is waiting.": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status.HasPendingDemand = true },
+		"It is not idle, because a program has asked for workers with request_resources.": func(f *fixture, head, _ *snapshot.Pod) {
 			head.RayNode.IdleSince, f.Ray.Status.RequestsResources = time.Time{}, true
 		},
-		"it is not idle, because capmgr has no recent report from its head.": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status = nil },
-		"it is not idle, because its head does not report on all of its pods.": func(_ *fixture, _, worker *snapshot.Pod) {
+		"It is not idle, because capmgr has no recent report from its head.": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status = nil },
+		"It is not idle, because its head does not report on all of its pods.": func(_ *fixture, _, worker *snapshot.Pod) {
 			worker.RayNode = nil
 		},
 	} {
 		f, head, worker := newRayFixture()
 		f.Ray.IdleTimeout, f.Ray.Suspendable.UID = 30*time.Minute, "rc"
 		change(f, head, worker)
-		checkWording(t, f.status(), "Running: its 2 pods are scheduled; "+want)
+		checkWording(t, f.status(), "Running: its 2 pods are scheduled. "+want)
 	}
 }

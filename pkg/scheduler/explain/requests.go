@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// Condition returns the reason and the message of a condition.
+// Condition returns the reason and the message for a condition of a CapacityRequest.
 func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *facts.Result) (reason string, text message.Text) {
 	switch cause {
 	case facts.KeptWarm:
@@ -55,7 +55,7 @@ func timedOutText(p *scaling.Progress) message.Text {
 	return text
 }
 
-// usableText is "2 of 4 nodes are usable".
+// usableText describes the progress of a purchase, as in "2 of 4 nodes are usable".
 func usableText(p *scaling.Progress) string {
 	switch {
 	case p.Requested != 1:
@@ -73,7 +73,7 @@ func awaitedText(p *scaling.Progress) message.Text {
 	if n == nil || n.UnusableReason == "" {
 		return message.Text{}
 	}
-	return message.Format("waiting until %s UTC for %s: %s",
+	return message.Format("capmgr waits until %s UTC for %s: %s",
 		p.AwaitedUntil().UTC().Format(time.TimeOnly), message.Node(n.Name), n.UnusableReason)
 }
 

@@ -14,9 +14,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// This file says why others do not have to make room for a gang. The rules are in preempt.
+// This file says why a gang cannot preempt the workloads that are in its way. Package preempt has the rules.
 
-// othersText names work that uses what a gang lacks, and what protects that work. It is empty if nothing does.
+// othersText is a sentence that names a workload which uses what a gang lacks, and says what protects it. It is empty if no
+// protection is known.
 func (x *Explainer) othersText(r *facts.Result) message.Text {
 	if r.Protected != nil {
 		return x.protectedText(r.Protected)
@@ -35,8 +36,8 @@ func (x *Explainer) othersText(r *facts.Result) message.Text {
 		return text
 	}
 	if user := x.largestOn(full, r.Item.Gang); user != nil {
-		if protection := x.protectionFrom(user, r.Item.Gang, full.Resource); !protection.IsZero() {
-			return message.Format("%s is not evicted: %s", user.Ref().Mention(), protection)
+		if p := x.protectionFrom(user, r.Item.Gang, full.Resource); p != unprotected {
+			return message.Format("It cannot preempt %s%s", user.Ref().Mention(), p.clause(1))
 		}
 	}
 	return message.Text{}
@@ -56,16 +57,16 @@ func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) 
 		if quota || len(users) == 0 || fair && resource.Of(theirs.Allocated) > resource.Of(theirs.Keeps) {
 			break // The shares do not protect that queue.
 		}
-		why := message.Plain("that is within its fair share")
+		why := message.Plain("That queue is within its fair share")
 		if !fair {
-			why = message.Format("%s would exceed its own quota and fair share", message.Queue(own.Name))
+			why = message.Format("That would put %s over its own quota and fair share", message.Queue(own.Name))
 		}
 		key := borrowerKey{theirs, resource}
 		if _, isKnown := x.borrowerTexts[key]; !isKnown { // Most waiting gangs name the same borrower.
-			x.borrowerTexts[key] = message.Format("%s is not evicted, although %s exceeds its quota",
+			x.borrowerTexts[key] = message.Format("It cannot preempt %s, although %s exceeds its quota",
 				users[0].gang.Ref().Mention(), queueOfVictim(theirs))
 		}
-		return message.Format("%s: %s", x.borrowerTexts[key], why)
+		return message.Sentences(x.borrowerTexts[key], why)
 	}
 	return message.Text{}
 }
@@ -77,14 +78,14 @@ type borrowerKey struct {
 
 // queueOfVictim names the queue of the workload that a sentence has just mentioned.
 func queueOfVictim(q *queue.Queue) message.Text {
-	return message.Format("queue %s", message.QueueName(q.Name)).Or(message.Plain("its queue"))
+	return message.Format("queue %s", message.QueueName(q.Name)).Or(message.Plain("that workload's queue"))
 }
 
 // borrowersOf returns the leaf queues that use more than their quota of a resource, the one that exceeds it most first.
 func (x *Explainer) borrowersOf(resource snapshot.Dimension) []*queue.Queue {
 	if x.borrowers[resource] == nil {
 		excess := func(q *queue.Queue) int64 { return resource.Of(q.Allocated) - q.Quota.Of(resource) }
-		borrowers := []*queue.Queue{} // not nil: determined
+		borrowers := []*queue.Queue{} // An empty result must not be nil, or it would be computed again.
 		for _, q := range x.Queues.All {
 			if len(q.Children) == 0 && excess(q) > 0 {
 				borrowers = append(borrowers, q)
@@ -96,27 +97,56 @@ func (x *Explainer) borrowersOf(resource snapshot.Dimension) []*queue.Queue {
 	return x.borrowers[resource]
 }
 
-// protectionFrom says why a running gang does not have to give a resource to gang g, as far as priorities and quotas
-// tell. It is empty if they do not protect the running gang.
-func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimension) message.Text {
+// protection is why a running gang does not have to make room for another one.
+type protection int
+
+const (
+	unprotected protection = iota
+	nonPreemptible
+	withinQuota
+	samePriority
+	higherPriority
+)
+
+// clause returns the protection as a relative clause that follows the names of some workloads.
+func (p protection) clause(workloads int) string {
+	has, is := "has", "is"
+	if workloads > 1 {
+		has, is = "have", "are"
+	}
+	switch p {
+	case nonPreemptible:
+		return ", which " + is + " non-preemptible"
+	case withinQuota:
+		return ", whose queue does not exceed its quota"
+	case samePriority:
+		return ", which " + has + " the same priority"
+	case higherPriority:
+		return ", which " + has + " a higher priority"
+	}
+	return ""
+}
+
+// protectionFrom says why a running gang does not have to give a resource to gang g, judging only by priorities and quotas.
+func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimension) protection {
 	switch {
 	case user == g:
 	case user.NonPreemptible:
-		return message.Plain("non-preemptible")
+		return nonPreemptible
 	case user.Queue != g.Queue:
 		if x.Queues.ByName[user.Queue] == nil {
 			break
 		}
 		_, theirs := queue.Branches(x.Queues.ByName[g.Queue], x.Queues.ByName[user.Queue])
 		if theirs != nil && resource.Of(theirs.Allocated) <= theirs.Quota.Of(resource) {
-			return message.Format("%s does not exceed its quota", queueOfVictim(theirs))
+			return withinQuota
 		}
 	case user.Priority == g.Priority:
-		return message.Plain("same priority")
+		return samePriority
 	case user.Priority > g.Priority:
-		return message.Plain("higher priority")
+		return higherPriority
 	}
-	return message.Text{}
+	return unprotected
 }
 
 // overdueText names a pod that is being deleted and still uses what a gang lacks. It is empty if there is none.
@@ -127,9 +157,9 @@ func (x *Explainer) overdueText(full *cluster.Obstacle) message.Text {
 		}
 		name := snapshot.ObjectRef{Kind: "Pod", Namespace: p.Namespace, Name: p.Name}.Mention()
 		if p.Overdue == snapshot.Stuck {
-			return message.Format("%s should have terminated at %s", name, x.clock(p.TerminatesBy))
+			return message.Format("The capacity is still used by %s, which should have terminated at %s", name, x.clock(p.TerminatesBy))
 		}
-		return message.Format("%s may take until %s to terminate", name, x.clock(p.TerminatesBy))
+		return message.Format("The capacity is still used by %s, which may take until %s to terminate", name, x.clock(p.TerminatesBy))
 	}
 	return message.Text{}
 }
@@ -151,28 +181,28 @@ func victimsText(r *facts.Result) message.Text {
 
 // protectedText names work that would be evicted, and says what protects it until when.
 func (x *Explainer) protectedText(p *preempt.Protection) message.Text {
-	text := message.Format("%s is not evicted", p.Gang.Ref().Mention())
+	text := message.Format("It cannot preempt %s", p.Gang.Ref().Mention())
 	if p.LosesMore {
-		return message.Format("%s yet: it would lose more work than this wait justifies (reclaimWaitFactor)", text)
+		return message.Format("%s yet, because more work would be lost than the wait so far justifies (reclaimWaitFactor)", text)
 	}
 	if p.TooLarge {
-		return message.Format("%s: that would stop more than %d times the GPUs that this workload needs", text, preempt.MaxDisruption)
+		return message.Format("%s, because that would stop more than %d times the GPUs that this workload needs", text, preempt.MaxDisruption)
 	}
 	if !p.Until.IsZero() {
 		text = message.Format("%s before %s", text, x.clock(p.Until))
 	}
 	if p.QueueError {
-		return message.Format("%s: its queue is invalid or missing", text)
+		return message.Format("%s, because that workload's queue is invalid or missing", text)
 	}
 	if p.MinRuntime > 0 {
-		return message.Format("%s: minimum runtime of %s", text, p.MinRuntime)
+		return message.Format("%s, because of a minimum runtime of %s", text, p.MinRuntime)
 	}
 	for _, pod := range p.Pods {
 		if pod.EvictionBlocked {
-			return message.Format("%s: %s", text, EvictionBlocked(pod))
+			return message.Format("%s, because %s", text, EvictionBlocked(pod))
 		}
 	}
-	return message.Format("%s: %s allows %s", text, budgetText(p.Pods[0]), plan.Count(p.Pods[0].DisruptionsAllowed, "disruption"))
+	return message.Format("%s, because %s allows %s", text, budgetText(p.Pods[0]), plan.Count(p.Pods[0].DisruptionsAllowed, "disruption"))
 }
 
 // EvictionBlocked says why the API server would refuse to evict a pod.
@@ -184,7 +214,7 @@ func EvictionBlocked(p *snapshot.Pod) message.Text {
 }
 
 func budgetText(p *snapshot.Pod) message.Text {
-	return message.Private(p.Namespace, message.Plain("PodDisruptionBudget "+p.DisruptionBudget)).Or(message.Plain("its PodDisruptionBudget"))
+	return message.Private(p.Namespace, message.Plain("PodDisruptionBudget "+p.DisruptionBudget)).Or(message.Plain("a PodDisruptionBudget"))
 }
 
 // terminatingText names the gangs whose pods have to terminate before others can start in their place.
@@ -210,13 +240,13 @@ func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) message.Tex
 	}
 	switch len(names) {
 	case 0:
-		return message.Plain("waiting for terminating pods on " + plan.Count(len(nodes), "node"))
+		return message.Plain("it is waiting for terminating pods on " + plan.Count(len(nodes), "node"))
 	case 1:
-		return message.Format("waiting for %s to terminate", names[0])
+		return message.Format("it is waiting for %s to terminate", names[0])
 	}
 	who := message.List(names...)
 	if len(names) > 2 {
 		who = message.Format("%s and %d other workloads", names[0], len(names)-1)
 	}
-	return message.Format("waiting for %s to terminate", who.Or(message.Format("pods of %d other workloads", len(names))))
+	return message.Format("it is waiting for %s to terminate", who.Or(message.Format("pods of %d other workloads", len(names))))
 }

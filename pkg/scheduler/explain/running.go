@@ -29,7 +29,7 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	case waiting <= 0:
 		s.Message = message.Format("its %d pods are scheduled", running)
 	case waiting == o.PlannedPods:
-		s.Message = partlyRunningText(o).And("capacity for the rest is reserved until KubeRay creates them")
+		s.Message = partlyRunningText(o).Then("Capacity for the others is reserved until KubeRay creates them")
 	default:
 		s.Message = partlyRunningText(o)
 	}
@@ -38,14 +38,14 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	}
 	x.addRayWork(o, s)
 	if o.AwaitedVolumes != "" {
-		s.Message = s.Message.And("some are not bound yet: %s", o.AwaitedVolumes)
+		s.Message = s.Message.Then("Some pods are not bound yet: %s", o.AwaitedVolumes)
 	}
 	if o.Next != nil && waiting > o.PlannedPods {
 		why := x.Text(o.Next)
 		if o.Next.WaitsForCapacity() {
-			why = message.Clauses(why, x.othersText(o.Next))
+			why = message.Sentences(why, x.othersText(o.Next))
 		}
-		s.Message = message.Sentences(s.Message, message.Format("The next one waits: %s: %s", o.Next.Reason, why))
+		s.Message = s.Message.Then("The next pod waits (%s): %s", o.Next.Reason, why)
 		s.NextAction, s.Advice = x.nextSteps(o.Gang, o.Next)
 		s.ETA = o.Next.ETA
 	}
@@ -81,7 +81,7 @@ func addMissingWorkers(o *facts.Outcome, s *plan.Status) {
 	}
 	s.Advice = message.Plain("If this lasts, check the events of the RayCluster")
 	if o.Ray.CreationError != "" {
-		s.Message = s.Message.And("KubeRay cannot create the others%s", quote(o.Info, o.Ray.CreationError))
+		s.Message = s.Message.Then("KubeRay cannot create the others%s", quote(o.Info, o.Ray.CreationError))
 		s.Advice = message.Plain("Remove the cause, or lower the replicas")
 	}
 }
@@ -95,7 +95,7 @@ func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 		}
 	}
 	if len(o.SchedulingGates) > 0 {
-		s.Message = s.Message.And("other pods have scheduling gates: %s", strings.Join(o.SchedulingGates, ", "))
+		s.Message = s.Message.Then("Other pods have scheduling gates: %s", strings.Join(o.SchedulingGates, ", "))
 	}
 	if !o.Ray.FieldConflictUntil.IsZero() {
 		s.Message = s.Message.Then("Another client, %s, overwrites the field %s of its worker groups",
@@ -104,37 +104,37 @@ func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 		s.Advice = message.Plain(`Let only one of the two own the field, as "GitOps" in the capmgr documentation describes`)
 	}
 	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.Sharing.Count > 0 }) {
-		s.Message = s.Message.And("it uses parts of GPUs, and nothing keeps it from using more of their memory")
+		s.Message = s.Message.Then("It uses parts of GPUs, and nothing keeps it from using more of their memory")
 	}
 	if o.Ray.Status != nil && o.Ray.Status.Obstacle != "" {
-		s.Message = s.Message.And("capmgr neither sees its demand nor drains its workers: %s", o.Ray.Status.Obstacle)
+		s.Message = s.Message.Then("capmgr can neither see its demand nor drain its workers: %s", o.Ray.Status.Obstacle)
 	}
 	if len(x.UnhealthyNodes) > 0 {
 		x.warnOfGPUs(o.Info, s)
 	}
 	if o.Ray.UnmanagedPods > 0 {
-		s.Message = message.Clauses(s.Message, unmanagedText(o.Ray.UnmanagedPods))
+		s.Message = followedBy(s.Message, unmanagedText(o.Ray.UnmanagedPods))
 		s.Advice = unmanagedAdvice
 	}
 }
 
-// addQueueProblem says that a running gang does not have the queue or the rights that its labels state.
+// addQueueProblem says that a running gang does not have the queue or the priority that its labels ask for.
 func (x *Explainer) addQueueProblem(g *gang.Info, s *plan.Status) {
 	if r := x.NotReadmitted[g.ID]; r != nil {
-		s.Message = s.Message.And("its label changes have not taken effect: %s", x.readmissionText(r))
+		s.Message = s.Message.Then("Its label changes have not taken effect: %s", x.readmissionText(r))
 	}
 	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {
-		s.Message = s.Message.And("%s does not exist, so no more pods start", message.Queue(g.Queue))
+		s.Message = s.Message.Then("No more pods start, because %s does not exist", message.Queue(g.Queue))
 		s.NextAction = message.Plain("Other queues may preempt it from " + x.clock(since.Add(preempt.MissingQueueGrace)) + " on")
 		s.Advice = missingQueueAdvice
 	}
 	if q := x.Queues.ByName[g.Queue].Misconfigured(); q != nil && len(g.Elastic) == 0 {
-		s.Message = message.Clauses(s.Message, invalidQueueText(q))
+		s.Message = followedBy(s.Message, invalidQueueText(q))
 		s.Advice = invalidQueueAdvice
 	}
 }
 
-// warnOfGPUs adds to the status of a gang that a node on which it has pods with GPUs has an unhealthy one.
+// warnOfGPUs warns a gang if it uses GPUs on a node that has an unhealthy GPU.
 func (x *Explainer) warnOfGPUs(g *gang.Info, s *plan.Status) {
 	usesGPUs := func(p *snapshot.Pod) bool { return p.Gang == g.ID && p.Request.MilliGPU > 0 }
 	for _, n := range x.UnhealthyNodes {

@@ -29,19 +29,19 @@ func TestRunningStatus(t *testing.T) {
 				f.addWaitingPod()
 				f.Next = &facts.Result{Reason: plan.WaitingForNodes, Progress: &scaling.Progress{Requested: 1}}
 			},
-			"Running: 1 of 3 pods run; the minimum is 1. The next one waits: WaitingForNodes: " +
-				"its node is not usable yet. Starts when the nodes are usable.",
+			"Running: 1 of 3 pods run, and the minimum is 1. The next pod waits (WaitingForNodes): " +
+				"its node is not usable yet. It starts when the nodes are usable.",
 		},
 		{
 			func(f *fixture) {
 				f.addWaitingPod()
 				f.PlannedPods = 1
 			},
-			"Running: 1 of 2 pods run; the minimum is 1; capacity for the rest is reserved until KubeRay creates them.",
+			"Running: 1 of 2 pods run, and the minimum is 1. Capacity for the others is reserved until KubeRay creates them.",
 		},
 		{
 			func(f *fixture) { f.AwaitedVolumes = "claim data-1 has no volume" },
-			"Running: its pod is scheduled; some are not bound yet: claim data-1 has no volume.",
+			"Running: its pod is scheduled. Some pods are not bound yet: claim data-1 has no volume.",
 		},
 		{
 			func(f *fixture) { f.Ray.IdleTermination.After = 10 * time.Minute },
@@ -61,19 +61,19 @@ func TestRunningStatus(t *testing.T) {
 		},
 		{
 			func(f *fixture) { f.Ray.Status = &snapshot.RayStatus{Obstacle: "no token"} },
-			"Running: its pod is scheduled; capmgr neither sees its demand nor drains its workers: no token.",
+			"Running: its pod is scheduled. capmgr can neither see its demand nor drain its workers: no token.",
 		},
 		{
 			func(f *fixture) { f.Running[0].Sharing.Count = 1 },
-			"Running: its pod is scheduled; it uses parts of GPUs, and nothing keeps it from using more of their memory.",
+			"Running: its pod is scheduled. It uses parts of GPUs, and nothing keeps it from using more of their memory.",
 		},
-		{makeGPUUnhealthy, "Running: its pod is scheduled; its node gpu-1 has an unhealthy GPU: GPU-0 (XID 79)."},
+		{makeGPUUnhealthy, "Running: its pod is scheduled. Its node gpu-1 has an unhealthy GPU: GPU-0 (XID 79)."},
 		{
 			func(f *fixture) {
 				f.addRunningPod()
 				makeGPUUnhealthy(f)
 			},
-			"Running: its 2 pods are scheduled; one of its nodes, gpu-1, has an unhealthy GPU: GPU-0 (XID 79).",
+			"Running: its 2 pods are scheduled. One of its nodes, gpu-1, has an unhealthy GPU: GPU-0 (XID 79).",
 		},
 	} {
 		f := newFixture()

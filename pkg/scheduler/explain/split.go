@@ -14,7 +14,7 @@ func splitText(g *snapshot.Gang) message.Text {
 func splitTexts(g *snapshot.Gang) resultTexts {
 	return resultTexts{
 		message:    splitText(g),
-		nextAction: message.Plain("Starts when these pods have nodes"),
+		nextAction: message.Plain("It starts when these pods have nodes"),
 		advice:     message.Plain("Set the same schedulerName in all of its pod templates, and create it again"),
 	}
 }

@@ -18,7 +18,7 @@ func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 		x.addIdlePolicy(g, &s)
 	}
 	if g.Split.Pods > 0 && s.Reason != plan.UnmanagedPods {
-		s.Message = message.Clauses(s.Message, splitText(g.Gang))
+		s.Message = followedBy(s.Message, splitText(g.Gang))
 	}
 	return s
 }
@@ -27,10 +27,10 @@ func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 func (x *Explainer) outcomeStatus(o *facts.Outcome, g *gang.Info) plan.Status {
 	s := plan.StatusOf(o.Gang)
 	if e := o.Eviction; e != nil && o.Result.Reason == plan.Running {
-		s.Reason, s.Message = plan.Preempted, message.Format("being evicted %s", e.Reason)
+		s.Reason, s.Message = plan.Preempted, message.Format("it is being evicted %s", e.Reason)
 		if evicted := x.Victims.OfGang[o.ID]; evicted < len(o.Running) {
 			s.Reason = plan.Running
-			s.Message = message.Format("%d of its %s are %s", evicted, plan.Count(len(o.Running), "pod"), s.Message)
+			s.Message = message.Format("%d of its %s are being evicted %s", evicted, plan.Count(len(o.Running), "pod"), e.Reason)
 		} else if e.Beneficiary != nil {
 			s.PreemptedFor = e.Beneficiary.Ref().Mention()
 		}
@@ -42,15 +42,15 @@ func (x *Explainer) outcomeStatus(o *facts.Outcome, g *gang.Info) plan.Status {
 	case r.Reason == plan.Running && slices.ContainsFunc(o.Missing, isExpected):
 		expectingStatus(o, &s)
 		return s
-	case r.Reason == plan.Running && len(o.Missing) > 0 && len(o.Bind) == 0: // its pods have to be created
+	case r.Reason == plan.Running && len(o.Missing) > 0 && len(o.Bind) == 0: // Its pods have yet to be created.
 		s.Reason = plan.GangIncomplete
-		s.Message = message.Plain("capacity is reserved").And("waiting for its pods to be created")
+		s.Message = message.Plain("capacity is reserved for it, but its pods have not been created yet")
 		s.Provisional = true
 		return s
 	case r.Reason == plan.Running && o.AwaitedVolumes != "" && !minimumStarted(o.Info):
 		s.Reason = plan.WaitingForVolumes
 		s.Message = message.Format("%s%s", o.AwaitedVolumes, quote(o.Info, o.VolumeProblem))
-		s.NextAction = message.Plain("Starts when all of its claims have volumes")
+		s.NextAction = message.Plain("It starts when all of its claims have volumes")
 		if o.VolumeProblem != "" {
 			s.Advice, s.Obstacle.NeedsAction = volumeAdvice, true
 		}
@@ -81,7 +81,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		if place <= maxPlaces {
 			x.addRollout(g, r.Limit, &s)
 		}
-	case r.Reason == plan.WaitingForNodes: // others may end before the nodes are usable
+	case r.Reason == plan.WaitingForNodes: // Other workloads may end before the nodes are usable.
 		if e := x.Snapshot.StartEstimates[g.ID]; !e.After.IsZero() && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
 			s.NextAction, s.ETA = startsWhen(e), e.At
 		}
@@ -100,7 +100,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	}
 	if g.PreemptedFor != "" {
 		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
-		s.Message = s.Message.And("it was preempted for %s", s.PreemptedFor)
+		s.Message = s.Message.Then("It was preempted for %s", s.PreemptedFor)
 	}
 	return s
 }
@@ -116,7 +116,7 @@ func minimumStarted(g *gang.Info) bool {
 	})
 }
 
-// resultTexts has the texts of a result.
+// resultTexts has the three parts of a status: what is in the way, what happens next, and what the user can do.
 type resultTexts struct {
 	message, nextAction, advice message.Text
 
@@ -134,14 +134,14 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 		x.addTopology(r, t)
 	}
 	if r.Holds {
-		t.message = message.Clauses(t.message, choiceText(r))
+		t.message = followedBy(t.message, choiceText(r))
 	}
 	if r.MaxGPUs > 0 {
-		t.message = message.Clauses(message.Format("needs %s, and all nodes that may exist have %s",
+		t.message = followedBy(message.Format("it needs %s, but all nodes that may exist have only %s together",
 			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs)), t.message)
 	}
 	if !r.Holds && (r.Protected != nil || r.WaitsForCapacity()) {
-		t.withOthers = message.Clauses(t.message, x.othersText(r))
+		t.withOthers = message.Sentences(t.message, x.othersText(r))
 	}
 	return t
 }
@@ -150,7 +150,7 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 var unmanagedAdvice = message.Plain("Delete these pods, so that KubeRay creates them again")
 
 func unmanagedText(pods int) message.Text {
-	return message.Format("kube-scheduler schedules %d of its pods, "+
+	return message.Format("%d of its pods are left to kube-scheduler, "+
 		"because capmgr's webhook was not available when they were created", pods)
 }
 
@@ -166,22 +166,22 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 	case r.Err != nil:
 		return message.Format("the fit check failed%s", message.ForOperators(message.Plain(": "+r.Err.Error())))
 	case r.Victims != nil && r.Relocated:
-		return message.Format("moving %s to other nodes", victimsText(r))
+		return message.Format("capmgr is moving %s to other nodes to make room for it", victimsText(r))
 	case r.Victims != nil:
-		return message.Format("evicting %s", victimsText(r))
+		return message.Format("capmgr is evicting %s to make room for it", victimsText(r))
 	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:
-		return message.Format("waiting for evicted pods of %s to terminate (needs %s)",
-			message.Queue(r.Limit.Queue.Name), r.Limit.Resource.Format(r.Limit.Requested))
+		return message.Format("it needs %s, and is waiting for evicted pods of %s to terminate",
+			r.Limit.Resource.Format(r.Limit.Requested), message.Queue(r.Limit.Queue.Name))
 	case r.Terminating:
-		return message.Format("%s, with pods that are terminating", limitText(r.Limit, false))
+		return limitText(r.Limit, false).Then("That includes pods that are terminating")
 	case r.Reason == plan.ExceedsLimit || r.Limit != nil && r.Item == nil:
 		return limitText(r.Limit, true)
 	case r.Limit != nil:
-		return message.Format("%s%s", limitText(r.Limit, false), x.usersText(r.Limit, r.Item.Gang))
+		return message.Sentences(limitText(r.Limit, false), x.usersText(r.Limit, r.Item.Gang))
 	case r.Progress != nil && r.Progress.NotAccepted:
-		return message.Plain(usableText(r.Progress)).And("no autoscaler has accepted the request for them")
+		return message.Plain(usableText(r.Progress)).Then("No autoscaler has accepted the request")
 	case r.Progress != nil:
-		return message.Clauses(message.Plain(usableText(r.Progress)), awaitedText(r.Progress))
+		return message.Sentences(message.Plain(usableText(r.Progress)), awaitedText(r.Progress))
 	case r.Purchase != nil && r.Purchase.OwnNodes:
 		return message.Plain("new nodes are cheaper than keeping existing ones running")
 	case r.Purchase != nil:
@@ -197,7 +197,16 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 	case r.Nodes != nil:
 		return x.NodesText(r)
 	}
-	return message.Plain("no free capacity beyond the requested replicas")
+	return message.Plain("there is no free capacity for more than the requested replicas")
+}
+
+// followedBy makes two statements into two sentences. A statement starts in lower case, because the first one of a status
+// follows its reason.
+func followedBy(first, second message.Text) message.Text {
+	if first.IsZero() {
+		return second
+	}
+	return message.Sentences(first, second.Capitalized())
 }
 
 // clock prints a time, with its date if that is not today.

@@ -34,16 +34,16 @@ func TestNodesText(t *testing.T) {
 		obstacles []cluster.Obstacle
 	}{
 		"there are no nodes": {},
-		"needs 3 GPUs on one node; the best, b, has 2 GPUs free": {
+		"it needs 3 GPUs on one node, but the best node, b, has only 2 GPUs free": {
 			obstacles: []cluster.Obstacle{full},
 		},
-		"needs 3 GPUs; 3 nodes have at most 2 GPUs free; taint a is not tolerated (1 node)": {
+		"it needs 3 GPUs, but 3 nodes have at most 2 GPUs free and 1 node is ruled out (taint a is not tolerated)": {
 			obstacles: []cluster.Obstacle{full, taint},
 		},
-		"needs 3 GPUs; no node has any free": {
+		"it needs 3 GPUs, but no node has any free": {
 			obstacles: []cluster.Obstacle{{Kind: cluster.Full, Nodes: 2, Nearest: "a"}, noGPUs},
 		},
-		"no more pods are accepted (2 nodes)": {
+		"2 nodes are ruled out (no more pods are accepted)": {
 			obstacles: []cluster.Obstacle{
 				{
 					Kind: cluster.Full, Nodes: 2, Resource: snapshot.NumDimensions,
@@ -51,43 +51,43 @@ func TestNodesText(t *testing.T) {
 				},
 			},
 		},
-		"needs 3 GPUs on one node; the largest, b, has 2 GPUs": {
+		"it needs 3 GPUs on one node, but the largest node, b, has only 2 GPUs": {
 			obstacles: []cluster.Obstacle{{Kind: cluster.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}},
 		},
-		"needs 3 GPUs; taint a is not tolerated (1 node); 2 nodes have at most 2 GPUs in all": {
+		"it needs 3 GPUs, but 1 node is ruled out (taint a is not tolerated) and 2 nodes have at most 2 GPUs in all": {
 			obstacles: []cluster.Obstacle{taint, {Kind: cluster.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}},
 		},
-		"taint a is not tolerated (1 node)": {
+		"1 node is ruled out (taint a is not tolerated)": {
 			obstacles: []cluster.Obstacle{taint, noGPUs},
 		},
-		"taint a is not tolerated (all nodes)": {
+		"all nodes are ruled out: taint a is not tolerated": {
 			obstacles: []cluster.Obstacle{taint},
 		},
 		"no node has GPUs": {
 			obstacles: []cluster.Obstacle{noGPUs},
 		},
-		"1 node cannot be used now: not Ready": {
+		"1 node cannot be used now (not Ready)": {
 			obstacles: []cluster.Obstacle{{Kind: cluster.Unusable, Nodes: 1, Text: "not Ready"}},
 		},
-		"free capacity on 2 nodes is reserved for job/ml/x": {
+		"the free capacity on 2 nodes is reserved for job/ml/x": {
 			obstacles: []cluster.Obstacle{{Kind: cluster.Reserved, Nodes: 2, Text: "job/ml/x"}},
 		},
-		"the worker does not fit: no node has GPUs": {
+		"the worker does not fit. No node has GPUs": {
 			item: "worker", obstacles: []cluster.Obstacle{noGPUs},
 		},
-		"0 of 2 workers fit: no node has GPUs": {
+		"0 of 2 workers fit. No node has GPUs": {
 			item: "workers", obstacles: []cluster.Obstacle{noGPUs},
 		},
-		"1 of 2 workers fit: each needs 3 GPUs on one node; the best, b, has 2 GPUs left": {
+		"1 of 2 workers fit. Each needs 3 GPUs on one node, but the best node, b, has only 2 GPUs left": {
 			item: "workers", fit: 1, obstacles: []cluster.Obstacle{full},
 		},
-		"0 of 2 pods fit: no node has GPUs": {
+		"0 of 2 pods fit. No node has GPUs": {
 			item: "job", obstacles: []cluster.Obstacle{noGPUs},
 		},
-		"0 of 2 missing workers fit: no node has GPUs": {
+		"0 of 2 missing workers fit. No node has GPUs": {
 			item: "missing", obstacles: []cluster.Obstacle{noGPUs},
 		},
-		"node a has capacity, but its kubelet recently rejected a similar pod (out of GPUs)": {
+		"the kubelet of node a recently rejected a similar pod (out of GPUs)": {
 			obstacles: []cluster.Obstacle{
 				{Kind: cluster.RejectedByKubelet, Nodes: 1, Nearest: "a", Text: "out of GPUs"}},
 		},
@@ -108,22 +108,22 @@ func TestLimitText(t *testing.T) {
 		limit queue.Exceeded
 		alone bool
 	}{
-		"needs 5 GPUs; queue q is limited to 4 GPUs": {
+		"it needs 5 GPUs, but queue q is limited to 4 GPUs": {
 			queue.Exceeded{Queue: q, Requested: 5000, Allowed: 4000}, true,
 		},
-		"needs 2 GPUs; queue q uses 3 of 4 GPUs": {
+		"it needs 2 GPUs, but queue q is limited to 4 GPUs and already uses 3": {
 			queue.Exceeded{Queue: q, Requested: 2000, Used: 3000, Allowed: 4000}, false,
 		},
-		"needs 3 GPUs; non-preemptible work may use at most the quota of queue q, 2 GPUs": {
+		"it needs 3 GPUs, but non-preemptible workloads may use at most the quota of queue q, which is 2 GPUs": {
 			queue.Exceeded{Queue: q, Quota: true, Requested: 3000, Allowed: 2000}, true,
 		},
-		"needs 2 GPUs; non-preemptible work uses 1 of 2 GPUs of the quota of queue q": {
+		"it needs 2 GPUs, but non-preemptible workloads may use at most the quota of queue q, which is 2 GPUs, and already use 1": {
 			queue.Exceeded{Queue: q, Quota: true, Requested: 2000, Used: 1000, Allowed: 2000}, false,
 		},
-		"needs 2 CPUs; queue q uses 1.5 of 2.5 CPUs": {
+		"it needs 2 CPUs, but queue q is limited to 2500m CPU and already uses 1500m CPU": {
 			queue.Exceeded{Queue: q, Resource: snapshot.CPU, Requested: 2000, Used: 1500, Allowed: 2500}, false,
 		},
-		"needs 2.0 GiB of memory; queue q uses 0 MiB of 1.0 GiB of memory": {
+		"it needs 2.0 GiB of memory, but queue q is limited to 1.0 GiB of memory and already uses 0 MiB": {
 			queue.Exceeded{Queue: q, Resource: snapshot.Memory, Requested: 2 << 30, Allowed: 1 << 30}, false,
 		},
 	} {
@@ -136,31 +136,31 @@ func TestLimitText(t *testing.T) {
 func TestPurchaseLimitText(t *testing.T) {
 	g := &snapshot.NodeGroup{Name: "g5", Price: 1_006_000}
 	for want, l := range map[string]scaling.ExceededLimit{
-		"node group g5 has 3 of at most 4 nodes; 2 more nodes are needed": {
+		"it needs 2 more nodes, but node group g5 may have at most 4 nodes and already has 3": {
 			Kind: scaling.MaxNodesOfGroup, Count: 2, Used: 3, Allowed: 4,
 		},
-		"the cluster has 1 of at most 2 purchased nodes; 2 more nodes are needed": {
+		"it needs 2 more nodes, but the cluster may have at most 2 purchased nodes and already has 1": {
 			Kind: scaling.MaxNodesOfCluster, Count: 2, Used: 1, Allowed: 2,
 		},
-		"10 of at most 10 nodes were purchased for the cluster within an hour; 1 more node is needed": {
+		"it needs 1 more node, but the cluster may buy at most 10 nodes per hour and has already bought 10": {
 			Kind: scaling.MaxNewNodesPerHour, Count: 1, Used: 10, Allowed: 10,
 		},
-		"the cluster costs $1.006/h of at most $2.00/h; 1 more node is needed, at $1.006/h each": {
+		"it needs 1 more node at $1.006/h per node, but the cluster may spend at most $2.00/h and already spends $1.006/h": {
 			Kind: scaling.MaxHourlyCost, Count: 1, Used: 1_006_000, Allowed: 2_000_000,
 		},
-		"queue q costs $0.00/h of at most $1.50/h; 2 more nodes are needed, at $1.006/h each": {
+		"it needs 2 more nodes at $1.006/h per node, but queue q may spend at most $1.50/h": {
 			Kind: scaling.MaxHourlyCost, Queue: "q", Count: 2, Allowed: 1_500_000,
 		},
 		"no GPUs may be purchased for queue q": {
 			Kind: scaling.MaxGPUsOfQueue, Queue: "q", Count: 1,
 		},
-		"queue q uses 1 of 2 GPUs of purchased nodes; 2 more nodes are needed": {
+		"it needs 2 more nodes, but queue q may use at most 2 GPUs of purchased nodes and already uses 1": {
 			Kind: scaling.MaxGPUsOfQueue, Queue: "q", Count: 2, Used: 1000, Allowed: 2000,
 		},
-		"queue q has 0 of at most 1 node of g5; 2 more nodes are needed": {
+		"it needs 2 more nodes, but queue q may have at most 1 node of g5": {
 			Kind: scaling.MaxNodesOfQueue, Queue: "q", Count: 2, Allowed: 1,
 		},
-		"2 of at most 3 nodes were purchased for queue q within an hour; 2 more nodes are needed": {
+		"it needs 2 more nodes, but queue q may buy at most 3 nodes per hour and has already bought 2": {
 			Kind: scaling.MaxNewNodesPerHour, Queue: "q", Count: 2, Used: 2, Allowed: 3,
 		},
 		"queue q is not configured to buy nodes": {

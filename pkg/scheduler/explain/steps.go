@@ -14,7 +14,7 @@ import (
 
 var capacityAvailable = message.Plain("capacity is available")
 
-// SetReasons words the causes of steps.
+// SetReasons puts the causes of steps into words.
 func SetReasons(s *snapshot.Snapshot, steps []plan.Step) {
 	for k := range steps {
 		switch step := steps[k].(type) {
@@ -45,8 +45,8 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 	case plan.NodeOrphaned:
 		request := g.Instance(t.Instance).OrphanOf
 		namespace, _, _ := strings.Cut(request, "/")
-		return message.Format("launched for %s, which no longer exists", message.Private(namespace, message.Plain(request)).Or(message.Plain("a CapacityRequest"))).
-			And("not registered after %s", scaling.OrphanTimeout)
+		name := message.Private(namespace, message.Plain(request)).Or(message.Plain("a CapacityRequest"))
+		return message.Format("launched for %s, which no longer exists, and not registered after %s", name, scaling.OrphanTimeout)
 	case plan.NodeNotRegistered:
 		return message.Format("not registered within %s of its launch", g.ProvisionTimeout)
 	case plan.NodeUnusable:

@@ -23,14 +23,14 @@ func TestReasonsOfSteps(t *testing.T) {
 		want string
 	}{
 		{ForPreemptor(f.other, false), "for job/vision/serve (queue team-b)"},
-		{ForPreemptor(f.other, true), "for job/vision/serve (queue team-b); its pods fit elsewhere"},
+		{ForPreemptor(f.other, true), "for job/vision/serve (queue team-b), because its pods fit elsewhere"},
 		{
 			ForReplacements([]facts.Result{{Item: &queue.Item{Gang: f.other}}}),
-			"for job/vision/serve (queue team-b); it runs below its minimum, and there is no capacity for the rest",
+			"for job/vision/serve (queue team-b), because it runs below its minimum, and there is no capacity for the rest",
 		},
 		{BelowMinimum(f.Info), "because it has been below its minimum for 1m0s and cannot be completed"},
 		{OverLimit(f.queue, snapshot.GPU), "because queue team-a uses 5 GPUs and is limited to 2 GPUs"},
-		{ToConsolidate(f.Info, f.node, 4_000_000), "to terminate node gpu-1, which costs $4.00/h; its pods fit elsewhere"},
+		{ToConsolidate(f.Info, f.node, 4_000_000), "to terminate node gpu-1, which costs $4.00/h, because its pods fit elsewhere"},
 		{f.x.Replicas(f.Outcome, "w", true), "capacity is available"},
 		{f.x.Replicas(f.Outcome, "w", false), "WaitingForNodes: it does not fit the free capacity"},
 		{resizeText(f.Gang, "w", plan.Granted, message.Text{}), "granted by queue team-a"},
@@ -50,7 +50,7 @@ func TestReasonsOfTerminations(t *testing.T) {
 	}}
 	for cause, want := range map[plan.Cause]string{
 		plan.NodeIdle:            "idle for 5m0s",
-		plan.NodeOrphaned:        "launched for vision/serve-1, which no longer exists; not registered after 5m0s",
+		plan.NodeOrphaned:        "launched for vision/serve-1, which no longer exists, and not registered after 5m0s",
 		plan.NodeNotRegistered:   "not registered within 15m0s of its launch",
 		plan.NodeUnusable:        "not usable: advertises no GPUs",
 		plan.NodeCordoned:        "cordoned and empty, and work waits for its replacement",

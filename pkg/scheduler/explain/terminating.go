@@ -10,7 +10,8 @@ import (
 
 // This file says how long gangs wait for terminating pods.
 
-// untilGivenUp says when a gang stops waiting for the first of the deleted pods on its nodes, "" if there is none.
+// untilGivenUp says when a gang stops waiting for the first of the deleted pods on its nodes. It is empty if there
+// are no such pods.
 func (x *Explainer) untilGivenUp(placed []snapshot.PlannedChange) string {
 	var first time.Time
 	for _, c := range placed {
@@ -29,7 +30,7 @@ func (x *Explainer) untilGivenUp(placed []snapshot.PlannedChange) string {
 	return ", or looks for other capacity at " + x.clock(first)
 }
 
-// untilTerminated says when the deleted pods of a queue stop counting for its limit, "" if that is unknown.
+// untilTerminated says when the deleted pods of a queue stop counting against its limit. It is empty if that is unknown.
 func (x *Explainer) untilTerminated(q *queue.Queue) string {
 	if x.terminating == nil {
 		x.terminating = []*gang.Info{}
@@ -49,10 +50,11 @@ func (x *Explainer) untilTerminated(q *queue.Queue) string {
 	if last.IsZero() {
 		return ""
 	}
-	return "; they count until " + x.clock(last) + " at most"
+	return ". They count against the limit until " + x.clock(last) + " at the latest"
 }
 
-// lastToTerminate returns the deleted pod of a gang whose grace period ends last, nil if none is within it.
+// lastToTerminate returns the deleted pod of a gang whose grace period ends last. It ignores pods that are stuck, and may
+// return nil.
 func lastToTerminate(g *gang.Info) (last *snapshot.Pod) {
 	for _, p := range g.Members {
 		if p.Node == "" || p.TerminatesBy.IsZero() || p.Overdue == snapshot.Stuck {

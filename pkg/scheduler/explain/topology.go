@@ -17,7 +17,7 @@ import (
 
 const relaxAdvice = "Require a wider level, or only prefer this one"
 
-// requirementText is "the pods of subgroup gpu must share one example.com/rack".
+// requirementText describes a constraint, as in "the pods of subgroup gpu must share one example.com/rack".
 func requirementText(c *snapshot.TopologyConstraint) string {
 	pods := "its pods"
 	if c.Subgroup != "" {
@@ -26,23 +26,27 @@ func requirementText(c *snapshot.TopologyConstraint) string {
 	return pods + " must share one " + c.RequiredLabel()
 }
 
-// shortageText says why no domain holds some pods.
+// shortageText says why no domain has room for some pods.
 func shortageText(s *cluster.DomainShortage) message.Text {
-	text, need, best := message.Plain(requirementText(s.Constraint)), plan.Count(s.Need, "pod"), domainName(s.Constraint, s.Best)
+	return message.Format("%s, but %s", requirementText(s.Constraint), lackOfRoomText(s))
+}
+
+func lackOfRoomText(s *cluster.DomainShortage) message.Text {
+	need, best := plan.Count(s.Need, "pod"), domainName(s.Constraint, s.Best)
 	switch {
 	case s.Best == "":
-		return text.And("no node has the labels down to that level")
+		return message.Plain("no node has the labels down to that level")
 	case s.Joins && s.Room < s.Need:
 		if s.Constraint.RequiredLabel() == corev1.LabelHostname {
 			best = message.Node(s.Best)
 		}
-		return text.And("they are in %s, which has room for %d of %d more", best, s.Room, s.Need)
+		return message.Format("they are in %s, which has room for %d of %d more", best, s.Room, s.Need)
 	case s.Largest < s.Need:
-		return text.And("the largest holds %d of %s even when it is empty", s.Largest, need)
+		return message.Format("the largest holds %d of %s even when it is empty", s.Largest, need)
 	case s.Room < s.Need:
-		return text.And("the best%s has room for %d of %s", aside(best), s.Room, need)
+		return message.Format("the best%s has room for %d of %s", aside(best), s.Room, need)
 	}
-	return text.And("none has room for all of them together with the other constraints of the gang")
+	return message.Plain("none has room for all of them together with the other constraints of the gang")
 }
 
 // topologyText says why neither existing nor new nodes provide a domain.
@@ -53,11 +57,11 @@ func topologyText(r *facts.Result) message.Text {
 	}
 	switch {
 	case r.Nodes == nil || r.Nodes.Domain == nil:
-		return message.Plain(requirementText(refusal.Constraint)).And("%s", domainRefusalText(refusal))
+		return message.Format("%s, but %s", requirementText(refusal.Constraint), domainRefusalText(refusal))
 	case refusal == nil:
 		return shortageText(r.Nodes.Domain)
 	}
-	return shortageText(r.Nodes.Domain).And("%s", domainRefusalText(refusal))
+	return followedBy(shortageText(r.Nodes.Domain), message.Plain(domainRefusalText(refusal)))
 }
 
 func domainRefusalText(r *scaling.DomainRefusal) string {
@@ -80,7 +84,7 @@ func domainRefusalText(r *scaling.DomainRefusal) string {
 // topologySteps returns what helps pods that lack a domain.
 func topologySteps(r *facts.Result) (action, advice string) {
 	if r.WaitsForCapacity() {
-		action = "Starts when enough other work ends"
+		action = "It starts when enough other workloads end"
 	}
 	if r.Unavailable == nil || r.Unavailable.Domain == nil {
 		if r.Nodes.Domain.Best == "" {
@@ -93,7 +97,7 @@ func topologySteps(r *facts.Result) (action, advice string) {
 		return action, relaxAdvice + ". If its nodes do get the label, add it to the labels of the node group"
 	case refusal.ChosenAtLaunch && refusal.Home == "" && refusal.Offer.Group.PlacementGroup == "" &&
 		refusal.Constraint.RequiredLabel() != corev1.LabelHostname:
-		return action, relaxAdvice + ", or have a node group with a cluster placement group configured"
+		return action, relaxAdvice + ", or ask an administrator for a node group with a cluster placement group"
 	}
 	return action, relaxAdvice
 }
@@ -102,14 +106,14 @@ func topologySteps(r *facts.Result) (action, advice string) {
 func (x *Explainer) addTopology(r *facts.Result, t *resultTexts) {
 	switch u := r.Unavailable; {
 	case r.Reason == plan.WaitingForNodes:
-		t.message = t.message.And("%s", x.unpromisedText(r))
+		t.message = followedBy(t.message, message.Plain(x.unpromisedText(r)))
 	case r.Reason == plan.BackingOff && u != nil && u.Failed != nil && !u.Failed.TimedOut && u.Pod.Requirement() != nil:
-		t.message = message.Plain("purchased nodes did not fit").And("%s", requirementText(u.Pod.Requirement()))
+		t.message = message.Plain("it did not fit the nodes that were last bought for it, because " + requirementText(u.Pod.Requirement()))
 		t.advice = message.Plain("The CapacityRequest says why. " + relaxAdvice)
 	}
 }
 
-// unpromisedText says that pods wait for several nodes whose domain is not known yet; "" if they do not.
+// unpromisedText says that pods wait for several nodes whose domain is not known yet. It is empty if they do not.
 func (x *Explainer) unpromisedText(r *facts.Result) string {
 	first := map[*snapshot.TopologyConstraint]*snapshot.Node{}
 	for _, placed := range r.Placed {

@@ -17,29 +17,29 @@ import (
 func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 	u, fit := r.Unavailable, message.Plain(fitText(r))
 	if r.Item != nil && r.Item.Gang.SingleZone && snapshot.OneZone.Covers(u.Pod) { // That is why other zones do not help.
-		fit = fit.And("its GPU pods must share a zone")
+		fit = followedBy(fit, message.Plain("its GPU pods must share a zone"))
 	}
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
 		// Other node groups might help, so the status says why they do not.
-		return message.Clauses(fit, x.exceededLimitText(r), refusalsText(x.refusals(r, u.Limit.Group)))
+		return followedBy(followedBy(fit, x.exceededLimitText(r)), refusalsText(x.refusals(r, u.Limit.Group)))
 	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil:
 		// The existing nodes are all that the queue can use.
-		return message.Clauses(x.NodesText(r), x.exceededLimitText(r))
+		return followedBy(x.NodesText(r), x.exceededLimitText(r))
 	case u.Limit != nil:
-		return message.Clauses(fit, x.exceededLimitText(r))
+		return followedBy(fit, x.exceededLimitText(r))
 	case u.Offer != nil:
-		return message.Clauses(fit, refusalsText(x.refusals(r, nil)))
+		return followedBy(fit, refusalsText(x.refusals(r, nil)))
 	case u.Rejected != nil:
-		return message.Format("kubelets of node group %s rejected similar pods (%s)",
+		return message.Format("the kubelets of node group %s rejected similar pods (%s)",
 			u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
 	case u.Failed != nil && u.Failed.TimedOut:
 		return failedPurchaseText(u.Failed.FailedPodSet)
 	case u.Failed != nil:
-		return message.Format("purchased nodes did not fit: %s", x.NodesText(r))
+		return message.Format("it did not fit the nodes that were last bought for it: %s", x.NodesText(r))
 	case u.Zone != nil:
 		return message.Plain("its GPU pods must share a zone").
-			And("node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
+			Then("Node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
 	case u.Ambiguous[0] != "":
 		return message.Format("its pods fit the node groups %s and %s, "+
 			"and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
@@ -74,10 +74,10 @@ func (x *Explainer) noGroupFitsText(r *facts.Result) message.Text {
 		slices.ContainsFunc(refusals, func(f scaling.Refusal) bool { return f.Resource != snapshot.NumDimensions }) {
 		one += fmt.Sprintf(" (%s)", r.Unavailable.Pod.Request)
 	}
-	return message.Clauses(message.Format("a %s fits no node group of its queue", one), refusalsText(refusals))
+	return followedBy(message.Format("a %s fits no node group of its queue", one), refusalsText(refusals))
 }
 
-// refusals returns why each node group but one, which may be nil, provides no nodes for the pods that do not fit.
+// refusals returns why each node group provides no nodes for the pods that do not fit. It skips the group except, which may be nil.
 func (x *Explainer) refusals(r *facts.Result, except *snapshot.NodeGroup) []scaling.Refusal {
 	if r.Item == nil || x.Outcomes[r.Item.Gang] == nil || x.Outcomes[r.Item.Gang].Purchase == nil {
 		if u := r.Unavailable; u.Offer != nil && (except == nil || u.Offer.Group.Name != except.Name) {
@@ -94,11 +94,11 @@ func (x *Explainer) refusals(r *facts.Result, except *snapshot.NodeGroup) []scal
 	return x.Outcomes[r.Item.Gang].Purchase.Refusals(pods, except)
 }
 
-// maxRefusals is how many reasons a status names why node groups do not help.
+// maxRefusals limits how many different reasons a status gives for the node groups that cannot help.
 const maxRefusals = 3
 
-// refusalsText lists the reasons of node groups, the most common reason first: "node groups g5 (1 GPU), g6
-// (4 GPUs): taint a is not tolerated".
+// refusalsText lists the reasons of node groups, the most common reason first. Each one is a sentence, such as
+// "node groups g5 (1 GPU), g6 (4 GPUs) cannot help: taint a is not tolerated".
 func refusalsText(refusals []scaling.Refusal) message.Text {
 	type reason struct {
 		text   message.Text
@@ -124,10 +124,10 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 		if len(r.groups) > 1 {
 			noun = "node groups"
 		}
-		text = text.And("%s %s: %s", noun, strings.Join(r.groups, ", "), r.text)
+		text = followedBy(text, message.Format("%s %s cannot help: %s", noun, strings.Join(r.groups, ", "), r.text))
 	}
-	if more := len(reasons) - maxRefusals; more > 0 {
-		return text.And("%s", plan.Count(more, "more reason"))
+	if len(reasons) > maxRefusals {
+		return text.Then("The other node groups cannot help either")
 	}
 	return text
 }
@@ -135,9 +135,9 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 func refusalText(r *scaling.Refusal) message.Text {
 	switch {
 	case r.Resource == snapshot.GPU && r.Offer.Template.Allocatable.MilliGPU == 0:
-		return message.Plain("no GPUs")
+		return message.Plain("the nodes have no GPUs")
 	case r.Resource != snapshot.NumDimensions:
-		return message.Format("only %s per node", r.Resource.Format(r.Resource.Of(r.Offer.Template.Free())))
+		return message.Format("each node has only %s", r.Resource.Format(r.Resource.Of(r.Offer.Template.Free())))
 	case r.Mismatch != "":
 		return message.Plain(r.Mismatch)
 	case r.Outlasts:
@@ -148,9 +148,9 @@ func refusalText(r *scaling.Refusal) message.Text {
 		}
 		return message.Plain(Unavailability(r.Offer))
 	case r.WastesGPUs:
-		return message.Plain("not bought for pods without GPUs")
+		return message.Plain("GPU nodes are not bought for pods without GPUs")
 	case r.Limit.Kind == scaling.MaxNodesOfGroup, r.Limit.Kind == scaling.MaxNodesOfQueue:
-		return message.Format("%d of at most %s", r.Limit.Used, plan.Count(int(r.Limit.Allowed), "node"))
+		return message.Format("there are already %d of at most %s", r.Limit.Used, plan.Count(int(r.Limit.Allowed), "node"))
 	case r.Limit.Kind == scaling.NotConfigured:
 		return message.Plain("the queue is not configured to buy nodes")
 	case r.Limit.Kind == scaling.MaxMonthlyCost:
@@ -158,5 +158,5 @@ func refusalText(r *scaling.Refusal) message.Text {
 	case r.Limit.Kind == scaling.MaxHourlyCost:
 		return message.Format("%s/h per node exceeds the limit on cost", r.Limit.Group.Price)
 	}
-	return message.Format("limited by %s", Setting(r.Limit))
+	return message.Format("the purchase would exceed %s", Setting(r.Limit))
 }

@@ -57,8 +57,8 @@ func (x *Explainer) usersOf(q *queue.Queue) *largestUsers {
 	return users
 }
 
-// usedBy returns what a gang uses of its queue's limit when the decision is carried out, with capacity that is held for
-// it.
+// usedBy returns how much of its queue's limit a gang uses once the decision is carried out. That includes capacity that is
+// held for it.
 func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	used := g.Allocated
 	if g.Settled && x.Victims.Evicted == 0 {
@@ -81,47 +81,45 @@ func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	return used.Add(o.Grown)
 }
 
-// usersText names the largest users of a limit: " (raycluster/ml/train: 3, pod/ml/test: 1; same priority)". Small ones
-// are left out: they come and go, and the text would change each time.
+// usersText names the largest users of a limit, as in "That includes 3 GPUs for job/ml/a and 1 GPU for pod/ml/b, which have the
+// same priority". Small users are left out, because they come and go, and the status would change each time.
 func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
-	var uses, protections []message.Text
+	var uses []message.Text
+	var protections []protection
 	for _, u := range x.usersOf(l.Queue)[l.Resource] {
-		if u.used*10 < l.Used || l.Quota && !u.gang.NonPreemptible { // the quota limits non-preemptible work only
+		if u.used*10 < l.Used || l.Quota && !u.gang.NonPreemptible { // The quota limits only non-preemptible work.
 			continue
 		}
-		name := message.Plain("itself")
+		name := message.Plain("this workload")
 		if u.gang != g {
 			name = u.gang.Ref().Mention()
 		}
-		uses = append(uses, useText(name, l.Resource, u.used))
-		var p message.Text
-		if u.gang.Queue == g.Queue || u.gang.NonPreemptible {
+		uses = append(uses, message.Format("%s for %s", l.Resource.Format(u.used), name))
+		p := unprotected
+		if !l.Quota && (u.gang.Queue == g.Queue || u.gang.NonPreemptible) {
 			p = x.protectionFrom(u.gang, g, l.Resource)
 		}
-		if !l.Quota && !slices.ContainsFunc(protections, p.Equal) {
-			protections = append(protections, p)
-		}
+		protections = append(protections, p)
 	}
-	switch {
-	case len(uses) == 0:
-		return message.Text{}
-	case len(protections) == 1 && !protections[0].IsZero():
-		return message.Format(" (%s; %s)", message.Join(", ", uses...), protections[0])
+	if protections = slices.Compact(protections); len(protections) != 1 {
+		return includesText(uses, "")
 	}
-	return message.Format(" (%s)", message.Join(", ", uses...))
+	return includesText(uses, protections[0].clause(len(uses)))
 }
 
-// useText says how much of a resource a workload uses. After a placeholder, a bare number would read like a count of
-// workloads, so it gets its unit.
-func useText(name message.Text, d snapshot.Dimension, used int64) message.Text {
-	return message.Format("%s: %s", name, d.FormatAmount(used)).Or(message.Format("%s: %s", name, d.Format(used)))
+// includesText is a sentence that lists the parts of an amount. It is empty if there are none.
+func includesText(parts []message.Text, suffix string) message.Text {
+	if len(parts) == 0 {
+		return message.Text{}
+	}
+	return message.Format("That includes %s%s", message.List(parts...), suffix)
 }
 
 // limitKey identifies a limit on purchases.
 type limitKey struct {
 	kind  scaling.LimitKind
 	queue string
-	group string // "" if the limit is not for a node group
+	group string // This is empty unless the limit applies to one node group.
 }
 
 func limitKeyOf(l *scaling.ExceededLimit) limitKey {
@@ -132,7 +130,7 @@ func limitKeyOf(l *scaling.ExceededLimit) limitKey {
 	return key
 }
 
-// purchaseUsersText names who uses up a limit on purchases: " (raycluster/ml/train: 3, unused: 1)".
+// purchaseUsersText names the largest users of a limit on purchases.
 func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 	if l.Used == 0 || l.Kind == scaling.NotConfigured {
 		return message.Text{}
@@ -143,22 +141,19 @@ func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 	}
 	var uses []message.Text
 	for _, u := range x.limitUsers[key] {
-		if len(uses) == maxUsers || u.Used*10 < l.Used { // see usersText
+		if len(uses) == maxUsers || u.Used*10 < l.Used { // As in usersText, small users are left out.
 			break
 		}
 		switch name := x.buyerName(u.Gang, l.Kind); l.Kind {
 		case scaling.MaxHourlyCost: // What another team pays is hidden with its name.
-			uses = append(uses, message.Format("%s: %s/h", name, snapshot.Dollars(u.Used)).Or(name))
+			uses = append(uses, message.Format("%s/h for %s", snapshot.Dollars(u.Used), name).Or(name))
 		case scaling.MaxGPUsOfQueue:
-			uses = append(uses, useText(name, snapshot.GPU, u.Used))
+			uses = append(uses, message.Format("%s for %s", snapshot.GPU.Format(u.Used), name))
 		default:
-			uses = append(uses, message.Format("%s: %d", name, u.Used).Or(message.Format("%s: %s", name, plan.Count(int(u.Used), "node"))))
+			uses = append(uses, message.Format("%s for %s", plan.Count(int(u.Used), "node"), name))
 		}
 	}
-	if len(uses) == 0 {
-		return message.Text{}
-	}
-	return message.Format(" (%s)", message.Join(", ", uses...))
+	return includesText(uses, "")
 }
 
 // buyerName names what nodes were bought for.
@@ -166,9 +161,9 @@ func (x *Explainer) buyerName(key string, kind scaling.LimitKind) message.Text {
 	o, _ := snapshot.ParseObjectRef(key)
 	switch owner := x.Snapshot.WarmOwner(o); {
 	case key == "" && kind == scaling.MaxNewNodesPerHour:
-		return message.Plain("kept free")
+		return message.Plain("spare capacity")
 	case key == "":
-		return message.Plain("unused")
+		return message.Plain("unused capacity")
 	case !owner.IsZero():
 		return owner
 	}

@@ -34,24 +34,24 @@ func (f *fixture) findNoNode(obstacle cluster.Obstacle) {
 
 func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
 	full := cluster.Obstacle{Kind: cluster.Full, Nodes: 1, Nearest: "gpu-1"}
-	const noNode = "NoNodeFits: needs 1 GPU; no node has any free. "
-	const untilWorkEnds = "Starts when enough other work ends. Add nodes, or configure a node group."
+	const noNode = "NoNodeFits: it needs 1 GPU, but no node has any free. "
+	const untilWorkEnds = "It starts when enough other workloads end. Add nodes, or configure a node group."
 	for _, test := range []struct {
 		change func(*fixture)
 		want   string
 	}{
 		{func(*fixture) {}, noNode + untilWorkEnds},
-		{func(f *fixture) { f.setPlace(2) }, noNode + "Second in queue team-a. " + untilWorkEnds},
+		{func(f *fixture) { f.setPlace(2) }, noNode + "It is second in queue team-a. " + untilWorkEnds},
 		{
 			func(f *fixture) { f.setPlace(maxPlaces + 1) },
-			noNode + "At least 10 others of queue team-a come first. " + untilWorkEnds,
+			noNode + "At least 10 other workloads of queue team-a come first. " + untilWorkEnds,
 		},
 		{
 			func(f *fixture) {
 				f.Reservation = &plan.Reservation{Start: noon.Add(time.Hour), Nodes: []string{"gpu-1", "gpu-2"}}
 				f.StartsAfter = f.other
 			},
-			noNode + "Capacity on nodes gpu-1 and gpu-2 is reserved for it. Starts when job/vision/serve ends, by its expected runtime. " +
+			noNode + "Capacity on nodes gpu-1 and gpu-2 is reserved for it. It starts when job/vision/serve ends, by its expected runtime. " +
 				"Add nodes, or configure a node group.",
 		},
 		{
@@ -61,7 +61,7 @@ func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
 					Rule: cluster.Rule{Kind: cluster.NoPartFree, GPUs: 1, Part: 500},
 				})
 			},
-			"NoNodeFits: no GPU has 0.5 of it free (1 node). " + untilWorkEnds,
+			"NoNodeFits: 1 node is ruled out (no GPU has 0.5 of it free). " + untilWorkEnds,
 		},
 	} {
 		f := newFixture()
@@ -90,7 +90,7 @@ func TestStatusOfGangThatCannotStartYet(t *testing.T) {
 	}{
 		{
 			func(f *fixture) { f.Missing = f.item(1).Pods },
-			"GangIncomplete: capacity is reserved; waiting for its pods to be created.",
+			"GangIncomplete: capacity is reserved for it, but its pods have not been created yet.",
 		},
 		{
 			func(f *fixture) {
@@ -98,32 +98,32 @@ func TestStatusOfGangThatCannotStartYet(t *testing.T) {
 				f.NotCreated, f.SchedulingGates = map[string]int{"w": 1}, []string{"example.com/quota"}
 				block(plan.GangIncomplete, facts.MissingPods)(f)
 			},
-			"GangIncomplete: missing: the worker; pods have scheduling gates: example.com/quota. " +
+			"GangIncomplete: some of its pods have not been created: the worker. Its pods have scheduling gates: example.com/quota. " +
 				"They are scheduled when the controller that set the gates removes them.",
 		},
-		{awaitVolumes(""), "WaitingForVolumes: claim data-1 has no volume. Starts when all of its claims have volumes."},
+		{awaitVolumes(""), "WaitingForVolumes: claim data-1 has no volume. It starts when all of its claims have volumes."},
 		{
 			awaitVolumes("ProvisioningFailed: no permission"),
 			"WaitingForVolumes: claim data-1 has no volume: ProvisioningFailed: no permission. " +
-				"Starts when all of its claims have volumes. Check the StorageClass and the events of the claim.",
+				"It starts when all of its claims have volumes. Check the StorageClass and the events of the claim.",
 		},
 		{
 			failStart(plan.BindRejected, snapshot.BindPod),
 			"BindRejected: the API server refused to bind one of its pods: denied. " +
-				"Retrying with back-off. Check the admission policies for pods/binding.",
+				"capmgr tries again after a pause. Check the admission policies for pods/binding.",
 		},
 		{
 			failStart(plan.BackingOff, snapshot.ResumeOwner),
 			"BackingOff: the API server refused to resume its owner: denied. " +
-				"Retrying with back-off. Check the admission policies for Job.",
+				"capmgr tries again after a pause. Check the admission policies for Job.",
 		},
 		{
 			failStart(plan.BackingOff, snapshot.BindVolume),
-			"BackingOff: denied. Retrying with back-off. Check the StorageClass and the events of the claim.",
+			"BackingOff: denied. capmgr tries again after a pause. Check the StorageClass and the events of the claim.",
 		},
 		{
 			failStart(plan.BackingOff, snapshot.ShareGPU),
-			"BackingOff: it got no GPU to share: denied. Retrying with back-off. Check NVIDIA's device plugin on the node.",
+			"BackingOff: it got no GPU to share: denied. capmgr tries again after a pause. Check NVIDIA's device plugin on the node.",
 		},
 		{
 			block(plan.Suspended, facts.SuspendedWhenIdle),
@@ -136,7 +136,7 @@ func TestStatusOfGangThatCannotStartYet(t *testing.T) {
 		},
 		{
 			block(plan.UnmanagedPods, facts.OtherScheduler),
-			"UnmanagedPods: kube-scheduler schedules 3 of its pods, because capmgr's webhook was not available " +
+			"UnmanagedPods: 3 of its pods are left to kube-scheduler, because capmgr's webhook was not available " +
 				"when they were created. Delete these pods, so that KubeRay creates them again.",
 		},
 	} {
@@ -165,42 +165,45 @@ func TestResultText(t *testing.T) {
 		want   string
 	}{
 		{facts.Result{Purchase: &scaling.Purchase{}}, "it does not fit the free capacity"},
-		{facts.Result{Victims: victims}, "evicting 1 pod of job/vision/serve"},
-		{facts.Result{Victims: victims, Relocated: true}, "moving 1 pod of job/vision/serve to other nodes"},
+		{facts.Result{Victims: victims}, "capmgr is evicting 1 pod of job/vision/serve to make room for it"},
+		{
+			facts.Result{Victims: victims, Relocated: true},
+			"capmgr is moving 1 pod of job/vision/serve to other nodes to make room for it",
+		},
 		{facts.Result{Err: errors.New("no volume"), Item: f.item(1)}, "the fit check failed: no volume"},
 		{
 			facts.Result{Progress: &scaling.Progress{Requested: 2, NotAccepted: true}},
-			"0 of 2 nodes are usable; no autoscaler has accepted the request for them",
+			"0 of 2 nodes are usable. No autoscaler has accepted the request",
 		},
 		{
 			facts.Result{Item: f.item(1), Limit: &queue.Exceeded{Queue: f.queue, Requested: 1000, Used: 3000, Allowed: 3000}},
-			"needs 1 GPU; queue team-a uses 3 of 3 GPUs (itself: 2)",
+			"it needs 1 GPU, but queue team-a is limited to 3 GPUs and already uses 3. That includes 2 GPUs for this workload",
 		},
 		{
 			facts.Result{Terminating: true, Limit: &queue.Exceeded{Queue: f.queue, Requested: 1000, Used: 3000, Allowed: 3000}},
-			"needs 1 GPU; queue team-a uses 3 of 3 GPUs, with pods that are terminating",
+			"it needs 1 GPU, but queue team-a is limited to 3 GPUs and already uses 3. That includes pods that are terminating",
 		},
 		{
 			facts.Result{Unavailable: &scaling.Unavailable{Limit: hourly}, Item: &queue.Item{Gang: &gang.Info{Gang: &snapshot.Gang{}}}},
-			"3 of at most 4 nodes were purchased for the cluster within an hour (job/vision/serve: 2, kept free: 1); " +
-				"2 more nodes with 1 GPU each are needed",
+			"it needs 2 more nodes with 1 GPU each, but the cluster may buy at most 4 nodes per hour and has already bought 3. " +
+				"That includes 2 nodes for job/vision/serve and 1 node for spare capacity",
 		},
 		{
 			facts.Result{Unavailable: &scaling.Unavailable{Zone: g5}},
-			"its GPU pods must share a zone; node group g5 would fit, but is in zone a",
+			"its GPU pods must share a zone. Node group g5 would fit, but is in zone a",
 		},
 		{
 			facts.Result{Unavailable: &scaling.Unavailable{Offer: block}},
-			"node group g5: its capacity reservation begins on Jan 1 at 12:00 UTC",
+			"node group g5 cannot help: its capacity reservation begins on Jan 1 at 12:00 UTC",
 		},
 		{
 			withoutDomain(scaling.DomainRefusal{ChosenAtLaunch: true}),
-			"its pods must share one rack; " +
+			"its pods must share one rack, but " +
 				"the cloud cannot promise that for new nodes of node group g5, which has no placement group",
 		},
 		{
 			withoutDomain(scaling.DomainRefusal{MissingLabel: "rack"}),
-			"its pods must share one rack; new nodes of node group g5 would not have the label rack",
+			"its pods must share one rack, but new nodes of node group g5 would not have the label rack",
 		},
 	} {
 		checkWording(t, f.x.Text(&test.result), test.want)

@@ -1,9 +1,9 @@
 package facts
 
-// Cause is why a gang is not scheduled whatever the capacity. Several causes may share one plan.Reason.
+// Cause is why a gang is not scheduled, however much capacity there is. Several causes may share one plan.Reason.
 type Cause int
 
-// Causes. The zero value is none.
+// These are the causes. The zero value means that there is none.
 const (
 	BeingEvicted Cause = iota + 1
 	BeingDeleted
@@ -45,17 +45,17 @@ func (c Cause) passes() bool {
 // RequestCause is why a condition of a CapacityRequest is set.
 type RequestCause int
 
-// Causes of conditions.
+// These are the causes of conditions.
 const (
 	NodesUsable RequestCause = iota
 	KeptWarm
 	GangRuns
 	GangGone
-	GangBlocked // with a Result
+	GangBlocked // This cause comes with a Result.
 	NodesUnused
 	RestTaken
 	NodesLost
 	DriverFailed
 	TimedOut
-	NodesDoNotFit // with a Result
+	NodesDoNotFit // This cause comes with a Result.
 )

@@ -15,39 +15,47 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// Result is the result of the attempt to schedule some pods, with the facts behind it.
+// Result is the result of an attempt to schedule some pods, with the facts behind it.
 type Result struct {
-	Reason plan.Reason // Running: all pods have free capacity; "": this attempt has nothing to say
-	Holds  bool        // capacity is used, or held until it is available
+	// Reason is Running if all pods have free capacity. It is empty if the attempt has found out nothing.
+	Reason plan.Reason
+	// Holds is true if the pods use capacity, or if capacity is held for them until it is available.
+	Holds bool
 
-	Item   *queue.Item              // what was to be placed; nil if nothing was tried
-	Placed []snapshot.PlannedChange // the pods on their nodes
-	ETA    time.Time                // when the capacity is expected to be available
+	Item   *queue.Item              // Item is what was to be placed. It is nil if nothing was tried.
+	Placed []snapshot.PlannedChange // Placed has the pods with their nodes.
+	ETA    time.Time                // ETA is when the capacity is expected to be available.
 
-	Limit       *queue.Exceeded      // a limit or quota of the queue that is in the way
-	Terminating bool                 // only terminating pods put Limit in the way
-	MaxGPUs     int64                // of all nodes that may exist, in thousandths, if Item needs more; otherwise 0
-	Nodes       *cluster.Diagnosis   // why the first pod that could not be placed fits no node
-	Fit         int                  // pods of Item that could be placed before it
-	Purchase    *scaling.Purchase    // nodes are bought
-	Progress    *scaling.Progress    // nodes have been bought
-	Unavailable *scaling.Unavailable // why no nodes are bought
-	Victims     []*preempt.Victim    // that are evicted
-	Relocated   bool                 // Victims fit elsewhere
-	Protected   *preempt.Protection  // of work that would be evicted otherwise
+	// Limit is a limit or quota of a queue that is in the way.
+	Limit *queue.Exceeded
+	// Terminating is true if Limit is in the way only because of terminating pods.
+	Terminating bool
+	// MaxGPUs is set if Item needs more GPUs than the cluster can ever have. It is that maximum, in thousandths.
+	MaxGPUs int64
+
+	Nodes *cluster.Diagnosis // Nodes says why the first pod that could not be placed fits no node.
+	Fit   int                // Fit counts the pods of Item that were placed before that pod.
+
+	Purchase    *scaling.Purchase    // Purchase is set if this decision buys nodes.
+	Progress    *scaling.Progress    // Progress is set if an earlier decision has bought nodes.
+	Unavailable *scaling.Unavailable // Unavailable says why no nodes are bought.
+
+	Victims   []*preempt.Victim   // Victims are evicted now.
+	Relocated bool                // Relocated is true if the victims fit elsewhere.
+	Protected *preempt.Protection // Protected names a workload that would be a victim if it were not protected.
 
 	LaterVictims []*preempt.Victim // The pods also need these, which are evicted only when the nodes are usable.
 	Choice       *Choice           // This is nil unless both waiting for nodes and evicting were possible.
 
 	OverBudget *OverBudget // This is set if a monthly budget keeps the pods from starting.
 
-	Cause Cause // why Gang is not scheduled whatever the capacity
+	Cause Cause // Cause says why Gang is not scheduled, however much capacity there is.
 	Gang  *gang.Info
-	Queue *queue.Queue // that Cause is about
+	Queue *queue.Queue // Queue is the queue that Cause is about, if any.
 
-	Err error // of the fit check
+	Err error // Err is an error of the fit check.
 
-	Provisional bool // likely to change within seconds
+	Provisional bool // Provisional is true if the result is likely to change within seconds.
 }
 
 // OverBudget is a monthly budget that does not allow some pods to start.
@@ -76,7 +84,7 @@ func (r *Result) WaitsForCapacity() bool {
 	}
 	switch r.Reason {
 	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
-		// Not if the nodes do not fit even when nothing runs there.
+		// Waiting does not help if the pods would not even fit the empty nodes.
 		return r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= cluster.Unusable
 	case plan.WaitingForQuota, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable:
 		return true
@@ -113,7 +121,7 @@ func (r *Result) needsAction() bool {
 // Outcome is what a decision does with one gang.
 type Outcome struct {
 	*gang.Info
-	Result Result // of its minimum
+	Result Result // Result is for the minimum of the gang.
 
 	Bind []snapshot.PlannedChange // Bind has the pods that are bound now.
 
@@ -133,10 +141,10 @@ type Outcome struct {
 
 	Capped []Cap
 
-	Purchase    *scaling.Purchase // nil: none was considered
-	Reservation *plan.Reservation // nil: no capacity is reserved for the gang
-	StartsAfter *gang.Info        // whose end makes the reserved capacity enough; nil: unknown
-	Eviction    *Eviction         // the last one of its pods; nil: none
+	Purchase    *scaling.Purchase // Purchase is nil if none was considered.
+	Reservation *plan.Reservation // Reservation is nil if no capacity is reserved for the gang.
+	StartsAfter *gang.Info        // The reserved capacity is enough when this gang has ended. It may be nil.
+	Eviction    *Eviction         // Eviction is the last eviction of its pods in this decision, or nil.
 }
 
 // Cap is a worker group that gets fewer replicas than Ray's autoscaler wants.
@@ -147,12 +155,12 @@ type Cap struct {
 	Result          *Result // Result says why the next replica would wait.
 }
 
-// Eviction is pods of one gang that a decision evicts.
+// Eviction has the pods of one gang that a decision evicts.
 type Eviction struct {
 	*preempt.Victim
-	Beneficiary *gang.Info   // nil: none
+	Beneficiary *gang.Info   // Beneficiary is nil unless the pods make room for another gang.
 	Item        *queue.Item  // These pods of the beneficiary are placed where the victim runs. It is nil if they are not known.
-	Relocates   bool         // they fit elsewhere
-	Interrupted bool         // their instance will be interrupted
-	Reason      message.Text // completes the sentence "It is being evicted"
+	Relocates   bool         // Relocates is true if the pods fit elsewhere.
+	Interrupted bool         // Interrupted is true if their instance will be interrupted.
+	Reason      message.Text // Reason completes the sentence "It is being evicted".
 }
