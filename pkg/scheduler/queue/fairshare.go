@@ -8,10 +8,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// divide sets the fair share of every queue: siblings share the total, and children what their parent got. Each
-// resource is divided for itself: every sibling gets its quota first, as far as it has a use for it, and then the
-// surplus is divided by priority and over-quota weight. Quotas are not reduced if they exceed the total. The rules are
-// those of KAI Scheduler, in integers instead of floating point. kValue is how much past use changes the weights.
+// divide sets the fair share of every queue. Siblings share the total, and children share what their parent got. kValue is how strongly
+// past usage changes the weights.
+//
+// Each resource is divided separately. Every sibling first gets its quota, or its demand if that is smaller, even if this adds up to more
+// than the total. The surplus is then divided by priority and over-quota weight. These are KAI Scheduler's rules, computed in integers
+// instead of floating point.
 func divide(siblings []*Queue, total snapshot.Resources, kValue float64) {
 	for d := range snapshot.NumDimensions {
 		v := division{resource: d, surplus: d.Of(total), unit: 1, kValue: kValue}
@@ -45,27 +47,32 @@ func divide(siblings []*Queue, total snapshot.Resources, kValue float64) {
 	}
 }
 
-// division is that of one resource among siblings.
+// division is the state of dividing one resource among sibling queues.
 type division struct {
 	resource snapshot.Dimension
-	unit     int64 // a device, a thousandth of a CPU, or a byte
-	surplus  int64 // not given away yet
-	kValue   float64
+	// unit is the smallest amount that is allocated: a whole GPU, a thousandth of a CPU, or a byte.
+	unit int64
+	// surplus is the amount that has not been allocated yet.
+	surplus int64
+	kValue  float64
 }
 
 // share is a queue's part of the surplus.
 type share struct {
-	queue  *Queue
-	unmet  int64    // demand beyond what it got so far
-	weight int64    // in the present round
-	cut    fraction // off its part, in the last round in which that was not whole; zero if its demand is met
+	queue *Queue
+	// unmet is the queue's demand beyond what it has got so far.
+	unmet int64
+	// weight is the queue's weight in the current round.
+	weight int64
+	// cut is the amount that the queue lost the last time its part was rounded down. It is zero if the queue's demand is met.
+	cut fraction
 }
 
-// fraction is whole + numerator/denominator.
+// fraction represents the number whole + numerator/denominator.
 type fraction struct{ whole, numerator, denominator int64 }
 
-// divideSurplus gives whole units to the queues of each priority, the highest first. Only then is the rest given out,
-// one unit to each queue whose part was rounded down, even if it needs less.
+// divideSurplus first allocates whole units to the queues of each priority, starting with the highest. It then hands out what is left, one
+// unit to each queue whose part was rounded down, even if the queue needs less than a unit.
 func (v *division) divideSurplus(shares []share) {
 	byPriority := func(a, b share) int { return cmp.Compare(b.queue.Priority, a.queue.Priority) }
 	slices.SortStableFunc(shares, byPriority)
@@ -129,7 +136,7 @@ func compareProducts(a, b, c, d int64) int {
 	return cmp.Or(cmp.Compare(high1, high2), cmp.Compare(low1, low2))
 }
 
-// mulDiv returns a*b/c and the remainder. It needs b <= c.
+// mulDiv returns a*b/c and the remainder, without overflowing. It requires b <= c.
 func mulDiv(a, b, c int64) (quotient, remainder int64) {
 	high, low := bits.Mul64(uint64(a), uint64(b)) //nolint:gosec // not negative
 	q, r := bits.Div64(high, low, uint64(c))      //nolint:gosec // positive

@@ -5,31 +5,35 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Exceeded is a limit, or a quota for non-preemptible work, that a request would exceed.
+// Exceeded describes a limit that a request would exceed. For non-preemptible work, the quota is such a limit too.
 type Exceeded struct {
-	Queue     *Queue
-	Resource  snapshot.Dimension
-	Quota     bool  // the quota; otherwise the limit
-	Requested int64 // in the units of snapshot.Resources
-	Used      int64 // without the request
-	Allowed   int64
+	Queue    *Queue
+	Resource snapshot.Dimension
+	// Quota is true if the quota is exceeded, and false if the limit is exceeded.
+	Quota bool
+	// Requested, Used and Allowed are in the units of snapshot.Resources.
+	Requested int64
+	// Used does not include the request.
+	Used    int64
+	Allowed int64
 }
 
-// Usage is what of a queue counts beside a request.
+// Usage says which of a queue's pods count against its limit in addition to a request.
 type Usage int
 
 const (
-	// Nothing beside the request: if it exceeds a limit, it can never be met.
+	// Nothing counts only the request itself. A request that exceeds a limit on its own can never be met.
 	Nothing Usage = iota
-	// Allocated is what bound pods use.
+	// Allocated counts the bound pods, including the ones that are slow to terminate.
 	Allocated
-	// AllocatedAndLeaving includes pods that are being evicted: that may fail, so nothing is bought on their quota.
+	// AllocatedAndLeaving also counts the pods that are being evicted. An eviction may fail, so nothing is bought with their quota.
 	AllocatedAndLeaving
-	// Everything includes deleted pods: until they are gone, nothing is bound in their place.
+	// Everything also counts all deleted pods. Nothing is bound in their place until they are gone.
 	Everything
 )
 
-// Exceeded returns the first limit, from the gang's queue upwards, that a request would exceed; nil if there is none.
+// Exceeded returns the first limit that a request would exceed, checking the gang's queue and then its ancestors. It returns nil if the
+// request is within all limits.
 func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *Exceeded {
 	for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
 		var allocated, nonPreemptible snapshot.Resources
@@ -66,8 +70,8 @@ func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *
 	return nil
 }
 
-// Within reports whether a queue and those above it, below a common ancestor of all competitors (nil: all of them),
-// stay within their fair share, and within their quota, with a request.
+// Within reports whether a queue stays within its fair share, and within its quota, when a request is added. It checks the queue and the
+// queues above it, up to but not including ancestor. If ancestor is nil, it checks all the way to the top.
 func (q *Queue) Within(request snapshot.Resources, ancestor *Queue) (fair, quota bool) {
 	fair, quota = true, true
 	for ; q != ancestor; q = q.Parent {
@@ -81,7 +85,7 @@ func (q *Queue) Within(request snapshot.Resources, ancestor *Queue) (fair, quota
 	return fair, quota
 }
 
-// IsBelow reports whether q is another queue or one of its descendants.
+// IsBelow reports whether q is the given ancestor or one of its descendants.
 func (q *Queue) IsBelow(ancestor *Queue) bool {
 	for q != nil && q != ancestor {
 		q = q.Parent
@@ -89,8 +93,8 @@ func (q *Queue) IsBelow(ancestor *Queue) bool {
 	return q != nil
 }
 
-// Branches returns the different ancestors of two queues, themselves included, that have the same parent; nil if one of
-// the queues is above the other.
+// Branches returns the two sibling queues through which a and b compete. x is a or one of its ancestors, and y is b or one of its
+// ancestors. Both are nil if a and b are the same queue, or if one is an ancestor of the other.
 func Branches(a, b *Queue) (x, y *Queue) {
 	for len(a.Path) > len(b.Path) {
 		a = a.Parent

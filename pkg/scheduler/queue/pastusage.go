@@ -7,9 +7,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file has KAI Scheduler's time-based fair share.
+// This file implements KAI Scheduler's time-based fair share.
 
-// SetPastUsage sets the share of the cluster that each queue has had, without its descendants, and how much that counts.
+// SetPastUsage sets the share of the cluster that each queue has used in the past, not including its descendants. kValue is how strongly
+// that usage counts.
 func (t *Tree) SetPastUsage(usage map[string]snapshot.Shares, kValue float64) {
 	if kValue == 0 {
 		usage = nil
@@ -35,9 +36,9 @@ func (t *Tree) WeighsPastUsage() bool { return t.kValue > 0 }
 
 // setShares divides the capacity among all queues.
 //
-// With past use, the shares keep moving: a queue's share falls while it runs, and rises while it waits. If these shares could be
-// reclaimed, two busy queues would evict each other in turns for ever. So past use decides who gets capacity that becomes free,
-// and an eviction must be justified both with it and without it.
+// When past usage counts, the shares keep moving. A queue's share falls while its work runs, and rises while its work waits. If these
+// shares could be reclaimed, two busy queues would take turns evicting each other forever. Past usage therefore decides who gets capacity
+// that becomes free, but an eviction must be justified both with and without past usage.
 func (t *Tree) setShares() {
 	divide(t.roots, t.total, 0)
 	for _, q := range t.All {
@@ -52,8 +53,8 @@ func (t *Tree) setShares() {
 	}
 }
 
-// weigh sets the weights of the queues with unmet demand for one round, and returns their sum. A queue with the part w of the
-// configured weights and the past use u gets the weight w + k * (w - u), and at least 0.
+// weigh sets the weights for one round, and returns their sum. Only queues with unmet demand take part. If a queue has the fraction w of
+// the configured weights and the past usage u, its weight is w + k * (w - u), but at least 0.
 func (v *division) weigh(shares []share) (sum int64) {
 	for k := range shares {
 		s := &shares[k]
@@ -65,7 +66,7 @@ func (v *division) weigh(shares []share) (sum int64) {
 	if v.kValue == 0 || sum == 0 {
 		return sum
 	}
-	// A power of two turns the weights into integers of about 50 bits, and does not round those that are exact.
+	// Scale the weights to integers of about 50 bits. The factor is a power of two, so that exact weights stay exact.
 	configured := float64(sum)
 	scale := math.Ldexp(1, 50-math.Ilogb(configured*(1+v.kValue)))
 	sum = 0

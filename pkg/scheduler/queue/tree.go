@@ -1,5 +1,5 @@
-// Package queue has the queue tree with what every queue uses, may use and is entitled to, and the order in which
-// pending gangs are scheduled. The semantics are those of KAI Scheduler's queues.
+// Package queue implements the queue tree. The tree tracks what every queue uses, may use and is entitled to, and determines the order in
+// which pending gangs are scheduled. Queues behave as they do in KAI Scheduler.
 package queue
 
 import (
@@ -12,70 +12,93 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Tree is the queue tree.
+// Tree is the hierarchy of all queues, together with their usage and their pending items.
 type Tree struct {
-	All    []*Queue // by name
+	// All has every queue, sorted by name.
+	All    []*Queue
 	ByName map[string]*Queue
 
-	// Fits reports whether an item can start on free capacity now; may be nil.
+	// Fits reports whether an item can start on free capacity now. It may be nil.
 	Fits func(*Item) bool
-	// LastStarts has when a pod of each leaf queue was last bound. Begin reads it.
+	// LastStarts has the time at which a pod was last bound in each leaf queue. Begin reads it.
 	LastStarts map[string]time.Time
 
 	journal *journal.Journal
-	roots   []*Queue // by name
-	missing *Queue   // see Of
+	// roots has the queues without a parent, sorted by name.
+	roots []*Queue
+	// missing stands in for queues that do not exist. See Of.
+	missing *Queue
 
-	total   snapshot.Resources // the capacity that is divided
-	changed bool               // since the last division
+	// total is the capacity that is divided among the queues.
+	total snapshot.Resources
+	// changed is true if the fair shares have to be computed again.
+	changed bool
 
 	pastUsage map[string]snapshot.Shares
 	kValue    float64
 }
 
-// Queue is a queue with what it uses. All amounts include its descendants.
+// Queue is a queue together with its usage. All amounts include the queue's descendants.
 type Queue struct {
 	*snapshot.Queue
-	Parent     *Queue // nil at the top
+	// Parent is nil for a top-level queue.
+	Parent     *Queue
 	Children   []*Queue
 	ChildNames []string
-	Path       []string // its name and its ancestors', leaf first
+	// Path has the names of the queue and its ancestors, starting with the queue itself.
+	Path []string
 
-	MinRuntime time.Duration // that its work is protected from preemption within the queue
+	// MinRuntime is how long the queue's work is protected from preemption by work in the same queue.
+	MinRuntime time.Duration
 
-	Allocated      snapshot.Resources // by bound pods that are not terminating
-	NonPreemptible snapshot.Resources // the part of Allocated that may not be evicted
-	Requested      snapshot.Resources // Allocated and pending
+	// Allocated is used by bound pods that are not terminating.
+	Allocated snapshot.Resources
+	// NonPreemptible is the part of Allocated that may not be preempted.
+	NonPreemptible snapshot.Resources
+	// Requested is Allocated plus what is pending.
+	Requested snapshot.Resources
 
-	// by pods that are being evicted: no longer in Allocated, and not free for others yet
+	// Leaving is used by pods that are being evicted. It is no longer part of Allocated, but it is not free for other pods yet.
 	Leaving snapshot.Resources
 
-	Terminating           snapshot.Resources // by deleted pods
-	Lingering             snapshot.Resources // by deleted pods for which it is not worth waiting
-	NonPreemptibleLeaving snapshot.Resources // the part of Leaving of non-preemptible gangs, whose workers were removed
-	FairShare             snapshot.Resources // of the capacity that exists or is coming
+	// Terminating is used by pods that have been deleted.
+	Terminating snapshot.Resources
+	// Lingering is used by deleted pods that terminate so slowly that they are not worth waiting for.
+	Lingering snapshot.Resources
+	// NonPreemptibleLeaving is the part of Leaving that belongs to non-preemptible gangs, whose workers were removed.
+	NonPreemptibleLeaving snapshot.Resources
+	// FairShare is the queue's share of the capacity that exists or is booting.
+	FairShare snapshot.Resources
 
-	// against its siblings: its quota or its fair share, whichever is more, and at most its limit
+	// Entitled is what the queue can demand from its siblings. It is the larger of its quota and its fair share, but at most its limit.
 	Entitled snapshot.Resources
-	// A queue may evict others until it has Reclaims, and loses work only while it has more than Keeps. Both equal Entitled,
-	// unless past use counts.
+	// A queue may evict work in other queues until it has Reclaims, and it loses work only while it has more than Keeps. Both are equal to
+	// Entitled unless past usage counts.
 	Reclaims, Keeps snapshot.Resources
 
 	pastUsage snapshot.Shares
 
-	Gangs map[*gang.Info]struct{} // its own, without those of descendants
+	// Gangs has the queue's own gangs, without the gangs of its descendants.
+	Gangs map[*gang.Info]struct{}
 
-	waiting []*Item            // gangs that lack pods of their minimum, in order
-	pending []*Item            // the same in the course of a decision, with elastic units
-	next    *Item              // the first of them, or of a child's; nil: nothing is pending
-	wants   snapshot.Resources // see requestOf
-	key     sortKey            // of next
-	stale   bool               // next and key have to be determined again
+	// waiting has the gangs that do not have their minimum, in the order in which they are scheduled.
+	waiting []*Item
+	// pending starts each decision as waiting. Pop removes items from it, and Push adds elastic units.
+	pending []*Item
+	// next is the first pending item of the queue or its children, or nil if nothing is pending.
+	next *Item
+	// wants is the request that determines the queue's turn. See requestOf.
+	wants snapshot.Resources
+	// key determines the queue's position among its siblings.
+	key sortKey
+	// stale is true if next, wants and key have to be computed again.
+	stale bool
 
-	served time.Time // when a pod of it was last bound
+	// served is when a pod of the queue was last bound.
+	served time.Time
 }
 
-// New returns the tree of some queues.
+// New builds a tree from a list of queues. Changes that a decision makes through Use are recorded in the journal.
 func New(queues []*snapshot.Queue, j *journal.Journal) *Tree {
 	t := &Tree{journal: j, ByName: map[string]*Queue{}, changed: true}
 	t.missing = &Queue{Queue: &snapshot.Queue{DisruptionBudgetTimeout: new(time.Hour)}, Path: []string{""}}
@@ -104,10 +127,11 @@ func New(queues []*snapshot.Queue, j *journal.Journal) *Tree {
 	return t
 }
 
-// Of returns the queue of running work. For one that does not exist, that is a queue at the top without any rights.
+// Of returns the named queue, and never nil. Running work can outlive its queue, so a missing queue is treated as a top-level queue without
+// any quota or share.
 func (t *Tree) Of(name string) *Queue { return cmp.Or(t.ByName[name], t.missing) }
 
-// Misconfigured returns the queue or the nearest ancestor that is invalid, nil if none is.
+// Misconfigured returns the queue itself if it is invalid, or else its nearest invalid ancestor. It returns nil if all of them are valid.
 func (q *Queue) Misconfigured() *Queue {
 	for q != nil && q.Invalid == "" {
 		q = q.Parent
@@ -115,7 +139,7 @@ func (q *Queue) Misconfigured() *Queue {
 	return q
 }
 
-// Path returns the name of a queue and those of its ancestors, leaf first.
+// Path returns the names of a queue and its ancestors, starting with the queue itself.
 func (t *Tree) Path(name string) []string {
 	if q := t.ByName[name]; q != nil {
 		return q.Path
@@ -123,8 +147,7 @@ func (t *Tree) Path(name string) []string {
 	return nil
 }
 
-// Waiting returns the gangs of a queue that lack pods of their minimum in the snapshot, in the order in which they are
-// scheduled.
+// Waiting returns the gangs in a queue that do not have their minimum in the snapshot, in the order in which they are scheduled.
 func (t *Tree) Waiting(name string) []*Item {
 	if q := t.ByName[name]; q != nil {
 		return q.waiting
@@ -132,8 +155,7 @@ func (t *Tree) Waiting(name string) []*Item {
 	return nil
 }
 
-// Account adds what a gang of the snapshot uses and requests to its queue and the ancestors. Sign -1 takes it out
-// again.
+// Account adds what a gang uses and requests in the snapshot to its queue and the queue's ancestors. A sign of -1 removes the gang again.
 func (t *Tree) Account(g *gang.Info, sign int64) {
 	leaf := t.ByName[g.Queue]
 	if leaf == nil {
@@ -168,8 +190,8 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 	}
 }
 
-// Use adds to what the queue of a gang and its ancestors have allocated, and to what is leaving them. Both may be
-// negative.
+// Use changes the allocated and leaving amounts of a gang's queue and its ancestors, and records the change in the journal. Both amounts
+// may be negative.
 func (t *Tree) Use(g *gang.Info, allocated, leaving snapshot.Resources) {
 	add := func(sign int64) {
 		for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
