@@ -6,12 +6,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// While the nodes for the minimum of a gang boot, nodes are bought for its elastic pods too, so that the whole gang
-// waits for one boot. They get a CapacityRequest of their own. A request is all or nothing, and the minimum must not
-// fail because the cloud lacks capacity for pods that the gang can do without.
+// While the nodes for a gang's minimum are booting, nodes are also bought ahead for its elastic pods, so that the whole gang waits for only
+// one boot. These nodes get their own CapacityRequest. A request is all or nothing, and the minimum must not fail just because the cloud
+// has no capacity for pods that the gang can do without.
 
-// nextAhead returns the next elastic unit of a gang that waits for the nodes of its minimum, or nil if there is none.
-// It starts at a position in Info.Elastic.
+// nextAhead returns the next elastic unit of a gang that is waiting for the nodes of its minimum, or nil if there is none. The search
+// starts at the given position in Info.Elastic.
 func (d *decision) nextAhead(o *facts.Outcome, position int) *queue.Item {
 	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil {
 		return nil
@@ -22,23 +22,23 @@ func (d *decision) nextAhead(o *facts.Outcome, position int) *queue.Item {
 	return nil
 }
 
-// pushAhead makes that unit pending.
+// pushAhead adds the gang's next such unit to its queue, so that nodes can be bought for the unit when its turn comes.
 func (d *decision) pushAhead(o *facts.Outcome) {
 	if item := d.nextAhead(o, 0); item != nil {
 		d.queues.Push(item)
 	}
 }
 
-// holdAhead keeps the nodes that have been bought ahead for their units. These will get them when they are usable, so
-// other gangs must not count on them, or on that part of the queue's limit.
+// holdAhead holds the nodes that were bought ahead for a gang's elastic units. The units will get these nodes once they are usable, so
+// other gangs must not count on the nodes, or on that part of the queue's limit.
 func (d *decision) holdAhead(o *facts.Outcome) {
 	for item := d.nextAhead(o, 0); item != nil; item = d.nextAhead(o, item.Unit.Order+1) {
 		d.scheduleAhead(item, d.awaitOwn)
 	}
 }
 
-// scheduleAhead holds capacity for such a unit, and reports whether there was any. Nothing is bound or evicted for it
-// before the minimum runs.
+// scheduleAhead holds capacity for an elastic unit of a gang that is still waiting for nodes, and reports whether it found any. Nothing is
+// bound or evicted for the unit until the minimum runs.
 func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool {
 	if !d.isPermitted(item) {
 		return false
@@ -50,7 +50,8 @@ func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool 
 	return result.Holds
 }
 
-// buyAhead buys nodes for such a unit, unless a purchase for the gang has failed. Its minimum may then never start.
+// buyAhead buys nodes for an elastic unit of a gang that is still waiting for nodes. It buys nothing if a purchase for the gang has already
+// failed, because the minimum may then never start.
 func (d *decision) buyAhead(item *queue.Item) facts.Result {
 	if d.hasFailedPurchase(item.Gang, d.now) {
 		return facts.Result{}

@@ -15,9 +15,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// stopBelowMinimum decides about a gang that runs with fewer pods than its minimum, and for whose missing pods nothing
-// is free. If it never had its minimum, it does no work, and is stopped. Otherwise it continues, unless it can start again
-// elsewhere, or others can use its capacity better.
+// stopBelowMinimum decides what happens to a gang that runs with fewer pods than its minimum and finds no capacity for the missing pods. A
+// gang that has never had its minimum cannot be doing any work, so it is stopped. Any other gang keeps running, unless it can restart
+// elsewhere or other gangs can make better use of its capacity.
 func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 	if o.BelowMinimumGrace < 0 || o.Finishing || o.End != nil ||
 		len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
@@ -42,8 +42,8 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 // minutes after repeated failures.
 const podReplacementTimeout = 11 * time.Minute
 
-// awaitsPodsUntil returns until when the missing pods of a gang may come by themselves; zero: capacity for them is on
-// its way.
+// awaitsPodsUntil returns how long a gang may wait for its missing pods before it is stopped. It returns zero if capacity for the pods is
+// on its way, in which case the gang keeps waiting.
 func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 	unavailable := o.Result.Unavailable
 	switch {
@@ -56,7 +56,8 @@ func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 	return o.BelowMinimumSince.Add(o.BelowMinimumGrace)
 }
 
-// isReplaced reports whether a node group has its maximum size only until a node has gone that accepts no more pods.
+// isReplaced reports whether a node group is at its maximum size only because of a node that is on its way out. Once that node is gone, a
+// replacement can be bought.
 func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 	return l.Kind == scaling.MaxNodesOfGroup && slices.ContainsFunc(l.Group.Instances, func(i snapshot.Instance) bool {
 		n := d.snapshot.Node(i.Node)
@@ -64,8 +65,8 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 	})
 }
 
-// restart evicts a gang whose running pods tie it to a place where the others do not fit, such as a full rack or a zone
-// that is sold out. It does so only if the whole minimum has a place afterwards, and reports whether it did.
+// restart evicts a gang whose running pods tie it to a place where its other pods do not fit, such as a full rack or a zone that is sold
+// out. It does so only if the whole minimum has a place afterwards, and reports whether it evicted the gang.
 func (d *decision) restart(o *facts.Outcome) bool {
 	if !o.Restartable || o.Result.Cause != 0 || o.Result.Provisional || o.Result.Reason == plan.BackingOff || d.outOfBudget() {
 		return false
@@ -80,8 +81,8 @@ func (d *decision) restart(o *facts.Outcome) bool {
 	return true
 }
 
-// holdForRestart holds capacity for the successors of an evicted gang, and reports whether there is any. Nodes are
-// only tried out here. They are bought when the new pods exist.
+// holdForRestart holds capacity for the pods that will replace an evicted gang, and reports whether it found any. A purchase is only tried
+// out here. The nodes are bought later, when the new pods exist.
 func (d *decision) holdForRestart(g *gang.Info) bool {
 	again := g.Restarted()
 	item := &queue.Item{Gang: again, Pods: again.Missing, Request: again.MissingRequest}
@@ -97,8 +98,8 @@ func (d *decision) holdForRestart(g *gang.Info) bool {
 	return d.try(item, facts.Result{}, d.awaitTerminating, d.awaitBooting, d.addToPurchase).Holds
 }
 
-// replace stops a gang if waiting gangs can start on its capacity that use at least as much. They get it in the order
-// of their queues.
+// replace stops a gang that is below its minimum if waiting gangs can start in its place and would use at least as much capacity. They get
+// the capacity in the order of their queues.
 func (d *decision) replace(o *facts.Outcome) {
 	if o.NonPreemptible || d.outOfBudget() {
 		return
@@ -125,8 +126,8 @@ func (d *decision) replace(o *facts.Outcome) {
 	})
 }
 
-// startInPlace places the waiting gangs that can start when a victim has gone. It returns nil if they use less than the
-// victim.
+// startInPlace places the waiting gangs that can start once a victim is gone. It returns nil if together they use less than the victim
+// does, measured in the victim's dominant resource.
 func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result) {
 	var gained snapshot.Resources
 	d.queues.Retry()

@@ -21,7 +21,8 @@ const (
 	shortLivedWindow  = 10 * time.Second
 )
 
-// blocked returns why an item is not scheduled whatever the capacity, nil if it may be.
+// blocked returns the reason why an item cannot be scheduled no matter how much capacity there is. It returns nil if there is no such
+// reason.
 func (d *decision) blocked(item *queue.Item) *facts.Result {
 	g := item.Gang
 	d.current = g.Gang // Every attempt to schedule a gang begins here.
@@ -76,15 +77,15 @@ func (d *decision) blocked(item *queue.Item) *facts.Result {
 	return nil
 }
 
-// knowsMinimum reports whether the request of the whole minimum is known. A role without a template has none,
-// until it has a pod.
+// knowsMinimum reports whether it is known how much the gang's whole minimum requests. For a role without a template, that is unknown until
+// the role has a pod.
 func knowsMinimum(g *gang.Info) bool {
 	return len(g.NotCreated) == 0 || !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
 		return g.NotCreated[grp.Name] > 0 && grp.Template == nil && grp.Request.IsZero()
 	})
 }
 
-// notAdmitted returns why no pod of a gang may run, nil if they may.
+// notAdmitted returns the reason why none of a gang's pods may run, or nil if they may run.
 func (s *Scheduler) notAdmitted(g *gang.Info) *facts.Result {
 	q, stopped := s.queues.ByName[g.Queue], g.Suspended && len(g.Running) == 0 && !g.AwaitsResume
 	switch {

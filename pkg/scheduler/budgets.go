@@ -14,11 +14,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// Monthly budgets decide which work may start, and never stop any. Package scaling keeps purchases within them.
+// Monthly budgets decide which work may start, but they never stop running work. This file covers starting work. Package scaling keeps
+// purchases within the budgets.
 
-// commitments has what work with a declared runtime will still cost, if it runs or starts in this decision.
+// commitments tracks the future cost of work with a declared runtime that is running or starts in this decision. That money is not spent
+// yet, but it is no longer available to other work.
 type commitments struct {
-	// byQueue includes the descendants of each queue, and has the cluster under the empty name.
+	// byQueue has the total for each queue, including its descendants. The total for the cluster is stored under the empty name.
 	byQueue map[string]snapshot.Dollars
 	// byNode has how long each of the pods on a node will run.
 	byNode map[*snapshot.Node][]time.Duration
@@ -47,7 +49,8 @@ type itemKey struct {
 	unit *gang.Unit
 }
 
-// budgetSpent returns the result for an item that may not start because nothing is left of a budget, or nil if it may.
+// budgetSpent returns the result for an item that may not start because one of its budgets is used up. It returns nil if the item may
+// start.
 func (d *decision) budgetSpent(g *gang.Info, unit *gang.Unit) *facts.Result {
 	spent := d.budgets.Spent(g.Queue)
 	if spent == nil || g.NonPreemptible || d.continuesWork(g, unit) {
@@ -56,8 +59,8 @@ func (d *decision) budgetSpent(g *gang.Info, unit *gang.Unit) *facts.Result {
 	return d.overBudget(facts.OverBudget{Budget: *spent})
 }
 
-// continuesWork reports whether work that has started would stop without an item. That is so for pods that the minimum has lost or
-// that capmgr has moved, and for the pod that submits a RayJob.
+// continuesWork reports whether an item is needed to keep work going that has already started. This applies to pods that the minimum has
+// lost, to pods that capmgr has moved, and to the pod that submits a RayJob.
 func (d *decision) continuesWork(g *gang.Info, unit *gang.Unit) bool {
 	isNeeded := unit == nil || g.Group(unit.Group).NotElastic && gang.Sum(unit.Pods).MilliGPU == 0
 	return len(g.Running) > 0 && isNeeded || d.claimOf(g) == relocated
@@ -100,8 +103,8 @@ func (d *decision) commitCost(item *queue.Item, found *facts.Result) *facts.Resu
 	return nil
 }
 
-// isUnderWay reports whether an earlier decision has let an item start. It is not refused later for a few cents, because the
-// nodes that were bought for it, and the work that was evicted for it, would then be wasted.
+// isUnderWay reports whether an earlier decision has already allowed an item to start. Such an item is not refused later over a few cents,
+// because that would waste the nodes that were bought for it and the work that was evicted for it.
 func (d *decision) isUnderWay(item *queue.Item, found *facts.Result) bool {
 	g := item.Gang
 	if d.continuesWork(g, item.Unit) || item.Unit == nil && d.claimOf(g) <= resumed {
@@ -113,7 +116,7 @@ func (d *decision) isUnderWay(item *queue.Item, found *facts.Result) bool {
 	}))
 }
 
-// declaredRest returns how much longer a gang runs according to its owner.
+// declaredRest returns how much longer a gang will run according to its declared runtime.
 func (d *decision) declaredRest(g *gang.Info) time.Duration {
 	if g.ExpectedEnd.IsZero() {
 		return g.ExpectedRuntime
@@ -206,8 +209,8 @@ func (d *decision) reportBudgets() {
 	}
 }
 
-// budgetStatus returns the status of the lowest budget that a queue has of its own, or nil if it has none. The default
-// budget applies only to leaf queues.
+// budgetStatus returns the status of the lowest budget that is set for the queue itself, or nil if there is none. The default budget
+// applies only to leaf queues.
 func (d *decision) budgetStatus(name string, isLeaf bool) *plan.BudgetStatus {
 	var lowest *scaling.Budget
 	for _, b := range d.budgets.Of(name) {

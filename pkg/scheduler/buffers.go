@@ -10,8 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// fillBuffer places the pods that a CapacityBuffer stands for on capacity that is left, and buys nodes for the others.
-// It buys nothing if the decision is out of budget.
+// fillBuffer places the pods that a CapacityBuffer stands for on the capacity that is left, and buys nodes for the pods that do not fit. It
+// buys nothing if the decision has used up its work budget.
 func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan.Step) {
 	b := gang.New(buffer.Gang)
 	s := plan.BufferStatus{Buffer: b.Ref(), Queue: b.Queue, Default: buffer.IsDefault()}
@@ -23,7 +23,7 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 	if len(pods) == 0 {
 		return s, nil
 	}
-	if spent := d.budgets.Spent(b.Queue); spent != nil { // Its nodes would be charged to the queue.
+	if spent := d.budgets.Spent(b.Queue); spent != nil { // The buffer's nodes would be charged to the queue.
 		r := d.overBudget(facts.OverBudget{Budget: *spent})
 		s.NotReady, s.Reason, s.Message = true, r.Reason, d.explainer.Text(r)
 		return s, nil
@@ -37,7 +37,7 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 	}
 	checkpoint := d.journal.Checkpoint()
 	why, err := purchase.Add(pods)
-	if why != nil || err != nil || !isAffordable() { // Capacity for some of the pods is useful as well.
+	if why != nil || err != nil || !isAffordable() { // Unlike a gang, a buffer is also useful if only some of its pods get capacity.
 		d.journal.Rollback(checkpoint)
 		s.Free, why, err = d.addEach(purchase, pods, isAffordable)
 	}
@@ -60,8 +60,10 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 	return s, purchase.Steps()
 }
 
-// mayBuyFor reports whether a buffer may get new nodes, and not only keep idle ones. Nobody has asked for the default buffer.
-// So it buys nothing that its queue could not use, and does not use up a limit per hour, which it could not give back.
+// mayBuyFor reports whether new nodes may be bought for a buffer. If not, the buffer can only keep idle nodes.
+//
+// Nobody has asked for the default buffer, so it has to be careful. It buys nothing that its queue would not be allowed to use. It also
+// buys nothing under a limit on new nodes per hour, because terminating its nodes would not give that allowance back.
 func (d *decision) mayBuyFor(buffer snapshot.Buffer, b *gang.Info) bool {
 	if !buffer.IsDefault() {
 		return true
@@ -74,8 +76,8 @@ func (d *decision) mayBuyFor(buffer snapshot.Buffer, b *gang.Info) bool {
 	return d.snapshot.Limits.MaxNewNodesPerHour == nil && d.queues.Exceeded(b, b.Groups[0].Request, queue.Allocated) == nil
 }
 
-// addEach adds one pod after the other while that is possible and affordable. It returns how many it has added, and why
-// the next one was not possible.
+// addEach adds pods to a purchase one at a time, for as long as that is possible and affordable. It returns how many pods it has added, and
+// why the next one could not be added.
 func (d *decision) addEach(p *scaling.Purchase, pods []*snapshot.Pod, isAffordable func() bool) (int, *scaling.Unavailable, error) {
 	for k := range pods {
 		checkpoint := d.journal.Checkpoint()

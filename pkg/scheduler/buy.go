@@ -12,9 +12,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// buy places the pods on nodes that are bought for them, together with existing and booting nodes.
+// buy places an item's pods on new nodes that are bought for them, together with any existing and booting nodes.
 func (d *decision) buy(item *queue.Item) facts.Result {
-	if d.failed[item.Gang.ID] { // its back-off is in the next snapshot
+	if d.failed[item.Gang.ID] { // The back-off for the failed purchase only shows up in the next snapshot.
 		return facts.Result{Reason: plan.BackingOff, Cause: facts.PurchaseFailed, Gang: item.Gang, Provisional: true}
 	}
 	if d.outOfBudget() {
@@ -29,9 +29,9 @@ func (d *decision) buy(item *queue.Item) facts.Result {
 	return d.addToPurchase(item)
 }
 
-// hasUnusedNodeFor reports whether the gang of an item has bought a node that has none of its pods so far, and that may
-// suit the item. Not everything is known about a node before it registers, so the pods may only seem not to fit there.
-// They wait for it, because otherwise every decision would buy another one.
+// hasUnusedNodeFor reports whether the item's gang has already bought a node that has none of its pods yet and that may suit the item. Not
+// everything is known about a node before it registers, so the pods may only appear not to fit there. They wait for that node, because
+// otherwise every decision would buy another one.
 func (d *decision) hasUnusedNodeFor(item *queue.Item) bool {
 	unused, known := d.unusedNodes[item.Gang.ID]
 	if !known {
@@ -43,7 +43,7 @@ func (d *decision) hasUnusedNodeFor(item *queue.Item) bool {
 	})
 }
 
-// groupsWithUnusedNodes returns the node groups in which a gang has bought a node that has none of its pods so far.
+// groupsWithUnusedNodes returns the node groups in which a gang has bought a node that has none of the gang's pods yet.
 func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeGroup) {
 	nodes := d.nodesOf(g, d.nodes.Changes)
 	for _, b := range d.snapshot.CapacityRequests {
@@ -65,12 +65,11 @@ func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeG
 	return groups
 }
 
-// newPurchase returns an empty purchase for a gang.
 func (d *decision) newPurchase(g *gang.Info) *scaling.Purchase {
 	return d.market.NewPurchase(g, d.queues.Path(g.Queue))
 }
 
-// purchaseOf returns the purchase that the decision makes for a gang, which may still be empty.
+// purchaseOf returns the purchase that this decision makes for a gang. The purchase may still be empty.
 func (d *decision) purchaseOf(g *gang.Info) *scaling.Purchase {
 	o := d.outcome(g)
 	if o.Purchase == nil {
@@ -79,7 +78,7 @@ func (d *decision) purchaseOf(g *gang.Info) *scaling.Purchase {
 	return o.Purchase
 }
 
-// addToPurchase adds nodes for the pods to the purchase of their gang, within the scaling limits.
+// addToPurchase adds nodes for an item's pods to their gang's purchase, within the scaling limits.
 func (d *decision) addToPurchase(item *queue.Item) facts.Result {
 	if d.market == nil {
 		return facts.Result{}
@@ -95,11 +94,11 @@ func (d *decision) addToPurchase(item *queue.Item) facts.Result {
 	return d.awaitPurchase(item)
 }
 
-// awaitPurchase is the result for pods that were placed together with the nodes that their gang buys.
+// awaitPurchase returns the result for an item whose pods were placed as part of their gang's purchase.
 func (d *decision) awaitPurchase(item *queue.Item) facts.Result {
 	purchase := d.purchaseOf(item.Gang)
 	orders, ready := purchase.Orders()
-	if len(orders) == 0 { // those that the decision buys for others have room
+	if len(orders) == 0 { // The pods fit on the nodes that this decision buys for other gangs.
 		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
 	if retry := d.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {
@@ -108,8 +107,8 @@ func (d *decision) awaitPurchase(item *queue.Item) facts.Result {
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: purchase, ETA: ready}
 }
 
-// retryOnRejected returns when pods can be tried again on a node whose kubelet recently rejected similar ones; zero:
-// there is no such node.
+// retryOnRejected returns the earliest time at which the pods can be tried again on a node whose kubelet recently rejected similar pods. It
+// returns zero if no such node has room for them.
 func (d *decision) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
 	for _, n := range d.snapshot.Nodes {
 		node := d.nodes.ByName[n.Name]
@@ -126,7 +125,7 @@ func (d *decision) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
 	return at
 }
 
-// reasonOfUnavailable returns why no nodes are bought: what will stand when everything else has passed weighs most.
+// reasonOfUnavailable returns the reason why no nodes are bought. Permanent obstacles take precedence over temporary ones.
 func reasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxHourlyCost || u.Limit.Kind == scaling.MaxMonthlyCost):

@@ -14,9 +14,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// settleRequests decides about the nodes that were bought earlier. Gangs whose nodes are all usable start, before other
-// gangs can take the rest of the capacity that they need. Purchases that are lost, late or no longer needed end, so
-// that their nodes are free for the gangs that are scheduled afterwards.
+// settleRequests decides what happens to the nodes that were bought in earlier cycles. A gang whose nodes are all usable starts right away,
+// before other gangs can take any additional capacity that it needs. A request that has lost nodes, has timed out or is no longer needed is
+// ended, which frees its nodes for the gangs that are scheduled afterwards.
 func (d *decision) settleRequests() {
 	var complete []*snapshot.CapacityRequest
 	for _, b := range d.snapshot.CapacityRequests {
@@ -55,7 +55,7 @@ func (d *decision) settleRequests() {
 	slices.SortStableFunc(complete, func(a, b *snapshot.CapacityRequest) int {
 		return cmp.Compare(priorityOf(d.gangs[b.Gang]), priorityOf(d.gangs[a.Gang]))
 	})
-	// so that none of the gangs takes the nodes of the others
+	// Reserve the nodes of all complete requests first, so that no gang takes the nodes that were bought for another one.
 	reserved := map[*snapshot.CapacityRequest][]*cluster.Node{}
 	for _, b := range complete {
 		if g := d.gangs[b.Gang]; g != nil && !b.Warm {
@@ -77,7 +77,7 @@ func priorityOf(g *gang.Info) int32 {
 	return g.Priority
 }
 
-// neverStarts returns why a gang will not use the nodes that were bought for it, nil if it may.
+// neverStarts returns the reason why a gang will not use the nodes that were bought for it, or nil if it may still use them.
 func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *facts.Result {
 	if b.Warm || g == nil || g.HasMinimum && len(g.Elastic) == 0 {
 		return nil
@@ -99,7 +99,8 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		d.updateRequest(b, plan.RequestReleased, facts.KeptWarm, nil)
 		return
 	}
-	if len(d.outcome(g).Bind) > 0 && d.nextItem(g) == nil { // It starts on the nodes of all its requests together.
+	if len(d.outcome(g).Bind) > 0 && d.nextItem(g) == nil {
+		// The gang has already started in this decision, on the nodes of all its requests together.
 		d.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
 		return
 	}
@@ -110,13 +111,13 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 			d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		case d.now.After(progress.Deadline):
 			d.updateRequest(b, plan.RequestReleased, facts.NodesUnused, nil)
-		default: // its pods are late, or others use its queue's limit
+		default: // Keep waiting. Either the gang's pods are late, or other gangs are using up the queue's limit.
 			d.purchases[g.ID] = progress.With(d.purchases[g.ID])
 		}
 		return
 	}
 	result := d.try(item, facts.Result{}, d.useFree)
-	if !result.Holds && !runs && d.purchases[g.ID] != nil { // These nodes are for other pods of the gang.
+	if !result.Holds && !runs && d.purchases[g.ID] != nil { // These nodes were bought for other pods of the gang.
 		d.purchases[g.ID] = progress.With(d.purchases[g.ID])
 		return
 	}
@@ -141,14 +142,14 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 	}
 }
 
-// runsOn reports whether a gang has pods on nodes of a purchase, or gets some there in this decision.
+// runsOn reports whether a gang has pods on the nodes of a request, or is binding pods to them in this decision.
 func (d *decision) runsOn(b *snapshot.CapacityRequest, g *gang.Info) bool {
 	return slices.ContainsFunc(d.nodesOf(g, d.outcome(g).Bind), func(n *snapshot.Node) bool {
 		return scaling.HasInstance(b, n.InstanceID)
 	})
 }
 
-// nodesOf returns the node of each pod of a gang that runs, or that one of some changes places.
+// nodesOf returns the node of each running pod of a gang, and of each pod of the gang that the given changes place.
 func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (nodes []*snapshot.Node) {
 	for _, p := range g.Running {
 		if n := d.snapshot.Node(p.Node); n != nil {
@@ -163,7 +164,9 @@ func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 	return nodes
 }
 
-// abandonPurchase ends a purchase that cannot start the gang. It is not to blame if another one has just failed.
+// abandonPurchase ends a request whose nodes are usable but do not let the gang start. The request fails only if its own nodes are
+// unsuitable. It is simply released if other pods have taken the additional capacity that the gang needs, or if another request of the gang
+// has just failed.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Result) {
 	if d.failed[b.Gang] || result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
 		d.updateRequest(b, plan.RequestReleased, facts.RestTaken, nil)
@@ -173,8 +176,8 @@ func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Res
 	d.failed[b.Gang] = true
 }
 
-// wouldFit reports whether a pod fits one of the nodes of a purchase as it is now: then others have taken the rest of
-// the capacity that the gang needs, and the nodes are not to blame.
+// wouldFit reports whether a pod would fit on one of a request's nodes if that node were empty. If so, the nodes are not the reason why the
+// gang cannot start.
 func (d *decision) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 	return slices.ContainsFunc(d.snapshot.Nodes, func(n *snapshot.Node) bool {
 		if !scaling.HasInstance(b, n.InstanceID) || !cluster.HasCapacity(n, p) {
@@ -185,13 +188,13 @@ func (d *decision) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 	})
 }
 
-// useOwn places pods on the nodes that were bought for their gang, as soon as those are usable.
+// useOwn places pods on the usable nodes that were bought for their gang.
 func (d *decision) useOwn(item *queue.Item) facts.Result {
 	return d.place(item, cluster.Search{Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }}, plan.Running)
 }
 
-// holdForPurchase keeps the capacity that a gang needs until the rest of its nodes is usable: its own nodes if they are
-// enough, and otherwise other capacity too. If the gang has grown since its purchase, it buys the rest.
+// holdForPurchase holds the capacity that a gang needs while it waits for the rest of its nodes. It prefers the gang's own nodes, and also
+// holds other capacity if they are not enough. If the gang has grown since its purchase, it buys the additional nodes.
 func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 	progress := d.purchases[item.Gang.ID]
 	waits := facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
@@ -201,6 +204,8 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 	own.Accept = func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
 
 	checkpoint, rest := d.journal.Checkpoint(), *item
+	// placeEach places the pods one by one, and leaves the pods that do not fit in rest. Each pod tries the nodes that were bought for the
+	// gang first, unless it is a pod without GPUs in a gang that needs GPUs.
 	placeEach := func() {
 		rest.Pods = slices.DeleteFunc(slices.Clone(item.Pods), func(p *snapshot.Pod) bool {
 			ok := false
@@ -220,6 +225,7 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 		return waits
 	}
 	d.journal.Rollback(checkpoint)
+	// The pods may still fit if they are placed together, which lets the search backtrack.
 	if d.place(item, anywhere, plan.WaitingForNodes).Holds {
 		return waits
 	}
@@ -239,7 +245,7 @@ func (d *decision) boughtFor(g *gang.Info, n *cluster.Node) bool {
 	})
 }
 
-// isOfRequest reports whether a node, which may not have been launched yet, belongs to a request.
+// isOfRequest reports whether a node belongs to a request. A node that has not been launched yet is recognized by its name.
 func isOfRequest(n *snapshot.Node, b *snapshot.CapacityRequest) bool {
 	return scaling.HasInstance(b, n.InstanceID) || strings.HasPrefix(n.Name, b.Request+"/")
 }
@@ -262,9 +268,9 @@ func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*cluster.Node) {
 	return reserved
 }
 
-// startEarly places a gang that waits for nodes on free capacity, if there is enough when its turn comes. If the nodes
-// take longer than the preemptionDelay of its queue, it evicts others. The delay starts with the purchase, which may be
-// much later than the gang: no pods are evicted for a gang whose nodes come in time.
+// startEarly starts a gang that is waiting for nodes on free capacity instead, if enough is free when its turn comes. If the nodes take
+// longer than the queue's preemptionDelay, the gang may also evict other work. That delay counts from the purchase, which may be much later
+// than the creation of the gang, so nothing is evicted for a gang whose nodes arrive in time.
 func (d *decision) startEarly(o *facts.Outcome, item *queue.Item) {
 	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil {
 		return
@@ -285,15 +291,16 @@ func (d *decision) startEarly(o *facts.Outcome, item *queue.Item) {
 	d.journal.Rollback(checkpoint)
 }
 
-// updateRequest sets a condition of a CapacityRequest. result is for the causes that have one.
+// updateRequest adds a step that sets a condition on a CapacityRequest. result gives the details for the causes that have any, and is nil
+// otherwise.
 func (d *decision) updateRequest(
 	b *snapshot.CapacityRequest, state plan.RequestState, cause facts.RequestCause, result *facts.Result,
 ) {
-	if state == plan.RequestReady && b.Ready { // It stays open until the later pods of its gang exist.
+	if state == plan.RequestReady && b.Ready { // A request that is already ready stays open until the gang's later pods exist.
 		return
 	}
 	if state != plan.RequestReady {
-		d.nodes.RemoveUpcoming(b.Request + "/") // what has not been launched will not be
+		d.nodes.RemoveUpcoming(b.Request + "/") // Nodes that have not been launched by now never will be.
 	}
 	step := plan.UpdateCapacityRequest{Namespace: b.Namespace, Request: b.Request, State: state}
 	step.Reason, step.Message = d.explainer.Condition(cause, new(scaling.ProgressOf(d.snapshot, b)), result)

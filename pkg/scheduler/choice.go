@@ -12,14 +12,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// Permissions say what a gang may evict and buy. This file decides between the two by what they cost, in dollars.
+// Permissions determine what a gang may evict and what it may buy. If it may do both, this file chooses by their cost in dollars.
 
-// orEvict returns a strategy that evicts instead of waiting for the nodes that another one finds, if that costs less.
+// orEvict wraps a strategy that waits for nodes. The returned strategy evicts other work instead if that costs less than the wait.
 func (d *decision) orEvict(awaitNodes strategy) strategy {
 	return func(item *queue.Item) facts.Result {
 		checkpoint, changes := d.journal.Checkpoint(), len(d.nodes.Changes)
-		// Victims have to wait for nodes in place of the gang. So evicting can win only if they are smaller than the gang,
-		// which means that free GPUs make up the difference.
+		// After an eviction, the victims have to wait for nodes instead of the gang. Evicting can therefore win only if the victims are
+		// smaller than the gang, which means that free GPUs must make up the difference.
 		mayWin := item.Request.MilliGPU > 1000 && d.nodes.GPUsFreeSoon > 0
 		found := awaitNodes(item)
 		if !found.Holds || found.LaterVictims == nil && (!mayWin || !d.mayStopWork(item)) {
@@ -44,19 +44,21 @@ func (d *decision) orEvict(awaitNodes strategy) strategy {
 	}
 }
 
-// prices turns time into dollars.
+// prices has what is needed to convert time into dollars.
 type prices struct {
-	worth func(snapshot.Resources) float64 // It returns the hourly price of resources.
-	boot  time.Duration                    // New nodes take this long.
+	// worth returns the hourly price of some resources.
+	worth func(snapshot.Resources) float64
+	// boot is how long new nodes take to become usable.
+	boot time.Duration
 }
 
-// ofBoot returns the cost of new nodes for some resources. Their user waits for them, and they are billed meanwhile.
+// ofBoot returns the cost of booting new nodes for some resources. The nodes are billed while they boot, and their user has to wait.
 func (p prices) ofBoot(r snapshot.Resources) float64 {
 	return (scaling.WaitWeight + 1) * p.worth(r) * p.boot.Hours()
 }
 
-// costOfVictims returns what evictions cost. The gang waits for the victims to terminate. These need new nodes in its
-// place, and their lost work is paid for twice and delays their owners.
+// costOfVictims returns the cost of evicting some victims for an item. It has three parts. The victims need new nodes instead of the item.
+// Their lost work has to be paid for again and delays their owners. Finally, the item has to wait for the victims to terminate.
 func (d *decision) costOfVictims(item *queue.Item, victims []*preempt.Victim, p prices) (dollars float64) {
 	var grace time.Duration
 	for _, v := range victims {
@@ -68,7 +70,8 @@ func (d *decision) costOfVictims(item *queue.Item, victims []*preempt.Victim, p 
 	return dollars + scaling.WaitWeight*p.worth(item.Request)*grace.Hours()
 }
 
-// worthOn returns the hourly price of resources on the first new node that pods were placed on, by their largest share of it.
+// worthOn returns a function that gives the hourly price of some resources. The price is based on the new node with the most GPUs among the
+// placements, and on the largest share of that node that the resources take.
 func (d *decision) worthOn(placed []snapshot.PlannedChange) func(snapshot.Resources) float64 {
 	var node *snapshot.Node
 	for _, c := range placed {
@@ -82,7 +85,8 @@ func (d *decision) worthOn(placed []snapshot.PlannedChange) func(snapshot.Resour
 	return func(r snapshot.Resources) (dollars float64) {
 		for dim := range snapshot.NumDimensions {
 			if node != nil && dim.Of(node.Allocatable) > 0 {
-				price := cmp.Or(float64(d.snapshot.NodeGroup(node.Group).Price)/1e6, 1) // If it is unknown, any price will do.
+				// Both options use the same price, so any value will do if it is unknown.
+				price := cmp.Or(float64(d.snapshot.NodeGroup(node.Group).Price)/1e6, 1)
 				dollars = max(dollars, price*float64(dim.Of(r))/float64(dim.Of(node.Allocatable)))
 			}
 		}

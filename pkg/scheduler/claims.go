@@ -14,21 +14,21 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// claim is why a gang gets capacity before it is the turn of its queue.
+// claim is the reason why a gang gets capacity before its queue's turn. Claims are served in the order of these constants.
 type claim int
 
 const (
-	relocated   claim = iota // it was evicted because it fits elsewhere
-	vacated                  // others were evicted for it
-	resumed                  // capmgr resumed it, and its pods are being created
-	lostMembers              // it runs with fewer pods than its minimum
-	granted                  // workers were granted to it, and are being created
-	purchased                // nodes have been bought for it
-	planned                  // the last decision reserved capacity for it, or it has waited long for nodes of others
+	relocated   claim = iota // The gang was evicted because it fits elsewhere.
+	vacated                  // Other pods were evicted for the gang.
+	resumed                  // capmgr has resumed the gang, and its pods are being created.
+	lostMembers              // The gang runs with fewer pods than its minimum.
+	granted                  // The gang was granted more workers, and they are being created.
+	purchased                // Nodes have been bought for the gang.
+	planned                  // The last decision reserved capacity for the gang, or promised it booting nodes (see claimBooting).
 	unclaimed
 )
 
-// claimOf returns the first claim of a gang.
+// claimOf returns the strongest claim that a gang has.
 func (d *decision) claimOf(g *gang.Info) claim {
 	switch {
 	case slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool { return belongsTo(g, r) }):
@@ -53,8 +53,8 @@ func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
 	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID && r.Owner != ""
 }
 
-// scheduleClaims gives gangs the capacity that they have a claim to. They get the rest when it is their queue's turn.
-// It also makes the elastic units of running gangs pending.
+// scheduleClaims gives gangs the capacity that they have a claim to. They get anything beyond that when it is their queue's turn. It also
+// adds the next elastic unit of each running gang to its queue.
 func (d *decision) scheduleClaims() {
 	if len(d.started) == 0 && len(d.snapshot.CapacityRequests) == 0 && len(d.snapshot.Relocations) == 0 {
 		return // No gang can have a claim, so the pass over all gangs is not needed.
@@ -67,7 +67,7 @@ func (d *decision) scheduleClaims() {
 		}
 		if c := d.claimOf(g); c != unclaimed {
 			claims[c] = append(claims[c], g)
-			if c < purchased && d.purchases[g.ID] != nil { // Its other pods still have a claim to its nodes.
+			if c < purchased && d.purchases[g.ID] != nil { // The gang's other pods still have a claim to the nodes that were bought for it.
 				claims[purchased] = append(claims[purchased], g)
 			}
 		} else if g.HasMinimum {
@@ -94,8 +94,8 @@ type turn struct {
 	gang  *gang.Info
 }
 
-// satisfyInTurn satisfies claims one after the other. No claim extends to the nodes that were bought for another gang, so
-// placeholders keep these nodes until the turn of their gang.
+// satisfyInTurn satisfies claims one after the other. No claim entitles a gang to nodes that were bought for another gang, so placeholders
+// occupy these nodes until their gang has its turn.
 func (d *decision) satisfyInTurn(turns []turn) {
 	placeholders := map[*gang.Info][]snapshot.PlannedChange{}
 	for _, t := range turns {
@@ -106,14 +106,21 @@ func (d *decision) satisfyInTurn(turns []turn) {
 	for _, t := range turns {
 		d.unplace(placeholders[t.gang])
 		d.satisfy(t.claim, t.gang)
-		if t.claim < purchased && d.purchases[t.gang.ID] != nil { // It has another turn for its other pods.
+		if t.claim < purchased && d.purchases[t.gang.ID] != nil { // The gang has a second turn for the nodes that it bought.
 			placeholders[t.gang] = d.placeholdersOfGang(t.gang)
 		}
 	}
 }
 
-// satisfy gives a gang what it has a claim to.
+// satisfy gives a gang the capacity that it has a claim to. A claim only covers capacity that is free or already on its way, so nothing is
+// evicted here. The only purchase is made by holdForPurchase, for a gang that has grown. An item that finds no capacity is tried again when
+// it is its queue's turn.
+//
+// The kind of claim determines where the gang looks. A gang that has bought nodes uses these nodes. A relocated gang avoids the nodes that
+// it has just left, if it can. A gang with a reservation may also wait for any booting node, and its reservation is renewed if it still
+// does not fit. All other gangs use free capacity, the capacity of terminating pods, or their own booting nodes.
 func (d *decision) satisfy(c claim, g *gang.Info) {
+	// If none of the gang's pods is permitted to start right now, its nodes are still kept for it.
 	if c == purchased && d.nextItem(g) != nil && d.itemForPurchase(g) == nil {
 		d.reserveBoughtNodes(g)
 		return
@@ -146,7 +153,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 			continue
 		}
 		d.record(item, result)
-		if c != purchased && c != granted { // a claim to one thing at a time
+		if c != purchased && c != granted { // The other claims cover only one item.
 			return
 		}
 	}
@@ -170,8 +177,8 @@ func (d *decision) awaitOwn(item *queue.Item) facts.Result {
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
 }
 
-// useGapsElsewhere is like useElsewhere, but leaves out the idle nodes of node groups. A gang that was moved to empty a node
-// would otherwise fill another empty one, and be moved again.
+// useGapsElsewhere is like useElsewhere, but skips the idle nodes of node groups. Otherwise, a gang that was moved in order to empty a node
+// would fill another empty node, and be moved again.
 func (d *decision) useGapsElsewhere(item *queue.Item) facts.Result {
 	isElsewhere := d.elsewhere(item.Gang)
 	return d.useOnly(item, func(n *cluster.Node) bool {
@@ -179,7 +186,7 @@ func (d *decision) useGapsElsewhere(item *queue.Item) facts.Result {
 	})
 }
 
-// useElsewhere places the replacements of relocated pods, but not on the nodes that these have left for others.
+// useElsewhere places the replacements for relocated pods on free capacity, except on the nodes that the relocated pods have left.
 func (d *decision) useElsewhere(item *queue.Item) facts.Result {
 	return d.useOnly(item, d.elsewhere(item.Gang))
 }
@@ -190,7 +197,7 @@ func (d *decision) awaitElsewhere(item *queue.Item) facts.Result {
 	return d.place(item, search, plan.WaitingForPreemption)
 }
 
-// elsewhere returns a function that accepts the nodes which a relocated gang has not left for others.
+// elsewhere returns a filter that accepts all nodes except the ones that a relocated gang has left to make room for others.
 func (d *decision) elsewhere(g *gang.Info) func(*cluster.Node) bool {
 	return func(n *cluster.Node) bool {
 		return !slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool {
@@ -199,12 +206,13 @@ func (d *decision) elsewhere(g *gang.Info) func(*cluster.Node) bool {
 	}
 }
 
+// leaves reports whether a relocation moves pods off a node. Pods that share a GPU do not count, because they may move to another GPU of
+// the same node.
 func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
 	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Sharing.Count == 0 })
 }
 
-// holdForRelocated holds the capacity of pods that were evicted because they fit elsewhere, until their replacements
-// exist.
+// holdForRelocated holds capacity for pods that were evicted because they fit elsewhere, until their replacements exist.
 func (d *decision) holdForRelocated() {
 	for _, r := range d.snapshot.Relocations {
 		if slices.ContainsFunc(d.ordered,
@@ -219,15 +227,15 @@ func (d *decision) holdForRelocated() {
 			replacement := *p
 			replacement.Node, replacement.Terminating = "", false
 			if _, err := d.nodes.Place([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
-				return // the gang is told so when it is scheduled
+				return // The error is reported when the gang itself is scheduled.
 			}
 		}
 	}
 }
 
-// wanted reports whether a unit is to be scheduled now. Workers are not, if their group should not have so many.
-// Workers that do not exist are not, while another client writes the replicas of their group, or if KubeRay does not
-// get them created.
+// wanted reports whether an elastic unit should be scheduled now. Workers are skipped if their group is not supposed to have that many, or
+// if their cluster is idle. Workers that do not exist yet are also skipped while another client writes the group's replicas, or while
+// KubeRay is unable to create the group's pods.
 func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
 	if u.Replicas == 0 {
 		return true
@@ -247,7 +255,7 @@ func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
 	return !d.isStalled(grp.Workers)
 }
 
-// isStalled is like scaling.IsStalled, and asks for another decision when time changes the answer.
+// isStalled is like scaling.IsStalled, but also asks for another decision at the time when the answer may change.
 func (d *decision) isStalled(w *snapshot.WorkerGroup) bool {
 	if w.Missing > 0 && !w.Withheld {
 		d.requeueAt(w.MissingSince.Add(scaling.PodCreationTimeout))
@@ -255,7 +263,7 @@ func (d *decision) isStalled(w *snapshot.WorkerGroup) bool {
 	return scaling.IsStalled(w, d.now)
 }
 
-// isGranted reports whether capmgr has just raised the replicas of a worker group for a unit.
+// isGranted reports whether capmgr has recently raised the replicas of a worker group to make room for this unit.
 func (d *decision) isGranted(g *gang.Info, u *gang.Unit) bool {
 	if u == nil || u.Replicas == 0 {
 		return false
@@ -264,11 +272,15 @@ func (d *decision) isGranted(g *gang.Info, u *gang.Unit) bool {
 	return u.First < w.Replicas && d.now.Before(w.LastScaleUp.Add(scaling.PodCreationTimeout))
 }
 
-// claimAfter is how long a gang may be overtaken on nodes that were bought for others. It is longer than most boots.
+// claimAfter is how long other gangs may overtake a gang that is waiting for nodes which were not bought for it. It is longer than most
+// boots.
 const claimAfter = 5 * time.Minute
 
-// claimBooting gives a gang that waits for the nodes of others a claim to them in the next decision. It has to wait long
-// for that, unless they are spare nodes. Those take the place of its own purchase, which nobody could have taken from it.
+// claimBooting handles a gang that is waiting for booting nodes which were not bought for it. After claimAfter, the gang gets a claim to
+// these nodes in the next decision, so that it is not overtaken forever.
+//
+// If they are spare nodes, the gang gets the claim at once. Without the spare nodes it would have bought its own, and nobody could have
+// taken those away from it.
 func (d *decision) claimBooting(o *facts.Outcome) {
 	r := &o.Result
 	if r.Holds && r.Purchase == nil && r.Progress == nil && (slices.ContainsFunc(r.Placed, d.isOnSpareNode) ||
@@ -277,7 +289,7 @@ func (d *decision) claimBooting(o *facts.Outcome) {
 	}
 }
 
-// isOnSpareNode reports whether a pod is placed on a node that is being bought for no gang.
+// isOnSpareNode reports whether a pod is placed on a node that is being bought as spare capacity, and not for a particular gang.
 func (d *decision) isOnSpareNode(c snapshot.PlannedChange) bool {
 	return slices.ContainsFunc(d.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
 		return b.Warm && isOfRequest(c.Node, b)

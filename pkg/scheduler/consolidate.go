@@ -16,19 +16,19 @@ import (
 )
 
 const (
-	// minConsolidationAge is how long pods have run on a node at least before they are moved to save money.
+	// minConsolidationAge is how long pods must have run on a node before they may be moved to save money.
 	minConsolidationAge = 10 * time.Minute
-	// maxConsolidationCandidates is how many nodes one decision tries to empty.
+	// maxConsolidationCandidates limits how many nodes one decision tries to empty.
 	maxConsolidationCandidates = 8
-	// maxConsolidatedPods is how many pods are moved at once.
+	// maxConsolidatedPods limits how many pods are moved at once.
 	maxConsolidatedPods = 16
 )
 
-// consolidate evicts all pods of one node if they fit on others, so that it becomes idle and is terminated. It does so only
-// while nothing is pending or on its way, because what is free now may be needed in a moment.
+// consolidate evicts all pods from one node if they fit on other nodes, so that the node becomes idle and is terminated. It does so only
+// while nothing is pending or in progress, because capacity that is free now may otherwise be needed in a moment.
 //
-// Gangs that save their work when they are evicted are moved if that saves money. If consolidation is configured, elastic
-// replicas and single pods are moved off expensive nodes as well, whatever they lose.
+// Gangs that save their work when they are evicted are moved whenever that saves money. If consolidation is configured, elastic replicas
+// and single pods are also moved off expensive nodes, regardless of the work that they lose.
 func (d *decision) consolidate() {
 	limits := d.snapshot.Limits
 	isWanted := limits.MinConsolidationPrice > 0 || limits.MovesCheckpointedWork && d.checkpointing > 0
@@ -66,8 +66,8 @@ func (d *decision) isCheapToMove(p *snapshot.Pod) bool {
 	return d.snapshot.Limits.MovesCheckpointedWork && g != nil && preempt.SavesWhenEvicted(g, p)
 }
 
-// savesMoney reports whether emptying a node saves more than its victims lose. They need other nodes with some hourly price
-// that could be terminated otherwise.
+// savesMoney reports whether emptying a node saves more money than its victims lose. others is the hourly price of the nodes that the
+// victims would move to and that could otherwise be terminated.
 func (d *decision) savesMoney(n *snapshot.Node, victims []*preempt.Victim, others snapshot.Dollars) bool {
 	price := d.snapshot.NodeGroup(n.Group).Price
 	var remaining time.Duration
@@ -83,7 +83,7 @@ func (d *decision) savesMoney(n *snapshot.Node, victims []*preempt.Victim, other
 	return float64(price-others)*(remaining-d.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle).Hours() > lost && price > others
 }
 
-// calm reports whether no gang could use free capacity, and nothing is on its way.
+// calm reports whether no gang could use free capacity, and no eviction, purchase, relocation or reservation is in progress.
 func (d *decision) calm() bool {
 	if len(d.evictions) > 0 || len(d.snapshot.CapacityRequests) > 0 ||
 		len(d.snapshot.Relocations) > 0 || len(d.plan.Reservations) > 0 {
@@ -99,7 +99,7 @@ func (d *decision) calm() bool {
 	})
 }
 
-// cannotUseFreeNodes reports whether more free nodes would not help a gang.
+// cannotUseFreeNodes reports whether a gang with this reason would gain nothing from more free nodes.
 func cannotUseFreeNodes(r plan.Reason) bool {
 	switch r {
 	case plan.Running, plan.ExceedsLimit, plan.WaitingForQuota,
@@ -110,7 +110,8 @@ func cannotUseFreeNodes(r plan.Reason) bool {
 	return false
 }
 
-// consolidationCandidates returns nodes that are worth emptying, the most expensive first, and then the emptiest.
+// consolidationCandidates returns the nodes that are worth emptying. The most expensive nodes come first, and at the same price the nodes
+// with the fewest pods.
 func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 	hasToStay := func(p *snapshot.Pod) bool { return !p.BelongsToNode && !d.isCheapToMove(p) }
 	for _, g := range d.snapshot.NodeGroups {
@@ -135,7 +136,8 @@ func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 	return nodes[:min(len(nodes), maxConsolidationCandidates)]
 }
 
-// oldEnough reports whether all victims have run on a node for long enough to be restarted elsewhere.
+// oldEnough reports whether all victims have run on a node for long enough to be restarted elsewhere. It also returns false if they have
+// more than maxConsolidatedPods pods.
 func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 	pods := 0
 	for _, v := range victims {
@@ -153,7 +155,7 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 // fitElsewhere places all victims on other nodes of the same zone.
 func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
 	for _, v := range victims {
-		ok, _ := d.preemption.PlaceAgain(v, cluster.Search{ // An error only keeps the node.
+		ok, _ := d.preemption.PlaceAgain(v, cluster.Search{ // After an error, the node simply stays.
 			Accept: func(o *cluster.Node) bool { return !v.RunsOn(o.Name) && o.Zone == n.Zone },
 		})
 		if !ok {
@@ -163,8 +165,8 @@ func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) boo
 	return true
 }
 
-// staysWarmWithout reports whether the other nodes have enough left for CapacityBuffers and for minGPUs of queues.
-// Otherwise, the node would stay, or another one be bought.
+// staysWarmWithout reports whether the other nodes have enough capacity left for the CapacityBuffers and the queues' minGPUs. If they do
+// not, emptying the node is pointless, because it would be kept or another one would be bought.
 func (d *decision) staysWarmWithout(n *snapshot.Node) bool {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	d.nodes.Fill(d.nodes.ByName[n.Name])

@@ -7,8 +7,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// awaitDevices returns the result for pods on free capacity. They hold it without being bound while
-// kube-controller-manager creates their resource claims, or releases those of the previous users of their devices.
+// awaitDevices returns the result for pods that were placed on free capacity and may use DRA devices. The pods hold their capacity without
+// being bound while kube-controller-manager creates their resource claims, or while it releases the claims of the devices' previous users.
+// If neither is the case, it returns running.
 func awaitDevices(item *queue.Item, placed []snapshot.PlannedChange, running facts.Result) facts.Result {
 	for _, c := range placed {
 		switch {
@@ -32,7 +33,7 @@ func awaitDevices(item *queue.Item, placed []snapshot.PlannedChange, running fac
 	return running
 }
 
-// hasOverdueClaim reports whether a pod has waited so long for a resource claim that it no longer holds capacity.
+// hasOverdueClaim reports whether a pod has waited so long for its resource claim that capacity is no longer held for it.
 func (d *decision) hasOverdueClaim(p *snapshot.Pod) bool {
 	return p.LacksClaim() && d.hasPassed(p.Created.Add(podCreationGrace))
 }

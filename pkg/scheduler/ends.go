@@ -13,14 +13,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// spareCapacity has the nodes on which an item will run, with the capacity that it leaves there.
+// spareCapacity maps the nodes on which an item will run to the capacity that the item leaves unused there.
 type spareCapacity = map[*cluster.Node]snapshot.Resources
 
-// plannedStart returns the gang after whose end an item is expected to fit, and where. It returns nil if the known ends
-// are not enough.
+// plannedStart returns the running gang after whose end an item is expected to fit, and the nodes that the item will then use. It returns
+// nil if the item does not fit even after all gangs with a known end have ended.
 //
-// It doubles the number of gangs that have ended until the item fits, and then bisects. Its time depends on how many
-// gangs have to end, and not on how many run.
+// It doubles the number of ended gangs until the item fits, and then bisects. The running time therefore depends on how many gangs have to
+// end, and not on how many are running.
 func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spareCapacity) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	ending := d.endingGangs()
@@ -33,7 +33,7 @@ func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spar
 		}
 		spare := d.placedSoon(item)
 		if spare == nil {
-			tooFew = n // these gangs stay evicted
+			tooFew = n // These gangs stay evicted for the next attempt.
 			continue
 		}
 		enough, after, placed = n, ending[n-1], spare
@@ -42,7 +42,7 @@ func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spar
 	return after, placed
 }
 
-// placedSoon returns where an item would run when the terminating pods are gone, nil if it does not fit.
+// placedSoon returns where an item would run once the terminating pods are gone, or nil if it would not fit.
 func (d *decision) placedSoon(item *queue.Item) spareCapacity {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	changes := len(d.nodes.Changes)
@@ -61,13 +61,13 @@ const (
 	overdueFraction = 4 // Between these limits, a gang may be late by a quarter of its expected runtime.
 )
 
-// awaitedUntil returns until when others count on the end of a gang.
+// awaitedUntil returns the time until which other gangs count on a gang to end.
 func awaitedUntil(g *gang.Info) time.Time {
 	return g.ExpectedEnd.Add(min(max(g.ExpectedRuntime/overdueFraction, minOverdue), maxOverdue))
 }
 
-// endingGangs returns the running gangs with a known end, in the order in which they end. It leaves out gangs that are
-// long overdue, and gangs that lose pods in this decision. The result must not be changed.
+// endingGangs returns the running gangs with a known end, in the order in which they end. It leaves out gangs that are long overdue, and
+// gangs that lose pods in this decision. The caller must not modify the result.
 func (d *decision) endingGangs() []*gang.Info {
 	if d.byEnd == nil {
 		d.byEnd = slices.SortedFunc(maps.Values(d.ending), compareEnds)
@@ -84,7 +84,7 @@ func (d *decision) endingGangs() []*gang.Info {
 	return d.toEnd
 }
 
-// addEnding adds a running gang of which it is known when it ends.
+// addEnding records a running gang that has a known end.
 func (s *Scheduler) addEnding(g *gang.Info) {
 	s.ending[g.ID] = g
 	if s.byEnd != nil {

@@ -7,8 +7,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// evictingFinished returns a strategy that is like another one, but also uses the GPUs that finished and idle gangs hold.
-// It evicts those whose capacity the item gets. So nothing is bought, and no running work is stopped, in their place.
+// evictingFinished wraps a strategy so that it can also use the GPUs of finished and idle gangs. It first evicts all of these gangs in the
+// model, runs the strategy, and then takes back the evictions that the item does not need. That way, no nodes are bought and no running
+// work is stopped while these GPUs are going to waste.
 func (d *decision) evictingFinished(find strategy) strategy {
 	return func(item *queue.Item) facts.Result {
 		if !d.victims.HasFinished() && len(d.reclaimable) == 0 || item.Request.MilliGPU == 0 || !d.mayEvict(item) {
@@ -20,7 +21,7 @@ func (d *decision) evictingFinished(find strategy) strategy {
 		if !found.Holds {
 			return found
 		}
-		// A pod that depends on others has to be placed again to find out whether a victim can stay beside it.
+		// A pod that depends on other pods has to be placed again to find out whether a victim can stay beside it.
 		used := map[*cluster.Node]bool{}
 		for _, p := range item.Pods {
 			used[d.nodes.NodeOf(p)] = true
@@ -44,8 +45,8 @@ func (d *decision) evictingFinished(find strategy) strategy {
 	}
 }
 
-// awaitFreedLimit is the strategy for an item that is within the limits of its queue once the finished gangs have gone.
-// If it needs more nodes than theirs, a later decision buys these: nothing is bought on the quota of a victim.
+// awaitFreedLimit is the strategy for an item that is within its queue's limits once the finished gangs are gone. If the item also needs
+// new nodes, they are only tried out here and a later decision buys them, because nothing is bought with quota that a victim still uses.
 func (d *decision) awaitFreedLimit(item *queue.Item) facts.Result {
 	if d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
 		return facts.Result{}

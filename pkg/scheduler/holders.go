@@ -10,17 +10,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// The capacity for the expected pods of a running gang is held before the turn of any queue, for up to an hour. That
-// must not protect the gang better than if these pods ran, so it gives way to gangs that could evict it.
+// Capacity for the expected pods of a running gang is held before any queue has its turn, for up to an hour. This must not protect the gang
+// better than if these pods were running, so the capacity is given up for any gang that would be allowed to evict them.
 
-// onlyHolds reports whether a gang has got capacity for expected pods, and for no others.
+// onlyHolds reports whether the capacity that a running gang has got is only for expected pods.
 func onlyHolds(o *facts.Outcome) bool {
 	return o.Result.Reason == plan.Running && len(o.Running) > 0 && len(o.Missing) > 0 &&
 		!slices.ContainsFunc(o.Missing, func(p *snapshot.Pod) bool { return !p.Expected })
 }
 
-// scheduleOverHolders schedules a gang once more, after the holders that it outranks have given up their capacity. If
-// that does not help, nothing changes, and it returns the earlier result.
+// scheduleOverHolders schedules an item once more, after the holders that it outranks have given up their capacity. If that does not help,
+// it changes nothing and returns the earlier result.
 func (d *decision) scheduleOverHolders(item *queue.Item, earlier facts.Result) facts.Result {
 	if !d.mayStopWork(item) {
 		return earlier
@@ -49,15 +49,15 @@ func (d *decision) scheduleOverHolders(item *queue.Item, earlier facts.Result) f
 		return earlier
 	}
 	d.holders = slices.DeleteFunc(d.holders, func(h *facts.Outcome) bool { return slices.Contains(outranked, h) })
-	for _, h := range outranked { // They may still fit beside the gang. They do not grow in this decision.
+	for _, h := range outranked { // The holders may still fit beside the gang, but they do not grow in this decision.
 		h.Result, h.Open = facts.Result{}, nil
 		d.queues.Push(d.nextItem(h.Info))
 	}
 	return result
 }
 
-// outranks reports whether an item has a better right to some capacity than the gang that holds it: by its priority
-// within a queue, or by its quota against a queue that exceeds its own.
+// outranks reports whether an item has a better right to some capacity than the gang that holds it. Within a queue, the higher priority
+// wins. Between queues, the item wins if it stays within its quota while the holder's queue exceeds its quota.
 func (d *decision) outranks(item *queue.Item, holder *gang.Info) bool {
 	if holder.NonPreemptible {
 		return false

@@ -16,7 +16,7 @@ import (
 
 // This file applies the idle policies of the queues. Gang.Idleness judges whether a gang is idle.
 
-// findReclaimable finds the idle gangs whose owners have had their notice.
+// findReclaimable finds the idle gangs whose notice period has passed, so that other gangs may take their GPUs.
 func (d *decision) findReclaimable() {
 	for _, id := range slices.Sorted(maps.Keys(d.idle)) {
 		g := d.idle[id]
@@ -30,7 +30,7 @@ func (d *decision) idlePolicyOf(g *gang.Info) snapshot.IdlePolicy {
 	return d.queues.Of(g.Queue).IdlePolicy
 }
 
-// evictIdle evicts the reclaimable gangs for another one. The caller takes back the evictions that are not needed.
+// evictIdle evicts all reclaimable gangs for the beneficiary. The caller takes back the evictions that are not needed.
 func (d *decision) evictIdle(beneficiary *gang.Info) (victims []*preempt.Victim) {
 	for _, g := range d.reclaimable {
 		if g != beneficiary && !d.scheduled[g.ID] {
@@ -40,8 +40,8 @@ func (d *decision) evictIdle(beneficiary *gang.Info) (victims []*preempt.Victim)
 	return victims
 }
 
-// suspensionOfIdle returns the step that stops an idle gang for another one. Its pods are not evicted, so that the executor
-// can still leave the gang alone if it has got work in the meantime.
+// suspensionOfIdle returns the step that suspends an idle gang for another gang. The pods are not evicted, so that the executor can still
+// leave the gang alone if it has received work in the meantime.
 func suspensionOfIdle(e facts.Eviction) plan.Suspend {
 	return plan.Suspend{
 		Gang:        e.Gang.Ref(),
@@ -52,8 +52,8 @@ func suspensionOfIdle(e facts.Eviction) plan.Suspend {
 	}
 }
 
-// withoutIdleWorkers lowers the grant of a worker group to its minimum if its GPUs are reclaimed although nobody waits. The
-// grant may be nil. Ray's autoscaler removes idle workers by itself.
+// withoutIdleWorkers lowers a worker group's grant to its minimum if the queue's policy reclaims idle GPUs even when nobody is waiting for
+// them. The grant may be nil. Groups that Ray's autoscaler manages are left alone, because it removes idle workers by itself.
 func (d *decision) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, grant *scaling.Grant) *scaling.Grant {
 	policy := d.idlePolicyOf(g)
 	if policy.Action != snapshot.ReclaimAlways || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
@@ -81,7 +81,8 @@ func (d *decision) suspendClusters() {
 	}
 }
 
-// warnOwners has the statuses of those gangs written again for which a warning has become due, although they have not changed.
+// warnOwners makes sure that a gang gets a new status when a warning about its idleness or runtime becomes due. Such a gang has not
+// changed, so the decision would not consider it otherwise.
 func (d *decision) warnOwners() {
 	for _, g := range d.idle {
 		at := d.idlePolicyOf(g).ReportAt(g.Idleness())

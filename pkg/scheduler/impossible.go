@@ -8,9 +8,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// This file finds gangs that cannot start whatever other work ends. That makes all other obstacles irrelevant.
+// This file finds gangs that cannot start no matter how much other work ends. For such a gang, all other obstacles are irrelevant.
 
-// fitsNoNode returns why an item would not start even within the limit of its queue, nil if it may.
+// fitsNoNode returns the reason why an item could not start even if its queue's limit allowed it. It returns nil if the item might start.
 func (d *decision) fitsNoNode(item *queue.Item) *facts.Result {
 	largest := item.Pods[0]
 	suits := func(g *snapshot.NodeGroup) bool { return g.Template == nil || d.nodes.Suits(largest, g.Template) }
@@ -24,13 +24,13 @@ func (d *decision) fitsNoNode(item *queue.Item) *facts.Result {
 	return nil
 }
 
-// exceedsCluster reports whether an item needs more GPUs than all nodes have that may exist.
+// exceedsCluster reports whether an item needs more GPUs than the cluster would have at its maximum size.
 func (d *decision) exceedsCluster(item *queue.Item) bool {
 	gpus := item.Request.MilliGPU
 	return gpus > d.nodes.Total.MilliGPU && d.maxGPUs() > 0 && gpus > d.maxGPUs()
 }
 
-// maxGPUs returns the thousandths of GPUs of the cluster when all node groups have their maximum size; 0: unknown.
+// maxGPUs returns how many thousandths of GPUs the cluster has when all node groups are at their maximum size, or 0 if that is unknown.
 func (d *decision) maxGPUs() int64 {
 	if d.mostGPUs != nil {
 		return *d.mostGPUs

@@ -11,13 +11,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// A gang is scheduled in items: first the pods that its minimum lacks, and then its elastic units. Each group grows
-// until one of its own units finds no capacity, so workers that wait for GPUs do not hold back those that need none.
+// A gang is scheduled in items. The first item has the pods that the minimum still needs, and each further item is one elastic unit. Each
+// group grows until one of its own units finds no capacity, so workers that wait for GPUs do not hold back workers that need none.
 
 // nextItem returns the pods of a gang to schedule next, or nil if there are no more.
 func (d *decision) nextItem(g *gang.Info) *queue.Item { return d.nextItemFrom(g, 0) }
 
-// nextItemFrom is like nextItem, but leaves out the groups whose next unit comes before a position in Info.Elastic.
+// nextItemFrom is like nextItem, but skips the groups whose next unit comes before the given position in Info.Elastic.
 func (d *decision) nextItemFrom(g *gang.Info, position int) *queue.Item {
 	o := d.outcome(g)
 	if !g.HasMinimum && !o.Result.Holds {
@@ -29,8 +29,8 @@ func (d *decision) nextItemFrom(g *gang.Info, position int) *queue.Item {
 	return d.nextUnit(o, position)
 }
 
-// nextUnit returns the first open unit from a position on that can be scheduled, or nil if there is none. It closes
-// the groups that need no more units.
+// nextUnit returns the first open unit at or after a position that can be scheduled, or nil if there is none. Along the way, it closes the
+// groups that need no more units.
 func (d *decision) nextUnit(o *facts.Outcome, position int) *queue.Item {
 	for _, u := range o.Open {
 		switch {
@@ -46,8 +46,8 @@ func (d *decision) nextUnit(o *facts.Outcome, position int) *queue.Item {
 	return nil
 }
 
-// itemsOf yields the items of a gang one after the other. If the caller records no result for a unit, the rest of its
-// group is left out. If it records none for the minimum, the sequence ends.
+// itemsOf yields the items of a gang one after the other. If the caller records no result for a unit, the rest of that unit's group is
+// skipped. If the caller records no result that holds capacity for the minimum, the sequence ends.
 func (d *decision) itemsOf(g *gang.Info) iter.Seq[*queue.Item] {
 	return func(yield func(*queue.Item) bool) {
 		position := 0
@@ -66,8 +66,9 @@ func (d *decision) isPermitted(item *queue.Item) bool {
 	return d.blocked(item) == nil && d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) == nil
 }
 
-// itemForPurchase returns the item for which the nodes of a gang were bought, or nil if no item is permitted. A request
-// does not record its group, so this is the first one that fits the nodes, or else the first permitted one.
+// itemForPurchase returns the item for which a gang's nodes were bought, or nil if no item is permitted to start. A request does not record
+// which subgroup it is for. The result is therefore the first permitted item that fits on the nodes, or the first permitted item if none
+// fits.
 func (d *decision) itemForPurchase(g *gang.Info) (first *queue.Item) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	for item := range d.itemsOf(g) {
@@ -82,7 +83,7 @@ func (d *decision) itemForPurchase(g *gang.Info) (first *queue.Item) {
 	return first
 }
 
-// pushNextUnit adds the next elastic unit of a gang to its queue. The gang runs, or is about to.
+// pushNextUnit adds a gang's next elastic unit to its queue. The gang must be running or about to start.
 func (d *decision) pushNextUnit(o *facts.Outcome) {
 	switch item := d.nextItem(o.Info); {
 	case item == nil || item.Unit == nil || d.victims.OfGang[o.ID] > 0:
@@ -93,8 +94,8 @@ func (d *decision) pushNextUnit(o *facts.Outcome) {
 	}
 }
 
-// tried reports whether an elastic unit has its result already. A gang with a claim gets some of its units before the
-// turn of its queue.
+// tried reports whether an elastic unit already has its result. That happens because a gang with a claim gets some of its units before its
+// queue's turn.
 func tried(o *facts.Outcome, u *gang.Unit) bool { return !slices.Contains(o.Open, u) }
 
 // isDecided reports whether the decision has found out how many units of a group can run.

@@ -5,8 +5,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// evictForCheckpoints evicts gangs that need time to save their work before their node is drained. It asks for a
-// decision when that is next so, when a node is drained, and when a capacity reservation begins.
+// evictForCheckpoints evicts the gangs that have to start saving their work now in order to finish before their node is drained. It also
+// asks for another decision when the next such eviction is due, when a node is drained, and when a capacity reservation begins.
 func (d *decision) evictForCheckpoints() {
 	for _, g := range d.snapshot.NodeGroups {
 		for _, r := range g.Reservations {

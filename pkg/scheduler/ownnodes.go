@@ -6,13 +6,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// A gang that is spread over the free GPUs of many nodes keeps all of them alive until it ends. It gets nodes of its
-// own where that costs less.
+// A gang that is spread over the free GPUs of many nodes keeps all of these nodes running until it ends. If it is cheaper to give the gang
+// its own nodes, capmgr buys them.
 
 // maxOwnAttempts is the number of purchases after which a gang takes whatever is free.
 const maxOwnAttempts = 2
 
-// orOwnNodes returns a strategy that buys nodes for the gang alone if that costs less than what another one finds.
+// orOwnNodes wraps a strategy. The returned strategy buys nodes for the gang alone if that costs less than the capacity that the wrapped
+// strategy finds.
 func (d *decision) orOwnNodes(find strategy) strategy {
 	return func(item *queue.Item) facts.Result {
 		checkpoint, before := d.journal.Checkpoint(), d.nodes.Spent
@@ -34,15 +35,15 @@ func (d *decision) orOwnNodes(find strategy) strategy {
 	}
 }
 
-// ownNodesCostLess reports whether new nodes cost less than some dollars for a gang that can wait for them.
+// ownNodesCostLess reports whether a gang can wait for new nodes, and whether these nodes would cost less than the given amount.
 func (d *decision) ownNodesCostLess(item *queue.Item, dollars float64) bool {
 	g := item.Gang
 	return dollars > 0 && item.Unit == nil && len(g.Running) == 0 && !g.NonPreemptible &&
 		d.newPurchase(g).CostOfOwnNodes(item.Pods) < dollars
 }
 
-// waitsForOwnNodes reports whether a gang leaves free capacity that would cost some dollars for the nodes that were
-// bought for it. It does so for at most twice their expected boot time.
+// waitsForOwnNodes reports whether a gang should keep waiting for the nodes that were bought for it, instead of starting on free capacity
+// that would cost the given amount. It waits for at most twice the expected boot time.
 func (d *decision) waitsForOwnNodes(item *queue.Item, progress *scaling.Progress, dollars float64) bool {
 	return d.ownNodesCostLess(item, dollars) && !d.hasPassed(progress.ETA.Add(progress.ETA.Sub(progress.Since)))
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// Pods that are placed early in a decision could take the nodes that were bought for pods whose turn comes later, and
-// these would then be bought again. So the later pods are put on their nodes in advance, as placeholders. Unlike a
-// reservation of whole nodes, that leaves the spare capacity to others. The caller removes them again with unplace.
+// Pods that are placed early in a decision could take nodes that were bought for pods whose turn comes later, and these nodes would then
+// have to be bought again. To prevent that, the later pods are put on their nodes in advance, as placeholders. Unlike reserving whole
+// nodes, this leaves the spare capacity on the nodes to other pods. The caller removes the placeholders again with unplace.
 
 // placeholdersOfGang puts the pending GPU pods of a gang on the nodes that were bought for it.
 func (d *decision) placeholdersOfGang(g *gang.Info) []snapshot.PlannedChange {
@@ -26,8 +26,8 @@ func (d *decision) placeholdersOfGang(g *gang.Info) []snapshot.PlannedChange {
 	return d.nodes.Changes[before:]
 }
 
-// placeholdersOfLargerUnits does the same for the units of a gang that come after an item and have larger pods.
-// Otherwise a worker with one GPU would take the only node that suits a worker with four.
+// placeholdersOfLargerUnits puts a gang's later units on the nodes that were bought for it, if their pods are larger than the item's pods.
+// Otherwise, a worker with one GPU could take the only node that suits a worker with four.
 func (d *decision) placeholdersOfLargerUnits(item *queue.Item) []snapshot.PlannedChange {
 	if !d.buyers[item.Gang.ID] {
 		return nil
@@ -70,7 +70,8 @@ func (d *decision) placeholdersBesideMinimum(item *queue.Item) []snapshot.Planne
 	return d.nodes.Changes[before:]
 }
 
-// placeUnitsOnOwn places the chosen elastic units that have no result yet, in each group until one does not fit.
+// placeUnitsOnOwn places the chosen elastic units that have no result yet on the gang's own nodes. In each group, it stops at the first
+// unit that does not fit.
 func (d *decision) placeUnitsOnOwn(g *gang.Info, chosen func(*gang.Unit) bool) {
 	for _, u := range d.outcome(g).Open {
 		for u != nil && chosen(u) && !u.Opportunistic && d.wanted(g, u) && d.placeOnOwn(g, u.Pods) {
@@ -79,9 +80,9 @@ func (d *decision) placeUnitsOnOwn(g *gang.Info, chosen func(*gang.Unit) bool) {
 	}
 }
 
-// placeOnOwn places all pods or none on the nodes that were bought for their gang, whether these are usable or not.
+// placeOnOwn places all of the pods, or none of them, on the nodes that were bought for their gang. The nodes may still be booting.
 func (d *decision) placeOnOwn(g *gang.Info, pods []*snapshot.Pod) bool {
 	own := cluster.Search{UpTo: cluster.Booting, Gang: g, Accept: func(n *cluster.Node) bool { return d.boughtFor(g, n) }}
-	ok, _ := d.nodes.Place(pods, own) // The turn of these pods reports an error.
+	ok, _ := d.nodes.Place(pods, own) // An error is reported when these pods have their turn.
 	return ok
 }

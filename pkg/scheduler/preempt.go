@@ -15,7 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// mayStopWork reports whether work that has not finished may be evicted for an item now.
+// mayStopWork reports whether unfinished work may be evicted for an item now.
 func (d *decision) mayStopWork(item *queue.Item) bool {
 	g := item.Gang
 	if item.Unit != nil && g.Ray.NeedsAllPodsToStart || !d.mayEvict(item) {
@@ -34,17 +34,17 @@ func (d *decision) mayEvict(item *queue.Item) bool {
 	if g.PreemptionDelay > 0 && !d.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {
 		return false
 	}
-	return item.Pods[0].DeviceError == "" // Otherwise it fits no node, whatever is evicted.
+	return item.Pods[0].DeviceError == "" // With a device error, the pod fits on no node, whatever is evicted.
 }
 
-// preemptorOf returns an item as the search for victims takes it.
+// preemptorOf converts an item into the input of the search for victims.
 func preemptorOf(item *queue.Item, search cluster.Search) preempt.Preemptor {
 	search.Gang = item.Gang
 	return preempt.Preemptor{Gang: item.Gang, Pods: item.Pods, Request: item.Request, Search: search}
 }
 
-// evict places pods on capacity that others are evicted from: those that fit elsewhere, otherwise those that may be
-// preempted.
+// evict places an item's pods on capacity that is freed by evicting other pods. It first tries to relocate victims that fit elsewhere, and
+// only then preempts.
 func (d *decision) evict(item *queue.Item) facts.Result {
 	if !d.mayStopWork(item) {
 		return facts.Result{}
@@ -95,14 +95,15 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 	return result
 }
 
-// evictsTooMany reports whether the decision has passed its limit on evictions since it had evicted some pods. The
-// first preemptor is exempt, so that a large one can start at all.
+// evictsTooMany reports whether the decision has exceeded its limit on evictions. before is the number of pods that had been evicted before
+// the current preemptor. The first preemptor is exempt from the limit, because a large gang could never start otherwise.
 func (d *decision) evictsTooMany(before int) bool {
 	most := d.snapshot.Limits.MaxEvictions
 	return most > 0 && before > 0 && d.victims.Evicted > most
 }
 
-// recordEvictions adds the victims of a gang to the plan. placed is the item that takes their place, or nil if it is not only theirs.
+// recordEvictions records the victims that are evicted for a gang. placed is the item that takes their place. It is nil if the item also
+// depends on other capacity, such as new nodes, and spareVictims then leaves these evictions alone.
 func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*preempt.Victim, relocated bool) {
 	clear(d.unschedulable) // The victims may leave more capacity than the preemptor needs.
 	before := len(d.evictions)
@@ -119,16 +120,18 @@ func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*
 	}
 }
 
-// enforceQueueLimits evicts what queues use beyond a limit that was lowered: elastic replicas first, a bounded number
-// of pods in one decision. What pods have gained by a resize in place is tolerated and reported. Any victim would
-// suffer for the change of another pod, and nothing else starts in the queue until it is within its limit again.
+// enforceQueueLimits evicts work from queues that exceed their limit, which happens when a limit is lowered. Elastic replicas go first, and
+// one decision evicts only a limited number of pods.
+//
+// Usage that comes from resizing pods in place is reported but tolerated. A victim would be punished for a change to another pod, and
+// nothing else can start in the queue anyway until it is within its limit again.
 func (d *decision) enforceQueueLimits() {
 	for _, k := range d.overLimit {
 		q := d.queues.All[k]
 		for dim := range snapshot.NumDimensions {
 			for limit := q.Limit.Of(dim); dim.Of(q.Allocated) > limit; {
 				if most := d.snapshot.Limits.MaxEvictions; most > 0 && d.victims.Evicted >= most {
-					return // the next decision continues
+					return // The next decision continues the evictions.
 				}
 				if dim.Of(q.Allocated.Sub(d.growthIn(q))) <= limit {
 					d.plan.Queues[k].OverLimit = explain.GrownOverLimit(q, dim)
@@ -146,7 +149,7 @@ func (d *decision) enforceQueueLimits() {
 	}
 }
 
-// growthIn returns what resizes in place have added to the pods that stay in a queue and in those below it.
+// growthIn returns how much in-place resizes have added to the pods of a queue and its descendants. Evicted pods do not count.
 func (d *decision) growthIn(q *queue.Queue) (growth snapshot.Resources) {
 	for _, child := range q.Children {
 		growth = growth.Add(d.growthIn(child))
@@ -161,9 +164,9 @@ func (d *decision) growthIn(q *queue.Queue) (growth snapshot.Resources) {
 	return growth
 }
 
-// evictInterrupted evicts the pods of nodes whose instance will be interrupted, so that their gangs get other capacity
-// while the work can still be saved, and of shared GPUs that the kubelet may give to others. Pods of other schedulers
-// stay.
+// evictInterrupted evicts the pods from nodes whose instance is about to be interrupted, so that their gangs get other capacity while the
+// work can still be saved. It also evicts the users of shared GPUs that the kubelet may allocate to other pods. Pods of other schedulers
+// are left alone.
 func (d *decision) evictInterrupted() {
 	for _, n := range d.snapshot.Nodes {
 		if n.Interruption != "" || len(n.UnheldGPUs) > 0 {
@@ -192,9 +195,9 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 	}
 }
 
-// evictionSteps returns one eviction for each gang, cause and beneficiary. Workloads that can be suspended are
-// suspended first, so that their pods are not replaced. Workers that a resize removes by name, for the same reason, are
-// not also evicted.
+// evictionSteps returns one eviction step for each combination of victim gang, beneficiary and kind of eviction. A workload that can be
+// suspended is suspended first, so that its pods are not replaced. removed has the UIDs of the workers that a resize removes by name, which
+// also keeps them from being replaced. These workers are not evicted as well.
 func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	type cause struct {
 		victim, beneficiary *gang.Info
@@ -203,7 +206,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	var evictions []plan.Evict
 	index := map[cause]int{}
 	for _, e := range d.evictions {
-		if e.Idle { // Its elastic workers are only removed by a resize, which Ray may refuse.
+		if e.Idle { // Idle gangs are never evicted. Their elastic workers are removed by a resize, which Ray may refuse.
 			if e.Whole {
 				steps = append(steps, suspensionOfIdle(e))
 			}
@@ -221,7 +224,8 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			evictions = append(evictions, step)
 		}
 		evictions[k].Whole = evictions[k].Whole || e.Whole
-		// With Ray's autoscaler, no resize drains the workers. A non-preemptible gang does not wait for them.
+		// With Ray's autoscaler, there is no resize that would drain the workers, so the eviction has to drain them. A non-preemptible
+		// beneficiary does not wait for that drain.
 		drains := e.Interrupted || e.Gang.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && !e.Whole &&
 			(e.Beneficiary == nil || !e.Beneficiary.NonPreemptible)
 		for _, p := range e.Pods {
@@ -267,8 +271,9 @@ func (d *decision) preemptionDelay(g *gang.Info) time.Duration {
 	return limits.PreemptionDelay
 }
 
-// prefersNodes reports whether a gang evicts others only if no nodes are on their way for it and none can be bought.
-// This is the default for preemptible gangs: new nodes cost the same whoever gets them, and an eviction destroys work.
+// prefersNodes reports whether a gang evicts other work only if no nodes are on their way for it and none can be bought, or if evicting is
+// cheaper (see orEvict). This is the default for preemptible gangs, because new nodes cost the same no matter who gets them, whereas an
+// eviction destroys work.
 func (d *decision) prefersNodes(g *gang.Info) bool {
 	if g.NonPreemptible || g.HasPreemptionDelay {
 		return false
@@ -277,18 +282,17 @@ func (d *decision) prefersNodes(g *gang.Info) bool {
 	return limits == nil || limits.PreemptionDelay == 0 && !limits.NoPreemptionDelay
 }
 
-// triesOtherNodes reports whether a gang whose purchase has just failed evicts nothing in this decision. Only the next
-// one knows whether other nodes can be bought. It tries once, or it could alternate between two broken groups for ever.
+// triesOtherNodes reports whether a gang whose purchase has just failed should hold off evicting in this decision. Only the next decision
+// knows whether other nodes can be bought. The gang holds off only once, because it could otherwise alternate between two broken node
+// groups forever.
 func (d *decision) triesOtherNodes(g *gang.Info) bool {
 	return d.failed[g.ID] && d.prefersNodes(g) && !d.hasFailedPurchase(g, d.now.Add(-sameAttempt))
 }
 
-// sameAttempt is how far apart the failures of purchases may be that count as one attempt. A growing gang makes several
-// within a short time.
+// sameAttempt is the window within which failed purchases count as one attempt. A growing gang makes several purchases in a short time.
 const sameAttempt = 5 * time.Minute
 
-// hasFailedPurchase reports whether nodes that were bought for the pods of a gang failed while it was waiting, up to a
-// time.
+// hasFailedPurchase reports whether a purchase for a gang's pods failed after the gang began to wait, and no later than the given time.
 func (d *decision) hasFailedPurchase(g *gang.Info, until time.Time) bool {
 	return slices.ContainsFunc(d.snapshot.NodeGroups, func(group *snapshot.NodeGroup) bool {
 		return slices.ContainsFunc(group.FailedPodSets, func(f snapshot.FailedPodSet) bool {
@@ -297,9 +301,10 @@ func (d *decision) hasFailedPurchase(g *gang.Info, until time.Time) bool {
 	})
 }
 
-// evictsFirst reports whether a gang evicts others rather than wait for nodes or buy them. With a preemptionDelay, it
-// does so when it has waited for that long, and either its own purchase did not help, or the nodes that it has a claim
-// to are late. If others have taken the nodes that it counted on, it buys its own.
+// evictsFirst reports whether a gang tries to evict other work before it waits for nodes or buys them.
+//
+// With a preemptionDelay, the gang must have waited for that long. In addition, it must already have tried a purchase, or the booting nodes
+// that it has a claim to must be late. A gang that has merely lost the nodes it counted on to other gangs buys its own nodes first.
 func (d *decision) evictsFirst(g *gang.Info) bool {
 	delay := d.preemptionDelay(g)
 	if delay == 0 {
@@ -314,7 +319,7 @@ func (d *decision) evictsFirst(g *gang.Info) bool {
 		})
 }
 
-// isLate reports whether a node has been booting for longer than a delay.
+// isLate reports whether a node has been booting for longer than the given delay.
 func (d *decision) isLate(n *cluster.Node, delay time.Duration) bool {
 	g := d.snapshot.NodeGroup(n.Group)
 	return n.Availability == cluster.Booting && g != nil && d.hasPassed(n.ReadyAt.Add(delay-g.ExpectedBootTime))

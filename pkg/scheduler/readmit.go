@@ -13,14 +13,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// checkRunning replaces the running gangs of the snapshot that do not have the rights which their labels state. The
-// rest of the decision sees only the replacements.
+// checkRunning keeps running gangs from gaining a queue or a priority just by changing their labels. Such a gang keeps the settings with
+// which it was admitted, unless it could also have started with the new labels. checkRunning replaces these gangs in a copy of the
+// snapshot, and the rest of the decision sees only the replacements.
 func (s *Scheduler) checkRunning() {
 	asked := s.snapshot
 	s.snapshot, s.notReadmitted = new(*asked), map[snapshot.GangID]*facts.Result{}
 	s.snapshot.Gangs = slices.Clone(asked.Gangs)
 	admissions := slices.DeleteFunc(slices.Clone(asked.Admissions), func(a snapshot.Admission) bool {
-		return asked.Gang(a.Gang) == nil // it was left out after a panic
+		return asked.Gang(a.Gang) == nil // The gang was left out after a panic.
 	})
 	for _, a := range admissions {
 		admitted := *asked.Gang(a.Gang)
@@ -36,7 +37,7 @@ func (s *Scheduler) checkRunning() {
 		s.replaceGang(g)
 		s.readmitted = append(s.readmitted, g.ID)
 	}
-	for _, g := range s.snapshot.Gangs { // only a quota makes work non-preemptible
+	for _, g := range s.snapshot.Gangs { // Non-preemptible work needs a quota, so it becomes preemptible if its queue stays missing.
 		since, missing := asked.MissingQueues[g.Queue]
 		if missing && g.NonPreemptible && asked.Now.Sub(since) >= preempt.MissingQueueGrace {
 			preemptible := *g
@@ -46,7 +47,7 @@ func (s *Scheduler) checkRunning() {
 	}
 }
 
-// whyNotReadmitted returns why a running gang could not have started with its new labels, nil if it could.
+// whyNotReadmitted returns the reason why a running gang could not have started with its new labels, or nil if it could have.
 func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *facts.Result {
 	defer s.journal.Rollback(s.journal.Checkpoint())
 	admitted, asked := s.gangs[g.ID], gang.New(g)

@@ -8,11 +8,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// makeRoom lets spare capacity give way to gangs that wait for new nodes. Spare capacity is bought after all gangs have
-// had their turn, but nodes that it got earlier count against the same scaling limits.
+// makeRoom makes spare capacity give way to gangs that are waiting for new nodes. Spare capacity is only bought after all gangs have had
+// their turn, but the nodes that were bought for it earlier still count against the same scaling limits.
 //
-// It returns the room for the first gang that terminations would help. The next one has its turn when that gang has
-// bought its nodes.
+// It makes room for only the first gang that would be helped by terminating nodes. The next gang gets its turn once that gang has bought
+// its nodes.
 func (d *decision) makeRoom() scaling.Room {
 	waiting := d.unavailable()
 	helped, room := d.roomForFirst(waiting)
@@ -26,8 +26,8 @@ func (d *decision) makeRoom() scaling.Room {
 	return room
 }
 
-// unavailable returns the results of the pods that wait because no nodes can be bought for them. Minimums come before
-// elastic pods, and then the order is by priority and waiting time.
+// unavailable returns the results for the items that are waiting because no nodes can be bought for them. Minimums come before elastic
+// units, and both are sorted by priority and then by waiting time.
 func (d *decision) unavailable() []*facts.Result {
 	var minimums, units []*facts.Result
 	lacksNodes := func(r *facts.Result) bool { return r.Unavailable != nil && r.Item != nil && !r.Holds && r.MaxGPUs == 0 }
@@ -50,7 +50,8 @@ func (d *decision) unavailable() []*facts.Result {
 	return append(minimums, units...)
 }
 
-// roomForFirst returns the first result whose pods could buy nodes if empty ones were terminated, and the room for them.
+// roomForFirst finds the first waiting item that could buy nodes if empty nodes were terminated. It returns the item's result and the room
+// that the item needs.
 func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling.Room) {
 	limited := slices.DeleteFunc(slices.Clone(waiting), func(r *facts.Result) bool { return !r.Unavailable.WaitsForRoom() })
 	if len(limited) == 0 {
@@ -61,6 +62,7 @@ func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling
 	if len(empty) == 0 {
 		return nil, scaling.Room{}
 	}
+	// Try out which nodes the buffers and warm minimums would keep, so that these nodes are terminated last.
 	checkpoint := d.journal.Checkpoint()
 	kept := d.keepSpareCapacity().kept
 	d.journal.Rollback(checkpoint)
@@ -77,7 +79,7 @@ func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling
 	return nil, scaling.Room{}
 }
 
-// trialPurchase returns an empty purchase for the gang of a result, which is only tried out.
+// trialPurchase returns an empty purchase for a result's gang. The purchase is only tried out, and never made.
 func (d *decision) trialPurchase(r *facts.Result) *scaling.Purchase {
 	d.current = r.Item.Gang.Gang
 	p := d.newPurchase(r.Item.Gang)

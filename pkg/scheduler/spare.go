@@ -12,11 +12,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// maxSparingPods limits the pods that are placed anew for each victim that may be spared.
+// maxSparingPods limits how many pods are placed again for each victim that might be spared.
 const maxSparingPods = 64
 
-// spareVictims takes back the evictions that others have made unnecessary. The large victim of one gang may leave enough
-// for the gangs before it too.
+// spareVictims takes back evictions that other evictions have made unnecessary. For example, a large victim of one gang may also leave
+// enough capacity for the gangs that were scheduled before it.
 func (d *decision) spareVictims() {
 	if len(d.evictions) < 2 {
 		return
@@ -58,7 +58,8 @@ func (d *decision) waitingForVictims() (items []*queue.Item) {
 	return items
 }
 
-// canDoWithout takes back an eviction and places the waiting items anew. If it returns false, the caller rolls back.
+// canDoWithout takes back an eviction, places the waiting items again, and reports whether they all still fit. If it returns false, the
+// caller must roll back.
 func (d *decision) canDoWithout(e facts.Eviction, waiting []*queue.Item) bool {
 	stopsAnyway := !e.Whole && d.victims.OfGang[e.Gang.ID] == len(e.Gang.Running)
 	if stopsAnyway || d.queues.Exceeded(e.Gang, e.Request, queue.Allocated) != nil {
@@ -72,7 +73,8 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []*queue.Item) bool {
 		}
 	}
 	d.preemption.Spare(e.Victim)
-	isNeeded := slices.ContainsFunc(e.Pods, func(p *snapshot.Pod) bool { // Other pods have been placed there too.
+	// Pods other than the waiting items may have been placed there too.
+	isNeeded := slices.ContainsFunc(e.Pods, func(p *snapshot.Pod) bool {
 		return d.nodes.ByName[p.Node] != nil && d.nodes.ByName[p.Node].IsOvercommitted()
 	})
 	return !isNeeded && d.placeTogether(waiting)
@@ -96,7 +98,7 @@ func (d *decision) placeTogether(items []*queue.Item) bool {
 	return false
 }
 
-// updatePlacement brings the results of an item up to date after its pods have moved, and a victim was spared.
+// updatePlacement updates an item's results and nominations after a victim was spared and the item's pods were placed again.
 func (d *decision) updatePlacement(item *queue.Item, spared *preempt.Victim) {
 	var placed []snapshot.PlannedChange
 	for _, p := range item.Pods {

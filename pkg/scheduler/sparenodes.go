@@ -12,8 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// keepOrTerminateNodes decides about the nodes that no gang uses. It keeps and buys those that CapacityBuffers and warm
-// minimums ask for, and terminates those that have been idle for too long or are in the way of a gang.
+// keepOrTerminateNodes decides what happens to the nodes that no gang uses. It keeps and buys the nodes that CapacityBuffers and warm
+// minimums ask for. It terminates the nodes that have been idle for too long, or that keep a gang from buying its nodes.
 func (d *decision) keepOrTerminateNodes() {
 	if d.market == nil {
 		return
@@ -31,19 +31,21 @@ func (d *decision) keepOrTerminateNodes() {
 	d.plan.Steps = append(d.plan.Steps, slices.Concat(spare.purchases, terminations, early)...)
 }
 
-// spareNodes is what a decision does for CapacityBuffers and warm minimums.
+// spareNodes describes what a decision does for CapacityBuffers and warm minimums.
 type spareNodes struct {
-	kept      map[string]bool // kept has the nodes that they or gangs use, by name and by instance.
+	// kept has the nodes that buffers, warm minimums or gangs use, both by name and by instance ID.
+	kept      map[string]bool
 	purchases []plan.Step
 	buffers   []plan.BufferStatus
-	lacking   []int // These are the demands for which the existing nodes are not enough; see fillSpare.
+	// lacking has the demands for which the existing nodes are not enough. See fillSpare for their numbers.
+	lacking []int
 }
 
-// keepSpareCapacity fills the CapacityBuffers, and then the warm minimums. Their nodes are not reserved: the next gang
-// may use them, and others are bought then.
+// keepSpareCapacity fills the CapacityBuffers, and then the warm minimums. Their nodes are not reserved. The next gang may use them, and
+// replacements are then bought.
 //
-// One demand may take the only nodes that suit a later one, so nothing is bought if everything fits with the later one
-// first. Otherwise, the new nodes could change the choice of the first demand, become idle, and be bought again without end.
+// One demand may take the only nodes that suit a later demand. Nothing is bought in that case if everything fits when the later demand goes
+// first. Otherwise, the new nodes could change the choice of the first demand, become idle, and be bought again in an endless loop.
 func (d *decision) keepSpareCapacity() spareNodes {
 	order := make([]int, len(d.snapshot.Buffers)+1)
 	for k := range order {
@@ -63,7 +65,7 @@ func (d *decision) keepSpareCapacity() spareNodes {
 	return d.fillSpare(order)
 }
 
-// fillSpare serves the demands for spare capacity in an order. A demand is the index of a CapacityBuffer, and the
+// fillSpare serves the demands for spare capacity in the given order. A demand is identified by the index of its CapacityBuffer, and the
 // number after the last index stands for the warm minimums.
 func (d *decision) fillSpare(order []int) spareNodes {
 	spare := spareNodes{buffers: make([]plan.BufferStatus, len(d.snapshot.Buffers))}
@@ -85,8 +87,8 @@ func (d *decision) fillSpare(order []int) spareNodes {
 	return spare
 }
 
-// keepWarm returns the nodes that the warm minimums keep and buy, and whether the existing ones are too few. If
-// isExclusive is true, nothing else can be placed on these nodes afterwards.
+// keepWarm returns the nodes that the warm minimums keep, the purchases that they need, and whether the existing nodes are too few. If
+// isExclusive is true, nothing else can be placed on the kept nodes afterwards.
 func (d *decision) keepWarm(isExclusive bool) (kept map[string]bool, purchases []plan.Step, lacks bool) {
 	used := d.usedNodes()
 	warm := scaling.Warm{Market: d.market, Used: func(name string) bool { return used[name] }}
@@ -99,7 +101,7 @@ func (d *decision) keepWarm(isExclusive bool) (kept map[string]bool, purchases [
 	return kept, purchases, warm.Lacks
 }
 
-// usedNodes returns the nodes that the decision has placed pods on or reserved so far, by name and by instance.
+// usedNodes returns the nodes that the decision has placed pods on or reserved so far, both by name and by instance ID.
 func (d *decision) usedNodes() map[string]bool {
 	used := map[string]bool{}
 	for _, c := range d.nodes.Changes {
@@ -119,7 +121,7 @@ func (d *decision) usedNodes() map[string]bool {
 	return used
 }
 
-// reachedLimits returns the scaling limits for which pods wait.
+// reachedLimits returns the scaling limits that keep pods waiting.
 func (d *decision) reachedLimits() (limits []*scaling.ExceededLimit) {
 	add := func(r *facts.Result) {
 		if r.Unavailable != nil && r.Unavailable.Limit != nil && r.MaxGPUs == 0 {
@@ -135,11 +137,11 @@ func (d *decision) reachedLimits() (limits []*scaling.ExceededLimit) {
 	return limits
 }
 
-// retryWindow is how soon nodes must be available again for idle ones to be kept until then.
+// retryWindow is the longest back-off for which idle nodes are kept. See placeForRetry.
 const retryWindow = 10 * time.Minute
 
-// placeForRetry places pods of gangs that wait for nodes which cannot be bought for a short time. Idle nodes that they
-// would also use are not terminated: they would have to be bought again.
+// placeForRetry handles gangs whose nodes cannot be bought for a short time. It places as many of their pods as fit, which keeps the idle
+// nodes that they will also need from being terminated and then bought again.
 func (d *decision) placeForRetry() {
 	var retrying []*facts.Outcome
 	for _, o := range d.outcomes {

@@ -13,21 +13,22 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// workerGroup identifies a worker group.
 type workerGroup struct {
 	gang  snapshot.GangID
 	group string
 }
 
-// removal is the workers of a group that are evicted, and the gangs that they are evicted for.
+// removal describes the workers that are evicted from one group, and the gangs that they are evicted for.
 type removal struct {
-	pods          []string // UIDs
+	// pods has the UIDs of the workers.
+	pods          []string
 	beneficiaries []snapshot.ObjectRef
 	reason        message.Text
-	urgent        bool // for a non-preemptible gang, which does not wait for the workers to finish
+	// urgent is true if a beneficiary is non-preemptible, and therefore does not wait for the workers to finish.
+	urgent bool
 }
 
-// removals returns the evicted pods that are removed from their worker group.
+// removals returns, for each worker group, the evicted pods that can be removed by resizing the group.
 func (d *decision) removals() map[workerGroup]*removal {
 	removals := map[workerGroup]*removal{}
 	for _, e := range d.evictions {
@@ -55,7 +56,7 @@ func (d *decision) removals() map[workerGroup]*removal {
 	return removals
 }
 
-// resizeSteps returns the changes of worker groups, and the UIDs of the pods that they remove.
+// resizeSteps returns the steps that change worker groups, and the UIDs of the pods that these steps remove.
 func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 	removals := d.removals()
 	for g := range d.outcomes {
@@ -83,7 +84,7 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 			continue
 		}
 		if slices.ContainsFunc(d.evictions, func(e facts.Eviction) bool { return e.Whole && e.Gang.Ref() == r.Gang }) {
-			continue // the whole gang is evicted
+			continue // The whole gang is being evicted.
 		}
 		if removal := removals[workerGroup{r.Gang.GangID(), r.Name}]; removal != nil {
 			r.Beneficiaries = removal.beneficiaries
@@ -96,8 +97,8 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 	return steps, removed
 }
 
-// workerStepsOf returns the changes of the worker groups of a gang. If there are none, and neither time nor free
-// capacity can change that, later decisions skip the gang until something happens to it.
+// workerStepsOf returns the steps that change a gang's worker groups. If there are none, and neither time nor free capacity can change
+// that, later decisions skip the gang until something happens to it.
 func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal) []plan.Step {
 	d.current = g.Gang
 	var grants []scaling.Grant
@@ -122,8 +123,8 @@ func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal
 	return steps
 }
 
-// grantFor returns how many replicas a worker group may have: those that run, and those that got capacity. It returns
-// nil for a gang that is not running, or whose units have not all been tried.
+// grantFor returns how many replicas a worker group may have, which is the replicas that run plus the replicas that got capacity. It
+// returns nil if the group should stay as it is, for example because the gang is not running.
 func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *scaling.Grant {
 	o := d.outcomes[g]
 	if o == nil {
@@ -134,7 +135,7 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 		return nil
 	}
 	if d.failed[g.ID] && r == nil && !g.Ray.NeedsAllPodsToStart {
-		return nil // Its workers stay, so that the next decision can buy other nodes or evict for them.
+		return nil // Keep the workers, so that the next decision can buy other nodes or evict for them.
 	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if isDecided(o, grp.Name) {
@@ -143,7 +144,7 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 		switch {
 		case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
 			d.addPossibleReplicas(o, grp, &grant)
-		case d.isStalled(grp.Workers): // Fewer replicas would remove the pods that exist, and not the missing ones.
+		case d.isStalled(grp.Workers): // Lowering the replicas would remove the existing pods, and not the missing ones.
 			grant.Replicas += grp.Workers.Missing / grp.Workers.Hosts
 		}
 	} else if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
@@ -161,7 +162,7 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 	return &grant
 }
 
-// remainingReplicas counts the replicas of a group that run, or are bound now, and are not evicted.
+// remainingReplicas counts the replicas of a group that are running or being bound, and are not being evicted.
 func (d *decision) remainingReplicas(o *facts.Outcome, grp *snapshot.Subgroup) int {
 	pods := 0
 	for _, list := range [...][]*snapshot.Pod{o.Running, o.Missing} {
@@ -174,14 +175,14 @@ func (d *decision) remainingReplicas(o *facts.Outcome, grp *snapshot.Subgroup) i
 	return grp.Workers.ReplicasFor(pods)
 }
 
-// maxPossibleReplicas is how many replicas beyond the existing ones Ray's autoscaler is allowed at once.
+// maxPossibleReplicas limits how many additional replicas Ray's autoscaler is granted at once.
 const maxPossibleReplicas = 64
 
-// addPossibleReplicas raises a grant by the replicas that would find capacity if Ray's autoscaler created them. Nothing
-// is held for them, and nothing is bought before it asks for them.
+// addPossibleReplicas raises a grant by the replicas that would find capacity if Ray's autoscaler created them. No capacity is held for
+// these replicas, and no nodes are bought until the autoscaler asks for them.
 func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	possible := *o // a purchase that is tried out is not the gang's
+	possible := *o // Work on a copy, so that a trial purchase does not become the gang's real one.
 	if d.market != nil {
 		possible.Purchase = d.newPurchase(o.Info)
 		possible.Purchase.Hypothetical = true
