@@ -6,7 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// OffersOf returns the offers that a queue and all of its ancestors allow; see OffersFor.
+// OffersOf returns the offers that a queue and all of its ancestors allow. See OffersFor for their order.
 func (m *Market) OffersOf(path []string) (offers []Offer, ranked bool) {
 	offers, ranked = m.OffersFor(LimitsOf(m.Snapshot, path))
 	for _, q := range path {
@@ -19,8 +19,9 @@ func (m *Market) OffersOf(path []string) (offers []Offer, ranked bool) {
 	return offers, ranked
 }
 
-// cheaperGroup returns the node group for which a pod without GPUs waits instead of getting a GPU node, "" if there is
-// none. A full group will have room again, but a gang with GPUs does not wait for that.
+// cheaperGroup returns a cheaper node group without GPUs that a pod without GPUs should use instead of the given GPU offer. It returns ""
+// if there is none. The pod normally waits for that group even if it is full, because it will have room again. A gang that also needs GPUs
+// does not wait for a full group.
 func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer) string {
 	if pod.Request.MilliGPU > 0 || than.Template == nil || than.Template.Allocatable.MilliGPU == 0 {
 		return ""
@@ -31,7 +32,7 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer) string {
 		case p.gang.Minimum.MilliGPU > 0 && p.Limits.exceeded(p.queues, o.Group, 1) != nil:
 		case p.isTooSmall(o):
 		default:
-			if ok, _ := p.mayServe([]*snapshot.Pod{pod}, o, &Unavailable{}); ok { // its own turn reports an error
+			if ok, _ := p.mayServe([]*snapshot.Pod{pod}, o, &Unavailable{}); ok { // An error is reported when this offer has its turn.
 				return o.Group.Name
 			}
 		}
@@ -39,7 +40,7 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer) string {
 	return ""
 }
 
-// isTooSmall reports whether all nodes that a queue may have of a group are too few for the pods without GPUs.
+// isTooSmall reports whether the gang's pods without GPUs need more nodes from an offer than the queue may ever have.
 func (p *Purchase) isTooSmall(o Offer) bool {
 	most := o.Group.Max
 	for limits := range AllLimitsOf(p.Snapshot, p.queues) {

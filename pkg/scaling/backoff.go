@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
-// Backoff is a time in which no nodes of a node group are bought. The zero value is none.
+// Backoff is a period during which no nodes are bought from a node group. The zero value means that there is no back-off.
 type Backoff struct {
 	snapshot.LaunchFailure
 
@@ -18,12 +18,12 @@ type Backoff struct {
 const SpotInterrupted = "SpotInterrupted"
 
 const (
-	// capacityPause follows a lack of capacity, as in Karpenter. It does not grow: capacity can return at any time, and
-	// a refused launch costs nothing.
+	// capacityPause is the pause after the cloud has run out of capacity, as in Karpenter. It does not grow, because capacity can return at
+	// any time and a refused launch costs nothing.
 	capacityPause = 3 * time.Minute
-	// interruptionPause follows a Spot interruption. New instances of the same pool would be the next to go.
+	// interruptionPause is the pause after a Spot interruption. New instances from the same pool would be the next ones to be interrupted.
 	interruptionPause = 10 * time.Minute
-	// reservedPause follows a refused launch that the free reserved instances should have covered.
+	// reservedPause is the pause after the cloud has refused a launch that the free reserved instances should have covered.
 	reservedPause = time.Minute
 	// shutdownTime is how long a terminated instance may still count against the quota of the account. GPU instances have
 	// been seen to take more than five minutes.
@@ -46,10 +46,11 @@ func BackoffOf(g *snapshot.NodeGroup, now time.Time) (longest Backoff) {
 // Active reports whether there is a back-off.
 func (b Backoff) Active() bool { return !b.Until.IsZero() }
 
-// endOfPause returns when the pause after one of the failures of a node group ends.
+// endOfPause returns when the pause after one of a node group's failures ends.
 //
-// The instances of a partial launch can fill the quota while they shut down, so that the next zone is refused. That zone must
-// get its turn when the quota is free again. Otherwise the same partial launch would come first every time.
+// While the instances of a partial launch shut down, they can use up the account's quota, so that the launch in the next zone is refused.
+// That zone must get its turn once the quota is free again. The pause after the partial launch is extended to allow for this, because
+// otherwise the same partial launch would come first every time.
 func endOfPause(f snapshot.LaunchFailure, all []snapshot.LaunchFailure) time.Time {
 	end := f.Last.Add(pauseAfter(f))
 	if f.Launched == 0 || f.Cause == snapshot.QuotaExceeded {
@@ -68,25 +69,26 @@ func endOfPause(f snapshot.LaunchFailure, all []snapshot.LaunchFailure) time.Tim
 func pauseAfter(f snapshot.LaunchFailure) time.Duration {
 	switch f.Cause {
 	case snapshot.InsufficientCapacity, snapshot.NodeGroupFull:
-		if f.Launched > 0 { // each attempt pays for instances that are terminated again
+		if f.Launched > 0 { // Each attempt costs money, because it launches instances that are terminated again.
 			return backoff.Doubling{First: capacityPause, Max: 4 * capacityPause}.After(max(1, f.Count))
 		}
 		return capacityPause
 	case snapshot.QuotaExceeded:
-		// The quota may only be used up by instances that shut down, so the first attempts follow quickly.
+		// The quota may be used up only by instances that are shutting down, so the first retries come quickly.
 		pause := backoff.Doubling{First: time.Minute, Max: time.Hour}.After(max(1, f.Count))
-		if f.Launched > 0 { // These instances are terminated again, and count as well.
+		if f.Launched > 0 { // The launched instances are terminated again, and count against the quota until they are gone.
 			return max(pause, shutdownTime)
 		}
 		return pause
 	case snapshot.Throttled:
 		return backoff.Doubling{First: time.Minute, Max: 10 * time.Minute}.After(max(1, f.Count))
 	}
-	return backoff.Doubling{First: 15 * time.Minute, Max: time.Hour}.After(max(1, f.Count)) // Permissions are changed by people.
+	// Other failures, such as missing permissions, have to be fixed by a person.
+	return backoff.Doubling{First: 15 * time.Minute, Max: time.Hour}.After(max(1, f.Count))
 }
 
-// backOff makes an offer unavailable during the back-off of its node group. Its reserved instances stay on offer if
-// the cloud only lacks capacity or quota for others.
+// backOff makes an offer unavailable during its node group's back-off. Free reserved instances remain available if the cloud has only run
+// out of capacity or quota for unreserved instances.
 func (o *Offer) backOff(now time.Time) {
 	b := BackoffOf(o.Group, now)
 	if !b.Active() {
@@ -102,14 +104,15 @@ func (o *Offer) backOff(now time.Time) {
 	}
 }
 
-// PodSetBackoff is a time in which no nodes of a node group are bought for pods that its nodes did not serve.
+// PodSetBackoff is a period during which a node group's nodes are not bought for certain pods, because an earlier purchase for such pods
+// failed.
 type PodSetBackoff struct {
 	snapshot.FailedPodSet
 
 	Until time.Time
 }
 
-// PodSetBackoffs returns those that apply to a node group now.
+// PodSetBackoffs returns the back-offs for pod sets that apply to a node group now.
 func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBackoff) {
 	for _, f := range g.FailedPodSets {
 		pause := backoff.Doubling{First: 5 * time.Minute, Max: time.Hour}.After(max(1, f.Count))
@@ -120,7 +123,7 @@ func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBack
 	return backoffs
 }
 
-// failedBefore returns the back-off of a node group for a pod set; nil if there is none.
+// failedBefore returns a node group's current back-off for a pod set, or nil if there is none.
 func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBackoff {
 	for _, b := range PodSetBackoffs(g, m.Snapshot.Now) {
 		if b.PodSetHash == podSet {

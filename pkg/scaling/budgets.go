@@ -7,9 +7,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Budget is a limit on the monthly cost of a queue and its descendants, or of the cluster, with what has been spent of it.
+// Budget is a limit on the monthly cost of a queue and its descendants, or of the whole cluster. It also says how much has been spent.
 type Budget struct {
-	Queue          string // This is empty for the cluster.
+	// Queue is empty for the cluster's budget.
+	Queue          string
 	Source         Source
 	Allowed, Spent snapshot.Dollars
 	Resets         time.Time
@@ -18,7 +19,7 @@ type Budget struct {
 // IsSpent reports whether nothing is left of the budget.
 func (b Budget) IsSpent() bool { return b.Spent >= b.Allowed }
 
-// Limit returns the budget as a limit that is in the way.
+// Limit describes the budget as a limit that blocks a purchase.
 func (b Budget) Limit() *ExceededLimit {
 	e := &ExceededLimit{Kind: MaxMonthlyCost, Queue: b.Queue, Source: b.Source, Used: int64(b.Spent), Allowed: int64(b.Allowed)}
 	if b.Allowed > 0 {
@@ -27,14 +28,16 @@ func (b Budget) Limit() *ExceededLimit {
 	return e
 }
 
-// Budgets has the monthly budgets of one snapshot. A nil value has none.
+// Budgets has the monthly budgets of one snapshot. A nil value is valid, and has no budgets.
 type Budgets struct {
-	snapshot        *snapshot.Snapshot
-	spent, forecast map[string]snapshot.Dollars // See withDescendants.
-	ofQueue         map[string][]Budget         // This caches Of.
+	snapshot *snapshot.Snapshot
+	// spent and forecast include each queue's descendants. See withDescendants.
+	spent, forecast map[string]snapshot.Dollars
+	// ofQueue caches the results of Of.
+	ofQueue map[string][]Budget
 }
 
-// NewBudgets returns nil if neither the cluster nor any queue has a monthly budget.
+// NewBudgets returns the budgets of a snapshot, or nil if neither the cluster nor any queue has a monthly budget.
 func NewBudgets(s *snapshot.Snapshot) *Budgets {
 	if !s.HasMonthlyBudget() {
 		return nil
@@ -58,7 +61,8 @@ func withDescendants(s *snapshot.Snapshot, own map[string]snapshot.Dollars) map[
 	return sums
 }
 
-// Of returns the budgets that apply to the work of a queue, from its own to the cluster's. The empty name has only the latter.
+// Of returns the budgets that apply to the work in a queue, starting with the queue's own budget and ending with the cluster's. For the
+// empty name, it returns only the cluster's budget.
 func (b *Budgets) Of(queue string) []Budget {
 	if b == nil {
 		return nil
@@ -81,7 +85,7 @@ func (b *Budgets) Of(queue string) []Budget {
 	return budgets
 }
 
-// Spent returns a budget of a queue of which nothing is left, or nil if there is none.
+// Spent returns a budget that applies to a queue and is used up, or nil if there is none.
 func (b *Budgets) Spent(queue string) *Budget {
 	budgets := b.Of(queue)
 	if k := slices.IndexFunc(budgets, Budget.IsSpent); k >= 0 {
@@ -90,7 +94,7 @@ func (b *Budgets) Spent(queue string) *Budget {
 	return nil
 }
 
-// Forecast returns what will have been spent of a budget at the end of the month, according to the ledger.
+// Forecast returns how much of a budget will have been spent by the end of the month, according to the ledger.
 func (b *Budgets) Forecast(of Budget) snapshot.Dollars { return max(of.Spent, b.forecast[of.Queue]) }
 
 // HourlyPrice returns what the ledger charges for a whole node, which may not exist yet.

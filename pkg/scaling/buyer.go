@@ -10,7 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Add places pods of the gang together with new nodes. It returns nil, or else why that is not possible, having changed nothing.
+// Add places some of the gang's pods, and adds the new nodes that they need to the purchase. If that is not possible, it changes nothing
+// and returns the reason.
 func (p *Purchase) Add(pods []*snapshot.Pod) (*Unavailable, error) {
 	return p.AddWith(pods, func(s cluster.Search) (bool, error) { return p.Nodes.Place(pods, s) })
 }
@@ -37,13 +38,15 @@ func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (boo
 // which node groups may provide it and what that costs.
 type buyer struct {
 	*Purchase
-	pods      []*snapshot.Pod
-	began     int // This is the number of changes in the model before the placement.
+	pods []*snapshot.Pod
+	// began is the number of changes in the model when the placement began.
+	began     int
 	choices   []choice
 	prospects []cluster.Prospect
 	bought    []boughtNode
 
-	// What has gone wrong outlives the attempts of the placement, so that the status can say why none succeeded.
+	// setbacks and stuck record what went wrong. They are not rolled back with the attempts of the placement, so that the status can say
+	// why no attempt succeeded.
 	setbacks map[role]*setback
 	stuck    *setback
 }
@@ -55,16 +58,16 @@ type choice struct {
 	rank int
 }
 
-// tier orders the kinds of offers, whatever their prices are.
+// tier ranks the kinds of offers. A lower tier is preferred regardless of price.
 type tier int
 
 const (
-	reservedTier   tier = iota // The instances are paid for already.
-	regularTier                // The instances are billed from their launch on.
-	lastResortTier             // The Spot pool is being left alone after an interruption.
+	reservedTier   tier = iota // The instances are already paid for.
+	regularTier                // The instances are billed from the time of their launch.
+	lastResortTier             // The Spot pool is backing off after an interruption.
 )
 
-// role identifies pods that should get nodes of one group.
+// role identifies a set of equal pods, which should all get nodes from the same node group.
 type role struct {
 	group   string
 	request snapshot.Resources
@@ -77,8 +80,8 @@ type boughtNode struct {
 	*choice
 }
 
-// choices returns the offers of the purchase in all tiers. Only a running gang that would be stopped without
-// replacements gets a last resort.
+// choices returns the purchase's offers in all tiers. The last resort is offered only to a running gang that is below its minimum, and
+// would be stopped without replacement nodes.
 func (p *Purchase) choices() (choices []choice) {
 	for rank, o := range p.offers {
 		choices = append(choices, choice{o, regularTier, rank})
@@ -113,7 +116,7 @@ func (b *buyer) Prospects() []cluster.Prospect {
 	return b.prospects
 }
 
-// Options implements cluster.Supplier. A role stays with the node group that it got last for as long as that works.
+// Options implements cluster.Supplier. A role keeps using the node group that it used last, for as long as that works.
 func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluster.Option] {
 	return func(yield func(cluster.Option) bool) {
 		var last *choice
@@ -127,7 +130,7 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 		option := func(c *choice, mayCostMore bool) cluster.Option {
 			noted := why
 			if last != nil && last.tier != reservedTier && c != last || c.tier != regularTier {
-				noted = &setback{} // A failed attempt to fill up from elsewhere says nothing new.
+				noted = &setback{} // Discard the reason. A failed attempt to fill up from another offer says nothing new.
 			}
 			return cluster.Option{MayCostMore: mayCostMore, Apply: func() (bool, error) { return b.buy(pods, c, s, noted) }}
 		}
@@ -145,7 +148,7 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 	}
 }
 
-// missing returns what the pods of a role request that have no node yet.
+// missing returns the total request of a role's pods that have not been placed yet.
 func (b *buyer) missing(r role) snapshot.Resources {
 	n := int64(0)
 	for _, p := range b.pods {
@@ -161,7 +164,8 @@ func (b *buyer) missing(r role) snapshot.Resources {
 	return r.request.Times(n)
 }
 
-// inOrder returns the choices for the role of a pod: by tier, and then as the queue ranks them or by their least price.
+// inOrder returns the choices for a pod's role, sorted by tier. Within a tier, they follow the queue's ranking if it has one. Otherwise,
+// they are sorted by the lowest price at which they could cover the role's remaining pods.
 func (b *buyer) inOrder(pod *snapshot.Pod) (choices []*choice) {
 	request := b.missing(roleOf(pod))
 	for k := range b.choices {
@@ -183,7 +187,7 @@ func (b *buyer) inOrder(pod *snapshot.Pod) (choices []*choice) {
 	return choices
 }
 
-// buy adds a node for the first of some equal pods, or notes why that is not possible.
+// buy adds a node for the first of some equal pods. If that is not possible, it records the reason in why.
 func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *setback) (bool, error) {
 	next := c.Template
 	if next != nil && s.HasTopology() { // Only a Topology can tell the nodes of one offer apart.
@@ -209,8 +213,9 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 	return true, nil
 }
 
-// Cost implements cluster.Supplier. In this order, a purchase should avoid interrupted Spot pools, keep the GPU pods in
-// one zone, use reserved instances, give equal pods equal nodes, follow the ranks of the queue, and cost little.
+// Cost implements cluster.Supplier. A purchase has these goals, from the most to the least important: avoid interrupted Spot pools, keep
+// the GPU pods in one zone, use reserved instances, give equal pods equal nodes, follow the queue's ranking, cost little, and use few
+// nodes.
 func (b *buyer) Cost() []int64 {
 	var lastResorts, reserved, mixed, preference, price int64
 	first := map[role]*choice{}
@@ -235,7 +240,8 @@ func (b *buyer) Cost() []int64 {
 	return []int64{lastResorts, min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought))}
 }
 
-// leastNodes returns how many nodes of an offer a request needs at least, by the sums alone.
+// leastNodes returns a lower bound for the number of an offer's nodes that a request needs. It compares only totals, and ignores how well
+// the pods pack.
 func leastNodes(request snapshot.Resources, o Offer) int {
 	n, each := int64(0), o.Template.Free()
 	for d := range snapshot.NumDimensions {

@@ -1,5 +1,5 @@
-// Package scaling decides about capacity: which nodes are bought for a gang and within which limits, how far purchases
-// have come, which idle nodes are terminated, and how many replicas worker groups have.
+// Package scaling makes the decisions about capacity. It chooses which nodes to buy for a gang within the scaling limits, tracks the
+// progress of purchases, selects idle nodes for termination, and sets the number of replicas in worker groups.
 //
-// It is pure. The scheduler calls it in the course of a decision.
+// The package is pure: it does no I/O and reads no clock. The scheduler calls it during a decision.
 package scaling

@@ -7,14 +7,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// NodesToTerminateEarly returns the empty nodes that go before their idle time is over, because they count against a
-// limit for which work waits. These are the nodes of a Room, and the cordoned nodes of a group whose limit is reached.
-// planned are the other terminations of the decision.
+// NodesToTerminateEarly returns the steps that terminate empty nodes before their idle time is over, because they count against a limit
+// that keeps work waiting. These are the nodes that a Room frees, and the cordoned nodes in groups that have reached a limit. planned has
+// the other terminations of the decision.
 func NodesToTerminateEarly(s *snapshot.Snapshot, room Room, reached []*ExceededLimit, planned []plan.Step) (steps []plan.Step) {
 	if len(room.Freed) == 0 && !slices.ContainsFunc(s.Nodes, func(n *snapshot.Node) bool { return n.Cordoned }) {
 		return nil
 	}
-	isPlanned := map[string]bool{} // by instance
+	isPlanned := map[string]bool{} // The key is the instance ID.
 	for _, step := range planned {
 		if t, ok := step.(plan.TerminateNode); ok {
 			isPlanned[t.Instance] = true

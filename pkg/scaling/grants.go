@@ -9,39 +9,44 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Grant is how many replicas one worker group may have now. A group without a grant stays as it is.
+// Grant says how many replicas one worker group may have now. A group without a grant stays as it is.
 type Grant struct {
-	Gang     snapshot.GangID
-	Group    string
-	Replicas int           // running or about to
-	Evicted  []string      // UIDs of pods whose capacity is needed: their replicas are removed first, busy or not
-	Bound    []string      // UIDs of pods that are bound now, so that they no longer wait
-	Grace    time.Duration // how long what runs on Evicted may continue
-	Reason   message.Text  // of the number
+	Gang  snapshot.GangID
+	Group string
+	// Replicas counts the replicas that are running or about to start.
+	Replicas int
+	// Evicted has the UIDs of the pods whose capacity is needed. Their replicas are removed first, even if they are busy.
+	Evicted []string
+	// Bound has the UIDs of the pods that this decision binds. They no longer count as pending.
+	Bound []string
+	// Grace is how long the work on the evicted pods may continue.
+	Grace time.Duration
+	// Reason explains the number of replicas.
+	Reason message.Text
 }
 
 const (
-	// PreemptGrace is how long what runs on a worker may continue after the worker was preempted.
+	// PreemptGrace is how long the work on a worker may continue after the worker was preempted.
 	PreemptGrace = 30 * time.Second
 	// PodCreationTimeout is how long capacity is held for pods that KubeRay has been told to create.
 	PodCreationTimeout = time.Minute
-	// stabilization is the least time between scaling a group up and down, as in the Horizontal Pod Autoscaler.
-	// Removing workers whose capacity others are entitled to does not wait.
+	// stabilization is the minimum time between scaling a group up and scaling it down, as in the Horizontal Pod Autoscaler. It does not
+	// delay the removal of workers whose capacity other gangs are entitled to.
 	stabilization = 30 * time.Second
 	// SurplusIdleTimeout is how long a worker beyond the desired replicas may be idle before it is removed.
 	SurplusIdleTimeout = 2 * time.Minute
-	// headTimeout is how long the answer of an unreachable head is waited for, before the demand of its cluster counts
-	// as unknown.
+	// headTimeout is how long capmgr waits for an unreachable head before it treats the demand of the head's cluster as unknown.
 	headTimeout = 5 * time.Minute
 )
 
-// WorkerSteps turns grants into changes of worker groups, at most one for each group, and returns when time alone
-// changes the answer (zero: never).
+// WorkerSteps turns grants into steps that change worker groups, with at most one step for each group. It also returns the next time at
+// which the result may change by itself, or zero if there is no such time.
 //
-// Where capmgr owns the replicas, they become what is granted, within the gang's minimum and what is wanted. Workers
-// are removed by name, in whole replicas: evicted ones first, then pending ones, then idle ones, then the youngest.
-// Where Ray's autoscaler owns the replicas, maxReplicas becomes what is granted. While named pods are still there, and
-// while another client writes the same fields, nothing is changed.
+// If capmgr owns the replicas, it sets them to the grant, but not below the group's minimum or above the wanted number. It removes whole
+// replicas by name: first the evicted ones, then the pending ones, then the idle ones, and then the youngest. If Ray's autoscaler owns the
+// replicas, capmgr sets maxReplicas to the grant instead.
+//
+// A group is not changed while pods that were named for deletion still exist, or while another client writes the same fields.
 func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next time.Time) {
 	type workerGroup struct {
 		gang snapshot.GangID
@@ -85,9 +90,9 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 	return steps, next
 }
 
-// WantedReplicas returns how many replicas a worker group should have if its queue allowed them all: the desired ones;
-// more on the demand of its Ray program where the gang uses free capacity opportunistically; and the minimum while the
-// gang is idle for longer than its idle timeout.
+// WantedReplicas returns how many replicas a worker group should have if its queue imposed no limit. This is normally the desired number.
+// An opportunistic gang may want more, depending on the demand of its Ray program. A gang that has been idle for longer than its idle
+// timeout wants only its minimum. With Ray's autoscaler, the result is the maximum that the user has set.
 func WantedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) int {
 	switch {
 	case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
@@ -98,8 +103,8 @@ func WantedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) int
 	return demandedReplicas(g, grp, now)
 }
 
-// demandedReplicas is WantedReplicas without the idle timeout. Until a head has answered, a gang that follows its
-// demand gets neither more replicas nor fewer.
+// demandedReplicas is like WantedReplicas, but ignores the idle timeout. An opportunistic gang neither grows nor shrinks until its head has
+// reported the demand.
 func demandedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) int {
 	w, most := grp.Workers, gang.MostReplicas(g, grp)
 	if g.Ray.Opportunistic && w.RayDemand == nil && awaitsHead(g, now) {
@@ -108,12 +113,13 @@ func demandedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) i
 	return most
 }
 
-// IsStalled reports whether a worker group lacks pods that are not about to come.
+// IsStalled reports whether a worker group is missing pods that are not expected to appear soon.
 func IsStalled(w *snapshot.WorkerGroup, now time.Time) bool {
 	return w.Missing > 0 && (w.Withheld || !now.Before(w.MissingSince.Add(PodCreationTimeout)))
 }
 
-// awaitsHead reports whether a head has not answered yet, or not for a short time.
+// awaitsHead reports whether a gang's head is still worth waiting for. Either it has not answered yet, or it has been unreachable for only
+// a short time.
 func awaitsHead(g *snapshot.Gang, now time.Time) bool {
 	return g.Ray.Status != nil && !g.Ray.Status.Fresh &&
 		(g.Ray.Status.UnreachableSince.IsZero() || now.Before(g.Ray.Status.UnreachableSince.Add(headTimeout)))

@@ -8,14 +8,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// isIdle reports whether a gang's Ray cluster has had no use for its workers for its idle timeout.
+// isIdle reports whether a gang's Ray cluster has had no work for its workers for at least its idle timeout.
 func isIdle(g *snapshot.Gang, now time.Time) bool {
 	since, use := g.RayWorkersIdleSince()
 	return g.Ray.IdleTimeout > 0 && use == snapshot.RayUnused && now.Sub(since) >= g.Ray.IdleTimeout
 }
 
-// StaysIdle reports whether a Ray cluster gets no more workers, because the policy of its queue would take them back. Nothing
-// is destroyed by that, so Ray's view is enough. It also outlasts the workers whose GPUs were observed.
+// StaysIdle reports whether a Ray cluster should get no more workers, because its queue's idle policy would only take them back.
+//
+// It relies on Ray's view alone, and not on the observed use of the GPUs. That is safe because withholding workers destroys nothing. It is
+// also necessary, because the GPUs can no longer be observed once the workers are gone.
 func StaysIdle(g *snapshot.Gang, policy snapshot.IdlePolicy, now time.Time) bool {
 	if policy.Action == snapshot.ReportIdle || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
 		g.Ray.NeedsAllPodsToStart || g.Serves() {
@@ -31,8 +33,8 @@ func SuspendsByTime(g *snapshot.Gang, policy snapshot.IdlePolicy) bool {
 		(g.Ray.IdleTimeout > 0 || policy.MaxRuntime > 0 || policy.Action == snapshot.ReclaimAlways)
 }
 
-// ClustersToSuspend suspends the gangs that have been idle or have run for too long. Their users resume them. It also
-// returns when the next scale-down or suspension is due, or zero if none is.
+// ClustersToSuspend returns the steps that suspend gangs which have been idle or have run for too long. It is up to their users to resume
+// them. It also returns when the next scale-down or suspension is due, or zero if none is due.
 func ClustersToSuspend(s *snapshot.Snapshot, gangs []*snapshot.Gang) (steps []plan.Step, next time.Time) {
 	hasPassed := func(at time.Time) bool {
 		if at.After(s.Now) {
@@ -62,7 +64,7 @@ func ClustersToSuspend(s *snapshot.Snapshot, gangs []*snapshot.Gang) (steps []pl
 	return steps, next
 }
 
-// IdlePolicyOf returns the policy of the queue of a gang. If the queue does not exist, the policy does nothing.
+// IdlePolicyOf returns the idle policy of a gang's queue. If the queue does not exist, it returns a policy that does nothing.
 func IdlePolicyOf(s *snapshot.Snapshot, g *snapshot.Gang) snapshot.IdlePolicy {
 	if q := s.Queue(g.Queue); q != nil {
 		return q.IdlePolicy
@@ -70,8 +72,8 @@ func IdlePolicyOf(s *snapshot.Snapshot, g *snapshot.Gang) snapshot.IdlePolicy {
 	return snapshot.IdlePolicy{}
 }
 
-// idleSuspensionAt returns when an idle gang is suspended, by its own idle timeout or by the policy of its queue. It is zero if
-// neither applies. Both require an idle head, because a suspension destroys whatever runs there.
+// idleSuspensionAt returns when an idle gang is suspended, either by its own idle timeout or by its queue's policy. It returns zero if
+// neither applies. Both require the head to be idle, because a suspension destroys whatever runs there.
 func idleSuspensionAt(g *snapshot.Gang, policy snapshot.IdlePolicy) (at time.Time) {
 	if since := g.RayIdleSince(); g.Ray.IdleTimeout > 0 && !since.IsZero() {
 		at = since.Add(2 * g.Ray.IdleTimeout)
@@ -84,8 +86,7 @@ func idleSuspensionAt(g *snapshot.Gang, policy snapshot.IdlePolicy) (at time.Tim
 	return at
 }
 
-// atMinimum reports whether every worker group that capmgr resizes has its least replicas, and no worker is being
-// deleted.
+// atMinimum reports whether every worker group that capmgr resizes is at its minimum, and has no workers that are being deleted.
 func atMinimum(g *snapshot.Gang) bool {
 	for k := range g.Groups {
 		w := g.Groups[k].Workers

@@ -8,16 +8,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// IdleNodesToTerminate returns the instances to terminate, and when the next one is due (zero: never by time alone).
-// inUse reports whether the decision uses a node, by node name or instance ID.
+// IdleNodesToTerminate returns the steps that terminate idle and broken instances. It also returns when the next termination is due, or
+// zero if none will become due by itself. inUse reports whether the decision uses a node, given its name or instance ID.
 //
-// A node is terminated when it has been idle for its group's scaleDownAfterIdle. An instance that is not a usable node
-// is not terminated before the provision timeout, and one that the cloud will interrupt at once. The group keeps its
-// minimum of nodes that can be used: others do not count for it, and are replaced. Nodes of other autoscalers are
-// theirs to terminate. None is terminated while the cloud updates its group: it launches new nodes, waits until they
-// are ready, and only then drains the old ones.
+// A node is terminated when it has been idle for its group's scaleDownAfterIdle. An instance that never became a usable node is terminated
+// after the provision timeout. An empty node that the cloud is about to interrupt is terminated at once.
+//
+// Each group keeps its minimum number of nodes. Broken nodes do not count towards that minimum, so they are terminated and replaced.
+//
+// Nodes that belong to another autoscaler are left for it to terminate. No node is terminated while the cloud updates its group, because
+// the cloud launches new nodes, waits until they are ready, and only then drains the old ones.
 func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
-	notWorking := map[string]bool{} // the few, so that the node of each instance need not be looked up
+	notWorking := map[string]bool{} // These nodes are few, and listing them saves a lookup for each instance.
 	for _, n := range s.Nodes {
 		if !n.Usable || !n.IdleSince.IsZero() || n.Interruption != "" || n.DriverError != "" {
 			notWorking[n.Name] = true
@@ -61,7 +63,7 @@ func MayShrink(g *snapshot.NodeGroup) bool {
 	return g.ObservationError == "" && !g.RemovesNodes && !g.Updating
 }
 
-// candidatesOf returns the instances of a group that run no work, and how many instances it has above its minimum.
+// candidatesOf returns the instances of a group that run no work, and by how many healthy instances the group exceeds its minimum.
 func candidatesOf(
 	s *snapshot.Snapshot, g *snapshot.NodeGroup, notWorking map[string]bool,
 ) (candidates []snapshot.Instance, removable int) {
@@ -77,18 +79,18 @@ func candidatesOf(
 	return candidates, removable - g.Min
 }
 
-// isBroken reports whether an instance will not become a usable node any more.
+// isBroken reports whether an instance is no longer expected to become, or to remain, a usable node.
 func isBroken(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) bool {
 	n := s.Node(i.Node)
 	return n != nil && (n.Interruption != "" || DriverFailed(n, s.Now)) ||
 		(n == nil || !n.Usable && !n.Cordoned && !n.Draining) && isOverdue(s, g, i)
 }
 
-// OrphanTimeout is how long an instance whose purchase is gone may take to register as a node. No gang waits for it,
-// but it is paid for, and most boots are faster.
+// OrphanTimeout is how long an instance may take to register as a node after its CapacityRequest is gone. It is short because the instance
+// costs money while no gang is waiting for it, and because most boots are faster.
 const OrphanTimeout = 5 * time.Minute
 
-// removalOf returns why an instance is terminated, and when; zero: not as things are.
+// removalOf returns why and when an instance should be terminated. The time is zero if the instance stays as long as nothing changes.
 func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) (cause plan.Cause, due time.Time) {
 	n := s.Node(i.Node)
 	if n != nil {
@@ -108,20 +110,20 @@ func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 		return plan.GPUsUnhealthy, s.Now
 	case DriverFailed(n, s.Now):
 		return plan.DriverFailed, s.Now
-	case n.Interruption != "": // the cloud would replace it, because the desired size stays
+	case n.Interruption != "": // Left alone, the cloud would replace the instance, because the group's desired size stays the same.
 		return plan.InstanceInterrupted, s.Now
-	case !n.Usable && !n.Cordoned && !n.Draining: // it boots, or is not ready for a short time
+	case !n.Usable && !n.Cordoned && !n.Draining: // The node is still booting, or is briefly not ready.
 		if i.Launched.IsZero() {
 			return 0, time.Time{}
 		}
 		return plan.NodeUnusable, latest(timeout, n.IdleSince.Add(min(g.ScaleDownAfterIdle, g.ProvisionTimeout)))
-	case n.IdleSince.IsZero(), i.Reserved && !n.Cordoned: // a reserved instance is billed anyway
+	case n.IdleSince.IsZero(), i.Reserved && !n.Cordoned: // A reserved instance is kept, because its reservation is billed either way.
 		return 0, time.Time{}
 	}
 	return plan.NodeIdle, n.IdleSince.Add(g.ScaleDownAfterIdle)
 }
 
-// isRemovable reports whether neither a node nor one of its pods keeps it from being terminated.
+// isRemovable reports whether a node may be terminated, which both the node itself and any of its pods can prevent.
 func isRemovable(n *snapshot.Node) bool {
 	blocks := func(p *snapshot.Pod) bool { return !p.BelongsToNode || p.BlocksNodeRemoval != "" }
 	return n.RemovalBlocked == "" && !slices.ContainsFunc(n.Pods, blocks)

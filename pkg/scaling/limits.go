@@ -11,38 +11,46 @@ import (
 
 // Limits checks purchases against the limits of queues, node groups and the cluster, and counts what a decision buys.
 type Limits struct {
-	// RetryAt is when time first lifts one of the limits that Take has met. It is zero if it lifts none.
+	// RetryAt is the earliest time at which a limit that has stopped Take lifts by itself. It is zero if there is no such limit.
 	RetryAt time.Time
 
 	snapshot  *snapshot.Snapshot
 	journal   *journal.Journal
 	occupancy *Occupancy
 	budgets   *Budgets
-	pathOf    func(queue string) []string // the queue and its ancestors, leaf first
+	// pathOf returns a queue and its ancestors, starting with the queue itself.
+	pathOf func(queue string) []string
 
-	queues  map[string]*usage   // descendants included
-	paths   map[string][]*usage // the same for pathOf
+	// queues has the usage of each queue, including its descendants.
+	queues map[string]*usage
+	// paths caches the results of along.
+	paths   map[string][]*usage
 	cluster usage
 
-	requested map[string][]string // by instance: the queues that are charged for the whole node
-	hasNodes  bool                // see used
+	// requested maps the instances of open requests to the queues that are charged for the whole node.
+	requested map[string][]string
+	// hasNodes is true once the existing nodes have been added to the queues' usage. See used.
+	hasNodes bool
 }
 
-// usage is what is used of managed nodes, running and upcoming.
+// usage is what a queue or the cluster uses of the nodes in node groups, including nodes that are still on their way.
 type usage struct {
 	queue    string
 	milliGPU int64
-	unused   int64 // part of milliGPU: of nodes without work that are charged to the queue
-	cost     snapshot.Dollars
-	nodes    map[string]int // by node group
-	total    int
-	recent   int // bought within snapshot.PurchaseWindow
+	// unused is the part of milliGPU that is on nodes without any work.
+	unused int64
+	cost   snapshot.Dollars
+	// nodes counts the nodes in each node group.
+	nodes map[string]int
+	total int
+	// recent counts the nodes that were bought within snapshot.PurchaseWindow.
+	recent int
 }
 
-// LimitKind is which limit a purchase would exceed.
+// LimitKind identifies the limit that a purchase would exceed.
 type LimitKind int
 
-// Kinds of limits.
+// These are the kinds of limits on purchases.
 const (
 	MaxNodesOfGroup LimitKind = iota
 	MaxNodesOfCluster
@@ -51,27 +59,30 @@ const (
 	MaxGPUsOfQueue
 	MaxNodesOfQueue
 	MaxMonthlyCost
-	NotConfigured // nothing may be bought for the queue
+	NotConfigured // The queue has no valid scaling limits, so nothing may be bought for it.
 )
 
 // ExceededLimit is a limit that a purchase would exceed.
 type ExceededLimit struct {
-	Kind    LimitKind
-	Queue   string // "" for limits of the cluster and of node groups
-	Source  Source
-	Group   *snapshot.NodeGroup
-	Count   int   // nodes that would be bought
-	Used    int64 // nodes, thousandths of GPUs, or millionths of dollars
+	Kind LimitKind
+	// Queue is empty for the limits of the cluster and of node groups.
+	Queue  string
+	Source Source
+	Group  *snapshot.NodeGroup
+	// Count is the number of nodes that would be bought.
+	Count int
+	// Used and Allowed are in nodes, thousandths of GPUs or millionths of dollars, depending on Kind.
+	Used    int64
 	Allowed int64
-	Until   time.Time // when time alone lifts it; zero: it does not
+	// Until is when the limit stops blocking the purchase by itself, or zero if it never does.
+	Until time.Time
 
-	// ProviderLimit is the name of the snapshot.ProviderLimit from which a MaxNodesOfGroup follows, if it follows from one.
+	// ProviderLimit is set if a MaxNodesOfGroup limit results from a snapshot.ProviderLimit. It is the name of that limit.
 	ProviderLimit string
 }
 
-// NewLimits counts what the work of every queue uses of managed nodes, and what open requests provide. Unused nodes are
-// charged to the queue that they were purchased for until they are terminated. Otherwise, a user could purchase any
-// number of them by creating and deleting workloads.
+// NewLimits counts what each queue uses of the nodes in node groups, including the nodes of open requests. An unused node is charged to the
+// queue that it was bought for until it is terminated. Otherwise, a user could buy any number of nodes by creating and deleting workloads.
 func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o *Occupancy) *Limits {
 	l := &Limits{
 		snapshot:  s,
@@ -86,7 +97,7 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 	}
 	for _, g := range s.NodeGroups {
 		l.cluster.add(g, memberCount(s, g))
-		listed := g.Cost() // The members that the cloud does not list yet count with their full price.
+		listed := g.Cost() // Instances that the cloud does not list yet count with their full price.
 		l.cluster.cost -= listed.Billed - listed.Limited
 	}
 	l.addRecentPurchases()
@@ -108,7 +119,7 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 	return l
 }
 
-// used returns the usage of a queue. The nodes are added to it when the first limit needs them: few decisions buy any.
+// used returns the usage of a queue. Few decisions buy anything, so the existing nodes are only counted when a limit first needs them.
 func (l *Limits) used(queue string) *usage {
 	if !l.hasNodes {
 		l.hasNodes = true
@@ -118,7 +129,7 @@ func (l *Limits) used(queue string) *usage {
 }
 
 func (l *Limits) addNodes() {
-	idle := map[string]bool{} // by instance; the few, because a map of all takes longer than the rest
+	idle := map[string]bool{} // Only idle instances are listed, because a map of all would take too long to build.
 	for _, all := range l.occupancy.of(l.snapshot) {
 		n := all.node
 		g := l.snapshot.NodeGroup(n.Group)
@@ -126,7 +137,8 @@ func (l *Limits) addNodes() {
 			continue
 		}
 		l.addPods(all.gangs, chargedAs(g, n.InstanceID), l.requested[n.InstanceID])
-		// GPU pods of other schedulers have taken the node from the queue that bought it (capmgr_unmanaged_gpus).
+		// A node with GPU pods of other schedulers is not charged as idle, because these pods have taken it from the queue that bought it.
+		// The metric capmgr_unmanaged_gpus shows such GPUs.
 		if len(all.gangs) == 0 && !all.unmanaged {
 			idle[n.InstanceID] = true
 		}
@@ -134,7 +146,7 @@ func (l *Limits) addNodes() {
 	l.addUnused(idle)
 }
 
-// addUnused charges the instances without work or a request to the queues that they were purchased for.
+// addUnused charges each instance that has no work and no open request to the queue that it was bought for.
 func (l *Limits) addUnused(idle map[string]bool) {
 	for _, g := range l.snapshot.NodeGroups {
 		for _, i := range g.Instances {
@@ -152,7 +164,7 @@ func (l *Limits) addUnused(idle map[string]bool) {
 	}
 }
 
-// addRecentPurchases counts the nodes that were bought within an hour.
+// addRecentPurchases counts the nodes that were bought within the last hour.
 func (l *Limits) addRecentPurchases() {
 	for _, p := range l.snapshot.RecentPurchases {
 		if l.snapshot.Now.Sub(p.At) >= snapshot.PurchaseWindow {
@@ -165,7 +177,7 @@ func (l *Limits) addRecentPurchases() {
 	}
 }
 
-// chargedQueue returns the queue that pays for a request, "" if none does.
+// chargedQueue returns the queue that pays for a request, or "" if no queue pays for it.
 func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 	if g := s.Gang(b.Gang); g != nil && !b.Warm {
 		return g.Queue
@@ -173,8 +185,9 @@ func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 	return b.Queue
 }
 
-// addPods charges the pods of a node to their queues: GPUs and price by their share of the node, and the node itself
-// once to every queue that uses it. Queues that are charged for the whole node are left out.
+// addPods charges the pods on a node to their queues. Each queue is charged for its GPUs and for its share of the node's price, and the
+// node counts as one whole node for every queue that uses it. charged has the queues that already pay for the whole node, which are
+// skipped.
 func (l *Limits) addPods(gangs []occupant, g *snapshot.NodeGroup, charged []string) {
 	counted := make([]*usage, 0, 8)
 	for _, o := range gangs {
@@ -213,7 +226,7 @@ func (l *Limits) of(queue string) *usage {
 	return u
 }
 
-// add counts whole nodes of a group; a negative count takes them back.
+// add counts whole nodes of a group. A negative count removes them again.
 func (u *usage) add(g *snapshot.NodeGroup, count int) {
 	u.nodes[g.Name] += count
 	u.total += count
@@ -223,7 +236,7 @@ func (u *usage) add(g *snapshot.NodeGroup, count int) {
 	}
 }
 
-// UsedMilliGPUs returns what a queue and its descendants use of managed nodes or wait for, in thousandths of a device.
+// UsedMilliGPUs returns how many thousandths of GPUs a queue and its descendants use or have requested in node groups.
 func (l *Limits) UsedMilliGPUs(queue string) int64 {
 	return l.used(queue).milliGPU - l.used(queue).unused
 }
@@ -231,7 +244,8 @@ func (l *Limits) UsedMilliGPUs(queue string) int64 {
 // Nodes returns how many nodes a group has, or is about to have.
 func (l *Limits) Nodes(group string) int { return l.cluster.nodes[group] }
 
-// Take counts nodes that are bought for a queue, or returns a limit that they would exceed.
+// Take counts some new nodes against the limits of a queue, its ancestors and the cluster. If the nodes would exceed a limit, it counts
+// nothing and returns that limit.
 func (l *Limits) Take(queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
 	if e := l.exceeded(queues, g, count); e != nil {
 		l.RetryAt = earliest(l.RetryAt, e.Until)
@@ -251,8 +265,8 @@ func (l *Limits) add(queues []string, g *snapshot.NodeGroup, count int) {
 	}
 }
 
-// maxNodesOf returns how many nodes a group may have beside the nodes of the other groups. If a limit of its provider is what
-// decides that, it also returns the name of the limit.
+// maxNodesOf returns how many nodes a group may have, given the nodes that the other groups have. If that number results from a limit of
+// the provider, it also returns the name of that limit.
 func (l *Limits) maxNodesOf(g *snapshot.NodeGroup) (most int64, providerLimit string) {
 	most = int64(g.Max)
 	for _, limit := range g.ProviderLimits {
@@ -295,7 +309,7 @@ func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) *ExceededLi
 	return nil
 }
 
-// exceedsQueue reports whether a purchase would exceed a limit of a queue, and fills it in.
+// exceedsQueue reports whether the purchase in e would exceed one of a queue's limits. If so, it fills in the rest of e.
 func (l *Limits) exceedsQueue(e *ExceededLimit, queue string, limits snapshot.PurchaseLimits) bool {
 	used, price, gpus := l.of(queue), e.Group.Price*snapshot.Dollars(e.Count), int64(0)
 	if limits.MaxGPUs != nil || len(limits.MaxNodes) > 0 || limits.MaxHourlyCost != nil {
@@ -324,7 +338,8 @@ func (l *Limits) exceedsQueue(e *ExceededLimit, queue string, limits snapshot.Pu
 	return true
 }
 
-// windowEnd returns when at most a number of the purchases for a queue are less than an hour old; "": for all queues.
+// windowEnd returns the time at which the number of nodes that were bought for a queue in the preceding hour drops to most. The empty name
+// stands for the whole cluster. It returns zero if waiting does not help.
 func (l *Limits) windowEnd(queue string, most int) time.Time {
 	recent := l.cluster.recent
 	if queue != "" {
@@ -343,9 +358,11 @@ func (l *Limits) windowEnd(queue string, most int) time.Time {
 	return time.Time{}
 }
 
-// LimitsOf returns the limits on purchases of a queue: its own, those of its nearest ancestor that has any, or the
-// defaults; nil if nothing may be bought. Node groups and the preemption delay are inherited separately. path is the
-// queue and its ancestors, leaf first.
+// LimitsOf returns the scaling limits that the configuration sets for a queue. These are the queue's own limits, or else the limits of its
+// nearest ancestor that has any, or else the defaults. It returns nil if there are none. The list of node groups and the preemption delay
+// are each inherited separately. path has the queue and its ancestors, starting with the queue itself.
+//
+// Limits in annotations are not included. AllLimitsOf has all limits that a purchase has to respect.
 func LimitsOf(s *snapshot.Snapshot, path []string) *snapshot.PurchaseLimits {
 	var own *snapshot.PurchaseLimits
 	for _, q := range path {

@@ -7,42 +7,48 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Occupancy remembers which gangs use each node, so that a decision does not read all pods of the cluster. The zero
-// value is ready to use.
+// Occupancy remembers which gangs use each node, so that a decision does not have to read all pods in the cluster. The zero value is ready
+// to use.
 type Occupancy struct {
-	nodes []occupants // by name, without pointers in between: reading them all must be fast
+	// nodes is sorted by name. It holds values and not pointers, because reading all of them must be fast.
+	nodes []occupants
 }
 
 type occupants struct {
-	node      *snapshot.Node
-	gangs     []occupant
-	unmanaged bool // GPU pods of other schedulers run there
-	whole     bool // there are gangs, and none of them has pods elsewhere
+	node  *snapshot.Node
+	gangs []occupant
+	// unmanaged is true if GPU pods of other schedulers run on the node.
+	unmanaged bool
+	// whole is true if the node has gangs, and none of them has pods on other nodes.
+	whole bool
 }
 
-// occupant is what the pods of one gang use of a node.
+// occupant describes what the pods of one gang use on one node.
 type occupant struct {
 	gang     *snapshot.Gang
 	queue    string
 	milliGPU int64
-	share    int64 // of the node, in thousandths
-	pods     int
-	whole    bool // the gang has no other pods
+	// share is the gang's share of the node, in thousandths.
+	share int64
+	pods  int
+	// whole is true if all pods of the gang are on this node.
+	whole bool
 }
 
-// Forget must be called for each gang that is added or removed.
+// Forget invalidates the entries for a gang's nodes. It must be called for each gang that is added or removed.
 func (o *Occupancy) Forget(g *snapshot.Gang) {
 	for _, p := range g.Members {
 		k, found := slices.BinarySearchFunc(o.nodes, p.Node, func(all occupants, name string) int {
 			return strings.Compare(all.node.Name, name)
 		})
 		if found {
-			o.nodes[k] = occupants{node: &snapshot.Node{Name: p.Node}} // which keeps no old pods in memory
+			o.nodes[k] = occupants{node: &snapshot.Node{Name: p.Node}} // The stub keeps no old pods in memory.
 		}
 	}
 }
 
-// of returns the occupants of all nodes of a snapshot. They are valid until the next call.
+// of returns the occupants of all nodes in a snapshot, and recomputes only the nodes that have changed. The result is valid until the next
+// call.
 func (o *Occupancy) of(s *snapshot.Snapshot) []occupants {
 	known := o.nodes
 	o.nodes = make([]occupants, len(s.Nodes))
@@ -80,8 +86,8 @@ func occupantsOf(s *snapshot.Snapshot, n *snapshot.Node) occupants {
 	return all
 }
 
-// shareOf returns the share of a node that a pod uses, in thousandths: of its GPUs if it has any, otherwise of the
-// scarcer of CPU and memory.
+// shareOf returns the share of a node that a request takes, in thousandths. On a node with GPUs, only the GPUs count. On any other node, it
+// is the larger of the shares of CPU and memory.
 func shareOf(request, allocatable snapshot.Resources) int64 {
 	share := func(d snapshot.Dimension) int64 {
 		if d.Of(allocatable) <= 0 {

@@ -11,35 +11,42 @@ import (
 
 // Offer is what a node group could provide in one zone.
 type Offer struct {
-	Group    *snapshot.NodeGroup
-	Template *snapshot.Node // a node of the group as it will be once it is usable; nil: unknown
-	BootTime time.Duration  // from launch to usable
+	Group *snapshot.NodeGroup
+	// Template is a node of the group as it will be once it is usable. It is nil if that is unknown.
+	Template *snapshot.Node
+	// BootTime is how long a node takes from its launch until it is usable.
+	BootTime time.Duration
 
-	Unavailable Unavailability // why nothing can be launched now
-	Backoff     Backoff        // of BackingOff
-	Until       time.Time      // when that ends by itself; zero: unknown
+	// Unavailable says why no nodes can be launched now.
+	Unavailable Unavailability
+	// Backoff is set if Unavailable is BackingOff.
+	Backoff Backoff
+	// Until is when the offer becomes available again by itself, or zero if that is unknown.
+	Until time.Time
 
-	Begins   time.Time           // of a capacity reservation that it waits for; zero: it waits for none
-	reserved *snapshot.NodeGroup // Group without a price, and limited to its free reserved instances; nil: it has none
+	// Begins is the start of the capacity reservation that the offer is waiting for, or zero if it is not waiting for one.
+	Begins time.Time
+	// reserved is a copy of Group that has no price and is limited to the free reserved instances. It is nil if there are none.
+	reserved *snapshot.NodeGroup
 }
 
-// Unavailability is why no nodes of an offer can be launched.
+// Unavailability is the reason why no nodes of an offer can be launched.
 type Unavailability int
 
-// Unavailabilities.
+// These are the states of an offer. The ones about reservations apply only to groups that have nothing but reserved instances.
 const (
 	Available   Unavailability = iota
-	NotObserved                // see NodeGroup.ObservationError
+	NotObserved                // See NodeGroup.ObservationError.
 	UnknownType
-	UnknownPrice // and a limit on cost is configured
+	UnknownPrice // The price is unknown, and a limit on cost is configured.
 	BackingOff
-	NoReservation // this and the following ones are for groups that have only reserved instances
+	NoReservation
 	ReservationEnds
 	ReservationFull
-	ReservationBegins // see Offer.Begins
+	ReservationBegins // See Offer.Begins.
 )
 
-// Offers returns one offer for each zone of each configured node group, by name.
+// Offers returns one offer for each zone of each configured node group, sorted by the name of the group.
 func Offers(s *snapshot.Snapshot) []Offer {
 	offers := make([]Offer, 0, len(s.NodeGroups))
 	limitsCost := s.LimitsCost()
@@ -73,8 +80,8 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 	return o
 }
 
-// memberCount returns how many instances a group has: those that exist, and those that open requests are about to
-// launch. The desired size counts where it is larger: another client scales the group up.
+// memberCount returns how many instances a group has, including the instances that open requests are about to launch. If the group's
+// desired size is larger, another client is scaling the group up, and the desired size counts instead.
 func memberCount(s *snapshot.Snapshot, g *snapshot.NodeGroup) int {
 	n := liveInstances(g)
 	for _, b := range s.CapacityRequests {
@@ -116,8 +123,8 @@ func mayBeUnlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.Capa
 		!g.HidesInstances && s.Now.Sub(b.BootingSince()) < s.ListingDelay()
 }
 
-// Upcoming returns the nodes that are on their way, as they will be: instances that boot, and requested ones that have
-// not been launched yet.
+// Upcoming returns the nodes that are on their way, as they will be once they are usable. This covers booting instances, and requested
+// instances that have not been launched yet.
 func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
 	var upcoming []cluster.Upcoming
 	for _, g := range s.NodeGroups {
@@ -153,8 +160,8 @@ func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
 	return upcoming
 }
 
-// requestedNodeName names a node of a request that the cloud does not list yet. The name starts with the request, and
-// includes the zone if the request may have nodes of the group in several.
+// requestedNodeName returns a name for a requested node that the cloud does not list yet. The name starts with the name of the request. It
+// includes the zone if the group spans several zones.
 func requestedNodeName(request string, g *snapshot.NodeGroup, zone string, index int) string {
 	if len(g.Zones) > 0 {
 		return fmt.Sprintf("%s/%s/%s/%d", request, g.Name, zone, index)
@@ -171,7 +178,7 @@ func isBooting(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 		return true
 	}
 	n := s.Node(i.Node)
-	hasWork := func(p *snapshot.Pod) bool { return p.Gang != "" } // Such a node has failed, and will not come back empty.
+	hasWork := func(p *snapshot.Pod) bool { return p.Gang != "" } // A node with work has failed, and is not new capacity.
 	return n != nil && !n.Usable && !n.Draining && !n.Cordoned && !DriverFailed(n, s.Now) && !slices.ContainsFunc(n.Pods, hasWork)
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// CostOfOwnNodes estimates what new nodes cost for the GPU pods among some pods until they end, in dollars. Their wait
-// counts, too. The cost is infinite if no such nodes can be bought.
+// CostOfOwnNodes estimates the cost in dollars of running the GPU pods among the given pods on new nodes until they end. This includes the
+// cost of waiting for the nodes to boot. The result is infinite if no suitable nodes can be bought.
 func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 	request, least := snapshot.Resources{MilliGPU: gang.Sum(pods).MilliGPU}, math.Inf(1)
 	for _, o := range p.offers {
@@ -27,5 +27,5 @@ func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 	return least
 }
 
-// WaitWeight is how many times its price a GPU costs while a gang waits for it.
+// WaitWeight converts waiting into money. An hour of waiting for a GPU costs this many times the GPU's hourly price.
 const WaitWeight = 4

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// pool is where nodes are launched.
+// pool is a node group in one zone. Launches succeed or fail for each pool separately.
 type pool struct{ group, zone string }
 
 func (o *Offer) pool() pool { return pool{o.Group.Name, o.Group.Zone} }
 
-// AwaitingProbe returns those of a decision's purchases that are not made yet. After the cloud has refused a launch,
-// the smallest purchase finds out for all whether it still does. Otherwise, each waiting gang would make a
-// CapacityRequest whenever a back-off ends.
+// AwaitingProbe returns the purchases of a decision that have to be postponed. After the cloud has refused a launch, only the smallest
+// purchase goes ahead, as a probe that shows whether the cloud still refuses. Otherwise, every waiting gang would create a CapacityRequest
+// each time that a back-off ends.
 func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
 	if len(purchases) == 0 {
 		return nil
@@ -39,7 +39,7 @@ func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
 	return awaiting
 }
 
-// refusedPools returns the pools of the purchase whose last launch has failed. Autoscalers are not probed, because they
+// refusedPools returns the pools that the purchase uses and whose last launch has failed. External autoscalers are not probed, because they
 // take minutes to answer.
 func (p *Purchase) refusedPools() (pools []pool) {
 	for _, o := range p.Offers {

@@ -9,26 +9,34 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Progress is how far a request has come.
+// Progress describes the state of an open CapacityRequest.
 type Progress struct {
-	Since     time.Time // when the nodes were requested
+	// Since is when the nodes were requested.
+	Since     time.Time
 	Requested int
 	Usable    int
-	Lost      []string  // IDs of instances that are gone, being terminated, or will soon be
-	TimedOut  string    // a node group whose provision timeout has passed; "" if none has
-	ETA       time.Time // when the last node is expected to be usable
-	Deadline  time.Time // when the last provision timeout ends
+	// Lost has the IDs of the instances that are gone, are being terminated, or will be interrupted soon.
+	Lost []string
+	// TimedOut names a node group whose provision timeout has passed. It is empty if there is none.
+	TimedOut string
+	// ETA is when the last node is expected to be usable.
+	ETA time.Time
+	// Deadline is when the last provision timeout ends.
+	Deadline time.Time
 
-	Unusable     *snapshot.Node // the first node that has registered and is not usable yet; nil if there is none
-	DriverFailed *snapshot.Node // a node that will not become usable; nil if all may
+	// Unusable is the first node that has registered but is not usable yet, or nil if there is none.
+	Unusable *snapshot.Node
+	// DriverFailed is a node that will not become usable because its GPU driver has failed, or nil if there is none.
+	DriverFailed *snapshot.Node
 
-	NotAccepted bool // the provider has not accepted the request for some minutes
+	// NotAccepted is true if the provider has still not accepted the request after some minutes.
+	NotAccepted bool
 }
 
 // Complete reports whether every node is usable.
 func (p Progress) Complete() bool { return p.Usable == p.Requested }
 
-// With returns the progress of two open requests of one gang together. The other one may be nil.
+// With returns the combined progress of two open requests of the same gang. o may be nil.
 func (p Progress) With(o *Progress) *Progress {
 	if o != nil {
 		p.Since, p.ETA, p.Deadline = latest(p.Since, o.Since), latest(p.ETA, o.ETA), latest(p.Deadline, o.Deadline)
@@ -38,7 +46,7 @@ func (p Progress) With(o *Progress) *Progress {
 	return &p
 }
 
-// AwaitedUntil returns until when the gang waits for the node Unusable.
+// AwaitedUntil returns the time until which the gang waits for the node in Unusable.
 func (p Progress) AwaitedUntil() time.Time {
 	until := earliest(p.Deadline, p.Unusable.AwaitedUntil)
 	if p.Unusable.DriverError != "" {
@@ -47,12 +55,12 @@ func (p Progress) AwaitedUntil() time.Time {
 	return until
 }
 
-// ProgressOf returns how far a request has come.
+// ProgressOf computes the progress of a request from its instances and nodes in a snapshot.
 func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 	p := Progress{Since: b.Created, Requested: b.NodeCount(), NotAccepted: b.NotAccepted}
 	for _, part := range b.Nodes {
 		g := s.NodeGroup(part.Group)
-		if g == nil { // no longer configured
+		if g == nil { // The node group was removed from the configuration.
 			p.Lost = append(p.Lost, part.Instances...)
 			continue
 		}
@@ -83,11 +91,11 @@ func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 	return p
 }
 
-// DriverGrace is how long NVIDIA's driver may fail on a node. It is installed after the node has joined in some
-// clusters, and replaced at times.
+// DriverGrace is how long NVIDIA's driver may fail on a node before the node counts as broken. Some clusters install the driver only after
+// the node has joined, and the driver is occasionally replaced.
 const DriverGrace = 2 * time.Minute
 
-// DriverFailed reports whether the GPUs of a node cannot be used, and will not soon.
+// DriverFailed reports whether the GPU driver on a node has been failing for at least DriverGrace. The node may be nil.
 func DriverFailed(n *snapshot.Node, now time.Time) bool {
 	return n != nil && n.DriverError != "" && now.Sub(n.DriverErrorSince) >= DriverGrace
 }
@@ -143,7 +151,7 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// earliest returns the earlier of two times, where zero is never.
+// earliest returns the earlier of two times. The zero time means never.
 func earliest(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b

@@ -7,18 +7,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Source is where a limit is set.
+// Source says where a limit is set.
 type Source int
 
-// Sources of limits.
+// These are the places in which a limit can be set.
 const (
-	InConfiguration Source = iota // for a queue: in its entry
+	InConfiguration Source = iota // For a queue, this is its entry in the configuration.
 	InDefaults
-	InAnnotation // of the Queue
+	InAnnotation // This is the scaling annotation on the Queue object.
 	InBudgetAnnotation
 )
 
-// QueueLimits are limits on the purchases for a queue and its descendants.
+// QueueLimits is one set of limits on the purchases for a queue and its descendants.
 type QueueLimits struct {
 	snapshot.PurchaseLimits
 
@@ -26,11 +26,11 @@ type QueueLimits struct {
 	Source Source
 }
 
-// AllLimitsOf returns the limits that a purchase for a queue has to keep. Without any, nothing may be bought. path is the
-// queue and its ancestors, leaf first.
+// AllLimitsOf yields all limits that apply to a purchase for a queue. If there are none, nothing may be bought. path has the queue and its
+// ancestors, starting with the queue itself.
 //
-// The annotation with scaling limits replaces the defaults, as an entry in the configuration does. The annotation with a
-// monthly budget replaces only the default budget, so that setting it never lifts another limit.
+// The scaling annotation replaces the defaults, just as an entry in the configuration does. The monthly budget annotation replaces only the
+// default budget, so that setting it never lifts another limit.
 func AllLimitsOf(s *snapshot.Snapshot, path []string) iter.Seq[QueueLimits] {
 	return func(yield func(QueueLimits) bool) {
 		var hasLimits, hasBudget bool
@@ -60,7 +60,9 @@ func AllLimitsOf(s *snapshot.Snapshot, path []string) iter.Seq[QueueLimits] {
 	}
 }
 
-// exceeded returns the limit that keeps nodes from being bought for a queue, nil if none does.
+// exceeded returns the limit that keeps some nodes from being bought for a queue, or nil if there is none. If several limits are exceeded,
+// a queue limit of zero comes first, then a spent budget, then the limits of the node group and the cluster, and then the other limits of
+// the queues.
 func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
 	e := l.exceededOfQueues(queues, g, count)
 	if e != nil && e.allowsNothing() {
@@ -78,11 +80,11 @@ func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *Ex
 	return cmp.Or(l.exceededOfCluster(g, count), e)
 }
 
-// allowsNothing reports whether raising other limits would not help.
+// allowsNothing reports whether the limit is zero, in which case raising other limits would not help.
 func (e *ExceededLimit) allowsNothing() bool { return e.Allowed == 0 }
 
-// exceededOfQueues returns the first limit of a queue or its ancestors that a purchase would exceed. Of two values
-// for the same limit, it returns the stricter one.
+// exceededOfQueues returns the first limit of a queue or its ancestors that a purchase would exceed. If the same kind of limit is set more
+// than once, it returns the strictest value.
 func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count int) (first *ExceededLimit) {
 	allowed := len(queues) == 0
 	for limits := range AllLimitsOf(l.snapshot, queues) {

@@ -7,19 +7,19 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Raise is a limit that a purchase exceeds, with the value that allows it, in the unit of Allowed.
+// Raise is a limit that a purchase exceeds. To is the value that would allow the purchase, in the same unit as Allowed.
 type Raise struct {
 	ExceededLimit
 
 	To int64
 }
 
-// Raises returns all limits that have to be raised for a purchase, where Take returns the first one. It leaves out
-// limits per hour that time alone lifts. path is the queue and its ancestors, leaf first.
+// Raises returns all limits that would have to be raised for a purchase, whereas Take returns only the first one. It leaves out limits on
+// new nodes per hour if waiting is enough to meet them. path has the queue and its ancestors, starting with the queue itself.
 func (l *Limits) Raises(path []string, g *snapshot.NodeGroup, count int) (out []Raise) {
 	nodes := int64(count)
 	cost, gpus := int64(g.Price)*nodes, g.Template.Allocatable.MilliGPU*nodes
-	var of QueueLimits // zero: the cluster
+	var of QueueLimits // The zero value stands for the cluster.
 	check := func(kind LimitKind, needed, allowed int64) {
 		if needed > allowed {
 			e := ExceededLimit{Kind: kind, Queue: of.Queue, Source: of.Source, Group: g, Count: count, Allowed: allowed}
@@ -59,7 +59,7 @@ func allowedBy[T ~int | ~int64](limit *T) int64 {
 	return int64(*limit)
 }
 
-// Value returns To as it is written into the setting.
+// Value formats To in the way that a user would write it in the setting.
 func (r *Raise) Value() string {
 	switch r.Kind {
 	case MaxHourlyCost:

@@ -5,19 +5,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Refusal is why a node group provides no nodes for some pods.
+// Refusal says why a node group cannot provide nodes for some pods.
 type Refusal struct {
-	Offer      *Offer
-	Limit      *ExceededLimit     // nil: none is in the way
-	Resource   snapshot.Dimension // that its nodes are short of; snapshot.NumDimensions: they are large enough
-	Mismatch   string             // what a predicate says; "" if they all pass
-	Outlasts   bool               // its nodes are drained before the gang ends
-	WastesGPUs bool               // the pods need no GPUs, and a cheaper group without any serves them
+	Offer *Offer
+	// Limit is the limit that blocks the purchase, or nil if there is none.
+	Limit *ExceededLimit
+	// Resource is what the group's nodes have too little of. It is snapshot.NumDimensions if they are large enough.
+	Resource snapshot.Dimension
+	// Mismatch is the message of the filter that rejects the pods. It is empty if all filters pass.
+	Mismatch string
+	// Outlasts is true if the nodes would be drained before the gang ends.
+	Outlasts bool
+	// WastesGPUs is true if the pods need no GPUs, and a cheaper group without GPUs can run them.
+	WastesGPUs bool
 }
 
-// Refusals returns why each node group that the queue may use provides no nodes for some equal pods, in the order in
-// which the groups are tried. It is for the status of a gang: to decide, the first reason is enough.
-// except is a group to leave out, or nil.
+// Refusals says, for each node group that the queue may use, why it cannot provide nodes for some equal pods. The groups are in the order
+// in which they are tried. This is only needed for a gang's status, because the decision itself stops at the first reason. except is a
+// group to leave out, and may be nil.
 func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (refusals []Refusal) {
 	for k := range p.offers {
 		o := &p.offers[k]
@@ -28,7 +33,7 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 		if o.Template != nil {
 			r.Resource = pods[0].RequestOn(o.Template).ShortOf(o.Template.Free())
 			r.Outlasts, r.WastesGPUs = p.outlasts(*o), p.cheaperGroup(pods[0], *o) != ""
-			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // the decision has reported an error
+			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // The decision has already reported any error.
 		}
 		refused := r.Resource != snapshot.NumDimensions || r.Mismatch != "" || r.Outlasts || r.WastesGPUs ||
 			o.Unavailable != Available

@@ -11,8 +11,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
-// WithRemedies decides which broken nodes are replaced, and which pods are kept from nodes whose kubelets reject them.
-// It returns a copy of the snapshot in which both hold, or the snapshot itself if no node is faulty.
+// WithRemedies decides which broken nodes are replaced, and which pods are kept away from nodes whose kubelets reject them. It returns a
+// copy of the snapshot with these remedies applied, or the snapshot itself if no node is faulty.
 func WithRemedies(before *snapshot.Snapshot) *snapshot.Snapshot {
 	if len(before.BrokenNodes)+len(before.RejectedPods)+
 		len(before.Remedies.Backoffs)+len(before.Remedies.Repairs) == 0 {
@@ -38,17 +38,17 @@ func WithRemedies(before *snapshot.Snapshot) *snapshot.Snapshot {
 	return s
 }
 
-// copyIn replaces an element of a list with a copy that may be changed.
+// copyIn replaces an element of a list with a copy, and returns the copy so that the caller can modify it.
 func copyIn[T any](list []*T, element *T) *T {
 	k := slices.Index(list, element)
 	list[k] = new(*element)
 	return list[k]
 }
 
-// chooseRepairs returns one broken node of each node group. If many nodes report an error, the driver may be the cause,
-// and new nodes would have it too.
+// chooseRepairs returns the broken nodes to replace now, at most one in each node group. If many nodes report an error, the driver may be
+// the cause, and their replacements would have the same problem.
 func chooseRepairs(s *snapshot.Snapshot) (repairs []string) {
-	busy := map[string]bool{} // by node group
+	busy := map[string]bool{} // The key is the name of the node group.
 	for _, name := range slices.Concat(s.Remedies.Repairs, s.BrokenNodes) {
 		if n := s.Node(name); n != nil && !busy[n.Group] && slices.Contains(s.BrokenNodes, name) {
 			repairs, busy[n.Group] = append(repairs, name), true
@@ -57,17 +57,17 @@ func chooseRepairs(s *snapshot.Snapshot) (repairs []string) {
 	return repairs
 }
 
-// backOffRejected returns the back-offs with those for newly rejected pods. Their controllers replace these pods, and
-// the replacements would be bound to the same nodes again, or to new ones.
+// backOffRejected returns the current back-offs, including new ones for the pods that kubelets have just rejected. Controllers replace
+// these pods. Without a back-off, the replacements would be bound to the same nodes again, or to new nodes that reject them too.
 func backOffRejected(s *snapshot.Snapshot) []snapshot.RejectionBackoff {
 	expired := func(b snapshot.RejectionBackoff) bool { return !s.Now.Before(b.Expires) }
 	all := rejectionBackoffs(slices.DeleteFunc(slices.Clone(s.Remedies.Backoffs), expired))
 	for _, p := range s.RejectedPods {
 		b := all.find(p.Node, "", p)
-		if s.Now.Before(b.Until) { // pods that were bound together count once
+		if s.Now.Before(b.Until) { // Pods that were bound together count as one failure.
 			continue
 		}
-		// Most rejections end within seconds: a device is still in use, for example.
+		// Most rejections end within seconds, for example when a device was still in use.
 		extendRejection(b, s.Now, 15*time.Second, 15*time.Minute)
 		n := s.Node(p.Node)
 		if n == nil || n.Group == "" || runsInNodeGroup(s, n.Group, p.Class) {
@@ -78,7 +78,7 @@ func backOffRejected(s *snapshot.Snapshot) []snapshot.RejectionBackoff {
 			continue
 		}
 		b.RejectedOn, b.Expires = append(slices.Clip(b.RejectedOn), p.Node), s.Now.Add(time.Hour)
-		if len(b.RejectedOn) > 1 { // a new node is expected to do the same
+		if len(b.RejectedOn) > 1 { // After a second node, any new node of the group is expected to reject the pods too.
 			extendRejection(b, s.Now, 5*time.Minute, time.Hour)
 		}
 	}
@@ -107,7 +107,7 @@ func extendRejection(b *snapshot.RejectionBackoff, now time.Time, first, longest
 	b.Failures, b.Until, b.Expires = b.Failures+1, now.Add(wait), now.Add(2*wait+longest)
 }
 
-// runsInNodeGroup reports whether pods of a class run on nodes of a node group.
+// runsInNodeGroup reports whether any pod of a class is running in a node group.
 func runsInNodeGroup(s *snapshot.Snapshot, nodeGroup, class string) bool {
 	runs := func(p *snapshot.Pod) bool { return p.Class == class && p.Object.Status.Phase == corev1.PodRunning }
 	return slices.ContainsFunc(s.Nodes, func(n *snapshot.Node) bool {

@@ -7,9 +7,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Reserved instances are paid for already. They are used first, and have no price for choices and limits.
+// Reserved instances are already paid for. They are used first, and they count as free when offers are compared and limits are checked.
 
-// addReservations offers the free reserved instances of a group, or says why a group that has no others has none.
+// addReservations adds a group's free reserved instances to an offer. If the group has nothing but reserved instances and none is free, it
+// marks the offer as unavailable and says why.
 func (o *Offer) addReservations(now time.Time) {
 	g, free := o.Group, 0
 	var coming *snapshot.CapacityReservation
@@ -41,14 +42,14 @@ func (o *Offer) addReservations(now time.Time) {
 	}
 }
 
-// withoutPrice returns a group as it counts against limits if its nodes are reserved.
+// withoutPrice returns a copy of a group with the price that a reserved node counts against the limits.
 func withoutPrice(g *snapshot.NodeGroup) *snapshot.NodeGroup {
 	paid := *g
 	paid.Price = g.NodeCost(true).Limited
 	return &paid
 }
 
-// withRoomFor returns a group without a price that can grow by some instances.
+// withRoomFor is like withoutPrice, but also limits the group to the given number of additional instances.
 func withRoomFor(g *snapshot.NodeGroup, more int) *snapshot.NodeGroup {
 	paid := withoutPrice(g)
 	paid.Max = min(g.Max, liveInstances(g)+more)
@@ -56,7 +57,7 @@ func withRoomFor(g *snapshot.NodeGroup, more int) *snapshot.NodeGroup {
 	return paid
 }
 
-// chargedAs returns a group with the price that one of its instances has for limits.
+// chargedAs returns the group with the price that one of its instances counts against the limits.
 func chargedAs(g *snapshot.NodeGroup, instance string) *snapshot.NodeGroup {
 	if g.IsReserved(instance) {
 		return withoutPrice(g)
@@ -64,7 +65,7 @@ func chargedAs(g *snapshot.NodeGroup, instance string) *snapshot.NodeGroup {
 	return g
 }
 
-// reservedOf returns how many of some requested nodes are known to be reserved.
+// reservedOf returns how many of some requested nodes are known to be reserved instances.
 func reservedOf(g *snapshot.NodeGroup, part snapshot.RequestedNodes) (n int) {
 	for _, id := range part.Instances {
 		if g.IsReserved(id) {

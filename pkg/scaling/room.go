@@ -9,24 +9,26 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Room is what brings a purchase within the scaling limits, when empty nodes use these limits up. Empty nodes are kept
-// for pods that may come, by a CapacityBuffer, a warm minimum or the idle time. Pods that exist go first.
+// Room describes how a purchase can be brought within scaling limits that empty nodes are using up. Empty nodes are kept by a
+// CapacityBuffer, a warm minimum or their idle time, for pods that may come in the future. Pods that already exist take precedence.
 type Room struct {
-	Freed  map[string]bool // Freed has the instances that have to be terminated.
-	Needed map[string]bool // Needed has the empty instances that the pods will use beside the new nodes.
+	Freed map[string]bool // Freed has the instances that have to be terminated.
+	// Needed has the empty instances that the pods will use in addition to the new nodes.
+	Needed map[string]bool
 }
 
 // EmptyNode is an instance that runs no work and could be terminated to make room.
 type EmptyNode struct {
 	snapshot.Instance
-	group     *snapshot.NodeGroup
-	isLeaving bool // Its termination has begun, but it still counts against the limits.
+	group *snapshot.NodeGroup
+	// isLeaving is true if the node's termination has begun, but the node still counts against the limits.
+	isLeaving bool
 }
 
-// EmptyNodes returns the nodes that could make room. It leaves out those that the decision uses for gangs, by node
-// name or instance ID, and those that are paid for anyway.
+// EmptyNodes returns the nodes that could be terminated to make room. It leaves out reserved instances, which are paid for anyway, and the
+// nodes that the decision uses for gangs. inUse reports the latter, given a node name or an instance ID.
 func EmptyNodes(s *snapshot.Snapshot, inUse func(name string) bool) (nodes []EmptyNode) {
-	idle := map[string]*snapshot.Node{} // These are few, which saves a search for the node of each instance.
+	idle := map[string]*snapshot.Node{} // These nodes are few, and listing them saves a lookup for each instance.
 	for _, n := range s.Nodes {
 		if !n.IdleSince.IsZero() {
 			idle[n.Name] = n
@@ -49,8 +51,8 @@ func EmptyNodes(s *snapshot.Snapshot, inUse func(name string) bool) (nodes []Emp
 	return nodes
 }
 
-// SortByUse orders empty nodes so that the ones which are missed least come first: those that are leaving anyway, then
-// those that nothing keeps, and then the others. Among equals, the most expensive node is first.
+// SortByUse sorts empty nodes so that the ones that would be missed least come first. Nodes that are leaving anyway come first, followed by
+// nodes that no buffer or warm minimum keeps, and then by all others. Within each of these, the most expensive node comes first.
 func SortByUse(nodes []EmptyNode, isKept func(name string) bool) {
 	rank := func(n EmptyNode) int {
 		switch {
@@ -66,14 +68,14 @@ func SortByUse(nodes []EmptyNode, isKept func(name string) bool) {
 	})
 }
 
-// WaitsForRoom reports whether pods lack new nodes because of a limit that terminations could lift.
+// WaitsForRoom reports whether the pods are blocked by a limit that terminating other nodes could resolve.
 func (u *Unavailable) WaitsForRoom() bool { return u.Limit != nil && u.Limit.countsExistingNodes() }
 
-// MakeRoom finds empty nodes whose termination lets the purchase buy nodes for some pods, and prefers the first ones.
-// It returns false if there are none. Otherwise the new nodes count against the limits for the rest of the decision, so
-// that nothing else takes the room while the terminations are under way.
+// MakeRoom finds empty nodes whose termination would let the purchase buy nodes for some pods. It prefers the nodes at the start of the
+// list, and returns false if no terminations would help. If it succeeds, the new nodes count against the limits for the rest of the
+// decision, so that nothing else takes the room while the terminations are in progress.
 //
-// The purchase must be empty, and is only tried out. The pods buy their nodes in a later decision.
+// The purchase must be empty, and is only tried out. A later decision buys the nodes.
 func (p *Purchase) MakeRoom(pods []*snapshot.Pod, empty []EmptyNode) (Room, bool) {
 	empty = aboveMinimum(empty)
 	// The pods should use the empty nodes that suit them. But a small pod, such as a Ray head, may then hold on to the
@@ -91,9 +93,8 @@ func (p *Purchase) MakeRoom(pods []*snapshot.Pod, empty []EmptyNode) (Room, bool
 	return Room{}, false
 }
 
-// KeepRoom lets the nodes for some pods count against the limits while the cloud refuses to launch them. Otherwise a
-// CapacityBuffer would fill the room during each back-off, and its new nodes would be terminated after it. The purchase
-// must be empty, and is only tried out.
+// KeepRoom counts the nodes for some pods against the limits while the cloud refuses to launch them. Otherwise, a CapacityBuffer would fill
+// the room during each back-off, only to have its new nodes terminated afterwards. The purchase must be empty, and is only tried out.
 func (p *Purchase) KeepRoom(pods []*snapshot.Pod) {
 	p.offers = slices.Clone(p.offers)
 	for k := range p.offers {
@@ -108,8 +109,8 @@ func (p *Purchase) KeepRoom(pods []*snapshot.Pod) {
 	p.charge(orders)
 }
 
-// tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. Then it counts as many of
-// these nodes again as the limits allow, so that none is terminated in vain. The caller rolls back.
+// tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. It then counts as many of these nodes again
+// as the limits allow, so that no node is terminated needlessly. The caller must roll back.
 func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty bool) (Room, bool) {
 	nobody := &gang.Info{Gang: &snapshot.Gang{}}
 	for _, n := range empty {
@@ -149,7 +150,7 @@ func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty
 	return room, true
 }
 
-// aboveMinimum returns the first empty nodes of each node group, as far as the group has more than its minimum.
+// aboveMinimum returns the first empty nodes of each node group, but only as many as the group has above its minimum size.
 func aboveMinimum(empty []EmptyNode) []EmptyNode {
 	removable := map[*snapshot.NodeGroup]int{}
 	return slices.DeleteFunc(slices.Clone(empty), func(n EmptyNode) bool {
@@ -161,7 +162,7 @@ func aboveMinimum(empty []EmptyNode) []EmptyNode {
 	})
 }
 
-// exceedsLimits reports whether orders that the limits already count go beyond one of them.
+// exceedsLimits reports whether some orders exceed a limit. The orders must already be counted in the limits.
 func (p *Purchase) exceedsLimits(orders []Order) bool {
 	return slices.ContainsFunc(orders, func(o Order) bool {
 		p.Limits.add(p.queues, o.Group, -1)

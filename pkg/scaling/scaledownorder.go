@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// replica is the pods of one replica.
+// replica holds the pods of one worker replica. A multi-host replica has several.
 type replica []*snapshot.Pod
 
 func replicasOf(g *snapshot.Gang, group string) (replicas []replica) {
@@ -31,7 +31,7 @@ func (r replica) runs() bool { return slices.ContainsFunc(r, isRunning) }
 
 func isRunning(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }
 
-// idleSince returns since when all hosts are idle; zero if one works, or may.
+// idleSince returns the time since which all hosts of the replica have been idle. It returns zero if any host is working or might be.
 func (r replica) idleSince() (since time.Time) {
 	for _, p := range r {
 		if p.RayNode == nil || p.RayNode.IdleSince.IsZero() {
@@ -42,12 +42,12 @@ func (r replica) idleSince() (since time.Time) {
 	return since
 }
 
-// isRequested reports whether the Ray program has asked for the resources of one of its hosts.
+// isRequested reports whether the Ray program has asked for the resources of one of the replica's hosts.
 func (r replica) isRequested() bool {
 	return slices.ContainsFunc(r, func(p *snapshot.Pod) bool { return p.RayNode != nil && p.RayNode.Requested })
 }
 
-// started returns when the last pod was bound; when it was created if it is pending.
+// started returns when the replica's last pod was bound. For a pending pod, its creation time counts instead.
 func (r replica) started() (at time.Time) {
 	for _, p := range r {
 		if p.Started.IsZero() {
@@ -59,23 +59,24 @@ func (r replica) started() (at time.Time) {
 	return at
 }
 
-// rank is in which order replicas are removed.
+// rank determines the order in which replicas are removed. Lower ranks are removed first.
 type rank int
 
 const (
-	rankEvicted     rank = iota // its capacity is needed
-	rankTerminating             // it would be replaced
+	rankEvicted     rank = iota // The replica's capacity is needed for something else.
+	rankTerminating             // The replica is terminating, and KubeRay would replace it.
 	rankPending
-	rankDraining // it accepts no more work
+	rankDraining // The replica accepts no new work.
 	rankIdle
-	rankRequested // idle, and the program has asked for its resources
-	rankUnused    // something runs, and does not use the GPUs
-	rankBusy      // or unknown
+	rankRequested // The replica is idle, but the Ray program has asked for its resources.
+	rankUnused    // Something runs on the replica, but does not use the GPUs.
+	rankBusy      // The replica is working, or its state is unknown.
 )
 
-// scaleDownOrder is the replicas of a group in the order in which they are removed.
+// scaleDownOrder holds the replicas of a worker group in the order in which they are removed.
 type scaleDownOrder struct {
-	fresh    bool // what the head reports is recent enough to act on it
+	// fresh is true if the head's last report is recent enough to act on.
+	fresh    bool
 	replicas []replica
 	ranks    []rank
 }
@@ -84,9 +85,9 @@ func newScaleDownOrder(g *snapshot.Gang, grp *snapshot.Subgroup, evicted, bound 
 	o := scaleDownOrder{fresh: g.Ray.Status != nil && g.Ray.Status.Fresh, replicas: replicasOf(g, grp.Name)}
 	slices.SortStableFunc(o.replicas, func(a, b replica) int {
 		rankA, rankB := o.rankOf(a, evicted, bound), o.rankOf(b, evicted, bound)
-		byTime := b.started().Compare(a.started()) // the youngest first
+		byTime := b.started().Compare(a.started()) // The youngest replica goes first.
 		if rankA == rankIdle || rankA == rankRequested {
-			byTime = a.idleSince().Compare(b.idleSince()) // the longest idle first
+			byTime = a.idleSince().Compare(b.idleSince()) // The replica that has been idle longest goes first.
 		}
 		return cmp.Or(cmp.Compare(rankA, rankB), byTime, cmp.Compare(a.name(), b.name()))
 	})
@@ -123,8 +124,9 @@ func (o *scaleDownOrder) rankOf(r replica, evicted, bound []string) rank {
 	return rankBusy
 }
 
-// first returns how many replicas to remove if n fewer are wanted of the number that the spec has: replicas that do not
-// exist yet are the better ones to do without, so that running ones are removed instead only if they are evicted.
+// first returns how many replicas to remove from the start of the order if the group should shrink by n. replicas is the number in the
+// group's spec. If some of these replicas do not exist yet, it is better to do without them, so running replicas are then removed only if
+// they are evicted.
 func (o *scaleDownOrder) first(n, replicas int) int {
 	for k := range min(n, len(o.replicas)) {
 		if replicas > len(o.replicas) && o.ranks[k] > rankPending {
@@ -134,14 +136,14 @@ func (o *scaleDownOrder) first(n, replicas int) int {
 	return min(n, len(o.replicas))
 }
 
-// idle returns how many of the first replicas do no work.
+// idle returns how many replicas at the start of the order do no work.
 func (o *scaleDownOrder) idle() int {
 	n, _ := slices.BinarySearch(o.ranks, rankIdle+1)
 	return n
 }
 
-// removesRunning reports whether removing the first n replicas, or the number of replicas that remain, stops any that
-// run.
+// removesRunning reports whether a resize stops any running replica. The resize removes the first n replicas, and leaves the given number
+// of remaining replicas.
 func (o *scaleDownOrder) removesRunning(n, remaining int) bool {
 	running := 0
 	for _, r := range o.replicas {
@@ -152,8 +154,8 @@ func (o *scaleDownOrder) removesRunning(n, remaining int) bool {
 	return running > remaining || slices.Contains(o.ranks[:n], rankEvicted)
 }
 
-// removed returns the pods of the first n replicas and how each is drained. Without a grace period, preempted ones are
-// not.
+// removed returns the pods of the first n replicas, and says how each of them is drained. Busy workers are drained only if there is a grace
+// period.
 func (o *scaleDownOrder) removed(n int, grace time.Duration) (out []plan.RemovedWorker) {
 	for k, r := range o.replicas[:n] {
 		for _, p := range r {

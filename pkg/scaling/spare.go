@@ -10,16 +10,18 @@ import (
 // spareInterval is how often spare capacity shrinks when nothing else happens.
 const spareInterval = 5 * time.Minute
 
-// demandMemory is the time constant of the moving average of demand. Jobs arrive in bursts.
+// demandMemory is the time constant of the moving average of demand. It is long enough to smooth out bursts of jobs.
 const demandMemory = 20 * time.Minute
 
 // maxCoveredGPUs is the largest gang that spare GPUs are meant for. Larger ones are so rare that they may wait for a boot.
 const maxCoveredGPUs = 16
 
-// BufferSize returns for how many pods a CapacityBuffer keeps capacity, and when to ask again (zero: it is constant).
+// BufferSize returns the number of pods for which a CapacityBuffer keeps capacity. It also returns when to ask again, or zero if the size
+// does not shrink over time.
 //
-// With a spare factor, that is a multiple of the square root of the GPUs that are requested while a node boots: ending
-// work frees the mean demand, so only its deviation needs spare capacity (square-root staffing).
+// With a spare factor, the buffer grows with demand. Work that ends frees enough GPUs for the average demand, so spare capacity only has to
+// cover the fluctuations. These grow with the square root of the GPUs that are requested during one boot, and the buffer is that square
+// root times the factor. Queueing theory calls this square-root staffing.
 func (m *Market) BufferSize(b snapshot.Buffer) (pods int, next time.Time) {
 	group, now := b.Groups[0], m.Snapshot.Now
 	if b.SpareFactor == 0 {
@@ -47,7 +49,8 @@ func (m *Market) BufferSize(b snapshot.Buffer) (pods int, next time.Time) {
 	return pods, now.Truncate(spareInterval).Add(spareInterval)
 }
 
-// HourlyCostSince returns the price of the nodes that only the placements from an index of Changes on keep alive.
+// HourlyCostSince returns the hourly price of the nodes that are kept running only by the latest placements. first is the index of the
+// first such placement in the model's Changes.
 func (m *Market) HourlyCostSince(first int) (price snapshot.Dollars) {
 	counted := map[*snapshot.Node]bool{nil: true}
 	for k, c := range m.Nodes.Changes {
@@ -61,7 +64,8 @@ func (m *Market) HourlyCostSince(first int) (price snapshot.Dollars) {
 	return price
 }
 
-// MayCost reports whether a buffer stays within its share of the bill with nodes that have some price.
+// MayCost reports whether a buffer may keep nodes with the given hourly price. Only the default buffer is limited, to a percentage of the
+// cluster's hourly cost.
 func (m *Market) MayCost(b snapshot.Buffer, price snapshot.Dollars) bool {
 	return !b.IsDefault() || int64(price)*100 <= int64(m.Limits.cluster.cost)*b.MaxPercent
 }

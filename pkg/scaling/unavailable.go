@@ -8,26 +8,32 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Unavailable is why no nodes can be bought for some pods.
+// Unavailable says why no nodes can be bought for some pods. Several of its fields may be set, for different node groups.
 type Unavailable struct {
-	Pod      *snapshot.Pod  // the first that fits no node that can be bought
-	Limit    *ExceededLimit // a node group would fit, and a limit forbids to buy from it
-	Offer    *Offer         // a node group would fit, and the cloud does not launch its nodes now
-	Rejected *Offer         // kubelets of a node group that would fit refuse such pods
-	Zone     *Offer         // a node group would fit, and is in another zone than the gang
-	Failed   *PodSetBackoff // such pods did not fit on nodes that were recently bought for them
+	// Pod is the first pod that fits on no node that can be bought.
+	Pod *snapshot.Pod
+	// Limit is set if a node group would suit the pods, but a limit forbids buying from it.
+	Limit *ExceededLimit
+	// Offer is set if a node group would suit the pods, but the cloud does not launch its nodes at the moment.
+	Offer *Offer
+	// Rejected is set if a node group would suit the pods, but its kubelets reject such pods.
+	Rejected *Offer
+	// Zone is set if a node group would suit the pods, but is not in the gang's zone.
+	Zone *Offer
+	// Failed is set if a recent purchase for such pods has failed.
+	Failed *PodSetBackoff
 
-	// Domain is why a node group that would fit does not provide a required topology domain.
+	// Domain is set if a node group would suit the pods, but does not provide the required topology domain.
 	Domain *DomainRefusal
 
-	// Ambiguous are two node groups on which the pods fit, so that the autoscalers of both could add nodes for them.
+	// Ambiguous names two node groups that both suit the pods, so that the autoscalers of both might add nodes for them.
 	Ambiguous [2]string
 
-	Outlasts bool // a node group would fit, and its nodes are drained before the gang ends
-
+	// Outlasts is true if a node group would suit the pods, but its nodes would be drained before the gang ends.
+	Outlasts bool
 }
 
-// Until returns when nodes may be available again by time alone; zero: unknown.
+// Until returns when nodes may become available again by themselves, or zero if that is unknown.
 func (u *Unavailable) Until() time.Time {
 	switch {
 	case u.Limit != nil:
@@ -42,25 +48,32 @@ func (u *Unavailable) Until() time.Time {
 	return time.Time{}
 }
 
-// DomainRefusal is why the nodes of a group, which fit some pods, are not bought for their required level.
+// DomainRefusal says why a group's nodes are not bought for some pods that would fit on them but require a topology level.
 type DomainRefusal struct {
 	Offer      *Offer
 	Constraint *snapshot.TopologyConstraint
 
-	MissingLabel   string // This is the label of a level that its nodes do not get, or empty if they get all.
-	ChosenAtLaunch bool   // The cloud chooses their domain.
-	Home           string // This is the domain that the pods have to join, or empty if any will do.
+	// MissingLabel is the label of a level that the nodes do not get. It is empty if they get the labels of all levels.
+	MissingLabel string
+	// ChosenAtLaunch is true if the cloud chooses the domain of the nodes.
+	ChosenAtLaunch bool
+	// Home is the domain that the pods have to join. It is empty if any domain will do.
+	Home string
 }
 
-// setback is what has kept the pods of one role from new nodes, in any attempt of a placement.
+// setback records what has kept the pods of one role from getting new nodes, across all attempts of a placement.
 type setback struct {
 	Unavailable
-	missing  snapshot.Resources // This is the least that the role requested beyond the nodes that are there.
-	limited  *choice            // Limit was met while nodes of this offer were being added.
-	progress int                // This is the most changes in the model with which the role got stuck.
+	// missing is the smallest request that the role had left after using the existing nodes.
+	missing snapshot.Resources
+	// limited is the offer whose nodes were being added when Limit was reached.
+	limited *choice
+	// progress measures how far the best attempt got before the role was stuck, as the number of changes in the model.
+	progress int
 }
 
-// noteLimit keeps one of the limits that were met, whatever their order was. One that ends by itself says most.
+// noteLimit records a limit that was reached. If several limits are reached, the result does not depend on their order. A limit that ends
+// by itself is preferred, because it tells the user the most.
 func (why *setback) noteLimit(limit *ExceededLimit, c *choice) {
 	ends := !limit.Until.IsZero()
 	if why.limited == nil || ends && why.Limit.Until.IsZero() || ends != why.Limit.Until.IsZero() && c.rank >= why.limited.rank {
@@ -68,7 +81,7 @@ func (why *setback) noteLimit(limit *ExceededLimit, c *choice) {
 	}
 }
 
-// setbackOf returns the record for the role of a pod that fits no node.
+// setbackOf returns the setback for the role of a pod that fits on no node, and creates it on first use.
 func (b *buyer) setbackOf(p *snapshot.Pod) *setback {
 	why := b.setbacks[roleOf(p)]
 	if why == nil {
@@ -80,7 +93,7 @@ func (b *buyer) setbackOf(p *snapshot.Pod) *setback {
 	return why
 }
 
-// unavailable returns why a placement has failed: the setbacks of the role that stopped the most successful attempt.
+// unavailable returns why a placement has failed. It reports the setback of the role that stopped the attempt which got furthest.
 func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 	why := cmp.Or(b.stuck, &setback{Unavailable: Unavailable{Pod: pods[0]}})
 	why.Limit = b.limitFor(why)
@@ -88,7 +101,7 @@ func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 	if !b.gang.RequiresDomain() {
 		return &why.Unavailable
 	}
-	for k := range b.offers { // An offer that nothing else stands in the way of is in the wrong place.
+	for k := range b.offers { // If nothing else rules an offer out, it must be in the wrong zone or domain.
 		o := &b.offers[k]
 		if o.Template == nil || why.limited != nil && o.pool() == why.limited.pool() {
 			continue
@@ -106,7 +119,8 @@ func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 	return &why.Unavailable
 }
 
-// limitFor returns the limit of a setback as it stands without the nodes that were only tried, for all nodes that are needed.
+// limitFor computes a setback's limit again for the status. The result leaves out the nodes that were only tried, and covers all nodes that
+// the role needs.
 func (b *buyer) limitFor(why *setback) *ExceededLimit {
 	if why.Limit == nil {
 		return nil

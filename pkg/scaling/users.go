@@ -7,14 +7,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// User is a gang that uses up a limit on purchases.
+// User is a gang that uses part of a limit on purchases.
 type User struct {
-	Gang string // as snapshot.ObjectRef.String prints it; "" for nodes that no gang uses
-	Used int64  // in the unit of ExceededLimit.Used
+	// Gang is formatted by snapshot.ObjectRef.String. It is empty for nodes that no gang uses.
+	Gang string
+	// Used is in the same unit as ExceededLimit.Used.
+	Used int64
 }
 
-// Users returns who uses a limit, the largest users first. It is for statuses, and reads all nodes. What the decision
-// itself buys is not included.
+// Users returns the gangs that use a limit, starting with the largest user. It reads all nodes, and is only meant for statuses. The
+// purchases of the current decision are not included.
 func (l *Limits) Users(e *ExceededLimit) []User {
 	u := limitUsers{Limits: l, limit: e, used: map[*snapshot.Gang]int64{}}
 	byName := map[string]int64{}
@@ -32,7 +34,7 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 		case used == 0:
 		case g == nil:
 			byName[""] += used
-		case used*10 >= e.Used: // a status does not name smaller users, because there may be thousands
+		case used*10 >= e.Used: // A status does not name smaller users, because there may be thousands of them.
 			byName[g.Ref().String()] += used
 		}
 	}
@@ -46,22 +48,22 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 	return users
 }
 
-// limitUsers sums up what gangs use of one limit, by the rules of NewLimits.
+// limitUsers adds up how much of one limit each gang uses. It has to follow the rules of NewLimits.
 type limitUsers struct {
 	*Limits
 	limit *ExceededLimit
 	used  map[*snapshot.Gang]int64
 }
 
-// concerns reports whether the limit is for a queue: every one is for the cluster.
+// concerns reports whether a queue's usage counts against the limit. All queues count against a limit of the cluster.
 func (u *limitUsers) concerns(queue string) bool {
 	return u.limit.Queue == "" || slices.Contains(u.pathOf(queue), u.limit.Queue)
 }
 
-// addNodes adds requested nodes to the gang that they are for, others to the gangs that run there, and idle ones to
-// none.
+// addNodes attributes all nodes to their users. A requested node counts for the gang that requested it, and any other node counts for the
+// gangs that run on it. An idle node counts for no gang.
 func (u *limitUsers) addNodes() {
-	requested, idle := map[string]bool{}, map[string]bool{} // by instance
+	requested, idle := map[string]bool{}, map[string]bool{} // The keys are instance IDs.
 	for _, b := range u.snapshot.CapacityRequests {
 		for _, part := range b.Nodes {
 			for _, id := range part.Instances {
@@ -74,7 +76,8 @@ func (u *limitUsers) addNodes() {
 			}
 		}
 	}
-	// A gang on one node is no large user of a limit of twenty nodes, unless it has also requested some.
+	// If one node is less than a twentieth of the usage, a gang on a single node is too small to be named, unless it has also requested
+	// nodes. Skipping such gangs saves time in large clusters.
 	skipsWhole := len(u.used) == 0 && !slices.ContainsFunc(u.snapshot.NodeGroups, func(g *snapshot.NodeGroup) bool {
 		return g.Template == nil || u.amount(g, 1)*20 >= u.limit.Used
 	})
@@ -100,7 +103,7 @@ func (u *limitUsers) addNodes() {
 	}
 }
 
-// addPods adds the pods of a node, and the node once to every gang.
+// addPods attributes a node to the gangs that run on it. For limits on the number of nodes, each gang counts with the whole node.
 func (u *limitUsers) addPods(gangs []occupant, g *snapshot.NodeGroup) {
 	for _, o := range gangs {
 		used := u.amount(g, 1)
@@ -111,7 +114,7 @@ func (u *limitUsers) addPods(gangs []occupant, g *snapshot.NodeGroup) {
 			used = int64(g.Price) * o.share / 1000
 		default:
 		}
-		small := o.whole && used*10 < u.limit.Used && u.used[o.gang] == 0 // Users leaves it out
+		small := o.whole && used*10 < u.limit.Used && u.used[o.gang] == 0 // Users would leave it out.
 		if !small && u.concerns(o.queue) {
 			u.used[o.gang] += used
 		}

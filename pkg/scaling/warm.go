@@ -12,28 +12,34 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// WarmPodSet stands for the pod set of a gang in purchases that keep nodes warm.
+// WarmPodSet takes the place of a gang's pod set hash in purchases for warm minimums.
 const WarmPodSet = "warm"
 
-// API versions of what keeps nodes warm, as CapacityRequests name it.
+// CapacityRequests for warm minimums refer to their owners with these API versions.
 const (
 	queueVersion     = "scheduling.run.ai/v2"
 	nodeGroupVersion = "config.capmgr.io/v1alpha1"
 )
 
-// Warm keeps the minimum sizes of node groups and queues, out of what the gangs of a decision left.
+// Warm maintains the minimum sizes of node groups and the minGPUs of queues. It uses the capacity that the gangs have left in a decision,
+// and buys the rest.
 type Warm struct {
 	*Market
-	Used  func(node string) bool // whether the decision uses a node, by name or instance
-	Lacks bool                   // after Keep: the nodes that exist are too few for the minimum of a queue
+	// Used reports whether the decision uses a node, given its name or instance ID.
+	Used func(node string) bool
+	// Lacks is set by Keep if the existing nodes are too few for a queue's minimum.
+	Lacks bool
 
-	kept      map[string]bool  // idle nodes that are kept, by name
-	counted   map[string]bool  // nodes that count for some queue already, by name
-	milliGPUs map[string]int64 // by queue, descendants included: free GPUs that count for its minimum
+	// kept has the names of the idle nodes that are kept.
+	kept map[string]bool
+	// counted has the names of the nodes that already count for some queue.
+	counted map[string]bool
+	// milliGPUs has the GPUs that count towards each queue's minimum but are not in Limits, including the queue's descendants.
+	milliGPUs map[string]int64
 	steps     []plan.Step
 }
 
-// Keep returns the idle nodes that are kept, by name, and the purchases that are needed.
+// Keep returns the names of the idle nodes that have to be kept, and the steps that buy the missing nodes.
 func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kept map[string]bool, steps []plan.Step) {
 	w.kept, w.counted, w.milliGPUs = map[string]bool{}, map[string]bool{}, map[string]int64{}
 	for _, o := range w.Offers {
@@ -48,7 +54,7 @@ func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kep
 	queues = slices.DeleteFunc(slices.Clone(queues), func(q *snapshot.Queue) bool {
 		return q.Invalid != "" || w.Snapshot.PurchaseLimits[q.Name].MinGPUs <= 0 || w.Limits.budgets.Spent(q.Name) != nil
 	})
-	// Queues further down first: what they have counts for their ancestors as well.
+	// Deeper queues come first, because their GPUs also count for their ancestors.
 	slices.SortStableFunc(queues, func(a, b *snapshot.Queue) int {
 		return cmp.Compare(len(pathOf(b.Name)), len(pathOf(a.Name)))
 	})
@@ -61,8 +67,8 @@ func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kep
 	return w.kept, w.steps
 }
 
-// keepQueue counts what a queue has and free GPUs that no other queue counts, keeps idle nodes, the cheapest first, and
-// buys the rest.
+// keepQueue maintains the minGPUs of one queue. The GPUs that the queue already uses count first. It then keeps the cheapest nodes with
+// free GPUs that no other queue counts, and buys whatever is still missing.
 func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 	limits := w.Snapshot.PurchaseLimits[q.Name]
 	missing := limits.MinGPUs*1000 - w.Limits.UsedMilliGPUs(q.Name) - w.milliGPUs[q.Name]
@@ -88,7 +94,7 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 				Name:       q.Name,
 				UID:        q.UID,
 			}, q.Name, o, count)
-			return // one purchase at a time
+			return // A queue makes only one purchase at a time.
 		}
 	}
 }
@@ -96,11 +102,12 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 // freeNode is a node with free GPUs, and what it costs to keep it.
 type freeNode struct {
 	*cluster.Node
-	price snapshot.Dollars // per hour; 0 if it stays anyway
+	// price is the hourly price of the node, or 0 if the node keeps running anyway.
+	price snapshot.Dollars
 }
 
-// cheapestNodes returns nodes with the GPUs that are missing, all if they have fewer: repeatedly the one that costs
-// least for each GPU that is still missing, without those that the later ones make unnecessary.
+// cheapestNodes returns a cheap set of nodes that together have the missing GPUs, or all nodes if they have too few. It repeatedly picks
+// the node that costs least per GPU that is still missing, and then drops the nodes that later picks have made unnecessary.
 func cheapestNodes(nodes []freeNode, missing int64) (chosen []freeNode) {
 	for missing > 0 && len(nodes) > 0 {
 		k := cheapestFor(nodes, missing)
@@ -115,7 +122,7 @@ func cheapestNodes(nodes []freeNode, missing int64) (chosen []freeNode) {
 	return chosen
 }
 
-// cheapestFor returns the index of the node that costs least for each GPU that is missing, and of those the largest.
+// cheapestFor returns the index of the node that costs least per missing GPU. If several nodes cost the same, the largest one wins.
 func cheapestFor(nodes []freeNode, missing int64) (best int) {
 	used := func(n freeNode) int64 { return min(n.Free().MilliGPU, missing) }
 	for k, n := range nodes {
@@ -127,7 +134,7 @@ func cheapestFor(nodes []freeNode, missing int64) (best int) {
 	return best
 }
 
-// freeNodes returns the nodes of some offers with free GPUs that do not count for a queue yet, by name.
+// freeNodes returns the nodes of some offers that have free GPUs and do not count for any queue yet.
 func (w *Warm) freeNodes(offers []Offer) (nodes []freeNode) {
 	price := map[string]snapshot.Dollars{}
 	for _, o := range offers {
@@ -135,7 +142,7 @@ func (w *Warm) freeNodes(offers []Offer) (nodes []freeNode) {
 	}
 	add := func(n *cluster.Node) {
 		each, offered := price[n.Group]
-		// Limits count what is requested or bought.
+		// Nodes that are requested or being bought are already counted by Limits.
 		if !offered || n.InstanceID == "" || isRequested(w.Snapshot, n.InstanceID) ||
 			n.Free().MilliGPU <= 0 || w.counted[n.Name] {
 			return
@@ -156,8 +163,9 @@ func (w *Warm) freeNodes(offers []Offer) (nodes []freeNode) {
 	return nodes
 }
 
-// countPlaced counts the GPUs that the decision gives to pending pods: Limits know only what was bound before, and what
-// is requested or bought. A pod may have been placed more than once, and a relocated pod may no longer have a gang.
+// countPlaced counts the GPUs that this decision allocates to pending pods on existing nodes. Limits does not know about them, because it
+// only counts pods that were bound earlier, and nodes that are requested or being bought. A pod may have been placed more than once, and a
+// relocated pod may no longer have a gang.
 func (w *Warm) countPlaced(pathOf func(string) []string) {
 	nodes := map[*snapshot.Pod]*snapshot.Node{}
 	for _, c := range w.Nodes.Changes {
@@ -175,7 +183,8 @@ func (w *Warm) countPlaced(pathOf func(string) []string) {
 	}
 }
 
-// take takes up to count nodes within all limits and returns how many. Fewer than all of them are useful as well.
+// take counts up to count new nodes against the limits, and returns how many the limits allow. Unlike a gang, a warm minimum also benefits
+// from fewer nodes than it asked for.
 func (w *Warm) take(queues []string, o Offer, count int) int {
 	if o.Unavailable != Available || w.failedBefore(o.Group, WarmPodSet) != nil {
 		return 0
@@ -188,7 +197,7 @@ func (w *Warm) take(queues []string, o Offer, count int) int {
 	return max(0, count)
 }
 
-// purchase adds the steps of a purchase that is for no gang.
+// purchase adds the step that buys nodes for a warm minimum.
 func (w *Warm) purchase(owner snapshot.ObjectRef, queue string, o Offer, count int) {
 	if count == 0 {
 		return

@@ -10,22 +10,23 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// resize decides about one worker group.
+// resize computes the change to one worker group.
 type resize struct {
 	now   time.Time
 	gang  *snapshot.Gang
 	group *snapshot.Subgroup
 	*snapshot.WorkerGroup
-	grant *Grant // nil: the decision has no opinion
+	// grant is nil if the decision has not determined a size for the group.
+	grant *Grant
 }
 
-// step returns the change of the group, nil if there is none, and when time alone changes the answer.
+// step returns the step that changes the group, or nil if there is no change. It also returns when the result may change by itself.
 func (r *resize) step() (plan.Step, time.Time) {
 	if r.gang.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 		return r.setMaxReplicas()
 	}
 	if r.deletionPending() {
-		return nil, time.Time{} // KubeRay does nothing to the group before those pods are gone
+		return nil, time.Time{} // KubeRay does not touch the group until these pods are gone.
 	}
 	step := plan.ResizeWorkerGroup{
 		Gang:               r.gang.Ref(),
@@ -52,14 +53,14 @@ func (r *resize) ref() plan.WorkerGroupRef {
 	return plan.WorkerGroupRef{Name: r.group.Name, Index: r.Index, Hosts: r.Hosts}
 }
 
-// deletionPending reports whether a pod exists that workersToDelete names.
+// deletionPending reports whether any pod that workersToDelete names still exists.
 func (r *resize) deletionPending() bool {
 	return len(r.WorkersToDelete) > 0 && slices.ContainsFunc(r.gang.Members, func(p *snapshot.Pod) bool {
 		return p.Group == r.group.Name && slices.Contains(r.WorkersToDelete, p.Name)
 	})
 }
 
-// scale sets the number of replicas and the workers to remove, or returns when it can.
+// scale fills in the new number of replicas and the workers to remove. If the change has to wait, it returns when the change is allowed.
 func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 	to, cause := r.target()
 	var reason message.Text
@@ -82,7 +83,8 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 		}
 		order := newScaleDownOrder(r.gang, r.group, grant.Evicted, grant.Bound)
 		n := order.first(r.Replicas-to, r.Replicas)
-		if cause != plan.Granted && IsStalled(r.WorkerGroup, r.now) { // Idle workers do not wait for pods that will not come.
+		if cause != plan.Granted && IsStalled(r.WorkerGroup, r.now) {
+			// Idle workers are removed without waiting for pods that will never be created.
 			n = max(n, min(r.Replicas-to, order.idle(), len(order.replicas)-gang.LeastReplicas(r.group)))
 		}
 		if due := r.LastScaleUp.Add(stabilization); r.now.Before(due) && !order.removesRunning(n, to) {
@@ -98,7 +100,7 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 	return time.Time{}
 }
 
-// target returns the number of replicas to have, and why.
+// target returns the number of replicas that the group should have, and the cause of that number.
 func (r *resize) target() (to int, cause plan.Cause) {
 	least := gang.LeastReplicas(r.group)
 	to, cause = r.Replicas, plan.Granted
@@ -115,7 +117,7 @@ func (r *resize) target() (to int, cause plan.Cause) {
 	return max(to, least), cause
 }
 
-// idleSurplus counts replicas beyond the desired ones that have been idle for long enough.
+// idleSurplus counts the replicas beyond the desired number that have been idle for long enough to be removed.
 func (r *resize) idleSurplus() (n int) {
 	for _, since := range r.idleTimes() {
 		if r.now.Sub(since) >= SurplusIdleTimeout {
@@ -125,7 +127,7 @@ func (r *resize) idleSurplus() (n int) {
 	return max(0, min(n, r.Replicas-r.DesiredReplicas))
 }
 
-// surplusDue returns when the next replica beyond the desired ones has been idle for long enough; zero: never.
+// surplusDue returns when the next replica beyond the desired number will have been idle for long enough, or zero if there is none.
 func (r *resize) surplusDue() (due time.Time) {
 	for _, since := range r.idleTimes() {
 		if at := since.Add(SurplusIdleTimeout); at.After(r.now) {
@@ -135,8 +137,9 @@ func (r *resize) surplusDue() (due time.Time) {
 	return due
 }
 
-// idleTimes returns since when replicas are idle that the program has not asked for, if the group has more than the
-// desired ones. It returns none while work is waiting that these replicas could run, such as a placement group.
+// idleTimes returns, for each idle replica that the Ray program has not asked for, the time at which it became idle. It returns nothing
+// unless the group has more than its desired replicas. It also returns nothing while work that these replicas could run is waiting, such as
+// a placement group.
 func (r *resize) idleTimes() (times []time.Time) {
 	status := r.gang.Ray.Status
 	if !r.gang.Ray.Opportunistic || status == nil || !status.Fresh ||
@@ -151,8 +154,8 @@ func (r *resize) idleTimes() (times []time.Time) {
 	return times
 }
 
-// setMaxReplicas limits Ray's autoscaler to what is granted. The limit stays as high as the number of workers until
-// the evicted ones are deleted: beyond it, the autoscaler would delete workers of its own choice, without a drain.
+// setMaxReplicas limits Ray's autoscaler to the granted replicas. Until the evicted workers have been deleted, the limit stays at the
+// current number of workers. With a lower limit, the autoscaler would choose workers to delete by itself, and would not drain them.
 func (r *resize) setMaxReplicas() (plan.Step, time.Time) {
 	if r.grant == nil {
 		return nil, time.Time{}
