@@ -44,8 +44,8 @@ func (c *cluster) budgetsOf(queue string) (budgets []budget) {
 	return budgets
 }
 
-// left returns the dollars that are left of the tightest budget of a queue, and false if it has none. What has been spent
-// comes from the ledger, which is compared with the cloud's bill elsewhere.
+// left returns how many dollars are left in the tightest budget of a queue. hasBudget is false if the queue has no budget. The spending
+// comes from the ledger, which other tests compare with the cloud's bill.
 func (c *cluster) left(queue string) (dollars float64, hasBudget bool) {
 	var left []float64
 	for _, b := range c.budgetsOf(queue) {
@@ -83,8 +83,8 @@ func (c *cluster) asBuyer(g *gang) *gang {
 	return g
 }
 
-// checkBudgets finds a violation if a plan buys nodes or starts work that a budget does not allow. isUnderWay reports whether
-// an earlier plan has bought nodes or evicted others for a gang.
+// checkBudgets reports a violation if a plan buys nodes or starts work that a budget does not allow. isUnderWay reports whether an earlier
+// plan has bought nodes or evicted other pods for a gang.
 func (d *decision) checkBudgets(isUnderWay func(*gang) bool) {
 	for _, step := range d.plan.Steps {
 		if request, buys := step.(plan.CreateCapacityRequest); buys && d.isSpent(request.Queue) {
@@ -112,7 +112,7 @@ func (d *decision) wasMoved(g *gang) bool {
 	})
 }
 
-// costOf returns what the GPUs of some pods cost in some time.
+// costOf returns what the GPUs of some placed pods cost over the given duration.
 func costOf(pods placement, d time.Duration) (dollars float64) {
 	for _, a := range pods {
 		if a.node.group != nil && a.node.capacity.gpu > 0 {
@@ -122,7 +122,7 @@ func costOf(pods placement, d time.Duration) (dollars float64) {
 	return dollars
 }
 
-// notePreparations remembers the gangs for which a plan buys nodes or evicts others.
+// notePreparations remembers the gangs for which a plan buys nodes or evicts other pods.
 func (j *Judge) notePreparations(d *decision) {
 	if j.prepared == nil {
 		j.prepared = map[string]bool{}

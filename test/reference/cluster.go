@@ -21,7 +21,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// amount is millicores, bytes of memory, and thousandths of GPUs.
+// amount holds CPU in millicores, memory in bytes, and GPUs in thousandths.
 type amount struct{ cpu, memory, gpu int64 }
 
 func (a amount) plus(b amount) amount {
@@ -51,7 +51,7 @@ type pod struct {
 	// segment is the number of the pod's segment within its role.
 	segment int
 
-	// sharesGPU is true if needs.gpu is a part of one GPU. If the pod runs, sharedGPU names that GPU.
+	// sharesGPU is true if needs.gpu is a fraction of one GPU. If the pod is running, sharedGPU names that GPU.
 	sharesGPU bool
 	sharedGPU string
 	// claimsGPUs is true if the pod gets its GPUs through a ResourceClaim.
@@ -96,7 +96,7 @@ type cluster struct {
 	nodes   []*node
 	running []*pod
 	gangs   []*gang
-	// terminating is what the pods still use that are terminating, or whose workloads have been deleted.
+	// terminating is what is still used by pods that are terminating, or whose workloads have been deleted.
 	terminating amount
 
 	// roleFinders has an entry for the UID of each workload.
@@ -153,8 +153,8 @@ func (c *cluster) readNodes() {
 	}
 }
 
-// newNode returns a node with some GPUs from a DRA driver. The filters get these as an extended resource, because the
-// search counts devices by itself.
+// newNode returns a node that has the given number of GPUs from a DRA driver. The filters see these GPUs as an extended resource, because
+// the search counts devices by itself.
 func newNode(object *corev1.Node, devices int64) *node {
 	if devices > 0 {
 		object.Status.Allocatable[v1alpha1.GPUResource] = *resource.NewQuantity(devices, resource.DecimalSI)
@@ -162,7 +162,7 @@ func newNode(object *corev1.Node, devices int64) *node {
 	return &node{object: object, capacity: amountOf(object.Status.Allocatable), hasDRA: devices > 0}
 }
 
-// templateNode returns a node of a group as it will be when it has booted, without what its DaemonSet uses.
+// templateNode returns a node of a group as it will be after it has booted. The resources of its DaemonSet pods are already subtracted.
 func templateNode(g *simulate.Group, zone, name string) *node {
 	daemons := amountOf(g.Daemons)
 	object := &corev1.Node{}
@@ -220,7 +220,8 @@ func (c *cluster) node(name string) *node {
 func (c *cluster) readPods() {
 	for _, object := range c.world.Pods() {
 		ended := object.Status.Phase == corev1.PodSucceeded || object.Status.Phase == corev1.PodFailed
-		// The search counts a shared GPU through its users. After them, the pod that holds the GPU is about to go.
+		// The search counts a shared GPU through the pods that use it, so the holder pod is skipped. Once these pods are gone, the holder
+		// is about to be deleted, and counts as terminating.
 		isHolder := object.Namespace == c.world.Config.LeaderElection.Namespace
 		if ended || isHolder && c.isShared(object.Labels[v1alpha1.GPUGroupLabel]) {
 			continue
@@ -248,7 +249,7 @@ func (c *cluster) readPods() {
 	}
 }
 
-// isShared reports whether a pod that stays uses a shared GPU.
+// isShared reports whether a shared GPU is used by a pod that has neither succeeded nor been deleted.
 func (c *cluster) isShared(gpu string) bool {
 	return slices.ContainsFunc(c.world.Pods(), func(p *corev1.Pod) bool {
 		return p.Annotations[v1alpha1.GPUGroupsAnnotation] == gpu && p.DeletionTimestamp == nil && p.Status.Phase != corev1.PodSucceeded
@@ -268,7 +269,7 @@ func (c *cluster) newPod(object *corev1.Pod) *pod {
 	p.needs = amountOf(resourcehelper.PodRequests(p.object, resourcehelper.PodResourcesOptions{UseStatusResources: true}))
 	if part, err := strconv.ParseFloat(object.Annotations["gpu-fraction"], 64); err == nil {
 		p.needs.gpu, p.sharesGPU = int64(part*wholeGPU+0.5), true
-		p.object.Spec.Tolerations = append(p.object.Spec.Tolerations, // The webhook adds this.
+		p.object.Spec.Tolerations = append(p.object.Spec.Tolerations, // The webhook adds this toleration.
 			corev1.Toleration{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists})
 	}
 	for _, claim := range object.Spec.ResourceClaims {

@@ -12,12 +12,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// decision is a plan in the terms of the reference.
+// decision is a plan, translated into the reference's own types.
 type decision struct {
 	*cluster
 
 	plan *plan.Plan
-	// evictions has those that are made for another gang, and leaving has the pods of all evictions.
+	// evictions has only the evictions that are made for another gang. leaving has the pods of all evictions.
 	evictions []eviction
 	leaving   []*pod
 	// bound has the pods that the plan binds.
@@ -43,7 +43,7 @@ func newDecision(c *cluster, p *plan.Plan) *decision {
 				pods = append(pods, w.PodRef)
 			}
 			d.addEviction(s.Gang, pods, false, s.Beneficiaries...)
-		case plan.Suspend: // An idle gang is not evicted besides.
+		case plan.Suspend: // An idle gang is only suspended, and has no Evict step.
 			if g, beneficiary := c.gang(s.Gang), c.gang(s.Beneficiary); s.Mode == snapshot.SuspendedIdle && g != nil && beneficiary != nil {
 				d.leaving = append(d.leaving, g.running()...)
 				d.evictions = append(d.evictions, eviction{victim: victim{g, g.running()}, beneficiary: beneficiary})
@@ -82,11 +82,11 @@ func (d *decision) isHolding(g *gang) bool {
 	}, status.Reason) || slices.ContainsFunc(d.plan.Reservations, func(r plan.Reservation) bool { return g.is(r.Gang) })
 }
 
-// everythingHeld asks for a place for all pods that the plan may be keeping capacity for. A plan does not say how many
-// elastic pods these are, so all count. That can only make the reference find fewer faults.
+// everythingHeld returns a question that asks for a place for all pods that the plan may be holding capacity for. A plan does not say how
+// many elastic pods it holds capacity for, so all of them count. This can only make the reference find fewer faults.
 //
-// Gangs get capacity one after the other, and a gang that starts chooses its nodes without regard to those behind it, just
-// as if it had come a second earlier. So the pods that the plan binds keep their nodes. All that wait may be rearranged.
+// Gangs get capacity one after the other. A gang that starts chooses its nodes without considering the gangs behind it, just as if it had
+// arrived a second earlier. The pods that the plan binds therefore keep their nodes, and only waiting pods may be rearranged.
 func (d *decision) everythingHeld() question {
 	q := question{staying: without(d.running, d.leaving)}
 	q.allows = func(p *pod, n *node) bool { return cmp.Or(d.nodeOf(p), n) == n && !n.booting }
@@ -99,7 +99,7 @@ func (d *decision) everythingHeld() question {
 	return q
 }
 
-// nodeOf returns the node to which the plan binds a pod, or nil if it does not.
+// nodeOf returns the node to which the plan binds a pod, or nil if the plan does not bind the pod.
 func (d *decision) nodeOf(p *pod) *node {
 	if k := slices.IndexFunc(d.bound, func(a assignment) bool { return a.pod == p }); k >= 0 {
 		return d.bound[k].node
@@ -107,7 +107,7 @@ func (d *decision) nodeOf(p *pod) *node {
 	return nil
 }
 
-// checkNecessary finds a violation if all gangs of the plan would also get their capacity without an eviction.
+// checkNecessary reports a violation if all gangs in the plan would get their capacity even without this eviction.
 func (d *decision) checkNecessary(e eviction) {
 	q := d.everythingHeld()
 	q.staying = append(q.staying, e.pods...)
@@ -121,12 +121,12 @@ func (d *decision) checkNecessary(e eviction) {
 	}
 }
 
-// checkEnough finds a violation if the beneficiary of an eviction cannot start in spite of it, or if pods that are
-// evicted because they fit elsewhere do not.
+// checkEnough reports a violation if the beneficiary of an eviction still cannot start, or if pods that are evicted in order to move do not
+// fit anywhere else.
 func (d *decision) checkEnough(e eviction) {
 	q := question{
 		pods: e.beneficiary.missing(), staying: without(d.running, d.leaving), buyer: e.beneficiary,
-		allows: func(*pod, *node) bool { return true }, liftsGates: true, // Only pods that do not exist yet can have any.
+		allows: func(*pod, *node) bool { return true }, liftsGates: true, // Only pods that do not exist yet can have gates here.
 	}
 	if _, ok := d.place(q); !ok {
 		d.violated(LeastHarm, "an eviction does not let its beneficiary start",
@@ -142,7 +142,8 @@ func (d *decision) checkEnough(e eviction) {
 	}
 }
 
-// checkQuotaOfVictim finds a violation if a team within its quota loses work, although teams above theirs would do.
+// checkQuotaOfVictim reports a violation if a team within its quota loses work, although evicting from teams above their quotas would have
+// been enough.
 func (d *decision) checkQuotaOfVictim(e eviction) {
 	isBorrower := func(g *gang) bool {
 		path := d.path(g.queue)
@@ -172,8 +173,8 @@ func (c *cluster) mayBeProtected(g *gang) bool {
 		func(b *policyv1.PodDisruptionBudget) bool { return b.Namespace == g.namespace })
 }
 
-// checkPurchases finds a violation for nodes that are bought for a gang which fits without them, or which does not
-// fit even with them. Nodes for buffers and warm minimums are demand of their own.
+// checkPurchases reports a violation if nodes are bought for a gang that fits without them, or that does not fit even with them. It does
+// not check purchases for buffers and warm minimums, which are not made for a gang.
 func (d *decision) checkPurchases() {
 	for _, step := range d.plan.Steps {
 		request, _ := step.(plan.CreateCapacityRequest)
@@ -190,12 +191,12 @@ func (d *decision) checkPurchases() {
 	}
 }
 
-// checkFitsWith finds a violation unless the minimum of a gang fits an empty cluster that has the nodes of a request.
+// checkFitsWith reports a violation if a gang's minimum does not fit even in an empty cluster with the requested nodes added.
 func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
 	larger := *d.cluster
 	larger.nodes = slices.Clone(d.nodes)
 	var parts []plan.RequestedNodes
-	for _, step := range d.plan.Steps { // A gang may also count on what others leave of their new nodes.
+	for _, step := range d.plan.Steps { // A gang may also count on capacity that other gangs leave on their new nodes.
 		other, _ := step.(plan.CreateCapacityRequest)
 		parts = append(parts, other.Purchases...)
 	}
@@ -212,14 +213,14 @@ func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
 			larger.nodes = append(larger.nodes, n)
 		}
 	}
-	// The gates of pods that do not exist yet may be removed as soon as they do.
+	// Pods that do not exist yet may lose their gates as soon as they are created.
 	q := question{pods: g.minimum(), allows: func(*pod, *node) bool { return true }, liftsGates: true}
 	if _, ok := larger.place(q); !ok {
 		d.violated(NoWaste, "nodes are bought for a gang that cannot run", "%s does not fit with %s", g, request.Nodes())
 	}
 }
 
-// checkBinds finds a violation if a billed node gets its first work, although nodes that stay anyway have room for it.
+// checkBinds reports a violation if an empty, billed node gets work although there is room on nodes that are paid for anyway.
 func (d *decision) checkBinds() {
 	for _, a := range d.bound {
 		if a.node == nil || a.pod.needs.gpu == 0 || !d.couldBeTerminated(a.node) {
@@ -231,7 +232,7 @@ func (d *decision) checkBinds() {
 			if d.nodeOf(p) != a.node || p.role.gang != a.pod.role.gang {
 				return cmp.Or(d.nodeOf(p), n) == n && !n.booting
 			}
-			// A gang prefers one zone, and a pod without GPUs stays off other nodes that have some.
+			// A gang prefers a single zone, and a pod without GPUs should not move to another GPU node.
 			isAsGood := n.zone() == a.node.zone() && (p.needs.gpu > 0 || n.capacity.gpu == 0)
 			return n != a.node && !n.booting && !n.isBilled() && isAsGood
 		}

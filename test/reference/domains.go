@@ -13,12 +13,12 @@ const (
 	requiredLevelAnnotation = "kai.scheduler/topology-required-placement"
 )
 
-// domain requires that some pods of a gang run on nodes that have the same values for some labels. Zones, instance
-// types, topology levels, segments and exclusive topologies all come down to this.
+// domain requires that some pods of a gang run on nodes that have the same values for some labels. Zones, instance types, topology levels,
+// segments and exclusive topologies are all expressed in this way.
 type domain struct {
 	labels []string
 	has    func(*pod) bool
-	// If exclusiveBy is not empty, the other pods of all gangs with the same exclusiveBy must stay out.
+	// If exclusiveBy is not empty, all other pods of gangs with the same exclusiveBy must stay out of the domain.
 	exclusiveBy string
 	// isOfTopology is false for the zone and the instance type that GPU pods must share.
 	isOfTopology bool
@@ -37,7 +37,7 @@ func (d domain) excludes(p *pod) bool {
 	return d.exclusiveBy != "" && !d.has(p) && p.role != nil && p.role.gang.exclusiveBy == d.exclusiveBy
 }
 
-// addGangDomains adds what the annotations of a workload require of all its pods.
+// addGangDomains adds the domains that a workload's annotations require for all of its pods.
 func (c *cluster) addGangDomains(g *gang, annotations map[string]string) {
 	isMember := func(p *pod) bool { return p.role != nil && p.role.gang == g }
 	hasGPUs := func(p *pod) bool { return isMember(p) && p.needs.gpu > 0 }
@@ -50,7 +50,7 @@ func (c *cluster) addGangDomains(g *gang, annotations map[string]string) {
 	c.addLevel(g, annotations[topologyAnnotation], annotations[requiredLevelAnnotation], isMember)
 }
 
-// addRoleDomains adds what the annotations of a template require of its pods.
+// addRoleDomains adds the domains that a template's annotations require for its pods.
 func (c *cluster) addRoleDomains(r *role, ofOwner map[string]string) {
 	own := r.template.Annotations
 	c.addLevel(r.gang, cmp.Or(own[topologyAnnotation], ofOwner[topologyAnnotation]), own[requiredLevelAnnotation],
@@ -72,7 +72,7 @@ func (c *cluster) addSegments(r *role, ofOwner map[string]string, indexLabel str
 	}
 }
 
-// addLevel requires one domain of a level of a Topology. Two racks with the same name in different zones are different
+// addLevel requires some pods to share one domain at a level of a Topology. Two racks with the same name in different zones are different
 // domains, so the labels of all wider levels must be equal as well.
 func (c *cluster) addLevel(g *gang, topology, level string, has func(*pod) bool) {
 	if topology == "" || level == "" {
@@ -102,8 +102,8 @@ func (c *cluster) levelsOf(topology string) (levels []map[string]any) {
 	return levels
 }
 
-// addExclusiveDomain keeps some roles in one domain, and the other pods of the same operator out of it. The operator
-// does this with affinities, which the pods that it has yet to create do not show.
+// addExclusiveDomain keeps some roles in one domain, and keeps the same operator's other pods out of it. The operator enforces this by
+// adding affinities to the pods, so it cannot be seen from the templates of pods that have not been created yet.
 func (g *gang) addExclusiveDomain(annotations map[string]string, key string, roles ...*role) {
 	if label := annotations[key]; label != "" {
 		g.exclusiveBy = key

@@ -18,12 +18,12 @@ import (
 type filters struct {
 	*fit.Checker
 
-	// volumes has the objects that the plugins were set up with. They get pods and nodes with each question.
+	// volumes has the objects that the plugins were set up with. Pods and nodes are passed to the plugins with each question instead.
 	volumes []runtime.Object
 	classes int
 }
 
-// update sets up the plugins again if a volume or a claim has changed. Doing so takes longer than most checks.
+// update sets up the plugins again, but only if a volume or a claim has changed, because the setup takes longer than most checks.
 func (f *filters) update(objects *store.Store) (err error) {
 	var volumes []runtime.Object
 	for _, v := range store.List[*corev1.PersistentVolume](objects) {
@@ -56,7 +56,7 @@ func (f *filters) newPod(object *corev1.Pod) *snapshot.Pod {
 	}
 }
 
-// begin shows the plugins some nodes with the pods that are placed on them.
+// begin gives the plugins a set of nodes and the pods that are placed on them.
 func (f *filters) begin(now time.Time, nodes []*node, placed placement) {
 	state := &snapshot.Snapshot{Now: now}
 	for _, n := range nodes {
@@ -71,7 +71,7 @@ func (f *filters) begin(now time.Time, nodes []*node, placed placement) {
 	f.Begin(state)
 }
 
-// pass reports whether the plugins let a pod run on a node. The node need not be among those of begin.
+// pass reports whether the plugins let a pod run on a node. The node need not be one of the nodes that were passed to begin.
 func (f *filters) pass(p *pod, n *node) bool {
 	reason, err := f.Fits(p.forFilters, &snapshot.Node{Name: n.name(), Object: n.object}, nil, false)
 	return reason == "" && err == nil

@@ -17,7 +17,7 @@ import (
 
 // gang is a set of roles whose minimums must run together, including roles whose pods are created later.
 type gang struct {
-	// kind and name are those of the object that has the gang's status.
+	// kind, namespace and name identify the object that has the gang's status.
 	kind, namespace, name string
 	// workload is the object that the user has created, as kind/namespace/name.
 	workload string
@@ -25,16 +25,16 @@ type gang struct {
 	queue       string
 	priority    int
 	preemptible bool
-	// runtime is what its owner has declared, or 0.
+	// runtime is the runtime that the gang's owner has declared, or 0 if there is none.
 	runtime time.Duration
 
 	roles   []*role
 	domains []domain
-	// exclusiveBy is the annotation with which the workload asks for domains of its own, if it does.
+	// exclusiveBy is the annotation with which the workload asks for exclusive domains. It is empty for other workloads.
 	exclusiveBy string
 }
 
-// role is the pods of one template.
+// role is the set of pods that are created from one template.
 type role struct {
 	gang     *gang
 	name     string
@@ -43,11 +43,11 @@ type role struct {
 	// These are numbers of pods. Beyond its minimum, a role grows and shrinks by whole units.
 	minimum, desired, unit int
 
-	// If segmentSize is not 0, the pods form segments of that size by the number in their indexLabel.
+	// If segmentSize is not 0, the pods are grouped into segments of that size, according to the number in their indexLabel.
 	segmentSize int
 	indexLabel  string
 
-	// running and pending have the pods that exist, and absent has those that the operator has yet to create.
+	// running and pending have the pods that exist, and absent has the pods that the operator has not created yet.
 	running, pending, absent []*pod
 }
 
@@ -75,7 +75,7 @@ func (g *gang) collect(of func(*role) []*pod) (pods []*pod) {
 
 func (g *gang) running() []*pod { return g.collect(func(r *role) []*pod { return r.running }) }
 
-// missing returns the pods that the gang lacks for its minimum.
+// missing returns the pods that the gang still needs for its minimum.
 func (g *gang) missing() []*pod {
 	return g.collect(func(r *role) []*pod { return r.next(r.minimum - len(r.running)) })
 }
@@ -100,7 +100,7 @@ func (g *gang) minimum() []*pod {
 	})
 }
 
-// next returns up to n pods that do not run. Those that complete a segment come first.
+// next returns up to n pods that are not running. Pods that complete a segment come first.
 func (r *role) next(n int) []*pod {
 	runningIn := map[int]int{}
 	for _, p := range r.running {
@@ -121,7 +121,7 @@ func (r *role) segmentOf(object *corev1.Pod) int {
 	return index / r.segmentSize
 }
 
-// addAbsentPods fills a role up to its desired size. It is called when the pods that exist have been read.
+// addAbsentPods fills a role up to its desired size. It must be called after the existing pods have been read.
 func (c *cluster) addAbsentPods(r *role) {
 	existing := map[int]int{}
 	for _, p := range slices.Concat(r.running, r.pending) {

@@ -13,17 +13,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Activity is what the program in a workload has been doing since some time. The zero value is work.
+// Activity describes what the program in a workload has been doing since a given time. The zero value means that it is working.
 type Activity struct {
 	Since time.Time
-	// RayIsIdle and GPUsAreUnused are true only if that can be observed.
+	// RayIsIdle and GPUsAreUnused are true only if capmgr is able to observe it.
 	RayIsIdle, GPUsAreUnused bool
 }
 
-// notice is how long before a step the owner of a workload must be warned.
+// notice is how long in advance the owner of a workload must be warned before its GPUs are reclaimed.
 const notice = 10 * time.Minute
 
-// idlePolicyOf returns the policy for a gang with all fields set. Nothing applies to a gang that serves requests.
+// idlePolicyOf returns the idle policy for a gang, with all fields set. Gangs that serve requests are exempt from the configured policies.
 func (c *cluster) idlePolicyOf(g *gang) v1alpha1.IdlePolicy {
 	var nearestFirst []*v1alpha1.IdlePolicy
 	if g.priority != v1alpha1.PriorityInference {
@@ -67,7 +67,8 @@ func (c *cluster) idleVictims(g *gang) (victims []victim) {
 	return victims
 }
 
-// checkReclaims finds a violation for each step that takes GPUs away for idleness or runtime although the policy does not allow it.
+// checkReclaims reports a violation for each step that takes GPUs away because of idleness or runtime although the policy does not allow
+// it.
 func (d *decision) checkReclaims() {
 	for _, step := range d.plan.Steps {
 		switch s := step.(type) {
@@ -95,7 +96,7 @@ func (d *decision) checkIdle(g *gang, isNeeded bool, step plan.Step) {
 	}
 }
 
-// hasRunTooLong reports whether a pod of a gang has existed for the longest runtime of its queue.
+// hasRunTooLong reports whether any pod of a gang has existed for the maximum runtime that its queue allows.
 func (c *cluster) hasRunTooLong(g *gang) bool {
 	longest := c.idlePolicyOf(g).MaxRuntime.Duration
 	return longest > 0 && slices.ContainsFunc(g.running(), func(p *pod) bool {
@@ -103,7 +104,7 @@ func (c *cluster) hasRunTooLong(g *gang) bool {
 	})
 }
 
-// checkIsReclaimed finds a violation if a gang in a world at rest has GPUs that its queue always takes back.
+// checkIsReclaimed reports a violation if a gang in a world at rest still has idle GPUs, although its queue's policy always reclaims them.
 func (c *cluster) checkIsReclaimed(g *gang) {
 	if c.isReclaimable(g) && c.idlePolicyOf(g).Action == v1alpha1.IdleReclaim {
 		c.violated(NoWaste, "idle GPUs are not reclaimed", "%s keeps %s", g, podNames(g.running()))

@@ -19,16 +19,16 @@ import (
 // Property is something that must hold for every cluster.
 type Property string
 
-// The properties.
+// These are the properties that the reference checks.
 const (
-	Complete   Property = "complete"    // A gang starts if there is a permitted way.
-	NoDeadlock Property = "no deadlock" // If workloads end by themselves, all that fit alone get their turn.
-	LeastHarm  Property = "least harm"  // Every eviction is necessary, and enough.
+	Complete   Property = "complete"    // A gang starts if there is a permitted way to start it.
+	NoDeadlock Property = "no deadlock" // If workloads end by themselves, every gang that fits alone gets its turn.
+	LeastHarm  Property = "least harm"  // Every eviction is necessary and sufficient.
 	NoWaste    Property = "no waste"    // Nothing is bought or billed that was not needed.
 	TrueStatus Property = "true status" // Running means that the whole minimum runs, and all numbers are right.
 
 	WithinBudget      Property = "within budget"                // Nothing starts or is bought that a monthly budget forbids.
-	OnlyIdleReclaimed Property = "only idle GPUs are reclaimed" // An idle policy stops nothing that works.
+	OnlyIdleReclaimed Property = "only idle GPUs are reclaimed" // An idle policy never stops a gang that is working.
 
 	InvisibleShortcuts Property = "shortcuts are invisible" // Caches and classes do not change a plan.
 )
@@ -46,16 +46,18 @@ func (v Violation) String() string {
 	return fmt.Sprintf("%s: %s: %s: %s", v.Time.Format(time.DateTime), v.Property, v.Rule, v.Evidence)
 }
 
-// Judge follows a world, and checks its plans and the state in which it comes to rest. Its methods return an
-// error only if they cannot read the world, so that one violation does not hide the next.
+// Judge follows a simulated world. It checks each of the world's plans, and the state in which the world comes to rest. Violations are
+// collected and not returned as errors, so that one violation does not hide the next. The methods return an error only if they cannot read
+// the world, or if the world never comes to rest.
 type Judge struct {
 	World *simulate.World
-	// Manifests has the workloads without a Go type as their users wrote them.
+	// Manifests has the workloads of kinds that have no Go type, exactly as their users wrote them.
 	Manifests []*unstructured.Unstructured
 
-	// DecideAnew makes a plan with a scheduler that remembers nothing. The reference itself may not import one.
+	// DecideAnew makes a plan with a new scheduler that has no cached state. It is passed in because the reference may not import the
+	// scheduler.
 	DecideAnew func(*fit.Checker, *snapshot.Snapshot) *plan.Plan
-	// ActivityOf returns what the workload with a name really does.
+	// ActivityOf returns what the named workload is really doing.
 	ActivityOf func(name string) Activity
 
 	// Violations has everything that was found so far.
@@ -63,7 +65,7 @@ type Judge struct {
 
 	filters filters
 	changes int
-	// prepared has the gangs for which nodes were bought or others were evicted.
+	// prepared has the gangs for which nodes were bought or other pods were evicted.
 	prepared map[string]bool
 	// situations counts the plans by their reasons and the kinds of their steps.
 	situations map[string]uint
@@ -77,7 +79,7 @@ func (j *Judge) violated(p Property, rule, format string, args ...any) {
 	}
 }
 
-// maxChanges is far more terminations, evictions and resizes than the faults of a small cluster can justify.
+// maxChanges limits the number of terminations, evictions and resizes. It is far more than the faults in a small cluster can justify.
 const maxChanges = 200
 
 // ErrNoRest says that a world keeps undoing its own changes, so that there is no point in following it any longer.
@@ -91,8 +93,8 @@ func (j *Judge) Check(p *plan.Plan) error {
 	return errors.Join(j.CheckStatuses(p), j.CheckShortcuts(j.World.Decided(), p))
 }
 
-// isSampled reports whether a plan gets the checks that take longest. All plans that bind or evict pods do. The others
-// mostly repeat themselves while time passes, so the first, second, fourth, eighth and so on of each kind are chosen.
+// isSampled reports whether a plan gets the slowest checks. Every plan that binds or evicts pods gets them. The other plans mostly repeat
+// themselves while time passes, so only the first, second, fourth, eighth and so on of each kind are checked.
 func (j *Judge) isSampled(p *plan.Plan) bool {
 	kinds := linesOf(p.Steps, plan.Step.Kind)
 	if slices.Contains(kinds, plan.Bind{}.Kind()) || slices.Contains(kinds, plan.Evict{}.Kind()) {
@@ -108,8 +110,8 @@ func (j *Judge) isSampled(p *plan.Plan) bool {
 
 func reasonOf(s *plan.Status) string { return s.Gang.String() + " " + string(s.Reason) }
 
-// CheckPlan judges the evictions, purchases and binds of a plan by the state for which it was made. It must be called
-// before the plan is applied.
+// CheckPlan checks the evictions, purchases and binds of a plan against the state for which the plan was made. It must be called before the
+// plan is applied.
 func (j *Judge) CheckPlan(p *plan.Plan) error {
 	isJudged := false
 	for _, step := range p.Steps {
@@ -175,8 +177,8 @@ func (j *Judge) CheckRest(p *plan.Plan) error {
 	return nil
 }
 
-// checkStarts finds a violation if a gang lacks a part of its minimum although it could have it. A gang that runs in
-// part may also start again somewhere else.
+// checkStarts reports a violation if a gang does not have its whole minimum although it could have it. For a partly running gang,
+// restarting somewhere else counts as a way to get its minimum.
 func (c *cluster) checkStarts(g *gang) {
 	if len(g.missing()) == 0 || c.mayWaitForBudget(g) {
 		return
@@ -208,7 +210,7 @@ func (c *cluster) checkStarts(g *gang) {
 	c.violated(Complete, rule, "%s: %s", g, w)
 }
 
-// checkGrows finds a violation if a running gang wants another elastic unit, and could have it without an eviction.
+// checkGrows reports a violation if a running gang wants another elastic unit, and could have it without an eviction.
 func (c *cluster) checkGrows(g *gang) {
 	if len(g.missing()) > 0 || c.mayWaitForBudget(g) || c.staysIdle(g) {
 		return
@@ -238,7 +240,8 @@ func (j *Judge) Working() ([]string, error) {
 	return names, nil
 }
 
-// CheckEnd judges a world at rest in which Working is empty. Whatever remains must be unable to run even alone.
+// CheckEnd checks a world at rest for which Working returns nothing. Any gang that remains must be unable to run even in an otherwise empty
+// cluster.
 func (j *Judge) CheckEnd() error {
 	c, err := j.read()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// usage returns what those of some pods use that belong to a queue.
+// usage returns the total needs of the given pods that belong to a queue or its descendants.
 func (c *cluster) usage(q *queuev2.Queue, pods []*pod) (used amount) {
 	for _, p := range pods {
 		if c.isIn(p, q) {
@@ -22,8 +22,8 @@ func (c *cluster) usage(q *queuev2.Queue, pods []*pod) (used amount) {
 func limitOf(r queuev2.QueueResource) float64 { return r.Limit }
 func quotaOf(r queuev2.QueueResource) float64 { return r.Quota }
 
-// staysWithin reports whether a queue can use more without exceeding its limit or quota. A resource of which it wants
-// no more does not count, even if it is exceeded already.
+// staysWithin reports whether a queue can use more resources without exceeding its limit or quota. A resource that is not requested does
+// not count, even if the queue already exceeds its bound for that resource.
 func staysWithin(q *queuev2.Queue, bound func(queuev2.QueueResource) float64, used, more amount) bool {
 	within := func(r queuev2.QueueResource, unit float64, used, more int64) bool {
 		return more == 0 || bound(r) == queuev2.Unlimited || float64(used+more) <= bound(r)*unit
@@ -33,7 +33,8 @@ func staysWithin(q *queuev2.Queue, bound func(queuev2.QueueResource) float64, us
 		within(r.Memory, 1e6, used.memory, more.memory)
 }
 
-// withinQueueLimits reports whether some pods may start beside others. Non-preemptible work is confined to the quota.
+// withinQueueLimits reports whether the starting pods may run in addition to the staying pods. Non-preemptible work is limited to the
+// quota.
 func (c *cluster) withinQueueLimits(starting, staying []*pod) bool {
 	nonPreemptible := func(pods []*pod) []*pod {
 		return slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool { return p.role == nil || p.role.gang.preemptible })
@@ -64,7 +65,7 @@ func (c *cluster) configuredMax(g *simulate.Group) int {
 
 func (c *cluster) maxNodes(g *simulate.Group) int {
 	most := c.configuredMax(g)
-	if g.CapacityType == cloud.Reserved { // The world counts the instances that run in a reservation as available.
+	if g.CapacityType == cloud.Reserved { // In the simulated world, Available includes the instances that already run in a reservation.
 		reserved := 0
 		for _, r := range g.Reservations {
 			reserved += r.Available
@@ -102,7 +103,7 @@ func (c *cluster) scalingLimits(g *gang) (limits []scalingLimit) {
 	return limits
 }
 
-// mayBuy reports whether the new nodes of a placement may be bought for a gang. all has the places of all pods.
+// mayBuy reports whether the new nodes of a placement may be bought for a gang. The placement must include the pods that are staying.
 func (c *cluster) mayBuy(g *gang, all placement) bool {
 	added := all.newNodes()
 	if len(added) == 0 {
@@ -111,7 +112,7 @@ func (c *cluster) mayBuy(g *gang, all placement) bool {
 	for _, n := range added {
 		usesGPU := func(a assignment) bool { return a.node == n && a.pod.needs.gpu > 0 }
 		if n.capacity.gpu > 0 && !slices.ContainsFunc(all, usesGPU) {
-			return false // Nodes with GPUs are not bought for pods without.
+			return false // GPU nodes are not bought for pods without GPUs.
 		}
 	}
 	kept := c.keptNodes(all)
@@ -124,8 +125,8 @@ func (c *cluster) mayBuy(g *gang, all placement) bool {
 	return len(own) > 0 && !slices.ContainsFunc(own, func(l scalingLimit) bool { return c.exceeds(l, kept, all) })
 }
 
-// keptNodes returns the existing nodes of node groups that cannot be terminated to make room within a limit. A node
-// that only a buffer keeps is not among them, because buffers give way to real work.
+// keptNodes returns the existing nodes in node groups that cannot be terminated to make room within a limit. It leaves out nodes that are
+// kept only by a buffer, because buffers give way to real work.
 func (c *cluster) keptNodes(all placement) (kept []*node) {
 	keepsWarm := c.world.Config.Defaults.Scaling != nil && c.world.Config.Defaults.Scaling.MinGPUs > 0
 	for _, q := range c.world.Config.Queues {
@@ -145,8 +146,8 @@ func (c *cluster) keptNodes(all placement) (kept []*node) {
 	return kept
 }
 
-// exceeds reports whether the new nodes of a placement exceed the limits of a queue. An empty node counts for every
-// queue, because it is charged to the one that bought it.
+// exceeds reports whether the new nodes of a placement exceed a queue's limits. An empty node is charged to the queue that bought it. The
+// reference does not know which queue that was, so it counts the node for every queue.
 func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 	added := all.newNodes()
 	charged, gpus := slices.Clone(added), int64(0)
@@ -188,5 +189,6 @@ func exceedsCost(limit *v1alpha1.Dollars, nodes []*node) bool {
 	return limit != nil && int64(dollars*1e6+0.5) > limit.Micros()
 }
 
-// exceedsRate reports whether a purchase is too large for any hour. Earlier purchases only delay it.
+// exceedsRate reports whether a purchase exceeds the limit on new nodes per hour all by itself. Earlier purchases are ignored, because they
+// only delay it.
 func exceedsRate(limit *int32, added []*node) bool { return limit != nil && len(added) > int(*limit) }

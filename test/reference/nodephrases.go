@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// nodePhrases are about nodes, purchases and the limits on them.
+// nodePhrases are the phrases about nodes, purchases and scaling limits.
 var nodePhrases = []phrase{
 	newPhrase("the size of a node group", `node group <name> may have at most <n> nodes?(?: and already has <n><users>)?`, func(s statement) {
 		g := s.world.Groups[s.words[1]]
@@ -78,7 +78,7 @@ func oneNode(*simulate.Group) float64   { return 1 }
 func gpusOf(g *simulate.Group) float64  { return float64(g.Shape.GPUs) }
 func priceOf(g *simulate.Group) float64 { return g.PricePerHour }
 
-// total returns the least and the most that the nodes of some groups count for in the course of the decision.
+// total adds up a value over the nodes of some groups. The sum changes during the decision, so it returns a lower and an upper bound.
 func (d *decision) total(of func(*simulate.Group) float64, groups ...*simulate.Group) (least, most float64) {
 	for _, g := range groups {
 		for _, i := range g.Instances {
@@ -91,7 +91,7 @@ func (d *decision) total(of func(*simulate.Group) float64, groups ...*simulate.G
 	return least, most
 }
 
-// ordered returns how many nodes of a group the plan may be buying, or have been requested and not launched.
+// ordered returns how many nodes of a group the plan may be buying, plus the nodes that were requested earlier but not launched yet.
 func (d *decision) ordered(g *simulate.Group) (nodes int) {
 	for _, status := range d.plan.Statuses {
 		isMade := slices.ContainsFunc(d.plan.Steps, func(step plan.Step) bool {
@@ -128,7 +128,7 @@ func (d *decision) ordered(g *simulate.Group) (nodes int) {
 	return nodes
 }
 
-// purchasedGPUs returns the GPUs that the pods of a queue which stay use on the nodes of node groups.
+// purchasedGPUs returns how many GPUs a queue's pods use on the nodes of node groups, not counting pods that are being evicted.
 func (d *decision) purchasedGPUs(queue string) (gpus float64) {
 	for _, p := range without(d.running, d.leaving) {
 		if p.role != nil && p.node.group != nil && d.isBelow(p.role.gang, queue) {
@@ -146,7 +146,7 @@ func checkFree(s statement) {
 		low, high := s.useOf(g)
 		least -= high.in("GPU") - low.in("GPU")
 	}
-	if s.words[3] == "left" { // The pods of the gang that fit have taken some.
+	if s.words[3] == "left" { // The gang's pods that do fit have taken some of the GPUs.
 		least = 0
 	}
 	isBetween(s, 2, least, most)
@@ -165,8 +165,8 @@ func checkMostGPUs(s statement) {
 	isOneOf(s, 1, gpus)
 }
 
-// checkUsable counts the open requests of a gang. A gang that runs need not count the requests that are complete, because
-// its next pod waits for the others.
+// checkUsable checks the numbers of usable and requested nodes against a gang's open requests. The status of a running gang may leave out
+// requests that are complete, because its next pod is waiting for the other requests.
 func checkUsable(s statement) {
 	usable, requested, complete := 0, 0, 0
 	for _, r := range s.world.OpenRequests() {
@@ -192,7 +192,8 @@ func checkUsable(s statement) {
 
 var purchasePart = newPhrase("", `<n> x <name>`, nil).pattern
 
-// checkBuying compares the nodes with those that the plan requests, unless the purchase waits for the result of another.
+// checkBuying compares the nodes in a status with the nodes that the plan requests. They may differ if the purchase is waiting for the
+// result of another purchase.
 func checkBuying(s statement) {
 	stated, price, reserved := map[string]int{}, 0.0, 0.0
 	for _, words := range purchasePart.FindAllStringSubmatch(s.words[1], -1) {

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// podPhrases count the pods of a gang, and say what they need.
+// podPhrases are the phrases that count a gang's pods or say what the pods need.
 var podPhrases = []phrase{
 	newPhrase("the scheduled pods", `its <n> pods are scheduled`, func(s statement) {
 		isOneOf(s, 1, len(s.scheduled(s.gang.roles)))
@@ -53,7 +53,7 @@ var podPhrases = []phrase{
 				}
 			}
 		}
-		if len(s.gang.missing()) == 0 { // The status is about one elastic unit, and the others may have victims too.
+		if len(s.gang.missing()) == 0 { // The status is about one elastic unit, and other units may have victims too.
 			isBetween(s, 1, 1, len(evicted))
 		} else {
 			isOneOf(s, 1, len(evicted))
@@ -66,7 +66,7 @@ var podPhrases = []phrase{
 	}),
 }
 
-// rolesCalled returns the roles that a status means by a noun. It does not tell the Jobs of a JobSet apart.
+// rolesCalled returns the roles that a noun in a status refers to. Statuses do not distinguish between the Jobs of a JobSet.
 func (g *gang) rolesCalled(noun string) []*role {
 	noun = strings.Replace(strings.TrimSuffix(noun, "s"), "workers ", "worker ", 1)
 	return slices.DeleteFunc(slices.Clone(g.roles), func(r *role) bool {
@@ -103,15 +103,15 @@ func (d *decision) scheduled(roles []*role) []*pod {
 	return ofRoles(pods, roles)
 }
 
-// requests returns the sets of pods that a status can be about: the minimum of the gang, what it lacks of that, or the
-// next unit of one of its roles.
+// requests returns the sets of pods that a status can be about. These are the gang's minimum, the missing part of the minimum, and the next
+// unit of each role.
 func (s statement) requests() [][]*pod {
 	if s.status.Reason != plan.Running {
 		return [][]*pod{s.gang.missing(), s.gang.minimum()}
 	}
 	var units [][]*pod
 	for _, r := range s.gang.roles {
-		for size := 1; size <= r.unit; size++ { // A part of the unit may run.
+		for size := 1; size <= r.unit; size++ { // Part of the unit may already be running.
 			units = append(units, r.next(size))
 		}
 	}
@@ -128,7 +128,8 @@ func checkMissing(s statement) {
 	}
 }
 
-// checkFit does not demand that no more pods fit, because the other roles of the gang need room as well.
+// checkFit checks that at least as many pods fit as the status says. More may fit, because the status also leaves room for the gang's other
+// roles.
 func checkFit(s statement) {
 	if s.status.Reason == plan.Running {
 		return
@@ -136,7 +137,7 @@ func checkFit(s statement) {
 	missing := ofRoles(s.gang.missing(), s.gang.rolesCalled(s.words[3]))
 	isBetween(s, 1, 0, len(missing)-1)
 	isOneOf(s, 2, len(missing))
-	// The count is about the nodes. A status mentions the topology only once they have room for all pods.
+	// The count ignores the topology, which a status mentions only once the nodes have room for all pods.
 	q := question{staying: without(s.running, s.leaving), allows: func(*pod, *node) bool { return true }, ignoresTopology: true, liftsGates: true}
 	if q.pods = missing[:min(int(s.number(1)), len(missing))]; !slices.ContainsFunc(q.pods, (*pod).dependsOnOrder) {
 		if _, fits := s.placeBeyondLimits(q); !fits {

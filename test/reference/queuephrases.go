@@ -11,7 +11,7 @@ import (
 // usedAmount matches how much of a limit is used, and by whom. Only CPUs have a unit there.
 const usedAmount = `(\d+(?:\.\d+)?m?)(?: CPUs?)?<users>`
 
-// queuePhrases say what a queue may use, who uses it, and who comes first.
+// queuePhrases are the phrases that say what a queue may use, which gangs use it, and which gang comes first.
 var queuePhrases = []phrase{
 	newPhrase("a limit", `queue <name> is limited to <amount>`, func(s statement) {
 		isOneOf(s, 2, s.allowed(s.words[1], limitOf, s.words[3]))
@@ -46,7 +46,7 @@ func (c *cluster) isBelow(g *gang, queue string) bool {
 
 var userOfLimit = newPhrase("", `<amount> for (this workload|[\w/-]+)`, nil).pattern
 
-// checkUse checks the submatch k, which is what some gangs use together, and the list that names the largest of them.
+// checkUse checks submatch k, which states the total usage of some gangs. It also checks the list that names the largest of these gangs.
 func (s statement) checkUse(k int, unit, users string, counts func(*gang) bool) {
 	least, most := 0.0, s.terminating.in(unit)
 	for _, g := range s.gangs {
@@ -66,10 +66,10 @@ func (s statement) checkUse(k int, unit, users string, counts func(*gang) bool) 
 	}
 }
 
-// useOf returns the least and the most that a gang counts for in the course of the decision.
+// useOf returns a lower and an upper bound for a gang's usage, which changes during the decision.
 func (d *decision) useOf(g *gang) (least, most amount) {
 	least, most = sum(without(g.running(), d.leaving)), sum(d.scheduled(g.roles))
-	// A gang that waits only for terminating pods to leave the limit has its share of the limit already.
+	// A gang that is only waiting for terminating pods to free up the limit already counts against that limit.
 	status := g.statusIn(d.plan)
 	awaitsLimit := status != nil && status.Reason == plan.WaitingForQuota && d.terminating != amount{}
 	if !d.isHolding(g) && !awaitsLimit {
@@ -85,8 +85,8 @@ func (d *decision) useOf(g *gang) (least, most amount) {
 
 var places = []string{"second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth"}
 
-// checkPlace checks that the place of a gang follows from the priorities of the gangs that wait in its queue, and that
-// no other gang is told the same place.
+// checkPlace checks that a gang's position is consistent with the priorities of the gangs that wait in its queue, and that no other gang is
+// told the same position.
 func checkPlace(s statement) {
 	place := 2 + slices.Index(places, s.words[1])
 	ahead, mayBeAhead := 0, 0

@@ -14,11 +14,11 @@ type question struct {
 
 	// allows reports whether a pod may go to a node. If it is nil, pods may use all nodes that are usable now.
 	allows func(*pod, *node) bool
-	// buyer is the gang within whose limits nodes may be bought. If it is nil, none may.
+	// buyer is the gang within whose limits nodes may be bought. If it is nil, no nodes may be bought.
 	buyer *gang
 	// liftsGates places pods as if their scheduling gates had been removed.
 	liftsGates bool
-	// ignoresTopology places pods without the levels of their Topology. One zone and one instance type still hold.
+	// ignoresTopology places pods without regard to their Topology levels. Requirements for a single zone or instance type still apply.
 	ignoresTopology bool
 }
 
@@ -26,7 +26,7 @@ type question struct {
 type assignment struct {
 	pod  *pod
 	node *node
-	// sharedGPU names the GPU of a pod that gets a part of one.
+	// sharedGPU names the GPU that the pod uses, if the pod gets only a fraction of a GPU.
 	sharedGPU string
 }
 
@@ -119,21 +119,21 @@ func (s *search) nextSteps(pods []*pod) (steps []assignment) {
 			return nil
 		case !isOrderFree:
 			steps = append(steps, places...)
-		case steps == nil || len(places) < len(steps): // Any order will do, and this one branches least.
+		case steps == nil || len(places) < len(steps): // Any order will do, so take the pod with the fewest options.
 			steps = places
 		}
 	}
 	return steps
 }
 
-// dependsOnOrder reports whether placing other pods first can open a node to a pod. For all other pods it can only
-// close nodes.
+// dependsOnOrder reports whether placing other pods first can make more nodes suitable for a pod. For most pods, placing others first can
+// only rule nodes out.
 func (p *pod) dependsOnOrder() bool {
 	spec := &p.object.Spec
 	return len(spec.TopologySpreadConstraints) > 0 || spec.Affinity != nil && spec.Affinity.PodAffinity != nil
 }
 
-// haveRoomInTotal reports whether the nodes that exist would have room for some pods if these could be split at will.
+// haveRoomInTotal reports whether the existing nodes would have room for some pods if the pods could be split arbitrarily.
 func (s *search) haveRoomInTotal(pods []*pod) bool {
 	needed, free := sum(pods), amount{}
 	for _, n := range s.nodes {
@@ -145,12 +145,13 @@ func (s *search) haveRoomInTotal(pods []*pod) bool {
 	return needed.cpu <= free.cpu && needed.memory <= free.memory && needed.gpu <= free.gpu
 }
 
-// isLike reports whether two pods can change places.
+// isLike reports whether two pods are interchangeable.
 func (p *pod) isLike(other *pod) bool {
 	return p.role == other.role && p.segment == other.segment && p.needs == other.needs && len(p.object.Spec.Volumes) == 0
 }
 
-// state is equal for answers that differ only in the order of their assignments, or in pods that are alike.
+// state returns a key for the answer so far. Two answers have the same key if they differ only in the order of their assignments, or by
+// swapping interchangeable pods.
 func (s *search) state() string {
 	var keys []string
 	for _, a := range s.answer() {
@@ -219,8 +220,8 @@ func (s *search) hasRoom(p *pod, n *node) bool {
 	return used.cpu <= n.capacity.cpu && used.memory <= n.capacity.memory
 }
 
-// gpusFor returns the names of the shared GPUs of a node that have room for a pod. For a pod that shares none, it
-// returns one empty name if the node has enough whole GPUs.
+// gpusFor returns the names of the shared GPUs on a node that have room for a pod. For a pod that does not share a GPU, it returns a single
+// empty name if the node has enough whole GPUs.
 func (s *search) gpusFor(p *pod, n *node) (names []string) {
 	if !n.mayHaveAnyDriver && (p.claimsGPUs && !n.hasDRA || p.sharesGPU && n.hasDRA) {
 		return nil
@@ -251,8 +252,8 @@ func (s *search) gpusFor(p *pod, n *node) (names []string) {
 	return names
 }
 
-// keepsDomains reports whether a pod on a node satisfies the constraints of its gang, and those of others that exclude
-// it.
+// keepsDomains reports whether placing a pod on a node satisfies its own gang's constraints, and keeps it out of the exclusive domains of
+// other gangs.
 func (s *search) keepsDomains(p *pod, n *node) bool {
 	for _, d := range p.role.gang.domains {
 		if !d.has(p) || s.ignoresTopology && d.isOfTopology {

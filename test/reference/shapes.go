@@ -29,10 +29,10 @@ var ErrUnknownWorkload = errors.New("the reference does not know this kind of wo
 
 const minMemberAnnotation = "kai.scheduler/batch-min-member"
 
-// priorities has the priority classes that capmgr installs. From 100 on, work is not preemptible.
+// priorities has the priority classes that capmgr installs. Work with a priority of 100 or more is not preemptible.
 var priorities = map[string]int{"": 50, "train": 50, "build-preemptible": 75, "build": 100, "inference": 125}
 
-// roleFinder returns the role of a pod that a workload owns, directly or not.
+// roleFinder returns the role of a pod that a workload owns, directly or indirectly.
 type roleFinder func(*corev1.Pod) *role
 
 // readGangs reads the gangs from the objects that users have created, and not from their pods.
@@ -50,7 +50,7 @@ func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
 			c.readJob(o)
 		case *rayv1.RayCluster:
 			if !ptr.Deref(o.Spec.Suspend, false) || o.Annotations[v1alpha1.SuspensionAnnotation] == "preempted" {
-				c.readRayCluster(o) // Otherwise it waits for its user.
+				c.readRayCluster(o) // Any other suspended cluster waits for its user to resume it.
 			}
 		case *unstructured.Unstructured:
 			err = c.readManifest(o, manifests)
@@ -87,7 +87,7 @@ func (c *cluster) addGang(owner store.Object) *gang {
 		queue:    labels[v1alpha1.QueueLabel], priority: priorities[labels[v1alpha1.PriorityClassLabel]],
 	}
 	g.preemptible = g.priority < 100
-	g.runtime, _ = time.ParseDuration(owner.GetAnnotations()[v1alpha1.ExpectedRuntimeAnnotation]) // Without one, it is 0.
+	g.runtime, _ = time.ParseDuration(owner.GetAnnotations()[v1alpha1.ExpectedRuntimeAnnotation]) // It is 0 without the annotation.
 	if explicit := labels["kai.scheduler/preemptibility"]; explicit != "" {
 		g.preemptible = explicit == "preemptible"
 	}
@@ -104,7 +104,7 @@ func (c *cluster) addRole(g *gang, owner metav1.Object, name string, template co
 	return r
 }
 
-// byLabel finds a role by the label in which its operator writes its name.
+// byLabel returns a roleFinder that reads the name of the role from a label that the operator sets on the pod.
 func (g *gang) byLabel(label string) roleFinder {
 	return func(p *corev1.Pod) *role {
 		for _, r := range g.roles {
@@ -137,7 +137,7 @@ func (c *cluster) readRayCluster(rc *rayv1.RayCluster) {
 	}
 	c.addRole(g, rc, "headgroup", *head, 1, 1)
 
-	// While capmgr sets the replicas, an annotation has those that the user or Ray's autoscaler wants.
+	// While capmgr sets the replicas, an annotation preserves the number that the user or Ray's autoscaler wants.
 	preserved := map[string]string{}
 	for entry := range strings.SplitSeq(rc.Annotations["capmgr.io/desired-replicas"], ",") {
 		group, replicas, _ := strings.Cut(entry, "=")
@@ -153,7 +153,7 @@ func (c *cluster) readRayCluster(rc *rayv1.RayCluster) {
 	}
 }
 
-// operatorSpec has the fields that matter of all kinds without a Go type.
+// operatorSpec has the relevant fields of all workload kinds that have no Go type.
 type operatorSpec struct {
 	PyTorchReplicaSpecs map[string]replicaSpec `json:"pytorchReplicaSpecs"`
 	MPIReplicaSpecs     map[string]replicaSpec `json:"mpiReplicaSpecs"`
@@ -215,7 +215,7 @@ func (c *cluster) readKubeflowJob(u *unstructured.Unstructured, spec operatorSpe
 		specs = spec.MPIReplicaSpecs
 	}
 	others := 0
-	for _, name := range slices.Sorted(maps.Keys(specs)) { // Worker comes last.
+	for _, name := range slices.Sorted(maps.Keys(specs)) { // In alphabetical order, Worker comes last.
 		desired := ptr.Deref(specs[name].Replicas, 1)
 		minimum := desired
 		if total := spec.ElasticPolicy.MinReplicas; total != nil && name == "Worker" {
@@ -244,7 +244,7 @@ func (c *cluster) readJobSet(u *unstructured.Unstructured, spec operatorSpec) {
 	}
 }
 
-// readLeaderWorkerSet adds a gang for each replica. It is named after its leader pod, which also has its status.
+// readLeaderWorkerSet adds a gang for each replica. The gang is named after its leader pod, which also carries its status.
 func (c *cluster) readLeaderWorkerSet(u *unstructured.Unstructured, spec operatorSpec) {
 	t := spec.LeaderWorkerTemplate
 	var gangs []*gang

@@ -10,12 +10,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// CheckShortcuts decides a snapshot again, without the shortcuts that make a decision fast, and finds a violation if
-// the result is not the plan p. It must be called before the plan is applied.
+// CheckShortcuts makes the decision for a snapshot again, without the shortcuts that make decisions fast, and reports a violation if the
+// result differs from the plan p. It must be called before the plan is applied.
 //
-// Unlike the other checks, it needs the decision itself, which it gets from DecideAnew.
+// Unlike the other checks, it has to run the real scheduler, which it does through DecideAnew.
 func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
-	if p.Truncated { // Such a plan depends on how much work the shortcuts have saved.
+	if p.Truncated { // A truncated plan depends on how much work the shortcuts have saved.
 		return nil
 	}
 	if err := j.filters.update(j.World.Objects); err != nil {
@@ -40,13 +40,13 @@ func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 	return nil
 }
 
-// partOfPlan is something that two plans are compared by.
+// partOfPlan is one aspect in which two plans are compared.
 type partOfPlan struct {
 	name  string
 	lines func(*plan.Plan) []string
 }
 
-// decidedParts is what a plan decides. A difference in one part usually causes some in the later ones.
+// decidedParts has the parts of a plan that must always be equal. A difference in one part usually causes differences in the later parts.
 var decidedParts = []partOfPlan{
 	{"steps", func(p *plan.Plan) []string { return linesOf(p.Steps, withoutMessage) }},
 	{"held nodes", func(p *plan.Plan) []string {
@@ -65,7 +65,7 @@ func queueLine(q plan.QueueStatus) string {
 	return fmt.Sprint(q, budget)
 }
 
-// incidentalParts depends on what the search has met on its way. That may differ if pods are checked on each node,
+// incidentalParts has the parts that depend on what the search encountered along the way. They may differ if pods are checked on each node,
 // because nodes are then added one by one, and more victims may help.
 var incidentalParts = []partOfPlan{
 	{"messages", func(p *plan.Plan) []string {
@@ -96,18 +96,18 @@ func onlyIn(lines, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(others, line) })
 }
 
-// separator copies the parts of a snapshot, and takes away what marks them as equal to others.
+// separator copies the parts of a snapshot, and removes the classes and hashes that mark them as equal to each other.
 type separator struct {
 	newClass func() string
-	// isPerNode makes the filters run for each pod on each node, beside the pods that are placed there.
+	// isPerNode makes the filters run for each pod on each node, taking into account the pods that are placed there.
 	isPerNode bool
-	// pods has the copy of each pod, because nodes and gangs point to the same ones.
+	// pods maps each pod to its copy, because nodes and gangs must keep pointing to the same pods.
 	pods map[*snapshot.Pod]*snapshot.Pod
 	// classes has the new class for the equal pods of each gang.
 	classes map[[2]string]string
 	// rejected has the classes that kubelets have rejected.
 	rejected []string
-	// hashes has the new hashes of the gangs that had the same one.
+	// hashes maps each original hash to the new hashes of the gangs that shared it.
 	hashes map[string][]string
 }
 
@@ -149,8 +149,9 @@ func copies[T any](values []T, copyOf func(T) T) []T {
 	return values
 }
 
-// pod gives a pod a class that only equal pods of its own gang have. Within a gang, a class is a role, and the
-// placement is defined to go role by role. A class that a kubelet has rejected stays, because the back-off applies to it.
+// pod copies a pod, and gives it a class that it shares only with equal pods of its own gang. Those pods must keep a common class, because
+// within a gang a class is a role, and the placement is defined to go role by role. A class that a kubelet has rejected is also kept,
+// because the back-off refers to it.
 func (x *separator) pod(original *snapshot.Pod) *snapshot.Pod {
 	if original == nil || x.pods[original] != nil {
 		return x.pods[original]
@@ -169,7 +170,8 @@ func (x *separator) pod(original *snapshot.Pod) *snapshot.Pod {
 	return p
 }
 
-// node also copies the node's object, because the fit check keeps what it knows about objects that it has seen.
+// node copies a node and gives it a new class. It also copies the Kubernetes object, because the fit check caches what it knows about
+// objects that it has seen.
 func (x *separator) node(original *snapshot.Node) *snapshot.Node {
 	n := new(*original)
 	n.Class, n.Pods = x.newClass(), copies(n.Pods, x.pod)
@@ -179,7 +181,7 @@ func (x *separator) node(original *snapshot.Node) *snapshot.Node {
 	return n
 }
 
-// template returns a node without a class, because all new nodes would inherit it.
+// template copies a node template and removes its class, because all new nodes would inherit that class.
 func (x *separator) template(original *snapshot.Node) *snapshot.Node {
 	if original == nil {
 		return nil
@@ -189,7 +191,7 @@ func (x *separator) template(original *snapshot.Node) *snapshot.Node {
 	return n
 }
 
-// gang gives a gang a hash of its own, so that it is tried even if an equal gang has failed.
+// gang copies a gang and gives it a unique hash, so that it is tried even if an equal gang has failed.
 func (x *separator) gang(original *snapshot.Gang) *snapshot.Gang {
 	g := new(*original)
 	g.PodSetHash = original.PodSetHash + " of " + string(g.ID)

@@ -12,8 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// phrase is a part of a sentence that states numbers, and the check of these numbers. The reference reads the finished
-// sentences, because they are what users get.
+// phrase is a part of a sentence that states numbers, together with the check for these numbers. The reference reads the finished
+// sentences, because they are what users see.
 type phrase struct {
 	name    string
 	pattern *regexp.Regexp
@@ -94,7 +94,7 @@ func (s statement) number(k int) float64 {
 	return n
 }
 
-// in returns the part of an amount that has a unit, which is GPU or CPU.
+// in returns the number of GPUs or CPUs in an amount, depending on the unit.
 func (a amount) in(unit string) float64 {
 	if unit == "GPU" {
 		return float64(a.gpu) / wholeGPU
@@ -105,15 +105,15 @@ func (a amount) in(unit string) float64 {
 // precision is half of the smallest difference that a status can show.
 const precision = 0.00051
 
-// isOneOf finds a violation unless a submatch is one of some numbers.
+// isOneOf reports a violation unless a submatch equals one of the given numbers.
 func isOneOf[N int | int32 | float64](s statement, k int, right ...N) {
 	if !slices.ContainsFunc(right, func(n N) bool { return math.Abs(float64(n)-s.number(k)) < precision }) {
 		s.isWrong("%s should be %s", s.words[k], strings.ReplaceAll(strings.Trim(fmt.Sprint(right), "[]"), " ", " or "))
 	}
 }
 
-// isBetween finds a violation unless a submatch is within a range. Ranges are for what depends on the order in which
-// gangs were considered, or on capacity that is held for others. In a world at rest, most of them are a single number.
+// isBetween reports a violation unless a submatch is within a range. Ranges are needed for numbers that depend on the order in which gangs
+// were considered, or on capacity that is held for other gangs. In a world at rest, most ranges shrink to a single number.
 func isBetween[N int | float64](s statement, k int, least, most N) {
 	if n := s.number(k); n < float64(least)-precision || n > float64(most)+precision {
 		s.isWrong("%s should be between %v and %v", s.words[k], least, most)

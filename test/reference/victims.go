@@ -6,7 +6,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 )
 
-// victim is the pods that one gang loses.
+// victim is a set of pods that one gang loses.
 type victim struct {
 	gang *gang
 	pods []*pod
@@ -32,8 +32,8 @@ func (g *gang) losses() (losses []victim) {
 	return losses
 }
 
-// dispensable returns the sets of pods that a role can lose while its minimum keeps running. Which pods make up the
-// minimum is capmgr's choice, so only those count that every rule regards as elastic: the youngest ones.
+// dispensable returns the sets of pods that a role can lose while its minimum keeps running. capmgr is free to choose which pods make up
+// the minimum, so only the youngest pods count here. They are elastic under every rule that capmgr might use.
 func (r *role) dispensable() (sets [][]*pod) {
 	youngestLast := slices.SortedStableFunc(slices.Values(r.running), func(a, b *pod) int {
 		return a.object.CreationTimestamp.Compare(b.object.CreationTimestamp.Time)
@@ -55,7 +55,7 @@ func (c *cluster) victimSets(g *gang, pods []*pod, isCandidate func(*gang) bool)
 		var more [][]victim
 		for _, set := range sets {
 			for _, v := range other.losses() {
-				// A part of a permitted set is permitted too, so a forbidden one need not be extended.
+				// Every subset of a permitted set is permitted too, so there is no need to extend a forbidden set.
 				if larger := append(slices.Clone(set), v); c.mayEvict(g, pods, larger) {
 					more = append(more, larger)
 				}
@@ -80,8 +80,9 @@ func (c *cluster) mayEvict(g *gang, pods []*pod, victims []victim) bool {
 	return true
 }
 
-// mayReclaim reports whether pods may take GPUs from another queue. Below the common ancestor, their own queues must stay
-// within their quotas. The victim's side must be above its quota until this victim goes, whichever others go first.
+// mayReclaim reports whether some pods may take GPUs from a victim in another queue. Below the common ancestor of the two queues, the pods'
+// own queues must stay within their quotas. The victim's side must still be above its quota after all the other victims are gone, so that
+// the order of the evictions does not matter.
 func (c *cluster) mayReclaim(g *gang, pods []*pod, v victim, victims []victim) bool {
 	mine, theirs := c.path(g.queue), c.path(v.gang.queue)
 	isCommon := func(q *queuev2.Queue) bool { return slices.Contains(mine, q) && slices.Contains(theirs, q) }
@@ -109,7 +110,7 @@ func podsOf(victims []victim) (pods []*pod) {
 	return pods
 }
 
-// way is how some pods can start.
+// way describes how some pods can start: where they go, and which pods are evicted for them.
 type way struct {
 	placement placement
 	evicted   []*pod
@@ -122,7 +123,7 @@ func (w way) String() string {
 	return w.placement.String() + ", after evicting " + podNames(w.evicted)
 }
 
-// withEvictions answers a question for the first set of victims with which it has an answer.
+// withEvictions tries each set of victims in turn, and returns the first way in which the pods of a question can be placed.
 func (c *cluster) withEvictions(q question, sets [][]victim) (way, bool) {
 	staying := q.staying
 	for _, set := range sets {
