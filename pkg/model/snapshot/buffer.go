@@ -4,24 +4,24 @@ import (
 	"time"
 )
 
-// Buffer is a CapacityBuffer. Its gang has one group, with the pods that the spec asks for.
+// Buffer is a CapacityBuffer. Its gang has a single subgroup, which holds the pods that the spec asks for.
 type Buffer struct {
 	*Gang
 
-	SpareFactor float64 // lets it grow with recent demand; 0: its size is fixed
-	MaxPods     int     // by its limits
+	SpareFactor float64 // SpareFactor lets the buffer grow with recent demand. If it is 0, the size is fixed.
+	MaxPods     int     // MaxPods is the largest size that the buffer's limits allow.
 
-	// MaxPercent is the largest share of the bill that its nodes may cost. Only the default buffer has one.
+	// MaxPercent is the largest share of the bill that the buffer's nodes may cost. It is set only for the default buffer.
 	MaxPercent int64
 }
 
-// IsDefault reports whether the buffer stands for the spare GPUs that capmgr keeps by itself, and has no object.
+// IsDefault reports whether this is the default buffer: the spare GPUs that capmgr keeps on its own, without a CapacityBuffer object.
 func (b Buffer) IsDefault() bool { return b.MaxPercent > 0 }
 
 // DemandWindow is how long a Start counts as recent demand.
 const DemandWindow = time.Hour
 
-// Start is the start of one or more pods with GPUs.
+// Start records that one or more pods with GPUs have started.
 type Start struct {
 	At       time.Time
 	MilliGPU int64

@@ -2,42 +2,42 @@ package snapshot
 
 import "time"
 
-// PlannedChange is a pod that the decision in progress has placed or evicted, while the cluster has not.
+// PlannedChange is a placement or an eviction that the current decision has planned, and that has not happened in the cluster yet.
 type PlannedChange struct {
 	Pod  *Pod
-	Node *Node // where it is placed; nil: it is evicted
+	Node *Node // Node is where the pod is placed. It is nil if the pod is evicted.
 
-	GPUGroups []string // the shared GPUs that it gets there
-	Devices   *Devices // that it gets there; nil: none
+	GPUGroups []string // GPUGroups names the shared GPUs that the pod gets on that node.
+	Devices   *Devices // Devices holds the DRA devices that the pod gets on that node. It is nil if there are none.
 
-	// Version identifies, within one decision, this change and all that precede it: two lists are equal if
-	// their last changes have the same version. Zero: not numbered.
+	// Version identifies this change together with all changes before it. Within one decision, two lists of changes are therefore equal if
+	// their last entries have the same version. It is 0 if the change has not been numbered.
 	Version uint64
 }
 
-// PurchaseWindow is the period for limits on new nodes per hour.
+// PurchaseWindow is the period over which the limits on new nodes per hour are measured.
 const PurchaseWindow = time.Hour
 
 // RecentPurchase is one purchase within the last PurchaseWindow.
 type RecentPurchase struct {
 	At    time.Time
-	Nodes int    // launched, or still being launched
-	Queue string // that they were purchased for; "": unknown
-	Gang  string // that they were purchased for, as ObjectRef.String prints it; "": none, or unknown
+	Nodes int    // Nodes counts the nodes that have been launched or are still being launched.
+	Queue string // Queue is the queue for which the nodes were bought. It is empty if that is unknown.
+	Gang  string // Gang is the buyer, in the form of ObjectRef.String. It is empty if there is none or it is unknown.
 }
 
-// Relocation is pods that were evicted because they fit elsewhere. Their capacity there is theirs until their
-// replacements run.
+// Relocation is a set of pods that were evicted because they fit on other nodes. The capacity on those nodes is held until the replacement
+// pods run.
 type Relocation struct {
-	Owner string // UID of the gang, or of the root owner whose controller replaces the pods
-	Pods  []*Pod // as they were when they were evicted
+	Owner string // Owner is the UID of the gang, or of the root owner whose controller replaces the pods.
+	Pods  []*Pod // Pods holds the pods as they were at the time of the eviction.
 }
 
-// Admission has the rights that a running gang was admitted with, before its labels changed.
+// Admission records the queue and priority with which a running gang was admitted, before its labels were changed.
 type Admission struct {
 	Gang           GangID `json:"-"`
 	Queue          string `json:"queue"`
 	Priority       int32  `json:"priority"`
 	NonPreemptible bool   `json:"nonPreemptible,omitempty"`
-	Changed        int64  `json:"changed"` // when the labels did, in Unix seconds
+	Changed        int64  `json:"changed"` // Changed is when the labels changed, in Unix seconds.
 }

@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// GroupZone has the fields of a NodeGroup that differ between its zones.
+// GroupZone holds the fields of a NodeGroup that differ between its zones.
 type GroupZone struct {
 	Name           string
 	Template       *Node
@@ -16,11 +16,11 @@ type GroupZone struct {
 
 // LaunchFailure is a series of launches that the cloud refused.
 type LaunchFailure struct {
-	Cause               string // one of the constants below, or another reason of CapacityRequests
-	InstanceType        string // that was refused last; a quota applies to several
+	Cause               string // Cause is one of the constants below, or another failure reason of a CapacityRequest.
+	InstanceType        string // InstanceType is the type that was refused most recently. A quota can cover several types.
 	First, Last         time.Time
 	Count               int
-	Requested, Launched int // instances, in the last launch
+	Requested, Launched int // Requested and Launched count the instances of the most recent launch.
 
 	Said Quotation // This is the error of the last launch.
 }
@@ -28,7 +28,7 @@ type LaunchFailure struct {
 // Quotation is a message that was read from a CapacityRequest. It may name anything in the namespace of that request.
 type Quotation struct{ Namespace, Text string }
 
-// Causes of a LaunchFailure.
+// These are the known causes of a LaunchFailure.
 const (
 	InsufficientCapacity = "InsufficientCapacity"
 	NodeGroupFull        = "NodeGroupFull"
@@ -36,7 +36,7 @@ const (
 	Throttled            = "Throttled"
 )
 
-// In returns the group as it is in one of its Zones, and the group itself for any other name.
+// In returns a view of the group in one of its Zones. For any other zone, it returns the group itself.
 func (g *NodeGroup) In(zone string) *NodeGroup {
 	for _, z := range g.Zones {
 		if z.Name == zone {
@@ -54,7 +54,7 @@ func (g *NodeGroup) In(zone string) *NodeGroup {
 // OnlyReserved reports whether the group launches instances only in its Reservations.
 func (g *NodeGroup) OnlyReserved() bool { return g.CapacityType == "reserved" }
 
-// IsReserved reports whether an instance of the group is paid for already.
+// IsReserved reports whether an instance of the group runs in a capacity reservation, and so is already paid for.
 func (g *NodeGroup) IsReserved(instance string) bool {
 	if len(g.Reservations) == 0 {
 		return false
@@ -67,19 +67,21 @@ func (g *NodeGroup) IsReserved(instance string) bool {
 type CapacityReservation struct {
 	ID        string
 	Zone      string
-	Available int // instances that can be launched, from Start on
+	Available int // Available is how many instances can be launched once the reservation has started.
 	Start     time.Time
-	DrainAt   time.Time // of its nodes; zero: they outlive it
+	DrainAt   time.Time // DrainAt is when the reservation's nodes are drained. It is zero if they outlive the reservation.
 }
 
-// CanUse reports whether a gang may start pods at some time on a node that is drained at another: it ends before, or it
-// saves its work and runs at least as long as that takes.
+// CanUse reports whether the gang may start pods, at the given time, on a node that will be drained at drainAt. It may if it is known to
+// end before the drain. It may also if it saves checkpoints, and can work for longer than a checkpoint takes before it has to begin the
+// last one.
 func (g *Gang) CanUse(start, drainAt time.Time) bool {
 	return drainAt.IsZero() || g.endsBy(start, drainAt) ||
 		g.CheckpointTime > 0 && start.Add(g.CheckpointTime).Before(drainAt.Add(-g.CheckpointTime))
 }
 
-// CheckpointAt returns when a gang has to begin to save its work on a node; zero: it does not.
+// CheckpointAt returns when the gang has to start saving its work because the node will be drained. It returns zero if no checkpoint is
+// due.
 func (g *Gang) CheckpointAt(now time.Time, n *Node) time.Time {
 	if n.DrainAt.IsZero() || g.CheckpointTime == 0 || g.endsBy(now, n.DrainAt) {
 		return time.Time{}
@@ -87,7 +89,8 @@ func (g *Gang) CheckpointAt(now time.Time, n *Node) time.Time {
 	return n.DrainAt.Add(-g.CheckpointTime)
 }
 
-// endsBy reports whether a gang that runs at some time is known to end by another. One that is overdue is not.
+// endsBy reports whether a gang that is running at the first time is known to end by the second. Nothing is known about a gang that has
+// already overrun its expected end.
 func (g *Gang) endsBy(runs, by time.Time) bool {
 	if !g.ExpectedEnd.IsZero() {
 		return g.ExpectedEnd.After(runs) && !g.ExpectedEnd.After(by)
@@ -95,7 +98,7 @@ func (g *Gang) endsBy(runs, by time.Time) bool {
 	return g.ExpectedRuntime > 0 && !runs.Add(g.ExpectedRuntime).After(by)
 }
 
-// TerminationGracePeriod returns how long the pod may run on after its eviction.
+// TerminationGracePeriod returns how long the pod may keep running after its eviction.
 func (p *Pod) TerminationGracePeriod() time.Duration {
 	if p.Object == nil || p.Object.Spec.TerminationGracePeriodSeconds == nil {
 		return corev1.DefaultTerminationGracePeriodSeconds * time.Second

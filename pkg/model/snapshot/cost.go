@@ -35,8 +35,8 @@ func (g *NodeGroup) Cost() (total Cost) {
 	return total
 }
 
-// PodCost returns the part of its node's bill that falls to a pod, in proportion to its GPUs. It is 0 for a pod that
-// has no node, or whose node belongs to no node group.
+// PodCost returns a pod's share of the hourly cost of its node, in proportion to its GPUs. It is 0 for a pod that has no node, or whose
+// node belongs to no node group.
 func (s *Snapshot) PodCost(p *Pod) Dollars {
 	n := s.Node(p.Node)
 	if n == nil || n.Allocatable.MilliGPU == 0 {

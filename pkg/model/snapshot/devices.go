@@ -7,8 +7,8 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 )
 
-// ClaimAllocation gives devices to a ResourceClaim of a pod. The claim for the GPUs that containers request as a
-// resource does not exist yet: it has no name, and Requests and Mappings describe it.
+// ClaimAllocation allocates devices to one ResourceClaim of a pod. If containers request GPUs as an extended resource, the claim for them
+// does not exist yet. In that case Claim is empty, and Requests and Mappings describe the claim to create.
 type ClaimAllocation struct {
 	Claim      string                                    `json:"claim,omitempty"`
 	UID        string                                    `json:"uid,omitempty"`
@@ -17,13 +17,13 @@ type ClaimAllocation struct {
 	Allocation resourcev1.AllocationResult               `json:"allocation"`
 }
 
-// Devices are those of DRA drivers that a decision has chosen for a pod.
+// Devices holds the DRA devices that a decision has chosen for a pod.
 type Devices struct {
 	Claims  []ClaimAllocation
-	Awaited bool // other claims still have some of them
+	Awaited bool // Awaited is true if some of the devices are still allocated to other claims.
 }
 
-// LacksClaim reports whether the pod exists, and one of its claims has not been created from its template yet.
+// LacksClaim reports whether an existing pod has a claim that has not been created from its template yet.
 func (p *Pod) LacksClaim() bool {
 	return p.Exists() && slices.ContainsFunc(p.Claims, func(c *resourcev1.ResourceClaim) bool { return c.UID == "" })
 }

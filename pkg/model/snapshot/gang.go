@@ -10,7 +10,7 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 )
 
-// ObjectRef names an object of the cluster. The zero value names none.
+// ObjectRef identifies an object in the cluster. The zero value means that there is no object.
 type ObjectRef struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
@@ -19,89 +19,102 @@ type ObjectRef struct {
 	UID        string `json:"uid"`
 }
 
-// GangID returns the ID of the gang whose owner the object is.
+// GangID returns the ID of the gang that this object owns.
 func (o ObjectRef) GangID() GangID {
 	return GangID(o.Namespace + "/" + o.Kind + "/" + o.Name + "/" + o.UID)
 }
 
-// String is "kind/namespace/name" with the kind in lower case, as the command line takes it.
+// String returns "kind/namespace/name" with the kind in lower case, which is the form that the command line accepts.
 func (o ObjectRef) String() string {
 	return strings.ToLower(o.Kind) + "/" + o.Namespace + "/" + o.Name
 }
 
-// GangID identifies a gang: "namespace/kind/name/uid" of its owner. A recreated object is another gang.
+// GangID identifies a gang by its owner, in the form "namespace/kind/name/uid". An object that is deleted and created again is therefore a
+// different gang.
 type GangID string
 
-// Gang is pods that are scheduled all together or not at all.
+// Gang is a set of pods that are scheduled together or not at all.
 type Gang struct {
 	ID         GangID
-	APIVersion string // of the owner
+	APIVersion string // APIVersion, Kind, Namespace, Name and UID identify the owner.
 	Kind       string
 	Namespace  string
 	Name       string
 	UID        string
 
-	Queue        string // leaf queue; "" if the workload names none
+	Queue        string // Queue is the leaf queue. It is empty if the workload names none.
 	Created      time.Time
-	PendingSince time.Time // since when it waits to be scheduled; zero: since Created
+	PendingSince time.Time // PendingSince is when the gang began to wait. If it is zero, Created applies.
 
-	Priority       int32 // value of its priority class
-	NonPreemptible bool  // never evicted for others, and confined to its queue's quota; priority 100 and above
-	NeverPreempts  bool  // preemptionPolicy Never
+	// Priority is the value of the gang's priority class.
+	Priority int32
+	// NonPreemptible is true for a gang that is never evicted for others, and in return must stay within its queue's quota. By default,
+	// that applies from priority 100 upwards.
+	NonPreemptible bool
+	// NeverPreempts is true if the gang's preemptionPolicy is Never.
+	NeverPreempts bool
 
-	// PodSetHash is equal for gangs with the same groups of the same pods.
+	// PodSetHash is equal for gangs that have the same subgroups with the same pods.
 	PodSetHash string
 
-	// Topology is the root of the constraints of its pods; nil: none of them has one.
+	// Topology is the root of the tree of topology constraints. It is nil if no pod of the gang has a constraint.
 	Topology *TopologyConstraint
 
-	SingleZone bool // its GPU pods must run in one zone; otherwise one zone is preferred
-	EqualNodes bool // its GPU pods must run on nodes of one instance type
+	SingleZone bool // SingleZone requires the GPU pods to run in one zone. Without it, one zone is only preferred.
+	EqualNodes bool // EqualNodes requires the GPU pods to run on nodes of one instance type.
 	Suspended  bool
-	Deleted    bool   // its owner is being deleted: no pods of it are scheduled any more
-	Finishing  bool   // it is being deleted, or its first pods have finished
-	Invalid    string // why the owner's spec makes no gang; "" if it does
+	Deleted    bool   // Deleted is true if the owner is being deleted. No more pods of the gang are scheduled then.
+	Finishing  bool   // Finishing is true if the gang is being deleted, or if some of its pods have already finished.
+	Invalid    string // Invalid says why the owner's spec does not describe a valid gang. It is empty if the spec is valid.
 
 	// End is set if the status of the owner says that the work has succeeded or failed for good. Operators often leave
 	// the pods of such work in place.
 	End *End
 
-	Groups []Subgroup // the head first, then in the owner's order
+	Groups []Subgroup // Groups lists the head first, and then the other subgroups in the owner's order.
 
-	// existing pods that have not finished, by group, creation and name; without pending pods with scheduling gates
+	// Members holds the pods that exist and have not finished, sorted by subgroup, creation time and name. Pending pods with scheduling
+	// gates are left out.
 	Members []*Pod
 
-	// ExpectedUntil is when the gang stops waiting for the Expected pods of its groups. It is zero if there are none,
-	// and while they cannot be created because other pods of the minimum have no node.
+	// ExpectedUntil is when the gang stops waiting for the Expected pods of its subgroups. It is zero if no pods are expected. It is also
+	// zero while they cannot be created, because other pods of the minimum have no node yet.
 	ExpectedUntil time.Time
 
-	// Restartable is true if the gang runs below its minimum, and would come back after an eviction of all its pods.
+	// Restartable is true if the gang runs below its minimum, and would come back if all its pods were evicted.
 	Restartable bool
 
-	SchedulingGates []string // of the pods that are not in Members because of them
-	MissingPodGroup string   // the PodGroup that its pod names and that does not exist; "" if there is none
+	// SchedulingGates names the gates that keep pods out of Members.
+	SchedulingGates []string
+	// MissingPodGroup is the name of a PodGroup that the gang's pod refers to but that does not exist. It is empty otherwise.
+	MissingPodGroup string
 
 	// Split is zero unless the operator of the gang has created some of its pods for another scheduler.
 	Split Split
 
-	BelowMinimumGrace time.Duration // how long it may run with fewer pods than its minimum; negative: forever
-	PreemptionDelay   time.Duration // how long it waits before it evicts others, whatever its queue says
+	// BelowMinimumGrace is how long the gang may run with fewer pods than its minimum. A negative value means forever.
+	BelowMinimumGrace time.Duration
+	// PreemptionDelay is how long the gang waits before it evicts others. It overrides the setting of the queue.
+	PreemptionDelay time.Duration
 
 	// HasPreemptionDelay is true if an annotation sets PreemptionDelay, even to 0.
 	HasPreemptionDelay bool
 
-	PodGroup   ObjectRef // that the Job controller created for the Job; zero: none
-	Controller string    // UID of the controller of a single pod; "": it has none
+	PodGroup   ObjectRef // PodGroup is the PodGroup that the Job controller has created for a Job. It is zero if there is none.
+	Controller string    // Controller is the UID of the controller of a single pod. It is empty if the pod has none.
 
-	// the RayJob, RayService, Deployment or StatefulSet above its owner; zero: there is none
+	// RootOwner is the RayJob, RayService, Deployment or StatefulSet above the gang's owner. It is zero if there is none.
 	RootOwner ObjectRef
 
-	ReportsForRootOwner bool   // its status is also RootOwner's: of the two clusters of a RayService, one's is
-	LastStatus          string // the status as it was last written on the owner; see plan.Status.Text
+	// ReportsForRootOwner is true if the gang's status is also the status of RootOwner. When a RayService has two clusters, only one of
+	// them reports for it.
+	ReportsForRootOwner bool
+	// LastStatus is the status that was last written to the owner. See plan.Status.Text.
+	LastStatus string
 
-	GangHistory             // zero for a new gang
-	Lifetime                // zero if nothing says how long it runs
-	Ray         RayWorkload // zero for other workloads
+	GangHistory             // The history is zero for a new gang.
+	Lifetime                // The lifetime is zero if nothing says how long the gang runs.
+	Ray         RayWorkload // Ray is zero for workloads that are not Ray's.
 }
 
 // Split describes the pods of a workload that name another scheduler. They are not members of its gang.
@@ -119,52 +132,62 @@ type End struct {
 
 // GangHistory is what has happened to a gang.
 type GangHistory struct {
-	VictimsEvictedAt time.Time // when others were last evicted for it; zero: not recently
-	Preemptions      int       // how often that had no effect, until an hour after the last time
+	// VictimsEvictedAt is when other pods were last evicted for the gang. It is zero unless that was recent.
+	VictimsEvictedAt time.Time
+	// Preemptions counts the preemptions for the gang that had no effect. They are forgotten an hour after the last one.
+	Preemptions int
 
-	PreemptedFor string // the gang for which all of its pods were evicted, until it runs again; "" for none
-	Restarts     int    // how often it was stopped for others
+	PreemptedFor string // PreemptedFor is the gang for which this one was evicted as a whole. It is cleared when this gang runs again.
+	Restarts     int    // Restarts counts how often the gang was stopped to make room for others.
 
 	LostPods  RecentPreemption // This is zero unless the gang has recently given up pods for others.
 	Preempted RecentPreemption // This is zero unless other gangs have recently made room for it.
 
-	BelowMinimumSince time.Time // since when it runs with fewer pods than its minimum; zero: it does not
-	WasComplete       bool      // it had its minimum before that; otherwise it was only bound in part
+	// BelowMinimumSince is when the running gang fell below its minimum. It is zero unless the gang is below it now.
+	BelowMinimumSince time.Time
+	// WasComplete is true if the gang had its minimum before that, and false if it was only ever partly bound.
+	WasComplete bool
 
-	HasReservation   bool  // the last decision reserved capacity for it
-	PurchaseAttempts int32 // purchases made for it so far
+	HasReservation   bool  // HasReservation is true if the last decision reserved capacity for the gang.
+	PurchaseAttempts int32 // PurchaseAttempts counts the purchases made for the gang so far.
 
-	StartBackoffUntil time.Time    // it is not started before, because that failed; zero: it may be
-	StartFailure      StartFailure // what failed
+	// StartBackoffUntil is the earliest time for another start after a failed one. It is zero if the gang may start now.
+	StartBackoffUntil time.Time
+	// StartFailure describes the failed start.
+	StartFailure StartFailure
 
-	AwaitedVolumes string // which claims have no volume yet, while its pods are being bound; "" otherwise
-	VolumeProblem  string // what their provisioner reports
+	// AwaitedVolumes says which claims still have no volume while the pods are being bound. It is empty at other times.
+	AwaitedVolumes string
+	// VolumeProblem is what the provisioner of those volumes reports.
+	VolumeProblem string
 }
 
-// Lifetime is how long a gang runs, and how it saves its work.
+// Lifetime describes how long a gang runs, and how it saves its work.
 type Lifetime struct {
-	ExpectedRuntime time.Duration // the most that it runs, by its owner's spec; 0: unknown
-	EndsByDeadline  bool          // ExpectedRuntime is its deadline, at which it is stopped
-	ExpectedEnd     time.Time     // when it ends at the latest, while it runs; zero: unknown
-	EarlierRuntimes Runtimes      // of the same work, when the gang was created
+	ExpectedRuntime time.Duration // ExpectedRuntime is the longest runtime according to the owner's spec, or 0 if it is unknown.
+	EndsByDeadline  bool          // EndsByDeadline is true if ExpectedRuntime is a deadline at which the gang is stopped.
+	ExpectedEnd     time.Time     // ExpectedEnd is the latest time at which the running gang ends, or zero if that is unknown.
+	EarlierRuntimes Runtimes      // EarlierRuntimes holds the runtimes of the same work that were known when the gang was created.
 
-	CheckpointTime     time.Duration // that it needs to save its work before its node is drained; 0: it saves none
-	CheckpointInterval time.Duration // at which it saves its work anyway; 0: it does not
+	// CheckpointTime is how long the gang needs to save its work before a drain. It is 0 if the gang saves nothing.
+	CheckpointTime time.Duration
+	// CheckpointInterval is how often the gang saves its work on its own. It is 0 if it takes no regular checkpoints.
+	CheckpointInterval time.Duration
 }
 
-// StartFailure is what failed when capmgr started a gang.
+// StartFailure describes what went wrong when capmgr tried to start a gang.
 type StartFailure struct {
 	Action  StartAction
-	Message string // of the component that refused it
-	Node    string // to which a pod was not bound; "" for other actions
+	Message string // Message comes from the component that refused the action.
+	Node    string // Node is the node to which a pod could not be bound. It is empty for other actions.
 }
 
 // StartAction is something that capmgr does to start a gang.
 type StartAction string
 
-// What can fail at the start of a gang.
+// These are the actions that can fail when a gang starts.
 const (
-	ResumeOwner StartAction = "resume" // of a suspended gang
+	ResumeOwner StartAction = "resume" // This resumes a suspended gang.
 	ShareGPU    StartAction = "share-gpu"
 	BindVolume  StartAction = "bind-volume"
 	BindPod     StartAction = "bind"
@@ -175,8 +198,8 @@ func (g *Gang) Ref() ObjectRef {
 	return ObjectRef{g.APIVersion, g.Kind, g.Namespace, g.Name, g.UID}
 }
 
-// ReplacedBy returns the UID of the object that replaces evicted pods of the gang. For a single pod, the replacement is
-// another gang.
+// ReplacedBy returns the UID of the object that replaces the gang's pods after an eviction. For a single pod, that is an owner of the pod,
+// and the replacement forms a new gang.
 func (g *Gang) ReplacedBy() string {
 	if g.Kind == "Pod" {
 		return cmp.Or(g.RootOwner.UID, g.Controller, g.UID)
@@ -184,7 +207,7 @@ func (g *Gang) ReplacedBy() string {
 	return g.UID
 }
 
-// WaitingSince returns since when the gang waits to be scheduled.
+// WaitingSince returns when the gang began to wait to be scheduled.
 func (g *Gang) WaitingSince() time.Time {
 	if g.PendingSince.IsZero() {
 		return g.Created
@@ -192,7 +215,7 @@ func (g *Gang) WaitingSince() time.Time {
 	return g.PendingSince
 }
 
-// Group returns a subgroup by name.
+// Group returns the subgroup with the given name, or nil if there is none.
 func (g *Gang) Group(name string) *Subgroup {
 	for k := range g.Groups {
 		if g.Groups[k].Name == name {
@@ -202,7 +225,7 @@ func (g *Gang) Group(name string) *Subgroup {
 	return nil
 }
 
-// StuckPod returns a pod that should have terminated by now, nil if there is none.
+// StuckPod returns a pod that should have terminated by now, or nil if there is none.
 func (g *Gang) StuckPod() *Pod {
 	if k := slices.IndexFunc(g.Members, func(p *Pod) bool { return p.Overdue == Stuck }); k >= 0 {
 		return g.Members[k]
@@ -210,7 +233,7 @@ func (g *Gang) StuckPod() *Pod {
 	return nil
 }
 
-// MinMember returns how many pods the gang needs, over all groups.
+// MinMember returns how many pods the gang needs in all its subgroups together.
 func (g *Gang) MinMember() int {
 	total := 0
 	for _, grp := range g.Groups {
@@ -219,29 +242,29 @@ func (g *Gang) MinMember() int {
 	return total
 }
 
-// Subgroup is the equal pods of a gang: the head, a worker group, or a role of another kind.
+// Subgroup is a set of equal pods within a gang: a Ray head, a worker group, or a role in another kind of workload.
 type Subgroup struct {
 	Name    string
-	Min     int       // pods without which the gang does not run
-	Desired int       // pods that the owner's spec asks for; at least Min
-	Request Resources // of one pod, by the owner's template
+	Min     int       // Min is the number of pods without which the gang does not run.
+	Desired int       // Desired is the number of pods that the owner's spec asks for. It is at least Min.
+	Request Resources // Request is what one pod requests, according to the owner's template.
 
-	NotElastic bool // pods beyond the minimum leave only with the whole gang
+	NotElastic bool // NotElastic is true if the pods beyond the minimum can only be evicted together with the whole gang.
 
 	// StartsLater is true if the pods are created only when the pods of other groups are ready or have finished.
 	StartsLater bool
 
-	// Expected has pods of the minimum that their controller cannot create yet: the pods of a later stage, and the
-	// replacements of pods whose node is about to be lost. They are scheduled together with the pods that exist, and
-	// their capacity is held in every decision.
+	// Expected holds the pods of the minimum that their controller cannot create yet: the pods of a later stage, and the replacements for
+	// pods whose node is about to be lost. They are scheduled together with the pods that exist, and every decision holds capacity for
+	// them.
 	Expected []*Pod
 
 	// Gated is true if some pods of the group have scheduling gates. They are not members of the gang, and no pods are
 	// planned in their place.
 	Gated bool
 
-	Workers  *WorkerGroup // nil if it is not resized
-	Template *Pod         // a pod that does not exist yet: without UID, name and node; nil: unknown
+	Workers  *WorkerGroup // Workers is nil unless the subgroup is a worker group that capmgr resizes.
+	Template *Pod         // Template describes a pod that does not exist yet, so it has no UID, name or node. It is nil if it is unknown.
 }
 
 // Pod is a pod of a gang, or any other pod on a node.
@@ -249,23 +272,23 @@ type Pod struct {
 	UID       string
 	Namespace string
 	Name      string
-	Gang      GangID // "" for pods that capmgr does not schedule
-	Group     string // name of its Subgroup
+	Gang      GangID // Gang is empty for pods that capmgr does not schedule.
+	Group     string // Group is the name of the pod's Subgroup.
 	Request   Resources
 	Created   time.Time
 
-	// Growth is the part of Request that a resize in place has added, or may have added, since the pod was bound.
+	// Growth is the part of Request that an in-place resize has added, or may have added, since the pod was bound.
 	Growth Resources
 
 	// Class is equal for pods that no node can tell apart.
 	Class string
-	// NeedsPerNodeCheck says that the class is not enough: the answer also depends on other pods (inter-pod
-	// affinity, topology spread, host ports, volumes).
+	// NeedsPerNodeCheck is true if the class does not decide whether the pod fits a node, because the answer also depends on other pods.
+	// That is the case with inter-pod affinity, topology spread, host ports and volumes.
 	NeedsPerNodeCheck bool
 
-	// Replica is equal for the hosts of one multi-host replica, which come and go together; "" otherwise.
+	// Replica is equal for all pods of one multi-host replica, which start and stop together. It is empty for other pods.
 	Replica string
-	// TaskPriority orders the pods of a group: higher ones start first and are evicted last. 0: it has none.
+	// TaskPriority orders the pods of a subgroup. Pods with a higher value start first and are evicted last. It is 0 if none is set.
 	TaskPriority int
 
 	// Rank orders the pods of a group whose pods are numbered. The lowest ranks are kept as the minimum.
@@ -274,27 +297,35 @@ type Pod struct {
 	// Expected is true for the pods in Subgroup.Expected.
 	Expected bool
 
-	// Topology is the constraint of its innermost subgroup that has one, or that of its gang; nil if the gang has none.
+	// Topology is the constraint of the innermost subgroup around the pod that has one, or else the constraint of the gang. It is nil if
+	// the gang has no constraints.
 	Topology *TopologyConstraint
 
-	RayNode *RayNode // nil if the Ray head does not report it
+	RayNode *RayNode // RayNode is nil if the Ray head does not report the pod.
 
-	Node    string    // where it is bound; "" while it is pending
-	Started time.Time // when it was bound or began to run; zero while it is pending
+	Node    string    // Node is the node to which the pod is bound. It is empty while the pod is pending.
+	Started time.Time // Started is when the pod was bound or began to run. It is zero while the pod is pending.
 
-	// since when its processes have not used its GPUs; zero: they do, or that is unknown
+	// GPUsUnusedSince is when the pod's processes stopped using its GPUs. It is zero if they use them, or if that is unknown.
 	GPUsUnusedSince time.Time
 
-	// deleted and still there: it uses its node and its queue's limit, and no longer its quota
+	// Terminating is true if the pod has been deleted but is not gone yet. It still occupies its node and counts against the limit of its
+	// queue, but no longer against the quota.
 	Terminating bool
 
-	EvictionRequested bool          // Terminating, and only asked to leave: it still works
-	TerminatesBy      time.Time     // the end of its grace period; zero: the API server has not begun to delete it
-	GracePeriod       time.Duration // of that deletion
-	Overdue           Overdue       // whether it takes too long to terminate
-	Ready             bool
-	BelongsToNode     bool   // of a DaemonSet, or a mirror pod: it does not keep its node from being idle
-	BlocksNodeRemoval string // why its node must not be terminated; "" if it may
+	// EvictionRequested is true for a Terminating pod that has only been asked to leave, and is still working.
+	EvictionRequested bool
+	// TerminatesBy is the end of the grace period. It is zero until the API server has begun to delete the pod.
+	TerminatesBy time.Time
+	// GracePeriod is the grace period of that deletion.
+	GracePeriod time.Duration
+	// Overdue says whether the pod is taking too long to terminate.
+	Overdue Overdue
+	Ready   bool
+	// BelongsToNode is true for DaemonSet pods and mirror pods. A node that has only such pods is idle.
+	BelongsToNode bool
+	// BlocksNodeRemoval says why the pod keeps its node from being terminated. It is empty if it does not.
+	BlocksNodeRemoval string
 
 	// LosesNode is true for a pod that is terminating on a node whose end has been announced.
 	LosesNode bool
@@ -302,26 +333,28 @@ type Pod struct {
 	// Irreplaceable is true unless a controller is known to create an equal pod after an eviction, without failing the
 	// workload.
 	Irreplaceable bool
-	// Outdated is true if its template has changed, so that its replacement will ask for more than it does.
+	// Outdated is true if the pod's template has changed, so that a replacement would request more than this pod does.
 	Outdated bool
 
-	EvictionBlocked    bool   // the API server would refuse to evict it now
-	DisruptionBudget   string // the PodDisruptionBudget that applies; empty if none or several do
-	DisruptionsAllowed int    // by that budget, now
+	EvictionBlocked    bool   // EvictionBlocked is true if the API server would currently refuse to evict the pod.
+	DisruptionBudget   string // DisruptionBudget names the PodDisruptionBudget that applies. It is empty if none applies, or several do.
+	DisruptionsAllowed int    // DisruptionsAllowed is how many disruptions that budget currently allows.
 
-	Sharing GPUSharing // zero if it shares no GPU
+	Sharing GPUSharing // Sharing is zero if the pod shares no GPU.
 
-	Claims      []*resourcev1.ResourceClaim // of a pending pod; one that does not exist yet has no UID
-	DeviceError string                      // why it cannot get its claims or shared GPUs anywhere; "" if it can
+	// Claims holds the ResourceClaims of a pending pod. A claim that does not exist yet has no UID.
+	Claims []*resourcev1.ResourceClaim
+	// DeviceError says why the pod cannot get its claims or shared GPUs on any node. It is empty if it can.
+	DeviceError string
 
-	Object *corev1.Pod // for the fit check only; never changed
+	Object *corev1.Pod // Object is only for the fit check, and must not be modified.
 }
 
-// Exists reports whether the pod has been created; a planned one has no UID.
+// Exists reports whether the pod has been created. A pod that is only planned has no UID.
 func (p *Pod) Exists() bool { return p.UID != "" }
 
-// IsUnmanaged reports whether a pod uses GPUs that another scheduler has given to it.
+// IsUnmanaged reports whether the pod uses GPUs that another scheduler has allocated to it.
 func (p *Pod) IsUnmanaged() bool { return p.Gang == "" && !p.BelongsToNode && p.Request.MilliGPU > 0 }
 
-// Runtimes are how long the last runs of the same work took, the latest first; 0 for those that are unknown.
+// Runtimes lists how long the last runs of the same work took, starting with the most recent. Unknown entries are 0.
 type Runtimes [3]time.Duration

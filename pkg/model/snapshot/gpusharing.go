@@ -1,15 +1,16 @@
 package snapshot
 
-// GPUSharing is what a pod uses of GPUs that other pods use too.
+// GPUSharing describes how a pod uses GPUs that it shares with other pods.
 type GPUSharing struct {
-	Count     int      // how many GPUs it shares with other pods
-	Memory    int64    // bytes that it requests of each shared GPU; 0: it requests the same part of every model
-	SharesSMs bool     // its compute mode is sm-sharing: it shares GPUs only with such pods
-	Groups    []string // the shared GPUs that it has; nil while it is pending
-	HeldGroup string   // group of the shared GPU that the pod, one of capmgr, takes from the kubelet; "" for other pods
+	Count     int      // Count is the number of GPUs that the pod shares.
+	Memory    int64    // Memory is how many bytes the pod requests of each GPU. It is 0 if the pod requests a fixed fraction instead.
+	SharesSMs bool     // SharesSMs is true for the compute mode sm-sharing. Such pods share GPUs only with each other.
+	Groups    []string // Groups names the shared GPUs that the pod has. It is nil while the pod is pending.
+	HeldGroup string   // HeldGroup is set only for capmgr's holder pods. It names the shared GPU that the pod takes from the kubelet.
 }
 
-// RequestOn returns what the pod uses on a node: the memory that it requests of a GPU is another part of each model.
+// RequestOn returns what the pod would use on a node. That depends on the node if the pod requests GPU memory, because the same amount is a
+// different fraction of each GPU model.
 func (p *Pod) RequestOn(n *Node) Resources {
 	request := p.Request
 	if p.Sharing.Memory > 0 {
@@ -18,8 +19,8 @@ func (p *Pod) RequestOn(n *Node) Resources {
 	return request
 }
 
-// PartOfGPU returns an amount of memory in thousandths of a GPU. It returns the whole GPU if the GPU has less memory,
-// or an unknown amount.
+// PartOfGPU converts an amount of memory to thousandths of a GPU that has ofGPU bytes. The result is a whole GPU if the GPU is smaller than
+// that amount, or if its size is unknown.
 func PartOfGPU(memory, ofGPU int64) int64 {
 	if memory >= ofGPU {
 		return 1000

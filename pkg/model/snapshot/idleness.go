@@ -10,7 +10,8 @@ type IdlePolicy struct {
 	Action     IdleAction
 	After      time.Duration // A workload is reported when it has been idle for this long.
 	MaxRuntime time.Duration // This is 0 if there is no limit.
-	// Since is when this manager first saw the policy. Nobody has been warned of it earlier. It is zero for a policy that only reports.
+	// Since is when this manager first saw the policy, so no warning can have been given earlier. It is zero for a policy that only
+	// reports.
 	Since time.Time
 	// Invalid says what is wrong with the annotation of the queue. The policy then only reports.
 	Invalid string
@@ -19,7 +20,7 @@ type IdlePolicy struct {
 // IdleAction is what happens to an idle workload after its owner has been warned.
 type IdleAction int
 
-// The actions of an IdlePolicy.
+// These are the actions of an IdlePolicy.
 const (
 	ReportIdle IdleAction = iota
 	ReclaimWhenNeeded
@@ -29,7 +30,7 @@ const (
 // ReclaimNotice is the time between a warning and the first step that it announces.
 const ReclaimNotice = 10 * time.Minute
 
-// Idleness is the judgement whether a workload uses its GPUs. It is zero if the workload does, or may.
+// Idleness says whether a workload has stopped using its GPUs. It is zero if the workload uses them or might be using them.
 type Idleness struct {
 	// Since is when the last of its GPUs went idle.
 	Since time.Time
@@ -38,8 +39,9 @@ type Idleness struct {
 	Confirmed bool
 }
 
-// Idleness judges a gang by what capmgr-agent and Ray report. All of its GPUs must be unused, and a Ray cluster must have no
-// work, not even on its head. Missing data is never idleness, and neither is a service that gets no requests.
+// Idleness judges whether a gang is idle from what capmgr-agent and Ray report. All of its GPUs must be unused, and a Ray cluster must have
+// no work, not even on its head. A gang never counts as idle because data is missing, and a service does not count as idle because it gets
+// no requests.
 func (g *Gang) Idleness() Idleness {
 	var idle Idleness
 	for _, p := range g.Members {
@@ -65,7 +67,7 @@ func (g *Gang) Idleness() Idleness {
 // inferencePriority is the value of the priority class inference.
 const inferencePriority = 125
 
-// Serves reports whether a gang answers requests. It has to be there when they come, however rare they are.
+// Serves reports whether the gang is a service. A service has to be running when a request arrives, however rarely that happens.
 func (g *Gang) Serves() bool {
 	kinds := []string{"RayService", "Deployment", "LeaderWorkerSet"}
 	return slices.Contains(kinds, g.Kind) || slices.Contains(kinds, g.RootOwner.Kind) || g.Priority == inferencePriority
@@ -79,7 +81,7 @@ func (p IdlePolicy) ReportAt(idle Idleness) time.Time {
 	return idle.Since.Add(p.After)
 }
 
-// ReclaimAt returns from when on the GPUs of an idle workload may be taken back, or zero if they may not.
+// ReclaimAt returns the earliest time at which the GPUs of an idle workload may be taken back, or zero if they may not.
 func (p IdlePolicy) ReclaimAt(idle Idleness) time.Time {
 	if p.Action == ReportIdle || !idle.Confirmed {
 		return time.Time{}
@@ -87,7 +89,8 @@ func (p IdlePolicy) ReclaimAt(idle Idleness) time.Time {
 	return later(p.ReportAt(idle), p.Since).Add(ReclaimNotice)
 }
 
-// RunsUntil returns when a gang reaches the longest runtime, or zero if none applies to it. It counts from the start of its oldest pod.
+// RunsUntil returns when a gang reaches the maximum runtime, or zero if no maximum applies to it. The runtime is measured from the start of
+// its oldest pod.
 func (p IdlePolicy) RunsUntil(g *Gang) time.Time {
 	if p.MaxRuntime == 0 || g.Serves() {
 		return time.Time{}

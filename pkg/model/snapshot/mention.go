@@ -24,8 +24,8 @@ func ParseObjectRef(key string) (o ObjectRef, ok bool) {
 	return ObjectRef{Kind: fields[0], Namespace: fields[1], Name: fields[2]}, true
 }
 
-// Mention returns the name of the workload with a key, or an empty text for the empty key. Anything that is not a key
-// is hidden from every reader. That happens when a new leader reads a preemptor from a status in which it was hidden.
+// Mention returns the name of the workload that a key identifies, or an empty text for the empty key. Anything that is not a valid key is
+// hidden from every reader. That happens when a new leader reads a preemptor from a status in which its name was hidden.
 func Mention(key string) message.Text {
 	if key == "" {
 		return message.Text{}
@@ -36,8 +36,8 @@ func Mention(key string) message.Text {
 	return message.Plain(message.OtherWorkload)
 }
 
-// WarmOwner names the queue or node group for which nodes are kept warm. Its purchases are in capmgr's own namespace,
-// and have it in the place of a workload. The result is empty if the buyer is a workload.
+// WarmOwner names the queue or node group for which a purchase keeps nodes warm. Such purchases are in capmgr's own namespace, and name the
+// queue or node group as their buyer. The result is empty if the buyer is a workload.
 func (s *Snapshot) WarmOwner(buyer ObjectRef) message.Text {
 	switch {
 	case buyer.Namespace != s.SystemNamespace:

@@ -9,12 +9,12 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 )
 
-// Node is a machine of the cluster, or one that is expected (see NodeGroup.Template).
+// Node is a node of the cluster, or a node that is expected to join it (see NodeGroup.Template).
 type Node struct {
 	Name       string
-	Group      string // name of its node group; "" for nodes outside the configured groups
-	InstanceID string // the cloud's name for it; "" outside the configured groups
-	Class      string // equal for nodes that no predicate of an ordinary pod can tell apart
+	Group      string // Group is the name of the node group. It is empty for nodes outside the configured groups.
+	InstanceID string // InstanceID is the cloud's name for the node. It is empty for nodes outside the configured groups.
+	Class      string // Class is equal for nodes that no predicate of an ordinary pod can tell apart.
 	Zone       string
 
 	// Price is the configured hourly price of a node outside the node groups. It is 0 if none is configured.
@@ -22,49 +22,64 @@ type Node struct {
 
 	Allocatable       Resources
 	MaxPods           int
-	KubeletRejections []KubeletRejection // by pod class
+	KubeletRejections []KubeletRejection // KubeletRejections is sorted by pod class.
 
-	Pods []*Pod // bound here and not finished, of all schedulers, by UID
+	Pods []*Pod // Pods holds the unfinished pods that any scheduler has bound to the node, sorted by UID.
 
-	// Usable says that pods can be bound here: the node is Ready, not cordoned, without start-up taints, and
-	// advertises every GPU of its instance type.
-	Usable         bool
-	UnusableReason string    // "" if it is usable
-	StartupTaint   string    // the key of the taint that is the UnusableReason, if any
-	NotReadySince  time.Time // when a node that was Ready stopped being so; zero: it is Ready, or never was
-	Cordoned       bool
-	RefusedBind    bool   // the API server recently refused to bind a pod to it: other nodes come first
-	Draining       bool   // it has capmgr's taint for nodes that are about to be terminated
-	RemovalBlocked string // the annotation that forbids terminating it; empty if it may be terminated
+	// Usable is true if pods can be bound to the node. The node must be Ready and not cordoned, have no start-up taints, and advertise
+	// every GPU of its instance type.
+	Usable bool
+	// UnusableReason is empty if the node is usable.
+	UnusableReason string
+	// StartupTaint is the key of the start-up taint that makes the node unusable, if that is the reason.
+	StartupTaint string
+	// NotReadySince is when the node stopped being Ready. It is zero if the node is Ready, or has never been.
+	NotReadySince time.Time
+	Cordoned      bool
+	// RefusedBind is true if the API server recently refused to bind a pod here. Other nodes are preferred then.
+	RefusedBind bool
+	// Draining is true if the node has capmgr's taint for nodes that are about to be terminated.
+	Draining bool
+	// RemovalBlocked names the annotation that forbids terminating the node. It is empty if there is none.
+	RemovalBlocked string
 
-	// why its instance will be terminated soon: the notice of the cloud, or UnhealthyGPUs; "" if it will not
+	// Interruption says why the instance will be terminated soon. It is the cloud's notice, UnhealthyGPUs or Outdated, and is empty if the
+	// instance stays.
 	Interruption string
 
-	// a new node lacks what its gang needs, and is usable as it is from then on; zero: it does not
+	// AwaitedUntil is set while a new node still lacks something that its gang needs, such as a label. At that time the wait ends, and the
+	// node becomes usable as it is.
 	AwaitedUntil time.Time
 
-	DrainAt time.Time // before its Capacity Block ends or its maintenance begins; zero: no end is known
+	// DrainAt is when the node is drained, ahead of the end of its Capacity Block or the start of its maintenance. It is zero if no end is
+	// known.
+	DrainAt time.Time
 
-	UnhealthyGPUs    []UnhealthyGPU // part of those that the node has; Allocatable is without them
-	DriverError      string         // why NVIDIA's driver cannot be used; "" if it can, or that is unknown
+	// UnhealthyGPUs lists the node's GPUs that must not be used. Allocatable does not include them.
+	UnhealthyGPUs []UnhealthyGPU
+	// DriverError says why the NVIDIA driver cannot be used. It is empty if the driver works, or if nothing is known.
+	DriverError      string
 	DriverErrorSince time.Time
 
-	UsableSince time.Time // when it was first seen usable after it was seen booting; zero otherwise
+	UsableSince time.Time // UsableSince is when the node became usable. It is zero unless the manager saw the node booting before that.
 
-	// since when it has only pods that belong to the node; zero: it has others, or was not usable yet
+	// IdleSince is the time since which the node has had only pods that belong to it (Pod.BelongsToNode). It is zero if the node has other
+	// pods, or has never been usable.
 	IdleSince time.Time
 
-	GPUMemory  int64    // bytes of one GPU; 0: unknown
-	HasMIG     bool     // Allocatable counts the slices of its MIG devices as GPUs
-	UnheldGPUs []string // groups of shared GPUs that the kubelet may give to other pods, because their holder is gone
+	GPUMemory  int64    // GPUMemory is the memory of one GPU in bytes, or 0 if it is unknown.
+	HasMIG     bool     // HasMIG is true if Allocatable counts slices of MIG devices as GPUs.
+	UnheldGPUs []string // UnheldGPUs names the shared GPUs whose holder pod is gone, so that the kubelet may allocate them to other pods.
 
-	Slices      []*resourcev1.ResourceSlice // with the devices that DRA drivers announce; never changed
-	GPUsByClaim bool                        // only a DRA driver announces its GPUs: pods need a ResourceClaim for them
+	// Slices holds the devices that DRA drivers announce. The objects must not be modified.
+	Slices []*resourcev1.ResourceSlice
+	// GPUsByClaim is true if only a DRA driver announces the GPUs, so that pods need a ResourceClaim to get them.
+	GPUsByClaim bool
 
-	Object *corev1.Node // for the fit check only; never changed
+	Object *corev1.Node // Object is only for the fit check, and must not be modified.
 }
 
-// UnhealthyGPUs is the Interruption of a node that is replaced because of them.
+// UnhealthyGPUs is the Interruption of a node that is replaced because it has unhealthy GPUs.
 const UnhealthyGPUs = "unhealthy-gpus"
 
 // Outdated is the Interruption of an empty node that is replaced because its provider wants a newer one.
@@ -76,11 +91,11 @@ type UnhealthyGPU struct {
 	Problem string
 }
 
-// String is "GPU-5d8c1e4f is unhealthy (XID 79)".
+// String returns a text such as "GPU-5d8c1e4f is unhealthy (XID 79)".
 func (g UnhealthyGPU) String() string { return g.UUID + " is unhealthy (" + g.Problem + ")" }
 
-// UnhealthyText says what is wrong with the GPUs of a node. The taint of an interruption may be there without any
-// report, as when it was set by hand.
+// UnhealthyText says what is wrong with the node's GPUs. A node can have the taint for unhealthy GPUs although no GPU is reported, for
+// example if somebody set the taint by hand.
 func (n *Node) UnhealthyText() string {
 	if len(n.UnhealthyGPUs) == 0 {
 		return "it has the taint for unhealthy GPUs"
@@ -88,7 +103,7 @@ func (n *Node) UnhealthyText() string {
 	return n.UnhealthyGPUs[0].String()
 }
 
-// NodePanic is the value of a panic while a decision looked at one node.
+// NodePanic is the value of a panic that occurred while a decision was looking at one node.
 type NodePanic struct {
 	Node  string
 	Cause any
@@ -114,7 +129,8 @@ func (n *Node) Free() Resources {
 	return free
 }
 
-// InstanceType returns what is equal for equal nodes: outside of a cloud, the model of the GPUs.
+// InstanceType returns a name that is the same for equal nodes. Nodes outside a cloud have no instance type, so their GPU model is used
+// instead.
 func (n *Node) InstanceType() string {
 	if n.Object == nil {
 		return ""
@@ -125,8 +141,8 @@ func (n *Node) InstanceType() string {
 // FreePods returns how many more pods the kubelet accepts.
 func (n *Node) FreePods() int { return n.MaxPods - len(n.Pods) }
 
-// Named returns a copy of a template under the name of a node that is expected. The object for the fit check
-// gets the name as well: predicates look nodes up by it.
+// Named returns a copy of a node template with the name of an expected node. The object for the fit check is renamed as well, because
+// predicates look nodes up by that name.
 func (n *Node) Named(name, instance string) *Node {
 	named := *n
 	named.Name, named.InstanceID = name, instance
@@ -143,16 +159,16 @@ func (n *Node) Named(name, instance string) *Node {
 	return &named
 }
 
-// RejectionOf returns the recent rejection of pods of a class by the node's kubelet, nil if there is none.
+// RejectionOf returns the kubelet's recent rejection of a class of pods, or nil if there is none.
 func (n *Node) RejectionOf(class string) *KubeletRejection {
 	return rejectionOf(n.KubeletRejections, class)
 }
 
-// KubeletRejection is a class of pods that a kubelet refused to run although they fit. They are not bound there
-// for a while. If two nodes of a group refuse them, no nodes of the group are bought for them.
+// KubeletRejection is a class of pods that a kubelet refused to run although they fit. For a while, no such pods are bound to that node. If
+// two nodes of a node group refuse them, no nodes of that group are bought for them either.
 type KubeletRejection struct {
 	Class  string
-	Reason string // as the kubelet gave it
+	Reason string // Reason is the reason that the kubelet gave.
 	Until  time.Time
 }
 
@@ -168,49 +184,63 @@ func rejectionOf(list []KubeletRejection, class string) *KubeletRejection {
 // NodeGroup is a configured set of equal nodes that a provider can scale up.
 type NodeGroup struct {
 	Name         string
-	Provider     string // as configured
+	Provider     string // Provider is the name of the provider in the configuration.
 	InstanceType string
 	Zone         string
-	CapacityType string // "on-demand", "spot" or "reserved"; "" if unknown
+	CapacityType string // CapacityType is "on-demand", "spot" or "reserved". It is empty if it is unknown.
 
-	PlacementGroup string // that the cloud launches its instances into, close to each other; "" if there is none
+	PlacementGroup string // PlacementGroup names the cloud's placement group, which keeps instances close together. It may be empty.
 
 	ProviderTraits
 
-	Min, Max           int     // instances: the narrower of configuration and cloud
-	MaxIsOfCloud       bool    // the configuration allows more
-	MaxIsReserved      bool    // in an offer: Max is what its capacity reservations hold
-	Price              Dollars // per node and hour
-	PriceUnknown       bool    // Price is 0 because none is known; cost limits would not hold
+	// Min and Max limit the number of instances. Each is the stricter of the configured value and the cloud's value.
+	Min, Max int
+	// MaxIsOfCloud is true if Max comes from the cloud, and the configuration would allow more.
+	MaxIsOfCloud bool
+	// MaxIsReserved is true, in an offer, if Max is what the group's capacity reservations hold.
+	MaxIsReserved bool
+	// Price is the hourly price of one node.
+	Price Dollars
+	// PriceUnknown is true if Price is 0 only because no price is known. Cost limits cannot be enforced then.
+	PriceUnknown       bool
 	ScaleDownAfterIdle time.Duration
-	ExpectedBootTime   time.Duration // from launch to usable: observed, or configured while ObservedBoots is 0
-	ObservedBoots      int           // boots that ExpectedBootTime is the median of
-	ProvisionTimeout   time.Duration
+	// ExpectedBootTime is how long a node takes from its launch until it is usable. It is the median of the observed boots, or the
+	// configured value if there are none yet.
+	ExpectedBootTime time.Duration
+	// ObservedBoots is the number of boots on which ExpectedBootTime is based.
+	ObservedBoots    int
+	ProvisionTimeout time.Duration
 
-	ProviderLimits []ProviderLimit // apply in addition to Max
+	ProviderLimits []ProviderLimit // ProviderLimits apply in addition to Max.
 
-	Desired  int  // the group's desired size; above the instances there are while another client scales it up
-	Updating bool // the cloud replaces instances, and needs new ones although no pod runs there yet
+	Desired  int  // Desired is the desired size in the cloud. It exceeds the number of instances while another client scales the group up.
+	Updating bool // Updating is true while the cloud replaces instances. It needs the new ones although no pod runs on them yet.
 
-	ObservationError string          // why the cloud could not be read; nothing is launched or terminated then
-	LaunchFailures   []LaunchFailure // since the last launch: of its instance type and zone, its quota, and itself
-	InterruptedAt    time.Time       // when the cloud last took back such a Spot instance; zero: not recently
+	// ObservationError says why the cloud could not be read. While it is set, nothing is launched or terminated.
+	ObservationError string
+	// LaunchFailures holds the failures since the last successful launch that affect this group: its own failures, and the failures of its
+	// instance type in its zone and of its quota.
+	LaunchFailures []LaunchFailure
+	// InterruptedAt is when the cloud last took back a Spot instance of this kind. It is zero unless that was recent.
+	InterruptedAt time.Time
 
-	Zones        []GroupZone           // by name, if each purchase chooses one; Zone is "" then
-	Reservations []CapacityReservation // that its instances run in, and that have not ended; by ID
+	// Zones is set, and sorted by name, if each purchase chooses its own zone. Zone is empty in that case.
+	Zones []GroupZone
+	// Reservations holds the group's capacity reservations that have not ended, sorted by ID.
+	Reservations []CapacityReservation
 
-	Template          *Node              // a node as it will be once it is usable; nil: unknown
-	Instances         []Instance         // by ID
-	FailedPodSets     []FailedPodSet     // by hash
-	KubeletRejections []KubeletRejection // by pod class
+	Template          *Node              // Template describes a new node as it will be once it is usable. It is nil if that is unknown.
+	Instances         []Instance         // Instances is sorted by ID.
+	FailedPodSets     []FailedPodSet     // FailedPodSets is sorted by hash.
+	KubeletRejections []KubeletRejection // KubeletRejections is sorted by pod class.
 }
 
-// RejectionOf returns the recent rejection of pods of a class by kubelets of the group, nil if there is none.
+// RejectionOf returns the recent rejection of a class of pods by the group's kubelets, or nil if there is none.
 func (g *NodeGroup) RejectionOf(class string) *KubeletRejection {
 	return rejectionOf(g.KubeletRejections, class)
 }
 
-// Instance returns an instance by ID, nil if there is none.
+// Instance returns the instance with the given ID, or nil if there is none.
 func (g *NodeGroup) Instance(id string) *Instance {
 	for k := range g.Instances {
 		if g.Instances[k].ID == id {
@@ -226,69 +256,76 @@ type Instance struct {
 	Zone     string
 	State    InstanceState
 	Launched time.Time
-	Node     string // "" until it registers as a node
-	OrphanOf string // the CapacityRequest that it was launched for, if that no longer exists or does not know it
-	Queue    string // that it was bought for; "" if that is unknown
-	Reserved bool   // it runs in a CapacityReservation, which is billed also without it
+	// Node is empty until the instance registers as a node.
+	Node string
+	// OrphanOf names the CapacityRequest for which the instance was launched, if that request no longer exists or does not know about the
+	// instance.
+	OrphanOf string
+	// Queue is the queue for which the instance was bought. It is empty if that is unknown.
+	Queue string
+	// Reserved is true if the instance runs in a CapacityReservation, which is billed even without it.
+	Reserved bool
 }
 
-// IsGoing reports whether the instance is terminated, or will be.
+// IsGoing reports whether the instance is being terminated or is about to be.
 func (i Instance) IsGoing() bool {
 	return i.State == InstanceTerminating || i.State == InstanceReleasing
 }
 
-// InstanceState is the state of an instance.
+// InstanceState is where an instance is in its life cycle.
 type InstanceState string
 
-// States of an instance.
+// These are the states of an instance.
 const (
-	InstancePending     InstanceState = "Pending"     // launched, not in service
-	InstanceRunning     InstanceState = "Running"     // in service; its node may still be missing
-	InstanceReleasing   InstanceState = "Releasing"   // of a failed purchase; billed until it is terminated
-	InstanceTerminating InstanceState = "Terminating" // being terminated
+	InstancePending     InstanceState = "Pending"     // The instance has been launched, but is not in service yet.
+	InstanceRunning     InstanceState = "Running"     // It is in service, although its node may not have registered.
+	InstanceReleasing   InstanceState = "Releasing"   // It belongs to a failed purchase, and is billed until it is terminated.
+	InstanceTerminating InstanceState = "Terminating" // It is being terminated.
 )
 
-// FailedPodSet is pods that did not fit on nodes of the group that were bought for them.
+// FailedPodSet records that purchases in a node group have failed for a set of pods, for example because the pods did not fit the new
+// nodes.
 type FailedPodSet struct {
-	PodSetHash string // Gang.PodSetHash
+	PodSetHash string // PodSetHash is the Gang.PodSetHash of the pods.
 	Last       time.Time
-	Count      int  // of failed purchases
-	TimedOut   bool // the nodes did not become usable in time; otherwise the pods did not fit them
+	Count      int  // Count is the number of failed purchases.
+	TimedOut   bool // TimedOut is true if the nodes did not become usable in time, and false if the pods did not fit them.
 
 	Group string    // This is the name of the node group.
 	Said  Quotation // This is why the last purchase failed.
 }
 
-// CapacityRequest is capacity that was bought for a gang, from the purchase until the gang runs.
+// CapacityRequest is capacity that was bought for a gang. It lasts from the purchase until the gang runs.
 type CapacityRequest struct {
 	Gang      GangID
-	Namespace string // of the CapacityRequest
-	Request   string // name of the CapacityRequest
+	Namespace string // Namespace is the namespace of the CapacityRequest object.
+	Request   string // Request is the name of that object.
 	Attempt   int32
 	Created   time.Time
-	Launched  time.Time // when the cloud had confirmed every node; zero while it is being asked
-	Queue     string    // that is charged; "" for nodes that a node group keeps by itself
+	Launched  time.Time // Launched is when the cloud had confirmed every node. It is zero while the launch is in progress.
+	Queue     string    // Queue is the queue that is charged. It is empty for nodes that a node group keeps on its own.
 
-	// bought to keep nodes warm: every gang may use them, and Gang is the queue, node group or CapacityBuffer
+	// Warm is true if the nodes were bought to be kept warm. Every gang may use them, and Gang then identifies a queue, a node group or a
+	// CapacityBuffer.
 	Warm bool
 
-	Nodes []RequestedNodes // by node group
+	Nodes []RequestedNodes // Nodes is sorted by node group.
 
 	// Ready is true if the request already says that all of its nodes are usable.
 	Ready bool
 
-	NotAccepted bool // the provider has not accepted the request for some minutes
+	NotAccepted bool // NotAccepted is true if the provider has still not accepted the request after several minutes.
 }
 
 // RequestedNodes is the part of a request that one node group provides.
 type RequestedNodes struct {
 	Group     string
-	Zone      string   // "" if it is unknown
-	Count     int      // requested
-	Instances []string // that exist, by ID; the others are being launched
+	Zone      string   // Zone is empty if it is unknown.
+	Count     int      // Count is the number of nodes that were requested.
+	Instances []string // Instances lists the IDs of the instances that exist. The rest are still being launched.
 }
 
-// Owner returns the gang that the nodes are reserved for; "" for any.
+// Owner returns the gang for which the nodes are held, or "" if any gang may use them.
 func (b *CapacityRequest) Owner() GangID {
 	if b.Warm {
 		return ""
@@ -296,7 +333,7 @@ func (b *CapacityRequest) Owner() GangID {
 	return b.Gang
 }
 
-// BootingSince returns when the nodes began to boot; before they do, when they were requested.
+// BootingSince returns when the nodes began to boot. Until the launch is complete, it returns when they were requested.
 func (b *CapacityRequest) BootingSince() time.Time {
 	if b.Launched.IsZero() {
 		return b.Created

@@ -2,23 +2,23 @@ package snapshot
 
 import "time"
 
-// ProviderTraits are what decisions need to know about the provider of a node group. With the zero value, it launches,
+// ProviderTraits are what decisions need to know about the provider of a node group. The zero value describes a provider that launches,
 // lists and terminates instances on request.
 type ProviderTraits struct {
-	HidesInstances bool // an instance is known only as a node, and has its name
-	RemovesNodes   bool // it removes idle nodes itself, and terminates none on request
-	NeedsPods      bool // it launches nodes only for pods that exist
-	WatchesPods    bool // it adds nodes for unschedulable pods, in any of its groups that fits them
+	HidesInstances bool // HidesInstances is true if an instance becomes known only when its node registers. It then has the node's name.
+	RemovesNodes   bool // RemovesNodes is true if the provider removes idle nodes itself, and terminates none on request.
+	NeedsPods      bool // NeedsPods is true if the provider launches nodes only for pods that exist.
+	WatchesPods    bool // WatchesPods is true if the provider adds nodes for unschedulable pods, in any of its groups that fits them.
 
 	// DeletesNodesFirst is true if the provider announces the end of an instance by deleting its node.
 	DeletesNodesFirst bool
 }
 
-// ProviderLimit is a limit that a provider sets for several node groups together. All of them have a limit with the same name.
+// ProviderLimit is a limit that a provider sets for several node groups together. Each of those groups lists it under the same name.
 type ProviderLimit struct {
-	Name    string // tells users where the limit is set
-	Max     int64  // for the nodes of all these groups
-	PerNode int64  // what one node of this group uses; more than 0
+	Name    string // Name tells users where the limit is set.
+	Max     int64  // Max is the limit for the nodes of all these groups together.
+	PerNode int64  // PerNode is how much of the limit one node of this group uses. It is always positive.
 }
 
 // ListingDelay is how long a provider may take to list an instance that it has launched. After that, the instance

@@ -9,46 +9,51 @@ import (
 type Queue struct {
 	Name    string
 	UID     string
-	Parent  string // "" at the top
+	Parent  string // Parent is empty for a top-level queue.
 	Created time.Time
 
-	Priority int           // higher is scheduled first and reclaimed last
-	Quota    ResourceLimit // guaranteed to the queue; Unlimited: everything
-	Weight   Resources     // over-quota weight among siblings, in thousandths
-	Limit    ResourceLimit // what the queue may use at most
+	Priority int           // Priority orders queues. A queue with a higher value is scheduled first and reclaimed from last.
+	Quota    ResourceLimit // Quota is what the queue is guaranteed. Unlimited guarantees everything.
+	Weight   Resources     // Weight is the queue's over-quota weight among its siblings, in thousandths.
+	Limit    ResourceLimit // Limit is the most that the queue may use.
 
-	PreemptMinRuntime *time.Duration // how long work is protected from preemption within the queue; nil: inherited
-	ReclaimMinRuntime *time.Duration // how long work is protected from other queues; nil: inherited
+	// PreemptMinRuntime is how long new work is protected from preemption within the queue. If it is nil, it is inherited.
+	PreemptMinRuntime *time.Duration
+	// ReclaimMinRuntime is how long new work is protected from other queues. If it is nil, it is inherited.
+	ReclaimMinRuntime *time.Duration
 
-	// DisruptionBudgetTimeout is how long a gang waits before it preempts work of the queue that PodDisruptionBudgets
-	// protect; nil: it never does.
+	// DisruptionBudgetTimeout is how long a gang waits before it preempts work in this queue that a PodDisruptionBudget protects. If it is
+	// nil, such work is never preempted.
 	DisruptionBudgetTimeout *time.Duration
 
-	// ReclaimWaitFactor is how many times what work of the queue loses by a restart a gang must have lost by waiting,
-	// before it stops that work for a fair share. After ReclaimTimeout it does so in any case.
+	// ReclaimWaitFactor protects the queue's work from being stopped lightly for another queue's fair share. The waiting gang must have
+	// lost this many times as much by waiting as the work would lose by a restart. Once the gang has waited for ReclaimTimeout, it stops
+	// the work in any case.
 	ReclaimWaitFactor int
 	ReclaimTimeout    time.Duration
 
 	// SmallFirst lets small gangs pass large ones of the same priority that were created a little earlier.
 	SmallFirst bool
 
-	// ReserveAfter is how long the first gang of the queue waits before free capacity is reserved for it, and
-	// ReserveFor for how long. Zero: nothing is reserved.
+	// ReserveAfter is how long the first gang of the queue waits before free capacity is reserved for it, and ReserveFor is how long the
+	// reservation lasts. Zero means that nothing is reserved.
 	ReserveAfter, ReserveFor time.Duration
 
-	Scaling *PurchaseLimits // of its annotation, beside those of the configuration; nil: none
+	// Scaling holds the limits from the queue's annotation, which apply in addition to the configured ones. It is nil if there is no such
+	// annotation.
+	Scaling *PurchaseLimits
 
-	// MonthlyBudget has only the limit in the annotation for the monthly cost. It is nil if the queue has no such annotation.
+	// MonthlyBudget holds only the monthly cost limit from the queue's annotation. It is nil if there is no such annotation.
 	MonthlyBudget *PurchaseLimits
 
-	IdlePolicy IdlePolicy // This includes what the queue inherits.
+	IdlePolicy IdlePolicy // IdlePolicy includes what the queue inherits.
 
-	Namespaces []string // that may use the queue and its descendants, sorted; nil: all
+	Namespaces []string // Namespaces is the sorted list of namespaces that may use the queue and its descendants. If it is nil, all may.
 
 	// Warnings describe the labels and annotations of the queue that are ignored, for example because they are misspelled.
 	Warnings []string
 
-	Invalid string // why the queue cannot be used (missing parent, cycle, invalid field)
+	Invalid string // Invalid says why the queue cannot be used, such as a missing parent, a cycle or an invalid field.
 }
 
 // Ancestry returns a queue and its ancestors, the nearest first. It ends even if the parents form a cycle.

@@ -2,12 +2,12 @@ package snapshot
 
 import "time"
 
-// RayWorkload is what only the gangs of RayClusters, RayJobs and RayServices have.
+// RayWorkload holds the fields that only the gangs of RayClusters, RayJobs and RayServices have.
 type RayWorkload struct {
-	Cluster ObjectRef  // the RayCluster that has its worker groups; zero: there is none (yet)
-	Status  *RayStatus // what the Ray head reports; nil: it is not queried
+	Cluster ObjectRef  // Cluster is the RayCluster that has the gang's worker groups. It is zero while there is none.
+	Status  *RayStatus // Status is what the Ray head reports. It is nil if the head is not queried.
 
-	// Ray pods that are not in Members because kube-scheduler schedules them: no webhook assigned them
+	// UnmanagedPods counts the Ray pods that no webhook assigned to capmgr. kube-scheduler schedules them, so they are not in Members.
 	UnmanagedPods int
 
 	ReplicasOwner ReplicasOwner
@@ -15,39 +15,50 @@ type RayWorkload struct {
 	// CreationError is why the API server refuses the pods that KubeRay creates. It is empty if none are refused.
 	CreationError string
 
-	// its worker groups may grow beyond the requested replicas, on capacity that is free anyway
+	// Opportunistic is true if the worker groups may grow beyond the requested replicas, on capacity that is free anyway.
 	Opportunistic bool
 
-	// another client writes the same fields: capmgr does not until then; zero: no conflict
+	// FieldConflictUntil is set if another client keeps writing the same fields as capmgr. capmgr leaves the fields alone until that time.
 	FieldConflictUntil time.Time
 
-	FieldConflictManager string    // the other client's field manager
-	FieldConflictField   string    // the field that it wrote last
-	StartSuspended       bool      // it waits suspended, without pods, until it is admitted
-	SuspendedByCapmgr    bool      // capmgr suspended it and will resume it; false if its user did
-	Suspendable          ObjectRef // the object to suspend in order to stop it; zero: its pods are evicted
-	ResumedAt            time.Time // when capmgr resumed it, while its pods are being created; zero: not recently
-	NeedsAllPodsToStart  bool      // its owner starts only when every existing pod runs
-	Surge                bool      // the new cluster of a RayService that is being upgraded
-	ServesTraffic        bool      // the cluster that serves the requests of a RayService
-	IdleTimeout          time.Duration
-	IdleTermination      IdleTermination
-	SuspendedWhenIdle    bool // Ray's autoscaler suspended it, because it was idle
+	// FieldConflictManager is the field manager of that other client.
+	FieldConflictManager string
+	// FieldConflictField is the field that the other client wrote last.
+	FieldConflictField string
+	// StartSuspended is true if the workload stays suspended, without pods, until it is admitted.
+	StartSuspended bool
+	// SuspendedByCapmgr is true if capmgr suspended the workload and will resume it, and false if its user suspended it.
+	SuspendedByCapmgr bool
+	// Suspendable is the object to suspend in order to stop the workload. If it is zero, the pods are evicted instead.
+	Suspendable ObjectRef
+	// ResumedAt is when capmgr resumed the workload. It is set only for a short time, while the pods are being created.
+	ResumedAt time.Time
+	// NeedsAllPodsToStart is true if the owner starts its work only when every existing pod is running.
+	NeedsAllPodsToStart bool
+	// Surge is true for the new cluster of a RayService that is being upgraded.
+	Surge bool
+	// ServesTraffic is true for the cluster that serves the requests of a RayService.
+	ServesTraffic   bool
+	IdleTimeout     time.Duration
+	IdleTermination IdleTermination
+	// SuspendedWhenIdle is true if Ray's autoscaler suspended the cluster because it was idle.
+	SuspendedWhenIdle bool
 
-	// SuspendedFor is why capmgr has suspended it. It is empty if it is not suspended, or if somebody else has done that.
+	// SuspendedFor is why capmgr has suspended the workload. It is empty if the workload is not suspended, or if somebody else suspended
+	// it.
 	SuspendedFor Suspension
 }
 
 // IdleTermination is what Ray's autoscaler does with a RayCluster when it is idle.
 type IdleTermination struct {
-	After   time.Duration // without a driver; 0: it does nothing
-	Deletes bool          // instead of suspending it
+	After   time.Duration // After is how long the cluster must have had no driver. If it is 0, the autoscaler does nothing.
+	Deletes bool          // Deletes is true if the autoscaler deletes the cluster instead of suspending it.
 }
 
 // RayUse is what keeps the workers of a Ray cluster from being idle.
 type RayUse int
 
-// A cluster that cannot be observed counts as in use.
+// These are the possible uses. A cluster that cannot be observed counts as being in use.
 const (
 	RayUnused RayUse = iota
 	RayHeadSilent
@@ -57,11 +68,11 @@ const (
 	RayResourcesRequested
 )
 
-// RayWorkersIdleSince returns since when the gang's Ray cluster has had no use for its workers. If it has one, the time is
-// zero.
+// RayWorkersIdleSince returns when the gang's Ray cluster stopped needing its workers. If it still needs them, the time is zero, and use
+// says why.
 //
-// What runs on the head does not count, because libraries such as Ray Data leave actors there for good. A program on the
-// head shows that it needs workers by starting, by waiting for them, or by requesting resources.
+// What runs on the head does not count, because libraries such as Ray Data leave actors there for good. A program on the head shows that it
+// needs workers by starting, by waiting for them, or by requesting resources.
 func (g *Gang) RayWorkersIdleSince() (since time.Time, use RayUse) {
 	status := g.Ray.Status
 	switch {
@@ -85,7 +96,7 @@ func (g *Gang) RayWorkersIdleSince() (since time.Time, use RayUse) {
 		case idleSince.IsZero() && status.RequestsResources:
 			return time.Time{}, RayResourcesRequested
 		case isHead:
-			idleSince = p.Started // This gives a time to a cluster without workers.
+			idleSince = p.Started // Without this, a cluster without workers would have no time at all.
 		}
 		if idleSince.After(since) {
 			since = idleSince
@@ -97,8 +108,8 @@ func (g *Gang) RayWorkersIdleSince() (since time.Time, use RayUse) {
 	return since, RayUnused
 }
 
-// RayIdleSince returns since when nothing has run in the gang's Ray cluster, not even on the head. The time is zero if
-// something runs, or if the head does not answer.
+// RayIdleSince returns the time since which nothing has run in the gang's Ray cluster, not even on the head. It is zero if something runs,
+// or if the head does not answer.
 func (g *Gang) RayIdleSince() time.Time {
 	since, use := g.RayWorkersIdleSince()
 	if use != RayUnused {

@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// Resources is an amount of what nodes offer and queues limit. Integers make sums exact, so that their
-// order does not matter.
+// Resources is an amount of the resources that nodes offer and queues limit. The amounts are integers, so that sums are exact and do not
+// depend on the order of addition.
 type Resources struct {
-	MilliCPU int64 `json:"milliCPU,omitempty"` // thousandths of a core
-	Memory   int64 `json:"memory,omitempty"`   // bytes
-	MilliGPU int64 `json:"milliGPU,omitempty"` // thousandths of a device
+	MilliCPU int64 `json:"milliCPU,omitempty"` // The unit is a thousandth of a core.
+	Memory   int64 `json:"memory,omitempty"`   // The unit is a byte.
+	MilliGPU int64 `json:"milliGPU,omitempty"` // The unit is a thousandth of a GPU.
 }
 
-// Dimension is one of the amounts of Resources.
+// Dimension selects one of the fields of Resources.
 type Dimension int
 
-// The dimensions, the scarcest first.
+// These are the dimensions, starting with the scarcest.
 const (
 	GPU Dimension = iota
 	Memory
@@ -25,7 +25,7 @@ const (
 	NumDimensions
 )
 
-// String is the name of the dimension in the API: "gpu", "memory" or "cpu".
+// String returns the name of the dimension in the API: "gpu", "memory" or "cpu".
 func (d Dimension) String() string { return [...]string{"gpu", "memory", "cpu", ""}[d] }
 
 // Of returns one dimension of r.
@@ -52,7 +52,7 @@ func (d Dimension) Set(r *Resources, v int64) {
 	}
 }
 
-// Only returns r without its other dimensions.
+// Only returns r with all other dimensions set to zero.
 func (d Dimension) Only(r Resources) (only Resources) {
 	d.Set(&only, d.Of(r))
 	return only
@@ -95,7 +95,7 @@ func (r Resources) Add(o Resources) Resources {
 	return Resources{r.MilliCPU + o.MilliCPU, r.Memory + o.Memory, r.MilliGPU + o.MilliGPU}
 }
 
-// Sub returns r - o; dimensions may become negative.
+// Sub returns r - o. The result may be negative in some dimensions.
 func (r Resources) Sub(o Resources) Resources {
 	return Resources{r.MilliCPU - o.MilliCPU, r.Memory - o.Memory, r.MilliGPU - o.MilliGPU}
 }
@@ -129,11 +129,11 @@ func (r Resources) IsZero() bool { return r == Resources{} }
 // IsNegative reports whether any dimension is below zero.
 func (r Resources) IsNegative() bool { return r.MilliCPU < 0 || r.Memory < 0 || r.MilliGPU < 0 }
 
-// FitsIn reports whether free covers every dimension that r requests. A dimension that is not requested
-// never blocks, even where free is negative (an overcommitted node).
+// FitsIn reports whether free covers every dimension that r requests. A dimension that r does not request is ignored, even if free is
+// negative there, as it is on an overcommitted node.
 func (r Resources) FitsIn(free Resources) bool { return r.ShortOf(free) == NumDimensions }
 
-// ShortOf returns the first dimension of r that free does not cover, NumDimensions if there is none.
+// ShortOf returns the first dimension of r that free does not cover, or NumDimensions if there is none.
 func (r Resources) ShortOf(free Resources) Dimension {
 	switch {
 	case r.MilliGPU > 0 && r.MilliGPU > free.MilliGPU:
@@ -180,11 +180,11 @@ func (r Resources) String() string {
 // Unlimited is the value of a dimension without a limit, as in KAI's Queue.
 const Unlimited = int64(-1)
 
-// ResourceLimit is a limit per dimension, in the units of Resources. Unlimited lifts it. Zero allows nothing,
-// which is also what an unset limit of KAI's Queue means.
+// ResourceLimit is a limit for each dimension, in the units of Resources. A dimension that is Unlimited has no limit. Zero allows nothing,
+// which is also what an unset limit means in KAI's Queue.
 type ResourceLimit Resources
 
-// Of returns the limit of a dimension, math.MaxInt64 where there is none.
+// Of returns the limit in one dimension, or math.MaxInt64 if that dimension is unlimited.
 func (l ResourceLimit) Of(d Dimension) int64 {
 	if v := d.Of(Resources(l)); v != Unlimited {
 		return v
@@ -192,8 +192,8 @@ func (l ResourceLimit) Of(d Dimension) int64 {
 	return math.MaxInt64
 }
 
-// Exceeded returns the first dimension of use that is above the limit, NumDimensions if there is none.
-// Dimensions that are not requested are not tested: a GPU limit does not block a gang without GPUs.
+// Exceeded returns the first dimension in which use is above the limit, or NumDimensions if there is none. Only the dimensions in request
+// are checked, so a GPU limit does not block a gang without GPUs.
 func (l ResourceLimit) Exceeded(use, request Resources) Dimension {
 	for d := range NumDimensions {
 		if d.Of(request) > 0 && d.Of(use) > l.Of(d) {
@@ -241,8 +241,8 @@ func FormatMilli(milli int64) string {
 // Dollars is an amount of money, or a price per hour, in millionths of a US dollar.
 type Dollars int64
 
-// String prints the amount with cents, or with the tenths of a cent that prices of instances have:
-// "$4.02", "$1.006".
+// String prints the amount in dollars and cents, as in "$4.02". It adds a third digit if the amount has fractions of a cent, as instance
+// prices do: "$1.006".
 func (d Dollars) String() string {
 	if d%10_000 == 0 {
 		return fmt.Sprintf("$%.2f", float64(d)/1e6)

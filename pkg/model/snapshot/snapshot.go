@@ -1,8 +1,8 @@
-// Package snapshot has the input of a scheduling decision as values.
+// Package snapshot defines the input of a scheduling decision as plain values.
 //
-// A Snapshot is immutable once it is built. It has no client, no clock and no function, and everything in it is
-// in a fixed order, so that the same cluster gives the same bytes. Objects of the Kubernetes API are attached to
-// Pod and Node for the fit check only: accounting and ordering use the integer fields.
+// A Snapshot is immutable once it is built. It contains no client, clock or function, and all its lists have a fixed order, so the same
+// cluster always gives the same snapshot. Pod and Node carry their Kubernetes API objects only for the fit check. Accounting and ordering
+// use the integer fields.
 package snapshot
 
 import (
@@ -15,128 +15,147 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 )
 
-// Snapshot is one consistent view of cluster, queues, gangs and node groups.
+// Snapshot is one consistent view of the nodes, queues, gangs and node groups of a cluster.
 type Snapshot struct {
-	Rev uint64    // increases with every change that was observed
-	Now time.Time // the only clock of a decision
+	Rev uint64    // Rev increases with every observed change.
+	Now time.Time // Now is the only clock that a decision has.
 
-	// NextOverdue is when the next terminating pod becomes slow or stuck; zero: none does.
+	// NextOverdue is when the next terminating pod becomes slow or stuck. It is zero if none will.
 	NextOverdue time.Time
 
-	// CloudPollInterval is how old the instances of node groups may be.
+	// CloudPollInterval is how often the cloud is read, and therefore how old the lists of instances may be.
 	CloudPollInterval time.Duration
 
-	Nodes            []*Node            // by name
-	Gangs            []*Gang            // by ID
-	Queues           []*Queue           // by name
-	NodeGroups       []*NodeGroup       // by name
-	CapacityRequests []*CapacityRequest // by gang, then name of the CapacityRequest
+	Nodes            []*Node            // Nodes is sorted by name.
+	Gangs            []*Gang            // Gangs is sorted by ID.
+	Queues           []*Queue           // Queues is sorted by name.
+	NodeGroups       []*NodeGroup       // NodeGroups is sorted by name.
+	CapacityRequests []*CapacityRequest // CapacityRequests is sorted by gang, and then by name.
 
-	// Buffers are the CapacityBuffers for capmgr: pods that do not exist and for which capacity is kept free. By ID.
+	// Buffers holds the CapacityBuffers for capmgr, sorted by ID. Each describes pods that do not exist, and for which capacity is kept
+	// free.
 	Buffers []Buffer
-	// RecentStarts are the GPU pods that started within DemandWindow, oldest first, if a Buffer has a SpareFactor.
+	// RecentStarts lists the starts of GPU pods within the last DemandWindow, oldest first. It is filled only if a Buffer has a
+	// SpareFactor.
 	RecentStarts []Start
 
-	DeviceClasses   []*resourcev1.DeviceClass   // by name
-	AllocatedClaims []*resourcev1.ResourceClaim // whose devices are in use, by namespace and name
-	UnusedClaims    []*resourcev1.ResourceClaim // that are still allocated after their pods, in the same order
+	// DeviceClasses is sorted by name.
+	DeviceClasses []*resourcev1.DeviceClass
+	// AllocatedClaims holds the claims whose devices are in use, sorted by namespace and name.
+	AllocatedClaims []*resourcev1.ResourceClaim
+	// UnusedClaims holds the claims that are still allocated although their pods have finished, in the same order.
+	UnusedClaims []*resourcev1.ResourceClaim
 
 	// StartEstimates says when waiting gangs start according to the last forecast, or why that is not known.
 	StartEstimates map[GangID]StartEstimate
 
-	Relocations     []*Relocation    // pods that were evicted because they fit elsewhere, and do not run there yet
-	RecentPurchases []RecentPurchase // within the last PurchaseWindow, oldest first
+	// Relocations holds the pods that were evicted because they fit elsewhere, and that do not run there yet.
+	Relocations []*Relocation
+	// RecentPurchases lists the purchases within the last PurchaseWindow, oldest first.
+	RecentPurchases []RecentPurchase
 
-	// ShortLivedPods has, by namespace, when users recently deleted pods within seconds of their start; oldest first.
+	// ShortLivedPods records, for each namespace, when users recently deleted pods within seconds of their start. The oldest time comes
+	// first.
 	ShortLivedPods map[string][]time.Time
 
-	RejectedPods []RejectedPod // that no decision has seen yet
-	BrokenNodes  []string      // in node groups with autoRepair, with a GPU that needs repair; sorted
-	Remedies     Remedies      // as the last decision left them
+	RejectedPods []RejectedPod // RejectedPods holds the rejections by kubelets that no decision has seen yet.
+	BrokenNodes  []string      // BrokenNodes is the sorted list of nodes that have a GPU in need of repair, in node groups with autoRepair.
+	Remedies     Remedies      // Remedies is what the last decision chose to do about faulty nodes.
 
-	Admissions    []Admission          // of running gangs whose labels have changed since, the oldest change first
-	MissingQueues map[string]time.Time // since when queues do not exist in which gangs run
-	LastStarts    map[string]time.Time // when a pod of each queue was last bound
+	// Admissions covers the running gangs whose labels have changed since their admission. The oldest change comes first.
+	Admissions []Admission
+	// MissingQueues records when each queue went missing in which gangs are still running.
+	MissingQueues map[string]time.Time
+	// LastStarts records, for each queue, when one of its pods was last bound.
+	LastStarts map[string]time.Time
 
 	// PastUsage comes from the ledger. It is nil until the ledger has been read.
 	PastUsage *PastUsage
 	// KValue is how much PastUsage changes the fair shares. It is 0 if the time-based fair share is off.
 	KValue float64
 
-	SystemNamespace string // namespace of CapacityRequests without a workload
+	SystemNamespace string // SystemNamespace is the namespace for CapacityRequests that belong to no workload.
 
-	// purchases made so far to keep nodes warm, by UID of the queue, node group or CapacityBuffer
+	// WarmPurchaseAttempts counts the purchases made so far to keep nodes warm. The key is the UID of the queue, node group or
+	// CapacityBuffer.
 	WarmPurchaseAttempts map[string]int32
 
-	// WorkBudget limits how many nodes and victims one decision evaluates before it stops looking for victims and
-	// for nodes to buy; 0: no limit. See plan.Plan.Truncated.
+	// WorkBudget limits how many nodes and victims one decision evaluates before it stops looking for victims and for nodes to buy. 0 means
+	// that there is no limit. See plan.Plan.Truncated.
 	WorkBudget int64
 
 	Limits ClusterLimits
 
-	// for queues without limits of their own or of an ancestor; nil: nothing is bought
+	// DefaultPurchaseLimits applies to queues that have no limits of their own and inherit none. If it is nil, nothing is bought for those
+	// queues.
 	DefaultPurchaseLimits *PurchaseLimits
 
-	PurchaseLimits map[string]PurchaseLimits // by queue name, only where configured
+	PurchaseLimits map[string]PurchaseLimits // PurchaseLimits holds the configured limits by queue name. Other queues have no entry.
 }
 
-// StartEstimate is when a waiting gang is expected to start. Work that ends earlier or is submitted later may change
-// it.
+// StartEstimate says when a waiting gang is expected to start. The estimate can change if running work ends early, or if more work is
+// submitted.
 type StartEstimate struct {
-	At time.Time // zero: not known
+	At time.Time // At is zero if the time is unknown.
 
 	// After is what has to happen first, as in "starts when job/ml/sweep ends, by its deadline". It is empty if only
 	// the time is known.
 	After message.Text
-	// UnknownEnd is the running workload, such as "job/ml/sweep", that has to end before, if it is not known when it
-	// does.
+	// UnknownEnd names a running workload, such as "job/ml/sweep", that has to end first and whose end is unknown.
 	UnknownEnd string
 }
 
-// ClusterLimits hold for the whole cluster.
+// ClusterLimits apply to the whole cluster.
 type ClusterLimits struct {
-	MaxNodes      *int     // nodes of configured groups, running and upcoming; nil: unlimited
-	MaxHourlyCost *Dollars // of configured groups, running and upcoming; nil: unlimited
+	MaxNodes      *int     // MaxNodes limits the running and upcoming nodes of the configured groups. It is nil if there is no limit.
+	MaxHourlyCost *Dollars // MaxHourlyCost limits what those nodes cost. It is nil if there is no limit.
 
 	// MaxMonthlyCost limits all that the ledger charges in a calendar month. It is nil if there is no limit.
 	MaxMonthlyCost *Dollars
 
-	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on
-	// other nodes. Zero: consolidation is off.
+	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on other nodes. 0 turns
+	// consolidation off.
 	MinConsolidationPrice Dollars
 	// MovesCheckpointedWork allows emptying any node whose gangs save their work when they are evicted.
 	MovesCheckpointedWork bool
 
-	// MaxEvictions is how many pods one decision evicts; 0: no limit. The eviction for a single gang is never split by
-	// it.
+	// MaxEvictions is the most pods that one decision evicts, or 0 if there is no limit. The evictions for a single gang are never split up
+	// because of it.
 	MaxEvictions int
 
-	MaxNewNodesPerHour *int // bought within any PurchaseWindow, even if they are gone; nil: unlimited
+	// MaxNewNodesPerHour limits the nodes bought within any PurchaseWindow, including nodes that are gone again. It is nil if there is no
+	// limit.
+	MaxNewNodesPerHour *int
 }
 
-// PurchaseLimits are what may be bought for a queue and its descendants, running and upcoming. They limit buying
-// only: free capacity may be used beyond them.
+// PurchaseLimits say what may be bought for a queue and its descendants, counting both running and upcoming nodes. They limit only
+// purchases, so free capacity may be used beyond them.
 type PurchaseLimits struct {
-	MinGPUs       int64          // devices that are kept warm for the queue
-	MaxGPUs       *int64         // devices; nil: unlimited
-	MaxHourlyCost *Dollars       // nil: unlimited
-	MaxNodes      map[string]int // per node group; absent: unlimited
-	NodeGroups    []string       // in order of preference; empty: the cheapest that fit
+	// MinGPUs is the number of whole GPUs that are kept warm for the queue.
+	MinGPUs int64
+	// MaxGPUs is in whole GPUs. It is nil if there is no limit.
+	MaxGPUs *int64
+	// MaxHourlyCost is nil if there is no limit.
+	MaxHourlyCost *Dollars
+	// MaxNodes limits the nodes of each node group. A group without an entry has no limit.
+	MaxNodes map[string]int
+	// NodeGroups lists the groups in order of preference. If it is empty, the cheapest groups that fit are used.
+	NodeGroups []string
 
 	// MaxMonthlyCost limits what the ledger charges in a calendar month. Unlike the other limits, it also keeps preemptible
 	// work off free capacity. It is nil if there is no limit.
 	MaxMonthlyCost *Dollars
 
-	// MaxNewNodesPerHour is the number of nodes that are bought within any PurchaseWindow; nil: unlimited.
+	// MaxNewNodesPerHour limits the nodes bought within any PurchaseWindow. It is nil if there is no limit.
 	MaxNewNodesPerHour *int
 
-	// PreemptionDelay is how long a preemptible gang waits for nodes that are coming or can be bought before it
-	// evicts others. It starts again with each purchase for the gang.
+	// PreemptionDelay is how long a preemptible gang waits for nodes that are booting or can be bought before it evicts others. The delay
+	// starts again with each purchase for the gang.
 	PreemptionDelay time.Duration
-	// NoPreemptionDelay says that 0 is configured, and not inherited.
+	// NoPreemptionDelay is true if PreemptionDelay is explicitly configured as 0, in which case no delay is inherited.
 	NoPreemptionDelay bool
 
-	Invalid string // why the limits cannot be read, so that nothing is bought
+	Invalid string // Invalid says why the limits cannot be read. While it is set, nothing is bought.
 }
 
 // LimitsCost reports whether the cluster or any queue has a limit on hourly or monthly cost.
@@ -163,22 +182,22 @@ func (s *Snapshot) anyQueue(condition func(*PurchaseLimits) bool) bool {
 		slices.ContainsFunc(s.Queues, func(q *Queue) bool { return meets(q.Scaling) || meets(q.MonthlyBudget) })
 }
 
-// Node returns a node by name, nil if there is none.
+// Node returns the node with the given name, or nil if there is none.
 func (s *Snapshot) Node(name string) *Node {
 	return find(s.Nodes, name, func(n *Node) string { return n.Name })
 }
 
-// Gang returns a gang by ID, nil if there is none.
+// Gang returns the gang with the given ID, or nil if there is none.
 func (s *Snapshot) Gang(id GangID) *Gang {
 	return find(s.Gangs, id, func(g *Gang) GangID { return g.ID })
 }
 
-// Queue returns a queue by name, nil if there is none.
+// Queue returns the queue with the given name, or nil if there is none.
 func (s *Snapshot) Queue(name string) *Queue {
 	return find(s.Queues, name, func(q *Queue) string { return q.Name })
 }
 
-// NodeGroup returns a node group by name, nil if there is none.
+// NodeGroup returns the node group with the given name, or nil if there is none.
 func (s *Snapshot) NodeGroup(name string) *NodeGroup {
 	return find(s.NodeGroups, name, func(g *NodeGroup) string { return g.Name })
 }
@@ -192,9 +211,8 @@ func find[T any, K cmp.Ordered](list []*T, key K, keyOf func(*T) K) *T {
 	return list[at]
 }
 
-// Diff compares two lists that are sorted by key. It calls removed for each value that is only in the first one,
-// and added for each that is only in the second. Values are the same if they are the same pointer: a value that
-// has changed is removed and added.
+// Diff compares two lists that are sorted by key. It calls removed for each value that is only in the first list, and added for each value
+// that is only in the second. Values are compared by pointer, so a value that has changed is first removed and then added.
 func Diff[T any, K cmp.Ordered](before, after []*T, keyOf func(*T) K, removed, added func(*T)) {
 	k := 0
 	for _, v := range after {

@@ -2,21 +2,21 @@ package snapshot
 
 import corev1 "k8s.io/api/core/v1"
 
-// TopologyConstraint keeps the pods of a gang, or of one of its subgroups, close to each other. The constraints of a
-// gang form a tree, and a subgroup is placed within the domain of its parent. A domain is the nodes whose labels are
-// equal from the widest level down to some level.
+// TopologyConstraint keeps the pods of a gang, or of one of its subgroups, close to each other. The constraints of a gang form a tree, and
+// a subgroup is placed within the domain of its parent. A domain is a set of nodes that have the same labels from the widest level down to
+// a given level.
 type TopologyConstraint struct {
-	Subgroup string              // unique within the gang; "" for the whole gang
-	Parent   *TopologyConstraint // nil for the whole gang
+	Subgroup string              // Subgroup is unique within the gang. It is empty for the constraint of the whole gang.
+	Parent   *TopologyConstraint // Parent is nil for the constraint of the whole gang.
 
-	// As the workload names them.
+	// Topology, RequiredLevel and PreferredLevel are the names that the workload uses.
 	Topology       string
 	RequiredLevel  string
 	PreferredLevel string
 
-	Levels    []string // node labels of the Topology, the widest first
-	Required  int      // how many of Levels must be equal for the nodes of all pods
-	Preferred int      // how many of Levels should be
+	Levels    []string // Levels lists the node labels of the Topology, starting with the widest.
+	Required  int      // Required is how many of the Levels must be equal on the nodes of all pods.
+	Preferred int      // Preferred is how many of the Levels should be equal if possible.
 
 	// OnlyGPUPods is true for a constraint outside of the tree, which covers all pods of the gang that request GPUs.
 	OnlyGPUPods bool
@@ -43,7 +43,7 @@ func (c *TopologyConstraint) Covers(p *Pod) bool {
 	return false
 }
 
-// RequiredLabel returns the node label of the required level, "" if there is none.
+// RequiredLabel returns the node label of the required level, or "" if there is none.
 func (c *TopologyConstraint) RequiredLabel() string {
 	if c.Required == 0 {
 		return ""
@@ -51,7 +51,7 @@ func (c *TopologyConstraint) RequiredLabel() string {
 	return c.Levels[c.Required-1]
 }
 
-// Requirement returns the innermost constraint of a pod that has a required level, nil if none has.
+// Requirement returns the pod's innermost constraint that has a required level, or nil if there is none.
 func (p *Pod) Requirement() *TopologyConstraint {
 	c := p.Topology
 	for c != nil && c.Required == 0 {
@@ -60,10 +60,10 @@ func (p *Pod) Requirement() *TopologyConstraint {
 	return c
 }
 
-// DependsOnOthers reports whether other pods decide if a pod can run on a node that has enough CPU, memory and GPUs.
+// DependsOnOthers reports whether other pods can keep this pod off a node that has enough CPU, memory and GPUs for it.
 func (p *Pod) DependsOnOthers() bool { return p.NeedsPerNodeCheck || len(p.Claims) > 0 }
 
-// The constraints for the GPU pods of a gang. They need no Topology, and they apply beside the tree of the gang.
+// These constraints cover the GPU pods of a gang. They need no Topology object, and apply in addition to the gang's tree of constraints.
 var (
 	OneZone           = &TopologyConstraint{Levels: []string{corev1.LabelTopologyZone}, Required: 1, OnlyGPUPods: true}
 	PreferablyOneZone = &TopologyConstraint{Levels: []string{corev1.LabelTopologyZone}, Preferred: 1, OnlyGPUPods: true}
@@ -85,7 +85,7 @@ func (g *Gang) GPUConstraints() (constraints []*TopologyConstraint) {
 	return constraints
 }
 
-// RequiresDomain reports whether the place of some pods of the gang restricts where the others can run.
+// RequiresDomain reports whether the placement of some of the gang's pods restricts where the others can run.
 func (g *Gang) RequiresDomain() bool {
 	return g.SingleZone || g.EqualNodes || g.Topology != nil
 }

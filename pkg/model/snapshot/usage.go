@@ -21,11 +21,11 @@ type PastUsage struct {
 	Allocation map[string]Shares
 }
 
-// Shares has a number from 0 to 1 for each Dimension.
+// Shares holds a number from 0 to 1 for each Dimension.
 type Shares [NumDimensions]float64
 
-// SpentBy returns what each queue has been charged in the calendar month of a time, up to that time. The ledger counts
-// about once a minute, so the time since then is charged at its last rates.
+// SpentBy returns what each queue has been charged from the start of the calendar month until now. The ledger counts only about once a
+// minute, so the time since its last count is charged at its latest rates.
 func (u *PastUsage) SpentBy(now time.Time) map[string]Dollars {
 	spent := map[string]Dollars{}
 	if u == nil {
@@ -53,7 +53,7 @@ func MonthOf(at time.Time) (start, end time.Time) {
 // maxAmount is far above any budget, and low enough that the costs of many workloads can be added up.
 const maxAmount = 100_000_000 * 1e6
 
-// For returns what an hourly price amounts to in some time.
+// For returns what an hourly price adds up to over a duration.
 func (d Dollars) For(duration time.Duration) Dollars {
 	return Dollars(min(float64(d)*duration.Hours(), maxAmount))
 }

@@ -2,39 +2,41 @@ package snapshot
 
 import "time"
 
-// ReplicasOwner is who writes the replicas of a gang's worker groups.
+// ReplicasOwner says who writes the replicas of a gang's worker groups.
 type ReplicasOwner string
 
-// Owners of replicas.
+// These are the possible owners of the replicas.
 const (
-	ReplicasOwnerNone   ReplicasOwner = ""       // no RayCluster, or one that another manager resizes
-	ReplicasOwnerCapmgr ReplicasOwner = "capmgr" // Ray's autoscaler is off: capmgr writes replicas
-	ReplicasOwnerRay    ReplicasOwner = "ray"    // Ray's autoscaler writes replicas, and capmgr only maxReplicas
+	ReplicasOwnerNone   ReplicasOwner = ""       // There is no RayCluster, or another manager resizes it.
+	ReplicasOwnerCapmgr ReplicasOwner = "capmgr" // Ray's autoscaler is off, so capmgr writes replicas.
+	ReplicasOwnerRay    ReplicasOwner = "ray"    // Ray's autoscaler writes replicas, and capmgr writes only maxReplicas.
 )
 
-// WorkerGroup is a worker group of a RayCluster in replicas. A replica is Hosts pods that come and go together.
+// WorkerGroup describes a worker group of a RayCluster. Its sizes are in replicas, and a replica consists of Hosts pods that start and stop
+// together.
 type WorkerGroup struct {
-	Index int // in spec.workerGroupSpecs
-	Hosts int // pods of one replica, at least 1
+	Index int // Index is the group's position in spec.workerGroupSpecs.
+	Hosts int // Hosts is the number of pods in one replica. It is at least 1.
 
-	Replicas        int // in the spec now, before KubeRay applies minReplicas and maxReplicas
+	Replicas        int // Replicas is the current value in the spec, before KubeRay clamps it to minReplicas and maxReplicas.
 	MinReplicas     int
-	MaxReplicas     int // in the spec now
-	DesiredReplicas int // that the user asked for; Replicas may be lower
-	UserMaxReplicas int // the user's own maxReplicas; MaxReplicas may be lower
+	MaxReplicas     int // MaxReplicas is the current value in the spec.
+	DesiredReplicas int // DesiredReplicas is what the user asked for. Replicas may be lower.
+	UserMaxReplicas int // UserMaxReplicas is the maxReplicas that the user set. MaxReplicas may be lower.
 
-	ScaleGate bool // capmgr has told Ray's autoscaler that the group cannot grow
+	ScaleGate bool // ScaleGate is true if capmgr has told Ray's autoscaler that the group cannot grow.
 
-	ChangedByOthers bool // another client has written Replicas since capmgr did: that is what is desired now
+	// ChangedByOthers is true if another client has written Replicas after capmgr did. That value is now the desired one.
+	ChangedByOthers bool
 
-	WorkersToDelete []string // in the spec now, in its order
-	DeletedByCapmgr []string // the names among WorkersToDelete that capmgr wrote, sorted
+	WorkersToDelete []string // WorkersToDelete is the current list in the spec, in the same order.
+	DeletedByCapmgr []string // DeletedByCapmgr is the sorted list of the names in WorkersToDelete that capmgr put there.
 
-	// RayDemand is how many replicas the demand of the Ray program would use, at least those that exist. Nil: the
-	// head is not queried, or has not answered.
+	// RayDemand is how many replicas the Ray program could use, and is at least the number that exist. It is nil if the head is not queried
+	// or has not answered.
 	RayDemand *int
-	// DemandBatches are the replicas from Replicas to RayDemand that help only together, in this order: each holds
-	// the rest of a placement group. The remaining ones help one by one.
+	// DemandBatches divides the growth from Replicas to RayDemand into batches, in the order in which they are added. Each batch completes
+	// a placement group, so its replicas are useful only together. Replicas beyond the last batch are useful one by one.
 	DemandBatches []int
 	// FitsNoPendingDemand is true if none of the waiting Ray work could run on a worker of this group.
 	FitsNoPendingDemand bool
@@ -47,11 +49,11 @@ type WorkerGroup struct {
 	// or they go to another scheduler.
 	Withheld bool
 
-	LastScaleUp   time.Time // when capmgr last raised Replicas or MaxReplicas; zero: not recently
-	LastScaleDown time.Time // when it last lowered them; zero: not recently
+	LastScaleUp   time.Time // LastScaleUp is when capmgr last raised Replicas or MaxReplicas. It is zero unless that was recent.
+	LastScaleDown time.Time // LastScaleDown is when capmgr last lowered either of them. It is zero unless that was recent.
 }
 
-// ReplicasFor returns how many replicas a number of pods are.
+// ReplicasFor converts a number of pods to replicas, rounding up.
 func (w *WorkerGroup) ReplicasFor(pods int) int { return (pods + w.Hosts - 1) / w.Hosts }
 
 // AskedReplicas returns how many replicas KubeRay creates for the present spec.
@@ -66,7 +68,7 @@ func (w *WorkerGroup) AutoscalerWants() int {
 	return min(wanted, w.UserMaxReplicas)
 }
 
-// NextBatch returns how many replicas to add together to a group of n.
+// NextBatch returns how many replicas have to be added at once to a group that has n replicas.
 func (w *WorkerGroup) NextBatch(n int) int {
 	at := w.Replicas
 	for _, size := range w.DemandBatches {
@@ -78,17 +80,17 @@ func (w *WorkerGroup) NextBatch(n int) int {
 	return 1
 }
 
-// RayStatus is what the head of a RayCluster reports. Durations are given as points in time, so that a report
-// without news is the same value.
+// RayStatus is what the head of a RayCluster reports. Durations are expressed as points in time, so that two reports are equal if nothing
+// has happened between them.
 type RayStatus struct {
-	// Fresh says that the report is recent enough to remove workers by it.
+	// Fresh is true if the report is recent enough to justify removing workers.
 	Fresh bool
 	// HasPendingDemand is true if tasks, actors or placement groups are waiting that the cluster could run.
 	HasPendingDemand bool
-	// PendingDemand describes one of them. It is empty until work has been waiting for some seconds.
+	// PendingDemand describes one of those waiting items. It is empty until work has been waiting for several seconds.
 	PendingDemand string
-	// InfeasibleDemand describes waiting work that fits no worker group, even at the user's maxReplicas. Such work keeps
-	// no workers. It is empty if there is none.
+	// InfeasibleDemand describes waiting work that fits no worker group, even at the user's maxReplicas. No workers are kept for such work.
+	// It is empty if there is none.
 	InfeasibleDemand string
 	// RequestsResources is true if a program has asked for a minimum of resources with request_resources.
 	RequestsResources bool
@@ -97,26 +99,27 @@ type RayStatus struct {
 	// HeadBusySince is when the head stopped being idle. It is zero if the head is idle, or was never seen idle.
 	HeadBusySince time.Time
 
-	UnreachableSince time.Time // zero while the head answers
-	Error            string    // why it does not answer; "" while it does
-	Obstacle         string    // Error with its remedy, if a setting is the cause; otherwise ""
+	UnreachableSince time.Time // UnreachableSince is zero while the head answers.
+	Error            string    // Error says why the head does not answer. It is empty while the head answers.
+	Obstacle         string    // Obstacle is Error together with its remedy, if a setting is the cause. It is empty otherwise.
 }
 
-// RayNode is a pod's node in Ray.
+// RayNode is the Ray node that runs in a pod.
 type RayNode struct {
-	ID        string    // in hexadecimal
-	IdleSince time.Time // zero while something runs there
-	Requested bool      // the program has asked for its resources with request_resources
-	Draining  bool      // it accepts no more work, and ends when it is idle
+	ID        string    // ID is Ray's ID of the node, in hexadecimal.
+	IdleSince time.Time // IdleSince is zero while something runs on the node.
+	Requested bool      // Requested is true if the program has asked for the node's resources with request_resources.
+	Draining  bool      // Draining is true if the node accepts no more work, and will exit when it is idle.
 }
 
 // Suspension is why capmgr suspended an object. It is recorded in an annotation of the object.
 type Suspension string
 
-// Reasons of a suspension. capmgr resumes an object that waits for admission or was preempted. Its user resumes the others.
+// These are the reasons for a suspension. capmgr resumes an object that waits for admission or was preempted. In the other cases, the user
+// has to resume it.
 const (
-	SuspendedUntilAdmitted Suspension = "until-admitted" // it waits without pods until it is admitted
-	SuspendedByPreemption  Suspension = "preempted"      // its pods were preempted
-	SuspendedIdle          Suspension = "idle"           // nothing ran there for too long
-	SuspendedAtMaxRuntime  Suspension = "max-runtime"    // it ran for as long as its queue allows
+	SuspendedUntilAdmitted Suspension = "until-admitted" // The object waits without pods until it is admitted.
+	SuspendedByPreemption  Suspension = "preempted"      // Its pods were preempted.
+	SuspendedIdle          Suspension = "idle"           // It was idle for too long.
+	SuspendedAtMaxRuntime  Suspension = "max-runtime"    // It ran for as long as its queue allows.
 )
