@@ -12,11 +12,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// defaultQueues are the queues for workloads without a queue label, under this leader and under the previous one.
+// defaultQueues holds the queue for workloads without a queue label, as configured for this leader and for the previous one.
 type defaultQueues struct{ current, former string }
 
-// observeAdmission remembers how a running gang was admitted, if its labels now ask for another queue or for protection
-// from preemption. before is the gang in the last snapshot, or nil.
+// observeAdmission remembers the queue and priority with which a running gang was admitted, if its labels now ask for another queue or for
+// protection from preemption. before is the same gang in the last snapshot, or nil.
 func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults defaultQueues, now time.Time) {
 	a := r.saved.Admission
 	if a == (snapshot.Admission{}) {
@@ -39,7 +39,8 @@ func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults default
 	r.saved.Admission = a
 }
 
-// RightsOf returns the value of RightsWhenBoundAnnotation, or "" if the rights of the gang change without a check.
+// RightsOf returns the value of RightsWhenBoundAnnotation for a gang. It returns "" if the gang's queue and priority may change without a
+// check.
 func RightsOf(g *snapshot.Gang) string {
 	switch {
 	case g == nil || g.Ray.Surge:
@@ -50,7 +51,7 @@ func RightsOf(g *snapshot.Gang) string {
 	return fmt.Sprintf("%s,%d,preemptible", g.Queue, g.Priority)
 }
 
-// whenBound returns a gang with the rights that its first running pod was bound with, or nil if they are unknown.
+// whenBound returns the gang with the queue and priority that applied when its first running pod was bound, or nil if they are unknown.
 func whenBound(g *snapshot.Gang, defaults defaultQueues) *snapshot.Gang {
 	k := slices.IndexFunc(g.Members, isBound)
 	if k < 0 {
@@ -62,8 +63,8 @@ func whenBound(g *snapshot.Gang, defaults defaultQueues) *snapshot.Gang {
 		return nil
 	}
 	priority, _ := strconv.ParseInt(number, 10, 32)
-	// Users can edit their pods, so the annotation gives no more than the labels do, and charges no other queue
-	// than the former default, which needed no label.
+	// Users can edit their pods, so the annotation cannot be trusted. It never grants more than the labels do. The only other queue that it
+	// can charge is the former default queue, which anybody could use without a label.
 	charged := g.Queue
 	if queue != "" && queue == defaults.former && g.Queue == defaults.current {
 		charged = queue
@@ -99,7 +100,7 @@ func (all *gangRecords) admissions() (found []snapshot.Admission) {
 	return found
 }
 
-// RecordReadmitted records that the last decision has accepted the new labels of running gangs.
+// RecordReadmitted records that the last decision has accepted the new labels of these running gangs.
 func (h *history) RecordReadmitted(gangs []snapshot.GangID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

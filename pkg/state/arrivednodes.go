@@ -15,7 +15,7 @@ import (
 // If a provider hides its instances, nodes stand in for them. The labels of a node identify its node group, and a
 // CapacityRequest gets the nodes that register after its creation.
 
-// removalTaints are on nodes that another autoscaler is removing.
+// removalTaints are the taints that other autoscalers put on nodes that they are removing.
 var removalTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
 
 // removalTaint returns the taint of another autoscaler that is removing the node, or "" if there is none.
@@ -40,7 +40,7 @@ type launchKey struct {
 	group   string
 }
 
-// addArrivedNodes adds nodes in place of hidden instances, and assigns them to requests.
+// addArrivedNodes adds an instance for each node of a provider that hides its instances, and assigns those nodes to requests.
 func (b *purchaseBuilder) addArrivedNodes() {
 	b.last.arrivedNodes = map[launchKey][]string{}
 	for _, g := range b.snapshot.NodeGroups {
@@ -70,10 +70,11 @@ func (b *purchaseBuilder) addArrivedNodes() {
 	}
 }
 
-// assignNodes assigns the nodes of a node group to the open requests for it, and returns when each node
-// was requested. A request keeps the nodes that its status names. Each other node belongs to the oldest request that
-// was created before it and lacks one, unless pods of another gang run there. This follows from objects alone, so it is
-// the same after a restart.
+// assignNodes assigns the nodes of a node group to the open requests for that group, and returns when each node was requested.
+//
+// A request keeps the nodes that its status names. Every other node goes to the oldest request that was created before the node and still
+// needs one, unless pods of another gang already run there. The result depends only on objects in the cluster, so it is the same after a
+// restart.
 func (b *purchaseBuilder) assignNodes(group string, nodes []*snapshot.Node) map[string]time.Time {
 	requested, recorded := map[string]time.Time{}, map[string]bool{}
 	for _, r := range b.requests {
@@ -88,7 +89,7 @@ func (b *purchaseBuilder) assignNodes(group string, nodes []*snapshot.Node) map[
 		return recorded[n.Name] || removalTaint(n.Object) != ""
 	})
 	slices.SortFunc(unassigned, byAge)
-	for _, r := range b.requests { // The oldest comes first.
+	for _, r := range b.requests { // The oldest request comes first.
 		k := slices.IndexFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return n.NodeGroup == group })
 		if k < 0 || isClosed(r) || r.DeletionTimestamp != nil || !b.purchases.exists(r) {
 			continue
@@ -97,7 +98,7 @@ func (b *purchaseBuilder) assignNodes(group string, nodes []*snapshot.Node) map[
 		own := slices.DeleteFunc(slices.Clone(nodes), func(n *snapshot.Node) bool {
 			return !slices.Contains(named, n.Name)
 		})
-		// A node that the status names and that no longer exists is not replaced: the scheduler reports it as lost.
+		// A node that the status names but that no longer exists is not replaced. The scheduler reports it as lost.
 		missing := int(r.Spec.Nodes[k].Count) - len(named)
 		unassigned = slices.DeleteFunc(unassigned, func(n *snapshot.Node) bool {
 			if missing <= 0 || n.Object.CreationTimestamp.Before(&r.CreationTimestamp) || runsOthers(n, gangOf(r)) {
@@ -121,7 +122,7 @@ func byAge(x, y *snapshot.Node) int {
 	return cmp.Or(x.Object.CreationTimestamp.Compare(y.Object.CreationTimestamp.Time), cmp.Compare(x.Name, y.Name))
 }
 
-// runsOthers reports whether pods run on a node that do not belong to it or to a gang.
+// runsOthers reports whether a node runs pods that belong neither to the node itself nor to the given gang.
 func runsOthers(n *snapshot.Node, gang snapshot.GangID) bool {
 	return slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode && p.Gang != gang })
 }
@@ -130,7 +131,7 @@ func runsOthers(n *snapshot.Node, gang snapshot.GangID) bool {
 type PendingLaunch struct {
 	Request      *v1alpha1.CapacityRequest
 	Nodes        v1alpha1.NodeRequest
-	ArrivedNodes []string // The existing nodes that were added for the request, oldest first.
+	ArrivedNodes []string // These are the existing nodes that were added for the request, oldest first.
 }
 
 // PendingLaunches returns the pending launches as of the last snapshot, oldest first.
@@ -148,15 +149,15 @@ func (c *purchaseCache) PendingLaunches() (pending []PendingLaunch) {
 	return pending
 }
 
-// ArrivedNodes returns the nodes of a group that were added for a request and exist, oldest first, as of the last
-// snapshot.
+// ArrivedNodes returns the existing nodes of a group that were added for a request, oldest first, as of the last snapshot.
 func (c *purchaseCache) ArrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.arrivedNodes(r, group))
 }
 
-// arrivedNodes returns the nodes that the status names until there is a snapshot.
+// arrivedNodes is like ArrivedNodes, but expects the lock to be held. Before the first snapshot, it falls back to the nodes that the status
+// of the request names.
 func (c *purchaseCache) arrivedNodes(r *v1alpha1.CapacityRequest, group string) []string {
 	if c.last.arrivedNodes != nil {
 		return c.last.arrivedNodes[launchKey{requestKey(r), group}]

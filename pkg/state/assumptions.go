@@ -11,8 +11,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// assumptions holds what the executor has done to pods and nodes, and informers have not delivered yet. Without them,
-// the next decision would use the same capacity again.
+// assumptions holds the changes that the executor has made to pods and nodes, and that informers have not delivered yet. Without them, the
+// next decision would allocate the same capacity again.
 type assumptions struct {
 	*tracker
 	pods  *podCache
@@ -21,7 +21,7 @@ type assumptions struct {
 	byPod map[types.UID]assumedPod
 	// draining has the nodes that capmgr is about to terminate. Their taint may not have been observed yet.
 	draining map[string]bool
-	// terminating has the instances that capmgr terminates before their nodes are known, with the time of that call.
+	// terminating holds the instances that capmgr has terminated before their nodes were known, each with the time of that call.
 	terminating map[string]time.Time
 }
 
@@ -38,14 +38,16 @@ func newAssumptions(t *tracker, pods *podCache, nodes *nodeCache) *assumptions {
 
 // assumedPod is what is assumed about one pod. The zero value assumes nothing.
 type assumedPod struct {
-	node      string   // The node to which capmgr has bound the pod.
-	gpuGroups []string // The groups of the shared GPUs that the pod gets there.
+	// node is the node to which capmgr has bound the pod.
+	node string
+	// gpuGroups names the shared GPUs that the pod gets there.
+	gpuGroups []string
 	// devices has the allocations for the pod's claims, until informers have delivered both the pod and its claims.
 	devices []resourcev1.AllocationResult
 	removal removal
 }
 
-// removal is how capmgr removes a pod, until an informer delivers its deletion.
+// removal says how capmgr is removing a pod. It is assumed until an informer delivers the deletion.
 type removal int
 
 const (
@@ -79,8 +81,8 @@ func (a *assumptions) forgetPod(uid types.UID) { delete(a.byPod, uid) }
 
 func (a *assumptions) forgetNode(name string) { delete(a.draining, name) }
 
-// AssumeBound records that capmgr has bound a pod, until an informer delivers it. gpuGroups are the groups of the
-// shared GPUs that the pod gets.
+// AssumeBound records that capmgr has bound a pod. The assumption lasts until an informer delivers the binding. gpuGroups names the shared
+// GPUs that the pod gets.
 func (a *assumptions) AssumeBound(uid types.UID, node string, gpuGroups ...string) {
 	a.change(func() {
 		if p := a.pods.byUID[uid]; p != nil && p.object.Spec.NodeName == "" {
@@ -100,7 +102,8 @@ func (a *assumptions) ForgetAssumedBind(uid types.UID) {
 	})
 }
 
-// AssumeAllocated records the devices that capmgr gives to the claims of a pod, until informers deliver them.
+// AssumeAllocated records the devices that capmgr allocates to the claims of a pod. The assumption lasts until informers deliver the
+// allocations.
 func (a *assumptions) AssumeAllocated(pod types.UID, claims []snapshot.ClaimAllocation) {
 	if len(claims) == 0 {
 		return
@@ -155,7 +158,7 @@ func (a *assumptions) setRemoval(pods []types.UID, how removal) {
 func (a *assumptions) AssumeDraining(node string, draining bool) {
 	a.change(func() {
 		a.markNode(node)
-		if draining && a.nodes.byName[node] != nil { // Otherwise, a later node with the same name would be draining.
+		if draining && a.nodes.byName[node] != nil { // An entry for an unknown node would apply to a later node of the same name.
 			a.draining[node] = true
 		} else {
 			delete(a.draining, node)
@@ -163,8 +166,8 @@ func (a *assumptions) AssumeDraining(node string, draining bool) {
 	})
 }
 
-// AssumeTerminating records that capmgr terminates an instance whose node is not known. If the node registers before
-// the cloud has done that, no pod is bound to it.
+// AssumeTerminating records that capmgr is terminating an instance whose node is not known. If the node still registers before the instance
+// is gone, no pod is bound to it.
 func (a *assumptions) AssumeTerminating(instance string, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

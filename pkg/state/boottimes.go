@@ -11,10 +11,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// bootTime is how long the slowest node of one purchase took from launch to usable.
+// bootTime is how long the slowest node of one purchase took from its launch until it was usable.
 type bootTime struct {
 	request  types.UID
-	created  time.Time // When the request was created.
+	created  time.Time // created is when the request was created.
 	duration time.Duration
 }
 
@@ -22,7 +22,7 @@ type bootTime struct {
 // median to ignore one slow image pull.
 const maxBootTimes = 5
 
-// observeBootTimes reads the boot times of each group from CapacityRequests. They are kept when the requests are
+// observeBootTimes reads the boot times of each group from the CapacityRequests. The times are remembered after the requests have been
 // deleted.
 func (h *groupHistory) observeBootTimes(requests []*v1alpha1.CapacityRequest) {
 	for _, r := range requests {
@@ -43,8 +43,8 @@ func (h *groupHistory) observeBootTimes(requests []*v1alpha1.CapacityRequest) {
 	}
 }
 
-// setBootTime replaces the configured boot time of a group by the median of the observed ones. Of an even number it is
-// the longer one in the middle, because users rely on it.
+// setBootTime replaces the configured boot time of a group with the median of the observed ones. With an even number of observations it
+// takes the longer of the middle two, because users rely on the estimate.
 func (h *groupHistory) setBootTime(g *snapshot.NodeGroup) {
 	var durations []time.Duration
 	for _, t := range h.bootTimes[g.Name] {

@@ -26,7 +26,7 @@ type bufferBuilder struct {
 	owners   *ownerCache
 }
 
-// addBuffers adds the CapacityBuffers. The queue is a label of the CapacityBuffer.
+// addBuffers adds the CapacityBuffers to the snapshot. Each buffer names its queue in a label.
 func (b *bufferBuilder) addBuffers() {
 	for _, o := range b.buffers.byUID {
 		g := b.gangOfBuffer(o.Namespace, o.Name, string(o.UID), cmp.Or(ray.Queue(o.Labels), b.config.DefaultQueue))
@@ -63,8 +63,8 @@ func (b *bufferBuilder) setPods(g *snapshot.Gang, template *corev1.Pod, replicas
 	g.PodSetHash = podSetHash(g)
 }
 
-// resolveBuffer returns one of the pods that a CapacityBuffer stands for, and their number: the larger one of replicas
-// and percentage, within the limits.
+// resolveBuffer returns a template for the pods that a CapacityBuffer stands for, and their number. The number is the larger of what
+// spec.replicas and spec.percentage ask for, capped by spec.limits.
 func (b *bufferBuilder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, replicas int, err error) {
 	existing := 0
 	switch {
@@ -113,7 +113,7 @@ func (b *bufferBuilder) resolveBuffer(o *capacityBuffer) (template *corev1.Pod, 
 	return template, replicas, nil
 }
 
-// podsOfApp returns a copy of the youngest pod of a Deployment or StatefulSet without its node, and the number of pods.
+// podsOfApp returns a copy of the newest pod of a Deployment or StatefulSet, with its node removed, and how many pods that owner has.
 func (b *bufferBuilder) podsOfApp(namespace, kind, name string) (youngest *corev1.Pod, n int) {
 	for _, p := range b.pods.byNamespace[namespace] {
 		owners, _ := b.owners.lineageOf(p.object)
@@ -135,7 +135,8 @@ func (b *bufferBuilder) podsOfApp(namespace, kind, name string) (youngest *corev
 // maxBufferPods limits what one CapacityBuffer adds to the work of every decision.
 const maxBufferPods = 1000
 
-// podsWithin returns how many pods with a request fit into limits, and whether these limit them at all.
+// podsWithin returns how many pods with the given request fit within the limits. limited is false if the limits cover none of the requested
+// resources.
 func podsWithin(limits corev1.ResourceList, request snapshot.Resources) (n int, limited bool) {
 	most := fit.Requests(&corev1.Pod{
 		Spec: corev1.PodSpec{
@@ -157,7 +158,7 @@ func podsWithin(limits corev1.ResourceList, request snapshot.Resources) (n int, 
 	return n, limited
 }
 
-// setSpare sets how a CapacityBuffer whose pods have a request grows with demand.
+// setSpare makes a buffer grow with demand, as the annotation of its CapacityBuffer specifies. request is what one of its pods requests.
 func (o *capacityBuffer) setSpare(buffer *snapshot.Buffer, request snapshot.Resources) error {
 	factor, err := strconv.ParseFloat(o.spareFactor(), 64)
 	if err != nil || math.IsNaN(factor) || factor < 0 || factor > 100 {

@@ -53,8 +53,8 @@ type capacityBuffer struct {
 	} `json:"status"`
 }
 
-// setBuffer adds or replaces a CapacityBuffer. Those with another provisioning strategy are for other autoscalers. It
-// returns false if only the status has changed.
+// setBuffer adds or replaces a CapacityBuffer. Buffers with another provisioning strategy belong to other autoscalers and are ignored. It
+// returns false if nothing relevant has changed, for example only the status.
 func (c *bufferCache) setBuffer(u *unstructured.Unstructured) bool {
 	o, old := &capacityBuffer{}, c.byUID[u.GetUID()]
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(ray.WithBoundQuantities(u.Object), o)

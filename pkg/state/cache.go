@@ -12,14 +12,14 @@ import (
 
 // Cache is the state of the cluster. It is safe for concurrent use.
 //
-// Most of its methods are promoted from its parts, which the package comment describes. The methods of Cache itself are
-// those that involve several parts.
+// Most of its methods are promoted from its parts, which the package comment describes. Cache itself has only the methods that involve
+// several parts.
 type Cache struct {
 	*settings
 	*tracker
 	*lastSnapshot
 
-	// Workloads.
+	// These parts hold the workloads.
 	*workloadIndex
 	*podCache
 	*ownerCache
@@ -28,13 +28,13 @@ type Cache struct {
 	*rayCache
 	*workloadTree
 
-	// Nodes and the cloud.
+	// These parts hold the nodes and what the cloud reports.
 	*nodeCache
 	*cloudCache
 	*gpuCache
 	*purchaseCache
 
-	// Other objects.
+	// These parts hold the other objects.
 	*queueCache
 	*priorityCache
 	*topologyCache
@@ -42,11 +42,11 @@ type Cache struct {
 	*configMapCache
 	*deviceCache
 
-	// What no informer delivers.
+	// These parts hold what no informer delivers.
 	*assumptions
 	*history
 
-	isLeader bool // Restore has been called.
+	isLeader bool // isLeader is true once Restore has been called.
 }
 
 // New returns an empty cache.
@@ -82,8 +82,8 @@ func New(config *v1alpha1.Config) *Cache {
 	return c
 }
 
-// Advance makes the snapshot for a time. It converts the objects that have changed, starts and ends timers, and forgets
-// what has expired.
+// Advance builds the snapshot for the given time. It converts the objects that have changed, starts and ends timers, and forgets what has
+// expired.
 func (c *Cache) Advance(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +96,7 @@ func (c *Cache) advance(now time.Time) {
 	requests := c.purchaseCache.readRequests(now)
 	pods, purchases := c.newPodConverter(s), c.newPurchaseBuilder(s, requests)
 
-	// First comes what gangs depend on.
+	// Gangs depend on limits, queues and devices, so those come first.
 	c.settings.addLimits(s)
 	purchases.addWarmPurchaseAttempts()
 	c.queueCache.addTo(s)

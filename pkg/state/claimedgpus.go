@@ -8,14 +8,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// ClaimedGPUs are the GPUs that the pods of a queue request by ResourceClaims.
+// ClaimedGPUs counts the GPUs that the pods of a queue request through ResourceClaims.
 type ClaimedGPUs struct {
-	Allocated      int64 // The GPUs of bound pods that are not terminating.
-	NonPreemptible int64 // The part of Allocated whose pods may not be evicted.
-	Requested      int64 // Allocated plus the GPUs of pending pods.
+	Allocated      int64 // Allocated counts the GPUs of bound pods that are not terminating.
+	NonPreemptible int64 // NonPreemptible is the part of Allocated whose pods may not be evicted.
+	Requested      int64 // Requested is Allocated plus the GPUs of pending pods.
 }
 
-// ClaimedGPUsByQueue returns them as of the last snapshot. Those of a queue also count for its ancestors.
+// ClaimedGPUsByQueue returns the claimed GPUs of each queue as of the last snapshot. The GPUs of a queue also count for its ancestors.
 func (c *Cache) ClaimedGPUsByQueue() map[string]ClaimedGPUs {
 	c.mu.Lock()
 	defer c.mu.Unlock()

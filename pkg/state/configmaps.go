@@ -21,8 +21,8 @@ type configMapCache struct {
 	existing map[types.NamespacedName]bool // This is nil if ConfigMaps are not watched.
 }
 
-// ConfigMaps returns the event handler for the metadata of ConfigMaps. From then on, a pod waits for those that it
-// requires. The informer of pods needs the transform TrimKeepingConfigMaps for that.
+// ConfigMaps returns the event handler for the metadata of ConfigMaps. Once it has been called, a pod waits until the ConfigMaps that it
+// requires exist. For that to work, the pod informer must use TrimKeepingConfigMaps as its transform.
 func (c *configMapCache) ConfigMaps() cache.ResourceEventHandler {
 	c.changeAll(func() { c.existing = map[types.NamespacedName]bool{} })
 	set := func(m *metav1.PartialObjectMetadata, exists bool) {
@@ -49,8 +49,8 @@ func (c *configMapCache) ConfigMaps() cache.ResourceEventHandler {
 		func(m *metav1.PartialObjectMetadata) { set(m, false) })
 }
 
-// TrimKeepingConfigMaps is Trim, but a pending pod keeps the names of the ConfigMaps that it requires, as sources of
-// the environment of its first container.
+// TrimKeepingConfigMaps is like Trim, but a pending pod keeps the names of the ConfigMaps that it requires. They are stored as envFrom
+// sources of its first container, where requiredConfigMaps finds them again.
 func TrimKeepingConfigMaps(o any) (any, error) {
 	p, ok := o.(*corev1.Pod)
 	if !ok || p.Spec.NodeName != "" || len(p.Spec.Containers) == 0 {
@@ -66,7 +66,7 @@ func TrimKeepingConfigMaps(o any) (any, error) {
 	return p, err
 }
 
-// requiredConfigMaps returns the names of the ConfigMaps without which the kubelet does not start a pod, sorted.
+// requiredConfigMaps returns the sorted names of the ConfigMaps that must exist before the kubelet starts a pod.
 func requiredConfigMaps(p *corev1.Pod) (names []string) {
 	add := func(name string, optional *bool) {
 		if !ptr.Deref(optional, false) {
@@ -102,14 +102,14 @@ func requiredConfigMaps(p *corev1.Pod) (names []string) {
 // rootCAConfigMap is part of the volume for the token of a ServiceAccount. Kubernetes creates it in every namespace.
 const rootCAConfigMap = "kube-root-ca.crt"
 
-// check makes a pending pod fit no node while it lacks a ConfigMap, so that nothing is evicted or bought for
-// it.
+// check keeps a pending pod off all nodes while a ConfigMap that it requires is missing, so that nothing is evicted or bought for a pod
+// that cannot start.
 func (c *configMapCache) check(p *snapshot.Pod) {
 	for _, name := range requiredConfigMaps(p.Object) {
 		if !c.existing[types.NamespacedName{Namespace: p.Namespace, Name: name}] {
 			p.DeviceError = cmp.Or(p.DeviceError, "ConfigMap "+name+" does not exist")
-			// Decisions share the results of equal pods. This class sorts first, and so stands for the group of the
-			// pod.
+			// A decision reuses its results for pods of the same class, so this pod needs a class of its own. The dash makes the class sort
+			// first, which is why podSetHash takes it for the pod's whole subgroup.
 			p.Class = "-" + p.UID
 			return
 		}

@@ -113,8 +113,8 @@ func (c *deviceCache) ResourceClaimTemplates() cache.ResourceEventHandler {
 	})
 }
 
-// forgetDeliveredDevices ends the assumption of AssumeAllocated when informers have delivered that the pod is bound and
-// that its claims have the devices. The claims alone are not enough: they may show an earlier bind that failed.
+// forgetDeliveredDevices ends the assumption of AssumeAllocated once informers show that the pod is bound and that its claims have the
+// devices. The claims alone are not enough, because they may stem from an earlier bind that failed.
 func (c *deviceCache) forgetDeliveredDevices(pod types.UID) {
 	assumed := c.assumed.byPod[pod].devices
 	if p := c.pods.byUID[pod]; len(assumed) == 0 || p == nil || p.object.Spec.NodeName == "" {
@@ -136,7 +136,7 @@ func (c *deviceCache) forgetDeliveredDevices(pod types.UID) {
 	c.assumed.confirmDevices(pod)
 }
 
-// sameDevices reports whether two allocations have the same devices. The API server adds other fields.
+// sameDevices reports whether two allocations have the same devices. It ignores the other fields, because the API server adds some.
 func sameDevices(a, b *resourcev1.AllocationResult) bool {
 	return slices.EqualFunc(a.Devices.Results, b.Devices.Results, func(
 		x, y resourcev1.DeviceRequestAllocationResult,
@@ -161,8 +161,8 @@ func namesClaim(pod *corev1.Pod, claim string) bool {
 	})
 }
 
-// addTo adds the DeviceClasses, and the claims whose devices are in use. Those of pending pods are not: capmgr
-// allocates them again when it binds the pods.
+// addTo adds the DeviceClasses and the allocated claims to a snapshot. The claims of pending pods are left out, because capmgr allocates
+// them again when it binds the pods.
 func (c *deviceCache) addTo(snap *snapshot.Snapshot) {
 	for _, name := range slices.Sorted(maps.Keys(c.classes)) {
 		snap.DeviceClasses = append(snap.DeviceClasses, c.classes[name])
@@ -214,8 +214,8 @@ func (c *deviceCache) isForPendingPod(claim *resourcev1.ResourceClaim) bool {
 	return false
 }
 
-// withDevices returns a node with the GPUs that a DRA driver announces, and its ResourceSlices with those that belong
-// to no single node.
+// withDevices returns the node with the GPUs that a DRA driver announces for it. It also returns the node's ResourceSlices, followed by the
+// slices that belong to no single node.
 func (c *deviceCache) withDevices(snap *snapshot.Snapshot, node *corev1.Node) (_ *corev1.Node, list []*resourcev1.ResourceSlice) {
 	if len(c.slices) == 0 {
 		return node, nil
@@ -243,8 +243,8 @@ type claimedDevices struct {
 	err    error // This says why capmgr does not support the claims.
 }
 
-// claimsOf returns the claims of a pod. Before kube-controller-manager has created them, and for a pod that does not
-// exist yet, their templates are used.
+// claimsOf returns the claims of a pod. It uses their templates if kube-controller-manager has not created the claims yet, or if the pod
+// itself does not exist yet.
 func (c *deviceCache) claimsOf(snap *snapshot.Snapshot, pod *corev1.Pod) (out claimedDevices) {
 	classes := dra.Classes(snap.DeviceClasses)
 	out.gpus = classes.ExtendedGPUs(pod)
@@ -313,7 +313,7 @@ func (c *deviceCache) isShared(pod *corev1.Pod, claim string) bool {
 	return false
 }
 
-// setClaims adds the claims of its object to a pod.
+// setClaims looks up the claims of a pod, and updates the pod's request and class to include them.
 func (c *deviceCache) setClaims(snap *snapshot.Snapshot, p *snapshot.Pod) {
 	mayHaveExtended := p.NeedsPerNodeCheck && len(snap.DeviceClasses) > 0
 	if len(p.Object.Spec.ResourceClaims) == 0 && !mayHaveExtended {

@@ -9,8 +9,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 )
 
-// PodDisruptionBudgets returns the event handler for PodDisruptionBudgets. They decide which pods can be evicted, and
-// which nodes drained.
+// PodDisruptionBudgets returns the event handler for PodDisruptionBudgets. They decide which pods can be evicted, and which nodes can be
+// drained.
 func (c *podCache) PodDisruptionBudgets() cache.ResourceEventHandler {
 	set := func(old, b *policyv1.PodDisruptionBudget) {
 		c.change(func() {

@@ -12,16 +12,17 @@ import (
 )
 
 const (
-	// failureRetention is how long failed requests are kept. Back-off doubles with each of them up to an hour, which
-	// half a day of failures is enough for.
+	// failureRetention is how long failed requests are kept. The back-off doubles with each failure until it reaches an hour, and half a
+	// day of failures is enough to get there.
 	failureRetention = 12 * time.Hour
 	// maxExpiredRequests limits how many requests are deleted at a time.
 	maxExpiredRequests = 50
 )
 
-// ExpiredRequests returns closed CapacityRequests that neither a back-off nor a limit depends on any more, oldest
-// first. The garbage collector deletes requests only with their owner, and a RayService or Queue may exist for years.
-// The latest request of each owner is kept: it counts the attempts, and the launch token of an attempt must not be used
+// ExpiredRequests returns the closed CapacityRequests that no back-off or limit depends on any more, oldest first. capmgr has to delete
+// them itself, because the garbage collector would only do so together with their owner, and a RayService or Queue may exist for years.
+//
+// The latest request of each owner is always kept. It records the number of attempts, and the launch token of an attempt must never be used
 // twice.
 func (c *purchaseCache) ExpiredRequests(now time.Time) []*v1alpha1.CapacityRequest {
 	c.mu.Lock()

@@ -31,8 +31,8 @@ func (b *gangBuilder) setEnd(g *snapshot.Gang) {
 	}
 }
 
-// end returns how the work of a pod has finished, or nil if it has not. Owners below the one that describes the gang
-// do not count: a JobSet goes on when one of its Jobs is complete.
+// end returns how the workload of a pod has finished, or nil if it has not. Owners below the one that describes the gang do not count. For
+// example, a JobSet continues when one of its Jobs is complete.
 func (l lineage) end() *snapshot.End {
 	for _, o := range l[max(0, l.gangOwner()):] {
 		if o.end != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// ParseFormerState parses the first format of SavedState. An invalid text is an empty state.
+// ParseFormerState parses a SavedState in its original format. An invalid text gives an empty state.
 func ParseFormerState(text string) SavedState {
 	var in struct {
 		Bought []PurchaseRecord `json:"bought"`

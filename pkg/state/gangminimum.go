@@ -25,10 +25,11 @@ func (m minimum) of(group string) int {
 	return 0
 }
 
-// setMinimum keeps the minimum of a running gang from rising above the one that it was bound with, whatever its spec
-// says now: otherwise a gang that scales up would fall below its minimum. It also sets since when the gang runs below
-// it. A gang that was only partly bound, because the manager was stopped, is below its minimum like one that has lost
-// pods. Expected pods do not count as lacking, because nothing can be done for them before they exist.
+// setMinimum keeps the minimum of a running gang from rising above the minimum with which it was bound, whatever its spec says now.
+// Otherwise a gang would fall below its minimum just by scaling up.
+//
+// It also records when the gang fell below its minimum. A gang that was only partly bound, because the manager stopped in the middle, is
+// treated like a gang that has lost pods. Expected pods do not count as missing, because nothing can be done for them before they exist.
 func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
 	bound, confirmed := map[string]int{}, true
 	for _, p := range g.Members {
@@ -78,9 +79,9 @@ func (r *gangRecord) endRun() {
 	r.saved.BelowMinimumSince, r.saved.PartlyBound, r.saved.Readmitted = time.Time{}, false, false
 }
 
-// belowMinimumSince returns since when a gang has been below its minimum. before is the previous answer, or zero. The
-// time is not earlier than the expected end of the terminating pods, because their controller may wait for that end
-// before it replaces them.
+// belowMinimumSince returns the time from which a gang counts as being below its minimum. before is the previous answer, or zero. The time
+// is never earlier than the expected end of the gang's terminating pods, because their controller may wait until they are gone before it
+// replaces them.
 func belowMinimumSince(g *snapshot.Gang, before, now time.Time) time.Time {
 	since := now
 	if !before.IsZero() && before.Before(since) {
@@ -94,8 +95,12 @@ func belowMinimumSince(g *snapshot.Gang, before, now time.Time) time.Time {
 	return since
 }
 
-// hasLostPods reports whether a gang that is first seen below its minimum has run with it before. Otherwise, its bind
-// was not finished. All pods of the minimum exist when a gang is bound, so only elastic ones can have waited since.
+// hasLostPods is for a gang that is already below its minimum when the cache first sees it. It reports whether the gang once had its
+// minimum and has lost pods since, as opposed to never having been bound completely.
+//
+// Pods that are terminating, missing, or newer than the first binding are signs of a loss. However, all pods of the minimum exist when a
+// gang is bound, so only elastic pods can have been pending ever since. If more pods than that have been pending, the bind was not
+// finished.
 func hasLostPods(g *snapshot.Gang) (lost bool) {
 	var bound time.Time
 	for _, p := range g.Members {

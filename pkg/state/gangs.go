@@ -34,7 +34,7 @@ type gangBuilder struct {
 	runs       *runHistory
 
 	defaultQueues    defaultQueues
-	purchaseAttempts map[types.UID]int32 // By the UID of the gang.
+	purchaseAttempts map[types.UID]int32 // The key is the UID of the gang.
 }
 
 // addGangs converts the changed pods and their gangs. It returns the gangs that it has converted.
@@ -68,7 +68,7 @@ func (b *gangBuilder) addGangs() []*snapshot.Gang {
 	return added
 }
 
-// convertGangs returns the gangs of a root with everything that a snapshot says about them.
+// convertGangs returns the gangs below a root, with all their fields filled in.
 func (b *gangBuilder) convertGangs(root types.UID) []*snapshot.Gang {
 	gangs := b.gangsOf(root)
 	for _, g := range gangs {
@@ -86,9 +86,9 @@ func (b *gangBuilder) convertGangs(root types.UID) []*snapshot.Gang {
 	return gangs
 }
 
-// gangsOf returns the gangs of the workloads with the same root. The gang of a pod follows from the UID of its
-// controller: users can set any label, and an owner reference only to an existing object. A PodGroup replaces the
-// controller.
+// gangsOf returns the gangs of all workloads that have the given root. A pod's gang follows from the UID of its controller and not from its
+// labels, because users can set any label, whereas an owner reference has to point to an existing object. If the pod has a PodGroup, the
+// PodGroup takes the place of the controller.
 func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	cluster := b.clusterOf(root)
 	var members []*snapshot.Pod
@@ -115,8 +115,8 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 			p.Group = ray.SubmitterGroup
 			members = append(members, p)
 		case cached.ownerKind == "RayCluster", cached.owner != "" && b.runsForRayJob(cached.owner):
-			// Its RayCluster is not in the cache yet, was deleted before capmgr started, or was replaced by its RayJob.
-			// A running pod uses the quota of its queue until it is deleted.
+			// The pod's RayCluster is not in the cache yet, was deleted before capmgr started, or was replaced by its RayJob. A running pod
+			// still uses the quota of its queue until it is deleted, so it gets a gang of its own.
 			if p.Node != "" && ray.Queue(cached.object.Labels) != "" {
 				g := b.podGang(p, nil)
 				g.Deleted = true
@@ -139,7 +139,7 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	return append(gangs, b.gangsOfRoot(root, cluster, members)...)
 }
 
-// gangsOfRoot returns the gangs of a root that is a PodGroup or an object of Ray.
+// gangsOfRoot returns the gangs of a root that is a PodGroup, a RayJob or a RayCluster.
 func (b *gangBuilder) gangsOfRoot(
 	root types.UID, cluster *rayv1.RayCluster, members []*snapshot.Pod,
 ) (gangs []*snapshot.Gang) {
@@ -160,8 +160,8 @@ func (b *gangBuilder) gangsOfRoot(
 	return gangs
 }
 
-// groupByOwners adds a pod to the gang that its owners describe. If they describe none, it returns the gang of the pod
-// alone. A pending pod has no gang while an owner is missing.
+// groupByOwners adds a pod to the gang that its owners describe. If they describe none, it returns a gang that consists of this pod alone.
+// A pending pod has no gang while one of its owners is missing from the cache.
 func (b *gangBuilder) groupByOwners(p *snapshot.Pod, cached *pod, owned ownedGangs) *snapshot.Gang {
 	owners, complete := b.owners.lineageOf(cached.object)
 	job := b.owners.jobs[cached.owner]
@@ -190,7 +190,7 @@ func gangID(namespace, kind, name, uid string) snapshot.GangID {
 	return snapshot.ObjectRef{Namespace: namespace, Kind: kind, Name: name, UID: uid}.GangID()
 }
 
-// podGang returns the gang of a single pod. Labels of its owners take precedence, as in KAI.
+// podGang returns the gang of a single pod. The labels of the pod's owners take precedence over its own, as in KAI Scheduler.
 func (b *gangBuilder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 	labels := b.labelsOf(owners, p.Object)
 	g := &snapshot.Gang{
@@ -220,7 +220,8 @@ func (b *gangBuilder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 	return g
 }
 
-// podSetHashOf returns the hash of a single pod. It becomes the value of a label, so it has no text that users write.
+// podSetHashOf returns the hash for the gang of a single pod. The hash becomes the value of a label, so it must not contain arbitrary text
+// from users.
 func podSetHashOf(p *snapshot.Pod, preemptibility string) string {
 	switch preemptibility {
 	case v1alpha1.Preemptible, v1alpha1.NonPreemptible:
@@ -240,13 +241,14 @@ func (b *gangBuilder) minMember(j *batchv1.Job, p *corev1.Pod) int {
 	case err == nil:
 		return int(n)
 	case j.Annotations[v1alpha1.TopologyAnnotation] != "", zonesOf(j.Annotations, j) == v1alpha1.ZonesSingle:
-		// Its pods have to stay together.
+		// The pods have to stay close together, which only works if they form a gang.
 		return 1
 	}
 	return 0
 }
 
-// zonesOf returns the annotation ZonesAnnotation of the owners of a Job's pods, or else of their template.
+// zonesOf returns the value of ZonesAnnotation. It looks first in the given annotations, which come from the owners of the Job's pods, and
+// then in the Job's pod template.
 func zonesOf(annotations map[string]string, j *batchv1.Job) string {
 	return cmp.Or(annotations[v1alpha1.ZonesAnnotation], j.Spec.Template.Annotations[v1alpha1.ZonesAnnotation])
 }
@@ -266,7 +268,7 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 		Members:    members,
 		LastStatus: j.Annotations[v1alpha1.StatusAnnotation],
 	}
-	// The Job controller counts a pod some time after it has succeeded.
+	// The status of a Job counts a pod only some time after the pod has succeeded.
 	g.Finishing = g.Deleted || j.Status.Succeeded > 0 || len(b.podGroups.succeededPods[j.UID]) > 0
 	setDelays(g, annotations)
 	setExpectedRuntime(g, annotations, j.Spec.ActiveDeadlineSeconds)
@@ -297,16 +299,16 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 	return g
 }
 
-// lowerMinimum lowers the minimum of a gang with one group to the pods that it still has, if the first ones have
-// finished: these are not replaced.
+// lowerMinimum lowers the minimum of a finishing gang with one subgroup to the number of pods that it still has, because finished pods are
+// not replaced.
 func lowerMinimum(g *snapshot.Gang) {
 	if g.Finishing {
 		g.Groups[0].Min = min(g.Groups[0].Min, len(g.Members))
 	}
 }
 
-// podSetHash returns a hash that is equal for gangs with the same pods in the same numbers. Whether their GPU pods must
-// run in one zone is part of it: nodes that do not serve one such gang may serve another one.
+// podSetHash returns a hash that is equal for gangs with the same pods in the same numbers. It also covers whether the GPU pods must run in
+// one zone, because nodes that fail a gang with that requirement may still suit a gang without it.
 func podSetHash(g *snapshot.Gang) string {
 	class := map[string]string{}
 	for _, p := range g.Members {

@@ -20,9 +20,9 @@ type gpuCache struct {
 	nodes  *nodeCache
 	groups *cloudCache
 
-	reports     map[string]*v1alpha1.GPUNode // By node. This is empty if the agent is not installed.
-	silent      map[string]bool              // The agents of these nodes do not run, so their reports are out of date.
-	leastMemory int64                        // The memory of the smallest GPU in bytes, or 0 if it is unknown.
+	reports     map[string]*v1alpha1.GPUNode // reports is indexed by node. It is empty if the agent is not installed.
+	silent      map[string]bool              // silent holds the nodes whose agent is not running, so that their reports are out of date.
+	leastMemory int64                        // leastMemory is the memory of the smallest GPU in bytes, or 0 if it is unknown.
 }
 
 func newGPUCache(t *tracker, s *settings, last *lastSnapshot, pods *podCache, nodes *nodeCache, groups *cloudCache) *gpuCache {
@@ -59,8 +59,8 @@ func (c *gpuCache) markNewReport(node string, report *v1alpha1.GPUNode) {
 	}
 }
 
-// observeAgent notes whether the agent of a node runs, if the pod is one. An agent writes its report only when something
-// changes, so the report itself does not show that the agent has stopped.
+// observeAgent records whether the agent of a node is running, and ignores pods that are not agents. An agent writes its report only when
+// something changes, so the report itself does not show that the agent has stopped.
 func (c *gpuCache) observeAgent(p *corev1.Pod, runs bool) {
 	node := p.Spec.NodeName
 	if p.Labels["app.kubernetes.io/name"] != "capmgr-agent" || node == "" || c.silent[node] == !runs {
@@ -99,8 +99,8 @@ func (c *gpuCache) brokenNodes() (names []string) {
 	return names
 }
 
-// needsRepair reports whether a GPU justifies the eviction of all pods of its node: not if its programs may end first,
-// or may be the cause.
+// needsRepair reports whether the problem of a GPU justifies evicting all pods from its node. It does not if the running programs may
+// finish first, or if they may have caused the problem themselves.
 func needsRepair(g v1alpha1.GPU) bool {
 	return g.Problem != "" && g.Recovery != v1alpha1.RecoveryDrain && g.Recovery != v1alpha1.RecoveryInvestigate
 }

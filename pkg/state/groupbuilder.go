@@ -29,11 +29,11 @@ type groupBuilder struct {
 	nodeHistory  *nodeHistory
 
 	launchFailures map[launchScope]snapshot.LaunchFailure
-	// templatesByProfile has the observed templates by daemonProfile. It is nil until it is needed.
+	// templatesByProfile indexes the observed templates by daemonProfile. It is nil until it is needed.
 	templatesByProfile map[string][]*ObservedNodeTemplate
 }
 
-// addNodeGroups adds the configured node groups with what the cloud lists of them.
+// addNodeGroups adds the configured node groups, together with what the cloud reports about them.
 func (b *groupBuilder) addNodeGroups() {
 	b.findLaunchFailures()
 	b.groupHistory.observeBootTimes(b.requests)
@@ -87,7 +87,7 @@ func (b *groupBuilder) observeNodes(changed []*snapshot.Node) {
 	b.markInterruptedGroups(changed)
 }
 
-// setObserved sets what the cloud lists of a group.
+// setObserved copies what the cloud reports about a group into the snapshot.
 func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
 	g.InstanceType, g.CapacityType = observed.InstanceType, observed.CapacityType
 	g.Zone = cmp.Or(config.Zone, observed.Zone)
@@ -103,7 +103,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 		g.Price = snapshot.Dollars(config.HourlyPrice.Micros())
 	}
 	g.PriceUnknown = g.Price == 0 && config.HourlyPrice == nil
-	buyers := map[string]string{} // The queue of each CapacityRequest.
+	buyers := map[string]string{} // This maps each CapacityRequest to its queue.
 	for _, r := range b.requests {
 		buyers[r.Namespace+"/"+r.Name] = r.Spec.Queue
 	}
@@ -169,9 +169,11 @@ func (b *groupBuilder) instanceState(i cloud.Instance) snapshot.InstanceState {
 	return snapshot.InstancePending
 }
 
-// orphanOf returns the CapacityRequest that an instance is tagged with if it does not stand for the instance: it was
-// deleted with its owner, or all instances of the failed launch had been terminated before this one was listed. An
-// orphan that has registered is an ordinary node; nothing waits for one that has not.
+// orphanOf returns the CapacityRequest in an instance's tags if that request no longer accounts for the instance, and "" otherwise. That
+// happens if the request was deleted together with its owner. It also happens if a launch failed, and its instances were terminated before
+// the cloud listed this one.
+//
+// An orphan that has registered is an ordinary node. Nothing waits for an orphan that has not.
 func (b *groupBuilder) orphanOf(i cloud.Instance) string {
 	namespace, name, tagged := strings.Cut(i.CapacityRequest, "/")
 	if !tagged {
@@ -184,8 +186,8 @@ func (b *groupBuilder) orphanOf(i cloud.Instance) string {
 	return ""
 }
 
-// addUnlistedInstances adds the instances that the status of a request names and the cloud does not list yet, if no
-// request counts them. They cost from the first second on.
+// addUnlistedInstances adds the instances that the status of a request names but the cloud does not list yet, unless an open request
+// already accounts for them. They are billed from their first second, so they have to count against the limits.
 func (b *groupBuilder) addUnlistedInstances(g *snapshot.NodeGroup) {
 	for _, r := range b.requests {
 		launched, state, counts := b.unlistedState(r)
@@ -193,7 +195,7 @@ func (b *groupBuilder) addUnlistedInstances(g *snapshot.NodeGroup) {
 			continue
 		}
 		for _, id := range statusInstances(r, g.Name) {
-			// An instance that was listed before has been terminated.
+			// An instance that was listed earlier and is now missing has been terminated.
 			if !b.groups.listed.has(id) && g.Instance(id) == nil {
 				g.Instances = append(g.Instances, snapshot.Instance{
 					ID:       id,
@@ -206,8 +208,8 @@ func (b *groupBuilder) addUnlistedInstances(g *snapshot.NodeGroup) {
 	}
 }
 
-// unlistedState returns the state of the instances of a request that are not listed. They count if the launch has
-// failed and they have not been terminated, or if the request was closed or deleted shortly after the launch.
+// unlistedState returns the launch time and state for the unlisted instances of a request, and whether they have to be counted separately.
+// They do if the launch has failed and they have not been terminated yet, or if the request was closed or deleted shortly after the launch.
 func (b *groupBuilder) unlistedState(
 	r *v1alpha1.CapacityRequest,
 ) (launched time.Time, state snapshot.InstanceState, counts bool) {

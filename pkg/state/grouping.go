@@ -109,7 +109,7 @@ func (t *workloadTree) relatedWorkloads() map[types.UID]bool {
 	return related
 }
 
-// dropEmptyWorkloads removes those of some workloads that have no pods, gangs and objects any more.
+// dropEmptyWorkloads removes those of the given workloads that no longer have any pods, gangs or objects.
 func (t *workloadTree) dropEmptyWorkloads(keys map[types.UID]bool) {
 	for key := range keys {
 		w := t.index.byKey[key]
@@ -122,8 +122,8 @@ func (t *workloadTree) dropEmptyWorkloads(keys map[types.UID]bool) {
 	}
 }
 
-// clusterOf returns the RayCluster of a root, or nil if there is none. A RayJob that is retried has several, and runs
-// on one.
+// clusterOf returns the RayCluster of a root, or nil if there is none. A RayJob that is being retried can have several RayClusters, but
+// runs on only one of them.
 func (t *workloadTree) clusterOf(root types.UID) *rayv1.RayCluster {
 	if rc := t.ray.clusters[root]; rc != nil {
 		return rc
@@ -146,8 +146,8 @@ func (t *workloadTree) clusterOf(root types.UID) *rayv1.RayCluster {
 	return found
 }
 
-// isPreferred reports whether a RayJob runs on the first of two of its RayClusters: the one that is not being deleted,
-// or the younger one.
+// isPreferred reports whether a is more likely than b to be the RayCluster that a RayJob runs on. A cluster that is not being deleted wins,
+// and otherwise the newer one does.
 func isPreferred(a, b *rayv1.RayCluster) bool {
 	if (a.DeletionTimestamp == nil) != (b.DeletionTimestamp == nil) {
 		return a.DeletionTimestamp == nil
@@ -166,7 +166,7 @@ func (t *workloadTree) isSubmitter(p *pod, root types.UID) bool {
 	return rayJob != nil && rayJob.Namespace == job.Namespace && job.Namespace == p.object.Namespace
 }
 
-// prepare completes the marks for a snapshot, with the work that events have put off until then.
+// prepare does the work that event handlers have postponed until the next snapshot, so that everything that has changed is marked.
 func (t *workloadTree) prepare() {
 	t.dropDeletedOwners()
 	t.podGroups.forgetSuccesses()

@@ -6,8 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// history holds what no object says: what the cache has concluded from comparing snapshots, and what the executor and
-// earlier decisions have told it.
+// history holds the knowledge that cannot be read from any object: what the cache has concluded from comparing snapshots, and what the
+// executor and earlier decisions have told it.
 type history struct {
 	*tracker
 	last *lastSnapshot
@@ -16,8 +16,8 @@ type history struct {
 	memories
 }
 
-// memories is the state of history. A standby replaces it as a whole when it becomes the leader, so a new field needs
-// no code for that.
+// memories holds all the data of history. A standby replaces it as a whole when it becomes the leader, so a new field is discarded then
+// without any further code.
 type memories struct {
 	records      *gangRecords
 	relocations  relocations
@@ -28,7 +28,7 @@ type memories struct {
 	nodeHistory  nodeHistory
 	groupHistory groupHistory
 	faults       faultHistory
-	// unusedGPUs says for running pods since when they have not used their GPUs.
+	// unusedGPUs records when each running pod stopped using its GPUs.
 	unusedGPUs map[types.UID]time.Time
 }
 
@@ -59,7 +59,7 @@ func (h *history) forgetPod(uid types.UID) {
 // groupHistory holds what has been observed about the nodes of each node group. It outlasts these nodes.
 type groupHistory struct {
 	templates   map[string]ObservedNodeTemplate
-	bootTimes   map[string][]bootTime // Oldest first.
+	bootTimes   map[string][]bootTime // The oldest boot comes first.
 	interrupted map[string]time.Time  // See SavedState.InterruptedPools.
 	zoneLabels  zoneLabels
 }

@@ -14,13 +14,13 @@ type lastSnapshot struct {
 	estimates map[snapshot.GangID]snapshot.StartEstimate
 	pastUsage *snapshot.PastUsage
 
-	gangs []*snapshot.Gang // Sorted by ID.
-	nodes []*snapshot.Node // Sorted by name.
-	// podsOnNode has the pods of each node, sorted by UID. Snapshots share the slices, so a slice is copied before its
-	// first change. copied has the nodes for which that has been done since the last snapshot.
+	gangs []*snapshot.Gang // They are sorted by ID.
+	nodes []*snapshot.Node // They are sorted by name.
+	// podsOnNode holds the pods of each node, sorted by UID. Snapshots share these slices, so a slice has to be copied before its first
+	// change. copied holds the nodes whose slice has been copied since the last snapshot.
 	podsOnNode map[string][]*snapshot.Pod
 	copied     map[string]bool
-	// byInstance has the name of each instance's node. It is nil if it has to be rebuilt.
+	// byInstance maps each instance to the name of its node. It is nil if it has to be rebuilt.
 	byInstance map[string]string
 	// arrivedNodes has the nodes that stand in for the hidden instances of each launch.
 	arrivedNodes map[launchKey][]string
@@ -30,8 +30,8 @@ func newLastSnapshot(t *tracker) *lastSnapshot {
 	return &lastSnapshot{tracker: t, podsOnNode: map[string][]*snapshot.Pod{}, copied: map[string]bool{}}
 }
 
-// publish makes a completed snapshot the current one. Until then the marks stay, so that a snapshot which ends in a
-// panic loses no change.
+// publish makes a completed snapshot the current one, and only then clears the marks. That way, no change is lost if building a snapshot
+// panics.
 func (l *lastSnapshot) publish(s *snapshot.Snapshot) {
 	l.current, l.stale, l.copied = s, newStaleSet(), map[string]bool{}
 }
@@ -41,7 +41,7 @@ func (l *lastSnapshot) forget() {
 	l.current, l.gangs, l.nodes, l.byInstance, l.arrivedNodes = nil, nil, nil, nil, nil
 }
 
-// publishPod replaces the pod in the snapshot; nil removes it.
+// publishPod replaces the version of a pod that snapshots contain. If published is nil, it removes the pod.
 func (l *lastSnapshot) publishPod(p *pod, published *snapshot.Pod) {
 	if old := p.published; old != nil && old.Node != "" {
 		l.copyPodsOn(old.Node)
@@ -58,7 +58,7 @@ func (l *lastSnapshot) publishPod(p *pod, published *snapshot.Pod) {
 	}
 }
 
-// copyPodsOn copies the pods of a node, because the last snapshot shares them.
+// copyPodsOn copies the list of a node's pods before it is modified, because the last snapshot shares that list.
 func (l *lastSnapshot) copyPodsOn(node string) {
 	l.markNode(node)
 	if !l.copied[node] {
@@ -73,16 +73,16 @@ func (l *lastSnapshot) gang(id string) *snapshot.Gang { return find(l.gangs, id,
 // node returns a node by name, or nil if there is none.
 func (l *lastSnapshot) node(name string) *snapshot.Node { return find(l.nodes, name, nodeName) }
 
-// Snapshot returns the cluster as of the last Advance, nil before the first one. It only reads. The result must not be
-// changed: what has not changed is shared with later snapshots.
+// Snapshot returns the cluster as of the last Advance, or nil before the first one. It has no side effects. The result must not be
+// modified, because later snapshots share its unchanged parts.
 func (l *lastSnapshot) Snapshot() *snapshot.Snapshot {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.current
 }
 
-// SetStartEstimates replaces the estimated start times of waiting gangs. It does not signal a change: the next decision
-// reports them, and they call for none. The map must not be changed afterwards.
+// SetStartEstimates replaces the estimated start times of waiting gangs. It does not ask for a scheduling cycle, because the estimates can
+// wait for the next decision to report them. The map must not be modified afterwards.
 func (l *lastSnapshot) SetStartEstimates(estimates map[snapshot.GangID]snapshot.StartEstimate) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -96,7 +96,7 @@ func (l *lastSnapshot) StartEstimates() map[snapshot.GangID]snapshot.StartEstima
 	return l.estimates
 }
 
-// HasWaitingGangs reports whether a gang had pods without a node in the last snapshot, or waited suspended.
+// HasWaitingGangs reports whether any gang in the last snapshot had pods without a node, or was suspended by capmgr.
 func (l *lastSnapshot) HasWaitingGangs() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -106,7 +106,7 @@ func (l *lastSnapshot) HasWaitingGangs() bool {
 	})
 }
 
-// Gang returns a gang as the last snapshot has it, or nil if there is none.
+// Gang returns a gang from the last snapshot, or nil if there is none.
 func (l *lastSnapshot) Gang(id snapshot.GangID) *snapshot.Gang {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -147,7 +147,7 @@ func (l *lastSnapshot) linkInstances(snap *snapshot.Snapshot) {
 	}
 }
 
-// moveInstance updates byInstance for a node that has another instance; "" is none.
+// moveInstance updates byInstance for a node whose instance has changed. An empty ID means that the node has no instance.
 func (l *lastSnapshot) moveInstance(node, before, after string) {
 	switch {
 	case l.byInstance == nil:

@@ -32,15 +32,15 @@ func (c *Cache) Nodes() cache.ResourceEventHandler {
 	})
 }
 
-// PersistentVolumeClaims returns the event handler for claims. The cache does not have them, but pods may fit when one
-// has changed.
+// PersistentVolumeClaims returns the event handler for PersistentVolumeClaims. The cache does not store them. It only asks for a scheduling
+// cycle, because a pending pod may fit after its claim has changed.
 func (c *Cache) PersistentVolumeClaims() cache.ResourceEventHandler {
 	decide := func(*corev1.PersistentVolumeClaim) { c.change(func() {}) }
 	return handler(decide, decide)
 }
 
-// handler returns an event handler. When the watch was interrupted, a deletion arrives as a tombstone with the last
-// known object, or as an update if another object has the same name by then.
+// handler builds an event handler from two functions. It also detects deletions that happened while the watch was interrupted. Such a
+// deletion arrives as a tombstone with the last known object, or as an update if a new object has taken the same name.
 func handler[T metav1.Object](set, remove func(T)) cache.ResourceEventHandlerFuncs {
 	return cache.ResourceEventHandlerFuncs{
 		AddFunc: func(o any) {
@@ -88,8 +88,8 @@ func isNewer(version, than string) bool {
 	return errA == nil && errB == nil && a > b
 }
 
-// isKnown reports whether an object brings nothing new: the cache has the same or a newer version of it. An informer
-// delivers capmgr's own writes some time after the cache has them.
+// isKnown reports whether the cache already has the delivered version of an object, or a newer one. That is common, because the cache
+// learns about capmgr's own writes before an informer delivers them.
 func isKnown(cached, delivered string) bool {
 	return cached != "" && cached == delivered || isNewer(cached, delivered)
 }

@@ -10,20 +10,19 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// kaiGroupOf returns the name of the PodGroup of KAI Scheduler in the annotation of a pod; it has no Name if there is
-// none.
+// kaiGroupOf returns the KAI Scheduler PodGroup that the annotation of a pod names. The Name is empty if there is none.
 func kaiGroupOf(p *corev1.Pod) types.NamespacedName {
 	return types.NamespacedName{Namespace: p.Namespace, Name: p.Annotations[v1alpha1.PodGroupAnnotation]}
 }
 
-// namesKAIGroup reports whether a pod has that annotation. KAI's pod grouper sets it on all pods; for a pod without an
-// owner, the name ends with the pod's UID.
+// namesKAIGroup reports whether the annotation of a pod names a KAI Scheduler PodGroup. KAI's pod grouper sets the annotation on all pods.
+// The name that it generates for a pod without an owner ends with the pod's UID, and is ignored.
 func (p *pod) namesKAIGroup() bool {
 	name := kaiGroupOf(p.object).Name
 	return p.ours && name != "" && !strings.HasSuffix(name, "-"+string(p.object.UID))
 }
 
-// setKAIGroupOf puts a pod in the PodGroup that it names if KAI's pod grouper would leave it there.
+// setKAIGroupOf puts a pod in the PodGroup that it names, provided that KAI's pod grouper would also leave it there.
 func (c *podGroupCache) setKAIGroupOf(p *pod) {
 	c.named = true
 	if len(p.object.OwnerReferences) > 0 && p.object.Annotations[v1alpha1.SkipPodGrouperAnnotation] != "true" {

@@ -18,11 +18,11 @@ import (
 // ownedGang collects the pods of a gang that an owner describes, such as a PyTorchJob, or of a Job.
 type ownedGang struct {
 	owners  lineage // The first owner is the one that describes the gang.
-	leader  *owner  // The pod that the gang is named after, or nil if the kind has no leaders.
+	leader  *owner  // leader is the pod that the gang is named after, or nil if the kind has no leaders.
 	members []*snapshot.Pod
 
 	split snapshot.Split
-	// runElsewhere counts by part the pods to which another scheduler has given a node.
+	// runElsewhere counts, for each part, the pods that another scheduler has bound.
 	runElsewhere map[string]int
 }
 
@@ -38,8 +38,8 @@ func (all ownedGangs) add(p *snapshot.Pod, owners lineage, index int) {
 	p.Group, all[key].members = part, append(all[key].members, p)
 }
 
-// placeInGang returns the key of a pod's gang, the leader of that gang, and the name of the pod's part. The owner with the
-// index describes the gang.
+// placeInGang returns the key of a pod's gang, the leader of that gang, and the name of the pod's part. owners[index] is the owner that
+// describes the gang.
 func placeInGang(p *corev1.Pod, owners lineage, index int) (key string, leader *owner, part string) {
 	key, layout := owners[index].ref.UID, owners[index].layout
 	if layout == nil {
@@ -56,8 +56,8 @@ func placeInGang(p *corev1.Pod, owners lineage, index int) (key string, leader *
 	return owners[k].ref.UID, owners[k], part
 }
 
-// layout returns the layout of the gang. A replica with a leader has the size that its pods state. The workers know it
-// better than the leader, because some releases of LeaderWorkerSet give an old leader the new number of workers.
+// layout returns the layout of the gang. For a replica with a leader, the size comes from the annotations of its pods. A worker is asked
+// rather than the leader, because some releases of LeaderWorkerSet put the new number of workers on an old leader.
 func (g *ownedGang) layout() *kinds.Layout {
 	l := g.owners[0].layout
 	if g.leader == nil {
@@ -67,7 +67,7 @@ func (g *ownedGang) layout() *kinds.Layout {
 	return l.WithSizeOf(g.members[max(0, worker)].Object.Annotations)
 }
 
-// kindGang returns the gang of an object of a kind with roles. Its pods are evicted to stop it, as in KAI Scheduler.
+// kindGang returns the gang of an object whose kind has roles. Such a gang is stopped by evicting its pods, as in KAI Scheduler.
 func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang {
 	o := owned.owners[0]
 	g := newGang(cmp.Or(owned.leader, o), owned.members)
@@ -101,10 +101,10 @@ func newGang(o *owner, members []*snapshot.Pod) *snapshot.Gang {
 	}
 }
 
-// oldest returns the pod whose labels count for a gang.
+// oldest returns the oldest pod, which is the one whose labels apply to the gang.
 func oldest(pods []*snapshot.Pod) *snapshot.Pod { return slices.MinFunc(pods, oldestFirst) }
 
-// describe sets what the annotations of its owners say of a gang.
+// describe applies the annotations of a gang's owners to the gang.
 func describe(g *snapshot.Gang, annotations map[string]string) {
 	setDelays(g, annotations)
 	setExpectedRuntime[int32](g, annotations, nil)
@@ -114,8 +114,8 @@ func describe(g *snapshot.Gang, annotations map[string]string) {
 // succeededPods has the labels of the pods that have succeeded and still exist, by UID.
 type succeededPods map[types.UID]map[string]string
 
-// podsLeft returns by role how many pods capmgr may still have to run at the same time. It leaves out the roles in which
-// no pod has finished or was started by another scheduler.
+// podsLeft returns, for each role, how many pods capmgr may still have to run at the same time. A role has an entry only if some of its
+// pods have finished or were started by another scheduler.
 func (b *gangBuilder) podsLeft(g *ownedGang, l *kinds.Layout, root types.UID) map[string]int {
 	left, uid := map[string]int{}, g.owners[0].GetUID()
 	subtract := func(role string, pods int) {
@@ -142,7 +142,7 @@ func (b *gangBuilder) podsLeft(g *ownedGang, l *kinds.Layout, root types.UID) ma
 	return left
 }
 
-// unusedParallelism returns how many pods less than its parallelism a Job runs from now on.
+// unusedParallelism returns by how many pods a Job will stay below its parallelism from now on.
 func unusedParallelism(j *batchv1.Job) int {
 	parallelism := int(ptr.Deref(j.Spec.Parallelism, 1))
 	switch {
@@ -158,15 +158,16 @@ func unusedParallelism(j *batchv1.Job) int {
 	return 0
 }
 
-// partState is what a part of a gang has.
+// partState summarizes the existing pods of one part of a gang.
 type partState struct {
-	pods    []*snapshot.Pod // The pods that are not terminating.
+	pods    []*snapshot.Pod // pods leaves out the pods that are terminating.
 	least   snapshot.Resources
 	min     int
-	started int64 // When the first pod was bound, in Unix seconds, or 0 if no pod is bound.
+	started int64 // started is when the first pod was bound, in Unix seconds, or 0 if no pod is bound.
 }
 
-// rank orders the parts of which only some are required: those that have run for longest, then those with all pods.
+// rank decides which parts are required if a gang needs only some of them. The parts that have run the longest come first, followed by the
+// parts that have all pods of their minimum.
 func (s *partState) rank() int64 {
 	switch {
 	case s.started != 0:
@@ -177,7 +178,8 @@ func (s *partState) rank() int64 {
 	return math.MaxInt64
 }
 
-// setParts sets the groups of a gang whose members have their Group. left limits the minimum of some parts.
+// setParts builds the subgroups of a gang from its layout. The members must already have their Group set. left caps the minimum of some
+// parts (see podsLeft).
 func (b *gangBuilder) setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
 	g.Invalid = l.Invalid
 	dropStrayFollowers(g, l)
@@ -219,8 +221,8 @@ func (b *gangBuilder) setParts(g *snapshot.Gang, l *kinds.Layout, left map[strin
 	g.PodSetHash = hashOfMinimum(g)
 }
 
-// joinSegments makes one replica of each elastic segment, because half a segment would tie the other half to a domain
-// that may have no room for it. It marks the pods of a segment as held until all of them can be scheduled.
+// joinSegments turns each elastic segment into one replica, so that its pods start together. If only half a segment started, it would tie
+// the other half to a domain that may have no room for it. The pods of a segment are marked as held until all of them can be scheduled.
 func joinSegments(part *kinds.Part, pods []*snapshot.Pod, held map[*snapshot.Pod]bool) {
 	schedulable, started := map[string]int{}, map[string]bool{}
 	for _, p := range pods {
@@ -240,7 +242,7 @@ func joinSegments(part *kinds.Part, pods []*snapshot.Pod, held map[*snapshot.Pod
 // otherPods is the group of the pods that are in no part of their gang.
 const otherPods = "other"
 
-// statesOfParts divides the members of a gang among the parts. It sorts them in the order in which they start.
+// statesOfParts divides the members of a gang among its parts. It also sorts the members into the order in which they start.
 func statesOfParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) map[string]*partState {
 	states, parts, order := map[string]*partState{}, map[string]*kinds.Part{}, map[string]int{}
 	for k := range l.Parts {

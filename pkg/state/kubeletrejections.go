@@ -18,8 +18,8 @@ type faultHistory struct {
 	repairs  []string // See snapshot.Remedies.
 }
 
-// observe records a pod that its kubelet rejected: it has failed, and none of its containers was created. A pod that
-// was not in the cache failed before the manager started, or has been recorded.
+// observe records a pod if its kubelet has rejected it, which shows as a failed pod in which no container was ever created. A pod that is
+// not in the cache is ignored, because it either failed before the manager started or has already been recorded.
 func (r *faultHistory) observe(cached *pod, now *corev1.Pod) {
 	if cached != nil && cached.ours && now.Status.Phase == corev1.PodFailed &&
 		now.Status.Reason != "" && now.Spec.NodeName != "" &&
@@ -32,7 +32,8 @@ func (r *faultHistory) observe(cached *pod, now *corev1.Pod) {
 	}
 }
 
-// RecordRemedies keeps what the last decision does about faulty nodes, and whom it preempts. That calls for no other decision.
+// RecordRemedies stores what the last decision chose to do about faulty nodes, and whom it preempts. It does not ask for another scheduling
+// cycle.
 func (h *history) RecordRemedies(r snapshot.Remedies) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -59,10 +60,10 @@ type SavedRejection struct {
 	Failures   int    `json:"failures"`
 	Until      int64  `json:"until"`
 	Expires    int64  `json:"expires"`
-	RejectedOn string `json:"rejectedOn,omitempty"` // Nodes of the group, separated by commas.
+	RejectedOn string `json:"rejectedOn,omitempty"` // This lists nodes of the group, separated by commas.
 }
 
-// maxSavedRejections bounds the size of the ConfigMap. The other nodes are tried once more after a restart.
+// maxSavedRejections limits the size of the ConfigMap. Nodes whose back-off is not saved are simply tried once more after a restart.
 const maxSavedRejections = 200
 
 func (r *faultHistory) saved() (all []SavedRejection) {

@@ -17,9 +17,8 @@ import (
 // lineage lists the owners of a pod, from its controller up to the top owner.
 type lineage []*owner
 
-// lineageOf returns the owners of an object. They are incomplete while one of them has not reached the cache yet, and
-// the queue and gang of the object are unknown until then. As in KAI Scheduler, the lineage ends below an owner that
-// capmgr cannot read.
+// lineageOf returns the owners of an object. complete is false while one of them has not reached the cache yet, and the object's queue and
+// gang are unknown until then. As in KAI Scheduler, the lineage ends below an owner that capmgr cannot read.
 func (c *ownerCache) lineageOf(o metav1.Object) (chain lineage, complete bool) {
 	complete = true
 	var below schema.GroupKind
@@ -42,7 +41,8 @@ func (c *ownerCache) findOwner(to link, namespace string, below schema.GroupKind
 	if to.kind == podKind {
 		parent := c.pods.byUID[to.uid]
 		if parent == nil || !parent.followsOwners() {
-			// A pod may finish before what it owns, but the workers of a leader are deleted with it.
+			// A pod may finish before the objects that it owns, so a missing pod is usually not awaited. The exception is a leader that
+			// owns a StatefulSet of workers, because those are deleted together with it.
 			return nil, parent == nil && below == statefulSetKind
 		}
 		o = newOwner(podKind.WithVersion("v1"), parent.object)
@@ -53,7 +53,8 @@ func (c *ownerCache) findOwner(to link, namespace string, below schema.GroupKind
 	return o, false
 }
 
-// controllerUID returns the controller of an owner other than Ray's, or "" if it has none or is not in the cache.
+// controllerUID returns the controller of an owner that is not a Ray object. It returns "" if the owner has no controller or is not in the
+// cache.
 func (c *ownerCache) controllerUID(uid types.UID) types.UID {
 	if o := c.byUID[uid]; o != nil {
 		return o.controller.uid
@@ -85,7 +86,7 @@ func (l lineage) gangOwner() int {
 	return slices.IndexFunc(l, func(o *owner) bool { return o.layout != nil })
 }
 
-// app returns the Deployment or StatefulSet that replaces the pod, or zero if there is none.
+// app returns the Deployment or StatefulSet that would replace the pod, or the zero value if there is none.
 func (l lineage) app() snapshot.ObjectRef {
 	switch {
 	case len(l) > 0 && l[0].kind == statefulSetKind:

@@ -11,8 +11,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 )
 
-// Between snapshots, the executor checks whether its steps still hold. The answers combine what informers have delivered
-// with what the executor has assumed.
+// The executor uses the lookups in this file to check, between snapshots, whether its steps are still valid. The answers combine what
+// informers have delivered with what the executor has assumed.
 
 // Pod returns the latest known version of a pod that waits to be bound, or nil if there is none.
 func (a *assumptions) Pod(uid types.UID) *corev1.Pod {
@@ -24,8 +24,8 @@ func (a *assumptions) Pod(uid types.UID) *corev1.Pod {
 	return nil
 }
 
-// PodsForAutoscalers returns the pending pods for which external autoscalers add nodes, by name. Their PodScheduled
-// condition may have been set by another scheduler.
+// PodsForAutoscalers returns the pending pods for which external autoscalers add nodes, sorted by name. Their PodScheduled condition may
+// have been set by another scheduler.
 func (a *assumptions) PodsForAutoscalers() []*corev1.Pod {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -45,7 +45,7 @@ func sortPods(pods []*corev1.Pod) []*corev1.Pod {
 	return pods
 }
 
-// IsBound reports whether a pod that stays is bound, or capmgr is binding it.
+// IsBound reports whether a pod is bound or capmgr is binding it. It returns false for a pod that has been deleted or evicted.
 func (a *assumptions) IsBound(uid types.UID) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -108,8 +108,8 @@ func (a *assumptions) nodeObstacle(node string) string {
 	return ""
 }
 
-// IsOvercommitted reports whether the pods of a node, with those that are being bound to it, request more CPU or memory
-// than it has, or are more than it accepts.
+// IsOvercommitted reports whether the pods of a node, including the pods that are being bound to it, exceed its CPU, its memory or its
+// maximum number of pods.
 func (a *assumptions) IsOvercommitted(node string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -129,7 +129,8 @@ func (a *assumptions) IsOvercommitted(node string) bool {
 	return free.MilliCPU < 0 || free.Memory < 0 || freePods < 0
 }
 
-// PendingPods returns the pods of an owner that wait to be bound, by name: also those of the Jobs of a JobSet.
+// PendingPods returns the pods of an owner that wait to be bound, sorted by name. That includes indirectly owned pods, such as the pods of
+// a JobSet's Jobs.
 func (c *Cache) PendingPods(owner types.UID) []*corev1.Pod {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,8 +18,8 @@ import (
 // KubeRay creates workers one by one. The decision plans for those that are still missing, so that a growing group
 // gets its nodes in one purchase. This file finds the signs that they will not come.
 
-// setMissingWorkers sets how many pods each worker group lacks, and since when. Gated pods have been removed from the
-// gang by now.
+// setMissingWorkers records how many pods each worker group is missing, and since when. It must run after the gated pods have been removed
+// from the gang.
 func (b *rayGangBuilder) setMissingWorkers(g *snapshot.Gang) {
 	if g.Ray.Cluster.UID == "" || g.Suspended {
 		return
@@ -36,7 +36,8 @@ func (b *rayGangBuilder) setMissingWorkers(g *snapshot.Gang) {
 		}
 		w.Missing, w.MissingSince = w.AskedReplicas()*w.Hosts-existing[grp.Name], b.snapshot.Now
 		switch {
-		case before == nil: // After a restart, nothing suggests that the pods are any closer to being created.
+		case before == nil:
+			// A restart of the manager is no sign that the pods are closer to being created, so the wait does not begin again.
 			w.MissingSince = slices.MaxFunc([]time.Time{g.Created, w.LastScaleUp}, time.Time.Compare)
 		case missingWorkers(before, grp.Name) == w.Missing:
 			w.MissingSince = before.Group(grp.Name).Workers.MissingSince
@@ -45,8 +46,8 @@ func (b *rayGangBuilder) setMissingWorkers(g *snapshot.Gang) {
 	}
 }
 
-// withholds reports whether the template of a worker group has scheduling gates, or another scheduler has one of its
-// pods.
+// withholds reports whether the missing pods of a worker group will not reach capmgr, because its template has scheduling gates, or because
+// another scheduler already has one of its pods.
 func (b *rayGangBuilder) withholds(cluster types.UID, index int) bool {
 	spec, w := &b.ray.clusters[cluster].Spec.WorkerGroupSpecs[index], b.index.byKey[cluster]
 	return len(spec.Template.Spec.SchedulingGates) > 0 || w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool {

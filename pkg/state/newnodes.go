@@ -15,19 +15,20 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// settleTime is how long after its GPUs a new node may get labels and resources, and lose taints: feature discovery,
-// other device plugins, and network and storage drivers start in any order.
+// settleTime is how long a new node may keep changing after its GPUs have appeared. It can still gain labels and resources and lose taints,
+// because feature discovery, other device plugins, and network and storage drivers start in any order.
 const settleTime = 5 * time.Minute
 
-// awaitNewNode keeps a new node unusable while it lacks what the gang needs for which it was bought. Otherwise
-// the purchase would fail, and other gangs would take the node. Gangs that can use it as it is do not wait.
+// awaitNewNode keeps a new node unusable while it still lacks something that is needed by the gang for which it was bought. Otherwise the
+// purchase would fail, and other gangs would take the node. If the gang can use the node as it is, there is no wait.
 func (b *nodeBuilder) awaitNewNode(n *snapshot.Node, m member) {
 	seen, known := b.nodeHistory.boots[n.Name]
 	g := b.snapshot.NodeGroup(n.Group)
 	if n.UnusableReason != "" || g == nil || g.Template == nil || seen.wasUsable && seen.group != "" {
 		return
 	}
-	wait := min(settleTime, g.ProvisionTimeout/3) // A purchase that times out would not say what did not fit.
+	// The wait has to end well before the purchase times out, because a timeout would not say what did not fit.
+	wait := min(settleTime, g.ProvisionTimeout/3)
 	until := b.snapshot.Now.Add(wait)
 	if known && !seen.readySince.IsZero() {
 		until = seen.readySince.Add(wait)
@@ -41,7 +42,7 @@ func (b *nodeBuilder) awaitNewNode(n *snapshot.Node, m member) {
 		lateResource(n.Object, expected, pods), b.lateVolumeLabel(n, pods))
 	if n.UnusableReason != "" {
 		n.AwaitedUntil = until
-		// What the node has to wait for depends on gangs and purchases, whose changes do not mark it.
+		// What the node waits for depends on gangs and purchases. Changes to those do not mark the node, so every snapshot checks it again.
 		b.fireAtOnce(nodeTimer(n.Name))
 	}
 }
@@ -64,7 +65,8 @@ func (b *nodeBuilder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.P
 	return pods
 }
 
-// podsOfKind returns the pending and planned pods of a gang with GPUs, or those without; all if it has only one kind.
+// podsOfKind returns the pending and planned pods of a gang that request GPUs or, if gpus is false, that request none. If there are no such
+// pods, it returns all pending and planned pods.
 func podsOfKind(g *snapshot.Gang, gpus bool) []*snapshot.Pod {
 	if g == nil {
 		return nil
@@ -81,7 +83,7 @@ func podsOfKind(g *snapshot.Gang, gpus bool) []*snapshot.Pod {
 	return pods
 }
 
-// lateTaint names a taint that is not expected, and that none of the pods tolerates.
+// lateTaint describes an unexpected taint that none of the pods tolerates. It returns "" if the node has no such taint.
 func lateTaint(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	for _, taint := range n.Spec.Taints {
 		tolerates := func(t corev1.Toleration) bool { return t.ToleratesTaint(klog.Background(), &taint, true) }
@@ -94,7 +96,8 @@ func lateTaint(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	return ""
 }
 
-// lateLabel names an expected label without which a pod does not select the node.
+// lateLabel describes an expected label that the node does not have yet, and that one of the pods needs in order to select the node. It
+// returns "" if there is none.
 func lateLabel(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	for _, p := range pods {
 		affinity := nodeaffinity.GetRequiredNodeAffinity(p)
@@ -119,8 +122,8 @@ func lateLabel(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	return ""
 }
 
-// lateVolumeLabel names a zone label that the volumes of a pod may require, and that a storage driver has yet to add.
-// Only a label that earlier nodes of the group had is awaited, because the driver may not run on these nodes at all.
+// lateVolumeLabel describes a zone label that the volumes of a pod may require, and that a storage driver has yet to add. It waits only for
+// labels that earlier nodes of the group had, because the driver may not run on these nodes at all.
 func (b *nodeBuilder) lateVolumeLabel(n *snapshot.Node, pods []*corev1.Pod) string {
 	isClaim := func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil || v.Ephemeral != nil }
 	hasClaim := func(p *corev1.Pod) bool { return slices.ContainsFunc(p.Spec.Volumes, isClaim) }
@@ -130,7 +133,8 @@ func (b *nodeBuilder) lateVolumeLabel(n *snapshot.Node, pods []*corev1.Pod) stri
 	return ""
 }
 
-// lateResource names an expected resource that a pod requests and the node lacks.
+// lateResource describes an expected resource that one of the pods requests and the node does not offer yet. It returns "" if there is
+// none.
 func lateResource(n, expected *corev1.Node, pods []*corev1.Pod) string {
 	for _, name := range missingResources(n, expected.Status.Allocatable) {
 		requests := func(c corev1.Container) bool {

@@ -46,7 +46,7 @@ func (b *nodeBuilder) addNodes() []*snapshot.Node {
 	var removed, added []*snapshot.Node
 	for name := range b.stale.nodes {
 		b.timers.Remove(nodeTimer(name))
-		before, after := "", "" // The IDs of its instance.
+		before, after := "", "" // These are the node's old and new instance IDs.
 		if n := b.last.node(name); n != nil {
 			removed, before = append(removed, n), n.InstanceID
 		}
@@ -92,7 +92,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	}
 	var starting []string
 	n.Pods, n.UnheldGPUs, starting = checkHolders(n.Pods)
-	n.MaxPods -= len(starting) // These places are for the holders.
+	n.MaxPods -= len(starting) // Each holder pod that is still to come needs one of the node's pod slots.
 	b.gpus.setGPUHealth(n)
 	if slices.Contains(b.snapshot.Remedies.Repairs, n.Name) && slices.Contains(b.snapshot.BrokenNodes, n.Name) {
 		n.Interruption = snapshot.UnhealthyGPUs
@@ -189,13 +189,13 @@ func (b *nodeBuilder) startupTaint(object *corev1.Node, group string) string {
 	return ""
 }
 
-// startupTaints are on nodes that are still starting, whatever the configuration of their group says.
+// startupTaints mark nodes that are still starting, whatever the configuration of their group says.
 var startupTaints = []string{
 	corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable, corev1.TaintNodeNetworkUnavailable,
 	"node.cloudprovider.kubernetes.io/uninitialized", "karpenter.sh/unregistered",
 }
 
-// startupTaintPrefixes mark start-up taints for Cluster Autoscaler.
+// startupTaintPrefixes are the prefixes by which Cluster Autoscaler recognizes start-up taints.
 var startupTaintPrefixes = []string{
 	"startup-taint.cluster-autoscaler.kubernetes.io/", "ignore-taint.cluster-autoscaler.kubernetes.io/",
 }
@@ -204,7 +204,7 @@ var startupTaintPrefixes = []string{
 // on which it is false.
 const eksGPUsReady corev1.NodeConditionType = "AcceleratedHardwareReady"
 
-// isStartupTaint reports whether a taint is removed from the nodes of a group, which may be nil, when they are ready.
+// isStartupTaint reports whether a taint is one that is removed once a node of the group is ready. The group may be nil.
 func isStartupTaint(key string, g *v1alpha1.NodeGroup) bool {
 	return slices.Contains(startupTaints, key) || g != nil && slices.Contains(g.StartupTaints, key) ||
 		slices.ContainsFunc(startupTaintPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })

@@ -10,10 +10,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// drainTime is how long before the cloud takes an instance its pods are evicted.
+// drainTime is how long before the cloud takes back an instance capmgr evicts the pods on it.
 const drainTime = 10 * time.Minute
 
-// drainBefore returns when to drain a node that the cloud takes at some time; zero for zero.
+// drainBefore returns when to drain a node that the cloud takes back at the given time. If that time is zero, so is the result.
 func drainBefore(end time.Time) time.Time {
 	if end.IsZero() {
 		return end
@@ -21,7 +21,7 @@ func drainBefore(end time.Time) time.Time {
 	return end.Add(-drainTime)
 }
 
-// reclaimAt returns when the cloud terminates an instance because its reservation ends; zero: it does not.
+// reclaimAt returns when the cloud terminates an instance because its reservation ends, or zero if it does not.
 func reclaimAt(g cloud.NodeGroup, i cloud.Instance) time.Time {
 	for _, r := range g.Reservations {
 		if r.ID == i.Reservation {
@@ -31,13 +31,14 @@ func reclaimAt(g cloud.NodeGroup, i cloud.Instance) time.Time {
 	return time.Time{}
 }
 
-// setNodeEnd sets when a node is drained for its maintenance or the end of its reservation, and interrupts it then.
+// setNodeEnd sets when a node has to be drained for maintenance or for the end of its reservation. Once that time has come, it marks the
+// node as interrupted.
 func (b *nodeBuilder) setNodeEnd(n *snapshot.Node, m member) {
 	end, kind, replace := m.reclaimAt, cloud.ReservationEnd, false
 	at, err := time.Parse(time.RFC3339, n.Object.Annotations[v1alpha1.MaintenanceAnnotation])
 	if err == nil && (end.IsZero() || at.Before(end)) {
 		end, kind = at, cloud.ScheduledChange
-		// An idle one would keep the place of a node that any gang can use.
+		// An idle node is replaced at once. Until its maintenance, it would take the place of a node that any gang could use.
 		replace = m.group != "" && !runsWork(n)
 	}
 	n.DrainAt = drainBefore(end)
@@ -79,7 +80,8 @@ func (b *nodeBuilder) replacementNotice(n *snapshot.Node, m member) string {
 		return ""
 	}
 	due := m.outdatedAt
-	for _, g := range b.last.gangs { // The node may have been emptied for a gang, whose victims would then have left in vain.
+	for _, g := range b.last.gangs {
+		// The node may have been emptied for a gang. If it were terminated now, that gang's victims would have been evicted for nothing.
 		if claimed := g.VictimsEvictedAt.Add(victimsEvictedFor); claimed.After(due) {
 			due = claimed
 		}

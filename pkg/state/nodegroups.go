@@ -19,8 +19,8 @@ type cloudCache struct {
 
 	synced          bool // The cloud has been read at least once.
 	observed        map[string]cloud.NodeGroup
-	sortedInstances map[string][]cloud.Instance // The instances of each group, sorted by ID.
-	members         map[string]member           // By provider ID.
+	sortedInstances map[string][]cloud.Instance // sortedInstances holds the instances of each group, sorted by ID.
+	members         map[string]member           // members is indexed by provider ID.
 	listed          recentInstances
 }
 
@@ -35,17 +35,17 @@ func newCloudCache(t *tracker, s *settings, nodes *nodeCache) *cloudCache {
 	}
 }
 
-// member is an instance of a group.
+// member is an instance of a node group.
 type member struct {
 	group, instance string
 	terminating     bool
-	request         string    // The namespace/name of the CapacityRequest in the instance's tags.
-	reclaimAt       time.Time // When the cloud takes the instance back because its reservation ends.
-	outdatedAt      time.Time // When the instance is due to be replaced. It is zero if it never is.
+	request         string    // request is the namespace/name of the CapacityRequest in the instance's tags.
+	reclaimAt       time.Time // reclaimAt is when the cloud takes the instance back because its reservation ends.
+	outdatedAt      time.Time // outdatedAt is when the instance is due to be replaced, or zero if it never is.
 }
 
-// memberOf returns the instance of a node. The group of a node is the one that the cloud lists it in, because a kubelet
-// sets its own labels.
+// memberOf returns the instance of a node. A node belongs to the group in which the cloud lists it. Its labels are not trusted for that,
+// because a kubelet sets its own labels.
 func (c *cloudCache) memberOf(n *corev1.Node) member {
 	if n.Spec.ProviderID == "" {
 		return member{}
@@ -95,10 +95,10 @@ func (c *cloudCache) updateMembers() {
 	c.members = members
 }
 
-// recentInstances remembers instances for one to two times requestRetention after they were last listed.
+// recentInstances remembers each instance after the cloud last listed it, for between one and two times requestRetention.
 type recentInstances struct {
 	current, previous map[string]bool
-	since             time.Time // When current was started.
+	since             time.Time // since is when the map current was started.
 }
 
 func (r *recentInstances) has(id string) bool { return r.current[id] || r.previous[id] }
@@ -117,15 +117,15 @@ func (c *cloudCache) zoneOf(group string) string {
 	return c.observed[group].Zone
 }
 
-// CloudSynced reports whether node groups have been listed once. Before that it is unknown which group a node is in,
-// and nothing may be bought.
+// CloudSynced reports whether the node groups have been listed at least once. Until then, it is unknown which group a node is in, and
+// nothing may be bought.
 func (c *cloudCache) CloudSynced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.synced || len(c.config.NodeGroups) == 0
 }
 
-// Groups returns the node groups as the cloud listed them last, by name.
+// Groups returns the node groups as the cloud last listed them, sorted by name.
 func (c *cloudCache) Groups() []cloud.NodeGroup {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -136,7 +136,7 @@ func (c *cloudCache) Groups() []cloud.NodeGroup {
 	return groups
 }
 
-// Market returns the instance type, zone and capacity type of a group's nodes; "" for what is unknown.
+// Market returns the instance type, zone and capacity type of a group's nodes. Unknown values are empty.
 func (c *cloudCache) Market(group string) (instanceType, zone, capacityType string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

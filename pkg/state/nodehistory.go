@@ -36,7 +36,8 @@ func (h *nodeHistory) forget(node string) {
 	delete(h.idleSince, node)
 }
 
-// usableSince returns when a node became usable. Zero: it is not usable yet, or was when the manager first saw it.
+// usableSince returns when a node became usable. It returns zero if the node is not usable yet, or was already usable when the manager
+// first saw it.
 func (h *nodeHistory) usableSince(now time.Time, n *snapshot.Node) time.Time {
 	seen, known := h.boots[n.Name]
 	seen.sinceStart = seen.sinceStart || !known && !h.complete
@@ -75,8 +76,8 @@ func (h *nodeHistory) notReadySince(n *snapshot.Node) (since time.Time) {
 	return since
 }
 
-// observeIdle returns since when a node that was usable once has only pods that belong to it. It starts again when the
-// manager restarts, because what ran before is not known.
+// observeIdle returns when a node became idle, which means that it has only pods that belong to it. A node that has never been usable is
+// not idle. The time starts again when the manager restarts, because it is not known what ran on the node before.
 func (h *nodeHistory) observeIdle(now time.Time, n *snapshot.Node) (since time.Time) {
 	if !h.wasUsable(n.Name) {
 		return since

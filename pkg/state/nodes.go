@@ -15,8 +15,8 @@ type nodeCache struct {
 	*tracker
 
 	byName           map[string]*corev1.Node
-	byInstance       map[string]string // The names of the nodes, by instance ID.
-	capacityRequests map[string]string // The values of CapacityRequestAnnotation, by node.
+	byInstance       map[string]string // byInstance maps instance IDs to node names.
+	capacityRequests map[string]string // capacityRequests maps node names to the value of their CapacityRequestAnnotation.
 }
 
 func newNodeCache(t *tracker) *nodeCache {
@@ -62,11 +62,11 @@ func hasTaint(n *corev1.Node, key string) bool {
 	return slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == key })
 }
 
-// ScaleDownDisabledBy returns the annotation that forbids to terminate a node, or "" if there is none. Annotations that
-// capmgr added itself do not count.
+// ScaleDownDisabledBy returns the annotation that forbids terminating a node, or "" if there is none. Annotations that capmgr added itself
+// do not count.
 func ScaleDownDisabledBy(n *corev1.Node) string {
 	added := strings.Split(v1alpha1.Annotation(n.Annotations, v1alpha1.AddedAnnotationsAnnotation), ",")
-	if n.Labels[v1alpha1.LaunchedLabel] == "true" { // The node has the annotation from its NodeClaim.
+	if n.Labels[v1alpha1.LaunchedLabel] == "true" { // The node has inherited the annotation from the NodeClaim that capmgr created.
 		added = append(added, v1alpha1.DoNotDisruptAnnotation)
 	}
 	for _, key := range []string{v1alpha1.DoNotDisruptAnnotation, v1alpha1.ScaleDownDisabledAnnotation} {
@@ -98,7 +98,7 @@ func (c *nodeCache) NodeOf(instance string) string {
 	return c.byInstance[instance]
 }
 
-// DrainingNodes returns the names of the nodes with capmgr's draining taint, sorted.
+// DrainingNodes returns the sorted names of the nodes that have capmgr's draining taint.
 func (c *nodeCache) DrainingNodes() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,8 +112,8 @@ func (c *nodeCache) DrainingNodes() []string {
 	return names
 }
 
-// ProtectedNodes returns the nodes that capmgr protects from scale-down by other autoscalers: by name, the
-// CapacityRequest in their CapacityRequestAnnotation.
+// ProtectedNodes returns the nodes that capmgr protects from scale-down by other autoscalers. It maps the name of each node to the
+// CapacityRequest in its CapacityRequestAnnotation.
 func (c *nodeCache) ProtectedNodes() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,15 +19,20 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// ObservedNodeTemplate is what a node of a group offered. An instance type often declares more: a gang that fits the
-// declared size and not the node would get new nodes after each back-off, if this were forgotten with the node.
+// ObservedNodeTemplate records what a real node of a group offered. That is often less than its instance type declares, so it has to be
+// remembered after the node is gone. Otherwise, new nodes would be bought after every back-off for a gang that fits the declared size but
+// not the real one.
 type ObservedNodeTemplate struct {
-	LaunchVersion string               `json:"launchVersion"` // Nodes from another launch template may differ.
-	InstanceType  string               `json:"instanceType,omitempty"`
-	Allocatable   corev1.ResourceList  `json:"allocatable"`
-	Features      []string             `json:"features,omitempty"`   // The features that the kubelet declares.
-	Labels        map[string]string    `json:"labels,omitempty"`     // Only labels with discoveryPrefixes.
-	DaemonPods    []snapshot.Resources `json:"daemonPods,omitempty"` // The requests of the node's own pods.
+	// LaunchVersion matters because nodes from another launch template may differ.
+	LaunchVersion string              `json:"launchVersion"`
+	InstanceType  string              `json:"instanceType,omitempty"`
+	Allocatable   corev1.ResourceList `json:"allocatable"`
+	// Features lists the features that the kubelet declares.
+	Features []string `json:"features,omitempty"`
+	// Labels holds only the labels that have one of the discoveryPrefixes.
+	Labels map[string]string `json:"labels,omitempty"`
+	// DaemonPods holds the requests of the pods that belong to the node.
+	DaemonPods []snapshot.Resources `json:"daemonPods,omitempty"`
 
 	// GPU is the description from a DRA driver. It is nil if a device plugin announces the GPUs.
 	GPU *dra.Template `json:"gpu,omitempty"`
@@ -35,8 +40,8 @@ type ObservedNodeTemplate struct {
 	ObservedAt time.Time `json:"observedAt"`
 }
 
-// discoveryPrefixes are the prefixes of the labels that GPU Feature Discovery and Node Feature Discovery set when a
-// node runs. Other labels that the group does not configure may be on that node only.
+// discoveryPrefixes are the prefixes of the labels that GPU Feature Discovery and Node Feature Discovery add to a running node. Other
+// labels are not learned from a node, because they may be specific to that one node.
 var discoveryPrefixes = []string{"nvidia.com/", "feature.node.kubernetes.io/"}
 
 func discoveredLabels(labels map[string]string) map[string]string {
@@ -49,8 +54,7 @@ func discoveredLabels(labels map[string]string) map[string]string {
 	return discovered
 }
 
-// templateRetention is how long a template is used after the last node was observed. DaemonSets may have changed by
-// then.
+// templateRetention is how long a template stays in use after its last node was observed. After that, the DaemonSets may have changed.
 const templateRetention = 7 * 24 * time.Hour
 
 // observeNodeTemplates records what the first usable node of each group offers, and reports whether any of that is new.
@@ -92,14 +96,14 @@ func (b *groupBuilder) observeNodeTemplates() (hasLearned bool) {
 	return hasLearned
 }
 
-// equal compares templates without the time of their observation.
+// equal compares two templates, and ignores when they were observed.
 func (t ObservedNodeTemplate) equal(o ObservedNodeTemplate) bool {
 	return t.LaunchVersion == o.LaunchVersion && equality.Semantic.DeepEqual(t.Allocatable, o.Allocatable) &&
 		slices.Equal(t.Features, o.Features) && slices.Equal(t.DaemonPods, o.DaemonPods) &&
 		maps.Equal(t.Labels, o.Labels) && equality.Semantic.DeepEqual(t.GPU, o.GPU)
 }
 
-// applyTo replaces what a node group declares by what its node offered.
+// applyTo replaces what a node group declares with what its node actually offered.
 func (t ObservedNodeTemplate) applyTo(declared *fit.NodeTemplate) {
 	for name, amount := range t.Allocatable {
 		if _, expected := declared.Others[name]; !expected || !amount.IsZero() { // A device plugin may announce 0 at first.
@@ -112,8 +116,8 @@ func (t ObservedNodeTemplate) applyTo(declared *fit.NodeTemplate) {
 	maps.Copy(declared.Labels, t.Labels)
 }
 
-// limit lowers the CPU and memory that another node group declares to what this node offered, if both have the same
-// instance type. Everything else may depend on the launch template.
+// limit lowers the CPU and memory that another node group declares to what this node offered, if both have the same instance type. Nothing
+// else is carried over, because it may depend on the launch template.
 func (t ObservedNodeTemplate) limit(declared *fit.NodeTemplate) {
 	if t.InstanceType == "" || t.InstanceType != declared.InstanceType {
 		return
@@ -138,7 +142,7 @@ func (t ObservedNodeTemplate) daemonPods() (pods []*snapshot.Pod) {
 // observedTemplate returns the observed template of a group for nodes of a launch version, or nil if there is none.
 func (b *groupBuilder) observedTemplate(group, launchVersion string) *ObservedNodeTemplate {
 	t, known := b.groupHistory.templates[group]
-	// Nodes are observed only when they change, so the age says nothing while the group has some.
+	// Nodes are observed only when they change, so an old observation is still valid as long as the group has nodes.
 	isOutdated := b.snapshot.Now.Sub(t.ObservedAt) > templateRetention && len(b.groups.observed[group].Instances) == 0
 	if !known || t.LaunchVersion != launchVersion || isOutdated || len(t.Allocatable) == 0 {
 		return nil
@@ -146,7 +150,8 @@ func (b *groupBuilder) observedTemplate(group, launchVersion string) *ObservedNo
 	return &t
 }
 
-// earlierTemplate returns what a node of a group with its present instance type offered, whatever its launch version.
+// earlierTemplate returns what an earlier node of a group offered, whatever its launch version. The result is empty if the group's instance
+// type has changed since.
 func (b *groupBuilder) earlierTemplate(group string) ObservedNodeTemplate {
 	t := b.groupHistory.templates[group]
 	if t.InstanceType != "" && t.InstanceType != b.groups.observed[group].InstanceType {
@@ -155,8 +160,8 @@ func (b *groupBuilder) earlierTemplate(group string) ObservedNodeTemplate {
 	return t
 }
 
-// expectedResources returns what new nodes offer beside CPU, memory, GPUs and pods: by the configuration, else by the
-// cloud, else like an earlier node.
+// expectedResources returns what new nodes offer besides CPU, memory, GPUs and pods. The configuration takes precedence over what the cloud
+// declares, which takes precedence over what an earlier node offered.
 func (b *groupBuilder) expectedResources(config *v1alpha1.NodeGroup, group cloud.NodeGroup) corev1.ResourceList {
 	list := corev1.ResourceList{}
 	maps.Copy(list, b.earlierTemplate(group.Name).Allocatable)
@@ -170,7 +175,7 @@ func (b *groupBuilder) expectedResources(config *v1alpha1.NodeGroup, group cloud
 	return list
 }
 
-// modelLabels are those of GPU Feature Discovery that follow from the model of the GPU alone.
+// modelLabels are the labels of GPU Feature Discovery that depend only on the GPU model.
 var modelLabels = []string{"nvidia.com/gpu.present", "nvidia.com/gpu.product", "nvidia.com/gpu.family", gpuMemoryLabel,
 	"nvidia.com/gpu.compute.major", "nvidia.com/gpu.compute.minor"}
 
@@ -187,8 +192,8 @@ func (b *groupBuilder) gpuLabels(group cloud.NodeGroup) map[string]string {
 	return labels
 }
 
-// newTemplate returns a node of a group as it will be once it is usable: from what nodes of the group offered, or else
-// from what the cloud and the configuration declare and what similar groups have shown.
+// newTemplate describes a node of a group as it will be once it is usable. It uses what earlier nodes of the group offered, if that has
+// been observed. Otherwise it uses what the cloud and the configuration declare, and what has been observed in similar groups.
 func (b *groupBuilder) newTemplate(
 	g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.NodeGroup, observed *ObservedNodeTemplate,
 ) *snapshot.Node {
@@ -252,7 +257,7 @@ func (b *groupBuilder) newTemplate(
 	}
 }
 
-// isSettling reports whether a new node lacks labels or resources of an earlier one of its group, and may yet get them.
+// isSettling reports whether a new node lacks labels or resources that an earlier node of its group had, and may still get them.
 func (b *groupBuilder) isSettling(n *snapshot.Node) bool {
 	if b.snapshot.Now.Sub(b.nodeHistory.boots[n.Name].readySince) >= settleTime {
 		return false

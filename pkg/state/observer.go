@@ -21,16 +21,18 @@ type Observer struct {
 	Interval  time.Duration
 	OnError   func(error) // OnError is called when a periodic read fails. It may be nil.
 
-	calls    atomic.Uint64 // The number of calls to Observe.
+	calls    atomic.Uint64 // calls counts the calls of Observe.
 	start    sync.Once
-	reading  chan struct{} // This holds an element while a read is running.
-	answered uint64        // The last call that the latest read answers.
-	result   error         // The result of the latest read.
+	reading  chan struct{} // reading holds an element while a read is running.
+	answered uint64        // answered is the number of the last call that the latest read answers.
+	result   error         // result is the error of the latest read.
 }
 
-// Observe returns when all groups have been read after the call. Groups whose provider fails stay as they were, and the
-// errors are returned. One read at a time runs, so that none overwrites a later one. It answers all calls from before
-// it began, also if it fails: the cloud is not asked again for each of them.
+// Observe returns once all groups have been read by a read that began after the call. If a provider fails, its groups stay as they were,
+// and its error is returned.
+//
+// Only one read runs at a time, so that an older result never overwrites a newer one. A read answers all calls made before it began, even
+// if it fails, so that the cloud is not asked again for each waiting caller.
 func (o *Observer) Observe(ctx context.Context) error {
 	call := o.calls.Add(1)
 	o.start.Do(func() { o.reading = make(chan struct{}, 1) })
@@ -77,7 +79,7 @@ func (o *Observer) read(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// Run observes at the interval until ctx is done.
+// Run calls Observe at every interval until ctx is done.
 func (o *Observer) Run(ctx context.Context) error {
 	if len(o.Groups) == 0 {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// Owners returns the event handler for DaemonSets, Deployments, ReplicaSets or StatefulSets. Their metadata is enough.
+// Owners returns the event handler for DaemonSets, Deployments, ReplicaSets or StatefulSets. It needs only their metadata.
 func (t *workloadTree) Owners(kind string) cache.ResourceEventHandler {
 	return handler(func(o metav1.Object) {
 		owner := newOwner(appsv1.SchemeGroupVersion.WithKind(kind), o)
@@ -50,7 +50,7 @@ func (t *workloadTree) RayJobs() cache.ResourceEventHandler {
 	})
 }
 
-// Objects returns the event handler for owners of any kind without a handler of its own, and for KAI's PodGroups.
+// Objects returns the event handler for KAI's PodGroups, and for owners of any kind that has no handler of its own.
 func (t *workloadTree) Objects() cache.ResourceEventHandler {
 	return handler(func(u *unstructured.Unstructured) {
 		o := newOwner(u.GroupVersionKind(), u)
@@ -59,7 +59,8 @@ func (t *workloadTree) Objects() cache.ResourceEventHandler {
 			if o.kind == kinds.PodGroup {
 				return t.podGroups.setKAIGroup(o)
 			}
-			delete(t.deleted, u.GetUID()) // The deletion came from an informer that has since been replaced.
+			// If the object is marked as deleted, that event came from an informer that has since been replaced.
+			delete(t.deleted, u.GetUID())
 			return t.setOwner(o)
 		})
 	}, func(u *unstructured.Unstructured) {
@@ -73,7 +74,7 @@ func (t *workloadTree) Objects() cache.ResourceEventHandler {
 	})
 }
 
-// SetWatchState records what has become of the informer of a kind.
+// SetWatchState records the state of the informer for a kind.
 func (t *workloadTree) SetWatchState(kind schema.GroupKind, state WatchState) {
 	t.changeIf(func() bool {
 		awaited := t.owners.awaits(kind)
@@ -91,8 +92,8 @@ func (t *workloadTree) SetWatchState(kind schema.GroupKind, state WatchState) {
 	})
 }
 
-// setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods: the status of
-// a Deployment changes with each of them.
+// setOwner adds or replaces an owner. It returns false if nothing has changed that matters for its pods. That is common: the status of a
+// Deployment, for example, changes whenever one of its pods does.
 func (t *workloadTree) setOwner(o *owner) bool {
 	uid := o.GetUID()
 	changed := !o.equals(t.owners.byUID[uid])
@@ -111,7 +112,8 @@ func (t *workloadTree) setOwner(o *owner) bool {
 	return changed
 }
 
-// markChangedOwner is called before an owner is changed, because its workloads may get another root.
+// markChangedOwner must be called before an owner is changed, while its old root is still known, because the change may move its workloads
+// to another root.
 func (t *workloadTree) markChangedOwner(o *owner) {
 	uid := o.GetUID()
 	t.markWorkload(uid)
@@ -131,7 +133,7 @@ func (t *workloadTree) removeOwner(uid types.UID) {
 	delete(t.owners.byUID, uid)
 }
 
-// deleteOwner removes an owner when it has no pods any more.
+// deleteOwner removes a deleted owner. If the owner still has pods, that is postponed until they are gone.
 func (t *workloadTree) deleteOwner(uid types.UID) {
 	o := t.owners.byUID[uid]
 	if o == nil || !t.hasPods(uid) {
@@ -182,7 +184,7 @@ func keepDeleted[T metav1.Object](t *workloadTree, owners map[types.UID]T, o T, 
 	t.deleted[o.GetUID()] = remove
 }
 
-// hasPods reports whether an owner has pods, or an object that it controls has.
+// hasPods reports whether an owner has any pods, either directly or through an object that it controls.
 func (t *workloadTree) hasPods(owner types.UID) bool {
 	if w := t.index.byKey[owner]; w != nil && len(w.pods) > 0 {
 		return true

@@ -18,15 +18,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// ownerCache holds the owners of pods, except for Ray's objects. workloadTree changes it, because such a change can
-// move a workload to another root.
+// ownerCache holds the owners of pods, except for Ray's objects. Changes go through workloadTree, because they can move a workload to
+// another root.
 type ownerCache struct {
 	*tracker
 	*settings
 	pods *podCache
 
 	byUID map[types.UID]*owner
-	jobs  map[types.UID]*batchv1.Job // Each of these is in byUID too.
+	jobs  map[types.UID]*batchv1.Job // Each of these Jobs is also in byUID.
 	watches
 }
 
@@ -41,7 +41,7 @@ func newOwnerCache(t *tracker, s *settings, pods *podCache) *ownerCache {
 	}
 }
 
-// Kinds of apps/v1 whose pods are scheduled one by one, or belong to their nodes.
+// These are the kinds in apps/v1. Their pods are scheduled one by one, or belong to their nodes.
 const (
 	DaemonSet   = "DaemonSet"
 	Deployment  = "Deployment"
@@ -58,21 +58,21 @@ var (
 	statefulSetKind = schema.GroupKind{Group: "apps", Kind: StatefulSet}
 )
 
-// owner is the part of an object that matters for the pods below it. It is never changed.
+// owner holds the part of an object that matters for the pods below it. It is immutable.
 type owner struct {
 	ref         snapshot.ObjectRef
 	kind        schema.GroupKind
 	references  []metav1.OwnerReference
 	controller  link
-	labels      map[string]string // Only inheritedLabels apply to pods.
-	annotations map[string]string // The annotations of capmgr and KAI Scheduler, without the status.
+	labels      map[string]string // Of these, only the inheritedLabels apply to pods.
+	annotations map[string]string // These are capmgr's and KAI Scheduler's annotations, without the status.
 	layout      *kinds.Layout     // This is nil if the kind does not describe a gang.
 	end         *snapshot.End     // This is nil unless the status says that the owner has finished.
 	created     metav1.Time
 	deleted     bool
 	lastStatus  string
 
-	survivesEvictions bool // This is true only for a Job that goes on if its pods are evicted.
+	survivesEvictions bool // This is true only for a Job that continues after its pods are evicted.
 }
 
 // GetUID implements owners.Object.
@@ -87,8 +87,8 @@ type link struct {
 	kind schema.GroupKind
 }
 
-// withoutWorkloads are API groups that capmgr may read for other purposes. Their labels must give no rights to pods,
-// because the admission policy does not check them.
+// withoutWorkloads lists API groups that contain no workloads, but that capmgr may read for other purposes. The labels of such objects must
+// not grant pods a queue or a priority, because the admission policy does not check them.
 var withoutWorkloads = []string{
 	"policy", "resource.k8s.io", "storage.k8s.io", "scheduling.k8s.io", "autoscaling.x-k8s.io",
 	"capmgr.io", "kai.scheduler", "scheduling.run.ai",
@@ -97,8 +97,8 @@ var withoutWorkloads = []string{
 // linkOf returns the link to the controller of an object.
 func linkOf(o metav1.Object) link { return linkTo(metav1.GetControllerOfNoCopy(o)) }
 
-// linkTo returns the link for an owner reference, or zero if capmgr does not follow it. Ray's objects and PodGroups are
-// read in other ways, and ConfigMaps or Secrets own objects only so that these are deleted with them.
+// linkTo returns the link for an owner reference, or the zero value if capmgr does not follow that reference. Ray's objects and PodGroups
+// are read in other ways. ConfigMaps and Secrets own objects only for the sake of garbage collection.
 func linkTo(ref *metav1.OwnerReference) link {
 	if ref == nil {
 		return link{}
@@ -115,10 +115,10 @@ func linkTo(ref *metav1.OwnerReference) link {
 
 func (p *pod) controller() link { return linkOf(p.object) }
 
-// isOfApps reports whether an owner is of the API group apps. Other groups have a kind StatefulSet as well.
+// isOfApps reports whether an owner belongs to the API group apps. The kind is not enough, because other groups also have a StatefulSet.
 func isOfApps(ref *metav1.OwnerReference) bool { return strings.HasPrefix(ref.APIVersion, "apps/") }
 
-// inheritedLabels are the labels of owners that count for their pods.
+// inheritedLabels are the labels that pods inherit from their owners.
 var inheritedLabels = []string{
 	v1alpha1.QueueLabel, v1alpha1.LegacyQueueLabel, v1alpha1.PriorityClassLabel, v1alpha1.RayPriorityClassLabel,
 	v1alpha1.PreemptibilityLabel,
@@ -152,7 +152,7 @@ func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {
 var statusAnnotations = []string{
 	v1alpha1.StatusAnnotation, v1alpha1.DetailsAnnotation, v1alpha1.FormerKey(v1alpha1.StatusAnnotation)}
 
-// equals reports whether two versions of an owner mean the same for its pods; old may be nil.
+// equals reports whether two versions of an owner have the same effect on its pods. old may be nil.
 func (o *owner) equals(old *owner) bool {
 	return old != nil && o.ref == old.ref && o.controller == old.controller && o.deleted == old.deleted &&
 		!slices.ContainsFunc(inheritedLabels, func(key string) bool { return o.labels[key] != old.labels[key] }) &&
@@ -167,8 +167,8 @@ func (c *ownerCache) BelongsToNode(p *corev1.Pod) bool {
 	return c.belongsToNode(p)
 }
 
-// belongsToNode reports whether a pod is part of its node: a mirror pod, a pod of a DaemonSet, or one that holds a
-// shared GPU. The DaemonSet must exist: users can write any owner reference.
+// belongsToNode reports whether a pod is part of its node: a mirror pod, a DaemonSet pod, or the holder of a shared GPU. The DaemonSet must
+// really exist, because users can write any owner reference.
 func (c *ownerCache) belongsToNode(p *corev1.Pod) bool {
 	_, static := p.Annotations[corev1.MirrorPodAnnotationKey]
 	if static || sharing.HeldGroup(p, c.systemNamespace()) != "" {

@@ -30,12 +30,13 @@ type podConverter struct {
 	unusedGPUs map[types.UID]time.Time // See memories.
 }
 
-// snapshotPod converts a pod. It returns nil for a pending pod of another scheduler without a nominated node.
+// snapshotPod converts a pod. It returns nil for a pending pod of another scheduler, unless that scheduler has nominated a node for it.
 func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 	uid := p.object.UID
 	assumed := b.assumed.byPod[uid]
 	node, removal := cmp.Or(p.object.Spec.NodeName, assumed.node), assumed.removal
-	if node == "" && !p.ours { // The other scheduler would evict again if capmgr took the place.
+	if node == "" && !p.ours {
+		// The pod counts on its nominated node. If capmgr took that place, the other scheduler would have to evict again.
 		node = p.object.Status.NominatedNodeName
 	}
 	if node == "" && !p.ours {
@@ -99,7 +100,7 @@ func (b *podConverter) plannedPod(object *corev1.Pod, group string) *snapshot.Po
 	return p
 }
 
-// podRequests returns what a pod uses, with the GPUs of its claims and those that it shares.
+// podRequests returns what a pod requests, including the GPUs of its claims and the GPUs that it shares.
 func (b *podConverter) podRequests(pod *corev1.Pod) snapshot.Resources {
 	p := snapshot.Pod{Request: fit.Requests(dra.WithClaimedGPUs(pod, b.devices.claimsOf(b.snapshot, pod).gpus))}
 	shared, _ := sharing.RequestOf(pod) // validateSharing reports the error.
@@ -107,8 +108,8 @@ func (b *podConverter) podRequests(pod *corev1.Pod) snapshot.Resources {
 	return p.Request
 }
 
-// gpusUnusedSince returns since when a pod has not used its GPUs. It returns zero until that has lasted for unusedAfter.
-// The time starts again when the manager restarts.
+// gpusUnusedSince returns when a pod stopped using its GPUs. It returns zero until the GPUs have been unused for unusedAfter. The time
+// starts again when the manager restarts.
 func (b *podConverter) gpusUnusedSince(p *snapshot.Pod) (since time.Time) {
 	unused, uid := b.unusedGPUs, p.Object.UID
 	if b.gpus.silent[p.Node] || usesGPUs(p, b.gpus.reports[p.Node]) {
@@ -134,7 +135,7 @@ func (b *podConverter) markOverduePods() {
 	}
 }
 
-// overdue returns the stage of a terminating pod, and notes in the snapshot when that changes.
+// overdue returns the stage of a terminating pod. It also updates the snapshot's NextOverdue with the time of the pod's next stage.
 func (b *podConverter) overdue(p *snapshot.Pod) snapshot.Overdue {
 	if p.Node == "" {
 		return snapshot.NotOverdue
@@ -147,7 +148,8 @@ func (b *podConverter) overdue(p *snapshot.Pod) snapshot.Overdue {
 	return stage
 }
 
-// taskPriority returns 0 for a pod without a valid label, which comes after one with the label 0.
+// taskPriority returns the value of the pod's task priority label plus one, or 0 if the label is missing or invalid. A pod without the
+// label thus comes after a pod whose label is 0.
 func taskPriority(p *corev1.Pod) int {
 	if label, found := p.Labels[v1alpha1.TaskPriorityLabel]; found {
 		if priority, err := strconv.ParseInt(label, 10, 32); err == nil {
@@ -157,5 +159,5 @@ func taskPriority(p *corev1.Pod) int {
 	return 0
 }
 
-// unusedAfter is how long a pod may hold GPUs that it does not use. Many load data first.
+// unusedAfter is how long a pod may hold GPUs before they count as unused. Many programs load their data first.
 const unusedAfter = 10 * time.Minute

@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// podGroupGang returns the gang of a PodGroup. Queue and priority are those of its oldest pod and that pod's owners:
-// users need no permission to set labels of a PodGroup.
+// podGroupGang returns the gang of a PodGroup. Its queue and priority come from its oldest pod and that pod's owners. They are not taken
+// from the PodGroup, because nothing checks the labels that users put there.
 func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapshot.Pod) *snapshot.Gang {
 	ref := podGroupRef(pg)
 	succeeded := b.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}]
@@ -52,7 +52,7 @@ func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*sn
 	return g
 }
 
-// incompleteGang returns the gang of a pod whose PodGroup does not exist. It is not scheduled before it does.
+// incompleteGang returns the gang of a pod whose PodGroup does not exist. The pod is not scheduled until the PodGroup has been created.
 func (b *gangBuilder) incompleteGang(p *snapshot.Pod, cached *pod) *snapshot.Gang {
 	owners, _ := b.owners.lineageOf(cached.object)
 	g := b.podGang(p, owners)
@@ -72,7 +72,7 @@ func podGroupRef(pg *schedulingv1beta1.PodGroup) snapshot.ObjectRef {
 	}
 }
 
-// setConstraints sets what a PodGroup demands of its gang, which has one group, beyond the minimum.
+// setConstraints applies what a PodGroup requires beyond its minimum. The gang must have exactly one subgroup.
 func setConstraints(g *snapshot.Gang, pg *schedulingv1beta1.PodGroup) {
 	g.Groups[0].NotElastic = pg.Spec.DisruptionMode != nil && pg.Spec.DisruptionMode.All != nil
 	if pg.Spec.ParentCompositePodGroupName != nil {
@@ -90,8 +90,8 @@ func setConstraints(g *snapshot.Gang, pg *schedulingv1beta1.PodGroup) {
 	}
 }
 
-// hashOfMinimum returns the PodSetHash of a gang whose groups have pods that may differ: that of the pods which start
-// first.
+// hashOfMinimum returns the PodSetHash of a gang whose pods may differ within a subgroup. Only the pods of the minimum, which start first,
+// go into the hash.
 func hashOfMinimum(g *snapshot.Gang) string {
 	classes := map[string][]string{}
 	for _, p := range g.Members {
@@ -111,13 +111,13 @@ func hashOfMinimum(g *snapshot.Gang) string {
 	return formatPodSetHash(sha256.Sum256(text), g.SingleZone)
 }
 
-// oldestFirst orders pods by creation and name.
+// oldestFirst orders pods by creation time, and then by name.
 func oldestFirst(a, b *snapshot.Pod) int {
 	return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
 }
 
-// kaiGroupGangs returns the gang of a PodGroup, and a gang that cannot start for each pod in none of its subgroups.
-// The spec of the PodGroup decides; what it leaves out is that of the oldest pod.
+// kaiGroupGangs returns the gang of a KAI Scheduler PodGroup. Each pending pod that names none of its subgroups gets an additional, invalid
+// gang. The settings come from the spec of the PodGroup, and whatever the spec leaves out comes from the oldest pod.
 func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*snapshot.Gang) {
 	l := pg.layout
 	var members []*snapshot.Pod

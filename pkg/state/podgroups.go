@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// podGroupCache holds the PodGroups of Kubernetes, which pods name in spec.schedulingGroup, and those of KAI Scheduler.
-// It moves pods into the workloads of their PodGroups, and remembers which gangs have pods that have succeeded.
+// podGroupCache holds the PodGroups of Kubernetes, which pods name in spec.schedulingGroup, and the PodGroups of KAI Scheduler. It moves
+// pods into the workloads of their PodGroups, and remembers in which gangs a pod has succeeded.
 type podGroupCache struct {
 	*tracker
 	*settings
@@ -28,13 +28,13 @@ type podGroupCache struct {
 	kaiByName map[types.NamespacedName]*owner
 	kaiByUID  map[types.UID]*owner
 
-	// named is true once any pod has named a PodGroup. From then on, changedOwners has the namespaces of the owners that
-	// have changed since the last snapshot.
+	// named is true once any pod has named a PodGroup. From then on, changedOwners maps each owner that has changed since the last snapshot
+	// to its namespace.
 	named         bool
 	changedOwners map[types.UID]string
 
-	succeeded     map[types.NamespacedName]bool // The PodGroups in which a pod has succeeded.
-	succeededPods map[types.UID]succeededPods   // By controller.
+	succeeded     map[types.NamespacedName]bool // succeeded holds the PodGroups in which a pod has succeeded.
+	succeededPods map[types.UID]succeededPods   // succeededPods is indexed by the UID of the controller.
 }
 
 func newPodGroupCache(t *tracker, s *settings, index *workloadIndex, pods *podCache, owners *ownerCache) *podGroupCache {
@@ -62,7 +62,7 @@ func podGroupOf(p *corev1.Pod) types.NamespacedName {
 	return types.NamespacedName{Namespace: p.Namespace, Name: *p.Spec.SchedulingGroup.PodGroupName}
 }
 
-// gangPodGroup returns the PodGroup of a pod if it is a gang, otherwise nil.
+// gangPodGroup returns the PodGroup of a pod if that PodGroup describes a gang, and nil otherwise.
 func (c *podGroupCache) gangPodGroup(p *corev1.Pod) *schedulingv1beta1.PodGroup {
 	if g := c.byName[podGroupOf(p)]; g != nil && minCount(g) > 0 {
 		return g
@@ -115,8 +115,8 @@ func (c *podGroupCache) noteChangedOwner(o *owner) {
 	}
 }
 
-// regroupOwnedPods updates the pods that name a PodGroup and whose owners have changed. They are not in the workloads
-// of these owners.
+// regroupOwnedPods updates the pods that name a PodGroup and whose owners have changed. Marking the owners does not reach these pods,
+// because they are in the workload of their PodGroup.
 func (c *podGroupCache) regroupOwnedPods() {
 	hasChanged := func(uid types.UID) bool { return c.changedOwners[uid] != "" }
 	for _, namespace := range slices.Compact(slices.Sorted(maps.Values(c.changedOwners))) {
@@ -129,8 +129,9 @@ func (c *podGroupCache) regroupOwnedPods() {
 	c.changedOwners = map[types.UID]string{} // See newStaleSet.
 }
 
-// setGroup sets what follows for a pod from the PodGroup that it names. Only one with the policy gang matters. The pods
-// of a RayCluster form its gang. The pods of a Job form the Job's gang if the Job controller has created the PodGroup.
+// setGroup decides whether a pod belongs to the gang of the PodGroup that it names. Only a PodGroup that describes a gang matters. There
+// are two exceptions: the pods of a RayCluster always form the RayCluster's gang, and the pods of a Job form the Job's gang if the Job
+// controller has created the PodGroup.
 func (c *podGroupCache) setGroup(p *pod) {
 	p.podGroup, p.lacksPodGroup = "", false
 	name := podGroupOf(p.object)
@@ -153,7 +154,7 @@ func (c *podGroupCache) setGroup(p *pod) {
 	}
 }
 
-// recordSuccess records that a pod has succeeded: its gang may fall below the minimum from now on.
+// recordSuccess records that a pod has succeeded. From now on, its gang may have fewer pods than its minimum.
 func (c *podGroupCache) recordSuccess(p *corev1.Pod) {
 	if controller := linkOf(p); controller.kind == jobKind || c.kinds.IsGang(controller.kind) {
 		if c.succeededPods[controller.uid] == nil {
@@ -175,7 +176,7 @@ func (c *podGroupCache) recordSuccess(p *corev1.Pod) {
 	}
 }
 
-// forgetSuccess is called when a pod is deleted. Operators create one again that had succeeded.
+// forgetSuccess is called when a pod is deleted. A succeeded pod no longer counts then, because its operator will create it again.
 func (c *podGroupCache) forgetSuccess(p *corev1.Pod) {
 	controller := linkOf(p).uid
 	if pods := c.succeededPods[controller]; pods != nil {
@@ -187,8 +188,8 @@ func (c *podGroupCache) forgetSuccess(p *corev1.Pod) {
 	}
 }
 
-// forgetSuccesses forgets what is recorded for PodGroups that do not exist. After a start, pods may be listed before
-// them.
+// forgetSuccesses drops the successes that are recorded for PodGroups that do not exist. This waits until the next snapshot, because after
+// a start the pods may be delivered before their PodGroups.
 func (c *podGroupCache) forgetSuccesses() {
 	maps.DeleteFunc(c.succeeded, func(name types.NamespacedName, _ bool) bool {
 		return c.byName[name] == nil && c.kaiByName[name] == nil

@@ -21,10 +21,10 @@ type podCache struct {
 
 	byUID          map[types.UID]*pod
 	byNamespace    map[string]map[types.UID]*pod
-	sharing        map[types.UID]*pod // The pods that share GPUs, and the holders of these GPUs.
-	reservations   map[string]*pod    // The holders that KAI Scheduler has left behind, by GPU group.
-	terminating    map[types.UID]*pod // The pods on nodes that the API server is deleting.
-	forAutoscalers map[types.UID]bool // The pending pods for which external autoscalers add nodes.
+	sharing        map[types.UID]*pod // These are the pods that share GPUs, and the holders of those GPUs.
+	reservations   map[string]*pod    // These are the holders that KAI Scheduler has left behind, by GPU group.
+	terminating    map[types.UID]*pod // These are the bound pods that the API server is deleting.
+	forAutoscalers map[types.UID]bool // These are the pending pods for which external autoscalers add nodes.
 	drainRules     *fit.DrainRules    // These include the PodDisruptionBudgets.
 }
 
@@ -42,7 +42,7 @@ func newPodCache(t *tracker, index *workloadIndex) *podCache {
 	}
 }
 
-// pod is a pod with what is derived from its object.
+// pod is a pod object together with the values that are derived from it.
 type pod struct {
 	object            *corev1.Pod
 	request           snapshot.Resources
@@ -53,17 +53,17 @@ type pod struct {
 	hasRole           bool // The pod names another scheduler, but an operator may have created it for a gang.
 	sharedGPUs        sharing.Request
 	heldGPU           string            // See snapshot.Pod.
-	blocksDrain       string            // Why the pod's node must not be terminated. See fit.DrainRules.
-	evictionGuard     fit.EvictionGuard // What PodDisruptionBudgets say about the pod.
+	blocksDrain       string            // This says why the pod's node must not be terminated. See fit.DrainRules.
+	evictionGuard     fit.EvictionGuard // This is what PodDisruptionBudgets say about the pod.
 
-	owner     types.UID // The pod's controller. It is empty if the pod has none.
+	owner     types.UID // This is the pod's controller. It is empty if the pod has none.
 	ownerKind string
 	ofApps    bool // The controller belongs to the API group apps.
 
 	podGroup      types.UID // This is empty unless the pod belongs to the gang of a PodGroup.
 	lacksPodGroup bool      // The PodGroup that the pod names is not in the cache.
 
-	published *snapshot.Pod // The pod in the last snapshot, or nil if it is not there.
+	published *snapshot.Pod // This is the pod as it is in the last snapshot, or nil if it is not there.
 }
 
 func (c *settings) newPod(object *corev1.Pod) *pod {
@@ -180,8 +180,8 @@ func (c *podCache) remove(p *pod) {
 	delete(c.forAutoscalers, uid)
 }
 
-// growthOf returns by how much a pod requests more than the least that it has requested on its node. The previous
-// version of the pod may be nil.
+// growthOf returns how much more a pod requests now than the least that it has ever requested on its node. The previous version of the pod
+// may be nil.
 func growthOf(previous, p *pod) snapshot.Resources {
 	var least snapshot.Resources
 	switch {
@@ -192,13 +192,13 @@ func growthOf(previous, p *pod) snapshot.Resources {
 	case p.object.Generation <= 1: // Its spec has never changed.
 		return snapshot.Resources{}
 	}
-	// If its spec changed before this manager started, nothing tells what it used to request.
+	// If the spec changed before this manager started, the earlier request is unknown, and the whole request counts as growth.
 	growth := p.request.Sub(least).Max(snapshot.Resources{})
 	growth.MilliGPU = 0 // Only CPU and memory can be resized.
 	return growth
 }
 
-// PodScheduledCondition returns the condition PodScheduled of a pod, or nil if it has none.
+// PodScheduledCondition returns the PodScheduled condition of a pod, or nil if it has none.
 func PodScheduledCondition(p *corev1.Pod) *corev1.PodCondition {
 	return podCondition(p, corev1.PodScheduled)
 }
@@ -230,7 +230,8 @@ func isSchedulable(p *corev1.Pod) bool {
 	return p.Spec.NodeName == "" && p.DeletionTimestamp == nil && len(p.Spec.SchedulingGates) == 0
 }
 
-// isForAutoscalers reports whether external autoscalers add nodes for the pod, or have nominated one.
+// isForAutoscalers reports whether the pod is one that external autoscalers add nodes for: it is marked as unschedulable, or has a
+// nominated node.
 func (p *pod) isForAutoscalers() bool {
 	scheduled := PodScheduledCondition(p.object)
 	return p.ours && isSchedulable(p.object) && (p.object.Status.NominatedNodeName != "" ||
@@ -246,7 +247,7 @@ func (c *podCache) markOwner(uid types.UID) {
 	c.markWorkload(uid)
 }
 
-// HasPod reports whether a pod exists that has not finished.
+// HasPod reports whether the pod exists and has not finished.
 func (c *podCache) HasPod(uid types.UID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,15 +15,15 @@ import (
 
 // Preemption records that pods were evicted for a gang that has not been scheduled since.
 type Preemption struct {
-	At       time.Time `json:"at"` // The time of the latest eviction.
+	At       time.Time `json:"at"` // At is the time of the latest eviction.
 	Attempts int       `json:"attempts"`
 }
 
 const (
 	// victimsEvictedFor is how long a gang has a claim to the capacity of its victims.
 	victimsEvictedFor = 10 * time.Minute
-	// preemptionWindow is the time within which evictions for a gang are one preemption. Some victims leave only when
-	// they have finished their work, or at a second attempt.
+	// preemptionWindow is the time within which several evictions for a gang count as one preemption. Some victims leave only when they
+	// have finished their work, or at a second attempt.
 	preemptionWindow = time.Minute
 	// preemptionsKeptFor is how long the preemptions of a gang are remembered.
 	preemptionsKeptFor = time.Hour
@@ -51,8 +51,8 @@ func (h *history) ForgetPreemption(gang snapshot.GangID) {
 	h.changeGang(gang, func(r *gangRecord) { r.preemption = Preemption{} })
 }
 
-// RecordPreempted records for whom a gang was stopped. It must be called after the cache has been told that the pods
-// are leaving, because this is forgotten whenever the gang runs.
+// RecordPreempted records that a gang was stopped to make room for the beneficiary. It must be called after the cache has been told that
+// the pods are leaving, because the record is cleared whenever the gang is seen running.
 func (h *history) RecordPreempted(gang snapshot.GangID, beneficiary snapshot.ObjectRef, at time.Time) {
 	h.changeGang(gang, func(r *gangRecord) {
 		if r.preemptedFor == "" {
@@ -75,7 +75,7 @@ func (r *gangRecord) setPreemption(g *snapshot.Gang, isBefore func(time.Time) bo
 	g.Preemptions = r.preemption.Attempts
 }
 
-// setPreemptedFor sets for whom a gang was stopped, until it runs again. A new leader reads it from the gang's status.
+// setPreemptedFor tells a stopped gang for whom it was stopped, until it runs again. A new leader recovers that from the gang's status.
 func (r *gangRecord) setPreemptedFor(g *snapshot.Gang) {
 	if runs(g) {
 		r.preemptedFor = ""
@@ -84,7 +84,7 @@ func (r *gangRecord) setPreemptedFor(g *snapshot.Gang) {
 	g.PreemptedFor = cmp.Or(r.preemptedFor, writtenPreemptor(g.LastStatus))
 }
 
-// writtenPreemptor returns for whom a gang was stopped according to its status, or "" if the status does not say so.
+// writtenPreemptor returns the gang for which this one was stopped according to its written status, or "" if the status names none.
 func writtenPreemptor(status string) string {
 	if !strings.Contains(status, `"preemptedFor"`) { // Most statuses need not be parsed.
 		return ""

@@ -32,8 +32,8 @@ func (b *purchaseBuilder) addWarmPurchaseAttempts() {
 	b.snapshot.WarmPurchaseAttempts = attempts
 }
 
-// addRecentPurchases adds the purchases that count for the limit on new nodes per hour. Instances that are tagged with
-// a request that is unknown count by themselves.
+// addRecentPurchases adds the purchases that count against the limit on new nodes per hour. An instance that is tagged with an unknown
+// request counts as a purchase of its own.
 func (b *purchaseBuilder) addRecentPurchases() {
 	known := map[string]bool{}
 	for _, r := range b.requests {
@@ -77,7 +77,8 @@ func (b *purchaseBuilder) addCapacityRequests() {
 			Queue:     r.Spec.Queue,
 			Warm:      r.Spec.Gang.KeepsWarm(),
 		}
-		// Awaited nodes have already started by the time that they count as provisioned.
+		// If the provider hides its instances, the nodes have already booted when the request becomes Provisioned, so that is not the
+		// launch time.
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)
 		if c != nil && c.Status == metav1.ConditionTrue && !b.awaitsNodes(r) {
 			request.Launched = c.LastTransitionTime.Time
@@ -110,7 +111,7 @@ func (b *purchaseBuilder) requestedNodes(r *v1alpha1.CapacityRequest, n v1alpha1
 		parts[0].Instances = instances
 		return parts
 	}
-	zones := map[string]string{} // by instance
+	zones := map[string]string{} // This maps each instance to its zone.
 	for _, i := range b.groups.observed[n.NodeGroup].Instances {
 		zones[i.ID] = i.Zone
 	}
@@ -144,7 +145,7 @@ func (b *purchaseBuilder) requestedInstances(r *v1alpha1.CapacityRequest, group 
 	return slices.Compact(instances)
 }
 
-// addFailedPodSets reads from failed CapacityRequests which pod sets the nodes of a group did not serve.
+// addFailedPodSets reads the failed CapacityRequests to find out for which pod sets the nodes of each group have not worked.
 func (b *purchaseBuilder) addFailedPodSets() {
 	type key struct{ group, podSet string }
 	failed := map[key]snapshot.FailedPodSet{}

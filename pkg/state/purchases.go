@@ -15,8 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// purchaseCache holds the CapacityRequests. They are persistent, so whatever follows from them alone is the same after
-// a restart.
+// purchaseCache holds the CapacityRequests. They are stored in the cluster, so whatever is derived from them alone survives a restart.
 type purchaseCache struct {
 	*tracker
 	*settings
@@ -26,7 +25,7 @@ type purchaseCache struct {
 
 	requests map[types.NamespacedName]*v1alpha1.CapacityRequest
 	deleted  map[types.UID]*v1alpha1.CapacityRequest // These are kept for requestRetention.
-	// recorded has the purchases of the previous leader, and those that were recorded before their request was created.
+	// recorded holds the purchases of the previous leader, and the purchases that were recorded before their request was created.
 	recorded []PurchaseRecord
 	// releasing has the instances of failed purchases, which are about to be terminated.
 	releasing map[string]bool
@@ -44,8 +43,8 @@ func newPurchaseCache(t *tracker, s *settings, last *lastSnapshot, pods *podCach
 	}
 }
 
-// requestRetention is how long a CapacityRequest counts after its creation when it has been deleted, as it is with its
-// owner: the nodes were bought, and the errors of the cloud still hold.
+// requestRetention is how long a deleted CapacityRequest still counts, measured from its creation. A request is deleted together with its
+// owner, but its nodes were still bought, and the cloud's errors still apply.
 const requestRetention = 2 * time.Hour
 
 func requestKey(r *v1alpha1.CapacityRequest) types.NamespacedName {
@@ -56,7 +55,7 @@ func isTrue(r *v1alpha1.CapacityRequest, condition string) bool {
 	return meta.IsStatusConditionTrue(r.Status.Conditions, condition)
 }
 
-// isClosed reports whether a request has failed, or its gang runs: no nodes are reserved for it.
+// isClosed reports whether a request has failed or been released. No nodes are held for a closed request.
 func isClosed(r *v1alpha1.CapacityRequest) bool {
 	return isTrue(r, v1alpha1.ConditionFailed) || isTrue(r, v1alpha1.ConditionReleased)
 }
@@ -107,14 +106,14 @@ func (c *purchaseCache) readRequests(now time.Time) []*v1alpha1.CapacityRequest 
 
 // PurchaseRecord is a number of nodes that were bought together, for the limit on new nodes per hour.
 type PurchaseRecord struct {
-	Request string    `json:"request"` // namespace/name
+	Request string    `json:"request"` // Request has the form namespace/name.
 	At      time.Time `json:"at"`
 	Nodes   int       `json:"nodes"`
 	Queue   string    `json:"queue,omitempty"`
 	Gang    string    `json:"gang,omitempty"` // See snapshot.RecentPurchase.
 }
 
-// RecordPurchase records a purchase whose CapacityRequest is about to be created. The request replaces it.
+// RecordPurchase records a purchase whose CapacityRequest is about to be created. Once the request exists, it is counted instead.
 func (c *purchaseCache) RecordPurchase(p PurchaseRecord) {
 	c.change(func() {
 		c.recorded = append(slices.DeleteFunc(c.recorded, func(o PurchaseRecord) bool {
@@ -123,8 +122,8 @@ func (c *purchaseCache) RecordPurchase(p PurchaseRecord) {
 	})
 }
 
-// recentPurchases returns the purchases within snapshot.PurchaseWindow, oldest first. A request that is still open
-// counts in full, and one that a provider did not fulfil with the nodes that were launched.
+// recentPurchases returns the purchases within snapshot.PurchaseWindow, oldest first. An open request counts in full. A request that the
+// provider did not fulfil counts only with the nodes that were actually launched.
 func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.CapacityRequest) []PurchaseRecord {
 	var recent []PurchaseRecord
 	isRecent := func(p PurchaseRecord) bool { return now.Sub(p.At) < snapshot.PurchaseWindow }
@@ -161,8 +160,8 @@ func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.Capa
 	return recent
 }
 
-// launchedAt returns the latest time at which the cloud may have launched the nodes of a request. The API server stores
-// whole seconds. While a launch is open, the time is in the purchase window however old the request is.
+// launchedAt returns the latest time at which the cloud may have launched the nodes of a request. It adds a second, because the API server
+// stores only whole seconds. While a launch is still open, the result stays within the purchase window, however old the request is.
 func (c *purchaseCache) launchedAt(now time.Time, r *v1alpha1.CapacityRequest) time.Time {
 	for _, kind := range []string{v1alpha1.ConditionProvisioned, v1alpha1.ConditionFailed, v1alpha1.ConditionReleased} {
 		if c := meta.FindStatusCondition(r.Status.Conditions, kind); c != nil && c.Status == metav1.ConditionTrue {
@@ -219,8 +218,8 @@ func (c *purchaseCache) Request(namespace, name string) *v1alpha1.CapacityReques
 	return c.requests[types.NamespacedName{Namespace: namespace, Name: name}]
 }
 
-// OpenRequests returns the CapacityRequests that the executor has to act on, oldest first: the outcome of their launch
-// is not recorded, or they have failed and their instances are not terminated.
+// OpenRequests returns the CapacityRequests that the executor has to act on, oldest first. Either the outcome of their launch has not been
+// recorded, or they have failed and their instances have not been terminated yet.
 func (c *purchaseCache) OpenRequests() []*v1alpha1.CapacityRequest {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -235,8 +234,8 @@ func (c *purchaseCache) OpenRequests() []*v1alpha1.CapacityRequest {
 	return open
 }
 
-// findReleasingInstances finds the instances of failed purchases that the executor is going to terminate. Until the
-// cloud lists them as terminating they cost, and nothing may run on them.
+// findReleasingInstances finds the instances of failed purchases, which the executor is going to terminate. They cost money until the cloud
+// lists them as terminating, and nothing may run on them.
 func (c *purchaseCache) findReleasingInstances() {
 	releasing := map[string]bool{}
 	for _, r := range c.requests {

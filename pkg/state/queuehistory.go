@@ -8,16 +8,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// queueHistory has what is remembered of queues, by name. Snapshots share the maps, which are replaced and not changed.
+// queueHistory holds what is remembered about queues, by name. Snapshots share the maps, so they are replaced and never modified.
 type queueHistory struct {
-	formerDefault string // The default queue of the previous leader.
+	formerDefault string // formerDefault is the default queue of the previous leader.
 
 	missingSince map[string]time.Time
 	lastStarts   map[string]time.Time
-	seen         []*snapshot.Queue // The queues at the last update of missingSince.
+	seen         []*snapshot.Queue // seen holds the queues as of the last update of missingSince.
 }
 
-// addTo adds since when queues of running gangs are missing, and when each queue was last served.
+// addTo adds two things to a snapshot: when the queues of running gangs went missing, and when each queue last had a pod started.
 func (h *queueHistory) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang) {
 	isOrphan := func(g *snapshot.Gang) bool { return lacksQueue(snap, g) }
 	if len(h.missingSince) > 0 || !slices.Equal(h.seen, snap.Queues) || slices.ContainsFunc(changed, isOrphan) {
@@ -42,7 +42,8 @@ func (h *queueHistory) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang) 
 	snap.MissingQueues, snap.LastStarts = h.missingSince, h.lastStarts
 }
 
-// missingQueues returns since when queues are missing that running gangs name or were admitted to, or nil if none is.
+// missingQueues finds the missing queues that running gangs name or were admitted to, and returns when each went missing. It returns nil if
+// no queue is missing.
 func (h *queueHistory) missingQueues(snap *snapshot.Snapshot) (since map[string]time.Time) {
 	add := func(queue string) {
 		if since == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// RayCronJobs returns the event handler for RayCronJobs. Their labels and annotations hold for their RayJobs.
+// RayCronJobs returns the event handler for RayCronJobs. Their labels and annotations apply to their RayJobs.
 func (c *rayCache) RayCronJobs() cache.ResourceEventHandler {
 	return handler(func(j *rayv1.RayCronJob) {
 		c.changeIf(func() bool {
@@ -38,7 +38,7 @@ func (c *rayCache) markJobsOf(cronJob *rayv1.RayCronJob) (found bool) {
 	return found
 }
 
-// settingsOfJob returns what holds for a RayJob and its RayCluster, which may be nil. See raySettings.
+// settingsOfJob returns the settings that apply to a RayJob and its RayCluster. The RayCluster may be nil. See raySettings.
 func (c *rayCache) settingsOfJob(j *rayv1.RayJob, rc *rayv1.RayCluster) (s ray.Settings, complete bool) {
 	var owners []metav1.Object
 	if cronJob := c.cronJobs[controllerOf(j, "RayCronJob")]; cronJob != nil && cronJob.Namespace == j.Namespace {

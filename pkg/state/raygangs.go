@@ -59,8 +59,8 @@ func (b *rayGangBuilder) rayClusterGang(rc *rayv1.RayCluster, members []*snapsho
 	return g
 }
 
-// getsPods reports whether capmgr will schedule the first pods of a Ray object that has none yet. The object may need
-// capmgr before: to resume it, or to say why it has no pods.
+// getsPods reports whether capmgr will schedule the pods of a Ray object that has none yet. Such an object may already need capmgr, either
+// to resume it or to explain why it has no pods.
 func (b *rayGangBuilder) getsPods(o metav1.Object, queue string, managedBy *string, spec *rayv1.RayClusterSpec) bool {
 	config, scheduler := b.config, ""
 	if spec != nil {
@@ -78,8 +78,8 @@ func (b *rayGangBuilder) getsPods(o metav1.Object, queue string, managedBy *stri
 		(named || scheduler == "" || scheduler == corev1.DefaultSchedulerName)
 }
 
-// setService sets what a RayService says of one of its clusters. During an upgrade the new cluster must not preempt the
-// old one, and the service is reported as the new one.
+// setService applies what a RayService says about one of its clusters. During an upgrade, the new cluster must not preempt the old one, and
+// the service reports the status of the new cluster.
 func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 	g.RootOwner = rayRef("RayService", s)
 	active, pending := s.Status.ActiveServiceStatus.RayClusterName, s.Status.PendingServiceStatus.RayClusterName
@@ -91,8 +91,8 @@ func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 	}
 }
 
-// rayJobGang returns the gang of a RayJob. While it has no RayCluster (nil), the job's spec has the template. It
-// returns nil if there is nothing to run.
+// rayJobGang returns the gang of a RayJob, or nil if there is nothing to run. rc is nil while the job has no RayCluster, and the template
+// in the job's spec is used instead.
 func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	finished := rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus)
 	settings, hasOwners := b.ray.settingsOfJob(j, rc)
@@ -111,8 +111,7 @@ func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, membe
 	g.Finishing = g.Deleted || rc != nil && rc.DeletionTimestamp != nil
 	g.Suspended = j.Spec.Suspend || rc != nil && ray.Suspended(rc)
 	g.Ray.NeedsAllPodsToStart = slices.Contains(startingPhases, j.Status.JobDeploymentStatus)
-	// A job that was created suspended, to wait for its admission, has no annotation of capmgr if the webhook was
-	// unavailable.
+	// A job that was created suspended, to wait for its admission, lacks capmgr's suspension annotation if the webhook was unavailable.
 	createdSuspended := j.Status.StartTime == nil &&
 		v1alpha1.Annotation(j.Annotations, v1alpha1.AdmissionAnnotation) == v1alpha1.AdmissionSuspendUntilAdmitted
 	g.Ray.SuspendedByCapmgr = j.Spec.Suspend && (isSuspendedByCapmgr(j) || createdSuspended)
@@ -180,7 +179,7 @@ func newRayGang(kind string, o metav1.Object) *snapshot.Gang {
 	}
 }
 
-// describeCluster sets what a RayCluster says of its gang. The RayCluster may not have been created yet.
+// describeCluster fills in a gang from its RayCluster. The RayCluster may not have been created yet.
 func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster, s ray.Settings, members []*snapshot.Pod) {
 	annotations := s.Annotations
 	if rc.UID != "" {
@@ -214,7 +213,7 @@ func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster,
 		b.addSubmitter(g, ray.SubmitterTemplate(j))
 	}
 	complete(g)
-	first := &corev1.Pod{Spec: rc.Spec.HeadGroupSpec.Template.Spec} // A gang without pods has the same priority.
+	first := &corev1.Pod{Spec: rc.Spec.HeadGroupSpec.Template.Spec} // A gang without pods gets the priority that its head will have.
 	if len(g.Members) > 0 {
 		first = g.Members[0].Object
 	}
@@ -229,7 +228,8 @@ func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster,
 	}
 }
 
-// checkScaleGates corrects capmgr's record of its scale gates: Ray's autoscaler replaces scaleStrategy as a whole.
+// checkScaleGates reads the scale gates from the spec instead of trusting capmgr's own record of them. Ray's autoscaler replaces
+// scaleStrategy as a whole, and so removes them.
 func (b *rayGangBuilder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	for k := range g.Groups {
 		if w := g.Groups[k].Workers; w != nil && b.ray.storesScaleGates {
@@ -238,8 +238,8 @@ func (b *rayGangBuilder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster)
 	}
 }
 
-// unmanagedPods counts the pods of a RayCluster that have the default scheduler name. Another name is a choice of the
-// user.
+// unmanagedPods counts the pods of a RayCluster that have the default scheduler name. Pods with any other name are not counted, because the
+// user has chosen that name deliberately.
 func (b *rayGangBuilder) unmanagedPods(rc *rayv1.RayCluster, queue string) (n int) {
 	w := b.index.byKey[rc.UID]
 	if w == nil || queue == "" {
@@ -294,7 +294,7 @@ func (b *rayGangBuilder) setTemplate(g *snapshot.Gang, grp *snapshot.Subgroup) {
 	grp.Template = b.convert.plannedPod(object, grp.Name)
 }
 
-// withoutNode returns a shallow copy of a pod as it was before it was created.
+// withoutNode returns a shallow copy of a pod without what it got when it was created and bound: its name, UID, node and status.
 func withoutNode(p *corev1.Pod) *corev1.Pod {
 	p = new(*p)
 	p.Name, p.UID, p.ResourceVersion, p.Spec.NodeName, p.Status = "", "", "", "", corev1.PodStatus{}
@@ -303,8 +303,8 @@ func withoutNode(p *corev1.Pod) *corev1.Pod {
 	return p
 }
 
-// complete sets what depends on all groups and members: the order of the members, the gang of the templates, and the
-// hash.
+// complete sets what can only be computed once all subgroups and members are known: the order of the members, the gang ID in the templates,
+// and the hash.
 func complete(g *snapshot.Gang) {
 	order := map[string]int{}
 	for k, grp := range g.Groups {

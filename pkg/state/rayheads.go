@@ -29,21 +29,21 @@ func newHeadCache(t *tracker) *headCache {
 // rayHead is what the head of a RayCluster reports.
 type rayHead struct {
 	status    gcs.HeadStatus
-	idleSince map[string]time.Time // By Ray node ID. Busy nodes have no entry.
+	idleSince map[string]time.Time // The key is the ID of the Ray node. Busy nodes have no entry.
 
 	// busySince is when the head node stopped being idle. It is zero if the node is idle, or was never seen idle.
 	busySince time.Time
-	// waitingSince is since when every report has had waiting work. It is zero if the last one had none.
+	// waitingSince is the time since which every report has shown waiting work. It is zero if the last report showed none.
 	waitingSince time.Time
 
-	// samples has the last node that was seen of each worker group. All reports of a head share the map, so it may only be
-	// used under the lock of the cache.
+	// samples holds the last node that was seen in each worker group. All reports of a head share the map, so it may only be used while the
+	// cache is locked.
 	samples map[string]groupSample
 
 	assessment
 }
 
-// assessment is what the demand in a report means for some worker groups.
+// assessment is what the demand in a report means for a given set of worker groups.
 type assessment struct {
 	groups  []demand.Group
 	sizes   map[string]demand.GroupSize
@@ -84,8 +84,8 @@ func (h *rayHead) hasWaitedLong() bool {
 // staleAt returns the first moment at which the report is no longer fresh.
 func (h *rayHead) staleAt() time.Time { return h.status.At.Add(gcs.FreshWithin + time.Nanosecond) }
 
-// assess updates the assessment, unless it was made for the same groups. The head decides how much work that is, so
-// SetHeadStatus does it before the cache is locked.
+// assess updates the assessment, unless it was already made for the same groups. A head can make that arbitrarily expensive with a large
+// report, so SetHeadStatus calls it before it locks the cache.
 func (h *rayHead) assess(groups []demand.Group) {
 	if h.sizes == nil || !reflect.DeepEqual(h.groups, groups) {
 		sizes, _ := demand.DesiredReplicas(&h.status.State, groups)
@@ -93,8 +93,8 @@ func (h *rayHead) assess(groups []demand.Group) {
 	}
 }
 
-// Heads returns the Ray heads to query, by UID: those of RayClusters that capmgr schedules. The status of other heads
-// is removed.
+// Heads returns the Ray heads to query, sorted by UID. These are the heads of the RayClusters that capmgr schedules. The stored status of
+// all other heads is removed.
 func (t *workloadTree) Heads() []ray.Head {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -118,8 +118,8 @@ func (t *workloadTree) Heads() []ray.Head {
 	return heads
 }
 
-// headIP returns the IP address of the head pod of a RayCluster, or "" if it has none. Of an active and a passive head,
-// it prefers a ready one, and is the same each time.
+// headIP returns the IP address of a RayCluster's head pod, or "" if it has none. If there are two heads, an active and a passive one, it
+// prefers one that is ready. Ties are broken by address, so that the result is stable.
 func (t *workloadTree) headIP(cluster types.UID) (ip string) {
 	w := t.index.byKey[cluster]
 	if w == nil {
@@ -141,8 +141,8 @@ func (t *workloadTree) headIP(cluster types.UID) (ip string) {
 	return ip
 }
 
-// SetHeadStatus records the status of a RayCluster's head. It signals a change only if more than the time has changed.
-// It is called one at a time for each head.
+// SetHeadStatus records the status of a RayCluster's head. It asks for a scheduling cycle only if more than the time has changed. Calls for
+// the same head must not overlap.
 func (c *headCache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 	c.mu.Lock()
 	old := c.byCluster[types.UID(uid)]
@@ -173,11 +173,11 @@ func (c *headCache) SetHeadStatus(uid string, status gcs.HeadStatus) {
 	})
 }
 
-// idleJitter is how much two reports may differ about since when a node has been idle, and mean the same.
+// idleJitter is by how much two reports may disagree about when a node became idle, and still count as the same.
 const idleJitter = 5 * time.Second
 
-// idleSince returns since when Ray nodes are idle. A time stays the same while new reports agree with it, because every
-// report would be a change otherwise.
+// idleSince returns when each idle Ray node became idle. The earlier time is kept as long as new reports roughly agree with it, because
+// otherwise every report would look like a change.
 func idleSince(old *rayHead, status gcs.HeadStatus) map[string]time.Time {
 	idle := map[string]time.Time{}
 	for _, n := range status.State.Nodes {
@@ -192,14 +192,14 @@ func idleSince(old *rayHead, status gcs.HeadStatus) map[string]time.Time {
 	return idle
 }
 
-// equal reports whether two reports differ in time only.
+// equal reports whether two reports differ only in their time.
 func (h *rayHead) equal(o *rayHead) bool {
 	return h.status.Failed.Equal(o.status.Failed) && gcs.Explain(h.status.Err) == gcs.Explain(o.status.Err) &&
 		h.status.Known() == o.status.Known() && maps.Equal(h.idleSince, o.idleSince) && h.hasWaitedLong() == o.hasWaitedLong() &&
 		reflect.DeepEqual(h.timeless(), o.timeless())
 }
 
-// timeless returns the reported state without what changes with time alone.
+// timeless returns the reported state without the fields that change merely because time passes.
 func (h *rayHead) timeless() demand.State {
 	s := h.status.State
 	s.Nodes = slices.Clone(s.Nodes)

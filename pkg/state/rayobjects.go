@@ -30,15 +30,17 @@ type rayCache struct {
 	services map[types.UID]*rayv1.RayService
 	cronJobs map[types.UID]*rayv1.RayCronJob
 
-	// storesScaleGates is true once a RayCluster has had a scale gate. The API server drops them before KubeRay 1.8.
+	// storesScaleGates is true once any RayCluster has had a scale gate. With KubeRay before 1.8, the API server drops that field.
 	storesScaleGates bool
 	// ownerKinds has the kinds that have been seen above these objects, such as Argo's Workflow.
 	ownerKinds map[schema.GroupKind]bool
 
 	clustersByName    index[types.NamespacedName]
 	clustersByService index[types.UID]
-	jobsBySelector    index[types.NamespacedName] // The RayJobs that run on an existing RayCluster, by its name.
-	submittersByJob   index[types.UID]            // The batch Jobs, by the RayJob that they submit.
+	// jobsBySelector holds the RayJobs that run on an existing RayCluster, by the name of that cluster.
+	jobsBySelector index[types.NamespacedName]
+	// submittersByJob holds the batch Jobs, by the RayJob that they submit.
+	submittersByJob index[types.UID]
 }
 
 func newRayCache(t *tracker, s *settings, owners *ownerCache, heads *headCache) *rayCache {
@@ -59,7 +61,7 @@ func newRayCache(t *tracker, s *settings, owners *ownerCache, heads *headCache) 
 	}
 }
 
-// index has objects by a key.
+// index maps a key to a set of objects.
 type index[K comparable] map[K]map[types.UID]bool
 
 func (x index[K]) add(key K, uid types.UID) {
@@ -76,7 +78,7 @@ func (x index[K]) remove(key K, uid types.UID) {
 	}
 }
 
-// controllerOf returns the UID of an object's controller if it is of a kind, otherwise "".
+// controllerOf returns the UID of an object's controller if the controller has the given kind, and "" otherwise.
 func controllerOf(o metav1.Object, kind string) types.UID {
 	if ref := metav1.GetControllerOfNoCopy(o); ref != nil && ref.Kind == kind {
 		return ref.UID
@@ -140,7 +142,7 @@ func (c *rayCache) removeRayJob(j *rayv1.RayJob) {
 	c.markRayJob(j)
 }
 
-// markRayJob marks the gang of a RayJob as changed, which is that of the RayCluster that it selects, if any.
+// markRayJob marks the gang of a RayJob as changed. If the job selects an existing RayCluster, it also marks the gang of that cluster.
 func (c *rayCache) markRayJob(j *rayv1.RayJob) {
 	c.markWorkload(j.UID)
 	if cluster, selects := selectedCluster(j); selects {
@@ -159,7 +161,7 @@ func selectedCluster(j *rayv1.RayJob) (name types.NamespacedName, selects bool) 
 	}, len(j.Spec.ClusterSelector) > 0
 }
 
-// EndedFieldConflicts returns the RayClusters with the annotation of a field conflict that has ended.
+// EndedFieldConflicts returns the RayClusters that are still annotated with a field conflict that has ended.
 func (c *rayCache) EndedFieldConflicts(now time.Time) []snapshot.ObjectRef {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -173,9 +175,8 @@ func (c *rayCache) EndedFieldConflicts(now time.Time) []snapshot.ObjectRef {
 	return sortRefs(ended)
 }
 
-// Resumed returns the objects that capmgr suspended and that have been resumed, by a user or, in case of a RayService,
-// by capmgr. Their suspension annotation must be removed: it would be taken for the reason of the user's next
-// suspension.
+// Resumed returns the objects that capmgr suspended and that have since been resumed, either by a user or, for a RayService, by capmgr.
+// Their suspension annotation has to be removed, or it would be mistaken for the reason the next time that the user suspends them.
 func (c *rayCache) Resumed() []snapshot.ObjectRef {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -199,13 +200,14 @@ func (c *rayCache) Resumed() []snapshot.ObjectRef {
 	return sortRefs(resumed)
 }
 
-// ServicesWithDeletedClusters returns the RayServices that an earlier version of capmgr preempted by their own field.
+// ServicesWithDeletedClusters returns the RayServices that an earlier version of capmgr preempted by setting spec.suspend on the RayService
+// itself.
 func (c *rayCache) ServicesWithDeletedClusters() []snapshot.ObjectRef {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var found []snapshot.ObjectRef
 	for _, s := range c.services {
-		// With both fields, a user has suspended it since.
+		// If both fields are set, a user has suspended the service since then.
 		if s.Spec.Suspend && isSuspendedByCapmgr(s) &&
 			!ptr.Deref(s.Spec.RayClusterSpec.Suspend, false) && s.DeletionTimestamp == nil {
 			found = append(found, rayRef("RayService", s))
@@ -214,7 +216,8 @@ func (c *rayCache) ServicesWithDeletedClusters() []snapshot.ObjectRef {
 	return sortRefs(found)
 }
 
-// isServiceSuspended reads the clusters as well: since KubeRay 1.7 they do not follow the field of their RayService.
+// isServiceSuspended reports whether a RayService or any of its clusters is suspended. The clusters have to be checked too, because since
+// KubeRay 1.7 they no longer follow the field of their RayService.
 func (c *rayCache) isServiceSuspended(s *rayv1.RayService) bool {
 	if s.Spec.Suspend || ptr.Deref(s.Spec.RayClusterSpec.Suspend, false) {
 		return true
@@ -257,7 +260,8 @@ func (c *rayCache) RayServices() cache.ResourceEventHandler {
 	})
 }
 
-// markRayJobs marks all RayJobs as changed: whether one starts suspended may depend on the ancestors of its queue.
+// markRayJobs marks all RayJobs as changed. That is needed when a queue changes, because whether a RayJob starts suspended may depend on
+// the ancestors of its queue.
 func (c *rayCache) markRayJobs() {
 	for uid := range c.jobs {
 		c.markWorkload(uid)
@@ -283,7 +287,7 @@ func (c *rayCache) clusterSelectedBy(job types.UID) *rayv1.RayCluster {
 	return nil
 }
 
-// jobsSelecting returns the unfinished RayJobs that run on an existing RayCluster by its name, and submit with a pod.
+// jobsSelecting returns the unfinished RayJobs that select an existing RayCluster by name, and that use a submitter pod.
 func (c *rayCache) jobsSelecting(rc *rayv1.RayCluster) (jobs []*rayv1.RayJob) {
 	for uid := range c.jobsBySelector[types.NamespacedName{Namespace: rc.Namespace, Name: rc.Name}] {
 		j := c.jobs[uid]

@@ -9,8 +9,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// raySettings returns what holds for some of KubeRay's objects, the top one first, and the owners above them. They are
-// incomplete while an owner is not in the cache yet, as in lineageOf.
+// raySettings returns the settings that apply to a chain of KubeRay objects, including the settings of the owners above them. objects
+// begins with the topmost one. As in lineageOf, complete is false while an owner is not in the cache yet.
 func (c *rayCache) raySettings(objects []metav1.Object, spec *rayv1.RayClusterSpec) (s ray.Settings, complete bool) {
 	controller, templates := linkOf(objects[0]), ray.Templates(spec)
 	c.owners.need(controller.kind)
@@ -28,7 +28,8 @@ func (c *rayCache) raySettings(objects []metav1.Object, spec *rayv1.RayClusterSp
 	return ray.SettingsOf(objects, templates), complete
 }
 
-// markRayObjects marks the RayJobs and RayClusters as changed that an owner in a namespace may control; "": all.
+// markRayObjects marks all RayJobs and RayClusters in a namespace as changed, because an owner there may control any of them. An empty
+// namespace means all namespaces.
 func (c *rayCache) markRayObjects(namespace string) {
 	for _, j := range c.jobs {
 		if namespace == "" || j.Namespace == namespace {

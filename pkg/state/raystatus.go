@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
-// setRayStatus sets what the head reports of a gang, its pods and its worker groups.
+// setRayStatus copies what the Ray head reports to a gang, its pods and its worker groups.
 func (b *rayGangBuilder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 	head := b.heads.byCluster[rc.UID]
 	if head == nil {
@@ -98,9 +98,8 @@ func (s groupSample) describes(spec *rayv1.WorkerGroupSpec) bool {
 		maps.Equal(s.spec.Labels, spec.Labels) && reflect.DeepEqual(&s.spec.Template, &spec.Template)
 }
 
-// demandGroup describes the next worker of a group. A node reports more than the spec says, such as the model of its GPU.
-// That is remembered when the last node is gone, or else the group would be tried again and again for work that it cannot
-// run.
+// demandGroup describes the next worker of a group. A running node reports more than the spec says, such as its GPU model. That is
+// remembered after the last node is gone, because otherwise the group would be tried again and again for work that it cannot run.
 func (h *rayHead) demandGroup(rc *rayv1.RayCluster, w *snapshot.WorkerGroup) demand.Group {
 	spec, nodes := &rc.Spec.WorkerGroupSpecs[w.Index], h.status.State.Nodes
 	group := demand.Group{

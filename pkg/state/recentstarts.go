@@ -9,11 +9,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// recentStarts holds the demand that spare capacity follows. It counts pods that have started, and not those that were
-// created, because work that may never run must not cost a node.
+// recentStarts holds the demand that spare capacity follows. It counts pods when they start and not when they are created, because work
+// that may never run must not cause a node to be bought.
 type recentStarts struct {
 	counted map[string]bool // This has the UIDs of all pods in batches. It is nil while nothing follows the demand.
-	batches []startBatch    // They are sorted.
+	batches []startBatch    // The batches are sorted, oldest first.
 	// batchesOfKind counts the batches of each kind, so that no cycle has to read all of them.
 	batchesOfKind map[startKind]int
 	// published has one entry for each batch. Snapshots share it, so it is copied before it is changed.
@@ -21,7 +21,7 @@ type recentStarts struct {
 	isShared  bool
 }
 
-// startBatch is equal pods that started in the same second. A large cluster has far fewer batches than pods.
+// startBatch is a set of equal pods that started in the same second. A large cluster has far fewer batches than pods.
 type startBatch struct {
 	startKind
 	uids []string
@@ -74,7 +74,7 @@ func (h *recentStarts) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang, 
 	snap.RecentStarts, h.isShared = h.published, true
 }
 
-// add counts the start of a pod on a node, which is nil if it no longer exists.
+// add counts the start of a pod. n is the pod's node, or nil if that node no longer exists.
 func (h *recentStarts) add(p *snapshot.Pod, queue string, n *snapshot.Node) {
 	batch := startBatch{startKind: startKind{request: p.Request}, first: p, queue: queue}
 	batch.needsDevices = p.Sharing.Count > 0 || len(p.Object.Spec.ResourceClaims) > 0

@@ -7,7 +7,7 @@ import (
 // refusedBindFor is how long the cache remembers that a bind to a node was refused.
 const refusedBindFor = 10 * time.Minute
 
-// RecordRefusedBind records that the API server refused to bind a pod to a node, as an admission policy does.
+// RecordRefusedBind records that the API server refused to bind a pod to a node, for example because of an admission policy.
 func (h *history) RecordRefusedBind(node string, at time.Time) {
 	h.change(func() {
 		h.timers.Set(refusedBindTimer(node), at.Add(refusedBindFor))

@@ -18,11 +18,11 @@ type relocation struct {
 	at time.Time
 }
 
-// replacementTimeout is how long a controller may take to replace relocated pods: their grace period, and some time to
-// create others.
+// replacementTimeout is how long a controller may take to replace relocated pods. It covers their grace period and some time to create the
+// new pods.
 const replacementTimeout = 5 * time.Minute
 
-// relocationTimeout is how long replacements that do not start are served before the turn of their queue.
+// relocationTimeout is how long the replacements are served ahead of their queue's turn if they do not start.
 const relocationTimeout = time.Hour
 
 // RecordRelocation records that pods of a gang are about to be evicted because they fit on other nodes.

@@ -28,8 +28,8 @@ func (c *ownerCache) isReplaced(p *pod) bool {
 // defaultBackoffLimit is what the API server sets for a Job without spec.backoffLimit.
 const defaultBackoffLimit = 6
 
-// survivesEvictions reports whether a Job goes on if all of its pods are evicted once. The Job controller counts each
-// of them as a failure, unless the Job's podFailurePolicy says otherwise.
+// survivesEvictions reports whether a Job continues after all of its pods have been evicted once. The Job controller counts each evicted
+// pod as a failure, unless the Job's podFailurePolicy says otherwise.
 func survivesEvictions(j *batchv1.Job) bool {
 	if j.Spec.Completions == nil && j.Status.Succeeded > 0 { // After its first success, such a Job creates no pods.
 		return false
@@ -129,8 +129,8 @@ func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
 	}
 }
 
-// losesNode reports whether the end of its node had been announced when a pod began to terminate. before is the pod in
-// the last snapshot, or nil. The answer does not change later, so that no event of a node has to mark a gang.
+// losesNode reports whether the end of a pod's node had already been announced when the pod began to terminate. before is the pod in the
+// last snapshot, or nil. The answer never changes afterwards, so node events do not have to mark gangs.
 func (b *gangBuilder) losesNode(p, before *snapshot.Pod) bool {
 	if before != nil && before.Terminating {
 		return before.LosesNode

@@ -11,8 +11,9 @@ import (
 // kaiSchedulerName is among capmgr's scheduler names if it has taken the place of KAI Scheduler.
 const kaiSchedulerName = "kai-scheduler"
 
-// reservedGroup returns the group of a reservation pod that KAI Scheduler has left. It is a holder like capmgr's own,
-// because nothing else would delete it. A KAI Scheduler that runs beside capmgr keeps its reservation pods.
+// reservedGroup returns the GPU group of a reservation pod that KAI Scheduler has left behind. capmgr treats such a pod like one of its own
+// holders, because nothing else would ever delete it. If KAI Scheduler still runs alongside capmgr, the pods remain KAI's, and the result
+// is "".
 func (c *settings) reservedGroup(p *corev1.Pod) string {
 	if !c.schedulerNames[kaiSchedulerName] {
 		return ""
@@ -20,8 +21,9 @@ func (c *settings) reservedGroup(p *corev1.Pod) string {
 	return sharing.ReservedGroup(p)
 }
 
-// indexReservationPod updates the index when a pod in the namespace of reservation pods changes from old to p, of which
-// one may be nil. The groups of the pods that KAI Scheduler has bound depend on it.
+// indexReservationPod updates the index when a pod in the namespace of reservation pods changes from old to p. Either of them may be nil.
+// It also marks the other pods on the node that share GPUs, because the GPU groups of pods that KAI Scheduler has bound depend on the
+// index.
 func (c *podCache) indexReservationPod(old, p *pod) {
 	if old != nil && c.reservations[old.heldGPU] == old {
 		delete(c.reservations, old.heldGPU)
@@ -38,8 +40,8 @@ func (c *podCache) indexReservationPod(old, p *pod) {
 	}
 }
 
-// reservedGroupsOf returns the groups of a pod that KAI Scheduler has bound. One without a known reservation pod is
-// left out: the pod would be evicted for the lack of a holder.
+// reservedGroupsOf returns the GPU groups of a pod that KAI Scheduler has bound. A group without a known reservation pod is left out,
+// because the pod would otherwise be evicted for having no holder.
 func (c *podCache) reservedGroupsOf(p *pod) []string {
 	if len(c.reservations) == 0 || p.heldGPU != "" {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// SavedGang is the part of a gang's record that the next leader needs, because neither the objects of the gang nor its
-// pods tell it. Each field must be omitted from JSON when it is zero.
+// SavedGang is the part of a gang's record that the next leader needs, because it cannot be derived from the gang's objects or pods. Each
+// field must be omitted from JSON when it is zero.
 type SavedGang struct {
 	// WaitingSince is when the gang lost pods or asked for more. It is zero if the gang has waited since its creation.
 	WaitingSince time.Time `json:"waitingSince,omitzero"`
@@ -35,8 +35,8 @@ type SavedGang struct {
 	Preempted snapshot.RecentPreemption `json:"preempted,omitzero"`
 }
 
-// equal reports whether two values are stored in the same way. The operator == is not enough, because it tells a time
-// from the same time after it was parsed.
+// equal reports whether two values are stored in the same way. The == operator is not enough, because a time is no longer == to itself
+// after it has been encoded and parsed.
 func (g SavedGang) equal(other SavedGang) bool {
 	if g == other {
 		return true
@@ -57,7 +57,7 @@ func (g SavedGang) rank() int {
 const (
 	// saveAfter is how long a gang has to wait before its wait is saved. Most waits are shorter, and not worth a write.
 	saveAfter = time.Minute
-	// maxSavedGangs bounds the size of the ConfigMap. Gangs that are left out wait since the restart, as if they had
+	// maxSavedGangs limits the size of the ConfigMap. For gangs that are left out, the wait starts again at the restart, as if they had
 	// just been preempted.
 	maxSavedGangs = 2000
 )

@@ -10,19 +10,19 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// SavedState is what a leader persists for the next one, because no object of the cluster keeps it: a CapacityRequest
-// is deleted with its gang, and a node when it is idle.
+// SavedState is what a leader persists for the next one, because no object in the cluster keeps it for long enough. For example, a
+// CapacityRequest is deleted together with its gang, and a node is deleted when it is idle.
 type SavedState struct {
 	// Purchases has the purchases within snapshot.PurchaseWindow, oldest first.
 	Purchases []PurchaseRecord `json:"purchases,omitempty"`
 
-	NodeTemplates map[string]ObservedNodeTemplate `json:"nodeTemplates,omitempty"` // By node group.
-	Preemptions   map[string]Preemption           `json:"preemptions,omitempty"`   // By gang.
-	Gangs         map[string]SavedGang            `json:"gangs,omitempty"`         // By gang.
+	NodeTemplates map[string]ObservedNodeTemplate `json:"nodeTemplates,omitempty"` // The key is the node group.
+	Preemptions   map[string]Preemption           `json:"preemptions,omitempty"`   // The key is the gang ID.
+	Gangs         map[string]SavedGang            `json:"gangs,omitempty"`         // The key is the gang ID.
 	MissingQueues map[string]time.Time            `json:"missingQueues,omitempty"` // See snapshot.Snapshot.
 	Rejections    []SavedRejection                `json:"rejections,omitempty"`
 
-	// InterruptedPools has when an interrupted instance was last seen, by capacity type, instance type and zone.
+	// InterruptedPools records when an interrupted instance was last seen, for each combination of capacity type, instance type and zone.
 	InterruptedPools map[string]time.Time `json:"interruptedPools,omitempty"`
 	// Series has the runtimes of recurring work.
 	Series map[string]Series `json:"series,omitempty"`
@@ -79,7 +79,7 @@ func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 }
 
 func (m *memories) restore(saved SavedState, groups []v1alpha1.NodeGroup) {
-	for _, g := range groups { // The templates of former groups would fill the ConfigMap.
+	for _, g := range groups { // Groups that are no longer configured are dropped, or they would fill the ConfigMap.
 		if t, observed := saved.NodeTemplates[g.Name]; observed {
 			m.groupHistory.templates[g.Name] = t
 		}

@@ -17,7 +17,7 @@ import (
 // gpuMemoryLabel is the memory of one GPU of a node in MiB. GPU Feature Discovery sets it.
 const gpuMemoryLabel = "nvidia.com/gpu.memory"
 
-// readSharing sets what the object says of shared GPUs.
+// readSharing reads from the pod object which GPUs the pod shares or holds.
 func (p *pod) readSharing(systemNamespace string) {
 	p.heldGPU = sharing.HeldGroup(p.object, systemNamespace)
 	if p.heldGPU != "" {
@@ -27,8 +27,8 @@ func (p *pod) readSharing(systemNamespace string) {
 	p.sharedGPUs, _ = sharing.RequestOf(p.object) // validateSharing reports the error.
 }
 
-// validateSharing makes a gang invalid if one of its pods requests a part of a GPU in a wrong way, because the pod
-// would run without any.
+// validateSharing makes a gang invalid if one of its pods has an invalid request for a part of a GPU. Such a pod would otherwise run
+// without any GPU.
 func validateSharing(g *snapshot.Gang) {
 	validate := func(p *snapshot.Pod) {
 		if g.Invalid != "" || p == nil || p.Object == nil {
@@ -46,8 +46,8 @@ func validateSharing(g *snapshot.Gang) {
 	}
 }
 
-// setSharedGPUs adds what a pod requests of shared GPUs. Of its memory, a pending pod uses the part that it is of the
-// smallest GPU: that is the most which its queue may have to provide.
+// setSharedGPUs adds a pod's request for shared GPUs. A request for memory is converted to a fraction of a GPU. For a pending pod, the
+// fraction is computed for the smallest GPU, because that is the most that its queue may have to provide.
 func (c *gpuCache) setSharedGPUs(p *snapshot.Pod, r sharing.Request) {
 	if r.GPUs == 0 {
 		return
@@ -83,9 +83,11 @@ func (a *assumptions) gpuGroupsOf(p *pod) []string {
 	return a.pods.reservedGroupsOf(p)
 }
 
-// checkHolders returns the pods of a node with corrected holders of shared GPUs: one without pods that share its GPU
-// uses the GPU until it is deleted. It also returns the groups of GPUs that have lost their holder, and those whose
-// holder is being created.
+// checkHolders compares the holders of shared GPUs on a node with the pods that share those GPUs.
+//
+// A holder normally requests nothing, because its GPU is charged to the sharing pods. If those are all gone, the holder still blocks the
+// whole GPU until it is deleted, so corrected contains it as a terminating pod with one GPU. unheld names the GPU groups that have lost
+// their holder, and starting names the groups whose holder is still being created.
 func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, starting []string) {
 	if !slices.ContainsFunc(pods,
 		func(p *snapshot.Pod) bool { return len(p.Sharing.Groups) > 0 || p.Sharing.HeldGroup != "" }) {
@@ -164,8 +166,7 @@ func (a *assumptions) UnusedGPUHolders() (holders []*corev1.Pod) {
 	return sortPods(holders)
 }
 
-// gpuMemoryOf returns the memory of one GPU of a node in bytes, or 0 if it is unknown. group is the node group of the
-// node.
+// gpuMemoryOf returns the memory of one GPU of a node in bytes, or 0 if it is unknown. group is the node's node group.
 func (c *gpuCache) gpuMemoryOf(node *corev1.Node, group string) int64 {
 	report := c.reports[node.Name]
 	if report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
@@ -177,8 +178,8 @@ func (c *gpuCache) gpuMemoryOf(node *corev1.Node, group string) int64 {
 	return c.groups.observed[group].Template.GPUMemory
 }
 
-// updateLeastMemory finds the smallest GPU of nodes and node groups. All gangs may have pods that request a part of
-// it.
+// updateLeastMemory finds the memory of the smallest GPU among all nodes and node groups. If that changes, all gangs are marked, because
+// any of them may have pods that request GPU memory.
 func (c *gpuCache) updateLeastMemory() {
 	if !c.stale.gpuMemory && len(c.stale.joinedNodes) == 0 {
 		return

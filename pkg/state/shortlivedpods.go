@@ -16,10 +16,10 @@ const (
 	shortLivedKeptFor = time.Minute
 )
 
-// shortLivedPods has the pods that users deleted soon after capmgr had bound them.
+// shortLivedPods tracks the pods that users deleted soon after capmgr had bound them.
 type shortLivedPods struct {
-	pending     []deletedPod           // The deletions since the last snapshot.
-	byNamespace map[string][]time.Time // The times of the deletions, oldest first.
+	pending     []deletedPod           // pending holds the deletions since the last snapshot.
+	byNamespace map[string][]time.Time // byNamespace holds the times of the deletions, oldest first.
 }
 
 func newShortLivedPods() shortLivedPods {
@@ -29,10 +29,10 @@ func newShortLivedPods() shortLivedPods {
 type deletedPod struct {
 	namespace string
 	started   time.Time // This is zero if the pod has only just been bound.
-	deleted   time.Time // When the deletion was requested. This is zero if that was just now.
+	deleted   time.Time // This is when the deletion was requested. It is zero if that was just now.
 }
 
-// observeDeletion counts a pod that was deleted although it had not finished. One that capmgr removed does not count.
+// observeDeletion records the deletion of a pod that had not finished. Pods that capmgr removed itself do not count.
 func (c *Cache) observeDeletion(deleted *corev1.Pod) {
 	p := c.podCache.byUID[deleted.UID]
 	if p == nil || !p.ours || c.assumptions.byPod[deleted.UID].removal != notRemoved {

@@ -38,9 +38,9 @@ func daemonProfile(config *v1alpha1.NodeGroup, group cloud.NodeGroup) string {
 	return strings.Join(slices.Compact(traits), "\n")
 }
 
-// similarTemplate returns the observed template of another node group with the same daemonProfile, or nil if there is
-// none. It prefers a group with the same instance type. Without it, every group would learn from a failed purchase of
-// its own that a gang does not fit beside the DaemonSets.
+// similarTemplate returns the observed template of another node group with the same daemonProfile, or nil if there is none. It prefers a
+// group with the same instance type. Without this, each group would need a failed purchase of its own to learn that a gang does not fit
+// beside the DaemonSets.
 func (b *groupBuilder) similarTemplate(config *v1alpha1.NodeGroup, group cloud.NodeGroup) *ObservedNodeTemplate {
 	if b.templatesByProfile == nil {
 		b.templatesByProfile = map[string][]*ObservedNodeTemplate{}

@@ -10,7 +10,7 @@ import (
 // maxSingleUpdates limits how many changes are inserted one by one. For more, sorting the list again is cheaper.
 const maxSingleUpdates = 256
 
-// update returns a copy of a list sorted by name, without the removed elements and with the added ones.
+// update returns a copy of a list that is sorted by name, with the removed elements taken out and the added ones put in.
 func update[T any](list, removed, added []*T, name func(*T) string) []*T {
 	list = slices.Clone(list)
 	if len(removed)+len(added) > maxSingleUpdates {

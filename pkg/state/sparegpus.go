@@ -12,10 +12,11 @@ import (
 // than a long idle time does, because the number follows the demand.
 
 const (
-	// spareFactor is how many standard deviations of the demand during one boot are kept free. That covers about nine in
-	// ten of such periods.
+	// spareFactor is how many standard deviations of the demand during one boot time are kept free. That is enough in about nine out of ten
+	// such periods.
 	spareFactor = 1.5
-	// minBusyMinutes is in how many minutes of the last hour pods must have started. A few jobs do not show that more follow.
+	// minBusyMinutes is the number of distinct minutes in the last hour in which pods must have started. A few jobs are no evidence that
+	// more will follow.
 	minBusyMinutes = 4
 	spareName      = "spare-gpus"
 )
@@ -57,7 +58,7 @@ func (b *bufferBuilder) addSpareGPUs(starts *recentStarts) {
 	b.snapshot.Buffers = []snapshot.Buffer{{Gang: g, SpareFactor: spareFactor, MaxPods: most, MaxPercent: percent}}
 }
 
-// standInFor returns a pod that needs the same nodes as another one, but none of its volumes, ports or neighbors.
+// standInFor returns a pod that needs the same kind of node as p, but has none of its volumes, ports or requirements on other pods.
 func standInFor(p *corev1.Pod) *corev1.Pod {
 	bare := func(containers []corev1.Container) (out []corev1.Container) {
 		for _, c := range containers {

@@ -30,8 +30,8 @@ const (
 	laterPodsTimeout = 10 * time.Minute
 )
 
-// dueParts returns the parts that have to run now, or as soon as others are ready. A part is not due while it waits for
-// the end of another one, directly or not.
+// dueParts returns the parts that have to run now, or as soon as other parts are ready. A part is not due while it waits, directly or
+// indirectly, for another part to finish.
 func (b *gangBuilder) dueParts(l *kinds.Layout, states map[string]*partState) map[string]bool {
 	due, allDue := make(map[string]bool, len(l.Parts)), true
 	for k := range l.Parts {
@@ -67,8 +67,8 @@ func (b *gangBuilder) buysOnlyForPods() bool {
 	})
 }
 
-// expectLaterPods plans the pods of the minimum that wait for other pods of their gang, until the wait has lasted too
-// long. From then on they are missing like any others, or no longer needed if their part is elastic.
+// expectLaterPods plans the pods of the minimum that are created only after other pods of their gang run. It stops doing so when the wait
+// has lasted too long. From then on, they count as missing like any other pods, or are no longer required if their part is elastic.
 func (b *gangBuilder) expectLaterPods(g *snapshot.Gang, l *kinds.Layout, states map[string]*partState) {
 	first := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return !p.Terminating })
 	if first < 0 || g.Deleted {
@@ -92,7 +92,7 @@ func (b *gangBuilder) expectLaterPods(g *snapshot.Gang, l *kinds.Layout, states 
 	}
 }
 
-// endOfWait returns when a gang stops waiting for later pods. It returns zero while they wait for capmgr, which has yet
+// endOfWait returns when a gang stops waiting for its later pods. It returns zero while the delay is capmgr's own, because capmgr has yet
 // to bind a pod of the minimum.
 func endOfWait(g *snapshot.Gang) time.Time {
 	var lastBound, lastReady time.Time
@@ -134,7 +134,7 @@ func (b *gangBuilder) expectPart(
 ) {
 	grp, blueprint := g.Group(part.Name), b.blueprintOfPart(part, existing, other)
 	surplus := map[int]int{}
-	peerLabels := map[int]map[string]string{} // The labels of a pod of each replica that has one.
+	peerLabels := map[int]map[string]string{} // This holds the labels of one existing pod for each replica that has any.
 	for _, p := range existing {
 		index := part.Index(p.Object.Labels)
 		surplus[index], peerLabels[index] = surplus[index]+1, p.Object.Labels
@@ -210,9 +210,9 @@ func (b *gangBuilder) expectedPod(g *snapshot.Gang, group string, object *corev1
 	return p
 }
 
-// dropStrayFollowers leaves out the pending pods of an exclusive replica whose first pod has no node. They select the
-// domain that the replica had before. Their operator replaces them if the first pod goes elsewhere, so they must not
-// keep it from doing that.
+// dropStrayFollowers leaves out the pending pods of an exclusive replica whose first pod has no node. These followers still select the
+// domain in which the replica ran before. Their operator replaces them if the first pod goes elsewhere, so they must not tie the first pod
+// to the old domain.
 func dropStrayFollowers(g *snapshot.Gang, l *kinds.Layout) {
 	for k := range l.Parts {
 		part := &l.Parts[k]

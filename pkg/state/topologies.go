@@ -6,10 +6,10 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// TopologyKind is that of the Topologies of KAI Scheduler.
+// TopologyKind is the kind of KAI Scheduler's Topology objects.
 var TopologyKind = schema.GroupVersionKind{Group: "kai.scheduler", Version: "v1alpha1", Kind: "Topology"}
 
-// topology is the levels of a Topology, the widest first.
+// topology holds the levels of a Topology, starting with the widest.
 type topology struct {
 	labels  []string
 	aliases []string // An entry is empty if its level has no alias.
@@ -35,7 +35,8 @@ func (c *topologyCache) Topologies() cache.ResourceEventHandler {
 	})
 }
 
-// readTopology ignores what has the wrong type: the API server has validated the object.
+// readTopology reads the levels of a Topology. It ignores values of the wrong type, because the API server has already validated the
+// object.
 func readTopology(o *unstructured.Unstructured) (t topology) {
 	levels, _, _ := unstructured.NestedSlice(o.Object, "spec", "levels")
 	for _, level := range levels {

@@ -13,8 +13,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// topologyOf returns the constraint in the annotations of an owner (subgroup "") or of a pod template, or nil if they
-// have none.
+// topologyOf returns the constraint in the annotations of an owner or a pod template, or nil if there is none. For an owner, subgroup is
+// "".
 func topologyOf(subgroup string, annotations map[string]string) *snapshot.TopologyConstraint {
 	name := annotations[v1alpha1.TopologyAnnotation]
 	required := annotations[v1alpha1.TopologyRequiredAnnotation]
@@ -30,8 +30,8 @@ func topologyOf(subgroup string, annotations map[string]string) *snapshot.Topolo
 	}
 }
 
-// setTopology completes the constraints that the builder of a gang has set, and adds those of pod templates.
-// Afterwards, either no pod has one, or all have one below the same root, and pods of a subgroup share theirs.
+// setTopology completes the constraints that have been set on a gang so far, and adds the constraints from its pod templates. Afterwards,
+// either no pod has a constraint, or every pod has one and all lead up to the same root. The pods of a subgroup share one constraint.
 func (b *gangBuilder) setTopology(g *snapshot.Gang) {
 	constrained := g.Topology != nil
 	for p := range podsAndTemplates(g) {
@@ -88,15 +88,15 @@ func podsAndTemplates(g *snapshot.Gang) iter.Seq[*snapshot.Pod] {
 // constraintTree has the constraints of one gang.
 type constraintTree struct {
 	topologies map[string]topology
-	top        *snapshot.TopologyConstraint // The constraint of the gang's owner.
+	top        *snapshot.TopologyConstraint // top is the constraint of the gang's owner.
 	bySubgroup map[string]*snapshot.TopologyConstraint
 
-	levels  []string // The constraints that have a level, as text.
-	invalid string   // What is wrong with the first invalid constraint.
+	levels  []string // levels describes, as text for the hash, the constraints that have a level.
+	invalid string   // invalid says what is wrong with the first invalid constraint.
 }
 
-// setRoot sets the constraint of the whole gang. The submitter of a RayJob is exempt from that of its owner: it does
-// not take part in the work, and does not tolerate the taints of GPU nodes.
+// setRoot sets the constraint of the whole gang. The submitter of a RayJob is exempt from the owner's constraint, because it takes no part
+// in the work and does not tolerate the taints of GPU nodes.
 func (t *constraintTree) setRoot(g *snapshot.Gang) {
 	top := *cmp.Or(g.Topology, &snapshot.TopologyConstraint{})
 	t.top, g.Topology = &top, &top
@@ -107,7 +107,7 @@ func (t *constraintTree) setRoot(g *snapshot.Gang) {
 	t.resolve(t.top)
 }
 
-// add returns the completed constraint of a subgroup; for nil, that of the owner.
+// add returns the completed constraint of a subgroup. If written is nil, it returns the owner's constraint.
 func (t *constraintTree) add(written *snapshot.TopologyConstraint) *snapshot.TopologyConstraint {
 	if written == nil {
 		return t.top
@@ -123,7 +123,7 @@ func (t *constraintTree) add(written *snapshot.TopologyConstraint) *snapshot.Top
 	return &c
 }
 
-// resolve looks up the levels of a constraint, unless it has them. Levels without a Topology are ignored, as in KAI.
+// resolve looks up the levels of a constraint, unless they are already set. Levels without a Topology are ignored, as in KAI Scheduler.
 func (t *constraintTree) resolve(c *snapshot.TopologyConstraint) {
 	if c.Levels == nil && c.Topology != "" && (c.RequiredLevel != "" || c.PreferredLevel != "") {
 		found, exists := t.topologies[c.Topology]
@@ -139,7 +139,8 @@ func (t *constraintTree) resolve(c *snapshot.TopologyConstraint) {
 	}
 }
 
-// depth returns the number of levels down to one that is named by its label or alias, 0 for none.
+// depth returns the position, counted from 1, of the level with the given label or alias. It returns 0 if no level is given, and also if
+// the level does not exist, which makes the tree invalid.
 func (t *constraintTree) depth(c *snapshot.TopologyConstraint, in topology, level string) int {
 	if level == "" {
 		return 0

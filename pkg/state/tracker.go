@@ -14,7 +14,7 @@ type tracker struct {
 	changed chan struct{}
 
 	mu       sync.Mutex
-	revision uint64 // The number of changes so far.
+	revision uint64 // This counts the changes so far.
 	stale    staleSet
 	timers   deadline.Queue[timer]
 }
@@ -57,7 +57,7 @@ func (t *tracker) change(apply func()) {
 // changeIf is like change, but asks for a scheduling cycle only if apply returns true.
 func (t *tracker) changeIf(apply func() bool) {
 	t.mu.Lock()
-	defer t.mu.Unlock() // The manager goes on after a panic in apply.
+	defer t.mu.Unlock() // The lock must be released even if apply panics, because the manager keeps running.
 	if !apply() {
 		return
 	}

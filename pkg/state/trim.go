@@ -12,8 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// Trim is the transform of informers: it removes what neither the Cache nor the fit check reads. Pods would take
-// several times the memory otherwise.
+// Trim is the transform function for informers. It removes the fields that neither the Cache nor the fit check reads. Without it, pods
+// would take several times as much memory.
 func Trim(o any) (any, error) {
 	if accessor, err := meta.Accessor(o); err == nil {
 		accessor.SetManagedFields(nil)
@@ -53,8 +53,8 @@ func trimPod(p *corev1.Pod) {
 	}
 }
 
-// TrimPodSpec removes from the spec of a pod what Trim removes, among it everything that may have secrets: environment,
-// commands and arguments.
+// TrimPodSpec trims the spec of a pod in the same way as Trim. That removes everything that may contain secrets: the environment, commands
+// and arguments.
 func TrimPodSpec(spec *corev1.PodSpec) {
 	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
 		for k := range containers {
@@ -65,7 +65,7 @@ func TrimPodSpec(spec *corev1.PodSpec) {
 				return len(m.BindMountOptions) == 0
 			})
 			if equality.Semantic.DeepEqual(c.Resources.Limits, c.Resources.Requests) {
-				c.Resources.Limits = c.Resources.Requests // one map instead of two
+				c.Resources.Limits = c.Resources.Requests // Sharing one map saves memory.
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func TrimPodSpec(spec *corev1.PodSpec) {
 	})
 }
 
-// without returns a copy without some elements. The others keep no memory.
+// without returns a copy of a slice without the elements to drop. It allocates a new array, so that the dropped elements use no memory.
 func without[T any](all []T, drop func(T) bool) []T {
 	return append([]T(nil), slices.DeleteFunc(all, drop)...)
 }

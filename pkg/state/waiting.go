@@ -6,9 +6,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// setWaitingSince sets since when a gang has been waiting for capacity: since its creation, or since it lost pods or
-// asked for more of them. Otherwise, others would be evicted for a gang that has just been preempted, as if it had
-// waited for all the time that it ran. before is the gang in the last snapshot, or nil.
+// setWaitingSince records when a gang began to wait for capacity: at its creation, or when it lost pods or asked for more. If the wait
+// always counted from the creation, a gang that has just been preempted would seem to have waited for all the time that it ran, and others
+// would be evicted for it. before is the gang in the last snapshot, or nil.
 func (r *gangRecord) setWaitingSince(g, before *snapshot.Gang, now time.Time) {
 	if !lacksPods(g) {
 		r.saved.WaitingSince = time.Time{}
@@ -59,8 +59,8 @@ func lacksPods(g *snapshot.Gang) bool {
 	return false
 }
 
-// isBound reports whether the API server has recorded the node of a pod that stays there for now. Otherwise each failed
-// attempt to bind a gang would look like the loss of its pods.
+// isBound reports whether the API server has recorded a node for the pod, and the pod is staying there for now. An assumed bind does not
+// count, because each failed attempt to bind a gang would then look like a loss of pods.
 func isBound(p *snapshot.Pod) bool {
 	return p.Object.Spec.NodeName != "" && (!p.Terminating || p.EvictionRequested)
 }
@@ -74,8 +74,8 @@ func boundPods(g *snapshot.Gang) (n int) {
 	return n
 }
 
-// firstPending returns when the oldest pending pod of a gang was created, or zero if it has none. The workers of Ray's
-// autoscaler do not count, because they are created only after their wait has earned them capacity.
+// firstPending returns when the oldest pending pod of a gang was created, or zero if it has none. Workers that Ray's autoscaler manages do
+// not count, because they are created only after their gang has already waited for the capacity.
 func firstPending(g *snapshot.Gang) (created time.Time) {
 	for _, p := range g.Members {
 		if grp := g.Group(p.Group); g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && grp != nil && grp.Workers != nil {

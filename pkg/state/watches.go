@@ -7,23 +7,23 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Any kind can own pods. The Cache notes those that owner references name, and an informer is started for each one. So
-// a cluster pays only for the operators that it uses, and they can be installed at any time.
+// Objects of any kind can own pods. The Cache records the kinds that owner references name, and an informer is started for each of them. A
+// cluster therefore pays only for the operators that it uses, and operators can be installed at any time.
 
-// WatchState says whether the Cache gets the objects of a kind.
+// WatchState says whether the Cache receives the objects of a kind.
 type WatchState int
 
-// The states of a kind that an object has named.
+// These are the states of a kind that an owner reference has named.
 const (
-	// Needed is a kind without an informer yet. Pods below its objects wait.
+	// Needed means that the kind has no informer yet. The pods that its objects own have to wait.
 	Needed WatchState = iota + 1
-	// Watched is a kind whose objects the Cache has.
+	// Watched means that the Cache has the objects of the kind.
 	Watched
-	// Unreadable is a kind that the API server does not serve, or that capmgr may not list. Its objects are ignored.
+	// Unreadable means that the API server does not serve the kind, or that capmgr may not list it. Its objects are ignored.
 	Unreadable
 )
 
-// watches has the states of kinds.
+// watches holds the WatchState of each kind.
 type watches struct {
 	states map[schema.GroupKind]WatchState
 	needed chan struct{} // This is nil if no informers are started, as in a simulation.
@@ -57,12 +57,12 @@ func (c *ownerCache) need(kind schema.GroupKind) {
 	}
 }
 
-// awaits reports whether a missing object of a kind is going to be delivered, if it exists.
+// awaits reports whether an informer will deliver the objects of a kind, so that it is worth waiting for one that is missing.
 func (c *ownerCache) awaits(kind schema.GroupKind) bool {
 	return c.states[kind] == Needed || c.states[kind] == Watched
 }
 
-// KindsIn returns the kinds in a state, by name.
+// KindsIn returns the kinds that are in the given state, sorted by name.
 func (c *ownerCache) KindsIn(state WatchState) (found []schema.GroupKind) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -43,14 +43,14 @@ func (x *workloadIndex) addPod(p *pod) {
 	x.markAsOwner(p)
 }
 
-// markAsOwner marks the workload of what a pod owns, whose root depends on the pod.
+// markAsOwner marks the workload of the objects that a pod owns, if there are any, because their root depends on the pod.
 func (x *workloadIndex) markAsOwner(p *pod) {
 	if x.byKey[p.object.UID] != nil || x.byRoot[p.object.UID] != nil {
 		x.markWorkload(p.object.UID)
 	}
 }
 
-// removePod removes a pod from its workload and node; nil has no effect.
+// removePod removes a pod from its workload and its node. It does nothing if the pod is nil.
 func (x *workloadIndex) removePod(p *pod) {
 	if p == nil {
 		return
@@ -62,7 +62,7 @@ func (x *workloadIndex) removePod(p *pod) {
 	x.last.publishPod(p, nil)
 }
 
-// podsOf returns the pods of the workloads with a root, by UID.
+// podsOf returns the pods of all workloads that have the given root, sorted by UID.
 func (x *workloadIndex) podsOf(root types.UID) (pods []*pod) {
 	for _, key := range x.byRoot[root] {
 		if w := x.byKey[key]; w != nil {
@@ -73,7 +73,8 @@ func (x *workloadIndex) podsOf(root types.UID) (pods []*pod) {
 	return pods
 }
 
-// workloadsByRoot has the sorted keys of the workloads of each root. Most roots have one, for which a set is too large.
+// workloadsByRoot holds the sorted keys of the workloads of each root. It uses slices, because most roots have only one workload and a set
+// would waste memory.
 type workloadsByRoot map[types.UID][]types.UID
 
 func (m workloadsByRoot) add(root, key types.UID) {
