@@ -36,7 +36,7 @@ type executor struct {
 // Apply carries out a plan. It skips the steps whose objects have changed since the decision.
 func (e *executor) Apply(p *plan.Plan) error { return e.ApplyWith(p, e.ApplyStep) }
 
-// ApplyWith is Apply with a function that wraps ApplyStep.
+// ApplyWith is like Apply, but carries out each step with the given function, which wraps ApplyStep.
 func (e *executor) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) error) error {
 	e.skipped = nil
 	e.manager.cache.RecordReservations(p.ReservedFor())
@@ -51,7 +51,7 @@ func (e *executor) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) err
 	return errors.Join(errs...)
 }
 
-// phaseOf orders steps as the executor starts them.
+// phaseOf orders steps in the way that the real executor starts them.
 func phaseOf(step plan.Step) int {
 	switch step.(type) {
 	case plan.Evict:
@@ -148,7 +148,7 @@ func (e *executor) bind(p *plan.Plan, b plan.Bind) error {
 	return errors.Join(errs...)
 }
 
-// shareGPUs gives a pod its shared GPUs, and creates their holders, as the executor does.
+// shareGPUs assigns a pod its shared GPUs and creates their holders, as the real executor does.
 func (e *executor) shareGPUs(a plan.Assignment, p *corev1.Pod) {
 	if len(a.GPUGroups) == 0 {
 		return

@@ -25,7 +25,7 @@ type bookkeeper struct {
 	reportedAt time.Time
 }
 
-// open continues from what was last saved.
+// open loads the ledger as it was last saved.
 //
 //nolint:contextcheck // A store in memory has nothing to cancel.
 func (b *bookkeeper) open(config *v1alpha1.Config) {
@@ -38,7 +38,7 @@ func (b *bookkeeper) open(config *v1alpha1.Config) {
 	b.accountant, b.writer, b.reportedAt = ledger.NewAccountant(l, config.Pricing.Nodes), writer, time.Time{}
 }
 
-// mustSucceed is for calls of a MemoryStore, which cannot fail while it has only one writer.
+// mustSucceed panics on an error from the MemoryStore, which cannot fail as long as it has only one writer.
 func mustSucceed(err error) {
 	if err != nil {
 		panic(fmt.Errorf("keep the ledger in memory: %w", err))
@@ -53,7 +53,7 @@ func (b *bookkeeper) report(cache *state.Cache, now time.Time) {
 	}
 }
 
-// pastUsage includes what was inherited. It is nil while nothing is known.
+// pastUsage returns the usage that the ledger has recorded, including the inherited usage. It returns nil while nothing is known.
 func (b *bookkeeper) pastUsage(now time.Time) *snapshot.PastUsage {
 	b.accountant.Advance(now)
 	usage := b.accountant.PastUsage(b.fairShare)
@@ -70,7 +70,7 @@ func (b *bookkeeper) pastUsage(now time.Time) *snapshot.PastUsage {
 		}
 		usage.Forecast = b.inherited.Forecast
 	}
-	// The hours behind the inherited shares are unknown, and a simulation is short compared with their window.
+	// The inherited shares are kept as they are. The hours behind them are unknown, and a simulation is short compared with their window.
 	usage.Allocation = b.inherited.Allocation
 	return usage
 }

@@ -27,13 +27,13 @@ type Clock struct {
 	// Events is what has been scheduled with At.
 	Events timeline.Events
 
-	requeueAt time.Time // when the last plan asked for another cycle
+	requeueAt time.Time // requeueAt is the time for which the last plan requested another cycle.
 }
 
-// At lets something happen at a time. Events of the same time happen in the order of the calls.
+// At schedules a function for the given time. Functions for the same time run in the order in which they were scheduled.
 func (c *Clock) At(at time.Time, do func() error) { c.Events.Add(at, do) }
 
-// Next returns when something happens next, or zero if nothing will.
+// Next returns the time of the next event, or zero if nothing more will happen.
 func (c *Clock) Next() time.Time {
 	next := timeline.Earliest(c.requeueAt, c.World.NextChange(), c.nextBoot(), c.Events.Next())
 	if !next.IsZero() && next.Before(c.World.Now) {
@@ -42,8 +42,8 @@ func (c *Clock) Next() time.Time {
 	return next
 }
 
-// Step moves the clock to the next event, and runs scheduling cycles until a plan has no steps. It returns false if
-// nothing happens any more.
+// Step moves the clock to the next event, and runs scheduling cycles until a plan has no steps. It returns false if there are no more
+// events.
 func (c *Clock) Step() (bool, error) {
 	next := c.Next()
 	if next.IsZero() {
@@ -52,7 +52,7 @@ func (c *Clock) Step() (bool, error) {
 	return true, c.StepTo(next)
 }
 
-// StepTo is Step for a caller that has already asked Next for the time.
+// StepTo is like Step, for a caller that has already obtained the time from Next.
 func (c *Clock) StepTo(next time.Time) error {
 	if err := c.advance(next); err != nil {
 		return err
@@ -87,7 +87,7 @@ func (c *Clock) RunUntil(end time.Time) error {
 		c.World.Now.Format(time.RFC3339), maxCycles)
 }
 
-// advance moves the clock, and lets everything happen that is due by then, except for scheduling cycles.
+// advance moves the clock, and carries out everything that is due by then, except for scheduling cycles.
 func (c *Clock) advance(to time.Time) error {
 	c.requeueAt = time.Time{}
 	c.World.Advance(to)
@@ -153,12 +153,12 @@ func (c *Clock) nextBoot() (next time.Time) {
 	return next
 }
 
-// arrival returns when another autoscaler has added the nodes of a request.
+// arrival returns when another autoscaler will have added the nodes of a request.
 func (c *Clock) arrival(r requestedNodes) time.Time {
 	return r.at.Add(c.BootTime(r.group, &Instance{ID: r.request, Launched: r.at}))
 }
 
-// boot registers the nodes that have started by now, with their GPUs.
+// boot registers the nodes that have booted by now, and advertises their GPUs.
 func (c *Clock) boot() {
 	w, booted := c.World, false
 	for _, name := range sorted(w.Groups) {

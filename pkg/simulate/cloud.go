@@ -6,7 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// Cloud is the cloud provider.
+// Cloud is the simulated cloud provider.
 type Cloud struct {
 	// Groups has the node groups by their names in the configuration.
 	Groups map[string]*Group

@@ -10,7 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// scheduleEnds adds the known ends of running gangs to the clock. One that has passed says nothing.
+// scheduleEnds adds the known ends of running gangs to the clock. An end that has already passed is ignored, because it says nothing about
+// when the gang will really end.
 func (f *Forecast) scheduleEnds() {
 	for _, g := range f.World.Decided().Gangs {
 		end := g.ExpectedEnd
@@ -21,7 +22,7 @@ func (f *Forecast) scheduleEnds() {
 		f.Clock.At(end, func() error {
 			running := f.World.Snapshot().Gang(g.ID)
 			if running == nil || !running.ExpectedEnd.Equal(end) {
-				return nil // it was evicted
+				return nil // The gang has been evicted in the meantime.
 			}
 			f.lastEnd = knownEnd{plan.EndOf(g), end}
 			return f.World.EndGang(running)
@@ -29,8 +30,8 @@ func (f *Forecast) scheduleEnds() {
 	}
 }
 
-// endUnknown lets the running gang end that has existed for longest, of those whose end is not known. It returns false
-// if there is none.
+// endUnknown ends one of the running gangs whose end is unknown, choosing it with endsBefore. It returns false if there is no such gang, or
+// if no gang is waiting any more.
 func (f *Forecast) endUnknown() (bool, error) {
 	var oldest *snapshot.Gang
 	for _, g := range f.World.Snapshot().Gangs {
@@ -50,13 +51,13 @@ func (f *Forecast) endUnknown() (bool, error) {
 	return err == nil && f.waiting > 0, err
 }
 
-// MayEnd reports whether a gang runs and does so for a limited time. The pods of services are replaced.
+// MayEnd reports whether a gang is running and will end at some point. Services do not end, because their pods are replaced.
 func MayEnd(g *snapshot.Gang) bool {
 	return !slices.Contains([]string{"Deployment", "StatefulSet", "RayService", "LeaderWorkerSet"}, g.RootOwner.Kind) &&
 		slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating })
 }
 
-// endsBefore compares gangs without a known end: those without GPUs are last, because few wait for them.
+// endsBefore orders the gangs without a known end, oldest first. Gangs without GPUs come last, because few others wait for them.
 func endsBefore(a, b *snapshot.Gang) bool {
 	without := func(g *snapshot.Gang) int {
 		if slices.ContainsFunc(g.Members,
@@ -68,7 +69,7 @@ func endsBefore(a, b *snapshot.Gang) bool {
 	return cmp.Or(cmp.Compare(without(a), without(b)), a.Created.Compare(b.Created), cmp.Compare(a.ID, b.ID)) < 0
 }
 
-// EndGang lets the work of a gang end.
+// EndGang finishes the work of a gang.
 func (w *World) EndGang(g *snapshot.Gang) error {
 	switch o := g.Ref(); o.Kind {
 	case "Job":

@@ -9,8 +9,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// EstimateStarts simulates the cluster until all waiting gangs have started, or ctx is done. It returns when they start
-// and what has to happen before, as far as that is known, also together with an error. For checker, see NewWorld.
+// EstimateStarts simulates the cluster until all waiting gangs have started or ctx is done. It returns when each gang starts and what has
+// to happen first, as far as that is known. If the simulation fails, it returns the estimates so far together with the error. For checker,
+// see NewWorld.
 func (s *ClusterSnapshot) EstimateStarts(
 	ctx context.Context, config *v1alpha1.Config, checker *fit.Checker,
 ) (map[snapshot.GangID]snapshot.StartEstimate, error) {

@@ -9,8 +9,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// setExternal configures a group whose nodes another autoscaler adds: it lists no instances, and its nodes are
-// recognized by their labels.
+// setExternal configures a group whose nodes are added by another autoscaler. Such a group lists no instances, and its nodes are recognized
+// by their labels.
 func (g *Group) setExternal(c v1alpha1.NodeGroup) {
 	if !c.External() {
 		return
@@ -22,7 +22,7 @@ func (g *Group) setExternal(c v1alpha1.NodeGroup) {
 	g.Shape.Labels = labels
 }
 
-// addExternalNodes lets the other autoscaler add instances.
+// addExternalNodes adds instances on behalf of the other autoscaler.
 func (g *Group) addExternalNodes(now time.Time, count int) {
 	for range count {
 		g.Serial++
@@ -35,7 +35,7 @@ func (g *Group) addExternalNodes(now time.Time, count int) {
 	}
 }
 
-// requestedNodes are nodes that another autoscaler has been asked for, and has not added.
+// requestedNodes are nodes that another autoscaler has been asked for, but has not added yet.
 type requestedNodes struct {
 	request string
 	at      time.Time

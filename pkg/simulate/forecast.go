@@ -13,26 +13,26 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
 )
 
-// Forecast simulates a cluster until all waiting gangs have started, or nothing more can happen. Nodes take the
-// expected time to boot, gangs end when their ExpectedEnd says so, and nothing is submitted.
+// Forecast simulates a cluster until all waiting gangs have started, or until nothing more can happen. Nodes take their expected time to
+// boot, gangs end at their ExpectedEnd, and no new work is submitted.
 //
-// When no known end is left, it lets gangs without a known end finish one after the other, to find out which one the
-// others wait for. The time of what starts then is not known.
+// When no known end is left, it ends the remaining gangs one after the other, to find out which of them the waiting gangs depend on. The
+// gangs that start after that point get no start time.
 type Forecast struct {
 	World *World
 	Clock *Clock
 
-	// Starts has the gangs that wait, and those that have started since.
+	// Starts has an entry for each gang that is waiting, or that has started during the forecast.
 	Starts map[snapshot.GangID]*Start
-	// Applied is called with each plan; may be nil.
+	// Applied is called with each plan. It may be nil.
 	Applied func(*plan.Plan)
 	// OnlyKnownEnds ends the forecast when no known end is left.
 	OnlyKnownEnds bool
 
-	ends       map[snapshot.GangID]time.Time // when gangs end, or have ended
+	ends       map[snapshot.GangID]time.Time // This records when gangs will end or have ended.
 	waiting    int
 	lastEnd    knownEnd
-	unknownEnd string // the gang that ended last without a known end; "": none has yet
+	unknownEnd string // This is the last gang that was ended without a known end. It is empty until that happens.
 	limit      time.Time
 }
 
@@ -40,23 +40,24 @@ type Forecast struct {
 type Start struct {
 	snapshot.StartEstimate
 
-	// Status is the last one before the start, or of the end of the forecast.
+	// Status is the gang's last status before its start, or at the end of the forecast if it never starts.
 	Status *plan.Status
 
 	started bool
-	after   knownEnd // what ended when it got nodes, or the capacity of terminating pods; zero if nothing did
+	// after is the gang that had just ended when this one got new nodes or the capacity of terminating pods. It is zero if no gang had.
+	after knownEnd
 }
 
 // knownEnd is the end of a gang.
 type knownEnd struct {
-	text message.Text // as in "starts when job/ml/sweep ends, by its deadline"
+	text message.Text // text continues "starts when", as in "job/ml/sweep ends, by its deadline".
 	at   time.Time
 }
 
 // horizon is how far a forecast looks ahead.
 const horizon = 7 * 24 * time.Hour
 
-// NewForecast returns a forecast for a World, which it changes.
+// NewForecast returns a forecast for a World. Running the forecast modifies the World.
 func NewForecast(w *World) *Forecast {
 	f := &Forecast{
 		World:  w,
@@ -71,7 +72,7 @@ func NewForecast(w *World) *Forecast {
 	}
 	f.Clock = &Clock{World: w, Applied: f.applied, BootTime: func(g *Group, i *Instance) time.Duration {
 		boot := expected[g.Name]
-		if age := began.Sub(i.Launched); age >= boot { // it is late, and may be so by any time
+		if age := began.Sub(i.Launched); age >= boot { // The instance is already late, and nothing says by how much, so this is a guess.
 			return age + boot/4
 		}
 		return boot
@@ -89,8 +90,8 @@ func (f *Forecast) Run(ctx context.Context) error {
 	return nil
 }
 
-// Step runs the first scheduling cycles, or moves the clock to the next event. It returns false at the end of the
-// forecast.
+// Step runs the initial scheduling cycles on its first call, and moves the clock to the next event on later calls. It returns false when
+// the forecast is complete.
 func (f *Forecast) Step() (bool, error) {
 	var err error
 	more := true
@@ -123,7 +124,7 @@ func (f *Forecast) Estimates() map[snapshot.GangID]snapshot.StartEstimate {
 	return estimates
 }
 
-// applied records which gangs wait, and which start.
+// applied records which gangs wait in a plan, and which start.
 func (f *Forecast) applied(p *plan.Plan) {
 	for _, step := range p.Steps {
 		if b, is := step.(plan.Bind); is {
@@ -156,12 +157,12 @@ func (f *Forecast) wait(id snapshot.GangID) *Start {
 	return s
 }
 
-// hasCapacity reports whether a gang only waits until its capacity can be used.
+// hasCapacity reports whether a gang has been given capacity, and is only waiting until it can be used.
 func hasCapacity(s *plan.Status) bool {
 	return s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption
 }
 
-// isStarting reports whether a plan that binds pods of a gang leaves out some of a later stage that are going to run.
+// isStarting reports whether a gang whose pods a plan binds still has pods of a later stage to come.
 func (f *Forecast) isStarting(gang snapshot.ObjectRef, p *plan.Plan) bool {
 	uid := types.UID(gang.UID)
 	if !f.World.IsStarting(uid, true) { // Most gangs have no stages, and need no search for their status.
@@ -176,7 +177,7 @@ func (f *Forecast) isStarting(gang snapshot.ObjectRef, p *plan.Plan) bool {
 func (f *Forecast) bound(gang snapshot.ObjectRef, p *plan.Plan) {
 	id := gang.GangID()
 	s := f.Starts[id]
-	if s == nil { // in the first plan
+	if s == nil { // The gang starts in the first plan, so it was never seen waiting.
 		s = f.wait(id)
 	}
 	if s.started || f.isStarting(gang, p) {
@@ -205,10 +206,10 @@ func (f *Forecast) bound(gang snapshot.ObjectRef, p *plan.Plan) {
 	}
 }
 
-// endDelay is how long it takes at most until the pods of a gang that has ended are gone.
+// endDelay is the longest time between the end of a gang and the moment when its pods are gone.
 const endDelay = controlplane.GCDelay + controlplane.DefaultGracePeriod
 
-// justEnded returns the gang whose end gives capacity to others now, zero if none does.
+// justEnded returns the gang whose end is freeing capacity right now, or the zero value if there is none.
 func (f *Forecast) justEnded() knownEnd {
 	if f.World.Now.Sub(f.lastEnd.at) > endDelay {
 		return knownEnd{}

@@ -32,17 +32,18 @@ type Group struct {
 	// Daemons is what a DaemonSet requests on each node. If it is nil, no DaemonSet runs.
 	Daemons corev1.ResourceList
 
-	// Reservations count the Instances that run in them as available, unlike those that the cloud lists.
+	// Reservations include the Instances that run in them in their Available count. In what the cloud lists, those instances are
+	// subtracted.
 	Reservations []cloud.Reservation
 	Instances    []*Instance
 	// Serial is the number in the newest instance ID.
 	Serial int
 
-	// LaunchError makes launches fail, once Available more instances have been launched. It is an error of pkg/cloud.
+	// LaunchError makes launches fail after Available more instances have been launched. It is one of the errors of pkg/cloud.
 	LaunchError       error
 	LaunchErrorDetail string
 	Available         int
-	// OutOfCapacity reports whether a zone has nothing but reserved instances at a time. It may be nil.
+	// OutOfCapacity reports whether a zone can launch only reserved instances at the given time. It may be nil.
 	OutOfCapacity func(zone string, at time.Time) bool
 	// ListError makes listing the group fail.
 	ListError error

@@ -25,7 +25,7 @@ import (
 // startInformers delivers all objects to a cache, and from then on every change. Volumes go to the informers of the fit
 // check, unless those are nil.
 func startInformers(c *state.Cache, fitInformers informers.SharedInformerFactory, objects *store.Store) {
-	c.PodGroups() // Asking for the handler tells the cache that the API server has this kind.
+	c.PodGroups() // Asking for the handler tells the cache that the API server serves this kind.
 	c.Owners(state.DaemonSet).OnAdd(daemonSet, true)
 	objects.Watch(func(before, after store.Object) {
 		if fitInformers != nil {

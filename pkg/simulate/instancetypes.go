@@ -11,9 +11,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// GroupsOf returns the configured node groups without instances. Their nodes are like those of a cluster, which may be
-// nil. For other node groups, the instance type is in types, by the name of the node group, or else in the name of the
-// node group or the Auto Scaling group: "g5-xlarge-a" has g5.xlarge.
+// GroupsOf returns the configured node groups, without instances. A group that also exists in the cluster snapshot, which may be nil, gets
+// nodes like the ones there. For other groups, the instance type is looked up in types by the group's name. If it is not there, it is
+// derived from the name of the node group or its Auto Scaling group, so that "g5-xlarge-a" gets g5.xlarge.
 func GroupsOf(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[string]string) (map[string]*Group, error) {
 	for name := range types {
 		if !slices.ContainsFunc(config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Name == name }) {
@@ -45,7 +45,7 @@ func GroupsOf(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[strin
 	return groups, nil
 }
 
-// setInstanceType sets capacity and price of the nodes.
+// setInstanceType sets the capacity and the price of the nodes from an instance type.
 func (g *Group) setInstanceType(name string) error {
 	t, known := catalog.Lookup(name)
 	switch {
@@ -60,8 +60,8 @@ func (g *Group) setInstanceType(name string) error {
 	return nil
 }
 
-// instanceTypeIn returns the longest instance type that a name contains, with a hyphen instead of the dot; "" if it
-// contains none.
+// instanceTypeIn returns the longest instance type that appears in a name, written with a hyphen instead of the dot. It returns "" if there
+// is none.
 func instanceTypeIn(name string) (found string) {
 	for _, t := range catalog.All() {
 		if strings.Contains("-"+name+"-", "-"+strings.Replace(t.Name, ".", "-", 1)+"-") && len(t.Name) > len(found) {

@@ -16,7 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
-// withoutOtherKinds separates the objects of kinds that the configuration does not describe.
+// withoutOtherKinds filters out the objects whose kind the configuration does not describe, and returns their names separately.
 func withoutOtherKinds(config *v1alpha1.Config, objects []runtime.Object) (known []runtime.Object, others []string) {
 	table := kinds.BuiltIn().With(config.WorkloadKinds)
 	for _, o := range objects {

@@ -48,7 +48,7 @@ func (m *manager) start(config *v1alpha1.Config, saved state.SavedState, objects
 	m.pollCloud()
 }
 
-// pollCloud lists the node groups. The real manager does so periodically, but here it is called after each change.
+// pollCloud lists the node groups. The real manager does that periodically, whereas the simulation calls this after each change.
 func (m *manager) pollCloud() { m.cache.SetGroups(m.cloud.list()) }
 
 func (m *manager) snapshot(now time.Time) *snapshot.Snapshot {
@@ -74,7 +74,7 @@ func (m *manager) BelongsToNode(p *corev1.Pod) bool { return m.cache.BelongsToNo
 // UnusedGPUHolders implements controlplane.Capmgr.
 func (m *manager) UnusedGPUHolders() []*corev1.Pod { return m.cache.UnusedGPUHolders() }
 
-// StartsSuspended implements controlplane.Capmgr with the conditions of the webhook.
+// StartsSuspended implements controlplane.Capmgr, using the same conditions as the webhook.
 func (m *manager) StartsSuspended(j *rayv1.RayJob) bool {
 	settings := ray.SettingsOf([]metav1.Object{j}, ray.Templates(j.Spec.RayClusterSpec))
 	return m.config.Webhook != nil && !j.Spec.Suspend &&
@@ -90,7 +90,7 @@ func (m *manager) SchedulerForQueueLabel() string {
 	return m.config.SchedulerNames[0]
 }
 
-// ReportHead gives the manager an answer of the head of a RayCluster. Ray is not simulated, so heads never answer by themselves.
+// ReportHead passes a report from the head of a RayCluster to the manager. Ray is not simulated, so heads never report on their own.
 func (w *World) ReportHead(cluster types.UID, state demand.State) {
 	w.manager.cache.SetHeadStatus(string(cluster), gcs.HeadStatus{State: state, At: w.Now})
 }

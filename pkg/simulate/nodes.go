@@ -25,8 +25,8 @@ func (w *World) ChangeGroup(name string, change func(*Group)) error {
 	return nil
 }
 
-// Boot registers nodes for the oldest instances that have none. The nodes are Ready and do not advertise GPUs. adjust
-// changes a node before it registers; it may be nil.
+// Boot registers nodes for the oldest instances that have none. The nodes are Ready, but do not advertise their GPUs yet. If adjust is not
+// nil, it can change each node before it registers.
 func (w *World) Boot(group string, count int, adjust func(*corev1.Node)) ([]string, error) {
 	g := w.Groups[group]
 	if g == nil {

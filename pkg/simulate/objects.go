@@ -18,18 +18,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// This file has typed shorthands for Put, Delete and the queries of package store, with which tests script a World.
+// This file contains typed shorthands for Put, Delete and the queries of package store. Tests use them to script a World.
 
-// Pods returns all pods, by namespace and name.
+// Pods returns all pods, sorted by namespace and name.
 func (w *World) Pods() []*corev1.Pod { return store.List[*corev1.Pod](w.Objects) }
 
-// Nodes returns all nodes, by name.
+// Nodes returns all nodes, sorted by name.
 func (w *World) Nodes() []*corev1.Node { return store.List[*corev1.Node](w.Objects) }
 
 // Node returns a node by name, or nil.
 func (w *World) Node(name string) *corev1.Node { return store.Get[*corev1.Node](w.Objects, "", name) }
 
-// Requests returns all CapacityRequests, by namespace and name.
+// Requests returns all CapacityRequests, sorted by namespace and name.
 func (w *World) Requests() []*v1alpha1.CapacityRequest {
 	return store.List[*v1alpha1.CapacityRequest](w.Objects)
 }
@@ -119,7 +119,7 @@ func (w *World) DeletePodWithin(namespace, name string, gracePeriod time.Duratio
 	})
 }
 
-// with calls use with an object, or returns an error if the object does not exist.
+// with looks up an object and passes it to use. It returns an error if the object does not exist.
 func with[T store.Object](w *World, namespace, name string, use func(T)) error {
 	o, err := controlplane.Lookup[T](w.APIServer, namespace, name)
 	if err == nil {

@@ -33,8 +33,7 @@ func (e *executor) createRequest(s plan.CreateCapacityRequest) {
 	}
 }
 
-// launchNodes launches all nodes of a CapacityRequest. If a launch fails, it terminates the nodes of the other
-// launches.
+// launchNodes launches all nodes of a CapacityRequest. If any launch fails, it terminates all instances that were launched for the request.
 func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 	r := e.request(s.Gang.Namespace, s.Request)
 	switch {
@@ -90,8 +89,7 @@ func (e *executor) updateRequestStatus(
 	e.cluster.Put(r)
 }
 
-// recordArrivals records the nodes that another autoscaler has added, as the executor does while it waits for
-// them.
+// recordArrivals records the nodes that another autoscaler has added, as the real executor does while it waits for them.
 func (e *executor) recordArrivals() {
 	for _, r := range store.Select(e.cluster.Objects, isOpen) {
 		if meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionProvisioned) {
@@ -124,8 +122,8 @@ func (e *executor) recordArrivals() {
 	}
 }
 
-// terminate terminates an instance. The cloud controller manager deletes its node. Nodes with pods that were bound
-// since the decision are skipped.
+// terminate terminates an instance and deletes its node, as the cloud controller manager would. It skips the step if pods have been bound
+// to the node since the decision.
 func (e *executor) terminate(s plan.TerminateNode) error {
 	g := e.cloud.Groups[s.Group]
 	if g.external != nil {

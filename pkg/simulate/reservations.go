@@ -7,7 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// withInstances returns reservations with the instances that run in them added to Available, or subtracted (sign -1).
+// withInstances returns a copy of the reservations in which the instances that run in them are added to Available (sign 1) or subtracted
+// from it (sign -1).
 func (g *Group) withInstances(reservations []cloud.Reservation, sign int) []cloud.Reservation {
 	reservations = slices.Clone(reservations)
 	for k := range reservations {

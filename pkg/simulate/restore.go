@@ -19,9 +19,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// NewWorld returns a World as it was when the snapshot was made, with a manager that has just started. The
-// configuration may differ from the snapshot's. checker is nil, or a Checker whose informers have what the snapshot
-// has.
+// NewWorld returns a World in the state that the snapshot recorded, with a manager that has just started. The configuration may differ from
+// the snapshot's. If checker is not nil, its informers must hold the same objects as the snapshot.
 func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker) (*World, error) {
 	if checker == nil {
 		var err error
@@ -47,7 +46,8 @@ func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker
 	return w, nil
 }
 
-// observed returns the node groups of a World as the snapshot lists them. New groups are listed by the simulated cloud.
+// observed returns the node groups of a World as the snapshot lists them. Groups that are not in the snapshot are listed by the simulated
+// cloud.
 func (s *ClusterSnapshot) observed(w *World) (all []cloud.NodeGroup) {
 	for _, name := range sorted(w.Groups) {
 		if g := s.group(name); g != nil {
@@ -59,7 +59,7 @@ func (s *ClusterSnapshot) observed(w *World) (all []cloud.NodeGroup) {
 	return all
 }
 
-// ClusterSnapshot returns what a manager that starts now would know of the World.
+// ClusterSnapshot returns what a manager that started now would know about the World.
 func (w *World) ClusterSnapshot() *ClusterSnapshot {
 	s := &ClusterSnapshot{
 		Time:       w.Now,
@@ -74,9 +74,9 @@ func (w *World) ClusterSnapshot() *ClusterSnapshot {
 	return s
 }
 
-// groups returns the configured node groups with the instances of the snapshot. Those that the snapshot lacks are new.
+// groups returns the configured node groups with their instances from the snapshot. Groups that are not in the snapshot start empty.
 func (s *ClusterSnapshot) groups(config *v1alpha1.Config) (map[string]*Group, error) {
-	nodes := map[string]string{} // by provider ID
+	nodes := map[string]string{} // This maps provider IDs to node names.
 	for _, o := range s.Objects {
 		if n, is := o.(*corev1.Node); is && n.Spec.ProviderID != "" {
 			nodes[n.Spec.ProviderID] = n.Name
@@ -98,7 +98,7 @@ func (s *ClusterSnapshot) groups(config *v1alpha1.Config) (map[string]*Group, er
 	return groups, nil
 }
 
-// group returns a node group as the cloud has listed it, or nil if it has not.
+// group returns a node group as the cloud listed it, or nil if the snapshot has no such group.
 func (s *ClusterSnapshot) group(name string) *cloud.NodeGroup {
 	if s == nil {
 		return nil
@@ -152,7 +152,7 @@ func groupOf(g cloud.NodeGroup, nodes map[string]string) *Group {
 	return out
 }
 
-// restore adds an object of a snapshot, in the form in which the simulation needs it.
+// restore adds an object from a snapshot, in the form that the simulation needs.
 func (w *World) restore(o runtime.Object) {
 	switch o := o.(type) {
 	case *batchv1.CronJob:
@@ -186,7 +186,7 @@ func asUnstructuredOwner(o store.Object) *unstructured.Unstructured {
 	return u
 }
 
-// readFieldAnnotations sets fields of KubeRay 1.8 that are annotations in snapshots of earlier versions of capmgr.
+// readFieldAnnotations sets the fields of KubeRay 1.8 that earlier versions of capmgr stored as annotations in their snapshots.
 func readFieldAnnotations(rc *rayv1.RayCluster) {
 	if rc.Annotations["spec.idleSuspend"] == "true" {
 		rc.Spec.IdleSuspend = ptr.To(true)

@@ -16,8 +16,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// withoutSecrets returns a copy of an object without the fields in which users write secrets: environment, commands,
-// Ray's runtime environments, and annotations that capmgr does not read.
+// withoutSecrets returns a copy of an object without the fields in which users may put secrets: the environment, commands, Ray's runtime
+// environments, and annotations that capmgr does not read.
 func withoutSecrets(o runtime.Object) runtime.Object {
 	o = o.DeepCopyObject()
 	if accessor, err := meta.Accessor(o); err == nil {
@@ -60,7 +60,8 @@ func withoutSecrets(o runtime.Object) runtime.Object {
 // readDomains are the domains of the annotations that capmgr, its fit check and its model of KubeRay read.
 var readDomains = []string{"capmgr.io", "kai.scheduler", "kubernetes.io", "k8s.io", "karpenter.sh", "ray.io"}
 
-// withoutForeign removes annotations of other domains. Those without a domain are KAI Scheduler's.
+// withoutForeign returns the annotations that capmgr reads. Among the annotations without a domain, it keeps only the ones that KAI
+// Scheduler defines.
 func withoutForeign(annotations map[string]string) map[string]string {
 	kept := maps.Clone(annotations)
 	maps.DeleteFunc(kept, func(key, _ string) bool {

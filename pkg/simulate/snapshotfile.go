@@ -21,21 +21,22 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// ClusterSnapshot has what a manager that starts at a time knows: configuration, objects of the cluster, node groups,
-// and the saved state of the previous manager.
+// ClusterSnapshot holds everything that a manager would know if it started at the given time: the configuration, the objects of the
+// cluster, the node groups, and the saved state of the previous manager.
 type ClusterSnapshot struct {
 	Time    time.Time
-	Version string // of the capmgr that made it
+	Version string // Version is the version of capmgr that took the snapshot.
 	Config  *v1alpha1.Config
 
-	Objects    []runtime.Object // not changed by a World
+	// Objects are never modified by a World.
+	Objects    []runtime.Object
 	NodeGroups []cloud.NodeGroup
 	SavedState state.SavedState
-	// PastUsage is nil if the cluster has no ledger, or it could not be read.
+	// PastUsage is nil if the cluster has no ledger, or if the ledger could not be read.
 	PastUsage *snapshot.PastUsage
 }
 
-// SnapshotKind is the kind in a file with a ClusterSnapshot.
+// SnapshotKind is the value of the field kind in a snapshot file.
 const SnapshotKind = "ClusterSnapshot"
 
 // snapshotFile is the format of a ClusterSnapshot in a file.
@@ -58,7 +59,7 @@ type nodeGroupFile struct {
 	Err string `json:",omitempty"`
 }
 
-// Write writes the snapshot as JSON, with one object per line. It leaves out what may have secrets.
+// Write writes the snapshot as JSON, with one object per line. It leaves out the fields that may contain secrets.
 func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 	configuration, err := json.Marshal(s.Config)
 	if err != nil {
@@ -101,7 +102,7 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 	return nil
 }
 
-// encode encodes an object with its kind, which objects of informers lack.
+// encode encodes an object together with its kind, which is not set in objects that come from informers.
 func encode(o runtime.Object, scheme *runtime.Scheme) (json.RawMessage, error) {
 	if _, is := o.(*unstructured.Unstructured); !is {
 		kinds, _, err := scheme.ObjectKinds(o)

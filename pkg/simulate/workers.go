@@ -16,7 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// resizeWorkerGroup changes the replicas of a worker group as the executor does, without draining Ray nodes.
+// resizeWorkerGroup changes the replicas of a worker group as the real executor does, but without draining Ray nodes.
 func (e *executor) resizeWorkerGroup(s plan.ResizeWorkerGroup) error {
 	rc, g := e.workerGroup(s, s.Cluster, s.WorkerGroupRef)
 	if rc == nil {
@@ -61,7 +61,8 @@ func (e *executor) setMaxReplicas(s plan.SetMaxReplicas) error {
 	return err
 }
 
-// workerGroup returns a copy of a RayCluster and its worker group, or nil if they have changed.
+// workerGroup returns a copy of a RayCluster and the worker group within that copy. If either no longer matches the step, it skips the step
+// and returns nil.
 func (e *executor) workerGroup(
 	s plan.Step, cluster snapshot.ObjectRef, g plan.WorkerGroupRef,
 ) (*rayv1.RayCluster, *rayv1.WorkerGroupSpec) {
@@ -77,7 +78,7 @@ func (e *executor) workerGroup(
 	return rc, &rc.Spec.WorkerGroupSpecs[g.Index]
 }
 
-// putResized stores a RayCluster with the annotations that the executor writes. KubeRay reconciles it.
+// putResized stores a RayCluster with the annotations that the real executor writes. KubeRay then reconciles it.
 func (e *executor) putResized(rc *rayv1.RayCluster, annotations map[string]string) {
 	for key, value := range annotations {
 		metav1.SetMetaDataAnnotation(&rc.ObjectMeta, key, value)

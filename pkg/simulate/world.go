@@ -69,10 +69,10 @@ func (w *World) Restart() {
 	w.Crash()
 }
 
-// Crash is a Restart in which the old manager does not save the ledger. The new one estimates the time since SaveLedger.
+// Crash is like Restart, but the old manager does not save the ledger. The new one has to estimate the usage since the last SaveLedger.
 func (w *World) Crash() { w.startManager(w.manager.cache.SavedState(w.Now)) }
 
-// Reconfigure restarts the manager with another configuration. Node groups that the cloud lacks are taken from groups.
+// Reconfigure restarts the manager with another configuration. Node groups that do not exist in the cloud yet are taken from groups.
 func (w *World) Reconfigure(config *v1alpha1.Config, groups map[string]*Group) {
 	for _, c := range config.NodeGroups {
 		g := cmp.Or(w.Groups[c.Name], groups[c.Name])

@@ -18,8 +18,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
-// DefaultGracePeriod is the time that a deleted pod has to stop, unless its spec says otherwise. Simulated pods need
-// all of it.
+// DefaultGracePeriod is the time that a deleted pod has to stop, unless its spec says otherwise. Simulated pods always use all of it.
 const DefaultGracePeriod = 30 * time.Second
 
 // APIServer is what clients and controllers write to. It tells the controllers about each change.
@@ -106,7 +105,7 @@ func (a *APIServer) handOver(p *corev1.Pod) {
 	}
 }
 
-// TerminatePod deletes a pod as of a time, with a grace period. A pod that runs stays until its kubelet has stopped it.
+// TerminatePod deletes a pod at the given time, with a grace period. A running pod remains until its kubelet has stopped it.
 func (a *APIServer) TerminatePod(p *corev1.Pod, at time.Time, gracePeriod time.Duration) {
 	switch {
 	case p.Spec.NodeName == "" || Terminated(p):
@@ -120,7 +119,7 @@ func (a *APIServer) TerminatePod(p *corev1.Pod, at time.Time, gracePeriod time.D
 	}
 }
 
-// deletePod is TerminatePod with the grace period of the pod.
+// deletePod is like TerminatePod, with the pod's own grace period.
 func (a *APIServer) deletePod(p *corev1.Pod, at time.Time) { a.TerminatePod(p, at, GracePeriod(p)) }
 
 func (a *APIServer) announceLoss(p *corev1.Pod) {
@@ -150,7 +149,7 @@ func (a *APIServer) Evict(p *corev1.Pod, force bool) (blockedBy string) {
 	return ""
 }
 
-// PodsOn returns the pods of a node, by namespace and name.
+// PodsOn returns the pods of a node, sorted by namespace and name.
 func (a *APIServer) PodsOn(node string) []*corev1.Pod {
 	return store.Select(a.Objects, func(p *corev1.Pod) bool { return node != "" && p.Spec.NodeName == node })
 }
@@ -208,7 +207,7 @@ func newPod(name string, template *corev1.PodTemplateSpec, owner store.Object, v
 	return p
 }
 
-// generateName returns a name that no pod has, provided that a pod gets it before the next call.
+// generateName returns an unused pod name. The name has to be given to a pod before the next call, or that call returns it again.
 func (a *APIServer) generateName(prefix string) string {
 	return fmt.Sprintf("%s-%d", prefix, a.Objects.Version()+1)
 }

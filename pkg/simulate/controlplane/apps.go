@@ -81,7 +81,7 @@ func (c *appsController) createMissingPods(spec *replicaSpec) {
 	}
 }
 
-// podLost copies a pod whose owner is from a snapshot.
+// podLost replaces a lost pod with a copy if its owner comes from a snapshot, because such an owner has no spec.
 func (c *appsController) podLost(lost *corev1.Pod) {
 	owner := controllerOf[store.Object](c.api, lost)
 	if !keepsReplicas(owner) || c.indexOf(owner) >= 0 {

@@ -19,7 +19,7 @@ import (
 //
 // The generic operator creates the pods in place of the Job controller, because it knows what they have to wait for.
 type childJob struct {
-	object  *batchv1.Job // The latest version. It has no pod template until it is created.
+	object  *batchv1.Job // This is the latest version. It has no pod template until it is created.
 	created bool
 }
 

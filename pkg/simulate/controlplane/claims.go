@@ -17,7 +17,7 @@ type claimController struct {
 	api *APIServer
 }
 
-// written serves the pods that were created before their template.
+// written creates the claims of pods that were created before their template.
 func (c *claimController) written(o store.Object) {
 	if _, is := o.(*resourcev1.ResourceClaimTemplate); is {
 		for _, p := range store.List[*corev1.Pod](c.api.Objects) {

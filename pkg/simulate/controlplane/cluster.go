@@ -54,7 +54,7 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 		operators: newGenericOperator(api, capmgr.Kinds),
 	}
 	c.kubeRay = &kubeRayOperator{api: api, stopped: &c.KubeRayStopped}
-	// The controllers run in this order: first those that remove pods, then those that replace them.
+	// The controllers run in this order. The ones that remove pods come before the ones that replace them.
 	api.controllers = []controller{
 		&garbageCollector{api: api, deletedAt: map[types.UID]time.Time{}},
 		&nodeController{api: api, belongsToNode: capmgr.BelongsToNode},
@@ -72,7 +72,7 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 	return c
 }
 
-// Restore adds an object from a snapshot as it is. No controller reacts, because the real ones already have.
+// Restore adds an object from a snapshot as it is. No controller reacts to it, because the real controllers have already done so.
 func (c *Cluster) Restore(o store.Object) {
 	c.Objects.Load(o)
 	switch o := o.(type) {

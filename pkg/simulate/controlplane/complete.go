@@ -14,10 +14,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// Complete lets a workload of any kind end successfully, and removes its pods. The kind is not case-sensitive.
+// Complete finishes a workload of any kind successfully, and removes its pods. The kind is not case-sensitive.
 //
-// A RayJob stays, with its final status. Other workloads are deleted, as their users or a time to live would do. Ray's
-// pods do not end by themselves, so they need their grace period.
+// A RayJob remains, with its final status. Other workloads are deleted, as their users or a TTL would do. Ray's pods do not exit on their
+// own, so they take their full grace period.
 func (c *Cluster) Complete(kind, namespace, name string) error {
 	all := c.Objects.Objects()
 	k := slices.IndexFunc(all, func(o store.Object) bool {

@@ -14,10 +14,11 @@ type podCopier struct {
 	passive
 
 	api      *APIServer
-	operator *genericOperator // It serves the workloads that are created during the simulation.
+	operator *genericOperator // The operator handles the workloads that are created during the simulation.
 }
 
-// podLost also gives a new leader new workers, because the old ones go with their owner.
+// podLost replaces a lost pod with a copy. If the pod is a leader, its workers are copied too, because the old ones are deleted together
+// with their owner.
 func (c *podCopier) podLost(lost *corev1.Pod) {
 	u := controllerOf[*unstructured.Unstructured](c.api, lost)
 	if u == nil || c.operator.gangs[u.GetUID()] != nil || c.operator.kinds().End(u) != nil {

@@ -18,9 +18,9 @@ const (
 	lwsGroupLabel       = "leaderworkerset.sigs.k8s.io/group-key"
 )
 
-// exclusiveGroup is pods that have a topology domain to themselves: a Job of a JobSet, or a replica of a
-// LeaderWorkerSet. The first pod gets affinities that keep it away from other groups. The other pods can only be created
-// when it has a node, and get a node selector for its domain.
+// exclusiveGroup is a set of pods that have a topology domain to themselves: a Job of a JobSet, or a replica of a LeaderWorkerSet. The
+// first pod gets affinities that keep it away from other groups. The other pods can only be created once it has a node, and get a node
+// selector for its domain.
 type exclusiveGroup struct {
 	topologyKey string
 	slots       []*slot
@@ -52,7 +52,8 @@ func (e *exclusiveGroup) domain(objects *store.Store) (string, bool) {
 	return domain, has
 }
 
-// strays returns the pods that select another domain than the first pod is in, because that pod was replaced.
+// strays returns the pods that select a different domain from the one that the first pod is in. That happens when the first pod has been
+// replaced.
 func (e *exclusiveGroup) strays(objects *store.Store) (pods []*corev1.Pod) {
 	domain, known := e.domain(objects)
 	for _, s := range e.slots[1:] {

@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
-// GCDelay is the time after the deletion of an owner at which the garbage collector deletes its dependents.
+// GCDelay is how long after the deletion of an owner the garbage collector deletes its dependents.
 const GCDelay = 2 * time.Second
 
 // garbageCollector deletes the pods and CapacityRequests of deleted workloads.
@@ -30,7 +30,7 @@ func (g *garbageCollector) deleted(o store.Object) {
 	}
 }
 
-// nextDue ignores owners without pods. Their CapacityRequests go with the next event.
+// nextDue ignores owners without pods. Their CapacityRequests are deleted whenever the next event happens.
 func (g *garbageCollector) nextDue() (next time.Time) {
 	for owner, at := range g.deletedAt {
 		if store.CountOwned[*corev1.Pod](g.api.Objects, owner) > 0 {

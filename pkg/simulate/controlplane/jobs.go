@@ -14,7 +14,7 @@ type jobController struct {
 	passive
 
 	api      *APIServer
-	operator *genericOperator // It serves its own child Jobs.
+	operator *genericOperator // The operator creates the pods of its own child Jobs.
 }
 
 func (c *jobController) written(o store.Object) {

@@ -20,7 +20,7 @@ type kubelets struct {
 	hanging map[types.UID]bool
 }
 
-// HangPod keeps the kubelet from stopping a pod, as a process does that waits for a disk or a driver.
+// HangPod keeps the kubelet from stopping a pod, as if one of its processes were stuck waiting for a disk or a driver.
 func (c *Cluster) HangPod(namespace, name string) error {
 	p, err := Lookup[*corev1.Pod](c.APIServer, namespace, name)
 	if err == nil {

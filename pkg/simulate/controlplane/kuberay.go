@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// kubeRayOperator gives RayJobs and RayServices their RayClusters. raypods.go gives RayClusters their pods.
+// kubeRayOperator creates the RayClusters of RayJobs and RayServices. The code that creates the pods of RayClusters is in raypods.go.
 type kubeRayOperator struct {
 	passive
 
@@ -85,7 +85,7 @@ func (c *kubeRayOperator) createCluster(owner store.Object, name string, spec *r
 	})
 }
 
-// shutDown deletes the RayCluster of a RayJob, and removes it from the status of j, which the caller has copied.
+// shutDown deletes the RayCluster of a RayJob, and removes it from the job's status. It modifies j, so the caller must pass a copy.
 func (c *kubeRayOperator) shutDown(j *rayv1.RayJob) error {
 	name := j.Status.RayClusterName
 	if name == "" {

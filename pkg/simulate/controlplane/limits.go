@@ -28,11 +28,11 @@ const (
 // podLimit keeps a simulation from using up the memory of its process.
 type podLimit struct {
 	pods       int
-	tooMany    error // the error for exceeding pods
+	tooMany    error // This is the error when there are more pods than that.
 	checksSize bool
 
-	restored int   // the number of pods from the snapshot, which are exempt
-	exceeded error // see Overload
+	restored int   // This counts the pods from the snapshot, which are exempt.
+	exceeded error // See Overload.
 }
 
 func defaultPodLimit() podLimit {
@@ -56,7 +56,7 @@ func (a *APIServer) Overload() error { return a.limit.exceeded }
 // ClearOverload lets the controllers try again to create pods.
 func (a *APIServer) ClearOverload() { a.limit.exceeded = nil }
 
-// createPod creates a pod for a controller, now or after the pods that wait for PodInterval. It returns false if the
+// createPod creates a pod for a controller, either now or after the earlier pods that are waiting for PodInterval. It returns false if the
 // simulation has become too large.
 func (a *APIServer) createPod(p *corev1.Pod) bool {
 	return a.createPodOf(metav1.GetControllerOfNoCopy(p).UID, p)

@@ -30,10 +30,10 @@ type genericOperator struct {
 	api   *APIServer
 	kinds func() kinds.Table
 
-	gangs map[types.UID][]*gang          // by the UID of their workload
-	slots map[types.NamespacedName]*slot // by the name of their pod
+	gangs map[types.UID][]*gang          // The key is the UID of the workload.
+	slots map[types.NamespacedName]*slot // The key is the name of the pod.
 
-	// later has the work that ends pods. It is not done in reaction to a write, because the same step of a plan may be
+	// later holds the work that ends pods. That work is not done in direct reaction to a write, because the same step of a plan may be
 	// about to bind or evict these pods.
 	later timeline.Events
 }
@@ -79,7 +79,7 @@ func countPods(sets []kinds.PodSet) (n int) {
 	return n
 }
 
-// reconcile continues with a gang after something has changed, unless its workload has ended.
+// reconcile creates the pods of a gang that a change has made possible, unless its workload has ended.
 func (c *genericOperator) reconcile(g *gang) {
 	u := store.ByUID[*unstructured.Unstructured](c.api.Objects, g.workload.GetUID())
 	if !g.creating && !g.restarting && u != nil && c.kinds().End(u) == nil {
@@ -113,7 +113,7 @@ func (c *genericOperator) createPod(s *slot) bool {
 	if s.job != nil {
 		s.job.adopt(c.api, p)
 	}
-	s.requested = true // The operator hears of the pod before the next call returns.
+	s.requested = true // This is set first, because podWritten is called before the next call returns.
 	s.requested = c.api.createPodOf(owner, p)
 	return s.requested
 }
@@ -228,9 +228,9 @@ func (c *genericOperator) nextDue() time.Time { return c.later.Next() }
 
 func (c *genericOperator) resync() { _ = c.later.Run(c.api.Now) } // None of the work can fail.
 
-// IsStarting reports whether a gang, given by the UID of its workload or leader pod, has a later stage of which no pod
-// has a node yet. If capacity is on its way for the gang, one such pod is enough. It only knows the workloads that were
-// created during the simulation.
+// IsStarting reports whether a gang still has a later stage in which no pod has a node. If capacity is on its way for the gang, a single
+// later pod without a node is enough. uid identifies the workload or its leader pod. Only workloads that were created during the simulation
+// are known.
 func (c *Cluster) IsStarting(uid types.UID, awaitsCapacity bool) bool {
 	isStarting := func(g *gang) bool {
 		some, wholeStage := g.unboundLaterPods()

@@ -19,13 +19,13 @@ type pacer struct {
 	passive
 
 	api      *APIServer
-	backlogs map[types.UID]*backlog // by the UID of the owner
+	backlogs map[types.UID]*backlog // The key is the UID of the owner.
 }
 
 // backlog has the pods that a controller has decided to create for one owner, but that do not exist yet.
 type backlog struct {
 	pods []*corev1.Pod
-	next time.Time // when the pause after the previous pod ends
+	next time.Time // next is when the pause after the previous pod ends.
 }
 
 // delay puts a pod into the backlog of its owner. It returns false if the pod can be created at once.

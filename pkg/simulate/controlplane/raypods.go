@@ -19,11 +19,10 @@ import (
 // kaiScheduler is the scheduler name that KubeRay writes with batchScheduler.name=kai-scheduler.
 const kaiScheduler = "kai-scheduler"
 
-// reconcilePods creates and deletes the pods of a RayCluster until KubeRay has nothing left to do, or has to wait for
-// terminating pods.
+// reconcilePods creates and deletes the pods of a RayCluster until KubeRay has nothing left to do, or has to wait for terminating pods.
 //
-// The real operator leaves a group alone until the pods that it has deleted are gone. This one remembers that only
-// during a call, like an operator that restarts often, so it may grow a group up to one grace period earlier.
+// The real operator leaves a group alone until the pods that it has deleted are gone. The simulated one remembers its deletions only during
+// one call, like an operator that restarts often. It may therefore grow a group up to one grace period earlier.
 func (c *kubeRayOperator) reconcilePods(rc *rayv1.RayCluster) {
 	if *c.stopped || c.api.pacer.waiting(rc) > 0 {
 		return

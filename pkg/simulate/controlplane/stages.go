@@ -25,7 +25,7 @@ type gang struct {
 	creating   bool // The operator is creating pods, so it need not react to each of them.
 }
 
-// stage is the pods of one role, and what they wait for.
+// stage holds the pods of one role, and what they have to wait for.
 type stage struct {
 	set   kinds.PodSet
 	slots []*slot
@@ -43,20 +43,20 @@ type stage struct {
 	vital bool
 }
 
-// dependency holds when all pods of an earlier stage have reached a state.
+// dependency is met when all pods of an earlier stage have reached a given state.
 type dependency struct {
 	stage   *stage
 	reached func(*corev1.Pod) bool
 }
 
-// slot is the place of one pod, which its replacements take over.
+// slot is the place of one pod in a gang. A replacement takes over the slot of the lost pod.
 type slot struct {
 	gang   *gang
 	stage  *stage
 	name   string
-	number int // for PodSet.Pod
+	number int // number is the argument for PodSet.Pod.
 
-	// exclusive is nil unless the pod shares a topology domain with some others, and with nobody else.
+	// exclusive is nil unless the pod belongs to a group that has a topology domain to itself.
 	exclusive *exclusiveGroup
 
 	// job is nil unless the pod belongs to a Job.
@@ -68,7 +68,7 @@ type slot struct {
 	pod *corev1.Pod
 }
 
-// newGang returns the gang with an index, with a stage for each role. No stage waits for another one yet.
+// newGang returns the gang with the given index, with one stage for each role. The stages do not depend on each other yet.
 func newGang(u *unstructured.Unstructured, layout *kinds.Layout, sets []kinds.PodSet, index int) *gang {
 	g := &gang{workload: u}
 	for role, set := range sets {
@@ -104,8 +104,8 @@ func (g *gang) slots() (all []*slot) {
 	return all
 }
 
-// unboundLaterPods looks at the pods that have to wait for others. It reports whether some of them have no node, and
-// whether there is a whole stage of which none has one.
+// unboundLaterPods looks at the pods that have to wait for others. some reports whether any of them has no node, and wholeStage whether
+// there is a stage in which none of them has one.
 func (g *gang) unboundLaterPods() (some, wholeStage bool) {
 	for _, st := range g.stages {
 		later := slices.DeleteFunc(slices.Clone(st.slots), func(s *slot) bool { return len(st.after) == 0 && !s.follows() })
@@ -115,7 +115,7 @@ func (g *gang) unboundLaterPods() (some, wholeStage bool) {
 	return some, wholeStage
 }
 
-// waitFor makes the stage wait until all pods of another one, which may be nil, have reached a state.
+// waitFor makes the stage wait until all pods of another stage have reached a state. It does nothing if either stage is nil.
 func (st *stage) waitFor(other *stage, reached func(*corev1.Pod) bool) {
 	if st != nil && other != nil {
 		st.after = append(st.after, dependency{other, reached})

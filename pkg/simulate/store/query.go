@@ -19,16 +19,16 @@ func ByUID[T Object](s *Store, uid types.UID) T {
 	return o
 }
 
-// List returns the objects of a type, by namespace and name.
+// List returns the objects of a type, sorted by namespace and name.
 func List[T Object](s *Store) []T { return Select[T](s, nil) }
 
-// Select returns the objects of a type for which keep is true, by namespace and name.
+// Select returns the objects of a type for which keep is true, sorted by namespace and name.
 func Select[T Object](s *Store, keep func(T) bool) []T { return sorted(tableFor[T](s).byName, keep) }
 
 // Count returns the number of objects of a type.
 func Count[T Object](s *Store) int { return len(tableFor[T](s).byName) }
 
-// Owned returns the objects of a type that an owner controls, by namespace and name. The owner need not exist.
+// Owned returns the objects of a type that an owner controls, sorted by namespace and name. The owner need not exist.
 func Owned[T Object](s *Store, owner types.UID) []T {
 	return sorted[T](tableFor[T](s).byController[owner], nil)
 }

@@ -67,7 +67,7 @@ func (s *Store) Put(o Object, now time.Time) {
 	s.replace(old, o)
 }
 
-// Load creates or replaces an object without modifying it. Later writes get a higher resource version than it has.
+// Load creates or replaces an object without modifying it. Later writes get a higher resource version than the loaded object.
 func (s *Store) Load(o Object) {
 	if version, err := strconv.ParseUint(o.GetResourceVersion(), 10, 64); err == nil {
 		s.version = max(s.version, version)

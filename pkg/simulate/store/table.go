@@ -69,7 +69,7 @@ func (t *table) remove(o Object) {
 	}
 }
 
-// sorted returns the objects for which keep is true, by namespace and name. A nil function keeps all.
+// sorted returns the objects for which keep is true, sorted by namespace and name. If keep is nil, it returns all objects.
 func sorted[T Object](objects index, keep func(T) bool) []T {
 	var keys []key
 	for k, o := range objects {
