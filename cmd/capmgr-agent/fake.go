@@ -19,14 +19,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/gpu/agent/deviceplugin"
 )
 
-// fakeMemory is the memory of a fake GPU in bytes, as that of an A10G.
+// fakeMemory is the memory of a fake GPU in bytes. It is the same as an A10G has.
 const fakeMemory = 23028 << 20
 
 // fakeGPUs are GPUs that do not exist.
 type fakeGPUs struct {
 	count      int
 	product    string
-	healthFile string // "" if all GPUs stay healthy
+	healthFile string // healthFile is empty if all GPUs stay healthy.
 }
 
 // watch calls set with the GPUs, and again after each change of their health, until the context ends.
@@ -40,7 +40,7 @@ func (f *fakeGPUs) watch(ctx context.Context, log *slog.Logger, set func([]devic
 		return fmt.Errorf("watch files: %w", err)
 	}
 	defer watcher.Close()
-	// The file may not exist yet, or be replaced by another one.
+	// The directory is watched, because the file may not exist yet, or may be replaced with another one.
 	if err := watcher.Add(filepath.Dir(f.healthFile)); err != nil {
 		return fmt.Errorf("watch the directory of %s: %w", f.healthFile, err)
 	}
@@ -79,7 +79,7 @@ func (f *fakeGPUs) list(unhealthy []string) (gpus []deviceplugin.GPU) {
 	return gpus
 }
 
-// reportOf returns the report about the GPUs.
+// reportOf converts a list of GPUs to a GPUNode report.
 func (f *fakeGPUs) reportOf(list []deviceplugin.GPU) (report v1alpha1.GPUNodeReport) {
 	for _, g := range list {
 		gpu := v1alpha1.GPU{
@@ -96,7 +96,7 @@ func (f *fakeGPUs) reportOf(list []deviceplugin.GPU) (report v1alpha1.GPUNodeRep
 	return report
 }
 
-// readUUIDs returns the lines of a file, none if it does not exist.
+// readUUIDs returns the UUIDs in a file. A file that does not exist counts as empty.
 func readUUIDs(path string) ([]string, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {

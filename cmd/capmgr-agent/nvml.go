@@ -26,7 +26,7 @@ func watchGPUs(ctx context.Context, proc string, r *reporter, log *slog.Logger) 
 		return fmt.Errorf("identify the boot of the node: %w", err)
 	}
 	last, err := r.last(ctx)
-	if err != nil { // the context has ended
+	if err != nil { // This happens only when the context has ended, which is a normal shutdown.
 		return nil //nolint:nilerr // see above
 	}
 	podOf := func(pid uint32) types.UID { return nvidia.PodOf(proc, pid) }
@@ -34,8 +34,8 @@ func watchGPUs(ctx context.Context, proc string, r *reporter, log *slog.Logger) 
 	return nil
 }
 
-// last returns the last report, nil if there is none. It waits for the API server, and fails only if the context ends.
-// It must be called before the first report.
+// last returns the report that is stored on the GPUNode, or nil if there is none. It retries until the API server answers, and fails only
+// if the context ends. It must be called before the first new report is written.
 func (r *reporter) last(ctx context.Context) (*v1alpha1.GPUNodeReport, error) {
 	for {
 		object := &v1alpha1.GPUNode{}

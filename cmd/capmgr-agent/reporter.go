@@ -20,13 +20,13 @@ import (
 // retryInterval is the time between two attempts to reach the API server.
 const retryInterval = 10 * time.Second
 
-// reporter writes reports about the GPUs on the GPUNode of the node, when they change.
+// reporter writes the report about the GPUs to the node's GPUNode object whenever the report changes.
 type reporter struct {
 	client  client.Client
 	node    string
 	log     *slog.Logger
-	reports chan v1alpha1.GPUNodeReport // the latest that has not been written
-	object  *v1alpha1.GPUNode           // as it was last read or written; nil: it has to be read
+	reports chan v1alpha1.GPUNodeReport // reports holds the latest report that has not been written yet.
+	object  *v1alpha1.GPUNode           // object is the GPUNode as it was last read or written. It is nil if it has to be read again.
 }
 
 func newReporter(kubeconfig, node string, log *slog.Logger) (*reporter, error) {
@@ -50,7 +50,8 @@ func newReporter(kubeconfig, node string, log *slog.Logger) (*reporter, error) {
 	return &reporter{client: c, node: node, log: log, reports: make(chan v1alpha1.GPUNodeReport, 1)}, nil
 }
 
-// report replaces the report. It does not wait for the API server. It must not be called concurrently.
+// report hands over a new report, which replaces any report that has not been written yet. It does not wait for the API server, and must
+// not be called concurrently.
 func (r *reporter) report(report v1alpha1.GPUNodeReport) {
 	select {
 	case <-r.reports:
@@ -78,7 +79,7 @@ func (r *reporter) run(ctx context.Context) error {
 	}
 }
 
-// write creates or updates the GPUNode if the report is another one.
+// write creates or updates the GPUNode, unless it already has this report.
 func (r *reporter) write(ctx context.Context, report v1alpha1.GPUNodeReport) error {
 	if r.object == nil {
 		object, err := r.read(ctx)
@@ -104,7 +105,7 @@ func (r *reporter) write(ctx context.Context, report v1alpha1.GPUNodeReport) err
 	return nil
 }
 
-// read returns the GPUNode, or a new one that is deleted with the Node.
+// read returns the GPUNode. If none exists, it returns a new one that the Node owns, so that it is deleted together with the Node.
 func (r *reporter) read(ctx context.Context) (*v1alpha1.GPUNode, error) {
 	object := &v1alpha1.GPUNode{}
 	err := r.client.Get(ctx, client.ObjectKey{Name: r.node}, object)
