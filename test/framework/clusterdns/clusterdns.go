@@ -1,6 +1,6 @@
-// Package clusterdns is the DNS server for pods that really run in a test. It resolves the name of a Service to the
-// addresses of its running pods, as for the headless Service by which Ray workers find their head. It forwards no
-// query to another server.
+// Package clusterdns is the DNS server for pods that really run in a test. It resolves the name of a Service to the addresses of its
+// running pods, as cluster DNS does for the headless Service through which Ray workers find their head. It never forwards a query to
+// another server.
 package clusterdns
 
 import (

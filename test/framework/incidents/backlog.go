@@ -17,7 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// Backlog returns a cluster that may buy one node, and in which a number of Jobs wait that each run for an hour.
+// Backlog returns a cluster that may buy only one node, and in which the given number of one-hour Jobs are waiting.
 func Backlog(t *testing.T, jobs int) *simulate.ClusterSnapshot {
 	t.Helper()
 	loaded, err := config.Decode([]byte(`apiVersion: config.capmgr.io/v1alpha1

@@ -1,5 +1,5 @@
-// Package incidents has clusters in which something is wrong, with the real decision about each. The tests of what
-// capmgr shows use them, and `go run ./test/framework/incidents/serve` shows them as web pages.
+// Package incidents provides clusters in which something is wrong, together with the scheduler's real decision about each. The tests of
+// what capmgr shows to users are based on them, and `go run ./test/framework/incidents/serve` shows them as web pages.
 package incidents
 
 import (
@@ -18,7 +18,7 @@ import (
 // Now is the time in every cluster.
 var Now = time.Date(2026, 3, 4, 3, 12, 0, 0, time.UTC)
 
-// Began is when the manager has started. Everything was as it is now.
+// Began is when the manager started. The cluster has not changed since then.
 var Began = Now.Add(-18 * time.Minute)
 
 // cluster is a snapshot with methods that add objects to it.
@@ -117,8 +117,8 @@ func (c *cluster) addNodes(g *snapshot.NodeGroup, n int) (added []*snapshot.Node
 
 var headRequest = snapshot.Resources{MilliCPU: 1000, Memory: 4 << 30}
 
-// addGang adds a RayCluster of equal workers with all GPUs of their node, which was created some time ago. Its first
-// workers run on the nodes.
+// addGang adds a RayCluster of the given age, whose equal workers each use all GPUs of a node. Its first workers run on the given nodes,
+// and the rest are pending.
 func (c *cluster) addGang(
 	name, queue string, workers int, gpus int64, age time.Duration, on ...*snapshot.Node,
 ) *snapshot.Gang {
@@ -221,7 +221,7 @@ func (c *cluster) addRequest(gang *snapshot.Gang, nodes snapshot.RequestedNodes,
 	gang.PurchaseAttempts = 1
 }
 
-// refuse makes the cloud refuse nodes of a group, most recently some time ago.
+// refuse records that the cloud has refused to launch nodes of a group. ago is the time since the last refusal.
 func (c *cluster) refuse(g *snapshot.NodeGroup, cause string, ago time.Duration) {
 	g.LaunchFailures = []snapshot.LaunchFailure{{Cause: cause, First: Now.Add(-31 * time.Minute), Last: Now.Add(-ago)}}
 }
@@ -251,7 +251,7 @@ func (c *cluster) decide() overview.Input {
 	return in
 }
 
-// Decide decides again about a cluster that a test has changed.
+// Decide runs the scheduler again on a cluster that a test has changed.
 func Decide(s *snapshot.Snapshot) overview.Input { return (&cluster{Snapshot: *s}).decide() }
 
 // First returns the snapshot of the first cycle of the manager.

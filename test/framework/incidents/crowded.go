@@ -7,8 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Crowded returns a cluster whose queues have all reached their limits, and whose node groups have all reached their
-// sizes. Each node has 4 GPUs and runs one gang. In each queue, some more gangs wait that each need a whole node.
+// Crowded returns a cluster in which every queue has reached its limit and every node group has reached its maximum size. Each node has 4
+// GPUs and runs one gang. In each queue, more gangs are waiting that each need a whole node.
 func Crowded(nodeGroups, queues, nodesPerQueue, waitingPerQueue int) *snapshot.Snapshot {
 	c := &cluster{Snapshot: snapshot.Snapshot{Rev: 1, Now: Now, DefaultPurchaseLimits: &snapshot.PurchaseLimits{}}}
 	for k := range nodeGroups {

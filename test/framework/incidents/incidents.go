@@ -12,11 +12,11 @@ import (
 // Incident is something that is wrong in a cluster.
 type Incident struct {
 	Name  string
-	Cause string // words that the first screen has to have
+	Cause string // Cause is text that the first screen has to show.
 	Stage func() overview.Input
 }
 
-// All returns incidents that platform engineers are called for.
+// All returns the incidents, all of which a platform engineer might be paged for.
 func All() []Incident {
 	return []Incident{
 		{"no-capacity-in-zone", "us-east-1a has no capacity for g5.12xlarge", in(noCapacityInZone)},
@@ -44,7 +44,7 @@ func in(incident func(*cluster)) func() overview.Input {
 	}
 }
 
-// Named stages the incident with a name, which must exist.
+// Named stages the incident with the given name, which must exist.
 func Named(name string) overview.Input {
 	all := All()
 	return all[slices.IndexFunc(all, func(i Incident) bool { return i.Name == name })].Stage()
@@ -168,7 +168,7 @@ func Large() overview.Input {
 			}[node%6]
 			g.Max = 400
 			node++
-			queue := fmt.Sprintf("%s-%02d", team.name, (k+k*k/9)%queuesPerTeam) // some use more than others
+			queue := fmt.Sprintf("%s-%02d", team.name, (k+k*k/9)%queuesPerTeam) // Some queues get more work than others.
 			c.addGang(fmt.Sprintf("%s-job-%03d", team.name, k), queue, 1,
 				g.Template.Allocatable.MilliGPU/1000, time.Duration(k+10)*time.Minute, c.addNodes(g, 1)...)
 		}

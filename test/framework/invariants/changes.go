@@ -36,7 +36,7 @@ func (w *World) ChangeRayCluster(namespace, name string, change func(*rayv1.RayC
 	return update(w, namespace, name, w.PutRayCluster, change)
 }
 
-// ChangeRayJob updates a RayJob. KubeRay copies nothing of it to a RayCluster that exists.
+// ChangeRayJob updates a RayJob. KubeRay does not copy the change to an existing RayCluster.
 func (w *World) ChangeRayJob(namespace, name string, change func(*rayv1.RayJob)) error {
 	return update(w, namespace, name, w.PutRayJob, change)
 }
@@ -53,8 +53,8 @@ func update[T metav1.Object](w *World, namespace, name string, put, change func(
 	return fmt.Errorf("update %s/%s: not found", namespace, name)
 }
 
-// LoseNode lets the kubelet of a node stop, as when the machine loses its power. The node lifecycle controller taints
-// the node, and deletes its pods later. They exist until the node is deleted, or its kubelet is back.
+// LoseNode stops the kubelet of a node, as if the machine had lost power. The node lifecycle controller taints the node, and deletes its
+// pods later. The pods remain until the node is deleted or its kubelet is back.
 func (w *World) LoseNode(name string) error {
 	return w.ChangeNode(name, func(n *corev1.Node) {
 		setReady(n, corev1.ConditionUnknown, w.Now)

@@ -35,7 +35,7 @@ func (w *objects) checkNodes() error {
 	var errs []error
 	for _, n := range w.Nodes() {
 		n = w.withDevices(n)
-		if report := w.gpuNodes[n.Name]; report != nil { // pods keep a GPU that becomes unhealthy
+		if report := w.gpuNodes[n.Name]; report != nil { // Pods keep a GPU that becomes unhealthy, so all reported GPUs count.
 			n = dra.WithGPUs(n, int64(len(report.GPUs)))
 		}
 		errs = append(errs, CheckNode(n, w.Pods()))
@@ -99,7 +99,7 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 		}
 	}
 	for _, r := range w.OpenRequests() {
-		// The plan that makes a request ready serves its gang first, wherever the bind stands among the steps.
+		// A plan that makes a request ready has served the request's gang first, wherever this bind is among its steps.
 		isReady := meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReady)
 		if !isReady && !w.owns(r, p) && w.leavesTooLittle(r, n) &&
 			slices.ContainsFunc(r.Status.Nodes, func(s v1alpha1.NodeStatus) bool {
@@ -113,8 +113,9 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 	return nil
 }
 
-// leavesTooLittle reports whether the gang of a CapacityRequest has lost a node: none of its pending pods that the node
-// could be for fits there any longer. Others may use what the gang leaves, and its other pods go to other nodes.
+// leavesTooLittle reports whether the gang of a CapacityRequest has lost a node to other pods, because none of the pending pods that the
+// node could be meant for fits there any more. Other gangs may use whatever this gang leaves free on the node, and its other pods may go to
+// other nodes.
 func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) bool {
 	all, _ := fit.Allocatable(w.withDevices(n))
 	free := all
@@ -134,8 +135,8 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 	return !slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.FitsIn(free) && (r.MilliGPU > 0 || !needsGPUs) })
 }
 
-// checkGang checks that a gang that has just started has its minimum. The minimum of a gang that runs already does not
-// change.
+// checkGang checks that a gang that has just started has its minimum. A gang that was already running is not checked, because it keeps the
+// minimum that it started with.
 func (w *objects) checkGang(b plan.Bind) error {
 	rc := w.rayClusters[types.NamespacedName{Namespace: b.Gang.Namespace, Name: b.Gang.Name}]
 	if b.Gang.Kind != "RayCluster" || rc == nil {
@@ -212,7 +213,7 @@ func (w *objects) checkEviction(e plan.Evict) error {
 			switch {
 			case !evicted[p.UID]:
 				left++
-			case !w.isInterrupted(p.Spec.NodeName): // otherwise it is lost in any case
+			case !w.isInterrupted(p.Spec.NodeName): // A pod on an interrupted node is lost in any case.
 				deleted++
 			}
 		}
@@ -290,7 +291,7 @@ func (w *objects) checkTermination(s plan.TerminateNode, g *simulate.Group, i *s
 			minimum = max(minimum, int(c.MinNodes))
 		}
 	}
-	broken := s.Unusable || s.Node == "" && w.provisionTimedOut(g, i) // which does not count for the minimum
+	broken := s.Unusable || s.Node == "" && w.provisionTimedOut(g, i) // A broken instance does not count towards the minimum.
 	if len(g.Instances)-1 < minimum && !broken {
 		return fmt.Errorf("terminating %s leaves node group %s below its minimum of %d", i.ID, g.Name, minimum)
 	}
@@ -315,8 +316,8 @@ func (w *objects) provisionTimedOut(g *simulate.Group, i *simulate.Instance) boo
 	return true
 }
 
-// checkPurchaseLimits checks the limits on purchases of node groups, the cluster, and the queues that are charged for a
-// purchase. Other queues may be beyond theirs, because anybody may use idle nodes.
+// checkPurchaseLimits checks the purchase limits of the node groups, the cluster, and the queues that are charged for a purchase. Other
+// queues may be over their limits, because anybody may use idle nodes.
 func (w *objects) checkPurchaseLimits(buyer string) error {
 	var errs []error
 	total, cost := 0, int64(0)
@@ -345,8 +346,8 @@ func (w *objects) checkPurchaseLimits(buyer string) error {
 	return errors.Join(errs...)
 }
 
-// checkQueuePurchaseLimits counts the nodes of open CapacityRequests of a queue, and the GPUs that its pods use on
-// other managed nodes.
+// checkQueuePurchaseLimits checks the purchase limits of one queue. It counts the nodes of the queue's open CapacityRequests, and the GPUs
+// that its pods use on other managed nodes.
 func (w *objects) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) error {
 	gpus, cost, reserved := int64(0), int64(0), map[string]bool{}
 	for _, r := range w.OpenRequests() {
@@ -468,8 +469,7 @@ func (w *objects) gpuMemory(node string) int64 {
 	return 0
 }
 
-// checkSharedGPUs checks that the parts of a GPU are not more than all of it, and that it has a holder on the same
-// node.
+// checkSharedGPUs checks that the fractions of each shared GPU add up to at most one GPU, and that the GPU has a holder on the same node.
 func (w *objects) checkSharedGPUs() error {
 	var errs []error
 	used := map[string]int64{}
@@ -508,7 +508,8 @@ func (w *objects) checkSharedGPUs() error {
 	return errors.Join(errs...)
 }
 
-// reservedInstances returns how many instances were launched in a reservation for a CapacityRequest; "": for any.
+// reservedInstances returns how many instances were launched in a reservation for a CapacityRequest. If request is empty, it counts the
+// instances of all requests.
 func reservedInstances(g *simulate.Group, request string) (n int) {
 	for _, i := range g.Instances {
 		if i.Reservation != "" && (request == "" || i.CapacityRequest == request) {

@@ -20,7 +20,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// objects are those of the API server at one time.
+// objects holds the objects of the API server at one point in time.
 type objects struct {
 	*simulate.World
 
@@ -28,9 +28,9 @@ type objects struct {
 	rayClusters map[types.NamespacedName]*rayv1.RayCluster
 	queues      map[string]*queuev2.Queue
 	gpuNodes    map[string]*v1alpha1.GPUNode
-	devices     map[string]int              // that a DRA driver announces, by node
-	owners      map[types.UID]metav1.Object // whose labels name the queue of their pods
-	controllers map[types.UID]types.UID // The controller of each object that has one.
+	devices     map[string]int              // devices counts, for each node, the devices that a DRA driver announces.
+	owners      map[types.UID]metav1.Object // owners holds the owners whose labels name the queue of their pods.
+	controllers map[types.UID]types.UID     // The controller of each object that has one.
 }
 
 func (w *World) list() *objects {

@@ -20,10 +20,10 @@ import (
 type World struct {
 	*simulate.World
 
-	Evictions map[string]int // how many steps evicted pods of a gang, by "kind/namespace/name"
+	Evictions map[string]int // Evictions counts the steps that evicted pods of each gang. The key is "kind/namespace/name".
 
 	lastPlan  *plan.Plan
-	lastState *simulate.ClusterSnapshot // that lastPlan was made for
+	lastState *simulate.ClusterSnapshot // lastState is the state for which lastPlan was made.
 }
 
 // Check returns a World that checks the plans for a simulated cluster.

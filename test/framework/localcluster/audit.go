@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// auditFor prepares the audit log of these users.
+// auditFor prepares an audit log for the requests of the given users.
 func (c *Cluster) auditFor(users []string) error {
 	if len(users) == 0 {
 		return nil
@@ -16,7 +16,7 @@ func (c *Cluster) auditFor(users []string) error {
 	policy, err := yaml.Marshal(map[string]any{
 		"apiVersion": "audit.k8s.io/v1",
 		"kind":       "Policy",
-		// What is asked is not noted at arrival: only then is its outcome unknown.
+		// A request is logged when it completes and not when it arrives, because its outcome is unknown until then.
 		"omitStages": []string{"RequestReceived"},
 		"rules":      []map[string]any{{"level": "Metadata", "users": users}, {"level": "None"}},
 	})

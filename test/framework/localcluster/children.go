@@ -27,8 +27,7 @@ func newChildren(dir string, detached bool) *children {
 	return &children{dir: dir, detached: detached, launcher: newLauncher()}
 }
 
-// start starts a process. If it replaces one of the same name that has exited, it keeps the position in the order of
-// shutdown.
+// start starts a process. If it replaces an exited process of the same name, it takes over that one's position in the shutdown order.
 func (c *children) start(spec ProcessSpec) (*Process, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,8 +84,8 @@ func (c *children) stopAll() error {
 	c.stopped = true
 	var errs []error
 	for _, p := range slices.Backward(c.list) {
-		// Not a context of the caller's: one that has ended must not turn an
-		// orderly stop into kills.
+		// This does not use the caller's context. If that had already ended, the processes would be killed instead of being stopped in an
+		// orderly way.
 		errs = append(errs, p.Stop(context.Background()))
 	}
 	c.launcher.close()
@@ -108,7 +107,7 @@ func await(ctx context.Context, what string, ready func(context.Context) error, 
 	defer cancel()
 	limit := startLimit
 	if len(needed) > 0 {
-		limit = 2 * time.Second // for one attempt, so that an exited process is detected
+		limit = 2 * time.Second // Each attempt is kept short, so that an exited process is noticed.
 	}
 	again := time.NewTicker(50 * time.Millisecond)
 	defer again.Stop()

@@ -17,19 +17,16 @@ import (
 
 // Options configure a cluster.
 type Options struct {
-	// Dir holds the run: data, certificates, kubeconfigs, and in logs/ one file
-	// per process. It is created when missing and must not hold an earlier run.
+	// Dir is the run directory. It holds the data, certificates and kubeconfigs, and one log file per process in logs/. It is created if it
+	// is missing, and must not contain an earlier run.
 	Dir string
-	// Bin is the folder of the built programs; empty means the _output/bin of
-	// the repository that the working directory is in.
+	// Bin is the folder with the built programs. It defaults to _output/bin in the repository that contains the working directory.
 	Bin string
-	// Share is the folder of CRDs, stages and samples; empty means the
-	// _output/share of that repository.
+	// Share is the folder with CRDs, stages and samples. It defaults to _output/share in that repository.
 	Share string
-	// CRDs are files, or folders of files, to install before the controllers
-	// start. The garbage collector looks for new kinds only every 30 seconds:
-	// what owns objects and is installed later may take that long to be cleaned
-	// up after.
+	// CRDs are files, or folders of files, to install before the controllers start. That matters for kinds that own other objects. The
+	// garbage collector looks for new kinds only every 30 seconds, so it may take that long to clean up after a kind that is installed
+	// later.
 	CRDs []string
 	// AuditUsers are the users whose requests the API server writes to AuditLog, as one JSON object per line.
 	AuditUsers []string
@@ -41,8 +38,8 @@ type Options struct {
 	AdmissionPlugins []string
 	// APIServerArgs are further arguments of the API server.
 	APIServerArgs []string
-	// Memory is where Go's garbage collector begins to keep the API server's memory small, at the cost of CPU time,
-	// such as 4GiB. Default: 1GiB.
+	// Memory is the API server's soft memory limit, such as 4GiB. Near that limit, Go's garbage collector spends more CPU time to stay
+	// below it. The default is 1GiB.
 	Memory string
 	// Detached keeps the processes running when this one exits. StopDetached stops them.
 	Detached bool
@@ -52,18 +49,18 @@ type Options struct {
 
 // Cluster is a running control plane.
 type Cluster struct {
-	// Dir is the run directory, absolute.
+	// Dir is the absolute path of the run directory.
 	Dir string
 	// Kubeconfig is the path of the administrator's kubeconfig.
 	Kubeconfig string
 	// Config is the administrator's client configuration.
 	Config *rest.Config
-	// AuditLog is the file that Options.AuditUsers asked for; "" when they did not.
+	// AuditLog is the path of the audit log. It is empty unless Options.AuditUsers is set.
 	AuditLog string
 
 	bin, share string
-	gates      []string // arguments of the API server and of kube-controller-manager
-	apis       []string // arguments of the API server
+	gates      []string // gates holds arguments for both the API server and kube-controller-manager.
+	apis       []string // apis holds arguments for the API server only.
 	memory     string
 	progress   func(what string)
 	children   *children
@@ -71,14 +68,14 @@ type Cluster struct {
 	client     kubernetes.Interface
 	etcdPort   int
 	apiPort    int
-	installed  sync.Map // paths of CRDs
+	installed  sync.Map // installed holds the paths of the CRDs that have been installed.
 	stop       func() error
 }
 
-// Start starts etcd, kube-apiserver and kube-controller-manager and returns
-// when the API server is ready and the default namespace has its default
-// ServiceAccount, without which no pod is admitted. Context ctx bounds the
-// start only: the cluster runs until Stop. On an error nothing is left running.
+// Start starts etcd, kube-apiserver and kube-controller-manager. It returns when the API server is ready and the default namespace has its
+// default ServiceAccount, without which no pod is admitted.
+//
+// ctx limits only the start, and the cluster runs until Stop is called. If Start fails, it leaves nothing running.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
 	c, err := prepare(o)
 	if err != nil {
@@ -96,15 +93,15 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	return c, nil
 }
 
-// Connect returns a Cluster for a control plane that was started elsewhere, such as with kind. Directory dir has its
-// administrator's kubeconfig, and bin has kubectl. The Cluster has no processes, and cannot start any.
+// Connect returns a Cluster for a control plane that was started elsewhere, for example with kind. dir must contain the administrator's
+// kubeconfig, and bin must contain kubectl. The Cluster has no processes, and cannot start any.
 func Connect(dir, bin string) (*Cluster, error) {
 	kubeconfig := filepath.Join(dir, "kubeconfig")
 	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", kubeconfig, err)
 	}
-	config.QPS, config.Burst = 200, 400 // like adminConfig
+	config.QPS, config.Burst = 200, 400 // These are the same limits as in adminConfig.
 	return &Cluster{Dir: dir, Kubeconfig: kubeconfig, Config: config, bin: bin, stop: func() error { return nil }}, nil
 }
 
@@ -181,13 +178,13 @@ func orElse(value, fallback string) string {
 	return value
 }
 
-// Stop stops all processes in reverse order. The run directory remains. It can be called again.
+// Stop stops all processes in reverse order, and leaves the run directory in place. It is safe to call it more than once.
 func (c *Cluster) Stop() error {
 	return c.stop()
 }
 
-// StartProcess starts a further child, such as the program under test. It ends
-// with the cluster, and writes to logs/<Name>.log in the run directory.
+// StartProcess starts an additional child process, such as the program under test. The process ends with the cluster, and writes to
+// logs/<Name>.log in the run directory.
 func (c *Cluster) StartProcess(ctx context.Context, spec ProcessSpec) (*Process, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", spec.Name, err)

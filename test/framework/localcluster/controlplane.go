@@ -32,8 +32,7 @@ func (c *Cluster) startEtcd(ctx context.Context) error {
 				"--initial-advertise-peer-urls=" + peer,
 				"--initial-cluster=local=" + peer,
 				"--log-level=warn",
-				// A run's data is worth nothing after a power cut, and shared
-				// disks make each fsync cost more than the write.
+				// The data does not have to survive a power cut, and on shared disks each fsync costs more than the write itself.
 				"--unsafe-no-fsync",
 			}}, nil
 		},
@@ -99,7 +98,7 @@ func (c *Cluster) apiServer(chosen func(ports []int) error) server {
 			return ProcessSpec{
 				Path: filepath.Join(controlPlane(c.bin), apiServer),
 				Args: c.apiServerArgs(ports[0]),
-				// The CRDs of KubeRay are large; below the memory limit, garbage is collected rarely.
+				// KubeRay's CRDs are large and produce a lot of garbage. These settings collect it rarely until the memory limit is near.
 				Env: []string{"GOGC=400", "GOMEMLIMIT=" + c.memory},
 			}, chosen(ports)
 		},
@@ -116,9 +115,8 @@ func (c *Cluster) apiServerArgs(port int) []string {
 		"--etcd-servers="+c.EtcdURL(),
 		"--bind-address=127.0.0.1",
 		fmt.Sprintf("--secure-port=%d", port),
-		// Without an address to advertise it looks for a network interface, and
-		// a loopback address is refused as an endpoint of the service
-		// "kubernetes", which nothing here uses.
+		// Without an address to advertise, the API server would look for a network interface. It refuses a loopback address as an endpoint
+		// of the Service "kubernetes", so those endpoints are not maintained. Nothing here uses that Service.
 		"--advertise-address=127.0.0.1",
 		"--endpoint-reconciler-type=none",
 		"--tls-cert-file="+c.secrets.file("apiserver.crt"),
@@ -130,20 +128,20 @@ func (c *Cluster) apiServerArgs(port int) []string {
 		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-key-file="+accounts,
 		"--service-account-signing-key-file="+accounts,
-		// Without kube-proxy, the API server would look for the Services of webhooks in the network of this machine. At
-		// a loopback address, the connection is refused, as kube-proxy does for a Service without pods.
+		// There is no kube-proxy, so the API server would look for the Services of webhooks in this machine's network. With loopback
+		// addresses the connection is simply refused, just as kube-proxy refuses it for a Service without pods.
 		"--service-cluster-ip-range=127.96.0.0/16",
 		"--allow-privileged=true",
-		"--kubelet-preferred-address-types=InternalIP", // names of nodes are not in DNS here
-		// Priority and fairness stay on: they are part of what clients meet. The
-		// limits are those of a control plane much larger than this machine.
+		"--kubelet-preferred-address-types=InternalIP", // Node names are not in DNS here.
+		// API Priority and Fairness stays on, because real clients have to deal with it. The limits are set as for a control plane much
+		// larger than this machine.
 		"--max-requests-inflight=3000",
 		"--max-mutating-requests-inflight=1000",
 		"--profiling=false",
 	)
 }
 
-// enabled returns the flag that sets names to true, none if there are no names.
+// enabled returns a flag that sets each of the names to true. It returns no flag if there are no names.
 func enabled(flag string, names []string) []string {
 	if len(names) == 0 {
 		return nil
@@ -163,15 +161,14 @@ func (c *Cluster) startControllerManager(ctx context.Context) error {
 		Path: filepath.Join(controlPlane(c.bin), name),
 		Args: append(slices.Clone(c.gates),
 			"--kubeconfig="+kubeconfig,
-			// What is left out would ask a cloud provider for routes and load
-			// balancers, or give nodes pod ranges that nothing here routes.
+			// The controller that is left out would assign pod address ranges to nodes, which nothing here routes.
 			"--controllers=*,-node-ipam-controller",
 			"--leader-elect=false",
 			"--service-account-private-key-file="+c.secrets.file("service-account.key"),
 			"--root-ca-file="+c.secrets.file("ca.crt"),
 			"--kube-api-qps=200",
 			"--kube-api-burst=400",
-			// It would make its default folder under /usr.
+			// By default, it would create this folder under /usr.
 			"--flex-volume-plugin-dir="+filepath.Join(c.Dir, "volume-plugins"),
 			"--secure-port=0",
 			"--profiling=false",
@@ -180,7 +177,7 @@ func (c *Cluster) startControllerManager(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Its own health says that it runs; the account says that it works.
+	// A health check would only show that the process runs. The ServiceAccount shows that its controllers work.
 	account := func(ctx context.Context) error {
 		_, err := c.client.CoreV1().ServiceAccounts(metav1.NamespaceDefault).Get(ctx, "default", metav1.GetOptions{})
 		return err
@@ -205,8 +202,7 @@ func healthy(ctx context.Context, url string) error {
 	return nil
 }
 
-// directClient returns a client without a proxy and without connections that stay open, so that this process's own
-// settings do not matter.
+// directClient returns a client that uses no proxy and keeps no connections open, so that the settings of this process do not matter.
 func directClient() *http.Client {
 	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 }

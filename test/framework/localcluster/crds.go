@@ -63,7 +63,7 @@ func (c *Cluster) install(ctx context.Context, paths ...string) error {
 	return nil
 }
 
-// restoreCRDs writes to etcd those of the CRDs that an earlier cluster has established.
+// restoreCRDs writes CRDs directly to etcd if an earlier cluster in this process has already established them.
 func (c *Cluster) restoreCRDs(ctx context.Context, paths ...string) error {
 	establishedCRDs.Lock()
 	defer establishedCRDs.Unlock()

@@ -14,12 +14,13 @@ import (
 	"time"
 )
 
-// left is a running process of a detached cluster. Process IDs are reused, so executable and start time identify it.
+// left is a process that a detached cluster has left running. Process IDs are reused, so the executable and the start time are needed to
+// identify it.
 type left struct {
 	Name    string `json:"name"`
 	Pid     int    `json:"pid"`
 	Exe     string `json:"exe"`
-	Started string `json:"started"` // in clock ticks since boot
+	Started string `json:"started"` // Started is in clock ticks since the machine booted.
 }
 
 func pidsFile(dir string) string { return filepath.Join(dir, "pids") }
@@ -37,7 +38,7 @@ func writePids(dir string, list []*Process) error {
 		l := left{Name: p.Name, Pid: p.Pid()}
 		var err error
 		if l.Exe, l.Started, err = identity(l.Pid); err != nil {
-			continue // it has ended meanwhile
+			continue // The process has ended in the meantime.
 		}
 		line, err := json.Marshal(l)
 		if err != nil {
@@ -45,7 +46,7 @@ func writePids(dir string, list []*Process) error {
 		}
 		lines.Write(append(line, '\n'))
 	}
-	// Renamed into place: a list cut short would leave processes behind.
+	// The file is replaced atomically, because a truncated list would leave processes behind.
 	if err := os.WriteFile(pidsFile(dir)+".new", lines.Bytes(), 0o600); err != nil {
 		return fmt.Errorf("write the list of processes: %w", err)
 	}
@@ -58,7 +59,7 @@ func writePids(dir string, list []*Process) error {
 // identity returns the executable and the start time of a process.
 func identity(pid int) (exe, started string, err error) {
 	proc := filepath.Join("/proc", strconv.Itoa(pid))
-	// A zombie has no program any more, so it counts as ended, as it should.
+	// A zombie no longer has an executable, so it correctly counts as ended.
 	if exe, err = os.Readlink(filepath.Join(proc, "exe")); err != nil {
 		return "", "", err
 	}
@@ -66,13 +67,13 @@ func identity(pid int) (exe, started string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	// The name, second field, may hold spaces and brackets; the start time is
-	// field 22, which is the 20th after the name's closing bracket.
+	// The second field is the name, which may contain spaces and parentheses. The start time is field 22, which is the 20th field after the
+	// name's closing parenthesis.
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) < 20 {
 		return "", "", fmt.Errorf("read %s/stat: %d fields", proc, len(fields))
 	}
-	// Rebuilding a program that runs marks the old file, not another program.
+	// If a running program is rebuilt, the kernel appends " (deleted)" to its path, although it is still the same process.
 	return strings.TrimSuffix(exe, " (deleted)"), fields[19], nil
 }
 
@@ -137,7 +138,7 @@ func (l left) stop() error {
 	return nil
 }
 
-// wait waits until the process has exited, for a limited time. It is not a child of this process.
+// wait waits a limited time for the process to exit. It has to poll, because the process is not a child of this one.
 func (l left) wait() {
 	for end := time.Now().Add(grace); l.runs() && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)

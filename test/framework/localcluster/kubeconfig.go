@@ -16,9 +16,8 @@ import (
 // tokenLifetime is how long a ServiceAccount's kubeconfig works.
 const tokenLifetime = 24 * time.Hour
 
-// ServiceAccountKubeconfig returns the path of a kubeconfig that acts as a
-// ServiceAccount, for 24 hours. A process that runs with it has just the
-// permissions that its RBAC rules give it, as it would have in a pod.
+// ServiceAccountKubeconfig returns the path of a kubeconfig that acts as a ServiceAccount for 24 hours. A process that uses it has only the
+// permissions from the account's RBAC rules, as it would have in a pod.
 func (c *Cluster) ServiceAccountKubeconfig(ctx context.Context, namespace, name string) (path string, err error) {
 	seconds := int64(tokenLifetime.Seconds())
 	request := &authenticationv1.TokenRequest{
@@ -38,8 +37,8 @@ func (c *Cluster) identityKubeconfig(name string) (path string, err error) {
 	return path, c.writeKubeconfig(path, name, c.secrets.tokens[name])
 }
 
-// writeKubeconfig writes a file that needs no other: it can be handed on. Like
-// all that clientcmd writes, only its owner may read it.
+// writeKubeconfig writes a self-contained kubeconfig, which can be copied elsewhere. Like every file that clientcmd writes, it is readable
+// only by its owner.
 func (c *Cluster) writeKubeconfig(path, user, token string) error {
 	const name = "capmgr-local"
 	config := clientcmdapi.NewConfig()
@@ -53,8 +52,8 @@ func (c *Cluster) writeKubeconfig(path, user, token string) error {
 	return nil
 }
 
-// adminConfig is for tests, which ask often: the default of five requests a
-// second would be what they measure.
+// adminConfig returns the administrator's client configuration. Its rate limit is high, because tests would otherwise mostly measure the
+// default limit of five requests per second.
 func (c *Cluster) adminConfig() *rest.Config {
 	return &rest.Config{
 		Host:            c.serverURL(),
@@ -64,7 +63,7 @@ func (c *Cluster) adminConfig() *rest.Config {
 		QPS:             200,
 		Burst:           400,
 
-		DisableCompression: true, // it costs processor time of both sides
+		DisableCompression: true, // Compression would cost CPU time on both sides.
 	}
 }
 

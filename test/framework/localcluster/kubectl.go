@@ -14,11 +14,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 )
 
-// fieldManager owns what Apply writes.
+// fieldManager is the field manager under which Apply writes.
 const fieldManager = "capmgr-localcluster"
 
-// Kubectl runs kubectl as the administrator and returns its standard output;
-// the error carries its standard error. Argument stdin may be nil.
+// Kubectl runs kubectl as the administrator and returns its standard output. If kubectl fails, the error includes its standard error. stdin
+// may be nil.
 func (c *Cluster) Kubectl(ctx context.Context, stdin io.Reader, args ...string) (stdout string, err error) {
 	var out, problems bytes.Buffer
 	all := append([]string{"--kubeconfig=" + c.Kubeconfig}, args...)
@@ -26,7 +26,7 @@ func (c *Cluster) Kubectl(ctx context.Context, stdin io.Reader, args ...string) 
 	cmd := exec.CommandContext(ctx, filepath.Join(c.bin, "kubectl"), all...)
 	cmd.Env = baseEnv(c.Dir)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, &out, &problems
-	cmd.WaitDelay = time.Second // a reader that never ends must not hold a killed kubectl
+	cmd.WaitDelay = time.Second // Otherwise, a stdin that never ends would block Run after kubectl has been killed.
 	if err := cmd.Run(); err != nil {
 		return out.String(), fmt.Errorf("run kubectl %s: %w: %s", strings.Join(args, " "),
 			err, strings.TrimSpace(problems.String()))

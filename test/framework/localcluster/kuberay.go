@@ -5,18 +5,18 @@ import (
 	"path/filepath"
 )
 
-// KubeRay is how the operator is started.
+// KubeRay configures how the KubeRay operator is started.
 type KubeRay struct {
-	// Version is that of another operator than the newest, which tools/build.sh builds too: "1.6".
+	// Version selects an older operator that tools/build.sh also builds, such as "1.6". If it is empty, the newest one is used.
 	Version string
-	// BatchScheduler is the integration that it uses, such as "kai-scheduler"; "" for none.
+	// BatchScheduler is the scheduler integration to use, such as "kai-scheduler". It may be empty.
 	BatchScheduler string
-	// Dashboards is the URL of an HTTP proxy that answers for Ray's dashboards. "": the operator
-	// reaches them through the API server.
+	// Dashboards is the URL of an HTTP proxy that answers in place of Ray's dashboards. If it is empty, the operator reaches the dashboards
+	// through the API server.
 	Dashboards string
-	// FeatureGates are enabled, such as "RayCronJob".
+	// FeatureGates lists the feature gates to enable, such as "RayCronJob".
 	FeatureGates []string
-	// Env is added to its environment.
+	// Env is added to the operator's environment.
 	Env []string
 }
 
@@ -57,7 +57,7 @@ func (c *Cluster) StartKubeRay(ctx context.Context, k KubeRay) error {
 			}}
 			p.Args = append(p.Args, enabled("--feature-gates", k.FeatureGates)...)
 			if k.Dashboards != "" {
-				// which the API server's loopback address does not use
+				// Requests to the API server bypass the proxy, because they go to a loopback address.
 				p.Env = append(p.Env, "HTTP_PROXY="+k.Dashboards)
 				return p, nil
 			}

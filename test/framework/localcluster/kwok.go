@@ -20,7 +20,7 @@ func (c *Cluster) startKWOK(ctx context.Context, kinds ...string) error {
 	if err := c.install(ctx, filepath.Join(c.share, "kwok", "crds", "kwok.x-k8s.io_stages.yaml")); err != nil {
 		return err
 	}
-	// Before KWOK starts: it does not look again at a node that it has seen before the stage for it.
+	// The stages must exist before KWOK starts, because it does not look again at a node that it saw before the node's stage.
 	var stages []string
 	for _, kind := range kinds {
 		stages = append(stages, filepath.Join(c.share, "kwok", "stages", kind))
@@ -41,7 +41,7 @@ func (c *Cluster) startKWOK(ctx context.Context, kinds ...string) error {
 				"--kubeconfig=" + kubeconfig,
 				"--manage-all-nodes=true",
 				"--enable-crds=Stage",
-				"--node-lease-duration-seconds=40", // without a renewed lease, nodes become NotReady
+				"--node-lease-duration-seconds=40", // Nodes become NotReady unless their lease is renewed.
 				"--cidr=" + podRange,
 				"--server-address=" + address(ports[0]),
 			}}, nil

@@ -5,10 +5,10 @@ import (
 	"runtime"
 )
 
-// launcher starts all children of a cluster from one operating-system thread.
-// The kernel sends a child its parent-death signal when the thread that forked
-// it ends, not when the process does; the Go runtime ends threads as it likes,
-// except one that a goroutine has locked and not left.
+// launcher starts all children of a cluster from one operating system thread.
+//
+// The kernel sends a child its parent-death signal when the thread that forked it ends, and not when the whole process does. The Go runtime
+// may end threads at any time, except for a thread that a running goroutine has locked.
 type launcher struct {
 	requests chan launch
 }
@@ -24,7 +24,7 @@ func newLauncher() *launcher {
 	return l
 }
 
-// run never unlocks: its thread must stay until close, and ends with it.
+// run never unlocks its thread. The thread therefore lives until close is called, and ends together with this goroutine.
 func (l *launcher) run() {
 	runtime.LockOSThread()
 	for r := range l.requests {
@@ -38,7 +38,7 @@ func (l *launcher) start(cmd *exec.Cmd) error {
 	return <-done
 }
 
-// close ends the thread, and with it every child that is still there.
+// close ends the thread, which kills every child that is still running.
 func (l *launcher) close() {
 	close(l.requests)
 }

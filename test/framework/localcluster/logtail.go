@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// tailLines and tailBytes bound what an error quotes of a log.
+// tailLines and tailBytes limit how much of a log an error quotes.
 const (
 	tailLines = 12
 	tailBytes = 4096
 )
 
-// logSection is the part of a log that one process wrote: from its start on.
+// logSection is the part of a log that has been written since one process started.
 type logSection struct {
 	path string
 	from int64
@@ -26,7 +26,7 @@ func sectionFrom(file *os.File) (logSection, error) {
 	return logSection{path: file.Name(), from: info.Size()}, nil
 }
 
-// tail returns the last lines of the section, or why there are none.
+// tail returns the last lines of the section, or the error if they cannot be read.
 func (s logSection) tail() string {
 	file, err := os.Open(s.path)
 	if err != nil {

@@ -25,7 +25,7 @@ type Operator struct {
 	podLabel string
 }
 
-// The operators that StartOperator can start.
+// These are the operators that StartOperator can start.
 var (
 	JobSet = Operator{
 		name: "jobset", target: "operators", podLabel: "jobset.sigs.k8s.io/jobset-name",
@@ -84,7 +84,7 @@ func (c *Cluster) StartOperator(ctx context.Context, o Operator) error {
 	return c.registerWebhooks(ctx, o, ports[0])
 }
 
-// startMPIOperator waits until the operator has taken its Lease, because it serves nothing that could be asked.
+// startMPIOperator starts the MPI operator and waits until it has taken its Lease, because it has no health endpoint to ask.
 func (c *Cluster) startMPIOperator(ctx context.Context, path, kubeconfig string) error {
 	return c.startServerOn(ctx, server{
 		name: MPI.name,

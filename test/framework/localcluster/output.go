@@ -15,12 +15,11 @@ import (
 // ErrNotBuilt says that the programs of the control plane are missing.
 var ErrNotBuilt = errors.New("the local control plane is not built, run `make tools`")
 
-// programs are those that a cluster may start.
+// programs lists the programs that a cluster may start.
 var programs = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "kwok", "kuberay-operator"}
 
-// Output finds the built programs and their data files: the folders that
-// tools/build.sh fills, in the repository around the working directory. The
-// error wraps ErrNotBuilt when nothing has been built there.
+// Output returns the folders with the built programs and their data files. tools/build.sh fills these folders in the repository that
+// contains the working directory. The error wraps ErrNotBuilt if nothing has been built there.
 func Output() (bin, share string, err error) {
 	output, err := outputFolder()
 	if err != nil {
@@ -30,8 +29,7 @@ func Output() (bin, share string, err error) {
 	return bin, share, checkBuilt(bin)
 }
 
-// Program finds one that `tools/build.sh NAME` builds and that is no part of
-// the control plane.
+// Program returns the path of a program that `tools/build.sh NAME` builds and that is not part of the control plane.
 func Program(name string) (string, error) {
 	output, err := outputFolder()
 	if err != nil {
@@ -44,8 +42,8 @@ func Program(name string) (string, error) {
 	return path, nil
 }
 
-// controlPlane returns the folder of kube-apiserver and kube-controller-manager: bin, or the one in the environment
-// variable CAPMGR_CONTROL_PLANE, which has another version of Kubernetes.
+// controlPlane returns the folder with kube-apiserver and kube-controller-manager. That is bin, unless the environment variable
+// CAPMGR_CONTROL_PLANE names a folder with another version of Kubernetes.
 func controlPlane(bin string) string { return orElse(os.Getenv("CAPMGR_CONTROL_PLANE"), bin) }
 
 // KubernetesMinor returns the minor version of the API server that Start starts, such as 37.
@@ -76,8 +74,8 @@ func outputFolder() (string, error) {
 	return filepath.Join(root, "_output"), nil
 }
 
-// repository walks up to the folder that has both the build script and a go.mod:
-// the tools have go.mod files of their own.
+// repository walks up to the folder that has both the build script and a go.mod. A go.mod alone is not enough, because the tools have their
+// own.
 func repository() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {

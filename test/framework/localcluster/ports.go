@@ -9,29 +9,28 @@ import (
 	"sync"
 )
 
-// Ports are taken from below the range that the kernel gives to outgoing
-// connections (32768 and up by default). A port from inside that range is not
-// safe to leave and come back to: while the API server is down, one of the many
-// connection attempts to it may be given its very port as source, and so
-// connect to itself and hold the port.
+// Ports are taken from below the range that the kernel uses for outgoing connections, which starts at 32768 by default. A port within that
+// range cannot safely be closed and opened again. While the API server is down, one of the many attempts to connect to it may get that very
+// port as its source port, connect to itself, and so keep the port occupied.
 const lowestPort, portsEnd = 20000, 32768
 
-// blockSize is the number of ports that a process has for its clusters: more
-// than it uses, so that none is given twice.
+// blockSize is the number of ports that each process has for its clusters. It is more than a process needs, so that no port is handed out
+// twice.
 const blockSize = 500
 
 // portAttempts is how often other ports are tried after a collision.
 const portAttempts = 5
 
-// portBlock is the ports of this process. Clusters of several processes start
-// at the same time, and a port is often chosen long before its server listens.
+// portBlock is the range of ports that belongs to this process. Each process needs its own range, because several processes start clusters
+// at the same time, and a port is often chosen long before its server listens on it.
 type portBlock struct {
 	mutex sync.Mutex
 	// owner listens on the first port for as long as the process runs, which
 	// tells other processes that the block is taken.
 	owner net.Listener
 	first int
-	next  int // the offset of the next port
+	// next is the offset of the next port to hand out.
+	next int
 }
 
 var ownPorts portBlock
@@ -88,8 +87,8 @@ type server struct {
 	needs []*Process
 }
 
-// startServer starts a server and waits until it is ready. Between choosing a
-// port and listening on it another process may take it: then others are tried.
+// startServer starts a server and waits until it is ready. Another process may take a port after it was chosen and before the server
+// listens on it. In that case, other ports are tried.
 func (c *Cluster) startServer(ctx context.Context, s server) ([]int, error) {
 	var last error
 	for range portAttempts {
@@ -111,8 +110,7 @@ func (c *Cluster) startServer(ctx context.Context, s server) ([]int, error) {
 // errPortTaken marks a server that ended because it could not listen.
 var errPortTaken = errors.New("its port is taken")
 
-// startServerOn starts a server on these ports and waits until it is ready; on
-// an error it no longer runs.
+// startServerOn starts a server on the given ports and waits until it is ready. If it fails, the server is no longer running.
 func (c *Cluster) startServerOn(ctx context.Context, s server, ports []int) error {
 	spec, err := s.spec(ports)
 	if err != nil {
@@ -134,8 +132,7 @@ func (c *Cluster) startServerOn(ctx context.Context, s server, ports []int) erro
 	return errors.Join(err, p.Stop(context.WithoutCancel(ctx)))
 }
 
-// FreePort returns a port of 127.0.0.1 that is not in use. No other process that
-// starts clusters is given it.
+// FreePort returns an unused port on 127.0.0.1. Other processes that start clusters never get the same port.
 func FreePort() (int, error) {
 	ports, err := ownPorts.take(1)
 	if err != nil {

@@ -44,7 +44,7 @@ type Process struct {
 	exited error
 }
 
-// newProcess prepares a process that runs in dir; the caller starts it.
+// newProcess prepares a process that runs in dir, but does not start it.
 func newProcess(spec ProcessSpec, dir string, detached bool) (*Process, error) {
 	path := spec.Path
 	if strings.ContainsRune(path, filepath.Separator) {
@@ -57,8 +57,8 @@ func newProcess(spec ProcessSpec, dir string, detached bool) (*Process, error) {
 	cmd := exec.Command(path, spec.Args...) // #nosec G204 -- starting given programs is the purpose
 	cmd.Dir = dir
 	cmd.Env = append(baseEnv(dir), spec.Env...)
-	// A group of its own keeps a terminal's Ctrl-C to the parent, who then stops
-	// the children in order; a session of its own survives the terminal too.
+	// With its own process group, the child does not get the terminal's Ctrl-C. Only the parent does, and then stops the children in order.
+	// A detached child gets its own session, so that it also outlives the terminal.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if detached {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -78,12 +78,12 @@ func baseEnv(dir string) []string {
 
 // launch starts the process.
 func (p *Process) launch(l *launcher) error {
-	// Appended to, because a process that is started again has one log.
+	// The log is appended to, so that a restarted process continues the same file.
 	file, err := os.OpenFile(p.LogPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return fmt.Errorf("open the log of %s: %w", p.Name, err)
 	}
-	defer file.Close() // the child has its own handle
+	defer file.Close() // The child has its own file descriptor.
 	p.log, err = sectionFrom(file)
 	if err != nil {
 		return fmt.Errorf("measure the log of %s: %w", p.Name, err)
@@ -98,7 +98,7 @@ func (p *Process) launch(l *launcher) error {
 
 func (p *Process) reap() {
 	err := p.cmd.Wait()
-	// Whatever the process itself started goes with it.
+	// Any processes that it has started itself are killed too.
 	_ = syscall.Kill(-p.Pid(), syscall.SIGKILL)
 	if err != nil && !p.asked.Load() {
 		p.exited = fmt.Errorf("%s exited: %w", p.Name, err)
@@ -106,7 +106,7 @@ func (p *Process) reap() {
 	close(p.done)
 }
 
-// Pid returns the process's number.
+// Pid returns the process ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
 // Done is closed when the process has ended.
@@ -123,7 +123,7 @@ func (p *Process) Err() error {
 	}
 }
 
-// Signal sends the process a signal; one that has ended is left alone.
+// Signal sends a signal to the process. It does nothing if the process has ended.
 func (p *Process) Signal(sig os.Signal) error {
 	p.asked.Store(true)
 	if err := p.cmd.Process.Signal(sig); err != nil && !errors.Is(err, os.ErrProcessDone) {

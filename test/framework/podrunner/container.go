@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// restartDelay is the first back-off of the kubelet. Unlike there, it does not grow.
+	// restartDelay is the kubelet's first back-off before it restarts a container. Unlike in the kubelet, the delay does not grow.
 	restartDelay = 10 * time.Second
 	// probeInterval replaces the delay and the period of a readiness probe, to keep tests short.
 	probeInterval = time.Second
@@ -104,7 +104,7 @@ func (c *container) runOnce(ctx context.Context) (int32, error) {
 	code := exitCode(cmd.ProcessState)
 	c.pod.runner.options.Logf("container %s of pod %s exited with %d", c.spec.Name, c.pod.object.Name, code)
 	if code != 0 && c.pod.terminating.Err() == nil {
-		// The test may still pass after a restart, and its directory with the log is then removed.
+		// The log is printed now, because the test may still pass after a restart, and its directory is then removed.
 		output, _ := os.ReadFile(log.Name())
 		c.pod.runner.options.Logf("its log ends with:\n%s", output[max(0, len(output)-1000):])
 	}

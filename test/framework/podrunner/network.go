@@ -30,7 +30,7 @@ const (
 
 // network is a bridge that connects the pods to each other and to the control plane.
 type network struct {
-	pods    atomic.Int32 // counts the addresses that were given out
+	pods    atomic.Int32 // pods counts the addresses that have been assigned.
 	cancel  context.CancelFunc
 	servers sync.WaitGroup
 }

@@ -16,7 +16,8 @@ import (
 // pod takes one pod through its life, from its sandbox to the removal of its object.
 type pod struct {
 	runner *Runner
-	object *corev1.Pod // as it was first seen
+	// object is the pod as it was first seen.
+	object *corev1.Pod
 	dir    string
 	status *status
 	// execs has an execFunc for each running container, by the name of the container.

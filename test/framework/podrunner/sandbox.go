@@ -14,7 +14,7 @@ import (
 // sandbox holds the network, mount and UTS namespaces that the containers of a pod share.
 type sandbox struct {
 	address string
-	holder  *exec.Cmd // a process in the namespaces, which exits when its input is closed
+	holder  *exec.Cmd // holder keeps the namespaces alive. It exits when its input is closed.
 	input   io.Closer
 }
 
@@ -95,5 +95,5 @@ func (s *sandbox) enter(args []string) []string {
 // stop ends the holder. The kernel removes the namespaces and the network interface with their last process.
 func (s *sandbox) stop() {
 	_ = s.input.Close()
-	_ = s.holder.Wait() // fails only if the setup has failed, which startSandbox reports
+	_ = s.holder.Wait() // This fails only if the setup has failed, which startSandbox reports.
 }

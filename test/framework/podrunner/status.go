@@ -19,7 +19,7 @@ import (
 type status struct {
 	pods   typedcorev1.PodInterface
 	object *corev1.Pod
-	mu     sync.Mutex // keeps the containers of the pod from causing conflicts for each other
+	mu     sync.Mutex // mu keeps the updates for different containers of the pod from conflicting.
 }
 
 func newStatus(kube kubernetes.Interface, object *corev1.Pod) *status {
@@ -89,7 +89,7 @@ func (s *status) update(ctx context.Context, change func(*corev1.PodStatus)) err
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	backoff := retry.DefaultRetry
-	backoff.Steps = 50 // capmgr and KubeRay write to a pod too when it starts
+	backoff.Steps = 50 // capmgr and KubeRay also write to a pod when it starts.
 	err := retry.RetryOnConflict(backoff, func() error {
 		current, err := s.pods.Get(ctx, s.object.Name, metav1.GetOptions{})
 		if err != nil || current.UID != s.object.UID {

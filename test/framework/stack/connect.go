@@ -11,11 +11,10 @@ import (
 	"github.com/capmgr/capmgr/test/framework/localcluster"
 )
 
-// Connect returns a Stack for a kind cluster with deploy/kind, in which a manager runs already. Directory dir has its
-// kubeconfig.
+// Connect returns a Stack for a kind cluster that was set up from deploy/kind and already runs a manager. dir must contain its kubeconfig.
 func Connect(dir string) (*Stack, error) {
 	bin, share, err := localcluster.Output()
-	if err != nil && !errors.Is(err, localcluster.ErrNotBuilt) { // kind has its own control plane
+	if err != nil && !errors.Is(err, localcluster.ErrNotBuilt) { // kind has its own control plane.
 		return nil, err
 	}
 	s := &Stack{bin: bin, share: share, Root: filepath.Dir(filepath.Dir(bin))}
@@ -30,12 +29,12 @@ func Connect(dir string) (*Stack, error) {
 	return s, err
 }
 
-// Dashboards returns a client for the dashboards of the Ray heads in a cluster of Connect.
+// Dashboards returns a client for the dashboards of the Ray heads. It works only for a Stack from Connect.
 func (s *Stack) Dashboards() fakedashboard.Client {
 	return fakedashboard.Client{URL: s.serviceURL("ray-dashboards:8265"), HTTP: s.AWS.HTTP}
 }
 
-// serviceURL returns the URL at which the API server is a proxy for a Service of deploy/kind.
+// serviceURL returns the URL at which the API server proxies a Service from deploy/kind.
 func (s *Stack) serviceURL(service string) string {
 	return s.Config.Host + "/api/v1/namespaces/capmgr-system/services/" + service + "/proxy"
 }

@@ -16,9 +16,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// deploy applies the manifests of the chart, and the queues of an example in deploy/. The manager runs as a process
-// with the same service account, without a Deployment. The API server has no network to Services, so installWebhook
-// registers the webhook.
+// deploy applies the manifests of the chart, and the queues of an example in deploy/. It leaves out the Deployment, because the manager
+// runs as a local process with the same service account. It also leaves the webhook to installWebhook, because the API server cannot reach
+// Services here.
 func (s *Stack) deploy(ctx context.Context, example string) error {
 	served, err := s.servedKinds()
 	if err != nil {
@@ -52,8 +52,8 @@ spec:
     cpu: {quota: -1, limit: -1, overQuotaWeight: 1}
     memory: {quota: -1, limit: -1, overQuotaWeight: 1}`
 
-// servedKinds returns the kinds of the API. Helm leaves out what an older API server does not know; deploy/capmgr.yaml
-// has everything.
+// servedKinds returns the kinds that the API server serves. Helm leaves out the kinds that an older API server does not know, but
+// deploy/capmgr.yaml contains all of them.
 func (s *Stack) servedKinds() (map[string]bool, error) {
 	_, lists, err := s.Kube.Discovery().ServerGroupsAndResources()
 	if err != nil {
@@ -90,7 +90,7 @@ func (s *Stack) EnforcePolicies(ctx context.Context) error {
 	return s.ApplyText(ctx, policies)
 }
 
-// render returns the objects whose kind is selected, as the chart makes them with a value such as policies.enforce=true.
+// render renders the chart with one value, such as policies.enforce=true, and returns the objects whose kind is selected.
 func (s *Stack) render(ctx context.Context, value string, selected func(kind string) bool) (string, error) {
 	//nolint:gosec // Helm with the chart of this repository
 	cmd := exec.CommandContext(ctx, filepath.Join(s.bin, "helm"), "template", "capmgr",
@@ -116,7 +116,7 @@ func selectKinds(text []byte, selected func(kind string) bool) (string, error) {
 	return strings.Join(found, separator), nil
 }
 
-// isPolicy reports whether a kind is that of an admission policy, or of its binding.
+// isPolicy reports whether a kind is an admission policy or its binding.
 func isPolicy(kind string) bool { return strings.HasPrefix(kind, "ValidatingAdmissionPolicy") }
 
 // ApplyText applies manifests with strict validation.
@@ -139,7 +139,7 @@ func (s *Stack) AddNode(ctx context.Context, name, cpu, memory string, gpus int6
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
 			corev1.LabelHostname: name, corev1.LabelOSStable: "linux", corev1.LabelArchStable: "amd64",
 			corev1.LabelTopologyZone: "us-east-1a", corev1.LabelInstanceTypeStable: "local"},
-			// by which KWOK selects its nodes in deploy/kind
+			// In deploy/kind, KWOK selects its nodes by this annotation.
 			Annotations: map[string]string{"kwok.x-k8s.io/node": "fake"}},
 		Status: corev1.NodeStatus{Capacity: resources, Allocatable: resources},
 	}

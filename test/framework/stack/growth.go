@@ -26,10 +26,10 @@ type Growth struct {
 	cluster client.ObjectKey
 
 	mu         sync.Mutex
-	sizes      []groupSize      // in the order in which they were written
-	generation int64            // of the RayCluster, as last seen
-	requests   map[string]int32 // number of nodes by name of the CapacityRequest
-	broken     error            // set if a watch has ended early
+	sizes      []groupSize      // sizes is in the order in which the sizes were written.
+	generation int64            // generation is the last generation of the RayCluster that was seen.
+	requests   map[string]int32 // requests maps the name of each CapacityRequest to its number of nodes.
+	broken     error            // broken is set if a watch has ended early.
 }
 
 type groupSize struct{ replicas, maxReplicas int32 }
@@ -111,7 +111,7 @@ func (g *Growth) CheckOnePurchaseForEachRaise(ctx context.Context, workers int32
 	})
 }
 
-// check calls maxRequests when the record is complete and locked.
+// check does the work of CheckOnePurchase and its variant. It calls maxRequests once the record is complete, with the lock held.
 func (g *Growth) check(ctx context.Context, workers int32, maxRequests func() int) error {
 	if err := g.catchUp(ctx); err != nil {
 		return err

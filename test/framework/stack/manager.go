@@ -37,9 +37,9 @@ var Image = string(regexp.MustCompile(`--image=(\S+)`).FindSubmatch(deploy.Manif
 // Manager is a running `capmgr run`.
 type Manager struct {
 	*localcluster.Process
-	Metrics string // address of its metrics
-	UI      string // address of /ui
-	probe   string // address of its health checks
+	Metrics string // Metrics is the address of the metrics endpoint.
+	UI      string // UI is the address that serves /ui.
+	probe   string // probe is the address of the health checks.
 }
 
 // StartManager runs `capmgr run` with its service account, and waits until it is ready.
@@ -51,8 +51,8 @@ func (s *Stack) StartManager(ctx context.Context) error {
 	return m.AwaitReady(ctx)
 }
 
-// NewToken requests another token of capmgr's service account, for managers that are started after this call. The audit
-// log tells apart what has different tokens, as pods do.
+// NewToken requests a new token for capmgr's service account, which managers that are started after this call will use. The audit log can
+// tell managers apart if they have different tokens, as real pods do.
 func (s *Stack) NewToken(ctx context.Context) (err error) {
 	s.account, err = s.ServiceAccountKubeconfig(ctx, "capmgr-system", "capmgr")
 	return err
@@ -73,7 +73,7 @@ func (s *Stack) LaunchManager(ctx context.Context, name string) (*Manager, error
 	return m, nil
 }
 
-// LaunchProgram is LaunchManager for another build of capmgr, with more arguments.
+// LaunchProgram is like LaunchManager, but runs another build of capmgr with additional arguments.
 func (s *Stack) LaunchProgram(ctx context.Context, name, path string, args ...string) (*Manager, error) {
 	var addresses [2]string
 	for k := range addresses {

@@ -12,17 +12,17 @@ import (
 	"k8s.io/client-go/tools/cache"
 )
 
-// Recorder records when pods were bound and when nodes advertised their GPUs, as a watch shows it, and which pods were
-// ever Unschedulable, or nominated for a node before they were bound.
+// Recorder uses watches to record when pods were bound and when nodes advertised their GPUs. It also records which pods were ever
+// Unschedulable, or were nominated for a node before they were bound.
 type Recorder struct {
 	mu            sync.Mutex
-	bound         map[string]Binding // by namespace/name of the pod
+	bound         map[string]Binding // The key is the pod's namespace/name.
 	usable        map[string]time.Time
 	unschedulable map[string]bool
 	nominated     map[string]bool
 }
 
-// Binding is a bound pod, and when the watch showed it.
+// Binding is a bound pod, with the time at which the watch showed the binding.
 type Binding struct {
 	Namespace, Pod, Cluster, Node string
 	At                            time.Time

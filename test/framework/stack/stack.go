@@ -1,5 +1,5 @@
-// Package stack runs capmgr on a local control plane, with KWOK, the KubeRay operator, the manifests of deploy and a
-// fake AWS, or connects to a kind cluster with all that. The demo, the end-to-end tests and the benchmarks use it.
+// Package stack runs capmgr on a local control plane, together with KWOK, the KubeRay operator, the manifests in deploy/ and a fake AWS. It
+// can also connect to a kind cluster that has all of those. The demo, the end-to-end tests and the benchmarks use it.
 package stack
 
 import (
@@ -31,9 +31,12 @@ import (
 
 // Options configure a Stack. The default is deploy/kind with instances that boot in seconds.
 type Options struct {
-	Dir      string       // run directory; must not exist
-	Detached bool         // processes keep running when this one exits
-	Progress func(string) // called before each step; may be nil
+	// Dir is the run directory. It must not exist yet.
+	Dir string
+	// Detached keeps the processes running when this one exits.
+	Detached bool
+	// Progress is called before each step. It may be nil.
+	Progress func(string)
 	AWS      *fakeaws.Config
 	// Example is the directory in deploy/ with the queues. Default: kind.
 	Example string
@@ -45,7 +48,7 @@ type Options struct {
 	KubeRay localcluster.KubeRay
 	// CRDs are files or directories of additional CRDs.
 	CRDs []string
-	// FeatureGates, APIs, AdmissionPlugins, APIServerArgs and Memory are those of localcluster.Options.
+	// FeatureGates, APIs, AdmissionPlugins, APIServerArgs and Memory mean the same as in localcluster.Options.
 	FeatureGates, APIs, AdmissionPlugins, APIServerArgs []string
 	Memory                                              string
 	// WithoutKubeRay does not start the KubeRay operator.
@@ -66,28 +69,28 @@ const ServiceAccount = "system:serviceaccount:capmgr-system:capmgr"
 // Stack is a running cluster. Its clients have administrator permissions.
 type Stack struct {
 	*localcluster.Cluster
-	Root   string // of the repository
+	Root   string // Root is the root of the repository.
 	Client client.WithWatch
 	Kube   kubernetes.Interface
 	AWS    *fakeaws.Admin
 
 	config      string
-	webhookPort int // 0 without a webhook
+	webhookPort int // webhookPort is 0 if there is no webhook.
 	proxy       string
 	bin, share  string
 	awsURL      string
-	account     string // kubeconfig of capmgr's service account
+	account     string // account is the path of the kubeconfig for capmgr's service account.
 
 	schedulesByLabel bool // The configuration has webhook.scheduleByQueueLabel.
 }
 
-// Names of processes.
+// These are the names of the stack's own processes.
 const (
 	ManagerProcess = "capmgr"
 	FakeAWSProcess = "fakeaws"
 )
 
-// Start starts everything except for the manager. Stop it.
+// Start starts everything except the manager. The caller must call Stop.
 func Start(ctx context.Context, o Options) (*Stack, error) {
 	bin, share, err := localcluster.Output()
 	if err != nil {
@@ -170,7 +173,7 @@ func (s *Stack) startKubeRay(o Options) func(context.Context) error {
 	}
 }
 
-// connect makes the clients.
+// connect creates the clients.
 func (s *Stack) connect() error {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{

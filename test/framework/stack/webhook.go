@@ -17,8 +17,8 @@ import (
 	"github.com/capmgr/capmgr/test/framework/localcluster"
 )
 
-// configureWebhook gives the webhook a port of this machine, if the configuration has one. The manager gets a copy of
-// the configuration with it.
+// configureWebhook assigns a local port to the webhook, if the configuration enables one. The manager then gets a copy of the configuration
+// that contains this port.
 func (s *Stack) configureWebhook() error {
 	text, err := os.ReadFile(s.config)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *Stack) configureWebhook() error {
 	return os.WriteFile(s.config, text, 0o600)
 }
 
-// installWebhook registers the webhook, if there is one, and makes its certificate as the Job of the chart does.
+// installWebhook registers the webhook, if there is one, and creates its certificate as the chart's Job does.
 func (s *Stack) installWebhook(ctx context.Context) error {
 	if s.webhookPort == 0 {
 		return nil
@@ -69,7 +69,7 @@ func (s *Stack) installWebhook(ctx context.Context) error {
 		w := &c.Webhooks[k]
 		url := fmt.Sprintf("https://127.0.0.1:%d%s", s.webhookPort, *w.ClientConfig.Service.Path)
 		w.ClientConfig = admissionregistrationv1.WebhookClientConfig{URL: &url}
-		w.TimeoutSeconds = ptr.To[int32](10) // the test machine may be busy
+		w.TimeoutSeconds = ptr.To[int32](10) // The test machine may be busy.
 	}
 	if err := s.Client.Create(ctx, &c); err != nil {
 		return err
@@ -85,8 +85,8 @@ func (s *Stack) installWebhook(ctx context.Context) error {
 	return nil
 }
 
-// AwaitWebhook waits until the API server calls the webhook of a running manager and trusts its certificate. Ray pods
-// that are created before are not scheduled by capmgr.
+// AwaitWebhook waits until the API server calls the webhook of a running manager and trusts its certificate. Ray pods that are created
+// earlier are not scheduled by capmgr.
 func (s *Stack) AwaitWebhook(ctx context.Context) error {
 	return poll(ctx, "the API server to call the webhook", func(ctx context.Context) (bool, error) {
 		// The webhook suspends this RayJob. It has a queue because the configuration may have no default one.

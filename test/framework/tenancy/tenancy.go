@@ -1,7 +1,7 @@
-// Package tenancy checks that the messages of a plan keep the promise of docs/tenancy.md. The scenarios and the random
-// clusters run it on every plan, so it sees every kind of message that they produce.
+// Package tenancy checks that the messages of a plan keep the promise of docs/tenancy.md. The scenarios and the random clusters run it on
+// every plan, so it sees every kind of message that they produce.
 //
-// Two other tests complete it. Those of pkg/scheduler/explain render the messages that no scenario reaches, and
+// Two other tests complement it. The tests in pkg/scheduler/explain render the messages that no scenario reaches, and
 // TestNothingWrittenNamesOtherTeams in pkg/execute follows messages into events, conditions and annotations.
 package tenancy
 
@@ -134,7 +134,7 @@ func (o *owner) Sees(object message.Object) bool {
 	return object.Name != "" && slices.Contains(o.nodes, object.Name)
 }
 
-// spoiled matches what a placeholder makes of a sentence that has no wording for a hidden name.
+// spoiled matches the broken grammar that results when a placeholder is put into a sentence that has no wording for a hidden name.
 var spoiled = regexp.MustCompile(
 	`[Qq]ueue another queue|[Nn]ode a node|, a node,|namespace on a node|the end of a workload|  |\(\)|[;,:] ?$`)
 

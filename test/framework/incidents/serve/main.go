@@ -1,9 +1,10 @@
-// Command serve shows an incident of test/framework/incidents as the web page of capmgr, to work on the page without a cluster:
+// Command serve shows an incident from test/framework/incidents on capmgr's web page, so that you can work on the page without a
+// cluster:
 //
 //	go run ./test/framework/incidents/serve stuck-drain
 //
-// Besides the names of incidents, there are healthy, large (1,000 nodes and 200 queues) and hidden (what a user without
-// rights sees of it).
+// Besides the name of an incident, the argument can be healthy, large (1,000 nodes and 200 queues) or hidden (the large cluster as
+// a user with few permissions sees it).
 package main
 
 import (
