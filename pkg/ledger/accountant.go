@@ -28,6 +28,9 @@ func NewAccountant(l *Ledger, prices []v1alpha1.NodePrice) *Accountant {
 	return &Accountant{fleet: newFleet(prices), books: openBooks(l), now: l.AsOf, lastRate: l.rate}
 }
 
+// SetKeptNodes sets the queues for which empty nodes are kept, as in plan.Plan.KeptFor. It applies from the next call of Observe on.
+func (a *Accountant) SetKeptNodes(keptFor map[string]string) { a.fleet.keptFor = keptFor }
+
 // Observe counts the time until a snapshot, and takes note of it and of the steps that were planned for it. The first call
 // fills the gap since the end of the ledger.
 func (a *Accountant) Observe(s *snapshot.Snapshot, steps []plan.Step) {

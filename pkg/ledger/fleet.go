@@ -27,6 +27,8 @@ type fleet struct {
 	due map[string]time.Time
 	// evicted has when a plan last evicted each gang.
 	evicted map[snapshot.GangID]time.Time
+	// keptFor has the queue for which the last plan kept a node.
+	keptFor map[string]string
 	// rayClusters has the owner of each RayCluster, by its UID.
 	rayClusters map[string]owner
 }
@@ -51,6 +53,8 @@ type note struct {
 	isAwaited bool
 	buyer     owner
 	gang      snapshot.GangID
+	// keptFor is the queue that wants the node to stay, even if it is empty.
+	keptFor string
 }
 
 func newFleet(prices []v1alpha1.NodePrice) *fleet {
@@ -140,7 +144,7 @@ func (f *fleet) takeNotes() map[string]note {
 		isOutdated := g != listed
 		for k := range g.Instances {
 			i := &g.Instances[k]
-			isOrdinary := i.Node != "" && !i.IsGoing() && requests[i.ID] == nil
+			isOrdinary := i.Node != "" && !i.IsGoing() && requests[i.ID] == nil && f.keptFor[i.Node] == ""
 			if isOrdinary && !isOutdated || isOutdated && i.Node != "" && f.snapshot.Node(i.Node) == nil {
 				continue
 			}
@@ -165,6 +169,7 @@ func (f *fleet) requestsByInstance() map[string]*snapshot.CapacityRequest {
 // noteOf returns the note for an instance. Its open request may be nil.
 func (f *fleet) noteOf(g *snapshot.NodeGroup, i *snapshot.Instance, r *snapshot.CapacityRequest) note {
 	n := note{group: g.Name, isTerminating: i.State == snapshot.InstanceTerminating, isReleased: i.State == snapshot.InstanceReleasing}
+	n.keptFor = f.keptFor[i.Node]
 	if i.Node == "" || n.isReleased {
 		n.buyer.Queue = i.Queue
 	}

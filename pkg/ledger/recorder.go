@@ -46,6 +46,7 @@ type Recorder struct {
 type observation struct {
 	snapshot *snapshot.Snapshot
 	steps    []plan.Step
+	keptFor  map[string]string
 }
 
 const (
@@ -65,6 +66,7 @@ const (
 func (r *Recorder) Observe(s *snapshot.Snapshot, p *plan.Plan) {
 	o := observation{snapshot: s}
 	if p != nil {
+		o.keptFor = p.KeptFor
 		o.steps = slices.DeleteFunc(slices.Clone(p.Steps), func(step plan.Step) bool { return evictedBy(step) == "" })
 	}
 	r.mu.Lock()
@@ -131,6 +133,7 @@ func (r *Recorder) count(ctx context.Context) {
 	r.inbox = nil
 	r.mu.Unlock()
 	for _, o := range inbox {
+		r.accountant.SetKeptNodes(o.keptFor)
 		r.accountant.Observe(o.snapshot, o.steps)
 	}
 	if r.accountant.hasStarted && !time.Now().Before(r.due) {

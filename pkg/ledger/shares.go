@@ -121,6 +121,8 @@ func (f *fleet) unheldShare(m *machine) share {
 		return share{owner: cmp.Or(note.buyer, last), category: Booting, gang: f.snapshot.Gang(note.gang)}
 	case g == nil || slices.ContainsFunc(m.node.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode }):
 		return share{category: Spare}
+	case note.keptFor != "" && m.node.Usable:
+		return share{owner: owner{Account: Account{Queue: note.keptFor}}, category: Spare}
 	case m.node.IdleSince.IsZero(): // An empty node has this time once it has been usable.
 		return share{owner: last, category: Booting}
 	case !m.node.Usable:

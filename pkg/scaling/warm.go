@@ -29,6 +29,8 @@ type Warm struct {
 	Used func(node string) bool
 	// Lacks is set by Keep if the existing nodes are too few for a queue's minimum.
 	Lacks bool
+	// KeptFor is set by Keep. It has the queue for which each node is kept, by the name of the node.
+	KeptFor map[string]string
 
 	// kept has the names of the idle nodes that are kept.
 	kept map[string]bool
@@ -42,6 +44,7 @@ type Warm struct {
 // Keep returns the names of the idle nodes that have to be kept, and the steps that buy the missing nodes.
 func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kept map[string]bool, steps []plan.Step) {
 	w.kept, w.counted, w.milliGPUs = map[string]bool{}, map[string]bool{}, map[string]int64{}
+	w.KeptFor = map[string]string{}
 	for _, o := range w.Offers {
 		count := w.take(nil, o, o.Group.Min-w.Limits.Nodes(o.Group.Name))
 		w.purchase(snapshot.ObjectRef{
@@ -75,7 +78,7 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 	offers, _ := w.OffersOf(path)
 	offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool { return o.Group.NeedsPods })
 	for _, n := range cheapestNodes(w.freeNodes(offers), missing) {
-		w.counted[n.Name], w.kept[n.Name] = true, true
+		w.counted[n.Name], w.kept[n.Name], w.KeptFor[n.Name] = true, true, q.Name
 		missing -= n.Free().MilliGPU
 		for _, queue := range path {
 			w.milliGPUs[queue] += n.Free().MilliGPU

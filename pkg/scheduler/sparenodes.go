@@ -21,7 +21,7 @@ func (d *decision) keepOrTerminateNodes() {
 	d.placeForRetry()
 	room := d.makeRoom()
 	spare := d.keepSpareCapacity()
-	d.plan.Buffers = spare.buffers
+	d.plan.Buffers, d.plan.KeptFor = spare.buffers, spare.keptFor
 	terminations, next := scaling.IdleNodesToTerminate(d.snapshot, func(name string) bool {
 		return spare.kept[name] || room.Needed[name]
 	})
@@ -35,6 +35,7 @@ func (d *decision) keepOrTerminateNodes() {
 type spareNodes struct {
 	// kept has the nodes that buffers, warm minimums or gangs use, both by name and by instance ID.
 	kept      map[string]bool
+	keptFor   map[string]string // See plan.Plan.
 	purchases []plan.Step
 	buffers   []plan.BufferStatus
 	// lacking has the demands for which the existing nodes are not enough. See fillSpare for their numbers.
@@ -68,15 +69,21 @@ func (d *decision) keepSpareCapacity() spareNodes {
 // fillSpare serves the demands for spare capacity in the given order. A demand is identified by the index of its CapacityBuffer, and the
 // number after the last index stands for the warm minimums.
 func (d *decision) fillSpare(order []int) spareNodes {
-	spare := spareNodes{buffers: make([]plan.BufferStatus, len(d.snapshot.Buffers))}
+	spare := spareNodes{buffers: make([]plan.BufferStatus, len(d.snapshot.Buffers)), keptFor: map[string]string{}}
 	for at, k := range order {
 		var purchases []plan.Step
 		var lacks bool
 		if k < len(spare.buffers) {
-			spare.buffers[k], purchases = d.fillBuffer(d.snapshot.Buffers[k])
+			buffer, changes := d.snapshot.Buffers[k], len(d.nodes.Changes)
+			spare.buffers[k], purchases = d.fillBuffer(buffer)
+			if !buffer.IsDefault() { // The default spare GPUs serve the whole cluster, and no queue has asked for them.
+				for _, c := range d.nodes.PlacedSince(changes, buffer.Gang.ID) {
+					spare.keptFor[c.Node.Name] = buffer.Gang.Queue
+				}
+			}
 			lacks = len(purchases) > 0 || spare.buffers[k].Free < spare.buffers[k].Pods
 		} else {
-			spare.kept, purchases, lacks = d.keepWarm(at < len(order)-1)
+			purchases, lacks = d.keepWarm(&spare, at < len(order)-1)
 		}
 		if spare.purchases = append(spare.purchases, purchases...); lacks {
 			spare.lacking = append(spare.lacking, k)
@@ -87,18 +94,19 @@ func (d *decision) fillSpare(order []int) spareNodes {
 	return spare
 }
 
-// keepWarm returns the nodes that the warm minimums keep, the purchases that they need, and whether the existing nodes are too few. If
-// isExclusive is true, nothing else can be placed on the kept nodes afterwards.
-func (d *decision) keepWarm(isExclusive bool) (kept map[string]bool, purchases []plan.Step, lacks bool) {
+// keepWarm records the nodes that the warm minimums keep. It returns the purchases that they need, and whether the existing nodes are too
+// few. If isExclusive is true, nothing else can be placed on the kept nodes afterwards.
+func (d *decision) keepWarm(spare *spareNodes, isExclusive bool) (purchases []plan.Step, lacks bool) {
 	used := d.usedNodes()
 	warm := scaling.Warm{Market: d.market, Used: func(name string) bool { return used[name] }}
-	kept, purchases = warm.Keep(d.snapshot.Queues, d.queues.Path)
-	for name := range kept {
+	spare.kept, purchases = warm.Keep(d.snapshot.Queues, d.queues.Path)
+	maps.Copy(spare.keptFor, warm.KeptFor)
+	for name := range spare.kept {
 		if n := d.nodes.ByName[name]; n != nil && isExclusive {
 			d.nodes.Fill(n)
 		}
 	}
-	return kept, purchases, warm.Lacks
+	return purchases, warm.Lacks
 }
 
 // usedNodes returns the nodes that the decision has placed pods on or reserved so far, both by name and by instance ID.

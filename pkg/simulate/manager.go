@@ -61,6 +61,7 @@ func (m *manager) decide(now time.Time) *plan.Plan {
 	m.decided = m.snapshot(now)
 	m.fit.Begin(m.decided)
 	p := m.scheduler.Decide(m.decided)
+	m.books.accountant.SetKeptNodes(p.KeptFor)
 	m.books.accountant.Observe(m.decided, p.Steps)
 	return p
 }

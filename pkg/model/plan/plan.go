@@ -45,6 +45,9 @@ type Plan struct {
 	// Readmitted are running gangs whose new labels apply from now on. See snapshot.Admission.
 	Readmitted []snapshot.GangID `json:"-"`
 
+	// KeptFor has the queue for whose minGPUs or CapacityBuffer a node is kept, by the name of the node. The queue pays for it.
+	KeptFor map[string]string `json:"-"`
+
 	// HeldNodes are existing nodes of external autoscalers that gangs need while they wait for the rest of their nodes. It maps the
 	// name of each node to the namespace/name of the CapacityRequest for that rest.
 	HeldNodes map[string]string `json:"heldNodes,omitempty"`
