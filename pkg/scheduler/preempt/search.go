@@ -205,13 +205,21 @@ func (s *search) Options(pods []*snapshot.Pod, in *cluster.Search) iter.Seq[clus
 						}
 						return err == nil, err
 					}
-					if !yield(cluster.Option{Apply: evict}) {
+					if !yield(cluster.Option{Apply: evict, MayCostMore: len(victims) == 1 && s.hasElasticNeighbors(victims[0])}) {
 						return
 					}
 				}
 			}
 		}
 	}
+}
+
+// hasElasticNeighbors reports whether a victim is a whole gang on whose nodes elastic workers run. Several of these workers may make
+// the same room as the gang, and stop nobody.
+func (s *search) hasElasticNeighbors(v *Victim) bool {
+	return v.Whole && v.Gang.End == nil && slices.ContainsFunc(v.nodes, func(node string) bool {
+		return slices.ContainsFunc(s.Victims.byNode.of[node], func(o *Victim) bool { return !o.Whole })
+	})
 }
 
 // needyPod is a pod that needs room within the domains that a placement has chosen.
