@@ -3,6 +3,7 @@ package overview
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -75,6 +76,9 @@ func (p *finding) findRemedy() {
 
 // headline is the problem in one sentence.
 func (p *finding) headline(now time.Time) message.Text {
+	if strings.Contains(p.Cause.String(), ". ") { // A time or a clause would seem to belong to the last sentence.
+		return p.Cause
+	}
 	text := message.Format("%s since %s", p.Cause, Clock(p.Since, now))
 	namesWaiter := p.Waiting == 1 && p.Cause.Names(func(o message.Object) bool { return o.Namespace != "" })
 	if p.Waiting == 0 || namesWaiter {
