@@ -27,7 +27,7 @@ type Decision struct {
 	Nodes    *cluster.Model
 	Victims  *preempt.Index
 	Market   *scaling.Market // Market is nil if there are no node groups.
-	Phrases *Phrases // A new one is used if it is nil.
+	Phrases  *Phrases        // A new one is used if it is nil.
 	Gangs    map[snapshot.GangID]*gang.Info
 	Ordered  []*gang.Info // Ordered has the same gangs, sorted by ID.
 

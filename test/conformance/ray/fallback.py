@@ -15,9 +15,7 @@ def task() -> None:
     """Do nothing, because no node ever runs this task."""
 
 
-kept = task.options(
-    num_cpus=0, num_gpus=1, label_selector={"zone": "a"}, fallback_strategy=[{"label_selector": {"zone": "b"}}]
-).remote()
+kept = task.options(num_cpus=0, num_gpus=1, label_selector={"zone": "a"}, fallback_strategy=[{"label_selector": {"zone": "b"}}]).remote()
 
 print("waiting", flush=True)
 sys.stdin.read()
