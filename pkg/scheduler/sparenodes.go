@@ -77,8 +77,8 @@ func (d *decision) fillSpare(order []int) spareNodes {
 			buffer, changes := d.snapshot.Buffers[k], len(d.nodes.Changes)
 			spare.buffers[k], purchases = d.fillBuffer(buffer)
 			if !buffer.IsDefault() { // The default spare GPUs serve the whole cluster, and no queue has asked for them.
-				for _, c := range d.nodes.PlacedSince(changes, buffer.Gang.ID) {
-					spare.keptFor[c.Node.Name] = buffer.Gang.Queue
+				for _, c := range d.nodes.PlacedSince(changes, buffer.ID) {
+					spare.keptFor[c.Node.Name] = buffer.Queue
 				}
 			}
 			lacks = len(purchases) > 0 || spare.buffers[k].Free < spare.buffers[k].Pods
