@@ -29,11 +29,11 @@ type QueueLimits struct {
 // AllLimitsOf yields all limits that apply to a purchase for a queue. If there are none, nothing may be bought. path has the queue and its
 // ancestors, starting with the queue itself.
 //
-// The scaling annotation replaces the defaults, just as an entry in the configuration does. The monthly budget annotation replaces only the
-// default budget, so that setting it never lifts another limit.
+// An entry in the configuration replaces the defaults. Each annotation replaces only the defaults that it can express: the monthly budget
+// annotation replaces the default budget, and the scaling annotation replaces the rest. Setting one never lifts the other.
 func AllLimitsOf(s *snapshot.Snapshot, path []string) iter.Seq[QueueLimits] {
 	return func(yield func(QueueLimits) bool) {
-		var hasLimits, hasBudget bool
+		var isConfigured, isAnnotated, hasBudget bool
 		for _, name := range path {
 			var annotated, budget, configured *snapshot.PurchaseLimits
 			if q := s.Queue(name); q != nil {
@@ -47,14 +47,20 @@ func AllLimitsOf(s *snapshot.Snapshot, path []string) iter.Seq[QueueLimits] {
 				configured != nil && !yield(QueueLimits{*configured, name, InConfiguration}) {
 				return
 			}
-			hasLimits, hasBudget = hasLimits || annotated != nil || configured != nil, hasBudget || budget != nil
+			isConfigured, isAnnotated, hasBudget = isConfigured || configured != nil, isAnnotated || annotated != nil, hasBudget || budget != nil
 		}
-		if hasLimits || len(path) == 0 || s.DefaultPurchaseLimits == nil {
+		if isConfigured || len(path) == 0 || s.DefaultPurchaseLimits == nil {
 			return
 		}
 		defaults := QueueLimits{*s.DefaultPurchaseLimits, path[0], InDefaults}
 		if hasBudget {
 			defaults.MaxMonthlyCost = nil
+		}
+		if isAnnotated {
+			if defaults.MaxMonthlyCost == nil {
+				return
+			}
+			defaults.PurchaseLimits = snapshot.PurchaseLimits{MaxMonthlyCost: defaults.MaxMonthlyCost}
 		}
 		yield(defaults)
 	}

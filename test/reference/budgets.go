@@ -35,7 +35,6 @@ func (c *cluster) budgetsOf(queue string) (budgets []budget) {
 			add(q, &allowed)
 			usesDefaults = false
 		}
-		usesDefaults = usesDefaults && q.Annotations[v1alpha1.ScalingAnnotation] == ""
 	}
 	if usesDefaults {
 		add(path[0], config.Defaults.Scaling.MaxMonthlyCost)
