@@ -10,9 +10,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// withAllLimits gives workloads that exceed a limit the same advice as `capmgr status`. Finding every limit that would have to be
-// raised takes a simulation, which is too slow for the status that is written in each cycle. If the manager cannot be
-// asked, the advice stays as it is.
+// withAllLimits gives workloads that exceed a limit the same advice as `capmgr status`. Finding every limit that would have to
+// be raised takes a simulation, which is too slow for the status that is written in each cycle. If the manager cannot be
+// reached, the advice stays as it is.
 func (t *leaderTransport) withAllLimits(ctx context.Context, statuses []plan.Status) {
 	if !slices.ContainsFunc(statuses, func(s plan.Status) bool { return s.Reason == plan.ExceedsLimit }) {
 		return
@@ -29,7 +29,7 @@ func adoptAdvice(statuses []plan.Status, problems []overview.Problem) {
 	for k, s := range statuses {
 		isWorkload := func(span message.Span) bool { return span.Object == s.Gang.Object() }
 		for _, p := range problems {
-			// Without a command, the problem is rendered for a user who may not see or change the limits.
+			// A problem without a command was rendered for a user who may not see or change the limits.
 			if s.Reason == plan.ExceedsLimit && p.Class == overview.KeepsWaiting && len(p.Command) > 0 &&
 				slices.ContainsFunc(slices.Concat(p.Cause, p.Effect), isWorkload) {
 				statuses[k].Advice = message.Plain(p.Help.String())

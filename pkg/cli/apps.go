@@ -49,7 +49,8 @@ func ofStatefulSet(ctx context.Context, c client.Client, namespace, name string)
 		s, s.Spec.Selector, map[types.UID]bool{s.UID: true})
 }
 
-// ofController returns the combined status of the pods that owners control, as in the event on the controller.
+// ofController combines the statuses of all pods that one of the owners controls, in the same way as the event that the manager
+// records on the controller.
 func ofController(
 	ctx context.Context, c client.Client, kind schema.GroupVersionKind,
 	o client.Object, selector *metav1.LabelSelector, owners map[types.UID]bool,
@@ -95,7 +96,8 @@ func ofController(
 	return v, nil
 }
 
-// withoutPods explains a controller that has no pods by the latest warning about the objects that should create them, such as FailedCreate.
+// withoutPods returns a status for a controller that has no pods. It quotes the latest warning, such as FailedCreate, about the
+// objects that should have created them.
 func withoutPods(ctx context.Context, c client.Client, o snapshot.ObjectRef, queue string, creators []types.UID) (plan.Status, error) {
 	warning, err := latestWarning(ctx, c, o.Namespace, creators)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"runtime"
 )
 
-// openBrowser opens a page. Without a browser, the user has the address.
+// openBrowser opens a page in the user's browser. Errors are ignored, because the address has also been printed.
 func openBrowser(ctx context.Context, url string) {
 	name, args := "xdg-open", []string{url}
 	switch runtime.GOOS {
@@ -22,8 +22,8 @@ func openBrowser(ctx context.Context, url string) {
 	_ = exec.CommandContext(ctx, name, args...).Start() //nolint:gosec // an address of this machine
 }
 
-// writeRedirect writes a file that leads a browser to an address, and that only this user can read. All users of a
-// machine see the arguments of a browser, so these must not have the key.
+// writeRedirect writes a file that redirects a browser to an address, and that only this user can read. The address contains
+// the key, so it cannot be passed to the browser as an argument, which all users of the machine could see.
 func writeRedirect(url string) (path string, err error) {
 	file, err := os.CreateTemp("", "capmgr-ui-*.html")
 	if err != nil {

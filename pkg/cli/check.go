@@ -34,8 +34,8 @@ The exit status is 0 if the file is valid, even with warnings, and 255 if it is 
 	}
 }
 
-// droppedDefaults warns about settings that the chart's default configuration has and a file lacks. The file replaces
-// that configuration as a whole, which is easy to overlook.
+// droppedDefaults warns about settings that are in the chart's default configuration but missing from a file. It is easy to
+// overlook that the file replaces the default configuration as a whole.
 func droppedDefaults(c *v1alpha1.Config) (warnings []string) {
 	if c.Webhook == nil {
 		warnings = append(warnings, "webhook is not set, so the chart installs no webhook and Ray pods go to kube-scheduler. "+

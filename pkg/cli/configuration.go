@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/kube"
 )
 
-// mountedConfig is where the pods of the manager have its configuration.
+// mountedConfig is the path at which the configuration is mounted in the manager's pods.
 const mountedConfig = "/etc/capmgr/config.yaml"
 
 // AddConfigFlags adds the flags that ConfigOf reads in addition to the flags of AddClusterFlags.
@@ -49,7 +49,7 @@ func ConfigOf(cmd *cobra.Command) (*v1alpha1.Config, error) {
 	return InstalledConfig(cmd.Context(), c, cmd.Flag("manager-namespace").Value.String())
 }
 
-// InstalledConfig reads the ConfigMap of the chart.
+// InstalledConfig reads the configuration from the ConfigMap that the chart has installed.
 func InstalledConfig(ctx context.Context, c client.Client, namespace string) (*v1alpha1.Config, error) {
 	key, m := client.ObjectKey{Namespace: namespace, Name: "capmgr-config"}, &corev1.ConfigMap{}
 	if err := c.Get(ctx, key, m); err != nil {

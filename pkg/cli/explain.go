@@ -24,7 +24,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// NewExplainCommand returns the command that prints why a workload waits. nodeGroup prints the state of a node group.
+// NewExplainCommand returns the command that prints why a workload is waiting. The command calls nodeGroup to explain a node
+// group, because that needs a cloud SDK, which this package must not import.
 func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Command {
 	flags := newKubeFlags()
 	var target Target
@@ -209,7 +210,7 @@ func ofRayService(ctx context.Context, c client.Client, namespace, name string) 
 	return all, nil
 }
 
-// checkScheduler returns an error for pods that are left to kube-scheduler. field is the path of their spec.
+// checkScheduler returns an error if a pod spec leaves its pods to kube-scheduler. field is the path of the spec, for the message.
 func checkScheduler(what, field string, spec *corev1.PodSpec) error {
 	if spec.SchedulerName != corev1.DefaultSchedulerName || spec.NodeName != "" {
 		return nil
@@ -284,7 +285,7 @@ func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.S
 	return v, err
 }
 
-// addDetails adds the details from a pod's annotation, unless the pod runs and they are out of date.
+// addDetails adds the details from a pod's annotation to a status. It skips a running pod, whose details are out of date.
 func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 	if v.Reason == plan.Running {
 		return nil
@@ -296,7 +297,7 @@ func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
 	return nil
 }
 
-// onPod returns the status in a pod's condition PodScheduled. Its reason is empty if the pod has no such condition.
+// onPod returns the status that is stored in a pod's PodScheduled condition. The reason is empty if the pod has no such condition.
 func onPod(pod *corev1.Pod, queue string) plan.Status {
 	s := plan.Status{Queue: queue, Gang: refOf(corev1.SchemeGroupVersion.WithKind("Pod"), pod)}
 	if pod.Spec.NodeName != "" {
@@ -318,5 +319,5 @@ func onPod(pod *corev1.Pod, queue string) plan.Status {
 	return s
 }
 
-// fromCondition returns the message of a condition or an event, without the full stop that printing adds again.
+// fromCondition returns the message of a condition or an event without its final period, which is added again when it is printed.
 func fromCondition(text string) message.Text { return message.Plain(strings.TrimSuffix(text, ".")) }

@@ -34,8 +34,8 @@ type queueLimit struct {
 	Place string `json:"place"`
 }
 
-// explainQueue prints a queue of the cluster. Members of a team may not be allowed to read the other Queues, or the
-// configuration.
+// explainQueue prints a queue of the cluster. It tolerates missing permissions for the ancestors and the configuration, because
+// members of a team often may not read them.
 func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string) error {
 	queues := map[string]*queuev2.Queue{}
 	for next := name; next != "" && queues[next] == nil; next = queues[next].Spec.ParentQueue {
@@ -106,7 +106,7 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	return nil
 }
 
-// addMistakes adds notes about the mistakes that do not show in a single limit.
+// addMistakes adds notes about mistakes that cannot be seen from any single limit.
 func (e *queueExplanation) addMistakes(q *queuev2.Queue, queues map[string]*queuev2.Queue) {
 	e.Notes = append(e.Notes, lint.QueueKeys(q)...)
 	if conflict := lint.CheckQuota(q, queues); conflict != nil {

@@ -14,14 +14,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
-// Printer prints what the command explain has found.
+// Printer prints the results of the explain command.
 type Printer struct {
 	Out           io.Writer
 	JSON, Verbose bool
 	Now           time.Time
 }
 
-// PrinterOf returns the Printer for the flags of the command explain.
+// PrinterOf returns a Printer that follows the flags of the explain command.
 func PrinterOf(cmd *cobra.Command, now time.Time) Printer {
 	return Printer{
 		Out:     cmd.OutOrStdout(),

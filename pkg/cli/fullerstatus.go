@@ -9,17 +9,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// fullerStatusTimeout limits how long capmgr explain waits for the manager. It must stay useful when the manager hangs.
+// fullerStatusTimeout limits how long capmgr explain waits for the manager, because the command must still work when the manager hangs.
 const fullerStatusTimeout = 3 * time.Second
 
-// withAllNames replaces statuses with the versions that the manager renders for this user. The status on a workload is
-// rendered for its whole namespace, so it hides other teams even from an administrator. If the manager cannot be asked,
-// or has nothing to add, a status stays as it is.
+// withAllNames replaces statuses with the versions that the manager renders for this user. The status on a workload is rendered
+// for its whole namespace, so it hides other teams even from an administrator. If the manager cannot be reached or has nothing
+// to add, a status stays as it is.
 func (t *leaderTransport) withAllNames(ctx context.Context, statuses []plan.Status) {
 	ctx, cancel := context.WithTimeout(ctx, fullerStatusTimeout)
 	defer cancel()
 	for k, written := range statuses {
-		if written.Reason == plan.GangIncomplete { // Its message may have been completed from events.
+		if written.Reason == plan.GangIncomplete { // Keep this status, because its message may include a warning from an event.
 			continue
 		}
 		g := written.Gang

@@ -22,8 +22,8 @@ const cleansUpAnnotation = "capmgr.io/cleans-up"
 
 var errInterrupted = errors.New("interrupted")
 
-// CleansUp marks a command, with its subcommands, that has to finish or undo its changes after Ctrl-C. Main waits for
-// it until there is a second signal. Such a command also has to report its own progress.
+// CleansUp marks a command and its subcommands as having to finish or undo their changes after Ctrl-C. Main waits for such a
+// command until a second signal arrives. The command also has to report its own progress.
 func CleansUp(cmd *cobra.Command) *cobra.Command {
 	if cmd.Annotations == nil {
 		cmd.Annotations = map[string]string{}

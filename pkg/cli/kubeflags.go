@@ -17,8 +17,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/kube"
 )
 
-// clusterFlagAnnotation marks the flags that select a cluster or a user. Their names are not enough to recognize them,
-// because a command may have a flag of its own that is called --cluster.
+// clusterFlagAnnotation marks the flags that select a cluster or a user. They cannot be recognized by name, because a command
+// may have its own flag called --cluster.
 const clusterFlagAnnotation = "capmgr.io/cluster-flag"
 
 // kubeFlags are the flags with which kubectl selects a cluster, a user and a namespace.
@@ -29,9 +29,9 @@ func newKubeFlags() *kubeFlags {
 	return &kubeFlags{genericclioptions.NewConfigFlags(false)}
 }
 
-// disableDefaultServer stops cli-runtime from falling back to http://localhost:8080 when there is no kubeconfig. That
-// fallback hides the real problem from a user. In a pod, it also takes the place of the service account as soon as a
-// flag such as --as or --request-timeout is set.
+// disableDefaultServer stops cli-runtime from falling back to http://localhost:8080 when there is no kubeconfig. That fallback
+// hides the real problem from the user. In a pod, it also replaces the service account's connection as soon as a flag such as
+// --as or --request-timeout is set.
 var disableDefaultServer = sync.OnceFunc(func() { clientcmd.ClusterDefaults.Server = "" })
 
 // clusterFlags returns the flags that select a cluster and a user.
@@ -50,7 +50,7 @@ func (f *kubeFlags) clusterFlags() *pflag.FlagSet {
 // addTo adds the cluster flags and --namespace to the flags of a command.
 func (f *kubeFlags) addTo(flags *pflag.FlagSet) {
 	flags.AddFlagSet(f.clusterFlags())
-	// Unlike the flag of cli-runtime, this one also accepts namespace/NAME, which `kubectl get -o name` prints.
+	// Unlike cli-runtime's flag, this one also accepts namespace/NAME, which is what `kubectl get -o name` prints.
 	clientcmd.RecommendedContextOverrideFlags("").Namespace.
 		BindTransformingStringFlag(flags, f.Namespace, clientcmd.RemoveNamespacesPrefix)
 }

@@ -30,7 +30,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/input"
 )
 
-// managerFlags say where the manager runs.
+// managerFlags are the flags that say where the manager runs.
 type managerFlags struct {
 	kube               *kubeFlags
 	namespace, address string
@@ -47,7 +47,7 @@ func (f *managerFlags) add(flags *pflag.FlagSet) {
 
 const managerPort = "8444"
 
-// maxAnswerSize is enough for the usage of hundreds of thousands of workloads.
+// maxAnswerSize is large enough for a usage report with hundreds of thousands of workloads.
 const maxAnswerSize input.MiB = 512
 
 // leaderTransport sends requests to the manager, through the API server and with the user's credentials. Only the leader
@@ -72,7 +72,7 @@ func (f *managerFlags) transportToLeader() (*leaderTransport, error) {
 	return &leaderTransport{managerFlags: *f, rc: rc, client: c, userNamespace: f.kube.userNamespace()}, nil
 }
 
-// RoundTrip sends a request. One with a body must have GetBody, because it may be sent to several replicas.
+// RoundTrip sends a request to the leader. A request with a body must have GetBody, because it may be sent to several replicas.
 func (t *leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	t.mu.Lock()
 	leader := t.leader
@@ -103,7 +103,7 @@ func (t *leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, fmt.Errorf("capmgr does not answer, it may be starting: %w", err)
 }
 
-// prepare returns a copy of a request with its whole body and the namespace of the user.
+// prepare returns a copy of a request with a fresh body and a header for the user's namespace.
 func (t *leaderTransport) prepare(r *http.Request) *http.Request {
 	out := r.Clone(r.Context())
 	out.Header.Set(overview.NamespaceHeader, t.userNamespace)
@@ -237,7 +237,7 @@ func (c *podConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Close closes the connection.
+// Close closes the whole port-forward connection, including its error stream.
 func (c *podConn) Close() error { return c.connection.Close() }
 
 func (*podConn) LocalAddr() net.Addr              { return &net.TCPAddr{} }
@@ -254,7 +254,7 @@ func (t *leaderTransport) ask(ctx context.Context, method, path string, body []b
 	}
 	response, err := (&http.Client{Transport: t, Timeout: time.Minute}).Do(r)
 	if err != nil {
-		return errors.Unwrap(err) // The outer error has the made-up address.
+		return errors.Unwrap(err) // The outer error would show the placeholder address.
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {

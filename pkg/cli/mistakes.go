@@ -13,8 +13,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
-// mistakesIn returns warnings about the labels and annotations of a target and of the objects that have its statuses. A target
-// without any status is checked too, because a misspelled label may be the reason. Objects that cannot be read are skipped.
+// mistakesIn returns warnings about the labels and annotations of a target, and of the objects that carry its statuses. A
+// target without any status is checked too, because a misspelled label may be the reason. Objects that cannot be read are
+// skipped.
 func mistakesIn(ctx context.Context, c client.Client, namespace string, target Target, statuses []plan.Status) (warnings []string) {
 	classes := priorityClasses(ctx, c)
 	check := func(kind schema.GroupVersionKind, name string) {
@@ -38,7 +39,7 @@ func mistakesIn(ctx context.Context, c client.Client, namespace string, target T
 	return slices.Compact(warnings)
 }
 
-// priorityClasses returns nil if the user may not list them.
+// priorityClasses returns the names of the cluster's PriorityClasses, or nil if they cannot be listed.
 func priorityClasses(ctx context.Context, c client.Client) lint.PriorityClasses {
 	list := &schedulingv1.PriorityClassList{}
 	if c.List(ctx, list) != nil {

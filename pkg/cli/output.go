@@ -16,7 +16,7 @@ type Choice struct {
 	words []string
 }
 
-// NewChoice sets a variable to the first word, and returns a flag value that stores another one in it.
+// NewChoice returns a flag value that accepts one of the words and stores it in value. The first word is the default.
 func NewChoice(value *string, words ...string) Choice {
 	*value = words[0]
 	return Choice{value, words}
@@ -27,7 +27,7 @@ func (c Choice) String() string { return *c.value }
 // Type is what the help prints after the name of the flag.
 func (c Choice) Type() string { return strings.Trim(strings.Join(c.words, "|"), "|") }
 
-// Set stores a word.
+// Set stores a word, or returns an error if it is not one of the choices.
 func (c Choice) Set(word string) error {
 	if !slices.Contains(c.words, word) {
 		return errors.New("must be " + strings.ReplaceAll(c.Type(), "|", " or "))

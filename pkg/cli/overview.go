@@ -14,10 +14,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// screenWidth is the number of columns. Only commands may be longer, because they are copied.
+// screenWidth is the number of columns in the output. Only commands may be longer, because they must be copied in one piece.
 const screenWidth = 100
 
-// These constants limit the lines of each part. `capmgr ui` shows everything.
+// These constants limit the number of lines in each section. `capmgr ui` shows everything.
 const (
 	maxShownQueues     = 12
 	maxShownNodeGroups = 8
@@ -196,8 +196,8 @@ func (s screen) printQueues() {
 	}
 }
 
-// shownQueues returns the indices of the queues for which there is room, in the order of the tree. It prefers top-level queues,
-// then queues in a notable state, and among equals the queues in which most workloads wait.
+// shownQueues returns the indices of the queues that fit on the screen, in tree order. It prefers top-level queues, then queues
+// in a notable state, and breaks ties by the number of waiting workloads.
 func shownQueues(queues []overview.Queue) []int {
 	order := make([]int, len(queues))
 	for k := range order {

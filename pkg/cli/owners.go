@@ -34,8 +34,8 @@ func newOwnerReader(c client.Client) *ownerReader {
 	return &ownerReader{client: c, read: map[types.UID]*metav1.PartialObjectMetadata{}}
 }
 
-// workloadKinds returns the kinds that the manager knows. Many users may not read its configuration, so any failure to
-// read it leaves the built-in kinds.
+// workloadKinds returns the workload kinds that the manager knows. Many users may not read the manager's configuration, so it
+// falls back to the built-in kinds after any error.
 func (r *ownerReader) workloadKinds(ctx context.Context) kinds.Table {
 	if r.table == nil {
 		r.table = kinds.BuiltIn()
@@ -46,7 +46,7 @@ func (r *ownerReader) workloadKinds(ctx context.Context) kinds.Table {
 	return r.table
 }
 
-// ownersOf returns the owners of a pod from its controller upwards, as far as the user may read them.
+// ownersOf returns the owners of a pod, from its controller upward, as far as the user may read them.
 func (r *ownerReader) ownersOf(ctx context.Context, pod *corev1.Pod) ([]*metav1.PartialObjectMetadata, error) {
 	return owners.Walk(pod, func(ref *metav1.OwnerReference) (*metav1.PartialObjectMetadata, error) {
 		if o, known := r.read[ref.UID]; known {
@@ -77,8 +77,8 @@ func (r *ownerReader) queueOf(ctx context.Context, pod *corev1.Pod, chain []*met
 	return cmp.Or(owners.ByPrecedence(chain, isWrapper, queue, ray.Queue(pod.Labels))...)
 }
 
-// gangObjectOf returns the object that has the status of a pod's gang: its PodGroup of KAI Scheduler, or one of its
-// owners. It returns nil if there is none.
+// gangObjectOf returns the object that carries the status of a pod's gang. This is one of the pod's owners, or its KAI
+// Scheduler PodGroup. It returns nil if there is none.
 func (r *ownerReader) gangObjectOf(
 	ctx context.Context, pod *corev1.Pod, chain []*metav1.PartialObjectMetadata,
 ) (*metav1.PartialObjectMetadata, error) {
@@ -95,7 +95,7 @@ func (r *ownerReader) gangObjectOf(
 			return nil, err
 		}
 	}
-	return nil, nil // most pods have no such object
+	return nil, nil // Most pods have no such object.
 }
 
 func getMetadata(
@@ -114,7 +114,8 @@ func getMetadata(
 	return o, nil
 }
 
-// ofOwner returns the status of an object of any kind, or else those of the gangs and pods below it.
+// ofOwner returns the status of an object of any kind. If the object has no status itself, it returns the statuses of the gangs
+// and pods that it owns.
 func ofOwner(ctx context.Context, c client.Client, namespace string, target Target) ([]plan.Status, error) {
 	kind, err := groupKindOfTarget(c, target.Kind)
 	if err != nil {
@@ -157,7 +158,8 @@ func ofOwner(ctx context.Context, c client.Client, namespace string, target Targ
 	return append(all, v), nil
 }
 
-// schedulersOf returns the sorted names of the schedulers of some pods. capmgr also answers to the name of KAI Scheduler.
+// schedulersOf returns the sorted scheduler names of some pods. It counts kai-scheduler as capmgr, because capmgr also answers
+// to that name.
 func schedulersOf(pods []*corev1.Pod) []string {
 	names := map[string]bool{}
 	for _, p := range pods {
@@ -170,8 +172,9 @@ func errNoPods(what string) error {
 	return fmt.Errorf("%s has no pods that wait or run: it may be suspended, or about to create them. See its status and events", what)
 }
 
-// checkHasPods returns an error if a workload has no pods. The manager does not update its annotation until it has some
-// again. Only a PodGroup is a gang without them. A user who may not list pods gets the annotation as it is.
+// checkHasPods returns an error if a workload has no pods, because the manager does not update its status annotation until it
+// has pods again. A PodGroup is exempt, because it is a gang even without pods. If the pods cannot be listed, the annotation is
+// trusted.
 func (r *ownerReader) checkHasPods(ctx context.Context, o *metav1.PartialObjectMetadata, what string) error {
 	if pods, err := r.podsBelow(ctx, o, what); err == nil && len(pods) == 0 && o.Kind != kinds.PodGroup.Kind {
 		return errNoPods(what)
@@ -179,8 +182,8 @@ func (r *ownerReader) checkHasPods(ctx context.Context, o *metav1.PartialObjectM
 	return nil
 }
 
-// checkUnfinished returns an error if a workload has finished. Its annotation is out of date then, because the manager
-// stops updating it when the last pod has ended.
+// checkUnfinished returns an error if a workload has finished. Its annotation is then out of date, because the manager stops
+// updating it when the last pod has ended.
 func (r *ownerReader) checkUnfinished(ctx context.Context, o *metav1.PartialObjectMetadata, what string) error {
 	u := &unstructured.Unstructured{}
 	u.SetGroupVersionKind(o.GroupVersionKind())
@@ -193,7 +196,7 @@ func (r *ownerReader) checkUnfinished(ctx context.Context, o *metav1.PartialObje
 	return nil
 }
 
-// podsBelow returns the pods below an object that have not ended.
+// podsBelow returns the unfinished pods that an object owns, directly or indirectly.
 func (r *ownerReader) podsBelow(ctx context.Context, top *metav1.PartialObjectMetadata, what string) (pods []*corev1.Pod, _ error) {
 	list := &corev1.PodList{}
 	if err := r.client.List(ctx, list, client.InNamespace(top.Namespace)); err != nil {
@@ -215,7 +218,8 @@ func (r *ownerReader) podsBelow(ctx context.Context, top *metav1.PartialObjectMe
 	return pods, nil
 }
 
-// statusesOfPods returns the statuses of the gangs of an object's pods, and of the pods that have theirs in a condition.
+// statusesOfPods returns the statuses for the pods of an object. Pods in a gang contribute the gang's status, once per gang.
+// Each other pod contributes the status in its own condition.
 func (r *ownerReader) statusesOfPods(
 	ctx context.Context, below []*corev1.Pod, top *metav1.PartialObjectMetadata, what string,
 ) (gangs []plan.Status, pods []*plan.Status, _ error) {
@@ -242,7 +246,8 @@ func (r *ownerReader) statusesOfPods(
 	return gangs, pods, nil
 }
 
-// statusOf returns the status of the gang of a pod, or that in its condition. field is where users set its scheduler.
+// statusOf returns the status of a pod's gang, or the status in the pod's own condition if it is not part of a gang. field
+// names the setting in which users choose the scheduler, for the error message.
 func (r *ownerReader) statusOf(
 	ctx context.Context, pod *corev1.Pod, chain []*metav1.PartialObjectMetadata, what, field string,
 ) (v plan.Status, isGang bool, _ error) {
@@ -261,7 +266,8 @@ func (r *ownerReader) statusOf(
 	return v, false, err
 }
 
-// groupKindOfTarget returns the kind of a target: a built-in one, or one that the API server knows as TYPE.GROUP.
+// groupKindOfTarget resolves the type of a target. It is either a built-in kind, or a name of the form TYPE.GROUP that the API
+// server knows.
 func groupKindOfTarget(c client.Client, name string) (schema.GroupKind, error) {
 	resource, group, hasGroup := strings.Cut(name, ".")
 	if !hasGroup {

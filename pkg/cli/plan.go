@@ -52,7 +52,7 @@ when or whether it would start, and 255 after an error.`,
 	return cmd
 }
 
-// PrintTrial prints what would happen to a workload as text or json, and returns the exit status for it.
+// PrintTrial prints what would happen to a workload, as text or JSON. It returns an ExitCode unless the workload would run immediately.
 func PrintTrial(out io.Writer, t *trial.Trial, output string) error {
 	if output == "json" {
 		if err := PrintJSON(out, t); err != nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// ofPodGroup returns the status of a PodGroup of Kubernetes or KAI Scheduler, or of the Job for which the Job
-// controller created it.
+// ofPodGroup returns the status of a Kubernetes or KAI Scheduler PodGroup. If the Job controller created the PodGroup, it
+// returns the status of that Job.
 func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
 	g, err := get(ctx, c, namespace, name, &schedulingv1beta1.PodGroup{})
 	if isHidden(err) || meta.IsNoMatchError(err) {
@@ -54,7 +54,7 @@ func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (p
 	}, err
 }
 
-// queueOfPodGroup returns the queue of the oldest pod of a PodGroup, "" if it has none.
+// queueOfPodGroup returns the queue of the oldest pod in a PodGroup, or "" if the PodGroup has no pods.
 func queueOfPodGroup(ctx context.Context, c client.Client, g *schedulingv1beta1.PodGroup) (string, error) {
 	list := &corev1.PodList{}
 	if err := c.List(ctx, list, client.InNamespace(g.Namespace)); err != nil {
@@ -70,7 +70,7 @@ func queueOfPodGroup(ctx context.Context, c client.Client, g *schedulingv1beta1.
 	return ray.Queue(oldest.Labels), nil
 }
 
-// podGroupOf returns the name of the PodGroup of a pod, "" if it has none.
+// podGroupOf returns the name of a pod's PodGroup, or "" if it has none.
 func podGroupOf(p *corev1.Pod) string {
 	if p.Spec.SchedulingGroup == nil || p.Spec.SchedulingGroup.PodGroupName == nil {
 		return ""

@@ -16,7 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// printStatus prints one obstacle per line. Lines that exceed the width continue with an indent, unless the width is 0.
+// printStatus prints a status with one obstacle per line. Lines that exceed the width are wrapped and indented, unless the width is 0.
 func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	where := ""
 	if v.Queue != "" {
@@ -49,11 +49,11 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	}
 }
 
-// sentenceEnd finds the place between two sentences.
+// sentenceEnd matches the boundary between two sentences.
 var sentenceEnd = regexp.MustCompile(`\. ([A-Z])`)
 
-// linesOf returns one line for each clause of a text. The condition of a single pod has the message, the next action and the
-// advice in one paragraph, so the lines of a paragraph also end with each sentence.
+// linesOf splits a text into one line per clause. If isParagraph is true, it also starts a new line after each sentence. This
+// is needed for the condition of a single pod, which has the message, the next action and the advice in one paragraph.
 func linesOf(text message.Text, isParagraph bool) []string {
 	lines := strings.Join(text.Clauses(), ";\n") + "."
 	if isParagraph {
@@ -115,7 +115,7 @@ func stateOf(r *v1alpha1.CapacityRequest) string {
 		}
 		return fmt.Sprintf("Failed: %s, %d of %d launched", cond.Reason, came, r.Spec.TotalNodes())
 	}
-	// Earlier conditions stay true, so the latest one comes first.
+	// Earlier conditions stay true, so they are checked from the last to the first.
 	for _, kind := range []string{v1alpha1.ConditionReleased, v1alpha1.ConditionReady, v1alpha1.ConditionProvisioned} {
 		cond := meta.FindStatusCondition(r.Status.Conditions, kind)
 		if cond != nil && cond.Status == metav1.ConditionTrue {

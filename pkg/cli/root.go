@@ -1,5 +1,5 @@
-// Package cli has the commands that the program capmgr shares with the kubectl plugin. They need neither the scheduler
-// nor a cloud SDK, which keeps the plugin small.
+// Package cli has the commands that the capmgr program shares with the kubectl plugin. They need neither the scheduler nor a
+// cloud SDK, which keeps the plugin small.
 package cli
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
-// NewRoot returns the root command with the commands of this package. For nodeGroup, see NewExplainCommand.
+// NewRoot returns the root command with the commands of this package. See NewExplainCommand for the meaning of nodeGroup.
 func NewRoot(nodeGroup func(cmd *cobra.Command, name string) error) *cobra.Command {
 	name := "capmgr"
 	if strings.HasPrefix(filepath.Base(os.Args[0]), "kubectl-") {
@@ -52,7 +52,7 @@ func (c ExitCode) Error() string { return fmt.Sprintf("exit status %d", int(c)) 
 // Main runs a command and exits. It gives all commands the same handling of errors, signals, progress and control characters.
 func Main(root *cobra.Command) {
 	root.SetErr(terminal.Stderr)
-	// kubectl asks a program of this name to complete the arguments of the plugin. A link to the plugin is enough.
+	// kubectl runs a program with this prefix to complete the plugin's arguments. A symbolic link to the plugin is enough.
 	if strings.HasPrefix(filepath.Base(os.Args[0]), "kubectl_complete-") {
 		root.SetArgs(append([]string{cobra.ShellCompRequestCmd}, os.Args[1:]...))
 		root.SetErr(io.Discard)
@@ -82,7 +82,7 @@ func exit(err error) {
 	}
 }
 
-// oneLine returns the text of an error. It joins the several lines in which Cobra suggests commands.
+// oneLine returns the text of an error. Cobra's suggestions for a misspelled command span several lines, and are joined into one.
 func oneLine(err error) string {
 	text, suggestions, found := strings.Cut(strings.TrimSpace(err.Error()), "\n\nDid you mean this?\n")
 	if found {

@@ -42,7 +42,7 @@ see docs/ui.md.`,
 			}
 			out := cmd.OutOrStdout()
 			if output == "json" {
-				var all json.RawMessage // keeps the fields of a newer manager
+				var all json.RawMessage // Raw JSON preserves fields that only a newer manager knows.
 				if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, &all); err != nil {
 					return err
 				}
@@ -83,7 +83,7 @@ func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) err
 			return nil
 		}
 		if err != nil {
-			fmt.Fprintf(out, "%s%s%s\n", home, oneLine(err), clearLine) // the rest stays as it was
+			fmt.Fprintf(out, "%s%s%s\n", home, oneLine(err), clearLine) // The rest of the screen stays as it was.
 		} else {
 			var text strings.Builder
 			printOverview(&text, o, os.Getenv("NO_COLOR") == "")
@@ -102,7 +102,7 @@ func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) err
 	}
 }
 
-// firstLines returns the lines of a text for which there is room. The worst is first.
+// firstLines returns as many lines of a text as fit on the screen. The overview starts with the worst problems, so its end is cut off.
 func firstLines(text string, room int) string {
 	lines := strings.SplitAfter(text, "\n")
 	if len(lines) <= room {

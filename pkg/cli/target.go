@@ -16,9 +16,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// Target is what is explained.
+// Target is the object that the user wants explained.
 type Target struct {
-	Kind string // singular, in lower case; with its API group if it is not one of targetKinds
+	// Kind is singular and lowercase. It includes the API group if the kind is not one of targetKinds.
+	Kind string
 	Name string
 }
 
@@ -27,14 +28,15 @@ type targetKind struct{ group, kind, short string }
 
 func (k targetKind) name() string { return strings.ToLower(k.kind) }
 
-// targetKinds lacks ReplicationControllers, so that their short name is free.
+// targetKinds are the kinds that can be named without an API group. ReplicationControllers are not among them, which frees the
+// short name rc for RayClusters.
 var targetKinds = append([]targetKind{
 	{"ray.io", "RayCluster", "rc"}, {"ray.io", "RayJob", ""}, {"ray.io", "RayService", ""}, {"batch", "Job", ""},
 	{"scheduling.k8s.io", "PodGroup", ""}, {"apps", "Deployment", "deploy"}, {"apps", "StatefulSet", "sts"},
 	{"", "Pod", "po"}, {"scheduling.run.ai", "Queue", ""}, {"", "NodeGroup", ""},
 }, operatorKinds()...)
 
-// operatorKinds returns the built-in kinds of operators that need no API group to be found.
+// operatorKinds returns the workload kinds of the operators that capmgr supports out of the box.
 func operatorKinds() []targetKind {
 	all := []targetKind{{kinds.TrainJob.Group, kinds.TrainJob.Kind, ""}}
 	for _, kind := range kinds.BuiltIn().Gangs() {
@@ -53,7 +55,7 @@ func kindNames() (names []string) {
 }
 
 func findKind(text string) (targetKind, error) {
-	name, _, _ := strings.Cut(strings.ToLower(text), ".") // `kubectl get -o name` prints rayjob.ray.io/nightly
+	name, _, _ := strings.Cut(strings.ToLower(text), ".") // `kubectl get -o name` prints names such as rayjob.ray.io/nightly.
 	for _, k := range targetKinds {
 		if name != "" && slices.Contains([]string{k.name(), k.name() + "s", k.short}, name) {
 			return k, nil
@@ -79,7 +81,7 @@ func ParseTarget(args ...string) (Target, error) {
 	return Target{k.name(), name}, err
 }
 
-// Limits of completion, for which a person waits.
+// These constants limit shell completion, because a person is waiting for it.
 const (
 	completionTimeout = 5 * time.Second
 	maxCompletions    = 5000
@@ -104,7 +106,8 @@ func completeTarget(flags *kubeFlags) cobra.CompletionFunc {
 	}
 }
 
-// namesOf returns the names of a kind in the cluster. A shell has no place for errors: there are no names then.
+// namesOf returns the names of the objects of a kind, for shell completion. Completion has no way to show errors, so it returns
+// no names after an error.
 func namesOf(cmd *cobra.Command, flags *kubeFlags, kind string) (names []string) {
 	SilenceLibraries()
 	k, err := findKind(kind)

@@ -69,18 +69,19 @@ func isExperiment(r *http.Request) bool {
 		http.NewCrossOriginProtection().Check(r) == nil
 }
 
-// keyParameter is the query parameter with the key of the page.
+// keyParameter is the query parameter that carries the page's access key.
 const keyParameter = "key"
 
-// serveLocally forwards requests to the manager until ctx is done. Other users of this machine can reach the address too,
-// and would see the page with this user's permissions. The first request therefore needs the key, which the browser keeps as a cookie.
+// serveLocally forwards requests to the manager until ctx is done. Other users of this machine can also reach the address, and
+// would see the page with this user's permissions. The first request therefore has to present the key, which the browser then
+// keeps as a cookie.
 func serveLocally(ctx context.Context, listener net.Listener, key string, transport http.RoundTripper) error {
 	_, port, err := net.SplitHostPort(listener.Addr().String())
 	if err != nil {
 		return fmt.Errorf("serve the page: %w", err)
 	}
-	// All ports share their cookies, so the name has the port. With SameSiteStrictMode, the browser would not send the cookie after
-	// the redirect from a file.
+	// Cookies are shared between all ports of a host, so the name includes the port. SameSiteStrictMode would not work, because
+	// the browser would not send the cookie after the redirect from a file.
 	//nolint:gosec // The cookie never leaves this machine, so it need not be secure.
 	cookie := http.Cookie{
 		Name:     "capmgr-ui-" + port,
@@ -106,7 +107,7 @@ func serveLocally(ctx context.Context, listener net.Listener, key string, transp
 		ReadHeaderTimeout: 10 * time.Second,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch {
-			case r.Host != listener.Addr().String(): // This is another website that uses DNS rebinding.
+			case r.Host != listener.Addr().String(): // This check keeps out other websites that use DNS rebinding.
 				http.Error(w, "open the page at http://"+listener.Addr().String(), http.StatusForbidden)
 			case r.Method != http.MethodGet && !isExperiment(r):
 				http.Error(w, "the page changes nothing", http.StatusMethodNotAllowed)

@@ -57,7 +57,8 @@ func NewUsageCommand() *cobra.Command {
 	return cmd
 }
 
-// printUsage prints the answer of the manager. For files, the notes go to the standard error, where a person still sees them.
+// printUsage prints the manager's report. With CSV and trace output, the notes go to standard error, so that a person still
+// sees them when the output is redirected to a file.
 func printUsage(cmd *cobra.Command, answer json.RawMessage, output string) (err error) {
 	report := &usage.Report{}
 	if err := json.Unmarshal(answer, report); err != nil {
@@ -81,7 +82,8 @@ func printUsage(cmd *cobra.Command, answer json.RawMessage, output string) (err 
 	return err
 }
 
-// printRawJSON keeps the fields of a newer manager. It also escapes the control characters that JSON allows in strings.
+// printRawJSON prints a response without decoding it, which preserves fields that only a newer manager knows. It also escapes
+// the control characters that JSON allows in strings.
 func printRawJSON(out io.Writer, answer json.RawMessage) error {
 	var indented, escaped strings.Builder
 	if err := PrintJSON(&indented, answer); err != nil {

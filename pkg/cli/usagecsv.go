@@ -17,7 +17,7 @@ type csvColumn struct {
 	cell func(*usage.Row) string
 }
 
-// writeUsageCSV writes a report for a spreadsheet. It has no row of totals, which a sum over a column would count again.
+// writeUsageCSV writes a report for a spreadsheet. It has no row of totals, because a sum over a column would count that row too.
 func writeUsageCSV(out io.Writer, r *usage.Report) error {
 	columns := []csvColumn{
 		{"from", func(*usage.Row) string { return csvTime(r.From) }},
@@ -84,12 +84,12 @@ func csvTime(t time.Time) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-// notTextInSpreadsheets matches the names that a spreadsheet may take for a formula, a number, a truth value or a date.
+// notTextInSpreadsheets matches names that a spreadsheet might interpret as a formula, a number, a Boolean or a date.
 var notTextInSpreadsheets = regexp.MustCompile(`(?i)^([^a-z(]|\([^a-z]|(true|false)$|` +
 	`(jan(uary)?|feb(ruary)?|mar(ch)?|apr(il)?|may|june?|july?|aug(ust)?|sep(t|tember)?|oct(ober)?|nov(ember)?|dec(ember)?)[-./ \d]+$)`)
 
-// csvText returns a name that stays text in a spreadsheet. Quotes would not be enough, because they are removed before a cell
-// is interpreted.
+// csvText escapes a name so that a spreadsheet treats it as text. CSV quotes would not be enough, because they are removed
+// before a cell is interpreted.
 func csvText(name string) string {
 	name = printableName(name)
 	if notTextInSpreadsheets.MatchString(name) {

@@ -16,7 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/ledger"
 )
 
-// printUsageTable prints a report for people. Workloads have their history in place of the categories, so that lines stay short.
+// printUsageTable prints a report for people. Rows for workloads show their history instead of the categories, to keep the lines short.
 func printUsageTable(out io.Writer, r *usage.Report) {
 	const minutes = "2006-01-02 15:04"
 	if len(r.Rows) == 0 {
@@ -67,7 +67,7 @@ func nameCells(by ledger.Grouping, row *usage.Row) table.Row {
 	return table.Row{cell(workload), cell(row.Namespace), cell(row.Queue)}
 }
 
-// hasReclaimable reports whether the table has a column for what an idle policy would have saved. Most clusters have nothing there.
+// hasReclaimable reports whether the table needs a column for what an idle policy would have saved. In most clusters, it would be empty.
 func hasReclaimable(r *usage.Report) bool { return r.Total.Reclaimable != usage.Amount{} }
 
 func amountCells(r *usage.Report, row *usage.Row) table.Row {
@@ -97,8 +97,8 @@ func amountCells(r *usage.Report, row *usage.Row) table.Row {
 	return append(cells, duration(h.WaitSeconds), duration(h.RuntimeSeconds), h.Restarts, ended)
 }
 
-// printableName is like printable, but also keeps a name from starting a line or a column of its own. The name of a workload
-// may come from an owner reference, in which the API server allows any text.
+// printableName is like printable, but also keeps a name from starting a new line or column. The name of a workload may come
+// from an owner reference, in which the API server allows any text.
 func printableName(name string) string { return nameEscapes.Replace(printable(name)) }
 
 var nameEscapes = strings.NewReplacer("\n", `\n`, "\t", `\t`, ";", `\x3b`)

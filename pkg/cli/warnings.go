@@ -18,8 +18,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// withWarning returns the status of a Ray object. KubeRay reports its own refusals and the API server's as events on the
-// object or on its RayCluster, which may be nil.
+// withWarning returns the status of a Ray object, including the latest warning if its pods are missing. KubeRay reports its own
+// and the API server's refusals as events, either on the object or on its RayCluster. cluster may be nil.
 func withWarning(ctx context.Context, c client.Client, kind string, o client.Object, cluster *rayv1.RayCluster) (plan.Status, error) {
 	sources := []types.UID{o.GetUID()}
 	if cluster != nil {
@@ -103,8 +103,8 @@ func clusterOf(ctx context.Context, c client.Client, j *rayv1.RayJob) (*rayv1.Ra
 	return rc, nil
 }
 
-// isRefusedSilently reports whether a RayJob without a RayCluster is one that KubeRay would refuse if it used the batch
-// scheduler kai-scheduler. There is no event for that.
+// isRefusedSilently reports whether KubeRay would refuse a RayJob that has no RayCluster yet if it were using the kai-scheduler
+// batch scheduler. KubeRay records no event for this refusal.
 func isRefusedSilently(j *rayv1.RayJob) bool {
 	return j.Status.JobDeploymentStatus == rayv1.JobDeploymentStatusInitializing &&
 		j.Spec.SubmissionMode == rayv1.K8sJobMode && !j.Spec.Suspend

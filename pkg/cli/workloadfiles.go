@@ -13,15 +13,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
-// Workloads are what the command plan simulates of some files.
+// Workloads is the content of the files that were passed to the plan command.
 type Workloads struct {
-	Manifests []byte   // YAML documents
-	LeftOut   []string // the other objects. They are never sent to the manager: Secrets are among them
+	// Manifests has the workloads to simulate, as YAML documents.
+	Manifests []byte
+	// LeftOut names the other objects. They are never sent to the manager, because they may include Secrets.
+	LeftOut []string
 }
 
-// ReadWorkloads reads the files that the flags of the command plan name.
+// ReadWorkloads reads the files that the flags of the plan command name.
 func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
-	paths, _ := cmd.Flags().GetStringArray("filename") // NewPlanCommand defines both
+	paths, _ := cmd.Flags().GetStringArray("filename") // NewPlanCommand defines both flags.
 	recursive, _ := cmd.Flags().GetBool("recursive")
 	if len(paths) == 0 {
 		return w, errors.New("pass the file of a workload with --filename")
@@ -60,7 +62,7 @@ func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
 	return w, nil
 }
 
-// convertToWorkload turns what has a schedule into one of its runs, and the first API of KubeRay into the current one.
+// convertToWorkload turns a CronJob or RayCronJob into one of the jobs that it would create. It also upgrades KubeRay's v1alpha1 API to v1.
 func convertToWorkload(u *unstructured.Unstructured) {
 	if u.GetAPIVersion() == "ray.io/v1alpha1" {
 		u.SetAPIVersion("ray.io/v1")
@@ -73,14 +75,14 @@ func convertToWorkload(u *unstructured.Unstructured) {
 	job := &unstructured.Unstructured{Object: template}
 	u.SetKind(kind)
 	u.SetAnnotations(kinds.OwnAnnotations(u.GetAnnotations()))
-	weaker, stronger := u, job // a CronJob only fills in what its template lacks
+	weaker, stronger := u, job // A CronJob only fills in what its template lacks.
 	if kind == "RayJob" {
 		weaker, stronger = job, u
 	}
 	u.SetLabels(labels.Merge(weaker.GetLabels(), stronger.GetLabels()))
 	u.SetAnnotations(labels.Merge(weaker.GetAnnotations(), stronger.GetAnnotations()))
 	u.Object["spec"] = template["spec"]
-	if template["spec"] == nil { // in KubeRay 1.6, the template is the spec
+	if template["spec"] == nil { // In KubeRay 1.6, the template itself is the spec.
 		u.Object["spec"] = template
 	}
 }
