@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
-// restConfig returns the configuration for the API server of the file, of KUBECONFIG, or of the pod's service account,
-// in this order.
+// restConfig returns the connection to the API server. It uses the given file, KUBECONFIG or the pod's service account, in this
+// order of preference.
 func restConfig(kubeconfig string) (*rest.Config, error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = kubeconfig
@@ -43,7 +43,7 @@ func configAndCluster(cmd *cobra.Command) (*v1alpha1.Config, *rest.Config, error
 	return config, tuned(rc), nil
 }
 
-// runWithCluster makes a command call run with the configuration and the cluster, and adds the flags that select them.
+// runWithCluster adds the flags that select a configuration and a cluster to a command, and makes the command call run with both.
 func runWithCluster(cmd *cobra.Command, run func(*v1alpha1.Config, *rest.Config) error) *cobra.Command {
 	cli.AddClusterFlags(cmd)
 	cli.AddConfigFlags(cmd)
@@ -60,13 +60,13 @@ func runWithCluster(cmd *cobra.Command, run func(*v1alpha1.Config, *rest.Config)
 
 // tuned prepares a connection for reading a whole cluster.
 func tuned(config *rest.Config) *rest.Config {
-	config.QPS = -1                  // the API server limits the rate by priority and fairness
-	config.DisableCompression = true // the API server would compress each event of a watch
+	config.QPS = -1                  // The API server limits the rate itself, with API Priority and Fairness.
+	config.DisableCompression = true // The API server would otherwise compress each event of a watch.
 	config.UserAgent = "capmgr/" + version.Get()
 	return config
 }
 
-// connect is manager.NewClient, and fails at once if the API server cannot be reached.
+// connect is like manager.NewClient, but fails immediately if the API server cannot be reached.
 func connect(rc *rest.Config) (client.Client, error) {
 	if _, err := kube.Discover(rc); err != nil {
 		return nil, err

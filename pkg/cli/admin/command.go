@@ -17,7 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
-// NewCommand returns the root command of the program capmgr.
+// NewCommand returns the root command of the capmgr program.
 func NewCommand() *cobra.Command {
 	root := cli.NewRoot(explainNodeGroupOf)
 	for _, cmd := range root.Commands() {

@@ -195,7 +195,7 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	if apimeta.IsNoMatchError(err) {
 		return fmt.Errorf("%w: install capmgr first", err)
 	}
-	// The queue has been created, so a failure to list the others only means that there is no warning.
+	// The queue already exists at this point, so a failure to list the other queues only means that there is no warning.
 	if all := (&queuev2.QueueList{}); err == nil && o.parent != "" && c.List(cmd.Context(), all) == nil {
 		if conflict := lint.CheckQuota(o.queue(), lint.ByName(all)); conflict != nil {
 			cli.Warn(cmd, fmt.Sprintf("queue %s: %s", o.name, conflict))

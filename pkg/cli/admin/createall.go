@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// createAll creates objects for a user, all or none: after an error, it deletes those that it has created.
+// createAll creates either all of the objects or none. After an error, it deletes the ones that it has already created.
 func createAll(ctx context.Context, c client.Client, objects []client.Object, dryRun bool) error {
 	if dryRun {
 		c = client.NewDryRunClient(c)

@@ -58,7 +58,7 @@ The exit status is 0 if all checks passed, 1 if something is wrong or could not 
 // examineTimeout limits the time of all checks.
 const examineTimeout = 2 * time.Minute
 
-// examine makes all checks. It fails only if the API server cannot be reached.
+// examine runs all checks. It fails only if the API server cannot be reached.
 func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doctor.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
@@ -66,7 +66,7 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 	if err != nil {
 		return doctor.Report{}, err
 	}
-	if expanded, err := manager.ExpandNodePools(ctx, config, rc); err == nil { // Otherwise the check of the NodePools says why.
+	if expanded, err := manager.ExpandNodePools(ctx, config, rc); err == nil { // After an error, the NodePool check reports the cause.
 		config = expanded
 	}
 	d := doctor.Doctor{

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/manager"
 )
 
-// groupInspector reads Auto Scaling groups with a provider of its own, so that no answer comes from a cache.
+// groupInspector returns a function that reads Auto Scaling groups. Each call creates a new provider, so that no result comes from a cache.
 func groupInspector(config *v1alpha1.Config) func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error) {
 	return func(ctx context.Context, groups []cloud.GroupConfig) ([]aws.GroupSettings, error) {
 		provider, err := aws.New(ctx, manager.AWSOptions(config))

@@ -101,10 +101,10 @@ func (o eksInit) run(ctx context.Context) error {
 	return o.configure(found)
 }
 
-// configure prints a configuration for the groups of a cluster, and what to do with it.
+// configure prints a configuration for the Auto Scaling groups of a cluster, followed by the next steps.
 func (o eksInit) configure(found aws.Cluster) error {
 	var groups []aws.GroupSettings
-	skipped := map[string]string{} // reasons by name
+	skipped := map[string]string{} // This maps the name of a group to the reason.
 	for _, g := range found.Groups {
 		if reason := o.reasonToSkip(g); reason != "" {
 			skipped[g.Name] = reason
@@ -150,7 +150,7 @@ func instanceTypesOf(groups []aws.GroupSettings) (types []string) {
 	return slices.Compact(types)
 }
 
-// reasonToSkip returns why a group is not in the configuration, "" if it is.
+// reasonToSkip returns why a group is left out of the configuration, or "" if it is included.
 func (o eksInit) reasonToSkip(g aws.GroupSettings) string {
 	switch {
 	case g.Err != nil:
@@ -173,7 +173,7 @@ func (o eksInit) printSkipped(reasons map[string]string) {
 	}
 }
 
-// printChanges prints what capmgr still needs in AWS.
+// printChanges prints what has to be changed in AWS before capmgr can use the groups.
 func (o eksInit) printChanges(config *v1alpha1.Config, groups []aws.GroupSettings) {
 	for i, s := range groups {
 		g := &config.NodeGroups[i]
@@ -193,7 +193,7 @@ func (o eksInit) printChanges(config *v1alpha1.Config, groups []aws.GroupSetting
 	}
 }
 
-// proposeConfig returns a configuration for some groups, in their order.
+// proposeConfig returns a configuration with one node group for each Auto Scaling group, in the same order.
 func proposeConfig(cluster, region string, groups []aws.GroupSettings) *v1alpha1.Config {
 	c := &v1alpha1.Config{
 		DefaultQueue: "default",
@@ -210,7 +210,7 @@ func proposeConfig(cluster, region string, groups []aws.GroupSettings) *v1alpha1
 			g.Name = fmt.Sprintf("%s-%d", g.Name, used[g.Name])
 		}
 		c.NodeGroups = append(c.NodeGroups, g)
-		// Enough to try the group, without surprises on the bill.
+		// Allow the current nodes and a quarter of the remaining ones. That is enough to try the group without surprises on the bill.
 		n := s.Desired + (s.Max-s.Desired+3)/4
 		nodes += int32(n)                         //nolint:gosec // AWS has int32, too
 		gpus += int32(n) * int32(s.Template.GPUs) //nolint:gosec // a few per node
@@ -255,7 +255,7 @@ func perHour(price v1alpha1.Dollars) string {
 	return "$" + price.String() + " per hour"
 }
 
-// printConfig prints a configuration, and where its values are from.
+// printConfig prints a configuration, with comments that say where its values come from.
 func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) error {
 	var all v1alpha1.Dollars
 	for _, s := range groups {
@@ -303,13 +303,14 @@ func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) 
 	return nil
 }
 
-// toYAML returns a value as YAML with the field names of JSON. Values below some levels are in one line.
+// toYAML encodes a value as YAML, using its JSON field names. The given number of levels are written in block style, and
+// anything deeper on one line.
 func toYAML(v any, levels int) (string, error) {
 	data, err := json.Marshal(v)
 	if err != nil {
 		return "", fmt.Errorf("encode the configuration: %w", err)
 	}
-	var document yaml.Node // JSON is YAML with braces and quotes
+	var document yaml.Node // JSON is valid YAML, in flow style and with quotes.
 	if err := yaml.Unmarshal(data, &document); err != nil {
 		return "", fmt.Errorf("encode the configuration: %w", err)
 	}

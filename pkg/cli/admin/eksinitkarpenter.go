@@ -64,7 +64,7 @@ type gpuPool struct {
 	obstacle string
 }
 
-// configureNodePools prints a configuration for the usable ones of some NodePools, and what to do with it.
+// configureNodePools prints a configuration for the named NodePools that can launch GPU nodes, followed by the next steps.
 func (o eksInit) configureNodePools(ctx context.Context, provider *karpenter.Provider, names []string) error {
 	var pools []gpuPool
 	var notes []string
@@ -157,7 +157,7 @@ nodeGroups:
 %[6]s`, catalog.PriceRegion, v1alpha1.ConfigurationAPIVersion, v1alpha1.ConfigurationKind, gpus, math.Ceil(cost), &entries)
 }
 
-// entryName returns the name of a NodePool if a node group can have it. Otherwise it returns a name made from the position.
+// entryName returns the name of a NodePool if it is a valid name for a node group. Otherwise it derives a name from the position.
 func entryName(pool string, position int) string {
 	const maxLength = 36
 	if len(pool) > maxLength || strings.Contains(pool, ".") {

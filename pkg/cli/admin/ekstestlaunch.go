@@ -194,7 +194,7 @@ func chooseGroup(
 	}), nil
 }
 
-// usedUpLimit returns the name of a limit of the provider that leaves no room for another node of a group, or "" if all do.
+// usedUpLimit returns the name of a provider limit that leaves no room for another node in a group, or "" if there is no such limit.
 func usedUpLimit(s *snapshot.Snapshot, g *snapshot.NodeGroup) string {
 	used := map[string]int64{}
 	for _, other := range s.NodeGroups {

@@ -12,13 +12,13 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// errorLimiter is a zapcore.Core that writes the same error about the same object at most once per repeatInterval. The
-// next line says how many were suppressed. zap's sampler compares only level and message, so one failing object would
-// hide the errors of all others.
+// errorLimiter is a zapcore.Core that writes the same error about the same object at most once per repeatInterval. The next
+// line that is written says how many were suppressed. We do not use zap's sampler, because it compares only the level and the
+// message, so one failing object would hide the errors of all others.
 type errorLimiter struct {
 	zapcore.Core
 
-	context []zapcore.Field // added by With
+	context []zapcore.Field // These fields were added by With.
 	repeats *errorRepeats
 }
 
@@ -60,7 +60,7 @@ func (l errorLimiter) Write(e zapcore.Entry, fields []zapcore.Field) error {
 	return l.Core.Write(e, fields)
 }
 
-// unstable matches what differs each time that the same error occurs: the request IDs of AWS, and local ports.
+// unstable matches the parts of an error that differ on every occurrence: AWS request IDs and local ports.
 var unstable = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|:\d+->`)
 
 // errorKey identifies an error by its message and fields, which name the object.
@@ -72,7 +72,7 @@ func errorKey(e zapcore.Entry, fields []zapcore.Field) string {
 	return unstable.ReplaceAllString(fmt.Sprint(e.LoggerName, e.Message, encoder.Fields), "")
 }
 
-// errorRepeats counts errors since they were last written.
+// errorRepeats counts how often each error has occurred since it was last written.
 type errorRepeats struct {
 	mu      sync.Mutex
 	byKey   map[string]*errorRepeat
@@ -84,7 +84,7 @@ type errorRepeat struct {
 	suppressed int
 }
 
-// add counts an error. It returns whether to write it, and how many were suppressed before.
+// add counts an error. It returns how many repetitions were suppressed before it, and whether to write it.
 func (r *errorRepeats) add(key string, now time.Time) (suppressed int, write bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

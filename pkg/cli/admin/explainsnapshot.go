@@ -22,8 +22,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
-// addSnapshotFlag lets the command explain read a snapshot file. It is added here because the kubectl plugin has no
-// scheduler.
+// addSnapshotFlag lets the explain command read a snapshot file. The flag is added here because the kubectl plugin has no scheduler.
 func addSnapshotFlag(explain *cobra.Command) {
 	var file string
 	explain.Flags().StringVar(&file, "snapshot", "", "read the cluster from this file of capmgr snapshot")
@@ -111,8 +110,8 @@ func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, n
 	return fmt.Errorf("queue %s does not exist", name)
 }
 
-// gangOf returns the gang of a pod or of a TrainJob, by "kind/namespace/name". Other workloads are returned as they
-// are.
+// gangOf returns the gang that a pod or TrainJob belongs to. Any other workload is returned unchanged. The argument and the
+// result have the form "kind/namespace/name".
 func gangOf(s *snapshot.Snapshot, workload string) string {
 	for _, g := range s.Gangs {
 		if g.Kind != "Pod" && g.Ray.Cluster.UID == "" && !g.ReportsForRootOwner && g.RootOwner.String() == workload {

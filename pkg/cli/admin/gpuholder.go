@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
-// newGPUHolderCommand returns the command of the pods that hold shared GPUs; see sharing.HolderConfig.
+// newGPUHolderCommand returns the command that runs in the pods that hold shared GPUs. See sharing.HolderConfig.
 func newGPUHolderCommand() *cobra.Command {
 	holder := &cobra.Command{
 		Use:   "gpu-holder",
@@ -47,7 +47,7 @@ func newGPUHolderCommand() *cobra.Command {
 
 // writeMessage writes a termination message, and returns result.
 func writeMessage(path, message string, result error) error {
-	if err := os.WriteFile(path, []byte(message), 0o600); err != nil { // the kubelet has created it
+	if err := os.WriteFile(path, []byte(message), 0o600); err != nil { // The kubelet has already created the file.
 		return fmt.Errorf("write the termination message: %w", err)
 	}
 	return result

@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// leader returns the identity of the manager that holds the Lease; "" if it is not held, or was not renewed in time.
+// leader returns the identity of the manager that holds the Lease. It returns "" if the Lease is not held or has expired.
 func leader(ctx context.Context, c client.Reader, election v1alpha1.LeaderElection, now time.Time) (string, error) {
 	lease := &coordinationv1.Lease{}
 	err := c.Get(ctx, client.ObjectKey{Namespace: election.Namespace, Name: election.Name}, lease)

@@ -74,7 +74,7 @@ type migration struct {
 	out     io.Writer
 }
 
-// complete connects to the cluster. Helm must get the same one, so only a kubeconfig and its context can select it.
+// complete connects to the cluster. Helm has to use the same cluster, so only --kubeconfig and --context may select it.
 func (o *migration) complete(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().Visit(func(f *pflag.Flag) {
@@ -139,7 +139,8 @@ func (o *migration) run(ctx context.Context) error {
 	return cli.ExitCode(1)
 }
 
-// takeSteps reads the cluster again after each step, because KAI Scheduler and capmgr change it meanwhile.
+// takeSteps asks the user about each remaining step, and carries it out. It reads the cluster again after each step, because
+// KAI Scheduler and capmgr change the cluster in the meantime.
 func (o *migration) takeSteps(ctx context.Context, p migrate.Plan) error {
 	var asked []string
 	for {
@@ -177,7 +178,7 @@ func (o *migration) takeSteps(ctx context.Context, p migrate.Plan) error {
 	return nil
 }
 
-// agrees asks the user. The end of the input is a no.
+// agrees asks the user whether to take a step. The end of the input counts as no.
 func (o *migration) agrees(ctx context.Context) bool {
 	fmt.Fprint(o.out, "Take this step? [y/N] ")
 	answers := make(chan string, 1)

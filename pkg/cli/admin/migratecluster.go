@@ -19,7 +19,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/migrate"
 )
 
-// chartConfig is what a plan needs to know of the configuration in the values of the chart.
+// chartConfig is the part of the chart's default configuration that a migration plan depends on.
 const chartConfig = `{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration,
   defaultQueue: default, webhook: {}}`
 

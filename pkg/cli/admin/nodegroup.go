@@ -98,7 +98,7 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	return nil
 }
 
-// keepersOf returns the settings for which idle nodes of a group may be kept.
+// keepersOf returns the settings that may keep idle nodes of a group from being terminated.
 func keepersOf(s *snapshot.Snapshot, g *snapshot.NodeGroup) (settings []string) {
 	if g.Min > 0 {
 		settings = append(settings, fmt.Sprintf("the group's minimum of %d", g.Min))
@@ -117,7 +117,7 @@ func keepersOf(s *snapshot.Snapshot, g *snapshot.NodeGroup) (settings []string) 
 	return settings
 }
 
-// failureOf says for which workloads the nodes of a group were bought in vain, and what these nodes really offer.
+// failureOf says which workload could not use the nodes that were bought for it, and what these nodes really offer.
 func failureOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, f snapshot.FailedPodSet) string {
 	who := "an earlier workload"
 	if k := slices.IndexFunc(s.Gangs, func(gang *snapshot.Gang) bool { return gang.PodSetHash == f.PodSetHash }); k >= 0 {
@@ -143,7 +143,7 @@ func kindOf(g *snapshot.NodeGroup) string {
 	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
 }
 
-// awaited returns the open requests to external autoscalers.
+// awaited describes the requests for nodes of a group that an external autoscaler has not fulfilled yet.
 func awaited(s *snapshot.Snapshot, g *snapshot.NodeGroup) (out []string) {
 	for _, b := range s.CapacityRequests {
 		for _, part := range b.Nodes {
@@ -156,7 +156,7 @@ func awaited(s *snapshot.Snapshot, g *snapshot.NodeGroup) (out []string) {
 	return out
 }
 
-// States of an instance.
+// These are the states of an instance.
 const (
 	ready       = "ready"
 	upcoming    = "upcoming"

@@ -31,8 +31,8 @@ type localPlan struct {
 	namespace, output string // These come from the flags of cli.NewPlanCommand.
 }
 
-// addLocalPlans lets the command plan work without the manager: with a configuration or a snapshot, and for the next
-// plan. It is added here because the kubectl plugin has no scheduler.
+// addLocalPlans lets the plan command work without the manager. It can then use another configuration or a snapshot, and print
+// the next plan. This is added here because the kubectl plugin has no scheduler.
 func addLocalPlans(cmd *cobra.Command) {
 	o := localPlan{connect: func() (*v1alpha1.Config, *rest.Config, error) { return configAndCluster(cmd) }}
 	cmd.Short = "Show the next plan, or what would happen to a new workload, without executing it"
@@ -94,7 +94,7 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 	return err
 }
 
-// estimateStarts returns when waiting gangs start, as far as the simulation finds out.
+// estimateStarts returns when waiting gangs will start, as far as the simulation can tell within its time limit.
 func estimateStarts(
 	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config,
 ) map[snapshot.GangID]snapshot.StartEstimate {

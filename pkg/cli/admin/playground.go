@@ -29,7 +29,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/playground"
 )
 
-// maxSpeed is an hour per second.
+// maxSpeed is one simulated hour per second.
 const maxSpeed = 3600
 
 type playgroundOptions struct {
@@ -75,7 +75,8 @@ playground instead of a real cluster, pass --playground to status, explain, plan
 	return cmd
 }
 
-// defaultDirectory depends on the flags, so that the example of an earlier run is not added to a user's cluster.
+// defaultDirectory returns a directory name that depends on the flags, so that the example files from an earlier run are not
+// mixed into a user's own cluster.
 func (o playgroundOptions) defaultDirectory() string {
 	dir := "playground"
 	for _, file := range []string{o.snapshot, o.trace, o.config} {
@@ -92,7 +93,7 @@ type playgroundSession struct {
 
 	out  io.Writer
 	page web.Server
-	// isExample is true if the cluster is the example with its past.
+	// isExample is true if the cluster is the built-in example, which comes with a simulated history.
 	isExample bool
 	// now is the time of the last decision.
 	now atomic.Pointer[time.Time]
@@ -101,7 +102,7 @@ type playgroundSession struct {
 
 	mu      sync.Mutex
 	cluster *playground.Playground
-	// files has the text that was last read from each path. If that could not be applied, invalid says why.
+	// files has the text that was last read from each path. If the files could not be applied, invalid says why.
 	files   map[string]string
 	invalid error
 }
@@ -138,7 +139,7 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 	return p, p.advance(limited, 0) // This gives the first page its start times and its ledger.
 }
 
-// run serves the playground until ctx is done. page is the command ui, which is a client like the other commands.
+// run serves the playground until ctx is done. page is the ui command, which connects to the playground like any other client.
 func (p *playgroundSession) run(ctx context.Context, page *cobra.Command) error {
 	server, err := p.serve(ctx)
 	if err != nil {
@@ -177,8 +178,7 @@ func (p *playgroundSession) exampleTarget() string {
 	return target
 }
 
-// keepTime applies the files and moves the clock each second. It continues after an error, which the next edit of a
-// file may fix.
+// keepTime applies the files and advances the clock once per second. It continues after an error, because the next edit may fix it.
 func (p *playgroundSession) keepTime(ctx context.Context) {
 	ticks := time.NewTicker(time.Second)
 	defer ticks.Stop()

@@ -17,7 +17,7 @@ import (
 
 var errNoPlayground = errors.New("no playground runs: start one in another terminal with capmgr playground")
 
-// playgroundKubeconfig returns the file with the address of the playground that the user has started last.
+// playgroundKubeconfig returns the path of the kubeconfig for the playground that the user started most recently.
 func playgroundKubeconfig() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -38,8 +38,8 @@ func playgroundConnection() (path string, rc *rest.Config, err error) {
 	return path, rc, err
 }
 
-// addPlaygroundFlag lets a command answer from the playground: from a snapshot of it if the command reads snapshots,
-// and otherwise as from a manager.
+// addPlaygroundFlag adds --playground to a command. A command that can read snapshots then gets a snapshot of the playground.
+// Any other command talks to the playground as it would to a manager.
 func addPlaygroundFlag(cmd *cobra.Command) {
 	wanted, run := cmd.Flags().Bool("playground", false, "answer from the running capmgr playground"), cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -71,7 +71,7 @@ func addPlaygroundFlag(cmd *cobra.Command) {
 	}
 }
 
-// connectToPlayground sets the flags of a command that asks the manager.
+// connectToPlayground points the flags of a command at the playground instead of a real manager.
 func connectToPlayground(cmd *cobra.Command) error {
 	path, rc, err := playgroundConnection()
 	if err != nil {
@@ -81,7 +81,7 @@ func connectToPlayground(cmd *cobra.Command) error {
 	return errors.Join(f.Set("kubeconfig", path), f.Set("manager-address", strings.TrimPrefix(rc.Host, "https://")))
 }
 
-// downloadPlayground has the playground apply its files, and writes its snapshot.
+// downloadPlayground asks the playground to apply its files, and writes the resulting snapshot to out.
 func downloadPlayground(ctx context.Context, out io.Writer) error {
 	_, rc, err := playgroundConnection()
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 type experiment struct {
 	web.Experiment
 
-	// edit returns the new text of the file. A file that does not exist has the empty text.
+	// edit returns the new text of the file. An empty text stands for a file that does not exist.
 	edit func(text string) string
 }
 
@@ -69,7 +69,7 @@ func (e experiment) edited(dir string) (path, before, after string, err error) {
 	return path, string(text), e.edit(string(text)), err
 }
 
-// experiments returns the suggestions for the page. One counts as done if its edit would change nothing.
+// experiments returns the suggestions for the page. An experiment counts as done if its edit would change nothing.
 func (p *playgroundSession) experiments() (all []web.Experiment) {
 	if !p.isExample {
 		return nil

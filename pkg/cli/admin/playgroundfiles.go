@@ -32,7 +32,7 @@ import (
 //go:embed example
 var example embed.FS
 
-// exampleFile returns a file of the built-in example, whose name is a constant of this package.
+// exampleFile returns a file of the built-in example. It panics if the file is missing, because all names are constants.
 func exampleFile(name string) []byte {
 	text, err := example.ReadFile("example/" + name)
 	if err != nil {
@@ -48,7 +48,7 @@ func (o playgroundOptions) configPath() string {
 	return cmp.Or(o.config, filepath.Join(o.dir, "config.yaml"))
 }
 
-// prepare returns the cluster to start with and the jobs of the trace. It fills a directory that has no YAML files.
+// prepare returns the initial cluster and the jobs of the trace. If the directory has no YAML files, it writes the initial ones.
 func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []replay.Job, err error) {
 	start = &simulate.ClusterSnapshot{Time: time.Now().UTC().Truncate(time.Minute)}
 	if o.snapshot != "" {
@@ -60,7 +60,7 @@ func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []re
 	if err != nil {
 		return nil, nil, err
 	}
-	recorded := *start // Its configuration says which instance types the NodePools of the cluster have.
+	recorded := *start // The recorded configuration says which instance types the cluster's NodePools have.
 	if o.config != "" {
 		start.Config, err = config.Load(o.config)
 	}
@@ -144,7 +144,7 @@ func queuesOf(start *simulate.ClusterSnapshot, jobs []replay.Job, except []strin
 	return all
 }
 
-// yamlFiles returns the paths of the YAML files in the directory, without the hidden ones of editors.
+// yamlFiles returns the paths of the YAML files in the directory. It skips hidden files, which editors create.
 func (o playgroundOptions) yamlFiles() (paths []string, err error) {
 	entries, err := os.ReadDir(o.dir)
 	for _, e := range entries {

@@ -19,10 +19,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
-// This file gives the example cluster its past. The jobs are invented, but the real scheduler runs them and the real ledger
-// counts them, so the pages show nothing that capmgr would not have recorded.
+// This file gives the example cluster its history. The jobs are invented, but the real scheduler runs them and the real ledger
+// records them, so the pages show nothing that capmgr would not have recorded.
 
-// pastMarker is the file by which a directory asks for the example's past.
+// pastMarker is the name of a file whose presence in the directory turns on the example's history.
 const pastMarker = "past.txt"
 
 // The dates are fixed, so that the example has almost a month of spending on whichever day it is opened.
@@ -31,8 +31,8 @@ var (
 	exampleOpens  = time.Date(2026, time.October, 28, 14, 0, 0, 0, time.UTC)
 )
 
-// exampleArrivals says how long before the opening the example's workloads were created. All other objects were there from the
-// beginning.
+// exampleArrivals says how long before exampleOpens each of the example's workloads was created. All other objects exist from
+// the beginning.
 var exampleArrivals = []struct {
 	name string
 	age  time.Duration
@@ -92,8 +92,8 @@ func (s jobSeries) submit(cluster *playground.Playground, scheduler string, rand
 	}
 }
 
-// livePast runs the example from its beginning until it opens. It uses the built-in files, so that the past is the same after
-// the user has edited their copies.
+// livePast simulates the example from exampleBegins to exampleOpens. It uses the built-in files, so that the history stays the
+// same after the user has edited their copies.
 func livePast(ctx context.Context, cluster *playground.Playground) error {
 	loaded, objects, err := builtInExample()
 	if err != nil {

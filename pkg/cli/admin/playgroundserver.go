@@ -45,8 +45,8 @@ func (p *playgroundSession) setUpPage() {
 	}
 }
 
-// serve listens on this machine as a manager does, and writes the kubeconfig for the commands. A token keeps other
-// users of the machine from reading a snapshot of a real cluster.
+// serve listens on the loopback interface like a manager, and writes a kubeconfig for the other commands. A token keeps other
+// users of the machine from reading the playground, which may contain a snapshot of a real cluster.
 func (p *playgroundSession) serve(ctx context.Context) (*http.Server, error) {
 	path, err := playgroundKubeconfig()
 	if err != nil {

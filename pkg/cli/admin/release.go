@@ -82,7 +82,7 @@ func runRelease(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc 
 	return printRemaining(ctx, out, c, config)
 }
 
-// printRemaining prints what capmgr leaves in cluster and cloud, with the commands that remove it.
+// printRemaining prints what capmgr leaves behind in the cluster and the cloud, with the commands that remove it.
 func printRemaining(ctx context.Context, out io.Writer, c client.Client, config *v1alpha1.Config) error {
 	fmt.Fprintln(out, "\nWhat remains, and how to remove it, in this order:")
 	line := func(what, command string) { fmt.Fprintf(out, "- %s:\n    %s\n", what, command) }
@@ -132,7 +132,8 @@ type leftover struct {
 func leftovers(config *v1alpha1.Config) (all []leftover) {
 	pod := corev1.SchemeGroupVersion.WithKind("Pod")
 	for _, name := range config.SchedulerNames {
-		selector := "spec.schedulerName=" + name + ",spec.nodeName=,status.phase=Pending" // bound ones start anyway
+		// Only unbound pods are selected, because pods that are already bound start without capmgr.
+		selector := "spec.schedulerName=" + name + ",spec.nodeName=,status.phase=Pending"
 		all = append(all, leftover{
 			kind:    pod,
 			options: client.ListOptions{Raw: &metav1.ListOptions{FieldSelector: selector}},

@@ -35,7 +35,7 @@ type simulateOptions struct {
 	refusals                                      []string
 	spot                                          map[string]string
 
-	// warnings receives the warnings about the trace. If it is nil, a doubtful trace is refused.
+	// warnings receives the warnings about the trace. If it is nil, a trace that only earlier versions accepted is rejected.
 	warnings io.Writer
 }
 
@@ -251,7 +251,7 @@ func (o simulateOptions) writePage(c *replay.Comparison) error {
 	return nil
 }
 
-// printBound prints the size of the trace, and what it costs at least.
+// printBound prints the size of the trace and the lower bound of its cost.
 func printBound(out io.Writer, c *replay.Comparison) {
 	need, cost := overview.Thousands(c.Jobs)+" jobs need", "they cost"
 	if c.Jobs == 1 {

@@ -65,7 +65,7 @@ func writeSnapshot(stdout io.Writer, name string, s *simulate.ClusterSnapshot) e
 // maxSnapshotSize applies before and after decompression. It leaves room for a hundred thousand pods.
 const maxSnapshotSize input.MiB = 1024
 
-// loadSnapshot reads a file that the command snapshot has written.
+// loadSnapshot reads a file that the snapshot command has written.
 func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 	file, err := os.Open(name)
 	if err != nil {
