@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
-// reservedGroups returns the groups of shared GPUs that reservation pods of KAI Scheduler hold.
+// reservedGroups returns the GPU groups that are held by KAI Scheduler's reservation pods.
 func (r *Release) reservedGroups(ctx context.Context) (map[string]bool, error) {
 	list := &corev1.PodList{}
 	if err := r.Client.List(ctx, list, client.InNamespace(sharing.ReservationNamespace)); err != nil {
@@ -28,8 +28,8 @@ func (r *Release) reservedGroups(ctx context.Context) (map[string]bool, error) {
 	return reserved, nil
 }
 
-// removeGPUGroupLabel removes the label for which KAI's binder would delete a pod. A pod on the GPU of a reservation
-// pod keeps it, so that the binder keeps that GPU.
+// removeGPUGroupLabel removes the GPU group label from a pod that KAI's binder would otherwise delete. A pod whose GPU is held
+// by a reservation pod keeps the label, so that the binder keeps that GPU reserved.
 func removeGPUGroupLabel(reserved map[string]bool) undoFunc {
 	return func(u *unstructured.Unstructured) ([]string, error) {
 		labels := u.GetLabels()

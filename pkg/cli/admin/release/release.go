@@ -27,18 +27,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// Release removes the marks of capmgr from a cluster. It must not run beside a manager, which would write them again.
+// Release removes capmgr's marks from a cluster. It must not run at the same time as a manager, which would write them again.
 type Release struct {
 	// Client must not read from a cache.
 	Client client.Client
 	DryRun bool
-	// Gangs are the kinds of operators and KAI Scheduler on which capmgr writes a status.
+	// Gangs are the workload kinds of operators and of KAI Scheduler on which capmgr writes a status.
 	Gangs []schema.GroupKind
-	// Report is called with each object and what was undone, or would be.
+	// Report is called for each changed object with what was undone, or what would be undone in a dry run.
 	Report func(object string, undone []string)
 }
 
-// undoFunc undoes a part of what capmgr has written to an object, and returns what that was.
+// undoFunc undoes part of what capmgr has written to an object, and returns a description of each change.
 type undoFunc func(*unstructured.Unstructured) ([]string, error)
 
 // released lists what is undone for each kind. The first function changes the object itself, and the second one its
@@ -114,7 +114,7 @@ func (r *Release) releaseKind(ctx context.Context, kind schema.GroupVersionKind,
 	for first := true; first || list.GetContinue() != ""; first = false {
 		err := r.Client.List(ctx, list, client.Limit(perPage), client.Continue(list.GetContinue()))
 		if meta.IsNoMatchError(err) {
-			return nil // KubeRay is not installed, or the API server does not serve PodGroups
+			return nil // KubeRay is not installed, or the API server does not serve PodGroups.
 		}
 		if err != nil {
 			return errors.Join(append(errs, fmt.Errorf("list objects of kind %s: %w", kind.Kind, err))...)
@@ -128,7 +128,7 @@ func (r *Release) releaseKind(ctx context.Context, kind schema.GroupVersionKind,
 	return errors.Join(errs...)
 }
 
-// releaseObject takes all steps, and starts again if another client has changed the object.
+// releaseObject applies all steps to an object, and starts over if another client has changed it in the meantime.
 func (r *Release) releaseObject(ctx context.Context, u *unstructured.Unstructured, steps []undoStep) error {
 	var undone []string
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
@@ -187,10 +187,11 @@ func removeKeys(u *unstructured.Unstructured, keys []string) (undone []string) {
 	return undone
 }
 
-// undoSuspension resumes an object that capmgr suspended. The field is removed, because few users write it.
+// undoSuspension resumes an object that capmgr has suspended. It removes the field instead of setting it to false, because most
+// users never set it.
 func undoSuspension(u *unstructured.Unstructured) (undone []string, err error) {
 	reason := u.GetAnnotations()[v1alpha1.SuspensionAnnotation]
-	// Earlier versions suspended a RayService by this field, too.
+	// Earlier versions also used this field to suspend a RayService.
 	byService, _, _ := unstructured.NestedBool(u.Object, "spec", "suspend")
 	if (byService || marks.IsSuspended(u)) && reason != "" {
 		unstructured.RemoveNestedField(u.Object, "spec", "suspend")
@@ -247,8 +248,8 @@ func undoRayCluster(u *unstructured.Unstructured) ([]string, error) {
 	return append(undone, others...), err
 }
 
-// undoScaleStrategy removes capmgr's scale gate and the pods that it named in workersToDelete, and the fields that are
-// empty then.
+// undoScaleStrategy removes capmgr's scale gate, and the pods that capmgr has added to workersToDelete. It also removes fields
+// that are empty afterward.
 func undoScaleStrategy(fields map[string]any, group string, deleted []string) (undone []string) {
 	strategy, _, _ := unstructured.NestedMap(fields, "scaleStrategy")
 	names, _, _ := unstructured.NestedStringSlice(strategy, "workersToDelete")
@@ -310,7 +311,7 @@ func removeFieldOwnership(u *unstructured.Unstructured) (undone []string, err er
 	return []string{"ownership of fields"}, nil
 }
 
-// undoNode removes the taints of terminations and interruptions that have not happened, and the annotations for
+// undoNode removes capmgr's taints for pending terminations and interruptions, and the annotations that protect the node from
 // external autoscalers.
 func undoNode(u *unstructured.Unstructured) (undone []string, err error) {
 	taints, _, err := unstructured.NestedSlice(u.Object, "spec", "taints")
