@@ -16,7 +16,7 @@ type Provider interface {
 	EndReason(ctx context.Context, g cloud.GroupConfig, instance string) (string, error)
 }
 
-// AWS is the provider aws.
+// AWS adapts the aws provider to Provider.
 type AWS struct{ *aws.Provider }
 
 // EndReason returns the reason that EC2 gives.
@@ -28,10 +28,10 @@ func (p AWS) EndReason(ctx context.Context, _ cloud.GroupConfig, instance string
 	return reason + version.WithLinks(". If your own KMS key encrypts its volume, see deploy/eks/README.md#encrypted-volumes"), nil
 }
 
-// Karpenter is the provider karpenter.
+// Karpenter adapts the karpenter provider to Provider.
 type Karpenter struct{ cloud.Provider }
 
-// EndReason looks for the NodeClaim, which Karpenter deletes when its instance is gone or does not register.
+// EndReason checks whether the NodeClaim still exists. Karpenter deletes it when its instance is gone or fails to register.
 func (p Karpenter) EndReason(ctx context.Context, g cloud.GroupConfig, instance string) (string, error) {
 	observed, err := p.Observe(ctx, []cloud.GroupConfig{g})
 	if err != nil || slices.ContainsFunc(observed[0].Instances, func(i cloud.Instance) bool { return i.ID == instance && !i.Terminating }) {

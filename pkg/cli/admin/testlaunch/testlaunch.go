@@ -33,10 +33,10 @@ type Test struct {
 	Report func(step string, err error)
 }
 
-// cleanupTimeout limits the calls that continue after an interrupt, so that no instance is left.
+// cleanupTimeout limits the calls that continue after an interrupt in order not to leave an instance behind.
 const cleanupTimeout = 5 * time.Minute
 
-// Run reports each step. The instance is terminated also after a failure, and when ctx is done.
+// Run runs the test and reports each step. It terminates the instance even after a failure, or when ctx is done.
 func (t Test) Run(ctx context.Context, token string) {
 	ids, err := t.launch(ctx, token)
 	t.Report(strings.TrimSpace("launch instance "+strings.Join(ids, " ")), err)
@@ -145,7 +145,7 @@ func (t Test) observeNode(ctx context.Context, instance string) (*snapshot.Node,
 		cache.ResourceSlices().OnAdd(&devices.Items[k], true)
 	}
 	cache.Advance(time.Now())
-	// Only the node group says how many GPUs the node must offer to be usable.
+	// Without its node group, it is unknown how many GPUs the node must offer to be usable.
 	if n := cache.Snapshot().Node(node.Name); n.Group != "" {
 		return n, nil
 	}
@@ -169,7 +169,7 @@ func (t Test) findNode(ctx context.Context, instance string) (*corev1.Node, erro
 	return nil, nil
 }
 
-// terminate terminates the instance, unless a scheduler has given its node to a workload.
+// terminate terminates the instance, unless a scheduler has placed a workload on its node in the meantime.
 func (t Test) terminate(ctx context.Context, instance string) error {
 	terminate := func() error { return t.Provider.Terminate(ctx, state.GroupConfig(*t.Group), []string{instance}) }
 	node, err := t.findNode(ctx, instance)
