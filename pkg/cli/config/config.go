@@ -11,10 +11,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
-// maxSize is far above what fits into the ConfigMap of the chart.
+// maxSize is far more than would fit into the chart's ConfigMap.
 const maxSize input.MiB = 16
 
-// Load is Read for commands: it prints warnings to standard error, as kubectl does.
+// Load is like Read, but prints warnings to standard error, as kubectl does.
 func Load(path string) (*v1alpha1.Config, error) {
 	return Read(path, func(warning string) { fmt.Fprintf(terminal.Stderr, "Warning: %s: %s\n", path, warning) })
 }
@@ -41,8 +41,8 @@ func Read(path string, warn func(string)) (*v1alpha1.Config, error) {
 	return config, nil
 }
 
-// embeddedAt recognizes files that users confuse with the configuration because they contain it. It returns a description
-// of such a file, or "" for any other.
+// embeddedAt recognizes files that users mistake for the configuration because they contain it. It returns a description of
+// such a file, or "" for any other file.
 func embeddedAt(data []byte) string {
 	var file struct {
 		Kind   string `json:"kind"`
@@ -59,7 +59,7 @@ func embeddedAt(data []byte) string {
 	return ""
 }
 
-// Decode reads a configuration that is not the user's file, such as that of a snapshot, and so drops the warnings.
+// Decode reads a configuration that does not come from the user's file, such as the one in a snapshot. It drops warnings for that reason.
 func Decode(data []byte) (*v1alpha1.Config, error) {
 	config, _, err := v1alpha1.ParseConfig(data)
 	return config, err

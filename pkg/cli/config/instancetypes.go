@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// checkInstanceTypes reports the node groups that omit a capacity or a price which the catalog does not have either.
+// checkInstanceTypes returns an error for each node group whose capacity or price is neither configured nor in the catalog.
 func checkInstanceTypes(config *v1alpha1.Config) error {
 	var errs []error
 	for k, g := range config.NodeGroups {
