@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	// roleAnnotation, on a ServiceAccount, is the IAM role of its pods.
+	// roleAnnotation is the annotation on a ServiceAccount that names the IAM role of its pods.
 	roleAnnotation = "eks.amazonaws.com/role-arn"
-	// exampleAccount is the AWS account in deploy/eks/values.yaml.
+	// exampleAccount is the placeholder AWS account in deploy/eks/values.yaml.
 	exampleAccount = "111122223333"
 )
 
-// checkRole looks for the example in the annotation with the IAM role.
+// checkRole checks that the ServiceAccount exists, and that its IAM role is not still the placeholder from the example.
 func (d *Doctor) checkRole(ctx context.Context) ([]Finding, error) {
 	account := &corev1.ServiceAccount{}
 	err := d.API.Get(ctx, client.ObjectKey{Namespace: d.Config.LeaderElection.Namespace, Name: serviceAccount}, account)
@@ -56,7 +56,7 @@ type inspection struct {
 	err    error
 }
 
-// autoScalingGroups returns the groups of the provider aws. They are read once.
+// autoScalingGroups returns the node groups that use the aws provider. They are read only once.
 func (d *Doctor) autoScalingGroups(ctx context.Context) ([]autoScalingGroup, error) {
 	if d.inspected == nil {
 		groups, err := d.inspectGroups(ctx)
@@ -115,15 +115,14 @@ func (d *Doctor) checkAutoScalingGroups(ctx context.Context) ([]Finding, error) 
 	return findings, nil
 }
 
-// CheckSettings compares tags, protection and size of an Auto Scaling group with the configuration.
+// CheckSettings compares the tags, the scale-in protection, the size and the reservations of an Auto Scaling group with the configuration.
 func CheckSettings(config *v1alpha1.Config, group *v1alpha1.NodeGroup, settings aws.GroupSettings) []Finding {
 	g := autoScalingGroup{group, settings}
 	return slices.Concat(checkTags(g, config.AWS.ClusterName), checkTemplate(g, config.AWS.ClusterName),
 		checkProtection(g), checkSize(g), checkReservations(g))
 }
 
-// finding returns a finding about a group. The remedy is a command of `aws autoscaling`; %s in it is the name of the
-// group.
+// finding returns a finding about a group. remedy is a subcommand of `aws autoscaling`, in which %s stands for the group's name.
 func (g autoScalingGroup) finding(severity Severity, message, remedy string) Finding {
 	name := g.config.AWS.AutoScalingGroup
 	return Finding{
@@ -134,7 +133,7 @@ func (g autoScalingGroup) finding(severity Severity, message, remedy string) Fin
 	}
 }
 
-// checkTags looks for the tags that the IAM policies require.
+// checkTags reports missing tags that the IAM policies require.
 func checkTags(g autoScalingGroup, cluster string) []Finding {
 	required := map[string]string{tags.Managed: "true"}
 	if cluster != "" {
@@ -159,8 +158,8 @@ func checkTags(g autoScalingGroup, cluster string) []Finding {
 	}
 }
 
-// checkTemplate looks for the tags that the launch policy requires of the launch template. A dry run with the
-// credentials of an administrator succeeds without them.
+// checkTemplate reports a launch template without the tags that the launch policy requires. A dry run would not reveal this if
+// it used an administrator's credentials.
 func checkTemplate(g autoScalingGroup, cluster string) []Finding {
 	has := g.TemplateTags
 	if has == nil || cluster == "" || has["eks:cluster-name"] == cluster ||
@@ -193,7 +192,7 @@ func checkReservations(g autoScalingGroup) []Finding {
 	return []Finding{f}
 }
 
-// checkProtection looks for settings by which Auto Scaling terminates nodes in use.
+// checkProtection reports settings that let Auto Scaling or EKS replace or terminate nodes that are in use.
 func checkProtection(g autoScalingGroup) (findings []Finding) {
 	if g.RebalancesCapacity {
 		findings = append(findings,

@@ -11,12 +11,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 )
 
-// Access has the permissions that the role of the manager lacks, with an entry for each of its Auto Scaling groups,
-// and "" for what concerns none.
+// Access lists the permissions that the manager's role lacks. It has an entry for each Auto Scaling group, and the key "" for
+// findings that concern no particular group.
 type Access map[string][]Finding
 
-// CheckAccess reads the groups and launches in each as a dry run. The manager calls it, because only its pods can
-// assume its role.
+// CheckAccess reads the groups and tries a dry-run launch in each of them. It is called by the manager, because only the
+// manager's pods can assume its role.
 func (d *Doctor) CheckAccess(ctx context.Context) Access {
 	groups, err := d.inspectGroups(ctx)
 	if err != nil {
@@ -39,7 +39,7 @@ func (d *Doctor) CheckAccess(ctx context.Context) Access {
 	return access
 }
 
-// checkManagerAccess reports what the manager finds with its own role.
+// checkManagerAccess asks the manager to check its own role, and reports the result.
 func (d *Doctor) checkManagerAccess(ctx context.Context) (findings []Finding, err error) {
 	d.ofManager, err = d.AskManager(ctx)
 	if err != nil {
@@ -55,7 +55,7 @@ func (d *Doctor) checkManagerAccess(ctx context.Context) (findings []Finding, er
 	return findings, nil
 }
 
-// checkAccess reports what AWS denies to the credentials that inspected a group.
+// checkAccess reports what AWS has denied to the credentials that inspected a group. who names these credentials in the messages.
 func (g autoScalingGroup) checkAccess(who string) (findings []Finding) {
 	object := "autoscalinggroup/" + g.config.AWS.AutoScalingGroup
 	switch {

@@ -18,7 +18,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
-// Remedies for missing custom resources.
+// These commands install missing CustomResourceDefinitions.
 const (
 	applyCRDs          = "kubectl apply --server-side -f deploy/chart/crds --force-conflicts"
 	applyKubeRayCRDs   = `kubectl apply --server-side -k "github.com/ray-project/kuberay/ray-operator/config/crd?ref=v1.8.0"`
@@ -73,7 +73,7 @@ func (d *Doctor) checkCustomResources(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-// difference returns what a CustomResourceDefinition lacks, or "" if it has everything.
+// difference describes what is wrong with an installed CustomResourceDefinition, or returns "" if nothing is.
 func (r customResource) difference(crd *apiextensionsv1.CustomResourceDefinition) (string, error) {
 	if crd.Name == "" {
 		return "is not installed", nil

@@ -9,14 +9,14 @@ import (
 )
 
 var (
-	// denial finds the action and the type of the resource in a message of AWS.
+	// denial extracts the action and the resource type from an AWS error message.
 	denial = regexp.MustCompile(
 		`not authorized to perform:? (\w+:\w+)(?: on resource: arn:(?:[^:\s]*:){4}([\w-]+))?`)
 	statementID = regexp.MustCompile(`"Sid": "(\w+)"`)
 )
 
-// ExplainDenial returns the action that AWS has denied, and the lines of capmgr's IAM policies that are meant to allow
-// it; "" if the error names no action.
+// ExplainDenial names the action that AWS has denied, and the lines in capmgr's IAM policies that are meant to allow it. It
+// returns "" if the error names no action.
 func ExplainDenial(failure error) string {
 	denied := denial.FindStringSubmatch(failure.Error())
 	if denied == nil {
@@ -36,7 +36,8 @@ func ExplainDenial(failure error) string {
 	return "AWS denies " + action + ": the role must have, and the request must meet, " + strings.Join(places, " or ")
 }
 
-// statementsFor returns where a policy allows an action for a type of resource. Each statement begins with its ID.
+// statementsFor returns the places where a policy allows an action on a type of resource. It relies on each statement beginning
+// with its ID.
 func statementsFor(path, action, kind string) (places []string) {
 	data, err := deploy.Policies.ReadFile(path)
 	if err != nil {

@@ -52,7 +52,7 @@ func (p program) String() string {
 	return "deployment/" + p.deployment.Name + " in namespace " + p.deployment.Namespace
 }
 
-// flag returns the value of a command-line flag; "" if it is not set.
+// flag returns the value of a command-line flag, or "" if it is not set.
 func (p program) flag(name string) string {
 	words := slices.Concat(p.container.Command, p.container.Args)
 	for k, word := range words {
@@ -70,7 +70,7 @@ func (p program) flag(name string) string {
 	return ""
 }
 
-// readConfig decodes the configuration files in the ConfigMaps that a program mounts, one after the other.
+// readConfig decodes every file in the ConfigMaps that a program mounts into the same value.
 func (d *Doctor) readConfig(ctx context.Context, p program, into any) error {
 	for _, volume := range p.deployment.Spec.Template.Spec.Volumes {
 		if volume.ConfigMap == nil {
@@ -85,7 +85,7 @@ func (d *Doctor) readConfig(ctx context.Context, p program, into any) error {
 			return fmt.Errorf("get the configuration of %s: %w", p, err)
 		}
 		for _, text := range object.Data {
-			_ = yaml.Unmarshal([]byte(text), into) // other files are of no interest
+			_ = yaml.Unmarshal([]byte(text), into) // Files that cannot be decoded are not the configuration.
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ import (
 const installDevicePlugin = "helm install nvdp nvidia-device-plugin --repo " +
 	"https://nvidia.github.io/k8s-device-plugin --namespace kube-system --set gfd.enabled=true"
 
-// gpuPresentLabel is one of the labels by which the charts of NVIDIA select nodes.
+// gpuPresentLabel is one of the labels that NVIDIA's charts use to select nodes.
 const gpuPresentLabel = "nvidia.com/gpu.present"
 
 // nodeadmSetsLabel is the first kubelet version whose EKS images set gpuPresentLabel.
@@ -29,8 +29,7 @@ var nodeadmSetsLabel = version.MustParseGeneric("1.35")
 // daemonSets are the DaemonSets of one program.
 type daemonSets []appsv1.DaemonSet
 
-// gpuDaemons returns the DaemonSets of the NVIDIA device plugin, and those of Node Feature Discovery, whose labels the
-// former needs.
+// gpuDaemons returns the DaemonSets of the NVIDIA device plugin and of Node Feature Discovery, which sets the labels that the plugin needs.
 func (d *Doctor) gpuDaemons(ctx context.Context) (plugins, discovery daemonSets, err error) {
 	list := &appsv1.DaemonSetList{}
 	if err := d.API.List(ctx, list); err != nil {
@@ -40,7 +39,7 @@ func (d *Doctor) gpuDaemons(ctx context.Context) (plugins, discovery daemonSets,
 		for _, c := range daemon.Spec.Template.Spec.Containers {
 			switch image := imageName(c.Image); {
 			case strings.Contains(c.Name, "feature-discovery"), strings.Contains(c.Name, "mps-control"):
-				// of the same image
+				// These containers use the plugin's image, but are not the plugin.
 			case strings.Contains(c.Name, "nvidia-device-plugin"), image == "k8s-device-plugin":
 				plugins = append(plugins, daemon)
 			case image == "node-feature-discovery":
@@ -55,7 +54,7 @@ func (s daemonSets) String() string {
 	return "daemonset/" + s[0].Name + " in namespace " + s[0].Namespace
 }
 
-// obstacle returns why none of the DaemonSets runs on a node, and what helps; "" if one does.
+// obstacle says why none of the DaemonSets would run on a node, and how to fix that. Both results are empty if one of them would run.
 func (s daemonSets) obstacle(n *corev1.Node) (why, remedy string) {
 	for _, daemon := range s {
 		pod := daemon.Spec.Template.Spec
@@ -80,8 +79,8 @@ func (s daemonSets) obstacle(n *corev1.Node) (why, remedy string) {
 	return why, remedy
 }
 
-// untolerated returns the key of the first taint that keeps a pod of a DaemonSet away; "" if there is none. The
-// DaemonSet controller adds tolerations for the taints of Kubernetes.
+// untolerated returns the key of the first taint that keeps a DaemonSet's pod off a node, or "" if there is none. It ignores
+// the built-in Kubernetes taints, for which the DaemonSet controller adds tolerations.
 func untolerated(tolerations []corev1.Toleration, taints []corev1.Taint) string {
 	for _, taint := range taints {
 		if taint.Effect == corev1.TaintEffectPreferNoSchedule || strings.HasPrefix(taint.Key, "node.kubernetes.io/") {
@@ -95,7 +94,7 @@ func untolerated(tolerations []corev1.Toleration, taints []corev1.Taint) string 
 	return ""
 }
 
-// addGPULabel says how nodes of the same group get gpuPresentLabel.
+// addGPULabel says how to add gpuPresentLabel to all nodes in the same group as n.
 func addGPULabel(n *corev1.Node) string {
 	if pool := n.Labels["karpenter.sh/nodepool"]; pool != "" {
 		return "Add the label " + gpuPresentLabel + `: "true" to spec.template.metadata.labels of NodePool ` + pool
@@ -107,7 +106,7 @@ func addGPULabel(n *corev1.Node) string {
 	return "Add --node-labels=" + gpuPresentLabel + "=true to the flags of the kubelet in the launch template"
 }
 
-// checkNewNodes looks for node groups on whose nodes the device plugin would not run, before a node is bought.
+// checkNewNodes reports node groups on whose future nodes the device plugin would not run, so that this is known before a node is bought.
 func (d *Doctor) checkNewNodes(
 	groups []observedGroup, nodes []corev1.Node, plugins, discovery daemonSets,
 ) (findings []Finding) {
@@ -128,7 +127,7 @@ func (d *Doctor) checkNewNodes(
 			continue
 		}
 		if unseen, _ := discovery.obstacle(n); len(discovery) > 0 && unseen == "" {
-			continue // which adds the missing label
+			continue // Node Feature Discovery will add the missing label.
 		}
 		findings = append(findings, Finding{
 			Severity: Error,
@@ -140,8 +139,8 @@ func (d *Doctor) checkNewNodes(
 	return slices.Compact(findings) // The groups of one NodePool have the same finding.
 }
 
-// setsGPULabel reports whether new nodes get gpuPresentLabel from their image, or that is unknown. They have the
-// version of the oldest kubelet, or a later one.
+// setsGPULabel reports whether new nodes can be expected to get gpuPresentLabel from their image. It judges by the oldest
+// kubelet in the cluster, because new nodes have at least that version. If no version is known, it returns true.
 func setsGPULabel(nodes []corev1.Node) bool {
 	for _, n := range nodes {
 		v, err := version.ParseGeneric(n.Status.NodeInfo.KubeletVersion)
@@ -152,7 +151,7 @@ func setsGPULabel(nodes []corev1.Node) bool {
 	return true
 }
 
-// hasGPUs reports whether a node has GPUs: by its labels, or because its node group does.
+// hasGPUs reports whether a node has GPUs, according to its labels or its node group.
 func hasGPUs(n *corev1.Node, groups []observedGroup) bool {
 	if n.Labels["k8s.amazonaws.com/accelerator"] != "" ||
 		n.Labels["nvidia.com/gpu.product"] != "" || n.Labels[gpuPresentLabel] == "true" {
@@ -161,7 +160,7 @@ func hasGPUs(n *corev1.Node, groups []observedGroup) bool {
 	return slices.ContainsFunc(groups, func(g observedGroup) bool { return g.Template.GPUs > 0 && g.has(n) })
 }
 
-// lacksGPUs returns what is wrong with a node that has been ready for long and offers no GPUs.
+// lacksGPUs returns the finding for a node that has been ready for a long time but offers no GPUs.
 func lacksGPUs(n *corev1.Node, ready string, plugins daemonSets) Finding {
 	f := Finding{
 		Severity: Error,

@@ -1,5 +1,5 @@
-// Package doctor checks whether a cluster and an AWS account are set up as the guides in deploy/ and docs/ require. It
-// changes nothing: what it creates are access reviews and dry runs.
+// Package doctor checks whether a cluster and an AWS account are set up as the guides in deploy/ and docs/ require. It changes
+// nothing: its only writes are access reviews and dry runs.
 package doctor
 
 import (
@@ -22,15 +22,15 @@ type API interface {
 	Create(ctx context.Context, o client.Object, options ...client.CreateOption) error
 }
 
-// Doctor has what the checks read.
+// Doctor holds the configuration and the clients that the checks use.
 type Doctor struct {
 	Config *v1alpha1.Config
 	API    API
 	// InspectGroups reads the settings of Auto Scaling groups.
 	InspectGroups func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error)
-	// Karpenter is the provider karpenter. All of its writes must be dry runs.
+	// Karpenter is the provider for NodePools. All of its writes must be dry runs.
 	Karpenter cloud.Provider
-	// FindQueue looks for the queue with the notices of interruptions; nil if none is configured.
+	// FindQueue looks up the queue for interruption notices. It is nil if no such queue is configured.
 	FindQueue func(context.Context) error
 	// AskManager returns the result of CheckAccess in the running manager.
 	AskManager func(context.Context) (Access, error)
@@ -39,8 +39,8 @@ type Doctor struct {
 	Now    func() time.Time
 
 	ofManager Access
-	inspected *inspection     // nil until the groups have been read
-	pools     []observedGroup // nil until the NodePools have been read
+	inspected *inspection     // This is nil until the groups have been read.
+	pools     []observedGroup // This is nil until the NodePools have been read.
 }
 
 // Severity says how much a finding matters.
@@ -51,36 +51,41 @@ const (
 	Error Severity = "error"
 	// Warning means that capmgr works, but workloads may be interrupted or cost more.
 	Warning Severity = "warning"
-	// Unknown means that a check could not be made.
+	// Unknown means that a check could not be run.
 	Unknown Severity = "unknown"
-	// Info means that nothing is wrong, and that a setting would change something.
+	// Info means that nothing is wrong, but that there is something worth knowing.
 	Info Severity = "info"
 )
 
-// severities are sorted, the worst first.
+// severities lists the severities, worst first.
 var severities = []Severity{Error, Warning, Unknown, Info}
 
 // Finding is a difference between the setup and the guides.
 type Finding struct {
 	Severity Severity `json:"severity"`
 	Check    string   `json:"check"`
-	Object   string   `json:"object,omitempty"` // kind/name, or the name of a setting
-	Message  string   `json:"message"`          // what was found
-	Remedy   string   `json:"remedy,omitempty"` // a command or setting
+	// Object is kind/name, or the name of a setting.
+	Object string `json:"object,omitempty"`
+	// Message says what was found.
+	Message string `json:"message"`
+	// Remedy is a command or a setting that fixes it.
+	Remedy string `json:"remedy,omitempty"`
 }
 
 // Report is the result of all checks.
 type Report struct {
-	Findings []Finding `json:"findings"` // the worst first
-	Passed   []string  `json:"passed"`   // names of the checks without findings
+	// Findings lists the worst first.
+	Findings []Finding `json:"findings"`
+	// Passed has the names of the checks without findings.
+	Passed []string `json:"passed"`
 }
 
-// OK reports whether nothing is wrong, and all checks could be made.
+// OK reports whether all checks could be run and found nothing wrong.
 func (r Report) OK() bool {
 	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Severity != Info })
 }
 
-// check returns what is wrong with one part of the setup. An error means that it could not find out.
+// check examines one part of the setup. An error from run means that the check could not be completed.
 type check struct {
 	name string
 	run  func(*Doctor, context.Context) ([]Finding, error)
@@ -123,7 +128,7 @@ func (d *Doctor) checks() []check {
 	return checks
 }
 
-// Run makes all checks.
+// Run runs all checks.
 func (d *Doctor) Run(ctx context.Context) Report {
 	report := Report{Findings: []Finding{}, Passed: []string{}}
 	for _, c := range d.checks() {

@@ -19,7 +19,8 @@ type observedGroup struct {
 	bottlerocket bool
 }
 
-// observedGroups returns the groups of the providers aws and karpenter. After an error, it returns the ones that could be read.
+// observedGroups returns the node groups of the aws and karpenter providers. After an error, it still returns the groups that
+// could be read.
 func (d *Doctor) observedGroups(ctx context.Context) ([]observedGroup, error) {
 	groups, poolErr := d.poolGroups(ctx)
 	groups = slices.Clone(groups)

@@ -11,7 +11,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 )
 
-// checkKAI looks for the parts of KAI Scheduler that matter although its scheduler has stopped, or has another name.
+// checkKAI reports parts of KAI Scheduler that still matter after its scheduler has been stopped or renamed.
 func (d *Doctor) checkKAI(ctx context.Context) (findings []Finding, err error) {
 	binders, err := d.programs(ctx, "binder")
 	if err != nil {

@@ -19,8 +19,7 @@ import (
 )
 
 const (
-	// batchScheduler is the value of KubeRay's flag --batch-scheduler that makes it set the scheduler name and queue of
-	// pods.
+	// batchScheduler is the value of KubeRay's --batch-scheduler flag that makes KubeRay set the scheduler name and the queue on pods.
 	batchScheduler = "kai-scheduler"
 
 	installKubeRay = "helm install kuberay-operator kuberay/kuberay-operator --version 1.8.0"
@@ -73,8 +72,8 @@ func (d *Doctor) checkKubeRay(ctx context.Context) ([]Finding, error) {
 	return []Finding{f}, nil
 }
 
-// chartVersion returns the flag of Helm for the chart that an image of KubeRay belongs to, so that a changed value
-// changes nothing else. It is "" if the image has no such tag.
+// chartVersion returns the Helm flag that pins the chart to the version of a KubeRay image, so that changing a value does not
+// also upgrade KubeRay. It returns "" if the image has no version tag.
 func chartVersion(image string) string {
 	tag := regexp.MustCompile(`:v(\d+\.\d+\.\d+[-.\w]*)(@|$)`).FindStringSubmatch(image)
 	if tag == nil {
@@ -96,13 +95,13 @@ func (d *Doctor) batchSchedulerOf(ctx context.Context, operator program) (string
 		return name, nil
 	}
 	if enabled := operator.flag("enable-batch-scheduler"); enabled != "" && enabled != "false" {
-		return "volcano", nil // which this deprecated flag selects
+		return "volcano", nil // This deprecated flag selects Volcano.
 	}
 	return "", nil
 }
 
-// checkWebhook checks that the API server calls capmgr's webhook if it is configured. The webhook fails open, so that
-// nothing else shows that it is not called.
+// checkWebhook checks that the API server calls capmgr's webhook if it is configured. The webhook fails open, so there is no
+// other sign that it is not being called.
 func (d *Doctor) checkWebhook(ctx context.Context) ([]Finding, error) {
 	registered := &admissionregistrationv1.MutatingWebhookConfiguration{}
 	err := d.API.Get(ctx, client.ObjectKey{Name: webhook.ConfigurationName}, registered)
@@ -139,7 +138,8 @@ func (d *Doctor) checkWebhook(ctx context.Context) ([]Finding, error) {
 	return []Finding{f}, nil
 }
 
-// callsWebhook creates a RayJob that the webhook suspends, as a dry run.
+// callsWebhook reports whether the API server calls the webhook. It creates a RayJob as a dry run, and checks whether the
+// webhook has suspended it.
 func (d *Doctor) callsWebhook(ctx context.Context) (bool, error) {
 	job := &rayv1.RayJob{
 		ObjectMeta: metav1.ObjectMeta{

@@ -25,7 +25,7 @@ const (
 	autoModeNodeClassLabel = "eks.amazonaws.com/nodeclass"
 )
 
-// poolGroups returns the groups of the provider karpenter. They are read once.
+// poolGroups returns the node groups that use the karpenter provider. They are read only once.
 func (d *Doctor) poolGroups(ctx context.Context) ([]observedGroup, error) {
 	configured := d.groupsOf(v1alpha1.ProviderKarpenter)
 	if len(configured) == 0 || d.pools != nil {
@@ -39,7 +39,7 @@ func (d *Doctor) poolGroups(ctx context.Context) ([]observedGroup, error) {
 	if err != nil {
 		return nil, err
 	}
-	bottlerocket := map[string]bool{"": false} // by the name of the EC2NodeClass
+	bottlerocket := map[string]bool{"": false} // The key is the name of the EC2NodeClass.
 	for k, g := range observed {
 		class := g.Template.Labels[ec2NodeClassLabel]
 		if _, known := bottlerocket[class]; !known {
@@ -50,7 +50,7 @@ func (d *Doctor) poolGroups(ctx context.Context) ([]observedGroup, error) {
 	return d.pools, nil
 }
 
-// selectsBottlerocket reports whether an EC2NodeClass selects images of Bottlerocket. It is false if the class cannot be read.
+// selectsBottlerocket reports whether an EC2NodeClass selects Bottlerocket images. It returns false if the class cannot be read.
 func (d *Doctor) selectsBottlerocket(ctx context.Context, name string) bool {
 	class := &unstructured.Unstructured{}
 	class.SetGroupVersionKind(schema.GroupVersionKind{Group: "karpenter.k8s.aws", Version: "v1", Kind: "EC2NodeClass"})
@@ -115,8 +115,8 @@ func CheckNodePool(name string, g cloud.NodeGroup) (findings []Finding) {
 	return findings
 }
 
-// tryNodeClaim finds out whether the API server accepts the NodeClaims of a group. Nothing is launched in a dry run, so the
-// launch always fails, but only a refusal of the API server counts as a rejection.
+// tryNodeClaim checks whether the API server accepts the NodeClaims of a group. A dry run launches nothing, so the launch
+// always fails. Only a refusal by the API server is reported as an error.
 func (d *Doctor) tryNodeClaim(ctx context.Context, g observedGroup) []Finding {
 	_, err := d.Karpenter.Launch(ctx, cloud.LaunchRequest{Group: state.GroupConfig(*g.config), Count: 1, Token: "dry-run"})
 	f := Finding{Object: g.object()}

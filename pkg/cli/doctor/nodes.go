@@ -78,13 +78,15 @@ func (d *Doctor) checkGPUs(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-// draDriver is what NVIDIA's DRA driver has created.
+// draDriver describes the objects that NVIDIA's DRA driver has created.
 type draDriver struct {
-	class *resourcev1.DeviceClass // nil: it is not installed
-	nodes map[string]bool         // whose GPUs it announces
+	// class is nil if the driver is not installed.
+	class *resourcev1.DeviceClass
+	// nodes has the nodes whose GPUs the driver advertises.
+	nodes map[string]bool
 }
 
-// draDriver returns what there is of NVIDIA's DRA driver. Kubernetes serves the API since version 1.34.
+// draDriver reads the objects of NVIDIA's DRA driver. The result is empty before Kubernetes 1.34, which does not serve the API.
 func (d *Doctor) draDriver(ctx context.Context) (out draDriver, err error) {
 	const driver = "gpu.nvidia.com"
 	class := &resourcev1.DeviceClass{}
@@ -107,7 +109,7 @@ func (d *Doctor) draDriver(ctx context.Context) (out draDriver, err error) {
 	return out, nil
 }
 
-// readyFor returns for how long a node has been ready; 0 if it is not.
+// readyFor returns how long a node has been ready, or 0 if it is not ready.
 func (d *Doctor) readyFor(n *corev1.Node) time.Duration {
 	for _, c := range n.Status.Conditions {
 		if c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue {
@@ -117,15 +119,14 @@ func (d *Doctor) readyFor(n *corev1.Node) time.Duration {
 	return 0
 }
 
-// expectedTaints are prefixes of taints that other components remove again, or that mean that the node is about to be
-// removed.
+// expectedTaints are the prefixes of taints that are temporary, or that mean that the node is about to be removed.
 var expectedTaints = []string{
 	"node.kubernetes.io/", "node.cloudprovider.kubernetes.io/", v1alpha1.DrainingTaint, v1alpha1.InterruptionTaint,
 	"ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler", "karpenter.sh/disrupted",
 }
 
-// checkTaints looks for taints that are not in the configuration, on nodes of node groups that have been ready for
-// long. capmgr launches nodes for pods that do not tolerate them, and then cannot use the nodes.
+// checkTaints reports taints that are missing from the configuration but are present on nodes that have been ready for a long
+// time. capmgr would launch such nodes for pods that do not tolerate the taints, and then be unable to use them.
 func (d *Doctor) checkTaints(ctx context.Context) ([]Finding, error) {
 	nodes := &corev1.NodeList{}
 	if err := d.API.List(ctx, nodes); err != nil {
@@ -166,14 +167,14 @@ func (d *Doctor) checkTaints(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-// isUnexpected reports whether a taint keeps pods away that capmgr expects on the node.
+// isUnexpected reports whether a taint keeps pods off a node although it is neither configured nor temporary.
 func isUnexpected(t corev1.Taint, configured []corev1.Taint) bool {
 	return t.Effect != corev1.TaintEffectPreferNoSchedule &&
 		!slices.ContainsFunc(configured, func(c corev1.Taint) bool { return c.MatchTaint(&t) }) &&
 		!slices.ContainsFunc(expectedTaints, func(prefix string) bool { return strings.HasPrefix(t.Key, prefix) })
 }
 
-// bootTime returns how long a node may take after it is ready, until it can be used.
+// bootTime returns how long a ready node may take to become usable. It is the longest expected boot time of any node group.
 func (d *Doctor) bootTime() time.Duration {
 	if len(d.Config.NodeGroups) == 0 {
 		return v1alpha1.DefaultExpectedBootTime
@@ -185,7 +186,8 @@ func (d *Doctor) bootTime() time.Duration {
 	return longest
 }
 
-// expectedTaintsOf returns the node group of a node, and the taints that its nodes have; "" if it belongs to none.
+// expectedTaintsOf returns the node group of a node, and the taints that the nodes in this group should have. The group is ""
+// if the node belongs to none.
 func (d *Doctor) expectedTaintsOf(n *corev1.Node, groups []observedGroup) (group string, taints []corev1.Taint) {
 	for _, g := range groups {
 		if g.has(n) {

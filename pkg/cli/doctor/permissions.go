@@ -19,7 +19,7 @@ import (
 // serviceAccount is the name of capmgr's ServiceAccount in the namespace of its Lease.
 const serviceAccount = "capmgr"
 
-// resourceOf returns the resource as in `kubectl auth can-i`, with its group.
+// resourceOf formats a resource with its API group, as `kubectl auth can-i` expects it.
 func resourceOf(a authorizationv1.ResourceAttributes) string {
 	name := a.Resource
 	if a.Group != "" {
@@ -31,7 +31,7 @@ func resourceOf(a authorizationv1.ResourceAttributes) string {
 	return name
 }
 
-// checkPermissions asks the API server for each permission of the shipped roles.
+// checkPermissions asks the API server whether capmgr has each permission in the shipped roles.
 func (d *Doctor) checkPermissions(ctx context.Context) ([]Finding, error) {
 	permissions, err := d.permissions()
 	if err != nil {
@@ -53,7 +53,7 @@ func (d *Doctor) checkPermissions(ctx context.Context) ([]Finding, error) {
 	if err := requests.Wait(); err != nil {
 		return nil, fmt.Errorf("review the access of ServiceAccount %s: %w", serviceAccount, err)
 	}
-	denied := map[string][]string{} // verbs by resource
+	denied := map[string][]string{} // This maps each resource to its denied verbs.
 	for k, p := range permissions {
 		if resource := resourceOf(p); !allowed[k] && !slices.Contains(denied[resource], p.Verb) {
 			denied[resource] = append(denied[resource], p.Verb)
@@ -71,7 +71,7 @@ func (d *Doctor) checkPermissions(ctx context.Context) ([]Finding, error) {
 	return findings, nil
 }
 
-// upgrade is the command that installs the objects of this version. Some need other values than the default ones.
+// upgrade returns the Helm command that installs this version's objects, with any values that the configuration requires.
 func (d *Doctor) upgrade() string {
 	values := ""
 	if len(d.groupsOf(v1alpha1.ProviderProvisioningRequest)) > 0 {
@@ -81,7 +81,7 @@ func (d *Doctor) upgrade() string {
 		d.Config.LeaderElection.Namespace, values)
 }
 
-// permissions returns what the shipped roles grant to capmgr's ServiceAccount, as far as the configuration needs it.
+// permissions returns the permissions that the shipped roles grant to capmgr's ServiceAccount and that the configuration needs.
 func (d *Doctor) permissions() (granted []authorizationv1.ResourceAttributes, err error) {
 	bound := map[string]bool{
 		"capmgr-karpenter":             len(d.groupsOf(v1alpha1.ProviderKarpenter)) > 0,
@@ -155,8 +155,8 @@ func appendPermissions(
 	return granted
 }
 
-// accessReview returns a function that asks whether capmgr's ServiceAccount has a permission. Only administrators may
-// ask for others, but everybody for themselves, such as capmgr's own pod.
+// accessReview returns a function that asks whether capmgr's ServiceAccount has a permission. Only administrators may ask on
+// behalf of others, so when the doctor runs as that ServiceAccount, it asks about itself instead.
 func (d *Doctor) accessReview(
 	ctx context.Context,
 ) (func(context.Context, authorizationv1.ResourceAttributes) (bool, error), error) {

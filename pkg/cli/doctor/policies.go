@@ -83,11 +83,11 @@ func (d *Doctor) checkPolicies(ctx context.Context) ([]Finding, error) {
 	return findings, err
 }
 
-// enforcePolicies is the command that lets the policies deny violations.
+// enforcePolicies returns the command that makes the policies deny violations.
 func (d *Doctor) enforcePolicies() string { return d.upgrade() + " --set policies.enforce=true" }
 
-// grantedQueues returns the queues whose use administrators have granted by roles. They expect that others may not use
-// them.
+// grantedQueues returns the queues to which administrators have granted access through roles. They presumably expect that
+// nobody else can use these queues.
 func (d *Doctor) grantedQueues(ctx context.Context) ([]string, error) {
 	roles := &rbacv1.ClusterRoleList{}
 	if err := d.API.List(ctx, roles); err != nil {
@@ -107,13 +107,15 @@ func (d *Doctor) grantedQueues(ctx context.Context) ([]string, error) {
 	return sets.List(queues), nil
 }
 
-// podRules collects the owners of pods that break the rules for pods, and the queues that pods name.
+// podRules collects the owners of pods that break the policy for pods, and the queues that the pods in each namespace name.
 type podRules struct {
 	schedulerNames []string
 
-	unmanaged sets.Set[string] // with GPUs that capmgr does not schedule
-	opening   sets.Set[string] // with GPUs by NVIDIA_VISIBLE_DEVICES
-	queues    map[string]sets.Set[string]
+	// unmanaged has the owners of GPU pods that capmgr does not schedule.
+	unmanaged sets.Set[string]
+	// opening has the owners of pods that access GPUs through NVIDIA_VISIBLE_DEVICES.
+	opening sets.Set[string]
+	queues  map[string]sets.Set[string]
 }
 
 func (r *podRules) add(p *corev1.Pod) {
@@ -131,7 +133,7 @@ func (r *podRules) add(p *corev1.Pod) {
 	}
 }
 
-// violations returns what the policies would deny of the pods that exist.
+// violations describes the existing pods and users that the policies would deny if they were enforced.
 func (d *Doctor) violations(
 	ctx context.Context, binding *admissionregistrationv1.ValidatingAdmissionPolicyBinding,
 ) (found []string, err error) {
@@ -168,7 +170,7 @@ func (d *Doctor) violations(
 	return found, err
 }
 
-// usesGPUs reports whether a pod may request GPUs, as the policy finds out.
+// usesGPUs reports whether a pod may be requesting GPUs, using the same test as the policy.
 func usesGPUs(p *corev1.Pod) bool {
 	if len(p.Spec.ResourceClaims) > 0 {
 		return true
@@ -184,8 +186,8 @@ func usesGPUs(p *corev1.Pod) bool {
 	})
 }
 
-// opensGPUs reports whether a pod gets GPUs by a variable that neither capmgr nor a DaemonSet of an administrator has
-// set.
+// opensGPUs reports whether a pod accesses GPUs by setting NVIDIA_VISIBLE_DEVICES itself. The value that capmgr sets and the
+// pods of DaemonSets are exempt.
 func opensGPUs(p *corev1.Pod) bool {
 	if owner := metav1.GetControllerOf(p); owner != nil && owner.Kind == "DaemonSet" {
 		return false
@@ -216,8 +218,8 @@ func ownerOf(p *corev1.Pod) string {
 // maxReviews limits how many permissions usersWithoutQueue asks for.
 const maxReviews = 500
 
-// usersWithoutQueue returns users that have a role in a namespace, may create pods there, and may not use the queue of
-// pods that are there.
+// usersWithoutQueue returns the users who have a role in a namespace and may create pods there, but may not use a queue that
+// the existing pods in that namespace use.
 func (d *Doctor) usersWithoutQueue(
 	ctx context.Context, queues map[string]sets.Set[string],
 ) (found []string, err error) {
@@ -294,7 +296,7 @@ func (d *Doctor) may(ctx context.Context, s rbacv1.Subject, a authorizationv1.Re
 	return review.Status.Allowed, nil
 }
 
-// joinSome joins names, at most five of them.
+// joinSome joins up to five names, and counts the rest.
 func joinSome(names []string) string {
 	const most = 5
 	if len(names) <= most {

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// checkPrices looks for a node group that has its price from the catalog although it is in another region.
+// checkPrices reports a node group that takes its price from the catalog, although it is in a different region than the catalog's prices.
 func (d *Doctor) checkPrices(ctx context.Context) ([]Finding, error) {
 	zones := map[string]string{}
 	pools, _ := d.poolGroups(ctx) // checkNodePools reports the error.

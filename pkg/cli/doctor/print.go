@@ -6,7 +6,7 @@ import (
 	"regexp"
 )
 
-// repositoryPath matches the files that have no address of their own, so that a command can use them only in a checkout.
+// repositoryPath matches paths that cannot be replaced with a URL, so that a command can use them only in a checkout of the repository.
 var repositoryPath = regexp.MustCompile(`(^|\s)deploy/(chart|eks)\b`)
 
 // Fprint writes a report for people: the findings with their remedies, and a line for each check that passed.

@@ -45,7 +45,7 @@ func mistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
 	return findings
 }
 
-// queueAnnotations are the annotations of a Queue that can be invalid, with what follows from that.
+// queueAnnotations lists the Queue annotations that can be invalid, with the effect of an invalid value.
 var queueAnnotations = []struct {
 	key, effect string
 	check       func(string) error

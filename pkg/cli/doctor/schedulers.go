@@ -18,7 +18,7 @@ func (d *Doctor) checkSchedulers(ctx context.Context) ([]Finding, error) {
 	}
 	var findings []Finding
 	for _, s := range schedulers {
-		var config struct { // KubeSchedulerConfiguration
+		var config struct { // This is a KubeSchedulerConfiguration.
 			Profiles []struct {
 				SchedulerName string `json:"schedulerName"`
 			} `json:"profiles"`

@@ -10,8 +10,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// checkSharing looks for settings of the device plugin with which pods that share a GPU would get none. They are no
-// fault of a cluster without such pods.
+// checkSharing reports device plugin settings that would leave pods that share a GPU without one. The findings are only
+// informational, because a cluster without such pods is not affected.
 func (d *Doctor) checkSharing(plugins daemonSets) (findings []Finding) {
 	for k := range plugins {
 		plugin := plugins[k : k+1]
@@ -39,8 +39,8 @@ func (d *Doctor) checkSharing(plugins daemonSets) (findings []Finding) {
 	return findings
 }
 
-// checkSharingOnBottlerocket says that GPUs cannot be shared with the defaults of Bottlerocket. The settings of a node cannot be
-// read through the API server, so the finding stays after they are changed.
+// checkSharingOnBottlerocket reports that GPUs cannot be shared with Bottlerocket's default settings. A node's settings cannot
+// be read through the API server, so the finding remains even after they have been changed.
 func checkSharingOnBottlerocket(nodes []corev1.Node, groups []observedGroup) []Finding {
 	var object string
 	if k := slices.IndexFunc(groups, func(g observedGroup) bool { return g.bottlerocket && g.Template.GPUs > 0 }); k >= 0 {
@@ -74,7 +74,7 @@ func (s daemonSets) variable(name string) string {
 	return ""
 }
 
-// offersGPUs reports whether the device plugin announces GPUs of a node: whole, as time slices or as MIG devices.
+// offersGPUs reports whether the device plugin advertises GPUs on a node, whether as whole GPUs, time slices or MIG devices.
 func offersGPUs(n *corev1.Node) bool {
 	for name, amount := range n.Status.Allocatable {
 		isGPU := strings.HasPrefix(string(name), v1alpha1.GPUResource) ||
