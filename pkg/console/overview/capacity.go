@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
 
-// This file finds out why the cloud provides no nodes for a gang, and why no node is large enough.
+// This file reports gangs for which the cloud provides no nodes, and gangs for which no node is large enough.
 
 // waitForCloud reports a gang for which the cloud refuses to launch nodes.
 func (f *finder) waitForCloud(w waiter) {
@@ -39,8 +39,8 @@ func (f *finder) waitForCloud(w waiter) {
 	})
 }
 
-// nodeGroupsOf returns the node groups that the configuration allows a queue, or nil if it allows all. It also returns
-// the queue whose entry lists them, which is empty for the defaults.
+// nodeGroupsOf returns the node groups that a queue may use, or nil if it may use all of them. configuredFor is the queue whose
+// configuration entry lists them, or empty if they come from the defaults.
 func (f *finder) nodeGroupsOf(queue string) (names []string, configuredFor string) {
 	for q := range f.Snapshot.Ancestry(queue) {
 		if limits, ok := f.Snapshot.PurchaseLimits[q.Name]; ok {
@@ -67,7 +67,7 @@ func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) finding {
 	return p
 }
 
-// otherGroup proposes a node group with GPUs that the cloud has not refused.
+// otherGroup suggests another node group that has at least as many GPUs per node, and that the cloud has not refused.
 func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.Text, suggestion) {
 	allowed, queue := f.nodeGroupsOf(all[0].Queue)
 	for _, g := range f.Snapshot.NodeGroups {
@@ -102,7 +102,7 @@ func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.
 	return message.Plain("Configure a node group in another zone"), f.initCommand()
 }
 
-// ec2Quotas has the codes of the quotas on vCPUs by capacity type and the first letter of the instance type. Source:
+// ec2Quotas maps a capacity type and the first letter of an instance type to the code of its vCPU quota. The codes come from
 // "Amazon EC2 instance type quotas" in the Amazon EC2 User Guide.
 var ec2Quotas = map[string]string{
 	"on-demand/g": "L-DB2E81BA",
@@ -149,7 +149,7 @@ func familyOf(g *snapshot.NodeGroup) string {
 	return g.InstanceType[:1]
 }
 
-// cpusOf returns the vCPUs of a node. The kubelet reserves less than one.
+// cpusOf returns the vCPUs of a node. Rounding the allocatable CPU up is enough, because the kubelet reserves less than one vCPU.
 func cpusOf(g *snapshot.NodeGroup) int { return int((g.Template.Allocatable.MilliCPU + 999) / 1000) }
 
 func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
@@ -170,7 +170,7 @@ func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
 	return p
 }
 
-// fitsNowhere reports a gang with pods that would not even fit an empty node.
+// fitsNowhere reports a gang whose pods would not fit even on an empty node.
 func (f *finder) fitsNowhere(w waiter) {
 	f.wait("fit/"+w.Queue+"/"+w.PodSetHash+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		first := all[0]
@@ -206,11 +206,11 @@ func largestPod(g *snapshot.Gang) (largest snapshot.Resources) {
 	return largest
 }
 
-// fittingRequest returns the setting that makes the largest pod of a gang fit a node, or nil if its size is not the
-// obstacle.
+// fittingRequest suggests the resource requests with which the largest pod of a gang would fit on a node. It returns nil if the
+// pod's size is not the obstacle.
 func (f *finder) fittingRequest(g *snapshot.Gang) suggestion {
 	request := largestPod(g)
-	var best *snapshot.Resources // This is what the node that comes closest offers.
+	var best *snapshot.Resources // These are the resources of the node that comes closest.
 	fewest := int(snapshot.NumDimensions) + 1
 	consider := func(offered snapshot.Resources) {
 		lacks := 0

@@ -15,7 +15,7 @@ import (
 type Change struct {
 	// Name says what to change, as in "Begin with 2 of 4 workers". It is empty for the forecast without a change.
 	Name message.Text `json:"name"`
-	// Setting is the command that makes the change, and Needs has the permissions for it.
+	// Setting is the command that makes the change, and Needs lists the permissions that the command requires.
 	Setting string       `json:"setting"`
 	Needs   []Permission `json:"-"`
 	// Where names the settings to change if no command can do that.
@@ -62,7 +62,7 @@ func HarmOf(c Change) Harm {
 // Delay is how much later a workload starts.
 type Delay struct {
 	Workload snapshot.ObjectRef `json:"workload"`
-	By       time.Duration      `json:"byNanoseconds"` // This is zero if its start is no longer known.
+	By       time.Duration      `json:"byNanoseconds"` // By is zero if the workload's start can no longer be predicted.
 }
 
 // others says what the change does to other workloads.

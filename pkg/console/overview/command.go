@@ -9,11 +9,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// safeWord is text that a shell does not change.
+// safeWord matches arguments that need no quoting in a shell.
 var safeWord = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./-]+$`)
 
-// Command returns a command line for copying. Arguments that a shell would change are quoted: names of worker groups,
-// for example, are free text of users.
+// Command returns a command line that users can copy. It quotes the arguments that a shell would interpret, because some of
+// them, such as the names of worker groups, are arbitrary text from users.
 func Command(args ...string) string {
 	quoted := make([]string, len(args))
 	for k, a := range args {
@@ -25,24 +25,24 @@ func Command(args ...string) string {
 	return strings.Join(quoted, " ")
 }
 
-// canBePasted reports whether a command is what it looks like. A terminal acts on control characters before a shell
-// sees the quotes around them.
+// canBePasted reports whether a command contains only printable characters. Quoting does not make control characters safe,
+// because the terminal acts on them before the shell sees the quotes.
 func canBePasted(command string) bool {
 	return !strings.ContainsFunc(command, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// kubectl is a command in the namespace of a permission, for viewers who have that permission.
+// kubectl suggests a kubectl command to the viewers who have a permission. The command runs in the namespace of that permission.
 func kubectl(needs Permission, args ...string) suggestion {
 	command := Command(append([]string{"kubectl", "-n", needs.Namespace}, args...)...)
 	return suggest(command, message.Object{Namespace: needs.Namespace}, needs)
 }
 
-// kubectlOnNode is a command that names a node, for viewers who have a permission.
+// kubectlOnNode suggests a kubectl command about a node to the viewers who have a permission.
 func kubectlOnNode(node string, needs Permission, args ...string) suggestion {
 	return suggest("kubectl "+Command(args...), nodeObject(node), needs)
 }
 
-// explainCommand prints the whole status of a workload.
+// explainCommand suggests the command that prints the full status of a workload.
 func explainCommand(g *snapshot.Gang) suggestion {
 	command := Command("capmgr", "explain", "-n", g.Namespace, kindOf(g)+"/"+g.Name)
 	return suggest(command, message.Object{Namespace: g.Namespace}, WorkloadPermission("get", g.Ref()))
@@ -52,7 +52,8 @@ func explainCommand(g *snapshot.Gang) suggestion {
 // is worse than none.
 type suggestion []suggestionPart
 
-// suggestionPart is for viewers who may open the page of its object, and who have its permission. Both may be zero.
+// suggestionPart is shown only to viewers who may open the page of its object and who have its permission. The object and the
+// permission are both optional.
 type suggestionPart struct {
 	message.Span
 

@@ -16,11 +16,11 @@ type Event struct {
 	Time time.Time     `json:"time"`
 	Text message.Spans `json:"text"`
 
-	// Hourly is by how much the event changed the cost per hour.
+	// Hourly is the amount by which the event changed the cost per hour.
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
 }
 
-// record is an Event as the history keeps it, with all names.
+// record is an Event as the history stores it, before any names are hidden.
 type record struct {
 	time   time.Time
 	text   message.Text
@@ -28,7 +28,7 @@ type record struct {
 
 	// about has the workloads and namespaces that the event concerns.
 	about []message.Object
-	// key is the same for a step that is planned again because it has not finished.
+	// key identifies the step, so that a step that is planned again because it has not finished is recorded only once.
 	key string
 	// terminated is the number of nodes that were terminated.
 	terminated int
@@ -39,12 +39,12 @@ func recordAbout(o snapshot.ObjectRef, key string, text message.Text) record {
 	return record{key: key, text: text, about: []message.Object{o.Object()}}
 }
 
-// because appends the reason of a step, which only the namespace of the workload may read.
+// because returns the reason of a step as a suffix for a sentence. Only users of the workload's namespace may read it.
 func because(o snapshot.ObjectRef, reason message.Text) message.Text {
 	return message.Private(o.Namespace, message.Format(": %s", reason))
 }
 
-// recordOf describes a step for people. Steps that only keep books have an empty text.
+// recordOf describes a step for people. The text is empty for steps that are mere bookkeeping.
 func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 	switch step := step.(type) {
 	case plan.CreateCapacityRequest:
@@ -66,7 +66,7 @@ func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 	case plan.Evict:
 		return evictionRecord(step)
 	case plan.Suspend:
-		if step.Beneficiary.UID == "" { // Otherwise, the eviction of its pods has a record.
+		if step.Beneficiary.UID == "" { // A preemption is recorded by the eviction of its pods instead.
 			return recordAbout(step.Object, "suspend/"+step.Object.UID,
 				message.Format("Suspended %s%s", workload(step.Object), because(step.Object, step.Reason)))
 		}

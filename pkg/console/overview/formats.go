@@ -11,7 +11,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Clock prints a time in UTC as briefly as is clear now. It adds the weekday for other days, and uses the date beyond a week.
+// Clock formats a time in UTC, as briefly as possible without being ambiguous. A time on another day gets the weekday unless it
+// is only a few hours away, and a time that is six or more days away is shown as a date.
 func Clock(at, now time.Time) string {
 	at, now = at.UTC(), now.UTC()
 	switch distance := now.Sub(at).Abs(); {

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Hidden is what the viewer may not see.
+// Hidden summarizes what the viewer may not see.
 type Hidden struct {
 	// Namespaces counts the hidden namespaces that have workloads.
 	Namespaces int  `json:"namespaces,omitempty"`
@@ -50,7 +50,7 @@ func (h Hidden) Sentence() string {
 	return "Hidden from you: " + strings.Join(hidden, ", ")
 }
 
-// Grant returns the command that an administrator runs to show nodes and queues to a user. It is empty if they see both.
+// Grant returns the command with which an administrator can let a user see nodes and queues. It is empty if the user already sees both.
 func (h Hidden) Grant() string {
 	if !h.Nodes && !h.Queues {
 		return ""

@@ -24,8 +24,9 @@ const (
 	samplePeriod   = 24 * time.Hour
 )
 
-// History has what a single cycle cannot tell: what capmgr has done, how long problems have lasted, and what queues have used
-// during the last day. It is initialised from the objects of the cluster, so a restart of the manager loses only what has ended.
+// History remembers what a single cycle cannot tell: what capmgr has done, how long problems have lasted, and what queues have
+// used during the last day. It is initialized from the objects in the cluster, so a restart of the manager only loses the
+// history of workloads and nodes that no longer exist.
 type History struct {
 	// started is the time of the first cycle.
 	started time.Time
@@ -40,7 +41,7 @@ type History struct {
 	sampled time.Time
 }
 
-// Add adds a cycle.
+// Add records one scheduling cycle.
 func (h *History) Add(in Input) {
 	now := in.Snapshot.Now
 	if h.started.IsZero() {
@@ -59,7 +60,7 @@ func (h *History) Add(in Input) {
 	}
 }
 
-// Clone returns a history that later cycles do not change. They only append to its lists.
+// Clone returns a copy of the history that later cycles do not change. The copy can share the slices, because cycles only append to them.
 func (h *History) Clone() *History {
 	out := *h
 	out.samples = maps.Clone(h.samples)
@@ -67,7 +68,7 @@ func (h *History) Clone() *History {
 }
 
 func (h *History) add(r record) {
-	const again = 100 // A step that is planned again is among this many recent records.
+	const again = 100 // Only this many recent records are searched for a duplicate.
 	recent := h.records[max(0, len(h.records)-again):]
 	if slices.ContainsFunc(recent, func(a record) bool { return a.key == r.key }) {
 		return
@@ -103,14 +104,14 @@ func (h *History) firstSeen(id string, now time.Time) time.Time {
 	return now
 }
 
-// latest returns the last records, the latest first.
+// latest returns up to n of the most recent records, newest first.
 func (h *History) latest(n int) []record {
 	out := slices.Clone(h.records[max(0, len(h.records)-n):])
 	slices.Reverse(out)
 	return out
 }
 
-// Activity returns what capmgr did, the latest first, as far as the manager remembers it.
+// Activity returns the actions that the manager remembers, newest first.
 func Activity(in Input, v Viewer) []Event {
 	return v.of(in).events(in.History.latest(maxHistory), maxHistory)
 }
@@ -142,8 +143,8 @@ func (h *History) restoreLaunches(g *snapshot.NodeGroup) {
 	}
 }
 
-// restore adds the launches of nodes that still exist, the starts of workloads that still run, and what queues used
-// since then.
+// restore reconstructs the history from the cluster. It adds the launches of nodes that still exist, the starts of workloads
+// that are still running, and what these workloads have used in each queue.
 func (h *History) restore(in Input) {
 	for _, g := range in.Snapshot.Gangs {
 		started, gpus := time.Time{}, int64(0)
@@ -191,7 +192,8 @@ func (h *History) sample(in Input) {
 	}
 }
 
-// addSamples records what the pods that run now used at some times, the earliest first.
+// addSamples adds a sample for each queue at each of the given times, which must be in ascending order. A sample counts the
+// pods that are running now and had already started at that time.
 func (h *History) addSamples(s *snapshot.Snapshot, times []time.Time) {
 	type running struct {
 		*snapshot.Pod

@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
 
-// This file words the remedies for limits. Package whatif finds out which limits have to be raised, and how far.
+// This file puts the remedies for limits into words. Package whatif works out which limits have to be raised, and by how much.
 
 // raiseLimits returns the remedy for gangs that a limit or quota of a queue keeps waiting.
 func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, suggestion) {
@@ -26,7 +26,7 @@ func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, 
 	}
 }
 
-// allowPurchases returns the remedy for gangs of a queue for which no nodes are bought.
+// allowPurchases returns the remedy for gangs whose queue is not allowed to buy nodes.
 func (f *finder) allowPurchases(all []waiter) func() (message.Text, suggestion) {
 	return func() (message.Text, suggestion) {
 		raises, first := f.scalingRaises(all), all[0]
@@ -98,7 +98,7 @@ func patchQueues(raises []whatif.QueueRaise) (commands suggestion) {
 // PatchCommand returns the command that makes one change to a queue.
 func PatchCommand(r whatif.QueueRaise) string { return patchQueues([]whatif.QueueRaise{r})[0].Text }
 
-// queueField returns a change in the units of a Queue, which are GPUs, millicores and megabytes.
+// queueField returns the Queue field that a change sets, and its new value in GPUs, millicores or megabytes.
 func queueField(r whatif.QueueRaise) (field string, value json.Number) {
 	field = "limit"
 	if r.IsQuota {

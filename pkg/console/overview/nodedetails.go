@@ -18,9 +18,9 @@ type NodeDetails struct {
 	// Cost is what the node has cost since it was launched.
 	Launched time.Time        `json:"launched,omitzero"`
 	Cost     snapshot.Dollars `json:"costMicroDollars,omitempty"`
-	// Workloads has the largest workload first.
+	// Workloads is sorted by GPUs, largest first.
 	Workloads []Workload `json:"workloads"`
-	// History has the oldest event first, and Expected says what capmgr is going to do.
+	// History lists past events, oldest first. Expected lists what capmgr is going to do.
 	History  []Event `json:"history"`
 	Expected []Event `json:"expected,omitempty"`
 	// Command prints more about the node.
@@ -80,7 +80,7 @@ func (n *NodeDetails) sentence() message.Text {
 	return message.Format("It uses %s for %s", snapshot.GPU.FormatOf(int64(n.Used)*1000, int64(n.GPUs)*1000), n.note)
 }
 
-// workloadsOn returns the workloads with pods on a node, with what they use of it.
+// workloadsOn returns the workloads that have pods on a node. Their GPUs and costs cover only the pods on that node.
 func workloadsOn(in Input, v view, n *snapshot.Node, gangs map[snapshot.GangID]*snapshot.Gang) (out []Workload) {
 	byName := map[string]int{}
 	for _, p := range n.Pods {

@@ -15,7 +15,7 @@ import (
 
 // This file finds what is wrong with nodes and node groups.
 
-// findUnreadableGroups finds node groups that the cloud does not describe. Nothing is launched or terminated there.
+// findUnreadableGroups reports node groups that cannot be read from the cloud. No nodes are launched or terminated in these groups.
 func (f *finder) findUnreadableGroups() {
 	groups := map[string][]string{}
 	for _, g := range f.Snapshot.NodeGroups {
@@ -86,7 +86,7 @@ func (f *finder) findNodeProblems() {
 	}
 }
 
-// neverJoined is the reason of instances without a node.
+// neverJoined is the reason why an instance without a node is unusable.
 const neverJoined = "it has not joined the cluster"
 
 func (s *nodeSet) add(n *snapshot.Node, g *snapshot.NodeGroup, since time.Time) {
@@ -99,8 +99,9 @@ func (s *nodeSet) add(n *snapshot.Node, g *snapshot.NodeGroup, since time.Time) 
 	}
 }
 
-// unusableSince returns since when a node should be usable and is not, and when capmgr replaces it. A booting node gets
-// 50% more than the usual time. Cordoned and terminating nodes are not meant to be usable.
+// unusableSince returns since when a node has been unusable although it should be usable, and when capmgr will replace it. Both
+// times are zero if nothing is wrong. A booting node is given 50% more than the usual time. Cordoned and terminating nodes are
+// not expected to be usable.
 func (f *finder) unusableSince(n *snapshot.Node, g *snapshot.NodeGroup, i snapshot.Instance) (since, until time.Time) {
 	const grace = time.Minute
 	now := f.Snapshot.Now
@@ -218,7 +219,7 @@ func gpuProblem(n *snapshot.Node) string {
 	return ""
 }
 
-// checkDrain finds nodes that are drained, and have pods that may not be evicted.
+// checkDrain reports a node that is being drained but has pods that may not be evicted.
 func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 	if !n.Cordoned && !n.Draining {
 		return
@@ -249,7 +250,7 @@ func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 	f.add("drain/"+n.Name, p)
 }
 
-// cordonedSince returns since when a node is cordoned, or zero if its taint does not say so.
+// cordonedSince returns when a node was cordoned, or zero if its taint does not record the time.
 func cordonedSince(n *snapshot.Node) (since time.Time) {
 	if n.Object == nil {
 		return since

@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 )
 
-// NodeGroup sums up the nodes of a group. The nodes outside of all node groups form a group without a name.
+// NodeGroup summarizes the nodes of a group. Nodes that belong to no node group form a group without a name.
 type NodeGroup struct {
 	Name         string           `json:"name,omitempty"`
 	InstanceType string           `json:"instanceType,omitempty"`
@@ -31,7 +31,7 @@ type NodeGroup struct {
 	IdleHourly     snapshot.Dollars `json:"idleHourlyMicroDollars"`
 	UnusableHourly snapshot.Dollars `json:"unusableHourlyMicroDollars"`
 
-	// Refusal says why the cloud has refused a launch. capmgr does not ask again before RefusedUntil.
+	// Refusal says why the cloud has refused a launch. capmgr does not try again before RefusedUntil.
 	RefusedUntil time.Time `json:"refusedUntil,omitzero"`
 	Refusal      string    `json:"refusal,omitempty"`
 
@@ -62,7 +62,7 @@ type Node struct {
 	// Queue is the queue that uses most of the node.
 	Queue  string           `json:"queue,omitempty"`
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
-	// Note says who uses the node, or what happens to it.
+	// Note says who uses the node, or what is happening to it.
 	Note message.Spans `json:"note,omitempty"`
 	// UsableAt is when a booting node is expected to be usable.
 	UsableAt time.Time `json:"usableAt,omitzero"`
@@ -204,10 +204,11 @@ func nodeOf(
 // arrival is what is known about an instance that is booting.
 type arrival struct {
 	at   time.Time
-	note message.Text // This says for whom it was launched, and when it will be usable.
+	note message.Text // The note says whom it was launched for, and when it will be usable.
 }
 
-// comingFor returns the instances that are booting and not late, by ID.
+// comingFor returns the expected arrival of each instance that is not overdue, by instance ID. Callers look up only the
+// instances that are still booting.
 func comingFor(in Input, gangs map[snapshot.GangID]*snapshot.Gang) map[string]arrival {
 	now, owners := in.Snapshot.Now, map[string]*snapshot.Gang{}
 	for _, b := range in.Snapshot.CapacityRequests {

@@ -1,7 +1,7 @@
-// Package overview sums up a cluster for people: what is wrong and how to fix it, what it costs, who uses it, and what capmgr
-// has done. `capmgr status` and the web page show the same values.
+// Package overview summarizes a cluster for people: what is wrong and how to fix it, what the cluster costs, who uses it, and
+// what capmgr has done. `capmgr status` and the web page show the same values.
 //
-// The package derives everything from the last scheduling cycle and a History. It reads no clock.
+// The package derives everything from the last scheduling cycle and a History. It never reads the clock.
 package overview
 
 import (
@@ -34,7 +34,7 @@ type Overview struct {
 	Time    time.Time `json:"time"`
 	Cluster string    `json:"cluster,omitempty"`
 
-	// Headline states the worst problem in one sentence, and Detail sums up the rest.
+	// Headline states the worst problem in one sentence, and Detail summarizes the rest.
 	Headline message.Spans `json:"headline"`
 	Detail   message.Spans `json:"detail"`
 	// NeedsYou is true if there is a problem that does not resolve itself.
@@ -51,20 +51,20 @@ type Overview struct {
 
 	Money Money `json:"money"`
 	GPUs  Usage `json:"gpus"`
-	// Queues has each parent before its children.
+	// Queues lists each parent before its children.
 	Queues []Queue `json:"queues"`
 	// NodeGroups is sorted by name. The nodes without a group come last.
 	NodeGroups []NodeGroup `json:"nodeGroups"`
-	// Activity has the latest event first.
+	// Activity lists the newest event first.
 	Activity []Event `json:"activity"`
 
 	Hidden Hidden `json:"hidden,omitzero"`
 
-	// all has the state before anything was hidden.
+	// all is the full state, before anything was hidden from the viewer.
 	all *cluster
 }
 
-// cluster is what is computed once for all viewers. Its lists are in the order in which they are shown.
+// cluster holds what is computed once for all viewers. Its lists are already in display order.
 type cluster struct {
 	*finder
 
@@ -78,7 +78,7 @@ type cluster struct {
 	history    []record
 }
 
-// Money is the price of the nodes of all node groups.
+// Money is the cost of the nodes in all node groups.
 type Money struct {
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
 	// IdleHourly is the part of Hourly that is spent on the IdleNodes, on which nothing runs.
@@ -87,12 +87,12 @@ type Money struct {
 	// Unknown counts the nodes that are left out because their price is not known.
 	Unknown int `json:"unknown,omitempty"`
 
-	// Launched and Terminated count nodes within the last hour. Terminations before the manager started are not known.
+	// Launched and Terminated count the nodes of the last hour. Terminations from before the manager started are missing.
 	Launched   int `json:"launched"`
 	Terminated int `json:"terminated"`
 }
 
-// Usage is a number of GPUs, in thousandths, and the part of them that pods use.
+// Usage says how many GPUs exist and how many of them pods use, in thousandths of a GPU.
 type Usage struct {
 	Used  int64 `json:"usedMilliGPU"`
 	Total int64 `json:"totalMilliGPU"`
@@ -106,7 +106,7 @@ const (
 	staleAfter = time.Minute
 )
 
-// Of returns the overview of a cluster for an administrator. It keeps the input.
+// Of returns the overview of a cluster as an administrator sees it. The overview refers to the input, which must not change afterward.
 func Of(in Input) *Overview {
 	f := findProblems(in)
 	c := &cluster{
@@ -120,7 +120,7 @@ func Of(in Input) *Overview {
 		nodeGroups: nodeGroupsOf(in),
 		history:    in.History.latest(maxHistory),
 	}
-	for k := range min(len(c.problems), maxProblems) { // All viewers of these problems share the result.
+	for k := range min(len(c.problems), maxProblems) { // Computing the remedies here shares the work among all viewers.
 		c.problems[k].findRemedy()
 	}
 	return (&Overview{all: c}).For(Administrator())
@@ -154,7 +154,7 @@ func (o *Overview) For(viewer Viewer) *Overview {
 	return out
 }
 
-// QueuesFor returns only the queues of For, which is cheaper.
+// QueuesFor returns the same queues as For, without computing the rest of the overview.
 func (o *Overview) QueuesFor(v Viewer) []Queue { return v.of(o.all.Input).queues(o.all.queues) }
 
 // maxEvents is how many events an overview lists.
@@ -187,7 +187,7 @@ func (o *Overview) summarize(problems []finding, expected int, h *History) (head
 		detail = message.Sentences(message.Plain("No action needed"), message.Plain(moreText(0, resolves, open)))
 		if o.Hidden != (Hidden{}) {
 			headline = message.Plain("Healthy, as far as you can see")
-		} else if since := h.healthySince; since.After(h.started) { // It is not known what was before the start.
+		} else if since := h.healthySince; since.After(h.started) { // Before the manager started, the state is unknown.
 			headline = message.Plain("Healthy since " + Clock(since, o.Time))
 		}
 	}
@@ -220,9 +220,9 @@ func verb(n int, one, several string) string {
 	return several
 }
 
-// NamespaceHeader has the namespace of the user. The manager reviews their access to it, even if no RoleBinding there
-// names them.
+// NamespaceHeader carries the user's current namespace. The manager checks their access to it even if no RoleBinding in that
+// namespace names them.
 const NamespaceHeader = "Capmgr-Namespace"
 
-// ExperimentsPath is where the buttons of the playground's page post to. The manager of a real cluster has no such route.
+// ExperimentsPath is the path that the buttons on the playground's page post to. The manager of a real cluster does not serve it.
 const ExperimentsPath = "/ui/experiments/"

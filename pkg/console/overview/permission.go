@@ -6,10 +6,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Permission is a request that the API server allows to a user or not.
+// Permission describes a request that the API server may allow or deny to a user.
 type Permission struct{ Verb, Group, Resource, Namespace, Name string }
 
-// ListNodes is the permission that marks an operator of the cluster. Operators also see its costs, its cloud and its settings.
+// ListNodes is the permission that identifies an operator of the cluster. Operators also see its costs, its cloud and its settings.
 var ListNodes = NodePermission("list", "")
 
 // NodePermission returns a permission for a node, or for all nodes if the name is empty.
@@ -34,7 +34,7 @@ func ListPods(namespace string) Permission {
 	return Permission{Verb: "list", Resource: "pods", Namespace: namespace}
 }
 
-// UseVerb is the verb for queues and priority classes that the admission policy capmgr-queues asks for.
+// UseVerb is the verb that the capmgr-queues admission policy requires on queues and priority classes.
 const UseVerb = "use"
 
 // UsePriorityClass is the permission to give a priority class to a workload.

@@ -5,7 +5,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// findPolicyProblems reports the monthly budgets that are spent or will be, and the idle policies that cannot be read.
+// findPolicyProblems reports monthly budgets that are spent or forecast to run out, and idle policies that are invalid.
 func (f *finder) findPolicyProblems() {
 	f.checkBudget("", f.Plan.Budget)
 	for _, q := range f.Plan.Queues {
@@ -26,7 +26,7 @@ func (f *finder) checkBudget(queue string, b *plan.BudgetStatus) {
 	if b == nil || b.Warning.IsZero() {
 		return
 	}
-	// What another team pays is hidden with its name.
+	// A viewer who may not see the queue's name must not see its spending either.
 	cause := b.Warning.Capitalized().Or(message.Plain("Another queue has reached its monthly budget, or is expected to"))
 	p := finding{Class: Wastes, Cause: cause, Help: b.Advice}
 	if b.IsSpent() {

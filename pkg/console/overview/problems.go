@@ -28,7 +28,7 @@ const (
 
 var classes = []Class{Broken, KeepsWaiting, Wastes, ResolvesItself}
 
-// Problem is one cause with everything that it affects, rendered for a viewer.
+// Problem describes one cause and everything that it affects, rendered for a viewer.
 type Problem struct {
 	// ID stays the same as long as the cause lasts. It may contain names that the viewer must not see.
 	ID    string    `json:"-"`
@@ -49,7 +49,7 @@ type Problem struct {
 	Needs   int64 `json:"waitingForMilliGPU,omitempty"`
 }
 
-// finding is a Problem with all names, before it is rendered.
+// finding is a Problem before it is rendered for a viewer, so it still contains all names.
 type finding struct {
 	ID    string
 	Class Class
@@ -61,9 +61,9 @@ type finding struct {
 	Waiting int
 	Needs   int64
 
-	// endUnknown is true if the problem ends when other work does, at a time that is not known.
+	// endUnknown is true if the problem will last until other workloads end, and it is not known when that will be.
 	endUnknown bool
-	// remedy computes Help and Command, if that takes too long to do it in every cycle.
+	// remedy computes Help and Command on demand. It is set when computing them in every cycle would take too long.
 	remedy func() (message.Text, suggestion)
 }
 
@@ -74,9 +74,9 @@ func (p *finding) findRemedy() {
 	}
 }
 
-// headline is the problem in one sentence.
+// headline returns the problem in one sentence.
 func (p *finding) headline(now time.Time) message.Text {
-	if strings.Contains(p.Cause.String(), ". ") { // A time or a clause would seem to belong to the last sentence.
+	if strings.Contains(p.Cause.String(), ". ") { // The cause has several sentences, and a suffix would seem to refer to the last one.
 		return p.Cause
 	}
 	text := message.Format("%s since %s", p.Cause, Clock(p.Since, now))
@@ -112,7 +112,7 @@ func (w waiter) minimum() (total snapshot.Resources) {
 	return total
 }
 
-// cause is a problem before all that it affects is known.
+// cause collects the gangs that wait because of one problem. The problem is described only later, when all of them are known.
 type cause struct {
 	waiters []waiter
 	problem func(waiters []waiter) finding
@@ -122,7 +122,7 @@ type cause struct {
 type finder struct {
 	Input
 
-	// causes has the ID of each problem as its key.
+	// causes is keyed by the ID of the problem.
 	causes map[string]*cause
 	// expected has the gangs that wait for an ordinary reason, such as a booting node.
 	expected map[*snapshot.Gang]bool
@@ -143,13 +143,13 @@ func findProblems(in Input) *finder {
 	return f
 }
 
-// add adds a problem that no gang waits for.
+// add records a problem that keeps no gang waiting.
 func (f *finder) add(id string, p finding) {
 	f.causes[id] = &cause{problem: func([]waiter) finding { return p }}
 }
 
-// wait adds a gang that waits because of a problem. problem is called later with all of these gangs, the longest
-// waiting first.
+// wait records that a gang is waiting because of a problem. The problem function is called later with all gangs that share the
+// ID, sorted with the longest wait first.
 func (f *finder) wait(id string, w waiter, problem func([]waiter) finding) {
 	c := f.causes[id]
 	if c == nil {
@@ -173,7 +173,7 @@ func (f *finder) sorted() []finding {
 	return out
 }
 
-// problem describes a cause for some of the gangs that wait because of it, the longest waiting first.
+// problem describes a cause as it affects the given gangs, which must be sorted with the longest wait first.
 func (f *finder) problem(id string, waiters []waiter) finding {
 	p := f.causes[id].problem(waiters)
 	p.ID, p.Waiting = id, len(waiters)
@@ -191,7 +191,7 @@ func (f *finder) problem(id string, waiters []waiter) finding {
 	return p
 }
 
-// expectedOf counts the gangs of a viewer that wait without a problem.
+// expectedOf counts the viewer's gangs that are waiting for an ordinary reason.
 func (f *finder) expectedOf(v Viewer) (n int) {
 	for g := range f.expected {
 		if v.sees(g) {
@@ -204,8 +204,8 @@ func (f *finder) expectedOf(v Viewer) (n int) {
 // maxNames is how many workloads a problem names.
 const maxNames = 3
 
-// waitersText says who waits for how many GPUs, the largest first: "a is waiting for 32 GPUs, b for 8". It does not
-// repeat the name of a single gang that the cause has named.
+// waitersText says which gangs are waiting for how many GPUs, largest first, as in "a is waiting for 32 GPUs, b for 8". If
+// there is only one gang and the cause already names it, the name is not repeated.
 func waitersText(waiters []waiter, cause message.Text) message.Text {
 	if len(waiters) == 1 && cause.Names(func(o message.Object) bool { return o == waiters[0].Ref().Object() }) {
 		if gpus := waiters[0].gpus(); gpus > 0 {

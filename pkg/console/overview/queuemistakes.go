@@ -54,8 +54,8 @@ func (f *finder) checkLimitAnnotation(q *snapshot.Queue, key string, limits *sna
 	})
 }
 
-// checkQuota reports a quota that the queue can never get. Quotas that exceed a limit only together are often
-// intended, so they are not a problem.
+// checkQuota reports a quota that the queue can never get because it exceeds an ancestor's limit. Quotas that exceed a limit
+// only in total are often intentional, so they are not reported.
 func (f *finder) checkQuota(q *snapshot.Queue) {
 	quota := q.Quota.MilliGPU
 	if quota == snapshot.Unlimited || q.Invalid != "" {
@@ -75,8 +75,8 @@ func (f *finder) checkQuota(q *snapshot.Queue) {
 	}
 }
 
-// addQueueMistake adds a problem, and takes over the gangs that wait in the queue or below it for a reason that the mistake
-// explains. They would otherwise appear in a second problem, which suggests the wrong remedy.
+// addQueueMistake adds a problem, and moves to it the gangs in the queue's subtree whose wait the mistake explains. These gangs
+// would otherwise appear under a second problem that suggests the wrong remedy.
 func (f *finder) addQueueMistake(id string, q *snapshot.Queue, reason plan.Reason, p finding) {
 	p.Class, p.Command = KeepsWaiting, editQueue(q.Name)
 	isAffected := func(w waiter) bool {

@@ -24,7 +24,7 @@ type Queue struct {
 
 	// Waiting is the number of workloads that wait.
 	Waiting int `json:"waiting,omitempty"`
-	// Lenders is set if the queue is over its quota. It lists the siblings with unused quota, the one with the most first.
+	// Lenders is set if the queue is over its quota. It lists the siblings with unused quota, largest amount first.
 	Lenders []string `json:"lenders,omitempty"`
 	// State is "at limit", "owed" (below its fair share) or "over" (above it). It is empty if none of these applies.
 	State string `json:"state,omitempty"`
@@ -66,7 +66,7 @@ func (q *Queue) Remark() string {
 	return strings.Join(remarks, ", ")
 }
 
-// ScaleOf returns the number of GPUs that the longest bar stands for, so that the bars of some queues can be compared.
+// ScaleOf returns the amount of GPUs that a full-width bar stands for, so that the bars of several queues share one scale.
 func ScaleOf(queues []Queue) int64 {
 	scale := int64(1000)
 	for _, q := range queues {
@@ -78,7 +78,7 @@ func ScaleOf(queues []Queue) int64 {
 // backlog counts the workloads that wait in a queue.
 type backlog struct {
 	waiting int
-	// startable leaves out the workloads that cannot start until somebody changes something.
+	// startable counts only the workloads that can start without anyone changing anything.
 	startable int
 }
 
@@ -116,11 +116,11 @@ type tree struct {
 	queues   []Queue
 }
 
-// addChildren adds the descendants of a queue, and returns what waits in them. Queues whose parents form a cycle cannot be
+// addChildren adds the descendants of a queue, and returns their total backlog. Queues whose parents form a cycle cannot be
 // reached from the top and are left out. The statuses of their workloads report the cycle.
 func (t *tree) addChildren(parent string, depth int) (total backlog) {
 	siblings := t.children[parent]
-	// The order does not depend on usage, so that rows keep their places and colours.
+	// The order does not depend on usage, so that rows keep their places and colors.
 	slices.SortFunc(siblings, func(a, b *snapshot.Queue) int {
 		return cmp.Or(cmp.Compare(b.Quota.MilliGPU, a.Quota.MilliGPU), cmp.Compare(a.Name, b.Name))
 	})
@@ -153,7 +153,8 @@ func (t *tree) addChildren(parent string, depth int) (total backlog) {
 	return total
 }
 
-// state ignores differences of less than a tenth, because workloads rarely add up to exactly the fair share.
+// state returns the value for Queue.State. It ignores differences of less than 10%, because workloads rarely add up to exactly
+// the fair share.
 func (q *Queue) state(b backlog) string {
 	switch {
 	case q.Limit != snapshot.Unlimited && b.waiting > 0 && q.Used >= q.Limit:
@@ -166,7 +167,7 @@ func (q *Queue) state(b backlog) string {
 	return ""
 }
 
-// lenders returns the children of a queue that have unused quota, the one with the most first.
+// lenders returns the children of a queue that have unused quota, largest amount first.
 func lenders(queues []Queue, parent string) (names []string) {
 	var lending []*Queue
 	for k := range queues {

@@ -6,7 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// findUnusedReservations finds reserved GPUs that are billed and have no work.
+// findUnusedReservations reports reserved GPUs that are paid for but not used.
 func (f *finder) findUnusedReservations() {
 	counted := map[string]bool{} // Node groups may share a reservation.
 	for _, g := range f.Snapshot.NodeGroups {
@@ -32,7 +32,8 @@ func (f *finder) findUnusedReservations() {
 	}
 }
 
-// unusedReserved returns how many reserved instances of a group do not run or are idle, and whether it has a block.
+// unusedReserved returns how many reserved instances of a group are idle or have not been launched. ends is true if one of the
+// reservations has an end, as a Capacity Block does. counted has the reservations that were already counted for another group.
 func (f *finder) unusedReserved(g *snapshot.NodeGroup, counted map[string]bool) (unused int, ends bool) {
 	now := f.Snapshot.Now
 	for _, r := range g.Reservations {

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file finds pods that capmgr should schedule and does not.
+// This file reports pods that capmgr should schedule but that went to another scheduler.
 
 const webhookID = "webhook"
 
@@ -39,7 +39,7 @@ func unmanagedPods(all []waiter) finding {
 	}
 }
 
-// findOtherSchedulers finds GPUs that other schedulers allocate. They count against no queue.
+// findOtherSchedulers reports GPUs that other schedulers have allocated. These GPUs do not count against any queue.
 func (f *finder) findOtherSchedulers() {
 	type use struct {
 		gpus       int64

@@ -8,14 +8,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Viewer is what a user may do at the API server. docs/tenancy.md says what that lets them see.
+// Viewer describes a user's permissions in the cluster. docs/tenancy.md explains what each of them lets the user see.
 type Viewer struct {
-	// Namespaces reports whether they may list the pods of a namespace.
+	// Namespaces reports whether the user may list the pods of a namespace.
 	Namespaces func(namespace string) bool
-	// Nodes and Queues are true if they may list these objects.
+	// Nodes and Queues are true if the user may list objects of that kind.
 	Nodes, Queues bool
 
-	// May reports whether they have another permission, and may ask the API server. If it is nil, they have all.
+	// May reports whether the user has any other permission. It may call the API server. If May is nil, the user has all permissions.
 	May func(Permission) bool
 }
 
@@ -42,7 +42,7 @@ func (v Viewer) may(p Permission) bool {
 	return v.May == nil || v.May(p)
 }
 
-// view is a viewer of one cycle.
+// view is a Viewer who is looking at one scheduling cycle.
 type view struct {
 	Viewer
 	reader    *plan.Reader
@@ -79,7 +79,7 @@ func (v view) opens(o message.Object) bool {
 	return true
 }
 
-// render returns a text about objects that exist, as the viewer may see it.
+// render returns a text as the viewer may see it. All objects that the text names must still exist.
 func (v view) render(t message.Text) message.Spans { return t.For(v.reader).Spans(v.link) }
 
 // link keeps the link to an object only if the viewer may open its page.
@@ -90,8 +90,8 @@ func (v view) link(s message.Span) message.Span {
 	return s
 }
 
-// renderPast is like render, for a text that may name objects which no longer exist. It searches the snapshot for each
-// name, so it is too slow for long lists of workloads.
+// renderPast is like render, but the text may name objects that no longer exist. It searches the snapshot for each name, so it
+// is too slow for long lists of workloads.
 func (v view) renderPast(t message.Text) message.Spans {
 	s := v.reader.Snapshot
 	return t.For(v.reader).Spans(func(name message.Span) message.Span {
@@ -110,7 +110,7 @@ func (v view) renderPast(t message.Text) message.Spans {
 	})
 }
 
-// command returns a suggestion if the viewer may follow it, and nil otherwise.
+// command returns a suggestion if the viewer may see and run all of it, and nil otherwise.
 func (v view) command(s suggestion) (spans message.Spans) {
 	for _, part := range s {
 		if !v.opens(part.Object) || !canBePasted(part.Text) || !v.may(part.needs) {
@@ -121,7 +121,7 @@ func (v view) command(s suggestion) (spans message.Spans) {
 	return spans
 }
 
-// events returns the first of some records that concern the viewer.
+// events renders the first atMost records that concern the viewer.
 func (v view) events(all []record, atMost int) []Event {
 	out := []Event{}
 	for _, r := range all {
@@ -136,7 +136,7 @@ func (v view) event(r record) Event {
 	return Event{Time: r.time, Text: v.renderPast(r.text), Hourly: r.hourly}
 }
 
-// queues returns the queues that the viewer may open. If some are hidden, the rest becomes a flat list.
+// queues returns the queues that the viewer may open. A viewer who may not see all queues gets a flat list instead of a tree.
 func (v view) queues(all []Queue) (out []Queue) {
 	if v.Queues {
 		return all
@@ -169,7 +169,7 @@ func (v view) nodeGroups(all []NodeGroup) []NodeGroup {
 	return out
 }
 
-// problems returns the problems that concern the viewer, as if only their own workloads waited.
+// problems returns the problems that concern the viewer. Each one is described as if only the viewer's own workloads were waiting.
 func (v view) problems(c *cluster) (out []finding) {
 	isClosed := func(o message.Object) bool { return !v.opens(o) }
 	for _, p := range c.problems {

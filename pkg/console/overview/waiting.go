@@ -61,7 +61,7 @@ func (f *finder) checkGang(w waiter) {
 	}
 }
 
-// waits reports whether a gang waits to be scheduled. One that is being evicted still runs.
+// waits reports whether a gang is waiting to be scheduled. A gang that is being evicted does not count, because it is still running.
 func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempted }
 
 // waitForAdvice reports a wait that only a user can end, with the advice from the gang's status.
@@ -157,7 +157,7 @@ func (f *finder) waitForLimit(w waiter) {
 	})
 }
 
-// waitForMessage reports a wait that needs no action, in the words of the gang's status.
+// waitForMessage reports a wait that needs no action, using the message from the gang's status.
 func (f *finder) waitForMessage(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		return finding{
@@ -199,8 +199,7 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 	f.add("conflict/"+string(g.ID), p)
 }
 
-// idleClusterAfter is how long a Ray cluster must have been idle before it is reported. It leaves people who work interactively
-// time for a break.
+// idleClusterAfter is how long a Ray cluster must be idle before it is reported. It is long enough for interactive users to take a break.
 const idleClusterAfter = 30 * time.Minute
 
 // checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and have no idle timeout.
@@ -260,7 +259,7 @@ func (f *finder) heldBy(g *snapshot.Gang) (gpus int64, hourly snapshot.Dollars) 
 	return gpus, hourly
 }
 
-// costSince says what a workload costs per hour, and what it has cost since a time, which may be unknown.
+// costSince says what a workload costs per hour, and what it has cost since the given time. A zero time leaves out the second part.
 func (f *finder) costSince(hourly snapshot.Dollars, since time.Time) message.Text {
 	switch {
 	case hourly == 0:
@@ -316,7 +315,7 @@ func costOf(hourly snapshot.Dollars, d time.Duration) snapshot.Dollars {
 	return snapshot.Dollars(float64(hourly) * d.Hours())
 }
 
-// actionOf returns what happens next to a gang, by its status.
+// actionOf returns what happens next to a gang, according to its status.
 func actionOf(w waiter) message.Text { return statusText(w.status, w.status.NextAction) }
 
 func kindOf(g *snapshot.Gang) string { return strings.ToLower(g.Kind) }

@@ -17,15 +17,15 @@ type Workload struct {
 	Queue   string        `json:"queue"`
 	Reason  plan.Reason   `json:"reason"`
 	Running bool          `json:"running"`
-	// GPUs is what it uses, or what it needs to start, in thousandths.
+	// GPUs is what the workload uses, or what it needs to start, in thousandths of a GPU.
 	GPUs   int64            `json:"milliGPU"`
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
 
-	// Since is when it began to run or to wait, or when it finished.
+	// Since is when the workload began to run or to wait, or when it finished.
 	Since time.Time `json:"since"`
-	// Expected is when it is expected to end if it runs, and to start if it waits. It is zero if that is not known.
+	// Expected is the expected end of a running workload, or the expected start of a waiting one. It is zero if unknown.
 	Expected time.Time `json:"expected,omitzero"`
-	// Runtime is its declared runtime or deadline, or zero if it has none.
+	// Runtime is the workload's declared runtime or deadline. It is zero if there is neither.
 	Runtime time.Duration `json:"runtimeNanoseconds,omitempty"`
 
 	// HasDashboard is true if it has a running Ray head.
@@ -58,11 +58,11 @@ type WorkloadDetails struct {
 	Groups []Group            `json:"groups"`
 	// Cost is what its running pods have cost since they started.
 	Cost snapshot.Dollars `json:"costMicroDollars,omitempty"`
-	// History has the oldest event first.
+	// History lists the oldest event first.
 	History []Event `json:"history"`
 	// Queued lists the workloads of its queue: first the running ones, then the waiting ones.
 	Queued []Workload `json:"queued"`
-	// Considered says why its waiting pods do not fit the nodes and node groups. It is nil if the status does not say.
+	// Considered says why the waiting pods do not fit on the nodes and node groups. It is nil if the status has no such details.
 	Considered *plan.Details `json:"considered,omitempty"`
 
 	// OpensQueue is true if the viewer may open the page of its queue.
@@ -248,9 +248,11 @@ func (v view) waiting(c *cluster) (listed []WaitingWorkload, more int) {
 // Workloads returns all workloads that a viewer may see, with the running ones first.
 func Workloads(in Input, v Viewer) []Workload { return workloadsOf(in, v.of(in), v.sees) }
 
-// FullerStatus returns the status of a workload if it has more to offer than the one that is written on the workload.
-// Otherwise it returns nil. The written one lacks the names that not all users of its namespace may see. If it is the
-// condition of a pod, it also lacks its structure.
+// FullerStatus returns the status of a workload if the viewer would learn more from it than from the status that is written on
+// the workload. Otherwise it returns nil.
+//
+// The written status omits the names that some users of the namespace may not see. If it is stored in a pod's condition, it has
+// also lost its structure.
 func FullerStatus(in Input, viewer Viewer, o message.Object) *plan.Status {
 	if !viewer.Namespaces(o.Namespace) {
 		return nil
