@@ -8,10 +8,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
-// view has the geometry of the pictures.
+// view computes the geometry of the charts and renders them.
 type view struct{ Input }
 
-// The size of the pictures, in pixels.
+// These are the dimensions of the charts, in pixels.
 const (
 	width      = 900.0
 	hourHeight = 110.0
@@ -25,7 +25,7 @@ type Part struct {
 	Hours       float64
 }
 
-// Parts returns the bar of a system: its GPU time by use, on one scale for all systems.
+// Parts splits a system's GPU time by what it was used for, and returns the segments of its bar. All systems share one scale.
 func (v view) Parts(r *replay.Result) []Part {
 	most := 0.0
 	for _, s := range v.Systems {
@@ -47,13 +47,13 @@ func (v view) Parts(r *replay.Result) []Part {
 	return parts
 }
 
-// Area is a filled line of the pictures over time.
+// Area is a filled area in a chart over time.
 type Area struct {
 	Class string
 	Path  string
 }
 
-// Hours returns the state of a system over time, on one scale for all systems.
+// Hours returns the areas that show a system's running and wasted GPUs over time. All systems share one scale.
 func (v view) Hours(r *replay.Result) []Area {
 	hours, most := 1, v.MostGPUs()
 	for _, s := range v.Systems {
@@ -89,7 +89,7 @@ type Day struct {
 	X    float64
 }
 
-// Fits reports whether there is space for the name.
+// Fits reports whether the label fits before the right edge of the chart.
 func (d Day) Fits() bool { return d.X < width-50 }
 
 // Days returns the marks of the time axis.
@@ -104,10 +104,10 @@ func (v view) Days() (days []Day) {
 	return days
 }
 
-// Dot is one announced start time, on logarithmic axes from one second to a week.
+// Dot plots a job's announced wait against its actual wait. Both axes are logarithmic, and range from one second to a week.
 type Dot struct{ X, Y float64 }
 
-// Dots returns the announced start times.
+// Dots returns a dot for each announced start time.
 func (v view) Dots() (dots []Dot) {
 	for _, a := range v.Announcements.All {
 		dots = append(dots, Dot{position(time.Duration(a.Announced)), plotSize - position(time.Duration(a.Actual))})
@@ -115,7 +115,7 @@ func (v view) Dots() (dots []Dot) {
 	return dots
 }
 
-// Ticks returns the marks of both axes of the announced start times.
+// Ticks returns the marks for both axes of the chart of announced start times.
 func (view) Ticks() (ticks []Day) {
 	for _, d := range []time.Duration{time.Second, time.Minute, time.Hour, 24 * time.Hour} {
 		ticks = append(ticks, Day{Duration(replay.Seconds(d)), position(d)})
@@ -123,8 +123,7 @@ func (view) Ticks() (ticks []Day) {
 	return ticks
 }
 
-// TwiceWidth is the width of the band around the diagonal in which announced and actual waits differ by a factor of two
-// at most.
+// TwiceWidth returns the width of the diagonal band in which the announced and the actual wait differ by at most a factor of two.
 func (view) TwiceWidth() float64 { return position(2*time.Second) * math.Sqrt2 }
 
 func position(d time.Duration) float64 {

@@ -25,8 +25,8 @@ var style string
 type Input struct {
 	*replay.Comparison
 
-	Trace, Config string // names of the files
-	Setting       string // what was assumed, in one sentence
+	Trace, Config string // Trace and Config are file names.
+	Setting       string // Setting describes the assumptions in one sentence.
 }
 
 // Write writes the page.
@@ -93,7 +93,7 @@ func (v view) table() g.Node {
 	return h.Div(h.Class("wide"), h.Table(h.THead(h.Tr(h.Th(), names)), rows))
 }
 
-// key is an entry of a legend.
+// key returns an entry of a legend.
 func key(class, name string) g.Node { return h.Span(h.I(h.Class("key "+class)), g.Text(name)) }
 
 func picture(viewBox, label string, shapes ...g.Node) g.Node {
@@ -169,7 +169,8 @@ func (v view) announcements() g.Node {
 
 func dollars(d float64) string { return "$" + overview.Thousands(d) }
 
-// Surcharge says what the jobs cost above the lower bound even without waste. It returns "" if that is less than a dollar.
+// Surcharge explains how much the jobs would cost above the lower bound even without any waste. It returns "" if that is less
+// than a dollar.
 func Surcharge(c *replay.Comparison) string {
 	if c.Surcharge < 1 {
 		return ""
