@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// adviceAge is how long simulated changes are shown. They are simulated again only while a user looks at them.
+// adviceAge is how long simulated changes count as current. They are simulated again only while a user is looking at them.
 const adviceAge = time.Minute
 
 // advice has the simulated changes for the workloads whose pages are open.
@@ -25,8 +25,9 @@ type simulated struct {
 	changes []overview.Change
 }
 
-// changesFor returns the changes that would start a gang sooner. The first entry is the forecast without a change. It
-// returns none until they have been simulated.
+// changesFor returns the most recently simulated changes that would start a gang sooner, and starts a new simulation if they
+// are missing or old. The first entry is the forecast without a change. The result is empty until the first simulation has
+// finished.
 func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Change {
 	a := &s.advice
 	a.mu.Lock()
@@ -39,8 +40,7 @@ func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Ch
 	return last.changes
 }
 
-// simulate calls Advise, and updates the pages that are open. It never panics: the page must not stop the scheduling of
-// workloads.
+// simulate calls Advise and then updates the open pages. It recovers from panics, because a page must never stop the scheduler.
 func (s *Server) simulate(in overview.Input, id snapshot.GangID) {
 	changes, err := guard.Get("simulate changes", func() ([]overview.Change, error) { return s.Advise(in, id) })
 	if err != nil {

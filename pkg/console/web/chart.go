@@ -14,14 +14,14 @@ import (
 // A chart has a fixed height in pixels, and is as wide as its card.
 const plotTop, plotHeight = 8, 150
 
-// chart is a picture over time. All labels are outside of the plot, so that they cannot collide with the data.
+// chart plots values over time. All labels are outside the plot area, so that they cannot collide with the data.
 type chart struct {
 	// label describes the chart to screen readers.
 	label string
 	// top is the value at the upper edge, and format prints the values on the vertical axis.
 	top    float64
 	format func(float64) string
-	// bound is the value of a dashed line. There is none if it is zero.
+	// bound is the value at which a dashed line is drawn. Zero means no line.
 	bound  float64
 	ticks  []tick
 	shapes g.Node
@@ -33,7 +33,7 @@ type tick struct {
 	label string
 }
 
-// roundTop returns a round number that is at least v, and half of which is round as well.
+// roundTop returns a value for the top of an axis. It is at least v, and both it and its half are round numbers.
 func roundTop(v float64) float64 {
 	for unit := 1.0; ; unit *= 10 {
 		for _, factor := range []float64{2, 4, 6, 8, 10, 12, 16, 20, 30, 40, 50} {
@@ -59,13 +59,13 @@ func (c chart) picture() g.Node {
 		g.Map(c.ticks, func(t tick) g.Node { return t.text(plotTop + plotHeight + 20) })))
 }
 
-// text centres a label on its position, except near the edges, where half of it would stick out.
+// text centers a label on its position, except near the edges, where half of it would stick out.
 func (t tick) text(y int) g.Node {
 	anchor := choose(t.at < 5, "start", choose(t.at > 95, "end", "middle"))
 	return svg.Text(t.label, svg.Attrs{"x": svg.Percent(t.at), "y": y, "text-anchor": anchor})
 }
 
-// dayChart draws the samples of the last day as steps. It leaves out a bound that is so high that it would flatten them.
+// dayChart draws the samples of the last day as a step chart. It omits the bound if that is so high that it would flatten the samples.
 func dayChart(now time.Time, samples []overview.Sample, value func(overview.Sample) float64, bound float64, color string) (c chart) {
 	const width, period = 288.0, 24 * time.Hour
 	most := 0.0
@@ -78,7 +78,7 @@ func dayChart(now time.Time, samples []overview.Sample, value func(overview.Samp
 	c.top = roundTop(max(most, c.bound))
 	share := func(at time.Time) float64 { return max(0, 1-float64(now.Sub(at))/float64(period)) }
 	for at := now.UTC().Truncate(6 * time.Hour); share(at) > 0; at = at.Add(-6 * time.Hour) {
-		if share(at) > 0.08 && share(at) < 0.78 { // The rest is kept free for "now".
+		if share(at) > 0.08 && share(at) < 0.78 { // Stay clear of the left edge and of the label "now".
 			c.ticks = append(c.ticks, tick{100 * share(at), at.Format("15:04")})
 		}
 	}

@@ -14,8 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file has the elements that several pages use. gomponents escapes all texts and attributes, and pathOf makes every link
-// to an object.
+// This file has the elements that several pages use. gomponents escapes all text and attributes, and pathOf escapes the names in links.
 
 func div(class string, children ...g.Node) g.Node  { return h.Div(h.Class(class), g.Group(children)) }
 func span(class string, children ...g.Node) g.Node { return h.Span(h.Class(class), g.Group(children)) }
@@ -26,7 +25,7 @@ func note(text string) g.Node  { return span("small quiet", g.Text(text)) }
 
 func count(n int, noun string) g.Node { return g.Text(plan.Count(n, noun)) }
 
-// choose returns one of two values.
+// choose returns a if first is true, and b otherwise. Both values are always evaluated.
 func choose[T any](first bool, a, b T) T {
 	if first {
 		return a
@@ -42,7 +41,7 @@ func heading(id, text string, beside ...g.Node) g.Node {
 // moreLink leads from a section to the page that has the rest.
 func moreLink(path, text string) g.Node { return h.A(h.Class("more"), h.Href(path), g.Text(text)) }
 
-// section returns a card. If it is not shown, it is still there, hidden and empty, so that an update can replace it.
+// section returns a card. A card that is not shown is still rendered, hidden and empty, so that a live update can replace it.
 func section(labelledBy string, shown bool, children ...g.Node) element {
 	if !shown {
 		children = []g.Node{g.Attr("hidden")}
@@ -70,7 +69,7 @@ func perHour(d snapshot.Dollars) g.Node { return withUnit(overview.Hourly(d), "/
 // cost formats a cost per hour. It is empty for zero.
 func cost(d snapshot.Dollars) string { return choose(d != 0, overview.Hourly(d)+"/h", "") }
 
-// pill returns a short label on a coloured background. The tone is good, warn, bad or empty.
+// pill returns a short label on a colored background. The tone is good, warn, bad or empty.
 func pill(tone, text string) g.Node { return span("pill "+tone, g.Text(text)) }
 
 // column is a column of a table. The class "num" aligns it to the right, and "wide" hides it on a phone.
@@ -108,7 +107,7 @@ func pathOf(segments ...string) string {
 	return path
 }
 
-// linkTo returns the name of a queue, node or node group as a link. pages is the first segment of its path.
+// linkTo returns a link to a queue, node or node group. pages is the first segment of its path, such as "queues".
 func linkTo(pages, name string) g.Node { return h.A(h.Href(pathOf(pages, name)), g.Text(name)) }
 
 // linked returns a text in which the names of objects are links.
@@ -129,9 +128,9 @@ func linked(text message.Spans) g.Node {
 	})
 }
 
-// words returns a text in which names do not break at hyphens.
+// words renders a text so that lines do not break at the hyphens in names.
 func words(text string) g.Node {
-	const longest = 32 // A longer word would not fit a phone.
+	const longest = 32 // A longer word would not fit on a phone screen.
 	return g.Map(strings.SplitAfter(text, " "), func(w string) g.Node {
 		if strings.Contains(strings.Trim(w, "- "), "-") && len(w) <= longest {
 			return span("nowrap", g.Text(w))
@@ -147,7 +146,7 @@ func copyable(text string) g.Node {
 	return g.Group{h.Code(g.Text(text)), h.Button(h.Type("button"), g.Text("Copy"))}
 }
 
-// clock formats a time as of the cycle that the page shows.
+// clock formats a time relative to the cycle that the page shows.
 func (f frame) clock(at time.Time) string { return overview.Clock(at, f.Time) }
 
 // about formats an estimated time, which may be unknown.
@@ -158,7 +157,7 @@ func (f frame) about(at time.Time) g.Node {
 	return span("nowrap", g.Text("about "+f.clock(at)))
 }
 
-// lasting formats how long a workload runs or waits.
+// lasting formats how long a workload has been running or waiting.
 func (f frame) lasting(since time.Time) string {
 	if d := f.Time.Sub(since); d >= time.Minute {
 		return overview.Duration(d)

@@ -21,7 +21,7 @@ type view interface {
 	parts(f frame) []part
 }
 
-// element is an HTML element that can still get an ID and more classes.
+// element is an HTML element that has not been rendered yet, so it can still be given an ID and more classes.
 type element struct {
 	name, class string
 	children    g.Group
@@ -44,7 +44,7 @@ func (p part) Render(w io.Writer) error {
 	return g.El(p.name, h.ID(p.id), h.Class(p.class), p.children).Render(w)
 }
 
-// frame is what all pages have.
+// frame holds what all pages have in common.
 type frame struct {
 	Cluster string
 	// Path is the address of the page below /ui/.
@@ -63,12 +63,12 @@ func (p part) rendered() rendered { return rendered{p.id, htmlOf(p)} }
 
 func htmlOf(n g.Node) string {
 	var out strings.Builder
-	_ = n.Render(&out) // Only a writer can fail.
+	_ = n.Render(&out) // Only the writer could fail, and a strings.Builder never does.
 	return visible(out.String())
 }
 
-// visible spells out control characters. Browsers obey the ones that change the direction of text, so a single one in a user's
-// text could reverse the sentence around it.
+// visible replaces control characters with escape sequences. Browsers obey the characters that change the direction of text, so
+// a single one in a user's text could reverse the sentence around it.
 func visible(text string) string {
 	isControl := func(r rune) bool {
 		return unicode.IsControl(r) && r != '\n' && r != '\t' || r > unicode.MaxASCII && unicode.Is(unicode.Bidi_Control, r)
@@ -135,7 +135,7 @@ func (f frame) header(version string) g.Node {
 		f.live(version))
 }
 
-// hidden says what the viewer may not see.
+// hidden returns the note that says what the viewer may not see.
 func (f frame) hidden() part {
 	sentence, grant := f.Hidden.Sentence(), f.Hidden.Grant()
 	return part{"hidden", element{"section", "small quiet", g.Group{h.Aria("label", "What is hidden"),
@@ -143,7 +143,7 @@ func (f frame) hidden() part {
 		g.If(grant != "", h.P(g.Text("An administrator can show you nodes and queues: "), h.Code(g.Text(grant))))}}}
 }
 
-// live has the time of the cycle and the version of the page.
+// live returns the indicator that shows the time of the cycle. It also carries the version of the page.
 func (f frame) live(version string) part {
 	at := f.Time.UTC().Format(time.TimeOnly)
 	return part{"live", element{"span", "live small quiet", g.Group{

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// The lanes look far enough ahead for the last known start or end, within these bounds.
+	// The lanes extend far enough to show the last known start or end, within these bounds.
 	minHorizon, maxHorizon = 4 * time.Hour, 48 * time.Hour
 	maxLanes               = 12
 )
@@ -28,7 +28,7 @@ func (a timeAxis) at(t time.Time) float64 {
 	return max(0, min(100, 100*float64(t.Sub(a.Time))/float64(a.horizon)))
 }
 
-// ticks returns labels at full hours that are at least a quarter of the axis apart, which leaves room for them on a phone.
+// ticks returns labels at full hours. They are at least a quarter of the axis apart, so that they fit on a phone.
 func (a timeAxis) ticks() (ticks []tick) {
 	step := (a.horizon/4 + time.Hour - 1).Truncate(time.Hour)
 	for t := a.Time.Add(step).Round(time.Hour); a.at(t) < 90; t = t.Add(step) {
@@ -72,7 +72,7 @@ func lanes(f frame, v workloadView) g.Node {
 	}
 }
 
-// lane returns the bar of a workload, and says the same in words. A bar is pale if its end is not known.
+// lane returns the bar of a workload, and a text that says the same in words. The bar is pale if its end is not known.
 func (a timeAxis) lane(w workload) (bar g.Node, outlook string) {
 	rect := func(class string, from, until time.Time) g.Node {
 		end := choose(until.IsZero(), 100, a.at(until))

@@ -9,12 +9,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/ledger"
 )
 
-// ledgerAnswers keeps what pages have asked of the latest ledger. Each answer decodes stored days, which is too slow to repeat for
-// every update of a page. The answers are not filtered for a viewer.
+// ledgerAnswers caches the results of queries to the latest ledger. Each query decodes stored days, which is too slow to repeat
+// for every update of a page. The results are not filtered for a viewer.
 type ledgerAnswers struct {
 	mu     sync.Mutex
 	ledger *ledger.Ledger
-	// byQueues has the joined names of the queues as its key.
+	// byQueues is keyed by the names of the queues, joined with spaces.
 	byQueues map[string][]ledger.Point
 	ended    func() []ledger.Workload
 }
@@ -22,7 +22,7 @@ type ledgerAnswers struct {
 // finishedPeriod is how long finished workloads are listed.
 const finishedPeriod = 7 * ledger.Day
 
-// use discards the answers if they are from another ledger. The caller holds mu.
+// use discards the cached results if they came from a different ledger. The caller must hold mu.
 func (a *ledgerAnswers) use(l *ledger.Ledger) {
 	if a.ledger == l {
 		return
@@ -34,7 +34,8 @@ func (a *ledgerAnswers) use(l *ledger.Ledger) {
 	})
 }
 
-// series returns the cost of some queues, whose names are sorted. The start and the step must be the same for one ledger.
+// series returns the combined cost of some queues over time. The names must be sorted. start and step are not part of the cache
+// key, so they must be the same in all calls for one ledger.
 func (a *ledgerAnswers) series(l *ledger.Ledger, start time.Time, step time.Duration, queues []string) []ledger.Point {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -23,7 +23,7 @@ func (v groupView) link() g.Node {
 	return choose(v.Name != "", linkTo("node-groups", v.Name), g.Text("Other nodes"))
 }
 
-// header says what the nodes of a group cost, and which of them do not work. It needs at least one node.
+// header says what the nodes of a group cost, and how many are unusable, booting or idle. The group must have at least one node.
 func (v groupView) header(f frame) g.Node {
 	some := func(nodes int, class, text string) g.Node {
 		return g.If(nodes > 0, span("note", h.I(h.Class(v.Cells[0].shape()+" "+class)), g.Textf("%d %s", nodes, text)))
@@ -51,7 +51,7 @@ func nodeLines(cells []cell) g.Node {
 type cell struct {
 	overview.Node
 	place
-	// Key is the first letter of the queue. Only the first node of each colour has it.
+	// Key is the first letter of the queue. It is set only for the first node of each color.
 	Key string
 }
 
@@ -63,10 +63,10 @@ func (c cell) onMap() g.Node {
 	return span("first", h.B(h.Aria("hidden", "true"), g.Text(c.Key)), node)
 }
 
-// shape returns the classes of the style sheet for a node with that many GPUs.
+// shape returns the CSS classes that draw a node with this number of GPUs.
 func (c cell) shape() string { return fmt.Sprint("n n", min(max(c.GPUs, 1), 8)) }
 
-// class returns the classes of the style sheet for the node.
+// class returns the CSS classes for the node's shape, state and queue.
 func (c cell) class() string {
 	class := c.shape()
 	switch c.State {
@@ -103,7 +103,7 @@ func newGroupView(group overview.NodeGroup, places map[string]place) groupView {
 	for _, n := range group.Nodes {
 		v.Cells = append(v.Cells, newCell(n, places))
 	}
-	rank := func(c cell) int { // Nodes in use come last, sorted by colour.
+	rank := func(c cell) int { // Nodes in use come last, sorted by color.
 		if c.State == overview.NodeInUse {
 			return c.Color
 		}

@@ -128,7 +128,7 @@ func (v nodesView) parts(f frame) []part {
 	}
 }
 
-// fewNodes is the number of nodes up to which each one gets a line of text. More nodes are drawn as a map.
+// fewNodes is the largest number of nodes that are listed line by line. Larger clusters are drawn as a map.
 const fewNodes = 40
 
 func (v nodesView) card(f frame) element {

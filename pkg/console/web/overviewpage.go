@@ -47,8 +47,8 @@ func (v overviewView) parts(f frame) []part {
 	}
 }
 
-// topTeams shortens a tree of teams until it fits beside the chart. It drops the lowest levels first, and then the cheapest teams.
-// The cost that has no queue is listed only if it is at least a hundredth of the total.
+// topTeams shortens a tree of teams until it fits beside the chart. It drops the lowest levels first, and then the cheapest
+// teams. Cost without a queue is listed only if it is at least 1% of the total.
 func topTeams(m *usage.Month) []usage.Team {
 	const room = 8
 	teams := slices.DeleteFunc(slices.Clone(m.Teams), func(t usage.Team) bool {
@@ -60,7 +60,7 @@ func topTeams(m *usage.Month) []usage.Team {
 	return teams[:min(len(teams), room)]
 }
 
-// toneOf returns the colour of a problem. One that resolves itself has none.
+// toneOf returns the color of a problem. A problem that resolves itself has no color.
 func toneOf(p overview.Problem) string {
 	return map[overview.Class]string{overview.Broken: "bad", overview.KeepsWaiting: "bad", overview.Wastes: "warn"}[p.Class]
 }

@@ -38,7 +38,7 @@ func (s *Server) pages() map[string]page {
 	}
 }
 
-// show reads the state for a page.
+// show builds the frame and the view of a page for the sender of a request.
 func (s *Server) show(r *http.Request, p page) (f frame, err error) {
 	last, v, err := s.readFor(r)
 	if err != nil {
@@ -57,17 +57,17 @@ func (s *Server) servePage(w http.ResponseWriter, r *http.Request, p page) {
 	}
 	f.Path = strings.TrimPrefix(r.URL.RequestURI(), "/ui/")
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, _ = io.WriteString(w, htmlOf(f.document())) // An error means that the browser has gone.
+	_, _ = io.WriteString(w, htmlOf(f.document())) // An error means that the browser has disconnected.
 }
 
-// minUpdateInterval is the pause between two updates of a page. People do not read faster.
+// minUpdateInterval is the shortest time between two updates of a page. People could not read faster updates anyway.
 const minUpdateInterval = 250 * time.Millisecond
 
-// serveEvents sends the parts of a page that change, until the browser goes. The request names the version of the page that the
-// browser already has.
+// serveEvents streams the parts of a page as they change, until the browser disconnects. The request names the version of the
+// page that the browser already has, so that this version is not sent again.
 func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 	w.Header().Set("Content-Type", "text/event-stream")
-	sent := map[string]string{} // This has the HTML of each part.
+	sent := map[string]string{} // This has the HTML that was last sent for each part.
 	current := r.URL.Query().Get("version")
 	for {
 		next := s.next()
@@ -76,10 +76,10 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 			s.fail(w, r, err)
 		}
 		if err != nil {
-			return // The browser connects again.
+			return // The browser will reconnect.
 		}
 		parts, version := f.render()
-		// The last part has the version, and says that there is a connection.
+		// The live indicator is sent last. It carries the version, and tells the browser that the connection works.
 		for _, part := range append(parts, f.live(version).rendered()) {
 			known := sent[part.id] == part.html || version == current && part.id != "live"
 			sent[part.id] = part.html
@@ -98,14 +98,14 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 		if err := http.NewResponseController(w).Flush(); err != nil {
 			return
 		}
-		// The page is also refreshed without a cycle, to report that cycles have stopped and to follow changed permissions.
+		// The page is also refreshed when no cycle arrives, so that it can report a stalled scheduler and follow changes in permissions.
 		if !await(r, nil, minUpdateInterval) || !await(r, next, 15*time.Second) {
 			return
 		}
 	}
 }
 
-// await waits for an event or a timeout. It returns false if the browser has gone.
+// await waits for an event or a timeout. It returns false if the browser has disconnected.
 func await(r *http.Request, event <-chan struct{}, atMost time.Duration) bool {
 	timer := time.NewTimer(atMost)
 	defer timer.Stop()

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/overview"
 )
 
-// Playground describes a simulated cluster, whose overview says what to try.
+// Playground describes a simulated cluster. Its overview page suggests things to try.
 type Playground struct {
 	// Speed is the number of simulated seconds per second.
 	Speed int
@@ -18,7 +18,7 @@ type Playground struct {
 	Directory string
 	// Experiments returns what the user can try. It must not wait for the simulation.
 	Experiments func() []Experiment
-	// Run makes the change of an experiment.
+	// Run applies the experiment with the given ID.
 	Run func(id string) error
 }
 

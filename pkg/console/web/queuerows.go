@@ -13,12 +13,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// maxColor is the grey that is shared by all top-level queues beyond the seventh, and by everything that has no queue.
+// maxColor is the gray that is shared by all top-level queues after the seventh, and by everything that has no queue.
 const maxColor = 8
 
-// place is where a queue stands in the tree.
+// place is the position of a queue in the tree.
 type place struct {
-	// Color is the number of its top-level ancestor.
+	// Color is the number of the queue's top-level ancestor, starting at 1.
 	Color int
 	// Path has the names of its ancestors and its own name, separated by spaces.
 	Path string
@@ -26,7 +26,7 @@ type place struct {
 
 func (p place) colorClass() string { return fmt.Sprint("q", cmp.Or(p.Color, maxColor)) }
 
-// placesOf needs each parent before its children.
+// placesOf returns the place of each queue. The list must have each parent before its children.
 func placesOf(queues []overview.Queue) map[string]place {
 	places, top := map[string]place{}, 0
 	for _, q := range queues {
@@ -38,7 +38,7 @@ func placesOf(queues []overview.Queue) map[string]place {
 	return places
 }
 
-// queueName indents the name of a queue by its depth. A top-level queue shows its colour instead.
+// queueName indents the name of a queue by its depth. A top-level queue gets a swatch in its color instead.
 func queueName(name g.Node, depth int, at place) g.Node {
 	const maxIndent = 3
 	return div(fmt.Sprint("queue indent", min(depth, maxIndent)), g.If(depth == 0, h.I(h.Class("swatch solid "+at.colorClass()))), name)
@@ -56,9 +56,9 @@ type queueTable struct {
 }
 
 const (
-	// fewQueues is the number of queues up to which the overview shows all of them.
+	// fewQueues is the largest tree that the overview shows in full.
 	fewQueues = 12
-	// maxUnfolded is how many descendants of each top-level queue it shows in a larger tree.
+	// maxUnfolded is how many descendants of each top-level queue the overview shows in a larger tree.
 	maxUnfolded = 2
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// ErrUnauthorized is for requests without valid credentials.
+// ErrUnauthorized is returned for requests without valid credentials.
 var ErrUnauthorized = errors.New(
 	"unauthorized: pass a token or client certificate of the Kubernetes API server, as `capmgr ui` does")
 
@@ -34,8 +34,8 @@ type Server struct {
 	Now          func() time.Time
 	Log          logr.Logger
 
-	// Viewer returns what the sender of a request may see, out of some namespaces. It returns ErrUnauthorized for a
-	// request without valid credentials.
+	// Viewer returns the permissions of the sender of a request, checked for the given namespaces. It returns ErrUnauthorized
+	// if the request has no valid credentials.
 	Viewer func(r *http.Request, namespaces []string) (overview.Viewer, error)
 
 	// Advise simulates changes that start a waiting gang sooner, which may take some seconds. The first entry is the forecast
@@ -43,9 +43,9 @@ type Server struct {
 	Advise func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
 	advice advice
 
-	// Try simulates that the sender of a request creates the workloads in some YAML. It may be nil.
+	// Try simulates what would happen if the sender of a request created the workloads in some YAML manifests. It may be nil.
 	Try func(r *http.Request, manifests []byte) (*trial.Trial, error)
-	// trials has an element while a simulation runs.
+	// trials is a semaphore that allows one simulation at a time.
 	trials chan struct{}
 
 	// Ledger returns the latest ledger, or nil if there is none yet. It should return the same pointer until the ledger changes.
@@ -61,7 +61,7 @@ type Server struct {
 	history overview.History
 	// last is the last cycle. It is nil until this replica has made a decision.
 	last *overview.Input
-	// changed is closed when there is something new. It is nil while no request waits for that.
+	// changed is closed when there is something new to show. It is nil while no request is waiting.
 	changed chan struct{}
 
 	// summaryMu is held while a summary is computed, so that concurrent requests share the work. It is taken before mu.
@@ -80,7 +80,7 @@ type summary struct {
 	overview *overview.Overview
 }
 
-// Record adds a scheduling cycle. It never panics: the page must not stop the scheduling of workloads.
+// Record adds a scheduling cycle. It recovers from panics, because a page must never stop the scheduler.
 func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,11 +117,11 @@ func (s *Server) next() <-chan struct{} {
 	return s.changed
 }
 
-// errNotLeader is for replicas that do not schedule.
+// errNotLeader is returned by a replica that has not run a scheduling cycle.
 var errNotLeader = errors.New(
 	"this replica of capmgr has not decided anything: it is not the leader, or has just started")
 
-// read returns the last cycle. Later cycles do not change the result, so a slow page holds up neither a cycle nor another page.
+// read returns the summary of the last cycle. Later cycles do not modify it, so a slow page delays neither the scheduler nor other pages.
 func (s *Server) read() (summary, error) {
 	s.summaryMu.Lock()
 	defer s.summaryMu.Unlock()
@@ -145,7 +145,7 @@ func (s *Server) read() (summary, error) {
 func (s *Server) lastCycle(now time.Time) (*overview.Input, *overview.History) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// A cycle that is older than a minute is a problem of its own, which the summary has to report.
+	// Once the last cycle is more than a minute old, the summary is recomputed so that it reports the stalled scheduler.
 	if s.last == nil || s.last == s.summarized && now.Sub(s.last.Snapshot.Now) <= time.Minute {
 		return s.last, nil
 	}
@@ -185,7 +185,7 @@ func (s *Server) Handler() http.Handler {
 	return secure(gzhttp.GzipHandler(mux))
 }
 
-// secure sets the headers that keep a browser from running foreign scripts, and from sending data to other sites.
+// secure sets the headers that keep a browser from running third-party scripts or sending data to other sites.
 func secure(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -211,7 +211,7 @@ func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// fail answers with an error.
+// fail responds with an error and the matching HTTP status.
 func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusInternalServerError
 	switch {

@@ -22,10 +22,10 @@ func wholeDollars(v float64) string {
 	return "$" + overview.Thousands(v)
 }
 
-// layer is one colour of a stacked chart.
+// layer is one color in a stacked chart.
 type layer struct {
 	name, color string
-	// costs has the start of each step as its key, in Unix seconds.
+	// costs is keyed by the start of each step, in Unix seconds.
 	costs map[int64]snapshot.Dollars
 }
 
@@ -39,7 +39,7 @@ func layerOf(name, color string, series []ledger.Point, amount func(ledger.Usage
 	return l
 }
 
-// layerOfQueue has the cost of a queue and its descendants. The caller checks that the viewer may see all of it.
+// layerOfQueue returns a layer with the cost of a queue and its descendants. The caller must check that the viewer may see all of it.
 func (v spendingView) layerOfQueue(name, color string) layer {
 	series := v.answers.series(v.ledger, v.Start, v.Step, slices.Sorted(maps.Keys(overview.Subtree(v.snapshot, name))))
 	return layerOf(name, color, series, ledger.Usage.Total)
@@ -52,7 +52,7 @@ func (v spendingView) chartOfQueue(name, color string) element {
 	return v.stacked("h-month", "in "+v.Start.Month().String(), v.layerOfQueue(name, color))
 }
 
-// chartByTeam has a layer for each top-level queue that has its own colour, and one for all other cost.
+// chartByTeam returns a chart with a layer for each top-level queue that has its own color, and one layer for all other cost.
 func (v spendingView) chartByTeam() element {
 	if !v.seesAll {
 		return section("h-by-team", false)
@@ -84,7 +84,7 @@ func (v spendingView) stacked(id, subject string, layers ...layer) element {
 	if len(layers) == 0 || len(v.Series) == 0 {
 		return section(id, false)
 	}
-	// Days are drawn for the whole month, and hours for at least a day, so that the first bars are not oversized.
+	// The axis covers the whole month for daily bars, and at least one day for hourly bars, so that the first few bars are not oversized.
 	const minHours, ticks = 24, 4
 	unit, format, first, slots := "Daily", "Jan 2", v.Start, int(v.End.Sub(v.Start)/ledger.Day)
 	if v.Step < ledger.Day {

@@ -23,7 +23,7 @@ type spendingView struct {
 
 	ledger  *ledger.Ledger
 	answers *ledgerAnswers
-	// snapshot tells which workloads still have a page.
+	// snapshot is used to tell which workloads still exist and can be linked to.
 	snapshot *snapshot.Snapshot
 	// queues are the queues that the viewer may see, and seesAll is true if they may see the cost of all of them.
 	queues  []overview.Queue
@@ -34,7 +34,7 @@ type spendingView struct {
 
 func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Overview) (spendingView, error) {
 	l, v, err := s.ledgerFor(r, o)
-	if errors.Is(err, errNoLedger) { // The page fills itself as soon as there is a ledger.
+	if errors.Is(err, errNoLedger) { // The page updates itself as soon as there is a ledger.
 		return spendingView{Month: &usage.Month{}}, nil
 	}
 	if err != nil {
@@ -64,7 +64,7 @@ func (v spendingView) parts(frame) []part {
 	}
 }
 
-// money prints cents only while they matter.
+// money formats an amount. It leaves out the cents from $100 upward.
 func money(d snapshot.Dollars) string {
 	const dollar = 1_000_000
 	if d < 100*dollar {
@@ -81,7 +81,7 @@ func spent(u ledger.Usage) g.Node {
 	return h.Span(h.Title(money(u.Estimated.Cost)+" of this is an estimate"), g.Text("~"+money(u.Total().Cost)))
 }
 
-// percentOf returns the share of a part in the cost of a whole.
+// percentOf formats the cost of a part as a percentage of the cost of the whole.
 func percentOf(part, whole ledger.Amount) string {
 	return fmt.Sprintf("%.0f%%", 100*float64(part.Cost)/float64(max(1, whole.Cost)))
 }
@@ -196,7 +196,7 @@ func spendingBar(s usage.Spending, scale snapshot.Dollars, at place) g.Node {
 	return b.picture(at)
 }
 
-// categoryTexts name the categories of the ledger for people who have not read about them.
+// categoryTexts describes the ledger's categories for people who have not read the documentation.
 var categoryTexts = [ledger.NumCategories]string{
 	ledger.Used:      "used by workloads",
 	ledger.Idle:      "held but idle",
@@ -206,7 +206,7 @@ var categoryTexts = [ledger.NumCategories]string{
 	ledger.Lost:      "work lost in restarts",
 }
 
-// mainWaste returns the category in which most was wasted.
+// mainWaste returns the category with the most waste.
 func mainWaste(u ledger.Usage) ledger.Category {
 	worst := ledger.Idle
 	for c := range ledger.NumCategories {

@@ -9,8 +9,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// serveStatus lets capmgr explain show the names that the sender may see, but that are hidden in the status on the
-// workload.
+// serveStatus serves the full status of a workload to capmgr explain. It includes names that the sender may see but that are
+// hidden in the status on the workload.
 func (s *Server) serveStatus(w http.ResponseWriter, r *http.Request) {
 	last, v, err := s.readFor(r)
 	if err != nil {

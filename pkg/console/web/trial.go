@@ -12,16 +12,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// maxManifests is the size of the manifests of new workloads, in bytes. Objects in the API server are smaller.
+// maxManifests is the size limit for the manifests in a trial, in bytes. The API server does not accept larger objects either.
 const maxManifests = 3 << 20
 
-// ErrInvalid is for requests that cannot be served as they are.
+// ErrInvalid is returned for requests that the client has to correct.
 var ErrInvalid = errors.New("invalid request")
 
-// serveTrial simulates that the client creates workloads. One simulation runs at a time, followed by an equally long
-// pause, so that clients cannot use more than half a processor core.
+// serveTrial simulates what would happen if the client created some workloads. Only one simulation runs at a time, and each is
+// followed by an equally long pause, so that clients cannot use more than half a CPU core.
 func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
-	last, v, err := s.readFor(r) // before the request can take memory, or the only place for simulations
+	last, v, err := s.readFor(r) // Authenticate before the request can use memory or the only simulation slot.
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -48,7 +48,7 @@ func (s *Server) serveTrial(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// tryAndRelease runs a simulation. However that ends, it releases the slot in s.trials after an equally long pause.
+// tryAndRelease runs a simulation. Whether or not it succeeds, the slot in s.trials is released after a pause as long as the simulation.
 func (s *Server) tryAndRelease(r *http.Request, manifests []byte) (*trial.Trial, error) {
 	began := time.Now()
 	defer func() { time.AfterFunc(time.Since(began), func() { <-s.trials }) }()

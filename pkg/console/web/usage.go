@@ -13,7 +13,7 @@ import (
 
 var errNoLedger = errors.New("capmgr has not read its ledger yet. If this lasts for more than a minute, see the capmgr log")
 
-// latestLedger returns nil if there is no ledger yet.
+// latestLedger returns the latest ledger, or nil if there is none yet.
 func (s *Server) latestLedger() *ledger.Ledger {
 	if s.Ledger == nil {
 		return nil
@@ -24,8 +24,8 @@ func (s *Server) latestLedger() *ledger.Ledger {
 	return nil
 }
 
-// ledgerFor returns the ledger, and what the sender of a request may see of it. The caller has authenticated the request, so
-// that a stranger cannot make the manager decode the ledger.
+// ledgerFor returns the ledger, and what the sender of a request may see of it. The caller must have authenticated the request,
+// so that a stranger cannot make the manager decode the ledger.
 func (s *Server) ledgerFor(r *http.Request, o *overview.Overview) (*ledger.Ledger, overview.Viewer, error) {
 	l := s.latestLedger()
 	if l == nil {

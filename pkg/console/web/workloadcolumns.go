@@ -17,7 +17,7 @@ var (
 	costColumn = textColumn("Cost", "num", func(w workload) string { return cost(w.Hourly) })
 )
 
-// queueColumn links to the queues that have a place, because these are the ones that the viewer may open.
+// queueColumn shows the queue of each workload. It links only to the queues in places, because the viewer may not open any others.
 func queueColumn(places map[string]place, class string) column[workload] {
 	return column[workload]{"Queue", class, func(w workload) g.Node {
 		at, opens := places[w.Queue]

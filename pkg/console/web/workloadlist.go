@@ -20,7 +20,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// maxListed limits the rows of the list, which is sent again whenever one of them changes.
+// maxListed limits the number of rows, because the whole list is sent again whenever one row changes.
 const maxListed = 500
 
 // listed is a row of the list of workloads.
@@ -34,7 +34,7 @@ type listed struct {
 
 func (w listed) object() message.Object { return w.Name[0].Object }
 
-// workloadsView lists workloads. Its address has the filters q, queue and state, and the column to sort by.
+// workloadsView lists workloads. The query parameters q, queue and state filter the list, and sort names the column to sort by.
 type workloadsView struct {
 	query  url.Values
 	rows   []listed
@@ -49,7 +49,7 @@ func (v workloadsView) showsFinished() bool { return v.query.Get("state") == "fi
 
 func (s *Server) viewWorkloads(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
 	v := workloadsView{query: r.URL.Query(), places: placesOf(o.QueuesFor(viewer))}
-	v.query.Del("version") // The request for updates adds it, and links must be the same with and without it.
+	v.query.Del("version") // Requests for updates add this parameter, and it must not end up in links.
 	var err error
 	if v.showsFinished() {
 		v.rows, err = s.finishedFor(r, o)
@@ -89,7 +89,7 @@ func currentFor(in overview.Input, viewer overview.Viewer) []listed {
 	return append(waiting, others...)
 }
 
-// finishedFor returns the workloads of the viewer that have finished recently, the latest first.
+// finishedFor returns the viewer's recently finished workloads, newest first.
 func (s *Server) finishedFor(r *http.Request, o *overview.Overview) (rows []listed, _ error) {
 	l, viewer, err := s.ledgerFor(r, o)
 	if err != nil {
@@ -201,7 +201,7 @@ func dashboardLink(w listed) g.Node {
 	return g.If(w.HasDashboard, moreLink(pathOf("workloads", o.Namespace, strings.ToLower(o.Kind), o.Name)+"#dashboard", "Ray dashboard"))
 }
 
-// table sorts the rows by the column that the address names. A minus before its key reverses the order.
+// table renders the rows, sorted by the column in the sort parameter. A minus sign before the column's key reverses the order.
 func (v workloadsView) table(f frame) g.Node {
 	key, isReversed := strings.CutPrefix(v.query.Get("sort"), "-")
 	rows, headers := slices.Clone(v.rows), map[string]g.Node{}

@@ -21,7 +21,7 @@ import (
 type workloadView struct {
 	*overview.WorkloadDetails
 
-	// Changes would start it sooner. The first entry is the forecast without a change.
+	// Changes lists the changes that would start the workload sooner. The first entry is the forecast without a change.
 	Changes []overview.Change
 	// Lost is the cost of the work that restarts have destroyed.
 	Lost snapshot.Dollars
@@ -34,7 +34,7 @@ func (s *Server) viewWorkload(r *http.Request, viewer overview.Viewer, in overvi
 	}
 	v := workloadView{WorkloadDetails: w}
 	if l := s.latestLedger(); l != nil {
-		// The ledger also knows the runs before a restart, but may be a minute behind.
+		// The ledger also includes earlier runs of a restarted workload, but may be a minute behind.
 		charged := usage.ChargedTo(l, in.Snapshot, w.Object.GangID())
 		v.Cost, v.Lost = max(v.Cost, charged.Total().Cost), charged.Parts[ledger.Lost].Cost
 	}
