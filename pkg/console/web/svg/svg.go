@@ -1,4 +1,4 @@
-// Package svg makes the elements of pictures in web pages.
+// Package svg builds the SVG elements for charts in web pages.
 package svg
 
 import (
@@ -12,7 +12,7 @@ import (
 // Attrs are the attributes of an element. Floating-point numbers get one decimal, and empty strings are left out.
 type Attrs map[string]any
 
-// El returns an element.
+// El returns an SVG element. Its attributes are sorted, so that the output is deterministic.
 func El(name string, attrs Attrs, children ...g.Node) g.Node {
 	var all g.Group
 	for _, key := range slices.Sorted(maps.Keys(attrs)) {
