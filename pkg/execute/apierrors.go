@@ -11,8 +11,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// isDefinite reports whether the API server answered that a write was not made. After a lost connection, a timeout or
-// an internal error, the write may have been made.
+// isDefinite reports whether an error proves that a write did not happen. After a lost connection, a timeout or an internal
+// error, the write may still have happened.
 func isDefinite(err error) bool {
 	switch apierrors.ReasonForError(err) {
 	case metav1.StatusReasonNotFound, metav1.StatusReasonConflict,
@@ -30,25 +30,25 @@ func isRejected(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 }
 
-// wouldFailAgain reports whether repeating a step at once is pointless, because its input has caused the error.
+// wouldFailAgain reports whether an error was caused by the input of a step, so that retrying the step immediately is pointless.
 func wouldFailAgain(err error) bool { return isRejected(err) || errors.Is(err, guard.ErrPanic) }
 
 // staleError means that an object has changed since the plan was made.
 type staleError string
 
-// Error returns the difference.
+// Error describes what has changed.
 func (s staleError) Error() string { return string(s) }
 
 func stalef(format string, args ...any) error { return staleError(fmt.Sprintf(format, args...)) }
 
-// isStale reports whether an object has changed since the plan was made, or since it was read: the test of a
-// JSON patch fails with Invalid.
+// isStale reports whether an error means that an object has changed since it was read or since the plan was made. Invalid is
+// included because the API server returns it when a test in a JSON patch fails.
 func isStale(err error) bool {
 	var s staleError
 	return errors.As(err, &s) || apierrors.IsInvalid(err) || apierrors.IsConflict(err) || apierrors.IsNotFound(err)
 }
 
-// messageOf returns what the API server said, for the status of a workload.
+// messageOf returns the API server's message as one short line that fits into the status of a workload.
 func messageOf(err error) string {
 	const maxLength = 300
 	text := err.Error()

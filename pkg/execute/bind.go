@@ -38,7 +38,7 @@ type binder struct {
 	claims  *claimAllocator
 	history *bindHistory
 
-	// slots limits the number of pods that are being bound at once, over all gangs.
+	// slots limits how many pods are bound concurrently, across all gangs.
 	slots chan struct{}
 }
 
@@ -62,7 +62,7 @@ type gangBind struct {
 	before *snapshot.Gang
 	// evicts is true if the plan evicts other pods for the gang.
 	evicts bool
-	// minimum is the value of MinimumWhenBoundAnnotation.
+	// minimum is the value that the pods get for MinimumWhenBoundAnnotation.
 	minimum string
 	// protected has the UIDs of the pods that other autoscalers must not evict.
 	protected map[string]bool
@@ -72,9 +72,9 @@ type gangBind struct {
 	// volumes is nil if no claim needs a volume, or if none could be chosen. In that case, volumeError says why.
 	volumes     *fit.PodVolumes
 	volumeError error
-	// gpus has the shared GPU of each GPU group.
+	// gpus maps each GPU group to the shared GPU that it was given.
 	gpus map[string]string
-	// missing describes the volume or shared GPU for which the gang has waited in vain, if any.
+	// missing describes the volume or shared GPU that the gang waited for and did not get. It is zero if nothing was missing.
 	missing snapshot.StartFailure
 
 	mu     sync.Mutex
@@ -84,12 +84,12 @@ type gangBind struct {
 	errs []error
 }
 
-// start binds gangs in the background, so that the next cycle does not wait for the API server. From now on, the cache
-// assumes that their pods are bound. A gang is skipped if one of its assignments is stale, or if an earlier bind for it
-// is still running.
+// start binds gangs in the background, so that the next cycle does not wait for the API server. From now on, the cache assumes
+// that their pods are bound. A gang is skipped if one of its assignments is stale, or if an earlier bind for it is still
+// running.
 //
-// It returns the UIDs of the gangs that have to wait for volumes. The plan says that they are running, which is not
-// true yet.
+// The result has the UIDs of the gangs that must first wait for volumes. The plan describes these gangs as running, so their
+// statuses must not be written yet.
 func (b *binder) start(ctx context.Context, binds []plan.Bind, p *plan.Plan) (waiting map[string]bool) {
 	waiting = map[string]bool{}
 	for _, step := range binds {
@@ -109,7 +109,7 @@ func (b *binder) start(ctx context.Context, binds []plan.Bind, p *plan.Plan) (wa
 
 func bindKey(gangUID string) string { return "bind " + gangUID }
 
-// isBinding reports whether pods of a gang are being bound, or their bind backs off after a panic.
+// isBinding reports whether a gang is being bound, or whether its bind is backing off after a panic.
 func (b *binder) isBinding(gangUID string) bool {
 	return b.tasks.isBusy(bindKey(gangUID))
 }
@@ -170,7 +170,7 @@ func (b *binder) prepareBind(ctx context.Context, g *gangBind) error {
 	return b.checkNodes(g.Assignments) // The nodes may have changed during the wait.
 }
 
-// assumeBound assumes all pods of a gang to be bound, or none if one of the assignments is stale.
+// assumeBound tells the cache that all pods of a gang are bound. If any assignment is stale, it changes nothing and returns false.
 func (b *binder) assumeBound(step plan.Bind) bool {
 	for _, a := range step.Assignments {
 		if obstacle := b.cache.BindObstacle(types.UID(a.UID), a.Node); obstacle != "" {
@@ -268,14 +268,14 @@ func (b *binder) reportBound(step plan.Bind) {
 	}
 	b.log.Info("Bound pods", "gang", step.Gang.String(), "queue", step.Queue, "pods", len(step.Assignments))
 	text := fmt.Sprintf("Bound %s: %s", countPods(len(step.Assignments)), strings.Join(pods, ", "))
-	if step.Gang.Kind == "Pod" { // These are the words of kube-scheduler.
+	if step.Gang.Kind == "Pod" { // This message matches the one that kube-scheduler records.
 		text = fmt.Sprintf("Successfully assigned %s/%s", step.Gang.Namespace, strings.Join(pods, ", "))
 	}
 	b.event(step.Gang, "Normal", "Scheduled", message.Plain(text))
 }
 
-// hasMinimum reports whether every group of a gang has its minimum of bound pods, apart from the pods that cannot be
-// created yet.
+// hasMinimum reports whether every group of a gang has its minimum number of bound pods. Pods that cannot be created yet are
+// counted as if they were bound.
 func hasMinimum(g *snapshot.Gang) bool {
 	bound := map[string]int{}
 	for _, p := range g.Members {

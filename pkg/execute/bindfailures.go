@@ -13,8 +13,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// handleFailure deals with a gang of which some or all pods were not bound. After a transient error, the next plan
-// binds the rest. After a rejection, the gang is rolled back.
+// handleFailure cleans up after a bind that failed for some or all pods of a gang. After a transient error, the next plan binds
+// the remaining pods. After a rejection, the gang is rolled back.
 func (b *binder) handleFailure(ctx context.Context, g *gangBind) {
 	if ctx.Err() == nil {
 		b.log.Error(errors.Join(g.errs...), "Failed to bind pods", "gang", g.Gang.String(), "queue", g.Queue)
@@ -69,13 +69,13 @@ func (b *binder) forgetBind(ctx context.Context, a plan.Assignment) {
 		b.tasks.retry(ctx, func() error {
 			return b.claims.release(ctx, a)
 		}, "Failed to release resource claims; will retry", "pod", a.Namespace+"/"+a.Pod)
-		// The pod must not be pending any earlier, because its next bind allocates the same claims.
+		// The pod may only become pending again once its claims are released, because its next bind allocates the same claims.
 		b.cache.ForgetAssumedBind(types.UID(a.UID))
 	})
 }
 
-// confirmBind finds out whether a bind that got no answer was made. Until then, the cache assumes that the pod is
-// bound, so that its resources are not allocated to another pod.
+// confirmBind finds out whether a bind that got no response has succeeded. Until that is known, the cache assumes that the pod
+// is bound, so that its resources are not allocated to another pod.
 func (b *binder) confirmBind(ctx context.Context, a plan.Assignment) {
 	b.tasks.retry(ctx, func() error {
 		pod, err := b.kube.CoreV1().Pods(a.Namespace).Get(ctx, a.Pod, metav1.GetOptions{})
@@ -87,8 +87,9 @@ func (b *binder) confirmBind(ctx context.Context, a plan.Assignment) {
 	}, "Failed to get pod after an unconfirmed bind; will retry", "pod", a.Namespace+"/"+a.Pod)
 }
 
-// rollBack evicts the pods that a rejected bind has left on nodes. A gang that already had running pods keeps all of
-// them, unless it has never reached its minimum and its grace period is over.
+// rollBack evicts the pods that were bound before another pod of their gang was rejected. If the gang was already running some
+// pods, nothing is evicted. The exception is a gang that has never reached its minimum and whose grace period is over: it loses
+// its earlier pods too.
 func (b *binder) rollBack(ctx context.Context, g *gangBind) {
 	id := g.Gang.GangID()
 	running, expired := b.runningPods(g.before)
@@ -105,7 +106,8 @@ func (b *binder) rollBack(ctx context.Context, g *gangBind) {
 	}
 }
 
-// runningPods returns the bound pods of a gang, and whether it has been bound in part for longer than its grace period.
+// runningPods returns the bound pods of a gang. expired is true if the gang has never reached its minimum, and has been partly
+// bound for longer than its grace period.
 func (b *binder) runningPods(g *snapshot.Gang) (pods []plan.Assignment, expired bool) {
 	if g == nil {
 		return nil, false
@@ -119,8 +121,8 @@ func (b *binder) runningPods(g *snapshot.Gang) (pods []plan.Assignment, expired 
 		g.BelowMinimumGrace >= 0 && b.now().Sub(g.BelowMinimumSince) >= g.BelowMinimumGrace
 }
 
-// evictUnlessComplete evicts a pod, and retries until that succeeds or its gang has reached its minimum: a
-// PodDisruptionBudget may block the eviction for that long.
+// evictUnlessComplete evicts a pod, and retries until that succeeds. A PodDisruptionBudget may block the eviction for a long
+// time, so the attempts stop if the gang reaches its minimum in the meantime.
 func (b *binder) evictUnlessComplete(
 	ctx context.Context, gang snapshot.GangID, p plan.PodRef, failed []plan.Assignment,
 ) {

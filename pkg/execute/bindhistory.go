@@ -59,7 +59,7 @@ func (h *bindHistory) failures(gang snapshot.GangID) int {
 	return 0
 }
 
-// wasRejected reports whether one of the failed binds of a gang was rejected for this pod.
+// wasRejected reports whether the API server rejected this pod in one of the gang's failed binds.
 func (h *bindHistory) wasRejected(gang snapshot.GangID, podUID string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -21,7 +21,7 @@ type bufferStatusWriter struct {
 	conditions conditionApplier
 }
 
-// submit writes the conditions that have changed in the background.
+// submit starts background writes for the conditions that have changed.
 func (w *bufferStatusWriter) submit(ctx context.Context, reports []plan.BufferStatus) {
 	for _, r := range reports {
 		if r.Default {

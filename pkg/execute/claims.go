@@ -25,8 +25,8 @@ type claimAllocator struct {
 	kube kubernetes.Interface
 }
 
-// allocate gives devices to the resource claims of a pod and reserves the claims for it, as kube-scheduler does
-// before it binds a pod. Without that, the kubelet does not start the pod.
+// allocate writes the chosen devices into a pod's ResourceClaims and reserves the claims for the pod, as kube-scheduler does
+// before a bind. The kubelet does not start a pod whose claims are not reserved for it.
 func (c *claimAllocator) allocate(ctx context.Context, a plan.Assignment) error {
 	for _, allocation := range a.Claims {
 		extended := allocation.Claim == ""
@@ -61,8 +61,8 @@ func (c *claimAllocator) allocate(ctx context.Context, a plan.Assignment) error 
 	return nil
 }
 
-// extendedClaimName returns the name of the claim for the GPUs that the containers of a pod request as a resource. It
-// is always the same for a pod, so that a repeated bind finds the claim of the first one.
+// extendedClaimName returns the name of the ResourceClaim for a pod that requests GPUs as an extended resource. The name
+// depends only on the pod, so a repeated bind finds the claim that the first attempt created.
 func extendedClaimName(a plan.Assignment) string {
 	const longest = 253 - len("-gpus-") - 8
 	return a.Pod[:min(len(a.Pod), longest)] + "-gpus-" + a.UID[:min(len(a.UID), 8)]
@@ -88,8 +88,8 @@ func (c *claimAllocator) createExtendedClaim(
 	return claim, err
 }
 
-// allocateClaim writes the allocation and the reservation. An allocation that is left from a bind that failed is
-// removed first, because it cannot be changed.
+// allocateClaim writes the allocation of a claim and reserves the claim for the pod. Allocations are immutable, so one that a
+// failed bind has left behind is removed first.
 func (c *claimAllocator) allocateClaim(ctx context.Context, a plan.Assignment, allocation snapshot.ClaimAllocation) error {
 	return c.updateClaim(ctx, a.Namespace, allocation, func(
 		claim *resourcev1.ResourceClaim,
@@ -120,7 +120,7 @@ func (c *claimAllocator) allocateClaim(ctx context.Context, a plan.Assignment, a
 	})
 }
 
-// updateClaim calls change with the latest version of a claim, and again after a conflict.
+// updateClaim calls change with the latest version of a claim, and starts over after a conflict.
 func (c *claimAllocator) updateClaim(
 	ctx context.Context, namespace string, allocation snapshot.ClaimAllocation,
 	change func(*resourcev1.ResourceClaim) (*resourcev1.ResourceClaim, error),
@@ -144,7 +144,7 @@ func isUsedByOthers(claim *resourcev1.ResourceClaim, podUID string) bool {
 	})
 }
 
-// release frees the devices of a pod that was not bound. For a deleted pod, kube-controller-manager does that.
+// release frees the devices of a pod that was not bound. The devices of deleted pods are freed by kube-controller-manager.
 func (c *claimAllocator) release(ctx context.Context, a plan.Assignment) error {
 	for _, allocation := range a.Claims {
 		if allocation.Claim == "" {

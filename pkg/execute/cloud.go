@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// cloudAccess has the providers of the node groups.
+// cloudAccess gives the parts of the executor access to the providers of the node groups.
 type cloudAccess struct {
 	providers map[v1alpha1.Provider]cloud.Provider
 	refresh   func(context.Context) error

@@ -38,7 +38,7 @@ type Config struct {
 	GPUHolders sharing.HolderConfig
 	// StateConfigMap is where the state for the next leader is saved.
 	StateConfigMap types.NamespacedName
-	// EvictOnRebalanceRecommendation treats a rebalance recommendation like the notice of an interruption.
+	// EvictOnRebalanceRecommendation treats a rebalance recommendation like an interruption notice.
 	EvictOnRebalanceRecommendation bool
 
 	Cache *state.Cache
@@ -46,7 +46,7 @@ type Config struct {
 	Now   func() time.Time
 }
 
-// New returns an executor. Each part gets the clients and the other parts that it needs, and no others.
+// New returns an executor. Each of its parts gets only the clients and the other parts that it needs.
 func New(c Config) *Executor {
 	env := newEnvironment(c)
 	store := newStateStore(env, c.Kube, c.StateConfigMap)

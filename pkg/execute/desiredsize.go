@@ -20,7 +20,7 @@ type sizeCorrector struct {
 	*environment
 	cloud *cloudAccess
 
-	// mismatchSince has, for each node group, the time since which its desired size differs from its number of instances.
+	// mismatchSince records when the desired size of each node group began to differ from its number of instances.
 	mismatchSince map[string]time.Time
 }
 
@@ -44,7 +44,7 @@ func (c *sizeCorrector) correctAll(ctx context.Context) {
 			continue
 		}
 		if c.now().Sub(since) >= mismatchTimeout {
-			delete(c.mismatchSince, g.Name) // An attempt that fails is repeated after the same time.
+			delete(c.mismatchSince, g.Name) // If the correction fails, it is tried again after another mismatchTimeout.
 			c.correct(ctx, g)
 		}
 	}

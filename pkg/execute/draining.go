@@ -14,11 +14,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
-// RayHeads gives access to the heads of RayClusters, by the UID of the RayCluster.
+// RayHeads gives access to the heads of RayClusters. A head is identified by the UID of its RayCluster.
 type RayHeads interface {
 	// Drain asks a Ray node to accept no more work.
 	Drain(ctx context.Context, uid string, r gcs.DrainRequest) (gcs.Drained, error)
-	// Last returns the last answer of a head, and false if the head is not polled.
+	// Last returns the latest response of a head. It returns false if the head is not being polled.
 	Last(uid string) (gcs.HeadStatus, bool)
 }
 
@@ -33,7 +33,7 @@ type workerDrainer struct {
 	heads RayHeads
 }
 
-// isEnabled reports whether Ray heads can be asked at all.
+// isEnabled reports whether Ray heads are polled. Workers cannot be drained otherwise.
 func (d *workerDrainer) isEnabled() bool { return d.heads != nil }
 
 // drainOrder names the Ray workers that a resize or an eviction removes.
@@ -44,11 +44,14 @@ type drainOrder struct {
 	reason   message.Text
 }
 
-// drain drains workers, and returns those that may be deleted. An idle worker that is busy again stays. A preempted
-// worker has until the deadline to finish its work, and is deleted without a drain if the head does not answer.
+// drain drains workers and returns the ones that may be deleted.
+//
+// A worker that was chosen because it was idle is kept if it has become busy again, and so are the other hosts of its replica.
+// A preempted worker has until the deadline to finish its work. If the head does not respond, that worker is deleted without a
+// drain.
 func (d *workerDrainer) drain(ctx context.Context, order drainOrder) ([]plan.RemovedWorker, error) {
 	var finishing []plan.RemovedWorker
-	busy, accepted := map[string]bool{}, map[string]bool{} // The keys are replicas.
+	busy, accepted := map[string]bool{}, map[string]bool{} // Both maps are keyed by replica.
 	for _, r := range order.workers {
 		replica := replicaOf(r)
 		if busy[replica] {
@@ -59,7 +62,8 @@ func (d *workerDrainer) drain(ctx context.Context, order drainOrder) ([]plan.Rem
 			busy[replica] = !accepted[replica]
 			continue
 		}
-		// The other hosts of an accepted replica are preempted: the replica is lost already.
+		// Once one host of an idle replica has accepted the drain, the replica is lost anyway. Its other hosts are therefore
+		// drained like preempted workers, which cannot refuse.
 		if r.Drain != plan.DrainNone && d.drainPreempted(ctx, order, r) {
 			finishing = append(finishing, r)
 		}
@@ -77,9 +81,9 @@ func (d *workerDrainer) drain(ctx context.Context, order drainOrder) ([]plan.Rem
 	}), nil
 }
 
-// drainRejoined drains a worker again if it has joined the Ray cluster again: a drained Ray node exits, and the kubelet
-// may restart its container before the pod is deleted. It returns false if the worker was idle and has been given work
-// since.
+// drainRejoined drains a worker a second time if it has rejoined the Ray cluster. This can happen because a drained Ray node
+// exits, and the kubelet may restart its container before the pod is deleted. It returns false if the worker was chosen for
+// being idle and has been given work since.
 func (d *workerDrainer) drainRejoined(ctx context.Context, order drainOrder, r plan.RemovedWorker) bool {
 	if r.Drain == plan.DrainNone || !d.isEnabled() {
 		return true
@@ -97,7 +101,7 @@ func (d *workerDrainer) drainRejoined(ctx context.Context, order drainOrder, r p
 	return true
 }
 
-// drainIdle drains a worker if it is still idle.
+// drainIdle drains a worker if it is still idle, and reports whether Ray accepted the drain.
 func (d *workerDrainer) drainIdle(ctx context.Context, order drainOrder, r plan.RemovedWorker) bool {
 	answer, err := d.drainRayNode(ctx, order, gcs.DrainRequest{Node: r.RayNode, Reason: gcs.IdleTermination})
 	switch {
@@ -155,8 +159,8 @@ func (d *workerDrainer) awaitFinished(ctx context.Context, order drainOrder, wor
 	return nil
 }
 
-// finished reports whether the head has answered since the drain that the workers are gone or idle. A draining Ray node
-// is never reported as idle: it exits when its work ends.
+// finished reports whether the head has confirmed, in a response newer than the drain, that all workers are gone or idle. A
+// draining Ray node is never reported as idle, because it exits as soon as its work ends.
 func (d *workerDrainer) finished(order drainOrder, workers []plan.RemovedWorker, drained time.Time) bool {
 	status, ok := d.heads.Last(order.cluster.UID)
 	if !ok || !status.Known() || !status.At.After(drained) {

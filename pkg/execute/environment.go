@@ -13,8 +13,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// environment is what every part of the executor works with. It has no client for the API server or the cloud: a part
-// gets the clients that it needs as fields of its own.
+// environment holds what all parts of the executor share. It deliberately has no client for the API server or the cloud. Each
+// part has its own fields for the clients that it needs.
 type environment struct {
 	cache   *state.Cache
 	log     logr.Logger
@@ -35,7 +35,7 @@ func newEnvironment(c Config) *environment {
 	}
 }
 
-// event records an event on an object, rendered for the users of its namespace. kind is Normal or Warning.
+// event records an event on an object. The text is rendered for the users of the object's namespace, and kind is Normal or Warning.
 func (e *environment) event(o snapshot.ObjectRef, kind, reason string, text message.Text) {
 	ref := &corev1.ObjectReference{
 		APIVersion: o.APIVersion,

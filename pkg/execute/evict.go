@@ -24,14 +24,13 @@ import (
 )
 
 const (
-	// evictionRetryInterval is the time after a failed eviction until a plan may evict the pod again.
+	// evictionRetryInterval is how long after a failed eviction a plan may try to evict the pod again.
 	evictionRetryInterval = time.Second
 	// rejectedEvictionBackoff replaces evictionRetryInterval if the eviction was rejected or has panicked.
 	rejectedEvictionBackoff = time.Minute
 )
 
-// evictor evicts pods. If an eviction fails, it takes back what it has told the cache, so that a later plan can try
-// again.
+// evictor evicts pods. If an eviction fails, the evictor reverts what it has told the cache, so that a later plan can try again.
 type evictor struct {
 	*environment
 	kube    kubernetes.Interface
@@ -89,7 +88,7 @@ func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[sna
 	return before
 }
 
-// restorePreemptions reverts RecordEvictions for the gangs for which no pod was evicted, so that they may try again.
+// restorePreemptions reverts RecordEvictions for each preemptor whose evictions have all failed, so that it may preempt again.
 func (e *evictor) restorePreemptions(
 	steps []plan.Evict, failed []types.UID, before map[snapshot.GangID]state.Preemption,
 ) {
@@ -114,8 +113,7 @@ func (e *evictor) drainBeforeEviction(ctx context.Context, s plan.Evict) {
 	}
 }
 
-// evictAll evicts the pods of all steps. It returns the pods that were not evicted, and the time until they may be
-// tried again.
+// evictAll evicts the pods of all steps. It returns the pods that were not evicted, and how long to wait before trying them again.
 func (e *evictor) evictAll(ctx context.Context, steps []plan.Evict) (failed []types.UID, retry time.Duration) {
 	retry = evictionRetryInterval
 	var group errgroup.Group
@@ -163,7 +161,7 @@ func (e *evictor) evictAll(ctx context.Context, steps []plan.Evict) (failed []ty
 	return failed, retry
 }
 
-// evictAndReport evicts one pod of a step, and reports it if that fails.
+// evictAndReport evicts one pod of a step. It logs a failure, and records an event if a PodDisruptionBudget is the cause.
 func (e *evictor) evictAndReport(ctx context.Context, s plan.Evict, p plan.PodRef) error {
 	var err error
 	if s.IgnoresBudgets {
@@ -208,8 +206,8 @@ func evictionError(p plan.PodRef, err error) error {
 	return fmt.Errorf("evict pod %s/%s: %w", p.Namespace, p.Name, err)
 }
 
-// markDisrupted sets the condition that the Eviction API would set, by which the podFailurePolicy of a Job tells a
-// disruption from a failure. The pod is deleted even if that fails.
+// markDisrupted sets the DisruptionTarget condition, as the Eviction API would. A Job's podFailurePolicy uses this condition to
+// tell a disruption from a failure. Errors are only logged, because the pod has to be deleted in any case.
 func (e *evictor) markDisrupted(ctx context.Context, p plan.PodRef) {
 	patch := fmt.Appendf(nil,
 		`{"metadata":{"uid":%q},"status":{"conditions":[{"type":%q,"status":"True","reason":%q,"lastTransitionTime":%q}]}}`,

@@ -44,17 +44,16 @@ type Executor struct {
 	conflicts *conflictDetector
 	suspender *suspender
 
-	// failedSteps has the back-off of the steps that Execute waits for.
+	// failedSteps tracks the back-off of the steps that Execute runs synchronously.
 	failedSteps failures
 }
 
-// executeTimeout limits the calls that Execute waits for, so that an API server that does not answer cannot block the
-// next plan.
+// executeTimeout limits the synchronous calls of Execute, so that an unresponsive API server cannot block the next plan.
 const executeTimeout = 30 * time.Second
 
 // execution is the state of one call of Execute.
 type execution struct {
-	// These steps are collected, and started together after all others. The terminations are grouped by node group.
+	// These steps are collected and then started together, after all other steps. The terminations are keyed by node group.
 	binds        []plan.Bind
 	evictions    []plan.Evict
 	terminations map[string][]plan.TerminateNode
@@ -63,12 +62,12 @@ type execution struct {
 	unfinished map[types.UID]bool
 
 	// uncounted is true if there may be purchases that the plan did not count against the scaling limits. Nothing more is
-	// bought until a plan does.
+	// bought until a later plan has counted them.
 	uncounted bool
 }
 
-// Execute carries out the steps of a plan in order. It skips stale steps, and returns the errors of those that have
-// failed. Background work ends with ctx, which must be done when the leadership is lost.
+// Execute carries out the steps of a plan in order. It skips stale steps and returns the errors of failed steps. Background
+// work runs until ctx is done, so the caller must cancel ctx when the leadership is lost.
 func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	callCtx, cancel := context.WithTimeout(ctx, executeTimeout)
 	defer cancel()
@@ -98,8 +97,8 @@ func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	return errors.Join(errs...)
 }
 
-// executeStep carries out one step, or adds it to those that are carried out together. callCtx limits the calls that it
-// waits for.
+// executeStep carries out one step, or adds it to run if it is started later with other steps of its kind. Synchronous calls
+// use callCtx, and background work uses ctx.
 func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, run *execution) error {
 	switch s := step.(type) {
 	case plan.CreateCapacityRequest:
@@ -120,7 +119,7 @@ func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, run
 		return err
 	case plan.Resume:
 		wait, err := e.attempt("resume "+s.Object.UID, func() error { return e.suspender.resume(callCtx, s) })
-		if wait > 0 { // Other gangs get the capacity meanwhile.
+		if wait > 0 { // During the back-off, other gangs can use the capacity.
 			e.cache.BackOffStart(s.Gang.GangID(), e.now().Add(wait), snapshot.StartFailure{
 				Action:  snapshot.ResumeOwner,
 				Message: messageOf(err),
@@ -147,7 +146,7 @@ func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, run
 	return nil
 }
 
-// executeUpdate sets a condition of a CapacityRequest that does not have it yet.
+// executeUpdate moves a CapacityRequest to the state that the plan has decided on, unless it is already in that state.
 func (e *Executor) executeUpdate(ctx, callCtx context.Context, s plan.UpdateCapacityRequest, run *execution) error {
 	r := e.cache.Request(s.Namespace, s.Request)
 	switch {
@@ -170,8 +169,8 @@ func (e *Executor) executeUpdate(ctx, callCtx context.Context, s plan.UpdateCapa
 	return err
 }
 
-// attempt carries out a step that Execute waits for, unless it backs off after a failure. If the step fails, attempt
-// returns how long it backs off.
+// attempt runs a synchronous step, unless the step is still backing off after an earlier failure. If the step fails, attempt
+// returns the length of the new back-off.
 func (e *Executor) attempt(key string, step func() error) (wait time.Duration, err error) {
 	if e.failedSteps.backsOff(key, e.now()) {
 		return 0, nil
@@ -184,8 +183,8 @@ func (e *Executor) attempt(key string, step func() error) (wait time.Duration, e
 	return wait, err
 }
 
-// Reconcile starts the work that follows from the cache instead of a plan. It continues what a previous leader or a
-// failed attempt has left unfinished, and removes what is no longer needed.
+// Reconcile starts the work that is driven by the cache and needs no plan. It continues what a previous leader or a failed
+// attempt has left unfinished, and removes what is no longer needed.
 func (e *Executor) Reconcile(ctx context.Context) {
 	e.requests.deleteExpired(ctx)
 	e.store.saveIfChanged(ctx)
@@ -194,7 +193,7 @@ func (e *Executor) Reconcile(ctx context.Context) {
 	e.suspender.clearAnnotations(ctx)
 	e.suspender.recreateDeletedClusters(ctx)
 	e.holders.deleteUnused(ctx)
-	if !e.launcher.hasOrphanLaunch() { // No request says which node group such a launch is changing.
+	if !e.launcher.hasOrphanLaunch() { // Without its request, we cannot tell which node group a launch is changing.
 		e.sizes.correctAll(ctx)
 	}
 	e.launcher.continueOpenRequests(ctx)
@@ -203,23 +202,24 @@ func (e *Executor) Reconcile(ctx context.Context) {
 // RestoreState puts the state of the previous leader into the cache. It must be called before the first plan is made.
 func (e *Executor) RestoreState(ctx context.Context) error { return e.store.restore(ctx) }
 
-// RemoveDrainingTaints removes the taints of terminations that a previous leader has not finished. It must be called
-// before the first plan is executed.
+// RemoveDrainingTaints removes the taints from nodes that a previous leader began to terminate. It must be called before the
+// first plan is executed.
 func (e *Executor) RemoveDrainingTaints(ctx context.Context) error {
 	return e.terminator.removeLeftoverTaints(ctx)
 }
 
-// WatchInterruptions taints the nodes of instances that the cloud is going to terminate, until ctx is done. Unlike the
-// other methods, it runs beside the execution of plans.
+// WatchInterruptions taints the nodes of instances that the cloud is going to terminate, until ctx is done. Unlike the other
+// methods, it may run concurrently with the execution of plans.
 func (e *Executor) WatchInterruptions(ctx context.Context, source cloud.InterruptionSource) error {
 	e.interruptions.watch(ctx, source)
 	return nil
 }
 
-// SetSnapshot passes the snapshot of the next plan, which says whose queues and nodes a namespace may see.
+// SetSnapshot sets the snapshot on which the next plan is based. The snapshot determines which queues and nodes may be named in
+// the messages that are written to each namespace.
 func (e *Executor) SetSnapshot(s *snapshot.Snapshot) { e.readers.snapshot.Store(s) }
 
-// RequeueAfter returns when Execute has to be called again for a write that it has postponed, or 0 if there is none.
+// RequeueAfter returns how soon Execute must be called again to make a postponed write. It returns 0 if nothing was postponed.
 func (e *Executor) RequeueAfter() time.Duration { return e.reporter.requeueAfter() }
 
 // Wait returns when no background work is running.

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
-// maxBackoff is the longest time that a failed write waits.
+// maxBackoff is the longest wait before a failed write is retried.
 const maxBackoff = 5 * time.Minute
 
 var (
@@ -17,8 +17,8 @@ var (
 	transientBackoff = backoff.Doubling{First: time.Second, Max: maxBackoff}
 )
 
-// backoffAfter returns how long a write waits after a number of consecutive failures. The first retry after a transient
-// error is immediate.
+// backoffAfter returns how long to wait before retrying a write that has failed a number of times in a row. The first retry
+// after a transient error is immediate.
 func backoffAfter(failures int, lasting bool) time.Duration {
 	if lasting {
 		return lastingBackoff.After(failures)
@@ -26,8 +26,8 @@ func backoffAfter(failures int, lasting bool) time.Duration {
 	return transientBackoff.After(failures - 1)
 }
 
-// failures has the writes that have failed, by a key that names the write and its object. Each has its own back-off, so
-// an object that an admission policy protects is not patched in every cycle, and no other write waits for it.
+// failures tracks failed writes by a key that names the write and its object. Each write has its own back-off. An object that
+// an admission policy protects is therefore not patched in every cycle, and does not delay other writes.
 type failures map[string]failure
 
 type failure struct {
@@ -38,13 +38,13 @@ type failure struct {
 // backsOff reports whether a write has to wait.
 func (f failures) backsOff(key string, now time.Time) bool { return now.Before(f[key].retryAt) }
 
-// record takes note of the result of a write. It returns how long the next attempt has to wait.
+// record stores the result of a write, and returns how long to wait before the next attempt.
 func (f failures) record(key string, err error, now time.Time) time.Duration {
 	if err == nil {
 		delete(f, key)
 		return 0
 	}
-	// Some writes are never repeated, for example because their object was deleted.
+	// Old entries have to expire, because some writes are never retried, for example after their object was deleted.
 	const forgetAfter = 2 * maxBackoff
 	maps.DeleteFunc(f, func(_ string, old failure) bool { return now.Sub(old.retryAt) > forgetAfter })
 	count := f[key].count + 1

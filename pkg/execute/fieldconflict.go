@@ -36,9 +36,9 @@ type fieldWrite struct {
 	current int
 }
 
-// check finds out whether another client has changed a field since capmgr wrote it. The first such change may be
-// overwritten, and check adds a record of it to the annotations that the caller is going to write. After the second
-// change, check pauses the writes.
+// check detects whether another client has changed a field since capmgr last wrote it. The first time this happens, capmgr may
+// overwrite the change, and check records it in the annotations that the caller is about to write. The second time, check
+// pauses capmgr's writes.
 func (d *conflictDetector) check(ctx context.Context, w fieldWrite, annotations map[string]string) (paused bool, err error) {
 	cluster := w.group.cluster
 	c := ray.ReadFieldConflict(cluster.GetAnnotations())
@@ -64,8 +64,8 @@ func (d *conflictDetector) check(ctx context.Context, w fieldWrite, annotations 
 	return true, d.pauseWrites(ctx, cluster, w.gang, c)
 }
 
-// lastWriter returns the field manager other than capmgr that wrote the worker groups last. Managed fields have
-// one entry for the whole list, so the group it changed is unknown.
+// lastWriter returns the field manager, other than capmgr, that most recently wrote the worker groups. Managed fields track the
+// list only as a whole, so we cannot tell which group that manager changed.
 func lastWriter(u *unstructured.Unstructured) string {
 	var others []metav1.ManagedFieldsEntry
 	for _, entry := range u.GetManagedFields() {
@@ -90,13 +90,13 @@ func lastWriter(u *unstructured.Unstructured) string {
 	return latest.Manager
 }
 
-// pauseWrites records that capmgr does not write a cluster's worker groups for a while, as condition,
-// annotation and event.
+// pauseWrites stops capmgr from writing a cluster's worker groups for a while. It records the pause in a condition, an
+// annotation and an event.
 func (d *conflictDetector) pauseWrites(
 	ctx context.Context, u *unstructured.Unstructured, gang snapshot.ObjectRef, c ray.FieldConflict,
 ) error {
 	cluster := refOf(u)
-	// The condition comes first: without it, users could not see why nothing is written.
+	// The condition is written first, so that there is never a pause whose reason users cannot see.
 	err := d.setCondition(ctx, cluster, metav1.ConditionTrue,
 		"AnotherWriter", fmt.Sprintf("%s also writes %s", c.Manager, c.Field))
 	if err != nil {
@@ -166,7 +166,7 @@ func (d *conflictDetector) clear(ctx context.Context, cluster snapshot.ObjectRef
 	return d.ray.patchAndAssume(ctx, u, p)
 }
 
-// hasFieldConflict reports whether the condition for a conflict is true.
+// hasFieldConflict reports whether the FieldConflict condition of an object is true.
 func hasFieldConflict(u *unstructured.Unstructured) bool {
 	conditions, _, _ := unstructured.NestedSlice(u.Object, "status", "conditions")
 	return slices.ContainsFunc(conditions, func(c any) bool {

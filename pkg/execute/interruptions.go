@@ -34,8 +34,8 @@ func (h *interruptionHandler) watch(ctx context.Context, source cloud.Interrupti
 	}
 }
 
-// handle taints the nodes that a notice concerns. It ignores unknown instances, because several clusters may share the
-// queue of notices. For an instance that has not registered yet, it returns cloud.ErrNotYet.
+// handle taints the nodes that a notice concerns. It ignores unknown instances, because several clusters may share one
+// interruption queue. It returns cloud.ErrNotYet if an instance has not registered as a node yet.
 func (h *interruptionHandler) handle(ctx context.Context, i cloud.Interruption) error {
 	var later error
 	for _, instance := range i.Instances {
@@ -75,14 +75,15 @@ func (h *interruptionHandler) handle(ctx context.Context, i cloud.Interruption) 
 	return later
 }
 
-// isRunningInstance reports whether a node group has an instance that is not terminating.
+// isRunningInstance reports whether an instance belongs to one of the node groups and is not terminating.
 func (h *interruptionHandler) isRunningInstance(id string) bool {
 	return slices.ContainsFunc(h.cache.Groups(), func(g cloud.NodeGroup) bool {
 		return slices.ContainsFunc(g.Instances, func(i cloud.Instance) bool { return i.ID == id && !i.Terminating })
 	})
 }
 
-// announceMaintenance records on a node when its instance is stopped. Its pods run until shortly before.
+// announceMaintenance annotates a node with the time at which its instance will be stopped. Its pods keep running until shortly
+// before that time.
 func (h *interruptionHandler) announceMaintenance(ctx context.Context, node string, at time.Time) error {
 	text := at.UTC().Format(time.RFC3339)
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.MaintenanceAnnotation, text)

@@ -26,8 +26,8 @@ func (p *jsonPatch) set(path string, value any) {
 	*p = append(*p, jsonPatchOperation{"add", path, value})
 }
 
-// annotate changes annotations from current to wanted; "" removes one. Each changed annotation must still have its
-// current value.
+// annotate changes annotations from their current to their wanted values. An empty wanted value removes the annotation. The
+// patch fails if someone else has changed one of these annotations in the meantime.
 func (p *jsonPatch) annotate(current, wanted map[string]string) {
 	changed := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
 		return current[key] == wanted[key]

@@ -36,8 +36,8 @@ const launchKeyPrefix = "launch "
 // launchKey is the key of all background work for a CapacityRequest.
 func launchKey(r *v1alpha1.CapacityRequest) string { return launchKeyPrefix + keyOf(r) }
 
-// hasOrphanLaunch reports whether a launch is running whose CapacityRequest was deleted with its gang. Snapshots do not
-// count the nodes of such a launch.
+// hasOrphanLaunch reports whether a launch is still running although its CapacityRequest was deleted with its gang. Snapshots
+// do not count the nodes of such a launch.
 func (l *launcher) hasOrphanLaunch() bool {
 	return l.tasks.anyRunning(func(key string) bool {
 		request, isLaunch := strings.CutPrefix(key, launchKeyPrefix)
@@ -89,8 +89,8 @@ func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest) {
 	})
 }
 
-// launchAll launches in all node groups and zones of a request in parallel. A failure in one ends the wait for the
-// others, because a gang cannot use only some of its nodes.
+// launchAll launches the nodes of a request in all its node groups and zones in parallel. When one launch fails, it stops
+// waiting for the others, because a gang cannot use only some of its nodes.
 func (l *launcher) launchAll(
 	ctx, waitCtx context.Context, cancel context.CancelCauseFunc, r *v1alpha1.CapacityRequest,
 ) []LaunchOutcome {
@@ -104,8 +104,8 @@ func (l *launcher) launchAll(
 			if l.withdrawer(n.NodeGroup) != nil {
 				until = waitCtx
 			}
-			// A panic fails the request, because a retry might never end. If the cloud has launched instances by then,
-			// they are tagged with the request and are treated as its orphans.
+			// A panic fails the request, because retries might panic forever. Any instances that the cloud has already launched
+			// carry the request's tag, and are treated as its orphans.
 			ids, err := guard.Get(launchKey(r), func() ([]string, error) { return l.launch(ctx, until, r, n, &first) })
 			if err != nil {
 				cancel(errOtherGroupFailed)
@@ -126,8 +126,8 @@ var errGangGone = errors.New("gang is gone")
 // pendingInterval is the time between two calls for a pending launch.
 const pendingInterval = time.Second
 
-// launch repeats a launch with the same client token until it succeeds or fails. ctx cancels a running call. When until
-// is done, one last call collects the nodes that exist by then.
+// launch repeats a launch with the same client token until it definitely succeeds or fails. Canceling ctx aborts the running
+// call. Canceling until only ends the wait: one last call then collects the nodes that exist by that time.
 func (l *launcher) launch(ctx, until context.Context, r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest,
 	first *firstLaunch,
 ) (ids []string, err error) {
@@ -171,14 +171,14 @@ func (l *launcher) launch(ctx, until context.Context, r *v1alpha1.CapacityReques
 	return ids, context.Cause(ctx)
 }
 
-// isRetriable reports whether the same client token may get another answer.
+// isRetriable reports whether repeating a launch with the same client token may give a different result.
 func isRetriable(err error) bool {
 	var partial *cloud.PartialLaunchError
 	final := errors.As(err, &partial) && partial.Final
 	return !final && (errors.Is(err, cloud.ErrThrottled) || errors.Is(err, cloud.ErrUnknownOutcome))
 }
 
-// launchRequest converts one launch of a CapacityRequest for its provider. The node group must be configured.
+// launchRequest converts one launch of a CapacityRequest into a request to the provider. The node group must be configured.
 func (l *launcher) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest) cloud.LaunchRequest {
 	out := cloud.LaunchRequest{
 		Group:              state.GroupConfig(*l.cache.NodeGroup(n.NodeGroup)),
@@ -202,8 +202,8 @@ func (l *launcher) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeReq
 	return out
 }
 
-// maxPartialAge is how long a throttled launch is retried after another launch of the request has returned
-// instances. They cost money and cannot be used alone.
+// maxPartialAge is how long a throttled launch is retried once another launch of the same request has returned instances. Those
+// instances already cost money, but the gang cannot use them until it has the rest.
 const maxPartialAge = 30 * time.Second
 
 // firstLaunch is the time at which the first instances of a request were launched.

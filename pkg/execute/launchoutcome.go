@@ -22,8 +22,8 @@ type LaunchOutcome struct {
 	Err       error
 }
 
-// recordLaunches sets Provisioned if all instances exist. Otherwise it sets Failed, and terminates what
-// was launched.
+// recordLaunches sets the Provisioned condition if all instances exist. Otherwise it sets the Failed condition and terminates
+// the instances that were launched.
 func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityRequest, launches []LaunchOutcome) {
 	nodes := NodeStatuses(l.cache, launches, l.now())
 	var failure error
@@ -36,7 +36,7 @@ func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityReque
 	metrics.RecordLaunches(nodes)
 	if failure != nil {
 		l.log.Error(failure, "Partial launch; terminating the instances that were launched", "request", keyOf(r))
-		// The request must have failed before the next observation, which would count the instances as upcoming nodes.
+		// The failure must be recorded before the cloud is observed again. Otherwise the instances would count as upcoming nodes.
 		l.status.patchUntilDone(ctx, r, setNodes, LaunchConditions(r, failure)...)
 		l.releaseRequest(ctx, r, nodes)
 		return
@@ -81,8 +81,9 @@ func (o LaunchOutcome) message() string {
 	return truncate(o.Err.Error())
 }
 
-// failure describes why the cloud refused the launch. It names the market of the node group, so that all groups of that
-// market back off. It is nil if the launch succeeded or ended for a reason that is not the cloud's.
+// failure describes why the cloud refused the launch. It names the node group's market (instance type, zone and capacity type),
+// so that all groups in that market back off. It returns nil if the launch succeeded, or if the cloud did not cause the
+// failure.
 func (o LaunchOutcome) failure(c *state.Cache, at time.Time) *v1alpha1.LaunchFailure {
 	if o.message() == "" || errors.Is(o.Err, errOtherGroupFailed) || errors.Is(o.Err, errGangGone) ||
 		errors.Is(o.Err, cloud.ErrStale) {
@@ -97,8 +98,8 @@ func (o LaunchOutcome) failure(c *state.Cache, at time.Time) *v1alpha1.LaunchFai
 	return out
 }
 
-// releaseRequest withdraws the launches of a failed request, or else terminates their instances. An instance that has
-// become a node is drained first.
+// releaseRequest gives back the nodes of a failed request. It withdraws the launches if the provider supports that, and
+// terminates their instances otherwise. An instance that has already become a node is drained first.
 func (l *launcher) releaseRequest(ctx context.Context, r *v1alpha1.CapacityRequest, nodes []v1alpha1.NodeStatus) {
 	l.withdraw(ctx, r)
 	for _, n := range nodes {
@@ -114,11 +115,11 @@ func (l *launcher) releaseRequest(ctx context.Context, r *v1alpha1.CapacityReque
 	if ctx.Err() != nil {
 		return
 	}
-	l.cloud.observe(ctx) // Once the request is released, its instances count as the cloud lists them.
+	l.cloud.observe(ctx) // After the release, snapshots rely on the cloud's list of instances, so it must be current.
 	l.status.patchUntilDone(ctx, r, nil, NodesReturned())
 }
 
-// failureReason returns the reason of the condition Failed for the errors of a request's launches.
+// failureReason converts the errors of a request's launches into the reason of its Failed condition.
 func failureReason(err error) string {
 	var partial *cloud.PartialLaunchError
 	if errors.As(err, &partial) && partial.Got > 0 {

@@ -12,8 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// acceptTimeout is how long a provider may take to accept a launch before the status reports it. Cluster Autoscaler
-// accepts one request every 10 seconds.
+// acceptTimeout is how long a provider may take to accept a launch before the status reports the delay. Cluster Autoscaler
+// accepts only one request every 10 seconds.
 const acceptTimeout = 2 * time.Minute
 
 // launchProgress is what the status of a request says about a pending launch.
@@ -25,7 +25,8 @@ type launchProgress struct {
 	reason string
 }
 
-// recordProgress writes the progress of a pending launch if it differs from last, and returns what the status says now.
+// recordProgress writes the progress of a pending launch to the request's status if it differs from last. It returns the
+// progress that the status now shows.
 func (l *launcher) recordProgress(ctx context.Context, r *v1alpha1.CapacityRequest, n v1alpha1.NodeRequest,
 	nodes []string, pending cloud.PendingError, last launchProgress,
 ) launchProgress {
@@ -45,7 +46,7 @@ func (l *launcher) recordProgress(ctx context.Context, r *v1alpha1.CapacityReque
 	}
 	l.status.patchUntilDone(ctx, r, func(st *v1alpha1.CapacityRequestStatus) {
 		group := groupStatus(st, n.NodeGroup)
-		// A node stays in the status after its deletion, so that the next plan finds it missing.
+		// A deleted node stays in the list, so that the next plan notices that it is missing.
 		group.Instances = slices.Compact(slices.Sorted(slices.Values(slices.Concat(group.Instances, nodes))))
 		group.Message = truncate(p.message)
 	}, conditions...)

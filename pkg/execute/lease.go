@@ -17,14 +17,15 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// RenewDeadline is how long a leader works without renewing its Lease. Others wait for 15 seconds before they take
-// over.
+// RenewDeadline is how long a leader keeps working without renewing its Lease. Other replicas wait 15 seconds before they take over.
 const RenewDeadline = 10 * time.Second
 
 var errNotLeader = errors.New("this process is not the leader, or was paused for longer than its Lease lasts")
 
-// LeaderLease is the Lease of the leader election. It also decides whether this process may still change anything: a
-// leader that was paused does so for another RenewDeadline, because client-go counts from when it continues.
+// LeaderLease is the Lease that is used for leader election. It also decides whether this process may still change anything.
+//
+// client-go alone cannot guarantee that. When a leader was paused, client-go starts the RenewDeadline only once the process
+// continues, so the process would keep writing although another replica may have taken over.
 type LeaderLease struct {
 	resourcelock.Interface
 
@@ -32,7 +33,7 @@ type LeaderLease struct {
 	renewed atomic.Pointer[time.Time]
 }
 
-// NewLeaderLease returns the Lease of a configuration for this process.
+// NewLeaderLease returns the configured Lease, with a unique identity for this process.
 func NewLeaderLease(rc *rest.Config, config v1alpha1.LeaderElection) (*LeaderLease, error) {
 	host, err := os.Hostname()
 	if err != nil {
@@ -70,14 +71,14 @@ func (l *LeaderLease) Update(ctx context.Context, r resourcelock.LeaderElectionR
 	return err
 }
 
-// held reports whether no other process can be the leader.
+// held reports whether the Lease was renewed so recently that no other process can be the leader.
 func (l *LeaderLease) held() bool {
 	renewed := l.renewed.Load()
 	if renewed == nil {
 		return false
 	}
 	now := time.Now()
-	// The monotonic clock stops while a machine is suspended. The wall clock, which Round selects, does not.
+	// Both clocks are checked, because the monotonic clock stops while a machine is suspended. Round(0) selects the wall clock.
 	return now.Sub(*renewed) < RenewDeadline && now.Round(0).Sub(renewed.Round(0)) < RenewDeadline
 }
 
@@ -101,7 +102,7 @@ type leaderTransport struct {
 	lease *LeaderLease
 }
 
-// RoundTrip sends a request.
+// RoundTrip sends a request, but refuses one that changes anything unless this process is the leader.
 func (t leaderTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	changesNothing := r.Method == http.MethodGet || r.URL.Query().Get("dryRun") == metav1.DryRunAll
 	if changesNothing || t.lease.held() {

@@ -18,9 +18,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/execute/marks"
 )
 
-// nodeProtector keeps external autoscalers from removing the nodes that have registered for an open request, and the
-// other nodes that its gang needs. They are empty until the last one is ready, and Karpenter removes empty nodes within
-// seconds.
+// nodeProtector keeps external autoscalers from removing the nodes that a waiting gang needs: the nodes that have registered
+// for its open request, and the existing nodes that it will also use. These nodes stay empty until the last one is ready, and
+// Karpenter removes empty nodes within seconds.
 type nodeProtector struct {
 	*environment
 	kube kubernetes.Interface
@@ -29,7 +29,7 @@ type nodeProtector struct {
 	held map[string]string
 }
 
-// setHeld replaces the existing nodes that gangs need besides their new ones.
+// setHeld records the existing nodes that gangs need in addition to their new nodes.
 func (p *nodeProtector) setHeld(nodes map[string]string) {
 	p.held = map[string]string{}
 	maps.Copy(p.held, nodes)
@@ -38,7 +38,7 @@ func (p *nodeProtector) setHeld(nodes map[string]string) {
 // reconcile adds and removes the annotations that protect nodes.
 func (p *nodeProtector) reconcile(ctx context.Context) {
 	protected, wanted := p.cache.ProtectedNodes(), maps.Clone(p.held)
-	if wanted == nil { // Before the first plan, it is unknown which other nodes are needed.
+	if wanted == nil { // Until the first plan says which nodes are needed, every protected node stays protected.
 		wanted = maps.Clone(protected)
 	}
 	for _, d := range p.cache.PendingLaunches() {
@@ -86,8 +86,8 @@ func (p *nodeProtector) setProtection(ctx context.Context, name, request string)
 	return nil
 }
 
-// protectionAnnotations returns the annotations to patch, in which nil removes one. Only annotations that capmgr has
-// added are removed.
+// protectionAnnotations returns the annotations for a merge patch, in which a nil value removes the annotation. It only removes
+// annotations that capmgr has added.
 func protectionAnnotations(n *corev1.Node, request string) map[string]any {
 	added, changes := marks.AddedAnnotations(n.Annotations), map[string]any{}
 	for _, key := range marks.ProtectionRecords() {

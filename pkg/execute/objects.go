@@ -13,9 +13,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// conditionApplier sets conditions on custom resources by server-side apply, which leaves the conditions of other
-// controllers as they are. An apply removes what its field manager has set before and omits now, so conditions that are
-// set at different times need different field managers.
+// conditionApplier sets conditions on custom resources with server-side apply, which leaves the conditions of other controllers
+// alone. An apply removes everything that the same field manager set earlier and now omits. Conditions that are set at
+// different times therefore need different field managers.
 type conditionApplier struct {
 	client  client.Client
 	now     func() time.Time

@@ -19,10 +19,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
-// savedStateKey is the key in the ConfigMap.
+// savedStateKey is the key under which the ConfigMap holds the state.
 const savedStateKey = "state.json"
 
-// stateStore keeps in a ConfigMap what the next leader has to know and no other object records.
+// stateStore saves the state that the next leader needs in a ConfigMap. This is only the state that no other object records.
 type stateStore struct {
 	*environment
 	kube      kubernetes.Interface
@@ -31,10 +31,10 @@ type stateStore struct {
 	mu    sync.Mutex
 	saved state.SavedState
 
-	// calls counts the calls of save.
+	// calls gives each call of save a sequence number.
 	calls atomic.Int64
-	// turn has one value, unless a call of save has taken it in order to write. The value is the number of calls that the
-	// last successful write has served.
+	// turn works as a lock whose wait can be canceled: a call of save takes the only value out of the channel while it writes.
+	// The value is the sequence number of the last call that a successful write has covered.
 	turn chan int64
 }
 
@@ -57,8 +57,8 @@ func (s *stateStore) setLastSaved(saved state.SavedState) {
 	s.saved = saved
 }
 
-// restore puts the state of the previous leader into the cache. It retries until the ConfigMap can be read, because the
-// limit on new nodes per hour would not hold without it. Only a missing permission is an error.
+// restore loads the previous leader's state into the cache. It retries until the ConfigMap can be read, because the limit on
+// new nodes per hour cannot be enforced without it. It gives up only if it lacks the permission or ctx is done.
 func (s *stateStore) restore(ctx context.Context) error {
 	for pauses := RetryBackoff(); ; {
 		saved, err := ReadSavedState(log.IntoContext(ctx, s.log), s.kube, s.configMap)
@@ -77,9 +77,8 @@ func (s *stateStore) restore(ctx context.Context) error {
 	}
 }
 
-// ReadSavedState reads the state that a leader has persisted. A missing ConfigMap and invalid content are an
-// empty state: an edit by hand must not keep the manager from starting. Invalid content is reported to the logger of
-// ctx.
+// ReadSavedState reads the state that a leader has saved. If the ConfigMap is missing or invalid, the state is empty, because a
+// manual edit must not keep the manager from starting. Invalid content is reported to the logger in ctx.
 func ReadSavedState(
 	ctx context.Context, kube kubernetes.Interface, name types.NamespacedName,
 ) (saved state.SavedState, err error) {
@@ -117,8 +116,8 @@ func readFormerState(
 	return state.ParseFormerState(object.Data["memory.json"]), nil
 }
 
-// save persists the current state for the next leader. Parallel writes would only conflict with each other, so calls
-// take turns, and one write serves all calls that were waiting when it began.
+// save writes the current state for the next leader. Concurrent writes would only conflict with each other, so calls take
+// turns. One write covers all calls that were waiting when it began.
 func (s *stateStore) save(ctx context.Context) error {
 	call := s.calls.Add(1)
 	var served int64
@@ -140,7 +139,7 @@ func (s *stateStore) save(ctx context.Context) error {
 }
 
 func (s *stateStore) write(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, executeTimeout) // A request without an answer must not keep the turn.
+	ctx, cancel := context.WithTimeout(ctx, executeTimeout) // A request that hangs must not block the other calls forever.
 	defer cancel()
 	configMaps := s.kube.CoreV1().ConfigMaps(s.configMap.Namespace)
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {

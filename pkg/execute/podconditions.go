@@ -23,20 +23,19 @@ import (
 )
 
 const (
-	// reasonWaiting is the reason on pods of a running gang, and on pods without a scheduling status.
+	// reasonWaiting is the reason for pending pods of a running gang, and for pods that have no scheduling status.
 	reasonWaiting = plan.PodWaiting
-	// maxConditionUpdates limits the updates between two plans, so that pods that need nodes never wait
-	// behind a thousand others.
+	// maxConditionUpdates limits the size of one batch of updates, so that a pod that needs a node never waits behind a thousand others.
 	maxConditionUpdates = 256
-	// conditionDelay is how long it takes until a pod gets a condition that no autoscaler waits for. Many pods are
-	// bound or deleted before, and need no write.
+	// conditionDelay postpones the conditions that no autoscaler is waiting for. Many pods are bound or deleted within this
+	// time, and then need no write at all.
 	conditionDelay = time.Second
 )
 
 // podConditionWriter sets the condition PodScheduled=False on pending pods.
 //
-// Cluster Autoscaler and Karpenter add nodes for every pod with the reason Unschedulable. A pod therefore gets that
-// reason only while a request to one of them is open for it, unless the configuration says that neither of them runs.
+// Cluster Autoscaler and Karpenter add nodes for every pod with the reason Unschedulable. A pod therefore gets that reason only
+// while capmgr is asking one of them for a node for it, unless the configuration says that neither of them is running.
 type podConditionWriter struct {
 	*environment
 	kube kubernetes.Interface
@@ -60,8 +59,8 @@ func (s podScheduled) isSet() bool {
 		s.pod.Status.NominatedNodeName == s.nominatedNode
 }
 
-// submit writes the conditions that have changed in the background, at once if an autoscaler acts on them. Together
-// with its condition, a preemptor gets its nominated node.
+// submit starts background writes for the conditions that have changed. Conditions that an autoscaler acts on are written
+// immediately, and the rest after conditionDelay. A preemptor gets its nominated node in the same write.
 func (w *podConditionWriter) submit(ctx context.Context, statuses []*plan.Status, nominations map[string]string) {
 	unschedulable := w.unschedulablePods()
 	var urgent, others []podScheduled
@@ -76,7 +75,7 @@ func (w *podConditionWriter) submit(ctx context.Context, statuses []*plan.Status
 			s.reason, s.message = corev1.PodReasonUnschedulable, s.reason+": "+s.message
 			others = append(others, s)
 		case c != nil && c.Reason == corev1.PodReasonUnschedulable:
-			// Autoscalers add nodes for the pod until that reason is replaced.
+			// This is urgent, because autoscalers keep adding nodes for the pod until that reason is replaced.
 			urgent = append(urgent, s)
 		default:
 			others = append(others, s)
@@ -139,8 +138,10 @@ func (w *podConditionWriter) unschedulablePods() map[types.UID]podScheduled {
 				message: fmt.Sprintf("%s: CapacityRequest %s requests a node of node group %s",
 					plan.WaitingForNodes, d.Request.Name, d.Nodes.NodeGroup),
 			}
-			// Autoscalers add no node for a pod with a nominated node. Without one, they place it on an idle node
-			// themselves. They have to, because Karpenter takes the capacity of nominated pods for free.
+			// Autoscalers do not add a node for a pod that has a nominated node, so a pod is nominated once its new node has
+			// arrived, or while its existing node is being vacated. A pod that is meant for an existing idle node is not
+			// nominated. The autoscaler has to find that node itself, because Karpenter treats the capacity of nominated pods
+			// as free.
 			switch {
 			case vacated[ref.ExistingNode]:
 				s.nominatedNode = ref.ExistingNode
@@ -154,8 +155,9 @@ func (w *podConditionWriter) unschedulablePods() map[types.UID]podScheduled {
 	return out
 }
 
-// otherPendingPods returns the conditions that follow from scheduling statuses. Pods of a gang get one only if the
-// configuration uses unschedulable pods, or to replace the reason Unschedulable of another scheduler.
+// otherPendingPods returns the conditions that are derived from scheduling statuses. A single pod gets its status in its
+// condition. The pods of a larger gang get a condition only if the configuration uses unschedulable pods, or if another
+// scheduler has left the reason Unschedulable on them.
 func (w *podConditionWriter) otherPendingPods(statuses []*plan.Status) []podScheduled {
 	replace := map[types.UID]*corev1.Pod{}
 	for _, pod := range w.cache.PodsForAutoscalers() {
@@ -205,8 +207,8 @@ func (w *podConditionWriter) otherPendingPods(statuses []*plan.Status) []podSche
 	return out
 }
 
-// podsWithStatus returns the pods that have the status of a waiting gang in their condition, because it is named after
-// a pod: that pod, and the workers of a leader.
+// podsWithStatus returns the pods whose condition carries the full status of a waiting gang. This applies to gangs that are
+// named after a pod. The result is that pod and, if it is a leader, its workers.
 func (w *podConditionWriter) podsWithStatus(s *plan.Status) (pods []*corev1.Pod) {
 	if !s.Pending() {
 		return nil
@@ -228,7 +230,7 @@ func (w *podConditionWriter) podsWithStatus(s *plan.Status) (pods []*corev1.Pod)
 	return pods
 }
 
-// write writes a condition unless the pod has changed since it was read, because it may be bound by now.
+// write sets the condition of a pod. It does nothing if the pod has changed since it was read, because the pod may be bound by now.
 func (w *podConditionWriter) write(ctx context.Context, s podScheduled) error {
 	var nominatedNode any // A null removes the field.
 	if s.nominatedNode != "" {

@@ -15,8 +15,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// setPodGroupConditions writes a status to the conditions of a PodGroup. An annotation would require the permission to
-// change PodGroups. PodGroupInitiallyScheduled is what kube-scheduler sets: once it is True, it remains so.
+// setPodGroupConditions writes a status to the conditions of a PodGroup. It does not use an annotation, because that would
+// require the permission to change PodGroups. It also sets PodGroupInitiallyScheduled as kube-scheduler does: once that
+// condition is True, it stays True.
 func (w *gangStatusWriter) setPodGroupConditions(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
 	scheduled := metav1.Condition{
 		Type:    v1alpha1.ConditionScheduled,
@@ -48,7 +49,7 @@ func (w *gangStatusWriter) setPodGroupConditions(ctx context.Context, o snapshot
 		if !meta.IsStatusConditionTrue(pg.Status.Conditions, initially.Type) {
 			meta.SetStatusCondition(&pg.Status.Conditions, initially)
 		}
-		// The patch replaces the list of conditions, which others change as well.
+		// The patch needs the optimistic lock because it replaces the whole list of conditions, which other controllers also change.
 		return w.client.Status().Patch(ctx, pg,
 			client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 	})

@@ -6,14 +6,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// protectedPods returns the UIDs of the pods of a step that another autoscaler must not evict. It would move them one by one to
-// empty a node, and the whole gang would lose its work. Such pods get their annotations with the binding, so that they never
-// run without them, and the protection ends when they do.
+// protectedPods returns the UIDs of the pods in a step that another autoscaler must not evict. To empty a node, an autoscaler
+// would move pods one by one, and the whole gang would lose its work. The protective annotations are written with the binding,
+// so a pod is protected from its start to its end.
 func (b *binder) protectedPods(step plan.Bind, g *snapshot.Gang) map[string]bool {
 	if g == nil || !b.cache.ProtectsGangs() || isReplica(g) {
 		return nil
 	}
-	undecided := map[string]bool{} // A pod template that has one of the annotations says what its author wants.
+	undecided := map[string]bool{} // If a pod already has one of the annotations, its author's choice is respected.
 	for _, p := range g.Members {
 		_, forKarpenter := p.Object.Annotations[v1alpha1.DoNotDisruptAnnotation]
 		_, forClusterAutoscaler := p.Object.Annotations[v1alpha1.SafeToEvictAnnotation]
@@ -28,8 +28,8 @@ func (b *binder) protectedPods(step plan.Bind, g *snapshot.Gang) map[string]bool
 	return protected
 }
 
-// isReplica reports whether a gang is one pod of a Deployment or StatefulSet. Such a pod never ends by itself, so its protection
-// would keep its node forever. A PodDisruptionBudget is the right protection for it.
+// isReplica reports whether a gang is one pod of a Deployment or StatefulSet. Such a pod never finishes, so protecting it would
+// keep its node running forever. A PodDisruptionBudget is the right protection for it.
 func isReplica(g *snapshot.Gang) bool {
 	return g.Kind == "Pod" && (g.RootOwner.Kind == "Deployment" || g.RootOwner.Kind == "StatefulSet")
 }

@@ -23,15 +23,15 @@ type requestCreator struct {
 	client client.Client
 	store  *stateStore
 
-	// unconfirmed has the requests that may exist although the cache does not have them.
+	// unconfirmed has the requests that are not in the cache but may exist, because the outcome of their creation is unknown.
 	unconfirmed []client.ObjectKey
 }
 
 // hasUnconfirmed reports whether a request may exist that snapshots do not count against the scaling limits.
 func (c *requestCreator) hasUnconfirmed() bool { return len(c.unconfirmed) > 0 }
 
-// create creates a CapacityRequest. Its name follows from the gang and the attempt, so a repeated call does not create
-// a second object. If the outcome is unknown, the request stays unconfirmed until confirm has looked for it.
+// create creates a CapacityRequest. Its name is derived from the gang and the attempt, so a repeated call does not create a
+// second object. If the outcome is unknown, the request stays unconfirmed until confirm has looked it up.
 func (c *requestCreator) create(ctx context.Context, s plan.CreateCapacityRequest) error {
 	r := NewCapacityRequest(s)
 	if err := c.recordPurchase(ctx, s); err != nil {
@@ -75,7 +75,7 @@ func NewCapacityRequest(s plan.CreateCapacityRequest) *v1alpha1.CapacityRequest 
 			HourlyCost: v1alpha1.Dollars(s.HourlyCost).String(),
 		},
 	}
-	if s.Gang.Kind != v1alpha1.NodeGroupKind { // A node group is part of the configuration, and not an object.
+	if s.Gang.Kind != v1alpha1.NodeGroupKind { // A node group exists only in the configuration, so it cannot be an owner.
 		r.OwnerReferences = []metav1.OwnerReference{{
 			APIVersion: s.Gang.APIVersion,
 			Kind:       s.Gang.Kind,
@@ -118,8 +118,8 @@ func (c *requestCreator) confirm(ctx context.Context) error {
 // assumedLaunchTime is how long a launch is assumed to take if the manager dies before recording it.
 const assumedLaunchTime = time.Minute
 
-// recordPurchase saves a purchase for the limit on new nodes per hour. It still counts after the gang and the request
-// are deleted.
+// recordPurchase saves a purchase in the state ConfigMap, so that it still counts against the limit on new nodes per hour after
+// its gang and its request have been deleted.
 func (c *requestCreator) recordPurchase(ctx context.Context, s plan.CreateCapacityRequest) error {
 	if !c.cache.LimitsNewNodes() {
 		return nil
@@ -139,7 +139,7 @@ func (c *requestCreator) recordPurchase(ctx context.Context, s plan.CreateCapaci
 	return c.store.save(ctx)
 }
 
-// deleteExpired deletes CapacityRequests that no decision reads again.
+// deleteExpired deletes the CapacityRequests that no future decision will need.
 func (c *requestCreator) deleteExpired(ctx context.Context) {
 	for _, r := range c.cache.ExpiredRequests(c.now()) {
 		c.tasks.start("delete "+keyOf(r), func() {

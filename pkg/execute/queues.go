@@ -21,10 +21,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// minQueueStatusInterval limits the writes of a queue's status, which changes with every bind.
+// minQueueStatusInterval is the shortest time between two writes of a queue's status, which changes with every bind.
 const minQueueStatusInterval = time.Second
 
-// queueStatusWriter writes the status of Queues, at most once in minQueueStatusInterval for each of them.
+// queueStatusWriter writes the status of each Queue, at most once per minQueueStatusInterval.
 type queueStatusWriter struct {
 	*environment
 	client client.Client
@@ -35,10 +35,10 @@ type queueStatusWriter struct {
 	postponed bool
 }
 
-// submit writes the statuses that have changed in the background.
+// submit starts background writes for the statuses that have changed.
 func (w *queueStatusWriter) submit(ctx context.Context, reports []plan.QueueStatus) {
 	now, claimed := w.now(), w.cache.ClaimedGPUsByQueue()
-	// Otherwise, deleted queues would stay until a restart.
+	// Dropping old entries also keeps deleted queues from staying in the map forever.
 	maps.DeleteFunc(w.writtenAt, func(_ string, at time.Time) bool { return now.Sub(at) >= minQueueStatusInterval })
 	w.postponed = false
 	for _, r := range reports {
@@ -75,7 +75,8 @@ func (w *queueStatusWriter) requeueAfter() time.Duration {
 	return 0
 }
 
-// queueStatus converts a report. Conditions with an unchanged status keep their transition time.
+// queueStatus converts what a plan says about a queue into the status of the Queue object. A condition whose status has not
+// changed keeps its transition time.
 func queueStatus(
 	old queuev2.QueueStatus, r plan.QueueStatus, claimed state.ClaimedGPUs, now time.Time,
 ) queuev2.QueueStatus {
@@ -104,7 +105,8 @@ func queueStatus(
 	return s
 }
 
-// setBudgetCondition warns of a monthly budget that is spent or will be. A queue without a budget has no such condition.
+// setBudgetCondition sets the condition that warns when a monthly budget is spent or is forecast to run out. A queue without a
+// budget does not have this condition.
 func setBudgetCondition(s *queuev2.QueueStatus, b *plan.BudgetStatus, now time.Time) {
 	switch {
 	case b == nil:
@@ -147,10 +149,11 @@ func setQueueCondition(
 	s.Conditions = append(s.Conditions, c)
 }
 
-// claimedGPUResource is the name under which KAI Scheduler reports the GPUs of ResourceClaims: their DeviceClass.
+// claimedGPUResource is the resource name under which KAI Scheduler reports GPUs from ResourceClaims. It is the name of their DeviceClass.
 const claimedGPUResource = "gpu.nvidia.com"
 
-// resourceList leaves out what is zero. The claimed GPUs are among those of r.
+// resourceList converts resources into a list without zero amounts. claimedGPUs is the part of the GPUs in r that comes from
+// ResourceClaims.
 func resourceList(r snapshot.Resources, claimedGPUs int64) corev1.ResourceList {
 	out := corev1.ResourceList{}
 	if claimedGPUs != 0 {

@@ -28,7 +28,7 @@ type rayClient struct {
 	cache  *state.Cache
 }
 
-// read gets an object from the API server. The error is stale if the object is gone, was replaced or is being deleted.
+// read gets an object from the API server. It returns a staleError if the object is gone, was replaced or is being deleted.
 func (c *rayClient) read(ctx context.Context, o snapshot.ObjectRef) (*unstructured.Unstructured, error) {
 	u := unstructuredRef(o)
 	err := c.client.Get(ctx, client.ObjectKey{Namespace: o.Namespace, Name: o.Name}, u)
@@ -45,7 +45,7 @@ func (c *rayClient) read(ctx context.Context, o snapshot.ObjectRef) (*unstructur
 	return u, nil
 }
 
-// readWorkerGroup gets a worker group and checks that it is the one of the plan.
+// readWorkerGroup gets a worker group, and checks that it is still the group that the plan refers to.
 func (c *rayClient) readWorkerGroup(
 	ctx context.Context, cluster snapshot.ObjectRef, g plan.WorkerGroupRef,
 ) (*workerGroup, error) {
@@ -84,8 +84,8 @@ func (c *rayClient) patch(ctx context.Context, u *unstructured.Unstructured, p j
 	return u, nil
 }
 
-// patchAndAssume patches a Ray object. If that is a RayCluster, the next snapshot contains the result even if the
-// informer is late.
+// patchAndAssume patches a Ray object. A patched RayCluster is also put into the cache, so that the next snapshot contains the
+// change even if the informer lags behind.
 func (c *rayClient) patchAndAssume(ctx context.Context, u *unstructured.Unstructured, p jsonPatch, options ...client.PatchOption) error {
 	patched, err := c.patch(ctx, u, p, options...)
 	if err == nil && patched.GetKind() == "RayCluster" {
@@ -94,8 +94,8 @@ func (c *rayClient) patchAndAssume(ctx context.Context, u *unstructured.Unstruct
 	return err
 }
 
-// listClusterPods reads from the API server the pods that a RayCluster controls. Labels alone do not prove that: users
-// can write them.
+// listClusterPods reads the pods of a RayCluster from the API server. It checks their owner references, because users can put
+// the cluster's label on any pod.
 func (c *rayClient) listClusterPods(ctx context.Context, cluster snapshot.ObjectRef) (map[string]*corev1.Pod, error) {
 	list, err := c.kube.CoreV1().Pods(cluster.Namespace).List(ctx, metav1.ListOptions{
 		LabelSelector: labels.Set{ray.ClusterLabel: cluster.Name}.String(),

@@ -27,10 +27,10 @@ type reporter struct {
 	postponed bool
 }
 
-// restAfter returns the time between two reports of so many gangs.
+// restAfter returns the minimum time between two reports, given the number of gangs.
 //
-// A report compares the status of every gang, which takes longer than most decisions. While pods come and go in a large
-// cluster, most statuses are also outdated before they can be written. A small cluster needs no rest.
+// A report compares the status of every gang, which takes longer than most decisions. In a large, busy cluster, most statuses
+// would also be outdated before they could be written. A small cluster needs no pause.
 func restAfter(gangs int) time.Duration {
 	const perGang, shortest, longest = 250 * time.Microsecond, 50 * time.Millisecond, time.Second
 	return min(longest, (time.Duration(gangs) * perGang).Truncate(shortest))
@@ -66,9 +66,9 @@ func (r *reporter) report(ctx context.Context, p *plan.Plan, outdated map[string
 	r.pods.submit(ctx, statuses, p.Nominations)
 }
 
-// requeueAfter returns when report has to be called again for a write that it has postponed, or 0 if there is none.
+// requeueAfter returns how soon report must be called again to make a postponed write. It returns 0 if nothing was postponed.
 func (r *reporter) requeueAfter() time.Duration {
-	if r.postponed { // No rest is longer than the wait for the status of a queue.
+	if r.postponed { // The pause is never longer than minQueueStatusInterval, so this also covers postponed queue statuses.
 		return max(time.Millisecond, r.restsUntil.Sub(r.now()))
 	}
 	return r.queues.requeueAfter()

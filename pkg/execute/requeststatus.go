@@ -24,14 +24,14 @@ type requestStatusWriter struct {
 	client client.Client
 }
 
-// update sets the state that a plan decided on. It returns false if the request is not in that state yet.
+// update moves a request to the state that a plan has decided on. It returns false if that has not been possible yet.
 func (w *requestStatusWriter) update(
 	ctx context.Context, r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest,
 ) (done bool, err error) {
 	if s.State != plan.RequestReady && !isTrue(r, v1alpha1.ConditionProvisioned) &&
 		!isTrue(r, v1alpha1.ConditionFailed) {
-		// The outcome of the launch is not recorded. A new leader ignores a closed request, and would not terminate the
-		// instances of a partial launch.
+		// The request must stay open until the outcome of its launch is recorded. A new leader ignores closed requests, and
+		// would not terminate the instances of a partial launch.
 		return false, nil
 	}
 	w.reportFailure(r, s)
@@ -57,18 +57,18 @@ func (w *requestStatusWriter) reportFailure(r *v1alpha1.CapacityRequest, s plan.
 	}
 }
 
-// closingConditions are the conditions for a state that a plan decided on.
+// closingConditions returns the conditions that move a request to the state that a plan has decided on.
 func closingConditions(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) []metav1.Condition {
 	conditions := []metav1.Condition{condition(string(s.State), true, s.Reason, s.Message.String())}
 	switch s.State {
 	case plan.RequestReady:
 	case plan.RequestFailed:
-		// The nodes stay in their group, for other pods or for scale-down.
+		// The nodes stay in their group until other pods use them or they are scaled down.
 		conditions = append(conditions,
 			condition(v1alpha1.ConditionReleased, true, s.Reason, "The nodes are not reserved"),
 			condition(v1alpha1.ConditionReady, false, s.Reason, s.Message.String()))
 	case plan.RequestReleased:
-		// The condition still says whether the nodes became ready, but gets the latest reason.
+		// The Ready condition keeps its status, so that it still shows whether the nodes became ready, but it gets the latest reason.
 		conditions = append(conditions,
 			condition(v1alpha1.ConditionReady, isTrue(r, v1alpha1.ConditionReady), s.Reason, s.Message.String()))
 	}
@@ -79,7 +79,7 @@ func isTrue(r *v1alpha1.CapacityRequest, condition string) bool {
 	return meta.IsStatusConditionTrue(r.Status.Conditions, condition)
 }
 
-// patchUntilDone changes a request's status, and retries until that succeeds.
+// patchUntilDone changes a request's status, and retries until that succeeds or ctx is done.
 func (w *requestStatusWriter) patchUntilDone(
 	ctx context.Context, r *v1alpha1.CapacityRequest,
 	change func(*v1alpha1.CapacityRequestStatus), conditions ...metav1.Condition,

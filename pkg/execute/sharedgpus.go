@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	// holderTimeout is how long the holder of a shared GPU may take to start. A new node has to pull its image.
+	// holderTimeout is how long the holder of a shared GPU may take to start. It allows for a new node having to pull the image.
 	holderTimeout = 3 * time.Minute
-	// holderInterval is the time between two looks at a holder that is starting.
+	// holderInterval is how often a starting holder is polled.
 	holderInterval = 250 * time.Millisecond
 )
 
@@ -41,7 +41,8 @@ type gpuHolders struct {
 func (h *gpuHolders) hold(ctx context.Context, pods []plan.Assignment) (_ map[string]string, err error) {
 	gpus, nodes := map[string]string{}, map[string]string{}
 	defer func() {
-		// Until the cache has the holders, only this bind keeps the next decision from using their capacity.
+		// Until the holders appear in the cache, only this running bind keeps the next decision from using their capacity. Even
+		// after an error, we therefore wait briefly for them.
 		if err != nil {
 			briefly, cancel := context.WithTimeout(ctx, 8*holderInterval)
 			defer cancel()
@@ -127,7 +128,7 @@ func (h *gpuHolders) heldGPU(ctx context.Context, group, node string) (string, e
 	return "", err
 }
 
-// visibleGPUs returns the GPUs of groups for the environment of a container.
+// visibleGPUs returns the GPUs of some GPU groups as a comma-separated list for a container's environment.
 func visibleGPUs(groups []string, gpus map[string]string) string {
 	list := make([]string, 0, len(groups))
 	for _, group := range groups {

@@ -34,10 +34,10 @@ type gangStatusWriter struct {
 	queue []string
 	// latest has the statuses that are yet to be written.
 	latest map[string]plan.Status
-	// written has the text that was written last.
+	// written has the text of the last status that was written for each gang.
 	written map[string]string
-	// submitted has the status that was submitted since the last write. An unchanged status is the same pointer in the
-	// next plan, which saves encoding it again.
+	// submitted has the latest status that was submitted for each gang since its last write. An unchanged status is the same
+	// pointer in the next plan, so it can be skipped without being encoded again.
 	submitted map[string]*plan.Status
 	failed    failures
 	running   bool
@@ -105,7 +105,8 @@ func (w *gangStatusWriter) writeAll(ctx context.Context) {
 	}
 }
 
-// next removes the first status from the queue. Its LastWritten is what this process wrote last.
+// next removes the first status from the queue and returns it. It sets LastWritten to the text that this process wrote last, if
+// there is one.
 func (w *gangStatusWriter) next() (plan.Status, bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -124,7 +125,7 @@ func (w *gangStatusWriter) next() (plan.Status, bool) {
 	return plan.Status{}, false
 }
 
-// write writes a status to the objects of a gang. A new reason is also written as condition and event.
+// write writes a status to the objects of a gang. If the reason has changed, it also updates the condition and records an event.
 func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	for _, o := range s.Objects() {
 		if o.Kind == "Pod" || o.APIVersion == "apps/v1" || o.Kind == "LeaderWorkerSet" {
@@ -157,7 +158,7 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	if s.Reason == plan.Running { // The bind has an event of its own.
 		return nil
 	}
-	// A gang whose later pods have capacity is starting as it should.
+	// An incomplete gang that has capacity for its remaining pods is starting normally, so it gets no warning.
 	isStarting := s.Reason == plan.GangIncomplete && !s.Obstacle.NeedsAction
 	kind := "Warning"
 	if s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption ||
@@ -188,7 +189,7 @@ func (w *gangStatusWriter) setStatusAnnotations(ctx context.Context, o snapshot.
 	return w.client.Patch(ctx, unstructuredRef(o), client.RawPatch(types.MergePatchType, data))
 }
 
-// detailsValue is the value of DetailsAnnotation in a patch: null removes it.
+// detailsValue returns the value of DetailsAnnotation for a merge patch. A nil value removes the annotation.
 func detailsValue(d *plan.Details) any {
 	if d == nil {
 		return nil
@@ -196,8 +197,8 @@ func detailsValue(d *plan.Details) any {
 	return d.Text()
 }
 
-// conditionMessage is a status without what happens next, such as the place in the queue: that changes often, and a
-// condition is written only with a new reason.
+// conditionMessage returns the text of a status without the part about what happens next, such as the position in the queue.
+// That part changes often and would soon be wrong, because a condition is written only when the reason changes.
 func conditionMessage(s plan.Status) string {
 	s.NextAction = message.Text{}
 	return s.Paragraph().String()
@@ -221,10 +222,11 @@ func (w *gangStatusWriter) setScheduledCondition(ctx context.Context, o snapshot
 	return w.conditions.apply(ctx, o, c)
 }
 
-// maxPodEvents is how many pods of a gang get an event. The recorder drops events if there are too many at once.
+// maxPodEvents limits how many pods of a gang get an event, because the recorder drops events if too many arrive at once.
 const maxPodEvents = 8
 
-// reportFailedScheduling records kube-scheduler's event on the waiting pods of a gang. Autoscalers do not act on it.
+// reportFailedScheduling records a FailedScheduling event on the waiting pods of a gang, as kube-scheduler does. Autoscalers do
+// not act on this event.
 func (w *gangStatusWriter) reportFailedScheduling(s plan.Status) {
 	pods := w.cache.PendingPods(types.UID(s.Gang.UID))
 	if single := w.cache.Pod(types.UID(s.Gang.UID)); single != nil {

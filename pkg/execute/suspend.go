@@ -25,7 +25,7 @@ import (
 type suspender struct {
 	*environment
 	ray *rayClient
-	// heads is nil if Ray heads are not polled. No cluster counts as idle then.
+	// heads is nil if Ray heads are not polled. In that case, no cluster counts as idle.
 	heads RayHeads
 }
 
@@ -70,8 +70,7 @@ func (s *suspender) resume(ctx context.Context, step plan.Resume) error {
 	switch {
 	case err != nil:
 	case step.Object.Kind == "RayService":
-		// The annotation stays until all its RayClusters are resumed, so that an attempt that fails in between is
-		// repeated.
+		// The annotation stays until all RayClusters of the service are resumed, so that an attempt that fails halfway is repeated.
 		err = s.patchSuspended(ctx, u, false, u.GetAnnotations()[v1alpha1.SuspensionAnnotation])
 		if err == nil {
 			err = s.setServedSuspended(ctx, step.Gang, false, "")
@@ -94,7 +93,7 @@ func (s *suspender) resume(ctx context.Context, step plan.Resume) error {
 
 // checkSuspendable returns a stale error if capmgr must not suspend an object.
 func (s *suspender) checkSuspendable(u *unstructured.Unstructured, step plan.Suspend) error {
-	// A RayService does not say whether its RayClusters are suspended.
+	// The suspend field of a RayService does not prove that its RayClusters are suspended too.
 	if marks.IsSuspended(u) && u.GetKind() != "RayService" || suspendedByRay(u) {
 		return stalef("already suspended")
 	}
@@ -132,8 +131,8 @@ func checkJobSuspendable(u *unstructured.Unstructured) error {
 	return nil
 }
 
-// isClusterIdle reports whether the Ray head has recently answered that nothing runs in its cluster, and that nothing is
-// about to start there. Whether waiting work would fit on new workers is for the plan to judge.
+// isClusterIdle reports whether the Ray head has recently said that nothing is running in its cluster or is about to start
+// there. It ignores work that is waiting for new workers, because the plan has already judged whether such work could run.
 func (s *suspender) isClusterIdle(uid string) bool {
 	if s.heads == nil {
 		return false
@@ -143,7 +142,7 @@ func (s *suspender) isClusterIdle(uid string) bool {
 		!status.State.HasWork() && demand.BacklogOf(&status.State, nil).Feasible == ""
 }
 
-// checkResumable returns a stale error for an object that its user suspended.
+// checkResumable returns a stale error unless an object is suspended and capmgr is the one that should resume it.
 func checkResumable(u *unstructured.Unstructured) error {
 	mode := snapshot.Suspension(v1alpha1.Annotation(u.GetAnnotations(), v1alpha1.SuspensionAnnotation))
 	admission := v1alpha1.Annotation(u.GetAnnotations(), v1alpha1.AdmissionAnnotation)
@@ -165,13 +164,13 @@ func suspendedByRay(u *unstructured.Unstructured) bool {
 	return idle
 }
 
-// setServedSuspended suspends or resumes a RayCluster of a RayService whose field has been changed before. Until
-// KubeRay 1.6 the operator copies the field, and would undo a change of the RayCluster alone. Since 1.7 it copies the
-// field only to new RayClusters.
+// setServedSuspended suspends or resumes a RayCluster that belongs to a RayService. The caller must change the field in the
+// RayService first. Up to KubeRay 1.6, the operator copies that field to the RayCluster, and would undo a change to the
+// RayCluster alone. Since 1.7, it copies the field only to new RayClusters, so existing ones have to be patched.
 func (s *suspender) setServedSuspended(
 	ctx context.Context, cluster snapshot.ObjectRef, suspended bool, mode string,
 ) error {
-	// The patch fails with Invalid if the operator was faster.
+	// The patch fails with Invalid if the operator has changed the field first.
 	return retry.OnError(retry.DefaultRetry, apierrors.IsInvalid, func() error {
 		u, err := s.ray.read(ctx, cluster)
 		if err != nil || marks.IsSuspended(u) == suspended {
@@ -181,7 +180,7 @@ func (s *suspender) setServedSuspended(
 	})
 }
 
-// patchSuspended changes the suspend field, and records the mode as annotation.
+// patchSuspended changes the suspend field, and records the mode in an annotation.
 func (s *suspender) patchSuspended(
 	ctx context.Context, u *unstructured.Unstructured, suspended bool, mode string,
 ) error {
@@ -199,8 +198,8 @@ func (s *suspender) patchSuspended(
 	return s.ray.patchAndAssume(ctx, u, p)
 }
 
-// clearAnnotations removes the suspension annotation from objects that have been resumed. Otherwise capmgr
-// would take the user's next suspension for its own.
+// clearAnnotations removes the suspension annotation from objects that have been resumed. If a user later suspended such an
+// object, capmgr would otherwise believe that it had done so itself.
 func (s *suspender) clearAnnotations(ctx context.Context) {
 	for _, o := range s.cache.Resumed() {
 		s.tasks.start("suspension annotation "+o.UID, func() {
@@ -230,9 +229,9 @@ func (s *suspender) clearAnnotation(ctx context.Context, o snapshot.ObjectRef) e
 	return err
 }
 
-// recreateDeletedClusters makes KubeRay create the RayClusters of preempted RayServices again, suspended, so that they
-// can be resumed like all others. Earlier versions of capmgr preempted RayServices by spec.suspend, which deletes the
-// RayClusters since KubeRay 1.7.
+// recreateDeletedClusters makes KubeRay recreate the deleted RayClusters of preempted RayServices in a suspended state, so that
+// they can be resumed like any other. Earlier versions of capmgr preempted a RayService by setting spec.suspend, which deletes
+// its RayClusters since KubeRay 1.7.
 func (s *suspender) recreateDeletedClusters(ctx context.Context) {
 	for _, o := range s.cache.ServicesWithDeletedClusters() {
 		s.tasks.start("deleted clusters "+o.UID, func() {

@@ -15,7 +15,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// SetDrainingTaint adds or removes the taint that keeps new pods from a node whose instance is about to be terminated.
+// SetDrainingTaint adds or removes the taint that keeps new pods off a node whose instance is about to be terminated.
 func SetDrainingTaint(ctx context.Context, kube kubernetes.Interface, node string, draining bool) error {
 	return setTaint(ctx, kube, node, corev1.Taint{
 		Key:    v1alpha1.DrainingTaint,

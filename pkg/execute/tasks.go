@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// maxParallelWrites is enough to keep an API server busy, and stays within its default level of priority and fairness.
+// maxParallelWrites is high enough to keep an API server busy, and low enough for the default limits of API Priority and Fairness.
 const maxParallelWrites = 24
 
 // tasks runs the background work of all parts. Each task has a key, such as "terminate instances of g5". Consecutive
@@ -32,8 +32,7 @@ func newTasks(log logr.Logger, now func() time.Time) *tasks {
 	return &tasks{log: log, now: now, running: map[string]bool{}, panicked: failures{}}
 }
 
-// start runs work in the background. It does nothing if a task with the same key is running, or backs off after a
-// panic.
+// start runs work in the background. It does nothing if a task with the same key is running or is backing off after a panic.
 func (t *tasks) start(key string, work func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -57,8 +56,7 @@ func (t *tasks) start(key string, work func()) {
 	})
 }
 
-// spawn runs work that has no key in the background. The work must guard itself against panics, because only it knows
-// what has to be undone.
+// spawn runs work in the background without a key. The work must recover from its own panics, because only it knows what has to be undone.
 func (t *tasks) spawn(work func()) { t.goroutines.Go(work) }
 
 // wait returns when no background work is running.

@@ -25,14 +25,14 @@ import (
 )
 
 const (
-	// maxTerminations is the number of instances that one call of Auto Scaling terminates.
+	// maxTerminations is the largest number of instances that one Auto Scaling call terminates.
 	maxTerminations = 100
-	// terminationRetryInterval is the time after an error until more instances of the node group may be terminated.
+	// terminationRetryInterval is how long to wait after an error before terminating more instances of the same node group.
 	terminationRetryInterval = 10 * time.Second
 )
 
-// terminator terminates instances. It first taints the node of an instance, and then asks the API server whether the
-// node is still unused, because the cache may be late.
+// terminator terminates instances. It first taints the instance's node. It then asks the API server whether the node is still
+// unused, because the cache may lag behind.
 type terminator struct {
 	*environment
 	kube  kubernetes.Interface
@@ -83,8 +83,8 @@ func (t *terminator) terminate(ctx context.Context, group string, steps []plan.T
 	return err
 }
 
-// nodesOf returns the nodes that instances have registered as, by instance ID. It asks the API server for those that
-// the cache does not have, because the informers may be late, and pods may already run there.
+// nodesOf maps instance IDs to the nodes that the instances have registered as. If an instance is not in the cache, it asks the
+// API server, because the informers may lag behind and pods may already be running on the node.
 func (t *terminator) nodesOf(ctx context.Context, instances []string) (map[string]string, error) {
 	nodes := map[string]string{}
 	for _, id := range instances {
@@ -130,7 +130,7 @@ func (t *terminator) drainAndTerminate(
 	var errs []error
 	for _, s := range steps {
 		group.Go(func() error {
-			drained := t.cache.NodeOf(s.Instance) == "" // It may have registered while the nodes were listed.
+			drained := t.cache.NodeOf(s.Instance) == "" // An instance without a node in the plan may have registered since.
 			var err error
 			if s.Node != "" {
 				drained, err = t.drain(ctx, s)
@@ -167,7 +167,7 @@ func (t *terminator) drainAndTerminate(
 	return terminated, errors.Join(errs...)
 }
 
-// drainTimeout limits the calls that drain a node. The rest of its batch waits for them with the draining taint.
+// drainTimeout limits the calls that drain one node. The other nodes of the batch stay tainted while they wait for these calls.
 const drainTimeout = 20 * time.Second
 
 // drain taints the node of a step, and checks that the reason for its termination still holds. If the node is in use or
@@ -201,8 +201,8 @@ func (t *terminator) drain(ctx context.Context, s plan.TerminateNode) (bool, err
 	return false, nil
 }
 
-// nodeInUse reads from the API server what keeps a node from being terminated: a pod, or an annotation of
-// the node or of one of its own pods. It returns "" if there is nothing.
+// nodeInUse asks the API server what keeps a node from being terminated. That can be a workload's pod, or a protective
+// annotation on the node or on one of its system pods. The result is empty if the node can be terminated.
 func (t *terminator) nodeInUse(ctx context.Context, node string) (string, error) {
 	n, err := t.kube.CoreV1().Nodes().Get(ctx, node, metav1.GetOptions{})
 	switch {
@@ -247,7 +247,7 @@ func (t *terminator) removeLeftoverTaints(ctx context.Context) error {
 	return nil
 }
 
-// terminateUnused terminates instances of one group. A node on which pods run stays as an ordinary node.
+// terminateUnused terminates instances of one node group. An instance on which pods are already running is kept as an ordinary node.
 func (t *terminator) terminateUnused(ctx context.Context, g *v1alpha1.NodeGroup, instances []string) error {
 	nodes, err := t.nodesOf(ctx, instances)
 	if err != nil {

@@ -23,14 +23,14 @@ import (
 const (
 	// minVolumeTimeout is the shortest time that a gang keeps its capacity while it waits for volumes.
 	minVolumeTimeout = time.Minute
-	// volumeInterval is the time until the reports of the provisioners are first read. Later intervals double, because
-	// each report causes a write of the status.
+	// volumeInterval is how long to wait before first reading the provisioners' events. Later intervals double, because each
+	// new event causes a status write.
 	volumeInterval = 5 * time.Second
 	// maxVolumeEvents limits the events that are read to find out why a claim has no volume.
 	maxVolumeEvents = 500
 )
 
-// volumeBinder gets volumes for the PersistentVolumeClaims of a gang that wait for their first consumer.
+// volumeBinder gets volumes for the PersistentVolumeClaims of a gang that use the binding mode WaitForFirstConsumer.
 type volumeBinder struct {
 	*environment
 	kube kubernetes.Interface
@@ -59,9 +59,9 @@ func (v *volumeBinder) reserve(ctx context.Context, b plan.Bind) (*fit.PodVolume
 	return volumes, err
 }
 
-// bind waits until all claims of a gang have volumes. Meanwhile, the cache assumes that its pods are bound, which holds
-// their capacity. Pods beyond the minimum do not keep the others waiting for longer than minVolumeTimeout. failures is
-// the number of binds of the gang that have failed in a row.
+// bind waits until all claims of a gang have volumes. Meanwhile, the cache assumes that the pods are bound, which holds their
+// capacity. If enough pods for the gang's minimum have their volumes after minVolumeTimeout, it stops waiting for the other
+// pods. failures is the number of consecutive failed binds of the gang.
 func (v *volumeBinder) bind(ctx context.Context, g *gangBind, failures int) error {
 	if g.volumes == nil {
 		return g.volumeError
@@ -101,8 +101,8 @@ func (v *volumeBinder) bind(ctx context.Context, g *gangBind, failures int) erro
 	}
 }
 
-// withVolumes returns the pods of a bind that have their volumes, without incomplete replicas. It returns nil if they
-// are not enough for the minimum of the gang.
+// withVolumes returns the UIDs of the pods in a bind that have their volumes. If one pod of a multi-host replica lacks a
+// volume, the whole replica is left out. The result is nil if the remaining pods do not reach the gang's minimum.
 func (g *gangBind) withVolumes(ctx context.Context) map[string]bool {
 	if g.before == nil {
 		return nil
@@ -133,8 +133,8 @@ func (g *gangBind) withVolumes(ctx context.Context) map[string]bool {
 	return ready
 }
 
-// leaveWithoutVolumes leaves the pods without volumes to a later bind. It returns false if the gang cannot run without
-// them.
+// leaveWithoutVolumes removes the pods that lack volumes from a bind, and leaves them for a later one. It returns false, and
+// changes nothing, if the gang cannot run without them.
 func (v *volumeBinder) leaveWithoutVolumes(ctx context.Context, g *gangBind) bool {
 	ready := g.withVolumes(ctx)
 	if ready == nil {
@@ -153,7 +153,7 @@ func (v *volumeBinder) leaveWithoutVolumes(ctx context.Context, g *gangBind) boo
 	return true
 }
 
-// explain returns an error that names the claims without a volume. Its cause is the warning of their provisioner, or
+// explain returns an error that names the claims without a volume. It quotes their provisioner's warning as the cause, or wraps
 // err if there is no warning.
 func (v *volumeBinder) explain(ctx context.Context, g *gangBind, since time.Time, err error) error {
 	claims := g.volumes.UnboundClaims()
@@ -166,9 +166,9 @@ func (v *volumeBinder) explain(ctx context.Context, g *gangBind, since time.Time
 	return fmt.Errorf("%s: %w", claimsText(claims), err)
 }
 
-// timeout returns how long a gang waits for its volumes. At first it waits as long as a pod of kube-scheduler does, and
-// half as long after each failure: the provisioners continue anyway, and other gangs can use the capacity meanwhile.
-// Further pods of a running gang wait only for minVolumeTimeout, because they block all other binds of that gang.
+// timeout returns how long a gang waits for its volumes. The first attempt waits as long as kube-scheduler would. Each failure
+// halves the time, because the provisioners continue anyway and other gangs can use the capacity meanwhile. Additional pods of
+// a running gang wait only for minVolumeTimeout, because they block all other binds of that gang.
 func (v *volumeBinder) timeout(g *gangBind, failures int) time.Duration {
 	if g.before != nil && hasMinimum(g.before) {
 		return minVolumeTimeout
@@ -195,8 +195,8 @@ func claimsText(claims []*corev1.PersistentVolumeClaim) string {
 	return "claims " + strings.Join(names[:last], ", ") + " and " + names[last] + " have no volume"
 }
 
-// provisionerWarning returns the latest warning since a time about claims in one namespace, or "" if there is none.
-// Provisioners use events to report why they fail, and most of them keep trying.
+// provisionerWarning returns the latest warning event about the claims since the given time, or "" if there is none. The claims
+// must be in one namespace. Events are the only sign of a failure, because most provisioners keep trying.
 func (v *volumeBinder) provisionerWarning(
 	ctx context.Context, claims []*corev1.PersistentVolumeClaim, since time.Time,
 ) string {

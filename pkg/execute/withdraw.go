@@ -30,7 +30,8 @@ type closedError struct{ step plan.UpdateCapacityRequest }
 // Error describes the step that closed the request.
 func (c closedError) Error() string { return c.step.String() }
 
-// startWithdrawal withdraws and closes a request. If its launch is still running, the launch stops and does that.
+// startWithdrawal withdraws and closes a request in the background. If the launch is still running, it is told to stop and then
+// does both itself.
 func (l *launcher) startWithdrawal(ctx context.Context, r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) {
 	running, _ := l.stoppers.Load(keyOf(r))
 	if stop, ok := running.(context.CancelCauseFunc); ok {

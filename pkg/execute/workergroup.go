@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/execute/marks"
 )
 
-// workerGroup is a worker group of a RayCluster as it is stored.
+// workerGroup is a worker group of a RayCluster, as it was read from the API server.
 type workerGroup struct {
 	cluster *unstructured.Unstructured
 	name    string
@@ -37,7 +37,7 @@ func (w *workerGroup) guardedPatch() jsonPatch {
 	return p
 }
 
-// setWorkersToDelete replaces workersToDelete if it has the value that was read.
+// setWorkersToDelete adds operations to p that replace workersToDelete. The patch fails if the list has changed since it was read.
 func (w *workerGroup) setWorkersToDelete(p *jsonPatch, names []string) {
 	strategy := w.path + "/scaleStrategy"
 	if _, ok := w.fields["scaleStrategy"]; !ok {

@@ -44,7 +44,7 @@ type scaledField struct {
 	userValues string
 }
 
-// updateRecord changes the record of what capmgr has written into one group, and returns the annotations to write.
+// updateRecord updates the record of what capmgr has written to one worker group, and returns the annotations that store it.
 func updateRecord(annotations map[string]string, field scaledField, change func(*ray.GroupRecord)) (map[string]string, error) {
 	record, err := ray.ReadRecord(annotations)
 	if err != nil {

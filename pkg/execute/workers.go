@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	// workerGroupRetryInterval is the time after an error until the worker group may be changed again.
+	// workerGroupRetryInterval is how long to wait after an error before changing the same worker group again.
 	workerGroupRetryInterval = time.Second
-	// firstHeadStatusTimeout is how long after the first plan a resize waits for the first answer of a head.
+	// firstHeadStatusTimeout is how long a new leader postpones resizes while it waits for a Ray head's first response.
 	firstHeadStatusTimeout = 10 * time.Second
 )
 
@@ -38,7 +38,7 @@ type resizer struct {
 	firstPlanAt time.Time
 }
 
-// notePlan must be called before the steps of each plan.
+// notePlan remembers when the first plan was executed. It must be called before the steps of each plan.
 func (r *resizer) notePlan() {
 	if r.firstPlanAt.IsZero() {
 		r.firstPlanAt = r.now()
@@ -56,8 +56,8 @@ func (r *resizer) startSetMaxReplicas(ctx context.Context, s plan.SetMaxReplicas
 	r.startChange(ctx, s.Cluster, s.Name, func() error { return r.setMaxReplicas(ctx, s) })
 }
 
-// startChange runs one change of a worker group at a time. A stale change is skipped: the next plan
-// is based on the current state.
+// startChange changes a worker group in the background, unless another change to it is still running. A stale change is
+// skipped, because the next plan will be based on the current state.
 func (r *resizer) startChange(
 	ctx context.Context, cluster snapshot.ObjectRef, group string, change func() error,
 ) {
@@ -134,8 +134,8 @@ func (r *resizer) resize(ctx context.Context, s plan.ResizeWorkerGroup) error {
 	return nil
 }
 
-// awaitsRayHead reports whether a resize was planned without the first answer of the Ray head, shortly after this
-// process became the leader. Only the head knows which workers are draining, and until when.
+// awaitsRayHead reports whether a resize has to wait because this process has just become the leader, and planned the resize
+// before the Ray head had responded. Only the head knows which workers are already draining, and until when.
 func (r *resizer) awaitsRayHead(s plan.ResizeWorkerGroup) bool {
 	if !r.drainer.isEnabled() || r.now().Sub(r.firstPlanAt) > firstHeadStatusTimeout {
 		return false
@@ -143,8 +143,8 @@ func (r *resizer) awaitsRayHead(s plan.ResizeWorkerGroup) bool {
 	return slices.ContainsFunc(s.RemovedWorkers, func(w plan.RemovedWorker) bool { return w.Bound && w.RayNode == "" })
 }
 
-// assumeEvictionRequested tells the cache that workers are leaving, and returns their UIDs. The next plans then use the
-// resources of those that are drained for other gangs, and do not bind those that are pending.
+// assumeEvictionRequested tells the cache which workers are leaving, and returns their UIDs. Later plans then do not bind the
+// pending workers, and can promise the resources of the preempted workers to other gangs.
 func (r *resizer) assumeEvictionRequested(s plan.ResizeWorkerGroup) (pods []types.UID) {
 	for _, worker := range s.RemovedWorkers {
 		if !worker.Bound || len(s.Beneficiaries) > 0 {
@@ -201,8 +201,8 @@ func (r *resizer) readForResize(
 	return w, checkRemovedWorkers(s, removed, pods)
 }
 
-// checkRemovedWorkers returns why pods must not be added to workersToDelete. KubeRay deletes every pod named
-// there, and then corrects the number of replicas with pods of its own choice.
+// checkRemovedWorkers returns a stale error if it is no longer safe to add the pods to workersToDelete. KubeRay deletes every
+// pod in that list. If the group is then still larger than its replicas, KubeRay deletes further pods of its own choice.
 func checkRemovedWorkers(s plan.ResizeWorkerGroup, removed []plan.RemovedWorker, pods map[string]*corev1.Pod) error {
 	isRemoved := map[string]bool{}
 	for _, r := range removed {
@@ -296,7 +296,7 @@ func (r *resizer) setMaxReplicas(ctx context.Context, s plan.SetMaxReplicas) err
 	}
 	w.setScaleGate(&p, s.ScaleGate)
 	p.annotate(w.cluster.GetAnnotations(), annotations)
-	// CRDs before KubeRay 1.8 have no scale gates: the API server drops them, and must not warn about each.
+	// Before KubeRay 1.8, the CRD has no scale gates. The API server then drops the field, and should not warn about it every time.
 	if err := r.ray.patchAndAssume(ctx, w.cluster, p, client.FieldValidation(metav1.FieldValidationIgnore)); err != nil {
 		return fmt.Errorf("set maxReplicas of %s of %s: %w", s.Name, s.Cluster, err)
 	}
