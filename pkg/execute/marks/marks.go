@@ -14,9 +14,9 @@ import (
 
 // These are the field managers under which capmgr writes to workloads.
 const (
-	// FieldManager owns every field except the condition Scheduled.
+	// FieldManager owns everything that capmgr writes, except for the Scheduled condition.
 	FieldManager = client.FieldOwner("capmgr")
-	// StatusFieldManager owns the condition Scheduled.
+	// StatusFieldManager owns the Scheduled condition.
 	StatusFieldManager = client.FieldOwner("capmgr-status")
 
 	formerStatusFieldManager = client.FieldOwner("capmgr-verdict")
@@ -69,9 +69,9 @@ func withFormerKeys(keys ...string) (all []string) {
 	return all
 }
 
-// SuspendPath returns the path of the field by which capmgr suspends a Ray object. For a RayService, this is the field
-// that KubeRay copies to its RayClusters. Its own field spec.suspend, which KubeRay has since 1.7, would delete them
-// together with its Services.
+// SuspendPath returns the path of the field that capmgr uses to suspend a Ray object. For a RayService, this is the field that
+// KubeRay copies to its RayClusters. A RayService has had its own spec.suspend since KubeRay 1.7, but setting it would delete
+// the RayClusters and the Services.
 func SuspendPath(kind string) []string {
 	if kind == "RayService" {
 		return []string{"spec", "rayClusterConfig", "suspend"}
