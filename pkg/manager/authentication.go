@@ -19,14 +19,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/web"
 )
 
-// reviewer asks the API server who sends a request, and what they may see.
+// reviewer asks the API server who has sent a request, and what that user may see.
 type reviewer struct {
 	authenticator authenticator.Request
 	authorizer    authorizer.Authorizer
 }
 
 func newReviewer(ctx context.Context, kube kubernetes.Interface) (*reviewer, error) {
-	// The API server publishes the CA of client certificates there, for programs that authenticate as it does.
+	// The API server publishes its client CA in this ConfigMap, so that other programs can authenticate clients in the same way.
 	ca, err := dynamiccertificates.NewDynamicCAFromConfigMapController("client-ca",
 		"kube-system", "extension-apiserver-authentication", "client-ca-file", kube)
 	if err != nil {
@@ -56,18 +56,18 @@ func newReviewer(ctx context.Context, kube kubernetes.Interface) (*reviewer, err
 	return &reviewer{impersonating{authentication, authorization}, authorization}, nil
 }
 
-// reviewTTL is how long answers of the API server are kept. With the pauses between the updates of a page, access that
-// was taken away ends within a minute.
+// reviewTTL is how long the API server's answers are cached. Even with the pauses between the updates of a page, revoked access
+// ends within a minute.
 const reviewTTL = 30 * time.Second
 
-// sender returns who sends a request.
+// sender returns the user who has sent a request.
 func (a *reviewer) sender(r *http.Request) (user.Info, error) {
-	// The authenticator removes the token, and a page that waits for events is authenticated again.
+	// The request is cloned because the authenticator removes the token, and an event stream is authenticated repeatedly.
 	client, ok, err := a.authenticator.AuthenticateRequest(r.Clone(r.Context()))
 	if errors.Is(err, errImpersonation) {
 		return nil, err
 	}
-	if err != nil || !ok { // invalid credentials also cause an error
+	if err != nil || !ok { // Invalid credentials also cause an error.
 		return nil, web.ErrUnauthorized
 	}
 	return client.User, nil

@@ -25,7 +25,7 @@ func NewClient(rc *rest.Config) (client.Client, error) {
 	return kube.NewClient(rc, Scheme())
 }
 
-// checkServer returns an error if the API server cannot be reached, or misses a kind that the configuration requires.
+// checkServer returns an error if the API server cannot be reached, or does not serve a kind that the configuration requires.
 func checkServer(rc *rest.Config, config *v1alpha1.Config) error {
 	required := []kube.Requirement{{Kind: v1alpha1.GroupVersion.WithKind("GPUNode"), Remedy: "apply deploy/chart/crds"}}
 	if slices.ContainsFunc(config.NodeGroups,

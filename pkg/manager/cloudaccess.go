@@ -10,7 +10,8 @@ import (
 // AWSAccessPath is where the manager checks its AWS permissions for `capmgr doctor`.
 const AWSAccessPath = "/doctor/aws"
 
-// serveAWSAccess answers only users who may create pods in the namespace of capmgr, and so could use its role anyway.
+// serveAWSAccess checks the manager's AWS permissions. It only answers users who may create pods in capmgr's namespace, because
+// they could use the manager's role anyway.
 func (u *uiServer) serveAWSAccess(w http.ResponseWriter, r *http.Request) {
 	namespace := u.config.LeaderElection.Namespace
 	viewer, err := u.viewer(r, nil)

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// watchConfigMaps lets pods wait for their ConfigMaps. It reads only metadata, and must be called before Start.
+// watchConfigMaps watches the metadata of ConfigMaps, so that pods can wait for the ConfigMaps they need. It must be called before Start.
 func (c *clusterState) watchConfigMaps() error {
 	pods := c.informers.Core().V1().Pods().Informer()
 	if err := pods.SetTransform(guardedTransform(state.TrimKeepingConfigMaps)); err != nil {

@@ -16,8 +16,8 @@ import (
 
 var errImpersonation = fmt.Errorf("%w: --as needs the verb impersonate on the user and its groups", web.ErrInvalid)
 
-// impersonating authenticates requests with --as. It uses the filter of the API server, and so needs the same
-// permissions.
+// impersonating authenticates requests, and honors the impersonation headers that --as sets. It uses the API server's own
+// filter, so the sender needs the same permissions as with kubectl.
 type impersonating struct {
 	sender     authenticator.Request
 	authorizer authorizer.Authorizer
@@ -33,7 +33,7 @@ func (i impersonating) AuthenticateRequest(r *http.Request) (*authenticator.Resp
 	accept := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		actor.User, allowed = request.UserFrom(r.Context())
 	})
-	filtered := r.Clone(request.WithUser(r.Context(), sender.User)) // the filter removes the headers
+	filtered := r.Clone(request.WithUser(r.Context(), sender.User)) // The filter removes the impersonation headers.
 	impersonation.WithImpersonation(accept, i.authorizer, scheme.Codecs).ServeHTTP(httptest.NewRecorder(), filtered)
 	if !allowed {
 		return nil, false, errImpersonation

@@ -35,34 +35,37 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// clusterState is the cache that snapshots are made of, with everything that updates it. It runs on every replica, so
-// that a new leader can start at once.
+// clusterState holds the cache from which snapshots are taken, and everything that updates it. It runs on every replica, so
+// that a new leader can start immediately.
 type clusterState struct {
 	config *v1alpha1.Config
 	kube   kubernetes.Interface
 	cache  *state.Cache
 	fit    *fit.Checker
-	// simulationFit is for simulations, which run beside the decisions.
+	// simulationFit is a separate checker for simulations, because they run concurrently with decisions.
 	simulationFit *fit.Checker
 	volumes       *fit.VolumeBinder
 	observer      *state.Observer
 	providers     map[v1alpha1.Provider]cloud.Provider
 
-	servesBuffers    bool // the API server has CapacityBuffers
+	// These fields say which optional kinds can be watched: CapacityBuffers, RayCronJobs and KAI Scheduler's Topologies.
+	servesBuffers    bool
 	listsRayCronJobs bool
-	servesTopologies bool // and the Topologies of KAI Scheduler
+	servesTopologies bool
 
-	informers         informers.SharedInformerFactory // shared with the plugins of the fit check
+	// informers is shared with the plugins of the fit check.
+	informers         informers.SharedInformerFactory
 	metadataInformers metadatainformer.SharedInformerFactory
 	owners            *ownerInformers
-	stores            []toolscache.Store // of all informers but metadataInformers
-	hasSynced         []toolscache.InformerSynced
-	synced            atomic.Bool
+	// stores has the stores of all informers except metadataInformers.
+	stores    []toolscache.Store
+	hasSynced []toolscache.InformerSynced
+	synced    atomic.Bool
 
 	pastUsage atomic.Pointer[snapshot.PastUsage]
 }
 
-// eventSource is an informer and the handler that brings its events to the cache.
+// eventSource pairs an informer with the handler that passes its events to the cache.
 type eventSource struct {
 	informer toolscache.SharedIndexInformer
 	handler  toolscache.ResourceEventHandler
@@ -71,8 +74,7 @@ type eventSource struct {
 // capacityBuffers is an optional kind of Cluster Autoscaler.
 var capacityBuffers = schema.FromAPIVersionAndKind(v1alpha1.BufferAPIVersion, v1alpha1.BufferKind)
 
-// newClusterState creates the informers of built-in kinds, and the clients of the cloud. For beforeChange, see
-// newProviders.
+// newClusterState creates the informers of built-in kinds and the cloud clients. See newProviders for the meaning of beforeChange.
 func newClusterState(
 	ctx context.Context, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error,
 ) (*clusterState, error) {
@@ -126,7 +128,7 @@ func newClusterState(
 		{c.informers.Apps().V1().ReplicaSets().Informer(), c.cache.Owners(state.ReplicaSet)},
 		{c.informers.Apps().V1().StatefulSets().Informer(), c.cache.Owners(state.StatefulSet)},
 	}
-	// These have only the metadata of their objects, which cannot be part of a ClusterSnapshot.
+	// These informers hold only metadata, so their stores cannot be copied directly into a ClusterSnapshot.
 	metadataSources := []eventSource{
 		{c.metadataInformers.ForResource(appsv1.SchemeGroupVersion.WithResource("deployments")).Informer(),
 			c.cache.Owners(state.Deployment)},
@@ -161,7 +163,7 @@ func newClusterState(
 // optionalSources returns the informers of built-in kinds that not every API server serves. An informer of a kind that
 // is not served would never sync.
 func (c *clusterState) optionalSources() (sources []eventSource, err error) {
-	// since Kubernetes 1.34
+	// Dynamic resource allocation is served by default since Kubernetes 1.34.
 	devices, err := kube.Serves(c.kube.Discovery(), resourcev1.SchemeGroupVersion.WithKind("DeviceClass"))
 	if err != nil {
 		return nil, err
@@ -205,7 +207,7 @@ func (c *clusterState) optionalSources() (sources []eventSource, err error) {
 	return sources, nil
 }
 
-// customCacheOptions returns the options of the cache for watchCustomResources.
+// customCacheOptions returns the options for the cache that watchCustomResources uses.
 func customCacheOptions(scheme *runtime.Scheme) cache.Options {
 	return cache.Options{
 		Scheme:           scheme,
@@ -218,7 +220,7 @@ func customCacheOptions(scheme *runtime.Scheme) cache.Options {
 	}
 }
 
-// decodeWith returns a transformation of unstructured objects.
+// decodeWith returns an informer transformation that converts unstructured objects with decode and drops their managed fields.
 func decodeWith[T client.Object](decode func(*unstructured.Unstructured) (T, error)) toolscache.TransformFunc {
 	return func(o any) (any, error) {
 		u, ok := o.(*unstructured.Unstructured)
@@ -292,7 +294,7 @@ func (c *clusterState) Start(ctx context.Context) error {
 	c.metadataInformers.Start(ctx.Done())
 	var owners sync.WaitGroup
 	owners.Go(func() {
-		if toolscache.WaitForCacheSync(ctx.Done(), c.hasSynced...) { // then it is known which kinds own pods
+		if toolscache.WaitForCacheSync(ctx.Done(), c.hasSynced...) { // Only now is it known which kinds own pods.
 			c.owners.run(ctx)
 		}
 	})
@@ -310,10 +312,10 @@ func (c *clusterState) NeedLeaderElection() bool { return false }
 // waitForSync waits until the cache has the initial list of every informer. It returns false if ctx is done first.
 func (c *clusterState) waitForSync(ctx context.Context) bool {
 	c.informers.WaitForCacheSync(ctx.Done())
-	return toolscache.WaitForCacheSync(ctx.Done(), c.owners.synced.Load) // which waits for all others
+	return toolscache.WaitForCacheSync(ctx.Done(), c.owners.synced.Load) // The owner informers start last, so this covers all others.
 }
 
-// ready is a readiness check: it succeeds when this replica can take over the leadership without a delay.
+// ready is a readiness check. It succeeds when this replica could take over the leadership without delay.
 func (c *clusterState) ready(*http.Request) error {
 	switch {
 	case !c.synced.Load():

@@ -34,7 +34,7 @@ func (c *clusterState) readLedger(ctx context.Context, config *v1alpha1.Config) 
 	return err
 }
 
-// setLedger gives the past usage to the decisions, and to the simulations that start from this cluster.
+// setLedger passes the past usage in a ledger to future decisions, and to simulations that start from this cluster.
 func (c *clusterState) setLedger(l *ledger.Ledger, config *v1alpha1.Config) {
 	usage := l.PastUsage(config.Scheduling.TimeBasedFairShare)
 	c.pastUsage.Store(usage)

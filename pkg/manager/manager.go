@@ -97,7 +97,7 @@ func Run(ctx context.Context, log logr.Logger, file *v1alpha1.Config, rc *rest.C
 	return nil
 }
 
-// replica has what is needed to assemble one replica of the manager.
+// replica holds what is needed to assemble one replica of the manager.
 type replica struct {
 	mgr     ctrl.Manager
 	config  *v1alpha1.Config
@@ -158,8 +158,8 @@ func stateConfigMap(config *v1alpha1.Config) types.NamespacedName {
 	return types.NamespacedName{Namespace: config.LeaderElection.Namespace, Name: config.LeaderElection.Name + "-state"}
 }
 
-// checkAddress returns an error if an address cannot be listened on. The manager would find out only after it has
-// started.
+// checkAddress returns an error if it is not possible to listen on an address. Without this check, the manager would only
+// notice after it has started.
 func checkAddress(ctx context.Context, flag, address string) error {
 	if address == "0" {
 		return nil
@@ -171,8 +171,8 @@ func checkAddress(ctx context.Context, flag, address string) error {
 	return l.Close()
 }
 
-// metricsOptions returns the options for the server of /metrics. Every replica reviews the tokens of its clients, so it
-// needs a client that works without the leadership.
+// metricsOptions returns the options for the /metrics server. Every replica reviews the tokens of its clients, so rc must not
+// be restricted to the leader.
 func metricsOptions(o Options, rc *rest.Config) metricsserver.Options {
 	if o.InsecureMetrics {
 		return metricsserver.Options{BindAddress: o.MetricsAddress}
@@ -207,8 +207,8 @@ func newManager(
 	})
 }
 
-// newEventBroadcaster limits the events of each namespace, so that a user who creates many workloads cannot keep the
-// API server busy with their events. Statuses are written nevertheless.
+// newEventBroadcaster rate-limits events per namespace, so that a user who creates many workloads cannot keep the API server
+// busy with their events. The limit does not apply to statuses.
 func newEventBroadcaster() record.EventBroadcaster {
 	const burst, perSecond = 200, 5
 	return record.NewBroadcasterWithCorrelatorOptions(record.CorrelatorOptions{
@@ -221,7 +221,7 @@ func newEventBroadcaster() record.EventBroadcaster {
 // everyReplica is a runnable that does not need the leadership.
 type everyReplica func(context.Context) error
 
-// Start runs until ctx is done.
+// Start calls the function.
 func (f everyReplica) Start(ctx context.Context) error { return f(ctx) }
 
 // NeedLeaderElection returns false, so that standbys run it too.

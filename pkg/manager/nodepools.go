@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
-// ExpandNodePools returns the configuration with the node groups that its entries for whole NodePools stand for in a cluster.
-// See state.ExpandNodePools.
+// ExpandNodePools returns the configuration with each entry for a whole NodePool expanded into the node groups that the
+// NodePool allows in this cluster. See state.ExpandNodePools.
 func ExpandNodePools(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (*v1alpha1.Config, error) {
 	if !hasWholeNodePools(config) {
 		return config, nil
@@ -36,13 +36,14 @@ func hasWholeNodePools(config *v1alpha1.Config) bool {
 // nodePoolInterval is the time between two checks for instance types that were added to a NodePool.
 const nodePoolInterval = time.Minute
 
-// watchNodePools returns an error, which ends the process, when the configuration file stands for a node group that this replica
-// lacks. The node groups of a process never change, so this takes a restart, as a change of the file does.
+// watchNodePools checks periodically whether a NodePool now allows a node group that this replica does not have. If so, it
+// returns an error, which ends the process. Node groups are fixed for the life of a process, so adding one takes a restart,
+// just like a change to the configuration file.
 func (r replica) watchNodePools(ctx context.Context, file *v1alpha1.Config) error {
 	for clock.Sleep(ctx, nodePoolInterval); ctx.Err() == nil; clock.Sleep(ctx, nodePoolInterval) {
 		now, err := ExpandNodePools(ctx, file, r.rc)
 		if err != nil {
-			continue // The poll of the cloud reads the same objects, and reports the error.
+			continue // The cloud poll reads the same objects and reports the error.
 		}
 		for _, g := range now.NodeGroups {
 			if g.Karpenter != nil && !g.IsWholeNodePool() && !slices.ContainsFunc(r.config.NodeGroups, g.Overlaps) {

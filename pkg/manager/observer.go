@@ -29,12 +29,12 @@ import (
 func observerConfig(config *v1alpha1.Config) *v1alpha1.Config {
 	config = new(*config)
 	config.NodeGroups, config.Webhook, config.Scheduling.WaitForConfigMaps = nil, nil, false
-	config.DefaultQueue = "" // Workloads without a label are in no queue of their own scheduler, and must not spend its budget.
+	config.DefaultQueue = "" // Unlabeled workloads are not in any queue yet, so they must not spend the default queue's budget.
 	return config
 }
 
-// addObserver makes the replica an observer. Without a scheduling loop, it stays a standby even as the leader, so its cache keeps
-// making snapshots. The leader passes them to the ledger.
+// addObserver makes the replica an observer. An observer has no scheduling loop, so loop.Standby keeps taking snapshots even on
+// the leader. The leader passes these snapshots to the ledger.
 func (r replica) addObserver(cluster *clusterState, recorder *ledger.Recorder, pages *uiServer) error {
 	pods := cluster.informers.Core().V1().Pods().Informer()
 	if err := pods.SetTransform(guardedTransform(adoptRayPods(r.config.SchedulerNames[0]))); err != nil {
@@ -51,7 +51,7 @@ func (r replica) addObserver(cluster *clusterState, recorder *ledger.Recorder, p
 		for clock.Sleep(ctx, time.Second) {
 			if s := cluster.cache.Snapshot(); s != nil {
 				recorder.Observe(s, nil)
-				// The pages expect a decision about each gang. To show spending, they only need the queues.
+				// The pages expect a decision for each gang, so the gangs are left out. Showing spending only requires the queues.
 				pages.Record(&snapshot.Snapshot{Now: s.Now, Queues: s.Queues}, &plan.Plan{})
 			}
 		}
@@ -61,8 +61,8 @@ func (r replica) addObserver(cluster *clusterState, recorder *ledger.Recorder, p
 	return errors.Join(r.mgr.Add(ctrlmanager.RunnableFunc(record)), r.mgr.AddHealthzCheck("ping", healthz.Ping))
 }
 
-// adoptRayPods returns a transformation that gives the cached copies of all Ray pods a scheduler name of capmgr. The cache then
-// makes gangs of them and has their heads polled, so that idleness is judged exactly as an idle policy would judge it.
+// adoptRayPods returns a transformation that sets capmgr's scheduler name on the cached copy of every Ray pod. The cache then
+// groups these pods into gangs and has their heads polled, so that idleness is judged exactly as an idle policy would judge it.
 func adoptRayPods(schedulerName string) toolscache.TransformFunc {
 	return func(o any) (any, error) {
 		if p, isPod := o.(*corev1.Pod); isPod {
@@ -74,7 +74,7 @@ func adoptRayPods(schedulerName string) toolscache.TransformFunc {
 	}
 }
 
-// showOnlySpending serves what comes from the ledger. All other pages describe decisions.
+// showOnlySpending serves only the pages that come from the ledger. All other pages describe decisions, and an observer makes none.
 func (u *uiServer) showOnlySpending() {
 	const spending = "/ui/spending/"
 	u.WebhookError = func() string { return "" }

@@ -28,7 +28,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// ownerInformers runs an informer for each kind that the cache needs: owners of pods, and KAI's PodGroups.
+// ownerInformers runs an informer for each kind that the cache asks for. These are the kinds that own pods, and KAI Scheduler's PodGroups.
 type ownerInformers struct {
 	cache     *state.Cache
 	needed    <-chan struct{}
@@ -37,23 +37,25 @@ type ownerInformers struct {
 	metadata  metadata.Interface
 	log       logr.Logger
 
-	synced   atomic.Bool                 // each kind that was needed at the start has been tried
-	problems map[schema.GroupKind]string // as last logged
+	// synced becomes true once every kind that was needed at the start has been tried.
+	synced atomic.Bool
+	// problems has the last error that was logged for each kind, so that it is not logged again.
+	problems map[schema.GroupKind]string
 
 	mu     sync.Mutex
 	stores map[schema.GroupKind]toolscache.Store
 }
 
 const (
-	// ownerRetryInterval is the time after which kinds are tried again: a CRD or permission may have been added.
+	// ownerRetryInterval is how often kinds that could not be watched are tried again, in case a CRD or a permission has been added.
 	ownerRetryInterval = 30 * time.Second
-	// ownerSyncTimeout limits how long one kind delays the others, and the start of the manager.
+	// ownerSyncTimeout limits how long one kind can delay the other kinds and the start of the manager.
 	ownerSyncTimeout = 20 * time.Second
 )
 
 var errNotServed = errors.New("the API server does not serve it")
 
-// newOwnerInformers must be called before the cache gets objects.
+// newOwnerInformers must be called before any object is added to the cache.
 func newOwnerInformers(c *state.Cache, rc *rest.Config, metadataClient metadata.Interface) (*ownerInformers, error) {
 	dynamicClient, err := dynamic.NewForConfig(rc)
 	if err != nil {
@@ -75,18 +77,18 @@ func newOwnerInformers(c *state.Cache, rc *rest.Config, metadataClient metadata.
 	}, nil
 }
 
-// run starts informers until ctx is done.
+// run starts an informer whenever the cache needs a new kind, until ctx is done.
 func (o *ownerInformers) run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	retry := time.NewTicker(ownerRetryInterval)
 	defer retry.Stop()
-	tried := map[schema.GroupKind]bool{} // without success, since the last tick
+	tried := map[schema.GroupKind]bool{} // This has the kinds that have failed since the last tick.
 	for ctx.Err() == nil {
 		needed := o.cache.KindsIn(state.Needed)
 		if k := slices.IndexFunc(needed, func(kind schema.GroupKind) bool { return !tried[kind] }); k >= 0 {
 			tried[needed[k]] = !o.try(ctx, needed[k], &running)
-			continue // its objects may have owners of further kinds
+			continue // The objects of this kind may have owners of further kinds.
 		}
 		o.synced.Store(true)
 		select {
@@ -103,12 +105,14 @@ func (o *ownerInformers) run(ctx context.Context) {
 	}
 }
 
-// isKnown reports whether capmgr is meant to read a kind. Owners of other kinds are tried once.
+// isKnown reports whether a kind is built in or configured, so that capmgr is expected to read it. Only such kinds are tried
+// again after they were found to be unreadable.
 func (o *ownerInformers) isKnown(kind schema.GroupKind) bool {
 	return o.cache.Kinds()[kind] != nil || o.cache.Kinds().IsGang(kind)
 }
 
-// try starts the informer of a kind and tells the cache the result. After an error that may pass, pods go on waiting.
+// try starts the informer of a kind, tells the cache the result, and reports whether it succeeded. After a transient error, the
+// kind stays needed and the pods that it owns keep waiting.
 func (o *ownerInformers) try(ctx context.Context, kind schema.GroupKind, running *sync.WaitGroup) bool {
 	err := guard.Run("watch "+kind.String(), func() error { return o.start(ctx, kind, running) })
 	if err == nil {
@@ -133,7 +137,8 @@ func (o *ownerInformers) try(ctx context.Context, kind schema.GroupKind, running
 	return false
 }
 
-// start returns when the cache has all objects of a kind. The informer runs until ctx is done or the kind is removed.
+// start starts the informer of a kind, and returns once the cache has all its objects. The informer runs until ctx is done or
+// the API server stops serving the kind.
 func (o *ownerInformers) start(ctx context.Context, kind schema.GroupKind, running *sync.WaitGroup) error {
 	resource, err := o.resourceOf(kind)
 	if err != nil {
@@ -152,7 +157,7 @@ func (o *ownerInformers) start(ctx context.Context, kind schema.GroupKind, runni
 	registration, err := informer.AddEventHandler(guardedHandler{o.cache.Objects()})
 	err = errors.Join(err, informer.SetTransform(guardedTransform(o.trim(kind.WithVersion(resource.Version)))),
 		informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *toolscache.Reflector, err error) {
-			if apierrors.IsNotFound(err) { // its CRD was deleted, or has other versions now
+			if apierrors.IsNotFound(err) { // The CRD was deleted, or no longer serves this version.
 				stop()
 				return
 			}
@@ -188,7 +193,7 @@ func (o *ownerInformers) start(ctx context.Context, kind schema.GroupKind, runni
 	return nil
 }
 
-// forget removes the objects of an informer that has stopped: their deletion would go unnoticed.
+// forget removes the objects of a stopped informer from the cache, because their deletion would otherwise go unnoticed.
 func (o *ownerInformers) forget(kind schema.GroupKind, store toolscache.Store) {
 	o.mu.Lock()
 	delete(o.stores, kind)
@@ -198,7 +203,7 @@ func (o *ownerInformers) forget(kind schema.GroupKind, store toolscache.Store) {
 	}
 }
 
-// resourceOf finds a kind in the preferred version of its group, or else in another one.
+// resourceOf returns the resource of a kind. It uses the preferred version of the API group if that version has the kind.
 func (o *ownerInformers) resourceOf(kind schema.GroupKind) (schema.GroupVersionResource, error) {
 	groups, err := o.discovery.ServerGroups()
 	if err != nil {
@@ -208,7 +213,7 @@ func (o *ownerInformers) resourceOf(kind schema.GroupKind) (schema.GroupVersionR
 	if k < 0 {
 		return schema.GroupVersionResource{}, errNotServed
 	}
-	for _, version := range groups.Groups[k].Versions { // in the order of preference
+	for _, version := range groups.Groups[k].Versions { // The versions are sorted by preference.
 		list, err := o.discovery.ServerResourcesForGroupVersion(version.GroupVersion)
 		if err != nil {
 			return schema.GroupVersionResource{}, fmt.Errorf("list the kinds of %s: %w", version.GroupVersion, err)
@@ -222,7 +227,7 @@ func (o *ownerInformers) resourceOf(kind schema.GroupKind) (schema.GroupVersionR
 	return schema.GroupVersionResource{}, errNotServed
 }
 
-// trim returns the transformation of whole objects, or of their metadata, into what the cache reads.
+// trim returns a transformation that reduces an object, or its metadata, to the fields that the cache reads.
 func (o *ownerInformers) trim(kind schema.GroupVersionKind) toolscache.TransformFunc {
 	return func(item any) (any, error) {
 		u, is := item.(*unstructured.Unstructured)

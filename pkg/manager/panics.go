@@ -18,8 +18,8 @@ func reportPanics(log logr.Logger) {
 	})
 }
 
-// guardedHandler drops an event whose handler panics. An informer would end the process, and deliver the same object to
-// the next one.
+// guardedHandler drops an event whose handler panics. Otherwise the panic would end the process, and the same object would
+// crash it again after every restart.
 type guardedHandler struct {
 	handler toolscache.ResourceEventHandler
 }
@@ -53,6 +53,6 @@ func guardedTransform(transform toolscache.TransformFunc) toolscache.TransformFu
 
 // describeObject names an object of an informer for the log. The stack shows its kind.
 func describeObject(o any) string {
-	key, _ := toolscache.DeletionHandlingMetaNamespaceKeyFunc(o) // It fails only for what is not an object.
+	key, _ := toolscache.DeletionHandlingMetaNamespaceKeyFunc(o) // This fails only if o is not an object.
 	return key
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/metrics"
 )
 
-// newProviders returns the providers that the configured node groups need. If beforeChange is not nil, it can refuse
-// changes in the cloud.
+// newProviders returns the providers that the configured node groups need. If beforeChange is not nil, it is called before each
+// change in AWS, and can refuse the change by returning an error.
 func newProviders(
 	ctx context.Context, config *v1alpha1.Config, rc *rest.Config, beforeChange func() error,
 ) (map[v1alpha1.Provider]cloud.Provider, error) {

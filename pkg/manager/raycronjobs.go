@@ -26,8 +26,8 @@ func canListRayCronJobs(ctx context.Context, client metadata.Interface) (bool, e
 	return err == nil, nil
 }
 
-// transformOptional is the transformation of the kinds that the options of the cache do not name. They cannot name a
-// kind that the API server may not serve.
+// transformOptional is the cache's default transformation. It also decodes RayCronJobs. They cannot have their own entry in the
+// cache options, because the API server may not serve that kind.
 func transformOptional(o any) (any, error) {
 	if u, ok := o.(*unstructured.Unstructured); ok && u.GetKind() == rayCronJob {
 		return decodeWith(ray.DecodeCronJob)(o)

@@ -42,10 +42,10 @@ func ReadState(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (s
 	return s, err
 }
 
-// readTimeout limits the time to read cluster and cloud.
+// readTimeout limits the time to read the cluster and the cloud.
 const readTimeout = 30 * time.Second
 
-// readCluster reads cluster and cloud, and calls use with them while the informers run.
+// readCluster reads the cluster and the cloud, and calls use while the informers are still running.
 func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, use func(*clusterState) error) error {
 	if err := checkServer(rc, config); err != nil {
 		return err
@@ -76,7 +76,7 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	switch saved, err := execute.ReadSavedState(ctx, cluster.kube, stateConfigMap(config)); {
 	case err == nil:
 		cluster.cache.Restore(saved)
-	case !apierrors.IsForbidden(err): // a user without that permission gets a plan without the saved state
+	case !apierrors.IsForbidden(err): // A user without this permission gets a plan without the saved state.
 		return err
 	}
 	if err := cluster.readLedger(ctx, config); err != nil {
@@ -92,7 +92,7 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	return use(cluster)
 }
 
-// snapshot returns what a manager that starts now would know. It takes the objects from the informers.
+// snapshot returns what a manager would know if it started now. The objects come from the informers' stores.
 func (c *clusterState) snapshot(now time.Time) *simulate.ClusterSnapshot {
 	s := &simulate.ClusterSnapshot{
 		Time:       now,
@@ -102,7 +102,7 @@ func (c *clusterState) snapshot(now time.Time) *simulate.ClusterSnapshot {
 		SavedState: c.cache.SavedState(now),
 		PastUsage:  c.pastUsage.Load(),
 	}
-	known := map[types.UID]bool{} // some kinds have two informers
+	known := map[types.UID]bool{} // Some kinds have two informers, so objects are deduplicated.
 	for _, store := range c.stores {
 		for _, item := range store.List() {
 			o, isObject := item.(runtime.Object)

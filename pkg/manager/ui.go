@@ -24,16 +24,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/kube"
 )
 
-// uiServer serves /ui on the leader. The others do not listen, so that clients find the leader.
+// uiServer serves /ui on the leader. Standbys do not listen at all, which is how clients find the leader.
 type uiServer struct {
 	web.Server
-	address  string
-	routes   http.ServeMux
-	rc       *rest.Config
-	config   *v1alpha1.Config
-	reviewer *reviewer                        // since Start
-	access   *access.Reviewer                 // likewise
-	snapshot func() *simulate.ClusterSnapshot // of the present state
+	address string
+	routes  http.ServeMux
+	rc      *rest.Config
+	config  *v1alpha1.Config
+	// reviewer and access are set by Start.
+	reviewer *reviewer
+	access   *access.Reviewer
+	// snapshot returns the current state of the cluster.
+	snapshot func() *simulate.ClusterSnapshot
 
 	checkCloudAccess func(context.Context) any
 }
@@ -53,7 +55,7 @@ func (u *uiServer) add(mgr ctrl.Manager, recorder *ledger.Recorder) error {
 	return mgr.Add(u)
 }
 
-// showScheduling serves all pages, with the cycles of a loop. The certificate is nil if there is no webhook.
+// showScheduling serves all pages and feeds them with the cycles of the scheduling loop. certificate is nil if there is no webhook.
 func (u *uiServer) showScheduling(scheduling *loop.Loop, certificate *webhook.Certificate) {
 	if u.address == "0" {
 		return
@@ -92,14 +94,14 @@ func (u *uiServer) Start(ctx context.Context) error {
 		Addr:              u.address,
 		Handler:           &u.routes,
 		ReadHeaderTimeout: 10 * time.Second,
-		// Clients are recognized by a certificate or a token of the API server.
+		// Clients authenticate with a certificate or token that the API server accepts.
 		TLSConfig: &tls.Config{
 			Certificates: []tls.Certificate{pair},
 			ClientAuth:   tls.RequestClientCert,
 			MinVersion:   tls.VersionTLS13,
 		},
 	}
-	defer context.AfterFunc(ctx, func() { _ = server.Close() })() // pages wait for events: nothing would end by itself
+	defer context.AfterFunc(ctx, func() { _ = server.Close() })() // Event streams never end, so a graceful shutdown would hang.
 	if err := server.ListenAndServeTLS("", ""); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve /ui: %w", err)
 	}

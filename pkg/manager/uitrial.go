@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
-// try simulates that the sender of a request creates workloads. They learn as much of other workloads as if they
-// created them, so they need the permission to do that.
+// try simulates what would happen if the sender of a request created some workloads. The result reveals as much about other
+// workloads as really creating them would, so the sender needs the permission to create them.
 func (u *uiServer) try(r *http.Request, manifests []byte) (*trial.Trial, error) {
 	objects, err := manifest.DecodeWorkloads(bytes.NewReader(manifests), Scheme())
 	if err != nil {
@@ -35,7 +35,7 @@ func (u *uiServer) try(r *http.Request, manifests []byte) (*trial.Trial, error) 
 	return t, nil
 }
 
-// mayCreate returns an error if the sender of a request may not create an object.
+// mayCreate returns an error unless the sender of a request may create all of the objects.
 func (u *uiServer) mayCreate(r *http.Request, objects []runtime.Object) error {
 	who, err := u.reviewer.sender(r)
 	if err != nil {

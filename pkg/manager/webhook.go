@@ -18,8 +18,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// addWebhook adds the admission webhook to a manager, if it is configured. Every replica serves it, and is ready
-// only when it does. It returns the certificate, nil without a webhook.
+// addWebhook adds the admission webhook to a manager, if it is configured. Every replica serves the webhook, and only becomes
+// ready once it does. The returned certificate is nil if there is no webhook.
 func addWebhook(
 	mgr ctrl.Manager, config *v1alpha1.Config, kube kubernetes.Interface, cache *state.Cache, log logr.Logger,
 ) (*webhook.Certificate, error) {
@@ -58,8 +58,8 @@ func addWebhook(
 		mgr.AddReadyzCheck("webhook", server.StartedChecker()))
 }
 
-// getOwner reads from the API server: KubeRay creates the first pods of a RayCluster before a watch has
-// delivered the cluster.
+// getOwner returns a function that reads owners directly from the API server. A cache would be too slow, because KubeRay
+// creates the first pods of a RayCluster before a watch has delivered the cluster.
 func getOwner(reader client.Reader) webhook.GetOwner {
 	return func(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
 		o := newRayObject(kind)
