@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// suspect is an object that a decision can do without: a workload, a CapacityBuffer or a node.
+// suspect is an object that can be left out of a decision: a workload, a CapacityBuffer or a node.
 type suspect snapshot.ObjectRef
 
 func nodeSuspect(name string) suspect { return suspect{Kind: "Node", Name: name} }
@@ -22,9 +22,9 @@ func (o suspect) String() string {
 
 // findCulprit returns the object that makes the decision for a snapshot panic.
 //
-// The place of a panic does not prove whose data caused it. But decisions are pure, so they can be repeated with fewer
-// objects. A panic often needs two of them, a pod and a node to put it on. The workload takes the blame then, unless
-// the panic goes on without it and ends without the node.
+// Where a panic occurs does not prove whose data caused it. However, decisions are pure, so they can be repeated with fewer
+// objects. A panic often takes two objects: a pod, and a node to put it on. In that case the workload is blamed, unless leaving
+// it out does not stop the panic and leaving out a node does.
 func (d *decider) findCulprit(s *snapshot.Snapshot, likely suspect) (culprit suspect, found bool) {
 	var nodes, workloads []suspect
 	for _, n := range s.Nodes {
@@ -45,8 +45,8 @@ func (d *decider) findCulprit(s *snapshot.Snapshot, likely suspect) (culprit sus
 	return culprit, found
 }
 
-// bisect leaves out all suspects, adds them again in order, and returns the one with which the panic returns. The
-// likely one is added last, so that it takes the blame if the panic needs several objects.
+// bisect finds the suspect that brings the panic back when all suspects are left out and then added again in order. The likely
+// suspect is added last, so that it is blamed if the panic takes several objects.
 func (d *decider) bisect(s *snapshot.Snapshot, suspects []suspect, likely suspect) (culprit suspect, found bool) {
 	suspects = slices.DeleteFunc(slices.Clone(suspects), func(o suspect) bool { return !d.excluded[o].IsZero() })
 	if k := slices.Index(suspects, likely); k >= 0 {
@@ -71,8 +71,8 @@ func (d *decider) panicsWithout(s *snapshot.Snapshot, objects ...suspect) bool {
 	return f != nil
 }
 
-// without returns a snapshot in which some objects play no active part: the workloads have no pending pods, the nodes
-// take no pods, and the buffers do not exist.
+// without returns a copy of a snapshot in which the objects that are left out play no active part. Such workloads have no
+// pending pods, such nodes accept no pods, and such buffers are removed.
 func without(s *snapshot.Snapshot, isLeftOut func(suspect) bool) *snapshot.Snapshot {
 	out := *s
 	out.Gangs, out.Nodes = slices.Clone(s.Gangs), slices.Clone(s.Nodes)
@@ -92,7 +92,7 @@ func without(s *snapshot.Snapshot, isLeftOut func(suspect) bool) *snapshot.Snaps
 	return &out
 }
 
-// leftAlone returns a node on which nothing is placed, and which is not terminated. Its pods run on.
+// leftAlone returns a copy of a node that accepts no pods and is never terminated. Its pods keep running.
 func leftAlone(n *snapshot.Node) *snapshot.Node {
 	const reason = "an internal error occurred when capmgr looked at it; see the log of capmgr"
 	return &snapshot.Node{
@@ -110,7 +110,7 @@ func leftAlone(n *snapshot.Node) *snapshot.Node {
 	}
 }
 
-// unscheduled returns a gang without pending pods. The bound ones still count against the quota of its queue.
+// unscheduled returns a copy of a gang without its pending pods. Its bound pods still count against the quota of its queue.
 func unscheduled(g *snapshot.Gang) *snapshot.Gang {
 	return &snapshot.Gang{
 		ID:             g.ID,

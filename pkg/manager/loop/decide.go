@@ -18,8 +18,8 @@ import (
 // exclusionTime is how long an object is left out after it has made a decision panic.
 const exclusionTime = 10 * time.Minute
 
-// decider makes plans. If a decision panics, it finds the object that is the cause and leaves it out, so that no object
-// can stop the scheduling of all others.
+// decider makes plans. If a decision panics, the decider finds the object that caused the panic and leaves it out, so that a
+// single object cannot stop all scheduling.
 type decider struct {
 	fit interface {
 		cluster.Fitter
@@ -27,8 +27,8 @@ type decider struct {
 	}
 	log logr.Logger
 
-	// searching is called before each decision of the search for a culprit, which can take minutes in a large cluster.
-	// It may be nil.
+	// searching is called before each decision in the search for a culprit. The search can take minutes in a large cluster, and
+	// must not be mistaken for a hung cycle. searching may be nil.
 	searching func()
 
 	scheduler *scheduler.Scheduler
@@ -42,7 +42,7 @@ type failure struct {
 	likely suspect // The decision was working on this object. It is only a hint, and may be zero.
 }
 
-// decide makes the plan for a snapshot. It returns nil if the decision panics whichever objects are left out.
+// decide makes the plan for a snapshot. It returns nil if the decision panics no matter which objects are left out.
 func (d *decider) decide(s *snapshot.Snapshot) *plan.Plan {
 	maps.DeleteFunc(d.excluded, func(_ suspect, until time.Time) bool { return !s.Now.Before(until) })
 	for {
@@ -68,7 +68,7 @@ func (d *decider) decide(s *snapshot.Snapshot) *plan.Plan {
 	}
 }
 
-// try makes a plan without the excluded objects, and without some more.
+// try makes a plan that leaves out the excluded objects and the objects in more. It returns a failure if the decision panics.
 func (d *decider) try(s *snapshot.Snapshot, more map[suspect]bool) (_ *plan.Plan, f *failure) {
 	if len(d.excluded)+len(more) > 0 {
 		s = without(s, func(o suspect) bool { return more[o] || !d.excluded[o].IsZero() })

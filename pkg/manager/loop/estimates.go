@@ -15,23 +15,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// Estimator estimates in the background when waiting gangs start. It simulates the cluster with the decision of the
-// manager, and gives the result to the next decision. It must run on the leader only.
+// Estimator estimates when waiting gangs will start. It simulates the cluster in the background with the real scheduler, and
+// passes the result to the next decision. It must run on the leader only.
 type Estimator struct {
-	Config   *v1alpha1.Config
-	Cache    *state.Cache
-	Fit      *fit.Checker // of its own, with the informers of the manager
+	Config *v1alpha1.Config
+	Cache  *state.Cache
+	// Fit uses the manager's informers, but must not be the checker that the scheduling loop uses.
+	Fit      *fit.Checker
 	Snapshot func(now time.Time) *simulate.ClusterSnapshot
 	Log      logr.Logger
 	Now      func() time.Time
 }
 
 const (
-	// estimatorShare is the part of one processor core that the simulation uses at most.
+	// estimatorShare is the largest fraction of one CPU core that the simulation may use.
 	estimatorShare = 0.1
-	// estimateInterval is the time between two simulations, at least.
+	// estimateInterval is the pause between two simulations.
 	estimateInterval = 30 * time.Second
-	// maxForecastTime is how long one simulation computes at most. What has not started by then has no estimate.
+	// maxForecastTime limits the computing time of one simulation. Gangs that have not started in the simulation by then get no estimate.
 	maxForecastTime = 3 * time.Second
 )
 
@@ -44,7 +45,7 @@ func (e *Estimator) Start(ctx context.Context) error {
 		}
 		estimates, err := e.estimate(ctx)
 		if ctx.Err() != nil {
-			continue // which ends the loop
+			continue // The next Sleep returns false and ends the loop.
 		}
 		if err != nil {
 			e.Log.V(1).Info("The simulation for start times has ended early", "err", err.Error())
@@ -54,8 +55,8 @@ func (e *Estimator) Start(ctx context.Context) error {
 	return nil
 }
 
-// estimate runs one simulation, in steps with a pause after each. With an error, it returns the estimates until then:
-// no failure of the simulation may stop the manager.
+// estimate runs one simulation, and pauses after each step to stay within estimatorShare. A failed simulation must not stop the
+// manager, so after an error or a panic, estimate still returns the estimates that it has so far.
 func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID]snapshot.StartEstimate, err error) {
 	err = guard.Run("estimate start times", func() error {
 		began := e.Now()
@@ -80,8 +81,8 @@ func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID
 	return estimates, err
 }
 
-// stable returns new estimates in whole minutes. Those that differ little from the last ones stay the same, because
-// each change of a status is written to the API server.
+// stable rounds new estimates up to whole minutes. If an estimate differs only slightly from the previous one, the previous one
+// is kept, because every change of a status costs a write to the API server.
 func stable(
 	last, estimates map[snapshot.GangID]snapshot.StartEstimate, now time.Time,
 ) map[snapshot.GangID]snapshot.StartEstimate {

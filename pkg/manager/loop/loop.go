@@ -29,27 +29,29 @@ type Loop struct {
 	Executor *execute.Executor
 	Log      logr.Logger
 	Now      func() time.Time
-	Synced   func(ctx context.Context) bool // waits until the cache has the initial list of every informer
+	// Synced waits until the cache has the initial list of every informer.
+	Synced func(ctx context.Context) bool
 
-	// CheckLeader returns an error if another process may be the leader, as after a pause. nil: there is no leader
-	// election.
+	// CheckLeader returns an error if another process may be the leader, for example after this process was paused. It is nil
+	// if there is no leader election.
 	CheckLeader func() error
 
 	// Ledger is told about each cycle. It may be nil.
 	Ledger *ledger.Recorder
-	// Observe is called after each cycle, and must not change what it gets. It may be nil.
+	// Observe is called after each cycle and must not modify its arguments. It may be nil.
 	Observe func(s *snapshot.Snapshot, p *plan.Plan)
 
-	// CycleTimeout limits the time to make a plan. The rest is planned in the next cycles. 0: no limit.
+	// CycleTimeout limits the time to make a plan. Whatever is left is planned in later cycles. Zero means no limit.
 	CycleTimeout time.Duration
 
-	decider   decider
-	speed     evaluationSpeed
-	lastCycle atomic.Pointer[time.Time] // when a cycle last started or ended; nil: none has
+	decider decider
+	speed   evaluationSpeed
+	// lastCycle is when a cycle last started or ended. It is nil before the first cycle.
+	lastCycle atomic.Pointer[time.Time]
 }
 
 const (
-	// maxInterval is the time between two cycles without a change.
+	// maxInterval is the time between two cycles when nothing changes.
 	maxInterval = 10 * time.Second
 	// maxPause is the longest pause after a cycle.
 	maxPause = time.Second
@@ -74,7 +76,7 @@ func (l *Loop) Start(ctx context.Context) error {
 			return nil
 		case <-l.Cache.Changed():
 		case <-timer.C:
-			select { // the next snapshot contains this change
+			select { // Discard a pending signal, because the next snapshot contains that change.
 			case <-l.Cache.Changed():
 			default:
 			}
@@ -94,18 +96,17 @@ func (l *Loop) Start(ctx context.Context) error {
 	}
 }
 
-// pauseAfter returns the pause after a decision that took some time.
+// pauseAfter returns how long to pause after a decision of the given duration.
 //
-// While changes keep arriving, the pause lets one cycle handle several of them, and leaves processor time to the informers
-// and to the requests that are under way. Decisions get a quarter of the time if that delays nothing noticeably, and up to
-// half of it otherwise.
+// While changes keep arriving, the pause lets one cycle handle several of them, and leaves CPU time for the informers and for
+// requests in flight. Short decisions get a quarter of the time. Longer ones get half of it, because a longer pause would be
+// noticeable, and no pause exceeds maxPause.
 func pauseAfter(deciding time.Duration) time.Duration {
 	const unnoticed = 20 * time.Millisecond
 	return min(maxPause, max(deciding, min(3*deciding, unnoticed)))
 }
 
-// Healthy is a liveness check: it fails if a cycle hangs. It succeeds where no cycle has started, as on replicas that
-// are not the leader.
+// Healthy is a liveness check that fails if a cycle hangs. It succeeds if no cycle has started yet, which is the case on standbys.
 func (l *Loop) Healthy(*http.Request) error {
 	if last := l.lastCycle.Load(); last != nil && l.Now().Sub(*last) > maxCycleAge {
 		return fmt.Errorf("last scheduling cycle was %s ago", l.Now().Sub(*last).Round(time.Second))
@@ -124,7 +125,7 @@ func (l *Loop) restore(ctx context.Context) error {
 	if l.Ledger != nil {
 		l.Ledger.Preload(ctx)
 	}
-	// Without the instances in the cloud, nodes that are booting would be launched again.
+	// Until the cache has the cloud's instances, a plan would launch nodes again that are already booting.
 	for !l.Cache.CloudSynced() {
 		select {
 		case <-ctx.Done():
@@ -144,8 +145,7 @@ func (l *Loop) reconcile(ctx context.Context) {
 	guard.Do("continue unfinished work", func() { l.Executor.Reconcile(ctx) })
 }
 
-// runCycle runs one cycle. It returns how long snapshot and decision took, and the time until the next cycle if nothing
-// changes.
+// runCycle runs one cycle. It returns how long it took to take the snapshot and decide, and when to run the next cycle if nothing changes.
 func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 	if l.CheckLeader != nil && l.CheckLeader() != nil {
 		return 0, errorRetryInterval
@@ -154,7 +154,7 @@ func (l *Loop) runCycle(ctx context.Context) (deciding, next time.Duration) {
 	if !guard.Do("take a snapshot", func() { l.Cache.Advance(began) }) {
 		return maxPause, maxInterval
 	}
-	s := new(*l.Cache.Snapshot()) // a shallow copy, because the snapshot in the cache must not be changed
+	s := new(*l.Cache.Snapshot()) // This is a shallow copy, because the cached snapshot must not be modified.
 	s.WorkBudget = l.speed.evaluations(l.CycleTimeout)
 	started := l.Now()
 	p := l.decider.decide(s)

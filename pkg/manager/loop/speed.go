@@ -9,22 +9,24 @@ import (
 // evaluationSpeed converts a time limit into a number of evaluations (snapshot.Snapshot.WorkBudget). The scheduler
 // itself reads no clock, so that the same snapshot always gives the same plan.
 type evaluationSpeed struct {
-	perSecond float64 // 0: not measured yet
-	doublings int     // of the time limit, see adapt
+	// perSecond is zero until the speed has been measured.
+	perSecond float64
+	// doublings is how many times adapt has doubled the time limit.
+	doublings int
 }
 
 const (
 	// initialSpeed, in evaluations per second, is low because the first cycle is the largest one.
 	initialSpeed = 1e6
-	// minEvaluations make a measurement meaningful: a smaller cycle spends most of its time on other work.
+	// minEvaluations is the smallest cycle that gives a meaningful measurement. A smaller cycle spends most of its time on other work.
 	minEvaluations = 10_000
-	// smoothing is the inverse weight of a new measurement.
+	// smoothing controls the moving average: a new measurement has a weight of 1/smoothing.
 	smoothing = 4
 	// maxDoublings bounds how long a new pod waits for the end of a cycle.
 	maxDoublings = 4
 )
 
-// evaluations returns how many fit into a time limit; 0, which means no limit, for no time limit.
+// evaluations returns how many evaluations fit into a time limit. Without a time limit it returns 0, which means unlimited.
 func (s *evaluationSpeed) evaluations(limit time.Duration) int64 {
 	if limit <= 0 {
 		return 0
@@ -36,8 +38,9 @@ func (s *evaluationSpeed) evaluations(limit time.Duration) int64 {
 	return max(1, int64(speed*limit.Seconds())) << s.doublings
 }
 
-// adapt doubles the time limit after a cycle that reached it without a step: the next one would stop at the same gang,
-// and nothing would ever be bought or evicted for those behind it. The limit shrinks when it is no longer needed.
+// adapt doubles the time limit after a cycle that ran out of time without planning any step. Otherwise the next cycle would
+// stop at the same gang, and nothing would ever be bought or evicted for the gangs behind it. The limit is halved again when
+// cycles use only a small part of it.
 func (s *evaluationSpeed) adapt(p *plan.Plan, budget int64) {
 	switch {
 	case p.Truncated && len(p.Steps) == 0:

@@ -12,13 +12,15 @@ import (
 // Standby keeps the cache of a replica small and up to date until that replica becomes the leader. It has no client, so
 // it cannot write anything.
 type Standby struct {
-	Cache  *state.Cache
-	Now    func() time.Time
-	Synced func(ctx context.Context) bool // the same as Loop.Synced
+	Cache *state.Cache
+	Now   func() time.Time
+	// Synced waits until the cache has the initial list of every informer.
+	Synced func(ctx context.Context) bool
 }
 
-// pruneInterval is the time between two updates of the cache. A new Ray head is polled this much later than by the
-// leader, at most. Standby does not wait for Cache.Changed, because it could take a signal away from a new Loop.
+// pruneInterval is the time between two updates of the cache. A standby therefore notices a new Ray head at most this much
+// later than the leader. Standby polls instead of waiting for Cache.Changed, because it could otherwise consume a signal that a
+// new Loop needs.
 const pruneInterval = time.Second
 
 // Start prunes the cache until ctx is done, or until Loop.Start has restored the state of the previous leader.
