@@ -25,27 +25,27 @@ import (
 )
 
 const (
-	// SecretName is the Secret with the serving certificate.
+	// SecretName is the name of the Secret that holds the serving certificate.
 	SecretName = "capmgr-webhook" //nolint:gosec // the name of one
-	// ConfigurationName is the MutatingWebhookConfiguration.
+	// ConfigurationName is the name of the MutatingWebhookConfiguration.
 	ConfigurationName = "capmgr"
 
 	certKey = "tls.crt"
 	keyKey  = "tls.key"
-	// caKey has the CA of the certificate, and that of the previous one, which replicas may still serve.
+	// caKey holds the CA of the current certificate and the CA of the previous certificate, which some replicas may still be serving.
 	caKey = "ca.crt"
 
-	// certificateLifetime is how long a certificate is valid. An installation or upgrade renews it when a third of that
-	// is left.
+	// certificateLifetime is how long a certificate is valid. An installation or upgrade renews it once less than a third of
+	// that time is left.
 	certificateLifetime = 10 * 365 * 24 * time.Hour
 
 	reloadInterval, firstLoadInterval = time.Minute, time.Second
 )
 
-// Certificate is the serving certificate of the webhook. Every replica serves what the Secret has, see Renew.
+// Certificate is the webhook's serving certificate. Every replica loads it from the Secret that Renew writes.
 type Certificate struct {
 	Kube      kubernetes.Interface
-	Namespace string // of the Secret
+	Namespace string // Namespace is the namespace of the Secret.
 	Log       logr.Logger
 
 	current atomic.Pointer[tls.Certificate]
@@ -59,7 +59,7 @@ func (c *Certificate) Get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return nil, fmt.Errorf("no certificate in Secret %s/%s", c.Namespace, SecretName)
 }
 
-// Check returns an error unless there is a certificate that is valid at a time.
+// Check returns an error if there is no certificate, or if it has expired.
 func (c *Certificate) Check(now time.Time) error {
 	pair, err := c.Get(nil)
 	if err == nil && now.After(pair.Leaf.NotAfter) {
@@ -102,12 +102,12 @@ func (c *Certificate) load(ctx context.Context) error {
 	return nil
 }
 
-// Renew writes a new certificate to the Secret, unless it has one that is valid for all hosts and not about to expire,
-// and makes the API server trust its CA. Hosts are the names and addresses by which the API server reaches the webhook.
-// Secret and MutatingWebhookConfiguration must exist, so that no permission to create them is needed.
+// Renew writes a new certificate to the Secret, and makes the API server trust its CA. It keeps an existing certificate that is
+// valid for all hosts and is not about to expire. The hosts are the names and addresses by which the API server reaches the
+// webhook. The Secret and the MutatingWebhookConfiguration must already exist, so that no permission to create them is needed.
 //
-// cert-controller is not used because it runs in the manager, which would then need permission to change the webhook
-// configuration, and with it could read and alter every object that is created.
+// We do not use cert-controller, because it runs inside the manager. The manager would then need permission to change the
+// webhook configuration, which would let it read and alter every object that is created.
 func Renew(
 	ctx context.Context, kube kubernetes.Interface, namespace string, hosts []string, now time.Time,
 ) (renewed bool, err error) {
@@ -150,7 +150,7 @@ func updateCABundle(ctx context.Context, kube kubernetes.Interface, ca []byte) e
 	return nil
 }
 
-// caBundlePatch returns the patch for the webhooks with another CA bundle.
+// caBundlePatch returns a patch that sets the CA bundle of each webhook that has a different one.
 func caBundlePatch(
 	configuration *admissionregistrationv1.MutatingWebhookConfiguration, ca []byte,
 ) (patch []jsonpatch.Operation) {

@@ -18,8 +18,9 @@ type GetOwner func(ctx context.Context, kind, namespace, name string) (*unstruct
 // ownerKinds lists, for each kind of Ray object, the kinds that can control it.
 var ownerKinds = map[string][]string{"RayCluster": {"RayJob", "RayService"}, "RayJob": {"RayCronJob"}}
 
-// lookup finds a controller of one of the given kinds, and then the Ray objects that can control that controller. The
-// result is good for one walk.
+// lookup returns a function for walking up the owners of an object. Its first call accepts a controller of one of the given
+// kinds. Each later call accepts the Ray kinds that can control the previous owner. The function keeps state, so it can be used
+// for only one walk.
 func (get GetOwner) lookup(ctx context.Context, namespace string, kinds []string) owners.Lookup[*unstructured.Unstructured] {
 	return func(ref *metav1.OwnerReference) (*unstructured.Unstructured, error) {
 		if !isRay(ref.APIVersion) || !slices.Contains(kinds, ref.Kind) {

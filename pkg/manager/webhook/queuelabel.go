@@ -16,10 +16,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
-// QueueLabelPath is the path of the handler of HandOver.
+// QueueLabelPath is the URL path at which HandOver is served.
 const QueueLabelPath = "/queue-label"
 
-// HandOver sets the scheduler name on the pods of workloads that have a queue label, and are not Ray's.
+// HandOver sets the scheduler name on the pods of non-Ray workloads that have a queue label.
 type HandOver struct {
 	// Reader must not be a cache, because operators create their first pods before a watch has delivered the owners.
 	Reader        client.Reader
@@ -33,7 +33,7 @@ func (h *HandOver) Pods() admission.Handler {
 			return h.find(ctx, namespace, ref)
 		})
 		if err != nil {
-			// An error in the response would refuse the pod, whatever the failure policy says, and most pods are not ours.
+			// Returning the error would reject the pod regardless of the failure policy, and most pods have nothing to do with capmgr.
 			log.FromContext(ctx).Error(err, "Leaving a pod to kube-scheduler, because its owners could not be read")
 		}
 		if !isOurs {
@@ -43,8 +43,8 @@ func (h *HandOver) Pods() admission.Handler {
 	})
 }
 
-// find returns an owner, or nil if it does not exist or may not be read. It lists by name, because capmgr has that
-// permission for every kind whose labels count, and no permission to get them.
+// find returns an owner, or nil if it does not exist or may not be read. It uses a list request with a name selector, because
+// capmgr is allowed to list the kinds of owners but not to get them.
 func (h *HandOver) find(ctx context.Context, namespace string, ref *metav1.OwnerReference) (*metav1.PartialObjectMetadata, error) {
 	list := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: ref.APIVersion, Kind: ref.Kind + "List"}}
 	switch err := h.Reader.List(ctx, list, client.InNamespace(namespace), client.MatchingFields{"metadata.name": ref.Name}); {

@@ -17,13 +17,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 )
 
-// SharedGPUsPath is the path of the handler of GPUSharer.
+// SharedGPUsPath is the URL path at which GPUSharer is served.
 const SharedGPUsPath = "/shared-gpus"
 
-// GPUSharer prepares pods that share GPUs: capmgr chooses the GPUs when it binds the pods.
+// GPUSharer prepares pods that share GPUs, so that capmgr can choose their GPUs later, when it binds them.
 type GPUSharer struct {
-	SchedulerNames   []string // of capmgr
-	RuntimeClassName string   // of NVIDIA's container runtime; "" if it is the default of the nodes
+	// SchedulerNames are the scheduler names that capmgr answers to.
+	SchedulerNames []string
+	// RuntimeClassName selects NVIDIA's container runtime. It is empty if that runtime is the default on the nodes.
+	RuntimeClassName string
 }
 
 // Pods handles the creation of pods whose annotations request a part of a GPU.
@@ -40,7 +42,7 @@ func (s *GPUSharer) Pods() admission.Handler {
 		switch {
 		case err == nil:
 			return admission.Patched("", s.patch(p, shared)...)
-		case p.Spec.SchedulerName == kaiScheduler: // where KAI Scheduler runs, the pod is its own
+		case p.Spec.SchedulerName == kaiScheduler: // KAI Scheduler may still be running, and may be able to schedule the pod.
 			return admission.Allowed("").WithWarnings("capmgr does not schedule this pod: " + err.Error())
 		}
 		return admission.Denied(err.Error())
@@ -50,7 +52,7 @@ func (s *GPUSharer) Pods() admission.Handler {
 // kaiScheduler is the scheduler name of KAI Scheduler, which capmgr can replace.
 const kaiScheduler = "kai-scheduler"
 
-// requestOf returns what a pod requests of shared GPUs, or an error if it could open others.
+// requestOf returns a pod's request for shared GPUs. It returns an error if the request is invalid, or if the pod could access other GPUs.
 func requestOf(p *corev1.Pod) (sharing.Request, error) {
 	for _, c := range slices.Concat(p.Spec.Containers, p.Spec.InitContainers) {
 		if hasEnv(&c, sharing.VisibleDevices) {
@@ -66,7 +68,7 @@ func requestOf(p *corev1.Pod) (sharing.Request, error) {
 	return shared, shared.Validate(p.Annotations)
 }
 
-// portionVariables tell programs which part of a GPU they have, as with KAI Scheduler.
+// portionVariables are the environment variables that tell a program which fraction of a GPU it has. KAI Scheduler sets the same ones.
 var portionVariables = []string{"GPU_PORTION", "RUNAI_NUM_OF_GPUS"}
 
 func fromAnnotation(name, key string) corev1.EnvVar {
@@ -78,9 +80,9 @@ func hasEnv(c *corev1.Container, name string) bool {
 	return slices.ContainsFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == name })
 }
 
-// patch lets the container take its GPUs from an annotation that is empty until the pod is bound. The rest is what a
-// pod gets that requests whole GPUs: a toleration for GPU nodes, as by the admission plugin ExtendedResourceToleration,
-// and the number of GPUs for Ray.
+// patch makes the container read its GPUs from an annotation, which stays empty until the pod is bound. It also adds what a pod
+// with whole GPUs would get automatically: a toleration for GPU nodes, like the one from the ExtendedResourceToleration
+// admission plugin, and the number of GPUs for Ray.
 func (s *GPUSharer) patch(p *corev1.Pod, shared sharing.Request) []jsonpatch.Operation {
 	patch := []jsonpatch.Operation{
 		jsonpatch.NewOperation("add", "/metadata/annotations/"+escaped(v1alpha1.VisibleGPUsAnnotation), ""),
@@ -122,7 +124,7 @@ func (s *GPUSharer) patch(p *corev1.Pod, shared sharing.Request) []jsonpatch.Ope
 	return patch
 }
 
-// hideGPUs keeps all containers but one from the GPUs of the node, which CUDA images open by default.
+// hideGPUs hides the node's GPUs from all containers except one. CUDA images can access all GPUs by default.
 func hideGPUs(list string, containers []corev1.Container, except string) (patch []jsonpatch.Operation) {
 	for k := range containers {
 		if c := &containers[k]; c.Name != except {
@@ -133,17 +135,17 @@ func hideGPUs(list string, containers []corev1.Container, except string) (patch 
 	return patch
 }
 
-// escaped returns a key for a JSON pointer.
+// escaped escapes a key for use in a JSON pointer.
 func escaped(key string) string { return strings.ReplaceAll(key, "/", "~1") }
 
-// rayResources is the environment variable with resources that replace those in the flags of `ray start`.
+// rayResources is the environment variable that overrides the resources in the flags of `ray start`.
 const rayResources = "RAY_OVERRIDE_RESOURCES"
 
-// positiveGPUs matches the flag of `ray start` that a user has set by rayStartParams.
+// positiveGPUs matches the `ray start` flag that results when a user sets a number of GPUs in rayStartParams.
 var positiveGPUs = regexp.MustCompile(`--num-gpus=['"]?[1-9]`)
 
-// needsRayGPUs reports whether a container starts Ray and does not say with how many GPUs. KubeRay looks only at whole
-// GPUs: from 1.8 on, it starts Ray with none.
+// needsRayGPUs reports whether a container starts Ray without saying how many GPUs it has. KubeRay only considers whole GPUs,
+// so since version 1.8 it starts such a container with zero GPUs.
 func needsRayGPUs(p *corev1.Pod, c *corev1.Container) bool {
 	return p.Labels["ray.io/is-ray-node"] == "yes" && c.Name == p.Spec.Containers[0].Name && !hasEnv(c, rayResources) &&
 		!slices.ContainsFunc(c.Args, positiveGPUs.MatchString)

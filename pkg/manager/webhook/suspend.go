@@ -15,11 +15,12 @@ import (
 
 // JobSuspender suspends new RayJobs that must not have pods until they are admitted.
 type JobSuspender struct {
-	// StartsSuspended reports whether new jobs of a queue, with these annotations, are suspended.
+	// StartsSuspended reports whether a new job with this queue and these annotations has to start suspended.
 	StartsSuspended func(queue string, annotations map[string]string) bool
 	GetOwner        GetOwner
-	DefaultQueue    string // of jobs without a queue label; "": they are not suspended
-	Ray             v1alpha1.RayConfiguration
+	// DefaultQueue is the queue for jobs without a queue label. If it is empty, such jobs are not suspended.
+	DefaultQueue string
+	Ray          v1alpha1.RayConfiguration
 }
 
 // RayJobs handles the creation of RayJobs.
@@ -45,8 +46,8 @@ func (s *JobSuspender) RayJobs() admission.Handler {
 	})
 }
 
-// suspend returns the patch that suspends a job. A job that its user suspended is left to the user, unless
-// its annotation asks for admission.
+// suspend returns the patch that suspends a job. A job that was created suspended stays under its user's control, unless its
+// annotation asks capmgr to admit it.
 func (s *JobSuspender) suspend(
 	job *unstructured.Unstructured, queue string, annotations map[string]string,
 ) (patch []jsonpatch.Operation, warnings []string) {

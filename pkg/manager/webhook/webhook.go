@@ -1,9 +1,9 @@
-// Package webhook is capmgr's mutating admission webhook. It sets scheduler and queue on the pods that KubeRay
-// creates, and suspends RayJobs until they are admitted. If the administrator wants it to, it also sets the scheduler on
-// the pods of other workloads with a queue label.
+// Package webhook is capmgr's mutating admission webhook. It sets the scheduler name and the queue label on the pods that
+// KubeRay creates, and suspends RayJobs until they are admitted. Optionally, it also sets the scheduler name on the pods of
+// other workloads that have a queue label.
 //
-// It fails open and is not a security boundary: scheduling takes the queue of a gang from its owners and their
-// pod templates, whatever the label of a pod says.
+// The webhook fails open and is not a security boundary. The scheduler takes a gang's queue from its owners and their pod
+// templates, regardless of the label on a pod.
 package webhook
 
 import (
@@ -22,22 +22,23 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// Paths of the handlers.
+// These are the URL paths at which the handlers are served.
 const (
 	PodsPath    = "/pods"
 	JobsPath    = "/jobs"
 	RayJobsPath = "/rayjobs"
 )
 
-// SchedulerSetter sets scheduler name and queue label on the pods of Ray objects in a queue.
+// SchedulerSetter sets the scheduler name and the queue label on the pods of Ray objects that belong to a queue.
 type SchedulerSetter struct {
 	GetOwner      GetOwner
 	SchedulerName string
-	DefaultQueue  string // of owners without a queue label; "": their pods are not changed
-	Ray           v1alpha1.RayConfiguration
+	// DefaultQueue is the queue for owners without a queue label. If it is empty, their pods are not changed.
+	DefaultQueue string
+	Ray          v1alpha1.RayConfiguration
 }
 
-// Pods handles the creation of pods, which a RayCluster controls.
+// Pods handles the creation of pods that a RayCluster controls.
 func (s *SchedulerSetter) Pods() admission.Handler {
 	return handler(func(ctx context.Context, namespace string, p *corev1.Pod) ([]jsonpatch.Operation, error) {
 		queue, err := s.queueOf(ctx, namespace, p, &p.Spec, "RayCluster")
@@ -48,7 +49,7 @@ func (s *SchedulerSetter) Pods() admission.Handler {
 	})
 }
 
-// Jobs handles the creation of Jobs, which a RayJob controls. Their pods submit the RayJob.
+// Jobs handles the creation of the submitter Jobs that a RayJob controls.
 func (s *SchedulerSetter) Jobs() admission.Handler {
 	return handler(func(ctx context.Context, namespace string, j *batchv1.Job) ([]jsonpatch.Operation, error) {
 		queue, err := s.queueOf(ctx, namespace, j, &j.Spec.Template.Spec, "RayJob")
@@ -87,7 +88,7 @@ func (s *SchedulerSetter) patch(
 		return patch
 	}
 	if m.Labels == nil {
-		if at != "" { // a template may have no metadata
+		if at != "" { // A template may have no metadata at all.
 			patch = append(patch, jsonpatch.NewOperation("add", at+"/metadata", withoutLabels(m)))
 		}
 		patch = append(patch, jsonpatch.NewOperation("add", at+"/metadata/labels", map[string]string{}))
@@ -95,7 +96,7 @@ func (s *SchedulerSetter) patch(
 	return append(patch, jsonpatch.NewOperation("add", at+"/metadata/labels/kai.scheduler~1queue", queue))
 }
 
-// withoutLabels returns the metadata of a template without labels.
+// withoutLabels returns the name and the annotations of a template that has no labels, as metadata for a patch.
 func withoutLabels(m *metav1.ObjectMeta) map[string]any {
 	out := map[string]any{}
 	if m.Name != "" {
@@ -107,7 +108,8 @@ func withoutLabels(m *metav1.ObjectMeta) map[string]any {
 	return out
 }
 
-// handler returns a handler that applies the patch of mutate. Patches keep fields that this version does not know.
+// handler returns an admission handler that responds with the patch from mutate. Unlike a re-encoded object, a patch preserves
+// the fields that this version of capmgr does not know.
 func handler[T any](
 	mutate func(ctx context.Context, namespace string, o *T) ([]jsonpatch.Operation, error),
 ) admission.Handler {
