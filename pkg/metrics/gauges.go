@@ -43,8 +43,8 @@ var (
 		"Price of the nodes that run only for spare GPUs and CapacityBuffers.", nil, nil)
 )
 
-// cycleGauges exports the gauges of the last scheduling cycle. Before the first cycle, and so on replicas that are not
-// the leader, there are none.
+// cycleGauges exports gauges that describe the last scheduling cycle. It exports nothing before the first cycle, so standbys
+// have none of them.
 type cycleGauges struct {
 	last atomic.Pointer[cycle]
 }
@@ -88,7 +88,7 @@ func gaugesOf(s *snapshot.Snapshot, p *plan.Plan) []prometheus.Metric {
 		unmanagedGauges(s), deviceGauges(s), queueGauges(p.Queues), budgetGauges("", p.Budget), nodeGauges(s))
 }
 
-// unmanagedGauges returns what capmgr does not schedule, although it could.
+// unmanagedGauges returns the gauges for pods and GPUs that went to another scheduler.
 func unmanagedGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 	pods := map[string]int{}
 	for _, g := range s.Gangs {
@@ -113,7 +113,7 @@ func unmanagedGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 	return gauges
 }
 
-// deviceGauges returns what capmgr-agent reports.
+// deviceGauges returns the gauges for the unused and unhealthy GPUs that capmgr-agent reports.
 func deviceGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 	unused, unhealthy := map[string]int64{}, map[string]int{}
 	for _, g := range s.Gangs {
@@ -137,8 +137,8 @@ func deviceGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 	return gauges
 }
 
-// knownQueue returns the queue of a gang, or "" if it does not exist: users can write any name, and the number of label
-// values would be unlimited.
+// knownQueue returns the queue of a gang, or "" if that queue does not exist. Users can write any queue name, so the number of
+// label values would otherwise be unbounded.
 func knownQueue(s *snapshot.Snapshot, g *snapshot.Gang) string {
 	if s.Queue(g.Queue) == nil {
 		return ""
@@ -153,7 +153,7 @@ func pendingGauges(s *snapshot.Snapshot, p *plan.Plan) (gauges []prometheus.Metr
 	}
 	gangs, milliGPUs := map[labels]int{}, map[labels]int64{}
 	for k, g := range s.Gangs {
-		status := p.Statuses[k] // both lists are sorted by gang ID
+		status := p.Statuses[k] // Both lists are sorted by gang ID.
 		if !status.Pending() {
 			continue
 		}
@@ -211,8 +211,8 @@ func nodeGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 	return gauges
 }
 
-// stateOf returns the state of the node of an instance. A node that is not usable is booting until its provision
-// timeout, unless it is cordoned or about to be terminated.
+// stateOf returns the state of an instance's node. A node that is not usable counts as booting until its provision timeout,
+// unless it is cordoned or about to be terminated.
 func stateOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) string {
 	n := s.Node(i.Node)
 	switch {

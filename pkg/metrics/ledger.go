@@ -51,7 +51,7 @@ var (
 	}))
 )
 
-// maxLedgerAccounts limits the series, because the pods of other schedulers can name any queue, and namespaces come and go.
+// maxLedgerAccounts limits the number of time series, because the pods of other schedulers can name any queue, and namespaces come and go.
 const maxLedgerAccounts = 1000
 
 var ledgerAccounts = struct {
@@ -59,8 +59,8 @@ var ledgerAccounts = struct {
 	known map[ledger.Account]bool
 }{known: map[ledger.Account]bool{}}
 
-// RecordLedger records an attempt to save the ledger. Only saved amounts are counted, so that the counters of the next
-// leader continue where these end.
+// RecordLedger records an attempt to save the ledger. Only saved amounts are counted, so that the next leader's counters
+// continue where this leader's counters end.
 func RecordLedger(counts map[ledger.Account]*ledger.Counts, damage []ledger.Damage, err error) {
 	if err != nil {
 		ledgerErrors.Inc()
@@ -81,8 +81,8 @@ func addAmount(a ledger.Amount, dollars, seconds *prometheus.CounterVec, labels 
 	seconds.WithLabelValues(labels...).Add(float64(a.MilliGPUSeconds) / 1000)
 }
 
-// labeled returns the names under which an account is counted. Once there are too many, a new namespace loses its name. Its queue
-// keeps the name for longer, because budgets are set for queues.
+// labeled returns the label values under which an account is counted. Once there are maxLedgerAccounts accounts, new namespaces
+// are counted as ledger.Other. Queues keep their names up to twice that limit, because budgets are set per queue.
 func labeled(a ledger.Account) ledger.Account {
 	ledgerAccounts.Lock()
 	defer ledgerAccounts.Unlock()

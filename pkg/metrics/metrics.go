@@ -111,7 +111,7 @@ func RecordCycle(s *snapshot.Snapshot, p *plan.Plan, planning, execution time.Du
 		return
 	}
 	for _, q := range last.snapshot.Queues {
-		if s.Queue(q.Name) == nil { // its series would stay until a restart
+		if s.Queue(q.Name) == nil { // The series of a deleted queue would otherwise stay until a restart.
 			schedulingDuration.DeleteLabelValues(q.Name)
 		}
 	}
@@ -130,8 +130,8 @@ func causeOf(e plan.Evict) string {
 // RecordSchedulingPanic records that a decision or a background step failed with an internal error.
 func RecordSchedulingPanic() { schedulingPanics.Inc() }
 
-// RecordLaunches records the outcome of the launches for a CapacityRequest. Canceled launches are not counted: they
-// have a message and no failure.
+// RecordLaunches records the outcomes of the launches for a CapacityRequest. Canceled launches, which have a message but no
+// failure, are not counted.
 func RecordLaunches(nodes []v1alpha1.NodeStatus) {
 	for _, n := range nodes {
 		switch {
