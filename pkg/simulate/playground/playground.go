@@ -30,7 +30,7 @@ type Playground struct {
 	manifests map[manifestKey]store.Object
 	// durations has the runtimes of the jobs that were submitted from a trace, by name.
 	durations map[string]time.Duration
-	// ended keeps a gang from being ended twice, because it exists until its pods have terminated.
+	// ended records the gangs that have been ended. A gang exists until its pods have terminated, and must not be ended again in that time.
 	ended map[snapshot.GangID]time.Time
 }
 
@@ -64,7 +64,7 @@ func (p *Playground) bootTime(g *simulate.Group, _ *simulate.Instance) time.Dura
 	return 0 // The group was removed from the configuration.
 }
 
-// Submit lets the jobs of a trace be submitted from now on.
+// Submit schedules the jobs of a trace for submission. Their submission times are relative to the current simulated time.
 func (p *Playground) Submit(jobs []replay.Job) {
 	w := p.world
 	for _, j := range jobs {
@@ -83,8 +83,8 @@ func (p *Playground) CreateAt(at time.Time, workload runtime.Object) {
 // WakeAt runs a scheduling cycle at a later time, even if nothing has happened.
 func (p *Playground) WakeAt(at time.Time) { p.clock.At(at, func() error { return nil }) }
 
-// Advance lets some time pass, or less if ctx is done before. It then estimates when the waiting workloads will start, and ends
-// with a scheduling cycle.
+// Advance moves the clock forward by d, or by less if ctx is done first. It then estimates when the waiting workloads will
+// start, and finishes with a scheduling cycle.
 func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
 	if err := p.RunUntil(ctx, p.Now().Add(d)); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (p *Playground) Advance(ctx context.Context, d time.Duration) error {
 	return cmp.Or(p.clock.Schedule(), err)
 }
 
-// RunUntil moves the clock to a time, or less far if ctx is done before.
+// RunUntil moves the clock to the given time. It stops early if ctx is done.
 func (p *Playground) RunUntil(ctx context.Context, to time.Time) error {
 	for p.Now().Before(to) && ctx.Err() == nil {
 		stop := to
@@ -111,7 +111,7 @@ func (p *Playground) RunUntil(ctx context.Context, to time.Time) error {
 	return nil
 }
 
-// endOf returns when a gang ends, or zero if it does not run, runs until it is deleted, or has ended.
+// endOf returns when a gang will end. It returns zero if the gang is not running, runs until it is deleted, or has already ended.
 func (p *Playground) endOf(g *snapshot.Gang) time.Time {
 	end := g.ExpectedEnd
 	if duration, ofTrace := p.durations[g.Name]; ofTrace && g.Namespace == replay.Namespace {
@@ -141,7 +141,7 @@ func (p *Playground) endGangs() error {
 	return nil
 }
 
-// recordEnd gives a RayJob its end time, as KubeRay does. The page needs it to say what the job has cost since.
+// recordEnd sets the end time of a RayJob, as KubeRay does. The page needs it to show what the job has cost since it finished.
 func (p *Playground) recordEnd(g *snapshot.Gang) {
 	if j, err := controlplane.Lookup[*rayv1.RayJob](p.world.APIServer, g.Namespace, g.Name); err == nil && g.Kind == "RayJob" {
 		j = j.DeepCopy()

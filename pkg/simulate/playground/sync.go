@@ -38,8 +38,8 @@ func keyOfManifest(m store.Object) manifestKey {
 	}}
 }
 
-// Sync applies what has changed since the last call, as kubectl apply --prune does, and describes the changes. If
-// anything is invalid, nothing changes.
+// Sync applies everything that has changed since the last call, like kubectl apply --prune, and returns a description of each
+// change. If any input is invalid, it changes nothing.
 func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (changes []string, _ error) {
 	cluster := p.Snapshot()
 	config, err := simulate.ExpandNodePools(config, cluster, nil)
@@ -138,7 +138,7 @@ func patch(w *simulate.World, old, m store.Object) error {
 	return nil
 }
 
-// replace creates an object in place of the one with its name. A workload starts anew.
+// replace creates an object, and removes any existing object of the same kind and name. A replaced workload starts from the beginning.
 func replace(w *simulate.World, m store.Object) error {
 	o := named(m)
 	switch o := o.(type) {
