@@ -1,22 +1,26 @@
 package replay
 
-// Announcement is the first start time that a waiting job was told, and what happened.
+// Announcement compares the first start time that was announced to a waiting job with its actual start.
 type Announcement struct {
-	Job       string  `json:"job"`
-	Announced Seconds `json:"announcedSeconds"` // until the start, from the time of the announcement
+	Job string `json:"job"`
+	// Announced and Actual are the waits from the time of the announcement until the start.
+	Announced Seconds `json:"announcedSeconds"`
 	Actual    Seconds `json:"actualSeconds"`
 }
 
 // Announcements compares the announced start times with what happened.
 type Announcements struct {
-	Jobs    int `json:"jobs"`    // that waited and were told a time
-	Unknown int `json:"unknown"` // that waited and were told that it is not known
+	// Jobs counts the jobs that waited and were given a start time. Unknown counts the jobs that waited without one.
+	Jobs    int `json:"jobs"`
+	Unknown int `json:"unknown"`
 
-	// part of the jobs that waited as long as announced, give or take 20 %
+	// Within20 is the fraction of the jobs that waited as long as announced, give or take 20%.
 	Within20 float64 `json:"within20Percent"`
 
-	WithinTwice float64        `json:"withinFactorOfTwo"` // part of the jobs that waited between half and twice as long
-	All         []Announcement `json:"all"`               // in the order of the starts
+	// WithinTwice is the fraction of the jobs that waited between half and twice as long as announced.
+	WithinTwice float64 `json:"withinFactorOfTwo"`
+	// All is sorted by the actual wait.
+	All []Announcement `json:"all"`
 }
 
 func newAnnouncements(all []Announcement, unknown int) Announcements {
@@ -37,7 +41,7 @@ func newAnnouncements(all []Announcement, unknown int) Announcements {
 	return out
 }
 
-// within reports whether the job waited as long as announced, up to a factor. Waits of less than a second count as one.
+// within reports whether the announced and the actual wait differ by at most a factor. Waits of less than a second count as one second.
 func (a Announcement) within(factor float64) bool {
 	const second = 1e9
 	announced, actual := max(float64(a.Announced), second), max(float64(a.Actual), second)

@@ -11,8 +11,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// announcer collects the start times that the jobs of a trace are told, either by a status or by one of the forecasts
-// that the manager makes in the background. A forecast only changes texts, so the replay does not wait for it.
+// announcer collects the start times that are announced to the jobs of a trace. They come either from a status or from a
+// forecast like the ones that the manager makes in the background. Forecasts change no decision, so they run concurrently with
+// the replay.
 type announcer struct {
 	// told has the first start time that a status has announced to each job.
 	told map[*run]told
@@ -28,16 +29,17 @@ type announcer struct {
 	err       error
 }
 
-// told is an announced start.
+// told is an announcement: at the time at, a job was told that it would begin at start.
 type told struct{ at, start time.Time }
 
 const (
 	// forecastInterval is the time between two forecasts.
 	forecastInterval = time.Minute
-	// maxForecastSteps limits one forecast. What has not started by then has no estimate.
+	// maxForecastSteps limits the length of one forecast. Jobs that have not started by then get no estimate.
 	maxForecastSteps = 1000
-	// The manager gives its forecasts a share of the processor, so it makes fewer of them while the backlog is long. To be
-	// repeatable, a replay counts steps instead of time. It starts with some, and earns more whenever a forecast is due.
+	// The manager limits the CPU time of its forecasts, so it makes fewer of them while the backlog is long. A replay has to be
+	// repeatable, so it counts steps instead of time. It starts with a budget of initialSteps, and gains earnedSteps whenever a
+	// forecast is due.
 	initialSteps, earnedSteps = 10 * maxForecastSteps, 20
 )
 
@@ -51,14 +53,14 @@ func newAnnouncer(r *Replay) *announcer {
 	return a
 }
 
-// tell records the start time in the status of a waiting job.
+// tell records the start time from the status of a waiting job, unless the job already has one.
 func (a *announcer) tell(r *run, at, start time.Time) {
 	if _, before := a.told[r]; !before {
 		a.told[r] = told{at, start}
 	}
 }
 
-// estimate starts a forecast if jobs wait and one was submitted since the last forecast.
+// estimate starts a forecast if jobs are waiting, a job was submitted since the last forecast, and forecastInterval has passed.
 func (a *announcer) estimate(w *simulate.World, submitted time.Time, waiting bool) {
 	if a.states != nil && waiting && submitted.After(a.last) && w.Now.Sub(a.last) >= forecastInterval {
 		a.last = w.Now
@@ -102,8 +104,8 @@ func (a *announcer) forecast(s *simulate.ClusterSnapshot, checker *fit.Checker) 
 	return steps, nil
 }
 
-// finish compares the first announcement of each job with its start. The time in a first status, which only knows when
-// nodes are usable, is replaced by the next forecast.
+// finish waits for the forecasts, and compares each job's first announcement with its actual start. The time in a job's first
+// status only considers when nodes will be usable, so a forecast that follows within forecastInterval replaces it.
 func (a *announcer) finish(runs []*run) (Announcements, error) {
 	if a.states != nil {
 		close(a.states)

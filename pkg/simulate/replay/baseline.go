@@ -8,19 +8,19 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
-// The baselines run the same jobs on the same node groups as capmgr, in a simpler model: a scheduler without queues, beside an
-// autoscaler that knows nothing about gangs. Where the rules of an autoscaler depend on settings, the baseline gets the settings
-// that cost it least.
+// The baselines run the same jobs on the same node groups as capmgr, but in a simpler model: a scheduler without queues, and an
+// autoscaler that knows nothing about gangs. Where an autoscaler's behavior depends on its settings, the baseline uses the
+// settings that give it the lowest cost.
 
-// PodByPod runs the jobs with Cluster Autoscaler and a scheduler that binds each pod alone, the oldest job first. A job makes
-// progress when all of its pods run, and its pods keep their GPUs until then.
+// PodByPod runs the jobs with Cluster Autoscaler and a scheduler that binds pods individually, oldest job first. A job only
+// makes progress once all its pods are running, and its earlier pods hold their GPUs until then.
 func (r *Replay) PodByPod() *Result {
 	b := r.newBaseline(false)
 	return b.runWith(&clusterAutoscaler{baseline: b}, "kube-scheduler + Cluster Autoscaler")
 }
 
-// GangsOnly runs the jobs with Cluster Autoscaler and a scheduler that binds all pods of a job or none. The scheduler does not
-// know for whom nodes are bought, so each new node goes to the first job that fits.
+// GangsOnly runs the jobs with Cluster Autoscaler and a scheduler that binds either all pods of a job or none. The scheduler
+// does not know which job a node was bought for, so each new node goes to the first job that fits.
 func (r *Replay) GangsOnly() *Result {
 	b := r.newBaseline(true)
 	return b.runWith(&clusterAutoscaler{baseline: b}, "gang scheduler + Cluster Autoscaler")
@@ -35,9 +35,9 @@ func (r *Replay) Consolidating() *Result {
 
 // autoscaler adds and removes the nodes of a baseline.
 type autoscaler interface {
-	// notice tells it that jobs or nodes have changed.
+	// notice tells the autoscaler that jobs or nodes have changed.
 	notice()
-	// next returns when it acts next, or zero if it does nothing until the next change.
+	// next returns when the autoscaler will act next, or zero if it has nothing to do until the next change.
 	next() time.Time
 	act()
 }
@@ -51,14 +51,14 @@ type baseline struct {
 	now    time.Time
 	events timeline.Events
 
-	// pools are sorted by their price per GPU, and nodes by their launch.
+	// pools are sorted by their price per GPU, and nodes by their launch time.
 	pools []*pool
 	nodes []*machine
 	// pending is sorted by submission.
 	pending []*placement
 }
 
-// placement is a job with the node of each pod that is bound.
+// placement is a job together with the node of each of its bound pods.
 type placement struct {
 	*run
 	nodes []*machine
@@ -79,10 +79,10 @@ func (b *baseline) at(at time.Time, do func()) {
 	b.events.Add(at, func() error { do(); return nil })
 }
 
-// wakeAt lets the autoscaler notice something that changes only with time.
+// wakeAt adds an empty event, so that the autoscaler notices a change that is caused only by the passing of time.
 func (b *baseline) wakeAt(at time.Time) { b.at(at, func() {}) }
 
-// runWith runs until nothing happens any more, or until the comparison is canceled.
+// runWith simulates until nothing more happens, or until the comparison is canceled.
 func (b *baseline) runWith(a autoscaler, name string) *Result {
 	for {
 		action, event := a.next(), b.events.Next()
@@ -105,7 +105,8 @@ func (b *baseline) runWith(a autoscaler, name string) *Result {
 
 // schedule binds pending pods, and starts the jobs whose pods are all bound.
 func (b *baseline) schedule() {
-	// Free capacity only shrinks here, so a long backlog needs one count for each size of pods instead of one for each job.
+	// room caches how many pods of each size fit, until the next bind. A long backlog then needs one count per pod size instead
+	// of one per job.
 	room := map[int]int{}
 	b.pending = slices.DeleteFunc(b.pending, func(p *placement) bool {
 		size, missing := p.podSize(), p.pods()-len(p.nodes)
@@ -157,7 +158,7 @@ func (b *baseline) bind(p *placement, m *machine) {
 	m.lastPodEvent = b.now
 }
 
-// hold counts the GPUs of a job as held without progress if the sign is 1, and ends that if it is -1.
+// hold marks the GPUs of a job as held without making progress if sign is 1, and removes that mark if sign is -1.
 func (p *placement) hold(sign int) {
 	for _, m := range p.nodes {
 		m.held += sign * p.podSize()
@@ -174,7 +175,7 @@ func (b *baseline) release(p *placement) {
 	p.nodes = nil
 }
 
-// requeue lets a job that was stopped wait again, in the place that its age gives it.
+// requeue puts a stopped job back among the pending jobs, at the position that its submission time gives it.
 func (b *baseline) requeue(p *placement) {
 	b.release(p)
 	b.pending = append(b.pending, p)

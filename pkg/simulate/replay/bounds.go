@@ -33,9 +33,9 @@ func (r *Replay) gpuHours() (hours float64) {
 // LowerBound returns what the GPU time of the jobs costs at the GPUPrice, without any waste.
 func (r *Replay) LowerBound() float64 { return r.gpuHours() * r.GPUPrice() }
 
-// Surcharge returns what the jobs cost above the lower bound even without any waste, because the cheapest node group has too few
-// nodes or too small ones. It assumes that no job waits. The first result covers the time until the last submission, and the second
-// one covers all time.
+// Surcharge returns how much the jobs would cost above the lower bound even without any waste, because the cheapest node group
+// has too few nodes or its nodes are too small. It assumes that no job waits. inTrace covers the time until the last
+// submission, and total covers the whole run.
 func (r *Replay) Surcharge() (inTrace, total float64) {
 	type change struct {
 		at         time.Duration
@@ -61,8 +61,8 @@ func (r *Replay) Surcharge() (inTrace, total float64) {
 	return inTrace, total
 }
 
-// hourlySurcharge gives pods the cheapest GPUs that suit them, and returns what these cost above a price per GPU. The pods for which
-// no GPUs are left add nothing.
+// hourlySurcharge assigns pods to the cheapest GPUs that suit them, and returns how much more these GPUs cost per hour than
+// they would at the cheapest price. Pods for which no GPUs are left add nothing.
 func hourlySurcharge(pods demand, pools []*pool, cheapest float64) (dollars float64) {
 	left := slices.Clone(pods)
 	for _, g := range pools {

@@ -6,19 +6,19 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
-// scanInterval is the time between two scans of Cluster Autoscaler, which is the default of --scan-interval.
+// scanInterval is the time between two scans of Cluster Autoscaler. It is the default value of --scan-interval.
 const scanInterval = 10 * time.Second
 
-// clusterAutoscaler has the rules of Cluster Autoscaler. It removes the nodes that have been empty for scaleDownAfterIdle. A
-// scale-up does not delay that, and running jobs are not moved.
+// clusterAutoscaler models Cluster Autoscaler. It removes nodes that have been empty for scaleDownAfterIdle. A scale-up does
+// not delay the removal, and running jobs are never moved.
 type clusterAutoscaler struct {
 	*baseline
 
-	// changed is set if the last scan has not seen the present state.
+	// changed is true if something has changed since the last scan.
 	changed bool
 	// waitingPods are the pods that were pending after the last change. An empty node on which one of them fits counts as needed.
 	waitingPods demand
-	// neededUntil has the last time at which that applied to the nodes of each pool.
+	// neededUntil records, for each pool, the last time at which a waiting pod would have fit on one of its nodes.
 	neededUntil map[*pool]time.Time
 }
 
@@ -46,7 +46,7 @@ func (a *clusterAutoscaler) next() (next time.Time) {
 	return tickAfter(next, scanInterval)
 }
 
-// act is one scan. A removal is a change, because it may make room for a node of another group.
+// act runs one scan. Removing a node counts as a change, because it may make room for a node in another group.
 func (a *clusterAutoscaler) act() {
 	a.scaleUp()
 	a.changed = a.terminateIf(func(m *machine) bool {
@@ -64,7 +64,7 @@ func (a *clusterAutoscaler) removalOf(m *machine) time.Time {
 	return timeline.Latest(m.lastPodEvent, a.neededUntil[g]).Add(idleTime(g.config))
 }
 
-// tickAfter returns the first run of a periodic loop after a time, or zero if that time is zero.
+// tickAfter returns when a periodic loop first runs after the given time. It returns zero if that time is zero.
 func tickAfter(at time.Time, period time.Duration) time.Time {
 	if at.IsZero() {
 		return at

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Comparison is how capmgr and the baselines ran the jobs of a trace.
+// Comparison describes how capmgr and the baselines ran the jobs of a trace.
 type Comparison struct {
 	// Jobs and GPUHours are the size of the trace.
 	Jobs     int     `json:"jobs"`
@@ -23,7 +23,7 @@ type Comparison struct {
 	Announcements Announcements `json:"announcements"`
 }
 
-// Compare runs the jobs with capmgr and the baselines, at the same time. It stops with an error when ctx is done.
+// Compare runs the jobs with capmgr and, concurrently, with the baselines. It stops with an error when ctx is done.
 func (r *Replay) Compare(ctx context.Context) (*Comparison, error) {
 	c := &Comparison{Jobs: len(r.Jobs), GPUHours: r.gpuHours(), LowerBound: r.LowerBound(), Systems: make([]*Result, 4)}
 	_, c.Surcharge = r.Surcharge()

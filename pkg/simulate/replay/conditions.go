@@ -12,10 +12,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// Refusal is a time in which the cloud has no capacity other than reserved instances.
+// Refusal is a period in which the cloud has no capacity except for reserved instances.
 type Refusal struct {
-	Where       string        // a zone or a node group
-	From, Until time.Duration // since the start of the trace
+	Where       string        // Where is a zone or a node group.
+	From, Until time.Duration // Both times are relative to the start of the trace.
 }
 
 // refuses reports whether the cloud has no capacity for a node group in a zone.
@@ -26,8 +26,8 @@ func (r *Replay) refuses(group, zone string, now time.Time) bool {
 	})
 }
 
-// TraceGroups is GroupsOf for a replay. A trace begins at the time of the snapshot, so its reservations are shifted by
-// the difference between that time and traceStart.
+// TraceGroups is like simulate.GroupsOf, but for a replay. The trace is taken to begin at the time of the snapshot, so all
+// reservations are shifted by the difference between that time and traceStart.
 func TraceGroups(config *v1alpha1.Config, cluster *simulate.ClusterSnapshot, types map[string]string) (map[string]*simulate.Group, error) {
 	groups, err := simulate.GroupsOf(config, cluster, types)
 	if err != nil || cluster == nil {
@@ -49,8 +49,8 @@ func TraceGroups(config *v1alpha1.Config, cluster *simulate.ClusterSnapshot, typ
 // spotNotice is the time from the announcement of a Spot interruption to the end of the instance.
 const spotNotice = 2 * time.Minute
 
-// interruptedAt returns when the cloud announces that it takes an instance back, or zero if it never does.
-// Lifetimes are exponentially distributed.
+// interruptedAt returns when the cloud announces that it will take an instance back, or zero if it never does. Lifetimes are
+// exponentially distributed. They are derived from a hash of the instance ID, so that a replay is repeatable.
 func (r *Replay) interruptedAt(g *simulate.Group, i *simulate.Instance) time.Time {
 	mean := r.SpotLifetimes[g.Name]
 	if mean == 0 {
@@ -74,8 +74,8 @@ func (r *Replay) groups() map[string]*simulate.Group {
 	return groups
 }
 
-// BootTimes returns the boot times of instances: those of the configuration with a variation that depends on the name
-// of the instance.
+// BootTimes returns a function that gives the boot time of an instance. It varies the configured time by up to percent in
+// either direction, based on a hash of the instance ID.
 func BootTimes(config *v1alpha1.Config, percent int) func(*simulate.Group, *simulate.Instance) time.Duration {
 	expected := map[string]time.Duration{}
 	for _, g := range config.NodeGroups {
@@ -83,7 +83,7 @@ func BootTimes(config *v1alpha1.Config, percent int) func(*simulate.Group, *simu
 	}
 	return func(g *simulate.Group, i *simulate.Instance) time.Duration {
 		h := fnv.New32a()
-		_, _ = h.Write([]byte(i.ID)) // never fails
+		_, _ = h.Write([]byte(i.ID)) // Writing to a hash never fails.
 		deviation := (float64(h.Sum32()%2001)/1000 - 1) * float64(percent) / 100
 		return time.Duration(float64(expected[g.Name]) * (1 + deviation)).Round(time.Second)
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// demand counts pods by their size, the largest first. Filling one node after the other from it packs the pods as both autoscalers
-// do, by first fit in decreasing order.
+// demand counts pods by size, largest first. Filling one node after another from it packs the pods by first-fit decreasing, as
+// both autoscalers do.
 type demand []podCount
 
 type podCount struct{ size, pods int }
@@ -26,7 +26,7 @@ func (d *demand) addPodsOf(m *machine) {
 	}
 }
 
-// fill removes the pods that fit into some slots, and returns how many slots they take.
+// fill removes the pods that fit into a number of slots, and returns how many slots they take.
 func (d demand) fill(slots int) (taken int) {
 	for k, c := range d {
 		n := min(c.pods, (slots-taken)/c.size)
@@ -36,12 +36,12 @@ func (d demand) fill(slots int) (taken int) {
 	return taken
 }
 
-// fits reports whether any of the pods fits into some slots.
+// fits reports whether at least one of the pods fits into a number of slots.
 func (d demand) fits(slots int) bool {
 	return slices.ContainsFunc(d, func(c podCount) bool { return c.pods > 0 && c.size <= slots })
 }
 
-// slots returns what all the pods need.
+// slots returns how many slots all the pods need together.
 func (d demand) slots() (n int) {
 	for _, c := range d {
 		n += c.pods * c.size

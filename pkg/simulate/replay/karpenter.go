@@ -8,32 +8,33 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
-// These are the defaults and constants of Karpenter 1.14, whose package pkg/controllers/disruption has the rules of this file.
+// These are the defaults and constants of Karpenter 1.14. This file follows the rules in its package pkg/controllers/disruption.
 const (
 	// batchIdleDuration is how long Karpenter waits for further pods before it launches nodes.
 	batchIdleDuration = time.Second
 	// pollingPeriod is the time between two searches for nodes to disrupt.
 	pollingPeriod = 10 * time.Second
-	// validationDelay passes between the choice of a command and its execution. No other command is chosen meanwhile.
+	// validationDelay is the time between choosing a command and executing it. No other command is chosen in the meantime.
 	validationDelay = 15 * time.Second
-	// budgetPercent is the part of a NodePool that may be disrupted at once. It is rounded up to whole nodes.
+	// budgetPercent is the percentage of a NodePool that may be disrupted at once. The result is rounded up to whole nodes.
 	budgetPercent = 10
-	// maxBatch is the most nodes that one command consolidates.
+	// maxBatch is the largest number of nodes that one command consolidates.
 	maxBatch = 100
 )
 
-// karpenter has the rules of Karpenter with the policy WhenEmptyOrUnderutilized, and with scaleDownAfterIdle as consolidateAfter.
-// Jobs that cannot save a checkpoint when they are evicted have the annotation karpenter.sh/do-not-disrupt.
+// karpenter models Karpenter with the policy WhenEmptyOrUnderutilized, and with consolidateAfter set to scaleDownAfterIdle.
+// Jobs that cannot save a checkpoint on eviction are treated as having the annotation karpenter.sh/do-not-disrupt.
 type karpenter struct {
 	*baseline
 
-	// provisionAt and disruptAt are when these two loops run next. They are zero while a loop has nothing to do.
+	// provisionAt and disruptAt are when the provisioning loop and the disruption loop run next. Each is zero while its loop
+	// has nothing to do.
 	provisionAt, disruptAt time.Time
 	// proposed is the command that waits for its validation.
 	proposed *command
 }
 
-// command removes some nodes.
+// command is a decision to remove some nodes.
 type command struct {
 	nodes []*machine
 	// movesPods is false if the nodes are empty.
@@ -101,20 +102,20 @@ func (k *karpenter) execute(c *command) {
 	}
 }
 
-// consolidatableAt returns when consolidateAfter ends for a node. Until then, consolidation neither removes it nor counts on it.
+// consolidatableAt returns when consolidateAfter ends for a node. Until then, consolidation neither removes the node nor moves pods to it.
 func (m *machine) consolidatableAt() time.Time { return m.lastPodEvent.Add(idleTime(m.pool.config)) }
 
 // survey is the state of the cluster as one search for a command sees it.
 type survey struct {
 	*baseline
 
-	// candidates may be disrupted. The nodes that save most for each evicted pod come first.
+	// candidates are the nodes that may be disrupted, sorted so that the largest saving per evicted pod comes first.
 	candidates []*machine
 	// budgets has the number of nodes that may still be disrupted in each pool.
 	budgets map[*pool]int
 	// nominated has the slots that pending pods are expected to take.
 	nominated map[*machine]int
-	// targets have free slots for the pods of candidates.
+	// targets are the nodes with free slots for the pods of candidates.
 	targets []*machine
 }
 
@@ -148,7 +149,8 @@ func (k *karpenter) survey() *survey {
 	return s
 }
 
-// choose returns the command of the first method that finds one: empty nodes, several nodes together, or a single node.
+// choose tries Karpenter's methods in order, and returns the first command that one of them finds. The methods remove empty
+// nodes, consolidate several nodes together, and consolidate a single node.
 func (s *survey) choose() *command {
 	var empty, used []*machine
 	for _, m := range s.candidates {
@@ -174,7 +176,7 @@ func (s *survey) choose() *command {
 	return nil
 }
 
-// withinBudgets returns the first nodes of each pool that its budget allows.
+// withinBudgets keeps the first nodes of each pool, as many as the pool's budget allows.
 func (s *survey) withinBudgets(nodes []*machine) (allowed []*machine) {
 	count := map[*pool]int{}
 	for _, m := range nodes {
@@ -185,7 +187,8 @@ func (s *survey) withinBudgets(nodes []*machine) (allowed []*machine) {
 	return allowed
 }
 
-// consolidateFirst finds by binary search how many of the first nodes can be consolidated together. It returns nil if two cannot.
+// consolidateFirst uses binary search to find the longest prefix of nodes that can be consolidated together. It returns nil if
+// it finds none with at least two nodes.
 func (s *survey) consolidateFirst(nodes []*machine) (best *command) {
 	for least, most := 2, min(len(nodes), maxBatch); least <= most; {
 		n := (least + most) / 2
@@ -220,7 +223,7 @@ func (s *survey) consolidate(nodes []*machine) *command {
 		return nil
 	}
 	g := s.pools[k]
-	// To replace a node with an equal one would evict its pods for nothing.
+	// Replacing a node with an identical one would evict its pods for nothing.
 	replacesItself := slices.ContainsFunc(nodes, func(m *machine) bool { return m.pool == g })
 	if pods.slots() > g.slots || g.price >= price || replacesItself {
 		return nil
@@ -228,7 +231,8 @@ func (s *survey) consolidate(nodes []*machine) *command {
 	return &command{nodes: nodes, movesPods: true, replacement: g}
 }
 
-// validate returns what is still valid of a command, or nil. Empty nodes are judged one by one, and other nodes only together.
+// validate returns the part of a command that is still valid, or nil. Empty nodes are checked individually, but a command that
+// moves pods is valid only as a whole.
 func (s *survey) validate(c *command) *command {
 	nodes := s.withinBudgets(slices.DeleteFunc(slices.Clone(c.nodes), func(m *machine) bool {
 		return !slices.Contains(s.candidates, m) || !c.movesPods && m.used > 0

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
-// ledger records what becomes of the jobs of a trace. All systems use it, so that they are measured alike.
+// ledger records what happens to the jobs of a trace. All systems use it, so that they are measured in the same way.
 type ledger struct {
 	meter
 
@@ -44,22 +44,22 @@ type run struct {
 
 	// saved is how much work earlier attempts have saved in checkpoints.
 	saved time.Duration
-	// lost is how much work they have not saved.
+	// lost is how much work earlier attempts did but failed to save.
 	lost time.Duration
 
 	evictions, interruptions int
 }
 
 const (
-	// stuckAfter is how long nothing may start or end until the remaining jobs count as unfinished. Limits on purchases
-	// are renewed within an hour.
+	// stuckAfter is how long the run continues without any job starting or ending before the remaining jobs count as
+	// unfinished. It is well above one hour, after which the limits on purchases allow new nodes again.
 	stuckAfter = 3 * time.Hour
-	// maxInterruptions is how often a job is interrupted until it is given up. A long job without checkpoints may never
-	// finish on Spot instances.
+	// maxInterruptions is how many times a job may be interrupted before the run stops waiting for it. A long job without
+	// checkpoints may never finish on Spot instances.
 	maxInterruptions = 100
 )
 
-// newLedger returns a ledger, and adds the submissions of the jobs to some events.
+// newLedger returns a ledger, and adds an event to e for the submission of each job.
 func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
 	l := &ledger{meter: meter{at: traceStart}, traceEnd: traceStart}
 	for _, j := range r.Jobs {
@@ -87,12 +87,12 @@ func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
 	return l
 }
 
-// isOver reports whether the run ends before its next event, which is zero if there is none.
+// isOver reports whether the run should end instead of advancing to its next event. next is zero if there are no more events.
 func (l *ledger) isOver(next time.Time) bool {
 	return next.IsZero() || next.Sub(l.busyUntil) > stuckAfter+l.patience
 }
 
-// start starts a job, and calls finish at its end unless it is stopped before.
+// start starts a job, and calls finish when it ends, unless it has been stopped in the meantime.
 func (l *ledger) start(r *run, now time.Time, e *timeline.Events, finish func() error) {
 	r.started, r.first = now, cmp.Or(r.first, now)
 	end, stops := now.Add(r.Duration-r.saved), r.evictions+r.interruptions
@@ -111,7 +111,7 @@ func (l *ledger) start(r *run, now time.Time, e *timeline.Events, finish func() 
 	})
 }
 
-// stop stops a job that has lost a pod. It keeps the work up to its last checkpoint.
+// stop stops a job that has lost a pod. The job keeps its work up to its last checkpoint.
 func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
 	if r.started.IsZero() {
 		return

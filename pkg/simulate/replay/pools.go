@@ -11,14 +11,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
 
-// Both autoscalers of the baselines buy nodes alike. They use reserved instances first and keep them, and otherwise buy from the
-// node group that is cheapest per GPU. Cluster Autoscaler does so with its priority expander, and Karpenter with one weighted
-// NodePool for each node group.
+// Both baseline autoscalers buy nodes in the same way. They use reserved instances first and never remove them. Otherwise they
+// buy from the node group that is cheapest per GPU. Cluster Autoscaler can do this with its priority expander, and Karpenter
+// with one weighted NodePool for each node group.
 
-// groupBackoff follows a refused launch, and does not grow. It is --initial-node-group-backoff-duration of Cluster Autoscaler.
+// groupBackoff is how long a node group is skipped after a refused launch. It is the default of Cluster Autoscaler's
+// --initial-node-group-backoff-duration, and does not grow after repeated refusals.
 const groupBackoff = 5 * time.Minute
 
-// pool is a node group.
+// pool is a node group in a baseline.
 type pool struct {
 	*simulate.Group
 	config *v1alpha1.NodeGroup
@@ -57,8 +58,8 @@ func (p *pool) pricePerSlot() float64 { return p.price / float64(p.slots) }
 
 func (p *pool) maxNodes() int { return min(int(*p.config.MaxNodes), p.Max) }
 
-// idleTime returns how long the nodes of a group stay idle. Groups of external autoscalers have no setting of their own, and
-// --scale-down-unneeded-time of Cluster Autoscaler is 10 minutes by default.
+// idleTime returns how long the nodes of a group may stay idle before they are removed. Groups of external autoscalers have no
+// such setting, so they get the default of Cluster Autoscaler's --scale-down-unneeded-time.
 func idleTime(g *v1alpha1.NodeGroup) time.Duration {
 	if g.ScaleDownAfterIdle != nil {
 		return g.ScaleDownAfterIdle.Duration
@@ -66,7 +67,7 @@ func idleTime(g *v1alpha1.NodeGroup) time.Duration {
 	return 10 * time.Minute
 }
 
-// machine is a node, or an instance that boots.
+// machine is a node, or an instance that is still booting.
 type machine struct {
 	*simulate.Instance
 	pool     *pool
@@ -78,9 +79,9 @@ type machine struct {
 
 	// pods has the job of each pod on the node.
 	pods []*placement
-	// used counts the slots of all pods, and held counts the slots of the pods whose job does not run.
+	// used counts the slots of all pods on the node. held counts only the slots of pods whose job is not running.
 	used, held int
-	// lastPodEvent is when a pod was last bound or has last ended, or else when the node became ready.
+	// lastPodEvent is when a pod was last bound to the node or ended on it. Initially, it is when the node became ready.
 	lastPodEvent time.Time
 }
 
@@ -100,8 +101,8 @@ func (b *baseline) pendingPods() (d demand) {
 	return d
 }
 
-// project places the pods that need a node as an autoscaler expects them to be placed: first on the nodes that are ready, and then
-// on the nodes that boot. It returns the slots that they take on each node, and the pods that fit nowhere.
+// project predicts where the pods that need a node will be placed, as an autoscaler would: first on ready nodes, and then on
+// booting nodes. It returns the slots that they take on each node, and the pods that fit nowhere.
 func (b *baseline) project() (taken map[*machine]int, left demand) {
 	taken, left = map[*machine]int{}, b.pendingPods()
 	for _, m := range b.nodes {
@@ -122,7 +123,7 @@ func (b *baseline) project() (taken map[*machine]int, left demand) {
 	return taken, left
 }
 
-// scaleUp launches nodes for the pods that fit neither on free capacity nor on the nodes that boot.
+// scaleUp launches nodes for the pods that fit neither on free capacity nor on booting nodes.
 func (b *baseline) scaleUp() {
 	_, pods := b.project()
 	for _, reserved := range []bool{true, false} {

@@ -9,8 +9,8 @@ import (
 	"github.com/capmgr/capmgr/api/spelling"
 )
 
-// QueueWarnings names the queues of the trace that do not match the given Queues. Call it before a run, which may take long
-// and whose result would be misleading.
+// QueueWarnings returns a warning for each queue in the trace that is missing from the given Queues or is not a leaf. Call it
+// before a run, because the run may take a long time and its result would be misleading.
 func (r *Replay) QueueWarnings() (warnings []string) {
 	if len(r.Queues) == 0 {
 		return nil

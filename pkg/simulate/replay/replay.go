@@ -1,7 +1,7 @@
 // Package replay runs the jobs of a trace with capmgr and with three baselines, and compares their costs and waits.
 //
-// capmgr runs in a simulate.World (replay.go), while the baselines have a much simpler model of their own
-// (baseline.go). All systems record their jobs in a ledger, so that they are measured alike.
+// capmgr runs in a simulate.World (replay.go), while the baselines have a much simpler model of their own (baseline.go). All
+// systems record their jobs in a ledger, so that they are measured in the same way.
 package replay
 
 import (
@@ -34,7 +34,7 @@ type Replay struct {
 	Config *v1alpha1.Config
 	Jobs   []Job
 
-	// Queues may lack queues that jobs name. These get no quota, no limit and equal weights.
+	// Queues need not contain every queue that the jobs name. Missing queues are created with no quota, no limit and equal weights.
 	Queues []*queuev2.Queue
 	// Groups returns new node groups without instances. Each system calls it, because a run changes the groups.
 	Groups func() map[string]*simulate.Group
@@ -43,10 +43,10 @@ type Replay struct {
 
 	// Refusals are the times in which the cloud has no capacity.
 	Refusals []Refusal
-	// SpotLifetimes has the mean time until an instance is interrupted, for the node groups of Spot instances.
+	// SpotLifetimes has the mean time until an instance is interrupted, for each node group that uses Spot instances.
 	SpotLifetimes map[string]time.Duration
 
-	// SpareFactor gives capmgr a CapacityBuffer with this factor in the queue of the first job, unless it is zero.
+	// SpareFactor, if it is not zero, gives capmgr a CapacityBuffer with this factor in the queue of the first job.
 	SpareFactor float64
 	// WithoutForecasts leaves out the forecasts of start times. They take most of the time, and change no decision.
 	WithoutForecasts bool
@@ -60,16 +60,17 @@ type Replay struct {
 // traceStart is the time at which a trace begins.
 var traceStart = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 
-// A pod requests this much for each of its GPUs. That is little enough to use every GPU of the usual instance types.
+// A pod requests this much CPU and memory for each of its GPUs. The amounts are small enough for pods to use every GPU of the
+// common instance types.
 const (
 	milliCPUPerGPU  = 3000
 	memoryMiBPerGPU = 12 << 10
 )
 
-// maxTracePods is far above the usual limit, because a replay has its process to itself, and may have a large backlog.
+// maxTracePods is far above the limit of other simulations, because a replay runs in its own process and may have a large backlog.
 const maxTracePods = 1_000_000
 
-// firstSerial gives the instances of all systems names of equal length, which are sorted faster.
+// firstSerial is chosen so that all instance names have the same length, which makes sorting them faster.
 const firstSerial = 10000
 
 // Namespace is the namespace of all jobs of a trace.
@@ -90,7 +91,7 @@ type capmgrRun struct {
 	statuses []*plan.Status
 }
 
-// Capmgr runs the jobs with the decision of capmgr.
+// Capmgr runs the jobs with capmgr's real scheduler.
 func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 	c, err := r.newCapmgrRun()
 	if err != nil {
@@ -164,7 +165,8 @@ func (r *capmgrRun) createBuffer() {
 	r.world.PutBuffer(buffer)
 }
 
-// booted schedules the interruption of a Spot instance. The executor taints its node when the notice arrives.
+// booted schedules the interruption of a Spot instance. The node is tainted when the notice arrives, as the executor would do,
+// and is deleted spotNotice later.
 func (r *capmgrRun) booted(g *simulate.Group, i *simulate.Instance) {
 	at, w := r.interruptedAt(g, i), r.world
 	if at.IsZero() {
@@ -292,7 +294,7 @@ func (r *capmgrRun) boundPods(job snapshot.ObjectRef) (n int) {
 	return n
 }
 
-// level returns the present state of the cluster, which the last plan has not changed.
+// level returns the current state of the cluster. It can use the last snapshot, because the plan for that snapshot changed nothing.
 func (r *capmgrRun) level() level {
 	s, l := r.world.Decided(), level{waiting: r.waiting}
 	for _, n := range s.Nodes {
@@ -322,8 +324,7 @@ func (r *capmgrRun) isRunning(p *snapshot.Pod) bool {
 	return state != nil && !state.started.IsZero() && !p.Terminating
 }
 
-// priceOf returns the hourly price of an instance. A reserved instance is free here, because no scheduler changes
-// what it costs.
+// priceOf returns the hourly price of an instance. Reserved instances count as free, because their cost does not depend on the scheduler.
 func priceOf(g *snapshot.NodeGroup, instance string) float64 {
 	if g == nil || g.IsReserved(instance) {
 		return 0

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Result is how one system ran the jobs of a trace.
+// Result describes how one system ran the jobs of a trace.
 //
-// The wait of a job is the time from its submission to its end, without its duration. It has two parts: the time in which the job is
-// pending, and the time in which it does work that an eviction or an interruption destroys later.
+// A job's wait is the time from its submission to its end, minus its duration. The wait has two parts: the time in which the
+// job is pending, and the time spent on work that an eviction or an interruption later destroys.
 type Result struct {
 	Name string `json:"name"`
 
-	// Dollars is the price of all nodes, from their launch to their termination, and GPUHours is what became of their time.
+	// Dollars is the cost of all nodes from launch to termination. GPUHours says how their GPU time was used.
 	Dollars  float64 `json:"dollars"`
 	GPUHours Usage   `json:"gpuHours"`
 
 	Evictions int `json:"evictions"`
-	// Unfinished counts the jobs that never ran to their end. Obstacle says why one of them waits, which only capmgr can tell.
+	// Unfinished counts the jobs that never ran to their end. Obstacle says why one of them is waiting, and is only set for capmgr.
 	Unfinished int    `json:"unfinished"`
 	Obstacle   string `json:"obstacle,omitempty"`
 
@@ -26,8 +26,8 @@ type Result struct {
 	Waits []Waits `json:"waits"`
 	Hours []Hour  `json:"hours"`
 
-	// TraceDollars and TraceGPUHours are the cost and the lasting work until the last job was submitted. After that, long jobs keep
-	// nodes that no new job fills.
+	// TraceDollars and TraceGPUHours are the cost and the useful work up to the submission of the last job. They leave out the
+	// tail of the run, in which long jobs keep nodes running that no new jobs arrive to fill.
 	TraceDollars  float64 `json:"traceDollars"`
 	TraceGPUHours float64 `json:"traceGPUHours"`
 
@@ -40,13 +40,13 @@ type Result struct {
 	MeanWait     Seconds `json:"meanWaitSeconds"`
 	MeanPending  Seconds `json:"meanPendingSeconds"`
 	MeanLostWork Seconds `json:"meanLostWorkSeconds"`
-	// MeanWaitPerGPU weights the jobs by their GPUs. In the mean over jobs, the few large gangs hardly count.
+	// MeanWaitPerGPU weights each job by its GPUs, because the few large gangs hardly affect the plain mean.
 	MeanWaitPerGPU Seconds `json:"meanWaitPerGPUSeconds"`
 	// WorstQueueWait is the longest mean wait of a queue.
 	WorstQueueWait Seconds `json:"worstQueueWaitSeconds"`
 }
 
-// Waits is how long the finished jobs of similar size waited.
+// Waits describes how long the finished jobs in one size range waited.
 type Waits struct {
 	// MaxGPUs is zero for the largest gangs.
 	MinGPUs int `json:"minGPUs"`
@@ -80,7 +80,7 @@ func (w Waits) Sizes() string {
 	return fmt.Sprintf("%d-%d GPUs", w.MinGPUs, w.MaxGPUs)
 }
 
-// sizes are the largest gangs of each row of Result.Waits but the last.
+// sizes has the largest gang size for each row of Result.Waits. The last row has no upper bound.
 var sizes = []int{1, 4, 8, 16}
 
 // result returns the result of a system that has run all jobs.
@@ -130,7 +130,7 @@ func (r *run) wait() time.Duration { return r.finished.Sub(r.submitted) - r.Dura
 
 func (r *run) pendingTime() time.Duration { return r.wait() - r.lost }
 
-// measure fills in the waits of at least one job.
+// measure computes the statistics for some finished jobs. There must be at least one.
 func (w *Waits) measure(runs []*run) {
 	var waits []Seconds
 	for _, r := range runs {
@@ -142,7 +142,7 @@ func (w *Waits) measure(runs []*run) {
 	w.Median, w.P90, w.Longest = quantile(waits, 0.5), quantile(waits, 0.9), waits[len(waits)-1]
 }
 
-// quantile returns the smallest value of a sorted list that a part of the values does not exceed.
+// quantile returns the smallest value in a sorted list that is at least as large as the given fraction of the values.
 func quantile[T any](sorted []T, part float64) T {
 	k := int(part*float64(len(sorted))+0.999999) - 1
 	return sorted[max(0, min(k, len(sorted)-1))]

@@ -16,23 +16,23 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// Job is one job of a trace: a gang of equal pods, which all run for the same time.
+// Job is one job in a trace. It is a gang of identical pods that all run for the same time.
 type Job struct {
 	Name  string
 	Queue string
 
-	// GPUs is the size of the whole gang. It is a multiple of GPUsPerPod, for which zero means one.
+	// GPUs is the size of the whole gang, and is a multiple of GPUsPerPod. A GPUsPerPod of zero means one.
 	GPUs, GPUsPerPod int
 
 	// Submit is the time since the start of the trace.
 	Submit   time.Duration
 	Duration time.Duration
-	// Expected is the runtime that its user declares, or zero.
+	// Expected is the runtime that the user has declared, or zero.
 	Expected time.Duration
 
-	// CheckpointTime is how long it needs to save its work when it is evicted. It is zero if the job cannot do that.
+	// CheckpointTime is how long the job needs to save its work when it is evicted. It is zero if the job cannot do that.
 	CheckpointTime time.Duration
-	// CheckpointInterval is how often it saves its work anyway. It is zero if the job does not do that.
+	// CheckpointInterval is the time between the job's periodic checkpoints. It is zero if the job writes none.
 	CheckpointInterval time.Duration
 }
 
@@ -41,12 +41,12 @@ func (j Job) podSize() int { return max(1, j.GPUsPerPod) }
 
 func (j Job) pods() int { return j.GPUs / j.podSize() }
 
-// Limits of a trace. A year of a large cluster has some hundred thousand jobs.
+// These constants limit the size of a trace. For comparison, a large cluster runs a few hundred thousand jobs in a year.
 const (
 	maxTraceSize input.MiB = 64
 
 	maxTraceJobs = 1_000_000
-	// maxTitleLines is how many lines may stand above the header.
+	// maxTitleLines is how many lines may come before the header.
 	maxTitleLines = 100
 )
 
@@ -55,8 +55,8 @@ var (
 	optionalColumns = []string{"queue", "vc", "gpus_per_pod", "expected_s", "checkpoint_s", "checkpoint_interval_s"}
 )
 
-// ReadTrace reads jobs from CSV as spreadsheets and scripts save it, and refuses rows that look like mistakes. The jobs
-// are sorted by submission.
+// ReadTrace reads jobs from CSV, in the variants that spreadsheets and scripts produce. It rejects rows that look like
+// mistakes, and returns the jobs sorted by submission time.
 func ReadTrace(in io.Reader) ([]Job, error) {
 	t, err := readTrace(in)
 	if err != nil {
@@ -97,17 +97,17 @@ func sortBySubmission(jobs []Job) {
 type trace struct {
 	jobs  []Job
 	times *timeReader
-	// uses counts how often each name of a job has occurred.
+	// uses counts how often each job name has occurred.
 	uses map[string]int
-	// queues maps the name of each queue in lower case to its spelling in the trace.
+	// queues maps the lowercase name of each queue to its spelling in the trace.
 	queues map[string]string
 
-	// seconds and gpus are the sums of their columns, by which a row of totals is recognized.
+	// seconds and gpus are the running sums of their columns. They are used to recognize a row of totals.
 	seconds, gpus float64
-	// sumsIn is the line of the last job if its numbers are the sums of all others, and 0 otherwise.
+	// sumsIn is the line of the most recent job if its numbers equal the sums of all earlier rows. Otherwise it is 0.
 	sumsIn int
 
-	// withoutGPUs and renamed are the lines of the jobs that were left out, and of the jobs that got another name.
+	// withoutGPUs has the lines of the jobs that were left out, and renamed has the lines of the jobs that were given another name.
 	withoutGPUs, renamed []int
 	warnings             []string
 }
@@ -149,7 +149,8 @@ func (t *trace) add(row *table) error {
 	return nil
 }
 
-// addToSums reports whether the numbers of a row are the sums of the rows above, and then adds them unless the row is labeled as totals.
+// addToSums reports whether the numbers in a row equal the sums of the rows above it. It then adds them to the sums, unless the
+// row is labeled as a total.
 func (t *trace) addToSums(row *table) (hasSums bool) {
 	hasSums = true
 	for column, sum := range map[string]*float64{"duration_s": &t.seconds, "gpus": &t.gpus} {
@@ -173,7 +174,7 @@ func (t *trace) uniqueName(name string) string {
 	return unique
 }
 
-// finish makes the checks that need all rows, and sorts the jobs.
+// finish runs the checks that need all rows, and sorts the jobs.
 func (t *trace) finish() error {
 	switch {
 	case len(t.jobs) == 0 && len(t.withoutGPUs) > 0:
@@ -242,7 +243,8 @@ func (t *trace) parseJob(row *table) (j Job, err error) {
 // exponent matches numbers as R and spreadsheets write them, such as 1e+05.
 var exponent = regexp.MustCompile(`^\d(\.\d+)?[eE]\+?\d\d?$`)
 
-// zeroDecimals does not match three zeros, because 1,000 and 1.000 are one or a thousand, depending on the country.
+// zeroDecimals matches a fraction of one or two zeros. It does not match three, because 1,000 and 1.000 can mean one or a
+// thousand, depending on the country.
 var zeroDecimals = regexp.MustCompile(`[.,]00?$`)
 
 func parseWhole(cell string) (int, error) {

@@ -12,11 +12,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/input"
 )
 
-// maxFormerTraceSize is several million jobs. Earlier versions had no limit, but could not simulate as many.
+// maxFormerTraceSize is enough for several million jobs. Earlier versions had no limit, but could not simulate that many.
 const maxFormerTraceSize input.MiB = 256
 
-// ReadTraceWithWarnings is like ReadTrace, but also accepts the traces that earlier versions ran and ReadTrace refuses.
-// It reads them as those versions did, and returns the reason for the refusal as a warning.
+// ReadTraceWithWarnings is like ReadTrace, but also accepts traces that ReadTrace rejects if earlier versions accepted them. It
+// reads such a trace as those versions did, and returns ReadTrace's error as a warning.
 func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err error) {
 	in = input.Limit(in, maxFormerTraceSize)
 	var seen bytes.Buffer // The input may be a pipe, which cannot be read twice.
@@ -24,7 +24,7 @@ func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err err
 	if refusal == nil {
 		return t.jobs, t.warnings, nil
 	}
-	// The header must be in what was read so far, so that a large file that is not a trace is not read to its end.
+	// Look for the header in what was read so far, so that a large file that is not a trace is not read to its end.
 	if _, ok := formerColumns(csv.NewReader(bytes.NewReader(seen.Bytes()))); !ok {
 		return nil, nil, refusal
 	}
@@ -36,8 +36,8 @@ func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err err
 		"every row is a job, names are taken exactly as written, and gpus_per_pod and the checkpoint columns are ignored.", refusal)}, nil
 }
 
-// readFormerTrace reads the first format of traces: plain CSV with commas, with the header in the first line. Traces
-// of users depend on every detail of it, so it must not follow changes of ReadTrace.
+// readFormerTrace reads the original trace format: plain comma-separated CSV with the header in the first line. Existing traces
+// may depend on any detail of this function, so it must not change when ReadTrace does.
 func readFormerTrace(in io.Reader) (jobs []Job, ok bool) {
 	rows := csv.NewReader(in)
 	columns, ok := formerColumns(rows)
@@ -62,7 +62,7 @@ func readFormerTrace(in io.Reader) (jobs []Job, ok bool) {
 	}
 }
 
-// formerColumns reads the header, and returns the index of each column. Of two columns with one name, the last counts.
+// formerColumns reads the header and returns the index of each column. If two columns have the same name, the last one wins.
 func formerColumns(rows *csv.Reader) (columns map[string]int, ok bool) {
 	header, err := rows.Read()
 	if err != nil {

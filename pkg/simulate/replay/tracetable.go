@@ -61,7 +61,7 @@ func newCSVReader(text string, separator rune) *csv.Reader {
 	return r
 }
 
-// readCells returns the cells of the next line without spaces around them, and without the empty ones at its end.
+// readCells returns the cells of the next line, without surrounding spaces and without trailing empty cells.
 func readCells(r *csv.Reader) ([]string, error) {
 	cells, err := r.Read()
 	length := 0

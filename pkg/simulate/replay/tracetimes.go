@@ -14,9 +14,10 @@ import (
 )
 
 const (
-	// maxSeconds limits all times in a trace to about 34 years. A larger submission time is a Unix time after January 2004.
+	// maxSeconds limits all times in a trace to about 34 years. A larger submission time is read as a Unix time after January 2004.
 	maxSeconds = 1 << 30
-	// minUnixMillis is a time in 1973 if it counts milliseconds, and in the year 5138 if it counts seconds.
+	// minUnixMillis is the value from which a Unix time is read as milliseconds. It is a time in 1973 in milliseconds, but in
+	// the year 5138 in seconds.
 	minUnixMillis = 1e11
 	// maxUnixSeconds is a time in the year 2242.
 	maxUnixSeconds = 1 << 33
@@ -43,12 +44,13 @@ type timeReader struct {
 	line   int
 	column string
 
-	// decimalMarks has the marks that the trace certainly uses before a fraction, as in 12.5.
+	// decimalMarks has the characters that the trace has unambiguously used as a decimal mark, as in 12.5.
 	decimalMarks map[string]bool
-	// ambiguous has, for each mark, an error about the first number in which it could also separate thousands.
+	// ambiguous has, for each mark, an error about the first number in which the mark could also be a thousands separator.
 	ambiguous map[string]error
 
-	// firstDate and firstOffset are the first lines with each kind of submission time, or 0.
+	// firstDate and firstOffset are the first lines that give the submission time as a date and as an offset. Each is 0 if
+	// there is no such line.
 	firstDate, firstOffset int
 }
 
@@ -89,7 +91,8 @@ func (r *timeReader) duration(cell string) (time.Duration, error) {
 	return wholeSeconds(seconds), nil
 }
 
-// submission reads the time since the start of the trace, or a date or Unix time. Those are returned as the time since 1970.
+// submission reads a submission time, which is either an offset from the start of the trace, a date or a Unix time. Dates and
+// Unix times are returned as the time since 1970.
 func (r *timeReader) submission(cell string) (time.Duration, error) {
 	if offset, err := r.duration(cell); err == nil {
 		r.firstOffset = cmp.Or(r.firstOffset, r.line)
@@ -122,19 +125,20 @@ func parseDate(cell string) (unixSeconds float64, ok bool) {
 	return 0, false
 }
 
-// wholeSeconds rounds a time. Every distinct instant costs a scheduling cycle, and fractions of a second change no result.
+// wholeSeconds rounds a time to whole seconds. Every distinct instant costs a scheduling cycle, and fractions of a second do
+// not affect the results.
 func wholeSeconds(seconds float64) time.Duration {
 	return time.Duration(math.Round(seconds)) * time.Second
 }
 
-// looksLikeSerialDates reports whether the submission times of sorted jobs could be the days since 1900, as spreadsheets store
-// dates. The range covers the years from 2009 to 2050. A real trace begins near 0.
+// looksLikeSerialDates reports whether the submission times could be days since 1900, which is how spreadsheets store dates.
+// The range covers the years 2009 to 2050, whereas a real trace begins near 0. The jobs must be sorted.
 func looksLikeSerialDates(jobs []Job) bool {
 	return jobs[0].Submit >= 40_000*time.Second && jobs[len(jobs)-1].Submit <= 55_000*time.Second
 }
 
-// finish checks that the times of all rows fit together. If they are dates, it lets the trace start with its first job.
-// The jobs must be sorted.
+// finish checks that the times in all rows are consistent. If they are dates, it shifts them so that the trace starts with its
+// first job. The jobs must be sorted.
 func (r *timeReader) finish(jobs []Job) error {
 	for _, mark := range []string{".", ","} {
 		if err := r.ambiguous[mark]; err != nil && !r.decimalMarks[mark] {

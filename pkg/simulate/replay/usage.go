@@ -2,20 +2,26 @@ package replay
 
 import "time"
 
-// Usage is GPU time by use, in GPU-hours.
+// Usage splits GPU time by what it was used for, in GPU-hours.
 type Usage struct {
-	Running    float64 `json:"running"`    // by jobs that finished
-	Evicted    float64 `json:"evicted"`    // by jobs that were evicted later, or interrupted, and had not saved it
-	Incomplete float64 `json:"incomplete"` // held by pods that waited for others of their gang, or terminated
-	Fragments  float64 `json:"fragments"`  // free on partly used nodes
-	Idle       float64 `json:"idle"`       // of nodes without any pod that uses a GPU
-	Booting    float64 `json:"booting"`    // from the launch until the GPUs were allocatable
+	// Running is the time in which jobs did work that was not lost.
+	Running float64 `json:"running"`
+	// Evicted is the time spent on unsaved work that an eviction or an interruption destroyed.
+	Evicted float64 `json:"evicted"`
+	// Incomplete is the time held by pods that were waiting for the rest of their gang, or were terminating.
+	Incomplete float64 `json:"incomplete"`
+	// Fragments is the time of free GPUs on partly used nodes.
+	Fragments float64 `json:"fragments"`
+	// Idle is the time of nodes on which no pod used a GPU.
+	Idle float64 `json:"idle"`
+	// Booting is the time from the launch of a node until its GPUs were allocatable.
+	Booting float64 `json:"booting"`
 }
 
 // Total returns all GPU time that was paid for.
 func (u Usage) Total() float64 { return u.Running + u.Wasted() }
 
-// Wasted returns the GPU time in which no job made progress that lasted.
+// Wasted returns the GPU time in which no job made lasting progress.
 func (u Usage) Wasted() float64 {
 	return u.Evicted + u.Incomplete + u.Fragments + u.Idle + u.Booting
 }
@@ -23,10 +29,10 @@ func (u Usage) Wasted() float64 {
 // level is the state of a cluster between two events, in GPUs.
 type level struct {
 	running, incomplete, fragments, idle, booting, waiting int
-	dollars                                                float64 // per hour
+	dollars                                                float64 // This is the cost per hour.
 }
 
-// addNode adds a node, or an instance that boots.
+// addNode adds a node, or an instance that is still booting.
 func (l *level) addNode(gpus, running, incomplete int, booting bool, price float64) {
 	l.dollars += price
 	l.running += running
@@ -45,7 +51,7 @@ func (l *level) addNode(gpus, running, incomplete int, booting bool, price float
 type Hour struct {
 	Running float64 `json:"running"`
 	Wasted  float64 `json:"wasted"`
-	Waiting float64 `json:"waiting"` // that pods which did not run requested
+	Waiting float64 `json:"waiting"` // Waiting counts the GPUs that waiting jobs requested.
 }
 
 // meter adds up the state of a cluster over time.
@@ -57,7 +63,7 @@ type meter struct {
 	hours   []Hour
 }
 
-// advance counts the time since the last call with the state that it began with. now is the state from then on.
+// advance accounts for the time since the last call, using the state that was passed in that call. now is the state from this time on.
 func (m *meter) advance(to time.Time, now level) {
 	for m.at.Before(to) {
 		hour := int(m.at.Sub(traceStart) / time.Hour)
