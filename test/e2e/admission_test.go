@@ -193,8 +193,8 @@ func (b *controlPlane) checkDoctor(t *testing.T) {
 		"doctor", "--config", filepath.Join(b.root, "deploy", "autoscaler", "config.yaml"))
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+b.Kubeconfig)
 	out, _ := cmd.Output() // the status is 1, because no pod of capmgr runs
-	const want = "info     policies: policies.enforce=true would deny pods with GPUs that capmgr does not schedule: " +
-		"those of pod/vllm in namespace team\n"
+	const want = "info     policies: policies.enforce=true would deny pods with GPUs that capmgr does not schedule, " +
+		"which belong to pod/vllm in namespace team\n"
 	if !strings.Contains(string(out), want) {
 		t.Errorf("capmgr doctor does not say what policies.enforce would deny:\n%s", out)
 	}

@@ -62,7 +62,7 @@ Exit status: 0 the configuration was printed, 1 there are no node groups for it,
 	f := cmd.Flags()
 	f.StringVar(&o.cluster, "cluster", "", "name of the EKS cluster whose Auto Scaling groups are read")
 	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig file with which NodePools are read (default: KUBECONFIG, or ~/.kube/config)")
-	f.StringVar(&o.region, "region", "", "AWS region (default: AWS_REGION, or that of the AWS profile)")
+	f.StringVar(&o.region, "region", "", "AWS region (default: AWS_REGION, or the region of the AWS profile)")
 	f.BoolVar(&o.takeOver, "from-cluster-autoscaler", false,
 		"include node groups with the tag "+tags.ClusterAutoscaler+", which EKS adds to all managed node groups")
 	return cmd

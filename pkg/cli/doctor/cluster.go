@@ -96,7 +96,7 @@ func (r customResource) difference(crd *apiextensionsv1.CustomResourceDefinition
 	}
 	for _, own := range ours {
 		if own.Name == crd.Name && !sameJSON(schemaOf(&own, r.version), schema) {
-			return "is that of another version of capmgr: the API server drops fields that it does not know", nil
+			return "belongs to another version of capmgr: the API server drops fields that it does not know", nil
 		}
 	}
 	return "", nil

@@ -321,12 +321,12 @@ func TestMistakes(t *testing.T) {
 		}, Warning, "only warns: roles say who may use the queues team-a", "--set policies.enforce=true"},
 		"GPUs for kube-scheduler": {pod(func(p *corev1.Pod) {
 			p.Spec.Containers[0].Resources.Limits = corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}
-		}), Info, "policies.enforce=true would deny pods with GPUs that capmgr does not schedule: " +
-			"those of replicaset/vllm in namespace chat", "docs/tenancy.md"},
+		}), Info, "policies.enforce=true would deny pods with GPUs that capmgr does not schedule, " +
+			"which belong to replicaset/vllm in namespace chat", "docs/tenancy.md"},
 		"GPUs by a variable": {pod(func(p *corev1.Pod) {
 			p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "NVIDIA_VISIBLE_DEVICES", Value: "all"}}
-		}), Info, "would deny pods that open GPUs by NVIDIA_VISIBLE_DEVICES: " +
-			"those of replicaset/vllm in namespace chat", "docs/tenancy.md"},
+		}), Info, "would deny pods that open GPUs by NVIDIA_VISIBLE_DEVICES, " +
+			"which belong to replicaset/vllm in namespace chat", "docs/tenancy.md"},
 		"queue without permission": {func(s *setup) {
 			pod(func(p *corev1.Pod) { p.Labels = map[string]string{v1alpha1.QueueLabel: "team-a"} })(s)
 			s.objects["rolebinding/edit"] = &rbacv1.RoleBinding{

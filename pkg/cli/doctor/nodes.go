@@ -41,7 +41,7 @@ func (d *Doctor) checkGPUs(ctx context.Context) ([]Finding, error) {
 			Severity: Warning,
 			Object:   "deviceclass/" + dra.class.Name,
 			Message: fmt.Sprintf("has no extendedResourceName: "+
-				"pods that request %s, as those of Ray do, get no GPU of a node with a DRA driver",
+				"pods that request %s, as Ray pods do, get no GPU of a node with a DRA driver",
 				v1alpha1.GPUResource),
 			Remedy: fmt.Sprintf(
 				`kubectl patch deviceclass %s --type=merge -p '{"spec":{"extendedResourceName":"%s"}}'`,

@@ -156,11 +156,11 @@ func (d *Doctor) violations(
 		}
 	}
 	if len(rules.unmanaged) > 0 {
-		found = append(found, "pods with GPUs that capmgr does not schedule: those of "+
+		found = append(found, "pods with GPUs that capmgr does not schedule, which belong to "+
 			joinSome(sets.List(rules.unmanaged)))
 	}
 	if len(rules.opening) > 0 {
-		found = append(found, "pods that open GPUs by NVIDIA_VISIBLE_DEVICES: those of "+
+		found = append(found, "pods that open GPUs by NVIDIA_VISIBLE_DEVICES, which belong to "+
 			joinSome(sets.List(rules.opening)))
 	}
 	users, err := d.usersWithoutQueue(ctx, rules.queues)
