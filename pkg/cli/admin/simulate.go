@@ -97,7 +97,7 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 		return fmt.Errorf("--boot-variation must be from 0 to 90; got %d", o.bootVariation)
 	case math.IsNaN(o.spareFactor) || o.spareFactor < 0 || o.spareFactor > 100:
 		return fmt.Errorf("--spare-factor must be from 0 to 100; got %g", o.spareFactor)
-	case o.expect < 0 || o.expect > 100:
+	case math.IsNaN(o.expect) || o.expect < 0 || o.expect > 100:
 		return fmt.Errorf("--expected-runtime must be from 0 to 100; got %g", o.expect)
 	}
 	r, err := o.replay()

@@ -17,6 +17,7 @@ func TestSimulatedCloudFlags(t *testing.T) {
 		"--spot=g5-xlarge-a=24h":     "",
 		"--spot=g5-xlarge-a=1s":      "from 1m",
 		"--spare-factor=2":           "",
+		"--expected-runtime=NaN":     "from 0 to 100",
 		"--spare-factor=NaN":         "from 0 to 100",
 	} {
 		cmd := newSimulateCommand()
