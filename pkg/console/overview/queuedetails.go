@@ -2,16 +2,23 @@ package overview
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // QueueDetails is a queue with its workloads, and what it has used during the last day.
 type QueueDetails struct {
 	Queue
+
+	// Headline says how much the queue uses, and how many workloads wait.
+	Headline string `json:"headline"`
+	// Lending has the siblings that lend quota to the queue or borrow from it, starting with the largest amount.
+	Lending []Queue `json:"lending,omitempty"`
 
 	// Path lists the ancestors of the queue, from the top down.
 	Path []string `json:"path"`
@@ -56,6 +63,10 @@ func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
 	if l := in.Snapshot.Queue(name).Scaling; l != nil && l.MaxHourlyCost != nil {
 		out.Budget = min(*l.MaxHourlyCost, cmp.Or(out.Budget, *l.MaxHourlyCost))
 	}
+	out.Headline = fmt.Sprintf("It uses %s, and has %s", snapshot.FormatGPUs(out.Used), plan.Count(out.Waiting, "waiting workload"))
+	if v.Queues {
+		out.Lending = lendingWith(&out.Queue, queues)
+	}
 	if !v.Nodes && !v.ownQueues[name] {
 		out.hideMoney()
 	}
@@ -69,6 +80,24 @@ func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
 		}
 	}
 	return out
+}
+
+// maxLending is the most queues that are listed as lenders or borrowers.
+const maxLending = 5
+
+// lendingWith returns the siblings that lend quota to a queue or borrow from it.
+func lendingWith(q *Queue, queues []Queue) (out []Queue) {
+	amount := (*Queue).unusedQuota
+	if q.OverQuota() == 0 {
+		amount = (*Queue).OverQuota
+	}
+	for _, other := range queues {
+		if other.Parent == q.Parent && other.Name != q.Name && amount(&other) > 0 && q.OverQuota()+q.unusedQuota() > 0 {
+			out = append(out, other)
+		}
+	}
+	slices.SortStableFunc(out, func(a, b Queue) int { return cmp.Compare(amount(&b), amount(&a)) })
+	return out[:min(len(out), maxLending)]
 }
 
 // Subtree returns the names of a queue and its descendants.
