@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -77,10 +78,14 @@ func runningChildren() error {
 	return nil
 }
 
+// lacksFeatures is set when a test is skipped because the control plane is too old for it.
+var lacksFeatures atomic.Bool
+
 // requireKubernetes skips a test if the API server is older than Kubernetes 1.minor.
 func requireKubernetes(t *testing.T, minor int, feature string) {
 	t.Helper()
 	if have := kubernetesMinor(t); have < minor {
+		lacksFeatures.Store(true)
 		t.Skipf("Kubernetes 1.%d has no %s", have, feature)
 	}
 }

@@ -125,7 +125,7 @@ func (s *testEnv) recordRequests() error {
 // allTestsRan reports whether no flag selects some of the tests, and none is skipped because of an older version of
 // Kubernetes.
 func allTestsRan() bool {
-	return os.Getenv("CAPMGR_CONTROL_PLANE") == "" &&
+	return !lacksFeatures.Load() &&
 		!slices.ContainsFunc([]string{"test.run", "test.skip", "test.list"}, func(name string) bool {
 			return flag.Lookup(name).Value.String() != ""
 		})
