@@ -87,8 +87,7 @@ func (f *fleet) update(s *snapshot.Snapshot) map[string]bool {
 		}
 	})
 
-	// A queue says which namespaces may be charged to it, and how long their GPUs may be idle.
-	if f.updateGroups() || !slices.Equal(before.Queues, s.Queues) {
+	if f.updateGroups() || !slices.EqualFunc(before.Queues, s.Queues, chargeAlike) {
 		for name := range f.machines {
 			changed[name] = true
 		}
@@ -109,6 +108,13 @@ func (f *fleet) update(s *snapshot.Snapshot) map[string]bool {
 		}
 	}
 	return changed
+}
+
+// chargeAlike reports whether two versions of a queue lead to the same shares. A queue says which namespaces may be charged to it and
+// its descendants, and how long their GPUs may be idle. Other changes, such as a new quota, are not worth dividing all machines again.
+func chargeAlike(a, b *snapshot.Queue) bool {
+	return a == b || a.Name == b.Name && a.Parent == b.Parent && a.IdlePolicy == b.IdlePolicy &&
+		(a.Namespaces == nil) == (b.Namespaces == nil) && slices.Equal(a.Namespaces, b.Namespaces)
 }
 
 // isBefore reports whether a time is still to come. If so, the machine is divided again when it has come.
