@@ -4,7 +4,7 @@ package tags
 
 const (
 	// Cluster is the name of the cluster that an Auto Scaling group or instance belongs to. The IAM policies in
-	// deploy/eks allow changes only to resources with this tag and Managed.
+	// deploy/eks only allow changes to resources that have both this tag and the Managed tag.
 	Cluster = "capmgr.io/cluster"
 
 	// Managed is "true" on resources that capmgr may change.
@@ -16,7 +16,7 @@ const (
 	// FormerCapacityRequest is the key that CapacityRequest had in earlier versions.
 	FormerCapacityRequest = "capmgr.io/intent"
 
-	// ClusterAutoscaler marks Auto Scaling groups that Cluster Autoscaler manages. capmgr refuses them unless the
-	// node group sets allowSharedASG.
+	// ClusterAutoscaler marks Auto Scaling groups that Cluster Autoscaler manages. capmgr refuses to use such a group
+	// unless the node group sets allowSharedASG.
 	ClusterAutoscaler = "k8s.io/cluster-autoscaler/enabled"
 )

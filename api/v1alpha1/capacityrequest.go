@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// CapacityRequest records one scale-up: the nodes that capmgr launches for a gang. capmgr creates it before it launches
-// instances, so that a scale-up can be continued or undone after a restart.
+// CapacityRequest records one scale-up, that is, the nodes that capmgr launches for a gang. capmgr creates the request
+// before it launches any instance, so that it can finish or undo the scale-up after a restart.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -47,20 +47,21 @@ type CapacityRequestList struct {
 
 // CapacityRequestSpec describes the nodes to launch.
 type CapacityRequestSpec struct {
-	// Gang is the owner of the pods that the nodes are for.
+	// Gang identifies the owner of the pods that need the nodes.
 	Gang GangReference `json:"gang"`
 
-	// Queue is the queue whose scaling limits apply. Empty for the minNodes of a node group.
+	// Queue is the queue whose scaling limits apply. It is empty if the nodes are launched for the minNodes of a node
+	// group.
 	//
 	// +kubebuilder:validation:MaxLength=253
 	Queue string `json:"queue"`
 
-	// Attempt counts the CapacityRequests for this gang, from 1.
+	// Attempt numbers the CapacityRequests for this gang, starting at 1.
 	//
 	// +kubebuilder:validation:Minimum=1
 	Attempt int32 `json:"attempt"`
 
-	// Nodes are launched all or none.
+	// Nodes are the nodes to launch. capmgr keeps them only if all of them can be launched.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=64
@@ -68,33 +69,33 @@ type CapacityRequestSpec struct {
 	// +listMapKey=nodeGroup
 	Nodes []NodeRequest `json:"nodes"`
 
-	// HourlyCost is the price of all nodes in dollars per hour.
+	// HourlyCost is the total price of the nodes in dollars per hour.
 	//
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:Pattern=`^[0-9]+(\.[0-9]{1,6})?$`
 	HourlyCost string `json:"hourlyCost,omitempty"`
 }
 
-// GangReference is a reference to the owner of a gang in the namespace of the CapacityRequest. If no gang needs the
-// nodes, it is the Queue whose minGPUs, or the NodeGroup of the configuration whose minNodes, requires them; the
-// CapacityRequest is then in capmgr's own namespace.
+// GangReference refers to the owner of a gang, which is in the same namespace as the CapacityRequest. If the nodes are
+// launched to maintain a minimum size, it refers to the Queue that sets minGPUs or to the configured NodeGroup that
+// sets minNodes instead. In that case, the CapacityRequest is in capmgr's own namespace.
 type GangReference struct {
-	// APIVersion of the owner, such as ray.io/v1.
+	// APIVersion is the API version of the owner, such as ray.io/v1.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	APIVersion string `json:"apiVersion"`
-	// Kind of the owner, such as RayCluster.
+	// Kind is the kind of the owner, such as RayCluster.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	Kind string `json:"kind"`
-	// Name of the owner.
+	// Name is the name of the owner.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
-	// UID of the owner.
+	// UID is the UID of the owner.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MinLength=1
@@ -102,7 +103,7 @@ type GangReference struct {
 	UID types.UID `json:"uid"`
 }
 
-// Kinds and API versions in a GangReference to minimum capacity.
+// A GangReference has one of these kinds and API versions if the nodes are launched to keep capacity warm.
 const (
 	QueueKind           = "Queue"
 	QueueAPIVersion     = "scheduling.run.ai/v2"
@@ -112,8 +113,8 @@ const (
 	BufferAPIVersion    = "autoscaling.x-k8s.io/v1beta1"
 )
 
-// KeepsWarm reports whether the nodes are minimum capacity of a queue or node group, or for a CapacityBuffer, and not
-// for a gang.
+// KeepsWarm reports whether the nodes are launched for the minimum size of a queue or node group, or for a
+// CapacityBuffer, rather than for a gang.
 func (g *GangReference) KeepsWarm() bool {
 	return g.Kind == QueueKind && g.APIVersion == QueueAPIVersion ||
 		g.Kind == NodeGroupKind && g.APIVersion == NodeGroupAPIVersion ||
@@ -134,7 +135,7 @@ type NodeRequest struct {
 	// +kubebuilder:validation:Maximum=1000
 	Count int32 `json:"count"`
 
-	// Zone is the zone of the nodes. It is empty if zones is set. Default: the node group decides.
+	// Zone is the zone in which the nodes are launched. It is empty if zones is set. Default: chosen by the node group.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	Zone string `json:"zone,omitempty"`
@@ -146,14 +147,15 @@ type NodeRequest struct {
 	// +kubebuilder:validation:Pattern=`^[!-~]+$`
 	ClientToken string `json:"clientToken"`
 
-	// Pods are the pods that wait for the nodes of an external autoscaler. Empty with the provider aws.
+	// Pods are the pods that are waiting for an external autoscaler to add the nodes. The list is empty with the
+	// provider aws.
 	//
 	// +kubebuilder:validation:MaxItems=4096
 	// +listType=atomic
 	Pods []PodReference `json:"pods,omitempty"`
 
-	// Zones divide the nodes among several zones, with one launch for each. Count is then their sum, and clientToken is
-	// the token of the first zone. Empty if all nodes are in one zone.
+	// Zones splits the nodes across several zones, with one launch for each zone. If it is set, count is the total for
+	// all zones, and clientToken is the token of the first zone. It is empty if all nodes are in one zone.
 	//
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
@@ -163,7 +165,7 @@ type NodeRequest struct {
 
 // ZoneRequest describes the nodes to launch in one of several zones of a node group.
 type ZoneRequest struct {
-	// Zone such as us-east-1a.
+	// Zone is the name of the zone, such as us-east-1a.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
@@ -185,23 +187,24 @@ type ZoneRequest struct {
 
 // PodReference is a reference to a pod in the namespace of the CapacityRequest.
 type PodReference struct {
-	// Name of the pod.
+	// Name is the name of the pod.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
-	// UID of the pod.
+	// UID is the UID of the pod.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
 	UID types.UID `json:"uid"`
-	// Node is the index, from 0, of the new node that the pod is for.
+	// Node is the index of the new node on which the pod will run, starting at 0.
 	//
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=999
 	Node int32 `json:"node"`
-	// ExistingNode is the name of the existing node that the pod is for, while the rest of the gang waits for new ones.
+	// ExistingNode is the name of the node on which the pod will run, if that node already exists and only the rest of
+	// the gang needs new nodes.
 	//
 	// +kubebuilder:validation:MaxLength=253
 	ExistingNode string `json:"existingNode,omitempty"`
@@ -228,20 +231,20 @@ func (s *CapacityRequestSpec) GroupNames() string {
 
 // CapacityRequestStatus is the progress of a scale-up.
 type CapacityRequestStatus struct {
-	// ObservedGeneration is the generation of the spec that this status is for.
+	// ObservedGeneration is the generation of the spec that this status describes.
 	//
 	// +kubebuilder:validation:Minimum=0
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// Conditions are Accepted, Provisioned and Ready in this order; Failed and Released are final. The reason of Ready
-	// is the current state.
+	// Conditions describe the progress of the request. Accepted, Provisioned and Ready become True in this order, and
+	// Failed and Released are final. The reason of the Ready condition always gives the current state.
 	//
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// Nodes are the launched nodes by node group.
+	// Nodes are the launched nodes, with one entry for each node group.
 	//
 	// +kubebuilder:validation:MaxItems=64
 	// +listType=map
@@ -258,7 +261,7 @@ type CapacityRequestStatus struct {
 	// +kubebuilder:validation:Minimum=0
 	TotalNodes int32 `json:"totalNodes,omitempty"`
 
-	// Summary is the list of node groups, for kubectl get.
+	// Summary lists the node groups in the form that kubectl get shows.
 	//
 	// +kubebuilder:validation:MaxLength=4096
 	Summary string `json:"summary,omitempty"`
@@ -280,24 +283,24 @@ type NodeStatus struct {
 	// +listType=atomic
 	Instances []string `json:"instances,omitempty"`
 
-	// Message is the error message of the cloud.
+	// Message is the error message that the cloud returned.
 	//
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`
 
-	// LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance
-	// type in the same zone until a back-off ends, for any queue.
+	// LaunchFailure is set if the cloud did not launch the instances. Until a back-off period ends, capmgr does not
+	// launch the same instance type in the same zone for any queue.
 	LaunchFailure *LaunchFailure `json:"launchFailure,omitempty"`
 
 	// Deprecated: Use launchFailure, which has the same value.
 	Refusal *LaunchFailure `json:"refusal,omitempty"`
 
-	// BootTime is the longest time from launch until a node was ready. It is absent if capmgr did not run during the
-	// whole time.
+	// BootTime is the longest time that a node took from its launch until it was ready. It is omitted if capmgr was not
+	// running for that whole time.
 	BootTime *metav1.Duration `json:"bootTime,omitempty"`
 
-	// Zones are the outcomes of the launches, if the nodes were requested in several zones. The other fields then
-	// describe all zones together, and launchFailure is the first failure.
+	// Zones are the outcomes of the individual launches, if the nodes were requested in several zones. In that case,
+	// the other fields describe all zones together, and launchFailure is the first failure.
 	//
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
@@ -307,7 +310,7 @@ type NodeStatus struct {
 
 // ZoneStatus is the outcome of the launch in one of several zones of a node group.
 type ZoneStatus struct {
-	// Zone such as us-east-1a.
+	// Zone is the name of the zone, such as us-east-1a.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
@@ -328,11 +331,11 @@ type LaunchFailure struct {
 	//
 	// +kubebuilder:validation:MaxLength=63
 	Reason string `json:"reason"`
-	// InstanceType such as g5.xlarge.
+	// InstanceType is the type of the instances, such as g5.xlarge.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	InstanceType string `json:"instanceType,omitempty"`
-	// Zone such as us-east-1a. Empty for a node group with several zones.
+	// Zone is the name of the zone, such as us-east-1a. It is empty for a node group that spans several zones.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	Zone string `json:"zone,omitempty"`

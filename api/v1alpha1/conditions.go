@@ -7,61 +7,65 @@ const (
 	ConditionAccepted = "Accepted"
 	// ConditionProvisioned is True when all instances exist.
 	ConditionProvisioned = "Provisioned"
-	// ConditionReady is True while all nodes are ready. Its reason is the current state of the request, whatever its
-	// status.
+	// ConditionReady is True while all nodes are ready. Whether it is True or False, its reason gives the current state
+	// of the request.
 	ConditionReady = "Ready"
-	// ConditionFailed is True when the request has failed. Its instances are terminated; see ConditionReleased.
+	// ConditionFailed is True when the request has failed. capmgr then terminates its instances, and sets
+	// ConditionReleased when they are gone.
 	ConditionFailed = "Failed"
-	// ConditionReleased is True when no nodes are reserved for the gang any more.
+	// ConditionReleased is True when the nodes are no longer reserved for the gang.
 	ConditionReleased = "Released"
 )
 
 // Condition types of Ray resources and PodGroups.
 const (
-	// ConditionScheduled, on a RayCluster, RayService or PodGroup, is True while the minimum number of pods of the gang
-	// is bound. Otherwise its reason and message say why not. StatusAnnotation has the details, except for PodGroups.
+	// ConditionScheduled, on a RayCluster, RayService or PodGroup, is True while at least the gang's minimum number of
+	// pods are bound. If it is False, its reason and message explain why. Except on PodGroups, StatusAnnotation has
+	// more details.
 	ConditionScheduled = "capmgr.io/Scheduled"
-	// ConditionFieldConflict, on a RayCluster, is True while another client writes the same fields as capmgr. capmgr
-	// does not write them in the meantime.
+	// ConditionFieldConflict, on a RayCluster, is True while another client writes the same fields as capmgr. During
+	// that time, capmgr leaves these fields alone.
 	ConditionFieldConflict = "capmgr.io/FieldConflict"
 )
 
 // Reasons of the conditions of a CapacityRequest.
 const (
-	// ReasonRequested means that the request is recorded and the instances may not be launched yet.
+	// ReasonRequested means that the request is recorded, but its instances might not have been launched yet.
 	ReasonRequested = "Requested"
-	// ReasonNotAccepted means that no external autoscaler has accepted the request for some minutes.
+	// ReasonNotAccepted means that several minutes have passed and no external autoscaler has accepted the request.
 	ReasonNotAccepted = "NotAccepted"
-	// ReasonLaunched means that all instances exist and their nodes are not ready yet.
+	// ReasonLaunched means that all instances exist, but their nodes are not ready yet.
 	ReasonLaunched = "Launched"
 	// ReasonNodesUsable means that all nodes are ready and their GPUs are allocatable.
 	ReasonNodesUsable = "NodesUsable"
 
 	// ReasonInsufficientCapacity means that the cloud has no capacity for the instance type.
 	ReasonInsufficientCapacity = "InsufficientCapacity"
-	// ReasonPartialFill means that the cloud launched fewer instances than requested. They are terminated.
+	// ReasonPartialFill means that the cloud launched fewer instances than requested. capmgr terminates the ones that
+	// were launched.
 	ReasonPartialFill = "PartialFill"
 	// ReasonQuotaExceeded means that a quota of the cloud account is exhausted.
 	ReasonQuotaExceeded = "QuotaExceeded"
 	// ReasonProviderRefused means that the cloud rejected the request and will reject it again, for example because of
 	// missing permissions or an invalid launch template.
 	ReasonProviderRefused = "ProviderRefused"
-	// ReasonThrottled means that the cloud throttled the requests for some instances for too long. The others are
-	// terminated.
+	// ReasonThrottled means that the cloud kept throttling the calls for some of the instances for too long. capmgr
+	// terminates the instances that were launched.
 	ReasonThrottled = "Throttled"
 	// ReasonProvisionTimeout means that the nodes were not ready within the provisionTimeout of the node group.
 	ReasonProvisionTimeout = "ProvisionTimeout"
 	// ReasonNodeFailed means that NVIDIA's driver does not work on a new node.
 	ReasonNodeFailed = "NodeFailed"
-	// ReasonNodeDidNotFit means that the pods do not fit on the new nodes. The same nodes are not launched for the same
-	// pods until the back-off ends.
+	// ReasonNodeDidNotFit means that the pods do not fit on the new nodes. Until a back-off period ends, capmgr does
+	// not launch the same nodes for the same pods again.
 	ReasonNodeDidNotFit = "NodeDidNotFit"
 	// ReasonNodeLost means that a node was removed, or must be replaced, before the gang ran on it.
 	ReasonNodeLost = "NodeLost"
-	// ReasonPodsReplaced means that pods of a request to an external autoscaler were replaced. A new request follows.
+	// ReasonPodsReplaced means that pods were replaced while they waited for an external autoscaler. capmgr creates a
+	// new request for the new pods.
 	ReasonPodsReplaced = "PodsReplaced"
 
-	// ReasonGangGone means that the gang's owner was deleted, suspended or has finished.
+	// ReasonGangGone means that the gang's owner was deleted or suspended, or has finished.
 	ReasonGangGone = "GangGone"
 	// ReasonGangPlaced means that the gang runs on the nodes.
 	ReasonGangPlaced = "GangPlaced"

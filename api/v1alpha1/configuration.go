@@ -19,50 +19,51 @@ type Config = CapacityManagerConfiguration
 // CapacityManagerConfiguration configures capmgr: which pods it schedules, which node groups it scales, and the
 // scaling limits of each queue. It is read from a file and never stored in the cluster.
 //
-// SetDefaults sets most fields that have a documented default. It leaves out those that an earlier release does not know, so
-// that a stored configuration still opens after a rollback. All other nil pointers mean "no limit" or "off".
+// SetDefaults fills in most fields that have a documented default. It skips fields that an earlier release does not
+// know, so that a stored configuration can still be read after a rollback. Any other nil pointer means "no limit" or
+// "off".
 type CapacityManagerConfiguration struct {
 	metav1.TypeMeta `json:",inline"`
 
-	// SchedulerNames are the values of spec.schedulerName whose pods capmgr schedules. Default: capmgr and
-	// kai-scheduler, which is the name that KubeRay can set.
+	// SchedulerNames are the names that select capmgr in the spec.schedulerName of a pod. The name kai-scheduler is
+	// included by default because KubeRay can set it. Default: capmgr and kai-scheduler.
 	SchedulerNames []string `json:"schedulerNames,omitempty"`
 
-	// DefaultQueue is the queue of workloads without a queue label. Without it, such workloads stay pending with
-	// the reason QueueNotFound.
+	// DefaultQueue is the queue for workloads that have no queue label. If it is not set, such workloads stay pending
+	// with the reason QueueNotFound.
 	DefaultQueue string `json:"defaultQueue,omitempty"`
 
 	// Scheduling configures scheduling cycles.
 	Scheduling Scheduling `json:"scheduling,omitempty,omitzero"`
 
-	// Limits are the scaling limits of the cluster: they apply to all node groups together.
+	// Limits are the scaling limits of the whole cluster. They apply to all node groups together.
 	Limits ClusterLimits `json:"limits,omitempty,omitzero"`
 
-	// Defaults apply to queues without an entry, unless an ancestor has one.
+	// Defaults are the settings for queues that have no entry in queues and no ancestor with an entry.
 	Defaults QueueDefaults `json:"defaults,omitempty,omitzero"`
 
-	// NodeGroups are the node groups that capmgr scales. Pods also run on other nodes, but capmgr never adds or
-	// removes those.
+	// NodeGroups are the node groups that capmgr scales. capmgr also schedules pods on other nodes, but never adds or
+	// removes those nodes.
 	NodeGroups []NodeGroup `json:"nodeGroups,omitempty"`
 
 	// Pricing adjusts the prices of nodes.
 	Pricing Pricing `json:"pricing,omitempty,omitzero"`
 
-	// Queues configure queues by name. A queue without an entry inherits from its nearest ancestor with one, then
-	// from the defaults.
+	// Queues are the settings of individual queues, by queue name. A queue without an entry inherits its settings from
+	// the nearest ancestor that has one, and then from the defaults.
 	Queues map[string]QueueConfiguration `json:"queues,omitempty"`
 
-	// Ray says which Ray workloads capmgr schedules, and configures the connection to Ray head nodes.
+	// Ray selects the Ray workloads that capmgr schedules, and configures the connection to Ray head nodes.
 	Ray RayConfiguration `json:"ray,omitempty,omitzero"`
 
-	// WorkloadKinds adds kinds whose pods are gangs, and sets the default priority of kinds. An entry for a built-in
-	// kind keeps what it leaves out.
+	// WorkloadKinds adds kinds of workloads whose pods are scheduled as gangs, and sets the default priority of each
+	// kind. An entry for a built-in kind changes only the fields that it sets.
 	WorkloadKinds []WorkloadKind `json:"workloadKinds,omitempty"`
 
 	// Webhook enables the mutating webhook. Default: disabled.
 	Webhook *WebhookConfiguration `json:"webhook,omitempty"`
 
-	// GPUSharing configures pods that use a part of a GPU.
+	// GPUSharing configures pods that use a fraction of a GPU.
 	GPUSharing GPUSharing `json:"gpuSharing,omitempty,omitzero"`
 
 	// AWS configures the AWS client for node groups with the provider aws.
@@ -71,7 +72,7 @@ type CapacityManagerConfiguration struct {
 	// LeaderElection names the Lease for leader election.
 	LeaderElection LeaderElection `json:"leaderElection,omitempty,omitzero"`
 
-	// CloudPollInterval is the time between two reads of the node groups from the cloud. Default: 10s.
+	// CloudPollInterval is how often capmgr reads the state of the node groups from the cloud. Default: 10s.
 	CloudPollInterval *metav1.Duration `json:"cloudPollInterval,omitempty"`
 
 	// Deprecated: Use CloudPollInterval.
@@ -82,38 +83,41 @@ type CapacityManagerConfiguration struct {
 type Scheduling struct {
 	// MarkUnschedulable gives all waiting pods the condition PodScheduled with the reason Unschedulable, as
 	// kube-scheduler does. Cluster Autoscaler and Karpenter add nodes for such pods regardless of queues and limits, so
-	// set it only if neither runs in the cluster. Default: false.
+	// set this field only if neither of them runs in the cluster. Default: false.
 	MarkUnschedulable bool `json:"markUnschedulable,omitempty"`
 
-	// WaitForConfigMaps keeps a pod pending until the ConfigMaps that it requires exist, as KAI Scheduler does.
-	// Otherwise the pod holds its GPUs while the kubelet waits for them. The chart then allows capmgr to list the
-	// ConfigMaps of all namespaces. Default: false.
+	// WaitForConfigMaps keeps a pod pending until the ConfigMaps that it requires exist, as KAI Scheduler does. Without
+	// this setting, the pod occupies its GPUs while the kubelet waits for the ConfigMaps. If you set it, the chart
+	// allows capmgr to list ConfigMaps in all namespaces. Default: false.
 	WaitForConfigMaps bool `json:"waitForConfigMaps,omitempty"`
 
-	// QueueOrder is the order of the gangs that have the same queue and priority. With SmallFirst, a gang counts as created
-	// one hour later for each GPU-hour that it is expected to use, but at most 24 hours later. FIFO is the order of KAI
-	// Scheduler. Default: SmallFirst.
+	// QueueOrder is the order in which capmgr tries gangs that have the same queue and priority. FIFO tries them in the
+	// order of their creation, as KAI Scheduler does. SmallFirst lets small gangs overtake large ones: it treats a gang
+	// as if it had been created one hour later for each GPU-hour that it is expected to use, up to 24 hours. Default:
+	// SmallFirst.
 	QueueOrder QueueOrder `json:"queueOrder,omitempty"`
 
-	// TimeBasedFairShare gives a smaller fair share to queues that have used more of the cluster recently. Set it to {} for
-	// the defaults of KAI Scheduler. Default: disabled.
+	// TimeBasedFairShare gives a smaller fair share to queues that have recently used more of the cluster. Set it to {}
+	// to use the same defaults as KAI Scheduler. Default: disabled.
 	TimeBasedFairShare *TimeBasedFairShare `json:"timeBasedFairShare,omitempty"`
-	// MaxEvictionsPerCycle is the number of pods that one cycle evicts at most. The evictions for one gang are not
-	// split: a cycle exceeds the limit if a single gang needs more. Default: 256.
+	// MaxEvictionsPerCycle is the maximum number of pods that one scheduling cycle evicts. The evictions for one gang
+	// are never split across cycles, so a cycle exceeds this limit if a single gang needs more. Default: 256.
 	MaxEvictionsPerCycle *int32 `json:"maxEvictionsPerCycle,omitempty"`
 
 	// Deprecated: Use MaxEvictionsPerCycle.
 	MaxVictims *int32 `json:"maxVictims,omitempty" renamedTo:"maxEvictionsPerCycle"`
 
-	// CycleTimeout is the longest time that one cycle may take. The next cycle continues with the remaining gangs.
-	// After a cycle that reaches it without a step, the time doubles, up to 16 times this value. Default: 1s.
+	// CycleTimeout is the longest time that one scheduling cycle may take. The next cycle continues with the remaining
+	// gangs. If a cycle times out before it has planned any step, the timeout doubles, up to 16 times this value.
+	// Default: 1s.
 	CycleTimeout *metav1.Duration `json:"cycleTimeout,omitempty"`
 
 	// Deprecated: Use CycleTimeout.
 	DecisionBudget *metav1.Duration `json:"decisionBudget,omitempty" renamedTo:"cycleTimeout"`
 
-	// MoveCheckpointedWork lets capmgr restart preemptible workloads with the annotation capmgr.io/checkpoint-time on other
-	// nodes, if that empties a node and saves more than the restart costs. Default: true.
+	// MoveCheckpointedWork lets capmgr restart a preemptible workload on other nodes if that empties a node and saves
+	// more money than the restart costs. It applies only to workloads with the annotation capmgr.io/checkpoint-time.
+	// Default: true.
 	MoveCheckpointedWork *bool `json:"moveCheckpointedWork,omitempty"`
 	// Consolidation moves pods off expensive nodes so that the nodes can be removed. Default: disabled.
 	Consolidation *Consolidation `json:"consolidation,omitempty"`
@@ -122,83 +126,86 @@ type Scheduling struct {
 	ConsolidateAbove *Dollars `json:"consolidateAbove,omitempty" renamedTo:"consolidation.minNodeHourlyCost"`
 }
 
-// QueueOrder is an order of the gangs within a queue.
+// QueueOrder determines the order of the gangs within a queue.
 type QueueOrder string
 
 const (
-	// SmallFirst lets small gangs pass large ones that were created a little earlier.
+	// SmallFirst lets small gangs overtake large gangs that were created a little earlier.
 	SmallFirst QueueOrder = "SmallFirst"
 	// FIFO tries gangs in the order of their creation.
 	FIFO QueueOrder = "FIFO"
 )
 
-// Consolidation moves elastic workers and preemptible single pods that will be replaced off a node if other nodes have
-// capacity for all of them. Moved pods are restarted.
+// Consolidation empties a node if other nodes have room for all of its pods. It moves only elastic workers, and
+// preemptible single pods that their controller will replace. The pods that it moves are restarted.
 type Consolidation struct {
-	// MinNodeHourlyCost is the lowest price, in dollars per hour, of the nodes to consolidate.
+	// MinNodeHourlyCost is a price in dollars per hour. Only nodes that cost at least this much are consolidated.
 	MinNodeHourlyCost Dollars `json:"minNodeHourlyCost"`
 }
 
-// ClusterLimits are scaling limits for all node groups together. Other nodes do not count.
+// ClusterLimits are the scaling limits for all node groups together. Nodes outside the node groups do not count toward
+// them.
 type ClusterLimits struct {
-	// MaxNodes is the maximum number of nodes, including those being provisioned. Default: no limit.
+	// MaxNodes is the maximum number of nodes, including nodes that are being provisioned. Default: no limit.
 	MaxNodes *int32 `json:"maxNodes,omitempty"`
 
-	// MaxHourlyCost is the maximum cost of these nodes in dollars per hour. Default: no limit.
+	// MaxHourlyCost is the maximum total cost of the nodes in dollars per hour. Default: no limit.
 	MaxHourlyCost *Dollars `json:"maxHourlyCost,omitempty"`
 
-	// MaxMonthlyCost is the budget of the cluster in dollars per calendar month, in UTC. When it is spent, no nodes are
-	// bought and no preemptible workloads start. Unlike the other limits, it counts all nodes that have a price. Default:
-	// no limit.
+	// MaxMonthlyCost is the budget of the cluster in dollars per calendar month (UTC). Once it is spent, capmgr buys no
+	// more nodes and starts no preemptible workloads. Unlike the other limits, it includes every node that has a price,
+	// even outside the node groups. Default: no limit.
 	MaxMonthlyCost *Dollars `json:"maxMonthlyCost,omitempty"`
 
-	// MaxNewNodesPerHour is the maximum number of nodes launched within 60 minutes, including those that failed or
-	// were removed again. Default: no limit.
+	// MaxNewNodesPerHour is the maximum number of nodes that are launched within any 60 minutes, including nodes that
+	// failed or have been removed since. Default: no limit.
 	MaxNewNodesPerHour *int32 `json:"maxNewNodesPerHour,omitempty"`
-	// MaxSparePercent is the largest share of the hourly cost that spare GPUs may have at any moment. capmgr keeps a few
-	// GPUs free while work keeps arriving, unless the cluster has a CapacityBuffer. 0 turns that off. Default: 20.
+	// MaxSparePercent is the maximum percentage of the hourly cost that may be spent on spare GPUs at any time. Unless
+	// the cluster has a CapacityBuffer, capmgr keeps a few GPUs free while new workloads keep arriving. Set it to 0 to
+	// keep no spare GPUs. Default: 20.
 	MaxSparePercent *int32 `json:"maxSparePercent,omitempty"`
 }
 
-// Pricing adjusts the prices of nodes to what you pay.
+// Pricing adjusts the prices of nodes to match what you actually pay.
 type Pricing struct {
-	// DiscountFactor multiplies the prices that the cloud lists, in the ledger and in all limits on cost. Use 0.72 for a
-	// discount of 28 percent. It does not apply to a configured hourlyPrice. Default: 1.
+	// DiscountFactor multiplies the cloud's list prices, both in the ledger and in all cost limits. For example, use
+	// 0.72 for a discount of 28 percent. It does not apply to an hourlyPrice that you configure. Default: 1.
 	DiscountFactor *float64 `json:"discountFactor,omitempty"`
 
-	// Nodes are the prices that the ledger uses for nodes outside of the node groups. The first entry that matches a node
+	// Nodes are the prices that the ledger uses for nodes outside the node groups. The first entry that matches a node
 	// applies. Default: the on-demand price in us-east-1 for EC2 instance types with GPUs, and no cost for other nodes.
 	Nodes []NodePrice `json:"nodes,omitempty"`
 }
 
-// NodePrice is the price of some nodes that capmgr did not buy.
+// NodePrice sets the price of nodes that capmgr did not buy.
 type NodePrice struct {
-	// NodeSelector has labels that the nodes must have.
+	// NodeSelector lists the labels that a node must have for this price to apply.
 	NodeSelector map[string]string `json:"nodeSelector"`
 
 	// HourlyPrice is the price of one node in dollars per hour.
 	HourlyPrice Dollars `json:"hourlyPrice"`
 }
 
-// RayConfiguration says which Ray workloads capmgr schedules, and configures the connection to Ray head nodes.
+// RayConfiguration selects the Ray workloads that capmgr schedules, and configures the connection to Ray head nodes.
 type RayConfiguration struct {
-	// Namespaces are those whose Ray workloads capmgr schedules. In other namespaces, it only schedules Ray pods whose
-	// manifest sets a scheduler name of capmgr. Default: all.
+	// Namespaces are the namespaces in which capmgr schedules all Ray workloads. In other namespaces, it schedules only
+	// the Ray pods whose manifest sets one of capmgr's scheduler names. Default: all.
 	Namespaces []string `json:"namespaces,omitempty"`
 
-	// QueryHeads lets capmgr read resource demand and idle workers from the heads of RayClusters, and drain workers
-	// before it removes them. Without it, capmgr only uses the specs. Default: true.
+	// QueryHeads lets capmgr ask the head of each RayCluster for its resource demand and idle workers, and drain
+	// workers before it removes them. If it is false, capmgr relies on the specs alone. Default: true.
 	QueryHeads *bool `json:"queryHeads,omitempty"`
 
 	// Deprecated: Use QueryHeads.
 	AskHeads *bool `json:"askHeads,omitempty" renamedTo:"queryHeads"`
 
-	// TLS configures the client certificate for heads with RAY_USE_TLS. Without it, those heads are not queried.
+	// TLS configures the client certificate for heads that set RAY_USE_TLS. Without a certificate, capmgr does not
+	// query these heads.
 	TLS *RayTLS `json:"tls,omitempty"`
 }
 
-// Schedules reports whether capmgr schedules the Ray workloads of a namespace, also if their manifests do not name its
-// scheduler.
+// Schedules reports whether capmgr schedules the Ray workloads in a namespace even if their manifests do not set one of
+// its scheduler names.
 func (r *RayConfiguration) Schedules(namespace string) bool {
 	return len(r.Namespaces) == 0 || slices.Contains(r.Namespaces, namespace)
 }
@@ -226,20 +233,22 @@ type WebhookConfiguration struct {
 	// Hosts are additional DNS names or IP addresses for the certificate.
 	Hosts []string `json:"hosts,omitempty"`
 
-	// ScheduleByQueueLabel lets capmgr schedule every workload whose top object has a queue label, such as a TrainJob. Pods
-	// that name another scheduler keep it. Set it through the chart, which then registers another webhook. Default: false.
+	// ScheduleByQueueLabel lets capmgr schedule every workload whose top-level object, such as a TrainJob, has a queue
+	// label. Pods that name another scheduler are not changed. Set this field through the chart, because it needs an
+	// additional webhook that the chart registers. Default: false.
 	ScheduleByQueueLabel bool `json:"scheduleByQueueLabel,omitempty"`
 }
 
-// SchedulesByQueueLabel reports whether the webhook is enabled, and hands workloads with a queue label to capmgr.
+// SchedulesByQueueLabel reports whether the webhook is enabled and assigns workloads with a queue label to capmgr.
 func (w *WebhookConfiguration) SchedulesByQueueLabel() bool {
 	return w != nil && w.ScheduleByQueueLabel
 }
 
-// GPUSharing configures pods that use a part of a GPU.
+// GPUSharing configures pods that use a fraction of a GPU.
 type GPUSharing struct {
-	// RuntimeClassName is the RuntimeClass of NVIDIA's container runtime, such as nvidia. Pods that share a GPU get it
-	// if they have none. Default: none, for nodes on which this runtime is the default, such as those of EKS.
+	// RuntimeClassName is the RuntimeClass of NVIDIA's container runtime, such as nvidia. capmgr sets it on pods that
+	// share a GPU and do not specify a RuntimeClass. You can omit it if NVIDIA's runtime is the default on your nodes,
+	// as it is on EKS. Default: none.
 	RuntimeClassName string `json:"runtimeClassName,omitempty"`
 }
 
@@ -257,19 +266,19 @@ type AWSConfiguration struct {
 	// Region is the AWS region, such as us-east-1. Default: AWS_REGION.
 	Region string `json:"region,omitempty"`
 
-	// Endpoint replaces the endpoints of all AWS services by one, for tests. VPC endpoints with private DNS names need
-	// no setting. Default: AWS_ENDPOINT_URL, or the public endpoints.
+	// Endpoint is a single endpoint that replaces the endpoints of all AWS services. It is meant for tests, and is not
+	// needed for VPC endpoints with private DNS names. Default: AWS_ENDPOINT_URL, or the public endpoints.
 	Endpoint string `json:"endpoint,omitempty"`
 
 	// ClusterName is the value of the tag capmgr.io/cluster on launched instances. The IAM policies in deploy/eks
 	// require it.
 	ClusterName string `json:"clusterName,omitempty"`
 
-	// InterruptionQueue is the name of the SQS queue to which EventBridge sends notices of interrupted instances.
-	// capmgr moves the pods of these instances to other nodes. Default: none.
+	// InterruptionQueue is the name of the SQS queue to which EventBridge sends interruption notices. capmgr moves pods
+	// from the affected instances to other nodes. Default: none.
 	InterruptionQueue string `json:"interruptionQueue,omitempty"`
 
-	// EvictOnRebalanceRecommendation also moves the pods of spot instances that AWS only considers more likely to be
-	// interrupted. Many of these instances keep running. Default: false.
+	// EvictOnRebalanceRecommendation also moves pods off a spot instance when AWS only warns that the instance is at a
+	// higher risk of interruption. Many such instances keep running. Default: false.
 	EvictOnRebalanceRecommendation bool `json:"evictOnRebalanceRecommendation,omitempty"`
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/api/tags"
 )
 
-// Names of earlier versions, for the programs that import them.
+// These names come from earlier versions, and remain for the programs that import them.
 const (
 	// VerdictAnnotation was renamed.
 	//
@@ -126,7 +126,7 @@ type SignalNodeGroup = UnschedulablePodsNodeGroup
 // Deprecated: Use External.
 func (g *NodeGroup) Delegated() bool { return g.External() }
 
-// Load is Decode for a file.
+// Load reads a file and passes its content to Decode.
 //
 // Deprecated: Use ParseConfig.
 func Load(path string) (*Config, error) {
@@ -141,7 +141,7 @@ func Load(path string) (*Config, error) {
 	return config, nil
 }
 
-// Decode is ParseConfig without warnings. Renamed fields of its result are set under both names.
+// Decode is like ParseConfig, but returns no warnings. In its result, renamed fields are set under both names.
 //
 // Deprecated: Use ParseConfig.
 func Decode(data []byte) (*Config, error) {

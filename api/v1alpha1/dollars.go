@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// Dollars is an amount of US dollars, or a price in dollars per hour, in millionths of a dollar. Unlike a float64, it
-// is exact: the sum of prices does not depend on their order.
+// Dollars is an amount of US dollars, or a price in dollars per hour, stored in millionths of a dollar. Unlike a
+// float64, it is exact, so a sum of prices does not depend on their order.
 //
-// In YAML and JSON it is a string or a number with at most six decimals, such as "12.50".
+// In YAML and JSON, it is a string or a number with at most six decimals, such as "12.50".
 type Dollars int64
 
 const (
@@ -19,7 +19,7 @@ const (
 	MicroDollar Dollars = 1
 	// Dollar is one dollar.
 	Dollar = 1_000_000 * MicroDollar
-	// MaxDollars is the largest amount that ParseDollars accepts. It prevents overflows of sums.
+	// MaxDollars is the largest amount that ParseDollars accepts. It keeps sums from overflowing.
 	MaxDollars = 1_000_000 * Dollar
 )
 
@@ -36,7 +36,7 @@ func ParseDollars(s string) (Dollars, error) {
 		return 0, fmt.Errorf(`must not have a dollar sign; got %q`, s)
 	}
 	whole, fraction, point := strings.Cut(s, ".")
-	if !digits(whole) || point && !digits(fraction) {
+	if !isDigits(whole) || point && !isDigits(fraction) {
 		return 0, fmt.Errorf(`must be a decimal number such as "12.50"; got %q`, s)
 	}
 	if len(fraction) > dollarDecimals {
@@ -54,7 +54,7 @@ func ParseDollars(s string) (Dollars, error) {
 	return amount, nil
 }
 
-func digits(s string) bool {
+func isDigits(s string) bool {
 	return s != "" && strings.Trim(s, "0123456789") == ""
 }
 
@@ -77,7 +77,8 @@ func (d Dollars) String() string {
 // MarshalJSON returns the amount as a string.
 func (d Dollars) MarshalJSON() ([]byte, error) { return json.Marshal(d.String()) }
 
-// UnmarshalJSON parses a string or a number. An amount has at most 13 digits, which the float64 of a parser keeps.
+// UnmarshalJSON parses a string or a number. An amount has at most 13 digits, so no precision is lost if a YAML parser
+// has converted the number to a float64 on the way.
 func (d *Dollars) UnmarshalJSON(data []byte) error {
 	if string(data) == "null" {
 		return nil

@@ -7,17 +7,19 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// TimeBasedFairShare lets past use change the weights by which queues divide the capacity beyond their quotas. The fields
-// have the names and defaults of the SchedulingShard of KAI Scheduler.
+// TimeBasedFairShare takes past usage into account when queues divide the capacity beyond their quotas. Its fields have
+// the same names and defaults as in KAI Scheduler's SchedulingShard.
 type TimeBasedFairShare struct {
-	// KValue is how much past use counts. A queue with the share w of the weights that has used the share u of the cluster
-	// gets the weight w + kValue * (w - u), and at least 0. Default: 1.
+	// KValue determines how strongly past usage affects the weight of a queue. If a queue has the fraction w of all
+	// weights and has used the fraction u of the cluster, its weight becomes w + kValue * (w - u), but never less than
+	// 0. Default: 1.
 	KValue *float64 `json:"kValue,omitempty"`
 
-	// WindowSize is the length of the sliding window in which use counts, from 1h to 744h. Default: 168h.
+	// WindowSize is the length of the sliding window over which usage is measured, from 1h to 744h. Default: 168h.
 	WindowSize *metav1.Duration `json:"windowSize,omitempty"`
 
-	// HalfLifePeriod is the age at which use counts half. Default: all use in the window counts the same, as with 0s.
+	// HalfLifePeriod is the age at which past usage has half of its original effect. With 0s, all usage in the window
+	// has the same effect. Default: 0s.
 	HalfLifePeriod *metav1.Duration `json:"halfLifePeriod,omitempty"`
 }
 

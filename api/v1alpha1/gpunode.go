@@ -38,15 +38,15 @@ type GPUNodeReport struct {
 	// +kubebuilder:validation:MaxLength=80
 	DriverVersion string `json:"driverVersion,omitempty"`
 
-	// DriverError says why the driver cannot be used. The GPUs are then those that were read last.
+	// DriverError explains why the driver cannot be used. While it is set, gpus lists the GPUs as they were last read.
 	//
 	// +kubebuilder:validation:MaxLength=1024
 	DriverError string `json:"driverError,omitempty"`
 
-	// DriverErrorSince is when the driver could not be used for the first time in a row.
+	// DriverErrorSince is the time since which the driver has been continuously unusable.
 	DriverErrorSince *metav1.Time `json:"driverErrorSince,omitempty"`
 
-	// GPUs of the node, also those that the driver no longer finds.
+	// GPUs are the GPUs of the node, including any that the driver no longer finds.
 	//
 	// +kubebuilder:validation:MaxItems=64
 	// +listType=map
@@ -61,12 +61,12 @@ type GPUNodeReport struct {
 	// +listType=set
 	ActivePods []types.UID `json:"activePods,omitempty"`
 
-	// BootID identifies the boot of the node. GPUs stay unhealthy until the next one.
+	// BootID identifies the current boot of the node. An unhealthy GPU stays unhealthy until the node reboots.
 	//
 	// +kubebuilder:validation:MaxLength=64
 	BootID string `json:"bootID,omitempty"`
 
-	// Problem is the first problem of driver and GPUs, for kubectl get.
+	// Problem is the first problem that was found with the driver or a GPU. kubectl get shows it.
 	//
 	// +kubebuilder:validation:MaxLength=1024
 	Problem string `json:"problem,omitempty"`
@@ -74,54 +74,55 @@ type GPUNodeReport struct {
 
 // GPU is a GPU of a node.
 type GPU struct {
-	// UUID of the GPU, such as GPU-5d8c1e4f-….
+	// UUID is the unique ID of the GPU, such as GPU-5d8c1e4f-….
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=96
 	UUID string `json:"uuid"`
 
-	// Model of the GPU, such as NVIDIA A10G.
+	// Model is the product name of the GPU, such as NVIDIA A10G.
 	//
 	// +kubebuilder:validation:MaxLength=96
 	Model string `json:"model,omitempty"`
 
-	// Memory of the GPU.
+	// Memory is the total memory of the GPU.
 	Memory resource.Quantity `json:"memory,omitempty,omitzero"`
 
-	// MIGEnabled says that the GPU is divided into instances.
+	// MIGEnabled is true if the GPU is divided into MIG instances.
 	MIGEnabled bool `json:"migEnabled,omitempty"`
 
-	// NVLinkPeers are the UUIDs of the GPUs to which it is connected by NVLink.
+	// NVLinkPeers are the UUIDs of the GPUs that are connected to this GPU by NVLink.
 	//
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=96
 	// +listType=set
 	NVLinkPeers []string `json:"nvlinkPeers,omitempty"`
 
-	// Problem says why no pod should use the GPU. Empty if it is healthy.
+	// Problem explains why no pod should use the GPU. It is empty if the GPU is healthy.
 	//
 	// +kubebuilder:validation:MaxLength=1024
 	Problem string `json:"problem,omitempty"`
 
-	// Recovery is what an unhealthy GPU needs: Reset, Reboot, Replace, Drain or Investigate.
+	// Recovery is the action that an unhealthy GPU needs: Reset, Reboot, Replace, Drain or Investigate.
 	Recovery GPURecovery `json:"recovery,omitempty"`
 
-	// Slowdown says why a healthy GPU has been running below its normal speed for a minute, such as "too hot".
+	// Slowdown explains why a healthy GPU has been running below its normal speed for at least a minute, such as "too
+	// hot".
 	//
 	// +kubebuilder:validation:MaxLength=1024
 	Slowdown string `json:"slowdown,omitempty"`
 }
 
-// GPURecovery is what an unhealthy GPU needs. Agents of earlier versions report none.
+// GPURecovery is the action that an unhealthy GPU needs. Earlier versions of the agent do not report it.
 //
 // +kubebuilder:validation:MaxLength=32
 type GPURecovery string
 
 // The values of GPURecovery.
 const (
-	RecoveryReset       GPURecovery = "Reset"       // of the GPU
-	RecoveryReboot      GPURecovery = "Reboot"      // of the node
-	RecoveryReplace     GPURecovery = "Replace"     // the hardware is defective
-	RecoveryDrain       GPURecovery = "Drain"       // its programs have to end first
-	RecoveryInvestigate GPURecovery = "Investigate" // not known; a program may be the cause
+	RecoveryReset       GPURecovery = "Reset"       // The GPU must be reset.
+	RecoveryReboot      GPURecovery = "Reboot"      // The node must be rebooted.
+	RecoveryReplace     GPURecovery = "Replace"     // The hardware is defective.
+	RecoveryDrain       GPURecovery = "Drain"       // The programs on the GPU must end first.
+	RecoveryInvestigate GPURecovery = "Investigate" // The cause is unknown, and may be a program.
 )

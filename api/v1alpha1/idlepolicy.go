@@ -7,19 +7,20 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// IdlePolicy limits how long workloads hold GPUs. Each field is inherited separately. Workloads that serve requests are
-// exempt.
+// IdlePolicy limits how long workloads may keep their GPUs. Each field is inherited separately. Workloads that serve
+// requests are exempt.
 type IdlePolicy struct {
-	// Action is what happens to a workload whose GPUs are idle. Report only warns its owner. ReclaimWhenNeeded also takes
-	// the GPUs back if another workload can start on them, and Reclaim always does. Default: inherited, or Report.
+	// Action is what happens to a workload whose GPUs are idle. Report only warns its owner. ReclaimWhenNeeded also
+	// takes the GPUs back if another workload can start on them. Reclaim always takes them back. Default: inherited, or
+	// Report.
 	Action IdleAction `json:"action,omitempty"`
 
-	// After is how long the GPUs have to be idle until the owner is warned. They are taken back ten minutes later at the
-	// earliest. Default: inherited, or 30m.
+	// After is how long the GPUs must be idle before the owner is warned. They are taken back no sooner than ten
+	// minutes after the warning. Default: inherited, or 30m.
 	After *metav1.Duration `json:"after,omitempty"`
 
-	// MaxRuntime is how long a workload may run until it is suspended, whether it is idle or not. 0s lifts an inherited
-	// limit. Default: inherited, or no limit.
+	// MaxRuntime is how long a workload may run before it is suspended, whether it is idle or not. Use 0s to remove an
+	// inherited limit. Default: inherited, or no limit.
 	MaxRuntime *metav1.Duration `json:"maxRuntime,omitempty"`
 }
 
@@ -31,14 +32,15 @@ const (
 	IdleReport IdleAction = "Report"
 	// IdleReclaimWhenNeeded takes the GPUs back if another workload can start on them.
 	IdleReclaimWhenNeeded IdleAction = "ReclaimWhenNeeded"
-	// IdleReclaim takes the GPUs back even if nobody waits, so that their nodes can be terminated.
+	// IdleReclaim takes the GPUs back even if no workload is waiting, so that their nodes can be terminated.
 	IdleReclaim IdleAction = "Reclaim"
 )
 
-// DefaultIdlePolicyAfter is the default of IdlePolicy.After. People who work interactively take breaks.
+// DefaultIdlePolicyAfter is the default value of IdlePolicy.After. It is long enough for people who work interactively
+// to take a break.
 const DefaultIdlePolicyAfter = 30 * time.Minute
 
-// ParseIdlePolicyAnnotation returns the policy in the value of IdlePolicyAnnotation.
+// ParseIdlePolicyAnnotation parses and validates the value of IdlePolicyAnnotation.
 func ParseIdlePolicyAnnotation(text string) (*IdlePolicy, error) {
 	p := &IdlePolicy{}
 	if err := parseAnnotation(text, p, "{action: Reclaim, after: 1h}"); err != nil {

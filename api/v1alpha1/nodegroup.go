@@ -6,12 +6,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// NodeGroup is a set of nodes with the same instance type, labels and taints that capmgr scales.
+// NodeGroup is a set of nodes that capmgr scales. All of its nodes have the same instance type, labels and taints.
 type NodeGroup struct {
 	// Name identifies the node group in the configuration and in messages. It has at most 63 characters.
 	Name string `json:"name"`
 
-	// Provider says how nodes are added: aws, karpenter, provisioning-request or unschedulable-pods.
+	// Provider determines how nodes are added: aws, karpenter, provisioning-request or unschedulable-pods.
 	Provider Provider `json:"provider"`
 
 	// AWS configures the provider aws.
@@ -29,66 +29,71 @@ type NodeGroup struct {
 	// Deprecated: Use UnschedulablePods.
 	Signal *UnschedulablePodsNodeGroup `json:"signal,omitempty" renamedTo:"unschedulablePods"`
 
-	// Capacity is the allocatable capacity of one node, which is used until a node of the group is ready. The provider aws
-	// reads it from EC2. Default: the capacity of instanceType in capmgr's table of GPU instance types.
+	// Capacity is the allocatable capacity of one node. capmgr relies on it until a node in the group is ready. The
+	// provider aws reads it from EC2. Default: the capacity of instanceType in capmgr's table of GPU instance types.
 	Capacity *NodeCapacity `json:"capacity,omitempty"`
 
-	// Resources are the allocatable resources of one node beside CPU, memory, GPUs and pods, such as hugepages-2Mi.
-	// Used until a node of the group offers them. Default: with the provider aws, ephemeral-storage and
-	// vpc.amazonaws.com/efa as the launch template says.
+	// Resources are the allocatable resources of one node other than CPU, memory, GPUs and pods, such as hugepages-2Mi.
+	// capmgr relies on these amounts until a node in the group reports the resources. Default: with the provider aws,
+	// ephemeral-storage and vpc.amazonaws.com/efa from the launch template.
 	Resources corev1.ResourceList `json:"resources,omitempty"`
 
-	// InstanceType is the label node.kubernetes.io/instance-type of the nodes, such as g5.xlarge. The provider aws reads
-	// it from EC2. Default: with the provider karpenter, capmgr makes a node group for each GPU instance type that the
-	// NodePool allows.
+	// InstanceType is the value of the label node.kubernetes.io/instance-type on the nodes, such as g5.xlarge. The
+	// provider aws reads it from EC2. If you omit it with the provider karpenter, capmgr creates a node group for each
+	// GPU instance type that the NodePool allows.
 	InstanceType string `json:"instanceType,omitempty"`
 
-	// HourlyPrice is the price of one node in dollars per hour. Default: with the provider aws, the price that AWS lists;
-	// otherwise the on-demand price of instanceType in us-east-1, from capmgr's table of GPU instance types.
+	// HourlyPrice is the price of one node in dollars per hour. Default: the AWS list price with the provider aws, and
+	// otherwise the on-demand price of instanceType in us-east-1 from capmgr's table of GPU instance types.
 	HourlyPrice *Dollars `json:"hourlyPrice,omitempty"`
 
-	// Zone is the label topology.kubernetes.io/zone of the nodes. Default: read from the provider. Without it, nodes of
-	// an external autoscaler may be in any zone, and each purchase chooses a zone of the Auto Scaling group or NodePool.
+	// Zone is the value of the label topology.kubernetes.io/zone on the nodes. If the node group has no single zone,
+	// capmgr chooses one of the zones of the Auto Scaling group or NodePool for each purchase, and an external
+	// autoscaler may add nodes in any zone. Default: read from the provider.
 	Zone string `json:"zone,omitempty"`
 
-	// Labels are the labels of new nodes, in addition to those that the provider reports. capmgr does not set them: the
-	// launch template does, or feature discovery.
+	// Labels are the labels that new nodes will have, in addition to the labels that the provider reports. capmgr does
+	// not set them. They must come from the launch template or from feature discovery.
 	Labels map[string]string `json:"labels,omitempty"`
 
-	// Taints are the permanent taints of new nodes. capmgr does not set them: the launch template does.
+	// Taints are the permanent taints that new nodes will have. capmgr does not set them. They must come from the
+	// launch template.
 	Taints []corev1.Taint `json:"taints,omitempty"`
 
-	// StartupTaints are the keys of taints that another component removes when the node is ready. Nodes with such a
-	// taint count as starting.
+	// StartupTaints are the keys of taints that another component removes when the node is ready. capmgr treats a node
+	// with such a taint as still starting.
 	StartupTaints []string `json:"startupTaints,omitempty"`
 
-	// MinNodes is the minimum number of nodes, in use or idle. Not with an external autoscaler. Default: 0.
+	// MinNodes is the minimum number of nodes, whether they are in use or idle. It is not supported with an external
+	// autoscaler. Default: 0.
 	MinNodes int32 `json:"minNodes,omitempty"`
 
-	// MaxNodes is the maximum number of nodes, including those being provisioned. Required, except with the provider
-	// karpenter and no instanceType.
+	// MaxNodes is the maximum number of nodes, including nodes that are being provisioned. It is required unless the
+	// provider is karpenter and instanceType is omitted.
 	MaxNodes *int32 `json:"maxNodes,omitempty"`
 
-	// ScaleDownAfterIdle is how long a node is idle before it is terminated. Not with an external autoscaler. Default: 5m.
+	// ScaleDownAfterIdle is how long a node must be idle before it is terminated. It is not supported with an external
+	// autoscaler. Default: 5m.
 	ScaleDownAfterIdle *metav1.Duration `json:"scaleDownAfterIdle,omitempty"`
 
 	// Deprecated: Use ScaleDownAfterIdle.
 	IdleAfter *metav1.Duration `json:"idleAfter,omitempty" renamedTo:"scaleDownAfterIdle"`
 
-	// ExpectedBootTime is the expected time from launch until the GPUs of a node are allocatable. capmgr replaces it by
-	// the times that it measures. Default: 4m.
+	// ExpectedBootTime is how long a node is expected to take from its launch until its GPUs are allocatable. capmgr
+	// uses this value until it has measured actual boot times. Default: 4m.
 	ExpectedBootTime *metav1.Duration `json:"expectedBootTime,omitempty"`
 
 	// ProvisionTimeout is how long capmgr waits for a new node to become ready before it terminates the node. Default:
 	// 15m.
 	ProvisionTimeout *metav1.Duration `json:"provisionTimeout,omitempty"`
 
-	// AutoRepair replaces nodes on which capmgr-agent finds an unhealthy GPU, one of the node group at a time. Their
-	// pods are evicted. Not with an external autoscaler. Default: false; such a node is terminated when it is idle.
+	// AutoRepair replaces nodes on which capmgr-agent finds an unhealthy GPU, and evicts their pods. capmgr replaces
+	// one node in the node group at a time. Without this setting, such a node is terminated only when it is idle. It is
+	// not supported with an external autoscaler. Default: false.
 	AutoRepair bool `json:"autoRepair,omitempty"`
 
-	// AllowSharedASG allows an Auto Scaling group that Cluster Autoscaler manages too. Both write the desired capacity
-	// and may terminate each other's nodes. Default: false.
+	// AllowSharedASG lets capmgr use an Auto Scaling group that Cluster Autoscaler also manages. Both of them then set
+	// the desired capacity, and they may terminate each other's nodes. Default: false.
 	AllowSharedASG bool `json:"allowSharedASG,omitempty"`
 }
 
@@ -98,9 +103,9 @@ type Provider string
 const (
 	// ProviderAWS launches instances in EC2 Auto Scaling groups.
 	ProviderAWS Provider = "aws"
-	// ProviderKarpenter launches nodes by creating NodeClaims of Karpenter.
+	// ProviderKarpenter launches nodes by creating Karpenter NodeClaims.
 	ProviderKarpenter Provider = "karpenter"
-	// ProviderProvisioningRequest lets Cluster Autoscaler add nodes by a ProvisioningRequest.
+	// ProviderProvisioningRequest asks Cluster Autoscaler for nodes by creating a ProvisioningRequest.
 	ProviderProvisioningRequest Provider = "provisioning-request"
 	// ProviderUnschedulablePods lets Cluster Autoscaler or Karpenter add nodes for pods whose condition PodScheduled is
 	// False with the reason Unschedulable.
@@ -109,7 +114,8 @@ const (
 
 // AWSNodeGroup configures a node group with the provider aws.
 type AWSNodeGroup struct {
-	// AutoScalingGroup is the name of the EC2 Auto Scaling group. It must have one instance type and purchase option.
+	// AutoScalingGroup is the name of the EC2 Auto Scaling group. The group must have a single instance type and a
+	// single purchase option.
 	AutoScalingGroup string `json:"autoScalingGroup"`
 }
 
@@ -118,8 +124,8 @@ type KarpenterNodeGroup struct {
 	// NodePool is the name of the NodePool from which the nodes get their node class, labels, taints and requirements.
 	NodePool string `json:"nodePool"`
 
-	// CapacityType is on-demand or spot. Default: on-demand; without instanceType, also spot if a requirement of the
-	// NodePool allows it.
+	// CapacityType is on-demand or spot. If you omit both this field and instanceType, capmgr also uses spot instances
+	// if a requirement of the NodePool allows them. Default: on-demand.
 	CapacityType string `json:"capacityType,omitempty"`
 }
 
@@ -134,7 +140,7 @@ const BestEffortAtomicClass = "best-effort-atomic-scale-up.autoscaling.x-k8s.io"
 
 // ProvisioningRequestNodeGroup configures a node group with the provider provisioning-request.
 type ProvisioningRequestNodeGroup struct {
-	// ClassName is spec.provisioningClassName of the ProvisioningRequest. Default:
+	// ClassName is the spec.provisioningClassName of the ProvisioningRequest. Default:
 	// best-effort-atomic-scale-up.autoscaling.x-k8s.io.
 	ClassName string `json:"className,omitempty"`
 
@@ -142,7 +148,8 @@ type ProvisioningRequestNodeGroup struct {
 	// that the kubelet cannot set, such as one with the prefix node-restriction.kubernetes.io/.
 	NodeSelector map[string]string `json:"nodeSelector"`
 
-	// Parameters are spec.parameters of the ProvisioningRequest: at most 100, with at most 255 characters each.
+	// Parameters are the spec.parameters of the ProvisioningRequest. There can be up to 100 parameters, with up to 255
+	// characters each.
 	Parameters map[string]string `json:"parameters,omitempty"`
 }
 

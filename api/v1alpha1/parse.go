@@ -10,8 +10,9 @@ import (
 	"github.com/capmgr/capmgr/api/internal/decode"
 )
 
-// ParseConfig reads a configuration from YAML or JSON, sets defaults and validates it. Unknown and duplicate fields are
-// errors, and the error is an *InvalidError. Warnings are about renamed fields, and values that are likely mistakes.
+// ParseConfig reads a configuration from YAML or JSON, sets its defaults and validates it. Unknown and duplicate fields
+// are errors. The returned error is an *InvalidError. The warnings point out renamed fields, and values that are
+// probably mistakes.
 func ParseConfig(data []byte) (config *Config, warnings []string, err error) {
 	config = &Config{}
 	d := &decode.Decoder{}
@@ -26,7 +27,8 @@ func ParseConfig(data []byte) (config *Config, warnings []string, err error) {
 	d.Warnings = append(d.Warnings, nodeGroupWarnings(config)...)
 	SetDefaults(config)
 	for _, err := range Validate(config) {
-		// A field that could not be decoded has its default, which may break other rules.
+		// A field that could not be decoded keeps its default value, which may violate other rules. Report only the
+		// original error.
 		if !d.Reported(err.Field) {
 			d.Errors = append(d.Errors, err)
 		}
@@ -38,13 +40,13 @@ func ParseConfig(data []byte) (config *Config, warnings []string, err error) {
 }
 
 func nodeGroupWarnings(c *Config) (warnings []string) {
-	const leastMemory = 16 << 20 // more than any node has in MiB, and less than any node has in bytes
+	const minPlausibleMemory = 16 << 20 // A node's memory is below this number in MiB, and above it in bytes.
 	for k, g := range c.NodeGroups {
 		if g.Provider == ProviderSignal {
 			warnings = append(warnings,
 				fmt.Sprintf("nodeGroups[%d].provider: %s was renamed to %s", k, g.Provider, ProviderUnschedulablePods))
 		}
-		if g.Capacity != nil && g.Capacity.Memory.Sign() > 0 && g.Capacity.Memory.AsApproximateFloat64() < leastMemory {
+		if g.Capacity != nil && g.Capacity.Memory.Sign() > 0 && g.Capacity.Memory.AsApproximateFloat64() < minPlausibleMemory {
 			warnings = append(warnings, fmt.Sprintf(
 				"nodeGroups[%d].capacity.memory: %s is in bytes, too little for any pod; use the unit Mi or Gi",
 				k, &g.Capacity.Memory))
@@ -53,7 +55,7 @@ func nodeGroupWarnings(c *Config) (warnings []string) {
 	return warnings
 }
 
-// InvalidError has all errors of a configuration.
+// InvalidError lists all errors in a configuration.
 //
 // +kubebuilder:object:generate=false
 type InvalidError struct {

@@ -1,9 +1,9 @@
 package v1alpha1
 
-// Names and values of the PriorityClasses in deploy/chart. They are those of KAI Scheduler, so that manifests written
-// for it keep their priority.
+// These are the names and values of the PriorityClasses in deploy/chart. They match KAI Scheduler's classes, so that
+// manifests written for KAI Scheduler keep their priority.
 const (
-	// PriorityClassTrain is for training, and the default for Ray workloads.
+	// PriorityClassTrain is for training workloads, and is the default for Ray workloads.
 	PriorityClassTrain = "train"
 	// PriorityTrain is the value of PriorityClassTrain.
 	PriorityTrain = 50
@@ -20,7 +20,7 @@ const (
 	// PriorityInference is the value of PriorityClassInference.
 	PriorityInference = 125
 
-	// NonPreemptiblePriority is the lowest priority of non-preemptible workloads. They may only use the quota of their
-	// queue.
+	// NonPreemptiblePriority is the lowest priority at which workloads are non-preemptible. Such workloads must fit
+	// within the quota of their queue.
 	NonPreemptiblePriority = 100
 )

@@ -4,98 +4,105 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// QueueDefaults apply where neither a queue nor an ancestor sets the field. Limits hold for each leaf queue by itself.
+// QueueDefaults apply to a queue if neither the queue nor any of its ancestors sets the field. Each leaf queue gets the
+// default limits separately.
 type QueueDefaults struct {
-	// Scaling are the scaling limits of such a queue. Default: no nodes are launched for it.
+	// Scaling sets the default scaling limits of a queue. Default: no nodes are launched for the queue.
 	Scaling *Scaling `json:"scaling,omitempty"`
 
-	// ReclaimWaitFactor is the reclaimWaitFactor of such a queue. Default: 10.
+	// ReclaimWaitFactor is the default reclaimWaitFactor of a queue. Default: 10.
 	ReclaimWaitFactor *int32 `json:"reclaimWaitFactor,omitempty"`
 
-	// ReclaimTimeout is the reclaimTimeout of such a queue. Default: 168h.
+	// ReclaimTimeout is the default reclaimTimeout of a queue. Default: 168h.
 	ReclaimTimeout *metav1.Duration `json:"reclaimTimeout,omitempty"`
 
-	// IdlePolicy is the idlePolicy of such a queue. Default: idle GPUs are reported after 30 minutes.
+	// IdlePolicy is the default idlePolicy of a queue. Default: idle GPUs are reported after 30 minutes.
 	IdlePolicy *IdlePolicy `json:"idlePolicy,omitempty"`
 }
 
 // QueueConfiguration configures one queue.
 type QueueConfiguration struct {
-	// Scaling are the scaling limits of the queue. Default: inherited.
+	// Scaling sets the scaling limits of the queue. Default: inherited.
 	Scaling *Scaling `json:"scaling,omitempty"`
 
-	// Admission is SuspendUntilAdmitted or Immediate. With SuspendUntilAdmitted, RayJobs of the queue and its
-	// descendants stay suspended, without pods, until capmgr admits them. The annotation capmgr.io/admission of a
+	// Admission is SuspendUntilAdmitted or Immediate. With SuspendUntilAdmitted, RayJobs in the queue and its
+	// descendants stay suspended, without pods, until capmgr admits them. The annotation capmgr.io/admission on a
 	// RayJob takes precedence. Default: inherited, or Immediate.
 	Admission string `json:"admission,omitempty"`
 
 	// Deprecated: Use Admission.
 	Hold string `json:"hold,omitempty" renamedTo:"admission"`
 
-	// DisruptionBudgetTimeout is how long PodDisruptionBudgets protect workloads of the queue from a gang that may
-	// preempt them. When the gang has waited that long since it was created, preempted or scaled up, capmgr deletes
-	// their pods. Default: inherited, or 1h.
+	// DisruptionBudgetTimeout is how long PodDisruptionBudgets protect the queue's workloads from a gang that is
+	// allowed to preempt them. The time starts when the waiting gang is created, preempted or scaled up. After that
+	// time, capmgr deletes the protected pods. Default: inherited, or 1h.
 	DisruptionBudgetTimeout *metav1.Duration `json:"disruptionBudgetTimeout,omitempty"`
 
-	// ReclaimWaitFactor protects workloads of the queue from gangs that are owed a fair share and not a quota. Such a
-	// gang stops them only after it has lost this many times as much GPU time by waiting as they lose by starting
-	// again. With 0, it does so at once, as in KAI Scheduler. Default: inherited.
+	// ReclaimWaitFactor protects the queue's workloads from gangs that are within their fair share but above their
+	// quota. The more work an eviction would lose, the longer such a gang waits. It evicts workloads only after its
+	// wait has cost this factor times the GPU time that they would lose by restarting. With 0, it evicts them
+	// immediately, as in KAI Scheduler. Default: inherited.
 	ReclaimWaitFactor *int32 `json:"reclaimWaitFactor,omitempty"`
 
-	// ReclaimTimeout is how long a gang waits at most because of the reclaimWaitFactor of this queue. Default:
+	// ReclaimTimeout is the longest time that a gang waits because of this queue's reclaimWaitFactor. Default:
 	// inherited.
 	ReclaimTimeout *metav1.Duration `json:"reclaimTimeout,omitempty"`
 
-	// ReserveAfter is how long the first gang of the queue waits before capmgr reserves free capacity for it.
-	// Beyond its quota, only reclaimMinRuntime protects the gang once it runs. Requires ReserveFor.
-	// Default: no reservation.
+	// ReserveAfter is how long the first gang in the queue waits before capmgr starts to reserve free capacity for it.
+	// If the gang then runs above its quota, only reclaimMinRuntime protects it from being reclaimed. You must also set
+	// ReserveFor. Default: no reservation.
 	ReserveAfter *metav1.Duration `json:"reserveAfter,omitempty"`
 
-	// ReserveFor is how long the capacity stays reserved at most.
+	// ReserveFor is the longest time for which the capacity stays reserved.
 	ReserveFor *metav1.Duration `json:"reserveFor,omitempty"`
 
-	// IdlePolicy says what happens to workloads of the queue and its descendants that hold GPUs without using them. Each
-	// of its fields takes precedence over the annotation capmgr.io/idle-policy of the same Queue. Default: inherited.
+	// IdlePolicy determines what happens to workloads in the queue and its descendants that keep GPUs without using
+	// them. Each field that you set here takes precedence over the annotation capmgr.io/idle-policy on the same Queue.
+	// Default: inherited.
 	IdlePolicy *IdlePolicy `json:"idlePolicy,omitempty"`
 }
 
-// Scaling are the scaling limits of a queue and its descendants. They limit which nodes are launched for the queue.
-// Workloads may use more nodes than that if the nodes exist and are idle.
+// Scaling sets the scaling limits of a queue and its descendants. These limits restrict only which nodes are launched
+// for the queue. Its workloads may use additional nodes that already exist and are idle.
 type Scaling struct {
-	// MinGPUs is the number of GPUs that are kept available for the queue, in use or idle. Idle ones may be used by
-	// other queues. It is not inherited and not allowed in defaults.scaling. Default: 0.
+	// MinGPUs is the number of GPUs that capmgr keeps available for the queue, whether they are in use or idle. Other
+	// queues may use them while they are idle. This field is not inherited, and is not allowed in defaults.scaling.
+	// Default: 0.
 	MinGPUs int32 `json:"minGPUs,omitempty"`
 
-	// MaxGPUs is the maximum number of GPUs on managed nodes that the queue uses, including nodes being provisioned
-	// for it. With 0, no nodes are launched for the queue. Default: no limit.
+	// MaxGPUs is the maximum number of GPUs that the queue uses on managed nodes, including nodes that are being
+	// provisioned for it. With 0, no nodes are launched for the queue. Default: no limit.
 	MaxGPUs *int32 `json:"maxGPUs,omitempty"`
 
-	// MaxNodes is the maximum number of nodes by node group. Default: the maxNodes of the node group.
+	// MaxNodes is the maximum number of nodes in each node group, by the name of the node group. Default: the maxNodes
+	// of the node group.
 	MaxNodes map[string]int32 `json:"maxNodes,omitempty"`
 
-	// MaxHourlyCost is the maximum cost, in dollars per hour, of the nodes that the queue uses, including nodes being
-	// provisioned for it. Default: no limit.
+	// MaxHourlyCost is the maximum cost, in dollars per hour, of the nodes that the queue uses, including nodes that
+	// are being provisioned for it. Default: no limit.
 	MaxHourlyCost *Dollars `json:"maxHourlyCost,omitempty"`
 
-	// MaxMonthlyCost is the budget of the queue in dollars per calendar month, in UTC. When it is spent, no nodes are
-	// bought for the queue and none of its preemptible workloads start. Running workloads continue. Default: no limit.
+	// MaxMonthlyCost is the budget of the queue in dollars per calendar month (UTC). Once it is spent, capmgr buys no
+	// more nodes for the queue and starts none of its preemptible workloads. Running workloads continue. Default: no
+	// limit.
 	MaxMonthlyCost *Dollars `json:"maxMonthlyCost,omitempty"`
 
-	// MaxNewNodesPerHour is the maximum number of nodes launched for the queue within 60 minutes, including those
-	// that failed or were removed again. It keeps one queue from using up the limit of the cluster. Default: no
-	// limit.
+	// MaxNewNodesPerHour is the maximum number of nodes that are launched for the queue within any 60 minutes,
+	// including nodes that failed or have been removed since. It prevents one queue from using up the cluster's limit.
+	// Default: no limit.
 	MaxNewNodesPerHour *int32 `json:"maxNewNodesPerHour,omitempty"`
 
-	// NodeGroups are the node groups that may be scaled up for the queue, in order of preference. Those of its
-	// ancestors restrict them. Default: inherited, or all node groups by price per GPU.
+	// NodeGroups are the node groups that capmgr may scale up for the queue, in order of preference. If an ancestor
+	// also lists node groups, the queue can use only the groups that are in both lists. Default: inherited, or all node
+	// groups in order of price per GPU.
 	NodeGroups []string `json:"nodeGroups,omitempty"`
 
 	// Deprecated: Use NodeGroups.
 	Ladder []string `json:"ladder,omitempty" renamedTo:"nodeGroups"`
 
-	// PreemptionDelay is how long preemptible workloads wait for new nodes before they preempt or reclaim. It starts
-	// again when nodes are launched for them. With 0s, they evict first. Default: inherited, or for as long as nodes
-	// can be bought.
+	// PreemptionDelay is how long a preemptible workload waits for new nodes before it evicts other workloads. The
+	// delay starts over when nodes are launched for the workload. With 0s, the workload tries eviction first. Default:
+	// inherited, or as long as nodes can be bought.
 	PreemptionDelay *metav1.Duration `json:"preemptionDelay,omitempty"`
 
 	// Deprecated: Use PreemptionDelay.

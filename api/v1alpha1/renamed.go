@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// formerKeys has the keys that annotations had in earlier versions.
+// formerKeys maps each renamed annotation to the key that it had in earlier versions.
 var formerKeys = map[string]string{
 	AddedAnnotationsAnnotation: HoldsAnnotation,
 	AdmissionAnnotation:        HoldAnnotation,
@@ -22,10 +22,11 @@ var renamedValues = map[string]map[string]string{
 	SuspensionAnnotation: {"until-granted": "until-admitted"},
 }
 
-// FormerKey returns the key that an annotation had in earlier versions, "" if it was never renamed.
+// FormerKey returns the key that an annotation had in earlier versions, or "" if it was never renamed.
 func FormerKey(key string) string { return formerKeys[key] }
 
-// KeyIn returns the key under which an object has an annotation: the current one, unless only the former one is set.
+// KeyIn returns the key under which an object has an annotation. This is the current key, unless only the former key is
+// set.
 func KeyIn(annotations map[string]string, key string) string {
 	if former := formerKeys[key]; annotations[key] == "" && annotations[former] != "" {
 		return former
@@ -33,16 +34,17 @@ func KeyIn(annotations map[string]string, key string) string {
 	return key
 }
 
-// Annotation returns the value of an annotation in its current form, also if it was written for an earlier version.
+// Annotation returns the value of an annotation in its current form, even if it was written for an earlier version.
 func Annotation(annotations map[string]string, key string) string {
 	key = KeyIn(annotations, key)
 	return cmp.Or(renamedValues[key][annotations[key]], annotations[key])
 }
 
-// SetLaunchFailure sets the field under its current and its former name.
+// SetLaunchFailure sets the launch failure under both its current and its former field name.
 func (s *NodeStatus) SetLaunchFailure(f *LaunchFailure) { s.LaunchFailure, s.Refusal = f, f }
 
-// WithCurrentFields returns the request, or a copy with the current fields if an earlier version wrote its status.
+// WithCurrentFields returns the request itself, unless an earlier version wrote its status. In that case, it returns a
+// copy in which the current fields are filled in.
 func (r *CapacityRequest) WithCurrentFields() *CapacityRequest {
 	isFormer := func(s NodeStatus) bool { return s.LaunchFailure == nil && s.Refusal != nil }
 	if !slices.ContainsFunc(r.Status.Nodes, isFormer) {
@@ -55,7 +57,8 @@ func (r *CapacityRequest) WithCurrentFields() *CapacityRequest {
 	return current
 }
 
-// moveFormerFields moves the values of renamed fields to the current ones, so that no other code has to know them.
+// moveFormerFields moves values from deprecated fields to their replacements, so that no other code has to know the
+// former names.
 func moveFormerFields(c *Config) {
 	move(&c.ObserveInterval, &c.CloudPollInterval)
 	move(&c.Ray.AskHeads, &c.Ray.QueryHeads)
@@ -79,7 +82,7 @@ func moveFormerFields(c *Config) {
 			c.Queues[name] = q
 		}
 	}
-	for _, s := range scalingsOf(c) {
+	for _, s := range allScalings(c) {
 		move(&s.PreferScaleUpFor, &s.PreemptionDelay)
 		if s.Ladder != nil {
 			s.NodeGroups, s.Ladder = s.Ladder, nil
@@ -93,7 +96,7 @@ func move[T any](from, to **T) {
 	}
 }
 
-// setFormerFields copies the current fields to the renamed ones, for programs that read those.
+// setFormerFields copies values back to the deprecated fields, for programs that still read them.
 func setFormerFields(c *Config) {
 	c.ObserveInterval, c.Ray.AskHeads = c.CloudPollInterval, c.Ray.QueryHeads
 	s := &c.Scheduling
@@ -113,12 +116,12 @@ func setFormerFields(c *Config) {
 		}
 		c.Queues[name] = q
 	}
-	for _, s := range scalingsOf(c) {
+	for _, s := range allScalings(c) {
 		s.Ladder, s.PreferScaleUpFor = s.NodeGroups, s.PreemptionDelay
 	}
 }
 
-func scalingsOf(c *Config) []*Scaling {
+func allScalings(c *Config) []*Scaling {
 	all := []*Scaling{c.Defaults.Scaling}
 	for _, q := range c.Queues {
 		all = append(all, q.Scaling)

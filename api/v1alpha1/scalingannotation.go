@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/api/internal/decode"
 )
 
-// ParseScalingAnnotation returns the limits in the value of ScalingAnnotation.
+// ParseScalingAnnotation parses and validates the value of ScalingAnnotation.
 func ParseScalingAnnotation(text string) (*Scaling, error) {
 	s := &Scaling{}
 	if err := parseAnnotation(text, s, "{maxGPUs: 8, maxHourlyCost: 20}"); err != nil {

@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// Validate returns all errors of a configuration with defaults. The Detail of each error says what is wrong and how to
-// fix it.
+// Validate returns all errors in a configuration whose defaults are already set. The Detail of each error says what is
+// wrong and how to fix it.
 func Validate(c *CapacityManagerConfiguration) field.ErrorList {
 	v := &validator{config: c}
 	v.constant(field.NewPath("apiVersion"), c.APIVersion, ConfigurationAPIVersion)
@@ -159,12 +159,12 @@ func (v *validator) webhook(path *field.Path) {
 	}
 }
 
-// queueName matches the names of standard SQS queues.
-var queueName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,80}$`)
+// sqsQueueName matches the names of standard SQS queues.
+var sqsQueueName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,80}$`)
 
 func (v *validator) aws(path *field.Path) {
 	aws := v.config.AWS
-	if aws.InterruptionQueue != "" && !queueName.MatchString(aws.InterruptionQueue) {
+	if aws.InterruptionQueue != "" && !sqsQueueName.MatchString(aws.InterruptionQueue) {
 		v.invalid(path.Child("interruptionQueue"), aws.InterruptionQueue,
 			"must be the name of an SQS queue, not its URL or ARN: at most 80 letters, digits, '-' and '_'; got %q",
 			aws.InterruptionQueue)
@@ -202,7 +202,7 @@ func (v *validator) constant(path *field.Path, got, want string) {
 	}
 }
 
-// objectName requires a valid name of a Kubernetes object.
+// objectName checks that name is a valid name for a Kubernetes object.
 func (v *validator) objectName(name string, path *field.Path) {
 	if len(validation.IsDNS1123Subdomain(name)) > 0 {
 		v.invalid(path, name, "must be a name of lower case letters, digits, '-' and '.', "+
@@ -210,7 +210,7 @@ func (v *validator) objectName(name string, path *field.Path) {
 	}
 }
 
-// unique requires that an item of a list does not occur before.
+// unique checks that the item at index i does not occur earlier in the list.
 func (v *validator) unique(items []string, i int, list *field.Path) {
 	if first := slices.Index(items, items[i]); first < i {
 		v.duplicate(list.Index(i), items[i], list.Index(first))
@@ -253,7 +253,7 @@ func (v *validator) notNegativeDuration(d *metav1.Duration, path *field.Path) {
 	}
 }
 
-// label requires a valid key and value of a label or taint.
+// label checks the key and the value of a label or taint.
 func (v *validator) label(key, value string, path *field.Path) {
 	for _, message := range slices.Concat(validation.IsQualifiedName(key), validation.IsValidLabelValue(value)) {
 		v.invalid(path, value, "%s", message)

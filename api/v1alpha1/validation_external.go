@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// maxParameters and maxParameter are the limits of spec.parameters of a ProvisioningRequest.
-	maxParameters, maxParameter = 100, 255
-	// checkCapacity is the prefix of the provisioning class that does not add nodes.
-	checkCapacity = "check-capacity."
-	// maxGPUs and maxPods prevent overflows of sums.
+	// These are the limits on the number and the length of the spec.parameters of a ProvisioningRequest.
+	maxParameters, maxParameterLength = 100, 255
+	// checkCapacityPrefix is the prefix of the provisioning class that does not add nodes.
+	checkCapacityPrefix = "check-capacity."
+	// maxGPUs and maxPods keep sums from overflowing.
 	maxGPUs, maxPods = 1024, 10_000
 )
 
-// maxCPU and maxMemory prevent overflows of sums.
+// maxCPU and maxMemory keep sums from overflowing.
 var (
 	maxCPU    = resource.MustParse("10k")
 	maxMemory = resource.MustParse("1Pi")
@@ -47,7 +47,8 @@ func (v *validator) externalGroup(index int, path *field.Path) {
 		"scaleDownAfterIdle":  g.ScaleDownAfterIdle != nil,
 		"allowSharedASG":      g.AllowSharedASG,
 	})
-	// Which instance types capmgr knows is not part of the API, so that is checked where a file is loaded.
+	// The table of known instance types is not part of the API, so the code that loads the file checks the instance
+	// type.
 	if g.HourlyPrice == nil && g.InstanceType == "" {
 		v.required(path.Child("hourlyPrice"), `add instanceType, or the price of one node, such as "1.006"`)
 	}
@@ -96,7 +97,7 @@ func (v *validator) quantity(q, limit resource.Quantity, path *field.Path) {
 }
 
 func (v *validator) provisioningRequest(p *ProvisioningRequestNodeGroup, path *field.Path) {
-	if strings.HasPrefix(p.ClassName, checkCapacity) {
+	if strings.HasPrefix(p.ClassName, checkCapacityPrefix) {
 		v.invalid(path.Child("className"), p.ClassName, "%s does not add nodes; use %s",
 			p.ClassName, BestEffortAtomicClass)
 	} else {
@@ -108,13 +109,13 @@ func (v *validator) provisioningRequest(p *ProvisioningRequestNodeGroup, path *f
 			maxParameters, len(p.Parameters))
 	}
 	for _, key := range sortedKeys(p.Parameters) {
-		if n := len(p.Parameters[key]); n > maxParameter {
-			v.invalid(parameters.Key(key), n, "must have at most %d characters; got %d", maxParameter, n)
+		if n := len(p.Parameters[key]); n > maxParameterLength {
+			v.invalid(parameters.Key(key), n, "must have at most %d characters; got %d", maxParameterLength, n)
 		}
 	}
 }
 
-// nodeSelector requires that the selector of a node group selects its nodes and not those of another group.
+// nodeSelector checks that the selector of a node group matches the group's own nodes, and no nodes of another group.
 func (v *validator) nodeSelector(index int, path *field.Path) {
 	g := &v.config.NodeGroups[index]
 	selector := g.NodeSelector()
@@ -134,14 +135,14 @@ func (v *validator) nodeSelector(index int, path *field.Path) {
 			continue
 		}
 		if i > index && selects(other.NodeSelector(), g) {
-			continue // both select the same nodes, which is reported once, for the second group
+			continue // The two groups select each other's nodes. Report that only once, for the second group.
 		}
 		v.invalid(path, selector, "also selects the nodes of the node group %s; add a label that those do not have",
 			other.Name)
 	}
 }
 
-// selects reports whether a selector matches the nodes of a group, by the labels that the configuration has for them.
+// selects reports whether a selector matches the nodes of a group, judging by the labels in the configuration.
 func selects(selector map[string]string, g *NodeGroup) bool {
 	return labels.SelectorFromValidatedSet(selector).Matches(labels.Merge(g.Labels, g.NodeSelector()))
 }

@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// maxNodePoolEntryName leaves room for the instance type and the capacity type in the names of the node groups that an entry
-// for a whole NodePool stands for.
+// maxNodePoolEntryName limits the name of an entry for a whole NodePool. The entry is expanded into node groups whose
+// names also contain the instance type and the capacity type, so the limit leaves room for both.
 const maxNodePoolEntryName = 36
 
 // karpenterGroup validates a node group with the provider karpenter.

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// maxGroupName allows the name of a node group as the value of a label.
-	maxGroupName = validation.LabelValueMaxLength
-	// maxASGName is the longest name of an EC2 Auto Scaling group.
-	maxASGName = 255
-	// maxGroupNodes prevents overflows of sums of nodes and prices.
+	// maxGroupNameLength ensures that the name of a node group can be used as a label value.
+	maxGroupNameLength = validation.LabelValueMaxLength
+	// maxASGNameLength is the longest name of an EC2 Auto Scaling group.
+	maxASGNameLength = 255
+	// maxGroupNodes keeps sums of nodes and prices from overflowing.
 	maxGroupNodes = 100_000
 )
 
@@ -52,15 +52,15 @@ func (v *validator) groupName(name string, path *field.Path, seen map[string]*fi
 		v.required(path, "add a name")
 		return
 	}
-	if len(name) > maxGroupName || len(validation.IsDNS1123Subdomain(name)) > 0 {
+	if len(name) > maxGroupNameLength || len(validation.IsDNS1123Subdomain(name)) > 0 {
 		v.invalid(path, name, "must be a name of lower case letters, digits, '-' and '.', "+
-			"with at most %d characters; got %q", maxGroupName, name)
+			"with at most %d characters; got %q", maxGroupNameLength, name)
 	}
-	v.first(path, name, seen)
+	v.uniqueAmongGroups(path, name, seen)
 }
 
-// first requires that no other node group has the same value.
-func (v *validator) first(path *field.Path, value string, seen map[string]*field.Path) {
+// uniqueAmongGroups checks that no earlier node group has the same value.
+func (v *validator) uniqueAmongGroups(path *field.Path, value string, seen map[string]*field.Path) {
 	if first, ok := seen[value]; ok {
 		v.duplicate(path, value, first)
 		return
@@ -72,11 +72,11 @@ func (v *validator) autoScalingGroup(g *AWSNodeGroup, path *field.Path, seen map
 	switch {
 	case g == nil || g.AutoScalingGroup == "":
 		v.required(path, "add the name of the EC2 Auto Scaling group")
-	case len(g.AutoScalingGroup) > maxASGName:
+	case len(g.AutoScalingGroup) > maxASGNameLength:
 		v.invalid(path, g.AutoScalingGroup, "must have at most %d characters; got %d",
-			maxASGName, len(g.AutoScalingGroup))
+			maxASGNameLength, len(g.AutoScalingGroup))
 	default:
-		v.first(path, g.AutoScalingGroup, seen)
+		v.uniqueAmongGroups(path, g.AutoScalingGroup, seen)
 	}
 }
 

@@ -87,7 +87,8 @@ func (v *validator) gpus(s *Scaling, path *field.Path) {
 	}
 }
 
-// allExternal reports whether external autoscalers manage all node groups of a queue. No names mean all node groups.
+// allExternal reports whether external autoscalers manage all of the named node groups. An empty list stands for all
+// node groups.
 func (v *validator) allExternal(names []string) bool {
 	groups := slices.DeleteFunc(slices.Clone(v.config.NodeGroups), func(g NodeGroup) bool {
 		return len(names) > 0 && !slices.Contains(names, g.Name)
@@ -95,7 +96,7 @@ func (v *validator) allExternal(names []string) bool {
 	return len(groups) > 0 && !slices.ContainsFunc(groups, func(g NodeGroup) bool { return !g.External() })
 }
 
-// groupExists requires that a node group with the name is configured.
+// groupExists checks that a node group with this name is configured.
 func (v *validator) groupExists(name string, path *field.Path) {
 	names := make([]string, 0, len(v.config.NodeGroups))
 	for _, g := range v.config.NodeGroups {

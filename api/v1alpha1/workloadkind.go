@@ -7,111 +7,119 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// WorkloadKind describes a kind of objects that own pods, directly or through other objects.
+// WorkloadKind describes a kind of object that owns pods, either directly or through other objects.
 //
-// A path names a field: .spec.replicas from the top of the object, and replicas from the path of a role. A dot in a
-// key is written as \. like in kubectl.
+// Many of its fields are paths that refer to a field of that object. A path with a leading dot, such as .spec.replicas,
+// starts at the top of the object. A path without one, such as replicas, starts at the path of the role. As in kubectl,
+// write \. for a dot within a key.
 type WorkloadKind struct {
-	// Group is the API group, such as kubeflow.org. All of its versions match.
+	// Group is the API group, such as kubeflow.org. All versions of the group match.
 	Group string `json:"group,omitempty"`
 
 	// Kind is the name of the kind, such as PyTorchJob.
 	Kind string `json:"kind"`
 
-	// PriorityClassName is the priority class of workloads that name none. Default: train.
+	// PriorityClassName is the priority class for workloads that do not specify one. Default: train.
 	PriorityClassName string `json:"priorityClassName,omitempty"`
 
-	// Preemptibility is "preemptible" or "non-preemptible", for workloads without that label. Default: depends on the
-	// priority.
+	// Preemptibility is "preemptible" or "non-preemptible". It applies to workloads that have no preemptibility label.
+	// Default: depends on the priority.
 	Preemptibility string `json:"preemptibility,omitempty"`
 
-	// Wrapper says that labels and annotations of the object count only if the objects and pods below it lack them.
-	// Otherwise they take precedence. Default: false.
+	// Wrapper makes the labels and annotations of the object a fallback, which applies only if the objects and pods
+	// that it owns do not set them. If it is false, the object's labels and annotations take precedence. Default:
+	// false.
 	Wrapper bool `json:"wrapper,omitempty"`
 
-	// Roles are the sets of equal pods of an object. With roles, its pods are a gang. Default: those of the built-in
-	// kind, or none, so that the pods are scheduled one by one.
+	// Roles describe the sets of identical pods that an object has. If a kind has roles, the pods of each object are
+	// scheduled as a gang. Otherwise, they are scheduled one by one. Default: the roles of the built-in kind, or none.
 	Roles []WorkloadRole `json:"roles,omitempty"`
 
-	// RoleLabels are labels of pods. The first one that a pod has is the name of its role, in any case. A kind with
-	// one role needs none.
+	// RoleLabels are the pod labels that identify the role of a pod. The first of these labels that a pod has gives the
+	// name of its role, ignoring case. A kind with only one role does not need them.
 	RoleLabels []string `json:"roleLabels,omitempty"`
 
-	// MinMember are paths of the number of pods that must start together. The first one that is set counts, and roles
-	// with fewer pods are served first. Default: all pods.
+	// MinMember lists paths to the number of pods that must start together. The first path that is set applies. Roles
+	// with fewer pods are counted toward this minimum first. Default: all pods.
 	MinMember []string `json:"minMember,omitempty"`
 
-	// MinRoles is the path of the number of roles that must start together. Default: all roles.
+	// MinRoles is the path to the number of roles that must start together. Default: all roles.
 	MinRoles string `json:"minRoles,omitempty"`
 
-	// Finished are the conditions under which an object with roles has finished for good: a path that is set, or
-	// path=value. Default: one of the conditions Succeeded, Complete, Completed and Failed in its status is true.
+	// Finished lists the conditions under which an object with roles has finished permanently. Each condition is either
+	// a path that must be set, or has the form path=value. Default: one of the status conditions Succeeded, Complete,
+	// Completed and Failed is true.
 	Finished []string `json:"finished,omitempty"`
 }
 
-// WorkloadRole says where an object describes a set of equal pods.
+// WorkloadRole tells capmgr where an object describes one set of identical pods.
 type WorkloadRole struct {
-	// Path is the field that describes the role. If it ends with .*, each entry of that map or list is a role.
+	// Path is the path to the field that describes the role. If it ends with .*, each entry of that map or list is a
+	// role.
 	Path string `json:"path"`
 
-	// Name is the name of the role. Default: the field name of an entry of a list, otherwise the last key of the path.
+	// Name is the name of the role. Default: the name field of a list entry, or otherwise the last key of the path.
 	Name string `json:"name,omitempty"`
 
-	// Replicas is the path of the number of replicas. An object without that field has one.
+	// Replicas is the path to the number of replicas. If the object does not set that field, the role has one replica.
 	Replicas string `json:"replicas,omitempty"`
 
-	// PodsPerReplica is the path of the number of pods of each replica. An object without that field has one.
+	// PodsPerReplica is the path to the number of pods in each replica. If the object does not set that field, each
+	// replica has one pod.
 	PodsPerReplica string `json:"podsPerReplica,omitempty"`
 
-	// MaxPodsPerReplica is the path of a number that limits podsPerReplica, as the completions of a Job limit its
-	// parallelism.
+	// MaxPodsPerReplica is the path to a number that limits podsPerReplica, in the same way that the completions of a
+	// Job limit its parallelism.
 	MaxPodsPerReplica string `json:"maxPodsPerReplica,omitempty"`
 
-	// Template are paths of the pod template. The first one that is set counts. capmgr needs it to plan pods that do
-	// not exist yet.
+	// Template lists paths to the pod template. The first path that is set applies. capmgr needs the template to plan
+	// for pods that do not exist yet.
 	Template []string `json:"template,omitempty"`
 
-	// Annotations is the path of the annotations with the role's topology, segment size and minimum per replica.
+	// Annotations is the path to the annotations that set the role's topology, segment size and minimum per replica.
 	Annotations string `json:"annotations,omitempty"`
 
-	// IndexLabel is the label of pods with the number of their replica. Those with lower numbers start first.
-	// Segments need it, and so does a topology or minimum per replica.
+	// IndexLabel is the pod label that contains the index of the pod's replica. Pods with lower indexes start first.
+	// The label is required for segments, and for a topology or a minimum per replica.
 	IndexLabel string `json:"indexLabel,omitempty"`
 
-	// SegmentSize is the path of the number of replicas in a segment. Default: that in the annotations.
+	// SegmentSize is the path to the number of replicas in a segment. Default: the segment size in the annotations.
 	SegmentSize string `json:"segmentSize,omitempty"`
 
-	// StartsWhenReady are conditions under which the pods are created only when those of earlier roles are ready: a
-	// path that is set, or path=value. The role is part of the minimum from the start, and capacity is held for it.
+	// StartsWhenReady lists the conditions under which the role's pods are created only after the pods of earlier roles
+	// are ready. Each condition is either a path that must be set, or has the form path=value. The role is part of the
+	// gang's minimum from the start, and capmgr reserves capacity for it.
 	StartsWhenReady []string `json:"startsWhenReady,omitempty"`
 
-	// StartsLater are conditions under which the pods are created at some later time, for example when an earlier role
-	// has finished. The role joins the minimum when its pods exist. These conditions override startsWhenReady.
+	// StartsLater lists the conditions under which the role's pods are created at some later time, for example after an
+	// earlier role has finished. The role becomes part of the gang's minimum once its pods exist. These conditions
+	// override startsWhenReady.
 	StartsLater []string `json:"startsLater,omitempty"`
 
-	// DependsOn is the path of the names of the roles for which startsWhenReady waits. Default: all earlier roles.
+	// DependsOn is the path to the names of the roles that must be ready first when startsWhenReady applies. Default:
+	// all earlier roles.
 	DependsOn string `json:"dependsOn,omitempty"`
 
-	// ExclusiveTopology are paths of the name of a node label. If one is set, each replica has a domain of that label
-	// to itself, and its other pods are created only when its first pod has a node.
+	// ExclusiveTopology lists paths to the name of a node label. If one of them is set, each replica gets a topology
+	// domain of that label to itself. The remaining pods of a replica are created only after its first pod has a node.
 	ExclusiveTopology []string `json:"exclusiveTopology,omitempty"`
 
-	// NotExclusive are conditions under which exclusiveTopology does not apply.
+	// NotExclusive lists the conditions under which exclusiveTopology does not apply.
 	NotExclusive []string `json:"notExclusive,omitempty"`
 
-	// ExclusiveLabel is the label of pods by which the operator keeps such replicas apart.
+	// ExclusiveLabel is the pod label that the operator uses to keep exclusive replicas apart.
 	ExclusiveLabel string `json:"exclusiveLabel,omitempty"`
 
-	// Elastic says that no pod of the role is part of the minimum, or only the first one if the role starts when
-	// others are ready. Default: false.
+	// Elastic excludes the role's pods from the gang's minimum. If the role starts only when other roles are ready, its
+	// first pod is still part of the minimum. Default: false.
 	Elastic bool `json:"elastic,omitempty"`
 
-	// Leader says that each replica is a pod that owns the pods of the next role, and forms a gang of its own with
-	// them. The replicas of the next role include the leader. Default: false.
+	// Leader makes each replica of the role a leader pod, which owns pods of the next role and forms a separate gang
+	// with them. The replica count of the next role includes the leader. Default: false.
 	Leader bool `json:"leader,omitempty"`
 
-	// SizeAnnotation is the annotation in which the pods of a leader's gang state how many they are. It overrides the
-	// replicas of the next role, because a gang keeps its size until a rolling update replaces it.
+	// SizeAnnotation is the pod annotation that gives the number of pods in a leader's gang. It overrides the replicas
+	// of the next role, because a gang keeps its size until a rolling update replaces it.
 	SizeAnnotation string `json:"sizeAnnotation,omitempty"`
 
 	// Excluded is the condition under which a leader is not part of the first segment of the next role.
@@ -124,7 +132,7 @@ const (
 	NonPreemptible = "non-preemptible"
 )
 
-// groupsWithoutRoles have kinds whose gangs capmgr reads in other ways.
+// groupsWithoutRoles lists the API groups for which capmgr has dedicated code to find gangs, and does not use roles.
 var groupsWithoutRoles = []string{"", "apps", "batch", "ray.io", "scheduling.k8s.io", "scheduling.run.ai"}
 
 func (v *validator) workloadKinds(list *field.Path) {

@@ -1,4 +1,4 @@
-// Package decode sets Go values from YAML that people wrote, and reports all their mistakes at once.
+// Package decode reads handwritten YAML into Go values, and reports all mistakes in a document at once.
 package decode
 
 import (
@@ -23,10 +23,10 @@ type Decoder struct {
 	Errors   field.ErrorList
 	Warnings []string
 
-	paths []string // fields that Errors are about
+	paths []string // paths lists the fields that already have an error.
 }
 
-// value decodes one YAML value. It leaves out unchanged after an error.
+// value decodes one YAML value into out. If the value is invalid, out is left unchanged.
 func (d *Decoder) value(in any, out reflect.Value, path *field.Path) {
 	if in == nil {
 		return
@@ -72,7 +72,7 @@ func (d *Decoder) value(in any, out reflect.Value, path *field.Path) {
 
 // object decodes the fields of a struct.
 func (d *Decoder) object(in map[string]any, out reflect.Value, path *field.Path) {
-	known := fieldsOf(out.Type())
+	known := jsonFields(out.Type())
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		f, ok := known[name]
 		if !ok {
@@ -90,7 +90,7 @@ func (d *Decoder) object(in map[string]any, out reflect.Value, path *field.Path)
 	}
 }
 
-// contradicts reports whether an object has a field under its former and its current name, with different values.
+// contradicts reports whether an object sets a field under both its former and its current name, with different values.
 func contradicts(in map[string]any, former, current string) bool {
 	var value any = in
 	for _, name := range strings.Split(current, ".") {
@@ -107,7 +107,7 @@ func (d *Decoder) unknownField(name string, known []string, path *field.Path) {
 		return
 	}
 	d.report(path.Child(name), "unknown field; did you mean "+near+"?")
-	// The misspelled field is not missing.
+	// Do not also report the field that the user meant as missing.
 	d.paths = append(d.paths, path.Child(near).String())
 }
 
@@ -121,7 +121,7 @@ func (d *Decoder) entries(in map[string]any, out reflect.Value, path *field.Path
 	}
 }
 
-// booleans are those of YAML 1.1, which kubectl and Helm read.
+// booleans lists the extra boolean words of YAML 1.1, the version that kubectl and Helm use.
 var booleans = map[string]bool{"yes": true, "on": true, "no": false, "off": false}
 
 // scalar decodes a string, boolean, number, or a type that decodes itself.
@@ -137,7 +137,7 @@ func (d *Decoder) scalar(in any, out reflect.Value, path *field.Path) {
 	}
 	if text, ok := in.(string); ok && out.Type() == reflect.TypeFor[metav1.Duration]() {
 		if duration, err := Duration(text); err == nil {
-			in = duration.String() // metav1.Duration does not know days.
+			in = duration.String() // metav1.Duration cannot parse days.
 		}
 	}
 	data, err := json.Marshal(in)
@@ -189,7 +189,7 @@ func (d *Decoder) report(path *field.Path, message string) {
 	d.paths = append(d.paths, path.String())
 }
 
-// Reported returns whether there is an error for a field or an object that contains it.
+// Reported reports whether an error was already recorded for a field, or for an object that contains the field.
 func (d *Decoder) Reported(path string) bool {
 	return slices.ContainsFunc(d.paths, func(p string) bool {
 		rest, ok := strings.CutPrefix(path, p)
@@ -197,8 +197,8 @@ func (d *Decoder) Reported(path string) bool {
 	})
 }
 
-// fieldsOf returns the fields of a struct by their JSON names.
-func fieldsOf(t reflect.Type) map[string]reflect.StructField {
+// jsonFields returns the fields of a struct by their JSON names.
+func jsonFields(t reflect.Type) map[string]reflect.StructField {
 	fields := map[string]reflect.StructField{}
 	for _, f := range reflect.VisibleFields(t) {
 		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" {
@@ -210,7 +210,7 @@ func fieldsOf(t reflect.Type) map[string]reflect.StructField {
 
 // fieldNames returns the current names of the fields of a struct.
 func fieldNames(t reflect.Type) []string {
-	fields := fieldsOf(t)
+	fields := jsonFields(t)
 	maps.DeleteFunc(fields, func(_ string, f reflect.StructField) bool { return f.Tag.Get("renamedTo") != "" })
 	return slices.Sorted(maps.Keys(fields))
 }

@@ -12,11 +12,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ErrNoFields is the error for a document that is not an object.
+// ErrNoFields is returned for a document that is not an object.
 var ErrNoFields = errors.New("the file is empty or has no fields")
 
-// Document decodes the only YAML document in data into a struct. It returns errors of the syntax; those of fields are
-// in Errors.
+// Document decodes the only YAML document in data into a struct. It returns syntax errors, and collects the errors of
+// individual fields in Errors.
 func (d *Decoder) Document(data []byte, into any) error {
 	node, err := onlyDocument(data)
 	if err != nil {
@@ -30,12 +30,13 @@ func (d *Decoder) Document(data []byte, into any) error {
 	if !ok {
 		return ErrNoFields
 	}
-	d.warnOfOctals(node)
+	d.warnAboutOctals(node)
 	d.object(fields, reflect.ValueOf(into).Elem(), nil)
 	return nil
 }
 
-// onlyDocument skips empty documents, such as the one after a final separator.
+// onlyDocument returns the single document in data. It skips empty documents, such as the one after a trailing
+// separator.
 func onlyDocument(data []byte) (found *yaml.Node, err error) {
 	documents := yaml.NewDecoder(bytes.NewReader(data))
 	for {
@@ -56,20 +57,20 @@ func onlyDocument(data []byte) (found *yaml.Node, err error) {
 	}
 }
 
-// octal matches the numbers whose value a leading zero changes.
+// octal matches numbers that have a different value because of their leading zero.
 var octal = regexp.MustCompile(`^0+[1-7][0-7]+$`)
 
-func (d *Decoder) warnOfOctals(n *yaml.Node) {
+func (d *Decoder) warnAboutOctals(n *yaml.Node) {
 	if n.Tag == "!!int" && octal.MatchString(n.Value) {
 		d.Warnings = append(d.Warnings,
 			fmt.Sprintf("line %d: %s is an octal number in YAML; remove the leading zero", n.Line, n.Value))
 	}
 	for _, child := range n.Content {
-		d.warnOfOctals(child)
+		d.warnAboutOctals(child)
 	}
 }
 
-// syntaxError returns the errors of the YAML parser, one per line. They name the line in the file.
+// syntaxError formats the errors of the YAML parser, one per line. Each of them includes its line number in the file.
 func syntaxError(err error) error {
 	if e := (*yaml.TypeError)(nil); errors.As(err, &e) {
 		return errors.New(strings.Join(e.Errors, "\n"))

@@ -9,7 +9,7 @@ import (
 // withDays splits a duration into its sign, its days and the rest.
 var withDays = regexp.MustCompile(`^([+-]?)([0-9.]+)d([0-9.].*)?$`)
 
-// maxPart is the most that the days or the rest may be. It is 100 years, so that their sum cannot overflow.
+// maxPart limits both the days and the rest of a duration to 100 years, so that their sum cannot overflow.
 const maxPart = 36500 * 24 * time.Hour
 
 // Duration is like time.ParseDuration, but also accepts a leading number of days.

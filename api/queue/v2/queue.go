@@ -10,8 +10,8 @@ const DefaultPriority = 100
 // Unlimited is the value of a quota or limit that does not restrict the queue.
 const Unlimited = -1
 
-// Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues,
-// and their resources count in all ancestors.
+// Queue is a share of the cluster's resources. Queues form a tree through spec.parentQueue. Workloads run in leaf
+// queues, and the resources that they use also count toward every ancestor of their queue.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -48,12 +48,12 @@ type QueueList struct {
 
 // QueueSpec is the configuration of a queue.
 type QueueSpec struct {
-	// DisplayName is a name for user interfaces.
+	// DisplayName is the name that user interfaces show for the queue.
 	//
 	// +kubebuilder:validation:MaxLength=253
 	DisplayName string `json:"displayName,omitempty"`
 
-	// ParentQueue is the name of the parent queue. Empty for a root queue.
+	// ParentQueue is the name of the parent queue. It is empty for a root queue.
 	//
 	// +kubebuilder:validation:MaxLength=253
 	ParentQueue string `json:"parentQueue,omitempty"`
@@ -63,21 +63,21 @@ type QueueSpec struct {
 	// +required
 	Resources *QueueResources `json:"resources,omitempty"`
 
-	// Priority orders sibling queues. The queue with the highest priority gets unused resources first, is scheduled
-	// first, and is reclaimed from last. Default: 100.
+	// Priority determines the order of sibling queues. The queue with the highest priority is the first to get unused
+	// resources and to be scheduled, and the last to have its resources reclaimed. Default: 100.
 	Priority *int `json:"priority,omitempty"`
 
-	// PreemptMinRuntime is how long a workload runs before workloads of the same queue with a higher priority may
-	// preempt it, such as 10m. It does not protect elastic pods. Default: inherited, or 0s.
+	// PreemptMinRuntime is how long a workload must have run before a workload with a higher priority in the same queue
+	// may preempt it, such as 10m. It does not protect elastic pods. Default: inherited, or 0s.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Pattern=`^(0|([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+)$`
 	PreemptMinRuntime *metav1.Duration `json:"preemptMinRuntime,omitempty"`
 
-	// ReclaimMinRuntime is how long a workload runs before other queues may reclaim its resources, such as 10m. It does
-	// not protect elastic pods. A value on the level of the tree where two queues compete takes precedence. Default:
-	// inherited, or 0s.
+	// ReclaimMinRuntime is how long a workload must have run before another queue may reclaim its resources, such as
+	// 10m. It does not protect elastic pods. If several ancestors set it, the value at the level of the tree where the
+	// two queues compete takes precedence. Default: inherited, or 0s.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
@@ -85,7 +85,7 @@ type QueueSpec struct {
 	ReclaimMinRuntime *metav1.Duration `json:"reclaimMinRuntime,omitempty"`
 }
 
-// EffectivePriority returns the priority of the queue, with DefaultPriority if it has none.
+// EffectivePriority returns the priority of the queue, or DefaultPriority if it is not set.
 func (s *QueueSpec) EffectivePriority() int {
 	if s.Priority == nil {
 		return DefaultPriority
@@ -93,31 +93,33 @@ func (s *QueueSpec) EffectivePriority() int {
 	return *s.Priority
 }
 
-// QueueResources are the quotas and limits of a queue by resource.
+// QueueResources are the quotas and limits of a queue for each resource.
 type QueueResources struct {
-	// GPU is in devices. Fractions are allowed.
+	// GPU is measured in devices. Fractions are allowed.
 	GPU QueueResource `json:"gpu,omitempty,omitzero"`
 
-	// CPU is in millicores: 1000 is one core.
+	// CPU is measured in millicores, so 1000 is one core.
 	CPU QueueResource `json:"cpu,omitempty,omitzero"`
 
-	// Memory is in megabytes (10^6 bytes): 1000 is one gigabyte.
+	// Memory is measured in megabytes (10^6 bytes), so 1000 is one gigabyte.
 	Memory QueueResource `json:"memory,omitempty,omitzero"`
 }
 
-// QueueResource is the quota and limit of a queue for one resource. Absent fields are 0.
+// QueueResource is the quota and limit of a queue for one resource. Fields that are omitted are 0.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.quota) || self.quota == -1.0 || self.quota >= 0.0",fieldPath=".quota",message="must be 0 or more, or -1 for unlimited"
 // +kubebuilder:validation:XValidation:rule="!has(self.limit) || self.limit == -1.0 || self.limit >= 0.0",fieldPath=".limit",message="must be 0 or more, or -1 for unlimited"
 type QueueResource struct {
-	// Quota is guaranteed to the queue: other queues do not reclaim it. -1 is unlimited.
+	// Quota is the amount that is guaranteed to the queue. Other queues cannot reclaim it. Use -1 for an unlimited
+	// quota.
 	Quota float64 `json:"quota,omitempty"`
 
-	// OverQuotaWeight is the weight by which unused resources are shared among sibling queues with the same priority.
+	// OverQuotaWeight determines the queue's share of unused resources. Sibling queues with the same priority divide
+	// them in proportion to their weights.
 	//
 	// +kubebuilder:validation:Minimum=0
 	OverQuotaWeight float64 `json:"overQuotaWeight,omitempty"`
 
-	// Limit is the maximum for the queue and its descendants. -1 is unlimited.
+	// Limit is the most that the queue and its descendants may use together. Use -1 for no limit.
 	Limit float64 `json:"limit,omitempty"`
 }

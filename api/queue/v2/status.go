@@ -11,22 +11,22 @@ import (
 type QueueConditionType string
 
 const (
-	// QueueOrphan is True if the parent queue does not exist or the parents form a cycle. Workloads of the queue are
-	// not scheduled.
+	// QueueOrphan is True if the parent queue does not exist, or if the parents form a cycle. Workloads in such a queue
+	// are not scheduled.
 	QueueOrphan QueueConditionType = "Orphan"
 
 	// QueueOverQuota is True while the queue uses more than its quota of a resource.
 	QueueOverQuota QueueConditionType = "OverQuota"
 
-	// QueueOverBudget is True if the queue has spent its monthly budget, or will before the month ends. Only queues with
-	// such a budget have it.
+	// QueueOverBudget is True if the queue has spent its monthly budget, or is expected to spend it before the month
+	// ends. Only queues with a monthly budget have this condition.
 	QueueOverBudget QueueConditionType = "OverBudget"
 
-	// QueueActive is True while workloads of the queue are scheduled. Otherwise its reason says why not.
+	// QueueActive is True while capmgr schedules the workloads in the queue. If it is False, its reason explains why.
 	QueueActive QueueConditionType = "Active"
 )
 
-// QueueStatus is the resource usage of a queue and its descendants. Unlike in the spec, resources are Kubernetes
+// QueueStatus is the resource usage of a queue and its descendants. Unlike the spec, it gives amounts as Kubernetes
 // quantities.
 type QueueStatus struct {
 	// +kubebuilder:validation:MaxItems=32
@@ -50,14 +50,14 @@ type QueueStatus struct {
 	Requested corev1.ResourceList `json:"requested,omitempty"`
 }
 
-// QueueCondition is a condition of a queue. It has the fields of KAI Scheduler, not those of metav1.Condition.
+// QueueCondition is a condition of a queue. Its fields match KAI Scheduler's type, which differs from metav1.Condition.
 type QueueCondition struct {
 	Type QueueConditionType `json:"type"`
 	// +kubebuilder:validation:Enum="True";"False";Unknown
 	Status corev1.ConditionStatus `json:"status"`
-	// LastProbeTime is not set by capmgr, because it would change the status in each cycle.
+	// LastProbeTime is not set by capmgr, because the status would then change in every scheduling cycle.
 	LastProbeTime metav1.Time `json:"lastProbeTime,omitempty,omitzero"`
-	// LastTransitionTime is when Status changed.
+	// LastTransitionTime is the time at which Status last changed.
 	LastTransitionTime metav1.Time `json:"lastTransitionTime,omitempty,omitzero"`
 	// +kubebuilder:validation:MaxLength=1024
 	Reason string `json:"reason,omitempty"`
