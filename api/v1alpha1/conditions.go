@@ -65,11 +65,13 @@ const (
 	// new request for the new pods.
 	ReasonPodsReplaced = "PodsReplaced"
 
-	// ReasonGangGone means that the gang's owner was deleted or suspended, or has finished.
+	// ReasonGangGone means that the CapacityRequest was deleted, for example together with the gang's owner, while an
+	// external autoscaler was adding the nodes.
 	ReasonGangGone = "GangGone"
 	// ReasonGangPlaced means that the gang runs on the nodes.
 	ReasonGangPlaced = "GangPlaced"
-	// ReasonNotNeeded means that the gang was scheduled on other nodes.
+	// ReasonNotNeeded means that the gang will not use the nodes, for example because it no longer exists, cannot
+	// start, or no longer fits.
 	ReasonNotNeeded = "NotNeeded"
 	// ReasonNodesReturned means that all instances of a failed request are terminated.
 	ReasonNodesReturned = "NodesReturned"
