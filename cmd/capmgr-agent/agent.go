@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/gpu/agent/deviceplugin"
 )
 
-// run runs the agent with the flags of the command line until the context ends.
+// run parses the command line and runs the agent until the context ends.
 func run(ctx context.Context) error {
 	var gpus fakeGPUs
 	flag.IntVar(&gpus.count, "fake-gpus", 0,
@@ -48,7 +48,7 @@ func run(ctx context.Context) error {
 			return gpus.watch(ctx, log, func(list []deviceplugin.GPU) {
 				plugin.SetGPUs(list)
 				if reporter != nil {
-					reporter.report(gpus.reportOf(list))
+					reporter.report(gpus.toReport(list))
 				}
 			})
 		})

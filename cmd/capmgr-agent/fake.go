@@ -19,17 +19,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/gpu/agent/deviceplugin"
 )
 
-// fakeMemory is the memory of a fake GPU in bytes. It is the same as an A10G has.
+// fakeMemory is the memory of a fake GPU in bytes. It matches an A10G.
 const fakeMemory = 23028 << 20
 
-// fakeGPUs are GPUs that do not exist.
+// fakeGPUs describes the simulated GPUs that the agent announces to the kubelet.
 type fakeGPUs struct {
 	count      int
 	product    string
 	healthFile string // healthFile is empty if all GPUs stay healthy.
 }
 
-// watch calls set with the GPUs, and again after each change of their health, until the context ends.
+// watch calls set with the list of GPUs, and calls it again whenever their health changes, until the context ends.
 func (f *fakeGPUs) watch(ctx context.Context, log *slog.Logger, set func([]deviceplugin.GPU)) error {
 	if f.healthFile == "" {
 		set(f.list(nil))
@@ -79,8 +79,8 @@ func (f *fakeGPUs) list(unhealthy []string) (gpus []deviceplugin.GPU) {
 	return gpus
 }
 
-// reportOf converts a list of GPUs to a GPUNode report.
-func (f *fakeGPUs) reportOf(list []deviceplugin.GPU) (report v1alpha1.GPUNodeReport) {
+// toReport converts a list of GPUs to a GPUNode report.
+func (f *fakeGPUs) toReport(list []deviceplugin.GPU) (report v1alpha1.GPUNodeReport) {
 	for _, g := range list {
 		gpu := v1alpha1.GPU{
 			UUID:   g.UUID,

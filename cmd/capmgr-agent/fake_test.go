@@ -31,7 +31,7 @@ func TestHealthFile(t *testing.T) {
 	}
 	check(true, true)
 
-	// A file that is written in place would be read twice, once when it is empty.
+	// Replace the file atomically. If it were written in place, the watcher could also read it while it is still empty.
 	if err := os.WriteFile(file+".new", []byte("GPU-NVIDIA-A10G-1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,7 @@
-// Command capmgr-agent runs on GPU nodes. It reports their GPUs on a GPUNode: which there are, which are unhealthy, and
-// which pods use them.
+// Command capmgr-agent runs on each GPU node and writes a report to the node's GPUNode object. The report lists the
+// GPUs, their health, and the pods that use them.
 //
-// On nodes without GPUs, it can announce GPUs that do not exist, so that pods which request them run there:
+// On a node without GPUs, the agent can announce fake GPUs, so that pods that request GPUs can run there:
 //
 //	capmgr-agent --fake-gpus 4 --fake-product NVIDIA-A10G
 package main

@@ -25,7 +25,7 @@ func watchGPUs(ctx context.Context, proc string, r *reporter, log *slog.Logger) 
 	if err != nil {
 		return fmt.Errorf("identify the boot of the node: %w", err)
 	}
-	last, err := r.last(ctx)
+	last, err := r.lastReport(ctx)
 	if err != nil { // This happens only when the context has ended, which is a normal shutdown.
 		return nil //nolint:nilerr // see above
 	}
@@ -34,9 +34,9 @@ func watchGPUs(ctx context.Context, proc string, r *reporter, log *slog.Logger) 
 	return nil
 }
 
-// last returns the report that is stored on the GPUNode, or nil if there is none. It retries until the API server answers, and fails only
+// lastReport returns the report that is stored on the GPUNode, or nil if there is none. It retries until the API server answers, and fails only
 // if the context ends. It must be called before the first new report is written.
-func (r *reporter) last(ctx context.Context) (*v1alpha1.GPUNodeReport, error) {
+func (r *reporter) lastReport(ctx context.Context) (*v1alpha1.GPUNodeReport, error) {
 	for {
 		object := &v1alpha1.GPUNode{}
 		err := r.client.Get(ctx, client.ObjectKey{Name: r.node}, object)

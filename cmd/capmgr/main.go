@@ -1,5 +1,5 @@
-// Command capmgr is a gang scheduler and GPU node autoscaler for Ray on Kubernetes. Installed as kubectl-capmgr, it is
-// a kubectl plugin.
+// Command capmgr is a gang scheduler and GPU node autoscaler for Ray on Kubernetes. If it is installed under the name
+// kubectl-capmgr, it works as a kubectl plugin.
 package main
 
 import (

@@ -1,4 +1,5 @@
-// Command kubectl-capmgr is a kubectl plugin with the commands of capmgr for users. It is much smaller than capmgr.
+// Command kubectl-capmgr is a kubectl plugin. It contains only the capmgr commands that ordinary users need, so it is
+// much smaller than the capmgr binary.
 package main
 
 import "github.com/capmgr/capmgr/pkg/cli"
