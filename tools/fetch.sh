@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# Finds the control plane for the demo and the tests without compiling it, and links it into _output/bin. It takes the first of
+# Finds a prebuilt control plane for the demo and the tests, and links it into _output/bin. It uses the first source
+# that is available:
 #
 #   1. programs of a supported version in KUBEBUILDER_ASSETS or the PATH,
 #   2. the official release for Linux, with its checksum from the changelog of Kubernetes (kubernetes.sha512),
 #   3. the packages of conda-forge, if micromamba, mamba or conda is installed.
 #
-# `tools/build.sh demo` compiles what is still missing. KUBERNETES_MIRROR replaces https://dl.k8s.io.
+# `tools/build.sh demo` compiles any program that is still missing. Set KUBERNETES_MIRROR to download from a server
+# other than https://dl.k8s.io.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
@@ -15,7 +17,7 @@ output=$(cd -- "$output" && pwd)
 oldest=34 newest=37
 kubernetes=(kube-apiserver kube-controller-manager kubectl)
 
-# minor PROGRAM prints the minor version of a program of Kubernetes, or nothing.
+# minor PROGRAM prints the minor version of a Kubernetes program, or nothing if it cannot be determined.
 minor() {
   { "$1" --version || "$1" version --client || true; } 2>/dev/null |
     sed -n -E 's/^(Kubernetes|Client Version:) v1\.([0-9]+).*/\2/p'
@@ -26,14 +28,16 @@ has() {
   for name; do [[ -x $output/bin/$name ]] || return 1; done
 }
 
-# Without its stamp, tools/build.sh replaces the link by the newest supported version.
+# link PATH links a program into _output/bin. It removes the program's stamp, so that tools/build.sh later replaces the
+# link with the newest supported version.
 link() {
   rm -f "$output/stamps/${1##*/}"
   [[ $1 -ef $output/bin/${1##*/} ]] || ln -sf "$(realpath "$1")" "$output/bin/${1##*/}"
   echo "${1##*/}: using $1"
 }
 
-# take DIRECTORIES links what is missing. Both servers must have the same version.
+# take DIRECTORIES links the missing programs from a colon-separated list of directories. The API server and the
+# controller manager must have the same minor version.
 take() {
   local name path version paths=() versions=()
   if ! has etcd && path=$(PATH=$1 type -P etcd) && [[ $("$path" --version) == 'etcd Version: 3.'[5-9]* ]]; then

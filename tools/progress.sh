@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a go command that compiles, and reports how far it is every 15 seconds. A quick build prints nothing.
+# Runs a go command that compiles packages, and reports its progress every 15 seconds. A quick build prints nothing.
 #
 #   tools/progress.sh NAME COMMAND ARGUMENTS...
 #

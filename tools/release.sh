@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds what a release consists of into _output/release: capmgr and its kubectl plugin for each platform, the manifest of the plugin
-# for krew, the container image, the chart, the manifests and their checksums.
+# Builds all files of a release into _output/release: capmgr and its kubectl plugin for each platform, the plugin's krew
+# manifest, the container images, the chart, the manifests, and the checksums.
 #
 #   tools/release.sh v1.2.3
 #   PLATFORMS='linux/amd64' tools/release.sh v1.2.3   builds for some platforms only
@@ -12,7 +12,8 @@ if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]]; then
   echo "usage: tools/release.sh vMAJOR.MINOR.PATCH" >&2
   exit 2
 fi
-# The chart and deploy/capmgr.yaml of the checkout are what is released, so that they name its images.
+# The chart and deploy/capmgr.yaml are released exactly as they are checked in, so they must already refer to this
+# version's images.
 chart=$(awk '$1 == "version:" { print $2 }' deploy/chart/Chart.yaml)
 if [[ $version != "v$chart" ]]; then
   echo "deploy/chart/Chart.yaml has version $chart: set version and appVersion for $version, and run make generate" >&2
@@ -55,12 +56,12 @@ for platform in $platforms; do
     cp LICENSE "$dir"
     files=("$program" LICENSE)
     if [[ $program == kubectl-capmgr ]]; then
-      # A script, because krew does not unpack links.
+      # This is a script rather than a link, because krew does not unpack links.
       printf '#!/bin/sh\nexec kubectl capmgr __complete "$@" 2>/dev/null\n' >"$dir/kubectl_complete-capmgr"
       chmod +x "$dir/kubectl_complete-capmgr"
       files+=(kubectl_complete-capmgr)
     fi
-    # The same commit gives the same archive.
+    # Fix the order, owners and times, so that the same commit always produces the same archive.
     tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$(git log -1 --format=%ct)" -C "$dir" -cf - "${files[@]}" |
       gzip -n >"$out/$archive"
     rm -r "$dir"

@@ -29,7 +29,7 @@ func TestAlerts(t *testing.T) {
 	if len(errs) > 0 {
 		t.Fatal(errs)
 	}
-	exported := metrics(t)
+	exported := documentedMetrics(t)
 	for _, group := range groups.Groups {
 		for _, rule := range group.Rules {
 			t.Run(rule.Alert, func(t *testing.T) { checkExpression(t, exported, rule.Expr) })
@@ -51,19 +51,19 @@ func TestDashboard(t *testing.T) {
 	if err := json.Unmarshal(text, &dashboard); err != nil {
 		t.Fatal(err)
 	}
-	exported := metrics(t)
+	exported := documentedMetrics(t)
 	for _, panel := range dashboard.Panels {
 		t.Run(panel.Title, func(t *testing.T) {
 			for _, target := range panel.Targets {
-				// Grafana replaces its variables by durations.
+				// Grafana replaces these variables with durations.
 				checkExpression(t, exported, strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m").Replace(target.Expr))
 			}
 		})
 	}
 }
 
-// metrics returns the labels of the time series in docs/metrics.md, by name.
-func metrics(t *testing.T) map[string][]string {
+// documentedMetrics returns the label names of each time series in docs/metrics.md.
+func documentedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/metrics.md")
 	if err != nil {
@@ -86,7 +86,8 @@ func metrics(t *testing.T) map[string][]string {
 	return series
 }
 
-// checkExpression checks that the metrics of an expression are exported, and with the labels that it matches.
+// checkExpression checks that capmgr exports every metric in an expression, with all the labels that the expression
+// matches on.
 func checkExpression(t *testing.T, exported map[string][]string, text string) {
 	t.Helper()
 	expression, err := promQL.ParseExpr(text)

@@ -1,4 +1,4 @@
-// Prometheus' own libraries, apart from the product's go.mod: only a test of the alerts needs them.
+// Only the test of the alerts needs Prometheus' libraries, so they are kept out of the main go.mod.
 module github.com/capmgr/capmgr/tools/alerts
 
 go 1.26.7

@@ -1,4 +1,4 @@
-// The Go team's comparison of APIs, apart from the product's go.mod: only a test in test/conformance/releases needs it.
+// Only a test in test/conformance/releases needs the Go team's API comparison, so it is kept out of the main go.mod.
 module github.com/capmgr/capmgr/tools/apidiff
 
 go 1.26.0

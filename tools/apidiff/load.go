@@ -23,12 +23,12 @@ import (
 
 const module = "github.com/capmgr/capmgr"
 
-// loader checks the types of the packages in a record. All other packages come from the current go.mod.
+// loader type-checks the packages in a record. It imports all other packages in the versions of the current go.mod.
 type loader struct {
 	positions *token.FileSet
-	files     map[string][]*ast.File // by import path
+	files     map[string][]*ast.File // files holds the recorded files by import path.
 	checked   map[string]*types.Package
-	exports   map[string]string // the files with the export data of other packages, by import path
+	exports   map[string]string // exports maps each other package to the file with its export data.
 	others    types.Importer
 }
 
@@ -76,7 +76,8 @@ func load(file string) (*apidiff.Module, error) {
 	return m, nil
 }
 
-// compile returns the files with the export data of packages. They are in the build cache once capmgr has been built.
+// compile returns the export data file of each package. Once capmgr has been built, these files are already in the
+// build cache.
 func compile(packages []string) (map[string]string, error) {
 	args := append([]string{"list", "-e", "-export", "-f={{.ImportPath}} {{.Export}}"}, packages...)
 	cmd := exec.CommandContext(context.Background(), "go", args...)
@@ -103,8 +104,8 @@ func (l *loader) Import(name string) (p *types.Package, err error) {
 		l.checked[name], err = config.Check(name, l.positions, l.files[name], nil)
 		return l.checked[name], err
 	case l.exports[name] == "":
-		// A dependency that only function bodies used may have left go.mod since the release. If a declaration uses
-		// it, checking the types fails.
+		// A dependency that was used only in function bodies may have been removed from go.mod since the release, so an
+		// empty package stands in for it. If a declaration does use it, type checking fails.
 		p = types.NewPackage(name, path.Base(name))
 		p.MarkComplete()
 		return p, nil

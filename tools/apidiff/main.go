@@ -1,11 +1,12 @@
-// Apidiff finds changes of the Go packages in api that break programs which import them. TestGoAPI in test/conformance/releases
-// runs it, in the root directory of the repository:
+// Command apidiff finds changes in the api packages that would break programs that import them. TestGoAPI in
+// test/conformance/releases runs it from the root of the repository:
 //
 //	apidiff record            prints the declarations of the packages
 //	apidiff compare OLD NEW   prints the incompatible changes between two such records
 //
-// A record is source code without comments and function bodies. Unlike the export data of the compiler, it can be
-// reviewed, and every later version of Go can read it. Unlike a commit, it is also there in a copy without history.
+// A record is the source code without comments and function bodies. Unlike the compiler's export data, it can be
+// reviewed, and every later version of Go can read it. Unlike an old commit, it is also available in a checkout without
+// history.
 package main
 
 import (
@@ -68,7 +69,7 @@ func declarations(path string) ([]byte, error) {
 	}
 	for _, declaration := range file.Decls {
 		if f, ok := declaration.(*ast.FuncDecl); ok {
-			f.Body = &ast.BlockStmt{} // generic functions must have one
+			f.Body = &ast.BlockStmt{} // Generic functions must have a body, even an empty one.
 		}
 	}
 	var text bytes.Buffer

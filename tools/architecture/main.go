@@ -2,8 +2,8 @@
 //
 //	go run ./tools/architecture >docs/imports.svg
 //
-// Each package has a row and a column. A dot means that the package of the row imports the package of the column.
-// Packages follow those that they import, so that all dots are below the diagonal.
+// Each package has a row and a column. A dot means that the row's package imports the column's package. Every package
+// comes after the packages that it imports, so all dots are below the diagonal.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 
 const module = "github.com/capmgr/capmgr/"
 
-// goPackage is what `go list` prints of a package.
+// goPackage holds the fields that `go list` prints for a package.
 type goPackage struct {
 	ImportPath string
 	Imports    []string
@@ -37,7 +37,7 @@ func main() {
 	fmt.Print(draw(packages))
 }
 
-// listPackages returns the packages of the manager, each after those that it imports.
+// listPackages returns capmgr's packages, sorted so that each comes after the packages that it imports.
 func listPackages(ctx context.Context) ([]goPackage, error) {
 	cmd := exec.CommandContext(ctx, "go", "list", "-json=ImportPath,Imports", "./api/...", "./pkg/...", "./cmd/...")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH=amd64", "GOWORK=off")
@@ -78,15 +78,15 @@ func listPackages(ctx context.Context) ([]goPackage, error) {
 }
 
 const (
-	cell   = 24  // width and height of a cell
-	names  = 220 // width of the names of the rows, and height of those of the columns
+	cell   = 24  // cell is the width and height of a cell.
+	names  = 220 // names is the space for the row names on the left and the column names at the top.
 	margin = 20
 	style  = `text{font:13px ui-monospace,Menlo,Consolas,monospace;fill:#1f2933}` +
 		`.page{fill:#fff}.grid{stroke:#cbd2d9}.self{fill:#cbd2d9}.import{fill:#127fbf}` +
 		`@media(prefers-color-scheme:dark){text{fill:#e4e7eb}.page{fill:#14191f}.grid{stroke:#3e4c59}.self{fill:#3e4c59}.import{fill:#40c3f7}}`
 )
 
-// draw returns the import graph as SVG, with an element in each line.
+// draw returns the import graph as SVG, with one element per line.
 func draw(packages []goPackage) string {
 	var out strings.Builder
 	put := func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }

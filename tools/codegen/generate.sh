@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Generates the deep copies and CustomResourceDefinitions of the API types, the client of Ray's autoscaler API, the manifests for
-# those who do not use Helm, and the reference parts of the documentation. The go.mod in this directory pins the generators.
+# Generates the deep copy functions and CustomResourceDefinitions of the API types, the client for Ray's autoscaler API,
+# the manifests for installing without Helm, and the reference parts of the documentation. The go.mod in this directory
+# pins the generators.
 #
-# Each input has one generator, and none can read the input of another: controller-gen for API types, protoc-gen-go for
-# Ray's protocol, Helm for the chart, and docgen for labels, metrics and the configuration file, which is not a CRD.
+# Each kind of input needs its own generator: controller-gen for the API types, protoc-gen-go for Ray's protocol, Helm
+# for the chart, and docgen for labels, metrics and the configuration file, which is not a CRD.
 set -euo pipefail
 
 here=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)

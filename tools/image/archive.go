@@ -22,15 +22,15 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// writeOCI writes all platforms as an OCI image layout in a tar archive.
+// writeOCI writes the images for all platforms to a tar archive, as an OCI image layout.
 func writeOCI(path string, index v1.ImageIndex, created time.Time) error {
 	dir, err := os.MkdirTemp("", "capmgr-image-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	// The layout has an index of its own. With the index of the image as its only entry, tools copy all platforms, and
-	// keep the digest.
+	// The layout has its own index. If the image's index is the only entry in it, tools copy all platforms and preserve
+	// the digest.
 	if _, err := layout.Write(dir, mutate.AppendManifests(empty.Index, mutate.IndexAddendum{Add: index})); err != nil {
 		return err
 	}
@@ -54,9 +54,9 @@ func writeOCI(path string, index v1.ImageIndex, created time.Time) error {
 	return os.WriteFile(path, archive, 0o644) //nolint:gosec // the image is public
 }
 
-// writeDocker writes the platform of this machine, or of its virtual machine for containers, as docker save does.
+// writeDocker writes the Linux image for this machine's architecture, in the format of docker save.
 func writeDocker(file, program string, index v1.ImageIndex) error {
-	tag, err := name.NewTag(program + ":dev") // as in deploy/kind
+	tag, err := name.NewTag(program + ":dev") // deploy/kind expects this tag.
 	if err != nil {
 		return err
 	}
@@ -78,8 +78,9 @@ type file struct {
 	content []byte
 }
 
-// pack returns a tar archive. All files have the same time and belong to root, so that it does not depend on the
-// machine. Directories are listed, because Docker may create missing ones so that only root can open them.
+// pack returns a tar archive. All files have the same modification time and belong to root, so that the archive is the
+// same on every machine. It includes entries for directories, because Docker might otherwise create them with
+// permissions for root only.
 func pack(files []file, modified time.Time) ([]byte, error) {
 	directories := map[string]bool{}
 	for _, f := range files {

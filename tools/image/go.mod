@@ -1,4 +1,4 @@
-// The container image of capmgr is built apart from the product's go.mod: only this program needs the libraries.
+// Only the program that builds the container image needs these libraries, so they are kept out of the main go.mod.
 module github.com/capmgr/capmgr/tools/image
 
 go 1.26.0

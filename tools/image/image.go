@@ -20,7 +20,7 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// release is what the image says about its source code.
+// release identifies the source code from which the image was built.
 type release struct {
 	version, revision string
 	created           time.Time
@@ -30,7 +30,7 @@ type release struct {
 type binary struct {
 	content   []byte
 	info      *debug.BuildInfo
-	libraries []file // that it needs
+	libraries []file // libraries are the shared libraries that the program needs.
 }
 
 func readBinary(path string) (*binary, error) {
@@ -42,11 +42,11 @@ func readBinary(path string) (*binary, error) {
 	if err != nil {
 		return nil, err
 	}
-	libraries, err := librariesOf(content)
+	libraries, err := requiredLibraries(content)
 	return &binary{content, info, libraries}, err
 }
 
-// name is that of the program.
+// name returns the name of the program.
 func (b *binary) name() string { return path.Base(b.info.Path) }
 
 func (b *binary) platform() *v1.Platform {
@@ -62,7 +62,7 @@ func (b *binary) platform() *v1.Platform {
 	return &p
 }
 
-// newIndex returns an image for the platforms of all binaries.
+// newIndex returns a multi-platform image with one entry for each binary.
 func newIndex(r release, binaries []*binary) (v1.ImageIndex, error) {
 	index := v1.ImageIndex(empty.Index)
 	for _, b := range binaries {
@@ -78,11 +78,11 @@ func newIndex(r release, binaries []*binary) (v1.ImageIndex, error) {
 	return index, nil
 }
 
-// untyped is an image without an artifact type in the index. The type is optional, and skopeo loses it when it copies
-// the image, which changes the digest.
+// untyped hides the artifact type of an image from the index. The type is optional, and skopeo drops it when it copies
+// the image, which would change the digest.
 type untyped struct{ v1.Image }
 
-// ArtifactType returns no type.
+// ArtifactType returns an empty type.
 func (untyped) ArtifactType() (string, error) { return "", nil }
 
 func newImage(r release, b *binary) (v1.Image, error) {
@@ -135,8 +135,8 @@ func newImage(r release, b *binary) (v1.Image, error) {
 	})
 }
 
-// certificates returns the root certificates that Mozilla trusts, for connections to AWS. Mozilla trusts some of them
-// only for older certificates. A file cannot say that, so these are left out.
+// certificates returns the root certificates that Mozilla trusts, which are needed to connect to AWS. Mozilla trusts
+// some roots only for older certificates. A PEM file cannot express that restriction, so these roots are left out.
 func certificates() []byte {
 	var text bytes.Buffer
 	for root := range bundle.Roots() {

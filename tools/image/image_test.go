@@ -200,7 +200,7 @@ func writeArchives(t *testing.T) (dir string) {
 	return dir
 }
 
-// TestLibraries packs the test itself, which the race detector links with the C library.
+// TestLibraries packs the test binary itself, which is linked with the C library when the race detector is on.
 func TestLibraries(t *testing.T) {
 	path, err := os.Executable()
 	if err != nil {

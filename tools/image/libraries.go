@@ -9,11 +9,13 @@ import (
 	"strings"
 )
 
-// cLibrary has the parts of the C library that NVIDIA's driver needs. A binary with cgo can load it.
+// cLibrary lists the parts of the C library that NVIDIA's driver needs. A binary that is built with cgo can load that
+// driver.
 var cLibrary = []string{"libc.so.6", "libdl.so.2", "libm.so.6", "libpthread.so.0", "librt.so.1"}
 
-// librariesOf returns the C library of this machine if a binary needs it, and nothing if the binary is static.
-func librariesOf(content []byte) ([]file, error) {
+// requiredLibraries returns the files of this machine's C library if the binary is dynamically linked, and nothing if
+// it is static.
+func requiredLibraries(content []byte) ([]file, error) {
 	executable, err := elf.NewFile(bytes.NewReader(content))
 	if err != nil {
 		return nil, fmt.Errorf("parse the binary: %w", err)
@@ -31,9 +33,9 @@ func librariesOf(content []byte) ([]file, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the binary needs the C library of its platform: %w", err)
 	}
-	sources := map[string]string{linker: target} // by path in the image
+	sources := map[string]string{linker: target} // The key is the path in the image.
 	for _, name := range cLibrary {
-		path := filepath.Join(filepath.Dir(target), name) // where the linker looks for them
+		path := filepath.Join(filepath.Dir(target), name) // The dynamic linker looks for the libraries here.
 		sources[path] = path
 	}
 	var files []file

@@ -2,7 +2,8 @@
 //
 //	image -version VERSION -revision COMMIT -created SECONDS -oci FILE -docker FILE BINARY...
 //
-// Each binary is for another platform. It prints the digest, which only depends on the binaries and the arguments.
+// Pass one binary for each platform. The command prints the digest of the image, which depends only on the binaries and
+// the arguments.
 //
 // ko is not used because it needs a base image from a registry or a Docker daemon, and moves the program to /ko-app,
 // which would break the commands that name its path. This program uses ko's library, go-containerregistry.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// sbom is a software bill of materials in the format CycloneDX.
+// sbom is a software bill of materials in CycloneDX format.
 type sbom struct {
 	Format      string      `json:"bomFormat"`
 	SpecVersion string      `json:"specVersion"`

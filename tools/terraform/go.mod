@@ -1,5 +1,5 @@
-// A provider for Terraform that only has the schema of hashicorp/aws, to check deploy/eks/terraform without AWS and without the
-// registry of Terraform.
+// This module contains a Terraform provider that has only the schema of hashicorp/aws. With it, deploy/eks/terraform
+// can be checked without access to AWS or the Terraform registry.
 module github.com/capmgr/capmgr/tools/terraform
 
 go 1.26.0

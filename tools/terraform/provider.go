@@ -1,5 +1,5 @@
-// Package terraform checks deploy/eks/terraform with Terraform itself. Terraform asks the provider of this package only
-// for the schema: `terraform validate` needs nothing else, and `terraform test` invents the other answers.
+// Package terraform checks deploy/eks/terraform with Terraform itself. The provider in this package only has to supply
+// the schema, because `terraform validate` needs nothing else and `terraform test` mocks all other responses.
 package terraform
 
 import (
@@ -10,7 +10,7 @@ import (
 
 // provider implements the calls that Terraform makes for mocked providers.
 type provider struct {
-	tfprotov5.ProviderServer // nil: any other call is an error
+	tfprotov5.ProviderServer // It is nil, so any other call fails.
 }
 
 func (provider) GetProviderSchema(
@@ -18,8 +18,8 @@ func (provider) GetProviderSchema(
 ) (*tfprotov5.GetProviderSchemaResponse, error) {
 	return &tfprotov5.GetProviderSchemaResponse{
 		Provider:          &tfprotov5.Schema{Block: schema{optional: "region"}.block()},
-		ResourceSchemas:   protocol(resources),
-		DataSourceSchemas: protocol(dataSources),
+		ResourceSchemas:   toProtocol(resources),
+		DataSourceSchemas: toProtocol(dataSources),
 	}, nil
 }
 

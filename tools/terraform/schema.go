@@ -7,7 +7,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 )
 
-// schema has names of arguments and attributes. They are strings unless a key of types follows.
+// schema lists arguments and attributes as space-separated names. A name can end in a colon and a key of types.
+// Otherwise, its type is string.
 type schema struct {
 	required, optional, computed string
 	blocks                       map[string]schema
@@ -29,8 +30,8 @@ func objects(field string) tftypes.Type {
 	return tftypes.List{ElementType: tftypes.Object{AttributeTypes: map[string]tftypes.Type{field: tftypes.String}}}
 }
 
-// resources are the resources that deploy/eks/terraform uses, with the arguments that it sets. Names and types are
-// those of hashicorp/aws 6.25. Look up an argument in the documentation of the provider before you add it here.
+// resources lists the resources that deploy/eks/terraform uses, with the arguments that it sets. The names and types
+// match hashicorp/aws 6.25. Before you add an argument here, look it up in the provider's documentation.
 var resources = map[string]schema{
 	"aws_autoscaling_group": {
 		required: "max_size:number min_size:number",
@@ -107,8 +108,8 @@ var dataSources = map[string]schema{
 	"aws_subnet":        {computed: "availability_zone tags:map"},
 }
 
-// protocol converts schemas to those of the protocol between Terraform and providers.
-func protocol(in map[string]schema) map[string]*tfprotov5.Schema {
+// toProtocol converts schemas to the types of Terraform's plugin protocol.
+func toProtocol(in map[string]schema) map[string]*tfprotov5.Schema {
 	out := map[string]*tfprotov5.Schema{}
 	for name, s := range in {
 		block := s.block()

@@ -11,7 +11,8 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tfprotov5/tf5server"
 )
 
-// TestMain is also the main function of the provider: Terraform starts this program under the name of the provider.
+// TestMain doubles as the main function of the provider, because Terraform starts this test binary under the provider's
+// name.
 func TestMain(m *testing.M) {
 	if os.Getenv("TF_PLUGIN_MAGIC_COOKIE") == "" {
 		os.Exit(m.Run())
@@ -42,7 +43,7 @@ func TestModule(t *testing.T) {
 	const module = "../../deploy/eks/terraform"
 	for _, c := range [][]string{
 		{module, "fmt", "-check", "-diff", "-recursive"},
-		{module, "get"}, // for the example
+		{module, "get"}, // The example needs its module installed.
 		{module, "validate"},
 		{module, "test"},
 	} {

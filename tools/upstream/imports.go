@@ -1,6 +1,7 @@
 //go:build tools
 
-// Package upstream keeps in go.mod what the suites import. test/conformance/upstream adds their files when it builds them.
+// Package upstream imports the dependencies of the upstream test suites, so that they stay in go.mod.
+// test/conformance/upstream adds the files of the suites when it builds them.
 package upstream
 
 import (

@@ -1,5 +1,5 @@
-// Command vulncheck reports known vulnerabilities of capmgr's dependencies that are not explained in explained. It
-// needs access to vuln.go.dev, or to another database whose URL is in VULNDB.
+// Command vulncheck reports known vulnerabilities in capmgr's dependencies, except for the findings that are listed in
+// explained. It needs access to vuln.go.dev, or to another database whose URL is set in VULNDB.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 	"golang.org/x/vuln/scan"
 )
 
-// explained has the findings that do not affect capmgr, with the reason.
+// explained lists the findings that do not affect capmgr, each with the reason.
 var explained = map[string]string{
 	"GO-2025-3521": "concerns kubelets with gitRepo volumes; capmgr uses the packages of kube-scheduler only",
 	"GO-2025-3547": "concerns kube-apiserver; capmgr uses the packages of kube-scheduler only",
@@ -56,10 +56,10 @@ func main() {
 
 var errUnreachable = errors.New("the vulnerability database cannot be reached")
 
-// vulnerabilities returns the IDs of those that govulncheck finds in code that capmgr calls.
+// vulnerabilities returns the IDs of the vulnerabilities that govulncheck finds in code that capmgr calls.
 func vulnerabilities(ctx context.Context) (ids []string, err error) {
 	database := cmp.Or(os.Getenv("VULNDB"), "https://vuln.go.dev")
-	if err := reach(ctx, database); err != nil {
+	if err := checkReachable(ctx, database); err != nil {
 		return nil, err
 	}
 	var out, problems bytes.Buffer
@@ -88,8 +88,8 @@ func vulnerabilities(ctx context.Context) (ids []string, err error) {
 	return ids, nil
 }
 
-// reach returns errUnreachable if a database on the network does not answer.
-func reach(ctx context.Context, database string) error {
+// checkReachable returns errUnreachable if the database is on the network and does not respond.
+func checkReachable(ctx context.Context, database string) error {
 	if strings.HasPrefix(database, "file://") {
 		return nil
 	}

@@ -13,22 +13,22 @@ import (
 
 type estimateRequest struct {
 	NodeGroups []nodeGroup
-	Gangs      [][][]*corev1.Pod // per gang, its groups of equal pods
+	Gangs      [][][]*corev1.Pod // Gangs lists, for each gang, its groups of identical pods.
 }
 
 type nodeGroup struct {
 	Template *corev1.Node
-	Price    float64 // of a node, in dollars per hour
+	Price    float64 // Price is the price of one node in dollars per hour.
 }
 
 type estimateResponse struct {
 	Nodes         int
-	Price         float64 // of all nodes, in dollars per hour
+	Price         float64 // Price is the price of all nodes in dollars per hour.
 	ProcessorTime time.Duration
 }
 
-// estimate sums up the cheapest nodes for each group of equal pods. Cluster Autoscaler's estimator answers for one node
-// group at a time and knows neither zones nor limits, so this is less than what capmgr decides.
+// estimate finds the cheapest nodes for each group of identical pods, and adds them up. Cluster Autoscaler's estimator
+// handles one node group at a time and ignores zones and limits, so it solves a simpler problem than capmgr does.
 func estimate(r estimateRequest) (out estimateResponse, err error) {
 	snapshot, err := newSnapshot(nil, nil)
 	if err != nil {

@@ -1,9 +1,10 @@
-// Yardstick answers with Cluster Autoscaler's own simulator, for comparison with capmgr's decisions.
+// Command yardstick runs Cluster Autoscaler's own simulator, so that its results can be compared with capmgr's
+// decisions.
 //
 //	yardstick estimate <gangs.json     finds the cheapest nodes for gangs of pods
 //
-// It is a program in a module of its own because Cluster Autoscaler 1.33 compiles only with the scheduler of Kubernetes
-// 1.33. Package test/bench/yardstick runs it, and has the same types.
+// It is a separate program in its own module, because Cluster Autoscaler 1.33 compiles only with the scheduler from
+// Kubernetes 1.33. The package test/bench/yardstick runs it, and declares the same types.
 package main
 
 import (
@@ -62,11 +63,11 @@ func newSnapshot(nodes []*corev1.Node, pods []*corev1.Pod) (*predicate.Predicate
 	return snapshot, nil
 }
 
-// processorTime returns what all threads of this process have used.
+// processorTime returns the processor time that all threads of this process have used.
 func processorTime() time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		return 0 // cannot fail for the process itself
+		return 0 // Getrusage cannot fail for the calling process.
 	}
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// fieldTables returns a table for a type and for each type that its fields have. Path is where the type stands in YAML.
+// fieldTables returns a table of the fields of a struct type, followed by a table for each nested struct type. path is
+// the position of the type in a YAML document.
 func (s *source) fieldTables(name, path string) string {
-	// A type may be used in several places: it has one table with all of them.
+	// A type that is used in several places gets a single table, whose heading lists all of its paths.
 	paths, order := map[string][]string{}, []string{}
 	s.visit(name, path, func(name, path string) {
 		if paths[name] == nil {
@@ -23,14 +24,14 @@ func (s *source) fieldTables(name, path string) string {
 		t, at := s.structs[name], title(paths[name])
 		if at != "" {
 			fmt.Fprintf(&out, "\n### %s\n", at)
-			if !trivial.MatchString(t.doc) {
+			if !trivialComment.MatchString(t.doc) {
 				fmt.Fprintf(&out, "\n%s\n", s.describe(name, t.doc))
 			}
 		}
 		out.WriteString("\n| field | type | meaning | default |\n|---|---|---|---|\n")
 		for _, f := range t.fields {
-			text, value := splitDefault(docOf(f.Doc), f)
-			for _, other := range t.fields { // comments use the names in Go
+			text, value := splitDefault(docText(f.Doc), f)
+			for _, other := range t.fields { // Replace the Go names of sibling fields with their YAML names.
 				if name := other.Names[0].Name; other != f && camelCase.MatchString(name) {
 					text = regexp.MustCompile(`\b`+name+`\b`).ReplaceAllString(text, jsonName(other))
 				}
@@ -44,10 +45,10 @@ func (s *source) fieldTables(name, path string) string {
 
 var camelCase = regexp.MustCompile(`[a-z][A-Z]`)
 
-// trivial are comments that say no more than the table of the parent.
-var trivial = regexp.MustCompile(`^\w+ (configures|names|is the configuration of) [^.]+\.$`)
+// trivialComment matches type comments that add nothing to the field's row in the parent table.
+var trivialComment = regexp.MustCompile(`^\w+ (configures|names|is the configuration of) [^.]+\.$`)
 
-// formatValue marks a default as code if it is a value.
+// formatValue formats a default as code if it is a literal value rather than a description.
 func (s *source) formatValue(value string) string {
 	if value == "" || strings.Contains(value, " ") ||
 		slices.Contains([]string{"required", "inherited", "disabled", "none"}, value) {
@@ -56,7 +57,8 @@ func (s *source) formatValue(value string) string {
 	return "`" + value + "`"
 }
 
-// visit calls use for a struct and for the structs of its fields, with their paths.
+// visit calls use for a struct and, recursively, for each struct among its fields. It passes the YAML path of each
+// struct.
 func (s *source) visit(name, path string, use func(name, path string)) {
 	t := s.structs[name]
 	if t == nil {
@@ -64,23 +66,24 @@ func (s *source) visit(name, path string, use func(name, path string)) {
 	}
 	use(name, path)
 	for _, f := range t.fields {
-		element, suffix := elementOf(f.Type)
+		element, suffix := elementType(f.Type)
 		s.visit(element, strings.TrimPrefix(path+"."+jsonName(f)+suffix, "."), use)
 	}
 }
 
-// elementOf returns the name of the type of a field or of its elements, and how the path of an element ends.
-func elementOf(e ast.Expr) (name, suffix string) {
+// elementType returns the type name of a field. For a list or a map, it returns the type name of the elements, and the
+// suffix that the path of an element has.
+func elementType(e ast.Expr) (name, suffix string) {
 	switch e := e.(type) {
 	case *ast.Ident:
 		return e.Name, ""
 	case *ast.StarExpr:
-		return elementOf(e.X)
+		return elementType(e.X)
 	case *ast.ArrayType:
-		name, _ := elementOf(e.Elt)
+		name, _ := elementType(e.Elt)
 		return name, "[]"
 	case *ast.MapType:
-		name, _ := elementOf(e.Value)
+		name, _ := elementType(e.Value)
 		return name, ".NAME"
 	case *ast.SelectorExpr:
 		return e.Sel.Name, ""
@@ -95,7 +98,7 @@ func title(paths []string) string {
 	return "`" + strings.Join(paths, "`, `") + "`"
 }
 
-// typeNames are the names of types in the documentation.
+// typeNames maps Go types to the names that the documentation uses for them.
 var typeNames = map[string]string{
 	"int":          "number",
 	"int32":        "number",
@@ -118,7 +121,7 @@ var typeNames = map[string]string{
 }
 
 func (s *source) typeName(e ast.Expr, paths map[string][]string) string {
-	name, suffix := elementOf(e)
+	name, suffix := elementType(e)
 	text := typeNames[name]
 	if at := paths[name]; at != nil {
 		anchor := strings.ToLower(regexp.MustCompile("[^A-Za-z -]").ReplaceAllString(title(at), ""))
@@ -138,7 +141,7 @@ func (s *source) typeName(e ast.Expr, paths map[string][]string) string {
 
 var defaultSentence = regexp.MustCompile(` ?Default: (.+?)\.( [A-Z]|$)`)
 
-// splitDefault returns the comment of a field without its default, and the default.
+// splitDefault splits the comment of a field into its description and its default value.
 func splitDefault(doc string, f *ast.Field) (text, value string) {
 	if m := defaultSentence.FindStringSubmatchIndex(doc); m != nil {
 		return strings.TrimSpace(doc[:m[0]] + doc[m[4]:m[5]] + doc[m[5]:]), doc[m[2]:m[3]]

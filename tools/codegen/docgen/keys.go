@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-var key = regexp.MustCompile(`(Label|Annotation|Taint)$`)
+var keyName = regexp.MustCompile(`(Label|Annotation|Taint)$`)
 
-// on matches comments such as "QueueLabel, on a pod or its owner, is the name of the queue."
-var on = regexp.MustCompile(`^\w+, on ([^,]+(?:, [^,]+ or [^,]+)?), (.*)$`)
+// keyComment matches comments such as "QueueLabel, on a pod or its owner, is the name of the queue."
+var keyComment = regexp.MustCompile(`^\w+, on ([^,]+(?:, [^,]+ or [^,]+)?), (.*)$`)
 
-// keyTables returns a table for each group of constants with labels, annotations and taints.
+// keyTables returns a table for each const block that declares labels, annotations or taints.
 func (s *source) keyTables() string {
 	var out, written, taints strings.Builder
 	for _, f := range s.files {
@@ -25,11 +25,11 @@ func (s *source) keyTables() string {
 			rows := ""
 			for _, spec := range group.Specs {
 				v := spec.(*ast.ValueSpec)
-				if key.MatchString(v.Names[0].Name) {
-					rows += s.keyRow(v, docOf(v.Doc, group.Doc))
+				if keyName.MatchString(v.Names[0].Name) {
+					rows += s.keyRow(v, docText(v.Doc, group.Doc))
 				}
 			}
-			switch title := strings.TrimSuffix(docOf(group.Doc), "."); {
+			switch title := strings.TrimSuffix(docText(group.Doc), "."); {
 			case rows == "":
 			case !group.Lparen.IsValid():
 				taints.WriteString(rows)
@@ -51,7 +51,7 @@ func keyTable(title, rows string) string {
 func (s *source) keyRow(v *ast.ValueSpec, doc string) string {
 	name := v.Names[0].Name
 	object := "node"
-	if m := on.FindStringSubmatch(doc); m != nil {
+	if m := keyComment.FindStringSubmatch(doc); m != nil {
 		object = strings.Replace(strings.TrimPrefix(strings.TrimPrefix(m[1], "a "), "an "),
 			"gang's owner", "owner of a gang", 1)
 		doc = name + " " + m[2]

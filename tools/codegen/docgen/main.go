@@ -1,10 +1,10 @@
-// Command docgen writes the parts of the documentation that follow from the code: the fields of the configuration and
-// of queues, labels and annotations, and metrics. It also ends each page with a link to the next one in the order of
-// docs/README.md.
+// Command docgen generates the parts of the documentation that come from the code: the fields of the configuration and
+// the custom resources, the labels and annotations, and the metrics. It also ends each page with a link to the next
+// page, in the order of docs/README.md.
 //
 //	docgen ROOT
 //
-// A generated part stands between the lines <!-- generated: NAME --> and <!-- end -->.
+// Each generated part is enclosed by the lines <!-- generated: NAME --> and <!-- end -->.
 package main
 
 import (
@@ -76,7 +76,8 @@ func replace(path, name, with string) error {
 
 var item = regexp.MustCompile(`^- \[([^\]]+)\]\(([^)#]+\.md)\)`)
 
-// linkPages ends each page that docs/README.md lists above the section "Reference" with a link to the next one.
+// linkPages adds a link to the next page at the end of each page that docs/README.md lists before its section
+// "Reference".
 func linkPages(docs string) error {
 	index, err := os.ReadFile(filepath.Join(docs, "README.md"))
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 
 var constructor = regexp.MustCompile(`^New(Counter|Gauge|Histogram)(Vec)?$`)
 
-// metricsTable returns a table of the Prometheus metrics that a package makes. Those of NewDesc are gauges.
+// metricsTable returns a table of the Prometheus metrics that a package defines. Metrics that are defined with NewDesc
+// are listed as gauges.
 func (s *source) metricsTable() string {
 	var rows []string
 	s.walk(func(n ast.Node) {

@@ -17,7 +17,8 @@ type schema = map[string]any
 
 const configurationType = "CapacityManagerConfiguration"
 
-// writeSchemas writes the JSON schema of the configuration for editors, and adds it to that of the chart's values.
+// writeSchemas writes the JSON schema of the configuration for use in editors, and also adds it to the schema of the
+// chart's values.
 func (s *source) writeSchemas(deploy string) error {
 	file, err := json.MarshalIndent(schema{
 		"$schema":  "https://json-schema.org/draft/2020-12/schema",
@@ -49,7 +50,8 @@ func (s *source) writeSchemas(deploy string) error {
 		os.WriteFile(path, []byte(head+lastField+string(overrides)+"\n}\n"), 0o644))
 }
 
-// definitions returns the schemas of all structs of the configuration: for a whole file, or for a part of one.
+// definitions returns the schemas of all structs in the configuration. If whole is true, they describe a complete file
+// and include the required fields. Otherwise, they describe overrides, in which every field is optional.
 func (s *source) definitions(whole bool) map[string]schema {
 	all := map[string]schema{}
 	s.visit(configurationType, "", func(name, _ string) {
@@ -57,13 +59,13 @@ func (s *source) definitions(whole bool) map[string]schema {
 		all[name] = schema{"type": []string{"object", "null"}, "additionalProperties": false, "properties": properties}
 		var required []string
 		for _, f := range slices.Concat(t.fields, t.deprecated) {
-			property := s.schemaOf(f.Type)
-			property["description"] = s.describe(f.Names[0].Name, docOf(f.Doc))
+			property := s.fieldSchema(f.Type)
+			property["description"] = s.describe(f.Names[0].Name, docText(f.Doc))
 			if slices.Contains(t.deprecated, f) {
 				_, current, _ := strings.Cut(f.Tag.Value, "renamedTo:")
 				property["deprecated"], property["description"] = true, "Renamed to "+strings.Trim(current, "\"`")+"."
 			}
-			if _, value := splitDefault(docOf(f.Doc), f); value == "required" {
+			if _, value := splitDefault(docText(f.Doc), f); value == "required" {
 				required = append(required, jsonName(f))
 			}
 			properties[jsonName(f)] = property
@@ -79,7 +81,7 @@ func (s *source) definitions(whole bool) map[string]schema {
 	return all
 }
 
-// otherSchemas are those of the types that are no structs of the package.
+// otherSchemas holds the schemas of all types other than the structs in the API package.
 var otherSchemas = map[string]schema{
 	"bool":         {"type": "boolean"},
 	"int32":        {"type": "integer"},
@@ -100,8 +102,8 @@ var otherSchemas = map[string]schema{
 	}},
 }
 
-func (s *source) schemaOf(e ast.Expr) schema {
-	name, suffix := elementOf(e)
+func (s *source) fieldSchema(e ast.Expr) schema {
+	name, suffix := elementType(e)
 	element := maps.Clone(otherSchemas[name])
 	if s.structs[name] != nil {
 		element = schema{"$ref": "#/$defs/" + name}

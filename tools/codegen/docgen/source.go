@@ -49,7 +49,7 @@ func readPackage(dir string) (*source, error) {
 		case *ast.GenDecl:
 			for _, spec := range n.Specs {
 				if t, ok := spec.(*ast.TypeSpec); ok {
-					s.addType(t, docOf(t.Doc, n.Doc))
+					s.addType(t, docText(t.Doc, n.Doc))
 				}
 			}
 		case *ast.ValueSpec:
@@ -93,8 +93,8 @@ func (s *source) addType(t *ast.TypeSpec, doc string) {
 	s.structs[t.Name.Name] = out
 }
 
-// docOf returns the text of the first comment that exists, without markers for other generators.
-func docOf(groups ...*ast.CommentGroup) string {
+// docText returns the text of the first comment that is not nil, without the markers for other generators.
+func docText(groups ...*ast.CommentGroup) string {
 	for _, g := range groups {
 		if g == nil {
 			continue
@@ -106,7 +106,7 @@ func docOf(groups ...*ast.CommentGroup) string {
 	return ""
 }
 
-// literal returns the value of a string literal, or of a sum of them.
+// literal returns the value of a string literal, or of a concatenation of string literals.
 func literal(e ast.Expr) (string, bool) {
 	if sum, ok := e.(*ast.BinaryExpr); ok {
 		left, first := literal(sum.X)
@@ -121,7 +121,7 @@ func literal(e ast.Expr) (string, bool) {
 	return text, err == nil
 }
 
-// tag returns the parts of the tag for JSON.
+// tag returns the comma-separated parts of a field's json tag.
 func tag(f *ast.Field) []string {
 	if f.Tag == nil {
 		return []string{""}
@@ -135,13 +135,13 @@ func jsonName(f *ast.Field) string { return tag(f)[0] }
 
 var (
 	word = regexp.MustCompile(`[A-Za-z][A-Za-z0-9]*`)
-	// code are words that are no English: paths, keys, flags, environment variables, names of fields.
+	// code matches words that should be formatted as code: paths, keys, flags, environment variables and field names.
 	code = regexp.MustCompile(
 		`(^|[ (])((?:--)?[A-Za-z0-9_-]*[A-Za-z_](?:[./][A-Za-z0-9_-]+)+/?|[A-Z]+(?:_[A-Z]+)+\b|[a-z]+[A-Z][A-Za-z]*|"[^"]*")`)
 )
 
-// describe turns a doc comment into the text of a table, where the name stands in another column. Names of the code
-// become those that users write.
+// describe turns a doc comment into the text of a table cell. It removes the leading name, which has its own column,
+// and replaces Go identifiers with the names that users write.
 func (s *source) describe(name, doc string) string {
 	if !strings.HasPrefix(doc, name+" of ") {
 		doc = strings.TrimPrefix(doc, name)
@@ -155,7 +155,7 @@ func (s *source) describe(name, doc string) string {
 	return capitalize(s.format(doc))
 }
 
-// format replaces constants by their values, and marks what is no English as code.
+// format replaces the names of constants with their values, and puts backticks around code.
 func (s *source) format(text string) string {
 	text = word.ReplaceAllStringFunc(text, func(w string) string {
 		if value, ok := s.constants[w]; ok {

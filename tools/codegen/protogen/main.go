@@ -1,9 +1,9 @@
-// Command protogen passes .proto files from buf's compiler library to the standard generators. It stands in for protoc,
-// which is not written in Go and so cannot be pinned in go.mod.
+// Command protogen compiles .proto files with buf's compiler library and passes the result to the standard generators.
+// It replaces protoc, which is not written in Go and therefore cannot be pinned in go.mod.
 //
 //	protogen -path pkg/workload/ray/gcs/autoscalerpb -plugin bin/protoc-gen-go autoscaler.proto
 //
-// The generated files land beside the .proto files.
+// The generated files are written next to the .proto files.
 package main
 
 import (
@@ -36,7 +36,7 @@ func main() {
 func generate(folder string, plugins, names []string) error {
 	compiler := protocompile.Compiler{
 		Resolver: &protocompile.SourceResolver{ImportPaths: []string{folder}},
-		// Generators copy the comments.
+		// Keep the comments, because the generators copy them into the Go code.
 		SourceInfoMode: protocompile.SourceInfoStandard,
 	}
 	files, err := compiler.Compile(context.Background(), names...)
@@ -59,7 +59,7 @@ func generate(folder string, plugins, names []string) error {
 	return nil
 }
 
-// run hands the request to one generator and writes the files that it answers with.
+// run sends the request to one generator and writes the files that the generator returns.
 func run(plugin string, request *pluginpb.CodeGeneratorRequest, folder string) error {
 	in, err := proto.Marshal(request)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Command bench runs one scheduling cycle of KAI Scheduler in the way of KAI's own benchmarks. It reads a topology of
-// test/bench/decision as JSON, and prints what the cycle has decided and how much processor time it took.
+// Command bench runs one scheduling cycle of KAI Scheduler in the same way as KAI's own benchmarks. It reads a topology
+// from test/bench/decision as JSON, and prints what the cycle decided and how much processor time it took.
 package main
 
 import (
@@ -38,7 +38,7 @@ func main() {
 		log.Fatalf("read topology: %v", err)
 	}
 	test_utils.InitTestingInfrastructure()
-	cycle(&topology{}) // initializes the libraries
+	cycle(&topology{}) // Run an empty cycle first to initialize the libraries.
 	if err := json.NewEncoder(os.Stdout).Encode(cycle(&t)); err != nil {
 		log.Fatalf("write result: %v", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// topology is decision.Topology of test/bench, which describes the fields.
+// topology mirrors decision.Topology in test/bench, where the fields are documented.
 type topology struct {
 	Nodes  []string
 	Queues []struct {
@@ -42,7 +42,7 @@ func (t *topology) convert() test_utils.TestTopologyBasic {
 		}},
 	}
 	for _, name := range t.Nodes {
-		out.Nodes[name] = nodes_fake.TestNodeBasic{GPUs: 8, CPUMillis: 96, CPUMemory: 768e9} // CPUMillis is in cores
+		out.Nodes[name] = nodes_fake.TestNodeBasic{GPUs: 8, CPUMillis: 96, CPUMemory: 768e9} // Despite its name, CPUMillis is in cores.
 	}
 	for _, q := range t.Queues {
 		out.Queues = append(out.Queues, test_utils.TestQueueBasic{
@@ -78,7 +78,7 @@ func (j job) convert() *jobs_fake.TestJobBasic {
 	if j.Ray {
 		head := out.Tasks[0]
 		head.RequiredGPUs = ptr.To[int64](0)
-		head.PodAffinityLabels = map[string]string{"ray.io/node-type": "head"} // labels of the pod
+		head.PodAffinityLabels = map[string]string{"ray.io/node-type": "head"} // These become the labels of the pod.
 	}
 	return out
 }

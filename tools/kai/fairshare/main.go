@@ -1,5 +1,6 @@
-// Command fairshare divides resources among queues with the code of KAI Scheduler. It reads a JSON list of trees
-// from standard input, and prints the fair shares of each. TestFairShareIsKAIs in pkg/scheduler/queue runs it.
+// Command fairshare divides resources among queues by running KAI Scheduler's own code. It reads a JSON list of queue
+// trees from standard input, and prints the fair shares for each tree. TestFairShareIsKAIs in pkg/scheduler/queue runs
+// it.
 package main
 
 import (
@@ -14,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// tree is one resource of a queue tree, in KAI's units. -1 is unlimited.
+// tree describes a queue tree for a single resource, in KAI's units. A value of -1 means unlimited.
 type tree struct {
 	Total  float64
 	KValue float64
@@ -42,7 +43,8 @@ func main() {
 	}
 }
 
-// divide descends the tree as KAI's proportion plugin does. That treats all resources alike.
+// divide descends the tree in the same way as KAI's proportion plugin. The plugin treats all resources alike, so GPUs
+// can stand in for any of them.
 func (t tree) divide(parent string, total float64, shares map[string]float64) {
 	children := map[common_info.QueueID]*rs.QueueAttributes{}
 	for _, q := range t.Queues {
